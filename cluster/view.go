@@ -86,7 +86,7 @@ func (m *Machine) view() *View {
 		if n == m.self {
 			v.self = i
 		}
-		b.AddNode(n.id, slots.Endpoint{Host: v.nodes[i].endpointHost(v.preferred), Port: or(r.Port, r.TLSPort)}, r.Outer[:]...)
+		b.AddNode(n.id, slots.Endpoint{Host: v.nodes[i].endpointHost(v.preferred), Port: or(r.Port, r.TLSPort)}, v.nodes[i].outer[:]...)
 	}
 	m.viewRoles(v, b)
 	b.SetMyself(slots.NodeIndex(v.self + 1))

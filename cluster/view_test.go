@@ -126,6 +126,16 @@ func TestListeners(t *testing.T) {
 	require.Contains(t, string(v.AppendNodes(nil, Entrance{})), id40("2")+" 10.0.0.2:7000@17000,two ")
 }
 
+// TestTableKeepsEndpoints: loops read a published table while the machine takes new records, so they share no memory.
+func TestTableKeepsEndpoints(t *testing.T) {
+	m := small(t)
+	outer := &m.nodes[id40("2")].rec.Outer[0]
+	*outer = slots.Endpoint{Host: "old.example", Port: 7102}
+	table := m.view().Table
+	*outer = slots.Endpoint{Host: "new.example", Port: 7202}
+	require.Equal(t, "MOVED 100 old.example:7102", string(table.AppendRedirect(nil, slots.Moved, 100, table.Owner(100), 1)))
+}
+
 // TestOffsets: what a node says of its data in heartbeats is shown at once.
 func TestOffsets(t *testing.T) {
 	m := small(t)
