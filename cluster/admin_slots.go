@@ -101,17 +101,9 @@ func (m *Machine) FlushSlots(now time.Duration, empty bool) error {
 	if !empty {
 		return errFlushSlotsData
 	}
-	m.flushSlots()
+	m.unbind(m.self)
 	m.slotsChanged(true)
 	return nil
-}
-
-func (m *Machine) flushSlots() {
-	for s, n := range &m.bound {
-		if n == m.self {
-			m.bind(slotOf(s), nil)
-		}
-	}
 }
 
 // SetSlotMigrating marks a slot of this node as going to another primary.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"clusternode/slots"
@@ -30,12 +31,14 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 		old.owned--
 		m.dirtyDigest = m.dirtyDigest || old.owned == 0 // it votes no more
 		old.slots.Remove(s)
+		old.ranges = nil
 		m.assigned--
 	}
 	if n != nil {
 		n.owned++
 		m.dirtyDigest = m.dirtyDigest || n.owned == 1
 		n.slots.Add(s)
+		n.ranges = nil
 		m.assigned++
 		if n == m.self {
 			m.doomed.Remove(s)
@@ -45,7 +48,6 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 		}
 	}
 	m.bound[s] = n
-	m.dirtyRanges = true
 	if old == m.self {
 		delete(m.came, s)
 	}
@@ -56,24 +58,19 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 	m.save(false)
 }
 
+// unbind leaves all slots of a node without owner.
+func (m *Machine) unbind(n *node) {
+	for s := range n.slots.All() {
+		m.bind(s, nil)
+	}
+}
+
 // findRanges brings place and ranges of all nodes up to date.
 func (m *Machine) findRanges() {
 	for i, n := range m.order {
 		n.place = i
-	}
-	if !m.dirtyRanges {
-		return
-	}
-	m.dirtyRanges = false
-	for _, n := range m.order {
-		n.ranges = nil // the last view has them
-	}
-	for i := 0; i < len(m.bound); {
-		n, first := m.bound[i], i
-		for i++; i < len(m.bound) && m.bound[i] == n; i++ {
-		}
-		if n != nil {
-			n.ranges = append(n.ranges, slots.Range{First: slotOf(first), Last: slotOf(i - 1)})
+		if n.ranges == nil && n.owned > 0 {
+			n.ranges = slices.Collect(n.slots.Ranges())
 		}
 	}
 }
@@ -161,9 +158,7 @@ func tookPlace(n, of *node) bool { return n.heirOf == of.id || of.rec.Primary ==
 func (m *Machine) unbindReplicas() {
 	for _, n := range m.order {
 		if n.owned > 0 && !n.primary() {
-			for s := range n.slots.All() {
-				m.bind(s, nil)
-			}
+			m.unbind(n)
 		}
 	}
 }

@@ -47,7 +47,8 @@ const (
 
 // conf renders nodes.conf.
 func (m *Machine) conf() []byte {
-	var b []byte
+	const usualPerNode = 320 // bytes
+	b := make([]byte, 0, usualPerNode*len(m.order))
 	m.findRanges()
 	for _, n := range m.order {
 		b = m.appendConfNode(b, n, n.ranges)

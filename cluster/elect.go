@@ -188,11 +188,7 @@ func (m *Machine) ask(p *node) {
 	e := &m.election
 	e.again = m.now + m.cfg.NodeTimeout/askEvery
 	a := ask{epoch: e.epoch, of: failure{p.id, p.rec.Version.Boot}, claimed: p.epoch(), forced: m.manual.elects() || p == m.self, knowledge: m.knowledge()}
-	for s, n := range &m.bound {
-		if n == p {
-			a.slots.Add(slotOf(s))
-		}
-	}
+	a.slots = p.slots
 	body := a.append(nil)
 	for _, n := range m.order {
 		if _, answered := e.votes[n.id]; n != m.self && n.voter() && n.link && !answered {

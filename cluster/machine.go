@@ -89,7 +89,6 @@ type Machine struct {
 	dirtyClaims bool // claims or bindings changed
 	dirtyState  bool // cluster_state may have changed
 	dirtyDigest bool
-	dirtyRanges bool
 	dirtyPeers  bool
 	dirtyView   bool
 	dirtySave   bool
@@ -425,11 +424,7 @@ func (m *Machine) writeRecord() {
 	r.Cluster = m.cluster
 	r.Claims = slots.Set{}
 	if m.self.primary() {
-		for s, n := range &m.bound {
-			if n == m.self {
-				r.Claims.Add(slots.Slot(s))
-			}
-		}
+		r.Claims = m.self.slots
 	}
 	told := *r
 	told.Incoming.Union(&m.doomed) // a replica that takes over goes on deleting their keys

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -30,7 +29,7 @@ func (m *Machine) place(id string) (int, bool) {
 	return slices.BinarySearchFunc(m.order, id, func(n *node, id string) int { return strings.Compare(n.id, id) })
 }
 
-func (m *Machine) sortedMembers() []string { return slices.Sorted(maps.Keys(m.members)) }
+func (m *Machine) sortedMembers() []string { return sortedKeys(m.members) }
 
 // retellLimit: a merge that brings more news than this is a comparison of whole
 // states; passing all of it on would only repeat it.
@@ -215,11 +214,7 @@ func (m *Machine) newLife(after Boot) {
 
 // drop takes a node that was forgotten out of everything.
 func (m *Machine) drop(n *node) {
-	for s, owner := range &m.bound {
-		if owner == n {
-			m.bind(slotOf(s), nil)
-		}
-	}
+	m.unbind(n)
 	for s, from := range m.importing {
 		if from == n {
 			delete(m.importing, s)

@@ -17,7 +17,7 @@ type node struct {
 	slots  slots.Set     // bound to the node in this node's table
 	owned  int           // how many those are
 	place  int           // index in Machine.order; as ranges up to date after Machine.findRanges
-	ranges []slots.Range // slots as maximal ranges
+	ranges []slots.Range // slots as maximal ranges, shared with views; nil after a change
 
 	link     bool
 	nextPing time.Duration

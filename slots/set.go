@@ -134,25 +134,31 @@ func (t *Set) Without(o *Set) iter.Seq[Slot] {
 	}
 }
 
-// Ranges yields the set as maximal ranges in ascending order.
+// Ranges yields the set as maximal ranges in ascending order. The set may not change meanwhile.
 func (t *Set) Ranges() iter.Seq[Range] {
 	return func(yield func(Range) bool) {
-		var run Range
-		open := false
-		for s := range t.All() {
-			switch {
-			case open && s == run.Last+1:
-				run.Last = s
-				continue
-			case open && !yield(run):
+		for first := t.next(0, true); first < Count; {
+			end := t.next(first, false)
+			if !yield(Range{Slot(first), Slot(end - 1)}) {
 				return
 			}
-			run, open = Range{s, s}, true
-		}
-		if open {
-			yield(run)
+			first = t.next(end, true)
 		}
 	}
+}
+
+// next finds the first slot, from a given one on, that is in the set or is not; Count if there is none.
+func (t *Set) next(from int, in bool) int {
+	for s := uint(from); s < Count; s += 64 - s%64 {
+		w := t.words[s/64]
+		if !in {
+			w = ^w
+		}
+		if w >>= s % 64; w != 0 {
+			return int(s) + bits.TrailingZeros64(w)
+		}
+	}
+	return Count
 }
 
 // String prints the ranges of the set with spaces between, "" if it is empty.

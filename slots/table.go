@@ -122,8 +122,9 @@ func (b *Builder) SetMyself(i NodeIndex) { b.t.myself = i }
 // SetOwner gives slots to a node.
 func (b *Builder) SetOwner(r Range, i NodeIndex) {
 	owner := b.t.owner[r.First : int(r.Last)+1]
-	for s := range owner {
-		owner[s] = i
+	owner[0] = i
+	for done := 1; done < len(owner); done *= 2 { // copy fills many at once
+		copy(owner[done:], owner[:done])
 	}
 }
 
