@@ -26,19 +26,28 @@ func firstSeed() (first uint64, only bool) {
 	return max(n, 1), err == nil && os.Getenv("SEEDS") == ""
 }
 
+// maxFailedSeeds ends a simulation. The first failure does not, as a long run should show all that is rare.
+const maxFailedSeeds = 5
+
+// eachSeed runs a subtest for each seed that is kept or asked for.
 func eachSeed(t *testing.T, f func(t *testing.T, seed uint64)) {
 	t.Parallel()
 	first, only := firstSeed()
-	last := first + seeds() - 1
-	if only {
-		last = first
-	} else {
-		for _, seed := range keptSeeds(t) {
-			f(t, seed)
+	all := []uint64{first}
+	if !only {
+		all = keptSeeds(t)
+		for i := range seeds() {
+			all = append(all, first+i)
 		}
 	}
-	for seed := first; seed <= last; seed++ {
-		f(t, seed)
+	failed := 0
+	for _, seed := range all {
+		if t.Run(fmt.Sprint(seed), func(t *testing.T) { f(t, seed) }) {
+			continue
+		}
+		if failed++; failed == maxFailedSeeds {
+			return
+		}
 	}
 }
 
@@ -133,7 +142,7 @@ func (s *sim) inconsistent(n *simNode) string {
 		}
 		epochs[o.epoch()] = o.id
 	}
-	for i, o := range n.m.bound {
+	for i, o := range &n.m.bound {
 		if o != nil && !o.primary() {
 			return fmt.Sprintf("slot %d is bound to a replica", i)
 		}
@@ -158,7 +167,7 @@ func compare(a, b *Machine) string {
 		return fmt.Sprintf("currentEpoch %d and %d", a.currentEpoch, b.currentEpoch)
 	}
 	var lastN, lastO *node
-	for i, n := range a.bound {
+	for i, n := range &a.bound {
 		o := b.bound[i]
 		if n == lastN && o == lastO { // as the slot before
 			continue

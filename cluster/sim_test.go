@@ -1,10 +1,10 @@
 package cluster
 
 import (
-	"container/heap"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sort"
 	"testing"
 	"time"
 
@@ -15,17 +15,16 @@ import (
 // sim is a seeded world: machines, their disks, a network that misbehaves and
 // one clock. Nothing in it depends on anything but the seed.
 type sim struct {
-	t      *testing.T
-	seed   uint64
-	rand   *rand.Rand
-	now    time.Duration
-	queue  eventQueue
-	events int
-	nodes  []*simNode
-	links  map[[2]int]bool // control links by node indices, smaller first
-	cut    map[[2]int]bool // pairs that cannot talk
-	mute   map[[2]int]bool // from, to: what is sent that way is lost, and links stay
-	trace  []string
+	t     *testing.T
+	seed  uint64
+	rand  *rand.Rand
+	now   time.Duration
+	queue []event // the next one is the last
+	nodes []*simNode
+	links map[[2]int]bool // control links by node indices, smaller first
+	cut   map[[2]int]bool // pairs that cannot talk
+	mute  map[[2]int]bool // from, to: what is sent that way is lost, and links stay
+	trace []string
 
 	// How the network treats messages, as chances.
 	loss, repeat float64
@@ -74,23 +73,7 @@ type simNode struct {
 
 type event struct {
 	at time.Duration
-	n  int // order of creation
 	do func()
-}
-
-type eventQueue []event
-
-func (q eventQueue) Len() int { return len(q) }
-func (q eventQueue) Less(i, j int) bool {
-	return q[i].at < q[j].at || q[i].at == q[j].at && q[i].n < q[j].n
-}
-func (q eventQueue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
-func (q *eventQueue) Push(x any)   { *q = append(*q, x.(event)) }
-func (q *eventQueue) Pop() any {
-	old := *q
-	e := old[len(old)-1]
-	*q = old[:len(old)-1]
-	return e
 }
 
 func newSim(t *testing.T, seed uint64, n int) *sim {
@@ -112,17 +95,19 @@ func (s *sim) add() int {
 	return i
 }
 
+// after plans an event. Those of one moment happen in the order in which they were planned.
 func (s *sim) after(d time.Duration, do func()) {
-	s.events++
-	heap.Push(&s.queue, event{s.now + d, s.events, do})
+	at := s.now + d
+	i := sort.Search(len(s.queue), func(i int) bool { return s.queue[i].at <= at })
+	s.queue = slices.Insert(s.queue, i, event{at, do})
 }
 
 // run lets time pass.
 func (s *sim) run(d time.Duration) {
 	end := s.now + d
-	for len(s.queue) > 0 && s.queue[0].at <= end {
-		e := heap.Pop(&s.queue).(event)
-		s.now = e.at
+	for len(s.queue) > 0 && s.queue[len(s.queue)-1].at <= end {
+		e := s.queue[len(s.queue)-1]
+		s.queue, s.now = s.queue[:len(s.queue)-1], e.at
 		e.do()
 	}
 	s.now = end
@@ -380,11 +365,32 @@ type slotLook struct {
 
 // again looks for a contradiction between the slots that are bound and those that were published.
 func (k *slotLook) again(m *Machine, v *View) string {
-	if k.table == v.Table && k.bound == m.bound && slices.Equal(k.order, m.order) {
+	if k.bound != m.bound || !slices.Equal(k.order, m.order) {
+		if problem := k.readBound(m); problem != "" {
+			return problem
+		}
+	}
+	if k.table == v.Table {
 		return ""
 	}
-	owned, published := make([]slots.Set, len(m.order)), make([]slots.Set, len(m.order))
-	k.table, k.assigned = nil, 0
+	published := make([]slots.Set, len(m.order))
+	for r, o := range v.Table.Owned() {
+		i, known := m.place(v.Table.Node(o).ID)
+		if !known {
+			return fmt.Sprintf("slots %v in the published table", r)
+		}
+		published[i].AddRange(r)
+	}
+	if !slices.Equal(k.owned, published) {
+		return "the published table"
+	}
+	k.table = v.Table
+	return ""
+}
+
+// readBound works out which slots are bound to each node.
+func (k *slotLook) readBound(m *Machine) string {
+	k.table, k.order, k.owned, k.assigned = nil, nil, make([]slots.Set, len(m.order)), 0
 	for first := 0; first < slots.Count; {
 		n := m.bound[first]
 		end := first + 1 // of the slots that are bound alike
@@ -396,22 +402,12 @@ func (k *slotLook) again(m *Machine, v *View) string {
 			if i < 0 {
 				return fmt.Sprintf("slot %d is bound to a node that is gone", first)
 			}
-			owned[i].AddRange(slots.Range{First: slotOf(first), Last: slotOf(end - 1)})
+			k.owned[i].AddRange(slots.Range{First: slotOf(first), Last: slotOf(end - 1)})
 			k.assigned += end - first
 		}
 		first = end
 	}
-	for r, o := range v.Table.Owned() {
-		i, known := m.place(v.Table.Node(o).ID)
-		if !known {
-			return fmt.Sprintf("slots %v in the published table", r)
-		}
-		published[i].AddRange(r)
-	}
-	if !slices.Equal(owned, published) {
-		return "the published table"
-	}
-	k.table, k.bound, k.order, k.owned = v.Table, m.bound, slices.Clone(m.order), owned
+	k.bound, k.order = m.bound, slices.Clone(m.order)
 	return ""
 }
 
