@@ -27,6 +27,21 @@ type Data struct {
 	FromPrimary bool
 }
 
+// Position is a place in the stream of replication. All data has the zero value.
+type Position struct {
+	History uint32 // as Data.Next: the replication ID, which a replica takes from its primary when it has synchronized
+	Offset  int64
+}
+
+// End is where the data ends.
+func (d Data) End() Position { return Position{d.Next, d.Offset} }
+
+// Has reports whether the data has every write up to a position. An offset alone does not say so: that of a former primary
+// counts writes that reached nobody.
+func (d Data) Has(p Position) bool {
+	return p == Position{} || d.Next == p.History && d.Offset >= p.Offset
+}
+
 // SetData tells the machine what data the node has. That of a replica that came from another
 // shard counts for nothing until it is its primary's: nobody must be elected with it.
 func (m *Machine) SetData(d Data) {

@@ -56,7 +56,7 @@ func TestElectionMessagesAreWhole(t *testing.T) {
 	for name, whole := range map[string][]byte{
 		"ask":      goodAsk().append(nil),
 		"vote":     (&vote{epoch: 105, current: 105, granted: true}).append(nil),
-		"handover": (&handoverMessage{stepPause, 77}).append(nil),
+		"handover": (&handoverMessage{step: stepPause, attempt: 77}).append(nil),
 	} {
 		for _, m := range []*Machine{voting(), standing()} {
 			m.Ready()
@@ -91,8 +91,8 @@ func FuzzElection(f *testing.F) {
 	f.Add(appendFrom(appendFrom(appendFrom(nil, 3, v.append(nil)), 4, v.append(nil)), 5, v.append(nil)))
 	f.Add(appendFrom(appendFrom(nil, 3, v.append(nil)), 7, v.append(nil)))
 	a.epoch, a.forced = maxEpoch, true
-	f.Add(appendFrom(appendFrom(nil, 7, a.append(nil)), 2, (&handoverMessage{stepTake, 0}).append(nil)))
-	f.Add(appendFrom(nil, 2, (&handoverMessage{stepPaused, 5}).append(nil)))
+	f.Add(appendFrom(appendFrom(nil, 7, a.append(nil)), 2, (&handoverMessage{step: stepTake}).append(nil)))
+	f.Add(appendFrom(nil, 2, (&handoverMessage{stepPaused, 1, Position{7, 5}}).append(nil)))
 	f.Fuzz(func(t *testing.T, script []byte) {
 		voter, candidate := voting(), standing()
 		given, yes := map[uint64]string{}, map[string]bool{}

@@ -14,8 +14,8 @@ import (
 //	   |         <--- take ---          |  about to stop
 //	   |  ask ... vote                  |
 //	   | --- pause --->                 |  holds writes back
-//	   |         <--- paused(offset) -- |
-//	   |  has everything up to offset   |
+//	   |         <--- paused(end) ----- |
+//	   |  has everything up to end      |
 //	   | --- claim --->                 |  follows
 //	   | --- resume --->                |  or: gave up
 //
@@ -27,24 +27,27 @@ type handoverStep byte
 const (
 	stepTake   handoverStep = iota + 1 // take my place
 	stepPause                          // hold your writes back
-	stepPaused                         // they are; offset is where the stream ends
+	stepPaused                         // they are
 	stepResume                         // go on, I gave up
 )
 
 type handoverMessage struct {
-	step   handoverStep
-	offset int64
+	step    handoverStep
+	attempt uint64   // of the replica, but with stepTake: writes go on between two attempts
+	end     Position // with stepPaused: what the replica has to have
 }
 
 func (h *handoverMessage) append(b []byte) []byte {
 	b = append(b, byte(kindHandover), byte(h.step))
-	return binary.BigEndian.AppendUint64(b, uint64(h.offset))
+	b = binary.BigEndian.AppendUint64(b, h.attempt)
+	b = binary.BigEndian.AppendUint32(b, h.end.History)
+	return binary.BigEndian.AppendUint64(b, uint64(h.end.Offset))
 }
 
 func parseHandover(body []byte) (h handoverMessage, err error) {
 	r := reader{b: body}
-	h.step, h.offset = handoverStep(r.byte()), int64(r.u64())
-	if h.offset < 0 {
+	h.step, h.attempt, h.end = handoverStep(r.byte()), r.u64(), Position{r.u32(), int64(r.u64())}
+	if h.end.Offset < 0 {
 		return h, ErrWire
 	}
 	return h, r.end()
@@ -55,12 +58,13 @@ type manual struct {
 	stage  manualStage
 	until  time.Duration // when the replica gives up
 	paused bool          // the primary holds its writes back
+	end    Position      // of its stream then
 }
 
 // yielding is handovers on the primary's side. More than one replica may have been told to take over; writes are held back
 // until all of them have given up, or one has won.
 type yielding struct {
-	to    map[string]*Pause // by replica; nil: writes are not held back for it yet
+	to    map[string]*Pause // by replica; For is 0 while writes are not held back for it yet
 	until time.Duration     // when writes go on by themselves; 0: they were not held back
 }
 
@@ -123,6 +127,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 const catchUp = 16 << 20
 
 func (m *Machine) beginHandover(p *node) {
+	m.attempt = max(m.attempt, m.boot.Counter<<32) + 1
 	m.manual, m.election = manual{stage: manualVoting, until: m.now + handoverTimeout}, election{}
 	if d := &m.data; d.Synced && d.History == p.history && p.pulse.offset.Load()-d.Offset < catchUp {
 		m.tickElection()
@@ -133,7 +138,7 @@ func (m *Machine) beginHandover(p *node) {
 
 func (m *Machine) askPause(p *node) {
 	m.manual.stage = manualWaiting
-	m.tellHandover(p, stepPause, 0)
+	m.tellHandover(p, handoverMessage{step: stepPause, attempt: m.attempt})
 }
 
 // HandOver asks the best replica to take this primary's place, and reports whether there
@@ -154,20 +159,20 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	}
 	if best != nil {
 		m.logf(LogNotice, "Asking replica %s to take over", best.label())
-		m.tellHandover(best, stepTake, 0)
+		m.tellHandover(best, handoverMessage{step: stepTake})
 	}
 	return best != nil
 }
 
-func (m *Machine) tellHandover(to *node, step handoverStep, offset int64) {
-	h := handoverMessage{step, offset}
+func (m *Machine) tellHandover(to *node, h handoverMessage) {
 	m.send(to.id, kindHandover, h.append(nil))
 }
 
 // stepHandover takes what the other side says.
 func (m *Machine) stepHandover(from *node, h handoverMessage) {
 	mine, its := from.id == m.self.rec.Primary, from.rec.Primary == m.self.id
-	switch {
+	switch held := m.yielding.to[from.id]; {
+	case its && held != nil && h.attempt < held.attempt: // it was overtaken
 	case h.step == stepTake && mine:
 		if m.manual.stage == manualNone && !from.fail {
 			m.logf(LogNotice, "Manual failover requested by the master.")
@@ -179,12 +184,12 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 		if m.yielding.to == nil {
 			m.yielding.to = make(map[string]*Pause)
 		}
-		m.yielding.to[from.id] = nil
+		m.yielding.to[from.id] = &Pause{Replica: from.id, attempt: h.attempt}
 		m.tickYielding()
-	case h.step == stepPaused && mine && m.manual.stage == manualWaiting:
-		m.logf(LogNotice, "Received replication offset for paused master manual failover: %d", h.offset)
-		m.manual.paused = true
-		m.out.Await, m.out.Awaits = h.offset, true
+	case h.step == stepPaused && mine && m.manual.stage == manualWaiting && h.attempt == m.attempt:
+		m.logf(LogNotice, "Received replication offset for paused master manual failover: %d", h.end.Offset)
+		m.manual.paused, m.manual.end = true, h.end
+		m.out.Await = &h.end
 	case h.step == stepResume && its:
 		m.tickYielding()
 		delete(m.yielding.to, from.id)
@@ -194,19 +199,22 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 	}
 }
 
-// Paused is called when this primary holds its writes back, as Ready.Pause asked for: offset is where
-// its stream ends.
-func (m *Machine) Paused(now time.Duration, p *Pause, offset int64) {
+// Paused is called when this primary holds its writes back, as Ready.Pause asked for: end is that of its stream.
+func (m *Machine) Paused(now time.Duration, p *Pause, end Position) {
 	m.at(now)
+	if p.Replica == m.comeback.heir { // it has newer data, and gets none from here
+		end = Position{}
+	}
 	if n := m.nodes[p.Replica]; n != nil && m.yielding.to[p.Replica] == p { // else it has given up meanwhile
-		m.tellHandover(n, stepPaused, offset)
+		m.tellHandover(n, handoverMessage{stepPaused, p.attempt, end})
 	}
 }
 
-// Reached is called when this replica has everything up to the offset of Ready.Await.
+// Reached is called, after SetData, when this replica has everything up to a Ready.Await. That may be the one of an attempt
+// that is over, and the primary has taken writes since.
 func (m *Machine) Reached(now time.Duration) {
 	m.at(now)
-	if m.manual.stage != manualWaiting || !m.manual.paused || m.foreign {
+	if h := &m.manual; h.stage != manualWaiting || !h.paused || m.now >= h.until || !m.data.Has(h.end) || m.foreign {
 		return
 	}
 	m.logf(LogNotice, "All master replication stream processed, manual failover can start.")
@@ -226,10 +234,10 @@ func (m *Machine) tickYielding() {
 	if y.until != 0 && m.now >= y.until { // nobody who asked for it can win any more, but one may have won
 		m.void, m.yielding = y.until-handoverTimeout, yielding{}
 	}
-	for _, id := range sortedKeys(y.to) {
-		if y.to[id] == nil && m.now >= m.stepsBack && m.out.Pause == nil {
-			m.out.Pause = &Pause{Replica: id, For: 2 * handoverTimeout}
-			y.to[id], y.until = m.out.Pause, m.now+m.out.Pause.For
+	for _, p := range sortedValues(y.to) {
+		if p.For == 0 && m.now >= m.stepsBack && m.out.Pause == nil {
+			p.For = 2 * handoverTimeout
+			m.out.Pause, y.until = p, m.now+p.For
 		}
 	}
 }
@@ -246,7 +254,7 @@ func (m *Machine) tickHandover() {
 // endHandover gives up a handover, if there is one.
 func (m *Machine) endHandover() {
 	if p := m.nodes[m.self.rec.Primary]; p != nil && m.manual.stage != manualNone {
-		m.tellHandover(p, stepResume, 0)
+		m.tellHandover(p, handoverMessage{step: stepResume, attempt: m.attempt})
 		m.election = election{}
 	}
 	m.manual = manual{}

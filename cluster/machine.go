@@ -46,6 +46,7 @@ type Machine struct {
 	foreign  bool     // the data is still that of another shard
 	election election
 	manual   manual
+	attempt  uint64    // numbers this replica's handovers, ascending also from life to life
 	yielding yielding  // to replicas that take over without a failure
 	take     take      // of slots that another primary gives, see move.go
 	gift     gift      // to another primary

@@ -47,9 +47,8 @@ type Ready struct {
 	// not nil, comes after that: hold them back, then call Machine.Paused.
 	Pause  *Pause
 	Resume bool
-	// Awaits: call Machine.Reached when the node's data has the offset Await.
-	Awaits bool
-	Await  int64
+	// Await, if not nil: call Machine.Reached when the node's data has everything up to there.
+	Await *Position
 	// Emptied: the node was a replica and was reset; its data set goes.
 	Emptied bool
 	// Log lines, in order.
@@ -60,7 +59,7 @@ type Ready struct {
 func (r *Ready) Empty() bool {
 	return r.Save == nil && r.View == nil && len(r.Send) == 0 && len(r.Broadcast) == 0 && !r.PeersChanged &&
 		len(r.Meet) == 0 && !r.Renamed && r.Lost == nil && !r.Emptied && len(r.Log) == 0 &&
-		r.Pause == nil && !r.Resume && !r.Awaits
+		r.Pause == nil && !r.Resume && r.Await == nil
 }
 
 // DropBinding drops what binds this node, or others, to something that has to be in nodes.conf first: votes, claims, memberships.
@@ -80,6 +79,7 @@ func (r *Ready) DropBinding() {
 type Pause struct {
 	Replica string
 	For     time.Duration // at most
+	attempt uint64        // of the replica
 }
 
 // Save is a new content of nodes.conf.

@@ -12,6 +12,7 @@ type comeback struct {
 	on     bool
 	loaded time.Duration // when its data was there; 0: not yet
 	asked  time.Duration // when a replica was asked to take over; 0: none was
+	heir   string        // that replica
 }
 
 // comebackWait bounds the wait for replicas that say nothing.
@@ -42,8 +43,8 @@ func (m *Machine) tickComeback() {
 		m.logf(LogWarning, "No replica has taken over: going on with the data that is here")
 	case best != nil:
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, here %d): it shall take over", best.label(), best.pulse.offset.Load(), m.data.Offset)
-		b.asked = m.now
-		m.tellHandover(best, stepTake, 0)
+		b.asked, b.heir = m.now, best.id
+		m.tellHandover(best, handoverMessage{step: stepTake})
 		return
 	case silent && m.now-b.loaded < m.cfg.comebackWait():
 		return

@@ -310,19 +310,19 @@ func (s *sim) handOver(n *simNode, r *Ready) {
 	}
 	if p := r.Pause; p != nil {
 		n.held = s.now + p.For
-		later(func(m *Machine) { m.Paused(s.now, p, m.data.Offset) })
+		later(func(m *Machine) { m.Paused(s.now, p, m.data.End()) })
 	}
-	if r.Awaits {
-		s.await(n, life, r.Await)
+	if r.Await != nil {
+		s.await(n, life, *r.Await)
 	}
 }
 
-func (s *sim) await(n *simNode, life int, offset int64) {
+func (s *sim) await(n *simNode, life int, p Position) {
 	s.after(time.Millisecond, func() {
 		switch {
 		case n.m == nil || n.life != life:
-		case n.m.data.Offset < offset:
-			s.await(n, life, offset)
+		case !n.m.data.Has(p):
+			s.await(n, life, p)
 		default:
 			s.call(n, func(m *Machine) { m.Reached(s.now) })
 		}

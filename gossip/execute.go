@@ -70,8 +70,8 @@ func (d *driver) handOver(r *cluster.Ready) {
 	if r.Pause != nil && d.cfg.Pause != nil {
 		d.cfg.Pause(r.Pause)
 	}
-	if r.Awaits && d.cfg.Await != nil {
-		d.cfg.Await(r.Await)
+	if r.Await != nil && d.cfg.Await != nil {
+		d.cfg.Await(*r.Await)
 	}
 }
 

@@ -60,7 +60,7 @@ type Config struct {
 	// Pause, Resume and Await carry out what cluster.Ready has under these names.
 	Pause  func(*cluster.Pause)
 	Resume func()
-	Await  func(offset int64)
+	Await  func(cluster.Position)
 }
 
 // Node is a node's part in its cluster. Its methods may be called from any goroutine.

@@ -115,10 +115,10 @@ func (b *bus) hold(p *cluster.Pause) {
 	s.pause.hold(pauseFailover)
 	b.holds.Reset(p.For) // not until a time of day: that may jump, and a write would be lost
 	s.tasks.Go(func() {
-		var offset int64
-		s.ks.Gate(func() { offset = s.repl.stream.Offset() }) // what was under way is in it
+		var end cluster.Position
+		s.ks.Gate(func() { end = s.clusterData().End() }) // what was under way is in it
 		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			m.Paused(now, p, offset)
+			m.Paused(now, p, end)
 			return nil
 		}) // fails when the node ends: nobody waits then
 	})
@@ -133,13 +133,13 @@ const (
 	awaitNews  = 300 * time.Millisecond
 )
 
-// await tells the machine when the node's data has reached an offset.
-func (b *bus) await(offset int64) {
+// await tells the machine when the node's data has reached a position.
+func (b *bus) await(p cluster.Position) {
 	s := b.s
 	s.tasks.Go(func() {
 		look := time.NewTicker(awaitEvery)
 		defer look.Stop()
-		for end := time.Now().Add(awaitMost); s.clusterData().Offset < offset; {
+		for end := time.Now().Add(awaitMost); !s.clusterData().Has(p); {
 			select {
 			case <-look.C:
 			case <-s.life.stopping:
