@@ -63,14 +63,17 @@ func (m *Machine) Suspect(now time.Duration, id string) {
 }
 
 func (m *Machine) heartbeat() heartbeat {
-	return heartbeat{knowledge: m.knowledge(), epoch: m.currentEpoch, record: m.self.rec.Version, offset: m.data.Offset, history: m.data.History, promise: m.cfg.promise()}
+	return heartbeat{
+		knowledge: m.knowledge(), epoch: m.currentEpoch, record: m.self.rec.Version, promise: m.cfg.promise(),
+		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading,
+	}
 }
 
 // stepHeartbeat takes a heartbeat or the answer to one.
 func (m *Machine) stepHeartbeat(n *node, k kind, h heartbeat) {
 	m.sawEpoch(h.epoch)
 	n.pulse.offset.Store(h.offset)
-	n.history = h.history
+	n.history, n.loading = h.history, h.loading
 	if k == kindPing {
 		if h.clear && n.voter() {
 			m.serves(n)

@@ -53,6 +53,7 @@ type heartbeat struct {
 	record  Version // ping: of the sender's own record; pong: of the receiver's, as the sender knows it
 	offset  int64   // of the sender's data, see Data
 	history uint32
+	loading bool
 	promise promise // pong: for how long "clear" holds
 	clear   bool    // pong: nobody has a better claim to the slots in that record; ping: a majority says so
 
@@ -65,6 +66,7 @@ type heartbeat struct {
 const (
 	heartbeatClear byte = 1 << iota
 	heartbeatVoted
+	heartbeatLoading
 )
 
 func (h *heartbeat) append(b []byte, k kind) []byte {
@@ -84,6 +86,9 @@ func (h *heartbeat) append(b []byte, k kind) []byte {
 	if h.voted {
 		flags |= heartbeatVoted
 	}
+	if h.loading {
+		flags |= heartbeatLoading
+	}
 	b = append(b, flags)
 	if h.voted {
 		b = binary.BigEndian.AppendUint64(b, h.won)
@@ -99,7 +104,7 @@ func parseHeartbeat(body []byte) (h heartbeat, err error) {
 	h.token, h.voters, h.digest, h.epoch, h.record = r.u32(), r.u32(), r.u64(), r.u64(), r.version()
 	h.offset, h.history, h.promise = int64(r.u64()), r.u32(), promise(r.u16())
 	flags := r.byte()
-	h.clear, h.voted = flags&heartbeatClear != 0, flags&heartbeatVoted != 0
+	h.clear, h.voted, h.loading = flags&heartbeatClear != 0, flags&heartbeatVoted != 0, flags&heartbeatLoading != 0
 	if h.voted {
 		h.won = r.u64()
 	}

@@ -35,6 +35,7 @@ type node struct {
 	leaps    bool          // its configEpoch cannot be, see epoch.go
 
 	history   uint32        // of its data, see Data
+	loading   bool          // the same
 	toldClear time.Duration // when this node answered it "clear" last; 0: never
 	leads     time.Duration // since when this node knows it as a primary; 0: it is none
 	heirOf    string        // whose place it took as a replica of that one; "": nobody's

@@ -5,14 +5,16 @@ import "time"
 // A primary that starts again may have less than its replicas: what it had not written
 // when it was killed, or everything, if its disk is new. If it served at once, the replicas
 // would copy that, and writes that clients were told are safe would be gone. So it first
-// hears from its replicas, and if one has more, it lets that one take over.
+// hears from its replicas, and if one has more, it lets that one take over. That may
+// take long, as when the voters are starting, too: only a replica that does not answer is
+// given up.
 
 // comeback is the time between a primary's start and its service. The zero value is none.
 type comeback struct {
-	on     bool
-	loaded time.Duration // when its data was there; 0: not yet
-	asked  time.Duration // when a replica was asked to take over; 0: none was
-	heir   string        // that replica
+	on    bool
+	until time.Duration // when the wait for replicas that say nothing ends; 0: it has not begun
+	heir  string        // the replica that was asked to take over; "": none was
+	asked time.Duration // when it was last
 }
 
 // comebackWait bounds the wait for replicas that say nothing.
@@ -32,44 +34,55 @@ func (m *Machine) tickComeback() {
 		return
 	case m.data.Loading:
 		return
-	case b.loaded == 0:
-		b.loaded = m.now
 	}
-	best, silent := m.richest()
+	best, unknown, loading := m.richest()
+	if b.until == 0 || loading || m.leaseEnds() <= m.now { // without a majority's answers it may be this node that is cut off
+		b.until = m.now + m.cfg.comebackWait()
+	}
 	switch {
-	case b.asked != 0 && m.now-b.asked < handoverTimeout:
+	case unknown && m.now < b.until:
 		return
-	case b.asked != 0:
-		m.logf(LogWarning, "No replica has taken over: going on with the data that is here")
 	case best != nil:
-		m.logf(LogWarning, "Replica %s has newer data (offset %d, here %d): it shall take over", best.label(), best.pulse.offset.Load(), m.data.Offset)
-		b.asked, b.heir = m.now, best.id
-		m.tellHandover(best, handoverMessage{step: stepTake})
+		m.askHeir(best)
 		return
-	case silent && m.now-b.loaded < m.cfg.comebackWait():
+	case b.heir != "" && m.now-b.asked < handoverTimeout:
 		return
+	case b.heir != "":
+		m.logf(LogWarning, "No replica has taken over: going on with the data that is here")
 	}
 	m.comeback = comeback{}
 	m.dirtyState = true
 }
 
-// richest finds the replica with the newest data, if that is newer than the own. silent:
-// there are some that have not said yet what they have.
-func (m *Machine) richest() (best *node, silent bool) {
+// askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not disturbed.
+func (m *Machine) askHeir(n *node) {
+	b := &m.comeback
+	if b.heir != n.id {
+		m.logf(LogWarning, "Replica %s has newer data (offset %d, here %d): it shall take over", n.label(), n.pulse.offset.Load(), m.data.Offset)
+	} else if m.now-b.asked < m.cfg.heartbeatEvery() {
+		return
+	}
+	b.heir, b.asked = n.id, m.now
+	m.tellHandover(n, handoverMessage{step: stepTake})
+}
+
+// richest finds the replica with the newest data among those that answer, if that is newer than the own. unknown: there are some
+// that have not said yet what they have. loading: one of these will when it has read its file.
+func (m *Machine) richest() (best *node, unknown, loading bool) {
 	for _, n := range m.order {
 		if n.rec.Primary != m.self.id {
 			continue
 		}
-		offset := n.pulse.offset.Load()
-		if offset == 0 { // whoever had failed before this life may be starting, too
-			silent = true
-			continue
-		}
-		if n.link && m.hasMore(n) && (best == nil || m.laterData(n.history, offset, best.history, best.pulse.offset.Load())) {
+		switch offset, answers := n.pulse.offset.Load(), n.link && !m.silent(n); {
+		case n.loading && answers:
+			unknown, loading = true, true
+		case offset == 0: // whoever had failed before this life may be starting, too
+			unknown = true
+		case answers && m.hasMore(n) && (best == nil || m.laterData(n.history, offset, best.history, best.pulse.offset.Load())):
 			best = n
 		}
 	}
-	return best, silent
+	return best, unknown, loading
 }
 
 // hasMore reports whether a replica has newer data than this node. That of a history which this node does not remember is not

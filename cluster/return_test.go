@@ -60,3 +60,67 @@ func TestReturnWithAFailedReplica(t *testing.T) {
 	s.until(20*time.Second, "the shard to be served", func() bool { return s.primaryOf(0) != nil })
 	require.Equal(t, replica, s.primaryOf(0))
 }
+
+// restart crashes the primary and starts it with other data.
+func (h handoverShard) restart(with Data) {
+	h.crash(h.primary.i)
+	h.primary.kept = with
+	h.start(h.primary.i)
+}
+
+func (h handoverShard) expectServes(n *simNode) {
+	h.t.Helper()
+	h.until(20*time.Second, "somebody serves", func() bool { return h.primaryOf(0) != nil })
+	require.Equal(h.t, n.i, h.primaryOf(0).i)
+}
+
+// TestReturnFromOldFile: a primary starts from a file of an earlier history, with a greater offset than the newer data of its replica.
+func TestReturnFromOldFile(t *testing.T) {
+	h := newHandoverShard(t)
+	h.has(h.primary, 8, 200)
+	h.has(h.replica, 8, 200)
+	h.restart(Data{History: 7, Next: 9, Offset: 500})
+	h.expectServes(h.replica)
+}
+
+// TestReturnWhileReplicaLoads: both start again, and only the replica has a file, a long one.
+func TestReturnWhileReplicaLoads(t *testing.T) {
+	h := newHandoverShard(t)
+	h.replica.m.SetData(Data{Loading: true})
+	h.restart(Data{})
+	h.run(time.Minute)
+	h.has(h.replica, 7, 100)
+	h.expectServes(h.replica)
+}
+
+// TestReturnBeforeTheNetwork: that no replica answers says nothing while nobody does.
+func TestReturnBeforeTheNetwork(t *testing.T) {
+	h := newHandoverShard(t)
+	for i := range h.nodes {
+		h.setCut(h.primary.i, i, true)
+	}
+	h.restart(Data{})
+	h.run(h.primary.cfg.comebackWait() + 100*time.Millisecond)
+	clear(h.cut)
+	h.expectServes(h.replica)
+}
+
+// TestReturnReplicaGoes: the replica that was waited for crashes or stands still. The primary serves what it has.
+func TestReturnReplicaGoes(t *testing.T) {
+	for _, data := range []Data{{Loading: true}, {History: 7, Offset: 100, Synced: true}} {
+		for _, crashes := range []bool{true, false} {
+			h := newHandoverShard(t)
+			h.replica.m.SetData(data)
+			h.replica.full = true // so it cannot be elected
+			h.restart(Data{})
+			h.run(time.Minute)
+			require.True(t, h.primaryOf(0) == nil, "somebody serves")
+			if crashes {
+				h.crash(h.replica.i)
+			} else {
+				h.replica.paused = h.now + time.Hour
+			}
+			h.expectServes(h.primary)
+		}
+	}
+}

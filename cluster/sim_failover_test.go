@@ -266,17 +266,60 @@ func TestSimulationReturn(t *testing.T) {
 		}
 		s.run(time.Duration(100+s.rand.IntN(300)) * time.Millisecond)
 		s.start(old.i)
-		s.after(10*s.delay(), func() { // the wait for replicas is bounded: this one is reached in time
-			if !s.links[pair(old.i, next.i)] {
-				s.linkUp(old, next)
-			}
-		})
+		s.reachReplicas(old)
 		s.until(5*time.Second, "somebody serves", func() bool { return s.primaryOf(0) != nil })
 		if older != (s.primaryOf(0) == next) {
 			s.fatalf("node %d serves, older %v", s.primaryOf(0).i, older)
 		}
 		require.GreaterOrEqual(t, s.primaryOf(0).m.data.Offset, had, "seed %d", seed)
 		s.until(10*time.Second, "all agree", func() bool { return s.converged() && s.allOK() })
+	})
+}
+
+// reachReplicas sees to it that a primary that has just started has links to its replicas in time: its wait for them is bounded.
+func (s *sim) reachReplicas(p *simNode) {
+	s.after(10*s.delay(), func() {
+		for _, r := range s.replicasOf(p) {
+			if !s.links[pair(p.i, r.i)] {
+				s.linkUp(p, r)
+			}
+		}
+	})
+}
+
+// TestSimulationBlackout: some primaries or all crash together, and come back without their data, at once or one long after the
+// other. However long no majority is there to elect their replicas, no shard is wiped.
+func TestSimulationBlackout(t *testing.T) {
+	const written = 1 << 40 // more than an empty node can catch up with
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newSim(t, seed, 6+int(seed%3))
+		s.create(3)
+		for _, p := range s.nodes[:3] {
+			p.m.data.Offset = written
+		}
+		s.write()
+		s.until(10*time.Second, "ok", s.allOK)
+		s.run(time.Second)
+		s.loss, s.repeat = 0.05*s.rand.Float64(), 0.1*s.rand.Float64()
+		victims := s.nodes[:1+s.rand.IntN(3)]
+		for _, p := range victims {
+			s.crash(p.i)
+			p.kept.Offset = 0
+		}
+		for _, p := range victims {
+			s.run(time.Duration(s.rand.IntN(2)*s.rand.IntN(8000)) * time.Millisecond)
+			s.start(p.i)
+			s.reachReplicas(p)
+		}
+		for i := range 3 {
+			slot := int(share(i, 3).First)
+			s.until(time.Minute, "somebody serves", func() bool { return s.primaryOf(slot) != nil })
+			if p := s.primaryOf(slot); p.m.data.Offset < written {
+				s.fatalf("node %d serves slot %d without its keys", p.i, slot)
+			}
+		}
+		s.until(10*time.Second, "all agree", func() bool { return s.converged() && s.allOK() })
+		s.checkEpochs()
 	})
 }
 
