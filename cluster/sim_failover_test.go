@@ -14,6 +14,7 @@ import (
 // write plays clients and replication: primaries that serve get writes, and replicas that
 // reach their primary follow it. It goes on for ever.
 func (s *sim) write() {
+	s.writes = true
 	for _, n := range s.nodes {
 		if n.m == nil || s.now < n.paused {
 			continue
@@ -340,6 +341,10 @@ func TestSimulationHandover(t *testing.T) {
 				s.call(next, func(m *Machine) { s.must(m.Failover(s.now, FailoverAgreed)) })
 			}
 			began := s.now
+			for !next.m.self.primary() && s.now-began < handoverTimeout {
+				s.run(100 * time.Microsecond) // so the old one has no time to follow it
+			}
+			require.GreaterOrEqual(t, next.m.data.Offset, old.m.data.Offset, "writes are lost")
 			s.until(5*time.Second, "handover", func() bool { return s.primaryOf(0) == next })
 			require.Less(t, s.now-began, 500*time.Millisecond)
 			s.until(10*time.Second, "all agree", func() bool { return s.converged() && s.allOK() })

@@ -15,16 +15,17 @@ import (
 // sim is a seeded world: machines, their disks, a network that misbehaves and
 // one clock. Nothing in it depends on anything but the seed.
 type sim struct {
-	t     *testing.T
-	seed  uint64
-	rand  *rand.Rand
-	now   time.Duration
-	queue []event // the next one is the last
-	nodes []*simNode
-	links map[[2]int]bool // control links by node indices, smaller first
-	cut   map[[2]int]bool // pairs that cannot talk
-	mute  map[[2]int]bool // from, to: what is sent that way is lost, and links stay
-	trace []string
+	t      *testing.T
+	seed   uint64
+	rand   *rand.Rand
+	now    time.Duration
+	queue  []event // the next one is the last
+	nodes  []*simNode
+	links  map[[2]int]bool // control links by node indices, smaller first
+	cut    map[[2]int]bool // pairs that cannot talk
+	mute   map[[2]int]bool // from, to: what is sent that way is lost, and links stay
+	trace  []string
+	writes bool // there are clients, see write
 
 	// How the network treats messages, as chances.
 	loss, repeat float64
@@ -254,7 +255,9 @@ func (s *sim) ready(n *simNode) {
 	if r.View != nil {
 		n.view = r.View
 	}
+	expired := n.m.until.Load() <= int64(s.now)
 	n.m.Published()
+	mayBegin := r.View != nil || r.Resume || expired && n.m.leased() // to serve a slot
 	s.checkRecord(n)
 	if s.rand.IntN(40) == 0 {
 		if problem := broken(n.m, n.view, &n.look); problem != "" {
@@ -283,6 +286,9 @@ func (s *sim) ready(n *simNode) {
 		s.broadcast(n.i, b.Body)
 	}
 	s.handOver(n, &r)
+	if s.writes && mayBegin {
+		s.checkLeases()
+	}
 }
 
 func (s *sim) save(n *simNode, save *Save) {
