@@ -102,9 +102,10 @@ func (m *Machine) FailureReports(now time.Duration, id string) (int, error) {
 	return all, nil
 }
 
-// judge turns PFAIL into FAIL if a majority of the voters agrees.
+// judge turns PFAIL into FAIL if a majority of the voters agrees. Not in the first T/2 after this node was in a minority: when
+// a network heals, the first two who meet agree that they have not heard of anybody else.
 func (m *Machine) judge(n *node) {
-	if !n.pfail || n.fail {
+	if !n.pfail || n.fail || m.now < m.healing {
 		return
 	}
 	_, votes := m.freshReports(n)

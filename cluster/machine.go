@@ -72,6 +72,7 @@ type Machine struct {
 	ok        bool          // cluster_state
 	size      int           // voters
 	confirm   time.Duration // answers of voters sent before do not count for becoming ok
+	healing   time.Duration // until then it finds nobody failed, see judge
 	settling  time.Duration // since when the membership has not changed
 	lastTick  time.Duration
 	nextBind  time.Duration // next full comparison of claims and table

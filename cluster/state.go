@@ -24,7 +24,7 @@ func (m *Machine) updateState() {
 	}
 	m.renewLease()
 	if reachable < m.quorum() && m.size > 0 {
-		m.confirm = m.now
+		m.confirm, m.healing = m.now, m.now+m.cfg.NodeTimeout/2
 		m.setState(false, "a majority of the primaries cannot be reached")
 		return
 	}
