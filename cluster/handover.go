@@ -173,6 +173,7 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 	mine, its := from.id == m.self.rec.Primary, from.rec.Primary == m.self.id
 	switch held := m.yielding.to[from.id]; {
 	case its && held != nil && h.attempt < held.attempt: // it was overtaken
+	case h.step == stepPause && held != nil && h.attempt == held.attempt: // or repeated
 	case h.step == stepTake && mine:
 		if m.manual.stage == manualNone && !from.fail {
 			m.logf(LogNotice, "Manual failover requested by the master.")
@@ -242,12 +243,15 @@ func (m *Machine) tickYielding() {
 	}
 }
 
-// tickHandover gives up in time.
+// tickHandover gives up in time. Until then it repeats a request without an answer: the primary may not have known its replica yet.
 func (m *Machine) tickHandover() {
 	m.tickYielding()
 	if m.manual.stage != manualNone && m.now >= m.manual.until {
 		m.logf(LogWarning, "Manual failover timed out.")
 		m.endHandover()
+	}
+	if p := m.nodes[m.self.rec.Primary]; p != nil && m.manual.stage == manualWaiting && !m.manual.paused {
+		m.askPause(p)
 	}
 }
 

@@ -100,3 +100,14 @@ func TestHandoverSleptThrough(t *testing.T) {
 	h.replica.m.Reached(h.now + 3*handoverTimeout)
 	require.Empty(t, h.replica.m.Ready().Send, "it asks for votes")
 }
+
+// TestHandoverRequestLost: the primary does not get the request to hold its writes back.
+func TestHandoverRequestLost(t *testing.T) {
+	h := newHandoverShard(t)
+	h.has(h.primary, 7, 200)
+	h.mute[[2]int{h.replica.i, h.primary.i}] = true
+	h.failover()
+	h.until(time.Second, "the request", func() bool { return h.replica.m.manual.stage == manualWaiting })
+	clear(h.mute)
+	h.takesOverOnlyWith(7, 200)
+}
