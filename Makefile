@@ -31,7 +31,7 @@ sim: ## SEEDS (10000) seeds of the cluster simulation
 diff: ## COMMANDS (100000) random commands against real servers; replies must be equal
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/difftest
 
-chaos: ## break a cluster for CHAOSTIME (5m), in the order of SEED; SERVER=redis breaks redis-server
+chaos: ## break a cluster for CHAOSTIME (5m), in the order of SEED, with REPLICAS (1 or 2) per shard; SERVER=redis breaks redis-server
 	SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom
 
 failover: ## how long failovers take, TRIALS (10) of each kind; SERVER=redis for comparison

@@ -15,11 +15,23 @@ const (
 	rejected     fate = iota // refused: it may not be in the list
 	unanswered               // it may be there or not
 	acknowledged             // the primary has it
+	copied                   // one of several replicas has it, says WAIT 1
 	confirmed                // all replicas have it, too
 )
 
-// appenders is how many writers a list has. The first confirms its elements, the others do not wait.
+// appenders is how many writers a list has. See awaited for how they differ.
 const appenders = 3
+
+// awaited is for how many replicas a writer waits: the first for all, the second for one if there are more, the others for none.
+func awaited(writer, replicas int) int {
+	switch {
+	case writer == 0:
+		return replicas
+	case writer == 1 && replicas > 1:
+		return 1
+	}
+	return 0
+}
 
 // list is a list of one shard with its writers. They push "writer:number" and never push the same element again, so whatever is in the
 // list twice was doubled by the cluster.
@@ -36,10 +48,11 @@ func newList(s *Shard) *list { return &list{shard: s, key: s.key("list")} }
 func (l *list) write(writer int, ended <-chan struct{}) {
 	c := l.shard.newClient()
 	defer c.giveUp()
+	waits := awaited(writer, l.shard.c.Replicas)
 	for !over(ended) {
 		commands := [][]string{{"RPUSH", l.key, fmt.Sprintf("%d:%d", writer, len(l.sent[writer]))}}
-		if writer == 0 {
-			commands = append(commands, l.shard.confirmation())
+		if waits > 0 {
+			commands = append(commands, l.shard.wait(waits))
 		}
 		replies, what := c.do(commands...)
 		f := rejected
@@ -48,6 +61,8 @@ func (l *list) write(writer int, ended <-chan struct{}) {
 			f = unanswered
 		case what == done && writer == 0 && l.shard.confirms(replies, 1):
 			f = confirmed
+		case what == done && writer == 1 && holders(replies, 1) > 0:
+			f = copied
 		case what == done:
 			f = acknowledged
 		}
@@ -77,19 +92,29 @@ func (l *list) read() []string {
 	return elements
 }
 
-// confirmation is the command that waits until all replicas have what the connection wrote.
-func (s *Shard) confirmation() []string {
-	return []string{"WAIT", strconv.Itoa(s.c.Replicas), strconv.FormatInt(max(s.c.Timeout.Milliseconds()/4, 100), 10)}
+// wait is the command that waits until so many replicas have what the connection wrote.
+func (s *Shard) wait(replicas int) []string {
+	return []string{"WAIT", strconv.Itoa(replicas), strconv.FormatInt(max(s.c.Timeout.Milliseconds()/4, 100), 10)}
 }
 
-// confirms says whether the reply at the index is that of a confirmation that came.
+// holders is how many replicas the reply of WAIT at the index counts; 0 if it did not come, or is an error.
+func holders(replies []reply, at int) int {
+	if len(replies) <= at {
+		return 0
+	}
+	n, _ := strconv.Atoi(replies[at].Str)
+	return n
+}
+
+// confirms says whether the reply of WAIT at the index counts all replicas.
 func (s *Shard) confirms(replies []reply, at int) bool {
-	return s.c.Replicas > 0 && len(replies) > at && replies[at].Str == strconv.Itoa(s.c.Replicas)
+	return s.c.Replicas > 0 && holders(replies, at) == s.c.Replicas
 }
 
 // findings is what is wrong with a list.
 type findings struct {
 	Lost          []string // acknowledged by the primary alone, and not there: allowed, and counted
+	LostCopied    []string // one of several replicas had it: the same
 	LostConfirmed []string // confirmed by all replicas, and not there
 	Twice         []string
 	Disordered    []string // stands behind a later element of its writer, which was sent after this one was acknowledged
@@ -125,6 +150,8 @@ func judge(sent [][]fate, elements []string) findings {
 			case seen[w][n]:
 			case fate == confirmed:
 				f.LostConfirmed = append(f.LostConfirmed, e)
+			case fate == copied:
+				f.LostCopied = append(f.LostCopied, e)
 			case fate == acknowledged:
 				f.Lost = append(f.Lost, e)
 			}
@@ -136,6 +163,7 @@ func judge(sent [][]fate, elements []string) findings {
 // add joins what was found in another list.
 func (f *findings) add(o findings) {
 	f.Lost = append(f.Lost, o.Lost...)
+	f.LostCopied = append(f.LostCopied, o.LostCopied...)
 	f.LostConfirmed = append(f.LostConfirmed, o.LostConfirmed...)
 	f.Twice = append(f.Twice, o.Twice...)
 	f.Disordered = append(f.Disordered, o.Disordered...)

@@ -35,9 +35,11 @@ type Cluster struct {
 
 	t      testserver.TB
 	began  time.Time
-	dir    string // holds the folder of each node
-	losses []loss // what the router does at the moment
-	loads  int    // how many there were: each has keys of its own
+	dir    string  // holds the folder of each node
+	losses []loss  // what the router does at the moment
+	detour *detour // and how it delays; nil: not at all
+	hosts  []host  // of the nodes, if they are apart
+	loads  int     // how many there were: each has keys of its own
 }
 
 // Start starts a cluster, which lives until the end of the test, and returns when it is whole. If the test failed, everything that the
@@ -82,6 +84,7 @@ func (c *Cluster) startNode(name string) *Node {
 		h, err := newHost()
 		c.must(err)
 		opts.Host, opts.Inside = h.addr, h.inside()
+		c.hosts = append(c.hosts, h)
 	}
 	return &Node{Server: testserver.Start(c.t, c.Server, opts), Name: name, c: c}
 }

@@ -15,13 +15,13 @@
 //   - World: where a test program runs (world.go): network and processes of its own, so that it may cut what it likes, and so that
 //     nothing is left when it ends, however it ends.
 //   - Cluster, Shard, Node: the processes. With Apart every node has a host of its own on one router, and the router loses what
-//     the story wants lost (network.go); clients still reach every node, as they would from elsewhere.
+//     the story wants lost (network.go) or delays it (delay.go); clients still reach every node, as they would from elsewhere.
 //   - Step: a fault or its end, one call, one line in the log with its time (faults.go, weather.go).
 //   - Scene: some steps that begin and end with a whole cluster; a seed makes an endless order of them (scenes.go).
 //   - Load: clients that write and know what was acknowledged (load.go). Appenders push numbered elements to lists (appends.go),
 //     counters set, read and increment single keys (registers.go).
 //   - Confirmed: a write that all replicas of its shard have, says WAIT. Such a write may not be lost while one of its holders lives.
-//     Any other acknowledged write may be, and is counted.
+//     Any other acknowledged write may be, and is counted: plain ones, and those that WAIT 1 says one of several replicas has (copied).
 //   - Watch: asks every node all the time whether it would take a write (watch.go).
 //   - Turn: the time in which one node took writes under one epoch. Turns of a shard may not overlap; the time from a kill to the
 //     next turn is how long a failover takes.
@@ -30,8 +30,8 @@
 // and stories with redis-server show that they find what is wrong: it loses a data set when a primary comes back empty at once, and
 // takes writes that waited for a stopped primary.
 //
-// What the tests read from the environment: SERVER, the server to break (clusternode, or one of testserver.OracleNames); SEED and
-// CHAOSTIME of the random story; TRIALS, how often each failover is measured.
+// What the tests read from the environment: SERVER, the server to break (clusternode, or one of testserver.OracleNames); SEED,
+// REPLICAS and CHAOSTIME of the random story; TRIALS, how often each failover is measured.
 //
 // Start reading at stories_test.go, then cluster.go.
 package chaos

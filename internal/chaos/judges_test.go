@@ -30,6 +30,7 @@ func TestJudgeLists(t *testing.T) {
 	} {
 		require.Equal(t, tc.want, judge(sent, tc.elements), tc.name)
 	}
+	require.Equal(t, findings{LostCopied: []string{"0:1"}}, judge([][]fate{{copied, copied}}, []string{"0:0"}))
 }
 
 // op is an operation of a history in which time is a small number; to is 0 for what was never confirmed.

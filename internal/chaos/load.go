@@ -50,7 +50,7 @@ func (l *Load) stop() {
 
 // Report is what became of the writes, and whether shards had one primary at a time.
 type Report struct {
-	Acknowledged, Confirmed int // elements of lists
+	Plain, Copied, Confirmed int // elements of lists that were acknowledged, by their fates
 	findings
 	Operations int       // on registers
 	Illegal    []string  // registers with a history that no single copy could have produced
@@ -79,23 +79,40 @@ func (l *Load) End() *Report {
 func (r *Report) count(sent [][]fate) {
 	for _, fates := range sent {
 		for _, f := range fates {
-			if f >= acknowledged {
-				r.Acknowledged++
-			}
-			if f == confirmed {
+			switch f {
+			case acknowledged:
+				r.Plain++
+			case copied:
+				r.Copied++
+			case confirmed:
 				r.Confirmed++
 			}
 		}
 	}
 }
 
+// addWrites joins what became of the elements of another load.
+func (r *Report) addWrites(o *Report) {
+	r.Plain, r.Copied, r.Confirmed = r.Plain+o.Plain, r.Copied+o.Copied, r.Confirmed+o.Confirmed
+	r.add(o.findings)
+}
+
+// losses says how many acknowledged writes of each kind are lost.
+func (r *Report) losses() string {
+	text := fmt.Sprintf("%d of %d plain", len(r.Lost), r.Plain)
+	if r.Copied > 0 {
+		text += fmt.Sprintf(", %d of %d after WAIT 1", len(r.LostCopied), r.Copied)
+	}
+	return text + fmt.Sprintf(", %d of %d confirmed by all replicas", len(r.LostConfirmed), r.Confirmed)
+}
+
 func (r *Report) String() string {
-	text := fmt.Sprintf("%d writes acknowledged, %d of them confirmed; %d operations on registers", r.Acknowledged, r.Confirmed, r.Operations)
+	text := fmt.Sprintf("writes lost: %s; %d operations on registers", r.losses(), r.Operations)
 	for _, found := range []struct {
 		many int
 		what string
 	}{
-		{len(r.Lost), "unconfirmed writes lost"}, {len(r.LostConfirmed), "CONFIRMED WRITES LOST"}, {len(r.Twice), "WRITES TWICE"},
+		{len(r.LostConfirmed), "CONFIRMED WRITES LOST"}, {len(r.Twice), "WRITES TWICE"},
 		{len(r.Disordered), "WRITES OUT OF ORDER"}, {len(r.Invented), "REFUSED WRITES THERE"}, {len(r.Illegal), "IMPOSSIBLE HISTORIES"},
 		{len(r.Overlaps), "TIMES TWO PRIMARIES"},
 	} {

@@ -37,11 +37,15 @@ func chaosTime(t *testing.T, otherwise time.Duration) time.Duration {
 func TestRandom(t *testing.T) {
 	seed, length := fromEnv(t, "SEED", 72), chaosTime(t, 20*time.Second)
 	t.Logf("SEED=%d", seed)
-	c := Start(t, Plan{Server: server(t), Primaries: 3, Replicas: 1 + int(seed%2), Timeout: time.Second, Apart: true, Args: []string{"--appendonly", "yes"}})
+	c := Start(t, Plan{Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Args: []string{"--appendonly", "yes"}})
 	script := NewScript(seed)
+	var total Report
 	for began := time.Now(); time.Since(began) < length; {
 		load := c.Load()
 		c.Play(script.Next(len(c.Shards)))
-		load.End().MustHold()
+		r := load.End()
+		r.MustHold()
+		total.addWrites(r)
 	}
+	t.Logf("%d scenes; writes lost: %s", c.loads, total.losses())
 }

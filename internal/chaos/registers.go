@@ -111,7 +111,7 @@ func (r *registers) play(c *client, key string, a action) (result, outcome) {
 	case "GET":
 		commands = append(commands, []string{"INCR", r.fence})
 	}
-	replies, what := c.do(append(commands, r.shard.confirmation())...)
+	replies, what := c.do(append(commands, r.shard.wait(r.shard.c.Replicas))...)
 	if what != done || !r.shard.confirms(replies, len(commands)) {
 		return result{}, what
 	}

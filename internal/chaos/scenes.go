@@ -103,6 +103,20 @@ var Scenes = []Scene{
 		c.Wait(4)
 		c.Heal()
 	}},
+	{"the primary crashes while the network is slow", func(c *Cluster, s *Shard) {
+		old := s.Primary()
+		c.Delay(c.Timeout / 20)
+		c.Wait(1)
+		old.Kill()
+		s.AwaitFailover(old)
+		old.Restart()
+		c.Heal()
+	}},
+	{"answers take as long as anybody waits for them", func(c *Cluster, _ *Shard) {
+		c.Delay(c.Timeout / 2)
+		c.Wait(4)
+		c.Heal()
+	}},
 	{"the replica takes over by request", func(_ *Cluster, s *Shard) { s.Replica().TakeOver("") }},
 	{"the replica takes over by force", func(_ *Cluster, s *Shard) { s.Replica().TakeOver("FORCE") }},
 	{"the replica takes over without a vote", func(_ *Cluster, s *Shard) { s.Replica().TakeOver("TAKEOVER") }},

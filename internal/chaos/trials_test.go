@@ -95,8 +95,8 @@ func TestFailoverTimes(t *testing.T) {
 				slices.Sort(took)
 				c.tell("sorted: %v", took)
 				median, worst := took[len(took)/2], took[len(took)-1]
-				fmt.Printf("| %s | %s | %d | %s | %s | %.2f | %.2f | %d of %d |\n", tr.name, timeout, len(took), median.Round(time.Millisecond), worst.Round(time.Millisecond),
-					median.Seconds()/timeout.Seconds(), worst.Seconds()/timeout.Seconds(), len(r.Lost), r.Acknowledged)
+				fmt.Printf("| %s | %s | %d | %s | %s | %.2f | %.2f | %s |\n", tr.name, timeout, len(took), median.Round(time.Millisecond), worst.Round(time.Millisecond),
+					median.Seconds()/timeout.Seconds(), worst.Seconds()/timeout.Seconds(), r.losses())
 				r.MustHold()
 			})
 		}

@@ -3,6 +3,7 @@ package chaos
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // Isolate cuts nodes from all others and from each other. Clients reach them all the time.
@@ -51,10 +52,30 @@ func (c *Cluster) Lose(percent int) {
 	c.weather(loss{from: all, to: all, percent: percent})
 }
 
+// Delay makes each packet between two nodes take so much longer.
+func (c *Cluster) Delay(by time.Duration) {
+	c.t.Helper()
+	c.tell("the network delays all packets by %s", by)
+	c.needApart()
+	c.endDelay()
+	var err error
+	c.detour, err = newDetour(c.hosts, by)
+	c.must(err)
+}
+
+func (c *Cluster) endDelay() {
+	c.t.Helper()
+	if c.detour != nil {
+		c.must(c.detour.close())
+		c.detour = nil
+	}
+}
+
 // Heal ends everything that is wrong with the network.
 func (c *Cluster) Heal() {
 	c.t.Helper()
 	c.tell("the network is well")
+	c.endDelay()
 	c.losses = nil
 	c.setRules()
 }
@@ -69,10 +90,15 @@ func (c *Cluster) weather(losses ...loss) {
 // setRules replaces the router's rules for this cluster at once.
 func (c *Cluster) setRules() {
 	c.t.Helper()
-	if !c.Apart {
-		c.t.Fatalf("nodes that share the loopback cannot be cut from each other: the plan needs Apart")
-	}
+	c.needApart()
 	c.must(tool(ruleset("chaos_"+strings.ReplaceAll(hostsOf(c.Nodes[:1])[0], ".", "_"), c.losses), "nft", "-f", "-"))
+}
+
+func (c *Cluster) needApart() {
+	c.t.Helper()
+	if !c.Apart {
+		c.t.Fatalf("nodes that share the loopback have no network between them: the plan needs Apart")
+	}
 }
 
 // others are all nodes but these.
