@@ -41,10 +41,11 @@ func TestOldestIsServedFirst(t *testing.T) {
 	})
 }
 
-// TestIdleAfterAWait: the time in which a client waits for a key is none in which it is idle.
+// TestIdleAfterAWait: the time in which a client waits for a key is none in which it is idle. So it is in Redis 7.0, unless
+// its look for idle clients falls between the push and the reply: then the client is closed, and the element is lost.
 func TestIdleAfterAWait(t *testing.T) {
-	forPairs(t, []string{"clusternode>clusternode", "redis>redis"}, func(t *testing.T, p pair) {
-		n := start(t, p.primary, "--timeout", "3")
+	forServers(t, func(t *testing.T, bin testserver.Binary) {
+		n := start(t, bin, "--timeout", "3")
 		c := n.waiting("jobs")
 		time.Sleep(4 * time.Second)
 		n.do("RPUSH", "jobs", "1")
