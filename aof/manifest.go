@@ -104,7 +104,7 @@ func parseSeals(words string) (s Seals) {
 	secret, from, _ := strings.Cut(words, " ")
 	s.Secret, _ = strconv.ParseUint(secret, 16, 64)
 	var err error
-	if s.From, err = strconv.ParseInt(from, 10, 64); err != nil || s.From < 0 {
+	if s.From, err = strconv.ParseInt(from, 10, 64); err != nil || s.From < 0 || s.Secret == 0 {
 		return Seals{}
 	}
 	return s
@@ -178,6 +178,9 @@ func (m *Manifest) Text() []byte {
 		for i := range list {
 			b = list[i].line(b)
 		}
+	}
+	if len(b) == 0 {
+		return []byte("# no files\n") // an empty file counts as damaged, for Redis as well
 	}
 	return b
 }

@@ -53,6 +53,8 @@ func TestManifestErrors(t *testing.T) {
 
 func FuzzManifest(f *testing.F) {
 	f.Add([]byte("file appendonly.aof.2.base.rdb seq 2 type b\nfile x seq 1 type i\n"))
+	f.Add([]byte("#\n"))
+	f.Add([]byte("# seal 0 5\nfile x seq 1 type i\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		m, err := ParseManifest(text)
 		if err != nil {
