@@ -16,6 +16,7 @@ func (m *Machine) announce() {
 	}
 	r.Hostname, r.HumanName = c.AnnounceHostname, c.AnnounceHumanNodename
 	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover, c.ShardName, c.Outer
+	r.Capabilities = ownCapabilities
 	if r != m.self.rec {
 		m.self.rec = r
 		m.dirtyRecord = true

@@ -33,6 +33,7 @@ const meetPause = 100 * time.Millisecond
 type linkEnds struct {
 	up            bool
 	local, remote string
+	boot          Boot // of the peer
 }
 
 // Meet starts a handshake with the node that listens on ip. busPort 0: port + 10000.
@@ -263,7 +264,7 @@ func (m *Machine) sortedMeets() []*meet { return sortedValues(m.meets) }
 // side; local and remote are the IP addresses of its ends, "" if unknown.
 func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote string) {
 	m.at(now)
-	m.ends[id] = linkEnds{true, local, remote}
+	m.ends[id] = linkEnds{true, local, remote, boot}
 	n := m.nodes[id]
 	if n == nil || n == m.self {
 		return

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/binary"
+	"math"
 	"net/netip"
 
 	"clusternode/slots"
@@ -34,6 +35,9 @@ type Record struct {
 
 	// Recalled: who tells of the node knows it from its own nodes.conf, which does not hold everything.
 	Recalled bool
+
+	// Capabilities is empty in records of older releases and in recalled records.
+	Capabilities Capabilities
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -71,6 +75,7 @@ const (
 	tagTrial // TrialOf as an id, TrialOver
 	tagRecalled
 	tagIncomingBitmap
+	tagCapabilities // uvarint
 )
 
 // Append encodes the record:
@@ -130,6 +135,9 @@ func (r *Record) Append(b []byte) []byte {
 	}
 	if r.Recalled {
 		field(tagRecalled, []byte{1})
+	}
+	if r.Capabilities != 0 {
+		field(tagCapabilities, binary.AppendUvarint(nil, uint64(r.Capabilities)))
 	}
 	return b
 }
@@ -260,6 +268,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.WantsReplica = f.byte() != 0
 	case tagRecalled:
 		r.Recalled = f.byte() != 0
+	case tagCapabilities:
+		r.Capabilities = Capabilities(f.uvarint(math.MaxUint64))
 	default:
 		return true
 	}

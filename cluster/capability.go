@@ -1,0 +1,49 @@
+package cluster
+
+// Capabilities is the set of optional bus features that a node supports. It is
+// part of the node's record, so that a cluster can be upgraded one node at a
+// time: a feature is used only with nodes that announce it.
+//
+// Capabilities are not saved in nodes.conf, because a node may be downgraded
+// while this one is stopped. Releases without capabilities relay records byte
+// for byte, so the flags survive them.
+type Capabilities uint64
+
+// The values are part of the bus protocol. Never change or reuse one.
+const (
+	// CapFlags is announced by every release that has capability flags.
+	CapFlags Capabilities = 1 << iota
+)
+
+// ownCapabilities is what this release announces.
+const ownCapabilities = CapFlags
+
+// Has reports whether c includes all of want.
+func (c Capabilities) Has(want Capabilities) bool { return c&want == want }
+
+// Supports reports whether the member with this ID is known to have all of
+// want. It is false while the member is known only from a nodes.conf, and from
+// the moment it reconnects after a restart until its new record arrives. A
+// disconnected member keeps the capabilities that it announced last.
+func (m *Machine) Supports(id string, want Capabilities) bool {
+	n := m.nodes[id]
+	if n == nil {
+		return false
+	}
+	if link := m.ends[id]; link.up && link.boot != n.rec.Version.Boot {
+		return false // the record describes another process, possibly another release
+	}
+	return n.rec.Capabilities.Has(want)
+}
+
+// AllSupport reports whether Supports holds for every member, including failed
+// members and those whose record has not arrived. The result can become false
+// again when a node joins or restarts.
+func (m *Machine) AllSupport(want Capabilities) bool {
+	for id, e := range m.members {
+		if !e.Forgotten && !m.Supports(id, want) {
+			return false
+		}
+	}
+	return true
+}
