@@ -18,6 +18,7 @@ import (
 //
 // What Redis does not have is on the vars line, whose unknown names it skips:
 //
+//	node-format    version of the file format, 1 if absent: see confFormat
 //	node-boot      counter of the life that wrote the file
 //	node-cluster   id of the cluster
 //	node-votes     id:id:epoch,... a primary, who wants its place, and the epoch of an election of which this
@@ -31,6 +32,7 @@ import (
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
+	varFormat  = "node-format"
 	varBoot    = "node-boot"
 	varCluster = "node-cluster"
 	varMembers = "node-members"
@@ -57,6 +59,7 @@ func (m *Machine) conf() []byte {
 	b = strconv.AppendUint(b, m.currentEpoch, 10)
 	b = append(b, " lastVoteEpoch "...)
 	b = strconv.AppendUint(b, m.lastVoteEpoch, 10)
+	b = fmt.Appendf(b, " %s %d", varFormat, confFormat)
 	b = append(b, " "+varBoot+" "...)
 	b = strconv.AppendUint(b, m.boot.Counter, 10)
 	b = append(b, " "+varLease+" "...)

@@ -19,6 +19,9 @@ func ParseConf(text []byte) (*Saved, error) {
 	if len(text) > maxConf {
 		return nil, errors.New("nodes.conf: too long")
 	}
+	if err := checkConfFormat(string(text)); err != nil {
+		return nil, err
+	}
 	s := &Saved{Members: map[string]Membership{}, Versions: map[string]Version{}}
 	seen := map[string]bool{}
 	number := 0

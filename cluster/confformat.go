@@ -1,0 +1,37 @@
+package cluster
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// confFormat is the version of nodes.conf that this release writes, and the
+// newest that it reads. Raise it only for a change that older releases must not
+// ignore: they skip unknown variables and address fields.
+const confFormat = 1
+
+// checkConfFormat refuses a nodes.conf of a newer format. It runs before the
+// file is parsed, so that new syntax is not reported as corruption. A file
+// without a version has format 1.
+func checkConfFormat(text string) error {
+	for line := range strings.Lines(text) {
+		words := strings.Fields(line)
+		if len(words) == 0 || words[0] != "vars" {
+			continue
+		}
+		for i := 1; i+1 < len(words); i += 2 {
+			if words[i] != varFormat {
+				continue
+			}
+			format, err := strconv.ParseUint(words[i+1], 10, 64)
+			if err != nil || format == 0 {
+				return fmt.Errorf("nodes.conf: %s must be an integer of at least 1, not %.60q", varFormat, words[i+1])
+			}
+			if format > confFormat {
+				return fmt.Errorf("nodes.conf has format version %d, but this release reads only up to version %d: start the node with the newer release that wrote the file", format, confFormat)
+			}
+		}
+	}
+	return nil
+}
