@@ -3,6 +3,7 @@ package testserver
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -89,7 +90,8 @@ var buildOurs = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		dir = os.TempDir()
 	}
-	dir = filepath.Join(dir, "clusternode-test")
+	// Each checkout has its own directory, or tests that run at the same time would start each other's binaries.
+	dir = filepath.Join(dir, "clusternode-test", fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(root))))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}

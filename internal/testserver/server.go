@@ -235,6 +235,12 @@ func (s *Server) Stop(within time.Duration) error {
 // Restart starts the ended process again with the same folder, port and directives.
 func (s *Server) Restart() error { return s.run(0) }
 
+// RestartAs is Restart with another executable.
+func (s *Server) RestartAs(bin Binary) error {
+	s.Binary, s.command[len(s.command)-1] = bin, bin.Path
+	return s.run(0)
+}
+
 // RestartAt starts the ended process again with the same folder and directives on another port.
 func (s *Server) RestartAt(port int) error {
 	s.Port, s.Addr = port, net.JoinHostPort(s.host, strconv.Itoa(port))
