@@ -27,6 +27,7 @@ import (
 //	node-past      id,... of the histories that the data has gone through, the last one at the end: see noteHistory
 //	node-lease     for how many ms the answers of this node may give others a lease
 //	node-foreign   1: this replica may still have the data of another shard
+//	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
 //	node-incoming  slots,... that have keys which are not the node's: they come in (move.go) or are being deleted
 //	node-trial     id: this node claims slots of those on trial, which that one gave
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
@@ -41,6 +42,7 @@ const (
 	varLease   = "node-lease"
 	varPast    = "node-past"
 	varForeign = "node-foreign"
+	varStale   = "node-stale"
 
 	varIncoming = "node-incoming"
 	varTrial    = "node-trial"
@@ -76,7 +78,7 @@ func (m *Machine) conf() []byte {
 	for _, flag := range []struct {
 		name string
 		on   bool
-	}{{varWants, m.self.rec.WantsReplica}, {varForeign, m.foreign}} {
+	}{{varWants, m.self.rec.WantsReplica}, {varForeign, m.foreign}, {varStale, m.stale}} {
 		if flag.on {
 			b = fmt.Appendf(b, " %s 1", flag.name)
 		}
@@ -204,6 +206,7 @@ type Saved struct {
 	Past         []uint32           // histories of its data
 	Wants        bool               // the node is a primary that wants a replica
 	Foreign      bool               // its data may be that of another shard
+	Stale        bool               // its data is too old for an automatic failover
 	Votes        []SavedVote
 	Incoming     slots.Set
 	Trial        string // who gave those of Incoming that the node claims
@@ -317,7 +320,7 @@ func parseVersion(text string) (v Version, err error) {
 func (m *Machine) restore(s *Saved) {
 	m.currentEpoch, m.lastVoteEpoch = s.CurrentEpoch, s.LastVote
 	m.boot.Counter = min(s.Boot+1, maxCount)
-	m.cluster, m.foreign = s.Cluster, s.Foreign
+	m.cluster, m.foreign, m.stale = s.Cluster, s.Foreign, s.Stale
 	m.honours = max(m.honours, m.now+s.Lease)
 	m.past = s.Past
 	for _, v := range s.Votes {

@@ -100,6 +100,8 @@ func (s *Saved) parseVars(words []string) error {
 			s.Wants = value == "1"
 		case name == varForeign:
 			s.Foreign = value == "1"
+		case name == varStale:
+			s.Stale = value == "1"
 		case name == varIncoming:
 			s.Incoming, err = parseConfSlots(value)
 		case name == varTrial:

@@ -17,7 +17,7 @@ type Data struct {
 	Next uint32
 	// Loading: the data is not there yet.
 	Loading bool
-	// Silence is for how long a replica has heard nothing of its primary.
+	// Silence is for how long a replica has been without its primary's stream. Handshakes do not count.
 	Silence time.Duration
 	// Synced: the node is a replica that has data of its primary, be it that nothing was
 	// ever written there.
@@ -60,7 +60,10 @@ func (m *Machine) SetData(d Data) {
 		}
 	}
 	m.data = d
-	m.noteHistory(d.Next)
+	if !m.comeback.on { // in a crash loop, unused replication IDs would push out those that have data
+		m.noteHistory(d.Next)
+	}
+	m.trackValidity()
 	m.self.pulse.offset.Store(d.Offset)
 }
 

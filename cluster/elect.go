@@ -119,7 +119,7 @@ func (m *Machine) hindrance(p *node) string {
 		return "cluster-replica-no-failover is set."
 	case !d.Synced:
 		return "This replica never completed a synchronization with its master."
-	case m.cfg.ValidityFactor > 0 && d.Silence > m.cfg.ReplicaPing+time.Duration(m.cfg.ValidityFactor)*m.cfg.NodeTimeout:
+	case m.tooStale():
 		return "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
 	case m.size < 3:
 		return "With fewer than 3 masters no majority is left to vote. Use CLUSTER FAILOVER TAKEOVER."
@@ -301,7 +301,7 @@ func (m *Machine) win() {
 	if p == m.self {
 		m.keepPlace(e.epoch)
 	} else {
-		m.takeOver(p, e.epoch)
+		m.takeOver(p, e.epoch, m.manual.stage == manualForced && !m.manual.paused)
 	}
 }
 
@@ -327,8 +327,12 @@ func (m *Machine) begin(epoch uint64) {
 	m.dirtyState, m.shout = true, true
 }
 
-// takeOver gives this replica the slots of its primary, and tells everybody.
-func (m *Machine) takeOver(p *node, epoch uint64) {
+// takeOver gives this replica the slots of its primary, and tells everybody. A forced promotion (FORCE or TAKEOVER)
+// does not wait for the lease of the old primary to expire.
+func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
+	if m.self.rec.Forced = forced; forced {
+		m.stepsBack = 0
+	}
 	m.election, m.manual, m.deposed, m.deposedBy = election{}, manual{}, p.id, epoch
 	m.self.rec.Primary = ""
 	m.wantReplica(true)

@@ -31,9 +31,13 @@ const (
 	stepResume                         // go on, I gave up
 )
 
+// takeOnShutdown marks the stepTake of a primary that shuts down, which cluster-replica-no-failover declines. The request of
+// a restarted primary cannot be declined, because the replica would lose its newer data.
+const takeOnShutdown = 1
+
 type handoverMessage struct {
 	step    handoverStep
-	attempt uint64   // of the replica, but with stepTake: writes go on between two attempts
+	attempt uint64   // of the replica: writes go on between two attempts. With stepTake it is takeOnShutdown or 0
 	end     Position // with stepPaused: what the replica has to have
 }
 
@@ -109,8 +113,8 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 	switch mode {
 	case FailoverTakeover:
 		m.logf(LogNotice, "Taking over the master (user request).")
-		m.stepsBack, m.hasty = m.now+max(m.cfg.lease(), p.promise), m.now < p.leads+m.cfg.lease() // nobody can say that the other one has stopped
-		m.takeOver(p, min(m.currentEpoch+1, maxEpoch))
+		m.elected, m.mandate = m.now, m.cfg.lease() // the command stands in for the votes
+		m.takeOver(p, min(m.currentEpoch+1, maxEpoch), true)
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request.")
 		m.manual = manual{stage: manualForced, until: m.now + handoverTimeout}
@@ -159,9 +163,19 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	}
 	if best != nil {
 		m.logf(LogNotice, "Asking replica %s to take over", best.label())
-		m.tellHandover(best, handoverMessage{step: stepTake})
+		m.successor = best.id
+		m.tellHandover(best, handoverMessage{step: stepTake, attempt: takeOnShutdown})
 	}
 	return best != nil
+}
+
+// ContinueHandOver asks another replica if the one that HandOver picked has set cluster-replica-no-failover. It reports
+// whether a replica has taken over or still may.
+func (m *Machine) ContinueHandOver(now time.Duration) bool {
+	if n := m.nodes[m.successor]; !m.self.primary() || n != nil && !n.rec.NoFailover {
+		return true
+	}
+	return m.HandOver(now)
 }
 
 func (m *Machine) tellHandover(to *node, h handoverMessage) {
@@ -174,6 +188,9 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 	switch held := m.yielding.to[from.id]; {
 	case its && held != nil && h.attempt < held.attempt: // it was overtaken
 	case h.step == stepPause && held != nil && h.attempt == held.attempt: // or repeated
+	case h.step == stepTake && mine && h.attempt == takeOnShutdown && m.cfg.ReplicaNoFailover:
+		m.logf(LogNotice, "Not taking over from the master that shuts down: cluster-replica-no-failover is set.")
+		m.shout = true // the primary has an outdated record of this node
 	case h.step == stepTake && mine:
 		if m.manual.stage == manualNone && !from.fail {
 			m.logf(LogNotice, "Manual failover requested by the master.")

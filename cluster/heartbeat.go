@@ -148,7 +148,7 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || !m.sameVoters(its) {
 		return false
 	}
-	if p := m.nodes[n.heirOf]; p != nil && p.primary() && m.now < m.leaseGiven(n.heirTold) {
+	if p := m.nodes[n.heirOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.heirTold) {
 		return false
 	}
 	n.toldClear = m.now

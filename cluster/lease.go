@@ -31,6 +31,9 @@ import (
 // gone, another replica can be elected, or the primary itself, which then stands for its own
 // place (tickOwnPlace). This is how Paxos chooses one value after another: a vote accepts the
 // holder of a place, the epoch is the ballot (L. Lamport, "Paxos Made Simple", 2001).
+//
+// CLUSTER FAILOVER FORCE and TAKEOVER override the lease. The new primary serves at once, and
+// the old one may serve too until it learns of the failover or its lease expires.
 
 // leaseShare is the part of T for which a majority's answers hold.
 const leaseShare = 0.9

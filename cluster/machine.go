@@ -55,6 +55,9 @@ type Machine struct {
 	comeback comeback
 	mayNot   string // why this replica cannot be elected, as the log heard last
 
+	stale     bool   // this replica's data is too old for an automatic failover, see validity.go
+	successor string // the replica that HandOver asked
+
 	lease     time.Duration   // until then this node may serve its slots, see lease.go
 	elected   time.Duration   // when it asked for the votes that made it a primary; 0: never
 	mandate   time.Duration   // for how long they count
@@ -145,6 +148,10 @@ func (m *Machine) Configure(now time.Duration, cfg Config) {
 	}
 	m.cfg = cfg
 	m.announce()
+	m.shout = m.shout || m.dirtyRecord // the new record is sent before CONFIG SET replies
+	if !m.self.primary() && m.election.start != 0 {
+		m.tickElection() // votes in flight must not elect a replica that may no longer stand
+	}
 	m.dirtyState, m.dirtyView = true, true
 }
 

@@ -24,6 +24,7 @@ type Record struct {
 	Claims                 slots.Set // of a primary
 	NoFailover             bool      // cluster-replica-no-failover
 	WantsReplica           bool      // of a primary: see migrate.go
+	Forced                 bool      // its last promotion was a CLUSTER FAILOVER FORCE or TAKEOVER: see lease.go
 
 	// Outer is where clients of further listeners find the node; Port 0: there is none.
 	Outer [MaxListeners]slots.Endpoint
@@ -76,6 +77,7 @@ const (
 	tagRecalled
 	tagIncomingBitmap
 	tagCapabilities // uvarint
+	tagForced
 )
 
 // Append encodes the record:
@@ -121,6 +123,9 @@ func (r *Record) Append(b []byte) []byte {
 	set(tagRanges, tagBitmap, &r.Claims)
 	if r.NoFailover {
 		field(tagNoFailover, []byte{1})
+	}
+	if r.Forced {
+		field(tagForced, []byte{1})
 	}
 	field(tagShardName, []byte(r.ShardName))
 	if r.WantsReplica {
@@ -262,6 +267,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		return validHumanName(r.ShardName)
 	case tagOuter:
 		return parseEndpoints(f, r.Outer[:])
+	case tagForced:
+		r.Forced = f.byte() != 0
 	case tagNoFailover:
 		r.NoFailover = f.byte() != 0
 	case tagWantsReplica:

@@ -51,6 +51,7 @@ func (m *Machine) tickComeback() {
 		m.logf(LogWarning, "No replica has taken over: going on with the data that is here")
 	}
 	m.comeback = comeback{}
+	m.noteHistory(m.data.Next)
 	m.dirtyState = true
 }
 

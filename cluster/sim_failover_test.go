@@ -68,7 +68,7 @@ func (s *sim) checkLeases() {
 			if n.m.bound[first] != n.m.self || held != nil && held.Has(first) {
 				continue
 			}
-			if o := holder[g]; o != nil {
+			if o := holder[g]; o != nil && !s.leaseOverridden(first) {
 				s.fatalf("nodes %d and %d both serve slot %d", o.i, n.i, first)
 			}
 			holder[g] = n
@@ -399,7 +399,7 @@ func TestOnePrimaryHandsOver(t *testing.T) {
 		s.until(10*time.Second, "the failover", func() bool { return serves(next) })
 		for range 2000 {
 			s.run(10 * time.Millisecond)
-			require.False(t, serves(old) && serves(next), "mode %d at %v", mode, s.now)
+			require.False(t, serves(old) && serves(next) && !s.leaseOverridden(0), "mode %d at %v", mode, s.now)
 		}
 		clear(s.mute)
 		s.until(10*time.Second, "all agree", func() bool { return s.converged() && s.allOK() })

@@ -35,6 +35,7 @@ type sim struct {
 	copies       *copies                        // nil: no slots have moved
 	owned        map[string]*[slotGroups]uint32 // by cluster: the history of the data, see checkLeases
 	epochs       map[string]uint64              // greatest configEpoch that each id announced
+	forced       []forcedPromotion
 }
 
 // recordKey names what must have one content for ever.
@@ -225,6 +226,7 @@ func (s *sim) call(n *simNode, f func(m *Machine)) {
 
 // ready executes a Ready. A fragile node may crash before or after it is saved.
 func (s *sim) ready(n *simNode) {
+	s.noteForced(n)
 	r := n.m.Ready()
 	if s.breaks() {
 		s.crash(n.i)

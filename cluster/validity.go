@@ -1,0 +1,31 @@
+package cluster
+
+// exceedsValidity reports whether this replica has been without its primary's stream for longer than
+// cluster-replica-validity-factor allows. As in Redis, the node timeout that it takes to detect the failure does not count.
+func (m *Machine) exceedsValidity() bool {
+	c := &m.cfg
+	limit := float64(c.ReplicaPing) + (float64(c.ValidityFactor)+1)*float64(c.NodeTimeout) // may overflow a Duration
+	return c.ValidityFactor > 0 && float64(m.data.Silence) > limit
+}
+
+// trackValidity records in nodes.conf that the replica's data is too old, so that a restart does not make it electable.
+func (m *Machine) trackValidity() {
+	stale := m.stale
+	switch {
+	case m.self.primary():
+		stale = false
+	case m.data.Synced && m.exceedsValidity():
+		stale = true
+	case m.data.FromPrimary:
+		stale = false
+	}
+	if stale != m.stale {
+		m.stale = stale
+		m.save(false)
+	}
+}
+
+// tooStale reports whether the age of this replica's data rules out an automatic failover.
+func (m *Machine) tooStale() bool {
+	return m.exceedsValidity() || m.stale && m.cfg.ValidityFactor > 0
+}
