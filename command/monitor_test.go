@@ -21,11 +21,20 @@ func TestRedact(t *testing.T) {
 		{"CONFIG SET requirepass secret maxmemory 1", "CONFIG SET requirepass (redacted) maxmemory 1"},
 		{"CONFIG SET maxmemory 1 MASTERAUTH secret", "CONFIG SET maxmemory 1 MASTERAUTH (redacted)"},
 		{"CONFIG SET nosuch secret", "CONFIG SET nosuch secret"},
+		{"HELLO 2 SETNAME auth AUTH user pw", "HELLO 2 SETNAME auth AUTH (redacted) (redacted)"},
+		{"HELLO AUTH user pw", "HELLO AUTH (redacted) (redacted)"},
+		{"HELLO 2 SETNAME AUTH user pw", "HELLO 2 SETNAME AUTH (redacted) (redacted)"},
+		{"MIGRATE auth 1 auth 0 9 AUTH pw COPY", "MIGRATE auth 1 auth 0 9 AUTH (redacted) COPY"},
+		{"MIGRATE h 1  0 9 AUTH2 keys pw KEYS auth k", "MIGRATE h 1  0 9 AUTH2 (redacted) (redacted) KEYS auth k"},
+		{"MIGRATE h 1 k 0 9 AUTH user pw", "MIGRATE h 1 k 0 9 AUTH (redacted) (redacted)"},
+		{"MIGRATE h 1 k 0 AUTH pw", "MIGRATE h 1 k 0 AUTH (redacted)"},
+		{"CONFIG SET requirpass pw", "CONFIG SET requirpass (redacted)"},
+		{"CONFIG SET save requirepass pw", "CONFIG SET save requirepass (redacted)"},
 		{"CONFIG GET requirepass", "CONFIG GET requirepass"},
 		{"SET auth secret", "SET auth secret"},
 	} {
 		var args [][]byte
-		for _, a := range strings.Fields(c.args) {
+		for _, a := range strings.Split(c.args, " ") {
 			args = append(args, []byte(a))
 		}
 		spec, _ := table.Resolve(args)

@@ -10,6 +10,7 @@ import (
 	"sort"
 	"strings"
 
+	"clusternode/internal/safetext"
 	"clusternode/resp"
 )
 
@@ -29,14 +30,14 @@ type FileError struct {
 	Reason    string
 }
 
-// Error is the block that Redis prints, and one line more.
+// Error is the block that Redis prints, and one line more. Passwords are left out.
 func (e *FileError) Error() string {
 	s := fmt.Sprintf("\n*** FATAL CONFIG FILE ERROR (Redis %s) ***\nReading the configuration file, at line %d\n>>> '%s'\n%s\nFound in: %s",
-		Version, e.Line, e.Text, e.Reason, e.Source)
+		Version, e.Line, redactLine(e.Text), e.Reason, e.Source)
 	if e.Directive != "" {
-		s += ", directive '" + e.Directive + "'"
+		s += ", directive '" + redactLine(e.Directive) + "'"
 	}
-	return s
+	return safetext.Lines(s)
 }
 
 // maxIncludeDepth bounds files that include files.
@@ -226,7 +227,7 @@ func (l *loader) other(name string, words []string, o origin) error {
 		if len(words) != 2 {
 			return wording("Module config specified without value")
 		}
-		l.warnings = append(l.warnings, fmt.Sprintf("The directive '%s' has no effect: %s", name, modules))
+		l.warnings = append(l.warnings, fmt.Sprintf("The directive '%s' has no effect: %s", redactLine(name), modules))
 		return nil
 	case name == "sentinel":
 		if len(words) > 1 {

@@ -162,6 +162,9 @@ func TestOracleErrorBlocks(t *testing.T) {
 				require.True(t, ok, "%q %q: %s", text, args, out)
 				_, oursText, _ := strings.Cut(err.Error(), "Reading the configuration file, ")
 				oursText, _, _ = strings.Cut(oursText, "\nFound in: ")
+				if strings.HasPrefix(text, "requirepass") { // Redis prints the password.
+					theirs = strings.Replace(theirs, text, "requirepass (redacted)", 1)
+				}
 				require.Equal(t, strings.TrimSpace(theirs), oursText, "%q %q", text, args)
 			}
 		}

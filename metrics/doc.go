@@ -27,6 +27,9 @@
 // AsGauge for a counter that it calls a gauge, Times for seconds that INFO has
 // in microseconds.
 //
+// Text values, row names and labels may come from clients and are escaped on
+// output. If several rows have the same labels, Prometheus gets the first.
+//
 // # Who owns what
 //
 // A Registry is constant. A source belongs to the one call that made it; the

@@ -1,6 +1,12 @@
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"clusternode/internal/safetext"
+)
 
 // Family is a figure that exists once per something.
 type Family[S any] struct {
@@ -42,17 +48,20 @@ func (f *Family[S]) register(b *book) {
 	}
 }
 
+// rowName replaces the characters that Redis replaces in the name of an INFO line.
+var rowName = strings.NewReplacer("#", "_", ":", "_", "\r", "_", "\n", "_")
+
 func (f *Family[S]) info(b []byte, src S) []byte {
 	f.Rows(src, func(r *Row) {
 		if r.Name == "" {
 			return
 		}
-		b = append(b, r.Name...)
+		b = append(b, safetext.Line(rowName.Replace(r.Name))...)
 		for i := range r.Fields {
 			b = append(b, ":,"[min(i, 1)])
 			b = append(b, r.Fields[i].Name...)
 			b = append(b, '=')
-			b = r.Fields[i].Value.Append(b)
+			b = r.Fields[i].Value.appendField(b)
 		}
 		b = append(b, "\r\n"...)
 	})
@@ -63,12 +72,24 @@ func (f *Family[S]) collect(src S, out chan<- prometheus.Metric) {
 	if len(f.Series) == 0 {
 		return
 	}
+	seen := map[string]bool{}
 	f.Rows(src, func(r *Row) {
 		if r.Labels == nil {
 			return
 		}
+		// Invalid UTF-8 or a repeated label set would fail the whole scrape.
+		row := *r
+		row.Labels = make([]string, len(r.Labels))
+		for i, label := range r.Labels {
+			row.Labels[i] = safetext.Line(label)
+		}
+		id := strings.Join(row.Labels, "\n")
+		if seen[id] {
+			return
+		}
+		seen[id] = true
 		for i := range f.Series {
-			f.sample(&f.Series[i], f.descs[i], r, out)
+			f.sample(&f.Series[i], f.descs[i], &row, out)
 		}
 	})
 }

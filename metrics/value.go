@@ -1,6 +1,11 @@
 package metrics
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+
+	"clusternode/internal/safetext"
+)
 
 // Value is what a figure is at one moment. It has a form for INFO and, unless
 // it is a text, a number for Prometheus.
@@ -63,7 +68,17 @@ func (v Value) Append(b []byte) []byte {
 	case percent:
 		return append(strconv.AppendFloat(b, v.f, 'f', 2, 64), '%')
 	}
-	return append(b, v.s...)
+	// Clients parse a value that has both separators as a list of fields.
+	if strings.Contains(v.s, ",") && strings.Contains(v.s, "=") {
+		return append(b, safetext.Field(v.s)...)
+	}
+	return append(b, safetext.Line(v.s)...)
+}
+
+// appendField appends the value as one field of a row.
+func (v Value) appendField(b []byte) []byte {
+	v.s = safetext.Field(v.s)
+	return v.Append(b)
 }
 
 // Number is the value for Prometheus; a text is 0.

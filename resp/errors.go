@@ -3,6 +3,8 @@ package resp
 import (
 	"bytes"
 	"strings"
+
+	"clusternode/internal/safetext"
 )
 
 // Error replies, without the leading '-'. Every text that more than one place
@@ -70,7 +72,7 @@ func UnknownCommand(args [][]byte) string {
 		b.WriteString("' ")
 		quoted += len(a) + 3
 	}
-	return b.String()
+	return safetext.HideArguments(b.String()) // Clients log their errors.
 }
 
 // UnknownSubcommand is the reply to a subcommand that its container lacks.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"clusternode/aof"
+	"clusternode/internal/safetext"
 )
 
 const checkAOFUsage = `Usage: clusternode check-aof [--fix] [--truncate-to-timestamp SECONDS] FILE|MANIFEST
@@ -70,7 +71,9 @@ func (c *logCheck) flags() *flag.FlagSet {
 	return f
 }
 
-func (c *logCheck) say(format string, args ...any) { fmt.Fprintf(c.out, format+"\n", args...) }
+func (c *logCheck) say(format string, args ...any) {
+	fmt.Fprintln(c.out, safetext.Line(fmt.Sprintf(format, args...)))
+}
 
 // fail says why something is not good.
 func (c *logCheck) fail(format string, args ...any) (good bool) {

@@ -153,9 +153,8 @@ func (c *logCheck) cutLate(l logFile, size int64) (good bool) {
 	case size == 0:
 		return c.fail("AOF %s has nothing before timestamp %d, aborting...", l.path, c.until)
 	case !l.last:
-		return c.fail("Failed to truncate AOF %s to timestamp %d to offset %d because it is not the last file.\n"+
-			"If you insist, please delete all files after this file according to the manifest file and delete the corresponding records in manifest file manually. Then re-run clusternode check-aof.",
-			l.path, c.until, size)
+		c.say("Failed to truncate AOF %s to timestamp %d to offset %d because it is not the last file.", l.path, c.until, size)
+		return c.fail("If you insist, please delete all files after this file according to the manifest file and delete the corresponding records in manifest file manually. Then re-run clusternode check-aof.")
 	}
 	if err := cut(l.path, size); err != nil {
 		return c.fail("Failed to truncate AOF %s to timestamp %d: %v", l.name, c.until, err)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/arena"
+	"clusternode/internal/safetext"
 	"clusternode/object"
 	"clusternode/rdb"
 )
@@ -98,7 +98,7 @@ func (c *fileCheck) run(name string) bool {
 
 // say prints a line with the offset.
 func (c *fileCheck) say(format string, args ...any) {
-	fmt.Fprintf(c.out, "[offset %d] %s\n", c.in.Offset(), fmt.Sprintf(format, args...))
+	fmt.Fprintf(c.out, "[offset %d] %s\n", c.in.Offset(), safetext.Line(fmt.Sprintf(format, args...)))
 }
 
 // item reads an item of the file.
@@ -181,7 +181,7 @@ func (c *fileCheck) failed(err error) {
 	}
 	fmt.Fprintf(c.out, "[additional info] While doing: %s\n", c.doing)
 	if c.key != nil {
-		fmt.Fprintf(c.out, "[additional info] Reading key '%s'\n", bytes.ToValidUTF8(c.key, []byte("?")))
+		fmt.Fprintf(c.out, "[additional info] Reading key '%s'\n", safetext.Line(string(c.key)))
 		form, name := c.in.Form()
 		fmt.Fprintf(c.out, "[additional info] Reading type %d (%s)\n", form, name)
 	}

@@ -4,16 +4,33 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"clusternode/cli"
+	"clusternode/internal/daemon"
+	"clusternode/internal/safetext"
 )
 
 // runCluster is the verb cluster; it returns the exit status. The first signal lets it bring what is under way to a good end, the second one
 // ends it at once.
 func runCluster(args []string) int {
+	if title, secret := titleWithoutPasswords(os.Args); secret {
+		_ = daemon.SetTitle(title) // Not every system supports it.
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	return cli.Run(ctx, args, cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv})
+}
+
+// titleWithoutPasswords cuts off a command line after the first word that may introduce a password, so that ps does
+// not show it. It reports whether there is such a word.
+func titleWithoutPasswords(args []string) (title string, secret bool) {
+	for i := 1; i < len(args); i++ {
+		if name, _, _ := strings.Cut(args[i], "="); strings.TrimLeft(name, "-") == "a" || safetext.SuggestsSecret(name) {
+			return strings.Join(args[:i], " ") + " " + name + " " + safetext.Redacted, true
+		}
+	}
+	return "", false
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/safetext"
 )
 
 // defaultPort is where a node serves that is told nothing.
@@ -31,6 +33,6 @@ func runHealth(args []string, stderr io.Writer) int {
 	if err == nil || strings.HasPrefix(err.Error(), "NOAUTH ") || strings.HasPrefix(err.Error(), "MASTERDOWN ") {
 		return 0
 	}
-	fmt.Fprintf(stderr, "clusternode health: port %d: %v\n", port, err)
+	fmt.Fprintf(stderr, "clusternode health: port %d: %s\n", port, safetext.Line(err.Error()))
 	return 1
 }

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/safetext"
 )
 
 // Options of a Logger.
@@ -94,12 +96,20 @@ func (l *Logger) Notice(format string, args ...any) { l.Log(Notice, format, args
 // Warning writes a line that must not be missed.
 func (l *Logger) Warning(format string, args ...any) { l.Log(Warning, format, args...) }
 
-// Log writes a line of the given level.
+// maxMessage bounds a message, which may quote a key or a reply of any length.
+const maxMessage = 8 << 10
+
+// Log writes a line of the given level. The arguments may come from clients and
+// peers: control characters are escaped and echoed passwords are removed.
 func (l *Logger) Log(level Level, format string, args ...any) {
 	if !l.Enabled(level) {
 		return
 	}
 	text := strings.TrimRight(fmt.Sprintf(format, args...), "\n")
+	if len(text) > maxMessage {
+		text = text[:maxMessage] + "..."
+	}
+	text = safetext.HideCredentials(text)
 	now := l.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,7 +119,7 @@ func (l *Logger) Log(level Level, format string, args ...any) {
 		l.writeText(now, level, text)
 	}
 	if l.sys != nil {
-		sendSyslog(l.sys, level, l.withPrefix(text))
+		sendSyslog(l.sys, level, l.withPrefix(safetext.Line(text)))
 	}
 }
 
@@ -138,7 +148,7 @@ func (l *Logger) writeText(now time.Time, level Level, text string) {
 	b := fmt.Appendf(l.buf[:0], "%d:%c ", l.pid, l.role.Load())
 	b = now.AppendFormat(b, "02 Jan 2006 15:04:05.000")
 	b = append(b, ' ', levels[level].mark, ' ')
-	b = append(b, l.withPrefix(text)...)
+	b = append(b, l.withPrefix(safetext.Line(text))...)
 	b = append(b, '\n')
 	l.write(b)
 	if cap(b) <= 4096 {
@@ -147,7 +157,7 @@ func (l *Logger) writeText(now time.Time, level Level, text string) {
 }
 
 func (l *Logger) writeJSON(now time.Time, level Level, text string) {
-	h := slog.NewJSONHandler(writerFunc(l.write), &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: levelName})
+	h := slog.NewJSONHandler(safetext.NewWriter(writerFunc(l.write)), &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: levelName})
 	r := slog.NewRecord(now, levels[level].slog, text, 0)
 	r.AddAttrs(slog.Int("pid", l.pid), slog.String("role", string(rune(l.role.Load()))))
 	if l.prefix != "" {

@@ -1,0 +1,31 @@
+package config
+
+import (
+	"regexp"
+	"strings"
+
+	"clusternode/internal/safetext"
+)
+
+var (
+	// directiveName matches the first word of a line. It also matches a later option, which a command line such as
+	// "--port --requirepass x" puts on the same line.
+	directiveName = regexp.MustCompile(`(?:^\W*|[\s"]--?)([\w.-]+)["']?`)
+	// passwordRule matches a user or sentinel line up to its first password or password hash.
+	passwordRule = regexp.MustCompile(`(?i)^\W*(?:user\b.*?[\s"'][<>#!]|sentinel\W+\S*pass\S*\s)`)
+)
+
+// redactLine cuts off a configuration line where a password may start. The line may be malformed in any way.
+func redactLine(line string) string {
+	if head := passwordRule.FindString(line); head != "" {
+		return head + safetext.Redacted
+	}
+	for _, at := range directiveName.FindAllStringSubmatchIndex(line, -1) {
+		name := strings.ToLower(line[at[2]:at[3]])
+		d := byName[name]
+		if end := at[1]; end < len(line) && (d != nil && d.Sensitive() || d == nil && safetext.SuggestsSecret(name)) {
+			return line[:end+1] + safetext.Redacted
+		}
+	}
+	return line
+}

@@ -1,0 +1,28 @@
+package safetext
+
+import "regexp"
+
+// Redacted replaces a secret, as in Redis' SLOWLOG and MONITOR.
+const Redacted = "(redacted)"
+
+var (
+	// Redis before 7.0 quotes with backticks.
+	echoedArguments = regexp.MustCompile("(unknown command ['`](?i:auth|hello|migrate|config|acl|sentinel)['`], with args beginning with: ).+")
+	urlUserinfo     = regexp.MustCompile(`://\S*@`)
+	secretName      = regexp.MustCompile(`(?i)pass|auth|secret`)
+)
+
+// HideCredentials removes passwords from an error message. They appear in URLs, and in the reply of a server on which
+// a command that takes a password is renamed or missing: "unknown command" repeats the arguments.
+func HideCredentials(message string) string {
+	return urlUserinfo.ReplaceAllString(HideArguments(message), "://"+Redacted+"@")
+}
+
+// HideArguments is the part of HideCredentials that concerns the "unknown command" reply.
+func HideArguments(reply string) string {
+	return echoedArguments.ReplaceAllString(reply, "${1}"+Redacted)
+}
+
+// SuggestsSecret reports whether an unknown setting probably holds a password, because it is a misspelled requirepass,
+// for example.
+func SuggestsSecret(name string) bool { return secretName.MatchString(name) }
