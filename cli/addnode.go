@@ -110,6 +110,9 @@ func copyFunctions(from, to *node) error {
 		if v, err = to.conn.do("FUNCTION", "RESTORE", dump, "REPLACE"); err == nil && v.Str == "OK" {
 			return nil
 		}
+		if err == nil {
+			err = fmt.Errorf("%s: unexpected reply to FUNCTION RESTORE: %s", to.addr, v)
+		}
 	}
 	return fmt.Errorf("the functions of %s could not be copied: %w", from.addr, err)
 }

@@ -33,12 +33,16 @@ also starts with one of the files as its dump.rdb.`,
 // indexName is the file that is written last.
 const indexName = "backup.json"
 
+// indexVersion is the format version of backup.json. Raise it when an older restore would misread the backup.
+const indexVersion = 1
+
 // backupIndex is what backup.json has, and what backup prints as JSON.
 type backupIndex struct {
-	Time  time.Time    `json:"time"`
-	Keys  int          `json:"keys"`
-	Files []backupFile `json:"files"`
-	Nodes []nodeReport `json:"nodes"`
+	Version int          `json:"version"`
+	Time    time.Time    `json:"time"`
+	Keys    int          `json:"keys"`
+	Files   []backupFile `json:"files"`
+	Nodes   []nodeReport `json:"nodes"`
 }
 
 // backupFile is the file of one shard.
@@ -106,7 +110,7 @@ func makeEmptyFolder(f vfs.FS, dir string) error {
 
 // backup writes the files of all shards at once, so that they are of nearly the same moment.
 func (s *session) backup(v *view) (*backupIndex, error) {
-	index := &backupIndex{Time: time.Now().UTC().Truncate(time.Second), Nodes: v.report()}
+	index := &backupIndex{Version: indexVersion, Time: time.Now().UTC().Truncate(time.Second), Nodes: v.report()}
 	var shards []*node
 	keys := 0
 	for _, n := range v.primaries() {

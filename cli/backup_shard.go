@@ -109,10 +109,10 @@ func (s *session) requestData(addr string, f *backupFile) (payload *replication.
 		return nil, nil, err
 	}
 	stop := context.AfterFunc(s.ctx, c.close)
-	done = func() { stop(); c.close() }
+	release := func() { stop(); c.close() }
 	defer func() {
 		if err != nil {
-			done()
+			release()
 		}
 	}()
 	if _, err := c.do("REPLCONF", "rdb-only", "1"); err != nil && !errors.As(err, new(*replyError)) { // Redis before 7.0 does not know it
@@ -130,7 +130,7 @@ func (s *session) requestData(addr string, f *backupFile) (payload *replication.
 		return nil, nil, fmt.Errorf("%s does not send its data: %w", addr, err)
 	}
 	f.History, f.Offset = answer.ID, answer.Offset
-	return payload, done, nil
+	return payload, release, nil
 }
 
 // save copies a dump file and reads it on the way, so that what is on the disk is whole.

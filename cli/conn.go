@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"clusternode/internal/safetext"
 	"clusternode/resp"
 )
 
@@ -153,6 +154,9 @@ func (c *conn) send(limit time.Duration, commands []byte, count int) (replies []
 		v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
 		if err != nil {
 			return replies, unreachable(c.addr, err)
+		}
+		if v.IsError() {
+			v.Str = safetext.Line(safetext.HideArguments(v.Str))
 		}
 		replies = append(replies, v)
 	}

@@ -47,9 +47,11 @@ func runDelNode(s *session) (any, error) {
 		case <-time.After(clientsLearn):
 		}
 		v.close() // roles have changed: who has lost all slots may follow who has them now
-		if v, err = s.look(s.args[0]); err != nil {
-			return nil, err
+		drained, err := s.look(s.args[0])
+		if err != nil {
+			return nil, fmt.Errorf("%s was drained but is still in the cluster: %w", n.addr, err)
 		}
+		v = drained
 		if n, err = v.find(n.ID); err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@
 //
 // backup asks each shard for its data as a replica does (backup_shard.go) and passes the bytes on to a file. restore reads files
 // and sends payloads for RESTORE that have the bytes of the file, too; only what a node does not know in that form is taken apart and
-// written anew (restore_form.go).
+// written anew (restore_form.go). Before it connects, restore verifies the files against backup.json (restore_verify.go).
 //
 // # Exit statuses
 //

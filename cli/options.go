@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"clusternode/internal/safetext"
 )
 
 // options are all that verbs take; each verb names those that it reads.
@@ -201,11 +203,15 @@ func parseArgs(args []string, o *options) (words []string, used []*option, err e
 		}
 		name, value, joined := strings.Cut(name, "=")
 		p := findOption(name)
+		shown := args[i]
+		if joined && (p == nil || safetext.SuggestsSecret(name)) {
+			shown = strings.TrimSuffix(shown, "="+value) // The value may be a password.
+		}
 		switch {
 		case p == nil:
-			return nil, nil, usagef("there is no option %s", args[i])
+			return nil, nil, usagef("there is no option %s", shown)
 		case p.arg == "" && joined:
-			return nil, nil, usagef("%s takes no value", args[i])
+			return nil, nil, usagef("%s takes no value", shown)
 		case p.arg != "" && !joined:
 			if i++; i == len(args) {
 				return nil, nil, usagef("%s needs a value: %s", args[i-1], p.spelling())

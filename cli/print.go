@@ -7,12 +7,15 @@ import (
 	"os"
 	"strings"
 	"text/tabwriter"
+
+	"clusternode/internal/safetext"
 )
 
 // printer writes for people: to standard output what happens and what is wrong with the cluster, to standard error questions and why a run has
 // failed. With --json standard output has one object and nothing else, with --quiet nothing that is well is printed.
 type printer struct {
-	out, err io.Writer
+	out, err io.Writer // both escape control characters, because most text comes from nodes
+	raw      io.Writer // standard output, for our own terminal control sequences
 	json     bool
 	quiet    bool
 	terminal bool // colours, and progress that overwrites itself
@@ -20,7 +23,10 @@ type printer struct {
 }
 
 func newPrinter(std Streams, o options) *printer {
-	return &printer{out: std.Out, err: std.Err, json: o.json, quiet: o.quiet || o.json, terminal: isTerminal(std.Out) && std.Getenv("NO_COLOR") == "" && std.Getenv("TERM") != "dumb"}
+	return &printer{
+		out: safetext.NewWriter(std.Out), err: safetext.NewWriter(std.Err), raw: std.Out,
+		json: o.json, quiet: o.quiet || o.json, terminal: isTerminal(std.Out) && std.Getenv("NO_COLOR") == "" && std.Getenv("TERM") != "dumb",
+	}
 }
 
 func isTerminal(w io.Writer) bool {
@@ -53,13 +59,15 @@ func (p *printer) sayf(format string, args ...any) {
 
 // okf prints a line about something that is well.
 func (p *printer) okf(format string, args ...any) {
-	p.sayf("%s %s", p.coloured(green, "[OK]"), fmt.Sprintf(format, args...))
+	if !p.quiet {
+		fmt.Fprintln(p.raw, p.coloured(green, "[OK]"), safetext.Lines(fmt.Sprintf(format, args...)))
+	}
 }
 
 // problem prints a line about something that is not.
 func (p *printer) problem(text string) {
 	if !p.json {
-		fmt.Fprintln(p.out, p.coloured(red, "[ERR]"), text)
+		fmt.Fprintln(p.raw, p.coloured(red, "[ERR]"), safetext.Lines(text))
 	}
 }
 
@@ -102,7 +110,7 @@ func (p *printer) result(result any, err error) {
 		if result == nil {
 			result = map[string]bool{"ok": err == nil}
 			if err != nil {
-				result = map[string]string{"error": err.Error()}
+				result = map[string]string{"error": safetext.HideCredentials(err.Error())}
 			}
 		}
 		e := json.NewEncoder(p.out)
@@ -112,6 +120,6 @@ func (p *printer) result(result any, err error) {
 		}
 	}
 	if err != nil {
-		fmt.Fprintf(p.err, "clusternode cluster: %v\n", err)
+		fmt.Fprintf(p.err, "clusternode cluster: %s\n", safetext.HideCredentials(err.Error()))
 	}
 }

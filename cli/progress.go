@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"clusternode/internal/safetext"
 )
 
 // progress tells how far long work is, with its rate and the time left. On a terminal one line is written over and over, elsewhere a line comes
@@ -44,7 +46,7 @@ func (p *progress) add(keys int, doing string) {
 	p.shown = now
 	text := doing + ": " + progressText(p.done, p.total, now.Sub(p.began))
 	if p.out.terminal {
-		fmt.Fprint(p.out.out, "\r\x1b[K", text)
+		fmt.Fprint(p.out.raw, "\r\x1b[K", safetext.Line(text))
 		return
 	}
 	p.out.sayf("%s", text)
@@ -53,7 +55,7 @@ func (p *progress) add(keys int, doing string) {
 // end clears the line.
 func (p *progress) end() {
 	if p.out.terminal && !p.out.quiet {
-		fmt.Fprint(p.out.out, "\r\x1b[K")
+		fmt.Fprint(p.out.raw, "\r\x1b[K")
 	}
 }
 

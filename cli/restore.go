@@ -10,7 +10,8 @@ var restoreVerb = verb{
 	summary: "bring the keys of a backup, or of dump files, into the cluster",
 	story: `Reads a backup, or any folder of dump files (*.rdb), or one such file, and sends each key to the primary
 that owns its slot, with its time to live. The cluster may have any number of nodes, and keys of its
-own. First all files are read to their ends, so a damaged one changes nothing.
+own. All files are first read and compared with the sizes and checksums in backup.json, if there is one.
+If a file is damaged, missing or not listed there, nothing is changed.
 
 Keys that have expired are left out, and so is what a cluster or this kind of server cannot have: keys
 of other databases than 0, functions, forms of values that only later versions know. That is told, and
@@ -37,7 +38,7 @@ func runRestore(s *session) (any, error) {
 	}
 	dumps, err := findDumps(s.o.from)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
 	found, err := s.survey(dumps)
 	if err != nil {

@@ -1,11 +1,10 @@
 package cli
 
 import (
-	"encoding/json"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,7 +19,8 @@ import (
 // dump is a file that has keys.
 type dump struct {
 	name  string
-	slots *slots.Set // those of its shard, if an index says so
+	slots *slots.Set  // those of its shard, if an index says so
+	entry *backupFile // what backup.json records about it, or nil
 }
 
 // findDumps are the files of a folder, or one by its name.
@@ -30,7 +30,7 @@ func findDumps(from string) (out []dump, err error) {
 		return nil, err
 	}
 	if !st.IsDir() {
-		return []dump{{name: from}}, nil
+		return []dump{{name: from, entry: entryOf(from)}}, nil
 	}
 	names, err := vfs.OS.List(from)
 	if err != nil {
@@ -41,39 +41,13 @@ func findDumps(from string) (out []dump, err error) {
 			out = append(out, dump{name: filepath.Join(from, name)})
 		}
 	}
+	if err := useIndex(from, out); err != nil {
+		return nil, err
+	}
 	if len(out) == 0 {
 		return nil, fmt.Errorf("%s has no files *%s", from, dumpSuffix)
 	}
-	return out, useIndex(from, out)
-}
-
-// maxIndex is more than an index has.
-const maxIndex = 64 << 20
-
-// useIndex reads the index of a backup, if there is one. All files that it names have to be there.
-func useIndex(dir string, dumps []dump) error {
-	name := filepath.Join(dir, indexName)
-	text, err := vfs.ReadFile(vfs.OS, name, maxIndex)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	var index backupIndex
-	if err == nil {
-		err = json.Unmarshal(text, &index)
-	}
-	for _, f := range index.Files {
-		at := slices.IndexFunc(dumps, func(d dump) bool { return d.name == filepath.Join(dir, f.Name) })
-		if err == nil && at < 0 {
-			err = fmt.Errorf("%s is missing, which belongs to the backup", f.Name)
-		}
-		if err == nil {
-			dumps[at].slots, err = slots.ParseSet(f.Slots)
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	return nil
+	return out, nil
 }
 
 // What becomes of a key in a file.
@@ -110,6 +84,9 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 	found := &surveyed{now: time.Now()}
 	for _, d := range dumps {
 		s.out.sayf("Reading %s ...", d.name)
+		if !d.hasChecksum() {
+			s.out.sayf("%s is not verified against a %s: no checksum is recorded for it.", d.name, indexName)
+		}
 		err := s.read(d, true, func(_ *rdb.FileReader, it rdb.Item) error {
 			switch {
 			case it.Kind == rdb.ItemFunction && !slices.Contains(found.libraries, string(it.Text)):
@@ -128,14 +105,26 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 	return found, nil
 }
 
-// read gives all items of a file to f.
+// read gives all items of a file to f. With checksum it verifies the checksums in the file and in backup.json.
 func (s *session) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Item) error) error {
 	file, err := os.Open(d.name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	r := rdb.NewFileReader(file)
+	st, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	if err := d.verifySize(st.Size()); err != nil {
+		return err
+	}
+	var in io.Reader = file
+	sum, verify := sha256.New(), checksum && d.hasChecksum()
+	if verify {
+		in = io.TeeReader(file, sum)
+	}
+	r := rdb.NewFileReader(in)
 	r.SetChecksum(checksum)
 	r.PassModules()
 	for {
@@ -143,6 +132,12 @@ func (s *session) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Item) 
 			return errors.New("interrupted")
 		}
 		it, err := r.Next()
+		if err == io.EOF && verify {
+			if _, err := io.Copy(sum, file); err != nil { // Bytes after the end marker count, too.
+				return err
+			}
+			return d.verifyChecksum(sum.Sum(nil))
+		}
 		if err == io.EOF {
 			return nil
 		}

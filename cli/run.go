@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"clusternode/internal/safetext"
 )
 
 // Exit statuses.
@@ -76,7 +78,8 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	}
 	switch {
 	case err != nil:
-		fmt.Fprintf(std.Err, "clusternode cluster: %v\nclusternode cluster --help lists the verbs, clusternode cluster VERB --help explains one.\n", err)
+		fmt.Fprintf(std.Err, "clusternode cluster: %v\nclusternode cluster --help lists the verbs, clusternode cluster VERB --help explains one.\n",
+			safetext.Line(safetext.HideCredentials(err.Error())))
 		return exitUsage
 	case v != nil && o.help:
 		fmt.Fprint(std.Out, v.help())

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/safetext"
 )
 
 // screen is a terminal on which a text is shown that changes. It has the other page of the terminal, so that what was there before comes
@@ -28,6 +30,7 @@ func openScreen(out io.Writer) *screen {
 
 // draw writes over what is there, in one piece: nothing flickers.
 func (s *screen) draw(text string) {
+	text = safetext.Lines(text)
 	s.last = text
 	text = strings.TrimSuffix(cut(text, s.rows()), "\n")
 	fmt.Fprint(s.out, "\x1b[H", strings.ReplaceAll(text, "\n", "\x1b[K\n"), "\x1b[K\x1b[J")

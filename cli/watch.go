@@ -52,7 +52,7 @@ func runWatch(s *session) (any, error) {
 func (w *watcher) run() error {
 	show := func(st *watchState) { w.s.out.record(st, st.summary()) }
 	if w.s.out.terminal && !w.s.out.quiet {
-		screen := openScreen(w.s.out.out)
+		screen := openScreen(w.s.out.raw)
 		defer screen.close()
 		show = func(st *watchState) { screen.draw(st.text()) }
 	}
