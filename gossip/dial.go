@@ -4,8 +4,9 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
-	"os"
 	"time"
+
+	"clusternode/internal/netx"
 )
 
 // dialLoop starts the dials that are due.
@@ -75,19 +76,8 @@ func (m *mesh) connect(addr string, kind linkKind, expect string) (net.Conn, *se
 // dial connects from bind-source-addr. If this machine does not have that address
 // (now), or it is of another family, the system chooses one, as in Redis.
 func (m *mesh) dial(addr string) (net.Conn, error) {
-	d := net.Dialer{Timeout: dialTimeout, KeepAliveConfig: keepAlive, Control: m.dialControl}
-	if source := m.source.Load(); source != nil {
-		d.LocalAddr = source
-		conn, err := d.DialContext(m.ctx, "tcp", addr)
-		var noBind *os.SyscallError
-		var noFamily *net.AddrError
-		if !(errors.As(err, &noBind) && noBind.Syscall == "bind") && !errors.As(err, &noFamily) {
-			return conn, err
-		}
-		m.log.debugf("cluster bus: no connection from %v: %v", source.IP, err)
-		d.LocalAddr = nil
-	}
-	return d.DialContext(m.ctx, "tcp", addr)
+	d := netx.Dialer{Timeout: dialTimeout, KeepAlive: keepAlive, Control: m.dialControl, Source: m.source.Load()}
+	return d.Dial(m.ctx, addr)
 }
 
 // dialMember makes one attempt and, if it succeeds, serves the link until it is over.

@@ -151,16 +151,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 
 // dial connects to the primary.
 func (f *follower) dial() (net.Conn, error) {
-	d := net.Dialer{Timeout: f.s.replTimeout(), KeepAliveConfig: net.KeepAliveConfig{Enable: false}, Control: f.s.dialControl}
-	if idle := f.s.lim.keepAlive.Load(); idle > 0 {
-		d.KeepAliveConfig = keepAlive(idle)
-	}
-	if from := f.s.cfg.String("bind-source-addr"); from != "" {
-		if ip := net.ParseIP(from); ip != nil {
-			d.LocalAddr = &net.TCPAddr{IP: ip}
-		}
-	}
-	return d.DialContext(f.ctx, "tcp", net.JoinHostPort(f.host, strconv.Itoa(f.port)))
+	return f.s.dialer(f.s.replTimeout()).Dial(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)))
 }
 
 // keepAlive probes a connection that is idle for that many seconds.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"net"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/netx"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -304,8 +306,10 @@ const (
 // command. A connection that was kept may have been closed by the other side: then a new one
 // is tried, once.
 func (m *migration) send() string {
+	dialer := m.s.dialer(m.call.Timeout)
+	dialer.Source = nil // Redis does not apply bind-source-addr to MIGRATE
 	for again := true; ; again = false {
-		c, fresh, err := m.s.moves.take(&net.Dialer{Timeout: m.call.Timeout, Control: m.s.dialControl}, &m.call, again)
+		c, fresh, err := m.s.moves.take(dialer, &m.call, again)
 		if err != nil {
 			return errMoveConnect
 		}
@@ -426,7 +430,7 @@ type moveConns struct {
 }
 
 // take returns a connection to the target: one that was kept, if that will do, or a fresh one.
-func (t *moveConns) take(dialer *net.Dialer, call *command.MigrateCall, kept bool) (c *moveConn, fresh bool, err error) {
+func (t *moveConns) take(dialer netx.Dialer, call *command.MigrateCall, kept bool) (c *moveConn, fresh bool, err error) {
 	addr := net.JoinHostPort(call.Host, call.Port)
 	t.mu.Lock()
 	for i, c := range t.list {
@@ -437,7 +441,7 @@ func (t *moveConns) take(dialer *net.Dialer, call *command.MigrateCall, kept boo
 		}
 	}
 	t.mu.Unlock()
-	nc, err := dialer.Dial("tcp", addr)
+	nc, err := dialer.Dial(context.Background(), addr)
 	if err != nil {
 		return nil, true, err
 	}

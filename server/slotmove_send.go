@@ -2,6 +2,7 @@ package server
 
 import (
 	"bufio"
+	"context"
 	"net"
 	"strconv"
 	"strings"
@@ -71,7 +72,7 @@ func (s *Server) sendMove(m *slotMove) error {
 	if port == 0 {
 		return wording("The address of the target is not known")
 	}
-	nc, err := net.DialTimeout("tcp", net.JoinHostPort(host, strconv.Itoa(port)), s.replTimeout())
+	nc, err := s.dialer(s.replTimeout()).Dial(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
 		return phrase("Can't connect to the target: %s", cause(err))
 	}

@@ -1,0 +1,41 @@
+package netx
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"syscall"
+	"time"
+)
+
+// Dialer opens TCP connections to other nodes. Timeout, KeepAlive and Control
+// have the same meaning as in net.Dialer.
+type Dialer struct {
+	Timeout   time.Duration
+	KeepAlive net.KeepAliveConfig
+	Control   func(network, address string, c syscall.RawConn) error
+
+	// Source is bind-source-addr, or nil. As in Redis, the system chooses the
+	// address if Source cannot be bound or belongs to another address family.
+	Source *net.TCPAddr
+}
+
+// Dial connects to a host:port address.
+func (d Dialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: d.Timeout, KeepAliveConfig: d.KeepAlive, Control: d.Control}
+	if d.Source != nil {
+		dialer.LocalAddr = d.Source
+		if conn, err := dialer.DialContext(ctx, "tcp", addr); !unusableSource(err) {
+			return conn, err
+		}
+		dialer.LocalAddr = nil
+	}
+	return dialer.DialContext(ctx, "tcp", addr)
+}
+
+func unusableSource(err error) bool {
+	var call *os.SyscallError
+	var family *net.AddrError
+	return errors.As(err, &call) && call.Syscall == "bind" || errors.As(err, &family)
+}
