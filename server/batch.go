@@ -113,6 +113,9 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	b := &w.batch
 	consumed = before
 	steps := b.steps[:b.n]
+	if c.imports != nil { // before room is made for these keys
+		c.imports.hasKeys.Store(true)
+	}
 	w.makeRoom(w.growth(steps))
 	for i := range steps {
 		st := &steps[i]

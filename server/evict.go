@@ -28,6 +28,8 @@ type memoryLimit struct {
 	exceeded atomic.Int64
 	total    atomic.Int64 // ns, of the times before
 	working  atomic.Bool  // the goroutine runs
+
+	imports importMemory
 }
 
 // While there is plenty of room the sum is looked at now and then only.
@@ -128,6 +130,10 @@ func (w *worker) evictFor(limit, need int64) {
 		if w.s.leavesEviction() { // batches need not look before every step
 			w.roomLimit, w.roomUntil = limit, w.last+roomLasts
 		}
+		return
+	}
+	if w.s.abortImportsForMemory() {
+		w.oom = m.rules.Load().Policy == keyspace.NoEviction && w.s.overBy(limit) > 0
 		return
 	}
 	start := w.tick()
@@ -268,7 +274,7 @@ func (s *Server) evictAway() {
 			s.memory.met(w.last)
 			return
 		}
-		if !s.mayEvict(w.unixMillis()) {
+		if !s.mayEvict(w.unixMillis()) || s.abortImportsForMemory() {
 			return
 		}
 		switch w.evict(s.memory.rules.Load(), limit, 0, evictSlice) {

@@ -15,8 +15,19 @@ import (
 
 // slotImport is a connection over which another primary sends slots.
 type slotImport struct {
-	m      *slotMove
-	broken atomic.Bool // nothing more is taken
+	m         *slotMove
+	conn      *conn
+	ended     atomic.Pointer[string] // why nothing more is accepted; nil while it runs
+	hasKeys   atomic.Bool            // the source has begun to send keys
+	finishing atomic.Bool            // the slots may have been claimed
+}
+
+// refusal is the error for the source once the import has ended, and "" before.
+func (imp *slotImport) refusal() string {
+	if why := imp.ended.Load(); why != nil {
+		return errImport + ": " + *why
+	}
+	return ""
 }
 
 const (
@@ -78,7 +89,8 @@ func (s *Server) establishImport(x *command.Ctx, c *conn) {
 	s.slotMoves.keep(m)
 	s.slotMoves.mu.Unlock()
 	s.log.Notice("Importing slots %s from node %s", rangesText(&set), m.source)
-	c.imports = &slotImport{m: m}
+	c.imports = &slotImport{m: m, conn: c}
+	s.memory.imports.add(c.imports)
 	m.imp.Store(c.imports)
 	c.Flags |= command.ClientImports
 	x.W.OK()
@@ -86,13 +98,17 @@ func (s *Server) establishImport(x *command.Ctx, c *conn) {
 
 // routeImport lets the source of an import write to its slots.
 func (w *worker) routeImport(c *conn) string {
-	if c.imports.broken.Load() || w.s.repl.replica.Load() {
+	if text := c.imports.refusal(); text != "" {
+		return text
+	}
+	if w.s.repl.replica.Load() {
 		return errImport
 	}
 	for i := range w.cx.Keys {
 		if !c.imports.m.slots.Has(w.cx.Keys[i].Slot) {
 			return errImport
 		}
+		c.imports.hasKeys.Store(true)
 	}
 	return ""
 }
@@ -107,17 +123,19 @@ const (
 // finishImport asks for the slots: all of their keys are here.
 func (s *Server) finishImport(x *command.Ctx, imp *slotImport) error {
 	m := imp.m
+	imp.finishing.Store(true)
 	release := s.slotMoves.holds.hold(&m.slots) // nobody empties the database now
 	s.ks.Gate(func() {})
 	s.tasks.Go(func() {
-		defer release()
 		s.awaitImport(m)
+		release()
+		s.releaseImport(imp)
 	})
 	m.enter("waiting-for-paused", "")
 	s.awaitCopies(workerOf(x), time.Now().Add(takePatience))
 	for end := time.Now().Add(takePatience); ; time.Sleep(takePoll) {
-		if imp.broken.Load() {
-			return cluster.Error(errImport)
+		if text := imp.refusal(); text != "" {
+			return cluster.Error(text)
 		}
 		err := s.bus.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Take(at, m.source, &m.slots) })
 		if !errors.Is(err, cluster.ErrMoveBusy) || time.Now().After(end) {
@@ -171,10 +189,11 @@ func firstSlot(set *slots.Set) slots.Slot {
 // endImport gives up an import whose source is gone, or whose keys are. If the slots have
 // changed hands already, nothing happens.
 func (s *Server) endImport(imp *slotImport, why string) {
-	if imp.broken.Swap(true) || imp.m.over() {
+	if !imp.ended.CompareAndSwap(nil, &why) || imp.m.over() {
 		return
 	}
 	s.tasks.Go(func() {
+		defer s.releaseImport(imp)
 		set := imp.m.slots
 		_ = s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
 			m.EndImport(now, &set)

@@ -1,0 +1,68 @@
+package server
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Keys tagged {b} are in slot 3300 of the first node; {c} is on the second.
+func TestImportEvictsNothing(t *testing.T) {
+	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
+		source, target := nodes[0], nodes[1]
+		a, b := source.dial(), target.dial()
+		fill := func(c *testClient, prefix string, keys, size int) {
+			for i := range keys {
+				require.Equal(t, "+OK", c.do("SET", fmt.Sprint(prefix, i), strings.Repeat("v", size), "EX", "10000"))
+			}
+		}
+		leaveRoom := func(bytes int64, policy string) {
+			require.Equal(t, "+OK", b.do("CONFIG", "SET", "maxmemory", fmt.Sprint(target.s.usedMemory()+bytes), "maxmemory-policy", policy))
+		}
+		settle := func() { eventually(t, func() bool { return target.s.memory.imports.count.Load() == 0 }) }
+		migrate := func(slot string) *slotMove {
+			require.Equal(t, "+OK", a.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.s.bus.node.View().MyID()))
+			jobs := source.s.slotMoves.all()
+			job := jobs[len(jobs)-1]
+			eventually(t, job.over)
+			settle()
+			return job
+		}
+		fill(b, "{c}", 100, 10000)
+
+		for _, c := range []struct {
+			policy     string
+			keys, size int
+		}{{"allkeys-lru", 400, 10000}, {"volatile-ttl", 1, 6 << 20}, {"noeviction", 400, 10000}} {
+			require.Equal(t, "+OK", a.do("FLUSHALL"))
+			fill(a, "{b}", c.keys, c.size)
+			leaveRoom(2<<20, c.policy)
+			job := migrate("3300")
+			require.Equal(t, ":100", b.do("DBSIZE"), c.policy)
+			require.Equal(t, moveFailed, job.state)
+			require.Contains(t, job.text, "maxmemory")
+			require.Equal(t, fmt.Sprint(":", c.keys), a.do("DBSIZE"))
+		}
+
+		// A stalled import fits, until the target's own clients need the memory.
+		leaveRoom(2<<20, "allkeys-lru")
+		stalled := target.dial()
+		require.Equal(t, "+OK", stalled.do("CLUSTER", "SYNCSLOTS", "ESTABLISH", source.s.bus.node.View().MyID(), "job", "3300", "3300"))
+		fill(stalled, "{b}", 150, 10000)
+		fill(b, "{c}more", 100, 10000)
+		settle()
+		require.Equal(t, ":200", b.do("DBSIZE"))
+		require.Contains(t, stalled.do("CLUSTER", "SYNCSLOTS", "FINISH", "1"), "maxmemory")
+
+		// Eviction resumes, and a full node still accepts empty slots.
+		fill(b, "{c}full", 300, 10000)
+		require.NotEqual(t, ":500", b.do("DBSIZE"))
+		require.Equal(t, moveDone, migrate("1").state)
+
+		leaveRoom(8<<20, "allkeys-lru")
+		require.Equal(t, moveDone, migrate("3300").state)
+		require.Equal(t, ":400", b.do("CLUSTER", "COUNTKEYSINSLOT", "3300"))
+	})
+}
