@@ -123,7 +123,10 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.execSpec && c.queuedNeedsGate(w.cx.Env) {
 			w.slots = w.slots[:0]
 			var v verdict
-			w.exclusive(func() { v = w.checked(c, spec) })
+			w.exclusive(func() {
+				v = w.checked(c, spec)
+				w.saveIfFlushed()
+			})
 			w.serveDeferred(c)
 			return v
 		}

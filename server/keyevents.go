@@ -24,7 +24,7 @@ func (e keyEvents) Flushed(x *command.Ctx) {
 	e.s.trackingFlushed(workerOf(x), connOf(x))
 	e.s.flushedMoves()
 	if x.Spec.Name == "flushall" {
-		e.s.saveEmptied(x.C.Has(command.ClientInExec))
+		e.s.flushedAll()
 	}
 }
 

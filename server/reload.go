@@ -16,6 +16,7 @@ type dumpFiles struct{ s *Server }
 // Save implements command.Files.
 func (d dumpFiles) Save() error {
 	s := d.s
+	s.saves.gateSaves.Add(1)
 	m := s.newImage()
 	m.each, m.size = d.each, func(db int) (int, int) { return s.ks.DBSize(db), s.ks.Expires(db) }
 	file := newDumpFile(s)

@@ -274,8 +274,9 @@ func newFileSync(r *replica) *fileSync { return &fileSync{r: r, ready: make(chan
 func (b *fileSync) request() *fileRequest {
 	s, r := b.r.s, b.r
 	req := &fileRequest{}
-	began := false
+	began, gateSaves := false, s.saves.gateSaves.Load()
 	req.begin = func(at snapshotStart) {
+		gateSaves = s.saves.gateSaves.Load()
 		s.markSelect()
 		began = s.beginSync(r, at, b)
 	}
@@ -292,6 +293,10 @@ func (b *fileSync) request() *fileRequest {
 		var f vfs.File
 		if err == nil {
 			f, err = s.fs.Open(name)
+		}
+		if err == nil && gateSaves != s.saves.gateSaves.Load() {
+			f.Close()
+			err = wording("FLUSHALL or DEBUG RELOAD may have replaced the RDB file")
 		}
 		if err != nil {
 			s.log.Warning("SYNC failed. BGSAVE child returned an error: %v", err)

@@ -24,6 +24,10 @@ type saving struct {
 	queued atomic.Int64 // bytes of the longest queue of the last snapshot
 	rules  atomic.Pointer[saveRules]
 
+	flushPending bool         // guarded by the gate: see saveIfFlushed
+	flushCancels atomic.Int64 // saves that FLUSHALL canceled
+	gateSaves    atomic.Int64 // files written under the gate, which do not queue behind snapshots
+
 	halt                        config.Var // stop-writes-on-bgsave-error
 	version, compress, checksum config.Var // rdb-version, rdbcompression, rdbchecksum
 	gradual                     config.Var // rdb-save-incremental-fsync
@@ -104,8 +108,14 @@ func (s *Server) saveInBackground(now bool) {
 // an executor that has entered, nor under the gate.
 func (s *Server) saveNow() error {
 	end := make(chan error, 1)
-	s.requestFile(&fileRequest{save: true, done: func(_ string, err error) { end <- err }})
-	return <-end
+	for {
+		cancels := s.saves.flushCancels.Load()
+		s.requestFile(&fileRequest{save: true, done: func(_ string, err error) { end <- err }})
+		// Start again if another client's FLUSHALL canceled the save.
+		if err := <-end; !errors.Is(err, errSnapshotCanceled) || cancels == s.saves.flushCancels.Load() {
+			return err
+		}
+	}
 }
 
 const (

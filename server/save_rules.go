@@ -55,15 +55,6 @@ func (s *Server) saveIfDue() {
 	s.saveInBackground(false)
 }
 
-// saveEmptied is called when FLUSHALL has removed all keys, with the world stopped:
-// a node with save rules does not keep them on the disk until a rule asks for a
-// file. The file of a snapshot that is being written comes first, and goes then.
-func (s *Server) saveEmptied(inExec bool) {
-	if len(s.saves.rules.Load().list) > 0 {
-		s.saveInBackground(!inExec)
-	}
-}
-
 // changesNow is how many changes there were, as the workers published it last.
 func (s *Server) changesNow() (n int64) {
 	for _, l := range s.loops {

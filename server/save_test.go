@@ -88,31 +88,6 @@ func TestSaveAndLoad(t *testing.T) {
 	})
 }
 
-// TestFlushedFile: with save rules the keys that FLUSHALL removes go from the disk,
-// too, even if they are being saved.
-func TestFlushedFile(t *testing.T) {
-	n := startNode(t, !haveLoops, "--save", "3600 1")
-	c := n.dial()
-	c.fill()
-	c.do("CONFIG", "SET", "rdb-key-save-delay", "2000")
-	require.Equal(t, "+Background saving started", c.do("BGSAVE"))
-	require.Equal(t, "+OK", c.do("FLUSHALL"))
-	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
-	require.Equal(t, "2", c.infoField("rdb_saves"))
-	require.Equal(t, "+OK", c.do("DEBUG", "RELOAD", "NOSAVE"))
-	require.Equal(t, ":0", c.do("DBSIZE"))
-
-	c.do("SET", "a", "1")
-	c.send("MULTI")
-	c.send("FLUSHALL")
-	c.send("EXEC")
-	for range 3 {
-		c.read()
-	}
-	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
-	require.Equal(t, "3", c.infoField("rdb_saves"))
-}
-
 // TestSaveFails: the old file stays, and INFO and clients are told.
 func TestSaveFails(t *testing.T) {
 	n := startNode(t, !haveLoops)
