@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"clusternode/command"
@@ -27,6 +28,22 @@ var (
 type shutdown struct {
 	mu  sync.Mutex
 	run *shutdownRun // guarded by mu; nil: none is under way
+
+	deadline atomic.Pointer[time.Time] // of the wait in progress; nil: there is none
+}
+
+// waitsFor starts the countdown that INFO shows. Each step that waits starts it again.
+func (t *shutdown) waitsFor(limit time.Duration) {
+	deadline := time.Now().Add(limit)
+	t.deadline.Store(&deadline)
+}
+
+// millisLeft is shutdown_in_milliseconds.
+func (t *shutdown) millisLeft() int64 {
+	if deadline := t.deadline.Load(); deadline != nil {
+		return max(time.Until(*deadline).Milliseconds(), 0)
+	}
+	return 0
 }
 
 func (t *shutdown) underWay() bool {
@@ -86,6 +103,7 @@ func (run *shutdownRun) carry() {
 	}
 	s.log.Warning("User requested shutdown...")
 	run.err = run.prepare()
+	s.leaving.deadline.Store(nil)
 	if run.err != nil {
 		s.pause.release(pauseShutdown)
 		switch run.err {
@@ -107,6 +125,7 @@ func (run *shutdownRun) carry() {
 // prepare does what has to be done before the node can close.
 func (run *shutdownRun) prepare() error {
 	s := run.s
+	s.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
 	if s.bus != nil && !run.flags.Now && s.bus.handsOver.True() && !s.bus.handOver(run.abort) {
 		return errShutdownAborted
 	}
@@ -150,6 +169,7 @@ func (run *shutdownRun) settleAOF() error {
 	if run.flags.Now {
 		limit = 10 * time.Millisecond
 	}
+	s.leaving.waitsFor(limit)
 	timeout := time.NewTimer(limit)
 	defer timeout.Stop()
 	select {
@@ -181,6 +201,7 @@ func (run *shutdownRun) awaitReplicas() error {
 		return nil
 	}
 	s.log.Notice("Waiting for replicas before shutting down.")
+	s.leaving.waitsFor(limit)
 	end := time.NewTimer(limit)
 	defer end.Stop()
 	look := time.NewTicker(replicaPoll)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -29,9 +30,13 @@ func TestShutdownWaits(t *testing.T) {
 		writer.send("SET", "b", "1")
 		require.Equal(t, `$"1"`, c.do("GET", "a"))
 		require.True(t, waiting.quiet() && second.quiet() && writer.quiet())
+		left, err := strconv.Atoi(c.infoField("shutdown_in_milliseconds"))
+		require.NoError(t, err)
+		require.InDelta(t, 900_000, left, 100_000)
 		require.Equal(t, "+OK", c.do("SHUTDOWN", "ABORT"))
 		require.Equal(t, "-ERR Errors trying to SHUTDOWN. Check logs.", waiting.read())
 		require.Equal(t, "-ERR Errors trying to SHUTDOWN. Check logs.", second.read())
+		require.NotContains(t, c.do("INFO", "server"), "shutdown_in_milliseconds")
 		require.Equal(t, "+OK", writer.read())
 		require.Equal(t, "SET b 1", r.next())
 
