@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/cpus"
 	"clusternode/internal/redislog"
 	"clusternode/server"
 )
@@ -37,8 +37,8 @@ func serveNode(parent int, directives []string) error {
 	if _, err := cfg.Load(directives, strings.NewReader("")); err != nil {
 		return err
 	}
-	runtime.GOMAXPROCS(max(int(cfg.Int("io-threads"))+2, 2)) // beside the loops, which keep theirs
-	level, _ := redislog.ParseLevel(cfg.String("loglevel"))  // Load has checked it
+	cpus.Reserve(int(cfg.Int("io-threads")))
+	level, _ := redislog.ParseLevel(cfg.String("loglevel")) // Load has checked it
 	c := &cuts{dir: cfg.String("dir"), conns: map[syscall.RawConn]int{}}
 	news, stop := make(chan os.Signal, 1), make(chan os.Signal, 1)
 	signal.Notify(news, cutsSign)

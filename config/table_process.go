@@ -1,6 +1,6 @@
 package config
 
-import "runtime"
+import "clusternode/internal/cpus"
 
 // processTable: the process itself, its log, and what its clients may do to it.
 var processTable = []row{
@@ -47,7 +47,7 @@ var processTable = []row{
 
 var shutdownFlags = enumCodec{names: []string{"default", "save", "nosave", "now", "force"}, many: true}
 
-// defaultIOThreads is half of the cores, at least one and at most eight: the
+// defaultIOThreads is half of the available CPUs, at least one and at most eight: the
 // rest is for the cluster bus, timers and the collector. It differs from
 // Redis, whose default is 1.
-func defaultIOThreads() int64 { return int64(max(1, min(8, runtime.NumCPU()/2))) }
+func defaultIOThreads() int64 { return int64(max(1, min(8, cpus.Available()/2))) }

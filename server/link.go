@@ -42,6 +42,8 @@ type primaryLink struct {
 	retryEvery time.Duration // between two attempts; constant
 	// replica-ignore-disk-write-errors and propagation-error-behavior; constant.
 	ignoresDisk, minds config.Var
+	// roleWatchers are constant after Start.
+	roleWatchers []func(replica bool)
 
 	// resumes: data, identity and the stream's offset fit together, so that a
 	// primary may be asked to go on from there. Changed under the gate.
@@ -96,6 +98,7 @@ func (s *Server) becomeReplica() {
 	s.repl.replica.Store(true)
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Replica)
+	s.reportRole()
 }
 
 // judgeData decides what the node refuses for being a replica.
@@ -217,6 +220,7 @@ func (s *Server) followNobodyLocked() bool {
 	s.aof.hollow.Store(false)
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Primary)
+	s.reportRole()
 	s.judgeData()
 	return true
 }

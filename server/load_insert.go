@@ -3,10 +3,10 @@ package server
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/cpus"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -71,7 +71,7 @@ type loadItem struct {
 // node serves clients meanwhile.
 func newInserters(s *Server, o loadOptions) *inserters {
 	n := &inserters{s: s, target: o.target, merge: o.merge}
-	count := min(runtime.NumCPU(), 3)
+	count := min(cpus.Available(), 3)
 	if count == 1 || o.loading != nil && o.loading.async {
 		count--
 	}

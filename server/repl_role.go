@@ -6,6 +6,20 @@ import (
 	"clusternode/command"
 )
 
+// WatchRole calls f with the node's replication role now, and again whenever the node is promoted or
+// starts to replicate a primary. Call it before Start. All commands wait while f runs, so f must be
+// quick and must not call the server.
+func (s *Server) WatchRole(f func(replica bool)) {
+	s.link.roleWatchers = append(s.link.roleWatchers, f)
+	f(s.repl.replica.Load())
+}
+
+func (s *Server) reportRole() {
+	for _, f := range s.link.roleWatchers {
+		f(s.repl.replica.Load())
+	}
+}
+
 // handleRole is ROLE: what the node is, and who is at the other end.
 func (s *Server) handleRole(x *command.Ctx) {
 	if v := s.primaryView(); v.follows {

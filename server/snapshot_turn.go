@@ -1,8 +1,9 @@
 package server
 
 import (
-	"runtime"
 	"time"
+
+	"clusternode/internal/cpus"
 )
 
 // turn lets a snapshot leave room for clients. While they are served it rests for one
@@ -38,7 +39,7 @@ func (t *turn) giveWay() {
 		switch {
 		case t.moves:
 			rest = worked / 2
-		case runtime.NumCPU() <= len(t.s.loops)+1:
+		case cpus.Available() <= len(t.s.loops)+1:
 			rest = worked * 3 / 2
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/cpus"
 	"clusternode/internal/redislog"
 	"clusternode/server"
 )
@@ -198,7 +199,7 @@ func startLocal(o localOptions, signals <-chan os.Signal, stderr io.Writer) (*lo
 		}
 		c.dir = dir
 	}
-	runtime.GOMAXPROCS(max(runtime.NumCPU(), o.nodes()+2))
+	runtime.GOMAXPROCS(max(cpus.Available(), o.nodes()+2))
 	if err := c.start(signals, stderr); err != nil {
 		c.close()
 		return nil, err

@@ -8,13 +8,12 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
 
 	"clusternode/config"
+	"clusternode/internal/cpus"
 	"clusternode/internal/daemon"
 	"clusternode/internal/redislog"
 	"clusternode/server"
@@ -85,7 +84,6 @@ type node struct {
 	log   *redislog.Logger
 	super *daemon.Supervisor
 	child *daemon.Child
-	oom   daemon.OOMScore
 	// How signals end it.
 	onInt, onTerm atomic.Pointer[server.ShutdownFlags]
 }
@@ -129,11 +127,12 @@ func logo(mode string, port int64) string {
 
 // serve runs the server between its first and its last log line.
 func (n *node) serve() error {
-	runtime.GOMAXPROCS(max(int(n.cfg.Int("io-threads"))+spareProcessors, 2))
+	if procs, raised := cpus.Reserve(int(n.cfg.Int("io-threads"))); raised {
+		n.log.Notice("GOMAXPROCS has been raised to %d, the minimum for io-threads %d.", procs, n.cfg.Int("io-threads"))
+	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
-	n.applyOOM()
 	n.applyEnds()
 	n.applyTitle()
 	n.cfg.Hook("dir", func() error {
@@ -146,6 +145,7 @@ func (n *node) serve() error {
 	if err != nil {
 		return err
 	}
+	n.applyOOM(s)
 	s.Start()
 	pidFile := daemon.PIDFile(n.cfg.Path("pidfile"), n.child != nil) // absolute: CONFIG SET dir may come
 	if pidFile != "" {
@@ -234,10 +234,6 @@ func shutdownFlags(words string) (f server.ShutdownFlags) {
 	return f
 }
 
-// spareProcessors are for timers, the bus and the collector, so that they
-// never wait for a loop's processor.
-const spareProcessors = 2
-
 func signalName(sig os.Signal) string {
 	if sig == syscall.SIGINT {
 		return "SIGINT"
@@ -258,17 +254,4 @@ func (n *node) tellSupervisor(err error) {
 	if err != nil {
 		n.log.Warning("Can't notify the supervisor: %v", err)
 	}
-}
-
-// applyOOM puts oom-score-adj into effect, now and at CONFIG SET.
-func (n *node) applyOOM() {
-	apply := func() error {
-		values := n.cfg.Strings("oom-score-adj-values")
-		value, _ := strconv.Atoi(values[0]) // checked by the directive; the first is for primaries
-		return n.oom.Apply(n.cfg.String("oom-score-adj"), value)
-	}
-	if err := apply(); err != nil {
-		n.log.Warning("Unable to write oom_score_adj: %v", err)
-	}
-	n.cfg.HookAll(apply, "oom-score-adj", "oom-score-adj-values")
 }
