@@ -20,6 +20,8 @@ type limits struct {
 	maxMemory   config.Var // bytes; 0: none
 	// pubsubWhenDown is cluster-allow-pubsubshard-when-down, 0 or 1.
 	pubsubWhenDown config.Var
+	// connectionFiles is the number of file descriptors for clients and cluster bus links.
+	connectionFiles atomic.Int64
 
 	// authenticated and anonymous are the parser's limits.
 	authenticated atomic.Pointer[resp.Limits]
@@ -85,6 +87,7 @@ func (s *Server) bindLimits(c *config.Config) {
 		return nil
 	}, "timeout")
 	s.cfg.Hook("maxclients", s.checkMaxClients)
+	s.apply(func() error { s.budgetFiles(); return nil }, "maxclients", "bind", "metrics-port", "metrics-bind")
 }
 
 // apply runs f now, and whenever CONFIG SET changes one of the directives.

@@ -41,7 +41,7 @@ const protectedText = "-DENIED Redis is running in protected mode because protec
 // turnAway returns what a new connection reads before it is closed, "" if it
 // is welcome.
 func (s *Server) turnAway(from *listener, ip netip.Addr) string {
-	if n, limit := s.counters.clients.Add(1), s.lim.maxClients.Load(); n+s.busLinksNear(n, limit) > limit {
+	if n, limit := s.counters.clients.Add(1), s.lim.maxClients.Load(); n+s.busLinksNear(n, limit) > limit || !s.hasFilesFor(n) {
 		s.counters.clients.Add(-1)
 		s.counters.rejected.Add(1)
 		if s.bus != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"clusternode/command"
@@ -425,6 +426,8 @@ const (
 
 // moveConns are the connections that wait for the next MIGRATE.
 type moveConns struct {
+	shortfall atomic.Int64 // how many of movesKept the open files limit has no room for
+
 	mu   sync.Mutex
 	list []*moveConn // guarded by mu, the last used at the end
 }
@@ -454,7 +457,7 @@ func (t *moveConns) keep(c *moveConn) {
 	t.mu.Lock()
 	t.list = append(t.list, c)
 	t.mu.Unlock()
-	t.sweep(movesKept)
+	t.sweep(movesKept - int(t.shortfall.Load()))
 }
 
 // sweep closes connections that nobody has used for a while, and all but the latest most.

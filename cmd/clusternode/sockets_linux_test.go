@@ -86,17 +86,17 @@ func TestOutOfDescriptors(t *testing.T) {
 func TestMaxClientsFitsTheSystem(t *testing.T) {
 	port := freePort(t)
 	p := launch(t, func(cmd *exec.Cmd) {
-		cmd.Args = []string{"sh", "-c", `ulimit -n 100; exec "$0" "$@"`, cmd.Path, "--port", strconv.Itoa(port), "--bind", "127.0.0.1"}
+		cmd.Args = []string{"sh", "-c", `ulimit -n 100; exec "$0" "$@"`, cmd.Path, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--io-threads", "2"}
 		cmd.Path = "/bin/sh"
 	})
 	p.prints("Ready to accept connections tcp")
-	require.Contains(t, p.output(), "# You requested maxclients of 10000 requiring at least 10032 max file descriptors.")
-	require.Contains(t, p.output(), "# Current maximum open files is 100. maxclients has been reduced to 68 to compensate for low ulimit.")
+	require.Contains(t, p.output(), "# You requested maxclients of 10000 requiring at least 10045 max file descriptors.")
+	require.Contains(t, p.output(), "# Current maximum open files is 100. maxclients has been reduced to 55 to compensate for low ulimit.")
 	c := dial(t, port)
-	require.Equal(t, `*[$"maxclients" $"68"]`, c.do("CONFIG", "GET", "maxclients"))
+	require.Equal(t, `*[$"maxclients" $"55"]`, c.do("CONFIG", "GET", "maxclients"))
 	require.Equal(t, "-ERR CONFIG SET failed (possibly related to argument 'maxclients') - "+
-		"The operating system is not able to handle the specified number of clients, try with 68", c.do("CONFIG", "SET", "maxclients", "69"))
-	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxclients", "67"))
+		"The operating system is not able to handle the specified number of clients, try with 55", c.do("CONFIG", "SET", "maxclients", "56"))
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxclients", "54"))
 
 	p = launch(t, func(cmd *exec.Cmd) {
 		cmd.Args = []string{"sh", "-c", `ulimit -n 32; exec "$0" "$@"`, cmd.Path, "--port", strconv.Itoa(freePort(t))}

@@ -1,0 +1,66 @@
+package main_test
+
+import (
+	"fmt"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestOOMScoreFollowsRole(t *testing.T) {
+	score := func(pid any) int {
+		n, err := strconv.Atoi(strings.TrimSpace(readFile(t, fmt.Sprintf("/proc/%v/oom_score_adj", pid))))
+		require.NoError(t, err)
+		return n
+	}
+	base := score("self")
+	if base > 970 {
+		t.Skip("the OOM score is too high to be raised")
+	}
+	_, primary := serve(t)
+	p, port := serve(t, "--oom-score-adj", "yes", "--oom-score-adj-values", "10", "20", "800", "--replicaof", "127.0.0.1", strconv.Itoa(primary))
+	c := dial(t, port)
+	require.Equal(t, base+20, score(p.cmd.Process.Pid))
+	for _, step := range []struct {
+		command []string
+		want    int
+	}{
+		{[]string{"REPLICAOF", "NO", "ONE"}, 10},
+		{[]string{"REPLICAOF", "127.0.0.1", strconv.Itoa(primary)}, 20},
+		{[]string{"CONFIG", "SET", "oom-score-adj-values", "10 30 800"}, 30},
+		{[]string{"CONFIG", "SET", "oom-score-adj", "no"}, 0},
+	} {
+		require.Equal(t, "+OK", c.do(step.command...))
+		require.Equal(t, base+step.want, score(p.cmd.Process.Pid), step.command)
+	}
+}
+
+func TestFullOfClientsStillSaves(t *testing.T) {
+	const limit = 200
+	first := freePorts(t, 3)
+	port, bus, metrics := first, first+1, first+2
+	p := launch(t, func(cmd *exec.Cmd) {
+		cmd.Args = []string{"sh", "-c", fmt.Sprintf(`ulimit -n %d; exec "$0" "$@"`, limit), cmd.Path, "--dir", t.TempDir(),
+			"--port", strconv.Itoa(port), "--cluster-port", strconv.Itoa(bus), "--bind", "127.0.0.1",
+			"--cluster-enabled", "yes", "--appendonly", "yes", "--io-threads", "16"}
+		cmd.Path = "/bin/sh"
+	})
+	p.prints("Ready to accept connections tcp")
+	c := dial(t, port)
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "metrics-port", strconv.Itoa(metrics)))
+	for range 20 {
+		dial(t, metrics)
+	}
+	for range limit {
+		dial(t, port)
+	}
+	require.Equal(t, "-ERR max number of clients + cluster connections reached", dial(t, port).read())
+	require.Equal(t, "+OK", c.do("SAVE"))
+	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTS", "1"))
+	require.Contains(t, c.do("BGREWRITEAOF"), "+Background")
+	eventually(t, "the rewrite", func() bool { return strings.Contains(c.do("INFO", "persistence"), "aof_rewrites:1") })
+	require.NotContains(t, p.output(), "Too many open files")
+}
