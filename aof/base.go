@@ -114,7 +114,7 @@ func (l *Log) Sweep() error {
 	var errs error
 	for _, f := range l.m.History {
 		delete(l.sizes, f.Name)
-		if err := l.fs.Remove(l.path(f.Name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := l.removeLazily(l.path(f.Name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = errors.Join(errs, err)
 		}
 	}
@@ -124,4 +124,13 @@ func (l *Log) Sweep() error {
 	m := l.m
 	m.History = nil
 	return l.save(m)
+}
+
+// removeLazily removes a file without waiting for its blocks to be freed, which can take
+// seconds. The file system frees them when the last descriptor is closed.
+func (l *Log) removeLazily(path string) error {
+	if f, err := l.fs.Open(path); err == nil {
+		defer func() { go f.Close() }()
+	}
+	return l.fs.Remove(path)
 }

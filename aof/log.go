@@ -52,6 +52,8 @@ type Log struct {
 	buf    []byte // not yet written, behind size
 	broken bool   // what the file has behind synced is not known
 	torn   bool   // it ends within a command, see Abandon
+
+	syncing *backgroundSync // nil unless StartSync awaits its FinishSync
 }
 
 const (
@@ -406,6 +408,9 @@ func (l *Log) write(count int) error {
 // Sync brings everything to the disk: it survives the machine. It is called between
 // commands only.
 func (l *Log) Sync() error {
+	if err := l.FinishSync(); err != nil {
+		return err
+	}
 	l.seal()
 	if err := l.Flush(); err != nil {
 		return err

@@ -11,4 +11,6 @@ type DebugState struct {
 	// own in payloads; 0: what list-max-listpack-size says
 	// (QUICKLIST-PACKED-THRESHOLD).
 	PlainFrom atomic.Int64
+	// AOFFlushSleep is the delay before each write to the AOF, in nanoseconds.
+	AOFFlushSleep atomic.Int64
 }

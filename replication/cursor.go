@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Cursor is a reader's place in the stream. One goroutine calls Next, Advance, Rest
-// and Close; the others are for everybody.
+// Cursor is a reader's place in the stream. One goroutine at a time calls Next, Peek,
+// Advance, Rest and Close; the others are for everybody.
 type Cursor struct {
 	s     *Stream
 	block *block // where the next byte is or will be; nil when closed
@@ -74,6 +74,10 @@ func (c *Cursor) Next() []byte {
 	}
 	return b
 }
+
+// Peek is like Next, but does not change whether Ready signals new bytes. It lets another
+// goroutine read while the cursor's usual reader waits on Ready.
+func (c *Cursor) Peek() []byte { return c.next() }
 
 // awake takes back that the cursor sleeps.
 func (c *Cursor) awake() {

@@ -15,10 +15,8 @@ import (
 )
 
 // The append-only file. Its writer (aof_writer.go) is one more reader of the
-// replication stream: what replicas get is what the file gets, and commands pay for
-// neither. A disk that is slow lets the stream grow, and nobody waits, but for clients
-// under appendfsync always: their replies are held until the disk has what they are
-// about (held.go).
+// replication stream: what replicas get is what the file gets. Replies wait until the
+// file has the writes that came before them (aof_barrier.go).
 
 // appendOnly is the node's append-only file.
 type appendOnly struct {
@@ -27,11 +25,14 @@ type appendOnly struct {
 	synced atomic.Int64
 	// strict: replies wait for the disk.
 	strict atomic.Bool
+	// syncing: a background fsync has started and its result is not collected yet.
+	syncing atomic.Bool
+
+	aofBarrier
 
 	mu       sync.Mutex
 	writer   *aofWriter  // guarded by mu; nil: the file is off
 	rewrites rewrites    // guarded by mu
-	waiting  []*conn     // guarded by mu: their replies are held
 	places   []aof.Place // guarded by mu: where other histories begin, for the writer
 	lock     *os.File    // guarded by mu: keeps other processes out of the folder
 
@@ -84,6 +85,7 @@ type aofSettings struct {
 func (s *Server) bindAOF(c *config.Config) {
 	a := &s.aof
 	a.synced.Store(-1)
+	a.cleared.Store(noBarrier)
 	a.rewrites.last = -1
 	a.settings = aofSettings{
 		sync: c.Var("appendfsync"), quiet: c.Var("no-appendfsync-on-rewrite"),
@@ -253,6 +255,8 @@ func (s *Server) stopAOF() {
 		return
 	}
 	s.giveUpRewrite()
+	s.failLocalAOFWaits()
+	defer s.failLocalAOFWaits() // those that began meanwhile
 	w.stop()
 	a.mu.Lock()
 	a.writer = nil

@@ -12,7 +12,7 @@ import (
 
 // aofWriter is the goroutine that writes the append-only file. It takes from the
 // stream what has come, writes it, syncs as appendfsync says, and tells those who wait
-// for that. Under appendfsync always a loop may do so in its place, see writeHere.
+// for that. A worker may do so in its place, see writeHere.
 type aofWriter struct {
 	// Constant.
 	s     *Server
@@ -38,17 +38,16 @@ type aofWriter struct {
 	db       int             // which the next commands need selected; -1: that is done
 	place    aof.Place       // of the next commands; ID "": that of the last ones goes on
 	stamped  int64
-	unsynced bool // there is something to sync
-	syncedAt time.Time
+	unsynced bool          // there is something to sync
+	syncedAt time.Time     // when the last fsync began
 	syncTook time.Duration // the last one
 	triedAt  time.Time     // when something failed last
+
+	writeTook  time.Duration // the last write
+	syncOffset int64         // the stream offset that the running fsync covers
 }
 
 const (
-	// aofGather is how long the writer rests after a write, unless replies wait for it:
-	// with a write for each round of a loop it would want a processor for itself. A
-	// process that is killed loses so much.
-	aofGather = time.Millisecond
 	// aofQuiet is how long it waits when a sync is due, but a snapshot is to have the disk.
 	aofQuiet = 100 * time.Millisecond
 	// aofRetry is how long it waits after a failure.
@@ -57,8 +56,6 @@ const (
 	aofLoadPoll = 20 * time.Millisecond
 	// aofSlowSync is a sync that INFO counts as delayed.
 	aofSlowSync = time.Second
-	// aofFastSync is one that a loop may wait for.
-	aofFastSync = time.Millisecond
 )
 
 // newAOFWriter makes the writer of a log, which does not run yet. c is its place in the
@@ -70,6 +67,7 @@ func (s *Server) newAOFWriter(l *aof.Log, c *replication.Cursor) *aofWriter {
 	w.follow(c)
 	w.syncedAt = time.Now()
 	w.a.failing.Store(false)
+	w.judge() // clients may write before the goroutine runs
 	w.count()
 	w.a.base.Store(l.Size())
 	return w
@@ -108,7 +106,11 @@ func (w *aofWriter) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
-		ready, rest := w.next(w.work())
+		more := w.step()
+		ready, rest := w.next()
+		if more {
+			rest = 0 // but serve calls first: under load there is always more
+		}
 		timer.Reset(max(rest, 0))
 		w.mu.Unlock()
 		var call func()
@@ -140,85 +142,70 @@ func (w *aofWriter) ring() {
 	}
 }
 
-// writeHere lets the caller, a loop at the end of a round, write and sync in the writer's
-// place, if replies wait for that and nobody is at it: where the disk is fast, to wake the
-// writer and to be woken by it takes longer than a sync. While several loops have work the
-// writer does it for all of them.
-func (w *aofWriter) writeHere() {
-	if !w.a.strict.Load() || !w.mu.TryLock() {
-		return
-	}
-	defer w.mu.Unlock()
-	if w.c == nil || w.c.Lost() || w.syncTook > aofFastSync || !w.a.strict.Load() || w.turns.Load() != nil || w.c.Lag() == 0 {
-		return
-	}
-	_, err := w.take()
-	if err == nil {
-		err = w.sync()
-	}
-	if err != nil {
-		w.fail(err)
-	}
-	if err != nil || w.c == nil || w.c.Next() != nil { // it is awake: nobody else wakes it
-		w.ring()
-	}
-}
-
 // next says what the writer waits for.
-func (w *aofWriter) next(wrote bool) (ready <-chan struct{}, rest time.Duration) {
+func (w *aofWriter) next() (ready <-chan struct{}, rest time.Duration) {
 	switch {
 	case w.a.failing.Load() || w.fresh && !w.asked:
 		return nil, time.Until(w.triedAt.Add(aofRetry))
 	case w.c == nil:
 		return nil, time.Hour
-	case wrote && !w.a.strict.Load():
-		return nil, aofGather
-	case w.unsynced && w.policy() == syncEverySecond:
+	case w.unsynced && !w.a.syncing.Load() && w.policy() == syncEverySecond:
 		if rest = time.Until(w.syncedAt.Add(time.Second)); rest <= 0 && !w.due() {
 			return w.c.Ready(), aofQuiet
 		}
-		return w.c.Ready(), max(rest, aofGather)
+		return w.c.Ready(), rest
 	}
 	return w.c.Ready(), time.Hour
 }
 
 func (w *aofWriter) policy() syncPolicy { return syncPolicy(w.a.settings.sync.Load()) }
 
-// work writes what there is, and syncs if that is due. It reports whether there was
-// something.
-func (w *aofWriter) work() (wrote bool) {
+// work writes the stream at least up to its current end, if it can.
+func (w *aofWriter) work() {
+	end := w.s.repl.stream.Offset()
+	for w.step() && w.c.Offset() <= end {
+	}
+}
+
+// step writes what there is, and syncs if that is due. It reports whether there may be
+// more to do at once.
+func (w *aofWriter) step() (more bool) {
+	if !w.l.Syncing() {
+		if err := w.finishSync(); err != nil {
+			w.fail(err)
+		}
+	}
 	if w.fresh && !w.asked {
 		w.renew()
 	}
-	for {
-		if r := w.turns.Load(); r != nil && r.fresh {
-			w.turn(r)
-		}
-		if w.c == nil || w.a.failing.Load() && time.Since(w.triedAt) < aofRetry {
-			return wrote
-		}
-		if w.c.Lost() {
-			w.fresh = true
-			w.judge()
-			w.renew()
-			return wrote
-		}
-		more, err := w.take()
-		if err == nil && (w.a.strict.Load() || w.a.failing.Load() || w.due()) {
-			err = w.sync()
-		}
-		if err != nil {
-			w.fail(err)
-			return wrote
-		}
-		if w.a.failing.Load() {
-			w.recover()
-		}
-		if !more {
-			return wrote
-		}
-		wrote = true
+	if r := w.turns.Load(); r != nil && r.fresh {
+		w.turn(r)
 	}
+	if w.c == nil || w.a.failing.Load() && time.Since(w.triedAt) < aofRetry {
+		return false
+	}
+	if w.c.Lost() {
+		w.fresh = true
+		w.judge()
+		w.renew()
+		return false
+	}
+	more, err := w.take()
+	switch {
+	case err != nil:
+	case w.a.strict.Load() || w.a.failing.Load():
+		err = w.sync()
+	case w.due():
+		err = w.startSync()
+	}
+	if err != nil {
+		w.fail(err)
+		return false
+	}
+	if w.a.failing.Load() {
+		w.recover()
+	}
+	return more && (w.c.Next() != nil || w.turns.Load() != nil)
 }
 
 // take writes the stream up to where it is now, or where the next increment begins. It
@@ -247,6 +234,11 @@ func (w *aofWriter) take() (some bool, err error) {
 	if end == from {
 		return true, nil // it is the turn's turn
 	}
+	w.debugSleep()
+	if w.a.syncing.Load() {
+		defer w.behindFsync()()
+	}
+	began := w.s.sinceStart()
 	w.unsynced = true
 	if err := w.begin(); err != nil {
 		return false, err
@@ -267,7 +259,11 @@ func (w *aofWriter) take() (some bool, err error) {
 	if !w.a.strict.Load() { // else there is a sync now
 		err = w.l.Flush()
 	}
+	w.writeTook = time.Duration(w.s.sinceStart() - began)
 	w.count()
+	if err == nil && !w.a.strict.Load() {
+		w.publish()
+	}
 	return true, err
 }
 
@@ -299,6 +295,7 @@ func (w *aofWriter) mark() {
 // turn begins the increment of a rewrite.
 func (w *aofWriter) turn(r *aofRewrite) {
 	w.turns.Store(nil)
+	w.syncBeforeRotation()
 	if r.fresh {
 		if w.c != nil {
 			w.c.Close()
@@ -320,43 +317,6 @@ func (w *aofWriter) turn(r *aofRewrite) {
 	}
 }
 
-// due reports whether appendfsync everysec wants a sync now.
-func (w *aofWriter) due() bool {
-	if !w.unsynced || w.policy() != syncEverySecond || time.Since(w.syncedAt) < time.Second {
-		return false
-	}
-	return !w.a.settings.quiet.True() || !w.s.snapshotRunning()
-}
-
-// sync brings everything that was written to the disk, and lets go who waits for it.
-func (w *aofWriter) sync() error {
-	began, at := time.Now(), w.c.Offset()
-	if !w.unsynced && !w.a.failing.Load() && w.a.synced.Load() == at {
-		return nil
-	}
-	if w.unsynced || w.a.failing.Load() {
-		if err := w.l.Sync(); err != nil {
-			return err
-		}
-	}
-	w.unsynced, w.syncedAt = false, time.Now()
-	w.count() // with the seal
-	took := w.syncedAt.Sub(began)
-	w.syncTook = took
-	if took > aofSlowSync {
-		w.a.delayed.Add(1)
-	}
-	if w.a.strict.Load() {
-		w.s.latencyEvent(eventSync, int64(took))
-	}
-	if !w.fresh {
-		w.a.synced.Store(at)
-		w.a.release()
-		w.s.aofSynced()
-	}
-	return nil
-}
-
 // flush writes and syncs everything that there is.
 func (w *aofWriter) flush() {
 	w.triedAt = time.Time{}
@@ -373,13 +333,16 @@ func (w *aofWriter) flush() {
 func (w *aofWriter) count() { w.a.size.Store(w.l.Size()) }
 
 // fail is for a write or sync that did not succeed: writes are refused until one does.
-// Clients whose replies are held get none: whether the disk has what they are about is
-// not known.
+// With appendfsync always, clients whose replies are held get none: whether the disk has
+// their writes is not known.
 func (w *aofWriter) fail(err error) {
 	w.triedAt = time.Now()
 	if !w.a.failing.Swap(true) {
 		w.s.log.Warning("Error writing to the AOF file: %v", config.Reason(err))
 		w.s.denyAOF(config.Reason(err))
+		if w.a.strict.Load() {
+			w.a.failures.Add(1) // before the barrier opens
+		}
 		w.judge()
 	}
 	if w.l.Broken() && !w.fresh { // no later sync tells the truth
@@ -438,13 +401,7 @@ func (w *aofWriter) judge() {
 		w.a.synced.Store(-1) // until the next sync
 	}
 	w.a.strict.Store(strict)
-	switch {
-	case strict:
-	case w.a.failing.Load():
-		w.a.giveUp()
-	default:
-		w.a.release()
-	}
+	w.publish()
 }
 
 // renew asks for a base, without which what is written does not count.
@@ -469,6 +426,7 @@ func (w *aofWriter) renew() {
 func (w *aofWriter) end() {
 	w.asked = true // no base any more
 	w.flush()
+	defer w.a.syncing.Store(false) // End waits for a background fsync
 	place := w.lastPlace()
 	var err error
 	if place.ID != "" { // whoever goes on there has to know the database

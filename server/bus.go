@@ -124,7 +124,7 @@ func (l busLog) Log(level cluster.LogLevel, text string) {
 	}
 }
 
-// stuck reports whether a loop has made no progress for longer than the node
+// stuck reports whether a loop or the AOF has made no progress for longer than the node
 // timeout: then the others shall see this node fail. It runs on the driver's
 // goroutine.
 func (b *bus) stuck() bool {
@@ -135,7 +135,7 @@ func (b *bus) stuck() bool {
 			return true
 		}
 	}
-	return false
+	return b.s.aofStalledFor(now) > limit
 }
 
 // empty deletes everything: the node was a replica and is a primary without slots

@@ -94,7 +94,7 @@ func (s *Server) clientMemory() int64 {
 // memory is what the connection costs, bytes.
 func (c *conn) memory() int64 {
 	if c.frozen != nil { // it belongs to a pooled worker
-		return int64(c.frozen.TotalMem())
+		return int64(c.frozen.TotalMem() - c.frozen.OMem + c.unread() + len(c.later))
 	}
 	n := connBytes + cap(c.in) + c.multiSz + c.unread() + len(c.later)
 	if b := c.block.Load(); b != nil {
@@ -201,6 +201,6 @@ func (s *Server) evictClients(limit int64) {
 
 // evictClient closes a connection for its size; its owner calls it.
 func (w *worker) evictClient(c *conn) {
-	w.s.log.Notice("Evicting client: %s", c.view(w.s).String())
+	w.s.log.Notice("Evicting client: %s", c.describe())
 	w.hangUp(c)
 }

@@ -71,6 +71,7 @@ func (c *conn) look(v *clientView) {
 	c.flagLetters(v.letters[:0])
 	if c.replica != nil {
 		lag := int(c.replica.lag())
+		v.NetOut += c.replica.sent.Load()
 		v.OMem += lag
 		v.OLL += (lag + spoolChunk - 1) / spoolChunk
 	}

@@ -30,7 +30,6 @@ const (
 	parkSlot            // its slot is locked; the waiter wakes it
 	parkPause           // CLIENT PAUSE
 	parkOffload         // its command runs on a pooled worker
-	parkOutput          // the client does not read its replies
 	parkBlocked         // its command waits for keys
 	parkCrowded         // subscribers have to get what it published first
 	parkDetach          // it is a replica's now and leaves its loop
@@ -52,7 +51,7 @@ type conn struct {
 	parser resp.Parser
 	in     []byte // input not yet executed; nil when there is none
 	out    unsent // replies not yet taken by the transport
-	held   held   // behind those: replies that wait for the disk
+	held   held   // behind those: replies that wait at the barrier
 	later  []byte // messages that wait for the reply of an offloaded command
 	weight weight // what it counts for in the books of memory
 
@@ -65,6 +64,9 @@ type conn struct {
 	killed     atomic.Bool // CLIENT KILL hung up
 	readPaused bool
 	softSince  int64 // when out first exceeded the soft limit, ns; 0: it does not
+
+	outputDropped bool   // replies were discarded, so no later one may be sent
+	aofFailures   uint32 // aofBarrier.failures when its pending commands began
 
 	multi   []queued
 	multiSz int // bytes of the queued commands
@@ -82,9 +84,9 @@ type conn struct {
 	frozen                  *clientView // while parkOffload: what CLIENT LIST shows
 }
 
-// parkedInput is the input, in bytes, with which a set-aside connection is not
-// read any more; waitingInput while it waits for others, for if the client goes meanwhile, which shows behind all that it has
-// sent, his place in the queues is to go, too.
+// parkedInput is the input, in bytes, with which a set-aside connection is not read any
+// more; waitingInput while it is paused. A blocked client is always read: its disconnect
+// shows only behind all that it has sent, and it must not be served after that.
 const (
 	parkedInput  = 64 << 10
 	waitingInput = 1 << 20
@@ -93,9 +95,9 @@ const (
 // reads reports whether the connection may get more input.
 func (c *conn) reads() bool {
 	switch c.parked {
-	case notParked:
+	case notParked, parkBlocked:
 		return true
-	case parkBlocked, parkPause:
+	case parkPause:
 		return len(c.in) < waitingInput
 	}
 	return len(c.in) < parkedInput
@@ -106,8 +108,12 @@ func (c *conn) reads() bool {
 func (w *worker) feed(c *conn, data []byte) {
 	c.active = w.tick() // reading is not the next command's time
 	w.countInput(c, len(data))
-	if c.parked != notParked || c.closing {
+	if c.closing { // the client may not read its last replies before it has written everything
+		return
+	}
+	if c.parked != notParked {
 		w.keep(c, data)
+		w.checkQuery(c)
 		return
 	}
 	if len(c.in) == 0 {
@@ -151,12 +157,12 @@ func (w *worker) keep(c *conn, data []byte) {
 // together exceed the query buffer limit, as Redis does.
 func (w *worker) checkQuery(c *conn) {
 	// A connection that is set aside may belong to a pooled worker.
-	if c.parked != notParked || c.closing || int64(len(c.in)+c.multiSz) <= w.s.lim.queryBuffer.Load() {
+	if c.parked != notParked && c.parked != parkBlocked || c.closing || int64(len(c.in)+c.multiSz) <= w.s.lim.queryBuffer.Load() {
 		return
 	}
 	w.s.log.Warning("Closing client that reached max query buffer length: %s", c.view(w.s).String())
 	w.s.counters.queryDisconnects.Add(1)
-	c.closing = true
+	w.hangUp(c)
 }
 
 // inputEnds is for a client that closed its side: what it has sent is still
@@ -186,6 +192,8 @@ func (w *worker) pump(c *conn) {
 		switch {
 		case n >= len(c.in):
 			c.in = nil
+		case c.parked != notParked && len(c.in)-n > parkedInput:
+			c.in = c.in[n:] // copying it after each blocking command would take quadratic time
 		case n > 0:
 			c.in = c.in[:copy(c.in, c.in[n:])]
 		}
@@ -216,6 +224,9 @@ func (w *worker) resume(c *conn) {
 // that was set aside is not: it is parsed again when the connection resumes.
 func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.current = c
+	if c.held.n == 0 {
+		c.aofFailures = w.s.aof.failures.Load()
+	}
 	for consumed < len(data) && !c.closing {
 		args, n, err := c.parser.Next(data[consumed:], w.args[:0], c.limits())
 		w.args = args[:0]
@@ -267,9 +278,6 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.current = nil
 	w.announce()
 	w.flush(c)
-	if c.unread() > outHigh && c.parked == notParked {
-		c.parked = parkOutput
-	}
 	if cap(w.args)+cap(w.batch.args) > keptArgs {
 		w.args, w.batch.args = nil, nil
 	}
@@ -356,20 +364,18 @@ func (w *worker) hangUp(c *conn) {
 // review looks after a connection that may be idle. It reports whether
 // something changed.
 func (w *worker) review(c *conn) bool {
-	if c.parked != notParked && c.parked != parkOutput {
+	if c.softSince > 0 {
+		if w.checkOutput(c); c.outputDropped {
+			return true
+		}
+	}
+	if c.parked != notParked || c.held.n > 0 {
 		return false
 	}
 	if limit := w.s.lim.idle.Load(); limit > 0 && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports) && w.last-c.active > limit*int64(time.Second) {
 		w.s.log.Verbose("Closing idle client")
 		w.hangUp(c)
 		return true
-	}
-	if c.closing {
-		return false
-	}
-	if c.softSince > 0 {
-		w.checkOutput(c)
-		return c.closing
 	}
 	return false
 }

@@ -158,6 +158,8 @@ func (k *stream) read() {
 	for {
 		most, long := k.mayRead(len(buf))
 		if most == 0 {
+			// The client may not read its last replies before it has written everything.
+			_, _ = io.Copy(io.Discard, k.nc)
 			return
 		}
 		if long {
@@ -308,8 +310,8 @@ func (k *stream) writeEnds() (end time.Time) {
 
 // writeOne sends some of what waits.
 func (k *stream) writeOne(b []byte, end time.Time) {
-	_ = k.nc.SetWriteDeadline(end) // fails on a closed connection: so will the write
-	n, err := k.nc.Write(b)
+	_ = k.nc.SetWriteDeadline(end)                  // fails on a closed connection: so will the write
+	n, err := k.nc.Write(b[:min(len(b), maxChunk)]) // in pieces, so that timeout sees progress
 	k.drive(func(w *worker) {
 		w.s.outBytes.Add(-int64(min(n, k.out.size)))
 		k.out.drop(n)

@@ -1,15 +1,11 @@
 package server
 
-import "math"
+// Replies that may not pass the barrier yet (barrier.go) wait in their connection, whose
+// commands go on. Reads wait too, as they may show what others have just written.
 
-// With appendfsync always, replies wait until the disk has everything that the stream
-// had when they were written: also those of reads, which may show what others have
-// written a moment ago. They wait in the connection, not in the loop: its commands go
-// on, and one sync serves all who wait for it.
-
-// held are replies of one connection that wait for the disk. The zero value is empty.
+// held are replies of one connection that wait at the barrier. The zero value is empty.
 type held struct {
-	// Two parts are enough: the first is let go by a sync that is under way or comes
+	// Two parts are enough: the first is released by a write that is under way or comes
 	// next, and what is added meanwhile is the second.
 	parts [2]heldPart
 	n     int
@@ -17,20 +13,20 @@ type held struct {
 }
 
 type heldPart struct {
-	until int64 // offset of the stream that the disk has to have
+	until int64 // offset of the stream that must be cleared
 	out   unsent
 }
 
-// add appends a copy of b, which waits for an offset.
-func (h *held) add(w *worker, b []byte, until int64) {
+// add appends b, which waits for an offset. The result is that of unsent.add.
+func (h *held) add(w *worker, b []byte, until int64) (kept bool) {
 	if h.n == 0 || h.n == 1 && h.parts[0].until < until {
 		h.n++
 	}
 	p := &h.parts[h.n-1]
 	p.until = max(p.until, until)
 	w.lendChunk(&p.out, len(b))
-	p.out.add(b[:len(b):len(b)])
 	h.size += len(b)
+	return p.out.add(b)
 }
 
 // release moves what need not wait any more to out.
@@ -54,69 +50,51 @@ func (u *unsent) join(other unsent) {
 	u.size += other.size
 }
 
-// holds reports whether what is written now has to wait for the disk.
+// holds reports whether output that is produced now has to wait at the barrier.
 func (w *worker) holds(c *conn) bool {
-	a := &w.s.aof
-	return c.held.n > 0 || a.strict.Load() && w.s.repl.stream.Offset() > a.synced.Load()
+	return c.held.n > 0 || w.s.repl.stream.Active() && w.s.clearedOffset() != noBarrier
 }
 
-// hold keeps replies until the disk has what they are about.
-func (w *worker) hold(c *conn, b []byte) {
-	first := c.held.n == 0
+// hold keeps output until the barrier has cleared the current end of the stream. It
+// reports true if it kept b itself instead of a copy.
+func (w *worker) hold(c *conn, b []byte) (kept bool) {
+	first, until := c.held.n == 0, w.s.repl.stream.Offset()
 	w.s.outBytes.Add(int64(len(b)))
-	c.held.add(w, b, w.s.repl.stream.Offset())
-	if first {
-		w.s.aof.await(c)
+	kept = c.held.add(w, b, until)
+	w.wakes = true // the worker that appended may be busy for a long time
+	switch {
+	case !first:
+	case w.l != nil:
+		w.l.noteHeld(c)
+	default:
+		w.s.awaitBarrier(until, c.outlet, letter{kind: letterSynced, c: c})
 	}
 	w.checkOutput(c)
+	return kept
 }
 
-// await lets a connection whose replies are held know when the disk has more.
-func (a *appendOnly) await(c *conn) {
-	a.mu.Lock()
-	a.waiting = append(a.waiting, c)
-	a.mu.Unlock()
-	switch { // what happened in between told only those who waited already
-	case a.failing.Load():
-		a.giveUp()
-	case !a.strict.Load() || a.synced.Load() >= c.held.parts[0].until:
-		a.release()
+// releaseHeld sends the held output up to the cleared offset. If some still waits, until
+// is the offset that releases the next part.
+func (w *worker) releaseHeld(c *conn, cleared int64) (until int64, waits bool) {
+	if c.held.n > 0 && c.missedFsync() {
+		w.hangUp(c)
 	}
-}
-
-// take returns those who wait, and forgets them.
-func (a *appendOnly) take() []*conn {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	list := a.waiting
-	a.waiting = nil
-	return list
-}
-
-// release tells all connections whose replies are held that the disk has more, or that
-// replies do not wait for it any more.
-func (a *appendOnly) release() {
-	for _, c := range a.take() {
-		c.outlet.post(letter{kind: letterSynced, c: c})
+	if c.held.release(cleared, &c.out); c.out.size > 0 {
+		w.drain(c)
 	}
+	return c.held.parts[0].until, c.held.n > 0
 }
 
-// giveUp closes them: whether the disk has what their replies are about is not known.
-func (a *appendOnly) giveUp() {
-	for _, c := range a.take() {
-		c.outlet.post(letter{kind: letterHangUp, c: c})
-	}
+// missedFsync reports whether appendfsync always has failed since the client's pending
+// commands began. Their outcome is unknown, so the client must get no reply.
+func (c *conn) missedFsync() bool {
+	a := &c.s.aof
+	return a.failing.Load() && c.aofFailures != a.failures.Load()
 }
 
-// synced sends what was held and need not wait any more.
+// synced handles an advance of the barrier for a connection without a loop.
 func (w *worker) synced(c *conn) {
-	a := &w.s.aof
-	upTo := a.synced.Load()
-	if !a.strict.Load() && !a.failing.Load() {
-		upTo = math.MaxInt64
+	if until, waits := w.releaseHeld(c, w.s.clearedOffset()); waits {
+		w.s.awaitBarrier(until, c.outlet, letter{kind: letterSynced, c: c})
 	}
-	if c.held.release(upTo, &c.out); c.held.n > 0 {
-		a.await(c)
-	}
-	w.drain(c)
 }

@@ -45,7 +45,7 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 	level("aof_base_size", func(r *reading) int64 { return r.s.aof.base.Load() }).In(metrics.Bytes).When((*reading).appends).As("aof_base_size_bytes"),
 	yes("aof_pending_rewrite", func(r *reading) bool { return r.append().scheduled }).When((*reading).appends).As("aof_pending_rewrite"),
 	level("aof_buffer_length", func(r *reading) int64 { return r.s.aof.lag() }).In(metrics.Bytes).When((*reading).appends).As("aof_buffer_length"),
-	none("aof_pending_bio_fsync", 0).When((*reading).appends).As("aof_pending_bio_fsync"), // nobody waits in a queue for one
+	yes("aof_pending_bio_fsync", func(r *reading) bool { return r.s.aof.syncing.Load() }).When((*reading).appends).As("aof_pending_bio_fsync"),
 	count("aof_delayed_fsync", func(r *reading) int64 { return r.s.aof.delayed.Load() }).When((*reading).appends).AsGauge("aof_delayed_fsync"),
 	level("loading_start_time", func(r *reading) int64 { return r.load().began.Unix() }).In(metrics.UnixSeconds).When((*reading).loads),
 	level("loading_total_bytes", func(r *reading) int64 { return max(r.load().size, 0) }).In(metrics.Bytes).When((*reading).loads),

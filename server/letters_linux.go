@@ -72,9 +72,3 @@ func (l *loop) pushed(c *conn, data []byte) bool {
 func (l *loop) post(m letter)               { l.box.post(m) }
 func (l *loop) leave(m letter) (knock bool) { return l.box.leave(m) }
 func (l *loop) knock()                      { l.box.knock() }
-
-// attend has the loop look into its box before it waits again: nobody rings until then.
-func (l *loop) attend() {
-	l.box.attend()
-	l.mail = true
-}

@@ -104,7 +104,9 @@ func (a *applier) run() error {
 		}
 		if a.ackDue {
 			a.ackDue = false
-			if err := a.ack(); err != nil {
+			// A dead primary's last writes may still be in the socket. Reading on applies
+			// them, and then reports the broken connection.
+			if err := a.ack(); timedOut(err) {
 				return err
 			}
 		}

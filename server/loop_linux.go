@@ -24,7 +24,7 @@ const (
 // belongs to the loop's thread, while it is entered into the keyspace.
 //
 // A round is: wait for events, enter, read the clock, serve letters and
-// sockets, leave, sync or wake who does. Between commands the executor yields to the gate.
+// sockets, pass the reply barrier, leave. Between commands the executor yields to the gate.
 type loop struct {
 	s    *Server
 	id   int
@@ -35,6 +35,7 @@ type loop struct {
 	mail bool    // there are letters in the box that nobody rings for
 	wet  []*sock // connections that have something to send at the end of the round
 	late int64   // replies wait for that end until then, ns since s.start; see sendsLater
+	held heldSockets
 
 	conns     []*sock // by index in epoll data; nil: free
 	gens      []uint32
@@ -127,6 +128,7 @@ func (l *loop) run() {
 			l.mail = false
 			l.readLetters()
 		}
+		l.passBarrier()
 		l.w.flushBus()
 		if n > 0 {
 			l.nextTick = min(l.nextTick, l.w.last+int64(tickEvery))
@@ -137,7 +139,6 @@ func (l *loop) run() {
 		l.w.stats.cycles++
 		l.w.stats.cycleNanos += l.w.tick() - began
 		l.w.x.Leave()
-		l.w.wakeReplicas(true)
 	}
 	l.shutdown()
 }
@@ -184,6 +185,9 @@ func (l *loop) serveAll(events []unix.EpollEvent) {
 		l.serve(&events[i])
 		if ends || l.w.last > l.late {
 			l.sendWet()
+			if !ends && !l.s.aof.strict.Load() { // one fsync serves the whole round
+				l.passBarrier()
+			}
 		}
 	}
 }
@@ -219,7 +223,7 @@ func (l *loop) serve(ev *unix.EpollEvent) {
 		l.w.drain(&k.conn)
 	}
 	gone := ev.Events&(unix.EPOLLHUP|unix.EPOLLERR) != 0
-	if (ev.Events&unix.EPOLLIN != 0 || gone) && !k.closing && !k.ended {
+	if (ev.Events&unix.EPOLLIN != 0 || gone) && !k.ended {
 		l.read(k)
 	}
 	if gone && (k.closing || k.ended) {
@@ -241,7 +245,7 @@ func (l *loop) unwatch(k *sock) {
 // its place behind what has come of it.
 func (l *loop) read(k *sock) {
 	c := &k.conn
-	if need := c.parser.Need(); c.parked == notParked && len(c.in) > 0 && need > len(c.in)+readChunk && cap(c.in) > len(c.in) {
+	if need := c.parser.Need(); !c.closing && c.parked == notParked && len(c.in) > 0 && need > len(c.in)+readChunk && cap(c.in) > len(c.in) {
 		dst := c.in[len(c.in):min(cap(c.in), need)]
 		n := l.rawRead(k, dst[:min(len(dst), maxRawIO)])
 		if n > 0 {
@@ -309,7 +313,7 @@ func (l *loop) settle(k *sock) {
 	}
 	want := c.out.size > 0
 	// A client that is set aside and goes on sending is held back by TCP.
-	pauseRead := c.closing || c.ended || !c.reads()
+	pauseRead := c.ended || !c.closing && !c.reads()
 	if want != k.writable || pauseRead != c.readPaused {
 		k.writable, c.readPaused = want, pauseRead
 		ev := unix.EpollEvent{Fd: k.index, Pad: int32(k.gen)}
@@ -377,6 +381,7 @@ func (l *loop) shutdown() {
 			m.call()
 		}
 	}
+	l.passBarrier()
 	for _, k := range l.conns {
 		switch {
 		case k == nil:

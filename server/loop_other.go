@@ -26,7 +26,7 @@ func (l *loop) stop()                    {}
 func (l *loop) post(letter)              {}
 func (l *loop) leave(letter) bool        { return false }
 func (l *loop) knock()                   {}
-func (l *loop) attend()                  {}
+func (l *loop) noteHeld(*conn)           {}
 func (l *loop) each(func(*conn))         {}
 
 func (l *loop) pushed(*conn, []byte) bool  { return false }

@@ -11,7 +11,7 @@ const (
 	letterReplies                   // an offloaded command's replies, then resume
 	letterBlocked                   // the offloaded command waits for keys now
 	letterServed                    // the reply of a command that waited for keys
-	letterSynced                    // the disk has what replies waited for
+	letterSynced                    // the reply barrier has advanced
 	letterPush                      // a message for the client
 	letterFan                       // messages for many clients of the owner
 	letterHangUp                    // close the connection
@@ -73,13 +73,6 @@ func (m *mailbox) knock() {
 		m.rung = true
 		m.ring()
 	}
-}
-
-// attend says that the box is emptied soon, without a bell.
-func (m *mailbox) attend() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.rung = true
 }
 
 func (m *mailbox) put(l letter) bool {

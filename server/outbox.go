@@ -65,8 +65,8 @@ func (w *worker) leave(o outlet, l letter) {
 // announce wakes those that the worker has left letters for.
 func (w *worker) announce() {
 	w.askAcks()
-	w.wakeReplicas(false)
 	if w.l == nil {
+		w.forwardStream() // a loop does so once per round
 		if w.changes.Any() {
 			w.sendChanges()
 		}
@@ -105,6 +105,7 @@ func (w *worker) pushed(c *conn, data []byte) {
 	case c.parked == parkOffload:
 		c.later = append(c.later, data...)
 		w.s.outBytes.Add(int64(len(data)))
+		w.checkOutput(c)
 	case c.Has(command.ClientMonitor) && c.Has(command.ClientReplyOff) && data[0] == '+':
 		// What it monitors is held back like its replies.
 	default:
@@ -115,12 +116,16 @@ func (w *worker) pushed(c *conn, data []byte) {
 // keptChunks is how many chunks that clients have taken are kept for others.
 const keptChunks = 256
 
-// queueOut adds to what waits for the client to read it. data may be shared.
+// queueOut adds to what waits for the client to read it. data may be shared. It is
+// not copied if it is longer than maxChunk, and must not change then.
 func (w *worker) queueOut(c *conn, data []byte) {
 	c.netOut += int64(len(data))
 	w.stats.netOut += int64(len(data))
 	if w.holds(c) {
-		w.hold(c, data)
+		if c.held.n == 0 && c.parked == notParked { // no command is pending
+			c.aofFailures = w.s.aof.failures.Load()
+		}
+		w.hold(c, data[:len(data):len(data)])
 		return
 	}
 	w.s.outBytes.Add(int64(len(data)))

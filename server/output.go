@@ -1,17 +1,13 @@
 package server
 
-// What clients have not read yet, in bytes.
 const (
 	flushAt = 256 << 10 // replies of a batch are sent when they reach this
-	// outHigh stops the execution of a client that does not read its replies;
-	// it goes on when they were taken. Redis keeps them without limit.
-	outHigh  = 64 << 20
-	outTotal = 256 << 20 // unread replies of all clients
-	outShare = 1 << 20   // what one client may leave unread beyond that
+	// freeOutput never exceeds a limit: Redis does not count its static reply buffer.
+	freeOutput = 16 << 10
 )
 
-// full sends a long batch of replies. It reports whether the client has to read
-// before it goes on.
+// full sends a long batch of replies. It reports whether the client's commands must
+// stop. Unread replies are no reason: many clients write a whole pipeline before they read.
 func (w *worker) full(c *conn) bool {
 	if w.crowding && w.holdBack(c) {
 		return true
@@ -20,7 +16,11 @@ func (w *worker) full(c *conn) bool {
 		return false
 	}
 	w.flush(c)
-	return c.unread() > outHigh
+	w.weigh(c) // maxmemory-clients applies within a pipeline too
+	if c.weight.leaving.Load() != 0 {
+		w.hangUp(c)
+	}
+	return c.closing
 }
 
 // flush hands the replies in the worker's buffer to the transport, and keeps
@@ -30,16 +30,19 @@ func (w *worker) flush(c *conn) {
 	if len(b) == 0 {
 		return
 	}
-	if late {
-		w.w.Buf = b[:0]
+	holds := w.holds(c) // before missedFsync: a failure is counted before it opens the barrier
+	if late || c.outputDropped || c.missedFsync() || w.enforceHardLimit(c, len(b)) {
+		w.resetReplies()
 		w.hangUp(c)
 		return
 	}
 	c.netOut += int64(len(b))
 	w.stats.netOut += int64(len(b))
 	switch {
-	case w.holds(c):
-		w.hold(c, b)
+	case holds:
+		if w.hold(c, b) {
+			w.w.Buf = nil
+		}
 		b = nil
 	case c.out.size == 0 && w.l.sendsLater(c, len(b)):
 		w.lendChunk(&c.out, len(b))
@@ -62,6 +65,11 @@ func (w *worker) flush(c *conn) {
 		}
 		w.checkOutput(c)
 	}
+	w.resetReplies()
+}
+
+// resetReplies empties the worker's reply buffer.
+func (w *worker) resetReplies() {
 	w.w.Buf = w.w.Buf[:0]
 	if cap(w.w.Buf) > 4*flushAt {
 		w.w.Buf = nil
@@ -72,6 +80,7 @@ func (w *worker) flush(c *conn) {
 func (s *Server) dropOut(c *conn) {
 	s.outBytes.Add(-int64(c.unread() + len(c.later)))
 	c.out, c.held, c.later = unsent{}, held{}, nil
+	c.outputDropped = true
 }
 
 // drain sends what waited in c.out, when the transport is writable again.
@@ -94,39 +103,54 @@ func (w *worker) drain(c *conn) {
 	w.drained(c)
 }
 
-// drained looks what the client may do now that it has read.
+// drained restarts the soft limit's clock for a client that has read enough.
 func (w *worker) drained(c *conn) {
-	if c.unread() == 0 {
-		c.softSince = 0
-	}
-	if c.parked == parkOutput && c.unread() <= outHigh/2 {
-		w.resume(c)
+	if c.softSince != 0 {
+		w.checkOutput(c)
 	}
 }
 
-// checkOutput applies client-output-buffer-limit to the bytes that wait, and
-// the node's own bound: when all clients together leave too much unread, those
-// that leave more than their share are closed.
+// enforceHardLimit closes the client if n more bytes of output reach the hard limit of
+// client-output-buffer-limit, and reports whether it did. As in Redis, a reply counts
+// even if the socket could take it at once.
+func (w *worker) enforceHardLimit(c *conn, n int) bool {
+	if n += c.unread() + len(c.later); n <= freeOutput {
+		return false
+	}
+	if hard, _, _ := w.s.lim.output(c.outputClass()); hard == 0 || int64(n) < hard {
+		return false
+	}
+	w.closeForOutput(c)
+	return true
+}
+
+// checkOutput applies client-output-buffer-limit to the bytes that wait.
 func (w *worker) checkOutput(c *conn) {
-	hard, soft, softFor := w.s.lim.output(c.outputClass())
-	n := int64(c.unread())
-	over := hard > 0 && n > hard || n > outShare && w.s.outBytes.Load() > outTotal
-	if soft > 0 && n > soft {
-		if c.softSince == 0 {
-			c.softSince = max(w.last, 1)
-		}
-		over = over || w.last-c.softSince > int64(softFor)
-	} else {
+	n := c.unread() + len(c.later)
+	if n <= freeOutput || w.enforceHardLimit(c, 0) {
 		c.softSince = 0
+		return
 	}
-	if over {
-		v := c.frozen
-		if v == nil {
-			v = c.view(w.s)
-		}
-		w.s.log.Warning("Client %s scheduled to be closed ASAP for overcoming of output buffer limits.", v.String())
-		w.s.counters.outputDisconnects.Add(1)
-		c.closing = true
-		w.s.dropOut(c)
+	switch _, soft, softFor := w.s.lim.output(c.outputClass()); {
+	case soft == 0 || int64(n) < soft:
+		c.softSince = 0
+	case c.softSince == 0:
+		c.softSince = max(w.last, 1)
+	case w.last-c.softSince > softFor:
+		w.closeForOutput(c)
 	}
+}
+
+func (w *worker) closeForOutput(c *conn) {
+	w.s.log.Warning("Client %s scheduled to be closed ASAP for overcoming of output buffer limits.", c.describe())
+	w.s.counters.outputDisconnects.Add(1)
+	w.hangUp(c)
+}
+
+// describe is the client's line of CLIENT LIST. Its command may be running elsewhere.
+func (c *conn) describe() string {
+	if c.frozen != nil {
+		return c.frozen.String()
+	}
+	return c.view(c.s).String()
 }

@@ -9,8 +9,8 @@ import (
 // What commands do enters the replication stream here. A worker collects the
 // effects of the commands that it runs and appends them to the stream before it
 // gives their slots back, so that the stream has the changes of a key in their
-// order, and a batch takes the stream's lock once. Replicas are woken when the
-// batch ends.
+// order, and a batch takes the stream's lock once. It is forwarded to replicas and
+// the AOF at the reply barrier (barrier.go).
 
 // runHandler runs the bound command, which c sent, and collects its effects.
 func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
@@ -65,27 +65,6 @@ func (w *worker) appendEffects() {
 		w.current.wrote = offset
 	}
 	w.wakes = true
-}
-
-// wakeReplicas wakes those who wait for what the worker appended. It holds no
-// lock. While replies wait for the disk a loop does so once a round, so that one sync
-// serves all of its clients.
-func (w *worker) wakeReplicas(roundEnds bool) {
-	if !w.wakes {
-		return
-	}
-	strict := w.l != nil && w.s.aof.strict.Load()
-	if strict && !roundEnds {
-		return
-	}
-	w.wakes = false
-	if strict {
-		if file := w.s.aof.current(); file != nil {
-			w.l.attend() // what it lets go is this loop's, often
-			file.writeHere()
-		}
-	}
-	w.s.repl.stream.Wake()
 }
 
 var (

@@ -165,7 +165,7 @@ const (
 func (d *desk) serve(yield func(c *conn, data []byte) bool) { d.deliver(yield, d.l != nil) }
 
 // deliver is serve. With now a loop's clients that get one piece only are sent
-// it at once; others get theirs through yield, which does not keep the data.
+// it at once; others get theirs through yield, which copies up to maxChunk bytes.
 func (d *desk) deliver(yield func(c *conn, data []byte) bool, now bool) {
 	d.open.Lock()
 	queue, buf := d.queue, d.buf
@@ -202,7 +202,7 @@ func (d *desk) deliver(yield func(c *conn, data []byte) bool, now bool) {
 	if cap(queue) <= keptPostings {
 		d.spare = queue[:0]
 	}
-	if cap(buf) <= keptMessages {
+	if cap(buf) <= keptMessages && len(buf) <= maxChunk { // else a client may have kept it
 		d.spareBuf = buf[:0]
 	}
 	if cap(d.pushes) > keptMessages {
@@ -260,6 +260,9 @@ func (d *desk) hand(yield func(c *conn, data []byte) bool, now bool) {
 // asPushes are the messages for RESP3: only the first byte tells a push from an
 // array.
 func (d *desk) asPushes(messages []posting, data []byte) []byte {
+	if len(d.pushes) > maxChunk { // a client may have kept it
+		d.pushes = nil
+	}
 	d.pushes = append(d.pushes[:0], data...)
 	for i := range messages {
 		d.pushes[messages[i].from-messages[0].from] = '>'

@@ -7,6 +7,10 @@ func (l *loop) sendNow(c *conn, data []byte) {
 		l.pushed(c, data)
 		return
 	}
+	if l.w.enforceHardLimit(c, len(data)) {
+		l.wets(c.tr.(*sock)) // the end of the round closes it
+		return
+	}
 	l.w.stats.writes++
 	n, err := c.tr.send(data)
 	if err != nil {

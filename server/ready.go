@@ -38,6 +38,8 @@ type deferredWait struct {
 func (w *worker) serveKey(r command.ReadyKey, i int) {
 	ks := w.s.ks
 	p := ks.Part(r.DB, r.Slot)
+	w.tick() // the key may have expired while the command that changed it ran
+	w.cx.Now = w.unixMillis()
 	for {
 		o := p.WaitingAt(r.Key, i)
 		if o == nil {
@@ -101,6 +103,9 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	st.nanos += nanos
 	w.observe(b.c, b.spec, b.args, nanos)
 	outer.restore(w)
+	// Another loop may pick the reply up at once. The barrier and WAIT then rely on the
+	// stream offset to include this command.
+	w.appendEffects()
 	b.state.Store(blockOver)
 	w.s.waitEnds(b)
 	w.leave(b.c.outlet, letter{kind: letterServed, c: b.c, data: reply, wait: b})

@@ -10,7 +10,7 @@ import (
 
 // The writer of a replica's connection sends what the replica gets, in order: the
 // head of the answer to PSYNC, a snapshot unless it can go on where it was, and the
-// stream from there on, straight from the stream's blocks. Nobody waits for it. A
+// stream from there on, straight from the stream's blocks (repl_sender.go). A
 // replica that falls behind beyond client-output-buffer-limit, or takes nothing
 // for repl-timeout, is let go by its own writer; one that does not acknowledge, by
 // the replicas' cron.
@@ -81,26 +81,6 @@ func (s *Server) online(r *replica) {
 	}
 }
 
-// follow sends the stream.
-func (r *replica) follow(c *replication.Cursor) {
-	for !r.rang() || !r.gone() {
-		b := c.Next()
-		if b == nil {
-			if c.Lost() || !r.awaitBytes(c) {
-				return
-			}
-			continue
-		}
-		if !r.write(b) {
-			return
-		}
-		c.Advance(len(b))
-		if c.Lag() < gatherMost {
-			c.Rest(gatherFor)
-		}
-	}
-}
-
 // rang reports whether the connection's bell has rung.
 func (r *replica) rang() bool {
 	select {
@@ -110,15 +90,6 @@ func (r *replica) rang() bool {
 		return false
 	}
 }
-
-// gatherFor is how long a writer rests after a write, unless gatherMost bytes wait
-// already: what changes meanwhile goes out, and is applied over there, in one
-// piece. With a write for each round of a loop, a SET costs the primary a third
-// more, and the replica twice as much. While it rests no loop has to wake it.
-const (
-	gatherFor  = time.Millisecond
-	gatherMost = 64 << 10
-)
 
 // awaitBytes waits for something to send. It reports false when the connection
 // ends.
@@ -211,9 +182,7 @@ func (r *replica) write(b []byte) bool {
 func (r *replica) took(n int) {
 	r.wroteAt.Store(r.s.sinceStart())
 	r.s.repl.netOut.Add(int64(n))
-	r.k.mu.Lock()
-	r.k.netOut += int64(n)
-	r.k.mu.Unlock()
+	r.sent.Add(int64(n))
 }
 
 // stalled reports whether a replica that gets its snapshot takes nothing any more.

@@ -29,6 +29,7 @@ type replica struct {
 	fsynced  atomic.Int64 // offset that its append-only file has
 	ackedAt  atomic.Int64 // when it said so last, ns since s.start
 	wroteAt  atomic.Int64 // when it took bytes last
+	sent     atomic.Int64 // bytes written to it
 	waited   atomic.Int64 // since when it waits for a snapshot
 	cursor   atomic.Pointer[replication.Cursor]
 	released atomic.Bool // it is not among the replicas any more

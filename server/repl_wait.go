@@ -123,6 +123,9 @@ func (a *ackBook) joined() int {
 func (a *ackBook) add(s *Server, w *ackWait) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if s.lacksAOF(w) {
+		return false
+	}
 	if !a.of(w).Wait(&w.Waiter) {
 		if s.hasOnDisk(w) {
 			return false
@@ -167,6 +170,10 @@ func (s *Server) ackReply(b *blocking) []byte {
 }
 
 func (s *Server) writeAcks(w *resp.Writer, want *ackWait) {
+	if s.lacksAOF(want) {
+		w.Error(errWaitAOFDisabled)
+		return
+	}
 	if want.aof {
 		w.Array(2)
 		local := int64(0)
@@ -184,6 +191,20 @@ func (s *Server) endAckWaits(reply []byte) {
 	for _, b := range s.repl.acks.all() {
 		b.c.Flags |= command.ClientCloseAfterReply
 		s.endWait(b, reply)
+	}
+}
+
+const errWaitAOFDisabled = "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled."
+
+// lacksAOF reports whether a wait needs the local AOF, and that is off.
+func (s *Server) lacksAOF(w *ackWait) bool { return w.local && s.aof.current() == nil }
+
+// failLocalAOFWaits ends each WAITAOF that needs the local AOF, which is being turned off.
+func (s *Server) failLocalAOFWaits() {
+	for _, b := range s.repl.acks.all() {
+		if b.want.For.(*ackWait).local {
+			s.endWait(b, errorReply(errWaitAOFDisabled))
+		}
 	}
 }
 
@@ -218,7 +239,7 @@ func (s *Server) handleWaitAOF(x *command.Ctx) {
 	case s.repl.replica.Load():
 		x.W.Error("ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.")
 	case call.Local > 0 && s.aof.current() == nil:
-		x.W.Error("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
+		x.W.Error(errWaitAOFDisabled)
 	default:
 		s.waitForAcks(x, &call, &ackWait{aof: true, local: call.Local > 0})
 	}
@@ -256,7 +277,7 @@ func (w *worker) askAcks() {
 		return
 	}
 	r.askedAt = r.stream.Append(-1, -1, getAck)
-	r.stream.Hurry()
+	w.wakes = true
 }
 
 // askAnew forgets that replicas were asked: offsets begin anew.

@@ -65,6 +65,7 @@ type Server struct {
 	denials atomic.Uint32
 
 	aof       appendOnly
+	barrier   barrier
 	moves     moveConns
 	flights   flights
 	snaps     snapshots

@@ -51,7 +51,8 @@ func (u *unsent) sendTo(tr transport) (spare [][]byte, err error) {
 			u.chunks[0] = u.chunks[0][n:]
 			return nil, nil
 		}
-		if len(u.chunks) == 1 && cap(u.chunks[0]) == minChunk {
+		// A full chunk may be the end of a long message that other clients share.
+		if len(u.chunks) == 1 && cap(u.chunks[0]) == minChunk && n < minChunk {
 			spare = u.chunks
 			spare[0] = spare[0][:0]
 			break

@@ -40,7 +40,7 @@ type worker struct {
 	waits   *blocking // of a pooled worker: its command waits for keys now
 	applies bool      // it runs what comes from the node's primary
 	primary *applier  // whose commands it runs then
-	wakes   bool      // it has appended to the stream since wakeReplicas
+	wakes   bool      // forwardStream has work to do
 	// asksFrom: replicas have to be asked for acknowledgements, unless they were
 	// asked at that offset of the stream or behind. 0: they need not.
 	asksFrom int64

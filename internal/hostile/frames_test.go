@@ -144,11 +144,10 @@ func TestRepliesThatNobodyReads(t *testing.T) {
 	x.end(128 * mib)
 }
 
-// TestRepliesThatNobodyReadsWithoutALimit: normal clients have no limit by default. A client's pipeline waits once 64 MiB of its
-// replies do, and above 256 MiB for all of them together the largest are closed: memory does not grow with what they ask
-// for, here 21 GB. The bound is twice that and some, as the collector lets its heap grow before it collects.
-func TestRepliesThatNobodyReadsWithoutALimit(t *testing.T) {
-	x := attack(t)
+// TestUnreadRepliesWithinMaxmemoryClients: maxmemory-clients bounds the memory of clients that ask for 21 GB and read
+// nothing. The bound on resident memory leaves room for garbage.
+func TestUnreadRepliesWithinMaxmemoryClients(t *testing.T) {
+	x := attack(t, "--maxmemory-clients", "128mb")
 	_, err := x.Do("SET", "big", strings.Repeat("x", 64<<10))
 	require.NoError(t, err)
 	batch := strings.Repeat("*2\r\n$3\r\nGET\r\n$3\r\nbig\r\n", 20_000) // 1.3 GB of replies
@@ -161,7 +160,7 @@ func TestRepliesThatNobodyReadsWithoutALimit(t *testing.T) {
 	at := x.served.Load()
 	require.Eventually(t, func() bool {
 		require.Less(t, x.resident()-x.before, int64(768*mib))
-		return x.served.Load() > at+200
+		return x.served.Load() > at+200 && x.info("evicted_clients:") == 16
 	}, 30*time.Second, 5*time.Millisecond, "the witness is served")
 }
 

@@ -1,0 +1,85 @@
+package server
+
+import "time"
+
+// due reports whether appendfsync everysec wants a sync now.
+func (w *aofWriter) due() bool {
+	if !w.unsynced || w.a.syncing.Load() || w.policy() != syncEverySecond || time.Since(w.syncedAt) < time.Second {
+		return false
+	}
+	return !w.a.settings.quiet.True() || !w.s.snapshotRunning()
+}
+
+// sync brings everything that was written to the disk, and releases who waits for it.
+func (w *aofWriter) sync() error {
+	if err := w.finishSync(); err != nil {
+		return err
+	}
+	needed := w.unsynced || w.a.failing.Load()
+	if !needed && w.a.synced.Load() == w.c.Offset() {
+		return nil
+	}
+	w.syncedAt, w.syncOffset = time.Now(), w.c.Offset()
+	if needed {
+		if err := w.l.Sync(); err != nil {
+			return err
+		}
+	}
+	w.unsynced = false
+	w.recordSync()
+	return nil
+}
+
+// startSync starts the fsync of appendfsync everysec. Writes continue meanwhile.
+func (w *aofWriter) startSync() error {
+	if err := w.l.StartSync(w.ring); err != nil {
+		return err
+	}
+	w.unsynced, w.syncedAt, w.syncOffset = false, time.Now(), w.c.Offset()
+	w.a.syncing.Store(true)
+	w.count()
+	return nil
+}
+
+// finishSync waits for the fsync of startSync, if there is one.
+func (w *aofWriter) finishSync() error {
+	if !w.a.syncing.Load() {
+		return nil
+	}
+	err := w.l.FinishSync()
+	w.a.syncing.Store(false)
+	if err == nil {
+		w.recordSync()
+	}
+	return err
+}
+
+// recordSync publishes a successful fsync.
+func (w *aofWriter) recordSync() {
+	w.count() // with the seal
+	w.syncTook = time.Since(w.syncedAt)
+	if w.syncTook > aofSlowSync {
+		w.a.delayed.Add(1)
+	}
+	if w.a.strict.Load() {
+		w.s.latencyEvent(eventSync, int64(w.syncTook))
+	}
+	if !w.fresh {
+		w.a.synced.Store(w.syncOffset)
+		w.publish()
+		w.s.aofSynced()
+	}
+}
+
+// syncBeforeRotation fsyncs the increment that a rewrite is about to close. Rotate would
+// do so too, but replies would wait for all of it, however much is unsynced.
+func (w *aofWriter) syncBeforeRotation() {
+	defer w.behindFsync()()
+	err := w.finishSync()
+	if err == nil && !w.fresh {
+		err = w.sync()
+	}
+	if err != nil {
+		w.fail(err)
+	}
+}

@@ -1,0 +1,117 @@
+package server
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+)
+
+// The reply barrier keeps output from leaving the process before the writes that it may
+// reveal. Output that is produced at stream offset n is held (held.go) until the stream
+// up to n is written to the AOF (aof_barrier.go) and to the socket of every replica
+// that keeps up (repl_sender.go). The kernel then has the data, so it survives kill -9.
+//
+// The AOF writer and each replica's writer guarantee progress. A worker does their
+// work itself when it can, which saves two thread switches per round.
+
+// noBarrier is the offset reported by a destination that replies do not wait for.
+const noBarrier = math.MaxInt64
+
+// barrier tracks the replicas that replies wait for, and the owners of held replies.
+type barrier struct {
+	senders atomic.Pointer[[]*replicaSender] // immutable; replaced under mu
+	awaited atomic.Bool                      // waiting is not empty
+
+	mu      sync.Mutex
+	waiting []barrierWaiter
+}
+
+// barrierWaiter is a message to post when the barrier advances.
+type barrierWaiter struct {
+	to      outlet
+	message letter
+}
+
+func (b *barrier) replicas() []*replicaSender {
+	if list := b.senders.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+func (b *barrier) join(r *replicaSender) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	list := append(slices.Clone(b.replicas()), r)
+	b.senders.Store(&list)
+}
+
+func (b *barrier) leave(r *replicaSender) {
+	b.mu.Lock()
+	list := slices.DeleteFunc(slices.Clone(b.replicas()), func(o *replicaSender) bool { return o == r })
+	b.senders.Store(&list)
+	b.mu.Unlock()
+	b.advanced()
+}
+
+// advanced tells all waiters to check their held replies again.
+func (b *barrier) advanced() {
+	if !b.awaited.Load() {
+		return
+	}
+	b.mu.Lock()
+	list := b.waiting
+	b.waiting = nil
+	b.awaited.Store(false)
+	b.mu.Unlock()
+	for _, w := range list {
+		w.to.post(w.message)
+	}
+}
+
+// clearedOffset is the stream offset up to which replies may leave. It is noBarrier if
+// all may, which also releases replies held before a full resync lowered the offset.
+func (s *Server) clearedOffset() int64 {
+	end := s.repl.stream.Offset()
+	cleared := s.aofClearedOffset()
+	for _, r := range s.barrier.replicas() {
+		cleared = min(cleared, r.clearedOffset())
+	}
+	if cleared >= end {
+		return noBarrier
+	}
+	return cleared
+}
+
+// awaitBarrier posts a message once, when the cleared offset may have reached until.
+func (s *Server) awaitBarrier(until int64, to outlet, message letter) {
+	b := &s.barrier
+	b.mu.Lock()
+	b.waiting = append(b.waiting, barrierWaiter{to, message})
+	b.awaited.Store(true)
+	b.mu.Unlock()
+	if s.clearedOffset() >= until { // it advanced before the waiter was listed
+		b.advanced()
+	}
+}
+
+// forwardStream writes the new part of the stream to the replicas and the AOF, and wakes
+// their writers for whatever is left. The worker holds no slot lock.
+func (w *worker) forwardStream() {
+	if !w.wakes {
+		return
+	}
+	w.wakes = false
+	s := w.s
+	for _, r := range s.barrier.replicas() {
+		r.trySend()
+	}
+	// Only a loop has a whole round of clients to share an fsync.
+	if s.aof.cleared.Load() != noBarrier && (w.l != nil || !s.aof.strict.Load()) {
+		if file := s.aof.current(); file != nil {
+			file.writeHere()
+		}
+	}
+	s.repl.stream.Wake()
+}

@@ -1,0 +1,39 @@
+package server
+
+// heldSockets are the connections of a loop whose replies wait at the barrier.
+type heldSockets struct {
+	list     []*sock
+	awaiting bool // the loop is among the barrier's waiters
+}
+
+// noteHeld records a connection that has begun to hold replies.
+func (l *loop) noteHeld(c *conn) { l.held.list = append(l.held.list, c.tr.(*sock)) }
+
+// passBarrier forwards the writes of the round and sends the replies that may leave.
+func (l *loop) passBarrier() {
+	if l.w.wakes {
+		l.w.x.Leave() // the global lock must not wait for the disk
+		l.w.forwardStream()
+		l.w.x.Enter()
+	}
+	if len(l.held.list) == 0 {
+		return
+	}
+	cleared, next := l.s.clearedOffset(), int64(noBarrier)
+	still := l.held.list[:0]
+	for _, k := range l.held.list {
+		if k.closed {
+			continue
+		}
+		if until, waits := l.w.releaseHeld(&k.conn, cleared); waits {
+			still, next = append(still, k), min(next, until)
+		}
+		l.settle(k)
+	}
+	clear(l.held.list[len(still):])
+	l.held.list = still
+	if len(still) > 0 && !l.held.awaiting {
+		l.held.awaiting = true
+		l.s.awaitBarrier(next, l, letter{kind: letterCall, call: func() { l.held.awaiting = false }})
+	}
+}

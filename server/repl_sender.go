@@ -1,0 +1,124 @@
+package server
+
+import (
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"clusternode/replication"
+)
+
+// inlineLimit is the most that a worker writes to a replica or the AOF itself, in bytes.
+// More is left to their writers, so that one large value does not stall an event loop.
+const inlineLimit = 1 << 20
+
+// replicaSender writes the stream to an online replica. It is shared by the replica's
+// writer, which may block, and by workers at the reply barrier, which never do.
+type replicaSender struct {
+	r      *replica
+	socket syscall.RawConn
+	cursor *replication.Cursor // moved under mu
+
+	// lagging is set from a short write until the replica has caught up. Replies do not
+	// wait for it meanwhile, so a slow replica never slows clients down.
+	lagging atomic.Bool
+
+	mu     sync.Mutex
+	closed bool
+	fill   func(fd uintptr) // fillSocket, bound once to avoid an allocation per write
+}
+
+// follow sends the stream until the connection ends.
+func (r *replica) follow(c *replication.Cursor) {
+	socket, err := r.k.nc.(syscall.Conn).SyscallConn()
+	if err != nil {
+		return
+	}
+	s := &replicaSender{r: r, socket: socket, cursor: c}
+	s.fill = s.fillSocket
+	r.s.barrier.join(s)
+	defer s.close()
+	for !(r.rang() && r.gone()) && !r.overLimit() {
+		idle, ok := s.send()
+		if !ok || idle && !r.awaitBytes(c) {
+			return
+		}
+	}
+}
+
+// close stops workers from using the cursor.
+func (s *replicaSender) close() {
+	s.mu.Lock()
+	s.closed = true
+	s.mu.Unlock()
+	s.r.s.barrier.leave(s)
+}
+
+// clearedOffset is the offset up to which replies need not wait for this replica.
+func (s *replicaSender) clearedOffset() int64 {
+	if s.lagging.Load() {
+		return noBarrier
+	}
+	return s.cursor.Offset()
+}
+
+// send is one step of the replica's writer. If idle, everything is sent and the cursor
+// will signal new bytes. ok is false when the connection must end.
+func (s *replicaSender) send() (idle, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sendWithoutBlocking()
+	b := s.cursor.Next()
+	if b == nil {
+		return true, !s.cursor.Lost()
+	}
+	if s.lagging.Load() {
+		if !s.r.write(b) {
+			return false, false
+		}
+		s.cursor.Advance(len(b))
+	}
+	return false, true
+}
+
+// trySend lets a worker write in place of the replica's writer. The caller wakes that
+// writer afterwards, in case bytes are left.
+func (s *replicaSender) trySend() {
+	if lag := s.cursor.Lag(); lag == 0 || lag > inlineLimit || s.lagging.Load() || !s.mu.TryLock() {
+		return
+	}
+	defer s.mu.Unlock()
+	if !s.closed {
+		s.sendWithoutBlocking()
+	}
+}
+
+func (s *replicaSender) sendWithoutBlocking() {
+	if s.socket.Control(s.fill) != nil {
+		s.lagging.Store(true)
+	}
+	s.r.s.barrier.advanced()
+}
+
+// fillSocket writes up to the current end of the stream, or until the socket is full. An
+// error counts as a full socket: the blocking write that follows reports it.
+func (s *replicaSender) fillSocket(fd uintptr) {
+	c := s.cursor
+	for left := c.Lag(); left > 0; {
+		b := c.Peek()
+		if b == nil { // the cursor is lost
+			return
+		}
+		n := writeSocket(fd, b)
+		if n > 0 {
+			s.r.took(n)
+			c.Advance(n)
+		}
+		if n < len(b) {
+			s.lagging.Store(true)
+			return
+		}
+		left -= int64(n)
+	}
+	s.lagging.Store(false)
+}
