@@ -17,10 +17,11 @@ const (
 type chunk struct {
 	base    unsafe.Pointer
 	used    bitmap
-	dirty   bitmap // free, but backed by memory
+	dirty   bitmap // whole system pages that are free, but backed by memory
 	free    int    // granules
 	longest int    // free run, granules
 	kind    int
+	sysPage int // granules per system page, a power of two
 
 	bucket     int
 	prev, next *chunk // in the bucket, or the idle list
@@ -85,22 +86,39 @@ func (c *chunk) measure() {
 	}
 }
 
-// take marks a run used and returns how much of it was spare.
+// systemPages extends a run to the boundaries of the system pages it touches.
+func (c *chunk) systemPages(at, n int) (first, end int) {
+	mask := c.sysPage - 1
+	return at &^ mask, (at + n + mask) &^ mask
+}
+
+// take marks a run used and returns how many granules are no longer spare.
 func (c *chunk) take(at, n int) (spare int) {
 	c.used.set(at, n)
-	spare = c.dirty.count(at, n)
-	c.dirty.clear(at, n)
+	first, end := c.systemPages(at, n)
+	spare = c.dirty.count(first, end-first)
+	c.dirty.clear(first, end-first)
 	c.free -= n
 	c.measure()
 	return spare
 }
 
-// give marks a run free and spare.
-func (c *chunk) give(at, n int) {
+// give marks a run free and returns how many granules became spare. A system
+// page that another run still uses is not spare: purging any part of it would
+// erase all of it.
+func (c *chunk) give(at, n int) (spare int) {
 	c.used.clear(at, n)
-	c.dirty.set(at, n)
+	first, end := c.systemPages(at, n)
+	if c.used.count(first, c.sysPage) > 0 {
+		first += c.sysPage
+	}
+	if first < end && c.used.count(end-c.sysPage, c.sysPage) > 0 {
+		end -= c.sysPage
+	}
+	c.dirty.set(first, end-first)
 	c.free += n
 	c.measure()
+	return end - first
 }
 
 // chunkLists holds the chunks of one kind by the length of their longest free

@@ -16,7 +16,9 @@
 //     a reference is an index into it (19 bits) and a place in the page (13
 //     bits, units of 8 bytes). Reference 0 is nil. A large block takes an
 //     index for itself.
-//   - Spare: granules that are free but still backed by memory.
+//   - Spare: granules that are free but still backed by memory. Only whole
+//     system pages (4, 16 or 64 KiB) count, because the kernel releases nothing
+//     smaller. Free granules in a partly used system page can still be reused.
 //
 // # Picture
 //

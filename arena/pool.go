@@ -52,6 +52,8 @@ type Pool struct {
 	closed   bool
 
 	stats PoolStats
+
+	sys system // constant
 }
 
 // PoolStats are bytes.
@@ -69,7 +71,7 @@ type mapping struct {
 
 // NewPool makes a pool; it takes no memory yet.
 func NewPool(o PoolOptions) *Pool {
-	return &Pool{limit: o.Limit, poison: o.Poison, own: make(map[unsafe.Pointer]int)}
+	return &Pool{sys: hostSystem, limit: o.Limit, poison: o.Poison, own: make(map[unsafe.Pointer]int)}
 }
 
 // Stats returns the sums as of now.
@@ -84,13 +86,13 @@ func (p *Pool) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, z := range p.zones {
-		unmap(z.base, z.size)
+		p.sys.unmap(z.base, z.size)
 	}
 	for at, size := range p.own {
-		unmap(at, size)
+		p.sys.unmap(at, size)
 	}
 	for _, m := range p.dead {
-		unmap(m.p, m.size)
+		p.sys.unmap(m.p, m.size)
 	}
 	p.zones, p.chunks, p.own, p.dead, p.idle = nil, nil, nil, nil, nil
 	p.lists = [2]chunkLists{}
@@ -122,7 +124,7 @@ func (p *Pool) large(n int) (span, error) {
 	if p.closed || p.overLimit(size) {
 		return span{}, ErrFull
 	}
-	at, err := mapOwn(size)
+	at, err := p.sys.mapOwn(size)
 	if err != nil {
 		return span{}, ErrFull
 	}
@@ -176,8 +178,8 @@ func (p *Pool) free(s span, n int) {
 		return
 	}
 	c := s.chunk
-	c.give(int(uintptr(s.p)-uintptr(c.base))/granule, n)
-	p.stats.Spare += size
+	spare := c.give(int(uintptr(s.p)-uintptr(c.base))/granule, n)
+	p.stats.Spare += int64(spare) * granule
 	p.settle(c)
 }
 
@@ -216,7 +218,7 @@ func (p *Pool) unmapDead(keep int64) {
 		p.dead = p.dead[1:]
 		p.deadSize -= int64(m.size)
 		p.mu.Unlock()
-		unmap(m.p, m.size)
+		p.sys.unmap(m.p, m.size)
 		p.mu.Lock()
 		if p.closed {
 			return
@@ -239,12 +241,12 @@ func (p *Pool) newChunk() *chunk {
 		return nil
 	}
 	base := unsafe.Add(z.base, z.opened)
-	if open(base, chunkBytes) != nil {
+	if p.sys.open(base, chunkBytes) != nil {
 		return nil
 	}
 	z.opened += chunkBytes
 	p.stats.Opened += chunkBytes
-	c := &chunk{base: base, free: chunkGrains, longest: chunkGrains}
+	c := &chunk{base: base, free: chunkGrains, longest: chunkGrains, sysPage: granules(p.sys.pageSize)}
 	p.chunks = append(p.chunks, c)
 	return c
 }

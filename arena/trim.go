@@ -26,7 +26,7 @@ func (p *Pool) Trim(keep, budget int64) int64 {
 			continue
 		}
 		barren = 0
-		p.giveBack(c, at, min(c.dirty.next(at, false)-at, trimRun))
+		p.giveBack(c, at, min(c.dirty.next(at, false)-at, max(trimRun, c.sysPage)))
 	}
 	return was - p.stats.Spare
 }
@@ -35,12 +35,12 @@ func (p *Pool) Trim(keep, budget int64) int64 {
 // returns it clean.
 func (p *Pool) giveBack(c *chunk, at, n int) {
 	if c.kind == kindIdle {
-		purge(unsafe.Add(c.base, at*granule), n*granule) // nobody else can want a part of it
+		p.sys.purge(unsafe.Add(c.base, at*granule), n*granule) // nobody else can want a part of it
 	} else {
 		c.take(at, n)
 		p.lists[c.kind].update(c)
 		p.mu.Unlock()
-		purge(unsafe.Add(c.base, at*granule), n*granule)
+		p.sys.purge(unsafe.Add(c.base, at*granule), n*granule)
 		p.mu.Lock()
 		if p.closed {
 			return

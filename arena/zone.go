@@ -20,7 +20,7 @@ func (p *Pool) zoneWithRoom() *zone {
 	}
 	for _, size := range zoneSizes {
 		size = max(size, chunkBytes)
-		base, err := reserve(size)
+		base, err := p.sys.reserve(size)
 		if err != nil {
 			continue
 		}
