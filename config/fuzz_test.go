@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/resp"
 )
 
 // seeds are files worth mutating.
@@ -76,9 +78,34 @@ func FuzzRewrite(f *testing.F) {
 	})
 }
 
-// FuzzArguments: any command line comes to a text of lines, one per option.
+// FuzzOptionValues: each option becomes one line that splits into its name and
+// its values, whatever bytes they contain. So a value cannot add a directive.
+func FuzzOptionValues(f *testing.F) {
+	f.Add("secret\nport 1", "a b", "")
+	f.Add("--port", "\"'\\", "\x00\r\xff")
+	f.Add("-", "#", "\\x41")
+	f.Fuzz(func(t *testing.T, a, b, c string) {
+		if strings.HasPrefix(c, "--") { // after the first value, this begins an option
+			return
+		}
+		var got [][]string
+		for line := range strings.SplitSeq(parseArgs([]string{"--requirepass", a, "--bind", b, c, "--save"}).options, "\n") {
+			words, ok := resp.SplitWords([]byte(line), nil)
+			require.True(t, ok, "%q", line)
+			var option []string
+			for _, word := range words {
+				option = append(option, string(word))
+			}
+			got = append(got, option)
+		}
+		require.Equal(t, [][]string{{"requirepass", a}, {"bind", b, c}, {"save", ""}}, got)
+	})
+}
+
+// FuzzArguments: any command line loads, or the error names one of its lines.
 func FuzzArguments(f *testing.F) {
 	f.Add("--save\x00--port\x007000")
+	f.Add("--timeout 1\x00--port\x00x\x00--hz\x005")
 	f.Add("-\x00--bind\x00a\x00b\x00-")
 	f.Fuzz(func(t *testing.T, joined string) {
 		args := strings.Split(joined, "\x00")
@@ -87,6 +114,12 @@ func FuzzArguments(f *testing.F) {
 				return
 			}
 		}
-		New().Load(args, strings.NewReader(""))
+		if _, err := New().Load(args, strings.NewReader("")); err != nil {
+			var at *FileError
+			require.ErrorAs(t, err, &at)
+			require.Equal(t, "command line", at.Source)
+			lines := strings.Split("\n"+parseArgs(args).options, "\n")
+			require.Equal(t, strings.Trim(lines[at.Line-1], " \t\r\n"), at.Text)
+		}
 	})
 }
