@@ -6,7 +6,7 @@ COMMANDS ?= 100000
 CHAOSTIME ?= 5m
 TRIALS ?= 10
 
-.PHONY: help build test race fuzz sim diff chaos failover busy clients docker bench lint run
+.PHONY: help build test race fuzz sim diff chaos failover busy clients docker compat bench lint run
 help: ## print this help
 	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
@@ -45,6 +45,9 @@ clients: ## clients of five languages, redis-cli and redis-benchmark against rea
 
 docker: ## docker-compose.yml with a real engine
 	.ci/docker
+
+compat: ## compare with the last release: Go API, files and a rolling upgrade
+	.ci/release
 
 bench: ## ours and redis-server side by side: ratios, bytes per key
 	go run ./bench

@@ -1,0 +1,76 @@
+//go:build release
+
+package compat
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+)
+
+// farFuture is a time in the year 2200, in Unix milliseconds.
+const farFuture = "7258118400123"
+
+// fill writes keys of every type and encoding. Their names begin with prefix.
+func (c client) fill(prefix string) {
+	run := func(format string, args ...any) {
+		c.do(strings.Fields(strings.ReplaceAll(fmt.Sprintf(format, args...), "@", prefix))...)
+	}
+	noise := make([]byte, 17000) // incompressible, and needs a 32-bit length
+	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
+	c.do("MSET", prefix+"empty", "", prefix+"binary\x00\xff\r\n", "\x00\xfe\r\n", prefix+"noise", string(noise), prefix+"lzf", strings.Repeat("abc", 100))
+	run("MSET @int8 -7 @int16 30000 @int32 -2000000000 @int64 9223372036854775807 @padded 007 @text hello")
+	run("SETBIT @bitmap 100 1")
+	run("PFADD @hll a b c")
+	run("GEOADD @geo 13.4 52.5 berlin -0.1 51.5 london")
+	run("RPUSH @list a -1 5000 70000 9000000 5000000000 a")
+	run("RPUSH @list:big %s %s", series("item%d", 300), strings.Repeat("x", 9000))
+	run("SADD @set a b 1")
+	run("SADD @set:int16 1 -2")
+	run("SADD @set:int32 1 70000")
+	run("SADD @set:int64 1 -5000000000")
+	run("SADD @set:big %s", series("m%d", 200))
+	run("ZADD @zset -inf low 0.1 a 3 b 1e100 c inf high")
+	run("ZADD @zset:big -inf low %s", series("%d.25 m%[1]d", 200))
+	run("HSET @hash a 1 b text")
+	run("HSET @hash:big long %s %s", strings.Repeat("x", 100), series("f%d v%[1]d", 50))
+
+	for i := 1; i <= 120; i++ {
+		run("XADD @stream %d-1 f%d %[1]d", i, i%2)
+	}
+	run("XGROUP CREATE @stream readers 0")
+	run("XGROUP CREATE @stream idle $")
+	run("XREADGROUP GROUP readers alice COUNT 3 STREAMS @stream >")
+	run("XACK @stream readers 1-1")
+	run("XCLAIM @stream readers alice 0 2-1 TIME 1700000000000")
+	run("XCLAIM @stream readers bob 0 3-1 TIME 1700000000001 RETRYCOUNT 7")
+	run("XGROUP SETID @stream readers 3-1 ENTRIESREAD 3")
+	run("XGROUP CREATECONSUMER @stream readers carol")
+	run("XDEL @stream 50-1")
+	run("XADD @stream:empty MAXLEN 0 5-5 f v")
+
+	run("MULTI")
+	for _, key := range []string{"text", "list", "set:big", "zset", "hash:big", "stream"} {
+		run("PEXPIREAT @%s %s", key, farFuture)
+	}
+	run("EXEC")
+}
+
+// fillFieldTTLs writes hashes with field TTLs, which need RDB version 12.
+func (c client) fillFieldTTLs(prefix string) {
+	for _, size := range []int{1, 100} {
+		key := fmt.Sprint(prefix, "hash:ttl:", size)
+		c.do("HSET", key, "a", strings.Repeat("x", size), "b", "2", "c", "3")
+		c.do("HPEXPIREAT", key, farFuture, "FIELDS", "1", "a")
+		c.do("HPEXPIREAT", key, "7258118500456", "FIELDS", "1", "c")
+	}
+}
+
+// series formats the integers below n, separated by spaces.
+func series(format string, n int) string {
+	var b strings.Builder
+	for i := range n {
+		fmt.Fprintf(&b, format+" ", i)
+	}
+	return b.String()
+}
