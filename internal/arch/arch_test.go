@@ -98,35 +98,74 @@ func layer(pkgPath string) int {
 	return -1
 }
 
+// within reports whether a package path is root or lies below it.
+func within(pkgPath, root string) bool { return strings.HasPrefix(pkgPath+"/", root+"/") }
+
+func isTool(pkgPath string) bool {
+	return slices.ContainsFunc(tools, func(tool string) bool { return within(pkgPath, tool) })
+}
+
+// importBan returns the rule that forbids an import, or "" if it is allowed.
+func importBan(pkgPath, im string) string {
+	for root, user := range soleImporters {
+		if within(im, root) && pkgPath != user {
+			return "only " + user + " may import it"
+		}
+	}
+	below, ours := strings.CutPrefix(im, module+"/")
+	if !ours {
+		return ""
+	}
+	if isTool(below) && !slices.Contains(toolUsers, pkgPath) {
+		return "it is for tests and measurements"
+	}
+	if isTool(below) || isTool(pkgPath) {
+		return ""
+	}
+	// Within internal the compiler's ban on cycles is enough.
+	if own, other := layer(pkgPath), layer(below); other > own || other == own && own != 0 {
+		return "imports go down only, see layers.go"
+	}
+	return ""
+}
+
 func TestImportsGoDown(t *testing.T) {
 	for _, p := range packages(t) {
-		own := layer(p.path)
-		if own < 0 {
+		if layer(p.path) < 0 {
 			t.Errorf("%s has no place in layers.go", p.path)
 			continue
 		}
 		for _, im := range p.imports() {
-			if user, ok := soleImporters[im]; ok && p.path != user {
-				t.Errorf("%s imports %s, which only %s may", p.path, im, user)
-			}
-			below, ok := strings.CutPrefix(im, module+"/")
-			if !ok {
-				continue
-			}
-			if slices.Contains(tools, below) {
-				if !slices.Contains(toolUsers, p.path) {
-					t.Errorf("%s imports %s, which is for tests and measurements", p.path, im)
-				}
-				continue
-			}
-			if slices.Contains(tools, p.path) {
-				continue
-			}
-			// Within internal the compiler's ban on cycles is enough.
-			if other := layer(below); other > own || other == own && own != 0 {
-				t.Errorf("%s imports %s: imports go down only, see layers.go", p.path, im)
+			if ban := importBan(p.path, im); ban != "" {
+				t.Errorf("%s imports %s: %s", p.path, im, ban)
 			}
 		}
+	}
+}
+
+// A rule with a misspelled or outdated path would never fire.
+func TestEveryRuleCanFire(t *testing.T) {
+	imports := map[string][]string{}
+	for _, p := range packages(t) {
+		imports[p.path] = p.imports()
+	}
+	for _, name := range slices.Concat(tools, toolUsers, pure) {
+		require.Contains(t, imports, name, "layers.go names a package that does not exist")
+	}
+	for root, user := range soleImporters {
+		at := slices.IndexFunc(imports[user], func(im string) bool { return within(im, root) })
+		require.GreaterOrEqual(t, at, 0, "%s does not import %s", user, root)
+		require.NotEmpty(t, importBan("server", imports[user][at]), root)
+	}
+	for _, c := range [][2]string{
+		{"server", "github.com/prometheus/common/expfmt"},
+		{"server", "clusternode/internal/chaos"},
+		{"server", "clusternode/internal/chaos/sub"},
+		{"keyspace", "clusternode/server"},
+		{"keyspace", "clusternode/cluster"},
+		{"internal/glob", "clusternode/resp"},
+	} {
+		require.NotEmpty(t, importBan(c[0], c[1]), "%s imports %s", c[0], c[1])
 	}
 }
 
@@ -153,11 +192,10 @@ func impure(im string) bool {
 	switch im {
 	case "net/netip":
 		return false
-	case "math/rand", "crypto/rand", "syscall", "log", "log/slog", "golang.org/x/sys/unix":
+	case "math/rand", "crypto/rand", "io/ioutil":
 		return true
 	}
-	first, _, _ := strings.Cut(im, "/")
-	return first == "net" || first == "os" || first == "plugin"
+	return slices.ContainsFunc(impureRoots, func(root string) bool { return within(im, root) })
 }
 
 // impureUses finds uses of the clock and of the global random source.
@@ -240,7 +278,7 @@ func g(time struct{ Now int }) int { return time.Now }
 `, 0)
 	require.NoError(t, err)
 	require.Equal(t, []string{"time.Now", "time.Since", "rand.IntN"}, impureUses(f))
-	for _, im := range []string{"net", "net/http", "os", "os/exec", "math/rand", "crypto/rand"} {
+	for _, im := range []string{"net", "net/http", "os", "os/exec", "math/rand", "crypto/rand", "log/syslog", "golang.org/x/sys/unix", "clusternode/internal/vfs"} {
 		require.True(t, impure(im), im)
 	}
 	for _, im := range []string{"net/netip", "math/rand/v2", "time", "errors", "clusternode/slots"} {

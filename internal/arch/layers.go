@@ -17,7 +17,8 @@ var layers = [][]string{
 }
 
 // tools are parts of internal that run servers, or tests of them, and that nothing of the server imports.
-var tools = []string{"internal/testserver", "internal/difftest", "internal/clients", "internal/talks", "internal/scenarios", "internal/chaos", "internal/arch"}
+var tools = []string{"internal/testserver", "internal/difftest", "internal/clients", "internal/talks", "internal/scenarios", "internal/chaos", "internal/arch",
+	"internal/compat", "internal/containers", "internal/golden", "internal/hostile"}
 
 // toolUsers may import tools outside of tests.
 var toolUsers = []string{"clustertest", "bench", "internal/difftest", "internal/clients", "internal/talks", "internal/chaos"}
@@ -25,15 +26,19 @@ var toolUsers = []string{"clustertest", "bench", "internal/difftest", "internal/
 // pure packages neither reach outside nor know the time.
 var pure = []string{"slots", "cluster", "migration", "object"}
 
+// impureRoots are the packages that do I/O, including everything below them. Pure packages must not import them.
+var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/x/sys", "golang.org/x/net",
+	"clusternode/internal/vfs", "clusternode/internal/redislog", "clusternode/internal/daemon"}
+
 // badNames say nothing of what a package is.
 var badNames = []string{"util", "utils", "common", "helper", "helpers", "misc", "base", "shared", "lib", "manager", "types"}
 
-// soleImporters names the only package that may import a module.
+// soleImporters names the only package that may import a path or anything below it.
 var soleImporters = map[string]string{
-	"github.com/hashicorp/memberlist":     "gossip",
-	"github.com/prometheus/client_golang": "metrics",
-	"github.com/sigurn/crc16":             "slots",
-	"github.com/anishathalye/porcupine":   "internal/chaos",
+	"github.com/hashicorp/memberlist":   "gossip",
+	"github.com/prometheus":             "metrics",
+	"github.com/sigurn/crc16":           "slots",
+	"github.com/anishathalye/porcupine": "internal/chaos",
 }
 
 // clockCalls are functions of package time that read the clock or wait for it.
