@@ -57,6 +57,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("import", Record{Incoming: goldenSlots(383, 16383, 8000), TrialOf: goldenB, TrialOver: 299})
 	check("bitmaps", Record{Claims: goldenSlots(0, 16383, 3), Incoming: goldenSlots(1, 16383, 5)})
 	check("capabilities", Record{Capabilities: CapFlags | 1<<40})
+	check("forced", Record{Forced: true})
 
 	// A tag is in use if the parser rejects or stores a value for it.
 	for tag := range 256 {
