@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -14,6 +16,8 @@ const (
 	wireBuffer = 64 << 10
 	// maxLine is how long a line of the primary may be.
 	maxLine = 1024
+	// timeoutCheck is how often a blocked read or write asks for the timeout again.
+	timeoutCheck = time.Second
 )
 
 var errLongLine = errors.New("a line of more than 1024 bytes")
@@ -28,13 +32,16 @@ type Wire struct {
 	timeout func() time.Duration
 	onRead  func(n int)
 
+	writing sync.Mutex // keeps the parts of a resumed write together
+
 	buf  []byte
 	r, w int // what is read and not used: buf[r:w]
 }
 
 // NewWire returns the wire over a connection. timeout (repl-timeout) is how long a
 // read may wait for bytes, a line for its end, and a write for its room. onRead,
-// which may be nil, is told how many bytes came.
+// which may be nil, is told how many bytes came. A change of the timeout also
+// applies to calls that are already waiting.
 func NewWire(conn net.Conn, timeout func() time.Duration, onRead func(n int)) *Wire {
 	if onRead == nil {
 		onRead = func(int) {}
@@ -75,10 +82,30 @@ func (w *Wire) ReadStream(p []byte) (int, error) {
 
 // receive reads from the connection, within the timeout.
 func (w *Wire) receive(p []byte) (int, error) {
-	if err := w.conn.SetReadDeadline(time.Now().Add(w.timeout())); err != nil {
-		return 0, err
+	now := time.Now()
+	return w.readSince(now, now, p)
+}
+
+// readSince reads until the timeout, counted from began, has passed.
+func (w *Wire) readSince(began, now time.Time, p []byte) (int, error) {
+	for ; ; now = time.Now() {
+		if err := w.conn.SetReadDeadline(w.nextCheck(began, now)); err != nil {
+			return 0, err
+		}
+		if n, err := w.read(p); !w.keepsWaiting(began, err) {
+			return n, err
+		}
 	}
-	return w.read(p)
+}
+
+// nextCheck is the deadline for the next part of a wait.
+func (w *Wire) nextCheck(began, now time.Time) time.Time {
+	return now.Add(min(w.timeout()-now.Sub(began), timeoutCheck))
+}
+
+// keepsWaiting reports whether err only ends one part of a wait.
+func (w *Wire) keepsWaiting(began time.Time, err error) bool {
+	return errors.Is(err, os.ErrDeadlineExceeded) && time.Since(began) < w.timeout()
 }
 
 func (w *Wire) read(p []byte) (int, error) {
@@ -112,9 +139,7 @@ func (w *Wire) compact() {
 // line reads a line and returns it without its end, which is LF or CR LF. All of it
 // must come within the timeout.
 func (w *Wire) line() (string, error) {
-	if err := w.conn.SetReadDeadline(time.Now().Add(w.timeout())); err != nil {
-		return "", err
-	}
+	began := time.Now()
 	for {
 		have := w.buf[w.r:w.w]
 		if i := bytes.IndexByte(have[:min(len(have), maxLine)], '\n'); i >= 0 {
@@ -125,7 +150,7 @@ func (w *Wire) line() (string, error) {
 			return "", errLongLine
 		}
 		w.compact()
-		n, err := w.read(w.buf[w.w:])
+		n, err := w.readSince(began, time.Now(), w.buf[w.w:])
 		if err != nil {
 			return "", err
 		}
@@ -135,10 +160,18 @@ func (w *Wire) line() (string, error) {
 
 // Write sends bytes to the primary.
 func (w *Wire) Write(p []byte) (int, error) {
-	if err := w.conn.SetWriteDeadline(time.Now().Add(w.timeout())); err != nil {
-		return 0, err
+	w.writing.Lock()
+	defer w.writing.Unlock()
+	began, sent := time.Now(), 0
+	for now := began; ; now = time.Now() {
+		if err := w.conn.SetWriteDeadline(w.nextCheck(began, now)); err != nil {
+			return sent, err
+		}
+		n, err := w.conn.Write(p[sent:])
+		if sent += n; !w.keepsWaiting(began, err) {
+			return sent, err
+		}
 	}
-	return w.conn.Write(p)
 }
 
 // appendCommand appends a command in RESP.

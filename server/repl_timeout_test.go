@@ -1,0 +1,62 @@
+package server
+
+import (
+	"net"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestLoweredReplTimeoutReachesReplica(t *testing.T) {
+	t.Parallel()
+	for _, state := range []linkState{linkHandshake, linkSync, linkConnected} {
+		t.Run(state.String(), func(t *testing.T) {
+			t.Parallel()
+			n, p := startNode(t, false, "--repl-timeout", "3600"), newFakePrimary(t)
+			c, l := n.follow(p), p.accept()
+			switch state {
+			case linkSync:
+				l.handshake()
+				l.send("+FULLRESYNC " + strings.Repeat("a", 40) + " 0\r\n$1000\r\nREDIS")
+			case linkConnected:
+				l.handshake()
+				l.full(0, dumpOf(t))
+			}
+			until(t, "the replica waits", func() bool { return n.s.link.get() == state })
+			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
+			p.accept() // fails unless the replica reconnects
+		})
+	}
+}
+
+func TestLoweredReplTimeoutReachesPrimary(t *testing.T) {
+	t.Parallel()
+	for _, diskless := range []string{"yes", "no"} {
+		t.Run("diskless="+diskless, func(t *testing.T) {
+			t.Parallel()
+			n := startNode(t, false, "--repl-timeout", "3600", "--repl-diskless-sync", diskless, "--repl-diskless-sync-delay", "0", "--rdbcompression", "no")
+			c := n.dial()
+			n.attach() // online, and silent from now on
+			require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("x", 4<<20)))
+			n.asks("?", -1, "capa", "eof") // never reads its snapshot
+			until(t, "two replicas", func() bool { return n.s.replicaCount() == 2 })
+			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
+			until(t, "both time out", func() bool { return n.s.replicaCount() == 0 })
+		})
+	}
+}
+
+func TestLimitToReplTimeoutFollowsConfig(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false, "--repl-timeout", "3600")
+	nc, peer := net.Pipe()
+	defer peer.Close()
+	defer time.AfterFunc(time.Minute, func() { peer.Close() }).Stop()
+	defer n.s.limitToReplTimeout(nc)()
+	require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "repl-timeout", "1"))
+	_, err := nc.Write([]byte("x"))
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+}
