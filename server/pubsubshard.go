@@ -12,16 +12,20 @@ import (
 func (w *worker) routeChannels(c *conn, t *slots.Table) string {
 	keys := w.cx.Keys
 	slot := keys[0].Slot
-	owner := t.Owner(slot)
-	if owner == slots.NoNode {
-		return resp.ErrDownUnbound
-	}
 	for i := range keys {
-		if keys[i].Slot != slot {
+		if keys[i].Slot != slot && t.Owner(slot) != slots.NoNode {
 			return resp.ErrCrossSlot
 		}
 	}
+	return w.routeChannelSlot(c, t, slot)
+}
+
+// routeChannelSlot routes a command or transaction whose shard channels are all in one slot.
+func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) string {
+	owner := t.Owner(slot)
 	switch {
+	case owner == slots.NoNode:
+		return resp.ErrDownUnbound
 	case t.Down() && w.s.lim.pubsubWhenDown.Load() == 0:
 		return resp.ErrDownState
 	case t.Mine(slot), t.Importing(slot) != slots.NoNode && c.Has(command.ClientAsking):

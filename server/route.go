@@ -68,6 +68,9 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	if n == 0 {
 		return ""
 	}
+	if !r.Cross && !c.queuedAny(accessesKeys) {
+		return w.routeChannelSlot(c, t, r.Slot)
+	}
 	for i := range c.multi {
 		r.Write = r.Write || c.multi[i].spec.Is(command.Write)
 	}
@@ -84,12 +87,17 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	})
 }
 
+// accessesKeys reports whether a command uses keys, as opposed to shard channels or neither.
+func accessesKeys(spec *command.Spec) bool {
+	return !spec.Is(command.PubSub) && (len(spec.Keys) > 0 || spec.Is(command.Write|command.ReadOnly))
+}
+
 // verdict is the error reply for a request, "" if it is served here.
 func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Missing) string {
 	v, to := t.Route(r, keys)
 	switch v {
 	case slots.Serve:
-		w.owes = true
+		w.owes = w.owes || r.Write || !t.ReadsWhenDown() // such reads need no lease
 		return ""
 	case slots.Moved, slots.Ask:
 		var buf [64]byte

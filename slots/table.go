@@ -78,6 +78,9 @@ func (t *Table) Assigned() int {
 // Down reports whether cluster_state is fail.
 func (t *Table) Down() bool { return t.down }
 
+// ReadsWhenDown reports whether cluster-allow-reads-when-down is set.
+func (t *Table) ReadsWhenDown() bool { return t.readsInDown }
+
 // Importing returns the node that the slot comes from, or NoNode.
 func (t *Table) Importing(s Slot) NodeIndex { return t.importing[s] }
 
