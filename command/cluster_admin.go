@@ -144,6 +144,9 @@ func clusterFailover(c *Ctx) {
 		return
 	}
 	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.Failover(now, mode) })
+	if node, ok := c.Env.Node.(interface{ AwaitPromotion() }); ok && mode == cluster.FailoverTakeover && !c.C.Has(ClientInExec) {
+		node.AwaitPromotion()
+	}
 }
 
 func clusterFailureReports(c *Ctx) {

@@ -182,6 +182,7 @@ func (l *aofLoad) file(f aof.File, last bool) error {
 		return phrase("Fatal error: can't open the append log file %s for reading: %v", f.Name, config.Reason(err))
 	}
 	defer file.Close()
+	l.s.noteFileAge(file)
 	info, err := file.Stat()
 	if err != nil {
 		return err

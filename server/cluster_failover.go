@@ -4,6 +4,7 @@ import (
 	"hash/crc32"
 	"math"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"clusternode/cluster"
@@ -68,12 +69,10 @@ func (b *bus) apply() {
 
 // clusterData is what the node tells the cluster of its data.
 func (s *Server) clusterData() cluster.Data {
+	loading := !s.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
 	id := s.repl.identityNow()
-	d := cluster.Data{Offset: s.repl.stream.Offset(), Loading: denial(s.denials.Load())&denyLoading != 0}
-	name := id.ID
-	if id.ID2 != "" && id.Second == d.Offset+1 { // nothing has been written under the new name
-		name = id.ID2
-	}
+	d := cluster.Data{Offset: s.repl.stream.Offset(), Loading: loading}
+	name := lastWrittenID(id, d.Offset)
 	d.History, d.Next = crc32.ChecksumIEEE([]byte(name)), crc32.ChecksumIEEE([]byte(id.ID))
 	if !s.repl.replica.Load() {
 		return d
@@ -88,9 +87,7 @@ func (s *Server) clusterData() cluster.Data {
 	if !d.Synced {
 		d.Offset = 0
 	}
-	if heard := l.heard.Load(); heard != 0 {
-		d.Silence = time.Duration(s.sinceStart() - heard)
-	}
+	d.Silence = s.dataAge()
 	return d
 }
 
@@ -173,6 +170,7 @@ func (b *bus) handOver(abort <-chan struct{}) bool {
 	look := time.NewTicker(awaitEvery)
 	defer look.Stop()
 	followed := time.Now()
+	var seen *cluster.View
 	for end := followed.Add(2 * time.Duration(s.cfg.Int("cluster-node-timeout")) * time.Millisecond); !b.node.View().IsReplica(); {
 		select {
 		case <-look.C:
@@ -180,6 +178,13 @@ func (b *bus) handOver(abort <-chan struct{}) bool {
 			return false
 		case <-s.life.stopping:
 			return true
+		}
+		if v := b.node.View(); v != seen {
+			seen = v
+			if !b.continueHandOver() {
+				s.log.Notice("No replica may take over.")
+				return true
+			}
 		}
 		now := time.Now()
 		if s.replicaCount() > 0 {
@@ -192,4 +197,26 @@ func (b *bus) handOver(abort <-chan struct{}) bool {
 	}
 	s.log.Notice("A replica has taken over.")
 	return true
+}
+
+// continueHandOver reports whether a replica has taken over or still may.
+func (b *bus) continueHandOver() bool {
+	var possible atomic.Bool // Do returns early when the node stops
+	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		possible.Store(m.ContinueHandOver(now))
+		return nil
+	})
+	return possible.Load()
+}
+
+// AwaitPromotion waits until a node that has become a primary in its cluster accepts writes.
+// CLUSTER FAILOVER TAKEOVER calls it before it replies. The world must not be stopped.
+func (s *Server) AwaitPromotion() {
+	for s.isLoaded() && !s.ending() && !s.busReplica() {
+		if !s.repl.replica.Load() {
+			s.bus.apply()
+			return
+		}
+		time.Sleep(awaitEvery)
+	}
 }

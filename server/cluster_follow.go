@@ -1,6 +1,8 @@
 package server
 
 import (
+	"time"
+
 	"clusternode/command"
 	"clusternode/keyspace"
 )
@@ -17,8 +19,12 @@ func (s *Server) followTopology() {
 	case <-s.life.stopping:
 		return
 	}
+	second := time.NewTicker(time.Second)
+	defer second.Stop()
 	for {
+		s.noteServing()
 		select {
+		case <-second.C:
 		case <-s.bus.topology:
 			if s.busReplica() {
 				if host, port, _ := s.busPrimary(); port != 0 {

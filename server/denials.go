@@ -17,6 +17,7 @@ const (
 	denyStale                           // a replica without its primary, whose data may be old
 	denyLoading                         // there is no data yet
 	denyAsyncLoading                    // new data is being loaded beside the old
+	denyRecovering                      // a replica may have newer data, see recovery.go
 )
 
 // deny switches a denial on or off. Who asks while the state changes may still
@@ -61,6 +62,8 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 	case d&denyStale != 0 && lacks(command.Stale):
 		return resp.ErrMasterDown
 	case d&denyLoading != 0 && lacks(command.Loading):
+		return resp.ErrLoading
+	case d&denyRecovering != 0 && disturbsRecovery(spec) && w.s.recovering():
 		return resp.ErrLoading
 	case d&denyAsyncLoading != 0 && spec.Is(command.NoAsyncLoading):
 		return resp.ErrLoading

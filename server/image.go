@@ -19,9 +19,10 @@ type image struct {
 	form      snapshotForm
 	at        snapshotStart
 	began     time.Time
-	changes   int64 // of the data, up to now
-	known     bool  // its place in the stream is worth telling
-	fieldTTLs bool  // fields of hashes may have times to live
+	changes   int64  // of the data, up to now
+	known     bool   // its place in the stream is worth telling
+	fileID    string // the replication ID that an RDB records
+	fieldTTLs bool   // fields of hashes may have times to live
 	libraries [][]byte
 
 	each func(emit func(*keyspace.Record) error) error
@@ -38,6 +39,7 @@ func (s *Server) newImage() image {
 		s: s, began: time.Now(), changes: s.changesUnderGate(),
 		at:        snapshotStart{offset: stream.Offset(), id: s.replicationID(), db: max(stream.DB(), 0)},
 		known:     s.historyKnown(),
+		fileID:    s.persistedReplicationID(),
 		fieldTTLs: s.ks.HasFieldTTLs(), libraries: *s.libraries.Load(),
 	}
 }
@@ -148,7 +150,7 @@ func (m *image) facts() []rdb.Aux {
 	if m.known {
 		aux = append(aux,
 			rdb.Aux{Name: "repl-stream-db", Value: strconv.Itoa(m.at.db)},
-			rdb.Aux{Name: "repl-id", Value: m.at.id},
+			rdb.Aux{Name: "repl-id", Value: m.fileID},
 			rdb.Aux{Name: "repl-offset", Value: strconv.FormatInt(m.at.offset, 10)})
 	}
 	return append(aux, rdb.Aux{Name: "aof-base", Value: "0"})

@@ -23,6 +23,7 @@ import (
 // loadAtStart loads what the node has kept; Start calls it before anybody is served. A
 // file that cannot be loaded ends the node, and stays as it is.
 func (s *Server) loadAtStart() {
+	s.beginRecovery()
 	s.sweepTemps()
 	if s.cfg.Bool("appendonly") {
 		s.loadAOFAtStart()
@@ -48,6 +49,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		l := s.startLoading(false, size)
 		s.tasks.Go(func() {
 			defer f.Close()
+			s.noteFileAge(f)
 			err := s.loadDump(l, f, size)
 			if errors.Is(err, errStopping) {
 				return
@@ -95,8 +97,9 @@ func (s *Server) openDump(path string) (f vfs.File, size int64, err error) {
 // loadDump loads the file and makes it the node's data.
 func (s *Server) loadDump(l *loading, f io.Reader, size int64) error {
 	began := time.Now()
-	o := loadOptions{loading: l, keepExpired: s.repl.replica.Load() || s.busReplica()}
-	if !o.keepExpired {
+	replica := s.repl.replica.Load() || s.busReplica()
+	o := loadOptions{loading: l, keepExpired: replica || s.recovering()}
+	if !replica {
 		s.repl.stream.Begin(s.cfg.Int("repl-backlog-size"))
 		o.expired = s.propagateExpired
 	}

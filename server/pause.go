@@ -226,9 +226,9 @@ func (p *pause) close() {
 }
 
 // holdExpiry keeps keys whose time has passed: nobody sees them, but they are
-// not removed.
+// not removed. Restart recovery keeps them too.
 func (s *Server) holdExpiry(on bool) {
-	s.env.Settings.KeepExpired.Store(on)
+	s.env.Settings.KeepExpired.Store(on || s.recovering())
 	s.judgeExpiry()
 }
 

@@ -1,0 +1,93 @@
+package server
+
+import (
+	"time"
+
+	"clusternode/command"
+	"clusternode/replication"
+)
+
+// Restart recovery is the time in which a restarted primary finds out whether a replica has
+// newer data (cluster/return.go). They compare replication IDs and offsets, and a single byte
+// under the ID of this start would make the primary look newer. So until recovery ends it
+// expires, evicts and deletes nothing, and the files that it writes keep the ID that it loaded.
+
+// recoveryPoll is how often a goroutine that waits for the end of recovery checks for it.
+const recoveryPoll = 10 * time.Millisecond
+
+// beginRecovery freezes the data if the node has to recover. It runs before anything is loaded.
+func (s *Server) beginRecovery() {
+	if s.bus == nil || !s.bus.node.Returning() {
+		return
+	}
+	s.setRecovering(true)
+	s.tasks.Go(func() {
+		if s.awaitRecovery() {
+			s.ks.Gate(func() { s.setRecovering(false) })
+		}
+	})
+}
+
+// setRecovering switches the freeze on or off, and keeps that of a client pause.
+func (s *Server) setRecovering(on bool) {
+	s.pause.mu.Lock()
+	defer s.pause.mu.Unlock()
+	s.deny(denyRecovering, on)
+	s.holdExpiry(s.pause.over != nil)
+}
+
+// recovering reports whether restart recovery is in progress. If a replica takes over, it
+// lasts until this node has switched its replication role too.
+func (s *Server) recovering() bool {
+	return denial(s.denials.Load())&denyRecovering != 0 && (s.bus.node.Returning() || s.busReplica()) && !s.repl.replica.Load()
+}
+
+// awaitRecovery waits until the data is loaded and may change. It reports false if the node stops first.
+func (s *Server) awaitRecovery() bool {
+	select {
+	case <-s.loaded:
+	case <-s.life.stopping:
+		return false
+	}
+	for s.recovering() {
+		select {
+		case <-time.After(recoveryPoll):
+		case <-s.life.stopping:
+			return false
+		}
+	}
+	return true
+}
+
+// isLoaded reports whether the load at startup has finished.
+func (s *Server) isLoaded() bool {
+	select {
+	case <-s.loaded:
+		return true
+	default:
+		return false
+	}
+}
+
+// disturbsRecovery reports whether a command may add to the replication stream, as PFCOUNT does
+// under cluster-allow-reads-when-down. Pub/sub messages travel over the bus instead, and a
+// flush is meant to empty the replicas too.
+func disturbsRecovery(spec *command.Spec) bool {
+	return spec.Is(command.Write|command.MayReplicate) && !spec.Is(command.PubSub) && spec.Name != "flushall" && spec.Name != "flushdb"
+}
+
+// lastWrittenID is the replication ID under which the byte at offset was written.
+func lastWrittenID(id replication.Identity, offset int64) string {
+	if id.Second == offset+1 {
+		return id.ID2
+	}
+	return id.ID
+}
+
+// persistedReplicationID is the replication ID for a file that ends at the current offset.
+func (s *Server) persistedReplicationID() string {
+	if s.recovering() {
+		return lastWrittenID(s.repl.identityNow(), s.repl.stream.Offset())
+	}
+	return s.replicationID()
+}
