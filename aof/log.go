@@ -82,13 +82,14 @@ func Open(f vfs.FS, dir, name string) (*Log, error) {
 	}
 	if !slices.Contains(names, ManifestName(name)) {
 		l.findStrays(names)
-		return l, l.upgrade(slices.Contains(names, name))
-	}
-	if err := l.readManifest(); err != nil {
+	} else if err := l.readManifest(); err != nil {
 		return nil, fmt.Errorf("%s: %w", ManifestName(name), err)
 	}
+	if err := l.upgrade(names); err != nil {
+		return nil, err
+	}
 	for _, file := range l.m.Files() {
-		if !slices.Contains(names, file.Name) {
+		if !l.Upgraded && !slices.Contains(names, file.Name) {
 			return nil, fmt.Errorf("the AOF file %s, which the manifest names, doesn't exist", file.Name)
 		}
 		if l.sizes[file.Name], err = f.Size(l.path(file.Name)); err != nil {
@@ -102,39 +103,14 @@ func Open(f vfs.FS, dir, name string) (*Log, error) {
 func (l *Log) findStrays(names []string) {
 	for _, name := range names {
 		rest, ok := strings.CutPrefix(name, l.name+".")
-		digits, _, _ := strings.Cut(rest, ".")
+		digits, kind, _ := strings.Cut(rest, ".")
+		// Another node's appendfilename may be this one followed by a number.
+		ok = ok && slices.Contains([]string{baseRDBSuffix, baseAOFSuffix, incrSuffix}, "."+kind)
 		if seq, err := strconv.ParseInt(digits, 10, 32); ok && err == nil {
 			l.Strays = append(l.Strays, name)
 			l.taken = max(l.taken, seq)
 		}
 	}
-}
-
-// upgrade makes an old file the base, if there is one. moved: it is in the folder
-// already.
-func (l *Log) upgrade(moved bool) error {
-	if !moved {
-		old := filepath.Join(filepath.Dir(l.dir), l.name)
-		if _, err := l.fs.Size(old); errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err := l.makeDir(); err != nil {
-			return err
-		}
-		if err := l.fs.Rename(old, l.path(l.name)); err != nil {
-			return err
-		}
-	}
-	base := File{Name: l.name, Seq: 1, Kind: KindBase}
-	size, err := l.fs.Size(l.path(l.name))
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(l.fs.SyncDir(l.dir), l.save(Manifest{Base: &base})); err != nil {
-		return err
-	}
-	l.sizes[l.name], l.Upgraded = size, true
-	return l.fs.SyncDir(filepath.Dir(l.dir))
 }
 
 func (l *Log) readManifest() error {
@@ -158,6 +134,9 @@ func (l *Log) Files() []File { return l.m.Files() }
 
 // Seals is what ReadTail has to know of the log.
 func (l *Log) Seals() Seals { return l.m.Seals }
+
+// Dir is the AOF directory.
+func (l *Log) Dir() string { return l.dir }
 
 // Path is where a file of the log is.
 func (l *Log) Path(f File) string { return l.path(f.Name) }
