@@ -143,7 +143,9 @@ func (b *bus) stuck() bool {
 func (b *bus) empty() {
 	b.s.tasks.Go(func() {
 		b.s.followNobody("the node was reset")
-		b.drop(slots.Full())
+		if b.dropNow(slots.Full()) {
+			b.s.saveAfterReset()
+		}
 	})
 }
 
@@ -152,18 +154,22 @@ func (b *bus) empty() {
 // is nothing to delete yet, and the append-only file would not hear of it.
 func (b *bus) drop(set *slots.Set) {
 	copied := *set
-	b.s.tasks.Go(func() {
-		select {
-		case <-b.s.loaded:
-		case <-b.s.life.stopping:
-			return
-		}
-		b.s.clearSlots(&copied, b.isLost)
-		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			m.Deleted(now, &copied)
-			return nil
-		}) // fails when the node ends: its next start does it again
-	})
+	b.s.tasks.Go(func() { b.dropNow(&copied) })
+}
+
+// dropNow does the work of drop. It reports false if the node stopped first.
+func (b *bus) dropNow(set *slots.Set) bool {
+	select {
+	case <-b.s.loaded:
+	case <-b.s.life.stopping:
+		return false
+	}
+	b.s.clearSlots(set, b.isLost)
+	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		m.Deleted(now, set)
+		return nil
+	}) // fails when the node ends: its next start does it again
+	return true
 }
 
 // isLost reports whether the keys of a slot, which is locked, have to go. It may have come back,

@@ -1,11 +1,13 @@
 package server
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testserver"
 	"clusternode/internal/vfs"
 )
 
@@ -89,4 +91,22 @@ func TestFlushAllInAOFLeavesDumpAlone(t *testing.T) {
 	c = n.again(t, !haveLoops, on...).dial()
 	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
 	require.Equal(t, saved, n.dumpOn(t, vfs.OS))
+}
+
+func TestClusterResetOfReplicaReplacesDump(t *testing.T) {
+	primary := startCluster(t, 1, !haveLoops)[0]
+	p := primary.dial()
+	p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0")
+	eventually(t, func() bool { return p.do("SET", "old", "1") == "+OK" })
+	port, err := testserver.FreePorts(1)
+	require.NoError(t, err)
+	n, d := onDisk(t, "--save", "3600 1", "--cluster-enabled", "yes", "--bind", "127.0.0.1", "--port", strconv.Itoa(port))
+	c, id := n.dial(), strings.Trim(p.do("CLUSTER", "MYID"), `$"`)
+	require.Equal(t, "+OK", p.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port)))
+	eventually(t, func() bool { return c.do("CLUSTER", "REPLICATE", id) == "+OK" })
+	eventually(t, func() bool { return c.do("DBSIZE") == ":1" })
+	require.Equal(t, `*[$"old"]`, n.keysAfterPowerLoss(t, d))
+	require.Equal(t, "+OK", c.do("CLUSTER", "RESET"))
+	eventually(t, func() bool { return c.infoField("rdb_saves") == "1" && c.infoField("rdb_bgsave_in_progress") == "0" })
+	require.Equal(t, "*[]", n.keysAfterPowerLoss(t, d))
 }
