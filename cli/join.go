@@ -37,7 +37,8 @@ func (n *node) reachedAt(from *node) (host, port string) {
 	if n.conn != nil && n.conn.nc != nil {
 		host = hostOf(n.conn.nc.RemoteAddr())
 	}
-	if len(n.peers) > 1 && n.Host != "" && (isLocal(host) || !isLocal(n.Host)) {
+	// cluster-announce-ip may be a hostname, which CLUSTER MEET does not accept.
+	if len(n.peers) > 1 && net.ParseIP(n.Host) != nil && (isLocal(host) || !isLocal(n.Host)) {
 		host, port = n.Host, strconv.Itoa(n.Port)
 	}
 	if isLocal(host) && from.conn != nil && !isLocal(hostOf(from.conn.nc.RemoteAddr())) {

@@ -2,10 +2,10 @@ package cli
 
 import (
 	"fmt"
-	"net"
 	"strconv"
 	"strings"
 
+	"clusternode/internal/netaddr"
 	"clusternode/slots"
 )
 
@@ -126,14 +126,9 @@ func parseTarget(text string) (string, error) {
 	if _, err := strconv.Atoi(text); err == nil {
 		text = "127.0.0.1:" + text
 	}
-	host, port, err := net.SplitHostPort(text)
-	if err == nil {
-		if n, bad := strconv.Atoi(port); bad != nil || n < 1 || n > 65535 || host == "" {
-			err = fmt.Errorf("no host, or no port between 1 and 65535")
-		}
-	}
+	addr, err := netaddr.ParseNode(text)
 	if err != nil {
-		return "", usagef("%q is not HOST:PORT", text)
+		return "", usagef("%v", err)
 	}
-	return net.JoinHostPort(host, port), nil
+	return addr.HostPort(), nil
 }

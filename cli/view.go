@@ -70,7 +70,7 @@ func (s *session) look(addr string) (*view, error) {
 // address is where the node is; one that does not know its own address is where the other one was reached.
 func (l *line) address(seed *node) string {
 	host := l.Host
-	if host == "" {
+	if host == "" && !l.has("noaddr") {
 		host, _, _ = net.SplitHostPort(seed.addr)
 	}
 	return net.JoinHostPort(host, strconv.Itoa(l.Port))

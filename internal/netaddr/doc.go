@@ -1,0 +1,4 @@
+// Package netaddr interprets addresses as Redis writes them: the entries of the
+// bind directive, and node addresses as CLUSTER NODES prints them. The client
+// port, the cluster bus and the CLI share it, so that they agree.
+package netaddr
