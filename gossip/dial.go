@@ -49,7 +49,7 @@ func (m *mesh) startDials(now time.Time) (wait time.Duration, ok bool) {
 			}
 			end.dial = make(chan struct{})
 			m.dials++
-			id, addr := p.id, p.addr // guarded by mu, hence read here
+			id, addr := p.id, p.nextAddr(linkKind(k)) // guarded by mu, hence read here
 			m.tasks.Go(func() { m.dialMember(id, addr, linkKind(k)) })
 		}
 	}
@@ -115,6 +115,9 @@ func (m *mesh) reportDial(id, addr string, err error) {
 	if errors.As(err, &r) && (r.status == helloTwin || r.status == helloOutdated) {
 		m.events.twin(m.identity().self, nil)
 		return
+	}
+	if r != nil && (r.status == helloWrongNode || r.status == helloSelf) {
+		m.reachedOther(id, r.by.id, addr)
 	}
 	if m.ctx.Err() == nil {
 		m.log.debugf("cluster bus: no link to %.8s at %s: %v", id, addr, err)
@@ -211,7 +214,7 @@ func (m *mesh) install(l *link) (*link, error) {
 		m.makeRoomLocked(p)
 	}
 	end.link = l
-	end.backOff = 0
+	end.backOff, p.guess = 0, ""
 	if end.ready != nil {
 		close(end.ready)
 		end.ready = nil
@@ -244,6 +247,9 @@ func (m *mesh) uninstall(l *link) {
 	if p := m.peers[l.peer.id]; p != nil && p.ends[l.kind].link == l {
 		end := &p.ends[l.kind]
 		end.link = nil
+		if errors.Is(l.reason(), errLinkOverflow) {
+			p.overflowed = time.Now()
+		}
 		if l.kind == bulkLink {
 			end.wanted = false
 		}

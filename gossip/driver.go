@@ -6,9 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -91,6 +89,12 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	d.self = d.name()
 	d.mesh = newMesh(identity{self: d.self, secret: secret}, source, log, d.stats, d)
 	d.mesh.dialControl = cfg.DialControl
+	if saved != nil {
+		for i := range saved.Nodes {
+			r := &saved.Nodes[i].Record
+			d.mesh.savedAddrs = append(d.mesh.savedAddrs, address(cluster.Address{Host: r.Host, Port: r.BusPort}))
+		}
+	}
 	d.talk = newTalk(d.mesh, cfg.Message)
 	d.mesh.sendLimit.Store(cfg.SendLimit)
 	d.mesh.setDeadAfter(cfg.Cluster.NodeTimeout)
@@ -271,24 +275,6 @@ func (d *driver) configure(c cluster.Config, now time.Duration) {
 }
 
 func (d *driver) stuck() bool { return d.cfg.Stuck != nil && d.cfg.Stuck() }
-
-func (d *driver) links() []cluster.LinkInfo {
-	all := d.mesh.allLinks()
-	infos := make([]cluster.LinkInfo, 0, len(all))
-	for _, l := range all {
-		allocated, used := l.buffered()
-		info := cluster.LinkInfo{
-			Outbound: l.outbound, Node: l.peer.id, CreateTime: l.created.UnixMilli(), Events: "r",
-			SendBufAllocated: allocated, SendBufUsed: used,
-		}
-		if used > 0 {
-			info.Events = "rw"
-		}
-		infos = append(infos, info)
-	}
-	slices.SortFunc(infos, func(a, b cluster.LinkInfo) int { return strings.Compare(a.Node, b.Node) })
-	return infos
-}
 
 // sourceAddr is the local end of outgoing connections; "" leaves it to the system.
 func sourceAddr(ip string) (*net.TCPAddr, error) {

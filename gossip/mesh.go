@@ -60,6 +60,7 @@ type mesh struct {
 	dialControl func(network, address string, c syscall.RawConn) error
 	cancel      context.CancelFunc
 	wake        chan struct{} // one token: the dial loop should look again
+	savedAddrs  []string      // bus addresses in nodes.conf at the start. Set before the first peer is.
 
 	source    atomic.Pointer[net.TCPAddr] // of outgoing connections; nil: the system chooses
 	sendLimit atomic.Int64                // cluster-link-sendbuf-limit; 0: defaultSendLimit
@@ -83,6 +84,10 @@ type peer struct {
 	addr   string // where to dial, "" if unknown
 	member bool   // dialled for ever; otherwise a stranger
 	ends   [linkKinds]linkEnd
+
+	guess      string    // another address to try, see relocate.go
+	guessed    bool      // the last dial of the control link went to a guess
+	overflowed time.Time // when a link last exceeded its send buffer limit
 }
 
 // linkEnd is the state of one link of a peer.

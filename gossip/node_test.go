@@ -143,7 +143,7 @@ func TestClusterForms(t *testing.T) {
 				require.Zero(t, a.Stats().DroppedHostile)
 				// A cluster is ok when the records of all slots are known, which also go by
 				// way of others: a link may come a moment later.
-				eventually(t, "a link to every node", func() bool { return len(a.Links()) >= n-1 })
+				eventually(t, "a link to every node", func() bool { return len(a.Links()) == 2*(n-1) })
 				for _, l := range a.Links() {
 					require.Contains(t, string(a.View().AppendNodes(nil, cluster.Entrance{})), l.Node)
 					require.Positive(t, l.CreateTime)

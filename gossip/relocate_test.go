@@ -1,0 +1,40 @@
+package gossip
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testserver"
+)
+
+// fixedBusPort picks a port that stays free while the node restarts.
+func fixedBusPort(t *testing.T) func(*Config) {
+	return func(c *Config) {
+		port, err := testserver.FreePort()
+		require.NoError(t, err)
+		c.Cluster.BusPort = port
+	}
+}
+
+func TestNodesExchangeAddresses(t *testing.T) {
+	for _, takes := range [][]int{{1, 0}, {1, 2, 0}, {2, 3, 0, 1}} {
+		t.Run(fmt.Sprint(takes), func(t *testing.T) {
+			nodes := startCluster(t, len(takes), fixedBusPort(t))
+			var ports []int
+			for _, n := range nodes {
+				ports = append(ports, n.BusPort())
+				n.Close()
+			}
+			for i, n := range nodes {
+				n.cfg.Cluster.BusPort = ports[takes[i]]
+				n.start()
+			}
+			for _, n := range nodes {
+				eventually(t, "links to all peers", func() bool { return len(n.d.mesh.memberLinks()) == len(nodes)-1 })
+			}
+			allOK(t, nodes)
+		})
+	}
+}
