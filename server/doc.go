@@ -12,8 +12,8 @@
 //     goroutines borrow one from the pool.
 //   - set aside (parked): a connection whose next command cannot run now
 //     because its slot is locked, clients are paused, its last command still
-//     runs on a pooled worker or waits for keys, or it does not read its
-//     replies. Its input stays where it is and is parsed again when it resumes.
+//     runs on a pooled worker or waits for keys.
+//     Its input stays where it is and is parsed again when it resumes.
 //   - wait: a client's waiting for keys, from the command that found nothing to
 //     the reply (blocked.go); who changes a key serves those who wait for it
 //     (ready.go). WAIT waits in the same way for acknowledgements (repl_wait.go).
@@ -24,8 +24,8 @@
 //   - replica: a connection on which somebody follows this node (repl_*.go). It
 //     leaves its loop (detach_linux.go) and goes on with goroutines: one runs what
 //     it sends, its acknowledgements above all; the other, its feeder, sends it a
-//     snapshot if it needs one, then the stream from its cursor on. Nobody waits
-//     for it: what it leaves unread stays in the stream's blocks, up to
+//     snapshot if it needs one, then the stream from its cursor on. Replies wait
+//     for its socket only while that has room: what it leaves unread stays in the stream's blocks, up to
 //     client-output-buffer-limit.
 //   - arrival: the payload of a RESTORE that is too long for a buffer (receive.go). A
 //     connection that sends one leaves its loop, too.
@@ -59,7 +59,7 @@
 //	  execute: table, arity, permission -> keys -> slot locks -> route ->
 //	           memory -> pause -> queue in MULTI, or the handler
 //	-> the reply in worker.w -> flush: one write for the whole batch, on a loop at
-//	   the end of the round
+//	   the end of the round, once the reply barrier (barrier.go) lets it pass
 //
 // # Who owns what
 //
