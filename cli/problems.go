@@ -99,7 +99,7 @@ func (s *session) served(v *view) error {
 }
 
 func (v *view) openSlots(add func(kind, format string, args ...any)) {
-	for _, n := range v.alive() {
+	for _, n := range v.primaries() { // replicas repeat the open slots of their primaries
 		for i, open := range []map[slots.Slot]string{n.Migrating, n.Importing} {
 			by := map[string]*slots.Set{}
 			for s, id := range open {

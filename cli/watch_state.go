@@ -139,6 +139,9 @@ func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
 		}
 		out = append(out, watchMove{m.addr, addressOf(members, fieldOf(v, "target_node")), fieldOf(v, "slot_ranges"), state})
 	}
+	if m.last.replica() { // it repeats the open slots of its primary
+		return out
+	}
 	open := map[string]*slots.Set{}
 	for slot, to := range m.last.Migrating {
 		if open[to] == nil {

@@ -95,6 +95,7 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 		m.bind(slotOf(s), nil)
 	}
 	m.forgetMoves()
+	m.slotRepl, m.self.rec.fence = slotReplication{}, epochFence{}
 	clear(m.importing)
 	clear(m.migrating)
 	clear(m.meets)

@@ -149,6 +149,7 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 		m.dirtyRecord = true
 	}
 	m.importing[s] = n
+	delete(m.slotRepl.inherited, s) // the operator finishes this import
 	m.slotsChanged(false)
 	return nil
 }

@@ -80,6 +80,7 @@ func (m *Machine) claimsNow(n *node, s slots.Slot) bool { return n == m.self || 
 
 // bindClaims compares all claims with the table and binds by the rules above.
 func (m *Machine) bindClaims() {
+	m.findReplaced()
 	claimed := m.findBest()
 	mine := m.self // whose loss of all slots makes this node a replica
 	if p := m.nodes[m.self.rec.Primary]; p != nil {
@@ -91,7 +92,7 @@ func (m *Machine) bindClaims() {
 	for s := range claimed.All() {
 		n, o := m.best[s], m.bound[s]
 		if from := m.importing[s]; from != nil {
-			if o != from || !tookPlace(n, from) {
+			if o != from || !tookPlace(n, from) && (n.rec.Shard != from.rec.Shard || n.rank(s) <= from.rank(s)) {
 				continue
 			}
 			m.importing[s] = n
@@ -100,7 +101,7 @@ func (m *Machine) bindClaims() {
 			continue
 		}
 		trial := n.onTrial(s)
-		if o == m.self && !trial && m.oldNews(n, s) {
+		if o == m.self && !trial && !o.fenced() && m.oldNews(n, s) {
 			outbid = true
 			continue
 		}
@@ -195,7 +196,7 @@ func (m *Machine) chances(n *node) slots.Set {
 	}
 	for _, o := range m.order {
 		switch {
-		case o.owned == 0 || o.rec.TrialOf != "" || o.epoch() < n.epoch():
+		case o.owned == 0 || o.rec.TrialOf != "" || o.claimEpoch() < n.claimEpoch():
 		case o == m.self:
 			chances.Subtract(&o.slots)
 		case o.primary():
@@ -324,6 +325,7 @@ func (m *Machine) becomeReplica(of *node) {
 	m.endHandover()
 	m.election, m.yielding = election{}, yielding{} // for the place of another one
 	m.forgetMoves()
+	m.followOpenSlots(of)
 	r.Primary, r.WantsReplica = of.id, false
 	m.joinShard(of.rec.Shard)
 	clear(m.importing)
@@ -336,7 +338,7 @@ func (m *Machine) becomeReplica(of *node) {
 // becomePrimary turns a replica into a primary without slots, in a shard of its
 // own.
 func (m *Machine) becomePrimary() {
-	m.self.rec.Primary = ""
+	m.self.rec.Primary, m.slotRepl.copy = "", nil
 	m.self.rec.Shard = randomID(m.rand)
 	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyView = true, true, true, true
 	m.save(true)

@@ -13,10 +13,12 @@ type Capabilities uint64
 const (
 	// CapFlags is announced by every release that has capability flags.
 	CapFlags Capabilities = 1 << iota
+	// CapOpenSlots: the node replicates importing and migrating slots, see openslots.go.
+	CapOpenSlots
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags
+const ownCapabilities = CapFlags | CapOpenSlots
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

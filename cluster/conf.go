@@ -31,6 +31,8 @@ import (
 //	node-incoming  slots,... that have keys which are not the node's: they come in (move.go) or are being deleted
 //	node-trial     id: this node claims slots of those on trial, which that one gave
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
+//	node-fences    id:provisional:replaced:epoch,... see epochFence
+//	node-open-slots slot:state:id,... that this replica's primary is migrating (m) or importing (i)
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
 	varFormat  = "node-format"
@@ -47,6 +49,9 @@ const (
 	varIncoming = "node-incoming"
 	varTrial    = "node-trial"
 	varGift     = "node-gift"
+
+	varFences    = "node-fences"
+	varOpenSlots = "node-open-slots"
 )
 
 // conf renders nodes.conf.
@@ -84,6 +89,8 @@ func (m *Machine) conf() []byte {
 		}
 	}
 	b = m.appendConfMoves(b)
+	b = m.appendConfFences(b)
+	b = m.slotRepl.copy.appendConf(b)
 	b = append(b, " "+varMembers+" "...)
 	for i, id := range m.sortedMembers() {
 		if i > 0 {
@@ -211,6 +218,9 @@ type Saved struct {
 	Incoming     slots.Set
 	Trial        string // who gave those of Incoming that the node claims
 	Gift         SavedGift
+
+	fences map[string]epochFence // by node
+	open   openSlots             // of the node's primary
 }
 
 // SavedNode is one node's line.
@@ -349,6 +359,7 @@ func (m *Machine) restore(s *Saved) {
 		}
 	}
 	m.restoreGifts(s)
+	m.slotRepl.copy, m.pendingEpoch = s.open, pendingEpoch{m.self.epoch(), 1}
 	if s.Boot != 0 { // Redis does not save it, and works it out from the slots
 		m.self.rec.WantsReplica = s.Wants
 	}
@@ -369,7 +380,7 @@ func (m *Machine) restoreNode(s *Saved, sn *SavedNode) {
 	}
 	n := newNode(sn.ID)
 	n.rec = sn.Record
-	n.rec.Version = s.Versions[sn.ID]
+	n.rec.Version, n.rec.fence = s.Versions[sn.ID], s.fences[sn.ID]
 	n.fail = sn.Fail && sn.ID != s.Self
 	n.failAt = m.now
 	n.nextPing = m.now

@@ -109,6 +109,10 @@ func (s *Saved) parseVars(words []string) error {
 			if !ValidID(value) {
 				err = errors.New("not an id")
 			}
+		case name == varFences:
+			err = s.parseFences(value)
+		case name == varOpenSlots:
+			err = s.parseOpenSlots(value)
 		case name == varGift:
 			err = s.parseGift(value)
 		case name == varVotes:

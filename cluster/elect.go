@@ -334,7 +334,9 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 		m.stepsBack = 0
 	}
 	m.election, m.manual, m.deposed, m.deposedBy = election{}, manual{}, p.id, epoch
+	m.inheritOpenSlots()
 	m.self.rec.Primary = ""
+	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
 	m.wantReplica(true)
 	stray := p.rec.Incoming // keys that came in for slots that are not the primary's,
 	stray.Union(&p.rec.Claims)
@@ -342,7 +344,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 		if n == p {
 			stray.Remove(slotOf(s))
 			m.bind(slotOf(s), m.self)
-		} else if n != nil && n.onTrial(slotOf(s)) { // or are not lost yet
+		} else if n != nil && n.onTrial(slotOf(s)) || m.importing[slotOf(s)] != nil { // or are not lost yet
 			stray.Remove(slotOf(s))
 		}
 	}

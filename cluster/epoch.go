@@ -38,7 +38,7 @@ func (m *Machine) sawEpoch(epoch uint64) {
 // setConfigEpoch gives this node a configEpoch. It is on disk before anybody
 // hears of it: the same epoch must never be used again after a crash.
 func (m *Machine) setConfigEpoch(epoch uint64) {
-	m.self.rec.ConfigEpoch = epoch
+	m.self.rec.ConfigEpoch, m.self.rec.fence.provisional = epoch, 0
 	m.dirtyRecord, m.dirtyClaims, m.dirtyView = true, true, true
 	m.save(true)
 }
@@ -46,7 +46,7 @@ func (m *Machine) setConfigEpoch(epoch uint64) {
 // newConfigEpoch takes the next free epoch for this node without a vote.
 func (m *Machine) newConfigEpoch() {
 	m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
-	m.setConfigEpoch(m.currentEpoch)
+	m.setProvisionalEpoch(m.currentEpoch)
 }
 
 // bumpEpoch gives the node the greatest configEpoch of all, if it has not got

@@ -36,9 +36,11 @@ type Machine struct {
 	importing map[slots.Slot]*node
 	migrating map[slots.Slot]*node
 	came      map[slots.Slot]arrival
+	slotRepl  slotReplication
 
 	currentEpoch, lastVoteEpoch uint64
 	firstEpoch                  uint64 // currentEpoch when this life began
+	pendingEpoch                pendingEpoch
 	votedFor                    string // who got the vote of lastVoteEpoch; "" unknown
 
 	data     Data
@@ -251,6 +253,10 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 			m.stepHandover(n, h)
 		}
 		return err
+	case kindOpenSlots:
+		return m.stepOpenSlots(n, body)
+	case kindOpenSlotsAck:
+		return m.stepOpenSlotsAck(n, body)
 	case kindMove:
 		o, err := parseMove(body)
 		if err == nil {
@@ -317,6 +323,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickComeback()
 	m.tickHandover()
 	m.tickMoves()
+	m.slotRepl.due = true
 	m.tickVotes()
 	m.tickElection()
 	m.tickCluster()
@@ -325,6 +332,8 @@ func (m *Machine) Tick(now time.Duration) {
 		m.dirtyClaims = true
 		m.unbindReplicas()
 		m.resolveCollisions()
+		m.confirmEpoch()
+		m.finishInheritedImports()
 		m.tickMigration()
 	} else if m.leaving != 0 { // who stays has answered by now, and may not live much longer
 		m.tickMigration()
@@ -356,6 +365,7 @@ func (m *Machine) Ready() Ready {
 	if m.dirtyClaims {
 		m.dirtyClaims = false
 		m.bindClaims()
+		m.updateOpenSlots()
 	}
 	if m.dirtyRecord {
 		m.dirtyRecord = false
@@ -366,6 +376,7 @@ func (m *Machine) Ready() Ready {
 		m.updateState()
 	}
 	m.deleteLost()
+	m.replicateOpenSlots()
 	if m.shout {
 		m.shout = false
 		m.tellAll()

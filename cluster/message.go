@@ -12,19 +12,21 @@ const MaxMessage = 60 << 10
 type kind byte
 
 const (
-	kindPing     kind = iota + 1 // heartbeat
-	kindPong                     // answer of a heartbeat: same layout
-	kindMeet                     // introduction, see meet.go
-	kindMeetAck                  // its answer: same layout
-	kindDelta                    // memberships and records
-	kindSync                     // versions of everything in a range of ids, see sync.go
-	kindWant                     // ids whose records the sender lacks
-	kindReports                  // nodes that the sender cannot reach, see detect.go
-	kindFail                     // a node that a majority cannot reach
-	kindAsk                      // a replica wants votes, see elect.go
-	kindVote                     // the answer
-	kindHandover                 // see handover.go
-	kindMove                     // see move.go
+	kindPing         kind = iota + 1 // heartbeat
+	kindPong                         // answer of a heartbeat: same layout
+	kindMeet                         // introduction, see meet.go
+	kindMeetAck                      // its answer: same layout
+	kindDelta                        // memberships and records
+	kindSync                         // versions of everything in a range of ids, see sync.go
+	kindWant                         // ids whose records the sender lacks
+	kindReports                      // nodes that the sender cannot reach, see detect.go
+	kindFail                         // a node that a majority cannot reach
+	kindAsk                          // a replica wants votes, see elect.go
+	kindVote                         // the answer
+	kindHandover                     // see handover.go
+	kindMove                         // see move.go
+	kindOpenSlots                    // see openslots.go
+	kindOpenSlotsAck                 // its answer
 	kinds
 )
 
@@ -33,6 +35,7 @@ var kindNames = [kinds]string{
 	kindPing: "ping", kindPong: "pong", kindMeet: "meet", kindMeetAck: "meetack", kindDelta: "update",
 	kindSync: "sync", kindWant: "want", kindReports: "report", kindFail: "fail",
 	kindAsk: "auth-req", kindVote: "auth-ack", kindHandover: "mfstart", kindMove: "slotmove",
+	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.

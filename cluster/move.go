@@ -116,7 +116,7 @@ func (n *node) rank(s slots.Slot) uint64 {
 	if n.onTrial(s) {
 		return 2*n.rec.TrialOver + 1
 	}
-	return 2 * n.epoch()
+	return 2 * n.claimEpoch()
 }
 
 // promised reports whether this node has voted for a replica that wants slots which the node n

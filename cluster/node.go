@@ -45,6 +45,9 @@ type node struct {
 	reached   uint64        // its currentEpoch then
 	refused   string        // why it did not get a vote last
 
+	replacedAt uint64       // epoch of the last failover that replaced it, see epoch_fence.go
+	openSlots  replicaSlots // if it replicates this node
+
 	orphaned time.Duration // since when it lacks a replica, see migrate.go; 0: it does not
 
 	pfail, fail bool

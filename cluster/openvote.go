@@ -117,7 +117,7 @@ func (m *Machine) tickVotes() {
 			return true
 		}
 		p, by := m.nodes[o.place], m.nodes[o.by]
-		return p != nil && p.primary() && p.epoch() > o.epoch && (by == nil || m.now >= m.leaseGiven(by.toldClear))
+		return p != nil && p.primary() && p.acceptedEpoch() > o.epoch && (by == nil || m.now >= m.leaseGiven(by.toldClear))
 	})
 }
 

@@ -34,6 +34,8 @@ type Record struct {
 	TrialOf   string    // who gave those; "": there are none
 	TrialOver uint64    // the configEpoch that they had there
 
+	fence epochFence
+
 	// Recalled: who tells of the node knows it from its own nodes.conf, which does not hold everything.
 	Recalled bool
 
@@ -78,6 +80,7 @@ const (
 	tagIncomingBitmap
 	tagCapabilities // uvarint
 	tagForced
+	tagFence
 )
 
 // Append encodes the record:
@@ -138,6 +141,7 @@ func (r *Record) Append(b []byte) []byte {
 	if r.TrialOf != "" {
 		field(tagTrial, binary.AppendUvarint(appendID(nil, r.TrialOf), r.TrialOver))
 	}
+	field(tagFence, r.fence.encode())
 	if r.Recalled {
 		field(tagRecalled, []byte{1})
 	}
@@ -273,6 +277,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.NoFailover = f.byte() != 0
 	case tagWantsReplica:
 		r.WantsReplica = f.byte() != 0
+	case tagFence:
+		r.fence = f.fence()
 	case tagRecalled:
 		r.Recalled = f.byte() != 0
 	case tagCapabilities:

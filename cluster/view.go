@@ -121,13 +121,14 @@ func (m *Machine) viewSlots(v *View, b *slots.Builder) {
 			b.SetOwner(r, slots.NodeIndex(i+1))
 		}
 	}
-	for _, s := range sortedKeys(m.migrating) {
-		b.SetMigrating(s, m.migrating[s].index())
-		v.migrating = append(v.migrating, move{s, m.migrating[s].id})
+	migrating, importing := m.shardOpenSlots()
+	for _, s := range sortedKeys(migrating) {
+		b.SetMigrating(s, migrating[s].index())
+		v.migrating = append(v.migrating, move{s, migrating[s].id})
 	}
-	for _, s := range sortedKeys(m.importing) {
-		b.SetImporting(s, m.importing[s].index())
-		v.importing = append(v.importing, move{s, m.importing[s].id})
+	for _, s := range sortedKeys(importing) {
+		b.SetImporting(s, importing[s].index())
+		v.importing = append(v.importing, move{s, importing[s].id})
 	}
 }
 

@@ -129,6 +129,8 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "it does not answer", false
 	case p == nil || from != p && from.rec.Primary != p.id:
 		return "it is no replica of that primary", false // its record may be on its way
+	case a.epoch <= p.epoch():
+		return "its master has taken that epoch", true
 	case !m.sameVoters(a.knowledge):
 		if m.now >= m.nextSync {
 			m.nextSync = m.now + syncGap

@@ -53,6 +53,7 @@ func TestGoldenRecords(t *testing.T) {
 		Outer: [MaxListeners]slots.Endpoint{0: {Host: "localhost", Port: 7101}, 2: {Host: "192.0.2.9", Port: 7102}},
 	})
 	check("replica", Record{Host: "192.0.2.1", Port: 6379, BusPort: 16379, Primary: goldenB, NoFailover: true})
+	check("fence", Record{fence: epochFence{provisional: 301, replaced: goldenB, replacedAt: 299}})
 	check("recalled", Record{Recalled: true})
 	check("import", Record{Incoming: goldenSlots(383, 16383, 8000), TrialOf: goldenB, TrialOver: 299})
 	check("bitmaps", Record{Claims: goldenSlots(0, 16383, 3), Incoming: goldenSlots(1, 16383, 5)})
@@ -143,6 +144,11 @@ func TestGoldenMessages(t *testing.T) {
 	migration("no", moveNo)
 	migration("whose", moveWhose)
 	migration("yours", moveYours)
+
+	open := openSlotsMessage{goldenVersion, record, openSlots{3: {goldenB, true}, 4: {goldenC, false}, 16383: {goldenB, false}}}
+	checkMessage(g, "openslots", open.append(nil), open, parseOpenSlots)
+	ack := openSlotsAck{goldenVersion, Version{Boot{5, 6}, 7}}
+	checkMessage(g, "openslots-ack", ack.append(nil), ack, parseOpenSlotsAck)
 
 	for k := kindPing; k < kinds; k++ {
 		require.True(t, g.seen[k], "message kind %d (%s) has no golden bytes; add it to this test", k, kindNames[k])

@@ -33,3 +33,38 @@ func TestPartitionCutsSlotMigration(t *testing.T) {
 	require.NoError(t, err)
 	await(t, source, "IOERR", "MIGRATE", host, port, "b", "0", "5000")
 }
+
+// The source is killed and the target fails over while slot 3300 is half migrated.
+func TestOpenSlotSurvivesFailovers(t *testing.T) {
+	c := clustertest.Start(t, clustertest.Options{Replicas: 1})
+	source, target := c.Owner("b"), c.Owner("c")
+	newSource, newTarget := c.ReplicaOf(source), c.ReplicaOf(target)
+	get := func(n *clustertest.Node, mode, key string) string {
+		conn, err := testserver.Dial(n.Addr())
+		require.NoError(t, err)
+		defer conn.Close()
+		_, err = conn.Do(mode)
+		require.NoError(t, err)
+		v, err := conn.Do("GET", key)
+		require.NoError(t, err)
+		return v.Str
+	}
+	await(t, source, "OK", "MSET", "{b}1", "moved", "{b}2", "left")
+	require.Equal(t, "OK", say(target, "CLUSTER", "SETSLOT", "3300", "IMPORTING", say(source, "CLUSTER", "MYID")))
+	require.Contains(t, say(newTarget, "CLUSTER", "NODES"), "[3300-<-")
+	require.Equal(t, "OK", say(source, "CLUSTER", "SETSLOT", "3300", "MIGRATING", say(target, "CLUSTER", "MYID")))
+	require.Contains(t, say(newSource, "CLUSTER", "NODES"), "[3300->-")
+	host, port, err := net.SplitHostPort(target.Addr())
+	require.NoError(t, err)
+	await(t, source, "OK", "MIGRATE", host, port, "{b}1", "0", "30000")
+	require.Eventually(t, func() bool {
+		return get(newSource, "READONLY", "{b}2") == "left" && get(newSource, "READONLY", "{b}1") == "ASK 3300 "+target.Addr()
+	}, time.Minute, 10*time.Millisecond)
+	require.Equal(t, "MOVED 3300 "+source.Addr(), get(newTarget, "ASKING", "{b}1"))
+
+	newTarget.Failover()
+	source.Kill()
+	await(t, newSource, "ASK 3300 "+newTarget.Addr(), "GET", "{b}1")
+	await(t, newSource, "left", "GET", "{b}2")
+	require.Eventually(t, func() bool { return get(newTarget, "ASKING", "{b}1") == "moved" }, time.Minute, 10*time.Millisecond)
+}

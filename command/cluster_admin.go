@@ -174,15 +174,15 @@ func clusterSetSlot(c *Ctx) {
 	id := resp.Quoted(c.Args[len(c.Args)-1])
 	switch action, n := c.Args[3], len(c.Args); {
 	case equalFold(action, "migrating") && n == 5:
-		c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, slot, id) })
+		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, slot, id) })
 	case equalFold(action, "importing") && n == 5:
 		c.importSlot(slot, id)
 	case equalFold(action, "stable") && n == 4:
-		c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, slot) })
+		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, slot) })
 	case equalFold(action, "node") && n == 5:
 		keys := 0
 		c.stopped(func() { keys = c.KS.CountKeys(slot) })
-		c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotNode(now, slot, id, keys) })
+		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotNode(now, slot, id, keys) })
 	default:
 		c.W.Error("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
 	}
@@ -197,7 +197,7 @@ func (c *Ctx) importSlot(slot slots.Slot, id string) {
 	for end := time.Now().Add(importPatience); ; time.Sleep(2 * time.Millisecond) {
 		keys := 0
 		c.stopped(func() { keys = c.KS.CountKeys(slot) })
-		err := c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotImporting(now, slot, id, keys) })
+		err := c.replicateSlotChange(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotImporting(now, slot, id, keys) })
 		switch {
 		case err == nil:
 			c.W.OK()

@@ -81,8 +81,12 @@ func (t *Table) Route(r Request, keys Missing) (Verdict, NodeIndex) {
 
 // onTheMove decides for a slot that this node is giving away or taking.
 func (t *Table) onTheMove(r Request, owner NodeIndex, keys Missing) (v Verdict, to NodeIndex, decided bool) {
+	primary := t.Node(t.myself).Primary
+	if primary != t.myself && (!r.ReadOnly || r.Write) { // a replica has its primary's open slots, but only for reads
+		return Serve, NoNode, false
+	}
 	target, migrating := t.migrating[r.Slot]
-	migrating = migrating && owner == t.myself
+	migrating = migrating && owner == primary
 	_, importing := t.importing[r.Slot]
 	importing = importing && !migrating
 	switch {

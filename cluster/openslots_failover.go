@@ -1,0 +1,96 @@
+package cluster
+
+import (
+	"time"
+
+	"clusternode/slots"
+)
+
+// inheritOpenSlots makes the primary's open slots this replica's own, just before its promotion.
+func (m *Machine) inheritOpenSlots() {
+	m.migrating, m.importing = m.shardOpenSlots()
+	r := &m.slotRepl
+	r.copy, r.inherited = nil, map[slots.Slot]time.Duration{}
+	for s := range m.importing {
+		r.inherited[s] = 0
+	}
+	if len(m.migrating)+len(m.importing) > 0 {
+		m.logf(LogNotice, "Inherited %d migrating and %d importing slots", len(m.migrating), len(m.importing))
+	}
+}
+
+// followOpenSlots prepares this node to replicate p. Within a shard the known
+// state stays valid until p sends its own, in case p fails before that.
+func (m *Machine) followOpenSlots(p *node) {
+	r := &m.slotRepl
+	r.received, r.replacedBy, r.inherited = Version{}, nil, nil
+	switch {
+	case p.rec.Shard != m.self.rec.Shard:
+		r.copy = nil
+	case m.self.primary():
+		r.copy, r.replacedBy = r.sent, p
+	}
+	r.sent = nil
+}
+
+// updateOpenSlots follows failovers at the other end of each migration.
+func (m *Machine) updateOpenSlots() {
+	if p := m.nodes[m.self.rec.Primary]; p != nil && p.raw != nil && !p.rec.Recalled && !p.rec.Capabilities.Has(CapOpenSlots) {
+		m.setOpenSlotsCopy(nil) // this primary would never close them
+	}
+	for s, to := range m.migrating {
+		if next := m.replacementOf(to); next != nil {
+			m.migrating[s] = next
+			m.slotsChanged(false)
+		}
+	}
+	for s, from := range m.importing {
+		if next := m.replacementOf(from); next != nil && next == m.bound[s] {
+			m.importing[s] = next
+			m.slotsChanged(false)
+		}
+	}
+}
+
+// replacementOf returns the other node that now leads n's shard in place of n, or nil.
+func (m *Machine) replacementOf(n *node) (next *node) {
+	if n.primary() && (n.owned > 0 || !n.fail && n.rec.Claims.Empty()) {
+		return nil
+	}
+	for _, o := range m.order {
+		if o != m.self && o.voter() && o.rec.Shard == n.rec.Shard && (next == nil || o.epoch() > next.epoch()) {
+			next = o
+		}
+	}
+	return next
+}
+
+// finishInheritedImports claims imported slots that the source has given up. The
+// SETSLOT NODE for this shard went to the old primary, so nobody else would.
+func (m *Machine) finishInheritedImports() {
+	inherited := m.slotRepl.inherited
+	for _, s := range sortedKeys(inherited) {
+		switch since := inherited[s]; {
+		case m.importing[s] == nil:
+			delete(inherited, s)
+		case m.claimedElsewhere(s):
+			inherited[s] = 0
+		case since == 0:
+			inherited[s] = m.now
+		case m.majority(func(n *node) bool { return n.cleared > since }): // no election or claim was missed
+			_ = m.SetSlotNode(m.now, s, m.self.id, 0) // fails during an atomic migration, and is retried
+		}
+	}
+}
+
+// claimedElsewhere reports whether a node has a better claim to the slot than the primary that this one replaced.
+func (m *Machine) claimedElsewhere(s slots.Slot) bool {
+	old := m.nodes[m.deposed]
+	oldClaims := old != nil && old.rec.Shard == m.self.rec.Shard && old.claims(s)
+	for _, n := range m.order {
+		if n.claims(s) && !(oldClaims && (n == old || n.rank(s) < old.rank(s))) {
+			return true
+		}
+	}
+	return false
+}

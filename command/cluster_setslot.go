@@ -1,0 +1,50 @@
+package command
+
+import (
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/keyspace"
+)
+
+// setSlotTimeout bounds how long SETSLOT waits for the replicas. The change is
+// in effect either way, and a slow replica receives it later.
+const setSlotTimeout = 2 * time.Second
+
+// setSlot applies a SETSLOT change and replies.
+func (c *Ctx) setSlot(change func(*cluster.Machine, time.Duration) error) {
+	if err := c.replicateSlotChange(change); err != nil {
+		c.W.Error(err.Error())
+		return
+	}
+	c.W.OK()
+}
+
+// replicateSlotChange applies a change and waits until the replicas have it.
+func (c *Ctx) replicateSlotChange(change func(*cluster.Machine, time.Duration) error) error {
+	var before, after uint64
+	err := c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) error {
+		if err := c.Env.Cluster.View().CanSetSlot(); err != nil { // a failover came first
+			return err
+		}
+		before = m.SlotChanges()
+		return change(m, now)
+	})
+	if err != nil || c.Locker == keyspace.NoLock { // no acknowledgement can arrive during EXEC
+		return err
+	}
+	for start := time.Now(); time.Since(start) < setSlotTimeout; time.Sleep(100*time.Microsecond + time.Since(start)/8) {
+		var done bool
+		err := c.Env.Cluster.Do(func(m *cluster.Machine, _ time.Duration) (err error) {
+			if after == 0 {
+				after = m.SlotChanges()
+			}
+			done, err = m.SlotsReplicated(after)
+			return err
+		})
+		if err != nil || done || after == before {
+			return err
+		}
+	}
+	return nil
+}
