@@ -241,7 +241,7 @@ func (s *Server) redirectBlocked() {
 			w.locker.Lock(slot)
 			for _, o := range s.ks.BlockedIn(0, slot, nil) {
 				b := o.(*blocking)
-				if text := w.routeBlocked(b); text != "" {
+				if text := w.routeWaiting(b, slot); text != "" {
 					s.endWait(b, errorReply(text))
 				}
 			}
