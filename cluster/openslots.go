@@ -40,8 +40,10 @@ const errSetSlotDemoted = Error("ERR This node became a replica before the slot 
 // ownOpenSlots returns the state that a successor of this primary needs.
 func (m *Machine) ownOpenSlots() openSlots {
 	open := openSlots{}
-	for s, a := range m.came { // the source's claim may still outrank this node's
-		open[s] = openSlot{a.from.id, true}
+	for s, a := range m.came {
+		if m.now < a.until && a.from.claims(s) { // that claim may still outrank this node's
+			open[s] = openSlot{a.from.id, true}
+		}
 	}
 	for s, n := range m.importing {
 		open[s] = openSlot{n.id, true}
@@ -70,7 +72,7 @@ func (m *Machine) replicateOpenSlots() {
 		return
 	}
 	r.due = false
-	if m.dirtyView {
+	if m.dirtyView || len(m.came) > 0 {
 		open := m.ownOpenSlots()
 		if changed = r.claims != m.self.slots || !maps.Equal(open, r.sent); changed {
 			r.sent, r.claims = open, m.self.slots
