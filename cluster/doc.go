@@ -41,6 +41,10 @@
 //     replica has more than it has (return.go).
 //   - Gift, trial: slots that pass from one primary to another in one step are given
 //     away by the one, and claimed on trial by the other until a majority knows (move.go).
+//   - Open slot: an importing or migrating slot. Replicas keep a copy of that state
+//     and inherit it in a failover (openslots.go).
+//   - Provisional epoch: a configEpoch that no majority has accepted yet. It cannot
+//     outrank the replica that has replaced its owner (epoch_fence.go).
 //   - Orphan: a primary that has lost its replicas; a spare one of another shard
 //     moves to it (migrate.go).
 //
