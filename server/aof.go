@@ -1,14 +1,10 @@
 package server
 
 import (
-	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	"clusternode/aof"
 	"clusternode/config"
@@ -34,7 +30,7 @@ type appendOnly struct {
 	writer   *aofWriter  // guarded by mu; nil: the file is off
 	rewrites rewrites    // guarded by mu
 	places   []aof.Place // guarded by mu: where other histories begin, for the writer
-	lock     *os.File    // guarded by mu: keeps other processes out of the folder
+	locks    []aofLock   // guarded by mu
 
 	failing atomic.Bool            // the last write or sync failed
 	size    atomic.Int64           // bytes of all files
@@ -44,10 +40,13 @@ type appendOnly struct {
 	// hollow: a replica has given its data up and has not got the new yet. There must be
 	// no base of that: the files have the old data until the new is there.
 	hollow atomic.Bool
-	// starting: the file is loaded, or gets its first base, and its writer is not there yet.
+	// starting: the dataset is being loaded, and a change of appendonly waits for startedAOF.
 	starting atomic.Bool
 	// replays: the file is loaded, and a later command may make a key live on.
 	replays atomic.Bool
+
+	// switching is held while the writer is started, stopped or replaced. It is taken before mu.
+	switching sync.Mutex
 
 	behind bool // cron's: writes wait for the disk
 
@@ -93,15 +92,12 @@ func (s *Server) bindAOF(c *config.Config) {
 		preamble: c.Var("aof-use-rdb-preamble"), stamps: c.Var("aof-timestamp-enabled"),
 		gradual: c.Var("aof-rewrite-incremental-fsync"), keepHistory: c.Var("aof-disable-auto-gc"), truncated: c.Var("aof-load-truncated"),
 	}
-	c.Hook("appendonly", func() error {
-		switch {
-		case a.starting.Load(): // what it is then decides at the end of the load
-			return nil
-		case !c.Bool("appendonly"):
-			s.stopAOF()
-			return nil
+	c.Hook("appendonly", s.applyAppendOnly)
+	c.Hook("aof-disable-auto-gc", func() error {
+		if w := a.current(); w != nil && !a.starting.Load() {
+			w.do(func() { s.sweepAOF(w.l); w.count() })
 		}
-		return s.startAOF()
+		return nil
 	})
 	c.Hook("appendfsync", func() error {
 		if w := a.current(); w != nil {
@@ -171,13 +167,10 @@ func (a *appendOnly) holdBack(p *pause) {
 	}
 }
 
-// openAOF opens the folder, which no other process may use.
+// openAOF opens and locks the node's files in the AOF directory.
 func (s *Server) openAOF() (*aof.Log, error) {
-	dir, name := filepath.Join(s.cfg.String("dir"), s.cfg.String("appenddirname")), s.cfg.String("appendfilename")
-	if abs, err := filepath.Abs(dir); err == nil { // dir may change
-		dir = abs
-	}
-	if err := s.aof.lockDir(dir); err != nil {
+	dir, name := s.aofDir(), s.cfg.String("appendfilename")
+	if err := s.aof.lockDir(dir, name); err != nil {
 		return nil, phrase("Can't use the append only dir %s: %v", dir, config.Reason(err))
 	}
 	log, err := aof.Open(s.fs, dir, name)
@@ -193,28 +186,19 @@ func (s *Server) openAOF() (*aof.Log, error) {
 	return log, nil
 }
 
-var errDirInUse = errors.New("another process uses it")
-
-// lockDir locks the folder for as long as the process lives.
-func (a *appendOnly) lockDir(dir string) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.lock != nil {
+// applyAppendOnly starts or stops the AOF as appendonly says. During a load it does nothing: a base
+// written then would lack the data.
+func (s *Server) applyAppendOnly() error {
+	s.aof.switching.Lock()
+	defer s.aof.switching.Unlock()
+	switch {
+	case s.aof.starting.Load():
+		return nil
+	case !s.cfg.Bool("appendonly"):
+		s.stopAOF()
 		return nil
 	}
-	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
-		return err
-	}
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		f.Close()
-		return errDirInUse
-	}
-	a.lock = f
-	return nil
+	return s.startAOF()
 }
 
 // startAOF switches the file on while the node serves: it begins with a base, as a
@@ -223,6 +207,7 @@ func (s *Server) startAOF() error {
 	if s.aof.current() != nil {
 		return nil
 	}
+	s.giveUpRewrite() // one that began with the AOF off cannot become its base
 	log, err := s.openAOF()
 	if err != nil {
 		s.log.Warning("%v", err)
@@ -237,13 +222,16 @@ func (s *Server) runAOF(w *aofWriter) {
 	s.aof.mu.Lock()
 	s.aof.writer = w
 	s.aof.mu.Unlock()
+	s.aof.unlockExcept(w.l.Dir())
 	go w.run()
 }
 
 // startedAOF ends the time in which appendonly could be changed without effect.
 func (s *Server) startedAOF() {
-	if s.aof.starting.Store(false); !s.cfg.Bool("appendonly") {
-		s.stopAOF()
+	s.aof.starting.Store(false)
+	if s.applyAppendOnly() != nil {
+		s.log.Warning("Unable to turn on AOF after loading. appendonly has been set to no.")
+		_ = s.cfg.Set([]config.Pair{{Name: "appendonly", Value: "no"}}, true) // turning it off cannot fail
 	}
 }
 
@@ -265,14 +253,10 @@ func (s *Server) stopAOF() {
 
 // closeAOF ends the file with the node: nothing is appended to the stream any more.
 func (s *Server) closeAOF() {
+	s.aof.switching.Lock()
+	defer s.aof.switching.Unlock()
 	s.stopAOF()
-	a := &s.aof
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.lock != nil {
-		a.lock.Close() // with it the lock goes
-		a.lock = nil
-	}
+	s.aof.unlockExcept("")
 }
 
 // syncPolicy is appendfsync, in the order of its words.

@@ -115,31 +115,6 @@ func (l *aofLoad) files() error {
 	return nil
 }
 
-// LoadAOF implements command.Files.
-func (d dumpFiles) LoadAOF() error {
-	s := d.s
-	w := s.aof.current()
-	if w == nil {
-		return wording("there is no append only file: appendonly is off")
-	}
-	<-w.based()
-	l := &aofLoad{s: s, view: s.startLoading(false, s.aof.size.Load())} // from now on nobody writes
-	defer l.view.end()
-	defer s.replayed()
-	s.ks.Gate(func() {
-		s.ks.Install(s.ks.Stage())
-		s.trackingFlushed(nil, nil)
-	})
-	var err error
-	if !w.do(func() { w.flush(); l.log = w.l; err = l.files() }) {
-		err = errStopping
-	}
-	if err == nil {
-		s.log.Warning("Append Only File loaded by DEBUG LOADAOF")
-	}
-	return err
-}
-
 // serve makes what was loaded the data that is served.
 func (l *aofLoad) serve() error {
 	s := l.s

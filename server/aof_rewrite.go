@@ -275,7 +275,7 @@ func (s *Server) rewriteIfDue() {
 		return
 	}
 	s.log.Notice("Starting automatic rewriting of AOF on %d%% growth", growth)
-	s.rewriteAOF(w, false, nil)
+	s.rewriteInDir(w)
 }
 
 // handleBgrewriteaof is BGREWRITEAOF.
@@ -289,7 +289,7 @@ func (s *Server) handleBgrewriteaof(x *command.Ctx) {
 		x.W.Error("ERR Background append only file rewriting already in progress")
 	case asked:
 		x.W.SimpleString("Background append only file rewriting scheduled")
-	case !s.rewriteAOF(w, false, nil):
+	case !s.rewriteInDir(w):
 		x.W.Error("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")
 	case busy:
 		x.W.SimpleString("Background append only file rewriting scheduled")

@@ -22,12 +22,14 @@ func (n *testNode) again(t *testing.T, goroutines bool, directives ...string) *t
 // appendDir is the folder with the append-only file.
 func (n *testNode) appendDir() string { return filepath.Join(n.dir(), "appendonlydir") }
 
-// appendFiles are the names in it.
+// appendFiles are the names in it, without lock files.
 func (n *testNode) appendFiles(t *testing.T) (names []string) {
 	entries, err := os.ReadDir(n.appendDir())
 	require.NoError(t, err)
 	for _, e := range entries {
-		names = append(names, e.Name())
+		if filepath.Ext(e.Name()) != ".lock" {
+			names = append(names, e.Name())
+		}
 	}
 	return names
 }

@@ -32,6 +32,7 @@ func (s *Server) newReceivedFile() (*receivedFile, error) {
 	if err != nil {
 		return nil, phrase("Opening the temp file needed for MASTER <-> REPLICA synchronization: %s", cause(err))
 	}
+	lockTemp(f)
 	return &receivedFile{s: s, f: f, temp: temp}, nil
 }
 
@@ -142,7 +143,7 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 // and on the disk.
 func (r *receivedFile) receive(in *payloadReader) (err error) {
 	file := rdb.NewFileReader(io.TeeReader(in, r))
-	file.SetChecksum(r.s.cfg.Bool("rdbchecksum"))
+	file.SetChecksum(r.s.cfg.Bool("rdbchecksum") && !r.s.env.Debug.AnySum.Load())
 	for n := 0; err == nil; n++ {
 		if n&255 == 0 {
 			yield()

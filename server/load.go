@@ -99,7 +99,7 @@ func newLoader(s *Server, r io.Reader, size int64, o loadOptions) *loader {
 	if size >= 0 {
 		l.r.SetSize(size)
 	}
-	l.r.SetChecksum(s.saves.checksum.True())
+	l.r.SetChecksum(s.saves.checksum.True() && !s.env.Debug.AnySum.Load())
 	l.clock = uint32(l.now/1000) & lruBits
 	if l.lfu {
 		l.clock = keyspace.NewLFU(uint32(l.now / 60000))

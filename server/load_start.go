@@ -25,11 +25,35 @@ import (
 func (s *Server) loadAtStart() {
 	s.beginRecovery()
 	s.sweepTemps()
+	defer s.awaitSmallLoad()
 	if s.cfg.Bool("appendonly") {
 		s.loadAOFAtStart()
 		return
 	}
 	s.loadDumpAtStart(nil)
+}
+
+const (
+	// smallLoad is the number of bytes that Redis loads before it first answers LOADING.
+	smallLoad = 2 << 20
+	// smallLoadWait bounds the time for which a slow disk leaves clients without an answer.
+	smallLoadWait = 10 * time.Second
+)
+
+// awaitSmallLoad leaves clients in the listen backlog until an empty or small dataset is loaded.
+// Scripts that connect to a new node as soon as its port is open do not expect LOADING.
+func (s *Server) awaitSmallLoad() {
+	l := s.loads.now.Load()
+	if l == nil || l.size < 0 || l.size >= smallLoad || l.size > 0 && s.saves.loadDelay.Load() != 0 {
+		return
+	}
+	for s.Err() == nil && time.Since(l.began) < smallLoadWait {
+		select {
+		case <-s.loaded:
+			return
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
 }
 
 // loadDumpAtStart loads the dump file, if there is one. before, which may be nil, does
@@ -46,6 +70,10 @@ func (s *Server) loadDumpAtStart(before func() error) {
 	case err != nil:
 		s.fail(phrase("Fatal error loading the DB: %v. Exiting.", config.Reason(err)))
 	default:
+		if before == nil {
+			s.aof.starting.Store(true)
+			before = func() error { s.startedAOF(); return nil }
+		}
 		l := s.startLoading(false, size)
 		s.tasks.Go(func() {
 			defer f.Close()

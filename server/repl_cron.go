@@ -35,6 +35,9 @@ func (s *Server) replicasCron() {
 		case <-s.life.stopping:
 			return
 		}
+		if s.cronPaused.Load() {
+			continue
+		}
 		all := s.repl.replicas.all()
 		if len(all) == 0 {
 			s.dropOldBacklog()

@@ -68,6 +68,7 @@ func (d *dumpFile) Write(b []byte) (int, error) {
 			d.s.log.Warning("Failed opening the temp RDB file %s (in server root dir %s) for saving: %v", filepath.Base(d.temp), d.dir, config.Reason(err))
 			return 0, err
 		}
+		lockTemp(f)
 		d.f, d.step = f, "rdbSaveRio"
 	}
 	n, err := d.f.Write(b)
@@ -143,7 +144,7 @@ func (d *dumpFile) rename() error {
 // dropSyncFile removes a dump that only replicas wanted, of a node that keeps
 // nothing on the disk (rdb-del-sync-files).
 func (s *Server) dropSyncFile(path string) {
-	if !s.saves.delSync.True() || len(s.saves.rules.Load().list) > 0 {
+	if !s.saves.delSync.True() || len(s.saves.rules.Load().list) > 0 || s.cfg.Bool("appendonly") {
 		return
 	}
 	s.log.Notice("Removing the RDB file %s used to feed replicas in a persistence-less instance", filepath.Base(path))
@@ -166,12 +167,31 @@ func (s *Server) sweepTemps() {
 		if _, err := s.fs.Size(path); err != nil {
 			continue // gone, or no file
 		}
+		if s.tempInUse(path) {
+			continue
+		}
 		if err := s.fs.Remove(path); err == nil {
 			s.log.Notice("Removed %s, which a process did not finish", name)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			s.log.Warning("Cannot remove %s, which a process did not finish: %v", name, err)
 		}
 	}
+}
+
+// lockTemp marks a temporary file as in use until it is closed. The process ID in its name means
+// nothing to a node in another container that shares dir. It reports false if the file is already locked.
+func lockTemp(f vfs.File) bool {
+	file, ok := f.(*os.File)
+	return !ok || !errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK)
+}
+
+func (s *Server) tempInUse(path string) bool {
+	f, err := s.fs.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return !lockTemp(f)
 }
 
 // tempOwner is the process that a file's name tells of.

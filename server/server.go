@@ -102,6 +102,7 @@ type Server struct {
 	houseBase atomic.Pointer[keyspace.HouseStats] // when statistics began anew; nil: never
 	watching  atomic.Int64                        // connections with watched keys
 
+	cronPaused atomic.Bool // DEBUG PAUSE-CRON
 	stoppedSet atomic.Bool // CONFIG SET runs with the world stopped
 
 	listenMu  sync.Mutex
@@ -209,7 +210,7 @@ func (s *Server) makeLoops() error {
 	return nil
 }
 
-// Start serves. If there is a dump file it is loaded meanwhile, see Loaded.
+// Start serves. A small dataset is loaded first, a larger one in the background: see Loaded.
 func (s *Server) Start() {
 	s.log.Notice("Server initialized")
 	s.ks.Start(keyspace.HousekeepingOptions{Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.feedsReplicas, Held: s.slotHeld})
@@ -308,8 +309,10 @@ func (s *Server) cron() {
 			s.syncClock()
 			s.peak.raise(s.usedMemory())
 			s.muteBus()
-			s.saveIfDue()
-			s.rewriteIfDue()
+			if !s.cronPaused.Load() {
+				s.saveIfDue()
+				s.rewriteIfDue()
+			}
 			s.aof.holdBack(&s.pause)
 			s.moves.sweep(movesKept)
 			if s.sampleRates() {

@@ -138,12 +138,12 @@ func basePart(t *testing.T, dir string) string {
 	return aofPath(dir, base.name)
 }
 
-// files is what a folder holds, by path, but for the log.
+// files is what a folder holds, by path, but for the log and lock files.
 func files(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
 	require.NoError(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || entry.Name() == "server.log" {
+		if err != nil || entry.IsDir() || entry.Name() == "server.log" || filepath.Ext(path) == ".lock" {
 			return err
 		}
 		data, err := os.ReadFile(path)

@@ -5,6 +5,7 @@ package scenarios
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -101,8 +102,8 @@ func twoParts(t *testing.T, bin testserver.Binary) (dir, digest string) {
 	fill(t, n, mixed{keys: 300})
 	n.rewrites()
 	n.until("end of the old files", func() bool {
-		left, err := os.ReadDir(aofPath(n.Dir))
-		return err == nil && len(left) == 3
+		left, err := filepath.Glob(aofPath(n.Dir, "*.aof.[0-9]*"))
+		return err == nil && len(left) == 2
 	})
 	fill(t, n, mixed{keys: 300, seed: 2})
 	n.do("CONFIG", "SET", "rdb-key-save-delay", "100000")

@@ -1,0 +1,121 @@
+package server
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// aofLock keeps other nodes away from the files of one appendfilename in one AOF directory.
+type aofLock struct {
+	dir  *os.File // shared lock: excludes earlier releases, which lock the whole directory
+	name *os.File // exclusive lock on <appendfilename>.lock
+}
+
+var errDirInUse = errors.New("another process uses it; give each node its own dir or appendfilename")
+
+// aofDir is the AOF directory that the configuration names now.
+func (s *Server) aofDir() string {
+	dir := filepath.Join(s.cfg.String("dir"), s.cfg.String("appenddirname"))
+	if abs, err := filepath.Abs(dir); err == nil { // the working directory may change
+		return abs
+	}
+	return dir
+}
+
+// lockDir creates the directory if necessary and locks the files of that name in it.
+func (a *appendOnly) lockDir(dir, name string) (err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if slices.ContainsFunc(a.locks, func(l aofLock) bool { return l.covers(dir) }) {
+		return nil
+	}
+	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	var l aofLock
+	if l.dir, err = openLocked(dir, os.O_RDONLY, syscall.LOCK_SH); err != nil {
+		return err
+	}
+	if l.name, err = openLocked(filepath.Join(dir, name+".lock"), os.O_CREATE|os.O_RDWR, syscall.LOCK_EX); err != nil {
+		l.dir.Close()
+		return err
+	}
+	a.locks = append(a.locks, l)
+	return nil
+}
+
+func openLocked(path string, flag, how int) (*os.File, error) {
+	f, err := os.OpenFile(path, flag, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB); err != nil {
+		f.Close()
+		if errors.Is(err, syscall.EWOULDBLOCK) {
+			err = errDirInUse
+		}
+		return nil, err
+	}
+	return f, nil
+}
+
+// covers reports whether the lock is on dir, which may be another path to the same directory.
+func (l aofLock) covers(dir string) bool {
+	info, err := l.dir.Stat()
+	return err == nil && isSameFile(info, dir)
+}
+
+func isSameFile(info os.FileInfo, path string) bool {
+	other, err := os.Stat(path)
+	return err == nil && os.SameFile(info, other)
+}
+
+// unlockExcept releases the locks on all directories but keep, which may be empty.
+func (a *appendOnly) unlockExcept(keep string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.locks = slices.DeleteFunc(a.locks, func(l aofLock) bool {
+		if l.covers(keep) {
+			return false
+		}
+		l.name.Close()
+		l.dir.Close()
+		return true
+	})
+}
+
+// rewriteInDir is rewriteAOF for BGREWRITEAOF and automatic rewrites. As in Redis, the first rewrite
+// after CONFIG SET dir moves the AOF to the new directory, where the next start looks for it.
+func (s *Server) rewriteInDir(w *aofWriter) bool {
+	if w == nil || w.l.Dir() == s.aofDir() {
+		return s.rewriteAOF(w, false, nil)
+	}
+	if info, err := os.Stat(w.l.Dir()); err == nil && isSameFile(info, s.aofDir()) {
+		return s.rewriteAOF(w, false, nil)
+	}
+	a := &s.aof
+	a.switching.Lock()
+	defer a.switching.Unlock()
+	if a.current() != w || a.starting.Load() || a.hollow.Load() {
+		return false
+	}
+	log, err := s.openAOF()
+	if err != nil {
+		s.log.Warning("%v", err)
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.rewrites.fails++ // automatic rewrites back off
+		a.rewrites.tried = time.Now()
+		return false
+	}
+	s.log.Notice("Moving the append only file from %s to %s", w.l.Dir(), log.Dir())
+	s.stopAOF()
+	w = s.newAOFWriter(log, nil)
+	s.runAOF(w)
+	w.do(func() {}) // the writer has scheduled its first base, so INFO shows the rewrite
+	return true
+}

@@ -1,0 +1,147 @@
+package server
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestSmallDatasetNeverAnswersLoading(t *testing.T) {
+	for _, appendOnly := range []string{"yes", "no"} {
+		dir := t.TempDir()
+		for _, want := range []string{":1", ":2"} {
+			n := startNode(t, !haveLoops, "--dir", dir, "--appendonly", appendOnly)
+			c := n.dial()
+			require.Equal(t, want, c.do("INCR", "starts"))
+			require.Equal(t, "+OK", c.do("SAVE"))
+			n.s.Close()
+		}
+	}
+}
+
+// awaitRewrite waits until no AOF rewrite is running or scheduled.
+func (c *testClient) awaitRewrite() {
+	until(c.t, "the rewrite ends", func() bool {
+		info := c.do("INFO", "persistence")
+		return strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0")
+	})
+}
+
+func TestNodesShareAppendDir(t *testing.T) {
+	dir := t.TempDir()
+	for _, want := range []string{":1", ":2"} {
+		var nodes []*testNode
+		for _, name := range []string{"a.aof.1", "a.aof"} {
+			n := startNode(t, !haveLoops, "--dir", dir, "--appendonly", "yes", "--appendfilename", name)
+			nodes = append(nodes, n)
+			require.NoError(t, n.s.Err())
+			c := n.dial()
+			require.Equal(t, want, c.do("INCR", name))
+			require.Equal(t, ":1", c.do("DBSIZE"))
+			require.Contains(t, c.do("BGREWRITEAOF"), "+Background")
+			c.awaitRewrite()
+		}
+		for _, n := range nodes {
+			n.s.Close()
+		}
+	}
+}
+
+// Earlier releases lock the whole directory.
+func TestAppendDirLockedByEarlierRelease(t *testing.T) {
+	n := startNode(t, !haveLoops)
+	require.NoError(t, os.Mkdir(n.appendDir(), 0o755))
+	dir, err := os.Open(n.appendDir())
+	require.NoError(t, err)
+	defer dir.Close()
+	lock := func(how int) error { return syscall.Flock(int(dir.Fd()), how|syscall.LOCK_NB) }
+	require.NoError(t, lock(syscall.LOCK_EX))
+	c := n.dial()
+	require.Contains(t, c.do("CONFIG", "SET", "appendonly", "yes"), "Unable to turn on AOF")
+	require.NoError(t, lock(syscall.LOCK_UN))
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "appendonly", "yes"))
+	require.ErrorIs(t, lock(syscall.LOCK_EX), syscall.EWOULDBLOCK)
+}
+
+// A process ID says nothing about a node in another container.
+func TestStartKeepsTempFileInUse(t *testing.T) {
+	n := startNode(t, !haveLoops)
+	file := newDumpFile(n.s)
+	_, err := file.Write([]byte("REDIS"))
+	require.NoError(t, err)
+	n.again(t, !haveLoops, "--dbfilename", "other.rdb")
+	require.NoError(t, file.finish(nil))
+}
+
+func TestAppendOnlyEnabledWhileLoading(t *testing.T) {
+	first := startNode(t, !haveLoops)
+	c := first.dial()
+	c.do("DEBUG", "POPULATE", "5000")
+	require.Equal(t, "+OK", c.do("SAVE"))
+	first.s.Close()
+
+	n := startNode(t, !haveLoops, "--dir", first.dir(), "--key-load-delay", "20000")
+	c = n.dial()
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "appendonly", "yes"))
+	c.awaitRewrite()
+	require.Equal(t, "1", c.infoField("loading"))
+	require.NoDirExists(t, n.appendDir(), "an empty AOF would hide the RDB file at the next start")
+	c.do("CONFIG", "SET", "key-load-delay", "0")
+	<-n.s.Loaded()
+	<-n.s.aof.current().based()
+	n.s.Close()
+	require.NoError(t, os.Remove(filepath.Join(n.dir(), "dump.rdb")))
+	require.Equal(t, ":5000", n.again(t, !haveLoops, "--appendonly", "yes").dial().do("DBSIZE"))
+}
+
+func TestRewriteFollowsDir(t *testing.T) {
+	for _, trigger := range []string{"BGREWRITEAOF", "CONFIG SET auto-aof-rewrite-min-size 1"} {
+		n := startNode(t, !haveLoops, "--appendonly", "yes", "--enable-protected-configs", "yes")
+		<-n.s.Loaded()
+		c, old := n.dial(), n.dir()
+		c.do("SET", "before", strings.Repeat("x", 1000))
+		require.Equal(t, "+OK", c.do("CONFIG", "SET", "dir", t.TempDir()))
+		require.NotContains(t, c.do(strings.Fields(trigger)...), "-ERR")
+		until(t, "the manifest is in the new directory", func() bool {
+			_, err := os.Stat(filepath.Join(n.appendDir(), "appendonly.aof.manifest"))
+			return err == nil
+		})
+		c.awaitRewrite()
+		c.do("SET", "after", "1")
+		require.Equal(t, ":1", startNode(t, !haveLoops, "--dir", old, "--appendonly", "yes").dial().do("DBSIZE"))
+		n.s.Close()
+		require.Equal(t, ":2", n.again(t, !haveLoops, "--appendonly", "yes").dial().do("DBSIZE"))
+	}
+}
+
+func TestEnablingAutoGCRemovesHistory(t *testing.T) {
+	n := startNode(t, !haveLoops, "--appendonly", "yes", "--aof-disable-auto-gc", "yes")
+	<-n.s.Loaded()
+	c := n.dial()
+	c.do("BGREWRITEAOF")
+	c.awaitRewrite()
+	require.Contains(t, n.appendFiles(t), "appendonly.aof.1.base.rdb")
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "aof-disable-auto-gc", "no"))
+	require.NotContains(t, n.appendFiles(t), "appendonly.aof.1.base.rdb")
+}
+
+func TestLoadAOFWithAppendOnlyOff(t *testing.T) {
+	n := startNode(t, !haveLoops)
+	c := n.dial()
+	c.do("SET", "a", "1", "EX", "1000")
+	require.Equal(t, "-ERR Error trying to load the AOF files, check server logs.", c.do("DEBUG", "LOADAOF"))
+	require.NoDirExists(t, n.appendDir())
+	for _, preamble := range []string{"yes", "no"} {
+		c.do("CONFIG", "SET", "aof-use-rdb-preamble", preamble)
+		c.do("BGREWRITEAOF")
+		c.awaitRewrite()
+		c.do("SET", "unsaved", "1")
+		require.Equal(t, "+OK", c.do("DEBUG", "LOADAOF"))
+		require.Equal(t, `*[$"a"]`, c.do("KEYS", "*"))
+		require.Equal(t, "0", c.infoField("rdb_changes_since_last_save"))
+	}
+}
