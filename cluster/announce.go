@@ -4,8 +4,11 @@ package cluster
 func (m *Machine) announce() {
 	r := m.self.rec
 	c := &m.cfg
+	r.HostAlias = ""
 	if validHost(c.AnnounceIP) {
 		r.Host = c.AnnounceIP
+	} else if validHostAlias(c.AnnounceIP) {
+		r.HostAlias = c.AnnounceIP
 	}
 	r.Port, r.TLSPort, r.BusPort = or(c.AnnouncePort, c.Port), or(c.AnnounceTLSPort, c.TLSPort), c.AnnounceBusPort
 	if r.BusPort == 0 {

@@ -158,21 +158,25 @@ func (m *Machine) appendConfNode(b []byte, n *node, bound []slots.Range) []byte 
 	r := &n.rec
 	b = append(b, n.id...)
 	b = append(b, ' ')
-	b = appendAddress(b, r.Host, or(r.Port, r.TLSPort), r.BusPort)
+	host := r.Host
+	if host == "" && n != m.self {
+		host = r.HostAlias // from a file written by Redis, and the only address known so far
+	}
+	b = appendAddress(b, host, or(r.Port, r.TLSPort), r.BusPort)
 	b = fmt.Appendf(b, ",%s", r.Hostname)
 	if r.Port != 0 && r.TLSPort != 0 { // the other port than the one above
 		b = fmt.Appendf(b, ",tls-port=%d", r.TLSPort)
 	} else if r.TLSPort != 0 {
 		b = append(b, ",tcp-port=0"...)
 	}
-	if r.HumanName != "" {
+	if r.HumanName != "" && validHumanName(r.HumanName) {
 		b = fmt.Appendf(b, ",nodename=%s", r.HumanName)
 	}
 	if r.Shard != "" {
 		b = fmt.Appendf(b, ",shard-id=%s", r.Shard)
 	}
 	b = append(b, ' ')
-	b = append(b, flagWords(n == m.self, n.primary(), n.pfail, n.fail, r.Host == "" && n != m.self, r.NoFailover)...)
+	b = append(b, flagWords(n == m.self, n.primary(), n.pfail, n.fail, host == "" && n != m.self, r.NoFailover)...)
 	b = append(b, ' ')
 	b = append(b, orDash(r.Primary)...)
 	b = appendNumbers(b, n.pulse.pingSent.Load(), n.pulse.pongReceived.Load(), int64(r.ConfigEpoch))

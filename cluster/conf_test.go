@@ -88,7 +88,7 @@ func TestConfRefuses(t *testing.T) {
 		self + "\nvars node-members x:1:m": `nodes.conf line 2: node-members: bad node-members entry "x:1:m"`,
 		self + "\n\n" + id40("2") + " 127.0.0.1 master - 0 0 1 connected":               `nodes.conf line 3: no port in "127.0.0.1"`,
 		self + "\n" + id40("2") + " 127.0.0.1:x@1 master - 0 0 1 connected":             `nodes.conf line 2: bad port "x"`,
-		self + "\n" + id40("2") + " a_b:1@1 master - 0 0 1 connected":                   `nodes.conf line 2: bad host "a_b"`,
+		self + "\n" + id40("2") + " a/b:1@1 master - 0 0 1 connected":                   `nodes.conf line 2: bad host "a/b"`,
 		self + "\n" + id40("2") + " 127.0.0.1:1@1,a_b master - 0 0 1 connected":         `nodes.conf line 2: bad hostname "a_b"`,
 		self + "\n" + id40("2") + " 127.0.0.1:1@1 lord - 0 0 1 connected":               `nodes.conf line 2: unknown flag "lord"`,
 		self + "\n" + id40("2") + " 127.0.0.1:1@1 slave x 0 0 1 connected":              `nodes.conf line 2: "x" is not a node id`,

@@ -39,6 +39,9 @@ type Config struct {
 	// Wall is the unix time in milliseconds at the moment that the machine's
 	// clock calls 0; only CLUSTER NODES and nodes.conf show it.
 	Wall int64
+
+	// Listen limits the addresses that the node may learn as its own; nil: no limit.
+	Listen *ListenAddrs
 }
 
 // handshakeTimeout is how long a MEET is retried.

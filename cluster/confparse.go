@@ -189,7 +189,10 @@ func (sn *SavedNode) parseAddress(text string) error {
 		r.BusPort = 0
 	}
 	if r.Host != "" && !validHost(r.Host) {
-		return fmt.Errorf("bad host %.100q", r.Host)
+		if !validHostAlias(r.Host) {
+			return fmt.Errorf("bad host %.100q", r.Host)
+		}
+		r.Host, r.HostAlias = "", r.Host
 	}
 	if len(fields) > 1 {
 		if r.Hostname = fields[1]; !validHostname(r.Hostname) {
@@ -212,7 +215,7 @@ func (sn *SavedNode) parseExtras(fields []string) (err error) {
 				return fmt.Errorf("%.60q is not a shard id", value)
 			}
 		case "nodename":
-			if r.HumanName = value; !validHumanName(value) {
+			if r.HumanName = value; !validExtendedName(value) {
 				return fmt.Errorf("bad nodename %.60q", value)
 			}
 		case "tls-port":

@@ -89,6 +89,7 @@ type Machine struct {
 	addressed bool   // a link of this boot confirmed the own address
 
 	counters *counters
+	filter   PacketFilter
 
 	// What Ready has to turn into work.
 	out         Ready
@@ -130,6 +131,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 	m.firstEpoch = m.currentEpoch
 	m.self.pulse.link.Store(true)
 	m.announce()
+	m.reviseAddress(&Config{})
 	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyDigest = true, true, true, true
 	m.dirtyPeers, m.dirtyView = true, true
 	m.save(true)
@@ -148,8 +150,10 @@ func (m *Machine) Configure(now time.Duration, cfg Config) {
 		m.honours = max(m.honours, m.now+before)
 		m.save(true)
 	}
+	previous := m.cfg
 	m.cfg = cfg
 	m.announce()
+	m.reviseAddress(&previous)
 	m.shout = m.shout || m.dirtyRecord // the new record is sent before CONFIG SET replies
 	if !m.self.primary() && m.election.start != 0 {
 		m.tickElection() // votes in flight must not elect a replica that may no longer stand
@@ -179,6 +183,9 @@ func (m *Machine) Step(now time.Duration, from string, body []byte) error {
 	k, body := kind(body[0]), body[1:]
 	if k < kinds {
 		m.counters.received[k].Add(1)
+		if m.filtered(k) {
+			return nil
+		}
 	}
 	if k == kindMeet || k == kindMeetAck {
 		msg, err := parseMeeting(body)
@@ -278,6 +285,9 @@ func (m *Machine) stranger(id string) {
 // state of a push/pull. The driver takes packets from members only.
 func (m *Machine) Merge(now time.Duration, body []byte) error {
 	m.at(now)
+	if m.filter == dropAll {
+		return nil
+	}
 	d, err := parseDelta(body)
 	if err != nil {
 		return err
@@ -459,7 +469,7 @@ func (m *Machine) peers() []Peer {
 	list := make([]Peer, 0, len(m.order)-1)
 	for _, n := range m.order {
 		if n != m.self {
-			list = append(list, Peer{n.id, Address{n.rec.Host, n.rec.BusPort}})
+			list = append(list, Peer{n.id, n.rec.busAddress()})
 		}
 	}
 	return list

@@ -46,8 +46,13 @@ func (m *Machine) Meet(now time.Duration, ip string, port, busPort int) error {
 // the other node is in a cluster already, since who makes one wants nodes that are alone,
 // and it does not bring back a node that was forgotten.
 func (m *Machine) Join(now time.Duration, ip string, port int) error {
+	return m.JoinAt(now, ip, port, 0)
+}
+
+// JoinAt is Join with a bus port; 0 means port + 10000.
+func (m *Machine) JoinAt(now time.Duration, ip string, port, busPort int) error {
 	m.at(now)
-	return m.startMeet(ip, port, 0, true)
+	return m.startMeet(ip, port, busPort, true)
 }
 
 func (m *Machine) startMeet(ip string, port, busPort int, joins bool) error {
@@ -95,6 +100,9 @@ func (m *Machine) MeetLink(now time.Duration, token uint64, id string) {
 	}
 	h.dialing = false
 	if id == m.self.id {
+		if !h.joins { // meeting itself is how a single node is told its address
+			m.learnAddress(h.addr.Host, true)
+		}
 		m.endMeet(h)
 		return
 	}
@@ -199,7 +207,7 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 	}
 	raised := false
 	if k == kindMeet {
-		m.learnAddress(m.ends[from].local, true)
+		m.learnAddress(m.ends[from].local, !msg.joins)
 	} else {
 		raised = m.raise(from)
 		raised = m.raise(m.self.id) || raised
@@ -271,6 +279,7 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	}
 	n.link = true
 	n.pulse.link.Store(true)
+	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
 	m.ping(n) // what was lost with the old link may have been the answer
 	if n.rec.Version.Boot.Less(boot) {
@@ -290,27 +299,4 @@ func (m *Machine) LinkDown(now time.Duration, id string) {
 		n.pulse.link.Store(false)
 		n.nextPing = m.now
 	}
-}
-
-// learnAddress takes the local end of a link as the own address where none is
-// announced: the first one of this life, and what a MEET came in on. A
-// loopback address does not replace a real one: nodes of one host may talk
-// over it.
-func (m *Machine) learnAddress(local string, met bool) {
-	r := &m.self.rec
-	if local == r.Host {
-		m.addressed = true
-		return
-	}
-	addr, err := netip.ParseAddr(local)
-	if m.cfg.AnnounceIP != "" || err != nil || addr.IsUnspecified() || m.addressed && !met && r.Host != "" {
-		return
-	}
-	if old, err := netip.ParseAddr(r.Host); err == nil && addr.IsLoopback() && !old.IsLoopback() {
-		return
-	}
-	m.addressed = true
-	r.Host = addr.WithZone("").Unmap().String()
-	m.dirtyRecord = true
-	m.logf(LogNotice, "IP address for this node updated to %s", r.Host)
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -122,21 +123,23 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	case !n.rec.Version.Less(rec.Version):
 		return false
 	}
+	rec, raw = m.filterRecord(n, rec, raw)
 	m.contain(n, rec)
 	old := n.rec
 	n.rec, n.raw = *rec, slices.Clone(raw)
 	if n.rec.Host == "" { // it does not know where it is; we do
-		n.rec.Host = m.ends[n.id].remote
+		n.rec.Host = cmp.Or(m.ends[n.id].remote, old.Host)
 	}
 	m.recordChanged(n, &old)
-	return true
+	return raw != nil // a filtered record is not passed on
 }
 
 // recordChanged draws the consequences of another node's new record.
 func (m *Machine) recordChanged(n *node, old *Record) {
 	m.dirtyDigest, m.dirtyClaims, m.dirtyState, m.dirtyView = true, true, true, true
 	m.save(false)
-	if old.Host != n.rec.Host || old.BusPort != n.rec.BusPort {
+	if old.busAddress() != n.rec.busAddress() {
+		n.pulse.displaced.Store(false)
 		m.dirtyPeers = true
 	}
 	if old.Version.Boot != n.rec.Version.Boot {

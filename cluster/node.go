@@ -62,6 +62,7 @@ type node struct {
 type pulse struct {
 	pingSent, pongReceived atomic.Int64 // unix ms; 0: none outstanding, never
 	link                   atomic.Bool
+	displaced              atomic.Bool  // another node answers at its address
 	offset                 atomic.Int64 // of replication, as the node said last
 }
 

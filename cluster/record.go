@@ -41,6 +41,9 @@ type Record struct {
 
 	// Capabilities is empty in records of older releases and in recalled records.
 	Capabilities Capabilities
+
+	// HostAlias replaces Host if cluster-announce-ip is a name that older releases reject: see names.go.
+	HostAlias string
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -81,6 +84,9 @@ const (
 	tagCapabilities // uvarint
 	tagForced
 	tagFence
+	tagHostAlias
+	tagExtendedHumanName
+	tagExtendedShardName
 )
 
 // Append encodes the record:
@@ -109,7 +115,8 @@ func (r *Record) Append(b []byte) []byte {
 	}
 	field(tagPorts, ports)
 	field(tagHostname, []byte(r.Hostname))
-	field(tagHumanName, []byte(r.HumanName))
+	field(tagHostAlias, []byte(r.HostAlias))
+	field(nameTag(r.HumanName, tagHumanName, tagExtendedHumanName), []byte(r.HumanName))
 	optionalID(tagShard, r.Shard)
 	optionalID(tagPrimary, r.Primary)
 	optionalID(tagCluster, r.Cluster)
@@ -130,7 +137,7 @@ func (r *Record) Append(b []byte) []byte {
 	if r.Forced {
 		field(tagForced, []byte{1})
 	}
-	field(tagShardName, []byte(r.ShardName))
+	field(nameTag(r.ShardName, tagShardName, tagExtendedShardName), []byte(r.ShardName))
 	if r.WantsReplica {
 		field(tagWantsReplica, []byte{1})
 	}
@@ -269,6 +276,15 @@ func (r *Record) setField(tag byte, value []byte) bool {
 	case tagShardName:
 		r.ShardName = string(value)
 		return validHumanName(r.ShardName)
+	case tagHostAlias:
+		r.HostAlias = string(value)
+		return validHostAlias(r.HostAlias)
+	case tagExtendedHumanName:
+		r.HumanName = string(value)
+		return validExtendedName(r.HumanName)
+	case tagExtendedShardName:
+		r.ShardName = string(value)
+		return validExtendedName(r.ShardName)
 	case tagOuter:
 		return parseEndpoints(f, r.Outer[:])
 	case tagForced:
@@ -303,7 +319,7 @@ func validHost(s string) bool {
 // digits, '-' and '.', so that the texts it is printed into stay parseable.
 func validHostname(s string) bool { return validChars(s, "-.") }
 
-// validHumanName accepts what cluster-announce-human-nodename may be.
+// validHumanName accepts the node names that every release can parse.
 func validHumanName(s string) bool { return validChars(s, "-._") }
 
 func validChars(s, more string) bool {

@@ -79,7 +79,7 @@ func (m *Machine) view() *View {
 	for i, n := range m.order {
 		r := &n.rec
 		v.nodes[i] = viewNode{
-			id: n.id, host: r.Host, port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
+			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1,
 			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover, ranges: n.ranges, pulse: n.pulse,
 		}

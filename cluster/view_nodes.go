@@ -43,13 +43,18 @@ func (v *View) appendNode(b []byte, i int, by Entrance) []byte {
 	n, _ := v.at(&v.nodes[i], by)
 	b = append(b, n.id...)
 	b = append(b, ' ')
-	b = appendAddress(b, n.host, n.clientPort(by.TLS), n.busPort)
+	displaced := n.pulse.displaced.Load()
+	if displaced {
+		b = appendAddress(b, "", 0, 0)
+	} else {
+		b = appendAddress(b, n.host, n.clientPort(by.TLS), n.busPort)
+	}
 	if n.hostname != "" {
 		b = append(b, ',')
 		b = append(b, n.hostname...)
 	}
 	b = append(b, ' ')
-	b = append(b, v.flags(i)...)
+	b = append(b, v.flags(i, displaced)...)
 	b = append(b, ' ')
 	b = append(b, orDash(n.primary)...)
 	b = appendNumbers(b, n.pulse.pingSent.Load(), n.pulse.pongReceived.Load(), int64(n.epoch))
@@ -103,9 +108,9 @@ func appendMoves(b []byte, migrating, importing []move) []byte {
 
 // flags are the words of the flags column; this is where roles get their names
 // on the wire.
-func (v *View) flags(i int) string {
+func (v *View) flags(i int, displaced bool) string {
 	n := &v.nodes[i]
-	return flagWords(i == v.self, n.isPrimary(), n.pfail, n.fail, n.host == "" && i != v.self, n.noFailover)
+	return flagWords(i == v.self, n.isPrimary(), n.pfail, n.fail, displaced || n.host == "" && i != v.self, n.noFailover)
 }
 
 func flagWords(myself, primary, pfail, fail, noAddr, noFailover bool) string {

@@ -39,7 +39,7 @@ func (v *View) Slots(by Entrance) []SlotRange {
 func (v *View) slotNode(i int, by Entrance) SlotNode {
 	n, preferred := v.at(&v.nodes[i], by)
 	out := SlotNode{Host: n.endpointHost(preferred), Null: preferred == EndpointUnknown, Port: n.clientPort(by.TLS), ID: n.id}
-	if preferred != EndpointIP && n.host != "" {
+	if preferred != EndpointIP {
 		out.Meta = append(out.Meta, "ip", n.host)
 	}
 	if preferred != EndpointHostname && n.hostname != "" {
@@ -72,7 +72,7 @@ type ShardNode struct {
 	Port, TLSPort int // 0: none
 	IP, Hostname  string
 	Endpoint      string
-	EndpointNull  bool // the endpoint is replied as null (unknown-endpoint)
+	EndpointNull  bool // the preferred type is unknown-endpoint, so Endpoint is empty
 	Role          string
 	Health        string
 	Offset        int64 // replication offset

@@ -57,6 +57,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("recalled", Record{Recalled: true})
 	check("import", Record{Incoming: goldenSlots(383, 16383, 8000), TrialOf: goldenB, TrialOver: 299})
 	check("bitmaps", Record{Claims: goldenSlots(0, 16383, 3), Incoming: goldenSlots(1, 16383, 5)})
+	check("extended-names", Record{Host: "192.0.2.1", HostAlias: "node_a", HumanName: "pod/a", ShardName: "zone/b"})
 	check("capabilities", Record{Capabilities: CapFlags | 1<<40})
 	check("forced", Record{Forced: true})
 
