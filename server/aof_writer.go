@@ -455,5 +455,5 @@ func (w *aofWriter) lastPlace() aof.Place {
 	if w.fresh || w.a.failing.Load() || w.c.Lost() || w.c.Lag() > 0 || !w.s.historyKnown() {
 		return aof.Place{}
 	}
-	return aof.Place{ID: w.s.replicationID(), Offset: w.c.Offset()}
+	return aof.Place{ID: w.s.persistedReplicationID(), Offset: w.c.Offset()}
 }

@@ -159,9 +159,7 @@ func (b *bus) drop(set *slots.Set) {
 
 // dropNow does the work of drop. It reports false if the node stopped first.
 func (b *bus) dropNow(set *slots.Set) bool {
-	select {
-	case <-b.s.loaded:
-	case <-b.s.life.stopping:
+	if !b.s.awaitRecovery() {
 		return false
 	}
 	b.s.clearSlots(set, b.isLost)

@@ -58,7 +58,7 @@ type primaryLink struct {
 	follower *follower // nil before the start's load has ended
 
 	state     atomic.Int32 // a linkState
-	heard     atomic.Int64 // last input from the primary, ns since s.start
+	heard     atomic.Int64 // when the data was last current, ns since s.start; see data_age.go
 	downSince atomic.Int64 // unix seconds; 0: it was never up
 	unapplied atomic.Int64 // bytes that came and are not applied yet
 	sync      syncProgress

@@ -151,7 +151,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 
 // dial connects to the primary.
 func (f *follower) dial() (net.Conn, error) {
-	return f.s.dialer(f.s.replTimeout()).Dial(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)))
+	return f.s.dialWithinReplTimeout(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)))
 }
 
 // keepAlive probes a connection that is idle for that many seconds.
@@ -173,7 +173,9 @@ func timedOut(err error) bool {
 
 // heard is told of what comes from the primary.
 func (f *follower) heard(int) {
-	f.s.link.heard.Store(f.s.sinceStart())
+	if f.s.linkUp() { // see data_age.go
+		f.s.link.heard.Store(f.s.sinceStart())
+	}
 }
 
 // log writes a line of package replication, unless the follower was told to stop:

@@ -61,7 +61,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	switch {
 	case s.handingOver():
 		return "NOMASTERLINK Can't SYNC while failing over"
-	case s.bus != nil && s.bus.node.Returning(): // it may have less than the replica
+	case s.recovering(): // it may have less than the replica
 		return resp.ErrLoading
 	case s.repl.replica.Load() && (!s.linkUp() || s.followsClient(c)):
 		return "NOMASTERLINK Can't SYNC while not connected with my master"

@@ -72,7 +72,7 @@ func (s *Server) sendMove(m *slotMove) error {
 	if port == 0 {
 		return wording("The address of the target is not known")
 	}
-	nc, err := s.dialer(s.replTimeout()).Dial(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)))
+	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
 		return phrase("Can't connect to the target: %s", cause(err))
 	}
@@ -133,7 +133,7 @@ func (x *slotSender) introduce() error {
 	for r := range x.m.slots.Ranges() {
 		establish = append(establish, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
 	}
-	_ = x.nc.SetDeadline(time.Now().Add(x.s.replTimeout())) // fails on a closed connection: so will what follows
+	defer x.s.limitToReplTimeout(x.nc)()
 	for _, words := range append(commands, establish) {
 		if err := x.say(words...); err != nil {
 			return err
@@ -146,7 +146,7 @@ func (x *slotSender) introduce() error {
 			return phrase("The target has refused: %s", v.Str)
 		}
 	}
-	return x.nc.SetDeadline(time.Time{})
+	return nil
 }
 
 func (x *slotSender) say(words ...string) error {
@@ -161,7 +161,7 @@ func (x *slotSender) Write(b []byte) (int, error) {
 	if err := x.tooFarBehind(); err != nil {
 		return 0, err
 	}
-	_ = x.nc.SetWriteDeadline(time.Now().Add(x.s.replTimeout())) // as above
+	defer x.s.limitToReplTimeout(x.nc)()
 	return x.nc.Write(b)
 }
 
@@ -227,7 +227,7 @@ func (x *slotSender) snapshot() error {
 	done := make(chan error, 1)
 	r := &snapshotRequest{form: snapshotForm{base: slotCommands, slots: &x.m.slots}, sink: x, done: func(err error) { done <- err }}
 	// The source rests between two pieces. As it waits for the target before, so does that.
-	r.pieceEnds = func() error { return x.confirm("ACK", x.s.replTimeout()) }
+	r.pieceEnds = x.awaitAck
 	r.begin = func(at snapshotStart) { x.cursor, _ = x.s.repl.stream.CursorAt(at.offset) } // there is always a place at the end
 	x.s.requestSnapshot(r)
 	look := time.NewTicker(100 * time.Millisecond)
@@ -276,13 +276,12 @@ func (x *slotSender) sendUpTo(end int64) error {
 }
 
 // confirm waits until the target has run everything that was sent, with a last command.
-func (x *slotSender) confirm(command string, most time.Duration) error {
+func (x *slotSender) confirm(ctx context.Context, command string) error {
 	x.marks++
 	mark := strconv.Itoa(x.marks)
 	if err := x.say("CLUSTER", "SYNCSLOTS", command, mark); err != nil {
 		return err
 	}
-	late := time.After(most)
 	for {
 		select {
 		case got, ok := <-x.synced:
@@ -292,10 +291,17 @@ func (x *slotSender) confirm(command string, most time.Duration) error {
 			if got == mark {
 				return nil
 			}
-		case <-late:
+		case <-ctx.Done():
 			return errMoveSlow
 		}
 	}
+}
+
+// awaitAck waits, for at most repl-timeout, until the target has run everything that was sent.
+func (x *slotSender) awaitAck() error {
+	ctx, cancel := x.s.withReplTimeout(context.Background())
+	defer cancel()
+	return x.confirm(ctx, "ACK")
 }
 
 // nearEnough is how long the target may need for what was sent last when writes begin to wait.
@@ -309,7 +315,7 @@ func (x *slotSender) catchUp() error {
 			return err
 		}
 		began := time.Now()
-		if err := x.confirm("ACK", x.s.replTimeout()); err != nil {
+		if err := x.awaitAck(); err != nil {
 			return err
 		}
 		if time.Since(began) < near {
@@ -340,7 +346,9 @@ func (x *slotSender) handOver() error {
 	m.mu.Lock()
 	m.given = true // or is about to be
 	m.mu.Unlock()
-	if err = x.confirm("FINISH", handOverMost); err == nil {
+	ctx, cancel := context.WithTimeout(context.Background(), handOverMost)
+	defer cancel()
+	if err = x.confirm(ctx, "FINISH"); err == nil {
 		m.enter("failover-granted", "")
 		err = errMoveRefused
 	}

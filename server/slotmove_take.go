@@ -41,6 +41,8 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 	switch sub := strings.ToLower(string(x.Args[2])); {
 	case x.C.Has(command.ClientInExec):
 		x.W.Error(resp.ErrNotInMulti)
+	case sub == "establish" && s.recovering():
+		x.W.Error(resp.ErrLoading)
 	case sub == "establish":
 		s.establishImport(x, c)
 	case c.imports == nil:

@@ -1,0 +1,143 @@
+package server
+
+import (
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/cluster"
+	"clusternode/internal/testserver"
+	"clusternode/slots"
+)
+
+// restartable is a cluster node that keeps its port and files across restarts.
+type restartable struct {
+	*testNode
+	*testClient
+	args []string
+}
+
+func (n *restartable) start(t *testing.T, directives ...string) {
+	n.testNode = startNode(t, false, slices.Concat(n.args, directives)...)
+	<-n.s.Loaded()
+	n.testClient = n.dial()
+}
+
+// startShardPair starts a cluster of one primary and its replica.
+func startShardPair(t *testing.T, directives ...string) (primary, replica *restartable) {
+	port, err := testserver.FreePorts(2)
+	require.NoError(t, err)
+	primary, replica = new(restartable), new(restartable)
+	for i, n := range []*restartable{primary, replica} {
+		n.args = append([]string{"--port", strconv.Itoa(port + i), "--bind", "127.0.0.1", "--dir", t.TempDir(),
+			"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}, directives...)
+		n.start(t)
+	}
+	require.Equal(t, "+OK", primary.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	require.Equal(t, "+OK", primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port+1)))
+	id := primary.s.bus.node.View().MyID()
+	until(t, "the nodes meet", func() bool { return replica.do("CLUSTER", "REPLICATE", id) == "+OK" })
+	until(t, "the primary lists its replica", func() bool {
+		return strings.Contains(primary.do("CLUSTER", "SLOTS"), replica.s.bus.node.View().MyID())
+	})
+	return primary, replica
+}
+
+// prolongRecovery makes the replica report that it is loading, so that a restarted primary waits for it.
+func prolongRecovery(t *testing.T, replica *restartable) (end func()) {
+	replica.s.deny(denyLoading, true)
+	require.NoError(t, replica.s.bus.node.Do(func(m *cluster.Machine, _ time.Duration) error {
+		m.SetData(replica.s.clusterData())
+		return nil
+	}))
+	return func() { replica.s.deny(denyLoading, false) }
+}
+
+// A primary restarts twice from an old file, with every reason to change its data.
+func TestRecoveryKeepsNewerReplica(t *testing.T) {
+	t.Parallel()
+	for _, appendOnly := range []string{"no", "yes"} {
+		t.Run("appendonly="+appendOnly, func(t *testing.T) {
+			t.Parallel()
+			p, r := startShardPair(t, "--appendonly", appendOnly, "--cluster-allow-reads-when-down", "yes")
+			require.Equal(t, "+OK", p.do("DEBUG", "SET-ACTIVE-EXPIRE", "0"))
+			require.Equal(t, "+OK", p.do("SET", "short", "x", "PX", "100"))
+			require.Equal(t, ":2", p.do("HSET", "hash", "short", "x", "long", "y"))
+			require.Equal(t, "*[:1]", p.do("HPEXPIRE", "hash", "100", "FIELDS", "1", "short"))
+			require.Equal(t, ":1", p.do("PFADD", "hll", "a"))
+			require.Equal(t, "+OK", p.do("SAVE"))
+			require.Equal(t, "+OK", p.do("CONFIG", "SET", "appendonly", "no"))
+			require.Equal(t, "+OK", p.do("SET", "kept", "v"))
+			require.Equal(t, ":1", p.do("WAIT", "1", "0"))
+			history := p.s.clusterData().History
+			end := prolongRecovery(t, r)
+			for range 2 {
+				p.s.Close()
+				p.start(t, "--maxmemory", "1", "--maxmemory-policy", "allkeys-random")
+				until(t, "the key expires", func() bool { return p.do("EXISTS", "short") == ":0" })
+				require.Equal(t, ":0", p.do("EXISTS", "kept"), "the file is older than the replica")
+				require.Equal(t, "+OK", p.do("CLIENT", "PAUSE", "1", "WRITE"))
+				require.Equal(t, ":0", p.do("PUBLISH", "channel", "m"))
+				require.NotContains(t, p.do("KEYS", "*"), "short")
+				require.Contains(t, p.do("PFCOUNT", "hll"), "-LOADING")
+				require.Contains(t, p.do("PSYNC", "?", "-1"), "-LOADING")
+				require.Contains(t, p.do("CLUSTER", "SYNCSLOTS", "ESTABLISH", "source", "name", "0", "1"), "-LOADING")
+				time.Sleep(300 * time.Millisecond) // a chance for active expiry
+				require.Equal(t, ":3", p.do("DBSIZE"))
+				require.Equal(t, history, p.s.clusterData().History)
+				require.Equal(t, "+OK", p.do("SAVE"))
+			}
+			end()
+			until(t, "the replica takes over", func() bool { return r.do("GET", "kept") == `$"v"` })
+		})
+	}
+}
+
+// What recovery postpones happens when the primary turns out to have everything.
+func TestRecoveryPostponesDeletions(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t, "--repl-ping-replica-period", "3600")
+	require.Equal(t, "+OK", p.do("DEBUG", "SET-ACTIVE-EXPIRE", "0"))
+	require.Equal(t, "+OK", p.do("SET", "short", "x", "PX", "100"))
+	require.Equal(t, "+OK", p.do("SET", "unowned", "x"))
+	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
+	require.Equal(t, "+OK", p.do("SAVE"))
+	end := prolongRecovery(t, r)
+	p.s.Close()
+	p.start(t)
+	require.Equal(t, "+OK", p.do("CLUSTER", "DELSLOTS", strconv.Itoa(int(slots.Of([]byte("unowned"))))))
+	p.s.bus.drop(slots.Full())
+	time.Sleep(300 * time.Millisecond) // a chance to delete too early
+	require.Equal(t, ":2", p.do("DBSIZE"))
+	end()
+	until(t, "both keys are deleted", func() bool { return p.do("DBSIZE") == ":0" && r.do("DBSIZE") == ":0" })
+	require.Equal(t, int64(1), p.s.repl.syncPartialOK.Load())
+}
+
+func TestFailedHandshakesDoNotRenewData(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t)
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "requirepass", "changed"))
+	require.Equal(t, ":1", p.do("CLIENT", "KILL", "TYPE", "replica"))
+	until(t, "the link is down", func() bool { return !r.s.linkUp() })
+	cut, accepted := time.Now(), p.s.counters.accepted.Load()
+	until(t, "a handshake fails", func() bool { return p.s.counters.accepted.Load() >= accepted+2 })
+	require.LessOrEqual(t, time.Since(cut), r.s.clusterData().Silence)
+}
+
+func TestRestartedReplicaIsAsOldAsItsFile(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t)
+	require.Equal(t, "+OK", r.do("SAVE"))
+	r.s.Close()
+	p.s.Close()
+	yesterday := time.Now().Add(-24 * time.Hour)
+	require.NoError(t, os.Chtimes(r.s.cfg.Path("dbfilename"), yesterday, yesterday))
+	r.start(t)
+	require.Greater(t, r.s.clusterData().Silence, 23*time.Hour)
+}
