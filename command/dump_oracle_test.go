@@ -159,7 +159,7 @@ func TestDumpAgainstOracles(t *testing.T) {
 						a, b := n.ask(t, conn, "HPEXPIRETIME", "back", "FIELDS", "3", "f0", "f1", "f7")
 						require.Equal(t, b.String(), a.String())
 					}
-					if kind == "stream" && name == "valkey" { // 8.0 counts the lag in its own way
+					if kind == "stream" && name == "redis8" { // Valkey computes the lag differently
 						a, b := n.ask(t, conn, "XINFO", "STREAM", "back", "FULL", "COUNT", "0")
 						require.Equal(t, timeless(b.String()), timeless(a.String()))
 					}

@@ -40,8 +40,12 @@ func (s *Stream) countUpTo(id StreamID) int64 {
 // Lag is how many entries the group has yet to read; ok is false if that is
 // unknown.
 func (g *StreamGroup) Lag(s *Stream) (lag int64, ok bool) {
-	if s.h.added == 0 {
+	if s.h.added == 0 || s.h.length == 0 {
 		return 0, true
+	}
+	// The group is behind the first entry, so its counter misses what was trimmed.
+	if g.h.last.Less(s.h.first) && s.h.maxDeleted.Less(s.h.first) {
+		return int64(s.h.length), true
 	}
 	read := g.h.read
 	if read == UnknownRead || s.deletedFrom(g.h.last) {
@@ -58,7 +62,8 @@ func (g *StreamGroup) Advance(s *Stream, id StreamID) {
 	if !g.h.last.Less(id) {
 		return
 	}
-	if g.h.read != UnknownRead && !s.deletedFrom(id) {
+	// Counting on is only right if no entry after the previous one was trimmed or deleted.
+	if g.h.read != UnknownRead && !g.h.last.Less(s.h.first) && !s.deletedFrom(g.h.last) {
 		g.h.read++
 	} else if s.h.added > 0 {
 		g.h.read = s.countUpTo(id)

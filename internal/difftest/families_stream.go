@@ -66,7 +66,7 @@ func unbalancedStreams(args []string) bool {
 	return i >= 0 && (len(args)-i-1)%2 != 0
 }
 
-// withoutLag compares XINFO but for what a group has read and has not, which Redis 7.4 counts anew.
+// withoutLag compares XINFO without lag and entries-read. Redis 7.0 and Valkey 8.1 lack the corrections of later 7.2 releases.
 func withoutLag(r rule) rule {
 	return func(ours, oracle testserver.Value) string { return r(noLag(ours), noLag(oracle)) }
 }
