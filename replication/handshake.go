@@ -13,6 +13,9 @@ type HandshakeOptions struct {
 	IP             string // replica-announce-ip; empty: the primary takes the peer's
 	Ask            Request
 	Failover       bool // the primary becomes a replica, and asks the other to take over
+
+	// NodeID is the cluster node ID that the primary must have; empty outside a cluster.
+	NodeID string
 }
 
 // AnswerKind is how a primary answers a request for data.
@@ -53,6 +56,11 @@ func (w *Wire) Handshake(o HandshakeOptions, log func(Line)) (Answer, error) {
 	}
 	if err := h.introduce(&o); err != nil {
 		return Answer{}, err
+	}
+	if o.NodeID != "" {
+		if err := h.verifyNode(o.NodeID); err != nil {
+			return Answer{}, err
+		}
 	}
 	return h.psync(&o)
 }

@@ -140,6 +140,9 @@ func (f *follower) introduction() replication.HandshakeOptions {
 		Port: int(c.Int("replica-announce-port")), IP: c.String("replica-announce-ip"),
 		Ask: replication.AskAll, Failover: s.failover.handsOver(f),
 	}
+	if s.bus != nil {
+		o.NodeID = s.bus.node.View().MyPrimaryID()
+	}
 	if o.Port == 0 {
 		o.Port = int(s.port.Load())
 	}
