@@ -92,6 +92,10 @@ func clusterMeet(c *Ctx) {
 		}
 	}
 	ip := resp.Quoted(c.Args[2])
+	if busPort == 0 { // Meet would take it for the default
+		c.W.Error("ERR Invalid node address specified: " + ip + ":" + resp.Quoted(c.Args[3]))
+		return
+	}
 	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.Meet(now, ip, int(port), int(busPort)) })
 }
 

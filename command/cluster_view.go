@@ -107,7 +107,7 @@ func (c *Ctx) shardNode(n *cluster.ShardNode) {
 	}
 	text("ip", n.IP)
 	c.W.BulkString("endpoint")
-	c.endpoint(n.Endpoint, n.EndpointNull)
+	c.W.BulkString(n.Endpoint) // empty if unknown, where CLUSTER SLOTS has null
 	if n.Hostname != "" {
 		text("hostname", n.Hostname)
 	}

@@ -33,9 +33,15 @@ var DebugSpecs = []*Spec{{
 		debugSub("replicate", 3, maxArgs, LockGate, withDebugger(debugReplicate)),
 		debugSub("change-repl-id", 2, 2, LockGate, withDebugger(debugChangeReplID)),
 		debugSub("error", 3, 3, LockKeys, debugError),
+		debugSub("clusterlink", 5, 5, LockKeys, debugClusterLink),
+		debugSub("drop-cluster-packet-filter", 3, 3, LockKeys, debugPacketFilter),
 		debugSub("help", 2, 2, LockKeys, helper("DEBUG",
 			"AOF-FLUSH-SLEEP <microsec>",
 			"    Delay each write to the AOF.",
+			"CLUSTERLINK KILL <to|from|all> <node-id>",
+			"    Close the cluster bus links with a node. Any direction closes both.",
+			"DROP-CLUSTER-PACKET-FILTER <packet-type>",
+			"    Discard incoming cluster bus messages of this type: -1 for none, -2 for all.",
 			"DIGEST",
 			"    Output a hex signature representing the current DB content.",
 			"DIGEST-VALUE <key> [<key> ...]",
@@ -118,7 +124,7 @@ func debugSub(name string, lo, hi int, lock Lock, h Handler) *Spec {
 	switch name {
 	case "digest":
 		s.Cost = func(c *Ctx) int64 { return c.allKeys() * 1000 }
-	case "loadaof":
+	case "drop-cluster-packet-filter", "loadaof":
 		s.Blocks = true
 	case "populate":
 		s.Cost = populateCost

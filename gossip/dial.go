@@ -118,6 +118,7 @@ func (m *mesh) reportDial(id, addr string, err error) {
 	}
 	if r != nil && (r.status == helloWrongNode || r.status == helloSelf) {
 		m.reachedOther(id, r.by.id, addr)
+		m.events.addressTaken(id, addr)
 	}
 	if m.ctx.Err() == nil {
 		m.log.debugf("cluster bus: no link to %.8s at %s: %v", id, addr, err)

@@ -52,6 +52,7 @@ type driver struct {
 	// Owned by the driver goroutine.
 	cfg       Config
 	machine   *cluster.Machine
+	listeners []net.Listener
 	self      peerName
 	peers     []cluster.Peer // as the machine named them last
 	waiting   []waiter
@@ -133,6 +134,7 @@ func (d *driver) renew() error {
 }
 
 func (d *driver) start(listeners []net.Listener) {
+	d.listeners = listeners
 	for _, ln := range listeners {
 		d.mesh.listen(ln)
 	}
@@ -264,7 +266,7 @@ func (d *driver) offer(f func()) {
 }
 
 func (d *driver) configure(c cluster.Config, now time.Duration) {
-	c.BusPort, c.Wall = d.busPort, d.cfg.Cluster.Wall
+	c.BusPort, c.Wall, c.Listen = d.busPort, d.cfg.Cluster.Wall, d.cfg.Cluster.Listen
 	d.cfg.Cluster = c
 	d.mesh.setDeadAfter(c.NodeTimeout)
 	d.machine.Configure(now, c)

@@ -112,6 +112,17 @@ func (d *driver) twin(who peerName, where net.Addr) {
 		"file. Stop one of them.", who.id, where)
 }
 
+// addressTaken implements meshEvents.
+func (d *driver) addressTaken(id, addr string) {
+	d.post(func() {
+		for _, p := range d.peers {
+			if p.ID == id && address(p.Addr) == addr {
+				d.machine.AddressTaken(clock(), id, p.Addr)
+			}
+		}
+	})
+}
+
 // knows implements membersOwner.
 func (d *driver) knows(id string) bool { return d.mesh.isMember(id) }
 

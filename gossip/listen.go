@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"context"
 	"errors"
 	"net"
 	"sync"
@@ -14,20 +15,24 @@ const maxPending = 256
 // acceptRetry is the pause after a failed accept (no descriptors left, as a rule).
 const acceptRetry = 100 * time.Millisecond
 
-// listen starts accepting on one address.
+// listen accepts on one address until the listener or the mesh is closed.
 func (m *mesh) listen(ln net.Listener) {
+	ctx, cancel := context.WithCancel(m.ctx)
 	m.tasks.Go(func() {
-		<-m.ctx.Done()
-		_ = ln.Close() // nothing depends on it: the process is leaving
+		<-ctx.Done()
+		_ = ln.Close() // it may be closed already
 	})
-	m.tasks.Go(func() { m.acceptLoop(ln) })
+	m.tasks.Go(func() {
+		defer cancel()
+		m.acceptLoop(ln)
+	})
 }
 
 func (m *mesh) acceptLoop(ln net.Listener) {
 	for {
 		conn, err := ln.Accept()
 		if err != nil {
-			if m.ctx.Err() != nil {
+			if m.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return
 			}
 			m.log.warnf("cluster bus: accept: %v", err)
@@ -83,7 +88,7 @@ func (m *mesh) admit(h *clientHello) helloStatus {
 		}
 		return helloOK
 	}
-	if !p.member && h.kind != controlLink {
+	if !p.member && h.kind != controlLink || time.Now().Before(p.killedUntil) {
 		return helloUnavailable
 	}
 	for k := range p.ends {

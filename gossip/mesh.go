@@ -43,6 +43,8 @@ type meshEvents interface {
 	dialled(token uint64, l *link, err error)
 	// twin reports that two live processes carry the id of who. where is one of them, nil if it is ourselves.
 	twin(who peerName, where net.Addr)
+	// addressTaken reports that a dial for the member id reached another node at addr.
+	addressTaken(id, addr string)
 }
 
 // mesh keeps the links: it dials members for ever, accepts, and knows for each node which link is the current one.
@@ -85,9 +87,10 @@ type peer struct {
 	member bool   // dialled for ever; otherwise a stranger
 	ends   [linkKinds]linkEnd
 
-	guess      string    // another address to try, see relocate.go
-	guessed    bool      // the last dial of the control link went to a guess
-	overflowed time.Time // when a link last exceeded its send buffer limit
+	guess       string    // another address to try, see relocate.go
+	guessed     bool      // the last dial of the control link went to a guess
+	overflowed  time.Time // when a link last exceeded its send buffer limit
+	killedUntil time.Time // no link is accepted before, see Node.KillLinks
 }
 
 // linkEnd is the state of one link of a peer.

@@ -85,6 +85,8 @@ func (r *recorder) twin(who peerName, _ net.Addr) {
 	r.twins = append(r.twins, who)
 }
 
+func (r *recorder) addressTaken(string, string) {}
+
 func (r *recorder) got() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

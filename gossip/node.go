@@ -2,11 +2,8 @@ package gossip
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"net"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -17,7 +14,7 @@ import (
 
 // Config says how a node takes part in a cluster.
 type Config struct {
-	// Cluster configures the machine. A BusPort of 0 lets the system choose one. Wall is filled in.
+	// Cluster configures the machine. A BusPort of 0 lets the system choose one. Wall and Listen are filled in.
 	Cluster cluster.Config
 
 	Dir  string // of File, unless that is absolute
@@ -95,6 +92,7 @@ func Start(cfg Config) (*Node, error) {
 	if cfg.Cluster.BusPort == 0 {
 		cfg.Cluster.BusPort = listeners[0].Addr().(*net.TCPAddr).Port
 	}
+	cfg.Cluster.Listen = listenAddrs(listeners)
 	d, err := newDriver(cfg, log, st, saved, secret)
 	if err != nil {
 		closeAll(listeners)
@@ -120,7 +118,7 @@ func (n *Node) Do(f func(m *cluster.Machine, now time.Duration) error) error { r
 // meanwhile, heartbeats too.
 func (n *Node) Hold() (release func()) { return n.d.hold() }
 
-// Configure changes the configuration of the machine. Ports of listeners and Wall keep their values.
+// Configure changes the configuration of the machine. Ports of listeners, Listen and Wall keep their values.
 func (n *Node) Configure(c cluster.Config) error {
 	return n.d.do(func(m *cluster.Machine, now time.Duration) error {
 		n.d.configure(c, now)
@@ -174,41 +172,3 @@ func (n *Node) Stats() Stats { return n.d.stats.snapshot() }
 
 // Close leaves silently, like a process that ends: nodes.conf is written, links and listeners are closed.
 func (n *Node) Close() { n.d.close() }
-
-// listenAll opens the listeners that the directive bind asks for.
-func listenAll(bind []string, port int) ([]net.Listener, error) {
-	if len(bind) == 0 {
-		bind = []string{"*", "-::*"}
-	}
-	var listeners []net.Listener
-	for _, b := range bind {
-		host, optional := strings.CutPrefix(b, "-")
-		network := "tcp"
-		switch host {
-		case "*":
-			network, host = "tcp4", "0.0.0.0"
-		case "::*":
-			network, host = "tcp6", "::"
-		}
-		ln, err := net.Listen(network, net.JoinHostPort(host, strconv.Itoa(port)))
-		if err != nil {
-			if optional {
-				continue
-			}
-			closeAll(listeners)
-			return nil, fmt.Errorf("cluster bus: %w", err)
-		}
-		listeners = append(listeners, ln)
-		port = ln.Addr().(*net.TCPAddr).Port // all of them on the same port, if it was ours to choose
-	}
-	if len(listeners) == 0 {
-		return nil, fmt.Errorf("cluster bus: none of the addresses of bind can be used on port %d", port)
-	}
-	return listeners, nil
-}
-
-func closeAll(listeners []net.Listener) {
-	for _, ln := range listeners {
-		_ = ln.Close() // the error that matters is known
-	}
-}

@@ -289,7 +289,14 @@ func TestSourceAddress(t *testing.T) {
 	b := startNode(t, "b", func(c *Config) { c.SourceAddr = "127.0.0.9" })
 	b.meet(a)
 	eventually(t, "both", func() bool { return a.View().KnownNodes() == 2 && b.View().KnownNodes() == 2 })
-	require.Contains(t, string(b.View().AppendNodes(nil, cluster.Entrance{})), "127.0.0.9:")
+	dialsFrom := func(n *testNode, ip string) {
+		conn, _, err := n.d.mesh.connect(address(cluster.Address{Host: "127.0.0.1", Port: a.BusPort()}), controlLink, a.id())
+		require.NoError(t, err)
+		defer conn.Close()
+		require.Equal(t, ip, ipOf(conn.LocalAddr()))
+		require.Contains(t, string(n.View().AppendNodes(nil, cluster.Entrance{})), n.id()+" 127.0.0.1:", "it announces where it listens")
+	}
+	dialsFrom(b, "127.0.0.9")
 
 	// It may change before a link is dialled, and one that cannot be is no
 	// reason not to.
@@ -302,7 +309,7 @@ func TestSourceAddress(t *testing.T) {
 		n.meet(a)
 	}
 	eventually(t, "all", func() bool { return a.View().KnownNodes() == 5 })
-	require.Contains(t, string(c.View().AppendNodes(nil, cluster.Entrance{})), "127.0.0.8:")
+	dialsFrom(c, "127.0.0.8")
 	_, err := Start(Config{Dir: t.TempDir(), File: "nodes.conf", Bind: []string{"127.0.0.1"}, SourceAddr: "nowhere", Log: discard{}})
 	require.ErrorContains(t, err, "bind-source-addr")
 }

@@ -21,6 +21,7 @@ type talk struct {
 
 	targets atomic.Pointer[targets]
 	settled atomic.Uint32 // the interest that all peers know of, an Interest
+	filter  atomic.Uint32 // a cluster.PacketFilter
 	sent    [2]atomic.Int64
 	got     [2]atomic.Int64
 
@@ -241,8 +242,9 @@ func (t *talk) frame(l *link, body []byte) error {
 	if !done || err != nil {
 		return err
 	}
+	dropped := cluster.PacketFilter(t.filter.Load()).DropsPublish(m.kind == InShard)
 	t.got[m.kind-1].Add(1)
-	if t.deliver != nil {
+	if t.deliver != nil && !dropped {
 		t.deliver(m.kind == InShard, m.channel, m.message)
 	}
 	return nil

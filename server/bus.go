@@ -36,6 +36,9 @@ func (s *Server) openBus() error {
 		return fmt.Errorf("cluster-listener is there %d times, a node may have %d", n, cluster.MaxListeners)
 	}
 	b := &bus{s: s, topology: make(chan struct{}, 1), handsOver: s.cfg.Var("auto-failover-on-shutdown")}
+	if err := b.checkAddress(); err != nil {
+		return err
+	}
 	b.holds = time.AfterFunc(time.Hour, func() { s.pause.release(pauseFailover) })
 	node, err := gossip.Start(gossip.Config{
 		Cluster: b.config(), Dir: s.cfg.String("dir"), File: s.cfg.String("cluster-config-file"), FS: s.fs, Bind: s.cfg.Strings("bind"),
@@ -66,6 +69,7 @@ func (s *Server) openBus() error {
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
 		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier")
+	s.cfg.Hook("bind", b.rebind)
 	s.cfg.Hook("bind-source-addr", func() error { return node.SetSourceAddr(s.cfg.String("bind-source-addr")) })
 	s.cfg.Hook("cluster-link-sendbuf-limit", func() error {
 		node.SetSendLimit(s.cfg.Int("cluster-link-sendbuf-limit"))
@@ -222,7 +226,7 @@ func (s *Server) busLinks() int {
 // busLinksNear is busLinks if they can matter for a limit that clients and links
 // share, else 0: counting them takes a while in a large cluster.
 func (s *Server) busLinksNear(clients, limit int64) int64 {
-	const perNode = 4 // at most: two kinds in both directions
+	const perNode = 2 // one link in each direction
 	if s.bus == nil || clients+perNode*int64(s.bus.node.View().KnownNodes()) <= limit {
 		return 0
 	}

@@ -3,12 +3,11 @@ package server
 import (
 	"context"
 	"net"
-	"net/netip"
-	"strconv"
 	"strings"
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/netaddr"
 )
 
 // joinEvery is how often a new node looks for its cluster.
@@ -25,9 +24,10 @@ func (b *bus) followSeeds() {
 	every := time.NewTicker(joinEvery)
 	defer every.Stop()
 	placed := !b.node.Fresh()
-	for {
+	seeds := b.seeds()
+	for round := 0; ; round++ {
 		if v := b.node.View(); v.Apart() || !placed && v.KnownNodes() < 2 {
-			b.joinSeeds(v)
+			b.joinSeeds(v, seeds, round)
 		}
 		if !placed {
 			err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
@@ -46,32 +46,37 @@ func (b *bus) followSeeds() {
 	}
 }
 
-// joinSeeds meets the nodes of cluster-seeds that can be found and are not connected. The
-// node may be one of them.
-func (b *bus) joinSeeds(v *cluster.View) {
-	s := b.s
-	ctx, cancel := context.WithTimeout(context.Background(), joinEvery)
-	defer cancel()
-	for seed := range strings.FieldsSeq(s.cfg.String("cluster-seeds")) {
-		host, digits, err := net.SplitHostPort(seed)
-		port, bad := strconv.Atoi(digits)
-		var ips []netip.Addr
-		if err == nil && bad == nil {
-			ips, err = net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-		}
-		if err != nil || bad != nil {
-			s.log.Verbose("cluster-seeds: %s cannot be found: %v", seed, err)
+// seeds parses cluster-seeds and warns of invalid entries.
+func (b *bus) seeds() (seeds []netaddr.Node) {
+	for text := range strings.FieldsSeq(b.s.cfg.String("cluster-seeds")) {
+		seed, err := netaddr.ParseNode(text)
+		if err != nil {
+			b.s.log.Warning("Skipping an entry of cluster-seeds: %v", err)
 			continue
 		}
-		for _, ip := range ips[:min(len(ips), 1)] {
-			host := ip.Unmap().String()
-			if v.Connected(host, port) {
-				continue
-			}
-			err := b.node.Do(func(m *cluster.Machine, now time.Duration) error { return m.Join(now, host, port) })
-			if err != nil {
-				s.log.Warning("cluster-seeds: %s: %v", seed, err)
-			}
+		seeds = append(seeds, seed)
+	}
+	return seeds
+}
+
+// joinSeeds meets the nodes of cluster-seeds that can be found and are not connected. The
+// node may be one of them. If a name has several addresses, each round tries the next one.
+func (b *bus) joinSeeds(v *cluster.View, seeds []netaddr.Node, round int) {
+	ctx, cancel := context.WithTimeout(context.Background(), joinEvery)
+	defer cancel()
+	for _, seed := range seeds {
+		ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", seed.Host)
+		if len(ips) == 0 {
+			b.s.log.Verbose("cluster-seeds: %s cannot be found: %v", seed.HostPort(), err)
+			continue
+		}
+		host := ips[round%len(ips)].Unmap().String()
+		if v.Connected(host, seed.Port) {
+			continue
+		}
+		err = b.node.Do(func(m *cluster.Machine, now time.Duration) error { return m.JoinAt(now, host, seed.Port, seed.BusPort) })
+		if err != nil {
+			b.s.log.Warning("cluster-seeds: %s: %v", seed.HostPort(), err)
 		}
 	}
 }

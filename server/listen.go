@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"clusternode/internal/netaddr"
 )
 
 // listener is a socket that clients connect to.
@@ -124,7 +125,7 @@ func (s *Server) bindAll(addresses []string, port int) ([]*listener, error) {
 			continue
 		}
 		s.log.Warning("Warning: Could not create server TCP listening socket %s:%d: bind: %v", address, port, cause(err))
-		if optional && (errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EPROTONOSUPPORT)) {
+		if optional && netaddr.Unavailable(err) {
 			continue
 		}
 		for _, o := range out {
@@ -146,17 +147,7 @@ func cause(err error) string {
 }
 
 func (s *Server) listenTCP(address string, port int) (*listener, error) {
-	network := "tcp4"
-	switch {
-	case address == "*":
-		address = ""
-	case strings.Contains(address, ":"):
-		network = "tcp6"
-		if address == "::*" {
-			address = "::"
-		}
-	}
-	ln, err := (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), network, net.JoinHostPort(address, strconv.Itoa(port)))
+	ln, err := netaddr.Listen(address, port)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,58 @@
+package command
+
+import (
+	"clusternode/cluster"
+	"clusternode/resp"
+)
+
+// BusDebugger is an optional interface of a Cluster that can inject bus faults.
+type BusDebugger interface {
+	// KillLinks closes the bus links with a node. It does not block.
+	KillLinks(id string)
+	// SetPacketFilter discards matching incoming messages. It waits like Cluster.Do.
+	SetPacketFilter(cluster.PacketFilter) error
+}
+
+const errNoBusDebugger = "ERR Debug option only available for cluster mode enabled setup!"
+
+// debugClusterLink is DEBUG CLUSTERLINK KILL <to|from|all> <node-id>. Each bus
+// connection carries both directions, so killing one direction kills both.
+func debugClusterLink(c *Ctx) {
+	bus, ok := c.Env.Cluster.(BusDebugger)
+	direction, id := c.Args[3], resp.Quoted(c.Args[4])
+	switch {
+	case !equalFold(c.Args[2], "kill"):
+		debugUnknown(c)
+	case !ok:
+		c.W.Error(errNoBusDebugger)
+	case !c.Env.Cluster.View().Knows(id):
+		c.W.Error("ERR Unknown node " + id)
+	case !equalFold(direction, "to") && !equalFold(direction, "from") && !equalFold(direction, "all"):
+		c.W.Error("ERR Unknown direction " + resp.Quoted(direction))
+	default:
+		bus.KillLinks(id)
+		c.W.OK()
+	}
+}
+
+// debugPacketFilter is DEBUG DROP-CLUSTER-PACKET-FILTER <packet-type>.
+func debugPacketFilter(c *Ctx) {
+	packetType, ok := c.intArg(c.Args[2])
+	if !ok {
+		return
+	}
+	if c.Env.Cluster == nil { // Redis accepts it too: there are no packets to drop
+		c.W.OK()
+		return
+	}
+	bus, ok := c.Env.Cluster.(BusDebugger)
+	if !ok {
+		c.W.Error(errNoBusDebugger)
+		return
+	}
+	if err := bus.SetPacketFilter(cluster.NewPacketFilter(packetType)); err != nil {
+		c.W.Error(err.Error())
+		return
+	}
+	c.W.OK()
+}
