@@ -33,6 +33,7 @@ import (
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
 //	node-fences    id:provisional:replaced:epoch,... see epochFence
 //	node-open-slots slot:state:id,... that this replica's primary is migrating (m) or importing (i)
+//	node-aliases   id:host,... announced hosts that older releases reject on a node's line: see names.go
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
 	varFormat  = "node-format"
@@ -50,6 +51,7 @@ const (
 	varTrial    = "node-trial"
 	varGift     = "node-gift"
 
+	varAliases   = "node-aliases"
 	varFences    = "node-fences"
 	varOpenSlots = "node-open-slots"
 )
@@ -90,6 +92,7 @@ func (m *Machine) conf() []byte {
 	}
 	b = m.appendConfMoves(b)
 	b = m.appendConfFences(b)
+	b = m.appendConfAliases(b)
 	b = m.slotRepl.copy.appendConf(b)
 	b = append(b, " "+varMembers+" "...)
 	for i, id := range m.sortedMembers() {
@@ -223,8 +226,9 @@ type Saved struct {
 	Trial        string // who gave those of Incoming that the node claims
 	Gift         SavedGift
 
-	fences map[string]epochFence // by node
-	open   openSlots             // of the node's primary
+	aliases map[string]string     // Record.HostAlias by node
+	fences  map[string]epochFence // by node
+	open    openSlots             // of the node's primary
 }
 
 // SavedNode is one node's line.
@@ -385,6 +389,9 @@ func (m *Machine) restoreNode(s *Saved, sn *SavedNode) {
 	n := newNode(sn.ID)
 	n.rec = sn.Record
 	n.rec.Version, n.rec.fence = s.Versions[sn.ID], s.fences[sn.ID]
+	if alias, ok := s.aliases[sn.ID]; ok {
+		n.rec.HostAlias = alias
+	}
 	n.fail = sn.Fail && sn.ID != s.Self
 	n.failAt = m.now
 	n.nextPing = m.now

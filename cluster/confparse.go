@@ -109,6 +109,8 @@ func (s *Saved) parseVars(words []string) error {
 			if !ValidID(value) {
 				err = errors.New("not an id")
 			}
+		case name == varAliases:
+			err = s.parseAliases(value)
 		case name == varFences:
 			err = s.parseFences(value)
 		case name == varOpenSlots:

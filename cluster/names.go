@@ -2,13 +2,14 @@ package cluster
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 )
 
 // Redis allows more characters in cluster-announce-ip and in node names than the
 // first release accepts in a record or in nodes.conf, and that release closes a
 // link that carries one. Such values use separate record tags, which it skips,
-// and are left out of nodes.conf.
+// and are left out of the node lines of nodes.conf. Hosts are saved in node-aliases.
 
 // validHostAlias accepts a hostname that may contain underscores, as the names of
 // containers often do.
@@ -32,3 +33,27 @@ func nameTag(name string, plain, extended byte) byte {
 func (r *Record) announcedHost() string { return cmp.Or(r.HostAlias, r.Host) }
 
 func (r *Record) busAddress() Address { return Address{r.announcedHost(), r.BusPort} }
+
+func (m *Machine) appendConfAliases(b []byte) []byte {
+	sep := " " + varAliases + " "
+	for _, n := range m.order {
+		if n != m.self && n.rec.HostAlias != "" {
+			b = fmt.Appendf(b, "%s%s:%s", sep, n.id, n.rec.HostAlias)
+			sep = ","
+		}
+	}
+	return b
+}
+
+// parseAliases reads the value of node-aliases.
+func (s *Saved) parseAliases(text string) error {
+	s.aliases = map[string]string{}
+	for item := range strings.SplitSeq(text, ",") {
+		id, alias, _ := strings.Cut(item, ":")
+		if !ValidID(id) || !validHostAlias(alias) || len(s.aliases) >= maxMembers {
+			return fmt.Errorf("bad entry %.100q", item)
+		}
+		s.aliases[id] = alias
+	}
+	return nil
+}
