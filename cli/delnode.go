@@ -16,7 +16,7 @@ var delNodeVerb = verb{
 it, its replicas get another primary, and it is empty afterwards. One that is down can be removed, too.
 A primary with slots is refused, unless --drain moves them to the other primaries first.`,
 	example: "clusternode cluster del-node 10.0.0.1:7000 10.0.0.4:7000 --drain",
-	options: []string{"drain", "yes", "timeout", "pipeline", "replace"},
+	options: []string{"drain", "yes", "timeout", "key-by-key", "pipeline", "replace"},
 	run:     runDelNode,
 }
 

@@ -106,7 +106,7 @@ func (m *mover) all(nodes []*node, moves []migration.Move) error {
 			return err
 		}
 		size, move := groupSize, m.group
-		if gives && takes {
+		if gives && takes && !m.s.o.keyByKey {
 			size, move = groupAtOnce, m.atOnce
 		}
 		for group := range slices.Chunk(slices.Collect(moves[i].Slots.All()), size) {

@@ -69,6 +69,10 @@ func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
 			return err
 		case strings.Contains(failed.why, "NOAUTH"): // the nodes have no masterauth, and this program knows the password
 			return m.groups(from, to, group)
+		case strings.Contains(failed.why, "maxmemory"): // a retry would only fill the target again
+			return fmt.Errorf("%s reached maxmemory while importing %s from %s, which keeps the keys (%s moved before). "+
+				"Raise maxmemory on the target or, if its maxmemory-policy evicts, use --key-by-key to let it evict keys",
+				to.addr, count(len(group), "slot"), from.addr, count(m.moved, "slot"))
 		case try == triesAtOnce || m.s.ctx.Err() != nil:
 			return fmt.Errorf("%s did not go from %s to %s: %w", count(len(group), "slot"), from.addr, to.addr, err)
 		}

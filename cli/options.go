@@ -23,6 +23,7 @@ type options struct {
 	onlyReplicas  bool
 	asReplica     bool
 	primary       string
+	keyByKey      bool
 	drain         bool
 
 	force, takeover bool
@@ -146,6 +147,7 @@ var optionTable = []option{
 	{[]string{"from-askpass"}, "", "read the source's password from standard input", flagTo(func(o *options) *bool { return &o.fromAskPass })},
 	{[]string{"replica", "slave"}, "", "the new node becomes a replica", flagTo(func(o *options) *bool { return &o.asReplica })},
 	{[]string{"primary-id", "master-id"}, "NODE", "whose replica (default: the primary with the fewest)", textTo(func(o *options) *string { return &o.primary })},
+	{[]string{"key-by-key"}, "", "migrate with MIGRATE, not atomically; a full target may evict keys", flagTo(func(o *options) *bool { return &o.keyByKey })},
 	{[]string{"drain"}, "", "first move its slots to the other primaries", flagTo(func(o *options) *bool { return &o.drain })},
 	{[]string{"force"}, "", "the primary is down, and the other primaries agree", flagTo(func(o *options) *bool { return &o.force })},
 	{[]string{"takeover"}, "", "most primaries are down: nobody is asked", flagTo(func(o *options) *bool { return &o.takeover })},

@@ -19,7 +19,7 @@ that commands have taken, as CLUSTER SLOT-STATS says (cluster-slot-stats-enabled
 	example: "clusternode cluster rebalance 7000 --use-empty-primaries\n" +
 		"clusternode cluster rebalance 7000 --weight 10.0.0.1:7000=2 10.0.0.2:7000=0.5 --dry-run\n" +
 		"clusternode cluster rebalance 7000 --by load",
-	options: []string{"by", "weight", "use-empty-primaries", "threshold", "dry-run", "timeout", "pipeline", "replace"},
+	options: []string{"by", "weight", "use-empty-primaries", "threshold", "dry-run", "timeout", "key-by-key", "pipeline", "replace"},
 	run:     runRebalance,
 }
 

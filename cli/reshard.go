@@ -16,7 +16,7 @@ var reshardVerb = verb{
 their id, the beginning of it, or HOST:PORT; --from takes several with commas between, or "all".
 What is not given is asked for.`,
 	example: "clusternode cluster reshard 7000 --from all --to 10.0.0.4:7000 --slots 4096 --yes",
-	options: []string{"from", "to", "slots", "yes", "timeout", "pipeline", "replace"},
+	options: []string{"from", "to", "slots", "yes", "timeout", "key-by-key", "pipeline", "replace"},
 	run:     runReshard,
 }
 
