@@ -20,6 +20,8 @@
 //     configEpoch, claimed slots. Only its owner writes it; its Version is
 //     (boot counter, sequence), and the newest wins. Records travel as opaque
 //     bytes, so that fields of a newer release survive an older relay.
+//   - Capabilities: flags in a record for the optional bus features that its
+//     node supports (capability.go).
 //   - Boot: one life of a node's process; its counter is persisted.
 //   - Membership: last-writer-wins map id -> (version, member or forgotten).
 //     Records of those who are not members are ignored. FORGET raises the
