@@ -145,6 +145,8 @@ func (w *aofWriter) ring() {
 // next says what the writer waits for.
 func (w *aofWriter) next() (ready <-chan struct{}, rest time.Duration) {
 	switch {
+	case w.fresh && w.asked && (w.a.failing.Load() || w.c != nil && w.c.Lost()):
+		return nil, aofQuiet // a retry or fsync stays overdue until the rewrite gets further
 	case w.a.failing.Load() || w.fresh && !w.asked:
 		return nil, time.Until(w.triedAt.Add(aofRetry))
 	case w.c == nil:
