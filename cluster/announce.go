@@ -9,6 +9,8 @@ func (m *Machine) announce() {
 		r.Host = c.AnnounceIP
 	} else if validHostAlias(c.AnnounceIP) {
 		r.HostAlias = c.AnnounceIP
+	} else if c.AnnounceIP != "" { // Redis accepts any text, so this is not fatal
+		m.logf(LogWarning, "cluster-announce-ip %q is not used: it must be an IP address or a hostname, without brackets, zone or port", c.AnnounceIP)
 	}
 	r.Port, r.TLSPort, r.BusPort = or(c.AnnouncePort, c.Port), or(c.AnnounceTLSPort, c.TLSPort), c.AnnounceBusPort
 	if r.BusPort == 0 {

@@ -102,10 +102,10 @@ var unsafe = []string{
 }
 
 // setDiffers are directives that CONFIG SET treats otherwise by intent (source addresses,
-// defragmentation, sizes that wrap, node names and addresses that break nodes.conf), or in
+// defragmentation, sizes that wrap, node names that break nodes.conf), or in
 // that release. The oracles are started with save "".
 var setDiffers = map[string][]string{
-	"":       {"activedefrag", "bind-source-addr", "cluster-announce-human-nodename", "cluster-announce-ip", "hz", "maxmemory"},
+	"":       {"activedefrag", "bind-source-addr", "cluster-announce-human-nodename", "hz", "maxmemory"},
 	"redis":  {"loglevel", "shutdown-on-sigint", "shutdown-on-sigterm"},
 	"redis8": {"maxmemory-samples", "replica-priority"},
 	"valkey": {"maxmemory-samples", "active-defrag-cycle-min", "active-defrag-cycle-max", "slowlog-log-slower-than", "slowlog-max-len"},

@@ -15,7 +15,7 @@ var clusterTable = []row{
 	yesNo("cluster-allow-replica-migration", true),
 	integer("cluster-replica-validity-factor", 10, 0, maxInt32).alias("cluster-slave-validity-factor"),
 	yesNo("cluster-replica-no-failover", false).alias("cluster-slave-no-failover"),
-	optional("cluster-announce-ip").checked(announcedIP),
+	optional("cluster-announce-ip"),
 	integer("cluster-announce-port", 0, 0, 65535),
 	integer("cluster-announce-tls-port", 0, 0, 65535).waits(tls),
 	integer("cluster-announce-bus-port", 0, 0, 65535),

@@ -49,7 +49,8 @@ func TestAnnouncedAddressFollowsConfig(t *testing.T) {
 	require.Contains(t, ac.do("CONFIG", "SET", "bind", "127.0.0.2"), "Failed to bind")
 	require.Contains(t, ac.do("CONFIG", "SET", "bind", ""), "required for the Cluster bus")
 	for _, bad := range []string{"a b", "[::1]", "127.0.0.1:7000", "fe80::1%lo"} {
-		require.Contains(t, ac.do("CONFIG", "SET", "cluster-announce-ip", bad), "must be an IP address or a hostname")
+		require.Equal(t, "+OK", ac.do("CONFIG", "SET", "cluster-announce-ip", bad))
+		require.NotContains(t, ac.do("CLUSTER", "NODES"), " "+bad+":")
 	}
 	require.Contains(t, ac.do("CLUSTER", "NODES"), " 127.0.0.4:"+aPort+"@")
 	for _, port := range []string{aPort, busPort} {
