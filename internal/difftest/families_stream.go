@@ -47,7 +47,7 @@ func init() {
 	}
 }
 
-var anyOracle = []string{"redis", "redis8", "valkey"}
+var anyOracle = []string{"redis", "redis72", "redis8", "valkey"}
 
 var streamDifferences = []difference{
 	{anyOracle, "xadd", func(args []string) bool { return slices.Contains(args, "*") }, "its ID is the time"},

@@ -42,8 +42,8 @@ var differences = []difference{
 	{[]string{"redis", "redis8"}, "sort", not(anyContains("alpha")), "7.0 remembers that a number was out of range, 8.0 reads numbers in another way"},
 	{[]string{"redis", "redis8"}, "sort_ro", not(anyContains("alpha")), "the same"},
 
-	{[]string{"redis", "redis8", "valkey"}, "restore", anyContains("922337203685477"), "a time to live that overflows means anything"},
-	{[]string{"redis", "redis8", "valkey"}, "restore-asking", anyContains("922337203685477"), "the same"},
+	{anyOracle, "restore", anyContains("922337203685477"), "a time to live that overflows means anything"},
+	{anyOracle, "restore-asking", anyContains("922337203685477"), "the same"},
 	{[]string{"redis8"}, "geopos", nil, "coordinates have 16 digits, since 8.0"},
 	{[]string{"redis8"}, "geosearch", anyContains("withcoord"), "the same"},
 	{[]string{"redis8"}, "georadius", anyContains("withcoord"), "the same"},
@@ -55,12 +55,13 @@ var differences = []difference{
 	{[]string{"redis8", "valkey"}, "scan", not(plainCursor), "accepts decimal cursors only, since 8.0"},
 	{[]string{"redis", "valkey"}, "cluster meet", nil, "other texts for bad ports"},
 	{[]string{"redis8", "valkey"}, "config set", anyContains("maxmemory-samples"), "another limit"},
-	{[]string{"redis8", "valkey"}, "config get", anyContains("databases"), "one database in cluster mode"},
-	{[]string{"redis8", "valkey"}, "copy", longerThan(3), "one database in cluster mode"},
+	// A known deviation from 7.2: in cluster mode ours keeps the configured number of databases, as 7.0 does.
+	{[]string{"redis72", "redis8", "valkey"}, "config get", anyContains("databases"), "one database in cluster mode"},
+	{[]string{"redis72", "redis8", "valkey"}, "copy", longerThan(3), "one database in cluster mode"},
 
-	{[]string{"redis", "redis8", "valkey"}, "geosearchstore", anyContains("count"), "which of several at one distance are stored is free"},
-	{[]string{"redis", "redis8", "valkey"}, "georadius", limitedStore, "the same"},
-	{[]string{"redis", "redis8", "valkey"}, "georadiusbymember", limitedStore, "the same"},
+	{anyOracle, "geosearchstore", anyContains("count"), "which of several at one distance are stored is free"},
+	{anyOracle, "georadius", limitedStore, "the same"},
+	{anyOracle, "georadiusbymember", limitedStore, "the same"},
 	{[]string{"redis"}, "sadd", longerThan(18), "7.2 chooses the encoding by the number of arguments"},
 	{[]string{"redis8"}, "zrangebyscore", anyContains(" "), "no blanks before a number, since 8.0"},
 	{[]string{"redis8"}, "zrevrangebyscore", anyContains(" "), "the same"},
@@ -91,8 +92,9 @@ var differences = []difference{
 
 // laterCommands came after the version of the oracle.
 var laterCommands = map[string][]string{
-	"redis":  fieldExpiry,
-	"valkey": fieldExpiry,
+	"redis":   fieldExpiry,
+	"redis72": fieldExpiry,
+	"valkey":  fieldExpiry,
 }
 
 // fieldExpiry is in Redis since 7.4 and 8.0.
@@ -102,6 +104,8 @@ var fieldExpiry = []string{"hexpire", "hpexpire", "hexpireat", "hpexpireat", "ht
 var differencesInMulti = map[string][]string{
 	// What SPOP took is only known from its own reply, not from that of EXEC.
 	"redis": {"spop"},
+	// A wrong password leaves EXEC without a reply.
+	"redis72": {"auth", "hello", "spop"},
 	// A wrong password leaves EXEC without a reply; DEBUG POPULATE puts keys into the slot of the command before it.
 	"redis8": {"auth", "hello", "debug", "spop"},
 	// The first two spoil the transaction; the rest as above.
@@ -110,10 +114,11 @@ var differencesInMulti = map[string][]string{
 
 // differencesInCluster names commands that the oracle takes in its own way in cluster mode.
 var differencesInCluster = map[string][]string{
-	// Ours takes patterns of SORT that stay in the slot, with 7.2's errors for others: 7.0 takes none, the others have other errors.
-	"redis":  {"sort", "sort_ro"},
-	"redis8": {"sort", "sort_ro"},
-	"valkey": {"sort", "sort_ro", "multi"}, // and refuses keys of a second slot when they are queued
+	// Ours takes patterns of SORT that stay in the slot, with 7.2's errors for others: 7.0 and 7.2 take none, the others have other errors.
+	"redis":   {"sort", "sort_ro"},
+	"redis72": {"sort", "sort_ro"},
+	"redis8":  {"sort", "sort_ro"},
+	"valkey":  {"sort", "sort_ro", "multi"}, // and refuses keys of a second slot when they are queued
 }
 
 func differsInCluster(oracle string, args []string) bool {

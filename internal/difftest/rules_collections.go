@@ -50,7 +50,7 @@ func ruleOn(oracle string, args []string) rule {
 	switch {
 	case name == "object" && len(args) > 1 && strings.EqualFold(args[1], "encoding"):
 		return encodingOn(oracle)
-	case name == "xinfo" && oracle != "redis8" && r != nil:
+	case name == "xinfo" && oracle != "redis72" && oracle != "redis8" && r != nil:
 		return withoutLag(r)
 	case oracle == "redis" && (strings.HasPrefix(name, "z") || strings.HasPrefix(name, "geo") || name == "sort" || name == "sort_ro"):
 		return asNumbers(r)

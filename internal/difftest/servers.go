@@ -87,6 +87,9 @@ func OraclesWanted() []string {
 		return strings.Split(list, ",")
 	}
 	names := []string{"redis"}
+	if os.Getenv("ORACLES") != "" || os.Getenv("REDIS72_SERVER") != "" {
+		names = append(names, "redis72")
+	}
 	if os.Getenv("ORACLES") != "" || os.Getenv("REDIS8_SERVER") != "" {
 		names = append(names, "redis8")
 	}

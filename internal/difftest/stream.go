@@ -317,4 +317,6 @@ func streamHistory(h History) History {
 // sentDifferences names commands whose effects the oracle sends in another way than Redis 7.2.
 var sentDifferences = map[string][]string{
 	"redis": {"spop"},
+	// Ours also sends XGROUP SETID, as 8.0 does, so that entries-read reaches the replicas.
+	"redis72": {"xreadgroup"},
 }

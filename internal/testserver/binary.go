@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +19,8 @@ type Binary struct {
 	Path string
 }
 
-// OracleNames lists the servers that Oracle can find, oldest protocol first.
+// OracleNames lists the servers that interoperability tests run with, oldest protocol first. Oracle also finds "redis72",
+// the version that is the specification.
 var OracleNames = []string{"redis", "redis8", "valkey"}
 
 // oracleSource says where one oracle is looked for.
@@ -29,16 +31,17 @@ type oracleSource struct {
 }
 
 var oracleSources = map[string]oracleSource{
-	"redis":  {env: "REDIS_SERVER", path: "redis-server"},
-	"redis8": {env: "REDIS8_SERVER", file: "redis-server"},
-	"valkey": {env: "VALKEY_SERVER", file: "valkey-server", path: "valkey-server"},
+	"redis":   {env: "REDIS_SERVER", path: "redis-server"},
+	"redis72": {env: "REDIS72_SERVER", file: "redis72-server"},
+	"redis8":  {env: "REDIS8_SERVER", file: "redis-server"},
+	"valkey":  {env: "VALKEY_SERVER", file: "valkey-server", path: "valkey-server"},
 }
 
 // Oracle finds the executable of a server to compare with.
 func Oracle(name string) (Binary, error) {
 	src, ok := oracleSources[name]
 	if !ok {
-		return Binary{}, fmt.Errorf("unknown oracle %q, known are %q", name, OracleNames)
+		return Binary{}, fmt.Errorf("unknown oracle %q, known are %q", name, slices.Sorted(maps.Keys(oracleSources)))
 	}
 	if path := os.Getenv(src.env); path != "" {
 		return Binary{Name: name, Path: path}, nil
