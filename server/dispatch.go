@@ -34,7 +34,9 @@ const manyArgs = 5000
 func (w *worker) execute(c *conn, args [][]byte) verdict {
 	spec := w.s.env.Table.Lookup(args[0])
 	if spec == nil {
-		w.reject(c, nil, resp.UnknownCommand(args))
+		if !w.dropHTTP(c, args[0]) {
+			w.reject(c, nil, resp.UnknownCommand(args))
+		}
 		return finished
 	}
 	if len(spec.Subs) > 0 && len(args) > 1 {

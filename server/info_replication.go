@@ -52,7 +52,6 @@ var replicaFamily = &family{
 }
 
 func (r *reading) replicaRows(yield func(*metrics.Row)) {
-	seen := map[string]bool{} // two may come from one place and say nothing about themselves
 	for i, o := range r.replicas() {
 		state := replicaState(o.state.Load())
 		lag := int64(0)
@@ -67,10 +66,7 @@ func (r *reading) replicaRows(yield func(*metrics.Row)) {
 			{Name: "offset", Value: metrics.Int(o.acked.Load())},
 			{Name: "lag", Value: metrics.Int(lag)},
 		}}
-		if id := o.ip + " " + port + " " + state.word(); !seen[id] {
-			seen[id] = true
-			row.Labels = []string{o.ip, port, state.word()}
-		}
+		row.Labels = []string{o.ip, port, state.word()}
 		yield(&row)
 	}
 }

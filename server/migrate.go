@@ -14,6 +14,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx"
+	"clusternode/internal/safetext"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -109,7 +110,7 @@ func (s *Server) handleMigrate(x *command.Ctx) {
 	}
 	for i := range m.keys {
 		if text := m.keys[i].text; text != "" {
-			x.W.Error("ERR Target instance replied with error: " + text)
+			x.W.Error("ERR Target instance replied with error: " + safetext.HideArguments(text))
 			return
 		}
 	}
@@ -324,7 +325,7 @@ func (m *migration) send() string {
 			return ""
 		case err == nil: // AUTH or SELECT was refused
 			c.nc.Close()
-			return "ERR Target instance replied with error: " + text
+			return "ERR Target instance replied with error: " + safetext.HideArguments(text)
 		}
 		c.nc.Close()
 		if fresh || errors.Is(err, os.ErrDeadlineExceeded) {

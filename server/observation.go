@@ -17,6 +17,8 @@ type observation struct {
 	slowlog  slowlog
 	latency  latencyMonitor
 	monitors monitors
+	// nextHTTPWarning is the earliest time, by sinceStart, at which dropHTTP logs again.
+	nextHTTPWarning atomic.Int64
 
 	// slow is the least duration, ns, that the slow log or the latency monitor
 	// wants to know of.

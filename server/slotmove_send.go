@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/safetext"
 	"clusternode/replication"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -143,7 +144,7 @@ func (x *slotSender) introduce() error {
 			return phrase("The target has not answered: %s", cause(err))
 		}
 		if v.IsError() {
-			return phrase("The target has refused: %s", v.Str)
+			return phrase("The target has refused: %s", safetext.HideArguments(v.Str))
 		}
 	}
 	return nil
