@@ -111,6 +111,9 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	}
 	m.addNode(m.self)
 	m.members[m.self.id] = Membership{Version: 1}
+	if m.ok {
+		m.logf(LogWarning, "Cluster state changed: fail")
+	}
 	m.ok = false
 	m.confirm, m.settling = m.now, m.now
 	m.dirtyRecord, m.dirtyState, m.dirtyDigest, m.dirtyPeers, m.dirtyView = true, true, true, true, true
@@ -120,7 +123,6 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 
 // resetHard makes this a new node. Its links and memberlist go with its name.
 func (m *Machine) resetHard() {
-	old := m.self.id
 	m.self.id = randomID(m.rand)
 	m.self.rec.ID = m.self.id
 	m.self.rec.Shard = randomID(m.rand)
@@ -130,7 +132,8 @@ func (m *Machine) resetHard() {
 	m.seq, m.mustKnow = 0, 1
 	clear(m.ends)
 	m.out.Renamed = true
-	m.logf(LogNotice, "Node hard reset from %s, now I'm %s", old, m.self.id)
+	m.logf(LogNotice, "configEpoch set to 0 via CLUSTER RESET HARD")
+	m.logf(LogNotice, "Node hard reset, now I'm %s", m.self.id)
 }
 
 // RequestSave has nodes.conf written: CLUSTER SAVECONFIG.

@@ -355,7 +355,7 @@ func (m *Machine) foldChain() {
 		return
 	}
 	if pp := m.nodes[p.rec.Primary]; pp != nil && pp != m.self && pp.primary() {
-		m.logf(LogNotice, "I'm a sub-replica! Reconfiguring myself from %s to %s", p.id, pp.id)
+		m.logf(LogNotice, "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster %s", pp.label())
 		m.becomeReplica(pp)
 		return
 	}

@@ -157,7 +157,11 @@ func (m *Machine) alive(n *node) {
 	case n.pfail:
 		n.pfail = false
 	case n.fail && !n.voter():
-		m.logf(LogNotice, "Clear FAIL state for node %s: it is reachable again and nobody is serving its slots or it is a replica.", n.label())
+		role := "replica"
+		if n.primary() {
+			role = "master without slots"
+		}
+		m.logf(LogNotice, "Clear FAIL state for node %s:%s is reachable again.", n.label(), role)
 		m.recovered(n)
 	case n.fail && !m.hasReplica(n):
 		m.logf(LogNotice, "Clear FAIL state for node %s: is reachable again and has no replica that could be elected.", n.label())
@@ -181,7 +185,7 @@ func (m *Machine) serves(n *node) {
 		return
 	}
 	if n.fail {
-		m.logf(LogNotice, "Clear FAIL state for node %s: a majority of the masters agrees that it serves its slots.", n.label())
+		m.logf(LogNotice, "Clear FAIL state for node %s: is reachable again and a majority of the masters agrees that it serves its slots.", n.label())
 		m.recovered(n)
 		m.save(false)
 	}

@@ -115,12 +115,13 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		m.logf(LogNotice, "Taking over the master (user request).")
 		m.elected, m.mandate = m.now, m.cfg.lease() // the command stands in for the votes
 		m.takeOver(p, min(m.currentEpoch+1, maxEpoch), true)
+		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
-		m.logf(LogNotice, "Forced failover user request.")
+		m.logf(LogNotice, "Forced failover user request accepted.")
 		m.manual = manual{stage: manualForced, until: m.now + handoverTimeout}
 		m.tickElection()
 	default:
-		m.logf(LogNotice, "Manual failover user request.")
+		m.logf(LogNotice, "Manual failover user request accepted.")
 		m.beginHandover(p)
 	}
 	return nil

@@ -63,7 +63,8 @@ func (m *Machine) setState(ok bool, why string) {
 	if ok {
 		m.logf(LogNotice, "Cluster state changed: ok")
 	} else {
-		m.logf(LogNotice, "Cluster state changed: fail (%s)", why)
+		m.logf(LogWarning, "Cluster state changed: fail")
+		m.logf(LogNotice, "The cluster is down: %s", why)
 	}
 }
 

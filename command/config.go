@@ -67,8 +67,15 @@ func configSet(c *Ctx) {
 	c.W.OK()
 }
 
+// RewriteLogger is implemented by a node that logs the result of CONFIG REWRITE.
+type RewriteLogger interface{ LogConfigRewrite(err error) }
+
 func configRewrite(c *Ctx) {
-	switch err := c.Env.Config.Rewrite(); err {
+	err := c.Env.Config.Rewrite()
+	if l, ok := c.Env.Node.(RewriteLogger); ok && err != config.ErrNoFile {
+		l.LogConfigRewrite(err)
+	}
+	switch err {
 	case nil:
 		c.W.OK()
 	case config.ErrNoFile:

@@ -181,7 +181,7 @@ func (s *Server) openAOF() (*aof.Log, error) {
 		s.log.Warning("There is no manifest in the AOF directory %s, so these files do not count, and are left alone: %s", s.cfg.String("appenddirname"), strings.Join(log.Strays, " "))
 	}
 	if log.Upgraded {
-		s.log.Notice("Successfully migrated an old-style AOF configuration (%s) into the AOF directory (%s).", name, s.cfg.String("appenddirname"))
+		s.log.Notice("Successfully migrated an old-style AOF file (%s) into the AOF directory (%s).", name, s.cfg.String("appenddirname"))
 	}
 	return log, nil
 }

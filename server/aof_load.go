@@ -66,7 +66,6 @@ func (s *Server) loadAOFAtStart() {
 // firstBase begins a file that has the data of now as its base, and returns when that is
 // safe.
 func (s *Server) firstBase(log *aof.Log) error {
-	s.log.Notice("Creating AOF base file on server start")
 	w := s.newAOFWriter(log, nil)
 	w.asked = true
 	s.runAOF(w)
@@ -75,6 +74,11 @@ func (s *Server) firstBase(log *aof.Log) error {
 	if err := <-end; err != nil && !errors.Is(err, errStopping) {
 		return phrase("Can't create the base of the append only file: %v", config.Reason(err))
 	}
+	w.do(func() { // The writer owns the manifest.
+		for _, f := range log.Files() {
+			s.log.Notice("Creating AOF %s file %s on server start", aofKindName(f), f.Name)
+		}
+	})
 	defer s.startedAOF()
 	s.aof.mu.Lock()
 	defer s.aof.mu.Unlock()
@@ -103,16 +107,20 @@ func (l *aofLoad) files() error {
 		if err := l.file(f, i == len(files)-1); err != nil {
 			return err
 		}
-		what := "incr"
-		if f.Kind == aof.KindBase {
-			what = "base"
-		}
-		s.log.Notice("DB loaded from %s file %s: %.3f seconds", what, f.Name, time.Since(since).Seconds())
+		s.log.Notice("DB loaded from %s file %s: %.3f seconds", aofKindName(f), f.Name, time.Since(since).Seconds())
 	}
 	if files[len(files)-1].Kind == aof.KindBase {
 		l.good = 0 // an increment is still to come
 	}
 	return nil
+}
+
+// aofKindName is what the log calls a file of the AOF.
+func aofKindName(f aof.File) string {
+	if f.Kind == aof.KindBase {
+		return "base"
+	}
+	return "incr"
 }
 
 // serve makes what was loaded the data that is served.
@@ -121,6 +129,8 @@ func (l *aofLoad) serve() error {
 	if err := l.log.Continue(l.good); err != nil {
 		return phrase("Can't open the append-only file: %v", config.Reason(err))
 	}
+	files := l.log.Files()
+	s.log.Notice("Opening AOF incr file %s on server start", files[len(files)-1].Name)
 	if l.place.ID != "" && !s.repl.replica.Load() && !s.busReplica() {
 		s.repl.stream.Begin(s.cfg.Int("repl-backlog-size")) // replicas go on from there
 	}
@@ -190,11 +200,19 @@ func (l *aofLoad) base(f aof.File, file vfs.File, size int64) (from int64, rest 
 	if err != nil && err != io.EOF {
 		return 0, nil, phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
 	}
-	if isRDB := strings.HasSuffix(f.Name, ".rdb"); !rdb.HasSignature(head[:n]) {
+	isRDB := strings.HasSuffix(f.Name, ".rdb")
+	if !rdb.HasSignature(head[:n]) {
 		if isRDB {
-			return 0, nil, phrase("Error reading the RDB preamble of the append only file %s, AOF loading aborted: it is no RDB", f.Name)
+			return 0, nil, phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature", f.Name)
 		}
 		return 0, file, nil
+	}
+	part := "base file"
+	if isRDB {
+		l.s.log.Notice("Reading RDB base file on AOF loading...")
+	} else {
+		part = "preamble of the AOF file"
+		l.s.log.Notice("Reading RDB preamble from AOF file...")
 	}
 	in := &countingReader{r: file}
 	st, result, err := l.s.loadRDB(in, size, loadOptions{keepExpired: true, loading: l.view})
@@ -202,7 +220,7 @@ func (l *aofLoad) base(f aof.File, file vfs.File, size int64) (from int64, rest 
 		if errors.Is(err, errStopping) {
 			return 0, nil, err
 		}
-		return 0, nil, phrase("Error reading the RDB preamble of the append only file %s, AOF loading aborted: %v", f.Name, err)
+		return 0, nil, phrase("Error reading the RDB %s %s, AOF loading aborted: %v", part, f.Name, err)
 	}
 	l.s.ks.Gate(func() {
 		l.s.ks.Install(st)
@@ -262,14 +280,14 @@ func (l *aofLoad) judge(f aof.File, r *aof.Reader, last, torn bool, err error) e
 	}
 	log := l.s.log
 	if !d.Truncated || !last {
-		return phrase("Bad file format reading the append only file %s at offset %d: %s. Make a backup of your AOF file, then use clusternode check-aof --fix <filename>", f.Name, d.Offset, d.Reason)
+		return phrase("Bad file format reading the append only file %s: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
 	}
 	if !l.s.aof.settings.truncated.True() {
-		return phrase("Unexpected end of file reading the append only file %s at offset %d: %s. You can: 1) Make a backup of your AOF file, then use clusternode check-aof --fix <filename>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.", f.Name, d.Offset, d.Reason)
+		return phrase("Unexpected end of file reading the append only file %s. You can: 1) Make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server. (at offset %d: %s)", f.Name, d.Offset, d.Reason)
 	}
 	log.Warning("!!! Warning: short read while loading the AOF file %s!!!", f.Name)
 	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
-	log.Warning("Truncating the AOF %s at offset %d", f.Name, d.Good)
+	log.Warning("!!! Truncating the AOF %s at offset %d !!!", f.Name, d.Good)
 	if f.Kind == aof.KindBase {
 		if err := l.log.CutBase(d.Good); err != nil {
 			return phrase("Can't truncate the append only file %s: %v", f.Name, config.Reason(err))

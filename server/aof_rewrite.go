@@ -2,6 +2,7 @@ package server
 
 import (
 	"math"
+	"os"
 	"time"
 
 	"clusternode/aof"
@@ -111,7 +112,7 @@ func (r *aofRewrite) begin(at snapshotStart) {
 	r.s.aof.mu.Lock()
 	t.began = true
 	r.s.aof.mu.Unlock()
-	r.s.log.Notice("Background append only file rewriting started")
+	r.s.log.Notice("Background append only file rewriting started by pid %d", os.Getpid())
 	if r.w == nil {
 		return
 	}
@@ -218,11 +219,12 @@ func (r *aofRewrite) over(err error) {
 	a.mu.Unlock()
 	switch {
 	case err == nil:
+		r.s.log.Notice("Background AOF rewrite terminated with success")
 		r.s.log.Notice("Background AOF rewrite finished successfully")
 	case unwanted:
 		r.s.log.Notice("Background AOF rewrite given up")
 	default:
-		r.s.log.Warning("Background AOF rewrite terminated with an error: %v", config.Reason(err))
+		r.s.log.Warning("Background AOF rewrite terminated with error: %v", config.Reason(err))
 	}
 	if r.end != nil {
 		r.end(err)

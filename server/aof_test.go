@@ -194,8 +194,8 @@ func TestAOFDamaged(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, text, string(left))
 	}
-	ends(string(whole[:exec]), "Unexpected end of file reading the append only file appendonly.aof.1.incr.aof at offset")
-	ends("*1\r\n$4\r\nPINX"+string(whole), "Bad file format reading the append only file appendonly.aof.1.incr.aof at offset 0")
+	ends(string(whole[:exec]), "Unexpected end of file reading the append only file appendonly.aof.1.incr.aof. You can")
+	ends("*1\r\n$4\r\nPINX"+string(whole), "Bad file format reading the append only file appendonly.aof.1.incr.aof: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset 0")
 	ends(encode("NEVER", "x")+string(whole), "Unknown command 'NEVER' reading the append only file appendonly.aof.1.incr.aof")
 
 	require.NoError(t, os.WriteFile(path, whole[:exec], 0o644))

@@ -359,7 +359,7 @@ func (w *aofWriter) recover() {
 		return // not before there is a base
 	}
 	w.a.failing.Store(false)
-	w.s.log.Warning("AOF write error looks solved. The AOF file is writable again.")
+	w.s.log.Warning("AOF write error looks solved, Redis can write again.")
 	w.s.denyAOF(nil)
 	w.judge()
 }

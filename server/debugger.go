@@ -46,7 +46,7 @@ func (d dumpFiles) LoadAOF() error {
 		d.s.log.Warning("DEBUG LOADAOF failed: %v", err)
 		return wording("Error trying to load the AOF files, check server logs.")
 	}
-	d.s.log.Warning("Append Only File loaded by DEBUG LOADAOF")
+	d.s.log.Notice("Append Only File loaded by DEBUG LOADAOF")
 	return nil
 }
 

@@ -44,7 +44,7 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 		f.log(p.Line("to parser"))
 		return f.syncDirectly(wire, in, a, async)
 	case s.holdsNothing():
-		f.log(p.Line("to disk and parser"))
+		f.log(p.Line("to disk"))
 		return f.syncAndKeep(wire, in, a)
 	}
 	f.log(p.Line("to disk"))
@@ -116,7 +116,7 @@ func syncFailed(from string, err error) error {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return phrase("I/O error trying to sync with MASTER: connection lost: %v", err)
 	}
-	return phrase("Failed trying to load the MASTER synchronization DB from %s: %v", from, err)
+	return phrase("Failed trying to load the MASTER synchronization DB from %s, check server logs. Cause: %v", from, err)
 }
 
 // syncDirectly loads the payload as it comes.
@@ -147,6 +147,9 @@ func (f *follower) load(r io.Reader, l *loading, a replication.Answer, from stri
 	if err != nil {
 		st.Discard()
 		return syncFailed(from, err)
+	}
+	if from == "socket" && s.cfg.String("repl-diskless-load") == "swapdb" {
+		s.log.Notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB")
 	}
 	return f.adopt(st, &result, a)
 }

@@ -204,6 +204,10 @@ func (l *loader) fact(name, text string) {
 		l.res.replOffset = wholeNumber(text)
 	case "redis-ver":
 		l.s.log.Notice("Loading RDB produced by version %s", text)
+	case "aof-base":
+		if text == "1" {
+			l.s.log.Notice("RDB is base AOF")
+		}
 	case "ctime":
 		l.s.log.Notice("RDB age %d seconds", max(l.now/1000-wholeNumber(text), 0))
 	case "used-mem":

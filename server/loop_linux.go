@@ -339,7 +339,7 @@ func (l *loop) adopt(fd int, from *listener) {
 	l.gens[index]++
 	k := &sock{l: l, sysfd: fd, index: index, gen: l.gens[index]}
 	if err := l.watch(fd, index, k.gen, unix.EPOLLIN); err != nil {
-		l.s.log.Warning("Error registering fd event for the new client: %v", err)
+		l.s.log.Warning("Error registering fd event for the new client connection: %v", err)
 		unix.Close(fd)
 		l.free = append(l.free, index)
 		l.forget()

@@ -80,6 +80,6 @@ func (d dumpFiles) Reload(flush, merge bool) error {
 	if st != nil {
 		s.ks.Install(st)
 	}
-	s.log.Warning("DB reloaded by DEBUG RELOAD")
+	s.log.Notice("DB reloaded by DEBUG RELOAD")
 	return nil
 }

@@ -174,7 +174,8 @@ func (s *Server) newHistory(reason string) {
 	r.askAnew()
 	s.bus.historyBegins()
 	s.watchBacklog()
-	s.log.Notice("Setting secondary replication ID to %s, valid up to offset: %d. New replication ID is %s (%s)", now.ID2, now.Second, now.ID, reason)
+	s.log.Notice("Setting secondary replication ID to %s, valid up to offset: %d. New replication ID is %s", now.ID2, now.Second, now.ID)
+	s.log.Verbose("The replication ID changed because %s", reason)
 }
 
 // identityNow is the history of the node's data.

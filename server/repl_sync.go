@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -93,9 +94,15 @@ func (s *Server) askLocked(form snapshotForm) {
 	begun := false
 	req.begin = func(at snapshotStart) {
 		begun = true
+		s.log.Notice("Background RDB transfer started by pid %d", os.Getpid())
 		s.beginSockets(form, at, sp)
 	}
 	req.done = func(err error) {
+		if err == nil {
+			s.log.Notice("Background RDB transfer terminated with success")
+		} else if begun {
+			s.log.Warning("Background transfer error")
+		}
 		sp.finish(err)
 		if !begun {
 			s.syncFailed(form, req)
@@ -230,7 +237,7 @@ func (b *socketSync) send(r *replica) bool {
 	if !r.write(mark.Tail()) {
 		return false
 	}
-	r.s.log.Notice("Streamed replica with replica %s succeeded (socket). Waiting for REPLCONF ACK from replica to enable streaming", r.name)
+	r.s.log.Notice("Streamed RDB transfer with replica %s succeeded (socket). Waiting for REPLCONF ACK from replica to enable streaming", r.name)
 	return r.goesOn()
 }
 

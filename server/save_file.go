@@ -147,7 +147,7 @@ func (s *Server) dropSyncFile(path string) {
 	if !s.saves.delSync.True() || len(s.saves.rules.Load().list) > 0 || s.cfg.Bool("appendonly") {
 		return
 	}
-	s.log.Notice("Removing the RDB file %s used to feed replicas in a persistence-less instance", filepath.Base(path))
+	s.log.Notice("Removing the RDB file used to feed replicas in a persistence-less instance: %s", filepath.Base(path))
 	_ = s.fs.Remove(path) // gone already, or the next one will be removed
 }
 

@@ -245,7 +245,7 @@ func (s *Server) announceReady() {
 	for _, ln := range s.listeners {
 		switch {
 		case ln.network == "unix":
-			s.log.Notice("The server is now ready to accept connections at %s", ln.path)
+			s.log.Notice("Ready to accept connections unix")
 		case !tcp:
 			tcp = true
 			s.log.Notice("Ready to accept connections tcp")
@@ -265,6 +265,9 @@ func (s *Server) teardown() {
 	s.closeBus()
 	s.listenMu.Lock()
 	for _, ln := range s.listeners {
+		if ln.network == "unix" {
+			s.log.Notice("Removing the unix socket file.")
+		}
 		ln.Close()
 	}
 	s.listenMu.Unlock()

@@ -101,7 +101,7 @@ func (run *shutdownRun) carry() {
 	if s.denials.Load()&uint32(denyLoading) != 0 {
 		run.flags.Save, run.flags.NoSave = false, true // there is no data yet
 	}
-	s.log.Warning("User requested shutdown...")
+	s.log.Notice("User requested shutdown...")
 	run.err = run.prepare()
 	s.leaving.deadline.Store(nil)
 	if run.err != nil {

@@ -16,7 +16,7 @@ func TestUnixSocket(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "redis.sock")
 	require.NoError(t, os.WriteFile(path, nil, 0o600)) // left over by somebody: replaced
 	p := launch(t, nil, "--port", "0", "--unixsocket", path, "--unixsocketperm", "700")
-	p.prints("The server is now ready to accept connections at " + path)
+	p.prints("Ready to accept connections unix")
 	st, err := os.Stat(path)
 	require.NoError(t, err)
 	require.Equal(t, os.ModeSocket|0o700, st.Mode())

@@ -160,7 +160,7 @@ func TestLoading(t *testing.T) {
 	p.prints("Loading RDB produced by version")
 	p.signal(syscall.SIGTERM)
 	require.Zero(t, p.wait())
-	require.Contains(t, p.output(), "Received shutdown signal during loading, exiting now.")
+	require.Contains(t, p.output(), "Received shutdown signal during loading, scheduling shutdown.")
 }
 
 // TestClusterLoads: a node of a cluster becomes responsible for slots that it has

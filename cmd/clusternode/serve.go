@@ -58,6 +58,7 @@ func runNode(cfg *config.Config, args []string) int {
 	if err != nil {
 		return failed(child, err)
 	}
+	log.Warning("Redis is now ready to exit, bye bye...")
 	return 0
 }
 
@@ -152,15 +153,14 @@ func (n *node) serve() error {
 		if err := daemon.WritePID(pidFile); err != nil {
 			n.log.Warning("Failed to write PID file: %v", err)
 		} else {
-			defer func() { _ = daemon.RemovePID(pidFile) }() // left over: the next start replaces it
+			defer func() {
+				n.log.Notice("Removing the pid file.")
+				_ = daemon.RemovePID(pidFile) // left over: the next start replaces it
+			}()
 		}
 	}
 	n.announceReady()
-	if err := n.await(s, signals); err != nil {
-		return err
-	}
-	n.log.Warning("Redis is now ready to exit, bye bye...")
-	return nil
+	return n.await(s, signals)
 }
 
 // await returns when the node has ended, because somebody wanted it or with the
@@ -202,7 +202,7 @@ func (n *node) endOn(sig os.Signal, s *server.Server) {
 	select {
 	case <-s.Loaded():
 	default:
-		n.log.Warning("Received shutdown signal during loading, exiting now.")
+		n.log.Warning("Received shutdown signal during loading, scheduling shutdown.")
 		s.Close()
 		return
 	}

@@ -47,7 +47,7 @@ func TestShutdownCommand(t *testing.T) {
 		c.closed()
 		require.Zero(t, p.wait())
 		require.NoFileExists(t, pidFile)
-		require.Contains(t, p.output(), "# User requested shutdown...")
+		require.Contains(t, p.output(), "* User requested shutdown...")
 		require.Contains(t, p.output(), "bye bye")
 	}
 }
