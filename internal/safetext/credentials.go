@@ -1,6 +1,9 @@
 package safetext
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
 
 // Redacted replaces a secret, as in Redis' SLOWLOG and MONITOR.
 const Redacted = "(redacted)"
@@ -20,6 +23,10 @@ func HideCredentials(message string) string {
 
 // HideArguments is the part of HideCredentials that concerns the "unknown command" reply.
 func HideArguments(reply string) string {
+	// Other calls, such as CONFIG GET port, keep the reply that Redis gives.
+	if call := echoedArguments.FindString(reply); !SuggestsSecret(call) && !strings.Contains(strings.ToLower(call), "setuser") {
+		return reply
+	}
 	return echoedArguments.ReplaceAllString(reply, "${1}"+Redacted)
 }
 

@@ -33,10 +33,11 @@ func FuzzEscape(f *testing.F) {
 
 func TestHideCredentials(t *testing.T) {
 	for message, want := range map[string]string{
-		"ERR unknown command 'AUTH', with args beginning with: 'u' 'pw' ": "ERR unknown command 'AUTH', with args beginning with: (redacted)",
-		"ERR unknown command `migrate`, with args beginning with: `pw`, ": "ERR unknown command `migrate`, with args beginning with: (redacted)",
-		"ERR unknown command 'GTE', with args beginning with: 'k' ":       "ERR unknown command 'GTE', with args beginning with: 'k' ",
-		`"redis://u:p@w@host:1" is not HOST:PORT`:                         `"redis://(redacted)@host:1" is not HOST:PORT`,
+		"ERR unknown command 'AUTH', with args beginning with: 'u' 'pw' ":           "ERR unknown command 'AUTH', with args beginning with: (redacted)",
+		"ERR unknown command `migrate`, with args beginning with: `AUTH`, `pw`, ":   "ERR unknown command `migrate`, with args beginning with: (redacted)",
+		"ERR unknown command 'GTE', with args beginning with: 'k' ":                 "ERR unknown command 'GTE', with args beginning with: 'k' ",
+		`"redis://u:p@w@host:1" is not HOST:PORT`:                                   `"redis://(redacted)@host:1" is not HOST:PORT`,
+		"ERR unknown command 'ACL', with args beginning with: 'SETUSER' 'u' '>pw' ": "ERR unknown command 'ACL', with args beginning with: (redacted)",
 		"127.0.0.1:7000@17000": "127.0.0.1:7000@17000",
 	} {
 		require.Equal(t, want, HideCredentials(message))
