@@ -24,6 +24,7 @@ type Plan struct {
 	Timeout   time.Duration // cluster-node-timeout
 	Apart     bool          // each node on a host of its own, see InWorld; otherwise all share the loopback
 	Args      []string      // more directives
+	Eviction  bool          // the first shard has a maxmemory that WideLoad exceeds
 	Inside    []string      // a command that runs the server, see testserver.Options; not with Apart
 }
 
@@ -62,7 +63,7 @@ func Start(t testserver.TB, p Plan) *Cluster {
 	}
 	for i := range p.Primaries * (1 + p.Replicas) {
 		s := c.Shards[i%p.Primaries]
-		n := c.startNode(fmt.Sprintf("%c%d", 'a'+s.index, len(s.Nodes)+1))
+		n := c.startNode(s, fmt.Sprintf("%c%d", 'a'+s.index, len(s.Nodes)+1))
 		n.Shard = s
 		s.Nodes = append(s.Nodes, n)
 		c.Nodes = append(c.Nodes, n)
@@ -73,12 +74,15 @@ func Start(t testserver.TB, p Plan) *Cluster {
 }
 
 // startNode starts a node that knows nobody yet.
-func (c *Cluster) startNode(name string) *Node {
+func (c *Cluster) startNode(s *Shard, name string) *Node {
 	c.t.Helper()
 	opts := testserver.Options{Inside: c.Inside, Dir: c.dir + "/" + name, Args: append([]string{
 		"--cluster-enabled", "yes", "--cluster-node-timeout", strconv.FormatInt(c.Timeout.Milliseconds(), 10),
 		"--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", "--protected-mode", "no",
 	}, c.Args...)}
+	if s.evicts() {
+		opts.Args = append(opts.Args, evictionArgs...)
+	}
 	c.must(os.Mkdir(opts.Dir, 0o755))
 	if c.Apart {
 		h, err := newHost()

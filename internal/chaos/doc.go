@@ -19,12 +19,13 @@
 //   - Step: a fault or its end, one call, one line in the log with its time (faults.go, weather.go).
 //   - Scene: some steps that begin and end with a whole cluster; a seed makes an endless order of them (scenes.go).
 //   - Load: clients that write and know what was acknowledged (load.go). Appenders push numbered elements to lists (appends.go),
-//     counters set, read and increment single keys (registers.go).
+//     counters set, read and increment single keys (registers.go). WideLoad (workloads.go) adds key and hash field TTLs with
+//     eviction (expiring.go), blocking pops (queue.go) and large values (large.go), and compares replicas with their primaries.
 //   - Confirmed: a write that all replicas of its shard have, says WAIT. Such a write may not be lost while one of its holders lives.
 //     Any other acknowledged write may be, and is counted: plain ones, and those that WAIT 1 says one of several replicas has (copied).
 //   - Watch: asks every node all the time whether it would take a write (watch.go).
-//   - Turn: the time in which one node took writes under one epoch. Turns of a shard may not overlap; the time from a kill to the
-//     next turn is how long a failover takes.
+//   - Turn: the time in which one node took writes under one epoch. Turns of a shard may not overlap, except after FORCE or
+//     TAKEOVER; the time from a kill to the next turn is how long a failover takes.
 //
 // The judges (judge of appends.go, linearizable of registers.go, overlaps of watch.go) are pure functions with tests of their own,
 // and stories with redis-server show that they find what is wrong: it loses a data set when a primary comes back empty at once, and

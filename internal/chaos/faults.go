@@ -119,6 +119,9 @@ func (n *Node) TakeOver(option string) {
 		}
 		return "it has no slots"
 	})
+	if epoch, _ := n.claim(); option != "" {
+		n.forced = append(n.forced, epoch)
+	}
 }
 
 // RollingRestart ends each node with SIGTERM and starts it again, and goes on when the cluster is whole.

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +17,7 @@ type Load struct {
 	lists     []*list
 	registers []*registers
 	watches   []*watch
+	workloads []workload // of WideLoad
 	ended     chan struct{}
 	running   sync.WaitGroup
 }
@@ -55,6 +57,8 @@ type Report struct {
 	Operations int       // on registers
 	Illegal    []string  // registers with a history that no single copy could have produced
 	Overlaps   []overlap // two nodes that served one shard
+	Violations []string  // found by the workloads of WideLoad
+	Coverage
 
 	c *Cluster
 }
@@ -72,6 +76,7 @@ func (l *Load) End() *Report {
 		r.Operations += operations
 		r.Overlaps = append(r.Overlaps, l.watches[i].overlaps()...)
 	}
+	l.checkWorkloads(r)
 	l.c.tell("%s", r)
 	return r
 }
@@ -95,6 +100,7 @@ func (r *Report) count(sent [][]fate) {
 func (r *Report) addWrites(o *Report) {
 	r.Plain, r.Copied, r.Confirmed = r.Plain+o.Plain, r.Copied+o.Copied, r.Confirmed+o.Confirmed
 	r.add(o.findings)
+	r.Coverage = Coverage{r.Expired + o.Expired, r.Evicted + o.Evicted, r.Pops + o.Pops, r.LargeValues + o.LargeValues}
 }
 
 // losses says how many acknowledged writes of each kind are lost.
@@ -114,7 +120,7 @@ func (r *Report) String() string {
 	}{
 		{len(r.LostConfirmed), "CONFIRMED WRITES LOST"}, {len(r.Twice), "WRITES TWICE"},
 		{len(r.Disordered), "WRITES OUT OF ORDER"}, {len(r.Invented), "REFUSED WRITES THERE"}, {len(r.Illegal), "IMPOSSIBLE HISTORIES"},
-		{len(r.Overlaps), "TIMES TWO PRIMARIES"},
+		{len(r.Overlaps), "TIMES TWO PRIMARIES"}, {len(r.Violations), "WRONG TTLS, POPS OR VALUES"},
 	} {
 		if found.many > 0 {
 			text += fmt.Sprintf("; %d %s", found.many, found.what)
@@ -132,6 +138,7 @@ func (r *Report) Broken() []string {
 	}{
 		{"confirmed writes are lost", r.LostConfirmed}, {"writes are there twice", r.Twice}, {"writes are out of order", r.Disordered},
 		{"writes are there that were refused", r.Invented}, {"histories are impossible", r.Illegal},
+		{"TTLs, pops or values are wrong", r.Violations},
 	} {
 		if n := len(promise.cases); n > 0 {
 			broken = append(broken, fmt.Sprintf("%d %s: %s", n, promise.what, strings.Join(promise.cases[:min(n, 10)], " ")))
@@ -141,13 +148,14 @@ func (r *Report) Broken() []string {
 }
 
 // MustHold fails the test if a promise was broken. That no shard has two primaries at a time is one that servers without a lease do not
-// make; there it is only told.
+// make; there it is only told. After FORCE or TAKEOVER the old primary may serve until its lease expires.
 func (r *Report) MustHold() {
 	r.c.t.Helper()
 	broken := r.Broken()
 	for _, o := range r.Overlaps {
 		r.c.tell("two primaries: %s", o)
-		if r.c.Server.Name == ours {
+		overridden := slices.Contains(o.next.node.forced, o.next.epoch) && max(o.reads, o.writes) < r.c.Timeout
+		if r.c.Server.Name == ours && !overridden {
 			broken = append(broken, "two primaries: "+o.String())
 		}
 	}

@@ -24,6 +24,7 @@ type Node struct {
 	c      *Cluster
 	silent bool // killed or stopped: not worth a question
 	pause  pause
+	forced []int64 // epochs that it got by FORCE or TAKEOVER
 }
 
 func (n *Node) String() string { return n.Name }

@@ -37,15 +37,16 @@ func chaosTime(t *testing.T, otherwise time.Duration) time.Duration {
 func TestRandom(t *testing.T) {
 	seed, length := fromEnv(t, "SEED", 72), chaosTime(t, 20*time.Second)
 	t.Logf("SEED=%d", seed)
-	c := Start(t, Plan{Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Args: []string{"--appendonly", "yes"}})
+	c := Start(t, Plan{Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Eviction: true, Args: []string{"--appendonly", "yes"}})
 	script := NewScript(seed)
 	var total Report
 	for began := time.Now(); time.Since(began) < length; {
-		load := c.Load()
+		load := c.WideLoad()
+		c.Wait(0.3) // so that the fault finds data of each workload
 		c.Play(script.Next(len(c.Shards)))
 		r := load.End()
 		r.MustHold()
 		total.addWrites(r)
 	}
-	t.Logf("%d scenes; writes lost: %s", c.loads, total.losses())
+	t.Logf("%d scenes; writes lost: %s; exercised: %+v", c.loads, total.losses(), total.Coverage)
 }

@@ -30,6 +30,7 @@ var Scenes = []Scene{
 		old.Kill()
 		old.Restart()
 	}},
+	{"the primary crashes and restarts at once from outdated files", restartFromOldFiles},
 	{"the replica crashes and comes back with its files", func(_ *Cluster, s *Shard) {
 		replica := s.Replica()
 		replica.Kill()
@@ -131,6 +132,22 @@ var Scenes = []Scene{
 		second.Restart()
 	}},
 	{"all nodes are restarted, one after the other", func(c *Cluster, _ *Shard) { c.RollingRestart() }},
+}
+
+// restartFromOldFiles restarts the primary from files that lack confirmed writes and, under WideLoad, hold expired keys.
+func restartFromOldFiles(c *Cluster, s *Shard) {
+	old := s.Primary()
+	c.Wait(0.3)
+	old.Do("CONFIG", "SET", "appendonly", "no")
+	c.until("dump of "+old.Name, func() string {
+		if _, err := old.ask(Patience, "SAVE"); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+	c.Wait(0.5)
+	old.Kill()
+	old.Restart()
 }
 
 // Wait lets so many cluster-node-timeouts pass.

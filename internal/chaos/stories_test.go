@@ -60,6 +60,19 @@ func TestPrimaryForgetsEverything(t *testing.T) {
 	load.End().MustHold()
 }
 
+// TestPrimaryRestartsFromOldDump: expired keys in the dump must not make it look newer than the replica.
+func TestPrimaryRestartsFromOldDump(t *testing.T) {
+	c := small(t, server(t))
+	load := c.WideLoad()
+	for _, s := range c.Shards {
+		restartFromOldFiles(c, s)
+		c.AwaitWhole()
+	}
+	r := load.End()
+	r.MustHold()
+	require.Positive(t, min(r.Expired, r.Pops, r.LargeValues), "%+v", r.Coverage)
+}
+
 // TestPrimaryBlackout: all primaries crash and have no files. The first is back long before there is a majority to elect its replica.
 func TestPrimaryBlackout(t *testing.T) {
 	c := small(t, server(t))
