@@ -316,7 +316,24 @@ func (w *aofWriter) turn(r *aofRewrite) {
 	w.db = r.at.db
 	if w.s.historyKnown() {
 		w.place = aof.Place{ID: r.at.id, Offset: r.at.offset}
+		if w.s.bus != nil {
+			w.markRewrite()
+		}
 	}
+}
+
+// markRewrite records the replication position without waiting for the next command. A primary
+// that restarts without one counts as empty, and even an outdated replica would replace it.
+func (w *aofWriter) markRewrite() {
+	p := w.place
+	if w.s.recovering() {
+		p.ID = w.s.persistedReplicationID()
+	}
+	w.unsynced = true
+	// After an error the log keeps the bytes, and the next write or sync reports it.
+	_ = w.begin()
+	w.l.Mark(p)
+	_ = w.l.Flush()
 }
 
 // flush writes and syncs everything that there is.

@@ -119,6 +119,32 @@ func TestRecoveryPostponesDeletions(t *testing.T) {
 	require.Equal(t, int64(1), p.s.repl.syncPartialOK.Load())
 }
 
+// Without its position, a primary that is killed after a rewrite would yield to any replica, however old.
+func TestRewrittenAOFKeepsPosition(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t, "--appendonly", "yes", "--repl-ping-replica-period", "3600")
+	require.Equal(t, "+OK", p.do("SET", "k", "v"))
+	want := p.s.clusterData()
+	defer prolongRecovery(t, r)()
+	for range 2 { // the second rewrite happens during recovery
+		require.Contains(t, p.do("BGREWRITEAOF"), "+Background")
+		until(t, "the rewrite ends", func() bool {
+			info := p.do("INFO", "persistence")
+			return strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0")
+		})
+		var killed string
+		until(t, "the files are copied", func() bool { // old ones may still be disappearing
+			killed = t.TempDir()
+			return os.CopyFS(killed, os.DirFS(p.s.cfg.String("dir"))) == nil
+		})
+		p.s.Close()
+		p.start(t, "--dir", killed)
+		got := p.s.clusterData()
+		require.Equal(t, want.Offset, got.Offset)
+		require.Equal(t, want.History, got.History)
+	}
+}
+
 func TestFailedHandshakesDoNotRenewData(t *testing.T) {
 	t.Parallel()
 	p, r := startShardPair(t)
