@@ -1,0 +1,109 @@
+package lualib
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// FormatNumber converts f to a string as Lua does, with C's "%.14g".
+func FormatNumber(f float64) string {
+	var buf [24]byte
+	return string(AppendNumber(buf[:0], f))
+}
+
+// AppendNumber appends FormatNumber(f) to dst.
+func AppendNumber(dst []byte, f float64) []byte {
+	if math.Signbit(f) {
+		dst, f = append(dst, '-'), -f
+	}
+	switch {
+	case f < 1e14 && f == float64(int64(f)):
+		return strconv.AppendInt(dst, int64(f), 10)
+	case math.IsNaN(f):
+		return append(dst, "nan"...)
+	case math.IsInf(f, 0):
+		return append(dst, "inf"...)
+	}
+	return strconv.AppendFloat(dst, f, 'g', 14, 64)
+}
+
+// ParseNumber converts s to a number as Lua does. It accepts the syntax of C's
+// strtod with white space around it, and ignores everything from a NUL byte on.
+func ParseNumber(s string) (float64, bool) {
+	if f, ok := parseShortInteger(s); ok {
+		return f, true
+	}
+	s, negative := cutSign(trimSpace(beforeNUL(s)))
+	f, ok := parseMagnitude(s)
+	if negative {
+		f = math.Copysign(f, -1)
+	}
+	return f, ok
+}
+
+// parseShortInteger is the fast path for counters and timestamps.
+func parseShortInteger(s string) (float64, bool) {
+	if s == "" || len(s) > 18 {
+		return 0, false
+	}
+	var n int64
+	for i := range len(s) {
+		if !isDigit(s[i]) {
+			return 0, false
+		}
+		n = n*10 + int64(s[i]-'0')
+	}
+	return float64(n), true
+}
+
+func parseMagnitude(s string) (float64, bool) {
+	switch {
+	case s == "":
+		return 0, false
+	case strings.EqualFold(s, "inf"), strings.EqualFold(s, "infinity"):
+		return math.Inf(1), true
+	case spellsNaN(s):
+		return math.NaN(), true
+	case !isDigit(s[0]) && s[0] != '.', strings.Contains(s, "_"):
+		return 0, false
+	case hasHexPrefix(s) && !strings.ContainsAny(s, "pP"):
+		s += "p0" // Go requires the exponent.
+	}
+	f, err := strconv.ParseFloat(s, 64)
+	return f, err == nil || errors.Is(err, strconv.ErrRange)
+}
+
+// spellsNaN reports whether s is "nan" or "nan(payload)".
+func spellsNaN(s string) bool {
+	if len(s) < 3 || !strings.EqualFold(s[:3], "nan") {
+		return false
+	}
+	for i := 4; i < len(s)-1; i++ {
+		if !isDigit(s[i]) && !isLetter(s[i]) && s[i] != '_' {
+			return false
+		}
+	}
+	return len(s) == 3 || s[3] == '(' && s[len(s)-1] == ')'
+}
+
+func cutSign(s string) (rest string, negative bool) {
+	if s != "" && (s[0] == '-' || s[0] == '+') {
+		return s[1:], s[0] == '-'
+	}
+	return s, false
+}
+
+// beforeNUL returns the part of s that a C function would see.
+func beforeNUL(s string) string {
+	if i := strings.IndexByte(s, 0); i >= 0 {
+		return s[:i]
+	}
+	return s
+}
+
+func trimSpace(s string) string  { return strings.Trim(s, " \t\n\v\f\r") }
+func hasHexPrefix(s string) bool { return len(s) > 2 && s[0] == '0' && s[1]|0x20 == 'x' }
+func isDigit(c byte) bool        { return c-'0' < 10 }
+func isLetter(c byte) bool       { return c|0x20-'a' < 26 }
