@@ -92,15 +92,15 @@ func Run(ctx context.Context, args []string, std Streams) int {
 		return exitUsage
 	}
 	s := &session{ctx: ctx, o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o)}
-	return s.perform(v)
+	return s.perform(v, std.In)
 }
 
-func (s *session) perform(v *verb) int {
+func (s *session) perform(v *verb, stdin io.Reader) int {
 	var result any
 	secure, err := s.o.tls.config()
 	s.o.who.tls, s.o.fromWho.tls = secure, secure
 	if err == nil {
-		err = s.askPasswords()
+		err = s.askPasswords(stdin)
 	}
 	if err == nil {
 		result, err = v.run(s)
@@ -134,7 +134,7 @@ func findVerb(name string, args []string, used []*option, help bool) (*verb, err
 	return v, nil
 }
 
-func (s *session) askPasswords() error {
+func (s *session) askPasswords(stdin io.Reader) error {
 	for _, p := range []struct {
 		wanted bool
 		of     string
@@ -143,8 +143,13 @@ func (s *session) askPasswords() error {
 		if !p.wanted {
 			continue
 		}
+		restore, err := hideInput(stdin)
+		if err != nil {
+			return err
+		}
 		s.out.prompt("Password" + p.of + ": ")
 		text, err := s.readLine()
+		restore()
 		if err != nil && text == "" {
 			return usagef("there is no password%s on standard input", p.of)
 		}
