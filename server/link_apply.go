@@ -369,8 +369,8 @@ func isGetAck(args [][]byte) bool {
 // garbage logs that the stream is broken. Nothing after it can be understood, and
 // what was before it is not trusted.
 func (a *applier) garbage(err error) error {
-	seen := a.buf[a.parsed:min(len(a.buf), a.parsed+128)]
-	a.s.log.Warning("Protocol error (%v) from client: %s. Query buffer during protocol error: %q", err, a.k.view(a.s).String(), seen)
+	// Unlike Redis, leave out the query buffer: a password cannot be recognized in bytes that do not parse.
+	a.s.log.Warning("Protocol error (%v) from client: %s", err, a.k.view(a.s).String())
 	return errMasterGarbage
 }
 

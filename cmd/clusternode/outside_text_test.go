@@ -49,3 +49,20 @@ func TestUnknownAuthDoesNotEchoPassword(t *testing.T) {
 	replica.prints("Unable to AUTH to MASTER")
 	require.NotContains(t, replica.output(), "hunter2")
 }
+
+func TestReplicaDoesNotLogBrokenStream(t *testing.T) {
+	primary, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	require.NoError(t, err)
+	defer primary.Close()
+	require.NoError(t, primary.SetDeadline(time.Now().Add(time.Minute)))
+	replica, _ := serve(t, "--replicaof", "127.0.0.1", strconv.Itoa(primary.Addr().(*net.TCPAddr).Port))
+	nc, err := primary.Accept()
+	require.NoError(t, err)
+	defer nc.Close()
+	handshake := "+PONG\r\n+OK\r\n+OK\r\n+FULLRESYNC " + strings.Repeat("a", 40) + " 0\r\n"
+	emptyRDB := "$18\r\nREDIS0011\xff" + strings.Repeat("\x00", 8)
+	_, err = io.WriteString(nc, handshake+emptyRDB+"*2\r\n$4\r\nAUTH\r\n$x\r\nhunter2\r\n")
+	require.NoError(t, err)
+	replica.prints("invalid bulk length")
+	require.NotContains(t, replica.output(), "hunter2")
+}
