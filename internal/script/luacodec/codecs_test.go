@@ -1,0 +1,166 @@
+package luacodec
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+
+	"clusternode/internal/script/lualib"
+
+	"github.com/stretchr/testify/require"
+	lua "github.com/yuin/gopher-lua"
+)
+
+// state is a Lua state that refuses allocations of more than 1 MiB.
+type state struct {
+	*lua.LState
+	codecs *Codecs
+	killed bool
+}
+
+func newState(t testing.TB) *state {
+	s := &state{LState: lua.NewState(lua.Options{RegistrySize: 2 * maxStack})}
+	t.Cleanup(s.Close)
+	s.codecs = Open(s.LState, &lualib.Env{
+		Poll: func() {
+			if s.killed {
+				s.RaiseError("killed")
+			}
+		},
+		Reserve: func(bytes int) {
+			if bytes > 1<<20 {
+				s.RaiseError("too large")
+			}
+		},
+	})
+	return s
+}
+
+// call returns the first result or the Lua error. A Go panic fails the test.
+func (s *state) call(t testing.TB, library, name string, args ...lua.LValue) (lua.LValue, error) {
+	defer s.SetTop(0)
+	err := s.CallByParam(lua.P{Fn: s.GetField(s.GetGlobal(library), name), NRet: 1, Protect: true}, args...)
+	if failure, ok := errors.AsType[*lua.ApiError](err); ok {
+		require.Equal(t, lua.ApiErrorRun, failure.Type, err)
+	}
+	return s.Get(-1), err
+}
+
+func TestResetRestoresSettings(t *testing.T) {
+	s := newState(t)
+	require.NoError(t, s.DoString(`
+		own = cjson.new() own.encode_number_precision(2)
+		cjson.encode_number_precision(3) assert(cjson.encode(1/3) == '0.333')`))
+	s.codecs.Reset()
+	require.NoError(t, s.DoString(`assert(cjson.encode(1/3) == '0.33333333333333' and own.encode(1/3) == '0.33')`))
+}
+
+func TestArrayMetatable(t *testing.T) {
+	s := newState(t)
+	require.NoError(t, s.DoString(`
+		assert(cjson.encode(cjson.decode('[[],{}]')) == '[{},{}]')
+		cjson.decode_array_with_array_mt(true)
+		assert(cjson.encode(cjson.decode('[[],{}]')) == '[[],{}]')`))
+	require.ErrorContains(t, s.DoString(`getmetatable(cjson.decode('[]')).x = 1`), "readonly table")
+}
+
+// sharedTables builds a small value whose encoding has 8^15 elements.
+const sharedTables = `local t = 1 for i = 1, 15 do t = {t,t,t,t,t,t,t,t} end `
+
+func TestLimits(t *testing.T) {
+	for _, c := range []struct{ code, want string }{
+		{sharedTables + `cjson.encode(t)`, "too large"},
+		{sharedTables + `cmsgpack.pack(t)`, "too large"},
+		{`cjson.encode(('\0'):rep(2e5))`, "too large"},
+		{`cjson.encode_sparse_array(false, 0) cjson.encode({[2e9] = 1})`, "too large"},
+		{`local s = ('x'):rep(6e5) struct.pack('sc0', s, s)`, "too large"},
+		{`cjson.encode_max_depth(2e9) local t = {} t.t = t cjson.encode(t)`, "excessive nesting (8001)"},
+		{`cjson.decode_max_depth(2e9) cjson.decode(('['):rep(1e6))`, "nested data structures (8001)"},
+		{`cmsgpack.unpack(('\129'):rep(1e6))`, "stack overflow"},
+		{`cmsgpack.unpack(('\221\255\255\255\255'):rep(1e5))`, "stack overflow"},
+	} {
+		s := newState(t)
+		require.ErrorContains(t, s.DoString(c.code), c.want, c.code)
+		require.NoError(t, s.DoString(`assert(cjson.encode({1}) == '[1]')`), c.code)
+	}
+}
+
+func TestLongWorkPolls(t *testing.T) {
+	for _, code := range []string{
+		sharedTables + `cjson.encode(t)`,
+		sharedTables + `cmsgpack.pack(t)`,
+		`cjson.decode('[' .. ('1,'):rep(1e4) .. '1]')`,
+		`cjson.decode('"' .. ('\\n'):rep(1e4) .. '"')`,
+		`cmsgpack.unpack('\220\39\16' .. ('\1'):rep(1e4))`,
+		`cmsgpack.unpack(('\129\205\255\255\1'):rep(2))`,
+		`struct.size((' '):rep(1e4))`,
+	} {
+		s := newState(t)
+		s.killed = true
+		require.ErrorContains(t, s.DoString(code), "killed", code)
+	}
+}
+
+// FuzzJSON checks that valid JSON keeps its meaning through decode and encode.
+func FuzzJSON(f *testing.F) {
+	for _, seed := range []string{`{"a":[1,-2.5e3,true,null,[]],"b":{}}`, `"\ud83d\ude00\n\/"`, `[0x1p3,-inf,nan(1)]`, `"\u12`} {
+		f.Add(seed)
+	}
+	s := newState(f)
+	s.codecs.json.markArrays = on
+	f.Fuzz(func(t *testing.T, input string) {
+		value, err := s.call(t, "cjson", "decode", lua.LString(input))
+		var want, got any
+		if len(input) > 1000 || json.Unmarshal([]byte(input), &want) != nil {
+			return
+		}
+		if err != nil && strings.Contains(err.Error(), "invalid unicode escape") {
+			return // encoding/json accepts unpaired surrogates.
+		}
+		require.NoError(t, err)
+		s.codecs.json.precision = 17 // Scripts cannot ask for exact numbers.
+		text, err := s.call(t, "cjson", "encode", value)
+		require.NoError(t, err)
+		require.NoError(t, json.Unmarshal([]byte(text.String()), &got))
+		require.Equal(t, want, got)
+	})
+}
+
+// FuzzMsgpack checks that whatever decodes also encodes, and scalars to the same value.
+func FuzzMsgpack(f *testing.F) {
+	for _, seed := range []string{"\x82\xa1a\x93\x01\xc0\xc3\x02\xca\x3f\x00\x00\x00", "\xd1\xff\x7f", "\xdd\xff\xff\xff\xff", "\xd9\x01a"} {
+		f.Add(seed)
+	}
+	s := newState(f)
+	f.Fuzz(func(t *testing.T, input string) {
+		value, err := s.call(t, "cmsgpack", "unpack", lua.LString(input))
+		if err != nil || len(input) > 1000 {
+			return
+		}
+		packed, err := s.call(t, "cmsgpack", "pack", value)
+		require.NoError(t, err)
+		if value.Type() != lua.LTTable {
+			again, err := s.call(t, "cmsgpack", "unpack", packed)
+			require.NoError(t, err)
+			require.Equal(t, value.String(), again.String())
+		}
+	})
+}
+
+// FuzzStruct checks that unpack never panics, and that size agrees with pack.
+func FuzzStruct(f *testing.F) {
+	f.Add(">!4bi3d", "0123456789abcdef", 1)
+	f.Add("Bc0sx", "\x02abc\x00-", 1)
+	f.Add("!i32", "", -5)
+	s := newState(f)
+	f.Fuzz(func(t *testing.T, format, data string, offset int) {
+		n := lua.LNumber(offset)
+		_, _ = s.call(t, "struct", "unpack", lua.LString(format), lua.LString(data), n)
+		packed, packErr := s.call(t, "struct", "pack", lua.LString(format), n, n, n, n)
+		size, sizeErr := s.call(t, "struct", "size", lua.LString(format))
+		if packErr == nil && sizeErr == nil {
+			require.Equal(t, lua.LNumber(len(packed.String())), size)
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package luacodec
+
+import (
+	"math"
+
+	"clusternode/internal/script/lualib"
+
+	lua "github.com/yuin/gopher-lua"
+)
+
+// maxPackDepth is the nesting at which cmsgpack.pack writes nil for a table.
+const maxPackDepth = 16
+
+func (c *Codecs) encodeMsgpack(L *lua.LState) int {
+	if L.GetTop() == 0 {
+		lualib.ArgError(L, 0, "MessagePack pack needs input.")
+	}
+	buf := c.scratch
+	for i := 1; i <= L.GetTop(); i++ {
+		buf = c.packValue(buf, L.Get(i), 0)
+	}
+	L.Push(c.finish(buf))
+	return 1
+}
+
+func (c *Codecs) packValue(buf []byte, v lua.LValue, depth int) []byte {
+	buf = c.grow(buf, 0)
+	switch v := v.(type) {
+	case lua.LString:
+		return append(packStringHeader(c.grow(buf, len(v)), len(v)), v...)
+	case lua.LNumber:
+		return packNumber(buf, float64(v))
+	case lua.LBool:
+		if v {
+			return append(buf, mpTrue)
+		}
+		return append(buf, mpFalse)
+	case *lua.LTable:
+		if depth < maxPackDepth {
+			return c.packTable(buf, lualib.Contents(v), depth+1)
+		}
+	}
+	return append(buf, mpNil)
+}
+
+func (c *Codecs) packTable(buf []byte, t *lua.LTable, depth int) []byte {
+	if count, last, ok := c.arrayShape(t); ok && count == last {
+		buf = packTableHeader(buf, count, mpFixArray, mpArray16, mpArray32)
+		for i := 1; i <= count; i++ {
+			buf = c.packValue(buf, lualib.GetInt(t, i), depth)
+		}
+		return buf
+	}
+	count := 0
+	for key, _ := t.Next(lua.LNil); key != lua.LNil; key, _ = t.Next(key) {
+		c.spend(valueCost)
+		count++
+	}
+	buf = packTableHeader(buf, count, mpFixMap, mpMap16, mpMap32)
+	for key, value := t.Next(lua.LNil); key != lua.LNil; key, value = t.Next(key) {
+		buf = c.packValue(c.packValue(buf, key, depth), value, depth)
+	}
+	return buf
+}
+
+func packTableHeader(buf []byte, n int, fix, type16, type32 byte) []byte {
+	switch {
+	case n < 16:
+		return append(buf, fix|byte(n))
+	case n <= math.MaxUint16:
+		return bigEndian.put(append(buf, type16), uint64(n), 2)
+	}
+	return bigEndian.put(append(buf, type32), uint64(n), 4)
+}
+
+func packStringHeader(buf []byte, n int) []byte {
+	if n < 32 {
+		return append(buf, mpFixStr|byte(n))
+	}
+	return packShortest(buf, mpStr8, uint64(n), uint64(n))
+}
+
+func packNumber(buf []byte, f float64) []byte {
+	switch n := lualib.ToInt64(f); {
+	case float64(n) != f && float64(float32(f)) == f:
+		return bigEndian.put(append(buf, mpFloat32), uint64(math.Float32bits(float32(f))), 4)
+	case float64(n) != f:
+		return bigEndian.put(append(buf, mpFloat64), math.Float64bits(f), 8)
+	case n > math.MaxInt8:
+		return packShortest(buf, mpUint8, uint64(n), uint64(n))
+	case n < -32:
+		return packShortest(buf, mpInt8, uint64(n), uint64(^n)<<1) // The sign takes one bit.
+	default:
+		return append(buf, byte(n))
+	}
+}
+
+// packShortest appends v in the fewest of 1, 2, 4 or 8 bytes that can hold
+// magnitude. The type bytes for these sizes are consecutive from kind on.
+func packShortest(buf []byte, kind byte, v, magnitude uint64) []byte {
+	size := 1
+	for magnitude>>(8*size) != 0 {
+		kind, size = kind+1, size*2
+	}
+	return bigEndian.put(append(buf, kind), v, size)
+}

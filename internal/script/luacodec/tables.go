@@ -1,0 +1,50 @@
+package luacodec
+
+import (
+	"math"
+
+	"clusternode/internal/script/lualib"
+
+	lua "github.com/yuin/gopher-lua"
+)
+
+// arrayShape reports whether all keys of t are positive 32-bit integers. If so,
+// it returns their number and the largest one.
+func (c *Codecs) arrayShape(t *lua.LTable) (count, last int, ok bool) {
+	// Next allocates each numeric key, so skip the leading sequence without it.
+	for t.RawGetInt(count+1) != lua.LNil {
+		count++
+	}
+	last = count
+	key := lua.LNil
+	if count > 0 {
+		key = lua.LNumber(count)
+	}
+	for key, _ = t.Next(key); key != lua.LNil; key, _ = t.Next(key) {
+		c.spend(valueCost)
+		n, isNumber := key.(lua.LNumber)
+		if !isNumber || n < 1 || n > math.MaxInt32 || n != lua.LNumber(int(n)) {
+			return 0, 0, false
+		}
+		count, last = count+1, max(last, int(n))
+	}
+	return count, last, true
+}
+
+// setField assigns t[key] for a key of any type that came from the input.
+func (c *Codecs) setField(L *lua.LState, t *lua.LTable, key, value lua.LValue) {
+	switch key := key.(type) {
+	case *lua.LNilType:
+		L.Error(lua.LString("table index is nil"), 0)
+	case lua.LNumber:
+		if math.IsNaN(float64(key)) {
+			L.Error(lua.LString("table index is NaN"), 0)
+		}
+		// gopher-lua fills the array part up to such a key: a few bytes of
+		// input can allocate a megabyte, which the next poll must notice soon.
+		if key > 0 && key < lualib.MaxArrayIndex {
+			c.spend(int(key))
+		}
+	}
+	t.RawSet(key, value)
+}
