@@ -14,15 +14,21 @@ func raise(L *lua.LState, message string) { L.Error(lua.LString(message), 0) }
 // the running Go function was called from Lua code.
 func Errorf(L *lua.LState, format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
-	L.RaiseError("%s", message)
+	if site, ok := findCallSite(L); ok {
+		message = fmt.Sprintf("%s:%d: %s", site.proto.SourceName, site.proto.DbgSourcePositions[site.pc], message)
+	}
+	raise(L, message)
 }
 
 // ArgError raises "bad argument #n to 'name' (reason)".
 func ArgError(L *lua.LState, n int, reason string) {
-	name := "?"
-	if frame, ok := L.GetStack(0); ok {
-		if _, err := L.GetInfo("n", frame, nil); err == nil {
-			name = frame.Name
+	name, method := "?", false
+	if site, ok := findCallSite(L); ok {
+		name, method = site.callee()
+	}
+	if method {
+		if n--; n == 0 {
+			Errorf(L, "calling '%s' on bad self (%s)", name, reason)
 		}
 	}
 	Errorf(L, "bad argument #%d to '%s' (%s)", n, name, reason)
@@ -92,6 +98,10 @@ func OptInt(L *lua.LState, n, fallback int) int {
 	}
 	return CheckInt(L, n)
 }
+
+// checkInt32 and optInt32 are for the arguments that Lua truncates to a C int.
+func checkInt32(L *lua.LState, n int) int         { return int(int32(CheckInt(L, n))) }
+func optInt32(L *lua.LState, n, fallback int) int { return int(int32(OptInt(L, n, fallback))) }
 
 // OptString is like CheckString, but returns fallback for a nil or absent argument.
 func OptString(L *lua.LState, n int, fallback string) string {

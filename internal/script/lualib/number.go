@@ -88,6 +88,25 @@ func spellsNaN(s string) bool {
 	return len(s) == 3 || s[3] == '(' && s[len(s)-1] == ')'
 }
 
+// parseInBase is tonumber with a base other than 10. Like C's strtoul, it wraps
+// negative numbers around and saturates on overflow.
+func parseInBase(s string, base int) (float64, bool) {
+	s, negative := cutSign(trimSpace(beforeNUL(s)))
+	if base == 16 && hasHexPrefix(s) {
+		s = s[2:]
+	}
+	for i := range len(s) { // ParseUint stops checking when it overflows.
+		if c := s[i]; !(isDigit(c) && int(c-'0') < base || isLetter(c) && int(c|0x20-'a')+10 < base) {
+			return 0, false
+		}
+	}
+	n, err := strconv.ParseUint(s, base, 64)
+	if negative && err == nil {
+		n = -n
+	}
+	return float64(n), s != ""
+}
+
 func cutSign(s string) (rest string, negative bool) {
 	if s != "" && (s[0] == '-' || s[0] == '+') {
 		return s[1:], s[0] == '-'
