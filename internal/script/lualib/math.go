@@ -28,7 +28,7 @@ func (e *Env) openMath(L *lua.LState) {
 		{"fmod", binary(fmod)},
 		{"frexp", mathFrexp},
 		{"ldexp", mathLdexp},
-		{"log", partial(log, negativeNaN)},
+		{"log", partial(log, math.NaN())},
 		{"log10", partial(log10, math.NaN())},
 		{"max", extreme(1)},
 		{"min", extreme(-1)},
