@@ -88,9 +88,12 @@ func (p *pkg) imports() []string {
 
 // layer is the row of the package, -1 if it has none.
 func layer(pkgPath string) int {
+	if i := slices.IndexFunc(layers, func(row []string) bool { return slices.Contains(row, pkgPath) }); i >= 0 {
+		return i
+	}
 	for i, row := range layers {
 		for _, name := range row {
-			if pkgPath == name || strings.HasSuffix(name, "/") && strings.HasPrefix(pkgPath, name) {
+			if strings.HasSuffix(name, "/") && strings.HasPrefix(pkgPath, name) {
 				return i
 			}
 		}
@@ -108,7 +111,7 @@ func isTool(pkgPath string) bool {
 // importBan returns the rule that forbids an import, or "" if it is allowed.
 func importBan(pkgPath, im string) string {
 	for root, user := range soleImporters {
-		if within(im, root) && pkgPath != user {
+		if within(im, root) && !within(pkgPath, user) {
 			return "only " + user + " may import it"
 		}
 	}

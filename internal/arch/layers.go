@@ -1,14 +1,14 @@
 package arch
 
 // layers lists the packages by their path below the module, the ones that import nothing first. A name with a slash at its
-// end stands for everything below it.
+// end stands for everything below it that is not listed itself.
 var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp"},
 	{"config", "arena", "acl", "metrics"},
 	{"object"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
-	{"aof", "replication", "migration", "gossip", "sentinel", "script"},
+	{"aof", "replication", "migration", "gossip", "sentinel", "internal/script"},
 	{"command", "cli"},
 	{"server"},
 	{"clustertest"},
@@ -33,10 +33,11 @@ var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/
 // badNames say nothing of what a package is.
 var badNames = []string{"util", "utils", "common", "helper", "helpers", "misc", "base", "shared", "lib", "manager", "types"}
 
-// soleImporters names the only package that may import a path or anything below it.
+// soleImporters names the only package that, with its subpackages, may import a path or anything below it.
 var soleImporters = map[string]string{
 	"github.com/hashicorp/memberlist":   "gossip",
 	"github.com/prometheus":             "metrics",
+	"github.com/yuin/gopher-lua":        "internal/script",
 	"github.com/sigurn/crc16":           "slots",
 	"github.com/anishathalye/porcupine": "internal/chaos",
 }

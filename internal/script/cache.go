@@ -1,0 +1,180 @@
+package script
+
+import (
+	"container/list"
+	"crypto/sha1"
+	"encoding/hex"
+	"sync"
+	"sync/atomic"
+)
+
+// Limits for the scripts that only EVAL added. The count is that of Redis 7.4.
+const (
+	maxEvalScripts = 500
+	maxEvalBytes   = 64 << 20
+)
+
+// Cache holds compiled scripts. The zero value is ready for concurrent use.
+type Cache struct {
+	mu             sync.RWMutex
+	bySHA, byBody  map[string]*cacheEntry
+	evictable      list.List // of *cacheEntry, next candidate first
+	evictableBytes int64
+
+	// Written under mu, read without it.
+	scripts, bytes, evicted atomic.Int64
+}
+
+type cacheEntry struct {
+	program *Program
+	body    string
+	bytes   int64
+	element *list.Element // in evictable; nil if the script is kept
+	used    atomic.Bool   // looked up since it was last considered for eviction
+}
+
+// CacheStats describes a Cache.
+type CacheStats struct {
+	Scripts int64
+	Bytes   int64 // estimate for sources and bytecode
+	Evicted int64 // not reset by Flush
+	VMBytes int64 // estimate for the pooled Lua states of the process
+}
+
+// use returns the program of an entry that may be nil.
+func (e *cacheEntry) use() *Program {
+	if e == nil {
+		return nil
+	}
+	if !e.used.Load() {
+		e.used.Store(true)
+	}
+	return e.program
+}
+
+// BySHA returns the script with the given SHA1, in either case, or nil.
+func (c *Cache) BySHA(sha []byte) *Program {
+	var lower [2 * sha1.Size]byte
+	if len(sha) != len(lower) {
+		return nil
+	}
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if e := c.bySHA[string(sha)]; e != nil {
+		return e.use()
+	}
+	for i, b := range sha {
+		if 'A' <= b && b <= 'F' {
+			b += 'a' - 'A'
+		}
+		lower[i] = b
+	}
+	return c.bySHA[string(lower[:])].use()
+}
+
+// ByBody returns the script with the given body, or nil. It does not allocate.
+func (c *Cache) ByBody(body []byte) *Program {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.byBody[string(body)].use()
+}
+
+// Load returns the script with the given body and compiles it if necessary.
+// With keep, the script is never evicted. An error is a complete error reply.
+func (c *Cache) Load(body []byte, keep bool) (*Program, error) {
+	c.mu.RLock()
+	e := c.byBody[string(body)]
+	c.mu.RUnlock()
+	if e == nil {
+		var err error
+		if e, err = newCacheEntry(string(body)); err != nil {
+			return nil, err
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if present := c.bySHA[e.program.Name]; present != nil {
+		e = present
+		e.use()
+	} else {
+		c.insert(e, keep)
+	}
+	if keep && e.element != nil {
+		c.unlist(e)
+	}
+	return e.program, nil
+}
+
+func newCacheEntry(body string) (*cacheEntry, error) {
+	flags, source, err := parseScriptHeader(body)
+	if err != nil {
+		return nil, err
+	}
+	code, size, err := compileScript(source)
+	if err != nil {
+		return nil, replyError("ERR Error compiling script (new function): " + err.Error())
+	}
+	program := &Program{Name: sha1Hex(body), Flags: flags, code: code}
+	return &cacheEntry{program: program, body: body, bytes: int64(len(body) + size)}, nil
+}
+
+func (c *Cache) insert(e *cacheEntry, keep bool) {
+	if c.bySHA == nil {
+		c.bySHA, c.byBody = map[string]*cacheEntry{}, map[string]*cacheEntry{}
+	}
+	c.bySHA[e.program.Name], c.byBody[e.body] = e, e
+	c.scripts.Add(1)
+	c.bytes.Add(e.bytes)
+	e.element = nil // set if e was flushed while Load held no lock
+	if !keep {
+		c.makeRoom(e.bytes)
+		e.element = c.evictable.PushBack(e)
+		c.evictableBytes += e.bytes
+	}
+}
+
+// makeRoom evicts with the second-chance algorithm, which approximates LRU
+// without an exclusive lock in lookups.
+func (c *Cache) makeRoom(bytes int64) {
+	for c.evictable.Len() >= maxEvalScripts || c.evictable.Len() > 0 && c.evictableBytes+bytes > maxEvalBytes {
+		e := c.evictable.Front().Value.(*cacheEntry)
+		if e.used.Swap(false) {
+			c.evictable.MoveToBack(e.element)
+			continue
+		}
+		c.unlist(e)
+		delete(c.bySHA, e.program.Name)
+		delete(c.byBody, e.body)
+		c.scripts.Add(-1)
+		c.bytes.Add(-e.bytes)
+		c.evicted.Add(1)
+	}
+}
+
+func (c *Cache) unlist(e *cacheEntry) {
+	c.evictable.Remove(e.element)
+	c.evictableBytes -= e.bytes
+	e.element = nil
+}
+
+// Flush removes all scripts. Programs that were returned earlier stay usable.
+func (c *Cache) Flush() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.bySHA, c.byBody = nil, nil
+	c.evictable.Init()
+	c.evictableBytes = 0
+	c.scripts.Store(0)
+	c.bytes.Store(0)
+}
+
+// Stats returns the current statistics. It takes no lock.
+func (c *Cache) Stats() CacheStats {
+	return CacheStats{Scripts: c.scripts.Load(), Bytes: c.bytes.Load(), Evicted: c.evicted.Load(), VMBytes: evalVMs.Load() * idleVMSize}
+}
+
+func sha1Hex(s string) string {
+	sum := sha1.Sum([]byte(s))
+	return hex.EncodeToString(sum[:])
+}

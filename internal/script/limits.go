@@ -1,0 +1,68 @@
+package script
+
+import "runtime"
+
+const (
+	// pollInterval is the number of instructions between calls of Host.Poll.
+	pollInterval = 1024
+	// A single instruction can compare or hash a whole string. A call that has
+	// allocated largeAllocation bytes at once therefore polls more often.
+	largeAllocation   = 1 << 20
+	shortPollInterval = 64
+
+	// maxCallDepth and maxStackValues bound the stack of one thread.
+	maxCallDepth   = 20_000
+	maxStackValues = 1 << 19
+	// maxNestedThreads bounds the nesting of pcall and coroutine.resume.
+	maxNestedThreads = 200
+	// maxGoFrames bounds recursion through metamethods, iterators and callbacks,
+	// which uses the Go stack. Go cannot recover from exhausting that.
+	maxGoFrames = 10_000
+
+	// maxReplyDepth is the nesting at which Redis 7.2 truncates a reply.
+	maxReplyDepth = 7995
+)
+
+// step counts work that costs about as much as one instruction.
+func (v *vm) step() { v.current.Done() }
+
+// endInterval runs when the instruction countdown reaches zero.
+func (v *vm) endInterval() {
+	v.countdown = v.interval
+	v.memory.pending = 0
+	v.poll()
+	if v.polls++; v.polls%8 == 0 {
+		if f := currentFrame(v.current.LState); f != nil && f.Idx > maxNestedThreads {
+			v.checkNesting()
+		}
+	}
+}
+
+// poll lets the host end the script, and checks the memory limit.
+func (v *vm) poll() {
+	v.pollHost()
+	v.sampleMemory()
+}
+
+func (v *vm) pollHost() {
+	v.inHost = true
+	err := v.host.Poll()
+	v.inHost = false
+	v.stopOn(err)
+}
+
+// stopOn ends the script unless abort is nil.
+func (v *vm) stopOn(abort error) {
+	if abort != nil {
+		v.abort = abort
+		v.raiseReply(abort.Error())
+	}
+}
+
+func (v *vm) checkNesting() {
+	var beyond [1]uintptr
+	if v.current.depth >= maxNestedThreads || runtime.Callers(maxGoFrames, beyond[:]) > 0 {
+		L := v.current.LState
+		raise(L, currentFrame(L).where()+"C stack overflow")
+	}
+}

@@ -1,0 +1,57 @@
+package script
+
+import (
+	"sync/atomic"
+
+	"clusternode/resp"
+)
+
+// Host is the server as a running script sees it. Its methods are called on the
+// goroutine of Run. An abort error ends the script, whatever pcall or coroutines
+// do. The text of every error starts with a code such as "ERR".
+type Host interface {
+	// Call runs a command and returns its reply in RESP version proto. The reply
+	// must stay valid until the next Call. The host may replace elements of args
+	// but must not keep them.
+	Call(args [][]byte, proto int) (reply []byte, abort error)
+	// Poll is called about every 1,024 instructions and during slow work.
+	Poll() (abort error)
+	// Log implements redis.log. Levels range from 0 (debug) to 3 (warning).
+	Log(level int, message string)
+	// SetRepl implements redis.set_repl: 1 is the AOF and 2 the replicas.
+	SetRepl(mask int) error
+	// CheckCommand implements redis.acl_check_cmd, which raises the error or
+	// returns true.
+	CheckCommand(args [][]byte) error
+}
+
+// Program is a compiled script or a function of a library.
+type Program struct {
+	Name        string  // SHA1 of a script, or name of a function
+	Description *string // nil if there is none
+	Flags       Flags
+	Library     *Library // nil for a script
+
+	// Slow and CrossesSlots are scheduling hints that the server maintains.
+	Slow, CrossesSlots atomic.Bool
+
+	code executable
+}
+
+// executable is what a Program needs from the interpreter.
+type executable interface {
+	run(name string, h Host, keys, args [][]byte, w *resp.Writer)
+}
+
+// Run runs the program and appends exactly one reply to w. It copies keys and
+// args before its first call of h, and writes to w only after the last.
+//
+// Scripts may run concurrently. The functions of one Library must not.
+func (p *Program) Run(h Host, keys, args [][]byte, w *resp.Writer) {
+	p.code.run(p.Name, h, keys, args, w)
+}
+
+// replyError is an error whose text is a complete error reply.
+type replyError string
+
+func (e replyError) Error() string { return string(e) }

@@ -1,0 +1,131 @@
+package script
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"clusternode/internal/script/luacodec"
+	"clusternode/internal/script/lualib"
+	"clusternode/resp"
+
+	lua "github.com/yuin/gopher-lua"
+)
+
+// maxIdleBuffer is the largest buffer that a vm keeps between calls.
+const maxIdleBuffer = 64 << 10
+
+// vm is a sandboxed Lua state. It runs one program at a time.
+type vm struct {
+	root      *lua.LState // owns the globals and runs no script code
+	env       *lua.LTable // environment of all functions; see sandbox.go
+	stdlib    *lualib.Env
+	codecs    *luacodec.Codecs
+	callbacks []lua.LValue // the functions that a library registered
+	idle      []*thread
+
+	// The current call.
+	host    Host
+	inHost  bool // a panic comes from the server, not from the script
+	proto   int  // RESP version for redis.call
+	current *thread
+	abort   error    // once set, no pcall can resume the script
+	errorAt position // where the latest error was raised
+
+	// See limits.go.
+	countdown int // instructions until the next poll
+	interval  int // instructions between polls
+	polls     uint
+	memory    memoryAccount
+
+	// Reused buffers.
+	command [][]byte
+	scratch []byte
+	reply   resp.Writer
+}
+
+func newVM() *vm {
+	v := &vm{countdown: pollInterval, interval: pollInterval}
+	v.root = lua.NewState(lua.Options{SkipOpenLibs: true, CallStackSize: 8, RegistrySize: 128})
+	v.root.G.MainThread = v.root
+	v.memory.release()
+	v.initEnvironment()
+	v.openLibraries()
+	return v
+}
+
+// execute calls f and appends its result or error to w.
+func (v *vm) execute(name string, h Host, w *resp.Writer, f *lua.LFunction, args ...lua.LValue) {
+	v.host, v.proto, v.reply.Proto = h, 2, w.Proto
+	t := v.takeThread()
+	failure := t.protect(func() {
+		t.Push(f)
+		for _, arg := range args {
+			t.Push(arg)
+		}
+		t.Call(len(args), 1)
+		v.writeValue(t.Get(-1), 0)
+	})
+	if failure != nil {
+		text := errorText(failure) + " script: " + name
+		if at := v.errorAt; at.source != "" {
+			text += fmt.Sprintf(", on %s:%d.", at.source, at.line)
+		}
+		w.Error(text)
+	} else {
+		v.returnThread(t)
+		w.Buf = append(w.Buf, v.reply.Buf...)
+		if v.reply.LastError != "" {
+			w.LastError = v.reply.LastError
+		}
+	}
+	v.finish()
+}
+
+// finish forgets the current call.
+func (v *vm) finish() {
+	v.host, v.abort, v.errorAt = nil, nil, position{}
+	v.interval = pollInterval
+	v.stdlib.Reset()
+	v.reply = resp.Writer{Buf: v.reply.Buf[:0]}
+	if cap(v.reply.Buf) > maxIdleBuffer {
+		v.reply.Buf = nil
+	}
+	if cap(v.scratch) > maxIdleBuffer {
+		v.scratch, v.command = nil, nil
+	}
+}
+
+// fill stores copies of values in the empty table t, and returns t.
+func (v *vm) fill(t *lua.LTable, values [][]byte) *lua.LTable {
+	for i, value := range values {
+		v.charge(len(value) + valueSize)
+		t.RawSetInt(i+1, newString(value))
+	}
+	return t
+}
+
+func newString(b []byte) lua.LValue { return lua.LString(b) }
+
+// push returns one value from a Go function to Lua.
+func push(L *lua.LState, value lua.LValue) int {
+	L.Push(value)
+	return 1
+}
+
+// setFunctions stores Go functions in t.
+func (v *vm) setFunctions(t *lua.LTable, functions map[string]lua.LGFunction) *lua.LTable {
+	for _, name := range slices.Sorted(maps.Keys(functions)) {
+		t.RawSetString(name, v.root.NewFunction(functions[name]))
+	}
+	return t
+}
+
+func (v *vm) newTable() *lua.LTable { return v.root.CreateTable(0, 1) }
+
+// tableWith returns the table {[key] = value}.
+func (v *vm) tableWith(key string, value lua.LValue) *lua.LTable {
+	t := v.newTable()
+	t.RawSetString(key, value)
+	return t
+}
