@@ -1,11 +1,9 @@
 package server
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -309,17 +307,6 @@ func (s *Server) newFileApplier() *applier {
 	k.User = "(superuser)"
 	s.counters.clients.Add(1)
 	return &applier{s: s, over: new(atomic.Bool), k: k}
-}
-
-// keepLibrary keeps the code of FUNCTION LOAD, which the node passes on and does not
-// run; see setLibraries. It reports false for other commands.
-func (a *applier) keepLibrary(args [][]byte) bool {
-	if len(args) < 3 || !bytes.EqualFold(args[0], []byte("function")) || !bytes.EqualFold(args[1], []byte("load")) {
-		return false
-	}
-	code := append(slices.Clone(*a.s.libraries.Load()), bytes.Clone(args[len(args)-1]))
-	a.s.setLibraries(code)
-	return true
 }
 
 // failedInFile is told of every error that a command out of a file had.

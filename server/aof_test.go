@@ -98,7 +98,6 @@ func TestAOFWithoutPreamble(t *testing.T) {
 	<-n.s.Loaded()
 	c := n.dial()
 	c.fill()
-	n.s.setLibraries([][]byte{[]byte("#!lua name=x\n")})
 	c.do("BGREWRITEAOF")
 	eventually(t, func() bool { return n.info("persistence", "aof_rewrites") == "1" })
 	digest := c.do("DEBUG", "DIGEST")
@@ -108,7 +107,6 @@ func TestAOFWithoutPreamble(t *testing.T) {
 	require.True(t, strings.HasPrefix(string(base), "#TS:"))
 	n = n.again(t, false, on...)
 	require.Equal(t, digest, n.dial().do("DEBUG", "DIGEST"))
-	require.Len(t, *n.s.libraries.Load(), 1)
 }
 
 // The file can be switched on and off while the node serves.

@@ -145,8 +145,10 @@ func (b *bus) stuck() bool {
 // empty deletes everything: the node was a replica and is a primary without slots
 // now.
 func (b *bus) empty() {
+	replicated := b.s.functions.Load()
 	b.s.tasks.Go(func() {
 		b.s.followNobody("the node was reset")
+		b.s.ks.Gate(func() { b.s.dropLibraries(replicated) })
 		if b.dropNow(slots.Full()) {
 			b.s.saveAfterReset()
 		}

@@ -40,7 +40,7 @@ func (s *Server) newImage() image {
 		at:        snapshotStart{offset: stream.Offset(), id: s.replicationID(), db: max(stream.DB(), 0)},
 		known:     s.historyKnown(),
 		fileID:    s.persistedReplicationID(),
-		fieldTTLs: s.ks.HasFieldTTLs(), libraries: *s.libraries.Load(),
+		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.functions.Load().Code(),
 	}
 }
 
@@ -123,7 +123,7 @@ func (m *image) beginFile(w *aof.CommandWriter) error {
 	return nil
 }
 
-// writeLibraries writes the libraries of functions that the data came with.
+// writeLibraries writes the function libraries.
 func (m *image) writeLibraries(w *rdb.FileWriter) error {
 	if m.form.noFunctions {
 		return nil

@@ -225,10 +225,6 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		a.endCommand()
 		return nil
 	}
-	if a.f == nil && a.keepLibrary(args) {
-		a.endCommand()
-		return nil
-	}
 	spec := w.s.env.Table.Lookup(args[0])
 	if a.diskFailed(spec) {
 		return errHalted

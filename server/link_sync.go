@@ -164,6 +164,7 @@ func (f *follower) giveUpData() bool {
 		s.link.resumes.Store(false)
 		s.aof.hollow.Store(true)
 		s.replaceData(empty)
+		s.setLibraries(nil)
 		s.repl.stream.Reset(s.repl.stream.Offset())
 		s.setIdentity(replication.NewIdentity(randomID())) // nobody can go on from here, should the new data not come
 	})

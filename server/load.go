@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -38,7 +39,7 @@ type loadResult struct {
 	replID        string // "": none
 	replOffset    int64  // -1: none
 	streamDB      int    // -1: none
-	libraries     [][]byte
+	libraries     []script.StoredLibrary
 	rest          []byte // was read behind the end
 }
 
@@ -152,7 +153,7 @@ func (l *loader) items() error {
 		case rdb.ItemDB:
 			err = l.s.checkDB(it.DB)
 		case rdb.ItemFunction:
-			l.res.libraries = append(l.res.libraries, append([]byte(nil), it.Text...))
+			l.res.libraries = append(l.res.libraries, l.s.loadStoredLibrary(it.Text))
 		}
 		if n&255 == 0 {
 			yield()
@@ -202,6 +203,8 @@ func (l *loader) fact(name, text string) {
 		}
 	case "repl-offset":
 		l.res.replOffset = wholeNumber(text)
+	case "lua":
+		l.s.cacheStoredScript([]byte(text))
 	case "redis-ver":
 		l.s.log.Notice("Loading RDB produced by version %s", text)
 	case "aof-base":

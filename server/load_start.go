@@ -259,7 +259,3 @@ func (s *Server) Err() error {
 	}
 	return nil
 }
-
-// setLibraries keeps the libraries of functions that came with the data: this
-// node does not run them, and passes them on. The world is stopped.
-func (s *Server) setLibraries(code [][]byte) { s.libraries.Store(&code) }

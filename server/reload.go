@@ -73,12 +73,18 @@ func (d dumpFiles) Reload(flush, merge bool) error {
 			st.Discard()
 		}
 	}
+	if err == nil && !flush {
+		err = s.functions.Load().Conflict(result.libraries, merge)
+	}
 	if err != nil {
 		s.log.Warning("Error reading %s: %v", filepath.Base(f.Name()), err)
 		return err
 	}
 	if st != nil {
 		s.ks.Install(st)
+		s.setLibraries(result.libraries)
+	} else {
+		s.functions.Store(s.functions.Load().With(result.libraries...))
 	}
 	s.log.Notice("DB reloaded by DEBUG RELOAD")
 	return nil

@@ -11,6 +11,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/script"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -73,9 +74,10 @@ type Server struct {
 	saves     saving
 	leaving   shutdown
 	loads     loads
-	// libraries are those that came with the data, see setLibraries.
-	libraries atomic.Pointer[[][]byte]
 	loaded    chan struct{} // closed when the start's load is over
+
+	scripts   script.Cache
+	functions atomic.Pointer[script.Registry] // replaced under the gate
 
 	memory  memoryLimit
 	clients clientLimit

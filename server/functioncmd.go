@@ -1,0 +1,271 @@
+package server
+
+import (
+	"errors"
+	"strings"
+
+	"clusternode/command"
+	"clusternode/internal/glob"
+	"clusternode/internal/script"
+	"clusternode/rdb"
+	"clusternode/resp"
+)
+
+// functionHandlers are the subcommands that manage the script cache and the function libraries.
+func (s *Server) functionHandlers() map[string]command.Handler {
+	return map[string]command.Handler{
+		"script|debug":     handleScriptDebug,
+		"script|exists":    s.handleScriptExists,
+		"script|flush":     s.handleScriptFlush,
+		"script|load":      s.handleScriptLoad,
+		"function|delete":  s.handleFunctionDelete,
+		"function|dump":    s.handleFunctionDump,
+		"function|flush":   s.handleFunctionFlush,
+		"function|list":    s.handleFunctionList,
+		"function|load":    s.handleFunctionLoad,
+		"function|restore": s.handleFunctionRestore,
+	}
+}
+
+func isOption(arg []byte, name string) bool {
+	return len(arg) == len(name) && strings.EqualFold(string(arg), name)
+}
+
+// isFlushMode reports whether options are [ASYNC|SYNC]. The modes are equivalent here, because
+// the garbage collector frees the memory.
+func isFlushMode(options [][]byte) bool {
+	return len(options) == 0 || len(options) == 1 && (isOption(options[0], "async") || isOption(options[0], "sync"))
+}
+
+func handleScriptDebug(x *command.Ctx) {
+	switch mode := x.Args[2]; {
+	case x.C.Has(command.ClientInExec):
+		x.W.Error("ERR SCRIPT DEBUG must be called outside a pipeline")
+	case isOption(mode, "no"):
+		x.W.OK()
+	case isOption(mode, "yes"), isOption(mode, "sync"):
+		x.W.Error("ERR The Lua debugger is not supported. Use redis.log or MONITOR to trace a script.")
+	default:
+		x.W.Error("ERR Use SCRIPT DEBUG YES/SYNC/NO")
+	}
+}
+
+func (s *Server) handleScriptExists(x *command.Ctx) {
+	x.W.Array(len(x.Args) - 2)
+	for _, sha := range x.Args[2:] {
+		if s.scripts.BySHA(sha) != nil {
+			x.W.Int(1)
+		} else {
+			x.W.Int(0)
+		}
+	}
+}
+
+func (s *Server) handleScriptFlush(x *command.Ctx) {
+	if !isFlushMode(x.Args[2:]) {
+		x.W.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
+		return
+	}
+	s.scripts.Flush()
+	x.W.OK()
+}
+
+func (s *Server) handleScriptLoad(x *command.Ctx) {
+	p, err := s.scripts.Load(x.Args[2], true)
+	if err != nil {
+		x.W.Error(err.Error())
+		return
+	}
+	x.W.BulkString(p.Name)
+}
+
+// changeFunctions installs a registry. Counting the change replicates the command verbatim.
+func (s *Server) changeFunctions(x *command.Ctx, next *script.Registry) {
+	s.functions.Store(next)
+	x.Dirty(1)
+}
+
+// addLibraries installs base with more libraries, or changes nothing and returns an error reply.
+//
+// Commands from the primary or the AOF always succeed and always replace. An AOF that was
+// rewritten by a version without scripting can load one library several times.
+func (s *Server) addLibraries(x *command.Ctx, base *script.Registry, sources [][]byte, replace bool) (added []script.StoredLibrary, err error) {
+	if x.C.Has(command.ClientPrimary) {
+		for _, code := range sources {
+			added = append(added, s.loadStoredLibrary(code))
+		}
+	} else {
+		for _, code := range sources {
+			l, err := s.loadLibrary(code, functionLoadTimeout)
+			if err != nil {
+				return nil, err
+			}
+			added = append(added, l)
+		}
+		if err := base.Conflict(added, replace); err != nil {
+			return nil, err
+		}
+	}
+	s.changeFunctions(x, base.With(added...))
+	return added, nil
+}
+
+// handleFunctionLoad is FUNCTION LOAD [REPLACE] code.
+func (s *Server) handleFunctionLoad(x *command.Ctx) {
+	last := len(x.Args) - 1
+	for _, option := range x.Args[2:last] {
+		if !isOption(option, "replace") {
+			x.W.Error("ERR Unknown option given: " + resp.Quoted(option))
+			return
+		}
+	}
+	base, replace := s.functions.Load(), last > 2 || x.C.Has(command.ClientPrimary)
+	if name := script.LibraryName(x.Args[last]); !replace && name != "" && base.Has(name) {
+		x.W.Error("ERR Library '" + name + "' already exists")
+		return
+	}
+	added, err := s.addLibraries(x, base, x.Args[last:], replace)
+	if err != nil {
+		x.W.Error(err.Error())
+		return
+	}
+	x.W.BulkString(added[0].Name)
+}
+
+func (s *Server) handleFunctionDelete(x *command.Ctx) {
+	r, name := s.functions.Load(), string(x.Args[2])
+	if !r.Has(name) {
+		x.W.Error("ERR Library not found")
+		return
+	}
+	s.changeFunctions(x, r.Without(name))
+	x.W.OK()
+}
+
+func (s *Server) handleFunctionFlush(x *command.Ctx) {
+	switch {
+	case len(x.Args) > 3:
+		x.W.Error(resp.SubcommandSyntax(x.Args[1], "function"))
+	case !isFlushMode(x.Args[2:]):
+		x.W.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
+	default:
+		s.changeFunctions(x, noFunctions)
+		x.W.OK()
+	}
+}
+
+func (s *Server) handleFunctionDump(x *command.Ctx) {
+	o := rdb.Options{Compress: !s.env.Settings.RawStrings.Load(), Old: s.env.Settings.OldPayloads.Load()}
+	x.W.Bulk(rdb.AppendFunctions(nil, s.functions.Load().Code(), o))
+}
+
+// handleFunctionRestore is FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE].
+func (s *Server) handleFunctionRestore(x *command.Ctx) {
+	base, replace := s.functions.Load(), false
+	switch {
+	case len(x.Args) > 4:
+		x.W.Error(resp.SubcommandSyntax(x.Args[1], "function"))
+		return
+	case len(x.Args) == 3, isOption(x.Args[3], "append"):
+	case isOption(x.Args[3], "replace"):
+		replace = true
+	case isOption(x.Args[3], "flush"):
+		base = noFunctions
+	default:
+		x.W.Error("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")
+		return
+	}
+	sources, err := rdb.ReadFunctions(x.Args[2], s.env.Debug.AnySum.Load())
+	if err != nil {
+		x.W.Error(functionPayloadError(err))
+		return
+	}
+	if _, err := s.addLibraries(x, base, sources, replace); err != nil {
+		x.W.Error(err.Error())
+		return
+	}
+	x.W.OK()
+}
+
+// functionPayloadError is Redis' reply for an error of rdb.ReadFunctions.
+func functionPayloadError(err error) string {
+	switch {
+	case errors.Is(err, rdb.ErrPayload):
+		return "ERR DUMP payload version or checksum are wrong"
+	case errors.Is(err, rdb.ErrPreReleaseFunction):
+		return "ERR Pre-GA function format not supported"
+	case errors.Is(err, rdb.ErrNotFunction):
+		return "ERR given type is not a function"
+	}
+	return "ERR Failed loading library payload"
+}
+
+// handleFunctionList is FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE].
+func (s *Server) handleFunctionList(x *command.Ctx) {
+	var pattern []byte
+	withCode, filtered := false, false
+	for i := 2; i < len(x.Args); i++ {
+		switch option := x.Args[i]; {
+		case !withCode && isOption(option, "withcode"):
+			withCode = true
+		case !filtered && isOption(option, "libraryname"):
+			if i++; i == len(x.Args) {
+				x.W.Error("ERR library name argument was not given")
+				return
+			}
+			pattern, filtered = x.Args[i], true
+		default:
+			x.W.Error("ERR Unknown argument " + resp.Quoted(option))
+			return
+		}
+	}
+	var matches []script.StoredLibrary
+	for _, l := range s.functions.Load().Libraries() {
+		if !filtered || glob.MatchFold(pattern, []byte(l.Name)) {
+			matches = append(matches, l)
+		}
+	}
+	x.W.Array(len(matches))
+	for _, l := range matches {
+		writeLibraryInfo(x.W, l, withCode)
+	}
+}
+
+func writeLibraryInfo(w *resp.Writer, l script.StoredLibrary, withCode bool) {
+	if withCode {
+		w.Map(4)
+	} else {
+		w.Map(3)
+	}
+	w.BulkString("library_name")
+	w.BulkString(l.Name)
+	w.BulkString("engine")
+	w.BulkString("LUA")
+	w.BulkString("functions")
+	w.Array(len(l.Functions()))
+	for _, f := range l.Functions() {
+		writeFunctionInfo(w, f)
+	}
+	if withCode {
+		w.BulkString("library_code")
+		w.Bulk(l.Code)
+	}
+}
+
+func writeFunctionInfo(w *resp.Writer, f *script.Program) {
+	w.Map(3)
+	w.BulkString("name")
+	w.BulkString(f.Name)
+	w.BulkString("description")
+	if f.Description != nil {
+		w.BulkString(*f.Description)
+	} else {
+		w.Null()
+	}
+	w.BulkString("flags")
+	flags := f.Flags.Names()
+	w.Set(len(flags))
+	for _, name := range flags {
+		w.SimpleString(name)
+	}
+}
