@@ -29,6 +29,7 @@ type Env struct {
 	Reserve func(bytes int)
 
 	work          int // since the last Poll
+	held          int // see Held
 	callbackDepth int
 	maxMatchSteps int
 	patterns      map[string]*pattern
@@ -50,6 +51,13 @@ func Open(L *lua.LState, env *Env) {
 // Reset must be called after each script. It returns a state on which
 // math.randomseed was called to the random sequence that all states share.
 func (e *Env) Reset() { e.random.release() }
+
+// Held returns the bytes that running library functions keep outside of Lua
+// values while they call back into the script.
+func (e *Env) Held() int { return e.held }
+
+// hold adds bytes, which may be negative, to Held.
+func (e *Env) hold(bytes int) { e.held += bytes }
 
 // function is an entry of a library table. Slices of them keep the order of
 // pairs the same in every state.

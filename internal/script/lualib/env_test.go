@@ -2,6 +2,7 @@ package lualib
 
 import (
 	"testing"
+	"unsafe"
 
 	"github.com/stretchr/testify/assert"
 	lua "github.com/yuin/gopher-lua"
@@ -29,6 +30,25 @@ func TestLargeResultsAreReserved(t *testing.T) {
 		"s:gsub('.',{a=s})", "string.format('%s%s%s',s,s,s)", "s:match(s)",
 	} {
 		assert.Equal(t, "error: not enough memory", evaluate(t, L, script), script)
+	}
+}
+
+func TestPartsDoNotRetainLongStrings(t *testing.T) {
+	L, _ := newState(t)
+	data := func(name string) *byte { return unsafe.StringData(L.GetGlobal(name).String()) }
+	for _, part := range []string{"s:sub(1,2)", "s:match('..')", "s:gmatch('(..)')()"} {
+		assert.Equal(t, "'aa'", evaluate(t, L, "s = ('a'):rep(1000) part = "+part+" return part"))
+		assert.NotSame(t, data("s"), data("part"), part)
+	}
+}
+
+func TestHeldCountsBuffersDuringCallbacks(t *testing.T) {
+	L, env := newState(t)
+	L.Register("held", func(L *lua.LState) int { return results(L, intValue(env.Held())) })
+	evaluate(t, L, "s = ('a'):rep(5000) function check() assert(held() < 5000, 'counted') end")
+	for _, script := range []string{"s:gsub('$',check)", "table.sort({s:byte(1,-1)},check)"} {
+		assert.Contains(t, evaluate(t, L, script), "counted", script)
+		assert.Zero(t, env.Held(), script)
 	}
 }
 

@@ -174,7 +174,7 @@ func (m *matcher) text(s span) string { return m.subject[s.start:s.end] }
 func (m *matcher) capture(i int) lua.LValue {
 	switch kinds := m.pattern.captures; {
 	case i == 0 && len(kinds) == 0:
-		return stringValue(m.text(m.whole))
+		return m.env.Substring(m.subject, m.text(m.whole))
 	case i >= len(kinds):
 		Errorf(m.state, "invalid capture index")
 	case kinds[i] == captureUnfinished:
@@ -182,7 +182,7 @@ func (m *matcher) capture(i int) lua.LValue {
 	case kinds[i] == capturePosition:
 		return intValue(m.captures[i].start + 1)
 	}
-	return stringValue(m.text(m.captures[i]))
+	return m.env.Substring(m.subject, m.text(m.captures[i]))
 }
 
 func (m *matcher) appendCaptures(dst []lua.LValue) []lua.LValue {

@@ -1,6 +1,10 @@
 package lualib
 
-import lua "github.com/yuin/gopher-lua"
+import (
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+)
 
 // Converting a number or a string to lua.LValue allocates, so the most frequent
 // values are converted once.
@@ -41,6 +45,17 @@ func stringValue(s string) lua.LValue {
 		return singleBytes[s[0]]
 	}
 	return lua.LString(s)
+}
+
+// Substring returns part, a slice of whole, as a Lua string. It copies the part
+// of a long string, which would otherwise keep all of it in memory.
+func (e *Env) Substring(whole, part string) lua.LValue {
+	const maxShared = 64
+	if len(whole) > maxShared && len(part) > 1 && len(part) < len(whole) {
+		e.allocate(len(part))
+		part = strings.Clone(part)
+	}
+	return stringValue(part)
 }
 
 // results pushes values and returns their count, as a library function must.

@@ -49,15 +49,17 @@ func (e *Env) stringGMatch(L *lua.LState) int {
 	if strings.HasPrefix(source, "^") {
 		source = "%" + source // In gmatch, the caret is an ordinary character.
 	}
-	p, from := e.compile(source), 0
-	return results(L, L.NewFunction(func(L *lua.LState) int {
-		m := matcher{env: e, state: L, pattern: p, subject: subject}
+	from := 0
+	next := func(L *lua.LState) int {
+		m := matcher{env: e, state: L, pattern: e.compile(source), subject: subject}
 		if !m.find(from) {
 			return 0
 		}
 		from = m.resumeAt()
 		return m.pushCaptures()
-	}))
+	}
+	// As upvalues, the strings count towards the memory that the script uses.
+	return results(L, L.NewClosure(next, L.Get(1), L.Get(2)))
 }
 
 func (e *Env) stringGSub(L *lua.LState) int {
@@ -82,7 +84,7 @@ func (e *Env) stringGSub(L *lua.LState) int {
 		if isTemplate {
 			m.expand(&b, template)
 		} else {
-			e.write(&b, m.lookUp(replacement))
+			e.write(&b, m.lookUp(replacement, b.Cap()))
 		}
 	}
 	if count > 0 {
@@ -114,7 +116,11 @@ func (m *matcher) expand(b *strings.Builder, template string) {
 }
 
 // lookUp returns the text that a table or a function substitutes for the match.
-func (m *matcher) lookUp(replacement lua.LValue) string {
+// buffered is the size of the unfinished result.
+func (m *matcher) lookUp(replacement lua.LValue, buffered int) string {
+	held := buffered + cap(m.pattern.items)*itemSize
+	m.env.hold(held)
+	defer m.env.hold(-held)
 	var v lua.LValue
 	if replacement.Type() == lua.LTTable {
 		v = m.state.GetTable(replacement, m.capture(0))

@@ -26,6 +26,8 @@ func (e *Env) tableSort(L *lua.LState) int {
 	}
 	CheckWritable(L, t)
 	e.allocate(length * valueSize)
+	e.hold(length * valueSize)
+	defer e.hold(-length * valueSize)
 	s.values = make([]lua.LValue, length+2)
 	for i := range s.values {
 		e.charge(1)

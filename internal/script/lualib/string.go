@@ -20,7 +20,7 @@ func (e *Env) openString(L *lua.LState) {
 		{"match", e.stringMatch},
 		{"rep", e.stringRep},
 		{"reverse", e.stringReverse},
-		{"sub", stringSub},
+		{"sub", e.stringSub},
 		{"upper", e.caseConverter('a')},
 	})
 	t.RawSetString("gfind", t.RawGetString("gmatch"))
@@ -48,8 +48,9 @@ func substring(s string, first, last int) string {
 
 func stringLen(L *lua.LState) int { return results(L, intValue(len(CheckString(L, 1)))) }
 
-func stringSub(L *lua.LState) int {
-	return results(L, stringValue(substring(CheckString(L, 1), CheckInt(L, 2), OptInt(L, 3, -1))))
+func (e *Env) stringSub(L *lua.LState) int {
+	s := CheckString(L, 1)
+	return results(L, e.Substring(s, substring(s, CheckInt(L, 2), OptInt(L, 3, -1))))
 }
 
 func (e *Env) stringByte(L *lua.LState) int {
