@@ -1,6 +1,8 @@
 package luacodec
 
 import (
+	"strings"
+
 	"clusternode/internal/script/lualib"
 
 	lua "github.com/yuin/gopher-lua"
@@ -40,7 +42,7 @@ func (d *jsonDecoder) fail(expected string) {
 func (d *jsonDecoder) value(depth int) lua.LValue {
 	switch d.token {
 	case tokenString:
-		return lua.LString(d.text)
+		return d.env.Substring(d.input, d.text)
 	case tokenNumber:
 		return lua.LNumber(d.number)
 	case tokenTrue:
@@ -88,7 +90,7 @@ func (d *jsonDecoder) object(depth int) *lua.LTable {
 	}
 	for {
 		d.expect(tokenString, "object key string")
-		key := d.text
+		key := strings.Clone(d.text) // A slice would keep the whole input in memory.
 		d.next()
 		d.expect(tokenColon, "colon")
 		d.next()

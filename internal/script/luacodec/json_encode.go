@@ -132,7 +132,7 @@ func (e *jsonEncoder) arrayLength(t *lua.LTable) (n int, isArray bool) {
 func (e *jsonEncoder) object(t *lua.LTable, depth int) {
 	e.buf = append(e.buf, '{')
 	start := len(e.buf)
-	for key, value := t.Next(lua.LNil); key != lua.LNil; key, value = t.Next(key) {
+	for key, value := e.env.Next(t, lua.LNil); key != lua.LNil; key, value = e.env.Next(t, key) {
 		if len(e.buf) > start {
 			e.buf = append(e.buf, ',')
 		}

@@ -16,8 +16,9 @@ const tooManyValues = "stack overflow (too many return values at once; use unpac
 
 type msgpackDecoder struct {
 	*Codecs
-	L    *lua.LState
-	rest string
+	L     *lua.LState
+	input string
+	rest  string
 }
 
 // decodeMsgpack returns the next offset (-1 at the end) and at most limit
@@ -32,7 +33,7 @@ func (c *Codecs) decodeMsgpack(L *lua.LState, limit, offset int) int {
 		lualib.Errorf(L, "Start offset %d greater than input length %d.", offset, len(input))
 	}
 	all := limit == 0 && offset == 0
-	d := msgpackDecoder{Codecs: c, L: L, rest: input[offset:]}
+	d := msgpackDecoder{Codecs: c, L: L, input: input, rest: input[offset:]}
 	L.SetTop(1)
 	count := 0
 	for ; d.rest != "" && (all || count < limit); count++ {
@@ -76,7 +77,7 @@ func (d *msgpackDecoder) value(slots int) lua.LValue {
 	case kind < mpFixStr:
 		return d.array(int(kind-mpFixArray), slots)
 	case kind < mpNil:
-		return lua.LString(d.take(int(kind - mpFixStr)))
+		return d.env.Substring(d.input, d.take(int(kind-mpFixStr)))
 	}
 	switch kind {
 	case mpNil:
@@ -93,7 +94,7 @@ func (d *msgpackDecoder) value(slots int) lua.LValue {
 	case mpInt8, mpInt16, mpInt32, mpInt64:
 		return lua.LNumber(bigEndian.signed(d.take(1 << (kind - mpInt8))))
 	case mpStr8, mpStr16, mpStr32:
-		return lua.LString(d.take(int(d.unsigned(1 << (kind - mpStr8)))))
+		return d.env.Substring(d.input, d.take(int(d.unsigned(1<<(kind-mpStr8)))))
 	case mpArray16, mpArray32:
 		return d.array(int(d.unsigned(2<<(kind-mpArray16))), slots)
 	case mpMap16, mpMap32:

@@ -52,12 +52,12 @@ func (c *Codecs) packTable(buf []byte, t *lua.LTable, depth int) []byte {
 		return buf
 	}
 	count := 0
-	for key, _ := t.Next(lua.LNil); key != lua.LNil; key, _ = t.Next(key) {
+	for key, _ := c.env.Next(t, lua.LNil); key != lua.LNil; key, _ = c.env.Next(t, key) {
 		c.spend(valueCost)
 		count++
 	}
 	buf = packTableHeader(buf, count, mpFixMap, mpMap16, mpMap32)
-	for key, value := t.Next(lua.LNil); key != lua.LNil; key, value = t.Next(key) {
+	for key, value := c.env.Next(t, lua.LNil); key != lua.LNil; key, value = c.env.Next(t, key) {
 		buf = c.packValue(c.packValue(buf, key, depth), value, depth)
 	}
 	return buf

@@ -94,13 +94,13 @@ func (f *structFormat) unpack(data string) int {
 		if !found {
 			lualib.Errorf(f.L, "unfinished string in data")
 		}
-		f.L.Push(lua.LString(s))
+		f.L.Push(lua.LString(f.clone(s)))
 		return len(s) + 1
 	case 'c':
 		if f.size == 0 {
 			field = data[:popLength(f.L, len(data))]
 		}
-		f.L.Push(lua.LString(field))
+		f.L.Push(lua.LString(f.clone(field)))
 	case 'f':
 		f.L.Push(lua.LNumber(math.Float32frombits(uint32(f.order.unsigned(field)))))
 	case 'd':
@@ -111,6 +111,12 @@ func (f *structFormat) unpack(data string) int {
 		f.L.Push(lua.LNumber(f.order.unsigned(field)))
 	}
 	return len(field)
+}
+
+// clone copies a field, so that it does not keep the whole input in memory.
+func (f *structFormat) clone(field string) string {
+	f.env.Reserve(len(field))
+	return strings.Clone(field)
 }
 
 // popLength removes the previous result, which is the length of a c0 field.

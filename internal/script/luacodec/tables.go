@@ -20,7 +20,7 @@ func (c *Codecs) arrayShape(t *lua.LTable) (count, last int, ok bool) {
 	if count > 0 {
 		key = lua.LNumber(count)
 	}
-	for key, _ = t.Next(key); key != lua.LNil; key, _ = t.Next(key) {
+	for key, _ = c.env.Next(t, key); key != lua.LNil; key, _ = c.env.Next(t, key) {
 		c.spend(valueCost)
 		n, isNumber := key.(lua.LNumber)
 		if !isNumber || n < 1 || n > math.MaxInt32 || n != lua.LNumber(int(n)) {

@@ -95,15 +95,15 @@ func (e *Env) baseNext(L *lua.LState) int {
 	if key != lua.LNil && t.RawGet(key) == lua.LNil && !hasSlot(t, key) {
 		raise(L, "invalid key to 'next'")
 	}
-	key, value := e.next(t, key)
+	key, value := e.Next(t, key)
 	if key == lua.LNil {
 		return results(L, lua.LNil)
 	}
 	return results(L, key, value)
 }
 
-// next is t.Next with accounting.
-func (e *Env) next(t *lua.LTable, key lua.LValue) (lua.LValue, lua.LValue) {
+// Next is t.Next with polling. Even an empty table can be slow to traverse.
+func (e *Env) Next(t *lua.LTable, key lua.LValue) (lua.LValue, lua.LValue) {
 	if key == lua.LNil {
 		e.charge(removedKeys(t))
 	}

@@ -56,7 +56,7 @@ func (e *Env) tableConcat(L *lua.LState) int {
 
 func (e *Env) tableForEach(L *lua.LState) int {
 	t, fn := Contents(CheckTable(L, 1)), CheckFunction(L, 2)
-	for k, v := e.next(t, lua.LNil); k != lua.LNil; k, v = e.next(t, k) {
+	for k, v := e.Next(t, lua.LNil); k != lua.LNil; k, v = e.Next(t, k) {
 		if result := e.call(L, fn, k, v); result != lua.LNil {
 			return results(L, result)
 		}
@@ -85,7 +85,7 @@ func tableSetN(L *lua.LState) int {
 func (e *Env) tableMaxN(L *lua.LState) int {
 	t := Contents(CheckTable(L, 1))
 	var largest lua.LNumber
-	for k, _ := e.next(t, lua.LNil); k != lua.LNil; k, _ = e.next(t, k) {
+	for k, _ := e.Next(t, lua.LNil); k != lua.LNil; k, _ = e.Next(t, k) {
 		if n, ok := k.(lua.LNumber); ok {
 			largest = max(largest, n)
 		}
