@@ -24,6 +24,11 @@ type gate struct {
 	mu    sync.Mutex // guards what follows, and the lowering of pending
 	open  *sync.Cond
 	cells []*Executor // replaced, never changed in place
+
+	// See pin.go.
+	pins     atomic.Int32
+	requests int                           // that wait for pins; guarded by mu
+	served   atomic.Pointer[chan struct{}] // closed when those are served; nil: there are none
 }
 
 func (g *gate) init() {
@@ -43,7 +48,8 @@ type Executor struct {
 	// How it sleeps for a slot, see LockSlot.
 	waiter Waiter
 	turn   chan struct{}
-	_      [40]byte
+	pinned bool
+	_      [39]byte
 }
 
 // NewExecutor registers an executor; Close takes it out again.
@@ -96,7 +102,7 @@ func (x *Executor) enterSlow() {
 	}
 }
 
-// Leave ends what Enter began. No slot may be locked.
+// Leave ends what Enter began. No slot may be locked, unless the executor is pinned.
 func (x *Executor) Leave() {
 	x.in.Store(false)
 	if x.g.pending.Load() {
@@ -136,6 +142,17 @@ func (ks *Keyspace) Gate(f func()) { ks.gate.run(f) }
 func (ks *Keyspace) GatePending() bool { return ks.gate.pending.Load() }
 
 func (g *gate) run(f func()) {
+	if !g.try(f, false) {
+		g.afterPins(func() bool { return g.try(f, false) })
+	}
+}
+
+// try stops the world for f. Unless despitePins is set, it gives up when it finds a pin.
+func (g *gate) try(f func(), despitePins bool) bool {
+	blocked := func() bool { return !despitePins && g.pins.Load() > 0 }
+	if blocked() {
+		return false
+	}
 	g.world.Lock()
 	defer g.world.Unlock()
 	g.pending.Store(true)
@@ -150,6 +167,9 @@ func (g *gate) run(f func()) {
 	g.mu.Unlock()
 	for _, x := range cells {
 		for spin := 0; x.in.Load(); spin++ {
+			if blocked() {
+				return false
+			}
 			if spin < 20 {
 				runtime.Gosched()
 				continue
@@ -157,5 +177,9 @@ func (g *gate) run(f func()) {
 			<-g.left // every leaver signals while pending is set
 		}
 	}
+	if blocked() { // a pinned executor may have left with its slots
+		return false
+	}
 	f()
+	return true
 }

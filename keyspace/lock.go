@@ -56,8 +56,12 @@ const (
 	waitTurn          // taken out and woken, has not tried again yet
 )
 
+// ExtraLocks is the number of locks from slots.Count on. They guard no keys, but work
+// like slot locks and can be taken together with them.
+const ExtraLocks = 1024
+
 type lockTable struct {
-	words  [slots.Count]atomic.Uint32
+	words  [slots.Count + ExtraLocks]atomic.Uint32
 	shards [queueShards]lockShard
 }
 
@@ -144,6 +148,18 @@ func (x *Executor) LockSlots(set []slots.Slot) (stayed bool) {
 		x.sleep()
 	}
 	return stayed
+}
+
+// LockSlotsUnless is LockSlots that gives up when cancel is closed. It reports whether it
+// has the locks.
+func (x *Executor) LockSlotsUnless(set []slots.Slot, cancel <-chan struct{}) bool {
+	for len(set) > 0 && !x.ks.LockManyOrWait(set, &x.waiter) {
+		if !x.await(x.turn, cancel) {
+			x.ks.CancelWait(&x.waiter)
+			return false
+		}
+	}
+	return true
 }
 
 func (x *Executor) sleep() {
