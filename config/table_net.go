@@ -71,6 +71,5 @@ const (
 	acls        = "ACL"
 	modules     = "modules do not exist here"
 	replication = "replication"
-	scripts     = "scripts"
 	tls         = "TLS"
 )

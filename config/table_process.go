@@ -41,7 +41,7 @@ var processTable = []row{
 	optional("aclfile").fixed().notBuilt(acls),
 	choice("acl-pubsub-default", "resetchannels", "allchannels", "resetchannels").waits(acls),
 	integer("acllog-max-len", 128, 0, maxInt64).waits(acls),
-	integer("busy-reply-threshold", 5000, 0, maxInt64).alias("lua-time-limit").waits(scripts),
+	integer("busy-reply-threshold", 5000, 0, maxInt64).alias("lua-time-limit"),
 	integer("watchdog-period", 0, 0, maxInt32).flag(hidden).without("goroutine dumps serve its purpose"),
 }
 

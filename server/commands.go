@@ -40,6 +40,8 @@ func (s *Server) commandTable() (*command.Table, error) {
 	s.replicaHandlers(handlers)
 	maps.Copy(handlers, s.saveHandlers())
 	maps.Copy(handlers, s.slotMoveHandlers())
+	maps.Copy(handlers, s.scriptHandlers())
+	maps.Copy(handlers, s.functionHandlers())
 	t := command.NewTable(handlers, command.Families()...)
 	for _, r := range s.cfg.Renames() {
 		if err := t.Rename(strings.ToLower(r.From), strings.ToLower(r.To)); err != nil {

@@ -257,7 +257,13 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		}
 		mark := len(w.w.Buf)
 		w.mark = mark
-		if w.execute(c, args) == setAside {
+		w.unparsed = data[consumed+n:]
+		v := w.execute(c, args)
+		w.unparsed = nil
+		if w.handedOff {
+			w.finishHandOff(c, args, v)
+		}
+		if v == setAside {
 			w.w.Buf = w.w.Buf[:mark]
 			break
 		}

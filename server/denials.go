@@ -18,6 +18,7 @@ const (
 	denyLoading                         // there is no data yet
 	denyAsyncLoading                    // new data is being loaded beside the old
 	denyRecovering                      // a replica may have newer data, see recovery.go
+	denyBusy                            // a script has exceeded busy-reply-threshold
 )
 
 // deny switches a denial on or off. Who asks while the state changes may still
@@ -67,6 +68,8 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 		return resp.ErrLoading
 	case d&denyAsyncLoading != 0 && spec.Is(command.NoAsyncLoading):
 		return resp.ErrLoading
+	case d&denyBusy != 0 && !spec.Is(command.AllowBusy):
+		return *w.s.scripting.busyReply.Load()
 	}
 	return ""
 }

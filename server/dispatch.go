@@ -114,6 +114,9 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if w.inGate {
 		return w.checked(c, spec)
 	}
+	if w.s.scriptBusy() && w.answerBusy(c, spec, args) {
+		return finished
+	}
 	w.makeRoom(0)
 	queueing := c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
 	if !queueing {
@@ -122,41 +125,54 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 				return w.placeSubscriber(c, spec, args, want)
 			}
 		}
+		if runsScript(spec) || spec == w.s.execSpec && c.queuedAny(runsScript) {
+			return w.placeScripts(c, spec, args)
+		}
 		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.execSpec && c.queuedNeedsGate(w.cx.Env) {
-			w.slots = w.slots[:0]
-			var v verdict
-			w.exclusive(func() {
-				v = w.checked(c, spec)
-				w.saveIfFlushed()
-			})
-			w.serveDeferred(c)
-			return v
+			return w.placeExclusive(c, spec)
 		}
 		// What visits many slots may have to sleep for one.
 		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil {
 			w.offload(c, args)
 			return finished
 		}
+	} else if runsScript(spec) {
+		if w.compilesSlowly(spec, args) {
+			return w.placeLong(c, spec, args)
+		}
+		program, _ := w.s.findProgram(spec, args[1]) // EXEC reports errors
+		spec = w.s.scripting.specFor(spec, program)
 	}
 	w.collectSlots(c, spec)
-	if !w.lock(c) {
-		w.stats.parked++
-		c.parked = parkSlot
-		return setAside
-	}
-	if w.l == nil && len(w.slots) > 0 {
-		w.tick() // it may have slept for them
+	if v, locked := w.lockFor(c, spec); !locked {
+		return v
 	}
 	v := w.checked(c, spec)
 	w.unlock()
 	if v == tooLong {
-		w.offload(c, args)
-		return finished
+		return w.placeLong(c, spec, args)
 	}
 	if len(w.deferred) > 0 {
 		w.serveDeferred(c)
 	}
 	return v
+}
+
+// lockFor takes the locks of w.slots for a client's command. If it fails, the connection is
+// parked or has got BUSY.
+func (w *worker) lockFor(c *conn, spec *command.Spec) (v verdict, locked bool) {
+	if w.l == nil {
+		if !w.x.LockSlotsUnless(w.slots, w.busySignal(spec)) {
+			return w.rejectBusy(c, spec), false
+		}
+		w.tick() // it may have slept for them
+		w.cx.Now = w.unixMillis()
+	} else if !w.lock(c) {
+		w.stats.parked++
+		c.parked = parkSlot
+		return setAside, false
+	}
+	return finished, true
 }
 
 // collectSlots lists in w.slots the slots to lock, ascending and once each. A
@@ -197,7 +213,7 @@ func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 	switch {
 	case c.Has(command.ClientMulti) && !spec.Is(command.Immediate):
 		w.enqueue(c, spec, w.cx.Args)
-	case w.l != nil && !w.inGate && w.isLong(c, spec):
+	case w.mustPrepareLong(spec) && w.isLong(c, spec):
 		return tooLong
 	case spec.Blocks && !w.inGate:
 		w.callOutside(c, spec)
@@ -311,12 +327,12 @@ func (w *worker) invoke(c *conn, spec *command.Spec, args [][]byte) (over bool) 
 // invokeBound is invoke for keys whose partitions are known: see runBatch.
 func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over bool) {
 	w.cx.Locker = w.locker
-	if w.inGate {
+	if w.inGate || w.unit.allSlots {
 		w.cx.Locker = keyspace.NoLock
 	}
 	w.w.LastError = ""
 	usage, before := w.s.env.Usage.Load(), len(w.w.Buf)
-	if usage != nil && spec == w.s.execSpec && len(w.slots) > 0 {
+	if usage != nil && spec == w.s.execSpec && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
 		w.chargeExec(usage, w.slots[0], len(c.multi))
 	}
 	if w.s.obs.monitors.any() {

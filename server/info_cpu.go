@@ -24,6 +24,8 @@ type cpuReading struct {
 // threadTime is the processor time of a thread, in seconds.
 type threadTime struct{ sys, user float64 }
 
+func (t threadTime) plus(o threadTime) threadTime { return threadTime{t.sys + o.sys, t.user + o.user} }
+
 func (r *reading) processor() *cpuReading {
 	if r.cpu == nil {
 		t := &cpuReading{loops: r.totals().thread}

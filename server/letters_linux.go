@@ -15,7 +15,14 @@ func (l *loop) ringBell() {
 // readLetters serves the mailbox. What is to be sent to a client goes out once
 // for all letters.
 func (l *loop) readLetters() {
-	for _, m := range l.box.take() {
+	if len(l.unread) == 0 {
+		l.unread = l.box.take()
+	} else { // left by handOff
+		l.mail = true
+	}
+	for len(l.unread) > 0 {
+		m := l.unread[0]
+		l.unread = l.unread[1:]
 		switch m.kind {
 		case letterAdopt:
 			l.adopt(m.fd, m.from)

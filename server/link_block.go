@@ -49,7 +49,7 @@ func (a *applier) readBlock(from int) (end int) {
 			return 0
 		case spec == w.s.execSpec:
 			return at
-		case !spec.ArityOK(len(args)) || spec.Blocks || spec.Is(command.Protected|command.NoMulti|command.Immediate) ||
+		case !spec.ArityOK(len(args)) || spec.Blocks || runsScript(spec) || spec.Is(command.Protected|command.NoMulti|command.Immediate) ||
 			spec.LockFor(w.cx.Env, args) != command.LockKeys:
 			return 0
 		}

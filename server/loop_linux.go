@@ -41,6 +41,7 @@ type loop struct {
 	gens      []uint32
 	free      []int32
 	listeners []*listener
+	unread    []letter // taken from the box and not handled yet
 	nextTick  int64
 	unrung    bool // the last wait ended with nothing
 	reviewed  int  // index of the connection that cron looked at last
@@ -55,6 +56,8 @@ type loop struct {
 
 	count atomic.Int32 // connections, for the choice of the least busy loop
 	books clientBooks
+
+	published published
 }
 
 // Indices above every connection's: the bell and the listeners.
@@ -109,7 +112,7 @@ func (l *loop) run() {
 	runtime.LockOSThread()
 	stepForward()
 	l.pin()
-	defer close(l.exited)
+	l.w.threadBase = l.w.thread.minus(threadTimes())
 	for !l.stopping.Load() {
 		n := 0
 		if !l.mail {
@@ -141,6 +144,7 @@ func (l *loop) run() {
 		l.w.x.Leave()
 	}
 	l.shutdown()
+	close(l.exited) // not deferred: after handOff this goroutine ends, but the loop does not
 }
 
 // linger is how long, in milliseconds, a loop waits for events without telling
@@ -372,7 +376,7 @@ func (l *loop) forget() {
 // shutdown closes what the loop holds, after it has stopped.
 func (l *loop) shutdown() {
 	l.w.x.Enter()
-	for _, m := range l.box.close() {
+	for _, m := range append(l.unread, l.box.close()...) {
 		switch m.kind {
 		case letterAdopt:
 			unix.Close(m.fd)
@@ -430,7 +434,7 @@ func (l *loop) cron(busy bool) {
 		l.nextTick = l.w.last + int64(idleTick)
 		share = len(l.conns)
 	}
-	l.w.published.store(&l.w.stats, &l.w.keyStats)
+	l.published.store(&l.w.stats, &l.w.keyStats)
 	l.listenAgain()
 	if len(l.conns) == 0 {
 		return

@@ -16,6 +16,8 @@ type loop struct {
 	exited chan struct{}
 	mail   bool
 	books  clientBooks
+
+	published published
 }
 
 func newLoop(*Server, int) (*loop, error) { return nil, errors.New("no event loops on this system") }
@@ -27,6 +29,7 @@ func (l *loop) post(letter)              {}
 func (l *loop) leave(letter) bool        { return false }
 func (l *loop) knock()                   {}
 func (l *loop) noteHeld(*conn)           {}
+func (l *loop) handOff(*conn, [][]byte)  {}
 func (l *loop) each(func(*conn))         {}
 
 func (l *loop) pushed(*conn, []byte) bool  { return false }

@@ -84,8 +84,15 @@ func monitorMay(spec *command.Spec) bool {
 // commands that ran within it, and what is secret is left out. Its slots are
 // still locked, so that monitors see the commands of a slot in their order.
 func (w *worker) tellMonitors(c *conn, spec *command.Spec, args [][]byte) {
+	if !spec.Is(command.SkipMonitor | command.Admin) {
+		w.feedMonitors(c, spec, args)
+	}
+}
+
+// feedMonitors shows a command to the monitors, whatever its flags.
+func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 	list := w.s.obs.monitors.list.Load()
-	if list == nil || spec.Is(command.SkipMonitor|command.Admin) {
+	if list == nil {
 		return
 	}
 	line := w.monitorLine(c, command.Redact(spec, args))
@@ -116,7 +123,9 @@ func (w *worker) monitorLine(c *conn, args [][]byte) []byte {
 	b = append(b, " ["...)
 	b = strconv.AppendInt(b, int64(c.DB), 10)
 	b = append(b, ' ')
-	if c.Has(command.ClientUnixSocket) {
+	if w.script.running() {
+		b = append(b, "lua"...)
+	} else if c.Has(command.ClientUnixSocket) {
 		b = append(b, "unix:"...)
 		b = append(b, w.s.cfg.String("unixsocket")...)
 	} else {

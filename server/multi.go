@@ -203,7 +203,11 @@ func (w *worker) exec(c *conn) {
 		if !w.cx.Bind(cmds[i].spec, cmds[i].args, c.DB) {
 			w.cx.Keys = w.cx.Keys[:0]
 		}
-		w.call(c, cmds[i].spec)
+		if w.unit.c != nil {
+			w.execInUnit(c, cmds[i].spec)
+		} else {
+			w.call(c, cmds[i].spec)
+		}
 		w.w.Proto = c.Proto // HELLO may have changed it
 	}
 	c.Flags &^= command.ClientInExec
@@ -272,6 +276,8 @@ func (c *conn) queuedDenyOOM() bool {
 
 // queuedCost estimates the whole transaction, in nanoseconds.
 func (w *worker) queuedCost(c *conn) (sum int64) {
+	const perCommand = 500 // also for those without a Cost
+	sum = perCommand * int64(len(c.multi))
 	args := w.cx.Args
 	for i := range c.multi {
 		if q := &c.multi[i]; q.spec.Cost != nil {

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"runtime"
+	"slices"
 	"sync"
 
 	"clusternode/command"
@@ -34,17 +36,30 @@ func newPool(s *Server) *pool {
 // get borrows a worker and enters its executor.
 func (p *pool) get() *worker {
 	p.mu.Lock()
-	var w *worker
+	w := p.takeLocked()
+	p.mu.Unlock()
+	w.x.Enter()
+	w.tick()
+	w.fence()
+	return w
+}
+
+// exchange takes a worker out of the pool for good, and adopts a busy one in its place.
+func (p *pool) exchange(busy *worker) *worker {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w := p.takeLocked()
+	p.all[slices.Index(p.all, w)] = busy
+	return w
+}
+
+func (p *pool) takeLocked() (w *worker) {
 	if n := len(p.free); n > 0 {
 		w, p.free = p.free[n-1], p.free[:n-1]
 	} else {
 		w = p.s.newWorker("pool", nil)
 		p.all = append(p.all, w)
 	}
-	p.mu.Unlock()
-	w.x.Enter()
-	w.tick()
-	w.fence()
 	return w
 }
 
@@ -92,7 +107,25 @@ func (p *pool) run(c *conn, args [][]byte) {
 	w := p.get()
 	w.w.Buf, w.w.Proto, w.mark = nil, c.Proto, 0
 	w.current = c
-	for w.execute(c, args) == setAside { // clients are paused
+	answer := p.complete(w, c, args, w.execute(c, args))
+	<-limit
+	c.outlet.post(answer)
+}
+
+// finishHandOff ends a command during which the loop moved to another goroutine. It does
+// not return, because its callers are that loop's old stack.
+func (w *worker) finishHandOff(c *conn, args [][]byte, v verdict) {
+	s := w.s
+	w.w.Buf, w.mark, w.handedOff = w.w.Buf[w.mark:], 0, false
+	c.outlet.post(s.pool.complete(w, c, args, v))
+	s.tasks.Done()
+	runtime.Goexit()
+}
+
+// complete ends an offloaded command whose first attempt gave v. It gives the worker back
+// and returns the message for the connection's owner.
+func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict) letter {
+	for ; v == setAside; v = w.execute(c, args) { // clients are paused
 		w.w.Buf = nil
 		w.x.Leave()
 		p.s.pause.await()
@@ -114,8 +147,7 @@ func (p *pool) run(c *conn, args [][]byte) {
 	} // else c is whoever's ends the wait
 	w.w.Buf, w.waits = nil, nil
 	p.put(w)
-	<-limit
-	c.outlet.post(answer)
+	return answer
 }
 
 // copyArgs copies arguments into one block of their own.

@@ -18,7 +18,7 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 	e.Begin(w.propagates())
 	before := w.keyStats.Dirty
 	if !e.Wanted() {
-		if spec.Is(command.Write) && w.s.repl.replica.Load() && !w.applies {
+		if spec.Is(command.Write) && w.s.repl.replica.Load() && !w.applies && !runsScript(spec) {
 			w.writeOnReplica(spec)
 		} else {
 			spec.Handler(&w.cx)
@@ -40,7 +40,7 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 // propagates reports whether somebody wants the effects of what the worker runs:
 // not of what came from a primary, whose stream is passed on as it is.
 func (w *worker) propagates() bool {
-	return w.s.repl.stream.Active() && !w.applies && !w.s.repl.replica.Load()
+	return w.s.repl.stream.Active() && !w.applies && !w.s.repl.replica.Load() && !w.script.unreplicated
 }
 
 // appendEffects appends what the worker collected to the stream. The slots of the
@@ -85,7 +85,7 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 	}
 	if w != nil && why == keyspace.CauseExpired && w.cx.Effects.Wanted() {
 		w.cx.Propagate(db, word, key)
-		if w.cx.Spec.Lock == command.LockScan && !w.inGate { // the slot is locked for this key only
+		if w.cx.Spec.Lock == command.LockScan && !w.inGate && !w.unit.allSlots { // the slot is locked for this key only
 			w.cx.Effects.EndUnit()
 			w.appendEffects()
 		}

@@ -94,7 +94,7 @@ func (s *Server) sampleRates() bool {
 		nanos += p.cycleNanos.Load()
 	}
 	for _, l := range s.loops {
-		add(&l.worker().published)
+		add(&l.published)
 	}
 	add(&s.pool.published)
 	now := time.Now()

@@ -56,7 +56,7 @@ func (r *reading) askLoops() {
 		w := l.worker()
 		t.add(w)
 		if !r.w.stopped() { // this is the loop's thread
-			w.thread = threadTimes()
+			w.thread = w.threadBase.plus(threadTimes())
 		}
 		t.thread.sys += w.thread.sys
 		t.thread.user += w.thread.user

@@ -58,7 +58,7 @@ func (s *Server) saveIfDue() {
 // changesNow is how many changes there were, as the workers published it last.
 func (s *Server) changesNow() (n int64) {
 	for _, l := range s.loops {
-		n += l.worker().published.changes.Load()
+		n += l.published.changes.Load()
 	}
 	return n + s.pool.published.changes.Load()
 }

@@ -67,6 +67,7 @@ type Server struct {
 
 	aof       appendOnly
 	barrier   barrier
+	scripting scripting
 	moves     moveConns
 	flights   flights
 	snaps     snapshots
@@ -167,6 +168,7 @@ func (s *Server) build() error {
 	if err := s.fitOpenFiles(); err != nil {
 		return err
 	}
+	s.initScripting(table)
 	s.execSpec = table.Lookup([]byte("exec"))
 	s.unwatchSpec = table.Lookup([]byte("unwatch"))
 	s.migrateSpec = table.Lookup([]byte("migrate"))

@@ -60,7 +60,7 @@ func (s *Server) forgetUsage(was, now *slots.Table) {
 // chargeBytes counts the request and the reply, of which there was so much
 // before, of the command that ran.
 func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
-	if len(w.cx.Keys) > 0 {
+	if len(w.cx.Keys) > 0 && !w.script.running() { // a script is charged as a whole
 		o := &u[w.cx.Keys[0].Slot]
 		o.NetIn += respSize(args)
 		o.NetOut += int64(len(w.w.Buf) - before)
@@ -69,7 +69,7 @@ func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
 
 // chargeTime counts the time of the command that ran.
 func (w *worker) chargeTime(u *command.SlotUsages, nanos int64) {
-	if len(w.cx.Keys) > 0 {
+	if len(w.cx.Keys) > 0 && !w.script.running() {
 		u[w.cx.Keys[0].Slot].CPU += nanos
 	}
 }

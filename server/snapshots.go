@@ -285,7 +285,7 @@ func (s *Server) beginSnapshot() *snapshotRun {
 	defer t.mu.Unlock()
 	t.run = run
 	t.shown.Store(run)
-	if t.stopped {
+	if t.stopped || ended(s.life.stopping) { // a script may have been abandoned halfway
 		snap.Close()
 	}
 	return run

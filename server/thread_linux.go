@@ -14,3 +14,6 @@ func threadTimes() threadTime {
 	}
 	return threadTime{sys: time.Duration(u.Stime.Nano()).Seconds(), user: time.Duration(u.Utime.Nano()).Seconds()}
 }
+
+// minus returns t - o.
+func (t threadTime) minus(o threadTime) threadTime { return threadTime{t.sys - o.sys, t.user - o.user} }

@@ -66,7 +66,7 @@ func (s *Server) bindTracking(c *config.Config) {
 // trackReads remembers what a command has read for a client that tracks, with
 // the slots still locked.
 func (w *worker) trackReads(c *conn, spec *command.Spec) {
-	if !spec.Is(command.ReadOnly) || spec.Is(command.PubSub) {
+	if !spec.Is(command.ReadOnly) || spec.Is(command.PubSub) || runsScript(spec) {
 		return
 	}
 	mode, caching := c.track.mode(), c.Has(command.ClientCaching)
@@ -185,7 +185,8 @@ func (w *worker) collectChange(key []byte, by tracking.Client) {
 	w.changes.Add(&w.s.tracking.prefixes, key, by)
 	if w.l != nil && !w.sending && w.changes.Any() {
 		w.sending = true
-		w.leave(w.l, letter{kind: letterCall, call: w.sendChanges})
+		l := w.l // it may have another worker by then
+		w.leave(l, letter{kind: letterCall, call: func() { l.worker().sendChanges() }})
 	}
 }
 

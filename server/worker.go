@@ -19,13 +19,12 @@ type worker struct {
 	w  resp.Writer
 	cx command.Ctx
 
-	keyStats  command.Stats
-	stats     workerStats
-	published published
-	thread    threadTime // of its loop, when somebody asked last
-	recent    recentPeaks
-	perCmd    []cmdStats // by Spec.ID
-	times     commandTimes
+	keyStats command.Stats
+	stats    workerStats
+	thread   threadTime // of its loop, when somebody asked last
+	recent   recentPeaks
+	perCmd   []cmdStats // by Spec.ID
+	times    commandTimes
 
 	changes tracking.Changes // for clients that hear about prefixes, see tracking.go
 	sending bool             // sendChanges will be called
@@ -69,6 +68,15 @@ type worker struct {
 	oom                  bool              // maxmemory was exceeded when the command began
 	evictor              *keyspace.Evictor // nil until first needed
 	locker               keyspace.Locker   // of a pooled worker, which may sleep for a slot
+
+	// Moving a loop away from a long script; see loop.handOff.
+	unparsed   []byte     // the client's input behind the command under way
+	handedOff  bool       // the loop has moved during that command
+	threadBase threadTime // the loop's CPU time minus that of its current thread
+
+	unit   scriptUnit
+	script scriptRun
+	locks  lockSet // of unit
 }
 
 // workerStats are counters of one worker.
@@ -127,7 +135,7 @@ func (w *worker) unixMillis() int64 {
 
 // countError adds an error reply to errorstats by its first word.
 func (w *worker) countError(text string) {
-	if w.applies && w.current == &w.primary.k.conn {
+	if w.applies && w.current == &w.primary.k.conn && !w.script.running() {
 		w.primary.failed(text)
 	}
 	w.stats.errorsTotal++
@@ -156,12 +164,17 @@ func (w *worker) exclusive(f func()) {
 		return
 	}
 	w.x.Exclusive(func() {
-		w.inGate = true
-		w.tick() // the way into the gate is not the command's time
-		defer func() { w.inGate = false }()
-		f()
+		w.underGate(f)
 		w.appendEffects()
 	})
+}
+
+// underGate runs f when the worker has just stopped the world.
+func (w *worker) underGate(f func()) {
+	w.inGate = true
+	w.tick() // the way into the gate is not the command's time
+	defer func() { w.inGate = false }()
+	f()
 }
 
 // lock takes the locks of w.slots. A loop never sleeps for one: it reports

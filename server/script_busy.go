@@ -1,0 +1,273 @@
+package server
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/command"
+	"clusternode/config"
+	"clusternode/internal/script"
+)
+
+var errScriptKilled = wording("ERR Script killed by user with SCRIPT KILL...")
+
+// scripting is what the running scripts of a node share.
+type scripting struct {
+	specs     map[scriptSpecKey]*command.Spec // constant
+	threshold config.Var                      // busy-reply-threshold, ms; 0: never busy
+	waits     lockWaits
+
+	busy      atomic.Pointer[chan struct{}] // closed while the node answers BUSY
+	busyReply atomic.Pointer[string]        // of the last busy script
+
+	mu   sync.Mutex
+	long []*longScript // the oldest first
+}
+
+// longScript is a script that has run long enough for other clients to see and kill it.
+type longScript struct {
+	program     *script.Program
+	args        [][]byte
+	began       int64
+	fromPrimary bool
+	state       atomic.Uint32 // one compare-and-swap decides between a kill and the first write
+
+	// Guarded by scripting.mu.
+	timer *time.Timer // nil if it never becomes busy
+	busy  bool
+}
+
+const (
+	scriptKillable uint32 = iota
+	scriptUnkillable
+	scriptKilled
+)
+
+func (l *longScript) killCommand() string {
+	if l.program.Library != nil {
+		return "FUNCTION KILL"
+	}
+	return "SCRIPT KILL"
+}
+
+func (l *longScript) busyReply() string {
+	return "BUSY Redis is busy running a script. You can only call " + l.killCommand() + " or SHUTDOWN NOSAVE."
+}
+
+func (s *Server) initScripting(table *command.Table) {
+	s.scripting.specs, s.scripting.threshold = scriptSpecs(table), s.cfg.Var("busy-reply-threshold")
+	s.scripting.busy.Store(new(make(chan struct{})))
+}
+
+// Poll implements script.Host.
+func (r *scriptRun) Poll() error {
+	w := r.w
+	now := w.tick()
+	if r.long == nil {
+		if now-r.began > longCommand {
+			w.becomeLong()
+		} else if now-w.unit.began > longCommand { // a transaction of many short scripts
+			w.leaveLoop()
+		}
+		return nil
+	}
+	if r.long.state.Load() == scriptKilled {
+		return errScriptKilled
+	}
+	select {
+	case <-w.s.life.stopping:
+		w.unit.abandoned = true
+		w.s.markBusy(r.long) // for good: nobody may see half of the script
+		return errStopping
+	default:
+	}
+	w.x.Yield()
+	return nil
+}
+
+// leaveLoop lets the unit run or wait without stalling an event loop or the global lock.
+func (w *worker) leaveLoop() {
+	if w.l != nil {
+		w.x.Pin()
+		w.l.handOff(w.unit.c, w.unit.args)
+	}
+}
+
+// becomeLong is leaveLoop, and makes the running script subject to BUSY and SCRIPT KILL.
+func (w *worker) becomeLong() {
+	defer w.leaveLoop() // last: the loop's next command may be SCRIPT KILL
+	r, s, t := &w.script, w.s, &w.s.scripting
+	if !r.running() || r.long != nil {
+		return
+	}
+	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.applies}
+	if r.long = l; r.wrote {
+		l.state.Store(scriptUnkillable)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.long = append(t.long, l)
+	if ms := t.threshold.Load(); ms > 0 {
+		l.timer = time.AfterFunc(time.Duration(min(ms, maxPause))*time.Millisecond-time.Duration(w.last-r.began), func() { s.markBusy(l) })
+	}
+}
+
+// markBusy makes the node answer BUSY until the script ends, also to waiting clients.
+func (s *Server) markBusy(l *longScript) {
+	t := &s.scripting
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if l.busy || !slices.Contains(t.long, l) {
+		return
+	}
+	l.busy = true
+	s.log.Warning("Slow script detected: still in execution after %d milliseconds. You can try killing the script using the %s command. Script name is: %s.",
+		time.Duration(s.sinceStart()-l.began).Milliseconds(), l.killCommand(), l.program.Name)
+	if s.scriptBusy() {
+		return
+	}
+	t.busyReply.Store(new(l.busyReply()))
+	s.deny(denyBusy, true)
+	close(*t.busy.Load())
+	for _, loop := range s.loops {
+		loop.post(letter{kind: letterCall, call: func() {
+			loop.each(func(c *conn) {
+				if c.parked == parkSlot {
+					loop.post(letter{kind: letterResume, c: c})
+				}
+			})
+		}})
+	}
+}
+
+func (s *Server) endLongScript(l *longScript) {
+	s.scripting.mu.Lock()
+	defer s.scripting.mu.Unlock()
+	s.endLongScriptLocked(l)
+}
+
+func (s *Server) endLongScriptLocked(l *longScript) {
+	t := &s.scripting
+	if l.timer != nil {
+		l.timer.Stop()
+	}
+	t.long = slices.DeleteFunc(t.long, func(o *longScript) bool { return o == l })
+	if i := slices.IndexFunc(t.long, func(o *longScript) bool { return o.busy }); i >= 0 {
+		t.busyReply.Store(new(t.long[i].busyReply()))
+	} else if s.scriptBusy() && !ended(s.life.stopping) {
+		t.busy.Store(new(make(chan struct{})))
+		s.deny(denyBusy, false)
+	}
+}
+
+// scriptBusy reports whether a script has exceeded busy-reply-threshold.
+func (s *Server) scriptBusy() bool { return denial(s.denials.Load())&denyBusy != 0 }
+
+// busySignal is closed when the command must stop waiting and get BUSY.
+func (w *worker) busySignal(spec *command.Spec) <-chan struct{} {
+	if w.applies || spec.Is(command.AllowBusy) {
+		return nil
+	}
+	return *w.s.scripting.busy.Load()
+}
+
+func (w *worker) rejectBusy(c *conn, spec *command.Spec) verdict {
+	w.reject(c, spec, *w.s.scripting.busyReply.Load())
+	return finished
+}
+
+// answerBusy handles a command while a script is busy, before it waits for any lock. It
+// reports false for a command that runs as usual.
+func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
+	switch {
+	case spec.Name == "shutdown":
+		flags, abort, ok := parseShutdown(args[1:])
+		if abort || !ok {
+			return false
+		}
+		if flags.NoSave {
+			w.s.shutDownDuringScript()
+			c.Flags |= command.ClientCloseAfterReply
+			return true
+		}
+	case w.busySignal(spec) == nil:
+		return false
+	}
+	w.rejectBusy(c, spec)
+	return true
+}
+
+// shutDownDuringScript is SHUTDOWN NOSAVE without the global lock, which the script blocks.
+func (s *Server) shutDownDuringScript() {
+	s.log.Warning("User requested shutdown while a script is busy. Its writes are discarded.")
+	go s.Close()
+}
+
+// handleScriptKill is SCRIPT KILL and FUNCTION KILL. It kills the busy scripts, or the
+// oldest one if none is busy yet.
+func (s *Server) handleScriptKill(x *command.Ctx) {
+	t := &s.scripting
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	problem, killed := "NOTBUSY No scripts in execution right now.", false
+	for i, l := range slices.Clone(t.long) {
+		switch wrongKind := (l.program.Library != nil) != (rootName(x.Spec) == "function"); {
+		case i > 0 && !l.busy:
+		case l.fromPrimary:
+			problem = "UNKILLABLE The busy script was sent by a master instance in the context of replication and cannot be killed."
+		case wrongKind && l.state.Load() == scriptKillable:
+			problem = l.busyReply()
+		case !l.state.CompareAndSwap(scriptKillable, scriptKilled):
+			problem = "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command."
+		default:
+			s.log.Notice("Lua script killed by user with SCRIPT KILL.")
+			s.endLongScriptLocked(l)
+			killed = true
+		}
+	}
+	if !killed {
+		x.W.Error(problem)
+		return
+	}
+	x.W.OK()
+}
+
+// handleFunctionStats is FUNCTION STATS. It shows the oldest running function.
+func (s *Server) handleFunctionStats(x *command.Ctx) {
+	t, out := &s.scripting, x.W
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i := slices.IndexFunc(t.long, func(l *longScript) bool { return l.program.Library != nil })
+	if i < 0 && s.scriptBusy() {
+		out.Error(*t.busyReply.Load())
+		return
+	}
+	out.Map(2)
+	out.BulkString("running_script")
+	if i < 0 {
+		out.Null()
+	} else {
+		l := t.long[i]
+		out.Map(3)
+		out.BulkString("name")
+		out.BulkString(l.program.Name)
+		out.BulkString("command")
+		out.Array(len(l.args))
+		for _, arg := range l.args {
+			out.Bulk(arg)
+		}
+		out.BulkString("duration_ms")
+		out.Int(time.Duration(s.sinceStart() - l.began).Milliseconds())
+	}
+	libraries, functions := s.functionCounts()
+	out.BulkString("engines")
+	out.Map(1)
+	out.BulkString("LUA")
+	out.Map(2)
+	out.BulkString("libraries_count")
+	out.Int(int64(libraries))
+	out.BulkString("functions_count")
+	out.Int(int64(functions))
+}

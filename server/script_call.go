@@ -1,0 +1,210 @@
+package server
+
+import (
+	"errors"
+
+	"clusternode/command"
+	"clusternode/internal/script"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// scriptRun is the script that a worker runs. It implements script.Host.
+type scriptRun struct {
+	w       *worker
+	program *script.Program // nil: no script runs
+	args    [][]byte        // of EVAL or FCALL
+	keys    []command.Key   // the declared ones
+	began   int64
+	long    *longScript // nil until it has run for a millisecond, or has to wait
+
+	slot    slots.Slot // of its declared keys, or else of the first key that it used
+	hasSlot bool
+
+	readOnly     bool
+	wrote        bool // it has called a write command
+	hasEffects   bool // it has called a command that must not be repeated
+	unreplicated bool // redis.set_repl(redis.REPL_NONE)
+	lastError    string
+}
+
+func (r *scriptRun) running() bool { return r.program != nil }
+
+// restartable reports whether running the unit again would go unnoticed. A function may
+// have changed its library's variables.
+func (r *scriptRun) restartable() bool {
+	return r.running() && r.program == r.w.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.applies
+}
+
+// Call implements script.Host.
+func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
+	if err := r.Poll(); err != nil {
+		return nil, err
+	}
+	out := &r.w.w
+	mark, clientProto := len(out.Buf), out.Proto
+	out.Proto = proto
+	abort = r.call(args)
+	reply, r.lastError = out.Buf[mark:], out.LastError
+	out.Buf, out.Proto, out.LastError = out.Buf[:mark], clientProto, ""
+	return reply, abort
+}
+
+// call checks and runs one command, and appends its reply to the worker's buffer.
+func (r *scriptRun) call(args [][]byte) (abort error) {
+	w, c := r.w, r.w.unit.c
+	spec := r.resolve(args)
+	if r.reject(spec, r.refusal(spec, args)) {
+		return nil
+	}
+	if !w.cx.Bind(spec, args, c.DB) {
+		w.cx.Keys = w.cx.Keys[:0] // the handler reports what is wrong
+	}
+	if r.reject(spec, r.checkSlot()) {
+		return nil
+	}
+	if err := w.acquireFor(spec); err != nil {
+		w.unit.restart = r.restartable()
+		return err
+	}
+	if r.reject(spec, r.route(spec)) {
+		return nil
+	}
+	if r.long == nil && w.isLong(c, spec) {
+		w.becomeLong()
+	}
+	if spec.Is(command.Write) && !r.wrote {
+		if r.long != nil && !r.long.state.CompareAndSwap(scriptKillable, scriptUnkillable) {
+			return errScriptKilled
+		}
+		r.wrote = true
+	}
+	r.hasEffects = r.hasEffects || spec.Is(command.Write|command.MayReplicate|command.Admin)
+	w.callInUnit(c, spec)
+	return nil
+}
+
+// resolve returns nil for an unknown command or subcommand.
+func (r *scriptRun) resolve(args [][]byte) *command.Spec {
+	spec, sub := r.w.s.env.Table.Resolve(args)
+	if spec != nil && !sub && len(spec.Subs) > 0 && len(args) > 1 {
+		return nil
+	}
+	return spec
+}
+
+// reject replies with an error, if there is one, and reports whether it did.
+func (r *scriptRun) reject(spec *command.Spec, text string) bool {
+	if text == "" {
+		return false
+	}
+	if spec != nil {
+		r.w.perCmd[spec.ID()].rejected++
+	}
+	r.w.w.Error(text)
+	r.w.countError(text)
+	return true
+}
+
+// refusal returns the error for a command that the script may not call, or "".
+func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
+	w := r.w
+	denied := denial(w.s.denials.Load())
+	switch {
+	case spec == nil:
+		return "ERR Unknown Redis command called from script"
+	case !spec.ArityOK(len(args)):
+		return "ERR Wrong number of args calling Redis command from script"
+	case spec.Is(command.NoScript):
+		return "ERR This Redis command is not allowed from script"
+	case r.readOnly && spec.Is(command.Write|command.MayReplicate):
+		return "ERR Write commands are not allowed from read-only scripts."
+	case r.wrote || w.applies: // stopping a script after a write would break its atomicity
+		return ""
+	case denied&denyStale != 0 && !spec.Is(command.Stale):
+		return "ERR Can not execute the command on a stale replica"
+	}
+	if denied != 0 && spec.Is(command.Write) {
+		if text := w.deniesWrites(w.unit.c, spec, denied); text != "" {
+			return text
+		}
+	}
+	if w.oom && spec.Is(command.DenyOOM) && r.program.Flags&script.Declared == 0 {
+		return resp.ErrOOM
+	}
+	return ""
+}
+
+const errNonLocalKey = "ERR Script attempted to access a non local key in a cluster node"
+
+// routed reports whether the bound command is subject to the cluster's rules.
+func (r *scriptRun) routed() bool { return r.w.s.bus != nil && !r.w.applies && len(r.w.cx.Keys) > 0 }
+
+// checkSlot refuses keys outside the slots that the script may use, before they are locked.
+func (r *scriptRun) checkSlot() string {
+	if !r.routed() {
+		return ""
+	}
+	keys := r.w.cx.Keys
+	for i := range keys {
+		if keys[i].Slot != keys[0].Slot {
+			return errNonLocalKey
+		}
+	}
+	if !r.hasSlot {
+		r.slot, r.hasSlot = keys[0].Slot, true
+	}
+	if keys[0].Slot == r.slot || r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) != script.Declared {
+		return ""
+	}
+	request := slots.Request{Slot: keys[0].Slot, ReadOnly: r.w.unit.c.Has(command.ClientReadOnly)}
+	if v, _ := r.w.routed.Route(request, func() (existing, missing int) { return 1, 0 }); v != slots.Serve {
+		return errNonLocalKey
+	}
+	return "ERR Script attempted to access keys that do not hash to the same slot"
+}
+
+// route returns the error for keys that this node does not serve, or "". The declared slot
+// is judged as it was at the start, so that a cluster event cannot cut a script in half.
+func (r *scriptRun) route(spec *command.Spec) string {
+	if !r.routed() {
+		return ""
+	}
+	w, table := r.w, r.w.routed
+	if slot := w.cx.Keys[0].Slot; len(r.keys) == 0 || slot != r.slot {
+		if moving := w.s.slotMoves.holds.all.Load(); moving != nil && moving.Has(slot) {
+			return errNonLocalKey
+		}
+		table = w.s.table.Load()
+	}
+	switch w.route(w.unit.c, spec, table) {
+	case "":
+		return ""
+	case resp.ErrDownReadOnly:
+		return "ERR Script attempted to execute a write command while the cluster is down and readonly"
+	case resp.ErrDownState:
+		return "ERR Script attempted to execute a command while the cluster is down"
+	}
+	return errNonLocalKey
+}
+
+// Log implements script.Host.
+func (r *scriptRun) Log(level int, message string) { r.w.s.logFromLua(level, message) }
+
+// SetRepl implements script.Host.
+func (r *scriptRun) SetRepl(mask int) error {
+	const none, all = 0, 3
+	if mask != none && mask != all {
+		return errors.New("ERR Only REPL_ALL and REPL_NONE are supported, because the AOF and replicas share one stream")
+	}
+	r.unreplicated = mask == none
+	return nil
+}
+
+// CheckCommand implements script.Host. The default user may run every command.
+func (r *scriptRun) CheckCommand(args [][]byte) error {
+	if r.resolve(args) == nil {
+		return errors.New("ERR Invalid command passed to redis.acl_check_cmd()")
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package server
+
+import (
+	"errors"
+	"strings"
+
+	"clusternode/command"
+	"clusternode/internal/script"
+	"clusternode/resp"
+)
+
+var (
+	errNoScript   = wording("NOSCRIPT No matching script. Please use EVAL.")
+	errNoFunction = errors.New("ERR Function not found")
+)
+
+// scriptHandlers are the commands that run scripts or concern running ones.
+func (s *Server) scriptHandlers() map[string]command.Handler {
+	return map[string]command.Handler{
+		"eval": s.handleEval, "eval_ro": s.handleEval,
+		"evalsha": s.handleEval, "evalsha_ro": s.handleEval,
+		"fcall": s.handleEval, "fcall_ro": s.handleEval,
+		"script|kill": s.handleScriptKill, "function|kill": s.handleScriptKill,
+		"function|stats": s.handleFunctionStats,
+	}
+}
+
+func sendsBody(spec *command.Spec) bool     { return spec.Name == "eval" || spec.Name == "eval_ro" }
+func callsFunction(spec *command.Spec) bool { return spec.Name == "fcall" || spec.Name == "fcall_ro" }
+
+// findProgram resolves the first argument of a script command.
+func (s *Server) findProgram(spec *command.Spec, arg []byte) (*script.Program, error) {
+	switch {
+	case sendsBody(spec):
+		if p := s.scripts.ByBody(arg); p != nil {
+			return p, nil
+		}
+		return s.scripts.Load(arg, false)
+	case callsFunction(spec):
+		if p := s.findFunction(arg); p != nil {
+			return p, nil
+		}
+		return nil, errNoFunction
+	}
+	if p := s.scripts.BySHA(arg); p != nil {
+		return p, nil
+	}
+	return nil, errNoScript
+}
+
+// handleEval is EVAL, EVALSHA, FCALL and their _RO forms.
+func (s *Server) handleEval(x *command.Ctx) {
+	w, c := workerOf(x), connOf(x)
+	if s.obs.monitors.any() { // before the commands that the script calls
+		w.feedMonitors(c, x.Spec, x.Args)
+	}
+	p, numKeys, problem := w.parseEval(x.Spec, x.Args)
+	if problem == "" {
+		problem = w.refuseScript(x.Spec, p)
+	}
+	if problem != "" {
+		x.W.Error(problem)
+		return
+	}
+	if p.Library != nil { // held already, unless this transaction has loaded the library
+		if err := w.acquire(s.libraryLock(p.Library)); err != nil {
+			x.W.Error(err.Error())
+			return
+		}
+	}
+	w.runScript(c, p, numKeys)
+}
+
+// parseEval finds the program and the number of keys. Errors come in Redis' order.
+func (w *worker) parseEval(spec *command.Spec, args [][]byte) (p *script.Program, numKeys int, problem string) {
+	const shaLength = 40
+	var err error
+	if p = w.unit.program; p == nil {
+		p, err = w.s.findProgram(spec, args[1])
+	}
+	switch n, ok := resp.ParseInt(args[2]); {
+	case err == errNoFunction || err == errNoScript && len(args[1]) != shaLength:
+		return nil, 0, err.Error()
+	case !ok && callsFunction(spec):
+		return nil, 0, "ERR Bad number of keys provided"
+	case !ok:
+		return nil, 0, resp.ErrNotInteger
+	case n > int64(len(args)-3):
+		return nil, 0, "ERR Number of keys can't be greater than number of args"
+	case n < 0:
+		return nil, 0, "ERR Number of keys can't be negative"
+	case err != nil:
+		return nil, 0, err.Error()
+	default:
+		return p, int(n), ""
+	}
+}
+
+// refuseScript returns the error for a script that may not start, or "". The checks of
+// the command have covered some of this, unless the script was unknown when it was queued.
+func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
+	denied := denial(w.s.denials.Load())
+	switch {
+	case w.applies:
+		return ""
+	case p.Flags&script.NoCluster != 0 && w.s.bus != nil:
+		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
+	case denied&denyStale != 0 && p.Flags&script.AllowStale == 0:
+		return resp.ErrMasterDown
+	case p.Flags&script.Declared == 0 || p.Flags&script.NoWrites != 0:
+		return ""
+	case denied&denyWrites != 0:
+		return "READONLY Can not run script with write flag on readonly replica"
+	case spec.Is(command.ReadOnly):
+		return "ERR Can not execute a script with write flag using *_ro command."
+	case w.oom && p.Flags&script.AllowOOM == 0:
+		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
+	}
+	return ""
+}
+
+// runScript runs the script of the bound command. The commands that it calls run as the
+// client's own, as if in EXEC: they do not block, and their effects form one unit.
+func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
+	x, r := &w.cx, &w.script
+	spec, args, db, flags, mark := x.Spec, x.Args, c.DB, c.Flags, len(w.w.Buf)
+	*r = scriptRun{
+		w: w, program: p, args: args, began: w.last, keys: append(r.keys[:0], x.Keys...),
+		readOnly: spec.Is(command.ReadOnly) || p.Flags&script.NoWrites != 0,
+	}
+	if len(x.Keys) > 0 {
+		r.slot, r.hasSlot = x.Keys[0].Slot, true
+	}
+	c.Flags |= command.ClientInExec
+
+	p.Run(r, args[3:3+numKeys], args[3+numKeys:], &w.w)
+
+	c.DB, c.Flags = db, flags
+	x.Spec, x.Args, x.Keys = spec, args, append(x.Keys[:0], r.keys...)
+	if slow := r.long != nil; slow != p.Slow.Load() {
+		p.Slow.Store(slow)
+	}
+	if r.long != nil {
+		w.s.endLongScript(r.long)
+	}
+	switch {
+	case w.unit.abandoned:
+		x.Effects, x.Ready = command.Effects{}, nil
+		c.Flags |= command.ClientCloseAfterReply
+		fallthrough
+	case w.unit.restart:
+		w.w.Buf, w.w.LastError = w.w.Buf[:mark], ""
+	case r.lastError != "" && strings.HasPrefix(w.w.LastError, r.lastError+" script: "):
+		w.perCmd[spec.ID()].failed++
+		w.w.LastError = "" // errorstats has counted it for the command that failed
+	}
+	x.PropagateNothing() // only the commands that it called are replicated
+	clear(r.keys)
+	*r = scriptRun{keys: r.keys}
+}

@@ -1,0 +1,175 @@
+package server
+
+import (
+	"slices"
+
+	"clusternode/command"
+	"clusternode/internal/script"
+	"clusternode/keyspace"
+	"clusternode/slots"
+)
+
+// A script unit is one EVAL or FCALL, or an EXEC that contains some. It starts with the
+// slots of its declared keys, locks more on demand (script_locks.go), and holds them all
+// until its effects are in the replication stream. That makes it atomic.
+
+const (
+	// crossSlotLock serializes the scripts that are expected to lock slots on demand, so
+	// that they cannot deadlock each other. Outside cluster mode these are all scripts.
+	crossSlotLock = slots.Slot(slots.Count)
+	// inlineCompileLimit is the longest script that an event loop compiles, in bytes.
+	inlineCompileLimit = 4 << 10
+)
+
+// libraryLock serializes the functions of a library, which share its Lua state.
+func (s *Server) libraryLock(l *script.Library) slots.Slot {
+	return crossSlotLock + 1 + slots.Slot(int(slots.Of([]byte(l.Name)))%(keyspace.ExtraLocks-1))
+}
+
+// scriptUnit is the state of the unit that a worker runs.
+type scriptUnit struct {
+	c       *conn // nil: there is none
+	args    [][]byte
+	program *script.Program // resolved before locking; nil in EXEC
+	began   int64
+
+	allSlots  bool // it holds every slot
+	usedGate  bool
+	restart   bool // it lost a deadlock before it had any effect
+	abandoned bool // the node is shutting down, and the effects are discarded
+}
+
+// runsScript reports whether a command is EVAL, EVALSHA, FCALL or one of their _RO forms.
+func runsScript(spec *command.Spec) bool {
+	return spec.Cats&command.CatScripting != 0 && spec.Is(command.NoMandatoryKeys)
+}
+
+// placeScripts is place for a script unit.
+func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
+	for {
+		if w.l == nil && !w.x.PinAfterGate(w.busySignal(spec)) {
+			return w.rejectBusy(c, spec)
+		}
+		v := w.runUnit(c, spec, args)
+		w.x.Unpin()
+		restart := w.unit.restart
+		w.unit = scriptUnit{}
+		if v == tooLong {
+			w.offload(c, args)
+			return finished
+		}
+		if w.serveDeferred(c); !restart {
+			return v
+		}
+		w.cx.C = &c.Client
+		w.cx.Bind(spec, args, c.DB)
+	}
+}
+
+// runUnit locks, runs and unlocks a unit.
+func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
+	program, long := w.planUnit(c, spec, args)
+	if w.l != nil && (long || w.s.ks.GateWanted()) {
+		return tooLong
+	}
+	spec = w.s.scripting.specFor(spec, program)
+	if v, locked := w.lockFor(c, spec); !locked {
+		return v
+	}
+	w.unit = scriptUnit{c: c, args: args, program: program, began: w.last}
+	w.locks.begin(w.slots)
+	v := w.checked(c, spec)
+	if w.unit.usedGate && !w.unit.abandoned {
+		w.stopWorldInUnit(w.saveIfFlushed)
+	}
+	w.appendEffects()
+	w.locks.release(w.s.ks)
+	return v
+}
+
+// planUnit lists the unit's first locks in w.slots, and predicts whether it is long.
+func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *script.Program, long bool) {
+	w.collectSlots(c, spec)
+	crosses := w.s.bus == nil || w.applies || len(w.slots) == 0
+	plan := func(spec *command.Spec, args [][]byte) *script.Program {
+		if w.compilesSlowly(spec, args) {
+			long = true
+			return nil
+		}
+		p, _ := w.s.findProgram(spec, args[1]) // the handler reports errors
+		if p != nil {
+			long = long || p.Slow.Load()
+			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
+			if p.Library != nil {
+				w.slots = append(w.slots, w.s.libraryLock(p.Library))
+			}
+		}
+		return p
+	}
+	if spec != w.s.execSpec {
+		program = plan(spec, args)
+	} else {
+		long = c.queuedNeedsGate(w.cx.Env)
+		crosses = crosses || long
+		for _, q := range c.multi {
+			if runsScript(q.spec) {
+				plan(q.spec, q.args)
+			}
+		}
+	}
+	if crosses {
+		w.slots = append(w.slots, crossSlotLock)
+	}
+	slices.Sort(w.slots)
+	w.slots = slices.Compact(w.slots)
+	return program, long
+}
+
+// compilesSlowly reports whether the command brings a script that is too long to be
+// compiled on the worker's event loop.
+func (w *worker) compilesSlowly(spec *command.Spec, args [][]byte) bool {
+	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && w.s.scripts.ByBody(args[1]) == nil
+}
+
+// scriptSpecKey selects a script command's variant for a script with declared flags.
+type scriptSpecKey struct {
+	id    int
+	flags command.Flags
+}
+
+// scriptSpecs makes those variants. With them, the checks of all commands (read-only
+// replica, OOM, CLIENT PAUSE, routing) apply to a script according to its own flags.
+func scriptSpecs(t *command.Table) map[scriptSpecKey]*command.Spec {
+	variants := make(map[scriptSpecKey]*command.Spec)
+	for _, spec := range t.Specs() {
+		if !runsScript(spec) {
+			continue
+		}
+		for _, access := range []command.Flags{0, command.Write, command.Write | command.DenyOOM} {
+			for _, flags := range []command.Flags{access, access | command.Stale} {
+				variant := *spec
+				variant.Flags = spec.Flags&^(command.Stale|command.MayReplicate) | flags
+				variants[scriptSpecKey{spec.ID(), flags}] = &variant
+			}
+		}
+	}
+	return variants
+}
+
+// specFor returns the variant of a script command for p, which may be nil.
+func (t *scripting) specFor(spec *command.Spec, p *script.Program) *command.Spec {
+	if p == nil || p.Flags&script.Declared == 0 {
+		return spec
+	}
+	var flags command.Flags
+	if p.Flags&script.NoWrites == 0 {
+		flags |= command.Write
+	}
+	if p.Flags&(script.NoWrites|script.AllowOOM) == 0 {
+		flags |= command.DenyOOM
+	}
+	if p.Flags&script.AllowStale != 0 {
+		flags |= command.Stale
+	}
+	return t.specs[scriptSpecKey{spec.ID(), flags}]
+}
