@@ -125,6 +125,9 @@ func (v *vm) callCommand(L *lua.LState) (result lua.LValue, failed bool) {
 	reply, abort := v.host.Call(command, v.proto)
 	v.inHost = false
 	v.stopOn(abort)
+	if currentFrame(L).NRet == 0 && reply[0] != '-' {
+		return lua.LNil, false // the script discards the result
+	}
 	r := replyReader{v, reply}
 	return r.value(), reply[0] == '-'
 }

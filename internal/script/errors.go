@@ -115,11 +115,12 @@ func (t *thread) recovered(message string) lua.LValue {
 	return lua.LString(f.where() + "internal error in the Lua interpreter: " + message)
 }
 
-// closeUpvalues keeps surviving closures from retaining the stack of a failed
+// closeUpvalues detaches surviving closures from the stack of a failed
 // thread. gopher-lua does that only as part of raising an error.
 func closeUpvalues(L *lua.LState) {
 	L.Panic = func(*lua.LState) {}
 	raise(L, "")
+	L.Panic = onError
 }
 
 // translate replaces gopher-lua's message for a failed instruction with Lua's.

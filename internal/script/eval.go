@@ -48,6 +48,8 @@ func newEvalVM() *evalVM {
 
 func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) {
 	v := evalPool.Get().(*evalVM)
+	v.memory.release()
+	v.smallStrings = smallStringsPerCall
 	v.chunk.Proto = c.proto
 	v.fill(&v.keys.table, keys)
 	v.fill(&v.args.table, args)
@@ -55,7 +57,6 @@ func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) 
 	v.keys.reset()
 	v.args.reset()
 	v.codecs.Reset()
-	v.memory.release()
 	evalPool.Put(v)
 }
 
@@ -69,6 +70,9 @@ func (t *reusableTable) init(L *lua.LState) {
 
 func (t *reusableTable) reset() {
 	array := tableFields(&t.empty).array
-	clear(array[:cap(array)])
+	array = array[:cap(array)]
+	for i := 0; i < len(array) && array[i] != nil; i++ {
+		array[i] = nil
+	}
 	t.table = t.empty
 }

@@ -24,19 +24,19 @@ func (r *replyReader) value() lua.LValue {
 	r.rest = r.rest[end+2:]
 	switch kind {
 	case ':':
-		return lua.LNumber(parseInteger(line))
+		return r.newNumber(float64(parseInteger(line)))
 	case '$':
 		if line[0] == '-' {
 			return lua.LFalse
 		}
-		return newString(r.payload(line))
+		return r.newString(r.payload(line))
 	case '*':
 		if line[0] == '-' {
 			return lua.LFalse
 		}
 		return r.array(int(parseInteger(line)))
 	case '+':
-		return r.tableWith("ok", newString(line))
+		return r.tableWith("ok", r.newString(line))
 	case '-':
 		t := r.tableWith("ignore_error_stats_update", lua.LTrue)
 		t.RawSetString("err", r.errorTable(string(line)).RawGetString("err"))
@@ -49,11 +49,11 @@ func (r *replyReader) value() lua.LValue {
 		f, _ := lualib.ParseNumber(string(line))
 		return r.tableWith("double", lua.LNumber(f))
 	case '(':
-		return r.tableWith("big_number", newString(line))
+		return r.tableWith("big_number", r.newString(line))
 	case '=':
 		format, text, _ := bytes.Cut(r.payload(line), []byte(":"))
-		t := r.tableWith("string", newString(text))
-		t.RawSetString("format", newString(format))
+		t := r.tableWith("string", r.newString(text))
+		t.RawSetString("format", r.newString(format))
 		return r.tableWith("verbatim_string", t)
 	case '%':
 		return r.tableWith("map", r.entries(int(parseInteger(line)), true))

@@ -9,7 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// Error messages and the memory limit need private fields of gopher-lua. This
+// Error handling and the memory limit need private fields of gopher-lua. This
 // file holds all access to them. TestInternalLayouts fails if an upgrade of the
 // module changes one.
 
@@ -43,7 +43,11 @@ type registerFile struct {
 	top   int
 }
 
-var frameField, registersField = stateField("currentFrame"), stateField("reg")
+var (
+	frameField     = stateField("currentFrame")
+	registersField = stateField("reg")
+	callStackField = stateField("stack")
+)
 
 func stateField(name string) reflect.StructField {
 	field, ok := reflect.TypeFor[lua.LState]().FieldByName(name)
@@ -56,6 +60,13 @@ func stateField(name string) reflect.StructField {
 // currentFrame returns the innermost frame of L, or nil.
 func currentFrame(L *lua.LState) *frame {
 	return *(**frame)(unsafe.Add(unsafe.Pointer(L), frameField.Offset))
+}
+
+// unwind drops the frames that an error has left on L.
+func unwind(L *lua.LState) {
+	stack := reflect.NewAt(callStackField.Type, unsafe.Add(unsafe.Pointer(L), callStackField.Offset))
+	stack.Elem().Interface().(interface{ SetSp(int) }).SetSp(0)
+	*(**frame)(unsafe.Add(unsafe.Pointer(L), frameField.Offset)) = nil
 }
 
 func registers(L *lua.LState) *registerFile {

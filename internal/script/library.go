@@ -145,7 +145,7 @@ func (h loadHost) Log(level int, message string) {
 type registrar struct {
 	*vm
 	library *Library        // nil once it is loaded
-	names   map[string]bool // in lower case, because FCALL ignores case
+	names   map[string]bool // case-sensitive as in Redis, although FCALL is not
 }
 
 func (r *registrar) require(ok bool, message string) {
@@ -173,9 +173,8 @@ func (r *registrar) register(L *lua.LState) int {
 	if !validName(p.Name) {
 		r.raiseOn(errInvalidName)
 	}
-	folded := strings.ToLower(p.Name)
-	r.require(!r.names[folded], "Function already exists in the library")
-	r.names[folded] = true
+	r.require(!r.names[p.Name], "Function already exists in the library")
+	r.names[p.Name] = true
 	p.code = functionCode{r.vm, callback}
 	r.callbacks = append(r.callbacks, callback)
 	r.library.Functions = append(r.library.Functions, p)

@@ -28,6 +28,9 @@ func (v *vm) step() { v.current.Done() }
 
 // endInterval runs when the instruction countdown reaches zero.
 func (v *vm) endInterval() {
+	if slotSize*len(registers(v.current.LState).array) >= largeAllocation/4 {
+		v.interval = shortPollInterval // one instruction can copy the stack with "..."
+	}
 	v.countdown = v.interval
 	v.memory.pending = 0
 	v.poll()

@@ -22,15 +22,16 @@ func maxAllocation() int { return memoryLimit/2 + memoryLimit/1024 }
 
 // Approximate sizes of gopher-lua's objects in bytes.
 const (
-	slotSize      = 16 // an interface value
-	valueSize     = 32 // a slot and the string header that it points to
-	tableSize     = 96
-	hashSize      = 500 // the two smallest maps
-	hashEntrySize = 100
-	closureSize   = 64
-	frameSize     = 80
-	threadSize    = 28 << 10
-	idleVMSize    = 128 << 10
+	slotSize        = 16 // an interface value
+	valueSize       = 32 // a slot and the string header that it points to
+	tableSize       = 96
+	hashSize        = 500 // the two smallest maps
+	hashEntrySize   = 100
+	closureSize     = 64
+	numberBlockSize = 256 // numbers are allocated, and retained, 32 at a time
+	frameSize       = 80
+	threadSize      = 28 << 10
+	idleVMSize      = 128 << 10
 )
 
 // memoryAccount decides when to measure a vm. gopher-lua does not report its
@@ -48,7 +49,8 @@ type memoryAccount struct {
 	sampledAt    time.Time
 	processTotal uint64
 
-	measured atomic.Int64 // the latest result; other goroutines read it
+	bloated  []*lua.LTable // see compact
+	measured atomic.Int64  // the latest result; other goroutines read it
 }
 
 // release records that the vm holds no data of a script.
@@ -104,13 +106,14 @@ func (v *vm) enforceMemoryLimit(extra int) {
 		m.headroom = 0 // a library keeps its data
 		v.stopOn(fmt.Errorf("ERR Script exceeded the memory limit of %d MB", memoryLimit>>20))
 	}
-	// The minimum keeps a script near the limit from being measured constantly.
-	m.headroom = max(memoryLimit-used, memoryLimit/4)
+	// Little data is cheap to measure, but a script near the limit must not be
+	// measured constantly.
+	m.headroom = min(memoryLimit/16+16*used, max(memoryLimit-used, memoryLimit/4))
 }
 
 // measure estimates the bytes that the script can reach.
 func (v *vm) measure() int {
-	w := heapWalk{seen: map[unsafe.Pointer]struct{}{}, strings: map[*byte]int{}}
+	w := heapWalk{seen: map[unsafe.Pointer]struct{}{}, strings: map[*byte]int{}, numberBlocks: map[uintptr]struct{}{}}
 	w.add(v.env)
 	w.add(v.callbacks...)
 	for t := v.current; t != nil; t = t.caller {
@@ -124,16 +127,39 @@ func (v *vm) measure() int {
 		w.queue = w.queue[:len(w.queue)-1]
 		w.visit(object)
 	}
+	w.bytes += numberBlockSize * len(w.numberBlocks)
 	v.memory.measured.Store(int64(w.bytes))
+	if !w.coroutines { // one of them might be suspended in a traversal
+		v.memory.bloated = w.bloated
+	}
 	return w.bytes
+}
+
+// compact rebuilds the tables that consist mostly of deleted keys. gopher-lua
+// never frees those, so the tables of a library would grow forever. It must run
+// between calls, because a traversal may continue from a deleted key.
+func (v *vm) compact() {
+	for _, t := range v.memory.bloated {
+		fresh := v.newTable()
+		fresh.Metatable = t.Metatable
+		for key, value := t.Next(lua.LNil); key != lua.LNil; key, value = t.Next(key) {
+			fresh.RawSet(key, value)
+		}
+		*t = *fresh
+	}
+	v.memory.bloated = nil
 }
 
 // heapWalk adds up the sizes of Lua values.
 type heapWalk struct {
-	bytes   int
-	queue   []lua.LValue
-	seen    map[unsafe.Pointer]struct{}
-	strings map[*byte]int // the length counted for each long string
+	bytes        int
+	queue        []lua.LValue
+	seen         map[unsafe.Pointer]struct{}
+	strings      map[*byte]int // the length counted for each long string
+	numberBlocks map[uintptr]struct{}
+
+	bloated    []*lua.LTable
+	coroutines bool
 }
 
 func (w *heapWalk) firstVisit(p unsafe.Pointer) bool {
@@ -143,13 +169,13 @@ func (w *heapWalk) firstVisit(p unsafe.Pointer) bool {
 }
 
 func (w *heapWalk) add(values ...lua.LValue) {
-	for _, value := range values {
+	for i, value := range values {
 		var object unsafe.Pointer
 		switch value := value.(type) {
 		case lua.LString:
 			w.addString(string(value))
 		case lua.LNumber:
-			w.bytes += slotSize
+			w.numberBlocks[uintptr(dataPointer(values[i]))/numberBlockSize] = struct{}{}
 		case *lua.LTable:
 			object = unsafe.Pointer(value)
 		case *lua.LFunction:
@@ -182,6 +208,9 @@ func (w *heapWalk) visit(object lua.LValue) {
 		if t.k2i != nil {
 			w.bytes += hashSize
 		}
+		if len(t.keys) > 64+2*(len(t.dict)+len(t.strdict)) {
+			w.bloated = append(w.bloated, object)
+		}
 		w.add(t.Metatable)
 		w.add(t.array...)
 		w.add(t.keys...)
@@ -208,6 +237,7 @@ func (w *heapWalk) visit(object lua.LValue) {
 			w.bytes += frameSize * f.Idx
 		}
 		if co := threadOf(object).coroutine; co != nil {
+			w.coroutines = w.coroutines || !co.dead
 			w.add(co.body)
 			w.add(co.transfer...)
 		}

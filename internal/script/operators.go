@@ -2,7 +2,7 @@ package script
 
 import (
 	"math"
-	"strings"
+	"unsafe"
 
 	"clusternode/internal/script/luacompile"
 	"clusternode/internal/script/lualib"
@@ -34,6 +34,8 @@ var stringArithmetic = map[string]func(a, b float64) float64{
 
 func builtin(f lua.LGFunction) *lua.LFunction { return &lua.LFunction{IsG: true, GFunction: f} }
 
+func pushNumber(L *lua.LState, f float64) int { return push(L, threadOf(L).vm.newNumber(f)) }
+
 // modulo rounds the product explicitly to prevent a fused multiply-add.
 func modulo(a, b float64) float64 { return a - float64(math.Floor(a/b)*b) }
 
@@ -43,7 +45,7 @@ func arithmetic(event string, op func(a, b float64) float64) *lua.LFunction {
 		a, b := args[0], args[len(args)-1]
 		if x, ok := lualib.ToNumber(a); ok {
 			if y, ok := lualib.ToNumber(b); ok {
-				return push(L, lua.LNumber(op(x, y)))
+				return pushNumber(L, op(x, y))
 			}
 		}
 		if !callMetamethod(L, event, a, b) {
@@ -88,9 +90,9 @@ func operandError(L *lua.LState, action string, n int) {
 func length(L *lua.LState) int {
 	switch value := L.Get(1).(type) {
 	case lua.LString:
-		return push(L, lua.LNumber(len(value)))
+		return pushNumber(L, float64(len(value)))
 	case *lua.LTable:
-		return push(L, lua.LNumber(lualib.Len(value)))
+		return pushNumber(L, float64(lualib.Len(value)))
 	}
 	operandError(L, "get length of", 1)
 	return 0
@@ -143,18 +145,23 @@ func (v *vm) join(values []lua.LValue) lua.LValue {
 		return nil
 	}
 	v.reserve(size)
-	var text strings.Builder
-	text.Grow(size)
+	text, large := v.scratch[:0], size > textBlockSize
+	if large {
+		text = make([]byte, 0, size)
+	}
 	for _, value := range values {
 		switch value := value.(type) {
 		case lua.LString:
-			text.WriteString(string(value))
+			text = append(text, value...)
 		case lua.LNumber:
-			v.scratch = lualib.AppendNumber(v.scratch[:0], float64(value))
-			text.Write(v.scratch)
+			text = lualib.AppendNumber(text, float64(value))
 		}
 	}
-	return lua.LString(text.String())
+	if large {
+		return lua.LString(unsafe.String(unsafe.SliceData(text), len(text)))
+	}
+	v.scratch = text
+	return v.newString(text)
 }
 
 func forNumber(L *lua.LState) int {

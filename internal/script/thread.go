@@ -14,8 +14,7 @@ const maxIdleThreads = 4
 
 // thread is a Lua stack. When gopher-lua raises an error, it detaches every
 // closure on the stack from its local variables, even those of callers that
-// catch the error. So each protected call gets its own thread, and a thread is
-// discarded after an error.
+// catch the error. So each protected call gets its own thread.
 //
 // A thread is also the context.Context of its LState.
 type thread struct {
@@ -69,6 +68,9 @@ func (v *vm) takeThread() *thread {
 
 func (v *vm) returnThread(t *thread) {
 	if len(v.idle) < maxIdleThreads && len(registers(t.LState).array) < maxStackValues/16 {
+		if currentFrame(t.LState) != nil {
+			unwind(t.LState)
+		}
 		t.SetTop(0)
 		v.idle = append(v.idle, t)
 	}
@@ -118,6 +120,7 @@ func (v *vm) tryCall(L *lua.LState, call ...lua.LValue) (results int, failure lu
 	})
 	v.stopOn(v.abort)
 	if failure != nil {
+		v.returnThread(t)
 		return 0, failure
 	}
 	results = t.GetTop()

@@ -23,6 +23,7 @@ type vm struct {
 	codecs    *luacodec.Codecs
 	callbacks []lua.LValue // the functions that a library registered
 	idle      []*thread
+	allocator
 
 	// The current call.
 	host    Host
@@ -73,12 +74,12 @@ func (v *vm) execute(name string, h Host, w *resp.Writer, f *lua.LFunction, args
 		}
 		w.Error(text)
 	} else {
-		v.returnThread(t)
 		w.Buf = append(w.Buf, v.reply.Buf...)
 		if v.reply.LastError != "" {
 			w.LastError = v.reply.LastError
 		}
 	}
+	v.returnThread(t)
 	v.finish()
 }
 
@@ -87,6 +88,7 @@ func (v *vm) finish() {
 	v.host, v.abort, v.errorAt = nil, nil, position{}
 	v.interval = pollInterval
 	v.stdlib.Reset()
+	v.compact()
 	v.reply = resp.Writer{Buf: v.reply.Buf[:0]}
 	if cap(v.reply.Buf) > maxIdleBuffer {
 		v.reply.Buf = nil
@@ -100,12 +102,10 @@ func (v *vm) finish() {
 func (v *vm) fill(t *lua.LTable, values [][]byte) *lua.LTable {
 	for i, value := range values {
 		v.charge(len(value) + valueSize)
-		t.RawSetInt(i+1, newString(value))
+		t.RawSetInt(i+1, v.newString(value))
 	}
 	return t
 }
-
-func newString(b []byte) lua.LValue { return lua.LString(b) }
 
 // push returns one value from a Go function to Lua.
 func push(L *lua.LState, value lua.LValue) int {
