@@ -43,16 +43,23 @@ type registerFile struct {
 	top   int
 }
 
+// upvalueLayout has the layout of the start of lua.Upvalue.
+type upvalueLayout struct {
+	next *lua.Upvalue
+	reg  *registerFile
+}
+
 var (
-	frameField     = stateField("currentFrame")
-	registersField = stateField("reg")
-	callStackField = stateField("stack")
+	frameField     = privateField(reflect.TypeFor[lua.LState](), "currentFrame")
+	registersField = privateField(reflect.TypeFor[lua.LState](), "reg")
+	callStackField = privateField(reflect.TypeFor[lua.LState](), "stack")
+	ownerField     = privateField(registersField.Type.Elem(), "handler")
 )
 
-func stateField(name string) reflect.StructField {
-	field, ok := reflect.TypeFor[lua.LState]().FieldByName(name)
+func privateField(t reflect.Type, name string) reflect.StructField {
+	field, ok := t.FieldByName(name)
 	if !ok {
-		panic("script: lua.LState has no field " + name)
+		panic("script: " + t.String() + " has no field " + name)
 	}
 	return field
 }
@@ -81,6 +88,18 @@ func arguments(L *lua.LState) []lua.LValue {
 }
 
 func tableFields(t *lua.LTable) *tableLayout { return (*tableLayout)(unsafe.Pointer(t)) }
+
+// retainedBy returns what an upvalue keeps alive: the thread that holds the
+// variable or, once it is closed, only the value. To make that true, it clears
+// the stale references that gopher-lua leaves in a closed upvalue.
+func retainedBy(upvalue *lua.Upvalue) lua.LValue {
+	fields := (*upvalueLayout)(unsafe.Pointer(upvalue))
+	if upvalue.IsClosed() {
+		*fields = upvalueLayout{}
+		return upvalue.Value()
+	}
+	return reflect.NewAt(ownerField.Type, unsafe.Add(unsafe.Pointer(fields.reg), ownerField.Offset)).Elem().Interface().(*lua.LState)
+}
 
 // isScript reports whether f, which may be nil, runs code that the user wrote.
 func (f *frame) isScript() bool {

@@ -1,12 +1,17 @@
 package script
 
-import "runtime"
+import (
+	"runtime"
+	"time"
+)
 
 const (
 	// pollInterval is the number of instructions between calls of Host.Poll.
 	pollInterval = 1024
 	// A single instruction can compare or hash a whole string. A call that has
-	// allocated largeAllocation bytes at once therefore polls more often.
+	// allocated largeAllocation bytes at once, or has had a slow interval, therefore
+	// polls more often.
+	slowInterval      = 100 * time.Millisecond
 	largeAllocation   = 1 << 20
 	shortPollInterval = 64
 
@@ -23,6 +28,9 @@ const (
 	maxReplyDepth = 7995
 )
 
+// epoch is the origin of vm.intervalStart.
+var epoch = time.Now()
+
 // step counts work that costs about as much as one instruction.
 func (v *vm) step() { v.current.Done() }
 
@@ -31,7 +39,11 @@ func (v *vm) endInterval() {
 	if slotSize*len(registers(v.current.LState).array) >= largeAllocation/4 {
 		v.interval = shortPollInterval // one instruction can copy the stack with "..."
 	}
-	v.countdown = v.interval
+	now := time.Since(epoch)
+	if v.intervalStart != 0 && now-v.intervalStart > slowInterval {
+		v.interval = shortPollInterval
+	}
+	v.countdown, v.intervalStart = v.interval, now
 	v.memory.pending = 0
 	v.poll()
 	if v.polls++; v.polls%8 == 0 {

@@ -78,6 +78,7 @@ func TestMemoryLimit(t *testing.T) {
 		`ARGV[i] = big .. i`,
 		`local previous = t t = function() return previous end`,
 		`t[i] = coroutine.wrap(function(...) coroutine.yield() end) t[i](big .. i)`,
+		`t[i] = coroutine.wrap(function(x) coroutine.yield(function() return x end) end)() assert(i < 1e4)`,
 		`t[i] = loadstring('return 1')`,
 		`pcall(function() t[i] = big .. i end)`,
 	} {
@@ -121,6 +122,7 @@ func TestCompilationLimits(t *testing.T) {
 		{numbered("local a%d ", 201), "main function has more than 200 local variables"},
 		{numbered("local a%d ", 61) + "return function() " + numbered("a%d() ", 61) + "end", "more than 60 upvalues"},
 		{"f(" + strings.Repeat("1,", 600) + "1)", "too complex"},
+		{strings.Repeat("a = a"+strings.Repeat("+a", 1900)+" ", 20), "too complex"},
 		{numbered("f%d() ", maxTestItems), "global and method names"},
 		{strings.Repeat("f(function() end) ", 10_001), "more than 10000 functions"},
 		{"while x do " + strings.Repeat("f() ", maxTestItems) + "end", "control structure too long"},

@@ -127,7 +127,7 @@ func (v *vm) measure() int {
 		w.queue = w.queue[:len(w.queue)-1]
 		w.visit(object)
 	}
-	w.bytes += numberBlockSize * len(w.numberBlocks)
+	w.bytes += numberBlockSize*len(w.numberBlocks) + v.stdlib.Held()
 	v.memory.measured.Store(int64(w.bytes))
 	if !w.coroutines { // one of them might be suspended in a traversal
 		v.memory.bloated = w.bloated
@@ -223,7 +223,7 @@ func (w *heapWalk) visit(object lua.LValue) {
 	case *lua.LFunction:
 		w.bytes += closureSize * (1 + len(object.Upvalues))
 		for _, upvalue := range object.Upvalues {
-			w.add(upvalue.Value())
+			w.add(retainedBy(upvalue))
 		}
 		if p := object.Proto; p != nil && w.firstVisit(unsafe.Pointer(p)) {
 			w.bytes += luacompile.Size(p)

@@ -39,12 +39,24 @@ func pushNumber(L *lua.LState, f float64) int { return push(L, threadOf(L).vm.ne
 // modulo rounds the product explicitly to prevent a fused multiply-add.
 func modulo(a, b float64) float64 { return a - float64(math.Floor(a/b)*b) }
 
+// toNumber converts an operand, and counts the parsing of a string as work.
+func toNumber(L *lua.LState, value lua.LValue) (float64, bool) {
+	switch value := value.(type) {
+	case lua.LNumber:
+		return float64(value), true
+	case lua.LString:
+		threadOf(L).vm.countdown -= len(value) / 16
+		return lualib.ParseNumber(string(value))
+	}
+	return 0, false
+}
+
 func arithmetic(event string, op func(a, b float64) float64) *lua.LFunction {
 	return builtin(func(L *lua.LState) int {
 		args := arguments(L)
 		a, b := args[0], args[len(args)-1]
-		if x, ok := lualib.ToNumber(a); ok {
-			if y, ok := lualib.ToNumber(b); ok {
+		if x, ok := toNumber(L, a); ok {
+			if y, ok := toNumber(L, b); ok {
 				return pushNumber(L, op(x, y))
 			}
 		}
@@ -169,7 +181,7 @@ func forNumber(L *lua.LState) int {
 	if value.Type() == lua.LTNumber {
 		return push(L, value)
 	}
-	f, ok := lualib.ToNumber(value)
+	f, ok := toNumber(L, value)
 	if !ok {
 		raiseInCaller(L, "'for' "+L.ToString(2)+" must be a number")
 	}

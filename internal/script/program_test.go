@@ -161,15 +161,16 @@ func TestEveryReachableTableIsReadOnly(t *testing.T) {
 
 func TestInternalLayouts(t *testing.T) {
 	for ours, theirs := range map[reflect.Type]reflect.Type{
-		reflect.TypeFor[frame]():        frameField.Type.Elem(),
-		reflect.TypeFor[registerFile](): registersField.Type.Elem(),
-		reflect.TypeFor[tableLayout]():  reflect.TypeFor[lua.LTable](),
+		reflect.TypeFor[upvalueLayout](): reflect.TypeFor[lua.Upvalue](),
+		reflect.TypeFor[frame]():         frameField.Type.Elem(),
+		reflect.TypeFor[registerFile]():  registersField.Type.Elem(),
+		reflect.TypeFor[tableLayout]():   reflect.TypeFor[lua.LTable](),
 	} {
 		for i := range ours.NumField() {
 			a, b := ours.Field(i), theirs.Field(i)
 			assert.Equal(t, b.Name, a.Name)
 			assert.Equal(t, b.Offset, a.Offset, a.Name)
-			assert.True(t, a.Type == b.Type || b.Type == frameField.Type, a.Name)
+			assert.True(t, a.Type == b.Type || b.Type == frameField.Type || b.Type == registersField.Type, a.Name)
 		}
 	}
 }

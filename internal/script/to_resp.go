@@ -99,7 +99,7 @@ func verbatimFields(t *lua.LTable) (format, text string, ok bool) {
 // writeEntries writes t as a map, or its keys as a set.
 func (v *vm) writeEntries(t *lua.LTable, withValues bool, depth int) {
 	n := 0
-	for key, _ := t.Next(lua.LNil); key != lua.LNil; key, _ = t.Next(key) {
+	for key, _ := v.stdlib.Next(t, lua.LNil); key != lua.LNil; key, _ = v.stdlib.Next(t, key) {
 		v.step()
 		n++
 	}
@@ -109,7 +109,7 @@ func (v *vm) writeEntries(t *lua.LTable, withValues bool, depth int) {
 		v.reply.Set(n)
 	}
 	// A level takes three slots of the stack whose size limits the depth in Redis.
-	for key, value := t.Next(lua.LNil); key != lua.LNil; key, value = t.Next(key) {
+	for key, value := v.stdlib.Next(t, lua.LNil); key != lua.LNil; key, value = v.stdlib.Next(t, key) {
 		v.writeValue(key, depth+3)
 		if withValues {
 			v.writeValue(value, depth+3)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"clusternode/internal/script/luacodec"
 	"clusternode/internal/script/lualib"
@@ -34,10 +35,11 @@ type vm struct {
 	errorAt position // where the latest error was raised
 
 	// See limits.go.
-	countdown int // instructions until the next poll
-	interval  int // instructions between polls
-	polls     uint
-	memory    memoryAccount
+	countdown     int           // instructions until the next poll
+	interval      int           // instructions between polls
+	intervalStart time.Duration // 0 before the first poll of a call
+	polls         uint
+	memory        memoryAccount
 
 	// Reused buffers.
 	command [][]byte
@@ -86,7 +88,7 @@ func (v *vm) execute(name string, h Host, w *resp.Writer, f *lua.LFunction, args
 // finish forgets the current call.
 func (v *vm) finish() {
 	v.host, v.abort, v.errorAt = nil, nil, position{}
-	v.interval = pollInterval
+	v.interval, v.intervalStart = pollInterval, 0
 	v.stdlib.Reset()
 	v.compact()
 	v.reply = resp.Writer{Buf: v.reply.Buf[:0]}

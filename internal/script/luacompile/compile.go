@@ -24,11 +24,17 @@ const (
 	maxNames = 2_000
 	// maxTreeDepth also counts chains, such as those of elseif or "+".
 	maxTreeDepth = 2_000
+	// maxFoldSteps bounds constant folding, which revisits an arithmetic operator
+	// for each one above it.
+	maxFoldSteps = 20_000_000
 	// maxLoopTokens keeps backward jumps in range, which lua.Compile does not check.
 	maxLoopTokens = 30_000
 )
 
-const tooDeep = "chunk has too many syntax levels"
+const (
+	tooDeep    = "chunk has too many syntax levels"
+	tooComplex = "function or expression too complex"
+)
 
 // Runtime describes what compiled code expects from the state that runs it.
 // The functions become constants of the code, so all states share them.
@@ -77,7 +83,7 @@ func Compile(source, chunkName string, rt *Runtime, poll func()) (proto *lua.Fun
 	r.function(chunk)
 	proto, err = lua.Compile(chunk.Stmts, shortName(chunkName, 60))
 	if e, ok := errors.AsType[*lua.CompileError](err); ok {
-		fail(max(e.Line, 1), "function or expression too complex")
+		fail(max(e.Line, 1), tooComplex)
 	}
 	if err != nil {
 		return nil, err

@@ -60,6 +60,9 @@ func (r *repairer) expression(e ast.Expr) ast.Expr {
 		case "^":
 			return r.operator(line, r.rt.Power, e.Lhs, e.Rhs)
 		}
+		if r.foldSteps += r.depth; r.foldSteps > maxFoldSteps {
+			fail(line, tooComplex)
+		}
 		r.annotate(e, r.describe(e.Lhs), r.describe(e.Rhs))
 		e.Lhs, e.Rhs = r.expression(e.Lhs), r.expression(e.Rhs)
 	case *ast.UnaryMinusOpExpr:

@@ -16,6 +16,7 @@ type repairer struct {
 	names     map[string]bool // globals and methods
 	depth     int
 	functions int
+	foldSteps int
 }
 
 func (r *repairer) descend(line int) {
