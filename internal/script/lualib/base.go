@@ -173,6 +173,10 @@ func (e *Env) baseToString(L *lua.LState) int {
 		return results(L, arg)
 	case lua.LNumber:
 		return results(L, stringValue(FormatNumber(float64(v))))
+	case *lua.LUserData:
+		if v.Value == nil { // cjson.null is a null pointer in Redis.
+			return results(L, lua.LString("userdata: (nil)"))
+		}
 	}
 	if method := L.GetMetaField(arg, "__tostring"); method != lua.LNil {
 		return results(L, e.call(L, method, arg))

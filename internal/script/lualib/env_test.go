@@ -98,3 +98,9 @@ func TestClockAdvances(t *testing.T) {
 	L, _ := newState(t)
 	assert.Equal(t, "true", evaluate(t, L, "local start=os.clock() for i=1,1e7 do if os.clock()>start then return true end end"))
 }
+
+func TestNullUserDataToString(t *testing.T) {
+	L, _ := newState(t)
+	L.SetGlobal("null", L.NewUserData())
+	assert.Equal(t, "'userdata: (nil)'", evaluate(t, L, "return tostring(null)"))
+}
