@@ -177,10 +177,16 @@ func (r *repairer) assignment(s *ast.AssignStmt) ast.Stmt {
 		names = append(names, "("+strconv.Itoa(len(names))+")")
 		return identifier(line, names[len(names)-1])
 	}
-	for _, target := range s.Lhs {
-		if field, ok := target.(*ast.AttrGetExpr); ok {
-			values = append(values, field.Object, field.Key)
-			field.Object, field.Key = temporary(), temporary()
+	for i, target := range s.Lhs {
+		field, ok := target.(*ast.AttrGetExpr)
+		if !ok {
+			continue
+		}
+		for _, operand := range []*ast.Expr{&field.Object, &field.Key} {
+			if !r.isReadLate(*operand, s.Lhs[i+1:]) {
+				values = append(values, *operand)
+				*operand = temporary()
+			}
 		}
 	}
 	var block []ast.Stmt
@@ -190,6 +196,16 @@ func (r *repairer) assignment(s *ast.AssignStmt) ast.Stmt {
 	block = append(block, declaration(line, names, append(values, s.Rhs...)...))
 	slices.Reverse(block)
 	return at(line, &ast.DoBlockStmt{Stmts: block})
+}
+
+// isReadLate reports whether Lua reads the table or key e of a target after the
+// values, which may change it. That holds for a local that no later target names.
+func (r *repairer) isReadLate(e ast.Expr, later []ast.Expr) bool {
+	name, ok := e.(*ast.IdentExpr)
+	return ok && r.kind(name) == local && !slices.ContainsFunc(later, func(target ast.Expr) bool {
+		other, ok := target.(*ast.IdentExpr)
+		return ok && other.Value == name.Value
+	})
 }
 
 // target repairs one left-hand side of an assignment on the given line.
