@@ -68,10 +68,13 @@ func (c *Codecs) unpackStruct(L *lua.LState) int {
 	if offset == -1 {
 		lualib.ArgError(L, 3, "offset must be 1 or greater")
 	}
+	if f.rest != "" && (offset < 0 || offset > len(data)) {
+		lualib.ArgError(L, 2, "data string too short")
+	}
 	L.SetTop(0) // From here on, the stack holds only results.
 	for f.next() {
 		offset += f.padding(offset)
-		if offset < 0 || offset > len(data)-f.size {
+		if offset > len(data)-f.size {
 			lualib.ArgError(L, 2, "data string too short")
 		}
 		if L.GetTop() >= maxStack {

@@ -42,7 +42,7 @@ func (c *Codecs) setField(L *lua.LState, t *lua.LTable, key, value lua.LValue) {
 		}
 		// gopher-lua fills the array part up to such a key: a few bytes of
 		// input can allocate a megabyte, which the next poll must notice soon.
-		if key > 0 && key < lualib.MaxArrayIndex {
+		if key > 1 && key < lualib.MaxArrayIndex && t.RawGetInt(int(key)-1) == lua.LNil {
 			c.spend(int(key))
 		}
 	}
