@@ -79,7 +79,7 @@
 // format.go lists the kinds, reader.go and writer.go have the parts, read.go and
 // write.go the values; same.go is the short way for listpacks of today, ziplist.go
 // and zipmap.go are the forms of old. payload.go is the frame of DUMP, payload_read.go
-// how it is read as it comes; file.go,
+// how it is read as it comes, functions.go the payload of FUNCTION DUMP; file.go,
 // file_reader.go and file_writer.go that of files, source.go the windows, skip.go
 // and module.go what is passed over, copy.go the way from a file to RESTORE.
 package rdb

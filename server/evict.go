@@ -30,6 +30,8 @@ type memoryLimit struct {
 	working  atomic.Bool  // the goroutine runs
 
 	imports importMemory
+
+	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
 }
 
 // While there is plenty of room the sum is looked at now and then only.
@@ -85,9 +87,9 @@ func evictionTime(tenacity int) time.Duration {
 func (s *Server) usedMemory() int64 { return s.ks.UsedMemory() + s.clientMemory() + s.notesMemory() }
 
 // notesMemory is the bytes of what the node remembers beside data and clients:
-// who has a copy of which key, and the usage of slots.
+// who has a copy of which key, scripts, and the usage of slots.
 func (s *Server) notesMemory() int64 {
-	n := s.tracking.table.Bytes() + s.repl.kept()
+	n := s.tracking.table.Bytes() + s.repl.kept() + s.scriptMemory()
 	if s.env.Usage.Load() != nil {
 		n += int64(unsafe.Sizeof(command.SlotUsages{}))
 	}

@@ -94,3 +94,19 @@ func (s *Server) logFromLua(level int, message string) {
 		s.log.Warning("%s", message)
 	}
 }
+
+// scriptMemory is the size of the cached scripts and of the libraries' code. As in Redis, it
+// counts toward used_memory, and the Lua states do not.
+func (s *Server) scriptMemory() int64 {
+	return s.scripts.Stats().Bytes + s.functions.Load().CodeBytes()
+}
+
+// functionVMMemory estimates the size of the libraries' Lua states.
+func (s *Server) functionVMMemory() (n int64) {
+	for _, l := range s.functions.Load().Libraries() {
+		if l.Loaded != nil {
+			n += l.Loaded.VMBytes()
+		}
+	}
+	return n
+}

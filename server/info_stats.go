@@ -31,6 +31,7 @@ var statsSection = section{Title: "Stats", Items: []item{
 	count("expire_cycle_cpu_milliseconds", func(r *reading) int64 { return int64(r.housekeeping().ExpireTime / time.Millisecond) }).In(metrics.Milliseconds).As("expire_cycle_cpu_time_ms_total"),
 	total("evicted_keys", func(t *totals) int64 { return t.evicted }).As("evicted_keys_total"),
 	count("evicted_clients", func(r *reading) int64 { return r.s.clients.evicted.Load() }).As("evicted_clients_total"),
+	count("evicted_scripts", func(r *reading) int64 { return r.s.scripts.Stats().Evicted - r.s.memory.evictedScriptsBase.Load() }).As("evicted_scripts_total"),
 	count("total_eviction_exceeded_time", func(r *reading) int64 { all, _ := r.s.timeOverLimit(); return all.Milliseconds() }).In(metrics.Milliseconds).As("eviction_exceeded_time_ms_total"),
 	level("current_eviction_exceeded_time", func(r *reading) int64 { _, now := r.s.timeOverLimit(); return now.Milliseconds() }).In(metrics.Milliseconds).As("current_eviction_exceeded_time_ms"),
 	total("keyspace_hits", func(t *totals) int64 { return t.keys.Hits }).As("keyspace_hits_total"),

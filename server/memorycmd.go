@@ -28,8 +28,8 @@ func (r *reading) memoryFields() []memoryField {
 		{"clients.normal", m.clients},
 		{"cluster.links", int64(r.s.busLinkBytes())},
 		{"aof.buffer", r.s.aof.lag()},
-		{"lua.caches", int64(0)},
-		{"functions.caches", int64(0)},
+		{"lua.caches", r.s.scripts.Stats().Bytes},
+		{"functions.caches", r.s.functions.Load().CodeBytes()},
 	}
 	for db := range r.s.ks.Databases() {
 		if of := r.s.ks.MemoryOf(db); of.Keys > 0 {

@@ -101,6 +101,7 @@ func (s *Server) resetStat() {
 	s.repl.resetStat()
 	s.clients.evicted.Store(0)
 	s.memory.resetStat()
+	s.memory.evictedScriptsBase.Store(s.scripts.Stats().Evicted)
 	s.resetSlotUsage()
 	house := s.ks.HouseStats()
 	s.houseBase.Store(&house)
