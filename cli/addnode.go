@@ -4,15 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
-
-	"clusternode/resp"
 )
 
 var addNodeVerb = verb{
 	name: "add-node", args: "NEW_HOST:PORT HOST:PORT", least: 2, most: 2,
 	summary: "add an empty node, as a primary or a replica",
 	story: `Adds an empty node, the first address, to the cluster of the second. It becomes a primary without slots,
-which rebalance --use-empty-primaries gives some, or a replica. It returns when all nodes agree.`,
+which rebalance --use-empty-primaries gives some, or a replica. It returns when all nodes agree.
+A new primary gets the cluster's function libraries before it joins.`,
 	example: "clusternode cluster add-node 10.0.0.7:7000 10.0.0.1:7000 --replica",
 	options: []string{"replica", "primary-id"},
 	run:     runAddNode,
@@ -30,6 +29,9 @@ func runAddNode(s *session) (any, error) {
 	}
 	n := fresh.nodes[0]
 	primary, err := s.futurePrimary(v, n)
+	if err == nil && primary == nil {
+		err = s.copyFunctions(v, n)
+	}
 	v.nodes = append(v.nodes, n) // which v closes, too
 	if err != nil {
 		return nil, err
@@ -40,13 +42,10 @@ func runAddNode(s *session) (any, error) {
 	if err := s.await(joinLimit, func() error { return v.apart(n) }); err != nil {
 		return nil, errors.Join(err, v.forget(n))
 	}
-	if primary == nil {
-		err = copyFunctions(v.alive()[0], n)
-	} else {
-		err = n.replicate(primary.ID)
-	}
-	if err != nil {
-		return nil, err
+	if primary != nil {
+		if err := n.replicate(primary.ID); err != nil {
+			return nil, err
+		}
 	}
 	if err := v.settle(s); err != nil {
 		return nil, err
@@ -96,23 +95,4 @@ func (v *view) needsReplica(n *node) *node {
 		}
 	}
 	return best
-}
-
-// copyFunctions gives a new primary the functions that all others have. Servers without functions have nothing to copy.
-func copyFunctions(from, to *node) error {
-	dump, err := from.conn.text("FUNCTION", "DUMP")
-	var refused *replyError
-	if errors.As(err, &refused) || err == nil && dump == "" {
-		return nil
-	}
-	if err == nil {
-		var v resp.Value
-		if v, err = to.conn.do("FUNCTION", "RESTORE", dump, "REPLACE"); err == nil && v.Str == "OK" {
-			return nil
-		}
-		if err == nil {
-			err = fmt.Errorf("%s: unexpected reply to FUNCTION RESTORE: %s", to.addr, v)
-		}
-	}
-	return fmt.Errorf("the functions of %s could not be copied: %w", from.addr, err)
 }

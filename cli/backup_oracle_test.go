@@ -78,7 +78,7 @@ func TestRestoreDumps(t *testing.T) {
 			}
 			require.Equal(t, keys, result.Keys, name)
 			require.Equal(t, elsewhere, result.Elsewhere, name)
-			require.Equal(t, bin.Name == "clusternode", len(result.Libraries) == 1, "%s: %s", name, result.Libraries)
+			require.Empty(t, result.Libraries, name)
 			if elsewhere > 0 {
 				require.Equal(t, exitProblems, got.status)
 				require.Contains(t, got.err, "of other databases than 0")

@@ -12,8 +12,8 @@ var checkVerb = verb{
 	name: "check", args: "HOST:PORT", least: 1, most: 2,
 	summary: "look for problems",
 	story: `Asks every node of a cluster what it knows, prints the nodes and what is wrong: nodes that
-do not answer or do not agree, slots without owner, with several or on the move. The exit
-status is 0 if nothing is wrong and 1 otherwise.`,
+do not answer or do not agree, slots without owner, with several or on the move, and function
+libraries that differ between primaries. The exit status is 0 if nothing is wrong and 1 otherwise.`,
 	example: "clusternode cluster check 127.0.0.1:7000",
 	options: []string{"search-multiple-owners"},
 	run:     runCheck,
@@ -67,7 +67,7 @@ func runCheck(s *session) (any, error) {
 	}
 	defer v.close()
 	s.printNodes(v)
-	found := v.problems()
+	found := append(v.problems(), s.libraryProblems(v)...)
 	if s.o.strays {
 		strays, err := v.strays()
 		if err != nil {

@@ -25,6 +25,7 @@ const (
 	kindUncovered    = "uncovered-slots"
 	kindOwners       = "several-owners"
 	kindStrays       = "stray-keys"
+	kindFunctions    = "functions-differ"
 )
 
 const fixAdvice = "`clusternode cluster fix` repairs that, with --dry-run it tells how"

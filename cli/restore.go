@@ -12,10 +12,11 @@ var restoreVerb = verb{
 that owns its slot, with its time to live. The cluster may have any number of nodes, and keys of its
 own. All files are first read and compared with the sizes and checksums in backup.json, if there is one.
 If a file is damaged, missing or not listed there, nothing is changed.
+Function libraries are loaded into every primary before the keys.
 
 Keys that have expired are left out, and so is what a cluster or this kind of server cannot have: keys
-of other databases than 0, functions, forms of values that only later versions know. That is told, and
-the exit status is 1 then.`,
+of other databases than 0, libraries that do not load, forms of values that only later versions know.
+That is told, and the exit status is 1 then.`,
 	example: "clusternode cluster restore 10.0.0.4:7000 --from /backups/monday --yes",
 	options: []string{"from", "replace", "yes"},
 	means:   map[string][2]string{"from": {"DIR", "folder with dump files, or one such file"}},
@@ -55,6 +56,9 @@ func runRestore(s *session) (any, error) {
 	r, err := s.newRestorer(v, found)
 	defer r.close()
 	if err == nil {
+		err = r.restoreLibraries(v)
+	}
+	if err == nil {
 		err = r.all(dumps)
 	}
 	r.progress.end()
@@ -82,7 +86,7 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 	}
 	add(r.Elsewhere, count(r.Elsewhere, "key")+" of other databases than 0, which a cluster does not have")
 	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot take: "+someOf(r.Refused))
-	add(len(r.Libraries), "functions, which these nodes do not know: "+someOf(r.Libraries))
+	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+someOf(r.Libraries))
 	add(len(found.modules), "what modules have beside their keys: "+someOf(found.modules))
 	if len(what) == 0 {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/script"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -87,10 +88,11 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 		if !d.hasChecksum() {
 			s.out.sayf("%s is not verified against a %s: no checksum is recorded for it.", d.name, indexName)
 		}
+		var libraries []script.StoredLibrary
 		err := s.read(d, true, func(_ *rdb.FileReader, it rdb.Item) error {
 			switch {
-			case it.Kind == rdb.ItemFunction && !slices.Contains(found.libraries, string(it.Text)):
-				found.libraries = append(found.libraries, string(it.Text))
+			case it.Kind == rdb.ItemFunction:
+				libraries = append(libraries, script.StoredLibrary{Name: script.LibraryName(it.Text), Code: slices.Clone(it.Text)})
 			case it.Kind == rdb.ItemModuleAux && !slices.Contains(found.modules, string(it.Name)):
 				found.modules = append(found.modules, string(it.Name))
 			case it.Kind == rdb.ItemKey:
@@ -101,6 +103,7 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 		if err != nil {
 			return nil, err
 		}
+		found.addLibraries(libraries)
 	}
 	return found, nil
 }

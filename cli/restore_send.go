@@ -80,13 +80,8 @@ func (r *restorer) close() {
 	r.former.close()
 }
 
-// all restores functions, as a node that loads a file does, and then keys.
+// all restores the keys.
 func (r *restorer) all(dumps []dump) error {
-	for _, code := range r.found.libraries {
-		if err := r.library(code); err != nil {
-			return err
-		}
-	}
 	var sending sync.WaitGroup
 	for _, to := range r.senders {
 		sending.Go(func() { r.send(to) })
@@ -106,26 +101,6 @@ func (r *restorer) all(dumps []dump) error {
 		return context.Cause(r.ctx)
 	}
 	return err
-}
-
-// library loads functions into all primaries, whose replicas get them from there.
-func (r *restorer) library(code string) error {
-	command := []string{"FUNCTION", "LOAD", code}
-	if r.s.o.replace {
-		command = []string{"FUNCTION", "LOAD", "REPLACE", code}
-	}
-	for _, to := range r.senders {
-		_, err := to.to.conn.do(command...)
-		if err != nil && strings.Contains(strings.ToLower(err.Error()), "unknown command") {
-			first, _, _ := strings.Cut(code, "\n")
-			r.libraries = append(r.libraries, first)
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (r *restorer) read(dumps []dump) error {

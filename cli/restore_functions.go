@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"clusternode/internal/script"
+)
+
+// addLibraries adds the function libraries of one file. Within a file the last version of a
+// library counts, as it does when a node loads the file.
+func (found *surveyed) addLibraries(inFile []script.StoredLibrary) {
+	for _, l := range new(script.Registry).With(inFile...).Libraries() {
+		if !slices.Contains(found.libraries, string(l.Code)) {
+			found.libraries = append(found.libraries, string(l.Code))
+		}
+	}
+}
+
+// restoreLibraries loads the libraries into all primaries, including those without slots.
+// If the files have different versions of a library, the first file wins.
+func (r *restorer) restoreLibraries(v *view) error {
+	if len(r.found.libraries) == 0 {
+		return nil
+	}
+	existing, err := v.libraries()
+	if err != nil {
+		return err
+	}
+	seen := map[string]bool{}
+	for _, code := range r.found.libraries {
+		name, complete := script.LibraryName([]byte(code)), false
+		if seen[name] {
+			r.s.out.sayf("The files have different versions of function library %q. Only the first is restored.", name)
+		} else if complete, err = r.restoreLibrary(v, existing, name, code); err != nil {
+			return err
+		}
+		seen[name] = true
+		if !complete {
+			firstLine, _, _ := strings.Cut(code, "\n")
+			r.libraries = append(r.libraries, firstLine)
+		}
+	}
+	return nil
+}
+
+// restoreLibrary reports whether all primaries have the library afterwards. Code that a node
+// rejects is no error, because it must not keep the keys from being restored.
+func (r *restorer) restoreLibrary(v *view, existing map[*node]librarySet, name, code string) (complete bool, err error) {
+	for _, n := range v.primaries() {
+		if old, ok := existing[n][name]; ok && old != code && !r.s.o.replace {
+			return false, fmt.Errorf("%s: function library %q already exists with different code", n.addr, name)
+		}
+	}
+	complete = true
+	for _, n := range v.primaries() {
+		if existing[n][name] == code {
+			continue
+		}
+		_, err := n.conn.do("FUNCTION", "LOAD", "REPLACE", code)
+		if strings.HasPrefix(errorReply(err), "ERR ") {
+			r.s.out.sayf("Function library %q was rejected: %v", name, err)
+			complete = false
+		} else if err != nil {
+			return false, err
+		}
+	}
+	return complete, nil
+}
