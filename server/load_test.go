@@ -72,7 +72,7 @@ func TestLoadFacts(t *testing.T) {
 	st, result, err := n.load(append(file, "more"...)[:len(file)], loadOptions{})
 	require.NoError(t, err)
 	st.Discard()
-	require.Equal(t, loadResult{replID: id, replOffset: 77, streamDB: 3, libraries: []script.StoredLibrary{{Name: "lib", Code: []byte("#!lua name=lib")}}, rest: []byte{}}, result)
+	require.Equal(t, loadResult{replID: id, replOffset: 77, streamDB: 3, libraries: []script.StoredLibrary{{Code: []byte("#!lua name=lib")}}, rest: []byte{}}, result)
 	n.s.ks.Gate(func() { n.s.setLibraries(result.libraries) })
 	require.Contains(t, string(n.hereAlone(t)), "#!lua name=lib")
 	st, result, err = n.s.loadRDB(bytes.NewReader(append(file, "more"...)), -1, loadOptions{})
