@@ -48,6 +48,11 @@ func TestHelpAgainstOracles(t *testing.T) {
 		if len(s.Subs) == 0 || s.Name == "cluster" { // CLUSTER HELP wants cluster mode
 			continue
 		}
+		if s.Name == "script" || s.Name == "function" { // the descriptions are our own
+			ours, theirs := n.ask(t, conns["8"], s.Name, "HELP")
+			require.Equal(t, helpSubcommands(theirs), helpSubcommands(ours))
+			continue
+		}
 		if own, ok := helpOwn[s.Name]; ok {
 			ours, theirs := n.ask(t, conns["7"], s.Name, "HELP")
 			for _, entry := range helpEntries(helpText(ours)) {
@@ -76,4 +81,12 @@ func helpEntries(text string) (out []string) {
 		}
 	}
 	return out
+}
+
+// helpSubcommands lists the subcommands that a HELP reply describes.
+func helpSubcommands(help resp.Value) (names []string) {
+	for _, entry := range helpEntries(helpText(help)) {
+		names = append(names, strings.Fields(entry)[0])
+	}
+	return names
 }

@@ -35,6 +35,11 @@ var tableDiffers = map[string]string{
 	"command|getkeysandflags arity": "the same",
 	"cluster|slots flags":           "7.2 allows them while loading",
 	"cluster|shards flags":          "the same",
+
+	"eval key specifications":     "our own notes; package command compares the rest",
+	"eval_ro key specifications":  "the same",
+	"fcall key specifications":    "the same",
+	"fcall_ro key specifications": "the same",
 }
 
 // TestCommandTable compares what COMMAND INFO says of each of our commands and subcommands. A field must be as in one of the
