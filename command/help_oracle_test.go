@@ -25,7 +25,11 @@ var helpDifferences = map[string]struct {
 
 // helpOwn are containers whose HELP describes what there is here; each entry
 // that the oracle has too stands in its words, but for these.
-var helpOwn = map[string][]string{"debug": nil}
+var helpOwn = map[string][]string{"debug": {
+	"AOF-FLUSH-SLEEP <microsec>", "CHANGE-REPL-ID", "CLUSTERLINK KILL <to|from|all> <node-id>",
+	"DROP-CLUSTER-PACKET-FILTER <packet-type>", "ERROR <string>", "LOG <message>", "PAUSE-CRON <0|1>",
+	"REPLICATE <command> [<arg> ...]",
+}}
 
 func helpText(v resp.Value) string {
 	var b strings.Builder
@@ -55,6 +59,7 @@ func TestHelpAgainstOracles(t *testing.T) {
 		}
 		if own, ok := helpOwn[s.Name]; ok {
 			ours, theirs := n.ask(t, conns["7"], s.Name, "HELP")
+			require.Subset(t, helpSubcommands(theirs), helpSubcommands(ours))
 			for _, entry := range helpEntries(helpText(ours)) {
 				name, _, _ := strings.Cut(entry, "\n")
 				if !slices.Contains(own, name) && name != "HELP" {
