@@ -31,7 +31,7 @@ type config struct {
 	flushWait  time.Duration
 	rest       time.Duration  // pause after half of the keys were overwritten
 	stall      time.Duration  // how long a replica reads nothing
-	only       *regexp.Regexp // names of the cases of the collections section
+	only       *regexp.Regexp // names of the cases of the collections and scripts sections
 	report     *Report
 }
 
@@ -55,6 +55,8 @@ var sections = []section{
 	{"eviction", (*config).eviction},
 	{"tracking", (*config).tracking},
 	{"pubsub", (*config).pubsub},
+	{"scripts", (*config).scripts},
+	{"bullmq", (*config).bullmq},
 	{"sync", (*config).sync},
 	{"snapshot", (*config).snapshot},
 	{"load", (*config).load},
@@ -88,7 +90,7 @@ func run() error {
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", 60*time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the collections section, a regular expression")
+		only      = flag.String("only", "", "cases of the collections and scripts sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "only draw the chart of an earlier run's JSON into -svg")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
