@@ -18,6 +18,11 @@
 // dies and slots move. The jars of Jedis and Lettuce come from Maven Central by testdata/jedis/pom.xml, the others by the lock files beside
 // their programs.
 //
+// The applications (apps_test.go, testdata/apps) depend on Lua scripts: redis-py's Lock, Celery, BullMQ, asynq and Redisson. Each runs
+// on a standalone node. All but Celery, which has no cluster mode, also work through a failover and three atomic slot migrations.
+// Their pinned dependencies are installed into the user's cache directory. To tell a library's fault from the server's, set
+// $CLUSTERNODE_BIN to the valkey-server of Valkey 9.
+//
 // Beside the workloads, the documentation's examples of data types, of pub/sub, plain and sharded, of queues and of client-side
 // caching are played. redis-py and Jedis cache only with a server that calls itself 7.4 or later; the examples lift that, in one
 // marked place each.
