@@ -7,8 +7,9 @@
 //
 // Nesting and the number of results are limited by maxStack. Long work calls
 // Env.Poll, and output grows only after Env.Reserve. No function calls back
-// into Lua, so all encoders of a state share one buffer. Decoded strings may
-// share memory with the input.
+// into Lua, so all encoders of a state share one buffer. The memory limit
+// counts only what Lua can reach, so decoders keep unfinished tables on the Lua
+// stack and cut strings with Env.Substring.
 //
 // Package luadiff compares these libraries with Redis.
 package luacodec

@@ -66,17 +66,17 @@ func (d *jsonDecoder) descend(depth int) int {
 }
 
 func (d *jsonDecoder) array(depth int) *lua.LTable {
-	t := d.L.CreateTable(4, 0) // With 0, the first element would allocate 32.
+	t := pushTable(d.L, 4, 0)
 	if d.settings.markArrays == on {
 		t.Metatable = d.arrayMeta
 	}
 	if d.next() == tokenArrayEnd {
-		return t
+		return popTable(d.L)
 	}
 	for i := 1; ; i++ {
 		lualib.SetInt(t, i, d.value(depth))
 		if d.next() == tokenArrayEnd {
-			return t
+			return popTable(d.L)
 		}
 		d.expect(tokenComma, "comma or array end")
 		d.next()
@@ -84,9 +84,9 @@ func (d *jsonDecoder) array(depth int) *lua.LTable {
 }
 
 func (d *jsonDecoder) object(depth int) *lua.LTable {
-	t := d.L.CreateTable(0, 1) // With 0, the first field would allocate 32.
+	t := pushTable(d.L, 0, 1)
 	if d.next() == tokenObjectEnd {
-		return t
+		return popTable(d.L)
 	}
 	for {
 		d.expect(tokenString, "object key string")
@@ -96,7 +96,7 @@ func (d *jsonDecoder) object(depth int) *lua.LTable {
 		d.next()
 		t.RawSetString(key, d.value(depth))
 		if d.next() == tokenObjectEnd {
-			return t
+			return popTable(d.L)
 		}
 		d.expect(tokenComma, "comma or object end")
 		d.next()

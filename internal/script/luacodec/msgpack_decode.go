@@ -108,20 +108,22 @@ func (d *msgpackDecoder) array(n, slots int) *lua.LTable {
 	if slots+2 > maxStack {
 		lualib.Errorf(d.L, "stack overflow (in function mp_decode_to_lua_array)")
 	}
-	t := d.L.CreateTable(min(n, maxPresize), 0)
+	t := pushTable(d.L, min(n, maxPresize), 0)
 	for i := 1; i <= n; i++ {
 		if v := d.value(slots + 2); v != lua.LNil {
 			lualib.SetInt(t, i, v)
 		}
 	}
-	return t
+	return popTable(d.L)
 }
 
 func (d *msgpackDecoder) fields(n, slots int) *lua.LTable {
-	t := d.L.CreateTable(0, min(n, maxPresize))
+	t := pushTable(d.L, 0, min(n, maxPresize))
 	for range n {
 		key := d.value(slots + 1)
+		d.L.Push(key) // It may be a large table.
 		d.setField(d.L, t, key, d.value(slots+2))
+		d.L.Pop(1)
 	}
-	return t
+	return popTable(d.L)
 }

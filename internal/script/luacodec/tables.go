@@ -31,6 +31,21 @@ func (c *Codecs) arrayShape(t *lua.LTable) (count, last int, ok bool) {
 	return count, last, true
 }
 
+// pushTable creates a table on the stack, where the memory limit sees it while
+// it is being filled. With a capacity of 0, the first write makes room for 32.
+func pushTable(L *lua.LState, elements, fields int) *lua.LTable {
+	t := L.CreateTable(elements, fields)
+	L.Push(t)
+	return t
+}
+
+// popTable removes the finished table from the stack.
+func popTable(L *lua.LState) *lua.LTable {
+	t := L.Get(-1).(*lua.LTable)
+	L.Pop(1)
+	return t
+}
+
 // setField assigns t[key] for a key of any type that came from the input.
 func (c *Codecs) setField(L *lua.LState, t *lua.LTable, key, value lua.LValue) {
 	switch key := key.(type) {
