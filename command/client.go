@@ -62,6 +62,8 @@ const (
 	// ClientImports: sends the keys of slots that move here. What has expired is there
 	// until the source deletes it.
 	ClientImports
+	// ClientInScript: a script or function calls the command. ClientInExec is set too.
+	ClientInScript
 )
 
 // Has reports whether any of the flags is set.

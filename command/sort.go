@@ -186,8 +186,8 @@ func sortKey(c *Ctx, readOnly bool) {
 	if e.Exists() {
 		switch e.Type() {
 		case keyspace.TypeSet:
-			// What is stored has an order that does not depend on the set's.
-			if o.keepOrder && o.store {
+			// What is stored or returned to a script has an order that does not depend on the set's.
+			if o.keepOrder && (o.store || c.C.Has(ClientInScript)) {
 				o.keepOrder, o.alpha, o.by = false, true, nil
 			}
 		case keyspace.TypeZSet:

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 
 	"clusternode/command"
@@ -45,7 +46,7 @@ func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
 	mark, clientProto := len(out.Buf), out.Proto
 	out.Proto = proto
 	abort = r.call(args)
-	reply, r.lastError = out.Buf[mark:], out.LastError
+	reply, r.lastError = out.Buf[mark:], cmp.Or(out.LastError, r.lastError)
 	out.Buf, out.Proto, out.LastError = out.Buf[:mark], clientProto, ""
 	return reply, abort
 }
@@ -117,12 +118,12 @@ func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
 		return "ERR Wrong number of args calling Redis command from script"
 	case spec.Is(command.NoScript):
 		return "ERR This Redis command is not allowed from script"
+	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote && !w.applies:
+		return "ERR Can not execute the command on a stale replica"
 	case r.readOnly && spec.Is(command.Write|command.MayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
 	case r.wrote || w.applies: // stopping a script after a write would break its atomicity
 		return ""
-	case denied&denyStale != 0 && !spec.Is(command.Stale):
-		return "ERR Can not execute the command on a stale replica"
 	}
 	if denied != 0 && spec.Is(command.Write) {
 		if text := w.deniesWrites(w.unit.c, spec, denied); text != "" {

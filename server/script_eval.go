@@ -131,7 +131,7 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 	if len(x.Keys) > 0 {
 		r.slot, r.hasSlot = x.Keys[0].Slot, true
 	}
-	c.Flags |= command.ClientInExec
+	c.Flags |= command.ClientInExec | command.ClientInScript
 
 	p.Run(r, args[3:3+numKeys], args[3+numKeys:], &w.w)
 
@@ -150,7 +150,7 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 		fallthrough
 	case w.unit.restart:
 		w.w.Buf, w.w.LastError = w.w.Buf[:mark], ""
-	case r.lastError != "" && strings.HasPrefix(w.w.LastError, r.lastError+" script: "):
+	case r.lastError != "" && (w.w.LastError == r.lastError || strings.HasPrefix(w.w.LastError, r.lastError+" script: ")):
 		w.perCmd[spec.ID()].failed++
 		w.w.LastError = "" // errorstats has counted it for the command that failed
 	}
