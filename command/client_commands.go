@@ -10,7 +10,7 @@ var clientSpec = &Spec{
 		{Name: "info", Arity: 2, Flags: clientFlags, Cats: CatConnection, Tips: changesByItself},
 		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Cats: CatConnection, Tips: changesByItself, Blocks: true},
 		{Name: "kill", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Blocks: true},
-		{Name: "pause", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection},
+		{Name: "pause", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Lock: LockGate},
 		{Name: "unblock", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection},
 		{Name: "unpause", Arity: 2, Flags: Admin | clientFlags, Cats: CatConnection},
 		{Name: "getname", Arity: 2, Flags: clientFlags, Cats: CatConnection, Handler: clientGetName},

@@ -12,6 +12,7 @@ import "slices"
 func (l *loop) handOff(c *conn, args [][]byte) {
 	w := l.w
 	w.announce()
+	w.flushBus()
 	w.stats.offloaded++
 	c.frozen, c.parked = c.viewRunning(l.s, args), parkOffload
 	if c.in = w.unparsed; len(c.in) == 0 {

@@ -132,6 +132,10 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict) letter {
 		p.s.slotMoves.holds.lot.await()
 		w.x.Enter()
 		w.tick() // waiting is not the command's time
+		if p.s.stopping() {
+			c.Flags |= command.ClientCloseAfterReply
+			break
+		}
 	}
 	w.current = nil
 	late := w.outlived()

@@ -116,6 +116,9 @@ func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 
 // appendAlone appends effects that belong to no command.
 func (s *Server) appendAlone(e *command.Effects) {
+	if s.scripting.abandoned.Load() { // a key may expire or be evicted because of discarded writes
+		return
+	}
 	e.EndUnit()
 	s.repl.stream.Append(e.Take())
 	s.repl.stream.Wake()

@@ -29,7 +29,7 @@ func (run *snapshotRun) hasWaitingClient() bool {
 // whole command or transaction, so the file never holds part of a transaction.
 func (w *worker) saveIfFlushed() {
 	s := w.s
-	if !s.saves.flushPending {
+	if !s.saves.flushPending || s.scripting.abandoned.Load() {
 		return
 	}
 	s.saves.flushPending = false

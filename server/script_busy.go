@@ -21,6 +21,7 @@ type scripting struct {
 
 	busy      atomic.Pointer[chan struct{}] // closed while the node answers BUSY
 	busyReply atomic.Pointer[string]        // of the last busy script
+	abandoned atomic.Bool                   // memory may hold half of a script; see script_shutdown.go
 
 	mu   sync.Mutex
 	long []*longScript // the oldest first
@@ -78,9 +79,8 @@ func (r *scriptRun) Poll() error {
 	}
 	select {
 	case <-w.s.life.stopping:
-		w.unit.abandoned = true
 		w.s.markBusy(r.long) // for good: nobody may see half of the script
-		return errStopping
+		return w.abandonUnit()
 	default:
 	}
 	w.x.Yield()
@@ -197,12 +197,6 @@ func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 	}
 	w.rejectBusy(c, spec)
 	return true
-}
-
-// shutDownDuringScript is SHUTDOWN NOSAVE without the global lock, which the script blocks.
-func (s *Server) shutDownDuringScript() {
-	s.log.Warning("User requested shutdown while a script is busy. Its writes are discarded.")
-	go s.Close()
 }
 
 // handleScriptKill is SCRIPT KILL and FUNCTION KILL. It kills the busy scripts, or the

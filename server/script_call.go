@@ -167,6 +167,7 @@ func (r *scriptRun) checkSlot() string {
 
 // route returns the error for keys that this node does not serve, or "". The declared slot
 // is judged as it was at the start, so that a cluster event cannot cut a script in half.
+// So are other slots of this node, unless they migrate.
 func (r *scriptRun) route(spec *command.Spec) string {
 	if !r.routed() {
 		return ""
@@ -176,7 +177,9 @@ func (r *scriptRun) route(spec *command.Spec) string {
 		if moving := w.s.slotMoves.holds.all.Load(); moving != nil && moving.Has(slot) {
 			return errNonLocalKey
 		}
-		table = w.s.table.Load()
+		if now := w.s.table.Load(); !ownsStableSlot(table, slot) || !ownsStableSlot(now, slot) {
+			table = now
+		}
 	}
 	switch w.route(w.unit.c, spec, table) {
 	case "":
@@ -187,6 +190,10 @@ func (r *scriptRun) route(spec *command.Spec) string {
 		return "ERR Script attempted to execute a command while the cluster is down"
 	}
 	return errNonLocalKey
+}
+
+func ownsStableSlot(t *slots.Table, s slots.Slot) bool {
+	return t.Owner(s) == t.Myself() && t.Migrating(s) == slots.NoNode
 }
 
 // Log implements script.Host.

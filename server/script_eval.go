@@ -144,11 +144,7 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 		w.s.endLongScript(r.long)
 	}
 	switch {
-	case w.unit.abandoned:
-		x.Effects, x.Ready = command.Effects{}, nil
-		c.Flags |= command.ClientCloseAfterReply
-		fallthrough
-	case w.unit.restart:
+	case w.unit.abandoned || w.unit.restart:
 		w.w.Buf, w.w.LastError = w.w.Buf[:mark], ""
 	case r.lastError != "" && (w.w.LastError == r.lastError || strings.HasPrefix(w.w.LastError, r.lastError+" script: ")):
 		w.perCmd[spec.ID()].failed++

@@ -40,7 +40,7 @@ func (l *lockSet) release(ks *keyspace.Keyspace) {
 	l.list = l.list[:0]
 }
 
-// acquire adds a lock to those of the unit. It fails only to break a deadlock.
+// acquire adds a lock to those of the unit. It fails only to break a deadlock, or at shutdown.
 func (w *worker) acquire(s slots.Slot) error {
 	if w.locks.has(s) {
 		return nil
@@ -59,6 +59,9 @@ func (w *worker) acquire(s slots.Slot) error {
 		break
 	}
 	w.locks.add(s)
+	if w.s.scripting.abandoned.Load() {
+		return w.abandonUnit()
+	}
 	return nil
 }
 

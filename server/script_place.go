@@ -69,7 +69,10 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 // runUnit locks, runs and unlocks a unit.
 func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	program, long := w.planUnit(c, spec, args)
-	if w.l != nil && (long || w.s.ks.GateWanted()) {
+	offload := w.l != nil && (long || w.s.ks.GateWanted())
+	// A paused unit waits on its loop, where it takes no place in the pool and ends with its
+	// client. That needs its flags, which a script that is not compiled yet does not have.
+	if offload && (w.s.pause.until.Load() == 0 || program == nil && spec != w.s.execSpec) {
 		return tooLong
 	}
 	spec = w.s.scripting.specFor(spec, program)
@@ -78,8 +81,17 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	}
 	w.unit = scriptUnit{c: c, args: args, program: program, began: w.last}
 	w.locks.begin(w.slots)
-	v := w.checked(c, spec)
-	if w.unit.usedGate && !w.unit.abandoned {
+	mark := len(w.w.Buf)
+	v := tooLong
+	if !offload {
+		v = w.checked(c, spec)
+	} else if refusal, decided := w.refused(c, spec); decided {
+		v = refusal
+	}
+	if w.unit.abandoned {
+		w.w.Buf, w.unit.restart = w.w.Buf[:mark], false
+		c.Flags |= command.ClientCloseAfterReply
+	} else if w.unit.usedGate {
 		w.stopWorldInUnit(w.saveIfFlushed)
 	}
 	w.appendEffects()
@@ -111,9 +123,13 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 	} else {
 		long = c.queuedNeedsGate(w.cx.Env)
 		crosses = crosses || long
-		for _, q := range c.multi {
-			if runsScript(q.spec) {
-				plan(q.spec, q.args)
+		for i, q := range c.multi {
+			if !runsScript(q.spec) {
+				continue
+			}
+			// A function that could not write when it was queued may have been replaced.
+			if p := plan(q.spec, q.args); !q.spec.Is(command.Write | command.MayReplicate | command.ReadOnly) {
+				c.multi[i].spec = w.s.scripting.specFor(q.spec, p)
 			}
 		}
 	}

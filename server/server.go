@@ -280,6 +280,7 @@ func (s *Server) teardown() {
 	}
 	s.streams.close()
 	s.pause.close()
+	s.slotMoves.holds.lot.close()
 	s.tasks.Wait()
 	s.closeAOF()
 	s.moves.sweep(0)

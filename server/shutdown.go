@@ -76,6 +76,10 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 		go run.carry()
 	}
 	t.mu.Unlock()
+	if f.NoSave && run.blockedByScript(f.Now) {
+		s.shutDownDuringScript()
+		return nil
+	}
 	<-run.decided
 	return run.err
 }
@@ -131,6 +135,9 @@ func (run *shutdownRun) prepare() error {
 	}
 	s.pause.hold(pauseShutdown)
 	s.ks.Gate(func() {}) // what was under way is in the stream now, and nothing follows
+	if s.scripting.abandoned.Load() {
+		return nil // the node is closing already
+	}
 	if !run.flags.Now {
 		if err := run.awaitReplicas(); err != nil {
 			return err

@@ -1,0 +1,49 @@
+package server
+
+import (
+	"time"
+
+	"clusternode/command"
+)
+
+// A node that closes during a script abandons it: its writes stay in memory, but must
+// reach no file, replica or client.
+
+// shutDownDuringScript is SHUTDOWN NOSAVE without the global lock, which the script blocks.
+func (s *Server) shutDownDuringScript() {
+	s.log.Warning("User requested shutdown while a script is busy. Its writes are discarded.")
+	go s.Close()
+}
+
+// blockedByScript waits for the outcome of the shutdown. It reports true instead when a
+// script becomes busy, or still runs after shutdown-timeout (with now, almost at once).
+func (run *shutdownRun) blockedByScript(now bool) bool {
+	s, t := run.s, &run.s.scripting
+	limit := tickEvery
+	if !now {
+		limit = max(limit, time.Duration(s.cfg.Int("shutdown-timeout"))*time.Second)
+	}
+	for {
+		select {
+		case <-run.decided:
+			return false
+		case <-*t.busy.Load():
+			return true
+		case <-time.After(limit):
+		}
+		t.mu.Lock()
+		overdue := len(t.long) > 0 && s.sinceStart()-t.long[0].began >= int64(limit)
+		t.mu.Unlock()
+		if overdue {
+			return true
+		}
+	}
+}
+
+// abandonUnit discards the effects of the worker's unit, and returns the error that ends it.
+func (w *worker) abandonUnit() error {
+	w.s.scripting.abandoned.Store(true)
+	w.unit.abandoned = true
+	w.cx.Effects, w.cx.Ready = command.Effects{}, nil
+	return errStopping
+}

@@ -1,0 +1,88 @@
+package server
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/slots"
+)
+
+func (n *testNode) awaitExit() {
+	n.t.Helper()
+	eventually(n.t, func() bool { return ended(n.s.Done()) })
+}
+
+func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
+	for _, tc := range []struct {
+		name, threshold, timeout, command string
+		afterSignal                       bool
+	}{
+		{"busy later", "300", "1000", "SHUTDOWN NOSAVE", false},
+		{"never busy", "0", "0", "SHUTDOWN NOSAVE", false},
+		{"after a signal", "0", "1000", "SHUTDOWN NOSAVE NOW", true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			n := startNode(t, false, "--busy-reply-threshold", tc.threshold, "--shutdown-timeout", tc.timeout, "--save", "3600 1")
+			c := n.dial()
+			c.do("SET", "k", "whole")
+			c.do("SAVE")
+			c.send("EVAL", "redis.call('SET', 'k', 'half') "+endlessScript, "0")
+			n.awaitScriptWrite()
+			if tc.afterSignal {
+				go func() { _ = n.s.Shutdown(ShutdownFlags{}) }()
+				eventually(t, n.s.ks.GateWanted)
+			}
+			n.dial().send(strings.Fields(tc.command)...)
+			n.awaitExit()
+			eventually(t, func() bool { return n.s.leaving.deadline.Load() == nil })
+			require.Equal(t, `$"whole"`, n.again(t, false).dial().do("GET", "k"))
+		})
+	}
+}
+
+// FLUSHALL leaves the RDB file to be written at the end of a command under the global lock.
+func TestAbandonedFlushKeepsRDB(t *testing.T) {
+	n := startNode(t, true, "--busy-reply-threshold", "0", "--save", "3600 1")
+	c := n.dial()
+	c.do("SET", "k", "whole")
+	c.do("SAVE")
+	c.send("EVAL", "redis.call('FLUSHALL') "+endlessScript, "0")
+	n.awaitScriptWrite()
+	n.dial().send("CONFIG", "RESETSTAT")
+	eventually(t, n.s.ks.GateWanted)
+	n.s.Close()
+	require.Equal(t, `$"whole"`, n.again(t, false).dial().do("GET", "k"))
+}
+
+func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
+	n := startCluster(t, 1, false)[0]
+	c := n.dial()
+	c.do("CONFIG", "SET", "appendonly", "yes", "busy-reply-threshold", "0")
+	c.do("SADD", "a", "whole")
+	c.do("WAITAOF", "1", "0", "0")
+	c.send("EVAL", "redis.call('DEL', 'a') "+endlessScript, "1", "a")
+	n.awaitScriptWrite()
+	n.dial().send("EVAL", "return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)", "1", "b")
+	eventually(t, func() bool {
+		waits := &n.s.scripting.waits
+		waits.mu.Lock()
+		defer waits.mu.Unlock()
+		return len(waits.list) == 1
+	})
+	before := n.s.repl.stream.Offset()
+	n.s.Close()
+	require.Equal(t, before, n.s.repl.stream.Offset())
+}
+
+func TestCloseWhileScriptWaitsForSlotMigration(t *testing.T) {
+	n := startNode(t, false)
+	holds := &n.s.slotMoves.holds
+	holds.between(nil, slots.Full())
+	defer holds.between(nil, nil)
+	n.dial().send("EVAL", "return 1"+strings.Repeat(" ", inlineCompileLimit), "0")
+	eventually(t, func() bool { return holds.lot.blocked.Load() == 1 })
+	go n.s.Close()
+	n.awaitExit()
+}
