@@ -15,10 +15,12 @@ const (
 	CapFlags Capabilities = 1 << iota
 	// CapOpenSlots: the node replicates importing and migrating slots, see openslots.go.
 	CapOpenSlots
+	// CapFunctions: the node applies FUNCTION commands from its primary.
+	CapFunctions
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }
@@ -48,4 +50,15 @@ func (m *Machine) AllSupport(want Capabilities) bool {
 		}
 	}
 	return true
+}
+
+// ReplicaWithout returns the ID of a replica of this node that is known to lack some of
+// want, or "". A replica that is known only from a nodes.conf does not count.
+func (v *View) ReplicaWithout(want Capabilities) string {
+	for i := range v.nodes {
+		if n := &v.nodes[i]; n.primary == v.MyID() && !n.recalled && !n.capabilities.Has(want) {
+			return n.id
+		}
+	}
+	return ""
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/glob"
 	"clusternode/internal/script"
@@ -18,12 +19,26 @@ func (s *Server) functionHandlers() map[string]command.Handler {
 		"script|exists":    s.handleScriptExists,
 		"script|flush":     s.handleScriptFlush,
 		"script|load":      s.handleScriptLoad,
-		"function|delete":  s.handleFunctionDelete,
+		"function|delete":  s.ifReplicasUpgraded(s.handleFunctionDelete),
 		"function|dump":    s.handleFunctionDump,
-		"function|flush":   s.handleFunctionFlush,
+		"function|flush":   s.ifReplicasUpgraded(s.handleFunctionFlush),
 		"function|list":    s.handleFunctionList,
-		"function|load":    s.handleFunctionLoad,
-		"function|restore": s.handleFunctionRestore,
+		"function|load":    s.ifReplicasUpgraded(s.handleFunctionLoad),
+		"function|restore": s.ifReplicasUpgraded(s.handleFunctionRestore),
+	}
+}
+
+// ifReplicasUpgraded refuses a library change during a rolling upgrade. An old replica would
+// drop the command, and with it all other writes of the same transaction.
+func (s *Server) ifReplicasUpgraded(change command.Handler) command.Handler {
+	return func(x *command.Ctx) {
+		if s.bus != nil && !x.C.Has(command.ClientPrimary) {
+			if id := s.bus.node.View().ReplicaWithout(cluster.CapFunctions); id != "" {
+				x.W.Error("ERR Replica " + id + " runs a version without functions. Upgrade or remove it first.")
+				return
+			}
+		}
+		change(x)
 	}
 }
 

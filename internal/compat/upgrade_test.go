@@ -32,6 +32,7 @@ func TestRollingUpgrade(t *testing.T) {
 	u.crash(a)    // old voters elect a new node
 
 	// Shard a has a new primary and an old replica. Shard b gets the opposite.
+	require.Contains(t, askFunctionFlush(t, a.primary), "runs a version without functions")
 	u.restart(b.replica, newBin)
 	u.migrateBothWays(a, b)
 	u.publish(a.primary, b.primary)
@@ -60,11 +61,22 @@ func TestRollingUpgrade(t *testing.T) {
 	require.Equal(t, before, u.staticContent())
 	for _, s := range u.shards {
 		require.Equal(t, []testserver.Binary{newBin, newBin}, []testserver.Binary{s.primary.Binary, s.replica.Binary})
+		await(t, "functions to be enabled", func() bool { return askFunctionFlush(t, s.primary) == "OK" })
 		await(t, "the replica to equal its primary", func() bool {
 			return do(t, s.primary, "DEBUG", "DIGEST").Str == do(t, s.replica, "DEBUG", "DIGEST").Str
 		})
 	}
 	admin(t, newBin, "check", a.primary.Addr)
+}
+
+// askFunctionFlush returns the text of the reply, also if it is an error.
+func askFunctionFlush(t *testing.T, s *testserver.Server) string {
+	c, err := testserver.Dial(s.Addr)
+	require.NoError(t, err)
+	defer c.Close()
+	v, err := c.Do("FUNCTION", "FLUSH")
+	require.NoError(t, err)
+	return v.Str
 }
 
 type shard struct{ primary, replica *testserver.Server }
