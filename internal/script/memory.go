@@ -113,16 +113,14 @@ func (v *vm) enforceMemoryLimit(extra int) {
 
 // measure estimates the bytes that the script can reach.
 func (v *vm) measure() int {
-	w := heapWalk{seen: map[unsafe.Pointer]struct{}{}, strings: map[*byte]int{}, numberBlocks: map[uintptr]struct{}{}}
+	v.pollHost()
+	w := heapWalk{poll: v.pollHost, seen: map[unsafe.Pointer]struct{}{}, strings: map[*byte]int{}, numberBlocks: map[uintptr]struct{}{}}
 	w.add(v.env)
 	w.add(v.callbacks...)
 	for t := v.current; t != nil; t = t.caller {
 		w.add(t.LState)
 	}
-	for n := 0; len(w.queue) > 0; n++ {
-		if n%pollInterval == 0 {
-			v.pollHost()
-		}
+	for len(w.queue) > 0 {
 		object := w.queue[len(w.queue)-1]
 		w.queue = w.queue[:len(w.queue)-1]
 		w.visit(object)
@@ -152,6 +150,8 @@ func (v *vm) compact() {
 
 // heapWalk adds up the sizes of Lua values.
 type heapWalk struct {
+	poll         func()
+	steps        int
 	bytes        int
 	queue        []lua.LValue
 	seen         map[unsafe.Pointer]struct{}
@@ -170,6 +170,9 @@ func (w *heapWalk) firstVisit(p unsafe.Pointer) bool {
 
 func (w *heapWalk) add(values ...lua.LValue) {
 	for i, value := range values {
+		if w.steps++; w.steps%pollInterval == 0 {
+			w.poll()
+		}
 		var object unsafe.Pointer
 		switch value := value.(type) {
 		case lua.LString:
