@@ -52,7 +52,7 @@ func TestEndlessScriptIsBusyAndKillable(t *testing.T) {
 		n := start("--io-threads", "1", "--busy-reply-threshold", "50")
 		c, reader, scripter, admin := n.dial(), n.dial(), n.dial(), n.dial()
 		require.Contains(t, admin.do("SCRIPT", "KILL"), "-NOTBUSY")
-		for _, first := range []string{"", "", "redis.call('KEYS', '*') ", "redis.call('INFO') "} {
+		for _, first := range []string{"", "", "", "", "redis.call('KEYS', '*') ", "redis.call('INFO') "} {
 			c.raw(encode("ECHO", "before") + encode("EVAL", first+endlessScript, "1", "k") + encode("ECHO", "after"))
 			n.awaitLongScripts(1)
 			reader.send("GET", "k")
@@ -68,7 +68,7 @@ func TestEndlessScriptIsBusyAndKillable(t *testing.T) {
 			require.Contains(t, c.read(), "-ERR Script killed by user")
 			require.Equal(t, `$"after"`, c.read())
 		}
-		require.Contains(t, n.info("commandstats", "cmdstat_echo"), "calls=8,")
+		require.Contains(t, n.info("commandstats", "cmdstat_echo"), "calls=12,")
 	})
 }
 

@@ -137,11 +137,11 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 
 	c.DB, c.Flags = db, flags
 	x.Spec, x.Args, x.Keys = spec, args, append(x.Keys[:0], r.keys...)
-	if slow := r.long != nil; slow != p.Slow.Load() {
-		p.Slow.Store(slow)
-	}
 	if r.long != nil {
 		w.s.endLongScript(r.long)
+		p.LongRuns.Add(1)
+	} else if p.LongRuns.Load() != 0 {
+		p.LongRuns.Store(0)
 	}
 	switch {
 	case w.unit.abandoned || w.unit.restart:

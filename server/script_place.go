@@ -19,6 +19,9 @@ const (
 	crossSlotLock = slots.Slot(slots.Count)
 	// inlineCompileLimit is the longest script that an event loop compiles, in bytes.
 	inlineCompileLimit = 4 << 10
+	// slowAfter is the number of long runs in a row after which a script starts on a pooled
+	// worker. A single one may only mean that its thread was preempted.
+	slowAfter = 3
 )
 
 // libraryLock serializes the functions of a library, which share its Lua state.
@@ -110,7 +113,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 		}
 		p, _ := w.s.findProgram(spec, args[1]) // the handler reports errors
 		if p != nil {
-			long = long || p.Slow.Load()
+			long = long || p.LongRuns.Load() >= slowAfter
 			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
 			if p.Library != nil {
 				w.slots = append(w.slots, w.s.libraryLock(p.Library))

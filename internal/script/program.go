@@ -32,8 +32,9 @@ type Program struct {
 	Flags       Flags
 	Library     *Library // nil for a script
 
-	// Slow and CrossesSlots are scheduling hints that the server maintains.
-	Slow, CrossesSlots atomic.Bool
+	// Scheduling hints that the server maintains.
+	LongRuns     atomic.Int64 // consecutive runs that were too long for an event loop
+	CrossesSlots atomic.Bool
 
 	code executable
 }
