@@ -21,6 +21,7 @@
 //     was sent is executed and answered (conn.over).
 //   - offload: to run one command on a pooled worker, because it takes longer
 //     than a loop should be away, or because it may wait for something.
+//   - script unit: an EVAL or FCALL, or an EXEC that contains some (script_place.go).
 //   - replica: a connection on which somebody follows this node (repl_*.go). It
 //     leaves its loop (detach_linux.go) and goes on with goroutines: one runs what
 //     it sends, its acknowledgements above all; the other, its feeder, sends it a
