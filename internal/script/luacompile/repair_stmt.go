@@ -161,7 +161,7 @@ func (r *repairer) assignment(s *ast.AssignStmt) ast.Stmt {
 		r.target(line, target)
 	}
 	r.expressions(s.Rhs)
-	if len(s.Lhs) == 1 && len(s.Rhs) == 1 {
+	if len(s.Lhs) == 1 && len(s.Rhs) == 1 && !r.mayChangeKey(s.Lhs[0], s.Rhs[0]) {
 		_, variable := s.Lhs[0].(*ast.IdentExpr)
 		if _, logical := s.Rhs[0].(*ast.LogicalOpExpr); !variable || !logical {
 			// In "a = (f())", gopher-lua would overwrite the locals after a.
@@ -196,6 +196,17 @@ func (r *repairer) assignment(s *ast.AssignStmt) ast.Stmt {
 	block = append(block, declaration(line, names, append(values, s.Rhs...)...))
 	slices.Reverse(block)
 	return at(line, &ast.DoBlockStmt{Stmts: block})
+}
+
+// mayChangeKey reports whether evaluating value could change the local that is
+// the key of target, as in "t[i] = f()". gopher-lua would use the old key.
+func (r *repairer) mayChangeKey(target, value ast.Expr) bool {
+	switch value.(type) {
+	case ast.ConstExpr, *ast.IdentExpr:
+		return false
+	}
+	field, ok := target.(*ast.AttrGetExpr)
+	return ok && r.isReadLate(field.Key, nil)
 }
 
 // isReadLate reports whether Lua reads the table or key e of a target after the
