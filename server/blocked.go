@@ -30,6 +30,11 @@ type blocking struct {
 	want  command.Wait
 	timer *time.Timer // nil: waits for ever
 
+	// Copies of the client's state. The connection moves on as soon as the wait is over, so
+	// code that has not claimed the wait must not read the originals.
+	proto    int
+	readOnly bool
+
 	state atomic.Uint32
 }
 
@@ -54,6 +59,7 @@ func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 // wait lets the client wait as its handler asked; the slots are locked.
 func (w *worker) wait(c *conn, spec *command.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
+	b.proto, b.readOnly = c.Proto, c.Has(command.ClientReadOnly)
 	for i := range b.want.Keys {
 		k := &b.want.Keys[i]
 		b.keys = append(b.keys, waitedKey{name: slices.Clone(k.Bytes), slot: k.Slot, hash: k.Hash})
@@ -127,6 +133,15 @@ func (s *Server) endWait(b *blocking, reply []byte) bool {
 	}
 	s.answer(b, reply)
 	return true
+}
+
+// endWaitAndClose is endWait that also closes the connection after the reply. A wait that is
+// over may still be queued; its client has moved on and stays connected. The world is stopped.
+func (s *Server) endWaitAndClose(b *blocking, reply []byte) {
+	if b.claim() {
+		b.c.Flags |= command.ClientCloseAfterReply
+		s.answer(b, reply)
+	}
 }
 
 // answer sends the reply to a wait that was claimed.

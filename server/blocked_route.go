@@ -11,7 +11,7 @@ import (
 func (w *worker) routeWaiting(b *blocking, slot slots.Slot) string {
 	r := slots.Request{
 		Slot: slot, Write: b.spec.Is(command.Write), Asking: true,
-		ReadOnly: b.c.Has(command.ClientReadOnly), Fenced: !w.leases(),
+		ReadOnly: b.readOnly, Fenced: !w.leases(),
 	}
 	return w.verdict(b.c, w.s.table.Load(), r, func() (existing, missing int) { return 1, 0 })
 }

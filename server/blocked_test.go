@@ -172,3 +172,12 @@ func TestPushedWhileAPooledWorkerBlocks(t *testing.T) {
 	require.Equal(t, parkBlocked, c.parked)
 	c.block.Store(nil)
 }
+
+// A finished wait stays in the queues of its keys until the janitor removes it. A demotion
+// in that interval must not close the client.
+func TestDemotionIgnoresFinishedWaits(t *testing.T) {
+	b := &blocking{c: &conn{}}
+	b.state.Store(blockOver)
+	new(Server).endWaitAndClose(b, errorReply(errDemoted))
+	require.Zero(t, b.c.Flags)
+}

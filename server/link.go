@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/redislog"
 	"clusternode/replication"
@@ -294,9 +293,7 @@ func (s *Server) unblockAll() {
 	for db := range s.ks.Databases() {
 		for _, slot := range s.ks.WaitedSlots(db) {
 			for _, o := range s.ks.BlockedIn(db, slot, nil) {
-				b := o.(*blocking)
-				b.c.Flags |= command.ClientCloseAfterReply
-				s.endWait(b, reply)
+				s.endWaitAndClose(o.(*blocking), reply)
 			}
 		}
 	}

@@ -164,7 +164,7 @@ func (a *ackBook) good(now, maxLag int64) int {
 
 // ackReply is the reply to a client whose wait is over, whatever came of it.
 func (s *Server) ackReply(b *blocking) []byte {
-	w := resp.Writer{Proto: b.c.Proto}
+	w := resp.Writer{Proto: b.proto}
 	s.writeAcks(&w, b.want.For.(*ackWait))
 	return w.Buf
 }
@@ -189,8 +189,7 @@ func (s *Server) writeAcks(w *resp.Writer, want *ackWait) {
 // connections behind the reply. The world is stopped.
 func (s *Server) endAckWaits(reply []byte) {
 	for _, b := range s.repl.acks.all() {
-		b.c.Flags |= command.ClientCloseAfterReply
-		s.endWait(b, reply)
+		s.endWaitAndClose(b, reply)
 	}
 }
 
@@ -213,7 +212,7 @@ func (s *Server) lateReply(b *blocking) []byte {
 	if b.want.For != nil {
 		return s.ackReply(b)
 	}
-	return nullReply(b.c.Proto)
+	return nullReply(b.proto)
 }
 
 // handleWait is WAIT numreplicas timeout.
