@@ -60,6 +60,8 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 	switch {
 	case w.applies:
 		return ""
+	case spec.Is(command.AllowBusy) && spec.Cats&command.CatScripting != 0 && w.s.hasLongScript():
+		return "" // loading waits for the script, so SCRIPT KILL has to get through
 	case d&denyStale != 0 && lacks(command.Stale):
 		return resp.ErrMasterDown
 	case d&denyLoading != 0 && lacks(command.Loading):

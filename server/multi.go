@@ -193,7 +193,9 @@ func (w *worker) exec(c *conn) {
 	}
 	cmds := c.multi
 	w.s.resetTransaction(c)
-	if w.s.changesCluster(cmds) {
+	if w.unit.c != nil {
+		defer w.releaseBus()
+	} else if w.s.changesCluster(cmds) {
 		defer w.s.env.Cluster.Hold()()
 	}
 	c.Flags |= command.ClientInExec
@@ -218,10 +220,10 @@ func (w *worker) exec(c *conn) {
 // changesCluster reports whether a transaction has commands for the machine of
 // the cluster: what other nodes say must not come between DELSLOTS and ADDSLOTS.
 func (s *Server) changesCluster(cmds []queued) bool {
-	return s.env.Cluster != nil && slices.ContainsFunc(cmds, func(q queued) bool {
-		return q.spec.Blocks && q.spec.Parent() != nil && q.spec.Parent().Name == "cluster"
-	})
+	return s.env.Cluster != nil && slices.ContainsFunc(cmds, func(q queued) bool { return callsBus(q.spec) })
 }
+
+func callsBus(spec *command.Spec) bool { return spec.Blocks && rootName(spec) == "cluster" }
 
 // appendTransactionSlots adds the slots of the watched keys and, if queued is
 // set, of the queued commands.

@@ -82,3 +82,45 @@ func TestScriptEffectsAreOneUnit(t *testing.T) {
 		}
 	})
 }
+
+// A transaction replaces a library and converts its data. A call that waits for it must use the new code.
+func TestWaitingFunctionCallSeesReplacedLibrary(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		n := start("--busy-reply-threshold", "0")
+		c, caller, admin := n.dial(), n.dial(), n.dial()
+		c.loadConstant("l", "f", 1)
+		c.do("MULTI")
+		c.do("EVAL", luaAwaitGo, "0")
+		c.do("FUNCTION", "LOAD", "REPLACE", constantLibrary("l", "f", 2))
+		c.send("EXEC")
+		n.awaitLongScripts(1)
+		n.s.findFunction([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
+		caller.raw(encode("SET", "sent", "1") + encode("FCALL", "f", "0"))
+		until(t, "the call has arrived", func() bool { return admin.do("EXISTS", "sent") == ":1" })
+		admin.do("SUBSCRIBE", "go")
+		require.Contains(t, c.read(), `$"l"`)
+		require.Equal(t, "+OK:2", caller.read()+caller.read())
+	})
+}
+
+// The target of a migration gets transactions that span several slots.
+func TestCrossSlotScriptThroughSlotMigration(t *testing.T) {
+	nodes := startCluster(t, 2, false)
+	source, target := nodes[0].dial(), nodes[1].dial()
+	// The slots of b and c move, and that of f stays.
+	const body = "#!lua flags=allow-cross-slot-keys\nredis.call('INCR', 'b') redis.call('INCR', 'c') return redis.call('INCR', 'f')"
+	until(t, "the source serves", func() bool { return source.do("EVAL", body, "1", "b") == ":1" })
+	require.Equal(t, "+OK", source.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "7365", "NODE", nodes[1].s.bus.node.View().MyID()))
+	until(t, "the slots move", func() bool {
+		for range 50 {
+			if reply := source.do("EVAL", body, "1", "b"); reply[0] != ':' {
+				return strings.HasPrefix(reply, "-MOVED")
+			}
+		}
+		return false
+	})
+	want := source.do("GET", "f")
+	for _, key := range []string{"b", "c"} {
+		until(t, "the target has all writes", func() bool { return target.do("GET", key) == want })
+	}
+}

@@ -162,6 +162,12 @@ func (s *Server) endLongScriptLocked(l *longScript) {
 	}
 }
 
+func (s *Server) hasLongScript() bool {
+	s.scripting.mu.Lock()
+	defer s.scripting.mu.Unlock()
+	return len(s.scripting.long) > 0
+}
+
 // scriptBusy reports whether a script has exceeded busy-reply-threshold.
 func (s *Server) scriptBusy() bool { return denial(s.denials.Load())&denyBusy != 0 }
 

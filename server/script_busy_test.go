@@ -132,3 +132,18 @@ func TestScriptsOnDifferentSlotsRunInParallel(t *testing.T) {
 		require.Contains(t, c.read(), "killed")
 	}
 }
+
+// Loading new data waits for a running script, so SCRIPT KILL must not be refused with LOADING.
+func TestScriptIsKillableWhileLoadingWaits(t *testing.T) {
+	n := startNode(t, false, "--appendonly", "yes", "--busy-reply-threshold", "0")
+	<-n.s.Loaded()
+	c, loader, admin := n.dial(), n.dial(), n.dial()
+	c.send("EVAL", endlessScript, "0")
+	n.awaitLongScripts(1)
+	loader.send("DEBUG", "LOADAOF")
+	until(t, "the node is loading", func() bool { return strings.HasPrefix(admin.do("GET", "k"), "-LOADING") })
+	require.Contains(t, admin.do("FUNCTION", "STATS"), "running_script")
+	require.Equal(t, "+OK", admin.do("SCRIPT", "KILL"))
+	require.Contains(t, c.read(), "killed")
+	require.Equal(t, "+OK", loader.read())
+}

@@ -124,3 +124,31 @@ func TestLongScriptDoesNotDelayEarlierPublish(t *testing.T) {
 	c.raw(encode("PUBLISH", "news", "early") + encode("EVAL", endlessScript, "0"))
 	require.Contains(t, subscriber.read(), "early")
 }
+
+// A transaction with CLUSTER commands suspends the bus, but not while it runs or waits for a script.
+func TestScriptInClusterTransactionKeepsBusRunning(t *testing.T) {
+	n := startCluster(t, 1, false)[0]
+	other, c, admin := n.dial(), n.dial(), n.dial()
+	admin.do("CONFIG", "SET", "busy-reply-threshold", "0")
+	busRuns := func() {
+		t.Helper()
+		var done atomic.Bool
+		go func() { n.s.bus.node.Hold()(); done.Store(true) }() // queues like a bus message
+		until(t, "the bus handles a message", done.Load)
+	}
+	other.send("EVAL", endlessScript, "1", "k")
+	n.awaitLongScripts(1)
+	c.do("MULTI")
+	c.do("CLUSTER", "SAVECONFIG")
+	c.do("EVAL", endlessScript+" -- in MULTI", "0")
+	c.do("CLUSTER", "SAVECONFIG")
+	c.send("EXEC")
+	n.awaitLockWait()
+	busRuns()
+	require.Equal(t, "+OK", admin.do("SCRIPT", "KILL"))
+	require.Contains(t, other.read(), "killed")
+	n.awaitLongScripts(1)
+	busRuns()
+	require.Equal(t, "+OK", admin.do("SCRIPT", "KILL"))
+	require.Regexp(t, `^\*\[\+OK -ERR Script killed.* \+OK\]$`, c.read())
+}

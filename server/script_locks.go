@@ -118,7 +118,21 @@ func (w *worker) execInUnit(c *conn, spec *command.Spec) {
 		w.w.Error(err.Error())
 		return
 	}
+	// CLUSTER commands are one step for the bus, as in any transaction, but only up to the
+	// next script: heartbeats must not stop while a script runs or a slot is awaited.
+	if runsScript(spec) {
+		w.releaseBus()
+	} else if w.s.bus != nil && callsBus(spec) && w.unit.releaseBus == nil {
+		w.unit.releaseBus = w.s.env.Cluster.Hold()
+	}
 	w.callInUnit(c, spec)
+}
+
+func (w *worker) releaseBus() {
+	if release := w.unit.releaseBus; release != nil {
+		w.unit.releaseBus = nil
+		release()
+	}
 }
 
 // stopWorldInUnit runs f under the global lock. The unit holds every slot.

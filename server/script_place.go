@@ -36,9 +36,11 @@ type scriptUnit struct {
 	program *script.Program // resolved before locking; nil in EXEC
 	began   int64
 
+	releaseBus func() // nil unless it has suspended the cluster bus
+
 	allSlots  bool // it holds every slot
 	usedGate  bool
-	restart   bool // it lost a deadlock before it had any effect
+	restart   bool // it lost a deadlock, or its function was replaced, before it had any effect
 	abandoned bool // the node is shutting down, and the effects are discarded
 }
 
@@ -86,7 +88,9 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	w.locks.begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
-	if !offload {
+	if w.l == nil && program != nil && program.Library != nil && w.s.findFunction(args[1]) != program {
+		v, w.unit.restart = finished, true // a transaction that it waited for has replaced it
+	} else if !offload {
 		v = w.checked(c, spec)
 	} else if refusal, decided := w.refused(c, spec); decided {
 		v = refusal

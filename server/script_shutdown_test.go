@@ -14,6 +14,17 @@ func (n *testNode) awaitExit() {
 	eventually(n.t, func() bool { return ended(n.s.Done()) })
 }
 
+// awaitLockWait waits until a script, or a transaction with scripts, sleeps for a further lock.
+func (n *testNode) awaitLockWait() {
+	n.t.Helper()
+	eventually(n.t, func() bool {
+		waits := &n.s.scripting.waits
+		waits.mu.Lock()
+		defer waits.mu.Unlock()
+		return len(waits.list) == 1
+	})
+}
+
 func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
 	for _, tc := range []struct {
 		name, threshold, timeout, command string
@@ -65,12 +76,7 @@ func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
 	c.send("EVAL", "redis.call('DEL', 'a') "+endlessScript, "1", "a")
 	n.awaitScriptWrite()
 	n.dial().send("EVAL", "return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)", "1", "b")
-	eventually(t, func() bool {
-		waits := &n.s.scripting.waits
-		waits.mu.Lock()
-		defer waits.mu.Unlock()
-		return len(waits.list) == 1
-	})
+	n.awaitLockWait()
 	before := n.s.repl.stream.Offset()
 	n.s.Close()
 	require.Equal(t, before, n.s.repl.stream.Offset())
