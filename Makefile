@@ -6,51 +6,54 @@ COMMANDS ?= 100000
 CHAOSTIME ?= 5m
 TRIALS ?= 10
 
-.PHONY: help build test race fuzz sim diff chaos failover busy clients docker compat bench lint run
-help: ## print this help
+.PHONY: help build test race fuzz sim diff chaos failover busy clients docker compat bench docs lint run
+help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-build: ## one static binary in bin/clusternode
+build: ## build the static binary bin/clusternode
 	CGO_ENABLED=0 go build -trimpath -o bin/clusternode ./cmd/clusternode
 
-run: ## a local cluster on ports 7000-7002
+run: ## start a local cluster on ports 7000-7005
 	go run ./cmd/clusternode local
 
-test: ## all tests that need nothing but Go
+test: ## run the tests that need only Go
 	go test ./...
 
-race: ## the tests under the race detector
+race: ## run the short tests with the race detector
 	go test -race -short ./...
 
-fuzz: ## every fuzz target for FUZZTIME (60s) each
+fuzz: ## run each fuzz target for FUZZTIME (60s)
 	.ci/fuzz $(FUZZTIME)
 
-sim: ## SEEDS (10000) seeds of the cluster simulation
+sim: ## run the cluster simulation with SEEDS (10000) seeds
 	GOGC=1000 SEEDS=$(SEEDS) go test -count=1 -timeout 24h -run Simulation ./cluster/...
 
-diff: ## COMMANDS (100000) random commands against real servers; replies must be equal
+diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/difftest
 
-chaos: ## break a cluster for CHAOSTIME (5m), in the order of SEED, with REPLICAS (1 or 2) per shard; SERVER=redis breaks redis-server
+chaos: ## inject faults for CHAOSTIME (5m); accepts SEED, REPLICAS and SERVER
 	SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom
 
-failover: ## how long failovers take, TRIALS (10) of each kind; SERVER=redis for comparison
+failover: ## time TRIALS (10) failovers of each kind; accepts SERVER=redis
 	TRIALS=$(TRIALS) .ci/chaos -run TestFailoverTimes -v
 
-busy: ## full load on six nodes for CHAOSTIME (5m): nobody may be taken for dead
+busy: ## check that CHAOSTIME (5m) of full load causes no failover
 	CHAOSTIME=$(CHAOSTIME) .ci/chaos -run TestBusy -v
 
-clients: ## clients of five languages, redis-cli and redis-benchmark against real processes
+clients: ## test client libraries, applications and the Redis tools
 	.ci/clients
 
-docker: ## docker-compose.yml with a real engine
+docker: ## test docker-compose.yml with a Docker engine
 	.ci/docker
 
-compat: ## compare with the last release: Go API, files and a rolling upgrade
+compat: ## test the Go API, files and rolling upgrade against the last release
 	.ci/release
 
-bench: ## ours and redis-server side by side: ratios, bytes per key
+bench: ## compare speed and memory use with redis-server
 	go run ./bench
 
-lint: ## gofmt, go vet, staticcheck
+docs: ## regenerate docs/directives.md
+	go test -count=1 ./config -run TestReferenceIsCurrent -update
+
+lint: ## run gofmt, go vet and staticcheck
 	.ci/lint

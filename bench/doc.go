@@ -22,7 +22,7 @@
 // process, with collector, background threads and threads that have ended; resident memory is VmRSS minus that of the
 // same server when empty.
 //
-// The results go to stdout as tables, to -json as data and to -svg as a chart, which the README shows.
+// The results go to stdout as tables, to -json as data and to -svg as a chart, which docs/benchmarks.md shows.
 //
 // Start reading at main.go, then contender.go.
 package main
