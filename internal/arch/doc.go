@@ -9,5 +9,7 @@
 //     thousands of histories.
 //   - Story: the package comment in doc.go, which says what the package is, its words, who owns what, where to start.
 //
+// docs_test.go checks the Markdown files: their links, the lists of pages and the size of the README.
+//
 // The test reads source with go/parser and needs no build. Start reading at layers.go.
 package arch
