@@ -80,8 +80,8 @@ func (m *Machine) confirmEpoch() {
 	if f.provisional == 0 || m.self.voter() && !m.majority(func(n *node) bool { return n.knows >= p.seq }) {
 		return
 	}
-	if m.self.voter() && p.epoch < m.self.epoch() { // it was raised again
-		f.provisional, m.pendingEpoch = max(f.provisional, p.epoch+1), pendingEpoch{m.self.epoch(), m.seq}
+	if m.self.voter() && p.epoch < m.self.epoch() { // it was raised again, perhaps since the last record
+		f.provisional, m.pendingEpoch = max(f.provisional, p.epoch+1), pendingEpoch{m.self.epoch(), m.seq + 1}
 	} else {
 		f.provisional = 0
 	}

@@ -81,3 +81,17 @@ func TestDeposedPrimaryCannotOutbid(t *testing.T) {
 		})
 	}
 }
+
+// An epoch that is raised again in the step that confirms the previous one is in no record yet.
+func TestEpochRaisedBeforeItsRecordStaysProvisional(t *testing.T) {
+	s := servingSim(t, 1, 6)
+	n := s.nodes[0]
+	raise := func(m *Machine) { m.setProvisionalEpoch(m.currentEpoch + 1); m.sawEpoch(m.self.epoch()) }
+	s.call(n, raise)
+	n.m.nextBind = s.now + time.Hour // the test confirms epochs itself
+	s.run(time.Second)
+	s.cutFromAll(n)
+	s.call(n, func(m *Machine) { raise(m); m.confirmEpoch() })
+	s.call(n, (*Machine).confirmEpoch)
+	require.Less(t, n.m.self.acceptedEpoch(), n.m.self.epoch())
+}
