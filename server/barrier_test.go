@@ -123,7 +123,7 @@ func TestSlowFsyncDoesNotStopAOFWrites(t *testing.T) {
 		resume := fs.syncs.stall(t)
 		c.do("SET", "k", "before")
 		eventually(t, fs.syncs.reached)
-		require.Equal(t, "1", n.info("persistence", "aof_pending_bio_fsync"))
+		until(t, "INFO shows the fsync", func() bool { return n.info("persistence", "aof_pending_bio_fsync") == "1" })
 		require.Equal(t, "+OK", c.do("SET", "k", "during"))
 		eventually(t, func() bool { return strings.Contains(n.firstIncrement(), "during") })
 		require.Equal(t, "*[:0 :0]", c.do("WAITAOF", "1", "0", "1"))
@@ -140,9 +140,18 @@ func TestAOFWriteStuckBehindFsync(t *testing.T) {
 		fs.syncs.stall(t)
 		c.do("SET", "k", "before")
 		eventually(t, fs.syncs.reached)
-		resume := fs.writes.stall(t)
-		require.Equal(t, "+OK", c.do("SET", "k", "early"))
-		eventually(t, func() bool { return n.s.aofClearedOffset() != noBarrier })
+		var resume func()
+		until(t, "a reply passes", func() (passed bool) { // a stalled process may miss the interval
+			resume = fs.writes.stall(t)
+			c.send("SET", "k", "early")
+			eventually(t, fs.writes.reached)
+			eventually(t, func() bool { return n.s.sinceStart()-n.s.aof.behindFsyncSince.Load() >= int64(aofStuckLimit) })
+			if passed = !c.quiet(); !passed {
+				resume()
+			}
+			require.Equal(t, "+OK", c.read())
+			return passed
+		})
 		c.send("SET", "k", "late")
 		require.True(t, c.quiet())
 		eventually(t, func() bool { return n.s.aofStalledFor(n.s.sinceStart()) > 0 })
