@@ -35,7 +35,8 @@ type blocking struct {
 	proto    int
 	readOnly bool
 
-	state atomic.Uint32
+	state  atomic.Uint32
+	closes bool // close the connection after the reply; set by whoever claimed the wait
 }
 
 type waitedKey struct {
@@ -77,6 +78,7 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	}
 	if c.parked == parkOffload {
 		w.waits = b // the loop will be told
+		w.releaseClient(c)
 	} else {
 		c.parked = parkBlocked
 	}
@@ -97,6 +99,17 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	}
 	if b.timer != nil {
 		b.timer.Reset(time.Duration(min(max(b.want.Until-w.cx.Now, 0), maxPause)) * time.Millisecond)
+	}
+}
+
+// releaseClient ends a pooled worker's use of a client that is about to block. The wait may
+// end, and the loop resume the client, before the worker has finished.
+func (w *worker) releaseClient(c *conn) {
+	w.appendEffects()
+	messages := slices.Concat(w.own, w.ownLast)
+	w.current, w.own, w.ownLast = nil, nil, nil
+	if len(messages) > 0 {
+		w.push(c, messages)
 	}
 }
 
@@ -136,10 +149,10 @@ func (s *Server) endWait(b *blocking, reply []byte) bool {
 }
 
 // endWaitAndClose is endWait that also closes the connection after the reply. A wait that is
-// over may still be queued; its client has moved on and stays connected. The world is stopped.
+// over may still be queued; its client has moved on and stays connected.
 func (s *Server) endWaitAndClose(b *blocking, reply []byte) {
 	if b.claim() {
-		b.c.Flags |= command.ClientCloseAfterReply
+		b.closes = true
 		s.answer(b, reply)
 	}
 }
@@ -190,7 +203,7 @@ func (w *worker) served(c *conn, m letter) {
 	mark := len(w.w.Buf)
 	w.w.Buf = append(w.w.Buf, m.data...)
 	w.afterReply(c, mark)
-	c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
+	c.closing = c.closing || m.wait.closes || c.Has(command.ClientCloseAfterReply)
 	w.takeLater(c)
 	w.flush(c)
 	w.resume(c)

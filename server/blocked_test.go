@@ -179,5 +179,5 @@ func TestDemotionIgnoresFinishedWaits(t *testing.T) {
 	b := &blocking{c: &conn{}}
 	b.state.Store(blockOver)
 	new(Server).endWaitAndClose(b, errorReply(errDemoted))
-	require.Zero(t, b.c.Flags)
+	require.False(t, b.closes)
 }

@@ -281,6 +281,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		}
 		w.x.Yield()
 	}
+	w.ownPushes() // of a command that has no reply yet; the worker's next client must not get them
 	w.current = nil
 	w.announce()
 	w.flush(c)

@@ -357,11 +357,11 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 
 // release forgets a connection that is closed; its owner calls it.
 func (s *Server) release(c *conn) {
+	s.stopWaiting(c) // first: a worker that retries its command reads its state
 	s.byID.remove(c)
 	s.forgetTracking(c)
 	s.ks.CancelWait(&c.waiter)
 	s.unweigh(c)
-	s.stopWaiting(c)
 	if c.parked == parkPause {
 		s.pause.forget(c)
 		s.slotMoves.holds.lot.forget(c)
