@@ -64,6 +64,7 @@ func (w *worker) leave(o outlet, l letter) {
 
 // announce wakes those that the worker has left letters for.
 func (w *worker) announce() {
+	w.sendPostponed()
 	w.askAcks()
 	if w.l == nil {
 		w.forwardStream() // a loop does so once per round

@@ -28,7 +28,10 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 		}
 		return
 	}
+	outer := w.postponed.writing
+	w.postponed.writing = spec.Is(command.Write)
 	spec.Handler(&w.cx)
+	w.postponed.writing = outer
 	if spec != w.s.execSpec {
 		e.End(c.DB, args, w.keyStats.Dirty != before)
 	}
@@ -50,9 +53,13 @@ func (w *worker) appendEffects() {
 		w.primary.passOn()
 		return
 	}
-	if !w.cx.Effects.Any() {
-		return
+	if w.cx.Effects.Any() {
+		w.appendUnits()
 	}
+	w.sendPostponed()
+}
+
+func (w *worker) appendUnits() {
 	stream, long := w.s.repl.stream, w.cx.Effects.TakeLong()
 	first, last, units := w.cx.Effects.Take()
 	var offset int64

@@ -330,6 +330,8 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 			w.push(self, own)
 		}
 		switch d := to.Outlet; {
+		case w.postpones():
+			w.postpone(to, channel, text, got)
 		case !d.put(to, channel, text, got):
 		case w != nil:
 			w.broadcast(d.out, d.fan)
@@ -346,6 +348,7 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 // about to change what its client listens to. On a pooled worker that runs the
 // command for a loop it cannot.
 func (w *worker) catchUp(c *conn) {
+	w.sendPostponed() // or the client would get what was published before it subscribed
 	d := c.desk
 	if _, own := c.tr.(outlet); d == nil || w.l == nil && !own || d.empty() {
 		return

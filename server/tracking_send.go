@@ -122,11 +122,28 @@ func (l *loopSet) each(yield func(int) bool) {
 // published before. Those on prefixes come at the end of a round, behind all
 // that was left there.
 func (s *Server) leaveFan(w *worker, o outlet, kind invalidationKind, f fan) {
-	if kind != ofPrefix && s.subscribers.Load() > 0 {
+	switch {
+	case kind == ofPrefix:
+		sendFan(w, o, f)
+	case w != nil && len(w.postponed.messages) > 0:
+		w.postponed.messages = append(w.postponed.messages, postponedMessage{outlet: o, fan: f})
+	default:
+		s.leaveFanBehindMessages(w, o, f)
+	}
+}
+
+// leaveFanBehindMessages queues f behind the pub/sub messages that wait for the outlet.
+func (s *Server) leaveFanBehindMessages(w *worker, o outlet, f fan) {
+	if s.subscribers.Load() > 0 {
 		if d := s.hub.deskOf(o); d != nil && d.putBehind(f) {
 			return
 		}
 	}
+	sendFan(w, o, f)
+}
+
+// sendFan posts f to the outlet. w is nil for housekeeping.
+func sendFan(w *worker, o outlet, f fan) {
 	if w != nil {
 		w.broadcast(o, f)
 	} else {

@@ -47,6 +47,8 @@ type worker struct {
 	// deferred are waiting clients to serve once the locks were given back.
 	deferred []deferredWait
 
+	postponed postponed // messages that wait for its effects
+
 	chunks [][][]byte // of clients that have read all, for what the next get
 
 	args  [][]byte // scratch of the parser
