@@ -51,6 +51,9 @@ func runsScript(spec *command.Spec) bool {
 
 // placeScripts is place for a script unit.
 func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
+	if spec != w.s.execSpec {
+		w.prefetchScripts(c, spec, args)
+	}
 	for {
 		if w.l == nil && !w.x.PinAfterGate(w.busySignal(spec)) {
 			return w.rejectBusy(c, spec)

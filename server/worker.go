@@ -71,6 +71,8 @@ type worker struct {
 	evictor              *keyspace.Evictor // nil until first needed
 	locker               keyspace.Locker   // of a pooled worker, which may sleep for a slot
 
+	prefetched int // script commands ahead in the pipeline; see prefetchScripts
+
 	// Moving a loop away from a long script; see loop.handOff.
 	unparsed   []byte     // the client's input behind the command under way
 	handedOff  bool       // the loop has moved during that command
