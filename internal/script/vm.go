@@ -48,6 +48,7 @@ type vm struct {
 }
 
 func newVM() *vm {
+	reserveBallast()
 	v := &vm{countdown: pollInterval, interval: pollInterval}
 	v.root = lua.NewState(lua.Options{SkipOpenLibs: true, CallStackSize: 8, RegistrySize: 128})
 	v.root.G.MainThread = v.root
