@@ -17,25 +17,25 @@ const (
 
 // allocator creates strings and numbers in blocks. Converting them to lua.LValue
 // one by one takes two allocations per string, which dominates short scripts.
-// Blocks are never reused: the garbage collector frees them.
 type allocator struct {
-	smallStrings int // how many more may use blocks; 0 in a library, whose values persist
-	text         []byte
-	headers      []string
-	numbers      []float64
+	text    []byte   // never reused, because Go strings may outlive the call
+	headers []string // never grows; without capacity in a library, whose values persist
+	numbers []float64
+}
+
+// recycle invalidates the lua.LValues that the allocator has returned.
+func (a *allocator) recycle() {
+	clear(a.headers)
+	a.headers, a.numbers = a.headers[:0], a.numbers[:0]
 }
 
 // newString returns a copy of b.
 func (a *allocator) newString(b []byte) lua.LValue {
-	if len(b) == 0 || len(b) > maxSmallString || a.smallStrings == 0 {
+	if len(b) == 0 || len(b) > maxSmallString || len(a.headers) == cap(a.headers) {
 		return lua.LString(b)
 	}
-	a.smallStrings--
 	if cap(a.text)-len(a.text) < len(b) {
 		a.text = make([]byte, 0, textBlockSize)
-	}
-	if len(a.headers) == cap(a.headers) {
-		a.headers = make([]string, 0, 32)
 	}
 	a.text = append(a.text, b...)
 	a.headers = append(a.headers, unsafe.String(&a.text[len(a.text)-len(b)], len(b)))

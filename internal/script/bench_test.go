@@ -42,6 +42,7 @@ func BenchmarkRun(b *testing.B) {
 				store(KEYS[1] .. id, {name = ARGV[1], attempts = 3})
 			end`},
 		{"loop", `local n = 0 for i = 1, 1000 do n = n + i % 7 end return n`},
+		{"arithmetic", `local sum = 0 for i = 1, 1e5 do sum = (sum + i * i) % 1000003 end return sum`},
 		{"caught", `return pcall(error, 'x')`},
 	} {
 		b.Run(c[0], func(b *testing.B) {

@@ -38,9 +38,11 @@ var evalVMs atomic.Int64
 func newEvalVM() *evalVM {
 	v := &evalVM{vm: newVM()}
 	v.chunk.Env = v.env
+	v.headers = make([]string, 0, smallStringsPerCall)
 	v.keys.init(v.root)
 	v.args.init(v.root)
 	v.openSandbox(v.evalAPI(), map[string]*lua.LTable{"KEYS": &v.keys.table, "ARGV": &v.args.table})
+	v.tables.limit = pooledTables // only now, because the tables of the sandbox persist
 	evalVMs.Add(1)
 	runtime.AddCleanup(v, func(n *atomic.Int64) { n.Add(-1) }, &evalVMs)
 	return v
@@ -49,7 +51,6 @@ func newEvalVM() *evalVM {
 func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) {
 	v := evalPool.Get().(*evalVM)
 	v.memory.release()
-	v.smallStrings = smallStringsPerCall
 	v.chunk.Proto = c.proto
 	v.fill(&v.keys.table, keys)
 	v.fill(&v.args.table, args)
@@ -57,6 +58,8 @@ func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) 
 	v.keys.reset()
 	v.args.reset()
 	v.codecs.Reset()
+	v.recycle()
+	v.tables.recycle()
 	evalPool.Put(v)
 }
 

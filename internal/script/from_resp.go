@@ -86,7 +86,7 @@ func (r *replyReader) payload(length []byte) []byte {
 
 func (r *replyReader) array(n int) *lua.LTable {
 	r.reserve(n * slotSize)
-	t := r.root.CreateTable(min(n, lualib.MaxArrayIndex), 0)
+	t := r.createTable(min(n, lualib.MaxArrayIndex), 0)
 	for i := range n {
 		lualib.SetInt(t, i+1, r.value())
 	}

@@ -114,6 +114,7 @@ func (v *vm) enforceMemoryLimit(extra int) {
 // measure estimates the bytes that the script can reach.
 func (v *vm) measure() int {
 	v.pollHost()
+	v.tables.forget()
 	w := heapWalk{poll: v.pollHost, seen: map[unsafe.Pointer]struct{}{}, strings: map[*byte]int{}, numberBlocks: map[uintptr]struct{}{}}
 	w.add(v.env)
 	w.add(v.callbacks...)

@@ -60,7 +60,7 @@ func (v *vm) makeStrict(t *lua.LTable) {
 // reach only the methods of strings.
 func (v *vm) openLibraries() {
 	L, globals := v.root, v.root.G.Global
-	v.stdlib = &lualib.Env{Poll: v.poll, Reserve: v.reserve}
+	v.stdlib = &lualib.Env{Poll: v.poll, Reserve: v.reserve, CreateTable: v.createTable}
 	lualib.Open(L, v.stdlib)
 	v.codecs = luacodec.Open(L, v.stdlib)
 	v.setFunctions(globals, map[string]lua.LGFunction{

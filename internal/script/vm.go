@@ -25,6 +25,7 @@ type vm struct {
 	callbacks []lua.LValue // the functions that a library registered
 	idle      []*thread
 	allocator
+	tables tablePool
 
 	// The current call.
 	host    Host
@@ -128,7 +129,7 @@ func (v *vm) newTable() *lua.LTable { return v.root.CreateTable(0, 1) }
 
 // tableWith returns the table {[key] = value}.
 func (v *vm) tableWith(key string, value lua.LValue) *lua.LTable {
-	t := v.newTable()
+	t := v.createTable(0, 1)
 	t.RawSetString(key, value)
 	return t
 }

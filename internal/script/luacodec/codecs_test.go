@@ -23,6 +23,7 @@ func newState(t testing.TB) *state {
 	s := &state{LState: lua.NewState(lua.Options{RegistrySize: 2 * maxStack})}
 	t.Cleanup(s.Close)
 	s.codecs = Open(s.LState, &lualib.Env{
+		CreateTable: s.CreateTable,
 		Poll: func() {
 			if s.killed {
 				s.RaiseError("killed")

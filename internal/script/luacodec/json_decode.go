@@ -66,7 +66,7 @@ func (d *jsonDecoder) descend(depth int) int {
 }
 
 func (d *jsonDecoder) array(depth int) *lua.LTable {
-	t := pushTable(d.L, 4, 0)
+	t := d.pushTable(d.L, 4, 0)
 	if d.settings.markArrays == on {
 		t.Metatable = d.arrayMeta
 	}
@@ -84,7 +84,7 @@ func (d *jsonDecoder) array(depth int) *lua.LTable {
 }
 
 func (d *jsonDecoder) object(depth int) *lua.LTable {
-	t := pushTable(d.L, 0, 1)
+	t := d.pushTable(d.L, 0, 1)
 	if d.next() == tokenObjectEnd {
 		return popTable(d.L)
 	}

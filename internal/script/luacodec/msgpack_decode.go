@@ -108,7 +108,7 @@ func (d *msgpackDecoder) array(n, slots int) *lua.LTable {
 	if slots+2 > maxStack {
 		lualib.Errorf(d.L, "stack overflow (in function mp_decode_to_lua_array)")
 	}
-	t := pushTable(d.L, min(n, maxPresize), 0)
+	t := d.pushTable(d.L, min(n, maxPresize), 0)
 	for i := 1; i <= n; i++ {
 		if v := d.value(slots + 2); v != lua.LNil {
 			lualib.SetInt(t, i, v)
@@ -118,7 +118,7 @@ func (d *msgpackDecoder) array(n, slots int) *lua.LTable {
 }
 
 func (d *msgpackDecoder) fields(n, slots int) *lua.LTable {
-	t := pushTable(d.L, 0, min(n, maxPresize))
+	t := d.pushTable(d.L, 0, min(n, maxPresize))
 	for range n {
 		key := d.value(slots + 1)
 		d.L.Push(key) // It may be a large table.

@@ -33,8 +33,8 @@ func (c *Codecs) arrayShape(t *lua.LTable) (count, last int, ok bool) {
 
 // pushTable creates a table on the stack, where the memory limit sees it while
 // it is being filled. With a capacity of 0, the first write makes room for 32.
-func pushTable(L *lua.LState, elements, fields int) *lua.LTable {
-	t := L.CreateTable(elements, fields)
+func (c *Codecs) pushTable(L *lua.LState, elements, fields int) *lua.LTable {
+	t := c.env.CreateTable(elements, fields)
 	L.Push(t)
 	return t
 }

@@ -20,13 +20,15 @@ const (
 )
 
 // Env connects the library of one Lua state to the script that runs on it.
-// Both functions must be set.
+// Poll and Reserve must be set.
 type Env struct {
 	// Poll is called regularly during slow work. It raises an error to abort.
 	Poll func()
 	// Reserve is called before a large allocation. It raises an error if an
 	// allocation of that size is too much.
 	Reserve func(bytes int)
+	// CreateTable is LState.CreateTable for decoded values. Package luacodec needs it.
+	CreateTable func(elements, fields int) *lua.LTable
 
 	work          int // since the last Poll
 	held          int // see Held
