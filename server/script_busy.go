@@ -67,9 +67,11 @@ func (r *scriptRun) Poll() error {
 	w := r.w
 	now := w.tick()
 	if r.long == nil {
-		if now-r.began > longCommand {
+		switch {
+		case !w.unit.runsLong(now):
+		case now-r.began > longCommand:
 			w.becomeLong()
-		} else if now-w.unit.began > longCommand { // a transaction of many short scripts
+		default: // a transaction of many short scripts
 			w.leaveLoop()
 		}
 		return nil

@@ -35,6 +35,7 @@ type scriptUnit struct {
 	args    [][]byte
 	program *script.Program // resolved before locking; nil in EXEC
 	began   int64
+	overdue int64 // when it was first seen to have run for longCommand, or 0
 
 	releaseBus func() // nil unless it has suspended the cluster bus
 
@@ -42,6 +43,22 @@ type scriptUnit struct {
 	usedGate  bool
 	restart   bool // it lost a deadlock, or its function was replaced, before it had any effect
 	abandoned bool // the node is shutting down, and the effects are discarded
+}
+
+// runsLong reports whether the unit must leave its event loop. A short script whose thread
+// was preempted looks long too, but it ends sooner than the loop could be moved.
+func (u *scriptUnit) runsLong(now int64) bool {
+	const (
+		grace         = longCommand / 4
+		maxPreemption = 50 * longCommand
+	)
+	if now-u.began <= longCommand {
+		return false
+	}
+	if u.overdue == 0 {
+		u.overdue = now
+	}
+	return now-u.overdue > grace || now-u.began > maxPreemption
 }
 
 // runsScript reports whether a command is EVAL, EVALSHA, FCALL or one of their _RO forms.
