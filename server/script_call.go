@@ -23,6 +23,7 @@ type scriptRun struct {
 	hasSlot bool
 
 	readOnly     bool
+	prefetching  bool // its first key; see prefetchScripts
 	wrote        bool // it has called a write command
 	hasEffects   bool // it has called a command that must not be repeated
 	unreplicated bool // redis.set_repl(redis.REPL_NONE)
@@ -39,6 +40,10 @@ func (r *scriptRun) restartable() bool {
 
 // Call implements script.Host.
 func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
+	if r.prefetching {
+		r.prefetching = false
+		r.keys[0].Part.WarmEntry(r.keys[0].Hash)
+	}
 	if err := r.Poll(); err != nil {
 		return nil, err
 	}

@@ -8,10 +8,15 @@ import (
 // prefetchScripts requests the memory of the first keys of the bound script command and
 // of the same commands that follow it in a pipeline. Scripts are not run as a batch,
 // because each may leave its loop, but their cache misses can still overlap (see batch.go).
+//
+// Without a pipeline, the three steps of a lookup overlap with the start of the script
+// instead: the first is taken here, the second in runScript and the third in Call.
 func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
 	rest := w.unparsed
 	if len(rest) == 0 {
-		w.prefetched = 0
+		if w.prefetched = 0; len(w.cx.Keys) > 0 {
+			w.s.ks.Part(c.DB, w.cx.Keys[0].Slot).WarmPart()
+		}
 		return
 	}
 	if w.prefetched > 0 {
