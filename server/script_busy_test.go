@@ -68,7 +68,8 @@ func TestEndlessScriptIsBusyAndKillable(t *testing.T) {
 			require.Contains(t, c.read(), "-ERR Script killed by user")
 			require.Equal(t, `$"after"`, c.read())
 		}
-		require.Contains(t, n.info("commandstats", "cmdstat_echo"), "calls=12,")
+		// A pooled worker publishes its counters after it has replied.
+		until(t, "every ECHO is counted", func() bool { return strings.Contains(n.info("commandstats", "cmdstat_echo"), "calls=12,") })
 	})
 }
 
