@@ -52,8 +52,8 @@ compat: ## test the Go API, files and rolling upgrade against the last release
 bench: ## compare speed and memory use with redis-server
 	go run ./bench
 
-docs: ## regenerate docs/directives.md
-	go test -count=1 ./config -run TestReferenceIsCurrent -update
+docs: ## regenerate docs/directives.md and docs/cli.md
+	go test -count=1 ./config ./cmd/clusternode -run TestReferenceIsCurrent -update
 
 lint: ## run gofmt, go vet and staticcheck
 	.ci/lint

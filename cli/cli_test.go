@@ -38,13 +38,14 @@ func run(t *testing.T, args ...string) ran {
 
 func TestWrongUsage(t *testing.T) {
 	for line, want := range map[string]string{
-		"bogus":                            `there is no verb "bogus"`,
+		"bogus":                            `unknown subcommand "bogus"`,
+		"chek":                             "did you mean check?",
 		"check":                            "usage: clusternode cluster check",
 		"check a:1 b:2 c:3":                "usage: clusternode cluster check",
-		"check --bogus a:1":                "there is no option --bogus",
+		"check --bogus a:1":                "unknown option --bogus",
 		"check --replicas 1 a:1":           "check does not take --replicas",
-		"create --replicas x a:1":          `--replicas: "x" is not a whole number from 0 on`,
-		"create --cluster-replicas -1 a:1": `--replicas: "-1" is not a whole number from 0 on`,
+		"create --replicas x a:1":          `--replicas: "x" must be an integer of at least 0`,
+		"create --cluster-replicas -1 a:1": `--replicas: "-1" must be an integer of at least 0`,
 		"create a:1 --replicas":            "--replicas needs a value: --replicas N",
 		"create --yes=1 a:1":               "--yes=1 takes no value",
 		"check nowhere":                    `"nowhere" is not HOST:PORT`,
@@ -72,9 +73,7 @@ func TestHelp(t *testing.T) {
 		for _, name := range v.options {
 			require.NotNil(t, findOption(name), "%s: --%s", v.name, name)
 		}
-		for line := range strings.Lines(one.out) {
-			require.LessOrEqual(t, len(line), 110, line)
-		}
+		require.Equal(t, one, run(t, "help", v.name))
 	}
 }
 

@@ -2,10 +2,25 @@ package cli
 
 import (
 	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 )
 
 // Candidate is a word that may stand at a place of the command line.
 type Candidate struct{ Word, Help string }
+
+// completeAfterOptions offers the subcommands after leading options, where cobra does not.
+func completeAfterOptions(_ *cobra.Command, before []string, prefix string) (out []cobra.Completion, _ cobra.ShellCompDirective) {
+	if len(before) > 0 && !strings.HasPrefix(prefix, "-") {
+		for _, c := range Complete(before) {
+			if strings.HasPrefix(c.Word, prefix) && !strings.HasPrefix(c.Word, "-") {
+				out = append(out, cobra.CompletionWithDesc(c.Word, c.Help))
+			}
+		}
+	}
+	return out, cobra.ShellCompDirectiveDefault
+}
 
 // Complete are the words that may stand behind "cluster" and the words before. For values of options and for addresses there are none.
 func Complete(before []string) (out []Candidate) {
@@ -15,11 +30,9 @@ func Complete(before []string) (out []Candidate) {
 		name, isOption := optionName(before[i])
 		if !isOption {
 			if words++; words == 1 {
-				at := slices.IndexFunc(verbs, func(v *verb) bool { return v.name == before[i] })
-				if at < 0 {
+				if v = lookupVerb(before[i]); v == nil {
 					return nil
 				}
-				v = verbs[at]
 			}
 			continue
 		}

@@ -22,5 +22,7 @@
 //
 // 0: all is fine. 1: problems were found, or something was not done. 2: the command line is wrong.
 //
+// help.go describes the subcommands to cobra; options.go parses the command line, because it has the syntax of redis-cli.
+//
 // Start reading at run.go, then view.go and check.go.
 package cli

@@ -1,44 +1,70 @@
 package cli
 
 import (
-	"fmt"
-	"strings"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
-const intro = `Usage: clusternode cluster VERB [option ...] [argument ...]
+const description = `Administers a cluster of clusternode, Redis or Valkey nodes through their client
+ports. HOST:PORT is any node of the cluster; PORT alone means 127.0.0.1:PORT.
 
-Administers a cluster of Redis, Valkey or clusternode nodes, from any machine that reaches
-their client ports. HOST:PORT is any node of the cluster, PORT alone one of this machine.
+Options may appear anywhere and may be spelled as in redis-cli, for example
+--cluster-replicas for --replicas. Add --help to a subcommand for its options.
 
-`
+The exit status is 0 on success, 1 if problems were found or the operation
+failed, and 2 if the command line is invalid.`
 
-const outro = `
-clusternode cluster VERB --help explains a verb. Options may be written as redis-cli has them,
---cluster-replicas for --replicas. The exit status is 0 if all is fine, 1 if problems were
-found or something was not done, 2 if the command line is wrong.
-`
-
-func overview() string {
-	var b strings.Builder
-	b.WriteString(intro)
+// Command describes "cluster" and its subcommands to cobra, for help and completion. Executing any of them calls run,
+// which should pass the original arguments to [Run]: cobra cannot parse the syntax of redis-cli.
+func Command(run func()) *cobra.Command {
+	define := func(c *cobra.Command) *cobra.Command {
+		c.Args, c.DisableFlagParsing = cobra.ArbitraryArgs, true
+		c.Run = func(*cobra.Command, []string) { run() }
+		return c
+	}
+	cluster := define(&cobra.Command{
+		Use:               "cluster SUBCOMMAND [option ...] [argument ...]",
+		Short:             "create, inspect and change a cluster",
+		Long:              description,
+		ValidArgsFunction: completeAfterOptions,
+	})
+	for _, name := range everyVerb {
+		findOption(name).describe(cluster.PersistentFlags())
+	}
 	for _, v := range verbs {
-		fmt.Fprintf(&b, "  %-12s %s\n", v.name, v.summary)
+		sub := define(&cobra.Command{Use: v.use(), Short: v.summary, Long: v.story, Example: v.example})
+		for _, name := range v.options {
+			p := v.option(name)
+			p.describe(sub.Flags())
+		}
+		cluster.AddCommand(sub)
 	}
-	b.WriteString(outro)
-	return b.String()
+	return cluster
 }
 
-func (v *verb) usage() string {
-	return strings.TrimSpace("clusternode cluster " + v.name + " [option ...] " + v.args)
+func (v *verb) use() string { return v.name + " [option ...] " + v.args }
+
+// describe adds the option to a flag set that is used for help and completion only.
+func (p *option) describe(flags *pflag.FlagSet) {
+	short := ""
+	for _, name := range p.names {
+		if len(name) == 1 {
+			short = name
+		}
+	}
+	if p.arg == "" {
+		flags.BoolP(p.names[0], short, false, p.help)
+		return
+	}
+	flags.StringP(p.names[0], short, "", p.help)
+	f := flags.Lookup(p.names[0])
+	f.Value = namedValue{f.Value, p.arg}
 }
 
-func (v *verb) help() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Usage: %s\n\n%s\n\n", v.usage(), strings.TrimSpace(v.story))
-	for _, name := range append(v.options[:len(v.options):len(v.options)], everyVerb...) {
-		p := v.option(name)
-		fmt.Fprintf(&b, "  %-28s %s\n", p.spelling(), p.help)
-	}
-	fmt.Fprintf(&b, "\nExample:\n  %s\n", strings.ReplaceAll(strings.TrimSpace(v.example), "\n", "\n  "))
-	return b.String()
+// namedValue makes help show the name of an option's argument instead of its Go type.
+type namedValue struct {
+	pflag.Value
+	name string
 }
+
+func (v namedValue) Type() string { return v.name }

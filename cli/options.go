@@ -78,7 +78,7 @@ func numberTo(least int, field func(o *options) *int) func(*options, string) err
 	return func(o *options, v string) error {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < least {
-			return fmt.Errorf("%q is not a whole number from %d on", v, least)
+			return fmt.Errorf("%q must be an integer of at least %d", v, least)
 		}
 		*field(o) = n
 		return nil
@@ -89,7 +89,7 @@ func millisecondsTo(field func(o *options) *time.Duration) func(*options, string
 	return func(o *options, v string) error {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%q is not a number of milliseconds", v)
+			return fmt.Errorf("%q must be a positive number of milliseconds", v)
 		}
 		*field(o) = time.Duration(n) * time.Millisecond
 		return nil
@@ -98,7 +98,7 @@ func millisecondsTo(field func(o *options) *time.Duration) func(*options, string
 
 func setThreshold(o *options, v string) (err error) {
 	if o.threshold, err = strconv.ParseFloat(v, 64); err != nil || !(o.threshold >= 0 && o.threshold <= 100) {
-		return fmt.Errorf("%q is not a percentage", v)
+		return fmt.Errorf("%q must be a percentage from 0 to 100", v)
 	}
 	return nil
 }
@@ -110,50 +110,50 @@ var everyVerb = []string{"pass", "user", "askpass", "tls", "cacert", "cert", "ke
 var anyVerb = []string{"yes", "search-multiple-owners"}
 
 var optionTable = []option{
-	{[]string{"pass", "a"}, "PASSWORD", "password of the nodes; better in the environment, as REDISCLI_AUTH", textTo(func(o *options) *string { return &o.who.pass })},
-	{[]string{"user"}, "NAME", "ACL user of the nodes", textTo(func(o *options) *string { return &o.who.user })},
+	{[]string{"pass", "a"}, "PASSWORD", "password; prefer the REDISCLI_AUTH environment variable", textTo(func(o *options) *string { return &o.who.pass })},
+	{[]string{"user"}, "NAME", "ACL user name", textTo(func(o *options) *string { return &o.who.user })},
 	{[]string{"askpass"}, "", "read the password from standard input", flagTo(func(o *options) *bool { return &o.askPass })},
-	{[]string{"tls"}, "", "connect by TLS, to the nodes' tls-port", flagTo(func(o *options) *bool { return &o.tls.on })},
-	{[]string{"cacert"}, "FILE", "who signs the nodes' certificates (default: who the system trusts)", textTo(func(o *options) *string { return &o.tls.cacert })},
-	{[]string{"cert"}, "FILE", "certificate to show to the nodes", textTo(func(o *options) *string { return &o.tls.cert })},
-	{[]string{"key"}, "FILE", "private key of that certificate", textTo(func(o *options) *string { return &o.tls.key })},
-	{[]string{"sni"}, "NAME", "name of the server to ask for by TLS", textTo(func(o *options) *string { return &o.tls.sni })},
-	{[]string{"insecure"}, "", "do not check the nodes' certificates", flagTo(func(o *options) *bool { return &o.tls.insecure })},
+	{[]string{"tls"}, "", "connect with TLS", flagTo(func(o *options) *bool { return &o.tls.on })},
+	{[]string{"cacert"}, "FILE", "CA certificates (default: the system's)", textTo(func(o *options) *string { return &o.tls.cacert })},
+	{[]string{"cert"}, "FILE", "client certificate", textTo(func(o *options) *string { return &o.tls.cert })},
+	{[]string{"key"}, "FILE", "private key of the client certificate", textTo(func(o *options) *string { return &o.tls.key })},
+	{[]string{"sni"}, "NAME", "TLS server name indication", textTo(func(o *options) *string { return &o.tls.sni })},
+	{[]string{"insecure"}, "", "skip certificate verification", flagTo(func(o *options) *bool { return &o.tls.insecure })},
 	{[]string{"quiet", "q"}, "", "print problems only", flagTo(func(o *options) *bool { return &o.quiet })},
-	{[]string{"json"}, "", "print the result as one JSON object", flagTo(func(o *options) *bool { return &o.json })},
+	{[]string{"json"}, "", "print the result as JSON", flagTo(func(o *options) *bool { return &o.json })},
 	{[]string{"help", "h"}, "", "print this help", flagTo(func(o *options) *bool { return &o.help })},
-	{[]string{"yes", "y"}, "", "do not ask before something changes", flagTo(func(o *options) *bool { return &o.yes })},
-	{[]string{"replicas"}, "N", "replicas of each primary (default 0)", numberTo(0, func(o *options) *int { return &o.replicas })},
-	{[]string{"search-multiple-owners"}, "", "also look for keys that are not where their slot is", flagTo(func(o *options) *bool { return &o.strays })},
-	{[]string{"if-needed"}, "", "if the nodes are a cluster already, only wait until it is ok", flagTo(func(o *options) *bool { return &o.ifNeeded })},
-	{[]string{"only-primaries", "only-masters"}, "", "ask primaries only", flagTo(func(o *options) *bool { return &o.onlyPrimaries })},
-	{[]string{"from"}, "NODE,...", "who gives slots, or \"all\"", textTo(func(o *options) *string { return &o.from })},
-	{[]string{"to"}, "NODE", "who gets slots", textTo(func(o *options) *string { return &o.to })},
-	{[]string{"slots"}, "N", "how many slots move", numberTo(1, func(o *options) *int { return &o.slots })},
-	{[]string{"by"}, "WHAT", "what is shared out: slots (default), keys, memory or load", setMeasure},
-	{[]string{"weight"}, "NODE=WEIGHT ...", "how much of the slots a primary gets (default 1)", func(o *options, v string) error {
+	{[]string{"yes", "y"}, "", "do not ask for confirmation", flagTo(func(o *options) *bool { return &o.yes })},
+	{[]string{"replicas"}, "N", "replicas per primary (default 0)", numberTo(0, func(o *options) *int { return &o.replicas })},
+	{[]string{"search-multiple-owners"}, "", "also find keys on nodes that do not own their slot", flagTo(func(o *options) *bool { return &o.strays })},
+	{[]string{"if-needed"}, "", "if the cluster already exists, only wait until its state is ok", flagTo(func(o *options) *bool { return &o.ifNeeded })},
+	{[]string{"only-primaries", "only-masters"}, "", "run on primaries only", flagTo(func(o *options) *bool { return &o.onlyPrimaries })},
+	{[]string{"from"}, "NODE,...", "source primaries, or \"all\"", textTo(func(o *options) *string { return &o.from })},
+	{[]string{"to"}, "NODE", "target primary", textTo(func(o *options) *string { return &o.to })},
+	{[]string{"slots"}, "N", "number of slots to migrate", numberTo(1, func(o *options) *int { return &o.slots })},
+	{[]string{"by"}, "METRIC", "what to balance: slots (default), keys, memory or load", setMeasure},
+	{[]string{"weight"}, "NODE=WEIGHT ...", "relative share of a primary (default 1)", func(o *options, v string) error {
 		o.weights = append(o.weights, strings.Split(v, ",")...)
 		return nil
 	}},
-	{[]string{"use-empty-primaries", "use-empty-masters"}, "", "primaries without slots get their share, too", flagTo(func(o *options) *bool { return &o.useEmpty })},
-	{[]string{"threshold"}, "PERCENT", "how far from its share a primary may be (default 2)", setThreshold},
-	{[]string{"dry-run", "simulate"}, "", "say what would be done, and change nothing", flagTo(func(o *options) *bool { return &o.dryRun })},
-	{[]string{"timeout"}, "MILLISECONDS", "for each step of moving keys (default 60000)", millisecondsTo(func(o *options) *time.Duration { return &o.timeout })},
-	{[]string{"pipeline"}, "N", "how many keys move at once (default 100)", numberTo(1, func(o *options) *int { return &o.pipeline })},
-	{[]string{"replace"}, "", "keys that the target has already are overwritten", flagTo(func(o *options) *bool { return &o.replace })},
-	{[]string{"copy"}, "", "the source keeps its keys", flagTo(func(o *options) *bool { return &o.copy })},
+	{[]string{"use-empty-primaries", "use-empty-masters"}, "", "include primaries that have no slots", flagTo(func(o *options) *bool { return &o.useEmpty })},
+	{[]string{"threshold"}, "PERCENT", "tolerated imbalance (default 2)", setThreshold},
+	{[]string{"dry-run", "simulate"}, "", "print the plan without changing anything", flagTo(func(o *options) *bool { return &o.dryRun })},
+	{[]string{"timeout"}, "MILLISECONDS", "timeout of each migration step (default 60000)", millisecondsTo(func(o *options) *time.Duration { return &o.timeout })},
+	{[]string{"pipeline"}, "N", "keys per MIGRATE command (default 100)", numberTo(1, func(o *options) *int { return &o.pipeline })},
+	{[]string{"replace"}, "", "overwrite keys that exist on the target", flagTo(func(o *options) *bool { return &o.replace })},
+	{[]string{"copy"}, "", "keep the keys on the source", flagTo(func(o *options) *bool { return &o.copy })},
 	{[]string{"from-pass"}, "PASSWORD", "password of the source", textTo(func(o *options) *string { return &o.fromWho.pass })},
 	{[]string{"from-user"}, "NAME", "ACL user of the source", textTo(func(o *options) *string { return &o.fromWho.user })},
 	{[]string{"from-askpass"}, "", "read the source's password from standard input", flagTo(func(o *options) *bool { return &o.fromAskPass })},
-	{[]string{"replica", "slave"}, "", "the new node becomes a replica", flagTo(func(o *options) *bool { return &o.asReplica })},
-	{[]string{"primary-id", "master-id"}, "NODE", "whose replica (default: the primary with the fewest)", textTo(func(o *options) *string { return &o.primary })},
+	{[]string{"replica", "slave"}, "", "add the node as a replica", flagTo(func(o *options) *bool { return &o.asReplica })},
+	{[]string{"primary-id", "master-id"}, "NODE", "primary to replicate (default: the one with the fewest replicas)", textTo(func(o *options) *string { return &o.primary })},
 	{[]string{"key-by-key"}, "", "migrate with MIGRATE, not atomically; a full target may evict keys", flagTo(func(o *options) *bool { return &o.keyByKey })},
-	{[]string{"drain"}, "", "first move its slots to the other primaries", flagTo(func(o *options) *bool { return &o.drain })},
-	{[]string{"force"}, "", "the primary is down, and the other primaries agree", flagTo(func(o *options) *bool { return &o.force })},
-	{[]string{"takeover"}, "", "most primaries are down: nobody is asked", flagTo(func(o *options) *bool { return &o.takeover })},
-	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "give away the slots of primaries that are gone", flagTo(func(o *options) *bool { return &o.unreachableToo })},
-	{[]string{"count"}, "N", "end after so many refreshes", numberTo(1, func(o *options) *int { return &o.count })},
-	{[]string{"only-replicas"}, "", "ask replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
+	{[]string{"drain"}, "", "first migrate its slots to the other primaries", flagTo(func(o *options) *bool { return &o.drain })},
+	{[]string{"force"}, "", "fail over without the primary; needs the votes of a majority of the primaries", flagTo(func(o *options) *bool { return &o.force })},
+	{[]string{"takeover"}, "", "fail over without an election, for when most primaries are down", flagTo(func(o *options) *bool { return &o.takeover })},
+	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
+	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
+	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }
 
 func findOption(name string) *option {
@@ -211,7 +211,7 @@ func parseArgs(args []string, o *options) (words []string, used []*option, err e
 		}
 		switch {
 		case p == nil:
-			return nil, nil, usagef("there is no option %s", shown)
+			return nil, nil, usagef("unknown option %s", shown)
 		case p.arg == "" && joined:
 			return nil, nil, usagef("%s takes no value", shown)
 		case p.arg != "" && !joined:

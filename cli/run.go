@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/cmdhelp"
 	"clusternode/internal/safetext"
 )
 
@@ -72,23 +73,27 @@ type session struct {
 func Run(ctx context.Context, args []string, std Streams) int {
 	o := defaults(std.Getenv)
 	words, used, err := parseArgs(args, &o)
+	if len(words) > 0 && words[0] == "help" {
+		o.help, words, used = true, words[1:], nil
+		if len(words) > 0 && lookupVerb(words[0]) == nil {
+			words = nil
+		}
+	}
 	var v *verb
-	if err == nil && len(words) > 0 && words[0] != "help" {
+	if err == nil && len(words) > 0 {
 		v, err = findVerb(words[0], words[1:], used, o.help)
 	}
 	switch {
 	case err != nil:
-		fmt.Fprintf(std.Err, "clusternode cluster: %v\nclusternode cluster --help lists the verbs, clusternode cluster VERB --help explains one.\n",
+		fmt.Fprintf(std.Err, "clusternode cluster: %v\nRun 'clusternode help cluster [SUBCOMMAND]' for usage.\n",
 			safetext.Line(safetext.HideCredentials(err.Error())))
 		return exitUsage
-	case v != nil && o.help:
-		fmt.Fprint(std.Out, v.help())
-		return exitOK
-	case v == nil && (o.help || len(words) > 0):
-		fmt.Fprint(std.Out, overview())
+	case o.help:
+		topic, _, _ := Command(nil).Find(words[:min(1, len(words))]) // findVerb has checked the name
+		fmt.Fprint(std.Out, cmdhelp.Text(topic))
 		return exitOK
 	case v == nil:
-		fmt.Fprint(std.Err, overview())
+		fmt.Fprint(std.Err, cmdhelp.Text(Command(nil)))
 		return exitUsage
 	}
 	s := &session{ctx: ctx, o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o)}
@@ -116,20 +121,30 @@ func (s *session) perform(v *verb, stdin io.Reader) int {
 	return exitOK
 }
 
+// lookupVerb returns the subcommand with the given name, or nil.
+func lookupVerb(name string) *verb {
+	if at := slices.IndexFunc(verbs, func(v *verb) bool { return v.name == name }); at >= 0 {
+		return verbs[at]
+	}
+	return nil
+}
+
 // findVerb also says whether the verb can do with these words and options.
 func findVerb(name string, args []string, used []*option, help bool) (*verb, error) {
-	at := slices.IndexFunc(verbs, func(v *verb) bool { return v.name == name })
-	if at < 0 {
-		return nil, usagef("there is no verb %q", name)
+	v := lookupVerb(name)
+	if v == nil {
+		if similar := cmdhelp.Suggest(Command(nil), name); len(similar) > 0 {
+			return nil, usagef("unknown subcommand %q; did you mean %s?", name, strings.Join(similar, " or "))
+		}
+		return nil, usagef("unknown subcommand %q", name)
 	}
-	v := verbs[at]
 	for _, p := range used {
 		if !slices.Contains(slices.Concat(v.options, everyVerb, anyVerb), p.names[0]) {
 			return nil, usagef("%s does not take --%s", name, p.names[0])
 		}
 	}
 	if !help && (len(args) < v.least || v.most >= 0 && len(args) > v.most) {
-		return nil, usagef("usage: %s", v.usage())
+		return nil, usagef("usage: clusternode cluster %s", v.use())
 	}
 	return v, nil
 }
@@ -151,7 +166,7 @@ func (s *session) askPasswords(stdin io.Reader) error {
 		text, err := s.readLine()
 		restore()
 		if err != nil && text == "" {
-			return usagef("there is no password%s on standard input", p.of)
+			return usagef("cannot read the password%s from standard input", p.of)
 		}
 		p.who.pass = strings.TrimRight(text, "\r\n")
 	}

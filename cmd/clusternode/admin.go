@@ -20,12 +20,19 @@ type adminClient struct {
 // adminTimeout bounds every dial and reply.
 const adminTimeout = 10 * time.Second
 
-func dialAdmin(port int) (*adminClient, error) {
-	nc, err := net.DialTimeout("tcp", net.JoinHostPort(localAddress, strconv.Itoa(port)), adminTimeout)
+func dialAdmin(host string, port int, password string) (*adminClient, error) {
+	nc, err := net.DialTimeout("tcp", net.JoinHostPort(host, strconv.Itoa(port)), adminTimeout)
 	if err != nil {
 		return nil, err
 	}
-	return &adminClient{port: port, nc: nc, in: bufio.NewReader(nc)}, nil
+	c := &adminClient{port: port, nc: nc, in: bufio.NewReader(nc)}
+	if password != "" {
+		if _, err := c.do("AUTH", password); err != nil {
+			c.close()
+			return nil, err
+		}
+	}
+	return c, nil
 }
 
 // do sends one command; an error reply is an error.

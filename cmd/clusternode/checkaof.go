@@ -11,26 +11,27 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/spf13/cobra"
+
 	"clusternode/aof"
+	"clusternode/internal/cmdhelp"
 	"clusternode/internal/safetext"
 )
 
-const checkAOFUsage = `Usage: clusternode check-aof [--fix] [--truncate-to-timestamp SECONDS] FILE|MANIFEST
+func checkAOFCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "check-aof [option ...] FILE|MANIFEST",
+		Short: "validate or truncate an append-only file",
+		Long: `Validates an append-only file, or all files of a manifest, as redis-check-aof
+does, and prints the offset up to which each file is valid. Commands are parsed
+but not executed. An RDB preamble is validated as by check-rdb.
 
-Reads an append-only file from its beginning to its end, as redis-check-aof does:
-all files that a manifest names, in their order, or a single one. An RDB at the
-beginning of a file is checked as by check-rdb. Commands are taken apart but not
-run. What is printed says up to where each file is good.
-
-  --fix     asks whether to cut off what is behind the good part; only the last
-            file can be cut
-  --truncate-to-timestamp SECONDS
-            cuts off what was written after that time, in unix seconds, without
-            asking; the file has times if aof-timestamp-enabled was on
-
-Stop the node before its files are cut. The exit status is 0 if all is good in the
-end and 1 otherwise.
-`
+Stop the node before truncating its files. The exit status is 0 if the files are
+valid or were repaired, and 1 otherwise.`,
+	}
+	c.Flags().AddGoFlagSet(new(logCheck).flags())
+	return c
+}
 
 // runCheckAOF is the verb check-aof; it returns the exit status.
 func runCheckAOF(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
@@ -39,14 +40,14 @@ func runCheckAOF(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	f.SetOutput(io.Discard)
 	err := f.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprint(stdout, checkAOFUsage)
+		fmt.Fprint(stdout, cmdhelp.Text(checkAOFCommand()))
 		return 0
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "%v\n\n", err)
 	}
 	if err != nil || f.NArg() != 1 {
-		fmt.Fprint(stderr, checkAOFUsage)
+		fmt.Fprint(stderr, cmdhelp.Text(checkAOFCommand()))
 		return 1
 	}
 	if !c.run(f.Arg(0)) {
@@ -66,8 +67,9 @@ type logCheck struct {
 
 func (c *logCheck) flags() *flag.FlagSet {
 	f := flag.NewFlagSet("check-aof", flag.ContinueOnError)
-	f.BoolVar(&c.fix, "fix", false, "")
-	f.Int64Var(&c.until, "truncate-to-timestamp", 0, "")
+	f.BoolVar(&c.fix, "fix", false, "truncate the last file at the first error, after confirmation")
+	f.Int64Var(&c.until, "truncate-to-timestamp", 0,
+		"remove writes after the Unix time `SECONDS`, without confirmation; requires aof-timestamp-enabled")
 	return f
 }
 

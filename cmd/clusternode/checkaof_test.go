@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/aof"
+	"clusternode/internal/cmdhelp"
 	"clusternode/internal/testserver"
 	"clusternode/internal/vfs"
 )
@@ -162,11 +163,11 @@ func TestCheckAOFTornEnd(t *testing.T) {
 
 func TestCheckAOFUsage(t *testing.T) {
 	text, status := callCheckAOF([]string{"--help"}, "")
-	require.Equal(t, checkAOFUsage, text)
+	require.Equal(t, cmdhelp.Text(checkAOFCommand()), text)
 	require.Zero(t, status)
 	for _, args := range [][]string{nil, {"--fix"}, {"a", "b"}, {"--fixed", "a"}, {"--truncate-to-timestamp", "noon", "a"}} {
 		text, status = callCheckAOF(args, "")
-		require.Contains(t, text, checkAOFUsage)
+		require.Contains(t, text, cmdhelp.Text(checkAOFCommand()))
 		require.Equal(t, 1, status)
 	}
 }

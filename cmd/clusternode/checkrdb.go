@@ -9,33 +9,31 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"clusternode/arena"
+	"clusternode/internal/cmdhelp"
 	"clusternode/internal/safetext"
 	"clusternode/object"
 	"clusternode/rdb"
 )
 
-const checkRDBUsage = `Usage: clusternode check-rdb FILE
+func checkRDBCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "check-rdb FILE",
+		Short: "validate an RDB file",
+		Long: `Validates an RDB file, as redis-check-rdb does, and prints its metadata and key
+counts. For a corrupt file, it prints the offset, key and type at which decoding
+failed. It holds one value in memory at a time and skips module data.
 
-Reads an RDB file of any version from its beginning to its end as a server would
-at its start, and prints what it finds, as redis-check-rdb does: each fact with
-the offset in bytes behind it, and at the end how many keys there are, how many
-of them expire, and how many already have. Every value is taken apart. A file
-that is damaged ends with the offset where it is wrong, the key that was being
-read and the form of its value.
-
-No more than one value is in memory at a time. Data of modules are passed over.
-The exit status is 0 if the file is whole and 1 otherwise.
-`
+The exit status is 0 if the file is valid and 1 otherwise.`,
+	}
+}
 
 // runCheckRDB is the verb check-rdb; it returns the exit status.
 func runCheckRDB(args []string, stdout, stderr io.Writer) int {
-	if len(args) == 1 && (args[0] == "-h" || args[0] == "--help") {
-		fmt.Fprint(stdout, checkRDBUsage)
-		return 0
-	}
 	if len(args) != 1 {
-		fmt.Fprint(stderr, checkRDBUsage)
+		fmt.Fprint(stderr, cmdhelp.Text(checkRDBCommand()))
 		return 1
 	}
 	f, err := os.Open(args[0])

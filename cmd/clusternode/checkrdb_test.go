@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/cmdhelp"
 	"clusternode/rdb"
 )
 
@@ -64,5 +65,5 @@ func TestCheckRDB(t *testing.T) {
 	require.Contains(t, out.String(), "no such file")
 	out.Reset()
 	require.Equal(t, 1, runCheckRDB(nil, &out, &out))
-	require.Equal(t, checkRDBUsage, out.String())
+	require.Equal(t, cmdhelp.Text(checkRDBCommand()), out.String())
 }

@@ -15,13 +15,18 @@ import (
 // runCluster is the verb cluster; it returns the exit status. The first signal lets it bring what is under way to a good end, the second one
 // ends it at once.
 func runCluster(args []string) int {
-	if title, secret := titleWithoutPasswords(os.Args); secret {
-		_ = daemon.SetTitle(title) // Not every system supports it.
-	}
+	hidePasswords()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	return cli.Run(ctx, args, cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv})
+}
+
+// hidePasswords removes passwords from the process title.
+func hidePasswords() {
+	if title, secret := titleWithoutPasswords(os.Args); secret {
+		_ = daemon.SetTitle(title) // Not every system supports it.
+	}
 }
 
 // titleWithoutPasswords cuts off a command line after the first word that may introduce a password, so that ps does

@@ -1,128 +1,90 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"io"
-	"maps"
+	"os"
 	"slices"
 	"strings"
 
-	"clusternode/cli"
+	"github.com/spf13/cobra"
+
 	"clusternode/config"
+	"clusternode/internal/cmdhelp"
 )
 
-// askWord makes completion answer: the words of the command line up to the cursor follow, the last one may be a part or empty.
-const askWord = "words"
-
-// shells are the scripts. Each asks this program, which knows its verbs and options, and takes a line for each word, with a tab and an explanation
-// behind it. Where there is none the shell offers file names.
-var shells = map[string]string{
-	"bash": `_clusternode() {
-	local line
-	COMPREPLY=()
-	while IFS= read -r line; do
-		COMPREPLY+=("${line%%$'\t'*}")
-	done < <("${COMP_WORDS[0]}" completion words "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
-}
-complete -o default -F _clusternode clusternode
-`,
-	"zsh": `#compdef clusternode
-_clusternode() {
-	local -a found
-	found=("${(@f)$("${words[1]}" completion words "${(@)words[2,CURRENT]}" 2>/dev/null)}")
-	if [[ -z "${found[1]}" ]]; then
-		_files
-	else
-		found=("${(@)found/$'\t'/:}")
-		_describe clusternode found
-	fi
-}
-compdef _clusternode clusternode
-`,
-	"fish": `function __clusternode_words
-	set -l before (commandline -opc)
-	set -l current (commandline -ct)
-	set -l found ($before[1] completion words $before[2..-1] "$current" 2>/dev/null)
-	if set -q found[1]
-		printf '%s\n' $found
-	else
-		__fish_complete_path "$current"
-	end
-end
-complete -c clusternode -f -a '(__clusternode_words)'
-`,
-}
-
-// runCompletion is the verb completion; it returns the exit status.
-func runCompletion(args []string, stdout, stderr io.Writer) int {
-	if len(args) > 1 && args[0] == askWord {
-		last := len(args) - 1
-		for _, c := range complete(args[1:last]) {
-			if strings.HasPrefix(c.Word, args[last]) && strings.HasPrefix(c.Word, "-") == strings.HasPrefix(args[last], "-") {
-				fmt.Fprintf(stdout, "%s\t%s\n", c.Word, c.Help)
-			}
-		}
-		return 0
+func completionCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "completion bash|fish|zsh",
+		Short: "print a shell completion script",
+		Long:  "Prints a script that completes subcommands, options and directives.",
+		Example: `source <(clusternode completion bash)
+source <(clusternode completion zsh)
+clusternode completion fish | source`,
+		ValidArgs: []string{"bash", "fish", "zsh"},
 	}
-	if len(args) != 1 || shells[args[0]] == "" {
-		fmt.Fprintln(stderr, "Usage: clusternode completion "+strings.Join(slices.Sorted(maps.Keys(shells)), "|"))
+}
+
+// bashFallback makes cobra's script work without the bash-completion package.
+const bashFallback = `
+if ! declare -F _get_comp_words_by_ref >/dev/null; then
+    __clusternode_init_completion() {
+        COMPREPLY=()
+        words=("${COMP_WORDS[@]}") cword=$COMP_CWORD cur=${COMP_WORDS[COMP_CWORD]}
+    }
+fi
+`
+
+// runCompletion prints a completion script and returns the exit status.
+func runCompletion(root *cobra.Command, args []string) int {
+	var err error
+	switch shell := strings.Join(args, " "); {
+	case shell == "bash":
+		if err = root.GenBashCompletionV2(os.Stdout, true); err == nil {
+			_, err = fmt.Print(bashFallback)
+		}
+	case shell == "zsh":
+		err = root.GenZshCompletion(os.Stdout)
+	case shell == "fish":
+		err = root.GenFishCompletion(os.Stdout, true)
+	case len(args) > 1 && args[0] == "words":
+		err = completeWords(args[1:])
+	default:
+		fmt.Fprintln(os.Stderr, cmdhelp.Usage(completionCommand()))
 		return 2
 	}
-	fmt.Fprint(stdout, shells[args[0]])
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "clusternode completion: %v\n", err)
+		return 1
+	}
 	return 0
 }
 
-// complete are the words that may follow those before: a verb and what it takes, or directives.
-func complete(before []string) (out []cli.Candidate) {
-	if len(before) == 0 {
-		out = append(out, cli.Candidate{Word: "--help"}, cli.Candidate{Word: "--version"})
+// completeWords answers the scripts of the first release, which users may have installed. They expect cobra's output
+// without its final ":directive" line.
+func completeWords(words []string) error {
+	var out strings.Builder
+	root := rootCommand(nil, new(int))
+	root.SetArgs(append([]string{cobra.ShellCompRequestCmd}, words...))
+	root.SetOut(&out)
+	root.SetErr(io.Discard)
+	if err := root.Execute(); err != nil {
+		return err
 	}
-	for _, v := range verbs() {
-		switch {
-		case len(before) == 0:
-			out = append(out, cli.Candidate{Word: v.name})
-		case v.name == before[0] && v.complete == nil:
-			return nil
-		case v.name == before[0]:
-			return v.complete(before[1:])
-		}
-	}
-	if len(before) > 0 && strings.HasPrefix(before[len(before)-1], "--") { // its value
-		return nil
-	}
-	for _, d := range config.Directives {
-		if d.Status == config.Built {
-			out = append(out, cli.Candidate{Word: "--" + d.Name})
-		}
-	}
-	return out
+	lines := slices.Collect(strings.Lines(out.String()))
+	_, err := fmt.Print(strings.Join(lines[:max(len(lines)-1, 0)], ""))
+	return err
 }
 
-func completeShells(before []string) (out []cli.Candidate) {
-	if len(before) == 0 {
-		for _, name := range slices.Sorted(maps.Keys(shells)) {
-			out = append(out, cli.Candidate{Word: name})
-		}
-	}
-	return out
-}
-
-// completeFlags offers the options of a verb, but not where one wants its value.
-func completeFlags(f *flag.FlagSet) func(before []string) []cli.Candidate {
-	return func(before []string) (out []cli.Candidate) {
-		if len(before) > 0 {
-			last := f.Lookup(strings.TrimLeft(before[len(before)-1], "-"))
-			if last != nil && !isSwitch(last) {
-				return nil
+// completeDirectives offers the directives that a command does not declare as its own options.
+func completeDirectives(c *cobra.Command, before []string, prefix string) (out []cobra.Completion, _ cobra.ShellCompDirective) {
+	isValue := len(before) > 0 && strings.HasPrefix(before[len(before)-1], "--")
+	if strings.HasPrefix(prefix, "-") && !isValue {
+		for _, d := range config.Directives {
+			if d.Status == config.Built && strings.HasPrefix("--"+d.Name, prefix) && c.Flags().Lookup(d.Name) == nil {
+				out = append(out, "--"+d.Name)
 			}
 		}
-		f.VisitAll(func(o *flag.Flag) { out = append(out, cli.Candidate{Word: "--" + o.Name}) })
-		return out
 	}
-}
-
-func isSwitch(o *flag.Flag) bool {
-	b, ok := o.Value.(interface{ IsBoolFlag() bool })
-	return ok && b.IsBoolFlag()
+	return out, cobra.ShellCompDirectiveDefault
 }

@@ -14,9 +14,9 @@ func TestCompletion(t *testing.T) {
 	if err != nil {
 		t.Skip("there is no bash")
 	}
-	const script = `source <("$0" completion bash) && complete -p clusternode >/dev/null || exit
-COMP_WORDS=("$0" "$@") COMP_CWORD=$#
-_clusternode
+	const script = `source <("$0" completion bash) && COMP_LINE="$0 $*" && complete -p clusternode >/dev/null || exit
+COMP_WORDS=("$0" "$@") COMP_CWORD=$# COMP_TYPE=37 # menu completion omits the descriptions
+__start_clusternode 2>/dev/null # compopt fails outside a real completion
 echo "${COMPREPLY[*]}"`
 	for _, c := range []struct {
 		words []string // the cursor is behind the last one
@@ -29,7 +29,9 @@ echo "${COMPREPLY[*]}"`
 		{[]string{"cluster", "re"}, "reshard rebalance restore"},
 		{[]string{"cluster", "backup", "127.0.0.1", ":", "7000", "--to"}, "--to"}, // bash takes addresses apart
 		{[]string{"cluster", "backup", "--to", ""}, ""},
-		{[]string{"local", "--p"}, "--port --primaries"},
+		{[]string{"local", "--pri"}, "--primaries"},
+		{[]string{"local", "--requirep"}, "--requirepass"},
+		{[]string{"help", "cluster", "cr"}, "create"},
 		{[]string{"local", "--port", ""}, ""},
 		{[]string{"check-aof", "--fix", "--t"}, "--truncate-to-timestamp"},
 		{[]string{"check-rdb", ""}, ""},

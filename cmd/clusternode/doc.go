@@ -1,15 +1,11 @@
-// Command clusternode is a Redis Cluster node.
+// Command clusternode is a Redis Cluster node. Without a subcommand it runs one node and takes the arguments of
+// redis-server:
 //
-//	clusternode [redis.conf|-] [--directive value ...]   serve one node
-//	clusternode local [--primaries N] [--replicas N] [--port P] [--dir DIR]   a whole cluster in this process
-//	clusternode cluster VERB HOST:PORT ...               administer a cluster
-//	clusternode health [PORT]                            whether the node on this machine answers
-//	clusternode check-rdb FILE                           what is in an RDB file
-//	clusternode check-aof [--fix] FILE|MANIFEST          whether an append-only file is whole
-//	clusternode completion bash|zsh|fish                 a script that completes these lines
-//	clusternode --version | --help
+//	clusternode [redis.conf|-] [--directive value ...]
 //
-// main.go chooses the verb, serve.go runs a node as redis-server does, local.go
-// a cluster of nodes, cluster.go hands over to package cli, health.go is for containers; checkrdb.go reads a file as redis-check-rdb does,
-// checkaof.go as redis-check-aof, completion.go is asked by shells.
+// docs/cli.md lists the subcommands. main.go builds the cobra command tree, which provides dispatch, help, suggestions
+// and completion. Each subcommand parses its own arguments, because cobra's parser accepts neither directives nor the
+// released single-dash options.
+//
+// serve.go runs a node, local*.go run a cluster in one process, and cluster.go calls package cli.
 package main

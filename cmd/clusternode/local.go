@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"flag"
 	"fmt"
@@ -12,43 +13,18 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/cmdhelp"
 	"clusternode/internal/cpus"
 	"clusternode/internal/redislog"
+	"clusternode/internal/safetext"
 	"clusternode/server"
 )
-
-// localOptions are what the verb local takes.
-type localOptions struct {
-	primaries int
-	replicas  int // of each primary
-	port      int
-	dir       string
-	logLevel  string
-}
-
-const localUsage = `Usage: clusternode local [--primaries N] [--replicas N] [--port P] [--dir DIR]
-                         [--loglevel LEVEL]
-
-Runs a whole cluster on 127.0.0.1 in one process.
-
-  --primaries N     number of primaries, at least 1 (default 3)
-  --replicas N      number of replicas of each primary (default 1)
-  --port P          client port of the first primary; the other primaries follow,
-                    then the replicas, and the cluster bus uses each
-                    port + 10000 (default 7000)
-  --dir DIR         keep topology and data under DIR, so that a restart finds
-                    them: every node writes what changes to an append-only
-                    file there and syncs it each second; without --dir nothing
-                    is kept, and a temporary folder is used and removed
-  --loglevel LEVEL  what the nodes log to standard error: debug, verbose,
-                    notice, warning (default warning)
-`
 
 const (
 	nodesFile    = "nodes.conf" // of every node, in a folder named after its port
@@ -58,85 +34,91 @@ const (
 	localAddress = "127.0.0.1"
 )
 
-func localFlags(o *localOptions) *flag.FlagSet {
-	f := flag.NewFlagSet("local", flag.ContinueOnError)
-	f.IntVar(&o.primaries, "primaries", 3, "")
-	f.IntVar(&o.replicas, "replicas", 1, "")
-	f.IntVar(&o.port, "port", 7000, "")
-	f.StringVar(&o.dir, "dir", "", "")
-	f.StringVar(&o.logLevel, "loglevel", "warning", "")
-	return f
-}
-
-func parseLocal(args []string, stderr io.Writer) (o localOptions, err error) {
-	f := localFlags(&o)
-	f.SetOutput(stderr)
-	f.Usage = func() { fmt.Fprint(stderr, localUsage) }
-	if err := f.Parse(args); err != nil {
-		return o, err
-	}
-	switch {
-	case f.NArg() > 0:
-		err = fmt.Errorf("unknown argument %q", f.Arg(0))
-	case o.primaries < 1 || o.primaries > maxPrimaries:
-		err = fmt.Errorf("--primaries must be between 1 and %d", maxPrimaries)
-	case o.replicas < 0 || o.replicas > maxReplicas:
-		err = fmt.Errorf("--replicas must be between 0 and %d", maxReplicas)
-	case o.port < 1 || o.port+o.nodes()-1+busOffset > 65535:
-		err = fmt.Errorf("--port must be between 1 and %d, so that all ports and the bus ports above exist", 65536-busOffset-o.nodes())
-	}
-	return o, err
-}
-
-// nodes is how many nodes there are. Their ports follow each other: the primaries
-// come first, then one replica of each, then the second ones.
-func (o *localOptions) nodes() int { return o.primaries * (1 + o.replicas) }
-
 // runLocal is the verb local; it returns the exit status.
 func runLocal(args []string, stdout, stderr io.Writer) int {
-	o, err := parseLocal(args, stderr)
+	hidePasswords()
+	o, err := parseLocal(args)
 	if errors.Is(err, flag.ErrHelp) {
+		fmt.Fprint(stdout, cmdhelp.Text(localCommand()))
 		return 0
+	}
+	if err == nil {
+		err = o.applyDirectives(stderr)
 	}
 	if err == nil {
 		err = serveLocal(o, stdout, stderr)
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "clusternode local: %v\n", err)
+		fmt.Fprintf(stderr, "clusternode local: %s\n", safetext.Lines(err.Error()))
 		return 1
 	}
 	return 0
 }
 
-// serveLocal runs the cluster until a signal comes.
+// serveLocal runs the cluster until a signal arrives or all nodes have stopped.
 func serveLocal(o localOptions, stdout, stderr io.Writer) error {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	began := time.Now()
-	c, err := startLocal(o, signals, stderr)
+	log := &localLog{out: stderr}
+	c, err := startLocal(o, signals, log)
 	if err != nil {
 		return err
 	}
 	defer c.close()
 	c.describe(stdout, time.Since(began))
-	select {
-	case <-signals:
-		fmt.Fprintln(stdout, "stopping")
-	case <-c.ended():
-		fmt.Fprintln(stdout, "a node was shut down, stopping")
+	var failures error
+	ended := c.ended()
+	for running := len(c.nodes); running > 0; running-- {
+		select {
+		case i := <-ended:
+			fmt.Fprintf(stdout, "Node %s has stopped; %s still running.\n", o.address(i), plural(running-1, "node is", "nodes are"))
+			if err := c.nodes[i].Err(); err != nil {
+				failures = errors.Join(failures, fmt.Errorf("node %s: %w", o.address(i), err))
+			}
+		case <-signals:
+			fmt.Fprintln(stdout, "Stopping all nodes.")
+			log.stopping.Store(true)
+			if o.dir == "" {
+				return failures
+			}
+			return errors.Join(failures, c.save(signals))
+		}
 	}
-	if o.dir == "" {
-		return nil
-	}
-	return c.save(signals)
+	return failures
 }
+
+// localLog is the log output of all nodes. While the cluster stops, it drops the warning that a replica cannot
+// reconnect: the primaries are stopped first on purpose. Other warnings may report lost data, and are kept.
+type localLog struct {
+	out      io.Writer
+	stopping atomic.Bool
+}
+
+func (l *localLog) Write(line []byte) (int, error) {
+	if l.stopping.Load() && slices.ContainsFunc(reconnectWarnings, func(w string) bool { return bytes.Contains(line, []byte(w)) }) {
+		return len(line), nil
+	}
+	return l.out.Write(line)
+}
+
+var reconnectWarnings = []string{"Error condition on socket for SYNC"}
 
 // save ends the nodes so that their data can be found again: the primaries first,
 // which wait for their replicas, so that all have the same history. Another signal
 // ends the wait, and what is not saved then is lost.
 func (c *localCluster) save(signals <-chan os.Signal) error {
 	var primaries, replicas []*server.Server
-	for _, s := range c.nodes {
+	for i, s := range c.nodes {
+		select {
+		case <-s.Done():
+			continue
+		default:
+		}
+		// All nodes stop, so the primaries keep their roles.
+		if err := c.configs[i].Set([]config.Pair{{Name: "auto-failover-on-shutdown", Value: "no"}}, true); err != nil {
+			return err
+		}
 		if s.Replica() {
 			replicas = append(replicas, s)
 		} else {
@@ -173,17 +155,18 @@ func shutdown(nodes []*server.Server) error {
 
 // localCluster is a running cluster.
 type localCluster struct {
-	o     localOptions
-	dir   string
-	nodes []*server.Server
-	roles []localRole // of the nodes, when the cluster was ready
+	o       localOptions
+	dir     string
+	nodes   []*server.Server
+	configs []*config.Config // of the nodes
+	roles   []localRole      // of the nodes, when the cluster was ready
 }
 
 // startLocal starts the nodes and returns when the cluster is ok. A signal ends it.
 func startLocal(o localOptions, signals <-chan os.Signal, stderr io.Writer) (*localCluster, error) {
 	for i := range o.nodes() {
 		for _, port := range []int{o.port + i, o.port + i + busOffset} {
-			if err := portFree(port); err != nil {
+			if err := portFree(o.host, port); err != nil {
 				return nil, err
 			}
 		}
@@ -199,7 +182,7 @@ func startLocal(o localOptions, signals <-chan os.Signal, stderr io.Writer) (*lo
 		}
 		c.dir = dir
 	}
-	runtime.GOMAXPROCS(max(cpus.Available(), o.nodes()+2))
+	runtime.GOMAXPROCS(max(cpus.Available(), o.nodes()*o.ioThreads+2))
 	if err := c.start(signals, stderr); err != nil {
 		c.close()
 		return nil, err
@@ -228,25 +211,24 @@ func fitsFolder(o localOptions) error {
 		wanted = append(wanted, o.port+i)
 	}
 	if len(ports) > 0 && !slices.Equal(ports, wanted) {
-		return fmt.Errorf("%s holds a cluster of nodes on the ports %v: start it with these (--port, --primaries, --replicas), or take another folder", o.dir, ports)
+		return fmt.Errorf("%s holds a cluster of nodes on the ports %v: use matching --port, --primaries and --replicas, or another directory", o.dir, ports)
 	}
 	return nil
 }
 
 // portFree tries to listen on the port, so that one in use is named before
 // anything is started.
-func portFree(port int) error {
-	ln, err := net.Listen("tcp", net.JoinHostPort(localAddress, strconv.Itoa(port)))
+func portFree(host string, port int) error {
+	ln, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
-		what := "port"
-		if port > busOffset {
-			what = "port (a client port or, as client port + 10000, a cluster bus port)"
-		}
 		var errno syscall.Errno
 		if errors.As(err, &errno) {
 			err = errno
 		}
-		return fmt.Errorf("%s %d cannot be used: %w; choose others with --port", what, port, err)
+		if errno == syscall.EADDRNOTAVAIL {
+			return fmt.Errorf("cannot listen on %s: %w; choose another address with --bind", host, err)
+		}
+		return fmt.Errorf("cannot listen on port %d: %w; choose other ports with --port (the cluster bus uses each port + %d)", port, err, busOffset)
 	}
 	return ln.Close()
 }
@@ -276,21 +258,11 @@ func (c *localCluster) startNode(port int, stderr io.Writer) (*server.Server, er
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	directives := []string{
-		"--port", strconv.Itoa(port), "--bind", localAddress, "--dir", dir, "--cluster-enabled", "yes", "--cluster-config-file", nodesFile,
-		"--io-threads", "1", "--loglevel", c.o.logLevel,
-		"--repl-diskless-sync-delay", "0", // all replicas are there at once
-		"--save", "",
-		"--auto-failover-on-shutdown", "no", // all nodes stop together
-	}
-	if c.o.dir != "" {
-		directives = append(directives, "--appendonly", "yes")
-	}
-	cfg := config.New()
-	_, err := cfg.Load(directives, strings.NewReader(""))
+	cfg, _, err := c.o.nodeConfig(port, dir)
 	if err != nil {
 		return nil, err
 	}
+	c.configs = append(c.configs, cfg)
 	log := newLogger(cfg, stderr, strconv.Itoa(port))
 	s, err := server.New(server.Options{Config: cfg, Log: log})
 	if err != nil {
@@ -303,20 +275,20 @@ func (c *localCluster) startNode(port int, stderr io.Writer) (*server.Server, er
 	return s, nil
 }
 
-// ended is closed when one of the nodes was shut down.
-func (c *localCluster) ended() <-chan struct{} {
-	done := make(chan struct{}, len(c.nodes))
-	for _, s := range c.nodes {
+// ended delivers the index of each node that has stopped.
+func (c *localCluster) ended() <-chan int {
+	done := make(chan int, len(c.nodes))
+	for i, s := range c.nodes {
 		go func() {
 			<-s.Done()
-			done <- struct{}{}
+			done <- i
 		}()
 	}
 	return done
 }
 
 func (c *localCluster) close() {
-	for _, s := range c.nodes {
+	for _, s := range slices.Backward(c.nodes) { // replicas first, so that they do not lose their primaries
 		s.Close()
 	}
 	if c.o.dir == "" {

@@ -16,7 +16,7 @@ import (
 func (c *localCluster) form() error {
 	clients := make([]*adminClient, len(c.nodes))
 	for i := range c.nodes {
-		cl, err := dialAdmin(c.o.port + i)
+		cl, err := dialAdmin(c.o.host, c.o.port+i, c.o.password)
 		if err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func (c *localCluster) assign(clients []*adminClient) error {
 			}
 		}
 		if i > 0 {
-			steps = append(steps, []string{"CLUSTER", "MEET", localAddress, strconv.Itoa(c.o.port)})
+			steps = append(steps, []string{"CLUSTER", "MEET", c.o.host, strconv.Itoa(c.o.port)})
 		}
 		for _, step := range steps {
 			if _, err := cl.do(step...); err != nil {
@@ -136,7 +136,7 @@ func awaitOK(clients []*adminClient) error {
 			return strings.Contains(info, "cluster_state:ok") && cli.InfoNumber(info, "cluster_known_nodes") >= int64(len(clients))
 		})
 		if err != nil {
-			return fmt.Errorf("the nodes did not agree within %s; %w", formTimeout, err)
+			return fmt.Errorf("the cluster state was not ok within %s; %w", formTimeout, err)
 		}
 	}
 	return nil
@@ -169,7 +169,7 @@ func (c *localCluster) awaitLinks(clients []*adminClient) error {
 	for _, cl := range clients {
 		err := await(cl, "CLUSTER", "SHARDS", func(shards string) bool { return !strings.Contains(shards, `"loading"`) })
 		if err != nil {
-			return fmt.Errorf("the nodes did not learn of the replicas' data within %s; %w", formTimeout, err)
+			return fmt.Errorf("not all replicas were reported online within %s; %w", formTimeout, err)
 		}
 	}
 	return nil
@@ -186,7 +186,7 @@ func await(cl *adminClient, command, section string, wanted func(text string) bo
 		case !loading && wanted(cmp.Or(reply.Str, reply.String())):
 			return nil
 		case time.Now().After(deadline):
-			return fmt.Errorf("%s %s of port %d says:\n%s", command, section, cl.port, reply.Str)
+			return fmt.Errorf("%s %s on port %d returned:\n%s", command, section, cl.port, reply.Str)
 		}
 	}
 }
@@ -223,11 +223,11 @@ func (c *localCluster) describe(w io.Writer, took time.Duration) {
 			continue
 		}
 		n++
-		fmt.Fprintf(&shards, "  %s:%d   slots %s", localAddress, c.o.port+i, cmp.Or(p.slots, "none"))
+		fmt.Fprintf(&shards, "  %s   slots %s", c.o.address(i), cmp.Or(p.slots, "none"))
 		word := ", replica"
 		for j, r := range c.roles {
 			if r.primary == p.id {
-				fmt.Fprintf(&shards, "%s %s:%d", word, localAddress, c.o.port+j)
+				fmt.Fprintf(&shards, "%s %s", word, c.o.address(j))
 				word = ""
 			}
 		}
@@ -238,14 +238,25 @@ func (c *localCluster) describe(w io.Writer, took time.Duration) {
 		what += " and " + plural(len(c.nodes)-n, "replica", "replicas")
 	}
 	fmt.Fprintf(w, "A Redis Cluster of %s is ready (%d ms):\n%s", what, took.Milliseconds(), &shards)
-	fmt.Fprintf(w, "\nTry:  redis-cli -c -p %d set greeting hello\n\n", c.o.port)
-	if n < 3 {
-		fmt.Fprintln(w, "With fewer than 3 primaries there is no majority to decide about a failed one.")
+	client := "redis-cli -c"
+	if c.o.host != localAddress {
+		client += " -h " + c.o.host
 	}
-	if c.o.dir == "" {
-		fmt.Fprintln(w, "Ctrl-C stops all nodes; data and topology are gone then (--dir DIR keeps them).")
-	} else {
-		fmt.Fprintf(w, "Ctrl-C stops all nodes; topology and data stay in %s.\n", c.dir)
+	client += " -p " + strconv.Itoa(c.o.port)
+	if c.o.password != "" {
+		client += " --askpass" // This output may end up in a log.
+	}
+	fmt.Fprintf(w, "\nTry:  %s set greeting hello\n\n", client)
+	if n < 3 {
+		fmt.Fprintln(w, "With fewer than 3 primaries, a failed primary is not replaced automatically.")
+	}
+	switch {
+	case c.o.dir == "":
+		fmt.Fprintln(w, "Ctrl-C stops all nodes and discards the data; use --dir DIR to keep it.")
+	case c.o.persistent:
+		fmt.Fprintf(w, "Ctrl-C stops all nodes; the topology and data are kept in %s.\n", c.dir)
+	default:
+		fmt.Fprintf(w, "Ctrl-C stops all nodes; persistence is off, so only the topology is kept in %s.\n", c.dir)
 	}
 }
 

@@ -168,13 +168,69 @@ func TestSeeds(t *testing.T) {
 	p.stop()
 }
 
-// TestLocalShutdownOfANode ends the whole cluster: nobody is left behind.
-func TestLocalShutdownOfANode(t *testing.T) {
-	p, port := local(t, 3)
-	_, err := dial(t, port+1).nc.Write([]byte("SHUTDOWN NOSAVE\r\n"))
+func TestLocalFailsOverAfterShutdown(t *testing.T) {
+	dir := t.TempDir()
+	p, port := local(t, 3, "--dir", dir)
+	primary := dial(t, port)
+	require.Equal(t, "+OK", primary.do("SET", "b", "1")) // slot 3300
+	_, err := primary.nc.Write([]byte("SHUTDOWN\r\n"))
+	require.NoError(t, err)
+	p.prints(fmt.Sprintf("Node 127.0.0.1:%d has stopped; 5 nodes are still running.", port))
+	replica := dial(t, port+3)
+	eventually(t, "the replica is promoted", func() bool { return replica.do("SET", "{b}2", "2") == "+OK" })
+	p.stop()
+
+	p = launch(t, nil, "local", "--port", strconv.Itoa(port), "--dir", dir)
+	p.prints("Ctrl-C stops")
+	require.Equal(t, ":2", dial(t, port+3).do("EXISTS", "b", "{b}2"))
+	p.stop()
+}
+
+func TestLocalExitsWithItsLastNode(t *testing.T) {
+	p, port := local(t, 1, "--replicas", "0")
+	_, err := dial(t, port).nc.Write([]byte("SHUTDOWN NOSAVE\r\n"))
 	require.NoError(t, err)
 	require.Zero(t, p.wait())
-	require.Contains(t, p.output(), "a node was shut down")
+}
+
+func TestLocalDirectives(t *testing.T) {
+	for _, args := range [][]string{nil, {"--dir", t.TempDir()}} {
+		metrics := freePorts(t, 2)
+		p, port := local(t, 1, append(args, "--maxmemory", "64mb", "--requirepass", "-port", "--bind", "127.0.0.1", "-::1", "-replicas", "1",
+			"--timeout=77", "--include", writeFile(t, "more.conf", "hz 20\n"), "--metrics-port", strconv.Itoa(metrics))...)
+		require.Contains(t, p.output(), fmt.Sprintf("redis-cli -c -p %d --askpass set", port))
+		for i := range 2 {
+			c := dial(t, port+i)
+			require.Contains(t, c.do("PING"), "NOAUTH")
+			require.Equal(t, "+OK", c.do("AUTH", "-port"))
+			for name, want := range map[string]int{"maxmemory": 64 << 20, "timeout": 77, "hz": 20, "metrics-port": metrics + i} {
+				require.Contains(t, c.do("CONFIG", "GET", name), fmt.Sprintf(`"%d"`, want))
+			}
+			if i == 0 {
+				require.Equal(t, "+OK", c.do("SET", "a", "1"))
+				require.Equal(t, ":1", c.do("WAIT", "1", "0"))
+			}
+		}
+		p.stop()
+		require.True(t, strings.HasSuffix(p.output(), "Stopping all nodes.\n"), p.output())
+	}
+}
+
+func TestLocalBind(t *testing.T) {
+	for _, host := range []string{"127.0.0.2", "::1"} {
+		t.Run(host, func(t *testing.T) {
+			ln, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+			if err != nil {
+				t.Skipf("the address is not available: %v", err)
+			}
+			ln.Close()
+			p, port := local(t, 2, "--bind", host)
+			require.Contains(t, p.output(), fmt.Sprintf("redis-cli -c -h %s -p %d set", host, port))
+			c := dialAt(t, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+			require.Equal(t, fmt.Sprintf("-MOVED 15495 %s:%d", host, port+1), c.do("GET", "a"))
+			p.stop()
+		})
+	}
 }
 
 // TestLocalNamesPortsInUse: a client port, and a bus port, before anything is
@@ -212,6 +268,15 @@ func TestLocalBadFlags(t *testing.T) {
 		{[]string{"--port", "0"}, "--port must be between 1 and"},
 		{[]string{"--port", "60000"}, "--port must be between 1 and"},
 		{[]string{"--loglevel", "loud"}, "loglevel"},
+		{[]string{"--primarys", "3"}, "unknown option --primarys"},
+		{[]string{"--maxmemory"}, "--maxmemory needs a value"},
+		{[]string{"--maxmemory", "much"}, "--maxmemory: argument must be a memory value"},
+		{[]string{"--cluster-enabled", "no"}, "cannot set cluster-enabled"},
+		{[]string{"--daemonize", "yes"}, "cannot set daemonize"},
+		{[]string{"--unixsocket", "s"}, "cannot set unixsocket"},
+		{[]string{"--include", writeFile(t, "a.conf", "port 1\n")}, "cannot set port"},
+		{[]string{"--requirepass", "a", "--masterauth", "b"}, "masterauth must equal requirepass"},
+		{[]string{"--bind", ""}, "bind needs an address"},
 	} {
 		status, out := run(t, append([]string{"local"}, c.args...)...)
 		require.Equal(t, 1, status, c.args)

@@ -21,6 +21,7 @@ func TestLogLines(t *testing.T) {
 	for _, want := range []string{
 		`(?m)^` + pid + `:C ` + logDate + ` \* oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo$`,
 		`(?m)^` + pid + `:C ` + logDate + ` \* Redis version=7\.2\.4, bits=\d+, .*pid=` + pid + `, just started$`,
+		`(?m)^` + pid + `:C ` + logDate + ` \* This is clusternode \S+, compatible with Redis 7\.2\.4$`,
 		`(?m)^` + pid + `:C ` + logDate + ` \* Configuration loaded$`,
 		`(?m)^` + pid + `:M ` + logDate + ` \* Running mode=standalone, port=` + strconv.Itoa(port) + `\.$`,
 		`(?m)^` + pid + `:M ` + logDate + ` \* Server initialized$`,

@@ -4,82 +4,150 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"clusternode/cli"
 	"clusternode/config"
+	"clusternode/internal/cmdhelp"
 	"clusternode/internal/daemon"
 	"clusternode/server"
 )
-
-const usage = `Usage: clusternode [/path/to/redis.conf|-] [--directive value ...]
-       clusternode local [--primaries N] [--replicas N] [--port P] [--dir DIR]
-       clusternode cluster VERB [option ...] HOST:PORT ...
-       clusternode health [PORT]
-       clusternode check-rdb FILE
-       clusternode check-aof [--fix] [--truncate-to-timestamp SECONDS] FILE|MANIFEST
-       clusternode completion bash|zsh|fish
-       clusternode -v or --version
-       clusternode -h or --help
-
-The first form serves one node, as redis-server does: with every directive of
-redis.conf, in the file, on standard input ("-") or on the command line.
-"local" runs a whole cluster on 127.0.0.1 in one process. "cluster" administers
-one: create, check and more, see clusternode cluster --help. "health" exits with 0
-if the node on this machine answers, as containers want it. "check-rdb" reads an
-RDB file and says what is in it and where it is damaged; "check-aof" does so with
-an append-only file, and can cut off what is damaged at its end. "completion"
-prints a script with which a shell completes all of these.
-
-Examples:
-       clusternode (serve port 6379 with the defaults)
-       clusternode /etc/redis/6379.conf --loglevel verbose
-       echo 'maxmemory 128mb' | clusternode -
-       clusternode --port 7777 --cluster-enabled yes
-       clusternode local --primaries 3 --port 7000
-       clusternode cluster check 127.0.0.1:7000
-`
 
 func main() {
 	daemon.OwnArgs()
 	os.Exit(run(os.Args[1:]))
 }
 
-// run chooses what to do and returns the exit status.
+// run executes a command line and returns the exit status.
 func run(args []string) int {
-	if len(args) > 0 {
-		switch args[0] {
-		case "-v", "--version":
-			fmt.Printf("Redis server v=%s sha=00000000:0 malloc=arena bits=%d build=%s clusternode=%s\n",
-				config.Version, 32<<(^uint(0)>>63), runtime.Version(), server.Version)
-			return 0
-		case "-h", "--help":
-			fmt.Print(usage)
-			return 0
+	if len(args) == 0 {
+		return runNode(config.New(), args)
+	}
+	status := 0
+	root := rootCommand(args, &status)
+	switch first := args[0]; {
+	case first == "-v" || first == "--version":
+		args = []string{"version"}
+	case first == "-h" || first == "--help":
+		args = []string{"help"}
+	case slices.Contains(shadowedByFiles, first) && isFile(first):
+		return runNode(config.New(), args)
+	case first == cobra.ShellCompRequestCmd || first == cobra.ShellCompNoDescRequestCmd:
+	case !slices.ContainsFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == first }):
+		// A word that looks like a path, a pattern or a directive gets the error message of Redis.
+		if hint := suggestion(root, first); hint != "" && !strings.ContainsAny(first, "/.*?[") && first[0] != '-' && !isFile(first) {
+			fmt.Fprintf(os.Stderr, "clusternode: %q is not a subcommand or a configuration file.\n%s", first, hint)
+			return 1
 		}
-		for _, v := range verbs() {
-			if v.name == args[0] {
-				return v.run(args[1:])
+		return runNode(config.New(), args)
+	}
+	root.SetArgs(args)
+	if root.Execute() != nil {
+		return 2
+	}
+	return status
+}
+
+// shadowedByFiles are the subcommands whose names the first release accepted as configuration files.
+var shadowedByFiles = []string{"help", "version", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
+}
+
+// rootCommand builds the command tree for a command line. The subcommand that runs stores its exit status in status.
+func rootCommand(line []string, status *int) *cobra.Command {
+	cobra.EnableCommandSorting = false
+	root := &cobra.Command{
+		Use: "clusternode [/path/to/redis.conf|-] [--directive value ...]",
+		Long: `Runs one node, as redis-server does. Directives come from a configuration file,
+standard input ("-") or the command line, which takes precedence.
+
+Run "clusternode SUBCOMMAND" for other tasks, and "clusternode help SUBCOMMAND"
+for their options.`,
+		Example: `clusternode /etc/redis/6379.conf --loglevel verbose
+clusternode --port 7777 --cluster-enabled yes
+echo 'maxmemory 128mb' | clusternode -
+clusternode local --primaries 3 --port 7000
+clusternode cluster check 127.0.0.1:7000`,
+		Args:               cobra.ArbitraryArgs,
+		DisableFlagParsing: true,
+		ValidArgsFunction:  completeDirectives,
+	}
+	root.Flags().BoolP("help", "h", false, "print this help")
+	root.Flags().BoolP("version", "v", false, "print the version")
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) { fmt.Print(cmdhelp.Text(c)) })
+	add := func(c *cobra.Command, run func(args []string) int) {
+		c.DisableFlagParsing = true
+		c.Run = func(_ *cobra.Command, args []string) {
+			if len(args) == 1 && (args[0] == "-h" || args[0] == "--help") {
+				c.HelpFunc()(c, nil)
+				return
 			}
+			*status = run(args)
+		}
+		c.Flags().BoolP("help", "h", false, "print this help")
+		root.AddCommand(c)
+	}
+	add(localCommand(), func(args []string) int { return runLocal(args, os.Stdout, os.Stderr) })
+	root.AddCommand(cli.Command(func() { *status = runCluster(line[1:]) }))
+	add(healthCommand(), func(args []string) int { return runHealth(args, os.Stderr) })
+	add(checkRDBCommand(), func(args []string) int { return runCheckRDB(args, os.Stdout, os.Stderr) })
+	add(checkAOFCommand(), func(args []string) int { return runCheckAOF(args, os.Stdin, os.Stdout, os.Stderr) })
+	add(completionCommand(), func(args []string) int { return runCompletion(root, args) })
+	add(&cobra.Command{
+		Use: "version", Short: "print the version", ValidArgsFunction: cobra.NoFileCompletions,
+		Long: "Prints the version line of redis-server, followed by clusternode's own version.",
+	}, runVersion)
+
+	// cobra's help command completes topics, but succeeds for unknown ones.
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"})
+	help.Use, help.Short, help.Long = "help [SUBCOMMAND ...]", "print help for a subcommand", "Prints help for a subcommand."
+	help.Example = "clusternode help cluster create"
+	root.RemoveCommand(help)
+	add(help, func(args []string) int { return runHelp(root, args) })
+	return root
+}
+
+func runVersion([]string) int {
+	fmt.Printf("Redis server v=%s sha=00000000:0 malloc=arena bits=%d build=%s clusternode=%s\n",
+		config.Version, 32<<(^uint(0)>>63), runtime.Version(), server.Version)
+	return 0
+}
+
+func runHelp(root *cobra.Command, args []string) int {
+	topic, rest, _ := root.Find(args) // It cannot fail, because the root accepts any arguments.
+	if len(rest) > 0 && topic.HasSubCommands() {
+		fmt.Fprintf(os.Stderr, "clusternode help: unknown subcommand %q\n%s", rest[0], suggestion(topic, rest[0]))
+		return 2
+	}
+	fmt.Print(cmdhelp.Text(topic))
+	return 0
+}
+
+// suggestion lists the commands below parent whose names resemble a word. It returns "" if there are none.
+func suggestion(parent *cobra.Command, word string) string {
+	var b strings.Builder
+	for _, c := range append([]*cobra.Command{parent}, parent.Commands()...) {
+		for _, name := range cmdhelp.Suggest(c, word) {
+			fmt.Fprintf(&b, "  %s %s\n", c.CommandPath(), name)
 		}
 	}
-	return runNode(config.New(), args)
-}
-
-// verb is a first word that does something else than to serve a node.
-type verb struct {
-	name string
-	run  func(args []string) int // returns the exit status
-	// complete are the words that may follow others; nil: file names only.
-	complete func(before []string) []cli.Candidate
-}
-
-func verbs() []verb {
-	return []verb{
-		{"local", func(args []string) int { return runLocal(args, os.Stdout, os.Stderr) }, completeFlags(localFlags(new(localOptions)))},
-		{"cluster", runCluster, cli.Complete},
-		{"health", func(args []string) int { return runHealth(args, os.Stderr) }, nil},
-		{"check-rdb", func(args []string) int { return runCheckRDB(args, os.Stdout, os.Stderr) }, nil},
-		{"check-aof", func(args []string) int { return runCheckAOF(args, os.Stdin, os.Stdout, os.Stderr) }, completeFlags(new(logCheck).flags())},
-		{"completion", func(args []string) int { return runCompletion(args, os.Stdout, os.Stderr) }, completeShells},
+	// cobra never suggests its help command.
+	if !parent.HasParent() {
+		standIn := &cobra.Command{}
+		standIn.AddCommand(&cobra.Command{Use: "help", Run: func(*cobra.Command, []string) {}})
+		if len(cmdhelp.Suggest(standIn, word)) > 0 {
+			b.WriteString("  clusternode help\n")
+		}
 	}
+	if b.Len() == 0 {
+		return ""
+	}
+	return "Did you mean:\n" + b.String()
 }

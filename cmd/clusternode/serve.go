@@ -93,6 +93,7 @@ type node struct {
 func (n *node) greet(args, warnings []string) {
 	n.log.Notice("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo")
 	n.log.Notice("Redis version=%s, bits=%d, commit=00000000, modified=0, pid=%d, just started", config.Version, 32<<(^uint(0)>>63), os.Getpid())
+	n.log.Notice("This is clusternode %s, compatible with Redis %s", server.Version, config.Version)
 	if len(args) == 0 {
 		n.log.Warning("Warning: no config file specified, using the default config. In order to specify a config file use %s /path/to/redis.conf", filepath.Base(os.Args[0]))
 	} else {
@@ -194,7 +195,7 @@ func (n *node) await(s *server.Server, signals <-chan os.Signal) error {
 }
 
 // errInsisted ends a node whose end was waited for and not come.
-var errInsisted = errors.New("ended at once by a second SIGINT")
+var errInsisted = errors.New("shutdown interrupted by a second SIGINT")
 
 // endOn ends the node as the signal's directive says.
 func (n *node) endOn(sig os.Signal, s *server.Server) {
@@ -245,7 +246,7 @@ func signalName(sig os.Signal) string {
 func (n *node) announceReady() {
 	if n.child != nil {
 		if err := n.child.Ready(); err != nil {
-			n.log.Verbose("The foreground process is gone: %v", err)
+			n.log.Verbose("Cannot notify the parent process: %v", err)
 		}
 	}
 }

@@ -1,0 +1,244 @@
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"clusternode/config"
+)
+
+// localOptions is the command line of local.
+type localOptions struct {
+	primaries  int
+	replicas   int // of each primary
+	port       int
+	dir        string
+	logLevel   string
+	directives []string // for every node, as arguments of redis-server
+
+	// Derived from the directives by applyDirectives.
+	host        string // IP address at which the nodes reach each other
+	password    string
+	metricsPort int // of the first node; 0 if disabled
+	ioThreads   int
+	persistent  bool
+}
+
+func localCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "local [option ...] [--directive value ...]",
+		Short: "run a whole cluster in one process, for development",
+		Long: `Runs a whole cluster in one process, on 127.0.0.1 unless --bind is given. The
+nodes use consecutive ports, primaries first; the cluster bus uses each port +
+10000. SHUTDOWN stops one node and Ctrl-C stops all of them.
+
+Directives apply to every node. --requirepass also sets masterauth, and
+--metrics-port is the first of consecutive ports. A relative --logfile is in
+each node's directory. Directives that control the process (such as daemonize),
+the topology (cluster-seeds) or one node's address (unixsocket) are refused.`,
+		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret",
+		ValidArgsFunction: completeDirectives,
+	}
+	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
+	return c
+}
+
+func localFlags(o *localOptions) *flag.FlagSet {
+	f := flag.NewFlagSet("local", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	f.IntVar(&o.primaries, "primaries", 3, "run `N` primaries")
+	f.IntVar(&o.replicas, "replicas", 1, "run `N` replicas per primary")
+	f.IntVar(&o.port, "port", 7000, "client `PORT` of the first node")
+	f.StringVar(&o.dir, "dir", "", "keep the topology and append-only files in `DIR`; without it, all data is discarded on exit")
+	f.StringVar(&o.logLevel, "loglevel", "warning", "log `LEVEL`: debug, verbose, notice, warning or nothing")
+	return f
+}
+
+func parseLocal(args []string) (o localOptions, err error) {
+	f := localFlags(&o)
+	own, directives, err := splitDirectives(args, f)
+	if err != nil {
+		return o, err
+	}
+	if err := f.Parse(own); err != nil {
+		return o, err
+	}
+	o.directives = directives
+	switch {
+	case f.NArg() > 0:
+		err = fmt.Errorf("unknown argument %q", f.Arg(0))
+	case o.primaries < 1 || o.primaries > maxPrimaries:
+		err = fmt.Errorf("--primaries must be between 1 and %d", maxPrimaries)
+	case o.replicas < 0 || o.replicas > maxReplicas:
+		err = fmt.Errorf("--replicas must be between 0 and %d", maxReplicas)
+	case o.port < 1 || o.port > 65536-busOffset-o.nodes():
+		err = fmt.Errorf("--port must be between 1 and %d, to leave room for all client and cluster bus ports", 65536-busOffset-o.nodes())
+	}
+	return o, err
+}
+
+// splitDirectives separates the options in f, which may have one dash or two, from directives. A directive's values
+// extend to the next option.
+func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, err error) {
+	isOwn := func(word string) bool {
+		name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
+		return strings.HasPrefix(word, "-") && (f.Lookup(name) != nil || name == "h" || name == "help")
+	}
+	for len(args) > 0 {
+		word := args[0]
+		name, value, joined := strings.Cut(word, "=")
+		if args = args[1:]; word == "--" || isOwn(word) || !strings.HasPrefix(word, "--") {
+			own = append(own, word)
+			if !joined && len(args) > 0 && f.Lookup(strings.TrimLeft(name, "-")) != nil {
+				own, args = append(own, args[0]), args[1:]
+			}
+			continue
+		}
+		name = strings.ToLower(name)
+		switch {
+		case config.Lookup(name[2:]) == nil && !slices.Contains([]string{"--include", "--rename-command", "--user", "--loadmodule"}, name):
+			name, _, _ = strings.Cut(name, " ") // The rest may be a password.
+			return nil, nil, fmt.Errorf("unknown option %s; see 'clusternode help local'", name)
+		case joined:
+		case name == "--save" && (len(args) == 0 || strings.HasPrefix(args[0], "-")):
+			// As in redis-server, --save without a value disables snapshots.
+		case len(args) == 0:
+			return nil, nil, fmt.Errorf("%s needs a value", name)
+		default:
+			value, args = args[0], args[1:]
+		}
+		if name == "--include" { // It would be relative to each node's directory.
+			if value, err = filepath.Abs(value); err != nil {
+				return nil, nil, err
+			}
+		}
+		directives = append(directives, name+" "+config.Quote(value))
+		for ; len(args) > 0 && !strings.HasPrefix(args[0], "--") && !isOwn(args[0]); args = args[1:] {
+			directives[len(directives)-1] += " " + config.Quote(args[0])
+		}
+	}
+	return own, directives, nil
+}
+
+// nodes returns the number of nodes. Their ports are consecutive: the primaries, then the first replica of each, and so on.
+func (o *localOptions) nodes() int { return o.primaries * (1 + o.replicas) }
+
+func (o *localOptions) address(node int) string {
+	return net.JoinHostPort(o.host, strconv.Itoa(o.port+node))
+}
+
+// nodeConfig loads the configuration of one node.
+func (o *localOptions) nodeConfig(port int, dir string) (cfg *config.Config, warnings []string, err error) {
+	args := []string{
+		"--port", strconv.Itoa(port), "--bind", localAddress, "--dir", dir, "--cluster-enabled", "yes", "--cluster-config-file", nodesFile,
+		"--io-threads", "1", "--loglevel", o.logLevel, "--save", "",
+		"--repl-diskless-sync-delay", "0", // all replicas connect at once
+	}
+	if o.dir != "" {
+		args = append(args, "--appendonly", "yes")
+	}
+	if o.host != "" && o.host != localAddress { // Nodes learn each other's addresses from their connections.
+		args = append(args, "--bind-source-addr", o.host)
+	}
+	args = append(args, o.directives...)
+	if o.password != "" {
+		args = append(args, "--masterauth", o.password)
+	}
+	if o.metricsPort != 0 {
+		args = append(args, "--metrics-port", strconv.Itoa(o.metricsPort+port-o.port))
+	}
+	cfg = config.New()
+	warnings, err = cfg.Load(args, strings.NewReader(""))
+	// A line number in the generated arguments would mean nothing to the user.
+	if line, ok := errors.AsType[*config.FileError](err); ok && line.Source == "command line" {
+		err = fmt.Errorf("--%s: %s", line.Directive, line.Reason)
+	}
+	return cfg, warnings, err
+}
+
+// refusedLocally lists the directives that local cannot apply.
+var refusedLocally = []struct{ reason, names string }{
+	{"use the options --port and --dir", "port dir"},
+	{"local creates the cluster itself", "cluster-enabled cluster-config-file cluster-seeds cluster-shard-name"},
+	{"each node needs its own value", "unixsocket cluster-port cluster-listener cluster-announce-port cluster-announce-bus-port replica-announce-port"},
+	{"it applies only to a process that runs one node", "daemonize supervised pidfile set-proc-title proc-title-template " +
+		"oom-score-adj oom-score-adj-values always-show-logo shutdown-on-sigint shutdown-on-sigterm"},
+}
+
+// applyDirectives validates the directives before any node starts, and derives the settings that depend on them.
+// It examines a loaded configuration, so that it also covers included files.
+func (o *localOptions) applyDirectives(stderr io.Writer) error {
+	scratch, err := os.MkdirTemp("", "clusternode-check-") // Loading creates the log file.
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	plain := *o
+	plain.directives = nil
+	base, _, err := plain.nodeConfig(o.port, scratch)
+	if err != nil {
+		return err
+	}
+	cfg, warnings, err := o.nodeConfig(o.port, scratch)
+	if err != nil {
+		return err
+	}
+	for _, group := range refusedLocally {
+		for name := range strings.FieldsSeq(group.names) {
+			if !slices.Equal(cfg.Get(name), base.Get(name)) {
+				return fmt.Errorf("cannot set %s: %s", name, group.reason)
+			}
+		}
+	}
+	o.password, o.metricsPort, o.ioThreads = cfg.String("requirepass"), int(cfg.Int("metrics-port")), int(cfg.Int("io-threads"))
+	o.persistent = cfg.Bool("appendonly") || cfg.Get("save")[0].Value != ""
+	ip, err := reachableIP(cfg.Strings("bind"))
+	switch auth, user := cfg.String("masterauth"), cfg.String("masteruser"); {
+	case err != nil:
+		return err
+	case auth != "" && auth != o.password:
+		return errors.New("masterauth must equal requirepass, or the replicas cannot authenticate")
+	case user != "" && user != "default":
+		return errors.New("masteruser must be default, or the replicas cannot authenticate")
+	case !ip.IsLoopback() && o.password == "" && cfg.Bool("protected-mode"):
+		return fmt.Errorf("protected mode refuses connections to %s; add --requirepass or --protected-mode no", ip)
+	case o.metricsPort+o.nodes() > 65536:
+		return fmt.Errorf("--metrics-port must be at most %d, to leave room for all nodes", 65536-o.nodes())
+	}
+	o.host = ip.String()
+	for _, w := range warnings {
+		fmt.Fprintln(stderr, "clusternode local:", w)
+	}
+	return nil
+}
+
+// reachableIP returns an address at which a node with this bind directive accepts connections.
+func reachableIP(bind []string) (net.IP, error) {
+	if len(bind) == 0 || bind[0] == "" {
+		return nil, errors.New("bind needs an address, because the nodes connect to each other over TCP")
+	}
+	// An address with a leading dash is optional, and may not exist.
+	required := slices.IndexFunc(bind, func(a string) bool { return !strings.HasPrefix(a, "-") })
+	switch host := strings.TrimPrefix(bind[max(required, 0)], "-"); host {
+	case "*", "0.0.0.0":
+		return net.ParseIP(localAddress), nil
+	case "::*", "::":
+		return net.IPv6loopback, nil
+	default:
+		addr, err := net.ResolveIPAddr("ip", host)
+		if err != nil {
+			return nil, fmt.Errorf("--bind: %w", err)
+		}
+		return addr.IP, nil
+	}
+}

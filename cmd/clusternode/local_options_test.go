@@ -1,0 +1,33 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/resp"
+)
+
+func TestReachableIP(t *testing.T) {
+	for bind, want := range map[string]string{
+		"* -::*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1", "-::1 127.0.0.2": "127.0.0.2", "-::1": "::1",
+	} {
+		ip, err := reachableIP(strings.Fields(bind))
+		require.NoError(t, err)
+		require.Equal(t, want, ip.String(), bind)
+	}
+}
+
+// FuzzParseLocal checks that no value can add a directive or break the quoting.
+func FuzzParseLocal(f *testing.F) {
+	f.Add("--bind|a|-::1|-port|7000|--save|--requirepass=a \"b\nport 1")
+	f.Fuzz(func(t *testing.T, line string) {
+		o, _ := parseLocal(strings.Split(line, "|"))
+		for _, d := range o.directives {
+			words, ok := resp.SplitWords([]byte(d), nil)
+			require.True(t, ok && len(words) >= 2, d)
+			require.NotContains(t, d, "\n")
+		}
+	})
+}
