@@ -1,10 +1,10 @@
 package command
 
 var primaryDocs = map[string]doc{
-	"psync":    {since: "2.8.0", complexity: noComplexity, summary: "A replica asks to go on where it was.", args: "replicationid offset:int"},
-	"sync":     {since: "1.0.0", complexity: noComplexity, summary: "A replica asks for all data and what changes it."},
-	"replconf": {since: "3.0.0", summary: "A replica and its primary tell each other what they can do, and how far they are.", sys: true},
-	"role":     {since: "2.8.12", summary: "Says whether the node is a primary or a replica, and who is at the other end."},
-	"wait":     {since: "3.0.0", group: "generic", summary: "Waits until replicas have what the client wrote.", args: "numreplicas:int timeout:int"},
-	"waitaof":  {since: "7.2.0", group: "generic", summary: "Waits until the append-only files of the node and of replicas have what the client wrote.", args: "numlocal:int numreplicas:int timeout:int"},
+	"psync":    {since: "2.8.0", complexity: noComplexity, summary: "Used by a replica to request a partial or full resynchronization.", args: "replicationid offset:int"},
+	"sync":     {since: "1.0.0", complexity: noComplexity, summary: "Used by a replica to request a full resynchronization."},
+	"replconf": {since: "3.0.0", summary: "Used between a replica and its primary to exchange capabilities and offsets.", sys: true},
+	"role":     {since: "2.8.12", summary: "The replication role of the node, with its primary or its replicas."},
+	"wait":     {since: "3.0.0", group: "generic", summary: "Blocks until replicas acknowledge the connection's previous writes.", args: "numreplicas:int timeout:int"},
+	"waitaof":  {since: "7.2.0", group: "generic", summary: "Blocks until the connection's previous writes are fsynced to the AOF of the node or its replicas.", args: "numlocal:int numreplicas:int timeout:int"},
 }

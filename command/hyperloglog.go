@@ -291,7 +291,7 @@ func pfselftest(c *Ctx) {
 	}
 	got, _ := hll.AppendRegisters(nil, b)
 	if string(got) != string(want[:]) {
-		c.W.Error("TESTFAILED Registers do not keep their values")
+		c.W.Error("TESTFAILED Register values were not preserved")
 		return
 	}
 	sparse, dense := hll.AppendNew(nil), []byte(nil)
