@@ -1,12 +1,12 @@
-# The image of a node: one static binary, a folder for its data, and a user who is not root.
+# The clusternode image: one static binary, a data directory and a non-root user.
 #
 #   docker build -t clusternode .
 #   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/clusternode --push .
 #
-# The same source and Go version give the same binary, byte for byte.
+# The build is reproducible: the same source and Go version produce an identical binary.
 ARG GO=1.26
 FROM --platform=$BUILDPLATFORM golang:$GO AS build
-# An empty folder, to be copied below with its owner: there is no mkdir in the image.
+# Create an empty data directory to copy into the final image, which has no mkdir.
 WORKDIR /data
 WORKDIR /src
 COPY go.mod go.sum ./
@@ -23,6 +23,6 @@ USER 65532:65532
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379 16379
-# A node with another --port needs `health PORT` here, or in Compose `healthcheck: {test: [CMD, /clusternode, health, "7000"]}`.
+# For a non-default --port, use `health PORT` here, or in Compose `healthcheck: {test: [CMD, /clusternode, health, "7000"]}`.
 HEALTHCHECK --interval=2s --timeout=3s --start-period=30s CMD ["/clusternode", "health"]
 ENTRYPOINT ["/clusternode"]

@@ -3,10 +3,12 @@
 #   docker compose up --detach
 #   redis-cli -c -p 7001 set greeting hello
 #
-# Programs on this machine reach it at 127.0.0.1:7001 to 7006, containers on its network at node-1:6379 to node-6:6379:
-# a node tells each client the addresses that it can use. CLUSTER_HOST=192.168.1.5 (an address of this machine) opens
-# the cluster to other machines; it has no password then either, so add --requirepass and --masterauth below, and the
-# password to the service `create`, too: `environment: {REDISCLI_AUTH: secret}`.
+# Clients on the host connect to 127.0.0.1:7001 through 7006. Containers on the Compose network connect to node-1:6379
+# through node-6:6379. Each node announces the addresses that the client can reach.
+#
+# To expose the cluster to other machines, set CLUSTER_HOST to an address of the host, such as 192.168.1.5. There is no
+# password by default, so also add --requirepass and --masterauth below, and give the password to the `create` service:
+# `environment: {REDISCLI_AUTH: secret}`.
 #
 # `docker compose down` keeps the data, `down --volumes` removes it. With docker-compose 1.x, set DOCKER_BUILDKIT=1.
 
@@ -14,7 +16,7 @@ x-node: &node
   build: .
   image: clusternode
   restart: unless-stopped
-  # A node that stops waits up to ten seconds for its replicas (shutdown-timeout), and then saves.
+  # On shutdown, a node waits up to ten seconds for its replicas (shutdown-timeout) and then saves.
   stop_grace_period: 30s
   entrypoint:
     - /clusternode
@@ -26,7 +28,7 @@ x-node: &node
     - "5000"
     - --protected-mode
     - "no"
-    # Containers that are made anew have new addresses; by their names the nodes find each other again.
+    # Recreated containers get new IP addresses, so the nodes rediscover each other by hostname.
     - --cluster-seeds
     - node-1:6379 node-2:6379 node-3:6379 node-4:6379 node-5:6379 node-6:6379
 
@@ -62,7 +64,7 @@ services:
     ports: ["${CLUSTER_HOST:-127.0.0.1}:7006:7006"]
     volumes: ["node-6:/data"]
 
-  # Makes a cluster of the nodes when they are not one yet, and ends when it is ok.
+  # Creates the cluster if it does not exist, and exits when the cluster state is ok.
   create:
     image: clusternode
     command: cluster create --if-needed --yes --replicas 1 node-1:6379 node-2:6379 node-3:6379 node-4:6379 node-5:6379 node-6:6379
