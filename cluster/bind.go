@@ -125,7 +125,7 @@ func (m *Machine) bindClaims() {
 	}
 	m.markBadClaims()
 	if lostTrial {
-		m.giveUpTake("another node has them")
+		m.giveUpTake("another node owns them")
 	}
 	if taker != nil {
 		m.lost(mine, taker, &taken)
@@ -271,7 +271,7 @@ func (m *Machine) loseKeys(taken *slots.Set) {
 	m.doomed.Union(taken)
 	m.dirtyRecord, m.dirtyView = true, true
 	m.save(false)
-	m.logf(LogNotice, "%d slots are owned by others now: their keys are deleted here", taken.Len())
+	m.logf(LogNotice, "%d slots are now owned by other nodes: deleting their keys from this node", taken.Len())
 }
 
 // deleteLost is called by Ready when the own record is up to date.

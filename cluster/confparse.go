@@ -17,7 +17,7 @@ const maxConf = 256 << 20
 // names the line.
 func ParseConf(text []byte) (*Saved, error) {
 	if len(text) > maxConf {
-		return nil, errors.New("nodes.conf: too long")
+		return nil, errors.New("nodes.conf: file is too large")
 	}
 	if err := checkConfFormat(string(text)); err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func ParseConf(text []byte) (*Saved, error) {
 		case words[0] == "vars":
 			err = s.parseVars(words[1:])
 		case seen[words[0]]:
-			err = errors.New("the node is there twice")
+			err = errors.New("duplicate node ID")
 		case len(seen) >= maxMembers:
 			err = errors.New("too many nodes")
 		default:
@@ -73,7 +73,7 @@ func (s *Saved) inventShards() {
 
 func (s *Saved) parseVars(words []string) error {
 	if len(words)%2 != 0 {
-		return errors.New("vars: a name without value")
+		return errors.New("vars: a variable has no value")
 	}
 	for i := 0; i < len(words); i += 2 {
 		name, value := words[i], words[i+1]
@@ -285,5 +285,5 @@ func (sn *SavedNode) parseSlots(w string) error {
 		(*arrow.to)[s] = id
 		return nil
 	}
-	return fmt.Errorf("bad slot on the move %.100q", w)
+	return fmt.Errorf("bad migrating or importing slot %.100q", w)
 }

@@ -122,7 +122,7 @@ func (m *Machine) hindrance(p *node) string {
 	case m.tooStale():
 		return "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
 	case m.size < 3:
-		return "With fewer than 3 masters no majority is left to vote. Use CLUSTER FAILOVER TAKEOVER."
+		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER."
 	case alive < m.quorum():
 		return "Waiting for votes, but majority still not reached."
 	}

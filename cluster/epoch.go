@@ -18,7 +18,7 @@ func (m *Machine) contain(n *node, rec *Record) {
 	leaps := m.leaps(rec.ConfigEpoch)
 	if leaps {
 		if !n.leaps {
-			m.logf(LogWarning, "Node %s claims its slots with configEpoch %d, which cannot be: it counts as 0. Use CLUSTER RESET HARD there.", n.label(), rec.ConfigEpoch)
+			m.logf(LogWarning, "Node %s claims its slots with an implausibly high configEpoch %d, which is treated as 0. Run CLUSTER RESET HARD on that node.", n.label(), rec.ConfigEpoch)
 		}
 		rec.ConfigEpoch = 0
 		m.counters.leaps.Add(1)

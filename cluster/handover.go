@@ -190,7 +190,7 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 	case its && held != nil && h.attempt < held.attempt: // it was overtaken
 	case h.step == stepPause && held != nil && h.attempt == held.attempt: // or repeated
 	case h.step == stepTake && mine && h.attempt == takeOnShutdown && m.cfg.ReplicaNoFailover:
-		m.logf(LogNotice, "Not taking over from the master that shuts down: cluster-replica-no-failover is set.")
+		m.logf(LogNotice, "Ignoring the failover request of the master that is shutting down: cluster-replica-no-failover is set.")
 		m.shout = true // the primary has an outdated record of this node
 	case h.step == stepTake && mine:
 		if m.manual.stage == manualNone && !from.fail {

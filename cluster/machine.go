@@ -366,7 +366,7 @@ func (m *Machine) wakeUp() {
 	}
 	m.confirm = m.now
 	if slept > m.cfg.NodeTimeout && m.self.voter() && m.size > 1 {
-		m.setState(false, fmt.Sprintf("the node stood still for %d ms", slept.Milliseconds()))
+		m.setState(false, fmt.Sprintf("this node was stalled for %d ms", slept.Milliseconds()))
 	}
 }
 

@@ -39,7 +39,7 @@ func TestMeetOfTwoClusters(t *testing.T) {
 	s.found(3, 4, 5)
 	s.meet(1, 4)
 	s.run(5 * time.Second)
-	require.True(t, s.logged("is refused"))
+	require.True(t, s.logged("refused: the nodes belong to different clusters"))
 	for _, n := range s.nodes {
 		require.Len(t, n.m.nodes, 3)
 		require.Empty(t, n.m.meets)
@@ -57,7 +57,7 @@ func TestMeetOfClusterAndNode(t *testing.T) {
 	s.meet(1, 3)
 	s.meet(4, 2)
 	s.until(15*time.Second, "joined", func() bool { return s.converged() && s.allOK() && len(s.nodes[0].m.nodes) == 5 })
-	require.False(t, s.logged("is refused"))
+	require.False(t, s.logged("refused: the nodes belong to different clusters"))
 }
 
 // TestForgetAndMeetAgain: FORGET holds everywhere after one call, old news do

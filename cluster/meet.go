@@ -125,7 +125,7 @@ func (m *Machine) tickMeets() {
 	for _, h := range m.sortedMeets() {
 		switch {
 		case m.now-h.started > m.cfg.handshakeTimeout():
-			m.logf(LogNotice, "CLUSTER MEET %s port %d: no answer in time, given up", h.addr.Host, h.port)
+			m.logf(LogNotice, "CLUSTER MEET %s port %d: handshake timed out", h.addr.Host, h.port)
 			m.endMeet(h)
 		case h.dialing || m.now < h.next:
 		case h.peer != "" && m.ends[h.peer].up:
@@ -187,7 +187,7 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 		return nil
 	}
 	if msg.refused || m.refuses(from, &msg) {
-		m.logf(LogWarning, "CLUSTER MEET between %s and %s is refused: both belong to clusters of their own that own slots", m.self.id, from)
+		m.logf(LogWarning, "CLUSTER MEET between %s and %s refused: the nodes belong to different clusters, and both clusters have assigned slots", m.self.id, from)
 		if k == kindMeet {
 			m.sendMeeting(from, kindMeetAck, meeting{refused: true})
 		} else {

@@ -70,7 +70,7 @@ func (m *Machine) mergeMember(e memberEntry) bool {
 	}
 	m.setMember(e.id, e.Membership)
 	if e.id == m.self.id && e.Forgotten {
-		m.logf(LogWarning, "The cluster has forgotten this node. Use CLUSTER MEET to bring it back, or CLUSTER RESET to start anew.")
+		m.logf(LogWarning, "This node was removed from the cluster with CLUSTER FORGET. Use CLUSTER MEET to rejoin, or CLUSTER RESET to reset it.")
 		m.dropUnshared()
 	}
 	return true
@@ -96,7 +96,7 @@ func (m *Machine) setMember(id string, e Membership) {
 	m.settling = m.now
 	m.save(true)
 	if n := m.nodes[id]; n != nil && e.Forgotten && n != m.self {
-		m.logf(LogNotice, "Node %s is forgotten", n.label())
+		m.logf(LogNotice, "Node %s removed from the cluster (CLUSTER FORGET)", n.label())
 		m.drop(n)
 	}
 }
@@ -118,7 +118,7 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 		m.addNode(n)
 		n.link = m.ends[n.id].up
 		n.pulse.link.Store(n.link)
-		m.logf(LogVerbose, "Node %s (%s) at %s:%d is known now", rec.ID, rec.HumanName, rec.Host, rec.Port)
+		m.logf(LogVerbose, "Discovered node %s (%s) at %s:%d", rec.ID, rec.HumanName, rec.Host, rec.Port)
 	case rec.Version == n.rec.Version && !rec.Recalled && (n.raw == nil || n.rec.Recalled): // there is more to it now
 	case !n.rec.Version.Less(rec.Version):
 		return false
@@ -145,12 +145,12 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	if old.Version.Boot != n.rec.Version.Boot {
 		n.nextPing = m.now
 		if n.id == m.self.rec.Primary && m.manual.paused {
-			m.logf(LogWarning, "Manual failover ends: the master has started again.")
+			m.logf(LogWarning, "Manual failover aborted: the master has restarted.")
 			m.endHandover()
 		}
 	}
 	if n.rec.Primary == m.self.id && old.Primary != m.self.id {
-		m.logf(LogNotice, "Node %s is a replica of this node now", n.label())
+		m.logf(LogNotice, "Node %s is now a replica of this node", n.label())
 		m.save(true) // after a start this node asks its replicas first, see return.go
 	}
 	m.roleKnown(n)
@@ -203,7 +203,7 @@ func (m *Machine) outlived(v Version) {
 		m.dirtyRecord = true
 		return
 	}
-	m.logf(LogWarning, "Others know a later start of this node: nodes.conf is an old copy")
+	m.logf(LogWarning, "Other nodes know a newer incarnation of this node: nodes.conf is an outdated copy")
 	m.newLife(v.Boot)
 }
 
@@ -241,7 +241,7 @@ func (m *Machine) drop(n *node) {
 		delete(o.reports, n.id)
 	}
 	if m.self.rec.Primary == n.id {
-		m.logf(LogWarning, "The primary of this node was forgotten: it is a primary without slots now")
+		m.logf(LogWarning, "The primary of this node was removed from the cluster. This node is now a primary without slots.")
 		m.becomePrimary()
 	}
 	m.dirtyClaims, m.dirtyState, m.dirtyDigest, m.dirtyPeers, m.dirtyView = true, true, true, true, true

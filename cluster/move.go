@@ -92,7 +92,7 @@ func (m *Machine) stepMove(from *node, o moveMessage) {
 		m.stepGiven(from, &o)
 	case moveNo:
 		if t := &m.take; t.from == from.id && t.token == o.token && t.seq == 0 {
-			m.giveUpTake("the source does not give them")
+			m.giveUpTake("the source node refused the transfer")
 		}
 	case moveWhose:
 		for s := range o.slots.All() {

@@ -116,7 +116,7 @@ func (m *Machine) stepWant(from *node, o *moveMessage) {
 		g.token, g.epoch, g.at, g.mine = o.token, m.currentEpoch, m.now, map[string]bool{}
 		m.dirtyView = true
 		m.save(true)
-		m.logf(LogNotice, "%d slots are given to node %s", g.slots.Len(), from.label())
+		m.logf(LogNotice, "Transferring ownership of %d slots to node %s", g.slots.Len(), from.label())
 	}
 	m.tellMove(from.id, moveMessage{step: moveGiven, token: g.token, epoch: g.epoch, over: m.self.epoch()})
 }
@@ -162,7 +162,7 @@ func (m *Machine) takeBack() {
 	if mine < m.quorum() || m.take.from != "" {
 		return
 	}
-	m.logf(LogWarning, "Node %s has not taken the slots that it was given: they are taken back", g.to)
+	m.logf(LogWarning, "Node %s did not take ownership of the migrated slots: this node keeps them", g.to)
 	m.take = take{from: g.to, slots: g.slots, token: g.token, began: m.now, back: true}
 	m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
 	m.claimOnTrial(g.epoch, m.currentEpoch)

@@ -105,7 +105,7 @@ func (m *Machine) tickTake() {
 	case t.seq != 0 && m.settled():
 		m.keepTaken()
 	case !t.back && m.now-t.began >= m.cfg.movePatience():
-		m.giveUpTake("no majority of the primaries has confirmed it in time")
+		m.giveUpTake("timed out waiting for confirmation from a majority of the primaries")
 	case t.seq == 0 && m.now >= t.again:
 		m.askForSlots()
 	}
@@ -121,7 +121,7 @@ func (m *Machine) stepGiven(from *node, o *moveMessage) {
 		return // it says so again
 	}
 	if o.epoch <= m.self.epoch() || m.leaps(o.epoch) {
-		m.giveUpTake("its epoch is over")
+		m.giveUpTake("the epoch of the request is stale")
 		return
 	}
 	m.claimOnTrial(o.over, o.epoch)
@@ -192,13 +192,13 @@ func (m *Machine) keepTaken() {
 	if t.back {
 		m.gift = gift{}
 	}
-	m.logf(LogNotice, "%d slots of node %s are served here now", t.slots.Len(), t.from)
+	m.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
 }
 
 // giveUpTake leaves the slots to who gave them.
 func (m *Machine) giveUpTake(why string) {
 	t := m.take
-	m.logf(LogWarning, "%d slots of node %s are not taken over: %s", t.slots.Len(), t.from, why)
+	m.logf(LogWarning, "Failed to take ownership of %d slots from node %s: %s", t.slots.Len(), t.from, why)
 	giver := m.nodes[t.from]
 	for s := range t.slots.All() {
 		if m.bound[s] == m.self {

@@ -88,7 +88,7 @@ func (m *Machine) replicateOpenSlots() {
 		if body := o.append(nil); len(body) <= MaxMessage {
 			m.send(n.id, kindOpenSlots, body)
 		} else if changed {
-			m.logf(LogWarning, "Slots are open to too many nodes to replicate their state to %s", n.label())
+			m.logf(LogWarning, "Cannot replicate the state of migrating and importing slots to %s: too many nodes are involved", n.label())
 		}
 	}
 }

@@ -48,7 +48,7 @@ func (m *Machine) tickComeback() {
 	case b.heir != "" && m.now-b.asked < handoverTimeout:
 		return
 	case b.heir != "":
-		m.logf(LogWarning, "No replica has taken over: going on with the data that is here")
+		m.logf(LogWarning, "No replica was promoted: resuming as primary with the local dataset")
 	}
 	m.comeback = comeback{}
 	m.noteHistory(m.data.Next)
@@ -59,7 +59,7 @@ func (m *Machine) tickComeback() {
 func (m *Machine) askHeir(n *node) {
 	b := &m.comeback
 	if b.heir != n.id {
-		m.logf(LogWarning, "Replica %s has newer data (offset %d, here %d): it shall take over", n.label(), n.pulse.offset.Load(), m.data.Offset)
+		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d): requesting a failover to it", n.label(), n.pulse.offset.Load(), m.data.Offset)
 	} else if m.now-b.asked < m.cfg.heartbeatEvery() {
 		return
 	}

@@ -118,40 +118,40 @@ func (m *Machine) stepAsk(from *node, a ask) {
 func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 	switch {
 	case m.leaps(a.epoch):
-		return "its epoch is far beyond all others", true
+		return "its epoch is implausibly high", true
 	case a.epoch < m.currentEpoch:
-		return "its epoch is over", true
+		return "the epoch of the request is stale", true
 	case m.lastVoteEpoch == a.epoch && m.votedFor == from.id:
 		return "", false // the answer was lost
 	case m.lastVoteEpoch >= a.epoch:
 		return "already voted for its epoch", true
 	case m.silent(from): // it may hear nobody: the vote would only keep others from it
-		return "it does not answer", false
+		return "it is not responding", false
 	case p == nil || from != p && from.rec.Primary != p.id:
-		return "it is no replica of that primary", false // its record may be on its way
+		return "it is not a replica of that primary", false // its record may be on its way
 	case a.epoch <= p.epoch():
-		return "its master has taken that epoch", true
+		return "its epoch is not greater than its master's configEpoch", true
 	case !m.sameVoters(a.knowledge):
 		if m.now >= m.nextSync {
 			m.nextSync = m.now + syncGap
 			m.sendSummary(from.id, false)
 		}
-		return "it does not know the same masters", false
+		return "it has a different view of the voting masters", false
 	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // what it promised in a handover is forgotten
-		return "its master has started again", false
+		return "its master has restarted", false
 	case !a.forced && !p.fail:
 		return "its master is up", false
 	case !a.forced && !m.clearOver(p):
-		return "its master may serve still", false
+		return "its master's lease may not have expired", false
 	case m.othersMayServe(from, p):
-		return "another node may have been elected, and serve still", false
+		return "another node may have been elected and may still be serving", false
 	case len(m.open) >= maxOpenVotes:
-		return "too many elections have no end", false
+		return "too many elections are unresolved", false
 	}
 	for s := range a.slots.All() {
 		if o := m.bound[s]; o != nil && o.rank(s) > 2*a.claimed && !(o == p && o.onTrial(s)) { // the successor has those on trial, too
 			m.sendRecords(from.id, []string{o.id})
-			return "a slot that it claims belongs to a later epoch", true
+			return "a slot that it claims has an owner with a greater configEpoch", true
 		}
 	}
 	return "", false

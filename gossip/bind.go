@@ -50,7 +50,7 @@ func listenAll(bind []string, port int) ([]net.Listener, error) {
 		port = ln.Addr().(*net.TCPAddr).Port // all of them on the same port, if it was ours to choose
 	}
 	if len(listeners) == 0 {
-		return nil, fmt.Errorf("cluster bus: none of the addresses of bind can be used on port %d", port)
+		return nil, fmt.Errorf("cluster bus: cannot listen on port %d on any bind address", port)
 	}
 	return listeners, nil
 }

@@ -22,7 +22,7 @@ func (m *mesh) complain(whose string, err error) {
 			continue
 		}
 		if due(&m.complained[i], complainEvery) {
-			m.log.warnf("Cluster bus: refused what came from %s: %v. CLUSTER INFO counts such cases; this line comes once an hour at most.", whose, err)
+			m.log.warnf("Cluster bus: refused traffic from %s: %v. CLUSTER INFO counts these refusals; this message is logged at most once an hour.", whose, err)
 		}
 		return
 	}

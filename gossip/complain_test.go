@@ -57,8 +57,8 @@ func TestRefusedIsToldOnce(t *testing.T) {
 		line  string
 		field string
 	}{
-		{"another protocol", says("GET / HTTP/1.1\r\n\r\n"), "of this version", "connections"},
-		{"a later version", says(strings.Replace(magic, "1", "2", 1)), "of this version", "connections"},
+		{"another protocol", says("GET / HTTP/1.1\r\n\r\n"), "does not use this version", "connections"},
+		{"a later version", says(strings.Replace(magic, "1", "2", 1)), "does not use this version", "connections"},
 		{"a malformed hello", says(magic + strings.Repeat("\xff", clientHelloSize)), "malformed hello", "connections"},
 		{"no secret", holds(""), "cluster-secret", "connections"},
 		{"a wrong secret", holds("guess"), "cluster-secret", "connections"},

@@ -152,7 +152,7 @@ func (m *mesh) meet(addr string, token uint64) error {
 	return nil
 }
 
-var errTooManyDials = errors.New("gossip: too many dials under way")
+var errTooManyDials = errors.New("gossip: too many connection attempts in progress")
 
 // serve reads l until it is over, if it is the link that install kept. begun, which may be nil, is called before the first
 // frame.

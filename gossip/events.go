@@ -104,11 +104,11 @@ func (d *driver) twin(who peerName, where net.Addr) {
 		return
 	}
 	if where == nil {
-		d.log.warnf("Another live process carries our node id %s: two nodes were started from copies of one cluster configuration file. "+
+		d.log.warnf("Another running process uses this node's ID %s: two nodes were started from copies of one cluster configuration file. "+
 			"Stop one of them.", who.id)
 		return
 	}
-	d.log.warnf("Two live processes carry the node id %s, one of them at %s: they were started from copies of one cluster configuration "+
+	d.log.warnf("Two running processes use the node ID %s, one of them at %s: they were started from copies of one cluster configuration "+
 		"file. Stop one of them.", who.id, where)
 }
 

@@ -16,7 +16,7 @@ import (
 const handshakeTimeout = 3 * time.Second
 
 var (
-	errNoSecret = errors.New("gossip: the peer does not hold the cluster-secret")
+	errNoSecret = errors.New("gossip: the peer has a different cluster-secret")
 	// errForeign wraps everything that a connection did before it was a link: noise, other protocols, wrong secrets.
 	errForeign = errors.New("gossip: handshake failed")
 )

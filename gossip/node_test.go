@@ -335,7 +335,7 @@ func TestHostileBytesOnTheBusPort(t *testing.T) {
 	eventually(t, "the count", func() bool { return nodes[0].Stats().DroppedForeign >= 30 })
 	other := startNode(t, "other secret", func(c *Config) { c.Secret = "guess" })
 	other.meet(nodes[0])
-	eventually(t, "the meet to fail", func() bool { return other.log.contains("given up") })
+	eventually(t, "the meet to fail", func() bool { return other.log.contains("handshake timed out") })
 	require.Equal(t, 1, other.View().KnownNodes())
 	allOK(t, nodes)
 }
@@ -414,7 +414,7 @@ func TestTwinIsLoud(t *testing.T) {
 	require.Equal(t, nodes[0].id(), twin.id())
 	eventually(t, "somebody to say so", func() bool {
 		for _, n := range append([]*testNode{twin}, nodes...) {
-			if n.Stats().Twins > 0 && n.log.contains("carries our node id") {
+			if n.Stats().Twins > 0 && n.log.contains("uses this node's ID") {
 				return true
 			}
 		}

@@ -42,7 +42,7 @@ func (t *talk) acked(l *link, number uint64) {
 // reachable, and begins anew with a hello.
 const patience = time.Second
 
-var errNoAck = errors.New("gossip: a change of interest was not acknowledged")
+var errNoAck = errors.New("gossip: a pub/sub subscription update was not acknowledged")
 
 // listen announces interest and waits until all peers know.
 func (t *talk) listen(want Interest) {

@@ -67,7 +67,7 @@ func (d *driver) wrote(w written) error {
 		return d.saveFailed(w.err)
 	}
 	if d.retrySave != 0 {
-		d.log.Log(cluster.LogNotice, "The cluster configuration is saved again")
+		d.log.Log(cluster.LogNotice, "The cluster configuration was saved successfully after earlier failures")
 	}
 	d.retrySave, d.unsafe = 0, false
 	if d.unwritten == w.save {
@@ -79,7 +79,7 @@ func (d *driver) wrote(w written) error {
 // saveFailed is loud once, until a save works again.
 func (d *driver) saveFailed(err error) error {
 	if d.retrySave == 0 {
-		d.log.warnf("Could not save the cluster configuration to %s, trying again until that works: %v", d.store.path, err)
+		d.log.warnf("Could not save the cluster configuration to %s, retrying: %v", d.store.path, err)
 	}
 	d.retrySave = clock() + saveRetry
 	return &cluster.SaveError{Err: err}

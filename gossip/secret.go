@@ -76,7 +76,7 @@ func confirmation(key []byte, said ...[]byte) []byte {
 	return mac.Sum(nil)
 }
 
-var errForged = errors.New("gossip: frame fails authentication")
+var errForged = errors.New("gossip: frame authentication failed")
 
 // sealer encrypts or decrypts the frames of one direction of one link, in order: the nonce is their running number, so a
 // frame that is replayed, left out or moved fails. A nil sealer passes frames as they are (no cluster-secret).

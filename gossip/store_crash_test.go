@@ -132,10 +132,12 @@ func TestDiskFails(t *testing.T) {
 		require.NotContains(t, string(n.View().AppendNodes(nil, cluster.Entrance{})), "fail", "the others hear it still")
 	}
 	require.Equal(t, 1, a.log.count("Could not save the cluster configuration"))
-	require.False(t, a.log.contains("is saved again"))
+	require.False(t, a.log.contains("was saved successfully"))
 
 	d.Heal()
-	eventually(t, "the save to succeed", func() bool { return a.log.count("The cluster configuration is saved again") == 1 })
+	eventually(t, "the save to succeed", func() bool {
+		return a.log.count("The cluster configuration was saved successfully after earlier failures") == 1
+	})
 	text, err := vfs.ReadFile(d, path, maxConf)
 	require.NoError(t, err)
 	require.Contains(t, string(text), " 3-5460\n")

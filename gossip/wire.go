@@ -155,13 +155,13 @@ func (s helloStatus) String() string {
 	case helloSecretDiff:
 		return "cluster-secret is set on one side only"
 	case helloSelf:
-		return "the address is our own"
+		return "the address belongs to this node"
 	case helloTwin:
-		return "another live process carries our node id"
+		return "another running process uses this node's ID"
 	case helloOutdated:
-		return "a newer boot of our node id is connected there"
+		return "a newer incarnation of this node is already connected to the peer"
 	default:
-		return "the node takes no more links"
+		return "the peer is not accepting more links"
 	}
 }
 
@@ -182,7 +182,7 @@ type serverHello struct {
 }
 
 var (
-	errNotBus   = errors.New("gossip: no cluster bus connection of this version")
+	errNotBus   = errors.New("gossip: the peer does not use this version of the clusternode bus protocol")
 	errBadHello = errors.New("gossip: malformed hello")
 )
 

@@ -6,7 +6,7 @@ meet d by a
 expect all agree
 never nobody serves shard b
 claim d 4000000000000000000
-expect the log says which cannot be: it counts as 0
+expect the log says which is treated as 0
 replay
 expect a a1 b b1 c c1 agree
 expect a serves shard a

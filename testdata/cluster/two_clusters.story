@@ -3,7 +3,7 @@ cluster a a1, b b1, c c1
 cluster x x1, y y1, z z1
 meet x by a
 meet b1 by y
-expect the log says is refused: both belong to clusters of their own that own slots
+expect the log says refused: the nodes belong to different clusters
 wait 20s
 expect a a1 b b1 c c1 agree
 expect x x1 y y1 z z1 agree

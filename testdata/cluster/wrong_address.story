@@ -4,6 +4,6 @@ cluster a a1, b b1, c c1
 meet nobody by a
 meet a by a
 meet b by a
-expect the log says no answer in time, given up
+expect the log says handshake timed out
 expect all agree
 expect a knows 6 nodes
