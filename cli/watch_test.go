@@ -30,7 +30,7 @@ func subjects(t *testing.T, now time.Time) map[string]*subject {
 		return v
 	}
 	out["a"].last.moves = []resp.Value{
-		move("operation", "EXPORT", "slot_ranges", "100-200", "target_node", "b", "state", "snapshotting", "message", "3 of 4 keys are sent"),
+		move("operation", "EXPORT", "slot_ranges", "100-200", "target_node", "b", "state", "snapshotting", "message", "3 of 4 keys sent"),
 		move("operation", "EXPORT", "slot_ranges", "300-300", "target_node", "b", "state", "success", "message", ""),
 		move("operation", "IMPORT", "slot_ranges", "400-400", "target_node", "a", "state", "snapshotting", "message", ""),
 	}
@@ -50,7 +50,7 @@ b:1      b   primary  5001   10    5      2.00K   3        -       ok
 c:1      c   primary  1383   -     -      -       -        -       silent for 5 s, failed
 
 Slots on the move:
-a:1 -> b:1  100-200  snapshotting: 3 of 4 keys are sent
+a:1 -> b:1  100-200  snapshotting: 3 of 4 keys sent
 a:1 -> b:1  7-8  key by key
 `, st.text())
 }

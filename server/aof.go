@@ -178,7 +178,7 @@ func (s *Server) openAOF() (*aof.Log, error) {
 		return nil, phrase("Can't open the append only file in %s: %v", dir, err)
 	}
 	if len(log.Strays) > 0 {
-		s.log.Warning("There is no manifest in the AOF directory %s, so these files do not count, and are left alone: %s", s.cfg.String("appenddirname"), strings.Join(log.Strays, " "))
+		s.log.Warning("The AOF directory %s has no manifest, so these files are ignored and left unchanged: %s", s.cfg.String("appenddirname"), strings.Join(log.Strays, " "))
 	}
 	if log.Upgraded {
 		s.log.Notice("Successfully migrated an old-style AOF file (%s) into the AOF directory (%s).", name, s.cfg.String("appenddirname"))

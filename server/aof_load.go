@@ -272,7 +272,7 @@ func (l *aofLoad) judge(f aof.File, r *aof.Reader, last, torn bool, err error) e
 	case err == io.EOF && !torn:
 		return nil
 	case err == io.EOF:
-		d = &aof.Damage{Offset: r.Offset(), Good: r.Good(), Truncated: true, Reason: "what was written last is not all there"}
+		d = &aof.Damage{Offset: r.Offset(), Good: r.Good(), Truncated: true, Reason: "the last write is incomplete"}
 	case !errors.As(err, &d):
 		return err
 	}

@@ -172,7 +172,7 @@ func (w *aofWriter) adopt(r *aofRewrite, err error) error {
 		err = r.failure
 	}
 	if err == nil && r.from == 0 {
-		err = wording("what was changed before could not be written")
+		err = wording("earlier changes could not be written to the AOF")
 	}
 	if err == nil {
 		err = w.l.Adopt(r.base, r.from)
@@ -222,7 +222,7 @@ func (r *aofRewrite) over(err error) {
 		r.s.log.Notice("Background AOF rewrite terminated with success")
 		r.s.log.Notice("Background AOF rewrite finished successfully")
 	case unwanted:
-		r.s.log.Notice("Background AOF rewrite given up")
+		r.s.log.Notice("Background AOF rewrite canceled")
 	default:
 		r.s.log.Warning("Background AOF rewrite terminated with error: %v", config.Reason(err))
 	}

@@ -305,7 +305,7 @@ func (w *aofWriter) turn(r *aofRewrite) {
 		w.follow(r.cursor)
 	}
 	if r.failure = w.l.Rotate(!r.fresh); r.failure != nil {
-		w.s.log.Warning("Can't open the next increment of the append only file: %v", config.Reason(r.failure))
+		w.s.log.Warning("Can't open the next incremental AOF file: %v", config.Reason(r.failure))
 		if r.fresh { // the file of before is not for what comes now
 			w.c.Close()
 			w.follow(nil)

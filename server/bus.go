@@ -33,7 +33,7 @@ func (s *Server) openBus() error {
 		return nil
 	}
 	if n := len(s.cfg.ClusterListeners()); n > cluster.MaxListeners {
-		return fmt.Errorf("cluster-listener is there %d times, a node may have %d", n, cluster.MaxListeners)
+		return fmt.Errorf("cluster-listener is specified %d times, but the maximum is %d", n, cluster.MaxListeners)
 	}
 	b := &bus{s: s, topology: make(chan struct{}, 1), handsOver: s.cfg.Var("auto-failover-on-shutdown")}
 	if err := b.checkAddress(); err != nil {

@@ -182,7 +182,7 @@ func (b *bus) handOver(abort <-chan struct{}) bool {
 		if v := b.node.View(); v != seen {
 			seen = v
 			if !b.continueHandOver() {
-				s.log.Notice("No replica may take over.")
+				s.log.Notice("No replica is eligible for failover.")
 				return true
 			}
 		}
@@ -191,11 +191,11 @@ func (b *bus) handOver(abort <-chan struct{}) bool {
 			followed = now
 		}
 		if now.After(end) || now.Sub(followed) > awaitNews {
-			s.log.Warning("No replica has taken over in time.")
+			s.log.Warning("Timed out waiting for a replica to be promoted.")
 			return true
 		}
 	}
-	s.log.Notice("A replica has taken over.")
+	s.log.Notice("Failover completed: a replica was promoted.")
 	return true
 }
 

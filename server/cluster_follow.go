@@ -28,11 +28,11 @@ func (s *Server) followTopology() {
 		case <-s.bus.topology:
 			if s.busReplica() {
 				if host, port, _ := s.busPrimary(); port != 0 {
-					s.follow(host, port, "the cluster's topology")
+					s.follow(host, port, "cluster topology change")
 				} // else its address comes with a later table
 				s.pause.release(pauseFailover) // it was for the one that is primary now
 			} else if s.repl.replica.Load() {
-				s.followNobody("the node is a primary in its cluster")
+				s.followNobody("promoted to primary in the cluster")
 				s.bus.apply()
 			}
 		case <-s.life.stopping:

@@ -67,7 +67,7 @@ func (b *bus) joinSeeds(v *cluster.View, seeds []netaddr.Node, round int) {
 	for _, seed := range seeds {
 		ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", seed.Host)
 		if len(ips) == 0 {
-			b.s.log.Verbose("cluster-seeds: %s cannot be found: %v", seed.HostPort(), err)
+			b.s.log.Verbose("cluster-seeds: cannot resolve %s: %v", seed.HostPort(), err)
 			continue
 		}
 		host := ips[round%len(ips)].Unmap().String()

@@ -144,8 +144,8 @@ func (s *Server) handleLatencyHistogram(x *command.Ctx) {
 var latencyFamily = &family{
 	Rows: (*reading).latencies,
 	Series: []metrics.Series{
-		{Name: "latency_percentiles_usec", Help: "Percentiles of the time per command, microseconds.", Kind: metrics.Summary, Labels: []string{"cmd"}},
-		{Name: "commands_latencies_usec", Help: "Time per command, microseconds.", Kind: metrics.Histogram, Labels: []string{"cmd"}},
+		{Name: "latency_percentiles_usec", Help: "Latency percentiles per command, in microseconds.", Kind: metrics.Summary, Labels: []string{"cmd"}},
+		{Name: "commands_latencies_usec", Help: "Latency per command, in microseconds.", Kind: metrics.Histogram, Labels: []string{"cmd"}},
 	},
 }
 

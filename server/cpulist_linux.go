@@ -45,10 +45,10 @@ func (l *loop) pin() {
 	}
 	set, ok := parseCPUs(list)
 	if !ok {
-		l.s.log.Warning("server-cpulist '%s' is no list of processors: loops run on all of them.", list)
+		l.s.log.Warning("server-cpulist '%s' is not a valid CPU list. Event loops will run on all CPUs.", list)
 		return
 	}
 	if err := unix.SchedSetaffinity(0, &set); err != nil {
-		l.s.log.Warning("Loops cannot run on the processors of server-cpulist '%s': %v", list, err)
+		l.s.log.Warning("Cannot set the CPU affinity of the event loops to server-cpulist '%s': %v", list, err)
 	}
 }

@@ -73,7 +73,7 @@ func (m *image) write(out io.Writer) error {
 		return err
 	}
 	if n := w.LostTTLs(); n > 0 {
-		s.log.Warning("%d times to live of fields of hashes are not in the RDB: version %d has no form for them", n, version)
+		s.log.Warning("%d hash field TTLs were omitted from the RDB: RDB version %d does not support them", n, version)
 	}
 	return nil
 }

@@ -12,8 +12,8 @@ var commandFamily = &family{
 	Rows: (*reading).commands,
 	Series: []metrics.Series{
 		{Name: "commands_total", Help: "Calls per command.", Kind: metrics.Count, Labels: []string{"cmd"}, Field: "calls"},
-		{Name: "commands_duration_seconds_total", Help: "Time spent per command, seconds.", Kind: metrics.Count, Labels: []string{"cmd"}, Field: "usec", Scale: 1e-6},
-		{Name: "commands_rejected_calls_total", Help: "Calls that were refused before they ran, per command.", Kind: metrics.Count, Labels: []string{"cmd"}, Field: "rejected_calls"},
+		{Name: "commands_duration_seconds_total", Help: "Total execution time per command, in seconds.", Kind: metrics.Count, Labels: []string{"cmd"}, Field: "usec", Scale: 1e-6},
+		{Name: "commands_rejected_calls_total", Help: "Calls rejected before execution, per command.", Kind: metrics.Count, Labels: []string{"cmd"}, Field: "rejected_calls"},
 		{Name: "commands_failed_calls_total", Help: "Calls that ran and failed, per command.", Kind: metrics.Count, Labels: []string{"cmd"}, Field: "failed_calls"},
 	},
 }
@@ -44,7 +44,7 @@ func (r *reading) commands(yield func(*metrics.Row)) {
 var errorFamily = &family{
 	Rows: (*reading).errors,
 	Series: []metrics.Series{
-		{Name: "errors_total", Help: "Error replies per first word.", Kind: metrics.Count, Labels: []string{"err"}, Field: "count"},
+		{Name: "errors_total", Help: "Error replies per error code.", Kind: metrics.Count, Labels: []string{"err"}, Field: "count"},
 	},
 }
 
@@ -65,8 +65,8 @@ var keyspaceFamily = &family{
 	Rows: (*reading).databases,
 	Series: []metrics.Series{
 		{Name: "db_keys", Help: "Keys per database.", Kind: metrics.Level, Labels: []string{"db"}, Field: "keys"},
-		{Name: "db_keys_expiring", Help: "Keys with a time to live per database.", Kind: metrics.Level, Labels: []string{"db"}, Field: "expires"},
-		{Name: "db_avg_ttl_seconds", Help: "Average time to live per database, seconds.", Kind: metrics.Level, Labels: []string{"db"}, Field: "avg_ttl", Scale: 1e-3},
+		{Name: "db_keys_expiring", Help: "Keys with a TTL per database.", Kind: metrics.Level, Labels: []string{"db"}, Field: "expires"},
+		{Name: "db_avg_ttl_seconds", Help: "Average TTL per database, in seconds.", Kind: metrics.Level, Labels: []string{"db"}, Field: "avg_ttl", Scale: 1e-3},
 	},
 }
 

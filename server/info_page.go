@@ -11,27 +11,27 @@ import (
 // pageSection has the figures that Prometheus alone is shown: redis_exporter
 // takes them from other commands, or adds them itself.
 var pageSection = section{Items: append([]item{
-	none("", 1).As("up").Saying("Whether the node answers."),
-	level("", func(r *reading) int64 { return r.s.start.Unix() }).As("start_time_seconds").Saying("When the node started, unix time."),
-	setting("", "maxclients").As("config_maxclients").Saying("Directive maxclients."),
-	setting("", "maxmemory").As("config_maxmemory").Saying("Directive maxmemory, bytes."),
-	setting("", "io-threads").As("config_io_threads").Saying("Directive io-threads."),
+	none("", 1).As("up").Saying("Whether the node is up."),
+	level("", func(r *reading) int64 { return r.s.start.Unix() }).As("start_time_seconds").Saying("Start time of the node, as a Unix timestamp in seconds."),
+	setting("", "maxclients").As("config_maxclients").Saying("Configured value of maxclients."),
+	setting("", "maxmemory").As("config_maxmemory").Saying("Configured value of maxmemory, in bytes."),
+	setting("", "io-threads").As("config_io_threads").Saying("Configured value of io-threads."),
 	&family{Rows: (*reading).instance, Series: []metrics.Series{{
-		Name: "instance_info", Help: "What this node is.", Kind: metrics.Level, Field: "one",
+		Name: "instance_info", Help: "Role, version and other information about the node, as labels.", Kind: metrics.Level, Field: "one",
 		Labels: []string{"role", "redis_version", "redis_build_id", "redis_mode", "os", "maxmemory_policy", "tcp_port", "run_id", "process_id"},
 	}}},
-	level("", func(r *reading) int64 { return int64(r.s.obs.slowlog.len()) }).As("slowlog_length").Saying("Entries of SLOWLOG."),
-	level("", func(r *reading) int64 { return r.lastSlow().id }).As("slowlog_last_id").Saying("Id of SLOWLOG's newest entry."),
+	level("", func(r *reading) int64 { return int64(r.s.obs.slowlog.len()) }).As("slowlog_length").Saying("Number of entries in the slow log."),
+	level("", func(r *reading) int64 { return r.lastSlow().id }).As("slowlog_last_id").Saying("ID of the latest slow log entry."),
 	level("", func(r *reading) int64 { return r.lastSlow().micros }).As("last_slow_execution_duration_seconds").Times(1e-6).
-		Saying("How long the command of SLOWLOG's newest entry took, seconds."),
+		Saying("Execution time of the latest slow log entry, in seconds."),
 	&family{Rows: (*reading).spikes, Series: []metrics.Series{
-		{Name: "latency_spike_last", Help: "When an event of LATENCY was last slow, unix time.", Kind: metrics.Level, Labels: []string{"event_name"}, Field: "unix"},
-		{Name: "latency_spike_duration_seconds", Help: "How slow it was, seconds.", Kind: metrics.Level, Labels: []string{"event_name"}, Field: "ms", Scale: 1e-3},
+		{Name: "latency_spike_last", Help: "Time of the latest latency spike per event, as a Unix timestamp in seconds.", Kind: metrics.Level, Labels: []string{"event_name"}, Field: "unix"},
+		{Name: "latency_spike_duration_seconds", Help: "Duration of the latest latency spike per event, in seconds.", Kind: metrics.Level, Labels: []string{"event_name"}, Field: "ms", Scale: 1e-3},
 	}},
 	&family{Rows: (*reading).primaryLink, Series: []metrics.Series{
 		{Name: "master_link_up", Help: "Whether a replica is connected to its primary.", Kind: metrics.Level, Labels: primaryLabels, Field: "up"},
-		{Name: "master_sync_in_progress", Help: "Whether a replica copies its primary's data.", Kind: metrics.Level, Labels: primaryLabels, Field: "syncing"},
-		{Name: "master_last_io_seconds_ago", Help: "For how long a replica has heard nothing from its primary, seconds.", Kind: metrics.Level, Labels: primaryLabels, Field: "silent"},
+		{Name: "master_sync_in_progress", Help: "Whether a full resynchronization with the primary is in progress.", Kind: metrics.Level, Labels: primaryLabels, Field: "syncing"},
+		{Name: "master_last_io_seconds_ago", Help: "Seconds since the replica last received data from its primary.", Kind: metrics.Level, Labels: primaryLabels, Field: "silent"},
 	}},
 }, clusterFigures()...)}
 
@@ -86,7 +86,7 @@ func clusterFigures() []item {
 		{"total_cluster_links_buffer_limit_exceeded", "total_cluster_links_buffer_limit_exceeded"},
 	} {
 		out = append(out, level("", func(r *reading) int64 { return r.clusterInfo()[c.line] }).
-			When(func(r *reading) bool { return r.s.bus != nil }).As(c.series).Saying(c.line+" of CLUSTER INFO."))
+			When(func(r *reading) bool { return r.s.bus != nil }).As(c.series).Saying(c.line+" from CLUSTER INFO."))
 	}
 	return out
 }

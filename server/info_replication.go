@@ -46,8 +46,8 @@ var replicationSection = section{Title: "Replication", Items: []item{
 var replicaFamily = &family{
 	Rows: (*reading).replicaRows,
 	Series: []metrics.Series{
-		{Name: "connected_slave_offset_bytes", Help: "Offset that the replica has acknowledged.", Kind: metrics.Level, Labels: []string{"slave_ip", "slave_port", "slave_state"}, Field: "offset"},
-		{Name: "connected_slave_lag_seconds", Help: "Seconds since the replica acknowledged something.", Kind: metrics.Level, Labels: []string{"slave_ip", "slave_port", "slave_state"}, Field: "lag"},
+		{Name: "connected_slave_offset_bytes", Help: "Replication offset acknowledged by the replica.", Kind: metrics.Level, Labels: []string{"slave_ip", "slave_port", "slave_state"}, Field: "offset"},
+		{Name: "connected_slave_lag_seconds", Help: "Seconds since the last acknowledgment from the replica.", Kind: metrics.Level, Labels: []string{"slave_ip", "slave_port", "slave_state"}, Field: "lag"},
 	},
 }
 

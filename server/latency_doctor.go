@@ -24,33 +24,33 @@ type advice struct {
 
 var latencyAdvice = []advice{
 	{[]string{eventCommand}, func(s *Server) bool { return s.obs.slowlog.off() }, func(s *Server) string {
-		return fmt.Sprintf("The Slow Log is off, so nobody knows which commands were slow. Turn it on with 'CONFIG SET slowlog-log-slower-than %d'.",
+		return fmt.Sprintf("The Slow Log is disabled, so slow commands are not recorded. Enable it with 'CONFIG SET slowlog-log-slower-than %d'.",
 			s.cfg.Int("latency-monitor-threshold")*1000)
 	}},
 	{[]string{eventCommand}, func(s *Server) bool {
 		return !s.obs.slowlog.off() && s.cfg.Int("slowlog-log-slower-than")/1000 > s.cfg.Int("latency-monitor-threshold")
 	}, func(s *Server) string {
-		return fmt.Sprintf("The Slow Log keeps only commands that are slower than the latency monitor's threshold. Let it see what the monitor sees with 'CONFIG SET slowlog-log-slower-than %d'.",
+		return fmt.Sprintf("The Slow Log threshold is higher than latency-monitor-threshold, so some slow commands are not recorded. Lower it with 'CONFIG SET slowlog-log-slower-than %d'.",
 			s.cfg.Int("latency-monitor-threshold")*1000)
 	}},
 	{[]string{eventCommand}, nil, func(*Server) string {
-		return "Look into the Slow Log (SLOWLOG GET) for the commands that take long, and what they are called with."
+		return "Run SLOWLOG GET to see the slow commands and their arguments."
 	}},
 	{[]string{eventCommand}, nil, func(*Server) string {
-		return "A command that reads or writes a whole big value holds its slot as long as it runs. Split very large values into several keys, or read them in parts."
+		return "A command that reads or writes an entire large value blocks its hash slot while it runs. Split very large values into several keys, or read them incrementally."
 	}},
 	{[]string{eventFastCommand, eventExpireCycle, eventDefragCycle, eventEvictionDel}, nil, func(*Server) string {
-		return "Steps that should take microseconds take milliseconds: the process does not get the processor when it needs it. You may:\n" +
-			"  1) Lower the load of the system, or use a machine for this server alone.\n" +
-			"  2) Use fewer io-threads than there are processors.\n" +
-			"  3) Look for noisy neighbours, if the machine is virtual.\n" +
-			"  4) See with 'redis-cli --intrinsic-latency 100' what the machine can do at best."
+		return "Operations that should take microseconds take milliseconds, so the process is not getting enough CPU time. Try the following:\n" +
+			"  1) Reduce the system load, or run this server on a dedicated machine.\n" +
+			"  2) Set io-threads to less than the number of CPUs.\n" +
+			"  3) On a virtual machine, check for noisy neighbors.\n" +
+			"  4) Measure the machine's baseline latency with 'redis-cli --intrinsic-latency 100'."
 	}},
 	{[]string{eventSync}, nil, func(*Server) string {
-		return "The disk takes long to sync, and with appendfsync always replies wait for that. Use a faster disk, keep other writers off it, or accept 'CONFIG SET appendfsync everysec'."
+		return "fsync is slow, and with 'appendfsync always' replies wait for it. Use a faster or dedicated disk, or accept weaker durability with 'CONFIG SET appendfsync everysec'."
 	}},
 	{[]string{eventEvictionCycle}, nil, func(*Server) string {
-		return "Memory was short of much at once: after CONFIG SET of a lower maxmemory, or when a command stored something big (SORT, SUNIONSTORE and others with a destination, RESTORE). Lower maxmemory in steps."
+		return "Many keys had to be evicted at once. This happens when maxmemory is lowered, or when a command such as SORT, SUNIONSTORE or RESTORE stores a large value. Lower maxmemory in small steps."
 	}},
 }
 

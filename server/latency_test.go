@@ -37,7 +37,7 @@ func TestLatencyMonitor(t *testing.T) {
 		require.Equal(t, "-ERR No samples available for event 'a b'", c.do("LATENCY", "GRAPH", "a\nb\x00c"))
 		report := c.value("LATENCY", "DOCTOR").Str
 		require.Regexp(t, `\n\d\. command: \d+ latency spikes \(average \d+ms, mean deviation \d+ms, period \d+\.\d\d sec\)\. Worst all time event \d+ms\.\n`, report)
-		require.Contains(t, report, "The Slow Log is off")
+		require.Contains(t, report, "The Slow Log is disabled")
 		require.Equal(t, ":0", c.do("LATENCY", "RESET", "nothing"))
 		require.Equal(t, ":1", c.do("LATENCY", "RESET", "nothing", "command"))
 		c.do("DEBUG", "SLEEP", "0.11")

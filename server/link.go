@@ -210,7 +210,7 @@ func (s *Server) followNobodyLocked() bool {
 		s.log.Notice("Discarding previously cached master state.")
 	}
 	s.noteFollowed("no", "one")
-	s.newHistory("it follows no primary any more")
+	s.newHistory("the node is no longer a replica")
 	if s.repl.strayed.Swap(false) {
 		s.rewriteStrayed()
 	}

@@ -53,7 +53,7 @@ const (
 // primaryLimits are the parser's limits for the primary.
 var primaryLimits = resp.AuthenticatedLimits(math.MaxInt)
 
-var errMasterGarbage = errors.New("the primary sent what is no command")
+var errMasterGarbage = errors.New("the primary sent data that is not a command")
 
 // newApplier makes the connection to the primary one that clients can see.
 func (f *follower) newApplier(wire *replication.Wire) *applier {

@@ -62,7 +62,7 @@ func (r *receivedFile) drop() {
 // keep makes the file the node's RDB file.
 func (r *receivedFile) keep() error {
 	s := r.s
-	s.endSaving("Replica has received an RDB file from the master, but an RDB file is being saved. Giving that up to avoid any race")
+	s.endSaving("Replica received an RDB file from the master while an RDB save was in progress. Canceling the save to avoid a race")
 	name := s.cfg.Path("dbfilename")
 	if err := s.fs.Rename(r.temp, name); err != nil {
 		return phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), cause(err))
@@ -155,7 +155,7 @@ func (r *receivedFile) receive(in *payloadReader) (err error) {
 	}
 	if err == io.EOF {
 		if err = in.ended(); err == nil && len(file.Buffered()) > 0 {
-			err = fmt.Errorf("%d bytes behind the end of the RDB", len(file.Buffered()))
+			err = fmt.Errorf("%d unexpected bytes after the end of the RDB", len(file.Buffered()))
 		}
 	}
 	if err != nil {

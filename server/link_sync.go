@@ -23,7 +23,7 @@ import (
 // memory at once, and LOADING is answered; what can still fail is memory. A node
 // without data loads what comes at once, and writes the file meanwhile.
 
-var errHalted = errors.New("the node does not follow this primary any more")
+var errHalted = errors.New("the node no longer replicates this primary")
 
 // sync does a full resynchronization.
 func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
@@ -100,7 +100,7 @@ func (r *payloadReader) Read(b []byte) (int, error) {
 func (r *payloadReader) ended() error {
 	n, err := io.Copy(io.Discard, r)
 	if err == nil && n > 0 {
-		err = fmt.Errorf("%d bytes behind the end of the RDB", n)
+		err = fmt.Errorf("%d unexpected bytes after the end of the RDB", n)
 	}
 	return err
 }
@@ -140,7 +140,7 @@ func (f *follower) load(r io.Reader, l *loading, a replication.Answer, from stri
 		return syncFailed(from, err)
 	}
 	if len(result.rest) > 0 {
-		err = fmt.Errorf("%d bytes behind the end of the RDB", len(result.rest))
+		err = fmt.Errorf("%d unexpected bytes after the end of the RDB", len(result.rest))
 	} else if whole != nil {
 		err = whole()
 	}
@@ -205,7 +205,7 @@ func (s *Server) replaceData(st *keyspace.Staged) {
 	s.repl.strayed.Store(false)
 	s.expiries.clear()
 	s.trackingFlushed(nil, nil)
-	s.disconnectReplicas("the data is replaced")
+	s.disconnectReplicas("the dataset is being replaced")
 	s.shutSnapshot()
 }
 

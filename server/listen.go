@@ -194,7 +194,7 @@ func (l *listener) Close() error {
 func (l *listener) rawFD() (fd int, err error) {
 	sc, ok := l.Listener.(syscall.Conn)
 	if !ok {
-		return -1, errors.New("listener without descriptor")
+		return -1, errors.New("the listener has no file descriptor")
 	}
 	raw, err := sc.SyscallConn()
 	if err != nil {

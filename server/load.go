@@ -187,7 +187,7 @@ func (l *loader) progress() error {
 func (s *Server) checkDB(db int) error {
 	if n := s.ks.Databases(); db >= n {
 		s.log.Warning("FATAL: Data file was created with a Redis server configured to handle more than %d databases. Exiting", n)
-		return fmt.Errorf("database %d, and there are %d", db, n)
+		return fmt.Errorf("database %d is out of range: only %d databases are configured", db, n)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ var errInserter = errors.New("a key could not be stored")
 
 // errTwice is returned for a key that was there already; the new value has taken
 // the place of the old.
-var errTwice = fmt.Errorf("%w: a key is there twice", rdb.ErrCorrupt)
+var errTwice = fmt.Errorf("%w: duplicate key", rdb.ErrCorrupt)
 
 // loadBatch is keys and values that wait to be stored.
 type loadBatch struct {

@@ -115,7 +115,7 @@ func TestLoadErrors(t *testing.T) {
 	st.Discard()
 	far := rdbOf(t, nil, func(w *rdb.FileWriter) { require.NoError(t, w.SelectDB(16, 0, 0)) })
 	_, _, err = n.load(far, loadOptions{})
-	require.ErrorContains(t, err, "database 16, and there are 16")
+	require.ErrorContains(t, err, "database 16 is out of range: only 16 databases are configured")
 	require.Equal(t, digest, c.do("DEBUG", "DIGEST"))
 	eventually(t, func() bool { return n.s.ks.Memory().Used() <= used+used/10 })
 }

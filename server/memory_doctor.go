@@ -26,7 +26,7 @@ var memoryTroubles = []func(r *reading, m *memoryReading) string{
 		if float64(m.peak) <= 1.5*float64(m.used) {
 			return ""
 		}
-		return fmt.Sprintf("Peak memory: once %s were in use, now %s are. What is spare goes back to the system by itself within seconds; MEMORY PURGE does it at once.",
+		return fmt.Sprintf("Peak memory: usage peaked at %s and is now %s. Unused memory is returned to the operating system within seconds, or immediately with MEMORY PURGE.",
 			metrics.Human(m.peak), metrics.Human(m.used))
 	},
 	func(_ *reading, m *memoryReading) string {
@@ -34,20 +34,20 @@ var memoryTroubles = []func(r *reading, m *memoryReading) string{
 		if ratio(m.pages(), m.blocks()) <= 1.4 || free < 10<<20 {
 			return ""
 		}
-		return fmt.Sprintf("High fragmentation: %s of the pages are free room between keys, %.2f times what the keys take. Housekeeping moves keys out of sparse pages in small steps; a higher hz lets it do so faster, MEMORY PURGE does all of it.",
+		return fmt.Sprintf("High fragmentation: allocated pages contain %s of unused space (fragmentation ratio %.2f). Defragmentation runs incrementally in the background. Raise hz to speed it up, or run MEMORY PURGE to complete it now.",
 			metrics.Human(free), ratio(m.pages(), m.blocks()))
 	},
 	func(_ *reading, m *memoryReading) string {
 		if m.SpareBytes < 10<<20 || ratio(m.held(), m.pages()) <= 1.1 {
 			return ""
 		}
-		return fmt.Sprintf("Spare pages: %s wait to be used again. MEMORY PURGE gives them back.", metrics.Human(m.SpareBytes))
+		return fmt.Sprintf("Spare pages: %s of free pages are retained for reuse. MEMORY PURGE returns them to the operating system.", metrics.Human(m.SpareBytes))
 	},
 	func(_ *reading, m *memoryReading) string {
 		if m.rss-m.held() < 64<<20 || ratio(m.rss, m.held()) <= 1.5 {
 			return ""
 		}
-		return fmt.Sprintf("High process overhead: the process has %s, but keys and tables only %s. The Go heap has %s of objects and %s mapped: many or slow clients, or large arguments. CLIENT LIST shows who holds buffers (tot-mem).",
+		return fmt.Sprintf("High process overhead: RSS is %s, but keys and tables use only %s. The Go heap has %s of objects and %s mapped. Likely causes are many clients, slow clients or large arguments. Check tot-mem in CLIENT LIST.",
 			metrics.Human(m.rss), metrics.Human(m.held()), metrics.Human(m.goObjects), metrics.Human(m.goMapped))
 	},
 	func(r *reading, m *memoryReading) string {
@@ -55,7 +55,7 @@ var memoryTroubles = []func(r *reading, m *memoryReading) string{
 		if each <= 200<<10 {
 			return ""
 		}
-		return fmt.Sprintf("Big client buffers: %s for each client on average. Some do not read their replies, or send very long commands; see CLIENT LIST (omem, qbuf) and client-output-buffer-limit.",
+		return fmt.Sprintf("Big client buffers: %s per client on average. Some clients are not reading their replies or are sending very large commands. Check omem and qbuf in CLIENT LIST, and client-output-buffer-limit.",
 			metrics.Human(each))
 	},
 }

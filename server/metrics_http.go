@@ -126,7 +126,7 @@ func (p *metricsPage) counted(next http.Handler) http.Handler {
 		p.running.RLock()
 		defer p.running.RUnlock()
 		if p.over {
-			http.Error(w, "the node ends", http.StatusServiceUnavailable)
+			http.Error(w, "the node is shutting down", http.StatusServiceUnavailable)
 			return
 		}
 		next.ServeHTTP(w, req)
@@ -164,7 +164,7 @@ func (s *Server) ailment() string {
 	case !s.bus.node.View().OK():
 		return "cluster_state:fail"
 	case s.bus.stuck():
-		return "an event loop makes no progress"
+		return "an event loop is stalled"
 	}
 	return ""
 }

@@ -301,7 +301,7 @@ const (
 	errMoveConnect = "IOERR error or timeout connecting to the client"
 	errMoveWrite   = "IOERR error or timeout writing to target instance"
 	errMoveRead    = "IOERR error or timeout reading from target instance"
-	errAnotherMove = "TRYAGAIN Another MIGRATE has some of these keys on their way" // in a transaction, which cannot wait
+	errAnotherMove = "TRYAGAIN Another MIGRATE is transferring some of these keys" // in a transaction, which cannot wait
 )
 
 // send sends what was copied and takes the replies. It returns an error that ends the

@@ -14,7 +14,7 @@ import (
 // the key is sent again. A time to live begins anew when all has arrived, as with Redis.
 
 // errTorn is the end of a key that was changed while it was sent.
-var errTorn = errors.New("the key was changed")
+var errTorn = errors.New("the key was modified during the transfer")
 
 // pieces are on their way to the other side. It is what rdb.WritePayload writes to.
 type pieces struct {

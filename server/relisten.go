@@ -35,7 +35,7 @@ var (
 // world meanwhile, and wait for this CONFIG SET to end.
 const relistenTimeout = time.Second
 
-var errNoRelisten = phrase("Unable to listen on this port. The listening sockets cannot be moved now.")
+var errNoRelisten = phrase("Unable to listen on this port. Timed out while replacing the listening sockets; try again.")
 
 // onAcceptor runs f on the thread of the loop that accepts; here if a CONFIG SET
 // inside EXEC has stopped the world.

@@ -68,7 +68,7 @@ func (d dumpFiles) Reload(flush, merge bool) error {
 	}
 	st, result, err := s.loadRDB(f, size, o)
 	if err == nil && len(result.rest) > 0 {
-		err = errors.New("there are bytes behind the end of the RDB")
+		err = errors.New("unexpected bytes after the end of the RDB")
 		if st != nil {
 			st.Discard()
 		}

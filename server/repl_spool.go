@@ -35,7 +35,7 @@ const (
 	spoolMemory = 32 << 20 // bytes in memory for those who are slower
 )
 
-var errNobodyReads = errors.New("all replicas have gone")
+var errNobodyReads = errors.New("all replicas have disconnected")
 
 func newSpool(dir string, used *atomic.Int64) *spool {
 	return &spool{dir: dir, used: used, room: make(chan struct{}, 1), keep: spoolMemory}

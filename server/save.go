@@ -86,7 +86,7 @@ func (s *Server) fileEnded(m *image, err error, background bool) {
 	case err == nil:
 		s.log.Notice("Background saving terminated with success")
 	case given:
-		s.log.Warning("Background saving was given up")
+		s.log.Warning("Background saving canceled")
 	default:
 		s.log.Warning("Background saving error")
 	}

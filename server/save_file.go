@@ -171,9 +171,9 @@ func (s *Server) sweepTemps() {
 			continue
 		}
 		if err := s.fs.Remove(path); err == nil {
-			s.log.Notice("Removed %s, which a process did not finish", name)
+			s.log.Notice("Removed incomplete temporary file %s", name)
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			s.log.Warning("Cannot remove %s, which a process did not finish: %v", name, err)
+			s.log.Warning("Cannot remove incomplete temporary file %s: %v", name, err)
 		}
 	}
 }

@@ -223,10 +223,10 @@ func (s *Server) handleGetSlotMigrations(x *command.Ctx) {
 func (s *Server) snapshotText(m *slotMove) string {
 	run := s.snaps.shown.Load()
 	if run == nil || run.form.slots != &m.slots {
-		return "Waiting for another snapshot to end"
+		return "Waiting for another snapshot to finish"
 	}
 	p := run.snap.Progress()
-	return strconv.FormatInt(p.Keys, 10) + " of " + strconv.FormatInt(p.Total, 10) + " keys are sent"
+	return strconv.FormatInt(p.Keys, 10) + " of " + strconv.FormatInt(p.Total, 10) + " keys sent"
 }
 
 // rangesText writes each range with both ends, "7-7" too.

@@ -38,9 +38,9 @@ func (s *Server) sendMoves() {
 		err := s.sendMove(next)
 		if err == nil {
 			next.enter(moveDone, "")
-			s.log.Notice("Slots %s are served by node %s now, after %d ms", rangesText(&next.slots), next.target, time.Since(began).Milliseconds())
+			s.log.Notice("Slots %s migrated to node %s in %d ms", rangesText(&next.slots), next.target, time.Since(began).Milliseconds())
 		} else if next.enter(moveFailed, strings.TrimPrefix(err.Error(), "ERR ")) {
-			s.log.Warning("Slots %s stay here: %v", rangesText(&next.slots), err)
+			s.log.Warning("Migration of slots %s failed: %v", rangesText(&next.slots), err)
 		}
 	}
 }
@@ -62,9 +62,9 @@ type slotSender struct {
 
 var (
 	errMoveFlushed = wording("The data was flushed")
-	errMoveSlow    = wording("The target is slower than the writers")
-	errMoveRole    = wording("This node is no master any more")
-	errMoveRefused = wording("The slots were not taken over")
+	errMoveSlow    = wording("The target cannot keep up with the write load")
+	errMoveRole    = wording("This node is no longer a master")
+	errMoveRefused = wording("Slot ownership was not transferred")
 )
 
 // sendMove moves the slots; without an error they are the target's.
@@ -141,10 +141,10 @@ func (x *slotSender) introduce() error {
 		}
 		v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
 		if err != nil {
-			return phrase("The target has not answered: %s", cause(err))
+			return phrase("No reply from the target: %s", cause(err))
 		}
 		if v.IsError() {
-			return phrase("The target has refused: %s", safetext.HideArguments(v.Str))
+			return phrase("The target refused the migration: %s", safetext.HideArguments(v.Str))
 		}
 	}
 	return nil
@@ -184,7 +184,7 @@ func (x *slotSender) readReplies() {
 			x.fail(phrase("The connection to the target was lost: %s", cause(err)))
 			return
 		case failedReply(&v) != "":
-			x.fail(phrase("The target has replied: %s", failedReply(&v)))
+			x.fail(phrase("The target replied with an error: %s", failedReply(&v)))
 			return
 		case v.Type == '+' && strings.HasPrefix(v.Str, syncedReply):
 			x.m.heard.Store(time.Now().Unix())

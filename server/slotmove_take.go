@@ -31,7 +31,7 @@ func (imp *slotImport) refusal() string {
 }
 
 const (
-	errNoImport = "ERR This connection imports no slots"
+	errNoImport = "ERR No slot import is in progress on this connection"
 	errImport   = "ERR The import of these slots has ended"
 )
 
@@ -169,7 +169,7 @@ func (s *Server) awaitImport(m *slotMove) {
 			if t := s.table.Load(); t.Owner(first) == t.Myself() {
 				m.enter(moveDone, "")
 			} else {
-				m.enter(moveFailed, "The slots were not taken over")
+				m.enter(moveFailed, "Slot ownership was not transferred")
 			}
 			return
 		}
@@ -217,7 +217,7 @@ func (s *Server) endOrphanedImports(v *cluster.View) {
 			continue
 		}
 		if o := t.Owner(firstSlot(&m.slots)); o != slots.NoNode && o != t.Myself() && t.Node(o).ID != m.source {
-			s.endImport(imp, "the source has lost the slots")
+			s.endImport(imp, "the source no longer owns the slots")
 		}
 	}
 }

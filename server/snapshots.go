@@ -76,8 +76,8 @@ type fileRequest struct {
 }
 
 var (
-	errSnapshotCanceled = errors.New("the snapshot is not wanted any more")
-	errNoSinks          = errors.New("nobody takes the snapshot any more")
+	errSnapshotCanceled = errors.New("the snapshot was canceled")
+	errNoSinks          = errors.New("the snapshot has no remaining consumers")
 	errStopping         = errors.New("the server is shutting down")
 )
 

@@ -14,7 +14,7 @@ func (s *Server) handleClientTracking(x *command.Ctx) {
 	case t.Mode&command.TrackingOn == 0:
 		s.disableTracking(c)
 	case !s.enableTracking(c, t):
-		x.W.Error("ERR too many clients use tracking")
+		x.W.Error("ERR too many clients have tracking enabled")
 		return
 	}
 	x.W.OK()
