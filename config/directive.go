@@ -79,7 +79,7 @@ func (d *Directive) Warning() string {
 	case NoMeaning:
 		return fmt.Sprintf("The directive '%s' has no effect: %s", d.Name, d.Part)
 	case Waiting:
-		return fmt.Sprintf("The directive '%s' has no effect yet: %s is not built", d.Name, d.Part)
+		return fmt.Sprintf("The directive '%s' has no effect yet: %s is not implemented", d.Name, d.Part)
 	}
 	return ""
 }

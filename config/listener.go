@@ -21,21 +21,21 @@ func (listenerCodec) parse(words []string, prev Value) (Value, error) {
 		return Value{}, nil
 	}
 	if len(words)%3 != 0 {
-		return Value{}, wording("A listener is: <port> announce <host:port>")
+		return Value{}, wording("Invalid listener, expected <port> announce <host:port>")
 	}
 	list := slices.Clone(prev.list)
 	for ; len(words) > 0; words = words[3:] {
 		port, ok := portNumber(words[0])
 		if !ok {
-			return Value{}, wording("Invalid port of a listener")
+			return Value{}, wording("Invalid listener port")
 		}
 		if !strings.EqualFold(words[1], announceWord) {
-			return Value{}, wording("A listener is: <port> announce <host:port>")
+			return Value{}, wording("Invalid listener, expected <port> announce <host:port>")
 		}
 		host, digits, err := net.SplitHostPort(words[2])
 		announced, ok := portNumber(digits)
 		if err != nil || !ok || !announceable(host) {
-			return Value{}, wording("Invalid address to announce for a listener, it must be host:port")
+			return Value{}, wording("Invalid listener announce address, expected host:port")
 		}
 		for i := 0; i < len(list); i += 3 {
 			if list[i] == port {

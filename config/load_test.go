@@ -81,9 +81,9 @@ sentinel
 	require.Equal(t, "s", c.String("cluster-secret"))
 	require.Equal(t, [][2]string{{"FLUSHALL", ""}, {"CONFIG", "abc"}}, renames(c))
 	require.Equal(t, []string{
-		"The module '/x/y.so' is not loaded: modules do not exist here",
-		"The directive 'redisearch.maxexpansions' has no effect: modules do not exist here",
-		"The directive 'jemalloc-bg-thread' has no effect: memory does not come from jemalloc",
+		"The module '/x/y.so' is not loaded: modules are not supported",
+		"The directive 'redisearch.maxexpansions' has no effect: modules are not supported",
+		"The directive 'jemalloc-bg-thread' has no effect: jemalloc is not used",
 	}, warnings)
 }
 

@@ -5,7 +5,7 @@ var clusterTable = []row{
 	yesNo("cluster-enabled", false).fixed(),
 	text("cluster-config-file", "nodes.conf").fixed(),
 	integer("cluster-node-timeout", 15000, 0, maxInt64), // milliseconds
-	integer("cluster-ping-interval", 0, 0, maxInt64).flag(hidden).without("heartbeats follow cluster-node-timeout"),
+	integer("cluster-ping-interval", 0, 0, maxInt64).flag(hidden).without("the heartbeat interval is derived from cluster-node-timeout"),
 	integer("cluster-port", 0, 0, 65535).fixed(),
 	memory64("cluster-link-sendbuf-limit", 0),
 	yesNo("cluster-require-full-coverage", true),

@@ -11,10 +11,10 @@ var persistenceTable = []row{
 	yesNo("rdb-del-sync-files", false),
 	yesNo("rdb-save-incremental-fsync", true),
 	yesNo("stop-writes-on-bgsave-error", true),
-	choice("sanitize-dump-payload", "no", "no", "yes", "clients").without("every payload is checked in full"),
+	choice("sanitize-dump-payload", "no", "no", "yes", "clients").without("every payload is fully validated"),
 	integer("rdb-key-save-delay", 0, minInt32, maxInt32).flag(hidden),
 	integer("key-load-delay", 0, minInt32, maxInt32).flag(hidden),
-	integer("loading-process-events-interval-bytes", 2*mib, 1024, maxInt32).flag(hidden).without("clients are served all the time while data is loaded"),
+	integer("loading-process-events-interval-bytes", 2*mib, 1024, maxInt32).flag(hidden).without("client connections are handled concurrently with loading"),
 
 	yesNo("appendonly", false),
 	choice("appendfsync", "everysec", "everysec", "always", "no"),

@@ -3,8 +3,8 @@ package config
 // Why the tuning of things that always happen has no meaning.
 const (
 	alwaysFreed   = "big values are always freed in the background"
-	alwaysEvacuat = "sparse pages are always evacuated in bounded slices"
-	noCron        = "there is no single timer that does everything"
+	alwaysEvacuat = "incremental defragmentation is always enabled"
+	noCron        = "background tasks do not share a single timer"
 )
 
 // memoryTable: limits, eviction, expiry, frees.
@@ -29,8 +29,8 @@ var memoryTable = []row{
 	integer("active-defrag-threshold-upper", 100, 0, 1000).without(alwaysEvacuat),
 	integer("active-defrag-max-scan-fields", 1000, 1, maxInt64).without(alwaysEvacuat),
 	memory("active-defrag-ignore-bytes", 100*mib, 1, maxInt64).without(alwaysEvacuat),
-	yesNo("jemalloc-bg-thread", true).without("memory does not come from jemalloc"),
-	yesNo("activerehashing", true).without("tables grow in bounded steps"),
+	yesNo("jemalloc-bg-thread", true).without("jemalloc is not used"),
+	yesNo("activerehashing", true).without("hash tables always grow incrementally"),
 	special("hz", intCodec{max: maxInt32, lowest: 1, highest: 500}, Value{num: 10}),
 	yesNo("dynamic-hz", true).without(noCron),
 }
@@ -40,7 +40,7 @@ var encodingTable = []row{
 	integer("hash-max-listpack-entries", 512, 0, maxInt64).alias("hash-max-ziplist-entries"),
 	memory("hash-max-listpack-value", 64, 0, maxInt64).alias("hash-max-ziplist-value"),
 	integer("list-max-listpack-size", -2, minInt32, maxInt32).alias("list-max-ziplist-size"),
-	integer("list-compress-depth", 0, 0, maxInt32).without("the elements of big lists are not compressed"),
+	integer("list-compress-depth", 0, 0, maxInt32).without("lists are not compressed"),
 	integer("set-max-intset-entries", 512, 0, maxInt64),
 	integer("set-max-listpack-entries", 128, 0, maxInt64),
 	integer("set-max-listpack-value", 64, 0, maxInt64),

@@ -35,7 +35,7 @@ var netTable = []row{
 	special("maxmemory-clients", intCodec{min: -100, max: maxInt64, unit: unitPercent}, Value{}),
 	memory("proto-max-bulk-len", 512*mib, mib, maxInt64),
 	special("io-threads", intCodec{min: 1, max: 128}, Value{num: defaultIOThreads()}).fixed(),
-	yesNo("io-threads-do-reads", false).fixed().without("every loop reads and parses for its own connections"),
+	yesNo("io-threads-do-reads", false).fixed().without("every I/O thread always reads and parses its own connections"),
 	optional("requirepass").flag(sensitive),
 	integer("metrics-port", 0, 0, 65535),
 	special("metrics-bind", addressCodec{}, Value{}).flag(manyWords), // empty: as bind
@@ -69,7 +69,7 @@ var tlsTable = []row{
 // The parts that rows wait for.
 const (
 	acls        = "ACL"
-	modules     = "modules do not exist here"
+	modules     = "modules are not supported"
 	replication = "replication"
 	tls         = "TLS"
 )

@@ -65,7 +65,7 @@ func TestStatusesAreExplained(t *testing.T) {
 		require.NotEmpty(t, d.Kind(), d.Name)
 	}
 	meaningless, waiting, notBuilt := Without()
-	require.Contains(t, meaningless, "jemalloc-bg-thread: memory does not come from jemalloc")
+	require.Contains(t, meaningless, "jemalloc-bg-thread: jemalloc is not used")
 	require.Contains(t, waiting, "tls-ciphers: TLS")
 	require.Contains(t, notBuilt, "tls-port: TLS")
 }
