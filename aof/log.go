@@ -69,7 +69,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // ErrBroken is the error of a log whose last file may lack what was written to it: a
 // sync has failed, after which no later one tells the truth. Only a new increment
 // and a new base help.
-var ErrBroken = errors.New("a sync of the append only file failed before")
+var ErrBroken = errors.New("an earlier fsync of the append only file failed")
 
 // Open reads the manifest in a folder. No folder, or none with a manifest, is a log
 // without files; but if there is a file of the name beside the folder, as Redis 6 wrote
@@ -90,7 +90,7 @@ func Open(f vfs.FS, dir, name string) (*Log, error) {
 	}
 	for _, file := range l.m.Files() {
 		if !l.Upgraded && !slices.Contains(names, file.Name) {
-			return nil, fmt.Errorf("the AOF file %s, which the manifest names, doesn't exist", file.Name)
+			return nil, fmt.Errorf("the AOF file %s is listed in the manifest but doesn't exist", file.Name)
 		}
 		if l.sizes[file.Name], err = f.Size(l.path(file.Name)); err != nil {
 			return nil, err

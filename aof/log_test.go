@@ -162,7 +162,7 @@ func TestOpenErrors(t *testing.T) {
 	manifest := filepath.Join(dir, ManifestName(testName))
 	require.NoError(t, os.WriteFile(manifest, []byte("file x seq 1 type i\n"), 0o644))
 	_, err := Open(vfs.OS, dir, testName)
-	require.EqualError(t, err, "the AOF file x, which the manifest names, doesn't exist")
+	require.EqualError(t, err, "the AOF file x is listed in the manifest but doesn't exist")
 	require.NoError(t, os.WriteFile(manifest, []byte("garbage\n"), 0o644))
 	_, err = Open(vfs.OS, dir, testName)
 	require.EqualError(t, err, "appendonly.aof.manifest: line 1: invalid AOF manifest file format")

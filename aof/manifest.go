@@ -76,7 +76,7 @@ func ParseManifest(text []byte) (*Manifest, error) {
 	for n, rest := 1, text; len(rest) > 0; n++ {
 		line, after, whole := bytes.Cut(rest, []byte{'\n'})
 		if !whole {
-			return nil, fmt.Errorf("line %d: invalid AOF manifest file format: the line has no end", n)
+			return nil, fmt.Errorf("line %d: invalid AOF manifest file format: missing newline", n)
 		}
 		rest = after
 		if len(line) > 0 && line[0] == '#' {
@@ -126,7 +126,7 @@ func parseLine(line []byte) (f File, err error) {
 			f.Name = value
 		case "seq":
 			if f.Seq, err = strconv.ParseInt(value, 10, 64); err != nil {
-				return f, fmt.Errorf("%q is no sequence number", value)
+				return f, fmt.Errorf("invalid sequence number %q", value)
 			}
 		case "type":
 			if len(value) == 1 {

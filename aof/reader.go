@@ -111,7 +111,7 @@ func (r *Reader) frame() (n int, err error) {
 	}
 	args, n, err := r.number('*', 0)
 	if err == nil && args < 1 {
-		err = r.damage(false, "a command without words")
+		err = r.damage(false, "empty command")
 	}
 	word, from := []byte(nil), 0
 	for i := int64(0); i < args && err == nil; i++ {
@@ -128,7 +128,7 @@ func (r *Reader) frame() (n int, err error) {
 			return 0, r.ended()
 		}
 		if r.buf[r.at+n-2] != '\r' || r.buf[r.at+n-1] != '\n' {
-			return 0, r.damage(false, "a word without its end")
+			return 0, r.damage(false, "argument is not terminated by CRLF")
 		}
 		if i == 0 {
 			word = r.buf[r.at+from : r.at+n-2]
@@ -148,7 +148,7 @@ func (r *Reader) bracket(word []byte) error {
 	switch {
 	case len(word) == 5 && bytes.EqualFold(word, multiWord):
 		if r.multi {
-			return r.damage(false, "MULTI within a transaction")
+			return r.damage(false, "nested MULTI")
 		}
 		r.multi = true
 	case len(word) == 4 && bytes.EqualFold(word, execWord):
@@ -186,7 +186,7 @@ func (r *Reader) number(sign byte, n int) (value int64, next int, err error) {
 	if end >= 0 {
 		line = line[:end+1]
 	}
-	return 0, 0, r.damage(false, fmt.Sprintf("%q is no length", line))
+	return 0, 0, r.damage(false, fmt.Sprintf("invalid length %q", line))
 }
 
 // decimal reads a number without allocating.
@@ -214,7 +214,7 @@ func (r *Reader) annotation() error {
 			if digits, ok := bytes.CutPrefix(line, []byte(timePrefix)); ok && r.times != nil {
 				unix, err := strconv.ParseInt(string(digits), 10, 64)
 				if err != nil {
-					return r.damage(false, "an annotation of no time")
+					return r.damage(false, "invalid timestamp annotation")
 				}
 				if !r.times(unix) {
 					r.size, r.buf = r.Offset(), r.buf[:r.at]
@@ -229,7 +229,7 @@ func (r *Reader) annotation() error {
 			return nil
 		}
 		if n == maxAnnotation {
-			return r.damage(false, "an annotation without an end")
+			return r.damage(false, "unterminated annotation")
 		}
 	}
 }

@@ -86,16 +86,16 @@ func TestReaderGarbage(t *testing.T) {
 	fine := cmd("SET", "a", "1")
 	for text, want := range map[string]string{
 		"SET a 1\r\n":                       "at offset 27: expected a command, found 'S'",
-		"*0\r\n":                            "at offset 27: a command without words",
-		"*-1\r\n":                           `at offset 27: "*-1\r\n" is no length`,
-		"*1\n$4\r\nPING\r\n":                `at offset 27: "*1\n" is no length`,
+		"*0\r\n":                            "at offset 27: empty command",
+		"*-1\r\n":                           `at offset 27: invalid length "*-1\r\n"`,
+		"*1\n$4\r\nPING\r\n":                `at offset 27: invalid length "*1\n"`,
 		"*1\r\n:4\r\nPING\r\n":              "at offset 27: expected '$', found ':'",
-		"*1\r\n$4\r\nPINGxx":                "at offset 27: a word without its end",
+		"*1\r\n$4\r\nPINGxx":                "at offset 27: argument is not terminated by CRLF",
 		cmd("EXEC"):                         "at offset 27: EXEC without MULTI",
-		cmd("multi") + cmd("MULTI"):         "at offset 42: MULTI within a transaction",
-		"#TS:x\r\n":                         "at offset 27: an annotation of no time",
-		"*1\r\n$" + strings.Repeat("9", 40): `at offset 27: "$9999999999999999999999999999999" is no length`,
-		"#" + strings.Repeat("x", 2000):     "at offset 27: an annotation without an end",
+		cmd("multi") + cmd("MULTI"):         "at offset 42: nested MULTI",
+		"#TS:x\r\n":                         "at offset 27: invalid timestamp annotation",
+		"*1\r\n$" + strings.Repeat("9", 40): `at offset 27: invalid length "$9999999999999999999999999999999"`,
+		"#" + strings.Repeat("x", 2000):     "at offset 27: unterminated annotation",
 	} {
 		r := fileOf(fine + text + fine)
 		r.Times(func(int64) bool { return true })

@@ -106,7 +106,7 @@ func (c *Cluster) awaitHeirs() {
 				break
 			}
 			if time.Now().After(deadline) {
-				c.t.Fatalf("clustertest: %s never has its primary's data: %v", n.Addr(), err)
+				c.t.Fatalf("clustertest: timed out waiting for %s to synchronize with its primary: %v", n.Addr(), err)
 			}
 		}
 	}
@@ -118,7 +118,7 @@ func (c *Cluster) awaitHeirs() {
 		for _, n := range s.Nodes {
 			for deadline := time.Now().Add(patience); offset(n) < end; time.Sleep(time.Millisecond) {
 				if time.Now().After(deadline) {
-					c.t.Fatalf("clustertest: %s stays behind its primary", n.Addr)
+					c.t.Fatalf("clustertest: timed out waiting for %s to catch up with its primary", n.Addr)
 				}
 			}
 		}

@@ -72,13 +72,13 @@ func (c *Cluster) tellCuts() {
 			err = n.n.Signal(cutsSign)
 		}
 		if err != nil {
-			c.t.Fatalf("clustertest: cutting %s from others: %v", n.Addr(), err)
+			c.t.Fatalf("clustertest: partitioning %s from other nodes: %v", n.Addr(), err)
 		}
 	}
 	for _, n := range c.nodes {
 		for deadline := time.Now().Add(patience); !n.gone && !n.stopped && exists(filepath.Join(n.n.Dir, cutsFile)); time.Sleep(time.Millisecond) {
 			if time.Now().After(deadline) {
-				c.t.Fatalf("clustertest: %s does not react", n.Addr())
+				c.t.Fatalf("clustertest: timed out waiting for %s to apply the network change", n.Addr())
 			}
 		}
 	}

@@ -63,7 +63,7 @@ func serveNode(parent int, directives []string) error {
 			go func() { _ = s.Shutdown(server.ShutdownFlags{}) }() // it has logged why it goes on
 		case <-alive.C:
 			if os.Getppid() != parent {
-				return fmt.Errorf("the test program is gone")
+				return fmt.Errorf("the test process has exited")
 			}
 		case <-s.Done():
 			return s.Err()

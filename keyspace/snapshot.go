@@ -11,9 +11,9 @@ import (
 
 // Errors of snapshots.
 var (
-	ErrSnapshotRunning = errors.New("keyspace: a snapshot is open")
+	ErrSnapshotRunning = errors.New("keyspace: a snapshot is already in progress")
 	ErrSnapshotClosed  = errors.New("keyspace: the snapshot was closed")
-	ErrSnapshotSpill   = errors.New("keyspace: the snapshot's reader and disk are slower than writers")
+	ErrSnapshotSpill   = errors.New("keyspace: the snapshot's consumer and the disk cannot keep up with the write load")
 )
 
 // SnapshotOptions configure a snapshot. The zero value is usable.

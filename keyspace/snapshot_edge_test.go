@@ -340,7 +340,7 @@ func TestSnapshotVoid(t *testing.T) {
 		err  string
 	}{
 		"no place for the file": {SnapshotOptions{Dir: "/nowhere", QueueBytes: 1}, 1 << 30, "cannot be written"},
-		"faster than the disk":  {SnapshotOptions{}, 1, "slower than writers"},
+		"faster than the disk":  {SnapshotOptions{}, 1, "cannot keep up with the write load"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ks := newTest(t, Options{Databases: 1})

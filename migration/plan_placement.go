@@ -16,7 +16,7 @@ const MinPrimaries = 3
 func Place(hosts []string, replicas int) (Placement, error) {
 	n := len(hosts) / (replicas + 1)
 	if n < MinPrimaries {
-		return Placement{}, fmt.Errorf("%d nodes with %d replicas each give %d primaries, and a cluster needs %d: take %d nodes or fewer replicas",
+		return Placement{}, fmt.Errorf("%d nodes with %d replicas per primary give %d primaries, but a cluster needs at least %d: use %d nodes or fewer replicas",
 			len(hosts), replicas, n, MinPrimaries, MinPrimaries*(replicas+1))
 	}
 	order := interleave(hosts)

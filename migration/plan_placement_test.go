@@ -47,7 +47,7 @@ func TestPlace(t *testing.T) {
 
 func TestPlaceNeedsThreePrimaries(t *testing.T) {
 	_, err := Place(make([]string, 5), 1)
-	require.ErrorContains(t, err, "take 6 nodes")
+	require.ErrorContains(t, err, "use 6 nodes")
 	_, err = Place(nil, 0)
 	require.Error(t, err)
 }

@@ -59,7 +59,7 @@ var (
 	ErrChecksum = fmt.Errorf("%w: wrong checksum", ErrCorrupt)
 	// ErrFieldTTLs is returned for a hash whose fields have times to live by a
 	// writer that was told that there are none.
-	ErrFieldTTLs = errors.New("rdb: a hash whose fields have times to live in a file of version 11")
+	ErrFieldTTLs = errors.New("rdb: hash field TTLs cannot be stored in RDB version 11")
 )
 
 // VersionError is returned for a file of a version that cannot be read.

@@ -188,7 +188,7 @@ func (r *FileReader) keyItem(k kind) (Item, error) {
 	t, ok := typeOf(k)
 	if !ok && k != kindModule && k != kindModuleOld {
 		r.in.at--
-		return Item{}, r.in.corrupt("value of kind %d", k)
+		return Item{}, r.in.corrupt("unknown value type %d", k)
 	}
 	r.kind = k
 	name, err := r.in.string()
@@ -223,7 +223,7 @@ func (r *FileReader) ValueIn(space func() *object.Space, lim *Limits) (Value, er
 	return r.value()
 }
 
-var errNoValue = errors.New("rdb: no key whose value could be read")
+var errNoValue = errors.New("rdb: no current key to read a value for")
 
 func (r *FileReader) value() (Value, error) {
 	if r.err != nil {
@@ -361,5 +361,5 @@ func (r *FileReader) end() error {
 		r.summed = true
 		return io.EOF
 	}
-	return fmt.Errorf("%w: %x expected, but %x", ErrChecksum, want, r.src.sum)
+	return fmt.Errorf("%w: expected %x, got %x", ErrChecksum, want, r.src.sum)
 }

@@ -85,7 +85,7 @@ var ErrCorrupt = errors.New("rdb: corrupt value")
 
 // ErrEmpty is returned for a collection without elements. Some servers of old
 // wrote such; in a file it can be passed over, as all of it has been read.
-var ErrEmpty = fmt.Errorf("%w: a collection without elements", ErrCorrupt)
+var ErrEmpty = fmt.Errorf("%w: empty collection", ErrCorrupt)
 
 // empty is an ErrEmpty with the place behind it.
 func (r *Reader) empty() error { return fmt.Errorf("%w, which ends at byte %d", ErrEmpty, r.offset()) }

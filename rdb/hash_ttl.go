@@ -82,7 +82,7 @@ func (d *decoder) fieldTTL(k kind, first uint64, h *object.HashBuilder) error {
 		}
 	}
 	if at > maxFieldExpire {
-		return d.corrupt("field that expires at %d", at)
+		return d.corrupt("invalid hash field expiration time %d", at)
 	}
 	return d.setField(h, field, value, int64(at))
 }
@@ -97,7 +97,7 @@ func (d *decoder) hashTriples() (Value, error) {
 		return Value{}, d.empty()
 	}
 	if n%3 != 0 {
-		return Value{}, d.corrupt("a hash of %d elements", n)
+		return Value{}, d.corrupt("invalid hash of %d elements", n)
 	}
 	if n/3 > d.lim.HashEntries {
 		h := object.NewHashBuilder(d.space(), nil, true)
@@ -117,7 +117,7 @@ func (d *decoder) hashTriples() (Value, error) {
 		d.pack.b = listpack.AppendInt(d.pack.b, t.expireAt)
 		d.pack.n++
 		if last == maxFieldExpire+1 && t.expireAt != 0 || t.expireAt != 0 && t.expireAt < last {
-			return Value{}, d.corrupt("fields out of the order of their expiries")
+			return Value{}, d.corrupt("hash fields are not sorted by expiration time")
 		}
 		if last = t.expireAt; last == 0 {
 			last = maxFieldExpire + 1
@@ -128,7 +128,7 @@ func (d *decoder) hashTriples() (Value, error) {
 	}
 	b := d.pack.finish()
 	if !distinct(b, d.pack.n, 3) {
-		return Value{}, d.corrupt("a field occurs twice")
+		return Value{}, d.corrupt("duplicate field")
 	}
 	return Value{Type: object.TypeHash, Enc: object.EncListpackEx, Bytes: b}, nil
 }

@@ -76,7 +76,7 @@ func (r *Reader) skipModule() error {
 		case moduleString:
 			err = r.skipString()
 		default:
-			err = r.corrupt("part %d of a module's data", code)
+			err = r.corrupt("unknown module opcode %d", code)
 		}
 		if err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 // An element is alive until the next one.
 func (r *Reader) listpack(b []byte) (n int, elements iter.Seq[[]byte], err error) {
 	if !listpack.Valid(b, true, func(listpack.Value) bool { n++; return true }) {
-		return 0, nil, r.corrupt("listpack of %d bytes, entry %d", len(b), n)
+		return 0, nil, r.corrupt("invalid listpack of %d bytes at entry %d", len(b), n)
 	}
 	return n, packElements(b), nil
 }

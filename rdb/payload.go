@@ -18,7 +18,7 @@ const payloadTail = 2 + 8
 
 // ErrPayload is returned for a payload whose version cannot be read or whose
 // CRC does not fit.
-var ErrPayload = errors.New("rdb: payload of a wrong version or checksum")
+var ErrPayload = errors.New("rdb: wrong payload version or checksum")
 
 // AppendPayload appends the payload of a value. It has the version of Redis 7.2,
 // or 7.0 if that is asked for, unless only a later one has its form.

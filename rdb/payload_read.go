@@ -39,7 +39,7 @@ func ReadPayload(in io.Reader, size int64, sp *object.Space, lim *Limits, anySum
 }
 
 // ErrPayloadEnds is in the chain of the error for a payload that ends too early.
-var ErrPayloadEnds = errors.New("rdb: the payload has ended")
+var ErrPayloadEnds = errors.New("rdb: unexpected end of payload")
 
 // readWhole is ReadPayload for what cannot be read as it comes.
 func readWhole(in io.Reader, size int64, sp *object.Space, lim *Limits, anySum bool) (Value, error) {

@@ -44,7 +44,7 @@ func (d *decoder) value(k kind) (Value, error) {
 	case kindStream1, kindStream2, kindStream3:
 		return d.stream(k)
 	}
-	return Value{}, d.corrupt("value of kind %d", k)
+	return Value{}, d.corrupt("unknown value type %d", k)
 }
 
 // decoder reads one value.
@@ -131,7 +131,7 @@ func (d *decoder) elements(k kind, pairs bool, err *error) (n int, elements iter
 	case n == 0:
 		*err = d.empty()
 	case pairs && n%2 != 0:
-		*err = d.corrupt("a collection of %d elements", n)
+		*err = d.corrupt("invalid collection of %d elements", n)
 	}
 	return n, elements
 }

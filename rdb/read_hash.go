@@ -75,7 +75,7 @@ func (h *hashBuilder) set(field, value []byte) error {
 func (d *decoder) setField(h *object.HashBuilder, field, value []byte, expireAt int64) error {
 	created, err := h.Hash.Set(field, value, expireAt, object.HashLimits{Entries: d.lim.HashEntries, Value: d.lim.HashValue})
 	if err == nil && !created {
-		err = d.corrupt("field %q occurs twice", cut(field))
+		err = d.corrupt("duplicate field %q", cut(field))
 	}
 	return err
 }
@@ -102,7 +102,7 @@ func (h *hashBuilder) value(err error) (Value, error) {
 	}
 	b := h.pack.finish()
 	if !distinct(b, h.pack.n, 2) {
-		return Value{}, h.d.corrupt("a field occurs twice")
+		return Value{}, h.d.corrupt("duplicate field")
 	}
 	return Value{Type: object.TypeHash, Enc: object.EncListpack, Bytes: b}, nil
 }

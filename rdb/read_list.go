@@ -94,7 +94,7 @@ func (l *listReader) node(k kind) error {
 	case containerPacked:
 		return l.listpack()
 	}
-	return l.corrupt("node of a list in container %d", container)
+	return l.corrupt("unknown quicklist container type %d", container)
 }
 
 // listpack reads a node. The only one stays packed if it is short.

@@ -40,7 +40,7 @@ func (d *decoder) addMembers(start object.Encoding, members iter.Seq[[]byte], er
 	for m := range members {
 		added, addErr := s.Add(m)
 		if addErr == nil && !added {
-			addErr = d.corrupt("member %q occurs twice", cut(m))
+			addErr = d.corrupt("duplicate member %q", cut(m))
 		}
 		if addErr != nil {
 			*err = addErr
@@ -64,7 +64,7 @@ func (d *decoder) packedValue(t object.Type, elements iter.Seq[[]byte], step int
 	}
 	b := d.pack.finish()
 	if !distinct(b, d.pack.n, step) {
-		return Value{}, d.corrupt("an element occurs twice")
+		return Value{}, d.corrupt("duplicate element")
 	}
 	return Value{Type: t, Enc: object.EncListpack, Bytes: b}, nil
 }
@@ -114,7 +114,7 @@ func (d *decoder) intset() (Value, error) {
 		return Value{}, err
 	}
 	if !intset.Valid(b, true) || intset.Len(b) == 0 {
-		return Value{}, d.corrupt("intset of %d bytes", len(b))
+		return Value{}, d.corrupt("invalid intset of %d bytes", len(b))
 	}
 	if intset.Len(b) > d.lim.IntsetLen {
 		return d.addMembers(object.EncHashtable, intsetElements(b), &err)

@@ -60,7 +60,7 @@ func (d *decoder) packs(s *object.Stream) error {
 		}
 		_, same, err := d.canonical(lp)
 		if err != nil || len(name) != idSize {
-			return d.corrupt("a pack of a stream")
+			return d.corrupt("invalid stream listpack")
 		}
 		if !same {
 			lp = d.pack.again(lp)
@@ -68,7 +68,7 @@ func (d *decoder) packs(s *object.Stream) error {
 		id := readID(name)
 		f, ok := checkPack(id, lp)
 		if !ok || i > 0 && !s.LastID().Less(id) {
-			return d.corrupt("the pack of %s in a stream", id)
+			return d.corrupt("invalid stream listpack at ID %s", id)
 		}
 		if err := s.LoadPack(id, lp, f.live, f.first); err != nil {
 			return err
@@ -106,7 +106,7 @@ func (d *decoder) streamCounts(k kind, s *object.Stream) error {
 		return err
 	}
 	if length != s.Len() || last.Less(s.LastID()) {
-		return d.corrupt("a stream of %d entries up to %s said to be %d up to %s", s.Len(), s.LastID(), length, last)
+		return d.corrupt("stream has %d entries and last ID %s, but its metadata says %d and %s", s.Len(), s.LastID(), length, last)
 	}
 	s.SetLastID(last)
 	added, deleted := length, object.StreamID{}
@@ -157,7 +157,7 @@ func (d *decoder) group(k kind, s *object.Stream) error {
 		return err
 	}
 	if !created {
-		return d.corrupt("group %q occurs twice", cut(name))
+		return d.corrupt("duplicate consumer group %q", cut(name))
 	}
 	g, _, err := s.OpenGroup(name)
 	if err != nil {
@@ -172,7 +172,7 @@ func (d *decoder) group(k kind, s *object.Stream) error {
 		err = d.consumer(k, &g, pending)
 	}
 	if err == nil && g.Pending() != len(pending) {
-		err = d.corrupt("%d pending entries of group %q, of which consumers have %d", len(pending), cut(name), g.Pending())
+		err = d.corrupt("%d pending entries in group %q, but its consumers own %d", len(pending), cut(name), g.Pending())
 	}
 	return err
 }
@@ -230,7 +230,7 @@ func (d *decoder) consumer(k kind, g *object.StreamGroup, pending []object.Strea
 		return err
 	}
 	if !created {
-		return d.corrupt("consumer %q occurs twice", cut(name))
+		return d.corrupt("duplicate consumer %q", cut(name))
 	}
 	c.SetActive(int64(active))
 	n, err := d.count(idSize)

@@ -114,7 +114,7 @@ func (z *zsetBuilder) add(member []byte, score float64) error {
 
 func (z *zsetBuilder) addBig(member []byte, score float64) error {
 	if _, found := z.big.Score(member); found {
-		return z.d.corrupt("member %q occurs twice", cut(member))
+		return z.d.corrupt("duplicate member %q", cut(member))
 	}
 	return z.big.Insert(member, score, object.ZSetLimits{})
 }

@@ -30,7 +30,7 @@ func (r *Reader) Len() int { return len(r.b) - r.at }
 func (r *Reader) bytes(n uint64) ([]byte, error) {
 	if n > uint64(r.Len()) {
 		if r.src == nil {
-			return nil, r.corrupt("%d bytes wanted, %d left", n, r.Len())
+			return nil, r.corrupt("expected %d bytes, only %d left", n, r.Len())
 		}
 		if err := r.fill(int(n)); err != nil {
 			return nil, err
@@ -92,14 +92,14 @@ func (r *Reader) lengthOrForm() (n uint64, isForm bool, err error) {
 		}
 		return binary.BigEndian.Uint64(b), false, nil
 	}
-	return 0, false, r.corrupt("length of form %#x", first)
+	return 0, false, r.corrupt("unknown length encoding %#x", first)
 }
 
 // number takes a length that counts nothing in the input: an ID, a time.
 func (r *Reader) number() (uint64, error) {
 	n, isForm, err := r.lengthOrForm()
 	if err == nil && isForm {
-		err = r.corrupt("form %d in place of a number", n)
+		err = r.corrupt("expected a length, found string encoding %d", n)
 	}
 	return n, err
 }
@@ -117,7 +117,7 @@ func (r *Reader) count(size int) (int, error) {
 	}
 	left, known := r.left()
 	if known && n > left/uint64(size) {
-		return 0, r.short("%d elements of %d bytes wanted, %d bytes left", n, size, left)
+		return 0, r.short("expected %d elements of %d bytes, only %d bytes left", n, size, left)
 	}
 	if n > maxCount {
 		return 0, r.corrupt("%d elements", n)
@@ -153,7 +153,7 @@ func (r *Reader) string() ([]byte, error) {
 			return nil, err
 		}
 	default:
-		return nil, r.corrupt("string of form %d", n)
+		return nil, r.corrupt("unknown string encoding %d", n)
 	}
 	return r.text, nil
 }
@@ -182,7 +182,7 @@ func (r *Reader) unpack() error {
 		return err
 	}
 	if n/maxExpansion > packed {
-		return r.corrupt("%d bytes of LZF for a string of %d", packed, n)
+		return r.corrupt("invalid LZF data: %d compressed bytes for a string of %d bytes", packed, n)
 	}
 	var b []byte
 	if r.isLong(packed) {

@@ -19,7 +19,7 @@ import (
 func (r *Reader) canonical(lp []byte) (n int, same bool, err error) {
 	n, same, ok := listpack.Canonical(lp)
 	if !ok {
-		return n, false, r.corrupt("listpack of %d bytes, entry %d", len(lp), n)
+		return n, false, r.corrupt("invalid listpack of %d bytes at entry %d", len(lp), n)
 	}
 	return n, same, nil
 }
@@ -46,13 +46,13 @@ func (d *decoder) packedAsIs(t object.Type, step, limit int) (v Value, n int, el
 	case n == 0:
 		err = d.empty()
 	case n%step != 0:
-		err = d.corrupt("a collection of %d elements", n)
+		err = d.corrupt("invalid collection of %d elements", n)
 	}
 	if err != nil || !same || n/step > limit || t == object.TypeZSet && !ordered(lp) {
 		return v, n, packElements(lp), err
 	}
 	if !distinct(lp, n, step) {
-		return v, 0, nil, d.corrupt("an element occurs twice")
+		return v, 0, nil, d.corrupt("duplicate element")
 	}
 	return Value{Type: t, Enc: object.EncListpack, Bytes: d.kept(lp)}, n, nil, nil
 }

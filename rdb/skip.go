@@ -13,7 +13,7 @@ func (r *Reader) skipString() error {
 	case n <= formInt32:
 		return r.discard(1 << n)
 	case n != formLZF:
-		return r.corrupt("string of form %d", n)
+		return r.corrupt("unknown string encoding %d", n)
 	}
 	packed, err := r.number()
 	if err != nil {
@@ -64,7 +64,7 @@ func (r *Reader) skipValue(k kind) error {
 		}
 		return r.skipModule()
 	}
-	return r.corrupt("value of kind %d", k)
+	return r.corrupt("unknown value type %d", k)
 }
 
 // skipEach passes over a count and that many elements of the given parts, which

@@ -60,7 +60,7 @@ func (r *Reader) left() (n uint64, known bool) {
 // enough is an error if the file is known to be too short for n more bytes.
 func (r *Reader) enough(n uint64) error {
 	if left, known := r.left(); known && n > left {
-		return r.short("%d bytes wanted, %d left", n, left)
+		return r.short("expected %d bytes, only %d left", n, left)
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func readZipEntry(b []byte) (e zipEntry, ok bool) {
 // element is alive until the next one.
 func (r *Reader) ziplist(b []byte) (n int, elements iter.Seq[[]byte], err error) {
 	if len(b) < ziplistHead+1 || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) || b[len(b)-1] != ziplistEnd {
-		return 0, nil, r.corrupt("ziplist of %d bytes", len(b))
+		return 0, nil, r.corrupt("invalid ziplist of %d bytes", len(b))
 	}
 	body := b[:len(b)-1]
 	at, before := ziplistHead, 0
@@ -103,17 +103,17 @@ func (r *Reader) ziplist(b []byte) (n int, elements iter.Seq[[]byte], err error)
 	for at < len(body) {
 		e, ok := readZipEntry(body[at:])
 		if !ok || e.prev != uint32(before) {
-			return 0, nil, r.corrupt("ziplist entry %d", n)
+			return 0, nil, r.corrupt("invalid ziplist entry %d", n)
 		}
 		last, before = at, e.size
 		at += e.size
 		n++
 	}
 	if uint64(binary.LittleEndian.Uint32(b[4:])) != uint64(last) {
-		return 0, nil, r.corrupt("end of a ziplist")
+		return 0, nil, r.corrupt("invalid end of ziplist")
 	}
 	if said := int(binary.LittleEndian.Uint16(b[8:])); said != zipMany && said != n {
-		return 0, nil, r.corrupt("ziplist of %d entries said to be %d", n, said)
+		return 0, nil, r.corrupt("ziplist has %d entries, but its header says %d", n, said)
 	}
 	return n, func(yield func([]byte) bool) {
 		var digits [20]byte

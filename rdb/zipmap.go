@@ -48,18 +48,18 @@ func zipmapText(b []byte, free bool) (text, rest []byte, ok bool) {
 // zipmap checks a whole zipmap and returns its fields and values in turn.
 func (r *Reader) zipmap(b []byte) (n int, elements iter.Seq[[]byte], err error) {
 	if len(b) < 2 || b[len(b)-1] != zipmapEnd {
-		return 0, nil, r.corrupt("zipmap of %d bytes", len(b))
+		return 0, nil, r.corrupt("invalid zipmap of %d bytes", len(b))
 	}
 	said, body := int(b[0]), b[1:len(b)-1]
 	for rest := body; len(rest) > 0; n++ {
 		_, after, ok := zipmapText(rest, n%2 == 1)
 		if !ok {
-			return 0, nil, r.corrupt("zipmap entry %d", n)
+			return 0, nil, r.corrupt("invalid zipmap entry %d", n)
 		}
 		rest = after
 	}
 	if n%2 != 0 || said < zipmapMany && said != n/2 {
-		return 0, nil, r.corrupt("zipmap of %d entries said to be %d pairs", n, said)
+		return 0, nil, r.corrupt("zipmap has %d entries, but its header says %d pairs", n, said)
 	}
 	return n, func(yield func([]byte) bool) {
 		i := 0

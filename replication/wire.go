@@ -20,7 +20,7 @@ const (
 	timeoutCheck = time.Second
 )
 
-var errLongLine = errors.New("a line of more than 1024 bytes")
+var errLongLine = errors.New("line is longer than 1024 bytes")
 
 // Wire is the replica's end of a connection to its primary: first for the
 // handshake, then for the payload of a full resynchronization, then for the

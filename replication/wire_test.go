@@ -97,7 +97,7 @@ func TestHandshake(t *testing.T) {
 			pinged + "!Failed to read response from the server: EOF\n!Master did not respond to command during SYNC handshake\n", ""},
 		{"not redis", HandshakeOptions{}, "HTTP/1.1 400\r\n", Answer{}, "Error reply to PING from master: 'HTTP/1.1 400'",
 			"!Error reply to PING from master: 'HTTP/1.1 400'\n", ""},
-		{"long line", HandshakeOptions{}, strings.Repeat("x", 5000), Answer{}, "no response in the handshake: a line of more than 1024 bytes", "", ""},
+		{"long line", HandshakeOptions{}, strings.Repeat("x", 5000), Answer{}, "no response in the handshake: line is longer than 1024 bytes", "", ""},
 		{"loading", HandshakeOptions{Ask: AskAll}, introed + "-LOADING wait\r\n", Answer{Kind: AnswerLater, Text: "-LOADING wait"}, "",
 			pinged + noCache + "Master is currently unable to PSYNC but should be in the future: -LOADING wait\n", ""},
 		{"no link", HandshakeOptions{Ask: AskAll}, introed + "-NOMASTERLINK x\r\n", Answer{Kind: AnswerLater, Text: "-NOMASTERLINK x"}, "", "", ""},
@@ -189,7 +189,7 @@ func TestPayloadHeadErrors(t *testing.T) {
 		"$EOF:" + NoID + "0\n":    "Bad protocol from MASTER, the end mark has 41 bytes instead of 40",
 		"":                        "I/O error reading bulk count from MASTER: EOF",
 		"\n\n":                    "I/O error reading bulk count from MASTER: EOF",
-		strings.Repeat("$", 2000): "I/O error reading bulk count from MASTER: a line of more than 1024 bytes",
+		strings.Repeat("$", 2000): "I/O error reading bulk count from MASTER: line is longer than 1024 bytes",
 	} {
 		w, _ := play(says, nil)
 		_, err := w.Payload()

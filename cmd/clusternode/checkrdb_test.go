@@ -51,7 +51,7 @@ func TestCheckRDB(t *testing.T) {
 
 	for at, want := range map[int]string{
 		0: "[offset 9] Wrong signature trying to load DB from file", 5: "Can't handle RDB format version 9011",
-		72: "[offset 79] RDB CRC error", 59: "[offset 59] corrupt value at byte 59: value of kind 99",
+		72: "[offset 79] RDB CRC error", 59: "[offset 59] corrupt value at byte 59: unknown value type 99",
 	} {
 		bad := bytes.Clone(file)
 		bad[at] = map[int]byte{0: 'X', 5: '9', 72: 0, 59: 99}[at]

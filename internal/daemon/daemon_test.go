@@ -52,7 +52,7 @@ func TestSpawn(t *testing.T) {
 		require.Equal(t, fmt.Sprintf("true %q \"\" \"daemon\"", want), string(b))
 	}
 	require.EqualError(t, spawn(exe, []string{"name", "fail"}, nil), "Failed listening on port 1")
-	require.EqualError(t, spawn(exe, []string{"name", "silent"}, nil), "the server ended while it was starting: exit status 3")
+	require.EqualError(t, spawn(exe, []string{"name", "silent"}, nil), "the server exited during startup: exit status 3")
 	require.Error(t, spawn("/nope", []string{"name"}, []byte("x")))
 	require.Nil(t, FromParent())
 }

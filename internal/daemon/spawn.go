@@ -19,7 +19,7 @@ const (
 
 	reportReady  = "ready"
 	maxReport    = 64 << 10 // bytes of an error text
-	errEndedText = "the server ended while it was starting"
+	errEndedText = "the server exited during startup"
 )
 
 // startDir is the working directory in which the program was started. Its

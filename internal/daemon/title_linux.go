@@ -21,7 +21,7 @@ var title struct {
 	args int    // length of the arguments in it
 }
 
-var errNoTitle = errors.New("the memory of the arguments is not known")
+var errNoTitle = errors.New("cannot locate the process arguments in memory")
 
 // SetTitle changes what ps shows of the process. A title that is too long is
 // cut.

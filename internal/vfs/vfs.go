@@ -89,7 +89,7 @@ func (osFS) Size(name string) (int64, error) {
 	case err != nil:
 		return 0, err
 	case !info.Mode().IsRegular():
-		return 0, &fs.PathError{Op: "size", Path: name, Err: errors.New("no regular file")}
+		return 0, &fs.PathError{Op: "size", Path: name, Err: errors.New("not a regular file")}
 	}
 	return info.Size(), nil
 }
