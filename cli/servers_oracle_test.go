@@ -126,7 +126,7 @@ func TestCreateRefuses(t *testing.T) {
 		"the node is not in cluster mode: start it with --cluster-enabled yes": {addrs[0], addrs[1], plain.Addr},
 		down + " does not answer (connection refused)":                         {addrs[0], addrs[1], down},
 		"are the same node":          {addrs[0], addrs[1], addrs[1]},
-		"take 6 nodes":               {addrs[0], addrs[1], addrs[2], "--replicas", "1"},
+		"use 6 nodes":                {addrs[0], addrs[1], addrs[2], "--replicas", "1"},
 		"the answer was not yes":     {addrs[0], addrs[1], addrs[2], "--no-yes"},
 		"is not a whole number from": {addrs[0], "--replicas", "x"},
 	} {

@@ -62,7 +62,7 @@ func TestRefusedIsToldOnce(t *testing.T) {
 		{"a malformed hello", says(magic + strings.Repeat("\xff", clientHelloSize)), "malformed hello", "connections"},
 		{"no secret", holds(""), "cluster-secret", "connections"},
 		{"a wrong secret", holds("guess"), "cluster-secret", "connections"},
-		{"a replayed frame", sends(frameMachine, "\xff", 2), "fails authentication", "messages"},
+		{"a replayed frame", sends(frameMachine, "\xff", 2), "frame authentication failed", "messages"},
 		{"a truncated message", sends(frameMachine, "\x03", 1), "malformed message", "messages"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
