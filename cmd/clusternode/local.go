@@ -102,7 +102,12 @@ func (l *localLog) Write(line []byte) (int, error) {
 	return l.out.Write(line)
 }
 
-var reconnectWarnings = []string{"Error condition on socket for SYNC"}
+// reconnectWarnings are Redis' messages for a primary that refuses the connection or closes it during the handshake.
+var reconnectWarnings = []string{
+	"Error condition on socket for SYNC", "Sending command to master in replication handshake",
+	"Failed to read response from the server", "Master did not respond to command during SYNC handshake",
+	"Master did not reply to PSYNC",
+}
 
 // save ends the nodes so that their data can be found again: the primaries first,
 // which wait for their replicas, so that all have the same history. Another signal
