@@ -8,10 +8,13 @@ import (
 
 var addNodeVerb = verb{
 	name: "add-node", args: "NEW_HOST:PORT HOST:PORT", least: 2, most: 2,
-	summary: "add an empty node, as a primary or a replica",
-	story: `Adds an empty node, the first address, to the cluster of the second. It becomes a primary without slots,
-which rebalance --use-empty-primaries gives some, or a replica. It returns when all nodes agree.
-A new primary gets the cluster's function libraries before it joins.`,
+	summary: "Add an empty node as a primary or a replica",
+	story: `Adds the empty node NEW_HOST:PORT to the cluster that HOST:PORT belongs to,
+and waits until all nodes agree. By default it becomes a primary without slots
+and receives the cluster's function libraries. Use rebalance
+--use-empty-primaries to assign slots to it.
+
+A clusternode node cannot join a Redis or Valkey cluster, or the reverse.`,
 	example: "clusternode cluster add-node 10.0.0.7:7000 10.0.0.1:7000 --replica",
 	options: []string{"replica", "primary-id"},
 	run:     runAddNode,
@@ -24,11 +27,17 @@ func runAddNode(s *session) (any, error) {
 	}
 	defer v.close()
 	fresh, err := s.emptyNodes(s.args[:1])
+	if errors.Is(err, errMember) {
+		return nil, fmt.Errorf("%w\nThe first address must be the new node, and the second a node of the cluster", err)
+	}
 	if err != nil {
 		return nil, err
 	}
 	n := fresh.nodes[0]
 	primary, err := s.futurePrimary(v, n)
+	if err == nil {
+		err = sameBus(append(v.alive(), n))
+	}
 	if err == nil && primary == nil {
 		err = s.copyFunctions(v, n)
 	}
@@ -53,7 +62,7 @@ func runAddNode(s *session) (any, error) {
 	if primary != nil {
 		s.out.okf("%s is now a replica of %s.", n.addr, primary.addr)
 	} else {
-		s.out.okf("%s is now a primary without slots; `clusternode cluster rebalance %s --use-empty-primaries` gives it some.", n.addr, n.addr)
+		s.out.okf("%s is now a primary without slots. To assign slots to it, run:%s", n.addr, v.command("rebalance", "--use-empty-primaries"))
 	}
 	return checkResult{v.report(), []problem{}}, nil
 }
@@ -63,7 +72,7 @@ func (s *session) futurePrimary(v *view, n *node) (*node, error) {
 	if s.o.primary != "" {
 		primary, err := s.find(v, s.o.primary)
 		if err == nil && primary.replica() {
-			err = fmt.Errorf("%s is a replica itself, of %s: name that one", primary.addr, v.nameOf(primary.Primary))
+			err = fmt.Errorf("%s is a replica: specify its primary, %s, with --primary-id", primary.addr, v.nameOf(primary.Primary))
 		}
 		return primary, err
 	}
@@ -72,7 +81,7 @@ func (s *session) futurePrimary(v *view, n *node) (*node, error) {
 	}
 	primary := v.needsReplica(n)
 	if primary == nil {
-		return nil, errors.New("the cluster has no primary with slots that answers")
+		return nil, errors.New("cannot add a replica, because no primary with slots is reachable. For details, run:" + v.command("check"))
 	}
 	return primary, nil
 }

@@ -16,17 +16,17 @@ import (
 
 var backupVerb = verb{
 	name: "backup", args: "HOST:PORT", least: 1, most: 1,
-	summary: "write all data of the cluster into a folder",
-	story: `Writes a dump file (RDB) for each shard into a folder, and then backup.json, which says what they have: a
-folder with backup.json is a whole backup. The data come from a replica where there is one that has
-everything its primary had when the backup began. Clients are served all the time.
+	summary: "Back up a cluster to a directory",
+	story: `Writes one RDB file per shard to a directory while clients are served. It
+reads from an up-to-date replica if there is one. backup.json lists the files
+and is written last, so a directory that has it holds a complete backup.
 
-Each file is a picture of one moment, but not all of the same one. If slots move meanwhile the backup
-fails, as keys might be missing. ` + "`clusternode cluster restore`" + ` brings the keys into any cluster; a node
-also starts with one of the files as its dump.rdb.`,
+Each file is a point-in-time snapshot, but the shards are not captured at the
+same instant. The backup fails if slots migrate while it runs. Use restore to
+load it into a cluster of any size.`,
 	example: "clusternode cluster backup 127.0.0.1:7000 --to /backups/monday",
 	options: []string{"to"},
-	means:   map[string][2]string{"to": {"DIR", "folder for the files; it is made if it is not there"}},
+	means:   map[string][2]string{"to": {"DIR", "backup directory, created if missing"}},
 	run:     runBackup,
 }
 
@@ -60,7 +60,7 @@ type backupFile struct {
 
 func runBackup(s *session) (any, error) {
 	if s.o.to == "" {
-		return nil, usagef("--to DIR says where the files go")
+		return nil, usagef("--to DIR is required: specify the backup directory")
 	}
 	v, err := s.lookServed()
 	if err != nil {
@@ -80,14 +80,14 @@ func runBackup(s *session) (any, error) {
 				err = errors.Join(err, bad)
 			}
 		}
-		return nil, fmt.Errorf("there is no backup: %w", err)
+		return nil, fmt.Errorf("the backup failed: %w", err)
 	}
 	var rows [][]string
 	for _, f := range index.Files {
 		rows = append(rows, []string{f.Name, f.Source, fmt.Sprint(f.Keys), fmt.Sprint(f.Bytes)})
 	}
 	s.out.table("FILE SOURCE KEYS BYTES", rows)
-	s.out.okf("%s in %s.", count(index.Keys, "key"), s.o.to)
+	s.out.okf("Backed up %s to %s.", count(index.Keys, "key"), s.o.to)
 	return index, nil
 }
 
@@ -102,7 +102,7 @@ func makeEmptyFolder(f vfs.FS, dir string) error {
 	}
 	for _, name := range names {
 		if name == indexName || strings.HasSuffix(name, dumpSuffix) {
-			return fmt.Errorf("%s is there already: each backup needs a folder of its own", filepath.Join(dir, name))
+			return fmt.Errorf("%s already exists: use a separate directory for each backup", filepath.Join(dir, name))
 		}
 	}
 	return nil
@@ -146,7 +146,7 @@ func (s *session) unmoved(v *view) error {
 	}
 	defer now.close()
 	if !slices.Equal(v.layout(), now.layout()) {
-		return errors.New("slots have moved meanwhile: try again when they stay")
+		return errors.New("slots migrated during the backup: try again when no migration is running")
 	}
 	return nil
 }

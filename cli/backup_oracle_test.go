@@ -81,7 +81,7 @@ func TestRestoreDumps(t *testing.T) {
 			require.Empty(t, result.Libraries, name)
 			if elsewhere > 0 {
 				require.Equal(t, exitProblems, got.status)
-				require.Contains(t, got.err, "of other databases than 0")
+				require.Contains(t, got.err, "outside database 0")
 			}
 		}
 	})
@@ -148,7 +148,7 @@ func TestBackup(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, f.Bytes, st.Size())
 		}
-		require.Contains(t, run(t, "backup", servers[1].Addr, "--to", dir).err, "each backup needs a folder of its own")
+		require.Contains(t, run(t, "backup", servers[1].Addr, "--to", dir).err, "use a separate directory for each backup")
 
 		want := digest(t, primaries)
 		smaller := create(t, bin, 3, "0", withDebug, "yes")
@@ -168,7 +168,7 @@ func TestBackup(t *testing.T) {
 		got = run(t, "restore", smaller[0].Addr, "--from", dir, "--yes")
 		require.Equal(t, exitProblems, got.status)
 		require.Contains(t, got.err, "already exists") // functions come before keys
-		require.Contains(t, got.err, "0 keys are in the cluster; to go on, start again with --replace")
+		require.Contains(t, got.err, "Restored 0 keys before the error. To resume, resolve it and run restore with --replace")
 		require.NoError(t, again.Del(ctx, "key:1").Err())
 		got = run(t, "restore", smaller[0].Addr, "--from", dir, "--yes", "--replace")
 		require.Zero(t, got.status, got)
@@ -194,7 +194,7 @@ func TestRestoreRefuses(t *testing.T) {
 		require.Contains(t, got.err, want)
 		require.Zero(t, client.DBSize(ctx).Val())
 	}
-	refused("has no files *.rdb")
+	refused("contains no *.rdb files")
 	text[len(text)-1]++
 	file := filepath.Join(dir, "a.rdb")
 	require.NoError(t, os.WriteFile(file, text, 0o600))
@@ -205,7 +205,7 @@ func TestRestoreRefuses(t *testing.T) {
 	require.NoError(t, os.WriteFile(index, []byte(`{"files": [{"file": "a.rdb"}, {"file": "b.rdb"}]}`), 0o600))
 	refused("b.rdb is missing")
 	require.NoError(t, os.WriteFile(index, []byte(`{"files": [{"file": "a.rdb", "slots": ""}]}`), 0o600))
-	require.Contains(t, run(t, "restore", addr, "--from", dir, "--yes").out, "stood in files of shards that had not their slots")
+	require.Contains(t, run(t, "restore", addr, "--from", dir, "--yes").out, "found in the file of a shard that did not own the slot")
 	require.Zero(t, client.DBSize(ctx).Val())
 	require.NoError(t, os.Remove(index))
 
@@ -214,6 +214,6 @@ func TestRestoreRefuses(t *testing.T) {
 	require.Equal(t, exitProblems, got.status)
 	require.Contains(t, got.err, `"set-big": `)
 	require.Contains(t, got.err, "BUSYKEY")
-	require.Contains(t, got.err, fmt.Sprintf("%d keys are in the cluster; to go on", client.DBSize(ctx).Val()-1))
+	require.Contains(t, got.err, fmt.Sprintf("Restored %d keys before the error", client.DBSize(ctx).Val()-1))
 	require.Equal(t, "mine", client.Get(ctx, "set-big").Val())
 }

@@ -127,7 +127,7 @@ func (s *session) requestData(addr string, f *backupFile) (payload *replication.
 		payload, err = w.Payload()
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s does not send its data: %w", addr, err)
+		return nil, nil, fmt.Errorf("cannot get a snapshot from %s: %w", addr, err)
 	}
 	f.History, f.Offset = answer.ID, answer.Offset
 	return payload, release, nil

@@ -44,5 +44,5 @@ func TestDumpIsWholeOrAbsent(t *testing.T) {
 	require.Equal(t, strings.Count(string(golden), "\n")-1, f.Keys) // its first line is about all
 	require.Equal(t, f.Keys, counted)
 	require.EqualValues(t, len(text), f.Bytes)
-	require.ErrorContains(t, makeEmptyFolder(d, "/b"), "x.rdb is there already")
+	require.ErrorContains(t, makeEmptyFolder(d, "/b"), "x.rdb already exists")
 }

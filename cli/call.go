@@ -11,10 +11,13 @@ import (
 
 var callVerb = verb{
 	name: "call", args: "HOST:PORT COMMAND [ARGUMENT ...]", least: 2, most: -1,
-	summary: "run a command on every node",
-	story: `Runs a command on every node, or on primaries or replicas only, and prints what each answers.
-Options stand before the command, or are written with --cluster- in front. The exit status is 1
-if a node does not answer or answers with an error.`,
+	summary: "Run a command on every node",
+	story: `Runs a command on every node, or only on primaries or replicas, and prints
+each reply. A command with a key succeeds only on the primary that owns the
+key's slot; the other nodes reply with MOVED.
+
+Put options before the command, or use their --cluster- spelling. The exit
+status is 1 if a node is unreachable or replies with an error.`,
 	example: "clusternode cluster call 127.0.0.1:7000 CONFIG SET maxmemory 1gb",
 	options: []string{"only-primaries", "only-replicas"},
 	run:     runCall,
@@ -28,7 +31,7 @@ type callReply struct {
 
 func runCall(s *session) (any, error) {
 	if s.o.onlyPrimaries && s.o.onlyReplicas {
-		return nil, usagef("--only-primaries and --only-replicas leave no node")
+		return nil, usagef("--only-primaries and --only-replicas are mutually exclusive")
 	}
 	v, err := s.look(s.args[0])
 	if err != nil {
@@ -49,8 +52,10 @@ func runCall(s *session) (any, error) {
 		i, err := at[n], n.err
 		if err == nil {
 			replies[i], err = n.conn.doWithin(noLimit, s.args[1:]...)
-			if err != nil && s.ctx.Err() != nil {
-				err = errors.New(n.addr + " had not answered when this was interrupted")
+			if replies[i].IsError() { // The advice of explain is about our own commands.
+				err = &replyError{n.addr, replies[i].Str}
+			} else if err != nil && s.ctx.Err() != nil {
+				err = errors.New("interrupted while waiting for the reply of " + n.addr)
 			}
 		}
 		results[i] = callReply{Address: n.addr, Reply: plain(replies[i])}
@@ -66,12 +71,26 @@ func runCall(s *session) (any, error) {
 			s.out.problem(r.Error)
 			continue
 		}
-		s.out.sayf("%s: %s", r.Address, readable(replies[i], ""))
+		s.out.verbatim(r.Address + ": " + readable(replies[i], ""))
 	}
 	if failed > 0 {
-		return results, errors.New(count(failed, "node") + " did not do it")
+		return results, fmt.Errorf("the command failed on %s%s", count(failed, "node"), callAdvice(replies))
 	}
 	return results, nil
+}
+
+// callAdvice explains the errors that come from sending a command to nodes that cannot run it.
+func callAdvice(replies []resp.Value) string {
+	for _, v := range replies {
+		switch {
+		case !v.IsError():
+		case strings.HasPrefix(v.Str, "MOVED "):
+			return ". MOVED is expected for a command with a key, because only the primary that owns the key's slot runs it. Use a cluster client such as redis-cli -c for these commands"
+		case strings.HasPrefix(v.Str, "READONLY "):
+			return ". Replicas reject writes: put --only-primaries before the command to skip them"
+		}
+	}
+	return ""
 }
 
 // plain is a reply as JSON has it.

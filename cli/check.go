@@ -10,10 +10,14 @@ import (
 
 var checkVerb = verb{
 	name: "check", args: "HOST:PORT", least: 1, most: 2,
-	summary: "look for problems",
-	story: `Asks every node of a cluster what it knows, prints the nodes and what is wrong: nodes that
-do not answer or do not agree, slots without owner, with several or on the move, and function
-libraries that differ between primaries. The exit status is 0 if nothing is wrong and 1 otherwise.`,
+	summary: "Check a cluster for problems",
+	story: `Queries every node, lists the nodes, and reports problems with advice on how
+to resolve them: unreachable nodes, configuration disagreements, uncovered or
+open slots, slots with multiple owners, and function libraries that differ
+between primaries.
+
+The table abbreviates node IDs; --json prints them in full. The exit status is
+0 if there are no problems, and 1 otherwise.`,
 	example: "clusternode cluster check 127.0.0.1:7000",
 	options: []string{"search-multiple-owners"},
 	run:     runCheck,
@@ -86,23 +90,23 @@ func (s *session) printProblems(found []problem) error {
 	if len(found) > 0 {
 		return fmt.Errorf("%s found", count(len(found), "problem"))
 	}
-	s.out.okf("All nodes agree, all %d slots are covered.", slots.Count)
+	s.out.okf("All nodes agree on the configuration. All %d slots are covered.", slots.Count)
 	return nil
 }
 
 func (s *session) printNodes(v *view) {
 	var rows [][]string
 	for _, r := range v.report() {
-		role, keys := r.Role, strconv.Itoa(r.Keys)
+		served, keys := abridged(r.Slots), strconv.Itoa(r.Keys)
 		if r.Primary != "" {
-			role = "replica of " + v.nameOf(r.Primary)
+			served = v.nameOf(r.Primary)
 		}
 		if !r.Answers {
 			keys = "?"
 		}
-		rows = append(rows, []string{r.Address, r.ID, role, strconv.Itoa(r.SlotCount), keys, abridged(r.Slots)})
+		rows = append(rows, []string{r.Address, shortID(r.ID), r.Role, strconv.Itoa(r.SlotCount), keys, served})
 	}
-	s.out.table("ADDRESS ID ROLE SLOTS KEYS RANGES", rows)
+	s.out.table("ADDRESS ID ROLE SLOTS KEYS RANGES/PRIMARY", rows)
 }
 
 // abridged keeps a list of ranges on its line.

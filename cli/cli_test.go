@@ -28,7 +28,7 @@ func runWith(t *testing.T, input string, env []string, args ...string) ran {
 		return ""
 	}
 	status := Run(context.Background(), args, Streams{In: strings.NewReader(input), Out: &out, Err: &err, Getenv: getenv})
-	return ran{status, out.String(), err.String()}
+	return ran{status, unwrapped(t, out.String()), unwrapped(t, err.String())}
 }
 
 func run(t *testing.T, args ...string) ran {
@@ -50,7 +50,7 @@ func TestWrongUsage(t *testing.T) {
 		"create --yes=1 a:1":               "--yes=1 takes no value",
 		"check nowhere":                    `"nowhere" is not HOST:PORT`,
 		"check host:0":                     `"host:0" is not HOST:PORT`,
-		"call --only-masters --only-replicas 7000 PING": "leave no node",
+		"call --only-masters --only-replicas 7000 PING": "are mutually exclusive",
 	} {
 		got := run(t, strings.Fields(line)...)
 		require.Equal(t, exitUsage, got.status, line)

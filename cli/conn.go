@@ -72,17 +72,22 @@ func unreachable(addr string, err error) error {
 	var errno syscall.Errno
 	var dns *net.DNSError
 	var op *net.OpError
+	var timeout net.Error
 	switch {
+	case errors.Is(err, context.Canceled):
+		return fmt.Errorf("interrupted while connecting to %s", addr)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
-		return fmt.Errorf("%s has closed the connection: did the node end, or does this port want TLS (--tls) or a certificate (--cert, --key)?", addr)
+		return fmt.Errorf("%s closed the connection: the node may have stopped, or this port may not be its client port, or may require TLS (--tls) or a client certificate (--cert, --key)", addr)
 	case errors.As(err, &op) && op.Op == "remote error": // of TLS; that a certificate is missing comes in place of the first reply
 		return fmt.Errorf("%s: %w", addr, op)
 	case errors.As(err, &dns):
-		return fmt.Errorf("%s: the name is not known: check it for a typing error (%w)", addr, dns)
+		return fmt.Errorf("cannot resolve %s (%w): check the hostname and the DNS configuration", addr, dns)
+	case errors.As(err, &timeout) && timeout.Timeout():
+		return fmt.Errorf("%s is unreachable (timeout): check that the node is running and not blocked, and that no firewall drops the connection", addr)
 	case errors.As(err, &errno):
 		err = errno
 	}
-	return fmt.Errorf("%s does not answer (%w): is the node running, and is this its client port?", addr, err)
+	return fmt.Errorf("%s is unreachable (%w): check that the node is running and that this is its client port", addr, err)
 }
 
 // do sends one command; an error reply is an error.
@@ -172,20 +177,38 @@ func explain(addr, text string) error {
 	case strings.Contains(text, "cluster support disabled"):
 		advice = "the node is not in cluster mode: start it with --cluster-enabled yes"
 	case strings.HasPrefix(text, "NOAUTH"):
-		advice = "the node wants a password: give it with -a or in REDISCLI_AUTH"
-	case strings.HasPrefix(text, "WRONGPASS"), strings.Contains(text, "without any password configured"):
-		advice = "check --user and -a (or REDISCLI_AUTH); all nodes get the same"
+		advice = "specify the password with -a, --askpass or REDISCLI_AUTH"
+	case strings.HasPrefix(text, "WRONGPASS"):
+		advice = "check --user and the password (-a, --askpass or REDISCLI_AUTH), which must be valid on every node"
+	case strings.Contains(text, "without any password configured"):
+		advice = "the node has no password: omit -a and --askpass, and unset REDISCLI_AUTH"
 	case strings.HasPrefix(text, "DENIED"):
-		return &replyError{addr, "the node is in protected mode: give it a password (requirepass), or run this on its own machine"}
+		return &replyError{addr, "the node is in protected mode: set requirepass on it, or run this command on its host with a loopback address"}
 	case strings.HasPrefix(text, "MOVED"):
-		advice = "the slot has moved meanwhile"
+		advice = "the node does not serve this slot"
 	case strings.HasPrefix(text, "LOADING"):
-		advice = "wait until the node has read its data"
+		advice = "try again when the node has loaded its dataset"
 	}
 	if advice != "" {
 		text += "; " + advice
 	}
 	return &replyError{addr, text}
+}
+
+// explainSource replaces the advice on an authentication error of import's source, which has its own options.
+func explainSource(err error) error {
+	var reply *replyError
+	if !errors.As(err, &reply) {
+		return err
+	}
+	text, _, _ := strings.Cut(reply.text, "; ")
+	switch {
+	case strings.HasPrefix(text, "NOAUTH"), strings.HasPrefix(text, "WRONGPASS"):
+		return &replyError{reply.addr, text + "; specify the source's credentials with --from-pass or --from-askpass, and --from-user"}
+	case strings.Contains(text, "without any password configured"):
+		return &replyError{reply.addr, text + "; the source has no password: omit --from-pass and --from-askpass"}
+	}
+	return err
 }
 
 // shortened is a command as errors show it: without the thousand slots that it may name.

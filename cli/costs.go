@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"clusternode/migration"
 	"clusternode/slots"
@@ -13,7 +14,7 @@ var measures = map[string]string{"slots": "", "keys": "key-count", "memory": "me
 
 func setMeasure(o *options, v string) error {
 	if _, ok := measures[v]; !ok {
-		return fmt.Errorf("%q is none of slots, keys, memory, load", v)
+		return fmt.Errorf("%q must be slots, keys, memory or load", v)
 	}
 	o.by = v
 	return nil
@@ -24,7 +25,7 @@ func setMeasure(o *options, v string) error {
 const perUnit = slots.Count
 
 // costs asks primaries what each slot counts.
-func (s *session) costs(nodes []*node) (migration.Costs, error) {
+func (s *session) costs(v *view, nodes []*node) (migration.Costs, error) {
 	costs := migration.EvenCosts()
 	for _, n := range nodes {
 		var err error
@@ -37,7 +38,7 @@ func (s *session) costs(nodes []*node) (migration.Costs, error) {
 				costs[slot] += keys * perUnit
 			}
 		default:
-			err = n.slotStats(s.o.by, costs)
+			err = n.slotStats(v, s.o.by, costs)
 		}
 		if err != nil {
 			return nil, err
@@ -47,11 +48,14 @@ func (s *session) costs(nodes []*node) (migration.Costs, error) {
 }
 
 // slotStats adds a measure that CLUSTER SLOT-STATS knows to the costs of a node's slots.
-func (n *node) slotStats(what string, costs migration.Costs) error {
+func (n *node) slotStats(v *view, what string, costs migration.Costs) error {
 	metric := measures[what]
 	replies, err := n.conn.all([]string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)})
+	if strings.HasPrefix(strings.ToLower(errorReply(err)), "err unknown") {
+		return fmt.Errorf("%w\nThis server version supports only --by slots and --by keys", err)
+	}
 	if err != nil {
-		return fmt.Errorf("%w\nOnly --by slots and --by keys work with its version", err)
+		return err
 	}
 	for _, entry := range replies[0].Elems { // slot, then names and values
 		if len(entry.Elems) < 2 {
@@ -59,7 +63,7 @@ func (n *node) slotStats(what string, costs migration.Costs) error {
 		}
 		slot, err := strconv.Atoi(entry.Elems[0].Str)
 		if err != nil || slot < 0 || slot >= slots.Count {
-			return fmt.Errorf("%s: CLUSTER SLOT-STATS names slot %q", n.addr, entry.Elems[0].Str)
+			return fmt.Errorf("%s: CLUSTER SLOT-STATS returned the invalid slot %q", n.addr, entry.Elems[0].Str)
 		}
 		found := false
 		for i, stats := 0, entry.Elems[1].Elems; i+1 < len(stats); i += 2 {
@@ -72,9 +76,10 @@ func (n *node) slotStats(what string, costs migration.Costs) error {
 		switch {
 		case found:
 		case len(entry.Elems[1].Elems) > 2:
-			return fmt.Errorf("%s does not know %s of slots: its version has no metric %s", n.addr, what, metric)
+			return fmt.Errorf("%s does not report %s per slot, because its version has no metric %s: use --by slots or --by keys", n.addr, what, metric)
 		default:
-			return fmt.Errorf("%s does not count the %s of slots: `CONFIG SET cluster-slot-stats-enabled yes` on every node, let clients work for a while, and ask again", n.addr, what)
+			return fmt.Errorf("%s does not track %s per slot. Enable slot statistics, let clients run for a while, and try again:%s",
+				n.addr, what, v.command("call", "CONFIG", "SET", "cluster-slot-stats-enabled", "yes"))
 		}
 	}
 	return nil

@@ -14,12 +14,16 @@ import (
 
 var createVerb = verb{
 	name: "create", args: "HOST:PORT HOST:PORT HOST:PORT ...", least: 1, most: -1,
-	summary: "make a cluster of empty nodes",
-	story: `Makes a cluster of nodes that were started with --cluster-enabled yes and are empty. Slots are
-spread evenly over the primaries, replicas go to other hosts than their primary where possible.
-Before, it looks whether all nodes reach each other, on client and cluster bus ports, and names
-those that do not. It returns when every node says that the cluster is ok.`,
-	example: "clusternode cluster create --replicas 1 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000 \\\n    10.0.0.4:7000 10.0.0.5:7000 10.0.0.6:7000",
+	summary: "Create a cluster from empty nodes",
+	story: `Creates a cluster from empty nodes that were started with --cluster-enabled
+yes. Slots are distributed evenly among the primaries. Where possible,
+replicas are placed on other hosts than their primaries.
+
+It verifies that the nodes can reach each other's client and cluster bus
+ports, and waits until every node reports cluster_state:ok.`,
+	example: "clusternode cluster create --replicas 1 \\\n" +
+		"    10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000 \\\n" +
+		"    10.0.0.4:7000 10.0.0.5:7000 10.0.0.6:7000",
 	options: []string{"replicas", "yes", "if-needed"},
 	run:     runCreate,
 }
@@ -37,6 +41,9 @@ func runCreate(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.close()
+	if err := sameBus(v.nodes); err != nil {
+		return nil, err
+	}
 	hosts := make([]string, len(v.nodes))
 	for i, n := range v.nodes {
 		hosts[i], _, _ = net.SplitHostPort(n.addr)
@@ -46,7 +53,7 @@ func runCreate(s *session) (any, error) {
 		return nil, err
 	}
 	s.printPlacement(v, plan, hosts)
-	if err := s.confirm("Make this cluster?"); err != nil {
+	if err := s.confirm("Create this cluster?"); err != nil {
 		return nil, err
 	}
 	// Somebody else may have made a cluster of them while the question stood there.
@@ -68,7 +75,7 @@ func runCreate(s *session) (any, error) {
 	if err := v.settle(s); err != nil {
 		return nil, err
 	}
-	s.out.okf("The cluster of %d nodes is ready, all %d slots are covered.", len(v.nodes), slots.Count)
+	s.out.okf("The cluster of %d nodes is ready. All %d slots are covered.", len(v.nodes), slots.Count)
 	return checkResult{v.report(), []problem{}}, nil
 }
 
@@ -101,7 +108,7 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 	if err != nil {
 		return true, nil, err
 	}
-	s.out.okf("The cluster of %d nodes is there already.", len(v.nodes))
+	s.out.okf("The cluster of %d nodes already exists.", len(v.nodes))
 	return true, checkResult{v.report(), []problem{}}, nil
 }
 
@@ -126,7 +133,7 @@ func (s *session) emptyNodes(addrs []string) (*view, error) {
 
 // namedNodes connects to nodes. If some do not answer or are there twice, the error says which, and the others are in the view.
 func (s *session) namedNodes(addrs []string) (*view, error) {
-	v := &view{}
+	v := &view{flags: s.out.flags}
 	for _, a := range addrs {
 		addr, err := parseTarget(a)
 		if err != nil {
@@ -147,7 +154,7 @@ func (s *session) namedNodes(addrs []string) (*view, error) {
 	seen := map[string]string{}
 	for _, n := range v.nodes {
 		if other, ok := seen[n.ID]; ok && n.conn != nil {
-			n.err = fmt.Errorf("%s and %s are the same node, %s: name it once; if they are two processes, they were started with copies of one nodes.conf, which one of them has to lose", other, n.addr, n.ID)
+			n.err = fmt.Errorf("%s and %s are the same node, %s: list it only once. If they are separate processes with copies of one nodes.conf, stop one, delete its copy and restart it", other, n.addr, n.ID)
 		}
 		seen[n.ID] = n.addr
 		errs = append(errs, n.err)
@@ -155,16 +162,18 @@ func (s *session) namedNodes(addrs []string) (*view, error) {
 	return v, errors.Join(errs...)
 }
 
+var errMember = errors.New("use an empty node, or first remove this one from its cluster with del-node")
+
 // empty says why a node cannot join a cluster.
 func (n *node) empty() error {
-	const advice = "if it can go, empty the node with FLUSHALL and CLUSTER RESET"
+	const advice = "use an empty node, or erase this one with FLUSHALL and CLUSTER RESET"
 	switch {
 	case len(n.peers) > 1:
-		return fmt.Errorf("%s belongs to a cluster of %d nodes already; %s", n.addr, len(n.peers), advice)
+		return fmt.Errorf("%s already belongs to a cluster of %d nodes; %w", n.addr, len(n.peers), errMember)
 	case n.keys > 0:
 		return fmt.Errorf("%s has %s; %s", n.addr, count(n.keys, "key"), advice)
 	case !n.Slots.Empty():
-		return fmt.Errorf("%s has slots already: %s; %s", n.addr, &n.Slots, advice)
+		return fmt.Errorf("%s already owns slots: %s; %s", n.addr, &n.Slots, advice)
 	}
 	return nil
 }
@@ -180,7 +189,7 @@ func (s *session) printPlacement(v *view, plan migration.Placement, hosts []stri
 	}
 	s.out.table("PRIMARY SLOTS REPLICAS", rows)
 	if together := plan.Together(hosts); len(together) > 0 {
-		s.out.sayf("%s on the host of its primary or of another replica: if that host fails, both are gone.", count(len(together), "replica"))
+		s.out.sayf("Warning: %s will share a host with another node of the same shard. A failure of that host takes down both.", count(len(together), "replica"))
 	}
 }
 

@@ -11,10 +11,13 @@ import (
 
 var delNodeVerb = verb{
 	name: "del-node", args: "HOST:PORT NODE", least: 2, most: 2,
-	summary: "remove a node",
-	story: `Removes a node, named by its id, the beginning of it, or HOST:PORT, from the cluster: the others forget
-it, its replicas get another primary, and it is empty afterwards. One that is down can be removed, too.
-A primary with slots is refused, unless --drain moves them to the other primaries first.`,
+	summary: "Remove a node from a cluster",
+	story: `Removes NODE, which is a node ID, an ID prefix or HOST:PORT. The other nodes
+forget it, its replicas are assigned to other primaries, and it is reset. An
+unreachable node can be removed if it owns no slots.
+
+A primary that owns slots is removed only with --drain, which first migrates
+them to the other primaries.`,
 	example: "clusternode cluster del-node 10.0.0.1:7000 10.0.0.4:7000 --drain",
 	options: []string{"drain", "yes", "timeout", "key-by-key", "pipeline", "replace"},
 	run:     runDelNode,
@@ -31,7 +34,7 @@ func runDelNode(s *session) (any, error) {
 		return nil, err
 	}
 	if !n.Slots.Empty() && (!s.o.drain || n.conn == nil) {
-		return nil, hasSlots(n)
+		return nil, v.hasSlots(n)
 	}
 	if err := s.confirm(fmt.Sprintf("Remove %s (%s), which has %s?", n.addr, n.ID, count(n.Slots.Len(), "slot"))); err != nil {
 		return nil, err
@@ -43,7 +46,7 @@ func runDelNode(s *session) (any, error) {
 		// Clients that do not know yet who has the slots now are told so only while the node is in the cluster.
 		select {
 		case <-s.ctx.Done():
-			return nil, errors.New("interrupted: the node has no slots any more, and is still in the cluster")
+			return nil, errors.New("interrupted: the node was drained but is still in the cluster; run del-node again to remove it")
 		case <-time.After(clientsLearn):
 		}
 		v.close() // roles have changed: who has lost all slots may follow who has them now
@@ -69,19 +72,19 @@ func runDelNode(s *session) (any, error) {
 	if err := v.settle(s); err != nil {
 		return nil, err
 	}
-	s.out.okf("%s (%s) is no longer in the cluster.", n.addr, n.ID)
+	s.out.okf("%s (%s) was removed from the cluster.", n.addr, n.ID)
 	return nil, nil
 }
 
 // clientsLearn is how long a drained node goes on to redirect clients.
 const clientsLearn = 2 * time.Second
 
-func hasSlots(n *node) error {
+func (v *view) hasSlots(n *node) error {
 	if n.conn == nil {
-		return fmt.Errorf("%s has %s and does not answer: let a replica take over (`clusternode cluster failover REPLICA --takeover`) or, if it is gone for good, give its slots to others (`clusternode cluster fix --fix-with-unreachable-primaries`) first",
-			n.addr, count(n.Slots.Len(), "slot"))
+		return fmt.Errorf("cannot remove %s while it owns slots: %w\n%s", n.addr, n.err, v.recoveryAdvice(n))
 	}
-	return fmt.Errorf("%s has %s with %s: --drain moves them to the other primaries first", n.addr, count(n.Slots.Len(), "slot"), count(n.keys, "key"))
+	return fmt.Errorf("cannot remove %s, because it has %s with %s. To migrate them to the other primaries and remove it, run:%s",
+		n.addr, count(n.Slots.Len(), "slot"), count(n.keys, "key"), v.command("del-node", shortID(n.ID), "--drain"))
 }
 
 // drain moves all slots of a node to the primaries that have some.
@@ -99,7 +102,7 @@ func (s *session) drain(v *view, n *node) error {
 		}
 	}
 	if len(to) == 0 {
-		return errors.New("there is no other primary that could take its slots")
+		return errors.New("cannot drain the only primary that owns slots: first migrate some to another primary with reshard")
 	}
 	moves := migration.Drain(slotsOf(nodes), from, to)
 	result, keys, err := s.announce(nodes, moves)
@@ -119,7 +122,7 @@ func (v *view) adopt(orphans []*node) error {
 		r.Primary = ""
 		next := v.needsReplica(&node{line: line{ID: gone}, addr: r.addr})
 		if next == nil {
-			return errors.New("there is no other primary with slots that its replicas could follow")
+			return errors.New("cannot reassign the replicas, because no other primary with slots is reachable: remove the replicas first")
 		}
 		if err := r.replicate(next.ID); err != nil {
 			return err

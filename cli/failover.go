@@ -12,9 +12,13 @@ const attemptLasts = 6 * time.Second
 
 var failoverVerb = verb{
 	name: "failover", args: "HOST:PORT", least: 1, most: 2,
-	summary: "let a replica take its primary's place",
-	story: `Makes a replica the primary of its shard, without loss of writes: its primary stops them until the
-replica has everything. For a primary, one of its replicas is taken. It returns when all nodes agree.`,
+	summary: "Promote a replica to primary",
+	story: `Promotes a replica with a manual failover, and waits until all nodes agree. No
+writes are lost, because the primary pauses them until the replica has caught
+up. If HOST:PORT is a primary, one of its replicas is promoted.
+
+If the primary is down, specify the replica and --force, or --takeover if no
+majority of primaries is reachable. Both can lose writes.`,
 	example: "clusternode cluster failover 10.0.0.4:7000",
 	options: []string{"force", "takeover"},
 	run:     runFailover,
@@ -22,7 +26,7 @@ replica has everything. For a primary, one of its replicas is taken. It returns 
 
 func runFailover(s *session) (any, error) {
 	if s.o.force && s.o.takeover {
-		return nil, usagef("--force and --takeover exclude each other")
+		return nil, usagef("--force and --takeover are mutually exclusive")
 	}
 	v, n, err := s.nextPrimary(s.target())
 	if err != nil {
@@ -30,7 +34,7 @@ func runFailover(s *session) (any, error) {
 	}
 	defer v.close()
 	if !n.replica() { // it has taken over by itself, or an attempt before has worked
-		s.out.okf("%s is the primary of %s already.", n.addr, count(n.Slots.Len(), "slot"))
+		s.out.okf("%s is already the primary of %s.", n.addr, count(n.Slots.Len(), "slot"))
 		return nil, nil
 	}
 	command := []string{"CLUSTER", "FAILOVER"}
@@ -40,6 +44,9 @@ func runFailover(s *session) (any, error) {
 	case s.o.takeover:
 		command = append(command, "TAKEOVER")
 	default:
+		if p, err := v.find(n.Primary); err == nil && p.conn == nil && !v.seenAlive(p) && errorReply(p.err) == "" {
+			return nil, fmt.Errorf("a manual failover needs the primary: %w\n%s", p.err, v.failoverAdvice(n))
+		}
 		// A replica that is still being filled would give up after some seconds, and say so in its log only.
 		if err := s.await(joinLimit, n.follows); err != nil {
 			return nil, err
@@ -58,15 +65,23 @@ func runFailover(s *session) (any, error) {
 			}
 			begun = time.Now()
 		}
-		return fmt.Errorf("%s is still a replica: its log says why; if its primary is down use --force, if most primaries are, --takeover", n.addr)
+		return fmt.Errorf("%s is still a replica: see its log for the reason. Use --force if its primary is down, or --takeover if no majority of primaries is reachable", n.addr)
 	})
-	if err == nil {
+	lost := len(v.lostPrimaries())
+	switch {
+	case err != nil:
+	case lost > 0: // The cluster cannot become ok before the other shards are recovered.
+		err = s.await(settleLimit, func() error { return errors.Join(v.each(v.alive(), (*node).refresh), v.disagreement()) })
+	default:
 		err = v.settle(s)
 	}
 	if err != nil {
 		return nil, err
 	}
 	s.out.okf("%s is now the primary of %s.", n.addr, count(n.Slots.Len(), "slot"))
+	if lost > 0 {
+		s.out.sayf("Other shards still have no reachable primary. For details, run:%s", v.command("check"))
+	}
 	return nil, nil
 }
 
@@ -74,7 +89,7 @@ func runFailover(s *session) (any, error) {
 func (n *node) follows() error {
 	info, err := n.conn.text("INFO", "replication")
 	if err == nil && !strings.Contains(info, "master_link_status:up") {
-		err = fmt.Errorf("%s has no connection to its primary, or not all of its data yet: if the primary is down, use --force", n.addr)
+		err = fmt.Errorf("%s is not in sync with its primary: wait until INFO replication shows master_link_status:up, or use --force if the primary is down", n.addr)
 	}
 	return err
 }
@@ -83,8 +98,11 @@ func (n *node) follows() error {
 // named and no other.
 func (s *session) nextPrimary(addr string) (*view, *node, error) {
 	v, err := s.look(addr)
+	if errors.As(err, new(*usageError)) || errorReply(err) != "" {
+		return nil, nil, err
+	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w\nIf this is a primary that has failed, name its replica", err)
+		return nil, nil, fmt.Errorf("%w\nIf this is a failed primary, specify the address of its replica and --force", err)
 	}
 	n, err := v.find(addr)
 	if err != nil {
@@ -100,5 +118,5 @@ func (s *session) nextPrimary(addr string) (*view, *node, error) {
 		}
 	}
 	v.close()
-	return nil, nil, errors.New(n.addr + " is a primary, and has no replica that answers")
+	return nil, nil, errors.New(n.addr + " is a primary without a reachable replica: start one, or add one with add-node --replica")
 }

@@ -11,11 +11,14 @@ import (
 
 var fixVerb = verb{
 	name: "fix", args: "HOST:PORT", least: 1, most: 2,
-	summary: "repair slots without owner, with several, or half moved",
-	story: `Finishes moves of slots that were broken off, gives an owner to slots that have none, leaves one owner where
-there are several, and brings keys to the owner of their slot. No key goes without a copy: if two nodes
-have different values for a key, both stay and it is named. --dry-run says what is wrong and what would
-be done. Do not run it while somebody else moves slots.`,
+	summary: "Repair uncovered, open and multiply owned slots",
+	story: `Completes interrupted slot migrations, assigns uncovered slots, picks one
+owner for slots that have several, and moves keys to the owner of their slot.
+If two nodes have different values for a key, both are kept and the key is
+reported.
+
+--dry-run prints the repairs without applying them. Do not run fix during a
+slot migration.`,
 	example: "clusternode cluster fix 127.0.0.1:7000 --dry-run",
 	options: []string{"dry-run", "fix-with-unreachable-primaries", "replace", "yes", "timeout", "pipeline"},
 	run:     runFix,
@@ -56,12 +59,12 @@ func runFix(s *session) (any, error) {
 	}
 	if s.o.dryRun {
 		if len(repairs) > 0 {
-			return result, fmt.Errorf("%s to do; without --dry-run it is done", count(len(repairs), "repair"))
+			return result, fmt.Errorf("%s needed: run fix without --dry-run to apply the changes", count(len(repairs), "repair"))
 		}
 		return result, s.printProblems(result.Problems)
 	}
 	if len(repairs) > 0 {
-		if err := s.confirm("Do this?"); err != nil {
+		if err := s.confirm("Apply these repairs?"); err != nil {
 			return result, err
 		}
 	}
@@ -81,21 +84,14 @@ func runFix(s *session) (any, error) {
 // mayFix refuses to give away slots of a primary that may come back.
 func (s *session) mayFix(v *view) error {
 	if len(v.primaries()) == 0 {
-		return errors.New("no primary answers")
+		return errors.New("cannot repair slots, because no primary is reachable. For details, run:" + v.command("check"))
 	}
 	for _, n := range v.nodes {
 		if n.conn != nil || n.replica() || n.Slots.Empty() {
 			continue
 		}
-		for _, r := range v.replicasOf(n.ID) {
-			if r.conn != nil {
-				return fmt.Errorf("%w\nIt has %s, and %s has its data. Let that take over first: `clusternode cluster failover %s --force`, or `--takeover` if most primaries are down",
-					n.err, count(n.Slots.Len(), "slot"), r.addr, r.addr)
-			}
-		}
-		if !s.o.unreachableToo {
-			return fmt.Errorf("%w\nIt has %s. Start it again. If it is gone for good, --fix-with-unreachable-primaries gives its slots to others, without its keys",
-				n.err, count(n.Slots.Len(), "slot"))
+		if v.successor(n) != nil || !s.o.unreachableToo {
+			return fmt.Errorf("%w\n%s", n.err, v.recoveryAdvice(n))
 		}
 	}
 	return nil
@@ -121,7 +117,7 @@ func (m *mover) repair(repairs []*repair) error {
 	for _, r := range repairs {
 		for slot := range r.slots.All() {
 			if err := m.s.ctx.Err(); err != nil {
-				return errors.Join(append(errs, errors.New("interrupted; run fix again for the rest"))...)
+				return errors.Join(append(errs, errors.New("interrupted; run fix again to complete the repair"))...)
 			}
 			errs = append(errs, m.unite(r, slot))
 		}

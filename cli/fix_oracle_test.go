@@ -80,7 +80,7 @@ func TestFix(t *testing.T) {
 		b.asking(other, "SET", tagged+"twin", "2", "EX", "1000")
 		got := b.fix("--dry-run")
 		require.Equal(t, exitProblems, got.status, got)
-		require.Contains(t, got.out, "on their way from "+b.servers[owner].Addr+" to "+b.servers[other].Addr)
+		require.Contains(t, got.out, "migrating from "+b.servers[owner].Addr+" to "+b.servers[other].Addr)
 		require.Equal(t, "1", b.do(owner, "GET", tagged+"old")) // nothing has changed
 		got = run(t, "fix", b.servers[0].Addr)
 		require.Contains(t, got.err, "the answer was not yes")
@@ -99,7 +99,7 @@ func TestFix(t *testing.T) {
 		b.asking(third, "SET", tagged+"twin", "5")
 		got = b.fix()
 		require.Equal(t, exitProblems, got.status, got)
-		require.Contains(t, got.err, `1 key with other values on both sides: "`+tagged+`twin"`)
+		require.Contains(t, got.err, `1 key with different values on the two nodes: "`+tagged+`twin"`)
 		require.Equal(t, "2", b.do(other, "GET", tagged+"twin"))
 		require.Equal(t, "5", b.asking(third, "GET", tagged+"twin"))
 		got = b.fix("--replace")
@@ -114,7 +114,7 @@ func TestFix(t *testing.T) {
 		}
 		got = run(t, "check", b.servers[0].Addr)
 		require.Equal(t, exitProblems, got.status, got)
-		require.Contains(t, got.out, "2 slots have no owner")
+		require.Contains(t, got.out, "2 slots not covered")
 		got = b.fix()
 		require.Zero(t, got.status, got)
 		require.Equal(t, "1", b.do(other, "GET", tagged+"old"))
@@ -132,11 +132,14 @@ func TestFixTwoOwners(t *testing.T) {
 		c, err := testserver.Dial(b.servers[0].Addr)
 		require.NoError(t, err)
 		defer c.Close()
-		for _, word := range []string{"DELSLOTS", "ADDSLOTS"} {
-			v, err := c.Do("CLUSTER", word, slot)
+		// Without the transaction, gossip could give the slot back to its owner between the two commands.
+		var reply testserver.Value
+		for _, command := range [][]string{{"MULTI"}, {"CLUSTER", "DELSLOTS", slot}, {"CLUSTER", "ADDSLOTS", slot}, {"EXEC"}} {
+			reply, err = c.Do(command...)
 			require.NoError(t, err)
-			require.Equal(t, "OK", v.Str)
 		}
+		require.Len(t, reply.Elems, 2)
+		require.Equal(t, "OK", reply.Elems[1].Str)
 		got := b.fix()
 		require.Zero(t, got.status, got)
 		require.Equal(t, "value", b.do(2, "GET", key))
@@ -151,7 +154,7 @@ func TestFixWithoutAPrimary(t *testing.T) {
 		b.servers[2].Crash()
 		got := b.fix()
 		require.Equal(t, exitProblems, got.status)
-		require.Contains(t, got.err, "It has 5462 slots. Start it again")
+		require.Contains(t, got.err, "It is the primary of 5462 slots and has no reachable replica. Restart it")
 		got = run(t, "del-node", b.servers[0].Addr, b.ids[2], "--yes")
 		require.Contains(t, got.err, "--fix-with-unreachable-primaries")
 		got = b.fix("--cluster-fix-with-unreachable-masters")

@@ -14,16 +14,16 @@ import (
 
 var importVerb = verb{
 	name: "import", args: "HOST:PORT", least: 1, most: 1,
-	summary: "take the keys of a standalone server in",
-	story: `Moves all keys of a server that is in no cluster to the primaries that own their slots, with the time
-that they have left. The server sends them itself, by MIGRATE, so it must reach the nodes. An import
-that was broken off goes on when it is started again.
+	summary: "Import the keys of a standalone server",
+	story: `Moves the keys of a standalone server, with their TTLs, to the primaries that
+own their slots. The source sends them with MIGRATE, so it must be able to
+reach the nodes. To resume an interrupted import, run it again.
 
-With --copy the server keeps its keys. What is written there meanwhile is not followed: let its clients
-go first, or move without --copy. A copy that was broken off is started again with --replace.`,
-	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --from-pass secret --yes",
+With --copy the source keeps its keys. Later writes are not copied, so stop
+its clients first. To resume an interrupted copy, add --replace.`,
+	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
 	options: []string{"from", "from-user", "from-pass", "from-askpass", "copy", "replace", "yes", "timeout", "pipeline"},
-	means:   map[string][2]string{"from": {"HOST:PORT", "server that has the keys"}},
+	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
 	run:     runImport,
 }
 
@@ -48,11 +48,11 @@ const scanCount = 1000
 
 func runImport(s *session) (any, error) {
 	if s.o.from == "" {
-		return nil, usagef("--from HOST:PORT says where the keys come from")
+		return nil, usagef("--from HOST:PORT is required: specify the server to import from")
 	}
 	source, left, err := s.importSource()
 	if err != nil {
-		return nil, err
+		return nil, explainSource(err)
 	}
 	defer source.conn.close()
 	v, err := s.lookServed()
@@ -61,9 +61,9 @@ func runImport(s *session) (any, error) {
 	}
 	defer v.close()
 	if left > 0 {
-		s.out.problem(fmt.Sprintf("%s will stay in other databases of %s: a cluster has only database 0", count(left, "key"), source.addr))
+		s.out.problem(fmt.Sprintf("%s will remain in other databases of %s: a cluster has only database 0", count(left, "key"), source.addr))
 	}
-	if err := s.confirm(fmt.Sprintf("Import %s of %s?", count(source.keys, "key"), source.addr)); err != nil {
+	if err := s.confirm(fmt.Sprintf("Import %s from %s?", count(source.keys, "key"), source.addr)); err != nil {
 		return nil, err
 	}
 	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.keys)}, source: source, keys: map[*node][]resp.Value{}}
@@ -79,11 +79,11 @@ func runImport(s *session) (any, error) {
 	im.progress.end()
 	result := &importResult{Keys: im.progress.done, Left: left}
 	if err != nil {
-		return result, fmt.Errorf("%w\n%s are in the cluster; the others are still with %s", err, count(result.Keys, "key"), source.addr)
+		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, count(result.Keys, "key"), source.addr)
 	}
 	s.out.okf("%s imported.", count(result.Keys, "key"))
 	if left > 0 {
-		err = fmt.Errorf("%s in other databases than 0 were left", count(left, "key"))
+		err = fmt.Errorf("skipped %s outside database 0", count(left, "key"))
 	}
 	return result, err
 }
@@ -103,9 +103,9 @@ func (s *session) importSource() (n *node, left int, err error) {
 	switch {
 	case err != nil:
 	case strings.Contains(info, "cluster_enabled:1"):
-		err = fmt.Errorf("%s is a node of a cluster; import is for servers that are in none", addr)
+		err = fmt.Errorf("%s is a cluster node, and import needs a standalone server: use backup and restore to copy a cluster", addr)
 	case strings.Contains(info, "role:slave"):
-		err = fmt.Errorf("%s is a replica, which sends no keys: name its primary", addr)
+		err = fmt.Errorf("%s is a replica: specify its primary with --from", addr)
 	}
 	if err != nil {
 		c.close()
@@ -138,7 +138,7 @@ func (im *importer) all() error {
 			return err
 		}
 		if len(v.Elems) != 2 {
-			return fmt.Errorf("%s: no reply to SCAN: %s", im.source.addr, v)
+			return fmt.Errorf("%s: unexpected reply to SCAN: %s", im.source.addr, v)
 		}
 		cursor = v.Elems[0].Str
 		if err := im.found(v.Elems[1].Elems); err != nil {

@@ -40,10 +40,10 @@ func TestImport(t *testing.T) {
 		imports := func(more ...string) ran {
 			return run(t, append([]string{"import", addr, "--from", source.Addr, "--yes"}, more...)...)
 		}
-		require.Contains(t, imports().err, "the node wants a password")
+		require.Contains(t, imports().err, "--from-pass")
 		got := imports("--from-pass", "old", "--copy")
 		require.Equal(t, exitProblems, got.status, got)
-		require.Contains(t, got.err, "1 key in other databases than 0 were left")
+		require.Contains(t, got.err, "skipped 1 key outside database 0")
 		require.Contains(t, got.out, "2501 keys imported")
 		require.EqualValues(t, keys+1, old.DBSize(ctx).Val())
 		require.Equal(t, []string{"a", "b"}, cluster.LRange(ctx, "list", 0, -1).Val())
@@ -53,7 +53,7 @@ func TestImport(t *testing.T) {
 		got = imports("--from-pass", "old")
 		require.Contains(t, got.err, "BUSYKEY")
 		got = imports("--from-pass", "old", "--cluster-replace")
-		require.Contains(t, got.err, "other databases", got)
+		require.Contains(t, got.err, "outside database 0", got)
 		require.Zero(t, old.DBSize(ctx).Val(), "they have moved")
 		require.Equal(t, "newer", cluster.Get(ctx, "key:7").Val())
 		times := make([]*redis.DurationCmd, keys)
@@ -70,7 +70,7 @@ func TestImport(t *testing.T) {
 		}
 
 		refused := run(t, "import", addr, "--from", addr, "--yes")
-		require.Contains(t, refused.err, "is a node of a cluster")
+		require.Contains(t, refused.err, "is a cluster node")
 		require.Equal(t, exitUsage, run(t, "import", addr).status)
 	})
 }

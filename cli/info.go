@@ -8,10 +8,11 @@ import (
 
 var infoVerb = verb{
 	name: "info", args: "HOST:PORT", least: 1, most: 2,
-	summary: "keys, slots and replicas of each primary",
-	story:   "Prints how many keys, slots and replicas each primary has.",
-	example: "clusternode cluster info 7000\nclusternode cluster info 7000 --json",
-	run:     runInfo,
+	summary: "Show the keys, slots and replicas of each primary",
+	story:   `Prints the number of keys, slots and replicas of each primary.`,
+	example: "clusternode cluster info 7000\n" +
+		"clusternode cluster info 7000 --json",
+	run: runInfo,
 }
 
 type infoResult struct {
@@ -34,7 +35,7 @@ func runInfo(s *session) (any, error) {
 		}
 		result.Primaries = append(result.Primaries, r)
 		result.Keys += r.Keys
-		rows = append(rows, []string{r.Address, r.ID, strconv.Itoa(r.Keys), strconv.Itoa(r.SlotCount), strconv.Itoa(r.Replicas)})
+		rows = append(rows, []string{r.Address, shortID(r.ID), strconv.Itoa(r.Keys), strconv.Itoa(r.SlotCount), strconv.Itoa(r.Replicas)})
 	}
 	result.KeysPerSlot = float64(result.Keys) / slots.Count
 	s.out.table("PRIMARY ID KEYS SLOTS REPLICAS", rows)

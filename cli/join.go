@@ -23,7 +23,7 @@ func (s *session) await(limit time.Duration, missing func() error) error {
 		}
 		select {
 		case <-s.ctx.Done():
-			return fmt.Errorf("interrupted; still missing: %w", err)
+			return fmt.Errorf("interrupted while waiting: %w", err)
 		case <-time.After(pollEvery):
 		}
 	}
@@ -110,6 +110,6 @@ func (v *view) apart(only ...*node) error {
 		}
 	}
 	return describe(gaps, len(v.alive()), func(n *node) string {
-		return fmt.Sprintf("cluster bus port %d: open it, and check cluster-announce-ip and the like", n.Bus)
+		return fmt.Sprintf("cluster bus port %d: check the firewall, cluster-announce-ip and cluster-announce-bus-port, and that all nodes have the same cluster-secret or tls-cluster setting", n.Bus)
 	})
 }

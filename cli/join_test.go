@@ -48,7 +48,7 @@ func TestReplicaBeforeFix(t *testing.T) {
 	gone.conn, gone.err = nil, net.ErrClosed
 	replica.Flags, replica.Primary = []string{"slave"}, "gone"
 	s := &session{o: options{unreachableToo: true}}
-	require.ErrorContains(t, s.mayFix(&view{nodes: []*node{gone, other, replica}}), "failover replica:1 --force")
+	require.ErrorContains(t, s.mayFix(&view{nodes: []*node{gone, other, replica}}), "failover replica:1 --takeover")
 	replica.conn = nil
 	require.NoError(t, s.mayFix(&view{nodes: []*node{gone, other, replica}}))
 }

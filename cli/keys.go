@@ -44,7 +44,7 @@ func (v *view) strays() ([]problem, error) {
 			}
 		}
 		if keys > 0 {
-			out = append(out, problem{kindStrays, fmt.Sprintf("%s has %s in slots that are not its own: %s; %s", n.addr, count(keys, "key"), &where, fixAdvice)})
+			out = append(out, problem{kindStrays, fmt.Sprintf("%s has %s in slots that it does not own: %s. %s", n.addr, count(keys, "key"), &where, v.fixAdvice())})
 		}
 	}
 	return out, nil

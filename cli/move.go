@@ -90,7 +90,7 @@ func (s *session) carryOut(v *view, nodes []*node, moves []migration.Move, resul
 	if err != nil {
 		return err
 	}
-	s.out.okf("%s moved with %s.", count(m.moved, "slot"), count(m.progress.done, "key"))
+	s.out.okf("Migrated %s with %s.", count(m.moved, "slot"), count(m.progress.done, "key"))
 	return nil
 }
 
@@ -111,7 +111,7 @@ func (m *mover) all(nodes []*node, moves []migration.Move) error {
 		}
 		for group := range slices.Chunk(slices.Collect(moves[i].Slots.All()), size) {
 			if m.s.ctx.Err() != nil {
-				return fmt.Errorf("interrupted after %s; nothing is left half done", count(m.moved, "slot"))
+				return fmt.Errorf("interrupted after %s; no slot is left open", count(m.moved, "slot"))
 			}
 			if err := move(from, to, group); err != nil {
 				return err
@@ -133,7 +133,8 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 	done := len(group)
 	for i, slot := range group {
 		if err := m.keys(from, to, slot); err != nil {
-			failed = fmt.Errorf("slot %d from %s to %s: %w\nClients are served from both sides; when the cause is gone, `clusternode cluster fix` finishes it", slot, from.addr, to.addr, err)
+			failed = fmt.Errorf("slot %d from %s to %s: %w\nThe slot remains open, and clients are still served. Resolve the error, then complete the migration:%s",
+				slot, from.addr, to.addr, err, m.v.command("fix"))
 			done = i
 			for _, n := range []*node{from, to} {
 				_, err := n.conn.all(setSlots(group[i+1:], "STABLE")...)
@@ -240,9 +241,11 @@ func (m *mover) migrate(from, to *node, keys []resp.Value, replace bool) []strin
 func migrateFailed(text string) error {
 	switch {
 	case strings.Contains(text, "BUSYKEY"):
-		text += "; the target has a key of this name already: if the source still has its own, --replace takes that"
+		text += "; the key already exists on the target: --replace overwrites it with the source's value"
 	case strings.HasPrefix(text, "IOERR"):
-		text += "; the source cannot reach the target's client port, or --timeout is too short for a big key"
+		text += "; the source cannot reach the target's client port, or --timeout is too short for a large key"
+	case strings.Contains(text, "DUMP payload version"):
+		text += "; the target cannot read the source's RDB version (see docs/migrating.md)"
 	}
 	return errors.New("MIGRATE: " + text)
 }

@@ -74,7 +74,7 @@ func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
 				"Raise maxmemory on the target or, if its maxmemory-policy evicts, use --key-by-key to let it evict keys",
 				to.addr, count(len(group), "slot"), from.addr, count(m.moved, "slot"))
 		case try == triesAtOnce || m.s.ctx.Err() != nil:
-			return fmt.Errorf("%s did not go from %s to %s: %w", count(len(group), "slot"), from.addr, to.addr, err)
+			return fmt.Errorf("failed to migrate %s from %s to %s: %w", count(len(group), "slot"), from.addr, to.addr, err)
 		}
 	}
 }
@@ -125,7 +125,7 @@ func (n *node) lastMove() (state, text string, err error) {
 	}
 	at := slices.IndexFunc(replies[0].Elems, func(v resp.Value) bool { return fieldOf(v, "operation") == "EXPORT" })
 	if at < 0 {
-		return "", "", errors.New("CLUSTER GETSLOTMIGRATIONS: " + n.addr + " does not know of the move that it has begun")
+		return "", "", errors.New("CLUSTER GETSLOTMIGRATIONS: " + n.addr + " does not list the migration that it started")
 	}
 	last := replies[0].Elems[at]
 	return fieldOf(last, "state"), fieldOf(last, "message"), nil

@@ -82,7 +82,7 @@ func TestMoves(t *testing.T) {
 		slots, _ := shareOf(t, addr, added)
 		require.Equal(t, 150, slots)
 
-		require.Contains(t, does("rebalance", addr, "--threshold", "100"), "nothing has to move")
+		require.Contains(t, does("rebalance", addr, "--threshold", "100"), "No rebalancing is needed")
 		does("rebalance", addr, "--cluster-weight", added+"=0", "--cluster-simulate")
 		slots, _ = shareOf(t, addr, added)
 		require.Equal(t, 150, slots)
@@ -137,12 +137,12 @@ func TestMovesWithoutAReplica(t *testing.T) {
 	} {
 		got := run(t, args...)
 		require.Zero(t, got.status, got)
-		require.Contains(t, got.out, servers[3].Addr+" does not answer")
+		require.Contains(t, got.out, servers[3].Addr+" is unreachable")
 	}
 	servers[1].Crash()
 	got := run(t, "rebalance", addr)
 	require.Equal(t, exitProblems, got.status)
-	require.Contains(t, got.out, "slots have no owner that answers")
+	require.Contains(t, got.out, "slots not covered by a reachable primary")
 }
 
 // TestMovesWithPassword: the nodes need it, too, to hand keys to each other.
@@ -152,7 +152,7 @@ func TestMovesWithPassword(t *testing.T) {
 		args := append([]string{"create", "--yes"}, addresses(servers)...)
 		got := run(t, args...)
 		require.Equal(t, exitProblems, got.status)
-		require.Contains(t, got.err, "give it with -a or in REDISCLI_AUTH")
+		require.Contains(t, got.err, "specify the password with -a")
 		env := []string{"REDISCLI_AUTH=a b"}
 		got = runWith(t, "", env, args...)
 		require.Zero(t, got.status, got)

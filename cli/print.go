@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"text/tabwriter"
 
 	"clusternode/internal/safetext"
 )
@@ -20,13 +19,21 @@ type printer struct {
 	quiet    bool
 	terminal bool // colours, and progress that overwrites itself
 	recorded bool // there were JSON objects already
+
+	keyboard io.Reader // standard input if standard output is a terminal, otherwise nil
+	flags    []string  // connection options for recommended commands
 }
 
 func newPrinter(std Streams, o options) *printer {
-	return &printer{
+	p := &printer{
 		out: safetext.NewWriter(std.Out), err: safetext.NewWriter(std.Err), raw: std.Out,
 		json: o.json, quiet: o.quiet || o.json, terminal: isTerminal(std.Out) && std.Getenv("NO_COLOR") == "" && std.Getenv("TERM") != "dumb",
+		flags: connectionFlags(o, std.Getenv),
 	}
+	if isTerminal(std.Out) {
+		p.keyboard = std.In
+	}
+	return p
 }
 
 func isTerminal(w io.Writer) bool {
@@ -53,43 +60,44 @@ func (p *printer) coloured(colour, text string) string {
 // sayf prints a line about what happens.
 func (p *printer) sayf(format string, args ...any) {
 	if !p.quiet {
-		fmt.Fprintf(p.out, format+"\n", args...)
+		p.verbatim(wrap(safetext.Lines(fmt.Sprintf(format, args...))))
 	}
+}
+
+// verbatim prints data, which must not be wrapped.
+func (p *printer) verbatim(text string) {
+	if !p.quiet {
+		fmt.Fprintln(p.out, text)
+	}
+}
+
+// tagged prints a message after a coloured tag.
+func (p *printer) tagged(colour, tag, text string) {
+	fmt.Fprintln(p.raw, p.coloured(colour, tag)+strings.TrimPrefix(wrap(tag+" "+safetext.Lines(text)), tag))
 }
 
 // okf prints a line about something that is well.
 func (p *printer) okf(format string, args ...any) {
 	if !p.quiet {
-		fmt.Fprintln(p.raw, p.coloured(green, "[OK]"), safetext.Lines(fmt.Sprintf(format, args...)))
+		p.tagged(green, "[OK]", fmt.Sprintf(format, args...))
 	}
 }
 
 // problem prints a line about something that is not.
 func (p *printer) problem(text string) {
 	if !p.json {
-		fmt.Fprintln(p.raw, p.coloured(red, "[ERR]"), safetext.Lines(text))
+		p.tagged(red, "[ERR]", text)
 	}
 }
 
 // prompt asks on standard error, so that standard output can go to a file.
-func (p *printer) prompt(text string) { fmt.Fprint(p.err, text) }
+func (p *printer) prompt(text string) { fmt.Fprint(p.err, wrap(text)) }
 
 // table prints rows in columns.
 func (p *printer) table(head string, rows [][]string) {
 	if !p.quiet {
 		fmt.Fprint(p.out, columns(head, rows))
 	}
-}
-
-func columns(head string, rows [][]string) string {
-	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, strings.ReplaceAll(head, " ", "\t"))
-	for _, row := range rows {
-		fmt.Fprintln(w, strings.Join(row, "\t"))
-	}
-	_ = w.Flush() // a Builder takes all
-	return b.String()
 }
 
 // record prints one of many results: as a line of JSON, or as text for people.
@@ -120,6 +128,6 @@ func (p *printer) result(result any, err error) {
 		}
 	}
 	if err != nil {
-		fmt.Fprintf(p.err, "clusternode cluster: %s\n", safetext.HideCredentials(err.Error()))
+		fmt.Fprintln(p.err, wrap("clusternode cluster: "+safetext.Lines(safetext.HideCredentials(err.Error()))))
 	}
 }

@@ -28,8 +28,6 @@ const (
 	kindFunctions    = "functions-differ"
 )
 
-const fixAdvice = "`clusternode cluster fix` repairs that, with --dry-run it tells how"
-
 // claims are the slots with the nodes that call them theirs.
 func (v *view) claims() (of [slots.Count][]*node) {
 	for _, n := range v.primaries() {
@@ -46,7 +44,7 @@ func (v *view) problems() []problem {
 	add := func(kind, format string, args ...any) { out = append(out, problem{kind, fmt.Sprintf(format, args...)}) }
 	for _, n := range v.nodes {
 		if n.err != nil {
-			add(kindUnreachable, "%v; if it is gone for good, `clusternode cluster del-node` removes %s", n.err, n.ID)
+			add(kindUnreachable, "%v\n%s", n.err, v.recoveryAdvice(n))
 		}
 	}
 	v.openSlots(add)
@@ -60,13 +58,21 @@ func (v *view) problems() []problem {
 		}
 	}
 	if !uncovered.Empty() {
-		add(kindUncovered, "%d slots have no owner that answers: %s; %s", uncovered.Len(), &uncovered, fixAdvice)
+		unassigned, advice := uncovered, "Recover the unreachable primaries as described above."
+		for _, n := range v.lostPrimaries() {
+			unassigned.Subtract(&n.Slots)
+		}
+		if !unassigned.Empty() {
+			advice = v.fixAdvice()
+		}
+		add(kindUncovered, "%s not covered by a reachable primary: %s. %s", count(uncovered.Len(), "slot"), &uncovered, advice)
 	}
 	if !several.Empty() {
-		add(kindOwners, "%d slots have several owners: %s; %s", several.Len(), &several, fixAdvice)
+		add(kindOwners, "%s claimed by multiple primaries: %s. %s", count(several.Len(), "slot"), &several, v.fixAdvice())
 	}
 	if views := v.opinions(); len(views) > 1 {
-		add(kindDisagreement, "the nodes do not agree about who is in the cluster and has which slots: %s; wait some seconds and look again", strings.Join(views, " | "))
+		add(kindDisagreement, "the nodes disagree about the cluster configuration. These groups differ: %s. "+
+			"Try again in a few seconds. If this persists, compare their CLUSTER NODES replies and check the cluster bus connections between them.", strings.Join(views, " | "))
 	}
 	return out
 }
@@ -94,7 +100,7 @@ func (s *session) served(v *view) error {
 		}
 	}
 	if bad > 0 {
-		return errors.New("nothing was done: the cluster has problems, which come first")
+		return errors.New("the cluster is not healthy: resolve the problems that the check subcommand reports, then try again")
 	}
 	return nil
 }
@@ -114,11 +120,11 @@ func (v *view) openSlots(add func(kind, format string, args ...any)) {
 				if i == 1 {
 					from, to = to, from
 				}
-				what := "slot %s is on its way"
+				what := "slot %s is migrating"
 				if by[id].Len() > 1 {
-					what = "slots %s are on their way"
+					what = "slots %s are migrating"
 				}
-				add(kindOpen, what+" from %s to %s; if nothing moves now, %s", by[id], from, to, fixAdvice)
+				add(kindOpen, what+" from %s to %s. If a migration is running, wait for it. Otherwise it was interrupted. %s", by[id], from, to, v.fixAdvice())
 			}
 		}
 	}

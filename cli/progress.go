@@ -44,9 +44,12 @@ func (p *progress) add(keys int, doing string) {
 		return
 	}
 	p.shown = now
-	text := doing + ": " + progressText(p.done, p.total, now.Sub(p.began))
+	text := progressText(p.done, p.total, now.Sub(p.began))
+	if full := safetext.Line(doing) + ": " + text; textWidth(full) < lineWidth { // A wrapped line cannot be overwritten.
+		text = full
+	}
 	if p.out.terminal {
-		fmt.Fprint(p.out.raw, "\r\x1b[K", safetext.Line(text))
+		fmt.Fprint(p.out.raw, "\r\x1b[K", text)
 		return
 	}
 	p.out.sayf("%s", text)

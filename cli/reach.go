@@ -27,7 +27,7 @@ func describe(gaps []gap, total int, where func(*node) string) error {
 	for _, to := range order {
 		who := strings.Join(from[to], ", ") + " cannot reach"
 		if len(from[to]) == total-1 {
-			who = "none of the other nodes reaches"
+			who = "no other node can reach"
 		}
 		errs = append(errs, fmt.Errorf("%s %s on its %s", who, to.addr, where(to)))
 	}
@@ -60,7 +60,7 @@ func (v *view) checkClientPorts(s *session) error {
 	}
 	gaps, err := v.clientGaps()
 	return errors.Join(err, describe(gaps, len(v.nodes), func(*node) string {
-		return "client port: open it, and check `bind` and protected mode there"
+		return "client port: check the firewall and the node's bind directive"
 	}))
 }
 

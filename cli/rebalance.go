@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,14 +11,17 @@ import (
 
 var rebalanceVerb = verb{
 	name: "rebalance", args: "HOST:PORT", least: 1, most: 2,
-	summary: "give each primary its share of the slots, keys, memory or load",
-	story: `Moves slots until each primary has as many as its weight says; all have the weight 1 if no other is
-given, and with 0 a primary gives all away. Primaries without slots get none unless
---use-empty-primaries says so. Nothing moves while all are within the threshold.
-With --by keys, memory or load slots move until these are shared out: bytes of the keys, or time
-that commands have taken, as CLUSTER SLOT-STATS says (cluster-slot-stats-enabled yes).`,
+	summary: "Balance slots, keys, memory or load among primaries",
+	story: `Migrates slots until each primary has a share that matches its weight. The
+default weight is 1, and a weight of 0 drains a primary. Primaries without
+slots take part only with --use-empty-primaries. Nothing is migrated if all
+primaries are within the threshold.
+
+--by balances keys, memory or load (CPU time) instead of the number of slots.
+Memory and load come from CLUSTER SLOT-STATS, which may need
+cluster-slot-stats-enabled yes.`,
 	example: "clusternode cluster rebalance 7000 --use-empty-primaries\n" +
-		"clusternode cluster rebalance 7000 --weight 10.0.0.1:7000=2 10.0.0.2:7000=0.5 --dry-run\n" +
+		"clusternode cluster rebalance 7000 --weight 10.0.0.1:7000=2 --dry-run\n" +
 		"clusternode cluster rebalance 7000 --by load",
 	options: []string{"by", "weight", "use-empty-primaries", "threshold", "dry-run", "timeout", "key-by-key", "pipeline", "replace"},
 	run:     runRebalance,
@@ -34,13 +38,16 @@ func runRebalance(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	costs, err := s.costs(nodes)
+	costs, err := s.costs(v, nodes)
 	if err != nil {
 		return nil, err
 	}
 	moves := migration.Rebalance(slotsOf(nodes), costs, weights, s.o.threshold)
 	if len(moves) == 0 {
-		s.out.okf("All primaries are within %g %% of their share of %s, nothing has to move.", s.o.threshold, s.o.by)
+		s.out.okf("All primaries are within %g%% of their share of %s. No rebalancing is needed.", s.o.threshold, s.o.by)
+		if !s.o.useEmpty && slices.ContainsFunc(nodes, func(n *node) bool { return n.Slots.Empty() }) {
+			s.out.sayf("Primaries without slots were ignored. Add --use-empty-primaries to include them.")
+		}
 		return moveResult{Moves: []moveReport{}}, nil
 	}
 	result, keys, err := s.announce(nodes, moves)
@@ -60,7 +67,7 @@ func (s *session) weights(v *view, nodes []*node) ([]float64, error) {
 		name, text, _ := strings.Cut(word, "=")
 		w, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(w >= 0 && w <= 1e6) {
-			return nil, usagef("--weight %s: the weight is no number from 0 on; write NODE=WEIGHT", word)
+			return nil, usagef("--weight %s: expected NODE=WEIGHT with a weight from 0 to 1000000", word)
 		}
 		i, err := s.primaryCalled(v, nodes, name)
 		if err != nil {
@@ -76,7 +83,7 @@ func (s *session) weights(v *view, nodes []*node) ([]float64, error) {
 		sum += out[i]
 	}
 	if sum == 0 {
-		return nil, errors.New("no primary has a weight above 0: somebody has to own the slots")
+		return nil, errors.New("at least one primary must have a weight above 0; primaries without slots count only with --use-empty-primaries")
 	}
 	return out, nil
 }

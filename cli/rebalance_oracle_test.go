@@ -51,7 +51,7 @@ func TestRebalanceBy(t *testing.T) {
 		does("rebalance", addr, "--by", "keys")
 		most, least = share()
 		require.Less(t, most-least, keys/20)
-		require.Contains(t, does("rebalance", addr, "--by", "keys", "--threshold", "5"), "share of keys, nothing has to move")
+		require.Contains(t, does("rebalance", addr, "--by", "keys", "--threshold", "5"), "share of keys. No rebalancing is needed")
 
 		got := run(t, "rebalance", addr, "--by", "size")
 		require.Equal(t, exitUsage, got.status)
@@ -59,7 +59,7 @@ func TestRebalanceBy(t *testing.T) {
 		require.Equal(t, exitProblems, got.status)
 		switch bin.Name {
 		case "redis", "redis8":
-			require.Contains(t, got.err, "Only --by slots and --by keys")
+			require.Contains(t, got.err, "only --by slots and --by keys")
 		case "valkey":
 			require.Contains(t, got.err, "CONFIG SET cluster-slot-stats-enabled yes")
 			run(t, "call", addr, "CONFIG", "SET", "cluster-slot-stats-enabled", "yes")
@@ -72,9 +72,9 @@ func TestRebalanceBy(t *testing.T) {
 			for i := range 1000 {
 				client.Get(ctx, fmt.Sprint("key:", i))
 			}
-			require.NotContains(t, does("rebalance", addr, "--by", "load", "--dry-run"), "nothing has to move")
+			require.NotContains(t, does("rebalance", addr, "--by", "load", "--dry-run"), "No rebalancing is needed")
 			does("rebalance", addr, "--by", "memory")
-			require.Contains(t, does("rebalance", addr, "--by", "memory", "--threshold", "5"), "share of memory, nothing has to move")
+			require.Contains(t, does("rebalance", addr, "--by", "memory", "--threshold", "5"), "share of memory. No rebalancing is needed")
 		}
 	})
 }

@@ -80,16 +80,16 @@ func (v *view) judge(slot slots.Slot, claimants []*node, keys keyCounts, heir *n
 	r := &repair{}
 	switch len(claimants) {
 	case 0:
-		r.owner, r.claims, r.why = heir, true, "nobody has them"
+		r.owner, r.claims, r.why = heir, true, "not covered"
 	case 1:
 		r.owner = claimants[0]
 		if to := v.target(r.owner, slot); to != nil {
-			r.source, r.owner, r.why = r.owner, to, "on their way from "+r.owner.addr+" to "+to.addr
+			r.source, r.owner, r.why = r.owner, to, "migrating from "+r.owner.addr+" to "+to.addr
 		}
 	default:
 		r.owner = mostKeys(claimants, slot, keys)
 		r.losers = slices.DeleteFunc(slices.Clone(claimants), func(n *node) bool { return n == r.owner })
-		r.why = "several nodes have them: " + names(claimants)
+		r.why = "claimed by " + names(claimants)
 	}
 	for _, n := range v.primaries() {
 		_, leaves := n.Migrating[slot]
@@ -104,9 +104,9 @@ func (v *view) judge(slot slots.Slot, claimants []*node, keys keyCounts, heir *n
 	switch {
 	case r.why != "":
 	case len(r.gather) > 0:
-		r.why = r.owner.addr + " has them, but there are keys on " + names(r.gather)
+		r.why = "owned by " + r.owner.addr + ", but with keys on " + names(r.gather)
 	case len(r.marked) > 0:
-		r.why = "marked as on their way on " + names(r.marked) + ", but they are not"
+		r.why = "stale migrating or importing state on " + names(r.marked)
 	default:
 		return nil
 	}
@@ -171,14 +171,14 @@ func (r *repair) String() string {
 	text := fmt.Sprintf("%s %s: %s; %s ", count(r.slots.Len(), "slot"), abridged(r.slots.String()), r.why, r.owner.addr)
 	switch {
 	case r.claims:
-		text += "gets them"
+		text += "becomes the owner"
 	case r.source != nil:
-		text += "gets the rest"
+		text += "completes the import"
 	default:
-		text += "keeps them"
+		text += "remains the owner"
 	}
 	if r.keys > 0 {
-		text += fmt.Sprintf(", and %s from %s", count(r.keys, "key"), names(r.givers()))
+		text += fmt.Sprintf(" and receives %s from %s", count(r.keys, "key"), names(r.givers()))
 	}
 	return text
 }

@@ -21,34 +21,34 @@ func TestRepairs(t *testing.T) {
 		"a move that was broken off": {
 			a: "0-7999", b: rest, keys: [3]int{2, 7, 0},
 			change: func(a, b, c *node) { a.Migrating, b.Importing = move("b"), move("a") },
-			want:   []string{"1 slot 5: on their way from a:1 to b:1; b:1 gets the rest, and 2 keys from a:1"},
+			want:   []string{"1 slot 5: migrating from a:1 to b:1; b:1 completes the import and receives 2 keys from a:1"},
 		},
 		"only the source knows of a move": {
 			a: "0-7999", b: rest, change: func(a, b, c *node) { a.Migrating = move("b") },
-			want: []string{"1 slot 5: marked as on their way on a:1, but they are not; a:1 keeps them"},
+			want: []string{"1 slot 5: stale migrating or importing state on a:1; a:1 remains the owner"},
 		},
 		"only the target knows of a move": {
 			a: "0-7999", b: rest, keys: [3]int{1, 3, 0}, change: func(a, b, c *node) { b.Importing = move("a") },
-			want: []string{"1 slot 5: a:1 has them, but there are keys on b:1; a:1 keeps them, and 3 keys from b:1"},
+			want: []string{"1 slot 5: owned by a:1, but with keys on b:1; a:1 remains the owner and receives 3 keys from b:1"},
 		},
 		"keys on a third node, too": {
 			a: "0-7999", b: rest, keys: [3]int{1, 3, 2}, change: func(a, b, c *node) { a.Migrating, b.Importing = move("b"), move("a") },
-			want: []string{"1 slot 5: on their way from a:1 to b:1; b:1 gets the rest, and 3 keys from a:1, c:1"},
+			want: []string{"1 slot 5: migrating from a:1 to b:1; b:1 completes the import and receives 3 keys from a:1, c:1"},
 		},
 		"nobody has some": {
 			a: "0-4 6-7999", b: "8000-16382", keys: [3]int{0, 4, 1},
 			want: []string{
-				"1 slot 5: nobody has them; b:1 gets them, and 1 key from c:1",
-				"1 slot 16383: nobody has them; c:1 gets them",
+				"1 slot 5: not covered; b:1 becomes the owner and receives 1 key from c:1",
+				"1 slot 16383: not covered; c:1 becomes the owner",
 			},
 		},
 		"two have it, the one with more keys stays": {
 			a: "0-7999", b: "5 8000-16383", keys: [3]int{1, 2, 0},
-			want: []string{"1 slot 5: several nodes have them: a:1, b:1; b:1 keeps them, and 1 key from a:1"},
+			want: []string{"1 slot 5: claimed by a:1, b:1; b:1 remains the owner and receives 1 key from a:1"},
 		},
 		"two have it, the greater epoch stays": {
 			a: "0-7999", b: "5 8000-16383", change: func(a, b, c *node) { a.Epoch = 3 },
-			want: []string{"1 slot 5: several nodes have them: a:1, b:1; a:1 keeps them"},
+			want: []string{"1 slot 5: claimed by a:1, b:1; a:1 remains the owner"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -46,6 +46,7 @@ func TestUnexpectedReplies(t *testing.T) {
 				status := Run(ctx, strings.Fields("--yes -a hunter2 "+expand.Replace(line)),
 					Streams{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(string) string { return "" }})
 				require.NotEqual(t, exitUsage, status, out.String())
+				requireFits(t, out.String())
 				for _, bad := range []string{"hunter2", "\x1b", "\xff", "%!"} {
 					require.NotContains(t, out.String(), bad, "%s answered with %q", target, reply)
 				}
@@ -67,7 +68,7 @@ func TestBackupReportsRefusal(t *testing.T) {
 	m.intercept(func(command string) string { return map[string]string{"PSYNC": "-LOADING not yet\r\n"}[command] })
 	got := run(t, "backup", m.addrs[0], "--to", t.TempDir())
 	require.Equal(t, exitProblems, got.status)
-	require.Contains(t, got.err, "does not send its data: -LOADING not yet")
+	require.Contains(t, got.err, "-LOADING not yet")
 }
 
 func TestDelNodeLosesSeedAfterDrain(t *testing.T) {

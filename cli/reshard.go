@@ -11,11 +11,12 @@ import (
 
 var reshardVerb = verb{
 	name: "reshard", args: "HOST:PORT", least: 1, most: 2,
-	summary: "move slots with their keys to a primary",
-	story: `Moves a number of slots with their keys to a primary, while clients are served. Nodes are named by
-their id, the beginning of it, or HOST:PORT; --from takes several with commas between, or "all".
-What is not given is asked for.`,
-	example: "clusternode cluster reshard 7000 --from all --to 10.0.0.4:7000 --slots 4096 --yes",
+	summary: "Migrate slots and their keys to a primary",
+	story: `Migrates slots and their keys to a primary while clients are served. Specify a
+node by its ID, an ID prefix or HOST:PORT. --from takes a comma-separated list
+of nodes, or "all". It prompts for --from, --to and --slots if they are
+missing.`,
+	example: "clusternode cluster reshard 7000 --from all --to 10.0.0.4:7000 --slots 4096",
 	options: []string{"from", "to", "slots", "yes", "timeout", "key-by-key", "pipeline", "replace"},
 	run:     runReshard,
 }
@@ -47,14 +48,14 @@ func runReshard(s *session) (any, error) {
 		have += nodes[f].Slots.Len()
 	}
 	if n > have {
-		return nil, fmt.Errorf("the sources have %d slots, not %d", have, n)
+		return nil, fmt.Errorf("cannot migrate %s, because the source nodes own only %d: lower --slots or add nodes to --from", count(n, "slot"), have)
 	}
 	moves := migration.Reshard(slotsOf(nodes), from, to, n)
 	result, keys, err := s.announce(nodes, moves)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.confirm("Move these slots?"); err != nil {
+	if err := s.confirm("Migrate these slots?"); err != nil {
 		return nil, err
 	}
 	return &result, s.carryOut(v, nodes, moves, &result, keys)
@@ -68,7 +69,7 @@ func (s *session) answer(given, question string) (string, error) {
 	s.out.prompt(question + " ")
 	text, _ := s.readLine() // the end of the input is an empty answer
 	if text = strings.TrimSpace(text); text == "" {
-		return "", usagef("there is no answer to: %s", question)
+		return "", usagef("no value was entered for: %s", question)
 	}
 	return text, nil
 }
@@ -77,19 +78,19 @@ func (s *session) wantedSlots() (int, error) {
 	if s.o.slots > 0 {
 		return s.o.slots, nil
 	}
-	text, err := s.answer("", "How many slots? (--slots)")
+	text, err := s.answer("", "Number of slots to migrate (--slots):")
 	if err != nil {
 		return 0, err
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, usagef("%q is no number of slots", text)
+		return 0, usagef("invalid number of slots %q: must be an integer of at least 1", text)
 	}
 	return n, nil
 }
 
 func (s *session) wantedTarget(v *view, nodes []*node) (int, error) {
-	name, err := s.answer(s.o.to, "Which primary gets them? (--to)")
+	name, err := s.answer(s.o.to, "Target primary (--to):")
 	if err != nil {
 		return 0, err
 	}
@@ -97,7 +98,7 @@ func (s *session) wantedTarget(v *view, nodes []*node) (int, error) {
 }
 
 func (s *session) wantedSources(v *view, nodes []*node, to int) (from []int, err error) {
-	names, err := s.answer(s.o.from, `Which primaries give them, with commas between, or "all"? (--from)`)
+	names, err := s.answer(s.o.from, `Source primaries, comma-separated, or "all" (--from):`)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +116,7 @@ func (s *session) wantedSources(v *view, nodes []*node, to int) (from []int, err
 		case err != nil:
 			return nil, err
 		case i == to:
-			return nil, fmt.Errorf("%s cannot give slots to itself", nodes[i].addr)
+			return nil, fmt.Errorf("%s cannot be both a source and the target: remove it from --from", nodes[i].addr)
 		case !slices.Contains(from, i):
 			from = append(from, i)
 		}
@@ -130,8 +131,11 @@ func (s *session) primaryCalled(v *view, nodes []*node, name string) (int, error
 		return 0, err
 	}
 	at := slices.Index(nodes, n)
+	if at < 0 && !n.replica() {
+		return 0, n.err // It is unreachable.
+	}
 	if at < 0 {
-		return 0, fmt.Errorf("%s is a replica of %s: name that one", n.addr, v.nameOf(n.Primary))
+		return 0, fmt.Errorf("%s is a replica: specify its primary, %s", n.addr, v.nameOf(n.Primary))
 	}
 	return at, nil
 }

@@ -7,19 +7,21 @@ import (
 
 var restoreVerb = verb{
 	name: "restore", args: "HOST:PORT", least: 1, most: 1,
-	summary: "bring the keys of a backup, or of dump files, into the cluster",
-	story: `Reads a backup, or any folder of dump files (*.rdb), or one such file, and sends each key to the primary
-that owns its slot, with its time to live. The cluster may have any number of nodes, and keys of its
-own. All files are first read and compared with the sizes and checksums in backup.json, if there is one.
-If a file is damaged, missing or not listed there, nothing is changed.
-Function libraries are loaded into every primary before the keys.
+	summary: "Restore a backup or RDB files into a cluster",
+	story: `Reads a backup, a directory of RDB files or a single RDB file, and sends each
+key with its TTL to the primary that owns its slot. The cluster may have any
+number of nodes and may already hold keys. Function libraries are loaded into
+every primary first.
 
-Keys that have expired are left out, and so is what a cluster or this kind of server cannot have: keys
-of other databases than 0, libraries that do not load, forms of values that only later versions know.
-That is told, and the exit status is 1 then.`,
+The files are verified beforehand, against backup.json if it exists. If a file
+is damaged, missing or unlisted, nothing is changed.
+
+Expired keys are skipped. Data that the cluster cannot store is reported, and
+the exit status is then 1: keys outside database 0, libraries that fail to
+load, and values in an unsupported encoding.`,
 	example: "clusternode cluster restore 10.0.0.4:7000 --from /backups/monday --yes",
 	options: []string{"from", "replace", "yes"},
-	means:   map[string][2]string{"from": {"DIR", "folder with dump files, or one such file"}},
+	means:   map[string][2]string{"from": {"DIR", "directory of RDB files, or one RDB file"}},
 	run:     runRestore,
 }
 
@@ -35,7 +37,7 @@ type restoreResult struct {
 
 func runRestore(s *session) (any, error) {
 	if s.o.from == "" {
-		return nil, usagef("--from DIR says where the dump files are")
+		return nil, usagef("--from DIR is required: specify a backup directory or an RDB file")
 	}
 	dumps, err := findDumps(s.o.from)
 	if err != nil {
@@ -50,7 +52,7 @@ func runRestore(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.close()
-	if err := s.confirm(fmt.Sprintf("Restore %s of %s?", count(found.keys[keyWanted], "key"), count(len(dumps), "file"))); err != nil {
+	if err := s.confirm(fmt.Sprintf("Restore %s from %s?", count(found.keys[keyWanted], "key"), count(len(dumps), "file"))); err != nil {
 		return nil, err
 	}
 	r, err := s.newRestorer(v, found)
@@ -64,7 +66,7 @@ func runRestore(s *session) (any, error) {
 	r.progress.end()
 	result := r.report()
 	if err != nil {
-		return result, fmt.Errorf("%w\n%s are in the cluster; to go on, start again with --replace", err, count(result.Keys, "key"))
+		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and run restore with --replace, which overwrites existing keys and function libraries", err, count(result.Keys, "key"))
 	}
 	s.out.okf("%s restored.", count(result.Keys, "key"))
 	return result, s.leftOut(result, found)
@@ -73,10 +75,10 @@ func runRestore(s *session) (any, error) {
 // leftOut tells what is not in the cluster.
 func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 	if r.Expired > 0 {
-		s.out.sayf("%s have expired.", count(r.Expired, "key"))
+		s.out.sayf("Skipped %s.", count(r.Expired, "expired key"))
 	}
 	if r.Strays > 0 {
-		s.out.sayf("%s stood in files of shards that had not their slots, and were not served.", count(r.Strays, "key"))
+		s.out.sayf("Skipped %s found in the file of a shard that did not own the slot.", count(r.Strays, "key"))
 	}
 	var what []string
 	add := func(n int, text string) {
@@ -84,14 +86,14 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 			what = append(what, text)
 		}
 	}
-	add(r.Elsewhere, count(r.Elsewhere, "key")+" of other databases than 0, which a cluster does not have")
-	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot take: "+someOf(r.Refused))
+	add(r.Elsewhere, count(r.Elsewhere, "key")+" outside database 0, the only database of a cluster")
+	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someOf(r.Refused))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+someOf(r.Libraries))
-	add(len(found.modules), "what modules have beside their keys: "+someOf(found.modules))
+	add(len(found.modules), "auxiliary data of modules: "+someOf(found.modules))
 	if len(what) == 0 {
 		return nil
 	}
-	return fmt.Errorf("left out: %s", strings.Join(what, "; "))
+	return fmt.Errorf("not restored: %s", strings.Join(what, "; "))
 }
 
 // someOf names the first ones of many.

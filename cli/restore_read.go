@@ -46,7 +46,7 @@ func findDumps(from string) (out []dump, err error) {
 		return nil, err
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%s has no files *%s", from, dumpSuffix)
+		return nil, fmt.Errorf("%s contains no *%s files", from, dumpSuffix)
 	}
 	return out, nil
 }

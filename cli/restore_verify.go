@@ -65,7 +65,7 @@ func (index *backupIndex) match(dir string, dumps []dump) (err error) {
 		at := slices.IndexFunc(dumps, func(d dump) bool { return d.name == filepath.Join(dir, f.Name) })
 		switch {
 		case at < 0:
-			return fmt.Errorf("%s is missing, which belongs to the backup", f.Name)
+			return fmt.Errorf("%s is missing: copy all files of the backup into the directory", f.Name)
 		case dumps[at].entry != nil:
 			return fmt.Errorf("%s is listed twice", f.Name)
 		}

@@ -98,17 +98,17 @@ func TestCreate(t *testing.T) {
 		require.Equal(t, 3, strings.Count(got.out, ": PONG\n"))
 		got = run(t, "call", servers[0].Addr, "CLUSTER", "BOGUS")
 		require.Equal(t, exitProblems, got.status)
-		require.Contains(t, got.err, "6 nodes did not do it")
+		require.Contains(t, got.err, "the command failed on 6 nodes")
 
 		got = run(t, "info", servers[0].Addr)
 		require.Zero(t, got.status, got)
 		require.Contains(t, got.out, "0 keys in 3 primary nodes")
 		again := run(t, append([]string{"create", "--yes"}, addresses(servers)...)...)
 		require.Equal(t, exitProblems, again.status)
-		require.Contains(t, again.err, "belongs to a cluster of 6 nodes already")
+		require.Contains(t, again.err, "already belongs to a cluster of 6 nodes")
 		again = run(t, append([]string{"create", "--yes", "--if-needed"}, addresses(servers)...)...)
 		require.Zero(t, again.status, again)
-		require.Contains(t, again.out, "is there already")
+		require.Contains(t, again.out, "already exists")
 	})
 }
 
@@ -124,7 +124,7 @@ func TestCreateRefuses(t *testing.T) {
 	addrs := addresses(servers)
 	for want, args := range map[string][]string{
 		"the node is not in cluster mode: start it with --cluster-enabled yes": {addrs[0], addrs[1], plain.Addr},
-		down + " does not answer (connection refused)":                         {addrs[0], addrs[1], down},
+		down + " is unreachable (connection refused)":                          {addrs[0], addrs[1], down},
 		"are the same node":          {addrs[0], addrs[1], addrs[1]},
 		"use 6 nodes":                {addrs[0], addrs[1], addrs[2], "--replicas", "1"},
 		"the answer was not yes":     {addrs[0], addrs[1], addrs[2], "--no-yes"},
@@ -211,7 +211,7 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 		})
 		status := Run(t.Context(), append([]string{"create"}, addrs...), Streams{In: answer, Out: &out, Err: &errs, Getenv: func(string) string { return "" }})
 		require.Equal(t, exitProblems, status)
-		require.Contains(t, errs.String(), addrs[0]+" belongs to a cluster of 3 nodes already")
+		require.Contains(t, errs.String(), addrs[0]+" already belongs to a cluster of 3 nodes")
 
 		require.ErrorContains(t, late.form(s, migration.Placement{Primaries: []int{0, 1, 2, 3}}), "busy")
 		got := run(t, "check", addrs[0])
@@ -229,7 +229,7 @@ func TestCreateNamesWhatIsOutOfReach(t *testing.T) {
 		behind := proxy(t, servers[2].Addr, 1)
 		got := run(t, "create", "--yes", servers[0].Addr, servers[1].Addr, behind)
 		require.Equal(t, exitProblems, got.status, got)
-		require.Contains(t, got.err, "none of the other nodes reaches "+behind+" on its client port")
+		require.Contains(t, got.err, "no other node can reach "+behind+" on its client port")
 		require.NotContains(t, got.err, "reach "+servers[0].Addr)
 
 		// Two of them, as nodes of this project share a link: one that reaches the others is reached.

@@ -76,7 +76,7 @@ func (v *view) agreed(n *node) slots.Set {
 func (n *node) up() error {
 	info, err := n.conn.text("CLUSTER", "INFO")
 	if err == nil && !strings.Contains(info, "cluster_state:ok") {
-		err = fmt.Errorf("%s does not say yet that the cluster is ok", n.addr)
+		err = fmt.Errorf("%s does not report cluster_state:ok yet", n.addr)
 	}
 	return err
 }
@@ -89,7 +89,7 @@ func (v *view) unsettled() error {
 		}
 		for _, l := range n.peers {
 			if err == nil && l.has("handshake") {
-				err = fmt.Errorf("%s still makes the acquaintance of a node", n.addr)
+				err = fmt.Errorf("%s has not completed a handshake with another node yet", n.addr)
 			}
 		}
 		return err
@@ -97,8 +97,12 @@ func (v *view) unsettled() error {
 	if err != nil {
 		return err
 	}
+	return v.disagreement()
+}
+
+func (v *view) disagreement() error {
 	if views := v.opinions(); len(views) > 1 {
-		return fmt.Errorf("the nodes do not agree yet: %s", strings.Join(views, " | "))
+		return fmt.Errorf("the nodes do not agree on the configuration yet. These groups differ: %s", strings.Join(views, " | "))
 	}
 	return nil
 }

@@ -8,9 +8,10 @@ import (
 
 var setTimeoutVerb = verb{
 	name: "set-timeout", args: "HOST:PORT MILLISECONDS", least: 2, most: 2,
-	summary: "change cluster-node-timeout everywhere",
-	story: `Sets cluster-node-timeout, after which a silent node counts as failed, on all nodes, and writes it to their
-configuration files. A node that was started without a file keeps it until it stops.`,
+	summary: "Set cluster-node-timeout on every node",
+	story: `Sets cluster-node-timeout, the time after which an unresponsive node is
+considered failing, on every node, and saves it with CONFIG REWRITE. A node
+without a configuration file keeps the value until it restarts.`,
 	example: "clusternode cluster set-timeout 127.0.0.1:7000 5000",
 	run:     runSetTimeout,
 }
@@ -21,7 +22,7 @@ const leastTimeout = 100
 func runSetTimeout(s *session) (any, error) {
 	ms, err := strconv.Atoi(s.args[1])
 	if err != nil || ms < leastTimeout {
-		return nil, usagef("%q is not a number of milliseconds from %d on", s.args[1], leastTimeout)
+		return nil, usagef("invalid timeout %q: must be an integer of at least %d milliseconds", s.args[1], leastTimeout)
 	}
 	v, err := s.look(s.args[0])
 	if err != nil {
@@ -38,12 +39,12 @@ func runSetTimeout(s *session) (any, error) {
 			continue
 		}
 		if _, err := n.conn.do("CONFIG", "REWRITE"); err != nil {
-			s.out.sayf("%s: set until it stops, not written to a file (%v)", n.addr, err)
+			s.out.sayf("%s: the timeout is set only until the node restarts, because CONFIG REWRITE failed (%v)", n.addr, err)
 		}
 	}
 	if len(errs) > 0 {
-		return nil, fmt.Errorf("not all nodes have the new timeout: %w", errors.Join(errs...))
+		return nil, fmt.Errorf("the timeout was not set on every node: %w", errors.Join(errs...))
 	}
-	s.out.okf("%s: cluster-node-timeout is %d ms.", count(len(v.nodes), "node"), ms)
+	s.out.okf("Set cluster-node-timeout to %d ms on %s.", ms, count(len(v.nodes), "node"))
 	return nil, nil
 }

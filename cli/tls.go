@@ -20,7 +20,7 @@ type tlsOptions struct {
 func (o *tlsOptions) config() (*tls.Config, error) {
 	if !o.on {
 		if *o != (tlsOptions{}) {
-			return nil, usagef("--insecure, --sni, --cacert, --cert and --key go with --tls")
+			return nil, usagef("--insecure, --sni, --cacert, --cert and --key require --tls")
 		}
 		return nil, nil
 	}
@@ -36,7 +36,7 @@ func (o *tlsOptions) config() (*tls.Config, error) {
 		c.VerifyConnection = func(s tls.ConnectionState) error { return verifyChain(s.PeerCertificates, roots) }
 	}
 	if (o.cert == "") != (o.key == "") {
-		return nil, usagef("--cert and --key go together")
+		return nil, usagef("--cert and --key must be used together")
 	}
 	if o.cert != "" {
 		pair, err := tls.LoadX509KeyPair(o.cert, o.key)
@@ -55,7 +55,7 @@ func readRoots(name string) (*x509.CertPool, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
-		return nil, usagef("--cacert: %s has no certificate", name)
+		return nil, usagef("--cacert: %s contains no PEM certificate", name)
 	}
 	return roots, nil
 }
@@ -85,7 +85,7 @@ func secure(ctx context.Context, nc net.Conn, addr string, c *tls.Config) (net.C
 	}
 	nc.Close()
 	if errors.As(err, new(tls.RecordHeaderError)) || errors.Is(err, context.DeadlineExceeded) { // Redis waits for the end of the line
-		return nil, fmt.Errorf("%s does not speak TLS: name its tls-port, or leave --tls out", addr)
+		return nil, fmt.Errorf("%s did not answer the TLS handshake: specify its tls-port, or omit --tls", addr)
 	}
 	return nil, fmt.Errorf("%s: %w", addr, err)
 }

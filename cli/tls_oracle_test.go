@@ -91,10 +91,10 @@ func TestTLS(t *testing.T) {
 		"certificate signed by unknown authority": append([]string{secured[0], "--tls", "--cacert", other.file("ca.crt")}, show...),
 		"failed to verify certificate":            append([]string{secured[0], "--tls"}, show...),
 		"certificate":                             append([]string{secured[0]}, trust...), // that it is required, or that the connection was closed
-		"want TLS (--tls)":                        {secured[0]},
-		"go with --tls":                           {secured[0], "--insecure"},
-		"--cert and --key go together":            {secured[0], "--tls", "--key", a.file("admin.key")},
-		"ca.key has no certificate":               {secured[0], "--tls", "--cacert", a.file("ca.key")},
+		"require TLS (--tls)":                     {secured[0]},
+		"require --tls":                           {secured[0], "--insecure"},
+		"--cert and --key must be used together":  {secured[0], "--tls", "--key", a.file("admin.key")},
+		"ca.key contains no PEM certificate":      {secured[0], "--tls", "--cacert", a.file("ca.key")},
 	} {
 		got := run(t, append([]string{"check"}, args...)...)
 		require.NotZero(t, got.status, want)

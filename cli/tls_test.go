@@ -25,6 +25,6 @@ func TestPlainPort(t *testing.T) {
 		_, err := secure(ctx, here, "h:1", &tls.Config{})
 		cancel()
 		there.Close()
-		require.EqualError(t, err, "h:1 does not speak TLS: name its tls-port, or leave --tls out")
+		require.EqualError(t, err, "h:1 did not answer the TLS handshake: specify its tls-port, or omit --tls")
 	}
 }

@@ -47,11 +47,12 @@ func (m *mover) twins(from, to *node, slot slots.Slot) error {
 		}
 	}
 	if len(differ) > 0 {
-		advice := fmt.Sprintf("clients see those of %s: delete the others (`redis-cli -p PORT`, ASKING, DEL on %s), or let --replace take them", to.addr, from.addr)
+		advice := fmt.Sprintf("clients see the values on %[1]s. To keep them, send ASKING and then DEL for each key to %[2]s, and run fix again. "+
+			"To overwrite them with the values on %[2]s, run fix with --replace", to.addr, from.addr)
 		if serves {
-			advice = fmt.Sprintf("clients see those of %s, and --replace takes them", from.addr)
+			advice = fmt.Sprintf("clients see the values on %s. To keep them, run fix with --replace", from.addr)
 		}
-		return fmt.Errorf("%s with other values on both sides: %s; %s", count(len(differ), "key"), strings.Join(differ[:min(len(differ), 10)], " "), advice)
+		return fmt.Errorf("%s with different values on the two nodes: %s; %s", count(len(differ), "key"), strings.Join(differ[:min(len(differ), 10)], " "), advice)
 	}
 	return nil
 }

@@ -22,11 +22,15 @@ type node struct {
 	err     error // why it does not
 	peers   []line
 	keys    int
-	claimed bool // create has given it slots
+	claimed bool  // create has given it slots
+	offset  int64 // replication offset, read only if its primary is unreachable
 }
 
 // view is the whole cluster as all of its nodes see it.
-type view struct{ nodes []*node }
+type view struct {
+	nodes []*node
+	flags []string // connection options for recommended commands
+}
 
 // look asks one node who belongs to the cluster, and then every node.
 func (s *session) look(addr string) (*view, error) {
@@ -38,7 +42,7 @@ func (s *session) look(addr string) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &view{nodes: []*node{seed}}
+	v := &view{nodes: []*node{seed}, flags: s.out.flags}
 	for _, l := range seed.peers {
 		if l.ID != seed.ID && !l.has("handshake") {
 			v.nodes = append(v.nodes, &node{line: l, addr: l.address(seed)})
@@ -46,7 +50,7 @@ func (s *session) look(addr string) (*view, error) {
 	}
 	v.each(v.nodes[1:], func(n *node) error {
 		if n.has("noaddr") {
-			n.err = fmt.Errorf("%s: nobody knows its address", n.ID)
+			n.err = fmt.Errorf("node %s has no known address", n.ID)
 			return nil
 		}
 		asked, err := ask(s.ctx, n.addr, s.o.who)
@@ -55,7 +59,7 @@ func (s *session) look(addr string) (*view, error) {
 			n.err = err
 		case asked.ID != n.ID:
 			asked.conn.close()
-			n.err = fmt.Errorf("%s was %s and is now another node, %s: two clusters may be mixed, see CLUSTER FORGET", n.addr, n.ID, asked.ID)
+			n.err = fmt.Errorf("%s has the node ID %s instead of %s: the node was reset or lost its nodes.conf, or another node took its address", n.addr, asked.ID, n.ID)
 		default:
 			*n = *asked
 		}
@@ -64,6 +68,8 @@ func (s *session) look(addr string) (*view, error) {
 	slices.SortFunc(v.nodes, func(a, b *node) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), strings.Compare(a.ID, b.ID))
 	})
+	v.recheckLinks()
+	v.readOffsets()
 	return v, nil
 }
 
@@ -102,7 +108,7 @@ func (n *node) refresh() error {
 	n.keys, _ = strconv.Atoi(replies[1].Str) // an integer reply
 	at := slices.IndexFunc(n.peers, func(l line) bool { return l.has("myself") })
 	if at < 0 {
-		return fmt.Errorf("%s: CLUSTER NODES does not name the node itself", n.addr)
+		return fmt.Errorf("%s: the CLUSTER NODES reply has no entry with the myself flag", n.addr)
 	}
 	n.line = n.peers[at]
 	return nil
@@ -160,11 +166,11 @@ func (v *view) find(name string) (*node, error) {
 	}
 	switch len(found) {
 	case 0:
-		return nil, fmt.Errorf("no node of the cluster is called %q: give its id, the beginning of it, or HOST:PORT as `clusternode cluster check` prints them", name)
+		return nil, fmt.Errorf("no node of the cluster matches %q. Specify a node ID, an ID prefix or HOST:PORT. To list the nodes, run:%s", name, v.command("check"))
 	case 1:
 		return found[0], nil
 	}
-	return nil, fmt.Errorf("%q fits %d nodes: give the whole id", name, len(found))
+	return nil, fmt.Errorf("%q matches %d nodes: specify HOST:PORT or the full node ID, which check --json prints", name, len(found))
 }
 
 // find also takes other addresses than the nodes give each other, as host names are: who answers there says its id.

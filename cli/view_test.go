@@ -48,7 +48,7 @@ func agree(nodes ...*node) *view {
 			n.peers = append(n.peers, other.line)
 		}
 	}
-	return &view{nodes}
+	return &view{nodes: nodes}
 }
 
 func TestProblems(t *testing.T) {
@@ -71,7 +71,7 @@ func TestProblems(t *testing.T) {
 	a.Migrating = map[slots.Slot]string{5: "b"}
 	v := agree(a, b)
 	require.Equal(t, []string{kindOpen}, kinds(v))
-	require.Contains(t, v.problems()[0].Text, "slot 5 is on its way from a:1 to b:1")
+	require.Contains(t, v.problems()[0].Text, "slot 5 is migrating from a:1 to b:1")
 
 	v = agree(member(t, "a", "0-9999"), member(t, "b", "10000-16383"))
 	v.nodes[1].peers = v.nodes[1].peers[1:]
@@ -91,7 +91,7 @@ func TestFind(t *testing.T) {
 		require.Same(t, v.nodes[want], n, name)
 	}
 	_, err := v.find("ab")
-	require.ErrorContains(t, err, "fits 2 nodes")
+	require.ErrorContains(t, err, "matches 2 nodes")
 	_, err = v.find("")
 	require.ErrorContains(t, err, "no node of the cluster")
 }
@@ -100,5 +100,5 @@ func TestDescribe(t *testing.T) {
 	a, b, c := member(t, "a", ""), member(t, "b", ""), member(t, "c", "")
 	port := func(*node) string { return "port" }
 	require.NoError(t, describe(nil, 3, port))
-	require.EqualError(t, describe([]gap{{a, c}, {a, b}, {b, c}}, 3, port), "none of the other nodes reaches c:1 on its port\na:1 cannot reach b:1 on its port")
+	require.EqualError(t, describe([]gap{{a, c}, {a, b}, {b, c}}, 3, port), "no other node can reach c:1 on its port\na:1 cannot reach b:1 on its port")
 }

@@ -2,18 +2,22 @@ package cli
 
 import (
 	"context"
+	"os/signal"
+	"syscall"
 	"time"
 )
 
 var watchVerb = verb{
 	name: "watch", args: "HOST:PORT", least: 1, most: 2,
-	summary: "a live view of all nodes",
-	story: `Shows each second what the nodes do: role, slots, keys, commands per second, memory, clients, how many bytes
-a replica is behind, and slots that are on the move. Nodes that come, go or fall silent are followed.
-Ctrl-C ends it.
+	summary: "Show a live view of every node",
+	story: `Shows the slots, keys, commands per second, memory, clients and replication
+lag of every node, and the running slot migrations. Replicas are listed below
+their primary. The view is refreshed every second. Press q or Ctrl-C to quit.
 
-Where standard output is no terminal a line comes each second, with --json an object on a line.`,
-	example: "clusternode cluster watch 127.0.0.1:7000\nclusternode cluster watch 127.0.0.1:7000 --json --count 1",
+If standard output is not a terminal, it prints a summary every second. With
+--json it prints one JSON object per line.`,
+	example: "clusternode cluster watch 127.0.0.1:7000\n" +
+		"clusternode cluster watch 127.0.0.1:7000 --json --count 1",
 	options: []string{"count"},
 	run:     runWatch,
 }
@@ -42,6 +46,13 @@ func runWatch(s *session) (any, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
+	if s.out.keyboard != nil {
+		// By default these signals would end the process without restoring the terminal.
+		var stop func()
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGQUIT)
+		defer stop()
+		defer onQuitKey(s.out.keyboard, cancel)()
+	}
 	w := &watcher{s: s, ctx: ctx, members: map[string]*subject{}}
 	defer cancel()
 	w.members[seed.ID] = w.newSubject(seed.addr, seed)

@@ -168,42 +168,45 @@ func (st *watchState) summary() string {
 	}
 	text := fmt.Sprintf("%s  %d of %d slots, %s, %d ops/s, %s", st.Time.Local().Format(time.TimeOnly), st.Served, slots.Count, count(st.Keys, "key"), st.Ops, metrics.Human(st.Memory))
 	if lag > 0 {
-		text += ", replicas up to " + metrics.Human(lag) + " behind"
+		text += ", max lag " + metrics.Human(lag)
 	}
 	if silent > 0 {
-		text += fmt.Sprintf(", %d of %s silent", silent, count(len(st.Nodes), "node"))
+		text += fmt.Sprintf(", %d of %s unreachable", silent, count(len(st.Nodes), "node"))
 	}
 	if len(st.Moves) > 0 {
-		text += ", slots are on the move"
+		text += ", migrating slots"
 	}
 	return text
 }
+
+// stateWords shortens node states for the screen. The JSON values must not change.
+var stateWords = strings.NewReplacer("silent for", "no reply", "not connected to its primary", "link down")
 
 // text is all of it, for a screen.
 func (st *watchState) text() string {
 	var rows [][]string
 	for _, n := range st.Nodes {
-		row := []string{n.Address, n.ID[:min(len(n.ID), 8)], n.Role, "-", "-", "-", "-", "-", "-", n.State}
+		row := []string{n.Address, n.Role, "-", "-", "-", "-", "-", stateWords.Replace(n.State)}
 		if n.Role == "replica" {
 			row[0] = "  " + row[0]
 		} else {
-			row[3] = strconv.Itoa(n.SlotCount)
+			row[1] = strconv.Itoa(n.SlotCount)
 		}
 		if n.Answers {
-			row[4], row[5], row[6], row[7] = strconv.Itoa(n.Keys), strconv.FormatInt(n.Ops, 10), metrics.Human(n.Memory), strconv.FormatInt(n.Clients, 10)
+			row[2], row[3], row[4], row[5] = strconv.Itoa(n.Keys), strconv.FormatInt(n.Ops, 10), metrics.Human(n.Memory), strconv.FormatInt(n.Clients, 10)
 		}
 		if n.Lag != nil {
-			row[8] = metrics.Human(*n.Lag)
+			row[6] = metrics.Human(*n.Lag)
 		}
 		rows = append(rows, row)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n%s", st.summary(), columns("ADDRESS ID ROLE SLOTS KEYS OPS/S MEMORY CLIENTS BEHIND STATE", rows))
+	fmt.Fprintf(&b, "%s\n\n%s", wrap(st.summary()), columns("ADDRESS SLOTS KEYS OPS/S MEMORY CLIENTS LAG STATE", rows))
 	for i, m := range st.Moves {
 		if i == 0 {
-			b.WriteString("\nSlots on the move:\n")
+			b.WriteString("\nSlot migrations:\n")
 		}
-		fmt.Fprintf(&b, "%s -> %s  %s  %s\n", m.From, m.To, abridged(m.Slots), m.State)
+		b.WriteString(wrap(fmt.Sprintf("%s -> %s  %s  %s\n", m.From, m.To, abridged(m.Slots), m.State)))
 	}
 	return b.String()
 }

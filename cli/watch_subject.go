@@ -57,7 +57,7 @@ func (m *subject) ask(id string, who credentials) {
 		s.err = m.n.refresh()
 	}
 	if s.err == nil && m.n.ID != id {
-		s.err = fmt.Errorf("%s is another node now", m.addr)
+		s.err = fmt.Errorf("%s now has a different node ID", m.addr)
 	}
 	if s.err == nil {
 		s.err = s.read(m.n)

@@ -41,15 +41,16 @@ func subjects(t *testing.T, now time.Time) map[string]*subject {
 func TestWatchState(t *testing.T) {
 	now := time.Date(2024, 2, 29, 12, 0, 0, 0, time.Local)
 	st := stateOf(subjects(t, now), now)
-	require.Equal(t, `12:00:00  15001 of 16384 slots, 20 keys, 10 ops/s, 4.00K, replicas up to 4.00K behind, 1 of 4 nodes silent, slots are on the move
+	require.Equal(t, `12:00:00  15001 of 16384 slots, 20 keys, 10 ops/s, 4.00K, max lag 4.00K, 1 of 4
+  nodes unreachable, migrating slots
 
-ADDRESS  ID  ROLE     SLOTS  KEYS  OPS/S  MEMORY  CLIENTS  BEHIND  STATE
-a:1      a   primary  10000  10    5      2.00K   3        -       ok
-  d:1    d   replica  -      10    5      2.00K   3        4.00K   ok
-b:1      b   primary  5001   10    5      2.00K   3        -       ok
-c:1      c   primary  1383   -     -      -       -        -       silent for 5 s, failed
+ADDRESS  SLOTS    KEYS  OPS/S  MEMORY  CLIENTS  LAG    STATE
+a:1      10000    10    5      2.00K   3        -      ok
+  d:1    replica  10    5      2.00K   3        4.00K  ok
+b:1      5001     10    5      2.00K   3        -      ok
+c:1      1383     -     -      -       -        -      no reply 5 s, failed
 
-Slots on the move:
+Slot migrations:
 a:1 -> b:1  100-200  snapshotting: 3 of 4 keys sent
 a:1 -> b:1  7-8  key by key
 `, st.text())
