@@ -85,8 +85,8 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	}
 	switch {
 	case err != nil:
-		fmt.Fprintf(std.Err, "clusternode cluster: %v\nRun 'clusternode help cluster [SUBCOMMAND]' for usage.\n",
-			safetext.Line(safetext.HideCredentials(err.Error())))
+		fmt.Fprintf(std.Err, "%s\nRun 'clusternode help cluster [SUBCOMMAND]' for usage.\n",
+			wrap("clusternode cluster: "+safetext.Line(safetext.HideCredentials(err.Error()))))
 		return exitUsage
 	case o.help:
 		topic, _, _ := Command(nil).Find(words[:min(1, len(words))]) // findVerb has checked the name
@@ -202,5 +202,5 @@ func (s *session) confirm(question string) error {
 	if a := strings.ToLower(strings.TrimSpace(answer)); a == "yes" || a == "y" {
 		return nil
 	}
-	return errors.New("nothing was changed, as the answer was not yes; --yes does not ask")
+	return errors.New("nothing was changed, because the answer was not yes; use --yes to skip the confirmation")
 }
