@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -11,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/textfile"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
@@ -24,7 +24,9 @@ func readIndex(dir string) (*backupIndex, error) {
 	if err != nil {
 		return nil, err
 	}
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	if text, err = textfile.Decode(text); err != nil {
+		return nil, err
+	}
 	index := &backupIndex{Version: 1} // The first release wrote no version.
 	// The version is read first because a newer format may have changed the other fields.
 	header := struct {

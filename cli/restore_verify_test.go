@@ -39,6 +39,7 @@ func TestRestoreVerifiesBackup(t *testing.T) {
 		"intact":          {last, strings.Clone, "", accepted},
 		"no version":      {indexName, replace(`"version": 1,`, ""), "", accepted},
 		"byte order mark": {indexName, replace("{", "\ufeff{"), "", accepted},
+		"UTF-16":          {indexName, func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" }, "", accepted},
 		"no index":        {indexName, nil, "", unverified},
 		"no checksum":     {indexName, replace("sha256", "other"), "", unverified},
 		"changed":         {last, replace("redis-ver", "redis-vex"), "", "SHA-256"},

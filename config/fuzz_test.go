@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/textfile"
 	"clusternode/resp"
 )
 
@@ -23,6 +24,9 @@ var seeds = []string{
 
 // onlyText keeps a fuzzed file from reading or writing others.
 func onlyText(text string) bool {
+	if plain, err := textfile.Decode([]byte(text)); err != nil || string(plain) != text {
+		return false // Other encodings could spell the words below. Package textfile fuzzes them.
+	}
 	low := strings.ToLower(text)
 	for _, word := range []string{"incl", "logf", "dir"} {
 		if strings.Contains(low, word) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"clusternode/internal/safetext"
+	"clusternode/internal/textfile"
 	"clusternode/resp"
 )
 
@@ -99,6 +100,9 @@ func (l *loader) join(cmd commandLine, stdin io.Reader) ([]segment, error) {
 	}
 	if cmd.stdin {
 		b, err := io.ReadAll(stdin)
+		if err == nil {
+			b, err = textfile.Decode(b)
+		}
 		if err != nil {
 			return nil, wordingf("Fatal error, can't read the configuration from stdin: %v", err)
 		}
@@ -123,6 +127,9 @@ func readFiles(path string) ([]segment, error) {
 		b, err := os.ReadFile(name)
 		if err != nil {
 			return nil, wordingf("Fatal error, can't open config file '%s': %v", name, Reason(err))
+		}
+		if b, err = textfile.Decode(b); err != nil {
+			return nil, wordingf("Fatal error, can't read config file '%s': %v", name, err)
 		}
 		all = append(all, segment{name, string(b)})
 	}

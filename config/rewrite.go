@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"clusternode/internal/textfile"
 	"clusternode/resp"
 )
 
@@ -28,6 +29,10 @@ func (c *Config) Rewrite() error {
 	old, err := os.ReadFile(c.file)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return Reason(err)
+	}
+	// The result is written without a byte order mark, so that Redis can load it too.
+	if old, err = textfile.Decode(old); err != nil {
+		return err
 	}
 	if err := replaceFile(c.file, c.rewritten(string(old))); err != nil {
 		return Reason(err)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"clusternode/cluster"
+	"clusternode/internal/textfile"
 	"clusternode/internal/vfs"
 )
 
@@ -55,7 +56,10 @@ func (s *store) load() (*cluster.Saved, error) {
 	}
 	var saved *cluster.Saved
 	if err == nil {
-		saved, err = cluster.ParseConf(s.latest(text))
+		text, err = textfile.Decode(s.latest(text))
+	}
+	if err == nil {
+		saved, err = cluster.ParseConf(text)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("unrecoverable error: corrupted cluster config file %s: %w", s.path, err)
