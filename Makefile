@@ -6,12 +6,15 @@ COMMANDS ?= 100000
 CHAOSTIME ?= 5m
 TRIALS ?= 10
 
-.PHONY: help build test race fuzz sim diff chaos failover busy clients docker compat bench docs lint run
+.PHONY: help build dist test race fuzz sim diff chaos failover busy clients docker compat bench docs lint run
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the static binary bin/clusternode
 	CGO_ENABLED=0 go build -trimpath -o bin/clusternode ./cmd/clusternode
+
+dist: ## build tarballs, .deb and .rpm packages into dist/; accepts TARGETS
+	packaging/dist
 
 run: ## start a local cluster on ports 7000-7005
 	go run ./cmd/clusternode local
