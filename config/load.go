@@ -31,12 +31,15 @@ type FileError struct {
 	Reason    string
 }
 
-// Error is the block that Redis prints, and one line more. Passwords are left out.
+// Error is the block that Redis prints, then the source and any hint. Passwords are left out.
 func (e *FileError) Error() string {
 	s := fmt.Sprintf("\n*** FATAL CONFIG FILE ERROR (Redis %s) ***\nReading the configuration file, at line %d\n>>> '%s'\n%s\nFound in: %s",
 		Version, e.Line, redactLine(e.Text), e.Reason, e.Source)
 	if e.Directive != "" {
 		s += ", directive '" + redactLine(e.Directive) + "'"
+	}
+	if hint := pasteHint(redactLine(e.Text)); hint != "" {
+		s += "\n" + hint
 	}
 	return safetext.Lines(s)
 }
@@ -121,6 +124,9 @@ func readFiles(path string) ([]segment, error) {
 	if strings.ContainsAny(path, "*?[") {
 		names, _ = filepath.Glob(path) // a bad pattern matches nothing
 		sort.Strings(names)
+		if _, err := os.Stat(path); len(names) == 0 && err == nil {
+			names = []string{path} // The characters are part of the name, as in "redis [copy].conf".
+		}
 	}
 	var all []segment
 	for _, name := range names {

@@ -78,3 +78,27 @@ func TestUnmarkedUTF16IsRefused(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, content, string(got))
 }
+
+func TestErrorsNamePastedCharacters(t *testing.T) {
+	for line, want := range map[string]string{
+		"port\u00a07000":  "Unicode space U+00A0",
+		"\u200bport 7000": "invisible character U+200B",
+		"save “”":         "typographic quote “",
+	} {
+		_, _, err := load(t, line)
+		require.ErrorContains(t, err, want)
+	}
+	for _, line := range []string{"port é", "requirepass “a b”"} {
+		_, _, err := load(t, line)
+		require.Error(t, err)
+		require.NotContains(t, err.Error(), "The line contains")
+	}
+}
+
+// As a pattern, this path matches nothing, and the node would start with the defaults.
+func TestLoadPathWithBrackets(t *testing.T) {
+	c := New()
+	_, err := c.Load([]string{writeFile(t, "redis [copy].conf", "port 7001\n")}, nil)
+	require.NoError(t, err)
+	require.EqualValues(t, 7001, c.Int("port"))
+}
