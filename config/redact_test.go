@@ -11,7 +11,7 @@ func TestErrorsHidePasswords(t *testing.T) {
 	for line, want := range map[string]string{
 		`requirepass "hunter2`:               "requirepass (redacted)",
 		"MASTERAUTH my hunter2":              "MASTERAUTH (redacted)",
-		"\ufeffrequirepass hunter2":          "\ufeffrequirepass (redacted)",
+		"\u200brequirepass hunter2":          "\u200brequirepass (redacted)",
 		"requirpass hunter2":                 "requirpass (redacted)",
 		"cluster-secret=hunter2":             "cluster-secret=(redacted)",
 		"user alice on >hunter2 ~*":          "user alice on >(redacted)",
