@@ -46,3 +46,13 @@ func TestReferenceIsCurrent(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, page, string(got), "docs/cli.md is out of date; run make docs")
 }
+
+func TestHelpFitsTerminal(t *testing.T) {
+	for _, c := range allCommands(rootCommand(nil, nil)) {
+		for line := range strings.SplitSeq(cmdhelp.Text(c), "\n") {
+			if len(line) > cmdhelp.Width {
+				t.Errorf("%s: %d columns: %s", c.CommandPath(), len(line), line)
+			}
+		}
+	}
+}
