@@ -64,6 +64,8 @@ const (
 	ClientImports
 	// ClientInScript: a script or function calls the command. ClientInExec is set too.
 	ClientInScript
+	// ClientTLS: the connection uses TLS.
+	ClientTLS
 )
 
 // Has reports whether any of the flags is set.

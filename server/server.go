@@ -108,6 +108,8 @@ type Server struct {
 	cronPaused atomic.Bool // DEBUG PAUSE-CRON
 	stoppedSet atomic.Bool // CONFIG SET runs with the world stopped
 
+	tls tlsState
+
 	listenMu  sync.Mutex
 	listeners []*listener // guarded by listenMu once the node serves
 

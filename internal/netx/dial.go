@@ -2,6 +2,7 @@ package netx
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"os"
@@ -19,10 +20,43 @@ type Dialer struct {
 	// Source is bind-source-addr, or nil. As in Redis, the system chooses the
 	// address if Source cannot be bound or belongs to another address family.
 	Source *net.TCPAddr
+
+	// TLS, if set, makes Dial complete a TLS handshake, within Timeout.
+	TLS *tls.Config
 }
 
 // Dial connects to a host:port address.
 func (d Dialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if d.TLS == nil {
+		return d.dialTCP(ctx, addr)
+	}
+	if d.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, d.Timeout)
+		defer cancel()
+	}
+	conn, err := d.dialTCP(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	secure := tls.Client(conn, d.TLS)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return secure, nil
+}
+
+// TCP returns the TCP connection beneath conn, which may use TLS, or nil if there is none.
+func TCP(conn net.Conn) *net.TCPConn {
+	if secure, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		conn = secure.NetConn()
+	}
+	tcp, _ := conn.(*net.TCPConn)
+	return tcp
+}
+
+func (d Dialer) dialTCP(ctx context.Context, addr string) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: d.Timeout, KeepAliveConfig: d.KeepAlive, Control: d.Control}
 	if d.Source != nil {
 		dialer.LocalAddr = d.Source

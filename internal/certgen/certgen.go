@@ -1,0 +1,141 @@
+package certgen
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// validity is how long certificates are valid by default.
+const validity = 365 * 24 * time.Hour
+
+// CA is a certificate authority.
+type CA struct {
+	PEM  []byte // its certificate
+	cert *x509.Certificate
+	key  *ecdsa.PrivateKey
+}
+
+// NewCA creates a self-signed authority with the given common name.
+func NewCA(name string) (*CA, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	template := newTemplate(name, time.Time{})
+	template.IsCA, template.KeyUsage = true, x509.KeyUsageCertSign
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return nil, err
+	}
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		return nil, err
+	}
+	return &CA{PEM: encode("CERTIFICATE", der), cert: cert, key: key}, nil
+}
+
+// Request describes a certificate.
+type Request struct {
+	CommonName string
+	Hosts      []string  // names and addresses besides localhost, 127.0.0.1 and ::1
+	NotAfter   time.Time // zero: in one year
+}
+
+// Pair is a certificate and its private key.
+type Pair struct {
+	CertPEM, KeyPEM []byte
+	TLS             tls.Certificate
+}
+
+// Issue creates a certificate that is valid for both servers and clients.
+func (ca *CA) Issue(r Request) (Pair, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return Pair{}, err
+	}
+	template := newTemplate(r.CommonName, r.NotAfter)
+	template.KeyUsage = x509.KeyUsageDigitalSignature
+	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
+	for _, host := range append([]string{"localhost", "127.0.0.1", "::1"}, r.Hosts...) {
+		if ip := net.ParseIP(host); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else {
+			template.DNSNames = append(template.DNSNames, host)
+		}
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, ca.cert, key.Public(), ca.key)
+	if err != nil {
+		return Pair{}, err
+	}
+	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return Pair{}, err
+	}
+	p := Pair{CertPEM: encode("CERTIFICATE", der), KeyPEM: encode("PRIVATE KEY", keyDER)}
+	p.TLS, err = tls.X509KeyPair(p.CertPEM, p.KeyPEM)
+	return p, err
+}
+
+// ClientConfig returns a configuration that trusts the authority and presents the certificates.
+func (ca *CA) ClientConfig(certs ...tls.Certificate) *tls.Config {
+	roots := x509.NewCertPool()
+	roots.AddCert(ca.cert)
+	return &tls.Config{RootCAs: roots, Certificates: certs, ServerName: "localhost"}
+}
+
+// Files are an authority and one certificate on disk.
+type Files struct {
+	CAFile, CertFile, KeyFile string
+	CA                        *CA
+	Pair                      Pair
+}
+
+// WriteFiles creates an authority and one certificate, and writes ca.crt, node.crt and
+// node.key to the existing directory dir.
+func WriteFiles(dir string, hosts ...string) (Files, error) {
+	f := Files{CAFile: filepath.Join(dir, "ca.crt"), CertFile: filepath.Join(dir, "node.crt"), KeyFile: filepath.Join(dir, "node.key")}
+	var err error
+	if f.CA, err = NewCA("clusternode throwaway CA"); err != nil {
+		return Files{}, err
+	}
+	if f.Pair, err = f.CA.Issue(Request{CommonName: "clusternode", Hosts: hosts}); err != nil {
+		return Files{}, err
+	}
+	return f, errors.Join(
+		os.WriteFile(f.CAFile, f.CA.PEM, 0o644),
+		os.WriteFile(f.CertFile, f.Pair.CertPEM, 0o644),
+		os.WriteFile(f.KeyFile, f.Pair.KeyPEM, 0o600))
+}
+
+// Args are the command-line directives that make a server use the files.
+func (f Files) Args() []string {
+	return []string{"--tls-cert-file", f.CertFile, "--tls-key-file", f.KeyFile, "--tls-ca-cert-file", f.CAFile}
+}
+
+// ClientConfig returns a configuration that trusts the authority and presents the certificate.
+func (f Files) ClientConfig() *tls.Config { return f.CA.ClientConfig(f.Pair.TLS) }
+
+func newTemplate(name string, notAfter time.Time) *x509.Certificate {
+	if notAfter.IsZero() {
+		notAfter = time.Now().Add(validity)
+	}
+	return &x509.Certificate{
+		Subject:   pkix.Name{CommonName: name},
+		NotBefore: notAfter.Add(-2 * validity), NotAfter: notAfter,
+		BasicConstraintsValid: true,
+	}
+}
+
+func encode(kind string, der []byte) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
+}
