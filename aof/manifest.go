@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"clusternode/config"
+	"clusternode/internal/textfile"
 	"clusternode/resp"
 )
 
@@ -68,6 +69,10 @@ func ManifestName(filename string) string { return filename + manifestSuffix }
 
 // ParseManifest reads a manifest. Errors name the line.
 func ParseManifest(text []byte) (*Manifest, error) {
+	text, err := textfile.Decode(text)
+	if err != nil {
+		return nil, err
+	}
 	m := new(Manifest)
 	if len(bytes.TrimSpace(text)) == 0 {
 		return nil, fmt.Errorf("found an empty AOF manifest")

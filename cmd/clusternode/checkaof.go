@@ -16,6 +16,7 @@ import (
 	"clusternode/aof"
 	"clusternode/internal/cmdhelp"
 	"clusternode/internal/safetext"
+	"clusternode/internal/textfile"
 )
 
 func checkAOFCommand() *cobra.Command {
@@ -97,7 +98,7 @@ func (c *logCheck) run(path string) (good bool) {
 	switch {
 	case err != nil:
 		return c.fail("Cannot read file: %s", path)
-	case isManifest(text):
+	case filepath.Ext(path) == ".manifest" || isManifest(text): // --fix would empty a damaged manifest
 		return c.manifest(path, text)
 	}
 	c.say("Start checking Old-Style AOF")
@@ -117,6 +118,9 @@ func (c *logCheck) open(path string) (f *os.File, ok bool) {
 
 // isManifest reports whether the first line that is no remark is about a file.
 func isManifest(text []byte) bool {
+	if decoded, err := textfile.Decode(text); err == nil {
+		text = decoded
+	}
 	for line := range bytes.Lines(text) {
 		if line[0] != '#' {
 			return bytes.HasPrefix(line, []byte("file"))

@@ -161,6 +161,27 @@ func TestCheckAOFTornEnd(t *testing.T) {
 	require.Zero(t, status)
 }
 
+func TestCheckAOFNeverTruncatesAManifest(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("one", []byte(oneCommand), 0o644))
+	const line = "file one seq 1 type i\n"
+	for _, c := range []struct {
+		name, content string
+		status        int
+	}{
+		{"edited", "\ufeff" + line, 0},
+		{"a.manifest", "seq 1 type i file one\n", 0},
+		{"a.manifest", "garbage\n" + line, 1},
+	} {
+		require.NoError(t, os.WriteFile(c.name, []byte(c.content), 0o644))
+		text, status := callCheckAOF([]string{"--fix", c.name}, "y\n")
+		require.Equal(t, c.status, status, text)
+		after, err := os.ReadFile(c.name)
+		require.NoError(t, err)
+		require.Equal(t, c.content, string(after))
+	}
+}
+
 func TestCheckAOFUsage(t *testing.T) {
 	text, status := callCheckAOF([]string{"--help"}, "")
 	require.Equal(t, cmdhelp.Text(checkAOFCommand()), text)
