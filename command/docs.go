@@ -35,7 +35,7 @@ var docTables = []struct {
 	docs  map[string]doc
 }{
 	{"string", stringDocs}, {"bitmap", bitmapDocs}, {"generic", genericDocs}, {"connection", connectionDocs},
-	{"server", serverDocs}, {"transactions", transactionDocs}, {"cluster", clusterDocs},
+	{"server", serverDocs}, {"transactions", transactionDocs}, {"cluster", clusterDocs}, {"server", moduleDocs},
 	{"set", setDocs}, {"stream", streamDocs}, {"list", listDocs}, {"list", blockingListDocs}, {"sorted-set", blockingZSetDocs}, {"generic", sortDocs}, {"sorted-set", zsetDocs}, {"hash", hashDocs},
 	{"hyperloglog", hyperLogLogDocs}, {"geo", geoDocs}, {"server", observeDocs}, {"server", primaryDocs}, {"server", replicaDocs}, {"pubsub", pubsubDocs}, {"server", saveDocs}, {"scripting", scriptDocs},
 }

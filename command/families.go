@@ -4,7 +4,7 @@ package command
 func Families() [][]*Spec {
 	return [][]*Spec{
 		StringSpecs, BitmapSpecs, GenericSpecs, ConnectionSpecs, TransactionSpecs,
-		ServerSpecs, IntrospectionSpecs, DebugSpecs, ConfigSpecs, ClusterSpecs,
+		ModuleSpecs, ServerSpecs, IntrospectionSpecs, DebugSpecs, ConfigSpecs, ClusterSpecs,
 		SetSpecs, StreamSpecs, ListSpecs, BlockingSpecs, SortSpecs, ZSetSpecs, HashSpecs,
 		HyperLogLogSpecs, GeoSpecs, ObserveSpecs, PubSubSpecs, PrimarySpecs, ReplicaSpecs, SaveSpecs,
 		ScriptSpecs,

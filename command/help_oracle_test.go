@@ -52,7 +52,7 @@ func TestHelpAgainstOracles(t *testing.T) {
 		if len(s.Subs) == 0 || s.Name == "cluster" { // CLUSTER HELP wants cluster mode
 			continue
 		}
-		if s.Name == "script" || s.Name == "function" { // the descriptions are our own
+		if s.Name == "script" || s.Name == "function" || s.Name == "module" { // the descriptions are our own
 			ours, theirs := n.ask(t, conns["8"], s.Name, "HELP")
 			require.Equal(t, helpSubcommands(theirs), helpSubcommands(ours))
 			continue

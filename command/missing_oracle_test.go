@@ -15,7 +15,6 @@ import (
 // belong to. Their subcommands are missing with them. The list must stay true.
 var missing = map[string]string{
 	"users":            "acl",
-	"modules":          "module",
 	"vector sets, 8.0": "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrem vsetattr vsim",
 }
 

@@ -36,7 +36,7 @@ var processTable = []row{
 	special("shutdown-on-sigint", shutdownFlags, Value{}).flag(manyWords).checked(saveOrNot),
 	special("shutdown-on-sigterm", shutdownFlags, Value{}).flag(manyWords).checked(saveOrNot),
 	choice("enable-debug-command", "no", "no", "yes", "local").fixed(),
-	choice("enable-module-command", "no", "no", "yes", "local").fixed().without(modules),
+	choice("enable-module-command", "no", "no", "yes", "local").fixed(),
 	choice("enable-protected-configs", "no", "no", "yes", "local").fixed(),
 	optional("aclfile").fixed().notBuilt(acls),
 	choice("acl-pubsub-default", "resetchannels", "allchannels", "resetchannels").waits(acls),

@@ -23,9 +23,9 @@ func (s *Server) Authenticate(user, password []byte) bool {
 	return false
 }
 
-// debugAllowed applies enable-debug-command to a client.
-func (s *Server) debugAllowed(c *conn) bool {
-	return s.cfg.Allowed("enable-debug-command", c.local())
+// protectedAllowed applies enable-debug-command or enable-module-command to a client.
+func (s *Server) protectedAllowed(c *conn, spec *command.Spec) bool {
+	return s.cfg.Allowed("enable-"+rootName(spec)+"-command", c.local())
 }
 
 // local reports whether the client is on this machine, as "local" in

@@ -70,7 +70,7 @@ func (w *worker) refusal(c *conn, spec *command.Spec) string {
 	if spec.Flags&special == 0 && c.Has(command.ClientAuthenticated) {
 		return ""
 	}
-	if spec.Is(command.Protected) && !w.s.debugAllowed(c) {
+	if spec.Is(command.Protected) && !w.s.protectedAllowed(c, spec) {
 		return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), "enable-"+rootName(spec)+"-command")
 	}
 	if !c.Has(command.ClientAuthenticated) && !spec.Is(command.NoAuth) && w.s.PasswordRequired() {

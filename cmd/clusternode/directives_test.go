@@ -45,8 +45,8 @@ func TestEveryDirective(t *testing.T) {
 		return err == nil
 	}, 30*time.Second, 5*time.Millisecond)
 	defer nc.Close()
-	// Two commands whose directives are read when they run.
-	_, err = nc.Write([]byte("DEBUG JMAP\r\nCONFIG SET dbfilename x\r\nCLIENT LIST\r\nSHUTDOWN NOSAVE\r\n"))
+	// Commands whose directives are read when they run.
+	_, err = nc.Write([]byte("DEBUG JMAP\r\nMODULE UNLOAD x\r\nCONFIG SET dbfilename x\r\nCLIENT LIST\r\nSHUTDOWN NOSAVE\r\n"))
 	require.NoError(t, err)
 	require.Zero(t, <-status)
 	unasked := replica.Unasked()
