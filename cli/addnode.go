@@ -64,7 +64,7 @@ func runAddNode(s *session) (any, error) {
 	} else {
 		s.out.okf("%s is now a primary without slots. To assign slots to it, run:%s", n.addr, v.command("rebalance", "--use-empty-primaries"))
 	}
-	return checkResult{v.report(), []problem{}}, nil
+	return checkResult{Nodes: v.report(), Problems: []problem{}}, nil
 }
 
 // futurePrimary is whose replica the new node becomes, nil if it becomes a primary.

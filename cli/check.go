@@ -13,11 +13,12 @@ var checkVerb = verb{
 	summary: "Check a cluster for problems",
 	story: `Queries every node, lists the nodes, and reports problems with advice on how
 to resolve them: unreachable nodes, configuration disagreements, uncovered or
-open slots, slots with multiple owners, and function libraries that differ
-between primaries.
+open slots, slots with multiple owners, function libraries that differ between
+primaries, and ACL users that differ between nodes. It warns if clients need a
+password but the cluster bus has no authentication.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
-0 if there are no problems, and 1 otherwise.`,
+0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
 	example: "clusternode cluster check 127.0.0.1:7000",
 	options: []string{"search-multiple-owners"},
 	run:     runCheck,
@@ -54,6 +55,7 @@ func (v *view) report() []nodeReport {
 type checkResult struct {
 	Nodes    []nodeReport `json:"nodes"`
 	Problems []problem    `json:"problems"`
+	Warnings []problem    `json:"warnings,omitempty"`
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.
@@ -72,6 +74,12 @@ func runCheck(s *session) (any, error) {
 	defer v.close()
 	s.printNodes(v)
 	found := append(v.problems(), s.libraryProblems(v)...)
+	users := s.listUsers(v)
+	found = append(found, v.userProblems(users)...)
+	warnings := s.busWarnings(v, users)
+	for _, w := range warnings {
+		s.out.warning(w.Text)
+	}
 	if s.o.strays {
 		strays, err := v.strays()
 		if err != nil {
@@ -79,7 +87,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	return checkResult{v.report(), append([]problem{}, found...)}, s.printProblems(found)
+	return checkResult{v.report(), append([]problem{}, found...), warnings}, s.printProblems(found)
 }
 
 // printProblems ends a look at a cluster.

@@ -180,6 +180,8 @@ func explain(addr, text string) error {
 		advice = "specify the password with -a, --askpass or REDISCLI_AUTH"
 	case strings.HasPrefix(text, "WRONGPASS"):
 		advice = "check --user and the password (-a, --askpass or REDISCLI_AUTH), which must be valid on every node"
+	case strings.HasPrefix(text, "NOPERM"):
+		advice = "use --user to select a user with this permission (see docs/acl.md)"
 	case strings.Contains(text, "without any password configured"):
 		advice = "the node has no password: omit -a and --askpass, and unset REDISCLI_AUTH"
 	case strings.HasPrefix(text, "DENIED"):
@@ -203,7 +205,7 @@ func explainSource(err error) error {
 	}
 	text, _, _ := strings.Cut(reply.text, "; ")
 	switch {
-	case strings.HasPrefix(text, "NOAUTH"), strings.HasPrefix(text, "WRONGPASS"):
+	case strings.HasPrefix(text, "NOAUTH"), strings.HasPrefix(text, "WRONGPASS"), strings.HasPrefix(text, "NOPERM"):
 		return &replyError{reply.addr, text + "; specify the source's credentials with --from-pass or --from-askpass, and --from-user"}
 	case strings.Contains(text, "without any password configured"):
 		return &replyError{reply.addr, text + "; the source has no password: omit --from-pass and --from-askpass"}

@@ -76,7 +76,7 @@ func runCreate(s *session) (any, error) {
 		return nil, err
 	}
 	s.out.okf("The cluster of %d nodes is ready. All %d slots are covered.", len(v.nodes), slots.Count)
-	return checkResult{v.report(), []problem{}}, nil
+	return checkResult{Nodes: v.report(), Problems: []problem{}}, nil
 }
 
 // clusterIsThere looks whether one of the nodes belongs to a cluster with slots; then it waits until all of them say that it is ok.
@@ -109,7 +109,7 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 		return true, nil, err
 	}
 	s.out.okf("The cluster of %d nodes already exists.", len(v.nodes))
-	return true, checkResult{v.report(), []problem{}}, nil
+	return true, checkResult{Nodes: v.report(), Problems: []problem{}}, nil
 }
 
 // emptyNodes connects to nodes that belong to no cluster yet.

@@ -69,7 +69,11 @@ func (s *session) libraryProblems(v *view) []problem {
 	listed := v.filter(func(n *node) bool { return sets[n] != nil })
 	var found []problem
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if groups := libraryVersions(name, listed, sets); len(groups) > 1 {
+		groups := describeVersions(listed, func(n *node) (string, bool) {
+			code, ok := sets[n][name]
+			return code, ok
+		})
+		if len(groups) > 1 {
 			found = append(found, problem{kindFunctions, fmt.Sprintf(
 				"function library %q differs between primaries: %s; run FUNCTION LOAD REPLACE or FUNCTION DELETE on every primary",
 				name, strings.Join(groups, ", "))})
@@ -78,12 +82,12 @@ func (s *session) libraryProblems(v *view) []problem {
 	return found
 }
 
-// libraryVersions groups nodes by their version of a library and describes each group.
-func libraryVersions(name string, nodes []*node, sets map[*node]librarySet) (groups []string) {
+// describeVersions groups nodes by their version of a library or user and describes each group.
+func describeVersions(nodes []*node, versionOn func(*node) (version string, exists bool)) (groups []string) {
 	var versions, missing []string
 	holders := map[string][]string{}
 	for _, n := range nodes {
-		code, ok := sets[n][name]
+		code, ok := versionOn(n)
 		if !ok {
 			missing = append(missing, n.addr)
 			continue

@@ -46,8 +46,9 @@ func isTerminal(w io.Writer) bool {
 }
 
 const (
-	red   = "31"
-	green = "32"
+	red    = "31"
+	green  = "32"
+	yellow = "33"
 )
 
 func (p *printer) coloured(colour, text string) string {
@@ -87,6 +88,13 @@ func (p *printer) okf(format string, args ...any) {
 func (p *printer) problem(text string) {
 	if !p.json {
 		p.tagged(red, "[ERR]", text)
+	}
+}
+
+// warning prints a risk that does not affect the exit status.
+func (p *printer) warning(text string) {
+	if !p.quiet {
+		p.tagged(yellow, "[WARNING]", text)
 	}
 }
 

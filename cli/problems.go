@@ -26,6 +26,8 @@ const (
 	kindOwners       = "several-owners"
 	kindStrays       = "stray-keys"
 	kindFunctions    = "functions-differ"
+	kindUsers        = "users-differ"
+	kindOpenBus      = "unauthenticated-bus" // a warning
 )
 
 // claims are the slots with the nodes that call them theirs.

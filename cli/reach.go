@@ -60,6 +60,9 @@ func (v *view) checkClientPorts(s *session) error {
 	}
 	gaps, err := v.clientGaps()
 	return errors.Join(err, describe(gaps, len(v.nodes), func(*node) string {
+		if s.o.tls.on {
+			return "client port: check the firewall, the bind and tls-cluster directives, and that the nodes trust each other's certificates"
+		}
 		return "client port: check the firewall and the node's bind directive"
 	}))
 }

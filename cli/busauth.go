@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// busWarnings reports the nodes that require a password from clients but accept any peer on the cluster bus.
+func (s *session) busWarnings(v *view, users map[*node]userSet) []problem {
+	var mu sync.Mutex
+	var exposed []string
+	_ = v.each(v.alive(), func(n *node) error { // a node that cannot be asked gets no warning
+		if s.needsPassword(n, users[n]) && n.busIsOpen() {
+			mu.Lock()
+			defer mu.Unlock()
+			exposed = append(exposed, n.addr)
+		}
+		return nil
+	})
+	if len(exposed) == 0 {
+		return nil
+	}
+	slices.Sort(exposed)
+	return []problem{{kindOpenBus, fmt.Sprintf("clients need a password, but the cluster bus has no authentication on %s. "+
+		"Anyone who can reach the bus port can join the cluster and take over slots. "+
+		"Set cluster-secret (clusternode only) or tls-cluster on every node.", strings.Join(exposed, " "))}}
+}
+
+// needsPassword reports whether a node refuses clients that do not authenticate. users is nil if the node did not list them.
+func (s *session) needsPassword(n *node, users userSet) bool {
+	if users != nil {
+		return !users["default"].open()
+	}
+	if s.o.who.pass == "" {
+		return false
+	}
+	c, err := dial(s.ctx, n.addr, credentials{tls: s.o.who.tls})
+	if err != nil {
+		return false
+	}
+	defer c.close()
+	_, err = c.do("PING")
+	return strings.HasPrefix(errorReply(err), "NOAUTH")
+}
+
+// busIsOpen reports whether the node is known to have no authentication on the cluster bus.
+func (n *node) busIsOpen() bool {
+	info, err := n.conn.text("CLUSTER", "INFO")
+	if err != nil {
+		return false
+	}
+	if method := infoField(info, "cluster_bus_authentication"); method != "" {
+		return method == "none"
+	}
+	// Redis, Valkey and the first release of clusternode do not have that field.
+	replies, err := n.conn.all([]string{"CONFIG", "GET", "tls-cluster"}, []string{"CONFIG", "GET", "cluster-secret"})
+	return err == nil && fieldOf(replies[0], "tls-cluster") != "yes" && fieldOf(replies[1], "cluster-secret") == ""
+}
