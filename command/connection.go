@@ -81,7 +81,7 @@ func auth(c *Ctx) {
 		return
 	case len(c.Args) == 3:
 		user, password = c.Args[1], c.Args[2]
-	case !c.Env.Node.PasswordRequired():
+	case c.defaultUserHasNoPass():
 		c.W.Error("ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?")
 		return
 	}
@@ -92,7 +92,7 @@ func auth(c *Ctx) {
 
 // authenticate makes user the client's user; it replies the error otherwise.
 func (c *Ctx) authenticate(user, password []byte) bool {
-	if !c.Env.Node.Authenticate(user, password) {
+	if !c.login(user, password) {
 		c.W.Error(resp.ErrWrongPass)
 		return false
 	}

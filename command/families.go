@@ -7,6 +7,6 @@ func Families() [][]*Spec {
 		ModuleSpecs, ServerSpecs, IntrospectionSpecs, DebugSpecs, ConfigSpecs, ClusterSpecs,
 		SetSpecs, StreamSpecs, ListSpecs, BlockingSpecs, SortSpecs, ZSetSpecs, HashSpecs,
 		HyperLogLogSpecs, GeoSpecs, ObserveSpecs, PubSubSpecs, PrimarySpecs, ReplicaSpecs, SaveSpecs,
-		ScriptSpecs,
+		ScriptSpecs, aclSpecs,
 	}
 }

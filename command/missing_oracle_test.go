@@ -14,7 +14,6 @@ import (
 // missing are the commands of real servers that are not built, by what they
 // belong to. Their subcommands are missing with them. The list must stay true.
 var missing = map[string]string{
-	"users":            "acl",
 	"vector sets, 8.0": "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrem vsetattr vsim",
 }
 

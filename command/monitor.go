@@ -25,6 +25,14 @@ func Redact(s *Spec, args [][]byte) [][]byte {
 		for i := 1; i < len(args); i++ {
 			secret = append(secret, i)
 		}
+	case "acl|setuser", "acl|getuser", "acl|deluser":
+		for i := 2; i < len(args); i++ {
+			secret = append(secret, i)
+		}
+	case "acl|dryrun": // the command may be one with a password
+		for i := 4; i < len(args); i++ {
+			secret = append(secret, i)
+		}
 	case "hello":
 		for i := 1; i < len(args); i++ {
 			switch {

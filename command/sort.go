@@ -140,11 +140,19 @@ func (c *Ctx) sortArgs(readOnly bool) (o sortOptions, ok bool) {
 				c.W.Error("ERR BY option of SORT denied in Cluster mode.")
 				return o, false
 			}
+			if cIndex(args[i], '*') >= 0 && !c.readsAllKeys() {
+				c.W.Error("ERR BY option of SORT denied due to insufficient ACL permissions.")
+				return o, false
+			}
 		case equalFold(a, "get") && left >= 1:
 			i++
 			o.gets = append(o.gets, args[i])
 			if !isHash(args[i]) && !c.patternIsNear(args[i]) {
 				c.W.Error("ERR GET option of SORT denied in Cluster mode.")
+				return o, false
+			}
+			if !c.readsAllKeys() {
+				c.W.Error("ERR GET option of SORT denied due to insufficient ACL permissions.")
 				return o, false
 			}
 		default:

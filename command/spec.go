@@ -59,6 +59,8 @@ type Spec struct {
 	// The one range key spec of most commands, unpacked: positions first,
 	// first+step ... last; last < 0 counts from the end. step 0: see Keys.
 	first, last, step int
+	// access gives the flags of a key whose spec says KeyVariable.
+	access func(args [][]byte) KeyFlags
 }
 
 // LockFor is Lock for a call with these arguments.

@@ -66,6 +66,7 @@ func (s *Spec) copyFor(parent *Spec) *Spec {
 	if parent != nil {
 		c.full = parent.Name + "|" + s.Name
 	}
+	c.access = variableAccess[c.full]
 	if c.FindKeys == nil && len(c.Keys) == 1 {
 		if k := &c.Keys[0]; k.Keyword == "" && !k.KeyNum && !k.UnknownBegin && !k.UnknownFind && k.Limit < 2 {
 			c.first, c.last, c.step = k.Index, k.Last, max(k.Step, 1)

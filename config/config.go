@@ -19,9 +19,12 @@ type Config struct {
 
 	mu    sync.Mutex // held for a whole Load, Set or Rewrite
 	hooks [][]*hook  // by Directive.index
+	// currentUsers gives Rewrite the "user" lines; nil: they stay.
+	currentUsers func() []User
 	// What Load found; constant afterwards.
 	file    string   // absolute path, "" if none
 	renames []Rename // rename-command, in order
+	users   []User   // "user" lines, in order
 	origins []origin // where each directive was last set, by Directive.index
 	cwd     string   // working directory at the start
 }

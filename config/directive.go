@@ -87,7 +87,8 @@ func (d *Directive) Warning() string {
 func (d *Directive) is(f flags) bool { return d.flags&f != 0 }
 
 // fileOnly are the words of redis.conf that are no directives with a value:
-// CONFIG GET does not know them and CONFIG REWRITE leaves their lines alone.
+// CONFIG GET does not know them and CONFIG REWRITE leaves their lines alone,
+// except those of users (users.go).
 var fileOnly = map[string]bool{
 	"include": true, "rename-command": true, "user": true, "loadmodule": true, "sentinel": true,
 }

@@ -232,7 +232,8 @@ func (l *loader) other(name string, words []string, o origin) error {
 		l.c.renames = append(l.c.renames, Rename{From: words[1], To: words[2], at: o})
 		return nil
 	case name == "user" && len(words) >= 2:
-		return notBuiltError(acls)
+		l.c.users = append(l.c.users, User{Name: words[1], Rules: words[2:], at: o})
+		return nil
 	case name == "loadmodule" && len(words) >= 2:
 		l.warnings = append(l.warnings, fmt.Sprintf("The module '%s' is not loaded: %s", words[1], modules))
 		return nil
@@ -287,6 +288,9 @@ func (l *loader) finish() error {
 	}
 	if d := byName["replicaof"]; c.Bool("cluster-enabled") && len(c.value(d).list) > 0 {
 		return l.fail(c.origins[d.index], d.Name, wording("replicaof directive not allowed in cluster mode"))
+	}
+	if len(c.users) > 0 && c.value(byName["aclfile"]).str != "" {
+		return c.users[0].Fault(wording(errUsersAndFile))
 	}
 	if path := c.Path("logfile"); path != "" {
 		// The server could not say so later: it may be a daemon by then.

@@ -99,7 +99,7 @@ func TestLoadErrors(t *testing.T) {
 		{`requirepass "a"b`, "Unbalanced quotes in configuration line", "", 1},
 		{"\n\nmaxmemory x", "argument must be a memory value", "maxmemory", 3},
 		{"rename-command a", "Bad directive or wrong number of arguments", "rename-command", 1},
-		{"user default on", "not built yet: ACL", "user", 1},
+		{"user default on\naclfile users.acl", errUsersAndFile, "user", 1},
 		{"sentinel monitor a", "sentinel directive while not in sentinel mode", "sentinel", 1},
 		{"a.b", "Module config specified without value", "a.b", 1},
 		{"tls-port 1", "not built yet: TLS", "tls-port", 1},

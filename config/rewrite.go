@@ -50,6 +50,7 @@ func (c *Config) rewritten(old string) string {
 		}
 		p.replace(d, d.codec.lines(d.Name, v, d.def))
 	}
+	c.rewriteUsers(p)
 	return p.text()
 }
 
@@ -59,6 +60,8 @@ type page struct {
 	at     map[*Directive][]int // where each directive stands, in order
 	gone   map[int]bool         // lines that are taken out
 	signed bool                 // the signature is there
+
+	userNames []string // of the "user" lines
 }
 
 func readPage(text string) *page {
@@ -81,6 +84,9 @@ func readPage(text string) *page {
 		}
 		if d := Lookup(string(words[0])); d != nil {
 			p.at[d] = append(p.at[d], len(p.lines)-1)
+		} else if len(words) > 1 && strings.EqualFold(string(words[0]), "user") {
+			p.at[userLines] = append(p.at[userLines], len(p.lines)-1)
+			p.userNames = append(p.userNames, string(words[1]))
 		}
 	}
 	return p

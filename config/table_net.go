@@ -68,7 +68,6 @@ var tlsTable = []row{
 
 // The parts that rows wait for.
 const (
-	acls        = "ACL"
 	modules     = "modules are not supported"
 	replication = "replication"
 	tls         = "TLS"

@@ -38,9 +38,9 @@ var processTable = []row{
 	choice("enable-debug-command", "no", "no", "yes", "local").fixed(),
 	choice("enable-module-command", "no", "no", "yes", "local").fixed(),
 	choice("enable-protected-configs", "no", "no", "yes", "local").fixed(),
-	optional("aclfile").fixed().notBuilt(acls),
-	choice("acl-pubsub-default", "resetchannels", "allchannels", "resetchannels").waits(acls),
-	integer("acllog-max-len", 128, 0, maxInt64).waits(acls),
+	optional("aclfile").fixed(),
+	choice("acl-pubsub-default", "resetchannels", "allchannels", "resetchannels"),
+	integer("acllog-max-len", 128, 0, maxInt64),
 	integer("busy-reply-threshold", 5000, 0, maxInt64).alias("lua-time-limit"),
 	integer("watchdog-period", 0, 0, maxInt32).flag(hidden).without("use a goroutine dump instead"),
 }

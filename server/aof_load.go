@@ -305,6 +305,7 @@ func (s *Server) newFileApplier() *applier {
 	s.byID.remove(&k.conn)
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
+	k.account.Store(&superuser)
 	s.counters.clients.Add(1)
 	return &applier{s: s, over: new(atomic.Bool), k: k}
 }

@@ -1,26 +1,62 @@
 package server
 
 import (
-	"crypto/sha256"
-	"crypto/subtle"
+	"time"
 
 	"clusternode/command"
+	"clusternode/internal/acl"
 )
 
-// PasswordRequired implements command.Node.
-func (s *Server) PasswordRequired() bool { return s.cfg.String("requirepass") != "" }
+// PasswordRequired implements command.Node: the default user is off or needs a password.
+func (s *Server) PasswordRequired() bool {
+	u := s.access.users.Default().User()
+	return !u.Enabled() || !u.NoPass()
+}
 
-// Authenticate implements command.Node. There is one user, "default".
+// DefaultUserHasNoPass implements command.AccessControl.
+func (s *Server) DefaultUserHasNoPass() bool { return s.access.users.Default().User().NoPass() }
+
+// Authenticate implements command.Node. It checks a password without a connection.
 func (s *Server) Authenticate(user, password []byte) bool {
-	want := s.cfg.String("requirepass")
-	// Hashes have one length, so the comparison tells nothing about it.
-	a, b := sha256.Sum256(password), sha256.Sum256([]byte(want))
-	same := subtle.ConstantTimeCompare(a[:], b[:]) == 1
-	if string(user) == "default" && (want == "" || same) {
+	if s.access.users.Authenticate(string(user), password) != nil {
 		return true
 	}
-	s.counters.authFailures.Add(1)
+	e := acl.Event{Reason: acl.DeniedAuth, Context: acl.TopLevel, Object: "AUTH", User: string(user)}
+	s.access.log.Add(e, "", time.Now().UnixMilli(), s.access.logLen.Load())
 	return false
+}
+
+// Login implements command.AccessControl.
+func (s *Server) Login(x *command.Ctx, user, password []byte) bool {
+	c, account := connOf(x), s.access.users.Authenticate(string(user), password)
+	if account == nil {
+		s.logDenial(c, acl.Event{Reason: acl.DeniedAuth, Context: c.aclContext(), Object: string(x.Args[0]), User: string(user)}, nil)
+		return false
+	}
+	c.setUser(account, true)
+	return true
+}
+
+// authenticateAs logs a connection in without a password, as a client certificate does. It
+// reports false, and changes nothing, unless the user exists and is enabled. The caller owns c.
+func (s *Server) authenticateAs(c *conn, user string) bool {
+	account := s.access.users.Find(user)
+	if account == nil || !account.User().Enabled() {
+		return false
+	}
+	c.setUser(account, true)
+	return true
+}
+
+// logOut gives a connection the state of a new one.
+func (s *Server) logOut(c *conn) { c.setUser(s.access.users.Default(), !s.PasswordRequired()) }
+
+func (c *conn) setUser(account *acl.Account, authenticated bool) {
+	c.account.Store(account)
+	c.User = account.User().Name()
+	if c.Flags &^= command.ClientAuthenticated; authenticated {
+		c.Flags |= command.ClientAuthenticated
+	}
 }
 
 // protectedAllowed applies enable-debug-command or enable-module-command to a client.

@@ -251,6 +251,10 @@ func (w *worker) stepIsLong(st *step) bool {
 
 // runStep runs one command of a batch, which is bound.
 func (w *worker) runStep(c *conn, st *step) verdict {
+	if u := c.restricted(); u != nil && w.forbids(c, u, st.spec, st.args) {
+		c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
+		return finished
+	}
 	if !st.locked {
 		return w.place(c, st.spec, st.args)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/acl"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -36,7 +37,8 @@ type blocking struct {
 	readOnly bool
 
 	state  atomic.Uint32
-	closes bool // close the connection after the reply; set by whoever claimed the wait
+	closes bool       // close the connection after the reply; set by whoever claimed the wait
+	denied *acl.Event // the user may not run the command any more; set likewise
 }
 
 type waitedKey struct {
@@ -197,9 +199,14 @@ func (w *worker) served(c *conn, m letter) {
 	}
 	w.unqueue(m.wait)
 	c.frozen = nil
-	c.commands++
-	w.stats.commands++
-	w.perCmd[m.wait.spec.ID()].calls++
+	if e := m.wait.denied; e != nil {
+		w.perCmd[m.wait.spec.ID()].rejected++
+		w.s.logDenial(c, *e, m.wait.args)
+	} else {
+		c.commands++
+		w.stats.commands++
+		w.perCmd[m.wait.spec.ID()].calls++
+	}
 	mark := len(w.w.Buf)
 	w.w.Buf = append(w.w.Buf, m.data...)
 	w.afterReply(c, mark)

@@ -16,10 +16,8 @@ func (s *Server) handleReset(x *command.Ctx) {
 	c.dropSubscriptions()
 	c.Flags &^= command.ClientReadOnly | command.ClientAsking | command.ClientNoTouch | command.ClientNoEvict |
 		command.ClientReplyOff | command.ClientReplySkip | command.ClientReplySkipNext
-	if s.PasswordRequired() {
-		c.Flags &^= command.ClientAuthenticated
-	}
-	c.DB, c.Proto, c.Name, c.User = 0, 2, "", "default"
+	s.logOut(c)
+	c.DB, c.Proto, c.Name = 0, 2, ""
 	x.W.Proto = 2
 	x.W.SimpleString("RESET")
 }
@@ -80,7 +78,7 @@ func (s *Server) handleClientList(x *command.Ctx) {
 
 func (s *Server) handleClientKill(x *command.Ctx) {
 	self := connOf(x)
-	kill, problem := command.ParseClientKill(x.Args, func(name []byte) bool { return string(name) == "default" })
+	kill, problem := command.ParseClientKill(x.Args, func(name []byte) bool { return s.access.users.Find(string(name)) != nil })
 	if problem != "" {
 		x.W.Error(problem)
 		return

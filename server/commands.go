@@ -42,6 +42,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.slotMoveHandlers())
 	maps.Copy(handlers, s.scriptHandlers())
 	maps.Copy(handlers, s.functionHandlers())
+	maps.Copy(handlers, s.aclHandlers())
 	t := command.NewTable(handlers, command.Families()...)
 	for _, r := range s.cfg.Renames() {
 		if err := t.Rename(strings.ToLower(r.From), strings.ToLower(r.To)); err != nil {
@@ -54,6 +55,15 @@ func (s *Server) commandTable() (*command.Table, error) {
 		}
 	}
 	return t, nil
+}
+
+// resolve returns the command or subcommand that args name, or nil if it is unknown.
+func (s *Server) resolve(args [][]byte) *command.Spec {
+	spec, sub := s.env.Table.Resolve(args)
+	if spec != nil && !sub && len(spec.Subs) > 0 && len(args) > 1 {
+		return nil
+	}
+	return spec
 }
 
 // isLoopback reports whether "host:port" is on this machine.
@@ -75,6 +85,7 @@ func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
 		c.s.stoppedSet.Store(true)
 		defer c.s.stoppedSet.Store(false)
 	}
+	defer c.s.deferRequirepass(pairs)()
 	if err := c.Config.Set(pairs, connOf(x).local()); err != nil {
 		return err
 	}

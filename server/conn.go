@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/acl"
 	"clusternode/keyspace"
 	"clusternode/pubsub"
 	"clusternode/replication"
@@ -42,6 +43,10 @@ type conn struct {
 	s      *Server
 	tr     transport
 	outlet outlet // tr's owner
+
+	// Other goroutines read these when users change.
+	account atomic.Pointer[acl.Account]
+	member  atomic.Pointer[pubsub.Member[*conn, *desk]] // subs
 
 	addr, laddr string
 	created     time.Time

@@ -42,6 +42,7 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c := &k.conn
 	c.Client = old.Client
 	c.Owner = c
+	c.account.Store(old.account.Load())
 	c.s, c.tr, c.outlet, c.addr, c.laddr = s, k, k, old.addr, old.laddr
 	c.created, c.active, c.lastCmd = old.created, old.active, old.lastCmd
 	c.netIn, c.netOut, c.commands = old.netIn, old.netOut, old.commands
@@ -52,6 +53,7 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c.killed.Store(old.killed.Load())
 	c.closing, c.ended = old.closing, old.ended
 	s.byID.add(c)
+	c.closing = c.closing || c.revoked() // its user may have been deleted during the move
 	if c.replica != nil {
 		c.replica.k = k
 		k.listens.Store(true)

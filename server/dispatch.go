@@ -55,6 +55,9 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 		w.reject(c, spec, text)
 		return finished
 	}
+	if u := c.restricted(); u != nil && w.forbids(c, u, spec, args) {
+		return finished
+	}
 	w.cx.C = &c.Client
 	w.cx.Now = w.unixMillis()
 	if !w.cx.Bind(spec, args, c.DB) {

@@ -3,6 +3,7 @@ package server
 import (
 	"time"
 
+	"clusternode/internal/acl"
 	"clusternode/metrics"
 	"clusternode/pubsub"
 )
@@ -68,10 +69,10 @@ var statsSection = section{Title: "Stats", Items: []item{
 	total("eventloop_duration_cmd_sum", (*totals).commandMicros).In(metrics.Microseconds).As("eventloop_duration_cmd_sum_usec_total"),
 	level("instantaneous_eventloop_cycles_per_sec", func(r *reading) int64 { return int64(r.s.rates.cycles.perSecond()) }).As("instantaneous_eventloop_cycles_per_sec"),
 	level("instantaneous_eventloop_duration_usec", (*reading).cycleMicros).In(metrics.Microseconds).As("instantaneous_eventloop_duration_usec"),
-	count("acl_access_denied_auth", func(r *reading) int64 { return r.s.counters.authFailures.Load() }).As("acl_access_denied_auth_total"),
-	unbuilt("acl_access_denied_cmd").As("acl_access_denied_cmd_total"),
-	unbuilt("acl_access_denied_key").As("acl_access_denied_key_total"),
-	unbuilt("acl_access_denied_channel").As("acl_access_denied_channel_total"),
+	count("acl_access_denied_auth", func(r *reading) int64 { return r.s.access.log.Denied(acl.DeniedAuth) }).As("acl_access_denied_auth_total"),
+	count("acl_access_denied_cmd", func(r *reading) int64 { return r.s.access.log.Denied(acl.DeniedCommand) }).As("acl_access_denied_cmd_total"),
+	count("acl_access_denied_key", func(r *reading) int64 { return r.s.access.log.Denied(acl.DeniedKey) }).As("acl_access_denied_key_total"),
+	count("acl_access_denied_channel", func(r *reading) int64 { return r.s.access.log.Denied(acl.DeniedChannel) }).As("acl_access_denied_channel_total"),
 	total("commands_set_aside", func(t *totals) int64 { return t.parked }).As("commands_set_aside_total"),
 	total("commands_offloaded", func(t *totals) int64 { return t.offloaded }).As("commands_offloaded_total"),
 }}

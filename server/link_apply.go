@@ -64,6 +64,7 @@ func (f *follower) newApplier(wire *replication.Wire) *applier {
 	s.initConn(&k.conn, k, &listener{network: "tcp"}, nc.RemoteAddr().String(), nc.LocalAddr().String())
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
+	k.account.Store(&superuser)
 	k.DB = max(s.repl.stream.DB(), 0)
 	k.show()
 	s.counters.clients.Add(1)

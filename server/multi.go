@@ -201,6 +201,9 @@ func (w *worker) exec(c *conn) {
 	c.Flags |= command.ClientInExec
 	w.w.Array(len(cmds))
 	for i := range cmds {
+		if u := c.restricted(); u != nil && w.forbidsQueued(c, u, &cmds[i]) {
+			continue
+		}
 		w.cx.Keys = w.cx.Keys[:0]
 		if !w.cx.Bind(cmds[i].spec, cmds[i].args, c.DB) {
 			w.cx.Keys = w.cx.Keys[:0]

@@ -61,6 +61,7 @@ func subscriber(k pubsub.Kind, event string) command.Handler {
 			return
 		}
 		m := w.s.hub.join(c)
+		c.member.Store(m)
 		w.catchUp(c)
 		n, begin := c.subscriptions(k), len(x.W.Buf)
 		for _, name := range x.Args[1:] {
@@ -70,6 +71,7 @@ func subscriber(k pubsub.Kind, event string) command.Handler {
 			confirm(x.W, event, name, n)
 		}
 		c.enterPubSub()
+		c.confirmSubscriptions(k, x.Args[1:])
 		w.speakUp(c, begin)
 		if k == pubsub.Shard && !keepsChannels(w.s.table.Load(), x.Keys[0].Slot) {
 			w.s.sweepShardChannels() // the slot left since the command was routed

@@ -70,6 +70,9 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	if !b.state.CompareAndSwap(blockWaiting, blockRunning) {
 		return true
 	}
+	if u := b.c.restricted(); u != nil && w.forbidsWaking(b, u) {
+		return true
+	}
 	// The command that made the key ready has run, and its reply waits here.
 	outer := w.setAsideCommand()
 	began := w.last

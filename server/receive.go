@@ -24,7 +24,7 @@ func (c *conn) receives() bool {
 		return false
 	}
 	spec := c.s.env.Table.Lookup(c.parser.Arg(c.in, 0))
-	return spec != nil && (spec.Name == "restore" || spec.Name == "restore-asking")
+	return spec != nil && (spec.Name == "restore" || spec.Name == "restore-asking") && c.mayRestore(spec)
 }
 
 // mayLeave reports whether a client can go on with goroutines: it has nothing that belongs to

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"clusternode/command"
+	"clusternode/internal/acl"
 	"clusternode/internal/script"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -59,7 +60,7 @@ func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
 // call checks and runs one command, and appends its reply to the worker's buffer.
 func (r *scriptRun) call(args [][]byte) (abort error) {
 	w, c := r.w, r.w.unit.c
-	spec := r.resolve(args)
+	spec := w.s.resolve(args)
 	if r.reject(spec, r.refusal(spec, args)) {
 		return nil
 	}
@@ -90,15 +91,6 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	return nil
 }
 
-// resolve returns nil for an unknown command or subcommand.
-func (r *scriptRun) resolve(args [][]byte) *command.Spec {
-	spec, sub := r.w.s.env.Table.Resolve(args)
-	if spec != nil && !sub && len(spec.Subs) > 0 && len(args) > 1 {
-		return nil
-	}
-	return spec
-}
-
 // reject replies with an error, if there is one, and reports whether it did.
 func (r *scriptRun) reject(spec *command.Spec, text string) bool {
 	if text == "" {
@@ -125,6 +117,13 @@ func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
 		return "ERR This Redis command is not allowed from script"
 	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote && !w.applies:
 		return "ERR Can not execute the command on a stale replica"
+	}
+	if u := w.unit.c.restricted(); u != nil {
+		if text := w.forbidsInScript(w.unit.c, u, spec, args); text != "" {
+			return text
+		}
+	}
+	switch {
 	case r.readOnly && spec.Is(command.Write|command.MayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
 	case r.wrote || w.applies: // stopping a script after a write would break its atomicity
@@ -214,10 +213,12 @@ func (r *scriptRun) SetRepl(mask int) error {
 	return nil
 }
 
-// CheckCommand implements script.Host. The default user may run every command.
-func (r *scriptRun) CheckCommand(args [][]byte) error {
-	if r.resolve(args) == nil {
-		return errors.New("ERR Invalid command passed to redis.acl_check_cmd()")
+// CheckCommand implements script.Host.
+func (r *scriptRun) CheckCommand(args [][]byte) (allowed bool, err error) {
+	spec := r.w.s.resolve(args)
+	if spec == nil {
+		return false, errors.New("ERR Invalid command passed to redis.acl_check_cmd()")
 	}
-	return nil
+	u := r.w.unit.c.restricted()
+	return u == nil || r.w.checker.Check(u, spec, args).Reason == acl.Allowed, nil
 }

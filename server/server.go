@@ -54,9 +54,10 @@ type Server struct {
 	goroutines  bool
 	dialControl func(network, address string, c syscall.RawConn) error
 
-	lim   limits
-	obs   observation
-	pause pause
+	access accessControl
+	lim    limits
+	obs    observation
+	pause  pause
 
 	repl     replicationState
 	expiries ownExpiries // of a writable replica
@@ -125,7 +126,6 @@ type counters struct {
 	rejected          atomic.Int64
 	outputDisconnects atomic.Int64
 	queryDisconnects  atomic.Int64
-	authFailures      atomic.Int64
 	unexpectedErrors  atomic.Int64 // of commands that the primary sent
 }
 
@@ -162,6 +162,9 @@ func (s *Server) build() error {
 		return err
 	}
 	s.env.KS, s.env.Table, s.env.Node = s.ks, table, s
+	if err := s.bindACL(table); err != nil {
+		return err
+	}
 	s.env.Config = configStore{s.cfg, s}
 	s.hub = newHub()
 	s.env.Topics = topicCosts{s.hub}
@@ -343,14 +346,11 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 	c.ID = s.nextID.Add(1)
 	c.Proto = 2
 	c.Owner = c
-	c.User = "default"
 	c.Listener = from.number
 	c.created = time.Now()
 	c.active = s.sinceStart()
 	c.waiter.Wake = func() { c.outlet.post(letter{kind: letterResume, c: c}) }
-	if !s.PasswordRequired() {
-		c.Flags |= command.ClientAuthenticated
-	}
+	s.logOut(c)
 	if from.network == "unix" {
 		c.Flags |= command.ClientUnixSocket
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/acl"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -18,6 +19,8 @@ type worker struct {
 	l  *loop // the loop that owns it, nil for a pooled one
 	w  resp.Writer
 	cx command.Ctx
+
+	checker acl.Checker
 
 	keyStats command.Stats
 	stats    workerStats

@@ -23,7 +23,6 @@ const directivesFile = "testdata/directives.txt"
 // readInTime are the directives that CONFIG SET changes and that have neither a
 // hook nor a Var: where they are read again.
 var readInTime = map[string]string{
-	"requirepass":           "at every AUTH and for every new client",
 	"dbfilename":            "by every save and full resynchronization",
 	"masterauth":            "at every connection to the primary",
 	"masteruser":            "at every connection to the primary",

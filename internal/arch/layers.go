@@ -5,11 +5,12 @@ package arch
 var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp"},
-	{"config", "arena", "acl", "metrics"},
+	{"config", "arena", "metrics"},
 	{"object"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "sentinel", "internal/script"},
 	{"command", "cli"},
+	{"internal/acl"},
 	{"server"},
 	{"clustertest"},
 	{"cmd/", "bench/load"},

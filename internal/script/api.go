@@ -181,8 +181,9 @@ func (v *vm) setRepl(L *lua.LState) int {
 func (v *vm) aclCheckCmd(L *lua.LState) int {
 	command, err := v.commandArguments(L)
 	v.raiseOn(err)
-	v.raiseOn(v.host.CheckCommand(command))
-	return push(L, lua.LTrue)
+	allowed, err := v.host.CheckCommand(command)
+	v.raiseOn(err)
+	return push(L, lua.LBool(allowed))
 }
 
 func (v *vm) sha1hex(L *lua.LState) int {

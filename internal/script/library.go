@@ -124,9 +124,9 @@ type loadHost struct {
 
 const errLoading = replyError("ERR Commands are not available while a library is loading")
 
-func (loadHost) Call([][]byte, int) ([]byte, error) { return nil, errLoading }
-func (loadHost) SetRepl(int) error                  { return errLoading }
-func (loadHost) CheckCommand([][]byte) error        { return errLoading }
+func (loadHost) Call([][]byte, int) ([]byte, error)  { return nil, errLoading }
+func (loadHost) SetRepl(int) error                   { return errLoading }
+func (loadHost) CheckCommand([][]byte) (bool, error) { return false, errLoading }
 
 func (h loadHost) Poll() error {
 	if h.timeout > 0 && time.Since(h.start) > h.timeout {

@@ -21,8 +21,8 @@ type Host interface {
 	// SetRepl implements redis.set_repl: 1 is the AOF and 2 the replicas.
 	SetRepl(mask int) error
 	// CheckCommand implements redis.acl_check_cmd, which raises the error or
-	// returns true.
-	CheckCommand(args [][]byte) error
+	// returns whether the user may run the command.
+	CheckCommand(args [][]byte) (allowed bool, err error)
 }
 
 // Program is a compiled script or a function of a library.

@@ -49,7 +49,9 @@ func (h *fakeHost) SetRepl(mask int) error {
 	return nil
 }
 
-func (h *fakeHost) CheckCommand(args [][]byte) error { return fmt.Errorf("ERR unknown %s", args) }
+func (h *fakeHost) CheckCommand(args [][]byte) (bool, error) {
+	return false, fmt.Errorf("ERR unknown %s", args)
+}
 
 // evalOn runs a script and returns its reply, with "SHA" in place of its name.
 func evalOn(h Host, proto int, body string, args ...[]byte) string {

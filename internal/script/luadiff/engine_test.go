@@ -105,6 +105,6 @@ func (h *host) Poll() error {
 	return nil
 }
 
-func (*host) Log(int, string)             {}
-func (*host) SetRepl(int) error           { return nil }
-func (*host) CheckCommand([][]byte) error { return nil }
+func (*host) Log(int, string)                     {}
+func (*host) SetRepl(int) error                   { return nil }
+func (*host) CheckCommand([][]byte) (bool, error) { return true, nil }

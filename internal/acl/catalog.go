@@ -1,0 +1,64 @@
+package acl
+
+import (
+	"slices"
+
+	"clusternode/command"
+)
+
+// Catalog resolves the command and category names in rules. Commands have their original
+// names there, regardless of rename-command.
+type Catalog struct {
+	specs  []*command.Spec // by ID
+	byName map[string]*command.Spec
+}
+
+// NewCatalog indexes a command table.
+func NewCatalog(t *command.Table) *Catalog {
+	c := &Catalog{specs: t.Specs(), byName: make(map[string]*command.Spec, t.Len())}
+	for _, s := range c.specs {
+		c.byName[s.FullName()] = s
+	}
+	return c
+}
+
+// Categories lists the names of all categories, without '@'.
+func Categories() []string { return (^command.Categories(0)).Names() }
+
+// Category returns the commands and subcommands of a category, and whether it exists.
+func (c *Catalog) Category(name string) (members []*command.Spec, ok bool) {
+	bit := slices.Index(Categories(), lower(name))
+	if bit < 0 {
+		return nil, false
+	}
+	for _, s := range c.specs {
+		if s.AllCategories()&(1<<bit) != 0 {
+			members = append(members, s)
+		}
+	}
+	return members, true
+}
+
+// subcommands returns the subcommands that have permissions of their own.
+func subcommands(s *command.Spec) []*command.Spec {
+	if s.InnerSubs {
+		return nil
+	}
+	return s.Subs
+}
+
+// lower converts ASCII letters only, and leaves other bytes as they are.
+func lower(s string) string {
+	b := []byte(s)
+	for i, c := range b {
+		b[i] = lowerByte(c)
+	}
+	return string(b)
+}
+
+func lowerByte(c byte) byte {
+	if 'A' <= c && c <= 'Z' {
+		return c + 'a' - 'A'
+	}
+	return c
+}

@@ -1,0 +1,176 @@
+package acl
+
+import (
+	"slices"
+
+	"clusternode/command"
+)
+
+// Reason says why access was denied. If all selectors deny a command, the greatest
+// reason is reported.
+type Reason uint8
+
+// The reasons.
+const (
+	Allowed Reason = iota
+	DeniedCommand
+	DeniedKey
+	DeniedAuth
+	DeniedChannel
+)
+
+// String returns the reason as ACL LOG shows it.
+func (r Reason) String() string {
+	return [...]string{"allowed", "command", "key", "auth", "channel"}[r]
+}
+
+// Verdict is the result of a check.
+type Verdict struct {
+	Reason Reason
+	Arg    int // position of the denied key or channel
+}
+
+// Checker holds the scratch memory of checks, so that they do not allocate. Its zero value
+// is ready for use by one goroutine at a time.
+type Checker struct {
+	keys []command.KeyPos
+}
+
+// keptKeys is how many key positions a Checker keeps room for.
+const keptKeys = 4096
+
+// Check decides whether a user may run a command. spec is the subcommand if there is one.
+func (c *Checker) Check(u *User, spec *command.Spec, args [][]byte) Verdict {
+	worst := Verdict{Reason: DeniedCommand}
+	for _, s := range u.selectors {
+		v := c.checkSelector(s, spec, args)
+		if v.Reason == Allowed {
+			return v
+		}
+		if v.Reason > worst.Reason || v.Reason == worst.Reason && v.Arg > worst.Arg {
+			worst = v
+		}
+	}
+	return worst
+}
+
+// ReadsAllKeys reports whether one selector allows both the command and reading every key.
+// SORT needs that for BY and GET, whose keys are not among its arguments.
+func (c *Checker) ReadsAllKeys(u *User, spec *command.Spec, args [][]byte) bool {
+	for _, s := range u.selectors {
+		star := indexOf(s.keys, "*")
+		if (s.allKeys || star >= 0 && s.keys[star].access&read != 0) && c.checkSelector(s, spec, args).Reason == Allowed {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Checker) checkSelector(s *Selector, spec *command.Spec, args [][]byte) Verdict {
+	if !s.allowed[spec.ID()] && !spec.Is(command.NoAuth) && !s.allowsFirstArg(spec, args) {
+		return Verdict{Reason: DeniedCommand}
+	}
+	if !s.allKeys {
+		keys := spec.AccessedKeys(args, c.keys[:0])
+		if cap(keys) > cap(c.keys) && cap(keys) <= keptKeys {
+			c.keys = keys
+		}
+		for _, k := range keys {
+			if !s.allowsKey(args[k.Arg], accessFor(k.Flags)) {
+				return Verdict{DeniedKey, k.Arg}
+			}
+		}
+	}
+	if !s.allChannels && spec.Is(command.PubSub) {
+		end, patterns := channelArgs(spec, len(args))
+		for i := 1; i < end; i++ {
+			if !s.allowsChannel(args[i], patterns) {
+				return Verdict{DeniedChannel, i}
+			}
+		}
+	}
+	return Verdict{}
+}
+
+// channelArgs returns where the channels, which start at argument 1, end, and whether they
+// are patterns. Unsubscribing is always allowed.
+func channelArgs(spec *command.Spec, argc int) (end int, patterns bool) {
+	switch spec.FullName() {
+	case "publish", "spublish":
+		return min(2, argc), false
+	case "subscribe", "ssubscribe":
+		return argc, false
+	case "psubscribe":
+		return argc, true
+	}
+	return 0, false
+}
+
+func (s *Selector) allowsFirstArg(spec *command.Spec, args [][]byte) bool {
+	return len(args) > 1 && slices.ContainsFunc(s.firstArgs[spec.ID()], func(want string) bool {
+		if len(want) != len(args[1]) {
+			return false
+		}
+		for i, c := range args[1] {
+			if lowerByte(c) != want[i] {
+				return false
+			}
+		}
+		return true
+	})
+}
+
+func (s *Selector) allowsKey(key []byte, need access) bool {
+	for i := range s.keys {
+		if p := &s.keys[i]; p.access&need == need && p.matches(key) {
+			return true
+		}
+	}
+	return false
+}
+
+// allowsChannel checks a channel, or a pattern, which must be one of the selector's literally.
+func (s *Selector) allowsChannel(name []byte, isPattern bool) bool {
+	for i := range s.channels {
+		if p := &s.channels[i]; isPattern && p.text == string(name) || !isPattern && p.matches(name) {
+			return true
+		}
+	}
+	return s.allChannels
+}
+
+// MayListen reports whether a subscription to a channel or pattern may continue.
+func (u *User) MayListen(name string, isPattern bool) bool {
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool { return s.allowsChannel([]byte(name), isPattern) })
+}
+
+// unrestricted reports whether every check would succeed.
+func (u *User) unrestricted() bool {
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool {
+		return s.allKeys && s.allChannels && !slices.Contains(s.allowed, false)
+	})
+}
+
+// Object returns the name of the denied command, key or channel.
+func (v Verdict) Object(spec *command.Spec, args [][]byte) string {
+	if v.Reason == DeniedCommand {
+		return spec.FullName()
+	}
+	return string(args[v.Arg])
+}
+
+// Message returns the error text of a denial, without an error code.
+func (v Verdict) Message(u *User, spec *command.Spec) string {
+	if v.Reason == DeniedCommand {
+		return "User " + u.name + " has no permissions to run the '" + spec.FullName() + "' command"
+	}
+	return "No permissions to access a " + v.Reason.String()
+}
+
+// Explain is Message with the name of the key or channel, for ACL DRYRUN.
+func (v Verdict) Explain(u *User, spec *command.Spec, args [][]byte) string {
+	if v.Reason == DeniedCommand {
+		return v.Message(u, spec)
+	}
+	return "User " + u.name + " has no permissions to access the '" + v.Object(spec, args) + "' " + v.Reason.String()
+}

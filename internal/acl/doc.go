@@ -1,0 +1,24 @@
+// Package acl implements the access control lists of Redis 7.2: users, their rules, the
+// permission check, the ACL file and ACL LOG. It knows the command table, but no
+// connections, and does no I/O.
+//
+// # Terms
+//
+//   - Rule: one word of ACL SETUSER, such as "on", "+@read" or "~cache:*".
+//   - Selector: a set of commands, key patterns and channel patterns. A user has a root
+//     selector and may have more. A command is allowed if one selector allows all of it.
+//   - User: an immutable value with flags, password hashes and selectors. Applying rules
+//     makes a new one, so a failed change has no effect and checks need no lock.
+//   - Account: the stable identity that connections hold. It points to the current User.
+//   - Registry: the accounts of one node.
+//
+// # Concurrency
+//
+// Users and Accounts may be read from any goroutine. The mutexes of Registry and Log are
+// never held while other code runs.
+//
+// # Where to start
+//
+// check.go has the permission check, user.go and selector.go the rules, registry.go the
+// changes, and file.go the format of the ACL file.
+package acl

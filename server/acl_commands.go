@@ -1,0 +1,227 @@
+package server
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"strings"
+
+	"clusternode/command"
+	"clusternode/config"
+	"clusternode/internal/acl"
+	"clusternode/resp"
+)
+
+// aclHandlers are the subcommands of ACL.
+func (s *Server) aclHandlers() map[string]command.Handler {
+	return map[string]command.Handler{
+		"acl|cat":     s.handleACLCat,
+		"acl|deluser": s.handleACLDelUser,
+		"acl|dryrun":  s.handleACLDryRun,
+		"acl|genpass": handleACLGenPass,
+		"acl|getuser": s.handleACLGetUser,
+		"acl|list":    s.userLister((*acl.User).String),
+		"acl|load":    s.handleACLLoad,
+		"acl|log":     s.handleACLLog,
+		"acl|save":    s.handleACLSave,
+		"acl|setuser": s.handleACLSetUser,
+		"acl|users":   s.userLister((*acl.User).Name),
+		"acl|whoami":  func(x *command.Ctx) { x.W.BulkString(x.C.User) },
+	}
+}
+
+func argStrings(args [][]byte) []string {
+	words := make([]string, len(args))
+	for i, a := range args {
+		words[i] = string(a)
+	}
+	return words
+}
+
+// tooManyACLArgs replies with an error if a subcommand has more than its one optional argument.
+func tooManyACLArgs(x *command.Ctx) bool {
+	if len(x.Args) > 3 {
+		x.W.Error(resp.SubcommandSyntax(x.Args[1], "acl"))
+	}
+	return len(x.Args) > 3
+}
+
+func (s *Server) handleACLSetUser(x *command.Ctx) {
+	if err := s.access.users.SetUser(string(x.Args[2]), argStrings(x.Args[3:])...); err != nil {
+		x.W.Error("ERR " + err.Error())
+		return
+	}
+	s.disconnectRevoked(connOf(x))
+	x.W.OK()
+}
+
+func (s *Server) handleACLDelUser(x *command.Ctx) {
+	n, err := s.access.users.Delete(argStrings(x.Args[2:])...)
+	if err != nil {
+		x.W.Error("ERR " + err.Error())
+		return
+	}
+	s.disconnectRevoked(connOf(x))
+	x.W.Int(int64(n))
+}
+
+func (s *Server) userLister(describe func(*acl.User) string) command.Handler {
+	return func(x *command.Ctx) {
+		users := s.access.users.Users()
+		x.W.Array(len(users))
+		for _, u := range users {
+			x.W.BulkString(describe(u))
+		}
+	}
+}
+
+func (s *Server) handleACLGetUser(x *command.Ctx) {
+	account, w := s.access.users.Find(string(x.Args[2])), x.W
+	var u *acl.User
+	if account != nil {
+		u = account.User()
+	}
+	if u == nil || u.Deleted() {
+		w.Null()
+		return
+	}
+	permissions := func(sel *acl.Selector) {
+		for _, word := range []string{"commands", sel.Commands(), "keys", sel.Keys(), "channels", sel.Channels()} {
+			w.BulkString(word)
+		}
+	}
+	w.Map(6)
+	w.BulkString("flags")
+	w.Set(len(u.Flags()))
+	for _, flag := range u.Flags() {
+		w.BulkString(flag)
+	}
+	w.BulkString("passwords")
+	w.Strings(u.PasswordHashes())
+	permissions(u.Selectors()[0])
+	w.BulkString("selectors")
+	w.Array(len(u.Selectors()) - 1)
+	for _, sel := range u.Selectors()[1:] {
+		w.Map(3)
+		permissions(sel)
+	}
+}
+
+func (s *Server) handleACLCat(x *command.Ctx) {
+	if tooManyACLArgs(x) {
+		return
+	}
+	if len(x.Args) == 2 {
+		x.W.Strings(acl.Categories())
+		return
+	}
+	members, ok := s.access.users.Options().Catalog.Category(string(x.Args[2]))
+	if !ok {
+		x.W.Error("ERR Unknown category '" + resp.Quoted(x.Args[2][:min(len(x.Args[2]), 128)]) + "'")
+		return
+	}
+	x.W.Array(len(members))
+	for _, spec := range members {
+		x.W.BulkString(spec.FullName())
+	}
+}
+
+func handleACLGenPass(x *command.Ctx) {
+	if tooManyACLArgs(x) {
+		return
+	}
+	bits, ok := int64(256), true
+	if len(x.Args) == 3 {
+		bits, ok = resp.ParseInt(x.Args[2])
+	}
+	switch {
+	case !ok:
+		x.W.Error(resp.ErrNotInteger)
+	case bits <= 0 || bits > 4096:
+		x.W.Error("ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096")
+	default:
+		random := make([]byte, (bits+7)/8)
+		rand.Read(random) // never fails
+		x.W.BulkString(hex.EncodeToString(random)[:(bits+3)/4])
+	}
+}
+
+func (s *Server) handleACLDryRun(x *command.Ctx) {
+	account, args := s.access.users.Find(string(x.Args[2])), x.Args[3:]
+	switch spec := s.resolve(args); {
+	case account == nil:
+		x.W.Error("ERR User '" + resp.Quoted(x.Args[2]) + "' not found")
+	case spec == nil:
+		x.W.Error("ERR Command '" + resp.Quoted(args[0]) + "' not found")
+	case !spec.ArityOK(len(args)):
+		x.W.Error(resp.WrongArity(spec.FullName()))
+	default:
+		u := account.User()
+		if v := workerOf(x).checker.Check(u, spec, args); v.Reason != acl.Allowed {
+			x.W.BulkString(v.Explain(u, spec, args))
+			return
+		}
+		x.W.OK()
+	}
+}
+
+func (s *Server) handleACLLog(x *command.Ctx) {
+	if tooManyACLArgs(x) {
+		return
+	}
+	count, w := int64(10), x.W
+	if len(x.Args) == 3 {
+		if strings.EqualFold(string(x.Args[2]), "reset") {
+			s.access.log.Reset()
+			w.OK()
+			return
+		}
+		var ok bool
+		if count, ok = resp.ParseInt(x.Args[2]); !ok {
+			w.Error(resp.ErrNotInteger)
+			return
+		}
+	}
+	text := func(name, value string) { w.BulkString(name); w.BulkString(value) }
+	number := func(name string, value int64) { w.BulkString(name); w.Int(value) }
+	entries := s.access.log.Newest(count)
+	w.Array(len(entries))
+	for _, e := range entries {
+		w.Map(10)
+		number("count", e.Count)
+		text("reason", e.Reason.String())
+		text("context", string(e.Context))
+		text("object", e.Object)
+		text("username", e.User)
+		w.BulkString("age-seconds")
+		w.Double(float64(max(x.Now-e.Updated, 0)) / 1000)
+		text("client-info", e.Client)
+		number("entry-id", e.ID)
+		number("timestamp-created", e.Created)
+		number("timestamp-last-updated", e.Updated)
+	}
+}
+
+const errNoACLFile = "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER " +
+	"command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store users in the Redis configuration."
+
+func (s *Server) handleACLLoad(x *command.Ctx) {
+	if s.access.file == "" {
+		x.W.Error(errNoACLFile)
+	} else if err := s.loadACLFile(); err != nil {
+		x.W.Error("ERR " + err.Error())
+	} else {
+		s.disconnectRevoked(connOf(x))
+		x.W.OK()
+	}
+}
+
+func (s *Server) handleACLSave(x *command.Ctx) {
+	if s.access.file == "" {
+		x.W.Error(errNoACLFile)
+	} else if err := s.saveACLFile(); err != nil {
+		s.log.Warning("Saving the ACL file %s failed: %v", s.access.file, config.Reason(err))
+		x.W.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
+	} else {
+		x.W.OK()
+	}
+}
