@@ -18,6 +18,9 @@ type LinkStats struct {
 	Foreign                                                              int64 // connections of those who are no node of this cluster
 	Hostile                                                              int64 // messages that were forged or malformed
 	PublishSent, PublishReceived, ShardPublishSent, ShardPublishReceived int64
+
+	Authentication string // what peers must have: none, secret, tls or secret+tls; "" if there is no bus
+	OtherSecret    int64  // links that do not use cluster-secret in both directions
 }
 
 // AppendInfo appends the text of CLUSTER INFO.
@@ -73,6 +76,10 @@ func (v *View) AppendInfo(b []byte, links LinkStats) []byte {
 		if refused.many > 0 { // Redis has no such fields
 			number("total_cluster_refused_"+refused.what, refused.many)
 		}
+	}
+	if links.Authentication != "" {
+		b = append(b, "cluster_bus_authentication:"+links.Authentication+"\r\n"...)
+		number("cluster_bus_links_other_secret", links.OtherSecret)
 	}
 	return b
 }

@@ -31,6 +31,8 @@ var descriptions = map[string]string{
 	"auto-failover-on-shutdown":  "A cluster primary fails over to a replica before it shuts down. Valkey 9 has this directive too, but disables it by default.",
 	"cluster-listener":           "Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses).",
 	"cluster-secret":             "Authenticates and encrypts the cluster bus. All nodes of a cluster need the same value.",
+	"cluster-secret-alternate":   "A second secret that is accepted from other nodes while `cluster-secret` is rotated.",
+	"cluster-secret-optional":    "Also accepts nodes without a secret, while a running cluster adopts or drops `cluster-secret`.",
 	"cluster-seeds":              "Nodes to meet, as one string of `host:port[@busport]` entries. Used by a node that has no `nodes.conf` or has lost contact with its cluster.",
 	"cluster-shard-name":         "The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard with the fewest replicas.",
 	"cluster-slot-stats-enabled": "Collects per-slot usage for CLUSTER SLOT-STATS, as in Redis 8.2 and Valkey 8.0.",

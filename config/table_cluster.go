@@ -26,9 +26,12 @@ var clusterTable = []row{
 	// For a node without a nodes.conf: whom it meets, as host:port, and which shard it joins.
 	optional("cluster-seeds").fixed(),
 	optional("cluster-shard-name").fixed().checked(nodeName),
-	yesNo("auto-failover-on-shutdown", true),           // as in Valkey 9, where it is off by default
-	yesNo("cluster-slot-stats-enabled", false),         // as in Redis 8.2 and Valkey 8.0
-	optional("cluster-secret").fixed().flag(sensitive), // this project's own: authenticates and encrypts the bus
+	yesNo("auto-failover-on-shutdown", true),   // as in Valkey 9, where it is off by default
+	yesNo("cluster-slot-stats-enabled", false), // as in Redis 8.2 and Valkey 8.0
+	// This project's own: they authenticate and encrypt the bus.
+	optional("cluster-secret").flag(sensitive),
+	optional("cluster-secret-alternate").flag(sensitive),
+	yesNo("cluster-secret-optional", false),
 }
 
 // observeTable: what operators look at.

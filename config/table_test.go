@@ -9,7 +9,7 @@ import (
 )
 
 // ours are the directives that Redis does not have.
-var ours = map[string]bool{"cluster-slot-stats-enabled": true, "cluster-secret": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true}
+var ours = map[string]bool{"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true}
 
 // goldenNames reads the names and aliases that Redis 7.2 knows; the value says
 // whether it hides them.
@@ -200,7 +200,7 @@ func TestSensitive(t *testing.T) {
 			got = append(got, d.Name)
 		}
 	}
-	require.Equal(t, []string{"cluster-secret", "masterauth", "masteruser", "requirepass", "tls-client-key-file-pass", "tls-key-file-pass"}, got)
+	require.Equal(t, []string{"cluster-secret", "cluster-secret-alternate", "masterauth", "masteruser", "requirepass", "tls-client-key-file-pass", "tls-key-file-pass"}, got)
 }
 
 func TestClusterListeners(t *testing.T) {

@@ -56,19 +56,40 @@ func (m *mesh) startDials(now time.Time) (wait time.Duration, ok bool) {
 	return wait, ok
 }
 
+// connect dials and shakes hands, with TLS if either side requires it.
 func (m *mesh) connect(addr string, kind linkKind, expect string) (net.Conn, *session, error) {
-	conn, err := m.dial(addr)
+	if !m.tlsRequired.Load() {
+		conn, s, err := m.connectOnce(addr, kind, expect, false)
+		if r := (*refusal)(nil); !errors.As(err, &r) || r.status != helloNeedsTLS {
+			return conn, s, err
+		}
+		if currentConfig(m.clientTLS) == nil {
+			return nil, nil, errTLSPeer
+		}
+	}
+	return m.connectOnce(addr, kind, expect, true)
+}
+
+func (m *mesh) connectOnce(addr string, kind linkKind, expect string, withTLS bool) (net.Conn, *session, error) {
+	raw, err := m.dial(addr)
 	if err != nil {
 		return nil, nil, err
 	}
 	// Close tears handshakes down too, without waiting for their timeout.
-	m.pending.add(conn, false)
-	defer m.pending.remove(conn)
-	m.tune(conn)
+	m.pending.add(raw, false)
+	defer m.pending.remove(raw)
+	m.tune(raw)
+	conn := raw
+	if withTLS {
+		if conn, err = m.startTLS(raw); err != nil {
+			_ = raw.Close() // the handshake's error is the one to report
+			return nil, nil, err
+		}
+	}
 	s, err := dialHandshake(conn, m.identity(), kind, expect)
 	if err != nil {
-		_ = conn.Close() // the handshake's error is the one to report
-		return nil, nil, err
+		_ = raw.Close() // the handshake's error is the one to report
+		return nil, nil, explainAlert(err)
 	}
 	return conn, s, nil
 }
@@ -142,6 +163,7 @@ func (m *mesh) meet(addr string, token uint64) error {
 		m.mu.Unlock()
 		m.kick()
 		if err != nil {
+			m.complain(addr, err)
 			m.events.dialled(token, nil, err)
 			return
 		}
@@ -164,6 +186,7 @@ func (m *mesh) serve(l *link, s *session, kept *link, begun func()) {
 			<-ended
 		}
 		m.events.linkUp(l)
+		m.reviewKeys(l)
 	} else {
 		l.close(errReplaced)
 	}
@@ -173,7 +196,12 @@ func (m *mesh) serve(l *link, s *session, kept *link, begun func()) {
 	if kept != l {
 		return
 	}
-	l.run(s.read, m.events.frame)
+	l.run(s.read, func(l *link, typ byte, body []byte) error {
+		if typ == frameRekey {
+			return m.rekeyFrame(l, body)
+		}
+		return m.events.frame(l, typ, body)
+	})
 	close(l.ended)
 	err := l.reason()
 	m.complain("node "+l.peer.id, err)
@@ -192,6 +220,10 @@ func (m *mesh) install(l *link) (*link, error) {
 	defer m.mu.Unlock()
 	if m.closing || l.self != m.id.self {
 		return nil, net.ErrClosed
+	}
+	// The configuration may have changed during the handshake. Nothing else uses l.keys yet.
+	if !m.id.accepts(l.keys.read) || m.tlsRequired.Load() && !isTLS(l.conn) {
+		return nil, errReplaced
 	}
 	p := m.peerLocked(l.peer.id)
 	end := &p.ends[l.kind]

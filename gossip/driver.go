@@ -73,7 +73,7 @@ type waiter struct {
 	err  error
 }
 
-func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret []byte) (*driver, error) {
+func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret []byte, others [][]byte) (*driver, error) {
 	source, err := sourceAddr(cfg.SourceAddr)
 	if err != nil {
 		return nil, err
@@ -88,8 +88,10 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	d.lease = d.machine.Lease()
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	d.self = d.name()
-	d.mesh = newMesh(identity{self: d.self, secret: secret}, source, log, d.stats, d)
+	d.mesh = newMesh(identity{self: d.self, secret: secret, others: others}, source, log, d.stats, d)
 	d.mesh.dialControl = cfg.DialControl
+	d.mesh.serverTLS, d.mesh.clientTLS = cfg.TLS.Server, cfg.TLS.Client
+	d.mesh.tlsRequired.Store(cfg.TLS.Required)
 	if saved != nil {
 		for i := range saved.Nodes {
 			r := &saved.Nodes[i].Record

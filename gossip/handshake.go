@@ -31,13 +31,16 @@ func (r *refusal) Error() string { return "gossip: link refused: " + r.status.St
 
 // Is makes a secret that only one side has the same cause as a wrong one.
 func (r *refusal) Is(target error) bool {
-	return target == errNoSecret && r.status == helloSecretDiff
+	return target == errNoSecret && r.status == helloSecretDiff || target == errPlainPeer && r.status == helloNeedsTLS
 }
 
 // identity is what a process shows in its hellos. RESET HARD replaces it, hence it is handed out per handshake.
 type identity struct {
 	self   peerName
-	secret []byte // stretched; nil: none is configured
+	secret []byte   // stretched; nil: none is configured
+	others [][]byte // further secrets that peers may use; a nil entry stands for no secret
+
+	needsTLS bool // the incoming connection is plain and must be refused
 }
 
 // session is the outcome of a handshake.
@@ -45,6 +48,7 @@ type session struct {
 	self, peer  peerName
 	kind        linkKind
 	read, write *sealer // nil without a secret
+	secret      []byte  // the one that both sides proved
 }
 
 // dialHandshake introduces us on a fresh connection. expect is the node that must answer, "" for whoever is there (MEET).
@@ -117,7 +121,8 @@ func acceptHandshake(conn net.Conn, id identity, admit func(*clientHello) helloS
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errForeign, err)
 	}
-	answer := &serverHello{status: judge(hello, id), from: id.self}
+	id, fits := id.matching(hello)
+	answer := &serverHello{status: judge(hello, id, fits), from: id.self}
 	exchange, err := newExchange(id, &answer.key, &answer.random)
 	if err != nil {
 		return nil, err
@@ -144,9 +149,11 @@ func acceptHandshake(conn net.Conn, id identity, admit func(*clientHello) helloS
 }
 
 // judge gives the reasons that need no knowledge beyond our own identity.
-func judge(h *clientHello, id identity) helloStatus {
+func judge(h *clientHello, id identity, secretFits bool) helloStatus {
 	switch {
-	case (h.flags&helloSecure != 0) != (id.secret != nil):
+	case id.needsTLS:
+		return helloNeedsTLS
+	case !secretFits:
 		return helloSecretDiff
 	case h.from == id.self:
 		return helloSelf
@@ -160,6 +167,7 @@ func judge(h *clientHello, id identity) helloStatus {
 // exchange is the secret half of a handshake.
 type exchange struct {
 	secret  []byte
+	others  [][]byte // that an acceptor tries after secret
 	private *ecdh.PrivateKey
 }
 
@@ -176,7 +184,7 @@ func newExchange(id identity, public *[32]byte, random *[16]byte) (*exchange, er
 	if _, err := rand.Read(random[:]); err != nil {
 		return nil, err
 	}
-	return &exchange{secret: id.secret, private: private}, nil
+	return &exchange{secret: id.secret, others: id.others, private: private}, nil
 }
 
 func (e *exchange) keys(peer [32]byte, clientHello, serverHello []byte) (*linkKeys, error) {
@@ -207,6 +215,7 @@ func (e *exchange) asDialler(conn net.Conn, s *session, peer [32]byte, clientHel
 			return 0, err
 		}
 		s.read, s.write = &sealer{aead: keys.serverFrames}, &sealer{aead: keys.clientFrames}
+		s.secret = e.secret
 	}
 	var verdict [1]byte
 	if _, err := io.ReadFull(conn, verdict[:]); err != nil {
@@ -223,12 +232,10 @@ func (e *exchange) asAcceptor(conn net.Conn, s *session, peer [32]byte, clientHe
 	var keys *linkKeys
 	if e != nil {
 		var err error
-		if keys, err = e.keys(peer, clientHello, serverHello); err != nil {
+		if keys, err = e.findSecret(conn, peer, clientHello, serverHello); err != nil {
 			return 0, err
 		}
-		if err := expectConfirm(conn, keys.clientConfirm); err != nil {
-			return 0, err
-		}
+		s.secret = e.secret
 		s.read, s.write = &sealer{aead: keys.clientFrames}, &sealer{aead: keys.serverFrames}
 	}
 	status := admit()
@@ -238,6 +245,21 @@ func (e *exchange) asAcceptor(conn net.Conn, s *session, peer [32]byte, clientHe
 	}
 	_, err := conn.Write(verdict)
 	return status, err
+}
+
+// findSecret reads the dialler's confirmation and sets e.secret to the accepted secret that it proves.
+func (e *exchange) findSecret(conn net.Conn, peer [32]byte, clientHello, serverHello []byte) (*linkKeys, error) {
+	got := make([]byte, sha256.Size)
+	if _, err := io.ReadFull(conn, got); err != nil {
+		return nil, err
+	}
+	for _, e.secret = range append([][]byte{e.secret}, e.others...) {
+		keys, err := e.keys(peer, clientHello, serverHello)
+		if err != nil || hmac.Equal(got, keys.clientConfirm) {
+			return keys, err
+		}
+	}
+	return nil, errNoSecret
 }
 
 func expectConfirm(conn net.Conn, want []byte) error {

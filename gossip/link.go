@@ -44,27 +44,31 @@ type link struct {
 	outbound bool
 	created  time.Time
 	stats    *linkStats
-	seal     *sealer      // of the writer; nil without a secret
 	streams  *streamTable // of bulk links, as is talk
 	talk     *talkLink
 	before   []<-chan struct{} // what must have ended before the first frame, see mesh.install
 	ended    chan struct{}     // closed after the last frame
 
+	seal   *sealer      // the writer's; nil without a secret
+	frames *frameReader // the reader's
+	keys   keyState
+
 	wake chan struct{} // one token: there is something in pending, or closed was set
 
 	mu       sync.Mutex
-	limit    int64  // of the send buffer, in bytes
-	pending  []byte // plain frames that the writer did not take yet
-	inFlight int    // bytes that the writer took and did not finish
-	spareCap int    // capacity of the buffer that the writer holds
-	err      error  // why it was closed; nil while open
+	limit    int64          // of the send buffer, in bytes
+	pending  []byte         // plain frames that the writer did not take yet
+	changes  []sealerChange // within pending
+	inFlight int            // bytes that the writer took and did not finish
+	spareCap int            // capacity of the buffer that the writer holds
+	err      error          // why it was closed; nil while open
 }
 
 func newLink(conn net.Conn, s *session, outbound bool, limit int64, stats *linkStats) *link {
 	l := &link{
 		conn: conn, self: s.self, peer: s.peer, kind: s.kind, outbound: outbound, created: time.Now(),
 		limit: sendLimit(limit, s.kind), stats: stats, seal: s.write, wake: make(chan struct{}, 1),
-		ended: make(chan struct{}),
+		ended: make(chan struct{}), keys: keyState{read: s.secret, write: s.secret},
 	}
 	if l.kind == bulkLink {
 		l.streams, l.talk = newStreamTable(l), new(talkLink)
@@ -168,13 +172,15 @@ func (l *link) flush() {
 			return
 		}
 		buf, l.pending = l.pending, buf[:0]
+		changes := l.changes
+		l.changes = nil
 		l.inFlight, l.spareCap = len(buf), cap(buf)
 		l.mu.Unlock()
 		if len(buf) == 0 {
 			continue
 		}
 		var err error
-		if sealed, err = l.writeAll(buf, sealed); err != nil {
+		if sealed, err = l.writeChanging(buf, changes, sealed); err != nil {
 			l.close(err)
 			return
 		}
@@ -217,9 +223,9 @@ func (l *link) write(b []byte) error {
 
 // run is the reader; it returns when the link is over. deliver owns the body only until it returns.
 func (l *link) run(read *sealer, deliver func(l *link, typ byte, body []byte) error) {
-	in := newFrameReader(l.conn, read)
+	l.frames = newFrameReader(l.conn, read)
 	for {
-		typ, body, err := in.next()
+		typ, body, err := l.frames.next()
 		if err == nil {
 			l.stats.bytesReceived.Add(uint64(frameHeader + len(body)))
 			err = deliver(l, typ, body)

@@ -51,7 +51,7 @@ func (m *mesh) acceptLoop(ln net.Listener) {
 // greet shakes hands with an incoming connection and, if it is a node, serves the link until it is over.
 func (m *mesh) greet(conn net.Conn) {
 	m.tune(conn)
-	s, err := acceptHandshake(conn, m.identity(), m.admit)
+	transport, s, err := m.accept(conn)
 	m.pending.remove(conn)
 	if err != nil {
 		_ = conn.Close() // it was not a link
@@ -59,16 +59,32 @@ func (m *mesh) greet(conn net.Conn) {
 		if errors.As(err, &r) && (r.status == helloTwin || r.status == helloOutdated) {
 			m.events.twin(r.by, conn.RemoteAddr())
 		}
-		if (r == nil || errors.Is(err, errNoSecret)) && m.ctx.Err() == nil {
+		// A member that is told to use TLS dials again with it, or logs why it cannot.
+		if (r == nil || errors.Is(err, errNoSecret) || errors.Is(err, errPlainPeer) && !m.isMember(r.by.id)) && m.ctx.Err() == nil {
 			m.stats.droppedForeign.Add(1)
 			m.complain(conn.RemoteAddr().String(), err)
 		}
 		m.log.debugf("cluster bus: connection from %s: %v", conn.RemoteAddr(), err)
 		return
 	}
-	l := newLink(conn, s, false, m.sendLimit.Load(), m.stats)
+	l := newLink(transport, s, false, m.sendLimit.Load(), m.stats)
 	kept, _ := m.install(l)
 	m.serve(l, s, kept, nil)
+}
+
+// accept runs the handshakes of an incoming connection and returns what carries the link's frames.
+func (m *mesh) accept(raw net.Conn) (net.Conn, *session, error) {
+	conn, err := m.acceptTransport(raw)
+	if err != nil {
+		return nil, nil, err
+	}
+	id := m.identity()
+	id.needsTLS = m.tlsRequired.Load() && !isTLS(conn)
+	s, err := acceptHandshake(conn, id, m.admit)
+	if id.needsTLS && errors.Is(err, errNotBus) {
+		err = errPlainPeer
+	}
+	return conn, s, err
 }
 
 // admit decides about the hello of another node.

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"math/rand/v2"
 	"net"
@@ -63,6 +64,9 @@ type mesh struct {
 	cancel      context.CancelFunc
 	wake        chan struct{} // one token: the dial loop should look again
 	savedAddrs  []string      // bus addresses in nodes.conf at the start. Set before the first peer is.
+
+	serverTLS, clientTLS func() *tls.Config // see TLS. Set before the first peer is.
+	tlsRequired          atomic.Bool        // tls-cluster
 
 	source    atomic.Pointer[net.TCPAddr] // of outgoing connections; nil: the system chooses
 	sendLimit atomic.Int64                // cluster-link-sendbuf-limit; 0: defaultSendLimit

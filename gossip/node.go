@@ -34,6 +34,10 @@ type Config struct {
 	Secret    string // cluster-secret; all nodes of a cluster have the same
 	SendLimit int64  // cluster-link-sendbuf-limit in bytes; 0: a limit of the bus's own
 
+	AlternateSecret string // see Secrets.Alternate
+	SecretOptional  bool   // see Secrets.Optional
+	TLS             TLS
+
 	Log Logger
 
 	// Message takes what other nodes publish, in the order in which each of them did. The calls come from the readers of the
@@ -79,7 +83,7 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	secret, err := stretchSecret(cfg.Secret)
+	secret, others, err := Secrets{cfg.Secret, cfg.AlternateSecret, cfg.SecretOptional}.stretch()
 	if err != nil {
 		st.close()
 		return nil, err
@@ -93,7 +97,7 @@ func Start(cfg Config) (*Node, error) {
 		cfg.Cluster.BusPort = listeners[0].Addr().(*net.TCPAddr).Port
 	}
 	cfg.Cluster.Listen = listenAddrs(listeners)
-	d, err := newDriver(cfg, log, st, saved, secret)
+	d, err := newDriver(cfg, log, st, saved, secret, others)
 	if err != nil {
 		closeAll(listeners)
 		st.close()
@@ -161,6 +165,7 @@ func (n *Node) LinkStats() cluster.LinkStats {
 		Hostile:     int64(n.d.stats.droppedHostile.Load()),
 		PublishSent: t.sent[0].Load(), PublishReceived: t.got[0].Load(),
 		ShardPublishSent: t.sent[1].Load(), ShardPublishReceived: t.got[1].Load(),
+		Authentication: n.Authentication(), OtherSecret: n.d.mesh.linksOnOtherSecret(),
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // secretRounds makes each guess at a weak cluster-secret cost something to whoever got hold of a confirmation (which takes
-// posing as a node that we dial). It is paid once per start, some 10 ms.
+// posing as a node that we dial). It is paid once per start or change, some 10 ms.
 const secretRounds = 1 << 16
 
 // stretchSecret turns cluster-secret into the key that both sides of a link must hold; nil without a secret.

@@ -42,6 +42,7 @@ const (
 	framePacket                  // one memberlist packet
 	frameStream                  // part of a memberlist stream, see stream.go
 	framePubSub                  // a message of clients to clients, see pubsub_frame.go
+	frameRekey                   // a step in changing the secret of the link, see rekey.go
 )
 
 // idBytes is a node id on the wire: the 40 hexadecimal digits packed.
@@ -144,6 +145,8 @@ const (
 	helloTwin        // another live process carries the dialler's id
 	helloOutdated    // a newer boot of the dialler's id is connected
 	helloUnavailable // shutting down, or not a kind of link for strangers
+	// In the server's hello:
+	helloNeedsTLS // the acceptor has tls-cluster, and the connection is plain
 )
 
 func (s helloStatus) String() string {
@@ -160,6 +163,8 @@ func (s helloStatus) String() string {
 		return "another running process uses this node's ID"
 	case helloOutdated:
 		return "a newer incarnation of this node is already connected to the peer"
+	case helloNeedsTLS:
+		return "the peer requires TLS"
 	default:
 		return "the peer is not accepting more links"
 	}

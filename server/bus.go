@@ -22,6 +22,8 @@ type bus struct {
 	applying  sync.Mutex  // held while a table takes effect
 	handsOver config.Var  // auto-failover-on-shutdown
 	holds     *time.Timer // ends the pause for a replica that does not take over
+
+	warnedOpen atomic.Bool // see warnIfOpen
 }
 
 // busPortOffset is where the cluster port lies above the client port.
@@ -40,9 +42,11 @@ func (s *Server) openBus() error {
 		return err
 	}
 	b.holds = time.AfterFunc(time.Hour, func() { s.pause.release(pauseFailover) })
+	secrets := b.secrets()
 	node, err := gossip.Start(gossip.Config{
 		Cluster: b.config(), Dir: s.cfg.String("dir"), File: s.cfg.String("cluster-config-file"), FS: s.fs, Bind: s.cfg.Strings("bind"),
-		Secret: s.cfg.String("cluster-secret"), SendLimit: s.cfg.Int("cluster-link-sendbuf-limit"), SourceAddr: s.cfg.String("bind-source-addr"), Log: busLog{s},
+		Secret: secrets.Current, AlternateSecret: secrets.Alternate, SecretOptional: secrets.Optional,
+		SendLimit: s.cfg.Int("cluster-link-sendbuf-limit"), SourceAddr: s.cfg.String("bind-source-addr"), Log: busLog{s},
 		DialControl: s.dialControl,
 		Published:   b.published,
 		Message:     b.message,
@@ -69,6 +73,8 @@ func (s *Server) openBus() error {
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
 		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier")
+	b.hookSecurity()
+	b.warnIfOpen()
 	s.cfg.Hook("bind", b.rebind)
 	s.cfg.Hook("bind-source-addr", func() error { return node.SetSourceAddr(s.cfg.String("bind-source-addr")) })
 	s.cfg.Hook("cluster-link-sendbuf-limit", func() error {

@@ -25,6 +25,7 @@ func (s *Server) followTopology() {
 		s.noteServing()
 		select {
 		case <-second.C:
+			s.bus.warnIfOpen() // CONFIG SET and several ACL commands can change it
 		case <-s.bus.topology:
 			if s.busReplica() {
 				if host, port, _ := s.busPrimary(); port != 0 {
