@@ -165,12 +165,10 @@ func (m *Machine) appendConfNode(b []byte, n *node, bound []slots.Range) []byte 
 	if host == "" && n != m.self {
 		host = r.HostAlias // from a file written by Redis, and the only address known so far
 	}
-	b = appendAddress(b, host, or(r.Port, r.TLSPort), r.BusPort)
+	b = appendAddress(b, host, r.Port, r.BusPort)
 	b = fmt.Appendf(b, ",%s", r.Hostname)
-	if r.Port != 0 && r.TLSPort != 0 { // the other port than the one above
+	if r.TLSPort != 0 {
 		b = fmt.Appendf(b, ",tls-port=%d", r.TLSPort)
-	} else if r.TLSPort != 0 {
-		b = append(b, ",tcp-port=0"...)
 	}
 	if r.HumanName != "" && validHumanName(r.HumanName) {
 		b = fmt.Appendf(b, ",nodename=%s", r.HumanName)

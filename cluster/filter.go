@@ -69,5 +69,5 @@ func (m *Machine) filterRecord(n *node, rec *Record, raw []byte) (*Record, []byt
 	if m.filter != dropPing || n.answered != 0 || n.rec.Version != (Version{}) || n.owned > 0 || rec.Claims.Empty() {
 		return rec, raw
 	}
-	return &Record{ID: rec.ID, Host: rec.Host, HostAlias: rec.HostAlias, Port: rec.Port, BusPort: rec.BusPort, Shard: rec.Shard}, nil
+	return &Record{ID: rec.ID, Host: rec.Host, HostAlias: rec.HostAlias, Port: rec.Port, TLSPort: rec.TLSPort, BusPort: rec.BusPort, Shard: rec.Shard}, nil
 }

@@ -89,7 +89,8 @@ func (m *Machine) view() *View {
 		if n == m.self {
 			v.self = i
 		}
-		b.AddNode(n.id, slots.Endpoint{Host: v.nodes[i].endpointHost(v.preferred), Port: or(r.Port, r.TLSPort)}, v.nodes[i].outer[:]...)
+		added := b.AddNode(n.id, slots.Endpoint{Host: v.nodes[i].endpointHost(v.preferred), Port: or(r.Port, r.TLSPort)}, v.nodes[i].outer[:]...)
+		b.SetTLSPort(added, r.TLSPort)
 	}
 	m.viewRoles(v, b)
 	b.SetMyself(slots.NodeIndex(v.self + 1))
@@ -150,6 +151,9 @@ func (v *View) at(n *viewNode, by Entrance) (*viewNode, EndpointType) {
 	seen := *n
 	e := n.outer[by.Listener-1]
 	seen.host, seen.port, seen.tlsPort, seen.hostname = e.Host, e.Port, 0, ""
+	if by.TLS {
+		seen.port, seen.tlsPort = 0, e.Port
+	}
 	return &seen, EndpointIP
 }
 
@@ -235,7 +239,7 @@ func (v *View) Apart() bool {
 // Connected reports whether there is a link to a node that serves clients there.
 func (v *View) Connected(host string, port int) bool {
 	for i := range v.nodes {
-		if n := &v.nodes[i]; n.host == host && n.port == port && (i == v.self || n.pulse.link.Load()) {
+		if n := &v.nodes[i]; n.host == host && (n.port == port || n.tlsPort == port) && (i == v.self || n.pulse.link.Load()) {
 			return true
 		}
 	}
@@ -246,10 +250,17 @@ func (v *View) Connected(host string, port int) bool {
 func (v *View) KnownNodes() int { return len(v.nodes) + len(v.meets) }
 
 // ServesAt is where another node serves clients without TLS, as MyPrimary has it.
-func (v *View) ServesAt(id string) (host string, port int) {
+func (v *View) ServesAt(id string) (host string, port int) { return v.ClientAddress(id, false) }
+
+// ClientAddress is where a node serves clients with or without TLS. The host is "" if the
+// address is not known, and the port is 0 also if the node has no port of that kind.
+func (v *View) ClientAddress(id string, tls bool) (host string, port int) {
 	i := v.find(id)
 	if i < 0 || v.nodes[i].host == "" {
 		return "", 0
+	}
+	if tls {
+		return v.nodes[i].host, v.nodes[i].tlsPort
 	}
 	return v.nodes[i].host, v.nodes[i].port
 }

@@ -12,7 +12,9 @@ func clusterInfo(c *Ctx) {
 }
 
 // entrance is how the client has come: it is told the endpoints that suit it.
-func (c *Ctx) entrance() cluster.Entrance { return cluster.Entrance{Listener: c.C.Listener} }
+func (c *Ctx) entrance() cluster.Entrance {
+	return cluster.Entrance{TLS: c.C.Has(ClientTLS), Listener: c.C.Listener}
+}
 
 func clusterNodes(c *Ctx) {
 	c.W.Verbatim("txt", string(c.Env.Cluster.View().AppendNodes(nil, c.entrance())))

@@ -17,7 +17,7 @@ var clusterTable = []row{
 	yesNo("cluster-replica-no-failover", false).alias("cluster-slave-no-failover"),
 	optional("cluster-announce-ip"),
 	integer("cluster-announce-port", 0, 0, 65535),
-	integer("cluster-announce-tls-port", 0, 0, 65535).waits(tls),
+	integer("cluster-announce-tls-port", 0, 0, 65535),
 	integer("cluster-announce-bus-port", 0, 0, 65535),
 	optional("cluster-announce-hostname").checked(hostname),
 	optional("cluster-announce-human-nodename").checked(nodeName),

@@ -19,7 +19,8 @@ type TLS struct {
 	// Required is tls-cluster: plain links are neither dialed nor accepted.
 	Required bool
 	// Server and Client are called for each new link, so that reloaded certificates apply. They
-	// are nil, or return nil, if the node has no certificates. Server must have ClientCAs.
+	// are nil, or return nil, if the node has no certificates. Server must require a
+	// client certificate, whatever tls-auth-clients says.
 	Server, Client func() *tls.Config
 }
 
@@ -112,8 +113,7 @@ func (m *mesh) acceptTransport(raw net.Conn) (net.Conn, error) {
 		return nil, errTLSPeer
 	}
 	config = config.Clone()
-	config.ClientAuth = tls.RequireAndVerifyClientCert // whatever tls-auth-clients says, as in Redis
-	config.SessionTicketsDisabled = true               // each link is verified against the current CAs
+	config.SessionTicketsDisabled = true // each link is verified against the current CAs
 	secured := tls.Server(conn, config)
 	return tlsConn{secured}, explainTLS(secured.Handshake())
 }

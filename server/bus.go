@@ -23,7 +23,8 @@ type bus struct {
 	handsOver config.Var  // auto-failover-on-shutdown
 	holds     *time.Timer // ends the pause for a replica that does not take over
 
-	warnedOpen atomic.Bool // see warnIfOpen
+	warnedOpen   atomic.Bool // see warnIfOpen
+	warnedNoPort string      // see warnOfMissingPort
 }
 
 // busPortOffset is where the cluster port lies above the client port.
@@ -48,6 +49,7 @@ func (s *Server) openBus() error {
 		Secret: secrets.Current, AlternateSecret: secrets.Alternate, SecretOptional: secrets.Optional,
 		SendLimit: s.cfg.Int("cluster-link-sendbuf-limit"), SourceAddr: s.cfg.String("bind-source-addr"), Log: busLog{s},
 		DialControl: s.dialControl,
+		TLS:         gossip.TLS{Required: s.cfg.Bool("tls-cluster"), Server: s.tlsPeerConfig, Client: s.tlsClientConfig},
 		Published:   b.published,
 		Message:     b.message,
 		Lost:        b.drop,
@@ -72,7 +74,11 @@ func (s *Server) openBus() error {
 		"cluster-node-timeout", "cluster-require-full-coverage", "cluster-allow-reads-when-down", "cluster-announce-ip",
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
-		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier")
+		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port")
+	s.cfg.Hook("tls-replication", func() error {
+		b.topologyChanged() // the primary is at its other port
+		return nil
+	})
 	b.hookSecurity()
 	b.warnIfOpen()
 	s.cfg.Hook("bind", b.rebind)
@@ -87,10 +93,10 @@ func (s *Server) openBus() error {
 // config is the machine's configuration, read from the directives.
 func (b *bus) config() cluster.Config {
 	c := b.s.cfg
-	port := int(c.Int("port"))
+	port, tlsPort := int(c.Int("port")), int(c.Int("tls-port"))
 	busPort := int(c.Int("cluster-port"))
 	if busPort == 0 {
-		busPort = port + busPortOffset
+		busPort = defaultBusPort(port, tlsPort, c.Bool("tls-cluster"))
 	}
 	endpoint := cluster.EndpointIP
 	switch c.String("cluster-preferred-endpoint-type") {
@@ -105,7 +111,7 @@ func (b *bus) config() cluster.Config {
 	}
 	return cluster.Config{
 		NodeTimeout: time.Duration(c.Int("cluster-node-timeout")) * time.Millisecond,
-		Port:        port, BusPort: busPort,
+		Port:        port, TLSPort: tlsPort, BusPort: busPort, AnnounceTLSPort: int(c.Int("cluster-announce-tls-port")),
 		AnnounceIP: c.String("cluster-announce-ip"), AnnouncePort: int(c.Int("cluster-announce-port")),
 		AnnounceBusPort: int(c.Int("cluster-announce-bus-port")), AnnounceHostname: c.String("cluster-announce-hostname"),
 		AnnounceHumanNodename: c.String("cluster-announce-human-nodename"), PreferredEndpoint: endpoint,
@@ -253,12 +259,13 @@ func (s *Server) busLinkBytes() (sum int64) {
 }
 
 // busPrimary is where the primary of this node is, if it is a replica; port 0: that
-// is not known yet.
+// is not known yet, or the primary has no port of the kind that tls-replication selects.
 func (s *Server) busPrimary() (host string, port int, ok bool) {
 	if !s.busReplica() {
 		return "", 0, false
 	}
-	host, port = s.bus.node.View().MyPrimary()
+	v := s.bus.node.View()
+	host, port = v.ClientAddress(v.MyPrimaryID(), s.cfg.Bool("tls-replication"))
 	return host, port, true
 }
 

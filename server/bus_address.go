@@ -1,12 +1,46 @@
 package server
 
-import "math"
+import (
+	"cmp"
+	"math"
+)
 
 var (
 	errNoBusBind = phrase("No bind address is configured, but it is required for the Cluster bus.")
 	errNoBusPort = phrase("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. " +
 		"Your Redis port number must be 55535 or less.")
 )
+
+// defaultBusPort is the bus port without cluster-port. It is derived from the client port of
+// the bus's own kind, or from the other one if the node does not have that.
+func defaultBusPort(port, tlsPort int, tlsCluster bool) int {
+	if tlsCluster {
+		return cmp.Or(tlsPort, port) + busPortOffset
+	}
+	return cmp.Or(port, tlsPort) + busPortOffset
+}
+
+// missingPort explains that a node lacks the kind of client port that a directive selects.
+func (s *Server) missingPort(directive string) string {
+	if s.cfg.Bool(directive) {
+		return "has no tls-port, but " + directive + " is enabled"
+	}
+	return "has only a tls-port, but " + directive + " is disabled"
+}
+
+// warnOfMissingPort says why a replica cannot connect to its primary, once for each primary
+// and cause. Only followTopology calls it.
+func (b *bus) warnOfMissingPort() {
+	v := b.node.View()
+	id := v.MyPrimaryID()
+	if _, other := v.ClientAddress(id, !b.s.cfg.Bool("tls-replication")); other == 0 {
+		return // its address comes with a later table
+	}
+	if text := id + " " + b.s.missingPort("tls-replication"); text != b.warnedNoPort {
+		b.warnedNoPort = text
+		b.s.log.Warning("Cannot replicate: the primary %s", text)
+	}
+}
 
 // checkAddress refuses a configuration that leaves the bus no address to listen on.
 func (b *bus) checkAddress() error {

@@ -30,7 +30,9 @@ func (s *Server) followTopology() {
 			if s.busReplica() {
 				if host, port, _ := s.busPrimary(); port != 0 {
 					s.follow(host, port, "cluster topology change")
-				} // else its address comes with a later table
+				} else {
+					s.bus.warnOfMissingPort()
+				}
 				s.pause.release(pauseFailover) // it was for the one that is primary now
 			} else if s.repl.replica.Load() {
 				s.followNobody("promoted to primary in the cluster")

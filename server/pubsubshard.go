@@ -31,7 +31,7 @@ func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) stri
 	case t.Mine(slot), t.Importing(slot) != slots.NoNode && c.Has(command.ClientAsking):
 		return ""
 	}
-	return string(t.AppendRedirect(nil, slots.Moved, slot, owner, c.Listener))
+	return c.redirectError(slots.Moved, slot, t.Node(owner))
 }
 
 // keepsChannels reports whether subscriptions to shard channels of the slot may

@@ -92,6 +92,12 @@ func accessesKeys(spec *command.Spec) bool {
 	return !spec.Is(command.PubSub) && (len(spec.Keys) > 0 || spec.Is(command.Write|command.ReadOnly))
 }
 
+// redirectError is the text of MOVED or ASK, with the node's endpoint for this kind of client.
+func (c *conn) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node) string {
+	var buf [64]byte
+	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(c.Listener, c.Has(command.ClientTLS))))
+}
+
 // verdict is the error reply for a request, "" if it is served here.
 func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Missing) string {
 	v, to := t.Route(r, keys)
@@ -100,8 +106,7 @@ func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Mi
 		w.owes = w.owes || r.Write || !t.ReadsWhenDown() // such reads need no lease
 		return ""
 	case slots.Moved, slots.Ask:
-		var buf [64]byte
-		return string(t.AppendRedirect(buf[:0], v, r.Slot, to, c.Listener))
+		return c.redirectError(v, r.Slot, t.Node(to))
 	case slots.TryAgain:
 		return resp.ErrTryAgain
 	case slots.CrossSlot:

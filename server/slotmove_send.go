@@ -69,9 +69,12 @@ var (
 
 // sendMove moves the slots; without an error they are the target's.
 func (s *Server) sendMove(m *slotMove) error {
-	host, port := s.bus.node.View().ServesAt(m.target)
-	if port == 0 {
+	host, port := s.bus.node.View().ClientAddress(m.target, s.cfg.Bool("tls-cluster"))
+	if host == "" {
 		return wording("The address of the target is not known")
+	}
+	if port == 0 {
+		return phrase("The target %s", s.missingPort("tls-cluster"))
 	}
 	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {

@@ -112,12 +112,16 @@ func (t *Table) onTheMove(r Request, owner NodeIndex, keys Missing) (v Verdict, 
 // AppendRedirect appends the error text of Moved or Ask, without the leading
 // '-': "MOVED 3999 127.0.0.1:6381", for a client of that listener, see Node.At.
 func (t *Table) AppendRedirect(b []byte, v Verdict, s Slot, to NodeIndex, listener int) []byte {
+	return AppendRedirectTo(b, v, s, t.Node(to).At(listener))
+}
+
+// AppendRedirectTo is Table.AppendRedirect for an endpoint that the caller has chosen.
+func AppendRedirectTo(b []byte, v Verdict, s Slot, e Endpoint) []byte {
 	if v == Moved {
 		b = append(b, "MOVED "...)
 	} else {
 		b = append(b, "ASK "...)
 	}
-	e := t.Node(to).At(listener)
 	b = strconv.AppendUint(b, uint64(s), 10)
 	b = append(b, ' ')
 	b = append(b, e.Host...)

@@ -21,6 +21,7 @@ type Endpoint struct {
 type Node struct {
 	ID       string     // 40 hexadecimal digits
 	Endpoint Endpoint   // for MOVED and ASK
+	TLSPort  int        // replaces the port of Endpoint for TLS clients; 0: they get the same port
 	Outer    []Endpoint // the same for clients of further listeners, see At
 	Primary  NodeIndex
 	// Primary is the node's own index if it is a primary.
@@ -29,9 +30,15 @@ type Node struct {
 // At is where the node is reached by clients that came through the given listener:
 // 0 is the plain port, n the n-th further one, which belongs together with the n-th of
 // every other node. A node that has none is at its plain endpoint.
-func (n *Node) At(listener int) Endpoint {
+func (n *Node) At(listener int) Endpoint { return n.For(listener, false) }
+
+// For is At for a client that may use TLS.
+func (n *Node) For(listener int, tls bool) Endpoint {
 	if listener > 0 && listener <= len(n.Outer) && n.Outer[listener-1].Port != 0 {
 		return n.Outer[listener-1]
+	}
+	if tls && n.TLSPort != 0 {
+		return Endpoint{n.Endpoint.Host, n.TLSPort}
 	}
 	return n.Endpoint
 }
@@ -115,6 +122,9 @@ func (b *Builder) AddNode(id string, e Endpoint, outer ...Endpoint) NodeIndex {
 	b.t.nodes = append(b.t.nodes, Node{ID: id, Endpoint: e, Outer: outer, Primary: NodeIndex(len(b.t.nodes) + 1)})
 	return NodeIndex(len(b.t.nodes))
 }
+
+// SetTLSPort records where node i serves TLS clients.
+func (b *Builder) SetTLSPort(i NodeIndex, port int) { b.t.nodes[i-1].TLSPort = port }
 
 // SetPrimary makes node i a replica of primary.
 func (b *Builder) SetPrimary(i, primary NodeIndex) { b.t.nodes[i-1].Primary = primary }
