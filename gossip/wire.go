@@ -164,7 +164,7 @@ func (s helloStatus) String() string {
 	case helloOutdated:
 		return "a newer incarnation of this node is already connected to the peer"
 	case helloNeedsTLS:
-		return "the peer requires TLS"
+		return "tls-cluster is enabled, but the peer does not use TLS"
 	default:
 		return "the peer is not accepting more links"
 	}
