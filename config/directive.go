@@ -39,6 +39,7 @@ const (
 	hidden                      // CONFIG GET shows it by its exact name only
 	manyWords                   // takes several words; CONFIG SET splits its value at blanks
 	adds                        // repeated lines of a file add up
+	reloads                     // names a file that CONFIG SET reads again even if the name is unchanged
 )
 
 // Directive is one row of the table.

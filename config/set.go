@@ -119,7 +119,7 @@ func (c *Config) apply(ds []*Directive, staged map[*Directive]Value) error {
 			continue
 		}
 		old[d] = c.value(d)
-		if old[d].equal(staged[d]) {
+		if old[d].equal(staged[d]) && !d.is(reloads) {
 			continue
 		}
 		for _, h := range c.hooks[d.index] {

@@ -39,31 +39,33 @@ var netTable = []row{
 	optional("requirepass").flag(sensitive),
 	integer("metrics-port", 0, 0, 65535),
 	special("metrics-bind", addressCodec{}, Value{}).flag(manyWords), // empty: as bind
+	yesNo("metrics-tls", false),
 	integer("tracking-table-max-keys", 1000000, 0, maxInt64),
 }
 
 // tlsTable: everything about TLS.
 var tlsTable = []row{
-	integer("tls-port", 0, 0, 65535).notBuilt(tls),
-	yesNo("tls-cluster", false).notBuilt(tls),
-	yesNo("tls-replication", false).notBuilt(tls),
-	choice("tls-auth-clients", "yes", "no", "yes", "optional").waits(tls),
-	yesNo("tls-prefer-server-ciphers", false).waits(tls),
-	yesNo("tls-session-caching", true).waits(tls),
-	integer("tls-session-cache-size", 20*1024, 0, maxInt32).waits(tls),
-	integer("tls-session-cache-timeout", 300, 0, maxInt32).waits(tls),
-	optional("tls-cert-file").waits(tls),
-	optional("tls-key-file").waits(tls),
-	optional("tls-key-file-pass").flag(sensitive).waits(tls),
-	optional("tls-client-cert-file").waits(tls),
-	optional("tls-client-key-file").waits(tls),
-	optional("tls-client-key-file-pass").flag(sensitive).waits(tls),
-	optional("tls-dh-params-file").waits(tls),
-	optional("tls-ca-cert-file").waits(tls),
-	optional("tls-ca-cert-dir").waits(tls),
-	optional("tls-protocols").waits(tls),
-	optional("tls-ciphers").waits(tls),
-	optional("tls-ciphersuites").waits(tls),
+	integer("tls-port", 0, 0, 65535),
+	yesNo("tls-cluster", false),
+	yesNo("tls-replication", false),
+	choice("tls-auth-clients", "yes", "no", "yes", "optional"),
+	choice("tls-auth-clients-user", "off", "off", "CN", "URI"), // as in Redis 8.8; URI as in Valkey 9.1
+	yesNo("tls-prefer-server-ciphers", false).without("the TLS library chooses among the allowed ciphers by security and hardware support"),
+	yesNo("tls-session-caching", true),
+	integer("tls-session-cache-size", 20*1024, 0, maxInt32).without("clients keep their sessions as tickets, so there is no cache"),
+	integer("tls-session-cache-timeout", 300, 0, maxInt32),
+	optional("tls-cert-file").flag(reloads),
+	optional("tls-key-file").flag(reloads),
+	optional("tls-key-file-pass").flag(sensitive),
+	optional("tls-client-cert-file").flag(reloads),
+	optional("tls-client-key-file").flag(reloads),
+	optional("tls-client-key-file-pass").flag(sensitive),
+	optional("tls-dh-params-file").without("key exchange uses elliptic curves, never DHE"),
+	optional("tls-ca-cert-file").flag(reloads),
+	optional("tls-ca-cert-dir").flag(reloads),
+	optional("tls-protocols"),
+	optional("tls-ciphers"),
+	optional("tls-ciphersuites"),
 }
 
 // The parts that rows wait for.

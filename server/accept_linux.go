@@ -82,7 +82,7 @@ func (l *loop) accept(ln *listener) {
 		to := l.s.leastBusy()
 		to.count.Add(1)
 		if to == l {
-			l.adopt(fd, ln)
+			l.adopt(fd, ln, nil)
 		} else {
 			to.box.post(letter{kind: letterAdopt, fd: fd, from: ln})
 		}

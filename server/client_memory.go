@@ -100,7 +100,7 @@ func (c *conn) memory() int64 {
 	if b := c.block.Load(); b != nil {
 		n += lengthOf(b.args)
 	}
-	return int64(n + c.subscriptionMemory() + c.track.memory() + c.namesMemory())
+	return int64(n + c.subscriptionMemory() + c.track.memory() + c.namesMemory() + c.tlsMemory())
 }
 
 // watchedBytes is what a watched key costs beside its name, about: itself, and a

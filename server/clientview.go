@@ -62,7 +62,7 @@ func (c *conn) look(v *clientView) {
 	*v = clientView{
 		c: c, spec: c.lastCmd, ID: c.ID, Addr: c.addr, LAddr: c.laddr, Name: c.Name, User: c.User, LibName: c.LibName, LibVer: c.LibVer,
 		FD: c.tr.fd(), DB: c.DB, Proto: c.Proto, Created: c.created, active: c.active,
-		Redir: c.redirect(), Subscribed: c.Has(command.ClientPubSub), SubMem: c.track.memory() + c.namesMemory(),
+		Redir: c.redirect(), Subscribed: c.Has(command.ClientPubSub), SubMem: c.track.memory() + c.namesMemory() + c.tlsMemory(),
 		Multi: -1, Watch: len(c.watch.keys), QBuf: len(c.in), QBufFree: cap(c.in) - len(c.in),
 		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: len(c.out.chunks), NoEvict: c.Has(command.ClientNoEvict),
 		NetIn: c.netIn, NetOut: c.netOut, Commands: c.commands,

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/netx"
 	"clusternode/keyspace"
 	"clusternode/pubsub"
 	"clusternode/replication"
@@ -16,7 +17,8 @@ import (
 // loop and the goroutine path implement it; tests drive a conn with a fake.
 type transport interface {
 	// send takes what it can of b now; what is left the connection keeps
-	// until drain. An error means that the connection is gone.
+	// until drain. It must be the next to be sent: with TLS it may be encrypted
+	// already. An error means that the connection is gone.
 	send(b []byte) (int, error)
 	// owner is where letters for the connection go.
 	owner() outlet
@@ -47,6 +49,8 @@ type conn struct {
 	// Other goroutines read these when users change.
 	account atomic.Pointer[acl.Account]
 	member  atomic.Pointer[pubsub.Member[*conn, *desk]] // subs
+
+	tls *netx.TLSConn // nil without TLS; only tr reads and writes it
 
 	addr, laddr string
 	created     time.Time
@@ -150,7 +154,7 @@ func (w *worker) countInput(c *conn, n int) {
 // keep appends input that has to wait. Room for a long argument is made in
 // steps: a client pays for memory with bytes.
 func (w *worker) keep(c *conn, data []byte) {
-	if need := c.parser.Need(); need > cap(c.in) {
+	if need := c.parser.Need(); need > cap(c.in) && len(c.in)+len(data) > cap(c.in) {
 		grown := make([]byte, len(c.in), min(need, max(2*(len(c.in)+len(data)), 4*readChunk)))
 		copy(grown, c.in)
 		c.in = grown

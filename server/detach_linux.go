@@ -31,6 +31,10 @@ func (l *loop) detach(k *sock) {
 		l.s.counters.clients.Add(-1)
 		return
 	}
+	if old.tls != nil {
+		old.tls.Attach(nc)
+		nc = old.tls
+	}
 	k.moved = l.s.newStream(nc)
 	l.s.continueConn(k.moved, old)
 	l.s.tasks.Go(k.moved.serve)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/netx"
 )
 
 // stream is the transport of a connection that has goroutines of its own:
@@ -78,29 +79,41 @@ func (k *stream) show() {
 	k.seenMu.Unlock()
 }
 
-// acceptStreams serves a listener with goroutines until it is closed.
+// acceptStreams serves a listener with goroutines until it is closed. TLS connections
+// move to the event loops after their handshake, if there are loops.
 func (s *Server) acceptStreams(ln *listener) {
-	for {
+	for troubled := false; ; {
 		nc, err := ln.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		if err != nil {
-			s.log.Warning("Accepting client connection: %v", err)
+			if !troubled {
+				s.log.Warning("Accepting client connection: %v", err)
+			}
+			troubled = true
 			time.Sleep(10 * time.Millisecond) // out of descriptors: let some be closed
 			continue
 		}
-		var ip netip.Addr
-		if a, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
-			ip = a.AddrPort().Addr().Unmap()
+		troubled = false
+		if ln.tls {
+			s.acceptTLS(nc, ln)
+			continue
 		}
-		if text := s.turnAway(ln, ip); text != "" {
+		if text := s.turnAway(ln, remoteIP(nc)); text != "" {
 			_, _ = io.WriteString(nc, text)
 			nc.Close()
 			continue
 		}
 		s.tasks.Go(func() { s.serveStream(nc, ln) })
 	}
+}
+
+func remoteIP(nc net.Conn) (ip netip.Addr) {
+	if a, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
+		ip = a.AddrPort().Addr().Unmap()
+	}
+	return ip
 }
 
 func (s *Server) serveStream(nc net.Conn, from *listener) {
@@ -118,7 +131,8 @@ func (s *Server) newStream(nc net.Conn) *stream {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
 	k.box.ring = func() { s.tasks.Go(k.readLetters) }
-	if t, ok := nc.(*net.TCPConn); ok {
+	k.tls, _ = nc.(*netx.TLSConn)
+	if t := netx.TCP(nc); t != nil {
 		if idle := s.lim.keepAlive.Load(); idle > 0 {
 			_ = t.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: time.Duration(idle) * time.Second,
 				Interval: time.Duration(max(idle/3, 1)) * time.Second, Count: 3})

@@ -37,7 +37,7 @@ var serverSection = section{Title: "Server", Items: []item{
 	level("process_id", func(*reading) int64 { return int64(os.Getpid()) }).As("process_id"),
 	label("process_supervised", func(r *reading) string { return r.s.cfg.String("supervised") }),
 	label("run_id", func(r *reading) string { return r.s.runID }),
-	level("tcp_port", func(r *reading) int64 { return int64(r.s.port.Load()) }),
+	level("tcp_port", func(r *reading) int64 { return int64(r.s.servicePort()) }),
 	level("server_time_usec", func(*reading) int64 { return time.Now().UnixMicro() }),
 	level("uptime_in_seconds", func(r *reading) int64 { return int64(time.Since(r.s.start) / time.Second) }).In(metrics.Seconds).As("uptime_in_seconds"),
 	level("uptime_in_days", func(r *reading) int64 { return int64(time.Since(r.s.start) / (24 * time.Hour)) }),
@@ -69,16 +69,22 @@ func (r *reading) listeners(yield func(*metrics.Row)) {
 		yield(&metrics.Row{Name: "listener" + strconv.Itoa(n), Fields: fields})
 		n++
 	}
-	if port := r.s.port.Load(); port != 0 {
-		fields := []metrics.Field{{Name: "name", Value: metrics.Text("tcp")}}
+	network := func(name string, port int64) {
+		if port == 0 {
+			return
+		}
+		fields := []metrics.Field{{Name: "name", Value: metrics.Text(name)}}
 		for _, a := range r.s.cfg.Strings("bind") {
 			fields = append(fields, metrics.Field{Name: "bind", Value: metrics.Text(a)})
 		}
-		line(append(fields, metrics.Field{Name: "port", Value: metrics.Int(int64(port))}))
+		line(append(fields, metrics.Field{Name: "port", Value: metrics.Int(port)}))
 	}
+	network("tcp", int64(r.s.port.Load()))
 	if path := r.s.cfg.String("unixsocket"); path != "" {
 		line([]metrics.Field{{Name: "name", Value: metrics.Text("unix")}, {Name: "bind", Value: metrics.Text(path)}})
 	}
+	n = 2 // Redis' number for it, whichever other listeners there are
+	network("tls", r.s.cfg.Int("tls-port"))
 }
 
 // clientsSection is INFO clients. pubsub_clients and watching_clients are fields

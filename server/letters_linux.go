@@ -25,7 +25,7 @@ func (l *loop) readLetters() {
 		l.unread = l.unread[1:]
 		switch m.kind {
 		case letterAdopt:
-			l.adopt(m.fd, m.from)
+			l.adopt(m.fd, m.from, nil)
 		case letterCall:
 			m.call()
 		case letterFan:

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/netx"
 	"clusternode/replication"
 )
 
@@ -88,6 +89,8 @@ func (f *follower) session() (flowed bool) {
 		case f.ctx.Err() != nil:
 		case timedOut(err):
 			s.log.Warning("Timeout connecting to the MASTER...")
+		case errors.As(err, new(*netx.HandshakeError)):
+			s.logHandshakeFailure("Error connecting to the MASTER", err)
 		default:
 			s.log.Warning("Error condition on socket for SYNC: %s", cause(err))
 		}
@@ -143,6 +146,9 @@ func (f *follower) introduction() replication.HandshakeOptions {
 	if s.bus != nil {
 		o.NodeID = s.bus.node.View().MyPrimaryID()
 	}
+	if o.Port == 0 && c.Bool("tls-replication") {
+		o.Port = int(c.Int("tls-port"))
+	}
 	if o.Port == 0 {
 		o.Port = int(s.port.Load())
 	}
@@ -154,7 +160,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 
 // dial connects to the primary.
 func (f *follower) dial() (net.Conn, error) {
-	return f.s.dialWithinReplTimeout(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)))
+	return f.s.dialWithinReplTimeout(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)), "tls-replication")
 }
 
 // keepAlive probes a connection that is idle for that many seconds.

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -22,10 +23,19 @@ type listener struct {
 	file    string // its absolute path: CONFIG SET dir moves the process
 	port    int
 	number  int // of its cluster-listener, 0: port, or a unix socket
+	tls     bool
 	// Of the loop that accepts.
 	sysfd    int  // -1: closed, or not on a loop
 	deaf     bool // out of the epoll set until the loop's next tick
 	troubled bool // accepting failed last time
+}
+
+// kind is Redis' name for the type of the listener's connections.
+func (l *listener) kind() string {
+	if l.tls {
+		return "tls"
+	}
+	return l.network
 }
 
 // protectedText is what a stranger reads when protected mode turns him away.
@@ -64,7 +74,7 @@ func (s *Server) listen() error {
 	s.warnOfBacklog()
 	lns, failed, err := s.listenPorts()
 	if err != nil {
-		s.log.Warning("Failed listening on port %d (tcp), aborting.", failed)
+		s.log.Warning("Failed listening on port %d (%s), aborting.", failed.port, failed.kind())
 		return err
 	}
 	s.listeners = append(s.listeners, lns...)
@@ -83,34 +93,36 @@ func (s *Server) listen() error {
 	return nil
 }
 
-// listenPorts opens the sockets of port and, in a cluster, of cluster-listener; all
-// or none, and then it names the port that cannot be had.
-func (s *Server) listenPorts() (out []*listener, failed int, err error) {
-	port := int(s.cfg.Int("port"))
+// listenPorts opens the sockets of port, tls-port and, in a cluster, cluster-listener; all
+// or none, and then it describes the one that cannot be had.
+func (s *Server) listenPorts() (out []*listener, failed *listener, err error) {
+	port, tlsPort := int(s.cfg.Int("port")), int(s.cfg.Int("tls-port"))
 	s.port.Store(int32(port))
-	ports := []int{port}
+	wanted := []*listener{{network: "tcp", port: port}, {network: "tcp", port: tlsPort, tls: true}}
 	if s.cfg.Bool("cluster-enabled") {
-		for _, l := range s.cfg.ClusterListeners() {
-			ports = append(ports, l.Port)
+		// A node that serves only TLS must not get a plain port this way.
+		secure := port == 0 && tlsPort != 0
+		for i, l := range s.cfg.ClusterListeners() {
+			wanted = append(wanted, &listener{network: "tcp", port: l.Port, number: i + 1, tls: secure})
 		}
 	}
-	for number, port := range ports {
-		if port == 0 {
+	for _, want := range wanted {
+		if want.port == 0 {
 			continue
 		}
-		lns, err := s.bindAll(s.cfg.Strings("bind"), port)
+		lns, err := s.bindAll(s.cfg.Strings("bind"), want.port)
 		if err != nil {
 			for _, o := range out {
 				o.Close()
 			}
-			return nil, port, err
+			return nil, want, err
 		}
 		for _, ln := range lns {
-			ln.number = number
+			ln.number, ln.tls = want.number, want.tls
 		}
 		out = append(out, lns...)
 	}
-	return out, 0, nil
+	return out, nil, nil
 }
 
 // bindAll opens a listener for every address. One that begins with '-' may be
@@ -225,4 +237,9 @@ func (s *Server) warnOfBacklog() {
 	if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && limit < want {
 		s.log.Warning("WARNING: The TCP backlog setting of %d cannot be enforced because %s is set to the lower value of %d.", want, file, limit)
 	}
+}
+
+// servicePort is the port that identifies the node: tls-port if there is no plain one.
+func (s *Server) servicePort() int {
+	return cmp.Or(int(s.port.Load()), int(s.cfg.Int("tls-port")))
 }

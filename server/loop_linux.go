@@ -8,6 +8,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/netx"
 )
 
 const (
@@ -58,6 +60,8 @@ type loop struct {
 	books clientBooks
 
 	published published
+
+	ciphertext []byte // read buffer of TLS connections; nil until there is one
 }
 
 // Indices above every connection's: the bell and the listeners.
@@ -249,6 +253,10 @@ func (l *loop) unwatch(k *sock) {
 // its place behind what has come of it.
 func (l *loop) read(k *sock) {
 	c := &k.conn
+	if c.tls != nil {
+		l.readTLS(k)
+		return
+	}
 	if need := c.parser.Need(); !c.closing && c.parked == notParked && len(c.in) > 0 && need > len(c.in)+readChunk && cap(c.in) > len(c.in) {
 		dst := c.in[len(c.in):min(cap(c.in), need)]
 		n := l.rawRead(k, dst[:min(len(dst), maxRawIO)])
@@ -281,6 +289,14 @@ func (l *loop) rawRead(k *sock, dst []byte) int {
 
 // send implements transport.
 func (k *sock) send(b []byte) (int, error) {
+	if k.tls != nil {
+		return k.tls.Send(k.write, b)
+	}
+	return k.write(b)
+}
+
+// write writes to the socket until it is full.
+func (k *sock) write(b []byte) (int, error) {
 	sent := 0
 	for sent < len(b) {
 		part := b[sent:min(len(b), sent+maxRawIO)]
@@ -331,8 +347,8 @@ func (l *loop) settle(k *sock) {
 	}
 }
 
-// adopt takes over an accepted socket.
-func (l *loop) adopt(fd int, from *listener) {
+// adopt takes over an accepted socket. secure is its TLS session, or nil.
+func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
 	var index int32
 	if n := len(l.free); n > 0 {
 		index, l.free = l.free[n-1], l.free[:n-1]
@@ -342,6 +358,7 @@ func (l *loop) adopt(fd int, from *listener) {
 	}
 	l.gens[index]++
 	k := &sock{l: l, sysfd: fd, index: index, gen: l.gens[index]}
+	k.tls = secure
 	if err := l.watch(fd, index, k.gen, unix.EPOLLIN); err != nil {
 		l.s.log.Warning("Error registering fd event for the new client connection: %v", err)
 		unix.Close(fd)
@@ -361,6 +378,9 @@ func (l *loop) adopt(fd int, from *listener) {
 func (l *loop) drop(k *sock) {
 	k.closed = true
 	l.s.release(&k.conn) // first: who sees the end knows that it listens no more
+	if k.tls != nil {
+		k.tls.End(k.write)
+	}
 	unix.Close(k.sysfd)
 	l.conns[k.index] = nil
 	l.free = append(l.free, k.index)

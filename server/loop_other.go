@@ -2,7 +2,11 @@
 
 package server
 
-import "errors"
+import (
+	"errors"
+
+	"clusternode/internal/netx"
+)
 
 // haveLoops: event loops exist on Linux only; elsewhere every connection has a
 // goroutine.
@@ -21,6 +25,8 @@ type loop struct {
 }
 
 func newLoop(*Server, int) (*loop, error) { return nil, errors.New("no event loops on this system") }
+
+func (s *Server) serveOnLoop(*netx.TLSConn, *listener) {}
 
 func (l *loop) listenOn(*listener) error { return nil }
 func (l *loop) run()                     {}

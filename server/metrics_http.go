@@ -1,6 +1,7 @@
 package server
 
 import (
+	"crypto/tls"
 	"io"
 	"log"
 	"net/http"
@@ -24,6 +25,7 @@ type metricsPage struct {
 	mu sync.Mutex
 	// guarded by mu
 	listeners []*listener
+	secure    bool         // metrics-tls
 	server    *http.Server // of the listeners; nil: they are not served
 
 	running sync.RWMutex // read-held by requests
@@ -45,7 +47,7 @@ func (s *Server) openMetrics() error {
 	mux.Handle("GET /metrics", metrics.Handler(figures, s.look))
 	mux.HandleFunc("GET /healthz", s.serveHealth)
 	s.page.handler = s.page.counted(s.welcomed(mux))
-	s.cfg.HookAll(s.moveMetrics, "metrics-port", "metrics-bind", "bind")
+	s.cfg.HookAll(s.moveMetrics, "metrics-port", "metrics-bind", "metrics-tls", "bind")
 	return s.moveMetrics()
 }
 
@@ -57,6 +59,7 @@ func (s *Server) moveMetrics() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closeLocked()
+	p.secure = s.cfg.Bool("metrics-tls")
 	port, addresses := int(s.cfg.Int("metrics-port")), s.cfg.Strings("metrics-bind")
 	if port == 0 {
 		return nil
@@ -92,7 +95,13 @@ func (s *Server) servePageLocked() {
 	}
 	s.page.server = srv
 	for _, ln := range s.page.listeners {
-		s.tasks.Go(func() { _ = srv.Serve(netutil.LimitListener(ln, metricsConns)) }) // until it is closed
+		limited := netutil.LimitListener(ln, metricsConns)
+		if s.page.secure {
+			limited = tls.NewListener(limited, &tls.Config{
+				GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tlsServerConfig(), nil },
+			})
+		}
+		s.tasks.Go(func() { _ = srv.Serve(limited) }) // until it is closed
 	}
 }
 

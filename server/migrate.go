@@ -308,11 +308,12 @@ const (
 // command. A connection that was kept may have been closed by the other side: then a new one
 // is tried, once.
 func (m *migration) send() string {
-	dialer := m.s.dialer(m.call.Timeout)
+	dialer := m.s.dialer(m.call.Timeout, "tls-cluster")
 	dialer.Source = nil // Redis does not apply bind-source-addr to MIGRATE
 	for again := true; ; again = false {
 		c, fresh, err := m.s.moves.take(dialer, &m.call, again)
 		if err != nil {
+			m.s.logHandshakeFailure("MIGRATE to "+net.JoinHostPort(m.call.Host, m.call.Port)+" failed", err)
 			return errMoveConnect
 		}
 		text, err := m.talk(c)
@@ -438,7 +439,7 @@ func (t *moveConns) take(dialer netx.Dialer, call *command.MigrateCall, kept boo
 	addr := net.JoinHostPort(call.Host, call.Port)
 	t.mu.Lock()
 	for i, c := range t.list {
-		if kept && c.addr == addr {
+		if _, secure := c.nc.(*netx.TLSConn); kept && c.addr == addr && secure == (dialer.TLS != nil) {
 			t.list = slices.Delete(t.list, i, i+1)
 			t.mu.Unlock()
 			return c, false, nil

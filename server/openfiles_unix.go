@@ -40,6 +40,9 @@ func (s *Server) reservedFiles() uint64 {
 	if c.Bool("cluster-enabled") {
 		n += clusterFiles + addresses*(1+len(c.ClusterListeners()))
 	}
+	if c.Int("tls-port") != 0 {
+		n += handshakeFiles + 2*addresses // each listener, and its connection that waits for a handshake
+	}
 	if c.Int("metrics-port") != 0 {
 		n += (1 + metricsConns) * cmp.Or(len(c.Strings("metrics-bind")), addresses)
 	}

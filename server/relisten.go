@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// applyPort moves the listeners when CONFIG SET changes port or bind.
+// applyPort moves the listeners when CONFIG SET changes port, tls-port or bind.
 func (s *Server) applyPort() {
 	s.cfg.HookNamed(func(changed string) error {
 		refusal := errNoPort
@@ -17,12 +17,14 @@ func (s *Server) applyPort() {
 		}
 		return s.onAcceptor(func(l *loop) error {
 			return s.moveListeners(refusal, func(ln *listener) {
-				if err := l.listenOn(ln); err != nil {
+				if ln.tls {
+					s.tasks.Go(func() { s.acceptStreams(ln) })
+				} else if err := l.listenOn(ln); err != nil {
 					s.log.Warning("Error registering the listening socket: %v", err)
 				}
 			})
 		})
-	}, "port", "bind")
+	}, "port", "tls-port", "bind")
 }
 
 // What CONFIG SET says when there is no listening; the log says why.

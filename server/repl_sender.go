@@ -30,7 +30,11 @@ type replicaSender struct {
 
 // follow sends the stream until the connection ends.
 func (r *replica) follow(c *replication.Cursor) {
-	socket, err := r.k.nc.(syscall.Conn).SyscallConn()
+	nc := r.k.nc
+	if r.k.tls != nil {
+		nc = r.k.tls.NetConn()
+	}
+	socket, err := nc.(syscall.Conn).SyscallConn()
 	if err != nil {
 		return
 	}
@@ -109,7 +113,7 @@ func (s *replicaSender) fillSocket(fd uintptr) {
 		if b == nil { // the cursor is lost
 			return
 		}
-		n := writeSocket(fd, b)
+		n := s.writeNow(fd, b)
 		if n > 0 {
 			s.r.took(n)
 			c.Advance(n)
@@ -121,4 +125,14 @@ func (s *replicaSender) fillSocket(fd uintptr) {
 		left -= int64(n)
 	}
 	s.lagging.Store(false)
+}
+
+// writeNow is writeSocket for plaintext. With TLS, bytes count only once the socket has their whole record.
+func (s *replicaSender) writeNow(fd uintptr, b []byte) int {
+	secure := s.r.k.tls
+	if secure == nil {
+		return writeSocket(fd, b)
+	}
+	n, _ := secure.Send(func(ciphertext []byte) (int, error) { return writeSocket(fd, ciphertext), nil }, b)
+	return n
 }

@@ -1,10 +1,10 @@
 package server
 
-import "net"
+import "clusternode/internal/netx"
 
 // tune sets what a replica's socket shall be like.
 func (k *stream) tune() {
-	if t, ok := k.nc.(*net.TCPConn); ok {
+	if t := netx.TCP(k.nc); t != nil {
 		_ = t.SetNoDelay(!k.s.repl.noDelayOff.True()) // fails on a closed connection
 	}
 }

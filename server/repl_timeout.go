@@ -29,10 +29,10 @@ func (s *Server) withReplTimeout(parent context.Context) (context.Context, conte
 }
 
 // dialWithinReplTimeout connects to another node.
-func (s *Server) dialWithinReplTimeout(parent context.Context, addr string) (net.Conn, error) {
+func (s *Server) dialWithinReplTimeout(parent context.Context, addr, tlsSwitch string) (net.Conn, error) {
 	ctx, cancel := s.withReplTimeout(parent)
 	defer cancel()
-	nc, err := s.dialer(0).Dial(ctx, addr)
+	nc, err := s.dialer(0, tlsSwitch).Dial(ctx, addr)
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -149,7 +150,7 @@ func New(o Options) (*Server, error) {
 	s.ks = ks
 	s.startMemory = ks.Memory().Used()
 	if err := s.build(); err != nil {
-		s.teardown()
+		s.Close()
 		return nil, err
 	}
 	return s, nil
@@ -186,6 +187,9 @@ func (s *Server) build() error {
 	s.bindLink()
 	s.pool = newPool(s)
 	s.janitor = newJanitor(s.ks)
+	if err := s.openTLS(); err != nil {
+		return err
+	}
 	if err := s.listen(); err != nil {
 		return err
 	}
@@ -212,6 +216,9 @@ func (s *Server) makeLoops() error {
 		s.loops = append(s.loops, l)
 	}
 	for _, ln := range s.listeners {
+		if ln.tls {
+			continue
+		}
 		if err := s.loops[0].listenOn(ln); err != nil {
 			return err
 		}
@@ -228,13 +235,13 @@ func (s *Server) Start() {
 		return nil
 	}, "hz", "active-expire-effort")
 	s.loadAtStart()
-	for _, l := range s.loops {
-		go l.run()
-	}
-	if s.goroutines {
-		for _, ln := range s.listeners {
+	for _, ln := range slices.Clone(s.listeners) { // the first client may replace them
+		if s.goroutines || ln.tls {
 			s.tasks.Go(func() { s.acceptStreams(ln) })
 		}
+	}
+	for _, l := range s.loops {
+		go l.run()
 	}
 	s.life.started.Store(true)
 	if s.bus != nil {
@@ -250,14 +257,9 @@ func (s *Server) Start() {
 
 // announceReady logs what tools wait for.
 func (s *Server) announceReady() {
-	tcp := false
-	for _, ln := range s.listeners {
-		switch {
-		case ln.network == "unix":
-			s.log.Notice("Ready to accept connections unix")
-		case !tcp:
-			tcp = true
-			s.log.Notice("Ready to accept connections tcp")
+	for _, kind := range []string{"tcp", "unix", "tls"} {
+		if slices.ContainsFunc(s.listeners, func(ln *listener) bool { return ln.kind() == kind }) {
+			s.log.Notice("Ready to accept connections %s", kind)
 		}
 	}
 }
@@ -280,6 +282,9 @@ func (s *Server) teardown() {
 		ln.Close()
 	}
 	s.listenMu.Unlock()
+	if s.tls.handshakes != nil {
+		s.tls.handshakes.Close() // before the loops, to which they hand connections
+	}
 	for _, l := range s.loops {
 		l.stop()
 	}
@@ -353,6 +358,9 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 	s.logOut(c)
 	if from.network == "unix" {
 		c.Flags |= command.ClientUnixSocket
+	}
+	if c.tls != nil {
+		s.initTLS(c)
 	}
 	s.byID.add(c)
 }

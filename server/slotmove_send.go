@@ -76,7 +76,7 @@ func (s *Server) sendMove(m *slotMove) error {
 	if port == 0 {
 		return phrase("The target %s", s.missingPort("tls-cluster"))
 	}
-	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)))
+	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)), "tls-cluster")
 	if err != nil {
 		return phrase("Can't connect to the target: %s", cause(err))
 	}

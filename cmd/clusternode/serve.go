@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -110,11 +111,12 @@ func (n *node) greet(args, warnings []string) {
 	if n.cfg.Bool("cluster-enabled") {
 		mode = "cluster"
 	}
+	port := cmp.Or(n.cfg.Int("port"), n.cfg.Int("tls-port"))
 	if n.cfg.Bool("always-show-logo") {
-		n.log.Raw(logo(mode, n.cfg.Int("port")))
+		n.log.Raw(logo(mode, port))
 		return
 	}
-	n.log.Notice("Running mode=%s, port=%d.", mode, n.cfg.Int("port"))
+	n.log.Notice("Running mode=%s, port=%d.", mode, port)
 }
 
 // logo is what always-show-logo asks for; tools look for its "PID: n" line.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"strconv"
 	"strings"
@@ -30,12 +31,12 @@ func (n *node) applyTitle() {
 func processTitle(cfg *config.Config, program string) string {
 	port := strconv.FormatInt(cfg.Int("port"), 10)
 	listen := "unixsocket:" + cfg.String("unixsocket")
-	if port != "0" {
+	if served := cmp.Or(cfg.Int("port"), cfg.Int("tls-port")); served != 0 {
 		host := "*"
 		if bind := cfg.Strings("bind"); len(bind) > 0 {
 			host = bind[0]
 		}
-		listen = host + ":" + port
+		listen = host + ":" + strconv.FormatInt(served, 10)
 	}
 	mode := ""
 	if cfg.Bool("cluster-enabled") {

@@ -21,7 +21,7 @@ type Dialer struct {
 	// address if Source cannot be bound or belongs to another address family.
 	Source *net.TCPAddr
 
-	// TLS, if set, makes Dial complete a TLS handshake, within Timeout.
+	// TLS, if set, makes Dial complete a TLS handshake within Timeout and return a *TLSConn.
 	TLS *tls.Config
 }
 
@@ -39,11 +39,12 @@ func (d Dialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure := tls.Client(conn, d.TLS)
-	if err := secure.HandshakeContext(ctx); err != nil {
+	secure := newTLSConn(conn, tls.Client, d.TLS)
+	if err := secure.session.HandshakeContext(ctx); err != nil {
 		conn.Close()
-		return nil, err
+		return nil, explain(err)
 	}
+	secure.Attach(conn)
 	return secure, nil
 }
 

@@ -1,0 +1,60 @@
+package server
+
+import (
+	"io"
+
+	"golang.org/x/sys/unix"
+
+	"clusternode/internal/netx"
+)
+
+// serveOnLoop moves a connection from package net to an event loop after its handshake.
+func (s *Server) serveOnLoop(secure *netx.TLSConn, from *listener) {
+	fd, err := duplicateSocket(secure)
+	if err != nil {
+		s.log.Warning("Accepting client connection: %s", cause(err))
+		secure.Close()
+		s.counters.clients.Add(-1)
+		return
+	}
+	secure.Release()
+	s.tuneSocket(fd)
+	to := s.leastBusy()
+	to.count.Add(1)
+	to.post(letter{kind: letterCall, call: func() { to.adopt(fd, from, secure) }})
+}
+
+func duplicateSocket(secure *netx.TLSConn) (fd int, err error) {
+	raw, err := netx.TCP(secure).SyscallConn()
+	if err != nil {
+		return -1, err
+	}
+	if closed := raw.Control(func(old uintptr) { fd, err = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0) }); closed != nil {
+		return -1, closed
+	}
+	return fd, err
+}
+
+// readTLS reads once and decrypts every complete record, so that nothing is left for which epoll
+// would not report the socket.
+func (l *loop) readTLS(k *sock) {
+	if l.ciphertext == nil {
+		l.ciphertext = make([]byte, readChunk-netx.MaxRecord)
+	}
+	c := &k.conn
+	n, err := c.tls.Decrypt(l.buf, l.ciphertext[:l.rawRead(k, l.ciphertext)])
+	if err != nil && err != io.EOF {
+		l.s.log.Verbose("Reading from client %s: %v", c.addr, err)
+		l.w.hangUp(c)
+		return
+	}
+	if err != nil {
+		c.ended = true // before feed, which does not return if a script takes over the goroutine
+	}
+	if n > 0 {
+		l.w.feed(c, l.buf[:n])
+	}
+	if err != nil {
+		l.w.inputEnds(c)
+	}
+}
