@@ -102,7 +102,7 @@ func TestLoadErrors(t *testing.T) {
 		{"user default on\naclfile users.acl", errUsersAndFile, "user", 1},
 		{"sentinel monitor a", "sentinel directive while not in sentinel mode", "sentinel", 1},
 		{"a.b", "Module config specified without value", "a.b", 1},
-		{"tls-port 1", "not built yet: TLS", "tls-port", 1},
+		{"socket-mark-id 1", "not built yet: SO_MARK on sockets", "socket-mark-id", 1},
 		{"dir /nope", "No such file or directory", "dir", 1},
 		{"logfile /nope/a.log", "Can't open the log file: No such file or directory", "logfile", 1},
 		{"include /nope.conf", "Fatal error, can't open config file '/nope.conf': No such file or directory", "include", 1},
@@ -113,7 +113,7 @@ func TestLoadErrors(t *testing.T) {
 		lines := strings.Split(c.text, "\n")
 		require.Equal(t, &FileError{Source: "stdin", Line: c.line, Text: lines[c.line-1], Directive: c.directive, Reason: c.reason}, at)
 	}
-	_, _, err := load(t, "tls-port 1", "--tls-port", "0")
+	_, _, err := load(t, "socket-mark-id 1", "--socket-mark-id", "0")
 	require.NoError(t, err, "the last value counts")
 }
 
@@ -175,7 +175,7 @@ func TestUnasked(t *testing.T) {
 	require.Contains(t, c.Unasked(), "port")
 	c.Int("port")
 	require.NotContains(t, c.Unasked(), "port")
-	require.NotContains(t, c.Unasked(), "tls-port")
+	require.NotContains(t, c.Unasked(), "socket-mark-id")
 }
 
 // renames are the rename-command lines without their places.

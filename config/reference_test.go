@@ -39,6 +39,8 @@ var descriptions = map[string]string{
 	"log-format":                 "The format of log lines.",
 	"metrics-bind":               "The addresses of the metrics listener. If empty, those of `bind`.",
 	"metrics-port":               "The HTTP port for `/metrics` and `/healthz`; 0 disables it. See [Monitoring](monitoring.md).",
+	"metrics-tls":                "Serves `metrics-port` with [TLS](tls.md#the-http-port).",
+	"tls-auth-clients-user":      "The field of a client certificate that names its ACL user, as in Redis 8.8 and Valkey 9.1. See [TLS](tls.md#client-certificates).",
 	"rdb-version":                "The RDB version of files and full resynchronizations. Redis 7.0 needs 10. Version 12 is written regardless while any hash field has a TTL.",
 }
 

@@ -59,8 +59,5 @@ func (r row) checked(f func(Value) error) row { r.check = f; return r }
 // without marks a directive whose object does not exist here; why says why.
 func (r row) without(why string) row { r.Status, r.Part = NoMeaning, why; return r }
 
-// waits marks a directive that tunes a part that is not built yet.
-func (r row) waits(part string) row { r.Status, r.Part = Waiting, part; return r }
-
 // notBuilt marks a directive that would switch on a part that is not built.
 func (r row) notBuilt(part string) row { r.Status, r.Part = NotBuilt, part; return r }

@@ -38,7 +38,6 @@ func TestSetErrors(t *testing.T) {
 		{[]string{"cluster-enabled", "yes"}, "CONFIG SET failed (possibly related to argument 'cluster-enabled') - can't set immutable config"},
 		{[]string{"dir", "/"}, "CONFIG SET failed (possibly related to argument 'dir') - can't set protected config"},
 		{[]string{"timeout", "1", "PORT", "x"}, "CONFIG SET failed (possibly related to argument 'port') - argument couldn't be parsed into an integer"},
-		{[]string{"tls-port", "1"}, "CONFIG SET failed (possibly related to argument 'tls-port') - not built yet: TLS"},
 	} {
 		require.EqualError(t, set(c, k.words...), k.want)
 	}

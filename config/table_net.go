@@ -72,5 +72,4 @@ var tlsTable = []row{
 const (
 	modules     = "modules are not supported"
 	replication = "replication"
-	tls         = "TLS"
 )

@@ -9,7 +9,8 @@ import (
 )
 
 // ours are the directives that Redis does not have.
-var ours = map[string]bool{"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true}
+var ours = map[string]bool{"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true,
+	"metrics-tls": true, "tls-auth-clients-user": true}
 
 // goldenNames reads the names and aliases that Redis 7.2 knows; the value says
 // whether it hides them.
@@ -64,10 +65,9 @@ func TestStatusesAreExplained(t *testing.T) {
 		require.Equal(t, d.Status == Built, d.Part == "", d.Name)
 		require.NotEmpty(t, d.Kind(), d.Name)
 	}
-	meaningless, waiting, notBuilt := Without()
+	meaningless, _, notBuilt := Without()
 	require.Contains(t, meaningless, "jemalloc-bg-thread: jemalloc is not used")
-	require.Contains(t, waiting, "tls-ciphers: TLS")
-	require.Contains(t, notBuilt, "tls-port: TLS")
+	require.Contains(t, notBuilt, "socket-mark-id: SO_MARK on sockets")
 }
 
 func TestCodecs(t *testing.T) {

@@ -9,17 +9,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/config"
 	"clusternode/internal/netx"
 )
 
 // tlsState is the node's TLS configuration.
 type tlsState struct {
 	current    atomic.Pointer[netx.TLS] // nil until a directive turns TLS on
+	userField  atomic.Pointer[string]   // tls-auth-clients-user
 	handshakes *netx.Handshakes
 	failures   handshakeLog
-
-	certificateUser config.Var // tls-auth-clients-user
 
 	mu       sync.Mutex       // guards the fields below, and is held while files are loaded
 	settings netx.TLSSettings // of current
@@ -63,7 +61,10 @@ func (s *Server) openTLS() error {
 	}, "tls-port", "tls-cluster", "tls-replication", "metrics-tls", "tls-auth-clients", "tls-cert-file", "tls-key-file",
 		"tls-key-file-pass", "tls-client-cert-file", "tls-client-key-file", "tls-client-key-file-pass", "tls-ca-cert-file",
 		"tls-ca-cert-dir", "tls-protocols", "tls-ciphers", "tls-ciphersuites", "tls-session-caching", "tls-session-cache-timeout")
-	s.tls.certificateUser = s.cfg.Var("tls-auth-clients-user")
+	s.apply(func() error {
+		s.tls.userField.Store(new(s.cfg.String("tls-auth-clients-user")))
+		return nil
+	}, "tls-auth-clients-user")
 	if err := s.configureTLS(); err != nil {
 		return fmt.Errorf("failed to configure TLS: %w", err)
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/acl"
 	"clusternode/internal/netx"
 )
 
@@ -55,9 +57,35 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 	})
 }
 
-// initTLS finishes a new connection that has a TLS session.
+// initTLS finishes a new connection that has a TLS session, and applies tls-auth-clients-user.
+// A client whose certificate names no enabled user stays the default user, as in Redis.
 func (s *Server) initTLS(c *conn) {
 	c.Flags |= command.ClientTLS
+	names := certificateUsers(c.tls.State(), *s.tls.userField.Load())
+	for _, name := range names {
+		if s.authenticateAs(c, name) {
+			return
+		}
+	}
+	if len(names) > 0 {
+		s.logDenial(c, acl.Event{Reason: acl.DeniedCertificate, Context: acl.TopLevel, User: names[len(names)-1]}, nil)
+	}
+}
+
+// certificateUsers returns the values of a field of the client's verified certificate.
+func certificateUsers(state tls.ConnectionState, field string) (names []string) {
+	if len(state.VerifiedChains) == 0 {
+		return nil
+	}
+	switch cert := state.VerifiedChains[0][0]; {
+	case field == "CN" && cert.Subject.CommonName != "":
+		names = append(names, cert.Subject.CommonName)
+	case field == "URI":
+		for _, uri := range cert.URIs {
+			names = append(names, uri.String())
+		}
+	}
+	return names
 }
 
 // tlsMemory is the bytes of the connection's TLS session and of its unsent ciphertext.

@@ -38,7 +38,8 @@ func TestBadConfiguration(t *testing.T) {
 		"unknown option":      {[]string{"--no-such-thing", "1"}, "", []string{"FATAL CONFIG FILE ERROR", "command line", "'no-such-thing'"}},
 		"option after a file": {[]string{good, "--timeout", "soon"}, "", []string{"command line", "'timeout'", "couldn't be parsed into an integer"}},
 		"bad value in stdin":  {[]string{"-"}, "port 0\ntimeout soon\n", []string{"stdin", "at line 2", "'timeout'", "couldn't be parsed into an integer"}},
-		"not built":           {[]string{"--tls-port", "1"}, "", []string{"'tls-port'", "not built yet"}},
+		"not built":           {[]string{"--socket-mark-id", "1"}, "", []string{"'socket-mark-id'", "not built yet"}},
+		"no certificate":      {[]string{"--tls-port", "1"}, "", []string{"no tls-cert-file is configured"}},
 		"no such file":        {[]string{"/no/such/redis.conf"}, "", []string{"can't open config file '/no/such/redis.conf'", "No such file"}},
 		"no such dir":         {[]string{"--dir", "/no/such/dir"}, "", []string{"'dir'", "No such file"}},
 		"bad quotes":          {[]string{"-"}, "requirepass \"open\n", []string{"stdin", "at line 1", "Unbalanced quotes"}},
@@ -81,9 +82,9 @@ func TestCommandLineOverridesFile(t *testing.T) {
 
 // TestMeaninglessDirectivesAreLogged: they are accepted, and a line says so.
 func TestMeaninglessDirectivesAreLogged(t *testing.T) {
-	p, port := serve(t, "--jemalloc-bg-thread", "no", "--tls-ciphers", "X")
+	p, port := serve(t, "--jemalloc-bg-thread", "no", "--tls-dh-params-file", "X")
 	require.Regexp(t, `# .*jemalloc-bg-thread`, p.output())
-	require.Regexp(t, `# .*tls-ciphers`, p.output())
+	require.Regexp(t, `# .*tls-dh-params-file`, p.output())
 	require.Equal(t, `*[$"jemalloc-bg-thread" $"no"]`, dial(t, port).do("CONFIG", "GET", "jemalloc-bg-thread"))
 }
 

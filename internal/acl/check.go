@@ -17,11 +17,12 @@ const (
 	DeniedKey
 	DeniedAuth
 	DeniedChannel
+	DeniedCertificate // a client certificate names no enabled user
 )
 
 // String returns the reason as ACL LOG shows it.
 func (r Reason) String() string {
-	return [...]string{"allowed", "command", "key", "auth", "channel"}[r]
+	return [...]string{"allowed", "command", "key", "auth", "channel", "tls-cert"}[r]
 }
 
 // Verdict is the result of a check.

@@ -40,7 +40,7 @@ const (
 
 // Log is ACL LOG and the counters of denials. Its zero value is empty.
 type Log struct {
-	denied [DeniedChannel + 1]atomic.Int64
+	denied [DeniedCertificate + 1]atomic.Int64
 
 	mu      sync.Mutex
 	entries []Entry // the oldest first

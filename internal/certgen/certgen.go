@@ -10,6 +10,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"net"
+	"net/url"
 	"os"
 	"path/filepath"
 	"time"
@@ -47,7 +48,8 @@ func NewCA(name string) (*CA, error) {
 // Request describes a certificate.
 type Request struct {
 	CommonName string
-	Hosts      []string  // names and addresses besides localhost, 127.0.0.1 and ::1
+	Hosts      []string // names and addresses besides localhost, 127.0.0.1 and ::1
+	URIs       []*url.URL
 	NotAfter   time.Time // zero: in one year
 }
 
@@ -64,7 +66,7 @@ func (ca *CA) Issue(r Request) (Pair, error) {
 		return Pair{}, err
 	}
 	template := newTemplate(r.CommonName, r.NotAfter)
-	template.KeyUsage = x509.KeyUsageDigitalSignature
+	template.KeyUsage, template.URIs = x509.KeyUsageDigitalSignature, r.URIs
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	for _, host := range append([]string{"localhost", "127.0.0.1", "::1"}, r.Hosts...) {
 		if ip := net.ParseIP(host); ip != nil {
