@@ -7,6 +7,7 @@
 //	go run ./bench -quick           everything, small, about two minutes
 //	go run ./bench -sections ops,memory -keys 1000000
 //	go run ./bench -sections collections -only "one key"
+//	go run ./bench -sections acl -against redis8
 //	go run ./bench -sections scripts,bullmq -rounds 3 -against redis8    bullmq needs Node.js and npm
 //
 // Words:

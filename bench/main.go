@@ -56,6 +56,7 @@ var sections = []section{
 	{"tracking", (*config).tracking},
 	{"pubsub", (*config).pubsub},
 	{"scripts", (*config).scripts},
+	{"acl", (*config).acl},
 	{"bullmq", (*config).bullmq},
 	{"sync", (*config).sync},
 	{"snapshot", (*config).snapshot},

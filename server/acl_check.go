@@ -105,8 +105,12 @@ func denialEvent(v acl.Verdict, u *acl.User, in acl.Context, spec *command.Spec,
 	return acl.Event{Reason: v.Reason, Context: in, Object: v.Object(spec, args), User: u.Name()}
 }
 
-// logDenial adds to ACL LOG. The caller owns the connection or runs its command.
+// logDenial adds to ACL LOG, and ends a slot import on the connection. The caller owns the
+// connection or runs its command.
 func (s *Server) logDenial(c *conn, e acl.Event, args [][]byte) {
+	if c.imports != nil { // the slots must not be taken without this write
+		s.endImport(c.imports, "the source's ACL user lacks a permission, see ACL LOG")
+	}
 	view := c.frozen
 	if view == nil {
 		view = c.viewRunning(s, args)
