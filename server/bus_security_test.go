@@ -1,0 +1,108 @@
+package server
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/config"
+	"clusternode/internal/redislog"
+	"clusternode/internal/testserver"
+)
+
+// A primary takes writes and publishes while its cluster adopts a secret and then rotates it.
+func TestSecretRotationByConfigSet(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t)
+	p.awaitClusterInfo("cluster_bus_authentication:none")
+	sent := 0
+	subscribe := func() *testClient {
+		until(t, "a link", func() bool { return len(p.s.bus.node.Links()) > 0 && len(r.s.bus.node.Links()) > 0 })
+		c := r.dial()
+		c.do("SUBSCRIBE", "c")
+		return c
+	}
+	subscriber := subscribe()
+	set := func(pairs ...string) {
+		for _, n := range []*restartable{p, r} {
+			const burst = 200
+			writer := p.dial()
+			writer.raw(strings.Repeat(encode("INCR", "n")+encode("PUBLISH", "c", "m"), burst))
+			require.Equal(t, "+OK", n.do(append([]string{"CONFIG", "SET"}, pairs...)...))
+			for range burst {
+				sent++
+				require.Equal(t, ":"+strconv.Itoa(sent), writer.read())
+				require.Equal(t, ":0", writer.read())
+				require.Equal(t, `*[$"message" $"c" $"m"]`, subscriber.read())
+			}
+		}
+	}
+	awaitLinks := func() {
+		p.awaitClusterInfo("cluster_bus_links_other_secret:0")
+		r.awaitClusterInfo("cluster_bus_links_other_secret:0")
+	}
+	set("cluster-secret-alternate", "one")
+	set("cluster-secret", "one", "cluster-secret-optional", "yes")
+	p.awaitClusterInfo("cluster_bus_authentication:none")
+	awaitLinks()
+	set("cluster-secret-alternate", "", "cluster-secret-optional", "no")
+	p.awaitClusterInfo("cluster_bus_authentication:secret")
+
+	set("cluster-secret-alternate", "two")
+	r.s.Close()
+	r.start(t, "--cluster-secret", "two", "--cluster-secret-alternate", "one")
+	subscriber = subscribe()
+	set("cluster-secret", "two", "cluster-secret-alternate", "one")
+	awaitLinks()
+	set("cluster-secret-alternate", "")
+	require.True(t, r.s.busReplica())
+	synced(t, p.testNode, r.testNode)
+}
+
+// warningLog collects a node's log.
+type warningLog struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (l *warningLog) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+func (l *warningLog) count(text string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Count(l.text.String(), text)
+}
+
+func TestWarningOfOpenBus(t *testing.T) {
+	t.Parallel()
+	const warning = "the cluster bus has no authentication"
+	start := func(directives ...string) (*Server, *warningLog) {
+		port, err := testserver.FreePort()
+		require.NoError(t, err)
+		cfg, log := config.New(), new(warningLog)
+		_, err = cfg.Load(append([]string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir(),
+			"--cluster-enabled", "yes"}, directives...), strings.NewReader(""))
+		require.NoError(t, err)
+		s, err := New(Options{Config: cfg, Log: redislog.New(redislog.Options{Level: redislog.Warning, Out: log})})
+		require.NoError(t, err)
+		s.Start()
+		t.Cleanup(s.Close)
+		return s, log
+	}
+	_, log := start("--requirepass", "p")
+	require.Equal(t, 1, log.count(warning))
+	_, log = start("--requirepass", "p", "--cluster-secret", "s")
+	require.Zero(t, log.count(warning))
+	s, log := start()
+	require.Zero(t, log.count(warning))
+	require.NoError(t, s.cfg.Set([]config.Pair{{Name: "requirepass", Value: "p"}}, true))
+	until(t, "the warning", func() bool { return log.count(warning) == 1 })
+}
