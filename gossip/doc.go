@@ -37,8 +37,10 @@
 // # Trust
 //
 // With a cluster-secret, nobody who does not hold it gets past the handshake: X25519 keys of each link, mixed with the stretched
-// secret, confirmed by both sides, dialler first (handshake.go). Without one, as in Redis, whoever reaches the port is believed
-// to be who they say. Either way every length is bounded here before memberlist or the machine sees it (frame.go, stream.go,
+// secret, confirmed by both sides, dialler first (handshake.go). A node may accept a second secret (secrets.go), and
+// established links change theirs in place (rekey.go). With tls-cluster, all of this runs inside TLS with certificates on both
+// sides (tls.go). Without either, as in Redis, whoever reaches the port is believed to be who they say.
+// Either way every length is bounded here before memberlist or the machine sees it (frame.go, stream.go,
 // guard.go); what is malformed closes its link and is counted.
 //
 // # Goroutines and locks
@@ -47,8 +49,8 @@
 // memberlist; memberlist's own. Readers wait when the driver's inbox is full; the driver never waits for them, or for any link.
 // Callbacks of memberlist hold its locks: they never wait and never call it.
 //
-// Lock order: talk.mu or talkPeer.mu, then mesh.mu, then link.mu or pendingSet.mu, then streamTable.mu, then stream.mu. members.mu is
-// taken alone. No lock is held during I/O or a call of the driver.
+// Lock order: talk.mu, talkPeer.mu or keyState.mu, then mesh.mu, then link.mu or pendingSet.mu, then streamTable.mu, then stream.mu.
+// members.mu is taken alone. No lock is held during I/O or a call of the driver.
 //
 // # Where to start
 //

@@ -112,8 +112,6 @@ func (m *mesh) acceptTransport(raw net.Conn) (net.Conn, error) {
 		_, _ = io.WriteString(raw, magic) // tells the peer that this is a plain port, if it still listens
 		return nil, errTLSPeer
 	}
-	config = config.Clone()
-	config.SessionTicketsDisabled = true // each link is verified against the current CAs
 	secured := tls.Server(conn, config)
 	return tlsConn{secured}, explainTLS(secured.Handshake())
 }

@@ -23,8 +23,8 @@ type bus struct {
 	handsOver config.Var  // auto-failover-on-shutdown
 	holds     *time.Timer // ends the pause for a replica that does not take over
 
-	warnedOpen   atomic.Bool // see warnIfOpen
-	warnedNoPort string      // see warnOfMissingPort
+	warnedOpen               atomic.Bool // see warnIfOpen
+	followedID, warnedNoPort string      // see primaryAddress
 }
 
 // busPortOffset is where the cluster port lies above the client port.

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"math"
+	"strings"
 )
 
 var (
@@ -28,18 +29,42 @@ func (s *Server) missingPort(directive string) string {
 	return "has only a tls-port, but " + directive + " is disabled"
 }
 
-// warnOfMissingPort says why a replica cannot connect to its primary, once for each primary
-// and cause. Only followTopology calls it.
-func (b *bus) warnOfMissingPort() {
-	v := b.node.View()
+// primaryAddress is where this replica connects to its primary; port 0: nowhere new. Only
+// followTopology calls it.
+//
+// If the primary lacks the kind of port that tls-replication selects, an existing link to it is
+// kept. A link to an earlier primary must end, so the other port is returned, where connections fail.
+func (b *bus) primaryAddress() (host string, port int) {
+	v, secure := b.node.View(), b.s.cfg.Bool("tls-replication")
 	id := v.MyPrimaryID()
-	if _, other := v.ClientAddress(id, !b.s.cfg.Bool("tls-replication")); other == 0 {
-		return // its address comes with a later table
+	if host, port = v.ClientAddress(id, secure); port != 0 {
+		b.followedID, b.warnedNoPort = id, ""
+		return host, port
+	}
+	if host, port = v.ClientAddress(id, !secure); port == 0 {
+		return "", 0 // its address comes with a later table
 	}
 	if text := id + " " + b.s.missingPort("tls-replication"); text != b.warnedNoPort {
 		b.warnedNoPort = text
-		b.s.log.Warning("Cannot replicate: the primary %s", text)
+		b.s.log.Warning("Cannot connect for replication: the primary %s", text)
 	}
+	if _, _, follows := b.s.followed(); follows && id == b.followedID {
+		return "", 0
+	}
+	b.followedID = id
+	return host, port
+}
+
+// isBusPrimary reports whether the address is the plain or the TLS one of this replica's
+// primary. Its data stays valid for an election when tls-replication changes.
+func (s *Server) isBusPrimary(host string, port int) bool {
+	if !s.busReplica() {
+		return false
+	}
+	v := s.bus.node.View()
+	primary, plain := v.ClientAddress(v.MyPrimaryID(), false)
+	_, secure := v.ClientAddress(v.MyPrimaryID(), true)
+	return (port == plain || port == secure) && strings.EqualFold(primary, host)
 }
 
 // checkAddress refuses a configuration that leaves the bus no address to listen on.

@@ -22,5 +22,5 @@ func TestPortsByClientKindInRedis(t *testing.T) {
 		require.NoError(t, err)
 		testserver.Start(t, bin, testserver.Options{Port: plain, Args: tc.args(ports[i], tlsBetweenNodes...)})
 	}
-	tc.checkPortsByClientKind(ports[0], ports[1], ports[2])
+	tc.checkPortsByClientKind(ports[0], ports[1], ports[2], true)
 }

@@ -77,7 +77,7 @@ func (c *testClient) awaitClusterInfo(text string) {
 
 // checkPortsByClientKind forms a cluster of two primaries and a replica from new nodes with
 // tls-cluster and tls-replication. It also runs against Redis 7.2.
-func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair) {
+func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair, redis bool) {
 	t := tc.t
 	ac, bc, rc := tc.dial(a, true), tc.dial(b, true), tc.dial(r, true)
 	aID, bID := ac.value("CLUSTER", "MYID").Str, bc.value("CLUSTER", "MYID").Str
@@ -113,7 +113,8 @@ func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair) {
 	for _, c := range []*testClient{bc, ac} {
 		require.Equal(t, "+OK", c.do("CLUSTER", "SETSLOT", "7365", "NODE", string(bID)))
 	}
-	require.Equal(t, "-MOVED 7365 127.0.0.1:"+b.plain, blocked[0].read())
+	// Redis 7.2 gives a blocked client the port that tls-cluster selects, which a plain client cannot use.
+	require.Equal(t, "-MOVED 7365 127.0.0.1:"+b.of(redis), blocked[0].read())
 	require.Equal(t, "-MOVED 7365 127.0.0.1:"+b.secure, blocked[1].read())
 
 	require.Equal(t, "+OK", bc.do("CLUSTER", "SAVECONFIG"))
@@ -141,7 +142,7 @@ func TestPortsByClientKind(t *testing.T) {
 		ports[i] = tc.freePorts()
 		tc.start(ports[i], tlsBetweenNodes...)
 	}
-	tc.checkPortsByClientKind(ports[0], ports[1], ports[2])
+	tc.checkPortsByClientKind(ports[0], ports[1], ports[2], false)
 }
 
 func TestTLSOnlyClusterWithSeeds(t *testing.T) {
@@ -212,6 +213,20 @@ func TestRunningClusterTurnsTLSOn(t *testing.T) {
 	r.awaitNodesText(" 127.0.0.1:" + ports[p] + "@")
 	require.Equal(t, "+OK", p.do("SET", "k", "v"))
 	synced(t, p.testNode, r.testNode)
+}
+
+func TestReplicaWaitsForPortOfItsKind(t *testing.T) {
+	t.Parallel()
+	tc := newTLSCluster(t)
+	a := portPair{tc.freePorts().plain, "0"}
+	p, r := tc.start(a), tc.start(tc.freePorts(), "--tls-replication", "yes")
+	pc, rc := p.dial(), r.dial()
+	require.Equal(t, "+OK", pc.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	require.Equal(t, "+OK", rc.do("CLUSTER", "MEET", "127.0.0.1", a.plain))
+	until(t, "the nodes to meet", func() bool { return rc.do("CLUSTER", "REPLICATE", p.s.bus.node.View().MyID()) == "+OK" })
+	until(t, "the new role", func() bool { return r.info("replication", "master_link_status") == "down" })
+	require.Equal(t, "+OK", pc.do("CONFIG", "SET", "tls-port", tc.freePorts().secure))
+	synced(t, p, r)
 }
 
 func TestDefaultBusPort(t *testing.T) {

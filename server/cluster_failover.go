@@ -3,7 +3,6 @@ package server
 import (
 	"hash/crc32"
 	"math"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -81,8 +80,7 @@ func (s *Server) clusterData() cluster.Data {
 	joined := l.get() == linkConnected || l.downSince.Load() != 0
 	d.Synced = l.resumes.Load() && (d.Offset > 0 || joined)
 	if host, port, ok := s.followed(); ok && joined {
-		primary, its, _ := s.busPrimary()
-		d.FromPrimary = its == port && strings.EqualFold(primary, host)
+		d.FromPrimary = s.isBusPrimary(host, port)
 	}
 	if !d.Synced {
 		d.Offset = 0

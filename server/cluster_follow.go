@@ -28,10 +28,8 @@ func (s *Server) followTopology() {
 			s.bus.warnIfOpen() // CONFIG SET and several ACL commands can change it
 		case <-s.bus.topology:
 			if s.busReplica() {
-				if host, port, _ := s.busPrimary(); port != 0 {
+				if host, port := s.bus.primaryAddress(); port != 0 {
 					s.follow(host, port, "cluster topology change")
-				} else {
-					s.bus.warnOfMissingPort()
 				}
 				s.pause.release(pauseFailover) // it was for the one that is primary now
 			} else if s.repl.replica.Load() {
