@@ -44,6 +44,7 @@ type section struct {
 var sections = []section{
 	{"empty", (*config).empty},
 	{"ops", (*config).ops},
+	{"tls", (*config).tls},
 	{"slow", (*config).slow},
 	{"idle", (*config).idleConns},
 	{"memory", (*config).memory},

@@ -2,6 +2,7 @@ package load
 
 import (
 	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -9,11 +10,14 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/netx"
 )
 
 // Plan is one run of load.
 type Plan struct {
-	Addr     string // IPv4 and port
+	Addr     string      // IPv4 and port
+	TLS      *tls.Config // nil: plain connections
 	Conns    int
 	Pipeline int // requests per batch
 	Fill     Filler
@@ -44,6 +48,7 @@ type runner struct {
 	conns   []*conn
 	rng     *rand.Rand
 	buf     []byte
+	plain   []byte // buf, decrypted
 	begun   time.Time
 	res     Result
 	sent    int64 // requests sent
@@ -54,6 +59,7 @@ type runner struct {
 // conn is one connection.
 type conn struct {
 	fd       int
+	tls      *netx.TLSConn // nil: plain
 	scan     scanner
 	out      []byte // the batch as Fill made it
 	rest     []byte // of what was sent, not yet taken by the kernel
@@ -216,14 +222,14 @@ func (r *runner) sendBatch(c *conn, due time.Duration) error {
 
 func (r *runner) flush(c *conn) error {
 	for len(c.rest) > 0 {
-		n, err := rawWrite(c.fd, c.rest)
+		n, err := c.write(c.rest)
+		c.rest = c.rest[n:]
 		switch {
 		case errors.Is(err, unix.EAGAIN):
 			return r.watchWrite(c, true)
 		case err != nil:
 			return fmt.Errorf("write: %w", err)
 		}
-		c.rest = c.rest[n:]
 	}
 	return r.watchWrite(c, false)
 }
@@ -246,7 +252,14 @@ func (r *runner) serve(c *conn, events uint32) error {
 	case n == 0:
 		return errors.New("the server closed a connection")
 	}
-	replies, err := c.scan.feed(r.buf[:n])
+	data := r.buf[:n]
+	if c.tls != nil {
+		if n, err = c.tls.Decrypt(r.plain, data); err != nil {
+			return fmt.Errorf("read: %w", err)
+		}
+		data = r.plain[:n]
+	}
+	replies, err := c.scan.feed(data)
 	if err != nil {
 		return err
 	}

@@ -32,6 +32,11 @@ func (r *runner) connect() error {
 		if err := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1); err != nil {
 			return err
 		}
+		if r.plan.TLS != nil {
+			if err := r.secure(r.conns[i]); err != nil {
+				return fmt.Errorf("connect to %s: %w", r.plan.Addr, err)
+			}
+		}
 		if err := unix.SetNonblock(fd, true); err != nil {
 			return err
 		}

@@ -39,7 +39,16 @@ func (d Dialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure := newTLSConn(conn, tls.Client, d.TLS)
+	secure, err := Handshake(ctx, conn, d.TLS)
+	if err != nil {
+		return nil, err
+	}
+	return secure, nil
+}
+
+// Handshake runs the client side of a TLS handshake. It closes conn if that fails.
+func Handshake(ctx context.Context, conn net.Conn, cfg *tls.Config) (*TLSConn, error) {
+	secure := newTLSConn(conn, tls.Client, cfg)
 	if err := secure.session.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, explain(err)
