@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -51,7 +52,10 @@ func (s *Server) currentTLS() netx.TLS {
 // openTLS loads the certificates and follows CONFIG SET. Its hook must be registered before
 // those that use the certificates.
 func (s *Server) openTLS() error {
-	s.tls.handshakes = netx.NewHandshakes(netx.HandshakeLimits{Count: s.handshakeLimit, Timeout: handshakeTimeout, Grace: handshakeGrace})
+	s.tls.handshakes = netx.NewHandshakes(netx.HandshakeLimits{
+		Count: s.handshakeLimit, Timeout: handshakeTimeout, Grace: handshakeGrace,
+		Processors: runtime.GOMAXPROCS(0) - int(s.cfg.Int("io-threads")) - 1, // the event loops and the bus keep theirs
+	})
 	s.cfg.HookAll(func() error {
 		if err := s.configureTLS(); err != nil {
 			s.log.Warning("Failed to update the TLS configuration, the previous one stays in use: %v", err)

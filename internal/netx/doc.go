@@ -1,7 +1,11 @@
-// Package netx opens a node's outgoing connections: cluster bus links,
-// replication, MIGRATE and atomic slot migration all use its Dialer.
+// Package netx opens a node's outgoing connections and implements its TLS.
 //
+// Cluster bus links, replication, MIGRATE and atomic slot migration all use Dialer.
 // One dialer applies bind-source-addr and the Control hook in the same way to all of
 // them. Tests use that hook to partition nodes, so a connection that is opened in any
 // other way would cross the partition.
+//
+// LoadTLS turns the tls-* directives into crypto/tls configurations (tls_config.go).
+// Handshakes bounds the handshakes of accepted connections (tls_accept.go). Both it and
+// Dialer produce a TLSConn, which goroutines and event loops can drive (tls_conn.go).
 package netx

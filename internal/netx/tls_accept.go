@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,15 +11,15 @@ import (
 
 // HandshakeLimits bound the handshakes of accepted connections.
 type HandshakeLimits struct {
-	Count   func() int    // how many may be in progress
-	Timeout time.Duration // for one handshake
+	Count      func() int    // how many may be in progress
+	Processors int           // how many may compute at a time
+	Timeout    time.Duration // for one handshake
 	// Grace is how long a handshake may wait for its peer in total before a new connection can
 	// take its place. Waiting for the CPU does not count, so a burst of clients evicts nobody.
 	Grace time.Duration
 }
 
-// Handshakes runs the server side of TLS handshakes, each on its own goroutine. At most half of the
-// processors compute handshakes at a time, which leaves the others to established connections.
+// Handshakes runs the server side of TLS handshakes, each on its own goroutine.
 type Handshakes struct {
 	limits  HandshakeLimits
 	turns   chan struct{} // holds one element for each handshake that is computing
@@ -41,7 +40,7 @@ var errEvicted = errors.New("too many handshakes are in progress, and this one w
 func NewHandshakes(limits HandshakeLimits) *Handshakes {
 	return &Handshakes{
 		limits: limits, pending: map[*pacedConn]struct{}{},
-		turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)), ended: make(chan struct{}, 1),
+		turns: make(chan struct{}, max(limits.Processors, 1)), ended: make(chan struct{}, 1),
 	}
 }
 
