@@ -85,12 +85,13 @@ func (f *follower) session() (flowed bool) {
 	s.log.Notice("MASTER <-> REPLICA sync started")
 	nc, err := f.dial()
 	if err != nil {
+		var handshake *netx.HandshakeError
 		switch {
 		case f.ctx.Err() != nil:
+		case errors.As(err, &handshake) && !handshake.Closed():
+			s.logHandshakeFailure("Error connecting to the MASTER", err)
 		case timedOut(err):
 			s.log.Warning("Timeout connecting to the MASTER...")
-		case errors.As(err, new(*netx.HandshakeError)):
-			s.logHandshakeFailure("Error connecting to the MASTER", err)
 		default:
 			s.log.Warning("Error condition on socket for SYNC: %s", cause(err))
 		}

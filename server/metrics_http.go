@@ -182,6 +182,13 @@ func (s *Server) ailment() string {
 type pageLog struct{ s *Server }
 
 func (l pageLog) Write(b []byte) (int, error) {
-	l.s.log.Verbose("metrics-port: %s", strings.TrimSpace(string(b)))
+	line, log := strings.TrimSpace(string(b)), l.s.log.Verbose
+	// A connection that ends without a handshake is a TCP health check.
+	if strings.Contains(line, "TLS handshake error") && !strings.HasSuffix(line, "EOF") {
+		if _, ok := l.s.tls.failures.admit("metrics-port", time.Now()); ok {
+			log = l.s.log.Warning
+		}
+	}
+	log("metrics-port: %s", line)
 	return len(b), nil
 }

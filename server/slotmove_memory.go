@@ -50,7 +50,11 @@ const (
 
 // buffering reports whether a large value is arriving in the query buffer.
 func (imp *slotImport) buffering() bool {
-	return imp.conn.weight.bytes.Load() > int64(connBytes+readChunk)
+	usual := connBytes + readChunk
+	if imp.conn.tls != nil {
+		usual += sessionBytes
+	}
+	return imp.conn.weight.bytes.Load() > int64(usual)
 }
 
 // abortImportsForMemory is called before keys are evicted. It reports whether
