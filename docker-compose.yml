@@ -6,9 +6,11 @@
 # Clients on the host connect to 127.0.0.1:7001 through 7006. Containers on the Compose network connect to node-1:6379
 # through node-6:6379. Each node announces the addresses that the client can reach.
 #
-# To expose the cluster to other machines, set CLUSTER_HOST to an address of the host, such as 192.168.1.5. There is no
-# password by default, so also add --requirepass and --masterauth below, and give the password to the `create` service:
-# `environment: {REDISCLI_AUTH: secret}`.
+# Optional variables, from the environment or an .env file:
+#
+#   CLUSTER_PASSWORD  the password of clients and replicas; by default there is none
+#   CLUSTER_SECRET    authenticates and encrypts the cluster bus; set it whenever you set a password
+#   CLUSTER_HOST      an address of the host, such as 192.168.1.5, to expose the cluster to other machines
 #
 # `docker compose down` keeps the data, `down --volumes` removes it. With docker-compose 1.x, set DOCKER_BUILDKIT=1.
 
@@ -18,12 +20,21 @@ x-node: &node
   restart: unless-stopped
   # On shutdown, a node waits up to ten seconds for its replicas (shutdown-timeout) and then saves.
   stop_grace_period: 30s
+  environment: &cli-environment
+    REDISCLI_AUTH: ${CLUSTER_PASSWORD:-}
+  # Each list item is one argument, so the password and the secret can contain any characters.
   entrypoint:
     - /clusternode
     - --cluster-enabled
     - "yes"
     - --appendonly
     - "yes"
+    - --requirepass
+    - ${CLUSTER_PASSWORD:-}
+    - --masterauth
+    - ${CLUSTER_PASSWORD:-}
+    - --cluster-secret
+    - ${CLUSTER_SECRET:-}
     - --cluster-node-timeout
     - "5000"
     - --protected-mode
@@ -68,6 +79,7 @@ services:
   create:
     image: clusternode
     command: cluster create --if-needed --yes --replicas 1 node-1:6379 node-2:6379 node-3:6379 node-4:6379 node-5:6379 node-6:6379
+    environment: *cli-environment
     restart: on-failure
     healthcheck: {disable: true}
     depends_on:

@@ -84,7 +84,7 @@ func works(t *testing.T, round string) {
 	require.NoError(t, err)
 	// The files of a Go test belong to whoever runs it: the container is that user.
 	docker(t, "run", "--rm", "--network", project+"_default", "--volume", self+":/visitor:ro", "--user", "0", "--no-healthcheck",
-		"--env", "VISIT="+inside, "--env", "ROUND="+round+":inside", "--entrypoint", "/visitor", "clusternode", "-test.run", "^TestVisitor$", "-test.v")
+		"--env", passwordVariable, "--env", "VISIT="+inside, "--env", "ROUND="+round+":inside", "--entrypoint", "/visitor", "clusternode", "-test.run", "^TestVisitor$", "-test.v")
 }
 
 // sameBinary: whoever builds the same source with the same Go gets the same bytes.
@@ -117,6 +117,8 @@ func TestCompose(t *testing.T) {
 		}
 		compose(t, "down", "--volumes", "--timeout", "0")
 	})
+	t.Setenv(passwordVariable, "")
+	t.Setenv(secretVariable, "")
 	compose(t, "build")
 	began := time.Now()
 	up(t)
@@ -135,6 +137,10 @@ func TestCompose(t *testing.T) {
 	compose(t, "up", "--detach", "--force-recreate", "--no-deps", "node-2")
 	works(t, "3")
 	t.Logf("node-2 made anew: %s", time.Since(began))
+
+	began = time.Now()
+	addPassword(t)
+	t.Logf("password and bus secret added: %s", time.Since(began))
 
 	before := addresses(t)
 	began = time.Now()

@@ -13,8 +13,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
-
-	"clusternode/internal/testserver"
 )
 
 // keysPerVisit are spread over all nodes.
@@ -33,7 +31,7 @@ func visit(t *testing.T, addr, round, endpoint string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}, MaxRedirects: 100, MaxRetryBackoff: 100 * time.Millisecond,
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}, Password: os.Getenv(passwordVariable), MaxRedirects: 100, MaxRetryBackoff: 100 * time.Millisecond,
 		ClusterStateReloadInterval: time.Second})
 	defer c.Close()
 	try := func(what string, f func() error) {
@@ -76,19 +74,19 @@ func visit(t *testing.T, addr, round, endpoint string) {
 func tells(t *testing.T, addr, endpoint string) {
 	moved := 0
 	for i := range 30 {
-		if _, err := testserver.Do(addr, "GET", strconv.Itoa(i)); err != nil {
+		if _, err := do(addr, "GET", strconv.Itoa(i)); err != nil {
 			require.Regexp(t, `MOVED \d+ `+endpoint, err.Error())
 			moved++
 		}
 	}
 	require.NotZero(t, moved)
-	v, err := testserver.Do(addr, "CLUSTER", "NODES")
+	v, err := do(addr, "CLUSTER", "NODES")
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, strings.Count(v.Str, " "+endpoint), len(nodes), v.Str) // one that lost its disk is there twice
 	host, _, _ := strings.Cut(endpoint, ":")
 	for _, question := range []string{"SLOTS", "SHARDS"} {
 		require.Eventually(t, func() bool { // a replica is there as soon as it has data
-			v, err = testserver.Do(addr, "CLUSTER", question)
+			v, err = do(addr, "CLUSTER", question)
 			return err == nil && strings.Count(fmt.Sprint(v), host) >= len(nodes)
 		}, 30*time.Second, 50*time.Millisecond, "%s: %v", question, v)
 	}
