@@ -95,11 +95,15 @@ func AwaitAddrs(addrs []string, known int) error {
 }
 
 // Do sends one command on a connection of its own; an error reply is an error.
-func (s *Server) Do(args ...string) (Value, error) { return Do(s.Addr, args...) }
+func (s *Server) Do(args ...string) (Value, error) { return doOnce(s.Dial, s.Addr, args) }
 
 // Do is Server.Do for an address.
 func Do(addr string, args ...string) (Value, error) {
-	c, err := Dial(addr)
+	return doOnce(func() (*Conn, error) { return Dial(addr) }, addr, args)
+}
+
+func doOnce(dial func() (*Conn, error), addr string, args []string) (Value, error) {
+	c, err := dial()
 	if err != nil {
 		return Value{}, err
 	}

@@ -2,6 +2,7 @@ package testserver
 
 import (
 	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -35,6 +36,8 @@ type Options struct {
 	Args []string
 	// Verb runs `binary verb --port N --dir DIR args...` in place of a single node.
 	Verb string
+	// TLS makes Port the server's tls-port, with no plain port, and is how to connect to it. Args must name the certificates.
+	TLS *tls.Config
 	// Ready bounds the wait for the first PONG; 0 means 30 seconds.
 	Ready time.Duration
 }
@@ -49,6 +52,7 @@ type Server struct {
 	host    string
 	command []string // what comes before args
 	args    []string
+	tls     *tls.Config
 	ownsDir bool
 	cmd     *exec.Cmd
 	exited  chan struct{} // closed when the process was reaped
@@ -102,7 +106,7 @@ func Launch(bin Binary, opts Options) (*Server, error) {
 var errEnded = errors.New("the process ended before it answered")
 
 func launchOnce(bin Binary, opts Options) (*Server, error) {
-	s := &Server{Binary: bin, Port: opts.Port, Dir: opts.Dir, host: cmp.Or(opts.Host, loopback), command: append(slices.Clone(opts.Inside), bin.Path)}
+	s := &Server{Binary: bin, Port: opts.Port, Dir: opts.Dir, tls: opts.TLS, host: cmp.Or(opts.Host, loopback), command: append(slices.Clone(opts.Inside), bin.Path)}
 	var err error
 	if s.Port == 0 {
 		if s.Port, err = FreePort(); err != nil {
@@ -119,7 +123,10 @@ func launchOnce(bin Binary, opts Options) (*Server, error) {
 	if opts.Verb != "" {
 		s.args = []string{opts.Verb}
 	}
-	s.args = append(s.args, "--port", strconv.Itoa(s.Port), "--dir", s.Dir)
+	s.args = append(s.args, s.portOption(), strconv.Itoa(s.Port), "--dir", s.Dir)
+	if s.tls != nil {
+		s.args = append(s.args, "--port", "0")
+	}
 	if opts.Verb == "" {
 		s.args = append(s.args, "--bind", s.host, "--save", "")
 	}
@@ -182,13 +189,30 @@ func (s *Server) awaitPong(ready time.Duration) error {
 // pongs says whether the server is up. One that first wants a password, or that has nothing to serve before its primary
 // comes, is up as well.
 func (s *Server) pongs() bool {
-	c, err := Dial(s.Addr)
+	c, err := s.Dial()
 	if err != nil {
 		return false
 	}
 	defer c.Close()
 	v, err := c.Do("PING")
 	return err == nil && (v.Str == "PONG" || strings.HasPrefix(v.Str, "NOAUTH ") || strings.HasPrefix(v.Str, "MASTERDOWN "))
+}
+
+func (s *Server) portOption() string {
+	if s.tls != nil {
+		return "--tls-port"
+	}
+	return "--port"
+}
+
+// Dial connects to the server, with TLS if it was started with Options.TLS.
+func (s *Server) Dial() (*Conn, error) {
+	c, err := Dial(s.Addr)
+	if err == nil && s.tls != nil {
+		c.nc = tls.Client(c.nc, s.tls)
+		c.r.Reset(c.nc)
+	}
+	return c, err
 }
 
 // PID of the process.
@@ -244,7 +268,7 @@ func (s *Server) RestartAs(bin Binary) error {
 // RestartAt starts the ended process again with the same folder and directives on another port.
 func (s *Server) RestartAt(port int) error {
 	s.Port, s.Addr = port, net.JoinHostPort(s.host, strconv.Itoa(port))
-	s.args[slices.Index(s.args, "--port")+1] = strconv.Itoa(port)
+	s.args[slices.Index(s.args, s.portOption())+1] = strconv.Itoa(port)
 	return s.run(0)
 }
 
