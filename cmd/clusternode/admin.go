@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"crypto/tls"
 	"errors"
 	"net"
 	"strconv"
@@ -20,14 +21,27 @@ type adminClient struct {
 // adminTimeout bounds every dial and reply.
 const adminTimeout = 10 * time.Second
 
-func dialAdmin(host string, port int, password string) (*adminClient, error) {
+// adminAccess is what a node requires of its clients.
+type adminAccess struct {
+	user, password string      // user is empty for the default user
+	tls            *tls.Config // nil for plain TCP
+}
+
+func dialAdmin(host string, port int, access adminAccess) (*adminClient, error) {
 	nc, err := net.DialTimeout("tcp", net.JoinHostPort(host, strconv.Itoa(port)), adminTimeout)
 	if err != nil {
 		return nil, err
 	}
+	if access.tls != nil {
+		nc = tls.Client(nc, access.tls) // The first command performs the handshake, within its deadline.
+	}
 	c := &adminClient{port: port, nc: nc, in: bufio.NewReader(nc)}
-	if password != "" {
-		if _, err := c.do("AUTH", password); err != nil {
+	if access.password != "" {
+		auth := []string{"AUTH", access.password}
+		if access.user != "" {
+			auth = []string{"AUTH", access.user, access.password}
+		}
+		if _, err := c.do(auth...); err != nil {
 			c.close()
 			return nil, err
 		}

@@ -33,6 +33,9 @@ func hidePasswords() {
 // not show it. It reports whether there is such a word.
 func titleWithoutPasswords(args []string) (title string, secret bool) {
 	for i := 1; i < len(args); i++ {
+		if strings.HasPrefix(args[i], ">") { // an ACL rule that adds a password
+			return strings.Join(args[:i], " ") + " " + safetext.Redacted, true
+		}
 		if name, _, _ := strings.Cut(args[i], "="); strings.TrimLeft(name, "-") == "a" || safetext.SuggestsSecret(name) {
 			return strings.Join(args[:i], " ") + " " + name + " " + safetext.Redacted, true
 		}

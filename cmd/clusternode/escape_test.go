@@ -29,6 +29,7 @@ func TestTitleWithoutPasswords(t *testing.T) {
 	for line, want := range map[string]string{
 		"cluster watch 7000":                         "",
 		"cluster watch 7000 -a pw":                   "cluster watch 7000 -a (redacted)",
+		"local --user app on >pw":                    "local --user app on (redacted)",
 		"cluster import --from-pass=pw 7000":         "cluster import --from-pass (redacted)",
 		"cluster call 7000 CONFIG SET masterauth pw": "cluster call 7000 CONFIG SET masterauth (redacted)",
 	} {

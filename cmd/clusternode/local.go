@@ -239,6 +239,11 @@ func portFree(host string, port int) error {
 }
 
 func (c *localCluster) start(signals <-chan os.Signal, stderr io.Writer) error {
+	if c.o.tls {
+		if err := c.writeCertificates(); err != nil {
+			return err
+		}
+	}
 	for i := range c.o.nodes() {
 		s, err := c.startNode(c.o.port+i, stderr)
 		if err != nil {
@@ -255,7 +260,7 @@ func (c *localCluster) start(signals <-chan os.Signal, stderr io.Writer) error {
 			return errors.New("stopped while data was being loaded")
 		}
 	}
-	return c.form()
+	return c.o.explainAccess(c.form())
 }
 
 func (c *localCluster) startNode(port int, stderr io.Writer) (*server.Server, error) {

@@ -16,7 +16,7 @@ import (
 func (c *localCluster) form() error {
 	clients := make([]*adminClient, len(c.nodes))
 	for i := range c.nodes {
-		cl, err := dialAdmin(c.o.host, c.o.port+i, c.o.password)
+		cl, err := c.o.dial(i)
 		if err != nil {
 			return err
 		}
@@ -238,15 +238,7 @@ func (c *localCluster) describe(w io.Writer, took time.Duration) {
 		what += " and " + plural(len(c.nodes)-n, "replica", "replicas")
 	}
 	fmt.Fprintf(w, "A Redis Cluster of %s is ready (%d ms):\n%s", what, took.Milliseconds(), &shards)
-	client := "redis-cli -c"
-	if c.o.host != localAddress {
-		client += " -h " + c.o.host
-	}
-	client += " -p " + strconv.Itoa(c.o.port)
-	if c.o.password != "" {
-		client += " --askpass" // This output may end up in a log.
-	}
-	fmt.Fprintf(w, "\nTry:  %s set greeting hello\n\n", client)
+	fmt.Fprintf(w, "\nTry:  %s set greeting hello\n\n", c.o.clientCommand())
 	if n < 3 {
 		fmt.Fprintln(w, "With fewer than 3 primaries, a failed primary is not replaced automatically.")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"clusternode/config"
+	"clusternode/internal/certgen"
 )
 
 // localOptions is the command line of local.
@@ -24,14 +25,18 @@ type localOptions struct {
 	port       int
 	dir        string
 	logLevel   string
+	tls        bool
 	directives []string // for every node, as arguments of redis-server
 
 	// Derived from the directives by applyDirectives.
 	host        string // IP address at which the nodes reach each other
+	user        string // that creates the cluster and replicates; empty for the default user
 	password    string
 	metricsPort int // of the first node; 0 if disabled
 	ioThreads   int
 	persistent  bool
+
+	certs *certgen.Files // with --tls, once they are written
 }
 
 func localCommand() *cobra.Command {
@@ -42,10 +47,15 @@ func localCommand() *cobra.Command {
 nodes use consecutive ports, primaries first; the cluster bus uses each port +
 10000. SHUTDOWN stops one node and Ctrl-C stops all of them.
 
-Directives apply to every node. --requirepass also sets masterauth, and
---metrics-port is the first of consecutive ports. A relative --logfile is in
-each node's directory. Directives that control the process (such as daemonize),
-the topology (cluster-seeds) or one node's address (unixsocket) are refused.`,
+Directives apply to every node. --metrics-port is the first of consecutive
+ports. A relative --logfile is in each node's directory. Directives that control
+the process (such as daemonize), the topology (cluster-seeds) or one node's
+address (unixsocket) are refused.
+
+--requirepass also sets masterauth, and that password is the default for
+cluster-secret. If --user or --aclfile restricts the default user, set
+--masteruser and --masterauth to a user that may run CLUSTER, INFO, PSYNC,
+REPLCONF and PING. That user creates the cluster and replicates.`,
 		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret",
 		ValidArgsFunction: completeDirectives,
 	}
@@ -60,6 +70,7 @@ func localFlags(o *localOptions) *flag.FlagSet {
 	f.IntVar(&o.replicas, "replicas", 1, "run `N` replicas per primary")
 	f.IntVar(&o.port, "port", 7000, "client `PORT` of the first node")
 	f.StringVar(&o.dir, "dir", "", "keep the topology and append-only files in `DIR`; without it, all data is discarded on exit")
+	f.BoolVar(&o.tls, "tls", false, "use only TLS, with a throwaway CA and certificate that are created at each start")
 	f.StringVar(&o.logLevel, "loglevel", "warning", "log `LEVEL`: debug, verbose, notice, warning or nothing")
 	return f
 }
@@ -99,7 +110,7 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 		name, value, joined := strings.Cut(word, "=")
 		if args = args[1:]; word == "--" || isOwn(word) || !strings.HasPrefix(word, "--") {
 			own = append(own, word)
-			if !joined && len(args) > 0 && f.Lookup(strings.TrimLeft(name, "-")) != nil {
+			if option := strings.TrimLeft(name, "-"); !joined && len(args) > 0 && f.Lookup(option) != nil && option != "tls" {
 				own, args = append(own, args[0]), args[1:]
 			}
 			continue
@@ -117,7 +128,7 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 		default:
 			value, args = args[0], args[1:]
 		}
-		if name == "--include" { // It would be relative to each node's directory.
+		if name == "--include" || name == "--aclfile" && value != "" { // It would be relative to each node's directory.
 			if value, err = filepath.Abs(value); err != nil {
 				return nil, nil, err
 			}
@@ -150,7 +161,10 @@ func (o *localOptions) nodeConfig(port int, dir string) (cfg *config.Config, war
 	if o.host != "" && o.host != localAddress { // Nodes learn each other's addresses from their connections.
 		args = append(args, "--bind-source-addr", o.host)
 	}
-	args = append(args, o.directives...)
+	if o.password != "" { // A password alone would leave the cluster bus open.
+		args = append(args, "--cluster-secret", o.password)
+	}
+	args = slices.Concat(args, o.tlsDirectives(port), o.directives)
 	if o.password != "" {
 		args = append(args, "--masterauth", o.password)
 	}
@@ -169,8 +183,9 @@ func (o *localOptions) nodeConfig(port int, dir string) (cfg *config.Config, war
 // refusedLocally lists the directives that local cannot apply.
 var refusedLocally = []struct{ reason, names string }{
 	{"use the options --port and --dir", "port dir"},
+	{"use the option --tls", "tls-port tls-cluster tls-replication"},
 	{"local creates the cluster itself", "cluster-enabled cluster-config-file cluster-seeds cluster-shard-name"},
-	{"each node needs its own value", "unixsocket cluster-port cluster-listener cluster-announce-port cluster-announce-bus-port replica-announce-port"},
+	{"each node needs its own value", "unixsocket cluster-port cluster-listener cluster-announce-port cluster-announce-tls-port cluster-announce-bus-port replica-announce-port"},
 	{"it applies only to a process that runs one node", "daemonize supervised pidfile set-proc-title proc-title-template " +
 		"oom-score-adj oom-score-adj-values always-show-logo shutdown-on-sigint shutdown-on-sigterm"},
 }
@@ -200,16 +215,15 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 			}
 		}
 	}
-	o.password, o.metricsPort, o.ioThreads = cfg.String("requirepass"), int(cfg.Int("metrics-port")), int(cfg.Int("io-threads"))
+	if err := errors.Join(o.deriveCredentials(cfg), o.refuseOwnCertificates(cfg)); err != nil {
+		return err
+	}
+	o.metricsPort, o.ioThreads = int(cfg.Int("metrics-port")), int(cfg.Int("io-threads"))
 	o.persistent = cfg.Bool("appendonly") || cfg.Get("save")[0].Value != ""
 	ip, err := reachableIP(cfg.Strings("bind"))
-	switch auth, user := cfg.String("masterauth"), cfg.String("masteruser"); {
+	switch {
 	case err != nil:
 		return err
-	case auth != "" && auth != o.password:
-		return errors.New("masterauth must equal requirepass, or the replicas cannot authenticate")
-	case user != "" && user != "default":
-		return errors.New("masteruser must be default, or the replicas cannot authenticate")
 	case !ip.IsLoopback() && o.password == "" && cfg.Bool("protected-mode"):
 		return fmt.Errorf("protected mode refuses connections to %s; add --requirepass or --protected-mode no", ip)
 	case o.metricsPort+o.nodes() > 65536:

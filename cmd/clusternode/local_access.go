@@ -1,0 +1,122 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"clusternode/config"
+	"clusternode/internal/certgen"
+)
+
+// deriveCredentials chooses the user that creates the cluster. It is the one that the replicas use.
+func (o *localOptions) deriveCredentials(cfg *config.Config) error {
+	required, auth, user := cfg.String("requirepass"), cfg.String("masterauth"), cfg.String("masteruser")
+	if user == "default" {
+		user = ""
+	}
+	switch {
+	case user != "" && auth == "":
+		return errors.New("masteruser needs masterauth, or the replicas cannot authenticate")
+	case user == "" && auth != "" && required != "" && auth != required:
+		return errors.New("masterauth must equal requirepass, or the replicas cannot authenticate")
+	}
+	o.user, o.password = user, cmp.Or(auth, required)
+	return nil
+}
+
+// writeCertificates creates a new authority and one certificate for all nodes and clients.
+func (c *localCluster) writeCertificates() error {
+	dir, err := filepath.Abs(filepath.Join(c.dir, "tls"))
+	if err == nil {
+		err = os.MkdirAll(dir, 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	files, err := certgen.WriteFiles(dir, c.o.host)
+	c.o.certs = &files
+	return err
+}
+
+// tlsDirectives make a node use TLS for clients, replication and the cluster bus.
+func (o *localOptions) tlsDirectives(port int) []string {
+	if o.certs == nil {
+		return nil
+	}
+	return append(o.certs.Args(), "--port", "0", "--tls-port", strconv.Itoa(port), "--tls-cluster", "yes", "--tls-replication", "yes")
+}
+
+// refuseOwnCertificates rejects the directives that would replace the certificates of --tls.
+func (o *localOptions) refuseOwnCertificates(cfg *config.Config) error {
+	for _, name := range []string{"tls-cert-file", "tls-key-file", "tls-client-cert-file", "tls-client-key-file", "tls-ca-cert-file"} {
+		if o.tls && cfg.String(name) != "" {
+			return fmt.Errorf("cannot set %s: --tls creates its own certificates", name)
+		}
+	}
+	return nil
+}
+
+// dial connects to a node and checks that the user may replicate. Otherwise the replicas would retry until formTimeout.
+func (o *localOptions) dial(node int) (*adminClient, error) {
+	access := adminAccess{user: o.user, password: o.password}
+	if o.certs != nil {
+		access.tls = o.certs.ClientConfig()
+	}
+	cl, err := dialAdmin(o.host, o.port+node, access)
+	if err != nil || o.replicas == 0 || node > 0 {
+		return cl, err
+	}
+	// The arguments are invalid, so the commands have no effect if they are permitted.
+	for _, probe := range [][]string{{"REPLCONF", "x"}, {"PSYNC", "?", "x"}} {
+		if _, err := cl.do(probe...); deniesAccess(err) {
+			cl.close()
+			return nil, err
+		}
+	}
+	return cl, nil
+}
+
+var accessErrors = regexp.MustCompile(`\b(NOAUTH|WRONGPASS|NOPERM) |without any password configured`)
+
+func deniesAccess(err error) bool { return err != nil && accessErrors.MatchString(err.Error()) }
+
+// explainAccess adds advice to an authentication or permission error.
+func (o *localOptions) explainAccess(err error) error {
+	if !deniesAccess(err) {
+		return err
+	}
+	return fmt.Errorf("cannot create the cluster as user %q: %w\n"+
+		"Set --masteruser and --masterauth to an enabled user with +cluster +info +psync +replconf +ping", cmp.Or(o.user, "default"), err)
+}
+
+var shellSafe = regexp.MustCompile(`^[\w@%+:,./-]+$`)
+
+// clientCommand returns a redis-cli command line that connects to the cluster.
+func (o *localOptions) clientCommand() string {
+	words := []string{"redis-cli", "-c"}
+	if o.host != localAddress {
+		words = append(words, "-h", o.host)
+	}
+	words = append(words, "-p", strconv.Itoa(o.port))
+	if o.certs != nil {
+		words = append(words, "--tls", "--cacert", o.certs.CAFile, "--cert", o.certs.CertFile, "--key", o.certs.KeyFile)
+	}
+	if o.user != "" {
+		words = append(words, "--user", o.user)
+	}
+	if o.password != "" {
+		words = append(words, "--askpass") // This output may end up in a log.
+	}
+	for i, word := range words {
+		if !shellSafe.MatchString(word) {
+			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(words, " ")
+}
