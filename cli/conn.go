@@ -31,9 +31,10 @@ type credentials struct {
 
 // conn is a connection to one node, used by one goroutine at a time.
 type conn struct {
-	addr string // as the user or the cluster calls the node
-	nc   net.Conn
-	in   *bufio.Reader
+	addr   string // as the user or the cluster calls the node
+	nc     net.Conn
+	in     *bufio.Reader
+	secure bool // it uses TLS
 }
 
 // replyError is an error reply of a node.
@@ -53,7 +54,7 @@ func dial(ctx context.Context, addr string, who credentials) (*conn, error) {
 			return nil, err
 		}
 	}
-	c := &conn{addr: addr, nc: nc, in: bufio.NewReader(nc)}
+	c := &conn{addr: addr, nc: nc, in: bufio.NewReader(nc), secure: who.tls != nil}
 	if who.pass != "" {
 		auth := []string{"AUTH", who.pass}
 		if who.user != "" {

@@ -217,7 +217,7 @@ func (m *mover) sendKeys(from, to *node, keys []resp.Value, replace bool) error 
 // migrate is the command that moves keys to a node.
 func (m *mover) migrate(from, to *node, keys []resp.Value, replace bool) []string {
 	o := m.s.o
-	host, port := to.reachedAt(from)
+	host, port := to.migrateAddress(from)
 	args := []string{"MIGRATE", host, port, "", "0", strconv.FormatInt(o.timeout.Milliseconds(), 10)}
 	if o.copy {
 		args = append(args, "COPY")
@@ -243,7 +243,7 @@ func migrateFailed(text string) error {
 	case strings.Contains(text, "BUSYKEY"):
 		text += "; the key already exists on the target: --replace overwrites it with the source's value"
 	case strings.HasPrefix(text, "IOERR"):
-		text += "; the source cannot reach the target's client port, or --timeout is too short for a large key"
+		text += "; the source cannot reach the target's client port, or --timeout is too short for a large key; a TLS port requires tls-cluster on the source"
 	case strings.Contains(text, "DUMP payload version"):
 		text += "; the target cannot read the source's RDB version (see docs/migrating.md)"
 	}

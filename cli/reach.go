@@ -101,7 +101,7 @@ func (v *view) clientGaps() (gaps []gap, err error) {
 // reaches says whether one node can connect to the client port of another. A node without MIGRATE cannot be asked, and needs the port for
 // replication only.
 func (n *node) reaches(to *node) (bool, error) {
-	host, port := to.reachedAt(n)
+	host, port := to.migrateAddress(n)
 	replies, err := n.conn.exchange(patience, [][]string{{"MIGRATE", host, port, probeKey, "0", "1000", "COPY"}})
 	return err == nil && !strings.HasPrefix(replies[0].Str, "IOERR"), err
 }

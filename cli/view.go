@@ -24,6 +24,8 @@ type node struct {
 	keys    int
 	claimed bool  // create has given it slots
 	offset  int64 // replication offset, read only if its primary is unreachable
+
+	migrateField, otherPort string // cached by migrateAddress
 }
 
 // view is the whole cluster as all of its nodes see it.

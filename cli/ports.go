@@ -1,0 +1,57 @@
+package cli
+
+import "strings"
+
+// migrateAddress returns the address at which from reaches n with MIGRATE. A node reports the ports that match this
+// program's connection, but MIGRATE uses TLS if the source has tls-cluster. The two differ only on nodes with both ports.
+func (n *node) migrateAddress(from *node) (host, port string) {
+	host, port = n.reachedAt(from)
+	if from.migrateField == "" {
+		from.migrateField = from.askMigrateField()
+	}
+	if from.migrateField == portField(from.conn.secure) || n.conn == nil {
+		return host, port
+	}
+	if n.otherPort == "" {
+		n.otherPort = n.askPort(from.migrateField)
+	}
+	if n.otherPort == "" {
+		return host, port // MIGRATE will fail, and its error names tls-cluster.
+	}
+	return host, n.otherPort
+}
+
+// portField returns the field of CLUSTER SHARDS that holds a TLS port or a plain one.
+func portField(secure bool) string {
+	if secure {
+		return "tls-port"
+	}
+	return "port"
+}
+
+// askMigrateField returns the kind of port that the node's MIGRATE needs. If the node does not tell, it is that of the connection.
+func (n *node) askMigrateField() string {
+	info, _ := n.conn.text("CLUSTER", "INFO") // A standalone server refuses it.
+	if method := infoField(info, "cluster_bus_authentication"); method != "" {
+		return portField(strings.Contains(method, "tls"))
+	}
+	if v, err := n.conn.do("CONFIG", "GET", "tls-cluster"); err == nil {
+		return portField(fieldOf(v, "tls-cluster") == "yes")
+	}
+	return portField(n.conn.secure)
+}
+
+// askPort returns one of the node's own ports, or "" if it has none of that kind.
+func (n *node) askPort(field string) string {
+	shards, _ := n.conn.do("CLUSTER", "SHARDS") // An error has no elements.
+	for _, shard := range shards.Elems {
+		for _, list := range shard.Elems {
+			for _, member := range list.Elems {
+				if fieldOf(member, "id") == n.ID {
+					return fieldOf(member, field)
+				}
+			}
+		}
+	}
+	return ""
+}
