@@ -23,6 +23,9 @@
 // Their pinned dependencies are installed into the user's cache directory. To tell a library's fault from the server's, set
 // $CLUSTERNODE_BIN to the valkey-server of Valkey 9.
 //
+// The secured cluster (secured_test.go) has only TLS ports and the least-privilege users of docs/acl.md. Every subcommand of
+// `clusternode cluster` runs on it, and redis-py, Jedis and go-redis write to it through failovers and slot migrations.
+//
 // Beside the workloads, the documentation's examples of data types, of pub/sub, plain and sharded, of queues and of client-side
 // caching are played. redis-py and Jedis cache only with a server that calls itself 7.4 or later; the examples lift that, in one
 // marked place each.
