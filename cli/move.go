@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -123,7 +124,7 @@ func (m *mover) all(nodes []*node, moves []migration.Move) error {
 
 // group moves some slots. If a key cannot be moved its slot stays open, those before it are finished and those behind it stay where they are.
 func (m *mover) group(from, to *node, group []slots.Slot) error {
-	if _, err := to.conn.all(setSlots(group, "IMPORTING", from.ID)...); err != nil {
+	if err := m.beginImport(from, to, group); err != nil {
 		return err
 	}
 	if _, err := from.conn.all(setSlots(group, "MIGRATING", to.ID)...); err != nil {
@@ -144,6 +145,19 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 		}
 	}
 	return errors.Join(failed, m.handOver(from, to, group[:done]))
+}
+
+// beginImport marks slots as importing. A target that has just given them away refuses until it has deleted their old keys,
+// which waits for a heartbeat. With a long cluster-node-timeout, that takes longer than the node itself waits.
+func (m *mover) beginImport(from, to *node, group []slots.Slot) (err error) {
+	stale := m.s.await(settleLimit, func() error {
+		_, err = to.conn.all(setSlots(group, "IMPORTING", from.ID)...)
+		if strings.HasPrefix(errorReply(err), "ERR Stale keys") {
+			return err
+		}
+		return nil
+	})
+	return cmp.Or(stale, err)
 }
 
 // handOver makes the target the owner of empty slots. It hears of it first: if this program ends in between, the slots have an owner. The others

@@ -147,7 +147,7 @@ func (c *securedCluster) idOf(addr string) string {
 // TestSubcommandsOnSecuredCluster runs every subcommand of `clusternode cluster`.
 func TestSubcommandsOnSecuredCluster(t *testing.T) {
 	ctx := context.Background()
-	c := startSecuredNodes(t, 5, "60000")
+	c := startSecuredNodes(t, 5, "15000")
 	addr := c.addrs()
 	c.admin("create", "--yes", addr[0], addr[1], addr[2])
 	for _, a := range addr[:3] {
@@ -190,7 +190,7 @@ func TestSubcommandsOnSecuredCluster(t *testing.T) {
 	c.admin("restore", addr[0], "--from", backup, "--replace", "--yes")
 	c.admin("failover", addr[4])
 	c.admin("del-node", addr[0], addr[3], "--yes")
-	c.admin("set-timeout", addr[0], "50000")
+	c.admin("set-timeout", addr[0], "20000")
 	require.Contains(t, c.admin("call", addr[0], "PING"), "PONG")
 	c.awaitHealthy()
 	c.admin("check", addr[0], "--search-multiple-owners")

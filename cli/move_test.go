@@ -1,0 +1,25 @@
+package cli
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/cluster"
+	"clusternode/slots"
+)
+
+func TestImportWaitsForStaleKeys(t *testing.T) {
+	mock := newMockCluster(t)
+	replies := []string{"-" + cluster.ErrSlotDoomed.Error() + "\r\n", "+OK\r\n", "-ERR other\r\n"}
+	mock.intercept(func(string) (reply string) {
+		reply, replies = replies[0], replies[1:]
+		return reply
+	})
+	c, err := dial(t.Context(), mock.addrs[0], credentials{})
+	require.NoError(t, err)
+	defer c.close()
+	m := &mover{s: &session{ctx: t.Context()}}
+	require.NoError(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}))
+	require.ErrorContains(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}), "ERR other")
+}
