@@ -20,7 +20,7 @@ var helpDifferences = map[string]struct {
 }{
 	"client":  {"    * MAXAGE <maxage>\n      Kill connections older than the specified age.\n", "8"},
 	"command": {"", "8"}, "config": {"", "8"}, "latency": {"", "8"}, "memory": {"", "8"}, "object": {"", "8"},
-	"pubsub": {"", "8"}, "slowlog": {"", "8"}, "xgroup": {"", "8"}, "xinfo": {"", "8"},
+	"acl": {"", "8"}, "pubsub": {"", "8"}, "slowlog": {"", "8"}, "xgroup": {"", "8"}, "xinfo": {"", "8"},
 }
 
 // helpOwn are containers whose HELP describes what there is here; each entry

@@ -15,6 +15,9 @@ import (
 // Each must still differ, so that the list stays true.
 var infoDifferences = map[string]string{
 	"7 client|setname":               "tips came with 7.2",
+	"7 acl|deluser":                  "tips came with 7.2",
+	"7 acl|save":                     "tips came with 7.2",
+	"7 acl|setuser":                  "tips came with 7.2",
 	"7 client|setinfo":               "new in 7.2",
 	"7 client|no-touch":              "new in 7.2",
 	"7 cluster|myshardid":            "new in 7.2",

@@ -14,7 +14,7 @@ func TestErrorsHidePasswords(t *testing.T) {
 		"\u200brequirepass hunter2":          "\u200brequirepass (redacted)",
 		"requirpass hunter2":                 "requirpass (redacted)",
 		"cluster-secret=hunter2":             "cluster-secret=(redacted)",
-		"user alice on >hunter2 ~*":          "user alice on >(redacted)",
+		`user alice on >hunter2 "~*`:         "user alice on >(redacted)",
 		"sentinel auth-pass primary hunter2": "sentinel auth-pass (redacted)",
 		"--port --requirepass hunter2":       `port "--requirepass" (redacted)`,
 		"--requirepass=hunter2":              "requirepass=(redacted)",
