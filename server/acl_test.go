@@ -1,6 +1,9 @@
 package server
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -208,4 +211,22 @@ func TestACLKeepsSecrets(t *testing.T) {
 		line = monitor.read()
 	}
 	require.NotContains(t, seen, "hunter2")
+}
+
+func TestACLAndProtectedMode(t *testing.T) {
+	n := startNode(t, false)
+	c := n.dial()
+	page := n.s.welcomed(http.HandlerFunc(n.s.serveHealth))
+	remote := netip.MustParseAddrPort("192.0.2.1:1234") // never dialed
+	for rules, protected := range map[string]bool{"on nopass": true, "off nopass": true, "off resetpass": false, "on >secret": false} {
+		c.setUser("default", rules)
+		refusal := n.s.turnAway(&listener{network: "tcp"}, remote.Addr())
+		if refusal == "" {
+			n.s.counters.clients.Add(-1)
+		}
+		require.Equal(t, protected, refusal == protectedText, rules)
+		reply := httptest.NewRecorder()
+		page.ServeHTTP(reply, &http.Request{RemoteAddr: remote.String()})
+		require.Equal(t, protected, reply.Code == http.StatusForbidden, rules)
+	}
 }

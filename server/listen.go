@@ -61,7 +61,7 @@ func (s *Server) turnAway(from *listener, ip netip.Addr) string {
 		return "-ERR max number of clients reached\r\n"
 	}
 	s.counters.accepted.Add(1)
-	if s.lim.protected.True() && !s.PasswordRequired() && from.network == "tcp" && !ip.IsLoopback() {
+	if s.lim.protected.True() && s.DefaultUserHasNoPass() && from.network == "tcp" && !ip.IsLoopback() {
 		s.counters.clients.Add(-1)
 		s.counters.rejected.Add(1)
 		return protectedText

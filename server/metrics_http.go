@@ -148,7 +148,7 @@ func (s *Server) welcomed(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		peer, err := netip.ParseAddrPort(req.RemoteAddr)
 		local := err == nil && peer.Addr().Unmap().IsLoopback()
-		if !local && s.lim.protected.True() && !s.PasswordRequired() && len(s.cfg.Strings("metrics-bind")) == 0 {
+		if !local && s.lim.protected.True() && s.DefaultUserHasNoPass() && len(s.cfg.Strings("metrics-bind")) == 0 {
 			http.Error(w, "protected mode: set metrics-bind, a password, or protected-mode no", http.StatusForbidden)
 			return
 		}
