@@ -27,6 +27,8 @@ type Config struct {
 	users   []User   // "user" lines, in order
 	origins []origin // where each directive was last set, by Directive.index
 	cwd     string   // working directory at the start
+
+	outsideUsers []string // names in the "user" lines that are not in file, which Rewrite cannot change
 }
 
 // cell is the current value of a directive.

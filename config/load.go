@@ -232,9 +232,7 @@ func (l *loader) other(name string, words []string, o origin) error {
 		l.c.renames = append(l.c.renames, Rename{From: words[1], To: words[2], at: o})
 		return nil
 	case name == "user" && len(words) >= 2:
-		// A line overrides one from another file: CONFIG REWRITE repeats included users in the main file.
-		l.c.users = slices.DeleteFunc(l.c.users, func(u User) bool { return u.Name == words[1] && u.at.source != o.source })
-		l.c.users = append(l.c.users, User{Name: words[1], Rules: words[2:], at: o})
+		l.addUser(User{Name: words[1], Rules: words[2:], at: o})
 		return nil
 	case name == "loadmodule" && len(words) >= 2:
 		l.warnings = append(l.warnings, fmt.Sprintf("The module '%s' is not loaded: %s", words[1], modules))

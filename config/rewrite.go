@@ -61,7 +61,8 @@ type page struct {
 	gone   map[int]bool         // lines that are taken out
 	signed bool                 // the signature is there
 
-	userNames []string // of the "user" lines
+	userNames   []string // of the "user" lines
+	lastInclude int      // position of the last "include" line, or 0
 }
 
 func readPage(text string) *page {
@@ -87,6 +88,8 @@ func readPage(text string) *page {
 		} else if len(words) > 1 && strings.EqualFold(string(words[0]), "user") {
 			p.at[userLines] = append(p.at[userLines], len(p.lines)-1)
 			p.userNames = append(p.userNames, string(words[1]))
+		} else if strings.EqualFold(string(words[0]), "include") {
+			p.lastInclude = len(p.lines) - 1
 		}
 	}
 	return p

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -10,7 +11,7 @@ type User struct {
 	Name  string
 	Rules []string
 	// Implied marks a user that the other directives define as well. Rewrite updates its
-	// line, but does not add one.
+	// line, but adds one only to override an included file.
 	Implied bool
 	at      origin
 }
@@ -38,23 +39,50 @@ func ReplaceFile(path, content string) error { return replaceFile(path, content)
 // userLines stands for the "user" lines in page.at.
 var userLines = &Directive{Name: "user"}
 
+// addUser adds a line, which overrides one from another file: Rewrite repeats included users in
+// the main file.
+func (l *loader) addUser(u User) {
+	c := l.c
+	if i := slices.IndexFunc(c.users, func(old User) bool { return old.Name == u.Name && old.at.source != u.at.source }); i >= 0 {
+		l.warnings = append(l.warnings, fmt.Sprintf("The rules of user %s in %s have no effect: those in %s replace them",
+			Quote(u.Name), c.users[i].at.source, u.at.source))
+		c.users = slices.Delete(c.users, i, i+1)
+	}
+	c.users = append(c.users, u)
+	if u.at.source != c.file && !slices.Contains(c.outsideUsers, u.Name) {
+		c.outsideUsers = append(c.outsideUsers, u.Name)
+	}
+}
+
+// rewriteUsers writes lines that override those of included files, so that a restart does not
+// undo a change. A deleted user of such a file is written as off and without permissions.
 func (c *Config) rewriteUsers(p *page) {
 	if c.currentUsers == nil {
 		return
 	}
-	var needed, implied []line
-	for _, u := range c.currentUsers() {
+	users := c.currentUsers()
+	for _, name := range c.outsideUsers {
+		if !slices.ContainsFunc(users, func(u User) bool { return u.Name == name }) {
+			users = append(users, User{Name: name, Rules: []string{"off"}})
+		}
+	}
+	var lines []line
+	for _, u := range users {
+		if u.Implied && !slices.Contains(p.userNames, u.Name) && !slices.Contains(c.outsideUsers, u.Name) {
+			continue
+		}
 		words := slices.Concat([]string{"user", u.Name}, u.Rules)
 		for i, w := range words {
 			words[i] = bare(w)
 		}
-		if l := (line{strings.Join(words, " "), !u.Implied}); l.needed {
-			needed = append(needed, l)
-		} else if slices.Contains(p.userNames, u.Name) {
-			implied = append(implied, l)
-		}
+		lines = append(lines, line{strings.Join(words, " "), true})
 	}
-	p.replace(userLines, append(implied, needed...))
+	at := p.at[userLines]
+	for ; len(at) > 0 && at[0] < p.lastInclude; at = at[1:] {
+		p.gone[at[0]] = true
+	}
+	p.at[userLines] = at
+	p.replace(userLines, lines)
 }
 
 const errUsersAndFile = "Configuring Redis with users defined in redis.conf and at the same setting an ACL file path is invalid. " +

@@ -24,6 +24,7 @@ type accessControl struct {
 	fileMu sync.Mutex // serializes ACL LOAD and ACL SAVE
 
 	// setting is held during a CONFIG SET of requirepass, and deferred is true meanwhile.
+	// CONFIG REWRITE and ACL LOAD hold it too, because they combine requirepass with the users.
 	setting     sync.Mutex
 	deferred    atomic.Bool
 	requirepass atomic.Pointer[string] // the value that was applied last
@@ -91,6 +92,8 @@ func (s *Server) deferRequirepass(pairs []config.Pair) (done func()) {
 }
 
 func (s *Server) replaceUsers(users []*acl.User) {
+	s.access.setting.Lock()
+	defer s.access.setting.Unlock()
 	password := *s.access.requirepass.Load()
 	s.access.users.Replace(users, password)
 	if u := s.access.users.Default().User(); password != "" && u.Enabled() && (u.NoPass() || !u.Accepts([]byte(password))) {

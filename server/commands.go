@@ -98,5 +98,13 @@ func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
 	return nil
 }
 
+// Rewrite implements command.ConfigStore. It waits until a new requirepass has reached the default
+// user, whose old rules would otherwise be saved and override it at the next start.
+func (c configStore) Rewrite() error {
+	c.s.access.setting.Lock()
+	defer c.s.access.setting.Unlock()
+	return c.Config.Rewrite()
+}
+
 // ResetStat implements command.ConfigStore; the world is stopped.
 func (c configStore) ResetStat() { c.s.resetStat() }
