@@ -125,10 +125,10 @@ func TestCreateRefuses(t *testing.T) {
 	for want, args := range map[string][]string{
 		"the node is not in cluster mode: start it with --cluster-enabled yes": {addrs[0], addrs[1], plain.Addr},
 		down + " is unreachable (connection refused)":                          {addrs[0], addrs[1], down},
-		"are the same node":          {addrs[0], addrs[1], addrs[1]},
-		"use 6 nodes":                {addrs[0], addrs[1], addrs[2], "--replicas", "1"},
-		"the answer was not yes":     {addrs[0], addrs[1], addrs[2], "--no-yes"},
-		"is not a whole number from": {addrs[0], "--replicas", "x"},
+		"are the same node":        {addrs[0], addrs[1], addrs[1]},
+		"use 6 nodes":              {addrs[0], addrs[1], addrs[2], "--replicas", "1"},
+		"the answer was not yes":   {addrs[0], addrs[1], addrs[2], "--no-yes"},
+		"must be an integer of at": {addrs[0], "--replicas", "x"},
 	} {
 		args = append([]string{"create"}, args...)
 		if args[len(args)-1] == "--no-yes" {
