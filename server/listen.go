@@ -99,9 +99,9 @@ func (s *Server) listenPorts() (out []*listener, failed *listener, err error) {
 	port, tlsPort := int(s.cfg.Int("port")), int(s.cfg.Int("tls-port"))
 	s.port.Store(int32(port))
 	wanted := []*listener{{network: "tcp", port: port}, {network: "tcp", port: tlsPort, tls: true}}
-	if s.cfg.Bool("cluster-enabled") {
-		// A node that serves only TLS must not get a plain port this way.
-		secure := port == 0 && tlsPort != 0
+	// A node that serves only TLS must not get a plain port from cluster-listener, even after it closes tls-port.
+	secure := port == 0 && (tlsPort != 0 || s.tlsServerConfig() != nil)
+	if s.cfg.Bool("cluster-enabled") && (!secure || tlsPort != 0) {
 		for i, l := range s.cfg.ClusterListeners() {
 			wanted = append(wanted, &listener{network: "tcp", port: l.Port, number: i + 1, tls: secure})
 		}

@@ -69,14 +69,19 @@ var (
 
 // sendMove moves the slots; without an error they are the target's.
 func (s *Server) sendMove(m *slotMove) error {
-	host, port := s.bus.node.View().ClientAddress(m.target, s.cfg.Bool("tls-cluster"))
+	// The connection carries masterauth and a replication stream, so either directive encrypts it.
+	tlsSwitch := "tls-replication"
+	if s.cfg.Bool("tls-cluster") {
+		tlsSwitch = "tls-cluster"
+	}
+	host, port := s.bus.node.View().ClientAddress(m.target, s.cfg.Bool(tlsSwitch))
 	if host == "" {
 		return wording("The address of the target is not known")
 	}
 	if port == 0 {
-		return phrase("The target %s", s.missingPort("tls-cluster"))
+		return phrase("The target %s", s.missingPort(tlsSwitch))
 	}
-	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)), "tls-cluster")
+	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)), tlsSwitch)
 	if err != nil {
 		return phrase("Can't connect to the target: %s", cause(err))
 	}

@@ -1,0 +1,51 @@
+package server
+
+import (
+	"net"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Atomic slot migration sends masterauth and a replication stream, so tls-replication
+// encrypts it, as in Valkey. The target has no plain port.
+func TestSlotMigrationUsesTLSWithEitherDirective(t *testing.T) {
+	t.Parallel()
+	for _, directive := range []string{"--tls-replication", "--tls-cluster"} {
+		tc := newTLSCluster(t)
+		a, b := portPair{"0", tc.freePorts().secure}, portPair{"0", tc.freePorts().secure}
+		tc.start(a, directive, "yes")
+		tc.start(b, directive, "yes")
+		ac, bc := tc.dial(a, true), tc.dial(b, true)
+		require.Equal(t, "+OK", ac.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+		require.Equal(t, "+OK", ac.do("CLUSTER", "MEET", "127.0.0.1", b.secure))
+		ac.awaitClusterInfo("cluster_state:ok")
+		bc.awaitClusterInfo("cluster_state:ok")
+		require.Equal(t, "+OK", ac.do("SET", "a", "1"))
+		target := string(bc.value("CLUSTER", "MYID").Str)
+		until(t, "the migration to start", func() bool {
+			return ac.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "15495", "15495", "NODE", target) == "+OK"
+		})
+		until(t, "the slot to move", func() bool {
+			require.NotContains(t, ac.do("CLUSTER", "GETSLOTMIGRATIONS"), "failed")
+			return bc.do("GET", "a") == `$"1"`
+		})
+	}
+}
+
+func TestClosingTLSPortOpensNoPlainListener(t *testing.T) {
+	t.Parallel()
+	tc := newTLSCluster(t)
+	ports := tc.freePorts()
+	own, outer := portPair{"0", ports.secure}, portPair{"0", ports.plain}
+	n := tc.start(own, "--cluster-listener", outer.secure, "announce", net.JoinHostPort("127.0.0.1", outer.secure))
+	c := tc.dial(outer, true)
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "tls-port", "0"))
+	n.s.listenMu.Lock()
+	plain := slices.ContainsFunc(n.s.listeners, func(ln *listener) bool { return ln.kind() == "tcp" })
+	n.s.listenMu.Unlock()
+	require.False(t, plain)
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "tls-port", own.secure))
+	require.True(t, tc.dial(outer, true).answers())
+}
