@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"clusternode/internal/vfs"
@@ -274,6 +275,8 @@ func (r *replica) await(something <-chan struct{}) bool {
 type fileSync struct {
 	r     *replica
 	ready chan vfs.File // capacity 1; closed if there is none
+
+	dropped atomic.Bool // nobody will take the file
 }
 
 func newFileSync(r *replica) *fileSync { return &fileSync{r: r, ready: make(chan vfs.File, 1)} }
@@ -311,6 +314,9 @@ func (b *fileSync) request() *fileRequest {
 		} else {
 			b.ready <- f
 		}
+		if b.dropped.Load() { // the replica left during the save
+			b.drop()
+		}
 		if !began {
 			b.drop()
 			r.hangUp()
@@ -322,6 +328,7 @@ func (b *fileSync) request() *fileRequest {
 func (b *fileSync) asks() bool { return false }
 
 func (b *fileSync) drop() {
+	b.dropped.Store(true)
 	select {
 	case f := <-b.ready:
 		if f != nil {
