@@ -43,9 +43,10 @@ func migrateKeys(args [][]byte, out []KeyPos) ([]KeyPos, bool) {
 			for i++; i < len(args); i++ {
 				out = append(out, KeyPos{i, flags})
 			}
+			return out, true
 		}
 	}
-	return out, true
+	return append(out, KeyPos{3, flags}), true // without KEYS, the empty string is the key
 }
 
 // MigrateCall is a parsed MIGRATE.

@@ -206,6 +206,15 @@ func TestACLAndMigrate(t *testing.T) {
 	require.Equal(t, "+OK", migrate("a", "secret"))
 	require.Contains(t, migrate("b", "secret"), "NOPERM")
 	require.Equal(t, `$"2"`, c.do("GET", "b"))
+
+	// Without KEYS, the empty string is a key like any other.
+	c.do("SET", "", "3")
+	target.dial().setUser("mover", "allkeys")
+	c.setUser("default", "resetkeys ~a")
+	require.Equal(t, "-NOPERM No permissions to access a key", migrate("", "secret"))
+	c.setUser("default", "allkeys")
+	require.Equal(t, "+OK", migrate("", "secret"))
+	require.Equal(t, `$"3"`, target.dial().do("GET", ""))
 }
 
 // TestACLAndSlotMigration: keys tagged {b} are in slot 3300 of the first node.
