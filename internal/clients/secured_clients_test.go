@@ -115,9 +115,9 @@ func (c *securedCluster) awaitReplicas() {
 		for _, n := range nodes {
 			infos += n.Info(ctx, "replication").Val()
 		}
-		ranges := nodes[0].ClusterSlots(ctx).Val()
+		ranges, err := slotRanges(nodes[0])
 		return strings.Count(infos, "master_link_status:up") == 3 && strings.Count(infos, "state=online") == 3 &&
-			len(ranges) > 0 && !slices.ContainsFunc(ranges, func(r redis.ClusterSlot) bool { return len(r.Nodes) != 2 })
+			err == nil && !slices.ContainsFunc(ranges, func(r redis.ClusterSlot) bool { return len(r.Nodes) != 2 })
 	})
 	c.awaitHealthy()
 }

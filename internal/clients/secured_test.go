@@ -123,9 +123,14 @@ func (c *securedCluster) client() *redis.ClusterClient {
 // firstSlotTag is a hash tag of slot 0.
 const firstSlotTag = "{06S}"
 
+func slotRanges(r *redis.Client) ([]redis.ClusterSlot, error) {
+	//lint:ignore SA1019 Unlike CLUSTER SHARDS, it lists the primary first and omits failed replicas.
+	return r.ClusterSlots(context.Background()).Result()
+}
+
 // shardOf returns the addresses of the primary and the replicas of a slot.
 func (c *securedCluster) shardOf(slot int) (addrs []string) {
-	ranges, err := c.node(c.nodes[0].Addr, "monitoring").ClusterSlots(context.Background()).Result()
+	ranges, err := slotRanges(c.node(c.nodes[0].Addr, "monitoring"))
 	require.NoError(c.t, err)
 	for _, r := range ranges {
 		for _, n := range r.Nodes {
