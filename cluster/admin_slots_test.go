@@ -282,3 +282,19 @@ func TestComesAndGoesOn(t *testing.T) {
 		}
 	}
 }
+
+// An atomic migration is reported as finished once the target owns the slots. Commands that
+// follow it must work before the next tick.
+func TestAdminCommandsRightAfterAtomicMigration(t *testing.T) {
+	for name, command := range map[string]func(m *Machine, target string) error{
+		"SETSLOT IMPORTING": func(m *Machine, target string) error { return m.SetSlotImporting(0, 100, target, 0) },
+		"BUMPEPOCH":         func(m *Machine, _ string) error { _, err := m.BumpEpoch(0); return err },
+	} {
+		m := lone(nil)
+		p := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })
+		require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
+		m.gift = gift{to: p.id, token: 1}
+		m.gift.slots.Add(100)
+		require.NoError(t, command(m, p.id), name)
+	}
+}
