@@ -73,7 +73,8 @@ func (o *localOptions) dial(node int) (*adminClient, error) {
 		return cl, err
 	}
 	// The arguments are invalid, so the commands have no effect if they are permitted.
-	for _, probe := range [][]string{{"REPLCONF", "x"}, {"PSYNC", "?", "x"}} {
+	// FAILOVER makes the node reject the replication ID before it logs a warning about the offset.
+	for _, probe := range [][]string{{"REPLCONF", "x"}, {"PSYNC", "?", "x", "FAILOVER"}} {
 		if _, err := cl.do(probe...); deniesAccess(err) {
 			cl.close()
 			return nil, err

@@ -43,6 +43,7 @@ func TestLocalPasswordProtectsTheBus(t *testing.T) {
 		c := dial(t, port)
 		require.Equal(t, "+OK", c.do("AUTH", "two words"))
 		require.Contains(t, c.do("CLUSTER", "INFO"), "cluster_bus_authentication:"+want)
+		require.NotContains(t, p.output(), "wrong offset")
 		p.stop()
 	}
 }
