@@ -152,7 +152,7 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 func (m *mover) beginImport(from, to *node, group []slots.Slot) (err error) {
 	stale := m.s.await(settleLimit, func() error {
 		_, err = to.conn.all(setSlots(group, "IMPORTING", from.ID)...)
-		if strings.HasPrefix(errorReply(err), "ERR Stale keys") {
+		if strings.HasPrefix(errorReply(err), "ERR Keys that this hash slot had here before") {
 			return err
 		}
 		return nil

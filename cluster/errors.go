@@ -29,10 +29,10 @@ const (
 )
 
 // ErrSlotDoomed is returned while keys are deleted that a slot had here before it went to another node.
-const ErrSlotDoomed = Error("ERR Stale keys of this hash slot are still being deleted. Try again later.")
+const ErrSlotDoomed = Error("ERR Keys that this hash slot had here before are just being deleted")
 
 // ErrMoveBusy is returned while other slots change hands.
-const ErrMoveBusy = Error("ERR Another slot ownership transfer is in progress. Try again later.")
+const ErrMoveBusy = Error("ERR Other slots are just changing their owner")
 
 func unknownNode(id string) Error     { return Error("ERR Unknown node " + id) }
 func dontKnowNode(id string) Error    { return Error("ERR I don't know about node " + id) }
