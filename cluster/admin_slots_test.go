@@ -298,3 +298,18 @@ func TestAdminCommandsRightAfterAtomicMigration(t *testing.T) {
 		require.NoError(t, command(m, p.id), name)
 	}
 }
+
+// A source that learns of a migrated slot from the target, before its own SETSLOT NODE, must
+// tell the voters at once. Otherwise it loses its lease during a long reshard.
+func TestLostSlotIsAnnouncedAtOnce(t *testing.T) {
+	m := lone(nil)
+	voter := withPeer(m, "2", func(r *Record) { r.Claims.Add(100) })
+	voter.link = true
+	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
+	m.Ready()
+
+	withPeer(m, "3", func(r *Record) { r.Claims.Add(5) })
+	sent := m.Ready().Send
+	require.False(t, m.self.rec.Claims.Has(5))
+	require.Contains(t, sent, Send{To: voter.id, Body: m.appendNode([]byte{byte(kindDelta), deltaFormat}, m.ID())})
+}

@@ -128,6 +128,9 @@ func (m *Machine) bindClaims() {
 		m.giveUpTake("another node owns them")
 	}
 	if taker != nil {
+		// Voters renew no lease while this node's record claims a slot of another. In a
+		// reshard, gossip alone would keep them behind until the lease expires.
+		m.shout = m.shout || mine == m.self
 		m.lost(mine, taker, &taken)
 	}
 }
