@@ -168,7 +168,9 @@ func TestRedisExporter(t *testing.T) {
 					require.Equal(t, kind, direct[name], "%s of the node", name)
 				}
 			}
-			delete(through, "redis_cluster_bus_links_other_secret") // from a CLUSTER INFO field that Redis does not have
+			// These come from CLUSTER INFO fields that Redis does not have.
+			delete(through, "redis_cluster_bus_links_other_secret")
+			delete(through, "redis_cluster_bus_authentication")
 			for name, kind := range through {
 				require.Equal(t, kind, want[name], "%s: the exporter does not know it of redis-server", name)
 			}
