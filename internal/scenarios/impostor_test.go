@@ -143,6 +143,7 @@ func sized(data []byte) string { return fmt.Sprintf("$%d\r\n%s", len(data), data
 
 // marked frames it by a mark at its end, as a diskless primary does.
 func marked(data []byte) string {
-	mark := strings.Repeat("e", 40)
+	// The mark must not overlap itself, or it is found early when the checksum ends with its first byte.
+	mark := "0" + strings.Repeat("e", 39)
 	return "$EOF:" + mark + "\r\n" + string(data) + mark
 }
