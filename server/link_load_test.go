@@ -149,7 +149,7 @@ func TestPayloadWithMark(t *testing.T) {
 			c := n.follow(p)
 			l := p.accept()
 			l.handshake()
-			mark := strings.Repeat("M", 40)
+			mark := "0" + strings.Repeat("M", 39) // must not overlap itself: the checksum may end with any byte
 			l.send("+FULLRESYNC " + fakeID + " 7\r\n$EOF:" + mark + "\r\n" + string(dumpOf(t, "a", "1")) + mark + encode("SET", "b", "1"))
 			l.ack(7 + int64(len(encode("SET", "b", "1"))))
 			require.Equal(t, `*[$"1" $"1"]`, c.do("MGET", "a", "b"))
