@@ -8,15 +8,17 @@ import (
 
 // commandLine is a command line taken apart.
 type commandLine struct {
-	file    string
-	stdin   bool
-	options string // as lines of a configuration file
+	file     string
+	stdin    bool
+	options  string // as lines of a configuration file
+	sentinel bool   // --sentinel
 }
 
 // parseArgs takes the arguments apart as Redis does: the first one is a file
 // unless it begins with a dash, a lone dash at either end is stdin, and a word
 // with two dashes begins an option unless the option before still has no value.
-// An empty --save may stand without a value.
+// An empty --save may stand without a value. So may --sentinel, which the file
+// may also follow.
 func parseArgs(args []string) commandLine {
 	var cmd commandLine
 	i := 0
@@ -31,7 +33,14 @@ func parseArgs(args []string) commandLine {
 		switch {
 		case a == "-" && (i == 0 || i == len(args)-1):
 			cmd.stdin = true
+		case complete && a == "--sentinel" && endsOption(args, i+1):
+			cmd.sentinel = true
+		case complete && a == "--sentinel" && cmd.file == "" && endsOption(args, i+2): // no directive is a single word
+			cmd.sentinel = true
+			i++
+			cmd.file = args[i]
 		case complete && strings.HasPrefix(a, "--"):
+			cmd.sentinel = cmd.sentinel || a == "--sentinel"
 			if b.Len() > 0 {
 				b.WriteByte('\n')
 			}
@@ -53,4 +62,9 @@ func parseArgs(args []string) commandLine {
 	}
 	cmd.options = b.String()
 	return cmd
+}
+
+// endsOption reports whether the option before args[i] has no further value.
+func endsOption(args []string, i int) bool {
+	return i >= len(args) || strings.HasPrefix(args[i], "--") || args[i] == "-" && i == len(args)-1
 }

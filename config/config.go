@@ -29,6 +29,8 @@ type Config struct {
 	cwd     string   // working directory at the start
 
 	outsideUsers []string // names in the "user" lines that are not in file, which Rewrite cannot change
+
+	sentinel *sentinelConfig // nil outside sentinel mode
 }
 
 // cell is the current value of a directive.

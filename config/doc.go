@@ -17,6 +17,9 @@
 //     Waiting (accepted and kept, takes effect once the named part is built);
 //     NotBuilt (only the default is accepted, anything else stops the start).
 //
+// In sentinel mode (sentinel.go) some defaults differ, the "sentinel" lines are
+// collected for the sentinel, and RewriteSentinel saves its state.
+//
 // # How a value travels
 //
 //	redis.conf, stdin, --directive ...     CONFIG SET name value ...

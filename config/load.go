@@ -56,6 +56,9 @@ func (c *Config) Load(args []string, stdin io.Reader) (warnings []string, err er
 	defer c.mu.Unlock()
 	l := &loader{c: c}
 	cmd := parseArgs(args)
+	if cmd.sentinel {
+		c.enterSentinelMode()
+	}
 	if cmd.file != "" {
 		if !filepath.IsAbs(cmd.file) {
 			cmd.file = filepath.Join(c.cwd, cmd.file)
@@ -97,6 +100,9 @@ func (l *loader) join(cmd commandLine, stdin io.Reader) ([]segment, error) {
 		files, err := readFiles(cmd.file)
 		if err != nil {
 			return nil, err
+		}
+		if l.c.Sentinel() && len(files) == 1 {
+			l.c.sentinel.remember(cmd.file, files[0].text)
 		}
 		all = append(all, files...)
 		l.open = append(l.open, cmd.file)
@@ -244,9 +250,13 @@ func (l *loader) other(name string, words []string, o origin) error {
 		l.warnings = append(l.warnings, fmt.Sprintf("The directive '%s' has no effect: %s", redactLine(name), modules))
 		return nil
 	case name == "sentinel":
-		if len(words) > 1 {
+		if len(words) == 1 {
+			return nil
+		}
+		if !l.c.Sentinel() {
 			return wording("sentinel directive while not in sentinel mode")
 		}
+		l.addSentinelLine(SentinelLine{Words: words[1:], at: o})
 		return nil
 	}
 	return wording("Bad directive or wrong number of arguments")
@@ -281,6 +291,9 @@ func notBuiltError(part string) error { return wording("not built yet: " + part)
 // finish makes the checks that need all values.
 func (l *loader) finish() error {
 	c := l.c
+	if c.Sentinel() {
+		l.ignoreDataDirectives()
+	}
 	for _, d := range Directives {
 		if d.Status == NotBuilt && !c.value(d).equal(d.def) {
 			return l.fail(c.origins[d.index], d.Name, notBuiltError(d.Part))

@@ -12,7 +12,7 @@ var (
 	// "--port --requirepass x" puts on the same line.
 	directiveName = regexp.MustCompile(`(?:^\W*|[\s"]--?)([\w.-]+)["']?`)
 	// passwordRule matches a user or sentinel line up to its first password or password hash.
-	passwordRule = regexp.MustCompile(`(?i)^\W*(?:user\b.*?[\s"'][<>#!]|sentinel\W+\S*pass\S*\s)`)
+	passwordRule = regexp.MustCompile(`(?i)^\W*(?:user\b.*?[\s"'][<>#!]|sentinel\W+(?:\S*pass\S*|.*?-pass\W?)\s)`)
 )
 
 // redactLine cuts off a configuration line where a password may start. The line may be malformed in any way.

@@ -59,6 +59,7 @@ type page struct {
 	lines  []string
 	at     map[*Directive][]int // where each directive stands, in order
 	gone   map[int]bool         // lines that are taken out
+	cut    map[int]bool         // lines that are taken out and leave no blank line
 	signed bool                 // the signature is there
 
 	userNames   []string // of the "user" lines
@@ -66,7 +67,7 @@ type page struct {
 }
 
 func readPage(text string) *page {
-	p := &page{at: make(map[*Directive][]int), gone: make(map[int]bool)}
+	p := &page{at: make(map[*Directive][]int), gone: make(map[int]bool), cut: make(map[int]bool)}
 	if text == "" {
 		return p
 	}
@@ -126,6 +127,9 @@ func (p *page) text() string {
 	var b strings.Builder
 	empty := false
 	for i, line := range p.lines {
+		if p.cut[i] {
+			continue
+		}
 		if line == "" || p.gone[i] {
 			if empty {
 				continue
@@ -142,8 +146,10 @@ func (p *page) text() string {
 
 // replaceFile puts content in the place of a file so that a crash leaves the
 // old file or the new one.
-func replaceFile(path, content string) (err error) {
-	mode := os.FileMode(0o644)
+func replaceFile(path, content string) error { return replaceFileAs(path, content, 0o644) }
+
+// replaceFileAs is replaceFile with the permissions for a file that does not exist.
+func replaceFileAs(path, content string, mode os.FileMode) (err error) {
 	if info, err := os.Stat(path); err == nil {
 		mode = info.Mode().Perm()
 		// The file, not a link to it, is what the user edits.
