@@ -10,7 +10,7 @@ func TestEveryCommandIsDocumented(t *testing.T) {
 	table := NewTable(nil, Families()...)
 	docs := docByName()
 	known := map[string]bool{}
-	for _, s := range table.Specs() {
+	for _, s := range append(table.Specs(), NewSentinelTable(nil).Specs()...) {
 		known[s.FullName()] = true
 		d, ok := docs[s.FullName()]
 		require.True(t, ok, s.FullName())

@@ -165,7 +165,12 @@ func hello(c *Ctx) {
 		role = "replica"
 	}
 	w := c.W
-	w.Map(7)
+	if c.Env.Sentinel {
+		mode = "sentinel"
+		w.Map(6)
+	} else {
+		w.Map(7)
+	}
 	w.BulkString("server")
 	w.BulkString("redis")
 	w.BulkString("version")
@@ -176,8 +181,10 @@ func hello(c *Ctx) {
 	w.Int(c.C.ID)
 	w.BulkString("mode")
 	w.BulkString(mode)
-	w.BulkString("role")
-	w.BulkString(role)
+	if !c.Env.Sentinel {
+		w.BulkString("role")
+		w.BulkString(role)
+	}
 	w.BulkString("modules")
 	w.Array(0)
 }

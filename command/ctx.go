@@ -21,6 +21,7 @@ type Env struct {
 	Events   Events      // nil where a test needs none
 	Topics   Topics      // nil where a test needs none
 	Files    Files       // nil where a test needs none
+	Sentinel bool        // the server is in sentinel mode
 	Settings Settings
 	// Attention is what somebody listens for, see Events.
 	Attention atomic.Uint32

@@ -38,7 +38,7 @@ var docTables = []struct {
 	{"server", serverDocs}, {"transactions", transactionDocs}, {"cluster", clusterDocs}, {"server", moduleDocs},
 	{"set", setDocs}, {"stream", streamDocs}, {"list", listDocs}, {"list", blockingListDocs}, {"sorted-set", blockingZSetDocs}, {"generic", sortDocs}, {"sorted-set", zsetDocs}, {"hash", hashDocs},
 	{"hyperloglog", hyperLogLogDocs}, {"geo", geoDocs}, {"server", observeDocs}, {"server", primaryDocs}, {"server", replicaDocs}, {"pubsub", pubsubDocs}, {"server", saveDocs}, {"scripting", scriptDocs},
-	{"server", aclDocs},
+	{"server", aclDocs}, {"sentinel", sentinelDocs},
 }
 
 // docByName finds the documentation of a command by its full name. The tables

@@ -53,6 +53,7 @@ type Spec struct {
 	// subcommand that is not among them goes to the command's own handler.
 	InnerSubs bool
 
+	alias  string // a second name of a subcommand, which COMMAND does not list
 	parent *Spec
 	id     int    // index into per-command statistics
 	full   string // "config|get"
@@ -76,6 +77,9 @@ func (s *Spec) ID() int { return s.id }
 
 // FullName is the name that ACLs and INFO print: "get", "config|get".
 func (s *Spec) FullName() string { return s.full }
+
+// Alias is a second name of a subcommand, or "". Both names share permissions and statistics.
+func (s *Spec) Alias() string { return s.alias }
 
 // Parent is the container command of a subcommand, else nil.
 func (s *Spec) Parent() *Spec { return s.parent }

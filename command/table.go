@@ -173,7 +173,7 @@ func (t *Table) Resolve(args [][]byte) (s *Spec, sub bool) {
 // for the ones it does not have.
 func (s *Spec) Sub(name []byte) *Spec {
 	for _, c := range s.Subs {
-		if equalFold(name, c.Name) {
+		if equalFold(name, c.Name) || c.alias != "" && equalFold(name, c.alias) {
 			return c
 		}
 	}

@@ -18,6 +18,9 @@ func NewCatalog(t *command.Table) *Catalog {
 	c := &Catalog{specs: t.Specs(), byName: make(map[string]*command.Spec, t.Len())}
 	for _, s := range c.specs {
 		c.byName[s.FullName()] = s
+		if s.Alias() != "" {
+			c.byName[s.Parent().Name+"|"+s.Alias()] = s
+		}
 	}
 	return c
 }

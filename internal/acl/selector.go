@@ -124,6 +124,8 @@ func (s *Selector) applyCommandRule(c *Catalog, rule string) Error {
 		}
 	} else if spec := c.byName[name]; spec != nil {
 		s.setCommand(spec, allow)
+		name = spec.FullName() // Redis cannot load a rule that names an alias
+		rule = rule[:1] + name
 	} else if !allow {
 		return errUnknownName
 	} else if problem := s.allowFirstArg(c, name); problem != "" {
