@@ -8,8 +8,8 @@ var layers = [][]string{
 	{"config", "arena", "metrics"},
 	{"object"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
-	{"aof", "replication", "migration", "gossip", "sentinel", "internal/script"},
-	{"command", "cli"},
+	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script"},
+	{"command", "cli", "internal/sentinel"},
 	{"internal/acl"},
 	{"server"},
 	{"clustertest"},
@@ -25,7 +25,7 @@ var tools = []string{"internal/testserver", "internal/difftest", "internal/clien
 var toolUsers = []string{"clustertest", "bench", "internal/difftest", "internal/clients", "internal/talks", "internal/chaos"}
 
 // pure packages neither reach outside nor know the time.
-var pure = []string{"slots", "cluster", "migration", "object"}
+var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor"}
 
 // impureRoots are the packages that do I/O, including everything below them. Pure packages must not import them.
 var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/x/sys", "golang.org/x/net",

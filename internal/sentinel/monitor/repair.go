@@ -1,0 +1,73 @@
+package monitor
+
+import (
+	"strings"
+
+	"clusternode/resp"
+)
+
+// replicate makes an instance a replica of primary.
+func (m *Machine) replicate(in, primary *instance) {
+	m.reconfigure(in, "SLAVEOF", m.announced(primary.addr), formatInt(primary.addr.port))
+}
+
+// reconfigure runs a command, if one is given, on a connected instance. In the same transaction the instance saves its
+// configuration and disconnects its clients, so that they ask a sentinel for the primary again.
+func (m *Machine) reconfigure(in *instance, command ...string) {
+	steps := [][]string{command, {"CONFIG", "REWRITE"}, {"CLIENT", "KILL", "TYPE", "normal"}, {"CLIENT", "KILL", "TYPE", "pubsub"}}
+	if len(command) == 0 {
+		steps = steps[1:]
+	}
+	sendSteps := func() {
+		for _, step := range steps {
+			m.send(in, m.warnOnError(in, step[0]), step...)
+		}
+	}
+	g, generation := in.group, in.group.generation
+	m.send(in, nil, "MULTI")
+	sendSteps()
+	m.send(in, func(v resp.Value) {
+		for i, result := range v.Elems[:min(len(v.Elems), len(steps))] {
+			if !strings.Contains(result.Str, "without a config file") {
+				m.warnOnError(in, strings.Join(steps[i][:2], " "))(result)
+			}
+		}
+		// A disabled CONFIG or CLIENT must not prevent the change of role.
+		if strings.HasPrefix(v.Str, "EXECABORT") && g.generation == generation && m.now-in.reconfSentAt < m.timers.reconfTimeout {
+			sendSteps()
+			in.refreshInfo()
+		}
+	}, "EXEC")
+	in.reconfSentAt = m.now
+	in.refreshInfo()
+}
+
+// misconfigured reports whether a replica does not replicate the group's primary.
+func (m *Machine) misconfigured(r *instance) bool {
+	return r.infoAt != 0 && (r.report.role == rolePrimary || m.comparable(r.report.source) && !m.same(r.report.source, r.group.primary.addr))
+}
+
+// repair reconfigures a replica that has just reported the wrong role or primary. It first waits long enough to hear
+// of a newer configuration, or for the leader to finish with parallel-syncs.
+func (m *Machine) repair(r *instance) {
+	g := r.group
+	p := g.primary
+	primaryIsSound := p.reportedRole == rolePrimary && p.report.role == rolePrimary && !p.sdown() && p.link.commands.up() &&
+		p.infoAt != 0 && m.now-p.infoAt < 2*m.timers.info
+	if m.inTilt() || g.failover.state != noFailover || !primaryIsSound || r.sdown() || !r.infoIsFresh() || !m.misconfigured(r) {
+		return
+	}
+	// One server under two addresses must not be told to replicate itself.
+	if r.id != "" && r.id == p.id {
+		m.warnOnce("Replica %s of %s is the primary itself under another address. Run SENTINEL RESET to forget it", m.hostPort(r.addr), g.name)
+		return
+	}
+	channel, since, wait := "+fix-slave-config", r.sourceSince, g.failoverTimeout
+	if r.report.role == rolePrimary {
+		channel, since, wait = "+convert-to-slave", r.roleSince, 4*m.timers.publish
+	}
+	if m.now-max(since, r.recoveredAt) > wait && m.now-r.reconfSentAt >= m.timers.ping {
+		m.replicate(r, p)
+		m.event(Notice, channel, r)
+	}
+}

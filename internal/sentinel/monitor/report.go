@@ -1,0 +1,108 @@
+package monitor
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// report is what a sentinel uses of a reply to INFO.
+type report struct {
+	runID          string
+	role           role
+	replID         string
+	previousReplID string
+	primaryOffset  int64
+	failoverState  string // empty if the server has no FAILOVER command
+	replicas       []address
+
+	// Only replicas report these.
+	source    address
+	linkUp    bool
+	linkDown  Millis
+	priority  int64
+	offset    int64
+	announced bool
+}
+
+var defaultReport = report{priority: 100, announced: true}
+
+// parseReport reads a reply to INFO. Unknown fields are ignored.
+func parseReport(text string) (report, error) {
+	r := defaultReport
+	var roleName, sourceHost string
+	var sourcePort int
+	var linkDownSeconds int64
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
+		ok := true
+		number := func(n *int64) {
+			var err error
+			*n, err = strconv.ParseInt(value, 10, 64)
+			ok = err == nil
+		}
+		switch name {
+		case "run_id":
+			r.runID, ok = value, isWord(value)
+		case "role":
+			roleName = value
+		case "master_replid":
+			r.replID = value
+		case "master_replid2":
+			r.previousReplID = value
+		case "master_repl_offset":
+			number(&r.primaryOffset)
+		case "master_failover_state":
+			r.failoverState = value
+		case "master_host":
+			sourceHost = value
+		case "master_port":
+			sourcePort, ok = parsePort(value)
+		case "master_link_status":
+			r.linkUp = value == "up"
+		case "master_link_down_since_seconds":
+			number(&linkDownSeconds)
+		case "slave_priority":
+			number(&r.priority)
+		case "slave_repl_offset":
+			number(&r.offset)
+		case "replica_announced":
+			r.announced = value != "0"
+		default:
+			if index, found := strings.CutPrefix(name, "slave"); found && index != "" && strings.Trim(index, "0123456789") == "" {
+				// Tools that use PSYNC, such as redis-cli --rdb, have no port.
+				if a, valid := parseReplicaLine(value); valid && a.port != 0 {
+					r.replicas = append(r.replicas, a)
+				}
+			}
+		}
+		if !ok {
+			return r, fmt.Errorf("invalid %s", name)
+		}
+	}
+	r.linkDown = Millis(min(max(linkDownSeconds, -1), int64(maxMillis/1000))) * 1000
+	switch roleName {
+	case "master":
+	case "slave":
+		r.role, r.source = roleReplica, newAddress(sourceHost, sourcePort)
+	default:
+		return r, errors.New("no valid role")
+	}
+	return r, nil
+}
+
+// parseReplicaLine reads "ip=...,port=...,...".
+func parseReplicaLine(value string) (address, bool) {
+	var host, port string
+	for field := range strings.SplitSeq(value, ",") {
+		switch name, text, _ := strings.Cut(field, "="); name {
+		case "ip":
+			host = text
+		case "port":
+			port = text
+		}
+	}
+	n, ok := parsePort(port)
+	return newAddress(host, n), ok && isWord(host)
+}

@@ -1,0 +1,73 @@
+package monitor
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// freshInfoWait is how long a leader waits for the current offset of a replica that is up.
+const freshInfoWait Millis = 1000
+
+// eligible reports whether a replica may be promoted.
+func (m *Machine) eligible(r *instance, kind failoverKind) bool {
+	g := r.group
+	maxLinkDown := 10 * g.downAfter
+	infoValidity := 3 * m.timers.info
+	if g.primary.sdown() {
+		maxLinkDown += m.now - g.primary.sdownSince
+		infoValidity = 5 * m.timers.ping
+	}
+	switch {
+	case r.sdown(), !r.link.commands.up(), m.now-r.link.lastOK > 5*m.timers.ping,
+		r.infoAt == 0, m.now-r.infoAt > infoValidity,
+		r.report.priority == 0, r.report.linkDown > maxLinkDown:
+		return false
+	case kind == coordinated:
+		return r.report.role == roleReplica && r.report.linkUp && m.same(r.report.source, g.primary.addr)
+	}
+	return true
+}
+
+// offsetOf is how much of the primary's replication stream an instance has.
+func offsetOf(r *instance) int64 {
+	// A primary has part of the stream only if an interrupted failover promoted it.
+	if id := r.group.primary.report.replID; r.report.role == rolePrimary && id != "" && r.report.previousReplID == id {
+		return r.report.primaryOffset
+	}
+	return r.report.offset
+}
+
+// bestReplica chooses by the lowest priority, then the highest offset, then the lowest run ID. It may return nil.
+func (m *Machine) bestReplica(g *group, kind failoverKind) *instance {
+	candidates := slices.DeleteFunc(slices.Clone(g.replicas), func(r *instance) bool { return !m.eligible(r, kind) })
+	if len(candidates) == 0 {
+		return nil
+	}
+	return slices.MinFunc(candidates, func(a, b *instance) int {
+		return cmp.Or(cmp.Compare(a.report.priority, b.report.priority), cmp.Compare(offsetOf(b), offsetOf(a)), strings.Compare(a.id, b.id))
+	})
+}
+
+// stepSelection chooses the replica once the offsets are newer than the start of the failover.
+func (m *Machine) stepSelection(g *group) {
+	f := &g.failover
+	for _, r := range g.replicas {
+		if !r.sdown() && r.link.commands.up() && !r.infoIsFresh() && !m.due(f.startedAt+freshInfoWait) {
+			return
+		}
+	}
+	if f.promoted = m.bestReplica(g, f.kind); f.promoted == nil {
+		m.abort(g, "-failover-abort-no-good-slave")
+		return
+	}
+	m.event(Warning, "+selected-slave", f.promoted)
+	m.enter(g, promoting)
+	if f.kind == coordinated {
+		m.requestHandover(g)
+	} else {
+		m.event(Notice, "+failover-state-send-slaveof-noone", f.promoted)
+		m.reconfigure(f.promoted, "SLAVEOF", "NO", "ONE")
+	}
+	m.event(Notice, "+failover-state-wait-promotion", f.promoted)
+}
