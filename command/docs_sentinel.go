@@ -28,7 +28,7 @@ var sentinelDocs = map[string]doc{
 	"sentinel|sentinels":       {since: "2.8.4", complexity: "O(N), N the sentinels", summary: "Returns the state of the other sentinels of a primary.", args: "master-name"},
 	"sentinel|set":             {since: "2.8.4", summary: "Changes the settings of a primary.", args: "master-name data{option value}..."},
 	"sentinel|simulate-failure": {since: "3.2.0", complexity: noComplexity, summary: "Makes the sentinel exit during its next failover, for tests.",
-		args: "[mode(crash-after-election:token|crash-after-promotion:token|help:token)...]"},
+		args: "[mode(CRASH-AFTER-ELECTION|CRASH-AFTER-PROMOTION|HELP)...]"},
 	"sentinel|slaves": {since: "2.8.0", complexity: perReplica, summary: "Returns the state of the replicas of a primary.",
 		deprecated: "5.0.0 `SENTINEL REPLICAS`", args: "master-name"},
 }
