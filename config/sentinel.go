@@ -116,8 +116,13 @@ func (l *loader) addSentinelLine(line SentinelLine) {
 	s.lines = append(s.lines, line)
 }
 
-// transient reports whether the line comes from the command line or from stdin.
-func (o origin) transient() bool { return o.source == "command line" || o.source == "stdin" }
+// setAtRunTime is the source of a value that Set changed.
+const setAtRunTime = "SENTINEL CONFIG SET"
+
+// transient reports whether the line is not in any file.
+func (o origin) transient() bool {
+	return o.source == "command line" || o.source == "stdin" || o.source == setAtRunTime
+}
 
 func (c *Config) isIncluded(o origin) bool { return o.source != c.file && !o.transient() }
 

@@ -21,8 +21,8 @@ var notInRedis = []string{
 }
 
 // RewriteSentinel saves the state of a sentinel. It replaces the "sentinel" lines with the result
-// of current, which runs under the Config's lock. It also writes dir, the ACL users and the options
-// of the command line. All other lines stay as they are, since a sentinel has no CONFIG SET.
+// of current, which runs under the Config's lock. It also writes dir, the ACL users, the options
+// of the command line and what Set changed. All other lines stay as they are.
 //
 // The file is replaced atomically if possible. If it is a mount point or its directory is read-only,
 // it is overwritten in place, and notAtomic is the reason.

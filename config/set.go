@@ -41,7 +41,15 @@ func (c *Config) Set(pairs []Pair, loopback bool) error {
 	if err != nil {
 		return err
 	}
-	return c.apply(ds, staged)
+	if err := c.apply(ds, staged); err != nil {
+		return err
+	}
+	if c.Sentinel() {
+		for _, d := range ds {
+			c.origins[d.index] = origin{source: setAtRunTime}
+		}
+	}
+	return nil
 }
 
 // mayChange finds the directives and refuses what may not be set, whatever the

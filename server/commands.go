@@ -43,7 +43,12 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.scriptHandlers())
 	maps.Copy(handlers, s.functionHandlers())
 	maps.Copy(handlers, s.aclHandlers())
-	t := command.NewTable(handlers, command.Families()...)
+	var t *command.Table
+	if s.cfg.Sentinel() {
+		t = s.sentinelTable(handlers)
+	} else {
+		t = command.NewTable(handlers, command.Families()...)
+	}
 	for _, r := range s.cfg.Renames() {
 		if err := t.Rename(strings.ToLower(r.From), strings.ToLower(r.To)); err != nil {
 			return nil, r.Fault(err)

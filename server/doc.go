@@ -54,6 +54,9 @@
 //     link.go says whom to follow; that, the identity of the history and the data as
 //     a whole change under the gate only.
 //
+// In sentinel mode the server has no data and few commands, and hosts package
+// internal/sentinel (wire_sentinel.go, info_sentinel.go).
+//
 // # The life of a command
 //
 //	socket -> loop.read -> worker.feed -> Parser.Next -> worker.execute

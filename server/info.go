@@ -37,7 +37,7 @@ func (s *Server) handleInfo(x *command.Ctx) {
 		names = append(names, string(a))
 	}
 	r := &reading{s: s, w: workerOf(x), self: connOf(x), now: x.Now}
-	x.W.Verbatim("txt", string(figures.Info(nil, r, names...)))
+	x.W.Verbatim("txt", string(s.figures().Info(nil, r, names...)))
 }
 
 // Short forms for the tables of figures.

@@ -123,6 +123,9 @@ func (r *reading) linkStatus() string {
 
 // role as the wire calls it.
 func (r *reading) role() string {
+	if r.s.sentinel != nil {
+		return "sentinel"
+	}
 	if r.isReplica() {
 		return "slave"
 	}

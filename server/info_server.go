@@ -53,6 +53,9 @@ var serverSection = section{Title: "Server", Items: []item{
 
 // mode is what kind of node this is.
 func (r *reading) mode() string {
+	if r.s.sentinel != nil {
+		return "sentinel"
+	}
 	if r.s.bus != nil {
 		return "cluster"
 	}

@@ -44,7 +44,7 @@ const (
 // serves them.
 func (s *Server) openMetrics() error {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", metrics.Handler(figures, s.look))
+	mux.Handle("GET /metrics", metrics.Handler(s.figures(), s.look))
 	mux.HandleFunc("GET /healthz", s.serveHealth)
 	s.page.handler = s.page.counted(s.welcomed(mux))
 	s.cfg.HookAll(s.moveMetrics, "metrics-port", "metrics-bind", "metrics-tls", "bind")
@@ -168,6 +168,8 @@ func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
 // ailment says why the node does not serve, "" if it does.
 func (s *Server) ailment() string {
 	switch {
+	case s.sentinel != nil:
+		return sentinelAilment(s.sentinel.Status())
 	case s.bus == nil:
 		return ""
 	case !s.bus.node.View().OK():

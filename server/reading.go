@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/sentinel"
 	"clusternode/keyspace"
 )
 
@@ -28,6 +29,7 @@ type reading struct {
 	cluster   map[string]int64
 	rewrites  *appendReading
 	snap      *snapshotReading
+	status    *sentinel.Status
 	loadNow   *loading // valid if looked
 	looked    bool
 }

@@ -13,6 +13,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
+	"clusternode/internal/sentinel"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -47,7 +48,8 @@ type Server struct {
 	loops       []*loop
 	pool        *pool
 	janitor     *janitor
-	bus         *bus // nil without cluster support
+	bus         *bus               // nil without cluster support
+	sentinel    *sentinel.Sentinel // nil outside sentinel mode
 	hub         *hub
 	start       time.Time
 	startMemory int64 // used_memory of the empty node
@@ -162,7 +164,7 @@ func (s *Server) build() error {
 	if err != nil {
 		return err
 	}
-	s.env.KS, s.env.Table, s.env.Node = s.ks, table, s
+	s.env.KS, s.env.Table, s.env.Node, s.env.Sentinel = s.ks, table, s, s.cfg.Sentinel()
 	if err := s.bindACL(table); err != nil {
 		return err
 	}
@@ -187,6 +189,9 @@ func (s *Server) build() error {
 	s.bindLink()
 	s.pool = newPool(s)
 	s.janitor = newJanitor(s.ks)
+	if err := s.openSentinel(); err != nil {
+		return err
+	}
 	if err := s.openTLS(); err != nil {
 		return err
 	}
@@ -228,13 +233,11 @@ func (s *Server) makeLoops() error {
 
 // Start serves. A small dataset is loaded first, a larger one in the background: see Loaded.
 func (s *Server) Start() {
-	s.log.Notice("Server initialized")
-	s.ks.Start(keyspace.HousekeepingOptions{Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.feedsReplicas, Held: s.slotHeld})
-	s.apply(func() error {
-		s.ks.SetPace(int(s.cfg.Int("hz")), int(s.cfg.Int("active-expire-effort")))
-		return nil
-	}, "hz", "active-expire-effort")
-	s.loadAtStart()
+	if s.sentinel != nil {
+		s.startSentinel()
+	} else {
+		s.startData()
+	}
 	for _, ln := range slices.Clone(s.listeners) { // the first client may replace them
 		if s.goroutines || ln.tls {
 			s.tasks.Go(func() { s.acceptStreams(ln) })
@@ -255,6 +258,17 @@ func (s *Server) Start() {
 	close(s.life.begun)
 }
 
+// startData starts the keyspace and loads the dataset.
+func (s *Server) startData() {
+	s.log.Notice("Server initialized")
+	s.ks.Start(keyspace.HousekeepingOptions{Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.feedsReplicas, Held: s.slotHeld})
+	s.apply(func() error {
+		s.ks.SetPace(int(s.cfg.Int("hz")), int(s.cfg.Int("active-expire-effort")))
+		return nil
+	}, "hz", "active-expire-effort")
+	s.loadAtStart()
+}
+
 // announceReady logs what tools wait for.
 func (s *Server) announceReady() {
 	for _, kind := range []string{"tcp", "unix", "tls"} {
@@ -267,6 +281,9 @@ func (s *Server) announceReady() {
 // teardown releases everything, in the order opposite to New. No command runs
 // any more.
 func (s *Server) teardown() {
+	if s.sentinel != nil {
+		s.sentinel.Close()
+	}
 	s.stopFollowing()
 	s.stopSnapshots()
 	if l := s.loads.now.Load(); l != nil {

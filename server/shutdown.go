@@ -102,8 +102,8 @@ func (s *Server) abortShutdown() bool {
 // carry does it.
 func (run *shutdownRun) carry() {
 	s := run.s
-	if s.denials.Load()&uint32(denyLoading) != 0 {
-		run.flags.Save, run.flags.NoSave = false, true // there is no data yet
+	if s.denials.Load()&uint32(denyLoading) != 0 || s.sentinel != nil {
+		run.flags.Save, run.flags.NoSave = false, true // there is no data, or none yet
 	}
 	s.log.Notice("User requested shutdown...")
 	run.err = run.prepare()

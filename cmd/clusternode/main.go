@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ func main() {
 // run executes a command line and returns the exit status.
 func run(args []string) int {
 	if len(args) == 0 {
-		return runNode(config.New(), args)
+		return runNode(newConfig(os.Args[0]), args)
 	}
 	status := 0
 	root := rootCommand(args, &status)
@@ -34,7 +35,7 @@ func run(args []string) int {
 	case first == "-h" || first == "--help":
 		args = []string{"help"}
 	case slices.Contains(shadowedByFiles, first) && isFile(first):
-		return runNode(config.New(), args)
+		return runNode(newConfig(os.Args[0]), args)
 	case first == cobra.ShellCompRequestCmd || first == cobra.ShellCompNoDescRequestCmd:
 	case !slices.ContainsFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == first }):
 		// A word that looks like a path, a pattern or a directive gets the error message of Redis.
@@ -42,13 +43,21 @@ func run(args []string) int {
 			fmt.Fprintf(os.Stderr, "clusternode: %q is not a subcommand or a configuration file.\n%s", first, hint)
 			return 1
 		}
-		return runNode(config.New(), args)
+		return runNode(newConfig(os.Args[0]), args)
 	}
 	root.SetArgs(args)
 	if root.Execute() != nil {
 		return 2
 	}
 	return status
+}
+
+// newConfig returns the defaults for the name under which the program runs.
+func newConfig(program string) *config.Config {
+	if name := filepath.Base(program); strings.Contains(name, "redis-sentinel") || strings.Contains(name, "valkey-sentinel") {
+		return config.NewSentinel()
+	}
+	return config.New()
 }
 
 // shadowedByFiles are the subcommands whose names the first release accepted as configuration files.
@@ -67,10 +76,14 @@ func rootCommand(line []string, status *int) *cobra.Command {
 		Long: `Runs one node, as redis-server does. Directives come from a configuration file,
 standard input ("-") or the command line, which takes precedence.
 
+With --sentinel, or under the name redis-sentinel or valkey-sentinel, it runs a
+sentinel instead. A sentinel needs a writable configuration file.
+
 Run "clusternode SUBCOMMAND" for other tasks, and "clusternode help SUBCOMMAND"
 for their options.`,
 		Example: `clusternode /etc/redis/6379.conf --loglevel verbose
 clusternode --port 7777 --cluster-enabled yes
+clusternode /etc/redis/sentinel.conf --sentinel
 echo 'maxmemory 128mb' | clusternode -
 clusternode local --primaries 3 --port 7000
 clusternode cluster check 127.0.0.1:7000`,

@@ -43,6 +43,15 @@ func runNode(cfg *config.Config, args []string) int {
 	}
 	log := newLogger(cfg, os.Stdout, "")
 	defer log.Close()
+	program := "Redis"
+	if cfg.Sentinel() {
+		program = "Sentinel"
+		log.SetRole(redislog.Sentinel)
+		if err := cfg.CheckSentinelFile(); err != nil {
+			log.Warning("%v", err)
+			return failed(child, err)
+		}
+	}
 	if superErr != nil {
 		log.Warning("%v", superErr)
 	}
@@ -59,7 +68,7 @@ func runNode(cfg *config.Config, args []string) int {
 	if err != nil {
 		return failed(child, err)
 	}
-	log.Warning("Redis is now ready to exit, bye bye...")
+	log.Warning("%s is now ready to exit, bye bye...", program)
 	return 0
 }
 
@@ -106,11 +115,13 @@ func (n *node) greet(args, warnings []string) {
 	for _, w := range warnings {
 		n.log.Warning("%s", w)
 	}
-	n.log.SetRole(redislog.Primary)
-	mode := "standalone"
+	mode, role := "standalone", redislog.Primary
 	if n.cfg.Bool("cluster-enabled") {
 		mode = "cluster"
+	} else if n.cfg.Sentinel() {
+		mode, role = "sentinel", redislog.Sentinel
 	}
+	n.log.SetRole(role)
 	port := cmp.Or(n.cfg.Int("port"), n.cfg.Int("tls-port"))
 	if n.cfg.Bool("always-show-logo") {
 		n.log.Raw(logo(mode, port))

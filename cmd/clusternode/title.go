@@ -41,6 +41,8 @@ func processTitle(cfg *config.Config, program string) string {
 	mode := ""
 	if cfg.Bool("cluster-enabled") {
 		mode = "[cluster]"
+	} else if cfg.Sentinel() {
+		mode = "[sentinel]"
 	}
 	file := cfg.ConfigFile()
 	if file == "" {
