@@ -28,8 +28,8 @@ race: ## run the short tests with the race detector
 fuzz: ## run each fuzz target for FUZZTIME (60s)
 	.ci/fuzz $(FUZZTIME)
 
-sim: ## run the cluster simulation with SEEDS (10000) seeds
-	GOGC=1000 SEEDS=$(SEEDS) go test -count=1 -timeout 24h -run Simulation ./cluster/...
+sim: ## run the cluster and Sentinel simulations with SEEDS (10000) seeds
+	GOGC=1000 SEEDS=$(SEEDS) go test -count=1 -timeout 24h -run Simulation ./cluster/... ./internal/sentinel/monitor
 
 diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/difftest

@@ -42,6 +42,11 @@ func (m *Machine) onPong(l *link, v resp.Value) {
 	}
 }
 
+// responsive reports whether an instance is connected and answers PING without delay.
+func (m *Machine) responsive(in *instance) bool {
+	return in.link.commands.up() && m.age(in.link.silentSince) < m.pingPeriod(in.group)
+}
+
 // discountStall keeps a pause of this process from counting as the silence of other servers.
 func (m *Machine) discountStall(stall Millis) {
 	discount := func(l *link, down bool) {
@@ -114,7 +119,7 @@ func (m *Machine) askSentinels(g *group) {
 	switch f := &g.failover; {
 	case f.state == electing && !m.unsaved:
 		candidate, epoch, since = m.id, f.epoch, f.startedAt
-	case !g.primary.sdown():
+	case !g.primary.sdown() || f.state == reconfiguring:
 		return
 	}
 	generation := g.generation

@@ -71,8 +71,8 @@ func (m *Machine) loadGlobal(name string, args []string) error {
 		}
 		m.id = value
 	case "current-epoch":
-		epoch, ok := parseEpoch(value)
-		if !ok {
+		epoch, err := strconv.ParseUint(value, 10, 63)
+		if err != nil {
 			return errEpoch
 		}
 		m.epoch = max(m.epoch, epoch)
@@ -180,8 +180,8 @@ func (m *Machine) loadGroupDirective(name string, args []string) error {
 	}
 	switch name {
 	case "config-epoch", "leader-epoch":
-		epoch, ok := parseEpoch(args[1])
-		if !ok {
+		epoch, err := strconv.ParseUint(args[1], 10, 63)
+		if err != nil {
 			return errEpoch
 		}
 		if name == "config-epoch" {

@@ -96,7 +96,7 @@ func (m *Machine) stepPromotion(g *group) {
 		m.announcePromotion(g)
 	case m.due(f.stateSince + g.failoverTimeout):
 		m.abort(g, "-failover-abort-slave-timeout")
-	case r.infoIsFresh() && r.link.commands.up() && r.link.silentSince == 0 && m.due(r.reconfSentAt+m.timers.ping):
+	case r.infoIsFresh() && m.responsive(r) && m.due(r.reconfSentAt+m.timers.ping):
 		// The command was refused, for example during loading, or lost with its connection.
 		m.reconfigure(r, "SLAVEOF", "NO", "ONE")
 	}
@@ -185,7 +185,7 @@ func (m *Machine) endFailover(g *group, timedOut bool) {
 	}
 	m.switchPrimary(g, f.promoted.addr)
 	// Every write that the old primary still accepts will be lost, so it is not left to the slower repair.
-	if f.kind == forced && !timedOut && old.link.commands.up() && old.link.silentSince == 0 && f.promoted.link.silentSince == 0 {
+	if f.kind == forced && !timedOut && m.responsive(old) && m.responsive(f.promoted) {
 		m.replicate(old, f.promoted)
 		m.event(Notice, "+convert-to-slave", old)
 	}

@@ -15,7 +15,8 @@ func (m *Machine) eligible(r *instance, kind failoverKind) bool {
 	maxLinkDown := 10 * g.downAfter
 	infoValidity := 3 * m.timers.info
 	if g.primary.sdown() {
-		maxLinkDown += m.now - g.primary.sdownSince
+		// TILT may have delayed SDOWN, but not the loss of the replicas' links.
+		maxLinkDown += max(m.age(g.primary.sdownSince), m.age(g.primary.link.silentSince)-g.downAfter)
 		infoValidity = 5 * m.timers.ping
 	}
 	switch {

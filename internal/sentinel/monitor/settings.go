@@ -47,7 +47,7 @@ var defaultTimers = timers{
 const (
 	// maxMillis is about 35,000 years. Longer settings are cut to it, so that sums cannot overflow.
 	maxMillis Millis = 1 << 50
-	// maxEpoch leaves room to increment an epoch and to send it as a RESP integer.
+	// maxEpoch bounds the epochs that others send. It leaves room to increment one and send it as a RESP integer.
 	maxEpoch = 1 << 62
 	// maxInstances bounds the replicas, and the sentinels, that discovery adds to one group.
 	maxInstances = 4096
