@@ -37,10 +37,10 @@ diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 chaos: ## inject faults for CHAOSTIME (5m); accepts SEED, REPLICAS and SERVER
 	SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom
 
-failover: ## time TRIALS (10) failovers of each kind; accepts SERVER=redis
+failover: ## time TRIALS (10) failovers of each kind; accepts SERVER=redis and AGAINST
 	TRIALS=$(TRIALS) .ci/chaos -run TestFailoverTimes -v
 
-busy: ## check that CHAOSTIME (5m) of full load causes no failover
+busy: ## check that CHAOSTIME (5m) of full load causes no cluster or Sentinel failover
 	CHAOSTIME=$(CHAOSTIME) .ci/chaos -run TestBusy -v
 
 clients: ## test client libraries, applications and the Redis tools

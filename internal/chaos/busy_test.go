@@ -3,8 +3,10 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"sync"
@@ -27,12 +29,12 @@ func TestBusy(t *testing.T) {
 	defer cancel()
 	var chores sync.WaitGroup
 	for _, n := range c.Nodes {
-		chores.Go(func() { n.benchmark(ctx, t) })
+		chores.Go(func() { n.benchmark(ctx, t, "--cluster") })
 		chores.Go(func() { n.repeat(ctx, 2*time.Second, "BGSAVE") })
 		chores.Go(func() { n.repeat(ctx, time.Second, "KEYS", "*") })
 	}
 	for _, s := range c.Shards {
-		chores.Go(func() { s.deleteBig(ctx) })
+		chores.Go(func() { s.Nodes[0].deleteBig(ctx, s.key("big")) })
 	}
 	chores.Wait()
 	require.Equal(t, before, c.epochs(), "somebody stood for election")
@@ -40,6 +42,31 @@ func TestBusy(t *testing.T) {
 	for _, s := range c.Shards {
 		require.Equal(t, s.Nodes[0], s.Primary())
 	}
+}
+
+// TestBusySentinel overloads a primary for $CHAOSTIME. No sentinel may start a failover until the primary is killed.
+func TestBusySentinel(t *testing.T) {
+	length := chaosTime(t, 20*time.Second)
+	d := Deploy(t, SentinelPlan{Server: server(t), DownAfter: time.Second})
+	primary := d.Hosts[0]
+	ctx, cancel := context.WithTimeout(context.Background(), length)
+	defer cancel()
+	var chores sync.WaitGroup
+	for _, h := range d.Hosts {
+		chores.Go(func() { primary.Node.benchmark(ctx, t) })
+		chores.Go(func() { h.Node.repeat(ctx, 2*time.Second, "BGSAVE") })
+		chores.Go(func() { h.Node.repeat(ctx, time.Second, "KEYS", "*") })
+	}
+	chores.Go(func() { primary.Node.deleteBig(ctx, "big") })
+	chores.Wait()
+	t.Logf("%s commands in %s; load average %s", primary.Node.stat("total_commands_processed"), length, loadAverage(t))
+	for _, h := range d.Hosts {
+		s := h.Sentinel
+		t.Logf("%s: %d +sdown, %d +odown, %d +tilt", s, s.Logged("+sdown"), s.Logged("+odown"), s.Logged("+tilt"))
+		require.Zero(t, s.Logged("+try-failover"), "%s started a failover", s)
+	}
+	require.Equal(t, primary, d.AwaitStable(d.Hosts...))
+	d.FailoverTime(primary)
 }
 
 // epochs are the current epoch of each node. An election takes one, whoever wins.
@@ -50,11 +77,12 @@ func (c *Cluster) epochs() (epochs []string) {
 	return epochs
 }
 
-// benchmark runs redis-benchmark, which finds the other nodes by this one. It ends by itself when it gets an error.
-func (n *Node) benchmark(ctx context.Context, t *testing.T) {
+// benchmark runs redis-benchmark with more options and the niceness $NICE. It ends by itself when it gets an error.
+func (n *Node) benchmark(ctx context.Context, t *testing.T, options ...string) {
 	host, port := n.endpoint()
-	out, err := exec.CommandContext(ctx, "redis-benchmark", "--cluster", "-h", host, "-p", port, "-l", "-q", "-c", "20", "-P", "16", "-n", "100000", "-r", "100000", "-d", "100",
-		"-t", "set,get,incr,lpush,rpop,sadd,hset,spop,zadd,zpopmin").CombinedOutput()
+	args := []string{"-n", cmp.Or(os.Getenv("NICE"), "0"), "redis-benchmark", "-h", host, "-p", port, "-l", "-q", "-c", "20", "-P", "16", "-n", "100000", "-r", "100000", "-d", "100",
+		"-t", "set,get,incr,lpush,rpop,sadd,hset,spop,zadd,zpopmin"}
+	out, err := exec.CommandContext(ctx, "nice", append(args, options...)...).CombinedOutput()
 	if ctx.Err() == nil {
 		lines := strings.FieldsFunc(string(out), func(r rune) bool { return r == '\r' || r == '\n' })
 		t.Errorf("redis-benchmark at %s: %v: %q", n, err, lines[max(len(lines)-5, 0):])
@@ -70,15 +98,15 @@ func (n *Node) repeat(ctx context.Context, pause time.Duration, command ...strin
 }
 
 // deleteBig makes long lists and deletes each at once.
-func (s *Shard) deleteBig(ctx context.Context) {
-	push := []string{"RPUSH", s.key("big")}
+func (n *Node) deleteBig(ctx context.Context, key string) {
+	push := []string{"RPUSH", key}
 	for i := range 1 << 12 {
 		push = append(push, fmt.Sprintf("element %d", i))
 	}
 	for ctx.Err() == nil {
 		for range bigList / (len(push) - 2) {
-			_, _ = s.Nodes[0].ask(Patience, push...)
+			_, _ = n.ask(Patience, push...)
 		}
-		_, _ = s.Nodes[0].ask(Patience, "DEL", push[1])
+		_, _ = n.ask(Patience, "DEL", key)
 	}
 }

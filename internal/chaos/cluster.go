@@ -47,17 +47,7 @@ type Cluster struct {
 // nodes logged and stored is kept.
 func Start(t testserver.TB, p Plan) *Cluster {
 	t.Helper()
-	c := &Cluster{Plan: p, t: t, began: time.Now()}
-	var err error
-	c.dir, err = os.MkdirTemp("", "chaos-*")
-	c.must(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("logs and files of all nodes: %s", c.dir)
-		} else {
-			os.RemoveAll(c.dir)
-		}
-	})
+	c := newCluster(t, p)
 	for i := range p.Primaries {
 		c.Shards = append(c.Shards, &Shard{c: c, index: i, slots: slots.Range{First: slots.Slot(i * slotCount / p.Primaries), Last: slots.Slot((i+1)*slotCount/p.Primaries - 1)}})
 	}
@@ -70,6 +60,23 @@ func Start(t testserver.TB, p Plan) *Cluster {
 	}
 	c.form()
 	c.AwaitWhole()
+	return c
+}
+
+// newCluster returns a cluster that has a directory and no nodes.
+func newCluster(t testserver.TB, p Plan) *Cluster {
+	t.Helper()
+	c := &Cluster{Plan: p, t: t, began: time.Now()}
+	var err error
+	c.dir, err = os.MkdirTemp("", "chaos-*")
+	c.must(err)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("logs and files of all nodes: %s", c.dir)
+		} else {
+			os.RemoveAll(c.dir)
+		}
+	})
 	return c
 }
 

@@ -27,12 +27,16 @@
 //   - Turn: the time in which one node took writes under one epoch. Turns of a shard may not overlap, except after FORCE or
 //     TAKEOVER; the time from a kill to the next turn is how long a failover takes.
 //
+// Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),
+// optionally with mock DNS servers (resolver.go) or a virtual IP that a client-reconfig-script moves (virtualip.go).
+//
 // The judges (judge of appends.go, linearizable of registers.go, overlaps of watch.go) are pure functions with tests of their own,
 // and stories with redis-server show that they find what is wrong: it loses a data set when a primary comes back empty at once, and
 // takes writes that waited for a stopped primary.
 //
 // What the tests read from the environment: SERVER, the server to break (clusternode, or one of testserver.OracleNames); SEED,
-// REPLICAS and CHAOSTIME of the random story; TRIALS, how often each failover is measured.
+// REPLICAS and CHAOSTIME of the random story; TRIALS, how often each failover is measured; AGAINST, the server whose sentinels are
+// measured beside ours; NICE, the niceness of redis-benchmark.
 //
 // Start reading at stories_test.go, then cluster.go.
 package chaos

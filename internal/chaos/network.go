@@ -3,11 +3,12 @@ package chaos
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 )
 
-// hosts counts the hosts of this world; each has a network of its own, so there are at most 254.
+// hosts counts the hosts of this world; each has a /24 network of its own.
 var hosts atomic.Int32
 
 // host is a place in the network with one address.
@@ -22,11 +23,16 @@ type host struct {
 	addr string
 }
 
+// neighbor is another address in the host's network. The router has number 1.
+func (h host) neighbor(number int) string {
+	return h.addr[:strings.LastIndexByte(h.addr, '.')+1] + strconv.Itoa(number)
+}
+
 // newHost connects another host to the router.
 func newHost() (host, error) {
 	n := hosts.Add(1)
-	h := host{name: fmt.Sprintf("host%d", n), addr: fmt.Sprintf("10.77.%d.2", n)}
-	router := fmt.Sprintf("10.77.%d.1", n)
+	h := host{name: fmt.Sprintf("host%d", n), addr: fmt.Sprintf("10.%d.%d.2", 77+n/256, n%256)}
+	router := h.neighbor(1)
 	if err := tool("", "ip", "netns", "add", h.name); err != nil {
 		return h, err
 	}
