@@ -66,7 +66,11 @@ func serveLocal(o localOptions, stdout, stderr io.Writer) error {
 		return err
 	}
 	defer c.close()
-	c.describe(stdout, time.Since(began))
+	if o.sentinel {
+		c.describeSentinel(stdout, time.Since(began))
+	} else {
+		c.describe(stdout, time.Since(began))
+	}
 	var failures error
 	ended := c.ended()
 	for running := len(c.nodes); running > 0; running-- {
@@ -113,8 +117,11 @@ var reconnectWarnings = []string{
 // which wait for their replicas, so that all have the same history. Another signal
 // ends the wait, and what is not saved then is lost.
 func (c *localCluster) save(signals <-chan os.Signal) error {
+	for _, sentinel := range c.nodes[c.o.nodes():] { // They must not replace the primary while it saves.
+		sentinel.Close()
+	}
 	var primaries, replicas []*server.Server
-	for i, s := range c.nodes {
+	for i, s := range c.nodes[:c.o.nodes()] {
 		select {
 		case <-s.Done():
 			continue
@@ -162,24 +169,30 @@ func shutdown(nodes []*server.Server) error {
 type localCluster struct {
 	o       localOptions
 	dir     string
-	nodes   []*server.Server
+	nodes   []*server.Server // followed by the sentinels, if any
 	configs []*config.Config // of the nodes
 	roles   []localRole      // of the nodes, when the cluster was ready
+	primary localPrimary     // with --sentinel, at the start
 }
 
 // startLocal starts the nodes and returns when the cluster is ok. A signal ends it.
 func startLocal(o localOptions, signals <-chan os.Signal, stderr io.Writer) (*localCluster, error) {
-	for i := range o.nodes() {
-		for _, port := range []int{o.port + i, o.port + i + busOffset} {
-			if err := portFree(o.host, port); err != nil {
-				return nil, err
-			}
-		}
+	if err := portsFree(o); err != nil {
+		return nil, err
 	}
-	if err := fitsFolder(o); err != nil {
+	if err := fitsMode(o); err != nil {
 		return nil, err
 	}
 	c := &localCluster{o: o, dir: o.dir}
+	var err error
+	if o.sentinel {
+		c.primary, err = lastPrimary(o)
+	} else {
+		err = fitsFolder(o)
+	}
+	if err != nil {
+		return nil, err
+	}
 	if c.dir == "" {
 		dir, err := os.MkdirTemp("", "clusternode-local-")
 		if err != nil {
@@ -187,7 +200,7 @@ func startLocal(o localOptions, signals <-chan os.Signal, stderr io.Writer) (*lo
 		}
 		c.dir = dir
 	}
-	runtime.GOMAXPROCS(max(cpus.Available(), o.nodes()*o.ioThreads+2))
+	runtime.GOMAXPROCS(max(cpus.Available(), o.nodes()*o.ioThreads+o.sentinels()+2))
 	if err := c.start(signals, stderr); err != nil {
 		c.close()
 		return nil, err
@@ -221,9 +234,28 @@ func fitsFolder(o localOptions) error {
 	return nil
 }
 
+// portsFree checks the client, cluster bus and sentinel ports.
+func portsFree(o localOptions) error {
+	for i := range o.nodes() + o.sentinels() {
+		ports, option := []int{o.portOf(i)}, "--port"
+		switch {
+		case !o.sentinel:
+			ports, option = append(ports, o.portOf(i)+busOffset), fmt.Sprintf("--port (the cluster bus uses each port + %d)", busOffset)
+		case i >= o.nodes():
+			option = "--sentinel-port"
+		}
+		for _, port := range ports {
+			if err := portFree(o.host, port, option); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // portFree tries to listen on the port, so that one in use is named before
 // anything is started.
-func portFree(host string, port int) error {
+func portFree(host string, port int, option string) error {
 	ln, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
 		var errno syscall.Errno
@@ -233,7 +265,7 @@ func portFree(host string, port int) error {
 		if errno == syscall.EADDRNOTAVAIL {
 			return fmt.Errorf("cannot listen on %s: %w; choose another address with --bind", host, err)
 		}
-		return fmt.Errorf("cannot listen on port %d: %w; choose other ports with --port (the cluster bus uses each port + %d)", port, err, busOffset)
+		return fmt.Errorf("cannot listen on port %d: %w; choose other ports with %s", port, err, option)
 	}
 	return ln.Close()
 }
@@ -260,6 +292,9 @@ func (c *localCluster) start(signals <-chan os.Signal, stderr io.Writer) error {
 			return errors.New("stopped while data was being loaded")
 		}
 	}
+	if c.o.sentinel {
+		return c.o.explainAccess(c.formSentinel(stderr))
+	}
 	return c.o.explainAccess(c.form())
 }
 
@@ -268,7 +303,7 @@ func (c *localCluster) startNode(port int, stderr io.Writer) (*server.Server, er
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	cfg, _, err := c.o.nodeConfig(port, dir)
+	cfg, _, err := c.o.nodeConfig(port, dir, c.replicaOf(port)...)
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,11 @@ func (o *localOptions) tlsDirectives(port int) []string {
 	if o.certs == nil {
 		return nil
 	}
-	return append(o.certs.Args(), "--port", "0", "--tls-port", strconv.Itoa(port), "--tls-cluster", "yes", "--tls-replication", "yes")
+	args := append(o.certs.Args(), "--port", "0", "--tls-port", strconv.Itoa(port), "--tls-replication", "yes")
+	if !o.sentinel {
+		args = append(args, "--tls-cluster", "yes")
+	}
+	return args
 }
 
 // refuseOwnCertificates rejects the directives that would replace the certificates of --tls.
@@ -62,13 +66,17 @@ func (o *localOptions) refuseOwnCertificates(cfg *config.Config) error {
 	return nil
 }
 
-// dial connects to a node and checks that the user may replicate. Otherwise the replicas would retry until formTimeout.
-func (o *localOptions) dial(node int) (*adminClient, error) {
+func (o *localOptions) access() adminAccess {
 	access := adminAccess{user: o.user, password: o.password}
 	if o.certs != nil {
 		access.tls = o.certs.ClientConfig()
 	}
-	cl, err := dialAdmin(o.host, o.port+node, access)
+	return access
+}
+
+// dial connects to a node and checks that the user may replicate. Otherwise the replicas would retry until formTimeout.
+func (o *localOptions) dial(node int) (*adminClient, error) {
+	cl, err := dialAdmin(o.host, o.port+node, o.access())
 	if err != nil || o.replicas == 0 || node > 0 {
 		return cl, err
 	}
@@ -87,10 +95,18 @@ var accessErrors = regexp.MustCompile(`\b(NOAUTH|WRONGPASS|NOPERM) |without any 
 
 func deniesAccess(err error) bool { return err != nil && accessErrors.MatchString(err.Error()) }
 
+// sentinelUserRules are the ACL rules of a user that replicates and that the sentinels use.
+const sentinelUserRules = "+psync +replconf +ping +info +role +multi +exec +slaveof +failover +config|rewrite +client|setname +client|kill +script|kill " +
+	"+publish +subscribe &__sentinel__:hello"
+
 // explainAccess adds advice to an authentication or permission error.
 func (o *localOptions) explainAccess(err error) error {
 	if !deniesAccess(err) {
 		return err
+	}
+	if o.sentinel {
+		return fmt.Errorf("cannot replicate and monitor as user %q: %w\n"+
+			"Set --masteruser and --masterauth to an enabled user with %s", cmp.Or(o.user, "default"), err, sentinelUserRules)
 	}
 	return fmt.Errorf("cannot create the cluster as user %q: %w\n"+
 		"Set --masteruser and --masterauth to an enabled user with +cluster +info +psync +replconf +ping", cmp.Or(o.user, "default"), err)
@@ -98,18 +114,21 @@ func (o *localOptions) explainAccess(err error) error {
 
 var shellSafe = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 
-// clientCommand returns a redis-cli command line that connects to the cluster.
-func (o *localOptions) clientCommand() string {
-	words := []string{"redis-cli", "-c"}
+// clientCommand returns a redis-cli command line that connects to a port. The user is empty for the default user.
+func (o *localOptions) clientCommand(port int, user string) string {
+	words := []string{"redis-cli"}
+	if !o.sentinel {
+		words = append(words, "-c")
+	}
 	if o.host != localAddress {
 		words = append(words, "-h", o.host)
 	}
-	words = append(words, "-p", strconv.Itoa(o.port))
+	words = append(words, "-p", strconv.Itoa(port))
 	if o.certs != nil {
 		words = append(words, "--tls", "--cacert", o.certs.CAFile, "--cert", o.certs.CertFile, "--key", o.certs.KeyFile)
 	}
-	if o.user != "" {
-		words = append(words, "--user", o.user)
+	if user != "" {
+		words = append(words, "--user", user)
 	}
 	if o.password != "" {
 		words = append(words, "--askpass") // This output may end up in a log.

@@ -28,6 +28,9 @@ type localOptions struct {
 	tls        bool
 	directives []string // for every node, as arguments of redis-server
 
+	sentinel     bool
+	sentinelPort int // of the first sentinel
+
 	// Derived from the directives by applyDirectives.
 	host        string // IP address at which the nodes reach each other
 	user        string // that creates the cluster and replicates; empty for the default user
@@ -55,8 +58,14 @@ address (unixsocket) are refused.
 --requirepass also sets masterauth, and that password is the default for
 cluster-secret. If --user or --aclfile restricts the default user, set
 --masteruser and --masterauth to a user that may run CLUSTER, INFO, PSYNC,
-REPLCONF and PING. That user creates the cluster and replicates.`,
-		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret",
+REPLCONF and PING. That user creates the cluster and replicates.
+
+With --sentinel, it runs a primary named mymaster, two replicas and three
+sentinels instead of a cluster. The sentinels share the nodes' address,
+password, TLS and log settings, and take the next metrics ports. Other
+directives apply only to the nodes, and cluster directives are refused. With
+--dir, the last primary is the primary again after a restart.`,
+		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --sentinel",
 		ValidArgsFunction: completeDirectives,
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
@@ -71,6 +80,8 @@ func localFlags(o *localOptions) *flag.FlagSet {
 	f.IntVar(&o.port, "port", 7000, "client `PORT` of the first node")
 	f.StringVar(&o.dir, "dir", "", "keep the topology and append-only files in `DIR`; without it, all data is discarded on exit")
 	f.BoolVar(&o.tls, "tls", false, "use only TLS, with a throwaway CA and certificate that are created at each start")
+	f.BoolVar(&o.sentinel, "sentinel", false, "run one primary, its replicas (2 unless --replicas is given) and three sentinels")
+	f.IntVar(&o.sentinelPort, "sentinel-port", 26379, "`PORT` of the first sentinel")
 	f.StringVar(&o.logLevel, "loglevel", "warning", "log `LEVEL`: debug, verbose, notice, warning or nothing")
 	return f
 }
@@ -85,9 +96,15 @@ func parseLocal(args []string) (o localOptions, err error) {
 		return o, err
 	}
 	o.directives = directives
+	given := map[string]bool{}
+	f.Visit(func(option *flag.Flag) { given[option.Name] = true })
 	switch {
 	case f.NArg() > 0:
 		err = fmt.Errorf("unknown argument %q", f.Arg(0))
+	case o.sentinel:
+		err = o.applySentinelOptions(given)
+	case given["sentinel-port"]:
+		err = errors.New("--sentinel-port needs --sentinel")
 	case o.primaries < 1 || o.primaries > maxPrimaries:
 		err = fmt.Errorf("--primaries must be between 1 and %d", maxPrimaries)
 	case o.replicas < 0 || o.replicas > maxReplicas:
@@ -96,6 +113,30 @@ func parseLocal(args []string) (o localOptions, err error) {
 		err = fmt.Errorf("--port must be between 1 and %d, to leave room for all client and cluster bus ports", 65536-busOffset-o.nodes())
 	}
 	return o, err
+}
+
+// applySentinelOptions sets the defaults of --sentinel and validates the other options.
+func (o *localOptions) applySentinelOptions(given map[string]bool) error {
+	if !given["primaries"] {
+		o.primaries = 1
+	}
+	if !given["replicas"] {
+		o.replicas = 2
+	}
+	switch {
+	case o.primaries != 1:
+		return errors.New("--sentinel runs one primary; remove --primaries")
+	case o.replicas < 1 || o.replicas > maxReplicas:
+		return fmt.Errorf("--replicas must be between 1 and %d with --sentinel", maxReplicas)
+	case o.port < 1 || o.port > 65536-o.nodes():
+		return fmt.Errorf("--port must be between 1 and %d, to leave room for all nodes", 65536-o.nodes())
+	case o.sentinelPort < 1 || o.sentinelPort > 65536-localSentinels:
+		return fmt.Errorf("--sentinel-port must be between 1 and %d, to leave room for all sentinels", 65536-localSentinels)
+	case o.port < o.sentinelPort+localSentinels && o.sentinelPort < o.port+o.nodes():
+		return fmt.Errorf("the ports of the nodes (%d-%d) and the sentinels (%d-%d) overlap; change --port or --sentinel-port",
+			o.port, o.port+o.nodes()-1, o.sentinelPort, o.sentinelPort+localSentinels-1)
+	}
+	return nil
 }
 
 // splitDirectives separates the options in f, which may have one dash or two, from directives. A directive's values
@@ -110,7 +151,7 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 		name, value, joined := strings.Cut(word, "=")
 		if args = args[1:]; word == "--" || isOwn(word) || !strings.HasPrefix(word, "--") {
 			own = append(own, word)
-			if option := strings.TrimLeft(name, "-"); !joined && len(args) > 0 && f.Lookup(option) != nil && option != "tls" {
+			if option := strings.TrimLeft(name, "-"); !joined && len(args) > 0 && f.Lookup(option) != nil && option != "tls" && option != "sentinel" {
 				own, args = append(own, args[0]), args[1:]
 			}
 			continue
@@ -144,16 +185,34 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 // nodes returns the number of nodes. Their ports are consecutive: the primaries, then the first replica of each, and so on.
 func (o *localOptions) nodes() int { return o.primaries * (1 + o.replicas) }
 
+func (o *localOptions) sentinels() int {
+	if o.sentinel {
+		return localSentinels
+	}
+	return 0
+}
+
+// portOf returns the client port of a node. The sentinels are numbered after the nodes.
+func (o *localOptions) portOf(node int) int {
+	if node >= o.nodes() {
+		return o.sentinelPort + node - o.nodes()
+	}
+	return o.port + node
+}
+
 func (o *localOptions) address(node int) string {
-	return net.JoinHostPort(o.host, strconv.Itoa(o.port+node))
+	return net.JoinHostPort(o.host, strconv.Itoa(o.portOf(node)))
 }
 
 // nodeConfig loads the configuration of one node.
-func (o *localOptions) nodeConfig(port int, dir string) (cfg *config.Config, warnings []string, err error) {
+func (o *localOptions) nodeConfig(port int, dir string, extra ...string) (cfg *config.Config, warnings []string, err error) {
 	args := []string{
-		"--port", strconv.Itoa(port), "--bind", localAddress, "--dir", dir, "--cluster-enabled", "yes", "--cluster-config-file", nodesFile,
+		"--port", strconv.Itoa(port), "--bind", localAddress, "--dir", dir,
 		"--io-threads", "1", "--loglevel", o.logLevel, "--save", "",
 		"--repl-diskless-sync-delay", "0", // all replicas connect at once
+	}
+	if !o.sentinel {
+		args = append(args, "--cluster-enabled", "yes", "--cluster-config-file", nodesFile)
 	}
 	if o.dir != "" {
 		args = append(args, "--appendonly", "yes")
@@ -161,10 +220,10 @@ func (o *localOptions) nodeConfig(port int, dir string) (cfg *config.Config, war
 	if o.host != "" && o.host != localAddress { // Nodes learn each other's addresses from their connections.
 		args = append(args, "--bind-source-addr", o.host)
 	}
-	if o.password != "" { // A password alone would leave the cluster bus open.
+	if o.password != "" && !o.sentinel { // A password alone would leave the cluster bus open.
 		args = append(args, "--cluster-secret", o.password)
 	}
-	args = slices.Concat(args, o.tlsDirectives(port), o.directives)
+	args = slices.Concat(args, o.tlsDirectives(port), o.directives, extra)
 	if o.password != "" {
 		args = append(args, "--masterauth", o.password)
 	}
@@ -180,8 +239,15 @@ func (o *localOptions) nodeConfig(port int, dir string) (cfg *config.Config, war
 	return cfg, warnings, err
 }
 
-// refusedLocally lists the directives that local cannot apply.
-var refusedLocally = []struct{ reason, names string }{
+// refusal lists patterns of directives that local cannot apply.
+type refusal struct{ reason, names string }
+
+var refusedWithSentinel = []refusal{
+	{"--sentinel runs no cluster", "cluster-* auto-failover-on-shutdown"},
+	{"local sets up replication itself", "replicaof replica-announce-ip replica-announced"},
+}
+
+var refusedLocally = []refusal{
 	{"use the options --port and --dir", "port dir"},
 	{"use the option --tls", "tls-port tls-cluster tls-replication"},
 	{"local creates the cluster itself", "cluster-enabled cluster-config-file cluster-seeds cluster-shard-name"},
@@ -208,10 +274,17 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	for _, group := range refusedLocally {
-		for name := range strings.FieldsSeq(group.names) {
-			if !slices.Equal(cfg.Get(name), base.Get(name)) {
-				return fmt.Errorf("cannot set %s: %s", name, group.reason)
+	refused := refusedLocally
+	if o.sentinel {
+		refused = slices.Concat(refusedWithSentinel, refused)
+	}
+	for _, group := range refused {
+		for pattern := range strings.FieldsSeq(group.names) {
+			unchanged := base.Get(pattern)
+			for _, p := range cfg.Get(pattern) {
+				if !slices.Contains(unchanged, p) {
+					return fmt.Errorf("cannot set %s: %s", p.Name, group.reason)
+				}
 			}
 		}
 	}
@@ -226,8 +299,8 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return err
 	case !ip.IsLoopback() && o.password == "" && cfg.Bool("protected-mode"):
 		return fmt.Errorf("protected mode refuses connections to %s; add --requirepass or --protected-mode no", ip)
-	case o.metricsPort+o.nodes() > 65536:
-		return fmt.Errorf("--metrics-port must be at most %d, to leave room for all nodes", 65536-o.nodes())
+	case o.metricsPort+o.nodes()+o.sentinels() > 65536:
+		return fmt.Errorf("--metrics-port must be at most %d, to leave room for all nodes", 65536-o.nodes()-o.sentinels())
 	}
 	o.host = ip.String()
 	for _, w := range warnings {
