@@ -26,6 +26,8 @@
 // The secured cluster (secured_test.go) has only TLS ports and the least-privilege users of docs/acl.md. Every subcommand of
 // `clusternode cluster` runs on it, and redis-py, Jedis and go-redis write to it through failovers and slot migrations.
 //
+// The Sentinel clients of redis-py, Jedis and go-redis write while the primary is killed, with and without passwords (sentinel_test.go).
+//
 // Beside the workloads, the documentation's examples of data types, of pub/sub, plain and sharded, of queues and of client-side
 // caching are played. redis-py and Jedis cache only with a server that calls itself 7.4 or later; the examples lift that, in one
 // marked place each.

@@ -123,7 +123,7 @@ func (c *securedCluster) awaitReplicas() {
 }
 
 // startGoRedisWriter does the work of the programs in testdata/apps/secured on a goroutine.
-func startGoRedisWriter(t *testing.T, r *redis.ClusterClient) *appProcess {
+func startGoRedisWriter(t *testing.T, r redis.Cmdable) *appProcess {
 	logging.Disable() // It logs each refused connection.
 	t.Cleanup(logging.Enable)
 	stop, stdin := io.Pipe()
@@ -141,7 +141,7 @@ func startGoRedisWriter(t *testing.T, r *redis.ClusterClient) *appProcess {
 	return p
 }
 
-func writeAndVerify(stopped context.Context, r *redis.ClusterClient, roundDone func()) error {
+func writeAndVerify(stopped context.Context, r redis.Cmdable, roundDone func()) error {
 	ctx := context.Background()
 	name := func(i int) string { return fmt.Sprintf("app:go:%s%d", []string{"", firstSlotTag}[i%2], i) }
 	written := 0
