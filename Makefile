@@ -46,7 +46,7 @@ busy: ## check that CHAOSTIME (5m) of full load causes no cluster or Sentinel fa
 clients: ## test client libraries, applications and the Redis tools
 	.ci/clients
 
-docker: ## test docker-compose.yml with a Docker engine
+docker: ## test the Compose files with a Docker engine
 	.ci/docker
 
 compat: ## test the Go API, files and rolling upgrade against the last release

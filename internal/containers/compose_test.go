@@ -40,18 +40,34 @@ func docker(t *testing.T, args ...string) string {
 // compose is docker for docker-compose, which may be a program of its own.
 func compose(t *testing.T, args ...string) string {
 	t.Helper()
+	return composeFile(t, project, "docker-compose.yml", args...)
+}
+
+// composeFile is compose for any project. The file is relative to the module's root.
+func composeFile(t *testing.T, name, file string, args ...string) string {
+	t.Helper()
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
 	command := []string{"docker-compose"}
 	if exec.Command("docker", "compose", "version").Run() == nil {
 		command = []string{"docker", "compose"}
 	}
-	command = append(command, "--project-name", project, "--file", filepath.Join(root, "docker-compose.yml"))
+	command = append(command, "--project-name", name, "--file", filepath.Join(root, file))
 	cmd := exec.Command(command[0], append(command[1:], args...)...)
 	cmd.Env = append(os.Environ(), "DOCKER_BUILDKIT=1")
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "docker-compose %q\n%s", args, out)
 	return strings.TrimSpace(string(out))
+}
+
+// imageBuilt is set once the image clusternode is current.
+var imageBuilt bool
+
+func buildImage(t *testing.T) {
+	if !imageBuilt {
+		compose(t, "build")
+		imageBuilt = true
+	}
 }
 
 // up starts what does not run, and returns when the container that makes the cluster has found it to be ok.
@@ -119,7 +135,7 @@ func TestCompose(t *testing.T) {
 	})
 	t.Setenv(passwordVariable, "")
 	t.Setenv(secretVariable, "")
-	compose(t, "build")
+	buildImage(t)
 	began := time.Now()
 	up(t)
 	t.Logf("up: %s", time.Since(began))
