@@ -350,7 +350,7 @@ func (s *Server) cron() {
 			}
 			s.aof.holdBack(&s.pause)
 			s.moves.sweep(movesKept)
-			if s.sampleRates() {
+			if s.sampleRates() && s.sentinel == nil { // the pings of other sentinels never stop
 				next.Reset(tickEvery)
 			} else {
 				next.Reset(idleTick)
