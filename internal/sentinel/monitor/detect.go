@@ -115,15 +115,19 @@ func backoff(r *request, since, limit Millis) Millis {
 
 // askSentinels asks the other sentinels whether they see the primary down, and for their votes during an election.
 func (m *Machine) askSentinels(g *group) {
-	candidate, epoch, since := "*", m.epoch, g.primary.sdownSince
-	switch f := &g.failover; {
-	case f.state == electing && !m.unsaved:
-		candidate, epoch, since = m.id, f.epoch, f.startedAt
-	case !g.primary.sdown() || f.state == reconfiguring:
+	f, generation := &g.failover, g.generation
+	if f.state == reconfiguring {
 		return
 	}
-	generation := g.generation
 	for _, s := range g.sentinels {
+		// A leader still asks for the votes that it did not need: without voting, a sentinel would start its own failover.
+		wantsVote := f.state == electing || f.state > electing && f.kind != forced && s.askedIn != f.epoch
+		candidate, epoch, since := "*", m.epoch, g.primary.sdownSince
+		if wantsVote && !m.unsaved {
+			candidate, epoch, since = m.id, f.epoch, f.startedAt
+		} else if !g.primary.sdown() {
+			continue
+		}
 		if candidate != "*" && s.ask.epoch != epoch {
 			s.ask.soon()
 		}
