@@ -38,7 +38,7 @@ func (m *Machine) stepHandover(g *group) {
 	switch {
 	case settled && old.report.role == roleReplica && m.same(old.report.source, f.promoted.addr),
 		// After FAILOVER ABORT, only the old primary knows whether it accepts writes again.
-		!f.abortSent && f.promoted.infoIsFresh() && f.promoted.report.role == rolePrimary:
+		!f.abortSent && !f.targetRestarted() && f.promoted.infoIsFresh() && f.promoted.report.role == rolePrimary:
 		// Both save their new roles and disconnect their clients, which then ask a sentinel again.
 		for _, in := range []*instance{f.promoted, old} {
 			if in.link.commands.up() {

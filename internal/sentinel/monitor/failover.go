@@ -30,7 +30,8 @@ type failover struct {
 	startedAt  Millis
 	stateSince Millis
 	promoted   *instance
-	abortSent  bool // FAILOVER ABORT, in a coordinated failover
+	selected   report // of the promoted replica, when it was selected
+	abortSent  bool   // FAILOVER ABORT, in a coordinated failover
 }
 
 // reconfState is a replica's progress towards the promoted replica.
@@ -88,14 +89,22 @@ func (m *Machine) stepFailover(g *group) {
 	}
 }
 
+// targetRestarted reports whether the selected replica may have lost the data for which it was selected.
+func (f *failover) targetRestarted() bool { return f.promoted.report.runID != f.selected.runID }
+
 func (m *Machine) stepPromotion(g *group) {
 	f := &g.failover
 	r := f.promoted
 	switch {
+	case f.targetRestarted():
+		m.abort(g, "-failover-abort-slave-timeout")
+		g.holdUntil = 0
 	case r.infoIsFresh() && r.report.role == rolePrimary:
 		m.announcePromotion(g)
 	case m.due(f.stateSince + g.failoverTimeout):
 		m.abort(g, "-failover-abort-slave-timeout")
+	case f.kind == automatic && !g.primary.sdown(), r.report.source != f.selected.source:
+		// The primary accepts writes again, or another leader has reconfigured the replica: do not repeat the command.
 	case r.infoIsFresh() && m.responsive(r) && m.due(r.reconfSentAt+m.timers.ping):
 		// The command was refused, for example during loading, or lost with its connection.
 		m.reconfigure(r, "SLAVEOF", "NO", "ONE")

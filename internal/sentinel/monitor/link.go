@@ -210,7 +210,7 @@ func (m *Machine) Connected(id ConnID, localIP string) {
 	m.sendOn(c, in, nil, "CLIENT", "SETNAME", name+"-cmd")
 	l.ping.soon()
 	for _, user := range l.users {
-		user.info.soon()
+		user.refreshInfo() // The server may have restarted.
 		user.hello.soon()
 		user.ask.soon()
 	}

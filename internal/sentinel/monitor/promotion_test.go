@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"net/netip"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,6 +12,87 @@ func (n *node) restartEmpty() {
 	n.kill()
 	n.offset, n.replID, n.previousReplID, n.loading = 0, n.w.newID(), "", false
 	n.start()
+}
+
+func (w *world) requireEvent(limit Millis, channel string) {
+	w.t.Helper()
+	require.True(w.t, w.runUntil(limit, func() bool { return len(w.events(channel)) > 0 }), "no %s event", channel)
+}
+
+// refusedPromotion returns a deployment whose leader has selected the second node, which refuses REPLICAOF.
+func refusedPromotion(t *testing.T) *world {
+	w := deploy(t, 1, threeHosts)
+	w.nodes[2].lagging = true
+	w.run(200)
+	w.nodes[1].loading = true
+	w.nodes[0].kill()
+	w.requireEvent(2000, "+selected-slave")
+	w.run(100)
+	w.nodes[2].lagging = false
+	return w
+}
+
+func TestRefusedPromotionIsRepeated(t *testing.T) {
+	w := refusedPromotion(t)
+	w.nodes[1].loading = false
+	w.requireSettled(3000)
+	require.True(t, w.nodes[1].writable())
+}
+
+func TestReplicaThatRestartsAfterSelectionIsNotPromoted(t *testing.T) {
+	for _, asPrimary := range []bool{false, true} {
+		w := refusedPromotion(t)
+		w.nodes[1].restartEmpty()
+		if asPrimary {
+			w.nodes[1].source = netip.AddrPort{}
+		}
+		w.requireSettled(15_000)
+		require.True(t, w.nodes[2].writable())
+	}
+}
+
+func TestPromotionIsNotRepeatedBeforeInfoOnANewConnection(t *testing.T) {
+	for i := range Millis(10) {
+		w := refusedPromotion(t)
+		w.nodes[1].kill()
+		w.run(1200 + 7*i)
+		w.nodes[1].restartEmpty()
+		require.False(t, w.runUntil(2000, w.nodes[1].writable))
+	}
+}
+
+func TestPromotionIsNotRepeatedAfterThePrimaryReturns(t *testing.T) {
+	w := refusedPromotion(t)
+	w.nodes[1].lagging = true
+	w.nodes[0].start()
+	w.run(3000)
+	w.nodes[1].loading = false
+	w.run(15_000)
+	require.Empty(t, w.events("+promoted-slave"))
+	require.False(t, w.nodes[1].isPrimary())
+}
+
+func TestPromotionIsNotRepeatedOnAReconfiguredReplica(t *testing.T) {
+	w := refusedPromotion(t)
+	w.nodes[2].promote()
+	w.nodes[1].follow(w.nodes[2].addr())
+	w.run(1500)
+	w.nodes[1].loading = false
+	w.run(5000)
+	require.False(t, w.nodes[1].isPrimary())
+}
+
+func TestCoordinatedFailoverIgnoresATargetThatRestartsAsPrimary(t *testing.T) {
+	w := deploy(t, 1, deployment{groups: 1, nodes: 2, sentinels: 3, quorum: 2})
+	target := w.nodes[1]
+	target.lagging = true
+	w.run(200)
+	require.Equal(t, "OK", w.sentinels[0].command("failover", "g0", "coordinated").Str)
+	w.run(100)
+	target.restartEmpty()
+	target.source, target.lagging = netip.AddrPort{}, false
+	w.requireSettled(30_000)
+	require.Empty(t, w.events("+promoted-slave"))
 }
 
 func TestSlowPromotionHasOneLeader(t *testing.T) {

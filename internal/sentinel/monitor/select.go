@@ -62,6 +62,7 @@ func (m *Machine) stepSelection(g *group) {
 		m.abort(g, "-failover-abort-no-good-slave")
 		return
 	}
+	f.selected = f.promoted.report
 	m.event(Warning, "+selected-slave", f.promoted)
 	m.enter(g, promoting)
 	if f.kind == coordinated {
