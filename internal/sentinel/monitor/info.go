@@ -58,7 +58,7 @@ func (m *Machine) onReport(in *instance, r report) {
 			in.link.ping.soon()
 		}
 	}
-	if r.role == rolePrimary && r.runID == in.id {
+	if r.role == rolePrimary {
 		r.priority, r.announced = in.report.priority, in.report.announced // A primary does not report them.
 	}
 	if r.source != in.report.source {

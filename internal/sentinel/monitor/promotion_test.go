@@ -95,6 +95,17 @@ func TestCoordinatedFailoverIgnoresATargetThatRestartsAsPrimary(t *testing.T) {
 	require.Empty(t, w.events("+promoted-slave"))
 }
 
+func TestPriorityZeroIsRememberedAfterARestartAsPrimary(t *testing.T) {
+	w := deploy(t, 1, deployment{groups: 1, nodes: 2, sentinels: 3, quorum: 2})
+	w.nodes[1].priority = 0
+	w.run(11_000)
+	w.nodes[1].restartEmpty()
+	w.nodes[1].source = netip.AddrPort{}
+	w.nodes[0].kill()
+	w.run(5000)
+	require.Empty(t, w.events("+selected-slave"))
+}
+
 func TestSlowPromotionHasOneLeader(t *testing.T) {
 	for seed := range uint64(10) {
 		w := deploy(t, seed, threeHosts)
