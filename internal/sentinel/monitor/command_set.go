@@ -75,7 +75,7 @@ func (m *Machine) setOne(g *group, args []string) error {
 	case "auth-pass", "auth-user":
 		for in := range g.instances {
 			if in.role != roleSentinel {
-				m.reauthenticate(in)
+				m.reconnect(in)
 			}
 		}
 	case "down-after-milliseconds", "failover-timeout", "parallel-syncs":
@@ -158,7 +158,7 @@ func (m *Machine) configSet(c *call, args []string) {
 		g.touch()
 		for _, s := range g.sentinels {
 			if credentialsChanged {
-				m.reauthenticate(s)
+				m.reconnect(s)
 			}
 		}
 	}

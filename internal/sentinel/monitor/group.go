@@ -226,7 +226,7 @@ func (m *Machine) reset(g *group) {
 	m.save()
 }
 
-// switchPrimary makes addr the group's primary and the previous primary a replica. Connections stay open.
+// switchPrimary makes addr the group's primary and the previous primary a replica. Working connections stay open.
 func (m *Machine) switchPrimary(g *group, addr address) {
 	old := g.primary
 	m.groupEvent(Warning, "+switch-master", g, g.name+" "+m.hostAndPort(old.addr)+" "+m.hostAndPort(addr))
@@ -237,6 +237,13 @@ func (m *Machine) switchPrimary(g *group, addr address) {
 	if !addr.ip.IsValid() {
 		next.addr = addr // Prefer the host name to an IP address.
 		next.link.addr = addr
+	}
+	if l := next.link; l.silentSince != 0 {
+		// After a partition, news of a primary can arrive before the link to it has recovered.
+		if !m.responsive(next) {
+			m.reconnect(next)
+		}
+		l.silentSince = m.now
 	}
 	g.replicas = append(slices.DeleteFunc(g.replicas, func(r *instance) bool { return r == next }), old)
 	g.primary, next.role, old.role = next, rolePrimary, roleReplica

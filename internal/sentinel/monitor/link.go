@@ -181,8 +181,8 @@ func (m *Machine) disconnect(l *link) {
 	m.close(&l.subscription)
 }
 
-// reauthenticate reconnects to an instance whose credentials changed.
-func (m *Machine) reauthenticate(in *instance) {
+// reconnect replaces the connections to an instance at once.
+func (m *Machine) reconnect(in *instance) {
 	m.disconnect(in.link)
 	in.link.commands.dialedAt, in.link.subscription.dialedAt = 0, 0
 	in.link.touch()

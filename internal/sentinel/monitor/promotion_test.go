@@ -106,6 +106,27 @@ func TestPriorityZeroIsRememberedAfterARestartAsPrimary(t *testing.T) {
 	require.Empty(t, w.events("+selected-slave"))
 }
 
+func TestNewPrimaryGetsTheWholeDownAfterPeriod(t *testing.T) {
+	w := deploy(t, 1, deployment{groups: 1, nodes: 3, sentinels: 5, quorum: 1})
+	next := w.addNode(6, firstNodePort)
+	next.priority = 1
+	next.follow(w.nodes[0].addr())
+	w.run(11_000)
+	w.isolate(5)
+	w.nodes[0].kill()
+	w.run(5000)
+	require.True(t, next.writable())
+
+	// Host 5 hears of the new primary shortly before it can reach it.
+	w.heal()
+	w.cut[[2]int{5, 6}] = true
+	require.True(t, w.runUntil(5000, w.switched(0, w.nodes[0])))
+	w.run(downAfter / 2)
+	w.heal()
+	w.requireSettled(15_000)
+	require.Len(t, w.events("+promoted-slave"), 1)
+}
+
 func TestSlowPromotionHasOneLeader(t *testing.T) {
 	for seed := range uint64(10) {
 		w := deploy(t, seed, threeHosts)
