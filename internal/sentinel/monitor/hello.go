@@ -55,7 +55,7 @@ func parseHello(payload string) (hello, error) {
 func (m *Machine) sendHello(in *instance) {
 	g := in.group
 	// PUBLISH would wait for the end of a write pause, and all later commands with it.
-	if in == g.primary && g.handingOver() || !m.begin(&in.hello, in.link, m.timers.publish) {
+	if in == g.primary && g.handingOver() || in.report.pausesWrites() || !m.begin(&in.hello, in.link, m.timers.publish) {
 		return
 	}
 	primary := g.currentPrimary().addr

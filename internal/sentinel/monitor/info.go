@@ -22,7 +22,8 @@ func (m *Machine) infoPeriod(in *instance) Millis {
 		return backoff(&in.info, in.reconfSentAt, urgent)
 	case m.now-in.created < m.timers.info: // Servers that start together are discovered without a long wait.
 		return backoff(&in.info, in.created-400, urgent)
-	case in.role == roleReplica && (g.primary.sdown() || f.state != noFailover || !in.report.linkUp || m.misconfigured(in)):
+	case in.report.pausesWrites(),
+		in.role == roleReplica && (g.primary.sdown() || f.state != noFailover || !in.report.linkUp || m.misconfigured(in)):
 		return urgent
 	}
 	return m.timers.info

@@ -127,6 +127,41 @@ func TestNewPrimaryGetsTheWholeDownAfterPeriod(t *testing.T) {
 	require.Len(t, w.events("+promoted-slave"), 1)
 }
 
+// interruptHandover stops the leader of a coordinated failover to the second node when that node has caught up.
+func interruptHandover(t *testing.T, seed uint64, nodes int, targetDies bool) *world {
+	w := deploy(t, seed, deployment{groups: 1, nodes: nodes, sentinels: 3, quorum: 2})
+	for _, n := range w.nodes[2:] {
+		n.lagging = true
+	}
+	w.run(200)
+	require.Equal(t, "OK", w.sentinels[0].command("failover", "g0", "coordinated").Str)
+	require.True(t, w.runUntil(2000, func() bool { return !w.nodes[0].isPrimary() }))
+	w.sentinels[0].kill()
+	if targetDies {
+		w.nodes[1].kill()
+	}
+	for _, n := range w.nodes {
+		n.lagging = false
+	}
+	return w
+}
+
+func TestInterruptedHandoverKeepsThePromotedReplica(t *testing.T) {
+	w := interruptHandover(t, 1, 3, false)
+	w.requireSettled(60_000)
+	require.True(t, w.nodes[1].writable())
+}
+
+func TestInterruptedHandoverDoesNotLeaveWritesPaused(t *testing.T) {
+	for nodes := 2; nodes <= 3; nodes++ {
+		for seed := range uint64(3) {
+			w := interruptHandover(t, seed, nodes, true)
+			w.requireSettled(120_000)
+			require.Nil(t, w.nodes[0].handover)
+		}
+	}
+}
+
 func TestSlowPromotionHasOneLeader(t *testing.T) {
 	for seed := range uint64(10) {
 		w := deploy(t, seed, threeHosts)

@@ -17,6 +17,9 @@ func (m *Machine) reconfigure(in *instance, command ...string) {
 	steps := [][]string{command, {"CONFIG", "REWRITE"}, {"CLIENT", "KILL", "TYPE", "normal"}, {"CLIENT", "KILL", "TYPE", "pubsub"}}
 	if len(command) == 0 {
 		steps = steps[1:]
+	} else if in.report.pausesWrites() {
+		// Inside the transaction, the paused writes cannot run before the role changes.
+		steps = append([][]string{{"FAILOVER", "ABORT"}}, steps...)
 	}
 	sendSteps := func() {
 		for _, step := range steps {

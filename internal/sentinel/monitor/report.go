@@ -26,6 +26,11 @@ type report struct {
 	announced bool
 }
 
+// pausesWrites reports whether the server is running FAILOVER. It then refuses REPLICAOF and delays PUBLISH.
+func (r *report) pausesWrites() bool {
+	return r.failoverState != "" && r.failoverState != "no-failover"
+}
+
 var defaultReport = report{priority: 100, announced: true}
 
 // parseReport reads a reply to INFO. Unknown fields are ignored.

@@ -32,8 +32,10 @@ func (m *Machine) eligible(r *instance, kind failoverKind) bool {
 
 // offsetOf is how much of the primary's replication stream an instance has.
 func offsetOf(r *instance) int64 {
-	// A primary has part of the stream only if an interrupted failover promoted it.
-	if id := r.group.primary.report.replID; r.report.role == rolePrimary && id != "" && r.report.previousReplID == id {
+	// A primary has part of the stream only if an interrupted failover promoted it. After a coordinated one,
+	// the old primary replicates it and has its replication ID.
+	id := r.group.primary.report.replID
+	if r.report.role == rolePrimary && id != "" && (r.report.previousReplID == id || r.report.replID == id) {
 		return r.report.primaryOffset
 	}
 	return r.report.offset
@@ -59,6 +61,11 @@ func (m *Machine) stepSelection(g *group) {
 		}
 	}
 	if f.promoted = m.bestReplica(g, f.kind); f.promoted == nil {
+		// A FAILOVER whose target and leader have both failed never ends by itself.
+		if p := g.primary; f.kind == automatic && p.report.pausesWrites() && p.report.role == roleReplica && m.responsive(p) {
+			m.send(p, m.warnOnError(p, "FAILOVER ABORT"), "FAILOVER", "ABORT")
+			p.refreshInfo()
+		}
 		m.abort(g, "-failover-abort-no-good-slave")
 		return
 	}
