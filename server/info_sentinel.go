@@ -37,9 +37,13 @@ var sentinelSection = section{Title: "Sentinel", Items: []item{
 		}}
 	}),
 	primaryGauge("slaves", "Known replicas of the primary.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.Replicas)) }),
+	primaryGauge("ok_slaves", "Reachable replicas of the primary.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.UsableReplicas)) }),
 	primaryGauge("sentinels", "Known sentinels of the primary, including this one.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.Sentinels)) }),
 	primaryGauge("ok_sentinels", "Reachable sentinels of the primary, including this one.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.UsableSentinels)) }),
 	primaryGauge("setting_ckquorum", "Configured quorum of the primary.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.Quorum)) }),
+	primaryGauge("setting_down_after_milliseconds", "down-after-milliseconds of the primary.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.DownAfter)) }),
+	primaryGauge("setting_failover_timeout", "failover-timeout of the primary, in milliseconds.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.FailoverTimeout)) }),
+	primaryGauge("setting_parallel_syncs", "parallel-syncs of the primary.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.ParallelSyncs)) }),
 	primaryGauge("config_epoch", "Configuration epoch of the primary.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Int(int64(p.ConfigEpoch)) }),
 	primaryGauge("failover_in_progress", "Whether this sentinel is failing over the primary.", func(p sentinel.PrimaryStatus) metrics.Value { return metrics.Flag(p.FailoverInProgress) }),
 	perPrimary(func(_ int, p sentinel.PrimaryStatus) metrics.Row {

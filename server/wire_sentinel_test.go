@@ -112,6 +112,8 @@ func TestSentinelMetrics(t *testing.T) {
 		require.EqualValues(t, 1, sampleOf(t, page, "redis_sentinel_masters"))
 		require.EqualValues(t, 1, sampleOf(t, page, "redis_sentinel_master_status", address, "m", "ok"))
 		require.EqualValues(t, 1, sampleOf(t, page, "redis_sentinel_master_ok_sentinels", address, "m"))
+		require.EqualValues(t, 0, sampleOf(t, page, "redis_sentinel_master_ok_slaves", address, "m"))
+		require.EqualValues(t, 180000, sampleOf(t, page, "redis_sentinel_master_setting_failover_timeout", address, "m"))
 		require.NotContains(t, page, "redis_db_keys")
 		require.NotContains(t, n.configText(), "metrics-port")
 

@@ -20,9 +20,13 @@ type PrimaryStatus struct {
 	Status             string // ok, sdown or odown
 	Address            string
 	Replicas           int
+	UsableReplicas     int
 	Sentinels          int // including this one
 	UsableSentinels    int
 	Quorum             int
+	DownAfter          Millis
+	FailoverTimeout    Millis
+	ParallelSyncs      int
 	ConfigEpoch        uint64
 	FailoverInProgress bool
 }
@@ -40,9 +44,16 @@ func (m *Machine) Status() Status {
 		} else if g.primary.sdown() {
 			status = "sdown"
 		}
+		usable := 0
+		for _, r := range g.replicas {
+			if !r.sdown() {
+				usable++
+			}
+		}
 		s.Primaries = append(s.Primaries, PrimaryStatus{
 			Name: g.name, Status: status, Address: m.announced(g.primary.addr) + ":" + formatInt(g.primary.addr.port),
 			Replicas: len(g.replicas), Sentinels: len(g.sentinels) + 1, UsableSentinels: g.usableSentinels(), Quorum: g.quorum,
+			UsableReplicas: usable, DownAfter: g.downAfter, FailoverTimeout: g.failoverTimeout, ParallelSyncs: g.parallelSyncs,
 			ConfigEpoch: g.configEpoch, FailoverInProgress: g.failover.state != noFailover,
 		})
 	}
