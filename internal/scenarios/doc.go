@@ -27,6 +27,9 @@
 // No story asserts a time. What must happen is awaited, with a limit that a loaded machine does not meet; what must not
 // happen is looked for after something that comes later did happen.
 //
+// The tests in sentinel_*_test.go compare our sentinel with that of Redis 7.2 and run both in one quorum. Their helpers are in
+// sentinel_group_test.go. SENTINEL=redis72 runs most of them with the real sentinel in place of ours, which checks the tests themselves.
+//
 // Start reading at migration_test.go, then node_test.go and follow_test.go. Bad input is in badprimary_test.go,
 // badreplica_test.go, loops_test.go and damaged_test.go, random input in histories_test.go and storm_test.go. The append only file
 // is in aof_*_test.go, from aof_files_test.go on.

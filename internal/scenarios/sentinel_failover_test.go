@@ -1,0 +1,252 @@
+//go:build oracle
+
+package scenarios
+
+import (
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// TestSentinelMixedQuorum needs the agreement and the vote of both kinds of sentinel for a failover.
+func TestSentinelMixedQuorum(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		nodes     string
+		sentinels []string // the leader is first
+	}{
+		{testedSentinel, []string{testedSentinel, specSentinel, "valkey"}},
+		{testedSentinel, []string{specSentinel, testedSentinel, testedSentinel}},
+		{specSentinel, []string{testedSentinel, specSentinel, "redis8"}},
+		{specSentinel, []string{specSentinel, testedSentinel, testedSentinel}},
+		{"valkey", []string{"valkey", testedSentinel, testedSentinel}},
+	} {
+		t.Run(c.sentinels[0]+" leads over "+c.nodes, func(t *testing.T) {
+			t.Parallel()
+			g := startGroup(t, c.nodes, 2)
+			leader := g.monitor(c.sentinels)
+			g.primary.do("SET", "before", "1")
+			for _, r := range g.replicas {
+				r.until("replicated key", func() bool { return r.text("GET", "before") == "1" })
+			}
+			g.killPrimary()
+			promoted := g.replicas[0]
+			g.awaitPrimary(promoted)
+			assert.Contains(t, leader.Log(), "+elected-leader")
+			for _, s := range g.sentinels[1:] {
+				assert.Contains(t, s.Log(), "+vote-for-leader "+leader.id())
+				assert.Contains(t, s.Log(), "+config-update-from")
+				assert.Equal(t, leader.primary()["config-epoch"], s.primary()["config-epoch"])
+			}
+			assert.Equal(t, "0", promoted.info("sync_full"))
+
+			promoted.do("SET", "after", "2")
+			require.NoError(t, g.primary.Restart())
+			g.primary.awaitReplicaOf(promoted)
+			assert.Equal(t, []string{"1", "2"}, []string{g.primary.text("GET", "before"), g.primary.text("GET", "after")})
+		})
+	}
+}
+
+// TestSentinelFailoverEvents compares the events of the leader and of an observer, as published and as logged.
+func TestSentinelFailoverEvents(t *testing.T) {
+	t.Parallel()
+	want := failoverEvents(t, specSentinel)
+	require.Contains(t, want["leader published"], "+failover-end master mymaster 127.0.0.1 OLD")
+	for source, got := range failoverEvents(t, testedSentinel) {
+		assert.Equal(t, strings.Join(want[source], "\n"), strings.Join(got, "\n"), source)
+	}
+}
+
+func failoverEvents(t *testing.T, kind string) map[string][]string {
+	g := startGroup(t, specSentinel, 2)
+	leader := g.monitor([]string{kind, kind})
+	observer := g.sentinels[1]
+	sources := map[string]func() []string{
+		"leader published": leader.subscribe(), "leader logged": leader.loggedEvents,
+		"observer published": observer.subscribe(), "observer logged": observer.loggedEvents,
+	}
+	g.killPrimary()
+	g.awaitPrimary(g.replicas[0])
+
+	names := strings.NewReplacer(leader.id(), "LEADER-ID", observer.id(), "OBSERVER-ID", leader.port(), "LEADER", observer.port(), "OBSERVER",
+		g.primary.port(), "OLD", g.replicas[0].port(), "NEW", g.replicas[1].port(), "OTHER")
+	// What depends on timing: a stall can make any instance look down and abort an attempt, and ODOWN expires.
+	incidental := regexp.MustCompile(`[+-]sdown (slave|sentinel)|-odown|\+set |role-change`)
+	epoch := regexp.MustCompile(`((new-epoch|vote-for-leader \S+) )\d+`)
+	result := map[string][]string{}
+	for source, received := range sources {
+		var events []string
+		leader.until("+slave events after +switch-master: "+source, func() bool {
+			events = received()
+			_, after, _ := strings.Cut(strings.Join(events, "\n"), "+switch-master")
+			return strings.Count(after, "+slave ") >= 2
+		})
+		events = slices.DeleteFunc(events, incidental.MatchString)
+		first := func(name string) int {
+			at := slices.IndexFunc(events, func(e string) bool { return strings.Contains(e, name) })
+			require.GreaterOrEqual(t, at, 0, "no %s in %s: %q", name, source, events)
+			return at
+		}
+		end, attempt := first("+switch-master")+3, 0
+		for i, e := range events[:end] {
+			events[i] = epoch.ReplaceAllString(names.Replace(e), "${1}N")
+			if strings.Contains(e, "+new-epoch") {
+				attempt = i
+			}
+		}
+		slices.Sort(events[end-2 : end]) // Redis adds the replicas in the order of a hash table
+		result[source] = append(result[source], events[first("+sdown master")])
+		if strings.HasPrefix(source, "leader") {
+			result[source] = append(result[source], events[first("+odown master")])
+		}
+		result[source] = append(result[source], slices.DeleteFunc(events[attempt:end], func(e string) bool { return strings.Contains(e, "down master") })...)
+	}
+	return result
+}
+
+// TestSentinelCoordinatedFailoverLosesNoWrite increments counters on whichever node accepts writes. Each reply must be the previous
+// one plus 1; only a lost connection leaves the outcome of an increment unknown.
+func TestSentinelCoordinatedFailoverLosesNoWrite(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		g := startGroup(t, kind, 2)
+		leader := g.monitor([]string{ours, ours, specSentinel})
+		nodes := append([]*node{g.primary}, g.replicas...)
+		var stop atomic.Bool
+		var writers sync.WaitGroup
+		halt := func() { stop.Store(true); writers.Wait() }
+		defer halt()
+		var acknowledged [3]atomic.Int64
+		for i := range acknowledged {
+			writers.Go(func() { incrementOnAnyPrimary(t, nodes, "counter"+strconv.Itoa(i), &acknowledged[i], &stop) })
+		}
+		awaitWrites := func() {
+			for i := range acknowledged {
+				from := acknowledged[i].Load()
+				leader.until("acknowledged writes", func() bool { return t.Failed() || acknowledged[i].Load() > from+20 })
+			}
+		}
+		awaitWrites()
+		leader.failover("COORDINATED")
+		promoted := g.replicas[0]
+		g.awaitPrimary(promoted)
+		g.primary.awaitReplicaOf(promoted)
+		awaitWrites()
+		halt()
+		for i := range acknowledged {
+			assert.GreaterOrEqual(t, promoted.number("GET", "counter"+strconv.Itoa(i)), acknowledged[i].Load())
+		}
+		assert.Equal(t, "0", promoted.info("sync_full"))
+	})
+}
+
+func incrementOnAnyPrimary(t *testing.T, nodes []*node, key string, acknowledged *atomic.Int64, stop *atomic.Bool) {
+	unknown := int64(0)
+	for turn := 0; !stop.Load(); turn++ {
+		c, err := nodes[turn%len(nodes)].dial()
+		for err == nil && !stop.Load() {
+			v, err := c.Do("INCR", key)
+			if err != nil {
+				unknown++
+			}
+			if err != nil || v.IsError() {
+				break
+			}
+			n, _ := strconv.ParseInt(v.Str, 10, 64)
+			if last := acknowledged.Load(); n <= last || n > last+1+unknown {
+				t.Errorf("INCR %s returned %d after %d", key, n, last)
+				stop.Store(true)
+			}
+			acknowledged.Store(n)
+			unknown = 0
+		}
+		if err == nil {
+			c.Close()
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+func TestSentinelParallelSyncs(t *testing.T) {
+	inParallel(t, []string{"1", "2"}, func(t *testing.T, limit string) {
+		g := startGroup(t, testedSentinel, 4)
+		s := g.monitorAlone("sentinel parallel-syncs mymaster " + limit)
+		s.set("failover-timeout", longTime)
+		s.do("SENTINEL", "DEBUG", "slave-reconf-timeout", longTime)
+		s.failover()
+		g.awaitPrimary(g.replicas[0])
+		syncing, most := 0, 0
+		for _, event := range s.loggedEvents() {
+			syncing += strings.Count(event, "+slave-reconf-sent ") - strings.Count(event, "+slave-reconf-done ")
+			most = max(most, syncing)
+		}
+		assert.Equal(t, limit, strconv.Itoa(most))
+		assert.Zero(t, syncing)
+	})
+}
+
+func TestSentinelReplicaPriority(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, testedSentinel, 3)
+	for _, r := range g.replicas {
+		r.do("CONFIG", "SET", "replica-priority", "0")
+	}
+	s := g.monitorAlone()
+	assert.Equal(t, "NOGOODSLAVE No suitable replica to promote", s.text("SENTINEL", "FAILOVER", groupName))
+
+	// A replica that is not announced is hidden from clients, but it can be promoted.
+	g.replicas[1].do("CONFIG", "SET", "replica-priority", "7")
+	g.replicas[2].do("CONFIG", "SET", "replica-priority", "3", "replica-announced", "no")
+	s.until("new priorities", func() bool {
+		replicas := s.instances("REPLICAS")
+		return len(replicas) == 2 && replicas[g.replicas[1].port()]["slave-priority"] == "7"
+	})
+	s.failover()
+	g.awaitPrimary(g.replicas[2])
+}
+
+// TestSentinelRenamedCommands fails over nodes that know SLAVEOF only under another name.
+func TestSentinelRenamedCommands(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, specSentinel, 1, "--rename-command", "SLAVEOF", "hidden-slaveof", "--rename-command", "REPLICAOF", "",
+		"--rename-command", "CONFIG", "hidden-config")
+	g.monitorAlone("sentinel rename-command mymaster slaveof hidden-slaveof", "sentinel rename-command mymaster CONFIG hidden-config").failover()
+	g.awaitPrimary(g.replicas[0])
+	g.primary.awaitReplicaOf(g.replicas[0])
+}
+
+func TestSentinelCorrectsReplicaOfAnotherPrimary(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, testedSentinel, 1)
+	s := g.monitorAlone()
+	s.set("failover-timeout", "500")
+	g.replicas[0].do("REPLICAOF", "127.0.0.1", start(t, g.primary.Binary).port())
+	s.logs("+fix-slave-config slave " + g.replicas[0].Addr)
+	g.replicas[0].awaitReplicaOf(g.primary)
+}
+
+// TestSentinelPrimaryReboot restarts a primary that then loads its data slowly. Its -LOADING replies count as signs of life, so only
+// master-reboot-down-after-period can cause the failover.
+func TestSentinelPrimaryReboot(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, specSentinel, 1, "--rdbcompression", "no")
+	g.primary.do("DEBUG", "POPULATE", "20000", "key", "1024")
+	g.primary.do("SAVE")
+	s := g.monitorAlone("sentinel master-reboot-down-after-period mymaster 100")
+	g.primary.Crash()
+	slow := exec.Command(g.primary.Binary.Path, "--port", g.primary.port(), "--bind", "127.0.0.1", "--dir", g.primary.Dir, "--save", "",
+		"--key-load-delay", "10000", "--loading-process-events-interval-bytes", "1024")
+	require.NoError(t, slow.Start())
+	defer func() { _, _ = slow.Process.Kill(), slow.Wait() }()
+	s.logs("+reboot master mymaster")
+	g.awaitPrimary(g.replicas[0])
+}
