@@ -21,14 +21,14 @@ func (m *Machine) reconfigure(in *instance, command ...string) {
 		// Inside the transaction, the paused writes cannot run before the role changes.
 		steps = append([][]string{{"FAILOVER", "ABORT"}}, steps...)
 	}
-	sendSteps := func() {
+	sendSteps := func(steps [][]string) {
 		for _, step := range steps {
 			m.send(in, m.warnOnError(in, step[0]), step...)
 		}
 	}
 	g, generation := in.group, in.group.generation
 	m.send(in, nil, "MULTI")
-	sendSteps()
+	sendSteps(steps)
 	m.send(in, func(v resp.Value) {
 		for i, result := range v.Elems[:min(len(v.Elems), len(steps))] {
 			if !strings.Contains(result.Str, "without a config file") {
@@ -37,7 +37,13 @@ func (m *Machine) reconfigure(in *instance, command ...string) {
 		}
 		// A disabled CONFIG or CLIENT must not prevent the change of role.
 		if strings.HasPrefix(v.Str, "EXECABORT") && g.generation == generation && m.now-in.reconfSentAt < m.timers.reconfTimeout {
-			sendSteps()
+			m.send(in, func(v resp.Value) {
+				m.warnOnError(in, steps[0][0])(v)
+				// Clients stay connected if the role did not change.
+				if len(command) == 0 || !v.IsError() {
+					sendSteps(steps[1:])
+				}
+			}, steps[0]...)
 			in.refreshInfo()
 		}
 	}, "EXEC")
