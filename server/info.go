@@ -37,7 +37,12 @@ func (s *Server) handleInfo(x *command.Ctx) {
 		names = append(names, string(a))
 	}
 	r := &reading{s: s, w: workerOf(x), self: connOf(x), now: x.Now}
-	x.W.Verbatim("txt", string(s.figures().Info(nil, r, names...)))
+	text := string(s.figures().Info(nil, r, names...))
+	if s.sentinel != nil { // Redis Sentinel sends a bulk string in RESP3 too.
+		x.W.BulkString(text)
+		return
+	}
+	x.W.Verbatim("txt", text)
 }
 
 // Short forms for the tables of figures.
