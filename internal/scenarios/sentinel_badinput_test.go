@@ -84,7 +84,7 @@ func (m *mockPrimary) serve(c net.Conn) {
 func TestSentinelMalformedHello(t *testing.T) {
 	t.Parallel()
 	m, peer := startMockPrimary(t), startMockPrimary(t)
-	s := startSentinel(t, ours, monitorLines(m.port, 2, "sentinel resolve-hostnames yes")...)
+	s := startSentinel(t, ours, monitorLines(m.port, 2)...)
 	s.awaitInstances(0, 0)
 	saved := s.savedLines()
 	message := func(payload string) string {
@@ -124,7 +124,7 @@ func TestSentinelMalformedHello(t *testing.T) {
 func TestSentinelMalformedInfo(t *testing.T) {
 	t.Parallel()
 	m := startMockPrimary(t)
-	s := startSentinel(t, ours, monitorLines(m.port, 2, "sentinel resolve-hostnames yes")...)
+	s := startSentinel(t, ours, monitorLines(m.port, 2)...)
 	s.awaitInstances(0, 0)
 	saved := s.savedLines()
 	s.do("SENTINEL", "DEBUG", "info-period", "20", "ping-period", "20")
@@ -147,4 +147,16 @@ func TestSentinelMalformedInfo(t *testing.T) {
 	s.logs("INFO")
 	s.do("SENTINEL", "FLUSHCONFIG")
 	assert.Equal(t, saved, s.savedLines())
+}
+
+// TestSentinelUnresolvedName uses a name that is not valid in DNS, so that no query is sent.
+func TestSentinelUnresolvedName(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, specSentinel, 1)
+	monitor := "sentinel monitor unresolved bad..name " + g.primary.port() + " 2"
+	s := g.monitorAlone("sentinel resolve-hostnames yes", monitor, "sentinel down-after-milliseconds unresolved 100")
+	s.logs("Failed to resolve hostname 'bad..name'")
+	s.logs("+sdown master unresolved")
+	s.failover()
+	assert.Contains(t, s.savedLines(), monitor)
 }

@@ -38,7 +38,7 @@ func TestSentinelBadDirectives(t *testing.T) {
 	port := start(t, binary(t, specSentinel)).port()
 	plain := filepath.Join(t.TempDir(), "plain")
 	require.NoError(t, os.WriteFile(plain, nil, 0o600))
-	words := strings.NewReplacer("$port", port, "$plain", plain, "$id", strings.Repeat("a", 40))
+	words := strings.NewReplacer("$port", port, "$other", start(t, binary(t, specSentinel)).port(), "$plain", plain, "$id", strings.Repeat("a", 40))
 	for _, line := range []string{
 		"nosuch", "nosuch m 1", "monitor n 127.0.0.1 $port", "monitor n 127.0.0.1 $port 1 1",
 		"monitor m 127.0.0.1 $port 1", "monitor n 127.0.0.1 $port 0", "monitor n 127.0.0.1 $port x", "monitor n 127.0.0.1 $port -1",
@@ -50,7 +50,7 @@ func TestSentinelBadDirectives(t *testing.T) {
 		"auth-pass n x", "auth-pass m", "auth-user n x", "auth-user m x y",
 		"current-epoch", "myid short", "myid $id0", "config-epoch n 1", "leader-epoch n 1",
 		"known-replica n 127.0.0.1 $port", "known-replica m 127.0.0.1", "known-replica m bad..name $port", "known-replica m 127.0.0.1 65536",
-		"known-slave n 127.0.0.1 $port", "known-replica m 127.0.0.1 $port\nsentinel known-slave m 127.0.0.1 $port",
+		"known-slave n 127.0.0.1 $port", "known-replica m 127.0.0.1 $other\nsentinel known-slave m 127.0.0.1 $other",
 		"known-sentinel n 127.0.0.1 $port $id", "known-sentinel m bad..name $port $id", "known-sentinel m 127.0.0.1 65536 $id",
 		"known-sentinel m 127.0.0.1 $port $id\nsentinel known-sentinel m 127.0.0.1 $port $id",
 		"rename-command n a b", "rename-command m a", "rename-command m a b\nsentinel rename-command m A c",
@@ -67,7 +67,7 @@ func TestSentinelBadDirectives(t *testing.T) {
 		assert.Regexp(t, `line `+strconv.Itoa(3+strings.Count(line, "\n"))+`\b`, got, line)
 		after, err := os.ReadFile(path)
 		require.NoError(t, err)
-		assert.Equal(t, before, after, line)
+		assert.Equal(t, string(before), string(after), line)
 	}
 }
 

@@ -149,6 +149,26 @@ func TestSentinelCoordinatedFailoverLosesNoWrite(t *testing.T) {
 	})
 }
 
+func TestSentinelCoordinatedFailoverNeedsPermission(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		g := startGroup(t, kind, 1, "--replica-announce-ip", "localhost")
+		g.primary.do("ACL", "SETUSER", "default", "-failover")
+		s := g.monitor([]string{ours}, "sentinel resolve-hostnames yes")
+		s.until("refused FAILOVER", func() bool {
+			s.text("SENTINEL", "FAILOVER", groupName, "COORDINATED")
+			return strings.Contains(s.Log(), "NOPERM")
+		})
+		s.logs("-failover-abort")
+		g.primary.do("SET", "k", "v")
+		assert.Equal(t, "slave", g.replicas[0].info("role"))
+
+		g.primary.do("ACL", "SETUSER", "default", "+failover")
+		s.failover("COORDINATED")
+		g.primary.awaitReplicaOf(g.replicas[0])
+		assert.Equal(t, "v", g.replicas[0].text("GET", "k"))
+	})
+}
+
 func incrementOnAnyPrimary(t *testing.T, nodes []*node, key string, acknowledged *atomic.Int64, stop *atomic.Bool) {
 	unknown := int64(0)
 	for turn := 0; !stop.Load(); turn++ {
@@ -222,6 +242,61 @@ func TestSentinelRenamedCommands(t *testing.T) {
 	g.monitorAlone("sentinel rename-command mymaster slaveof hidden-slaveof", "sentinel rename-command mymaster CONFIG hidden-config").failover()
 	g.awaitPrimary(g.replicas[0])
 	g.primary.awaitReplicaOf(g.replicas[0])
+}
+
+// TestSentinelRefusedPromotionKeepsClients lets a failover fail because the sentinel may not run SLAVEOF.
+func TestSentinelRefusedPromotionKeepsClients(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, testedSentinel, 1)
+	g.replicas[0].do("ACL", "SETUSER", "default", "-slaveof")
+	s := g.monitorAlone()
+	client := g.replicas[0].conn()
+	s.set("failover-timeout", "1000")
+	s.until("aborted failover", func() bool {
+		s.text("SENTINEL", "FAILOVER", groupName)
+		return strings.Contains(s.Log(), "-failover-abort-slave-timeout")
+	})
+	_, err := client.Do("PING")
+	assert.NoError(t, err)
+	assert.Equal(t, g.primary.port(), s.primary()["port"])
+}
+
+// TestSentinelWithoutConfigCommand fails over nodes that refuse a part of the transaction that changes their role. Redis cannot.
+func TestSentinelWithoutConfigCommand(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, specSentinel, 1, "--rename-command", "CONFIG", "")
+	s := g.monitor([]string{ours})
+	client := g.replicas[0].conn()
+	s.failover()
+	g.awaitPrimary(g.replicas[0])
+	s.until("disconnected client", func() bool { _, err := client.Do("PING"); return err != nil })
+}
+
+// TestSentinelTwoPrimariesFailTogether has each kind of sentinel lead one failover and vote in the other.
+func TestSentinelTwoPrimariesFailTogether(t *testing.T) {
+	t.Parallel()
+	g, second := startGroup(t, testedSentinel, 1), startGroup(t, specSentinel, 1)
+	g.monitor([]string{testedSentinel, specSentinel})
+	for i, s := range g.sentinels {
+		s.do("SENTINEL", "MONITOR", "second", "127.0.0.1", second.primary.port(), strconv.Itoa(3-i))
+		s.do("SENTINEL", "SET", "second", "failover-timeout", "3000")
+		s.set("failover-timeout", "3000")
+	}
+	for _, s := range g.sentinels {
+		s.until("shared link and known replica", func() bool {
+			return strings.Contains(s.do("SENTINEL", "SENTINELS", "second").String(), `"link-refcount" $"2"`) &&
+				strings.Contains(s.do("SENTINEL", "REPLICAS", "second").String(), `"master-link-status" $"ok"`)
+		})
+	}
+	second.primary.Crash()
+	g.killPrimary()
+	for _, s := range g.sentinels {
+		s.do("SENTINEL", "SET", "second", "down-after-milliseconds", "1000")
+	}
+	g.awaitPrimary(g.replicas[0])
+	for _, s := range g.sentinels {
+		s.logs("+switch-master second 127.0.0.1 " + second.primary.port() + " 127.0.0.1 " + second.replicas[0].port())
+	}
 }
 
 func TestSentinelCorrectsReplicaOfAnotherPrimary(t *testing.T) {

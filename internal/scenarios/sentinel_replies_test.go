@@ -76,11 +76,12 @@ func playSentinelCommands(s sentinel, protocol, text string, words *strings.Repl
 		case "@connected":
 			s.awaitInstances(1, len(args)-1)
 		case "@await":
-			s.until(line, func() bool { return strings.Contains(s.do(args[2:]...).String(), args[1]) })
+			s.until(line, func() bool { return regexp.MustCompile(args[1]).MatchString(s.do(args[2:]...).String()) })
 		case "@events":
 			result = newEvents()
 		case "@saved":
-			result = strings.ReplaceAll(strings.Join(s.savedLines(), "\n     "), `"`, "") // Redis quotes only some values
+			lines := slices.DeleteFunc(s.savedLines(), defaultLine.MatchString)
+			result = strings.ReplaceAll(strings.Join(lines, "\n     "), `"`, "") // Redis quotes only some values
 		default:
 			v, err := c.Do(args...)
 			require.NoError(s.t, err, line)
@@ -96,7 +97,9 @@ var (
 		"link-pending-commands", "last-ping-sent", "last-ok-ping-reply", "last-ping-reply", "info-refresh", "role-reported-time",
 		"slave-repl-offset", "last-hello-message", "s-down-time", "o-down-time",
 	}
-	digits = regexp.MustCompile(`^\d+$`)
+	// defaultLine matches the lines that Redis keeps after a setting has returned to its default.
+	defaultLine = regexp.MustCompile(`^sentinel (\w+-hostnames no|announce-ip "")$`)
+	digits      = regexp.MustCompile(`^\d+$`)
 )
 
 // stableReply masks times and offsets, and sorts the lists that Redis returns in the order of a hash table.
