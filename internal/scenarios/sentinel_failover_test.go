@@ -35,8 +35,10 @@ func TestSentinelMixedQuorum(t *testing.T) {
 			g := startGroup(t, c.nodes, 2)
 			leader := g.monitor(c.sentinels)
 			g.primary.do("SET", "before", "1")
+			// Hello messages are replicated too. A replica that has more of them than the promoted one needs a full resynchronization.
+			g.primary.do("CLIENT", "PAUSE", longTime, "WRITE")
 			for _, r := range g.replicas {
-				r.until("replicated key", func() bool { return r.text("GET", "before") == "1" })
+				r.until("offset of the primary", func() bool { return r.info("slave_repl_offset") == g.primary.info("master_repl_offset") })
 			}
 			g.killPrimary()
 			promoted := g.replicas[0]
@@ -217,9 +219,7 @@ func TestSentinelParallelSyncs(t *testing.T) {
 func TestSentinelReplicaPriority(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, testedSentinel, 3)
-	for _, r := range g.replicas {
-		r.do("CONFIG", "SET", "replica-priority", "0")
-	}
+	g.replicas[0].do("CONFIG", "SET", "replica-priority", "0")
 	s := g.monitorAlone()
 	assert.Equal(t, "NOGOODSLAVE No suitable replica to promote", s.text("SENTINEL", "FAILOVER", groupName))
 

@@ -46,7 +46,10 @@ func startSentinel(t *testing.T, kind string, lines ...string) sentinel {
 // launchSentinel starts a sentinel with the default timers. Port 0 chooses a free port.
 func launchSentinel(t *testing.T, kind string, port int, lines []string) sentinel {
 	t.Helper()
-	dir := t.TempDir()
+	// Unlike t.TempDir, this does not fail the test if a script that outlives the sentinel writes to the directory.
+	dir, err := os.MkdirTemp("", "sentinel-*")
+	require.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(dir) })
 	options := testserver.Options{Dir: dir, Port: port, Verb: writeSentinelConfig(t, dir, lines), Args: []string{"--sentinel"}}
 	s := sentinel{&node{t: t, Server: testserver.Start(t, binary(t, kind), options)}}
 	for _, line := range lines {
@@ -199,17 +202,18 @@ func monitorLines(port string, quorum int, more ...string) []string {
 type sentinelGroup struct {
 	t         *testing.T
 	primary   *node
-	replicas  []*node // in the order of their priorities
+	replicas  []*node
 	sentinels []sentinel
 }
 
-// startGroup starts a primary and its replicas, and waits until they are synchronized.
+// startGroup starts a primary and its replicas, and waits until they are synchronized. Only the first replica may be
+// promoted, so that a stall of its process cannot change the outcome.
 func startGroup(t *testing.T, kind string, replicas int, args ...string) *sentinelGroup {
 	bin := binary(t, kind)
 	args = append([]string{"--hz", "10"}, args...)
 	g := &sentinelGroup{t: t, primary: start(t, bin, args...)}
 	for i := range replicas {
-		own := []string{"--replicaof", "127.0.0.1", g.primary.port(), "--replica-priority", strconv.Itoa(10 + i)}
+		own := []string{"--replicaof", "127.0.0.1", g.primary.port(), "--replica-priority", strconv.Itoa(max(1-i, 0))}
 		g.replicas = append(g.replicas, start(t, bin, append(own, args...)...))
 	}
 	for _, r := range g.replicas {
