@@ -11,7 +11,12 @@ func (m *Machine) castVote(g *group, candidate string, epoch uint64) {
 	m.raiseEpoch(epoch)
 	// A leader does not help to elect a second one while it promotes a replica.
 	leading := g.failover.state > electing
-	if epoch < m.epoch || epoch <= g.vote.epoch || epoch <= g.configEpoch || leading {
+	if epoch <= g.vote.epoch || epoch <= g.configEpoch || leading {
+		return
+	}
+	if epoch < m.epoch {
+		// The candidate may win without this vote. It gets one hello period to announce its configuration.
+		g.holdUntil = max(g.holdUntil, m.now+m.timers.publish)
 		return
 	}
 	g.vote = vote{candidate, epoch}

@@ -171,3 +171,18 @@ func TestSlowPromotionHasOneLeader(t *testing.T) {
 		require.Len(t, w.events("+elected-leader"), 1)
 	}
 }
+
+func TestSlowPromotionsOfManyPrimariesHaveOneLeaderEach(t *testing.T) {
+	const groups = 6
+	for seed := range uint64(8) {
+		w := deploy(t, seed, deployment{groups: groups, nodes: 2, sentinels: 3, quorum: 2})
+		w.latency = 40
+		for _, n := range w.nodes {
+			if n.loading = n.host != 1; !n.loading {
+				w.after(w.between(0, 100), n.kill)
+			}
+		}
+		w.run(downAfter + 1500)
+		require.Len(t, w.events("+elected-leader"), groups)
+	}
+}
