@@ -13,8 +13,8 @@ import (
 // primaryName is the name under which the sentinels monitor the primary.
 const primaryName = "main"
 
-// failoverTimeout replaces the default of three minutes. After a split vote, the next election starts twice as late, which must be
-// within Patience.
+// failoverTimeout replaces the default of three minutes. After a split vote, Redis waits twice this time before the next election,
+// and that must fit into Patience.
 const failoverTimeout = 10 * time.Second
 
 // quickTimers are the arguments of SENTINEL DEBUG for SentinelPlan.Quick.
