@@ -186,3 +186,18 @@ func TestSlowPromotionsOfManyPrimariesHaveOneLeaderEach(t *testing.T) {
 		require.Len(t, w.events("+elected-leader"), groups)
 	}
 }
+
+func TestAbortedHandoverAcceptsNoWriteWithoutATransaction(t *testing.T) {
+	w := interruptHandover(t, 1, 3, true)
+	w.latency = 200
+	old := w.nodes[0]
+	old.disabled = "CONFIG"
+	w.manual = true
+	w.nodes[2].promote()
+	w.sentinels[1].input(func(m *Machine) { m.Hello("10.0.0.3,26379," + w.sentinels[2].m.id + ",9,g0,10.0.0.3,6379,9") })
+	w.runUntil(120_000, func() bool { return old.handover == nil })
+	offset := old.offset
+	w.runUntil(5000, func() bool { return !old.isPrimary() })
+	require.False(t, old.isPrimary())
+	require.Equal(t, offset, old.offset)
+}

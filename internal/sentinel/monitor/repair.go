@@ -15,11 +15,13 @@ func (m *Machine) replicate(in, primary *instance) {
 // configuration and disconnects its clients, so that they ask a sentinel for the primary again.
 func (m *Machine) reconfigure(in *instance, command ...string) {
 	steps := [][]string{command, {"CONFIG", "REWRITE"}, {"CLIENT", "KILL", "TYPE", "normal"}, {"CLIENT", "KILL", "TYPE", "pubsub"}}
+	change := 0 // the index of the command
 	if len(command) == 0 {
 		steps = steps[1:]
 	} else if in.report.pausesWrites() {
 		// Inside the transaction, the paused writes cannot run before the role changes.
 		steps = append([][]string{{"FAILOVER", "ABORT"}}, steps...)
+		change = 1
 	}
 	sendSteps := func(steps [][]string) {
 		for _, step := range steps {
@@ -37,13 +39,14 @@ func (m *Machine) reconfigure(in *instance, command ...string) {
 		}
 		// A disabled CONFIG or CLIENT must not prevent the change of role.
 		if strings.HasPrefix(v.Str, "EXECABORT") && g.generation == generation && m.now-in.reconfSentAt < m.timers.reconfTimeout {
+			sendSteps(steps[:change])
 			m.send(in, func(v resp.Value) {
-				m.warnOnError(in, steps[0][0])(v)
+				m.warnOnError(in, steps[change][0])(v)
 				// Clients stay connected if the role did not change.
 				if len(command) == 0 || !v.IsError() {
-					sendSteps(steps[1:])
+					sendSteps(steps[change+1:])
 				}
-			}, steps[0]...)
+			}, steps[change]...)
 			in.refreshInfo()
 		}
 	}, "EXEC")
