@@ -30,7 +30,7 @@ x-sentinel: &sentinel
     node-2: {condition: service_healthy}
     node-3: {condition: service_healthy}
 
-# Each list item is one argument, so the password can contain any characters.
+# Each list item is one argument, so the password can contain any characters. It must not begin with "--".
 services:
   node-1:
     <<: *node

@@ -51,7 +51,7 @@ func TestSentinelExample(t *testing.T) {
 	inside("failed over")
 
 	compose("down")
-	t.Setenv(sentinelPasswordVariable, awkward)
+	t.Setenv(sentinelPasswordVariable, "password "+awkward)
 	compose("up", "--detach")
 	inside("recreated")
 	containers := strings.Fields(compose("ps", "--quiet"))
