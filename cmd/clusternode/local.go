@@ -111,6 +111,7 @@ var reconnectWarnings = []string{
 	"Error condition on socket for SYNC", "Sending command to master in replication handshake",
 	"Failed to read response from the server", "Master did not respond to command during SYNC handshake",
 	"Master did not reply to PSYNC",
+	"Cannot connect to ", // from a sentinel
 }
 
 // save ends the nodes so that their data can be found again: the primaries first,

@@ -32,9 +32,12 @@ func (c *localCluster) formSentinel(stderr io.Writer) error {
 		return err
 	}
 	for i, file := range files {
-		if err := c.startSentinel(file, stderr); err != nil {
+		if err := c.openSentinel(file, stderr); err != nil {
 			return fmt.Errorf("sentinel on port %d: %w", c.o.sentinelPort+i, err)
 		}
+	}
+	for _, s := range c.nodes[c.o.nodes():] { // All of them listen now, so none warns of a refused connection.
+		s.Start()
 	}
 	for i := range files {
 		if err := c.awaitQuorum(c.o.sentinelPort + i); err != nil {
@@ -86,7 +89,8 @@ func (o *localOptions) probeSentinelCommands() error {
 	return nil
 }
 
-func (c *localCluster) startSentinel(file string, stderr io.Writer) error {
+// openSentinel creates a sentinel that listens but has not started.
+func (c *localCluster) openSentinel(file string, stderr io.Writer) error {
 	cfg := config.New()
 	if _, err := cfg.Load([]string{file, "--sentinel"}, strings.NewReader("")); err != nil {
 		return err
@@ -96,7 +100,6 @@ func (c *localCluster) startSentinel(file string, stderr io.Writer) error {
 		return err
 	}
 	c.nodes = append(c.nodes, s)
-	s.Start()
 	return nil
 }
 

@@ -47,6 +47,7 @@ func TestLocalSentinel(t *testing.T) {
 	p := localSentinel(t, port, "--dir", dir, "--requirepass", password, "--maxmemory", "100mb")
 	require.Contains(t, p.output(), fmt.Sprintf("redis-cli -p %d --askpass sentinel get-master-addr-by-name mymaster", port+3))
 	require.NotContains(t, p.output(), "words")
+	require.NotContains(t, p.output(), "connection refused")
 	for i := range 3 {
 		require.Contains(t, login(port+3+i).do("SENTINEL", "CKQUORUM", "mymaster"), "+OK 3 usable")
 		require.Equal(t, "+OK", login(port+3+i).do("SENTINEL", "DEBUG", "tilt-period", "500")) // A loaded machine can cause TILT.
