@@ -130,7 +130,8 @@ func TestLocalSentinelRefusals(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "7000", name), []byte(text), 0o600))
 		return "--dir " + dir
 	}
-	taken := freePorts(t, 3)
+	metrics := freePorts(t, 8)
+	taken := metrics + 5 // the metrics port of the last sentinel
 	ln, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(taken))
 	require.NoError(t, err)
 	defer ln.Close()
@@ -141,6 +142,7 @@ func TestLocalSentinelRefusals(t *testing.T) {
 		{"--sentinel-port 65534", "--sentinel-port must be between 1 and 65533"},
 		{"--replicas 3", "overlap"},
 		{"--sentinel-port " + strconv.Itoa(taken), "choose other ports with --sentinel-port"},
+		{"--metrics-port " + strconv.Itoa(metrics), "sentinel on port " + strconv.Itoa(port+5)},
 		{"--sentinel=false", "--sentinel-port needs --sentinel"},
 		{"--sentinel monitor a", `unknown argument "monitor"`},
 		{"--cluster-node-timeout 100", "cannot set cluster-node-timeout: --sentinel runs no cluster"},
