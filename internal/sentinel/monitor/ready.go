@@ -95,10 +95,9 @@ func (m *Machine) eventf(level Level, channel string, in *instance, format strin
 	m.groupEvent(level, channel, in.group, m.describe(in)+" "+fmt.Sprintf(format, args...))
 }
 
-const (
-	warningPeriod Millis = 60_000
-	maxWarnings          = 1024 // distinct messages in one period
-)
+const warningPeriod Millis = 60_000
+
+const maxWarnings = 1024 // distinct messages in one period
 
 // warnOnce logs a warning unless the same text was logged in the current period.
 func (m *Machine) warnOnce(format string, args ...any) {
