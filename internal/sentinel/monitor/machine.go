@@ -110,6 +110,12 @@ func (m *Machine) ClockJumped(by Millis) {
 func (m *Machine) enterTilt() {
 	m.tiltSince = m.now
 	m.publish(Warning, "+tilt", "#tilt mode entered")
+	// By the end of TILT, the votes will be too old to act on.
+	for _, g := range m.groups {
+		if state := g.failover.state; state == electing || state == selecting {
+			m.abort(g, "-failover-abort-not-elected")
+		}
+	}
 }
 
 func (m *Machine) inTilt() bool { return m.tiltSince != 0 }

@@ -201,3 +201,17 @@ func TestAbortedHandoverAcceptsNoWriteWithoutATransaction(t *testing.T) {
 	require.False(t, old.isPrimary())
 	require.Equal(t, offset, old.offset)
 }
+
+func TestLeaderGivesUpAfterTilt(t *testing.T) {
+	w := deploy(t, 1, threeHosts)
+	w.nodes[0].hung = true
+	w.run(downAfter - 200)
+	w.nodes[2].hung = true // The leader waits for its offset.
+	require.True(t, w.runUntil(500, func() bool { return len(w.events("+elected-leader")) > 0 }))
+	w.leader().pausedUntil = w.now + 2500
+	w.nodes[0].hung, w.nodes[2].hung = false, false
+	w.run(40_000)
+	require.Len(t, w.events("+tilt"), 1)
+	require.Empty(t, w.events("+selected-slave"))
+	require.True(t, w.settled())
+}
