@@ -315,6 +315,7 @@ func TestSentinelPrimaryReboot(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, specSentinel, 1, "--rdbcompression", "no")
 	g.primary.do("DEBUG", "POPULATE", "20000", "key", "1024")
+	g.primary.await("rdb_bgsave_in_progress", "0")
 	g.primary.do("SAVE")
 	s := g.monitorAlone("sentinel master-reboot-down-after-period mymaster 100")
 	g.primary.Crash()
