@@ -149,12 +149,13 @@ func TestSentinelMalformedInfo(t *testing.T) {
 	assert.Equal(t, saved, s.savedLines())
 }
 
-// TestSentinelUnresolvedName uses a name that is not valid in DNS, so that no query is sent.
+// TestSentinelUnresolvedName uses a name that is not valid in DNS, so that no query is sent. Redis saves such a name as an
+// empty host, and cannot load that file.
 func TestSentinelUnresolvedName(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, specSentinel, 1)
 	monitor := "sentinel monitor unresolved bad..name " + g.primary.port() + " 2"
-	s := g.monitorAlone("sentinel resolve-hostnames yes", monitor, "sentinel down-after-milliseconds unresolved 100")
+	s := g.monitor([]string{ours}, "sentinel resolve-hostnames yes", monitor, "sentinel down-after-milliseconds unresolved 100")
 	s.logs("Failed to resolve hostname 'bad..name'")
 	s.logs("+sdown master unresolved")
 	s.failover()
