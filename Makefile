@@ -32,7 +32,7 @@ sim: ## run the cluster and Sentinel simulations with SEEDS (10000) seeds
 	GOGC=1000 SEEDS=$(SEEDS) go test -count=1 -timeout 24h -run Simulation ./cluster/... ./internal/sentinel/monitor
 
 diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
-	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/difftest
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/testing/difftest
 
 chaos: ## inject faults for CHAOSTIME (5m); accepts SEED, REPLICAS and SERVER
 	SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // rewriteArgs are for servers whose rewrites are commands.

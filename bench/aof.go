@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 
 	"golang.org/x/sys/unix"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // queues are the shapes of a queue: how many wait, how many elements come at once.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // typicalJob converts the length of a measurement into a number of jobs.
@@ -59,7 +59,7 @@ func installBullMQ(dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal/clients/testdata/apps/bullmq"))); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal/testing/clients/testdata/apps/bullmq"))); err != nil {
 		return err
 	}
 	if out, err := exec.Command("npm", "ci", "--no-audit", "--ignore-scripts", "--prefer-offline", "--prefix", dir).CombinedOutput(); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // footprint is collections whose resident bytes are measured.

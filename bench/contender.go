@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // contender is a server to measure.

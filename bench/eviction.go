@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // evictionMemory is maxmemory of the section: room for a tenth to a quarter of a million keys.

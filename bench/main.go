@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // config is the flags.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // pacedRate is the open loop of the latency figures, requests per second.

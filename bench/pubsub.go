@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // talkCase is one way to publish.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // syncRate is the paced load beside a full synchronization, requests per second: low enough that two processors carry it, the

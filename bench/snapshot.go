@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // chunk is how long the load beside a snapshot runs before somebody looks whether the snapshot has ended.

@@ -9,7 +9,7 @@ import (
 
 	"clusternode/bench/load"
 	"clusternode/internal/certgen"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // tls measures SET and GET over TLS 1.3 with client certificates. The CPU time includes the handshakes.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // TestFollowingAdviceRecoversCluster crashes primaries and runs what check recommends until it finds no problem.

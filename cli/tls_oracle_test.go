@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // authority signs certificates without names, as people make them for Redis.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/golden"
+	"clusternode/internal/testing/golden"
 	"clusternode/slots"
 )
 

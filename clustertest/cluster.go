@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"clusternode/cli"
-	"clusternode/internal/chaos"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/testserver"
 )
 
 // TB is the part of testing.TB that is used.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/clustertest"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
 )

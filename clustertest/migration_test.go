@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/clustertest"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 func await(t *testing.T, n *clustertest.Node, want string, command ...string) {

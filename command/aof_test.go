@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/aof"
-	"clusternode/internal/difftest"
+	"clusternode/internal/testing/difftest"
 	"clusternode/resp"
 )
 

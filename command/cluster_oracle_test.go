@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // TestClusterDialogueAgainstOracle compares testdata/cluster.txt with Redis 8.0.

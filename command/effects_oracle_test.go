@@ -17,7 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // follower is a replica of a real server that keeps nothing.

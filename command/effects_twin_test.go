@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/difftest"
+	"clusternode/internal/testing/difftest"
 	"clusternode/resp"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/crc64"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 	"clusternode/rdb"
 )
 

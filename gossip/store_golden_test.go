@@ -16,7 +16,7 @@ import (
 )
 
 // A node that starts from a released nodes.conf must report the CLUSTER NODES that the release reported. Package
-// internal/compat records the files. No bus is started, because it would connect to the recorded ports.
+// internal/testing/compat records the files. No bus is started, because it would connect to the recorded ports.
 func TestGoldenNodesConf(t *testing.T) {
 	files, err := filepath.Glob("../testdata/release/*/nodes-*.txt")
 	require.NoError(t, err)

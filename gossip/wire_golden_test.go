@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/golden"
+	"clusternode/internal/testing/golden"
 )
 
 const goldenWire golden.File = "testdata/cnbus1.hex"

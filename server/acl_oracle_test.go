@@ -13,7 +13,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // aclPair is a connection to Redis 7.2 and one to a node.

@@ -11,7 +11,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // A primary takes writes and publishes while its cluster adopts a secret and then rotates it.

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/certgen"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // portPair is the plain port and the TLS port of a node; "0" is none.

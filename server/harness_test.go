@@ -14,7 +14,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 	"clusternode/resp"
 )

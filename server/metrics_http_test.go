@@ -195,7 +195,7 @@ func TestMetricsDuringWork(t *testing.T) {
 }
 
 // TestMetricsNames: a node's series are those of the golden list, which
-// internal/clients compares with a real redis_exporter.
+// internal/testing/clients compares with a real redis_exporter.
 func TestMetricsNames(t *testing.T) {
 	b, err := os.ReadFile("testdata/series.txt")
 	require.NoError(t, err)

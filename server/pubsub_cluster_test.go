@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/gossip"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/certgen"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // tlsNode is a test node with a tls-port and no plain port.

@@ -15,7 +15,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/internal/cmdhelp"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 )
 

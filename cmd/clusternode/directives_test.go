@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 // TestEveryDirective runs a node with everything switched on that can be: a

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/certgen"
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 )
 
 func TestHealth(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -12,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
 )
@@ -152,7 +153,10 @@ func TestEveryRuleCanFire(t *testing.T) {
 	for _, p := range packages(t) {
 		imports[p.path] = p.imports()
 	}
-	for _, name := range slices.Concat(tools, toolUsers, pure) {
+	for _, tool := range tools {
+		require.True(t, slices.ContainsFunc(slices.Collect(maps.Keys(imports)), func(p string) bool { return within(p, tool) }), tool)
+	}
+	for _, name := range slices.Concat(toolUsers, pure) {
 		require.Contains(t, imports, name, "layers.go names a package that does not exist")
 	}
 	for root, user := range soleImporters {
@@ -162,8 +166,8 @@ func TestEveryRuleCanFire(t *testing.T) {
 	}
 	for _, c := range [][2]string{
 		{"server", "github.com/prometheus/common/expfmt"},
-		{"server", "clusternode/internal/chaos"},
-		{"server", "clusternode/internal/chaos/sub"},
+		{"server", "clusternode/internal/testing/chaos"},
+		{"server", "clusternode/internal/testing/chaos/sub"},
 		{"keyspace", "clusternode/server"},
 		{"keyspace", "clusternode/cluster"},
 		{"internal/glob", "clusternode/resp"},

@@ -13,7 +13,7 @@ import (
 	"testing/fstest"
 	"unicode"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
 	"github.com/yuin/goldmark"

@@ -9,8 +9,10 @@ var layers = [][]string{
 	{"object"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script"},
-	{"command", "cli", "internal/sentinel"},
-	{"internal/acl"},
+	{"command", "cli", "internal/sentinel", "replication/replstate"},
+	{"internal/acl", "internal/latency", "internal/snapshot"},
+	{"internal/appendonly"},
+	{"migration/transfer", "replication/primary", "replication/replica"},
 	{"server"},
 	{"clustertest"},
 	{"cmd/", "bench/load"},
@@ -18,11 +20,10 @@ var layers = [][]string{
 }
 
 // tools are parts of internal that run servers, or tests of them, and that nothing of the server imports.
-var tools = []string{"internal/testserver", "internal/difftest", "internal/clients", "internal/talks", "internal/scenarios", "internal/chaos", "internal/arch",
-	"internal/compat", "internal/containers", "internal/golden", "internal/hostile"}
+var tools = []string{"internal/testing", "internal/arch"}
 
 // toolUsers may import tools outside of tests.
-var toolUsers = []string{"clustertest", "bench", "internal/difftest", "internal/clients", "internal/talks", "internal/chaos"}
+var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos"}
 
 // pure packages neither reach outside nor know the time.
 var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor"}
@@ -40,7 +41,7 @@ var soleImporters = map[string]string{
 	"github.com/prometheus":             "metrics",
 	"github.com/yuin/gopher-lua":        "internal/script",
 	"github.com/sigurn/crc16":           "slots",
-	"github.com/anishathalye/porcupine": "internal/chaos",
+	"github.com/anishathalye/porcupine": "internal/testing/chaos",
 }
 
 // clockCalls are functions of package time that read the clock or wait for it.

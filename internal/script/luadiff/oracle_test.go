@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/internal/testserver"
+	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
 )

@@ -1,0 +1,158 @@
+package chaos
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"time"
+
+	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
+)
+
+// Patience is the limit of everything that has to happen in the end. Nothing is late on a busy machine; what never comes fails.
+const Patience = time.Minute
+
+// slotCount is the number of hash slots.
+const slotCount = 16384
+
+// Plan is what a cluster is made of.
+type Plan struct {
+	Server    testserver.Binary
+	Primaries int
+	Replicas  int           // of each primary
+	Timeout   time.Duration // cluster-node-timeout
+	Apart     bool          // each node on a host of its own, see InWorld; otherwise all share the loopback
+	Args      []string      // more directives
+	Eviction  bool          // the first shard has a maxmemory that WideLoad exceeds
+	Inside    []string      // a command that runs the server, see testserver.Options; not with Apart
+}
+
+// Cluster is a running cluster and the story that is told of it.
+type Cluster struct {
+	Plan
+	Nodes  []*Node
+	Shards []*Shard
+
+	t      testserver.TB
+	began  time.Time
+	dir    string  // holds the folder of each node
+	losses []loss  // what the router does at the moment
+	detour *detour // and how it delays; nil: not at all
+	hosts  []host  // of the nodes, if they are apart
+	loads  int     // how many there were: each has keys of its own
+}
+
+// Start starts a cluster, which lives until the end of the test, and returns when it is whole. If the test failed, everything that the
+// nodes logged and stored is kept.
+func Start(t testserver.TB, p Plan) *Cluster {
+	t.Helper()
+	c := newCluster(t, p)
+	for i := range p.Primaries {
+		c.Shards = append(c.Shards, &Shard{c: c, index: i, slots: slots.Range{First: slots.Slot(i * slotCount / p.Primaries), Last: slots.Slot((i+1)*slotCount/p.Primaries - 1)}})
+	}
+	for i := range p.Primaries * (1 + p.Replicas) {
+		s := c.Shards[i%p.Primaries]
+		n := c.startNode(s, fmt.Sprintf("%c%d", 'a'+s.index, len(s.Nodes)+1))
+		n.Shard = s
+		s.Nodes = append(s.Nodes, n)
+		c.Nodes = append(c.Nodes, n)
+	}
+	c.form()
+	c.AwaitWhole()
+	return c
+}
+
+// newCluster returns a cluster that has a directory and no nodes.
+func newCluster(t testserver.TB, p Plan) *Cluster {
+	t.Helper()
+	c := &Cluster{Plan: p, t: t, began: time.Now()}
+	var err error
+	c.dir, err = os.MkdirTemp("", "chaos-*")
+	c.must(err)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("logs and files of all nodes: %s", c.dir)
+		} else {
+			os.RemoveAll(c.dir)
+		}
+	})
+	return c
+}
+
+// startNode starts a node that knows nobody yet.
+func (c *Cluster) startNode(s *Shard, name string) *Node {
+	c.t.Helper()
+	opts := testserver.Options{Inside: c.Inside, Dir: c.dir + "/" + name, Args: append([]string{
+		"--cluster-enabled", "yes", "--cluster-node-timeout", strconv.FormatInt(c.Timeout.Milliseconds(), 10),
+		"--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", "--protected-mode", "no",
+	}, c.Args...)}
+	if s.evicts() {
+		opts.Args = append(opts.Args, evictionArgs...)
+	}
+	c.must(os.Mkdir(opts.Dir, 0o755))
+	if c.Apart {
+		h, err := newHost()
+		c.must(err)
+		opts.Host, opts.Inside = h.addr, h.inside()
+		c.hosts = append(c.hosts, h)
+	}
+	return &Node{Server: testserver.Start(c.t, c.Server, opts), Name: name, c: c}
+}
+
+// form introduces the nodes to each other and gives out slots and roles.
+func (c *Cluster) form() {
+	c.t.Helper()
+	for i, n := range c.Nodes {
+		n.Do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
+		if s := n.Shard; n == s.Nodes[0] {
+			n.Do("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(int(s.slots.First)), strconv.Itoa(int(s.slots.Last)))
+		}
+		if i > 0 {
+			host, port := c.Nodes[0].endpoint()
+			n.Do("CLUSTER", "MEET", host, port)
+		}
+	}
+	c.until("acquaintance of all nodes", func() string {
+		for _, n := range c.Nodes {
+			if members, err := n.members(); err != nil || len(members) != len(c.Nodes) {
+				return fmt.Sprintf("%s knows %d nodes: %v", n, len(members), err)
+			}
+		}
+		return ""
+	})
+	for _, s := range c.Shards {
+		id := s.Nodes[0].Do("CLUSTER", "MYID").Str
+		for _, n := range s.Nodes[1:] {
+			n.Do("CLUSTER", "REPLICATE", id)
+		}
+	}
+}
+
+// until waits for a condition, which says what is missing, "" when nothing is.
+func (c *Cluster) until(what string, missing func() string) {
+	c.t.Helper()
+	for deadline := time.Now().Add(Patience); ; time.Sleep(20 * time.Millisecond) {
+		lack := missing()
+		if lack == "" {
+			return
+		}
+		if time.Now().After(deadline) {
+			c.t.Fatalf("no %s within %s: %s", what, Patience, lack)
+		}
+	}
+}
+
+// must ends the test on an error of the harness or of a command that has to work.
+func (c *Cluster) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatalf("%v", err)
+	}
+}
+
+// tell logs a step of the story with its time.
+func (c *Cluster) tell(format string, args ...any) {
+	c.t.Helper()
+	c.t.Logf("%7.3f s  %s", time.Since(c.began).Seconds(), fmt.Sprintf(format, args...))
+}

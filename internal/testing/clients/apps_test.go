@@ -1,0 +1,119 @@
+//go:build clients
+
+package clients
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
+
+	"github.com/stretchr/testify/require"
+)
+
+// appTag is the hash tag of every application's data, so that one failover or slot migration affects all of them.
+const appTag = "{apps}"
+
+var apps = []app{
+	{name: "redis-py Lock", folder: "python", pins: "requirements.txt", install: pipInstall, run: `"$DEPS/bin/python" lock.py`, cluster: true},
+	{name: "Celery", folder: "python", pins: "requirements.txt", install: pipInstall, run: `"$DEPS/bin/python" -B tasks.py`},
+	{
+		name: "BullMQ", folder: "bullmq", pins: "package-lock.json", cluster: true,
+		install: `cp package*.json "$DEPS" && npm ci --no-audit --ignore-scripts --prefix "$DEPS"`,
+		run:     `env NODE_PATH="$DEPS/node_modules" node jobs.js`,
+	},
+	{name: "asynq", folder: "asynq", pins: "go.sum", build: `go build -buildvcs=false -o "$DEPS/asynq" .`, run: `"$DEPS/asynq"`, cluster: true},
+	{
+		name: "Redisson", folder: "redisson", pins: "pom.xml", cluster: true,
+		install: `mvn -q -B dependency:copy-dependencies -DoutputDirectory="$DEPS"`,
+		run:     `java -XX:TieredStopAtLevel=1 -cp "$DEPS/*" RedissonRounds.java`,
+	},
+}
+
+const pipInstall = `python3 -m venv "$DEPS" && "$DEPS/bin/pip" install --quiet -r requirements.txt`
+
+// TestAppsStandalone runs each application on one node.
+func TestAppsStandalone(t *testing.T) {
+	for _, a := range apps {
+		t.Run(a.name, func(t *testing.T) {
+			node := testserver.Start(t, ours(t), testserver.Options{})
+			p := a.start(t, a.prepare(t), node.Addr)
+			awaitRounds(t, "startup", p)
+			p.finish(t)
+
+			stats, err := node.Do("INFO", "commandstats")
+			require.NoError(t, err)
+			require.Contains(t, stats.Str, "cmdstat_eval", "the application ran no script")
+		})
+	}
+}
+
+// TestAppsCluster keeps the applications working while their primary is killed and their slot migrates through every shard.
+func TestAppsCluster(t *testing.T) {
+	deps := map[app]string{}
+	for _, a := range apps {
+		if a.cluster {
+			deps[a] = a.prepare(t)
+		}
+	}
+	// The node timeout is long enough that the applications' CPU load causes no second failover, which could lose writes.
+	c := chaos.Start(t, chaos.Plan{Server: ours(t), Primaries: 3, Replicas: 1, Timeout: 4 * time.Second})
+	var addrs []string
+	for _, n := range c.Nodes {
+		addrs = append(addrs, n.Addr)
+	}
+	var all []*appProcess
+	for _, a := range slices.Backward(apps) { // the JVM first, as it starts slowly beside the others
+		if a.cluster {
+			p := a.start(t, deps[a], addrs...)
+			awaitRounds(t, "startup", p)
+			all = append(all, p)
+		}
+	}
+
+	old := c.Owner(appTag)
+	killWithoutLoss(t, old)
+	promoted := old.Shard.AwaitFailover(old)
+	old.Restart()
+	c.AwaitWhole()
+	awaitRounds(t, "the failover", all...)
+
+	var targets []*chaos.Node
+	for _, s := range c.Shards {
+		if s != old.Shard {
+			targets = append(targets, s.Primary())
+		}
+	}
+	for _, to := range append(targets, promoted) {
+		migrateAppSlot(t, c, to)
+		awaitRounds(t, "the slot migration to "+to.Name, all...)
+	}
+	for _, p := range all {
+		p.finish(t)
+	}
+}
+
+// killWithoutLoss kills a primary with commands in flight, but only once its replica has every acknowledged write. Replication
+// is asynchronous, so without that the applications could not insist on exact results.
+func killWithoutLoss(t *testing.T, primary *chaos.Node) {
+	field := regexp.MustCompile(`master_repl_offset:\d+`)
+	offset := func(n *chaos.Node) string { return field.FindString(n.Do("INFO", "replication").Str) }
+	replica := primary.Shard.Replica()
+	primary.Do("CLIENT", "PAUSE", "600000", "WRITE")
+	await(t, "the replica to catch up", func() bool { return offset(replica) == offset(primary) })
+	primary.Kill()
+}
+
+// migrateAppSlot uses atomic slot migration. Migration key by key is unsafe for scripts that build key names, as those of BullMQ
+// and asynq do: such a script fails halfway when it reaches a key that the node does not have.
+func migrateAppSlot(t *testing.T, c *chaos.Cluster, to *chaos.Node) {
+	slot := strconv.Itoa(int(slots.Of([]byte(appTag))))
+	c.Owner(appTag).Do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.Do("CLUSTER", "MYID").Str)
+	await(t, "the slot to migrate to "+to.Name, func() bool { return c.Owner(appTag) == to })
+	c.AwaitWhole()
+}

@@ -1,0 +1,81 @@
+package compat
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"clusternode/internal/testing/testserver"
+)
+
+var databaseLine = regexp.MustCompile(`(?m)^db(\d+):`)
+
+// content lists every key of the servers with its database, type, encoding, expiry time and value. A long value is
+// replaced by its SHA-256.
+func content(t *testing.T, servers ...*testserver.Server) string {
+	var lines []string
+	for _, s := range servers {
+		c := dial(t, s)
+		for _, db := range databaseLine.FindAllStringSubmatch(c.do("INFO", "keyspace").Str, -1) {
+			c.do("SELECT", db[1])
+			for _, key := range texts(c.do("KEYS", "*")) {
+				typ := c.do("TYPE", key).Str
+				value := c.value(typ, key)
+				if len(value) > 600 {
+					value = fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(value)))
+				}
+				if typ != "string" { // no file stores the encoding of a string
+					typ += "/" + c.do("OBJECT", "ENCODING", key).Str
+				}
+				lines = append(lines, fmt.Sprintf("db%s %+q %s %s %s\n", db[1], key, typ, c.do("PEXPIRETIME", key).Str, value))
+			}
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}
+
+func (c client) value(typ, key string) string {
+	switch typ {
+	case "list":
+		return render(c.do("LRANGE", key, "0", "-1"))
+	case "set":
+		return fmt.Sprintf("%+q", slices.Sorted(slices.Values(texts(c.do("SMEMBERS", key)))))
+	case "zset":
+		return render(c.do("ZRANGE", key, "0", "-1", "WITHSCORES"))
+	case "hash":
+		fields := slices.Sorted(slices.Values(texts(c.do("HKEYS", key))))
+		values := c.do(append([]string{"HMGET", key}, fields...)...)
+		expiries := c.do(append([]string{"HPEXPIRETIME", key, "FIELDS", strconv.Itoa(len(fields))}, fields...)...)
+		return fmt.Sprintf("%+q %s %s", fields, render(values), render(expiries))
+	case "stream":
+		return render(c.do("XINFO", "STREAM", key, "FULL", "COUNT", "0"))
+	default:
+		return render(c.do("GET", key))
+	}
+}
+
+// ignoredFields are the fields of XINFO STREAM that are computed or that depend on when the commands ran.
+var ignoredFields = []string{"radix-tree-keys", "radix-tree-nodes", "lag", "seen-time", "active-time"}
+
+func render(v testserver.Value) string {
+	if v.Null {
+		return "nil"
+	}
+	if v.Type != '*' {
+		return strconv.QuoteToASCII(v.Str)
+	}
+	var parts []string
+	for i := 0; i < len(v.Elems); i++ {
+		if slices.Contains(ignoredFields, v.Elems[i].Str) {
+			i++
+			continue
+		}
+		parts = append(parts, render(v.Elems[i]))
+	}
+	return "[" + strings.Join(parts, " ") + "]"
+}

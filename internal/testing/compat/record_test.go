@@ -1,0 +1,141 @@
+//go:build release
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+// TestRecord has the released server write its files and the current one load them. With $RECORD, a new directory relative
+// to the module root, the files are kept.
+func TestRecord(t *testing.T) {
+	root := t.TempDir()
+	if dir := os.Getenv("RECORD"); dir != "" {
+		root = filepath.Join("..", "..", "..", dir)
+		require.NoError(t, os.Mkdir(root, 0o755))
+		recordNodesConf(t, released(t), root)
+	}
+	recordDataFiles(t, released(t), root)
+	loadDataFiles(t, current(t), root)
+}
+
+func TestReleaseLoadsCurrentFiles(t *testing.T) {
+	root := t.TempDir()
+	recordDataFiles(t, current(t), root)
+	loadDataFiles(t, released(t), root)
+}
+
+func recordDataFiles(t *testing.T, bin testserver.Binary, root string) {
+	recordRDBs(t, bin, root)
+	recordAOF(t, bin, filepath.Join(root, "aof"), "yes")
+	recordAOF(t, bin, filepath.Join(root, "aof-no-preamble"), "no")
+	recordBackup(t, bin, filepath.Join(root, "backup"))
+}
+
+func writeFile(t *testing.T, path, text string) {
+	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+}
+
+// copyFile copies one of the server's files into dir and returns its content.
+func copyFile(t *testing.T, s *testserver.Server, name, dir string) string {
+	data, err := os.ReadFile(filepath.Join(s.Dir, name))
+	require.NoError(t, err)
+	writeFile(t, filepath.Join(dir, name), string(data))
+	return string(data)
+}
+
+func recordRDBs(t *testing.T, bin testserver.Binary, root string) {
+	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--rdb-version", "10", "--enable-debug-command", "yes"}})
+	c := dial(t, s)
+	save := func(version string) {
+		dir := filepath.Join(root, "rdb"+version)
+		writeFile(t, dir+".txt", content(t, s))
+		c.do("SAVE")
+		require.Equal(t, "REDIS00"+version, copyFile(t, s, "dump.rdb", dir)[:9])
+	}
+	c.fill("")
+	c.do("SELECT", "15")
+	c.do("PFADD", "hll:dense", "a", "b")
+	c.do("PFDEBUG", "TODENSE", "hll:dense")
+	save("10")
+	// The eviction policies add an idle time or an access frequency to each key.
+	c.do("CONFIG", "SET", "rdb-version", "11", "maxmemory-policy", "allkeys-lru")
+	save("11")
+	c.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu")
+	c.fillFieldTTLs("")
+	save("12")
+}
+
+// recordAOF writes the data set into both the base file and the incremental file.
+func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string) {
+	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--appendonly", "yes", "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes"}})
+	c := dial(t, s)
+	idle := func() bool {
+		return info(t, s, "aof_rewrite_scheduled") == "0" && info(t, s, "aof_rewrite_in_progress") == "0"
+	}
+	c.fill("base:")
+	c.fillFieldTTLs("base:")
+	await(t, "the first base file", idle)
+	c.do("BGREWRITEAOF")
+	await(t, "the AOF rewrite", idle)
+	c.do("DEL", "base:padded")
+	c.do("LPOP", "base:list:big")
+	c.do("SELECT", "3")
+	c.fill("incr:")
+	c.fillFieldTTLs("incr:")
+	writeFile(t, dir+".txt", content(t, s))
+	require.NoError(t, s.Stop(deadline))
+	require.NoError(t, os.CopyFS(filepath.Join(dir, "appendonlydir"), os.DirFS(filepath.Join(s.Dir, "appendonlydir"))))
+}
+
+// recordBackup backs up three shards, of which the second is empty.
+func recordBackup(t *testing.T, bin testserver.Binary, dir string) {
+	nodes := testserver.StartCluster(t, bin, 3, "--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0")
+	dial(t, nodes[0]).fill("{b}")
+	dial(t, nodes[2]).fillFieldTTLs("{a}")
+	writeFile(t, dir+".txt", content(t, nodes...))
+	admin(t, bin, "backup", nodes[0].Addr, "--to", dir)
+}
+
+// recordNodesConf records the source and the target of a slot migration and a replica, each with its CLUSTER NODES.
+func recordNodesConf(t *testing.T, bin testserver.Binary, root string) {
+	args := []string{"--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0", "--cluster-announce-human-nodename", "node_1"}
+	nodes := testserver.StartCluster(t, bin, 3, args...)
+	replica := testserver.StartNodes(t, bin, 1, append(args, "--cluster-announce-hostname", "localhost", "--cluster-replica-no-failover", "yes")...)[0]
+	replicate(t, bin, replica, nodes[2])
+	source, target := nodes[0], nodes[1]
+	do(t, target, "CLUSTER", "SETSLOT", "7", "IMPORTING", nodeID(t, source))
+	do(t, source, "CLUSTER", "SETSLOT", "7", "MIGRATING", nodeID(t, target))
+	for name, s := range map[string]*testserver.Server{"migrating": source, "importing": target, "replica": replica} {
+		dir := filepath.Join(root, "nodes-"+name)
+		await(t, "the replica's record", func() bool { return strings.Contains(do(t, s, "CLUSTER", "NODES").Str, "slave") })
+		do(t, s, "CLUSTER", "SAVECONFIG")
+		writeFile(t, dir+".txt", do(t, s, "CLUSTER", "NODES").Str)
+		copyFile(t, s, "nodes.conf", dir)
+	}
+
+	// A node that is killed right after SETSLOT has the change only in nodes.conf.new.
+	dir, slot := filepath.Join(root, "nodes-killed"), 7
+	await(t, "a kill before nodes.conf is rewritten", func() bool {
+		slot++
+		do(t, source, "CLUSTER", "SETSLOT", strconv.Itoa(slot), "MIGRATING", nodeID(t, target))
+		view := do(t, source, "CLUSTER", "NODES").Str
+		source.Crash()
+		if strings.Contains(copyFile(t, source, "nodes.conf", dir), "["+strconv.Itoa(slot)+"->") {
+			require.NoError(t, source.Restart())
+			return false
+		}
+		copyFile(t, source, "nodes.conf.new", dir)
+		writeFile(t, dir+".txt", view)
+		return true
+	})
+}

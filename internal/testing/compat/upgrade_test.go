@@ -1,0 +1,241 @@
+//go:build release
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
+)
+
+// TestRollingUpgrade upgrades six nodes one at a time under writes. After every step the cluster must confirm new writes
+// and have all writes that it confirmed before.
+func TestRollingUpgrade(t *testing.T) {
+	oldBin, newBin := released(t), current(t)
+	u := startUpgrade(t, oldBin)
+	a, b, c := u.shards[0], u.shards[1], u.shards[2]
+	before := u.staticContent()
+
+	u.restart(a.replica, newBin)
+	u.resync(a)
+	u.failover(a) // old to new
+	u.resync(a)
+	u.failover(a) // new to old
+	u.crash(a)    // old voters elect a new node
+
+	// Shard a has a new primary and an old replica. Shard b gets the opposite.
+	require.Contains(t, askFunctionFlush(t, a.primary), "runs a version without functions")
+	u.restart(b.replica, newBin)
+	u.migrateBothWays(a, b)
+	u.publish(a.primary, b.primary)
+	u.publish(b.primary, a.primary)
+	admin(t, oldBin, "check", a.primary.Addr)
+	admin(t, newBin, "check", b.primary.Addr)
+
+	// Two new primaries, each with an old replica.
+	u.restart(c.replica, newBin)
+	u.failover(c)
+	u.migrateBothWays(a, c)
+	u.crash(a) // an old and a new voter elect an old node
+
+	u.restart(a.replica, oldBin) // a rollback
+	u.restart(a.replica, newBin)
+	u.restart(c.replica, newBin)
+	for _, s := range []*shard{a, b} {
+		s.swap() // SIGTERM makes a primary fail over
+		u.restart(s.replica, newBin)
+	}
+
+	for _, w := range u.writers {
+		w.stop()
+		t.Logf("%d confirmed writes to %s", len(w.confirmedWrites()), w.tag)
+	}
+	require.Equal(t, before, u.staticContent())
+	for _, s := range u.shards {
+		require.Equal(t, []testserver.Binary{newBin, newBin}, []testserver.Binary{s.primary.Binary, s.replica.Binary})
+		await(t, "functions to be enabled", func() bool { return askFunctionFlush(t, s.primary) == "OK" })
+		await(t, "the replica to equal its primary", func() bool {
+			return do(t, s.primary, "DEBUG", "DIGEST").Str == do(t, s.replica, "DEBUG", "DIGEST").Str
+		})
+	}
+	admin(t, newBin, "check", a.primary.Addr)
+}
+
+// askFunctionFlush returns the text of the reply, also if it is an error.
+func askFunctionFlush(t *testing.T, s *testserver.Server) string {
+	c, err := testserver.Dial(s.Addr)
+	require.NoError(t, err)
+	defer c.Close()
+	v, err := c.Do("FUNCTION", "FLUSH")
+	require.NoError(t, err)
+	return v.Str
+}
+
+type shard struct{ primary, replica *testserver.Server }
+
+func (s *shard) swap() { s.primary, s.replica = s.replica, s.primary }
+
+// upgrade is a cluster with one writer per shard, and the roles that its nodes should have.
+type upgrade struct {
+	t       *testing.T
+	nodes   []*testserver.Server
+	shards  []*shard
+	writers []*writer
+	owners  map[*writer]*shard
+}
+
+func startUpgrade(t *testing.T, bin testserver.Binary) *upgrade {
+	args := []string{
+		"--cluster-node-timeout", "4000", "--cluster-secret", "upgrade", "--cluster-allow-replica-migration", "no",
+		"--appendonly", "yes", "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes",
+	}
+	primaries, replicas := testserver.StartCluster(t, bin, 3, args...), testserver.StartNodes(t, bin, 3, args...)
+	u := &upgrade{t: t, nodes: slices.Concat(primaries, replicas), owners: map[*writer]*shard{}}
+	var addrs []string
+	for _, s := range u.nodes {
+		addrs = append(addrs, s.Addr)
+	}
+	for i, tag := range []string{"{b}", "{c}", "{a}"} { // one hash tag in each third of the slots
+		replicate(t, bin, replicas[i], primaries[i])
+		c := dial(t, primaries[i])
+		c.fill(tag + "static:")
+		c.fillFieldTTLs(tag + "static:")
+		s, w := &shard{primaries[i], replicas[i]}, startWriter(t, tag, addrs)
+		u.shards, u.writers, u.owners[w] = append(u.shards, s), append(u.writers, w), s
+	}
+	u.check()
+	return u
+}
+
+// staticContent lists the keys of all types that were written before the upgrade.
+func (u *upgrade) staticContent() []string {
+	all := content(u.t, u.shards[0].primary, u.shards[1].primary, u.shards[2].primary)
+	lines := strings.Split(nearFarFuture.ReplaceAllString(all, farFuture), "\n")
+	lines = slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, "}static:") })
+	require.NotEmpty(u.t, lines)
+	return lines
+}
+
+// check waits until every node knows every role, then verifies the data and that no node rejected a message.
+func (u *upgrade) check() {
+	t := u.t
+	for _, s := range u.shards {
+		role := "slave " + nodeID(t, s.primary)
+		for _, n := range u.nodes {
+			await(t, n.Addr+" to see a "+role, func() bool { return strings.Contains(do(t, n, "CLUSTER", "NODES").Str, role) })
+		}
+		await(t, "replication to "+s.replica.Addr, func() bool { return info(t, s.replica, "master_link_status") == "up" })
+	}
+	require.NoError(t, testserver.AwaitCluster(u.nodes, len(u.nodes)))
+	for _, w := range u.writers {
+		w.awaitProgress(t)
+		w.verify(t, u.owners[w].primary)
+	}
+	for _, n := range u.nodes {
+		require.NotContains(t, n.Log(), "Cluster bus: refused")
+		require.Equal(t, "0", info(t, n, "unexpected_error_replies"), "%s could not apply a replicated command", n.Addr)
+	}
+}
+
+func (u *upgrade) restart(s *testserver.Server, bin testserver.Binary) {
+	u.t.Logf("restart %s as %s", s.Addr, bin.Name)
+	// The node refuses to stop while it writes its first AOF after a full resynchronization.
+	await(u.t, "the AOF rewrite", func() bool {
+		return info(u.t, s, "aof_rewrite_scheduled") == "0" && info(u.t, s, "aof_rewrite_in_progress") == "0"
+	})
+	require.NoError(u.t, s.Stop(deadline))
+	require.NoError(u.t, s.RestartAs(bin))
+	u.check()
+}
+
+// resync restarts the replica without its data.
+func (u *upgrade) resync(s *shard) {
+	u.t.Logf("full resynchronization from %s to %s", s.primary.Binary.Name, s.replica.Binary.Name)
+	before := info(u.t, s.primary, "sync_full")
+	s.replica.Crash()
+	for _, name := range []string{"appendonlydir", "dump.rdb"} {
+		require.NoError(u.t, os.RemoveAll(filepath.Join(s.replica.Dir, name)))
+	}
+	require.NoError(u.t, s.replica.Restart())
+	u.check()
+	require.NotEqual(u.t, before, info(u.t, s.primary, "sync_full"))
+}
+
+func (u *upgrade) failover(s *shard) {
+	u.t.Logf("manual failover from %s to %s", s.primary.Binary.Name, s.replica.Binary.Name)
+	do(u.t, s.replica, "CLUSTER", "FAILOVER")
+	s.swap()
+	u.check()
+}
+
+func (u *upgrade) crash(s *shard) {
+	u.t.Logf("automatic failover from %s to %s", s.primary.Binary.Name, s.replica.Binary.Name)
+	s.primary.Crash()
+	s.swap()
+	await(u.t, "the election", func() bool { return info(u.t, s.primary, "role") == "master" })
+	require.NoError(u.t, s.replica.Restart())
+	u.check()
+}
+
+// migrateBothWays moves the written slot of home to away and back, once with each kind of migration.
+func (u *upgrade) migrateBothWays(home, away *shard) {
+	w := u.writers[slices.Index(u.shards, home)]
+	for _, migrate := range []func(w *writer, from, to *testserver.Server){u.migrateAtomically, u.migrateKeys} {
+		for _, to := range []*shard{away, home} {
+			from := u.owners[w]
+			migrate(w, from.primary, to.primary)
+			u.owners[w] = to
+			u.check()
+			for _, s := range []*testserver.Server{from.primary, from.replica} {
+				await(u.t, s.Addr+" to delete the migrated keys", func() bool { return do(u.t, s, "CLUSTER", "COUNTKEYSINSLOT", slotOf(w)).Str == "0" })
+			}
+		}
+	}
+}
+
+func slotOf(w *writer) string { return strconv.Itoa(int(slots.Of([]byte(w.tag)))) }
+
+func (u *upgrade) migrateAtomically(w *writer, from, to *testserver.Server) {
+	u.t.Logf("atomic slot migration from %s to %s", from.Binary.Name, to.Binary.Name)
+	do(u.t, from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slotOf(w), slotOf(w), "NODE", nodeID(u.t, to))
+	await(u.t, "the slot migration", func() bool {
+		newest := texts(do(u.t, from, "CLUSTER", "GETSLOTMIGRATIONS").Elems[0])
+		require.NotContains(u.t, newest, "failed")
+		return slices.Contains(newest, "success")
+	})
+}
+
+func (u *upgrade) migrateKeys(w *writer, from, to *testserver.Server) {
+	t, slot := u.t, slotOf(w)
+	t.Logf("key-by-key slot migration from %s to %s", from.Binary.Name, to.Binary.Name)
+	do(t, to, "CLUSTER", "SETSLOT", slot, "IMPORTING", nodeID(t, from))
+	do(t, from, "CLUSTER", "SETSLOT", slot, "MIGRATING", nodeID(t, to))
+	w.awaitProgress(t) // these writes follow ASK
+	for {
+		keys := texts(do(t, from, "CLUSTER", "GETKEYSINSLOT", slot, "100"))
+		if len(keys) == 0 {
+			break
+		}
+		do(t, from, append([]string{"MIGRATE", "127.0.0.1", strconv.Itoa(to.Port), "", "0", "30000", "KEYS"}, keys...)...)
+	}
+	do(t, to, "CLUSTER", "SETSLOT", slot, "NODE", nodeID(t, to))
+	do(t, from, "CLUSTER", "SETSLOT", slot, "NODE", nodeID(t, to))
+}
+
+// publish sends a message that needs several bus frames.
+func (u *upgrade) publish(from, to *testserver.Server) {
+	subscriber, message := dial(u.t, to), strings.Repeat("news", 50000)
+	subscriber.do("SUBSCRIBE", to.Addr)
+	do(u.t, from, "PUBLISH", to.Addr, message)
+	v, err := subscriber.conn.Receive()
+	require.NoError(u.t, err)
+	require.Equal(u.t, []string{"message", to.Addr, message}, texts(v))
+}

@@ -1,0 +1,128 @@
+//go:build oracle
+
+package scenarios
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"clusternode/internal/testing/testserver"
+
+	"github.com/stretchr/testify/require"
+)
+
+// loading restarts a killed node, and sends commands as soon as it loads.
+func (n *node) loading(commands ...string) {
+	n.t.Helper()
+	sent := make(chan error, 1)
+	go func() {
+		for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
+			v, err := n.ask("INFO", "persistence")
+			if err == nil && strings.Contains(v.Str, "\nloading:1") {
+				break
+			}
+			if time.Now().After(end) {
+				sent <- err
+				return
+			}
+		}
+		for _, c := range commands {
+			if _, err := n.ask(strings.Fields(c)...); err != nil {
+				sent <- err
+				return
+			}
+		}
+		sent <- nil
+	}()
+	require.NoError(n.t, n.Restart())
+	require.NoError(n.t, <-sent)
+	n.await("loading", "0")
+}
+
+// TestSwitchedWhileLoading: appendonly goes off and on while the file is loaded. There is one writer afterwards.
+func TestSwitchedWhileLoading(t *testing.T) {
+	forServers(t, func(t *testing.T, bin testserver.Binary) {
+		n := startLogged(t, bin, "", "--key-load-delay", "1000")
+		fill(t, n, mixed{keys: 1000})
+		n.rewritten()
+		n.Crash()
+		n.loading("CONFIG SET appendonly no", "CONFIG SET appendonly yes")
+		for i := range 10 {
+			n.do("RPUSH", "list", strconv.Itoa(i))
+			time.Sleep(50 * time.Millisecond)
+		}
+		require.Equal(t, "0", n.info("aof_rewrites"), "a second writer would make a base first")
+		n.Crash()
+		require.NoError(t, n.Restart())
+		n.await("loading", "0")
+		require.Equal(t, "10", n.text("LLEN", "list"))
+		n.Crash()
+		n.loading("CONFIG SET appendonly no")
+		n.await("aof_enabled", "0")
+	})
+}
+
+// TestPauseWhileLoading: a pause ends while the file is loaded. Keys whose time had passed when it was written, and that a later command lets live
+// on, are there.
+func TestPauseWhileLoading(t *testing.T) {
+	forServers(t, func(t *testing.T, bin testserver.Binary) {
+		n := startLogged(t, bin, "", "--key-load-delay", "1000")
+		soon := strconv.FormatInt(time.Now().Add(2*time.Second).UnixMilli(), 10)
+		for i := range 100 {
+			n.do("SET", "session:"+strconv.Itoa(i), "v", "PXAT", soon)
+		}
+		fill(t, n, mixed{keys: 1000})
+		n.rewritten()
+		for i := range 100 {
+			require.Equal(t, "1", n.text("PERSIST", "session:"+strconv.Itoa(i)))
+		}
+		keys := n.text("DBSIZE")
+		n.Crash()
+		time.Sleep(2 * time.Second) // their first time is over
+		n.loading("CLIENT PAUSE 20 WRITE")
+		require.Equal(t, keys, n.text("DBSIZE"))
+	})
+}
+
+// TestWrittenWhileReplica: clients write to a writable replica, which is promoted then. What they were told is in the file.
+func TestWrittenWhileReplica(t *testing.T) {
+	forServers(t, func(t *testing.T, bin testserver.Binary) {
+		primary, n := start(t, bin), startLogged(t, bin, "", "--replica-read-only", "no")
+		primary.do("SET", "counter", "1")
+		n.follow(primary)
+		n.do("SET", "local", "value")
+		n.do("INCR", "counter")
+		n.rewritten()
+		before := n.infoNumber("aof_rewrites")
+		n.promote()
+		n.do("INCR", "counter")
+		n.until("sync", func() bool { return n.do("WAITAOF", "1", "0", "100").String() == "*[:1 :0]" })
+		n.until("a new base", func() bool { return n.infoNumber("aof_rewrites") > before })
+		n.rewritten()
+		n.Crash()
+		require.NoError(t, n.Restart())
+		n.await("loading", "0")
+		require.Equal(t, "value", n.text("GET", "local"))
+		require.Equal(t, "3", n.text("GET", "counter"))
+	})
+}
+
+// TestTwoNamesAtOnce: the history of a node gets two new names before anything is written. After a restart it has the last one.
+func TestTwoNamesAtOnce(t *testing.T) {
+	forServers(t, func(t *testing.T, bin testserver.Binary) {
+		n := startLogged(t, bin, "")
+		n.do("SET", "key", "value")
+		for range 2 {
+			n.do("REPLICAOF", "127.0.0.1", "1")
+			n.promote()
+		}
+		n.do("SET", "key", "again")
+		id := n.info("master_replid")
+		n.Crash()
+		require.NoError(t, n.Restart())
+		n.await("loading", "0")
+		require.Equal(t, id, n.info("master_replid2"))
+	})
+}
