@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 )
 
@@ -183,7 +184,7 @@ func TestACLAndRequirepass(t *testing.T) {
 
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "requirepass", ""))
 	c.setUser("default", ">two")
-	n.s.cfg.Hook("hz", func() error { return wording("refused") })
+	n.s.cfg.Hook("hz", func() error { return errtext.Wording("refused") })
 	require.Contains(t, c.do("CONFIG", "SET", "requirepass", "three", "hz", "11"), "refused")
 	require.Contains(t, n.dial().do("PING"), "-NOAUTH")
 	require.Equal(t, "+OK", n.dial().do("AUTH", "two"))

@@ -11,6 +11,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/acl"
+	"clusternode/internal/errtext"
 	"clusternode/pubsub"
 )
 
@@ -50,7 +51,7 @@ func (s *Server) bindACL(table *command.Table) error {
 	}, "requirepass")
 	if a.file != "" {
 		if err := s.loadACLFile(); err != nil {
-			return phrase("Aborting Redis startup because of ACL errors: %s", err)
+			return errtext.Phrase("Aborting Redis startup because of ACL errors: %s", err)
 		}
 		return nil
 	}
@@ -108,7 +109,7 @@ func (s *Server) loadACLFile() error {
 	defer a.fileMu.Unlock()
 	content, err := os.ReadFile(a.file)
 	if err != nil {
-		return phrase("Error loading ACLs, opening file '%s': %s", a.file, config.Reason(err))
+		return errtext.Phrase("Error loading ACLs, opening file '%s': %s", a.file, config.Reason(err))
 	}
 	users, err := acl.ParseFile(a.users.Options(), a.file, content)
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/errtext"
 )
 
 // The append-only file. Its writer (aof_writer.go) is one more reader of the
@@ -171,11 +172,11 @@ func (a *appendOnly) holdBack(p *pause) {
 func (s *Server) openAOF() (*aof.Log, error) {
 	dir, name := s.aofDir(), s.cfg.String("appendfilename")
 	if err := s.aof.lockDir(dir, name); err != nil {
-		return nil, phrase("Can't use the append only dir %s: %v", dir, config.Reason(err))
+		return nil, errtext.Phrase("Can't use the append only dir %s: %v", dir, config.Reason(err))
 	}
 	log, err := aof.Open(s.fs, dir, name)
 	if err != nil {
-		return nil, phrase("Can't open the append only file in %s: %v", dir, err)
+		return nil, errtext.Phrase("Can't open the append only file in %s: %v", dir, err)
 	}
 	if len(log.Strays) > 0 {
 		s.log.Warning("The AOF directory %s has no manifest, so these files are ignored and left unchanged: %s", s.cfg.String("appenddirname"), strings.Join(log.Strays, " "))
@@ -211,7 +212,7 @@ func (s *Server) startAOF() error {
 	log, err := s.openAOF()
 	if err != nil {
 		s.log.Warning("%v", err)
-		return wording("Unable to turn on AOF. Check server logs.")
+		return errtext.Wording("Unable to turn on AOF. Check server logs.")
 	}
 	s.runAOF(s.newAOFWriter(log, nil))
 	return nil

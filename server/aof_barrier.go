@@ -45,12 +45,12 @@ func (s *Server) aofClearedOffset() int64 {
 func (s *Server) aofStalledFor(now int64) int64 {
 	b := &s.aof.aofBarrier
 	switch cleared := s.aofClearedOffset(); {
-	case cleared >= s.repl.stream.Offset():
+	case cleared >= s.repl.Stream.Offset():
 		b.stalledSince = 0
 		return 0
 	case b.stalledSince == 0 || cleared != b.stalledAt:
 		b.stalledAt, b.stalledSince = cleared, now
-		s.repl.stream.Wake() // a long command may not have done so yet
+		s.repl.Stream.Wake() // a long command may not have done so yet
 	}
 	return now - b.stalledSince
 }

@@ -12,6 +12,7 @@ import (
 	"clusternode/aof"
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 )
@@ -51,7 +52,7 @@ func (s *Server) loadAOFAtStart() {
 	s.tasks.Go(func() {
 		err := l.run()
 		switch {
-		case errors.Is(err, errStopping):
+		case errors.Is(err, errtext.ErrStopping):
 		case err != nil:
 			s.fail(err)
 		default:
@@ -69,8 +70,8 @@ func (s *Server) firstBase(log *aof.Log) error {
 	s.runAOF(w)
 	end := make(chan error, 1)
 	s.rewriteAOF(w, true, func(err error) { end <- err }) // nobody else can have begun one
-	if err := <-end; err != nil && !errors.Is(err, errStopping) {
-		return phrase("Can't create the base of the append only file: %v", config.Reason(err))
+	if err := <-end; err != nil && !errors.Is(err, errtext.ErrStopping) {
+		return errtext.Phrase("Can't create the base of the append only file: %v", config.Reason(err))
 	}
 	w.do(func() { // The writer owns the manifest.
 		for _, f := range log.Files() {
@@ -125,17 +126,17 @@ func aofKindName(f aof.File) string {
 func (l *aofLoad) serve() error {
 	s := l.s
 	if err := l.log.Continue(l.good); err != nil {
-		return phrase("Can't open the append-only file: %v", config.Reason(err))
+		return errtext.Phrase("Can't open the append-only file: %v", config.Reason(err))
 	}
 	files := l.log.Files()
 	s.log.Notice("Opening AOF incr file %s on server start", files[len(files)-1].Name)
-	if l.place.ID != "" && !s.repl.replica.Load() && !s.busReplica() {
-		s.repl.stream.Begin(s.cfg.Int("repl-backlog-size")) // replicas go on from there
+	if l.place.ID != "" && !s.repl.Replica.Load() && !s.busReplica() {
+		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size")) // replicas go on from there
 	}
 	var w *aofWriter
 	err := s.afterLoad(&loadResult{replID: l.place.ID, replOffset: l.place.Offset, streamDB: l.db}, func() {
 		s.saves.base.Store(s.changesUnderGate())
-		stream := s.repl.stream
+		stream := s.repl.Stream
 		c, _ := stream.CursorAt(stream.Offset()) // there is always a place at the end
 		w = s.newAOFWriter(l.log, c)
 		w.db = max(stream.DB(), 0)
@@ -162,7 +163,7 @@ func (s *Server) replayed() {
 func (l *aofLoad) file(f aof.File, last bool) error {
 	file, err := l.s.fs.Open(l.log.Path(f))
 	if err != nil {
-		return phrase("Fatal error: can't open the append log file %s for reading: %v", f.Name, config.Reason(err))
+		return errtext.Phrase("Fatal error: can't open the append log file %s for reading: %v", f.Name, config.Reason(err))
 	}
 	defer file.Close()
 	l.s.noteFileAge(file)
@@ -174,7 +175,7 @@ func (l *aofLoad) file(f aof.File, last bool) error {
 	tail := aof.Tail{Synced: size, End: size}
 	if last && f.Kind == aof.KindIncr {
 		if tail, err = aof.ReadTail(file, size, l.log.Seals()); err != nil {
-			return phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
+			return errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
 		}
 	}
 	from, in, err := l.base(f, file, size)
@@ -196,12 +197,12 @@ func (l *aofLoad) base(f aof.File, file vfs.File, size int64) (from int64, rest 
 	var head [16]byte
 	n, err := file.ReadAt(head[:], 0)
 	if err != nil && err != io.EOF {
-		return 0, nil, phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
+		return 0, nil, errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
 	}
 	isRDB := strings.HasSuffix(f.Name, ".rdb")
 	if !rdb.HasSignature(head[:n]) {
 		if isRDB {
-			return 0, nil, phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature", f.Name)
+			return 0, nil, errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature", f.Name)
 		}
 		return 0, file, nil
 	}
@@ -215,10 +216,10 @@ func (l *aofLoad) base(f aof.File, file vfs.File, size int64) (from int64, rest 
 	in := &countingReader{r: file}
 	st, result, err := l.s.loadRDB(in, size, loadOptions{keepExpired: true, loading: l.view})
 	if err != nil {
-		if errors.Is(err, errStopping) {
+		if errors.Is(err, errtext.ErrStopping) {
 			return 0, nil, err
 		}
-		return 0, nil, phrase("Error reading the RDB %s %s, AOF loading aborted: %v", part, f.Name, err)
+		return 0, nil, errtext.Phrase("Error reading the RDB %s %s, AOF loading aborted: %v", part, f.Name, err)
 	}
 	l.s.ks.Gate(func() {
 		l.s.ks.Install(st)
@@ -254,7 +255,7 @@ func (l *aofLoad) replay(f aof.File, r *aof.Reader) error {
 			return err
 		}
 		if a.unknown != "" {
-			return phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
+			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
 		}
 		l.view.loaded.Store(l.read + r.Offset())
 		l.view.tell(l.s.log)
@@ -278,17 +279,17 @@ func (l *aofLoad) judge(f aof.File, r *aof.Reader, last, torn bool, err error) e
 	}
 	log := l.s.log
 	if !d.Truncated || !last {
-		return phrase("Bad file format reading the append only file %s: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
+		return errtext.Phrase("Bad file format reading the append only file %s: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
 	}
 	if !l.s.aof.settings.truncated.True() {
-		return phrase("Unexpected end of file reading the append only file %s. You can: 1) Make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server. (at offset %d: %s)", f.Name, d.Offset, d.Reason)
+		return errtext.Phrase("Unexpected end of file reading the append only file %s. You can: 1) Make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server. (at offset %d: %s)", f.Name, d.Offset, d.Reason)
 	}
 	log.Warning("!!! Warning: short read while loading the AOF file %s!!!", f.Name)
 	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
 	log.Warning("!!! Truncating the AOF %s at offset %d !!!", f.Name, d.Good)
 	if f.Kind == aof.KindBase {
 		if err := l.log.CutBase(d.Good); err != nil {
-			return phrase("Can't truncate the append only file %s: %v", f.Name, config.Reason(err))
+			return errtext.Phrase("Can't truncate the append only file %s: %v", f.Name, config.Reason(err))
 		}
 	} // an increment is cut when it is gone on with
 	return nil

@@ -8,6 +8,7 @@ import (
 	"clusternode/aof"
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/replication"
 	"clusternode/resp"
 )
@@ -117,7 +118,7 @@ func (r *aofRewrite) begin(at snapshotStart) {
 		return
 	}
 	if r.fresh {
-		r.cursor, _ = r.s.repl.stream.CursorAt(at.offset) // there is always a place at the end
+		r.cursor, _ = r.s.repl.Stream.CursorAt(at.offset) // there is always a place at the end
 	}
 	r.w.turns.Store(r)
 	r.w.ring()
@@ -149,7 +150,7 @@ func (r *aofRewrite) finish(err error) {
 		}
 	case r.w != nil:
 		if !r.w.do(func() { err = r.w.adopt(r, err) }) {
-			err = errStopping
+			err = errtext.ErrStopping
 		}
 	}
 	if err != nil && r.base != nil {
@@ -172,7 +173,7 @@ func (w *aofWriter) adopt(r *aofRewrite, err error) error {
 		err = r.failure
 	}
 	if err == nil && r.from == 0 {
-		err = wording("earlier changes could not be written to the AOF")
+		err = errtext.Wording("earlier changes could not be written to the AOF")
 	}
 	if err == nil {
 		err = w.l.Adopt(r.base, r.from)

@@ -292,11 +292,11 @@ func TestAOFAfterSmallerOffsets(t *testing.T) {
 	for range 100 {
 		c.do("APPEND", "own", "0123456789")
 	}
-	before := n.s.repl.stream.Offset()
+	before := n.s.repl.Stream.Offset()
 	c.do("REPLICAOF", "127.0.0.1", port)
 	synced(t, p, n)
-	require.Less(t, n.s.repl.stream.Offset(), before)
-	for i := 0; n.s.repl.stream.Offset() < before+1000; i++ { // commands of all lengths: one lies across the old number
+	require.Less(t, n.s.repl.Stream.Offset(), before)
+	for i := 0; n.s.repl.Stream.Offset() < before+1000; i++ { // commands of all lengths: one lies across the old number
 		pc.do("SET", "key", strings.Repeat("x", i))
 		synced(t, p, n)
 	}
@@ -325,16 +325,16 @@ func TestAOFKnowsItsPlace(t *testing.T) {
 	pc.do("SET", "new", "1")
 	synced(t, p, n)
 	require.Equal(t, "*[:1 :0]", pc.do("WAITAOF", "1", "0", "0"))
-	id, offset := p.s.replicationID(), p.s.repl.stream.Offset()
+	id, offset := p.s.replicationID(), p.s.repl.Stream.Offset()
 
 	// What the disk has at this moment, without the end that Close writes.
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "appendonlydir"), os.DirFS(p.appendDir())))
 	again := startNode(t, false, "--dir", dir, "--appendonly", "yes")
 	<-again.s.Loaded()
-	now := again.s.repl.identityNow()
+	now := again.s.repl.Identity()
 	require.Equal(t, id, now.ID2)
-	require.Equal(t, offset, again.s.repl.stream.Offset())
+	require.Equal(t, offset, again.s.repl.Stream.Offset())
 	require.Equal(t, offset+1, now.Second)
 	require.Equal(t, pc.do("DEBUG", "DIGEST"), again.dial().do("DEBUG", "DIGEST"))
 }

@@ -164,7 +164,7 @@ func (w *aofWriter) policy() syncPolicy { return syncPolicy(w.a.settings.sync.Lo
 
 // work writes the stream at least up to its current end, if it can.
 func (w *aofWriter) work() {
-	end := w.s.repl.stream.Offset()
+	end := w.s.repl.Stream.Offset()
 	for w.step() && w.c.Offset() <= end {
 	}
 }
@@ -220,7 +220,7 @@ func (w *aofWriter) take() (some bool, err error) {
 	if w.c.Next() == nil {
 		return false, nil
 	}
-	end := w.s.repl.stream.Boundary()
+	end := w.s.repl.Stream.Boundary()
 	// In this order: what lies behind a turn, or the beginning of another history, came
 	// into the stream after that was set.
 	if r := w.turns.Load(); r != nil {

@@ -74,4 +74,4 @@ func (c *conn) local() bool {
 func (s *Server) SetActiveExpire(on bool) { s.ks.SetActiveExpire(on) }
 
 // Replica implements command.Node.
-func (s *Server) Replica() bool { return s.repl.replica.Load() || s.busReplica() }
+func (s *Server) Replica() bool { return s.repl.Replica.Load() || s.busReplica() }

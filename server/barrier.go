@@ -73,7 +73,7 @@ func (b *barrier) advanced() {
 // clearedOffset is the stream offset up to which replies may leave. It is noBarrier if
 // all may, which also releases replies held before a full resync lowered the offset.
 func (s *Server) clearedOffset() int64 {
-	end := s.repl.stream.Offset()
+	end := s.repl.Stream.Offset()
 	cleared := s.aofClearedOffset()
 	for _, r := range s.barrier.replicas() {
 		cleared = min(cleared, r.clearedOffset())
@@ -113,5 +113,5 @@ func (w *worker) forwardStream() {
 			file.writeHere()
 		}
 	}
-	s.repl.stream.Wake()
+	s.repl.Stream.Wake()
 }

@@ -217,7 +217,7 @@ func TestStalledReplicaDoesNotHoldReplies(t *testing.T) {
 // The reply of a served client must not reach its loop before the pop is in the stream.
 func TestServedClientSeesItsEffects(t *testing.T) {
 	w, pusher := newConn(t, &memory{limit: 1 << 30})
-	w.s.repl.stream.Begin(1 << 20)
+	w.s.repl.Stream.Begin(1 << 20)
 	out := &offsetRecorder{s: w.s}
 	popper := new(conn)
 	w.s.initConn(popper, &out.memory, &listener{network: "unix"}, "test:1", "test:0")
@@ -225,7 +225,7 @@ func TestServedClientSeesItsEffects(t *testing.T) {
 	w.feed(popper, []byte(encode("BLPOP", "list", "0")))
 	w.feed(pusher, []byte(encode("RPUSH", "list", "a")))
 	require.Positive(t, out.offset)
-	require.Equal(t, w.s.repl.stream.Offset(), out.offset)
+	require.Equal(t, w.s.repl.Stream.Offset(), out.offset)
 }
 
 // offsetRecorder is an outlet that records the stream offset when a message arrives.
@@ -236,7 +236,7 @@ type offsetRecorder struct {
 }
 
 func (o *offsetRecorder) leave(letter) bool {
-	o.offset = o.s.repl.stream.Offset()
+	o.offset = o.s.repl.Stream.Offset()
 	return false
 }
 

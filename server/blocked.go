@@ -195,7 +195,7 @@ func (w *worker) served(c *conn, m letter) {
 	}
 	c.block.Store(nil)
 	if m.wait.want.For == nil {
-		c.wrote = max(c.wrote, w.s.repl.stream.Offset()) // what it took is in the stream by then
+		c.wrote = max(c.wrote, w.s.repl.Stream.Offset()) // what it took is in the stream by then
 	}
 	w.unqueue(m.wait)
 	c.frozen = nil

@@ -35,7 +35,7 @@ func TestBlockingCommandKeepsItsOwnMessages(t *testing.T) {
 // Once a pooled worker has queued a wait, the event loop may end it and resume the client.
 func TestOffloadedWaitReleasesItsClient(t *testing.T) {
 	w, c := newConn(t, &memory{limit: 1 << 30})
-	w.s.repl.stream.Begin(1 << 20)
+	w.s.repl.Stream.Begin(1 << 20)
 	w.feed(c, []byte(encode("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM")))
 	var args [][]byte
 	for word := range strings.FieldsSeq("XREADGROUP GROUP g new NOACK BLOCK 0 STREAMS s >") {
@@ -52,7 +52,7 @@ func TestOffloadedWaitReleasesItsClient(t *testing.T) {
 	w.s.stopWaiting(c)
 	require.False(t, over)
 	require.Equal(t, wrote, c.wrote)
-	require.Equal(t, w.s.repl.stream.Offset(), wrote, "WAIT must cover the new consumer")
+	require.Equal(t, w.s.repl.Stream.Offset(), wrote, "WAIT must cover the new consumer")
 }
 
 // A client may disconnect while another loop retries its command, which reads its state.

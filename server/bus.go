@@ -197,7 +197,7 @@ func (b *bus) isLost(s slots.Slot) bool {
 		return true
 	}
 	comes := v != nil && v.Incoming != nil && v.Incoming.Has(s)
-	return t.Owner(s) != t.Myself() && t.Importing(s) == slots.NoNode && !b.s.repl.replica.Load() && !comes
+	return t.Owner(s) != t.Myself() && t.Importing(s) == slots.NoNode && !b.s.repl.Replica.Load() && !comes
 }
 
 // clearSlots deletes the keys of slots if that is right when the slot is locked.

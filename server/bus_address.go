@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"math"
 	"strings"
+
+	"clusternode/internal/errtext"
 )
 
 var (
-	errNoBusBind = phrase("No bind address is configured, but it is required for the Cluster bus.")
-	errNoBusPort = phrase("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. " +
+	errNoBusBind = errtext.Phrase("No bind address is configured, but it is required for the Cluster bus.")
+	errNoBusPort = errtext.Phrase("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. " +
 		"Your Redis port number must be 55535 or less.")
 )
 

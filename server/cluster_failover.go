@@ -50,7 +50,7 @@ func (b *bus) published(v *cluster.View) {
 	b.s.ks.Hide(v.Hidden)
 	b.s.endOrphanedImports(v)
 	defer b.s.slotMoves.holds.between(nil, v.Held)
-	if b.s.repl.replica.Load() && !v.IsReplica() {
+	if b.s.repl.Replica.Load() && !v.IsReplica() {
 		// The slots are this node's as soon as it takes writes; see followTopology.
 		b.topologyChanged()
 		return
@@ -69,11 +69,11 @@ func (b *bus) apply() {
 // clusterData is what the node tells the cluster of its data.
 func (s *Server) clusterData() cluster.Data {
 	loading := !s.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
-	id := s.repl.identityNow()
-	d := cluster.Data{Offset: s.repl.stream.Offset(), Loading: loading}
+	id := s.repl.Identity()
+	d := cluster.Data{Offset: s.repl.Stream.Offset(), Loading: loading}
 	name := lastWrittenID(id, d.Offset)
 	d.History, d.Next = crc32.ChecksumIEEE([]byte(name)), crc32.ChecksumIEEE([]byte(id.ID))
-	if !s.repl.replica.Load() {
+	if !s.repl.Replica.Load() {
 		return d
 	}
 	l := &s.link
@@ -211,7 +211,7 @@ func (b *bus) continueHandOver() bool {
 // CLUSTER FAILOVER TAKEOVER calls it before it replies. The world must not be stopped.
 func (s *Server) AwaitPromotion() {
 	for s.isLoaded() && !s.ending() && !s.busReplica() {
-		if !s.repl.replica.Load() {
+		if !s.repl.Replica.Load() {
 			s.bus.apply()
 			return
 		}

@@ -32,7 +32,7 @@ func (s *Server) followTopology() {
 					s.follow(host, port, "cluster topology change")
 				}
 				s.pause.release(pauseFailover) // it was for the one that is primary now
-			} else if s.repl.replica.Load() {
+			} else if s.repl.Replica.Load() {
 				s.followNobody("promoted to primary in the cluster")
 				s.bus.apply()
 			}
@@ -56,7 +56,7 @@ const clearedPiece = 32 << 10
 // propagateCleared deletes the keys of a partition on the replicas: its slot
 // belongs to another node now. The slot is locked.
 func (s *Server) propagateCleared(p *keyspace.Part) {
-	if s.repl.replica.Load() || !s.repl.stream.Active() {
+	if s.repl.Replica.Load() || !s.repl.Stream.Active() {
 		return
 	}
 	var e command.Effects

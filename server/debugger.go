@@ -6,6 +6,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/command"
+	"clusternode/internal/errtext"
 )
 
 var _ command.Debugger = (*Server)(nil)
@@ -28,8 +29,8 @@ func (s *Server) FeedReplicas(command []byte) error {
 		return errors.New("DEBUG REPLICATE requires appendonly no, because the command would also be written to the AOF")
 	}
 	if s.feedsReplicas() {
-		s.repl.stream.Append(-1, -1, command)
-		s.repl.stream.Wake()
+		s.repl.Stream.Append(-1, -1, command)
+		s.repl.Stream.Wake()
 	}
 	return nil
 }
@@ -44,7 +45,7 @@ func (s *Server) ChangeReplicationID() {
 func (d dumpFiles) LoadAOF() error {
 	if err := d.s.reloadAOF(); err != nil {
 		d.s.log.Warning("DEBUG LOADAOF failed: %v", err)
-		return wording("Error trying to load the AOF files, check server logs.")
+		return errtext.Wording("Error trying to load the AOF files, check server logs.")
 	}
 	d.s.log.Notice("Append Only File loaded by DEBUG LOADAOF")
 	return nil
@@ -81,7 +82,7 @@ func (s *Server) reloadAOF() (err error) {
 	if w == nil {
 		err = l.files()
 	} else if !w.do(func() { w.flush(); l.log = w.l; err = l.files() }) {
-		err = errStopping
+		err = errtext.ErrStopping
 	}
 	if err == nil {
 		s.ks.Gate(func() { s.saves.base.Store(s.changesUnderGate()) })

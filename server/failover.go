@@ -99,7 +99,7 @@ func (s *Server) failoverRefusal(call *command.FailoverCall) string {
 	if s.failover.state() != noFailover {
 		return "ERR FAILOVER already in progress."
 	}
-	if s.repl.replica.Load() {
+	if s.repl.Replica.Load() {
 		return "ERR FAILOVER is not valid when server is a replica."
 	}
 	targets := s.failoverTargets()
@@ -169,7 +169,7 @@ func (s *Server) watchFailover() {
 
 // failoverDue reports whether the wait may be over.
 func (s *Server) failoverDue() bool {
-	targets, offset := s.failoverTargets(), s.repl.stream.Offset()
+	targets, offset := s.failoverTargets(), s.repl.Stream.Offset()
 	o := &s.failover
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -203,7 +203,7 @@ func (s *Server) stepFailover() {
 	if o.state() != failoverWaits {
 		return
 	}
-	targets, offset := s.failoverTargets(), s.repl.stream.Offset()
+	targets, offset := s.failoverTargets(), s.repl.Stream.Offset()
 	o.mu.Lock()
 	late, force := o.lateLocked(), o.force
 	t := o.caughtUpLocked(targets, offset)

@@ -23,7 +23,7 @@ func TestForcedFailover(t *testing.T) {
 	a, b, bPort := lagging(t)
 	ac := a.dial()
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "50"))
-	until(t, "b took over", func() bool { return !b.s.repl.replica.Load() })
+	until(t, "b took over", func() bool { return !b.s.repl.Replica.Load() })
 	b.s.pause.end()
 	until(t, "a follows", func() bool { return a.s.linkUp() && a.s.failoverState() == "no-failover" })
 	synced(t, b, a)
@@ -35,7 +35,7 @@ func TestFailoverIsRefused(t *testing.T) {
 	require.Equal(t, "+OK", a.dial().do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "300"))
 	require.Equal(t, "+OK", b.dial().do("REPLICAOF", "NO", "ONE")) // it does not wait for being asked
 	until(t, "a is told", func() bool { return a.s.failoverState() == "no-failover" })
-	require.False(t, a.s.repl.replica.Load())
+	require.False(t, a.s.repl.Replica.Load())
 	require.Equal(t, "+OK", a.dial().do("SET", "a", "1"))
 }
 
@@ -46,12 +46,12 @@ func TestFailoverWithoutTarget(t *testing.T) {
 	ac := a.dial()
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "200"))
 	b.s.Close()
-	until(t, "it is a replica", a.s.repl.replica.Load)
+	until(t, "it is a replica", a.s.repl.Replica.Load)
 	require.Equal(t, "failover-in-progress", a.s.failoverState())
-	id := a.s.repl.identityNow().ID
+	id := a.s.repl.Identity().ID
 	require.Equal(t, "+OK", ac.do("FAILOVER", "ABORT"))
-	require.False(t, a.s.repl.replica.Load())
-	require.Equal(t, id, a.s.repl.identityNow().ID2)
+	require.False(t, a.s.repl.Replica.Load())
+	require.Equal(t, id, a.s.repl.Identity().ID2)
 	require.Equal(t, "+OK", ac.do("SET", "a", "1"))
 }
 

@@ -37,7 +37,7 @@ func (s *Server) setLibraries(libraries []script.StoredLibrary) {
 // dropLibraries deletes the libraries that a replica had at CLUSTER RESET, but none that a
 // client or a new primary has loaded since. The caller holds the gate.
 func (s *Server) dropLibraries(old *script.Registry) {
-	if s.repl.replica.Load() {
+	if s.repl.Replica.Load() {
 		return
 	}
 	var kept []script.StoredLibrary

@@ -52,13 +52,13 @@ func (u *unsent) join(other unsent) {
 
 // holds reports whether output that is produced now has to wait at the barrier.
 func (w *worker) holds(c *conn) bool {
-	return c.held.n > 0 || w.s.repl.stream.Active() && w.s.clearedOffset() != noBarrier
+	return c.held.n > 0 || w.s.repl.Stream.Active() && w.s.clearedOffset() != noBarrier
 }
 
 // hold keeps output until the barrier has cleared the current end of the stream. It
 // reports true if it kept b itself instead of a copy.
 func (w *worker) hold(c *conn, b []byte) (kept bool) {
-	first, until := c.held.n == 0, w.s.repl.stream.Offset()
+	first, until := c.held.n == 0, w.s.repl.Stream.Offset()
 	w.s.outBytes.Add(int64(len(b)))
 	kept = c.held.add(w, b, until)
 	w.wakes = true // the worker that appended may be busy for a long time

@@ -34,7 +34,7 @@ type image struct {
 // newImage describes the data as it is now; the world is stopped. each and size
 // are the caller's affair.
 func (s *Server) newImage() image {
-	stream := s.repl.stream
+	stream := s.repl.Stream
 	return image{
 		s: s, began: time.Now(), changes: s.changesUnderGate(),
 		at:        snapshotStart{offset: stream.Offset(), id: s.replicationID(), db: max(stream.DB(), 0)},

@@ -1,6 +1,9 @@
 package server
 
-import "clusternode/metrics"
+import (
+	"clusternode/internal/osproc"
+	"clusternode/metrics"
+)
 
 // cpuSection is INFO cpu. The main thread of Redis is the one that runs the
 // commands: here the event loops, all together.
@@ -9,8 +12,8 @@ var cpuSection = section{Title: "CPU", Items: []item{
 	seconds("used_cpu_user", func(t *cpuReading) float64 { return t.user }).As("cpu_user_seconds_total"),
 	seconds("used_cpu_sys_children", func(t *cpuReading) float64 { return t.childSys }).As("cpu_sys_children_seconds_total"),
 	seconds("used_cpu_user_children", func(t *cpuReading) float64 { return t.childUser }).As("cpu_user_children_seconds_total"),
-	seconds("used_cpu_sys_main_thread", func(t *cpuReading) float64 { return t.loops.sys }).When((*reading).hasLoops).As("cpu_sys_main_thread_seconds_total"),
-	seconds("used_cpu_user_main_thread", func(t *cpuReading) float64 { return t.loops.user }).When((*reading).hasLoops).As("cpu_user_main_thread_seconds_total"),
+	seconds("used_cpu_sys_main_thread", func(t *cpuReading) float64 { return t.loops.Sys }).When((*reading).hasLoops).As("cpu_sys_main_thread_seconds_total"),
+	seconds("used_cpu_user_main_thread", func(t *cpuReading) float64 { return t.loops.User }).When((*reading).hasLoops).As("cpu_user_main_thread_seconds_total"),
 }}
 
 func (r *reading) hasLoops() bool { return len(r.s.loops) > 0 }
@@ -18,18 +21,13 @@ func (r *reading) hasLoops() bool { return len(r.s.loops) > 0 }
 // cpuReading is the processor time taken, in seconds.
 type cpuReading struct {
 	sys, user, childSys, childUser float64
-	loops                          threadTime
+	loops                          osproc.ThreadTime
 }
-
-// threadTime is the processor time of a thread, in seconds.
-type threadTime struct{ sys, user float64 }
-
-func (t threadTime) plus(o threadTime) threadTime { return threadTime{t.sys + o.sys, t.user + o.user} }
 
 func (r *reading) processor() *cpuReading {
 	if r.cpu == nil {
 		t := &cpuReading{loops: r.totals().thread}
-		t.sys, t.user, t.childSys, t.childUser = cpuTimes()
+		t.sys, t.user, t.childSys, t.childUser = osproc.CPUTimes()
 		r.cpu = t
 	}
 	return r.cpu

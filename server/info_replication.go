@@ -34,12 +34,12 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	label("master_failover_state", func(r *reading) string { return r.s.failoverState() }),
 	label("master_replid", func(r *reading) string { return r.identity().ID }),
 	label("master_replid2", func(r *reading) string { return r.identity().ID2 }),
-	level("master_repl_offset", func(r *reading) int64 { return r.s.repl.stream.Offset() }).As("master_repl_offset"),
+	level("master_repl_offset", func(r *reading) int64 { return r.s.repl.Stream.Offset() }).As("master_repl_offset"),
 	level("second_repl_offset", func(r *reading) int64 { return r.identity().Second }).As("second_repl_offset"),
-	yes("repl_backlog_active", func(r *reading) bool { return r.s.repl.stream.Backlog().On }).As("repl_backlog_is_active"),
+	yes("repl_backlog_active", func(r *reading) bool { return r.s.repl.Stream.Backlog().On }).As("repl_backlog_is_active"),
 	setting("repl_backlog_size", "repl-backlog-size").As("replication_backlog_bytes"),
-	level("repl_backlog_first_byte_offset", func(r *reading) int64 { return r.s.repl.stream.Backlog().First }).As("repl_backlog_first_byte_offset"),
-	level("repl_backlog_histlen", func(r *reading) int64 { return r.s.repl.stream.Backlog().HistLen }).As("repl_backlog_history_bytes"),
+	level("repl_backlog_first_byte_offset", func(r *reading) int64 { return r.s.repl.Stream.Backlog().First }).As("repl_backlog_first_byte_offset"),
+	level("repl_backlog_histlen", func(r *reading) int64 { return r.s.repl.Stream.Backlog().HistLen }).As("repl_backlog_history_bytes"),
 }}
 
 // replicaFamily are the replicas, one line each.
@@ -79,7 +79,7 @@ func (r *reading) replicas() []*replica {
 	return r.followers
 }
 
-func (r *reading) identity() replication.Identity { return r.s.repl.identityNow() }
+func (r *reading) identity() replication.Identity { return r.s.repl.Identity() }
 
 func (r *reading) wantsReplicas() bool {
 	return r.s.repl.minReplicas.Load() > 0 && r.s.repl.maxLag.Load() > 0
@@ -110,7 +110,7 @@ func (s *Server) primaryView() *linkView {
 
 // isReplica: a node that was told to follow one whose address it does not know
 // yet is one, too.
-func (r *reading) isReplica() bool { return r.primary().follows || r.s.repl.replica.Load() }
+func (r *reading) isReplica() bool { return r.primary().follows || r.s.repl.Replica.Load() }
 func (r *reading) isSyncing() bool { return r.isReplica() && r.primary().syncing }
 func (r *reading) isCutOff() bool  { return r.isReplica() && !r.primary().up }
 

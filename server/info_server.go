@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/osproc"
 	"clusternode/metrics"
 )
 
@@ -22,7 +23,7 @@ var serverSection = section{Title: "Server", Items: []item{
 	yes("redis_git_dirty", func(*reading) bool { _, dirty := buildRevision(); return dirty }),
 	label("redis_build_id", func(*reading) string { return buildID() }),
 	label("redis_mode", (*reading).mode),
-	label("os", func(*reading) string { return osName() }),
+	label("os", func(*reading) string { return osproc.OSName() }),
 	none("arch_bits", 32<<(^uint(0)>>63)),
 	label("monotonic_clock", func(*reading) string { return "Go runtime" }),
 	label("multiplexing_api", func(r *reading) string {

@@ -94,7 +94,7 @@ func (s *Server) bindLink() {
 
 // becomeReplica marks the node as a replica.
 func (s *Server) becomeReplica() {
-	s.repl.replica.Store(true)
+	s.repl.Replica.Store(true)
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Replica)
 	s.reportRole()
@@ -102,7 +102,7 @@ func (s *Server) becomeReplica() {
 
 // judgeData decides what the node refuses for being a replica.
 func (s *Server) judgeData() {
-	replica := s.repl.replica.Load()
+	replica := s.repl.Replica.Load()
 	s.deny(denyWrites, replica && s.cfg.Bool("replica-read-only"))
 	s.deny(denyStale, replica && !s.linkUp() && !s.cfg.Bool("replica-serve-stale-data"))
 	s.countGoodReplicas()
@@ -167,7 +167,7 @@ func (s *Server) followLocked(host string, port int) bool {
 	if h, p, ok := s.followed(); ok && p == port && strings.EqualFold(h, host) {
 		return false
 	}
-	was := s.repl.replica.Load()
+	was := s.repl.Replica.Load()
 	s.leaveFollower()
 	s.unblockAll()
 	s.becomeReplica()
@@ -196,7 +196,7 @@ func (s *Server) followNobody(why string) {
 // followNobodyLocked is followNobody for a caller that has stopped the world. It
 // reports whether something changed.
 func (s *Server) followNobodyLocked() bool {
-	if !s.repl.replica.Load() {
+	if !s.repl.Replica.Load() {
 		return false
 	}
 	s.leaveFollower()
@@ -211,11 +211,11 @@ func (s *Server) followNobodyLocked() bool {
 	}
 	s.noteFollowed("no", "one")
 	s.newHistory("the node is no longer a replica")
-	if s.repl.strayed.Swap(false) {
+	if s.repl.Strayed.Swap(false) {
 		s.rewriteStrayed()
 	}
 	s.disconnectReplicas("the node became a primary")
-	s.repl.replica.Store(false)
+	s.repl.Replica.Store(false)
 	s.aof.hollow.Store(false)
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Primary)
@@ -270,17 +270,15 @@ func (s *Server) leaveFollower() {
 // keepBacklog begins the backlog if there is none: whoever follows a primary keeps
 // one, so that its siblings can go on from it when it takes over.
 func (s *Server) keepBacklog() {
-	if !s.repl.stream.Backlog().On {
-		s.repl.stream.Begin(s.cfg.Int("repl-backlog-size"))
+	if !s.repl.Stream.Backlog().On {
+		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size"))
 	}
 }
 
 // setIdentity changes it; the world is stopped.
 func (s *Server) setIdentity(id replication.Identity) {
-	s.repl.mu.Lock()
-	s.repl.identity = id
-	s.repl.mu.Unlock()
-	s.aof.rename(id.ID, s.repl.stream.Offset())
+	s.repl.SetIdentity(id)
+	s.aof.rename(id.ID, s.repl.Stream.Offset())
 }
 
 // errDemoted is for clients whose command was under way when the node became a replica.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/errtext"
 	"clusternode/replication"
 	"clusternode/resp"
 )
@@ -65,7 +66,7 @@ func (f *follower) newApplier(wire *replication.Wire) *applier {
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
 	k.account.Store(&superuser)
-	k.DB = max(s.repl.stream.DB(), 0)
+	k.DB = max(s.repl.Stream.DB(), 0)
 	k.show()
 	s.counters.clients.Add(1)
 	if !s.streams.add(k) {
@@ -269,7 +270,7 @@ func (a *applier) passOn() {
 		a.done = a.ran
 		return
 	}
-	stream := a.s.repl.stream
+	stream := a.s.repl.Stream
 	stream.AppendRaw(a.buf[a.done:a.ran])
 	stream.SetDB(a.k.DB)
 	a.done = a.ran
@@ -348,7 +349,7 @@ func (a *applier) diskFailed(spec *command.Spec) (end bool) {
 		return false
 	}
 	if !a.s.link.ignoresDisk.True() {
-		a.s.fail(wording("Replica was unable to write command to disk."))
+		a.s.fail(errtext.Wording("Replica was unable to write command to disk."))
 		return true
 	}
 	if now := time.Now(); now.Sub(a.toldOfDisk) > 10*time.Second {
@@ -394,6 +395,6 @@ func (a *applier) failed(text string) {
 	a.s.log.Warning("== CRITICAL == This replica is sending an error to its master: '%s' after processing the command '%s'", text[:min(len(text), 4096)], name)
 	a.s.counters.unexpectedErrors.Add(1)
 	if a.s.link.minds.Load() != mindsNothing && a.s.cfg.Bool("replica-read-only") {
-		a.s.fail(phrase("This replica panicked sending an error to its master after processing the command '%s'", name))
+		a.s.fail(errtext.Phrase("This replica panicked sending an error to its master after processing the command '%s'", name))
 	}
 }

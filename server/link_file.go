@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"clusternode/internal/errtext"
+	"clusternode/internal/osproc"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/replication"
@@ -19,7 +21,7 @@ type receivedFile struct {
 	f    vfs.File
 	temp string
 	size int64
-	sync rangeSync
+	sync osproc.RangeSync
 }
 
 // syncName is the name of a file that is being received; it is swept at the start
@@ -30,7 +32,7 @@ func (s *Server) newReceivedFile() (*receivedFile, error) {
 	temp := filepath.Join(filepath.Dir(s.cfg.Path("dbfilename")), syncName(os.Getpid()))
 	f, err := s.fs.Create(temp)
 	if err != nil {
-		return nil, phrase("Opening the temp file needed for MASTER <-> REPLICA synchronization: %s", cause(err))
+		return nil, errtext.Phrase("Opening the temp file needed for MASTER <-> REPLICA synchronization: %s", cause(err))
 	}
 	lockTemp(f)
 	return &receivedFile{s: s, f: f, temp: temp}, nil
@@ -39,8 +41,8 @@ func (s *Server) newReceivedFile() (*receivedFile, error) {
 func (r *receivedFile) Write(b []byte) (int, error) {
 	n, err := r.f.Write(b)
 	r.size += int64(n)
-	if err == nil && r.size-r.sync.upTo >= syncEvery {
-		err = r.sync.reach(r.f, r.size)
+	if err == nil && r.size-r.sync.UpTo >= syncEvery {
+		err = r.sync.Reach(r.f, r.size)
 	}
 	return n, err
 }
@@ -48,7 +50,7 @@ func (r *receivedFile) Write(b []byte) (int, error) {
 // settle brings the file to the disk.
 func (r *receivedFile) settle() error {
 	if err := r.f.Sync(); err != nil {
-		return phrase("Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: %s", cause(err))
+		return errtext.Phrase("Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: %s", cause(err))
 	}
 	return nil
 }
@@ -65,10 +67,10 @@ func (r *receivedFile) keep() error {
 	s.endSaving("Replica received an RDB file from the master while an RDB save was in progress. Canceling the save to avoid a race")
 	name := s.cfg.Path("dbfilename")
 	if err := s.fs.Rename(r.temp, name); err != nil {
-		return phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), cause(err))
+		return errtext.Phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), cause(err))
 	}
 	if err := s.fs.SyncDir(filepath.Dir(name)); err != nil {
-		return phrase("Failed trying to sync DB directory %s in MASTER <-> REPLICA synchronization: %s", filepath.Dir(name), cause(err))
+		return errtext.Phrase("Failed trying to sync DB directory %s in MASTER <-> REPLICA synchronization: %s", filepath.Dir(name), cause(err))
 	}
 	return nil
 }
@@ -106,7 +108,7 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 		file.drop()
 		return err
 	}
-	dropCache(file.f)
+	osproc.DropCache(file.f)
 	_ = file.f.Close() // it is on the disk
 	f.s.dropReceived()
 	return nil
@@ -119,7 +121,7 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	if err != nil {
 		return err
 	}
-	aside(func() { err = file.receive(in) })
+	osproc.Aside(func() { err = file.receive(in) })
 	var written vfs.File
 	if err == nil {
 		written, err = s.fs.Open(file.temp) // its name may stand for a later one soon
@@ -146,7 +148,7 @@ func (r *receivedFile) receive(in *payloadReader) (err error) {
 	file.SetChecksum(r.s.cfg.Bool("rdbchecksum") && !r.s.env.Debug.AnySum.Load())
 	for n := 0; err == nil; n++ {
 		if n&255 == 0 {
-			yield()
+			osproc.Yield()
 		}
 		var it rdb.Item
 		if it, err = file.Next(); err == nil && it.Kind == rdb.ItemDB {

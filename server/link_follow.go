@@ -154,7 +154,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 		o.Port = int(s.port.Load())
 	}
 	if s.link.resumes.Load() {
-		o.Ask = replication.Request{ID: s.repl.identityNow().ID, Offset: s.repl.stream.Offset() + 1}
+		o.Ask = replication.Request{ID: s.repl.Identity().ID, Offset: s.repl.Stream.Offset() + 1}
 	}
 	return o
 }
@@ -205,8 +205,8 @@ func (f *follower) log(l replication.Line) {
 func (f *follower) goOn(a replication.Answer) bool {
 	s := f.s
 	return f.during(func() {
-		before := s.repl.identityNow()
-		now := before.Continued(a.ID, s.repl.stream.Offset())
+		before := s.repl.Identity()
+		now := before.Continued(a.ID, s.repl.Stream.Offset())
 		s.setIdentity(now)
 		if now.ID != before.ID {
 			// They have to learn the new name, and can go on at once.
@@ -271,6 +271,6 @@ func (a *applier) acknowledge(ended <-chan struct{}) {
 
 // ack sends the offset up to which all is applied.
 func (a *applier) ack() error {
-	_, err := a.wire.Write(replication.AppendAck(nil, a.s.repl.stream.Offset(), a.s.aof.onDisk()))
+	_, err := a.wire.Write(replication.AppendAck(nil, a.s.repl.Stream.Offset(), a.s.aof.onDisk()))
 	return err
 }

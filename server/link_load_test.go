@@ -50,7 +50,7 @@ func TestWhatIsServedMeanwhile(t *testing.T) {
 			l.send(string(file[len(file)-30:]))
 			l.ack(20)
 			require.Equal(t, `$"2"`, client.do("GET", "a"))
-			require.Equal(t, c.id, n.s.repl.identityNow().ID)
+			require.Equal(t, c.id, n.s.repl.Identity().ID)
 		})
 	}
 }

@@ -28,8 +28,8 @@ func synced(t testing.TB, primary *testNode, replicas ...*testNode) {
 	t.Helper()
 	for _, r := range replicas {
 		until(t, "the replica has everything", func() bool {
-			return r.s.linkUp() && r.s.repl.stream.Offset() == primary.s.repl.stream.Offset() &&
-				r.s.repl.identityNow().ID == primary.s.repl.identityNow().ID
+			return r.s.linkUp() && r.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() &&
+				r.s.repl.Identity().ID == primary.s.repl.Identity().ID
 		})
 		require.Equal(t, primary.dial().do("DEBUG", "DIGEST"), r.dial().do("DEBUG", "DIGEST"))
 	}
@@ -57,14 +57,14 @@ func TestChainAndFailover(t *testing.T) {
 		require.Equal(t, "-ERR FAILOVER is not valid when server is a replica.", b.dial().do("FAILOVER"))
 		require.Equal(t, "-ERR FAILOVER target HOST and PORT is not a replica.", ac.do("FAILOVER", "TO", "127.0.0.1", "1"))
 		require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "20000"))
-		until(t, "a follows b", func() bool { return !b.s.repl.replica.Load() && a.s.linkUp() && a.s.failoverState() == "no-failover" })
+		until(t, "a follows b", func() bool { return !b.s.repl.Replica.Load() && a.s.linkUp() && a.s.failoverState() == "no-failover" })
 		require.Equal(t, "+OK", b.dial().do("SET", "after", "1"))
 		synced(t, b, a, c)
 		require.Equal(t, "-READONLY You can't write against a read only replica.", ac.do("SET", "x", "1"))
 		require.Equal(t, int64(0), b.s.repl.syncFull.Load()-1, "a and c go on where they were")
 
 		require.Equal(t, "+OK", b.dial().do("FAILOVER"))
-		until(t, "one of them took over", func() bool { return b.s.repl.replica.Load() && b.s.linkUp() })
+		until(t, "one of them took over", func() bool { return b.s.repl.Replica.Load() && b.s.linkUp() })
 	})
 }
 
@@ -90,7 +90,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	require.Equal(t, "+OK", other.read())
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "1"))
 	until(t, "the time is up", func() bool { return a.s.failoverState() == "no-failover" })
-	require.False(t, a.s.repl.replica.Load())
+	require.False(t, a.s.repl.Replica.Load())
 	b.s.pause.end()
 	synced(t, a, b)
 }
@@ -211,7 +211,7 @@ func TestCommandsThatComeTooLate(t *testing.T) {
 		require.Equal(t, "+OK", c.read())
 		<-f.done
 		want := `$"1"`
-		if n.s.repl.stream.Offset() == 0 {
+		if n.s.repl.Stream.Offset() == 0 {
 			want = "(null $)"
 		}
 		require.Equal(t, want, c.do("GET", "a"), "%q", late)

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/errtext"
 	"clusternode/keyspace"
 	"clusternode/replication"
+	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
 
@@ -33,7 +35,7 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 		return err
 	}
 	if a.Kind == replication.AnswerSync { // it has no name for its history
-		a.ID, a.Offset = randomID(), 0
+		a.ID, a.Offset = replstate.RandomID(), 0
 	}
 	in := &payloadReader{p: p, s: s}
 	in.begin()
@@ -58,7 +60,7 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 func (s *Server) loadsDirectly(id string) (direct, async bool) {
 	switch s.cfg.String("repl-diskless-load") {
 	case "swapdb":
-		return true, s.repl.identityNow().ID == id
+		return true, s.repl.Identity().ID == id
 	case "on-empty-db":
 		return s.holdsNothing(), false
 	}
@@ -107,16 +109,16 @@ func (r *payloadReader) ended() error {
 
 // syncFailed is the error of a payload that did not come or could not be loaded.
 func syncFailed(from string, err error) error {
-	var told wording
+	var told errtext.Wording
 	switch {
 	case errors.As(err, &told): // of the file, and not of what came
 		return told
 	case timedOut(err):
-		return wording("Timeout receiving bulk data from MASTER... If the problem persists try to set the 'repl-timeout' parameter in redis.conf to a larger value.")
+		return errtext.Wording("Timeout receiving bulk data from MASTER... If the problem persists try to set the 'repl-timeout' parameter in redis.conf to a larger value.")
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return phrase("I/O error trying to sync with MASTER: connection lost: %v", err)
+		return errtext.Phrase("I/O error trying to sync with MASTER: connection lost: %v", err)
 	}
-	return phrase("Failed trying to load the MASTER synchronization DB from %s, check server logs. Cause: %v", from, err)
+	return errtext.Phrase("Failed trying to load the MASTER synchronization DB from %s, check server logs. Cause: %v", from, err)
 }
 
 // syncDirectly loads the payload as it comes.
@@ -165,8 +167,8 @@ func (f *follower) giveUpData() bool {
 		s.aof.hollow.Store(true)
 		s.replaceData(empty)
 		s.setLibraries(nil)
-		s.repl.stream.Reset(s.repl.stream.Offset())
-		s.setIdentity(replication.NewIdentity(randomID())) // nobody can go on from here, should the new data not come
+		s.repl.Stream.Reset(s.repl.Stream.Offset())
+		s.setIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
 	})
 	if !done {
 		empty.Discard()
@@ -182,9 +184,9 @@ func (f *follower) adopt(st *keyspace.Staged, result *loadResult, a replication.
 		s.aof.hollow.Store(false)
 		s.replaceData(st)
 		s.setLibraries(result.libraries)
-		s.repl.stream.Reset(a.Offset)
+		s.repl.Stream.Reset(a.Offset)
 		s.setIdentity(replication.NewIdentity(a.ID)) // from that offset on
-		s.repl.stream.SetDB(max(result.streamDB, 0))
+		s.repl.Stream.SetDB(max(result.streamDB, 0))
 		s.keepBacklog()
 		s.link.resumes.Store(a.Kind != replication.AnswerSync)
 		waited = s.waitedKeys()
@@ -202,7 +204,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *loadResult, a replication.
 // have copies. The replicas of the node have to begin anew. The world is stopped.
 func (s *Server) replaceData(st *keyspace.Staged) {
 	s.ks.Install(st)
-	s.repl.strayed.Store(false)
+	s.repl.Strayed.Store(false)
 	s.expiries.clear()
 	s.trackingFlushed(nil, nil)
 	s.disconnectReplicas("the dataset is being replaced")

@@ -33,7 +33,7 @@ func TestFollow(t *testing.T) {
 				offset := 1000 + int64(len(stream)+len(encode("REPLCONF", "GETACK", "*")))
 				l.ack(offset)
 				require.Equal(t, `$"7"`, n.inDB(2).do("GET", "c"))
-				require.Equal(t, offset, n.s.repl.stream.Offset())
+				require.Equal(t, offset, n.s.repl.Stream.Offset())
 				v := n.s.linkView()
 				require.True(t, v.up)
 				require.Equal(t, []int64{offset, offset}, []int64{v.offset, v.readOffset})
@@ -61,7 +61,7 @@ func TestMultiCountsAsAWhole(t *testing.T) {
 	half := encode("MULTI") + encode("SET", "a", "1") + encode("SET", "b", "1")
 	l.send(half)
 	until(t, "the block is read", func() bool { return n.s.linkView().readOffset == int64(len(half)) })
-	require.Equal(t, int64(0), n.s.repl.stream.Offset())
+	require.Equal(t, int64(0), n.s.repl.Stream.Offset())
 	l.nc.Close()
 	l = p.accept()
 	require.Equal(t, "PSYNC "+fakeID+" 1", l.handshake())
@@ -85,19 +85,19 @@ func TestNewNameOfTheHistory(t *testing.T) {
 	other := strings.Repeat("a", 40)
 	l.send("+CONTINUE " + other + "\r\n")
 	l.ack(10)
-	id := n.s.repl.identityNow()
+	id := n.s.repl.Identity()
 	require.Equal(t, []any{other, fakeID, int64(11)}, []any{id.ID, id.ID2, id.Second})
 	// Promotion begins another one.
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
-	id = n.s.repl.identityNow()
+	id = n.s.repl.Identity()
 	require.Equal(t, []any{other, int64(11)}, []any{id.ID2, id.Second})
 	require.Equal(t, "+OK", c.do("SET", "a", "1"))
 	require.Equal(t, "", n.s.cfg.String("replicaof"))
 	// And who is demoted asks to go on.
 	n.follow(p)
 	l = p.accept()
-	require.Equal(t, "PSYNC "+id.ID+" "+fmt.Sprint(n.s.repl.stream.Offset()+1), l.handshake())
+	require.Equal(t, "PSYNC "+id.ID+" "+fmt.Sprint(n.s.repl.Stream.Offset()+1), l.handshake())
 }
 
 func TestBadPrimary(t *testing.T) {

@@ -36,7 +36,7 @@ func (s *Server) linkView() (v linkView) {
 	} else if since := l.downSince.Load(); since > 0 {
 		v.downSince = time.Now().Unix() - since
 	}
-	v.offset = s.repl.stream.Offset()
+	v.offset = s.repl.Stream.Offset()
 	v.readOffset = v.offset + l.unapplied.Load()
 	if v.state == linkSync {
 		v.syncing = true

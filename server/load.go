@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/osproc"
 	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -54,7 +55,7 @@ func (s *Server) loadRDB(r io.Reader, size int64, o loadOptions) (*keyspace.Stag
 	}
 	l := newLoader(s, r, size, o)
 	var err error
-	aside(func() { err = l.run() })
+	osproc.Aside(func() { err = l.run() })
 	if err != nil {
 		if st != nil {
 			st.Discard()
@@ -156,7 +157,7 @@ func (l *loader) items() error {
 			l.res.libraries = append(l.res.libraries, l.s.loadStoredLibrary(it.Text))
 		}
 		if n&255 == 0 {
-			yield()
+			osproc.Yield()
 		}
 		if err == nil && n&63 == 0 {
 			err = l.progress()

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/internal/cpus"
+	"clusternode/internal/osproc"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -82,10 +83,10 @@ func newInserters(s *Server, o loadOptions) *inserters {
 	n.full = make(chan *loadBatch, 2*count)
 	for range count {
 		n.work.Go(func() {
-			stepAside()
+			osproc.StepAside()
 			for b := range n.full {
 				n.store(b)
-				yield()
+				osproc.Yield()
 				n.release(b)
 			}
 		})

@@ -10,6 +10,8 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/config"
+	"clusternode/internal/errtext"
+	"clusternode/internal/osproc"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -68,7 +70,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		l := s.startLoading(false, 0)
 		s.tasks.Go(func() { s.loadedAtStart(l, before) })
 	case err != nil:
-		s.fail(phrase("Fatal error loading the DB: %v. Exiting.", config.Reason(err)))
+		s.fail(errtext.Phrase("Fatal error loading the DB: %v. Exiting.", config.Reason(err)))
 	default:
 		if before == nil {
 			s.aof.starting.Store(true)
@@ -79,15 +81,15 @@ func (s *Server) loadDumpAtStart(before func() error) {
 			defer f.Close()
 			s.noteFileAge(f)
 			err := s.loadDump(l, f, size)
-			if errors.Is(err, errStopping) {
+			if errors.Is(err, errtext.ErrStopping) {
 				return
 			}
 			if err != nil {
 				s.log.Warning("Error reading %s (the file is not changed): %v", filepath.Base(path), err)
-				s.fail(wording("Fatal error loading the DB, check server logs. Exiting."))
+				s.fail(errtext.Wording("Fatal error loading the DB, check server logs. Exiting."))
 				return
 			}
-			dropCache(f)
+			osproc.DropCache(f)
 			s.loadedAtStart(l, before)
 		})
 	}
@@ -125,10 +127,10 @@ func (s *Server) openDump(path string) (f vfs.File, size int64, err error) {
 // loadDump loads the file and makes it the node's data.
 func (s *Server) loadDump(l *loading, f io.Reader, size int64) error {
 	began := time.Now()
-	replica := s.repl.replica.Load() || s.busReplica()
+	replica := s.repl.Replica.Load() || s.busReplica()
 	o := loadOptions{loading: l, keepExpired: replica || s.recovering()}
 	if !replica {
-		s.repl.stream.Begin(s.cfg.Int("repl-backlog-size"))
+		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size"))
 		o.expired = s.propagateExpired
 	}
 	st, result, err := s.loadRDB(f, size, o)
@@ -170,23 +172,23 @@ func (s *Server) propagateExpired(db int, key []byte) {
 // in that know the one before; a replica asks its primary to go on.
 func (s *Server) resumeHistory(r *loadResult) {
 	known := replication.ValidID(r.replID) && r.replOffset >= 0 && r.streamDB >= 0
-	stream := s.repl.stream
-	s.repl.mu.Lock()
-	defer s.repl.mu.Unlock()
-	switch {
-	case s.repl.replica.Load() && known:
-		s.repl.identity = replication.NewIdentity(r.replID)
-		stream.Reset(r.replOffset)
-		stream.SetDB(r.streamDB)
-		s.link.resumes.Store(true)
-	case s.repl.replica.Load():
-	case known:
-		s.repl.identity.ID2, s.repl.identity.Second = r.replID, r.replOffset+1
-		stream.SetOffset(r.replOffset + stream.Offset())
-		stream.MarkSelect()
-	default:
-		stream.End()
-	}
+	stream := s.repl.Stream
+	s.repl.ChangeIdentity(func(id *replication.Identity) {
+		switch {
+		case s.repl.Replica.Load() && known:
+			*id = replication.NewIdentity(r.replID)
+			stream.Reset(r.replOffset)
+			stream.SetDB(r.streamDB)
+			s.link.resumes.Store(true)
+		case s.repl.Replica.Load():
+		case known:
+			id.ID2, id.Second = r.replID, r.replOffset+1
+			stream.SetOffset(r.replOffset + stream.Offset())
+			stream.MarkSelect()
+		default:
+			stream.End()
+		}
+	})
 }
 
 // straySlots are the slots that have keys and are not the node's; the world is
@@ -194,7 +196,7 @@ func (s *Server) resumeHistory(r *loadResult) {
 func (s *Server) straySlots() (list []slots.Slot, err error) {
 	for db := 1; db < s.ks.Databases(); db++ {
 		if s.ks.DBSize(db) > 0 {
-			return nil, wording("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.")
+			return nil, errtext.Wording("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.")
 		}
 	}
 	t, hidden := s.table.Load(), s.bus.node.View().Hidden

@@ -15,6 +15,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/rdb"
+	"clusternode/replication/replstate"
 )
 
 // rdbOf is a file with what f writes.
@@ -66,7 +67,7 @@ func TestLoadExpired(t *testing.T) {
 // TestLoadFacts: what a file says of its place in a stream, and libraries.
 func TestLoadFacts(t *testing.T) {
 	n := startNode(t, !haveLoops)
-	id := randomID()
+	id := replstate.RandomID()
 	file := rdbOf(t, []rdb.Aux{{Name: "redis-ver", Value: "7.2.4"}, {Name: "repl-stream-db", Value: "3"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "77"}, {Name: "unknown", Value: "x"}},
 		func(w *rdb.FileWriter) { require.NoError(t, w.Function([]byte("#!lua name=lib"))) })
 	st, result, err := n.load(append(file, "more"...)[:len(file)], loadOptions{})
@@ -194,7 +195,7 @@ func TestSweepTemps(t *testing.T) {
 // is from, and takes up its offset.
 func TestHistoryResumes(t *testing.T) {
 	dir := t.TempDir()
-	id := randomID()
+	id := replstate.RandomID()
 	file := rdbOf(t, []rdb.Aux{{Name: "repl-stream-db", Value: "0"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "1000"}}, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 1, 0))
 		putString(t, w, "old", "1", 5)

@@ -1,6 +1,10 @@
 package server
 
-import "slices"
+import (
+	"slices"
+
+	"clusternode/internal/osproc"
+)
 
 // The duration of a script is unknown when it starts, and moving each one to another
 // goroutine would cost more than most scripts do. So a script starts on its event loop.
@@ -46,6 +50,6 @@ func (w *worker) takeLoopFrom(old *worker) {
 	w.times, old.times = old.times, w.times
 	w.changes, old.changes = old.changes, w.changes
 	w.sending, old.sending = old.sending, false
-	w.recent, w.thread = old.recent, old.threadBase.plus(threadTimes())
+	w.recent, w.thread = old.recent, old.threadBase.Plus(osproc.ThreadTimes())
 	w.last, w.leased, w.owes, w.wakes = old.last, old.leased, old.owes, old.wakes
 }

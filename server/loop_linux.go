@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/netx"
+	"clusternode/internal/osproc"
 )
 
 const (
@@ -114,9 +115,9 @@ func (l *loop) watch(fd int, index int32, gen uint32, events uint32) error {
 // run serves until stop.
 func (l *loop) run() {
 	runtime.LockOSThread()
-	stepForward()
+	osproc.StepForward()
 	l.pin()
-	l.w.threadBase = l.w.thread.minus(threadTimes())
+	l.w.threadBase = l.w.thread.Minus(osproc.ThreadTimes())
 	for !l.stopping.Load() {
 		n := 0
 		if !l.mail {

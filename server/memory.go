@@ -1,25 +1,10 @@
 package server
 
 import (
-	runtimemetrics "runtime/metrics"
-
+	"clusternode/internal/osproc"
 	"clusternode/keyspace"
 	"clusternode/metrics"
 )
-
-// heapMetrics are the figures of the Go runtime that INFO memory shows.
-var heapMetrics = []string{"/memory/classes/heap/objects:bytes", "/memory/classes/total:bytes", "/memory/classes/heap/released:bytes"}
-
-// goHeap reads the bytes of live and dead objects of the Go heap, and all that
-// the Go runtime has mapped and not given back.
-func goHeap() (objects, mapped int64) {
-	samples := make([]runtimemetrics.Sample, len(heapMetrics))
-	for i, name := range heapMetrics {
-		samples[i].Name = name
-	}
-	runtimemetrics.Read(samples)
-	return int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64() - samples[2].Value.Uint64())
-}
 
 // memoryReading is the memory of the node at one moment, in bytes. used is the
 // sum of logical bytes: entries, tables, books and client buffers; the Go heap
@@ -33,12 +18,12 @@ type memoryReading struct {
 
 func (r *reading) memory() *memoryReading {
 	if r.mem == nil {
-		m := &memoryReading{MemoryStats: r.s.ks.Memory(), clients: r.s.clientMemory(), rss: residentBytes()}
+		m := &memoryReading{MemoryStats: r.s.ks.Memory(), clients: r.s.clientMemory(), rss: osproc.ResidentBytes()}
 		m.replicas = r.s.repl.kept() - r.s.repl.backlogBytes()
 		m.used = m.Used() + m.clients + r.s.notesMemory()
 		r.s.peak.raise(m.used)
 		m.peak = r.s.peak.Load()
-		m.goObjects, m.goMapped = goHeap()
+		m.goObjects, m.goMapped = osproc.GoHeap()
 		r.mem = m
 	}
 	return r.mem
@@ -67,7 +52,7 @@ var memorySection = section{Title: "Memory", Items: []item{
 	memoryBytes("allocator_allocated", (*memoryReading).blocks).As("allocator_allocated_bytes"),
 	memoryBytes("allocator_active", (*memoryReading).pages).As("allocator_active_bytes"),
 	memoryBytes("allocator_resident", (*memoryReading).held).As("allocator_resident_bytes"),
-	level("total_system_memory", func(*reading) int64 { return systemMemory() }).ForPeople().As("total_system_memory_bytes"),
+	level("total_system_memory", func(*reading) int64 { return osproc.SystemMemory() }).ForPeople().As("total_system_memory_bytes"),
 	level("used_memory_lua", func(r *reading) int64 { return r.s.scripts.Stats().VMBytes }).In(metrics.Bytes).As("memory_used_lua_bytes"),
 	level("used_memory_vm_eval", func(r *reading) int64 { return r.s.scripts.Stats().VMBytes }).In(metrics.Bytes).As("memory_used_vm_eval_bytes"),
 	label("used_memory_lua_human", func(r *reading) string { return metrics.Human(r.s.scripts.Stats().VMBytes) }),

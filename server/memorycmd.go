@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/internal/osproc"
 )
 
 // memoryField is one entry of MEMORY STATS: an int64, a float64, or the fields
@@ -132,6 +133,6 @@ func (s *Server) handleMemoryMallocStats(x *command.Ctx) {
 	line("collections", int64(g.NumGC))
 	line("total GC pause (us)", int64(g.PauseTotalNs/1000))
 	out.WriteString("___ Process ___\n")
-	line("resident", residentBytes())
+	line("resident", osproc.ResidentBytes())
 	x.W.Verbatim("txt", out.String())
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
+	"clusternode/internal/errtext"
 	"clusternode/metrics"
 )
 
@@ -69,7 +70,7 @@ func (s *Server) moveMetrics() error {
 	}
 	lns, err := s.bindAll(addresses, port)
 	if err != nil {
-		return phrase("Unable to listen on metrics-port %d. Check server logs.", port)
+		return errtext.Phrase("Unable to listen on metrics-port %d. Check server logs.", port)
 	}
 	p.listeners = lns
 	if s.life.started.Load() {

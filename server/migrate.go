@@ -70,7 +70,7 @@ func (s *Server) handleMigrate(x *command.Ctx) {
 		x.W.Error(problem)
 		return
 	}
-	m := &migration{s: s, x: x, w: workerOf(x), call: call, follows: s.repl.replica.Load()}
+	m := &migration{s: s, x: x, w: workerOf(x), call: call, follows: s.repl.Replica.Load()}
 	seen := make(map[string]bool, len(x.Keys))
 	for _, k := range x.Keys {
 		if name := string(k.Bytes); !seen[name] {
@@ -237,7 +237,7 @@ func (m *migration) sendAll() (problem string) {
 // arrived deletes what the other side has, and copies what has changed since it was sent. On a
 // node that has become a replica meanwhile the keys are its primary's affair.
 func (m *migration) arrived(keys []movingKey) {
-	if m.demoted = !m.follows && m.s.repl.replica.Load(); m.demoted {
+	if m.demoted = !m.follows && m.s.repl.Replica.Load(); m.demoted {
 		return
 	}
 	for i := range keys {

@@ -146,7 +146,7 @@ func TestMigrateAndDemotion(t *testing.T) {
 	to.answer()
 	require.Equal(t, "-"+errDemoted, c.read())
 	require.Equal(t, `$"1"`, c.do("GET", "a"))
-	require.Zero(t, n.s.repl.stream.Offset())
+	require.Zero(t, n.s.repl.Stream.Offset())
 }
 
 // TestMigrateOfLongKeys: a long value that changes while it is sent is sent again, at last while

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/config"
+	"clusternode/internal/errtext"
 )
 
 // File descriptors that clients cannot have.
@@ -90,7 +91,7 @@ func (s *Server) fitOpenFiles() error {
 		return nil
 	}
 	if limit <= reserved {
-		return phrase("Your current 'ulimit -n' of %d is not enough for the server to start. Please increase your open file limit to at least %d. Exiting.",
+		return errtext.Phrase("Your current 'ulimit -n' of %d is not enough for the server to start. Please increase your open file limit to at least %d. Exiting.",
 			limit, want+reserved)
 	}
 	fits := limit - reserved
@@ -108,5 +109,5 @@ func (s *Server) checkMaxClients() error {
 	if !known || uint64(s.cfg.Int("maxclients"))+reserved <= limit {
 		return nil
 	}
-	return phrase("The operating system is not able to handle the specified number of clients, try with %d", int64(limit)-int64(reserved))
+	return errtext.Phrase("The operating system is not able to handle the specified number of clients, try with %d", int64(limit)-int64(reserved))
 }

@@ -20,7 +20,7 @@ func TestMessagesFollowTheirWrites(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, writer := newConn(t, &memory{limit: 1 << 30})
-			w.s.repl.stream.Begin(1 << 20)
+			w.s.repl.Stream.Begin(1 << 20)
 			out := &offsetRecorder{s: w.s}
 			subscriber := new(conn)
 			w.s.initConn(subscriber, &out.memory, &listener{network: "unix"}, "test:1", "test:0")
@@ -30,7 +30,7 @@ func TestMessagesFollowTheirWrites(t *testing.T) {
 			require.NoError(t, w.s.cfg.Set([]config.Pair{{Name: "notify-keyspace-events", Value: tc.events}}, true))
 			w.feed(writer, []byte(tc.commands))
 			require.Positive(t, out.offset)
-			require.Equal(t, w.s.repl.stream.Offset(), out.offset)
+			require.Equal(t, w.s.repl.Stream.Offset(), out.offset)
 		})
 	}
 }

@@ -18,13 +18,13 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 	e.Begin(w.propagates())
 	before := w.keyStats.Dirty
 	if !e.Wanted() {
-		if spec.Is(command.Write) && w.s.repl.replica.Load() && !w.applies && !runsScript(spec) {
+		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !w.applies && !runsScript(spec) {
 			w.writeOnReplica(spec)
 		} else {
 			spec.Handler(&w.cx)
 		}
-		if w.keyStats.Dirty != before && !w.applies && w.s.repl.replica.Load() && denial(w.s.denials.Load())&denyWrites == 0 {
-			w.s.repl.strayed.Store(true)
+		if w.keyStats.Dirty != before && !w.applies && w.s.repl.Replica.Load() && denial(w.s.denials.Load())&denyWrites == 0 {
+			w.s.repl.Strayed.Store(true)
 		}
 		return
 	}
@@ -43,7 +43,7 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 // propagates reports whether somebody wants the effects of what the worker runs:
 // not of what came from a primary, whose stream is passed on as it is.
 func (w *worker) propagates() bool {
-	return w.s.repl.stream.Active() && !w.applies && !w.s.repl.replica.Load() && !w.script.unreplicated
+	return w.s.repl.Stream.Active() && !w.applies && !w.s.repl.Replica.Load() && !w.script.unreplicated
 }
 
 // appendEffects appends what the worker collected to the stream. The slots of the
@@ -60,7 +60,7 @@ func (w *worker) appendEffects() {
 }
 
 func (w *worker) appendUnits() {
-	stream, long := w.s.repl.stream, w.cx.Effects.TakeLong()
+	stream, long := w.s.repl.Stream, w.cx.Effects.TakeLong()
 	first, last, units := w.cx.Effects.Take()
 	var offset int64
 	if run, ok := long.Bytes.(*replication.Run); ok {
@@ -105,7 +105,7 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 
 // feedsReplicas reports whether somebody wants to know what this node does to its data.
 func (s *Server) feedsReplicas() bool {
-	return s.repl.stream.Active() && !s.repl.replica.Load()
+	return s.repl.Stream.Active() && !s.repl.Replica.Load()
 }
 
 // propagateFields is for fields of a hash that have expired by themselves, with its
@@ -127,6 +127,6 @@ func (s *Server) appendAlone(e *command.Effects) {
 		return
 	}
 	e.EndUnit()
-	s.repl.stream.Append(e.Take())
-	s.repl.stream.Wake()
+	s.repl.Stream.Append(e.Take())
+	s.repl.Stream.Wake()
 }

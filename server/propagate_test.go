@@ -15,8 +15,8 @@ import (
 // listenToStream turns the node's stream on and returns what enters it from now on,
 // one command per element, since the last call.
 func (n *testNode) listenToStream() func() []string {
-	n.s.ks.Gate(func() { n.s.repl.stream.Begin(1 << 20) })
-	c, ok := n.s.repl.stream.CursorAt(n.s.repl.stream.Offset())
+	n.s.ks.Gate(func() { n.s.repl.Stream.Begin(1 << 20) })
+	c, ok := n.s.repl.Stream.CursorAt(n.s.repl.Stream.Offset())
 	require.True(n.t, ok)
 	n.t.Cleanup(c.Close)
 	return func() []string { return readCommands(n.t, c) }

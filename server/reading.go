@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/osproc"
 	"clusternode/internal/sentinel"
 	"clusternode/keyspace"
 )
@@ -58,10 +59,10 @@ func (r *reading) askLoops() {
 		w := l.worker()
 		t.add(w)
 		if !r.w.stopped() { // this is the loop's thread
-			w.thread = w.threadBase.plus(threadTimes())
+			w.thread = w.threadBase.Plus(osproc.ThreadTimes())
 		}
-		t.thread.sys += w.thread.sys
-		t.thread.user += w.thread.user
+		t.thread.Sys += w.thread.Sys
+		t.thread.User += w.thread.User
 		in, out := w.recent.longest(w.last)
 		u.maxIn, u.maxOut = max(u.maxIn, in), max(u.maxOut, out)
 		l.some(usageSlice, u.add)

@@ -72,7 +72,7 @@ func (k *stream) receive() {
 	k.parser.Reset()
 	k.mu.Unlock()
 	if k.s.feedsReplicas() {
-		a.copy = k.s.repl.stream.NewRun()
+		a.copy = k.s.repl.Stream.NewRun()
 	}
 
 	a.x.Enter()

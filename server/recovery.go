@@ -39,7 +39,7 @@ func (s *Server) setRecovering(on bool) {
 // recovering reports whether restart recovery is in progress. If a replica takes over, it
 // lasts until this node has switched its replication role too.
 func (s *Server) recovering() bool {
-	return denial(s.denials.Load())&denyRecovering != 0 && (s.bus.node.Returning() || s.busReplica()) && !s.repl.replica.Load()
+	return denial(s.denials.Load())&denyRecovering != 0 && (s.bus.node.Returning() || s.busReplica()) && !s.repl.Replica.Load()
 }
 
 // awaitRecovery waits until the data is loaded and may change. It reports false if the node stops first.
@@ -87,7 +87,7 @@ func lastWrittenID(id replication.Identity, offset int64) string {
 // persistedReplicationID is the replication ID for a file that ends at the current offset.
 func (s *Server) persistedReplicationID() string {
 	if s.recovering() {
-		return lastWrittenID(s.repl.identityNow(), s.repl.stream.Offset())
+		return lastWrittenID(s.repl.Identity(), s.repl.Stream.Offset())
 	}
 	return s.replicationID()
 }

@@ -3,6 +3,8 @@ package server
 import (
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/errtext"
 )
 
 // applyPort moves the listeners when CONFIG SET changes port, tls-port or bind.
@@ -29,15 +31,15 @@ func (s *Server) applyPort() {
 
 // What CONFIG SET says when there is no listening; the log says why.
 var (
-	errNoPort = phrase("Unable to listen on this port. Check server logs.")
-	errNoBind = phrase("Failed to bind to specified addresses.")
+	errNoPort = errtext.Phrase("Unable to listen on this port. Check server logs.")
+	errNoBind = errtext.Phrase("Failed to bind to specified addresses.")
 )
 
 // relistenTimeout bounds the wait for the loop: an EXEC may have stopped the
 // world meanwhile, and wait for this CONFIG SET to end.
 const relistenTimeout = time.Second
 
-var errNoRelisten = phrase("Unable to listen on this port. Timed out while replacing the listening sockets; try again.")
+var errNoRelisten = errtext.Phrase("Unable to listen on this port. Timed out while replacing the listening sockets; try again.")
 
 // onAcceptor runs f on the thread of the loop that accepts; here if a CONFIG SET
 // inside EXEC has stopped the world.

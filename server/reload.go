@@ -62,7 +62,7 @@ func (d dumpFiles) Reload(flush, merge bool) error {
 		return err
 	}
 	defer f.Close()
-	o := loadOptions{keepExpired: s.repl.replica.Load() || s.recovering(), merge: merge}
+	o := loadOptions{keepExpired: s.repl.Replica.Load() || s.recovering(), merge: merge}
 	if !flush {
 		o.target = s.ks
 	}

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/replication"
+	"clusternode/replication/replstate"
 	"clusternode/resp"
 )
 
@@ -63,7 +64,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 		return "NOMASTERLINK Can't SYNC while failing over"
 	case s.recovering(): // it may have less than the replica
 		return resp.ErrLoading
-	case s.repl.replica.Load() && (!s.linkUp() || s.followsClient(c)):
+	case s.repl.Replica.Load() && (!s.linkUp() || s.followsClient(c)):
 		return "NOMASTERLINK Can't SYNC while not connected with my master"
 	case len(x.W.Buf) > 0 || c.held.n > 0 || !goroutines && c.out.size > 0: // what a goroutine still writes comes first anyway
 		return "ERR SYNC and PSYNC are invalid with pending output"
@@ -78,7 +79,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 func (s *Server) takeOver(c *conn, id []byte) string {
 	s.log.Notice("Failover request received for replid %s.", id)
 	switch {
-	case !s.repl.replica.Load():
+	case !s.repl.Replica.Load():
 		return "ERR PSYNC FAILOVER can't be sent to a master."
 	case !strings.EqualFold(string(id), s.replicationID()):
 		return "ERR PSYNC FAILOVER replid must match my replid."
@@ -90,8 +91,8 @@ func (s *Server) takeOver(c *conn, id []byte) string {
 // tryPartial decides whether the replica can go on where it was, and finds what it
 // lacks.
 func (s *Server) tryPartial(r *replica, want replication.Request) (st syncStart, ok bool) {
-	stream := s.repl.stream
-	d := replication.Decide(want, r.name, s.repl.identityNow(), stream.Offset(), stream.Backlog())
+	stream := s.repl.Stream
+	d := replication.Decide(want, r.name, s.repl.Identity(), stream.Offset(), stream.Backlog())
 	if d.Partial {
 		st.cursor, d.Partial = stream.CursorAt(d.From)
 	}
@@ -138,11 +139,11 @@ func (s *Server) attach(c *conn, r *replica) {
 // beginBacklog keeps what changes the data from now on, if that is not done yet.
 // What was before is not known, so the history is a new one. The world is stopped.
 func (s *Server) beginBacklog() {
-	if s.repl.stream.Backlog().On || s.repl.replica.Load() {
+	if s.repl.Stream.Backlog().On || s.repl.Replica.Load() {
 		return
 	}
 	id := s.newReplicationID()
-	s.repl.stream.Begin(s.repl.backlogSize.Load())
+	s.repl.Stream.Begin(s.repl.backlogSize.Load())
 	s.shutSnapshot() // what changed since it began is in no stream
 	s.log.Notice("Replication backlog created, my new replication IDs are '%s' and '%s'", id, replication.NoID)
 }
@@ -150,12 +151,10 @@ func (s *Server) beginBacklog() {
 // newReplicationID begins a history without a past. The world is stopped, or
 // nothing changes the stream.
 func (s *Server) newReplicationID() string {
-	id := randomID()
-	s.repl.mu.Lock()
-	s.repl.identity = replication.NewIdentity(id)
-	s.repl.mu.Unlock()
+	id := replstate.RandomID()
+	s.repl.SetIdentity(replication.NewIdentity(id))
 	s.repl.askAnew()
-	s.aof.rename(id, s.repl.stream.Offset())
+	s.aof.rename(id, s.repl.Stream.Offset())
 	s.bus.historyBegins()
 	return id
 }
@@ -165,22 +164,13 @@ func (s *Server) newReplicationID() string {
 // world is stopped.
 func (s *Server) newHistory(reason string) {
 	r := &s.repl
-	r.mu.Lock()
-	r.identity = r.identity.Shift(randomID(), r.stream.Offset())
-	now := r.identity
-	r.mu.Unlock()
-	s.aof.rename(now.ID, r.stream.Offset())
-	r.stream.MarkSelect()
+	now := r.Identity().Shift(replstate.RandomID(), r.Stream.Offset())
+	r.SetIdentity(now)
+	s.aof.rename(now.ID, r.Stream.Offset())
+	r.Stream.MarkSelect()
 	r.askAnew()
 	s.bus.historyBegins()
 	s.watchBacklog()
 	s.log.Notice("Setting secondary replication ID to %s, valid up to offset: %d. New replication ID is %s", now.ID2, now.Second, now.ID)
 	s.log.Verbose("The replication ID changed because %s", reason)
-}
-
-// identityNow is the history of the node's data.
-func (r *replicationState) identityNow() replication.Identity {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.identity
 }

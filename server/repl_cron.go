@@ -62,7 +62,7 @@ func (s *Server) cronEnds() bool {
 	t := &s.repl.replicas
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.list) > 0 || s.repl.stream.Backlog().On && !s.repl.replica.Load() {
+	if len(t.list) > 0 || s.repl.Stream.Backlog().On && !s.repl.Replica.Load() {
 		return false
 	}
 	t.working = false
@@ -75,11 +75,11 @@ func (s *Server) cronEnds() bool {
 func (s *Server) pingReplicas() {
 	w := s.pool.get() // while somebody is in the keyspace the role stays
 	defer s.pool.put(w)
-	if s.repl.replica.Load() || s.failover.state() != noFailover || s.leaving.underWay() || s.pause.wanted(pauseFailover) {
+	if s.repl.Replica.Load() || s.failover.state() != noFailover || s.leaving.underWay() || s.pause.wanted(pauseFailover) {
 		return
 	}
-	s.repl.stream.Append(-1, -1, ping)
-	s.repl.stream.Wake()
+	s.repl.Stream.Append(-1, -1, ping)
+	s.repl.Stream.Wake()
 }
 
 // checkReplica lets a replica go that has not acknowledged anything for too long.
@@ -104,11 +104,11 @@ func (s *Server) dropOldBacklog() {
 		return
 	}
 	s.ks.Gate(func() {
-		if s.replicaCount() > 0 || s.repl.replica.Load() || !s.repl.stream.Backlog().On {
+		if s.replicaCount() > 0 || s.repl.Replica.Load() || !s.repl.Stream.Backlog().On {
 			return
 		}
 		s.newReplicationID()
-		s.repl.stream.End()
+		s.repl.Stream.End()
 		s.log.Notice("Replication backlog freed after %d seconds without connected replicas.", ttl)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"time"
 
+	"clusternode/internal/osproc"
 	"clusternode/replication"
 )
 
@@ -53,7 +54,7 @@ func (r *replica) feed() {
 	}
 	goesOn := r.write(st.head)
 	if goesOn && st.body != nil {
-		aside(func() { goesOn = st.body.send(r) })
+		osproc.Aside(func() { goesOn = st.body.send(r) })
 	}
 	if !goesOn {
 		return
@@ -75,7 +76,7 @@ func (s *Server) online(r *replica) {
 	if r.state.Swap(int32(replicaOnline)) != int32(replicaOnline) {
 		s.repl.acks.join(s, r, now)
 		s.countGoodReplicas()
-		if s.bus != nil && s.repl.stream.Offset() == 0 {
+		if s.bus != nil && s.repl.Stream.Offset() == 0 {
 			s.pingReplicas() // at offset 0 a replica counts as one without data, and clients do not hear of it
 		}
 	}

@@ -222,7 +222,7 @@ func (s *Server) failoverTargets() (out []failoverTarget) {
 
 // replicasLag is how many replicas have not everything, of how many.
 func (s *Server) replicasLag() (behind, all int) {
-	offset := s.repl.stream.Offset()
+	offset := s.repl.Stream.Offset()
 	for _, r := range s.repl.replicas.all() {
 		all++
 		if !r.is(replicaOnline) || r.acked.Load() != offset {

@@ -11,12 +11,12 @@ import (
 // quick and must not call the server.
 func (s *Server) WatchRole(f func(replica bool)) {
 	s.link.roleWatchers = append(s.link.roleWatchers, f)
-	f(s.repl.replica.Load())
+	f(s.repl.Replica.Load())
 }
 
 func (s *Server) reportRole() {
 	for _, f := range s.link.roleWatchers {
-		f(s.repl.replica.Load())
+		f(s.repl.Replica.Load())
 	}
 }
 
@@ -43,7 +43,7 @@ func (s *Server) handleRole(x *command.Ctx) {
 	}
 	x.W.Array(3)
 	x.W.BulkString("master")
-	x.W.Int(s.repl.stream.Offset())
+	x.W.Int(s.repl.Stream.Offset())
 	x.W.Array(len(online))
 	for _, r := range online {
 		x.W.Array(3)

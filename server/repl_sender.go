@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"clusternode/internal/osproc"
 	"clusternode/replication"
 )
 
@@ -131,8 +132,8 @@ func (s *replicaSender) fillSocket(fd uintptr) {
 func (s *replicaSender) writeNow(fd uintptr, b []byte) int {
 	secure := s.r.k.tls
 	if secure == nil {
-		return writeSocket(fd, b)
+		return osproc.WriteSocket(fd, b)
 	}
-	n, _ := secure.Send(func(ciphertext []byte) (int, error) { return writeSocket(fd, ciphertext), nil }, b)
+	n, _ := secure.Send(func(ciphertext []byte) (int, error) { return osproc.WriteSocket(fd, ciphertext), nil }, b)
 	return n
 }

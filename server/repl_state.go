@@ -7,22 +7,13 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/replication"
+	"clusternode/replication/replstate"
 )
 
 // replicationState is the node's place in replication: whom it follows, who
 // follows it, and the stream that both share.
 type replicationState struct {
-	stream *replication.Stream // constant
-
-	// replica: the node follows a primary, because REPLICAOF or its cluster says
-	// so, or shall do so as soon as it knows where it is.
-	replica atomic.Bool
-	// strayed: clients have changed the data of this writable replica, which is in no stream.
-	strayed atomic.Bool
-
-	mu       sync.Mutex
-	identity replication.Identity // guarded by mu; changed under the gate
+	replstate.State
 
 	replicas replicas  // those who follow this node
 	queue    syncQueue // those of them that wait for a snapshot
@@ -56,8 +47,7 @@ type replicaSettings struct {
 // initReplication makes the node a primary with a history of its own.
 func (s *Server) initReplication(c *config.Config) {
 	r := &s.repl
-	r.stream = replication.NewStream()
-	r.identity = replication.NewIdentity(randomID())
+	r.Init()
 	r.acks = newAckBook()
 	r.replicaSettings = replicaSettings{
 		timeout: c.Var("repl-timeout"), pingPeriod: c.Var("repl-ping-replica-period"),
@@ -66,7 +56,7 @@ func (s *Server) initReplication(c *config.Config) {
 		noDelayOff:  c.Var("repl-disable-tcp-nodelay"),
 		minReplicas: c.Var("min-replicas-to-write"), maxLag: c.Var("min-replicas-max-lag"),
 	}
-	s.apply(func() error { r.stream.SetSize(c.Int("repl-backlog-size")); return nil }, "repl-backlog-size")
+	s.apply(func() error { r.Stream.SetSize(c.Int("repl-backlog-size")); return nil }, "repl-backlog-size")
 	s.apply(func() error { s.countGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
 }
 
@@ -87,14 +77,14 @@ func (r *replicationState) resetStat() {
 
 // kept is the memory of the stream, the backlog and what replicas have still to
 // get, and of snapshots that are sent.
-func (r *replicationState) kept() int64 { return r.stream.Bytes() + r.spooled.Load() }
+func (r *replicationState) kept() int64 { return r.Stream.Bytes() + r.spooled.Load() }
 
 // backlogBytes is the part of it that is the backlog's.
 func (r *replicationState) backlogBytes() int64 {
-	if !r.stream.Backlog().On {
+	if !r.Stream.Backlog().On {
 		return 0
 	}
-	return min(r.stream.Bytes(), r.backlogSize.Load())
+	return min(r.Stream.Bytes(), r.backlogSize.Load())
 }
 
 // sinceStart is the monotonic time, ns since s.start.

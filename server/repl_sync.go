@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/vfs"
 	"clusternode/replication"
 )
@@ -143,15 +144,15 @@ func (s *Server) beginSockets(form snapshotForm, at snapshotStart, sp *spool) {
 // What a replica passes on is not its own to add to: those who join it read in the
 // snapshot which database the stream is at.
 func (s *Server) markSelect() {
-	if !s.repl.replica.Load() {
-		s.repl.stream.MarkSelect()
+	if !s.repl.Replica.Load() {
+		s.repl.Stream.MarkSelect()
 	}
 }
 
 // beginSync gives a replica what follows a snapshot: the stream from its start on.
 // The world is stopped, or the backlog has what came since.
 func (s *Server) beginSync(r *replica, at snapshotStart, body syncBody) bool {
-	cursor, ok := s.repl.stream.CursorAt(at.offset)
+	cursor, ok := s.repl.Stream.CursorAt(at.offset)
 	if !ok {
 		return false
 	}
@@ -306,7 +307,7 @@ func (b *fileSync) request() *fileRequest {
 		}
 		if err == nil && gateSaves != s.saves.gateSaves.Load() {
 			f.Close()
-			err = wording("FLUSHALL or DEBUG RELOAD may have replaced the RDB file")
+			err = errtext.Wording("FLUSHALL or DEBUG RELOAD may have replaced the RDB file")
 		}
 		if err != nil {
 			s.log.Warning("SYNC failed. BGSAVE child returned an error: %v", err)

@@ -149,12 +149,12 @@ func TestBacklogIsFreed(t *testing.T) {
 		a := n.attach()
 		require.Equal(t, "32768", n.info("replication", "repl_backlog_size"))
 		n.dial().do("CONFIG", "SET", "repl-backlog-size", "64kb")
-		require.EqualValues(t, 64<<10, n.s.repl.stream.Backlog().Size)
+		require.EqualValues(t, 64<<10, n.s.repl.Stream.Backlog().Size)
 		a.nc.Close()
 		until(t, "the backlog is freed", func() bool { return n.info("replication", "repl_backlog_active") == "0" })
 		require.NotEqual(t, a.id, n.s.replicationID())
 		require.Equal(t, "0", n.info("replication", "repl_backlog_histlen"))
-		require.False(t, n.s.repl.stream.Active())
+		require.False(t, n.s.repl.Stream.Active())
 	})
 }
 

@@ -217,7 +217,7 @@ func (s *Server) lateReply(b *blocking) []byte {
 
 // handleWait is WAIT numreplicas timeout.
 func (s *Server) handleWait(x *command.Ctx) {
-	if s.repl.replica.Load() {
+	if s.repl.Replica.Load() {
 		x.W.Error("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.")
 		return
 	}
@@ -235,7 +235,7 @@ func (s *Server) handleWaitAOF(x *command.Ctx) {
 	switch {
 	case problem != "":
 		x.W.Error(problem)
-	case s.repl.replica.Load():
+	case s.repl.Replica.Load():
 		x.W.Error("ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.")
 	case call.Local > 0 && s.aof.current() == nil:
 		x.W.Error(errWaitAOFDisabled)
@@ -267,7 +267,7 @@ func (w *worker) askAcks() {
 	}
 	w.asksFrom = 0
 	r := &w.s.repl
-	if r.replicas.n.Load() == 0 || r.replica.Load() || w.s.pause.until.Load() != 0 {
+	if r.replicas.n.Load() == 0 || r.Replica.Load() || w.s.pause.until.Load() != 0 {
 		return
 	}
 	r.askMu.Lock()
@@ -275,7 +275,7 @@ func (w *worker) askAcks() {
 	if r.askedAt >= from {
 		return
 	}
-	r.askedAt = r.stream.Append(-1, -1, getAck)
+	r.askedAt = r.Stream.Append(-1, -1, getAck)
 	w.wakes = true
 }
 
@@ -296,7 +296,7 @@ var (
 func (s *Server) countGoodReplicas() {
 	r := &s.repl
 	want, maxLag := r.minReplicas.Load(), r.maxLag.Load()
-	if want == 0 || maxLag == 0 || r.replica.Load() {
+	if want == 0 || maxLag == 0 || r.Replica.Load() {
 		s.deny(denyReplicas, false)
 		return
 	}

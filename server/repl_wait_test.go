@@ -74,7 +74,7 @@ func TestManyWait(t *testing.T) {
 		}
 		until(t, "they wait", func() bool { return n.s.blocked.Load() == 200 })
 		require.Equal(t, "SELECT 0", r.next())
-		r.offset = n.s.repl.stream.Offset()
+		r.offset = n.s.repl.Stream.Offset()
 		r.ack()
 		for _, c := range all {
 			require.Equal(t, ":1", c.read())

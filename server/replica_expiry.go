@@ -113,7 +113,7 @@ func (s *Server) expireOwn() {
 		case <-s.life.stopping:
 			return
 		}
-		list := s.expiries.some(s.repl.replica.Load())
+		list := s.expiries.some(s.repl.Replica.Load())
 		if len(list) == 0 {
 			return
 		}
@@ -135,7 +135,7 @@ func (w *worker) expireOne(k ownKey) {
 	p := s.ks.Part(k.db, slot)
 	switch e := p.Find(hash, key); {
 	case !e.Exists() || !e.HasExpire():
-	case e.ExpireAt() >= w.unixMillis() || s.env.Settings.KeepExpired.Load() || !s.repl.replica.Load():
+	case e.ExpireAt() >= w.unixMillis() || s.env.Settings.KeepExpired.Load() || !s.repl.Replica.Load():
 		return
 	default:
 		s.keyGone(w, k.db, slot, key, keyspace.CauseExpired)

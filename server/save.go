@@ -10,6 +10,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 
@@ -72,7 +73,7 @@ func (s *Server) snapshotEnded(run *snapshotRun) {
 // fileEnded notes how a dump file ended.
 func (s *Server) fileEnded(m *image, err error, background bool) {
 	v := &s.saves
-	given := errors.Is(err, errSnapshotCanceled) || errors.Is(err, errStopping)
+	given := errors.Is(err, errSnapshotCanceled) || errors.Is(err, errtext.ErrStopping)
 	switch {
 	case err == nil:
 		v.base.Store(m.changes)

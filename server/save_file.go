@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"clusternode/config"
+	"clusternode/internal/errtext"
+	"clusternode/internal/osproc"
 	"clusternode/internal/vfs"
 )
 
@@ -25,7 +27,7 @@ type dumpFile struct {
 	gradual    bool     // rdb-save-incremental-fsync
 	f          vfs.File // nil: nothing was written
 	size       int64
-	sync       rangeSync
+	sync       osproc.RangeSync
 	step       string // what was tried last, as the log calls it
 	canceled   atomic.Bool
 	moving     sync.Mutex // held while the file gets its name, or is canceled
@@ -73,8 +75,8 @@ func (d *dumpFile) Write(b []byte) (int, error) {
 	}
 	n, err := d.f.Write(b)
 	d.size += int64(n)
-	if err == nil && d.gradual && d.size-d.sync.upTo >= syncEvery {
-		err = d.sync.reach(d.f, d.size)
+	if err == nil && d.gradual && d.size-d.sync.UpTo >= syncEvery {
+		err = d.sync.Reach(d.f, d.size)
 	}
 	return n, err
 }
@@ -101,7 +103,7 @@ func (d *dumpFile) finish(err error) error {
 
 // report logs why the file could not be written.
 func (d *dumpFile) report(err error) {
-	if !errors.Is(err, errSnapshotCanceled) && !errors.Is(err, errStopping) {
+	if !errors.Is(err, errSnapshotCanceled) && !errors.Is(err, errtext.ErrStopping) {
 		d.s.log.Warning("Write error while saving DB to the disk(%s): %v", d.step, config.Reason(err))
 	}
 }
@@ -111,7 +113,7 @@ func (d *dumpFile) settle() error {
 	d.step = "fsync"
 	err := d.f.Sync()
 	if err == nil {
-		dropCache(d.f)
+		osproc.DropCache(d.f)
 		d.step = "fclose"
 		err = d.f.Close()
 	}

@@ -75,7 +75,7 @@ func TestFlushAllIsDurableOnReplica(t *testing.T) {
 	story, left := d.Cut(len(d.Log()), 1)
 	again := n.againOn(t, left, story)
 	require.Equal(t, `*[$"n"]`, again.dial().do("KEYS", "*"))
-	require.EqualValues(t, len(stream), again.s.repl.stream.Offset())
+	require.EqualValues(t, len(stream), again.s.repl.Stream.Offset())
 }
 
 func TestFlushAllInAOFLeavesDumpAlone(t *testing.T) {

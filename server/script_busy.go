@@ -8,10 +8,11 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 )
 
-var errScriptKilled = wording("ERR Script killed by user with SCRIPT KILL...")
+var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KILL...")
 
 // scripting is what the running scripts of a node share.
 type scripting struct {

@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 	"clusternode/resp"
 )
 
 var (
-	errNoScript   = wording("NOSCRIPT No matching script. Please use EVAL.")
+	errNoScript   = errtext.Wording("NOSCRIPT No matching script. Please use EVAL.")
 	errNoFunction = errors.New("ERR Function not found")
 )
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/errtext"
 )
 
 // A node that closes during a script abandons it: its writes stay in memory, but must
@@ -45,5 +46,5 @@ func (w *worker) abandonUnit() error {
 	w.s.scripting.abandoned.Store(true)
 	w.unit.abandoned = true
 	w.cx.Effects, w.cx.Ready = command.Effects{}, nil
-	return errStopping
+	return errtext.ErrStopping
 }

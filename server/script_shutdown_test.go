@@ -83,9 +83,9 @@ func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
 	n.awaitScriptWrite()
 	n.dial().send("EVAL", "return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)", "1", "b")
 	n.awaitLockWait()
-	before := n.s.repl.stream.Offset()
+	before := n.s.repl.Stream.Offset()
 	n.s.Close()
-	require.Equal(t, before, n.s.repl.stream.Offset())
+	require.Equal(t, before, n.s.repl.Stream.Offset())
 }
 
 func TestCloseWhileScriptWaitsForSlotMigration(t *testing.T) {

@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,11 +10,13 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
+	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
 
@@ -138,7 +139,7 @@ func New(o Options) (*Server, error) {
 	if s.fs == nil {
 		s.fs = vfs.OS
 	}
-	s.runID = randomID()
+	s.runID = replstate.RandomID()
 	s.syncClock()
 	s.life.init()
 	s.loaded = make(chan struct{})
@@ -287,7 +288,7 @@ func (s *Server) teardown() {
 	s.stopFollowing()
 	s.stopSnapshots()
 	if l := s.loads.now.Load(); l != nil {
-		l.cancel(errStopping)
+		l.cancel(errtext.ErrStopping)
 	}
 	s.closeMetrics()
 	s.closeBus()
@@ -408,15 +409,6 @@ func connOf(x *command.Ctx) *conn { return x.C.Owner.(*conn) }
 
 // workerOf is the worker that runs a command.
 func workerOf(x *command.Ctx) *worker { return x.Owner.(*worker) }
-
-func randomID() string {
-	const hex = "0123456789abcdef"
-	var b [40]byte
-	for i := range b {
-		b[i] = hex[rand.IntN(16)]
-	}
-	return string(b[:])
-}
 
 // life is the state of the process' end.
 type life struct {

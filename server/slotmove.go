@@ -11,6 +11,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/replication/replstate"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -162,7 +163,7 @@ func (s *Server) handleMigrateSlots(x *command.Ctx) {
 			if err := m.CanGive(at, g.To, &g.Slots); err != nil {
 				return err
 			}
-			moves = append(moves, &slotMove{name: randomID(), source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting"})
+			moves = append(moves, &slotMove{name: replstate.RandomID(), source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting"})
 		}
 		return nil
 	})

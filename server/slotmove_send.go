@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/errtext"
 	"clusternode/internal/safetext"
 	"clusternode/replication"
 	"clusternode/resp"
@@ -61,10 +62,10 @@ type slotSender struct {
 }
 
 var (
-	errMoveFlushed = wording("The data was flushed")
-	errMoveSlow    = wording("The target cannot keep up with the write load")
-	errMoveRole    = wording("This node is no longer a master")
-	errMoveRefused = wording("Slot ownership was not transferred")
+	errMoveFlushed = errtext.Wording("The data was flushed")
+	errMoveSlow    = errtext.Wording("The target cannot keep up with the write load")
+	errMoveRole    = errtext.Wording("This node is no longer a master")
+	errMoveRefused = errtext.Wording("Slot ownership was not transferred")
 )
 
 // sendMove moves the slots; without an error they are the target's.
@@ -76,14 +77,14 @@ func (s *Server) sendMove(m *slotMove) error {
 	}
 	host, port := s.bus.node.View().ClientAddress(m.target, s.cfg.Bool(tlsSwitch))
 	if host == "" {
-		return wording("The address of the target is not known")
+		return errtext.Wording("The address of the target is not known")
 	}
 	if port == 0 {
-		return phrase("The target %s", s.missingPort(tlsSwitch))
+		return errtext.Phrase("The target %s", s.missingPort(tlsSwitch))
 	}
 	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)), tlsSwitch)
 	if err != nil {
-		return phrase("Can't connect to the target: %s", cause(err))
+		return errtext.Phrase("Can't connect to the target: %s", cause(err))
 	}
 	defer nc.Close()
 	ended := make(chan struct{})
@@ -149,10 +150,10 @@ func (x *slotSender) introduce() error {
 		}
 		v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
 		if err != nil {
-			return phrase("No reply from the target: %s", cause(err))
+			return errtext.Phrase("No reply from the target: %s", cause(err))
 		}
 		if v.IsError() {
-			return phrase("The target refused the migration: %s", safetext.HideArguments(v.Str))
+			return errtext.Phrase("The target refused the migration: %s", safetext.HideArguments(v.Str))
 		}
 	}
 	return nil
@@ -189,10 +190,10 @@ func (x *slotSender) readReplies() {
 		v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
 		switch {
 		case err != nil:
-			x.fail(phrase("The connection to the target was lost: %s", cause(err)))
+			x.fail(errtext.Phrase("The connection to the target was lost: %s", cause(err)))
 			return
 		case failedReply(&v) != "":
-			x.fail(phrase("The target replied with an error: %s", failedReply(&v)))
+			x.fail(errtext.Phrase("The target replied with an error: %s", failedReply(&v)))
 			return
 		case v.Type == '+' && strings.HasPrefix(v.Str, syncedReply):
 			x.m.heard.Store(time.Now().Unix())
@@ -237,7 +238,7 @@ func (x *slotSender) snapshot() error {
 	r := &snapshotRequest{form: snapshotForm{base: slotCommands, slots: &x.m.slots}, sink: x, done: func(err error) { done <- err }}
 	// The source rests between two pieces. As it waits for the target before, so does that.
 	r.pieceEnds = x.awaitAck
-	r.begin = func(at snapshotStart) { x.cursor, _ = x.s.repl.stream.CursorAt(at.offset) } // there is always a place at the end
+	r.begin = func(at snapshotStart) { x.cursor, _ = x.s.repl.Stream.CursorAt(at.offset) } // there is always a place at the end
 	x.s.requestSnapshot(r)
 	look := time.NewTicker(100 * time.Millisecond)
 	defer look.Stop()
@@ -344,7 +345,7 @@ func (x *slotSender) handOver() error {
 	}
 	defer s.slotMoves.holds.hold(&m.slots)()
 	var end int64
-	s.ks.Gate(func() { end = s.repl.stream.Offset() }) // what was under way is in it
+	s.ks.Gate(func() { end = s.repl.Stream.Offset() }) // what was under way is in it
 	if err := x.sendUpTo(end); err != nil {
 		return err
 	}
@@ -389,7 +390,7 @@ func (x *slotSender) awaitOwner(why error) error {
 		select {
 		case <-time.After(takePoll):
 		case <-s.life.stopping:
-			return errStopping
+			return errtext.ErrStopping
 		}
 	}
 }

@@ -103,7 +103,7 @@ func (w *worker) routeImport(c *conn) string {
 	if text := c.imports.refusal(); text != "" {
 		return text
 	}
-	if w.s.repl.replica.Load() {
+	if w.s.repl.Replica.Load() {
 		return errImport
 	}
 	for i := range w.cx.Keys {
@@ -152,7 +152,7 @@ func (s *Server) finishImport(x *command.Ctx, imp *slotImport) error {
 // awaitCopies waits until the replicas have what is in the stream, so that the keys outlive
 // this node.
 func (s *Server) awaitCopies(w *worker, end time.Time) {
-	have := &ackWait{Waiter: replication.Waiter{Offset: s.repl.stream.Offset()}}
+	have := &ackWait{Waiter: replication.Waiter{Offset: s.repl.Stream.Offset()}}
 	w.asksFrom = max(w.asksFrom, have.Offset+1)
 	w.askAcks()
 	for s.repl.acks.count(have) < s.repl.acks.joined() && time.Now().Before(end) {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/errtext"
 	"clusternode/keyspace"
 )
 
@@ -90,7 +91,7 @@ func (run *snapshotRun) take() {
 	}
 	err := run.image.write(run)
 	if errors.Is(err, keyspace.ErrSnapshotClosed) {
-		err = errStopping
+		err = errtext.ErrStopping
 	}
 	run.snap.Close()
 	var fileErr error

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/errtext"
+	"clusternode/internal/osproc"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -78,7 +80,6 @@ type fileRequest struct {
 var (
 	errSnapshotCanceled = errors.New("the snapshot was canceled")
 	errNoSinks          = errors.New("the snapshot has no remaining consumers")
-	errStopping         = errors.New("the server is shutting down")
 )
 
 // snapshots is who wants one, and the one that is being taken.
@@ -139,7 +140,7 @@ func (s *Server) wish(w *wish) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stopped {
-		go w.fail(errStopping)
+		go w.fail(errtext.ErrStopping)
 		return
 	}
 	t.queue = append(t.queue, w)
@@ -202,7 +203,7 @@ func (s *Server) saveNowUnderGate(r *fileRequest) {
 	run := s.beginSnapshot()
 	s.tasks.Go(func() {
 		if run != nil {
-			aside(run.take)
+			osproc.Aside(run.take)
 		}
 		s.takeSnapshots()
 	})
@@ -244,7 +245,7 @@ func (s *Server) takeSnapshots() {
 			time.Sleep(snapshotRetry)
 			continue
 		}
-		aside(run.take)
+		osproc.Aside(run.take)
 	}
 }
 
@@ -266,7 +267,7 @@ func (s *Server) beginSnapshot() *snapshotRun {
 		n := 0
 		return snap.Each(func(r *keyspace.Record) error {
 			if n++; n&127 == 0 {
-				yield()
+				osproc.Yield()
 			}
 			return emit(r)
 		})
@@ -320,16 +321,16 @@ func (t *snapshots) take(until <-chan struct{}, form snapshotForm) (group []*wis
 }
 
 // replicationID is the id of the stream's history.
-func (s *Server) replicationID() string { return s.repl.identityNow().ID }
+func (s *Server) replicationID() string { return s.repl.Identity().ID }
 
 // historyKnown reports whether it is worth while to write the place in the stream
 // into a file: a primary's when it keeps a backlog, a replica's when it has got
 // something of the stream.
 func (s *Server) historyKnown() bool {
-	if s.repl.replica.Load() {
-		return s.repl.stream.DB() >= 0
+	if s.repl.Replica.Load() {
+		return s.repl.Stream.DB() >= 0
 	}
-	return s.repl.stream.Backlog().On
+	return s.repl.Stream.Backlog().On
 }
 
 // stopSnapshots ends the one that is being taken, and takes no more.
@@ -340,7 +341,7 @@ func (s *Server) stopSnapshots() {
 	t.queue, t.stopped = nil, true
 	t.mu.Unlock()
 	for _, w := range queue {
-		w.fail(errStopping)
+		w.fail(errtext.ErrStopping)
 	}
 	if run != nil {
 		run.snap.Close()

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/crc64"
+	"clusternode/internal/errtext"
 	"clusternode/rdb"
 	"clusternode/slots"
 )
@@ -211,10 +212,10 @@ func TestSnapshotsEndWithTheNode(t *testing.T) {
 	r := wanted(snapshotForm{version: 10}, func([]byte) error { return nil })
 	n.s.requestSnapshot(&r.r)
 	n.s.Close()
-	require.Equal(t, errStopping, <-r.end)
+	require.Equal(t, errtext.ErrStopping, <-r.end)
 	late := wanted(snapshotForm{}, func([]byte) error { return io.EOF })
 	n.s.requestSnapshot(&late.r)
-	require.Equal(t, errStopping, <-late.end)
+	require.Equal(t, errtext.ErrStopping, <-late.end)
 }
 
 // TestBgsaveInside: of a transaction, and twice.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 )
 
@@ -30,7 +31,7 @@ type tlsState struct {
 // certificateCheck is how often the certificate files are checked for changes.
 const certificateCheck = time.Second
 
-var errTLSConfig = phrase("Unable to update TLS configuration. Check server logs.")
+var errTLSConfig = errtext.Phrase("Unable to update TLS configuration. Check server logs.")
 
 // tlsServerConfig is the configuration for accepting a client, or nil if TLS is not
 // configured. Certificates are reloaded, so call it for each connection.

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"clusternode/command"
+	"clusternode/internal/osproc"
 )
 
 // totals are the counters of several workers together.
@@ -11,7 +12,7 @@ type totals struct {
 	workerStats
 	keys   command.Stats
 	perCmd []cmdStats
-	thread threadTime // of the event loops
+	thread osproc.ThreadTime // of the event loops
 }
 
 func newTotals(s *Server) *totals {

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/osproc"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -24,7 +25,7 @@ type worker struct {
 
 	keyStats command.Stats
 	stats    workerStats
-	thread   threadTime // of its loop, when somebody asked last
+	thread   osproc.ThreadTime // of its loop, when somebody asked last
 	recent   recentPeaks
 	perCmd   []cmdStats // by Spec.ID
 	times    commandTimes
@@ -77,9 +78,9 @@ type worker struct {
 	prefetched int // script commands ahead in the pipeline; see prefetchScripts
 
 	// Moving a loop away from a long script; see loop.handOff.
-	unparsed   []byte     // the client's input behind the command under way
-	handedOff  bool       // the loop has moved during that command
-	threadBase threadTime // the loop's CPU time minus that of its current thread
+	unparsed   []byte            // the client's input behind the command under way
+	handedOff  bool              // the loop has moved during that command
+	threadBase osproc.ThreadTime // the loop's CPU time minus that of its current thread
 
 	unit   scriptUnit
 	script scriptRun

@@ -1,4 +1,4 @@
-package server
+package osproc
 
 import (
 	"runtime"
@@ -11,21 +11,21 @@ import (
 // a minute; with 10 it took 12 s.
 const modest = 10
 
-// stepAside gives the goroutine, which has to end with its work, a thread of its own that leaves a processor at once to whoever serves.
+// StepAside gives the goroutine, which has to end with its work, a thread of its own that leaves a processor at once to whoever serves.
 // Where processors are free it is as fast as others. It should hold locks for moments only.
-func stepAside() {
+func StepAside() {
 	runtime.LockOSThread()                                         // for good: the thread ends with the goroutine, as nobody may raise its priority again
 	_ = unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), modest) // without it others wait longer
 	shortSlice()
 }
 
-// yield lets whoever waits for the processor have it. Linux looks only when a thread wakes up and at its ticks, up to 10 ms apart, whether
+// Yield lets whoever waits for the processor have it. Linux looks only when a thread wakes up and at its ticks, up to 10 ms apart, whether
 // another should run: a loop that was interrupted waits as long as the thread aside has work. That calls it every 0.1 ms or so. Where nobody
 // waits it takes less than 1 us.
-func yield() { _, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) }
+func Yield() { _, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) }
 
-// stepForward has the thread of the calling goroutine, which is locked to it, run soon when it has work. It gets no more of a processor.
-func stepForward() { shortSlice() }
+// StepForward has the thread of the calling goroutine, which is locked to it, run soon when it has work. It gets no more of a processor.
+func StepForward() { shortSlice() }
 
 // briefly is a slice in ns, the shortest that there is.
 const briefly = 100_000

@@ -1,6 +1,6 @@
 //go:build unix
 
-package server
+package osproc
 
 import (
 	"time"
@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cpuTimes are the seconds of processor time that this process and its
+// CPUTimes are the seconds of processor time that this process and its
 // finished children took.
-func cpuTimes() (sys, user, childSys, childUser float64) {
+func CPUTimes() (sys, user, childSys, childUser float64) {
 	read := func(who int) (sys, user float64) {
 		var u unix.Rusage
 		if unix.Getrusage(who, &u) != nil {
@@ -23,8 +23,8 @@ func cpuTimes() (sys, user, childSys, childUser float64) {
 	return sys, user, childSys, childUser
 }
 
-// osName is the kernel's name, release and machine, as uname prints them.
-func osName() string {
+// OSName is the kernel's name, release and machine, as uname prints them.
+func OSName() string {
 	var u unix.Utsname
 	if unix.Uname(&u) != nil {
 		return ""

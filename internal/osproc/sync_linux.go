@@ -1,4 +1,4 @@
-package server
+package osproc
 
 import (
 	"os"
@@ -8,15 +8,15 @@ import (
 	"clusternode/internal/vfs"
 )
 
-// rangeSync has the system write a growing file piece by piece, so that the last
+// RangeSync has the system write a growing file piece by piece, so that the last
 // fsync finds little to do and the disk is not flooded.
-type rangeSync struct{ upTo, waited int64 }
+type RangeSync struct{ UpTo, waited int64 }
 
-// reach starts the writing of everything up to size and waits for that of the
+// Reach starts the writing of everything up to size and waits for that of the
 // piece before.
-func (r *rangeSync) reach(f vfs.File, size int64) error {
-	begun, waited := r.upTo, r.waited
-	r.waited, r.upTo = begun, size
+func (r *RangeSync) Reach(f vfs.File, size int64) error {
+	begun, waited := r.UpTo, r.waited
+	r.waited, r.UpTo = begun, size
 	raw, ok := f.(*os.File)
 	if !ok {
 		return f.Sync()
@@ -33,8 +33,8 @@ func (r *rangeSync) reach(f vfs.File, size int64) error {
 	return err
 }
 
-// dropCache tells the system that nobody will read the file soon.
-func dropCache(f vfs.File) {
+// DropCache tells the system that nobody will read the file soon.
+func DropCache(f vfs.File) {
 	if raw, ok := f.(*os.File); ok {
 		_ = unix.Fadvise(int(raw.Fd()), 0, 0, unix.FADV_DONTNEED) // a hint
 	}

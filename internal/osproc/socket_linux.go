@@ -1,13 +1,13 @@
-package server
+package osproc
 
 import (
 	"syscall"
 	"unsafe"
 )
 
-// writeSocket writes to a non-blocking socket and returns the number of bytes that it
+// WriteSocket writes to a non-blocking socket and returns the number of bytes that it
 // took, 0 after an error. The call cannot block, so it bypasses the Go scheduler.
-func writeSocket(fd uintptr, b []byte) int {
+func WriteSocket(fd uintptr, b []byte) int {
 	n, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
 	if errno != 0 {
 		return 0

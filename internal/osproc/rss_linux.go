@@ -1,4 +1,4 @@
-package server
+package osproc
 
 import (
 	"bytes"
@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// systemMemory is the size of the machine's memory in bytes, 0 if unknown.
-func systemMemory() int64 {
+// SystemMemory is the size of the machine's memory in bytes, 0 if unknown.
+func SystemMemory() int64 {
 	var info unix.Sysinfo_t
 	if unix.Sysinfo(&info) != nil {
 		return 0
@@ -17,8 +17,8 @@ func systemMemory() int64 {
 	return int64(uint64(info.Totalram) * uint64(info.Unit))
 }
 
-// residentBytes is the resident memory of the process, 0 if it is unknown.
-func residentBytes() int64 {
+// ResidentBytes is the resident memory of the process, 0 if it is unknown.
+func ResidentBytes() int64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
 		return 0

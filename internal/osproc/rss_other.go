@@ -1,0 +1,13 @@
+//go:build !linux
+
+package osproc
+
+// ResidentBytes is the resident memory of the process: what the Go runtime and
+// the arenas hold, since this system has no cheap way to ask.
+func ResidentBytes() int64 {
+	_, mapped := GoHeap()
+	return mapped
+}
+
+// SystemMemory is the size of the machine's memory in bytes: unknown here.
+func SystemMemory() int64 { return 0 }

@@ -1,0 +1,15 @@
+//go:build !linux
+
+package osproc
+
+import "syscall"
+
+// WriteSocket writes to a non-blocking socket and returns the number of bytes that it
+// took, 0 after an error.
+func WriteSocket(fd uintptr, b []byte) int {
+	n, err := syscall.Write(int(fd), b)
+	if err != nil {
+		return 0
+	}
+	return n
+}

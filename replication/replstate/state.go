@@ -1,0 +1,58 @@
+package replstate
+
+import (
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+
+	"clusternode/replication"
+)
+
+// State is a node's replication stream, replication IDs and role.
+type State struct {
+	Stream *replication.Stream // constant after Init
+
+	// Replica: the node follows a primary, because REPLICAOF or its cluster says
+	// so, or shall do so as soon as it knows where it is.
+	Replica atomic.Bool
+	// Strayed: clients have changed the data of this writable replica, which is in no stream.
+	Strayed atomic.Bool
+
+	mu       sync.Mutex
+	identity replication.Identity // guarded by mu; changed under the gate
+}
+
+// Init makes s a primary with an empty stream and a new replication ID.
+func (s *State) Init() {
+	s.Stream = replication.NewStream()
+	s.identity = replication.NewIdentity(RandomID())
+}
+
+// Identity returns the replication IDs of the node's data.
+func (s *State) Identity() replication.Identity {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.identity
+}
+
+// SetIdentity replaces the replication IDs. The caller holds the gate.
+func (s *State) SetIdentity(id replication.Identity) {
+	s.ChangeIdentity(func(current *replication.Identity) { *current = id })
+}
+
+// ChangeIdentity edits the replication IDs; Identity waits until change returns. The caller holds the gate.
+func (s *State) ChangeIdentity(change func(*replication.Identity)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change(&s.identity)
+}
+
+// RandomID returns 40 random hexadecimal digits, for a replication ID or a run ID.
+func RandomID() string {
+	const hex = "0123456789abcdef"
+	var b [40]byte
+	for i := range b {
+		b[i] = hex[rand.IntN(16)]
+	}
+	return string(b[:])
+}
