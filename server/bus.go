@@ -1,143 +1,86 @@
 package server
 
 import (
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/config"
 	"clusternode/gossip"
-	moves "clusternode/migration" // server.migration is one of keys
+	"clusternode/gossip/member"
 	"clusternode/slots"
 )
 
 // bus is the node's part in its cluster.
 type bus struct {
-	node      *gossip.Node
-	s         *Server
-	topology  chan struct{} // the table has changed; capacity 1
-	latest    atomic.Pointer[cluster.View]
-	applying  sync.Mutex  // held while a table takes effect
-	handsOver config.Var  // auto-failover-on-shutdown
-	holds     *time.Timer // ends the pause for a replica that does not take over
-
-	warnedOpen               atomic.Bool // see warnIfOpen
-	followedID, warnedNoPort string      // see primaryAddress
+	*member.Member
+	node     *gossip.Node
+	s        *Server
+	topology chan struct{} // the table has changed; capacity 1
+	latest   atomic.Pointer[cluster.View]
+	applying sync.Mutex // held while a table takes effect
 }
 
-// busPortOffset is where the cluster port lies above the client port.
-const busPortOffset = 10000
-
 // openBus starts the cluster bus if cluster support is enabled.
-func (s *Server) openBus() error {
+func (s *Server) openBus() (err error) {
 	if !s.cfg.Bool("cluster-enabled") {
 		return nil
 	}
-	if n := len(s.cfg.ClusterListeners()); n > cluster.MaxListeners {
-		return fmt.Errorf("cluster-listener is specified %d times, but the maximum is %d", n, cluster.MaxListeners)
-	}
-	b := &bus{s: s, topology: make(chan struct{}, 1), handsOver: s.cfg.Var("auto-failover-on-shutdown")}
-	if err := b.checkAddress(); err != nil {
-		return err
-	}
-	b.holds = time.AfterFunc(time.Hour, func() { s.pause.release(pauseFailover) })
-	secrets := b.secrets()
-	node, err := gossip.Start(gossip.Config{
-		Cluster: b.config(), Dir: s.cfg.String("dir"), File: s.cfg.String("cluster-config-file"), FS: s.fs, Bind: s.cfg.Strings("bind"),
-		Secret: secrets.Current, AlternateSecret: secrets.Alternate, SecretOptional: secrets.Optional,
-		SendLimit: s.cfg.Int("cluster-link-sendbuf-limit"), SourceAddr: s.cfg.String("bind-source-addr"), Log: busLog{s},
-		DialControl: s.dialControl,
-		TLS:         gossip.TLS{Required: s.cfg.Bool("tls-cluster"), Server: s.tlsPeerConfig, Client: s.tlsClientConfig},
-		Published:   b.published,
-		Message:     b.message,
-		Lost:        b.drop,
-		Emptied:     b.empty,
-		Stuck:       b.stuck,
-		Data:        s.clusterData,
-		Pause:       b.hold,
-		Resume:      func() { s.pause.release(pauseFailover) },
-		Await:       b.await,
+	b := &bus{s: s, topology: make(chan struct{}, 1)}
+	b.Member, err = member.Start(member.Options{
+		Config: s.cfg, Log: s.log, Host: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
+		Bus: gossip.Config{
+			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tlsPeerConfig, Client: s.tlsClientConfig},
+			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.stuck,
+		},
 	})
 	if err != nil {
-		return fmt.Errorf("starting the cluster bus: %w", err)
+		return err
 	}
-	b.node = node
-	s.bus, s.env.Cluster = b, node
-	if node.View().IsReplica() { // it follows its primary as soon as it knows where that is
+	b.node = b.Node()
+	s.bus, s.env.Cluster = b, b.node
+	if b.IsReplica() { // it follows its primary as soon as it knows where that is
 		s.becomeReplica()
 		s.judgeData()
 	}
-	s.log.Notice("Node %s, cluster bus on port %d", node.View().MyID(), node.BusPort())
-	s.cfg.HookAll(func() error { return node.Configure(b.config()) },
-		"cluster-node-timeout", "cluster-require-full-coverage", "cluster-allow-reads-when-down", "cluster-announce-ip",
-		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
-		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
-		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port")
+	s.log.Notice("Node %s, cluster bus on port %d", b.node.View().MyID(), b.node.BusPort())
 	s.cfg.Hook("tls-replication", func() error {
 		b.topologyChanged() // the primary is at its other port
 		return nil
 	})
-	b.hookSecurity()
-	b.warnIfOpen()
+	b.WarnIfOpen()
 	s.cfg.Hook("bind", b.rebind)
-	s.cfg.Hook("bind-source-addr", func() error { return node.SetSourceAddr(s.cfg.String("bind-source-addr")) })
-	s.cfg.Hook("cluster-link-sendbuf-limit", func() error {
-		node.SetSendLimit(s.cfg.Int("cluster-link-sendbuf-limit"))
-		return nil
-	})
 	return nil
 }
 
-// config is the machine's configuration, read from the directives.
-func (b *bus) config() cluster.Config {
-	c := b.s.cfg
-	port, tlsPort := int(c.Int("port")), int(c.Int("tls-port"))
-	busPort := int(c.Int("cluster-port"))
-	if busPort == 0 {
-		busPort = defaultBusPort(port, tlsPort, c.Bool("tls-cluster"))
-	}
-	endpoint := cluster.EndpointIP
-	switch c.String("cluster-preferred-endpoint-type") {
-	case "hostname":
-		endpoint = cluster.EndpointHostname
-	case "unknown-endpoint":
-		endpoint = cluster.EndpointUnknown
-	}
-	var outer [cluster.MaxListeners]slots.Endpoint
-	for i, l := range c.ClusterListeners() {
-		outer[i] = slots.Endpoint{Host: l.AnnouncedHost, Port: l.AnnouncedPort}
-	}
-	return cluster.Config{
-		NodeTimeout: time.Duration(c.Int("cluster-node-timeout")) * time.Millisecond,
-		Port:        port, TLSPort: tlsPort, BusPort: busPort, AnnounceTLSPort: int(c.Int("cluster-announce-tls-port")),
-		AnnounceIP: c.String("cluster-announce-ip"), AnnouncePort: int(c.Int("cluster-announce-port")),
-		AnnounceBusPort: int(c.Int("cluster-announce-bus-port")), AnnounceHostname: c.String("cluster-announce-hostname"),
-		AnnounceHumanNodename: c.String("cluster-announce-human-nodename"), PreferredEndpoint: endpoint,
-		ShardName: c.String("cluster-shard-name"), Outer: outer,
-		RequireFullCoverage: c.Bool("cluster-require-full-coverage"), AllowReadsWhenDown: c.Bool("cluster-allow-reads-when-down"),
-		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),
-		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,
-		Migration: moves.Replicas{}, MigrationBarrier: int(c.Int("cluster-migration-barrier")),
+// memberHost implements member.Host.
+type memberHost struct{ s *Server }
+
+func (h memberHost) Data() cluster.Data     { return h.s.clusterData() }
+func (h memberHost) Gate(f func())          { h.s.ks.Gate(f) }
+func (h memberHost) Replicas() int          { return h.s.replicaCount() }
+func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
+
+func (h memberHost) PauseWrites(on bool) {
+	if on {
+		h.s.pause.hold(pauseFailover)
+	} else {
+		h.s.pause.release(pauseFailover)
 	}
 }
 
-// busLog brings the bus' lines into the node's log.
-type busLog struct{ s *Server }
-
-// Log implements gossip.Logger.
-func (l busLog) Log(level cluster.LogLevel, text string) {
-	switch level {
-	case cluster.LogDebug:
-		l.s.log.Debug("%s", text)
-	case cluster.LogVerbose:
-		l.s.log.Verbose("%s", text)
-	case cluster.LogNotice:
-		l.s.log.Notice("%s", text)
-	default:
-		l.s.log.Warning("%s", text)
+// rebind applies CONFIG SET bind to the bus. A node announces one IP address for
+// its client port and its bus port, so they have to move together.
+func (b *bus) rebind() error {
+	bind := b.s.cfg.Strings("bind")
+	if len(bind) == 0 {
+		return member.ErrNoBind
 	}
+	if err := b.node.SetBind(bind); err != nil {
+		b.s.log.Warning("Failed to apply bind: %v", err)
+		return errNoBind
+	}
+	return nil
 }
 
 // stuck reports whether a loop or the AOF has made no progress for longer than the node
@@ -224,17 +167,16 @@ func (s *Server) tableChanged(t *slots.Table) {
 
 func (s *Server) closeBus() {
 	if s.bus != nil {
-		s.bus.node.Close()
-		s.bus.holds.Stop()
+		s.bus.Close()
 	}
 }
 
-// busLinks is the number of cluster links.
-func (s *Server) busLinks() int {
+// busStats describes the cluster links, if there is a bus.
+func (s *Server) busStats() member.Stats {
 	if s.bus == nil {
-		return 0
+		return member.Stats{}
 	}
-	return len(s.bus.node.Links())
+	return s.bus.Stats()
 }
 
 // busLinksNear is busLinks if they can matter for a limit that clients and links
@@ -244,29 +186,22 @@ func (s *Server) busLinksNear(clients, limit int64) int64 {
 	if s.bus == nil || clients+perNode*int64(s.bus.node.View().KnownNodes()) <= limit {
 		return 0
 	}
-	return int64(s.busLinks())
+	return int64(s.busStats().Links)
 }
 
-// busLinkBytes is what waits in the cluster links to be sent.
-func (s *Server) busLinkBytes() (sum int64) {
-	if s.bus == nil {
-		return 0
+// historyBegins tells the cluster, if there is one, of a new replication ID.
+func (b *bus) historyBegins() {
+	if b != nil {
+		b.HistoryBegins()
 	}
-	for _, l := range s.bus.node.Links() {
-		sum += l.SendBufAllocated
-	}
-	return sum
 }
 
-// busPrimary is where the primary of this node is, if it is a replica; port 0: that
-// is not known yet, or the primary has no port of the kind that tls-replication selects.
+// busPrimary is Member.Primary if there is a bus.
 func (s *Server) busPrimary() (host string, port int, ok bool) {
-	if !s.busReplica() {
+	if s.bus == nil {
 		return "", 0, false
 	}
-	v := s.bus.node.View()
-	host, port = v.ClientAddress(v.MyPrimaryID(), s.cfg.Bool("tls-replication"))
-	return host, port, true
+	return s.bus.Primary()
 }
 
 // busReplica reports whether the node is a replica in its cluster.

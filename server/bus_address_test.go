@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/gossip/member"
 	"clusternode/internal/redislog"
 )
 
@@ -78,7 +79,7 @@ func TestBusNeedsABindAddress(t *testing.T) {
 	_, err := cfg.Load([]string{"--port", freePort(t), "--cluster-enabled", "yes", "--bind", "", "--dir", dir, "--unixsocket", dir + "/s"}, strings.NewReader(""))
 	require.NoError(t, err)
 	_, err = New(Options{Config: cfg, Log: redislog.New(redislog.Options{Out: io.Discard})})
-	require.ErrorIs(t, err, errNoBusBind)
+	require.ErrorIs(t, err, member.ErrNoBind)
 }
 
 func TestSeedWithBusPort(t *testing.T) {

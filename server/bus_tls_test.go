@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/gossip/member"
 	"clusternode/internal/certgen"
 	"clusternode/internal/testing/testserver"
 )
@@ -129,7 +130,7 @@ func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair, redis bool) {
 
 func plus10000(port string) string {
 	n, _ := strconv.Atoi(port)
-	return strconv.Itoa(n + busPortOffset)
+	return strconv.Itoa(n + member.PortOffset)
 }
 
 var tlsBetweenNodes = []string{"--tls-cluster", "yes", "--tls-replication", "yes"}
@@ -227,9 +228,4 @@ func TestReplicaWaitsForPortOfItsKind(t *testing.T) {
 	until(t, "the new role", func() bool { return r.info("replication", "master_link_status") == "down" })
 	require.Equal(t, "+OK", pc.do("CONFIG", "SET", "tls-port", tc.freePorts().secure))
 	synced(t, p, r)
-}
-
-func TestDefaultBusPort(t *testing.T) {
-	require.Equal(t, []int{10001, 10002, 10002, 10001},
-		[]int{defaultBusPort(1, 2, false), defaultBusPort(1, 2, true), defaultBusPort(0, 2, false), defaultBusPort(1, 0, true)})
 }

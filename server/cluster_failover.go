@@ -3,7 +3,6 @@ package server
 import (
 	"hash/crc32"
 	"math"
-	"sync/atomic"
 	"time"
 
 	"clusternode/cluster"
@@ -80,131 +79,13 @@ func (s *Server) clusterData() cluster.Data {
 	joined := l.get() == linkConnected || l.downSince.Load() != 0
 	d.Synced = l.resumes.Load() && (d.Offset > 0 || joined)
 	if host, port, ok := s.followed(); ok && joined {
-		d.FromPrimary = s.isBusPrimary(host, port)
+		d.FromPrimary = s.bus != nil && s.bus.IsPrimaryAddress(host, port)
 	}
 	if !d.Synced {
 		d.Offset = 0
 	}
 	d.Silence = s.dataAge()
 	return d
-}
-
-// historyBegins lets the cluster know of a new history before long: after a crash the node has to know whose data goes on
-// from its own.
-func (b *bus) historyBegins() {
-	if b == nil {
-		return
-	}
-	b.s.tasks.Go(func() {
-		_ = b.node.Do(func(m *cluster.Machine, _ time.Duration) error {
-			m.SetData(b.s.clusterData())
-			return nil
-		}) // fails when the node ends
-	})
-}
-
-// hold holds clients' writes back, so that a replica can take over without a loss, and
-// lets it know where the stream ends.
-func (b *bus) hold(p *cluster.Pause) {
-	s := b.s
-	s.pause.hold(pauseFailover)
-	b.holds.Reset(p.For) // not until a time of day: that may jump, and a write would be lost
-	s.tasks.Go(func() {
-		var end cluster.Position
-		s.ks.Gate(func() { end = s.clusterData().End() }) // what was under way is in it
-		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			m.Paused(now, p, end)
-			return nil
-		}) // fails when the node ends: nobody waits then
-	})
-}
-
-// awaitEvery is how often a replica that takes over looks whether it has everything, and
-// awaitMost for how long. awaitNews is how long a node whose replicas have all gone waits to hear
-// that one of them is the primary now.
-const (
-	awaitEvery = time.Millisecond
-	awaitMost  = 10 * time.Second
-	awaitNews  = 300 * time.Millisecond
-)
-
-// await tells the machine when the node's data has reached a position.
-func (b *bus) await(p cluster.Position) {
-	s := b.s
-	s.tasks.Go(func() {
-		look := time.NewTicker(awaitEvery)
-		defer look.Stop()
-		for end := time.Now().Add(awaitMost); !s.clusterData().Has(p); {
-			select {
-			case <-look.C:
-			case <-s.life.stopping:
-				return
-			}
-			if time.Now().After(end) {
-				return
-			}
-		}
-		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			m.SetData(s.clusterData())
-			m.Reached(now)
-			return nil
-		}) // as above
-	})
-}
-
-// handOver lets a replica take the place of this node, which is about to stop, and waits
-// for that, for a few node timeouts at most, and while there are replicas: the whole cluster may
-// be stopping. Without it the others would have to notice. It reports false if abort came first.
-func (b *bus) handOver(abort <-chan struct{}) bool {
-	s, asked := b.s, false
-	err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-		m.SetData(s.clusterData())
-		asked = m.HandOver(now)
-		return nil
-	})
-	if err != nil || !asked {
-		return true
-	}
-	look := time.NewTicker(awaitEvery)
-	defer look.Stop()
-	followed := time.Now()
-	var seen *cluster.View
-	for end := followed.Add(2 * time.Duration(s.cfg.Int("cluster-node-timeout")) * time.Millisecond); !b.node.View().IsReplica(); {
-		select {
-		case <-look.C:
-		case <-abort:
-			return false
-		case <-s.life.stopping:
-			return true
-		}
-		if v := b.node.View(); v != seen {
-			seen = v
-			if !b.continueHandOver() {
-				s.log.Notice("No replica is eligible for failover.")
-				return true
-			}
-		}
-		now := time.Now()
-		if s.replicaCount() > 0 {
-			followed = now
-		}
-		if now.After(end) || now.Sub(followed) > awaitNews {
-			s.log.Warning("Timed out waiting for a replica to be promoted.")
-			return true
-		}
-	}
-	s.log.Notice("Failover completed: a replica was promoted.")
-	return true
-}
-
-// continueHandOver reports whether a replica has taken over or still may.
-func (b *bus) continueHandOver() bool {
-	var possible atomic.Bool // Do returns early when the node stops
-	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-		possible.Store(m.ContinueHandOver(now))
-		return nil
-	})
-	return possible.Load()
 }
 
 // AwaitPromotion waits until a node that has become a primary in its cluster accepts writes.
@@ -215,6 +96,6 @@ func (s *Server) AwaitPromotion() {
 			s.bus.apply()
 			return
 		}
-		time.Sleep(awaitEvery)
+		time.Sleep(time.Millisecond)
 	}
 }

@@ -25,10 +25,11 @@ func (s *Server) followTopology() {
 		s.noteServing()
 		select {
 		case <-second.C:
-			s.bus.warnIfOpen() // CONFIG SET and several ACL commands can change it
+			s.bus.WarnIfOpen() // CONFIG SET and several ACL commands can change it
 		case <-s.bus.topology:
 			if s.busReplica() {
-				if host, port := s.bus.primaryAddress(); port != 0 {
+				_, _, follows := s.followed()
+				if host, port := s.bus.PrimaryAddress(follows); port != 0 {
 					s.follow(host, port, "cluster topology change")
 				}
 				s.pause.release(pauseFailover) // it was for the one that is primary now

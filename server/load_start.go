@@ -151,7 +151,7 @@ func (s *Server) afterLoad(r *loadResult, install func()) (err error) {
 	s.ks.Gate(func() {
 		s.resumeHistory(r)
 		install()
-		if s.bus != nil && !s.busReplica() && !s.bus.joins() {
+		if s.bus != nil && !s.busReplica() && !s.bus.Joins() {
 			stray, err = s.straySlots()
 		}
 	})

@@ -79,7 +79,7 @@ var memorySection = section{Title: "Memory", Items: []item{
 	level("mem_total_replication_buffers", func(r *reading) int64 { return r.s.repl.kept() }).In(metrics.Bytes).As("mem_total_replication_buffers_bytes"),
 	memoryBytes("mem_clients_slaves", func(m *memoryReading) int64 { return m.replicas }).In(metrics.Bytes).As("mem_clients_slaves"),
 	memoryBytes("mem_clients_normal", func(m *memoryReading) int64 { return m.clients }).As("mem_clients_normal"),
-	level("mem_cluster_links", func(r *reading) int64 { return int64(r.s.busLinkBytes()) }).In(metrics.Bytes).As("mem_cluster_links_bytes"),
+	level("mem_cluster_links", func(r *reading) int64 { return int64(r.s.busStats().LinkBytes) }).In(metrics.Bytes).As("mem_cluster_links_bytes"),
 	level("mem_aof_buffer", func(r *reading) int64 { return r.s.aof.lag() }).In(metrics.Bytes).As("mem_aof_buffer_bytes"),
 	label("mem_allocator", func(*reading) string { return "arena" }),
 	level("active_defrag_running", func(r *reading) int64 { return int64(r.housekeeping().EvacuateShare) }).As("active_defrag_running"),

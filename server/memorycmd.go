@@ -27,7 +27,7 @@ func (r *reading) memoryFields() []memoryField {
 		{"replication.backlog", r.s.repl.backlogBytes()},
 		{"clients.slaves", m.replicas},
 		{"clients.normal", m.clients},
-		{"cluster.links", int64(r.s.busLinkBytes())},
+		{"cluster.links", int64(r.s.busStats().LinkBytes)},
 		{"aof.buffer", r.s.aof.lag()},
 		{"lua.caches", r.s.scripts.Stats().Bytes},
 		{"functions.caches", r.s.functions.Load().CodeBytes()},

@@ -251,7 +251,7 @@ func (s *Server) Start() {
 	if s.bus != nil {
 		s.tasks.Go(s.followTopology)
 		if s.cfg.String("cluster-seeds") != "" {
-			s.tasks.Go(s.bus.followSeeds)
+			s.tasks.Go(s.bus.FollowSeeds)
 		}
 	}
 	s.serveMetrics()

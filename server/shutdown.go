@@ -130,7 +130,7 @@ func (run *shutdownRun) carry() {
 func (run *shutdownRun) prepare() error {
 	s := run.s
 	s.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
-	if s.bus != nil && !run.flags.Now && s.bus.handsOver.True() && !s.bus.handOver(run.abort) {
+	if s.bus != nil && !run.flags.Now && !s.bus.HandOver(run.abort) {
 		return errShutdownAborted
 	}
 	s.pause.hold(pauseShutdown)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/gossip/member"
 	"clusternode/internal/errtext"
 	"clusternode/internal/safetext"
 	"clusternode/replication"
@@ -80,7 +81,7 @@ func (s *Server) sendMove(m *slotMove) error {
 		return errtext.Wording("The address of the target is not known")
 	}
 	if port == 0 {
-		return errtext.Phrase("The target %s", s.missingPort(tlsSwitch))
+		return errtext.Phrase("The target %s", member.MissingPort(s.cfg, tlsSwitch))
 	}
 	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)), tlsSwitch)
 	if err != nil {

@@ -9,7 +9,7 @@ var layers = [][]string{
 	{"object"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script"},
-	{"command", "cli", "internal/sentinel", "replication/replstate"},
+	{"command", "cli", "internal/sentinel", "replication/replstate", "gossip/member"},
 	{"internal/acl", "internal/latency", "internal/snapshot"},
 	{"internal/appendonly"},
 	{"migration/transfer", "replication/primary", "replication/replica"},

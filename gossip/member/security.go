@@ -1,18 +1,18 @@
-package server
+package member
 
 import "clusternode/gossip"
 
 // secrets reads the cluster-secret directives.
-func (b *bus) secrets() gossip.Secrets {
-	c := b.s.cfg
+func (b *Member) secrets() gossip.Secrets {
+	c := b.cfg
 	return gossip.Secrets{
 		Current: c.String("cluster-secret"), Alternate: c.String("cluster-secret-alternate"), Optional: c.Bool("cluster-secret-optional"),
 	}
 }
 
 // hookSecurity applies CONFIG SET to the authentication of the bus.
-func (b *bus) hookSecurity() {
-	c := b.s.cfg
+func (b *Member) hookSecurity() {
+	c := b.cfg
 	c.HookAll(func() error { return b.node.SetSecrets(b.secrets()) }, "cluster-secret", "cluster-secret-alternate", "cluster-secret-optional")
 	c.Hook("tls-cluster", func() error {
 		b.node.SetTLSRequired(c.Bool("tls-cluster"))
@@ -20,12 +20,12 @@ func (b *bus) hookSecurity() {
 	})
 }
 
-// warnIfOpen logs a warning each time that the node enters the state in which clients need a
+// WarnIfOpen logs a warning each time that the node enters the state in which clients need a
 // password but the bus does not authenticate its peers.
-func (b *bus) warnIfOpen() {
-	open := b.s.PasswordRequired() && b.node.Authentication() == "none"
+func (b *Member) WarnIfOpen() {
+	open := b.host.PasswordRequired() && b.node.Authentication() == "none"
 	if was := b.warnedOpen.Swap(open); open && !was {
-		b.s.log.Warning("WARNING: Clients need a password, but the cluster bus has no authentication. Anyone who can reach port %d can join "+
+		b.log.Warning("WARNING: Clients need a password, but the cluster bus has no authentication. Anyone who can reach port %d can join "+
 			"the cluster and take over slots. Set cluster-secret (without cluster-secret-optional) or tls-cluster on all nodes.", b.node.BusPort())
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package member
 
 import (
 	"context"
@@ -13,14 +13,14 @@ import (
 // joinEvery is how often a new node looks for its cluster.
 const joinEvery = time.Second
 
-// joins reports whether the node looks for a cluster to join. What data it has is of a
+// Joins reports whether the node looks for a cluster to join. What data it has is of a
 // former life, and no claim to slots.
-func (b *bus) joins() bool { return b.node.Fresh() && b.s.cfg.String("cluster-seeds") != "" }
+func (b *Member) Joins() bool { return b.node.Fresh() && b.cfg.String("cluster-seeds") != "" }
 
-// followSeeds looks for the cluster with the help of cluster-seeds, as long as the node
+// FollowSeeds looks for the cluster with the help of cluster-seeds, as long as the node
 // runs. A node without a nodes.conf becomes a replica there. One whose nodes.conf leads
 // nowhere, as containers that are made anew all have new addresses, meets the others again.
-func (b *bus) followSeeds() {
+func (b *Member) FollowSeeds() {
 	every := time.NewTicker(joinEvery)
 	defer every.Stop()
 	placed := !b.node.Fresh()
@@ -40,18 +40,18 @@ func (b *bus) followSeeds() {
 		}
 		select {
 		case <-every.C:
-		case <-b.s.life.stopping:
+		case <-b.stopping:
 			return
 		}
 	}
 }
 
 // seeds parses cluster-seeds and warns of invalid entries.
-func (b *bus) seeds() (seeds []netaddr.Node) {
-	for text := range strings.FieldsSeq(b.s.cfg.String("cluster-seeds")) {
+func (b *Member) seeds() (seeds []netaddr.Node) {
+	for text := range strings.FieldsSeq(b.cfg.String("cluster-seeds")) {
 		seed, err := netaddr.ParseNode(text)
 		if err != nil {
-			b.s.log.Warning("Skipping an entry of cluster-seeds: %v", err)
+			b.log.Warning("Skipping an entry of cluster-seeds: %v", err)
 			continue
 		}
 		seeds = append(seeds, seed)
@@ -61,13 +61,13 @@ func (b *bus) seeds() (seeds []netaddr.Node) {
 
 // joinSeeds meets the nodes of cluster-seeds that can be found and are not connected. The
 // node may be one of them. If a name has several addresses, each round tries the next one.
-func (b *bus) joinSeeds(v *cluster.View, seeds []netaddr.Node, round int) {
+func (b *Member) joinSeeds(v *cluster.View, seeds []netaddr.Node, round int) {
 	ctx, cancel := context.WithTimeout(context.Background(), joinEvery)
 	defer cancel()
 	for _, seed := range seeds {
 		ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", seed.Host)
 		if len(ips) == 0 {
-			b.s.log.Verbose("cluster-seeds: cannot resolve %s: %v", seed.HostPort(), err)
+			b.log.Verbose("cluster-seeds: cannot resolve %s: %v", seed.HostPort(), err)
 			continue
 		}
 		host := ips[round%len(ips)].Unmap().String()
@@ -76,7 +76,7 @@ func (b *bus) joinSeeds(v *cluster.View, seeds []netaddr.Node, round int) {
 		}
 		err = b.node.Do(func(m *cluster.Machine, now time.Duration) error { return m.JoinAt(now, host, seed.Port, seed.BusPort) })
 		if err != nil {
-			b.s.log.Warning("cluster-seeds: %s: %v", seed.HostPort(), err)
+			b.log.Warning("cluster-seeds: %s: %v", seed.HostPort(), err)
 		}
 	}
 }

@@ -1,0 +1,97 @@
+package member
+
+import (
+	"cmp"
+	"math"
+	"strings"
+
+	"clusternode/config"
+	"clusternode/internal/errtext"
+)
+
+// PortOffset is where the cluster port lies above the client port.
+const PortOffset = 10000
+
+var (
+	// ErrNoBind refuses an empty bind directive.
+	ErrNoBind    = errtext.Phrase("No bind address is configured, but it is required for the Cluster bus.")
+	errNoBusPort = errtext.Phrase("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. " +
+		"Your Redis port number must be 55535 or less.")
+)
+
+// defaultBusPort is the bus port without cluster-port. It is derived from the client port of
+// the bus's own kind, or from the other one if the node does not have that.
+func defaultBusPort(port, tlsPort int, tlsCluster bool) int {
+	if tlsCluster {
+		return cmp.Or(tlsPort, port) + PortOffset
+	}
+	return cmp.Or(port, tlsPort) + PortOffset
+}
+
+// MissingPort explains that a node lacks the kind of client port that a directive selects.
+func MissingPort(c *config.Config, directive string) string {
+	if c.Bool(directive) {
+		return "has no tls-port, but " + directive + " is enabled"
+	}
+	return "has only a tls-port, but " + directive + " is disabled"
+}
+
+// PrimaryAddress is where this replica connects to its primary; port 0: nowhere new. follows says
+// whether it has a link to a primary. Only one goroutine may call it.
+//
+// If the primary lacks the kind of port that tls-replication selects, an existing link to it is
+// kept. A link to an earlier primary must end, so the other port is returned, where connections fail.
+func (b *Member) PrimaryAddress(follows bool) (host string, port int) {
+	v, secure := b.node.View(), b.cfg.Bool("tls-replication")
+	id := v.MyPrimaryID()
+	if host, port = v.ClientAddress(id, secure); port != 0 {
+		b.followedID, b.warnedNoPort = id, ""
+		return host, port
+	}
+	if host, port = v.ClientAddress(id, !secure); port == 0 {
+		return "", 0 // its address comes with a later table
+	}
+	if text := id + " " + MissingPort(b.cfg, "tls-replication"); text != b.warnedNoPort {
+		b.warnedNoPort = text
+		b.log.Warning("Cannot connect for replication: the primary %s", text)
+	}
+	if follows && id == b.followedID {
+		return "", 0
+	}
+	b.followedID = id
+	return host, port
+}
+
+// IsPrimaryAddress reports whether the address is the plain or the TLS one of this replica's
+// primary. Its data stays valid for an election when tls-replication changes.
+func (b *Member) IsPrimaryAddress(host string, port int) bool {
+	if !b.IsReplica() {
+		return false
+	}
+	v := b.node.View()
+	primary, plain := v.ClientAddress(v.MyPrimaryID(), false)
+	_, secure := v.ClientAddress(v.MyPrimaryID(), true)
+	return (port == plain || port == secure) && strings.EqualFold(primary, host)
+}
+
+// checkAddress refuses a configuration that leaves the bus no address to listen on.
+func (b *Member) checkAddress() error {
+	switch {
+	case len(b.cfg.Strings("bind")) == 0:
+		return ErrNoBind
+	case b.config().BusPort > math.MaxUint16:
+		return errNoBusPort
+	}
+	return nil
+}
+
+// Primary is where the primary of this node is, if it is a replica; port 0: that
+// is not known yet, or the primary has no port of the kind that tls-replication selects.
+func (b *Member) Primary() (host string, port int, ok bool) {
+	if !b.IsReplica() {
+		return "", 0, false
+	}
+	v := b.node.View()
+	host, port = v.ClientAddress(v.MyPrimaryID(), b.cfg.Bool("tls-replication"))
+	return host, port, true
+}

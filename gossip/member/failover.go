@@ -1,0 +1,125 @@
+package member
+
+import (
+	"sync/atomic"
+	"time"
+
+	"clusternode/cluster"
+)
+
+// HistoryBegins lets the cluster know of a new history before long: after a crash the node has to know whose data goes on
+// from its own.
+func (b *Member) HistoryBegins() {
+	b.tasks.Go(func() {
+		_ = b.node.Do(func(m *cluster.Machine, _ time.Duration) error {
+			m.SetData(b.host.Data())
+			return nil
+		}) // fails when the node ends
+	})
+}
+
+// hold holds clients' writes back, so that a replica can take over without a loss, and
+// lets it know where the stream ends.
+func (b *Member) hold(p *cluster.Pause) {
+	b.host.PauseWrites(true)
+	b.holds.Reset(p.For) // not until a time of day: that may jump, and a write would be lost
+	b.tasks.Go(func() {
+		var end cluster.Position
+		b.host.Gate(func() { end = b.host.Data().End() }) // what was under way is in it
+		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			m.Paused(now, p, end)
+			return nil
+		}) // fails when the node ends: nobody waits then
+	})
+}
+
+// awaitEvery is how often a replica that takes over looks whether it has everything, and
+// awaitMost for how long. awaitNews is how long a node whose replicas have all gone waits to hear
+// that one of them is the primary now.
+const (
+	awaitEvery = time.Millisecond
+	awaitMost  = 10 * time.Second
+	awaitNews  = 300 * time.Millisecond
+)
+
+// await tells the machine when the node's data has reached a position.
+func (b *Member) await(p cluster.Position) {
+	b.tasks.Go(func() {
+		look := time.NewTicker(awaitEvery)
+		defer look.Stop()
+		for end := time.Now().Add(awaitMost); !b.host.Data().Has(p); {
+			select {
+			case <-look.C:
+			case <-b.stopping:
+				return
+			}
+			if time.Now().After(end) {
+				return
+			}
+		}
+		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			m.SetData(b.host.Data())
+			m.Reached(now)
+			return nil
+		}) // as above
+	})
+}
+
+// HandOver lets a replica take the place of this node, which is about to stop, and waits
+// for that, for a few node timeouts at most, and while there are replicas: the whole cluster may
+// be stopping. Without it the others would have to notice. It reports false if abort came first.
+// It does nothing without auto-failover-on-shutdown.
+func (b *Member) HandOver(abort <-chan struct{}) bool {
+	if !b.handsOver.True() {
+		return true
+	}
+	asked := false
+	err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		m.SetData(b.host.Data())
+		asked = m.HandOver(now)
+		return nil
+	})
+	if err != nil || !asked {
+		return true
+	}
+	look := time.NewTicker(awaitEvery)
+	defer look.Stop()
+	followed := time.Now()
+	var seen *cluster.View
+	for end := followed.Add(2 * time.Duration(b.cfg.Int("cluster-node-timeout")) * time.Millisecond); !b.node.View().IsReplica(); {
+		select {
+		case <-look.C:
+		case <-abort:
+			return false
+		case <-b.stopping:
+			return true
+		}
+		if v := b.node.View(); v != seen {
+			seen = v
+			if !b.continueHandOver() {
+				b.log.Notice("No replica is eligible for failover.")
+				return true
+			}
+		}
+		now := time.Now()
+		if b.host.Replicas() > 0 {
+			followed = now
+		}
+		if now.After(end) || now.Sub(followed) > awaitNews {
+			b.log.Warning("Timed out waiting for a replica to be promoted.")
+			return true
+		}
+	}
+	b.log.Notice("Failover completed: a replica was promoted.")
+	return true
+}
+
+// continueHandOver reports whether a replica has taken over or still may.
+func (b *Member) continueHandOver() bool {
+	var possible atomic.Bool // Do returns early when the node stops
+	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		possible.Store(m.ContinueHandOver(now))
+		return nil
+	})
+	return possible.Load()
+}

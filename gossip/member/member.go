@@ -1,0 +1,125 @@
+package member
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/config"
+	"clusternode/gossip"
+	"clusternode/internal/redislog"
+)
+
+// Host is what a member needs from its server. No method is called under the gate.
+type Host interface {
+	// Data describes the node's data. It is also called inside Gate, and on the driver's goroutine.
+	Data() cluster.Data
+	// Gate runs f while no command runs.
+	Gate(f func())
+	// PauseWrites starts or ends the write pause of a manual failover. It must not wait.
+	PauseWrites(on bool)
+	// Replicas is the number of connected replicas.
+	Replicas() int
+	// PasswordRequired reports whether clients must authenticate.
+	PasswordRequired() bool
+}
+
+// Options are what a member is made of.
+type Options struct {
+	Config *config.Config
+	Log    *redislog.Logger
+	Host   Host
+	// Stopping is closed when the server begins to shut down. It then waits for Tasks.
+	Stopping <-chan struct{}
+	Tasks    *sync.WaitGroup
+	// Bus holds the file system, the dial hook, the TLS configurations, and the callbacks for views,
+	// messages and lost slots. Start fills in the rest from the directives and from Host.
+	Bus gossip.Config
+}
+
+// Member is a server's part in its cluster.
+type Member struct {
+	node      *gossip.Node
+	cfg       *config.Config
+	log       *redislog.Logger
+	host      Host
+	stopping  <-chan struct{}
+	tasks     *sync.WaitGroup
+	handsOver config.Var  // auto-failover-on-shutdown
+	holds     *time.Timer // ends the pause for a replica that does not take over
+
+	warnedOpen               atomic.Bool // see WarnIfOpen
+	followedID, warnedNoPort string      // see PrimaryAddress
+}
+
+// Start starts the cluster bus, and applies CONFIG SET to it from then on. The caller applies changes of bind.
+func Start(o Options) (*Member, error) {
+	c := o.Config
+	if n := len(c.ClusterListeners()); n > cluster.MaxListeners {
+		return nil, fmt.Errorf("cluster-listener is specified %d times, but the maximum is %d", n, cluster.MaxListeners)
+	}
+	b := &Member{cfg: c, log: o.Log, host: o.Host, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
+	if err := b.checkAddress(); err != nil {
+		return nil, err
+	}
+	resume := func() { b.host.PauseWrites(false) }
+	b.holds = time.AfterFunc(time.Hour, resume)
+	secrets := b.secrets()
+	bus := o.Bus
+	bus.Cluster, bus.Dir, bus.File, bus.Bind = b.config(), c.String("dir"), c.String("cluster-config-file"), c.Strings("bind")
+	bus.Secret, bus.AlternateSecret, bus.SecretOptional = secrets.Current, secrets.Alternate, secrets.Optional
+	bus.SendLimit, bus.SourceAddr, bus.Log = c.Int("cluster-link-sendbuf-limit"), c.String("bind-source-addr"), busLog{o.Log}
+	bus.TLS.Required = c.Bool("tls-cluster")
+	bus.Data, bus.Pause, bus.Resume, bus.Await = o.Host.Data, b.hold, resume, b.await
+	node, err := gossip.Start(bus)
+	if err != nil {
+		return nil, fmt.Errorf("starting the cluster bus: %w", err)
+	}
+	b.node = node
+	b.hookDirectives()
+	b.hookSecurity()
+	return b, nil
+}
+
+func (b *Member) hookDirectives() {
+	b.cfg.HookAll(func() error { return b.node.Configure(b.config()) },
+		"cluster-node-timeout", "cluster-require-full-coverage", "cluster-allow-reads-when-down", "cluster-announce-ip",
+		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
+		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
+		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port")
+	b.cfg.Hook("bind-source-addr", func() error { return b.node.SetSourceAddr(b.cfg.String("bind-source-addr")) })
+	b.cfg.Hook("cluster-link-sendbuf-limit", func() error {
+		b.node.SetSendLimit(b.cfg.Int("cluster-link-sendbuf-limit"))
+		return nil
+	})
+}
+
+// Node is the running bus.
+func (b *Member) Node() *gossip.Node { return b.node }
+
+// IsReplica reports whether the node is a replica in its cluster.
+func (b *Member) IsReplica() bool { return b.node.View().IsReplica() }
+
+// Stats describes the cluster links.
+type Stats struct {
+	Links     int
+	LinkBytes int64 // waiting to be sent
+}
+
+// Stats counts the links, which takes a while in a large cluster.
+func (b *Member) Stats() Stats {
+	links := b.node.Links()
+	s := Stats{Links: len(links)}
+	for _, l := range links {
+		s.LinkBytes += l.SendBufAllocated
+	}
+	return s
+}
+
+// Close stops the bus.
+func (b *Member) Close() {
+	b.node.Close()
+	b.holds.Stop()
+}

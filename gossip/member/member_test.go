@@ -1,0 +1,103 @@
+package member
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/cluster"
+	"clusternode/config"
+	"clusternode/internal/redislog"
+)
+
+// host is a server without data that is always caught up.
+type host struct {
+	paused   atomic.Bool
+	password bool
+}
+
+func (*host) Data() cluster.Data       { return cluster.Data{Synced: true, FromPrimary: true} }
+func (*host) Gate(f func())            { f() }
+func (h *host) PauseWrites(on bool)    { h.paused.Store(on) }
+func (*host) Replicas() int            { return 1 }
+func (h *host) PasswordRequired() bool { return h.password }
+
+func options(t *testing.T, h *host, directives ...string) Options {
+	c := config.New()
+	_, err := c.Load(append([]string{"--dir", t.TempDir(), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--logfile", "log"}, directives...), nil)
+	require.NoError(t, err)
+	return Options{Config: c, Log: redislog.New(redislog.Options{File: c.Path("logfile")}), Host: h, Tasks: new(sync.WaitGroup)}
+}
+
+// start runs a member, and returns it with its bus port and its log.
+func start(t *testing.T, h *host, directives ...string) (b *Member, log func() string) {
+	stopping := make(chan struct{})
+	var o Options
+	require.Eventually(t, func() bool { // Another process may take the port first.
+		ln, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return false
+		}
+		_, port, _ := net.SplitHostPort(ln.Addr().String())
+		ln.Close()
+		o = options(t, h, append(directives, "--cluster-port", port)...)
+		o.Stopping = stopping
+		b, err = Start(o)
+		return err == nil
+	}, time.Minute, time.Millisecond)
+	t.Cleanup(func() {
+		close(stopping)
+		b.Close()
+		o.Tasks.Wait()
+	})
+	return b, func() string {
+		text, _ := os.ReadFile(o.Config.Path("logfile"))
+		return string(text)
+	}
+}
+
+func TestJoinsThroughSeeds(t *testing.T) {
+	first, _ := start(t, &host{}, "--port", "7001")
+	second, log := start(t, &host{}, "--port", "7002", "--cluster-seeds", fmt.Sprintf("no-port:x 127.0.0.1:7001@%d", first.Node().BusPort()))
+	require.False(t, first.Joins())
+	require.True(t, second.Joins())
+	second.tasks.Go(second.FollowSeeds)
+	require.Eventually(t, func() bool { return first.Node().View().KnownNodes() == 2 && first.Stats().Links > 0 }, time.Minute, 10*time.Millisecond)
+	require.Contains(t, log(), "Skipping an entry of cluster-seeds")
+}
+
+func TestWarnsOnceOfAnOpenBus(t *testing.T) {
+	b, log := start(t, &host{password: true})
+	warnings := func(secret string) int {
+		require.NoError(t, b.cfg.Set([]config.Pair{{Name: "cluster-secret", Value: secret}}, true))
+		b.WarnIfOpen()
+		return strings.Count(log(), "has no authentication")
+	}
+	require.Equal(t, []int{1, 1, 1, 2}, []int{warnings(""), warnings(""), warnings("a secret of some length"), warnings("")})
+}
+
+func TestWritePauseEndsByItself(t *testing.T) {
+	h := &host{}
+	b, _ := start(t, h)
+	b.hold(&cluster.Pause{For: time.Hour})
+	require.True(t, h.paused.Load())
+	b.hold(&cluster.Pause{For: time.Millisecond})
+	require.Eventually(t, func() bool { return !h.paused.Load() }, time.Minute, time.Millisecond)
+}
+
+func TestRefusesAPortWithoutRoomForTheBus(t *testing.T) {
+	_, err := Start(options(t, &host{}, "--port", "60000"))
+	require.ErrorIs(t, err, errNoBusPort)
+}
+
+func TestDefaultBusPort(t *testing.T) {
+	require.Equal(t, []int{10001, 10002, 10002, 10001},
+		[]int{defaultBusPort(1, 2, false), defaultBusPort(1, 2, true), defaultBusPort(0, 2, false), defaultBusPort(1, 0, true)})
+}
