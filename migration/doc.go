@@ -1,6 +1,9 @@
 // Package migration plans who holds what in a cluster. It is pure: what the cluster looks like comes in, a plan goes out, and the same
 // input gives the same plan.
 //
+// The code that runs a migration on a node, MIGRATE and CLUSTER MIGRATESLOTS, is in the subpackage [clusternode/migration/transfer].
+// Its documentation follows a slot migration step by step.
+//
 // # Words
 //
 //   - Placement: which nodes of a new cluster become primaries, and whose replicas the others are (plan_placement.go).

@@ -22,7 +22,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 		"watch":               s.handleWatch,
 		"unwatch":             func(x *command.Ctx) { s.unwatch(connOf(x)); x.W.OK() },
 		"reset":               s.handleReset,
-		"migrate":             s.handleMigrate,
+		"migrate":             func(x *command.Ctx) { s.keyMoves.Migrate(x, migrateExecutor{workerOf(x)}) },
 		"client|list":         s.handleClientList,
 		"client|info":         s.handleClientInfo,
 		"client|kill":         s.handleClientKill,

@@ -42,7 +42,7 @@ var statsSection = section{Title: "Stats", Items: []item{
 	level("pubsubshard_channels", func(r *reading) int64 { return int64(r.s.hub.Topics(pubsub.Shard)) }).As("pubsubshard_channels"),
 	none("latest_fork_usec", 0).In(metrics.Microseconds).As("latest_fork_seconds").Times(1e-6),
 	unbuilt("total_forks").As("total_forks"),
-	level("migrate_cached_sockets", func(r *reading) int64 { return r.s.moves.len() }).As("migrate_cached_sockets_total"),
+	level("migrate_cached_sockets", func(r *reading) int64 { return r.s.keyMoves.Stats().CachedSockets }).As("migrate_cached_sockets_total"),
 	none("slave_expires_tracked_keys", 0).As("slave_expires_tracked_keys"),
 	count("active_defrag_hits", func(r *reading) int64 { return r.housekeeping().Moved }).AsGauge("defrag_hits"),
 	count("active_defrag_misses", func(r *reading) int64 { return r.housekeeping().Stayed }).AsGauge("defrag_misses"),

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/replication"
 )
@@ -282,7 +283,7 @@ func (s *Server) setIdentity(id replication.Identity) {
 }
 
 // errDemoted is for clients whose command was under way when the node became a replica.
-const errDemoted = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"
+const errDemoted = errtext.Demoted
 
 // unblockAll ends the waits of all clients when a primary becomes a replica: what
 // they wait for may never come here.

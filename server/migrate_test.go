@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/testserver"
+	"clusternode/migration/transfer"
 	"clusternode/resp"
 )
 
@@ -163,7 +164,7 @@ func TestMigrateOfLongKeys(t *testing.T) {
 	to.accept()
 	to.expect("RESTORE", "short", "0")
 	to.answer()
-	for i := range moveTries - 1 {
+	for i := range transfer.MigrateAttempts - 1 {
 		_, err := to.in.Peek(20)
 		require.NoError(t, err)
 		require.Equal(t, ":1", other.do("HSET", "long", "new"+strconv.Itoa(i), "1"))

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/migration/transfer"
 )
 
 // File descriptors that clients cannot have.
@@ -58,7 +59,7 @@ func (s *Server) budgetFiles() {
 	}
 	s.lim.connectionFiles.Store(room)
 	spare := max(room-s.cfg.Int("maxclients"), 0)
-	s.moves.shortfall.Store(max(movesKept-migrateFiles-spare, 0))
+	s.keyMoves.LimitSockets(migrateFiles + min(spare, transfer.MaxCachedSockets))
 }
 
 // hasFilesFor reports whether there are descriptors for that many clients. Every known node counts

@@ -44,7 +44,7 @@ func (w *worker) alive(e keyspace.Entry) bool {
 func (w *worker) countKeys() (existing, missing int) {
 	w.cx.BindParts()
 	for i := range w.cx.Keys {
-		if k := &w.cx.Keys[i]; w.alive(k.Part.Find(k.Hash, k.Bytes)) || w.s.flights.has(k.Bytes) {
+		if k := &w.cx.Keys[i]; w.alive(k.Part.Find(k.Hash, k.Bytes)) || w.s.keyMoves.InFlight(k.Bytes) {
 			existing++
 		} else {
 			missing++
@@ -77,7 +77,7 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	r.Several = n > 1
 	return w.verdict(c, t, r, func() (existing, missing int) {
 		for key := range c.queuedKeys {
-			if w.alive(w.s.ks.Part(0, r.Slot).Find(w.s.ks.Hash(key), key)) || w.s.flights.has(key) {
+			if w.alive(w.s.ks.Part(0, r.Slot).Find(w.s.ks.Hash(key), key)) || w.s.keyMoves.InFlight(key) {
 				existing++
 			} else {
 				missing++

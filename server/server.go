@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/sentinel"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
+	"clusternode/migration/transfer"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -73,8 +74,7 @@ type Server struct {
 	aof       appendOnly
 	barrier   barrier
 	scripting scripting
-	moves     moveConns
-	flights   flights
+	keyMoves  transfer.Keys
 	snaps     snapshots
 	slotMoves slotMoves
 	saves     saving
@@ -145,6 +145,7 @@ func New(o Options) (*Server, error) {
 	s.loaded = make(chan struct{})
 	s.setLibraries(nil)
 	s.pause.freeze = s.holdExpiry
+	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
 	s.slotMoves.holds.lot.freeze = func(bool) {}
 	ks, err := keyspace.New(keyspace.Options{Databases: int(s.cfg.Int("databases"))})
 	if err != nil {
@@ -311,7 +312,7 @@ func (s *Server) teardown() {
 	s.slotMoves.holds.lot.close()
 	s.tasks.Wait()
 	s.closeAOF()
-	s.moves.sweep(0)
+	s.keyMoves.Close()
 	if s.janitor != nil {
 		s.janitor.stop()
 	}
@@ -350,7 +351,7 @@ func (s *Server) cron() {
 				s.rewriteIfDue()
 			}
 			s.aof.holdBack(&s.pause)
-			s.moves.sweep(movesKept)
+			s.keyMoves.CloseIdle()
 			if s.sampleRates() && s.sentinel == nil { // the pings of other sentinels never stop
 				next.Reset(tickEvery)
 			} else {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -52,12 +53,9 @@ func TestSlotFilter(t *testing.T) {
 }
 
 func words(list ...string) []byte {
-	var b []byte
-	args := make([][]byte, len(list))
-	for i, w := range list {
-		args[i] = []byte(w)
-	}
-	return appendWords(b, args...)
+	var w resp.Writer
+	w.Strings(list)
+	return w.Buf
 }
 
 // TestHolds: what waits for slots that change their owner, and what does not.

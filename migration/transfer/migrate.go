@@ -1,4 +1,4 @@
-package server
+package transfer
 
 import (
 	"bufio"
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/safetext"
 	"clusternode/keyspace"
@@ -32,15 +33,15 @@ import (
 // What the connection's end, a timeout or a crash leaves: before the other side has the whole
 // command it has nothing of the key. If the reply is lost, the key is on both sides, as in Redis.
 
-// moveTries is how often keys that change all the time are sent. The last time, and from then on,
+// MigrateAttempts is how often keys that change all the time are sent. The last time, and from then on,
 // whoever wants to write to their slots waits; reads go on.
-const moveTries = 3
+const MigrateAttempts = 3
 
 // migration is one MIGRATE.
 type migration struct {
-	s    *Server
+	s    *Keys
 	x    *command.Ctx
-	w    *worker
+	w    Executor
 	call command.MigrateCall
 	keys []movingKey
 	out  []byte // what is sent next
@@ -62,15 +63,15 @@ type movingKey struct {
 	text    string            // the other side's error
 }
 
-// handleMigrate is MIGRATE. The worker has left the keyspace, unless the world is stopped.
-func (s *Server) handleMigrate(x *command.Ctx) {
+// Migrate is MIGRATE. The executor has left the keyspace, unless it holds the gate.
+func (s *Keys) Migrate(x *command.Ctx, w Executor) {
 	x.PropagateNothing() // the deletions are what replicas have to know
 	call, problem := command.ParseMigrate(x.Args)
 	if problem != "" {
 		x.W.Error(problem)
 		return
 	}
-	m := &migration{s: s, x: x, w: workerOf(x), call: call, follows: s.repl.Replica.Load()}
+	m := &migration{s: s, x: x, w: w, call: call, follows: s.repl.Replica.Load()}
 	seen := make(map[string]bool, len(x.Keys))
 	for _, k := range x.Keys {
 		if name := string(k.Bytes); !seen[name] {
@@ -78,10 +79,10 @@ func (s *Server) handleMigrate(x *command.Ctx) {
 			m.keys = append(m.keys, movingKey{key: k})
 		}
 	}
-	if m.w.inGate && s.flights.tryClaim(m.keys) != nil {
+	if m.w.InGate() && s.flights.tryClaim(m.keys) != nil {
 		x.W.Error(errAnotherMove)
 		return
-	} else if !m.w.inGate && !s.flights.claim(m.keys, time.After(call.Timeout), s.life.stopping) {
+	} else if !m.w.InGate() && !s.flights.claim(m.keys, time.After(call.Timeout), s.stopping) {
 		x.W.Error(errMoveRead)
 		return
 	}
@@ -95,7 +96,7 @@ func (s *Server) handleMigrate(x *command.Ctx) {
 		return
 	}
 	for try := 1; m.more(); try++ {
-		if try == moveTries && !m.w.inGate {
+		if try == MigrateAttempts && !m.w.InGate() {
 			defer m.holdWrites()()
 		}
 		if text := m.sendAll(); text != "" {
@@ -104,7 +105,7 @@ func (s *Server) handleMigrate(x *command.Ctx) {
 		}
 		m.locked(m.keys, m.arrived)
 		if m.demoted {
-			x.W.Error(errDemoted)
+			x.W.Error(errtext.Demoted)
 			return
 		}
 	}
@@ -119,8 +120,7 @@ func (s *Server) handleMigrate(x *command.Ctx) {
 
 // locked calls f with the slots of the keys locked.
 func (m *migration) locked(keys []movingKey, f func([]movingKey)) {
-	w := m.w
-	if w.inGate {
+	if m.w.InGate() {
 		m.bind(keys)
 		f(keys)
 		return
@@ -130,38 +130,17 @@ func (m *migration) locked(keys []movingKey, f func([]movingKey)) {
 		set[i] = keys[i].key.Slot
 	}
 	slices.Sort(set)
-	w.x.Enter()
-	defer w.x.Leave()
-	w.slots = append(w.slots[:0], slices.Compact(set)...)
-	w.x.LockSlots(w.slots)
-	w.tick()
-	m.x.Now = w.unixMillis()
-	m.bind(keys)
-	f(keys)
-	m.x.Effects.EndUnit()
-	w.unlock()
-	w.slots = w.slots[:0]
-}
-
-// unlocked calls f while others may use the slots that locked has locked.
-func (m *migration) unlocked(f func()) {
-	w := m.w
-	if w.inGate {
-		f()
-		return
-	}
-	w.unlock()
-	w.x.Leave()
-	f()
-	w.x.Enter()
-	w.x.LockSlots(w.slots)
+	m.w.Locked(slices.Compact(set), func() {
+		m.bind(keys)
+		f(keys)
+	})
 }
 
 // bind finds the partitions again: a database may have been swapped.
 func (m *migration) bind(keys []movingKey) {
 	for i := range keys {
 		k := &keys[i].key
-		k.Part = m.s.ks.Part(k.DB, k.Slot)
+		k.Part = m.x.KS.Part(k.DB, k.Slot)
 	}
 }
 
@@ -171,8 +150,8 @@ func (m *migration) holdWrites() (release func()) {
 	for i := range m.keys {
 		set.Add(m.keys[i].key.Slot)
 	}
-	release = m.s.slotMoves.holds.hold(&set)
-	m.s.ks.Gate(func() {}) // those that have begun are through
+	release = m.s.host.HoldWrites(&set)
+	m.x.KS.Gate(func() {}) // those that have begun are through
 	return release
 }
 
@@ -202,7 +181,7 @@ func (m *migration) land(k *movingKey) { m.s.flights.set(k.key.Bytes, false) }
 
 // form is how a key is to be restored.
 func (m *migration) form(k *movingKey) command.Restore {
-	return command.Restore{Asking: m.s.bus != nil, Replace: m.call.Replace || k.sent}
+	return command.Restore{Asking: m.s.host.ClusterEnabled(), Replace: m.call.Replace || k.sent}
 }
 
 // watch begins to look for changes of a key.
@@ -262,7 +241,7 @@ func (m *migration) arrived(keys []movingKey) {
 				continue
 			}
 			if k.sent { // it was deleted here, and shall not live on there
-				if m.s.bus != nil {
+				if m.s.host.ClusterEnabled() {
 					m.out = appendWords(m.out, []byte("ASKING"))
 					m.replies = append(m.replies, -1)
 				}
@@ -308,12 +287,12 @@ const (
 // command. A connection that was kept may have been closed by the other side: then a new one
 // is tried, once.
 func (m *migration) send() string {
-	dialer := m.s.dialer(m.call.Timeout, "tls-cluster")
+	dialer := m.s.host.Dialer(m.call.Timeout, "tls-cluster")
 	dialer.Source = nil // Redis does not apply bind-source-addr to MIGRATE
 	for again := true; ; again = false {
 		c, fresh, err := m.s.moves.take(dialer, &m.call, again)
 		if err != nil {
-			m.s.logHandshakeFailure("MIGRATE to "+net.JoinHostPort(m.call.Host, m.call.Port)+" failed", err)
+			m.s.host.LogHandshakeFailure("MIGRATE to "+net.JoinHostPort(m.call.Host, m.call.Port)+" failed", err)
 			return errMoveConnect
 		}
 		text, err := m.talk(c)
@@ -421,14 +400,14 @@ type moveConn struct {
 }
 
 const (
-	// movesKept is how many connections are kept, and moveKeep for how long without use.
-	movesKept = 64
-	moveKeep  = 10 * time.Second
+	// MaxCachedSockets is how many connections are kept, and moveKeep for how long without use.
+	MaxCachedSockets = 64
+	moveKeep         = 10 * time.Second
 )
 
 // moveConns are the connections that wait for the next MIGRATE.
 type moveConns struct {
-	shortfall atomic.Int64 // how many of movesKept the open files limit has no room for
+	shortfall atomic.Int64 // how many of MaxCachedSockets the open files limit has no room for
 
 	mu   sync.Mutex
 	list []*moveConn // guarded by mu, the last used at the end
@@ -459,7 +438,7 @@ func (t *moveConns) keep(c *moveConn) {
 	t.mu.Lock()
 	t.list = append(t.list, c)
 	t.mu.Unlock()
-	t.sweep(movesKept - int(t.shortfall.Load()))
+	t.sweep(MaxCachedSockets - int(t.shortfall.Load()))
 }
 
 // sweep closes connections that nobody has used for a while, and all but the latest most.

@@ -1,4 +1,4 @@
-package server
+package transfer
 
 import (
 	"errors"
@@ -44,7 +44,7 @@ func (p *pieces) send() error {
 
 // rest sends what there is while others have the slot.
 func (p *pieces) rest() (err error) {
-	p.m.unlocked(func() { err = p.send() })
+	p.m.w.Unlocked(func() { err = p.send() })
 	if err == nil && p.k.watcher.Dirty() {
 		err = errTorn
 	}
