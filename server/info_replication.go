@@ -31,7 +31,7 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	level("connected_slaves", func(r *reading) int64 { return int64(len(r.replicas())) }).As("connected_slaves"),
 	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.goodReplicas() }).When((*reading).wantsReplicas),
 	replicaFamily,
-	label("master_failover_state", func(r *reading) string { return r.s.failoverState() }),
+	label("master_failover_state", func(r *reading) string { return r.s.failover.State().String() }),
 	label("master_replid", func(r *reading) string { return r.identity().ID }),
 	label("master_replid2", func(r *reading) string { return r.identity().ID2 }),
 	level("master_repl_offset", func(r *reading) int64 { return r.s.repl.Stream.Offset() }).As("master_repl_offset"),

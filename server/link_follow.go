@@ -104,7 +104,7 @@ func (f *follower) session() (flowed bool) {
 	f.enter(linkHandshake)
 	wire := replication.NewWire(nc, s.replTimeout, f.heard)
 	answer, err := wire.Handshake(f.introduction(), f.log)
-	s.handedOver(f, answer, err)
+	s.failover.Answered(f.host, f.port, answer, err, f.during)
 	switch {
 	case timedOut(err) && f.ctx.Err() == nil:
 		s.log.Warning("Timeout connecting to the MASTER...")
@@ -142,7 +142,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 	o := replication.HandshakeOptions{
 		User: c.String("masteruser"), Password: c.String("masterauth"),
 		Port: int(c.Int("replica-announce-port")), IP: c.String("replica-announce-ip"),
-		Ask: replication.AskAll, Failover: s.failover.handsOver(f),
+		Ask: replication.AskAll, Failover: s.failover.HandsOver(f.host, f.port),
 	}
 	if s.bus != nil {
 		o.NodeID = s.bus.node.View().MyPrimaryID()

@@ -57,7 +57,9 @@ func TestChainAndFailover(t *testing.T) {
 		require.Equal(t, "-ERR FAILOVER is not valid when server is a replica.", b.dial().do("FAILOVER"))
 		require.Equal(t, "-ERR FAILOVER target HOST and PORT is not a replica.", ac.do("FAILOVER", "TO", "127.0.0.1", "1"))
 		require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "20000"))
-		until(t, "a follows b", func() bool { return !b.s.repl.Replica.Load() && a.s.linkUp() && a.s.failoverState() == "no-failover" })
+		until(t, "a follows b", func() bool {
+			return !b.s.repl.Replica.Load() && a.s.linkUp() && a.s.failover.State().String() == "no-failover"
+		})
 		require.Equal(t, "+OK", b.dial().do("SET", "after", "1"))
 		synced(t, b, a, c)
 		require.Equal(t, "-READONLY You can't write against a read only replica.", ac.do("SET", "x", "1"))
@@ -80,7 +82,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	b.s.pause.begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
 	ac.do("SET", "a", "1") // b will not get that
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort))
-	require.Equal(t, "waiting-for-sync", a.s.failoverState())
+	require.Equal(t, "waiting-for-sync", a.s.failover.State().String())
 	require.Equal(t, "-ERR FAILOVER already in progress.", ac.do("FAILOVER"))
 	require.Equal(t, "-ERR REPLICAOF not allowed while failing over.", ac.do("REPLICAOF", "127.0.0.1", bPort))
 	other.send("SET", "b", "1")
@@ -89,7 +91,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("FAILOVER", "ABORT"))
 	require.Equal(t, "+OK", other.read())
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "1"))
-	until(t, "the time is up", func() bool { return a.s.failoverState() == "no-failover" })
+	until(t, "the time is up", func() bool { return a.s.failover.State().String() == "no-failover" })
 	require.False(t, a.s.repl.Replica.Load())
 	b.s.pause.end()
 	synced(t, a, b)

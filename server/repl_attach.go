@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/replication"
+	"clusternode/replication/failover"
 	"clusternode/replication/replstate"
 	"clusternode/resp"
 )
@@ -60,7 +61,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	_, goroutines := c.tr.(*stream)
 	about := c.talk
 	switch {
-	case s.handingOver():
+	case s.failover.State() == failover.InProgress:
 		return "NOMASTERLINK Can't SYNC while failing over"
 	case s.recovering(): // it may have less than the replica
 		return resp.ErrLoading

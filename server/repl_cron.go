@@ -2,6 +2,8 @@ package server
 
 import (
 	"time"
+
+	"clusternode/replication/failover"
 )
 
 // startCronLocked starts the replicas' cron if it does not run. The caller holds
@@ -75,7 +77,7 @@ func (s *Server) cronEnds() bool {
 func (s *Server) pingReplicas() {
 	w := s.pool.get() // while somebody is in the keyspace the role stays
 	defer s.pool.put(w)
-	if s.repl.Replica.Load() || s.failover.state() != noFailover || s.leaving.underWay() || s.pause.wanted(pauseFailover) {
+	if s.repl.Replica.Load() || s.failover.State() != failover.None || s.leaving.underWay() || s.pause.wanted(pauseFailover) {
 		return
 	}
 	s.repl.Stream.Append(-1, -1, ping)

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/replication"
+	"clusternode/replication/failover"
 )
 
 // replica is a connection on which somebody follows this node. What it says is
@@ -213,9 +214,9 @@ func (s *Server) forgetReplica(r *replica) {
 }
 
 // failoverTargets are the replicas that may take over.
-func (s *Server) failoverTargets() (out []failoverTarget) {
+func (s *Server) failoverTargets() (out []failover.Target) {
 	for _, r := range s.repl.replicas.all() {
-		out = append(out, failoverTarget{host: r.ip, port: r.about.Port, online: r.is(replicaOnline), acked: r.acked.Load()})
+		out = append(out, failover.Target{Host: r.ip, Port: r.about.Port, Online: r.is(replicaOnline), Acked: r.acked.Load()})
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/replication/failover"
 )
 
 // replicaHandlers are the handlers of whom the node follows.
@@ -22,7 +23,7 @@ func (s *Server) handleReplicaOf(x *command.Ctx) {
 	case s.env.Cluster != nil:
 		x.W.Error("ERR REPLICAOF not allowed in cluster mode.")
 		return
-	case s.failover.state() != noFailover:
+	case s.failover.State() != failover.None:
 		x.W.Error("ERR REPLICAOF not allowed while failing over.")
 		return
 	}
@@ -58,4 +59,32 @@ func (s *Server) promote(why string) {
 	if s.followNobodyLocked() {
 		s.log.Notice("MASTER MODE enabled (%s)", why)
 	}
+}
+
+// handleFailover is FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT ms]. The
+// world is stopped.
+func (s *Server) handleFailover(x *command.Ctx) {
+	if s.env.Cluster != nil {
+		x.W.Error("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
+		return
+	}
+	call, problem := command.ParseFailover(x.Args)
+	if call.Abort {
+		if s.failover.State() == failover.None {
+			x.W.Error("ERR No failover in progress.")
+			return
+		}
+		s.failover.Abort("Failover manually aborted")
+		x.W.OK()
+		return
+	}
+	if problem == "" {
+		problem = s.failover.Refusal(&call)
+	}
+	if problem != "" {
+		x.W.Error(problem)
+		return
+	}
+	s.failover.Begin(&call)
+	x.W.OK()
 }

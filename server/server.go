@@ -17,6 +17,7 @@ import (
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/migration/transfer"
+	"clusternode/replication/failover"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -67,7 +68,7 @@ type Server struct {
 	repl     replicationState
 	expiries ownExpiries // of a writable replica
 	link     primaryLink
-	failover failover
+	failover *failover.Failover
 	// denials are the denial bits: what the node refuses as a whole now.
 	denials atomic.Uint32
 
@@ -188,6 +189,7 @@ func (s *Server) build() error {
 	s.bindTracking(s.cfg)
 	s.bindSaving(s.cfg)
 	s.bindAOF(s.cfg)
+	s.failover = s.newFailover()
 	s.bindLink()
 	s.pool = newPool(s)
 	s.janitor = newJanitor(s.ks)

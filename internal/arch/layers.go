@@ -11,7 +11,7 @@ var layers = [][]string{
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script"},
 	{"command", "cli", "internal/sentinel", "replication/replstate", "gossip/member"},
 	{"internal/acl", "internal/latency", "internal/snapshot"},
-	{"internal/appendonly"},
+	{"internal/appendonly", "replication/failover"},
 	{"migration/transfer", "replication/primary", "replication/replica"},
 	{"server"},
 	{"clustertest"},

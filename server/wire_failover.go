@@ -1,0 +1,18 @@
+package server
+
+import "clusternode/replication/failover"
+
+func (s *Server) newFailover() *failover.Failover {
+	return failover.New(failover.Options{
+		Keyspace: s.ks, Log: s.log, Repl: &s.repl.State, Tasks: &s.tasks, Stopping: s.life.stopping, Host: failoverHost{s},
+	})
+}
+
+// failoverHost implements failover.Host.
+type failoverHost struct{ s *Server }
+
+func (h failoverHost) Targets() []failover.Target   { return h.s.failoverTargets() }
+func (h failoverHost) PauseWrites()                 { h.s.pause.hold(pauseFailover) }
+func (h failoverHost) ResumeWrites()                { h.s.pause.release(pauseFailover) }
+func (h failoverHost) Demote(host string, port int) { h.s.followLocked(host, port) }
+func (h failoverHost) Promote()                     { h.s.followNobodyLocked() }
