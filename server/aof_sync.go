@@ -1,6 +1,10 @@
 package server
 
-import "time"
+import (
+	"time"
+
+	"clusternode/internal/latency"
+)
 
 // due reports whether appendfsync everysec wants a sync now.
 func (w *aofWriter) due() bool {
@@ -62,7 +66,7 @@ func (w *aofWriter) recordSync() {
 		w.a.delayed.Add(1)
 	}
 	if w.a.strict.Load() {
-		w.s.latencyEvent(eventSync, int64(w.syncTook))
+		w.s.obs.latency.Event(latency.EventSync, int64(w.syncTook))
 	}
 	if !w.fresh {
 		w.a.synced.Store(w.syncOffset)

@@ -131,7 +131,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 		st.key.Part = w.s.ks.Part(st.key.DB, st.key.Slot)
 	}
 	readAhead(steps)
-	each := w.s.obs.timeEach.Load() || w.s.env.Usage.Load() != nil
+	each := w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
 	ran := 0
 	w.beginRun(0)
 	for i := range steps {

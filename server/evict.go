@@ -8,6 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/latency"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -140,7 +141,7 @@ func (w *worker) evictFor(limit, need int64) {
 	}
 	start := w.tick()
 	result := w.evict(m.rules.Load(), limit, need, time.Duration(m.spend.Load()))
-	w.s.latencyEvent(eventEvictionCycle, w.tick()-start)
+	w.s.obs.latency.Event(latency.EventEvictionCycle, w.tick()-start)
 	switch result {
 	case keyspace.EvictedOne:
 		m.met(w.last)
@@ -198,7 +199,7 @@ func (w *worker) evict(rules *keyspace.EvictRules, limit, need int64, spend time
 // freeVictim frees what was evicted, until the given time; housekeeping does the
 // rest.
 func (w *worker) freeVictim(v *keyspace.Evictor, lazy bool, until time.Time) {
-	timed := w.s.obs.latency.on()
+	timed := w.s.obs.latency.Monitoring()
 	var start time.Time
 	if timed {
 		start = time.Now()
@@ -208,7 +209,7 @@ func (w *worker) freeVictim(v *keyspace.Evictor, lazy bool, until time.Time) {
 	}
 	v.FreeLater()
 	if timed {
-		w.s.latencyEvent(eventEvictionDel, int64(time.Since(start)))
+		w.s.obs.latency.Event(latency.EventEvictionDel, int64(time.Since(start)))
 	}
 }
 

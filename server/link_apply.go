@@ -294,7 +294,7 @@ func (a *applier) runBatch() error {
 		return errHalted
 	}
 	readAhead(steps)
-	each := w.s.obs.timeEach.Load() || w.s.env.Usage.Load() != nil
+	each := w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
 	w.beginRun(0)
 	for i := range steps {
 		st := &steps[i]

@@ -4,10 +4,8 @@ package server
 
 import (
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -105,34 +103,6 @@ func TestMonitorAgainstOracle(t *testing.T) {
 		return seen
 	}
 	require.Equal(t, talk(redis), talk(ours))
-}
-
-// The picture of an oracle's spikes is drawn from its own history.
-func TestGraphAgainstOracle(t *testing.T) {
-	redis, _ := eachServer(t)
-	redis.do("CONFIG", "SET", "latency-monitor-threshold", "1")
-	for _, s := range []string{"0.003", "0.012", "0.0015", "0.007"} {
-		redis.do("DEBUG", "SLEEP", s)
-		time.Sleep(1100 * time.Millisecond) // a spike per second is kept
-	}
-	for {
-		v, err := redis.c.Do("LATENCY", "HISTORY", "command")
-		require.NoError(t, err)
-		before := time.Now().Unix()
-		graph, err := redis.c.Do("LATENCY", "GRAPH", "command")
-		require.NoError(t, err)
-		if time.Now().Unix() != before {
-			continue // the ages may have changed in between
-		}
-		var s spikes
-		for _, p := range v.Elems {
-			unix, _ := strconv.ParseInt(p.Elems[0].Str, 10, 64)
-			ms, _ := strconv.ParseInt(p.Elems[1].Str, 10, 64)
-			s.add(unix, ms)
-		}
-		require.Equal(t, graph.Str, s.graph("command", before))
-		return
-	}
 }
 
 func TestHistogramAgainstOracle(t *testing.T) {

@@ -72,7 +72,7 @@ func (p *pool) put(w *worker) {
 	p.counted.add(w)
 	p.published.store(&p.counted.workerStats, &p.counted.keys)
 	w.resetCounters()
-	p.s.obs.pooled.take(w)
+	p.s.obs.latency.MoveToPool(&w.times)
 	p.free = append(p.free, w)
 	p.mu.Unlock()
 }

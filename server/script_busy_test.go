@@ -3,7 +3,10 @@ package server
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
+
+	"clusternode/command"
 
 	"github.com/stretchr/testify/require"
 )
@@ -30,8 +33,19 @@ func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
 		c, saver, other := n.dial(), n.dial(), n.dial()
 		c.makeLong()
 		c.do("CONFIG", "SET", "slowlog-log-slower-than", "-1")
-		// The transaction ends with SLOWLOG LEN, which needs this mutex.
-		n.s.obs.slowlog.mu.Lock()
+		// The transaction ends with SLOWLOG LEN, which is made to wait for this mutex.
+		var hold sync.Mutex
+		hold.Lock()
+		spec := n.s.resolve([][]byte{[]byte("slowlog"), []byte("len")})
+		handler := spec.Handler
+		spec.Handler = func(x *command.Ctx) {
+			hold.Lock()
+			defer hold.Unlock()
+			handler(x)
+		}
+		for _, l := range n.s.loops { // orders the assignment before the loop's next command
+			n.s.onLoop(nil, l, func() {})
+		}
 		c.raw(encode("MULTI") + strings.Repeat(encode("BITCOUNT", "{x}long"), counts) + encode("SLOWLOG", "LEN") + encode("EXEC"))
 		probe := n.s.ks.NewExecutor("test")
 		eventually(t, func() bool {
@@ -42,7 +56,7 @@ func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
 		saver.send("BGSAVE")
 		eventually(t, n.s.ks.GateWanted)
 		require.Equal(t, "+OK", other.do("SET", "other", "1"))
-		n.s.obs.slowlog.mu.Unlock()
+		hold.Unlock()
 		require.Equal(t, "+Background saving started", saver.read())
 	})
 }

@@ -185,7 +185,7 @@ func (s *Server) build() error {
 	s.migrateSpec = table.Lookup([]byte("migrate"))
 	s.initReplication(s.cfg)
 	s.bindLimits(s.cfg)
-	s.bindObservation(s.cfg)
+	s.obs.latency.Bind(s.cfg, s.env.Table)
 	s.bindTracking(s.cfg)
 	s.bindSaving(s.cfg)
 	s.bindAOF(s.cfg)

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/latency"
 	"clusternode/internal/osproc"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -28,7 +29,7 @@ type worker struct {
 	thread   osproc.ThreadTime // of its loop, when somebody asked last
 	recent   recentPeaks
 	perCmd   []cmdStats // by Spec.ID
-	times    commandTimes
+	times    latency.Histograms
 
 	changes tracking.Changes // for clients that hear about prefixes, see tracking.go
 	sending bool             // sendChanges will be called
@@ -117,7 +118,7 @@ const maxErrorPrefixes = 128
 func (s *Server) newWorker(name string, l *loop) *worker {
 	w := &worker{s: s, x: s.ks.NewExecutor(name), l: l}
 	w.perCmd = make([]cmdStats, s.env.Table.Len())
-	w.times = newCommandTimes(s.env.Table)
+	w.times = latency.NewHistograms(s.env.Table)
 	w.stats.errors = make(map[string]int64)
 	w.cx = command.Ctx{
 		W: &w.w, Env: &s.env, KS: s.ks, Stats: &w.keyStats,

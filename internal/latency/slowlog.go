@@ -1,4 +1,4 @@
-package server
+package latency
 
 import (
 	"fmt"
@@ -69,11 +69,11 @@ func (l *slowlog) reset() {
 	l.entries = nil
 }
 
-// newSlowEntry describes a command of c; its arguments are copied.
-func newSlowEntry(c *conn, spec *command.Spec, args [][]byte, nanos int64) *slowEntry {
+// newSlowEntry describes a command of a client; its arguments are copied.
+func newSlowEntry(spec *command.Spec, args [][]byte, nanos int64, addr, name string) *slowEntry {
 	return &slowEntry{
 		unix: time.Now().Unix(), micros: nanos / int64(time.Microsecond),
-		args: trimmedArgs(command.Redact(spec, args)), addr: c.addr, name: c.Name,
+		args: trimmedArgs(command.Redact(spec, args)), addr: addr, name: name,
 	}
 }
 
@@ -97,12 +97,12 @@ func trimmedArgs(args [][]byte) [][]byte {
 	return out
 }
 
-func (s *Server) handleSlowlogGet(x *command.Ctx) {
+func (t *Tracker) handleSlowlogGet(x *command.Ctx) {
 	count, ok := command.SlowlogCount(x)
 	if !ok {
 		return
 	}
-	list := s.obs.slowlog.newest(count)
+	list := t.slowlog.newest(count)
 	w := x.W
 	w.Array(len(list))
 	for i := range list {
@@ -120,9 +120,9 @@ func (s *Server) handleSlowlogGet(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleSlowlogLen(x *command.Ctx) { x.W.Int(int64(s.obs.slowlog.len())) }
+func (t *Tracker) handleSlowlogLen(x *command.Ctx) { x.W.Int(int64(t.slowlog.len())) }
 
-func (s *Server) handleSlowlogReset(x *command.Ctx) {
-	s.obs.slowlog.reset()
+func (t *Tracker) handleSlowlogReset(x *command.Ctx) {
+	t.slowlog.reset()
 	x.W.OK()
 }

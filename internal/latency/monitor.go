@@ -1,4 +1,4 @@
-package server
+package latency
 
 import (
 	"sort"
@@ -16,22 +16,13 @@ import (
 const (
 	eventCommand     = "command"
 	eventFastCommand = "fast-command" // commands that promise O(1) or O(log N)
-	eventExpireCycle = "expire-cycle"
-	eventDefragCycle = "active-defrag-cycle"
-	eventSync        = "aof-fsync-always" // replies waited for it
+	EventExpireCycle = "expire-cycle"
+	EventDefragCycle = "active-defrag-cycle"
+	EventSync        = "aof-fsync-always" // replies waited for it
 	// By whoever evicts: a run for one command, and the removal of one key.
-	eventEvictionCycle = "eviction-cycle"
-	eventEvictionDel   = "eviction-del"
+	EventEvictionCycle = "eviction-cycle"
+	EventEvictionDel   = "eviction-del"
 )
-
-// slotHeld is told how long housekeeping kept a slot locked.
-func (s *Server) slotHeld(work string, longest time.Duration) {
-	event := eventExpireCycle
-	if work == "evacuate" {
-		event = eventDefragCycle
-	}
-	s.latencyEvent(event, int64(longest))
-}
 
 // latencyMonitor keeps the spikes of events: what took latency-monitor-threshold
 // or more.
@@ -42,10 +33,10 @@ type latencyMonitor struct {
 	events map[string]*spikes // guarded by mu
 }
 
-// latencyEvent tells the latency monitor how long something took. Any goroutine,
+// Event tells the latency monitor how long something took. Any goroutine,
 // also under a slot's lock.
-func (s *Server) latencyEvent(event string, nanos int64) {
-	m := &s.obs.latency
+func (t *Tracker) Event(event string, nanos int64) {
+	m := &t.monitor
 	if nanos < m.threshold.Load() {
 		return
 	}
@@ -62,8 +53,8 @@ func (s *Server) latencyEvent(event string, nanos int64) {
 	of.add(time.Now().Unix(), nanos/int64(time.Millisecond))
 }
 
-// on reports whether anything is kept.
-func (m *latencyMonitor) on() bool { return m.threshold.Load() != never }
+// Monitoring reports whether anything is kept.
+func (t *Tracker) Monitoring() bool { return t.monitor.threshold.Load() != never }
 
 // list returns a copy of all events, by name.
 func (m *latencyMonitor) list() (names []string, events map[string]spikes) {
@@ -105,8 +96,8 @@ func (m *latencyMonitor) reset(names [][]byte) (n int64) {
 	return n
 }
 
-func (s *Server) handleLatencyLatest(x *command.Ctx) {
-	names, events := s.obs.latency.list()
+func (t *Tracker) handleLatencyLatest(x *command.Ctx) {
+	names, events := t.monitor.list()
 	x.W.Array(len(names))
 	for _, name := range names {
 		of := events[name]
@@ -119,8 +110,8 @@ func (s *Server) handleLatencyLatest(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleLatencyHistory(x *command.Ctx) {
-	of, _ := s.obs.latency.find(string(x.Args[2]))
+func (t *Tracker) handleLatencyHistory(x *command.Ctx) {
+	of, _ := t.monitor.find(string(x.Args[2]))
 	list := of.list()
 	x.W.Array(len(list))
 	for _, p := range list {
@@ -130,13 +121,13 @@ func (s *Server) handleLatencyHistory(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleLatencyReset(x *command.Ctx) {
-	x.W.Int(s.obs.latency.reset(x.Args[2:]))
+func (t *Tracker) handleLatencyReset(x *command.Ctx) {
+	x.W.Int(t.monitor.reset(x.Args[2:]))
 }
 
-func (s *Server) handleLatencyGraph(x *command.Ctx) {
+func (t *Tracker) handleLatencyGraph(x *command.Ctx) {
 	name := string(x.Args[2])
-	of, ok := s.obs.latency.find(name)
+	of, ok := t.monitor.find(name)
 	if !ok {
 		x.W.Error("ERR No samples available for event '" + resp.Quoted(x.Args[2]) + "'")
 		return
@@ -144,6 +135,6 @@ func (s *Server) handleLatencyGraph(x *command.Ctx) {
 	x.W.Verbatim("txt", of.graph(name, time.Now().Unix()))
 }
 
-func (s *Server) handleLatencyDoctor(x *command.Ctx) {
-	x.W.Verbatim("txt", s.latencyReport())
+func (t *Tracker) handleLatencyDoctor(x *command.Ctx) {
+	x.W.Verbatim("txt", t.latencyReport())
 }

@@ -1,4 +1,4 @@
-package server
+package latency
 
 import (
 	"fmt"
@@ -18,38 +18,38 @@ const (
 // advice is what may help against spikes of some events.
 type advice struct {
 	events []string
-	when   func(s *Server) bool // nil: always
-	text   func(s *Server) string
+	when   func(t *Tracker) bool // nil: always
+	text   func(t *Tracker) string
 }
 
 var latencyAdvice = []advice{
-	{[]string{eventCommand}, func(s *Server) bool { return s.obs.slowlog.off() }, func(s *Server) string {
+	{[]string{eventCommand}, func(t *Tracker) bool { return t.slowlog.off() }, func(t *Tracker) string {
 		return fmt.Sprintf("The Slow Log is disabled, so slow commands are not recorded. Enable it with 'CONFIG SET slowlog-log-slower-than %d'.",
-			s.cfg.Int("latency-monitor-threshold")*1000)
+			t.cfg.Int("latency-monitor-threshold")*1000)
 	}},
-	{[]string{eventCommand}, func(s *Server) bool {
-		return !s.obs.slowlog.off() && s.cfg.Int("slowlog-log-slower-than")/1000 > s.cfg.Int("latency-monitor-threshold")
-	}, func(s *Server) string {
+	{[]string{eventCommand}, func(t *Tracker) bool {
+		return !t.slowlog.off() && t.cfg.Int("slowlog-log-slower-than")/1000 > t.cfg.Int("latency-monitor-threshold")
+	}, func(t *Tracker) string {
 		return fmt.Sprintf("The Slow Log threshold is higher than latency-monitor-threshold, so some slow commands are not recorded. Lower it with 'CONFIG SET slowlog-log-slower-than %d'.",
-			s.cfg.Int("latency-monitor-threshold")*1000)
+			t.cfg.Int("latency-monitor-threshold")*1000)
 	}},
-	{[]string{eventCommand}, nil, func(*Server) string {
+	{[]string{eventCommand}, nil, func(*Tracker) string {
 		return "Run SLOWLOG GET to see the slow commands and their arguments."
 	}},
-	{[]string{eventCommand}, nil, func(*Server) string {
+	{[]string{eventCommand}, nil, func(*Tracker) string {
 		return "A command that reads or writes an entire large value blocks its hash slot while it runs. Split very large values into several keys, or read them incrementally."
 	}},
-	{[]string{eventFastCommand, eventExpireCycle, eventDefragCycle, eventEvictionDel}, nil, func(*Server) string {
+	{[]string{eventFastCommand, EventExpireCycle, EventDefragCycle, EventEvictionDel}, nil, func(*Tracker) string {
 		return "Operations that should take microseconds take milliseconds, so the process is not getting enough CPU time. Try the following:\n" +
 			"  1) Reduce the system load, or run this server on a dedicated machine.\n" +
 			"  2) Set io-threads to less than the number of CPUs.\n" +
 			"  3) On a virtual machine, check for noisy neighbors.\n" +
 			"  4) Measure the machine's baseline latency with 'redis-cli --intrinsic-latency 100'."
 	}},
-	{[]string{eventSync}, nil, func(*Server) string {
+	{[]string{EventSync}, nil, func(*Tracker) string {
 		return "fsync is slow, and with 'appendfsync always' replies wait for it. Use a faster or dedicated disk, or accept weaker durability with 'CONFIG SET appendfsync everysec'."
 	}},
-	{[]string{eventEvictionCycle}, nil, func(*Server) string {
+	{[]string{EventEvictionCycle}, nil, func(*Tracker) string {
 		return "Many keys had to be evicted at once. This happens when maxmemory is lowered, or when a command such as SORT, SUNIONSTORE or RESTORE stores a large value. Lower maxmemory in small steps."
 	}},
 }
@@ -59,10 +59,10 @@ func (l *slowlog) off() bool { return l.slower.Load() == never || l.maxLen.Load(
 
 // latencyReport is what LATENCY DOCTOR prints: the figures of all events, and
 // what may help.
-func (s *Server) latencyReport() string {
-	names, events := s.obs.latency.list()
+func (t *Tracker) latencyReport() string {
+	names, events := t.monitor.list()
 	if len(names) == 0 {
-		if s.obs.latency.threshold.Load() == never {
+		if t.monitor.threshold.Load() == never {
 			return doctorOff
 		}
 		return doctorCalm
@@ -78,8 +78,8 @@ func (s *Server) latencyReport() string {
 	}
 	var advised []string
 	for _, a := range latencyAdvice {
-		if a.concerns(events) && (a.when == nil || a.when(s)) {
-			advised = append(advised, "- "+a.text(s)+"\n")
+		if a.concerns(events) && (a.when == nil || a.when(t)) {
+			advised = append(advised, "- "+a.text(t)+"\n")
 		}
 	}
 	if len(advised) == 0 {

@@ -1,4 +1,4 @@
-package server
+package latency
 
 // spikesKept is how many seconds with a spike are remembered of an event.
 const spikesKept = 160

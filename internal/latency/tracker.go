@@ -1,0 +1,113 @@
+package latency
+
+import (
+	"math"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"clusternode/command"
+	"clusternode/config"
+)
+
+// Tracker holds a node's slow log, latency monitor and shared histograms. Call Bind before any
+// method other than Handlers. A Tracker must not be copied.
+type Tracker struct {
+	cfg     *config.Config
+	table   *command.Table
+	slowlog slowlog
+	monitor latencyMonitor
+
+	// slow is the least duration, ns, that the slow log or the latency monitor
+	// wants to know of.
+	slow atomic.Int64
+	// timeEach: the commands of a batch are timed one by one, because an average
+	// would hide what slow is to find.
+	timeEach atomic.Bool
+	tracking config.Var // latency-tracking: histograms by command
+	// percentiles are latency-tracking-info-percentiles.
+	percentiles atomic.Pointer[[]percentile]
+	pooled      poolTimes
+}
+
+const never = math.MaxInt64
+
+// percentile is one of those that INFO latencystats prints.
+type percentile struct {
+	text    string
+	percent float64
+}
+
+// Bind reads the slow log and latency directives and follows CONFIG SET.
+func (t *Tracker) Bind(c *config.Config, table *command.Table) {
+	t.cfg, t.table = c, table
+	apply := func(f func(), directives ...string) {
+		f()
+		c.HookAll(func() error { f(); return nil }, directives...)
+	}
+	t.tracking = c.Var("latency-tracking")
+	t.ResetPooled()
+	apply(func() {
+		t.slowlog.maxLen.Store(c.Int("slowlog-max-len"))
+		t.slowlog.slower.Store(nanos(c.Int("slowlog-log-slower-than"), time.Microsecond, -1))
+		t.monitor.threshold.Store(nanos(c.Int("latency-monitor-threshold"), time.Millisecond, 0))
+		slower := t.slowlog.slower.Load()
+		if c.Int("slowlog-max-len") == 0 {
+			slower = never
+		}
+		t.slow.Store(min(slower, t.monitor.threshold.Load()))
+		t.timeEach.Store(slower < int64(time.Millisecond) || t.monitor.threshold.Load() != never)
+	}, "slowlog-max-len", "slowlog-log-slower-than", "latency-monitor-threshold")
+	apply(func() {
+		var list []percentile
+		for _, text := range c.Strings("latency-tracking-info-percentiles") {
+			percent, _ := strconv.ParseFloat(text, 64) // the directive's codec wrote it
+			list = append(list, percentile{text, percent})
+		}
+		t.percentiles.Store(&list)
+	}, "latency-tracking-info-percentiles")
+}
+
+// nanos is n units in nanoseconds; n <= off, and what is too much, is never.
+func nanos(n int64, unit time.Duration, off int64) int64 {
+	if n <= off || n > never/int64(unit) {
+		return never
+	}
+	return n * int64(unit)
+}
+
+// NoteSlow tells the slow log and the latency monitor of a command that took
+// as long as one of them waits for. addr and name identify the client.
+func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, addr, name string) {
+	if nanos >= t.slowlog.slower.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(command.SkipSlowlog) {
+		t.slowlog.add(newSlowEntry(spec, args, nanos, addr, name))
+	}
+	event := eventCommand
+	if spec.Is(command.Fast) {
+		event = eventFastCommand
+	}
+	t.Event(event, nanos)
+}
+
+// Tracking reports whether latency-tracking is on.
+func (t *Tracker) Tracking() bool { return t.tracking.Load() != 0 }
+
+// IsSlow reports whether a command that took nanos must be passed to NoteSlow.
+func (t *Tracker) IsSlow(nanos int64) bool { return nanos >= t.slow.Load() }
+
+// TimeEach reports whether the commands of a batch must be timed individually.
+func (t *Tracker) TimeEach() bool { return t.timeEach.Load() }
+
+// Handlers returns the handlers of SLOWLOG and LATENCY, except LATENCY HISTOGRAM (see ReplyHistogram).
+func (t *Tracker) Handlers() map[string]command.Handler {
+	return map[string]command.Handler{
+		"slowlog|get":     t.handleSlowlogGet,
+		"slowlog|len":     t.handleSlowlogLen,
+		"slowlog|reset":   t.handleSlowlogReset,
+		"latency|latest":  t.handleLatencyLatest,
+		"latency|history": t.handleLatencyHistory,
+		"latency|graph":   t.handleLatencyGraph,
+		"latency|doctor":  t.handleLatencyDoctor,
+		"latency|reset":   t.handleLatencyReset,
+	}
+}

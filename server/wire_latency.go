@@ -1,0 +1,51 @@
+package server
+
+import (
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/latency"
+	"clusternode/metrics"
+)
+
+// slotHeld is told how long housekeeping kept a slot locked.
+func (s *Server) slotHeld(work string, longest time.Duration) {
+	event := latency.EventExpireCycle
+	if work == "evacuate" {
+		event = latency.EventDefragCycle
+	}
+	s.obs.latency.Event(event, int64(longest))
+}
+
+// commandTimes sums the histograms of all workers. The caller is a pooled worker
+// outside the gate, or holds it; nil is some other goroutine.
+func (s *Server) commandTimes(w *worker) *latency.Histograms {
+	sum := latency.NewHistograms(s.env.Table)
+	for _, l := range s.loops {
+		s.onLoop(w, l, func() { sum.Add(&l.worker().times) })
+	}
+	s.obs.latency.AddPooled(&sum)
+	if w != nil && w.l == nil {
+		sum.Add(&w.times)
+	}
+	return &sum
+}
+
+// resetCommandTimes starts all histograms anew; the world is stopped.
+func (s *Server) resetCommandTimes() {
+	for _, l := range s.loops {
+		l.worker().times = latency.NewHistograms(s.env.Table)
+	}
+	s.obs.latency.ResetPooled()
+}
+
+func (s *Server) handleLatencyHistogram(x *command.Ctx) {
+	s.obs.latency.ReplyHistogram(x, s.commandTimes(workerOf(x)))
+}
+
+// latencyFamily is INFO latencystats; it is empty while latency-tracking is off.
+var latencyFamily = &family{Series: latency.CommandSeries, Rows: func(r *reading, yield func(*metrics.Row)) {
+	if t := &r.s.obs.latency; t.Tracking() {
+		t.CommandRows(r.s.commandTimes(r.w), func(id int) int64 { return r.totals().perCmd[id].nanos }, yield)
+	}
+}}
