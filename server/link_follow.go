@@ -102,7 +102,7 @@ func (f *follower) session() (flowed bool) {
 	s.link.reached(nc)
 	s.log.Notice("Non blocking connect for SYNC fired the event.")
 	f.enter(linkHandshake)
-	wire := replication.NewWire(nc, s.replTimeout, f.heard)
+	wire := replication.NewWire(nc, s.repl.Timeout.Duration, f.heard)
 	answer, err := wire.Handshake(f.introduction(), f.log)
 	s.failover.Answered(f.host, f.port, answer, err, f.during)
 	switch {
@@ -161,18 +161,13 @@ func (f *follower) introduction() replication.HandshakeOptions {
 
 // dial connects to the primary.
 func (f *follower) dial() (net.Conn, error) {
-	return f.s.dialWithinReplTimeout(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)), "tls-replication")
+	return f.s.repl.Timeout.Dial(f.ctx, f.s.dialer(0, "tls-replication"), net.JoinHostPort(f.host, strconv.Itoa(f.port)))
 }
 
 // keepAlive probes a connection that is idle for that many seconds.
 func keepAlive(idle int64) net.KeepAliveConfig {
 	return net.KeepAliveConfig{Enable: true, Idle: time.Duration(idle) * time.Second,
 		Interval: time.Duration(max(idle/3, 1)) * time.Second, Count: 3}
-}
-
-// replTimeout is repl-timeout.
-func (s *Server) replTimeout() time.Duration {
-	return time.Duration(s.cfg.Int("repl-timeout")) * time.Second
 }
 
 // timedOut reports whether the error is that somebody did not answer in time.

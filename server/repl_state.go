@@ -14,6 +14,7 @@ import (
 // follows it, and the stream that both share.
 type replicationState struct {
 	replstate.State
+	Timeout replstate.Timeout
 
 	replicas replicas  // those who follow this node
 	queue    syncQueue // those of them that wait for a snapshot
@@ -48,6 +49,7 @@ type replicaSettings struct {
 func (s *Server) initReplication(c *config.Config) {
 	r := &s.repl
 	r.Init()
+	r.Timeout = replstate.NewTimeout(c)
 	r.acks = newAckBook()
 	r.replicaSettings = replicaSettings{
 		timeout: c.Var("repl-timeout"), pingPeriod: c.Var("repl-ping-replica-period"),

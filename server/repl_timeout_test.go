@@ -55,7 +55,7 @@ func TestLimitToReplTimeoutFollowsConfig(t *testing.T) {
 	nc, peer := net.Pipe()
 	defer peer.Close()
 	defer time.AfterFunc(time.Minute, func() { peer.Close() }).Stop()
-	defer n.s.limitToReplTimeout(nc)()
+	defer n.s.repl.Timeout.Limit(nc)()
 	require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "repl-timeout", "1"))
 	_, err := nc.Write([]byte("x"))
 	require.ErrorIs(t, err, os.ErrDeadlineExceeded)

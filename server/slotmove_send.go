@@ -83,7 +83,7 @@ func (s *Server) sendMove(m *slotMove) error {
 	if port == 0 {
 		return errtext.Phrase("The target %s", member.MissingPort(s.cfg, tlsSwitch))
 	}
-	nc, err := s.dialWithinReplTimeout(context.Background(), net.JoinHostPort(host, strconv.Itoa(port)), tlsSwitch)
+	nc, err := s.repl.Timeout.Dial(context.Background(), s.dialer(0, tlsSwitch), net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
 		return errtext.Phrase("Can't connect to the target: %s", cause(err))
 	}
@@ -144,7 +144,7 @@ func (x *slotSender) introduce() error {
 	for r := range x.m.slots.Ranges() {
 		establish = append(establish, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
 	}
-	defer x.s.limitToReplTimeout(x.nc)()
+	defer x.s.repl.Timeout.Limit(x.nc)()
 	for _, words := range append(commands, establish) {
 		if err := x.say(words...); err != nil {
 			return err
@@ -172,7 +172,7 @@ func (x *slotSender) Write(b []byte) (int, error) {
 	if err := x.tooFarBehind(); err != nil {
 		return 0, err
 	}
-	defer x.s.limitToReplTimeout(x.nc)()
+	defer x.s.repl.Timeout.Limit(x.nc)()
 	return x.nc.Write(b)
 }
 
@@ -310,7 +310,7 @@ func (x *slotSender) confirm(ctx context.Context, command string) error {
 
 // awaitAck waits, for at most repl-timeout, until the target has run everything that was sent.
 func (x *slotSender) awaitAck() error {
-	ctx, cancel := x.s.withReplTimeout(context.Background())
+	ctx, cancel := x.s.repl.Timeout.Context(context.Background())
 	defer cancel()
 	return x.confirm(ctx, "ACK")
 }

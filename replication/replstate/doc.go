@@ -4,5 +4,7 @@
 // The role and the IDs change only under the gate, so code that holds the gate or a slot lock sees them together
 // with the data that they describe. Other code may read each of them at any time.
 //
+// Timeout applies repl-timeout, and follows CONFIG SET during a wait.
+//
 // The API of this package is unstable: it may change in any release.
 package replstate
