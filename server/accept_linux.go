@@ -12,12 +12,12 @@ import (
 // listenOn lets the loop accept from a listener whose descriptor belongs to
 // package net.
 func (l *loop) listenOn(ln *listener) error {
-	fd, err := ln.rawFD()
+	fd, err := ln.RawFD()
 	if err != nil {
 		return err
 	}
-	ln.sysfd = fd
-	at := slices.IndexFunc(l.listeners, func(old *listener) bool { return old.sysfd < 0 })
+	ln.FD = fd
+	at := slices.IndexFunc(l.listeners, func(old *listener) bool { return old.FD < 0 })
 	if at < 0 {
 		at = len(l.listeners)
 		l.listeners = append(l.listeners, nil)
@@ -30,24 +30,24 @@ func (l *loop) listenOn(ln *listener) error {
 // memory) out of the epoll set until the next tick: it would be reported ready
 // at every poll, and the loop would do nothing else.
 func (l *loop) refuseToListen(ln *listener, err error) {
-	if !ln.troubled {
+	if !ln.Troubled {
 		l.s.log.Warning("Accepting client connection: %s", cause(err))
 	}
-	ln.troubled, ln.deaf = true, true
-	_ = unix.EpollCtl(l.ep, unix.EPOLL_CTL_DEL, ln.sysfd, nil) // it is in there
+	ln.Troubled, ln.Deaf = true, true
+	_ = unix.EpollCtl(l.ep, unix.EPOLL_CTL_DEL, ln.FD, nil) // it is in there
 }
 
 // listenAgain puts such listeners back.
 func (l *loop) listenAgain() {
 	for i, ln := range l.listeners {
-		if !ln.deaf {
+		if !ln.Deaf {
 			continue
 		}
-		ln.deaf = false
-		if ln.sysfd < 0 {
+		ln.Deaf = false
+		if ln.FD < 0 {
 			continue
 		}
-		if err := l.watch(ln.sysfd, int32(indexListener+i), 0, unix.EPOLLIN); err != nil {
+		if err := l.watch(ln.FD, int32(indexListener+i), 0, unix.EPOLLIN); err != nil {
 			l.s.log.Warning("Error registering the listening socket: %v", err)
 		}
 	}
@@ -55,14 +55,14 @@ func (l *loop) listenAgain() {
 
 // accept takes the connections that wait and spreads them over the loops.
 func (l *loop) accept(ln *listener) {
-	if ln.sysfd < 0 {
+	if ln.FD < 0 {
 		return // closed since the poll
 	}
 	for range acceptBatch {
-		fd, sa, err := unix.Accept4(ln.sysfd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+		fd, sa, err := unix.Accept4(ln.FD, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 		switch err {
 		case nil:
-			ln.troubled = false
+			ln.Troubled = false
 		case unix.EINTR, unix.ECONNABORTED:
 			continue
 		case unix.EAGAIN:
@@ -76,7 +76,7 @@ func (l *loop) accept(ln *listener) {
 			unix.Close(fd)
 			continue
 		}
-		if ln.network != "unix" {
+		if ln.Network != "unix" {
 			l.s.tuneSocket(fd)
 		}
 		to := l.s.leastBusy()
@@ -119,7 +119,7 @@ func sockaddrString(sa unix.Sockaddr, from *listener) string {
 	case *unix.SockaddrInet6:
 		return net.JoinHostPort(ipOf(sa).String(), strconv.Itoa(a.Port))
 	}
-	return from.path + ":0"
+	return from.Path + ":0"
 }
 
 // leastBusy is the loop with the fewest connections.

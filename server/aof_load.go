@@ -302,7 +302,7 @@ func (s *Server) newFileApplier() *applier {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
 	k.box.ring = func() {}
-	s.initConn(&k.conn, k, &listener{network: "tcp"}, "", "")
+	s.initConn(&k.conn, k, &listener{Network: "tcp"}, "", "")
 	s.byID.remove(&k.conn)
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"

@@ -19,13 +19,11 @@ func TestBacklog(t *testing.T) {
 		require.NoError(t, free.Close())
 		n := start("--tcp-backlog", "7", "--bind", "127.0.0.1")
 		require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "port", port))
-		n.s.listenMu.Lock()
-		defer n.s.listenMu.Unlock()
-		for _, ln := range n.s.listeners {
-			if ln.network != "tcp" {
+		for _, ln := range n.s.listeners.All() {
+			if ln.Network != "tcp" {
 				continue
 			}
-			fd, err := ln.rawFD()
+			fd, err := ln.RawFD()
 			require.NoError(t, err)
 			info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 			require.NoError(t, err)

@@ -220,7 +220,7 @@ func TestServedClientSeesItsEffects(t *testing.T) {
 	w.s.repl.Stream.Begin(1 << 20)
 	out := &offsetRecorder{s: w.s}
 	popper := new(conn)
-	w.s.initConn(popper, &out.memory, &listener{network: "unix"}, "test:1", "test:0")
+	w.s.initConn(popper, &out.memory, &listener{Network: "unix"}, "test:1", "test:0")
 	popper.outlet = out
 	w.feed(popper, []byte(encode("BLPOP", "list", "0")))
 	w.feed(pusher, []byte(encode("RPUSH", "list", "a")))

@@ -8,6 +8,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/gossip"
 	"clusternode/gossip/member"
+	"clusternode/internal/listen"
 	"clusternode/slots"
 )
 
@@ -78,7 +79,7 @@ func (b *bus) rebind() error {
 	}
 	if err := b.node.SetBind(bind); err != nil {
 		b.s.log.Warning("Failed to apply bind: %v", err)
-		return errNoBind
+		return listen.ErrNoBind
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (m *memory) fd() int           { return -1 }
 func newConn(t testing.TB, m *memory) (*worker, *conn) {
 	n := startNode(t, true)
 	c := new(conn)
-	n.s.initConn(c, m, &listener{network: "unix"}, "test:0", "test:0")
+	n.s.initConn(c, m, &listener{Network: "unix"}, "test:0", "test:0")
 	w := n.s.pool.get()
 	t.Cleanup(func() { n.s.pool.put(w) })
 	return w, c

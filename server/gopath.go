@@ -96,7 +96,7 @@ func (s *Server) acceptStreams(ln *listener) {
 			continue
 		}
 		troubled = false
-		if ln.tls {
+		if ln.TLS {
 			s.acceptTLS(nc, ln)
 			continue
 		}
@@ -119,8 +119,8 @@ func remoteIP(nc net.Conn) (ip netip.Addr) {
 func (s *Server) serveStream(nc net.Conn, from *listener) {
 	k := s.newStream(nc)
 	addr, laddr := nc.RemoteAddr().String(), nc.LocalAddr().String()
-	if from.network == "unix" {
-		addr, laddr = from.path+":0", from.path+":0"
+	if from.Network == "unix" {
+		addr, laddr = from.Path+":0", from.Path+":0"
 	}
 	s.initConn(&k.conn, k, from, addr, laddr)
 	k.serve()

@@ -36,7 +36,7 @@ var primaryLabels = []string{"master_host", "master_port"}
 func (r *reading) instance(yield func(*metrics.Row)) {
 	yield(&metrics.Row{
 		Labels: []string{r.role(), config.Version, buildID(), r.mode(), osproc.OSName(), r.s.cfg.String("maxmemory-policy"),
-			strconv.Itoa(r.s.servicePort()), r.s.runID, strconv.Itoa(os.Getpid())},
+			strconv.Itoa(r.s.listeners.ServicePort()), r.s.runID, strconv.Itoa(os.Getpid())},
 		Fields: []metrics.Field{{Name: "one", Value: metrics.Int(1)}},
 	})
 }

@@ -38,7 +38,7 @@ var serverSection = section{Title: "Server", Items: []item{
 	level("process_id", func(*reading) int64 { return int64(os.Getpid()) }).As("process_id"),
 	label("process_supervised", func(r *reading) string { return r.s.cfg.String("supervised") }),
 	label("run_id", func(r *reading) string { return r.s.runID }),
-	level("tcp_port", func(r *reading) int64 { return int64(r.s.servicePort()) }),
+	level("tcp_port", func(r *reading) int64 { return int64(r.s.listeners.ServicePort()) }),
 	level("server_time_usec", func(*reading) int64 { return time.Now().UnixMicro() }),
 	level("uptime_in_seconds", func(r *reading) int64 { return int64(time.Since(r.s.start) / time.Second) }).In(metrics.Seconds).As("uptime_in_seconds"),
 	level("uptime_in_days", func(r *reading) int64 { return int64(time.Since(r.s.start) / (24 * time.Hour)) }),
@@ -83,7 +83,7 @@ func (r *reading) listeners(yield func(*metrics.Row)) {
 		}
 		line(append(fields, metrics.Field{Name: "port", Value: metrics.Int(port)}))
 	}
-	network("tcp", int64(r.s.port.Load()))
+	network("tcp", int64(r.s.listeners.Port()))
 	if path := r.s.cfg.String("unixsocket"); path != "" {
 		line([]metrics.Field{{Name: "name", Value: metrics.Text("unix")}, {Name: "bind", Value: metrics.Text(path)}})
 	}

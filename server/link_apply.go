@@ -62,7 +62,7 @@ func (f *follower) newApplier(wire *replication.Wire) *applier {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
 	k.box.ring = func() { s.tasks.Go(k.readLetters) }
-	s.initConn(&k.conn, k, &listener{network: "tcp"}, nc.RemoteAddr().String(), nc.LocalAddr().String())
+	s.initConn(&k.conn, k, &listener{Network: "tcp"}, nc.RemoteAddr().String(), nc.LocalAddr().String())
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
 	k.account.Store(&superuser)

@@ -151,7 +151,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 		o.Port = int(c.Int("tls-port"))
 	}
 	if o.Port == 0 {
-		o.Port = int(s.port.Load())
+		o.Port = s.listeners.Port()
 	}
 	if s.link.resumes.Load() {
 		o.Ask = replication.Request{ID: s.repl.Identity().ID, Offset: s.repl.Stream.Offset() + 1}

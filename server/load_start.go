@@ -234,7 +234,7 @@ func (s *Server) adoptSlots(list []slots.Slot) error {
 
 // startServing tells that the node serves, and begins what needs data.
 func (s *Server) startServing() {
-	s.announceReady()
+	s.listeners.AnnounceReady()
 	close(s.loaded)
 	s.startFollowing()
 }

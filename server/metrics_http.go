@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/listen"
 	"clusternode/metrics"
 )
 
@@ -68,7 +69,7 @@ func (s *Server) moveMetrics() error {
 	if len(addresses) == 0 {
 		addresses = s.cfg.Strings("bind")
 	}
-	lns, err := s.bindAll(addresses, port)
+	lns, err := listen.BindAll(s.cfg, s.log, addresses, port)
 	if err != nil {
 		return errtext.Phrase("Unable to listen on metrics-port %d. Check server logs.", port)
 	}

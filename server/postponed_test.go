@@ -23,7 +23,7 @@ func TestMessagesFollowTheirWrites(t *testing.T) {
 			w.s.repl.Stream.Begin(1 << 20)
 			out := &offsetRecorder{s: w.s}
 			subscriber := new(conn)
-			w.s.initConn(subscriber, &out.memory, &listener{network: "unix"}, "test:1", "test:0")
+			w.s.initConn(subscriber, &out.memory, &listener{Network: "unix"}, "test:1", "test:0")
 			subscriber.outlet = out
 			w.feed(subscriber, []byte(encode("PSUBSCRIBE", "*")))
 			subscriber.desk.out = out

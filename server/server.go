@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -11,6 +10,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/listen"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/sentinel"
@@ -94,7 +94,6 @@ type Server struct {
 	// cluster support.
 	table      atomic.Pointer[slots.Table]
 	wallBase   atomic.Int64 // unix ns at s.start, corrected by cron
-	port       atomic.Int32
 	outBytes   atomic.Int64 // unread replies of all clients
 	nextID     atomic.Int64
 	byID       clientIDs
@@ -116,8 +115,7 @@ type Server struct {
 
 	tls tlsState
 
-	listenMu  sync.Mutex
-	listeners []*listener // guarded by listenMu once the node serves
+	listeners *listen.Set
 
 	streams streamSet
 	tasks   sync.WaitGroup // goroutines that end by themselves
@@ -143,6 +141,7 @@ func New(o Options) (*Server, error) {
 	s.runID = replstate.RandomID()
 	s.syncClock()
 	s.life.init()
+	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tlsServerConfig() != nil })
 	s.loaded = make(chan struct{})
 	s.setLibraries(nil)
 	s.pause.freeze = s.holdExpiry
@@ -199,7 +198,7 @@ func (s *Server) build() error {
 	if err := s.openTLS(); err != nil {
 		return err
 	}
-	if err := s.listen(); err != nil {
+	if err := s.listeners.Open(); err != nil {
 		return err
 	}
 	if err := s.makeLoops(); err != nil {
@@ -224,8 +223,8 @@ func (s *Server) makeLoops() error {
 		}
 		s.loops = append(s.loops, l)
 	}
-	for _, ln := range s.listeners {
-		if ln.tls {
+	for _, ln := range s.listeners.All() {
+		if ln.TLS {
 			continue
 		}
 		if err := s.loops[0].listenOn(ln); err != nil {
@@ -242,8 +241,8 @@ func (s *Server) Start() {
 	} else {
 		s.startData()
 	}
-	for _, ln := range slices.Clone(s.listeners) { // the first client may replace them
-		if s.goroutines || ln.tls {
+	for _, ln := range s.listeners.All() { // the first client may replace them
+		if s.goroutines || ln.TLS {
 			s.tasks.Go(func() { s.acceptStreams(ln) })
 		}
 	}
@@ -273,15 +272,6 @@ func (s *Server) startData() {
 	s.loadAtStart()
 }
 
-// announceReady logs what tools wait for.
-func (s *Server) announceReady() {
-	for _, kind := range []string{"tcp", "unix", "tls"} {
-		if slices.ContainsFunc(s.listeners, func(ln *listener) bool { return ln.kind() == kind }) {
-			s.log.Notice("Ready to accept connections %s", kind)
-		}
-	}
-}
-
 // teardown releases everything, in the order opposite to New. No command runs
 // any more.
 func (s *Server) teardown() {
@@ -295,14 +285,7 @@ func (s *Server) teardown() {
 	}
 	s.closeMetrics()
 	s.closeBus()
-	s.listenMu.Lock()
-	for _, ln := range s.listeners {
-		if ln.network == "unix" {
-			s.log.Notice("Removing the unix socket file.")
-		}
-		ln.Close()
-	}
-	s.listenMu.Unlock()
+	s.listeners.Close()
 	if s.tls.handshakes != nil {
 		s.tls.handshakes.Close() // before the loops, to which they hand connections
 	}
@@ -372,12 +355,12 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 	c.ID = s.nextID.Add(1)
 	c.Proto = 2
 	c.Owner = c
-	c.Listener = from.number
+	c.Listener = from.Number
 	c.created = time.Now()
 	c.active = s.sinceStart()
 	c.waiter.Wake = func() { c.outlet.post(letter{kind: letterResume, c: c}) }
 	s.logOut(c)
-	if from.network == "unix" {
+	if from.Network == "unix" {
 		c.Flags |= command.ClientUnixSocket
 	}
 	if c.tls != nil {

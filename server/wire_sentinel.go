@@ -62,7 +62,7 @@ func (s *Server) sentinelPort() int {
 	if port := s.cfg.Int("tls-port"); port != 0 && s.cfg.Bool("tls-replication") {
 		return int(port)
 	}
-	return int(s.port.Load())
+	return s.listeners.Port()
 }
 
 // startSentinel takes the place of loading data.

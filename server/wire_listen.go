@@ -1,0 +1,94 @@
+package server
+
+import (
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"clusternode/internal/errtext"
+	"clusternode/internal/listen"
+)
+
+type listener = listen.Listener
+
+// applyPort moves the listeners when CONFIG SET changes port, tls-port or bind.
+func (s *Server) applyPort() {
+	s.cfg.HookNamed(func(changed string) error {
+		if len(s.loops) == 0 {
+			return s.listeners.Move(changed, func(l *listener) { s.tasks.Go(func() { s.acceptStreams(l) }) })
+		}
+		return s.onAcceptor(func(l *loop) error {
+			return s.listeners.Move(changed, func(ln *listener) {
+				if ln.TLS {
+					s.tasks.Go(func() { s.acceptStreams(ln) })
+				} else if err := l.listenOn(ln); err != nil {
+					s.log.Warning("Error registering the listening socket: %v", err)
+				}
+			})
+		})
+	}, "port", "tls-port", "bind")
+}
+
+// relistenTimeout bounds the wait for the loop: an EXEC may have stopped the
+// world meanwhile, and wait for this CONFIG SET to end.
+const relistenTimeout = time.Second
+
+var errNoRelisten = errtext.Phrase("Unable to listen on this port. Timed out while replacing the listening sockets; try again.")
+
+// onAcceptor runs f on the thread of the loop that accepts; here if a CONFIG SET
+// inside EXEC has stopped the world.
+func (s *Server) onAcceptor(f func(l *loop) error) error {
+	l := s.loops[0]
+	if s.stoppedSet.Load() {
+		return f(l)
+	}
+	result := make(chan error, 1)
+	var claimed atomic.Bool // by the loop, or by the one who gave up waiting
+	l.post(letter{kind: letterCall, call: func() {
+		if claimed.CompareAndSwap(false, true) {
+			result <- f(l)
+		}
+	}})
+	select {
+	case err := <-result:
+		return err
+	case <-time.After(relistenTimeout):
+		if claimed.CompareAndSwap(false, true) {
+			return errNoRelisten
+		}
+		return <-result
+	}
+}
+
+// protectedText is what a stranger reads when protected mode turns him away.
+const protectedText = "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the default user. " +
+	"In this mode connections are only accepted from the loopback interface. " +
+	"If you want to connect from external computers to Redis you may adopt one of the following solutions: " +
+	"1) Just disable protected mode sending the command 'CONFIG SET protected-mode no' from the loopback interface by connecting to Redis from the same host the server is running, " +
+	"however MAKE SURE Redis is not publicly accessible from internet if you do so. Use CONFIG REWRITE to make this change permanent. " +
+	"2) Alternatively you can just disable the protected mode by editing the Redis configuration file, and setting the protected mode option to 'no', and then restarting the server. " +
+	"3) If you started the server manually just for testing, restart it with the '--protected-mode no' option. " +
+	"4) Set up an authentication password for the default user. " +
+	"NOTE: You only need to do one of the above things in order for the server to start accepting connections from the outside.\r\n"
+
+// turnAway returns what a new connection reads before it is closed, "" if it
+// is welcome.
+func (s *Server) turnAway(from *listener, ip netip.Addr) string {
+	if n, limit := s.counters.clients.Add(1), s.lim.maxClients.Load(); n+s.busLinksNear(n, limit) > limit || !s.hasFilesFor(n) {
+		s.counters.clients.Add(-1)
+		s.counters.rejected.Add(1)
+		if s.bus != nil {
+			return "-ERR max number of clients + cluster connections reached\r\n"
+		}
+		return "-ERR max number of clients reached\r\n"
+	}
+	s.counters.accepted.Add(1)
+	if s.lim.protected.True() && s.DefaultUserHasNoPass() && from.Network == "tcp" && !ip.IsLoopback() {
+		s.counters.clients.Add(-1)
+		s.counters.rejected.Add(1)
+		return protectedText
+	}
+	return ""
+}
+
+func cause(err error) string { return errtext.Cause(err) }
