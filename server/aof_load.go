@@ -13,6 +13,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 )
@@ -27,7 +28,7 @@ import (
 type aofLoad struct {
 	s     *Server
 	log   *aof.Log
-	view  *loading
+	view  *snapshot.Loading
 	read  int64 // bytes of the files before
 	place aof.Place
 	good  int64 // how much of the last file counts
@@ -48,7 +49,7 @@ func (s *Server) loadAOFAtStart() {
 		s.loadDumpAtStart(func() error { return s.firstBase(log) })
 		return
 	}
-	l := &aofLoad{s: s, log: log, view: s.startLoading(false, log.Size())}
+	l := &aofLoad{s: s, log: log, view: s.snaps.StartLoading(false, log.Size())}
 	s.tasks.Go(func() {
 		err := l.run()
 		switch {
@@ -56,7 +57,7 @@ func (s *Server) loadAOFAtStart() {
 		case err != nil:
 			s.fail(err)
 		default:
-			l.view.end()
+			l.view.End()
 			s.startServing()
 		}
 	})
@@ -134,13 +135,13 @@ func (l *aofLoad) serve() error {
 		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size")) // replicas go on from there
 	}
 	var w *aofWriter
-	err := s.afterLoad(&loadResult{replID: l.place.ID, replOffset: l.place.Offset, streamDB: l.db}, func() {
-		s.saves.base.Store(s.changesUnderGate())
+	err := s.afterLoad(&snapshot.LoadResult{ReplID: l.place.ID, ReplOffset: l.place.Offset, StreamDB: l.db}, func() {
+		s.snaps.MarkSaved()
 		stream := s.repl.Stream
 		c, _ := stream.CursorAt(stream.Offset()) // there is always a place at the end
 		w = s.newAOFWriter(l.log, c)
 		w.db = max(stream.DB(), 0)
-		if s.historyKnown() {
+		if s.repl.PositionKnown() {
 			w.place = aof.Place{ID: s.replicationID(), Offset: stream.Offset()}
 		}
 	})
@@ -214,7 +215,7 @@ func (l *aofLoad) base(f aof.File, file vfs.File, size int64) (from int64, rest 
 		l.s.log.Notice("Reading RDB preamble from AOF file...")
 	}
 	in := &countingReader{r: file}
-	st, result, err := l.s.loadRDB(in, size, loadOptions{keepExpired: true, loading: l.view})
+	st, result, err := l.s.snaps.Load(in, size, snapshot.LoadOptions{KeepExpired: true, Loading: l.view})
 	if err != nil {
 		if errors.Is(err, errtext.ErrStopping) {
 			return 0, nil, err
@@ -223,9 +224,9 @@ func (l *aofLoad) base(f aof.File, file vfs.File, size int64) (from int64, rest 
 	}
 	l.s.ks.Gate(func() {
 		l.s.ks.Install(st)
-		l.s.setLibraries(result.libraries)
+		l.s.setLibraries(result.Libraries)
 	})
-	return in.n - int64(len(result.rest)), io.MultiReader(strings.NewReader(string(result.rest)), file), nil
+	return in.n - int64(len(result.Rest)), io.MultiReader(strings.NewReader(string(result.Rest)), file), nil
 }
 
 // countingReader counts what is read.
@@ -257,10 +258,8 @@ func (l *aofLoad) replay(f aof.File, r *aof.Reader) error {
 		if a.unknown != "" {
 			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
 		}
-		l.view.loaded.Store(l.read + r.Offset())
-		l.view.tell(l.s.log)
-		if stop := l.view.stop.Load(); stop != nil {
-			return *stop
+		if stop := l.view.Advance(l.read + r.Offset()); stop != nil {
+			return stop
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/replication"
 	"clusternode/resp"
 )
@@ -24,13 +25,13 @@ type aofRewrite struct {
 	log   *aof.Log
 	w     *aofWriter // nil: the file is off, and gets a base only
 	fresh bool       // nothing that is there counts any more
-	form  baseForm
+	form  snapshot.BaseForm
 	asked time.Time
 	end   func(error) // is told how it ended; nil: nobody
-	wish  *snapshotRequest
+	wish  *snapshot.Request
 
 	// Set under the gate when it begins.
-	at     snapshotStart
+	at     snapshot.Start
 	cursor *replication.Cursor // of a fresh one: where its increment begins
 
 	base *aof.Base // the snapshot's, until that is done
@@ -56,9 +57,9 @@ func (s *Server) rewriteAOF(w *aofWriter, fresh bool, end func(error)) bool {
 	if s.aof.hollow.Load() {
 		return false
 	}
-	r := &aofRewrite{s: s, w: w, fresh: fresh, form: baseRDB, asked: time.Now(), end: end}
+	r := &aofRewrite{s: s, w: w, fresh: fresh, form: snapshot.BaseRDB, asked: time.Now(), end: end}
 	if !s.aof.settings.preamble.True() {
-		r.form = baseCommands
+		r.form = snapshot.BaseCommands
 	}
 	if w != nil {
 		r.log = w.l
@@ -76,8 +77,8 @@ func (s *Server) rewriteAOF(w *aofWriter, fresh bool, end func(error)) bool {
 		return false
 	}
 	t.run, t.began, t.tried = r, false, r.asked
-	r.wish = &snapshotRequest{form: snapshotForm{base: r.form}, begin: r.begin, sink: r, done: r.finish}
-	s.requestSnapshot(r.wish)
+	r.wish = &snapshot.Request{Form: snapshot.Form{Base: r.form}, Begin: r.begin, Sink: r, Done: r.finish}
+	s.snaps.Request(r.wish)
 	return true
 }
 
@@ -103,9 +104,9 @@ func (s *Server) rewriteStrayed() {
 }
 
 // begin fixes where the next increment begins; the world is stopped.
-func (r *aofRewrite) begin(at snapshotStart) {
+func (r *aofRewrite) begin(at snapshot.Start) {
 	if r.s.aof.hollow.Load() { // since it was asked for
-		r.wish.canceled.Store(true)
+		r.wish.Decline()
 		return
 	}
 	r.at = at
@@ -118,7 +119,7 @@ func (r *aofRewrite) begin(at snapshotStart) {
 		return
 	}
 	if r.fresh {
-		r.cursor, _ = r.s.repl.Stream.CursorAt(at.offset) // there is always a place at the end
+		r.cursor, _ = r.s.repl.Stream.CursorAt(at.Offset) // there is always a place at the end
 	}
 	r.w.turns.Store(r)
 	r.w.ring()
@@ -127,7 +128,7 @@ func (r *aofRewrite) begin(at snapshotStart) {
 // Write takes the snapshot's bytes.
 func (r *aofRewrite) Write(b []byte) (n int, err error) {
 	if r.base == nil {
-		if r.base, err = r.log.NewBase(r.form == baseRDB); err != nil {
+		if r.base, err = r.log.NewBase(r.form == snapshot.BaseRDB); err != nil {
 			return 0, err
 		}
 		r.base.Gradual = r.s.aof.settings.gradual.True()
@@ -205,7 +206,7 @@ func (s *Server) sweepAOF(l *aof.Log) {
 // over notes how it ended.
 func (r *aofRewrite) over(err error) {
 	a := &r.s.aof
-	unwanted := r.wish.canceled.Load()
+	unwanted := r.wish.Canceled()
 	a.mu.Lock()
 	t := &a.rewrites
 	t.run, t.began = nil, false
@@ -238,7 +239,7 @@ func (s *Server) giveUpRewrite() {
 	r := s.aof.rewrites.run
 	s.aof.mu.Unlock()
 	if r != nil {
-		s.cancelSnapshot(r.wish)
+		s.snaps.Cancel(r.wish)
 	}
 }
 
@@ -268,7 +269,7 @@ func (s *Server) rewriteIfDue() {
 		return
 	}
 	growth := size*100/base - 100
-	if growth < percentage || s.snapshotRunning() {
+	if growth < percentage || s.snaps.Running() {
 		return
 	}
 	a.mu.Lock()
@@ -283,7 +284,7 @@ func (s *Server) rewriteIfDue() {
 
 // handleBgrewriteaof is BGREWRITEAOF.
 func (s *Server) handleBgrewriteaof(x *command.Ctx) {
-	busy := s.snapshotRunning() || x.C.Has(command.ClientInExec)
+	busy := s.snaps.Running() || x.C.Has(command.ClientInExec)
 	s.aof.mu.Lock()
 	asked, running, w := s.aof.rewrites.run != nil, s.aof.rewrites.began, s.aof.writer
 	s.aof.mu.Unlock()

@@ -67,16 +67,6 @@ func TestAppendDirLockedByEarlierRelease(t *testing.T) {
 	require.ErrorIs(t, lock(syscall.LOCK_EX), syscall.EWOULDBLOCK)
 }
 
-// A process ID says nothing about a node in another container.
-func TestStartKeepsTempFileInUse(t *testing.T) {
-	n := startNode(t, !haveLoops)
-	file := newDumpFile(n.s)
-	_, err := file.Write([]byte("REDIS"))
-	require.NoError(t, err)
-	n.again(t, !haveLoops, "--dbfilename", "other.rdb")
-	require.NoError(t, file.finish(nil))
-}
-
 func TestAppendOnlyEnabledWhileLoading(t *testing.T) {
 	first := startNode(t, !haveLoops)
 	c := first.dial()

@@ -11,7 +11,7 @@ func (w *aofWriter) due() bool {
 	if !w.unsynced || w.a.syncing.Load() || w.policy() != syncEverySecond || time.Since(w.syncedAt) < time.Second {
 		return false
 	}
-	return !w.a.settings.quiet.True() || !w.s.snapshotRunning()
+	return !w.a.settings.quiet.True() || !w.s.snaps.Running()
 }
 
 // sync brings everything that was written to the disk, and releases who waits for it.

@@ -214,7 +214,7 @@ func (w *aofWriter) step() (more bool) {
 // reports false if there is nothing to write; the writer is woken when there is.
 func (w *aofWriter) take() (some bool, err error) {
 	from := w.c.Offset()
-	if r := w.turns.Load(); r != nil && !r.fresh && r.at.offset == from {
+	if r := w.turns.Load(); r != nil && !r.fresh && r.at.Offset == from {
 		w.turn(r)
 	}
 	if w.c.Next() == nil {
@@ -224,7 +224,7 @@ func (w *aofWriter) take() (some bool, err error) {
 	// In this order: what lies behind a turn, or the beginning of another history, came
 	// into the stream after that was set.
 	if r := w.turns.Load(); r != nil {
-		end = min(end, r.at.offset)
+		end = min(end, r.at.Offset)
 	}
 	for p, ok := w.a.placeFrom(from); ok; p, ok = w.a.placeFrom(from + 1) {
 		if p.Offset > from {
@@ -313,9 +313,9 @@ func (w *aofWriter) turn(r *aofRewrite) {
 		return
 	}
 	r.from = w.l.Incr()
-	w.db = r.at.db
-	if w.s.historyKnown() {
-		w.place = aof.Place{ID: r.at.id, Offset: r.at.offset}
+	w.db = r.at.DB
+	if w.s.repl.PositionKnown() {
+		w.place = aof.Place{ID: r.at.ID, Offset: r.at.Offset}
 		if w.s.bus != nil {
 			w.markRewrite()
 		}
@@ -471,7 +471,7 @@ func (w *aofWriter) end() {
 // lastPlace is where the node is in the history of replication, if the file has everything
 // and somebody may go on from there.
 func (w *aofWriter) lastPlace() aof.Place {
-	if w.fresh || w.a.failing.Load() || w.c.Lost() || w.c.Lag() > 0 || !w.s.historyKnown() {
+	if w.fresh || w.a.failing.Load() || w.c.Lost() || w.c.Lag() > 0 || !w.s.repl.PositionKnown() {
 		return aof.Place{}
 	}
 	return aof.Place{ID: w.s.persistedReplicationID(), Offset: w.c.Offset()}

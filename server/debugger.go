@@ -58,7 +58,7 @@ func (s *Server) reloadAOF() (err error) {
 		<-w.based()
 	}
 	s.aof.switching.Lock()
-	idle := w == s.aof.current() && s.loads.now.Load() == nil && s.aof.starting.CompareAndSwap(false, true)
+	idle := w == s.aof.current() && s.snaps.CurrentLoad() == nil && s.aof.starting.CompareAndSwap(false, true)
 	s.aof.switching.Unlock()
 	if !idle {
 		return errors.New("the dataset is already being loaded, or appendonly has just changed")
@@ -71,8 +71,8 @@ func (s *Server) reloadAOF() (err error) {
 		}
 		size = l.log.Size()
 	}
-	l.view = s.startLoading(false, size) // clients cannot write from here on
-	defer l.view.end()
+	l.view = s.snaps.StartLoading(false, size) // clients cannot write from here on
+	defer l.view.End()
 	defer s.replayed()
 	s.ks.Gate(func() {
 		s.ks.Install(s.ks.Stage())
@@ -85,7 +85,7 @@ func (s *Server) reloadAOF() (err error) {
 		err = errtext.ErrStopping
 	}
 	if err == nil {
-		s.ks.Gate(func() { s.saves.base.Store(s.changesUnderGate()) })
+		s.ks.Gate(s.snaps.MarkSaved)
 	}
 	return err
 }

@@ -23,7 +23,7 @@ func TestDebugPauseCron(t *testing.T) {
 		require.Equal(t, "0", c.infoField("rdb_saves"))
 		require.Equal(t, "+OK", c.do("DEBUG", "PAUSE-CRON", "0"))
 		require.True(t, c.closed())
-		eventually(t, func() bool { return n.s.ks.DBSize(0) == 0 && n.s.saves.count.Load() > 0 })
+		eventually(t, func() bool { return n.s.ks.DBSize(0) == 0 && n.s.snaps.Stats().Saves > 0 })
 	})
 }
 

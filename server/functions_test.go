@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/snapshot"
 	"clusternode/rdb"
 )
 
@@ -167,7 +168,7 @@ func TestFilesWithUncheckedLibraries(t *testing.T) {
 func TestOldRDBFillsScriptCache(t *testing.T) {
 	n := startNode(t, false)
 	file := rdbOf(t, []rdb.Aux{{Name: "lua", Value: "not Lua"}, {Name: "lua", Value: "return 7"}}, func(*rdb.FileWriter) {})
-	staged, _, err := n.load(file, loadOptions{})
+	staged, _, err := n.load(file, snapshot.LoadOptions{})
 	require.NoError(t, err)
 	staged.Discard()
 	require.Equal(t, ":7", n.dial().do("EVALSHA", fmt.Sprintf("%x", sha1.Sum([]byte("return 7"))), "0"))

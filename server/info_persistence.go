@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"clusternode/keyspace"
+	"clusternode/internal/snapshot"
 	"clusternode/metrics"
 )
 
@@ -13,22 +13,22 @@ import (
 var persistenceSection = section{Title: "Persistence", Items: []item{
 	yes("loading", func(r *reading) bool { return r.loadingNow(false) != nil }).As("loading_dump_file"),
 	yes("async_loading", func(r *reading) bool { return r.loadingNow(true) != nil }).As("async_loading"),
-	level("current_cow_peak", func(r *reading) int64 { return r.snapshot().peak }).In(metrics.Bytes),
+	level("current_cow_peak", func(r *reading) int64 { return r.snapshot().Peak }).In(metrics.Bytes),
 	level("current_cow_size", func(r *reading) int64 { return r.snapshot().Queued + r.snapshot().Spilled }).In(metrics.Bytes),
 	none("current_cow_size_age", 0), // it is of this moment
 	fixed("current_fork_perc", 2, func(r *reading) float64 { return 100 * ratio(r.snapshot().Keys, r.snapshot().Total) }),
 	level("current_save_keys_processed", func(r *reading) int64 { return r.snapshot().Keys }),
 	level("current_save_keys_total", func(r *reading) int64 { return r.snapshot().Total }),
-	level("rdb_changes_since_last_save", func(r *reading) int64 { return max(r.totals().keys.Dirty-r.s.saves.base.Load(), 0) }).As("rdb_changes_since_last_save"),
-	yes("rdb_bgsave_in_progress", func(r *reading) bool { return r.s.savingRDB() }).As("rdb_bgsave_in_progress"),
-	level("rdb_last_save_time", func(r *reading) int64 { return r.s.saves.last.Load() }).In(metrics.UnixSeconds).As("rdb_last_save_timestamp_seconds"),
-	metrics.Of("rdb_last_bgsave_status", metrics.Word, func(r *reading) metrics.Value { return metrics.Status(!r.s.saves.failed.Load()) }).As("rdb_last_bgsave_status"),
-	level("rdb_last_bgsave_time_sec", func(r *reading) int64 { return r.s.saves.took.Load() }).As("rdb_last_bgsave_duration_sec"),
-	level("rdb_current_bgsave_time_sec", func(r *reading) int64 { return r.snapshot().seconds }).As("rdb_current_bgsave_duration_sec"),
-	count("rdb_saves", func(r *reading) int64 { return r.s.saves.count.Load() }).AsGauge("rdb_saves_total"),
-	level("rdb_last_cow_size", func(r *reading) int64 { return r.s.saves.queued.Load() }).In(metrics.Bytes).As("rdb_last_cow_size_bytes"),
-	level("rdb_last_load_keys_expired", func(r *reading) int64 { return r.s.loads.expired.Load() }).As("rdb_last_load_expired_keys"),
-	level("rdb_last_load_keys_loaded", func(r *reading) int64 { return r.s.loads.keys.Load() }).As("rdb_last_load_loaded_keys"),
+	level("rdb_changes_since_last_save", func(r *reading) int64 { return max(r.totals().keys.Dirty-r.s.snaps.Stats().SavedChanges, 0) }).As("rdb_changes_since_last_save"),
+	yes("rdb_bgsave_in_progress", func(r *reading) bool { return r.s.snaps.SavingRDB() }).As("rdb_bgsave_in_progress"),
+	level("rdb_last_save_time", func(r *reading) int64 { return r.s.snaps.Stats().LastSave }).In(metrics.UnixSeconds).As("rdb_last_save_timestamp_seconds"),
+	metrics.Of("rdb_last_bgsave_status", metrics.Word, func(r *reading) metrics.Value { return metrics.Status(!r.s.snaps.Stats().Failed) }).As("rdb_last_bgsave_status"),
+	level("rdb_last_bgsave_time_sec", func(r *reading) int64 { return r.s.snaps.Stats().LastSeconds }).As("rdb_last_bgsave_duration_sec"),
+	level("rdb_current_bgsave_time_sec", func(r *reading) int64 { return r.snapshot().Seconds }).As("rdb_current_bgsave_duration_sec"),
+	count("rdb_saves", func(r *reading) int64 { return r.s.snaps.Stats().Saves }).AsGauge("rdb_saves_total"),
+	level("rdb_last_cow_size", func(r *reading) int64 { return r.s.snaps.Stats().LastPeak }).In(metrics.Bytes).As("rdb_last_cow_size_bytes"),
+	level("rdb_last_load_keys_expired", func(r *reading) int64 { return r.s.snaps.Stats().ExpiredKeys }).As("rdb_last_load_expired_keys"),
+	level("rdb_last_load_keys_loaded", func(r *reading) int64 { return r.s.snaps.Stats().LoadedKeys }).As("rdb_last_load_loaded_keys"),
 	yes("aof_enabled", func(r *reading) bool { return r.s.cfg.Bool("appendonly") }).As("aof_enabled"),
 	yes("aof_rewrite_in_progress", func(r *reading) bool { return r.append().rewriting }).As("aof_rewrite_in_progress"),
 	yes("aof_rewrite_scheduled", func(r *reading) bool { return r.append().scheduled }).As("aof_rewrite_scheduled"),
@@ -47,12 +47,12 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 	level("aof_buffer_length", func(r *reading) int64 { return r.s.aof.lag() }).In(metrics.Bytes).When((*reading).appends).As("aof_buffer_length"),
 	yes("aof_pending_bio_fsync", func(r *reading) bool { return r.s.aof.syncing.Load() }).When((*reading).appends).As("aof_pending_bio_fsync"),
 	count("aof_delayed_fsync", func(r *reading) int64 { return r.s.aof.delayed.Load() }).When((*reading).appends).AsGauge("aof_delayed_fsync"),
-	level("loading_start_time", func(r *reading) int64 { return r.load().began.Unix() }).In(metrics.UnixSeconds).When((*reading).loads),
-	level("loading_total_bytes", func(r *reading) int64 { return max(r.load().size, 0) }).In(metrics.Bytes).When((*reading).loads),
-	level("loading_rdb_used_mem", func(r *reading) int64 { return r.load().usedMem.Load() }).In(metrics.Bytes).When((*reading).loads),
-	level("loading_loaded_bytes", func(r *reading) int64 { return r.load().loaded.Load() }).In(metrics.Bytes).When((*reading).loads),
-	fixed("loading_loaded_perc", 2, func(r *reading) float64 { percent, _ := r.load().view(); return percent }).When((*reading).loads),
-	level("loading_eta_seconds", func(r *reading) int64 { _, eta := r.load().view(); return eta }).When((*reading).loads),
+	level("loading_start_time", func(r *reading) int64 { return r.load().Began.Unix() }).In(metrics.UnixSeconds).When((*reading).loads),
+	level("loading_total_bytes", func(r *reading) int64 { return max(r.load().Size, 0) }).In(metrics.Bytes).When((*reading).loads),
+	level("loading_rdb_used_mem", func(r *reading) int64 { return r.load().UsedMemory() }).In(metrics.Bytes).When((*reading).loads),
+	level("loading_loaded_bytes", func(r *reading) int64 { return r.load().LoadedBytes() }).In(metrics.Bytes).When((*reading).loads),
+	fixed("loading_loaded_perc", 2, func(r *reading) float64 { percent, _ := r.load().Estimate(); return percent }).When((*reading).loads),
+	level("loading_eta_seconds", func(r *reading) int64 { _, eta := r.load().Estimate(); return eta }).When((*reading).loads),
 }}
 
 // appendReading is what is known of rewrites of the append-only file.
@@ -84,38 +84,28 @@ func (r *reading) append() *appendReading {
 // appends reports whether there is an append-only file.
 func (r *reading) appends() bool { return r.s.aof.current() != nil }
 
-// snapshotReading is how far the snapshot is that is being taken.
-type snapshotReading struct {
-	keyspace.SnapshotProgress
-	peak    int64
-	seconds int64 // since it began; -1: there is none
-}
-
-func (r *reading) snapshot() *snapshotReading {
+// snapshot is how far the snapshot is that is being taken.
+func (r *reading) snapshot() *snapshot.Progress {
 	if r.snap == nil {
-		r.snap = &snapshotReading{seconds: -1}
-		if run := r.s.snaps.shown.Load(); run != nil {
-			r.snap.SnapshotProgress = run.snap.Progress()
-			r.snap.peak = max(run.peak.Load(), r.snap.Queued+r.snap.Spilled)
-			r.snap.seconds = int64(time.Since(run.began) / time.Second)
-		}
+		p, _ := r.s.snaps.Progress()
+		r.snap = &p
 	}
 	return r.snap
 }
 
 // loadingNow is the load under way, if it is one of that kind.
-func (r *reading) loadingNow(async bool) *loading {
+func (r *reading) loadingNow(async bool) *snapshot.Loading {
 	if !r.looked {
-		r.looked, r.loadNow = true, r.s.loads.now.Load()
+		r.looked, r.loadNow = true, r.s.snaps.CurrentLoad()
 	}
-	if l := r.loadNow; l != nil && l.async == async {
+	if l := r.loadNow; l != nil && l.Async == async {
 		return l
 	}
 	return nil
 }
 
 // load is the load under way; see loads.
-func (r *reading) load() *loading { return r.loadNow }
+func (r *reading) load() *snapshot.Loading { return r.loadNow }
 
 // loads reports whether there is a load under way.
 func (r *reading) loads() bool { return r.loadingNow(false) != nil || r.loadingNow(true) != nil }

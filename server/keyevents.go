@@ -24,7 +24,9 @@ func (e keyEvents) Flushed(x *command.Ctx) {
 	e.s.trackingFlushed(workerOf(x), connOf(x))
 	e.s.flushedMoves()
 	if x.Spec.Name == "flushall" {
-		e.s.flushedAll()
+		if !e.s.aof.replays.Load() { // the RDB file may be newer than a FLUSHALL in the AOF
+			e.s.snaps.FlushedAll()
+		}
 	}
 }
 

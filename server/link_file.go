@@ -5,10 +5,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strconv"
 
 	"clusternode/internal/errtext"
 	"clusternode/internal/osproc"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/replication"
@@ -24,24 +24,20 @@ type receivedFile struct {
 	sync osproc.RangeSync
 }
 
-// syncName is the name of a file that is being received; it is swept at the start
-// like an unfinished dump.
-func syncName(pid int) string { return tempPrefix + "sync-" + strconv.Itoa(pid) + tempSuffix }
-
 func (s *Server) newReceivedFile() (*receivedFile, error) {
-	temp := filepath.Join(filepath.Dir(s.cfg.Path("dbfilename")), syncName(os.Getpid()))
+	temp := filepath.Join(filepath.Dir(s.cfg.Path("dbfilename")), snapshot.SyncName(os.Getpid()))
 	f, err := s.fs.Create(temp)
 	if err != nil {
 		return nil, errtext.Phrase("Opening the temp file needed for MASTER <-> REPLICA synchronization: %s", cause(err))
 	}
-	lockTemp(f)
+	snapshot.LockTemp(f)
 	return &receivedFile{s: s, f: f, temp: temp}, nil
 }
 
 func (r *receivedFile) Write(b []byte) (int, error) {
 	n, err := r.f.Write(b)
 	r.size += int64(n)
-	if err == nil && r.size-r.sync.UpTo >= syncEvery {
+	if err == nil && r.size-r.sync.UpTo >= snapshot.SyncEvery {
 		err = r.sync.Reach(r.f, r.size)
 	}
 	return n, err
@@ -64,7 +60,7 @@ func (r *receivedFile) drop() {
 // keep makes the file the node's RDB file.
 func (r *receivedFile) keep() error {
 	s := r.s
-	s.endSaving("Replica received an RDB file from the master while an RDB save was in progress. Canceling the save to avoid a race")
+	s.snaps.CancelSave("Replica received an RDB file from the master while an RDB save was in progress. Canceling the save to avoid a race")
 	name := s.cfg.Path("dbfilename")
 	if err := s.fs.Rename(r.temp, name); err != nil {
 		return errtext.Phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), cause(err))
@@ -94,7 +90,7 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 	}
 	defer f.keepAwake(wire)()
 	f.s.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	err = f.load(io.TeeReader(in, file), f.s.quietLoading(in.p.Size), a, "socket", func() error {
+	err = f.load(io.TeeReader(in, file), f.s.snaps.QuietLoading(in.p.Size), a, "socket", func() error {
 		err := in.ended()
 		if err == nil {
 			err = file.settle()
@@ -138,21 +134,21 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	defer s.dropReceived()
 	defer f.keepAwake(wire)()
 	s.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	return f.load(written, s.startLoading(false, in.p.Offset()), a, "disk", nil)
+	return f.load(written, s.snaps.StartLoading(false, in.p.Offset()), a, "disk", nil)
 }
 
 // receive takes the payload in and checks it as it comes: afterwards the file is whole
 // and on the disk.
 func (r *receivedFile) receive(in *payloadReader) (err error) {
 	file := rdb.NewFileReader(io.TeeReader(in, r))
-	file.SetChecksum(r.s.cfg.Bool("rdbchecksum") && !r.s.env.Debug.AnySum.Load())
+	file.SetChecksum(r.s.snaps.VerifiesChecksum())
 	for n := 0; err == nil; n++ {
 		if n&255 == 0 {
 			osproc.Yield()
 		}
 		var it rdb.Item
 		if it, err = file.Next(); err == nil && it.Kind == rdb.ItemDB {
-			err = r.s.checkDB(it.DB)
+			err = r.s.snaps.CheckDB(it.DB)
 		}
 	}
 	if err == io.EOF {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/internal/snapshot"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -74,7 +76,7 @@ func TestFirstData(t *testing.T) {
 		require.Equal(t, "(null $)", client.do("GET", "a"))
 		return l
 	}
-	temp, dump := filepath.Join(n.dir(), syncName(os.Getpid())), filepath.Join(n.dir(), "dump.rdb")
+	temp, dump := filepath.Join(n.dir(), snapshot.SyncName(os.Getpid())), filepath.Join(n.dir(), "dump.rdb")
 	half().nc.Close()
 	half()
 	require.FileExists(t, temp)

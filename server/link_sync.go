@@ -9,6 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
@@ -125,24 +126,24 @@ func syncFailed(from string, err error) error {
 func (f *follower) syncDirectly(wire *replication.Wire, in *payloadReader, a replication.Answer, async bool) error {
 	defer f.keepAwake(wire)()
 	f.s.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	return f.load(in, f.s.startLoading(async, in.p.Size), a, "socket", in.ended)
+	return f.load(in, f.s.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
 }
 
 // load reads an RDB and puts it in the place of the data. whole, which may be nil,
 // tells at the end whether it is all.
-func (f *follower) load(r io.Reader, l *loading, a replication.Answer, from string, whole func() error) error {
+func (f *follower) load(r io.Reader, l *snapshot.Loading, a replication.Answer, from string, whole func() error) error {
 	s := f.s
-	defer l.end()
-	defer context.AfterFunc(f.ctx, func() { l.cancel(errHalted) })()
+	defer l.End()
+	defer context.AfterFunc(f.ctx, func() { l.Cancel(errHalted) })()
 	if from == "disk" && !f.giveUpData() {
 		return errHalted
 	}
-	st, result, err := s.loadRDB(r, l.size, loadOptions{keepExpired: true, loading: l})
+	st, result, err := s.snaps.Load(r, l.Size, snapshot.LoadOptions{KeepExpired: true, Loading: l})
 	if err != nil {
 		return syncFailed(from, err)
 	}
-	if len(result.rest) > 0 {
-		err = fmt.Errorf("%d unexpected bytes after the end of the RDB", len(result.rest))
+	if len(result.Rest) > 0 {
+		err = fmt.Errorf("%d unexpected bytes after the end of the RDB", len(result.Rest))
 	} else if whole != nil {
 		err = whole()
 	}
@@ -177,16 +178,16 @@ func (f *follower) giveUpData() bool {
 }
 
 // adopt makes what was loaded the node's data.
-func (f *follower) adopt(st *keyspace.Staged, result *loadResult, a replication.Answer) error {
+func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a replication.Answer) error {
 	s := f.s
 	var waited []command.ReadyKey
 	if !f.during(func() {
 		s.aof.hollow.Store(false)
 		s.replaceData(st)
-		s.setLibraries(result.libraries)
+		s.setLibraries(result.Libraries)
 		s.repl.Stream.Reset(a.Offset)
 		s.setIdentity(replication.NewIdentity(a.ID)) // from that offset on
-		s.repl.Stream.SetDB(max(result.streamDB, 0))
+		s.repl.Stream.SetDB(max(result.StreamDB, 0))
 		s.keepBacklog()
 		s.link.resumes.Store(a.Kind != replication.AnswerSync)
 		waited = s.waitedKeys()
@@ -208,14 +209,7 @@ func (s *Server) replaceData(st *keyspace.Staged) {
 	s.expiries.clear()
 	s.trackingFlushed(nil, nil)
 	s.disconnectReplicas("the dataset is being replaced")
-	s.shutSnapshot()
-}
-
-// shutSnapshot lets no replica take part in the snapshot that is being written.
-func (s *Server) shutSnapshot() {
-	if run := s.snaps.current(); run != nil {
-		run.shut()
-	}
+	s.snaps.RefuseJoins()
 }
 
 // waitedKeys lists the keys that clients wait for; the world is stopped.

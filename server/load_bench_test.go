@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
 	"clusternode/rdb"
 )
@@ -28,7 +29,7 @@ func BenchmarkLoad(b *testing.B) {
 	require.NoError(b, w.Close())
 	b.ReportAllocs()
 	b.ResetTimer()
-	st, _, err := n.s.loadRDB(bytes.NewReader(file.Bytes()), int64(file.Len()), loadOptions{})
+	st, _, err := n.s.snaps.Load(bytes.NewReader(file.Bytes()), int64(file.Len()), snapshot.LoadOptions{})
 	require.NoError(b, err)
 	b.StopTimer()
 	st.Discard()

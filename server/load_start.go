@@ -12,9 +12,8 @@ import (
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/osproc"
-	"clusternode/internal/vfs"
+	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
-	"clusternode/replication"
 	"clusternode/slots"
 )
 
@@ -26,8 +25,8 @@ import (
 // file that cannot be loaded ends the node, and stays as it is.
 func (s *Server) loadAtStart() {
 	s.beginRecovery()
-	s.sweepTemps()
-	defer s.awaitSmallLoad()
+	s.snaps.SweepTemps()
+	defer s.snaps.AwaitSmallLoad(s.loaded, s.Err)
 	if s.cfg.Bool("appendonly") {
 		s.loadAOFAtStart()
 		return
@@ -35,39 +34,16 @@ func (s *Server) loadAtStart() {
 	s.loadDumpAtStart(nil)
 }
 
-const (
-	// smallLoad is the number of bytes that Redis loads before it first answers LOADING.
-	smallLoad = 2 << 20
-	// smallLoadWait bounds the time for which a slow disk leaves clients without an answer.
-	smallLoadWait = 10 * time.Second
-)
-
-// awaitSmallLoad leaves clients in the listen backlog until an empty or small dataset is loaded.
-// Scripts that connect to a new node as soon as its port is open do not expect LOADING.
-func (s *Server) awaitSmallLoad() {
-	l := s.loads.now.Load()
-	if l == nil || l.size < 0 || l.size >= smallLoad || l.size > 0 && s.saves.loadDelay.Load() != 0 {
-		return
-	}
-	for s.Err() == nil && time.Since(l.began) < smallLoadWait {
-		select {
-		case <-s.loaded:
-			return
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
-}
-
 // loadDumpAtStart loads the dump file, if there is one. before, which may be nil, does
 // what has to be done between that and the first client.
 func (s *Server) loadDumpAtStart(before func() error) {
 	path := s.cfg.Path("dbfilename")
-	f, size, err := s.openDump(path)
+	f, size, err := s.snaps.OpenFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && before == nil:
 		s.startServing()
 	case errors.Is(err, fs.ErrNotExist):
-		l := s.startLoading(false, 0)
+		l := s.snaps.StartLoading(false, 0)
 		s.tasks.Go(func() { s.loadedAtStart(l, before) })
 	case err != nil:
 		s.fail(errtext.Phrase("Fatal error loading the DB: %v. Exiting.", config.Reason(err)))
@@ -76,7 +52,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 			s.aof.starting.Store(true)
 			before = func() error { s.startedAOF(); return nil }
 		}
-		l := s.startLoading(false, size)
+		l := s.snaps.StartLoading(false, size)
 		s.tasks.Go(func() {
 			defer f.Close()
 			s.noteFileAge(f)
@@ -96,60 +72,45 @@ func (s *Server) loadDumpAtStart(before func() error) {
 }
 
 // loadedAtStart lets clients in when the data is there.
-func (s *Server) loadedAtStart(l *loading, before func() error) {
+func (s *Server) loadedAtStart(l *snapshot.Loading, before func() error) {
 	if before != nil {
 		if err := before(); err != nil {
 			s.fail(err)
 			return
 		}
 	}
-	l.end()
+	l.End()
 	s.startServing()
 }
 
-// openDump opens the dump file and says how long it is, -1 for one whose length
-// means nothing.
-func (s *Server) openDump(path string) (f vfs.File, size int64, err error) {
-	if f, err = s.fs.Open(path); err != nil {
-		return nil, 0, err
-	}
-	info, err := f.Stat()
-	if err != nil {
-		f.Close()
-		return nil, 0, err
-	}
-	if !info.Mode().IsRegular() {
-		return f, -1, nil
-	}
-	return f, info.Size(), nil
-}
-
 // loadDump loads the file and makes it the node's data.
-func (s *Server) loadDump(l *loading, f io.Reader, size int64) error {
+func (s *Server) loadDump(l *snapshot.Loading, f io.Reader, size int64) error {
 	began := time.Now()
 	replica := s.repl.Replica.Load() || s.busReplica()
-	o := loadOptions{loading: l, keepExpired: replica || s.recovering()}
+	o := snapshot.LoadOptions{Loading: l, KeepExpired: replica || s.recovering()}
 	if !replica {
 		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size"))
-		o.expired = s.propagateExpired
+		o.Expired = s.propagateExpired
 	}
-	st, result, err := s.loadRDB(f, size, o)
+	st, result, err := s.snaps.Load(f, size, o)
 	if err != nil {
 		return err
 	}
 	s.log.Notice("DB loaded from disk: %.3f seconds", time.Since(began).Seconds())
 	return s.afterLoad(&result, func() {
 		s.ks.Install(st)
-		s.setLibraries(result.libraries)
+		s.setLibraries(result.Libraries)
 	})
 }
 
 // afterLoad makes what was loaded the node's data: install runs with the world stopped,
 // before and after which nobody sees half of it.
-func (s *Server) afterLoad(r *loadResult, install func()) (err error) {
+func (s *Server) afterLoad(r *snapshot.LoadResult, install func()) (err error) {
 	var stray []slots.Slot
 	s.ks.Gate(func() {
-		s.resumeHistory(r)
+		if s.snaps.ResumeReplication(r) {
+			s.link.resumes.Store(true)
+		}
 		install()
 		if s.bus != nil && !s.busReplica() && !s.bus.Joins() {
 			stray, err = s.straySlots()
@@ -165,30 +126,6 @@ func (s *Server) afterLoad(r *loadResult, install func()) (err error) {
 // replicas that go on from the file's place in the stream have it still.
 func (s *Server) propagateExpired(db int, key []byte) {
 	s.propagateRemoval(nil, db, key, keyspace.CauseExpired)
-}
-
-// resumeHistory makes the node go on in the history that the file is from; the
-// world is stopped. A primary begins a history of its own there, and lets replicas
-// in that know the one before; a replica asks its primary to go on.
-func (s *Server) resumeHistory(r *loadResult) {
-	known := replication.ValidID(r.replID) && r.replOffset >= 0 && r.streamDB >= 0
-	stream := s.repl.Stream
-	s.repl.ChangeIdentity(func(id *replication.Identity) {
-		switch {
-		case s.repl.Replica.Load() && known:
-			*id = replication.NewIdentity(r.replID)
-			stream.Reset(r.replOffset)
-			stream.SetDB(r.streamDB)
-			s.link.resumes.Store(true)
-		case s.repl.Replica.Load():
-		case known:
-			id.ID2, id.Second = r.replID, r.replOffset+1
-			stream.SetOffset(r.replOffset + stream.Offset())
-			stream.MarkSelect()
-		default:
-			stream.End()
-		}
-	})
 }
 
 // straySlots are the slots that have keys and are not the node's; the world is

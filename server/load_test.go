@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/script"
+	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
 	"clusternode/rdb"
 	"clusternode/replication/replstate"
@@ -34,8 +35,8 @@ func putString(t testing.TB, w *rdb.FileWriter, key, value string, expireAt int6
 }
 
 // load loads a file.
-func (n *testNode) load(file []byte, o loadOptions) (*keyspace.Staged, loadResult, error) {
-	return n.s.loadRDB(bytes.NewReader(file), int64(len(file)), o)
+func (n *testNode) load(file []byte, o snapshot.LoadOptions) (*keyspace.Staged, snapshot.LoadResult, error) {
+	return n.s.snaps.Load(bytes.NewReader(file), int64(len(file)), o)
 }
 
 // TestLoadExpired: a primary drops what has expired and says so, a replica keeps it.
@@ -51,16 +52,16 @@ func TestLoadExpired(t *testing.T) {
 		putString(t, w, "for ever", "1", 0)
 	})
 	var gone []string
-	st, result, err := n.load(file, loadOptions{expired: func(db int, key []byte) { gone = append(gone, fmt.Sprint(db, string(key))) }})
+	st, result, err := n.load(file, snapshot.LoadOptions{Expired: func(db int, key []byte) { gone = append(gone, fmt.Sprint(db, string(key))) }})
 	require.NoError(t, err)
 	require.Equal(t, 2, st.Keys())
-	require.Equal(t, loadResult{keys: 2, expired: 2, replOffset: -1, streamDB: -1, rest: []byte{}}, result)
+	require.Equal(t, snapshot.LoadResult{Keys: 2, Expired: 2, ReplOffset: -1, StreamDB: -1, Rest: []byte{}}, result)
 	require.Equal(t, []string{"0gone", "2gone"}, gone)
 	st.Discard()
-	st, result, err = n.load(file, loadOptions{keepExpired: true})
+	st, result, err = n.load(file, snapshot.LoadOptions{KeepExpired: true})
 	require.NoError(t, err)
 	require.Equal(t, 4, st.Keys())
-	require.Equal(t, 4, result.keys)
+	require.Equal(t, 4, result.Keys)
 	st.Discard()
 }
 
@@ -70,16 +71,16 @@ func TestLoadFacts(t *testing.T) {
 	id := replstate.RandomID()
 	file := rdbOf(t, []rdb.Aux{{Name: "redis-ver", Value: "7.2.4"}, {Name: "repl-stream-db", Value: "3"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "77"}, {Name: "unknown", Value: "x"}},
 		func(w *rdb.FileWriter) { require.NoError(t, w.Function([]byte("#!lua name=lib"))) })
-	st, result, err := n.load(append(file, "more"...)[:len(file)], loadOptions{})
+	st, result, err := n.load(append(file, "more"...)[:len(file)], snapshot.LoadOptions{})
 	require.NoError(t, err)
 	st.Discard()
-	require.Equal(t, loadResult{replID: id, replOffset: 77, streamDB: 3, libraries: []script.StoredLibrary{{Code: []byte("#!lua name=lib")}}, rest: []byte{}}, result)
-	n.s.ks.Gate(func() { n.s.setLibraries(result.libraries) })
+	require.Equal(t, snapshot.LoadResult{ReplID: id, ReplOffset: 77, StreamDB: 3, Libraries: []script.StoredLibrary{{Code: []byte("#!lua name=lib")}}, Rest: []byte{}}, result)
+	n.s.ks.Gate(func() { n.s.setLibraries(result.Libraries) })
 	require.Contains(t, string(n.hereAlone(t)), "#!lua name=lib")
-	st, result, err = n.s.loadRDB(bytes.NewReader(append(file, "more"...)), -1, loadOptions{})
+	st, result, err = n.s.snaps.Load(bytes.NewReader(append(file, "more"...)), -1, snapshot.LoadOptions{})
 	require.NoError(t, err)
 	st.Discard()
-	require.Equal(t, "more", string(result.rest))
+	require.Equal(t, "more", string(result.Rest))
 }
 
 // hereAlone is here for a test that has not stopped the world.
@@ -99,7 +100,7 @@ func TestLoadErrors(t *testing.T) {
 	whole := n.hereAlone(t)
 	used := n.s.ks.Memory().Used()
 	for at := 0; at < len(whole); at += 1 + at/times(20, 5) {
-		_, _, err := n.load(whole[:at], loadOptions{})
+		_, _, err := n.load(whole[:at], snapshot.LoadOptions{})
 		require.ErrorContains(t, err, "at offset ", at)
 	}
 	twice := rdbOf(t, nil, func(w *rdb.FileWriter) {
@@ -107,15 +108,15 @@ func TestLoadErrors(t *testing.T) {
 		putString(t, w, "twin", "1", 0)
 		putString(t, w, "twin", "2", 0)
 	})
-	_, _, err := n.load(twice, loadOptions{})
-	require.ErrorIs(t, err, errTwice)
+	_, _, err := n.load(twice, snapshot.LoadOptions{})
+	require.ErrorIs(t, err, snapshot.ErrDuplicateKey)
 	require.ErrorContains(t, err, `"twin"`)
-	st, _, err := n.load(twice, loadOptions{merge: true})
+	st, _, err := n.load(twice, snapshot.LoadOptions{Merge: true})
 	require.NoError(t, err)
 	require.Equal(t, 1, st.Keys())
 	st.Discard()
 	far := rdbOf(t, nil, func(w *rdb.FileWriter) { require.NoError(t, w.SelectDB(16, 0, 0)) })
-	_, _, err = n.load(far, loadOptions{})
+	_, _, err = n.load(far, snapshot.LoadOptions{})
 	require.ErrorContains(t, err, "database 16 is out of range: only 16 databases are configured")
 	require.Equal(t, digest, c.do("DEBUG", "DIGEST"))
 	eventually(t, func() bool { return n.s.ks.Memory().Used() <= used+used/10 })
@@ -133,10 +134,10 @@ func TestLoadCanceled(t *testing.T) {
 	wanted := errors.New("enough")
 	for _, async := range []bool{false, true} {
 		c := n.dial()
-		l := n.s.startLoading(async, int64(len(file)))
+		l := n.s.snaps.StartLoading(async, int64(len(file)))
 		end := make(chan error, 1)
 		go func() {
-			_, _, err := n.load(file, loadOptions{loading: l})
+			_, _, err := n.load(file, snapshot.LoadOptions{Loading: l})
 			end <- err
 		}()
 		if async {
@@ -148,9 +149,9 @@ func TestLoadCanceled(t *testing.T) {
 			require.Equal(t, "1", c.infoField("loading"))
 			require.Equal(t, fmt.Sprint(len(file)), c.infoField("loading_total_bytes"))
 		}
-		l.cancel(wanted)
+		l.Cancel(wanted)
 		require.ErrorIs(t, <-end, wanted)
-		l.end()
+		l.End()
 		require.Equal(t, "+PONG", c.do("PING"))
 	}
 }
@@ -232,7 +233,7 @@ func TestLoadAllocatesNothing(t *testing.T) {
 		}
 	})
 	allocations := testing.AllocsPerRun(1, func() {
-		st, _, err := n.load(file, loadOptions{})
+		st, _, err := n.load(file, snapshot.LoadOptions{})
 		require.NoError(t, err)
 		st.Discard()
 	})

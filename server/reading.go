@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/osproc"
 	"clusternode/internal/sentinel"
+	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
 )
 
@@ -29,9 +30,9 @@ type reading struct {
 	followers []*replica
 	cluster   map[string]int64
 	rewrites  *appendReading
-	snap      *snapshotReading
+	snap      *snapshot.Progress
 	status    *sentinel.Status
-	loadNow   *loading // valid if looked
+	loadNow   *snapshot.Loading // valid if looked
 	looked    bool
 }
 

@@ -145,7 +145,7 @@ func (s *Server) beginBacklog() {
 	}
 	id := s.newReplicationID()
 	s.repl.Stream.Begin(s.repl.backlogSize.Load())
-	s.shutSnapshot() // what changed since it began is in no stream
+	s.snaps.RefuseJoins() // what changed since it began is in no stream
 	s.log.Notice("Replication backlog created, my new replication IDs are '%s' and '%s'", id, replication.NoID)
 }
 

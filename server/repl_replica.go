@@ -207,7 +207,7 @@ func (s *Server) forgetReplica(r *replica) {
 	t.mu.Unlock()
 	s.repl.acks.leave(r)
 	if nobodys := s.repl.queue.leave(r); nobodys != nil {
-		s.cancelSnapshot(nobodys)
+		s.snaps.Cancel(nobodys)
 	}
 	s.countGoodReplicas()
 	s.log.Notice("Connection with replica %s lost.", r.name)

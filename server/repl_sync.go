@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/replication"
 )
@@ -24,18 +25,18 @@ import (
 // syncQueue are the replicas that wait for a snapshot without a file.
 type syncQueue struct {
 	mu      sync.Mutex
-	waiting []*replica                        // guarded by mu
-	asked   map[snapshotForm]*snapshotRequest // guarded by mu: those that have not begun
+	waiting []*replica                          // guarded by mu
+	asked   map[snapshot.Form]*snapshot.Request // guarded by mu: those that have not begun
 }
 
 // requestSync lets the replica wait for a snapshot.
 func (s *Server) requestSync(r *replica) {
-	if (s.repl.diskless.True() || r.form() != snapshotForm{}) && r.about.EOF {
+	if (s.repl.diskless.True() || r.form() != snapshot.Form{}) && r.about.EOF {
 		q := &s.repl.queue
 		q.mu.Lock()
 		q.waiting = append(q.waiting, r)
 		q.mu.Unlock()
-		if s.snapshotRunning() {
+		if s.snaps.Running() {
 			s.log.Notice("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC")
 		} else if s.repl.syncDelay.Load() > 0 {
 			s.log.Notice("Delay next BGSAVE for diskless SYNC")
@@ -44,12 +45,12 @@ func (s *Server) requestSync(r *replica) {
 		return
 	}
 	s.log.Notice("Starting BGSAVE for SYNC with target: disk")
-	s.requestFile(newFileSync(r).request())
+	s.snaps.RequestFile(newFileSync(r).request())
 }
 
 // form is the form of the snapshot that the replica wants.
-func (r *replica) form() snapshotForm {
-	return snapshotForm{noKeys: r.about.ExcludeData, noFunctions: r.about.ExcludeFunctions}
+func (r *replica) form() snapshot.Form {
+	return snapshot.Form{NoKeys: r.about.ExcludeData, NoFunctions: r.about.ExcludeFunctions}
 }
 
 // startSyncs asks for the snapshots that replicas have waited for long enough
@@ -66,7 +67,7 @@ func (s *Server) startSyncs() {
 	enough := s.repl.syncReplicas.Load()
 	now := s.sinceStart()
 	type group struct{ n, since int64 }
-	groups := map[snapshotForm]group{}
+	groups := map[snapshot.Form]group{}
 	for _, r := range q.waiting {
 		g, known := groups[r.form()]
 		if !known {
@@ -90,16 +91,16 @@ func (s *Server) startSyncs() {
 
 // askLocked asks for a snapshot for all who wait for one of that form when it
 // begins. The caller holds the queue's mutex.
-func (s *Server) askLocked(form snapshotForm) {
+func (s *Server) askLocked(form snapshot.Form) {
 	sp := newSpool(s.cfg.String("dir"), &s.repl.spooled)
-	req := &snapshotRequest{form: form, sink: sp}
+	req := &snapshot.Request{Form: form, Sink: sp}
 	begun := false
-	req.begin = func(at snapshotStart) {
+	req.Begin = func(at snapshot.Start) {
 		begun = true
 		s.log.Notice("Background RDB transfer started by pid %d", os.Getpid())
 		s.beginSockets(form, at, sp)
 	}
-	req.done = func(err error) {
+	req.Done = func(err error) {
 		if err == nil {
 			s.log.Notice("Background RDB transfer terminated with success")
 		} else if begun {
@@ -111,14 +112,14 @@ func (s *Server) askLocked(form snapshotForm) {
 		}
 	}
 	if s.repl.queue.asked == nil {
-		s.repl.queue.asked = make(map[snapshotForm]*snapshotRequest)
+		s.repl.queue.asked = make(map[snapshot.Form]*snapshot.Request)
 	}
 	s.repl.queue.asked[form] = req
-	s.requestSnapshot(req)
+	s.snaps.Request(req)
 }
 
 // take removes those who wait for a snapshot of that form from the queue.
-func (q *syncQueue) take(form snapshotForm) (out []*replica) {
+func (q *syncQueue) take(form snapshot.Form) (out []*replica) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	delete(q.asked, form)
@@ -133,7 +134,7 @@ func (q *syncQueue) take(form snapshotForm) (out []*replica) {
 }
 
 // beginSockets gives those who wait the snapshot that begins; the world is stopped.
-func (s *Server) beginSockets(form snapshotForm, at snapshotStart, sp *spool) {
+func (s *Server) beginSockets(form snapshot.Form, at snapshot.Start, sp *spool) {
 	s.markSelect()
 	for _, r := range s.repl.queue.take(form) {
 		s.beginSync(r, at, &socketSync{from: sp.reader()})
@@ -151,14 +152,14 @@ func (s *Server) markSelect() {
 
 // beginSync gives a replica what follows a snapshot: the stream from its start on.
 // The world is stopped, or the backlog has what came since.
-func (s *Server) beginSync(r *replica, at snapshotStart, body syncBody) bool {
-	cursor, ok := s.repl.Stream.CursorAt(at.offset)
+func (s *Server) beginSync(r *replica, at snapshot.Start, body syncBody) bool {
+	cursor, ok := s.repl.Stream.CursorAt(at.Offset)
 	if !ok {
 		return false
 	}
 	st := syncStart{cursor: cursor, body: body}
 	if !r.old {
-		st.head = fmt.Appendf(nil, "+FULLRESYNC %s %d\r\n", at.id, at.offset)
+		st.head = fmt.Appendf(nil, "+FULLRESYNC %s %d\r\n", at.ID, at.Offset)
 	}
 	r.state.Store(int32(replicaServed))
 	r.wroteAt.Store(s.sinceStart())
@@ -170,7 +171,7 @@ func (s *Server) beginSync(r *replica, at snapshotStart, body syncBody) bool {
 
 // syncFailed lets those go whose snapshot did not even begin, unless nobody waits
 // for it any more. They come again.
-func (s *Server) syncFailed(form snapshotForm, req *snapshotRequest) {
+func (s *Server) syncFailed(form snapshot.Form, req *snapshot.Request) {
 	q := &s.repl.queue
 	q.mu.Lock()
 	current := q.asked[form] == req
@@ -185,7 +186,7 @@ func (s *Server) syncFailed(form snapshotForm, req *snapshotRequest) {
 
 // leave is for a replica that goes. A snapshot for which nobody waits any
 // more is not made.
-func (q *syncQueue) leave(r *replica) (nobodys *snapshotRequest) {
+func (q *syncQueue) leave(r *replica) (nobodys *snapshot.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	i := slices.Index(q.waiting, r)
@@ -282,17 +283,17 @@ type fileSync struct {
 
 func newFileSync(r *replica) *fileSync { return &fileSync{r: r, ready: make(chan vfs.File, 1)} }
 
-func (b *fileSync) request() *fileRequest {
+func (b *fileSync) request() *snapshot.FileRequest {
 	s, r := b.r.s, b.r
-	req := &fileRequest{}
-	began, gateSaves := false, s.saves.gateSaves.Load()
-	req.begin = func(at snapshotStart) {
-		gateSaves = s.saves.gateSaves.Load()
+	req := &snapshot.FileRequest{}
+	began, gateSaves := false, s.snaps.GateSaves()
+	req.Begin = func(at snapshot.Start) {
+		gateSaves = s.snaps.GateSaves()
 		s.markSelect()
 		began = s.beginSync(r, at, b)
 	}
 	if !r.old { // what it reads says which database the stream is at
-		req.join = func(at snapshotStart) bool {
+		req.Join = func(at snapshot.Start) bool {
 			began = s.beginSync(r, at, b)
 			if began {
 				s.log.Notice("Waiting for end of BGSAVE for SYNC")
@@ -300,12 +301,12 @@ func (b *fileSync) request() *fileRequest {
 			return began
 		}
 	}
-	req.done = func(name string, err error) {
+	req.Done = func(name string, err error) {
 		var f vfs.File
 		if err == nil {
 			f, err = s.fs.Open(name)
 		}
-		if err == nil && gateSaves != s.saves.gateSaves.Load() {
+		if err == nil && gateSaves != s.snaps.GateSaves() {
 			f.Close()
 			err = errtext.Wording("FLUSHALL or DEBUG RELOAD may have replaced the RDB file")
 		}

@@ -73,7 +73,7 @@ func TestJoinedFile(t *testing.T) {
 	save := func() {
 		c.do("CONFIG", "SET", "rdb-key-save-delay", "2000")
 		require.Equal(t, "+Background saving started", c.do("BGSAVE"))
-		eventually(t, func() bool { return n.s.snaps.current() != nil })
+		eventually(t, func() bool { _, running := n.s.snaps.Progress(); return running })
 	}
 	join := func() *fakeReplica {
 		r := n.asks("?", -1, "capa", "psync2")

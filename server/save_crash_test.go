@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 )
 
@@ -92,7 +93,7 @@ func TestBgsaveOperations(t *testing.T) {
 	c.bgsave()
 	lines := d.Log()
 	for i := range lines {
-		lines[i] = strings.ReplaceAll(lines[i], tempName(os.Getpid()), "temp-PID.rdb")
+		lines[i] = strings.ReplaceAll(lines[i], snapshot.TempName(os.Getpid()), "temp-PID.rdb")
 	}
 	require.NoError(t, vfs.CheckLog(lines, "testdata/bgsave.log", *update))
 }
@@ -132,7 +133,7 @@ func receivedAndCut(t *testing.T, first string) {
 // TestSaveOnFailingDisk: SAVE and BGSAVE fail, the old file stays whole, clients are
 // served, and nothing of the failure is left when the disk works again.
 func TestSaveOnFailingDisk(t *testing.T) {
-	temp := filepath.Base(tempName(os.Getpid()))
+	temp := filepath.Base(snapshot.TempName(os.Getpid()))
 	for line, fault := range map[string]error{
 		"": syscall.EROFS, "create": syscall.EMFILE, "write": syscall.ENOSPC, "sync " + temp: syscall.EIO, "rename": syscall.EIO, "syncdir": syscall.EIO,
 	} {

@@ -52,7 +52,7 @@ func TestFlushAllDoesNotFailSave(t *testing.T) {
 	c, saver := n.dial(), n.dial()
 	c.do("DEBUG", "POPULATE", "5000")
 	saver.send("SAVE")
-	eventually(t, func() bool { return n.s.snaps.current() != nil })
+	eventually(t, func() bool { _, running := n.s.snaps.Progress(); return running })
 	require.Equal(t, "+OK", c.do("FLUSHALL"))
 	c.do("CONFIG", "SET", "rdb-key-save-delay", "0")
 	require.Equal(t, "+OK", saver.read())

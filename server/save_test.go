@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/snapshot"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -97,7 +99,7 @@ func TestSaveFails(t *testing.T) {
 	before, err := os.ReadFile(filepath.Join(n.dir(), "dump.rdb"))
 	require.NoError(t, err)
 	// A disk that is full.
-	temp := filepath.Join(n.dir(), tempName(os.Getpid()))
+	temp := filepath.Join(n.dir(), snapshot.TempName(os.Getpid()))
 	require.NoError(t, os.Symlink("/dev/full", temp))
 	c.do("SET", "b", "1")
 	require.Equal(t, "-ERR", c.do("SAVE"))

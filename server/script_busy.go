@@ -274,3 +274,15 @@ func (s *Server) handleFunctionStats(x *command.Ctx) {
 	out.BulkString("functions_count")
 	out.Int(int64(functions))
 }
+
+func ended(c <-chan struct{}) bool {
+	if c == nil {
+		return true
+	}
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

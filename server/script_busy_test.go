@@ -120,7 +120,7 @@ func TestShutdownDiscardsUnkillableScript(t *testing.T) {
 			defer n.s.scripting.mu.Unlock()
 			return n.s.scriptBusy() && n.s.scripting.long[0].state.Load() == scriptUnkillable
 		})
-		n.s.saveInBackground(false)
+		n.s.snaps.SaveInBackground(false)
 		eventually(t, n.s.ks.GateWanted)
 		require.Contains(t, admin.do("SCRIPT", "KILL"), "-UNKILLABLE")
 		admin.send("SHUTDOWN", "NOSAVE")

@@ -44,7 +44,7 @@ func TestEndlessScriptCausesNoFailover(t *testing.T) {
 
 	c.send("EVAL", endlessScript, "1", "b")
 	eventually(t, p.s.scriptBusy)
-	p.s.saveInBackground(false) // a request for the global lock must not stall the loops
+	p.s.snaps.SaveInBackground(false) // a request for the global lock must not stall the loops
 	require.Never(t, func() bool { return !replica.s.busReplica() }, 2*nodeTimeout, 50*time.Millisecond)
 	require.NotContains(t, nodes[1].dial().do("CLUSTER", "NODES"), "fail")
 	require.Equal(t, "+OK", admin.do("SCRIPT", "KILL"))

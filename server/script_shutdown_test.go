@@ -74,11 +74,7 @@ func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
 	c.do("SADD", "a", "whole")
 	c.do("WAITAOF", "1", "0", "0")
 	// The AOF's snapshot ends with the global lock, which would hold back the second script.
-	eventually(t, func() bool {
-		n.s.snaps.mu.Lock()
-		defer n.s.snaps.mu.Unlock()
-		return !n.s.snaps.working && ended(n.s.snaps.last)
-	})
+	eventually(t, n.s.snaps.Idle)
 	c.send("EVAL", "redis.call('DEL', 'a') "+endlessScript, "1", "a")
 	n.awaitScriptWrite()
 	n.dial().send("EVAL", "return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)", "1", "b")

@@ -9,11 +9,11 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/errtext"
 	"clusternode/internal/listen"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/sentinel"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/migration/transfer"
@@ -76,11 +76,9 @@ type Server struct {
 	barrier   barrier
 	scripting scripting
 	keyMoves  transfer.Keys
-	snaps     snapshots
+	snaps     *snapshot.Service
 	slotMoves slotMoves
-	saves     saving
 	leaving   shutdown
-	loads     loads
 	loaded    chan struct{} // closed when the start's load is over
 
 	scripts   script.Cache
@@ -153,6 +151,7 @@ func New(o Options) (*Server, error) {
 	}
 	s.ks = ks
 	s.startMemory = ks.Memory().Used()
+	s.snaps = s.newSnapshots()
 	if err := s.build(); err != nil {
 		s.Close()
 		return nil, err
@@ -186,7 +185,6 @@ func (s *Server) build() error {
 	s.bindLimits(s.cfg)
 	s.obs.latency.Bind(s.cfg, s.env.Table)
 	s.bindTracking(s.cfg)
-	s.bindSaving(s.cfg)
 	s.bindAOF(s.cfg)
 	s.failover = s.newFailover()
 	s.bindLink()
@@ -279,10 +277,7 @@ func (s *Server) teardown() {
 		s.sentinel.Close()
 	}
 	s.stopFollowing()
-	s.stopSnapshots()
-	if l := s.loads.now.Load(); l != nil {
-		l.cancel(errtext.ErrStopping)
-	}
+	s.snaps.Stop()
 	s.closeMetrics()
 	s.closeBus()
 	s.listeners.Close()
@@ -332,7 +327,7 @@ func (s *Server) cron() {
 			s.peak.raise(s.usedMemory())
 			s.muteBus()
 			if !s.cronPaused.Load() {
-				s.saveIfDue()
+				s.snaps.SaveIfDue()
 				s.rewriteIfDue()
 			}
 			s.aof.holdBack(&s.pause)

@@ -149,12 +149,12 @@ func (run *shutdownRun) prepare() error {
 	if err := run.settleAOF(); err != nil {
 		return err
 	}
-	save := run.flags.Save || !run.flags.NoSave && len(s.saves.rules.Load().list) > 0
-	if s.endSaving("There is a child saving an .rdb. Killing it!"); !save {
+	save := run.flags.Save || !run.flags.NoSave && s.snaps.HasSaveRules()
+	if s.snaps.CancelSave("There is a child saving an .rdb. Killing it!"); !save {
 		return nil
 	}
 	s.log.Notice("Saving the final RDB snapshot before exiting.")
-	if err := s.saveNow(); err != nil {
+	if err := s.snaps.Save(); err != nil {
 		if !run.flags.Force {
 			s.log.Warning("Error trying to save the DB, can't exit.")
 			return errShutdownFailed
@@ -226,22 +226,6 @@ func (run *shutdownRun) awaitReplicas() error {
 				return nil
 			}
 		}
-	}
-}
-
-// endSaving gives up a dump file that is being written; why is for the log.
-func (s *Server) endSaving(why string) {
-	t := &s.snaps
-	t.mu.Lock()
-	run := t.run
-	t.mu.Unlock()
-	if run == nil || run.file == nil {
-		return
-	}
-	s.log.Warning("%s", why)
-	run.file.cancel()
-	if len(run.outs) == 1 {
-		run.snap.Close()
 	}
 }
 

@@ -222,11 +222,10 @@ func (s *Server) handleGetSlotMigrations(x *command.Ctx) {
 
 // snapshotText says how much of a move's snapshot is sent.
 func (s *Server) snapshotText(m *slotMove) string {
-	run := s.snaps.shown.Load()
-	if run == nil || run.form.slots != &m.slots {
+	p, running := s.snaps.Progress()
+	if !running || p.Form.Slots != &m.slots {
 		return "Waiting for another snapshot to finish"
 	}
-	p := run.snap.Progress()
 	return strconv.FormatInt(p.Keys, 10) + " of " + strconv.FormatInt(p.Total, 10) + " keys sent"
 }
 

@@ -13,6 +13,7 @@ import (
 	"clusternode/gossip/member"
 	"clusternode/internal/errtext"
 	"clusternode/internal/safetext"
+	"clusternode/internal/snapshot"
 	"clusternode/replication"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -101,7 +102,7 @@ func (s *Server) sendMove(m *slotMove) error {
 	m.nc = nc
 	m.mu.Unlock()
 	if m.over() { // cancelled meanwhile
-		return errSnapshotCanceled
+		return snapshot.ErrCanceled
 	}
 	x := &slotSender{s: s, m: m, nc: nc, in: bufio.NewReaderSize(nc, 64<<10), synced: make(chan string, 1)}
 	x.filter = slotFilter{table: s.env.Table, slots: &m.slots}
@@ -236,11 +237,11 @@ func (x *slotSender) reason() error {
 // snapshot sends the keys, as they are at the moment from which on the cursor has the changes.
 func (x *slotSender) snapshot() error {
 	done := make(chan error, 1)
-	r := &snapshotRequest{form: snapshotForm{base: slotCommands, slots: &x.m.slots}, sink: x, done: func(err error) { done <- err }}
+	r := &snapshot.Request{Form: snapshot.Form{Base: snapshot.SlotCommands, Slots: &x.m.slots}, Sink: x, Done: func(err error) { done <- err }}
 	// The source rests between two pieces. As it waits for the target before, so does that.
-	r.pieceEnds = x.awaitAck
-	r.begin = func(at snapshotStart) { x.cursor, _ = x.s.repl.Stream.CursorAt(at.offset) } // there is always a place at the end
-	x.s.requestSnapshot(r)
+	r.PieceEnds = x.awaitAck
+	r.Begin = func(at snapshot.Start) { x.cursor, _ = x.s.repl.Stream.CursorAt(at.Offset) } // there is always a place at the end
+	x.s.snaps.Request(r)
 	look := time.NewTicker(100 * time.Millisecond)
 	defer look.Stop()
 	for {
@@ -252,7 +253,7 @@ func (x *slotSender) snapshot() error {
 			return err
 		case <-look.C:
 			if x.reason() != nil { // it may wait for its turn still
-				x.s.cancelSnapshot(r)
+				x.s.snaps.Cancel(r)
 			}
 		}
 	}
@@ -342,7 +343,7 @@ const handOverMost = 2 * time.Second
 func (x *slotSender) handOver() error {
 	s, m := x.s, x.m
 	if !m.enter("failover-paused", "") {
-		return errSnapshotCanceled
+		return snapshot.ErrCanceled
 	}
 	defer s.slotMoves.holds.hold(&m.slots)()
 	var end int64

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 
 	"clusternode/internal/crc64"
 	"clusternode/internal/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/rdb"
 	"clusternode/slots"
 )
@@ -42,7 +44,7 @@ func contents(t testing.TB, n *testNode, file []byte) map[string]string {
 		name := fmt.Sprintf("%d %s", it.DB, it.Name)
 		require.NotContains(t, out, name)
 		space := st.Part(0, slots.Of(it.Name)).Space()
-		v, err := r.Value(space, n.s.rdbLimits())
+		v, err := r.Value(space, n.s.snaps.Limits())
 		require.NoError(t, err)
 		out[name] = fmt.Sprintf("%d %x", it.ExpireAt, crc64.Update(0, rdb.AppendPayload(nil, space, v, rdb.Options{})))
 		v.Free(space)
@@ -51,12 +53,10 @@ func contents(t testing.TB, n *testNode, file []byte) map[string]string {
 
 // here is the RDB of the data of this moment; the world is stopped.
 func (n *testNode) here(t testing.TB) []byte {
-	d := dumpFiles{n.s}
-	m := n.s.newImage()
-	m.each, m.size = d.each, func(int) (int, int) { return 0, 0 }
-	var b bytes.Buffer
-	require.NoError(t, m.write(&b))
-	return b.Bytes()
+	require.NoError(t, n.s.snaps.SaveUnderGate())
+	file, err := os.ReadFile(n.s.cfg.Path("dbfilename"))
+	require.NoError(t, err)
+	return file
 }
 
 // disturb changes everything for as long as the function says.
@@ -103,13 +103,13 @@ func TestSnapshotIsOfItsStart(t *testing.T) {
 			var want []byte
 			var got bytes.Buffer
 			done := make(chan error, 1)
-			n.s.requestSnapshot(&snapshotRequest{
-				begin: func(snapshotStart) { want = n.here(t) },
-				sink: sinkFunc(func(b []byte) (int, error) {
+			n.s.snaps.Request(&snapshot.Request{
+				Begin: func(snapshot.Start) { want = n.here(t) },
+				Sink: sinkFunc(func(b []byte) (int, error) {
 					time.Sleep(2 * time.Millisecond) // somebody slow
 					return got.Write(b)
 				}),
-				done: func(err error) { done <- err },
+				Done: func(err error) { done <- err },
 			})
 			require.NoError(t, <-done)
 			require.Equal(t, contents(t, n, want), contents(t, n, got.Bytes()))
@@ -121,17 +121,17 @@ func TestSnapshotIsOfItsStart(t *testing.T) {
 
 // wanting is one request of the tests below.
 type wanting struct {
-	r     snapshotRequest
+	r     snapshot.Request
 	began atomic.Int32
 	got   bytes.Buffer
 	end   chan error
 }
 
-func wanted(form snapshotForm, write func(b []byte) error) *wanting {
+func wanted(form snapshot.Form, write func(b []byte) error) *wanting {
 	a := &wanting{end: make(chan error, 2)}
-	a.r = snapshotRequest{
-		form: form, begin: func(snapshotStart) { a.began.Add(1) }, done: func(err error) { a.end <- err },
-		sink: sinkFunc(func(b []byte) (int, error) {
+	a.r = snapshot.Request{
+		Form: form, Begin: func(snapshot.Start) { a.began.Add(1) }, Done: func(err error) { a.end <- err },
+		Sink: sinkFunc(func(b []byte) (int, error) {
 			if err := write(b); err != nil {
 				return 0, err
 			}
@@ -148,25 +148,25 @@ func TestSnapshotsAreShared(t *testing.T) {
 	n.dial().fill()
 	gate := make(chan struct{})
 	plain := func([]byte) error { return nil }
-	first := wanted(snapshotForm{}, func([]byte) error { <-gate; return nil })
-	n.s.requestSnapshot(&first.r)
+	first := wanted(snapshot.Form{}, func([]byte) error { <-gate; return nil })
+	n.s.snaps.Request(&first.r)
 	eventually(t, func() bool { return first.began.Load() == 1 })
-	require.True(t, n.s.snapshotRunning())
+	require.True(t, n.s.snaps.Running())
 
 	broken := errors.New("broken")
-	a, b := wanted(snapshotForm{}, plain), wanted(snapshotForm{}, plain)
-	bad := wanted(snapshotForm{}, func([]byte) error { return broken })
-	old := wanted(snapshotForm{version: 10}, plain)
-	none := wanted(snapshotForm{noKeys: true}, plain)
-	unwanted := wanted(snapshotForm{}, plain)
+	a, b := wanted(snapshot.Form{}, plain), wanted(snapshot.Form{}, plain)
+	bad := wanted(snapshot.Form{}, func([]byte) error { return broken })
+	old := wanted(snapshot.Form{Version: 10}, plain)
+	none := wanted(snapshot.Form{NoKeys: true}, plain)
+	unwanted := wanted(snapshot.Form{}, plain)
 	for _, x := range []*wanting{a, bad, old, b, none, unwanted} {
-		n.s.requestSnapshot(&x.r)
+		n.s.snaps.Request(&x.r)
 	}
-	n.s.cancelSnapshot(&unwanted.r)
-	require.Equal(t, errSnapshotCanceled, <-unwanted.end)
+	n.s.snaps.Cancel(&unwanted.r)
+	require.Equal(t, snapshot.ErrCanceled, <-unwanted.end)
 	var file atomic.Value
 	fileEnd := make(chan error, 1)
-	n.s.requestFile(&fileRequest{done: func(path string, err error) { file.Store(path); fileEnd <- err }})
+	n.s.snaps.RequestFile(&snapshot.FileRequest{Done: func(path string, err error) { file.Store(path); fileEnd <- err }})
 	close(gate)
 	require.NoError(t, <-first.end)
 	require.NoError(t, <-a.end)
@@ -180,7 +180,7 @@ func TestSnapshotsAreShared(t *testing.T) {
 	require.Equal(t, "REDIS0010", string(old.got.Bytes()[:9]))
 	require.Equal(t, "REDIS0011", string(a.got.Bytes()[:9]))
 	require.Less(t, none.got.Len(), 300)
-	eventually(t, func() bool { return !n.s.snapshotRunning() })
+	eventually(t, func() bool { return !n.s.snaps.Running() })
 	require.Equal(t, contents(t, n, a.got.Bytes()), contents(t, n, old.got.Bytes()))
 	require.Equal(t, int32(1), a.began.Load())
 	require.Zero(t, unwanted.began.Load())
@@ -191,14 +191,14 @@ func TestSnapshotNobodyWants(t *testing.T) {
 	n := startNode(t, !haveLoops)
 	n.dial().fill()
 	stuck := make(chan struct{})
-	a := wanted(snapshotForm{}, func([]byte) error { <-stuck; return nil })
-	n.s.requestSnapshot(&a.r)
+	a := wanted(snapshot.Form{}, func([]byte) error { <-stuck; return nil })
+	n.s.snaps.Request(&a.r)
 	eventually(t, func() bool { return a.began.Load() == 1 })
-	n.s.cancelSnapshot(&a.r)
-	b := wanted(snapshotForm{}, func([]byte) error { return nil })
-	n.s.requestSnapshot(&b.r)
+	n.s.snaps.Cancel(&a.r)
+	b := wanted(snapshot.Form{}, func([]byte) error { return nil })
+	n.s.snaps.Request(&b.r)
 	close(stuck)
-	require.Equal(t, errSnapshotCanceled, <-a.end)
+	require.Equal(t, snapshot.ErrCanceled, <-a.end)
 	require.NoError(t, <-b.end)
 }
 
@@ -209,12 +209,12 @@ func TestSnapshotsEndWithTheNode(t *testing.T) {
 	c.fill()
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "rdb-key-save-delay", "1000000"))
 	require.Equal(t, "+Background saving started", c.do("BGSAVE"))
-	r := wanted(snapshotForm{version: 10}, func([]byte) error { return nil })
-	n.s.requestSnapshot(&r.r)
+	r := wanted(snapshot.Form{Version: 10}, func([]byte) error { return nil })
+	n.s.snaps.Request(&r.r)
 	n.s.Close()
 	require.Equal(t, errtext.ErrStopping, <-r.end)
-	late := wanted(snapshotForm{}, func([]byte) error { return io.EOF })
-	n.s.requestSnapshot(&late.r)
+	late := wanted(snapshot.Form{}, func([]byte) error { return io.EOF })
+	n.s.snaps.Request(&late.r)
 	require.Equal(t, errtext.ErrStopping, <-late.end)
 }
 
@@ -242,13 +242,6 @@ func TestBgsaveInside(t *testing.T) {
 // TestSaveRules: a file is written when enough has changed for long enough.
 func TestSaveRules(t *testing.T) {
 	t.Parallel()
-	rules := parseSaveRules([]string{"900", "1", "60", "100"})
-	require.Nil(t, rules.due(0, 1e6))
-	require.Nil(t, rules.due(99, 900))
-	require.Equal(t, int64(900), rules.due(99, 901).seconds)
-	require.Equal(t, int64(60), rules.due(100, 61).seconds)
-	require.Empty(t, parseSaveRules(nil).list)
-
 	n := startNode(t, !haveLoops, "--save", "1 3")
 	c := n.dial()
 	last := c.do("LASTSAVE")

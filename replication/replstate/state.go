@@ -35,6 +35,16 @@ func (s *State) Identity() replication.Identity {
 	return s.identity
 }
 
+// PositionKnown reports whether it is worth while to write the place in the stream
+// into a file: a primary's when it keeps a backlog, a replica's when it has got
+// something of the stream.
+func (s *State) PositionKnown() bool {
+	if s.Replica.Load() {
+		return s.Stream.DB() >= 0
+	}
+	return s.Stream.Backlog().On
+}
+
 // SetIdentity replaces the replication IDs. The caller holds the gate.
 func (s *State) SetIdentity(id replication.Identity) {
 	s.ChangeIdentity(func(current *replication.Identity) { *current = id })

@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"errors"
@@ -18,40 +18,40 @@ import (
 	"clusternode/slots"
 )
 
-// loadTarget is where what is loaded goes: staged data, or what is served, with
+// LoadTarget is where what is loaded goes: staged data, or what is served, with
 // the world stopped.
-type loadTarget interface {
+type LoadTarget interface {
 	Part(db int, s slots.Slot) *keyspace.Part
 }
 
-// loadOptions say how an RDB is loaded.
-type loadOptions struct {
-	keepExpired bool                     // a replica: its primary will delete what has expired
-	expired     func(db int, key []byte) // is told of what is dropped; nil: nobody
-	target      loadTarget               // nil: new staged data
-	merge       bool                     // keys that are there already are replaced
-	loading     *loading                 // nil: nobody sees how far it is
+// LoadOptions say how an RDB is loaded.
+type LoadOptions struct {
+	KeepExpired bool                     // a replica: its primary will delete what has expired
+	Expired     func(db int, key []byte) // is told of what is dropped; nil: nobody
+	Target      LoadTarget               // nil: new staged data
+	Merge       bool                     // keys that are there already are replaced
+	Loading     *Loading                 // nil: nobody sees how far it is
 }
 
-// loadResult is what an RDB says, and had in it.
-type loadResult struct {
-	keys, expired int
+// LoadResult is what an RDB says, and had in it.
+type LoadResult struct {
+	Keys, Expired int
 	empty         int    // collections without elements, which are passed over
-	replID        string // "": none
-	replOffset    int64  // -1: none
-	streamDB      int    // -1: none
-	libraries     []script.StoredLibrary
-	rest          []byte // was read behind the end
+	ReplID        string // "": none
+	ReplOffset    int64  // -1: none
+	StreamDB      int    // -1: none
+	Libraries     []script.StoredLibrary
+	Rest          []byte // was read behind the end
 }
 
-// loadRDB reads an RDB of size bytes, -1 if that is not known. The data that is
+// Load reads an RDB of size bytes, -1 if that is not known. The data that is
 // served stays as it is, unless it is the target; nil is returned then. After an
 // error the staged data is discarded; the text names the place and the key.
-func (s *Server) loadRDB(r io.Reader, size int64, o loadOptions) (*keyspace.Staged, loadResult, error) {
+func (s *Service) Load(r io.Reader, size int64, o LoadOptions) (*keyspace.Staged, LoadResult, error) {
 	var st *keyspace.Staged
-	if o.target == nil {
+	if o.Target == nil {
 		st = s.ks.Stage()
-		o.target = st
+		o.Target = st
 	}
 	l := newLoader(s, r, size, o)
 	var err error
@@ -62,12 +62,12 @@ func (s *Server) loadRDB(r io.Reader, size int64, o loadOptions) (*keyspace.Stag
 		}
 		return nil, l.res, err
 	}
-	s.loads.keys.Store(int64(l.res.keys))
-	s.loads.expired.Store(int64(l.res.expired))
+	s.loads.keys.Store(int64(l.res.Keys))
+	s.loads.expired.Store(int64(l.res.Expired))
 	if l.res.empty > 0 {
-		s.log.Warning("Done loading RDB, keys loaded: %d, keys expired: %d, empty keys skipped: %d.", l.res.keys, l.res.expired, l.res.empty)
+		s.log.Warning("Done loading RDB, keys loaded: %d, keys expired: %d, empty keys skipped: %d.", l.res.Keys, l.res.Expired, l.res.empty)
 	} else {
-		s.log.Notice("Done loading RDB, keys loaded: %d, keys expired: %d.", l.res.keys, l.res.expired)
+		s.log.Notice("Done loading RDB, keys loaded: %d, keys expired: %d.", l.res.Keys, l.res.Expired)
 	}
 	return st, l.res, nil
 }
@@ -77,10 +77,10 @@ func (s *Server) loadRDB(r io.Reader, size int64, o loadOptions) (*keyspace.Stag
 // it builds and stores itself. The locks keep them apart, one for the slots of each
 // shard.
 type loader struct {
-	s   *Server
+	s   *Service
 	r   *rdb.FileReader
-	o   loadOptions
-	res loadResult
+	o   LoadOptions
+	res LoadResult
 
 	limits  *rdb.Limits
 	now     int64  // unix ms
@@ -95,13 +95,13 @@ type loader struct {
 	space func() *object.Space // build, as a value that is made once
 }
 
-func newLoader(s *Server, r io.Reader, size int64, o loadOptions) *loader {
-	l := &loader{s: s, r: rdb.NewFileReader(r), o: o, limits: s.rdbLimits(), now: time.Now().UnixMilli(), lfu: s.env.Settings.LFU.Load()}
-	l.res.replOffset, l.res.streamDB = -1, -1
+func newLoader(s *Service, r io.Reader, size int64, o LoadOptions) *loader {
+	l := &loader{s: s, r: rdb.NewFileReader(r), o: o, limits: s.Limits(), now: time.Now().UnixMilli(), lfu: s.settings.LFU.Load()}
+	l.res.ReplOffset, l.res.StreamDB = -1, -1
 	if size >= 0 {
 		l.r.SetSize(size)
 	}
-	l.r.SetChecksum(s.saves.checksum.True() && !s.env.Debug.AnySum.Load())
+	l.r.SetChecksum(s.VerifiesChecksum())
 	l.clock = uint32(l.now/1000) & lruBits
 	if l.lfu {
 		l.clock = keyspace.NewLFU(uint32(l.now / 60000))
@@ -112,19 +112,22 @@ func newLoader(s *Server, r io.Reader, size int64, o loadOptions) *loader {
 	return l
 }
 
+// VerifiesChecksum reports whether the checksum of an RDB is verified when it is read.
+func (s *Service) VerifiesChecksum() bool { return s.saves.checksum.True() && !s.debug.AnySum.Load() }
+
 // run reads the file to its end.
 func (l *loader) run() error {
 	err := l.items()
 	if e := l.inserts.end(); err == nil || errors.Is(err, errInserter) {
 		err = e
 	}
-	if l.o.loading != nil {
-		l.o.loading.loaded.Store(l.r.Offset())
+	if l.o.Loading != nil {
+		l.o.Loading.loaded.Store(l.r.Offset())
 	}
 	if err != nil {
 		return l.explain(err)
 	}
-	l.res.rest = l.r.Buffered()
+	l.res.Rest = l.r.Buffered()
 	return nil
 }
 
@@ -152,9 +155,9 @@ func (l *loader) items() error {
 		case rdb.ItemAux:
 			l.fact(string(it.Name), string(it.Text))
 		case rdb.ItemDB:
-			err = l.s.checkDB(it.DB)
+			err = l.s.CheckDB(it.DB)
 		case rdb.ItemFunction:
-			l.res.libraries = append(l.res.libraries, l.s.loadStoredLibrary(it.Text))
+			l.res.Libraries = append(l.res.Libraries, l.s.host.LoadLibrary(it.Text))
 		}
 		if n&255 == 0 {
 			osproc.Yield()
@@ -173,19 +176,14 @@ func (l *loader) progress() error {
 	if err := l.inserts.failed(); err != nil {
 		return errInserter
 	}
-	v := l.o.loading
-	if v == nil {
+	if l.o.Loading == nil {
 		return nil
 	}
-	v.loaded.Store(l.r.Offset())
-	v.tell(l.s.log)
-	if err := v.stop.Load(); err != nil {
-		return *err
-	}
-	return nil
+	return l.o.Loading.Advance(l.r.Offset())
 }
 
-func (s *Server) checkDB(db int) error {
+// CheckDB logs and returns an error if an RDB selects a database that is not configured.
+func (s *Service) CheckDB(db int) error {
 	if n := s.ks.Databases(); db >= n {
 		s.log.Warning("FATAL: Data file was created with a Redis server configured to handle more than %d databases. Exiting", n)
 		return fmt.Errorf("database %d is out of range: only %d databases are configured", db, n)
@@ -193,19 +191,22 @@ func (s *Server) checkDB(db int) error {
 	return nil
 }
 
+// replicationIDLength is the number of hexadecimal digits in a replication ID.
+const replicationIDLength = 40
+
 // fact takes what the file says of itself.
 func (l *loader) fact(name, text string) {
 	switch name {
 	case "repl-stream-db":
-		l.res.streamDB = int(wholeNumber(text))
+		l.res.StreamDB = int(wholeNumber(text))
 	case "repl-id":
-		if len(text) == len(zeros) {
-			l.res.replID = text
+		if len(text) == replicationIDLength {
+			l.res.ReplID = text
 		}
 	case "repl-offset":
-		l.res.replOffset = wholeNumber(text)
+		l.res.ReplOffset = wholeNumber(text)
 	case "lua":
-		l.s.cacheStoredScript([]byte(text))
+		l.s.host.CacheScript([]byte(text))
 	case "redis-ver":
 		l.s.log.Notice("Loading RDB produced by version %s", text)
 	case "aof-base":
@@ -217,8 +218,8 @@ func (l *loader) fact(name, text string) {
 	case "used-mem":
 		n := wholeNumber(text)
 		l.s.log.Notice("RDB memory usage when created %.2f Mb", float64(n)/(1<<20))
-		if l.o.loading != nil {
-			l.o.loading.usedMem.Store(n)
+		if l.o.Loading != nil {
+			l.o.Loading.usedMem.Store(n)
 		}
 	}
 }
@@ -236,10 +237,10 @@ func wholeNumber(text string) int64 {
 func (l *loader) take(it *rdb.Item) error {
 	l.key = append(l.key[:0], it.Name...)
 	l.pace.wait()
-	if it.HasExpire && it.ExpireAt < l.now && !l.o.keepExpired {
-		l.res.expired++
-		if l.o.expired != nil {
-			l.o.expired(it.DB, it.Name)
+	if it.HasExpire && it.ExpireAt < l.now && !l.o.KeepExpired {
+		l.res.Expired++
+		if l.o.Expired != nil {
+			l.o.Expired(it.DB, it.Name)
 		}
 		return nil // Next passes over the value
 	}
@@ -252,7 +253,7 @@ func (l *loader) take(it *rdb.Item) error {
 		return nil
 	}
 	if err == nil {
-		l.res.keys++
+		l.res.Keys++
 	}
 	return err
 }
@@ -281,7 +282,7 @@ func (l *loader) value() error {
 	}
 	n.hash = l.s.ks.Hash(l.key)
 	err = l.inserts.insert(p, n, l.key, v.Bytes)
-	if err != nil && !errors.Is(err, errTwice) {
+	if err != nil && !errors.Is(err, ErrDuplicateKey) {
 		v.Free(p.Space())
 	}
 	return err
@@ -308,6 +309,6 @@ func (l *loader) stamp(it *rdb.Item) uint32 {
 
 // loads are the figures of the last load.
 type loads struct {
-	now           atomic.Pointer[loading]
+	now           atomic.Pointer[Loading]
 	keys, expired atomic.Int64
 }

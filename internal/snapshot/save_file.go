@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"errors"
@@ -21,7 +21,7 @@ import (
 // process' number, until it is whole and on the disk. Then it takes the place of
 // the one before. Whatever happens, dbfilename is a whole file, the old or the new.
 type dumpFile struct {
-	s          *Server
+	s          *Service
 	dir        string
 	path, temp string
 	gradual    bool     // rdb-save-incremental-fsync
@@ -40,13 +40,13 @@ func (d *dumpFile) cancel() {
 	d.canceled.Store(true)
 }
 
-// syncEvery is after how many bytes the system is told to write them.
-const syncEvery = 4 << 20
+// SyncEvery is after how many bytes the system is told to write them.
+const SyncEvery = 4 << 20
 
-func newDumpFile(s *Server) *dumpFile {
+func newDumpFile(s *Service) *dumpFile {
 	dir := s.cfg.String("dir")
 	return &dumpFile{
-		s: s, dir: dir, path: s.cfg.Path("dbfilename"), temp: filepath.Join(dir, tempName(os.Getpid())),
+		s: s, dir: dir, path: s.cfg.Path("dbfilename"), temp: filepath.Join(dir, TempName(os.Getpid())),
 		gradual: s.saves.gradual.True(),
 	}
 }
@@ -56,10 +56,14 @@ const (
 	tempSuffix = ".rdb"
 )
 
-func tempName(pid int) string { return tempPrefix + strconv.Itoa(pid) + tempSuffix }
+func TempName(pid int) string { return tempPrefix + strconv.Itoa(pid) + tempSuffix }
 
-// reloadName is tempName for DEBUG RELOAD.
+// reloadName is TempName for DEBUG RELOAD.
 func reloadName(pid int) string { return tempPrefix + "reload-" + strconv.Itoa(pid) + tempSuffix }
+
+// SyncName is the name of a file that is being received; it is swept at the start
+// like an unfinished dump.
+func SyncName(pid int) string { return tempPrefix + "sync-" + strconv.Itoa(pid) + tempSuffix }
 
 // Write appends to the file, which the first call makes.
 func (d *dumpFile) Write(b []byte) (int, error) {
@@ -70,12 +74,12 @@ func (d *dumpFile) Write(b []byte) (int, error) {
 			d.s.log.Warning("Failed opening the temp RDB file %s (in server root dir %s) for saving: %v", filepath.Base(d.temp), d.dir, config.Reason(err))
 			return 0, err
 		}
-		lockTemp(f)
+		LockTemp(f)
 		d.f, d.step = f, "rdbSaveRio"
 	}
 	n, err := d.f.Write(b)
 	d.size += int64(n)
-	if err == nil && d.gradual && d.size-d.sync.UpTo >= syncEvery {
+	if err == nil && d.gradual && d.size-d.sync.UpTo >= SyncEvery {
 		err = d.sync.Reach(d.f, d.size)
 	}
 	return n, err
@@ -103,7 +107,7 @@ func (d *dumpFile) finish(err error) error {
 
 // report logs why the file could not be written.
 func (d *dumpFile) report(err error) {
-	if !errors.Is(err, errSnapshotCanceled) && !errors.Is(err, errtext.ErrStopping) {
+	if !errors.Is(err, ErrCanceled) && !errors.Is(err, errtext.ErrStopping) {
 		d.s.log.Warning("Write error while saving DB to the disk(%s): %v", d.step, config.Reason(err))
 	}
 }
@@ -128,7 +132,7 @@ func (d *dumpFile) rename() error {
 	d.moving.Lock()
 	defer d.moving.Unlock()
 	if d.canceled.Load() {
-		return errSnapshotCanceled
+		return ErrCanceled
 	}
 	if err := d.s.fs.Rename(d.temp, d.path); err != nil {
 		d.s.log.Warning("Error moving temp DB file %s on the final destination %s (in server root dir %s): %v",
@@ -145,7 +149,7 @@ func (d *dumpFile) rename() error {
 
 // dropSyncFile removes a dump that only replicas wanted, of a node that keeps
 // nothing on the disk (rdb-del-sync-files).
-func (s *Server) dropSyncFile(path string) {
+func (s *Service) dropSyncFile(path string) {
 	if !s.saves.delSync.True() || len(s.saves.rules.Load().list) > 0 || s.cfg.Bool("appendonly") {
 		return
 	}
@@ -153,8 +157,8 @@ func (s *Server) dropSyncFile(path string) {
 	_ = s.fs.Remove(path) // gone already, or the next one will be removed
 }
 
-// sweepTemps removes dumps that processes left unfinished when they were killed.
-func (s *Server) sweepTemps() {
+// SweepTemps removes dumps that processes left unfinished when they were killed.
+func (s *Service) SweepTemps() {
 	dir := s.cfg.String("dir")
 	names, err := s.fs.List(dir)
 	if err != nil {
@@ -180,20 +184,20 @@ func (s *Server) sweepTemps() {
 	}
 }
 
-// lockTemp marks a temporary file as in use until it is closed. The process ID in its name means
+// LockTemp marks a temporary file as in use until it is closed. The process ID in its name means
 // nothing to a node in another container that shares dir. It reports false if the file is already locked.
-func lockTemp(f vfs.File) bool {
+func LockTemp(f vfs.File) bool {
 	file, ok := f.(*os.File)
 	return !ok || !errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK)
 }
 
-func (s *Server) tempInUse(path string) bool {
+func (s *Service) tempInUse(path string) bool {
 	f, err := s.fs.Open(path)
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	return !lockTemp(f)
+	return !LockTemp(f)
 }
 
 // tempOwner is the process that a file's name tells of.
@@ -206,7 +210,7 @@ func tempOwner(name string) (pid int, ok bool) {
 		return 0, false
 	}
 	pid, err := strconv.Atoi(strings.TrimPrefix(strings.TrimPrefix(digits, "reload-"), "sync-"))
-	return pid, err == nil && pid > 0 && (tempName(pid) == name || reloadName(pid) == name || syncName(pid) == name)
+	return pid, err == nil && pid > 0 && (TempName(pid) == name || reloadName(pid) == name || SyncName(pid) == name)
 }
 
 // processAlive reports whether there is a process of that number.

@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"time"
@@ -12,7 +12,7 @@ import (
 // sends slots away rests on every machine, but shorter: it waits for work of the target,
 // whose clients have the rest.
 type turn struct {
-	s     *Server
+	s     *Service
 	moves bool      // it sends slots away
 	since time.Time // when it went on last
 }
@@ -35,11 +35,11 @@ func (t *turn) giveWay() {
 	if worked < workAtLeast {
 		return
 	}
-	if t.s.rates.commands.perSecond() > servedFrom {
+	if t.s.host.CommandsPerSecond() > servedFrom {
 		switch {
 		case t.moves:
 			rest = worked / 2
-		case cpus.Available() <= len(t.s.loops)+1:
+		case cpus.Available() <= t.s.host.EventLoops()+1:
 			rest = worked * 3 / 2
 		}
 	}

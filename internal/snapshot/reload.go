@@ -1,24 +1,21 @@
-package server
+package snapshot
 
 import (
 	"errors"
 	"os"
 	"path/filepath"
 
+	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
 
-// dumpFiles implements command.Files: the dump file is written and read with the
-// world stopped. That takes as long as it takes, as in Redis.
-type dumpFiles struct{ s *Server }
-
-// Save implements command.Files.
-func (d dumpFiles) Save() error {
-	s := d.s
+// SaveUnderGate writes the RDB file without a snapshot; the caller holds the gate. That takes
+// as long as it takes, as in Redis.
+func (s *Service) SaveUnderGate() error {
 	s.saves.gateSaves.Add(1)
 	m := s.newImage()
-	m.each, m.size = d.each, func(db int) (int, int) { return s.ks.DBSize(db), s.ks.Expires(db) }
+	m.each, m.size = s.each, func(db int) (int, int) { return s.ks.DBSize(db), s.ks.Expires(db) }
 	file := newDumpFile(s)
 	file.temp = filepath.Join(file.dir, reloadName(os.Getpid())) // a snapshot may be written, too
 	err := file.finish(m.write(file))
@@ -27,8 +24,8 @@ func (d dumpFiles) Save() error {
 }
 
 // each yields all keys.
-func (d dumpFiles) each(emit func(*keyspace.Record) error) (err error) {
-	ks := d.s.ks
+func (s *Service) each(emit func(*keyspace.Record) error) (err error) {
+	ks := s.ks
 	for db := range ks.Databases() {
 		if ks.DBSize(db) == 0 {
 			continue
@@ -53,28 +50,32 @@ func (d dumpFiles) each(emit func(*keyspace.Record) error) (err error) {
 	return nil
 }
 
-// Reload implements command.Files.
-func (d dumpFiles) Reload(flush, merge bool) error {
-	s := d.s
-	f, size, err := s.openDump(s.cfg.Path("dbfilename"))
+// GateSaves counts the calls of SaveUnderGate. They do not queue behind snapshots, so they can
+// replace the file of a FileRequest before its Done has opened it.
+func (s *Service) GateSaves() int64 { return s.saves.gateSaves.Load() }
+
+// Reload loads the RDB file for DEBUG RELOAD; the caller holds the gate. With flush the file
+// replaces the data, and otherwise it is added. With merge it may replace keys and libraries.
+func (s *Service) Reload(flush, merge bool) error {
+	f, size, err := s.OpenFile(s.cfg.Path("dbfilename"))
 	if err != nil {
 		s.log.Warning("Cannot open the RDB: %v", err)
 		return err
 	}
 	defer f.Close()
-	o := loadOptions{keepExpired: s.repl.Replica.Load() || s.recovering(), merge: merge}
+	o := LoadOptions{KeepExpired: s.repl.Replica.Load() || s.host.Recovering(), Merge: merge}
 	if !flush {
-		o.target = s.ks
+		o.Target = s.ks
 	}
-	st, result, err := s.loadRDB(f, size, o)
-	if err == nil && len(result.rest) > 0 {
+	st, result, err := s.Load(f, size, o)
+	if err == nil && len(result.Rest) > 0 {
 		err = errors.New("unexpected bytes after the end of the RDB")
 		if st != nil {
 			st.Discard()
 		}
 	}
 	if err == nil && !flush {
-		err = s.functions.Load().Conflict(result.libraries, merge)
+		err = s.host.Functions().Conflict(result.Libraries, merge)
 	}
 	if err != nil {
 		s.log.Warning("Error reading %s: %v", filepath.Base(f.Name()), err)
@@ -82,9 +83,9 @@ func (d dumpFiles) Reload(flush, merge bool) error {
 	}
 	if st != nil {
 		s.ks.Install(st)
-		s.setLibraries(result.libraries)
+		s.host.SetFunctions(new(script.Registry).With(result.Libraries...))
 	} else {
-		s.functions.Store(s.functions.Load().With(result.libraries...))
+		s.host.SetFunctions(s.host.Functions().With(result.Libraries...))
 	}
 	s.log.Notice("DB reloaded by DEBUG RELOAD")
 	return nil

@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"errors"
@@ -21,65 +21,72 @@ import (
 // them. One that fails leaves the others alone; when none is left the snapshot
 // ends.
 
-// snapshotForm is what an RDB has in it. Equal forms share a snapshot.
-type snapshotForm struct {
-	version             int        // of the format; 0: what rdb-version says
-	noKeys, noFunctions bool       // left out
-	base                baseForm   // of the append-only file
-	slots               *slots.Set // only these; nil: all
+// Form is what an RDB has in it. Equal forms share a snapshot.
+type Form struct {
+	Version             int        // of the format; 0: what rdb-version says
+	NoKeys, NoFunctions bool       // left out
+	Base                BaseForm   // of the append-only file
+	Slots               *slots.Set // only these; nil: all
 }
 
-// baseForm says whether a snapshot is the base of the append-only file, and how it is
+// BaseForm says whether a snapshot is the base of the append-only file, and how it is
 // written.
-type baseForm uint8
+type BaseForm uint8
 
 const (
-	noBase baseForm = iota
-	baseRDB
-	baseCommands
-	slotCommands // not for a file: the commands that make the keys of slots that move
+	NoBase BaseForm = iota
+	BaseRDB
+	BaseCommands
+	SlotCommands // not for a file: the commands that make the keys of slots that move
 )
 
-// snapshotStart is the moment of a snapshot.
-type snapshotStart struct {
-	offset int64  // of the stream: everything up to it is in the data
-	id     string // of the stream's history
-	db     int    // database that the stream is at then
+// Start is the moment of a snapshot.
+type Start struct {
+	Offset int64  // of the stream: everything up to it is in the data
+	ID     string // of the stream's history
+	DB     int    // database that the stream is at then
 }
 
-// snapshotRequest asks for a snapshot.
-type snapshotRequest struct {
-	form snapshotForm
-	// begin is called under the gate when the snapshot begins; nil: nobody.
-	begin func(at snapshotStart)
-	// sink gets the RDB, on the snapshot's goroutine. It may block: that holds up
+// Request asks for a snapshot.
+type Request struct {
+	Form Form
+	// Begin is called under the gate when the snapshot begins; nil: nobody.
+	Begin func(at Start)
+	// Sink gets the RDB, on the snapshot's goroutine. It may block: that holds up
 	// those who share the snapshot, and nobody else. An error ends this request.
-	sink io.Writer
-	// pieceEnds is called like sink when that has got some whole commands; nil: nobody.
-	pieceEnds func() error
-	// done is called once, with no lock held: nil says that sink has everything.
+	Sink io.Writer
+	// PieceEnds is called like Sink when that has got some whole commands; nil: nobody.
+	PieceEnds func() error
+	// Done is called once, with no lock held: nil says that Sink has everything.
 	// It is called also for a request whose snapshot never began.
-	done func(err error)
+	Done func(err error)
 
 	canceled atomic.Bool
 }
 
-// fileRequest asks for the next dump file.
-type fileRequest struct {
-	begin func(at snapshotStart) // as snapshotRequest.begin
-	// join is asked when a file is being written already: true takes part in it.
+// Decline withdraws the request from within its Begin. Sink gets nothing, and Done gets ErrCanceled.
+func (r *Request) Decline() { r.canceled.Store(true) }
+
+// Canceled reports whether the request was canceled or declined.
+func (r *Request) Canceled() bool { return r.canceled.Load() }
+
+// FileRequest asks for the next dump file.
+type FileRequest struct {
+	Begin func(at Start) // as Request.Begin
+	// Join is asked when a file is being written already: true takes part in it.
 	// nil: never. It is called with a short mutex held.
-	join func(at snapshotStart) bool
-	// done gets the file's path. The file is that snapshot while done runs; it may
+	Join func(at Start) bool
+	// Done gets the file's path. The file is that snapshot while done runs; it may
 	// be replaced or removed afterwards.
-	done       func(file string, err error)
+	Done       func(file string, err error)
 	save       bool // it is to stay: not for replicas only
 	background bool // not SAVE: an error keeps the node from taking writes
 }
 
 var (
-	errSnapshotCanceled = errors.New("the snapshot was canceled")
-	errNoSinks          = errors.New("the snapshot has no remaining consumers")
+	// ErrCanceled ends a request or an RDB file that was canceled.
+	ErrCanceled = errors.New("the snapshot was canceled")
+	errNoSinks  = errors.New("the snapshot has no remaining consumers")
 )
 
 // snapshots is who wants one, and the one that is being taken.
@@ -98,32 +105,32 @@ type snapshots struct {
 
 // wish is one request: sink or file is set.
 type wish struct {
-	sink *snapshotRequest
-	file *fileRequest
+	sink *Request
+	file *FileRequest
 }
 
-func (w *wish) form() snapshotForm {
+func (w *wish) form() Form {
 	if w.file != nil {
-		return snapshotForm{}
+		return Form{}
 	}
-	return w.sink.form
+	return w.sink.Form
 }
 
 func (w *wish) fail(err error) {
 	if w.file != nil {
-		w.file.done("", err)
+		w.file.Done("", err)
 		return
 	}
-	w.sink.done(err)
+	w.sink.Done(err)
 }
 
-// requestSnapshot asks for a snapshot and returns at once.
-func (s *Server) requestSnapshot(r *snapshotRequest) { s.wish(&wish{sink: r}) }
+// Request asks for a snapshot and returns at once.
+func (s *Service) Request(r *Request) { s.wish(&wish{sink: r}) }
 
-// requestFile asks for a dump file and returns at once.
-func (s *Server) requestFile(r *fileRequest) {
+// RequestFile asks for a dump file and returns at once.
+func (s *Service) RequestFile(r *FileRequest) {
 	run := s.snaps.current()
-	if run == nil || r.join == nil || !run.takeIn(r) {
+	if run == nil || r.Join == nil || !run.takeIn(r) {
 		s.wish(&wish{file: r})
 	}
 }
@@ -135,7 +142,7 @@ func (t *snapshots) current() *snapshotRun {
 	return t.run
 }
 
-func (s *Server) wish(w *wish) {
+func (s *Service) wish(w *wish) {
 	t := &s.snaps
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -150,16 +157,16 @@ func (s *Server) wish(w *wish) {
 	}
 }
 
-// cancelSnapshot takes a request back. Its done is called soon, unless it was
+// Cancel takes a request back. Its done is called soon, unless it was
 // already; its sink has to return from a Write that is under way.
-func (s *Server) cancelSnapshot(r *snapshotRequest) {
+func (s *Service) Cancel(r *Request) {
 	t := &s.snaps
 	r.canceled.Store(true)
 	t.mu.Lock()
 	at := slices.IndexFunc(t.queue, func(w *wish) bool { return w.sink == r })
 	if at >= 0 {
 		t.queue = slices.Delete(t.queue, at, at+1)
-		go r.done(errSnapshotCanceled)
+		go r.Done(ErrCanceled)
 	}
 	run := t.run
 	t.mu.Unlock()
@@ -168,26 +175,34 @@ func (s *Server) cancelSnapshot(r *snapshotRequest) {
 	}
 }
 
-// snapshotRunning reports whether one is being taken, or is about to be.
-func (s *Server) snapshotRunning() bool {
+// Running reports whether one is being taken, or is about to be.
+func (s *Service) Running() bool {
 	t := &s.snaps
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.run != nil || len(t.queue) > 0
 }
 
-// savingRDB reports whether one is taken, or is about to be, that is not for the
-// append-only file.
-func (s *Server) savingRDB() bool {
+// Idle reports whether no snapshot is requested and the last one has released the keyspace.
+func (s *Service) Idle() bool {
 	t := &s.snaps
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.run != nil && t.run.form.base == noBase || slices.ContainsFunc(t.queue, func(w *wish) bool { return w.form().base == noBase })
+	return !t.working && ended(t.last)
+}
+
+// SavingRDB reports whether one is taken, or is about to be, that is not for the
+// append-only file.
+func (s *Service) SavingRDB() bool {
+	t := &s.snaps
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.run != nil && t.run.form.Base == NoBase || slices.ContainsFunc(t.queue, func(w *wish) bool { return w.form().Base == NoBase })
 }
 
 // saveNowUnderGate begins a snapshot for a file at this very moment, if none is
 // being taken or asked for; else it waits for its turn. The world is stopped.
-func (s *Server) saveNowUnderGate(r *fileRequest) {
+func (s *Service) saveNowUnderGate(r *FileRequest) {
 	t := &s.snaps
 	t.mu.Lock()
 	free := !t.working && !t.stopped && ended(t.last)
@@ -225,7 +240,7 @@ func ended(c <-chan struct{}) bool {
 const snapshotRetry = 10 * time.Millisecond
 
 // takeSnapshots serves the queue until it is empty.
-func (s *Server) takeSnapshots() {
+func (s *Service) takeSnapshots() {
 	t := &s.snaps
 	for {
 		t.mu.Lock()
@@ -251,17 +266,17 @@ func (s *Server) takeSnapshots() {
 
 // beginSnapshot begins the snapshot that the first in the queue wants, for all
 // who want the same; the world is stopped. nil: it cannot begin now.
-func (s *Server) beginSnapshot() *snapshotRun {
+func (s *Service) beginSnapshot() *snapshotRun {
 	t := &s.snaps
 	form, some := t.next()
 	if !some {
 		return nil
 	}
-	snap, err := s.ks.Snapshot(keyspace.SnapshotOptions{Dir: s.cfg.String("dir"), Slots: form.slots})
+	snap, err := s.ks.Snapshot(keyspace.SnapshotOptions{Dir: s.cfg.String("dir"), Slots: form.Slots})
 	if err != nil {
 		return nil
 	}
-	run := &snapshotRun{image: s.newImage(), snap: snap, turn: turn{s: s, moves: form.base == slotCommands, since: time.Now()}}
+	run := &snapshotRun{image: s.newImage(), snap: snap, turn: turn{s: s, moves: form.Base == SlotCommands, since: time.Now()}}
 	run.size = snap.Keys
 	run.each = func(emit func(*keyspace.Record) error) error {
 		n := 0
@@ -281,19 +296,19 @@ func (s *Server) beginSnapshot() *snapshotRun {
 	for _, w := range group {
 		run.add(w)
 	}
-	run.known = s.historyKnown() // somebody may have begun a backlog
+	run.known = s.repl.PositionKnown() // somebody may have begun a backlog
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.run = run
 	t.shown.Store(run)
-	if t.stopped || ended(s.life.stopping) { // a script may have been abandoned halfway
+	if t.stopped || ended(s.stopping) { // a script may have been abandoned halfway
 		snap.Close()
 	}
 	return run
 }
 
 // next is the form that the first in the queue wants. It reports false if nobody wants one.
-func (t *snapshots) next() (form snapshotForm, some bool) {
+func (t *snapshots) next() (form Form, some bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.queue) == 0 {
@@ -304,7 +319,7 @@ func (t *snapshots) next() (form snapshotForm, some bool) {
 
 // take takes those out of the queue who want that form. until tells when the keyspace can
 // take the next snapshot.
-func (t *snapshots) take(until <-chan struct{}, form snapshotForm) (group []*wish) {
+func (t *snapshots) take(until <-chan struct{}, form Form) (group []*wish) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.last = until
@@ -320,21 +335,9 @@ func (t *snapshots) take(until <-chan struct{}, form snapshotForm) (group []*wis
 	return group
 }
 
-// replicationID is the id of the stream's history.
-func (s *Server) replicationID() string { return s.repl.Identity().ID }
-
-// historyKnown reports whether it is worth while to write the place in the stream
-// into a file: a primary's when it keeps a backlog, a replica's when it has got
-// something of the stream.
-func (s *Server) historyKnown() bool {
-	if s.repl.Replica.Load() {
-		return s.repl.Stream.DB() >= 0
-	}
-	return s.repl.Stream.Backlog().On
-}
-
-// stopSnapshots ends the one that is being taken, and takes no more.
-func (s *Server) stopSnapshots() {
+// Stop ends the one that is being taken, and takes no more. It also
+// cancels the load in progress.
+func (s *Service) Stop() {
 	t := &s.snaps
 	t.mu.Lock()
 	queue, run := t.queue, t.run
@@ -345,5 +348,15 @@ func (s *Server) stopSnapshots() {
 	}
 	if run != nil {
 		run.snap.Close()
+	}
+	if l := s.loads.now.Load(); l != nil {
+		l.Cancel(errtext.ErrStopping)
+	}
+}
+
+// RefuseJoins lets no replica take part in the snapshot that is being written.
+func (s *Service) RefuseJoins() {
+	if run := s.snaps.current(); run != nil {
+		run.shut()
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"io"
@@ -15,9 +15,9 @@ import (
 // image is what an RDB is made from: the data of one moment, and what is said of
 // it.
 type image struct {
-	s         *Server
-	form      snapshotForm
-	at        snapshotStart
+	s         *Service
+	form      Form
+	at        Start
 	began     time.Time
 	changes   int64  // of the data, up to now
 	known     bool   // its place in the stream is worth telling
@@ -33,24 +33,24 @@ type image struct {
 
 // newImage describes the data as it is now; the world is stopped. each and size
 // are the caller's affair.
-func (s *Server) newImage() image {
+func (s *Service) newImage() image {
 	stream := s.repl.Stream
 	return image{
-		s: s, began: time.Now(), changes: s.changesUnderGate(),
-		at:        snapshotStart{offset: stream.Offset(), id: s.replicationID(), db: max(stream.DB(), 0)},
-		known:     s.historyKnown(),
-		fileID:    s.persistedReplicationID(),
-		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.functions.Load().Code(),
+		s: s, began: time.Now(), changes: s.host.Changes(),
+		at:        Start{Offset: stream.Offset(), ID: s.repl.Identity().ID, DB: max(stream.DB(), 0)},
+		known:     s.repl.PositionKnown(),
+		fileID:    s.host.PersistedReplicationID(),
+		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.host.Functions().Code(),
 	}
 }
 
 // write writes the RDB to out.
 func (m *image) write(out io.Writer) error {
-	if m.form.base == baseCommands || m.form.base == slotCommands {
+	if m.form.Base == BaseCommands || m.form.Base == SlotCommands {
 		return m.writeCommands(out)
 	}
 	s := m.s
-	version := m.form.version
+	version := m.form.Version
 	if version == 0 {
 		version = int(s.saves.version.Load())
 	}
@@ -64,7 +64,7 @@ func (m *image) write(out io.Writer) error {
 	if err := m.writeLibraries(w); err != nil {
 		return err
 	}
-	if !m.form.noKeys {
+	if !m.form.NoKeys {
 		if err := m.writeKeys(w); err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (m *image) write(out io.Writer) error {
 // writeCommands writes the commands that make the data.
 func (m *image) writeCommands(out io.Writer) error {
 	w := aof.NewCommandWriter(out)
-	if m.form.base == baseCommands {
+	if m.form.Base == BaseCommands {
 		if err := m.beginFile(w); err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ const commandPiece = 64 << 10
 
 // beginFile writes what stands in front of the keys.
 func (m *image) beginFile(w *aof.CommandWriter) error {
-	if m.s.aof.settings.stamps.True() {
+	if m.s.saves.stamps.True() {
 		if err := w.Stamp(m.began.Unix()); err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func (m *image) beginFile(w *aof.CommandWriter) error {
 
 // writeLibraries writes the function libraries.
 func (m *image) writeLibraries(w *rdb.FileWriter) error {
-	if m.form.noFunctions {
+	if m.form.NoFunctions {
 		return nil
 	}
 	for _, code := range m.libraries {
@@ -142,16 +142,16 @@ func (m *image) facts() []rdb.Aux {
 		{Name: "redis-ver", Value: config.Version},
 		{Name: "redis-bits", Value: "64"},
 		{Name: "ctime", Value: strconv.FormatInt(m.began.Unix(), 10)},
-		{Name: "used-mem", Value: strconv.FormatInt(m.s.usedMemory(), 10)},
+		{Name: "used-mem", Value: strconv.FormatInt(m.s.host.UsedMemory(), 10)},
 	}
-	if m.form.base != noBase {
+	if m.form.Base != NoBase {
 		return append(aux, rdb.Aux{Name: "aof-base", Value: "1"})
 	}
 	if m.known {
 		aux = append(aux,
-			rdb.Aux{Name: "repl-stream-db", Value: strconv.Itoa(m.at.db)},
+			rdb.Aux{Name: "repl-stream-db", Value: strconv.Itoa(m.at.DB)},
 			rdb.Aux{Name: "repl-id", Value: m.fileID},
-			rdb.Aux{Name: "repl-offset", Value: strconv.FormatInt(m.at.offset, 10)})
+			rdb.Aux{Name: "repl-offset", Value: strconv.FormatInt(m.at.Offset, 10)})
 	}
 	return append(aux, rdb.Aux{Name: "aof-base", Value: "0"})
 }

@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"strconv"
@@ -35,44 +35,28 @@ func (r *saveRules) due(changes, age int64) *saveRule {
 // retrySaving is how many seconds the rules wait after a failure.
 const retrySaving = 5
 
-// saveIfDue begins a file when a rule of the directive save asks for one; cron
+// SaveIfDue begins a file when a rule of the directive save asks for one; cron
 // calls it.
-func (s *Server) saveIfDue() {
+func (s *Service) SaveIfDue() {
 	v := &s.saves
 	rules := v.rules.Load()
-	if len(rules.list) == 0 || s.denials.Load()&uint32(denyLoading|denyAsyncLoading) != 0 {
+	if len(rules.list) == 0 || s.host.RefusesLoading() {
 		return
 	}
 	now := time.Now().Unix()
 	if v.failed.Load() && now-v.tried.Load() <= retrySaving {
 		return
 	}
-	rule := rules.due(s.changesNow()-v.base.Load(), now-v.last.Load())
-	if rule == nil || s.snapshotRunning() {
+	rule := rules.due(s.host.PublishedChanges()-v.base.Load(), now-v.last.Load())
+	if rule == nil || s.Running() {
 		return
 	}
 	s.log.Notice("%d changes in %d seconds. Saving...", rule.changes, rule.seconds)
-	s.saveInBackground(false)
+	s.SaveInBackground(false)
 }
 
-// changesNow is how many changes there were, as the workers published it last.
-func (s *Server) changesNow() (n int64) {
-	for _, l := range s.loops {
-		n += l.published.changes.Load()
-	}
-	return n + s.pool.published.changes.Load()
-}
+// HasSaveRules reports whether the save directive has any rule.
+func (s *Service) HasSaveRules() bool { return len(s.saves.rules.Load().list) > 0 }
 
-// changesUnderGate is how many changes there were; the world is stopped.
-func (s *Server) changesUnderGate() (n int64) {
-	for _, l := range s.loops {
-		n += l.worker().keyStats.Dirty
-	}
-	s.pool.mu.Lock()
-	defer s.pool.mu.Unlock()
-	n += s.pool.counted.keys.Dirty
-	for _, w := range s.pool.all {
-		n += w.keyStats.Dirty // not yet given back
-	}
-	return n
-}
+// MarkSaved sets rdb_changes_since_last_save to zero, after the AOF was loaded. The caller holds the gate.
+func (s *Service) MarkSaved() { s.saves.base.Store(s.host.Changes()) }

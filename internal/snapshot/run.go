@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"errors"
@@ -20,7 +20,7 @@ type snapshotRun struct {
 	file *dumpFile // nil: no file is written
 
 	mu    sync.Mutex
-	files []*fileRequest // guarded by mu: who wants the file; nil once they are told
+	files []*FileRequest // guarded by mu: who wants the file; nil once they are told
 	over  bool           // guarded by mu: nobody may take part any more
 
 	peak atomic.Int64 // bytes of the longest queue of pre-images
@@ -30,7 +30,7 @@ type snapshotRun struct {
 // snapshotOut is one of those who get the bytes.
 type snapshotOut struct {
 	w        io.Writer
-	r        *snapshotRequest // nil: the file
+	r        *Request // nil: the file
 	canceled *atomic.Bool
 	err      error
 }
@@ -39,8 +39,8 @@ type snapshotOut struct {
 func (run *snapshotRun) add(w *wish) {
 	if w.file != nil {
 		run.files = append(run.files, w.file)
-		if w.file.begin != nil {
-			w.file.begin(run.at)
+		if w.file.Begin != nil {
+			w.file.Begin(run.at)
 		}
 		if run.file == nil {
 			run.file = newDumpFile(run.s)
@@ -48,26 +48,26 @@ func (run *snapshotRun) add(w *wish) {
 		}
 		return
 	}
-	run.outs = append(run.outs, &snapshotOut{w: w.sink.sink, r: w.sink, canceled: &w.sink.canceled})
-	if ends := w.sink.pieceEnds; ends != nil {
+	run.outs = append(run.outs, &snapshotOut{w: w.sink.Sink, r: w.sink, canceled: &w.sink.canceled})
+	if ends := w.sink.PieceEnds; ends != nil {
 		run.pieceEnds = func() error {
 			defer run.rest()
 			return ends()
 		}
 	}
-	if w.sink.begin != nil {
-		w.sink.begin(run.at)
+	if w.sink.Begin != nil {
+		w.sink.Begin(run.at)
 	}
 }
 
 // takeIn lets a request take part in the file that is being written. The history that
 // the file belongs to may have got another name since it was begun.
-func (run *snapshotRun) takeIn(r *fileRequest) bool {
+func (run *snapshotRun) takeIn(r *FileRequest) bool {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	at := run.at
-	at.id = run.s.replicationID()
-	if run.file == nil || run.over || run.file.canceled.Load() || !r.join(at) {
+	at.ID = run.s.repl.Identity().ID
+	if run.file == nil || run.over || run.file.canceled.Load() || !r.Join(at) {
 		return false
 	}
 	run.files = append(run.files, r)
@@ -100,7 +100,7 @@ func (run *snapshotRun) take() {
 			o.err = err
 		}
 		if o.err != nil && o.canceled.Load() {
-			o.err = errSnapshotCanceled
+			o.err = ErrCanceled
 		}
 		if o.r == nil {
 			fileErr = run.file.finish(o.err)
@@ -110,7 +110,7 @@ func (run *snapshotRun) take() {
 	run.over = true
 	files := run.files
 	run.mu.Unlock()
-	if run.form.base == noBase {
+	if run.form.Base == NoBase {
 		s.snapshotEnded(run)
 	}
 	if run.file != nil {
@@ -122,12 +122,12 @@ func (run *snapshotRun) take() {
 	s.snaps.mu.Unlock()
 	for _, o := range run.outs {
 		if o.r != nil {
-			o.r.done(o.err)
+			o.r.Done(o.err)
 		}
 	}
 	save := false
 	for _, r := range files {
-		r.done(run.path(), fileErr)
+		r.Done(run.path(), fileErr)
 		save = save || r.save
 	}
 	if run.file != nil && fileErr == nil && !save {
@@ -162,7 +162,7 @@ func (run *snapshotRun) Write(b []byte) (int, error) {
 			continue
 		}
 		if o.canceled.Load() {
-			o.err = errSnapshotCanceled
+			o.err = ErrCanceled
 			continue
 		}
 		if _, o.err = o.w.Write(b); o.err == nil {

@@ -1,4 +1,4 @@
-package server
+package snapshot
 
 import (
 	"errors"
@@ -17,8 +17,8 @@ import (
 // inserters store the keys of a file that is being read, on goroutines of their
 // own, so that taking the file apart and waiting for memory overlap.
 type inserters struct {
-	s      *Server
-	target loadTarget
+	s      *Service
+	target LoadTarget
 	merge  bool
 	locks  [slots64]sync.Mutex
 	// batches are filled by who reads the file, one for the slots of each shard: the
@@ -42,12 +42,15 @@ const (
 	ownValue   = 16 << 10
 )
 
+// maxBatch is how many keys have their memory prefetched together.
+const maxBatch = 16
+
 // errInserter says that an inserter has failed, which tells why.
 var errInserter = errors.New("a key could not be stored")
 
-// errTwice is returned for a key that was there already; the new value has taken
+// ErrDuplicateKey is returned for a key that was there already; the new value has taken
 // the place of the old.
-var errTwice = fmt.Errorf("%w: duplicate key", rdb.ErrCorrupt)
+var ErrDuplicateKey = fmt.Errorf("%w: duplicate key", rdb.ErrCorrupt)
 
 // loadBatch is keys and values that wait to be stored.
 type loadBatch struct {
@@ -70,10 +73,10 @@ type loadItem struct {
 
 // newInserters starts them: as many as there are processors, or one less if the
 // node serves clients meanwhile.
-func newInserters(s *Server, o loadOptions) *inserters {
-	n := &inserters{s: s, target: o.target, merge: o.merge}
+func newInserters(s *Service, o LoadOptions) *inserters {
+	n := &inserters{s: s, target: o.Target, merge: o.Merge}
 	count := min(cpus.Available(), 3)
-	if count == 1 || o.loading != nil && o.loading.async {
+	if count == 1 || o.Loading != nil && o.Loading.Async {
 		count--
 	}
 	n.free = make(chan *loadBatch, slots64)
@@ -168,7 +171,7 @@ func (n *inserters) insert(p *keyspace.Part, it *loadItem, key, value []byte) er
 	}
 	if p.Len() == before && !n.merge {
 		n.s.log.Warning("RDB has duplicated key '%s' in DB %d", key, it.db)
-		return fmt.Errorf("%w in database %d", errTwice, it.db)
+		return fmt.Errorf("%w in database %d", ErrDuplicateKey, it.db)
 	}
 	if n.merge {
 		p.Changed(it.hash, key)

@@ -1,0 +1,75 @@
+package snapshot
+
+import (
+	"time"
+
+	"clusternode/internal/vfs"
+	"clusternode/replication"
+)
+
+// OpenFile opens the dump file and says how long it is, -1 for one whose length
+// means nothing.
+func (s *Service) OpenFile(path string) (f vfs.File, size int64, err error) {
+	if f, err = s.fs.Open(path); err != nil {
+		return nil, 0, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		f.Close()
+		return nil, 0, err
+	}
+	if !info.Mode().IsRegular() {
+		return f, -1, nil
+	}
+	return f, info.Size(), nil
+}
+
+// ResumeReplication makes the node go on in the history that the file is from; the
+// world is stopped. A primary begins a history of its own there, and lets replicas
+// in that know the one before; a replica asks its primary to go on.
+// It reports whether the node is a replica that can ask for a partial resynchronization.
+func (s *Service) ResumeReplication(r *LoadResult) (canResume bool) {
+	known := replication.ValidID(r.ReplID) && r.ReplOffset >= 0 && r.StreamDB >= 0
+	stream := s.repl.Stream
+	s.repl.ChangeIdentity(func(id *replication.Identity) {
+		switch {
+		case s.repl.Replica.Load() && known:
+			*id = replication.NewIdentity(r.ReplID)
+			stream.Reset(r.ReplOffset)
+			stream.SetDB(r.StreamDB)
+			canResume = true
+		case s.repl.Replica.Load():
+		case known:
+			id.ID2, id.Second = r.ReplID, r.ReplOffset+1
+			stream.SetOffset(r.ReplOffset + stream.Offset())
+			stream.MarkSelect()
+		default:
+			stream.End()
+		}
+	})
+	return canResume
+}
+
+const (
+	// smallLoad is the number of bytes that Redis loads before it first answers LOADING.
+	smallLoad = 2 << 20
+	// smallLoadWait bounds the time for which a slow disk leaves clients without an answer.
+	smallLoadWait = 10 * time.Second
+)
+
+// AwaitSmallLoad leaves clients in the listen backlog until an empty or small dataset is loaded.
+// Scripts that connect to a new node as soon as its port is open do not expect LOADING.
+// It returns when loaded is closed or failure returns an error.
+func (s *Service) AwaitSmallLoad(loaded <-chan struct{}, failure func() error) {
+	l := s.loads.now.Load()
+	if l == nil || l.Size < 0 || l.Size >= smallLoad || l.Size > 0 && s.saves.loadDelay.Load() != 0 {
+		return
+	}
+	for failure() == nil && time.Since(l.Began) < smallLoadWait {
+		select {
+		case <-loaded:
+			return
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+}

@@ -1,0 +1,148 @@
+package snapshot
+
+import (
+	"errors"
+	"os"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"clusternode/config"
+	"clusternode/internal/errtext"
+)
+
+// saving is what is known of dump files.
+type saving struct {
+	last   atomic.Int64 // unix s of the last good one, or of the start
+	tried  atomic.Int64 // unix s when the last one was begun; 0: none was
+	failed atomic.Bool  // so did the last one in the background
+	took   atomic.Int64 // s that the last snapshot took; -1: there was none
+	count  atomic.Int64 // rdb_saves
+	base   atomic.Int64 // changes of the data before the last good one began
+	queued atomic.Int64 // bytes of the longest queue of the last snapshot
+	rules  atomic.Pointer[saveRules]
+
+	flushPending bool         // guarded by the gate: see SaveFlushed
+	flushCancels atomic.Int64 // saves that FLUSHALL canceled
+	gateSaves    atomic.Int64 // files written under the gate, which do not queue behind snapshots
+
+	halt                        config.Var // stop-writes-on-bgsave-error
+	version, compress, checksum config.Var // rdb-version, rdbcompression, rdbchecksum
+	gradual                     config.Var // rdb-save-incremental-fsync
+	delSync                     config.Var // rdb-del-sync-files
+	saveDelay, loadDelay        config.Var // rdb-key-save-delay, key-load-delay
+	stamps                      config.Var // aof-timestamp-enabled
+}
+
+// bindSaving connects saving with the configuration.
+func (s *Service) bindSaving(c *config.Config, started time.Time) {
+	v := &s.saves
+	v.last.Store(started.Unix())
+	v.took.Store(-1)
+	v.halt, v.gradual, v.delSync = c.Var("stop-writes-on-bgsave-error"), c.Var("rdb-save-incremental-fsync"), c.Var("rdb-del-sync-files")
+	v.version, v.compress, v.checksum = c.Var("rdb-version"), c.Var("rdbcompression"), c.Var("rdbchecksum")
+	v.saveDelay, v.loadDelay = c.Var("rdb-key-save-delay"), c.Var("key-load-delay")
+	v.stamps = c.Var("aof-timestamp-enabled")
+	apply := func() error {
+		v.rules.Store(parseSaveRules(c.Strings("save")))
+		s.denyAfterFailure()
+		return nil
+	}
+	_ = apply() // it cannot fail
+	c.HookAll(apply, "save", "stop-writes-on-bgsave-error")
+}
+
+// denyAfterFailure makes the node refuse writes when it is to, since it cannot
+// save, and take them again.
+func (s *Service) denyAfterFailure() {
+	v := &s.saves
+	s.host.RefuseWrites(v.failed.Load() && v.halt.True() && len(v.rules.Load().list) > 0)
+}
+
+// began notes that a file is begun in the background.
+func (v *saving) began() {
+	v.count.Add(1)
+	v.tried.Store(time.Now().Unix())
+}
+
+// snapshotEnded notes how a snapshot ended.
+func (s *Service) snapshotEnded(run *snapshotRun) {
+	s.saves.took.Store(int64(time.Since(run.began) / time.Second))
+	s.saves.queued.Store(run.peak.Load())
+}
+
+// fileEnded notes how a dump file ended.
+func (s *Service) fileEnded(m *image, err error, background bool) {
+	v := &s.saves
+	given := errors.Is(err, ErrCanceled) || errors.Is(err, errtext.ErrStopping)
+	switch {
+	case err == nil:
+		v.base.Store(m.changes)
+		v.last.Store(time.Now().Unix())
+		v.failed.Store(false)
+	case background && !given:
+		v.failed.Store(true)
+	}
+	switch {
+	case !background:
+	case err == nil:
+		s.log.Notice("Background saving terminated with success")
+	case given:
+		s.log.Warning("Background saving canceled")
+	default:
+		s.log.Warning("Background saving error")
+	}
+	s.denyAfterFailure()
+}
+
+// SaveInBackground begins a dump file; when says at which moment: now needs the
+// gate.
+func (s *Service) SaveInBackground(now bool) {
+	r := &FileRequest{save: true, background: true, Done: func(string, error) {}}
+	if now {
+		s.saveNowUnderGate(r)
+		return
+	}
+	s.RequestFile(r)
+}
+
+// Save writes a dump file and returns when it is there. The caller is neither
+// an executor that has entered, nor under the gate.
+func (s *Service) Save() error {
+	end := make(chan error, 1)
+	for {
+		cancels := s.saves.flushCancels.Load()
+		s.RequestFile(&FileRequest{save: true, Done: func(_ string, err error) { end <- err }})
+		// Start again if another client's FLUSHALL canceled the save.
+		if err := <-end; !errors.Is(err, ErrCanceled) || cancels == s.saves.flushCancels.Load() {
+			return err
+		}
+	}
+}
+
+// SaveCommand is Save for the SAVE command, which counts in rdb_saves.
+func (s *Service) SaveCommand() error {
+	s.saves.count.Add(1)
+	return s.Save()
+}
+
+// logSaving logs that a file is begun in the background.
+func (s *Service) logSaving() {
+	s.log.Notice("Background saving started by pid %s", strconv.Itoa(os.Getpid()))
+}
+
+// CancelSave gives up a dump file that is being written; why is for the log.
+func (s *Service) CancelSave(why string) {
+	t := &s.snaps
+	t.mu.Lock()
+	run := t.run
+	t.mu.Unlock()
+	if run == nil || run.file == nil {
+		return
+	}
+	s.log.Warning("%s", why)
+	run.file.cancel()
+	if len(run.outs) == 1 {
+		run.snap.Close()
+	}
+}

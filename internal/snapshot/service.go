@@ -1,0 +1,96 @@
+package snapshot
+
+import (
+	"sync"
+	"time"
+
+	"clusternode/command"
+	"clusternode/config"
+	"clusternode/internal/redislog"
+	"clusternode/internal/script"
+	"clusternode/internal/vfs"
+	"clusternode/keyspace"
+	"clusternode/replication/replstate"
+)
+
+// Host is what the service needs from the server. No method may wait for the gate.
+type Host interface {
+	// These are called under the gate.
+
+	// Changes returns the number of changes to the data since the start.
+	Changes() int64
+	// PersistedReplicationID returns the replication ID for a file that ends at the current offset.
+	PersistedReplicationID() string
+	// Recovering reports whether restart recovery is in progress; Reload then keeps expired keys.
+	Recovering() bool
+	// Functions returns the function libraries, and SetFunctions replaces them.
+	Functions() *script.Registry
+	SetFunctions(*script.Registry)
+
+	// These are called from any goroutine, with or without the gate.
+
+	// PublishedChanges is like Changes, but may lag behind.
+	PublishedChanges() int64
+	// UsedMemory returns used_memory, which an RDB records.
+	UsedMemory() int64
+	// CommandsPerSecond and EventLoops decide whether a snapshot pauses to leave CPU time to clients.
+	CommandsPerSecond() float64
+	EventLoops() int
+	// LoadLibrary compiles a function library of an RDB without installing it. It must copy code.
+	LoadLibrary(code []byte) script.StoredLibrary
+	// CacheScript adds a script of an RDB to the script cache.
+	CacheScript(body []byte)
+	// RefuseWrites switches the MISCONF error of a failed background save on or off.
+	RefuseWrites(on bool)
+	// RefuseLoading switches the LOADING error on or off. With async the old data is still served.
+	RefuseLoading(async, on bool)
+	// RefusesLoading reports whether either kind of LOADING error is on; the save rules then wait.
+	RefusesLoading() bool
+}
+
+// Options are the dependencies of a Service. All are required.
+type Options struct {
+	Keyspace *keyspace.Keyspace
+	Config   *config.Config
+	Log      *redislog.Logger
+	FS       vfs.FS
+	Repl     *replstate.State
+	Settings *command.Settings // encoding limits and the eviction policy for loaded keys
+	Debug    *command.DebugState
+	Host     Host
+	// Tasks counts the service's goroutines. Wait for it after Stop, before closing the keyspace.
+	Tasks *sync.WaitGroup
+	// Stopping is closed when shutdown begins. A snapshot that begins later fails.
+	Stopping <-chan struct{}
+	// Started is what LASTSAVE reports until the first save.
+	Started time.Time
+}
+
+// Service takes the snapshots of one keyspace, and saves and loads its RDB files.
+type Service struct {
+	// Constant after New.
+	ks       *keyspace.Keyspace
+	cfg      *config.Config
+	log      *redislog.Logger
+	fs       vfs.FS
+	repl     *replstate.State
+	settings *command.Settings
+	debug    *command.DebugState
+	host     Host
+	tasks    *sync.WaitGroup
+	stopping <-chan struct{}
+
+	snaps snapshots
+	saves saving
+	loads loads
+}
+
+// New returns an idle service that follows changes to the configuration.
+func New(o Options) *Service {
+	s := &Service{
+		ks: o.Keyspace, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
+		host: o.Host, tasks: o.Tasks, stopping: o.Stopping,
+	}
+	s.bindSaving(o.Config, o.Started)
+	return s
+}

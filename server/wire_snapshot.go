@@ -1,0 +1,77 @@
+package server
+
+import (
+	"clusternode/internal/script"
+	"clusternode/internal/snapshot"
+)
+
+// newSnapshots creates the service that takes snapshots, and saves and loads RDB files.
+func (s *Server) newSnapshots() *snapshot.Service {
+	return snapshot.New(snapshot.Options{
+		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Settings: &s.env.Settings, Debug: &s.env.Debug,
+		Host: snapshotHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+	})
+}
+
+// snapshotHost implements snapshot.Host.
+type snapshotHost struct{ s *Server }
+
+func (h snapshotHost) Changes() int64                  { return h.s.changesUnderGate() }
+func (h snapshotHost) PublishedChanges() int64         { return h.s.changesNow() }
+func (h snapshotHost) PersistedReplicationID() string  { return h.s.persistedReplicationID() }
+func (h snapshotHost) Recovering() bool                { return h.s.recovering() }
+func (h snapshotHost) UsedMemory() int64               { return h.s.usedMemory() }
+func (h snapshotHost) CommandsPerSecond() float64      { return float64(h.s.rates.commands.perSecond()) }
+func (h snapshotHost) EventLoops() int                 { return len(h.s.loops) }
+func (h snapshotHost) Functions() *script.Registry     { return h.s.functions.Load() }
+func (h snapshotHost) SetFunctions(r *script.Registry) { h.s.functions.Store(r) }
+func (h snapshotHost) CacheScript(body []byte)         { h.s.cacheStoredScript(body) }
+func (h snapshotHost) RefuseWrites(on bool)            { h.s.deny(denyDisk, on) }
+
+func (h snapshotHost) LoadLibrary(code []byte) script.StoredLibrary {
+	return h.s.loadStoredLibrary(code)
+}
+
+func (h snapshotHost) RefuseLoading(async, on bool) {
+	if async {
+		h.s.deny(denyAsyncLoading, on)
+	} else {
+		h.s.deny(denyLoading, on)
+	}
+}
+
+func (h snapshotHost) RefusesLoading() bool {
+	return h.s.denials.Load()&uint32(denyLoading|denyAsyncLoading) != 0
+}
+
+// dumpFiles implements command.Files: the dump file is written and read with the
+// world stopped.
+type dumpFiles struct{ s *Server }
+
+func (d dumpFiles) Save() error                    { return d.s.snaps.SaveUnderGate() }
+func (d dumpFiles) Reload(flush, merge bool) error { return d.s.snaps.Reload(flush, merge) }
+
+// changesNow is how many changes there were, as the workers published it last.
+func (s *Server) changesNow() (n int64) {
+	for _, l := range s.loops {
+		n += l.published.changes.Load()
+	}
+	return n + s.pool.published.changes.Load()
+}
+
+// changesUnderGate is how many changes there were; the world is stopped.
+func (s *Server) changesUnderGate() (n int64) {
+	for _, l := range s.loops {
+		n += l.worker().keyStats.Dirty
+	}
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	n += s.pool.counted.keys.Dirty
+	for _, w := range s.pool.all {
+		n += w.keyStats.Dirty // not yet given back
+	}
+	return n
+}
+
+// replicationID is the id of the stream's history.
+func (s *Server) replicationID() string { return s.repl.Identity().ID }
