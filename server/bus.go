@@ -31,7 +31,7 @@ func (s *Server) openBus() (err error) {
 	b.Member, err = member.Start(member.Options{
 		Config: s.cfg, Log: s.log, Host: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
 		Bus: gossip.Config{
-			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tlsPeerConfig, Client: s.tlsClientConfig},
+			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tls.PeerConfig, Client: s.tls.ClientConfig},
 			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.stuck,
 		},
 	})

@@ -89,7 +89,7 @@ func (f *follower) session() (flowed bool) {
 		switch {
 		case f.ctx.Err() != nil:
 		case errors.As(err, &handshake) && !handshake.Closed():
-			s.logHandshakeFailure("Error connecting to the MASTER", err)
+			s.tls.LogHandshakeFailure("Error connecting to the MASTER", err)
 		case timedOut(err):
 			s.log.Warning("Timeout connecting to the MASTER...")
 		default:
@@ -162,12 +162,6 @@ func (f *follower) introduction() replication.HandshakeOptions {
 // dial connects to the primary.
 func (f *follower) dial() (net.Conn, error) {
 	return f.s.repl.Timeout.Dial(f.ctx, f.s.dialer(0, "tls-replication"), net.JoinHostPort(f.host, strconv.Itoa(f.port)))
-}
-
-// keepAlive probes a connection that is idle for that many seconds.
-func keepAlive(idle int64) net.KeepAliveConfig {
-	return net.KeepAliveConfig{Enable: true, Idle: time.Duration(idle) * time.Second,
-		Interval: time.Duration(max(idle/3, 1)) * time.Second, Count: 3}
 }
 
 // timedOut reports whether the error is that somebody did not answer in time.

@@ -100,7 +100,7 @@ func (s *Server) servePageLocked() {
 		limited := netutil.LimitListener(ln, metricsConns)
 		if s.page.secure {
 			limited = tls.NewListener(limited, &tls.Config{
-				GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tlsServerConfig(), nil },
+				GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls.ServerConfig(), nil },
 			})
 		}
 		s.tasks.Go(func() { _ = srv.Serve(limited) }) // until it is closed
@@ -189,7 +189,7 @@ func (l pageLog) Write(b []byte) (int, error) {
 	line, log := strings.TrimSpace(string(b)), l.s.log.Verbose
 	// A connection that ends without a handshake is a TCP health check.
 	if strings.Contains(line, "TLS handshake error") && !strings.HasSuffix(line, "EOF") {
-		if _, ok := l.s.tls.failures.admit("metrics-port", time.Now()); ok {
+		if l.s.tls.AdmitWarning("metrics-port") {
 			log = l.s.log.Warning
 		}
 	}

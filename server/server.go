@@ -10,10 +10,12 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/listen"
+	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/tlsstate"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/migration/transfer"
@@ -111,7 +113,8 @@ type Server struct {
 	cronPaused atomic.Bool // DEBUG PAUSE-CRON
 	stoppedSet atomic.Bool // CONFIG SET runs with the world stopped
 
-	tls tlsState
+	tls        *tlsstate.State
+	handshakes *netx.Handshakes
 
 	listeners *listen.Set
 
@@ -139,7 +142,8 @@ func New(o Options) (*Server, error) {
 	s.runID = replstate.RandomID()
 	s.syncClock()
 	s.life.init()
-	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tlsServerConfig() != nil })
+	s.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
+	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tls.ServerConfig() != nil })
 	s.loaded = make(chan struct{})
 	s.setLibraries(nil)
 	s.pause.freeze = s.holdExpiry
@@ -281,8 +285,8 @@ func (s *Server) teardown() {
 	s.closeMetrics()
 	s.closeBus()
 	s.listeners.Close()
-	if s.tls.handshakes != nil {
-		s.tls.handshakes.Close() // before the loops, to which they hand connections
+	if s.handshakes != nil {
+		s.handshakes.Close() // before the loops, to which they hand connections
 	}
 	for _, l := range s.loops {
 		l.stop()

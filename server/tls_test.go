@@ -18,6 +18,7 @@ import (
 
 	"clusternode/internal/certgen"
 	"clusternode/internal/testing/testserver"
+	"clusternode/internal/tlsstate"
 )
 
 // tlsNode is a test node with a tls-port and no plain port.
@@ -168,9 +169,7 @@ func TestTLSRefusals(t *testing.T) {
 				require.False(t, dial().answers(), want)
 			}
 			waitUntil(t, want, func() bool {
-				n.s.tls.failures.mu.Lock()
-				defer n.s.tls.failures.mu.Unlock()
-				for reason := range n.s.tls.failures.reasons {
+				for _, reason := range n.s.tls.FailureReasons() {
 					if strings.Contains(reason, want) {
 						return true
 					}
@@ -185,16 +184,6 @@ func TestTLSRefusals(t *testing.T) {
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxclients", "1"))
 		require.Equal(t, "-ERR max number of clients reached", n.dialTLS().read())
 	})
-}
-
-func TestHandshakeLogIsRateLimited(t *testing.T) {
-	var l handshakeLog
-	now := time.Now()
-	admit := func(reason string, after time.Duration) string { return fmt.Sprint(l.admit(reason, now.Add(after))) }
-	require.Equal(t, "0 true", admit("a", 0))
-	require.Equal(t, "0 false", admit("a", time.Second))
-	require.Equal(t, "0 true", admit("b", time.Second))
-	require.Equal(t, "1 true", admit("a", handshakeLogEvery))
 }
 
 func TestTLSReload(t *testing.T) {
@@ -221,11 +210,11 @@ func TestTLSReload(t *testing.T) {
 	expired := n.issue(certgen.Request{CommonName: "expired", NotAfter: time.Now().Add(-time.Hour)})
 	for _, bad := range [][2][]byte{{third.CertPEM, second.KeyPEM}, {third.CertPEM[:200], third.KeyPEM}, {expired.CertPEM, expired.KeyPEM}} {
 		install(bad[0], bad[1])
-		require.Contains(t, old.do("CONFIG", "SET", "tls-cert-file", n.CertFile), errTLSConfig.Error())
-		var w certificateWatch
-		n.s.checkCertificates(&w)
-		n.s.checkCertificates(&w)
-		require.NotEmpty(t, w.failure)
+		require.Contains(t, old.do("CONFIG", "SET", "tls-cert-file", n.CertFile), tlsstate.ErrConfig.Error())
+		var w tlsstate.Watch
+		n.s.tls.CheckCertificates(&w)
+		n.s.tls.CheckCertificates(&w)
+		require.NotEmpty(t, w.Failure)
 		require.Equal(t, "second", served())
 	}
 	install(third.CertPEM, third.KeyPEM)

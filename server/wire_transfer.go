@@ -16,8 +16,10 @@ func (h transferHost) Dialer(timeout time.Duration, tlsSwitch string) netx.Diale
 	return h.s.dialer(timeout, tlsSwitch)
 }
 
-func (h transferHost) LogHandshakeFailure(what string, err error) { h.s.logHandshakeFailure(what, err) }
-func (h transferHost) HoldWrites(set *slots.Set) func()           { return h.s.slotMoves.holds.hold(set) }
+func (h transferHost) LogHandshakeFailure(what string, err error) {
+	h.s.tls.LogHandshakeFailure(what, err)
+}
+func (h transferHost) HoldWrites(set *slots.Set) func() { return h.s.slotMoves.holds.hold(set) }
 
 // migrateExecutor implements transfer.Executor.
 type migrateExecutor struct{ w *worker }

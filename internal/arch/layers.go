@@ -6,7 +6,7 @@ var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp"},
 	{"config", "arena", "metrics"},
-	{"object", "internal/listen"},
+	{"object", "internal/listen", "internal/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script"},
 	{"command", "cli", "internal/sentinel", "replication/replstate", "gossip/member"},

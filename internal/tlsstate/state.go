@@ -1,25 +1,30 @@
-package server
+package tlsstate
 
 import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/redislog"
 )
 
-// tlsState is the node's TLS configuration.
-type tlsState struct {
-	current    atomic.Pointer[netx.TLS] // nil until a directive turns TLS on
-	userField  atomic.Pointer[string]   // tls-auth-clients-user
-	handshakes *netx.Handshakes
-	failures   handshakeLog
+// State is the node's TLS configuration.
+type State struct {
+	cfg      *config.Config
+	log      *redislog.Logger
+	tasks    *sync.WaitGroup
+	stopping <-chan struct{}
+
+	current   atomic.Pointer[netx.TLS] // nil until a directive turns TLS on
+	userField atomic.Pointer[string]   // tls-auth-clients-user
+	failures  handshakeLog
 
 	mu       sync.Mutex       // guards the fields below, and is held while files are loaded
 	settings netx.TLSSettings // of current
@@ -28,48 +33,53 @@ type tlsState struct {
 	watcher  sync.Once
 }
 
+// New returns a state without certificates. The goroutine that watches the files runs in tasks
+// until stopping is closed.
+func New(cfg *config.Config, log *redislog.Logger, tasks *sync.WaitGroup, stopping <-chan struct{}) *State {
+	return &State{cfg: cfg, log: log, tasks: tasks, stopping: stopping}
+}
+
 // certificateCheck is how often the certificate files are checked for changes.
 const certificateCheck = time.Second
 
-var errTLSConfig = errtext.Phrase("Unable to update TLS configuration. Check server logs.")
+// ErrConfig is what CONFIG SET says when the certificates cannot be used; the log says why.
+var ErrConfig = errtext.Phrase("Unable to update TLS configuration. Check server logs.")
 
-// tlsServerConfig is the configuration for accepting a client, or nil if TLS is not
+// ServerConfig is the configuration for accepting a client, or nil if TLS is not
 // configured. Certificates are reloaded, so call it for each connection.
-func (s *Server) tlsServerConfig() *tls.Config { return s.currentTLS().Server }
+func (s *State) ServerConfig() *tls.Config { return s.currentTLS().Server }
 
-// tlsPeerConfig is like tlsServerConfig, but always requires a certificate, as the cluster bus does.
-func (s *Server) tlsPeerConfig() *tls.Config { return s.currentTLS().Peer }
+// PeerConfig is like ServerConfig, but always requires a certificate, as the cluster bus does.
+func (s *State) PeerConfig() *tls.Config { return s.currentTLS().Peer }
 
-// tlsClientConfig is like tlsServerConfig, for connecting to another node.
-func (s *Server) tlsClientConfig() *tls.Config { return s.currentTLS().Client }
+// ClientConfig is like ServerConfig, for connecting to another node.
+func (s *State) ClientConfig() *tls.Config { return s.currentTLS().Client }
 
-func (s *Server) currentTLS() netx.TLS {
-	if t := s.tls.current.Load(); t != nil {
+func (s *State) currentTLS() netx.TLS {
+	if t := s.current.Load(); t != nil {
 		return *t
 	}
 	return netx.TLS{}
 }
 
-// openTLS loads the certificates and follows CONFIG SET. Its hook must be registered before
+// Open loads the certificates and follows CONFIG SET. Its hook must be registered before
 // those that use the certificates.
-func (s *Server) openTLS() error {
-	s.tls.handshakes = netx.NewHandshakes(netx.HandshakeLimits{
-		Count: s.handshakeLimit, Timeout: handshakeTimeout, Grace: handshakeGrace,
-		Processors: runtime.GOMAXPROCS(0) - int(s.cfg.Int("io-threads")) - 1, // the event loops and the bus keep theirs
-	})
+func (s *State) Open() error {
 	s.cfg.HookAll(func() error {
 		if err := s.configureTLS(); err != nil {
 			s.log.Warning("Failed to update the TLS configuration, the previous one stays in use: %v", err)
-			return errTLSConfig
+			return ErrConfig
 		}
 		return nil
 	}, "tls-port", "tls-cluster", "tls-replication", "metrics-tls", "tls-auth-clients", "tls-cert-file", "tls-key-file",
 		"tls-key-file-pass", "tls-client-cert-file", "tls-client-key-file", "tls-client-key-file-pass", "tls-ca-cert-file",
 		"tls-ca-cert-dir", "tls-protocols", "tls-ciphers", "tls-ciphersuites", "tls-session-caching", "tls-session-cache-timeout")
-	s.apply(func() error {
-		s.tls.userField.Store(new(s.cfg.String("tls-auth-clients-user")))
+	applyUserField := func() error {
+		s.userField.Store(new(s.cfg.String("tls-auth-clients-user")))
 		return nil
-	}, "tls-auth-clients-user")
+	}
+	_ = applyUserField() // cannot fail
+	s.cfg.HookAll(applyUserField, "tls-auth-clients-user")
 	if err := s.configureTLS(); err != nil {
 		return fmt.Errorf("failed to configure TLS: %w", err)
 	}
@@ -81,8 +91,8 @@ var clientAuthTypes = map[string]tls.ClientAuthType{
 }
 
 // configureTLS applies the directives. As in Redis, they are not checked while nothing uses TLS.
-func (s *Server) configureTLS() error {
-	c, t := s.cfg, &s.tls
+func (s *State) configureTLS() error {
+	c := s.cfg
 	keyPair := func(prefix string) netx.KeyPairFiles {
 		return netx.KeyPairFiles{Cert: c.Path(prefix + "cert-file"), Key: c.Path(prefix + "key-file"), Password: c.String(prefix + "key-file-pass")}
 	}
@@ -93,20 +103,20 @@ func (s *Server) configureTLS() error {
 		Protocols: c.String("tls-protocols"), Ciphers: c.String("tls-ciphers"), Ciphersuites: c.String("tls-ciphersuites"),
 		SessionCaching: c.Bool("tls-session-caching"), SessionTimeout: time.Duration(c.Int("tls-session-cache-timeout")) * time.Second,
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.watched = c.Int("tls-port") != 0 || settings.VerifiesNodes || c.Bool("metrics-tls"); !t.watched {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.watched = c.Int("tls-port") != 0 || settings.VerifiesNodes || c.Bool("metrics-tls"); !s.watched {
 		return nil
 	}
 	if err := s.loadTLS(settings); err != nil {
 		return err
 	}
-	t.watcher.Do(func() { s.tasks.Go(s.watchCertificates) })
+	s.watcher.Do(func() { s.tasks.Go(s.watchCertificates) })
 	return nil
 }
 
-// loadTLS replaces the configuration for new connections. The caller holds tls.mu.
-func (s *Server) loadTLS(settings netx.TLSSettings) error {
+// loadTLS replaces the configuration for new connections. The caller holds mu.
+func (s *State) loadTLS(settings netx.TLSSettings) error {
 	stamp := settings.FileStamp() // first, so that a change during the load causes another one
 	next, err := netx.LoadTLS(settings)
 	if err != nil {
@@ -129,46 +139,67 @@ func (s *Server) loadTLS(settings netx.TLSSettings) error {
 			s.log.Warning("%s", note)
 		}
 	}
-	s.tls.settings, s.tls.stamp = settings, stamp
-	s.tls.current.Store(next)
+	s.settings, s.stamp = settings, stamp
+	s.current.Store(next)
 	return nil
 }
 
 // watchCertificates reloads the files after they have changed.
-func (s *Server) watchCertificates() {
+func (s *State) watchCertificates() {
 	tick := time.NewTicker(certificateCheck)
 	defer tick.Stop()
-	var w certificateWatch
+	var w Watch
 	for {
 		select {
 		case <-tick.C:
-			s.checkCertificates(&w)
-		case <-s.life.stopping:
+			s.CheckCertificates(&w)
+		case <-s.stopping:
 			return
 		}
 	}
 }
 
-// certificateWatch is what one check of the files remembers for the next.
-type certificateWatch struct{ stamp, failure string }
+// Watch is what one check of the files remembers for the next.
+type Watch struct {
+	stamp   string
+	Failure string // why the changed files were last refused
+}
 
-func (s *Server) checkCertificates(w *certificateWatch) {
-	t := &s.tls
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !t.watched {
+// CheckCertificates reloads the files if they have changed, but not since the previous check with w.
+func (s *State) CheckCertificates(w *Watch) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.watched {
 		return
 	}
 	// A certificate and its key are replaced one after the other, so wait until nothing changes.
-	if stamp := t.settings.FileStamp(); stamp == t.stamp || stamp != w.stamp {
-		*w = certificateWatch{stamp: stamp}
+	if stamp := s.settings.FileStamp(); stamp == s.stamp || stamp != w.stamp {
+		*w = Watch{stamp: stamp}
 		return
 	}
 	// A failed load is repeated, because permissions can change and a certificate can become valid.
-	if err := s.loadTLS(t.settings); err == nil {
+	if err := s.loadTLS(s.settings); err == nil {
 		s.log.Notice("Reloaded the TLS certificates; this node's is valid until %s", s.currentTLS().Cert.NotAfter.Format(time.RFC3339))
-	} else if err.Error() != w.failure {
-		w.failure = err.Error()
+	} else if err.Error() != w.Failure {
+		w.Failure = err.Error()
 		s.log.Warning("Failed to reload the TLS certificates, the previous ones stay in use: %v", err)
 	}
+}
+
+// CertificateUsers returns the values of the field that tls-auth-clients-user names in the
+// client's verified certificate.
+func (s *State) CertificateUsers(state tls.ConnectionState) (names []string) {
+	field := *s.userField.Load()
+	if len(state.VerifiedChains) == 0 {
+		return nil
+	}
+	switch cert := state.VerifiedChains[0][0]; {
+	case field == "CN" && cert.Subject.CommonName != "":
+		names = append(names, cert.Subject.CommonName)
+	case field == "URI":
+		for _, uri := range cert.URIs {
+			names = append(names, uri.String())
+		}
+	}
+	return names
 }
