@@ -1,8 +1,6 @@
 package server
 
 import (
-	"time"
-
 	"clusternode/command"
 	"clusternode/internal/acl"
 )
@@ -115,5 +113,5 @@ func (s *Server) logDenial(c *conn, e acl.Event, args [][]byte) {
 	if view == nil {
 		view = c.viewRunning(s, args)
 	}
-	s.access.log.Add(e, view.String(), time.Now().UnixMilli(), s.access.logLen.Load())
+	s.access.Record(e, view.String())
 }

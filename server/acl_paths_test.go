@@ -133,7 +133,7 @@ func TestACLChecksClientsThatWake(t *testing.T) {
 func TestACLInBatches(t *testing.T) {
 	m := &memory{limit: 1 << 30, keep: true}
 	w, c := newConn(t, m)
-	require.NoError(t, w.s.access.users.SetUser("u", "on", "+get", "+set", "~a:*", "%R~?:r"))
+	require.NoError(t, w.s.access.Users.SetUser("u", "on", "+get", "+set", "~a:*", "%R~?:r"))
 	require.True(t, w.s.authenticateAs(c, "u"))
 	w.feed(c, []byte(encode("SET", "a:1", "v")+encode("SET", "b:r", "v")+encode("GET", "b:r")+encode("GET", "a:1")))
 	require.Equal(t, 4, w.batch.n)
@@ -143,7 +143,7 @@ func TestACLInBatches(t *testing.T) {
 	input := []byte(strings.Repeat(encode("SET", "a:1", "v")+encode("GET", "b:r"), 500))
 	require.Less(t, testing.AllocsPerRun(20, func() { w.feed(c, input) }), 100.0, "allocations per 1,000 commands")
 
-	require.NoError(t, w.s.access.users.SetUser("off", "nopass"))
+	require.NoError(t, w.s.access.Users.SetUser("off", "nopass"))
 	require.False(t, w.s.authenticateAs(c, "off"))
 	require.False(t, w.s.authenticateAs(c, "nobody"))
 	require.Equal(t, "u", c.User)

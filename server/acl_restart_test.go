@@ -46,7 +46,7 @@ func TestACLRewriteDuringRequirepassChange(t *testing.T) {
 	n, err := startFromFile(t, conf)
 	require.NoError(t, err)
 	pairs := []config.Pair{{Name: "requirepass", Value: "secret"}}
-	done := n.s.deferRequirepass(pairs)
+	done := n.s.access.DeferRequirepass(pairs)
 	require.NoError(t, n.s.cfg.Set(pairs, true))
 	var rewrite sync.WaitGroup
 	rewrite.Go(func() { err = n.s.env.Config.Rewrite() })

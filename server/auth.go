@@ -1,34 +1,32 @@
 package server
 
 import (
-	"time"
-
 	"clusternode/command"
 	"clusternode/internal/acl"
 )
 
 // PasswordRequired implements command.Node: the default user is off or needs a password.
 func (s *Server) PasswordRequired() bool {
-	u := s.access.users.Default().User()
+	u := s.access.Users.Default().User()
 	return !u.Enabled() || !u.NoPass()
 }
 
 // DefaultUserHasNoPass implements command.AccessControl.
-func (s *Server) DefaultUserHasNoPass() bool { return s.access.users.Default().User().NoPass() }
+func (s *Server) DefaultUserHasNoPass() bool { return s.access.Users.Default().User().NoPass() }
 
 // Authenticate implements command.Node. It checks a password without a connection.
 func (s *Server) Authenticate(user, password []byte) bool {
-	if s.access.users.Authenticate(string(user), password) != nil {
+	if s.access.Users.Authenticate(string(user), password) != nil {
 		return true
 	}
 	e := acl.Event{Reason: acl.DeniedAuth, Context: acl.TopLevel, Object: "AUTH", User: string(user)}
-	s.access.log.Add(e, "", time.Now().UnixMilli(), s.access.logLen.Load())
+	s.access.Record(e, "")
 	return false
 }
 
 // Login implements command.AccessControl.
 func (s *Server) Login(x *command.Ctx, user, password []byte) bool {
-	c, account := connOf(x), s.access.users.Authenticate(string(user), password)
+	c, account := connOf(x), s.access.Users.Authenticate(string(user), password)
 	if account == nil {
 		s.logDenial(c, acl.Event{Reason: acl.DeniedAuth, Context: c.aclContext(), Object: string(x.Args[0]), User: string(user)}, nil)
 		return false
@@ -40,7 +38,7 @@ func (s *Server) Login(x *command.Ctx, user, password []byte) bool {
 // authenticateAs logs a connection in without a password, as a client certificate does. It
 // reports false, and changes nothing, unless the user exists and is enabled. The caller owns c.
 func (s *Server) authenticateAs(c *conn, user string) bool {
-	account := s.access.users.Find(user)
+	account := s.access.Users.Find(user)
 	if account == nil || !account.User().Enabled() {
 		return false
 	}
@@ -49,7 +47,7 @@ func (s *Server) authenticateAs(c *conn, user string) bool {
 }
 
 // logOut gives a connection the state of a new one.
-func (s *Server) logOut(c *conn) { c.setUser(s.access.users.Default(), !s.PasswordRequired()) }
+func (s *Server) logOut(c *conn) { c.setUser(s.access.Users.Default(), !s.PasswordRequired()) }
 
 func (c *conn) setUser(account *acl.Account, authenticated bool) {
 	c.account.Store(account)

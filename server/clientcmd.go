@@ -78,7 +78,7 @@ func (s *Server) handleClientList(x *command.Ctx) {
 
 func (s *Server) handleClientKill(x *command.Ctx) {
 	self := connOf(x)
-	kill, problem := command.ParseClientKill(x.Args, func(name []byte) bool { return s.access.users.Find(string(name)) != nil })
+	kill, problem := command.ParseClientKill(x.Args, func(name []byte) bool { return s.access.Users.Find(string(name)) != nil })
 	if problem != "" {
 		x.W.Error(problem)
 		return

@@ -43,7 +43,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.slotMoveHandlers())
 	maps.Copy(handlers, s.scriptHandlers())
 	maps.Copy(handlers, s.functionHandlers())
-	maps.Copy(handlers, s.aclHandlers())
+	maps.Copy(handlers, s.access.Handlers(aclHost{s}))
 	var t *command.Table
 	if s.cfg.Sentinel() {
 		t = s.sentinelTable(handlers)
@@ -91,7 +91,7 @@ func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
 		c.s.stoppedSet.Store(true)
 		defer c.s.stoppedSet.Store(false)
 	}
-	defer c.s.deferRequirepass(pairs)()
+	defer c.s.access.DeferRequirepass(pairs)()
 	if err := c.Config.Set(pairs, connOf(x).local()); err != nil {
 		return err
 	}
@@ -104,13 +104,8 @@ func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
 	return nil
 }
 
-// Rewrite implements command.ConfigStore. It waits until a new requirepass has reached the default
-// user, whose old rules would otherwise be saved and override it at the next start.
-func (c configStore) Rewrite() error {
-	c.s.access.setting.Lock()
-	defer c.s.access.setting.Unlock()
-	return c.Config.Rewrite()
-}
+// Rewrite implements command.ConfigStore.
+func (c configStore) Rewrite() error { return c.s.access.RewriteConfig() }
 
 // ResetStat implements command.ConfigStore; the world is stopped.
 func (c configStore) ResetStat() { c.s.resetStat() }

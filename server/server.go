@@ -9,6 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/acl"
 	"clusternode/internal/listen"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
@@ -62,7 +63,7 @@ type Server struct {
 	goroutines  bool
 	dialControl func(network, address string, c syscall.RawConn) error
 
-	access accessControl
+	access acl.Store
 	lim    limits
 	obs    observation
 	pause  pause
@@ -170,7 +171,7 @@ func (s *Server) build() error {
 		return err
 	}
 	s.env.KS, s.env.Table, s.env.Node, s.env.Sentinel = s.ks, table, s, s.cfg.Sentinel()
-	if err := s.bindACL(table); err != nil {
+	if err := s.access.Open(s.cfg, s.log, table); err != nil {
 		return err
 	}
 	s.env.Config = configStore{s.cfg, s}

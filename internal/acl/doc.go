@@ -1,6 +1,6 @@
 // Package acl implements the access control lists of Redis 7.2: users, their rules, the
-// permission check, the ACL file and ACL LOG. It knows the command table, but no
-// connections, and does no I/O.
+// permission check, the ACL file, ACL LOG and the ACL command. It knows the command table and
+// the configuration, but no connections. Its only I/O is on the ACL and configuration files.
 //
 // # Terms
 //
@@ -11,14 +11,17 @@
 //     makes a new one, so a failed change has no effect and checks need no lock.
 //   - Account: the stable identity that connections hold. It points to the current User.
 //   - Registry: the accounts of one node.
+//   - Store: the Registry and the Log, kept in step with requirepass, "user" lines and aclfile.
 //
 // # Concurrency
 //
 // Users and Accounts may be read from any goroutine. The mutexes of Registry and Log are
-// never held while other code runs.
+// never held while other code runs. Store.fileMu is taken before Store.setting, and that before
+// the locks of the configuration and the Registry.
 //
 // # Where to start
 //
 // check.go has the permission check, user.go and selector.go the rules, registry.go the
-// changes, and file.go the format of the ACL file.
+// changes, and file.go the format of the ACL file. store.go applies the configuration, and
+// commands.go has the subcommands.
 package acl

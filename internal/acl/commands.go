@@ -1,4 +1,4 @@
-package server
+package acl
 
 import (
 	"crypto/rand"
@@ -7,24 +7,39 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/acl"
 	"clusternode/resp"
 )
 
-// aclHandlers are the subcommands of ACL.
-func (s *Server) aclHandlers() map[string]command.Handler {
+// Host is what the subcommands need from the server. Its methods run inside the command, so they
+// are under the gate if the command is. No mutex of this package is held.
+type Host interface {
+	// Resolve returns the command or subcommand that args name, or nil if it is unknown.
+	Resolve(args [][]byte) *command.Spec
+	// DisconnectRevoked closes the connections that have lost their user or a channel through x.
+	DisconnectRevoked(x *command.Ctx)
+}
+
+// commands are the handlers of one store.
+type commands struct {
+	*Store
+	host Host
+}
+
+// Handlers returns the subcommands of ACL.
+func (s *Store) Handlers(host Host) map[string]command.Handler {
+	c := commands{s, host}
 	return map[string]command.Handler{
-		"acl|cat":     s.handleACLCat,
-		"acl|deluser": s.handleACLDelUser,
-		"acl|dryrun":  s.handleACLDryRun,
+		"acl|cat":     c.handleACLCat,
+		"acl|deluser": c.handleACLDelUser,
+		"acl|dryrun":  c.handleACLDryRun,
 		"acl|genpass": handleACLGenPass,
-		"acl|getuser": s.handleACLGetUser,
-		"acl|list":    s.userLister((*acl.User).String),
-		"acl|load":    s.handleACLLoad,
-		"acl|log":     s.handleACLLog,
-		"acl|save":    s.handleACLSave,
-		"acl|setuser": s.handleACLSetUser,
-		"acl|users":   s.userLister((*acl.User).Name),
+		"acl|getuser": c.handleACLGetUser,
+		"acl|list":    c.userLister((*User).String),
+		"acl|load":    c.handleACLLoad,
+		"acl|log":     c.handleACLLog,
+		"acl|save":    c.handleACLSave,
+		"acl|setuser": c.handleACLSetUser,
+		"acl|users":   c.userLister((*User).Name),
 		"acl|whoami":  func(x *command.Ctx) { x.W.BulkString(x.C.User) },
 	}
 }
@@ -45,28 +60,28 @@ func tooManyACLArgs(x *command.Ctx) bool {
 	return len(x.Args) > 3
 }
 
-func (s *Server) handleACLSetUser(x *command.Ctx) {
-	if err := s.access.users.SetUser(string(x.Args[2]), argStrings(x.Args[3:])...); err != nil {
+func (s commands) handleACLSetUser(x *command.Ctx) {
+	if err := s.Users.SetUser(string(x.Args[2]), argStrings(x.Args[3:])...); err != nil {
 		x.W.Error("ERR " + err.Error())
 		return
 	}
-	s.disconnectRevoked(connOf(x))
+	s.host.DisconnectRevoked(x)
 	x.W.OK()
 }
 
-func (s *Server) handleACLDelUser(x *command.Ctx) {
-	n, err := s.access.users.Delete(argStrings(x.Args[2:])...)
+func (s commands) handleACLDelUser(x *command.Ctx) {
+	n, err := s.Users.Delete(argStrings(x.Args[2:])...)
 	if err != nil {
 		x.W.Error("ERR " + err.Error())
 		return
 	}
-	s.disconnectRevoked(connOf(x))
+	s.host.DisconnectRevoked(x)
 	x.W.Int(int64(n))
 }
 
-func (s *Server) userLister(describe func(*acl.User) string) command.Handler {
+func (s commands) userLister(describe func(*User) string) command.Handler {
 	return func(x *command.Ctx) {
-		users := s.access.users.Users()
+		users := s.Users.Users()
 		x.W.Array(len(users))
 		for _, u := range users {
 			x.W.BulkString(describe(u))
@@ -74,9 +89,9 @@ func (s *Server) userLister(describe func(*acl.User) string) command.Handler {
 	}
 }
 
-func (s *Server) handleACLGetUser(x *command.Ctx) {
-	account, w := s.access.users.Find(string(x.Args[2])), x.W
-	var u *acl.User
+func (s commands) handleACLGetUser(x *command.Ctx) {
+	account, w := s.Users.Find(string(x.Args[2])), x.W
+	var u *User
 	if account != nil {
 		u = account.User()
 	}
@@ -84,7 +99,7 @@ func (s *Server) handleACLGetUser(x *command.Ctx) {
 		w.Null()
 		return
 	}
-	permissions := func(sel *acl.Selector) {
+	permissions := func(sel *Selector) {
 		for _, word := range []string{"commands", sel.Commands(), "keys", sel.Keys(), "channels", sel.Channels()} {
 			w.BulkString(word)
 		}
@@ -106,15 +121,15 @@ func (s *Server) handleACLGetUser(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleACLCat(x *command.Ctx) {
+func (s commands) handleACLCat(x *command.Ctx) {
 	if tooManyACLArgs(x) {
 		return
 	}
 	if len(x.Args) == 2 {
-		x.W.Strings(acl.Categories())
+		x.W.Strings(Categories())
 		return
 	}
-	members, ok := s.access.users.Options().Catalog.Category(string(x.Args[2]))
+	members, ok := s.Users.Options().Catalog.Category(string(x.Args[2]))
 	if !ok {
 		x.W.Error("ERR Unknown category '" + resp.Quoted(x.Args[2][:min(len(x.Args[2]), 128)]) + "'")
 		return
@@ -145,9 +160,9 @@ func handleACLGenPass(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleACLDryRun(x *command.Ctx) {
-	account, args := s.access.users.Find(string(x.Args[2])), x.Args[3:]
-	switch spec := s.resolve(args); {
+func (s commands) handleACLDryRun(x *command.Ctx) {
+	account, args := s.Users.Find(string(x.Args[2])), x.Args[3:]
+	switch spec := s.host.Resolve(args); {
 	case account == nil:
 		x.W.Error("ERR User '" + resp.Quoted(x.Args[2]) + "' not found")
 	case spec == nil:
@@ -156,7 +171,7 @@ func (s *Server) handleACLDryRun(x *command.Ctx) {
 		x.W.Error(resp.WrongArity(spec.FullName()))
 	default:
 		u := account.User()
-		if v := workerOf(x).checker.Check(u, spec, args); v.Reason != acl.Allowed {
+		if v := new(Checker).Check(u, spec, args); v.Reason != Allowed {
 			x.W.BulkString(v.Explain(u, spec, args))
 			return
 		}
@@ -164,14 +179,14 @@ func (s *Server) handleACLDryRun(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleACLLog(x *command.Ctx) {
+func (s commands) handleACLLog(x *command.Ctx) {
 	if tooManyACLArgs(x) {
 		return
 	}
 	count, w := int64(10), x.W
 	if len(x.Args) == 3 {
 		if strings.EqualFold(string(x.Args[2]), "reset") {
-			s.access.log.Reset()
+			s.Log.Reset()
 			w.OK()
 			return
 		}
@@ -183,7 +198,7 @@ func (s *Server) handleACLLog(x *command.Ctx) {
 	}
 	text := func(name, value string) { w.BulkString(name); w.BulkString(value) }
 	number := func(name string, value int64) { w.BulkString(name); w.Int(value) }
-	entries := s.access.log.Newest(count)
+	entries := s.Log.Newest(count)
 	w.Array(len(entries))
 	for _, e := range entries {
 		w.Map(10)
@@ -204,22 +219,22 @@ func (s *Server) handleACLLog(x *command.Ctx) {
 const errNoACLFile = "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER " +
 	"command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store users in the Redis configuration."
 
-func (s *Server) handleACLLoad(x *command.Ctx) {
-	if s.access.file == "" {
+func (s commands) handleACLLoad(x *command.Ctx) {
+	if s.file == "" {
 		x.W.Error(errNoACLFile)
 	} else if err := s.loadACLFile(); err != nil {
 		x.W.Error("ERR " + err.Error())
 	} else {
-		s.disconnectRevoked(connOf(x))
+		s.host.DisconnectRevoked(x)
 		x.W.OK()
 	}
 }
 
-func (s *Server) handleACLSave(x *command.Ctx) {
-	if s.access.file == "" {
+func (s commands) handleACLSave(x *command.Ctx) {
+	if s.file == "" {
 		x.W.Error(errNoACLFile)
 	} else if err := s.saveACLFile(); err != nil {
-		s.log.Warning("Saving the ACL file %s failed: %v", s.access.file, config.Reason(err))
+		s.log.Warning("Saving the ACL file %s failed: %v", s.file, config.Reason(err))
 		x.W.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 	} else {
 		x.W.OK()

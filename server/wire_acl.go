@@ -1,0 +1,71 @@
+package server
+
+import (
+	"maps"
+	"slices"
+
+	"clusternode/command"
+	"clusternode/internal/acl"
+	"clusternode/pubsub"
+)
+
+// superuser is the account of the primary's stream and of the AOF.
+var superuser acl.Account
+
+// aclHost implements acl.Host.
+type aclHost struct{ s *Server }
+
+func (h aclHost) Resolve(args [][]byte) *command.Spec { return h.s.resolve(args) }
+func (h aclHost) DisconnectRevoked(x *command.Ctx)    { h.s.disconnectRevoked(connOf(x)) }
+
+// disconnectRevoked closes the connections of deleted users, and those with a subscription that
+// their user may not have any more. self, which changed the users, gets its reply first.
+func (s *Server) disconnectRevoked(self *conn) {
+	for _, c := range s.byID.all() {
+		switch {
+		case !c.revoked():
+		case c == self:
+			c.Flags |= command.ClientCloseAfterReply
+		default:
+			c.killed.Store(true)
+			s.stopWaiting(c)
+			if m := c.member.Load(); m != nil {
+				m.Close() // no later message may overtake the request to close
+			}
+			c.outlet.post(letter{kind: letterHangUp, c: c})
+		}
+	}
+}
+
+// revoked reports whether the connection has to be closed. Any goroutine may call it.
+func (c *conn) revoked() bool {
+	u, m := c.restricted(), c.member.Load()
+	if u == nil || u.Deleted() || m == nil {
+		return u != nil && u.Deleted()
+	}
+	for _, kind := range []pubsub.Kind{pubsub.Channel, pubsub.Pattern, pubsub.Shard} {
+		for _, name := range m.Names(kind) {
+			if !u.MayListen(name, kind == pubsub.Pattern) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// confirmSubscriptions closes a client that lost a channel between the check of its command and
+// the subscription: disconnectRevoked may have looked too early.
+func (c *conn) confirmSubscriptions(kind pubsub.Kind, names [][]byte) {
+	u := c.restricted()
+	if u != nil && slices.ContainsFunc(names, func(name []byte) bool { return !u.MayListen(string(name), kind == pubsub.Pattern) }) {
+		c.dropSubscriptions()
+		c.Flags |= command.ClientCloseAfterReply
+	}
+}
+
+// all returns the open connections.
+func (t *clientIDs) all() []*conn {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return slices.Collect(maps.Values(t.m))
+}
