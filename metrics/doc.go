@@ -35,5 +35,8 @@
 // A Registry is constant. A source belongs to the one call that made it; the
 // functions of figures are called in the order of the table, on one goroutine.
 //
+// Meter, Peak and RecentPeaks compute rates and maxima from samples. The first two
+// are safe for concurrent use.
+//
 // Start reading at figure.go, then registry.go.
 package metrics

@@ -403,9 +403,9 @@ func TestRatesFollowTheLoad(t *testing.T) {
 		require.Equal(t, "+PONG", c.do("PING"))
 		eventually(t, func() bool {
 			c.do("PING")
-			return n.s.rates.commands.perSecond() > 0
+			return n.s.rates.commands.PerSecond() > 0
 		})
-		eventually(t, func() bool { return n.s.rates.commands.perSecond() == 0 && n.s.rates.netIn.perSecond() == 0 })
+		eventually(t, func() bool { return n.s.rates.commands.PerSecond() == 0 && n.s.rates.netIn.PerSecond() == 0 })
 		eventually(t, func() bool {
 			c.do("PING")
 			return !strings.Contains(c.do("INFO", "stats"), "instantaneous_ops_per_sec:0\\r")

@@ -12,13 +12,13 @@ import (
 var statsSection = section{Title: "Stats", Items: []item{
 	count("total_connections_received", func(r *reading) int64 { return r.s.counters.accepted.Load() }).As("connections_received_total"),
 	total("total_commands_processed", func(t *totals) int64 { return t.commands }).As("commands_processed_total"),
-	level("instantaneous_ops_per_sec", func(r *reading) int64 { return int64(r.s.rates.commands.perSecond()) }).As("instantaneous_ops_per_sec"),
+	level("instantaneous_ops_per_sec", func(r *reading) int64 { return int64(r.s.rates.commands.PerSecond()) }).As("instantaneous_ops_per_sec"),
 	total("total_net_input_bytes", func(t *totals) int64 { return t.netIn }).In(metrics.Bytes).As("net_input_bytes_total"),
 	count("total_net_output_bytes", func(r *reading) int64 { return r.totals().netOut + r.s.repl.netOut.Load() }).In(metrics.Bytes).As("net_output_bytes_total"),
 	unbuilt("total_net_repl_input_bytes").In(metrics.Bytes).As("net_repl_input_bytes_total"),
 	count("total_net_repl_output_bytes", func(r *reading) int64 { return r.s.repl.netOut.Load() }).In(metrics.Bytes).As("net_repl_output_bytes_total"),
-	fixed("instantaneous_input_kbps", 2, func(r *reading) float64 { return r.s.rates.netIn.perSecond() / 1024 }).In(metrics.KiBPerSecond).As("instantaneous_input_kbps"),
-	fixed("instantaneous_output_kbps", 2, func(r *reading) float64 { return r.s.rates.netOut.perSecond() / 1024 }).In(metrics.KiBPerSecond).As("instantaneous_output_kbps"),
+	fixed("instantaneous_input_kbps", 2, func(r *reading) float64 { return r.s.rates.netIn.PerSecond() / 1024 }).In(metrics.KiBPerSecond).As("instantaneous_input_kbps"),
+	fixed("instantaneous_output_kbps", 2, func(r *reading) float64 { return r.s.rates.netOut.PerSecond() / 1024 }).In(metrics.KiBPerSecond).As("instantaneous_output_kbps"),
 	fixed("instantaneous_input_repl_kbps", 2, func(*reading) float64 { return 0 }),
 	fixed("instantaneous_output_repl_kbps", 2, func(*reading) float64 { return 0 }),
 	count("rejected_connections", func(r *reading) int64 { return r.s.counters.rejected.Load() }).As("rejected_connections_total"),
@@ -67,7 +67,7 @@ var statsSection = section{Title: "Stats", Items: []item{
 	total("eventloop_cycles", func(t *totals) int64 { return t.cycles }).As("eventloop_cycles_total"),
 	total("eventloop_duration_sum", func(t *totals) int64 { return t.cycleNanos / 1000 }).In(metrics.Microseconds).As("eventloop_duration_sum_usec_total"),
 	total("eventloop_duration_cmd_sum", (*totals).commandMicros).In(metrics.Microseconds).As("eventloop_duration_cmd_sum_usec_total"),
-	level("instantaneous_eventloop_cycles_per_sec", func(r *reading) int64 { return int64(r.s.rates.cycles.perSecond()) }).As("instantaneous_eventloop_cycles_per_sec"),
+	level("instantaneous_eventloop_cycles_per_sec", func(r *reading) int64 { return int64(r.s.rates.cycles.PerSecond()) }).As("instantaneous_eventloop_cycles_per_sec"),
 	level("instantaneous_eventloop_duration_usec", (*reading).cycleMicros).In(metrics.Microseconds).As("instantaneous_eventloop_duration_usec"),
 	count("acl_access_denied_auth", func(r *reading) int64 { return r.s.access.Log.Denied(acl.DeniedAuth) }).As("acl_access_denied_auth_total"),
 	count("acl_access_denied_cmd", func(r *reading) int64 { return r.s.access.Log.Denied(acl.DeniedCommand) }).As("acl_access_denied_cmd_total"),
@@ -114,9 +114,9 @@ func (t *totals) commandMicros() int64 {
 
 // cycleMicros is how long a round of an event loop took lately.
 func (r *reading) cycleMicros() int64 {
-	rounds := r.s.rates.cycles.perSecond()
+	rounds := r.s.rates.cycles.PerSecond()
 	if rounds == 0 {
 		return 0
 	}
-	return int64(r.s.rates.cycleNanos.perSecond() / rounds / 1000)
+	return int64(r.s.rates.cycleNanos.PerSecond() / rounds / 1000)
 }

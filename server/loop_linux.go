@@ -466,7 +466,7 @@ func (l *loop) cron(busy bool) {
 		if k == nil {
 			continue
 		}
-		l.w.recent.note(l.w.last, len(k.in), k.out.size)
+		l.w.recent.Note(l.w.last, len(k.in), k.out.size)
 		if l.w.review(&k.conn) {
 			l.settle(k)
 		}

@@ -21,7 +21,7 @@ func (r *reading) memory() *memoryReading {
 		m := &memoryReading{MemoryStats: r.s.ks.Memory(), clients: r.s.clientMemory(), rss: osproc.ResidentBytes()}
 		m.replicas = r.s.repl.kept() - r.s.repl.backlogBytes()
 		m.used = m.Used() + m.clients + r.s.notesMemory()
-		r.s.peak.raise(m.used)
+		r.s.peak.Raise(m.used)
 		m.peak = r.s.peak.Load()
 		m.goObjects, m.goMapped = osproc.GoHeap()
 		r.mem = m

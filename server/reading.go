@@ -64,7 +64,7 @@ func (r *reading) askLoops() {
 		}
 		t.thread.Sys += w.thread.Sys
 		t.thread.User += w.thread.User
-		in, out := w.recent.longest(w.last)
+		in, out := w.recent.Longest(w.last)
 		u.maxIn, u.maxOut = max(u.maxIn, in), max(u.maxOut, out)
 		l.some(usageSlice, u.add)
 	})

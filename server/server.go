@@ -19,6 +19,7 @@ import (
 	"clusternode/internal/tlsstate"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
+	"clusternode/metrics"
 	"clusternode/migration/transfer"
 	"clusternode/replication/failover"
 	"clusternode/replication/replstate"
@@ -107,7 +108,7 @@ type Server struct {
 
 	page      metricsPage
 	rates     rates
-	peak      peak                                // of used_memory, as INFO and cron saw it
+	peak      metrics.Peak                        // of used_memory, as INFO and cron saw it
 	houseBase atomic.Pointer[keyspace.HouseStats] // when statistics began anew; nil: never
 	watching  atomic.Int64                        // connections with watched keys
 
@@ -329,7 +330,7 @@ func (s *Server) cron() {
 		select {
 		case <-next.C:
 			s.syncClock()
-			s.peak.raise(s.usedMemory())
+			s.peak.Raise(s.usedMemory())
 			s.muteBus()
 			if !s.cronPaused.Load() {
 				s.snaps.SaveIfDue()

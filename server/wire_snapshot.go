@@ -21,7 +21,7 @@ func (h snapshotHost) PublishedChanges() int64         { return h.s.changesNow()
 func (h snapshotHost) PersistedReplicationID() string  { return h.s.persistedReplicationID() }
 func (h snapshotHost) Recovering() bool                { return h.s.recovering() }
 func (h snapshotHost) UsedMemory() int64               { return h.s.usedMemory() }
-func (h snapshotHost) CommandsPerSecond() float64      { return float64(h.s.rates.commands.perSecond()) }
+func (h snapshotHost) CommandsPerSecond() float64      { return float64(h.s.rates.commands.PerSecond()) }
 func (h snapshotHost) EventLoops() int                 { return len(h.s.loops) }
 func (h snapshotHost) Functions() *script.Registry     { return h.s.functions.Load() }
 func (h snapshotHost) SetFunctions(r *script.Registry) { h.s.functions.Store(r) }

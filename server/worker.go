@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/latency"
 	"clusternode/internal/osproc"
 	"clusternode/keyspace"
+	"clusternode/metrics"
 	"clusternode/resp"
 	"clusternode/slots"
 	"clusternode/tracking"
@@ -27,7 +28,7 @@ type worker struct {
 	keyStats command.Stats
 	stats    workerStats
 	thread   osproc.ThreadTime // of its loop, when somebody asked last
-	recent   recentPeaks
+	recent   metrics.RecentPeaks
 	perCmd   []cmdStats // by Spec.ID
 	times    latency.Histograms
 

@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"math/rand/v2"
@@ -10,7 +10,7 @@ import (
 // TestRecentPeaks compares the ring with a list of all that was noted.
 func TestRecentPeaks(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	var p recentPeaks
+	var p RecentPeaks
 	type seen struct {
 		second  int64
 		in, out int
@@ -23,7 +23,7 @@ func TestRecentPeaks(t *testing.T) {
 			now += 20e9
 		}
 		in, out := r.IntN(1000), r.IntN(1000)
-		p.note(now, in, out)
+		p.Note(now, in, out)
 		all = append(all, seen{now / 1e9, in, out})
 		later := now + r.Int64N(10e9)
 		wantIn, wantOut := 0, 0
@@ -32,7 +32,7 @@ func TestRecentPeaks(t *testing.T) {
 				wantIn, wantOut = max(wantIn, s.in), max(wantOut, s.out)
 			}
 		}
-		gotIn, gotOut := p.longest(later)
+		gotIn, gotOut := p.Longest(later)
 		require.Equal(t, []int{wantIn, wantOut}, []int{gotIn, gotOut})
 	}
 }
