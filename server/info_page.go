@@ -35,7 +35,7 @@ var primaryLabels = []string{"master_host", "master_port"}
 // instance is one sample whose labels say what the node is.
 func (r *reading) instance(yield func(*metrics.Row)) {
 	yield(&metrics.Row{
-		Labels: []string{r.role(), config.Version, buildID(), r.mode(), osproc.OSName(), r.s.cfg.String("maxmemory-policy"),
+		Labels: []string{r.role(), config.Version, osproc.BuildID(), r.mode(), osproc.OSName(), r.s.cfg.String("maxmemory-policy"),
 			strconv.Itoa(r.s.listeners.ServicePort()), r.s.runID, strconv.Itoa(os.Getpid())},
 		Fields: []metrics.Field{{Name: "one", Value: metrics.Int(1)}},
 	})

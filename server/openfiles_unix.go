@@ -7,10 +7,9 @@ import (
 	"math"
 	"strconv"
 
-	"golang.org/x/sys/unix"
-
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/osproc"
 	"clusternode/migration/transfer"
 )
 
@@ -54,7 +53,7 @@ func (s *Server) reservedFiles() uint64 {
 // budgetFiles divides the open files limit among clients and the MIGRATE connection cache.
 func (s *Server) budgetFiles() {
 	room := int64(math.MaxInt64)
-	if limit, known := openFilesLimit(); known {
+	if limit, known := osproc.OpenFilesLimit(); known {
 		room = clamp(limit) - int64(s.reservedFiles())
 	}
 	s.lim.connectionFiles.Store(room)
@@ -72,20 +71,10 @@ func (s *Server) hasFilesFor(clients int64) bool {
 	return clients <= max(room, 1) // an operator must be able to connect
 }
 
-// openFilesLimit is how many descriptors the process may have. The Go runtime
-// raises the soft limit to the hard one at the start.
-func openFilesLimit() (limit uint64, known bool) {
-	var lim unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_NOFILE, &lim) != nil {
-		return 0, false
-	}
-	return lim.Cur, true
-}
-
 // fitOpenFiles lowers maxclients at the start to what the system's limit of
 // open files allows, and says so.
 func (s *Server) fitOpenFiles() error {
-	limit, known := openFilesLimit()
+	limit, known := osproc.OpenFilesLimit()
 	reserved := s.reservedFiles()
 	want := uint64(s.cfg.Int("maxclients"))
 	if !known || want+reserved <= limit {
@@ -105,7 +94,7 @@ func (s *Server) fitOpenFiles() error {
 // checkMaxClients refuses a CONFIG SET maxclients that the system's limit of
 // open files does not allow.
 func (s *Server) checkMaxClients() error {
-	limit, known := openFilesLimit()
+	limit, known := osproc.OpenFilesLimit()
 	reserved := s.reservedFiles()
 	if !known || uint64(s.cfg.Int("maxclients"))+reserved <= limit {
 		return nil

@@ -1,8 +1,9 @@
 // Package osproc wraps the system calls with which a node observes and schedules its own process: CPU time, resident
-// memory, thread priorities, incremental writeback of large files and non-blocking socket writes.
+// memory, thread priorities, CPU lists, the open files limit, incremental writeback of large files and non-blocking
+// socket writes. It also reports the revision that the binary was built from.
 //
 // Most of them exist only on Linux. On other systems the functions do nothing, report zero or use a portable
-// substitute, so callers need no build tags.
+// substitute, so callers need no build tags. ParseCPUs is the exception.
 //
 // Start reading at aside_linux.go, which explains how background work leaves the CPU to the event loops.
 package osproc

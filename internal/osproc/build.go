@@ -1,4 +1,4 @@
-package server
+package osproc
 
 import (
 	"runtime/debug"
@@ -16,12 +16,12 @@ var buildSettings = sync.OnceValue(func() map[string]string {
 	return out
 })
 
-// buildRevision is the first eight digits of the source's commit, zeros if it
+// BuildRevision is the first eight digits of the source's commit, zeros if it
 // was not built from a repository, and whether there were changes beside it.
-func buildRevision() (short string, dirty bool) {
+func BuildRevision() (short string, dirty bool) {
 	s := buildSettings()
 	return (s["vcs.revision"] + "00000000")[:8], s["vcs.modified"] == "true"
 }
 
-// buildID tells builds apart: the sixteen first digits of the commit.
-func buildID() string { return (buildSettings()["vcs.revision"] + "0000000000000000")[:16] }
+// BuildID tells builds apart: the sixteen first digits of the commit.
+func BuildID() string { return (buildSettings()["vcs.revision"] + "0000000000000000")[:16] }
