@@ -55,7 +55,7 @@
 //     a whole change under the gate only.
 //
 // In sentinel mode the server has no data and few commands, and hosts package
-// internal/sentinel (wire_sentinel.go, info_sentinel.go).
+// internal/sentinel (wire_sentinel.go).
 //
 // # The life of a command
 //

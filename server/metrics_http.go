@@ -14,6 +14,7 @@ import (
 
 	"clusternode/internal/errtext"
 	"clusternode/internal/listen"
+	"clusternode/internal/sentinel"
 	"clusternode/metrics"
 )
 
@@ -171,7 +172,7 @@ func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
 func (s *Server) ailment() string {
 	switch {
 	case s.sentinel != nil:
-		return sentinelAilment(s.sentinel.Status())
+		return sentinel.Health(s.sentinel.Status())
 	case s.bus == nil:
 		return ""
 	case !s.bus.node.View().OK():

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sentinel"
+	"clusternode/metrics"
 )
 
 // sentinelDialTimeout bounds a connection attempt. The sentinel's own timers decide what is down.
@@ -95,4 +96,30 @@ func (s *Server) sentinelTable(handlers map[string]command.Handler) *command.Tab
 		}
 	}
 	return command.NewSentinelTable(handlers)
+}
+
+// sentinelFigures is the table of INFO and /metrics in sentinel mode.
+var sentinelFigures = metrics.New("redis", serverSection, clientsSection, statsSection, cpuSection,
+	section{Title: "Sentinel", Items: []item{metrics.From((*reading).sentinel, sentinel.Metrics...)}},
+	pageSection,
+	section{Items: []item{
+		commandFamily, errorFamily,
+		metrics.From((*reading).sentinel, sentinel.ExtraMetrics...),
+	}},
+)
+
+// sentinel returns the state of the sentinel, which is read once.
+func (r *reading) sentinel() *sentinel.Status {
+	if r.status == nil {
+		r.status = new(r.s.sentinel.Status())
+	}
+	return r.status
+}
+
+// figures returns the table of INFO and /metrics for the server's mode.
+func (s *Server) figures() *metrics.Registry[*reading] {
+	if s.cfg.Sentinel() {
+		return sentinelFigures
+	}
+	return figures
 }

@@ -1,15 +1,12 @@
 package server
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"clusternode/internal/sentinel"
 )
 
 // onSentinel runs a test on both paths with a sentinel that monitors a primary named m.
@@ -125,16 +122,4 @@ func TestSentinelMetrics(t *testing.T) {
 		require.Equal(t, 503, status)
 		require.Regexp(t, "NOQUORUM|TILT", body) // a stalled machine causes TILT
 	})
-}
-
-func TestSentinelAilment(t *testing.T) {
-	primary := func(usable, known, quorum int) sentinel.Status {
-		return sentinel.Status{Primaries: []sentinel.PrimaryStatus{{Name: "m\n", Status: "odown", UsableSentinels: usable, Sentinels: known, Quorum: quorum}}}
-	}
-	require.Empty(t, sentinelAilment(sentinel.Status{}))
-	require.Empty(t, sentinelAilment(primary(2, 3, 2)))
-	require.Equal(t, `primary "m\n": NOQUORUM 2 usable Sentinels. A failover needs 3`, sentinelAilment(primary(2, 3, 3)))
-	require.Contains(t, sentinelAilment(primary(2, 4, 1)), "needs 3")
-	require.Contains(t, sentinelAilment(sentinel.Status{Tilt: true}), "TILT")
-	require.Contains(t, sentinelAilment(sentinel.Status{SaveError: errors.New("disk full")}), "disk full")
 }

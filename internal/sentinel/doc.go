@@ -6,5 +6,7 @@
 // connection (conn.go), one for each DNS lookup (resolve.go) and one for each script (script.go). The loop waits for
 // nothing but the configuration file.
 //
+// INFO sentinel (metrics.go) and the health check (health.go) are computed from a Status.
+//
 // Start reading at sentinel.go.
 package sentinel
