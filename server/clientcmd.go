@@ -1,8 +1,6 @@
 package server
 
 import (
-	"strings"
-
 	"clusternode/command"
 )
 
@@ -50,30 +48,14 @@ func (s *Server) handleClientList(x *command.Ctx) {
 		return
 	}
 	views := s.views(workerOf(x), connOf(x))
-	for _, v := range views {
+	shown := make([]*command.ClientView, len(views))
+	for i, v := range views {
+		shown[i] = &v.ClientView
 		if v.c == connOf(x) && v != v.c.frozen { // in EXEC
 			v.ArgvMem = lengthOf(x.Args)
 		}
 	}
-	var b strings.Builder
-	if list.IDs != nil {
-		byID := make(map[int64]*clientView, len(views))
-		for _, v := range views {
-			byID[v.ID] = v
-		}
-		for _, id := range list.IDs {
-			if v := byID[id]; v != nil {
-				b.WriteString(v.String() + "\n")
-			}
-		}
-	} else {
-		for _, v := range views {
-			if list.Type == command.ClientTypeAny || list.Type == v.info().Type {
-				b.WriteString(v.String() + "\n")
-			}
-		}
-	}
-	x.W.Verbatim("txt", b.String())
+	x.W.Verbatim("txt", list.Format(shown, s.start))
 }
 
 func (s *Server) handleClientKill(x *command.Ctx) {
@@ -85,7 +67,7 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 	}
 	killed := int64(0)
 	for _, v := range s.views(workerOf(x), self) {
-		if !kill.Matches(v.info(), self.ID) {
+		if !kill.Matches(v.Info(), self.ID) {
 			continue
 		}
 		killed++
@@ -108,19 +90,4 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 	default:
 		x.W.OK()
 	}
-}
-
-// info is what filters ask of the connection.
-func (v *clientView) info() command.ClientInfo {
-	kind := command.ClientTypeNormal
-	switch v.letters[0] {
-	case 'M':
-		kind = command.ClientTypePrimary
-	case 'S':
-		kind = command.ClientTypeReplica
-	}
-	if v.Sub != [3]int{} {
-		kind = command.ClientTypePubSub
-	}
-	return command.ClientInfo{ID: v.ID, Type: kind, Addr: v.Addr, LAddr: v.LAddr, User: v.User}
 }

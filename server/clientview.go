@@ -2,46 +2,20 @@ package server
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"time"
 
 	"clusternode/command"
 	"clusternode/pubsub"
 )
 
-// clientView is what CLIENT LIST, CLIENT INFO and log lines show of a
-// connection, as it was at one moment. Making one allocates nothing.
+// clientView is a description of a connection that also leads back to it.
 type clientView struct {
-	c    *conn         // to reach it; its fields belong to its owner
-	spec *command.Spec // the last command; nil: none
-
-	ID             int64
-	Addr, LAddr    string
-	Name, User     string
-	LibName        string
-	LibVer         string
-	FD, DB, Proto  int
-	Redir          int64  // who gets the tracking messages; 0: itself, -1: it does not track
-	Subscribed     bool   // listens to channels
-	Multi, Watch   int    // queued commands (-1: not in MULTI), watched keys
-	SubMem         int    // bytes of what it listens to and watches, and of its names
-	Sub            [3]int // channels, patterns and shard channels it listens to
-	QBuf, QBufFree int    // bytes
-	ArgvMem        int    // bytes of the arguments of the command that runs or waits
-	MultiMem, OMem int    // bytes
-	OLL            int    // pieces of the unsent replies
-	NoEvict        bool
-	reads, writes  bool // what it waits for from its socket
-	Created        time.Time
-	active         int64 // last input, ns since the server's start
-	NetIn, NetOut  int64
-	Commands       int64
-	letters        [maxLetters]byte // flags; NUL: no more
+	command.ClientView
+	c *conn // its fields belong to its owner
 }
 
-// connBytes is what a connection costs without its buffers, about.
-const connBytes = 1 << 10
+// String is the connection's line of CLIENT LIST, without line end.
+func (v *clientView) String() string { return v.Line(v.c.s.start) }
 
 // view describes the connection; its owner calls it.
 func (c *conn) view(s *Server) *clientView {
@@ -59,16 +33,17 @@ func (c *conn) viewRunning(s *Server, args [][]byte) *clientView {
 
 // look fills in the view; the connection's owner calls it.
 func (c *conn) look(v *clientView) {
-	*v = clientView{
-		c: c, spec: c.lastCmd, ID: c.ID, Addr: c.addr, LAddr: c.laddr, Name: c.Name, User: c.User, LibName: c.LibName, LibVer: c.LibVer,
-		FD: c.tr.fd(), DB: c.DB, Proto: c.Proto, Created: c.created, active: c.active,
+	v.c = c
+	v.ClientView = command.ClientView{
+		LastCommand: c.lastCmd, ID: c.ID, Addr: c.addr, LAddr: c.laddr, Name: c.Name, User: c.User, LibName: c.LibName, LibVer: c.LibVer,
+		FD: c.tr.fd(), DB: c.DB, Proto: c.Proto, Created: c.created, Active: c.active,
 		Redir: c.redirect(), Subscribed: c.Has(command.ClientPubSub), SubMem: c.track.memory() + c.namesMemory() + c.tlsMemory(),
 		Multi: -1, Watch: len(c.watch.keys), QBuf: len(c.in), QBufFree: cap(c.in) - len(c.in),
 		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: len(c.out.chunks), NoEvict: c.Has(command.ClientNoEvict),
 		NetIn: c.netIn, NetOut: c.netOut, Commands: c.commands,
-		reads: !c.readPaused, writes: c.out.size > 0,
+		Reads: !c.readPaused, Writes: c.out.size > 0,
 	}
-	c.flagLetters(v.letters[:0])
+	c.flagLetters(v.Letters[:0])
 	if c.replica != nil {
 		lag := int(c.replica.lag())
 		v.NetOut += c.replica.sent.Load()
@@ -93,8 +68,6 @@ func lengthOf(args [][]byte) (n int) {
 	}
 	return n
 }
-
-const maxLetters = 16
 
 // flagLetters appends the flags as CLIENT LIST prints them.
 func (c *conn) flagLetters(to []byte) []byte {
@@ -127,36 +100,6 @@ func (c *conn) flagLetters(to []byte) []byte {
 		return append(to, 'N')
 	}
 	return to
-}
-
-// TotalMem is what the connection costs, in bytes.
-func (v *clientView) TotalMem() int {
-	return connBytes + v.QBuf + v.QBufFree + v.ArgvMem + v.MultiMem + v.OMem + v.SubMem
-}
-
-// String is the connection's line of CLIENT LIST, without line end.
-func (v *clientView) String() string {
-	now := time.Now()
-	age := int64(now.Sub(v.Created) / time.Second)
-	idle := (int64(now.Sub(v.c.s.start)) - v.active) / int64(time.Second)
-	events, last := "", "NULL"
-	if v.reads {
-		events += "r"
-	}
-	if v.writes {
-		events += "w"
-	}
-	if v.spec != nil {
-		last = v.spec.FullName()
-	}
-	flags := v.letters[:]
-	if end := slices.Index(flags, 0); end >= 0 {
-		flags = flags[:end]
-	}
-	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d ssub=%d multi=%d "+
-		"qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=0 rbp=0 obl=0 oll=%d omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d lib-name=%s lib-ver=%s",
-		v.ID, v.Addr, v.LAddr, v.FD, v.Name, age, idle, flags, v.DB, v.Sub[0], v.Sub[1], v.Sub[2], v.Multi,
-		v.QBuf, v.QBufFree, v.ArgvMem, v.MultiMem, v.OLL, v.OMem, v.TotalMem(), events, last, v.User, v.Redir, v.Proto, v.LibName, v.LibVer)
 }
 
 // viewSlice is how many connections a loop describes before it goes on with its

@@ -2,13 +2,11 @@ package server
 
 import (
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"clusternode/command"
-	"clusternode/config"
 )
 
 // monitors are the clients that want to see every command. As long as there are
@@ -103,38 +101,13 @@ func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 	}
 }
 
-// monitorLine is
-//
-//	+1700000000.123456 [0 127.0.0.1:50000] "SET" "k" "v"
-//
-// with the database that is selected now, and the client's address.
+// monitorLine describes a command of c, with the database that is selected now.
 func (w *worker) monitorLine(c *conn, args [][]byte) []byte {
-	now := time.Now()
-	size := 64
-	for _, a := range args {
-		size += len(a) + 3
-	}
-	b := make([]byte, 0, size)
-	b = append(b, '+')
-	b = strconv.AppendInt(b, now.Unix(), 10)
-	micros := int64(now.Nanosecond() / 1000)
-	b = append(b, '.')
-	b = append(b, strconv.FormatInt(1_000_000+micros, 10)[1:]...)
-	b = append(b, " ["...)
-	b = strconv.AppendInt(b, int64(c.DB), 10)
-	b = append(b, ' ')
+	client := c.addr
 	if w.script.running() {
-		b = append(b, "lua"...)
+		client = "lua"
 	} else if c.Has(command.ClientUnixSocket) {
-		b = append(b, "unix:"...)
-		b = append(b, w.s.cfg.String("unixsocket")...)
-	} else {
-		b = append(b, c.addr...)
+		client = "unix:" + w.s.cfg.String("unixsocket")
 	}
-	b = append(b, ']')
-	for _, a := range args {
-		b = append(b, ' ')
-		b = config.AppendQuoted(b, a)
-	}
-	return append(b, "\r\n"...)
+	return command.MonitorLine(time.Now(), c.DB, client, args)
 }

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"clusternode/command"
 )
 
 // An atomic slot migration may still fail, so its target must not evict its own
@@ -50,7 +52,7 @@ const (
 
 // buffering reports whether a large value is arriving in the query buffer.
 func (imp *slotImport) buffering() bool {
-	usual := connBytes + readChunk
+	usual := command.ConnBytes + readChunk
 	if imp.conn.tls != nil {
 		usual += sessionBytes
 	}
