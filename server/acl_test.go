@@ -217,7 +217,6 @@ func TestACLKeepsSecrets(t *testing.T) {
 func TestACLAndProtectedMode(t *testing.T) {
 	n := startNode(t, false)
 	c := n.dial()
-	page := n.s.welcomed(http.HandlerFunc(n.s.serveHealth))
 	remote := netip.MustParseAddrPort("192.0.2.1:1234") // never dialed
 	for rules, protected := range map[string]bool{"on nopass": true, "off nopass": true, "off resetpass": false, "on >secret": false} {
 		c.setUser("default", rules)
@@ -227,7 +226,9 @@ func TestACLAndProtectedMode(t *testing.T) {
 		}
 		require.Equal(t, protected, refusal == protectedText, rules)
 		reply := httptest.NewRecorder()
-		page.ServeHTTP(reply, &http.Request{RemoteAddr: remote.String()})
+		req := httptest.NewRequest("GET", "/healthz", nil)
+		req.RemoteAddr = remote.String()
+		n.s.page.ServeHTTP(reply, req)
 		require.Equal(t, protected, reply.Code == http.StatusForbidden, rules)
 	}
 }

@@ -36,7 +36,7 @@
 //     order in which they came (pubsub.go); the hub is all of pub/sub.
 //   - figure: a number or text that the node tells about itself. All of them
 //     stand in one table (info.go), which INFO and the Prometheus page
-//     (metrics_http.go) print; a reading is one look at what they are read from.
+//     (wire_web.go) print; a reading is one look at what they are read from.
 //   - letter: a message to the owner of connections, its outlet. Whatever reaches
 //     a connection from another thread comes as a letter (outbox.go, mailbox.go).
 //   - image: the data of one moment, as an RDB has it (image.go). A snapshot run

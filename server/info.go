@@ -10,7 +10,7 @@ const Version = "0.1.0"
 
 // figures is the table of everything that this server tells about itself, in
 // the order in which INFO prints it. INFO and the Prometheus page (see
-// metrics_http.go) are printed from it.
+// wire_web.go) are printed from it.
 var figures = metrics.New("redis",
 	serverSection,
 	clientsSection,

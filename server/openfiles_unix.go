@@ -10,6 +10,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/osproc"
+	"clusternode/internal/web"
 	"clusternode/migration/transfer"
 )
 
@@ -45,7 +46,7 @@ func (s *Server) reservedFiles() uint64 {
 		n += handshakeFiles + 2*addresses // each listener, and its connection that waits for a handshake
 	}
 	if c.Int("metrics-port") != 0 {
-		n += (1 + metricsConns) * cmp.Or(len(c.Strings("metrics-bind")), addresses)
+		n += (1 + web.MaxConns) * cmp.Or(len(c.Strings("metrics-bind")), addresses)
 	}
 	return uint64(n)
 }

@@ -18,6 +18,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/tlsstate"
 	"clusternode/internal/vfs"
+	"clusternode/internal/web"
 	"clusternode/keyspace"
 	"clusternode/metrics"
 	"clusternode/migration/transfer"
@@ -106,7 +107,7 @@ type Server struct {
 	// subscribers are the connections that listen to channels.
 	subscribers atomic.Int64
 
-	page      metricsPage
+	page      web.Server
 	rates     rates
 	peak      metrics.Peak                        // of used_memory, as INFO and cron saw it
 	houseBase atomic.Pointer[keyspace.HouseStats] // when statistics began anew; nil: never
@@ -260,7 +261,7 @@ func (s *Server) Start() {
 			s.tasks.Go(s.bus.FollowSeeds)
 		}
 	}
-	s.serveMetrics()
+	s.page.Serve()
 	go s.cron()
 	close(s.life.begun)
 }
@@ -284,7 +285,7 @@ func (s *Server) teardown() {
 	}
 	s.stopFollowing()
 	s.snaps.Stop()
-	s.closeMetrics()
+	s.page.Close()
 	s.closeBus()
 	s.listeners.Close()
 	if s.handshakes != nil {
