@@ -67,11 +67,6 @@ func fixed(name string, decimals int, read func(r *reading) float64) *figure {
 	return metrics.Of(name, metrics.Level, func(r *reading) metrics.Value { return metrics.Float(read(r), decimals) })
 }
 
-// percentage is a share that INFO prints with a percent sign.
-func percentage(name string, read func(r *reading) float64) *figure {
-	return metrics.Of(name, metrics.Level, func(r *reading) metrics.Value { return metrics.Percent(read(r)) })
-}
-
 // yes is 1 or 0.
 func yes(name string, read func(r *reading) bool) *figure {
 	return metrics.Of(name, metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(read(r)) })
@@ -87,3 +82,11 @@ func none(name string, n int64) *figure { return level(name, func(*reading) int6
 
 // unbuilt is a counter of something that this server does not do (yet).
 func unbuilt(name string) *figure { return count(name, func(*reading) int64 { return 0 }) }
+
+// ratio is a/b, 0 for an empty b.
+func ratio(a, b int64) float64 {
+	if b <= 0 {
+		return 0
+	}
+	return float64(a) / float64(b)
+}

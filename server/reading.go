@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/meminfo"
 	"clusternode/internal/osproc"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
@@ -23,7 +24,7 @@ type reading struct {
 
 	sum       *totals
 	usage     *clientUsage
-	mem       *memoryReading
+	mem       *meminfo.Usage
 	cpu       *cpuReading
 	house     *keyspace.HouseStats
 	above     *linkView

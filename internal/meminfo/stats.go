@@ -1,13 +1,13 @@
-package server
+package meminfo
 
 import (
 	"fmt"
 	"runtime"
-	"runtime/debug"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/internal/osproc"
+	"clusternode/keyspace"
+	"clusternode/resp"
 )
 
 // memoryField is one entry of MEMORY STATS: an int64, a float64, or the fields
@@ -18,22 +18,22 @@ type memoryField struct {
 }
 
 // memoryFields are those of Redis 7.2, in its order.
-func (r *reading) memoryFields() []memoryField {
-	m, startup := r.memory(), r.s.startMemory
+func (m *Usage) memoryFields(ks *keyspace.Keyspace) []memoryField {
+	startup := m.Startup
 	out := []memoryField{
-		{"peak.allocated", m.peak},
-		{"total.allocated", m.used},
+		{"peak.allocated", m.Peak},
+		{"total.allocated", m.Total},
 		{"startup.allocated", startup},
-		{"replication.backlog", r.s.repl.backlogBytes()},
-		{"clients.slaves", m.replicas},
-		{"clients.normal", m.clients},
-		{"cluster.links", int64(r.s.busStats().LinkBytes)},
-		{"aof.buffer", r.s.aof.lag()},
-		{"lua.caches", r.s.scripts.Stats().Bytes},
-		{"functions.caches", r.s.functions.Load().CodeBytes()},
+		{"replication.backlog", m.Backlog},
+		{"clients.slaves", m.Replicas},
+		{"clients.normal", m.Clients},
+		{"cluster.links", m.ClusterLinks},
+		{"aof.buffer", m.AOFBuffer},
+		{"lua.caches", m.Scripts.Bytes},
+		{"functions.caches", m.FunctionCode},
 	}
-	for db := range r.s.ks.Databases() {
-		if of := r.s.ks.MemoryOf(db); of.Keys > 0 {
+	for db := range ks.Databases() {
+		if of := ks.MemoryOf(db); of.Keys > 0 {
 			out = append(out, memoryField{fmt.Sprintf("db.%d", db), []memoryField{
 				{"overhead.hashtable.main", of.TableBytes},
 				// What expires is marked in the same table, and slots are part of it.
@@ -43,12 +43,12 @@ func (r *reading) memoryFields() []memoryField {
 		}
 	}
 	return append(out,
-		memoryField{"overhead.total", m.used - m.EntryBytes},
+		memoryField{"overhead.total", m.Total - m.EntryBytes},
 		memoryField{"keys.count", m.Keys},
-		memoryField{"keys.bytes-per-key", max(m.used-startup, 0) / max(m.Keys, 1)},
+		memoryField{"keys.bytes-per-key", max(m.Total-startup, 0) / max(m.Keys, 1)},
 		memoryField{"dataset.bytes", m.EntryBytes},
-		memoryField{"dataset.percentage", 100 * ratio(m.EntryBytes, m.used-startup)},
-		memoryField{"peak.percentage", 100 * ratio(m.used, m.peak)},
+		memoryField{"dataset.percentage", 100 * ratio(m.EntryBytes, m.Total-startup)},
+		memoryField{"peak.percentage", 100 * ratio(m.Total, m.Peak)},
 		memoryField{"allocator.allocated", m.blocks()},
 		memoryField{"allocator.active", m.pages()},
 		memoryField{"allocator.resident", m.held()},
@@ -56,55 +56,39 @@ func (r *reading) memoryFields() []memoryField {
 		memoryField{"allocator-fragmentation.bytes", m.pages() - m.blocks()},
 		memoryField{"allocator-rss.ratio", ratio(m.held(), m.pages())},
 		memoryField{"allocator-rss.bytes", m.held() - m.pages()},
-		memoryField{"rss-overhead.ratio", ratio(m.rss, m.held())},
-		memoryField{"rss-overhead.bytes", m.rss - m.held()},
-		memoryField{"fragmentation", ratio(m.rss, m.used)},
-		memoryField{"fragmentation.bytes", m.rss - m.used},
+		memoryField{"rss-overhead.ratio", ratio(m.RSS, m.held())},
+		memoryField{"rss-overhead.bytes", m.RSS - m.held()},
+		memoryField{"fragmentation", ratio(m.RSS, m.Total)},
+		memoryField{"fragmentation.bytes", m.RSS - m.Total},
 	)
 }
 
-// readingOf is a look at the server for a command that waits.
-func (s *Server) readingOf(x *command.Ctx) *reading {
-	return &reading{s: s, w: workerOf(x), self: connOf(x), now: x.Now}
+// WriteStats writes the reply of MEMORY STATS. ks provides the sizes of the databases.
+func (m *Usage) WriteStats(w *resp.Writer, ks *keyspace.Keyspace) {
+	writeMemoryFields(w, m.memoryFields(ks))
 }
 
-func (s *Server) handleMemoryStats(x *command.Ctx) {
-	writeMemoryFields(x, s.readingOf(x).memoryFields())
-}
-
-func writeMemoryFields(x *command.Ctx, fields []memoryField) {
-	x.W.Map(len(fields))
+func writeMemoryFields(w *resp.Writer, fields []memoryField) {
+	w.Map(len(fields))
 	for _, f := range fields {
-		x.W.BulkString(f.name)
+		w.BulkString(f.name)
 		switch v := f.value.(type) {
 		case int64:
-			x.W.Int(v)
+			w.Int(v)
 		case float64:
-			x.W.Double(v)
+			w.Double(v)
 		case []memoryField:
-			writeMemoryFields(x, v)
+			writeMemoryFields(w, v)
 		}
 	}
 }
 
-// handleMemoryPurge moves keys out of sparse pages and gives all spare memory,
-// of the arena and of the Go heap, back to the system. Inside EXEC the world is
-// stopped and nothing can be moved.
-func (s *Server) handleMemoryPurge(x *command.Ctx) {
-	if !workerOf(x).inGate {
-		s.ks.Evacuate()
-	}
-	s.ks.GiveBack()
-	debug.FreeOSMemory()
-	x.W.OK()
-}
-
-// handleMemoryMallocStats prints the figures of the two allocators.
-func (s *Server) handleMemoryMallocStats(x *command.Ctx) {
+// MallocStats prints the figures of the two allocators.
+func MallocStats(ks *keyspace.Keyspace) string {
 	var out strings.Builder
 	line := func(name string, n int64) { fmt.Fprintf(&out, "%-24s %14d\n", name, n) }
-	m := s.ks.Memory()
-	house := s.ks.HouseStats()
+	m := ks.Memory()
+	house := ks.HouseStats()
 	out.WriteString("___ Arena: keys, values and hash tables ___\n")
 	line("blocks of entries", m.EntryBytes)
 	line("blocks of tables", m.TableBytes)
@@ -114,8 +98,8 @@ func (s *Server) handleMemoryMallocStats(x *command.Ctx) {
 	line("reserved addresses", m.ReservedBytes)
 	line("blocks moved", house.Moved)
 	out.WriteString("Pages by database:\n")
-	for db := range s.ks.Databases() {
-		if of := s.ks.MemoryOf(db); of.Keys > 0 {
+	for db := range ks.Databases() {
+		if of := ks.MemoryOf(db); of.Keys > 0 {
 			fmt.Fprintf(&out, "  db%d: %d keys, %d bytes in blocks, %d in pages\n", db, of.Keys, of.EntryBytes+of.TableBytes, of.HeldBytes)
 		}
 	}
@@ -134,5 +118,5 @@ func (s *Server) handleMemoryMallocStats(x *command.Ctx) {
 	line("total GC pause (us)", int64(g.PauseTotalNs/1000))
 	out.WriteString("___ Process ___\n")
 	line("resident", osproc.ResidentBytes())
-	x.W.Verbatim("txt", out.String())
+	return out.String()
 }

@@ -1,10 +1,9 @@
-package server
+package meminfo
 
 import (
 	"fmt"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/metrics"
 )
 
@@ -21,15 +20,15 @@ const doctorLeast = 5 << 20
 
 // memoryTroubles are what may be wrong: each explains it, or returns "" if it is
 // not.
-var memoryTroubles = []func(r *reading, m *memoryReading) string{
-	func(_ *reading, m *memoryReading) string {
-		if float64(m.peak) <= 1.5*float64(m.used) {
+var memoryTroubles = []func(m *Usage) string{
+	func(m *Usage) string {
+		if float64(m.Peak) <= 1.5*float64(m.Total) {
 			return ""
 		}
 		return fmt.Sprintf("Peak memory: usage peaked at %s and is now %s. Unused memory is returned to the operating system within seconds, or immediately with MEMORY PURGE.",
-			metrics.Human(m.peak), metrics.Human(m.used))
+			metrics.Human(m.Peak), metrics.Human(m.Total))
 	},
-	func(_ *reading, m *memoryReading) string {
+	func(m *Usage) string {
 		free := m.pages() - m.blocks()
 		if ratio(m.pages(), m.blocks()) <= 1.4 || free < 10<<20 {
 			return ""
@@ -37,21 +36,21 @@ var memoryTroubles = []func(r *reading, m *memoryReading) string{
 		return fmt.Sprintf("High fragmentation: allocated pages contain %s of unused space (fragmentation ratio %.2f). Defragmentation runs incrementally in the background. Raise hz to speed it up, or run MEMORY PURGE to complete it now.",
 			metrics.Human(free), ratio(m.pages(), m.blocks()))
 	},
-	func(_ *reading, m *memoryReading) string {
+	func(m *Usage) string {
 		if m.SpareBytes < 10<<20 || ratio(m.held(), m.pages()) <= 1.1 {
 			return ""
 		}
 		return fmt.Sprintf("Spare pages: %s of free pages are retained for reuse. MEMORY PURGE returns them to the operating system.", metrics.Human(m.SpareBytes))
 	},
-	func(_ *reading, m *memoryReading) string {
-		if m.rss-m.held() < 64<<20 || ratio(m.rss, m.held()) <= 1.5 {
+	func(m *Usage) string {
+		if m.RSS-m.held() < 64<<20 || ratio(m.RSS, m.held()) <= 1.5 {
 			return ""
 		}
 		return fmt.Sprintf("High process overhead: RSS is %s, but keys and tables use only %s. The Go heap has %s of objects and %s mapped. Likely causes are many clients, slow clients or large arguments. Check tot-mem in CLIENT LIST.",
-			metrics.Human(m.rss), metrics.Human(m.held()), metrics.Human(m.goObjects), metrics.Human(m.goMapped))
+			metrics.Human(m.RSS), metrics.Human(m.held()), metrics.Human(m.GoObjects), metrics.Human(m.GoMapped))
 	},
-	func(r *reading, m *memoryReading) string {
-		each := m.clients / max(r.s.counters.clients.Load(), 1)
+	func(m *Usage) string {
+		each := m.Clients / max(m.Connections, 1)
 		if each <= 200<<10 {
 			return ""
 		}
@@ -60,19 +59,14 @@ var memoryTroubles = []func(r *reading, m *memoryReading) string{
 	},
 }
 
-// handleMemoryDoctor replies what looks wrong with the use of memory.
-func (s *Server) handleMemoryDoctor(x *command.Ctx) {
-	x.W.Verbatim("txt", s.readingOf(x).memoryReport())
-}
-
-func (r *reading) memoryReport() string {
-	m := r.memory()
-	if m.used-r.s.startMemory < doctorLeast {
+// Doctor is the reply of MEMORY DOCTOR: what looks wrong with the use of memory.
+func (m *Usage) Doctor() string {
+	if m.Total-m.Startup < doctorLeast {
 		return doctorTooSmall
 	}
 	var found []string
 	for _, trouble := range memoryTroubles {
-		if text := trouble(r, m); text != "" {
+		if text := trouble(m); text != "" {
 			found = append(found, " * "+text+"\n\n")
 		}
 	}

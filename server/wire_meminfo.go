@@ -1,0 +1,66 @@
+package server
+
+import (
+	"runtime/debug"
+
+	"clusternode/command"
+	"clusternode/internal/meminfo"
+	"clusternode/internal/osproc"
+	"clusternode/metrics"
+)
+
+// memorySection is INFO memory.
+var memorySection = section{Title: "Memory", Items: []item{metrics.From((*reading).memory, meminfo.Metrics...)}}
+
+func (r *reading) memory() *meminfo.Usage {
+	if r.mem == nil {
+		m := &meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: osproc.ResidentBytes()}
+		m.Replicas = r.s.repl.kept() - r.s.repl.backlogBytes()
+		m.Total = m.Used() + m.Clients + r.s.notesMemory()
+		r.s.peak.Raise(m.Total)
+		m.Peak = r.s.peak.Load()
+		m.GoObjects, m.GoMapped = osproc.GoHeap()
+		m.Startup = r.s.startMemory
+		m.NotCounted = r.s.uncountedMemory()
+		m.Backlog = r.s.repl.backlogBytes()
+		m.ReplBuffers = r.s.repl.kept()
+		m.ClusterLinks = int64(r.s.busStats().LinkBytes)
+		m.AOFBuffer = r.s.aof.lag()
+		m.FunctionVM = r.s.functionVMMemory()
+		m.FunctionCode = r.s.functions.Load().CodeBytes()
+		m.ScriptTotal = r.s.scriptMemory()
+		m.Limit, m.Policy = r.s.cfg.Int("maxmemory"), r.s.cfg.String("maxmemory-policy")
+		m.Connections, m.Scripts, m.House = r.s.counters.clients.Load(), r.s.scripts.Stats(), r.housekeeping()
+		libraries, functions := r.s.functionCounts()
+		m.Libraries, m.Functions = int64(libraries), int64(functions)
+		r.mem = m
+	}
+	return r.mem
+}
+
+// readingOf is a look at the server for a command that waits.
+func (s *Server) readingOf(x *command.Ctx) *reading {
+	return &reading{s: s, w: workerOf(x), self: connOf(x), now: x.Now}
+}
+
+func (s *Server) handleMemoryStats(x *command.Ctx) { s.readingOf(x).memory().WriteStats(x.W, s.ks) }
+
+func (s *Server) handleMemoryDoctor(x *command.Ctx) {
+	x.W.Verbatim("txt", s.readingOf(x).memory().Doctor())
+}
+
+func (s *Server) handleMemoryMallocStats(x *command.Ctx) {
+	x.W.Verbatim("txt", meminfo.MallocStats(s.ks))
+}
+
+// handleMemoryPurge moves keys out of sparse pages and gives all spare memory,
+// of the arena and of the Go heap, back to the system. Inside EXEC the world is
+// stopped and nothing can be moved.
+func (s *Server) handleMemoryPurge(x *command.Ctx) {
+	if !workerOf(x).inGate {
+		s.ks.Evacuate()
+	}
+	s.ks.GiveBack()
+	debug.FreeOSMemory()
+	x.W.OK()
+}
