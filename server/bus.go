@@ -106,7 +106,7 @@ func (b *bus) empty() {
 		b.s.followNobody("the node was reset")
 		b.s.ks.Gate(func() { b.s.dropLibraries(replicated) })
 		if b.dropNow(slots.Full()) {
-			b.s.saveAfterReset()
+			b.s.snaps.SaveAfterReset()
 		}
 	})
 }

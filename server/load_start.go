@@ -56,7 +56,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		s.tasks.Go(func() {
 			defer f.Close()
 			s.noteFileAge(f)
-			err := s.loadDump(l, f, size)
+			err := s.loadDump(l, f)
 			if errors.Is(err, errtext.ErrStopping) {
 				return
 			}
@@ -84,19 +84,12 @@ func (s *Server) loadedAtStart(l *snapshot.Loading, before func() error) {
 }
 
 // loadDump loads the file and makes it the node's data.
-func (s *Server) loadDump(l *snapshot.Loading, f io.Reader, size int64) error {
-	began := time.Now()
+func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 	replica := s.repl.Replica.Load() || s.busReplica()
-	o := snapshot.LoadOptions{Loading: l, KeepExpired: replica || s.recovering()}
-	if !replica {
-		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size"))
-		o.Expired = s.propagateExpired
-	}
-	st, result, err := s.snaps.Load(f, size, o)
+	st, result, err := s.snaps.LoadAtStart(f, l, replica, s.propagateExpired)
 	if err != nil {
 		return err
 	}
-	s.log.Notice("DB loaded from disk: %.3f seconds", time.Since(began).Seconds())
 	return s.afterLoad(&result, func() {
 		s.ks.Install(st)
 		s.setLibraries(result.Libraries)

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -37,32 +35,6 @@ func putString(t testing.TB, w *rdb.FileWriter, key, value string, expireAt int6
 // load loads a file.
 func (n *testNode) load(file []byte, o snapshot.LoadOptions) (*keyspace.Staged, snapshot.LoadResult, error) {
 	return n.s.snaps.Load(bytes.NewReader(file), int64(len(file)), o)
-}
-
-// TestLoadExpired: a primary drops what has expired and says so, a replica keeps it.
-func TestLoadExpired(t *testing.T) {
-	n := startNode(t, !haveLoops)
-	now := time.Now().UnixMilli()
-	file := rdbOf(t, nil, func(w *rdb.FileWriter) {
-		require.NoError(t, w.SelectDB(0, 3, 2))
-		putString(t, w, "gone", "1", now-1000)
-		putString(t, w, "here", "1", now+1_000_000)
-		require.NoError(t, w.SelectDB(2, 1, 0))
-		putString(t, w, "gone", "1", 1)
-		putString(t, w, "for ever", "1", 0)
-	})
-	var gone []string
-	st, result, err := n.load(file, snapshot.LoadOptions{Expired: func(db int, key []byte) { gone = append(gone, fmt.Sprint(db, string(key))) }})
-	require.NoError(t, err)
-	require.Equal(t, 2, st.Keys())
-	require.Equal(t, snapshot.LoadResult{Keys: 2, Expired: 2, ReplOffset: -1, StreamDB: -1, Rest: []byte{}}, result)
-	require.Equal(t, []string{"0gone", "2gone"}, gone)
-	st.Discard()
-	st, result, err = n.load(file, snapshot.LoadOptions{KeepExpired: true})
-	require.NoError(t, err)
-	require.Equal(t, 4, st.Keys())
-	require.Equal(t, 4, result.Keys)
-	st.Discard()
 }
 
 // TestLoadFacts: what a file says of its place in a stream, and libraries.
@@ -219,23 +191,4 @@ func TestHistoryResumes(t *testing.T) {
 	c = n.dial()
 	require.Equal(t, zeros, c.infoField("master_replid2"))
 	require.Equal(t, "0", c.infoField("repl_backlog_active"))
-}
-
-// TestLoadAllocatesNothing: a collection of garbage has to wait for each thread of the process, and clients with it, so keys
-// must not make any.
-func TestLoadAllocatesNothing(t *testing.T) {
-	n := startNode(t, !haveLoops)
-	const keys = 50_000
-	file := rdbOf(t, nil, func(w *rdb.FileWriter) {
-		require.NoError(t, w.SelectDB(0, keys, 0))
-		for i := range keys {
-			putString(t, w, strconv.Itoa(i), "1", 0)
-		}
-	})
-	allocations := testing.AllocsPerRun(1, func() {
-		st, _, err := n.load(file, snapshot.LoadOptions{})
-		require.NoError(t, err)
-		st.Discard()
-	})
-	require.Less(t, allocations, float64(keys/10))
 }

@@ -4,25 +4,20 @@ import (
 	"bytes"
 
 	"clusternode/command"
+	"clusternode/internal/snapshot"
 	"clusternode/resp"
-)
-
-const (
-	errSaving  = "ERR Background save already in progress"
-	errRewrite = "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible."
 )
 
 // handleSave is SAVE: the client waits for the file; nobody else does.
 func (s *Server) handleSave(x *command.Ctx) {
-	if s.snaps.SavingRDB() {
-		x.W.Error(errSaving)
-		return
-	}
-	if s.snaps.SaveCommand() != nil {
+	switch err := s.snaps.SaveCommand(); err {
+	case nil:
+		x.W.OK()
+	case snapshot.ErrSaving:
+		x.W.Error(err.Error())
+	default:
 		x.W.Error("ERR")
-		return
 	}
-	x.W.OK()
 }
 
 // handleBgsave is BGSAVE [SCHEDULE]; the world is stopped. Inside EXEC the
@@ -33,22 +28,14 @@ func (s *Server) handleBgsave(x *command.Ctx) {
 		x.W.Error(resp.ErrSyntax)
 		return
 	}
-	busy := s.snaps.Running()
-	if s.snaps.SavingRDB() {
-		x.W.Error(errSaving)
-		return
-	}
-	if busy && !schedule && !x.C.Has(command.ClientInExec) {
-		x.W.Error(errRewrite)
-		return
-	}
-	if busy || x.C.Has(command.ClientInExec) {
-		s.snaps.SaveInBackground(false)
+	switch started, err := s.snaps.BgsaveCommand(schedule, x.C.Has(command.ClientInExec)); {
+	case err != nil:
+		x.W.Error(err.Error())
+	case started:
+		x.W.SimpleString("Background saving started")
+	default:
 		x.W.SimpleString("Background saving scheduled")
-		return
 	}
-	s.snaps.SaveInBackground(true)
-	x.W.SimpleString("Background saving started")
 }
 
 // handleLastsave is LASTSAVE.
@@ -73,12 +60,4 @@ func (w *worker) saveIfFlushed() {
 	}
 	w.appendEffects() // the replication offset in the file must include the flush
 	s.snaps.SaveFlushed()
-}
-
-// saveAfterReset replaces the RDB file of a replica whose keys CLUSTER RESET has removed. A node
-// that restarted with the old file would claim the slots of those keys.
-func (s *Server) saveAfterReset() {
-	if s.snaps.HasSaveRules() {
-		s.snaps.SaveInBackground(false)
-	}
 }

@@ -1,9 +1,11 @@
 package snapshot
 
 import (
+	"io"
 	"time"
 
 	"clusternode/internal/vfs"
+	"clusternode/keyspace"
 	"clusternode/replication"
 )
 
@@ -22,6 +24,23 @@ func (s *Service) OpenFile(path string) (f vfs.File, size int64, err error) {
 		return f, -1, nil
 	}
 	return f, info.Size(), nil
+}
+
+// LoadAtStart loads the RDB file into staged data when the node starts. A replica keeps expired
+// keys. A primary starts its backlog and calls expired for each key that it drops, so that
+// replicas which resume from the file's offset can be sent a DEL.
+func (s *Service) LoadAtStart(f io.Reader, l *Loading, replica bool, expired func(db int, key []byte)) (*keyspace.Staged, LoadResult, error) {
+	began := time.Now()
+	o := LoadOptions{Loading: l, KeepExpired: replica || s.host.Recovering()}
+	if !replica {
+		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size"))
+		o.Expired = expired
+	}
+	st, result, err := s.Load(f, l.Size, o)
+	if err == nil {
+		s.log.Notice("DB loaded from disk: %.3f seconds", time.Since(began).Seconds())
+	}
+	return st, result, err
 }
 
 // ResumeReplication makes the node go on in the history that the file is from; the

@@ -120,10 +120,35 @@ func (s *Service) Save() error {
 	}
 }
 
-// SaveCommand is Save for the SAVE command, which counts in rdb_saves.
+// The error replies of SAVE and BGSAVE while another snapshot is taken.
+const (
+	ErrSaving  errtext.Wording = "ERR Background save already in progress"
+	ErrRewrite errtext.Wording = "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible."
+)
+
+// SaveCommand is Save for the SAVE command, which counts in rdb_saves. It returns ErrSaving
+// instead of waiting for another RDB snapshot.
 func (s *Service) SaveCommand() error {
+	if s.SavingRDB() {
+		return ErrSaving
+	}
 	s.saves.count.Add(1)
 	return s.Save()
+}
+
+// BgsaveCommand starts or schedules the save of BGSAVE [SCHEDULE]; the caller holds the gate.
+// Inside EXEC the save is always scheduled, so that it includes the whole transaction.
+func (s *Service) BgsaveCommand(schedule, inExec bool) (started bool, err error) {
+	busy := s.Running()
+	if s.SavingRDB() {
+		return false, ErrSaving
+	}
+	if busy && !schedule && !inExec {
+		return false, ErrRewrite
+	}
+	started = !busy && !inExec
+	s.SaveInBackground(started)
+	return started, nil
 }
 
 // logSaving logs that a file is begun in the background.

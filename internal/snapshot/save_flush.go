@@ -31,3 +31,11 @@ func (s *Service) SaveFlushed() {
 	// A failure is logged. FLUSHALL still succeeds, as in Redis, and the save rules try again.
 	_ = s.SaveUnderGate()
 }
+
+// SaveAfterReset replaces the RDB file of a replica whose keys CLUSTER RESET has removed. A node
+// that restarted with the old file would claim the slots of those keys.
+func (s *Service) SaveAfterReset() {
+	if s.HasSaveRules() {
+		s.SaveInBackground(false)
+	}
+}

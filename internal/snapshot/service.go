@@ -21,8 +21,6 @@ type Host interface {
 	Changes() int64
 	// PersistedReplicationID returns the replication ID for a file that ends at the current offset.
 	PersistedReplicationID() string
-	// Recovering reports whether restart recovery is in progress; Reload then keeps expired keys.
-	Recovering() bool
 	// Functions returns the function libraries, and SetFunctions replaces them.
 	Functions() *script.Registry
 	SetFunctions(*script.Registry)
@@ -31,6 +29,8 @@ type Host interface {
 
 	// PublishedChanges is like Changes, but may lag behind.
 	PublishedChanges() int64
+	// Recovering reports whether restart recovery is in progress; expired keys are then loaded too.
+	Recovering() bool
 	// UsedMemory returns used_memory, which an RDB records.
 	UsedMemory() int64
 	// CommandsPerSecond and EventLoops decide whether a snapshot pauses to leave CPU time to clients.

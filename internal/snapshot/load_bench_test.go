@@ -1,4 +1,4 @@
-package server
+package snapshot_test
 
 import (
 	"bytes"
@@ -9,13 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/snapshottest"
 	"clusternode/keyspace"
 	"clusternode/rdb"
 )
 
 // BenchmarkLoad loads small keys from memory; one operation is a key.
 func BenchmarkLoad(b *testing.B) {
-	n := startNode(b, !haveLoops)
+	n := snapshottest.New(b)
 	var file bytes.Buffer
 	w := rdb.NewFileWriter(&file, rdb.FileOptions{Compress: true, Checksum: true})
 	require.NoError(b, w.Header(nil))
@@ -29,7 +30,7 @@ func BenchmarkLoad(b *testing.B) {
 	require.NoError(b, w.Close())
 	b.ReportAllocs()
 	b.ResetTimer()
-	st, _, err := n.s.snaps.Load(bytes.NewReader(file.Bytes()), int64(file.Len()), snapshot.LoadOptions{})
+	st, _, err := n.Snapshots.Load(bytes.NewReader(file.Bytes()), int64(file.Len()), snapshot.LoadOptions{})
 	require.NoError(b, err)
 	b.StopTimer()
 	st.Discard()
