@@ -224,7 +224,7 @@ func (l *aofLoad) base(f aof.File, file vfs.File, size int64) (from int64, rest 
 	}
 	l.s.ks.Gate(func() {
 		l.s.ks.Install(st)
-		l.s.setLibraries(result.Libraries)
+		l.s.functions.Set(result.Libraries)
 	})
 	return in.n - int64(len(result.Rest)), io.MultiReader(strings.NewReader(string(result.Rest)), file), nil
 }

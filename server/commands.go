@@ -8,6 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/scriptstore"
 )
 
 // commandTable builds the node's table: all families, the handlers that are
@@ -42,7 +43,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.saveHandlers())
 	maps.Copy(handlers, s.slotMoveHandlers())
 	maps.Copy(handlers, s.scriptHandlers())
-	maps.Copy(handlers, s.functionHandlers())
+	maps.Copy(handlers, scriptstore.Handlers(&s.scripts, s.functions, s.ifReplicasUpgraded))
 	maps.Copy(handlers, s.access.Handlers(aclHost{s}))
 	var t *command.Table
 	if s.cfg.Sentinel() {

@@ -76,7 +76,7 @@ func (s *Server) reloadAOF() (err error) {
 	defer s.replayed()
 	s.ks.Gate(func() {
 		s.ks.Install(s.ks.Stage())
-		s.setLibraries(nil)
+		s.functions.Set(nil)
 		s.trackingFlushed(nil, nil)
 	})
 	if w == nil {

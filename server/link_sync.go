@@ -167,7 +167,7 @@ func (f *follower) giveUpData() bool {
 		s.link.resumes.Store(false)
 		s.aof.hollow.Store(true)
 		s.replaceData(empty)
-		s.setLibraries(nil)
+		s.functions.Set(nil)
 		s.repl.Stream.Reset(s.repl.Stream.Offset())
 		s.setIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
 	})
@@ -184,7 +184,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 	if !f.during(func() {
 		s.aof.hollow.Store(false)
 		s.replaceData(st)
-		s.setLibraries(result.Libraries)
+		s.functions.Set(result.Libraries)
 		s.repl.Stream.Reset(a.Offset)
 		s.setIdentity(replication.NewIdentity(a.ID)) // from that offset on
 		s.repl.Stream.SetDB(max(result.StreamDB, 0))

@@ -92,7 +92,7 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 	}
 	return s.afterLoad(&result, func() {
 		s.ks.Install(st)
-		s.setLibraries(result.Libraries)
+		s.functions.Set(result.Libraries)
 	})
 }
 

@@ -94,7 +94,7 @@ func TestWaitingFunctionCallSeesReplacedLibrary(t *testing.T) {
 		c.do("FUNCTION", "LOAD", "REPLACE", constantLibrary("l", "f", 2))
 		c.send("EXEC")
 		n.awaitLongScripts(1)
-		n.s.findFunction([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
+		n.s.functions.Find([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
 		caller.raw(encode("SET", "sent", "1") + encode("FCALL", "f", "0"))
 		until(t, "the call has arrived", func() bool { return admin.do("EXISTS", "sent") == ":1" })
 		admin.do("SUBSCRIBE", "go")

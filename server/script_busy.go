@@ -264,7 +264,7 @@ func (s *Server) handleFunctionStats(x *command.Ctx) {
 		out.BulkString("duration_ms")
 		out.Int(time.Duration(s.sinceStart() - l.began).Milliseconds())
 	}
-	libraries, functions := s.functionCounts()
+	libraries, functions := s.functions.Counts()
 	out.BulkString("engines")
 	out.Map(1)
 	out.BulkString("LUA")

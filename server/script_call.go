@@ -201,7 +201,7 @@ func ownsStableSlot(t *slots.Table, s slots.Slot) bool {
 }
 
 // Log implements script.Host.
-func (r *scriptRun) Log(level int, message string) { r.w.s.logFromLua(level, message) }
+func (r *scriptRun) Log(level int, message string) { r.w.s.functions.LogFromLua(level, message) }
 
 // SetRepl implements script.Host.
 func (r *scriptRun) SetRepl(mask int) error {

@@ -38,7 +38,7 @@ func (s *Server) findProgram(spec *command.Spec, arg []byte) (*script.Program, e
 		}
 		return s.scripts.Load(arg, false)
 	case callsFunction(spec):
-		if p := s.findFunction(arg); p != nil {
+		if p := s.functions.Find(arg); p != nil {
 			return p, nil
 		}
 		return nil, errNoFunction

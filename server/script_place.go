@@ -108,7 +108,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	w.locks.begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
-	if w.l == nil && program != nil && program.Library != nil && w.s.findFunction(args[1]) != program {
+	if w.l == nil && program != nil && program.Library != nil && w.s.functions.Find(args[1]) != program {
 		v, w.unit.restart = finished, true // a transaction that it waited for has replaced it
 	} else if !offload {
 		v = w.checked(c, spec)

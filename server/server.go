@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
+	"clusternode/internal/scriptstore"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/tlsstate"
@@ -87,7 +88,7 @@ type Server struct {
 	loaded    chan struct{} // closed when the start's load is over
 
 	scripts   script.Cache
-	functions atomic.Pointer[script.Registry] // replaced under the gate
+	functions *scriptstore.Libraries
 
 	memory  memoryLimit
 	clients clientLimit
@@ -148,7 +149,7 @@ func New(o Options) (*Server, error) {
 	s.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
 	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tls.ServerConfig() != nil })
 	s.loaded = make(chan struct{})
-	s.setLibraries(nil)
+	s.functions = scriptstore.NewLibraries(s.log)
 	s.pause.freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
 	s.slotMoves.holds.lot.freeze = func(bool) {}

@@ -26,12 +26,12 @@ func (r *reading) memory() *meminfo.Usage {
 		m.ReplBuffers = r.s.repl.kept()
 		m.ClusterLinks = int64(r.s.busStats().LinkBytes)
 		m.AOFBuffer = r.s.aof.lag()
-		m.FunctionVM = r.s.functionVMMemory()
+		m.FunctionVM = r.s.functions.VMMemory()
 		m.FunctionCode = r.s.functions.Load().CodeBytes()
 		m.ScriptTotal = r.s.scriptMemory()
 		m.Limit, m.Policy = r.s.cfg.Int("maxmemory"), r.s.cfg.String("maxmemory-policy")
 		m.Connections, m.Scripts, m.House = r.s.counters.clients.Load(), r.s.scripts.Stats(), r.housekeeping()
-		libraries, functions := r.s.functionCounts()
+		libraries, functions := r.s.functions.Counts()
 		m.Libraries, m.Functions = int64(libraries), int64(functions)
 		r.mem = m
 	}

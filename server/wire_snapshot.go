@@ -29,7 +29,7 @@ func (h snapshotHost) CacheScript(body []byte)         { h.s.cacheStoredScript(b
 func (h snapshotHost) RefuseWrites(on bool)            { h.s.deny(denyDisk, on) }
 
 func (h snapshotHost) LoadLibrary(code []byte) script.StoredLibrary {
-	return h.s.loadStoredLibrary(code)
+	return h.s.functions.LoadStored(code)
 }
 
 func (h snapshotHost) RefuseLoading(async, on bool) {

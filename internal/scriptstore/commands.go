@@ -1,10 +1,9 @@
-package server
+package scriptstore
 
 import (
 	"errors"
 	"strings"
 
-	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/glob"
 	"clusternode/internal/script"
@@ -12,33 +11,24 @@ import (
 	"clusternode/resp"
 )
 
-// functionHandlers are the subcommands that manage the script cache and the function libraries.
-func (s *Server) functionHandlers() map[string]command.Handler {
+// cacheCommands are the handlers of SCRIPT.
+type cacheCommands struct{ scripts *script.Cache }
+
+// Handlers returns the subcommands that manage the script cache and the function libraries.
+// guard wraps those that change libraries, and may refuse them. They run under the gate.
+func Handlers(scripts *script.Cache, s *Libraries, guard func(command.Handler) command.Handler) map[string]command.Handler {
+	cache := cacheCommands{scripts}
 	return map[string]command.Handler{
 		"script|debug":     handleScriptDebug,
-		"script|exists":    s.handleScriptExists,
-		"script|flush":     s.handleScriptFlush,
-		"script|load":      s.handleScriptLoad,
-		"function|delete":  s.ifReplicasUpgraded(s.handleFunctionDelete),
+		"script|exists":    cache.handleScriptExists,
+		"script|flush":     cache.handleScriptFlush,
+		"script|load":      cache.handleScriptLoad,
+		"function|delete":  guard(s.handleFunctionDelete),
 		"function|dump":    s.handleFunctionDump,
-		"function|flush":   s.ifReplicasUpgraded(s.handleFunctionFlush),
+		"function|flush":   guard(s.handleFunctionFlush),
 		"function|list":    s.handleFunctionList,
-		"function|load":    s.ifReplicasUpgraded(s.handleFunctionLoad),
-		"function|restore": s.ifReplicasUpgraded(s.handleFunctionRestore),
-	}
-}
-
-// ifReplicasUpgraded refuses a library change during a rolling upgrade. An old replica would
-// drop the command, and with it all other writes of the same transaction.
-func (s *Server) ifReplicasUpgraded(change command.Handler) command.Handler {
-	return func(x *command.Ctx) {
-		if s.bus != nil && !x.C.Has(command.ClientPrimary) {
-			if id := s.bus.node.View().ReplicaWithout(cluster.CapFunctions); id != "" {
-				x.W.Error("ERR Replica " + id + " runs a version without functions. Upgrade or remove it first.")
-				return
-			}
-		}
-		change(x)
+		"function|load":    guard(s.handleFunctionLoad),
+		"function|restore": guard(s.handleFunctionRestore),
 	}
 }
 
@@ -65,7 +55,7 @@ func handleScriptDebug(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleScriptExists(x *command.Ctx) {
+func (s cacheCommands) handleScriptExists(x *command.Ctx) {
 	x.W.Array(len(x.Args) - 2)
 	for _, sha := range x.Args[2:] {
 		if s.scripts.BySHA(sha) != nil {
@@ -76,7 +66,7 @@ func (s *Server) handleScriptExists(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleScriptFlush(x *command.Ctx) {
+func (s cacheCommands) handleScriptFlush(x *command.Ctx) {
 	if !isFlushMode(x.Args[2:]) {
 		x.W.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
@@ -85,7 +75,7 @@ func (s *Server) handleScriptFlush(x *command.Ctx) {
 	x.W.OK()
 }
 
-func (s *Server) handleScriptLoad(x *command.Ctx) {
+func (s cacheCommands) handleScriptLoad(x *command.Ctx) {
 	p, err := s.scripts.Load(x.Args[2], true)
 	if err != nil {
 		x.W.Error(err.Error())
@@ -95,8 +85,8 @@ func (s *Server) handleScriptLoad(x *command.Ctx) {
 }
 
 // changeFunctions installs a registry. Counting the change replicates the command verbatim.
-func (s *Server) changeFunctions(x *command.Ctx, next *script.Registry) {
-	s.functions.Store(next)
+func (s *Libraries) changeFunctions(x *command.Ctx, next *script.Registry) {
+	s.Store(next)
 	x.Dirty(1)
 }
 
@@ -104,10 +94,10 @@ func (s *Server) changeFunctions(x *command.Ctx, next *script.Registry) {
 //
 // Commands from the primary or the AOF always succeed and always replace. An AOF that was
 // rewritten by a version without scripting can load one library several times.
-func (s *Server) addLibraries(x *command.Ctx, base *script.Registry, sources [][]byte, replace bool) (added []script.StoredLibrary, err error) {
+func (s *Libraries) addLibraries(x *command.Ctx, base *script.Registry, sources [][]byte, replace bool) (added []script.StoredLibrary, err error) {
 	if x.C.Has(command.ClientPrimary) {
 		for _, code := range sources {
-			added = append(added, s.loadStoredLibrary(code))
+			added = append(added, s.LoadStored(code))
 		}
 	} else {
 		for _, code := range sources {
@@ -126,7 +116,7 @@ func (s *Server) addLibraries(x *command.Ctx, base *script.Registry, sources [][
 }
 
 // handleFunctionLoad is FUNCTION LOAD [REPLACE] code.
-func (s *Server) handleFunctionLoad(x *command.Ctx) {
+func (s *Libraries) handleFunctionLoad(x *command.Ctx) {
 	last := len(x.Args) - 1
 	for _, option := range x.Args[2:last] {
 		if !isOption(option, "replace") {
@@ -134,7 +124,7 @@ func (s *Server) handleFunctionLoad(x *command.Ctx) {
 			return
 		}
 	}
-	base, replace := s.functions.Load(), last > 2 || x.C.Has(command.ClientPrimary)
+	base, replace := s.Load(), last > 2 || x.C.Has(command.ClientPrimary)
 	if name := script.LibraryName(x.Args[last]); !replace && name != "" && base.Has(name) {
 		x.W.Error("ERR Library '" + name + "' already exists")
 		return
@@ -147,8 +137,8 @@ func (s *Server) handleFunctionLoad(x *command.Ctx) {
 	x.W.BulkString(added[0].Name)
 }
 
-func (s *Server) handleFunctionDelete(x *command.Ctx) {
-	r, name := s.functions.Load(), string(x.Args[2])
+func (s *Libraries) handleFunctionDelete(x *command.Ctx) {
+	r, name := s.Load(), string(x.Args[2])
 	if !r.Has(name) {
 		x.W.Error("ERR Library not found")
 		return
@@ -157,7 +147,7 @@ func (s *Server) handleFunctionDelete(x *command.Ctx) {
 	x.W.OK()
 }
 
-func (s *Server) handleFunctionFlush(x *command.Ctx) {
+func (s *Libraries) handleFunctionFlush(x *command.Ctx) {
 	switch {
 	case len(x.Args) > 3:
 		x.W.Error(resp.SubcommandSyntax(x.Args[1], "function"))
@@ -169,14 +159,14 @@ func (s *Server) handleFunctionFlush(x *command.Ctx) {
 	}
 }
 
-func (s *Server) handleFunctionDump(x *command.Ctx) {
-	o := rdb.Options{Compress: !s.env.Settings.RawStrings.Load(), Old: s.env.Settings.OldPayloads.Load()}
-	x.W.Bulk(rdb.AppendFunctions(nil, s.functions.Load().Code(), o))
+func (s *Libraries) handleFunctionDump(x *command.Ctx) {
+	o := rdb.Options{Compress: !x.Env.Settings.RawStrings.Load(), Old: x.Env.Settings.OldPayloads.Load()}
+	x.W.Bulk(rdb.AppendFunctions(nil, s.Load().Code(), o))
 }
 
 // handleFunctionRestore is FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE].
-func (s *Server) handleFunctionRestore(x *command.Ctx) {
-	base, replace := s.functions.Load(), false
+func (s *Libraries) handleFunctionRestore(x *command.Ctx) {
+	base, replace := s.Load(), false
 	switch {
 	case len(x.Args) > 4:
 		x.W.Error(resp.SubcommandSyntax(x.Args[1], "function"))
@@ -190,7 +180,7 @@ func (s *Server) handleFunctionRestore(x *command.Ctx) {
 		x.W.Error("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")
 		return
 	}
-	sources, err := rdb.ReadFunctions(x.Args[2], s.env.Debug.AnySum.Load())
+	sources, err := rdb.ReadFunctions(x.Args[2], x.Env.Debug.AnySum.Load())
 	if err != nil {
 		x.W.Error(functionPayloadError(err))
 		return
@@ -216,7 +206,7 @@ func functionPayloadError(err error) string {
 }
 
 // handleFunctionList is FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE].
-func (s *Server) handleFunctionList(x *command.Ctx) {
+func (s *Libraries) handleFunctionList(x *command.Ctx) {
 	var pattern []byte
 	withCode, filtered := false, false
 	for i := 2; i < len(x.Args); i++ {
@@ -235,7 +225,7 @@ func (s *Server) handleFunctionList(x *command.Ctx) {
 		}
 	}
 	var matches []script.StoredLibrary
-	for _, l := range s.functions.Load().Libraries() {
+	for _, l := range s.Load().Libraries() {
 		if !filtered || glob.MatchFold(pattern, []byte(l.Name)) {
 			matches = append(matches, l)
 		}

@@ -1,0 +1,9 @@
+// Package scriptstore keeps a node's function libraries, and implements the subcommands of FUNCTION
+// and SCRIPT that load, list and delete libraries and cached scripts. Package script compiles and
+// runs them. The commands that run or stop a script need a worker, and are in package server.
+//
+// The package has no lock. The registry of libraries is immutable and may be read from any
+// goroutine. It is replaced only under the gate, because libraries are part of the dataset.
+//
+// Start with Libraries in libraries.go. commands.go has the subcommands.
+package scriptstore

@@ -1,0 +1,47 @@
+package server
+
+import (
+	"clusternode/cluster"
+	"clusternode/command"
+	"clusternode/internal/script"
+)
+
+// ifReplicasUpgraded refuses a library change during a rolling upgrade. An old replica would
+// drop the command, and with it all other writes of the same transaction.
+func (s *Server) ifReplicasUpgraded(change command.Handler) command.Handler {
+	return func(x *command.Ctx) {
+		if s.bus != nil && !x.C.Has(command.ClientPrimary) {
+			if id := s.bus.node.View().ReplicaWithout(cluster.CapFunctions); id != "" {
+				x.W.Error("ERR Replica " + id + " runs a version without functions. Upgrade or remove it first.")
+				return
+			}
+		}
+		change(x)
+	}
+}
+
+// dropLibraries deletes the libraries that a replica had at CLUSTER RESET, but none that a
+// client or a new primary has loaded since. The caller holds the gate.
+func (s *Server) dropLibraries(old *script.Registry) {
+	if s.repl.Replica.Load() {
+		return
+	}
+	var e command.Effects
+	s.functions.Drop(old, &e)
+	if e.Any() && s.feedsReplicas() {
+		s.appendAlone(&e)
+	}
+}
+
+// cacheStoredScript caches a script from a "lua" field, which RDB files had before Redis 7.
+func (s *Server) cacheStoredScript(body []byte) {
+	if _, err := s.scripts.Load(body, true); err != nil {
+		s.log.Warning("Skipping a cached script of the RDB: %v", err)
+	}
+}
+
+// scriptMemory is the size of the cached scripts and of the libraries' code. As in Redis, it
+// counts toward used_memory, and the Lua states do not.
+func (s *Server) scriptMemory() int64 {
+	return s.scripts.Stats().Bytes + s.functions.Load().CodeBytes()
+}
