@@ -107,7 +107,7 @@ func denialEvent(v acl.Verdict, u *acl.User, in acl.Context, spec *command.Spec,
 // connection or runs its command.
 func (s *Server) logDenial(c *conn, e acl.Event, args [][]byte) {
 	if c.imports != nil { // the slots must not be taken without this write
-		s.endImport(c.imports, "the source's ACL user lacks a permission, see ACL LOG")
+		s.slotMoves.EndImport(c.imports, "the source's ACL user lacks a permission, see ACL LOG")
 	}
 	view := c.frozen
 	if view == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/migration/transfer"
 )
 
 // login creates a user without a password, and returns a connection of it.
@@ -224,18 +225,18 @@ func TestACLAndSlotMigration(t *testing.T) {
 		a, b, targetID := source.dial(), target.dial(), target.s.bus.node.View().MyID()
 		b.setUser("default", "off")
 		require.Equal(t, "+OK", a.do("MSET", "{b}1", "v", "{b}2", "v"))
-		migrate := func(rules string) *slotMove {
+		migrate := func(rules string) *transfer.SlotMigration {
 			b.setUser("mover", "reset on >secret "+rules)
 			require.Equal(t, "+OK", a.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", targetID))
-			jobs := source.s.slotMoves.all()
-			eventually(t, jobs[len(jobs)-1].over)
-			eventually(t, func() bool { return target.s.memory.imports.count.Load() == 0 })
+			jobs := source.s.slotMoves.Migrations()
+			eventually(t, jobs[len(jobs)-1].Over)
+			eventually(t, func() bool { return target.s.slotMoves.Stats().Imports == 0 })
 			return jobs[len(jobs)-1]
 		}
-		require.Contains(t, migrate("+@all ~*").text, "NOAUTH")
+		require.Contains(t, migrationMessage(migrate("+@all ~*")), "NOAUTH")
 		require.Equal(t, "+OK", a.do("CONFIG", "SET", "masteruser", "mover", "masterauth", "secret"))
-		require.Contains(t, migrate("+@write ~*").text, "NOPERM")
-		require.Contains(t, migrate("+@all ~{b}1").text, "NOPERM")
+		require.Contains(t, migrationMessage(migrate("+@write ~*")), "NOPERM")
+		require.Contains(t, migrationMessage(migrate("+@all ~{b}1")), "NOPERM")
 		require.Equal(t, ":2", a.do("EXISTS", "{b}1", "{b}2"))
 
 		// The target does not rely on the source to notice that a key is missing.
@@ -244,13 +245,13 @@ func TestACLAndSlotMigration(t *testing.T) {
 		require.Equal(t, "+OK", c.do("AUTH", "partial", "any"))
 		require.Equal(t, "+OK", c.do("CLUSTER", "SYNCSLOTS", "ESTABLISH", source.s.bus.node.View().MyID(), "job", "3300", "3300"))
 		require.Contains(t, c.do("SET", "{b}1", "v"), "-NOPERM")
-		require.Contains(t, c.do("CLUSTER", "SYNCSLOTS", "FINISH", "1"), errImport)
+		require.Contains(t, c.do("CLUSTER", "SYNCSLOTS", "FINISH", "1"), transfer.ImportEnded)
 		c.nc.Close()
 		eventually(t, func() bool {
-			return target.s.memory.imports.count.Load() == 0 && target.s.slotMoves.holds.all.Load() == nil
+			return target.s.slotMoves.Stats().Imports == 0 && target.s.slotMoves.holds.all.Load() == nil
 		})
 
-		require.Equal(t, moveDone, migrate("+@all ~*").state)
+		require.Equal(t, "success", migrationState(migrate("+@all ~*")))
 		eventually(t, func() bool { return b.do("EXISTS", "{b}1", "{b}2") == ":2" })
 	})
 }

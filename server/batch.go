@@ -114,7 +114,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	consumed = before
 	steps := b.steps[:b.n]
 	if c.imports != nil { // before room is made for these keys
-		c.imports.hasKeys.Store(true)
+		c.imports.ExpectKeys()
 	}
 	w.makeRoom(w.growth(steps))
 	for i := range steps {

@@ -40,6 +40,7 @@ func (s *Server) openBus() (err error) {
 	}
 	b.node = b.Node()
 	s.bus, s.env.Cluster = b, b.node
+	s.initSlotMigrations()
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is
 		s.becomeReplica()
 		s.judgeData()

@@ -47,7 +47,7 @@ func (b *bus) published(v *cluster.View) {
 	}
 	b.s.slotMoves.holds.between(was.Held, v.Held)
 	b.s.ks.Hide(v.Hidden)
-	b.s.endOrphanedImports(v)
+	b.s.slotMoves.EndOrphanedImports(v)
 	defer b.s.slotMoves.holds.between(nil, v.Held)
 	if b.s.repl.Replica.Load() && !v.IsReplica() {
 		// The slots are this node's as soon as it takes writes; see followTopology.

@@ -8,6 +8,7 @@ import (
 	"clusternode/internal/acl"
 	"clusternode/internal/netx"
 	"clusternode/keyspace"
+	"clusternode/migration/transfer"
 	"clusternode/pubsub"
 	"clusternode/replication"
 	"clusternode/resp"
@@ -87,7 +88,7 @@ type conn struct {
 	wrote   int64                 // the stream's offset behind its last write
 	talk    *replication.Replconf // what it said by REPLCONF; nil: nothing
 	replica *replica              // who follows the node on it; nil: nobody
-	imports *slotImport           // which slots come over it; nil: none
+	imports *transfer.Import      // which slots come over it; nil: none
 
 	netIn, netOut, commands int64
 	frozen                  *clientView // while parkOffload: what CLIENT LIST shows

@@ -46,7 +46,7 @@
 //     replaces under the gate.
 //   - denial: a state in which the node as a whole refuses commands: it loads, it
 //     cannot save, it is a replica ... (denials.go).
-//   - move: slots on their way to another primary in one step (slotmove.go). The source
+//   - move: slots on their way to another primary in one step (package migration/transfer). The source
 //     is a client of the target; commands wait in the moment in which the slots change
 //     their owner (slotmove_hold.go).
 //   - follower: the goroutine that follows the node's primary: it connects, gets

@@ -30,8 +30,6 @@ type memoryLimit struct {
 	total    atomic.Int64 // ns, of the times before
 	working  atomic.Bool  // the goroutine runs
 
-	imports importMemory
-
 	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
 }
 
@@ -135,7 +133,7 @@ func (w *worker) evictFor(limit, need int64) {
 		}
 		return
 	}
-	if w.s.abortImportsForMemory() {
+	if w.s.slotMoves.AbortImportsForMemory() {
 		w.oom = m.rules.Load().Policy == keyspace.NoEviction && w.s.overBy(limit) > 0
 		return
 	}
@@ -277,7 +275,7 @@ func (s *Server) evictAway() {
 			s.memory.met(w.last)
 			return
 		}
-		if !s.mayEvict(w.unixMillis()) || s.abortImportsForMemory() {
+		if !s.mayEvict(w.unixMillis()) || s.slotMoves.AbortImportsForMemory() {
 			return
 		}
 		switch w.evict(s.memory.rules.Load(), limit, 0, evictSlice) {

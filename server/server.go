@@ -384,7 +384,7 @@ func (s *Server) release(c *conn) {
 		s.slotMoves.holds.lot.forget(c)
 	}
 	if c.imports != nil {
-		s.endImport(c.imports, "the connection to the source was lost")
+		s.slotMoves.EndImport(c.imports, "the connection to the source was lost")
 	}
 	s.dropOut(c)
 	c.leaveHub()

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/migration/transfer"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -21,12 +23,12 @@ func TestImportEvictsNothing(t *testing.T) {
 		leaveRoom := func(bytes int64, policy string) {
 			require.Equal(t, "+OK", b.do("CONFIG", "SET", "maxmemory", fmt.Sprint(target.s.usedMemory()+bytes), "maxmemory-policy", policy))
 		}
-		settle := func() { eventually(t, func() bool { return target.s.memory.imports.count.Load() == 0 }) }
-		migrate := func(slot string) *slotMove {
+		settle := func() { eventually(t, func() bool { return target.s.slotMoves.Stats().Imports == 0 }) }
+		migrate := func(slot string) *transfer.SlotMigration {
 			require.Equal(t, "+OK", a.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.s.bus.node.View().MyID()))
-			jobs := source.s.slotMoves.all()
+			jobs := source.s.slotMoves.Migrations()
 			job := jobs[len(jobs)-1]
-			eventually(t, job.over)
+			eventually(t, job.Over)
 			settle()
 			return job
 		}
@@ -41,8 +43,8 @@ func TestImportEvictsNothing(t *testing.T) {
 			leaveRoom(2<<20, c.policy)
 			job := migrate("3300")
 			require.Equal(t, ":100", b.do("DBSIZE"), c.policy)
-			require.Equal(t, moveFailed, job.state)
-			require.Contains(t, job.text, "maxmemory")
+			require.Equal(t, "failed", migrationState(job))
+			require.Contains(t, migrationMessage(job), "maxmemory")
 			require.Equal(t, fmt.Sprint(":", c.keys), a.do("DBSIZE"))
 		}
 
@@ -59,10 +61,20 @@ func TestImportEvictsNothing(t *testing.T) {
 		// Eviction resumes, and a full node still accepts empty slots.
 		fill(b, "{c}full", 300, 10000)
 		require.NotEqual(t, ":500", b.do("DBSIZE"))
-		require.Equal(t, moveDone, migrate("1").state)
+		require.Equal(t, "success", migrationState(migrate("1")))
 
 		leaveRoom(8<<20, "allkeys-lru")
-		require.Equal(t, moveDone, migrate("3300").state)
+		require.Equal(t, "success", migrationState(migrate("3300")))
 		require.Equal(t, ":400", b.do("CLUSTER", "COUNTKEYSINSLOT", "3300"))
 	})
+}
+
+func migrationState(m *transfer.SlotMigration) string {
+	state, _ := m.Status()
+	return state
+}
+
+func migrationMessage(m *transfer.SlotMigration) string {
+	_, message := m.Status()
+	return message
 }

@@ -3,7 +3,10 @@ package server
 import (
 	"time"
 
+	"clusternode/cluster"
+	"clusternode/command"
 	"clusternode/internal/netx"
+	"clusternode/migration/transfer"
 	"clusternode/slots"
 )
 
@@ -20,6 +23,31 @@ func (h transferHost) LogHandshakeFailure(what string, err error) {
 	h.s.tls.LogHandshakeFailure(what, err)
 }
 func (h transferHost) HoldWrites(set *slots.Set) func() { return h.s.slotMoves.holds.hold(set) }
+
+func (h transferHost) SlotTable() *slots.Table                     { return h.s.table.Load() }
+func (h transferHost) PublishedView() *cluster.View                { return h.s.bus.latest.Load() }
+func (h transferHost) MaxMemory() int64                            { return h.s.lim.maxMemory.Load() }
+func (h transferHost) ClearLostSlots(set *slots.Set)               { h.s.clearSlots(set, h.s.bus.isLost) }
+func (h transferHost) AwaitReplicas(x *command.Ctx, end time.Time) { h.s.awaitCopies(workerOf(x), end) }
+
+func (h transferHost) ClearSlots(set *slots.Set) {
+	h.s.clearSlots(set, func(slots.Slot) bool { return true })
+}
+
+func (h transferHost) MaxLag() int64 {
+	if hard, _, _ := h.s.lim.output(outputReplica); hard > 0 {
+		return max(hard, h.s.repl.backlogSize.Load())
+	}
+	return 0
+}
+
+// initSlotMigrations enables slot migrations once the cluster bus runs.
+func (s *Server) initSlotMigrations() {
+	s.slotMoves.Init(transfer.Options{
+		Keyspace: s.ks, Config: s.cfg, Log: s.log, Commands: s.env.Table, Repl: &s.repl.State, Snapshots: s.snaps,
+		Node: s.bus.node, Host: transferHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping,
+	})
+}
 
 // migrateExecutor implements transfer.Executor.
 type migrateExecutor struct{ w *worker }

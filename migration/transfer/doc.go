@@ -1,4 +1,23 @@
-// Package transfer moves keys from a running node to another. Its API is unstable: it may change in any release.
+// Package transfer moves keys and slots from a running node to another. Its API is unstable: it may change in any release.
+//
+// # Atomic slot migration
+//
+// [Slots] runs CLUSTER MIGRATESLOTS. The source is a client of the target, over one connection:
+//
+//  1. It sends CLUSTER SYNCSLOTS ESTABLISH, which names the slots.
+//  2. It takes a snapshot of the slots and sends it as commands: SET, RPUSH and so on.
+//  3. It sends the later writes, filtered out of the replication stream, until the target is close behind.
+//  4. It holds writes to the slots, sends the last ones, and sends CLUSTER SYNCSLOTS FINISH.
+//  5. The target waits for its replicas and asks for the slots. The state machines of package cluster transfer
+//     ownership (cluster/move.go), and the held commands are redirected.
+//
+// The target runs these commands like those of any client, so its replicas and its AOF get them too. Until it owns the slots,
+// their keys are hidden from its own clients (keyspace.Hide), which are redirected to the source. Any failure before that ends
+// the migration: the source keeps the slots, and the target deletes what it has received. A source sends one migration at a
+// time, and the others wait.
+//
+// Start at slotmove.go, which has the commands and the list of migrations. slotmove_send.go and slotmove_filter.go are the
+// source's side; slotmove_take.go and slotmove_memory.go are the target's. Commands wait in server/slotmove_hold.go.
 //
 // # MIGRATE
 //
@@ -8,6 +27,8 @@
 //
 // # Locks
 //
-// The mutexes of this package come after the gate and the slot locks. No slot lock is held during network I/O; a MIGRATE inside
-// a transaction holds the gate throughout.
+// The mutexes of this package come after the gate and the slot locks, and the mutex of the list of migrations comes before that
+// of a migration. No slot lock is held during network I/O; a MIGRATE inside a transaction holds the gate throughout.
+// [Slots.EndImport], [Slots.EndOrphanedImports], [Slots.Flushed] and [Slots.AbortImportsForMemory] leave their work to a
+// goroutine, so they may be called under the gate or by the cluster bus.
 package transfer

@@ -59,10 +59,10 @@ func (s *Keys) CloseIdle() { s.moves.sweep(MaxCachedSockets) }
 // Close closes all cached connections.
 func (s *Keys) Close() { s.moves.sweep(0) }
 
-// Stats are the metrics for INFO.
-type Stats struct {
+// KeyStats are the metrics of MIGRATE.
+type KeyStats struct {
 	CachedSockets int64 // migrate_cached_sockets
 }
 
 // Stats returns the current metrics.
-func (s *Keys) Stats() Stats { return Stats{CachedSockets: s.moves.len()} }
+func (s *Keys) Stats() KeyStats { return KeyStats{CachedSockets: s.moves.len()} }

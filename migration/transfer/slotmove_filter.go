@@ -1,10 +1,15 @@
-package server
+package transfer
 
 import (
+	"math"
+
 	"clusternode/command"
 	"clusternode/resp"
 	"clusternode/slots"
 )
+
+// streamLimits accept every command that is already in the replication stream.
+var streamLimits = resp.AuthenticatedLimits(math.MaxInt)
 
 // slotFilter picks the commands that change some slots out of the replication stream.
 type slotFilter struct {
@@ -28,7 +33,7 @@ func (f *slotFilter) take(b []byte) ([]byte, error) {
 	f.in = append(f.in, b...)
 	used := 0
 	for used < len(f.in) {
-		args, n, err := f.parser.Next(f.in[used:], f.args[:0], &primaryLimits)
+		args, n, err := f.parser.Next(f.in[used:], f.args[:0], &streamLimits)
 		f.args = args[:0]
 		if err != nil {
 			return nil, err

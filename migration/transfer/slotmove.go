@@ -1,4 +1,4 @@
-package server
+package transfer
 
 import (
 	"net"
@@ -12,29 +12,11 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/replication/replstate"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
-// Slots move to another primary in one step: CLUSTER MIGRATESLOTS. The source is a client of
-// the target, over one connection. It sends
-//
-//	CLUSTER SYNCSLOTS ESTABLISH ...   these slots come
-//	SET, RPUSH, ...                   the commands that make their keys, from a snapshot
-//	...                               what was changed since, out of the replication stream
-//	CLUSTER SYNCSLOTS FINISH          that was all; writes to them wait now
-//
-// and the target runs them as it runs any client's, so that its replicas and its append-only
-// file get the same. Its own clients see nothing of the keys (keyspace.Hide), and are sent to
-// the source, until the machines of package cluster have passed the slots on (cluster/move.go).
-// Whatever goes wrong before that ends the move: the source goes on, the target deletes what
-// it has got.
-//
-// slotmove_send.go is the source's side, slotmove_take.go the target's, slotmove_hold.go the
-// moment in between. One move at a time is sent, the others wait for their turn.
-
-// slotMove is a move as CLUSTER GETSLOTMIGRATIONS shows it, on either side.
-type slotMove struct {
+// SlotMigration is a move as CLUSTER GETSLOTMIGRATIONS shows it, on either side.
+type SlotMigration struct {
 	// Constant.
 	name           string
 	source, target string // node ids
@@ -42,8 +24,8 @@ type slotMove struct {
 	slots          slots.Set
 	created        int64 // unix seconds
 
-	imp   atomic.Pointer[slotImport] // of the target; nil: there is none
-	heard atomic.Int64               // unix seconds, when the other side said something last
+	imp   atomic.Pointer[Import] // of the target; nil: there is none
+	heard atomic.Int64           // unix seconds, when the other side said something last
 
 	mu      sync.Mutex
 	state   string   // guarded by mu
@@ -61,7 +43,7 @@ const (
 )
 
 // enter notes a state. What is over stays so.
-func (m *slotMove) enter(state, text string) (ok bool) {
+func (m *SlotMigration) enter(state, text string) (ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.overLocked() {
@@ -71,14 +53,22 @@ func (m *slotMove) enter(state, text string) (ok bool) {
 	return true
 }
 
-func (m *slotMove) overLocked() bool {
+func (m *SlotMigration) overLocked() bool {
 	return m.state == moveDone || m.state == moveFailed || m.state == moveCancelled
 }
 
-func (m *slotMove) over() bool {
+// Over reports whether the migration has succeeded, failed or been canceled.
+func (m *SlotMigration) Over() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.overLocked()
+}
+
+// Status returns the state and the message that CLUSTER GETSLOTMIGRATIONS shows.
+func (m *SlotMigration) Status() (state, message string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state, m.text
 }
 
 // movesRemembered is how many moves that are over are remembered.
@@ -90,19 +80,18 @@ const moveNameLen = 40
 // slotMoves are the moves of a node.
 type slotMoves struct {
 	mu      sync.Mutex
-	list    []*slotMove // guarded by mu, the oldest first
-	sending bool        // guarded by mu: a goroutine sends those that go away
-	holds   holds
+	list    []*SlotMigration // guarded by mu, the oldest first
+	sending bool             // guarded by mu: a goroutine sends those that go away
 }
 
 // add takes moves in, unless a slot of them is moving already.
-func (t *slotMoves) add(moves ...*slotMove) (problem string) {
+func (t *slotMoves) add(moves ...*SlotMigration) (problem string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, o := range t.list {
 		for _, m := range moves {
 			for s := range m.slots.All() {
-				if o.slots.Has(s) && !o.over() {
+				if o.slots.Has(s) && !o.Over() {
 					return "ERR I am already migrating slot " + slots.One(s).String() + "."
 				}
 			}
@@ -113,10 +102,10 @@ func (t *slotMoves) add(moves ...*slotMove) (problem string) {
 }
 
 // keep appends moves to the list, and forgets the oldest that are over; the caller holds mu.
-func (t *slotMoves) keep(moves ...*slotMove) {
+func (t *slotMoves) keep(moves ...*SlotMigration) {
 	t.list = append(t.list, moves...)
 	for i := 0; len(t.list) > movesRemembered && i < len(t.list); {
-		if !t.list[i].over() {
+		if !t.list[i].Over() {
 			i++
 			continue
 		}
@@ -124,46 +113,28 @@ func (t *slotMoves) keep(moves ...*slotMove) {
 	}
 }
 
-func (t *slotMoves) all() []*slotMove {
+func (t *slotMoves) all() []*SlotMigration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.list)
 }
 
-func (s *Server) slotMoveHandlers() map[string]command.Handler {
-	inCluster := func(h command.Handler) command.Handler {
-		return func(x *command.Ctx) {
-			if s.bus == nil {
-				x.W.Error(resp.ErrNoCluster)
-				return
-			}
-			h(x)
-		}
-	}
-	return map[string]command.Handler{
-		"cluster|migrateslots":         inCluster(s.handleMigrateSlots),
-		"cluster|getslotmigrations":    inCluster(s.handleGetSlotMigrations),
-		"cluster|cancelslotmigrations": inCluster(s.handleCancelSlotMigrations),
-		"cluster|syncslots":            inCluster(s.handleSyncSlots),
-	}
-}
-
-// handleMigrateSlots is CLUSTER MIGRATESLOTS: either all moves begin or none does.
-func (s *Server) handleMigrateSlots(x *command.Ctx) {
+// MigrateSlots is CLUSTER MIGRATESLOTS: either all moves begin or none does.
+func (s *Slots) MigrateSlots(x *command.Ctx) {
 	groups, problem := command.ParseMigrateSlots(x.Args)
 	if problem != "" {
 		x.W.Error(problem)
 		return
 	}
-	me, now := s.bus.node.View().MyID(), time.Now().Unix()
-	var moves []*slotMove
-	err := s.bus.node.Do(func(m *cluster.Machine, at time.Duration) error {
+	me, now := s.node.View().MyID(), time.Now().Unix()
+	var moves []*SlotMigration
+	err := s.node.Do(func(m *cluster.Machine, at time.Duration) error {
 		for i := range groups {
 			g := &groups[i]
 			if err := m.CanGive(at, g.To, &g.Slots); err != nil {
 				return err
 			}
-			moves = append(moves, &slotMove{name: replstate.RandomID(), source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting"})
+			moves = append(moves, &SlotMigration{name: replstate.RandomID(), source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting"})
 		}
 		return nil
 	})
@@ -185,8 +156,8 @@ func (s *Server) handleMigrateSlots(x *command.Ctx) {
 	x.W.OK()
 }
 
-// handleGetSlotMigrations is CLUSTER GETSLOTMIGRATIONS, the newest first.
-func (s *Server) handleGetSlotMigrations(x *command.Ctx) {
+// GetSlotMigrations is CLUSTER GETSLOTMIGRATIONS, the newest first.
+func (s *Slots) GetSlotMigrations(x *command.Ctx) {
 	list := s.slotMoves.all()
 	slices.Reverse(list)
 	x.W.Array(len(list))
@@ -221,7 +192,7 @@ func (s *Server) handleGetSlotMigrations(x *command.Ctx) {
 }
 
 // snapshotText says how much of a move's snapshot is sent.
-func (s *Server) snapshotText(m *slotMove) string {
+func (s *Slots) snapshotText(m *SlotMigration) string {
 	p, running := s.snaps.Progress()
 	if !running || p.Form.Slots != &m.slots {
 		return "Waiting for another snapshot to finish"
@@ -243,11 +214,11 @@ func rangesText(set *slots.Set) string {
 	return string(b)
 }
 
-// handleCancelSlotMigrations is CLUSTER CANCELSLOTMIGRATIONS, for those that go away.
-func (s *Server) handleCancelSlotMigrations(x *command.Ctx) {
+// CancelSlotMigrations is CLUSTER CANCELSLOTMIGRATIONS, for those that go away.
+func (s *Slots) CancelSlotMigrations(x *command.Ctx) {
 	some := false
 	for _, m := range s.slotMoves.all() {
-		if m.out && !m.over() {
+		if m.out && !m.Over() {
 			some = true
 			m.cancel()
 		}
@@ -260,7 +231,7 @@ func (s *Server) handleCancelSlotMigrations(x *command.Ctx) {
 }
 
 // cancel ends a move that goes away, if the slots have not been given yet.
-func (m *slotMove) cancel() {
+func (m *SlotMigration) cancel() {
 	m.mu.Lock()
 	given, nc := m.given, m.nc
 	m.mu.Unlock()

@@ -1,4 +1,4 @@
-package server
+package transfer
 
 import (
 	"bufio"
@@ -20,18 +20,18 @@ import (
 )
 
 // sendMoves sends the moves that go away, one after the other, until there are none.
-func (s *Server) sendMoves() {
+func (s *Slots) sendMoves() {
 	t := &s.slotMoves
 	for {
 		t.mu.Lock()
-		var next *slotMove
+		var next *SlotMigration
 		for _, m := range t.list {
-			if m.out && !m.over() {
+			if m.out && !m.Over() {
 				next = m
 				break
 			}
 		}
-		t.sending = next != nil && !s.stopping()
+		t.sending = next != nil && !s.stopped()
 		sends := t.sending
 		t.mu.Unlock()
 		if !sends {
@@ -50,8 +50,8 @@ func (s *Server) sendMoves() {
 
 // slotSender sends the slots of one move. One goroutine sends, another reads replies.
 type slotSender struct {
-	s      *Server
-	m      *slotMove
+	s      *Slots
+	m      *SlotMigration
 	nc     net.Conn
 	in     *bufio.Reader
 	filter slotFilter
@@ -71,29 +71,29 @@ var (
 )
 
 // sendMove moves the slots; without an error they are the target's.
-func (s *Server) sendMove(m *slotMove) error {
+func (s *Slots) sendMove(m *SlotMigration) error {
 	// The connection carries masterauth and a replication stream, so either directive encrypts it.
 	tlsSwitch := "tls-replication"
 	if s.cfg.Bool("tls-cluster") {
 		tlsSwitch = "tls-cluster"
 	}
-	host, port := s.bus.node.View().ClientAddress(m.target, s.cfg.Bool(tlsSwitch))
+	host, port := s.node.View().ClientAddress(m.target, s.cfg.Bool(tlsSwitch))
 	if host == "" {
 		return errtext.Wording("The address of the target is not known")
 	}
 	if port == 0 {
 		return errtext.Phrase("The target %s", member.MissingPort(s.cfg, tlsSwitch))
 	}
-	nc, err := s.repl.Timeout.Dial(context.Background(), s.dialer(0, tlsSwitch), net.JoinHostPort(host, strconv.Itoa(port)))
+	nc, err := s.timeout.Dial(context.Background(), s.host.Dialer(0, tlsSwitch), net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
-		return errtext.Phrase("Can't connect to the target: %s", cause(err))
+		return errtext.Phrase("Can't connect to the target: %s", errtext.Cause(err))
 	}
 	defer nc.Close()
 	ended := make(chan struct{})
 	defer close(ended)
 	s.tasks.Go(func() { // the node's end waits for nobody
 		select {
-		case <-s.life.stopping:
+		case <-s.stopping:
 			nc.Close()
 		case <-ended:
 		}
@@ -101,11 +101,11 @@ func (s *Server) sendMove(m *slotMove) error {
 	m.mu.Lock()
 	m.nc = nc
 	m.mu.Unlock()
-	if m.over() { // cancelled meanwhile
+	if m.Over() { // cancelled meanwhile
 		return snapshot.ErrCanceled
 	}
 	x := &slotSender{s: s, m: m, nc: nc, in: bufio.NewReaderSize(nc, 64<<10), synced: make(chan string, 1)}
-	x.filter = slotFilter{table: s.env.Table, slots: &m.slots}
+	x.filter = slotFilter{table: s.commands, slots: &m.slots}
 	err = x.run()
 	if why := x.reason(); why != nil && err != nil {
 		err = why
@@ -145,14 +145,14 @@ func (x *slotSender) introduce() error {
 	for r := range x.m.slots.Ranges() {
 		establish = append(establish, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
 	}
-	defer x.s.repl.Timeout.Limit(x.nc)()
+	defer x.s.timeout.Limit(x.nc)()
 	for _, words := range append(commands, establish) {
 		if err := x.say(words...); err != nil {
 			return err
 		}
 		v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
 		if err != nil {
-			return errtext.Phrase("No reply from the target: %s", cause(err))
+			return errtext.Phrase("No reply from the target: %s", errtext.Cause(err))
 		}
 		if v.IsError() {
 			return errtext.Phrase("The target refused the migration: %s", safetext.HideArguments(v.Str))
@@ -173,14 +173,14 @@ func (x *slotSender) Write(b []byte) (int, error) {
 	if err := x.tooFarBehind(); err != nil {
 		return 0, err
 	}
-	defer x.s.repl.Timeout.Limit(x.nc)()
+	defer x.s.timeout.Limit(x.nc)()
 	return x.nc.Write(b)
 }
 
 // tooFarBehind applies the limit for replicas to what is kept for the target.
 func (x *slotSender) tooFarBehind() error {
-	hard, _, _ := x.s.lim.output(outputReplica)
-	if x.cursor != nil && hard > 0 && x.cursor.Lag() > max(hard, x.s.repl.backlogSize.Load()) {
+	limit := x.s.host.MaxLag()
+	if x.cursor != nil && limit > 0 && x.cursor.Lag() > limit {
 		return errMoveSlow
 	}
 	return nil
@@ -192,7 +192,7 @@ func (x *slotSender) readReplies() {
 		v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
 		switch {
 		case err != nil:
-			x.fail(errtext.Phrase("The connection to the target was lost: %s", cause(err)))
+			x.fail(errtext.Phrase("The connection to the target was lost: %s", errtext.Cause(err)))
 			return
 		case failedReply(&v) != "":
 			x.fail(errtext.Phrase("The target replied with an error: %s", failedReply(&v)))
@@ -311,7 +311,7 @@ func (x *slotSender) confirm(ctx context.Context, command string) error {
 
 // awaitAck waits, for at most repl-timeout, until the target has run everything that was sent.
 func (x *slotSender) awaitAck() error {
-	ctx, cancel := x.s.repl.Timeout.Context(context.Background())
+	ctx, cancel := x.s.timeout.Context(context.Background())
 	defer cancel()
 	return x.confirm(ctx, "ACK")
 }
@@ -345,13 +345,13 @@ func (x *slotSender) handOver() error {
 	if !m.enter("failover-paused", "") {
 		return snapshot.ErrCanceled
 	}
-	defer s.slotMoves.holds.hold(&m.slots)()
+	defer s.host.HoldWrites(&m.slots)()
 	var end int64
 	s.ks.Gate(func() { end = s.repl.Stream.Offset() }) // what was under way is in it
 	if err := x.sendUpTo(end); err != nil {
 		return err
 	}
-	err := s.bus.node.Do(func(mach *cluster.Machine, now time.Duration) error { return mach.Offer(now, m.target, &m.slots) })
+	err := s.node.Do(func(mach *cluster.Machine, now time.Duration) error { return mach.Offer(now, m.target, &m.slots) })
 	if err != nil {
 		return err
 	}
@@ -373,7 +373,7 @@ func (x *slotSender) awaitOwner(why error) error {
 	s, first, began := x.s, firstSlot(&x.m.slots), time.Now()
 	patience := time.Duration(s.cfg.Int("cluster-node-timeout")) * time.Millisecond / 2
 	for {
-		t := s.table.Load()
+		t := s.host.SlotTable()
 		if owner := t.Owner(first); owner != t.Myself() {
 			if owner != slots.NoNode && t.Node(owner).ID != x.m.target && t.Mine(first) { // a replica of this node has taken over
 				return errMoveRole
@@ -382,16 +382,16 @@ func (x *slotSender) awaitOwner(why error) error {
 		}
 		if why != errMoveRefused || time.Since(began) > patience {
 			free := false
-			if err := s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error { free = m.Retract(now); return nil }); err != nil {
+			if err := s.node.Do(func(m *cluster.Machine, now time.Duration) error { free = m.Retract(now); return nil }); err != nil {
 				return err
 			}
-			if t := s.table.Load(); free && t.Owner(first) == t.Myself() {
+			if t := s.host.SlotTable(); free && t.Owner(first) == t.Myself() {
 				return why
 			}
 		}
 		select {
 		case <-time.After(takePoll):
-		case <-s.life.stopping:
+		case <-s.stopping:
 			return errtext.ErrStopping
 		}
 	}

@@ -1,0 +1,211 @@
+package transfer
+
+import (
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/command"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// Import is a connection over which another primary sends slots.
+type Import struct {
+	m         *SlotMigration
+	conn      SourceConn
+	ended     atomic.Pointer[string] // why nothing more is accepted; nil while it runs
+	hasKeys   atomic.Bool            // the source has begun to send keys
+	finishing atomic.Bool            // the slots may have been claimed
+}
+
+// refusal is the error for the source once the import has ended, and "" before.
+func (imp *Import) refusal() string {
+	if why := imp.ended.Load(); why != nil {
+		return ImportEnded + ": " + *why
+	}
+	return ""
+}
+
+// ImportEnded begins the error reply to a source whose import has ended.
+const ImportEnded = "ERR The import of these slots has ended"
+
+// syncedReply answers the source when everything before it has run.
+const syncedReply = "SYNCED "
+
+// Establish is CLUSTER SYNCSLOTS ESTABLISH source name start end [start end ...]. It returns nil after an error reply.
+func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
+	if len(x.Args) < 7 {
+		x.W.Error(resp.ErrSyntax)
+		return nil
+	}
+	set, n, problem := command.ParseSlotRanges(x.Args[5:])
+	if problem != "" || n != len(x.Args)-5 || len(x.Args[4]) > moveNameLen {
+		x.W.Error(resp.ErrSyntax)
+		return nil
+	}
+	now := time.Now().Unix()
+	m := &SlotMigration{
+		name: resp.Quoted(x.Args[4]), source: resp.Quoted(x.Args[3]), target: s.node.View().MyID(), slots: set,
+		created: now, changed: now, state: "receiving-snapshot",
+	}
+	m.heard.Store(now)
+	err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &set) })
+	if err != nil {
+		x.W.Error(err.Error())
+		return nil
+	}
+	s.host.ClearSlots(&set) // of an earlier time
+	s.slotMoves.mu.Lock()
+	s.slotMoves.keep(m)
+	s.slotMoves.mu.Unlock()
+	s.log.Notice("Importing slots %s from node %s", rangesText(&set), m.source)
+	imp := &Import{m: m, conn: c}
+	s.imports.add(imp)
+	m.imp.Store(imp)
+	x.W.OK()
+	return imp
+}
+
+// Admit checks a command of the source, which may use only the imported slots. It returns the error to reply with, or "".
+// It may be called under slot locks.
+func (s *Slots) Admit(imp *Import, keys []command.Key) string {
+	if text := imp.refusal(); text != "" {
+		return text
+	}
+	if s.repl.Replica.Load() {
+		return ImportEnded
+	}
+	for i := range keys {
+		if !imp.m.slots.Has(keys[i].Slot) {
+			return ImportEnded
+		}
+		imp.hasKeys.Store(true)
+	}
+	return ""
+}
+
+// ExpectKeys records that keys are arriving. Call it before making room for them, so that nothing is evicted for the import.
+func (imp *Import) ExpectKeys() { imp.hasKeys.Store(true) }
+
+// Ack is CLUSTER SYNCSLOTS ACK mark.
+func (imp *Import) Ack(x *command.Ctx) {
+	imp.m.heard.Store(time.Now().Unix())
+	x.W.SimpleString(syncedReply + resp.Quoted(x.Args[3]))
+}
+
+// Finish is CLUSTER SYNCSLOTS FINISH mark. The caller holds no lock.
+func (s *Slots) Finish(x *command.Ctx, imp *Import) {
+	if err := s.finishImport(x, imp); err != nil {
+		x.W.Error(err.Error())
+		return
+	}
+	x.W.SimpleString(syncedReply + resp.Quoted(x.Args[3]))
+}
+
+const (
+	// takePatience bounds the wait for another move to end, and for the replicas to have what
+	// came. The source's clients wait meanwhile.
+	takePatience = 500 * time.Millisecond
+	takePoll     = time.Millisecond
+)
+
+// finishImport asks for the slots: all of their keys are here.
+func (s *Slots) finishImport(x *command.Ctx, imp *Import) error {
+	m := imp.m
+	imp.finishing.Store(true)
+	release := s.host.HoldWrites(&m.slots) // nobody empties the database now
+	s.ks.Gate(func() {})
+	s.tasks.Go(func() {
+		s.awaitImport(m)
+		release()
+		s.releaseImport(imp)
+	})
+	m.enter("waiting-for-paused", "")
+	s.host.AwaitReplicas(x, time.Now().Add(takePatience))
+	for end := time.Now().Add(takePatience); ; time.Sleep(takePoll) {
+		if text := imp.refusal(); text != "" {
+			return cluster.Error(text)
+		}
+		err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Take(at, m.source, &m.slots) })
+		if !errors.Is(err, cluster.ErrMoveBusy) || time.Now().After(end) {
+			if err == nil {
+				m.enter("failover-requested", "")
+			}
+			return err
+		}
+	}
+}
+
+// awaitImport notes how an import ends: the machine says so by the slot table.
+func (s *Slots) awaitImport(m *SlotMigration) {
+	first := firstSlot(&m.slots)
+	for {
+		v := s.host.PublishedView()
+		if in := v.Incoming; in == nil || !in.Has(first) {
+			if t := s.host.SlotTable(); t.Owner(first) == t.Myself() {
+				m.enter(moveDone, "")
+			} else {
+				m.enter(moveFailed, "Slot ownership was not transferred")
+			}
+			return
+		}
+		select {
+		case <-time.After(takePoll):
+		case <-s.stopping:
+			return
+		}
+	}
+}
+
+func firstSlot(set *slots.Set) slots.Slot {
+	for s := range set.All() {
+		return s
+	}
+	return 0
+}
+
+// EndImport gives up an import whose source is gone, or whose keys are. If the slots have
+// changed hands already, nothing happens.
+func (s *Slots) EndImport(imp *Import, why string) {
+	if !imp.ended.CompareAndSwap(nil, &why) || imp.m.Over() {
+		return
+	}
+	s.tasks.Go(func() {
+		defer s.releaseImport(imp)
+		set := imp.m.slots
+		_ = s.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			m.EndImport(now, &set)
+			return nil
+		}) // fails when the node ends: its next start does the same
+		if in := s.node.View().Incoming; in == nil || !in.Has(firstSlot(&set)) {
+			if t := s.node.View().Table; t.Owner(firstSlot(&set)) != t.Myself() && imp.m.enter(moveFailed, why) {
+				s.log.Warning("The import of slots %s from node %s has ended: %s", rangesText(&set), imp.m.source, why)
+			}
+		}
+	})
+}
+
+// EndOrphanedImports ends imports whose source has lost the slots. It may hang, so that its connection does not end.
+func (s *Slots) EndOrphanedImports(v *cluster.View) {
+	for _, m := range s.slotMoves.all() {
+		imp, t := m.imp.Load(), v.Table
+		if imp == nil || m.Over() {
+			continue
+		}
+		if o := t.Owner(firstSlot(&m.slots)); o != slots.NoNode && o != t.Myself() && t.Node(o).ID != m.source {
+			s.EndImport(imp, "the source no longer owns the slots")
+		}
+	}
+}
+
+// Flushed ends the moves of slots whose keys are gone; the world is stopped. The source finds
+// out by its stream.
+func (s *Slots) Flushed() {
+	for _, m := range s.slotMoves.all() {
+		if imp := m.imp.Load(); imp != nil && !m.Over() {
+			s.EndImport(imp, "the data was flushed")
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package transfer
+
+import (
+	"sync"
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/command"
+	"clusternode/config"
+	"clusternode/gossip"
+	"clusternode/internal/netx"
+	"clusternode/internal/redislog"
+	"clusternode/internal/snapshot"
+	"clusternode/keyspace"
+	"clusternode/replication/replstate"
+	"clusternode/slots"
+)
+
+// SlotHost is what slot migrations need from the node. No method is called under the gate or a slot lock.
+type SlotHost interface {
+	// SlotTable returns the table that commands are routed by. PublishedView returns the last view that the cluster bus
+	// has handed to the node. Both may lag behind the view of the bus.
+	SlotTable() *slots.Table
+	PublishedView() *cluster.View
+	// HoldWrites makes new writes to the slots wait until release. It does not wait for writes in progress.
+	HoldWrites(set *slots.Set) (release func())
+
+	// The source uses these.
+
+	// MaxLag returns how many bytes of the replication stream may be kept for a target, or 0 if there is no limit.
+	MaxLag() int64
+	// Dialer returns a dialer that uses TLS if the directive tlsSwitch is on.
+	Dialer(timeout time.Duration, tlsSwitch string) netx.Dialer
+
+	// The target uses these.
+
+	// ClearSlots deletes the keys of the slots and propagates the deletion.
+	ClearSlots(set *slots.Set)
+	// ClearLostSlots is like ClearSlots, but skips slots that the node owns, imports or replicates.
+	ClearLostSlots(set *slots.Set)
+	// AwaitReplicas makes the command x wait until all replicas have acknowledged the stream, or until end.
+	AwaitReplicas(x *command.Ctx, end time.Time)
+	// MaxMemory returns maxmemory.
+	MaxMemory() int64
+}
+
+// SourceConn is the target's connection from the source. Any goroutine may call its methods.
+type SourceConn interface {
+	// Buffering reports whether a large value is arriving in the query buffer. It may be called under the gate or slot locks.
+	Buffering() bool
+	// Close asks the connection's owner to close it.
+	Close()
+}
+
+// Options are the dependencies of Slots. All are required.
+type Options struct {
+	Keyspace  *keyspace.Keyspace
+	Config    *config.Config
+	Log       *redislog.Logger
+	Commands  *command.Table
+	Repl      *replstate.State
+	Snapshots *snapshot.Service
+	Node      *gossip.Node
+	Host      SlotHost
+	// Tasks counts the goroutines of migrations. Wait for it after closing Stopping, before closing the keyspace.
+	Tasks    *sync.WaitGroup
+	Stopping <-chan struct{}
+}
+
+// Slots runs the atomic slot migrations of a node, as source and as target. The zero value has no migrations:
+// only the commands need Init, and the other methods may be called before or during it.
+type Slots struct {
+	// Constant after Init.
+	ks       *keyspace.Keyspace
+	cfg      *config.Config
+	log      *redislog.Logger
+	commands *command.Table
+	repl     *replstate.State
+	timeout  replstate.Timeout
+	snaps    *snapshot.Service
+	node     *gossip.Node
+	host     SlotHost
+	tasks    *sync.WaitGroup
+	stopping <-chan struct{}
+
+	slotMoves slotMoves
+	imports   importMemory
+}
+
+// Init prepares s for commands.
+func (s *Slots) Init(o Options) {
+	s.ks, s.cfg, s.log, s.commands, s.repl = o.Keyspace, o.Config, o.Log, o.Commands, o.Repl
+	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
+	s.timeout = replstate.NewTimeout(o.Config)
+}
+
+// Migrations returns the running and the remembered migrations, oldest first.
+func (s *Slots) Migrations() []*SlotMigration { return s.slotMoves.all() }
+
+// SlotStats are the metrics of slot migrations.
+type SlotStats struct {
+	Imports int // imports that may still hold memory
+}
+
+// Stats returns the current metrics.
+func (s *Slots) Stats() SlotStats { return SlotStats{Imports: int(s.imports.count.Load())} }
+
+func (s *Slots) stopped() bool {
+	select {
+	case <-s.stopping:
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,92 @@
+package server
+
+import (
+	"strings"
+	"time"
+
+	"clusternode/command"
+	"clusternode/migration/transfer"
+	"clusternode/replication"
+	"clusternode/resp"
+)
+
+// Package migration/transfer runs atomic slot migrations. This file has the parts that use a connection or a worker.
+
+// slotMoves are the node's slot migrations and the commands that wait for them.
+type slotMoves struct {
+	transfer.Slots
+	holds holds
+}
+
+func (s *Server) slotMoveHandlers() map[string]command.Handler {
+	inCluster := func(h command.Handler) command.Handler {
+		return func(x *command.Ctx) {
+			if s.bus == nil {
+				x.W.Error(resp.ErrNoCluster)
+				return
+			}
+			h(x)
+		}
+	}
+	return map[string]command.Handler{
+		"cluster|migrateslots":         inCluster(s.slotMoves.MigrateSlots),
+		"cluster|getslotmigrations":    inCluster(s.slotMoves.GetSlotMigrations),
+		"cluster|cancelslotmigrations": inCluster(s.slotMoves.CancelSlotMigrations),
+		"cluster|syncslots":            inCluster(s.handleSyncSlots),
+	}
+}
+
+const errNoImport = "ERR No slot import is in progress on this connection"
+
+// handleSyncSlots is CLUSTER SYNCSLOTS, which only nodes send.
+func (s *Server) handleSyncSlots(x *command.Ctx) {
+	c := connOf(x)
+	switch sub := strings.ToLower(string(x.Args[2])); {
+	case x.C.Has(command.ClientInExec):
+		x.W.Error(resp.ErrNotInMulti)
+	case sub == "establish" && s.recovering():
+		x.W.Error(resp.ErrLoading)
+	case sub == "establish" && c.imports != nil:
+		x.W.Error(resp.ErrSyntax)
+	case sub == "establish":
+		if c.imports = s.slotMoves.Establish(x, importConn{c}); c.imports != nil {
+			c.Flags |= command.ClientImports
+		}
+	case c.imports == nil:
+		x.W.Error(errNoImport)
+	case sub == "ack" && len(x.Args) == 4:
+		c.imports.Ack(x)
+	case sub == "finish" && len(x.Args) == 4:
+		s.slotMoves.Finish(x, c.imports)
+	default:
+		x.W.Error(resp.ErrSyntax)
+	}
+}
+
+// awaitCopies waits until the replicas have what is in the stream, so that the keys outlive
+// this node.
+func (s *Server) awaitCopies(w *worker, end time.Time) {
+	have := &ackWait{Waiter: replication.Waiter{Offset: s.repl.Stream.Offset()}}
+	w.asksFrom = max(w.asksFrom, have.Offset+1)
+	w.askAcks()
+	for s.repl.acks.count(have) < s.repl.acks.joined() && time.Now().Before(end) {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// importConn implements transfer.SourceConn.
+type importConn struct{ c *conn }
+
+// Buffering reports whether a large value is arriving in the query buffer.
+func (i importConn) Buffering() bool {
+	usual := command.ConnBytes + readChunk
+	if i.c.tls != nil {
+		usual += sessionBytes
+	}
+	return i.c.weight.bytes.Load() > int64(usual)
+}
+
+func (i importConn) Close() {
+	i.c.killed.Store(true)
+	i.c.outlet.post(letter{kind: letterHangUp, c: i.c})
+}
