@@ -36,6 +36,10 @@
 // Source: Redis' documentation of replication ("Redis replication", "PSYNC"),
 // and what Redis 7.2 does on the wire.
 //
+// A running node does the I/O in two subpackages, whose APIs are unstable:
+// replication/primary serves replicas, and replication/replica replicates a
+// primary. They share the stream and the IDs in replication/replstate.
+//
 // Start reading at stream.go and cursor.go, then decide.go; handshake.go and
 // payload.go for the replica's side, replconf.go and acks.go for the primary's.
 package replication

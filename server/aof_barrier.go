@@ -6,6 +6,8 @@ import (
 )
 
 const (
+	// inlineLimit is the most that a worker writes to the AOF itself, in bytes.
+	inlineLimit = 1 << 20
 	// aofStuckAfter is how long a write waits for an fsync before replies stop waiting
 	// for that write. They wait again after aofStuckLimit, which bounds the possible
 	// loss. Redis postpones its writes for the same two seconds.

@@ -71,7 +71,7 @@ func (w *aofWriter) recordSync() {
 	if !w.fresh {
 		w.a.synced.Store(w.syncOffset)
 		w.publish()
-		w.s.aofSynced()
+		w.s.primary.AOFAdvanced()
 	}
 }
 

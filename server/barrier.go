@@ -2,7 +2,6 @@ package server
 
 import (
 	"math"
-	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -10,7 +9,7 @@ import (
 // The reply barrier keeps output from leaving the process before the writes that it may
 // reveal. Output that is produced at stream offset n is held (held.go) until the stream
 // up to n is written to the AOF (aof_barrier.go) and to the socket of every replica
-// that keeps up (repl_sender.go). The kernel then has the data, so it survives kill -9.
+// that keeps up (replication/primary/sender.go). The kernel then has the data, so it survives kill -9.
 //
 // The AOF writer and each replica's writer guarantee progress. A worker does their
 // work itself when it can, which saves two thread switches per round.
@@ -18,10 +17,9 @@ import (
 // noBarrier is the offset reported by a destination that replies do not wait for.
 const noBarrier = math.MaxInt64
 
-// barrier tracks the replicas that replies wait for, and the owners of held replies.
+// barrier tracks the owners of held replies.
 type barrier struct {
-	senders atomic.Pointer[[]*replicaSender] // immutable; replaced under mu
-	awaited atomic.Bool                      // waiting is not empty
+	awaited atomic.Bool // waiting is not empty
 
 	mu      sync.Mutex
 	waiting []barrierWaiter
@@ -31,28 +29,6 @@ type barrier struct {
 type barrierWaiter struct {
 	to      outlet
 	message letter
-}
-
-func (b *barrier) replicas() []*replicaSender {
-	if list := b.senders.Load(); list != nil {
-		return *list
-	}
-	return nil
-}
-
-func (b *barrier) join(r *replicaSender) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	list := append(slices.Clone(b.replicas()), r)
-	b.senders.Store(&list)
-}
-
-func (b *barrier) leave(r *replicaSender) {
-	b.mu.Lock()
-	list := slices.DeleteFunc(slices.Clone(b.replicas()), func(o *replicaSender) bool { return o == r })
-	b.senders.Store(&list)
-	b.mu.Unlock()
-	b.advanced()
 }
 
 // advanced tells all waiters to check their held replies again.
@@ -75,8 +51,8 @@ func (b *barrier) advanced() {
 func (s *Server) clearedOffset() int64 {
 	end := s.repl.Stream.Offset()
 	cleared := s.aofClearedOffset()
-	for _, r := range s.barrier.replicas() {
-		cleared = min(cleared, r.clearedOffset())
+	for _, r := range s.primary.Senders() {
+		cleared = min(cleared, r.ClearedOffset())
 	}
 	if cleared >= end {
 		return noBarrier
@@ -104,8 +80,8 @@ func (w *worker) forwardStream() {
 	}
 	w.wakes = false
 	s := w.s
-	for _, r := range s.barrier.replicas() {
-		r.trySend()
+	for _, r := range s.primary.Senders() {
+		r.TrySend()
 	}
 	// Only a loop has a whole round of clients to share an fsync.
 	if s.aof.cleared.Load() != noBarrier && (w.l != nil || !s.aof.strict.Load()) {

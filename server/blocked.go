@@ -9,6 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/acl"
 	"clusternode/keyspace"
+	"clusternode/replication/primary"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -93,9 +94,8 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	if w.s.table.Load() != w.routed { // that was looked through before the client was there
 		w.s.redirectBlocked()
 	}
-	if acks, ok := b.want.For.(*ackWait); ok {
-		acks.Client = b
-		if !w.s.repl.acks.add(w.s, acks) { // it came meanwhile
+	if acks, ok := b.want.For.(*primary.AckWait); ok {
+		if !w.s.primary.AddWait(acks, b) { // it came meanwhile
 			defer w.s.endWait(b, w.s.ackReply(b))
 		}
 	}
@@ -171,8 +171,8 @@ func (s *Server) waitEnds(b *blocking) {
 		s.blockedFor.Add(-1)
 	}
 	s.blocked.Add(-1)
-	if acks, ok := b.want.For.(*ackWait); ok {
-		s.repl.acks.cancel(acks)
+	if acks, ok := b.want.For.(*primary.AckWait); ok {
+		s.primary.CancelWait(acks)
 	}
 }
 

@@ -60,7 +60,7 @@ type memberHost struct{ s *Server }
 
 func (h memberHost) Data() cluster.Data     { return h.s.clusterData() }
 func (h memberHost) Gate(f func())          { h.s.ks.Gate(f) }
-func (h memberHost) Replicas() int          { return h.s.replicaCount() }
+func (h memberHost) Replicas() int          { return h.s.primary.ReplicaCount() }
 func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
 
 func (h memberHost) PauseWrites(on bool) {

@@ -45,10 +45,10 @@ func (c *conn) look(v *clientView) {
 	}
 	c.flagLetters(v.Letters[:0])
 	if c.replica != nil {
-		lag := int(c.replica.lag())
-		v.NetOut += c.replica.sent.Load()
+		lag, buffers := c.replica.Pending()
+		v.NetOut += c.replica.Sent()
 		v.OMem += lag
-		v.OLL += (lag + spoolChunk - 1) / spoolChunk
+		v.OLL += buffers
 	}
 	if c.Has(command.ClientMulti) {
 		v.Multi = len(c.multi)

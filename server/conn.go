@@ -11,6 +11,7 @@ import (
 	"clusternode/migration/transfer"
 	"clusternode/pubsub"
 	"clusternode/replication"
+	"clusternode/replication/primary"
 	"clusternode/resp"
 )
 
@@ -87,7 +88,7 @@ type conn struct {
 	track   trackState
 	wrote   int64                 // the stream's offset behind its last write
 	talk    *replication.Replconf // what it said by REPLCONF; nil: nothing
-	replica *replica              // who follows the node on it; nil: nobody
+	replica *primary.Replica      // who follows the node on it; nil: nobody
 	imports *transfer.Import      // which slots come over it; nil: none
 
 	netIn, netOut, commands int64
@@ -251,7 +252,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		if len(args) == 0 {
 			consumed += n
 			if c.replica != nil {
-				w.s.heardReplica(c.replica)
+				w.s.primary.Heard(c.replica)
 			}
 			continue
 		}

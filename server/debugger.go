@@ -38,7 +38,7 @@ func (s *Server) FeedReplicas(command []byte) error {
 // ChangeReplicationID implements command.Debugger.
 func (s *Server) ChangeReplicationID() {
 	s.log.Notice("Changing replication IDs after receiving DEBUG change-repl-id")
-	s.newReplicationID()
+	s.primary.NewID()
 }
 
 // LoadAOF implements command.Files.

@@ -26,7 +26,7 @@ func (l *loop) detach(k *sock) {
 		l.s.log.Warning("Error detaching a connection: %v", err)
 		l.s.byID.remove(old)
 		if old.replica != nil {
-			old.replica.end()
+			old.replica.End()
 		}
 		l.s.counters.clients.Add(-1)
 		return
@@ -59,9 +59,8 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	s.byID.add(c)
 	c.closing = c.closing || c.revoked() // its user may have been deleted during the move
 	if c.replica != nil {
-		c.replica.k = k
 		k.listens.Store(true)
-		k.tune()
+		s.primary.Tune(k.nc)
 	}
 	select {
 	case k.bell <- struct{}{}: // its writer has something to do

@@ -88,7 +88,7 @@ func (s *Server) usedMemory() int64 { return s.ks.UsedMemory() + s.clientMemory(
 // notesMemory is the bytes of what the node remembers beside data and clients:
 // who has a copy of which key, scripts, and the usage of slots.
 func (s *Server) notesMemory() int64 {
-	n := s.tracking.table.Bytes() + s.repl.kept() + s.scriptMemory()
+	n := s.tracking.table.Bytes() + s.primary.BufferBytes() + s.scriptMemory()
 	if s.env.Usage.Load() != nil {
 		n += int64(unsafe.Sizeof(command.SlotUsages{}))
 	}
@@ -98,7 +98,7 @@ func (s *Server) notesMemory() int64 {
 // uncountedMemory is what of usedMemory does not count for maxmemory: values
 // that are deleted already and will be freed in a moment.
 func (s *Server) uncountedMemory() int64 {
-	return s.ks.PendingFree() + s.repl.kept() - s.repl.backlogBytes()
+	return s.ks.PendingFree() + s.primary.BufferBytes() - s.primary.BacklogBytes()
 }
 
 // overBy is how many bytes are used beyond the limit; negative is room.

@@ -31,8 +31,6 @@ type stream struct {
 	// listens: it is a subscriber or a monitor, which may send nothing for ever.
 	listens atomic.Bool
 
-	writeUntil time.Time // of a replica's: the deadline that is set; its writer's
-
 	// mu is held by whoever drives the connection, or looks at it.
 	mu   sync.Mutex
 	room *sync.Cond // on mu: it may read on
@@ -302,7 +300,7 @@ func (k *stream) write() {
 			}
 			if len(b) == 0 {
 				if r != nil {
-					r.feed()
+					r.Feed(replicaPeer{k})
 					k.drive(func(w *worker) { w.hangUp(&k.conn) })
 					return
 				}

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/metrics"
 	"clusternode/replication"
+	"clusternode/replication/primary"
 )
 
 // replicationSection is INFO replication. Whom a node follows in a cluster may
@@ -29,7 +30,7 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	yes("slave_read_only", func(r *reading) bool { return r.s.cfg.Bool("replica-read-only") }).When((*reading).isReplica),
 	yes("replica_announced", func(r *reading) bool { return r.s.cfg.Bool("replica-announced") }).When((*reading).isReplica),
 	level("connected_slaves", func(r *reading) int64 { return int64(len(r.replicas())) }).As("connected_slaves"),
-	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.goodReplicas() }).When((*reading).wantsReplicas),
+	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.primary.GoodReplicas() }).When((*reading).wantsReplicas),
 	replicaFamily,
 	label("master_failover_state", func(r *reading) string { return r.s.failover.State().String() }),
 	label("master_replid", func(r *reading) string { return r.identity().ID }),
@@ -52,29 +53,25 @@ var replicaFamily = &family{
 }
 
 func (r *reading) replicaRows(yield func(*metrics.Row)) {
-	for i, o := range r.replicas() {
-		state := replicaState(o.state.Load())
-		lag := int64(0)
-		if state == replicaOnline {
-			lag = (r.s.sinceStart() - o.ackedAt.Load()) / 1e9
-		}
-		port := strconv.Itoa(o.about.Port)
+	for i, replica := range r.replicas() {
+		o := replica.Status()
+		port := strconv.Itoa(o.Port)
 		row := metrics.Row{Name: "slave" + strconv.Itoa(i), Fields: []metrics.Field{
-			{Name: "ip", Value: metrics.Text(o.ip)},
-			{Name: "port", Value: metrics.Int(int64(o.about.Port))},
-			{Name: "state", Value: metrics.Text(state.word())},
-			{Name: "offset", Value: metrics.Int(o.acked.Load())},
-			{Name: "lag", Value: metrics.Int(lag)},
+			{Name: "ip", Value: metrics.Text(o.IP)},
+			{Name: "port", Value: metrics.Int(int64(o.Port))},
+			{Name: "state", Value: metrics.Text(o.State)},
+			{Name: "offset", Value: metrics.Int(o.Acked)},
+			{Name: "lag", Value: metrics.Int(o.Lag)},
 		}}
-		row.Labels = []string{o.ip, port, state.word()}
+		row.Labels = []string{o.IP, port, o.State}
 		yield(&row)
 	}
 }
 
 // replicas are those of the moment in which somebody asked for them first.
-func (r *reading) replicas() []*replica {
+func (r *reading) replicas() []*primary.Replica {
 	if r.followers == nil {
-		r.followers = append([]*replica{}, r.s.repl.replicas.all()...)
+		r.followers = append([]*primary.Replica{}, r.s.primary.Replicas()...)
 	}
 	return r.followers
 }
@@ -82,12 +79,7 @@ func (r *reading) replicas() []*replica {
 func (r *reading) identity() replication.Identity { return r.s.repl.Identity() }
 
 func (r *reading) wantsReplicas() bool {
-	return r.s.repl.minReplicas.Load() > 0 && r.s.repl.maxLag.Load() > 0
-}
-
-// goodReplicas is how many replicas are as close as min-replicas-max-lag asks.
-func (s *Server) goodReplicas() int64 {
-	return int64(s.repl.acks.good(s.sinceStart(), s.repl.maxLag.Load()))
+	return r.s.primary.RequiresReplicas()
 }
 
 func (r *reading) primary() *linkView {

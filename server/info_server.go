@@ -94,7 +94,7 @@ func (r *reading) listeners(yield func(*metrics.Row)) {
 // clientsSection is INFO clients. pubsub_clients and watching_clients are fields
 // of Redis 7.4, the last three of Valkey 8.
 var clientsSection = section{Title: "Clients", Items: []item{
-	level("connected_clients", func(r *reading) int64 { return r.s.counters.clients.Load() - int64(r.s.replicaCount()) }).As("connected_clients"),
+	level("connected_clients", func(r *reading) int64 { return r.s.counters.clients.Load() - int64(r.s.primary.ReplicaCount()) }).As("connected_clients"),
 	level("cluster_connections", func(r *reading) int64 { return int64(r.s.busStats().Links) }).As("cluster_connections"),
 	setting("maxclients", "maxclients").As("max_clients"),
 	level("client_recent_max_input_buffer", func(r *reading) int64 { return int64(r.clients().maxIn) }).In(metrics.Bytes).As("client_recent_max_input_buffer_bytes"),

@@ -106,7 +106,7 @@ func (s *Server) judgeData() {
 	replica := s.repl.Replica.Load()
 	s.deny(denyWrites, replica && s.cfg.Bool("replica-read-only"))
 	s.deny(denyStale, replica && !s.linkUp() && !s.cfg.Bool("replica-serve-stale-data"))
-	s.countGoodReplicas()
+	s.primary.CountGoodReplicas()
 }
 
 // linkUp reports whether the primary's stream flows.
@@ -211,11 +211,11 @@ func (s *Server) followNobodyLocked() bool {
 		s.log.Notice("Discarding previously cached master state.")
 	}
 	s.noteFollowed("no", "one")
-	s.newHistory("the node is no longer a replica")
+	s.primary.ShiftID("the node is no longer a replica")
 	if s.repl.Strayed.Swap(false) {
 		s.rewriteStrayed()
 	}
-	s.disconnectReplicas("the node became a primary")
+	s.primary.DisconnectReplicas("the node became a primary")
 	s.repl.Replica.Store(false)
 	s.aof.hollow.Store(false)
 	s.judgeExpiry()

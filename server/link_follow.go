@@ -199,7 +199,7 @@ func (f *follower) goOn(a replication.Answer) bool {
 		s.setIdentity(now)
 		if now.ID != before.ID {
 			// They have to learn the new name, and can go on at once.
-			s.disconnectReplicas("the primary's replication id changed")
+			s.primary.DisconnectReplicas("the primary's replication id changed")
 		}
 		s.keepBacklog()
 		f.connected()

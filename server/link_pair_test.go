@@ -63,7 +63,7 @@ func TestChainAndFailover(t *testing.T) {
 		require.Equal(t, "+OK", b.dial().do("SET", "after", "1"))
 		synced(t, b, a, c)
 		require.Equal(t, "-READONLY You can't write against a read only replica.", ac.do("SET", "x", "1"))
-		require.Equal(t, int64(0), b.s.repl.syncFull.Load()-1, "a and c go on where they were")
+		require.Equal(t, int64(0), b.s.primary.Stats().SyncFull-1, "a and c go on where they were")
 
 		require.Equal(t, "+OK", b.dial().do("FAILOVER"))
 		until(t, "one of them took over", func() bool { return b.s.repl.Replica.Load() && b.s.linkUp() })
@@ -128,7 +128,7 @@ func TestPasswordOfThePrimary(t *testing.T) {
 	require.False(t, b.s.linkUp())
 	bc.do("CONFIG", "SET", "masterauth", "secret")
 	until(t, "it is let in", b.s.linkUp)
-	require.Equal(t, 1, a.s.replicaCount())
+	require.Equal(t, 1, a.s.primary.ReplicaCount())
 }
 
 func TestReplicaRestarts(t *testing.T) {
@@ -145,12 +145,12 @@ func TestReplicaRestarts(t *testing.T) {
 	require.Equal(t, "+OK", b.dial().do("SAVE"))
 	b.s.Close()
 	ac.do("SET", "c", "1")
-	full := a.s.repl.syncFull.Load()
+	full := a.s.primary.Stats().SyncFull
 	b = startNode(t, false, "--dir", dir, "--replicaof", "127.0.0.1 "+aPort)
 	b.hurry()
 	until(t, "b is up again", b.s.linkUp)
 	synced(t, a, b)
-	require.Equal(t, full, a.s.repl.syncFull.Load())
+	require.Equal(t, full, a.s.primary.Stats().SyncFull)
 	require.Equal(t, `$"1"`, b.inDB(3).do("GET", "c"))
 }
 

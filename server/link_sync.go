@@ -208,7 +208,7 @@ func (s *Server) replaceData(st *keyspace.Staged) {
 	s.repl.Strayed.Store(false)
 	s.expiries.clear()
 	s.trackingFlushed(nil, nil)
-	s.disconnectReplicas("the dataset is being replaced")
+	s.primary.DisconnectReplicas("the dataset is being replaced")
 	s.snaps.RefuseJoins()
 }
 

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
+	"clusternode/replication/primary"
 )
 
 // reading is one look at a server, for one INFO or one scrape. Each source is
@@ -28,7 +29,7 @@ type reading struct {
 	cpu       *cpuReading
 	house     *keyspace.HouseStats
 	above     *linkView
-	followers []*replica
+	followers []*primary.Replica
 	cluster   map[string]int64
 	rewrites  *appendReading
 	snap      *snapshot.Progress

@@ -116,7 +116,7 @@ func TestRecoveryPostponesDeletions(t *testing.T) {
 	require.Equal(t, ":2", p.do("DBSIZE"))
 	end()
 	until(t, "both keys are deleted", func() bool { return p.do("DBSIZE") == ":0" && r.do("DBSIZE") == ":0" })
-	require.Equal(t, int64(1), p.s.repl.syncPartialOK.Load())
+	require.Equal(t, int64(1), p.s.primary.Stats().SyncPartialOK)
 }
 
 // Without its position, a primary that is killed after a rewrite would yield to any replica, however old.

@@ -138,8 +138,8 @@ func (n *testNode) online(count int) {
 	n.t.Helper()
 	until(n.t, "replicas are online", func() bool {
 		online := 0
-		for _, r := range n.s.repl.replicas.all() {
-			if r.is(replicaOnline) {
+		for _, r := range n.s.primary.Replicas() {
+			if r.Status().Online {
 				online++
 			}
 		}

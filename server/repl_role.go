@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"clusternode/command"
+	"clusternode/replication/primary"
 )
 
 // WatchRole calls f with the node's replication role now, and again whenever the node is promoted or
@@ -35,10 +36,10 @@ func (s *Server) handleRole(x *command.Ctx) {
 		x.W.Int(offset)
 		return
 	}
-	var online []*replica
-	for _, r := range s.repl.replicas.all() {
-		if r.is(replicaOnline) {
-			online = append(online, r)
+	var online []primary.ReplicaStatus
+	for _, r := range s.primary.Replicas() {
+		if st := r.Status(); st.Online {
+			online = append(online, st)
 		}
 	}
 	x.W.Array(3)
@@ -47,8 +48,8 @@ func (s *Server) handleRole(x *command.Ctx) {
 	x.W.Array(len(online))
 	for _, r := range online {
 		x.W.Array(3)
-		x.W.BulkString(r.ip)
-		x.W.BulkString(strconv.Itoa(r.about.Port))
-		x.W.BulkString(strconv.FormatInt(r.acked.Load(), 10))
+		x.W.BulkString(r.IP)
+		x.W.BulkString(strconv.Itoa(r.Port))
+		x.W.BulkString(strconv.FormatInt(r.Acked, 10))
 	}
 }

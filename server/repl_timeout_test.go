@@ -42,9 +42,9 @@ func TestLoweredReplTimeoutReachesPrimary(t *testing.T) {
 			n.attach() // online, and silent from now on
 			require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("x", 4<<20)))
 			n.asks("?", -1, "capa", "eof") // never reads its snapshot
-			until(t, "two replicas", func() bool { return n.s.replicaCount() == 2 })
+			until(t, "two replicas", func() bool { return n.s.primary.ReplicaCount() == 2 })
 			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
-			until(t, "both time out", func() bool { return n.s.replicaCount() == 0 })
+			until(t, "both time out", func() bool { return n.s.primary.ReplicaCount() == 0 })
 		})
 	}
 }

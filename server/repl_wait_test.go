@@ -55,7 +55,7 @@ func TestWait(t *testing.T) {
 		require.Equal(t, "*[:0 :0]", c.read())
 		n.blocks(c, "WAIT", "1", "0")
 		c.nc.Close()
-		until(t, "nobody waits", func() bool { return n.s.blocked.Load() == 0 && len(n.s.repl.acks.all()) == 0 })
+		until(t, "nobody waits", func() bool { return n.s.blocked.Load() == 0 && len(n.s.primary.Waits()) == 0 })
 	})
 }
 

@@ -24,6 +24,7 @@ import (
 	"clusternode/metrics"
 	"clusternode/migration/transfer"
 	"clusternode/replication/failover"
+	"clusternode/replication/primary"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -72,6 +73,7 @@ type Server struct {
 	pause  pause
 
 	repl     replicationState
+	primary  *primary.Primary
 	expiries ownExpiries // of a writable replica
 	link     primaryLink
 	failover *failover.Failover
@@ -160,6 +162,7 @@ func New(o Options) (*Server, error) {
 	s.ks = ks
 	s.startMemory = ks.Memory().Used()
 	s.snaps = s.newSnapshots()
+	s.bindPrimary()
 	if err := s.build(); err != nil {
 		s.Close()
 		return nil, err

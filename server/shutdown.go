@@ -143,7 +143,7 @@ func (run *shutdownRun) prepare() error {
 			return err
 		}
 	}
-	if behind, all := s.replicasLag(); all > 0 {
+	if behind, all := s.primary.ReplicasBehind(); all > 0 {
 		s.log.Notice("%d of %d replicas are in sync when shutting down.", all-behind, all)
 	}
 	if err := run.settleAOF(); err != nil {
@@ -204,7 +204,7 @@ const replicaPoll = 10 * time.Millisecond
 func (run *shutdownRun) awaitReplicas() error {
 	s := run.s
 	limit := time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second
-	if behind, _ := s.replicasLag(); behind == 0 || limit == 0 {
+	if behind, _ := s.primary.ReplicasBehind(); behind == 0 || limit == 0 {
 		return nil
 	}
 	s.log.Notice("Waiting for replicas before shutting down.")
@@ -222,7 +222,7 @@ func (run *shutdownRun) awaitReplicas() error {
 		case <-end.C:
 			return nil
 		case <-look.C:
-			if behind, _ := s.replicasLag(); behind == 0 {
+			if behind, _ := s.primary.ReplicasBehind(); behind == 0 {
 				return nil
 			}
 		}

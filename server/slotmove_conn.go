@@ -6,7 +6,6 @@ import (
 
 	"clusternode/command"
 	"clusternode/migration/transfer"
-	"clusternode/replication"
 	"clusternode/resp"
 )
 
@@ -66,10 +65,10 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 // awaitCopies waits until the replicas have what is in the stream, so that the keys outlive
 // this node.
 func (s *Server) awaitCopies(w *worker, end time.Time) {
-	have := &ackWait{Waiter: replication.Waiter{Offset: s.repl.Stream.Offset()}}
-	w.asksFrom = max(w.asksFrom, have.Offset+1)
+	have := s.repl.Stream.Offset()
+	w.asksFrom = max(w.asksFrom, have+1)
 	w.askAcks()
-	for s.repl.acks.count(have) < s.repl.acks.joined() && time.Now().Before(end) {
+	for !s.primary.AllAcked(have) && time.Now().Before(end) {
 		time.Sleep(time.Millisecond)
 	}
 }

@@ -99,7 +99,7 @@ func (s *Server) resetStat() {
 	s.counters.outputDisconnects.Store(0)
 	s.counters.queryDisconnects.Store(0)
 	s.counters.unexpectedErrors.Store(0)
-	s.repl.resetStat()
+	s.primary.ResetStats()
 	s.clients.evicted.Store(0)
 	s.memory.resetStat()
 	s.memory.evictedScriptsBase.Store(s.scripts.Stats().Evicted)

@@ -15,15 +15,15 @@ var memorySection = section{Title: "Memory", Items: []item{metrics.From((*readin
 func (r *reading) memory() *meminfo.Usage {
 	if r.mem == nil {
 		m := &meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: osproc.ResidentBytes()}
-		m.Replicas = r.s.repl.kept() - r.s.repl.backlogBytes()
+		m.Replicas = r.s.primary.BufferBytes() - r.s.primary.BacklogBytes()
 		m.Total = m.Used() + m.Clients + r.s.notesMemory()
 		r.s.peak.Raise(m.Total)
 		m.Peak = r.s.peak.Load()
 		m.GoObjects, m.GoMapped = osproc.GoHeap()
 		m.Startup = r.s.startMemory
 		m.NotCounted = r.s.uncountedMemory()
-		m.Backlog = r.s.repl.backlogBytes()
-		m.ReplBuffers = r.s.repl.kept()
+		m.Backlog = r.s.primary.BacklogBytes()
+		m.ReplBuffers = r.s.primary.BufferBytes()
 		m.ClusterLinks = int64(r.s.busStats().LinkBytes)
 		m.AOFBuffer = r.s.aof.lag()
 		m.FunctionVM = r.s.functions.VMMemory()

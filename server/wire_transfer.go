@@ -36,7 +36,7 @@ func (h transferHost) ClearSlots(set *slots.Set) {
 
 func (h transferHost) MaxLag() int64 {
 	if hard, _, _ := h.s.lim.output(outputReplica); hard > 0 {
-		return max(hard, h.s.repl.backlogSize.Load())
+		return max(hard, h.s.primary.BacklogSize())
 	}
 	return 0
 }

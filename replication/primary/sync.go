@@ -1,4 +1,4 @@
-package server
+package primary
 
 import (
 	"crypto/rand"
@@ -25,47 +25,47 @@ import (
 // syncQueue are the replicas that wait for a snapshot without a file.
 type syncQueue struct {
 	mu      sync.Mutex
-	waiting []*replica                          // guarded by mu
+	waiting []*Replica                          // guarded by mu
 	asked   map[snapshot.Form]*snapshot.Request // guarded by mu: those that have not begun
 }
 
 // requestSync lets the replica wait for a snapshot.
-func (s *Server) requestSync(r *replica) {
-	if (s.repl.diskless.True() || r.form() != snapshot.Form{}) && r.about.EOF {
-		q := &s.repl.queue
+func (p *Primary) requestSync(r *Replica) {
+	if (p.diskless.True() || r.form() != snapshot.Form{}) && r.about.EOF {
+		q := &p.queue
 		q.mu.Lock()
 		q.waiting = append(q.waiting, r)
 		q.mu.Unlock()
-		if s.snaps.Running() {
-			s.log.Notice("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC")
-		} else if s.repl.syncDelay.Load() > 0 {
-			s.log.Notice("Delay next BGSAVE for diskless SYNC")
+		if p.snaps.Running() {
+			p.log.Notice("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC")
+		} else if p.syncDelay.Load() > 0 {
+			p.log.Notice("Delay next BGSAVE for diskless SYNC")
 		}
-		s.startSyncs()
+		p.startSyncs()
 		return
 	}
-	s.log.Notice("Starting BGSAVE for SYNC with target: disk")
-	s.snaps.RequestFile(newFileSync(r).request())
+	p.log.Notice("Starting BGSAVE for SYNC with target: disk")
+	p.snaps.RequestFile(newFileSync(r).request())
 }
 
 // form is the form of the snapshot that the replica wants.
-func (r *replica) form() snapshot.Form {
+func (r *Replica) form() snapshot.Form {
 	return snapshot.Form{NoKeys: r.about.ExcludeData, NoFunctions: r.about.ExcludeFunctions}
 }
 
 // startSyncs asks for the snapshots that replicas have waited for long enough
 // (repl-diskless-sync-delay), or of which enough replicas wait
 // (repl-diskless-sync-max-replicas). It looks again when the next one is due.
-func (s *Server) startSyncs() {
-	q := &s.repl.queue
+func (p *Primary) startSyncs() {
+	q := &p.queue
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	delay := s.repl.syncDelay.Load() * int64(time.Second)
-	if s.bus != nil && s.ks.DBSize(0) == 0 {
+	delay := p.syncDelay.Load() * int64(time.Second)
+	if p.cluster && p.ks.DBSize(0) == 0 {
 		delay = 0 // there is nothing to share a snapshot of, and clients hear of replicas that have theirs
 	}
-	enough := s.repl.syncReplicas.Load()
-	now := s.sinceStart()
+	enough := p.syncReplicas.Load()
+	now := p.sinceStart()
 	type group struct{ n, since int64 }
 	groups := map[snapshot.Form]group{}
 	for _, r := range q.waiting {
@@ -80,50 +80,50 @@ func (s *Server) startSyncs() {
 		due := g.since + delay
 		switch {
 		case q.asked[form] != nil:
-		case now >= due, enough > 0 && g.n >= enough, !s.repl.diskless.True():
-			s.log.Notice("Starting BGSAVE for SYNC with target: replicas sockets")
-			s.askLocked(form)
+		case now >= due, enough > 0 && g.n >= enough, !p.diskless.True():
+			p.log.Notice("Starting BGSAVE for SYNC with target: replicas sockets")
+			p.askLocked(form)
 		case g.n == 1:
-			time.AfterFunc(time.Duration(due-now)+time.Millisecond, s.startSyncs)
+			time.AfterFunc(time.Duration(due-now)+time.Millisecond, p.startSyncs)
 		}
 	}
 }
 
 // askLocked asks for a snapshot for all who wait for one of that form when it
 // begins. The caller holds the queue's mutex.
-func (s *Server) askLocked(form snapshot.Form) {
-	sp := newSpool(s.cfg.String("dir"), &s.repl.spooled)
+func (p *Primary) askLocked(form snapshot.Form) {
+	sp := newSpool(p.cfg.String("dir"), &p.spooled)
 	req := &snapshot.Request{Form: form, Sink: sp}
 	begun := false
 	req.Begin = func(at snapshot.Start) {
 		begun = true
-		s.log.Notice("Background RDB transfer started by pid %d", os.Getpid())
-		s.beginSockets(form, at, sp)
+		p.log.Notice("Background RDB transfer started by pid %d", os.Getpid())
+		p.beginSockets(form, at, sp)
 	}
 	req.Done = func(err error) {
 		if err == nil {
-			s.log.Notice("Background RDB transfer terminated with success")
+			p.log.Notice("Background RDB transfer terminated with success")
 		} else if begun {
-			s.log.Warning("Background transfer error")
+			p.log.Warning("Background transfer error")
 		}
 		sp.finish(err)
 		if !begun {
-			s.syncFailed(form, req)
+			p.syncFailed(form, req)
 		}
 	}
-	if s.repl.queue.asked == nil {
-		s.repl.queue.asked = make(map[snapshot.Form]*snapshot.Request)
+	if p.queue.asked == nil {
+		p.queue.asked = make(map[snapshot.Form]*snapshot.Request)
 	}
-	s.repl.queue.asked[form] = req
-	s.snaps.Request(req)
+	p.queue.asked[form] = req
+	p.snaps.Request(req)
 }
 
 // take removes those who wait for a snapshot of that form from the queue.
-func (q *syncQueue) take(form snapshot.Form) (out []*replica) {
+func (q *syncQueue) take(form snapshot.Form) (out []*Replica) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	delete(q.asked, form)
-	q.waiting = slices.DeleteFunc(q.waiting, func(r *replica) bool {
+	q.waiting = slices.DeleteFunc(q.waiting, func(r *Replica) bool {
 		if r.form() != form {
 			return false
 		}
@@ -134,26 +134,26 @@ func (q *syncQueue) take(form snapshot.Form) (out []*replica) {
 }
 
 // beginSockets gives those who wait the snapshot that begins; the world is stopped.
-func (s *Server) beginSockets(form snapshot.Form, at snapshot.Start, sp *spool) {
-	s.markSelect()
-	for _, r := range s.repl.queue.take(form) {
-		s.beginSync(r, at, &socketSync{from: sp.reader()})
+func (p *Primary) beginSockets(form snapshot.Form, at snapshot.Start, sp *spool) {
+	p.markSelect()
+	for _, r := range p.queue.take(form) {
+		p.beginSync(r, at, &socketSync{from: sp.reader()})
 	}
 }
 
 // markSelect lets the stream say its database once more, for replicas that join it.
 // What a replica passes on is not its own to add to: those who join it read in the
 // snapshot which database the stream is at.
-func (s *Server) markSelect() {
-	if !s.repl.Replica.Load() {
-		s.repl.Stream.MarkSelect()
+func (p *Primary) markSelect() {
+	if !p.repl.Replica.Load() {
+		p.repl.Stream.MarkSelect()
 	}
 }
 
 // beginSync gives a replica what follows a snapshot: the stream from its start on.
 // The world is stopped, or the backlog has what came since.
-func (s *Server) beginSync(r *replica, at snapshot.Start, body syncBody) bool {
-	cursor, ok := s.repl.Stream.CursorAt(at.Offset)
+func (p *Primary) beginSync(r *Replica, at snapshot.Start, body syncBody) bool {
+	cursor, ok := p.repl.Stream.CursorAt(at.Offset)
 	if !ok {
 		return false
 	}
@@ -162,7 +162,7 @@ func (s *Server) beginSync(r *replica, at snapshot.Start, body syncBody) bool {
 		st.head = fmt.Appendf(nil, "+FULLRESYNC %s %d\r\n", at.ID, at.Offset)
 	}
 	r.state.Store(int32(replicaServed))
-	r.wroteAt.Store(s.sinceStart())
+	r.wroteAt.Store(p.sinceStart())
 	if !r.give(st) {
 		st.drop()
 	}
@@ -171,8 +171,8 @@ func (s *Server) beginSync(r *replica, at snapshot.Start, body syncBody) bool {
 
 // syncFailed lets those go whose snapshot did not even begin, unless nobody waits
 // for it any more. They come again.
-func (s *Server) syncFailed(form snapshot.Form, req *snapshot.Request) {
-	q := &s.repl.queue
+func (p *Primary) syncFailed(form snapshot.Form, req *snapshot.Request) {
+	q := &p.queue
 	q.mu.Lock()
 	current := q.asked[form] == req
 	q.mu.Unlock()
@@ -186,7 +186,7 @@ func (s *Server) syncFailed(form snapshot.Form, req *snapshot.Request) {
 
 // leave is for a replica that goes. A snapshot for which nobody waits any
 // more is not made.
-func (q *syncQueue) leave(r *replica) (nobodys *snapshot.Request) {
+func (q *syncQueue) leave(r *Replica) (nobodys *snapshot.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	i := slices.Index(q.waiting, r)
@@ -195,7 +195,7 @@ func (q *syncQueue) leave(r *replica) (nobodys *snapshot.Request) {
 	}
 	q.waiting = slices.Delete(q.waiting, i, i+1)
 	form := r.form()
-	if slices.ContainsFunc(q.waiting, func(o *replica) bool { return o.form() == form }) {
+	if slices.ContainsFunc(q.waiting, func(o *Replica) bool { return o.form() == form }) {
 		return nil
 	}
 	nobodys = q.asked[form]
@@ -209,7 +209,7 @@ type socketSync struct{ from *spoolReader }
 func (b *socketSync) drop()      { b.from.leave() }
 func (b *socketSync) asks() bool { return true }
 
-func (b *socketSync) send(r *replica) bool {
+func (b *socketSync) send(r *Replica) bool {
 	var random [20]byte
 	_, _ = rand.Read(random[:]) // never fails
 	mark := replication.NewEOFMark(random)
@@ -221,7 +221,7 @@ func (b *socketSync) send(r *replica) bool {
 		over = end
 		switch {
 		case err != nil:
-			r.s.log.Warning("Diskless transfer to replica %s failed: %v", r.name, err)
+			r.p.log.Warning("Diskless transfer to replica %s failed: %v", r.name, err)
 			return false
 		case len(piece) > 0:
 			if !r.write(piece) {
@@ -240,29 +240,29 @@ func (b *socketSync) send(r *replica) bool {
 	if !r.write(mark.Tail()) {
 		return false
 	}
-	r.s.log.Notice("Streamed RDB transfer with replica %s succeeded (socket). Waiting for REPLCONF ACK from replica to enable streaming", r.name)
+	r.p.log.Notice("Streamed RDB transfer with replica %s succeeded (socket). Waiting for REPLCONF ACK from replica to enable streaming", r.name)
 	return r.goesOn()
 }
 
 // goesOn reports whether the replica wants more than the snapshot.
-func (r *replica) goesOn() bool {
+func (r *Replica) goesOn() bool {
 	if r.about.RDBOnly {
-		r.s.log.Notice("RDB transfer completed, rdb only replica (%s) should be disconnected asap", r.name)
+		r.p.log.Notice("RDB transfer completed, rdb only replica (%s) should be disconnected asap", r.name)
 	}
 	return !r.about.RDBOnly
 }
 
 // await waits for something. It reports false when the connection ends before, or
 // shall end because too much waits for the replica.
-func (r *replica) await(something <-chan struct{}) bool {
+func (r *Replica) await(something <-chan struct{}) bool {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
 		select {
 		case <-something:
 			return true
-		case <-r.k.bell:
-			if r.gone() {
+		case <-r.bell:
+			if r.peer.Gone() {
 				return false
 			}
 		case <-tick.C:
@@ -275,28 +275,28 @@ func (r *replica) await(something <-chan struct{}) bool {
 
 // fileSync is the file of a BGSAVE for one replica.
 type fileSync struct {
-	r     *replica
+	r     *Replica
 	ready chan vfs.File // capacity 1; closed if there is none
 
 	dropped atomic.Bool // nobody will take the file
 }
 
-func newFileSync(r *replica) *fileSync { return &fileSync{r: r, ready: make(chan vfs.File, 1)} }
+func newFileSync(r *Replica) *fileSync { return &fileSync{r: r, ready: make(chan vfs.File, 1)} }
 
 func (b *fileSync) request() *snapshot.FileRequest {
-	s, r := b.r.s, b.r
+	p, r := b.r.p, b.r
 	req := &snapshot.FileRequest{}
-	began, gateSaves := false, s.snaps.GateSaves()
+	began, gateSaves := false, p.snaps.GateSaves()
 	req.Begin = func(at snapshot.Start) {
-		gateSaves = s.snaps.GateSaves()
-		s.markSelect()
-		began = s.beginSync(r, at, b)
+		gateSaves = p.snaps.GateSaves()
+		p.markSelect()
+		began = p.beginSync(r, at, b)
 	}
 	if !r.old { // what it reads says which database the stream is at
 		req.Join = func(at snapshot.Start) bool {
-			began = s.beginSync(r, at, b)
+			began = p.beginSync(r, at, b)
 			if began {
-				s.log.Notice("Waiting for end of BGSAVE for SYNC")
+				p.log.Notice("Waiting for end of BGSAVE for SYNC")
 			}
 			return began
 		}
@@ -304,14 +304,14 @@ func (b *fileSync) request() *snapshot.FileRequest {
 	req.Done = func(name string, err error) {
 		var f vfs.File
 		if err == nil {
-			f, err = s.fs.Open(name)
+			f, err = p.fs.Open(name)
 		}
-		if err == nil && gateSaves != s.snaps.GateSaves() {
+		if err == nil && gateSaves != p.snaps.GateSaves() {
 			f.Close()
 			err = errtext.Wording("FLUSHALL or DEBUG RELOAD may have replaced the RDB file")
 		}
 		if err != nil {
-			s.log.Warning("SYNC failed. BGSAVE child returned an error: %v", err)
+			p.log.Warning("SYNC failed. BGSAVE child returned an error: %v", err)
 			close(b.ready)
 		} else {
 			b.ready <- f
@@ -340,7 +340,7 @@ func (b *fileSync) drop() {
 	}
 }
 
-func (b *fileSync) send(r *replica) bool {
+func (b *fileSync) send(r *Replica) bool {
 	f, _ := receive(r, b.ready)
 	if f == nil {
 		return false
@@ -364,7 +364,7 @@ func (b *fileSync) send(r *replica) bool {
 			return r.goesOn()
 		}
 		if err != nil {
-			r.s.log.Warning("Read error sending DB to replica: %v", err)
+			r.p.log.Warning("Read error sending DB to replica: %v", err)
 			return false
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package primary
 
 import (
 	"net"
@@ -6,18 +6,26 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"clusternode/internal/netx"
 	"clusternode/replication"
-	"clusternode/replication/failover"
 )
 
-// replica is a connection on which somebody follows this node. What it says is
+// Replica is a connection on which somebody follows this node. What it says is
 // read and run like that of every client; what it gets is written by the
-// connection's writer, see repl_feed.go.
-type replica struct {
-	s *Server
-	c *conn   // the connection that asked; its letters find the way to k
-	k *stream // where it goes on; set before its goroutines see it
+// connection's writer, see feed.go.
+type Replica struct {
+	p      *Primary
+	hangUp func() // lets the connection end
+
+	// Set by Feed, before a Sender exists.
+	peer Peer
+	nc   net.Conn
+	tls  *netx.TLSConn   // nc, if it uses TLS
+	bell <-chan struct{} // peer.Changed()
+
+	writeUntil time.Time // the deadline that is set; its writer's
 
 	// Constant, from REPLCONF and PSYNC or SYNC.
 	about replication.Replconf
@@ -28,7 +36,7 @@ type replica struct {
 	state    atomic.Int32 // a replicaState
 	acked    atomic.Int64 // offset that it has
 	fsynced  atomic.Int64 // offset that its append-only file has
-	ackedAt  atomic.Int64 // when it said so last, ns since s.start
+	ackedAt  atomic.Int64 // when it said so last, ns since p.start
 	wroteAt  atomic.Int64 // when it took bytes last
 	sent     atomic.Int64 // bytes written to it
 	waited   atomic.Int64 // since when it waits for a snapshot
@@ -66,24 +74,28 @@ func (t replicaState) word() string {
 	return "wait_bgsave"
 }
 
-// newReplica makes the connection's client a replica.
-func (s *Server) newReplica(c *conn, old bool) *replica {
-	r := &replica{s: s, c: c, old: old, begun: make(chan syncStart, 1), acks: make(chan struct{}, 1)}
-	if c.talk != nil {
-		r.about = *c.talk
+// NewReplica describes a client at addr that asks for synchronization; pass it to Sync. about is what it sent
+// with REPLCONF, if anything. old means that it sent SYNC. hangUp closes its connection and must not block.
+func (p *Primary) NewReplica(about *replication.Replconf, addr string, old bool, hangUp func()) *Replica {
+	r := &Replica{p: p, hangUp: hangUp, old: old, begun: make(chan syncStart, 1), acks: make(chan struct{}, 1)}
+	if about != nil {
+		r.about = *about
 	}
 	r.ip = r.about.IP
 	if r.ip == "" {
-		r.ip, _, _ = net.SplitHostPort(c.addr)
+		r.ip, _, _ = net.SplitHostPort(addr)
 	}
 	r.name = replicaName(r.ip, r.about.Port)
-	r.grace = s.repl.replicas.graceOf(r.name)
-	now := s.sinceStart()
+	r.grace = p.replicas.graceOf(r.name)
+	now := p.sinceStart()
 	r.ackedAt.Store(now)
 	r.wroteAt.Store(now)
 	r.waited.Store(now)
 	return r
 }
+
+// Name is what the log calls the replica.
+func (r *Replica) Name() string { return r.name }
 
 // replicaName is what the log calls a replica.
 func replicaName(ip string, port int) string {
@@ -93,10 +105,10 @@ func replicaName(ip string, port int) string {
 	return net.JoinHostPort(ip, strconv.Itoa(port))
 }
 
-func (r *replica) is(t replicaState) bool { return replicaState(r.state.Load()) == t }
+func (r *Replica) is(t replicaState) bool { return replicaState(r.state.Load()) == t }
 
 // give hands it what it gets. It reports false if the replica has gone.
-func (r *replica) give(st syncStart) bool {
+func (r *Replica) give(st syncStart) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.dead {
@@ -107,9 +119,9 @@ func (r *replica) give(st syncStart) bool {
 	return true
 }
 
-// end is for a replica whose connection has ended, or could not go on: it counts
+// End is for a replica whose connection has ended, or could not go on: it counts
 // no more. Its writer, or who knows that there is none, calls it.
-func (r *replica) end() {
+func (r *Replica) End() {
 	r.mu.Lock()
 	r.dead = true
 	select {
@@ -121,27 +133,24 @@ func (r *replica) end() {
 	if c := r.cursor.Load(); c != nil {
 		c.Close()
 	}
-	r.s.forgetReplica(r)
+	r.p.forgetReplica(r)
 }
 
 // lag is how many bytes of the stream are kept for it.
-func (r *replica) lag() int64 {
+func (r *Replica) lag() int64 {
 	if c := r.cursor.Load(); c != nil {
 		return c.Lag()
 	}
 	return 0
 }
 
-// hangUp lets the connection end.
-func (r *replica) hangUp() { r.c.outlet.post(letter{kind: letterHangUp, c: r.c}) }
-
 // replicas are those who follow this node.
 type replicas struct {
 	n  atomic.Int32
 	mu sync.Mutex
 	// guarded by mu
-	list    []*replica // in the order in which they came
-	leftAt  int64      // when the last one left, ns since s.start
+	list    []*Replica // in the order in which they came
+	leftAt  int64      // when the last one left, ns since p.start
 	working bool       // the replicas' cron runs
 	// grace is how often the limits of some replicas are doubled, by name: of those
 	// that exceeded them while a snapshot was on its way to them.
@@ -174,7 +183,7 @@ func (t *replicas) setGrace(name string, n int) {
 }
 
 // all returns the replicas of this moment.
-func (t *replicas) all() []*replica {
+func (t *replicas) all() []*Replica {
 	if t.n.Load() == 0 {
 		return nil
 	}
@@ -184,47 +193,39 @@ func (t *replicas) all() []*replica {
 }
 
 // addReplica counts it in.
-func (s *Server) addReplica(r *replica) {
-	t := &s.repl.replicas
+func (p *Primary) addReplica(r *Replica) {
+	t := &p.replicas
 	t.mu.Lock()
 	t.list = append(t.list, r)
 	t.n.Store(int32(len(t.list)))
-	s.startCronLocked()
+	p.startCronLocked()
 	t.mu.Unlock()
-	s.countGoodReplicas()
+	p.CountGoodReplicas()
 }
 
 // forgetReplica counts it out.
-func (s *Server) forgetReplica(r *replica) {
+func (p *Primary) forgetReplica(r *Replica) {
 	if r.released.Swap(true) {
 		return
 	}
-	t := &s.repl.replicas
+	t := &p.replicas
 	t.mu.Lock()
-	t.list = slices.DeleteFunc(t.list, func(o *replica) bool { return o == r })
+	t.list = slices.DeleteFunc(t.list, func(o *Replica) bool { return o == r })
 	t.n.Store(int32(len(t.list)))
-	t.leftAt = s.sinceStart()
+	t.leftAt = p.sinceStart()
 	t.mu.Unlock()
-	s.repl.acks.leave(r)
-	if nobodys := s.repl.queue.leave(r); nobodys != nil {
-		s.snaps.Cancel(nobodys)
+	p.acks.leave(r)
+	if nobodys := p.queue.leave(r); nobodys != nil {
+		p.snaps.Cancel(nobodys)
 	}
-	s.countGoodReplicas()
-	s.log.Notice("Connection with replica %s lost.", r.name)
+	p.CountGoodReplicas()
+	p.log.Notice("Connection with replica %s lost.", r.name)
 }
 
-// failoverTargets are the replicas that may take over.
-func (s *Server) failoverTargets() (out []failover.Target) {
-	for _, r := range s.repl.replicas.all() {
-		out = append(out, failover.Target{Host: r.ip, Port: r.about.Port, Online: r.is(replicaOnline), Acked: r.acked.Load()})
-	}
-	return out
-}
-
-// replicasLag is how many replicas have not everything, of how many.
-func (s *Server) replicasLag() (behind, all int) {
-	offset := s.repl.Stream.Offset()
-	for _, r := range s.repl.replicas.all() {
+// ReplicasBehind is how many replicas have not everything, of how many.
+func (p *Primary) ReplicasBehind() (behind, all int) {
+	offset := p.repl.Stream.Offset()
+	for _, r := range p.replicas.all() {
 		all++
 		if !r.is(replicaOnline) || r.acked.Load() != offset {
 			behind++
@@ -233,15 +234,15 @@ func (s *Server) replicasLag() (behind, all int) {
 	return behind, all
 }
 
-// replicaCount is how many replicas are connected.
-func (s *Server) replicaCount() int { return int(s.repl.replicas.n.Load()) }
+// ReplicaCount is how many replicas are connected.
+func (p *Primary) ReplicaCount() int { return int(p.replicas.n.Load()) }
 
-// disconnectReplicas lets all replicas go: what they follow is no more. They come
+// DisconnectReplicas lets all replicas go: what they follow is no more. They come
 // back and ask again.
-func (s *Server) disconnectReplicas(why string) {
-	all := s.repl.replicas.all()
+func (p *Primary) DisconnectReplicas(why string) {
+	all := p.replicas.all()
 	if len(all) > 0 {
-		s.log.Notice("Disconnecting %d replicas: %s", len(all), why)
+		p.log.Notice("Disconnecting %d replicas: %s", len(all), why)
 	}
 	for _, r := range all {
 		if c := r.cursor.Load(); c != nil {

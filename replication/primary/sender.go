@@ -1,6 +1,8 @@
-package server
+package primary
 
 import (
+	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -9,14 +11,14 @@ import (
 	"clusternode/replication"
 )
 
-// inlineLimit is the most that a worker writes to a replica or the AOF itself, in bytes.
-// More is left to their writers, so that one large value does not stall an event loop.
+// inlineLimit is the most that a worker writes to a replica itself, in bytes.
+// More is left to its writer, so that one large value does not stall an event loop.
 const inlineLimit = 1 << 20
 
-// replicaSender writes the stream to an online replica. It is shared by the replica's
+// Sender writes the stream to an online replica. It is shared by the replica's
 // writer, which may block, and by workers at the reply barrier, which never do.
-type replicaSender struct {
-	r      *replica
+type Sender struct {
+	r      *Replica
 	socket syscall.RawConn
 	cursor *replication.Cursor // moved under mu
 
@@ -30,20 +32,20 @@ type replicaSender struct {
 }
 
 // follow sends the stream until the connection ends.
-func (r *replica) follow(c *replication.Cursor) {
-	nc := r.k.nc
-	if r.k.tls != nil {
-		nc = r.k.tls.NetConn()
+func (r *Replica) follow(c *replication.Cursor) {
+	nc := r.nc
+	if r.tls != nil {
+		nc = r.tls.NetConn()
 	}
 	socket, err := nc.(syscall.Conn).SyscallConn()
 	if err != nil {
 		return
 	}
-	s := &replicaSender{r: r, socket: socket, cursor: c}
+	s := &Sender{r: r, socket: socket, cursor: c}
 	s.fill = s.fillSocket
-	r.s.barrier.join(s)
+	r.p.addSender(s)
 	defer s.close()
-	for !(r.rang() && r.gone()) && !r.overLimit() {
+	for !(r.rang() && r.peer.Gone()) && !r.overLimit() {
 		idle, ok := s.send()
 		if !ok || idle && !r.awaitBytes(c) {
 			return
@@ -52,24 +54,25 @@ func (r *replica) follow(c *replication.Cursor) {
 }
 
 // close stops workers from using the cursor.
-func (s *replicaSender) close() {
+func (s *Sender) close() {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
-	s.r.s.barrier.leave(s)
+	s.r.p.removeSender(s)
 }
 
-// clearedOffset is the offset up to which replies need not wait for this replica.
-func (s *replicaSender) clearedOffset() int64 {
+// ClearedOffset is the offset up to which replies need not wait for this replica:
+// math.MaxInt64 while it lags.
+func (s *Sender) ClearedOffset() int64 {
 	if s.lagging.Load() {
-		return noBarrier
+		return math.MaxInt64
 	}
 	return s.cursor.Offset()
 }
 
 // send is one step of the replica's writer. If idle, everything is sent and the cursor
 // will signal new bytes. ok is false when the connection must end.
-func (s *replicaSender) send() (idle, ok bool) {
+func (s *Sender) send() (idle, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sendWithoutBlocking()
@@ -86,9 +89,9 @@ func (s *replicaSender) send() (idle, ok bool) {
 	return false, true
 }
 
-// trySend lets a worker write in place of the replica's writer. The caller wakes that
+// TrySend lets a worker write in place of the replica's writer. The caller wakes that
 // writer afterwards, in case bytes are left.
-func (s *replicaSender) trySend() {
+func (s *Sender) TrySend() {
 	if lag := s.cursor.Lag(); lag == 0 || lag > inlineLimit || s.lagging.Load() || !s.mu.TryLock() {
 		return
 	}
@@ -98,16 +101,16 @@ func (s *replicaSender) trySend() {
 	}
 }
 
-func (s *replicaSender) sendWithoutBlocking() {
+func (s *Sender) sendWithoutBlocking() {
 	if s.socket.Control(s.fill) != nil {
 		s.lagging.Store(true)
 	}
-	s.r.s.barrier.advanced()
+	s.r.p.advanced()
 }
 
 // fillSocket writes up to the current end of the stream, or until the socket is full. An
 // error counts as a full socket: the blocking write that follows reports it.
-func (s *replicaSender) fillSocket(fd uintptr) {
+func (s *Sender) fillSocket(fd uintptr) {
 	c := s.cursor
 	for left := c.Lag(); left > 0; {
 		b := c.Peek()
@@ -129,11 +132,41 @@ func (s *replicaSender) fillSocket(fd uintptr) {
 }
 
 // writeNow is writeSocket for plaintext. With TLS, bytes count only once the socket has their whole record.
-func (s *replicaSender) writeNow(fd uintptr, b []byte) int {
-	secure := s.r.k.tls
+func (s *Sender) writeNow(fd uintptr, b []byte) int {
+	secure := s.r.tls
 	if secure == nil {
 		return osproc.WriteSocket(fd, b)
 	}
 	n, _ := secure.Send(func(ciphertext []byte) (int, error) { return osproc.WriteSocket(fd, ciphertext), nil }, b)
 	return n
+}
+
+// Senders returns the replicas that replies wait for. The slice must not be changed.
+func (p *Primary) Senders() []*Sender {
+	if list := p.senders.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+func (p *Primary) addSender(s *Sender) {
+	p.sendersMu.Lock()
+	defer p.sendersMu.Unlock()
+	list := append(slices.Clone(p.Senders()), s)
+	p.senders.Store(&list)
+}
+
+func (p *Primary) removeSender(s *Sender) {
+	p.sendersMu.Lock()
+	list := slices.DeleteFunc(slices.Clone(p.Senders()), func(o *Sender) bool { return o == s })
+	p.senders.Store(&list)
+	p.sendersMu.Unlock()
+	p.advanced()
+}
+
+// advanced tells the reply barrier to check its held replies again, if it has any.
+func (p *Primary) advanced() {
+	if p.awaited.Load() {
+		p.host.BarrierAdvanced()
+	}
 }

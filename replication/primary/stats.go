@@ -1,0 +1,78 @@
+package primary
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// Stats are the counters of INFO stats.
+type Stats struct {
+	SyncFull, SyncPartialOK, SyncPartialErr int64
+	NetOut                                  int64 // bytes written to replicas
+}
+
+// Stats returns the counters.
+func (p *Primary) Stats() Stats {
+	return Stats{SyncFull: p.syncFull.Load(), SyncPartialOK: p.syncPartialOK.Load(), SyncPartialErr: p.syncPartialErr.Load(), NetOut: p.netOut.Load()}
+}
+
+// ResetStats is CONFIG RESETSTAT.
+func (p *Primary) ResetStats() {
+	for _, n := range []*atomic.Int64{&p.syncFull, &p.syncPartialOK, &p.syncPartialErr, &p.netOut} {
+		n.Store(0)
+	}
+}
+
+// BufferBytes is the memory of the stream, the backlog and what replicas have still to
+// get, and of snapshots that are sent.
+func (p *Primary) BufferBytes() int64 { return p.repl.Stream.Bytes() + p.spooled.Load() }
+
+// BacklogSize is repl-backlog-size.
+func (p *Primary) BacklogSize() int64 { return p.backlogSize.Load() }
+
+// BacklogBytes is the part of BufferBytes that is the backlog's.
+func (p *Primary) BacklogBytes() int64 {
+	if !p.repl.Stream.Backlog().On {
+		return 0
+	}
+	return min(p.repl.Stream.Bytes(), p.backlogSize.Load())
+}
+
+// ReplicaStatus describes a replica for INFO, ROLE and FAILOVER.
+type ReplicaStatus struct {
+	IP      string // as announced, or where it connects from
+	Port    int    // as announced; 0 if unknown
+	State   string // as INFO calls it
+	Online  bool   // it receives the stream
+	Acked   int64  // the offset that it has acknowledged
+	AckedAt int64  // when it was last heard, in ns since Options.Started
+	Lag     int64  // seconds since then; 0 unless it is online
+}
+
+// Status describes the replica.
+func (r *Replica) Status() ReplicaStatus {
+	state := replicaState(r.state.Load())
+	st := ReplicaStatus{IP: r.ip, Port: r.about.Port, State: state.word(), Online: state == replicaOnline, Acked: r.acked.Load(), AckedAt: r.ackedAt.Load()}
+	if st.Online {
+		st.Lag = (r.p.sinceStart() - st.AckedAt) / int64(time.Second)
+	}
+	return st
+}
+
+// Sent is the number of bytes written to the replica.
+func (r *Replica) Sent() int64 { return r.sent.Load() }
+
+// Pending is how much of the stream is kept for the replica, in bytes and in the buffers of CLIENT LIST's oll.
+func (r *Replica) Pending() (bytes, buffers int) {
+	bytes = int(r.lag())
+	return bytes, (bytes + spoolChunk - 1) / spoolChunk
+}
+
+// Replicas returns the connected replicas, in the order in which they came.
+func (p *Primary) Replicas() []*Replica { return p.replicas.all() }
+
+// RequiresReplicas reports whether min-replicas-to-write is in effect.
+func (p *Primary) RequiresReplicas() bool { return p.minReplicas.Load() > 0 && p.maxLag.Load() > 0 }
+
+// GoodReplicas is how many replicas are as close as min-replicas-max-lag asks.
+func (p *Primary) GoodReplicas() int64 { return int64(p.acks.good(p.sinceStart(), p.maxLag.Load())) }

@@ -1,0 +1,103 @@
+package server
+
+import (
+	"net"
+
+	"clusternode/replication/failover"
+	"clusternode/replication/primary"
+)
+
+// bindPrimary creates the part of the node that serves replicas.
+func (s *Server) bindPrimary() {
+	s.primary = primary.New(primary.Options{
+		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Host: primaryHost{s},
+		BarrierAwaited: &s.barrier.awaited, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+	})
+	s.apply(func() error { s.primary.CountGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
+}
+
+// primaryHost implements primary.Host.
+type primaryHost struct{ s *Server }
+
+func (h primaryHost) Started() bool        { return h.s.life.started.Load() }
+func (h primaryHost) CronPaused() bool     { return h.s.cronPaused.Load() }
+func (h primaryHost) RefuseWrites(on bool) { h.s.deny(denyReplicas, on) }
+func (h primaryHost) RefusesWrites() bool  { return denial(h.s.denials.Load())&denyReplicas != 0 }
+func (h primaryHost) AOFEnabled() bool     { return h.s.aof.current() != nil }
+func (h primaryHost) AOFSynced() int64     { return h.s.aof.synced.Load() }
+func (h primaryHost) BarrierAdvanced()     { h.s.barrier.advanced() }
+
+func (h primaryHost) IfStreamMayGrow(f func()) {
+	s := h.s
+	w := s.pool.get() // while somebody is in the keyspace the role stays
+	defer s.pool.put(w)
+	if s.failover.State() == failover.None && !s.leaving.underWay() && !s.pause.wanted(pauseFailover) {
+		f()
+	}
+}
+
+func (h primaryHost) IDChanged(id string, offset int64) {
+	h.s.aof.rename(id, offset)
+	h.s.bus.historyBegins()
+}
+
+func (h primaryHost) EndWait(w *primary.AckWait) {
+	b := w.Owner.(*blocking)
+	h.s.endWait(b, h.s.ackReply(b))
+}
+
+// replicaPeer implements primary.Peer.
+type replicaPeer struct{ k *stream }
+
+func (p replicaPeer) Conn() net.Conn           { return p.k.nc }
+func (p replicaPeer) Changed() <-chan struct{} { return p.k.bell }
+func (p replicaPeer) OutputLimit() (hard, soft, softFor int64) {
+	return p.k.s.lim.output(outputReplica)
+}
+
+// Gone is also true for a replica to which a reply was made: it could not tell that from the stream.
+func (p replicaPeer) Gone() bool {
+	k := p.k
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.closed || k.closing || k.ended {
+		return true
+	}
+	if k.out.size == 0 {
+		return false
+	}
+	name := "<unknown>"
+	if k.lastCmd != nil {
+		name = k.lastCmd.FullName()
+	}
+	k.s.log.Warning("Replica generated a reply to command '%s', disconnecting it: %s", name, k.view(k.s).String())
+	return true
+}
+
+func (p replicaPeer) OutputLimitExceeded() {
+	k := p.k
+	k.s.counters.outputDisconnects.Add(1)
+	k.mu.Lock()
+	line := k.view(k.s).String()
+	k.mu.Unlock()
+	k.s.log.Warning("Client %s closed for overcoming of output buffer limits.", line)
+}
+
+// endReplica is for a connection whose writer ends.
+func (k *stream) endReplica() {
+	k.mu.Lock()
+	r := k.replica
+	k.mu.Unlock()
+	if r != nil {
+		r.End()
+	}
+}
+
+// failoverTargets are the replicas that may take over.
+func (s *Server) failoverTargets() (out []failover.Target) {
+	for _, r := range s.primary.Replicas() {
+		st := r.Status()
+		out = append(out, failover.Target{Host: st.IP, Port: st.Port, Online: st.Online, Acked: st.Acked})
+	}
+	return out
+}
