@@ -6,7 +6,6 @@ import (
 	"net"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"clusternode/aof"
@@ -167,7 +166,9 @@ func (l *aofLoad) file(f aof.File, last bool) error {
 		return errtext.Phrase("Fatal error: can't open the append log file %s for reading: %v", f.Name, config.Reason(err))
 	}
 	defer file.Close()
-	l.s.noteFileAge(file)
+	if !l.s.isLoaded() {
+		l.s.link.NoteFileAge(file)
+	}
 	info, err := file.Stat()
 	if err != nil {
 		return err
@@ -244,15 +245,15 @@ func (c *countingReader) Read(b []byte) (int, error) {
 // replay runs the commands of a file.
 func (l *aofLoad) replay(f aof.File, r *aof.Reader) error {
 	a := l.s.newFileApplier()
-	defer a.close()
+	defer a.Close()
 	for {
 		var err error
-		if a.buf, err = r.Next(a.buf[:0]); err != nil {
+		if a.Buf, err = r.Next(a.Buf[:0]); err != nil {
 			l.db = a.k.DB
 			return err
 		}
-		a.done, a.ran, a.parsed = 0, 0, 0
-		if _, err := a.apply(0); err != nil {
+		a.Done, a.Ran, a.Parsed = 0, 0, 0
+		if _, err := a.Apply(0); err != nil {
 			return err
 		}
 		if a.unknown != "" {
@@ -307,7 +308,7 @@ func (s *Server) newFileApplier() *applier {
 	k.User = "(superuser)"
 	k.account.Store(&superuser)
 	s.counters.clients.Add(1)
-	return &applier{s: s, over: new(atomic.Bool), k: k}
+	return &applier{Input: s.link.NewFileInput(), s: s, k: k}
 }
 
 // failedInFile is told of every error that a command out of a file had.

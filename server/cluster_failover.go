@@ -75,16 +75,15 @@ func (s *Server) clusterData() cluster.Data {
 	if !s.repl.Replica.Load() {
 		return d
 	}
-	l := &s.link
-	joined := l.get() == linkConnected || l.downSince.Load() != 0
-	d.Synced = l.resumes.Load() && (d.Offset > 0 || joined)
-	if host, port, ok := s.followed(); ok && joined {
+	joined := s.link.Joined()
+	d.Synced = s.link.Resumes() && (d.Offset > 0 || joined)
+	if host, port, ok := s.link.Primary(); ok && joined {
 		d.FromPrimary = s.bus != nil && s.bus.IsPrimaryAddress(host, port)
 	}
 	if !d.Synced {
 		d.Offset = 0
 	}
-	d.Silence = s.dataAge()
+	d.Silence = s.link.DataAge()
 	return d
 }
 

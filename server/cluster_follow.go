@@ -22,13 +22,15 @@ func (s *Server) followTopology() {
 	second := time.NewTicker(time.Second)
 	defer second.Stop()
 	for {
-		s.noteServing()
+		if now := time.Now(); s.bus.node.Leased() > 0 && !s.busReplica() {
+			s.link.NoteServing(now)
+		}
 		select {
 		case <-second.C:
 			s.bus.WarnIfOpen() // CONFIG SET and several ACL commands can change it
 		case <-s.bus.topology:
 			if s.busReplica() {
-				_, _, follows := s.followed()
+				_, _, follows := s.link.Primary()
 				if host, port := s.bus.PrimaryAddress(follows); port != 0 {
 					s.follow(host, port, "cluster topology change")
 				}

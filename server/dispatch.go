@@ -237,8 +237,8 @@ func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) {
 	if w.applies {
 		c.lastCmd = spec
-		if w.primary.over.Load() { // since it slept for a slot
-			w.primary.ran = w.primary.done
+		if w.primary.Over() { // since it slept for a slot
+			w.primary.Ran = w.primary.Done
 			return setAside, true
 		}
 		return finished, false

@@ -50,7 +50,7 @@
 //     is a client of the target; commands wait in the moment in which the slots change
 //     their owner (slotmove_hold.go).
 //   - follower: the goroutine that follows the node's primary: it connects, gets
-//     what it lacks (link_sync.go, link_file.go) and runs the stream (link_apply.go).
+//     what it lacks (package replica) and runs the stream (link_apply.go).
 //     link.go says whom to follow; that, the identity of the history and the data as
 //     a whole change under the gate only.
 //

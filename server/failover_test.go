@@ -12,7 +12,7 @@ func lagging(t *testing.T) (a, b *testNode, bPort string) {
 	a, aPort := startPort(t, false)
 	b, bPort = startPort(t, false)
 	b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "b is up", func() bool { return b.s.linkUp() && a.s.failoverTargets()[0].Online })
+	until(t, "b is up", func() bool { return b.s.link.Up() && a.s.failoverTargets()[0].Online })
 	synced(t, a, b)
 	b.s.pause.begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
 	a.dial().do("SET", "late", "1")
@@ -25,7 +25,7 @@ func TestForcedFailover(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "50"))
 	until(t, "b took over", func() bool { return !b.s.repl.Replica.Load() })
 	b.s.pause.end()
-	until(t, "a follows", func() bool { return a.s.linkUp() && a.s.failover.State().String() == "no-failover" })
+	until(t, "a follows", func() bool { return a.s.link.Up() && a.s.failover.State().String() == "no-failover" })
 	synced(t, b, a)
 	require.Equal(t, "(null $)", ac.do("GET", "late"), "that was the price")
 }

@@ -7,25 +7,26 @@ import (
 	"clusternode/metrics"
 	"clusternode/replication"
 	"clusternode/replication/primary"
+	"clusternode/replication/replica"
 )
 
 // replicationSection is INFO replication. Whom a node follows in a cluster may
 // have no known address yet: then it is a replica without a link.
 var replicationSection = section{Title: "Replication", Items: []item{
 	label("role", (*reading).role),
-	label("master_host", func(r *reading) string { return r.primary().host }).When((*reading).isReplica),
-	level("master_port", func(r *reading) int64 { return int64(r.primary().port) }).When((*reading).isReplica),
+	label("master_host", func(r *reading) string { return r.primary().Host }).When((*reading).isReplica),
+	level("master_port", func(r *reading) int64 { return int64(r.primary().Port) }).When((*reading).isReplica),
 	label("master_link_status", (*reading).linkStatus).When((*reading).isReplica),
-	level("master_last_io_seconds_ago", func(r *reading) int64 { return r.primary().lastIO }).When((*reading).isReplica),
-	yes("master_sync_in_progress", func(r *reading) bool { return r.primary().syncing }).When((*reading).isReplica),
-	level("slave_read_repl_offset", func(r *reading) int64 { return r.primary().readOffset }).When((*reading).isReplica),
-	level("slave_repl_offset", func(r *reading) int64 { return r.primary().offset }).When((*reading).isReplica),
-	level("master_sync_total_bytes", func(r *reading) int64 { return r.primary().syncTotal }).In(metrics.Bytes).When((*reading).isSyncing),
-	level("master_sync_read_bytes", func(r *reading) int64 { return r.primary().syncRead }).In(metrics.Bytes).When((*reading).isSyncing),
-	level("master_sync_left_bytes", func(r *reading) int64 { return r.primary().syncLeft }).In(metrics.Bytes).When((*reading).isSyncing),
-	fixed("master_sync_perc", 2, func(r *reading) float64 { return 100 * ratio(r.primary().syncRead, r.primary().syncTotal) }).When((*reading).isSyncing),
-	level("master_sync_last_io_seconds_ago", func(r *reading) int64 { return r.primary().syncLastIO }).When((*reading).isSyncing),
-	level("master_link_down_since_seconds", func(r *reading) int64 { return r.primary().downSince }).When((*reading).isCutOff),
+	level("master_last_io_seconds_ago", func(r *reading) int64 { return r.primary().LastIO }).When((*reading).isReplica),
+	yes("master_sync_in_progress", func(r *reading) bool { return r.primary().Syncing }).When((*reading).isReplica),
+	level("slave_read_repl_offset", func(r *reading) int64 { return r.primary().ReadOffset }).When((*reading).isReplica),
+	level("slave_repl_offset", func(r *reading) int64 { return r.primary().Offset }).When((*reading).isReplica),
+	level("master_sync_total_bytes", func(r *reading) int64 { return r.primary().SyncTotal }).In(metrics.Bytes).When((*reading).isSyncing),
+	level("master_sync_read_bytes", func(r *reading) int64 { return r.primary().SyncRead }).In(metrics.Bytes).When((*reading).isSyncing),
+	level("master_sync_left_bytes", func(r *reading) int64 { return r.primary().SyncLeft }).In(metrics.Bytes).When((*reading).isSyncing),
+	fixed("master_sync_perc", 2, func(r *reading) float64 { return 100 * ratio(r.primary().SyncRead, r.primary().SyncTotal) }).When((*reading).isSyncing),
+	level("master_sync_last_io_seconds_ago", func(r *reading) int64 { return r.primary().SyncLastIO }).When((*reading).isSyncing),
+	level("master_link_down_since_seconds", func(r *reading) int64 { return r.primary().DownSince }).When((*reading).isCutOff),
 	setting("slave_priority", "replica-priority").When((*reading).isReplica).As("slave_priority"),
 	yes("slave_read_only", func(r *reading) bool { return r.s.cfg.Bool("replica-read-only") }).When((*reading).isReplica),
 	yes("replica_announced", func(r *reading) bool { return r.s.cfg.Bool("replica-announced") }).When((*reading).isReplica),
@@ -82,7 +83,7 @@ func (r *reading) wantsReplicas() bool {
 	return r.s.primary.RequiresReplicas()
 }
 
-func (r *reading) primary() *linkView {
+func (r *reading) primary() *replica.Stats {
 	if r.above == nil {
 		r.above = r.s.primaryView()
 	}
@@ -91,23 +92,23 @@ func (r *reading) primary() *linkView {
 
 // primaryView is whom the node follows. In a cluster that may not have been tried
 // yet.
-func (s *Server) primaryView() *linkView {
-	v := s.linkView()
-	if !v.follows {
-		v = linkView{state: linkConnect, lastIO: -1, downSince: -1}
-		v.host, v.port, v.follows = s.busPrimary()
+func (s *Server) primaryView() *replica.Stats {
+	v := s.link.Stats()
+	if !v.Follows {
+		v = replica.Stats{State: replica.Connect, LastIO: -1, DownSince: -1}
+		v.Host, v.Port, v.Follows = s.busPrimary()
 	}
 	return &v
 }
 
 // isReplica: a node that was told to follow one whose address it does not know
 // yet is one, too.
-func (r *reading) isReplica() bool { return r.primary().follows || r.s.repl.Replica.Load() }
-func (r *reading) isSyncing() bool { return r.isReplica() && r.primary().syncing }
-func (r *reading) isCutOff() bool  { return r.isReplica() && !r.primary().up }
+func (r *reading) isReplica() bool { return r.primary().Follows || r.s.repl.Replica.Load() }
+func (r *reading) isSyncing() bool { return r.isReplica() && r.primary().Syncing }
+func (r *reading) isCutOff() bool  { return r.isReplica() && !r.primary().Up }
 
 func (r *reading) linkStatus() string {
-	if r.primary().up {
+	if r.primary().Up {
 		return "up"
 	}
 	return "down"
@@ -130,10 +131,10 @@ func (r *reading) primaryLink(yield func(*metrics.Row)) {
 		return
 	}
 	v := r.primary()
-	yield(&metrics.Row{Labels: []string{v.host, strconv.Itoa(v.port)}, Fields: []metrics.Field{
-		{Name: "up", Value: metrics.Flag(v.up)},
-		{Name: "syncing", Value: metrics.Flag(v.syncing)},
-		{Name: "silent", Value: metrics.Int(v.lastIO)},
+	yield(&metrics.Row{Labels: []string{v.Host, strconv.Itoa(v.Port)}, Fields: []metrics.Field{
+		{Name: "up", Value: metrics.Flag(v.Up)},
+		{Name: "syncing", Value: metrics.Flag(v.Syncing)},
+		{Name: "silent", Value: metrics.Int(v.LastIO)},
 	}})
 }
 

@@ -1,17 +1,13 @@
 package server
 
 import (
-	"bytes"
 	"errors"
 	"math"
-	"strings"
+	"net"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
-	"clusternode/replication"
+	"clusternode/replication/replica"
 	"clusternode/resp"
 )
 
@@ -25,40 +21,21 @@ import (
 // applier runs what comes over one connection to the primary, or out of a file. Its
 // goroutine owns all fields.
 type applier struct {
-	s    *Server
-	f    *follower         // nil: a file is read
-	wire *replication.Wire // nil: a file is read
-	over *atomic.Bool      // nothing may be changed any more; see follower.over
-	k    *stream           // the connection, as CLIENT LIST and KILL know it
-
-	// buf[done:] came and is not in the node's stream yet: of that, the commands
-	// up to parsed were read, and those up to ran may enter the stream, or will
-	// when the one under way has run.
-	buf               []byte
-	done, ran, parsed int
+	*replica.Input
+	s *Server
+	k *stream // the connection, as CLIENT LIST and KILL know it
 
 	worker *worker // while commands run
 	block  block
-	ackDue bool // the primary wants to know how far the node is
 
-	toldOfDisk time.Time // when the log heard last that saving fails
-	unknown    string    // the error of a command in a file that does not exist here
+	unknown string // the error of a command in a file that does not exist here
 }
-
-const (
-	applyBuffer = 128 << 10 // bytes read at once
-	// applyKept is the room that is kept after a long command.
-	applyKept = 1 << 20
-)
 
 // primaryLimits are the parser's limits for the primary.
 var primaryLimits = resp.AuthenticatedLimits(math.MaxInt)
 
-var errMasterGarbage = errors.New("the primary sent data that is not a command")
-
 // newApplier makes the connection to the primary one that clients can see.
-func (f *follower) newApplier(wire *replication.Wire) *applier {
-	s, nc := f.s, wire.Conn()
+func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
 	k.box.ring = func() { s.tasks.Go(k.readLetters) }
@@ -72,78 +49,22 @@ func (f *follower) newApplier(wire *replication.Wire) *applier {
 	if !s.streams.add(k) {
 		nc.Close()
 	}
-	return &applier{s: s, f: f, wire: wire, over: &f.over, k: k, buf: make([]byte, 0, applyBuffer)}
+	return &applier{Input: in, s: s, k: k}
 }
 
-// close ends the connection.
-func (a *applier) close() {
+// Close ends the connection.
+func (a *applier) Close() {
 	a.s.streams.remove(a.k)
 	a.k.box.close()
 	a.k.mu.Lock()
 	a.k.finish()
 	a.k.mu.Unlock()
 	a.s.counters.clients.Add(-1)
-	a.s.link.unapplied.Store(0)
+	a.ClearUnapplied()
 }
 
-// run reads and applies until the connection ends, and returns why.
-func (a *applier) run() error {
-	for {
-		a.makeRoom()
-		n, err := a.wire.ReadStream(a.buf[len(a.buf):cap(a.buf)])
-		if err != nil {
-			return err
-		}
-		a.buf = a.buf[:len(a.buf)+n]
-		for again := true; again; {
-			if err := a.awaitPause(); err != nil {
-				return err
-			}
-			if again, err = a.apply(n); err != nil {
-				return err
-			}
-			n = 0
-		}
-		if a.ackDue {
-			a.ackDue = false
-			// A dead primary's last writes may still be in the socket. Reading on applies
-			// them, and then reports the broken connection.
-			if err := a.ack(); timedOut(err) {
-				return err
-			}
-		}
-	}
-}
-
-// makeRoom moves what is not done to the front, and makes room for a read.
-func (a *applier) makeRoom() {
-	rest := len(a.buf) - a.done
-	room := max(rest+applyBuffer/2, rest+min(a.k.parser.Need(), applyKept))
-	if rest == 0 && cap(a.buf) > applyKept {
-		a.buf = make([]byte, 0, applyBuffer)
-	} else if room > cap(a.buf) {
-		grown := make([]byte, rest, max(room, 2*rest))
-		copy(grown, a.buf[a.done:])
-		a.buf = grown
-	} else {
-		a.buf = a.buf[:copy(a.buf, a.buf[a.done:])]
-	}
-	a.parsed -= a.done
-	a.done, a.ran = 0, 0
-}
-
-// awaitPause waits while clients are paused: the data stands still then.
-func (a *applier) awaitPause() error {
-	if a.s.pause.until.Load() == 0 {
-		return nil
-	}
-	select {
-	case <-a.s.pause.ends():
-		return nil
-	case <-a.f.ctx.Done():
-		return errHalted
-	}
-}
+// Need is how many more bytes the incomplete command needs.
+func (a *applier) Need() int { return a.k.parser.Need() }
 
 // ends returns a channel that is closed when there is no pause any more.
 func (p *pause) ends() <-chan struct{} {
@@ -157,9 +78,9 @@ func (p *pause) ends() <-chan struct{} {
 	return none
 }
 
-// apply runs the commands that are complete; n bytes are new. again: clients are
+// Apply runs the commands that are complete; n bytes are new. again: clients are
 // paused now.
-func (a *applier) apply(n int) (again bool, err error) {
+func (a *applier) Apply(n int) (again bool, err error) {
 	k := a.k
 	k.mu.Lock() // before the keyspace is entered, as in stream.drive
 	defer k.mu.Unlock()
@@ -169,19 +90,19 @@ func (a *applier) apply(n int) (again bool, err error) {
 	if n > 0 {
 		w.countInput(&k.conn, n)
 	}
-	for a.parsed < len(a.buf) && !again && !k.closed {
+	for a.Parsed < len(a.Buf) && !again && !k.closed {
 		more := false
 		if more, err = a.step(); !more {
 			break
 		}
 		w.w.Buf = w.w.Buf[:0]
 		w.x.Yield()
-		again = a.f != nil && a.s.pause.until.Load() != 0 && !k.Has(command.ClientMulti)
+		again = a.FromPrimary() && a.s.pause.until.Load() != 0 && !k.Has(command.ClientMulti)
 	}
 	if k.closed && err == nil {
-		err = errHalted
+		err = replica.ErrHalted
 	}
-	a.s.link.unapplied.Store(int64(len(a.buf) - a.done))
+	a.PublishUnapplied()
 	k.show()
 	a.worker, w.primary, w.applies, w.current = nil, nil, false, nil
 	a.s.pool.put(w)
@@ -191,28 +112,28 @@ func (a *applier) apply(n int) (again bool, err error) {
 // step runs the next command, or a batch of them. more is false if what is left is
 // no whole command.
 func (a *applier) step() (more bool, err error) {
-	if a.over.Load() {
-		return false, errHalted
+	if a.Over() {
+		return false, replica.ErrHalted
 	}
 	w, c := a.worker, &a.k.conn
-	args, n, err := c.parser.Next(a.buf[a.parsed:], w.args[:0], &primaryLimits)
+	args, n, err := c.parser.Next(a.Buf[a.Parsed:], w.args[:0], &primaryLimits)
 	w.args = args[:0]
-	if err == nil && len(args) > 0 && a.buf[a.parsed] != '*' {
+	if err == nil && len(args) > 0 && a.Buf[a.Parsed] != '*' {
 		err = errors.New("an inline command")
 	}
-	end := a.parsed + n
+	end := a.Parsed + n
 	switch {
 	case err != nil:
 		return false, a.garbage(err)
 	case n == 0:
 		return false, nil
 	case len(args) == 0: // a newline: the primary is alive
-		a.parsed = end
+		a.Parsed = end
 		a.endCommand()
 		return true, nil
 	}
 	w.w.Proto = c.Proto
-	if end < len(a.buf) && w.collect(c, a.buf, args, end) {
+	if end < len(a.Buf) && w.collect(c, a.Buf, args, end) {
 		return true, a.runBatch()
 	}
 	return true, a.runOne(args, end)
@@ -221,15 +142,15 @@ func (a *applier) step() (more bool, err error) {
 // runOne runs the command that ends at end of buf.
 func (a *applier) runOne(args [][]byte, end int) error {
 	w, c := a.worker, &a.k.conn
-	a.parsed = end
-	if isGetAck(args) {
-		a.ackDue = a.f != nil
+	a.Parsed = end
+	if replica.IsGetAck(args) {
+		a.RequestAck()
 		a.endCommand()
 		return nil
 	}
 	spec := w.s.env.Table.Lookup(args[0])
 	if a.diskFailed(spec) {
-		return errHalted
+		return replica.ErrHalted
 	}
 	isMulti := spec != nil && spec.Name == "multi" && len(args) == 1
 	if isMulti && !c.Has(command.ClientMulti) && !w.s.obs.monitors.any() && w.s.env.Usage.Load() == nil {
@@ -238,13 +159,13 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		}
 	}
 	if spec == w.s.execSpec {
-		a.ran = end // with the whole block it enters the stream while its slots are locked
+		a.Ran = end // with the whole block it enters the stream while its slots are locked
 	} else if !c.Has(command.ClientMulti) && !isMulti {
-		a.ran = end
+		a.Ran = end
 	}
 	w.mark, w.w.LastError = 0, ""
 	if w.execute(c, args) == setAside {
-		return errHalted
+		return replica.ErrHalted
 	}
 	a.endCommand()
 	return nil
@@ -254,7 +175,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 // within MULTI.
 func (a *applier) endCommand() {
 	if !a.k.Has(command.ClientMulti) {
-		a.ran = a.parsed
+		a.Ran = a.Parsed
 	}
 	a.passOn()
 }
@@ -263,18 +184,9 @@ func (a *applier) endCommand() {
 // Their slots are still locked, or the world is stopped; if they have none, the
 // worker has not left the keyspace since.
 func (a *applier) passOn() {
-	if a.ran == a.done {
-		return
+	if a.PassOn(a.k.DB) {
+		a.worker.wakes = true
 	}
-	if a.f == nil { // the stream begins when the file is read
-		a.done = a.ran
-		return
-	}
-	stream := a.s.repl.Stream
-	stream.AppendRaw(a.buf[a.done:a.ran])
-	stream.SetDB(a.k.DB)
-	a.done = a.ran
-	a.worker.wakes = true
 }
 
 // runBatch runs the commands that the worker has collected, as far as it gets their
@@ -283,15 +195,15 @@ func (a *applier) runBatch() error {
 	w, c := a.worker, &a.k.conn
 	b := &w.batch
 	if a.diskFailed(b.steps[0].spec) {
-		return errHalted
+		return replica.ErrHalted
 	}
 	w.makeRoom(w.growth(b.steps[:b.n]))
 	b.n = a.lockSteps(b.steps[:b.n])
 	steps := b.steps[:b.n]
-	if a.over.Load() { // since it slept for a slot
-		a.ran = a.done
+	if a.Over() { // since it slept for a slot
+		a.Ran = a.Done
 		w.unlockSteps(steps)
-		return errHalted
+		return replica.ErrHalted
 	}
 	readAhead(steps)
 	each := w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
@@ -309,7 +221,7 @@ func (a *applier) runBatch() error {
 		if len(w.cx.Ready) > 0 {
 			w.serveReady()
 		}
-		a.parsed, a.ran = st.end, st.end
+		a.Parsed, a.Ran = st.end, st.end
 	}
 	w.endRun(c, len(steps))
 	w.unlockSteps(steps)
@@ -348,20 +260,11 @@ func (a *applier) diskFailed(spec *command.Spec) (end bool) {
 	if denial(a.s.denials.Load())&denyDisk == 0 || spec == nil || !spec.Is(command.Write) && spec != a.s.execSpec {
 		return false
 	}
-	if !a.s.link.ignoresDisk.True() {
-		a.s.fail(errtext.Wording("Replica was unable to write command to disk."))
-		return true
+	err := a.DiskFailed()
+	if err != nil {
+		a.s.fail(err)
 	}
-	if now := time.Now(); now.Sub(a.toldOfDisk) > 10*time.Second {
-		a.toldOfDisk = now
-		a.s.log.Warning("Replica is applying a command even though it is unable to write to disk.")
-	}
-	return false
-}
-
-// isGetAck reports whether the primary wants to know how far the node is.
-func isGetAck(args [][]byte) bool {
-	return len(args) == 3 && bytes.EqualFold(args[0], []byte("replconf")) && bytes.EqualFold(args[1], []byte("getack"))
+	return err != nil
 }
 
 // garbage logs that the stream is broken. Nothing after it can be understood, and
@@ -369,7 +272,7 @@ func isGetAck(args [][]byte) bool {
 func (a *applier) garbage(err error) error {
 	// Unlike Redis, leave out the query buffer: a password cannot be recognized in bytes that do not parse.
 	a.s.log.Warning("Protocol error (%v) from client: %s", err, a.k.view(a.s).String())
-	return errMasterGarbage
+	return replica.ErrProtocol
 }
 
 // failed is told of every error that a command of the primary had: the copy may
@@ -383,18 +286,13 @@ func (a *applier) failed(text string) {
 	if spec != nil {
 		name = spec.FullName()
 	}
-	if a.f == nil {
+	if !a.FromPrimary() {
 		a.failedInFile(name, text)
 		return
 	}
-	if plain, ok := strings.CutPrefix(text, "ERR "); ok {
-		text = plain
-	} else {
-		text = "-" + text
-	}
-	a.s.log.Warning("== CRITICAL == This replica is sending an error to its master: '%s' after processing the command '%s'", text[:min(len(text), 4096)], name)
+	err := a.CommandFailed(name, text)
 	a.s.counters.unexpectedErrors.Add(1)
-	if a.s.link.minds.Load() != mindsNothing && a.s.cfg.Bool("replica-read-only") {
-		a.s.fail(errtext.Phrase("This replica panicked sending an error to its master after processing the command '%s'", name))
+	if err != nil {
+		a.s.fail(err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/replication/replica"
 	"clusternode/resp"
 )
 
@@ -32,11 +33,11 @@ func (a *applier) readBlock(from int) (end int) {
 	b.cmds, b.args = b.cmds[:0], b.args[:0]
 	b.parse.Reset()
 	for at := from; ; {
-		if at >= len(a.buf) || a.buf[at] != '*' {
+		if at >= len(a.Buf) || a.Buf[at] != '*' {
 			return 0
 		}
 		used := len(b.args)
-		all, n, err := b.parse.Next(a.buf[at:], b.args, &primaryLimits)
+		all, n, err := b.parse.Next(a.Buf[at:], b.args, &primaryLimits)
 		if err != nil || n == 0 || len(all) == used {
 			return 0
 		}
@@ -64,10 +65,10 @@ func (a *applier) runBlock(multi *command.Spec, end int) error {
 	w.makeRoom(0)
 	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
 	a.lockBlock(cmds)
-	if a.over.Load() { // since it slept for the slots
-		a.ran = a.done
+	if a.Over() { // since it slept for the slots
+		a.Ran = a.Done
 		w.unlock()
-		return errHalted
+		return replica.ErrHalted
 	}
 	began := w.tick()
 	c.Flags |= command.ClientInExec
@@ -84,7 +85,7 @@ func (a *applier) runBlock(multi *command.Spec, end int) error {
 		w.serveReady()
 	}
 	a.accountBlock(multi, w.tick()-began)
-	a.parsed, a.ran = end, end
+	a.Parsed, a.Ran = end, end
 	w.unlock()
 	if len(w.deferred) > 0 {
 		w.serveDeferred(c)

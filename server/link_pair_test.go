@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/testserver"
+	"clusternode/replication/replica"
 	"clusternode/slots"
 )
 
@@ -28,7 +29,7 @@ func synced(t testing.TB, primary *testNode, replicas ...*testNode) {
 	t.Helper()
 	for _, r := range replicas {
 		until(t, "the replica has everything", func() bool {
-			return r.s.linkUp() && r.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() &&
+			return r.s.link.Up() && r.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() &&
 				r.s.repl.Identity().ID == primary.s.repl.Identity().ID
 		})
 		require.Equal(t, primary.dial().do("DEBUG", "DIGEST"), r.dial().do("DEBUG", "DIGEST"))
@@ -47,9 +48,9 @@ func TestChainAndFailover(t *testing.T) {
 			ac.do("SET", fmt.Sprint("k", i), "v")
 		}
 		b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-		until(t, "b is up", b.s.linkUp)
+		until(t, "b is up", b.s.link.Up)
 		c.dial().do("REPLICAOF", "127.0.0.1", bPort)
-		until(t, "c is up", c.s.linkUp)
+		until(t, "c is up", c.s.link.Up)
 		ac.do("SELECT", "4")
 		ac.do("RPUSH", "l", "1", "2")
 		synced(t, a, b, c)
@@ -58,7 +59,7 @@ func TestChainAndFailover(t *testing.T) {
 		require.Equal(t, "-ERR FAILOVER target HOST and PORT is not a replica.", ac.do("FAILOVER", "TO", "127.0.0.1", "1"))
 		require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "20000"))
 		until(t, "a follows b", func() bool {
-			return !b.s.repl.Replica.Load() && a.s.linkUp() && a.s.failover.State().String() == "no-failover"
+			return !b.s.repl.Replica.Load() && a.s.link.Up() && a.s.failover.State().String() == "no-failover"
 		})
 		require.Equal(t, "+OK", b.dial().do("SET", "after", "1"))
 		synced(t, b, a, c)
@@ -66,7 +67,7 @@ func TestChainAndFailover(t *testing.T) {
 		require.Equal(t, int64(0), b.s.primary.Stats().SyncFull-1, "a and c go on where they were")
 
 		require.Equal(t, "+OK", b.dial().do("FAILOVER"))
-		until(t, "one of them took over", func() bool { return b.s.repl.Replica.Load() && b.s.linkUp() })
+		until(t, "one of them took over", func() bool { return b.s.repl.Replica.Load() && b.s.link.Up() })
 	})
 }
 
@@ -74,7 +75,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	a, aPort := startPort(t, false)
 	b, bPort := startPort(t, false)
 	b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "b is up", b.s.linkUp)
+	until(t, "b is up", b.s.link.Up)
 	ac, other := a.dial(), a.dial()
 	require.Equal(t, "-ERR No failover in progress.", ac.do("FAILOVER", "ABORT"))
 	require.Equal(t, "-ERR FAILOVER with force option requires both a timeout and target HOST and IP.", ac.do("FAILOVER", "FORCE"))
@@ -106,16 +107,16 @@ func TestFollowEachOtherAndItself(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "127.0.0.1", bPort))
 	require.Equal(t, "+OK", bc.do("REPLICAOF", "127.0.0.1", aPort))
 	for range 20 { // a may have b's data already; then b tries in vain
-		require.False(t, a.s.linkUp() && b.s.linkUp(), "they are content with each other")
+		require.False(t, a.s.link.Up() && b.s.link.Up(), "they are content with each other")
 		time.Sleep(5 * time.Millisecond)
 	}
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "no", "one"))
-	until(t, "b follows", b.s.linkUp)
+	until(t, "b follows", b.s.link.Up)
 	synced(t, a, b)
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "127.0.0.1", aPort))
 	require.Equal(t, "+OK Already connected to specified master", ac.do("REPLICAOF", "127.0.0.1", aPort))
 	time.Sleep(50 * time.Millisecond)
-	require.False(t, a.s.linkUp())
+	require.False(t, a.s.link.Up())
 	require.Equal(t, `$"1"`, ac.do("GET", "a"))
 }
 
@@ -124,10 +125,10 @@ func TestPasswordOfThePrimary(t *testing.T) {
 	b, _ := startPort(t, false)
 	bc := b.dial()
 	bc.do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "it is refused", func() bool { return b.s.link.get() == linkConnect })
-	require.False(t, b.s.linkUp())
+	until(t, "it is refused", func() bool { return b.s.link.State() == replica.Connect })
+	require.False(t, b.s.link.Up())
 	bc.do("CONFIG", "SET", "masterauth", "secret")
-	until(t, "it is let in", b.s.linkUp)
+	until(t, "it is let in", b.s.link.Up)
 	require.Equal(t, 1, a.s.primary.ReplicaCount())
 }
 
@@ -139,7 +140,7 @@ func TestReplicaRestarts(t *testing.T) {
 	ac.do("SET", "a", "1")
 	b := startNode(t, false, "--dir", dir, "--replicaof", "127.0.0.1 "+aPort)
 	b.hurry()
-	until(t, "b is up", b.s.linkUp)
+	until(t, "b is up", b.s.link.Up)
 	ac.do("SET", "b", "1")
 	synced(t, a, b)
 	require.Equal(t, "+OK", b.dial().do("SAVE"))
@@ -148,7 +149,7 @@ func TestReplicaRestarts(t *testing.T) {
 	full := a.s.primary.Stats().SyncFull
 	b = startNode(t, false, "--dir", dir, "--replicaof", "127.0.0.1 "+aPort)
 	b.hurry()
-	until(t, "b is up again", b.s.linkUp)
+	until(t, "b is up again", b.s.link.Up)
 	synced(t, a, b)
 	require.Equal(t, full, a.s.primary.Stats().SyncFull)
 	require.Equal(t, `$"1"`, b.inDB(3).do("GET", "c"))
@@ -201,9 +202,7 @@ func TestCommandsThatComeTooLate(t *testing.T) {
 		x.LockSlot(slot)
 		l.send(late)
 		time.Sleep(20 * time.Millisecond) // most times it waits for the slot by now,
-		n.s.link.mu.Lock()
-		f := n.s.link.follower
-		n.s.link.mu.Unlock()
+		done := n.s.link.Done()
 		c := n.dial()
 		c.send("REPLICAOF", "NO", "ONE")
 		time.Sleep(20 * time.Millisecond) // and this for the world
@@ -211,7 +210,7 @@ func TestCommandsThatComeTooLate(t *testing.T) {
 		x.Leave()
 		x.Close()
 		require.Equal(t, "+OK", c.read())
-		<-f.done
+		<-done
 		want := `$"1"`
 		if n.s.repl.Stream.Offset() == 0 {
 			want = "(null $)"

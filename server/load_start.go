@@ -55,7 +55,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		l := s.snaps.StartLoading(false, size)
 		s.tasks.Go(func() {
 			defer f.Close()
-			s.noteFileAge(f)
+			s.link.NoteFileAge(f)
 			err := s.loadDump(l, f)
 			if errors.Is(err, errtext.ErrStopping) {
 				return
@@ -102,7 +102,7 @@ func (s *Server) afterLoad(r *snapshot.LoadResult, install func()) (err error) {
 	var stray []slots.Slot
 	s.ks.Gate(func() {
 		if s.snaps.ResumeReplication(r) {
-			s.link.resumes.Store(true)
+			s.link.AllowResume()
 		}
 		install()
 		if s.bus != nil && !s.busReplica() && !s.bus.Joins() {
@@ -166,7 +166,7 @@ func (s *Server) adoptSlots(list []slots.Slot) error {
 func (s *Server) startServing() {
 	s.listeners.AnnounceReady()
 	close(s.loaded)
-	s.startFollowing()
+	s.link.Start()
 }
 
 // Loaded is closed when the start's load is over and the node serves.

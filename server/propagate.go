@@ -19,7 +19,7 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 	before := w.keyStats.Dirty
 	if !e.Wanted() {
 		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !w.applies && !runsScript(spec) {
-			w.writeOnReplica(spec)
+			w.s.link.RunWrite(&w.cx, spec)
 		} else {
 			spec.Handler(&w.cx)
 		}

@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
 	"clusternode/replication/primary"
+	"clusternode/replication/replica"
 )
 
 // reading is one look at a server, for one INFO or one scrape. Each source is
@@ -28,7 +29,7 @@ type reading struct {
 	mem       *meminfo.Usage
 	cpu       *cpuReading
 	house     *keyspace.HouseStats
-	above     *linkView
+	above     *replica.Stats
 	followers []*primary.Replica
 	cluster   map[string]int64
 	rewrites  *appendReading

@@ -150,7 +150,7 @@ func TestFailedHandshakesDoNotRenewData(t *testing.T) {
 	p, r := startShardPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "requirepass", "changed"))
 	require.Equal(t, ":1", p.do("CLIENT", "KILL", "TYPE", "replica"))
-	until(t, "the link is down", func() bool { return !r.s.linkUp() })
+	until(t, "the link is down", func() bool { return !r.s.link.Up() })
 	cut, accepted := time.Now(), p.s.counters.accepted.Load()
 	until(t, "a handshake fails", func() bool { return p.s.counters.accepted.Load() >= accepted+2 })
 	require.LessOrEqual(t, time.Since(cut), r.s.clusterData().Silence)

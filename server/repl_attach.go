@@ -53,7 +53,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 		return "NOMASTERLINK Can't SYNC while failing over"
 	case s.recovering(): // it may have less than the replica
 		return resp.ErrLoading
-	case s.repl.Replica.Load() && (!s.linkUp() || s.followsClient(c)):
+	case s.repl.Replica.Load() && (!s.link.Up() || s.followsClient(c)):
 		return "NOMASTERLINK Can't SYNC while not connected with my master"
 	case len(x.W.Buf) > 0 || c.held.n > 0 || !goroutines && c.out.size > 0: // what a goroutine still writes comes first anyway
 		return "ERR SYNC and PSYNC are invalid with pending output"

@@ -5,33 +5,34 @@ import (
 
 	"clusternode/command"
 	"clusternode/replication/primary"
+	"clusternode/replication/replica"
 )
 
 // WatchRole calls f with the node's replication role now, and again whenever the node is promoted or
 // starts to replicate a primary. Call it before Start. All commands wait while f runs, so f must be
 // quick and must not call the server.
 func (s *Server) WatchRole(f func(replica bool)) {
-	s.link.roleWatchers = append(s.link.roleWatchers, f)
+	s.roleWatchers = append(s.roleWatchers, f)
 	f(s.repl.Replica.Load())
 }
 
 func (s *Server) reportRole() {
-	for _, f := range s.link.roleWatchers {
+	for _, f := range s.roleWatchers {
 		f(s.repl.Replica.Load())
 	}
 }
 
 // handleRole is ROLE: what the node is, and who is at the other end.
 func (s *Server) handleRole(x *command.Ctx) {
-	if v := s.primaryView(); v.follows {
+	if v := s.primaryView(); v.Follows {
 		x.W.Array(5)
 		x.W.BulkString("slave")
-		x.W.BulkString(v.host)
-		x.W.Int(int64(v.port))
-		x.W.BulkString(v.state.String())
+		x.W.BulkString(v.Host)
+		x.W.Int(int64(v.Port))
+		x.W.BulkString(v.State.String())
 		offset := int64(-1)
-		if v.state == linkConnected {
-			offset = v.offset
+		if v.State == replica.Connected {
+			offset = v.Offset
 		}
 		x.W.Int(offset)
 		return

@@ -8,24 +8,26 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/replication/replica"
 )
 
 func TestLoweredReplTimeoutReachesReplica(t *testing.T) {
 	t.Parallel()
-	for _, state := range []linkState{linkHandshake, linkSync, linkConnected} {
+	for _, state := range []replica.State{replica.Handshake, replica.Sync, replica.Connected} {
 		t.Run(state.String(), func(t *testing.T) {
 			t.Parallel()
 			n, p := startNode(t, false, "--repl-timeout", "3600"), newFakePrimary(t)
 			c, l := n.follow(p), p.accept()
 			switch state {
-			case linkSync:
+			case replica.Sync:
 				l.handshake()
 				l.send("+FULLRESYNC " + strings.Repeat("a", 40) + " 0\r\n$1000\r\nREDIS")
-			case linkConnected:
+			case replica.Connected:
 				l.handshake()
 				l.full(0, dumpOf(t))
 			}
-			until(t, "the replica waits", func() bool { return n.s.link.get() == state })
+			until(t, "the replica waits", func() bool { return n.s.link.State() == state })
 			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
 			p.accept() // fails unless the replica reconnects
 		})

@@ -43,7 +43,7 @@ func (s *Server) handleReplicaOf(x *command.Ctx) {
 		x.W.Error(problem)
 		return
 	}
-	if h, p, ok := s.followed(); ok && p == port && strings.EqualFold(h, host) {
+	if h, p, ok := s.link.Primary(); ok && p == port && strings.EqualFold(h, host) {
 		s.log.Notice("REPLICAOF would result into synchronization with the master we are already connected with. No operation performed.")
 		x.W.SimpleString("OK Already connected to specified master")
 		return

@@ -25,6 +25,7 @@ import (
 	"clusternode/migration/transfer"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
+	"clusternode/replication/replica"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -74,9 +75,10 @@ type Server struct {
 
 	repl     replicationState
 	primary  *primary.Primary
-	expiries ownExpiries // of a writable replica
-	link     primaryLink
+	link     replica.Link
 	failover *failover.Failover
+	// roleWatchers are constant after Start.
+	roleWatchers []func(replica bool)
 	// denials are the denial bits: what the node refuses as a whole now.
 	denials atomic.Uint32
 
@@ -287,7 +289,7 @@ func (s *Server) teardown() {
 	if s.sentinel != nil {
 		s.sentinel.Close()
 	}
-	s.stopFollowing()
+	s.link.Stop()
 	s.snaps.Stop()
 	s.page.Close()
 	s.closeBus()

@@ -1,12 +1,10 @@
-package server
+package replica
 
 import (
 	"sync"
 	"time"
 
 	"clusternode/command"
-	"clusternode/keyspace"
-	"clusternode/slots"
 )
 
 // On a replica nothing expires by itself: its primary deletes what has expired. But
@@ -17,13 +15,14 @@ import (
 // ownExpiries are those keys.
 type ownExpiries struct {
 	mu      sync.Mutex
-	keys    map[ownKey]struct{} // guarded by mu
-	working bool                // guarded by mu: a goroutine looks after them
+	keys    map[ExpiringKey]struct{} // guarded by mu
+	working bool                     // guarded by mu: a goroutine looks after them
 }
 
-type ownKey struct {
-	db  int
-	key string
+// ExpiringKey is a key to which a client of the replica gave a TTL.
+type ExpiringKey struct {
+	DB  int
+	Key string
 }
 
 const (
@@ -34,17 +33,17 @@ const (
 // watchedKeys is of how many keys a command may change the time to live.
 const watchedKeys = 4
 
-// writeOnReplica runs the bound command, which a client sent to a writable replica.
-func (w *worker) writeOnReplica(spec *command.Spec) {
+// RunWrite runs the bound command, which a client sent to a writable replica. Its slots are locked.
+func (l *Link) RunWrite(cx *command.Ctx, spec *command.Spec) {
 	var before [watchedKeys]int64
-	keys := w.cx.Keys[:min(len(w.cx.Keys), watchedKeys)]
+	keys := cx.Keys[:min(len(cx.Keys), watchedKeys)]
 	for i := range keys {
 		before[i] = expiryOf(&keys[i])
 	}
-	spec.Handler(&w.cx)
+	spec.Handler(cx)
 	for i := range keys {
 		if at := expiryOf(&keys[i]); at != 0 && at != before[i] {
-			w.s.expiries.add(w.s, ownKey{keys[i].DB, string(keys[i].Bytes)})
+			l.expiries.add(l, ExpiringKey{keys[i].DB, string(keys[i].Bytes)})
 		}
 	}
 }
@@ -60,16 +59,16 @@ func expiryOf(k *command.Key) int64 {
 	return 0
 }
 
-func (o *ownExpiries) add(s *Server, k ownKey) {
+func (o *ownExpiries) add(l *Link, k ExpiringKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.keys == nil {
-		o.keys = map[ownKey]struct{}{}
+		o.keys = map[ExpiringKey]struct{}{}
 	}
 	o.keys[k] = struct{}{}
 	if !o.working {
 		o.working = true
-		s.tasks.Go(s.expireOwn)
+		l.tasks.Go(l.expireOwn)
 	}
 }
 
@@ -80,15 +79,25 @@ func (o *ownExpiries) clear() {
 	o.mu.Unlock()
 }
 
-func (o *ownExpiries) forget(k ownKey) {
+// ForgetExpiry is for a key that is gone or has no TTL. Its slot is locked.
+func (l *Link) ForgetExpiry(k ExpiringKey) {
+	o := &l.expiries
 	o.mu.Lock()
 	delete(o.keys, k)
 	o.mu.Unlock()
 }
 
+// Expiring reports whether any TTL that clients have set is still being watched.
+func (l *Link) Expiring() bool {
+	o := &l.expiries
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.working || len(o.keys) > 0
+}
+
 // some returns a part of the keys, in any order. If there are none, or the node is
 // no replica any more, nobody looks after them from now on.
-func (o *ownExpiries) some(replica bool) (list []ownKey) {
+func (o *ownExpiries) some(replica bool) (list []ExpiringKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !replica {
@@ -104,44 +113,19 @@ func (o *ownExpiries) some(replica bool) (list []ownKey) {
 }
 
 // expireOwn removes what has expired, until nothing is left that could.
-func (s *Server) expireOwn() {
+func (l *Link) expireOwn() {
 	every := time.NewTicker(ownExpiryPeriod)
 	defer every.Stop()
 	for {
 		select {
 		case <-every.C:
-		case <-s.life.stopping:
+		case <-l.stopping:
 			return
 		}
-		list := s.expiries.some(s.repl.Replica.Load())
+		list := l.expiries.some(l.repl.Replica.Load())
 		if len(list) == 0 {
 			return
 		}
-		w := s.pool.get()
-		for _, k := range list {
-			w.expireOne(k)
-			w.x.Yield()
-		}
-		s.pool.put(w)
+		l.data.Expire(list)
 	}
-}
-
-// expireOne removes a key if its time has passed, and forgets it if it has none.
-func (w *worker) expireOne(k ownKey) {
-	s, key := w.s, []byte(k.key)
-	slot, hash := slots.Of(key), s.ks.Hash(key)
-	w.x.LockSlot(slot)
-	defer s.ks.Unlock(slot)
-	p := s.ks.Part(k.db, slot)
-	switch e := p.Find(hash, key); {
-	case !e.Exists() || !e.HasExpire():
-	case e.ExpireAt() >= w.unixMillis() || s.env.Settings.KeepExpired.Load() || !s.repl.Replica.Load():
-		return
-	default:
-		s.keyGone(w, k.db, slot, key, keyspace.CauseExpired)
-		p.RemoveExpired(hash, key)
-		w.keyStats.Expired++
-		s.keyRemoved(k.db, slot, key)
-	}
-	s.expiries.forget(k)
 }

@@ -1,4 +1,4 @@
-package server
+package replica
 
 import (
 	"context"
@@ -26,11 +26,12 @@ import (
 // memory at once, and LOADING is answered; what can still fail is memory. A node
 // without data loads what comes at once, and writes the file meanwhile.
 
-var errHalted = errors.New("the node no longer replicates this primary")
+// ErrHalted ends the work of a follower that was told to stop.
+var ErrHalted = errors.New("the node no longer replicates this primary")
 
 // sync does a full resynchronization.
 func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
-	s := f.s
+	l := f.link
 	p, err := wire.Payload()
 	if err != nil {
 		return err
@@ -38,15 +39,15 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 	if a.Kind == replication.AnswerSync { // it has no name for its history
 		a.ID, a.Offset = replstate.RandomID(), 0
 	}
-	in := &payloadReader{p: p, s: s}
+	in := &payloadReader{p: p, link: l}
 	in.begin()
-	f.enter(linkSync)
-	direct, async := s.loadsDirectly(a.ID)
+	f.enter(Sync)
+	direct, async := l.loadsDirectly(a.ID)
 	switch {
 	case direct:
 		f.log(p.Line("to parser"))
 		return f.syncDirectly(wire, in, a, async)
-	case s.holdsNothing():
+	case l.holdsNothing():
 		f.log(p.Line("to disk"))
 		return f.syncAndKeep(wire, in, a)
 	}
@@ -58,20 +59,20 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 // comes. async: the old data is served meanwhile, because it is an older state of
 // the same history; else it must not be read any more, and is there only to be
 // kept if the load fails.
-func (s *Server) loadsDirectly(id string) (direct, async bool) {
-	switch s.cfg.String("repl-diskless-load") {
+func (l *Link) loadsDirectly(id string) (direct, async bool) {
+	switch l.cfg.String("repl-diskless-load") {
 	case "swapdb":
-		return true, s.repl.Identity().ID == id
+		return true, l.repl.Identity().ID == id
 	case "on-empty-db":
-		return s.holdsNothing(), false
+		return l.holdsNothing(), false
 	}
 	return false, false
 }
 
 // holdsNothing reports whether there are no keys.
-func (s *Server) holdsNothing() bool {
-	for db := range s.ks.Databases() {
-		if s.ks.DBSize(db) > 0 {
+func (l *Link) holdsNothing() bool {
+	for db := range l.ks.Databases() {
+		if l.ks.DBSize(db) > 0 {
 			return false
 		}
 	}
@@ -80,22 +81,22 @@ func (s *Server) holdsNothing() bool {
 
 // payloadReader counts what is read of a payload.
 type payloadReader struct {
-	p *replication.Payload
-	s *Server
+	p    *replication.Payload
+	link *Link
 }
 
 func (r *payloadReader) begin() {
-	t := &r.s.link.sync
+	t := &r.link.sync
 	t.size.Store(r.p.Size)
 	t.read.Store(0)
-	t.heard.Store(r.s.sinceStart())
+	t.heard.Store(r.link.sinceStart())
 }
 
 func (r *payloadReader) Read(b []byte) (int, error) {
 	n, err := r.p.Read(b)
-	t := &r.s.link.sync
+	t := &r.link.sync
 	t.read.Store(r.p.Offset())
-	t.heard.Store(r.s.sinceStart())
+	t.heard.Store(r.link.sinceStart())
 	return n, err
 }
 
@@ -125,20 +126,20 @@ func syncFailed(from string, err error) error {
 // syncDirectly loads the payload as it comes.
 func (f *follower) syncDirectly(wire *replication.Wire, in *payloadReader, a replication.Answer, async bool) error {
 	defer f.keepAwake(wire)()
-	f.s.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	return f.load(in, f.s.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
+	f.link.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
+	return f.load(in, f.link.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
 }
 
 // load reads an RDB and puts it in the place of the data. whole, which may be nil,
 // tells at the end whether it is all.
-func (f *follower) load(r io.Reader, l *snapshot.Loading, a replication.Answer, from string, whole func() error) error {
-	s := f.s
-	defer l.End()
-	defer context.AfterFunc(f.ctx, func() { l.Cancel(errHalted) })()
+func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.Answer, from string, whole func() error) error {
+	l := f.link
+	defer loading.End()
+	defer context.AfterFunc(f.ctx, func() { loading.Cancel(ErrHalted) })()
 	if from == "disk" && !f.giveUpData() {
-		return errHalted
+		return ErrHalted
 	}
-	st, result, err := s.snaps.Load(r, l.Size, snapshot.LoadOptions{KeepExpired: true, Loading: l})
+	st, result, err := l.snaps.Load(r, loading.Size, snapshot.LoadOptions{KeepExpired: true, Loading: loading})
 	if err != nil {
 		return syncFailed(from, err)
 	}
@@ -151,8 +152,8 @@ func (f *follower) load(r io.Reader, l *snapshot.Loading, a replication.Answer, 
 		st.Discard()
 		return syncFailed(from, err)
 	}
-	if from == "socket" && s.cfg.String("repl-diskless-load") == "swapdb" {
-		s.log.Notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB")
+	if from == "socket" && l.cfg.String("repl-diskless-load") == "swapdb" {
+		l.log.Notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB")
 	}
 	return f.adopt(st, &result, a)
 }
@@ -160,16 +161,16 @@ func (f *follower) load(r io.Reader, l *snapshot.Loading, a replication.Answer, 
 // giveUpData removes the old data before the new is loaded. It reports false if
 // the follower is over.
 func (f *follower) giveUpData() bool {
-	s := f.s
-	empty := s.ks.Stage()
-	s.log.Notice("MASTER <-> REPLICA sync: Flushing old data")
+	l := f.link
+	empty := l.ks.Stage()
+	l.log.Notice("MASTER <-> REPLICA sync: Flushing old data")
 	done := f.during(func() {
-		s.link.resumes.Store(false)
-		s.aof.hollow.Store(true)
-		s.replaceData(empty)
-		s.functions.Set(nil)
-		s.repl.Stream.Reset(s.repl.Stream.Offset())
-		s.setIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
+		l.resumes.Store(false)
+		l.data.SetHollow(true)
+		l.replaceData(empty)
+		l.data.SetLibraries(nil)
+		l.repl.Stream.Reset(l.repl.Stream.Offset())
+		l.node.SetIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
 	})
 	if !done {
 		empty.Discard()
@@ -179,65 +180,54 @@ func (f *follower) giveUpData() bool {
 
 // adopt makes what was loaded the node's data.
 func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a replication.Answer) error {
-	s := f.s
+	l := f.link
 	var waited []command.ReadyKey
 	if !f.during(func() {
-		s.aof.hollow.Store(false)
-		s.replaceData(st)
-		s.functions.Set(result.Libraries)
-		s.repl.Stream.Reset(a.Offset)
-		s.setIdentity(replication.NewIdentity(a.ID)) // from that offset on
-		s.repl.Stream.SetDB(max(result.StreamDB, 0))
-		s.keepBacklog()
-		s.link.resumes.Store(a.Kind != replication.AnswerSync)
-		waited = s.waitedKeys()
+		l.data.SetHollow(false)
+		l.replaceData(st)
+		l.data.SetLibraries(result.Libraries)
+		l.repl.Stream.Reset(a.Offset)
+		l.node.SetIdentity(replication.NewIdentity(a.ID)) // from that offset on
+		l.repl.Stream.SetDB(max(result.StreamDB, 0))
+		l.keepBacklog()
+		l.resumes.Store(a.Kind != replication.AnswerSync)
+		waited = l.waitedKeys()
 		f.connected()
 	}) {
 		st.Discard()
-		return errHalted
+		return ErrHalted
 	}
-	s.log.Notice("MASTER <-> REPLICA sync: Finished with success")
-	s.serveWaiting(waited)
+	l.log.Notice("MASTER <-> REPLICA sync: Finished with success")
+	l.data.ServeWaiting(waited)
 	return nil
 }
 
 // replaceData puts other data in the place of all databases, and tells those who
 // have copies. The replicas of the node have to begin anew. The world is stopped.
-func (s *Server) replaceData(st *keyspace.Staged) {
-	s.ks.Install(st)
-	s.repl.Strayed.Store(false)
-	s.expiries.clear()
-	s.trackingFlushed(nil, nil)
-	s.primary.DisconnectReplicas("the dataset is being replaced")
-	s.snaps.RefuseJoins()
+func (l *Link) replaceData(st *keyspace.Staged) {
+	l.ks.Install(st)
+	l.repl.Strayed.Store(false)
+	l.expiries.clear()
+	l.data.InvalidateTracking()
+	l.node.DisconnectReplicas("the dataset is being replaced")
+	l.snaps.RefuseJoins()
 }
 
 // waitedKeys lists the keys that clients wait for; the world is stopped.
-func (s *Server) waitedKeys() (out []command.ReadyKey) {
-	for db := range s.ks.Databases() {
-		s.ks.EachWaited(db, func(slot slots.Slot, hash uint64, key string) {
+func (l *Link) waitedKeys() (out []command.ReadyKey) {
+	for db := range l.ks.Databases() {
+		l.ks.EachWaited(db, func(slot slots.Slot, hash uint64, key string) {
 			out = append(out, command.ReadyKey{DB: db, Slot: slot, Hash: hash, Key: key})
 		})
 	}
 	return out
 }
 
-// serveWaiting serves clients that wait for keys which new data may have.
-func (s *Server) serveWaiting(keys []command.ReadyKey) {
-	if len(keys) == 0 {
-		return
-	}
-	w := s.pool.get()
-	w.cx.Ready = append(w.cx.Ready, keys...)
-	w.serveUnlocked(nil)
-	s.pool.put(w)
-}
-
 // keepAwake sends the primary a newline each second, so that it does not think the
 // replica dead while that loads. The function that it returns ends it.
 func (f *follower) keepAwake(wire *replication.Wire) (end func()) {
 	stop := make(chan struct{})
-	f.s.tasks.Go(func() {
+	f.link.tasks.Go(func() {
 		every := time.NewTicker(time.Second)
 		defer every.Stop()
 		for {

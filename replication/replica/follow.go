@@ -1,4 +1,4 @@
-package server
+package replica
 
 import (
 	"context"
@@ -8,15 +8,17 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/replication"
+	"clusternode/replication/replstate"
 )
 
 // follower follows one primary until it is told to stop: it connects, gets what
 // it lacks, applies the stream, and begins again when the connection is lost.
 type follower struct {
 	// Constant.
-	s    *Server
+	link *Link
 	host string
 	port int
 	ctx  context.Context // ends when it is told to stop
@@ -29,8 +31,8 @@ type follower struct {
 	over atomic.Bool
 }
 
-func newFollower(s *Server, host string, port int) *follower {
-	f := &follower{s: s, host: host, port: port, done: make(chan struct{})}
+func newFollower(link *Link, host string, port int) *follower {
+	f := &follower{link: link, host: host, port: port, done: make(chan struct{})}
 	f.ctx, f.halt = context.WithCancel(context.Background())
 	return f
 }
@@ -44,17 +46,17 @@ func (f *follower) run() {
 	}
 	how := "Connecting to"
 	for f.ctx.Err() == nil {
-		f.s.log.Notice("%s MASTER %s:%d", how, f.host, f.port)
+		f.link.log.Notice("%s MASTER %s:%d", how, f.host, f.port)
 		how = "Connecting to"
 		began := time.Now()
-		if f.session() && time.Since(began) >= f.s.link.retryEvery {
+		if f.session() && time.Since(began) >= f.link.RetryEvery {
 			how = "Reconnecting to" // at once: the backlog over there moves on
 			continue
 		}
-		f.during(func() { f.s.linkDown(linkConnect) })
+		f.during(func() { f.link.down(Connect) })
 		select {
 		case <-f.ctx.Done():
-		case <-time.After(f.s.link.retryEvery):
+		case <-time.After(f.link.RetryEvery):
 		}
 	}
 }
@@ -62,7 +64,7 @@ func (f *follower) run() {
 // during runs f with the world stopped, if the follower is not over, and reports
 // whether it did.
 func (f *follower) during(do func()) (done bool) {
-	f.s.ks.Gate(func() {
+	f.link.ks.Gate(func() {
 		if done = !f.over.Load(); done {
 			do()
 		}
@@ -71,43 +73,43 @@ func (f *follower) during(do func()) (done bool) {
 }
 
 // enter notes a state that changes nothing but what INFO shows.
-func (f *follower) enter(t linkState) {
+func (f *follower) enter(t State) {
 	if !f.over.Load() {
-		f.s.link.set(t)
+		f.link.set(t)
 	}
 }
 
 // session is one connection from its beginning to its end. It reports whether the
 // stream has flowed.
 func (f *follower) session() (flowed bool) {
-	s := f.s
-	f.enter(linkConnecting)
-	s.log.Notice("MASTER <-> REPLICA sync started")
-	nc, err := f.dial()
+	l := f.link
+	f.enter(Connecting)
+	l.log.Notice("MASTER <-> REPLICA sync started")
+	nc, err := l.node.Dial(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)))
 	if err != nil {
 		var handshake *netx.HandshakeError
 		switch {
 		case f.ctx.Err() != nil:
 		case errors.As(err, &handshake) && !handshake.Closed():
-			s.tls.LogHandshakeFailure("Error connecting to the MASTER", err)
+			l.node.LogHandshakeFailure("Error connecting to the MASTER", err)
 		case timedOut(err):
-			s.log.Warning("Timeout connecting to the MASTER...")
+			l.log.Warning("Timeout connecting to the MASTER...")
 		default:
-			s.log.Warning("Error condition on socket for SYNC: %s", cause(err))
+			l.log.Warning("Error condition on socket for SYNC: %s", errtext.Cause(err))
 		}
 		return false
 	}
 	defer nc.Close()
 	defer context.AfterFunc(f.ctx, func() { nc.Close() })()
-	s.link.reached(nc)
-	s.log.Notice("Non blocking connect for SYNC fired the event.")
-	f.enter(linkHandshake)
-	wire := replication.NewWire(nc, s.repl.Timeout.Duration, f.heard)
+	l.reached(nc)
+	l.log.Notice("Non blocking connect for SYNC fired the event.")
+	f.enter(Handshake)
+	wire := replication.NewWire(nc, replstate.NewTimeout(l.cfg).Duration, f.heard)
 	answer, err := wire.Handshake(f.introduction(), f.log)
-	s.failover.Answered(f.host, f.port, answer, err, f.during)
+	l.failover.Answered(f.host, f.port, answer, err, f.during)
 	switch {
 	case timedOut(err) && f.ctx.Err() == nil:
-		s.log.Warning("Timeout connecting to the MASTER...")
+		l.log.Warning("Timeout connecting to the MASTER...")
 		return false
 	case err != nil || answer.Kind == replication.AnswerLater:
 		return false
@@ -118,7 +120,7 @@ func (f *follower) session() (flowed bool) {
 	default:
 		if err := f.sync(wire, answer); err != nil {
 			if f.ctx.Err() == nil {
-				s.log.Warning("%s", cause(err))
+				l.log.Warning("%s", errtext.Cause(err))
 			}
 			return false
 		}
@@ -128,7 +130,7 @@ func (f *follower) session() (flowed bool) {
 }
 
 // reached notes the address of the primary.
-func (l *primaryLink) reached(nc net.Conn) {
+func (l *Link) reached(nc net.Conn) {
 	ip, _, _ := net.SplitHostPort(nc.RemoteAddr().String())
 	l.mu.Lock()
 	l.peer = ip
@@ -138,30 +140,23 @@ func (l *primaryLink) reached(nc net.Conn) {
 // introduction is what the node tells its primary. The directives are read at
 // every connect.
 func (f *follower) introduction() replication.HandshakeOptions {
-	s, c := f.s, f.s.cfg
+	l, c := f.link, f.link.cfg
 	o := replication.HandshakeOptions{
 		User: c.String("masteruser"), Password: c.String("masterauth"),
 		Port: int(c.Int("replica-announce-port")), IP: c.String("replica-announce-ip"),
-		Ask: replication.AskAll, Failover: s.failover.HandsOver(f.host, f.port),
+		Ask: replication.AskAll, Failover: l.failover.HandsOver(f.host, f.port),
 	}
-	if s.bus != nil {
-		o.NodeID = s.bus.node.View().MyPrimaryID()
-	}
+	o.NodeID = l.node.PrimaryID()
 	if o.Port == 0 && c.Bool("tls-replication") {
 		o.Port = int(c.Int("tls-port"))
 	}
 	if o.Port == 0 {
-		o.Port = s.listeners.Port()
+		o.Port = l.node.Port()
 	}
-	if s.link.resumes.Load() {
-		o.Ask = replication.Request{ID: s.repl.Identity().ID, Offset: s.repl.Stream.Offset() + 1}
+	if l.resumes.Load() {
+		o.Ask = replication.Request{ID: l.repl.Identity().ID, Offset: l.repl.Stream.Offset() + 1}
 	}
 	return o
-}
-
-// dial connects to the primary.
-func (f *follower) dial() (net.Conn, error) {
-	return f.s.repl.Timeout.Dial(f.ctx, f.s.dialer(0, "tls-replication"), net.JoinHostPort(f.host, strconv.Itoa(f.port)))
 }
 
 // timedOut reports whether the error is that somebody did not answer in time.
@@ -172,8 +167,8 @@ func timedOut(err error) bool {
 
 // heard is told of what comes from the primary.
 func (f *follower) heard(int) {
-	if f.s.linkUp() { // see data_age.go
-		f.s.link.heard.Store(f.s.sinceStart())
+	if f.link.Up() { // see data_age.go
+		f.link.heard.Store(f.link.sinceStart())
 	}
 }
 
@@ -183,71 +178,72 @@ func (f *follower) log(l replication.Line) {
 	switch {
 	case f.ctx.Err() != nil:
 	case l.Warning:
-		f.s.log.Warning("%s", l.Text)
+		f.link.log.Warning("%s", l.Text)
 	default:
-		f.s.log.Notice("%s", l.Text)
+		f.link.log.Notice("%s", l.Text)
 	}
 }
 
 // goOn takes the history up where the node stands. It reports false if the
 // follower is over.
 func (f *follower) goOn(a replication.Answer) bool {
-	s := f.s
+	l := f.link
 	return f.during(func() {
-		before := s.repl.Identity()
-		now := before.Continued(a.ID, s.repl.Stream.Offset())
-		s.setIdentity(now)
+		before := l.repl.Identity()
+		now := before.Continued(a.ID, l.repl.Stream.Offset())
+		l.node.SetIdentity(now)
 		if now.ID != before.ID {
 			// They have to learn the new name, and can go on at once.
-			s.primary.DisconnectReplicas("the primary's replication id changed")
+			l.node.DisconnectReplicas("the primary's replication id changed")
 		}
-		s.keepBacklog()
+		l.keepBacklog()
 		f.connected()
 	})
 }
 
 // connected notes that the stream flows; the world is stopped.
 func (f *follower) connected() {
-	s := f.s
-	s.link.unapplied.Store(0)
-	s.link.heard.Store(s.sinceStart())
-	s.link.set(linkConnected)
-	s.judgeData()
+	l := f.link
+	l.unapplied.Store(0)
+	l.heard.Store(l.sinceStart())
+	l.set(Connected)
+	l.node.LinkChanged()
 }
 
 // apply runs the stream until the connection ends.
 func (f *follower) apply(wire *replication.Wire, acks bool) {
-	a := f.newApplier(wire)
+	in := f.newInput(wire)
+	a := f.link.node.NewApplier(in, wire.Conn())
 	if acks {
 		ended := make(chan struct{})
 		defer close(ended)
-		f.s.tasks.Go(func() { a.acknowledge(ended) })
+		f.link.tasks.Go(func() { in.acknowledge(ended) })
 	}
-	err := a.run()
-	a.close()
-	s := f.s
+	err := in.run(a)
+	a.Close()
+	l := f.link
 	f.during(func() {
 		switch {
 		case timedOut(err):
-			s.log.Notice("MASTER timeout: no data nor PING received...")
-			s.logLost()
-		case errors.Is(err, errMasterGarbage):
-			s.log.Notice("Connection with master lost.")
-			s.link.resumes.Store(false)
+			l.log.Notice("MASTER timeout: no data nor PING received...")
+			l.logLost()
+		case errors.Is(err, ErrProtocol):
+			l.log.Notice("Connection with master lost.")
+			l.resumes.Store(false)
 		default:
-			s.logLost()
+			l.logLost()
 		}
-		s.linkDown(linkConnect)
+		l.down(Connect)
 	})
 }
 
 // acknowledge tells the primary each second how far the node is, and at once when
 // it begins.
-func (a *applier) acknowledge(ended <-chan struct{}) {
+func (in *Input) acknowledge(ended <-chan struct{}) {
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
 	for {
-		if a.ack() != nil {
+		if in.ack() != nil {
 			return
 		}
 		select {
@@ -259,7 +255,7 @@ func (a *applier) acknowledge(ended <-chan struct{}) {
 }
 
 // ack sends the offset up to which all is applied.
-func (a *applier) ack() error {
-	_, err := a.wire.Write(replication.AppendAck(nil, a.s.repl.Stream.Offset(), a.s.aof.onDisk()))
+func (in *Input) ack() error {
+	_, err := in.wire.Write(replication.AppendAck(nil, in.link.repl.Stream.Offset(), in.link.node.SyncedOffset()))
 	return err
 }

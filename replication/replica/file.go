@@ -1,4 +1,4 @@
-package server
+package replica
 
 import (
 	"fmt"
@@ -17,21 +17,21 @@ import (
 // receivedFile is a payload on its way to the disk, beside the RDB file, whose name it
 // gets once it is whole. The system writes it as it grows.
 type receivedFile struct {
-	s    *Server
+	link *Link
 	f    vfs.File
 	temp string
 	size int64
 	sync osproc.RangeSync
 }
 
-func (s *Server) newReceivedFile() (*receivedFile, error) {
-	temp := filepath.Join(filepath.Dir(s.cfg.Path("dbfilename")), snapshot.SyncName(os.Getpid()))
-	f, err := s.fs.Create(temp)
+func (l *Link) newReceivedFile() (*receivedFile, error) {
+	temp := filepath.Join(filepath.Dir(l.cfg.Path("dbfilename")), snapshot.SyncName(os.Getpid()))
+	f, err := l.fs.Create(temp)
 	if err != nil {
-		return nil, errtext.Phrase("Opening the temp file needed for MASTER <-> REPLICA synchronization: %s", cause(err))
+		return nil, errtext.Phrase("Opening the temp file needed for MASTER <-> REPLICA synchronization: %s", errtext.Cause(err))
 	}
 	snapshot.LockTemp(f)
-	return &receivedFile{s: s, f: f, temp: temp}, nil
+	return &receivedFile{link: l, f: f, temp: temp}, nil
 }
 
 func (r *receivedFile) Write(b []byte) (int, error) {
@@ -46,7 +46,7 @@ func (r *receivedFile) Write(b []byte) (int, error) {
 // settle brings the file to the disk.
 func (r *receivedFile) settle() error {
 	if err := r.f.Sync(); err != nil {
-		return errtext.Phrase("Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: %s", cause(err))
+		return errtext.Phrase("Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: %s", errtext.Cause(err))
 	}
 	return nil
 }
@@ -54,28 +54,28 @@ func (r *receivedFile) settle() error {
 // drop removes the file, which is of no use.
 func (r *receivedFile) drop() {
 	_ = r.f.Close() // it goes away
-	_ = r.s.fs.Remove(r.temp)
+	_ = r.link.fs.Remove(r.temp)
 }
 
 // keep makes the file the node's RDB file.
 func (r *receivedFile) keep() error {
-	s := r.s
-	s.snaps.CancelSave("Replica received an RDB file from the master while an RDB save was in progress. Canceling the save to avoid a race")
-	name := s.cfg.Path("dbfilename")
-	if err := s.fs.Rename(r.temp, name); err != nil {
-		return errtext.Phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), cause(err))
+	l := r.link
+	l.snaps.CancelSave("Replica received an RDB file from the master while an RDB save was in progress. Canceling the save to avoid a race")
+	name := l.cfg.Path("dbfilename")
+	if err := l.fs.Rename(r.temp, name); err != nil {
+		return errtext.Phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), errtext.Cause(err))
 	}
-	if err := s.fs.SyncDir(filepath.Dir(name)); err != nil {
-		return errtext.Phrase("Failed trying to sync DB directory %s in MASTER <-> REPLICA synchronization: %s", filepath.Dir(name), cause(err))
+	if err := l.fs.SyncDir(filepath.Dir(name)); err != nil {
+		return errtext.Phrase("Failed trying to sync DB directory %s in MASTER <-> REPLICA synchronization: %s", filepath.Dir(name), errtext.Cause(err))
 	}
 	return nil
 }
 
 // dropReceived removes the node's RDB file if the node keeps nothing on the disk (rdb-del-sync-files).
-func (s *Server) dropReceived() {
-	if s.cfg.Bool("rdb-del-sync-files") && len(s.cfg.Strings("save")) == 0 && !s.cfg.Bool("appendonly") {
-		s.log.Notice("Removing the RDB file obtained from the master. This replica has persistence disabled")
-		_ = s.fs.Remove(s.cfg.Path("dbfilename")) // gone already, or the next one will be removed
+func (l *Link) dropReceived() {
+	if l.cfg.Bool("rdb-del-sync-files") && len(l.cfg.Strings("save")) == 0 && !l.cfg.Bool("appendonly") {
+		l.log.Notice("Removing the RDB file obtained from the master. This replica has persistence disabled")
+		_ = l.fs.Remove(l.cfg.Path("dbfilename")) // gone already, or the next one will be removed
 	}
 }
 
@@ -84,13 +84,13 @@ func (s *Server) dropReceived() {
 // payload that is cut off or damaged takes nothing away, and clients are served as
 // long as it comes.
 func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a replication.Answer) error {
-	file, err := f.s.newReceivedFile()
+	file, err := f.link.newReceivedFile()
 	if err != nil {
 		return err
 	}
 	defer f.keepAwake(wire)()
-	f.s.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	err = f.load(io.TeeReader(in, file), f.s.snaps.QuietLoading(in.p.Size), a, "socket", func() error {
+	f.link.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
+	err = f.load(io.TeeReader(in, file), f.link.snaps.QuietLoading(in.p.Size), a, "socket", func() error {
 		err := in.ended()
 		if err == nil {
 			err = file.settle()
@@ -106,21 +106,21 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 	}
 	osproc.DropCache(file.f)
 	_ = file.f.Close() // it is on the disk
-	f.s.dropReceived()
+	f.link.dropReceived()
 	return nil
 }
 
 // syncOverFile makes the payload the node's RDB file, and loads that.
 func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a replication.Answer) error {
-	s := f.s
-	file, err := s.newReceivedFile()
+	l := f.link
+	file, err := l.newReceivedFile()
 	if err != nil {
 		return err
 	}
 	osproc.Aside(func() { err = file.receive(in) })
 	var written vfs.File
 	if err == nil {
-		written, err = s.fs.Open(file.temp) // its name may stand for a later one soon
+		written, err = l.fs.Open(file.temp) // its name may stand for a later one soon
 	}
 	if err == nil {
 		defer written.Close()
@@ -131,24 +131,24 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 		return err
 	}
 	_ = file.f.Close() // it is on the disk
-	defer s.dropReceived()
+	defer l.dropReceived()
 	defer f.keepAwake(wire)()
-	s.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	return f.load(written, s.snaps.StartLoading(false, in.p.Offset()), a, "disk", nil)
+	l.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
+	return f.load(written, l.snaps.StartLoading(false, in.p.Offset()), a, "disk", nil)
 }
 
 // receive takes the payload in and checks it as it comes: afterwards the file is whole
 // and on the disk.
 func (r *receivedFile) receive(in *payloadReader) (err error) {
 	file := rdb.NewFileReader(io.TeeReader(in, r))
-	file.SetChecksum(r.s.snaps.VerifiesChecksum())
+	file.SetChecksum(r.link.snaps.VerifiesChecksum())
 	for n := 0; err == nil; n++ {
 		if n&255 == 0 {
 			osproc.Yield()
 		}
 		var it rdb.Item
 		if it, err = file.Next(); err == nil && it.Kind == rdb.ItemDB {
-			err = r.s.snaps.CheckDB(it.DB)
+			err = r.link.snaps.CheckDB(it.DB)
 		}
 	}
 	if err == io.EOF {

@@ -1,0 +1,178 @@
+package replica
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"clusternode/internal/errtext"
+	"clusternode/replication"
+)
+
+// Input holds the bytes of the primary's stream, or of an append-only file, while an
+// Applier runs the commands in them. One goroutine owns it.
+type Input struct {
+	// Buf[Done:] came and is not in the node's stream yet: of that, the commands
+	// up to Parsed were read, and those up to Ran may enter the stream, or will
+	// when the one under way has run.
+	Buf               []byte
+	Done, Ran, Parsed int
+
+	link *Link
+	f    *follower         // nil: a file is read
+	wire *replication.Wire // nil: a file is read
+	over *atomic.Bool      // nothing may be changed any more; see follower.over
+
+	ackDue     bool      // the primary wants to know how far the node is
+	toldOfDisk time.Time // when the log heard last that saving fails
+}
+
+const (
+	applyBuffer = 128 << 10 // bytes read at once
+	// applyKept is the room that is kept after a long command.
+	applyKept = 1 << 20
+)
+
+// ErrProtocol is what an Applier returns if the stream cannot be parsed. The next connection
+// asks for a full resynchronization.
+var ErrProtocol = errors.New("the primary sent data that is not a command")
+
+func (f *follower) newInput(wire *replication.Wire) *Input {
+	return &Input{link: f.link, f: f, wire: wire, over: &f.over, Buf: make([]byte, 0, applyBuffer)}
+}
+
+// NewFileInput returns an Input that the caller fills from an append-only file.
+func (l *Link) NewFileInput() *Input { return &Input{link: l, over: new(atomic.Bool)} }
+
+// FromPrimary reports whether the commands come from a primary, not from a file.
+func (in *Input) FromPrimary() bool { return in.f != nil }
+
+// Over reports whether the node has stopped replicating this primary, so that no command may run.
+// It changes only under the gate: check it again after every wait for a slot.
+func (in *Input) Over() bool { return in.over.Load() }
+
+// RequestAck sends REPLCONF ACK once the commands that have arrived are applied.
+func (in *Input) RequestAck() { in.ackDue = in.f != nil }
+
+// PublishUnapplied updates slave_read_repl_offset.
+func (in *Input) PublishUnapplied() { in.link.unapplied.Store(int64(len(in.Buf) - in.Done)) }
+
+// ClearUnapplied resets it to the applied offset when the input ends.
+func (in *Input) ClearUnapplied() { in.link.unapplied.Store(0) }
+
+// run reads and applies until the connection ends, and returns why.
+func (in *Input) run(a Applier) error {
+	for {
+		in.makeRoom(a.Need())
+		n, err := in.wire.ReadStream(in.Buf[len(in.Buf):cap(in.Buf)])
+		if err != nil {
+			return err
+		}
+		in.Buf = in.Buf[:len(in.Buf)+n]
+		for again := true; again; {
+			if err := in.awaitPause(); err != nil {
+				return err
+			}
+			if again, err = a.Apply(n); err != nil {
+				return err
+			}
+			n = 0
+		}
+		if in.ackDue {
+			in.ackDue = false
+			// A dead primary's last writes may still be in the socket. Reading on applies
+			// them, and then reports the broken connection.
+			if err := in.ack(); timedOut(err) {
+				return err
+			}
+		}
+	}
+}
+
+// makeRoom moves what is not done to the front, and makes room for a read.
+func (in *Input) makeRoom(need int) {
+	rest := len(in.Buf) - in.Done
+	room := max(rest+applyBuffer/2, rest+min(need, applyKept))
+	if rest == 0 && cap(in.Buf) > applyKept {
+		in.Buf = make([]byte, 0, applyBuffer)
+	} else if room > cap(in.Buf) {
+		grown := make([]byte, rest, max(room, 2*rest))
+		copy(grown, in.Buf[in.Done:])
+		in.Buf = grown
+	} else {
+		in.Buf = in.Buf[:copy(in.Buf, in.Buf[in.Done:])]
+	}
+	in.Parsed -= in.Done
+	in.Done, in.Ran = 0, 0
+}
+
+// awaitPause waits while clients are paused: the data stands still then.
+func (in *Input) awaitPause() error {
+	ends := in.link.node.PauseEnds()
+	if ends == nil {
+		return nil
+	}
+	select {
+	case <-ends:
+		return nil
+	case <-in.f.ctx.Done():
+		return ErrHalted
+	}
+}
+
+// PassOn appends the commands that have run to the node's own stream, as they came, and reports
+// whether the stream grew. db is the database selected after them. The caller has not left the
+// keyspace since they ran, and still holds their slot locks.
+func (in *Input) PassOn(db int) bool {
+	if in.Ran == in.Done {
+		return false
+	}
+	if in.f == nil { // the stream begins when the file is read
+		in.Done = in.Ran
+		return false
+	}
+	stream := in.link.repl.Stream
+	stream.AppendRaw(in.Buf[in.Done:in.Ran])
+	stream.SetDB(db)
+	in.Done = in.Ran
+	return true
+}
+
+// IsGetAck reports whether the primary wants to know how far the node is.
+func IsGetAck(args [][]byte) bool {
+	return len(args) == 3 && bytes.EqualFold(args[0], []byte("replconf")) && bytes.EqualFold(args[1], []byte("getack"))
+}
+
+// DiskFailed applies replica-ignore-disk-write-errors to a write that arrives while the node cannot
+// save its data. The node must exit with the error, if there is one.
+func (in *Input) DiskFailed() error {
+	if !in.link.ignoresDisk.True() {
+		return errtext.Wording("Replica was unable to write command to disk.")
+	}
+	if now := time.Now(); now.Sub(in.toldOfDisk) > 10*time.Second {
+		in.toldOfDisk = now
+		in.link.log.Warning("Replica is applying a command even though it is unable to write to disk.")
+	}
+	return nil
+}
+
+// mindsNothing is propagation-error-behavior ignore.
+const mindsNothing = 0
+
+// CommandFailed logs the error reply to a command of the primary, and applies
+// propagation-error-behavior. The node must exit with the error, if there is one.
+func (in *Input) CommandFailed(name, text string) error {
+	l := in.link
+	if plain, ok := strings.CutPrefix(text, "ERR "); ok {
+		text = plain
+	} else {
+		text = "-" + text
+	}
+	l.log.Warning("== CRITICAL == This replica is sending an error to its master: '%s' after processing the command '%s'", text[:min(len(text), 4096)], name)
+	if l.minds.Load() != mindsNothing && l.cfg.Bool("replica-read-only") {
+		return errtext.Phrase("This replica panicked sending an error to its master after processing the command '%s'", name)
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package server
+
+import (
+	"context"
+	"net"
+
+	"clusternode/command"
+	"clusternode/internal/script"
+	"clusternode/keyspace"
+	"clusternode/replication"
+	"clusternode/replication/replica"
+	"clusternode/slots"
+)
+
+func (s *Server) initLink() {
+	s.link.Init(replica.Options{
+		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Failover: s.failover,
+		Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+	})
+}
+
+// linkHost implements replica.Host and replica.Dataset.
+type linkHost struct{ s *Server }
+
+func (h linkHost) LinkChanged()                               { h.s.judgeData() }
+func (h linkHost) SetIdentity(id replication.Identity)        { h.s.setIdentity(id) }
+func (h linkHost) DisconnectReplicas(why string)              { h.s.primary.DisconnectReplicas(why) }
+func (h linkHost) LogHandshakeFailure(what string, err error) { h.s.tls.LogHandshakeFailure(what, err) }
+func (h linkHost) Port() int                                  { return h.s.listeners.Port() }
+func (h linkHost) SyncedOffset() int64                        { return h.s.aof.onDisk() }
+func (h linkHost) SetHollow(on bool)                          { h.s.aof.hollow.Store(on) }
+func (h linkHost) SetLibraries(list []script.StoredLibrary)   { h.s.functions.Set(list) }
+func (h linkHost) InvalidateTracking()                        { h.s.trackingFlushed(nil, nil) }
+
+func (h linkHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	return h.s.repl.Timeout.Dial(ctx, h.s.dialer(0, "tls-replication"), addr)
+}
+
+func (h linkHost) PrimaryID() string {
+	if h.s.bus == nil {
+		return ""
+	}
+	return h.s.bus.node.View().MyPrimaryID()
+}
+
+func (h linkHost) PauseEnds() <-chan struct{} {
+	if h.s.pause.until.Load() == 0 {
+		return nil
+	}
+	return h.s.pause.ends()
+}
+
+func (h linkHost) NewApplier(in *replica.Input, nc net.Conn) replica.Applier {
+	return h.s.newApplier(in, nc)
+}
+
+func (h linkHost) ServeWaiting(keys []command.ReadyKey) {
+	if len(keys) == 0 {
+		return
+	}
+	w := h.s.pool.get()
+	w.cx.Ready = append(w.cx.Ready, keys...)
+	w.serveUnlocked(nil)
+	h.s.pool.put(w)
+}
+
+func (h linkHost) Expire(keys []replica.ExpiringKey) {
+	w := h.s.pool.get()
+	for _, k := range keys {
+		w.expireOne(k)
+		w.x.Yield()
+	}
+	h.s.pool.put(w)
+}
+
+// expireOne removes a key if its time has passed, and forgets it if it has none.
+func (w *worker) expireOne(k replica.ExpiringKey) {
+	s, key := w.s, []byte(k.Key)
+	slot, hash := slots.Of(key), s.ks.Hash(key)
+	w.x.LockSlot(slot)
+	defer s.ks.Unlock(slot)
+	p := s.ks.Part(k.DB, slot)
+	switch e := p.Find(hash, key); {
+	case !e.Exists() || !e.HasExpire():
+	case e.ExpireAt() >= w.unixMillis() || s.env.Settings.KeepExpired.Load() || !s.repl.Replica.Load():
+		return
+	default:
+		s.keyGone(w, k.DB, slot, key, keyspace.CauseExpired)
+		p.RemoveExpired(hash, key)
+		w.keyStats.Expired++
+		s.keyRemoved(k.DB, slot, key)
+	}
+	s.link.ForgetExpiry(k)
+}
