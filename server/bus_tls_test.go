@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/gossip/member"
+	"clusternode/cluster"
 	"clusternode/internal/certgen"
 	"clusternode/internal/testing/testserver"
 )
@@ -130,7 +130,7 @@ func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair, redis bool) {
 
 func plus10000(port string) string {
 	n, _ := strconv.Atoi(port)
-	return strconv.Itoa(n + member.PortOffset)
+	return strconv.Itoa(n + cluster.BusPortOffset)
 }
 
 var tlsBetweenNodes = []string{"--tls-cluster", "yes", "--tls-replication", "yes"}

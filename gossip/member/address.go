@@ -5,12 +5,10 @@ import (
 	"math"
 	"strings"
 
+	"clusternode/cluster"
 	"clusternode/config"
 	"clusternode/internal/errtext"
 )
-
-// PortOffset is where the cluster port lies above the client port.
-const PortOffset = 10000
 
 var (
 	// ErrNoBind refuses an empty bind directive.
@@ -23,9 +21,9 @@ var (
 // the bus's own kind, or from the other one if the node does not have that.
 func defaultBusPort(port, tlsPort int, tlsCluster bool) int {
 	if tlsCluster {
-		return cmp.Or(tlsPort, port) + PortOffset
+		return cmp.Or(tlsPort, port) + cluster.BusPortOffset
 	}
-	return cmp.Or(port, tlsPort) + PortOffset
+	return cmp.Or(port, tlsPort) + cluster.BusPortOffset
 }
 
 // MissingPort explains that a node lacks the kind of client port that a directive selects.

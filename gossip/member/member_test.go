@@ -65,11 +65,15 @@ func start(t *testing.T, h *host, directives ...string) (b *Member, log func() s
 
 func TestJoinsThroughSeeds(t *testing.T) {
 	first, _ := start(t, &host{}, "--port", "7001")
+	other, _ := start(t, &host{}, "--port", "7003") // A node that is alone does not count as a cluster.
+	require.NoError(t, first.Node().Do(func(m *cluster.Machine, now time.Duration) error {
+		return m.Meet(now, "127.0.0.1", 7003, other.Node().BusPort())
+	}))
 	second, log := start(t, &host{}, "--port", "7002", "--cluster-seeds", fmt.Sprintf("no-port:x 127.0.0.1:7001@%d", first.Node().BusPort()))
 	require.False(t, first.Joins())
 	require.True(t, second.Joins())
 	second.tasks.Go(second.FollowSeeds)
-	require.Eventually(t, func() bool { return first.Node().View().KnownNodes() == 2 && first.Stats().Links > 0 }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return first.Node().View().KnownNodes() == 3 && first.Stats().Links > 0 }, time.Minute, 10*time.Millisecond)
 	require.Contains(t, log(), "Skipping an entry of cluster-seeds")
 }
 
