@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"clusternode/internal/errtext"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -31,7 +33,7 @@ func (l *loop) listenOn(ln *listener) error {
 // at every poll, and the loop would do nothing else.
 func (l *loop) refuseToListen(ln *listener, err error) {
 	if !ln.Troubled {
-		l.s.log.Warning("Accepting client connection: %s", cause(err))
+		l.s.log.Warning("Accepting client connection: %s", errtext.Cause(err))
 	}
 	ln.Troubled, ln.Deaf = true, true
 	_ = unix.EpollCtl(l.ep, unix.EPOLL_CTL_DEL, ln.FD, nil) // it is in there

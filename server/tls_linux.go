@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 )
 
@@ -12,7 +13,7 @@ import (
 func (s *Server) serveOnLoop(secure *netx.TLSConn, from *listener) {
 	fd, err := duplicateSocket(secure)
 	if err != nil {
-		s.log.Warning("Accepting client connection: %s", cause(err))
+		s.log.Warning("Accepting client connection: %s", errtext.Cause(err))
 		secure.Close()
 		s.counters.clients.Add(-1)
 		return

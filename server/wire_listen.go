@@ -90,5 +90,3 @@ func (s *Server) turnAway(from *listener, ip netip.Addr) string {
 	}
 	return ""
 }
-
-func cause(err error) string { return errtext.Cause(err) }
