@@ -82,7 +82,7 @@ func TestAppendOnlyEnabledWhileLoading(t *testing.T) {
 	require.NoDirExists(t, n.appendDir(), "an empty AOF would hide the RDB file at the next start")
 	c.do("CONFIG", "SET", "key-load-delay", "0")
 	<-n.s.Loaded()
-	<-n.s.aof.current().based()
+	<-n.s.aof.Current().Based()
 	n.s.Close()
 	require.NoError(t, os.Remove(filepath.Join(n.dir(), "dump.rdb")))
 	require.Equal(t, ":5000", n.again(t, !haveLoops, "--appendonly", "yes").dial().do("DBSIZE"))

@@ -1,21 +1,22 @@
 package server
 
 import (
-	"math"
 	"sync"
 	"sync/atomic"
+
+	"clusternode/internal/appendonly"
 )
 
 // The reply barrier keeps output from leaving the process before the writes that it may
 // reveal. Output that is produced at stream offset n is held (held.go) until the stream
-// up to n is written to the AOF (aof_barrier.go) and to the socket of every replica
+// up to n is written to the AOF (internal/appendonly) and to the socket of every replica
 // that keeps up (replication/primary/sender.go). The kernel then has the data, so it survives kill -9.
 //
 // The AOF writer and each replica's writer guarantee progress. A worker does their
 // work itself when it can, which saves two thread switches per round.
 
 // noBarrier is the offset reported by a destination that replies do not wait for.
-const noBarrier = math.MaxInt64
+const noBarrier = appendonly.NoBarrier
 
 // barrier tracks the owners of held replies.
 type barrier struct {
@@ -50,7 +51,7 @@ func (b *barrier) advanced() {
 // all may, which also releases replies held before a full resync lowered the offset.
 func (s *Server) clearedOffset() int64 {
 	end := s.repl.Stream.Offset()
-	cleared := s.aofClearedOffset()
+	cleared := s.aof.ClearedOffset()
 	for _, r := range s.primary.Senders() {
 		cleared = min(cleared, r.ClearedOffset())
 	}
@@ -84,9 +85,9 @@ func (w *worker) forwardStream() {
 		r.TrySend()
 	}
 	// Only a loop has a whole round of clients to share an fsync.
-	if s.aof.cleared.Load() != noBarrier && (w.l != nil || !s.aof.strict.Load()) {
-		if file := s.aof.current(); file != nil {
-			file.writeHere()
+	if s.aof.HoldsReplies() && (w.l != nil || !s.aof.Strict()) {
+		if file := s.aof.Current(); file != nil {
+			file.WriteHere()
 		}
 	}
 	s.repl.Stream.Wake()

@@ -9,9 +9,11 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/appendonly"
 	"clusternode/internal/vfs"
 )
 
@@ -145,7 +147,7 @@ func TestAOFWriteStuckBehindFsync(t *testing.T) {
 			resume = fs.writes.stall(t)
 			c.send("SET", "k", "early")
 			eventually(t, fs.writes.reached)
-			eventually(t, func() bool { return n.s.sinceStart()-n.s.aof.behindFsyncSince.Load() >= int64(aofStuckLimit) })
+			time.Sleep(appendonly.StuckLimit)
 			if passed = !c.quiet(); !passed {
 				resume()
 			}
@@ -154,10 +156,10 @@ func TestAOFWriteStuckBehindFsync(t *testing.T) {
 		})
 		c.send("SET", "k", "late")
 		require.True(t, c.quiet())
-		eventually(t, func() bool { return n.s.aofStalledFor(n.s.sinceStart()) > 0 })
+		eventually(t, func() bool { return n.s.aof.StalledFor(n.s.sinceStart()) > 0 })
 		resume()
 		require.Equal(t, "+OK", c.read())
-		require.Zero(t, n.s.aofStalledFor(n.s.sinceStart()))
+		require.Zero(t, n.s.aof.StalledFor(n.s.sinceStart()))
 	})
 }
 

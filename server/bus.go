@@ -96,7 +96,7 @@ func (b *bus) stuck() bool {
 			return true
 		}
 	}
-	return b.s.aofStalledFor(now) > limit
+	return b.s.aof.StalledFor(now) > limit
 }
 
 // empty deletes everything: the node was a replica and is a primary without slots

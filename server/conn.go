@@ -77,7 +77,7 @@ type conn struct {
 	softSince  int64 // when out first exceeded the soft limit, ns; 0: it does not
 
 	outputDropped bool   // replies were discarded, so no later one may be sent
-	aofFailures   uint32 // aofBarrier.failures when its pending commands began
+	aofFailures   uint32 // aof.Failures() when its pending commands began
 
 	multi   []queued
 	multiSz int // bytes of the queued commands
@@ -236,7 +236,7 @@ func (w *worker) resume(c *conn) {
 func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.current = c
 	if c.held.n == 0 {
-		c.aofFailures = w.s.aof.failures.Load()
+		c.aofFailures = w.s.aof.Failures()
 	}
 	for consumed < len(data) && !c.closing {
 		args, n, err := c.parser.Next(data[consumed:], w.args[:0], c.limits())

@@ -2,9 +2,7 @@ package server
 
 import (
 	"errors"
-	"io/fs"
 
-	"clusternode/aof"
 	"clusternode/command"
 	"clusternode/internal/errtext"
 )
@@ -24,7 +22,7 @@ func (s *Server) PauseCron(paused bool) {
 
 // FeedReplicas implements command.Debugger.
 func (s *Server) FeedReplicas(command []byte) error {
-	if s.aof.current() != nil {
+	if s.aof.Current() != nil {
 		// The AOF is written from the replication stream, and would not load with an unknown command.
 		return errors.New("DEBUG REPLICATE requires appendonly no, because the command would also be written to the AOF")
 	}
@@ -52,26 +50,13 @@ func (d dumpFiles) LoadAOF() error {
 }
 
 // reloadAOF replaces the dataset with the contents of the AOF, whether appendonly is on or off.
-func (s *Server) reloadAOF() (err error) {
-	w := s.aof.current()
-	if w != nil {
-		<-w.based()
+func (s *Server) reloadAOF() error {
+	load, err := s.aof.Reload()
+	if err != nil {
+		return err
 	}
-	s.aof.switching.Lock()
-	idle := w == s.aof.current() && s.snaps.CurrentLoad() == nil && s.aof.starting.CompareAndSwap(false, true)
-	s.aof.switching.Unlock()
-	if !idle {
-		return errors.New("the dataset is already being loaded, or appendonly has just changed")
-	}
-	defer s.startedAOF()
-	l, size := &aofLoad{s: s}, s.aof.size.Load()
-	if w == nil {
-		if l.log, err = s.openIdleAOF(); err != nil {
-			return err
-		}
-		size = l.log.Size()
-	}
-	l.view = s.snaps.StartLoading(false, size) // clients cannot write from here on
+	defer s.aof.EndLoad()
+	l := &aofLoad{s: s, load: load, view: s.snaps.StartLoading(false, load.Size())} // clients cannot write from here on
 	defer l.view.End()
 	defer s.replayed()
 	s.ks.Gate(func() {
@@ -79,34 +64,8 @@ func (s *Server) reloadAOF() (err error) {
 		s.functions.Set(nil)
 		s.trackingFlushed(nil, nil)
 	})
-	if w == nil {
-		err = l.files()
-	} else if !w.do(func() { w.flush(); l.log = w.l; err = l.files() }) {
-		err = errtext.ErrStopping
-	}
-	if err == nil {
+	if err = l.files(); err == nil {
 		s.ks.Gate(s.snaps.MarkSaved)
 	}
 	return err
-}
-
-// openIdleAOF opens the files of an AOF that is off.
-func (s *Server) openIdleAOF() (*aof.Log, error) {
-	s.aof.mu.Lock()
-	rewriting := s.aof.rewrites.run != nil
-	s.aof.mu.Unlock()
-	if rewriting {
-		return nil, errors.New("an AOF rewrite is in progress")
-	}
-	errNone := errors.New("there is no append only file")
-	if _, err := s.fs.List(s.aofDir()); errors.Is(err, fs.ErrNotExist) {
-		if _, err := s.fs.Size(s.cfg.Path("appendfilename")); err != nil {
-			return nil, errNone // without creating the directory
-		}
-	}
-	log, err := s.openAOF()
-	if err == nil && len(log.Files()) == 0 {
-		return nil, errNone
-	}
-	return log, err
 }

@@ -88,8 +88,7 @@ func (w *worker) releaseHeld(c *conn, cleared int64) (until int64, waits bool) {
 // missedFsync reports whether appendfsync always has failed since the client's pending
 // commands began. Their outcome is unknown, so the client must get no reply.
 func (c *conn) missedFsync() bool {
-	a := &c.s.aof
-	return a.failing.Load() && c.aofFailures != a.failures.Load()
+	return c.s.aof.FailedSince(c.aofFailures)
 }
 
 // synced handles an advance of the barrier for a connection without a loop.

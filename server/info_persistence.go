@@ -1,8 +1,7 @@
 package server
 
 import (
-	"time"
-
+	"clusternode/internal/appendonly"
 	"clusternode/internal/snapshot"
 	"clusternode/metrics"
 )
@@ -30,23 +29,23 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 	level("rdb_last_load_keys_expired", func(r *reading) int64 { return r.s.snaps.Stats().ExpiredKeys }).As("rdb_last_load_expired_keys"),
 	level("rdb_last_load_keys_loaded", func(r *reading) int64 { return r.s.snaps.Stats().LoadedKeys }).As("rdb_last_load_loaded_keys"),
 	yes("aof_enabled", func(r *reading) bool { return r.s.cfg.Bool("appendonly") }).As("aof_enabled"),
-	yes("aof_rewrite_in_progress", func(r *reading) bool { return r.append().rewriting }).As("aof_rewrite_in_progress"),
-	yes("aof_rewrite_scheduled", func(r *reading) bool { return r.append().scheduled }).As("aof_rewrite_scheduled"),
-	level("aof_last_rewrite_time_sec", func(r *reading) int64 { return r.append().last }).As("aof_last_rewrite_duration_sec"),
-	level("aof_current_rewrite_time_sec", func(r *reading) int64 { return r.append().current }).As("aof_current_rewrite_duration_sec"),
-	metrics.Of("aof_last_bgrewrite_status", metrics.Word, func(r *reading) metrics.Value { return metrics.Status(r.append().fails == 0) }).As("aof_last_bgrewrite_status"),
-	count("aof_rewrites", func(r *reading) int64 { return r.append().count }),
-	level("aof_rewrites_consecutive_failures", func(r *reading) int64 { return r.append().fails }),
-	metrics.Of("aof_last_write_status", metrics.Word, func(r *reading) metrics.Value { return metrics.Status(!r.s.aof.failing.Load()) }).As("aof_last_write_status"),
+	yes("aof_rewrite_in_progress", func(r *reading) bool { return r.append().Rewriting }).As("aof_rewrite_in_progress"),
+	yes("aof_rewrite_scheduled", func(r *reading) bool { return r.append().Scheduled }).As("aof_rewrite_scheduled"),
+	level("aof_last_rewrite_time_sec", func(r *reading) int64 { return r.append().LastSeconds }).As("aof_last_rewrite_duration_sec"),
+	level("aof_current_rewrite_time_sec", func(r *reading) int64 { return r.append().CurrentSeconds }).As("aof_current_rewrite_duration_sec"),
+	metrics.Of("aof_last_bgrewrite_status", metrics.Word, func(r *reading) metrics.Value { return metrics.Status(r.append().RewriteFailures == 0) }).As("aof_last_bgrewrite_status"),
+	count("aof_rewrites", func(r *reading) int64 { return r.append().Rewrites }),
+	level("aof_rewrites_consecutive_failures", func(r *reading) int64 { return r.append().RewriteFailures }),
+	metrics.Of("aof_last_write_status", metrics.Word, func(r *reading) metrics.Value { return metrics.Status(!r.append().Failing) }).As("aof_last_write_status"),
 	none("aof_last_cow_size", 0).As("aof_last_cow_size_bytes"),
 	none("module_fork_in_progress", 0).As("module_fork_in_progress"),
 	none("module_fork_last_cow_size", 0).As("module_fork_last_cow_size"),
-	level("aof_current_size", func(r *reading) int64 { return r.s.aof.size.Load() }).In(metrics.Bytes).When((*reading).appends).As("aof_current_size_bytes"),
-	level("aof_base_size", func(r *reading) int64 { return r.s.aof.base.Load() }).In(metrics.Bytes).When((*reading).appends).As("aof_base_size_bytes"),
-	yes("aof_pending_rewrite", func(r *reading) bool { return r.append().scheduled }).When((*reading).appends).As("aof_pending_rewrite"),
-	level("aof_buffer_length", func(r *reading) int64 { return r.s.aof.lag() }).In(metrics.Bytes).When((*reading).appends).As("aof_buffer_length"),
-	yes("aof_pending_bio_fsync", func(r *reading) bool { return r.s.aof.syncing.Load() }).When((*reading).appends).As("aof_pending_bio_fsync"),
-	count("aof_delayed_fsync", func(r *reading) int64 { return r.s.aof.delayed.Load() }).When((*reading).appends).AsGauge("aof_delayed_fsync"),
+	level("aof_current_size", func(r *reading) int64 { return r.append().Size }).In(metrics.Bytes).When((*reading).appends).As("aof_current_size_bytes"),
+	level("aof_base_size", func(r *reading) int64 { return r.append().BaseSize }).In(metrics.Bytes).When((*reading).appends).As("aof_base_size_bytes"),
+	yes("aof_pending_rewrite", func(r *reading) bool { return r.append().Scheduled }).When((*reading).appends).As("aof_pending_rewrite"),
+	level("aof_buffer_length", func(r *reading) int64 { return r.s.aof.Lag() }).In(metrics.Bytes).When((*reading).appends).As("aof_buffer_length"),
+	yes("aof_pending_bio_fsync", func(r *reading) bool { return r.append().Syncing }).When((*reading).appends).As("aof_pending_bio_fsync"),
+	count("aof_delayed_fsync", func(r *reading) int64 { return r.append().Delayed }).When((*reading).appends).AsGauge("aof_delayed_fsync"),
 	level("loading_start_time", func(r *reading) int64 { return r.load().Began.Unix() }).In(metrics.UnixSeconds).When((*reading).loads),
 	level("loading_total_bytes", func(r *reading) int64 { return max(r.load().Size, 0) }).In(metrics.Bytes).When((*reading).loads),
 	level("loading_rdb_used_mem", func(r *reading) int64 { return r.load().UsedMemory() }).In(metrics.Bytes).When((*reading).loads),
@@ -55,34 +54,16 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 	level("loading_eta_seconds", func(r *reading) int64 { _, eta := r.load().Estimate(); return eta }).When((*reading).loads),
 }}
 
-// appendReading is what is known of rewrites of the append-only file.
-type appendReading struct {
-	rewriting, scheduled bool
-	last, current        int64 // s that the last one took, and this one so far; -1: there is none
-	count, fails         int64
-}
-
-func (r *reading) append() *appendReading {
-	if r.rewrites != nil {
-		return r.rewrites
+func (r *reading) append() *appendonly.Stats {
+	if r.aofStats == nil {
+		stats := r.s.aof.Stats()
+		r.aofStats = &stats
 	}
-	a := &r.s.aof
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	t := &a.rewrites
-	v := &appendReading{last: t.last, current: -1, count: t.count, fails: t.fails}
-	if t.run != nil {
-		v.rewriting, v.scheduled = t.began, !t.began
-		if t.began {
-			v.current = int64(time.Since(t.run.asked) / time.Second)
-		}
-	}
-	r.rewrites = v
-	return v
+	return r.aofStats
 }
 
 // appends reports whether there is an append-only file.
-func (r *reading) appends() bool { return r.s.aof.current() != nil }
+func (r *reading) appends() bool { return r.append().On }
 
 // snapshot is how far the snapshot is that is being taken.
 func (r *reading) snapshot() *snapshot.Progress {

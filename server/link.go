@@ -97,11 +97,11 @@ func (s *Server) followNobodyLocked() bool {
 	s.noteFollowed("no", "one")
 	s.primary.ShiftID("the node is no longer a replica")
 	if s.repl.Strayed.Swap(false) {
-		s.rewriteStrayed()
+		s.aof.RewriteStrayed()
 	}
 	s.primary.DisconnectReplicas("the node became a primary")
 	s.repl.Replica.Store(false)
-	s.aof.hollow.Store(false)
+	s.aof.SetHollow(false)
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Primary)
 	s.reportRole()
@@ -120,7 +120,7 @@ func (s *Server) noteFollowed(words ...string) {
 // setIdentity changes it; the world is stopped.
 func (s *Server) setIdentity(id replication.Identity) {
 	s.repl.SetIdentity(id)
-	s.aof.rename(id.ID, s.repl.Stream.Offset())
+	s.aof.Rename(id.ID, s.repl.Stream.Offset())
 }
 
 // errDemoted is for clients whose command was under way when the node became a replica.

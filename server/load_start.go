@@ -49,8 +49,8 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		s.fail(errtext.Phrase("Fatal error loading the DB: %v. Exiting.", config.Reason(err)))
 	default:
 		if before == nil {
-			s.aof.starting.Store(true)
-			before = func() error { s.startedAOF(); return nil }
+			s.aof.BeginLoad()
+			before = func() error { s.aof.EndLoad(); return nil }
 		}
 		l := s.snaps.StartLoading(false, size)
 		s.tasks.Go(func() {

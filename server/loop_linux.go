@@ -194,7 +194,7 @@ func (l *loop) serveAll(events []unix.EpollEvent) {
 		l.serve(&events[i])
 		if ends || l.w.last > l.late {
 			l.sendWet()
-			if !ends && !l.s.aof.strict.Load() { // one fsync serves the whole round
+			if !ends && !l.s.aof.Strict() { // one fsync serves the whole round
 				l.passBarrier()
 			}
 		}

@@ -124,7 +124,7 @@ func (w *worker) queueOut(c *conn, data []byte) {
 	w.stats.netOut += int64(len(data))
 	if w.holds(c) {
 		if c.held.n == 0 && c.parked == notParked { // no command is pending
-			c.aofFailures = w.s.aof.failures.Load()
+			c.aofFailures = w.s.aof.Failures()
 		}
 		w.hold(c, data[:len(data):len(data)])
 		return

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/appendonly"
 	"clusternode/internal/meminfo"
 	"clusternode/internal/osproc"
 	"clusternode/internal/sentinel"
@@ -32,7 +33,7 @@ type reading struct {
 	above     *replica.Stats
 	followers []*primary.Replica
 	cluster   map[string]int64
-	rewrites  *appendReading
+	aofStats  *appendonly.Stats
 	snap      *snapshot.Progress
 	status    *sentinel.Status
 	loadNow   *snapshot.Loading // valid if looked

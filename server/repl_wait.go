@@ -68,7 +68,7 @@ func (s *Server) handleWaitAOF(x *command.Ctx) {
 		x.W.Error(problem)
 	case s.repl.Replica.Load():
 		x.W.Error("ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.")
-	case call.Local > 0 && s.aof.current() == nil:
+	case call.Local > 0 && s.aof.Current() == nil:
 		x.W.Error(primary.ErrWaitAOFDisabled)
 	default:
 		s.waitForAcks(x, &call, &primary.AckWait{AOF: true, Local: call.Local > 0})

@@ -198,7 +198,7 @@ func (s *Server) build() error {
 	s.bindLimits(s.cfg)
 	s.obs.latency.Bind(s.cfg, s.env.Table)
 	s.bindTracking(s.cfg)
-	s.bindAOF(s.cfg)
+	s.bindAOF()
 	s.failover = s.newFailover()
 	s.bindLink()
 	s.pool = newPool(s)
@@ -304,7 +304,7 @@ func (s *Server) teardown() {
 	s.pause.close()
 	s.slotMoves.holds.lot.close()
 	s.tasks.Wait()
-	s.closeAOF()
+	s.aof.Close()
 	s.keyMoves.Close()
 	if s.janitor != nil {
 		s.janitor.stop()
@@ -341,9 +341,9 @@ func (s *Server) cron() {
 			s.muteBus()
 			if !s.cronPaused.Load() {
 				s.snaps.SaveIfDue()
-				s.rewriteIfDue()
+				s.aof.RewriteIfDue()
 			}
-			s.aof.holdBack(&s.pause)
+			s.throttleForAOF()
 			s.keyMoves.CloseIdle()
 			if s.sampleRates() && s.sentinel == nil { // the pings of other sentinels never stop
 				next.Reset(tickEvery)

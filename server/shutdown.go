@@ -168,7 +168,7 @@ func (run *shutdownRun) prepare() error {
 // get their replies. One that has no base yet would be lost.
 func (run *shutdownRun) settleAOF() error {
 	s := run.s
-	w := s.aof.current()
+	w := s.aof.Current()
 	if w == nil {
 		return nil
 	}
@@ -180,7 +180,7 @@ func (run *shutdownRun) settleAOF() error {
 	timeout := time.NewTimer(limit)
 	defer timeout.Stop()
 	select {
-	case <-w.based():
+	case <-w.Based():
 	case <-run.abort:
 		return errShutdownAborted
 	case <-s.life.stopping:
@@ -192,7 +192,7 @@ func (run *shutdownRun) settleAOF() error {
 		s.log.Warning("Writing initial AOF. Exit anyway.")
 	}
 	s.log.Notice("Calling fsync() on the AOF file.")
-	w.do(w.flush)
+	w.Flush()
 	return nil
 }
 

@@ -25,7 +25,7 @@ func (r *reading) memory() *meminfo.Usage {
 		m.Backlog = r.s.primary.BacklogBytes()
 		m.ReplBuffers = r.s.primary.BufferBytes()
 		m.ClusterLinks = int64(r.s.busStats().LinkBytes)
-		m.AOFBuffer = r.s.aof.lag()
+		m.AOFBuffer = r.s.aof.Lag()
 		m.FunctionVM = r.s.functions.VMMemory()
 		m.FunctionCode = r.s.functions.Load().CodeBytes()
 		m.ScriptTotal = r.s.scriptMemory()

@@ -23,8 +23,8 @@ func (h primaryHost) Started() bool        { return h.s.life.started.Load() }
 func (h primaryHost) CronPaused() bool     { return h.s.cronPaused.Load() }
 func (h primaryHost) RefuseWrites(on bool) { h.s.deny(denyReplicas, on) }
 func (h primaryHost) RefusesWrites() bool  { return denial(h.s.denials.Load())&denyReplicas != 0 }
-func (h primaryHost) AOFEnabled() bool     { return h.s.aof.current() != nil }
-func (h primaryHost) AOFSynced() int64     { return h.s.aof.synced.Load() }
+func (h primaryHost) AOFEnabled() bool     { return h.s.aof.Current() != nil }
+func (h primaryHost) AOFSynced() int64     { return h.s.aof.Synced() }
 func (h primaryHost) BarrierAdvanced()     { h.s.barrier.advanced() }
 
 func (h primaryHost) IfStreamMayGrow(f func()) {
@@ -37,7 +37,7 @@ func (h primaryHost) IfStreamMayGrow(f func()) {
 }
 
 func (h primaryHost) IDChanged(id string, offset int64) {
-	h.s.aof.rename(id, offset)
+	h.s.aof.Rename(id, offset)
 	h.s.bus.historyBegins()
 }
 

@@ -27,8 +27,8 @@ func (h linkHost) SetIdentity(id replication.Identity)        { h.s.setIdentity(
 func (h linkHost) DisconnectReplicas(why string)              { h.s.primary.DisconnectReplicas(why) }
 func (h linkHost) LogHandshakeFailure(what string, err error) { h.s.tls.LogHandshakeFailure(what, err) }
 func (h linkHost) Port() int                                  { return h.s.listeners.Port() }
-func (h linkHost) SyncedOffset() int64                        { return h.s.aof.onDisk() }
-func (h linkHost) SetHollow(on bool)                          { h.s.aof.hollow.Store(on) }
+func (h linkHost) SyncedOffset() int64                        { return h.s.aof.OnDisk() }
+func (h linkHost) SetHollow(on bool)                          { h.s.aof.SetHollow(on) }
 func (h linkHost) SetLibraries(list []script.StoredLibrary)   { h.s.functions.Set(list) }
 func (h linkHost) InvalidateTracking()                        { h.s.trackingFlushed(nil, nil) }
 

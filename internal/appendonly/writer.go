@@ -1,4 +1,4 @@
-package server
+package appendonly
 
 import (
 	"sync"
@@ -10,13 +10,12 @@ import (
 	"clusternode/replication"
 )
 
-// aofWriter is the goroutine that writes the append-only file. It takes from the
+// Writer is the goroutine that writes the append-only file. It takes from the
 // stream what has come, writes it, syncs as appendfsync says, and tells those who wait
-// for that. A worker may do so in its place, see writeHere.
-type aofWriter struct {
+// for that. A worker may do so in its place, see WriteHere.
+type Writer struct {
 	// Constant.
-	s     *Server
-	a     *appendOnly
+	a     *AOF
 	calls chan func()   // what others want done between two pieces of work
 	bell  chan struct{} // there is something to do; capacity 1
 	quit  chan struct{} // closed when the file shall end
@@ -60,8 +59,8 @@ const (
 
 // newAOFWriter makes the writer of a log, which does not run yet. c is its place in the
 // stream; nil: it begins with a base.
-func (s *Server) newAOFWriter(l *aof.Log, c *replication.Cursor) *aofWriter {
-	w := &aofWriter{s: s, a: &s.aof, l: l, fresh: c == nil, db: -1}
+func (a *AOF) newAOFWriter(l *aof.Log, c *replication.Cursor) *Writer {
+	w := &Writer{a: a, l: l, fresh: c == nil, db: -1}
 	w.calls, w.bell = make(chan func()), make(chan struct{}, 1)
 	w.quit, w.done = make(chan struct{}), make(chan struct{})
 	w.follow(c)
@@ -74,13 +73,13 @@ func (s *Server) newAOFWriter(l *aof.Log, c *replication.Cursor) *aofWriter {
 }
 
 // follow sets the writer's place in the stream.
-func (w *aofWriter) follow(c *replication.Cursor) {
+func (w *Writer) follow(c *replication.Cursor) {
 	w.c = c
 	w.cursor.Store(c)
 }
 
 // do runs f on the writer's goroutine. It reports false if that has ended.
-func (w *aofWriter) do(f func()) bool {
+func (w *Writer) do(f func()) bool {
 	ran := make(chan struct{})
 	select {
 	case w.calls <- func() { defer close(ran); f() }:
@@ -92,13 +91,13 @@ func (w *aofWriter) do(f func()) bool {
 }
 
 // stop ends the writer when it has written everything.
-func (w *aofWriter) stop() {
+func (w *Writer) stop() {
 	w.quits.Do(func() { close(w.quit) }) // two may have switched it off at once
 	<-w.done
 }
 
 // run writes until it is told to stop.
-func (w *aofWriter) run() {
+func (w *Writer) run() {
 	defer close(w.done)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -135,7 +134,7 @@ func (w *aofWriter) run() {
 }
 
 // ring wakes the writer.
-func (w *aofWriter) ring() {
+func (w *Writer) ring() {
 	select {
 	case w.bell <- struct{}{}:
 	default:
@@ -143,7 +142,7 @@ func (w *aofWriter) ring() {
 }
 
 // next says what the writer waits for.
-func (w *aofWriter) next() (ready <-chan struct{}, rest time.Duration) {
+func (w *Writer) next() (ready <-chan struct{}, rest time.Duration) {
 	switch {
 	case w.fresh && w.asked && (w.a.failing.Load() || w.c != nil && w.c.Lost()):
 		return nil, aofQuiet // a retry or fsync stays overdue until the rewrite gets further
@@ -160,18 +159,18 @@ func (w *aofWriter) next() (ready <-chan struct{}, rest time.Duration) {
 	return w.c.Ready(), time.Hour
 }
 
-func (w *aofWriter) policy() syncPolicy { return syncPolicy(w.a.settings.sync.Load()) }
+func (w *Writer) policy() syncPolicy { return syncPolicy(w.a.settings.sync.Load()) }
 
 // work writes the stream at least up to its current end, if it can.
-func (w *aofWriter) work() {
-	end := w.s.repl.Stream.Offset()
+func (w *Writer) work() {
+	end := w.a.repl.Stream.Offset()
 	for w.step() && w.c.Offset() <= end {
 	}
 }
 
 // step writes what there is, and syncs if that is due. It reports whether there may be
 // more to do at once.
-func (w *aofWriter) step() (more bool) {
+func (w *Writer) step() (more bool) {
 	if !w.l.Syncing() {
 		if err := w.finishSync(); err != nil {
 			w.fail(err)
@@ -212,7 +211,7 @@ func (w *aofWriter) step() (more bool) {
 
 // take writes the stream up to where it is now, or where the next increment begins. It
 // reports false if there is nothing to write; the writer is woken when there is.
-func (w *aofWriter) take() (some bool, err error) {
+func (w *Writer) take() (some bool, err error) {
 	from := w.c.Offset()
 	if r := w.turns.Load(); r != nil && !r.fresh && r.at.Offset == from {
 		w.turn(r)
@@ -220,7 +219,7 @@ func (w *aofWriter) take() (some bool, err error) {
 	if w.c.Next() == nil {
 		return false, nil
 	}
-	end := w.s.repl.Stream.Boundary()
+	end := w.a.repl.Stream.Boundary()
 	// In this order: what lies behind a turn, or the beginning of another history, came
 	// into the stream after that was set.
 	if r := w.turns.Load(); r != nil {
@@ -240,7 +239,7 @@ func (w *aofWriter) take() (some bool, err error) {
 	if w.a.syncing.Load() {
 		defer w.behindFsync()()
 	}
-	began := w.s.sinceStart()
+	began := w.a.sinceStart()
 	w.unsynced = true
 	if err := w.begin(); err != nil {
 		return false, err
@@ -261,7 +260,7 @@ func (w *aofWriter) take() (some bool, err error) {
 	if !w.a.strict.Load() { // else there is a sync now
 		err = w.l.Flush()
 	}
-	w.writeTook = time.Duration(w.s.sinceStart() - began)
+	w.writeTook = time.Duration(w.a.sinceStart() - began)
 	w.count()
 	if err == nil && !w.a.strict.Load() {
 		w.publish()
@@ -270,7 +269,7 @@ func (w *aofWriter) take() (some bool, err error) {
 }
 
 // begin writes what has to stand before the next commands.
-func (w *aofWriter) begin() error {
+func (w *Writer) begin() error {
 	if w.a.settings.stamps.True() {
 		if now := time.Now().Unix(); now != w.stamped {
 			w.stamped = now
@@ -287,7 +286,7 @@ func (w *aofWriter) begin() error {
 
 // mark writes where in the history of replication the next commands are, if that is not
 // clear from those before.
-func (w *aofWriter) mark() {
+func (w *Writer) mark() {
 	if w.place.ID != "" {
 		w.l.Mark(w.place)
 		w.place = aof.Place{}
@@ -295,7 +294,7 @@ func (w *aofWriter) mark() {
 }
 
 // turn begins the increment of a rewrite.
-func (w *aofWriter) turn(r *aofRewrite) {
+func (w *Writer) turn(r *aofRewrite) {
 	w.turns.Store(nil)
 	w.syncBeforeRotation()
 	if r.fresh {
@@ -305,7 +304,7 @@ func (w *aofWriter) turn(r *aofRewrite) {
 		w.follow(r.cursor)
 	}
 	if r.failure = w.l.Rotate(!r.fresh); r.failure != nil {
-		w.s.log.Warning("Can't open the next incremental AOF file: %v", config.Reason(r.failure))
+		w.a.log.Warning("Can't open the next incremental AOF file: %v", config.Reason(r.failure))
 		if r.fresh { // the file of before is not for what comes now
 			w.c.Close()
 			w.follow(nil)
@@ -314,9 +313,9 @@ func (w *aofWriter) turn(r *aofRewrite) {
 	}
 	r.from = w.l.Incr()
 	w.db = r.at.DB
-	if w.s.repl.PositionKnown() {
+	if w.a.repl.PositionKnown() {
 		w.place = aof.Place{ID: r.at.ID, Offset: r.at.Offset}
-		if w.s.bus != nil {
+		if w.a.host.Clustered() {
 			w.markRewrite()
 		}
 	}
@@ -324,10 +323,10 @@ func (w *aofWriter) turn(r *aofRewrite) {
 
 // markRewrite records the replication position without waiting for the next command. A primary
 // that restarts without one counts as empty, and even an outdated replica would replace it.
-func (w *aofWriter) markRewrite() {
+func (w *Writer) markRewrite() {
 	p := w.place
-	if w.s.recovering() {
-		p.ID = w.s.persistedReplicationID()
+	if w.a.host.Recovering() {
+		p.ID = w.a.host.PersistedReplicationID()
 	}
 	w.unsynced = true
 	// After an error the log keeps the bytes, and the next write or sync reports it.
@@ -336,8 +335,11 @@ func (w *aofWriter) markRewrite() {
 	_ = w.l.Flush()
 }
 
+// Flush writes and syncs everything that there is. A failure is logged and refuses writes.
+func (w *Writer) Flush() { w.do(w.flush) }
+
 // flush writes and syncs everything that there is.
-func (w *aofWriter) flush() {
+func (w *Writer) flush() {
 	w.triedAt = time.Time{}
 	w.work()
 	if w.c == nil || w.a.failing.Load() {
@@ -349,16 +351,16 @@ func (w *aofWriter) flush() {
 }
 
 // count publishes the length of the files.
-func (w *aofWriter) count() { w.a.size.Store(w.l.Size()) }
+func (w *Writer) count() { w.a.size.Store(w.l.Size()) }
 
 // fail is for a write or sync that did not succeed: writes are refused until one does.
 // With appendfsync always, clients whose replies are held get none: whether the disk has
 // their writes is not known.
-func (w *aofWriter) fail(err error) {
+func (w *Writer) fail(err error) {
 	w.triedAt = time.Now()
 	if !w.a.failing.Swap(true) {
-		w.s.log.Warning("Error writing to the AOF file: %v", config.Reason(err))
-		w.s.denyAOF(config.Reason(err))
+		w.a.log.Warning("Error writing to the AOF file: %v", config.Reason(err))
+		w.a.host.RefuseWrites(config.Reason(err))
 		if w.a.strict.Load() {
 			w.a.failures.Add(1) // before the barrier opens
 		}
@@ -371,18 +373,18 @@ func (w *aofWriter) fail(err error) {
 }
 
 // recover is for a sync that succeeded after a failure.
-func (w *aofWriter) recover() {
+func (w *Writer) recover() {
 	if w.fresh {
 		return // not before there is a base
 	}
 	w.a.failing.Store(false)
-	w.s.log.Warning("AOF write error looks solved, Redis can write again.")
-	w.s.denyAOF(nil)
+	w.a.log.Warning("AOF write error looks solved, Redis can write again.")
+	w.a.host.RefuseWrites(nil)
 	w.judge()
 }
 
 // settle is for a file that counts from now on, or does not.
-func (w *aofWriter) settle() {
+func (w *Writer) settle() {
 	w.judge()
 	if w.fresh {
 		return
@@ -399,8 +401,8 @@ func (w *aofWriter) settle() {
 	w.awaited = nil
 }
 
-// based returns a channel that is closed when the file counts.
-func (w *aofWriter) based() <-chan struct{} {
+// Based returns a channel that is closed when the file counts.
+func (w *Writer) Based() <-chan struct{} {
 	there := make(chan struct{})
 	if !w.do(func() {
 		w.awaited = append(w.awaited, there)
@@ -414,7 +416,7 @@ func (w *aofWriter) based() <-chan struct{} {
 }
 
 // judge decides whether replies wait for the disk.
-func (w *aofWriter) judge() {
+func (w *Writer) judge() {
 	strict := !w.fresh && !w.a.failing.Load() && w.policy() == syncAlways
 	if w.fresh || strict && !w.a.strict.Load() {
 		w.a.synced.Store(-1) // until the next sync
@@ -424,25 +426,25 @@ func (w *aofWriter) judge() {
 }
 
 // renew asks for a base, without which what is written does not count.
-func (w *aofWriter) renew() {
+func (w *Writer) renew() {
 	if w.asked || time.Since(w.triedAt) < aofRetry {
 		return
 	}
-	if denial(w.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0 {
+	if w.a.host.RefusesLoading() {
 		// The files that are there are worth more than data that is about to go.
 		w.triedAt = time.Now().Add(aofLoadPoll - aofRetry)
 		return
 	}
 	w.asked = true
 	go func() { // it may have to wait for the writer
-		if !w.s.rewriteAOF(w, true, nil) {
+		if !w.a.rewriteAOF(w, true, nil) {
 			w.do(func() { w.asked, w.triedAt = false, time.Now() })
 		}
 	}()
 }
 
 // end writes the rest and closes the file.
-func (w *aofWriter) end() {
+func (w *Writer) end() {
 	w.asked = true // no base any more
 	w.flush()
 	defer w.a.syncing.Store(false) // End waits for a background fsync
@@ -455,7 +457,7 @@ func (w *aofWriter) end() {
 		err = e
 	}
 	if err != nil {
-		w.s.log.Warning("Error closing the AOF file: %v", config.Reason(err))
+		w.a.log.Warning("Error closing the AOF file: %v", config.Reason(err))
 		w.a.failing.Store(true)
 	}
 	if w.c != nil {
@@ -465,14 +467,14 @@ func (w *aofWriter) end() {
 	w.fresh = true
 	w.judge()
 	w.a.failing.Store(false)
-	w.s.denyAOF(nil)
+	w.a.host.RefuseWrites(nil)
 }
 
 // lastPlace is where the node is in the history of replication, if the file has everything
 // and somebody may go on from there.
-func (w *aofWriter) lastPlace() aof.Place {
-	if w.fresh || w.a.failing.Load() || w.c.Lost() || w.c.Lag() > 0 || !w.s.repl.PositionKnown() {
+func (w *Writer) lastPlace() aof.Place {
+	if w.fresh || w.a.failing.Load() || w.c.Lost() || w.c.Lag() > 0 || !w.a.repl.PositionKnown() {
 		return aof.Place{}
 	}
-	return aof.Place{ID: w.s.persistedReplicationID(), Offset: w.c.Offset()}
+	return aof.Place{ID: w.a.host.PersistedReplicationID(), Offset: w.c.Offset()}
 }

@@ -1,4 +1,4 @@
-package server
+package appendonly
 
 import (
 	"time"
@@ -7,15 +7,15 @@ import (
 )
 
 // due reports whether appendfsync everysec wants a sync now.
-func (w *aofWriter) due() bool {
+func (w *Writer) due() bool {
 	if !w.unsynced || w.a.syncing.Load() || w.policy() != syncEverySecond || time.Since(w.syncedAt) < time.Second {
 		return false
 	}
-	return !w.a.settings.quiet.True() || !w.s.snaps.Running()
+	return !w.a.settings.quiet.True() || !w.a.snaps.Running()
 }
 
 // sync brings everything that was written to the disk, and releases who waits for it.
-func (w *aofWriter) sync() error {
+func (w *Writer) sync() error {
 	if err := w.finishSync(); err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (w *aofWriter) sync() error {
 }
 
 // startSync starts the fsync of appendfsync everysec. Writes continue meanwhile.
-func (w *aofWriter) startSync() error {
+func (w *Writer) startSync() error {
 	if err := w.l.StartSync(w.ring); err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (w *aofWriter) startSync() error {
 }
 
 // finishSync waits for the fsync of startSync, if there is one.
-func (w *aofWriter) finishSync() error {
+func (w *Writer) finishSync() error {
 	if !w.a.syncing.Load() {
 		return nil
 	}
@@ -59,25 +59,25 @@ func (w *aofWriter) finishSync() error {
 }
 
 // recordSync publishes a successful fsync.
-func (w *aofWriter) recordSync() {
+func (w *Writer) recordSync() {
 	w.count() // with the seal
 	w.syncTook = time.Since(w.syncedAt)
 	if w.syncTook > aofSlowSync {
 		w.a.delayed.Add(1)
 	}
 	if w.a.strict.Load() {
-		w.s.obs.latency.Event(latency.EventSync, int64(w.syncTook))
+		w.a.latency.Event(latency.EventSync, int64(w.syncTook))
 	}
 	if !w.fresh {
 		w.a.synced.Store(w.syncOffset)
 		w.publish()
-		w.s.primary.AOFAdvanced()
+		w.a.host.Synced()
 	}
 }
 
 // syncBeforeRotation fsyncs the increment that a rewrite is about to close. Rotate would
 // do so too, but replies would wait for all of it, however much is unsynced.
-func (w *aofWriter) syncBeforeRotation() {
+func (w *Writer) syncBeforeRotation() {
 	defer w.behindFsync()()
 	err := w.finishSync()
 	if err == nil && !w.fresh {

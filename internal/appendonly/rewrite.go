@@ -1,17 +1,16 @@
-package server
+package appendonly
 
 import (
+	"errors"
 	"math"
 	"os"
 	"time"
 
 	"clusternode/aof"
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/replication"
-	"clusternode/resp"
 )
 
 // A rewrite takes a snapshot, which becomes the next base. At its moment, under the
@@ -21,10 +20,10 @@ import (
 // aofRewrite is one rewrite.
 type aofRewrite struct {
 	// Constant.
-	s     *Server
+	a     *AOF
 	log   *aof.Log
-	w     *aofWriter // nil: the file is off, and gets a base only
-	fresh bool       // nothing that is there counts any more
+	w     *Writer // nil: the file is off, and gets a base only
+	fresh bool    // nothing that is there counts any more
 	form  snapshot.BaseForm
 	asked time.Time
 	end   func(error) // is told how it ended; nil: nobody
@@ -53,50 +52,50 @@ type rewrites struct {
 
 // rewriteAOF asks for a rewrite. w is nil if the file is off. It reports false if one is
 // under way, or there is nothing to write.
-func (s *Server) rewriteAOF(w *aofWriter, fresh bool, end func(error)) bool {
-	if s.aof.hollow.Load() {
+func (a *AOF) rewriteAOF(w *Writer, fresh bool, end func(error)) bool {
+	if a.hollow.Load() {
 		return false
 	}
-	r := &aofRewrite{s: s, w: w, fresh: fresh, form: snapshot.BaseRDB, asked: time.Now(), end: end}
-	if !s.aof.settings.preamble.True() {
+	r := &aofRewrite{a: a, w: w, fresh: fresh, form: snapshot.BaseRDB, asked: time.Now(), end: end}
+	if !a.settings.preamble.True() {
 		r.form = snapshot.BaseCommands
 	}
 	if w != nil {
 		r.log = w.l
 	} else {
 		var err error
-		if r.log, err = s.openAOF(); err != nil {
-			s.log.Warning("%v", err)
+		if r.log, err = a.openAOF(); err != nil {
+			a.log.Warning("%v", err)
 			return false
 		}
 	}
-	t := &s.aof.rewrites
-	s.aof.mu.Lock()
-	defer s.aof.mu.Unlock()
+	t := &a.rewrites
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	if t.run != nil {
 		return false
 	}
 	t.run, t.began, t.tried = r, false, r.asked
 	r.wish = &snapshot.Request{Form: snapshot.Form{Base: r.form}, Begin: r.begin, Sink: r, Done: r.finish}
-	s.snaps.Request(r.wish)
+	a.snaps.Request(r.wish)
 	return true
 }
 
-// rewriteStrayed has the file written anew for what clients have changed while the node was a replica, which was in no stream.
-func (s *Server) rewriteStrayed() {
-	w := s.aof.current()
+// RewriteStrayed has the file written anew for what clients have changed while the node was a replica, which was in no stream.
+func (a *AOF) RewriteStrayed() {
+	w := a.Current()
 	if w == nil {
 		return
 	}
-	s.tasks.Go(func() {
-		for w == s.aof.current() {
+	a.tasks.Go(func() {
+		for w == a.Current() {
 			end := make(chan error, 1)
-			if s.rewriteAOF(w, false, func(err error) { end <- err }) && <-end == nil {
+			if a.rewriteAOF(w, false, func(err error) { end <- err }) && <-end == nil {
 				return
 			}
 			select {
 			case <-time.After(aofRetry):
-			case <-s.life.stopping:
+			case <-a.stopping:
 				return
 			}
 		}
@@ -105,21 +104,21 @@ func (s *Server) rewriteStrayed() {
 
 // begin fixes where the next increment begins; the world is stopped.
 func (r *aofRewrite) begin(at snapshot.Start) {
-	if r.s.aof.hollow.Load() { // since it was asked for
+	if r.a.hollow.Load() { // since it was asked for
 		r.wish.Decline()
 		return
 	}
 	r.at = at
-	t := &r.s.aof.rewrites
-	r.s.aof.mu.Lock()
+	t := &r.a.rewrites
+	r.a.mu.Lock()
 	t.began = true
-	r.s.aof.mu.Unlock()
-	r.s.log.Notice("Background append only file rewriting started by pid %d", os.Getpid())
+	r.a.mu.Unlock()
+	r.a.log.Notice("Background append only file rewriting started by pid %d", os.Getpid())
 	if r.w == nil {
 		return
 	}
 	if r.fresh {
-		r.cursor, _ = r.s.repl.Stream.CursorAt(at.Offset) // there is always a place at the end
+		r.cursor, _ = r.a.repl.Stream.CursorAt(at.Offset) // there is always a place at the end
 	}
 	r.w.turns.Store(r)
 	r.w.ring()
@@ -131,7 +130,7 @@ func (r *aofRewrite) Write(b []byte) (n int, err error) {
 		if r.base, err = r.log.NewBase(r.form == snapshot.BaseRDB); err != nil {
 			return 0, err
 		}
-		r.base.Gradual = r.s.aof.settings.gradual.True()
+		r.base.Gradual = r.a.settings.gradual.True()
 	}
 	return r.base.Write(b)
 }
@@ -147,7 +146,7 @@ func (r *aofRewrite) finish(err error) {
 	switch {
 	case r.w == nil && err == nil:
 		if err = r.log.Adopt(r.base, math.MaxInt64); err == nil {
-			r.s.sweepAOF(r.log)
+			r.a.sweepAOF(r.log)
 		}
 	case r.w != nil:
 		if !r.w.do(func() { err = r.w.adopt(r, err) }) {
@@ -161,7 +160,7 @@ func (r *aofRewrite) finish(err error) {
 }
 
 // adopt ends a rewrite on the writer's side: err is how the snapshot ended.
-func (w *aofWriter) adopt(r *aofRewrite, err error) error {
+func (w *Writer) adopt(r *aofRewrite, err error) error {
 	if err == nil && r.from == 0 && r.failure == nil {
 		w.triedAt = time.Time{}
 		w.work() // up to the turn
@@ -183,7 +182,7 @@ func (w *aofWriter) adopt(r *aofRewrite, err error) error {
 		w.triedAt = time.Now()
 		return err
 	}
-	w.s.sweepAOF(w.l)
+	w.a.sweepAOF(w.l)
 	w.count()
 	w.a.base.Store(w.l.Size())
 	if r.fresh && !w.c.Lost() {
@@ -194,18 +193,18 @@ func (w *aofWriter) adopt(r *aofRewrite, err error) error {
 }
 
 // sweepAOF removes the files that a rewrite has replaced, if they are not to be kept.
-func (s *Server) sweepAOF(l *aof.Log) {
-	if s.aof.settings.keepHistory.True() {
+func (a *AOF) sweepAOF(l *aof.Log) {
+	if a.settings.keepHistory.True() {
 		return
 	}
 	if err := l.Sweep(); err != nil {
-		s.log.Warning("Can't remove an old AOF file: %v", config.Reason(err))
+		a.log.Warning("Can't remove an old AOF file: %v", config.Reason(err))
 	}
 }
 
 // over notes how it ended.
 func (r *aofRewrite) over(err error) {
-	a := &r.s.aof
+	a := r.a
 	unwanted := r.wish.Canceled()
 	a.mu.Lock()
 	t := &a.rewrites
@@ -221,12 +220,12 @@ func (r *aofRewrite) over(err error) {
 	a.mu.Unlock()
 	switch {
 	case err == nil:
-		r.s.log.Notice("Background AOF rewrite terminated with success")
-		r.s.log.Notice("Background AOF rewrite finished successfully")
+		r.a.log.Notice("Background AOF rewrite terminated with success")
+		r.a.log.Notice("Background AOF rewrite finished successfully")
 	case unwanted:
-		r.s.log.Notice("Background AOF rewrite canceled")
+		r.a.log.Notice("Background AOF rewrite canceled")
 	default:
-		r.s.log.Warning("Background AOF rewrite terminated with error: %v", config.Reason(err))
+		r.a.log.Warning("Background AOF rewrite terminated with error: %v", config.Reason(err))
 	}
 	if r.end != nil {
 		r.end(err)
@@ -234,12 +233,12 @@ func (r *aofRewrite) over(err error) {
 }
 
 // giveUpRewrite ends a rewrite that nobody wants any more.
-func (s *Server) giveUpRewrite() {
-	s.aof.mu.Lock()
-	r := s.aof.rewrites.run
-	s.aof.mu.Unlock()
+func (a *AOF) giveUpRewrite() {
+	a.mu.Lock()
+	r := a.rewrites.run
+	a.mu.Unlock()
 	if r != nil {
-		s.snaps.Cancel(r.wish)
+		a.snaps.Cancel(r.wish)
 	}
 }
 
@@ -260,16 +259,15 @@ func (t *rewrites) mayTry(now time.Time) bool {
 	return now.Sub(t.tried) >= wait
 }
 
-// rewriteIfDue begins a rewrite when the file has grown as much as
+// RewriteIfDue begins a rewrite when the file has grown as much as
 // auto-aof-rewrite-percentage says; cron calls it.
-func (s *Server) rewriteIfDue() {
-	a := &s.aof
+func (a *AOF) RewriteIfDue() {
 	size, base, percentage := a.size.Load(), max(a.base.Load(), 1), a.settings.percentage.Load()
 	if percentage == 0 || size < a.settings.least.Load() {
 		return
 	}
 	growth := size*100/base - 100
-	if growth < percentage || s.snaps.Running() {
+	if growth < percentage || a.snaps.Running() {
 		return
 	}
 	a.mu.Lock()
@@ -278,36 +276,29 @@ func (s *Server) rewriteIfDue() {
 	if w == nil || !may {
 		return
 	}
-	s.log.Notice("Starting automatic rewriting of AOF on %d%% growth", growth)
-	s.rewriteInDir(w)
+	a.log.Notice("Starting automatic rewriting of AOF on %d%% growth", growth)
+	a.rewriteInDir(w)
 }
 
-// handleBgrewriteaof is BGREWRITEAOF.
-func (s *Server) handleBgrewriteaof(x *command.Ctx) {
-	busy := s.snaps.Running() || x.C.Has(command.ClientInExec)
-	s.aof.mu.Lock()
-	asked, running, w := s.aof.rewrites.run != nil, s.aof.rewrites.began, s.aof.writer
-	s.aof.mu.Unlock()
+// Reasons why Rewrite has not asked for a rewrite.
+var (
+	ErrRewriteRunning   = errors.New("an AOF rewrite is in progress")
+	ErrRewriteScheduled = errors.New("an AOF rewrite is already scheduled")
+	errCannotRewrite    = errors.New("the AOF cannot be rewritten now")
+)
+
+// Rewrite asks for a rewrite, as BGREWRITEAOF does, and does not wait for it.
+func (a *AOF) Rewrite() error {
+	a.mu.Lock()
+	asked, running, w := a.rewrites.run != nil, a.rewrites.began, a.writer
+	a.mu.Unlock()
 	switch {
 	case running:
-		x.W.Error("ERR Background append only file rewriting already in progress")
+		return ErrRewriteRunning
 	case asked:
-		x.W.SimpleString("Background append only file rewriting scheduled")
-	case !s.rewriteInDir(w):
-		x.W.Error("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")
-	case busy:
-		x.W.SimpleString("Background append only file rewriting scheduled")
-	default:
-		x.W.SimpleString("Background append only file rewriting started")
+		return ErrRewriteScheduled
+	case !a.rewriteInDir(w):
+		return errCannotRewrite
 	}
-}
-
-// denyAOF makes the node refuse writes because the append-only file cannot be written,
-// nil: take them again.
-func (s *Server) denyAOF(why error) {
-	if why != nil {
-		text := resp.MisconfAOF(why.Error())
-		s.aof.refusal.Store(&text)
-	}
-	s.deny(denyAppend, why != nil)
+	return nil
 }

@@ -1,4 +1,4 @@
-package server
+package appendonly
 
 import (
 	"errors"
@@ -18,8 +18,8 @@ type aofLock struct {
 var errDirInUse = errors.New("another process uses it; give each node its own dir or appendfilename")
 
 // aofDir is the AOF directory that the configuration names now.
-func (s *Server) aofDir() string {
-	dir := filepath.Join(s.cfg.String("dir"), s.cfg.String("appenddirname"))
+func (a *AOF) aofDir() string {
+	dir := filepath.Join(a.cfg.String("dir"), a.cfg.String("appenddirname"))
 	if abs, err := filepath.Abs(dir); err == nil { // the working directory may change
 		return abs
 	}
@@ -27,7 +27,7 @@ func (s *Server) aofDir() string {
 }
 
 // lockDir creates the directory if necessary and locks the files of that name in it.
-func (a *appendOnly) lockDir(dir, name string) (err error) {
+func (a *AOF) lockDir(dir, name string) (err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if slices.ContainsFunc(a.locks, func(l aofLock) bool { return l.covers(dir) }) {
@@ -75,7 +75,7 @@ func isSameFile(info os.FileInfo, path string) bool {
 }
 
 // unlockExcept releases the locks on all directories but keep, which may be empty.
-func (a *appendOnly) unlockExcept(keep string) {
+func (a *AOF) unlockExcept(keep string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.locks = slices.DeleteFunc(a.locks, func(l aofLock) bool {
@@ -90,32 +90,31 @@ func (a *appendOnly) unlockExcept(keep string) {
 
 // rewriteInDir is rewriteAOF for BGREWRITEAOF and automatic rewrites. As in Redis, the first rewrite
 // after CONFIG SET dir moves the AOF to the new directory, where the next start looks for it.
-func (s *Server) rewriteInDir(w *aofWriter) bool {
-	if w == nil || w.l.Dir() == s.aofDir() {
-		return s.rewriteAOF(w, false, nil)
+func (a *AOF) rewriteInDir(w *Writer) bool {
+	if w == nil || w.l.Dir() == a.aofDir() {
+		return a.rewriteAOF(w, false, nil)
 	}
-	if info, err := os.Stat(w.l.Dir()); err == nil && isSameFile(info, s.aofDir()) {
-		return s.rewriteAOF(w, false, nil)
+	if info, err := os.Stat(w.l.Dir()); err == nil && isSameFile(info, a.aofDir()) {
+		return a.rewriteAOF(w, false, nil)
 	}
-	a := &s.aof
 	a.switching.Lock()
 	defer a.switching.Unlock()
-	if a.current() != w || a.starting.Load() || a.hollow.Load() {
+	if a.Current() != w || a.starting.Load() || a.hollow.Load() {
 		return false
 	}
-	log, err := s.openAOF()
+	log, err := a.openAOF()
 	if err != nil {
-		s.log.Warning("%v", err)
+		a.log.Warning("%v", err)
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.rewrites.fails++ // automatic rewrites back off
 		a.rewrites.tried = time.Now()
 		return false
 	}
-	s.log.Notice("Moving the append only file from %s to %s", w.l.Dir(), log.Dir())
-	s.stopAOF()
-	w = s.newAOFWriter(log, nil)
-	s.runAOF(w)
+	a.log.Notice("Moving the append only file from %s to %s", w.l.Dir(), log.Dir())
+	a.stopAOF()
+	w = a.newAOFWriter(log, nil)
+	a.runAOF(w)
 	w.do(func() {}) // the writer has scheduled its first base, so INFO shows the rewrite
 	return true
 }

@@ -1,0 +1,298 @@
+package appendonly
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/aof"
+	"clusternode/config"
+	"clusternode/internal/errtext"
+	"clusternode/internal/latency"
+	"clusternode/internal/redislog"
+	"clusternode/internal/snapshot"
+	"clusternode/internal/vfs"
+	"clusternode/replication/replstate"
+)
+
+// AOF is a node's append-only file. Call Init before any other method.
+type AOF struct {
+	// Constant after Init.
+	cfg        *config.Config
+	log        *redislog.Logger
+	fs         vfs.FS
+	repl       *replstate.State
+	snaps      *snapshot.Service
+	latency    *latency.Tracker
+	host       Host
+	awaited    *atomic.Bool
+	flushSleep *atomic.Int64
+	tasks      *sync.WaitGroup
+	stopping   <-chan struct{}
+	start      time.Time
+
+	// synced is the offset of the stream up to which the disk has everything, -1 if that
+	// is not known.
+	synced atomic.Int64
+	// strict: replies wait for the disk.
+	strict atomic.Bool
+	// syncing: a background fsync has started and its result is not collected yet.
+	syncing atomic.Bool
+
+	aofBarrier
+
+	mu       sync.Mutex
+	writer   *Writer     // guarded by mu; nil: the file is off
+	rewrites rewrites    // guarded by mu
+	places   []aof.Place // guarded by mu: where other histories begin, for the writer
+	locks    []aofLock   // guarded by mu
+
+	failing atomic.Bool  // the last write or sync failed
+	size    atomic.Int64 // bytes of all files
+	base    atomic.Int64 // the same after the last rewrite, or at the start
+	delayed atomic.Int64 // syncs that took longer than a second
+	// hollow: a replica has given its data up and has not got the new yet. There must be
+	// no base of that: the files have the old data until the new is there.
+	hollow atomic.Bool
+	// starting: the dataset is being loaded, and a change of appendonly waits for EndLoad.
+	starting atomic.Bool
+
+	// switching is held while the writer is started, stopped or replaced. It is taken before mu.
+	switching sync.Mutex
+
+	behind bool // cron's: writes wait for the disk
+
+	settings aofSettings
+}
+
+// OnDisk is synced for somebody else: -1 also in the moment in which another history has begun and the writer has not seen it yet.
+func (a *AOF) OnDisk() int64 {
+	w := a.Current()
+	if w == nil {
+		return a.synced.Load()
+	}
+	c := w.cursor.Load()
+	offset := a.synced.Load()
+	if c == nil || c.Lost() || c != w.cursor.Load() {
+		return -1
+	}
+	return offset
+}
+
+// aofSettings are the directives about it.
+type aofSettings struct {
+	sync        config.Var // appendfsync, a syncPolicy
+	quiet       config.Var // no-appendfsync-on-rewrite
+	percentage  config.Var // auto-aof-rewrite-percentage
+	least       config.Var // auto-aof-rewrite-min-size
+	preamble    config.Var // aof-use-rdb-preamble
+	stamps      config.Var // aof-timestamp-enabled
+	gradual     config.Var // aof-rewrite-incremental-fsync
+	keepHistory config.Var // aof-disable-auto-gc
+	truncated   config.Var // aof-load-truncated
+}
+
+// Init connects the append-only file with its directives. It is off until a load or CONFIG SET starts it.
+func (a *AOF) Init(o Options) {
+	c := o.Config
+	a.cfg, a.log, a.fs, a.repl, a.snaps, a.host = c, o.Log, o.FS, o.Repl, o.Snapshots, o.Host
+	a.awaited, a.flushSleep, a.tasks, a.stopping = o.Awaited, o.FlushSleep, o.Tasks, o.Stopping
+	a.latency, a.start = o.Latency, time.Now()
+	a.synced.Store(-1)
+	a.cleared.Store(NoBarrier)
+	a.rewrites.last = -1
+	a.settings = aofSettings{
+		sync: c.Var("appendfsync"), quiet: c.Var("no-appendfsync-on-rewrite"),
+		percentage: c.Var("auto-aof-rewrite-percentage"), least: c.Var("auto-aof-rewrite-min-size"),
+		preamble: c.Var("aof-use-rdb-preamble"), stamps: c.Var("aof-timestamp-enabled"),
+		gradual: c.Var("aof-rewrite-incremental-fsync"), keepHistory: c.Var("aof-disable-auto-gc"), truncated: c.Var("aof-load-truncated"),
+	}
+	c.Hook("appendonly", a.applyAppendOnly)
+	c.Hook("aof-disable-auto-gc", func() error {
+		if w := a.Current(); w != nil && !a.starting.Load() {
+			w.do(func() { a.sweepAOF(w.l); w.count() })
+		}
+		return nil
+	})
+	c.Hook("appendfsync", func() error {
+		if w := a.Current(); w != nil {
+			w.do(w.judge)
+		}
+		return nil
+	})
+}
+
+// sinceStart is the monotonic time, in ns since Init.
+func (a *AOF) sinceStart() int64 { return int64(time.Since(a.start)) }
+
+// Synced is the stream offset up to which everything is fsynced, -1 if that is not known.
+func (a *AOF) Synced() int64 { return a.synced.Load() }
+
+// SetHollow is called under the gate, with true when a replica flushes its data for a full resynchronization,
+// and with false when it has data again. No rewrite starts in between.
+func (a *AOF) SetHollow(hollow bool) { a.hollow.Store(hollow) }
+
+// Current is the writer, nil while the file is off.
+func (a *AOF) Current() *Writer {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.writer
+}
+
+// Lag is how many bytes of the stream the file has not got yet.
+func (a *AOF) Lag() int64 {
+	if w := a.Current(); w != nil {
+		if c := w.cursor.Load(); c != nil {
+			return c.Lag()
+		}
+	}
+	return 0
+}
+
+// Rename lets the file know that what follows in the stream belongs to another history.
+// The world is stopped, or nothing changes the stream.
+func (a *AOF) Rename(id string, offset int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.writer != nil {
+		// Nothing came under the last name if its place is the same, and later ones are of a stream that was reset, whose
+		// numbers come again.
+		a.places = slices.DeleteFunc(a.places, func(p aof.Place) bool { return p.Offset >= offset })
+		a.places = append(a.places, aof.Place{ID: id, Offset: offset})
+	}
+}
+
+// placeFrom returns the first of the places that are not behind an offset, and removes
+// those before it.
+func (a *AOF) placeFrom(offset int64) (p aof.Place, ok bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for len(a.places) > 0 && a.places[0].Offset < offset {
+		a.places = a.places[1:]
+	}
+	if len(a.places) == 0 {
+		return p, false
+	}
+	return a.places[0], true
+}
+
+// aofBehind is how much of the stream may wait for the disk before writes do: what waits
+// is in memory.
+const aofBehind = 256 << 20
+
+// Throttle reports whether clients that write must wait because the file is too far behind, and whether
+// that has changed since the last call. One goroutine calls it periodically.
+func (a *AOF) Throttle() (wait, changed bool) {
+	switch lag := a.Lag(); {
+	case lag > aofBehind && !a.behind && !a.failing.Load(): // else writes are refused
+		a.behind, changed = true, true
+	case a.behind && (lag < aofBehind/2 || a.failing.Load()):
+		a.behind, changed = false, true
+	}
+	return a.behind, changed
+}
+
+// openAOF opens and locks the node's files in the AOF directory.
+func (a *AOF) openAOF() (*aof.Log, error) {
+	dir, name := a.aofDir(), a.cfg.String("appendfilename")
+	if err := a.lockDir(dir, name); err != nil {
+		return nil, errtext.Phrase("Can't use the append only dir %s: %v", dir, config.Reason(err))
+	}
+	log, err := aof.Open(a.fs, dir, name)
+	if err != nil {
+		return nil, errtext.Phrase("Can't open the append only file in %s: %v", dir, err)
+	}
+	if len(log.Strays) > 0 {
+		a.log.Warning("The AOF directory %s has no manifest, so these files are ignored and left unchanged: %s", a.cfg.String("appenddirname"), strings.Join(log.Strays, " "))
+	}
+	if log.Upgraded {
+		a.log.Notice("Successfully migrated an old-style AOF file (%s) into the AOF directory (%s).", name, a.cfg.String("appenddirname"))
+	}
+	return log, nil
+}
+
+// applyAppendOnly starts or stops the AOF as appendonly says. During a load it does nothing: a base
+// written then would lack the data.
+func (a *AOF) applyAppendOnly() error {
+	a.switching.Lock()
+	defer a.switching.Unlock()
+	switch {
+	case a.starting.Load():
+		return nil
+	case !a.cfg.Bool("appendonly"):
+		a.stopAOF()
+		return nil
+	}
+	return a.startAOF()
+}
+
+// startAOF switches the file on while the node serves: it begins with a base, as a
+// rewrite does. Until that is there the files of before are what would be loaded.
+func (a *AOF) startAOF() error {
+	if a.Current() != nil {
+		return nil
+	}
+	a.giveUpRewrite() // one that began with the AOF off cannot become its base
+	log, err := a.openAOF()
+	if err != nil {
+		a.log.Warning("%v", err)
+		return errtext.Wording("Unable to turn on AOF. Check server logs.")
+	}
+	a.runAOF(a.newAOFWriter(log, nil))
+	return nil
+}
+
+// runAOF makes the writer the node's, and lets it run.
+func (a *AOF) runAOF(w *Writer) {
+	a.mu.Lock()
+	a.writer = w
+	a.mu.Unlock()
+	a.unlockExcept(w.l.Dir())
+	go w.run()
+}
+
+// BeginLoad postpones changes of appendonly until EndLoad. Call it before the dataset is loaded at the start.
+func (a *AOF) BeginLoad() { a.starting.Store(true) }
+
+// EndLoad ends the time in which appendonly could be changed without effect.
+func (a *AOF) EndLoad() {
+	a.starting.Store(false)
+	if a.applyAppendOnly() != nil {
+		a.log.Warning("Unable to turn on AOF after loading. appendonly has been set to no.")
+		_ = a.cfg.Set([]config.Pair{{Name: "appendonly", Value: "no"}}, true) // turning it off cannot fail
+	}
+}
+
+// stopAOF switches it off. What was written until now stays.
+func (a *AOF) stopAOF() {
+	w := a.Current()
+	if w == nil {
+		return
+	}
+	a.giveUpRewrite()
+	a.host.Disabled()
+	defer a.host.Disabled() // those that began meanwhile
+	w.stop()
+	a.mu.Lock()
+	a.writer = nil
+	a.mu.Unlock()
+}
+
+// Close ends the file with the node: nothing is appended to the stream any more.
+func (a *AOF) Close() {
+	a.switching.Lock()
+	defer a.switching.Unlock()
+	a.stopAOF()
+	a.unlockExcept("")
+}
+
+// syncPolicy is appendfsync, in the order of its words.
+type syncPolicy int64
+
+const (
+	syncEverySecond syncPolicy = iota
+	syncAlways
+	syncNever
+)

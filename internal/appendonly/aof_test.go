@@ -1,0 +1,124 @@
+package appendonly
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/vfs"
+)
+
+func firstIncrement(dir string) string {
+	return filepath.Join(dir, "appendonlydir", "appendonly.aof.1.incr.aof")
+}
+
+func TestClearedWritesAreInTheFile(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"no", "everysec", "always"} {
+		dir := t.TempDir()
+		n := startNode(t, vfs.OS, dir, "appendfsync", policy)
+		require.True(t, n.HoldsReplies())
+		require.Equal(t, policy == "always", n.Strict())
+		offset := n.write(set("a"))
+		n.Current().WriteHere()
+		n.eventually(func() bool { return n.ClearedOffset() == offset })
+		text, err := os.ReadFile(firstIncrement(dir))
+		require.NoError(t, err)
+		require.Contains(t, string(text), set("a"))
+		n.close()
+		require.False(t, n.HoldsReplies())
+
+		n = startNode(t, vfs.OS, dir)
+		require.Equal(t, 1, n.rdbs)
+		require.True(t, n.replayed(set("a")))
+	}
+}
+
+func TestAlwaysWaitsForFsync(t *testing.T) {
+	t.Parallel()
+	fs := &faultFS{FS: vfs.OS}
+	n := startNode(t, fs, t.TempDir(), "appendfsync", "always")
+	size := n.Stats().Size
+	resume := stall(t, &fs.syncs)
+	offset := n.write(set("a"))
+	n.eventually(func() bool { return n.Stats().Size > size })
+	require.Less(t, n.ClearedOffset(), offset)
+	resume()
+	n.eventually(func() bool { return n.ClearedOffset() == offset })
+	require.Equal(t, offset, n.Synced())
+
+	failures := n.Failures()
+	fs.syncFails.Store(true)
+	offset = n.write(set("b"))
+	n.eventually(func() bool { return n.ClearedOffset() >= offset })
+	require.True(t, n.FailedSince(failures), "the reply must be dropped")
+	require.True(t, n.refuses.Load())
+	require.Less(t, n.Synced(), offset)
+}
+
+func TestRewriteKeepsOnlyLaterCommands(t *testing.T) {
+	t.Parallel()
+	fs, dir := &faultFS{FS: vfs.OS}, t.TempDir()
+	n := startNode(t, fs, dir)
+	n.write(set("a"))
+	resume := stall(t, &fs.bases)
+	require.NoError(t, n.Rewrite())
+	n.eventually(func() bool { return n.Stats().Rewriting })
+	require.ErrorIs(t, n.Rewrite(), ErrRewriteRunning)
+	n.write(set("b"))
+	resume()
+	n.eventually(func() bool { return n.Stats().Rewrites == 1 })
+	require.NoFileExists(t, firstIncrement(dir))
+
+	n.SetHollow(true)
+	require.Error(t, n.Rewrite(), "a flushed replica must keep its files")
+	n.close()
+
+	n = startNode(t, vfs.OS, dir)
+	require.False(t, n.replayed(set("a")))
+	require.True(t, n.replayed(set("b")))
+}
+
+func TestTruncatedIncrement(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	startNode(t, vfs.OS, dir).close()
+	require.NoError(t, os.WriteFile(firstIncrement(dir), []byte(set("a")+set("b")[:20]), 0o644))
+
+	n := newNode(t, vfs.OS, dir, "aof-load-truncated", "no")
+	require.ErrorContains(t, n.load(), "Unexpected end of file")
+	n.close()
+
+	n = startNode(t, vfs.OS, dir)
+	require.Equal(t, set("a"), string(n.commands))
+	n.write(set("c"))
+	n.close()
+
+	n = startNode(t, vfs.OS, dir, "aof-load-truncated", "no")
+	require.True(t, n.replayed(set("a")) && n.replayed(set("c")))
+}
+
+func TestReloadSeesUnwrittenCommands(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, vfs.OS, t.TempDir())
+	n.write(set("a"))
+	l, err := n.Reload()
+	require.NoError(t, err)
+	_, err = n.Reload()
+	require.ErrorContains(t, err, "already being loaded")
+	require.NoError(t, l.Read(n))
+	n.EndLoad()
+	require.True(t, n.replayed(set("a")))
+}
+
+func TestDirectoryIsLocked(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	first := startNode(t, vfs.OS, dir)
+	second := newNode(t, vfs.OS, dir)
+	require.ErrorContains(t, second.load(), errDirInUse.Error())
+	first.close()
+	require.NoError(t, second.load())
+}

@@ -1,0 +1,149 @@
+package appendonly
+
+import (
+	"math"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// aofStuckAfter is how long a write waits for an fsync before replies stop waiting
+	// for that write. They wait again after StuckLimit, which bounds the possible
+	// loss. Redis postpones its writes for the same two seconds.
+	aofStuckAfter = 50 * time.Millisecond
+	StuckLimit    = 2 * time.Second
+	// aofFastIO is the longest write or fsync after which workers still do the next one.
+	aofFastIO = time.Millisecond
+	// inlineLimit is the most that a worker writes itself, in bytes.
+	inlineLimit = 1 << 20
+)
+
+// NoBarrier is the cleared offset while replies do not wait for the AOF.
+const NoBarrier = math.MaxInt64
+
+// aofBarrier is the AOF's part of the reply barrier (server/barrier.go).
+type aofBarrier struct {
+	// cleared is the stream offset that is written, or fsynced with appendfsync always.
+	// It is NoBarrier while the AOF is off, is failing or has no base yet.
+	cleared atomic.Int64
+	// behindFsyncSince is when a write began that may be waiting for an fsync, in ns
+	// since Init; 0 if there is none.
+	behindFsyncSince atomic.Int64
+	// failures counts the times that appendfsync always could not be honored.
+	failures atomic.Uint32
+
+	// Owned by the caller of StalledFor.
+	stalledAt, stalledSince int64
+}
+
+// HoldsReplies reports whether replies wait for the AOF: it is on, has a base and is not failing.
+func (a *AOF) HoldsReplies() bool { return a.cleared.Load() != NoBarrier }
+
+// Strict reports whether replies wait for an fsync, not only for a write.
+func (a *AOF) Strict() bool { return a.strict.Load() }
+
+// Failures counts the times that appendfsync always could not be honored.
+func (a *AOF) Failures() uint32 { return a.failures.Load() }
+
+// FailedSince reports whether the AOF is failing, and appendfsync always has failed since Failures returned n.
+func (a *AOF) FailedSince(n uint32) bool { return a.failing.Load() && n != a.failures.Load() }
+
+// advanced wakes the owners of held replies, if there are any.
+func (a *AOF) advanced() {
+	if a.awaited.Load() {
+		a.host.Advanced()
+	}
+}
+
+// ClearedOffset is the offset up to which replies need not wait for the AOF.
+func (a *AOF) ClearedOffset() int64 {
+	if since := a.behindFsyncSince.Load(); since != 0 {
+		if stuck := time.Duration(a.sinceStart() - since); stuck >= aofStuckAfter && stuck < StuckLimit {
+			return NoBarrier
+		}
+	}
+	return a.cleared.Load()
+}
+
+// StalledFor reports for how many ns the AOF has held replies without progress. One
+// goroutine calls it periodically.
+func (a *AOF) StalledFor(now int64) int64 {
+	b := &a.aofBarrier
+	switch cleared := a.ClearedOffset(); {
+	case cleared >= a.repl.Stream.Offset():
+		b.stalledSince = 0
+		return 0
+	case b.stalledSince == 0 || cleared != b.stalledAt:
+		b.stalledAt, b.stalledSince = cleared, now
+		a.repl.Stream.Wake() // a long command may not have done so yet
+	}
+	return now - b.stalledSince
+}
+
+// publish updates the barrier. All that the cursor has passed is written, unless the
+// AOF is failing or an fsync follows.
+func (w *Writer) publish() {
+	switch {
+	case w.fresh || w.a.failing.Load():
+		w.a.cleared.Store(NoBarrier)
+	case w.a.strict.Load():
+		w.a.cleared.Store(w.a.synced.Load())
+	default:
+		w.a.cleared.Store(w.c.Offset())
+	}
+	w.a.advanced()
+}
+
+// behindFsync marks the start of I/O that may have to wait for an fsync. The caller
+// calls done at its end.
+func (w *Writer) behindFsync() (done func()) {
+	if w.a.strict.Load() {
+		return func() {}
+	}
+	w.a.behindFsyncSince.Store(w.a.sinceStart())
+	stuck := time.AfterFunc(aofStuckAfter, w.a.advanced)
+	return func() {
+		stuck.Stop()
+		w.a.behindFsyncSince.Store(0)
+	}
+}
+
+// WriteHere lets a worker write, and with appendfsync always fsync, in place of the
+// writer goroutine. It does nothing if that is busy or the I/O is likely to be slow.
+func (w *Writer) WriteHere() {
+	if !w.mu.TryLock() {
+		return
+	}
+	defer w.mu.Unlock()
+	if w.fresh || w.a.failing.Load() || w.c.Lost() || w.turns.Load() != nil || w.c.Lag() == 0 || w.mayBlock() {
+		return
+	}
+	wasSynced := !w.unsynced
+	_, err := w.take()
+	if err == nil && w.a.strict.Load() {
+		err = w.sync()
+	}
+	if err != nil {
+		w.fail(err)
+	}
+	// Next re-arms the cursor. The first unsynced write must start the everysec timer.
+	if err != nil || w.c == nil || w.c.Next() != nil || wasSynced && w.unsynced {
+		w.ring()
+	}
+}
+
+// mayBlock reports whether the next write is likely to take too long for a worker.
+func (w *Writer) mayBlock() bool {
+	return w.a.syncing.Load() || w.c.Lag() > inlineLimit || w.writeTook > aofFastIO ||
+		w.a.strict.Load() && w.syncTook > aofFastIO || w.a.flushSleep.Load() > 0
+}
+
+// debugSleep delays a write as DEBUG AOF-FLUSH-SLEEP asks.
+func (w *Writer) debugSleep() {
+	if d := time.Duration(w.a.flushSleep.Load()); d > 0 {
+		select {
+		case <-time.After(d):
+		case <-w.a.stopping:
+		}
+	}
+}

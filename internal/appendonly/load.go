@@ -1,0 +1,255 @@
+package appendonly
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"clusternode/aof"
+	"clusternode/config"
+	"clusternode/internal/errtext"
+	"clusternode/internal/vfs"
+	"clusternode/rdb"
+)
+
+// Dataset receives what a load reads. Its methods are called without the gate.
+type Dataset interface {
+	// Opened is told of each file before it is read.
+	Opened(f vfs.File)
+	// LoadRDB makes the RDB at the start of in the dataset. It returns what it has read beyond the RDB's end.
+	LoadRDB(in io.Reader, size int64) (rest []byte, err error)
+	// Replay executes the commands of a file until one of them or r fails, and returns that error, which is io.EOF
+	// at the end of a valid file. read is the size of the files before, for progress reports.
+	Replay(f aof.File, r *aof.Reader, read int64) error
+}
+
+// Load reads the files of the AOF once. What cannot be loaded is an error and stays as it is; only what was
+// cut off at the end of the last file is given up, if aof-load-truncated allows it.
+type Load struct {
+	a       *AOF
+	log     *aof.Log
+	size    int64
+	running *Writer // owns the log during a reload with appendonly on
+	next    *Writer // made by Attach
+	data    Dataset
+	read    int64 // bytes of the files before
+	place   aof.Place
+	good    int64 // how much of the last file counts
+}
+
+// Open begins the load at the start of a node with appendonly yes, as BeginLoad does, and opens the files.
+// If it is Empty, call CreateBase; otherwise Read, Continue, Attach and Start.
+func (a *AOF) Open() (*Load, error) {
+	a.BeginLoad()
+	log, err := a.openAOF()
+	if err != nil {
+		return nil, err
+	}
+	return &Load{a: a, log: log, size: log.Size()}, nil
+}
+
+// Empty reports whether there are no files.
+func (l *Load) Empty() bool { return len(l.log.Files()) == 0 }
+
+// Size is the number of bytes to read.
+func (l *Load) Size() int64 { return l.size }
+
+// Place is the replication ID and offset at the end of what was read. The ID is "" if the files do not say.
+func (l *Load) Place() aof.Place { return l.place }
+
+// CreateBase begins a file that has the data of now as its base, and returns when that is
+// safe.
+func (l *Load) CreateBase() error {
+	a, log := l.a, l.log
+	w := a.newAOFWriter(log, nil)
+	w.asked = true
+	a.runAOF(w)
+	end := make(chan error, 1)
+	a.rewriteAOF(w, true, func(err error) { end <- err }) // nobody else can have begun one
+	if err := <-end; err != nil && !errors.Is(err, errtext.ErrStopping) {
+		return errtext.Phrase("Can't create the base of the append only file: %v", config.Reason(err))
+	}
+	w.do(func() { // The writer owns the manifest.
+		for _, f := range log.Files() {
+			a.log.Notice("Creating AOF %s file %s on server start", aofKindName(f), f.Name)
+		}
+	})
+	defer a.EndLoad()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.rewrites = rewrites{last: -1} // nothing was rewritten
+	return nil
+}
+
+// Read loads all files into data.
+func (l *Load) Read(data Dataset) (err error) {
+	l.data = data
+	w := l.running
+	if w == nil {
+		return l.files()
+	}
+	if !w.do(func() { w.flush(); l.log = w.l; err = l.files() }) {
+		return errtext.ErrStopping
+	}
+	return err
+}
+
+// files loads them one after the other.
+func (l *Load) files() error {
+	files := l.log.Files()
+	for i, f := range files {
+		since := time.Now()
+		if err := l.file(f, i == len(files)-1); err != nil {
+			return err
+		}
+		l.a.log.Notice("DB loaded from %s file %s: %.3f seconds", aofKindName(f), f.Name, time.Since(since).Seconds())
+	}
+	if files[len(files)-1].Kind == aof.KindBase {
+		l.good = 0 // an increment is still to come
+	}
+	return nil
+}
+
+// aofKindName is what the log calls a file of the AOF.
+func aofKindName(f aof.File) string {
+	if f.Kind == aof.KindBase {
+		return "base"
+	}
+	return "incr"
+}
+
+// Continue opens the last increment for writing, behind what Read has loaded.
+func (l *Load) Continue() error {
+	if err := l.log.Continue(l.good); err != nil {
+		return errtext.Phrase("Can't open the append-only file: %v", config.Reason(err))
+	}
+	files := l.log.Files()
+	l.a.log.Notice("Opening AOF incr file %s on server start", files[len(files)-1].Name)
+	return nil
+}
+
+// Attach makes the writer, which begins at the current end of the stream. The caller holds the gate.
+func (l *Load) Attach() {
+	repl := l.a.repl
+	c, _ := repl.Stream.CursorAt(repl.Stream.Offset()) // there is always a place at the end
+	w := l.a.newAOFWriter(l.log, c)
+	w.db = max(repl.Stream.DB(), 0)
+	if repl.PositionKnown() {
+		w.place = aof.Place{ID: repl.Identity().ID, Offset: repl.Stream.Offset()}
+	}
+	l.next = w
+}
+
+// Start runs the writer that Attach has made, and ends the load.
+func (l *Load) Start() {
+	l.a.runAOF(l.next)
+	l.a.EndLoad()
+}
+
+// file loads one file. last: it may be cut off at its end.
+func (l *Load) file(f aof.File, last bool) error {
+	file, err := l.a.fs.Open(l.log.Path(f))
+	if err != nil {
+		return errtext.Phrase("Fatal error: can't open the append log file %s for reading: %v", f.Name, config.Reason(err))
+	}
+	defer file.Close()
+	l.data.Opened(file)
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	size := info.Size()
+	tail := aof.Tail{Synced: size, End: size}
+	if last && f.Kind == aof.KindIncr {
+		if tail, err = aof.ReadTail(file, size, l.log.Seals()); err != nil {
+			return errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
+		}
+	}
+	from, in, err := l.base(f, file, size)
+	if err != nil || in == nil {
+		return err
+	}
+	r := aof.NewReader(in, from, tail)
+	err = l.data.Replay(f, r, l.read)
+	l.read += size
+	if l.good = r.Good(); l.log.Seals().Secret != 0 { // else somebody else has written there since
+		l.place = r.Place()
+	}
+	return l.judge(f, r, last, tail.End < size, err)
+}
+
+// base loads the RDB at the file's beginning, if there is one. It returns what follows,
+// nil if nothing may.
+func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.Reader, err error) {
+	var head [16]byte
+	n, err := file.ReadAt(head[:], 0)
+	if err != nil && err != io.EOF {
+		return 0, nil, errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
+	}
+	isRDB := strings.HasSuffix(f.Name, ".rdb")
+	if !rdb.HasSignature(head[:n]) {
+		if isRDB {
+			return 0, nil, errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature", f.Name)
+		}
+		return 0, file, nil
+	}
+	part := "base file"
+	if isRDB {
+		l.a.log.Notice("Reading RDB base file on AOF loading...")
+	} else {
+		part = "preamble of the AOF file"
+		l.a.log.Notice("Reading RDB preamble from AOF file...")
+	}
+	in := &countingReader{r: file}
+	ahead, err := l.data.LoadRDB(in, size)
+	if err != nil {
+		if errors.Is(err, errtext.ErrStopping) {
+			return 0, nil, err
+		}
+		return 0, nil, errtext.Phrase("Error reading the RDB %s %s, AOF loading aborted: %v", part, f.Name, err)
+	}
+	return in.n - int64(len(ahead)), io.MultiReader(strings.NewReader(string(ahead)), file), nil
+}
+
+// countingReader counts what is read.
+type countingReader struct {
+	r io.Reader
+	n int64
+}
+
+func (c *countingReader) Read(b []byte) (int, error) {
+	n, err := c.r.Read(b)
+	c.n += int64(n)
+	return n, err
+}
+
+// judge says whether the node may go on with what a file had. torn: the end of the file
+// was not read, because a loss of power has left gaps there.
+func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) error {
+	var d *aof.Damage
+	switch {
+	case err == io.EOF && !torn:
+		return nil
+	case err == io.EOF:
+		d = &aof.Damage{Offset: r.Offset(), Good: r.Good(), Truncated: true, Reason: "the last write is incomplete"}
+	case !errors.As(err, &d):
+		return err
+	}
+	log := l.a.log
+	if !d.Truncated || !last {
+		return errtext.Phrase("Bad file format reading the append only file %s: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
+	}
+	if !l.a.settings.truncated.True() {
+		return errtext.Phrase("Unexpected end of file reading the append only file %s. You can: 1) Make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server. (at offset %d: %s)", f.Name, d.Offset, d.Reason)
+	}
+	log.Warning("!!! Warning: short read while loading the AOF file %s!!!", f.Name)
+	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
+	log.Warning("!!! Truncating the AOF %s at offset %d !!!", f.Name, d.Good)
+	if f.Kind == aof.KindBase {
+		if err := l.log.CutBase(d.Good); err != nil {
+			return errtext.Phrase("Can't truncate the append only file %s: %v", f.Name, config.Reason(err))
+		}
+	} // an increment is cut when it is gone on with
+	return nil
+}

@@ -1,0 +1,35 @@
+package appendonly
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/vfs"
+)
+
+// After a failed fsync the AOF needs a new base. The writer must not spin meanwhile.
+func TestAOFWriterSleepsDuringRecoveryRewrite(t *testing.T) {
+	t.Parallel()
+	fs := &faultFS{FS: vfs.OS}
+	n := startNode(t, fs, t.TempDir(), "appendfsync", "everysec")
+	w := n.Current()
+	resume := stall(t, &fs.bases)
+	fs.syncFails.Store(true)
+	n.write(set("a"))
+	n.eventually(n.refuses.Load)
+	fs.syncFails.Store(false)
+	var sleep time.Duration
+	n.eventually(func() (retryOverdue bool) {
+		w.do(func() {
+			retryOverdue = w.asked && w.a.failing.Load() && time.Since(w.triedAt) > aofRetry
+			_, sleep = w.next()
+		})
+		return retryOverdue
+	})
+	require.Positive(t, sleep)
+	require.True(t, n.refuses.Load(), "writes are refused until there is a new base")
+	resume()
+	n.eventually(func() bool { return !n.refuses.Load() && n.HoldsReplies() })
+}

@@ -1,0 +1,68 @@
+package server
+
+import (
+	"errors"
+	"sync/atomic"
+
+	"clusternode/command"
+	"clusternode/internal/appendonly"
+	"clusternode/resp"
+)
+
+// appendOnly is the node's append-only file, and what command execution keeps about it.
+type appendOnly struct {
+	appendonly.AOF
+
+	refusal atomic.Pointer[string] // of writes while denyAppend is set
+	// replays: the file is loaded, and a later command may make a key live on.
+	replays atomic.Bool
+}
+
+// bindAOF connects the append-only file with the node.
+func (s *Server) bindAOF() {
+	s.aof.Init(appendonly.Options{
+		Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Latency: &s.obs.latency, Host: aofHost{snapshotHost{s}},
+		Awaited: &s.barrier.awaited, FlushSleep: &s.env.Debug.AOFFlushSleep, Tasks: &s.tasks, Stopping: s.life.stopping,
+	})
+}
+
+// aofHost implements appendonly.Host. It shares the questions about the node's state with snapshotHost.
+type aofHost struct{ snapshotHost }
+
+func (h aofHost) Advanced()       { h.s.barrier.advanced() }
+func (h aofHost) Synced()         { h.s.primary.AOFAdvanced() }
+func (h aofHost) Disabled()       { h.s.failLocalAOFWaits() }
+func (h aofHost) Clustered() bool { return h.s.bus != nil }
+
+func (h aofHost) RefuseWrites(why error) {
+	if why != nil {
+		text := resp.MisconfAOF(why.Error())
+		h.s.aof.refusal.Store(&text)
+	}
+	h.s.deny(denyAppend, why != nil)
+}
+
+// throttleForAOF lets clients that write wait while the file is too far behind; cron calls it.
+func (s *Server) throttleForAOF() {
+	switch wait, changed := s.aof.Throttle(); {
+	case changed && wait:
+		s.pause.hold(pauseDisk)
+	case changed:
+		s.pause.release(pauseDisk)
+	}
+}
+
+// handleBgrewriteaof is BGREWRITEAOF.
+func (s *Server) handleBgrewriteaof(x *command.Ctx) {
+	busy := s.snaps.Running() || x.C.Has(command.ClientInExec)
+	switch err := s.aof.Rewrite(); {
+	case errors.Is(err, appendonly.ErrRewriteRunning):
+		x.W.Error("ERR Background append only file rewriting already in progress")
+	case errors.Is(err, appendonly.ErrRewriteScheduled), err == nil && busy:
+		x.W.SimpleString("Background append only file rewriting scheduled")
+	case err != nil:
+		x.W.Error("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")
+	default:
+		x.W.SimpleString("Background append only file rewriting started")
+	}
+}
