@@ -27,13 +27,14 @@ func (h primaryHost) AOFEnabled() bool     { return h.s.aof.Current() != nil }
 func (h primaryHost) AOFSynced() int64     { return h.s.aof.Synced() }
 func (h primaryHost) BarrierAdvanced()     { h.s.barrier.advanced() }
 
-func (h primaryHost) IfStreamMayGrow(f func()) {
-	s := h.s
-	w := s.pool.get() // while somebody is in the keyspace the role stays
-	defer s.pool.put(w)
-	if s.failover.State() == failover.None && !s.leaving.underWay() && !s.pause.wanted(pauseFailover) {
-		f()
-	}
+func (h primaryHost) InKeyspace(f func()) {
+	w := h.s.pool.get()
+	defer h.s.pool.put(w)
+	f()
+}
+
+func (h primaryHost) Draining() bool {
+	return h.s.failover.State() != failover.None || h.s.leaving.underWay() || h.s.pause.wanted(pauseFailover)
 }
 
 func (h primaryHost) IDChanged(id string, offset int64) {

@@ -11,7 +11,9 @@ func (p *Primary) Sync(r *Replica, want *replication.Request) {
 		if start, partial := p.tryPartial(r, *want); partial {
 			r.give(start)
 			p.addReplica(r)
-			p.online(r)
+			if p.online(r) {
+				p.pingReplicas()
+			}
 			return
 		}
 	}

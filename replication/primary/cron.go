@@ -47,7 +47,7 @@ func (p *Primary) replicasCron() {
 			continue
 		}
 		if second%p.pingPeriod.Load() == 0 {
-			p.pingReplicas()
+			p.host.InKeyspace(p.pingReplicas)
 		}
 		for _, r := range all {
 			p.checkReplica(r)
@@ -72,13 +72,13 @@ func (p *Primary) cronEnds() bool {
 // pingReplicas shows the replicas that their primary is there; to those of a
 // replica it passes on its primary's pings. While a failover, or the end of the
 // node, waits for replicas to have everything, nothing may be added.
+// The caller holds the gate or keeps it out, so that the role stays.
 func (p *Primary) pingReplicas() {
-	p.host.IfStreamMayGrow(func() {
-		if !p.repl.Replica.Load() {
-			p.repl.Stream.Append(-1, -1, ping)
-			p.repl.Stream.Wake()
-		}
-	})
+	if p.repl.Replica.Load() || p.host.Draining() {
+		return
+	}
+	p.repl.Stream.Append(-1, -1, ping)
+	p.repl.Stream.Wake()
 }
 
 // checkReplica lets a replica go that has not acknowledged anything for too long.

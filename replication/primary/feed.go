@@ -63,7 +63,9 @@ func (r *Replica) Feed(peer Peer) {
 	if !goesOn {
 		return
 	}
-	r.p.online(r)
+	if r.p.online(r) {
+		r.p.host.InKeyspace(r.p.pingReplicas)
+	}
 	if st.body != nil {
 		if st.body.asks() && !r.await(r.acks) {
 			return
@@ -74,16 +76,17 @@ func (r *Replica) Feed(peer Peer) {
 }
 
 // online lets the replica count: its data is there, and what changes it comes.
-func (p *Primary) online(r *Replica) {
+// If it reports true, the caller pings the replicas: in a cluster, a replica at
+// offset 0 counts as one without data, and clients do not hear of it.
+func (p *Primary) online(r *Replica) (needsPing bool) {
 	now := p.sinceStart()
 	r.ackedAt.Store(now)
-	if r.state.Swap(int32(replicaOnline)) != int32(replicaOnline) {
-		p.acks.join(p, r, now)
-		p.CountGoodReplicas()
-		if p.cluster && p.repl.Stream.Offset() == 0 {
-			p.pingReplicas() // at offset 0 a replica counts as one without data, and clients do not hear of it
-		}
+	if r.state.Swap(int32(replicaOnline)) == int32(replicaOnline) {
+		return false
 	}
+	p.acks.join(p, r, now)
+	p.CountGoodReplicas()
+	return p.cluster && p.repl.Stream.Offset() == 0
 }
 
 // rang reports whether the connection's bell has rung.

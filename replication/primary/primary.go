@@ -20,9 +20,10 @@ type Host interface {
 	Started() bool
 	// CronPaused reports DEBUG PAUSE-CRON.
 	CronPaused() bool
-	// IfStreamMayGrow calls f with the gate kept out, unless a failover or a shutdown waits for replicas to
-	// reach the end of the stream. It waits for the gate, and is never called under it.
-	IfStreamMayGrow(f func())
+	// InKeyspace calls f with the gate kept out. It waits for the gate, and is never called under it.
+	InKeyspace(f func())
+	// Draining reports whether a failover or a shutdown waits for replicas to reach the end of the stream.
+	Draining() bool
 	// IDChanged announces the replication ID of the stream after offset. It is called under the gate, or while
 	// nothing changes the stream.
 	IDChanged(id string, offset int64)

@@ -40,6 +40,7 @@ type node struct {
 
 func (n *node) Started() bool           { return true }
 func (n *node) CronPaused() bool        { return true } // no pings in the stream
+func (n *node) Draining() bool          { return false }
 func (n *node) IDChanged(string, int64) {}
 func (n *node) RefuseWrites(on bool)    { n.refuses.Store(on) }
 func (n *node) RefusesWrites() bool     { return n.refuses.Load() }
@@ -48,7 +49,7 @@ func (n *node) AOFSynced() int64        { return n.aofSynced.Load() }
 func (n *node) EndWait(w *AckWait)      { n.CancelWait(w); n.ended <- w }
 func (n *node) BarrierAdvanced()        { n.advances.Add(1) }
 
-func (n *node) IfStreamMayGrow(f func()) {
+func (n *node) InKeyspace(f func()) {
 	x := n.ks.NewExecutor("test")
 	defer x.Close()
 	x.Enter()
@@ -279,4 +280,14 @@ func TestReplicaGrace(t *testing.T) {
 	n.write("next\r\n")
 	require.Equal(t, "next", l.line())
 	n.until("it has caught up", func() bool { return n.replicas.graceOf(slow.r.name) == 0 })
+}
+
+// In a cluster, a replica that comes online at offset 0 gets a PING. Sync holds the gate and must not wait for it.
+func TestPartialResyncAtOffsetZeroInCluster(t *testing.T) {
+	n := newNode(t, "--cluster-enabled", "yes")
+	n.ks.Gate(n.BeginBacklog)
+	id := n.repl.Identity().ID
+	l := n.psync(id, 1)
+	require.Equal(t, "+CONTINUE "+id, l.line())
+	require.Equal(t, ping, l.read(len(ping)))
 }
