@@ -1,6 +1,7 @@
 package member
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/slots"
 )
 
 // host is a server without data that is always caught up.
@@ -65,9 +67,9 @@ func start(t *testing.T, h *host, directives ...string) (b *Member, log func() s
 
 func TestJoinsThroughSeeds(t *testing.T) {
 	first, _ := start(t, &host{}, "--port", "7001")
-	other, _ := start(t, &host{}, "--port", "7003") // A node that is alone does not count as a cluster.
+	other, _ := start(t, &host{}, "--port", "7003") // A cluster has slots and at least two nodes.
 	require.NoError(t, first.Node().Do(func(m *cluster.Machine, now time.Duration) error {
-		return m.Meet(now, "127.0.0.1", 7003, other.Node().BusPort())
+		return errors.Join(m.AddSlots(now, []slots.Range{{First: 0, Last: slots.Count - 1}}), m.Meet(now, "127.0.0.1", 7003, other.Node().BusPort()))
 	}))
 	second, log := start(t, &host{}, "--port", "7002", "--cluster-seeds", fmt.Sprintf("no-port:x 127.0.0.1:7001@%d", first.Node().BusPort()))
 	require.False(t, first.Joins())
