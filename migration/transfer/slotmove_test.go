@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,7 +83,12 @@ func TestInterruptedSlotMigration(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			source, target := startPair(t)
-			target.once("CLUSTER SYNCSLOTS ACK", func() { c.interrupt(source, target) })
+			target.once("CLUSTER SYNCSLOTS ACK", func() {
+				c.interrupt(source, target)
+				if strings.HasPrefix(c.name, "target") { // after FINISH, the keys would stay until the next heartbeat
+					assert.Eventually(t, func() bool { return target.slots.Stats().Imports == 0 }, time.Minute, time.Millisecond)
+				}
+			})
 			state, message := migrateSlot(t, source, target)
 			require.Equal(t, c.state, state, message)
 			require.Contains(t, message, c.message)
