@@ -1,6 +1,9 @@
 // Package server is the node: it owns sockets, event loops, the order of
 // checks for a command, transactions, and the life of the process. Server.New
-// is the only place that ties the other packages together.
+// is the only place that ties the other packages together. Background work is in
+// packages that do not know Server, such as internal/snapshot, internal/appendonly,
+// replication/primary, replication/replica and migration/transfer. The files wire_*.go
+// implement their host interfaces.
 //
 // # Words
 //
@@ -24,14 +27,9 @@
 //   - script unit: an EVAL or FCALL, or an EXEC that contains some (script_place.go).
 //   - replica: a connection on which somebody follows this node (repl_*.go). It
 //     leaves its loop (detach_linux.go) and goes on with goroutines: one runs what
-//     it sends, its acknowledgements above all; the other, its feeder, sends it a
-//     snapshot if it needs one, then the stream from its cursor on. Replies wait
-//     for its socket only while that has room: what it leaves unread stays in the stream's blocks, up to
-//     client-output-buffer-limit.
+//     it sends, its acknowledgements above all; package primary feeds it on the other.
 //   - arrival: the payload of a RESTORE that is too long for a buffer (receive.go). A
 //     connection that sends one leaves its loop, too.
-//   - spool: the bytes of one snapshot on their way to several replicas, each at
-//     its own pace.
 //   - desk: where published messages wait for the subscribers on one loop, in the
 //     order in which they came (pubsub.go); the hub is all of pub/sub.
 //   - figure: a number or text that the node tells about itself. All of them
@@ -39,11 +37,6 @@
 //     (wire_web.go) print; a reading is one look at what they are read from.
 //   - letter: a message to the owner of connections, its outlet. Whatever reaches
 //     a connection from another thread comes as a letter (outbox.go, mailbox.go).
-//   - image: the data of one moment, as an RDB has it (image.go). A snapshot run
-//     writes one while clients go on, for all who wanted it when it began
-//     (snapshots.go): the dump file, which is written aside (save_file.go), and
-//     replicas. An RDB is loaded beside the served data (load.go), which it
-//     replaces under the gate.
 //   - denial: a state in which the node as a whole refuses commands: it loads, it
 //     cannot save, it is a replica ... (denials.go).
 //   - move: slots on their way to another primary in one step (package migration/transfer). The source
