@@ -14,6 +14,7 @@ import (
 
 // TestFollowingAdviceRecoversCluster crashes primaries and runs what check recommends until it finds no problem.
 func TestFollowingAdviceRecoversCluster(t *testing.T) {
+	t.Parallel()
 	for first, crashed := range map[string]int{"--force": 1, "--takeover": 2} {
 		t.Run(first, func(t *testing.T) {
 			t.Parallel()
@@ -43,6 +44,7 @@ func TestFollowingAdviceRecoversCluster(t *testing.T) {
 }
 
 func TestMixedClustersAreRefused(t *testing.T) {
+	t.Parallel()
 	ours, err := testserver.Ours()
 	require.NoError(t, err)
 	forServers(t, func(t *testing.T, bin testserver.Binary) {

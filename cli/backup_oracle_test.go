@@ -49,6 +49,7 @@ func golden(t *testing.T, name string) (lines [][]string) {
 
 // TestRestoreDumps brings dump files of servers of each kind into clusters of each kind.
 func TestRestoreDumps(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 3, "0", withDebug, "yes")
 		client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addresses(servers)})
@@ -101,6 +102,7 @@ func digestOfValue(t *testing.T, servers []*testserver.Server, key string) strin
 
 // TestBackup writes a cluster of each kind down and makes smaller ones from that.
 func TestBackup(t *testing.T) {
+	t.Parallel()
 	const keys = 5000
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		ctx := context.Background()
@@ -178,6 +180,7 @@ func TestBackup(t *testing.T) {
 
 // TestRestoreRefuses what it cannot bring in, and says how far it has come.
 func TestRestoreRefuses(t *testing.T) {
+	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	addr := create(t, bin, 3, "0")[0].Addr

@@ -15,6 +15,7 @@ import (
 
 // TestReplaceAllBinaries follows docs/migrating.md: it converts a cluster to clusternode and back.
 func TestReplaceAllBinaries(t *testing.T) {
+	t.Parallel()
 	ours, err := testserver.Ours()
 	require.NoError(t, err)
 	forServers(t, func(t *testing.T, bin testserver.Binary) {

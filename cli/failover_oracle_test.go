@@ -12,6 +12,7 @@ import (
 
 // TestFailover lets a replica take over and then, by naming the new primary, the old one again.
 func TestFailover(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 6, "1", "--repl-diskless-sync-delay", "0")
 		stop := counting(t, servers[1].Addr)

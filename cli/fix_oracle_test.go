@@ -65,6 +65,7 @@ func (b *broken) sound() {
 const tagged = "{k}"
 
 func TestFix(t *testing.T) {
+	t.Parallel()
 	word := strconv.Itoa(int(slots.Of([]byte(tagged))))
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		b := breakable(t, bin)
@@ -125,6 +126,7 @@ func TestFix(t *testing.T) {
 // TestFixTwoOwners has a node claim a slot of another one. The nodes settle that themselves after a while, in favour of the greater epoch, so the
 // last node is in the right.
 func TestFixTwoOwners(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		b := breakable(t, bin)
 		const key, slot = "key:1440", "10926"
@@ -149,6 +151,7 @@ func TestFixTwoOwners(t *testing.T) {
 
 // TestFixWithoutAPrimary gives the slots of a primary that is gone for good to the others, once it is told to.
 func TestFixWithoutAPrimary(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		b := breakable(t, bin)
 		b.servers[2].Crash()

@@ -13,6 +13,7 @@ import (
 
 // Libraries go through add-node, check, backup and restore, between Redis 7.2 and clusternode.
 func TestFunctionLibraries(t *testing.T) {
+	t.Parallel()
 	ours, err := testserver.Ours()
 	require.NoError(t, err)
 	redis72, err := testserver.Oracle("redis72")

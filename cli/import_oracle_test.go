@@ -16,6 +16,7 @@ import (
 
 // TestImport takes a server's keys into clusters of the same kind, first as copies.
 func TestImport(t *testing.T) {
+	t.Parallel()
 	const keys = 2500
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		ctx := context.Background()

@@ -65,6 +65,7 @@ func shareOf(t *testing.T, through, addr string) (slots, replicas int) {
 
 // TestMoves takes a cluster through a node's life while a client writes: it comes, gets slots, loses them, gets others and goes.
 func TestMoves(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		patient := []string{"--cluster-node-timeout", "30000"} // a busy machine must not look like nodes that are gone
 		servers := create(t, bin, 3, "0", patient...)
@@ -108,6 +109,7 @@ func TestMoves(t *testing.T) {
 
 // TestForgottenSlot: a primary knows no owner of a slot that is its own for all others. It is told.
 func TestForgottenSlot(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 3, "0")
 		s := &session{ctx: t.Context(), out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
@@ -125,6 +127,7 @@ func TestForgottenSlot(t *testing.T) {
 
 // TestMovesWithoutAReplica: a node that is down keeps nobody from moving slots, as long as all have an owner.
 func TestMovesWithoutAReplica(t *testing.T) {
+	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	servers := create(t, bin, 6, "1")
@@ -147,6 +150,7 @@ func TestMovesWithoutAReplica(t *testing.T) {
 
 // TestMovesWithPassword: the nodes need it, too, to hand keys to each other.
 func TestMovesWithPassword(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 3, "--requirepass", "a b", "--masterauth", "a b")
 		args := append([]string{"create", "--yes"}, addresses(servers)...)

@@ -16,6 +16,7 @@ import (
 
 // TestRebalanceBy shares out what only one of three primaries has: its keys, their bytes, or what they are asked for.
 func TestRebalanceBy(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 3, "0", "--cluster-node-timeout", "30000")
 		addr := servers[0].Addr

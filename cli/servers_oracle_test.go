@@ -71,6 +71,7 @@ func decode(t *testing.T, text string, into any) {
 }
 
 func TestCreate(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 6, "1")
 		for _, s := range servers { // at once: create has waited for all of them
@@ -114,6 +115,7 @@ func TestCreate(t *testing.T) {
 
 // TestCreateRefuses what cannot become a cluster, and leaves the nodes as they were.
 func TestCreateRefuses(t *testing.T) {
+	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	servers := testserver.StartNodes(t, bin, 3)
@@ -146,6 +148,7 @@ func TestCreateRefuses(t *testing.T) {
 
 // TestCallWaits as long as a command takes, or until somebody interrupts.
 func TestCallWaits(t *testing.T) {
+	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	addr := testserver.StartNodes(t, bin, 1)[0].Addr
@@ -162,6 +165,7 @@ func TestCallWaits(t *testing.T) {
 
 // TestCreateAfterAKill: the next one finishes what is there, wherever the one before was killed.
 func TestCreateAfterAKill(t *testing.T) {
+	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	servers := testserver.StartNodes(t, bin, 4)
@@ -195,6 +199,7 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 // TestCreateLeavesALiveCluster has somebody else make a cluster of the same nodes, first while create waits for its answer, then at the very
 // moment in which it begins.
 func TestCreateLeavesALiveCluster(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 4)
 		addrs := addresses(servers)
@@ -224,6 +229,7 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 // TestCreateNamesWhatIsOutOfReach has a node whose client port refuses all but this program, and two that announce bus ports where
 // nobody listens.
 func TestCreateNamesWhatIsOutOfReach(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 3)
 		behind := proxy(t, servers[2].Addr, 1)

@@ -58,6 +58,7 @@ func (a *authority) sign(name string) {
 
 // TestTLS makes and uses a cluster of Redis whose nodes speak TLS to each other and want certificates.
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	bin, err := testserver.Oracle("redis")
 	require.NoError(t, err)
 	a := newAuthority(t)

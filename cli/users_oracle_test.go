@@ -12,6 +12,7 @@ import (
 )
 
 func TestCheckUsersOfRealServers(t *testing.T) {
+	t.Parallel()
 	bins := []testserver.Binary{}
 	for _, name := range append([]string{"redis72"}, testserver.OracleNames...) {
 		bin, err := testserver.Oracle(name)

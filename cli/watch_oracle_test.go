@@ -14,6 +14,7 @@ import (
 
 // TestWatch sees all nodes at once, and goes on when one of them hangs.
 func TestWatch(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := createSynced(t, bin)
 		var st watchState

@@ -31,6 +31,7 @@ func wrapped(t *testing.T, bin testserver.Binary, words string) testserver.Binar
 // TestAOFWithoutPermission: a file that may not be read or written stops the start, by name. Nobody is served from half of the
 // data, or writes that go nowhere.
 func TestAOFWithoutPermission(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		bin = plain(t, bin)
 		dir, whole := twoParts(t, bin)

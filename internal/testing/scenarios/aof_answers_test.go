@@ -67,6 +67,7 @@ var talks = []talk{
 
 // TestAOFAnswers asks ours and real servers the same; the replies are equal.
 func TestAOFAnswers(t *testing.T) {
+	t.Parallel()
 	forPairs(t, []string{"clusternode>redis", "clusternode>redis8", "clusternode>valkey"}, func(t *testing.T, p pair) {
 		for _, q := range talks {
 			if q.since72 && p.has("redis") {

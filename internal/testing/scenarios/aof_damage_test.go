@@ -62,6 +62,7 @@ func turns(t *testing.T, n *node) int {
 // TestAOFCutOff cuts the end of the file off anywhere, as a crash does. What is whole is served, with a warning, and the server
 // goes on behind it; with `aof-load-truncated no` it does not start, and says which file it is.
 func TestAOFCutOff(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		dir, spans := loggedTurns(t, bin)
 		rng := rand.New(rand.NewPCG(uint64(envNumber(t, "SEED", 72)), 5))
@@ -156,6 +157,7 @@ func patch(t *testing.T, path string, at int64, with []byte) string {
 // TestAOFDamaged: what is damaged elsewhere than at its end is not served in part. The server ends, names the file, and changes
 // nothing.
 func TestAOFDamaged(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		dir, spans := loggedTurns(t, bin)
 		for _, d := range damages {

@@ -27,6 +27,7 @@ var aofForms = []struct {
 
 // TestAOFExchange: a server goes on from the append only file of another kind of server, and the other one from its.
 func TestAOFExchange(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		for _, form := range aofForms {
 			t.Run(form.name, func(t *testing.T) {
@@ -115,6 +116,7 @@ func changes(t *testing.T, n *node, turn string) {
 
 // TestAOFOfRedis6: the single file of older versions becomes the base.
 func TestAOFOfRedis6(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		for _, preamble := range []string{"yes", "no"} {
 			t.Run("preamble "+preamble, func(t *testing.T) {
@@ -155,6 +157,7 @@ func TestAOFOfRedis6(t *testing.T) {
 
 // TestAOFManyParts: several rewrites that did not end leave several parts after the base; all of them are read, in order.
 func TestAOFManyParts(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		n := p.startLogged(t, p.primary, "")
 		for i := range 4 {

@@ -15,6 +15,7 @@ import (
 // TestAOFFirstStart: who switches `appendonly yes` on in redis.conf and restarts has a dump.rdb and no append only file. Ours takes
 // the dump as the base. Real servers start empty, and the next save overwrites the dump: that difference is meant.
 func TestAOFFirstStart(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		before := start(t, bin)
 		fill(t, before, mixed{keys: 1000, databases: 3})
@@ -43,6 +44,7 @@ func TestAOFFirstStart(t *testing.T) {
 // TestAOFWithoutManifest: a folder whose manifest is gone is taken for a new one. Ours says so, and leaves the files that are there
 // to whoever can write the manifest again; real servers write their first base and their first part over them.
 func TestAOFWithoutManifest(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		dir, whole := twoParts(t, bin)
 		manifest, err := os.ReadFile(aofPath(dir, manifestName))
@@ -74,6 +76,7 @@ func TestAOFWithoutManifest(t *testing.T) {
 // TestAOFTwoProcesses: a second process that is started in the folder of a running one is refused, and the first one feels nothing.
 // After a kill the folder is free. Real servers write both into one file, which is lost then.
 func TestAOFTwoProcesses(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		first := startLogged(t, bin, "")
 		fill(t, first, mixed{keys: 300})

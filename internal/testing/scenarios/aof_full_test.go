@@ -68,6 +68,7 @@ func patient(t *testing.T, bin testserver.Binary) testserver.Binary {
 // TestAOFNoRoom: when the file cannot grow, writes are refused, reads go on, and operators see why. When there is room again,
 // writes go on by themselves, and every acknowledged one is in the file, also of those from before the refusal.
 func TestAOFNoRoom(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		t.Run("long file", func(t *testing.T) {
 			t.Parallel()
@@ -140,6 +141,7 @@ func appendSome(t *testing.T, n *node, acked, count int) (int, string) {
 // TestAOFNoRoomAlways: with `appendfsync always` a server may end when it cannot write, as real ones do, or refuse. Whatever it
 // acknowledged is there after the next start.
 func TestAOFNoRoomAlways(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, patient(t, bin), "")
 		shortFiles{}.take(n)
@@ -166,6 +168,7 @@ func TestAOFNoRoomAlways(t *testing.T) {
 
 // TestAOFRewriteWithoutRoom: a rewrite that finds no room fails and says so; the old files stay in use.
 func TestAOFRewriteWithoutRoom(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, patient(t, bin), "", "--appendfsync", "everysec", "--rdbcompression", "no")
 		_, refusal := appendSome(t, n, 0, 60)

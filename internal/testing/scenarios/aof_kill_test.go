@@ -31,6 +31,7 @@ const killsPerChapter = 30
 //
 // A kill takes the process, not the power: what a disk loses is for the tests of package aof.
 func TestAOFKilled(t *testing.T) {
+	t.Parallel()
 	kills := envNumber(t, "KILLS", 20)
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		table := &killTable{}

@@ -63,6 +63,7 @@ var manifests = []struct {
 // TestAOFManifest: a manifest that does not say for sure which files to read, and in which order, stops the start, and nothing is
 // changed.
 func TestAOFManifest(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		dir, whole := twoParts(t, bin)
 		all := parts(t, dir)

@@ -43,6 +43,7 @@ func (n *node) loading(commands ...string) {
 
 // TestSwitchedWhileLoading: appendonly goes off and on while the file is loaded. There is one writer afterwards.
 func TestSwitchedWhileLoading(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "", "--key-load-delay", "1000")
 		fill(t, n, mixed{keys: 1000})
@@ -67,6 +68,7 @@ func TestSwitchedWhileLoading(t *testing.T) {
 // TestPauseWhileLoading: a pause ends while the file is loaded. Keys whose time had passed when it was written, and that a later command lets live
 // on, are there.
 func TestPauseWhileLoading(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "", "--key-load-delay", "1000")
 		soon := strconv.FormatInt(time.Now().Add(2*time.Second).UnixMilli(), 10)
@@ -88,6 +90,7 @@ func TestPauseWhileLoading(t *testing.T) {
 
 // TestWrittenWhileReplica: clients write to a writable replica, which is promoted then. What they were told is in the file.
 func TestWrittenWhileReplica(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary, n := start(t, bin), startLogged(t, bin, "", "--replica-read-only", "no")
 		primary.do("SET", "counter", "1")
@@ -111,6 +114,7 @@ func TestWrittenWhileReplica(t *testing.T) {
 
 // TestTwoNamesAtOnce: the history of a node gets two new names before anything is written. After a restart it has the last one.
 func TestTwoNamesAtOnce(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "")
 		n.do("SET", "key", "value")

@@ -22,6 +22,7 @@ func (n *node) followLogged(primary *node) {
 // TestAOFReplica: a replica with an append only file and data of its own gets everything from its primary, then the stream. What it
 // has is in its file: it starts from it without the primary, and goes on with the primary again.
 func TestAOFReplica(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		for _, fsync := range []string{"everysec", "always"} {
 			t.Run(fsync, func(t *testing.T) {
@@ -53,6 +54,7 @@ func TestAOFReplica(t *testing.T) {
 // TestAOFReplicaKilled kills a replica while it writes what a full synchronization brought: its next start finds what it had, or
 // what it got, and nothing in between.
 func TestAOFReplicaKilled(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary, replica := p.startLogged(t, p.primary, ""), p.startLogged(t, p.replica, "")
 		fill(t, primary, mixed{keys: 1000})
@@ -72,6 +74,7 @@ func TestAOFReplicaKilled(t *testing.T) {
 
 // TestWAITAOF: what WAITAOF says is on a disk is there after a kill, here and on the replica.
 func TestWAITAOF(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		if p.has("redis") {
 			n := startLogged(t, binary(t, "redis"), "")
@@ -108,6 +111,7 @@ func TestWAITAOF(t *testing.T) {
 // TestWAITAOFLocal: everything for which WAITAOF 1 0 was acknowledged survives a kill right after it, though nobody waits for the
 // disk otherwise.
 func TestWAITAOFLocal(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		if bin.Name == "redis" {
 			return // see TestWAITAOF

@@ -18,6 +18,7 @@ import (
 // TestAOFSwitched switches the file on, off and on again while clients write. From the end of the first rewrite on, everything
 // acknowledged is in it, also what was written while it was off.
 func TestAOFSwitched(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := start(t, bin)
 		fill(t, n, mixed{keys: 2000, databases: 2})
@@ -45,6 +46,7 @@ func TestAOFSwitched(t *testing.T) {
 
 // TestAOFOffInTheMiddle switches the file off while it is being written anew, and on again.
 func TestAOFOffInTheMiddle(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "")
 		fill(t, n, mixed{keys: 500})
@@ -67,6 +69,7 @@ func TestAOFOffInTheMiddle(t *testing.T) {
 // TestAOFEnds ends a server under load, by signal and by command: everything acknowledged is there after the next start, even what
 // had not been synced.
 func TestAOFEnds(t *testing.T) {
+	t.Parallel()
 	ends := map[string]func(n *node){
 		"SIGTERM":         func(n *node) { require.NoError(n.t, n.Signal(syscall.SIGTERM)) },
 		"SIGINT":          func(n *node) { require.NoError(n.t, n.Signal(syscall.SIGINT)) },
@@ -106,6 +109,7 @@ func TestAOFEnds(t *testing.T) {
 // TestAOFRewritesItself: the file is written anew when it has grown by auto-aof-rewrite-percentage, not before it has
 // auto-aof-rewrite-min-size.
 func TestAOFRewritesItself(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "", "--auto-aof-rewrite-min-size", "200kb", "--auto-aof-rewrite-percentage", "50")
 		text := strings.Repeat("x", 1000)
@@ -136,6 +140,7 @@ func TestAOFRewritesItself(t *testing.T) {
 
 // TestAOFSizes: INFO has the sizes that the files have.
 func TestAOFSizes(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "")
 		agree := func() {
@@ -167,6 +172,7 @@ func TestAOFSizes(t *testing.T) {
 // TestAOFBesideDump: a server that writes both files starts from the append only file, which has more; without `appendonly` it
 // starts from the dump.
 func TestAOFBesideDump(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "", "--save", "1 10")
 		fill(t, n, mixed{keys: 500})

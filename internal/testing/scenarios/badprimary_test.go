@@ -107,6 +107,7 @@ func wrongByte(g *guest, good []byte, frame func([]byte) string) {
 // TestBadPrimary gives a replica a primary that fails it. The replica says so in its log and in INFO, tries again, keeps what it
 // has until something whole is there, and takes up a good primary that comes in its place.
 func TestBadPrimary(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		good := start(t, bin)
 		fill(t, good, mixed{keys: 2000})
@@ -161,6 +162,7 @@ func snapshotOf(t *testing.T, n *node) []byte {
 
 // TestStrangeStream sends what no primary sends, after a good copy: the replica says so and goes on with what it understands.
 func TestStrangeStream(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		source := start(t, bin)
 		source.do("SET", "first", "1")
@@ -191,6 +193,7 @@ func TestStrangeStream(t *testing.T) {
 
 // TestGarbageInStream breaks the protocol of the stream: the replica drops the link and asks again.
 func TestGarbageInStream(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		if bin.Name == "valkey" {
 			return // its replica logs the error and goes on listening to the same stream
@@ -223,6 +226,7 @@ func TestGarbageInStream(t *testing.T) {
 
 // TestWrongPassword: the log says what is wrong, nothing is lost, and the right password helps without a restart.
 func TestWrongPassword(t *testing.T) {
+	t.Parallel()
 	forPairs(t, somePairs, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--requirepass", "right")
 		replica := p.startReplica(t, "--masterauth", "wrong")

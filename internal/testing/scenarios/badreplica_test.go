@@ -16,6 +16,7 @@ import (
 
 // TestReplicaNeverAcks: a replica that reads and never acknowledges is cut off after repl-timeout, and counts for nothing.
 func TestReplicaNeverAcks(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary := start(t, bin, "--repl-timeout", "3", "--repl-ping-replica-period", "1")
 		fill(t, primary, mixed{keys: 100})
@@ -43,6 +44,7 @@ func TestReplicaNeverAcks(t *testing.T) {
 // TestReplicaNeverReads: what a replica does not read is kept up to its output-buffer limit; then it is cut off and its memory is
 // free again.
 func TestReplicaNeverReads(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary := start(t, bin, "--client-output-buffer-limit", "replica 4mb 0 0", "--repl-backlog-size", "1mb")
 		w := newWire(t, primary)
@@ -64,6 +66,7 @@ func TestReplicaNeverReads(t *testing.T) {
 
 // TestReplicaHangsUpInSnapshot: the primary goes on, and the next replica gets everything.
 func TestReplicaHangsUpInSnapshot(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary := start(t, bin)
 		fill(t, primary, mixed{keys: 5000})
@@ -85,6 +88,7 @@ func TestReplicaHangsUpInSnapshot(t *testing.T) {
 
 // TestReplicaTalksNonsense sends what a replica may not send, before and after the snapshot.
 func TestReplicaTalksNonsense(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary := start(t, bin)
 		primary.do("SET", "key", "value")

@@ -42,6 +42,7 @@ func (f *filler) letters(n int) string {
 // TestMigrateBigKeys moves a key of some megabytes of every type with MIGRATE: first a copy, then the key itself, which is on one
 // side only in the end. $BIG_ELEMENTS says how many elements each has.
 func TestMigrateBigKeys(t *testing.T) {
+	t.Parallel()
 	elements := envNumber(t, "BIG_ELEMENTS", 12_000)
 	forPairs(t, bigKeyPairs, func(t *testing.T, p pair) {
 		source, target := p.startPrimary(t), p.startReplica(t)
@@ -84,6 +85,7 @@ func TestMigrateBigKeys(t *testing.T) {
 // TestMigrateUnderWriters moves a long list while clients append to it, each to the side that has it: the source if it is there,
 // else the target. It is never on neither side, it never gets shorter, and every element that was acknowledged arrives, once.
 func TestMigrateUnderWriters(t *testing.T) {
+	t.Parallel()
 	elements := envNumber(t, "BIG_ELEMENTS", 100_000)
 	forPairs(t, bigKeyPairs, func(t *testing.T, p pair) {
 		source, target := p.startPrimary(t), p.startReplica(t)

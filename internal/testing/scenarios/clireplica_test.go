@@ -17,6 +17,7 @@ import (
 
 // TestRedisCliAsReplica lets redis-cli take backups over the wire and listen to the stream.
 func TestRedisCliAsReplica(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary := start(t, bin)
 		fill(t, primary, mixed{keys: 2000, databases: 3})

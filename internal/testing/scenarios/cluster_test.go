@@ -18,6 +18,7 @@ import (
 // TestClusterReplicate makes a node of a cluster the replica of another: the data comes, READONLY opens it for reading, and
 // without READONLY or for a write a client is sent to the primary.
 func TestClusterReplicate(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		args := append([]string{"--cluster-enabled", "yes", "--cluster-node-timeout", "5000"}, directives...)
 		primary := &node{t: t, Server: testserver.Start(t, bin, testserver.Options{Args: args})}
@@ -64,6 +65,7 @@ func TestClusterReplicate(t *testing.T) {
 
 // TestStopsWithItsReplica: a primary that is told to stop waits for its replica to take over only while there is one.
 func TestStopsWithItsReplica(t *testing.T) {
+	t.Parallel()
 	primary, replica := shard(t, "60000")
 	replica.halt()
 	require.NoError(t, primary.Signal(syscall.SIGTERM))
@@ -78,6 +80,7 @@ func TestStopsWithItsReplica(t *testing.T) {
 
 // TestCliCreatesReplicas has redis-cli make a cluster of six nodes with a replica for each primary, as its tutorial does.
 func TestCliCreatesReplicas(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 6, directives...)
 		args := []string{"--cluster", "create"}
@@ -118,6 +121,7 @@ func TestCliCreatesReplicas(t *testing.T) {
 // TestCliFixesWithoutAPrimary has redis-cli give the slots of a primary that is gone for good to the others: it takes each from
 // the old owner and claims it between MULTI and EXEC.
 func TestCliFixesWithoutAPrimary(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 3, directives...)
 		var nodes []*node
@@ -144,6 +148,7 @@ func TestCliFixesWithoutAPrimary(t *testing.T) {
 // TestReturnsWithAnOldFile: a primary is killed and starts again at once, with a dump file from before the last failovers. Its replica has
 // all that was acknowledged, and takes over.
 func TestReturnsWithAnOldFile(t *testing.T) {
+	t.Parallel()
 	primary, replica := shard(t, "5000")
 	primary.do("SAVE")
 	for range 2 {
@@ -166,6 +171,7 @@ func TestReturnsWithAnOldFile(t *testing.T) {
 
 // TestShutdownAbortedInAHandover: the replica that shall take over does not answer, and the admin changes his mind.
 func TestShutdownAbortedInAHandover(t *testing.T) {
+	t.Parallel()
 	primary, replica := shard(t, "5000")
 	replica.halt()
 	require.NoError(t, primary.Signal(syscall.SIGTERM))

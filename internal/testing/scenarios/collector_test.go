@@ -18,6 +18,7 @@ const collectorBatch = 20
 // TestLogCollector stores records in pipelines, each a hash with a time to live and a place in a list of all, while the
 // replica is killed and comes back: it has every record that was acknowledged, in order.
 func TestLogCollector(t *testing.T) {
+	t.Parallel()
 	forPairs(t, somePairs, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t)
 		replica := p.startReplica(t, "--replicaof", "127.0.0.1 "+primary.port())

@@ -13,6 +13,7 @@ import (
 
 // TestFailover hands the role over by FAILOVER under writes, without a new copy and without losing one, and back again.
 func TestFailover(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		a, b := p.startPrimary(t), p.startReplica(t)
 		fill(t, a, mixed{keys: 500})
@@ -47,6 +48,7 @@ func TestFailover(t *testing.T) {
 
 // TestFailoverRefused: what cannot be done is said at once, and ABORT ends a wait with the old roles.
 func TestFailoverRefused(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		a, b := start(t, bin), start(t, bin)
 		require.Equal(t, "ERR FAILOVER requires connected replicas.", a.text("FAILOVER"))

@@ -13,6 +13,7 @@ import (
 
 // Libraries pass between Redis 7.2 and clusternode in every form, in both directions.
 func TestFunctionExchange(t *testing.T) {
+	t.Parallel()
 	for _, names := range [][2]string{{ours, "redis72"}, {"redis72", ours}} {
 		from, to := binary(t, names[0]), binary(t, names[1])
 		t.Run("from "+from.Name, func(t *testing.T) {
@@ -76,6 +77,7 @@ func exchangeFunctionFiles(t *testing.T, from, to testserver.Binary, args ...str
 }
 
 func TestRedisCLIAddNodeCopiesFunctions(t *testing.T) {
+	t.Parallel()
 	member := startShards(t, 1, false).nodes[0]
 	member.do("FUNCTION", "LOAD", oneFunction("a", "f"))
 	added := &node{t: t, Server: testserver.StartNodes(t, binary(t, ours), 1)[0]}

@@ -82,6 +82,7 @@ func (c *shards) agree() {
 // TestGrowAndShrink: a hundred clients write while a cluster gets a fourth primary, the source of a move is killed, and the fourth primary
 // goes again; in one step by our program, and key by key by redis-cli.
 func TestGrowAndShrink(t *testing.T) {
+	t.Parallel()
 	for name, a := range map[string]admin{"clusternode": {binary(t, ours).Path, "cluster"}, "redis-cli": {"redis-cli", "--cluster"}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

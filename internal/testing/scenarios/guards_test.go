@@ -17,6 +17,7 @@ const (
 // TestMinReplicasToWrite stops the only replica: after the lag, writes are refused until it is back. The second turn uses the
 // directives' old names.
 func TestMinReplicasToWrite(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--min-replicas-to-write", "1", "--min-replicas-max-lag", "5")
 		replica := p.startReplica(t)
@@ -50,6 +51,7 @@ func TestMinReplicasToWrite(t *testing.T) {
 
 // TestMasterauth changes the password under a living link; it counts at the next connect.
 func TestMasterauth(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--requirepass", "first")
 		replica := p.startReplica(t, "--masterauth", "first")
@@ -75,6 +77,7 @@ func TestMasterauth(t *testing.T) {
 
 // TestServeStaleData: a replica that lost its primary answers from what it has, or not at all.
 func TestServeStaleData(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t)
 		replica := p.startReplica(t)
@@ -106,6 +109,7 @@ func TestServeStaleData(t *testing.T) {
 
 // TestWait: WAIT counts the replicas that have a write, and returns at once when enough have it.
 func TestWait(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t)
 		first, second := p.startReplica(t), p.startReplica(t)

@@ -20,6 +20,7 @@ import (
 // TestHistories plays random commands of every family on the primary and compares what clients can read there and on its
 // replica: whatever a command does arrives, in a form that does the same there. $HISTORIES says how many are played.
 func TestHistories(t *testing.T) {
+	t.Parallel()
 	seed := envNumber(t, "SEED", 72)
 	histories := envNumber(t, "HISTORIES", 40)
 	forPairs(t, everyPair, func(t *testing.T, p pair) {

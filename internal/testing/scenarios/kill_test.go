@@ -19,6 +19,7 @@ import (
 // replica or its AOF must have every write that a client got a reply for. $KILL_AFTER is
 // the longest load in milliseconds; above 1000, kills also meet the everysec fsync.
 func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
+	t.Parallel()
 	bin := binary(t, ours)
 	for _, clients := range []int{1, 50} {
 		for kill := range envNumber(t, "KILLS", 4) {

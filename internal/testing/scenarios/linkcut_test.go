@@ -14,6 +14,7 @@ import (
 // TestLinkCut breaks the link under writes: for five seconds, after which the replica goes on where it was, and for longer
 // than the backlog remembers, after which it gets a new copy.
 func TestLinkCut(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--repl-backlog-size", "1mb")
 		replica := p.startReplica(t)
@@ -53,6 +54,7 @@ func TestLinkCut(t *testing.T) {
 // TestLinkStalls keeps back all that the primary sends, without breaking anything: the replica gives the silent link up and asks
 // again, in vain, until bytes flow; then it goes on where it was.
 func TestLinkStalls(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--repl-ping-replica-period", "1")
 		replica := p.startReplica(t, "--repl-timeout", "2")
@@ -79,6 +81,7 @@ func TestLinkStalls(t *testing.T) {
 
 // TestLinkFlaps breaks the link again and again, in the middle of snapshots and of the stream; in the end nothing is missing.
 func TestLinkFlaps(t *testing.T) {
+	t.Parallel()
 	forPairs(t, somePairs, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t)
 		replica := p.startReplica(t)

@@ -13,6 +13,7 @@ import (
 
 // TestReplicaOfItself tells a node to replicate itself: it says why that does not work, keeps its data, and recovers.
 func TestReplicaOfItself(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := start(t, bin)
 		n.do("SET", "old", "data")
@@ -32,6 +33,7 @@ func TestReplicaOfItself(t *testing.T) {
 // TestReplicasOfEachOther tells two nodes to replicate each other: neither gets a copy of nothing, both keep their data, and
 // making one of them a primary sets it right.
 func TestReplicasOfEachOther(t *testing.T) {
+	t.Parallel()
 	forPairs(t, somePairs, func(t *testing.T, p pair) {
 		a, b := p.startPrimary(t), p.startReplica(t)
 		a.do("SET", "a", "1")

@@ -17,6 +17,7 @@ import (
 // TestMigration moves a deployment to another server while it serves: the new server becomes a replica, is looked at, and is
 // promoted. Real redis-cli does what an administrator does.
 func TestMigration(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		source := p.startPrimary(t, "--requirepass", "old secret", "--bind", "127.0.0.1", "127.0.0.2")
 		for _, line := range []string{

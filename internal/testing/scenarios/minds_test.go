@@ -18,6 +18,7 @@ import (
 // TestChangesItsMind sends a node from primary to primary and back to none, in the middle of whatever it is doing; in the end
 // it has what its last primary has.
 func TestChangesItsMind(t *testing.T) {
+	t.Parallel()
 	forPairs(t, somePairs, func(t *testing.T, p pair) {
 		a, b := p.startPrimary(t), p.startPrimary(t)
 		fill(t, a, mixed{keys: 3000, seed: 1})
@@ -60,6 +61,7 @@ func (n *node) obeys(args ...string) {
 
 // TestDemotion: clients that wait on a primary hear that it became a replica.
 func TestDemotion(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		a, b := start(t, bin), start(t, bin)
 		b.do("RPUSH", "list", "of the new primary")
@@ -77,6 +79,7 @@ func TestDemotion(t *testing.T) {
 
 // TestRewrittenConfig: REPLICAOF at run time is kept by CONFIG REWRITE, in the file that the next start reads.
 func TestRewrittenConfig(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary := start(t, bin, "--requirepass", "secret")
 		fill(t, primary, mixed{keys: 100})
@@ -118,6 +121,7 @@ func startWith(t *testing.T, bin testserver.Binary, file string) *node {
 // TestSlowReplica: a replica on a link that is slower than the writes gets a copy in the end, however small the buffers are,
 // because a copy that was overtaken is not begun again and again under a primary that is quiet.
 func TestSlowReplica(t *testing.T) {
+	t.Parallel()
 	forPairs(t, somePairs, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--client-output-buffer-limit", "replica 2mb 0 0", "--repl-backlog-size", "1mb")
 		fill(t, primary, mixed{keys: 20_000})

@@ -14,6 +14,7 @@ import (
 // TestSpareReplicaMoves: a primary loses its only replica for good, and gets one of another primary that has two. That one takes
 // over with the right data when the primary dies, too. (So it is with valkey-server 8.1; redis-server 8.0.2 moves nobody here.)
 func TestSpareReplicaMoves(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartCluster(t, bin, 3, directives...)
 		extra := testserver.StartNodes(t, bin, 4, directives...)

@@ -15,6 +15,7 @@ import (
 
 // TestClientsOfReplica: those who listen, wait, watch and read on a replica notice what is written on its primary.
 func TestClientsOfReplica(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary, replica := p.startPrimary(t), p.startReplica(t, "--notify-keyspace-events", "KEA")
 		replica.follow(primary)
@@ -64,6 +65,7 @@ func heard(t *testing.T, c *testserver.Conn) testserver.Value {
 
 // TestTransactionsArriveWhole: who reads on the replica sees a transaction of the primary as a whole or not at all.
 func TestTransactionsArriveWhole(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		var threads []string
 		if p.replica.Name == ours {
@@ -118,6 +120,7 @@ func TestTransactionsArriveWhole(t *testing.T) {
 
 // TestExpiryOnReplica: a replica hides a key whose time has passed, but removes it only when its primary says so.
 func TestExpiryOnReplica(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary, replica := p.startPrimary(t), p.startReplica(t)
 		replica.follow(primary)
@@ -139,6 +142,7 @@ func TestExpiryOnReplica(t *testing.T) {
 
 // TestEvictionReachesReplica: what a primary evicts goes from its replica, which evicts nothing by itself.
 func TestEvictionReachesReplica(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--maxmemory-policy", "allkeys-lru", "--repl-backlog-size", "1mb") // which counts as memory
 		replica := p.startReplica(t, "--maxmemory", "1mb", "--maxmemory-policy", "allkeys-lru")

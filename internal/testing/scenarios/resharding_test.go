@@ -16,6 +16,7 @@ import (
 // TestDeletedOnTheWay: a key is deleted and made anew while MIGRATE has sent it and waits for the other side, as locks and queues are. The new
 // value stays.
 func TestDeletedOnTheWay(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		c := startShards(t, 2, false, "--cluster-node-timeout", "15000") // a busy machine may take a while for the big value
 		slot := int(c.nodes[0].number("CLUSTER", "KEYSLOT", "{b}"))
@@ -63,6 +64,7 @@ func TestDeletedOnTheWay(t *testing.T) {
 
 // TestThereAndBack: redis-cli's steps bring a slot to another node and back at once, again and again.
 func TestThereAndBack(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		c := startShards(t, 3, false)
 		from, to := c.nodes[0], c.nodes[1]
@@ -83,6 +85,7 @@ func TestThereAndBack(t *testing.T) {
 
 // TestTwoMigrationsOfAKey: one key in two MIGRATEs, or twice in one, goes over once and stays there.
 func TestTwoMigrationsOfAKey(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		from, to := start(t, bin), start(t, bin)
 		from.do("SET", "a", "value")

@@ -29,6 +29,7 @@ func (n *node) restarts() {
 
 // TestPrimaryRestart: a primary that comes back with its dump.rdb knows where its stream was, so its replicas go on.
 func TestPrimaryRestart(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t)
 		first, second := p.startReplica(t), p.startReplica(t)
@@ -48,6 +49,7 @@ func TestPrimaryRestart(t *testing.T) {
 
 // TestReplicaRestart: a replica that comes back with its dump.rdb asks for what it missed only.
 func TestReplicaRestart(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t)
 		fill(t, primary, mixed{keys: 1000})
@@ -69,6 +71,7 @@ func TestReplicaRestart(t *testing.T) {
 
 // TestPromotion: one of two replicas becomes the primary; its sibling and then the old primary follow it without a new copy.
 func TestPromotion(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		old := p.startPrimary(t)
 		first, second := p.startReplica(t), p.startReplica(t)
@@ -98,6 +101,7 @@ func TestPromotion(t *testing.T) {
 
 // TestRestore brings a primary without persistence back from the snapshot of its replica.
 func TestRestore(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--save", "")
 		replica := p.startReplica(t, "--save", "3600 1 300 100 60 10000")
@@ -132,6 +136,7 @@ func TestRestore(t *testing.T) {
 
 // TestSaveRule: a rule of `save` writes the file by itself, and a restart finds it.
 func TestSaveRule(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := start(t, bin, "--save", "1 10")
 		for i := range 20 {

@@ -132,6 +132,7 @@ func functionDump(libraries ...string) string {
 }
 
 func TestScriptDialogues(t *testing.T) {
+	t.Parallel()
 	for name, play := range map[string]func(*scriptDialogue){
 		"SCRIPT":            playScriptCommands,
 		"FUNCTION":          playFunctionCommands,
@@ -261,6 +262,7 @@ func playInnerCommands(d *scriptDialogue) {
 
 // Redis 7.2 refuses these commands in scripts. Later versions run them without blocking.
 func TestScriptDialoguesOfRedis8(t *testing.T) {
+	t.Parallel()
 	compareScriptDialogue(t, "redis8", func(bin testserver.Binary) []scriptStep {
 		n := start(t, bin)
 		d := &scriptDialogue{node: n, c: n.conn()}
@@ -379,6 +381,7 @@ func playScriptEffects(d *scriptDialogue) {
 }
 
 func TestScriptDialoguesInCluster(t *testing.T) {
+	t.Parallel()
 	compareScriptDialogue(t, "redis72", func(bin testserver.Binary) []scriptStep {
 		servers := testserver.StartCluster(t, bin, 2, directives...)
 		first, second := &node{t: t, Server: servers[0]}, &node{t: t, Server: servers[1]}

@@ -112,6 +112,7 @@ func giants(t *testing.T, n *node) {
 // TestSnapshotUnderChange takes a snapshot while everything changes, and loads it into real servers: it holds the state at its
 // start.
 func TestSnapshotUnderChange(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		for _, d := range disturbances {
 			t.Run(d.name, func(t *testing.T) {
@@ -157,6 +158,7 @@ func loadersOf(name string) []string {
 
 // TestSaveFails: a file that cannot be written leaves the old one whole, and the error is seen where operators look.
 func TestSaveFails(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := start(t, bin, "--save", "3600 1")
 		fill(t, n, mixed{keys: 1000})
@@ -194,6 +196,7 @@ func TestSaveFails(t *testing.T) {
 
 // TestKilledWhileSaving: kill -9 in the middle of a snapshot leaves the old file whole.
 func TestKilledWhileSaving(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := start(t, bin)
 		fill(t, n, mixed{keys: 5000})
@@ -212,6 +215,7 @@ func TestKilledWhileSaving(t *testing.T) {
 
 // TestCorruptFileAtStart: a damaged dump.rdb is not served as if it were empty or half; the server says what is wrong and ends.
 func TestCorruptFileAtStart(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		source := start(t, bin)
 		fill(t, source, mixed{keys: 1000})
@@ -237,6 +241,7 @@ func TestCorruptFileAtStart(t *testing.T) {
 
 // TestJoinsARunningSave: a replica comes while the node saves for itself, and what has changed since is in no stream yet.
 func TestJoinsARunningSave(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		primary := start(t, bin, "--repl-diskless-sync", "no", "--rdb-key-save-delay", "1000", "--appendonly", "no")
 		replica := start(t, bin)
@@ -256,6 +261,7 @@ func TestJoinsARunningSave(t *testing.T) {
 
 // TestRefusesAForeignDatabase: the new primary has a database more than the replica may. The replica keeps its data.
 func TestRefusesAForeignDatabase(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		replica, primary := start(t, bin), start(t, bin, "--databases", "32", "--repl-diskless-sync", "no")
 		replica.do("SET", "key", "value")

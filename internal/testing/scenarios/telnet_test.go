@@ -97,6 +97,7 @@ func (w *wire) command() string {
 
 // TestSyncByHand types SYNC, as one does with telnet, and gets the RDB and then the stream; then PSYNC in two ways.
 func TestSyncByHand(t *testing.T) {
+	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {
 		t.Run("diskless "+diskless, func(t *testing.T) {
 			forServers(t, func(t *testing.T, bin testserver.Binary) {

@@ -17,6 +17,7 @@ const readOnly = "READONLY You can't write against a read only replica."
 
 // TestOnePrimaryTwoReplicas looks at the three through INFO, then adds a late third.
 func TestOnePrimaryTwoReplicas(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t)
 		first, second := p.startReplica(t), p.startReplica(t)
@@ -70,6 +71,7 @@ func roles(t *testing.T, primary *node, replicas ...*node) {
 
 // TestChain lets a replica follow a replica: all have the data and the same place in the same stream.
 func TestChain(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		first := p.startPrimary(t)
 		second := p.startReplica(t)
@@ -102,6 +104,7 @@ func TestChain(t *testing.T) {
 
 // TestOneSnapshotForTwo has two replicas ask while the primary waits for others: both are served by one snapshot.
 func TestOneSnapshotForTwo(t *testing.T) {
+	t.Parallel()
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary := p.startPrimary(t, "--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "30", "--repl-diskless-sync-max-replicas", "2")
 		fill(t, primary, mixed{keys: 2000})

@@ -24,6 +24,7 @@ func (n *node) waiting(keys ...string) *testserver.Conn {
 
 // TestOldestIsServedFirst: who waits for several keys has his turn like others.
 func TestOldestIsServedFirst(t *testing.T) {
+	t.Parallel()
 	forPairs(t, []string{"clusternode>clusternode", "redis>redis"}, func(t *testing.T, p pair) {
 		n := start(t, p.primary)
 		for range 20 {
@@ -44,6 +45,7 @@ func TestOldestIsServedFirst(t *testing.T) {
 // TestIdleAfterAWait: the time in which a client waits for a key is none in which it is idle. So it is in Redis 7.0, unless
 // its look for idle clients falls between the push and the reply: then the client is closed, and the element is lost.
 func TestIdleAfterAWait(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := start(t, bin, "--timeout", "3")
 		c := n.waiting("jobs")
@@ -60,6 +62,7 @@ func TestIdleAfterAWait(t *testing.T) {
 
 // TestGoneWhileItWaits: a client that waits has sent much more behind that, and is gone. What comes is for others.
 func TestGoneWhileItWaits(t *testing.T) {
+	t.Parallel()
 	forPairs(t, []string{"clusternode>clusternode", "redis>redis"}, func(t *testing.T, p pair) {
 		n := start(t, p.primary)
 		c := n.waiting("jobs")
@@ -73,6 +76,7 @@ func TestGoneWhileItWaits(t *testing.T) {
 
 // TestServedAndGone: clients go in the moment in which they are served. Nothing of them stays in the queues of their other keys.
 func TestServedAndGone(t *testing.T) {
+	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := start(t, bin)
 		for range 50 {
