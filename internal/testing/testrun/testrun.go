@@ -1,0 +1,36 @@
+package testrun
+
+import (
+	"flag"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+	"testing"
+)
+
+// Main runs the tests and exits. Unless -parallel is given, at least parallel tests may run at the same time.
+func Main(m *testing.M, parallel int) {
+	flag.Parse()
+	given := false
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
+	// -parallel is also the number of fuzzing processes, which do not wait.
+	if fuzzing := flag.Lookup("test.fuzz").Value.String() != ""; !given && !fuzzing {
+		if err := flag.Set("test.parallel", strconv.Itoa(max(parallel, runtime.GOMAXPROCS(0)))); err != nil {
+			panic(err)
+		}
+	}
+	// Tests have small heaps and allocate a lot, so with the default setting they collect garbage almost continuously.
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
+	}
+	os.Exit(m.Run())
+}
+
+// Count returns the number of repetitions: soak if $SOAK is set, otherwise usual.
+func Count(usual, soak int) int {
+	if os.Getenv("SOAK") != "" {
+		return soak
+	}
+	return usual
+}
