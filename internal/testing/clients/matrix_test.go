@@ -34,7 +34,7 @@ var matrix = []struct{ client, folder, prepare, run string }{
 	{"Lettuce", "java", "javac -cp \"$JARS\" -d $MADE/java LettuceRounds.java", "java -cp \"$JARS:$MADE/java\" LettuceRounds"},
 	{"ioredis", "node", installModules, "node ioredis.js"},
 	{"node-redis", "node", installModules, "node node-redis.js"},
-	{"redis-rs", "rust", "cargo build --quiet --release --locked --target-dir $MADE/rust", "$MADE/rust/release/redis-rs"},
+	{"redis-rs", "rust", "CARGO_PROFILE_DEV_DEBUG=false cargo build --quiet --locked --target-dir $MADE/rust", "$MADE/rust/debug/redis-rs"},
 }
 
 const installModules = "cmp -s package-lock.json $MADE/package-lock.json || { cp package*.json $MADE && npm ci --silent --prefix $MADE; }"
@@ -55,8 +55,8 @@ func shell(folder, command string, env []string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// TestMatrix: every client goes on while a primary dies, while slots move in one step, and while they move back key by key.
-func TestMatrix(t *testing.T) {
+// prepareMatrix installs and builds the programs and returns their environment.
+func prepareMatrix(t *testing.T) []string {
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
 	made := filepath.Join(cache, "clusternode-matrix")
@@ -66,7 +66,20 @@ func TestMatrix(t *testing.T) {
 		out, err := shell(m.folder, m.prepare, env).CombinedOutput()
 		require.NoError(t, err, "%s: %s", m.client, out)
 	}
+	return env
+}
 
+// TestClientsBuild installs and builds every client and application. .ci/run runs it early, which fills the caches for the other tests.
+func TestClientsBuild(t *testing.T) {
+	prepareMatrix(t)
+	for _, a := range apps {
+		a.prepare(t)
+	}
+}
+
+// TestMatrix: every client goes on while a primary dies, while slots move in one step, and while they move back key by key.
+func TestMatrix(t *testing.T) {
+	env := prepareMatrix(t)
 	c := chaos.Start(t, chaos.Plan{Server: ours(t), Primaries: 3, Replicas: 1, Timeout: 2 * time.Second})
 	var addrs []string
 	for _, n := range c.Nodes {

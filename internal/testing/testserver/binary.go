@@ -110,12 +110,16 @@ func buildInto(root, dir string) (string, error) {
 	}
 	tmp.Close()
 	defer os.Remove(tmp.Name())
+	// With the previous binary as its output, go build links only if something changed, and then writes a new file.
+	path := filepath.Join(dir, "clusternode")
+	if os.Remove(tmp.Name()) == nil {
+		_ = os.Link(path, tmp.Name()) // there may be none
+	}
 	cmd := exec.Command("go", "build", "-o", tmp.Name(), "./cmd/clusternode")
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go build ./cmd/clusternode: %w\n%s", err, out)
 	}
-	path := filepath.Join(dir, "clusternode")
 	return path, os.Rename(tmp.Name(), path)
 }
 
