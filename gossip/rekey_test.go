@@ -39,6 +39,19 @@ func TestRotationLosesNoMessage(t *testing.T) {
 	for _, n := range nodes {
 		n.Listen(InChannels)
 	}
+	// A link whose peer acknowledges the subscription late is replaced, so wait until messages arrive.
+	for i, n := range nodes {
+		for j, b := range boxes {
+			eventually(t, "a probe", func() bool {
+				n.Publish(false, []byte("probe"), fmt.Append(nil, i))
+				n.Flush()
+				return i == j || slices.ContainsFunc(b.all(), func(m string) bool { return strings.HasSuffix(m, fmt.Sprint("probe ", i)) })
+			})
+		}
+	}
+	numbered := func(b *pubInbox) []string {
+		return slices.DeleteFunc(slices.Clone(b.all()), func(m string) bool { return strings.Contains(m, "probe") })
+	}
 	var (
 		publishers sync.WaitGroup
 		stop       atomic.Bool
@@ -73,9 +86,9 @@ func TestRotationLosesNoMessage(t *testing.T) {
 	}
 	finish()
 	for i, b := range boxes {
-		eventually(t, "all messages", func() bool { return len(b.all()) == sent[0]+sent[1]+sent[2]-sent[i] })
+		eventually(t, "all messages", func() bool { return len(numbered(b)) == sent[0]+sent[1]+sent[2]-sent[i] })
 		next := map[string]int{}
-		for _, m := range b.all() {
+		for _, m := range numbered(b) {
 			f := strings.Fields(m)
 			require.Equal(t, fmt.Sprint(next[f[1]]), f[2])
 			next[f[1]]++

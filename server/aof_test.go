@@ -283,6 +283,7 @@ func TestAOFOfReplica(t *testing.T) {
 // The numbers of a stream begin anew with a full synchronization. What the file noted for later ones of the stream before is not for
 // those that come.
 func TestAOFAfterSmallerOffsets(t *testing.T) {
+	t.Parallel()
 	p, port := startPort(t, false)
 	pc := p.dial()
 	pc.do("SET", "key", "1")
@@ -314,6 +315,7 @@ func TestAOFAfterSmallerOffsets(t *testing.T) {
 // A process that is killed knows afterwards where its data was in the history: its replica
 // goes on from there, if it has no more.
 func TestAOFKnowsItsPlace(t *testing.T) {
+	t.Parallel()
 	p, port := startPort(t, false, "--appendonly", "yes")
 	<-p.s.Loaded()
 	pc := p.dial()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -24,6 +25,15 @@ func TestSecretRotationByConfigSet(t *testing.T) {
 		until(t, "a link", func() bool { return len(p.s.bus.node.Links()) > 0 && len(r.s.bus.node.Links()) > 0 })
 		c := r.dial()
 		c.do("SUBSCRIBE", "c")
+		// A link whose peer acknowledges the subscription late is replaced, so wait until messages arrive.
+		probe := r.dial()
+		probe.do("SUBSCRIBE", "probe")
+		until(t, "a message", func() bool {
+			p.do("PUBLISH", "probe", "m")
+			require.NoError(t, probe.nc.SetReadDeadline(time.Now().Add(20*time.Millisecond)))
+			n, _ := probe.nc.Conn.Read(make([]byte, 1))
+			return n > 0
+		})
 		return c
 	}
 	subscriber := subscribe()

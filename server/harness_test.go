@@ -14,6 +14,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 	"clusternode/resp"
@@ -39,6 +40,9 @@ func times(all, short int) int {
 	}
 	return all
 }
+
+// repeats is the number of repetitions in a usual run or in `make soak`.
+var repeats = testrun.Count
 
 // testNode is a server on a unix socket.
 type testNode struct {
@@ -106,7 +110,19 @@ func (c *testClient) read() string {
 	c.t.Helper()
 	v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
 	require.NoError(c.t, err)
+	if v.Type == '$' && !v.Null && !needsQuoting(v.Str) {
+		return `$"` + v.Str + `"` // the same as String, and much faster for the megabytes that some tests read
+	}
 	return v.String()
+}
+
+func needsQuoting(s string) bool {
+	for i := range len(s) {
+		if b := s[i]; b < ' ' || b > '~' || b == '"' || b == '\\' {
+			return true
+		}
+	}
+	return false
 }
 
 // do sends a command and returns the printed reply.

@@ -144,6 +144,7 @@ func TestOldServer(t *testing.T) {
 
 // TestPayloadWithMark receives a payload whose end is a mark.
 func TestPayloadWithMark(t *testing.T) {
+	t.Parallel()
 	for _, mode := range loadModes {
 		t.Run(mode, func(t *testing.T) {
 			n := startNode(t, false, "--repl-diskless-load", mode)

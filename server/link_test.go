@@ -147,6 +147,7 @@ func TestBadPrimary(t *testing.T) {
 func (s *Server) ksKeys() int64 { return int64(s.ks.DBSize(0)) }
 
 func TestBadStream(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	p := newFakePrimary(t)
 	c := n.follow(p)

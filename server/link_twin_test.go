@@ -68,7 +68,7 @@ func TestStreamInPieces(t *testing.T) {
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
-			commands := randomStream(r, times(2000, 500))
+			commands := randomStream(r, repeats(500, 2000))
 			stream := strings.Join(commands, "")
 			twin := startNode(t, false)
 			tc := twin.dial()

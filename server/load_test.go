@@ -71,7 +71,7 @@ func TestLoadErrors(t *testing.T) {
 	digest := c.do("DEBUG", "DIGEST")
 	whole := n.hereAlone(t)
 	used := n.s.ks.Memory().Used()
-	for at := 0; at < len(whole); at += 1 + at/times(20, 5) {
+	for at := 0; at < len(whole); at += 1 + at/repeats(5, 20) {
 		_, _, err := n.load(whole[:at], snapshot.LoadOptions{})
 		require.ErrorContains(t, err, "at offset ", at)
 	}

@@ -238,7 +238,7 @@ func TestMigrateAmidChanges(t *testing.T) {
 		"RENAME long {long}", "HPEXPIRE long 1 FIELDS 2 f5 f6", "SET long short",
 	}
 	rng := rand.New(rand.NewPCG(5, 6))
-	for range times(25, 8) {
+	for range repeats(8, 25) {
 		fill()
 		c.send("MIGRATE", "127.0.0.1", port, "long", "0", "60000", "REPLACE")
 		for range 1 + rng.IntN(3) {

@@ -50,10 +50,9 @@ func onBothClusters(t *testing.T, f func(t *testing.T, nodes []*testNode)) {
 // TestPublishAcrossNodes: what is published on any node after SUBSCRIBE's reply
 // comes, also when the node has told the others before that it does not listen.
 func TestPublishAcrossNodes(t *testing.T) {
-	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		publishers := []*testClient{nodes[0].dial(), nodes[1].dial(), nodes[2].dial()}
-		for round := range times(20, 8) {
+		for round := range repeats(8, 20) {
 			c := nodes[round%3].dial()
 			if round%2 == 0 {
 				require.Equal(t, `*[$"subscribe" $"c" :1]`, c.do("SUBSCRIBE", "c"))

@@ -57,6 +57,7 @@ func TestFullResync(t *testing.T) {
 // TestJoinedFile: a replica that gets the file of a BGSAVE which is under way hears the name that the history has now. If the data has become
 // that of another history, it gets another file.
 func TestJoinedFile(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false, "--repl-diskless-sync", "no", "--repl-diskless-sync-delay", "0", "--repl-diskless-load", "swapdb")
 	p := newFakePrimary(t)
 	many := make([]string, 1000)

@@ -61,6 +61,7 @@ func TestFlushAllDoesNotFailSave(t *testing.T) {
 
 // The replica's file must have the offset after the transaction, or a restart would apply it twice.
 func TestFlushAllIsDurableOnReplica(t *testing.T) {
+	t.Parallel()
 	n, d := onDisk(t, "--save", "3600 1")
 	p := newFakePrimary(t)
 	n.follow(p)

@@ -26,7 +26,7 @@ func TestScriptsAreAtomicWithUndeclaredKeys(t *testing.T) {
 		for seed := range uint64(6) {
 			c, rng := n.dial(), rand.New(rand.NewPCG(seed, 0))
 			writers.Go(func() {
-				for i := range times(100, 25) {
+				for i := range repeats(25, 100) {
 					from, ms := fmt.Sprint("account", rng.IntN(5)), rng.IntN(8)/7*2
 					c.raw(encode("INCRBY", from, "0") + encode("EVAL", fmt.Sprint(transfer, seed, i/4), "1", from, fmt.Sprint(rng.IntN(5)), fmt.Sprint(ms)) + encode("PING"))
 					assert.Regexp(t, `^:-?\d+:0\+PONG$`, c.read()+c.read()+c.read())

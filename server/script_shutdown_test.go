@@ -26,6 +26,7 @@ func (n *testNode) awaitLockWait() {
 }
 
 func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name, threshold, timeout, command string
 		afterSignal                       bool

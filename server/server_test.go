@@ -228,7 +228,7 @@ func TestHugePipeline(t *testing.T) {
 func TestWorldStoppers(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
-		rounds := times(200, 50)
+		rounds := repeats(50, 200)
 		var wg sync.WaitGroup
 		run := func(f func(c *testClient, i int)) {
 			c := n.dial()

@@ -99,7 +99,7 @@ func TestSnapshotIsOfItsStart(t *testing.T) {
 		n.dial().fill()
 		var over atomic.Bool
 		stopped := n.disturb("20", func() bool { return !over.Load() })
-		for range times(12, 4) {
+		for range repeats(4, 12) {
 			var want []byte
 			var got bytes.Buffer
 			done := make(chan error, 1)
@@ -204,6 +204,7 @@ func TestSnapshotNobodyWants(t *testing.T) {
 
 // TestSnapshotsEndWithTheNode: Close waits for nobody, and everybody is told.
 func TestSnapshotsEndWithTheNode(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()
 	c.fill()
@@ -284,6 +285,7 @@ func TestReload(t *testing.T) {
 
 // TestReloadAmongOthers: it stops the world, whatever else is going on.
 func TestReloadAmongOthers(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()
 	c.fill()

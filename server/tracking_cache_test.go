@@ -153,7 +153,7 @@ func disturb(r *rand.Rand, c *testClient, version *atomic.Int64) {
 func TestTrackingKeepsCachesRight(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--tracking-table-max-keys", "25", "--hz", "100")
-		for seed := range uint64(times(3, 1)) {
+		for seed := range uint64(repeats(1, 3)) {
 			keepCachesRight(t, n, seed)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 func TestUnsent(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 1))
-	for range times(50, 5) {
+	for range repeats(5, 50) {
 		var u unsent
 		var want []byte
 		var spare [][]byte
