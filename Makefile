@@ -6,7 +6,7 @@ COMMANDS ?= 100000
 CHAOSTIME ?= 5m
 TRIALS ?= 10
 
-.PHONY: help build dist test race fuzz sim diff chaos failover busy clients docker compat bench docs lint run
+.PHONY: help build dist test race soak fuzz sim diff chaos failover busy clients docker compat bench docs lint run
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
@@ -24,6 +24,9 @@ test: ## run the tests that need only Go
 
 race: ## run the short tests with the race detector
 	go test -race -short ./...
+
+soak: ## run all of .ci/run with more seeds, iterations and random commands
+	SOAK=1 .ci/run -k
 
 fuzz: ## run each fuzz target for FUZZTIME (60s)
 	.ci/fuzz $(FUZZTIME)

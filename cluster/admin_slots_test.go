@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -120,7 +121,7 @@ func (s *sim) resharded(from, to *simNode, slot slots.Slot) {
 // TestReshardingWithoutAPause: slots go there by SETSLOT, and one of them begins to go back. News are late by some milliseconds. Nobody
 // gives up what he has all keys of.
 func TestReshardingWithoutAPause(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(testrun.Count(5, 20)) {
 		s := newSim(t, seed, 6)
 		s.create(3)
 		s.until(10*time.Second, "ok", s.allOK)
@@ -215,7 +216,7 @@ func TestLostAgain(t *testing.T) {
 
 // TestThereAndBackAtOnce: a slot goes there by SETSLOT, and comes back in one step a moment later, or later from who was the source's replica.
 func TestThereAndBackAtOnce(t *testing.T) {
-	for seed := range uint64(16) {
+	for seed := range uint64(testrun.Count(4, 16)) {
 		s := newSim(t, seed, 6)
 		s.create(3)
 		s.write()
@@ -260,7 +261,7 @@ func TestImportedOnOneSide(t *testing.T) {
 
 // TestComesAndGoesOn: a slot begins to go on to a third node, or back, before older news of its source arrive that come by others.
 func TestComesAndGoesOn(t *testing.T) {
-	for seed := range uint64(24) {
+	for seed := range uint64(testrun.Count(8, 24)) {
 		s := newSim(t, seed, 3)
 		s.create(3)
 		s.until(10*time.Second, "ok", s.allOK)

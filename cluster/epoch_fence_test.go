@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -60,7 +61,7 @@ func TestDeposedPrimaryCannotOutbid(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(8) {
+			for seed := range uint64(testrun.Count(4, 8)) {
 				s := servingSim(t, seed, 6)
 				old, successor := s.nodes[0], s.nodes[3]
 				s.cutFromAll(old)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -71,7 +72,7 @@ func TestOpenSlotSurvivesFailover(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(6) {
+			for seed := range uint64(testrun.Count(2, 6)) {
 				s := servingSim(t, seed, 6)
 				s.loss, s.repeat = 0.2, 0.2
 				s.openSlot5()

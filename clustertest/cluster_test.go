@@ -24,6 +24,7 @@ func say(n *clustertest.Node, args ...string) string {
 
 // TestPartition: a primary that is cut off stops serving, its replica takes over, and all is well when the cut has healed.
 func TestPartition(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Primaries: 3, Replicas: 1})
 	old := c.Owner("a")
 	require.Equal(t, "OK", say(old, "SET", "a", "1"))
@@ -45,6 +46,7 @@ func TestPartition(t *testing.T) {
 
 // TestPauseAndFailover: a stopped primary is replaced, and gets its role back by a failover that somebody asks for.
 func TestPauseAndFailover(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Replicas: 1, Directives: []string{"--maxmemory", "50mb"}})
 	old := c.Owner("a")
 	require.Equal(t, "52428800", lastWord(say(old, "INFO", "memory"), "maxmemory:"))

@@ -23,6 +23,7 @@ func await(t *testing.T, n *clustertest.Node, want string, command ...string) {
 }
 
 func TestPartitionCutsSlotMigration(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Directives: []string{"--cluster-require-full-coverage", "no"}})
 	source, target := c.Owner("b"), c.Owner("c")
 	await(t, source, "OK", "SET", "b", "1")
@@ -36,6 +37,7 @@ func TestPartitionCutsSlotMigration(t *testing.T) {
 
 // The source is killed and the target fails over while slot 3300 is half migrated.
 func TestOpenSlotSurvivesFailovers(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Replicas: 1})
 	source, target := c.Owner("b"), c.Owner("c")
 	newSource, newTarget := c.ReplicaOf(source), c.ReplicaOf(target)

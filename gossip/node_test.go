@@ -134,6 +134,7 @@ func allOK(t testing.TB, nodes []*testNode) {
 }
 
 func TestClusterForms(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{1, 3, 6} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			start := time.Now()

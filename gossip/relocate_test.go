@@ -19,6 +19,7 @@ func fixedBusPort(t *testing.T) func(*Config) {
 }
 
 func TestNodesExchangeAddresses(t *testing.T) {
+	t.Parallel()
 	for _, takes := range [][]int{{1, 0}, {1, 2, 0}, {2, 3, 0, 1}} {
 		t.Run(fmt.Sprint(takes), func(t *testing.T) {
 			nodes := startCluster(t, len(takes), fixedBusPort(t))

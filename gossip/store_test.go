@@ -14,6 +14,7 @@ import (
 )
 
 func TestStore(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "nodes.conf")
 	s, saved, err := openStore(vfs.OS, dir, "nodes.conf")

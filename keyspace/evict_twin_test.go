@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -30,7 +31,7 @@ func TestEvictTwin(t *testing.T) {
 			delete(m, string(key))
 			told++
 		})
-		steps, space := 20_000, 5000
+		steps, space := testrun.Count(5000, 20_000), 5000
 		if raceEnabled {
 			steps = 2000
 		}

@@ -10,6 +10,7 @@ import (
 
 // TestCompletion has bash complete lines that are not finished.
 func TestCompletion(t *testing.T) {
+	t.Parallel()
 	bash, err := exec.LookPath("bash")
 	if err != nil {
 		t.Skip("there is no bash")

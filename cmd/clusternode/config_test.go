@@ -11,6 +11,7 @@ import (
 // TestConfigRewrite: what CONFIG SET changed is in the file, comments and order
 // stay, and a node started from it has the values.
 func TestConfigRewrite(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	file := writeFile(t, "redis.conf", "# our node\nport "+strconv.Itoa(port)+"\n\n# quick\ntimeout 10\nbind 127.0.0.1\n")
 	p := launch(t, nil, file)
@@ -37,6 +38,7 @@ func TestConfigRewrite(t *testing.T) {
 }
 
 func TestRenameCommand(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	file := writeFile(t, "redis.conf", "bind 127.0.0.1\nport "+strconv.Itoa(port)+"\nrename-command FLUSHALL \"\"\nrename-command CONFIG secret-config\n")
 	launch(t, nil, file).prints("Ready to accept connections tcp")
@@ -51,6 +53,7 @@ func TestRenameCommand(t *testing.T) {
 }
 
 func TestPassword(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t, "--requirepass", "secret")
 	c := dial(t, port)
 	require.Equal(t, "-NOAUTH Authentication required.", c.do("GET", "a"))
@@ -62,6 +65,7 @@ func TestPassword(t *testing.T) {
 
 // TestIdleClientsAreClosed: only that it happens, and not to busy ones.
 func TestIdleClientsAreClosed(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t)
 	idle, busy := dial(t, port), dial(t, port)
 	require.Equal(t, "+PONG", idle.do("PING"))
@@ -83,6 +87,7 @@ func TestIdleClientsAreClosed(t *testing.T) {
 }
 
 func TestMaxClients(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t, "--maxclients", "2")
 	a, b := dial(t, port), dial(t, port)
 	require.Equal(t, "+PONG", a.do("PING"))
@@ -103,6 +108,7 @@ func TestMaxClients(t *testing.T) {
 
 // TestMaxClientsOfACluster: cluster links count too, and the text says so.
 func TestMaxClientsOfACluster(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t, "--cluster-enabled", "yes", "--maxclients", "1")
 	c := dial(t, port)
 	require.Equal(t, "+PONG", c.do("PING"))

@@ -14,6 +14,7 @@ import (
 // TestChangeDir: CONFIG SET dir moves the process; what it left behind is found
 // and removed at the end all the same.
 func TestChangeDir(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	p := launch(t, nil, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--unixsocket", "sock", "--pidfile", "pid",
 		"--enable-protected-configs", "yes")
@@ -46,6 +47,7 @@ func TestChangeDir(t *testing.T) {
 
 // TestPasswordAtRunTime: who is in stays in.
 func TestPasswordAtRunTime(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t)
 	before, admin := dial(t, port), dial(t, port)
 	require.Equal(t, "+OK", admin.do("CONFIG", "SET", "requirepass", "secret"))
@@ -60,6 +62,7 @@ func TestPasswordAtRunTime(t *testing.T) {
 }
 
 func TestRenameToItself(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	file := writeFile(t, "redis.conf", "bind 127.0.0.1\nport "+strconv.Itoa(port)+"\nrename-command GET get\nrename-command set \"\"\nrename-command get SET\nrename-command config \"my config\"\n")
 	launch(t, nil, file).prints("Ready to accept connections tcp")

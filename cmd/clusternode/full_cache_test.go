@@ -11,6 +11,7 @@ import (
 
 // Keys tagged {06S} are in slot 0 of the first node; {c} is on the second.
 func TestReshardIntoFullCache(t *testing.T) {
+	t.Parallel()
 	_, port := local(t, 3, "--dir", t.TempDir())
 	from, to := fmt.Sprint("127.0.0.1:", port), fmt.Sprint("127.0.0.1:", port+1)
 	source, target := dial(t, port), dial(t, port+1)

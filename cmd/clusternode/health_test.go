@@ -11,6 +11,7 @@ import (
 )
 
 func TestHealth(t *testing.T) {
+	t.Parallel()
 	for name, directives := range map[string][]string{
 		"plain": nil, "with a password": {"--requirepass", "secret"},
 		"without its primary": {"--replicaof", "127.0.0.1 1", "--replica-serve-stale-data", "no"},
@@ -32,6 +33,7 @@ func TestHealth(t *testing.T) {
 }
 
 func TestHealthWithTLS(t *testing.T) {
+	t.Parallel()
 	files, err := certgen.WriteFiles(t.TempDir())
 	require.NoError(t, err)
 	other, err := certgen.WriteFiles(t.TempDir())

@@ -8,6 +8,7 @@ import (
 )
 
 func TestHelpAndSuggestions(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		line   string
 		status int

@@ -13,6 +13,7 @@ import (
 )
 
 func TestUnixSocket(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "redis.sock")
 	require.NoError(t, os.WriteFile(path, nil, 0o600)) // left over by somebody: replaced
 	p := launch(t, nil, "--port", "0", "--unixsocket", path, "--unixsocketperm", "700")
@@ -29,6 +30,7 @@ func TestUnixSocket(t *testing.T) {
 
 // TestMovePort: CONFIG SET port moves the listener; connections stay.
 func TestMovePort(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t)
 	_, taken := serve(t)
 	c := dial(t, port)
@@ -54,6 +56,7 @@ func TestMovePort(t *testing.T) {
 
 // TestMoveBind: CONFIG SET bind listens elsewhere.
 func TestMoveBind(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t)
 	other := net.JoinHostPort("127.0.0.2", strconv.Itoa(port))
 	if _, err := net.Dial("tcp", other); err == nil {
@@ -86,6 +89,7 @@ func foreignAddress(t *testing.T) string {
 // TestProtectedMode: strangers are turned away until there is a password, or
 // the mode is off. A machine without network has no strangers to test with.
 func TestProtectedMode(t *testing.T) {
+	t.Parallel()
 	ip := foreignAddress(t)
 	if ip == "" {
 		t.Skip("this machine has no address but its loopback")
@@ -109,6 +113,7 @@ func TestProtectedMode(t *testing.T) {
 
 // TestClusterListener: clients are sent to where others announce themselves in the same way, whatever CONFIG SET does to the sockets.
 func TestClusterListener(t *testing.T) {
+	t.Parallel()
 	inner, outer := freePorts(t, 2), freePorts(t, 2)
 	var nodes, clients []*client
 	for i := range 2 {

@@ -14,6 +14,7 @@ import (
 
 // TestLocalTLS restarts one cluster with and without TLS, and connects with the options that local prints.
 func TestLocalTLS(t *testing.T) {
+	t.Parallel()
 	dir, port := t.TempDir(), strconv.Itoa(freePorts(t, 4))
 	for i, args := range [][]string{{"--tls"}, {"--tls", "--requirepass", "secret"}, nil, {"--tls"}} {
 		p := launch(t, nil, append([]string{"local", "--port", port, "--dir", dir, "--primaries", "2"}, args...)...)
@@ -38,6 +39,7 @@ func TestLocalTLS(t *testing.T) {
 }
 
 func TestLocalPasswordProtectsTheBus(t *testing.T) {
+	t.Parallel()
 	for want, args := range map[string][]string{"secret": nil, "none": {"--cluster-secret", ""}} {
 		p, port := local(t, 1, append(args, "--requirepass", "two words")...)
 		c := dial(t, port)
@@ -49,6 +51,7 @@ func TestLocalPasswordProtectsTheBus(t *testing.T) {
 }
 
 func TestLocalUsers(t *testing.T) {
+	t.Parallel()
 	const rules = "on >secret +cluster +info +psync +replconf +ping"
 	file := writeFile(t, "users.acl", "user default off\nuser node "+rules+"\nuser app on >other ~* +@all\n")
 	for _, users := range []string{"--aclfile users.acl", "--user default off --user node " + rules + " --user app on >other ~* +@all"} {
@@ -67,6 +70,7 @@ func TestLocalUsers(t *testing.T) {
 }
 
 func TestLocalExplainsAccessErrors(t *testing.T) {
+	t.Parallel()
 	for args, want := range map[string]string{
 		"--user default off":                                          `as user "default": NOAUTH`,
 		"--user default on nopass +@all -psync":                       "NOPERM",

@@ -80,6 +80,7 @@ func TestLocal(t *testing.T) {
 // TestLocalRestarts: with --dir topology and data are found again, and replicas
 // need nothing that they have; a folder of other nodes is refused.
 func TestLocalRestarts(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "cluster")
 	p, port := local(t, 3, "--dir", dir)
 	ids := make(map[string]bool)
@@ -128,6 +129,7 @@ func TestLocalRestarts(t *testing.T) {
 
 // TestLocalRestartsWithOtherRoles: a replica has taken over, and a primary has given all its slots away.
 func TestLocalRestartsWithOtherRoles(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, port := local(t, 3, "--dir", dir)
 	addr := func(node int) string { return fmt.Sprintf("127.0.0.1:%d", port+node) }
@@ -154,6 +156,7 @@ func TestLocalRestartsWithOtherRoles(t *testing.T) {
 // TestSeeds: a node without a nodes.conf finds its cluster and becomes a replica, whatever
 // its data was.
 func TestSeeds(t *testing.T) {
+	t.Parallel()
 	p, port := local(t, 3)
 	require.Equal(t, "+OK", dial(t, port+2).do("SET", "a", "1"))
 	_, own := serve(t, "--cluster-enabled", "yes", "--cluster-seeds", fmt.Sprintf("nowhere.invalid:1 localhost:%d", port+1))
@@ -169,6 +172,7 @@ func TestSeeds(t *testing.T) {
 }
 
 func TestLocalFailsOverAfterShutdown(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, port := local(t, 3, "--dir", dir)
 	primary := dial(t, port)
@@ -187,6 +191,7 @@ func TestLocalFailsOverAfterShutdown(t *testing.T) {
 }
 
 func TestLocalExitsWithItsLastNode(t *testing.T) {
+	t.Parallel()
 	p, port := local(t, 1, "--replicas", "0")
 	_, err := dial(t, port).nc.Write([]byte("SHUTDOWN NOSAVE\r\n"))
 	require.NoError(t, err)
@@ -194,6 +199,7 @@ func TestLocalExitsWithItsLastNode(t *testing.T) {
 }
 
 func TestLocalDirectives(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{nil, {"--dir", t.TempDir()}} {
 		metrics := freePorts(t, 2)
 		p, port := local(t, 1, append(args, "--maxmemory", "64mb", "--requirepass", "-port", "--bind", "127.0.0.1", "-::1", "-replicas", "1",
@@ -217,6 +223,7 @@ func TestLocalDirectives(t *testing.T) {
 }
 
 func TestLocalBind(t *testing.T) {
+	t.Parallel()
 	for _, host := range []string{"127.0.0.2", "::1"} {
 		t.Run(host, func(t *testing.T) {
 			ln, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
@@ -236,6 +243,7 @@ func TestLocalBind(t *testing.T) {
 // TestLocalNamesPortsInUse: a client port, and a bus port, before anything is
 // started.
 func TestLocalNamesPortsInUse(t *testing.T) {
+	t.Parallel()
 	for name, offset := range map[string]int{"client port": 1, "bus port": 10005} {
 		t.Run(name, func(t *testing.T) {
 			port := freePorts(t, 6)
@@ -254,6 +262,7 @@ func TestLocalNamesPortsInUse(t *testing.T) {
 }
 
 func TestLocalBadFlags(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		args []string
 		want string
@@ -289,6 +298,7 @@ func TestLocalBadFlags(t *testing.T) {
 
 // TestLocalUnusableDir is an error that names the folder.
 func TestLocalUnusableDir(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	status, out := run(t, "local", "--port", strconv.Itoa(freePorts(t, 6)), "--dir", file)
@@ -298,6 +308,7 @@ func TestLocalUnusableDir(t *testing.T) {
 
 // TestLocalGoesOnHalfMade: the program was killed while it made the cluster. The next start makes it whole.
 func TestLocalGoesOnHalfMade(t *testing.T) {
+	t.Parallel()
 	port, dir := freePorts(t, 6), filepath.Join(t.TempDir(), "cluster")
 	p := launch(t, nil, "local", "--port", strconv.Itoa(port), "--dir", dir)
 	p.prints("Ctrl-C stops")

@@ -22,6 +22,7 @@ func (p *process) logs(lines ...string) {
 }
 
 func TestPersistenceLogMessages(t *testing.T) {
+	t.Parallel()
 	port, dir := freePort(t), t.TempDir()
 	args := []string{
 		writeFile(t, "redis.conf", "bind 127.0.0.1\nappendonly yes\nenable-debug-command yes\nsave 900 1\n"),
@@ -54,6 +55,7 @@ func TestPersistenceLogMessages(t *testing.T) {
 }
 
 func TestReplicationAndFailoverLogMessages(t *testing.T) {
+	t.Parallel()
 	args := []string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}
 	primary, first := serve(t, args...)
 	replica, second := serve(t, args...)

@@ -16,6 +16,7 @@ const logDate = `\d{2} [A-Z][a-z]{2} \d{4} \d{2}:\d{2}:\d{2}\.\d{3}`
 
 // TestLogLines: shape and words that supervisors and test tools wait for.
 func TestLogLines(t *testing.T) {
+	t.Parallel()
 	p, port := serve(t)
 	pid := strconv.Itoa(p.cmd.Process.Pid)
 	for _, want := range []string{
@@ -36,6 +37,7 @@ func TestLogLines(t *testing.T) {
 }
 
 func TestLogoShowsThePID(t *testing.T) {
+	t.Parallel()
 	p, _ := serve(t, "--always-show-logo", "yes", "--cluster-enabled", "yes")
 	require.Regexp(t, `PID: `+strconv.Itoa(p.cmd.Process.Pid)+`\n`, p.output())
 	require.Contains(t, p.output(), "Running in cluster mode")
@@ -43,6 +45,7 @@ func TestLogoShowsThePID(t *testing.T) {
 
 // TestLogLevel: at start, and changed by CONFIG SET.
 func TestLogLevel(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	p := launch(t, nil, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--loglevel", "warning")
 	eventually(t, "the node listens", func() bool { return !refused(port) })
@@ -59,6 +62,7 @@ func TestLogLevel(t *testing.T) {
 }
 
 func TestLogFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	port := freePort(t)
 	p := launch(t, nil, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--dir", dir, "--logfile", "node.log")
@@ -74,6 +78,7 @@ func TestLogFile(t *testing.T) {
 
 // TestLogAsJSON: one object per line, with the same words.
 func TestLogAsJSON(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	p := launch(t, nil, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--log-format", "json")
 	p.prints("Ready to accept connections tcp")
@@ -92,6 +97,7 @@ func TestLogAsJSON(t *testing.T) {
 
 // TestSyslogUnreachable is a warning, not the end.
 func TestSyslogUnreachable(t *testing.T) {
+	t.Parallel()
 	p, port := serve(t, "--syslog-enabled", "yes", "--syslog-ident", "tester", "--syslog-facility", "local3")
 	require.Equal(t, fmt.Sprintf("*[$%q $%q]", "syslog-ident", "tester"), dial(t, port).do("CONFIG", "GET", "syslog-ident"))
 	require.Contains(t, p.output(), "Server initialized")
@@ -100,5 +106,6 @@ func TestSyslogUnreachable(t *testing.T) {
 // TestWarnsWithoutConfigFile starts the program without any argument. The
 // default port may be taken on this machine: the line comes before that.
 func TestWarnsWithoutConfigFile(t *testing.T) {
+	t.Parallel()
 	launch(t, nil).prints("Warning: no config file specified, using the default config. In order to specify a config file use " + filepath.Base(program(t).Path) + " /path/to/redis.conf")
 }

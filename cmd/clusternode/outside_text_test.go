@@ -13,6 +13,7 @@ import (
 )
 
 func TestHTTPRequestRunsNoCommand(t *testing.T) {
+	t.Parallel()
 	p, port := serve(t)
 	for _, head := range []string{"POST / HTTP/1.1", "PUT / HTTP/1.1\r\nHost: localhost"} {
 		nc, err := net.Dial("tcp", "127.0.0.1:"+strconv.Itoa(port))
@@ -29,6 +30,7 @@ func TestHTTPRequestRunsNoCommand(t *testing.T) {
 }
 
 func TestReplicaAddressIsEscaped(t *testing.T) {
+	t.Parallel()
 	metrics := strconv.Itoa(freePort(t))
 	p, port := serve(t, "--metrics-port", metrics, "--repl-diskless-sync-delay", "0")
 	serve(t, "--replicaof", "127.0.0.1", strconv.Itoa(port), "--replica-announce-ip", "\xff,a=b\r\nrole:slave")
@@ -43,6 +45,7 @@ func TestReplicaAddressIsEscaped(t *testing.T) {
 }
 
 func TestUnknownAuthDoesNotEchoPassword(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t, "--rename-command", "AUTH", "")
 	require.Equal(t, "-ERR unknown command 'AUTH', with args beginning with: (redacted)", dial(t, port).do("AUTH", "hunter2"))
 	replica, _ := serve(t, "--replicaof", "127.0.0.1", strconv.Itoa(port), "--masterauth", "hunter2")
@@ -51,6 +54,7 @@ func TestUnknownAuthDoesNotEchoPassword(t *testing.T) {
 }
 
 func TestReplicaDoesNotLogBrokenStream(t *testing.T) {
+	t.Parallel()
 	primary, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	require.NoError(t, err)
 	defer primary.Close()

@@ -20,6 +20,7 @@ func serveIn(t *testing.T, dir string, args ...string) (*process, *client) {
 // TestEndSaves: a node with save rules, as there are by default, keeps its data
 // when a signal or SHUTDOWN ends it; one without, or that was told not to, does not.
 func TestEndSaves(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
 	require.Equal(t, "+OK", c.do("SET", "a", "1"))
@@ -54,6 +55,7 @@ func TestEndSaves(t *testing.T) {
 
 // TestEndThatCannotSave: the node goes on, unless it is forced.
 func TestEndThatCannotSave(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
 	require.NoError(t, os.Symlink("/dev/full", filepath.Join(dir, "temp-"+strconv.Itoa(p.cmd.Process.Pid)+".rdb")))
@@ -72,6 +74,7 @@ func TestEndThatCannotSave(t *testing.T) {
 // TestCorruptFile: the node tells what is wrong where, ends with status 1 and
 // leaves the file alone.
 func TestCorruptFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
 	require.Equal(t, "+OK", c.do("SET", "somekey", strings.Repeat("x", 100)))
@@ -103,6 +106,7 @@ func TestCorruptFile(t *testing.T) {
 // TestKilledWhileSaving: the old file is whole, and the next start removes what
 // was begun.
 func TestKilledWhileSaving(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir, "--save", "")
 	require.Equal(t, "+OK", c.do("DEBUG", "POPULATE", "1000"))
@@ -124,6 +128,7 @@ func TestKilledWhileSaving(t *testing.T) {
 
 // TestLoading: a node that loads listens, and says so.
 func TestLoading(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
 	require.Equal(t, "+OK", c.do("DEBUG", "POPULATE", "10000"))
@@ -166,6 +171,7 @@ func TestLoading(t *testing.T) {
 // TestClusterLoads: a node of a cluster becomes responsible for slots that it has
 // keys of and nobody else has; keys outside of database 0 do not fit.
 func TestClusterLoads(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
 	require.Equal(t, "+OK", c.do("SET", "foo", "1")) // slot 12182

@@ -13,6 +13,7 @@ import (
 )
 
 func TestSentinelProcess(t *testing.T) {
+	t.Parallel()
 	for name, line := range map[string]string{
 		"clusternode": "FILE --sentinel", "redis-server": "--sentinel FILE", "/usr/bin/redis-sentinel": "FILE", "valkey-sentinel": "FILE",
 	} {
@@ -37,6 +38,7 @@ func TestSentinelProcess(t *testing.T) {
 }
 
 func TestSentinelRefusesToStart(t *testing.T) {
+	t.Parallel()
 	const noFile = "# Sentinel needs config file on disk to save state. Exiting..."
 	bad := writeFile(t, "sentinel.conf", "port 0\nsentinel auth-pass nobody hunter2\n")
 	for _, c := range []struct {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestVersionAndHelp(t *testing.T) {
+	t.Parallel()
 	for _, flag := range []string{"-v", "--version"} {
 		status, out := run(t, flag)
 		require.Zero(t, status)
@@ -27,6 +28,7 @@ func TestVersionAndHelp(t *testing.T) {
 // TestBadConfiguration: the message names where the directive stands, its line
 // and the directive, and nothing is started.
 func TestBadConfiguration(t *testing.T) {
+	t.Parallel()
 	file := writeFile(t, "redis.conf", "# a comment\nport 0\nno-such-thing 1\n")
 	good := writeFile(t, "redis.conf", "port 0\n")
 	for name, c := range map[string]struct {
@@ -56,6 +58,7 @@ func TestBadConfiguration(t *testing.T) {
 }
 
 func TestConfigurationFromStdin(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	p := launch(t, func(cmd *exec.Cmd) {
 		cmd.Stdin = strings.NewReader(fmt.Sprintf("port %d\nbind 127.0.0.1\ntimeout 77\n", port))
@@ -68,6 +71,7 @@ func TestConfigurationFromStdin(t *testing.T) {
 // TestCommandLineOverridesFile: options win over the file, whose includes are
 // read in place.
 func TestCommandLineOverridesFile(t *testing.T) {
+	t.Parallel()
 	inner := writeFile(t, "inner.conf", "maxclients 55\nhz 20\n")
 	file := writeFile(t, "redis.conf", "port 1\nbind 127.0.0.1\ntimeout 11\nmaxclients 44\ninclude "+inner+"\n")
 	port := freePort(t)
@@ -82,6 +86,7 @@ func TestCommandLineOverridesFile(t *testing.T) {
 
 // TestMeaninglessDirectivesAreLogged: they are accepted, and a line says so.
 func TestMeaninglessDirectivesAreLogged(t *testing.T) {
+	t.Parallel()
 	p, port := serve(t, "--jemalloc-bg-thread", "no", "--tls-dh-params-file", "X")
 	require.Regexp(t, `# .*jemalloc-bg-thread`, p.output())
 	require.Regexp(t, `# .*tls-dh-params-file`, p.output())
@@ -90,6 +95,7 @@ func TestMeaninglessDirectivesAreLogged(t *testing.T) {
 
 // TestPortInUse: the line that tools wait for, and a status that is not 0.
 func TestPortInUse(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t)
 	status, out := run(t, "--port", strconv.Itoa(port), "--bind", "127.0.0.1")
 	require.Equal(t, 1, status)
@@ -99,6 +105,7 @@ func TestPortInUse(t *testing.T) {
 }
 
 func TestNowhereToListen(t *testing.T) {
+	t.Parallel()
 	status, out := run(t, "--port", "0")
 	require.Equal(t, 1, status)
 	require.Contains(t, out, "# Configured to not listen anywhere, exiting.")
@@ -106,6 +113,7 @@ func TestNowhereToListen(t *testing.T) {
 
 // TestTwoNodesOnOneFolder: nodes.conf belongs to one process.
 func TestTwoNodesOnOneFolder(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	_, port := serve(t, "--cluster-enabled", "yes", "--dir", dir)
 	id := dial(t, port).do("CLUSTER", "MYID")

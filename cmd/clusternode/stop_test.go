@@ -16,6 +16,7 @@ import (
 
 // TestSignalsEndInOrder: status 0, the pid file gone, the port free.
 func TestSignalsEndInOrder(t *testing.T) {
+	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
 			pidFile := filepath.Join(t.TempDir(), "redis.pid")
@@ -36,6 +37,7 @@ func TestSignalsEndInOrder(t *testing.T) {
 }
 
 func TestShutdownCommand(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"SHUTDOWN", "NOSAVE"}, {"SHUTDOWN"}, {"shutdown", "nosave", "now", "force"}} {
 		pidFile := filepath.Join(t.TempDir(), "redis.pid")
 		p, port := serve(t, "--pidfile", pidFile)
@@ -55,6 +57,7 @@ func TestShutdownCommand(t *testing.T) {
 // TestDaemonize: the foreground process ends with 0 once the node is ready,
 // which writes its pid, logs to the file, and ends on SIGTERM.
 func TestDaemonize(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	port := freePort(t)
 	status, out := run(t, "--daemonize", "yes", "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--dir", dir,
@@ -80,6 +83,7 @@ func TestDaemonize(t *testing.T) {
 
 // TestDaemonizeFails: the foreground process tells why there is no daemon.
 func TestDaemonizeFails(t *testing.T) {
+	t.Parallel()
 	_, port := serve(t)
 	status, out := run(t, "--daemonize", "yes", "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--logfile", "redis.log")
 	require.Equal(t, 1, status)
@@ -88,6 +92,7 @@ func TestDaemonizeFails(t *testing.T) {
 
 // TestDaemonizeFromStdin: the configuration was read before the fork.
 func TestDaemonizeFromStdin(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	port := freePort(t)
 	text := "daemonize yes\nbind 127.0.0.1\npidfile p\nlogfile l\ntimeout 123\nport " + strconv.Itoa(port) + "\ndir " + dir + "\n"
@@ -104,6 +109,7 @@ func TestDaemonizeFromStdin(t *testing.T) {
 // TestSystemd: readiness and the end are told to the socket that the
 // environment names; daemonize is ignored under supervision.
 func TestSystemd(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "notify")
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	require.NoError(t, err)
@@ -128,6 +134,7 @@ func TestSystemd(t *testing.T) {
 
 // TestSystemdWithoutSocket serves all the same, and says what is missing.
 func TestSystemdWithoutSocket(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	p := launch(t, func(cmd *exec.Cmd) {
 		for _, v := range os.Environ() {
@@ -142,6 +149,7 @@ func TestSystemdWithoutSocket(t *testing.T) {
 
 // TestHangUpIsIgnored: a closed terminal does not end the node.
 func TestHangUpIsIgnored(t *testing.T) {
+	t.Parallel()
 	p, port := serve(t)
 	p.signal(syscall.SIGHUP)
 	p.signal(syscall.SIGPIPE)

@@ -18,6 +18,7 @@ func (p *process) title() string {
 // TestProcessTitle: longer and shorter than the arguments, and cut where the
 // environment ends.
 func TestProcessTitle(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	file := writeFile(t, "redis.conf", "bind 127.0.0.1\nport "+strconv.Itoa(port)+"\n")
 	p := launch(t, nil, file)
@@ -39,6 +40,7 @@ func TestProcessTitle(t *testing.T) {
 }
 
 func TestProcessTitleOfCluster(t *testing.T) {
+	t.Parallel()
 	p, port := serve(t, "--cluster-enabled", "yes")
 	require.Equal(t, fmt.Sprintf("%s 127.0.0.1:%d [cluster]", p.cmd.Args[0], port), p.title())
 	p, port = serve(t, "--set-proc-title", "no")

@@ -60,6 +60,7 @@ func python(t *testing.T) string {
 
 // TestRedisPyTypes makes the calls of redis-py's documentation of each data type.
 func TestRedisPyTypes(t *testing.T) {
+	t.Parallel()
 	py := python(t)
 	script, err := filepath.Abs("testdata/redis_py_types.py")
 	require.NoError(t, err)
@@ -72,6 +73,7 @@ func TestRedisPyTypes(t *testing.T) {
 }
 
 func TestRedisPy(t *testing.T) {
+	t.Parallel()
 	py := python(t)
 	script, err := filepath.Abs("testdata/redis_py.py")
 	require.NoError(t, err)
@@ -91,8 +93,12 @@ func TestRedisPy(t *testing.T) {
 
 // TestRedisCli lets redis-cli create a cluster, then checks it through kill, restart, and restart on another port.
 func TestRedisCli(t *testing.T) {
+	t.Parallel()
 	for _, cli := range tools(t, "redis-cli") {
-		t.Run(filepath.Base(filepath.Dir(cli))+"/"+filepath.Base(cli), func(t *testing.T) { redisCli(t, cli) })
+		t.Run(filepath.Base(filepath.Dir(cli))+"/"+filepath.Base(cli), func(t *testing.T) {
+			t.Parallel()
+			redisCli(t, cli)
+		})
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/testrun"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
@@ -20,7 +21,7 @@ import (
 )
 
 // failovers is how many primaries are killed, one after the other.
-const failovers = 10
+var failovers = testrun.Count(4, 10)
 
 // TestFailovers: programs that use go-redis and redis-py go on while primaries die under them. The retries of go-redis bridge each
 // failover, so that no call returns an error. Those of redis-py do not pause, so its program tries again. Logged is how long the longest

@@ -12,6 +12,7 @@ import (
 // TestGoRedisCache uses the client's own cache on a key's owner, while writes come through the cluster client. (The cluster client
 // of this version has no cache.)
 func TestGoRedisCache(t *testing.T) {
+	t.Parallel()
 	_, addrs := startLocal(t, t.TempDir())
 	ctx := context.Background()
 	c, nodes := connect(t, addrs[0]), nodeClients(t, addrs)

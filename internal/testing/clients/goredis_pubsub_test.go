@@ -56,6 +56,7 @@ func subscribed(t *testing.T, ctx context.Context, s *redis.PubSub, kind, channe
 
 // TestGoRedisPubSub is the documentation's example of Subscribe and Channel; every node publishes, whichever the subscriber is on.
 func TestGoRedisPubSub(t *testing.T) {
+	t.Parallel()
 	_, addrs := startLocal(t, t.TempDir())
 	ctx := context.Background()
 	c, nodes := connect(t, addrs[0]), nodeClients(t, addrs)
@@ -107,6 +108,7 @@ func TestGoRedisPubSub(t *testing.T) {
 
 // TestGoRedisShardedPubSub: a shard channel belongs to its slot's owner; others redirect, for SPUBLISH and SSUBSCRIBE alike.
 func TestGoRedisShardedPubSub(t *testing.T) {
+	t.Parallel()
 	_, addrs := startLocal(t, t.TempDir())
 	ctx := context.Background()
 	c, nodes := connect(t, addrs[2]), nodeClients(t, addrs)

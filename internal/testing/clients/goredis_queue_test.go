@@ -18,6 +18,7 @@ func waitingClients(t *testing.T, ctx context.Context, n *redis.Client, want int
 
 // TestGoRedisQueues plays the queues of the documentation of lists, sorted sets and streams: workers wait for jobs.
 func TestGoRedisQueues(t *testing.T) {
+	t.Parallel()
 	_, addrs := startLocal(t, t.TempDir())
 	ctx := context.Background()
 	c, nodes := connect(t, addrs[1]), nodeClients(t, addrs)

@@ -47,12 +47,14 @@ func startLocal(t *testing.T, dir string) (*testserver.Server, []string) {
 }
 
 func TestGoRedisLocal(t *testing.T) {
+	t.Parallel()
 	_, addrs := startLocal(t, t.TempDir())
 	workload(t, connect(t, addrs[0]))
 }
 
 // TestLocalKeepsItsTopology: after a restart the same nodes own the same slots.
 func TestLocalKeepsItsTopology(t *testing.T) {
+	t.Parallel()
 	s, addrs := startLocal(t, t.TempDir())
 	before := topology(t, addrs[0])
 	require.Len(t, before, 3)
@@ -79,6 +81,7 @@ func topology(t *testing.T, addr string) []string {
 }
 
 func TestGoRedisSeparateNodes(t *testing.T) {
+	t.Parallel()
 	nodes := testserver.StartCluster(t, ours(t), 3)
 	workload(t, connect(t, nodes[1].Addr))
 }
@@ -86,6 +89,7 @@ func TestGoRedisSeparateNodes(t *testing.T) {
 // TestNodeDiesAndComesBack kills a node; its slots are down for the client and nothing hangs; it comes back on its port, is
 // killed again and comes back on another.
 func TestNodeDiesAndComesBack(t *testing.T) {
+	t.Parallel()
 	nodes := testserver.StartCluster(t, ours(t), 3)
 	c := connect(t, nodes[0].Addr, nodes[1].Addr)
 	ctx := context.Background()

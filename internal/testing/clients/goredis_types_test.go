@@ -11,6 +11,7 @@ import (
 // TestGoRedisTypes makes the calls of the documentation of each data type and
 // expects the results that it prints.
 func TestGoRedisTypes(t *testing.T) {
+	t.Parallel()
 	_, addrs := startLocal(t, t.TempDir())
 	c := connect(t, addrs[1])
 	ctx := context.Background()

@@ -238,6 +238,7 @@ var boardQueries = []string{
 
 // TestPrometheus lets a real Prometheus watch a cluster at work.
 func TestPrometheus(t *testing.T) {
+	t.Parallel()
 	nodes := testserver.StartCluster(t, ours(t), 3)
 	var targets []string
 	for _, n := range nodes {

@@ -13,6 +13,7 @@ import (
 
 // TestRedisPyWaiting plays redis-py's pub/sub, queues and client-side caching.
 func TestRedisPyWaiting(t *testing.T) {
+	t.Parallel()
 	py := python(t)
 	_, addrs := startLocal(t, t.TempDir())
 	for _, name := range []string{"pubsub", "queue", "cache"} {
@@ -43,6 +44,7 @@ func jedis(t *testing.T) string {
 
 // TestJedisWaiting plays Jedis' pub/sub, queues and client-side caching.
 func TestJedisWaiting(t *testing.T) {
+	t.Parallel()
 	jars := jedis(t)
 	_, addrs := startLocal(t, t.TempDir())
 	play := func(program string, args ...string) {

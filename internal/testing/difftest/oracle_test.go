@@ -46,6 +46,7 @@ func binaries(t *testing.T, name string) (ours, oracle testserver.Binary) {
 func forEachOracle(t *testing.T, f func(t *testing.T, s *Servers)) {
 	for _, name := range OraclesWanted() {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			ours, oracle := binaries(t, name)
 			s, err := StartServers(t, ours, oracle)
 			require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -32,7 +33,7 @@ const killsPerChapter = 30
 // A kill takes the process, not the power: what a disk loses is for the tests of package aof.
 func TestAOFKilled(t *testing.T) {
 	t.Parallel()
-	kills := envNumber(t, "KILLS", 20)
+	kills := envNumber(t, "KILLS", testrun.Count(12, 20))
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		table := &killTable{}
 		t.Run("kills", func(t *testing.T) {

@@ -24,8 +24,10 @@ func contents(t *testing.T, n *node) map[string]string {
 		for cursor, first := "0", true; first || cursor != "0"; first = false {
 			v := r.do("SCAN", cursor, "COUNT", "1000")
 			cursor = v.Elems[0].Str
-			for _, key := range v.Elems[1].Elems {
-				out[fmt.Sprintf("%d/%q", db, key.Str)] = r.value(key.Str)
+			for keys := range slices.Chunk(v.Elems[1].Elems, pipelinedKeys) {
+				for i, text := range r.values(keys) {
+					out[fmt.Sprintf("%d/%q", db, keys[i].Str)] = text
+				}
 			}
 		}
 	}
@@ -44,24 +46,62 @@ func (r reader) do(args ...string) testserver.Value {
 	return v
 }
 
-func (r reader) value(key string) string {
-	kind := r.do("TYPE", key).Str
-	text := kind + " expires " + r.do("PEXPIRETIME", key).Str + " "
-	switch kind {
-	case "string":
-		return text + r.do("GET", key).String()
-	case "list":
-		return text + r.do("LRANGE", key, "0", "-1").String()
-	case "set":
-		return text + unordered(r.do("SMEMBERS", key), 1)
-	case "hash":
-		return text + unordered(r.do("HGETALL", key), 2)
-	case "zset":
-		return text + scored(r.do("ZRANGE", key, "0", "-1", "WITHSCORES"))
-	case "stream":
-		return text + r.do("XRANGE", key, "-", "+").String() + r.groups(key)
+// pipelinedKeys is small enough that a pipeline's commands fit into the socket's buffer.
+const pipelinedKeys = 200
+
+func (r reader) pipeline(commands [][]string) []testserver.Value {
+	var out []byte
+	for _, args := range commands {
+		out = testserver.AppendCommand(out, args...)
 	}
-	return text // gone meanwhile
+	require.NoError(r.t, r.c.SendRaw(out))
+	replies := make([]testserver.Value, len(commands))
+	for i, args := range commands {
+		var err error
+		replies[i], err = r.c.Receive()
+		require.NoError(r.t, err, "%q", args)
+	}
+	return replies
+}
+
+// readCommands are the commands that read each type; the key follows the name. Type none is a key that was deleted meanwhile.
+var readCommands = map[string][]string{
+	"string": {"GET"}, "list": {"LRANGE", "0", "-1"}, "set": {"SMEMBERS"}, "hash": {"HGETALL"},
+	"zset": {"ZRANGE", "0", "-1", "WITHSCORES"}, "stream": {"XRANGE", "-", "+"}, "none": {"TYPE"},
+}
+
+func (r reader) value(key string) string { return r.values([]testserver.Value{{Str: key}})[0] }
+
+// values returns a text for each key.
+func (r reader) values(keys []testserver.Value) []string {
+	var questions, reads [][]string
+	for _, key := range keys {
+		questions = append(questions, []string{"TYPE", key.Str}, []string{"PEXPIRETIME", key.Str})
+	}
+	answers := r.pipeline(questions)
+	for i, key := range keys {
+		read := readCommands[answers[2*i].Str]
+		require.NotNil(r.t, read, "TYPE %q: %s", key.Str, answers[2*i].Str)
+		reads = append(reads, slices.Concat(read[:1], []string{key.Str}, read[1:]))
+	}
+	texts := make([]string, len(keys))
+	for i, v := range r.pipeline(reads) {
+		kind := answers[2*i].Str
+		texts[i] = kind + " expires " + answers[2*i+1].Str + " "
+		switch kind {
+		case "string", "list":
+			texts[i] += v.String()
+		case "set":
+			texts[i] += unordered(v, 1)
+		case "hash":
+			texts[i] += unordered(v, 2)
+		case "zset":
+			texts[i] += scored(v)
+		case "stream":
+			texts[i] += v.String() + r.groups(keys[i].Str)
+		}
+	}
+	return texts
 }
 
 // groups is the consumer groups of a stream with what is pending, without times.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -22,7 +23,7 @@ func TestDamagedFiles(t *testing.T) {
 	fill(t, source, mixed{keys: 600, databases: 2, fieldTTL: true})
 	good := snapshotOf(t, source)
 	rng := rand.New(rand.NewPCG(uint64(envNumber(t, "SEED", 72)), 3))
-	for range envNumber(t, "DAMAGED", 40) {
+	for range envNumber(t, "DAMAGED", testrun.Count(15, 40)) {
 		bad := append([]byte{}, good...)
 		for range 1 + rng.IntN(4) {
 			bad[9+rng.IntN(len(bad)-17)] = byte(rng.Uint32())

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/internal/testing/difftest"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -22,7 +23,7 @@ import (
 func TestHistories(t *testing.T) {
 	t.Parallel()
 	seed := envNumber(t, "SEED", 72)
-	histories := envNumber(t, "HISTORIES", 40)
+	histories := envNumber(t, "HISTORIES", testrun.Count(15, 40))
 	forPairs(t, everyPair, func(t *testing.T, p pair) {
 		primary, replica := p.startPrimary(t), p.startReplica(t)
 		replica.follow(primary)

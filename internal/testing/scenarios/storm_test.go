@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/internal/testing/difftest"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -27,7 +28,7 @@ const stormClients = 6
 func TestStorm(t *testing.T) {
 	t.Parallel()
 	seed := envNumber(t, "SEED", 72)
-	commands := envNumber(t, "STORM_COMMANDS", 20_000)
+	commands := envNumber(t, "STORM_COMMANDS", testrun.Count(8000, 20_000))
 	forPairs(t, []string{"clusternode>clusternode", "redis>clusternode", "clusternode>redis8", "clusternode>valkey"}, func(t *testing.T, p pair) {
 		var threads []string
 		if p.primary.Name == ours {

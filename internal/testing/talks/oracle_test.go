@@ -37,6 +37,7 @@ func startOracles(t *testing.T) map[string]Servers {
 // TestTalksAgainstOracles records every talk again and compares it with the file. As an oracle cannot be wrong, a talk that differs may
 // have been played on a machine that stood still for a moment: it is recorded up to three times.
 func TestTalksAgainstOracles(t *testing.T) {
+	t.Parallel()
 	oracles := startOracles(t)
 	for _, path := range files(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".talk"), func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -25,6 +26,7 @@ const hasty = 3 * time.Second
 // TestRandomTalks makes talks up and compares ours with each oracle after every step. $SEED and $TALKS change what is played; a
 // talk that differs is made shorter and printed as a file that can be kept.
 func TestRandomTalks(t *testing.T) {
+	t.Parallel()
 	ours, err := testserver.Ours()
 	require.NoError(t, err)
 	us := StartServers(t, ours, "--io-threads", "2")
@@ -33,7 +35,7 @@ func TestRandomTalks(t *testing.T) {
 		bin, err := testserver.Oracle(oracleLetters[letter])
 		require.NoError(t, err)
 		them := StartServers(t, bin)
-		for i := range number(t, "TALKS", 25) {
+		for i := range number(t, "TALKS", uint64(testrun.Count(8, 25))) {
 			g := newGenerator(rand.New(rand.NewPCG(seed, i)))
 			talk, cluster, proto := g.talk(), g.r.IntN(3) == 0, 2+g.r.IntN(4)/3
 			talk.Cluster, talk.Protos, talk.Oracles = []bool{cluster}, []int{proto}, letter

@@ -10,12 +10,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestRandomTracking is TestRandomTalks for clients that keep copies: every mode, redirection, prefixes, CACHING and
 // transactions.
 func TestRandomTracking(t *testing.T) {
+	t.Parallel()
 	ours, err := testserver.Ours()
 	require.NoError(t, err)
 	us := StartServers(t, ours, "--io-threads", "2")
@@ -24,7 +26,7 @@ func TestRandomTracking(t *testing.T) {
 		bin, err := testserver.Oracle(oracleLetters[letter])
 		require.NoError(t, err)
 		them := StartServers(t, bin)
-		for i := range number(t, "TALKS", 25) {
+		for i := range number(t, "TALKS", uint64(testrun.Count(8, 25))) {
 			g := &generator{r: rand.New(rand.NewPCG(seed, i)), conns: strings.Split("abcde", "")}
 			talk, cluster, proto := g.trackingTalk(), g.r.IntN(3) == 0, 2+g.r.IntN(4)/2%2
 			talk.Cluster, talk.Protos, talk.Oracles = []bool{cluster}, []int{proto}, letter

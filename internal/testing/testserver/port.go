@@ -5,7 +5,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
+	"path/filepath"
+	"slices"
 	"sync"
+	"syscall"
 )
 
 const (
@@ -19,6 +23,7 @@ const (
 var ports struct {
 	sync.Mutex
 	given map[int]bool // every port this process was given, never given again: a server may restart on its own
+	locks *os.File     // shared by the user's test processes, which lock the byte at each port they hold; nil if it cannot be opened
 }
 
 // FreePort returns a port of 127.0.0.1 that nobody listens on, with its bus port free too.
@@ -30,22 +35,39 @@ func FreePorts(n int) (int, error) {
 	defer ports.Unlock()
 	if ports.given == nil {
 		ports.given = make(map[int]bool)
+		ports.locks, _ = os.OpenFile(filepath.Join(os.TempDir(), fmt.Sprint("clusternode-test-ports-", os.Getuid())), os.O_CREATE|os.O_WRONLY, 0o600)
 	}
 	for range 1000 {
 		first := minPort + rand.IntN(maxPort-minPort-n)
-		free := true
+		var wanted []int
 		for port := first; port < first+n; port++ {
-			free = free && !ports.given[port] && listens(port) && listens(port+busOffset)
+			wanted = append(wanted, port, port+busOffset)
 		}
-		if !free {
+		if slices.ContainsFunc(wanted, func(port int) bool { return ports.given[port] }) {
 			continue
 		}
-		for port := first; port < first+n; port++ {
+		if slices.ContainsFunc(wanted, func(port int) bool { return !lockPort(port, syscall.F_WRLCK) || !listens(port) }) {
+			for _, port := range wanted {
+				lockPort(port, syscall.F_UNLCK)
+			}
+			continue
+		}
+		for _, port := range wanted {
 			ports.given[port] = true
 		}
 		return first, nil
 	}
 	return 0, errors.New("no free port found")
+}
+
+// lockPort reserves or releases a port, and returns false if another process holds it. A reservation lasts until the process
+// exits, so tests of other packages cannot take the port of a server that is about to start or restart.
+func lockPort(port int, kind int16) bool {
+	if ports.locks == nil {
+		return true
+	}
+	err := syscall.FcntlFlock(ports.locks.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: kind, Start: int64(port), Len: 1})
+	return err != syscall.EAGAIN && err != syscall.EACCES
 }
 
 // listens says whether this process could listen on the port.

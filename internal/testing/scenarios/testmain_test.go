@@ -1,0 +1,11 @@
+//go:build oracle
+
+package scenarios
+
+import (
+	"testing"
+
+	"clusternode/internal/testing/testrun"
+)
+
+func TestMain(m *testing.M) { testrun.Main(m, 8) }
