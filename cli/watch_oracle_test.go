@@ -13,8 +13,8 @@ import (
 )
 
 // TestWatch sees all nodes at once, and goes on when one of them hangs.
+// It does not run beside other tests, because watch gives nodes only a second to reply.
 func TestWatch(t *testing.T) {
-	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := createSynced(t, bin)
 		var st watchState
