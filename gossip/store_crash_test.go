@@ -180,10 +180,18 @@ func TestSlowDisk(t *testing.T) {
 			c.FS, first = disk, false
 		}
 	})
-	disk.stall.Store(int64(2 * testTimeout))
-	require.NoError(t, nodes[0].Do(func(m *cluster.Machine, now time.Duration) error {
-		return m.DelSlots(now, []slots.Range{{First: 1, Last: 1}})
-	}))
+	// An admin's change waits for a write in progress, so the disk must not stall before the writes of the setup have ended.
+	for deadline := time.Now().Add(time.Minute); disk.stall.Load() == 0; time.Sleep(10 * time.Millisecond) {
+		require.True(t, time.Now().Before(deadline), "the node did not settle")
+		leased := nodes[0].Leased() > 0
+		require.NoError(t, nodes[0].Do(func(m *cluster.Machine, now time.Duration) error {
+			if !leased || nodes[0].d.unwritten != nil || nodes[0].d.writing != nil {
+				return nil
+			}
+			disk.stall.Store(int64(2 * testTimeout))
+			return m.DelSlots(now, []slots.Range{{First: 1, Last: 1}})
+		}))
+	}
 	for end := time.Now().Add(2 * testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		require.Positive(t, nodes[0].Leased())
 	}
