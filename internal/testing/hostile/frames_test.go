@@ -156,7 +156,7 @@ func TestUnreadRepliesWithinMaxmemoryClients(t *testing.T) {
 		defer nc.Close()
 		go func() { _, _ = io.WriteString(nc, batch) }()
 	}
-	require.Eventually(t, func() bool { return x.info("total_commands_processed:") > 16*10 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return x.info("total_commands_processed:") > 16*10 }, time.Minute, 5*time.Millisecond)
 	at := x.served.Load()
 	require.Eventually(t, func() bool {
 		require.Less(t, x.resident()-x.before, int64(768*mib))

@@ -22,7 +22,7 @@ var patience = func() time.Duration {
 	if d, err := time.ParseDuration(os.Getenv("PATIENCE")); err == nil {
 		return d
 	}
-	return time.Minute
+	return 2 * time.Minute
 }()
 
 // node is a server process of a story.

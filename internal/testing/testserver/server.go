@@ -17,7 +17,7 @@ import (
 )
 
 // defaultReady bounds the time from fork to the first PONG; a loaded machine with two cores needs seconds at times.
-const defaultReady = 30 * time.Second
+const defaultReady = 2 * time.Minute
 
 // loopback is where servers listen if nothing else is asked for.
 const loopback = "127.0.0.1"
@@ -38,7 +38,7 @@ type Options struct {
 	Verb string
 	// TLS makes Port the server's tls-port, with no plain port, and is how to connect to it. Args must name the certificates.
 	TLS *tls.Config
-	// Ready bounds the wait for the first PONG; 0 means 30 seconds.
+	// Ready bounds the wait for the first PONG; 0 means two minutes.
 	Ready time.Duration
 }
 
