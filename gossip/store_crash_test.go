@@ -163,9 +163,11 @@ func TestNoLifeWithoutDisk(t *testing.T) {
 type slowDisk struct {
 	vfs.FS
 	stall atomic.Int64
+	last  atomic.Int64 // the clock at the last write
 }
 
 func (d *slowDisk) SyncDir(name string) error {
+	d.last.Store(int64(clock()))
 	time.Sleep(time.Duration(d.stall.Load()))
 	return d.FS.SyncDir(name)
 }
@@ -180,12 +182,12 @@ func TestSlowDisk(t *testing.T) {
 			c.FS, first = disk, false
 		}
 	})
-	// An admin's change waits for a write in progress, so the disk must not stall before the writes of the setup have ended.
+	// Heartbeats do wait for the writes that form a cluster, so the disk must not stall before those have ended.
 	for deadline := time.Now().Add(time.Minute); disk.stall.Load() == 0; time.Sleep(10 * time.Millisecond) {
 		require.True(t, time.Now().Before(deadline), "the node did not settle")
-		leased := nodes[0].Leased() > 0
+		settled := nodes[0].Leased() > 0 && clock()-time.Duration(disk.last.Load()) > testTimeout
 		require.NoError(t, nodes[0].Do(func(m *cluster.Machine, now time.Duration) error {
-			if !leased || nodes[0].d.unwritten != nil || nodes[0].d.writing != nil {
+			if !settled || nodes[0].d.unwritten != nil || nodes[0].d.writing != nil {
 				return nil
 			}
 			disk.stall.Store(int64(2 * testTimeout))
