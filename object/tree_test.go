@@ -316,13 +316,14 @@ func TestTreeOOM(t *testing.T) {
 	for name, sh := range testShapes {
 		r := rand.New(rand.NewPCG(1, 1))
 		tr := openTree(sp, sh, make([]byte, rootSize))
-		var want []twinCell
+		var cells []twinCell
+		var order []int32 // indexes into cells, which are much cheaper to shift
 		failed := 0
 		for failed < 20 {
 			c := sh.randomCell(r, 1<<20, true)
 			p := tr.seek(c.k, c.cell)
 			if sh.keySize == 0 {
-				p = tr.at(r.IntN(len(want) + 1))
+				p = tr.at(r.IntN(len(order) + 1))
 			}
 			i := 0
 			if tr.len() > 0 {
@@ -333,7 +334,12 @@ func TestTreeOOM(t *testing.T) {
 				failed++
 				continue
 			}
-			want = slices.Insert(want, i, c)
+			order = slices.Insert(order, i, int32(len(cells)))
+			cells = append(cells, c)
+		}
+		var want []twinCell
+		for _, i := range order {
+			want = append(want, cells[i])
 		}
 		check(t, &tr, want)
 		require.NoError(t, tr.removeRange(0, tr.len()))
