@@ -49,20 +49,21 @@ func (b *bus) published(v *cluster.View) {
 	b.s.ks.Hide(v.Hidden)
 	b.s.slotMoves.EndOrphanedImports(v)
 	defer b.s.slotMoves.holds.between(nil, v.Held)
-	if b.s.repl.Replica.Load() && !v.IsReplica() {
-		// The slots are this node's as soon as it takes writes; see followTopology.
-		b.topologyChanged()
-		return
-	}
 	b.apply()
 	b.topologyChanged()
 }
 
-// apply puts the latest table into effect.
+// apply puts the latest table into effect. A table that promotes the node waits until followTopology has changed its
+// role. The other nodes already redirect clients here then, so commands wait instead of being redirected back.
 func (b *bus) apply() {
 	b.applying.Lock()
 	defer b.applying.Unlock()
-	b.s.tableChanged(b.latest.Load().Table)
+	v := b.latest.Load()
+	promoting := b.s.repl.Replica.Load() && !v.IsReplica()
+	if !promoting {
+		b.s.tableChanged(v.Table)
+	}
+	b.s.slotMoves.holds.setPromoting(promoting)
 }
 
 // clusterData is what the node tells the cluster of its data.

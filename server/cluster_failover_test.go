@@ -1,6 +1,8 @@
 package server
 
 import (
+	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,6 +15,30 @@ func TestTakeoverServesTheNextCommand(t *testing.T) {
 	r.raw(encode("CLUSTER", "FAILOVER", "TAKEOVER") + encode("SET", "k", "v"))
 	require.Equal(t, "+OK", r.read())
 	require.Equal(t, "+OK", r.read())
+}
+
+// The old primary redirects to the winner as soon as the election ends. If the winner redirected back until its role
+// had changed, a client would use up its redirections within a millisecond.
+func TestElectedReplicaDoesNotRedirectBack(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t)
+	until(t, "the first write", func() bool { return p.do("SET", "k", "1") == "+OK" })
+	until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
+
+	// followTopology, which changes the role, stops at this mutex.
+	r.s.pause.mu.Lock()
+	changeRole := sync.OnceFunc(r.s.pause.mu.Unlock)
+	defer changeRole()
+	r.s.bus.topology <- struct{}{}
+	r.s.bus.topology <- struct{}{} // the first has been received
+	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
+	until(t, "the old primary redirects", func() bool { return strings.HasPrefix(p.do("GET", "k"), "-MOVED") })
+
+	r.raw(encode("GET", "k") + encode("INCR", "k"))
+	require.True(t, r.quiet(), "a reply before the role changed")
+	changeRole()
+	require.Equal(t, `$"1"`, r.read())
+	require.Equal(t, ":2", r.read())
 }
 
 func TestReadsAndShardChannelsWithoutLease(t *testing.T) {

@@ -37,7 +37,6 @@ func (s *Server) followTopology() {
 				s.pause.release(pauseFailover) // it was for the one that is primary now
 			} else if s.repl.Replica.Load() {
 				s.followNobody("promoted to primary in the cluster")
-				s.bus.apply()
 			}
 		case <-s.life.stopping:
 			return

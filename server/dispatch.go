@@ -247,6 +247,9 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 	if t := w.s.table.Load(); t != nil {
 		w.routed = t
 		if text := w.route(c, spec, t); text != "" {
+			if w.s.slotMoves.holds.promoting.Load() || w.s.table.Load() != t { // in this order: see bus.apply
+				return w.awaitHolds(c, spec)
+			}
 			w.redirect(c, spec, text)
 			return finished, true
 		}
@@ -284,11 +287,7 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 		}
 		return setAside, true
 	} else if w.holdsSlot(c, spec) {
-		c.lastCmd = spec
-		if c.parked != parkOffload {
-			w.s.slotMoves.holds.lot.add(c)
-		}
-		return setAside, true
+		return w.awaitHolds(c, spec)
 	}
 	c.lastCmd = spec
 	return finished, false

@@ -84,6 +84,9 @@ func (s *Server) followNobody(why string) {
 			s.log.Notice("MASTER MODE enabled (%s)", why)
 		}
 	})
+	if s.bus != nil {
+		s.bus.apply()
+	}
 }
 
 // followNobodyLocked is followNobody for a caller that has stopped the world. It

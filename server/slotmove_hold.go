@@ -16,6 +16,8 @@ import (
 type holds struct {
 	writes atomic.Pointer[slots.Set] // nil: none
 	all    atomic.Pointer[slots.Set]
+	// promoting is set while the table that makes this replica a primary waits to take effect.
+	promoting atomic.Bool
 
 	mu    sync.Mutex
 	wants map[*slots.Set]bool // guarded by mu: what writes is the union of
@@ -50,7 +52,7 @@ func (h *holds) change(f func()) {
 // callLocked lets those who stand in the lot look again.
 func (h *holds) callLocked() {
 	h.lot.release(pauseFailover)
-	if h.writes.Load() != nil || h.all.Load() != nil {
+	if h.writes.Load() != nil || h.all.Load() != nil || h.promoting.Load() {
 		h.lot.hold(pauseFailover)
 	}
 }
@@ -72,6 +74,24 @@ func (h *holds) between(now, next *slots.Set) {
 	}
 	h.all.Store(next)
 	h.callLocked()
+}
+
+// setPromoting starts or ends the wait of commands that the old table would redirect.
+func (h *holds) setPromoting(on bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.promoting.Swap(on) != on {
+		h.callLocked()
+	}
+}
+
+// awaitHolds makes the client run its command again when the holds have changed, or at once if there are none.
+func (w *worker) awaitHolds(c *conn, spec *command.Spec) (v verdict, decided bool) {
+	c.lastCmd = spec
+	if c.parked != parkOffload { // else the pooled worker waits
+		w.s.slotMoves.holds.lot.add(c)
+	}
+	return setAside, true
 }
 
 // holdsSlot reports whether the command, which is bound, has to wait for slots that change
