@@ -20,7 +20,7 @@ type Binary struct {
 }
 
 // OracleNames lists the servers that interoperability tests run with, oldest protocol first. Oracle also finds "redis72",
-// the version that is the specification.
+// the version that is the specification, and the current releases "redis88" and "valkey91".
 var OracleNames = []string{"redis", "redis8", "valkey"}
 
 // oracleSource says where one oracle is looked for.
@@ -31,10 +31,12 @@ type oracleSource struct {
 }
 
 var oracleSources = map[string]oracleSource{
-	"redis":   {env: "REDIS_SERVER", path: "redis-server"},
-	"redis72": {env: "REDIS72_SERVER", file: "redis72-server"},
-	"redis8":  {env: "REDIS8_SERVER", file: "redis-server"},
-	"valkey":  {env: "VALKEY_SERVER", file: "valkey-server", path: "valkey-server"},
+	"redis":    {env: "REDIS_SERVER", path: "redis-server"},
+	"redis72":  {env: "REDIS72_SERVER", file: "redis72-server"},
+	"redis8":   {env: "REDIS8_SERVER", file: "redis-server"},
+	"redis88":  {env: "REDIS88_SERVER", file: "redis88-server"},
+	"valkey91": {env: "VALKEY91_SERVER", file: "valkey91-server"},
+	"valkey":   {env: "VALKEY_SERVER", file: "valkey-server", path: "valkey-server"},
 }
 
 // Oracle finds the executable of a server to compare with.
