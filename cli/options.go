@@ -45,6 +45,7 @@ type options struct {
 	copy        bool        // the source keeps its keys
 	fromWho     credentials // of the server that import reads
 	fromAskPass bool
+	fromTLS     tlsOptions
 }
 
 func defaults(getenv func(string) string) options {
@@ -145,6 +146,12 @@ var optionTable = []option{
 	{[]string{"from-pass"}, "PASSWORD", "password of the source", textTo(func(o *options) *string { return &o.fromWho.pass })},
 	{[]string{"from-user"}, "NAME", "ACL user of the source", textTo(func(o *options) *string { return &o.fromWho.user })},
 	{[]string{"from-askpass"}, "", "read the source's password from standard input", flagTo(func(o *options) *bool { return &o.fromAskPass })},
+	{[]string{"from-tls"}, "", "connect to the source with TLS", flagTo(func(o *options) *bool { return &o.fromTLS.on })},
+	{[]string{"from-cacert"}, "FILE", "CA certificates for the source (default: the system's)", textTo(func(o *options) *string { return &o.fromTLS.cacert })},
+	{[]string{"from-cert"}, "FILE", "client certificate for the source", textTo(func(o *options) *string { return &o.fromTLS.cert })},
+	{[]string{"from-key"}, "FILE", "private key of that certificate", textTo(func(o *options) *string { return &o.fromTLS.key })},
+	{[]string{"from-sni"}, "NAME", "TLS server name indication for the source", textTo(func(o *options) *string { return &o.fromTLS.sni })},
+	{[]string{"from-insecure"}, "", "skip verification of the source's certificates", flagTo(func(o *options) *bool { return &o.fromTLS.insecure })},
 	{[]string{"replica", "slave"}, "", "add the node as a replica", flagTo(func(o *options) *bool { return &o.asReplica })},
 	{[]string{"primary-id", "master-id"}, "NODE", "primary to replicate (default: the one with the fewest replicas)", textTo(func(o *options) *string { return &o.primary })},
 	{[]string{"key-by-key"}, "", "migrate with MIGRATE, not atomically; a full target may evict keys", flagTo(func(o *options) *bool { return &o.keyByKey })},

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -154,7 +155,7 @@ func (s *session) askPasswords(stdin io.Reader) error {
 		wanted bool
 		of     string
 		who    *credentials
-	}{{s.o.askPass, "", &s.o.who}, {s.o.fromAskPass, " of " + s.o.from, &s.o.fromWho}} {
+	}{{s.o.askPass, "", &s.o.who}, {s.o.fromAskPass, " of " + cmp.Or(s.o.from, "the source"), &s.o.fromWho}} {
 		if !p.wanted {
 			continue
 		}
