@@ -63,6 +63,8 @@ func (r *FileReader) formVersion() int {
 		return version70
 	case r.kind <= kindStream3:
 		return Version
+	case r.kind <= kindPackTTL && r.in.version < versionValkey:
+		return versionHashTTL
 	}
 	return max(r.in.version, versionHashTTL) // Valkey has a form of its own
 }

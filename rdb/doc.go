@@ -15,7 +15,8 @@
 //   - Window: the part of a file that is in memory while it is read.
 //   - Version: of the format. 11 (Redis 7.2) is written, and 12 (Redis 7.4 and
 //     8.0) for hashes whose fields have times to live, or 10 (Redis 7.0) if that
-//     is asked for; 1 to 12 can be read, and 80, which is Valkey's.
+//     is asked for; 1 to 14 can be read, and 80, which is Valkey's
+//     and is written on request.
 //
 // # Picture
 //
@@ -49,8 +50,8 @@
 //
 // A reader decides nothing about the data: that a key has expired, is there
 // twice or has no elements (ErrEmpty) is for the caller to judge. A value that is
-// not asked for is passed over without being looked at. Data of modules are
-// refused by the name of the module.
+// not asked for is passed over without being looked at. Arrays and the
+// values of modules are refused with their key and type (unsupported.go).
 //
 // # Hostile input
 //

@@ -14,6 +14,8 @@ import (
 //	    254 n                     the database of what follows
 //	    251 n n                   keys in it, and how many of them expire
 //	    244 n n n                 a slot, its keys, and how many of them expire
+//	    243 n, parts              from version 13 on: what modules attach to the next key
+//	    243 name, n, ranges       in Valkey: slots that are being imported
 //	    245 string                a library of functions
 //	    247 ID, parts             data of a module
 //	    253 seconds 4 | 252 milliseconds 8    when the next key expires
@@ -21,18 +23,19 @@ import (
 //	    kind key value
 //	255, and from version 5 on the CRC of all before, 8 bytes, or 0: none
 const (
-	opSlot       = 244
-	opFunction   = 245
-	opFunctionRC = 246
-	opModuleAux  = 247
-	opIdle       = 248
-	opFreq       = 249
-	opAux        = 250
-	opResize     = 251
-	opExpireMS   = 252
-	opExpire     = 253
-	opDB         = 254
-	opEnd        = 255
+	opKeyMetadata = 243
+	opSlot        = 244
+	opFunction    = 245
+	opFunctionRC  = 246
+	opModuleAux   = 247
+	opIdle        = 248
+	opFreq        = 249
+	opAux         = 250
+	opResize      = 251
+	opExpireMS    = 252
+	opExpire      = 253
+	opDB          = 254
+	opEnd         = 255
 )
 
 // signature is how a file begins, and how long that is with the version.

@@ -188,6 +188,9 @@ func FuzzFile(f *testing.F) {
 		f.Add(file)
 	}
 	f.Add(damaged(f, sp))
+	for _, name := range []string{"redis88", "redis88-unsupported", "valkey91"} {
+		f.Add(sample(f, name))
+	}
 	for _, file := range realFiles(f) {
 		f.Add(file[:min(len(file), 8000)])
 	}

@@ -153,7 +153,7 @@ func checkSkips(t testing.TB, file []byte, keys int) {
 
 func TestHeaders(t *testing.T) {
 	for head, want := range map[string]string{
-		"REDIS0000": "Can't handle RDB format version 0", "REDIS0013": "Can't handle RDB format version 13", "REDIS0080": "Can't handle RDB format version 80",
+		"REDIS0000": "Can't handle RDB format version 0", "REDIS0015": "Can't handle RDB format version 15", "REDIS0080": "Can't handle RDB format version 80",
 		"VALKEY011": "Can't handle RDB format version 11", "VALKEY081": "Can't handle RDB format version 81", "REDIS00x1": ErrNoFile.Error(), "REDIS+001": ErrNoFile.Error(),
 		"redis0009": ErrNoFile.Error(), "VALKEY0x0": ErrNoFile.Error(), "REDIS-001": ErrNoFile.Error(),
 	} {
@@ -220,8 +220,11 @@ func TestModules(t *testing.T) {
 		"Pre-release module format not supported":                                             preRelease,
 	} {
 		_, err := NewFileReader(bytes.NewReader(file)).Next()
-		require.EqualError(t, err, want)
+		var module *ModuleError
+		require.ErrorAs(t, err, &module)
+		require.EqualError(t, module, want)
 		require.ErrorIs(t, err, ErrCorrupt)
+		require.True(t, IsUnsupported(err))
 	}
 	r := NewFileReader(bytes.NewReader(aux))
 	r.PassModules()

@@ -49,7 +49,8 @@ func (r *FileReader) SetSize(n int64) { r.src.size = n }
 func (r *FileReader) SetChecksum(on bool) { r.src.noSum = !on }
 
 // PassModules makes data of modules items, in place of the ModuleError that
-// they are for one who has to load them.
+// they are for one who has to load them. It does the same for UnsupportedError and
+// ErrSlotImport.
 func (r *FileReader) PassModules() { r.modules = true }
 
 // Summed reports, after io.EOF, whether the file had a checksum that was looked
@@ -58,7 +59,12 @@ func (r *FileReader) Summed() bool { return r.summed }
 
 // Form is the byte that stands for the form of the last key's value, and its
 // name in redis-check-rdb.
-func (r *FileReader) Form() (byte, string) { return byte(r.kind), formNames[r.kind] }
+func (r *FileReader) Form() (byte, string) {
+	if r.kind == kindArray {
+		return byte(r.kind), "array"
+	}
+	return byte(r.kind), formNames[r.kind]
+}
 
 // Version is that of the file, known after the first Next.
 func (r *FileReader) Version() int { return r.in.version }
@@ -75,13 +81,14 @@ type ItemKind uint8
 
 // The kinds of items.
 const (
-	ItemAux       ItemKind = iota + 1 // a fact about the file
-	ItemDB                            // the database of what follows
-	ItemResize                        // how much is in it
-	ItemKey                           // a key; its value is read by Value
-	ItemFunction                      // a library of functions
-	ItemSlot                          // how much is in a slot that follows
-	ItemModuleAux                     // data of a module, only after PassModules
+	ItemAux        ItemKind = iota + 1 // a fact about the file
+	ItemDB                             // the database of what follows
+	ItemResize                         // how much is in it
+	ItemKey                            // a key; its value is read by Value
+	ItemFunction                       // a library of functions
+	ItemSlot                           // how much is in a slot that follows
+	ItemModuleAux                      // data of a module, only after PassModules
+	ItemSlotImport                     // some keys are incomplete copies from another node, only after PassModules
 )
 
 // Item is a part of a file. Its slices are alive until the next Next.
@@ -102,7 +109,11 @@ type Item struct {
 	Idle      int64       // seconds since the key was used; -1: not said
 	Freq      int         // how often, 0 to 255; -1: not said
 	Type      object.Type // of the key's value
-	Module    bool        // it is a value of a module, only after PassModules: Value has none
+	Module    bool        // it is a value of a module or an array, only after PassModules: Value has none
+	// Unsupported names the key and its type if Module is set.
+	Unsupported *UnsupportedError
+	// Metadata reports that modules had attached data to the key. It was skipped.
+	Metadata bool
 }
 
 // forget prepares for what is said of another key.
@@ -135,7 +146,7 @@ func (r *FileReader) item() (Item, error) {
 		if err != nil {
 			return Item{}, err
 		}
-		if op < opSlot {
+		if op < opKeyMetadata || op == opKeyMetadata && r.in.version < versionKeyMetadata {
 			return r.keyItem(kind(op))
 		}
 		if op == opEnd {
@@ -186,7 +197,7 @@ func (r *FileReader) begin() error {
 // keyItem reads a key. Its value follows.
 func (r *FileReader) keyItem(k kind) (Item, error) {
 	t, ok := typeOf(k)
-	if !ok && k != kindModule && k != kindModuleOld {
+	if !ok && !r.in.isUnsupported(k) {
 		r.in.at--
 		return Item{}, r.in.corrupt("unknown value type %d", k)
 	}
@@ -199,8 +210,14 @@ func (r *FileReader) keyItem(k kind) (Item, error) {
 	it := r.next
 	it.Kind, it.Name, it.Type, it.Module = ItemKey, r.key, t, !ok
 	r.forget()
-	if it.Module && (k == kindModuleOld || !r.modules) {
-		return it, r.in.moduleValue(k)
+	if it.Module {
+		if it.Unsupported, err = r.in.unsupported(k); err != nil {
+			return it, err
+		}
+		it.Unsupported.Key = string(r.key)
+		if k == kindModuleOld || !r.modules {
+			return it, it.Unsupported
+		}
 	}
 	r.waiting = true
 	return it, nil
@@ -229,7 +246,7 @@ func (r *FileReader) value() (Value, error) {
 	if r.err != nil {
 		return Value{}, r.err
 	}
-	if !r.waiting || r.kind == kindModule {
+	if !r.waiting || r.in.isUnsupported(r.kind) {
 		return Value{}, errNoValue
 	}
 	r.waiting = false
@@ -269,6 +286,11 @@ func (r *FileReader) opcode(op byte) (it Item, err error) {
 		if it.Keys, err = r.in.number(); err == nil {
 			it.Expires, err = r.in.number()
 		}
+	case opKeyMetadata:
+		if r.in.version >= versionValkey {
+			return r.slotImport()
+		}
+		r.next.Metadata, err = true, r.in.skipKeyMetadata()
 	case opSlot:
 		it, err = r.slot()
 	case opAux:

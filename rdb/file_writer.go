@@ -17,7 +17,7 @@ type FileOptions struct {
 	// Version is 10, that of Redis 7.0, or 11, that of Redis 7.2; 0 is 11. A file
 	// of version 10 has sets without listpacks and streams without the times of
 	// consumers' last successes, and in it hashes lose the times to live of their
-	// fields, see FileWriter.LostTTLs.
+	// fields, see FileWriter.LostTTLs. VersionValkey writes a file for Valkey 9.
 	Version int
 	// FieldTTLs: there may be hashes whose fields have times to live. As version
 	// 11 has no form for them, the file gets version 12, that of Redis 7.4 and
@@ -101,11 +101,13 @@ func NewFileWriter(out io.Writer, o FileOptions) *FileWriter {
 	switch {
 	case o.Version == version70:
 		w.version = version70
+	case o.Version == versionValkey:
+		w.version = versionValkey
 	case o.FieldTTLs:
 		w.version = versionHashTTL
 	}
 	w.out = sink{out: out, noSum: !o.Checksum}
-	w.w = Writer{Buf: make([]byte, 0, flushSize+flushSize/4), Options: Options{Compress: o.Compress, Old: w.version == version70}, sink: &w.out}
+	w.w = Writer{Buf: make([]byte, 0, flushSize+flushSize/4), Options: Options{Compress: o.Compress, Old: w.version == version70, Valkey: w.version == versionValkey}, sink: &w.out}
 	if o.Compress {
 		w.w.lzf, w.w.vain = compressors.Get().(*lzf.Compressor), new(vain)
 	}
@@ -114,7 +116,11 @@ func NewFileWriter(out io.Writer, o FileOptions) *FileWriter {
 
 // Header writes the signature and facts about the file, in their order.
 func (w *FileWriter) Header(aux []Aux) error {
-	w.w.Buf = fmt.Appendf(w.w.Buf, "%s%04d", signature, w.version)
+	if w.version == versionValkey {
+		w.w.Buf = fmt.Appendf(w.w.Buf, "%s%03d", signatureValkey, w.version)
+	} else {
+		w.w.Buf = fmt.Appendf(w.w.Buf, "%s%04d", signature, w.version)
+	}
 	for _, a := range aux {
 		w.w.byte(opAux)
 		w.w.string([]byte(a.Name))

@@ -17,10 +17,20 @@ const (
 // else than it does in Redis.
 const versionValkey = 80
 
+// VersionValkey is the version of Valkey 9, for FileOptions.Version.
+const VersionValkey = versionValkey
+
+// The versions of Redis after 8.4.
+const (
+	versionKeyMetadata = 13 // Redis 8.6
+	versionArrays      = 14 // Redis 8.8
+	versionNewest      = versionArrays
+)
+
 // Readable reports whether values of a version of the format can be read. There
 // was no version 0, but servers take it.
 func Readable(version int) bool {
-	return version >= 0 && version <= versionHashTTL || version == versionValkey
+	return version >= 0 && version <= versionNewest || version == versionValkey
 }
 
 // kind is the byte that says what value follows and in which form.

@@ -45,7 +45,7 @@ func TestOpenPayload(t *testing.T) {
 		bad[len(bad)-1] ^= 1
 		_, err = OpenPayload(bad, true)
 		require.NoError(t, err)
-		bad[len(bad)-payloadTail] = versionHashTTL + 1
+		bad[len(bad)-payloadTail] = versionNewest + 1
 		_, err = OpenPayload(bad, true)
 		require.ErrorIs(t, err, ErrPayload)
 	}

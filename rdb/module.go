@@ -34,18 +34,6 @@ func moduleName(id uint64) string {
 	return string(name[:])
 }
 
-// moduleValue says whose value it is that cannot be read.
-func (r *Reader) moduleValue(k kind) error {
-	if k == kindModuleOld {
-		return &ModuleError{}
-	}
-	id, err := r.number()
-	if err != nil {
-		return err
-	}
-	return &ModuleError{Name: moduleName(id)}
-}
-
 // Opcodes within the data of a module.
 const (
 	moduleEnd    = 0

@@ -37,6 +37,8 @@ func AppendPayload(dst []byte, sp *object.Space, v Value, o Options) []byte {
 // payloadVersion is that of a payload with a value of a kind.
 func payloadVersion(k kind, o Options) uint16 {
 	switch {
+	case k == kindHashTTLOld: // only written for Valkey
+		return versionValkey
 	case k > kindStream3:
 		return versionHashTTL
 	case o.Old:

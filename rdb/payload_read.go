@@ -13,6 +13,12 @@ import (
 // memory. It takes all of it from in, whatever is wrong: that is ErrPayload, or an error of
 // Reader.Value. An error of in, which has ended, is ErrPayloadEnds.
 func ReadPayload(in io.Reader, size int64, sp *object.Space, lim *Limits, anySum bool) (Value, error) {
+	v, _, err := ReadPayloadAndVersion(in, size, sp, lim, anySum)
+	return v, err
+}
+
+// ReadPayloadAndVersion is like ReadPayload, and also returns the version of the payload.
+func ReadPayloadAndVersion(in io.Reader, size int64, sp *object.Space, lim *Limits, anySum bool) (Value, int, error) {
 	src := source{in: io.LimitReader(in, size-payloadTail), size: size - payloadTail, noSum: anySum, other: make([]byte, 0, windowSize)}
 	r := &Reader{b: make([]byte, 0, windowSize), src: &src, version: Version}
 	if r.fill(1) == nil && kind(r.b[0]) == kindHashTTLOld { // what that is, the version at the end says
@@ -33,26 +39,27 @@ func ReadPayload(in io.Reader, size int64, sp *object.Space, lim *Limits, anySum
 	}
 	if err != nil {
 		v.Free(sp)
-		return Value{}, err
+		return Value{}, 0, err
 	}
-	return v, nil
+	return v, PayloadVersion(tail[:]), nil
 }
 
 // ErrPayloadEnds is in the chain of the error for a payload that ends too early.
 var ErrPayloadEnds = errors.New("rdb: unexpected end of payload")
 
 // readWhole is ReadPayload for what cannot be read as it comes.
-func readWhole(in io.Reader, size int64, sp *object.Space, lim *Limits, anySum bool) (Value, error) {
+func readWhole(in io.Reader, size int64, sp *object.Space, lim *Limits, anySum bool) (Value, int, error) {
 	payload, err := io.ReadAll(io.LimitReader(in, size))
 	if err == nil && int64(len(payload)) < size {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
-		return Value{}, fmt.Errorf("%w: %w", ErrPayloadEnds, err)
+		return Value{}, 0, fmt.Errorf("%w: %w", ErrPayloadEnds, err)
 	}
 	r, err := OpenPayload(payload, anySum)
 	if err != nil {
-		return Value{}, err
+		return Value{}, 0, err
 	}
-	return r.Value(sp, lim)
+	v, err := r.Value(sp, lim)
+	return v, r.version, err
 }

@@ -17,6 +17,11 @@ func (r *Reader) Value(sp *object.Space, lim *Limits) (Value, error) {
 // next reads a value with its kind.
 func (d *decoder) next() (Value, error) {
 	b, err := d.byte()
+	if err == nil && b == opKeyMetadata && d.version < versionValkey {
+		if err = d.skipKeyMetadata(); err == nil {
+			b, err = d.byte()
+		}
+	}
 	if err != nil {
 		return Value{}, err
 	}
@@ -29,8 +34,6 @@ func (d *decoder) value(k kind) (Value, error) {
 	case kindString:
 		text, err := d.result()
 		return Value{Type: object.TypeString, Enc: object.EncRaw, Bytes: text}, err
-	case kindModule, kindModuleOld:
-		return Value{}, d.moduleValue(k)
 	case kindHashTTLOld, kindPackTTLOld, kindHashTTL, kindPackTTL:
 		return d.hashTTL(k)
 	case kindHash, kindZipmap, kindHashZip, kindHashPack:
@@ -43,6 +46,9 @@ func (d *decoder) value(k kind) (Value, error) {
 		return d.zset(k)
 	case kindStream1, kindStream2, kindStream3:
 		return d.stream(k)
+	}
+	if d.isUnsupported(k) {
+		return Value{}, d.refuse(k)
 	}
 	return Value{}, d.corrupt("unknown value type %d", k)
 }

@@ -58,6 +58,8 @@ func (r *Reader) skipValue(k kind) error {
 		return r.skipEach(3, r.skipNumber, r.skipString, r.skipString)
 	case kindStream1, kindStream2, kindStream3:
 		return r.skipStream(k)
+	case kindArray:
+		return r.skipArray()
 	case kindModule:
 		if err := r.skipNumber(); err != nil {
 			return err

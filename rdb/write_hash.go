@@ -1,17 +1,23 @@
 package rdb
 
-import "clusternode/object"
+import (
+	"cmp"
+
+	"clusternode/object"
+)
 
 // hashKind is the kind of which a hash is written. One whose fields have no
 // times to live has a form that every version knows.
 func (w *Writer) hashKind(sp *object.Space, v Value) kind {
-	expires := v.Enc != object.EncListpack && !w.Old
+	expires := v.Enc != object.EncListpack && !w.Old && !w.OmitFieldTTLs
 	if expires {
 		h := object.HashOf(sp, v.Enc, v.Bytes)
 		expires = h.FirstExpire() != 0
 	}
 	packed := v.Enc == object.EncListpack || v.Enc == object.EncListpackEx
 	switch {
+	case expires && w.Valkey:
+		return kindHashTTLOld
 	case expires && packed:
 		return kindPackTTL
 	case expires:
@@ -27,6 +33,8 @@ func (w *Writer) hash(sp *object.Space, v Value, k kind) {
 	switch {
 	case v.Enc == object.EncListpack:
 		w.string(v.Bytes)
+	case k == kindHashTTLOld:
+		w.valkeyFields(sp, v)
 	case k == kindHashPack:
 		w.string(w.fieldPairs(sp, v))
 	case k == kindPackTTL:
@@ -54,7 +62,7 @@ func (w *Writer) fieldPairs(sp *object.Space, v Value) []byte {
 
 // lose counts a time to live that is not written.
 func (w *Writer) lose(at int64) {
-	if at != 0 {
+	if at != 0 && !w.OmitFieldTTLs {
 		w.lost++
 	}
 }
@@ -79,6 +87,20 @@ func (w *Writer) fields(sp *object.Space, v Value, k kind) {
 		}
 		w.string(it.Field())
 		w.string(it.Value())
+		if w.full() {
+			return
+		}
+	}
+}
+
+// valkeyFields writes a hash with field TTLs in Valkey's form; see hash_ttl.go.
+func (w *Writer) valkeyFields(sp *object.Space, v Value) {
+	h := object.HashOf(sp, v.Enc, v.Bytes)
+	w.length(uint64(h.Len()))
+	for it := h.At(0); it.Valid(); it.Next() {
+		w.string(it.Field())
+		w.string(it.Value())
+		w.millis(cmp.Or(it.ExpireAt(), -1))
 		if w.full() {
 			return
 		}

@@ -48,6 +48,10 @@ type Options struct {
 	Compress bool
 	// Old: only forms that Redis 7.0 knows, under its version (rdb-version 10).
 	Old bool
+	// Valkey: hashes with field TTLs have the form and version of Valkey 9 (rdb-version 80).
+	Valkey bool
+	// OmitFieldTTLs: hashes are written without the TTLs of their fields.
+	OmitFieldTTLs bool
 }
 
 // compressors are the tables for LZF, a quarter of a megabyte each.
