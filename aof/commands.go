@@ -15,7 +15,7 @@ import (
 // writer is returned by all later calls.
 //
 // The commands are those of Redis 7.2, in its order, and those of Redis 8.0 for
-// hashes whose fields have times to live. Some things have no command that
+// hashes whose fields have times to live, and of Redis 8.8 for extended streams. Some things have no command that
 // brings them back: how often and when a key was used, when the consumers of a
 // stream were last seen, and that an entry is pending which was deleted. Redis
 // loses them, too.

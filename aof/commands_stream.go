@@ -35,6 +35,48 @@ func (w *CommandWriter) stream(e *rdb.Entry) {
 	w.id(s.MaxDeletedID())
 	s.EachGroup(func(g *object.StreamGroup) bool {
 		w.group(e.Key, g)
+		w.nacked(e.Key, g)
+		return w.err == nil
+	})
+	w.idempotency(e.Key, &s)
+}
+
+// nacked writes the pending entries that have no consumer, in their order.
+func (w *CommandWriter) nacked(key []byte, g *object.StreamGroup) {
+	g.EachNacked(func(p object.StreamPending) bool {
+		w.command(10, "XNACK")
+		w.arg(key)
+		w.arg(g.Name())
+		w.words("FAIL", "IDS", "1")
+		w.id(p.ID)
+		w.words("RETRYCOUNT")
+		w.number(int64(p.Count))
+		w.words("FORCE")
+		return w.err == nil
+	})
+}
+
+// idempotency writes the limits and the records of idempotent XADD.
+func (w *CommandWriter) idempotency(key []byte, s *object.Stream) {
+	limits, own := s.IdmpLimits()
+	if !own || limits == object.DefaultIdmpLimits && s.Records() == 0 {
+		return
+	}
+	w.command(6, "XCFGSET")
+	w.arg(key)
+	w.words("IDMP-DURATION")
+	w.number(limits.Duration)
+	w.words("IDMP-MAXSIZE")
+	w.number(limits.MaxSize)
+	s.EachProducer(func(p *object.StreamProducer) bool {
+		p.EachRecord(func(iid []byte, id object.StreamID) bool {
+			w.command(5, "XIDMPRECORD")
+			w.arg(key)
+			w.arg(p.Name())
+			w.arg(iid)
+			w.id(id)
+			return w.err == nil
+		})
 		return w.err == nil
 	})
 }

@@ -165,10 +165,14 @@ func (h *housekeeper) expireSlice(x *Executor, db int, at *expirePoint, now int6
 	p := &d.parts[s]
 	if at.prefix == 0 {
 		d.refielded.clear(s)
+		d.reextended.clear(s)
 	}
 	next := p.slice(at.prefix, expireBuckets, func(v view, b *bucket, places uint32) {
 		n.add(h.expirePlaces(d, p, v, b, places&b.volatile(), now))
 	})
+	if next == prefixEnd && !d.reextended.has(s) {
+		d.extended.clear(s)
+	}
 	if next == prefixEnd && !d.refielded.has(s) {
 		d.fielded.clear(s)
 	}
@@ -205,8 +209,13 @@ func (h *housekeeper) expirePlaces(d *database, p *Part, v view, b *bucket, plac
 				d.refielded.set(p.slot)
 			}
 		}
+		if e.isExtendedStream() {
+			var records int
+			e, records = p.expireRecords(e, place{b, i}, now)
+			n.fields += records
+		}
 		if !e.HasExpire() {
-			b.setVolatile(i, e.hasFieldTTLs())
+			b.setVolatile(i, e.needsVisits())
 			continue
 		}
 		n.seen++

@@ -18,7 +18,11 @@ func (e Entry) hasFieldTTLs() bool {
 func (c *Cell) MarkFields() { c.p.markFields(c.at, c.e) }
 
 func (p *Part) markFields(at place, e Entry) {
-	if e.hasFieldTTLs() {
+	if e.needsVisits() {
+		if e.Type() == TypeStream {
+			p.db.extended.set(p.slot)
+			p.db.reextended.set(p.slot)
+		}
 		at.b.setVolatile(at.i, true)
 		p.db.fielded.set(p.slot)
 		p.db.refielded.set(p.slot)

@@ -69,10 +69,13 @@ type database struct {
 	// refielded are the slots in which the walk of expiry, or a writer, has seen
 	// such a hash since the walk came to the slot.
 	refielded slotBits
-	ttl       atomic.Int64 // average time to live as expiry sees it, ms
-	released  atomic.Bool  // its arenas are empty
-	guests    atomic.Int32 // see Guest; changed by executors that have entered
-	abandoned bool         // the last of them gives it back; set under the gate
+	// extended and reextended are the same for extended streams, whose slots are in
+	// fielded and refielded too.
+	extended, reextended slotBits
+	ttl                  atomic.Int64 // average time to live as expiry sees it, ms
+	released             atomic.Bool  // its arenas are empty
+	guests               atomic.Int32 // see Guest; changed by executors that have entered
+	abandoned            bool         // the last of them gives it back; set under the gate
 }
 
 // shard is what slots that are equal modulo the number of shards share.

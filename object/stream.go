@@ -7,6 +7,7 @@ import (
 // A stream is a value of fixed size,
 //
 //	nodes | groups | length | entries added | last ID | first ID | highest deleted ID
+//	NACKed entries | idempotency state, see stream_idmp.go
 //
 // with the roots of two trees. The cells of nodes are Redis' own packs of
 // entries, see stream_node.go; the cells of groups are consumer groups, with the
@@ -19,6 +20,8 @@ type streamHead struct {
 	last          StreamID
 	first         StreamID // 0-0 if there is no entry
 	maxDeleted    StreamID
+	nacked        uint64 // of all groups
+	idmp          idmpHead
 }
 
 // StreamSize is the length of a stream's value, bytes.

@@ -8,7 +8,7 @@ import (
 
 // A consumer group is a cell of its stream's tree of groups,
 //
-//	last ID | entries read | pending | names | consumers | next number | name
+//	last ID | entries read | pending | names | consumers | next number | queue | name
 //
 // with three trees of its own: pending has the entries that were delivered but
 // not acknowledged, by ID, see stream_pending.go; names has the consumers'
@@ -17,13 +17,16 @@ import (
 //	seen | active | pending | name
 //
 // each with a tree of the IDs that it has pending. A number stands for the
-// consumer in pending entries.
+// consumer in pending entries. For the queue, see stream_queue.go.
 type groupHead struct {
 	last                      StreamID
 	read                      int64 // entries read; UnknownRead
 	pending, names, consumers root
 	next                      uint32 // number of the next consumer
-	_                         uint32
+	indexed                   bool   // the queue has all pending entries
+	queue                     root
+	nacked                    uint64 // pending entries without a consumer
+	releases                  int64  // sequence number of the next NACKed entry
 }
 
 type consumerHead struct {
@@ -49,15 +52,16 @@ func nameKey(name []byte) key { return key{hi: namePrefix(name)} }
 // StreamGroup is a consumer group at hand. It dies when a group of the stream
 // is made or destroyed.
 type StreamGroup struct {
-	sp   *Space
-	h    *groupHead
-	name []byte
+	sp     *Space
+	stream *streamHead
+	h      *groupHead
+	name   []byte
 }
 
 func (s *Stream) groups() tree { return tree{s.sp, &groupShape, &s.h.groups} }
 
 func (s *Stream) groupIn(cell []byte) StreamGroup {
-	return StreamGroup{s.sp, (*groupHead)(unsafe.Pointer(&cell[0])), cell[groupHeadSize:]}
+	return StreamGroup{s.sp, s.h, (*groupHead)(unsafe.Pointer(&cell[0])), cell[groupHeadSize:]}
 }
 
 // Groups is the number of consumer groups.
@@ -115,9 +119,11 @@ func (s *Stream) DestroyGroup(name []byte) (was bool, err error) {
 	dead := Remains{sp: s.sp}
 	g := s.groupIn(t.cell(&p))
 	g.trees(dead.add)
+	nacked := g.h.nacked
 	if err := t.removeAt(&p); err != nil {
 		return false, err
 	}
+	s.h.nacked -= nacked
 	dead.Free(maxInt)
 	return true, nil
 }
@@ -216,8 +222,12 @@ func (g *StreamGroup) Consumer(name []byte) (c StreamConsumer, ok bool) {
 	return g.byNumber(number), true
 }
 
-// ConsumerName is the name of the consumer with a number, in place.
+// ConsumerName is the name of the consumer with a number, in place. It is empty
+// for a NACKed entry.
 func (g *StreamGroup) ConsumerName(number uint32) []byte {
+	if number == noConsumer {
+		return nil
+	}
 	c := g.byNumber(number)
 	return c.name
 }
@@ -274,9 +284,11 @@ func (g *StreamGroup) DeleteConsumer(name []byte) (pending int, was bool, err er
 	for own.len() > 0 {
 		p := own.last()
 		if q, ok := all.find(own.key(&p), nil); ok {
+			old := storedPending(idOf(all.key(&q)), all.cell(&q))
 			if err := all.removeAt(&q); err != nil {
 				return 0, false, err
 			}
+			g.dequeue(&old)
 		}
 		if err := own.removeAt(&p); err != nil {
 			return 0, false, err

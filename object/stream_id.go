@@ -1,6 +1,7 @@
 package object
 
 import (
+	"encoding/binary"
 	"math"
 	"strconv"
 )
@@ -48,6 +49,15 @@ func (a StreamID) Append(dst []byte) []byte {
 }
 
 func (a StreamID) String() string { return string(a.Append(nil)) }
+
+// appendBytes appends 16 bytes that sort as the IDs do.
+func (a StreamID) appendBytes(dst []byte) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, a.MS), a.Seq)
+}
+
+func idFromBytes(b []byte) StreamID {
+	return StreamID{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}
+}
 
 func (a StreamID) key() key { return key{a.MS, a.Seq} }
 

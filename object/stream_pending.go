@@ -22,6 +22,15 @@ type StreamPending struct {
 }
 
 func pendingOf(id StreamID, cell []byte) StreamPending {
+	p := storedPending(id, cell)
+	if p.Nacked() {
+		p.Time = 0
+	}
+	return p
+}
+
+// storedPending is pendingOf with the time as it is stored, see stream_queue.go.
+func storedPending(id StreamID, cell []byte) StreamPending {
 	return StreamPending{
 		ID: id, Time: int64(binary.LittleEndian.Uint64(cell)), Count: binary.LittleEndian.Uint64(cell[8:]),
 		Consumer: binary.LittleEndian.Uint32(cell[16:]),
@@ -98,19 +107,31 @@ func (g *StreamGroup) Assign(c *StreamConsumer, p StreamPending) error {
 	p.Consumer = c.number
 	all := g.pending()
 	at, found := all.find(p.ID.key(), nil)
+	if err := g.enqueue(&p); err != nil {
+		return err
+	}
 	if !found {
 		return g.assignNew(c, &all, &at, &p)
 	}
 	if err := all.own(&at); err != nil {
 		return err
 	}
-	old := binary.LittleEndian.Uint32(all.cell(&at)[16:])
-	if old != c.number {
-		if err := g.take(c, old, p.ID); err != nil {
+	old := storedPending(p.ID, all.cell(&at))
+	if old.Nacked() {
+		own := c.pending()
+		if err := own.insert(p.ID.key(), nil, nil); err != nil {
+			return err
+		}
+		g.countNacked(-1)
+	} else if old.Consumer != c.number {
+		if err := g.take(c, old.Consumer, p.ID); err != nil {
 			return err
 		}
 	}
 	p.put(all.cell(&at))
+	if old.Time != p.Time {
+		g.dequeue(&old)
+	}
 	return nil
 }
 
@@ -161,12 +182,20 @@ func (g *StreamGroup) Acknowledge(id StreamID) (was bool, err error) {
 	if !found {
 		return false, nil
 	}
-	c, err := g.openNumber(binary.LittleEndian.Uint32(all.cell(&at)[16:]))
-	if err != nil {
-		return false, err
+	old := storedPending(id, all.cell(&at))
+	var c StreamConsumer
+	if !old.Nacked() {
+		if c, err = g.openNumber(old.Consumer); err != nil {
+			return false, err
+		}
 	}
 	if err := all.removeAt(&at); err != nil {
 		return false, err
+	}
+	g.dequeue(&old)
+	if old.Nacked() {
+		g.countNacked(-1)
+		return true, nil
 	}
 	own := c.pending()
 	if q, ok := own.find(id.key(), nil); ok {

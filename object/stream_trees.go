@@ -9,7 +9,7 @@ func streamTrees(sp *Space, value []byte, f func(sh *shape, rootBytes []byte) bo
 	visit := func(sh *shape, r *root) bool {
 		return f(sh, unsafe.Slice((*byte)(unsafe.Pointer(r)), rootSize))
 	}
-	if !visit(&packShape, &s.h.nodes) || !visit(&groupShape, &s.h.groups) {
+	if !visit(&packShape, &s.h.nodes) || !s.idmpTrees(visit) || !visit(&groupShape, &s.h.groups) {
 		return
 	}
 	s.EachGroup(func(g *StreamGroup) bool { return g.trees(visit) })
@@ -18,7 +18,7 @@ func streamTrees(sp *Space, value []byte, f func(sh *shape, rootBytes []byte) bo
 // trees calls visit with every tree of a group, until it returns false, and
 // reports whether it has not.
 func (g *StreamGroup) trees(visit func(sh *shape, r *root) bool) bool {
-	if !visit(&pendingShape, &g.h.pending) || !visit(&namesShape, &g.h.names) || !visit(&consumerShape, &g.h.consumers) {
+	if !visit(&queueShape, &g.h.queue) || !visit(&pendingShape, &g.h.pending) || !visit(&namesShape, &g.h.names) || !visit(&consumerShape, &g.h.consumers) {
 		return false
 	}
 	t := g.consumers()

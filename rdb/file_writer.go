@@ -23,6 +23,10 @@ type FileOptions struct {
 	// 11 has no form for them, the file gets version 12, that of Redis 7.4 and
 	// 8.0. That has to be said before the first byte is written.
 	FieldTTLs bool
+	// ExtendedStreams: there may be streams with idempotency state or NACKed
+	// entries, so the file gets version 14, that of Redis 8.8. Any other version
+	// omits that state, see FileWriter.ReducedStreams.
+	ExtendedStreams bool
 	// Compress: strings above 20 bytes are written in LZF if that is shorter; short ones
 	// are not all tried where that was in vain for many of their length.
 	Compress bool
@@ -103,11 +107,14 @@ func NewFileWriter(out io.Writer, o FileOptions) *FileWriter {
 		w.version = version70
 	case o.Version == versionValkey:
 		w.version = versionValkey
+	case o.ExtendedStreams:
+		w.version = versionExtendedStreams
 	case o.FieldTTLs:
 		w.version = versionHashTTL
 	}
 	w.out = sink{out: out, noSum: !o.Checksum}
 	w.w = Writer{Buf: make([]byte, 0, flushSize+flushSize/4), Options: Options{Compress: o.Compress, Old: w.version == version70, Valkey: w.version == versionValkey}, sink: &w.out}
+	w.w.plainStreams = w.version != versionExtendedStreams
 	if o.Compress {
 		w.w.lzf, w.w.vain = compressors.Get().(*lzf.Compressor), new(vain)
 	}

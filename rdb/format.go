@@ -63,6 +63,8 @@ const (
 	kindPackTTLOld kind = 23
 	kindHashTTL    kind = 24 // expiries relative to the first one
 	kindPackTTL    kind = 25 // one listpack of fields, values, expiries
+	kindStream4    kind = 26 // with idempotency state
+	kindStream5    kind = 27 // with NACKed entries
 )
 
 // formNames are the names of the kinds in redis-check-rdb.
@@ -70,6 +72,7 @@ var formNames = [...]string{
 	"string", "list-linked", "set-hashtable", "zset-v1", "hash-hashtable", "zset-v2", "module-pre-release", "module-value", "", "hash-zipmap",
 	"list-ziplist", "set-intset", "zset-ziplist", "hash-ziplist", "quicklist", "stream", "hash-listpack", "zset-listpack", "quicklist-v2",
 	"stream-v2", "set-listpack", "stream-v3", "hash-hashtable-md-pre-release", "hash-listpack-md-pre-release", "hash-hashtable-md", "hash-listpack-md",
+	"stream-v4", "stream-v5",
 }
 
 // Forms of a string: what the low six bits mean when a length has both of its

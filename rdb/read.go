@@ -44,7 +44,7 @@ func (d *decoder) value(k kind) (Value, error) {
 		return d.set(k)
 	case kindZSetText, kindZSet, kindZSetZip, kindZSetPack:
 		return d.zset(k)
-	case kindStream1, kindStream2, kindStream3:
+	case kindStream1, kindStream2, kindStream3, kindStream4, kindStream5:
 		return d.stream(k)
 	}
 	if d.isUnsupported(k) {

@@ -19,7 +19,8 @@ import (
 //
 // Numbers and IDs are lengths but for those with a size, strings with a length
 // in front where nothing else is said. An ID of 16 bytes has the highest byte
-// first and, in front of a listpack, a length.
+// first and, in front of a listpack, a length. For what later kinds add, see
+// stream_extended.go.
 const idSize = 16
 
 // stream reads a stream, all of which has to fit together: packs and their
@@ -35,6 +36,9 @@ func (d *decoder) stream(k kind) (Value, error) {
 	}
 	if err == nil {
 		err = d.groups(k, &s)
+	}
+	if err == nil && k >= kindStream4 {
+		err = d.idempotency(&s)
 	}
 	if err != nil {
 		v.Free(d.space())
@@ -171,6 +175,9 @@ func (d *decoder) group(k kind, s *object.Stream) error {
 	for i := 0; i < n && err == nil; i++ {
 		err = d.consumer(k, &g, pending)
 	}
+	if err == nil && k >= kindStream5 {
+		err = d.nacked(&g, pending)
+	}
 	if err == nil && g.Pending() != len(pending) {
 		err = d.corrupt("%d pending entries in group %q, but its consumers own %d", len(pending), cut(name), g.Pending())
 	}
@@ -209,6 +216,16 @@ func (d *decoder) pending() ([]object.StreamPending, error) {
 	return out, nil
 }
 
+func comparePending(p object.StreamPending, id object.StreamID) int {
+	switch {
+	case p.ID == id:
+		return 0
+	case p.ID.Less(id):
+		return -1
+	}
+	return 1
+}
+
 // consumer reads a consumer and gives it its part of what is pending.
 func (d *decoder) consumer(k kind, g *object.StreamGroup, pending []object.StreamPending) error {
 	name, err := d.copied()
@@ -220,7 +237,7 @@ func (d *decoder) consumer(k kind, g *object.StreamGroup, pending []object.Strea
 		return err
 	}
 	active := seen
-	if k == kindStream3 {
+	if k >= kindStream3 {
 		if active, err = d.uint64(); err != nil {
 			return err
 		}
@@ -242,15 +259,7 @@ func (d *decoder) consumer(k kind, g *object.StreamGroup, pending []object.Strea
 		if err != nil {
 			return err
 		}
-		i, found := slices.BinarySearchFunc(pending, id, func(p object.StreamPending, id object.StreamID) int {
-			switch {
-			case p.ID == id:
-				return 0
-			case p.ID.Less(id):
-				return -1
-			}
-			return 1
-		})
+		i, found := slices.BinarySearchFunc(pending, id, comparePending)
 		if _, taken := g.FindPending(id); !found || taken {
 			return d.corrupt("entry %s of consumer %q is not pending", id, cut(name))
 		}

@@ -56,7 +56,7 @@ func (r *Reader) skipValue(k kind) error {
 			return r.skipEach(10, r.skipString, r.skipString, r.skipEight)
 		}
 		return r.skipEach(3, r.skipNumber, r.skipString, r.skipString)
-	case kindStream1, kindStream2, kindStream3:
+	case kindStream1, kindStream2, kindStream3, kindStream4, kindStream5:
 		return r.skipStream(k)
 	case kindArray:
 		return r.skipArray()
@@ -113,14 +113,23 @@ func (r *Reader) skipStream(k kind) error {
 		return err
 	}
 	consumer := []func() error{r.skipString, r.skipEight}
-	if k == kindStream3 {
+	if k >= kindStream3 {
 		consumer = append(consumer, r.skipEight)
 	}
 	consumer = append(consumer, func() error { return r.skipEach(idSize, r.skipID) })
-	return r.skipEach(5, r.skipString,
+	group := []func() error{
+		r.skipString,
 		func() error { return r.skipNumbers(read) },
 		func() error { return r.skipEach(idSize+8+1, r.skipID, r.skipEight, r.skipNumber) },
-		func() error { return r.skipEach(1+8+1, consumer...) })
+		func() error { return r.skipEach(1+8+1, consumer...) },
+	}
+	if k >= kindStream5 {
+		group = append(group, func() error { return r.skipEach(idSize, r.skipID) })
+	}
+	if err := r.skipEach(5, group...); err != nil || k < kindStream4 {
+		return err
+	}
+	return r.skipIdempotency()
 }
 
 func (r *Reader) skipNumbers(n int) error {
@@ -146,7 +155,7 @@ func typeOf(k kind) (t object.Type, ok bool) {
 		return object.TypeZSet, true
 	case kindHash, kindZipmap, kindHashZip, kindHashPack, kindHashTTLOld, kindPackTTLOld, kindHashTTL, kindPackTTL:
 		return object.TypeHash, true
-	case kindStream1, kindStream2, kindStream3:
+	case kindStream1, kindStream2, kindStream3, kindStream4, kindStream5:
 		return object.TypeStream, true
 	}
 	return t, false

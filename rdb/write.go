@@ -37,6 +37,9 @@ func (w *Writer) kind(sp *object.Space, v Value) kind {
 		if w.Old {
 			return kindStream2
 		}
+		if !w.plainStreams && object.IsExtendedStream(v.Type, v.Bytes) {
+			return kindStream5
+		}
 		return kindStream3
 	}
 	return kindString

@@ -29,6 +29,13 @@ func (w *Writer) stream(sp *object.Space, v Value, k kind) {
 		w.group(g, k)
 		return !w.full()
 	})
+	switch {
+	case w.failed():
+	case k == kindStream5:
+		w.idempotency(&s)
+	case s.Extended():
+		w.reduced++
+	}
 }
 
 func (w *Writer) rawID(id object.StreamID) {
@@ -55,11 +62,18 @@ func (w *Writer) group(g *object.StreamGroup, k kind) {
 	if w.failed() {
 		return
 	}
-	w.length(uint64(g.Consumers()))
+	if k != kindStream5 && g.Nacked() > 0 {
+		w.length(uint64(g.Consumers() + 1))
+		if w.nackedAsConsumer(g, k); w.failed() {
+			return
+		}
+	} else {
+		w.length(uint64(g.Consumers()))
+	}
 	g.EachConsumer(func(c *object.StreamConsumer) bool {
 		w.string(c.Name())
 		w.millis(c.Seen())
-		if k == kindStream3 {
+		if k >= kindStream3 {
 			w.millis(c.Active())
 		}
 		w.length(uint64(c.Pending()))
@@ -69,4 +83,7 @@ func (w *Writer) group(g *object.StreamGroup, k kind) {
 		})
 		return !w.full()
 	})
+	if k == kindStream5 && !w.failed() {
+		w.nacked(g)
+	}
 }

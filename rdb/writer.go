@@ -13,10 +13,12 @@ import (
 type Writer struct {
 	Buf []byte
 	Options
-	lost int             // times to live of fields that had no form
-	sink *sink           // takes Buf when it is long; nil: nobody does
-	lzf  *lzf.Compressor // of its own; nil: one of all
-	vain *vain           // of a file; nil: every string is tried, as Redis does for DUMP
+	lost         int             // times to live of fields that had no form
+	reduced      int             // extended streams that were written in an older encoding
+	plainStreams bool            // the version has no encoding for extended streams
+	sink         *sink           // takes Buf when it is long; nil: nobody does
+	lzf          *lzf.Compressor // of its own; nil: one of all
+	vain         *vain           // of a file; nil: every string is tried, as Redis does for DUMP
 }
 
 // full passes Buf on if it is long. It reports whether writing is in vain: then the value

@@ -23,6 +23,7 @@ type image struct {
 	known     bool   // its place in the stream is worth telling
 	fileID    string // the replication ID that an RDB records
 	fieldTTLs bool   // fields of hashes may have times to live
+	extended  bool   // streams may have idempotency state or NACKed entries
 	libraries [][]byte
 
 	each func(emit func(*keyspace.Record) error) error
@@ -40,6 +41,7 @@ func (s *Service) newImage() image {
 		at:        Start{Offset: stream.Offset(), ID: s.repl.Identity().ID, DB: max(stream.DB(), 0)},
 		known:     s.repl.PositionKnown(),
 		fileID:    s.host.PersistedReplicationID(),
+		extended:  s.ks.HasExtendedStreams(),
 		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.host.Functions().Code(),
 	}
 }
@@ -56,7 +58,8 @@ func (m *image) write(out io.Writer) error {
 	}
 	w := rdb.NewFileWriter(out, rdb.FileOptions{
 		Version: version, FieldTTLs: m.fieldTTLs,
-		Compress: s.saves.compress.True(), Checksum: s.saves.checksum.True(),
+		ExtendedStreams: m.extended,
+		Compress:        s.saves.compress.True(), Checksum: s.saves.checksum.True(),
 	})
 	if err := w.Header(m.facts()); err != nil {
 		return err
@@ -71,6 +74,9 @@ func (m *image) write(out io.Writer) error {
 	}
 	if err := w.Close(); err != nil {
 		return err
+	}
+	if n := w.ReducedStreams(); n > 0 {
+		s.log.Warning("%d streams were written without their idempotency state, and with their NACKed entries assigned to a consumer: only RDB version 14 supports that state", n)
 	}
 	if n := w.LostTTLs(); n > 0 {
 		s.log.Warning("%d hash field TTLs were omitted from the RDB: RDB version %d does not support them", n, version)
