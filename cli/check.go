@@ -74,6 +74,7 @@ func runCheck(s *session) (any, error) {
 	defer v.close()
 	s.printNodes(v)
 	found := append(v.problems(), s.libraryProblems(v)...)
+	found = append(found, v.databaseProblems()...)
 	users := s.listUsers(v)
 	found = append(found, v.userProblems(users)...)
 	warnings := s.busWarnings(v, users)

@@ -30,7 +30,7 @@ its clients first. To resume an interrupted copy, add --replace.`,
 // importResult is what import prints as JSON.
 type importResult struct {
 	Keys int `json:"keys_imported"`
-	Left int `json:"keys_in_other_databases"` // a cluster has only database 0
+	Left int `json:"keys_in_other_databases"` // import copies only database 0
 }
 
 // importer has a server send its keys.
@@ -61,7 +61,7 @@ func runImport(s *session) (any, error) {
 	}
 	defer v.close()
 	if left > 0 {
-		s.out.problem(fmt.Sprintf("%s will remain in other databases of %s: a cluster has only database 0", count(left, "key"), source.addr))
+		s.out.problem(fmt.Sprintf("%s will remain in other databases of %s: import copies only database 0, restore all of them", count(left, "key"), source.addr))
 	}
 	if err := s.confirm(fmt.Sprintf("Import %s from %s?", count(source.keys, "key"), source.addr)); err != nil {
 		return nil, err

@@ -4,25 +4,37 @@ import (
 	"fmt"
 	"strconv"
 
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
-// keysBySlot counts the keys of a node in each of some slots.
+// keysBySlot counts the keys of a node in each of some slots, over all databases.
 func (n *node) keysBySlot(set *slots.Set) (map[slots.Slot]int, error) {
 	var commands [][]string
 	for _, s := range slotWords(set) {
 		commands = append(commands, []string{"CLUSTER", "COUNTKEYSINSLOT", s})
 	}
-	replies, err := n.conn.all(commands...)
+	dbs, err := n.usedDatabases()
 	if err != nil {
 		return nil, err
 	}
-	out, i := map[slots.Slot]int{}, 0
-	for s := range set.All() {
-		if keys, _ := strconv.Atoi(replies[i].Str); keys > 0 { // an integer reply
-			out[s] = keys
+	out := map[slots.Slot]int{}
+	for _, db := range dbs {
+		var replies []resp.Value
+		err := n.inDatabase(db, func() (err error) {
+			replies, err = n.conn.all(commands...)
+			return err
+		})
+		if err != nil {
+			return nil, err
 		}
-		i++
+		i := 0
+		for s := range set.All() {
+			if keys, _ := strconv.Atoi(replies[i].Str); keys > 0 { // an integer reply
+				out[s] += keys
+			}
+			i++
+		}
 	}
 	return out, nil
 }

@@ -28,6 +28,7 @@ type mover struct {
 	progress *progress
 	moved    int  // slots
 	merge    bool // keys that are on both sides are compared, not refused
+	db       int  // whose keys are being moved
 }
 
 // groupSize is how many slots are open at the same time.
@@ -128,6 +129,10 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 		return err
 	}
 	if _, err := from.conn.all(setSlots(group, "MIGRATING", to.ID)...); err != nil {
+		if strings.Contains(errorReply(err), "has fewer databases") { // no key has moved
+			_, undo := to.conn.all(setSlots(group, "STABLE")...)
+			return errors.Join(err, undo)
+		}
 		return err
 	}
 	var failed error
@@ -191,8 +196,27 @@ func setSlots(group []slots.Slot, what ...string) [][]string {
 	return out
 }
 
-// keys moves all keys of a slot. The next ones are asked for behind each MIGRATE, which saves a round trip.
+// keys moves the keys of an open slot in all databases.
 func (m *mover) keys(from, to *node, slot slots.Slot) error {
+	if err := m.selectedKeys(from, to, slot); err != nil {
+		return err
+	}
+	// Writes that began before the slot was opened have finished now, so no database gets new keys of it.
+	dbs, err := from.usedDatabases()
+	if err != nil {
+		return err
+	}
+	defer func() { m.db = 0 }()
+	for _, m.db = range dbs[1:] {
+		if err := from.inDatabase(m.db, func() error { return m.selectedKeys(from, to, slot) }); err != nil {
+			return fmt.Errorf("database %d: %w", m.db, err)
+		}
+	}
+	return nil
+}
+
+// selectedKeys moves the keys of a slot in m.db. The next ones are asked for behind each MIGRATE, which saves a round trip.
+func (m *mover) selectedKeys(from, to *node, slot slots.Slot) error {
 	next := []string{"CLUSTER", "GETKEYSINSLOT", strconv.Itoa(int(slot)), strconv.Itoa(m.s.o.pipeline)}
 	replies, err := from.conn.all(next)
 	for err == nil && len(replies[len(replies)-1].Elems) > 0 {
@@ -203,7 +227,7 @@ func (m *mover) keys(from, to *node, slot slots.Slot) error {
 			return err
 		}
 		if m.merge && strings.Contains(replies[0].Str, "BUSYKEY") {
-			if err := m.twins(from, to, slot); err != nil {
+			if err := to.inDatabase(m.db, func() error { return m.twins(from, to, slot) }); err != nil {
 				return err
 			}
 			replies, err = from.conn.all(next)
@@ -232,7 +256,7 @@ func (m *mover) sendKeys(from, to *node, keys []resp.Value, replace bool) error 
 func (m *mover) migrate(from, to *node, keys []resp.Value, replace bool) []string {
 	o := m.s.o
 	host, port := to.migrateAddress(from)
-	args := []string{"MIGRATE", host, port, "", "0", strconv.FormatInt(o.timeout.Milliseconds(), 10)}
+	args := []string{"MIGRATE", host, port, "", strconv.Itoa(m.db), strconv.FormatInt(o.timeout.Milliseconds(), 10)}
 	if o.copy {
 		args = append(args, "COPY")
 	}
@@ -258,6 +282,8 @@ func migrateFailed(text string) error {
 		text += "; the key already exists on the target: --replace overwrites it with the source's value"
 	case strings.HasPrefix(text, "IOERR"):
 		text += "; the source cannot reach the target's client port, or --timeout is too short for a large key; a TLS port requires tls-cluster on the source"
+	case strings.Contains(text, "DB index is out of range"), strings.Contains(text, "SELECT is not allowed"):
+		text += "; the target lacks this database: restart it with the source's cluster-databases"
 	case strings.Contains(text, "DUMP payload version"):
 		text += "; the target cannot read the source's RDB version (see docs/migrating.md)"
 	}

@@ -27,6 +27,7 @@ const (
 	kindStrays       = "stray-keys"
 	kindFunctions    = "functions-differ"
 	kindUsers        = "users-differ"
+	kindDatabases    = "databases-differ"
 	kindOpenBus      = "unauthenticated-bus" // a warning
 )
 

@@ -17,8 +17,9 @@ The files are verified beforehand, against backup.json if it exists. If a file
 is damaged, missing or unlisted, nothing is changed.
 
 Expired keys are skipped. Data that the cluster cannot store is reported, and
-the exit status is then 1: keys outside database 0, libraries that fail to
-load, and values in an unsupported encoding.`,
+the exit status is then 1: keys in databases that the cluster lacks (see
+cluster-databases), libraries that fail to load, and values in an unsupported
+encoding.`,
 	example: "clusternode cluster restore 10.0.0.4:7000 --from /backups/monday --yes",
 	options: []string{"from", "replace", "yes"},
 	means:   map[string][2]string{"from": {"DIR", "directory of RDB files, or one RDB file"}},
@@ -52,6 +53,9 @@ func runRestore(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.close()
+	if err := found.fitDatabases(v); err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed", err)
+	}
 	if err := s.confirm(fmt.Sprintf("Restore %s from %s?", count(found.keys[keyWanted], "key"), count(len(dumps), "file"))); err != nil {
 		return nil, err
 	}
@@ -86,7 +90,7 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 			what = append(what, text)
 		}
 	}
-	add(r.Elsewhere, count(r.Elsewhere, "key")+" outside database 0, the only database of a cluster")
+	add(r.Elsewhere, count(r.Elsewhere, "key")+" outside database 0, in databases that the cluster lacks (see cluster-databases)")
 	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someOf(r.Refused))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+someOf(r.Libraries))
 	add(len(found.modules), "auxiliary data of modules: "+someOf(found.modules))

@@ -55,15 +55,13 @@ func findDumps(from string) (out []dump, err error) {
 const (
 	keyWanted = iota
 	keyExpired
-	keyElsewhere // in another database than 0
+	keyElsewhere // in a database that the cluster lacks
 	keyStray     // its slot belongs to another shard: a move that was broken off has left it
 	keyFates
 )
 
 func (d *dump) judge(it rdb.Item, now time.Time) int {
 	switch {
-	case it.DB != 0:
-		return keyElsewhere
 	case d.slots != nil && !d.slots.Has(slots.Of(it.Name)):
 		return keyStray
 	case it.HasExpire && it.ExpireAt <= now.UnixMilli():
@@ -76,13 +74,15 @@ func (d *dump) judge(it rdb.Item, now time.Time) int {
 type surveyed struct {
 	now       time.Time // for which it holds
 	keys      [keyFates]int
+	byDB      map[int][keyFates]int // what fitDatabases adds up
+	lacking   map[int]bool          // databases that some primary does not have
 	modules   []string
 	libraries []string // the code of functions, each once: every shard has the same
 }
 
 // survey reads files to their ends. One that is damaged is an error.
 func (s *session) survey(dumps []dump) (*surveyed, error) {
-	found := &surveyed{now: time.Now()}
+	found := &surveyed{now: time.Now(), byDB: map[int][keyFates]int{}, lacking: map[int]bool{}}
 	for _, d := range dumps {
 		s.out.sayf("Reading %s ...", d.name)
 		if !d.hasChecksum() {
@@ -96,7 +96,9 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 			case it.Kind == rdb.ItemModuleAux && !slices.Contains(found.modules, string(it.Name)):
 				found.modules = append(found.modules, string(it.Name))
 			case it.Kind == rdb.ItemKey:
-				found.keys[d.judge(it, found.now)]++
+				keys := found.byDB[it.DB]
+				keys[d.judge(it, found.now)]++
+				found.byDB[it.DB] = keys
 			}
 			return nil
 		})
@@ -106,6 +108,28 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 		found.addLibraries(libraries)
 	}
 	return found, nil
+}
+
+// fitDatabases counts the keys by what becomes of them in this cluster.
+func (found *surveyed) fitDatabases(v *view) error {
+	for db, keys := range found.byDB {
+		for _, n := range v.primaries() {
+			has, err := n.hasDatabase(db)
+			if err != nil {
+				return err
+			}
+			if !has && !n.Slots.Empty() {
+				found.lacking[db] = true
+			}
+		}
+		for fate, n := range keys {
+			if found.lacking[db] {
+				fate = keyElsewhere
+			}
+			found.keys[fate] += n
+		}
+	}
+	return nil
 }
 
 // read gives all items of a file to f. With checksum it verifies the checksums in the file and in backup.json.

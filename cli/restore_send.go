@@ -50,6 +50,7 @@ type sender struct {
 type batch struct {
 	w    resp.Writer
 	keys []string
+	db   int           // of all keys
 	done chan struct{} // closed when they have been answered
 }
 
@@ -107,7 +108,7 @@ func (r *restorer) read(dumps []dump) error {
 	var payload []byte
 	for _, d := range dumps {
 		err := r.s.read(d, false, func(in *rdb.FileReader, it rdb.Item) (err error) {
-			if it.Kind != rdb.ItemKey || d.judge(it, r.found.now) != keyWanted {
+			if it.Kind != rdb.ItemKey || r.found.lacking[it.DB] || d.judge(it, r.found.now) != keyWanted {
 				return nil
 			}
 			payload, err = in.Payload(payload[:0], longestArg)
@@ -140,6 +141,12 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 	if payload == nil {
 		r.refuse(string(it.Name))
 		return nil
+	}
+	if to.next.db != it.DB {
+		if err := r.hand(to); err != nil {
+			return err
+		}
+		to.next.db = it.DB
 	}
 	expireAt := int64(0)
 	if it.HasExpire {
@@ -199,7 +206,7 @@ func (r *restorer) hand(to *sender) error {
 func (r *restorer) send(to *sender) {
 	for b := range to.queue {
 		if r.ctx.Err() == nil {
-			if err := r.sendBatch(to.to, b); err != nil {
+			if err := to.to.inDatabase(b.db, func() error { return r.sendBatch(to.to, b) }); err != nil {
 				r.fail(err)
 			}
 		}

@@ -21,7 +21,8 @@ type node struct {
 	conn    *conn // nil if it does not answer
 	err     error // why it does not
 	peers   []line
-	keys    int
+	keys    int   // in all databases
+	lastDB  int   // the highest database that has keys
 	claimed bool  // create has given it slots
 	offset  int64 // replication offset, read only if its primary is unreachable
 
@@ -108,6 +109,14 @@ func (n *node) refresh() error {
 		return fmt.Errorf("%s: %w", n.addr, err)
 	}
 	n.keys, _ = strconv.Atoi(replies[1].Str) // an integer reply
+	info, err := n.conn.text("INFO", "keyspace")
+	if err != nil && errorReply(err) == "" { // without INFO, only database 0 is counted
+		return err
+	}
+	n.lastDB = 0
+	for db, keys := range parseKeyspace(info) {
+		n.keys, n.lastDB = n.keys+keys, max(n.lastDB, db)
+	}
 	at := slices.IndexFunc(n.peers, func(l line) bool { return l.has("myself") })
 	if at < 0 {
 		return fmt.Errorf("%s: the CLUSTER NODES reply has no entry with the myself flag", n.addr)

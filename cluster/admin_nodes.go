@@ -56,6 +56,9 @@ func (m *Machine) Replicate(now time.Duration, id string, empty bool) error {
 	case m.self.primary() && (m.self.owned != 0 || !empty):
 		return errReplicateData
 	}
+	if err := m.checkDatabases(n, m.self); err != nil {
+		return err
+	}
 	m.becomeReplica(n)
 	return nil
 }

@@ -116,6 +116,9 @@ func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) e
 	if err == nil {
 		err = m.movesAtOnce(s)
 	}
+	if err == nil && m.migrating[s] != n { // a migration that has begun may be resumed
+		err = m.checkDatabases(m.self, n)
+	}
 	if err != nil {
 		return err
 	}

@@ -40,6 +40,9 @@ type Config struct {
 	// clock calls 0; only CLUSTER NODES and nodes.conf show it.
 	Wall int64
 
+	// Databases is cluster-databases; 0 means 1.
+	Databases int
+
 	// Listen limits the addresses that the node may learn as its own; nil: no limit.
 	Listen *ListenAddrs
 }

@@ -67,7 +67,7 @@ func (m *Machine) canGive(to string, set *slots.Set) error {
 			return errMoveNotMine
 		}
 	}
-	return nil
+	return m.checkDatabases(m.self, n)
 }
 
 // Retract takes an offer back. It reports false if it is too late: then the end of the move

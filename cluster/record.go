@@ -42,6 +42,9 @@ type Record struct {
 	// Capabilities is empty in records of older releases and in recalled records.
 	Capabilities Capabilities
 
+	// ExtraDatabases is the number of databases besides database 0: see databases.go.
+	ExtraDatabases int
+
 	// HostAlias replaces Host if cluster-announce-ip is a name that older releases reject: see names.go.
 	HostAlias string
 }
@@ -87,6 +90,7 @@ const (
 	tagHostAlias
 	tagExtendedHumanName
 	tagExtendedShardName
+	tagExtraDatabases // uvarint
 )
 
 // Append encodes the record:
@@ -151,6 +155,9 @@ func (r *Record) Append(b []byte) []byte {
 	field(tagFence, r.fence.encode())
 	if r.Recalled {
 		field(tagRecalled, []byte{1})
+	}
+	if r.ExtraDatabases != 0 {
+		field(tagExtraDatabases, binary.AppendUvarint(nil, uint64(r.ExtraDatabases)))
 	}
 	if r.Capabilities != 0 {
 		field(tagCapabilities, binary.AppendUvarint(nil, uint64(r.Capabilities)))
@@ -297,6 +304,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.fence = f.fence()
 	case tagRecalled:
 		r.Recalled = f.byte() != 0
+	case tagExtraDatabases:
+		r.ExtraDatabases = int(f.uvarint(math.MaxInt32 - 1))
 	case tagCapabilities:
 		r.Capabilities = Capabilities(f.uvarint(math.MaxUint64))
 	default:

@@ -43,6 +43,7 @@ type viewNode struct {
 	noFailover             bool
 	recalled               bool // see Record.Recalled
 	capabilities           Capabilities
+	extraDatabases         int
 	ranges                 []slots.Range // bound slots
 	pulse                  *pulse
 }
@@ -84,7 +85,7 @@ func (m *Machine) view() *View {
 			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1,
 			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover, ranges: n.ranges, pulse: n.pulse,
-			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities,
+			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases,
 		}
 		if n == m.self {
 			v.self = i

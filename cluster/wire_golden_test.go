@@ -59,6 +59,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("bitmaps", Record{Claims: goldenSlots(0, 16383, 3), Incoming: goldenSlots(1, 16383, 5)})
 	check("extended-names", Record{Host: "192.0.2.1", HostAlias: "node_a", HumanName: "pod/a", ShardName: "zone/b"})
 	check("capabilities", Record{Capabilities: CapFlags | 1<<40})
+	check("databases", Record{ExtraDatabases: 15})
 	check("forced", Record{Forced: true})
 
 	// A tag is in use if the parser rejects or stores a value for it.

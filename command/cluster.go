@@ -125,7 +125,7 @@ func (c *Ctx) stopped(f func()) {
 // clusterEmpty reports whether the node holds no keys.
 func (c *Ctx) clusterEmpty() bool {
 	var empty bool
-	c.stopped(func() { empty = c.KS.DBSize(0) == 0 })
+	c.stopped(func() { empty = c.KS.LastUsedDB() < 0 })
 	return empty
 }
 

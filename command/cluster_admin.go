@@ -185,7 +185,7 @@ func clusterSetSlot(c *Ctx) {
 		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, slot) })
 	case equalFold(action, "node") && n == 5:
 		keys := 0
-		c.stopped(func() { keys = c.KS.CountKeys(slot) })
+		c.stopped(func() { keys = c.KS.SlotSize(slot) })
 		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotNode(now, slot, id, keys) })
 	default:
 		c.W.Error("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
@@ -200,7 +200,7 @@ const importPatience = 5 * time.Second
 func (c *Ctx) importSlot(slot slots.Slot, id string) {
 	for end := time.Now().Add(importPatience); ; time.Sleep(2 * time.Millisecond) {
 		keys := 0
-		c.stopped(func() { keys = c.KS.CountKeys(slot) })
+		c.stopped(func() { keys = c.KS.SlotSize(slot) })
 		err := c.replicateSlotChange(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotImporting(now, slot, id, keys) })
 		switch {
 		case err == nil:

@@ -151,11 +151,13 @@ func (c *Ctx) slotStats(first, last slots.Slot) (list []slotStat) {
 		for n := int(max(r.First, first)); n <= int(min(r.Last, last)); n++ {
 			s := slotStat{slot: slots.Slot(n)}
 			if usage == nil {
-				s.keys = int64(c.KS.CountKeys(s.slot))
+				s.keys = int64(c.KS.SlotSize(s.slot))
 			} else {
 				c.Locker.Lock(s.slot)
-				p := c.KS.Part(0, s.slot)
-				s.keys, s.SlotUsage, s.memory = int64(p.Len()), usage[n], p.Bytes()
+				s.SlotUsage = usage[n]
+				for _, p := range c.KS.SlotParts(s.slot) {
+					s.keys, s.memory = s.keys+int64(p.Len()), s.memory+p.Bytes()
+				}
 				c.Locker.Unlock(s.slot)
 			}
 			list = append(list, s)

@@ -150,7 +150,7 @@ func clusterCountKeys(c *Ctx) {
 	case n < 0 || n >= slots.Count:
 		c.W.Error("ERR Invalid slot")
 	default:
-		c.W.Int(int64(c.KS.CountShown(slots.Slot(n)))) // a counter that anybody may read
+		c.W.Int(int64(c.KS.CountShownIn(c.C.DB, slots.Slot(n)))) // a counter that anybody may read
 	}
 }
 
@@ -170,12 +170,12 @@ func clusterGetKeys(c *Ctx) {
 	s := slots.Slot(n)
 	c.Locker.Lock(s)
 	defer c.Locker.Unlock(s)
-	limit = min(limit, int64(c.KS.CountShown(s)))
+	limit = min(limit, int64(c.KS.CountShownIn(c.C.DB, s)))
 	c.W.Array(int(limit))
 	if limit == 0 {
 		return
 	}
-	c.KS.Part(0, s).Each(func(e keyspace.Entry) bool {
+	c.KS.Part(c.C.DB, s).Each(func(e keyspace.Entry) bool {
 		c.W.Bulk(e.Key())
 		limit--
 		return limit > 0

@@ -28,7 +28,12 @@ type Env struct {
 	// Usage is what commands cost, by slot; nil while nobody counts.
 	Usage atomic.Pointer[SlotUsages]
 	Debug DebugState
+	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
+	ClusterDatabases int
 }
+
+// onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.
+func (e *Env) onlyDB0() bool { return e.Cluster != nil && e.ClusterDatabases <= 1 }
 
 // Node is what commands ask of the server they run in. All methods may be
 // called from any executor and return at once.

@@ -186,7 +186,7 @@ func copyKey(c *Ctx) {
 		}
 	}
 	switch {
-	case c.Env.Cluster != nil && (from.DB != 0 || to.DB != 0):
+	case c.Env.onlyDB0() && (from.DB != 0 || to.DB != 0):
 		c.W.Error("ERR Copying to another database is not allowed in cluster mode")
 		return
 	case from.DB == to.DB && string(from.Bytes) == string(to.Bytes):
@@ -207,7 +207,7 @@ func copyKey(c *Ctx) {
 }
 
 func move(c *Ctx) {
-	if c.Env.Cluster != nil {
+	if c.Env.onlyDB0() {
 		c.W.Error("ERR MOVE is not allowed in cluster mode")
 		return
 	}

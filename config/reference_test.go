@@ -33,6 +33,7 @@ var descriptions = map[string]string{
 	"cluster-secret":             "Authenticates and encrypts the cluster bus. All nodes of a cluster need the same value.",
 	"cluster-secret-alternate":   "A second secret that is accepted from other nodes while `cluster-secret` is rotated.",
 	"cluster-secret-optional":    "Also accepts nodes without a secret, while a running cluster adopts or drops `cluster-secret`.",
+	"cluster-databases":          "The number of databases in cluster mode, as in Valkey 9. Use the same value on every node.",
 	"cluster-seeds":              "Nodes to meet, as one string of `host:port[@busport]` entries. Used by a node that has no `nodes.conf` or has lost contact with its cluster.",
 	"cluster-shard-name":         "The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard with the fewest replicas.",
 	"cluster-slot-stats-enabled": "Collects per-slot usage for CLUSTER SLOT-STATS, as in Redis 8.2 and Valkey 8.0.",

@@ -4,6 +4,7 @@ package config
 var clusterTable = []row{
 	yesNo("cluster-enabled", false).fixed(),
 	text("cluster-config-file", "nodes.conf").fixed(),
+	integer("cluster-databases", 1, 1, maxInt32).fixed(),
 	integer("cluster-node-timeout", 15000, 0, maxInt64), // milliseconds
 	integer("cluster-ping-interval", 0, 0, maxInt64).flag(hidden).without("the heartbeat interval is derived from cluster-node-timeout"),
 	integer("cluster-port", 0, 0, 65535).fixed(),

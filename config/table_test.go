@@ -10,7 +10,7 @@ import (
 
 // ours are the directives that Redis does not have.
 var ours = map[string]bool{"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true,
-	"metrics-tls": true, "tls-auth-clients-user": true}
+	"metrics-tls": true, "cluster-databases": true, "tls-auth-clients-user": true}
 
 // goldenNames reads the names and aliases that Redis 7.2 knows; the value says
 // whether it hides them.

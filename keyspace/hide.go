@@ -27,9 +27,13 @@ func (ks *Keyspace) Visible(db int) (keys, expires int) {
 }
 
 // CountShown is CountKeys for clients, to whom hidden slots are empty.
-func (ks *Keyspace) CountShown(s slots.Slot) int {
-	if ks.hides(int(s)) {
+func (ks *Keyspace) CountShown(s slots.Slot) int { return ks.CountShownIn(0, s) }
+
+// CountShownIn is CountShown for any database.
+func (ks *Keyspace) CountShownIn(db int, s slots.Slot) int {
+	d := ks.dbs[db].Load()
+	if d == nil || ks.hides(int(s)) {
 		return 0
 	}
-	return ks.CountKeys(s)
+	return d.parts[s].Len()
 }

@@ -16,6 +16,8 @@ type HandshakeOptions struct {
 
 	// NodeID is the cluster node ID that the primary must have; empty outside a cluster.
 	NodeID string
+	// ClusterDatabases is the replica's cluster-databases; 0 outside a cluster.
+	ClusterDatabases int
 }
 
 // AnswerKind is how a primary answers a request for data.
@@ -135,6 +137,10 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 	}
 	out = appendCommand(out, "REPLCONF", "capa", "eof", "capa", "psync2")
 	steps = append(steps, "capa")
+	if o.ClusterDatabases > 0 {
+		out = appendCommand(out, "REPLCONF", "capa", capaDatabases+strconv.Itoa(o.ClusterDatabases))
+		steps = append(steps, "capa")
+	}
 	if _, err := h.Write(out); err != nil {
 		h.log(warning("Sending command to master in replication handshake: %v", err))
 		return err

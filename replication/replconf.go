@@ -2,6 +2,7 @@ package replication
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"clusternode/resp"
@@ -14,6 +15,8 @@ type Replconf struct {
 
 	EOF    bool // capa eof: takes payloads of unknown size
 	PSYNC2 bool // capa psync2: understands +CONTINUE with an ID
+
+	ClusterDatabases int // capa cluster-databases=N; 0: not announced
 
 	RDBOnly          bool // wants the payload and no stream
 	ExcludeData      bool // the payload shall be without keys
@@ -34,6 +37,9 @@ const (
 	ReplconfAcked                        // no reply: Ack and FAck are news; note the time
 	ReplconfGetAck                       // no reply: a replica acknowledges to its primary at once
 )
+
+// capaDatabases precedes the number of databases of a cluster replica. Other servers ignore it.
+const capaDatabases = "cluster-databases="
 
 const maxHost = 255 // bytes of an address
 
@@ -61,6 +67,13 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 		case "capa":
 			r.EOF = r.EOF || strings.EqualFold(string(value), "eof")
 			r.PSYNC2 = r.PSYNC2 || strings.EqualFold(string(value), "psync2")
+			if text, ok := strings.CutPrefix(string(value), capaDatabases); ok {
+				n, ok := resp.ParseInt([]byte(text))
+				if !ok || n < 1 || n > math.MaxInt32 {
+					return ReplconfReply, resp.ErrNotInteger
+				}
+				r.ClusterDatabases = int(n)
+			}
 		case "ack":
 			return r.ack(args[i+1:], replica), ""
 		case "getack":

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
+	"clusternode/resp"
 )
 
 // At the start the append-only file comes before the dump file: the base is loaded as
@@ -135,6 +136,9 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 		if a.unknown != "" {
 			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
 		}
+		if a.noDB {
+			return errtext.Phrase("The append only file %s uses more than %d databases: raise cluster-databases", f.Name, l.s.env.ClusterDatabases)
+		}
 		if stop := l.view.Advance(read + r.Offset()); stop != nil {
 			return stop
 		}
@@ -165,6 +169,9 @@ func (a *applier) failedInFile(name, text string) {
 			a.unknown, _, _ = strings.Cut(rest, "'")
 		}
 		return
+	}
+	if a.s.bus != nil && (name == "select" || name == "move" || name == "copy") {
+		a.noDB = a.noDB || text == resp.ErrDBIndex || strings.HasSuffix(text, "not allowed in cluster mode")
 	}
 	a.s.log.Warning("== CRITICAL == This server is sending an error to its AOF-loading-client: '%s' after processing the command '%s'", text[:min(len(text), 4096)], name)
 	a.s.counters.unexpectedErrors.Add(1)

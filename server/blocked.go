@@ -272,15 +272,17 @@ func (s *Server) redirectBlocked() {
 	s.tasks.Go(func() {
 		w := s.pool.get()
 		defer s.pool.put(w)
-		for _, slot := range s.ks.WaitedSlots(0) {
-			w.locker.Lock(slot)
-			for _, o := range s.ks.BlockedIn(0, slot, nil) {
-				b := o.(*blocking)
-				if text := w.routeWaiting(b, slot); text != "" {
-					s.endWait(b, errorReply(text))
+		for db := range s.ks.Databases() {
+			for _, slot := range s.ks.WaitedSlots(db) {
+				w.locker.Lock(slot)
+				for _, o := range s.ks.BlockedIn(db, slot, nil) {
+					b := o.(*blocking)
+					if text := w.routeWaiting(b, slot); text != "" {
+						s.endWait(b, errorReply(text))
+					}
 				}
+				w.locker.Unlock(slot)
 			}
-			w.locker.Unlock(slot)
 		}
 	})
 }

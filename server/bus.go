@@ -20,6 +20,8 @@ type bus struct {
 	topology chan struct{} // the table has changed; capacity 1
 	latest   atomic.Pointer[cluster.View]
 	applying sync.Mutex // held while a table takes effect
+
+	leftovers sync.Map // of slots.Slot; see noteLeftovers
 }
 
 // openBus starts the cluster bus if cluster support is enabled.
@@ -125,6 +127,7 @@ func (b *bus) dropNow(set *slots.Set) bool {
 	if !b.s.awaitRecovery() {
 		return false
 	}
+	b.keepLeftovers(set)
 	b.s.clearSlots(set, b.isLost)
 	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 		m.Deleted(now, set)
@@ -151,10 +154,12 @@ func (s *Server) clearSlots(set *slots.Set, right func(slots.Slot) bool) {
 	defer s.pool.put(w)
 	for slot := range set.All() {
 		w.locker.Lock(slot)
-		if p := s.ks.Part(0, slot); right(slot) {
-			s.slotLost(p)
-			s.propagateCleared(p)
-			p.Clear()
+		if right(slot) {
+			for db, p := range s.ks.SlotParts(slot) {
+				s.slotLost(p)
+				s.propagateCleared(db, p)
+				p.Clear()
+			}
 		}
 		w.locker.Unlock(slot)
 	}

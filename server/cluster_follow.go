@@ -57,14 +57,14 @@ const clearedPiece = 32 << 10
 
 // propagateCleared deletes the keys of a partition on the replicas: its slot
 // belongs to another node now. The slot is locked.
-func (s *Server) propagateCleared(p *keyspace.Part) {
+func (s *Server) propagateCleared(db int, p *keyspace.Part) {
 	if s.repl.Replica.Load() || !s.repl.Stream.Active() {
 		return
 	}
 	var e command.Effects
 	args, size := [][]byte{delWord}, 0
 	flush := func() {
-		e.Add(0, args...)
+		e.Add(db, args...)
 		s.appendAlone(&e)
 		args, size = args[:1], 0
 	}

@@ -29,6 +29,7 @@ type applier struct {
 	block  block
 
 	unknown string // the error of a command in a file that does not exist here
+	noDB    bool   // a command in a file needs a database that the cluster node does not have
 }
 
 // primaryLimits are the parser's limits for the primary.

@@ -105,8 +105,8 @@ func (s *Server) afterLoad(r *snapshot.LoadResult, install func()) (err error) {
 			s.link.AllowResume()
 		}
 		install()
-		if s.bus != nil && !s.busReplica() && !s.bus.Joins() {
-			stray, err = s.straySlots()
+		if err = s.checkLoadedDatabases(); err == nil && s.bus != nil && !s.busReplica() && !s.bus.Joins() {
+			stray = s.straySlots()
 		}
 	})
 	if err != nil {
@@ -123,22 +123,17 @@ func (s *Server) propagateExpired(db int, key []byte) {
 
 // straySlots are the slots that have keys and are not the node's; the world is
 // stopped.
-func (s *Server) straySlots() (list []slots.Slot, err error) {
-	for db := 1; db < s.ks.Databases(); db++ {
-		if s.ks.DBSize(db) > 0 {
-			return nil, errtext.Wording("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.")
-		}
-	}
+func (s *Server) straySlots() (list []slots.Slot) {
 	t, hidden := s.table.Load(), s.bus.node.View().Hidden
 	for slot := range slots.Slot(slots.Count) {
 		if hidden != nil && hidden.Has(slot) {
 			continue // its keys are about to be deleted
 		}
-		if s.ks.Part(0, slot).Len() > 0 && t.Owner(slot) != t.Myself() && t.Importing(slot) == slots.NoNode {
+		if s.ks.SlotSize(slot) > 0 && t.Owner(slot) != t.Myself() && t.Importing(slot) == slots.NoNode {
 			list = append(list, slot)
 		}
 	}
-	return list, nil
+	return list
 }
 
 // adoptSlots makes the node responsible for slots that it has keys of: one that

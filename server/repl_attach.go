@@ -60,7 +60,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	case about != nil && about.Filtered() && !about.EOF:
 		return "ERR Filtered replica requires EOF capability"
 	}
-	return ""
+	return s.refuseFewerDatabases(about)
 }
 
 // takeOver makes this node, a replica, the primary, because its primary hands over

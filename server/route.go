@@ -32,6 +32,15 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	for i := range keys {
 		r.Cross = r.Cross || keys[i].Slot != r.Slot
 	}
+	if w.s.env.ClusterDatabases > 1 {
+		switch {
+		case spec.CrossesDatabases(w.cx.Args, keys[0].DB):
+			r.Several = true
+			return w.verdict(c, t, r, someKeysMissing)
+		case c.Has(command.ClientMulti): // a queued SELECT changes the database, so EXEC looks for the keys
+			return w.verdict(c, t, r, noKeyMissing)
+		}
+	}
 	return w.verdict(c, t, r, w.countKeys)
 }
 
@@ -44,7 +53,7 @@ func (w *worker) alive(e keyspace.Entry) bool {
 func (w *worker) countKeys() (existing, missing int) {
 	w.cx.BindParts()
 	for i := range w.cx.Keys {
-		if k := &w.cx.Keys[i]; w.alive(k.Part.Find(k.Hash, k.Bytes)) || w.s.keyMoves.InFlight(k.Bytes) {
+		if k := &w.cx.Keys[i]; w.alive(k.Part.Find(k.Hash, k.Bytes)) || w.s.keyMoves.InFlight(k.DB, k.Bytes) {
 			existing++
 		} else {
 			missing++
@@ -74,18 +83,31 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	for i := range c.multi {
 		r.Write = r.Write || c.multi[i].spec.Is(command.Write)
 	}
-	r.Several = n > 1
+	r.Several = n > 1 || w.s.env.ClusterDatabases > 1 && c.queuedAny(func(s *command.Spec) bool { return s.Name == "move" })
 	return w.verdict(c, t, r, func() (existing, missing int) {
-		for key := range c.queuedKeys {
-			if w.alive(w.s.ks.Part(0, r.Slot).Find(w.s.ks.Hash(key), key)) || w.s.keyMoves.InFlight(key) {
-				existing++
-			} else {
-				missing++
+		var pos []command.KeyPos
+		db := c.DB
+		for _, q := range c.multi {
+			if w.s.env.ClusterDatabases > 1 && q.spec.CrossesDatabases(q.args, db) {
+				return someKeysMissing()
+			}
+			db = q.spec.DBAfter(&w.s.env, q.args, db)
+			pos, _ = q.spec.KeyPositions(q.args, pos[:0])
+			for _, p := range pos {
+				if key := q.args[p.Arg]; w.alive(w.s.ks.Part(db, r.Slot).Find(w.s.ks.Hash(key), key)) || w.s.keyMoves.InFlight(db, key) {
+					existing++
+				} else {
+					missing++
+				}
 			}
 		}
 		return existing, missing
 	})
 }
+
+// Fixed answers for the routing of an open slot: TRYAGAIN, and no redirection.
+func someKeysMissing() (existing, missing int) { return 1, 1 }
+func noKeyMissing() (existing, missing int)    { return 1, 0 }
 
 // accessesKeys reports whether a command uses keys, as opposed to shard channels or neither.
 func accessesKeys(spec *command.Spec) bool {

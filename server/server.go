@@ -157,7 +157,7 @@ func New(o Options) (*Server, error) {
 	s.pause.freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
 	s.slotMoves.holds.lot.freeze = func(bool) {}
-	ks, err := keyspace.New(keyspace.Options{Databases: int(s.cfg.Int("databases"))})
+	ks, err := keyspace.New(keyspace.Options{Databases: s.initDatabases()})
 	if err != nil {
 		return nil, fmt.Errorf("reserving memory: %w", err)
 	}

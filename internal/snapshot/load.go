@@ -186,6 +186,9 @@ func (l *loader) progress() error {
 func (s *Service) CheckDB(db int) error {
 	if n := s.ks.Databases(); db >= n {
 		s.log.Warning("FATAL: Data file was created with a Redis server configured to handle more than %d databases. Exiting", n)
+		if s.cfg.Bool("cluster-enabled") {
+			return fmt.Errorf("database %d is out of range: set cluster-databases to at least %d", db, db+1)
+		}
 		return fmt.Errorf("database %d is out of range: only %d databases are configured", db, n)
 	}
 	return nil

@@ -165,7 +165,7 @@ func (m *migration) copy(i int) bool {
 	if sending == command.SendNothing {
 		return false
 	}
-	m.s.flights.set(k.key.Bytes, true)
+	m.s.flights.set(k.id(), true)
 	if sending == command.SendPieces {
 		m.long = append(m.long, i)
 		return true
@@ -177,7 +177,7 @@ func (m *migration) copy(i int) bool {
 }
 
 // land ends a key's way.
-func (m *migration) land(k *movingKey) { m.s.flights.set(k.key.Bytes, false) }
+func (m *migration) land(k *movingKey) { m.s.flights.set(k.id(), false) }
 
 // form is how a key is to be restored.
 func (m *migration) form(k *movingKey) command.Restore {
@@ -331,6 +331,12 @@ func (m *migration) talk(c *moveConn) (text string, err error) {
 		head = appendWords(head, []byte("SELECT"), strconv.AppendInt(nil, m.call.DB, 10))
 	}
 	_ = c.nc.SetDeadline(time.Now().Add(m.call.Timeout)) // fails on a closed connection: so will the write
+	if c.db != m.call.DB {                               // if SELECT failed, keys sent behind it would overwrite those of another database
+		if text, err := c.prepare(head, replies); text != "" {
+			return text, err
+		}
+		head, replies = nil, 0
+	}
 	sent := make(chan error, 1)
 	go func() { // the other side may answer before it has read everything
 		if m.piece != nil {
@@ -397,6 +403,24 @@ type moveConn struct {
 	addr string
 	db   int64 // that is selected
 	used time.Time
+}
+
+// prepare sends commands and waits for their replies. It returns the first error reply as text;
+// with an error, text is what the client reads.
+func (c *moveConn) prepare(commands []byte, replies int) (text string, err error) {
+	if _, err := c.nc.Write(commands); err != nil {
+		return errMoveWrite, err
+	}
+	for range replies {
+		v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
+		if err != nil {
+			return errMoveRead, err
+		}
+		if v.IsError() {
+			return v.Str, nil
+		}
+	}
+	return "", nil
 }
 
 const (

@@ -11,9 +11,17 @@ import (
 type flights struct {
 	flying atomic.Int32
 	mu     sync.Mutex
-	keys   map[string]bool // guarded by mu: true: on its way
-	landed chan struct{}   // guarded by mu: closed when some have; nil: nobody waits
+	keys   map[dbKey]bool // guarded by mu: true: on its way
+	landed chan struct{}  // guarded by mu: closed when some have; nil: nobody waits
 }
+
+// dbKey identifies a key among all databases.
+type dbKey struct {
+	db   int
+	name string
+}
+
+func (k *movingKey) id() dbKey { return dbKey{k.key.DB, string(k.key.Bytes)} }
 
 // claim waits until no other MIGRATE has any of the keys. It reports false if that is not so when giveUp receives.
 func (f *flights) claim(keys []movingKey, giveUp <-chan time.Time, stopping <-chan struct{}) bool {
@@ -37,7 +45,7 @@ func (f *flights) tryClaim(keys []movingKey) <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i := range keys {
-		if _, claimed := f.keys[string(keys[i].key.Bytes)]; claimed {
+		if _, claimed := f.keys[keys[i].id()]; claimed {
 			if f.landed == nil {
 				f.landed = make(chan struct{})
 			}
@@ -45,10 +53,10 @@ func (f *flights) tryClaim(keys []movingKey) <-chan struct{} {
 		}
 	}
 	if f.keys == nil {
-		f.keys = make(map[string]bool)
+		f.keys = make(map[dbKey]bool)
 	}
 	for i := range keys {
-		f.keys[string(keys[i].key.Bytes)] = false
+		f.keys[keys[i].id()] = false
 	}
 	return nil
 }
@@ -57,8 +65,8 @@ func (f *flights) release(keys []movingKey) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i := range keys {
-		f.setLocked(keys[i].key.Bytes, false)
-		delete(f.keys, string(keys[i].key.Bytes))
+		f.setLocked(keys[i].id(), false)
+		delete(f.keys, keys[i].id())
 	}
 	if f.landed != nil {
 		close(f.landed)
@@ -67,17 +75,17 @@ func (f *flights) release(keys []movingKey) {
 }
 
 // set says whether a claimed key is on its way; its slot is locked.
-func (f *flights) set(key []byte, flies bool) {
+func (f *flights) set(key dbKey, flies bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.setLocked(key, flies)
 }
 
-func (f *flights) setLocked(key []byte, flies bool) {
-	if f.keys[string(key)] == flies {
+func (f *flights) setLocked(key dbKey, flies bool) {
+	if f.keys[key] == flies {
 		return
 	}
-	f.keys[string(key)] = flies
+	f.keys[key] = flies
 	if flies {
 		f.flying.Add(1)
 	} else {
@@ -85,11 +93,11 @@ func (f *flights) setLocked(key []byte, flies bool) {
 	}
 }
 
-func (f *flights) has(key []byte) bool {
+func (f *flights) has(db int, key []byte) bool {
 	if f.flying.Load() == 0 {
 		return false
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.keys[string(key)]
+	return f.keys[dbKey{db, string(key)}]
 }

@@ -58,11 +58,12 @@ func TestKeyDeletedInFlightIsDeletedOnTheTarget(t *testing.T) {
 	source.do("SET", "k", "1")
 	target.once("RESTORE", func() {
 		source.do("DEL", "k")
-		assert.True(t, source.keys.InFlight([]byte("k")))
+		assert.True(t, source.keys.InFlight(0, []byte("k")))
+		assert.False(t, source.keys.InFlight(1, []byte("k")))
 	})
 	require.Equal(t, "+OK", source.migrate(target, "k"))
 	require.Equal(t, ":0", target.do("EXISTS", "k"))
-	require.False(t, source.keys.InFlight([]byte("k")))
+	require.False(t, source.keys.InFlight(0, []byte("k")))
 }
 
 func TestDemotedSourceKeepsTheKey(t *testing.T) {

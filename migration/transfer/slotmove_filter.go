@@ -2,8 +2,10 @@ package transfer
 
 import (
 	"math"
+	"strconv"
 
 	"clusternode/command"
+	"clusternode/replication"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -23,6 +25,9 @@ type slotFilter struct {
 	open   int // where the transaction that is open begins in out; -1: none is
 	some   bool
 	inside bool
+
+	db       int // selected in the stream
+	targetDB int // selected on the target; -1: unknown
 }
 
 // take returns the commands that are complete with b. They are valid until the next call.
@@ -74,6 +79,10 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 		}
 		f.out = append(f.out, raw...)
 		return nil
+	case spec.Name == "select" && len(args) == 2:
+		db, err := strconv.Atoi(string(args[1]))
+		f.db = db
+		return err
 	case spec.Name == "flushall" || spec.Name == "flushdb":
 		return errMoveFlushed
 	case !spec.Is(command.Write):
@@ -82,6 +91,9 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 	f.keys, _ = spec.KeyPositions(args, f.keys[:0])
 	for _, k := range f.keys {
 		if k.Flags&command.KeyNotKey == 0 && f.slots.Has(slots.Of(args[k.Arg])) {
+			if f.targetDB != f.db {
+				f.out, f.targetDB = replication.AppendSelect(f.out, f.db), f.db
+			}
 			f.out, f.some = append(f.out, raw...), true
 			return nil
 		}

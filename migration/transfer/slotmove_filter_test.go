@@ -58,3 +58,18 @@ func words(list ...string) []byte {
 	w.Strings(list)
 	return w.Buf
 }
+
+func TestSlotFilterSelectsDatabases(t *testing.T) {
+	encode := func(text string) (b []byte) {
+		for c := range strings.SplitSeq(text, ",") {
+			b = append(b, words(strings.Fields(c)...)...)
+		}
+		return b
+	}
+	var set slots.Set
+	set.Add(slots.Of([]byte("in")))
+	f := slotFilter{table: command.NewTable(nil, command.Families()...), slots: &set, db: 2, targetDB: -1}
+	got, err := f.take(encode("SET in 1, MULTI, SELECT 1, SET out 1, EXEC, MOVE in 3, SELECT 5, DEL out, MULTI, SELECT 0, DEL in, EXEC"))
+	require.NoError(t, err)
+	require.Equal(t, string(encode("SELECT 2, SET in 1, SELECT 1, MOVE in 3, MULTI, SELECT 0, DEL in, EXEC")), string(got))
+}

@@ -141,6 +141,10 @@ func (x *slotSender) introduce() error {
 		}
 		commands = append(commands, auth)
 	}
+	if n := c.Int("cluster-databases"); n > 1 { // the target must have every database
+		commands = append(commands, []string{"SELECT", strconv.FormatInt(n-1, 10)})
+		x.filter.targetDB = -1 // the snapshot selects databases, too
+	}
 	establish := []string{"CLUSTER", "SYNCSLOTS", "ESTABLISH", x.m.source, x.m.name}
 	for r := range x.m.slots.Ranges() {
 		establish = append(establish, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
@@ -240,7 +244,10 @@ func (x *slotSender) snapshot() error {
 	r := &snapshot.Request{Form: snapshot.Form{Base: snapshot.SlotCommands, Slots: &x.m.slots}, Sink: x, Done: func(err error) { done <- err }}
 	// The source rests between two pieces. As it waits for the target before, so does that.
 	r.PieceEnds = x.awaitAck
-	r.Begin = func(at snapshot.Start) { x.cursor, _ = x.s.repl.Stream.CursorAt(at.Offset) } // there is always a place at the end
+	r.Begin = func(at snapshot.Start) {
+		x.cursor, _ = x.s.repl.Stream.CursorAt(at.Offset) // there is always a place at the end
+		x.filter.db = at.DB
+	}
 	x.s.snaps.Request(r)
 	look := time.NewTicker(100 * time.Millisecond)
 	defer look.Stop()

@@ -147,6 +147,9 @@ func (f *follower) introduction() replication.HandshakeOptions {
 		Ask: replication.AskAll, Failover: l.failover.HandsOver(f.host, f.port),
 	}
 	o.NodeID = l.node.PrimaryID()
+	if c.Bool("cluster-enabled") {
+		o.ClusterDatabases = int(c.Int("cluster-databases"))
+	}
 	if o.Port == 0 && c.Bool("tls-replication") {
 		o.Port = int(c.Int("tls-port"))
 	}

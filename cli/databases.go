@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A node's connection stays in database 0. Only inDatabase selects another one.
+
+// parseKeyspace returns the number of keys in each database that INFO lists, besides database 0.
+func parseKeyspace(info string) map[int]int {
+	out := map[int]int{}
+	for line := range strings.Lines(info) {
+		var db, keys int
+		if _, err := fmt.Sscanf(line, "db%d:keys=%d", &db, &keys); err == nil && db > 0 && keys > 0 {
+			out[db] = keys
+		}
+	}
+	return out
+}
+
+// usedDatabases returns 0 and the other databases in which the node has keys now.
+func (n *node) usedDatabases() ([]int, error) {
+	info, err := n.conn.text("INFO", "keyspace")
+	if strings.HasPrefix(errorReply(err), "NOPERM") { // a node with one database needs no INFO
+		if has, failed := n.hasDatabase(1); failed == nil && !has {
+			return []int{0}, nil
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return append([]int{0}, slices.Sorted(maps.Keys(parseKeyspace(info)))...), nil
+}
+
+// hasDatabase reports whether a database can be selected on the node.
+func (n *node) hasDatabase(db int) (bool, error) {
+	err := n.inDatabase(db, func() error { return nil })
+	if text := errorReply(err); strings.Contains(text, "out of range") || strings.Contains(text, "not allowed in cluster mode") {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// inDatabase calls f with a database selected on the node's connection.
+func (n *node) inDatabase(db int, f func() error) error {
+	if db == 0 {
+		return f()
+	}
+	if _, err := n.conn.all([]string{"SELECT", strconv.Itoa(db)}); err != nil {
+		return err
+	}
+	err := f()
+	if _, failed := n.conn.do("SELECT", "0"); failed != nil {
+		n.conn.close() // later commands would run in the wrong database
+		err = errors.Join(err, failed)
+	}
+	return err
+}
+
+// databaseProblems finds nodes that lack a database in which the cluster has keys.
+func (v *view) databaseProblems() (out []problem) {
+	last := 0
+	for _, n := range v.alive() {
+		last = max(last, n.lastDB)
+	}
+	for _, n := range v.alive() {
+		if has, err := n.hasDatabase(last); err == nil && !has {
+			out = append(out, problem{kindDatabases, fmt.Sprintf("%s does not have database %d, in which the cluster has keys. Restart it with the cluster-databases of the other nodes.", n.addr, last)})
+		}
+	}
+	return out
+}

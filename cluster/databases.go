@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"fmt"
+
+	"clusternode/slots"
+)
+
+// A node announces in its record how many databases it has. A release without
+// cluster-databases announces nothing, which means one. Keys must never go to a node
+// with fewer databases, neither by replication nor by slot migration.
+
+// checkDatabases returns an error if to is known to have fewer databases than from.
+// A node that is known only from a nodes.conf passes: it is checked when the data is sent.
+func (m *Machine) checkDatabases(from, to *node) error {
+	known := to == m.self || to.raw != nil && !to.rec.Recalled
+	if !known || to.rec.ExtraDatabases >= from.rec.ExtraDatabases {
+		return nil
+	}
+	return Error(fmt.Sprintf("ERR Node %s has fewer databases than node %s. Restart it with cluster-databases %d, after an upgrade if necessary.",
+		to.id, from.id, from.rec.ExtraDatabases+1))
+}
+
+// NodeWithFewerDatabases returns the ID of a member that is not known to have as many
+// databases as this node, or "".
+func (v *View) NodeWithFewerDatabases() string {
+	for i := range v.nodes {
+		if n := &v.nodes[i]; n.extraDatabases < v.nodes[v.self].extraDatabases {
+			return n.id
+		}
+	}
+	return ""
+}
+
+// LostWhileMigrating returns the slots that this primary was migrating key by key in
+// an earlier view, and that another node owns now.
+func (v *View) LostWhileMigrating(was *View) (lost []slots.Slot) {
+	for _, m := range was.migrating {
+		if !v.IsReplica() && was.Table.Owner(m.slot) == was.Table.Myself() && v.Table.Owner(m.slot) != v.Table.Myself() {
+			lost = append(lost, m.slot)
+		}
+	}
+	return lost
+}

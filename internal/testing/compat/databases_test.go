@@ -1,0 +1,26 @@
+//go:build release
+
+package compat
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+// The released version has one database in a cluster, so it must get no data from a node with more.
+func TestReleaseGetsNoOtherDatabases(t *testing.T) {
+	primary := testserver.StartCluster(t, current(t), 1, "--cluster-databases", "2")[0]
+	old := testserver.StartNodes(t, released(t), 1)[0]
+	do(t, primary, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(old.Port))
+	require.NoError(t, testserver.AwaitCluster([]*testserver.Server{primary, old}, 2))
+	_, err := primary.Do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", nodeID(t, old))
+	require.ErrorContains(t, err, "fewer databases")
+	do(t, old, "CLUSTER", "REPLICATE", nodeID(t, primary))
+	await(t, "the refusal", func() bool { return strings.Contains(old.Log(), "fewer databases") })
+	require.Equal(t, "down", info(t, old, "master_link_status"))
+}

@@ -1,0 +1,175 @@
+package server
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+// dbNode is a cluster node with a client.
+type dbNode struct {
+	*testNode
+	c        *testClient
+	id, port string
+}
+
+// startDBCluster starts a node for each number of databases. The first owns the slots up to
+// 16382, including 3300 for {b}, and the second the last slot.
+func startDBCluster(t *testing.T, databases ...int) (nodes []dbNode) {
+	first, err := testserver.FreePorts(len(databases))
+	require.NoError(t, err)
+	for i, dbs := range databases {
+		port := strconv.Itoa(first + i)
+		n := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "5000",
+			"--cluster-databases", strconv.Itoa(dbs), "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no")
+		nodes = append(nodes, dbNode{n, n.dial(), n.s.bus.node.View().MyID(), port})
+		nodes[i].expect("CLUSTER SET-CONFIG-EPOCH "+strconv.Itoa(i+1), "+OK")
+	}
+	nodes[0].expect("CLUSTER ADDSLOTSRANGE 0 16382", "+OK")
+	nodes[1].expect("CLUSTER ADDSLOTS 16383", "+OK")
+	for _, n := range nodes[1:] {
+		nodes[0].expect("CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
+	}
+	for _, n := range nodes {
+		eventually(t, func() bool { return !n.s.table.Load().Down() && n.s.bus.node.View().KnownNodes() == len(nodes) })
+	}
+	return nodes
+}
+
+// expect takes pairs of a command and a part of its reply.
+func (n dbNode) expect(pairs ...string) {
+	n.t.Helper()
+	for i := 0; i < len(pairs); i += 2 {
+		require.Contains(n.t, n.c.do(strings.Fields(pairs[i])...), pairs[i+1], pairs[i])
+	}
+}
+
+func (n dbNode) awaitKeys(t *testing.T, keys int) {
+	t.Helper()
+	eventually(t, func() bool { return n.s.ks.SlotSize(3300) == keys })
+}
+
+// The replies are those of Valkey 9.1.
+func TestClusterDatabasesKeyByKey(t *testing.T) {
+	nodes := startDBCluster(t, 4, 4)
+	a, b := nodes[0], nodes[1]
+	a.expect("SELECT 4", "out of range", "SELECT 1", "+OK", "MSET {b}1 x {b}2 y", "+OK", "MOVE {b}2 2", ":1", "MOVE {b}1 4", "out of range",
+		"COPY {b}1 {b}3 DB 3", ":1", "SWAPDB 0 1", "not allowed in cluster mode",
+		"CLUSTER COUNTKEYSINSLOT 3300", ":1", "CLUSTER GETKEYSINSLOT 3300 9", `*[$"{b}1"]`,
+		"SELECT 0", "+OK", "CLUSTER COUNTKEYSINSLOT 3300", ":0", "CLUSTER SLOT-STATS SLOTSRANGE 3300 3300", `"key-count" :3`,
+		"CLUSTER RESET", "containing keys", "CLUSTER FLUSHSLOTS", "DB must be empty", "CLUSTER SETSLOT 3300 NODE "+b.id, "still hold keys")
+	waiting := a.dial()
+	require.Equal(t, "+OK", waiting.do("SELECT", "3"))
+	waiting.send("BLPOP", "{b}list", "0")
+	eventually(t, func() bool { return a.s.blocked.Load() == 1 })
+
+	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK")
+	a.expect("CLUSTER SETSLOT 3300 MIGRATING "+b.id, "+OK", "GET {b}1", "-ASK", "SELECT 1", "+OK", "GET {b}1", `"x"`, "GET {b}2", "-ASK",
+		"MOVE {b}1 0", "-TRYAGAIN", "COPY {b}1 {b}1 DB 2", "-TRYAGAIN",
+		"MULTI", "+OK", "SELECT 2", "+QUEUED", "GET {b}2", "+QUEUED", "EXEC", `*[+OK $"y"]`,
+		"MULTI", "+OK", "SELECT 1", "+QUEUED", "GET {b}2", "+QUEUED", "EXEC", "-ASK",
+		"MIGRATE 127.0.0.1 "+b.port+" {b}2 2 30000", "+OK", "GET {b}2", "-ASK")
+	require.Contains(t, a.c.do("EVAL", "redis.call('select', 1) return redis.call('move', KEYS[1], 0)", "1", "{b}1"), "-ASK")
+	require.Contains(t, a.c.do("EVAL", "redis.call('select', 1) return redis.call('move', '{b}1', 0)", "0"), "non local key")
+	b.expect("SELECT 2", "+OK", "ASKING", "+OK", "GET {b}2", `"y"`, "ASKING", "+OK", "MOVE {b}2 1", "-TRYAGAIN")
+
+	// A tool that knows only database 0 ends the migration here. The source must keep the other keys.
+	b.expect("CLUSTER SETSLOT 3300 NODE "+b.id, "+OK")
+	require.Contains(t, waiting.read(), "-MOVED 3300")
+	eventually(t, func() bool { return strings.Contains(a.c.do("CLUSTER", "NODES"), "[3300-<-"+b.id) })
+	a.expect("SELECT 1", "+OK", "MIGRATE 127.0.0.1 "+b.port+" {b}1 1 30000", "+OK", "SELECT 3", "+OK", "MIGRATE 127.0.0.1 "+b.port+" {b}3 3 30000", "+OK")
+	b.awaitKeys(t, 3)
+}
+
+func TestClusterDatabasesAtomicMigration(t *testing.T) {
+	nodes := startDBCluster(t, 4, 4, 4, 5)
+	a, b := nodes[0], nodes[1]
+	for i, primary := range []dbNode{a, b} {
+		nodes[2+i].expect("CLUSTER REPLICATE "+primary.id, "+OK")
+		eventually(t, nodes[2+i].s.link.Up)
+	}
+	// Each counter is incremented before, during and after the migration.
+	var rounds atomic.Int64
+	stop, done := make(chan struct{}), make(chan struct{})
+	clients := []*testClient{a.dial(), b.dial()}
+	go func() {
+		defer close(done)
+		for ; ; rounds.Add(1) {
+			select {
+			case <-stop:
+				return
+			default:
+			}
+			for db := range 4 {
+				for i := 0; ; i++ {
+					c := clients[i%2]
+					if c.do("SELECT", strconv.Itoa(db)); strings.HasPrefix(c.do("INCRBY", "{b}n", strconv.Itoa(db+1)), ":") {
+						break
+					}
+				}
+			}
+		}
+	}()
+	eventually(t, func() bool { return rounds.Load() > 0 })
+	eventually(t, func() bool { // a busy machine may miss the handover, which leaves everything as it was
+		a.c.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", b.id)
+		return !a.s.table.Load().Mine(3300)
+	})
+	close(stop)
+	<-done
+	for db := range int64(4) {
+		b.expect(fmt.Sprint("SELECT ", db), "+OK")
+		eventually(t, func() bool { return b.c.do("GET", "{b}n") == fmt.Sprintf(`$"%d"`, rounds.Load()*(db+1)) })
+	}
+	a.awaitKeys(t, 0)
+	nodes[2].awaitKeys(t, 0)
+	eventually(t, func() bool { return nodes[3].c.do("DEBUG", "DIGEST") == b.c.do("DEBUG", "DIGEST") })
+}
+
+func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
+	nodes := startDBCluster(t, 4, 2, 1)
+	a, b, c := nodes[0], nodes[1], nodes[2]
+	const fewer = "fewer databases"
+	a.expect("CLUSTER SETSLOT 3300 MIGRATING "+b.id, fewer, "CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE "+b.id, fewer)
+	c.expect("CLUSTER REPLICATE "+a.id, fewer, "SELECT 1", "not allowed in cluster mode")
+	for _, option := range []string{"capa cluster-databases=3", "listening-port " + c.port} {
+		a.c = a.dial()
+		a.expect("REPLCONF "+option, "+OK", "PSYNC ? -1", fewer, "SYNC", fewer)
+	}
+	a.expect("REPLCONF capa cluster-databases=0", "not an integer")
+
+	// The key must not arrive in database 0 instead.
+	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK", "ASKING", "+OK", "SET {b}k old", "+OK")
+	a.expect("SELECT 3", "+OK", "SET {b}k new", "+OK", "MIGRATE 127.0.0.1 "+b.port+" {b}k 3 30000 REPLACE", "out of range", "GET {b}k", "new")
+	b.expect("ASKING", "+OK", "GET {b}k", "old")
+}
+
+func TestClusterDatabasesAtStart(t *testing.T) {
+	for _, appendonly := range []string{"no", "yes"} {
+		dir := t.TempDir()
+		old := startNode(t, false, "--dir", dir, "--appendonly", appendonly)
+		<-old.s.Loaded()
+		dbNode{testNode: old, c: old.dial()}.expect("SELECT 2", "+OK", "SET {b}k v", "+OK", "SAVE", "+OK")
+		old.s.Close()
+		for _, databases := range []string{"1", "2", "3"} {
+			port, err := testserver.FreePort()
+			require.NoError(t, err)
+			n := startNode(t, false, "--dir", dir, "--appendonly", appendonly, "--port", strconv.Itoa(port), "--bind", "127.0.0.1",
+				"--cluster-enabled", "yes", "--cluster-databases", databases)
+			if databases == "3" {
+				eventually(t, func() bool { return n.s.table.Load().Mine(3300) })
+				require.Equal(t, 1, n.s.ks.DBSize(2))
+			} else {
+				eventually(t, func() bool { return n.s.Err() != nil })
+			}
+			n.s.Close()
+			<-n.s.Done()
+		}
+	}
+}
