@@ -91,7 +91,7 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 		}
 	}
 	add(r.Elsewhere, count(r.Elsewhere, "key")+" outside database 0, in databases that the cluster lacks (see cluster-databases)")
-	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someOf(r.Refused))
+	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someWithTypes(r.Refused, found.unsupported))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+someOf(r.Libraries))
 	add(len(found.modules), "auxiliary data of modules: "+someOf(found.modules))
 	if len(what) == 0 {
@@ -101,11 +101,17 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 }
 
 // someOf names the first ones of many.
-func someOf(names []string) string {
+func someOf(names []string) string { return someWithTypes(names, nil) }
+
+// someWithTypes is like someOf, and adds the type of each key that types has.
+func someWithTypes(names []string, types map[string]string) string {
 	const most = 10
 	out := make([]string, 0, most)
 	for _, n := range names[:min(len(names), most)] {
 		out = append(out, fmt.Sprintf("%q", n))
+		if t := types[n]; t != "" {
+			out = append(out, "(type "+t+")")
+		}
 	}
 	if len(names) > most {
 		out = append(out, "...")

@@ -13,8 +13,8 @@ import (
 	"clusternode/slots"
 )
 
-// dumpVersions are the versions of payloads, see rdb.PayloadVersion, that nodes may take or not: those of Redis 7.0, 7.2, 7.4, and Valkey 9.
-var dumpVersions = []int{10, 11, 12, 80}
+// dumpVersions are the versions of payloads, see rdb.PayloadVersion, that nodes may take or not: those of Redis 7.0, 7.2, 7.4, 8.6, 8.8, and Valkey 9.
+var dumpVersions = []int{10, 11, 12, 13, 14, 80}
 
 // formsOf asks a node which versions of payloads it takes. It judges the version before the value, so a value that is none changes nothing.
 func formsOf(n *node) (versions []int, err error) {
@@ -77,8 +77,9 @@ func (f *former) fit(payload []byte, versions []int) []byte {
 		return nil
 	}
 	defer v.Free(f.space)
-	for _, old := range []bool{false, true} {
-		fitting := rdb.AppendPayload(nil, f.space, v, rdb.Options{Compress: true, Old: old})
+	for _, o := range []rdb.Options{{}, {Old: true}, {Valkey: true}} {
+		o.Compress = true
+		fitting := rdb.AppendPayload(nil, f.space, v, o)
 		if slices.Contains(versions, rdb.PayloadVersion(fitting)) {
 			return fitting
 		}

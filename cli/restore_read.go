@@ -70,19 +70,23 @@ func (d *dump) judge(it rdb.Item, now time.Time) int {
 	return keyWanted
 }
 
+// maxTypesKept bounds surveyed.unsupported. Only a few refused keys are named.
+const maxTypesKept = 10000
+
 // surveyed is what dump files have.
 type surveyed struct {
-	now       time.Time // for which it holds
-	keys      [keyFates]int
-	byDB      map[int][keyFates]int // what fitDatabases adds up
-	lacking   map[int]bool          // databases that some primary does not have
-	modules   []string
-	libraries []string // the code of functions, each once: every shard has the same
+	now         time.Time // for which it holds
+	keys        [keyFates]int
+	byDB        map[int][keyFates]int // what fitDatabases adds up
+	lacking     map[int]bool          // databases that some primary does not have
+	modules     []string
+	libraries   []string          // the code of functions, each once: every shard has the same
+	unsupported map[string]string // the types of the first keys that are arrays or values of modules
 }
 
 // survey reads files to their ends. One that is damaged is an error.
 func (s *session) survey(dumps []dump) (*surveyed, error) {
-	found := &surveyed{now: time.Now(), byDB: map[int][keyFates]int{}, lacking: map[int]bool{}}
+	found := &surveyed{now: time.Now(), byDB: map[int][keyFates]int{}, lacking: map[int]bool{}, unsupported: map[string]string{}}
 	for _, d := range dumps {
 		s.out.sayf("Reading %s ...", d.name)
 		if !d.hasChecksum() {
@@ -95,10 +99,15 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 				libraries = append(libraries, script.StoredLibrary{Name: script.LibraryName(it.Text), Code: slices.Clone(it.Text)})
 			case it.Kind == rdb.ItemModuleAux && !slices.Contains(found.modules, string(it.Name)):
 				found.modules = append(found.modules, string(it.Name))
+			case it.Kind == rdb.ItemSlotImport && d.slots == nil: // an index tells which keys are of other shards
+				return fmt.Errorf("%s: %w", d.name, rdb.ErrSlotImport)
 			case it.Kind == rdb.ItemKey:
 				keys := found.byDB[it.DB]
 				keys[d.judge(it, found.now)]++
 				found.byDB[it.DB] = keys
+				if it.Unsupported != nil && len(found.unsupported) < maxTypesKept {
+					found.unsupported[it.Unsupported.Key] = it.Unsupported.Type
+				}
 			}
 			return nil
 		})

@@ -67,6 +67,8 @@ type Settings struct {
 	RawStrings atomic.Bool
 	// OldPayloads: DUMP and MIGRATE write what Redis 7.0 reads (rdb-version 10).
 	OldPayloads atomic.Bool
+	// ValkeyPayloads: they write hash field TTLs as Valkey 9 does (rdb-version 80).
+	ValkeyPayloads atomic.Bool
 	// OwnInts: OBJECT REFCOUNT shows no shared integers, since eviction by LRU
 	// or LFU is on.
 	OwnInts atomic.Bool

@@ -123,7 +123,7 @@ func restore(c *Ctx) {
 	}
 	v, err := c.restored(k)
 	if err != nil {
-		c.restoreFailed(err)
+		c.restoreFailed(k, err)
 		return
 	}
 	if ttl != 0 && !r.absolute {
@@ -140,8 +140,12 @@ func restore(c *Ctx) {
 		c.W.OK()
 		return
 	}
-	c.rewriteRestore(k, v, ttl, ttl != 0 && !r.absolute)
-	c.putValue(k, v, ttl, &r)
+	if !c.needsPortableRestore(v) {
+		c.rewriteRestore(k, v, ttl, ttl != 0 && !r.absolute)
+		c.putValue(k, v, ttl, &r)
+	} else if c.putValue(k, v, ttl, &r) {
+		c.propagatePortableRestore(k, ttl, &r)
+	}
 }
 
 // restored is the value that RESTORE has got.
@@ -184,8 +188,12 @@ func (c *Ctx) rewriteRestore(k *Key, v rdb.Value, ttl int64, relative bool) {
 }
 
 // restoreFailed replies why a value could not be read.
-func (c *Ctx) restoreFailed(err error) {
+func (c *Ctx) restoreFailed(k *Key, err error) {
+	var unsupported *rdb.UnsupportedError
 	switch {
+	case errors.As(err, &unsupported):
+		unsupported.Key = string(k.Bytes)
+		c.W.Error(errBadData + ": " + unsupported.Error())
 	case errors.Is(err, object.ErrOOM):
 		c.W.Error(resp.ErrOOM)
 	case errors.Is(err, rdb.ErrPayload):
@@ -196,7 +204,8 @@ func (c *Ctx) restoreFailed(err error) {
 }
 
 // putValue stores what RESTORE has read, with the access bits that it asks for.
-func (c *Ctx) putValue(k *Key, v rdb.Value, ttl int64, r *restoreArgs) {
+// It reports false after an error was replied.
+func (c *Ctx) putValue(k *Key, v rdb.Value, ttl int64, r *restoreArgs) bool {
 	enc := v.Enc
 	if v.Type == object.TypeString {
 		enc = StringEncoding(v.Bytes)
@@ -204,12 +213,13 @@ func (c *Ctx) putValue(k *Key, v rdb.Value, ttl int64, r *restoreArgs) {
 	if _, err := k.Part.Put(k.Hash, k.Bytes, v.Type, enc, v.Bytes, ttl, ttl != 0, c.restoredLRU(r)); err != nil {
 		v.Free(k.Part.Space())
 		c.W.Error(resp.ErrOOM)
-		return
+		return false
 	}
 	c.Changed(k)
 	c.Notify(NotifyNew, "new", k) // even if it was there: Redis removes it before
 	c.Notify(NotifyGeneric, "restore", k)
 	c.W.OK()
+	return true
 }
 
 // restoredLRU is the access stamp that RESTORE's options ask for, as far as the
@@ -242,5 +252,6 @@ func (e *Env) rdbLimits() *rdb.Limits {
 
 // dumpOptions are the settings that decide how values are written.
 func (c *Ctx) dumpOptions() rdb.Options {
-	return rdb.Options{Compress: !c.Env.Settings.RawStrings.Load(), Old: c.Env.Settings.OldPayloads.Load()}
+	s := &c.Env.Settings
+	return rdb.Options{Compress: !s.RawStrings.Load(), Old: s.OldPayloads.Load(), Valkey: s.ValkeyPayloads.Load()}
 }

@@ -122,7 +122,26 @@ func (c *Ctx) SendingOf(k *Key) Sending {
 }
 
 // Restore is the form of the command that makes a key on another node.
-type Restore struct{ Asking, Replace bool }
+type Restore struct {
+	Asking, Replace bool
+	// OtherFormat writes hash field TTLs in Valkey's format if rdb-version selects Redis', and vice versa.
+	OtherFormat bool
+}
+
+func (r Restore) options(c *Ctx) rdb.Options {
+	o := c.dumpOptions()
+	o.Valkey = o.Valkey != r.OtherFormat
+	return o
+}
+
+// HasOtherFormat reports whether Restore.OtherFormat changes the key's payload. The slot is locked.
+func (c *Ctx) HasOtherFormat(k *Key) bool {
+	e := c.live(k)
+	return e.Exists() && object.HasFieldTTLs(e.Type(), e.Encoding(), e.Value())
+}
+
+// IsPayloadRefused reports whether an error reply to RESTORE is about the payload's version or checksum.
+func IsPayloadRefused(reply string) bool { return reply == errPayload }
 
 // appendHead appends the command up to the length of its payload.
 func (r Restore) appendHead(b []byte, c *Ctx, k *Key, e keyspace.Entry) []byte {
@@ -155,7 +174,7 @@ func (r Restore) appendTail(b []byte) []byte {
 // AppendRestore appends the command for a key that exists. The slot is locked.
 func (c *Ctx) AppendRestore(b []byte, k *Key, r Restore) []byte {
 	e := c.live(k)
-	payload := rdb.AppendPayload(c.Scratch(), k.Part.Space(), valueOf(e), c.dumpOptions())
+	payload := rdb.AppendPayload(c.Scratch(), k.Part.Space(), valueOf(e), r.options(c))
 	b = append(appendHead(r.appendHead(b, c, k, e), '$', len(payload)), payload...)
 	c.KeepScratch(payload)
 	return r.appendTail(b)
@@ -172,7 +191,7 @@ func (c *Ctx) WriteRestore(out io.Writer, k *Key, r Restore, rest func() error) 
 		v.Bytes = slices.Clone(v.Bytes)
 	}
 	head := r.appendHead(nil, c, k, e) // now: the entry may move
-	options := c.dumpOptions()         // once: CONFIG SET may come in between
+	options := r.options(c)            // once: CONFIG SET may come in between
 	size, err := rdb.PayloadSize(sp, v, options, rest)
 	if err != nil {
 		return err

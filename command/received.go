@@ -15,18 +15,19 @@ import (
 // are where the key will be, so that RESTORE has nothing to do but to store their roots.
 type Received struct {
 	// Copy is the payload for replicas, as the server keeps it; nil: nobody wanted it then.
-	Copy  any
-	size  int
-	guest keyspace.Guest
-	value rdb.Value
-	err   error
+	Copy    any
+	size    int
+	version int // of the payload
+	guest   keyspace.Guest
+	value   rdb.Value
+	err     error
 }
 
 // Receive reads the payload of size bytes for a key that is to be restored. The executor has
 // entered; in may leave the keyspace while it waits. An error says that in has ended.
 func (e *Env) Receive(ks *keyspace.Keyspace, db int, key []byte, in io.Reader, size int64) (*Received, error) {
 	r := &Received{size: int(size), guest: ks.Invite(db, slots.Of(key))}
-	r.value, r.err = rdb.ReadPayload(in, size, r.guest.Space(), e.rdbLimits(), e.Debug.AnySum.Load())
+	r.value, r.version, r.err = rdb.ReadPayloadAndVersion(in, size, r.guest.Space(), e.rdbLimits(), e.Debug.AnySum.Load())
 	if errors.Is(r.err, rdb.ErrPayloadEnds) {
 		r.guest.Go()
 		return nil, r.err

@@ -24,6 +24,13 @@ func plainName(directive string) func(Value) error {
 	}
 }
 
+func writableRDBVersion(v Value) error {
+	if v.num != 10 && v.num != 11 && v.num != 80 {
+		return wording("argument must be 10, 11 or 80")
+	}
+	return nil
+}
+
 // ipAddress wants an IP address; empty is unset. Redis takes any text, and
 // connects from anywhere if it is no address.
 func ipAddress(v Value) error {

@@ -42,7 +42,7 @@ var descriptions = map[string]string{
 	"metrics-port":               "The HTTP port for `/metrics` and `/healthz`; 0 disables it. See [Monitoring](monitoring.md).",
 	"metrics-tls":                "Serves `metrics-port` with [TLS](tls.md#the-http-port).",
 	"tls-auth-clients-user":      "The field of a client certificate that names its ACL user, as in Redis 8.8 and Valkey 9.1. See [TLS](tls.md#client-certificates).",
-	"rdb-version":                "The RDB version of files and full resynchronizations. Redis 7.0 needs 10. Version 12 is written regardless while any hash field has a TTL.",
+	"rdb-version":                "The RDB version of files and full resynchronizations. Redis 7.0 needs 10, which omits hash field TTLs. With 11, version 12 is written while any hash field has a TTL. Valkey 9 needs 80 for hash field TTLs.",
 }
 
 // computedDefaults describe the defaults that depend on the machine.
@@ -103,6 +103,9 @@ func codeSpan(s string) string {
 }
 
 func acceptedValues(d *Directive) string {
+	if d.Name == "rdb-version" {
+		return "`10`, `11`, `80`"
+	}
 	switch c := d.codec.(type) {
 	case boolCodec:
 		return "`yes`, `no`"

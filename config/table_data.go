@@ -7,7 +7,8 @@ var persistenceTable = []row{
 	yesNo("rdbcompression", true),
 	yesNo("rdbchecksum", true).fixed(),
 	// The version of the format that is written: 11 is that of Redis 7.2, 10 that of 7.0, which reads no other.
-	integer("rdb-version", 11, 10, 11),
+	// 80 is that of Valkey 9.
+	integer("rdb-version", 11, 10, 80).checked(writableRDBVersion),
 	yesNo("rdb-del-sync-files", false),
 	yesNo("rdb-save-incremental-fsync", true),
 	yesNo("stop-writes-on-bgsave-error", true),

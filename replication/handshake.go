@@ -141,6 +141,8 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 		out = appendCommand(out, "REPLCONF", "capa", capaDatabases+strconv.Itoa(o.ClusterDatabases))
 		steps = append(steps, "capa")
 	}
+	out = appendCommand(out, "REPLCONF", "capa", capaRedisRDB, "version", announcedValkeyVersion)
+	steps = append(steps, "version")
 	if _, err := h.Write(out); err != nil {
 		h.log(warning("Sending command to master in replication handshake: %v", err))
 		return err
@@ -150,7 +152,7 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 		switch {
 		case err != nil:
 			return err
-		case !strings.HasPrefix(line, "-"):
+		case !strings.HasPrefix(line, "-"), step == "version": // Redis does not have that option
 		case step == "AUTH":
 			return h.fail("Unable to AUTH to MASTER: %s", line)
 		default:

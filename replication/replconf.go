@@ -23,6 +23,9 @@ type Replconf struct {
 	ExcludeFunctions bool // and without functions
 
 	Ack, FAck int64 // the greatest offsets acknowledged: applied, and safe on disk
+
+	valkeyMajor int  // from version; 0 if it was not sent
+	redisRDB    bool // capa redis-rdb
 }
 
 // Filtered reports whether the replica wants only a part of the data.
@@ -67,12 +70,17 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 		case "capa":
 			r.EOF = r.EOF || strings.EqualFold(string(value), "eof")
 			r.PSYNC2 = r.PSYNC2 || strings.EqualFold(string(value), "psync2")
+			r.redisRDB = r.redisRDB || strings.EqualFold(string(value), capaRedisRDB)
 			if text, ok := strings.CutPrefix(string(value), capaDatabases); ok {
 				n, ok := resp.ParseInt([]byte(text))
 				if !ok || n < 1 || n > math.MaxInt32 {
 					return ReplconfReply, resp.ErrNotInteger
 				}
 				r.ClusterDatabases = int(n)
+			}
+		case "version":
+			if errText := r.version(value); errText != "" {
+				return ReplconfReply, errText
 			}
 		case "ack":
 			return r.ack(args[i+1:], replica), ""

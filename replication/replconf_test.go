@@ -41,7 +41,10 @@ func TestReplconf(t *testing.T) {
 		{words: []string{"ack", "x"}, replica: true, do: ReplconfSilent},
 		{words: []string{"getack", "*", "foo", "1"}, do: ReplconfGetAck},
 		{words: []string{"fack", "1"}, err: "ERR Unrecognized REPLCONF option: fack"},
-		{words: []string{"version", "8.1.1"}, err: "ERR Unrecognized REPLCONF option: version"},
+		{words: []string{"version", "8.1.1"}, want: Replconf{valkeyMajor: 8}},
+		{words: []string{"capa", "redis-rdb", "version", "9.0.0"}, want: Replconf{valkeyMajor: 9, redisRDB: true}},
+		{words: []string{"version", "9.0"}, err: "ERR Unrecognized version format: 9.0"},
+		{words: []string{"version", "9.0.256"}, err: "ERR Unrecognized version format: 9.0.256"},
 		{words: []string{"rdb-only", "1"}, want: Replconf{RDBOnly: true}},
 		{words: []string{"rdb-only", "1", "rdb-only", "0"}},
 		{words: []string{"rdb-only", "2"}, err: "ERR value is out of range, value must between 0 and 1"},
@@ -67,6 +70,7 @@ func TestReplconf(t *testing.T) {
 
 func FuzzReplconf(f *testing.F) {
 	f.Add([]byte("capa eof capa psync2"), false)
+	f.Add([]byte("capa redis-rdb version 9.0.0"), false)
 	f.Add([]byte("ack 5 fack 4"), true)
 	f.Add([]byte(`rdb-filter-only "functions"`), false)
 	f.Add([]byte("rdb-only 1 listening-port 7 ip-address x getack *"), false)

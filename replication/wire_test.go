@@ -50,11 +50,12 @@ func logged(lines []Line) string {
 }
 
 const (
-	capaSent = "*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
+	capaSent = "*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n" +
+		"*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$9\r\nredis-rdb\r\n$7\r\nversion\r\n$5\r\n9.0.0\r\n"
 	portSent = "*3\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n$4\r\n6379\r\n"
 	pinged   = "Master replied to PING, replication can continue...\n"
 	noCache  = "Partial resynchronization not possible (no cached master)\n"
-	introed  = "+PONG\r\n+OK\r\n+OK\r\n"
+	introed  = "+PONG\r\n+OK\r\n+OK\r\n-ERR Unrecognized REPLCONF option: version\r\n"
 )
 
 func TestHandshake(t *testing.T) {
@@ -84,7 +85,7 @@ func TestHandshake(t *testing.T) {
 		{"odd id", HandshakeOptions{Ask: ask}, introed + "+CONTINUE xyz\r\n", Answer{Kind: AnswerContinue, Offset: 10}, "", "", ""},
 		{"continue what?", HandshakeOptions{Ask: AskAll}, introed + "+CONTINUE\r\n", Answer{}, "Unexpected reply to PSYNC from master: +CONTINUE", "", ""},
 		{"passwords", HandshakeOptions{Ask: AskAll, User: "u", Password: "p", IP: "1.2.3.4"},
-			"-NOAUTH x\r\n+OK\r\n-ERR a\r\n-ERR b\r\n-ERR c\r\n+FULLRESYNC " + idA + " 0\r\n",
+			"-NOAUTH x\r\n+OK\r\n-ERR a\r\n-ERR b\r\n-ERR c\r\n+OK\r\n+FULLRESYNC " + idA + " 0\r\n",
 			Answer{Kind: AnswerFull, ID: idA}, "", pinged +
 				"(Non critical) Master does not understand REPLCONF listening-port: -ERR a\n" +
 				"(Non critical) Master does not understand REPLCONF ip-address: -ERR b\n" +

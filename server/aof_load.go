@@ -134,7 +134,7 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 			return err
 		}
 		if a.unknown != "" {
-			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
+			return errtext.Phrase("Unknown command '%s' reading the append only file %s%s", a.unknown, f.Name, a.unknownType)
 		}
 		if a.noDB {
 			return errtext.Phrase("The append only file %s uses more than %d databases: raise cluster-databases", f.Name, l.s.env.ClusterDatabases)
@@ -164,7 +164,7 @@ func (s *Server) newFileApplier() *applier {
 // failedInFile is told of every error that a command out of a file had.
 func (a *applier) failedInFile(name, text string) {
 	if strings.HasPrefix(text, "ERR unknown command") {
-		a.unknown = name
+		a.unknown, a.unknownType = name, errtext.UnsupportedType(text)
 		if _, rest, ok := strings.Cut(text, "'"); ok {
 			a.unknown, _, _ = strings.Cut(rest, "'")
 		}

@@ -75,6 +75,7 @@ func (s *Server) bindLimits(c *config.Config) {
 	s.apply(func() error {
 		s.env.Settings.RawStrings.Store(!c.Bool("rdbcompression"))
 		s.env.Settings.OldPayloads.Store(c.Int("rdb-version") == 10)
+		s.env.Settings.ValkeyPayloads.Store(c.Int("rdb-version") == 80)
 		return nil
 	}, "rdbcompression", "rdb-version")
 	for name, limit := range s.env.Settings.Limits() {

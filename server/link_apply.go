@@ -28,8 +28,9 @@ type applier struct {
 	worker *worker // while commands run
 	block  block
 
-	unknown string // the error of a command in a file that does not exist here
-	noDB    bool   // a command in a file needs a database that the cluster node does not have
+	unknown     string // the error of a command in a file that does not exist here
+	unknownType string // names the key and type, if that command writes an unsupported type
+	noDB        bool   // a command in a file needs a database that the cluster node does not have
 }
 
 // primaryLimits are the parser's limits for the primary.

@@ -80,7 +80,7 @@ func (r *fakeReplica) payload() {
 		_, err = io.ReadFull(r.in, r.rdb)
 		require.NoError(r.t, err)
 	}
-	require.Equal(r.t, "REDIS", string(r.rdb[:5]))
+	require.Contains(r.t, []string{"REDIS", "VALKE"}, string(r.rdb[:5]))
 }
 
 func (r *fakeReplica) ack() { r.send("REPLCONF", "ACK", strconv.FormatInt(r.offset, 10)) }

@@ -47,6 +47,9 @@ func (c *logCheck) file(l logFile) (good bool) {
 		if !preamble.run(l.path) {
 			return c.fail("RDB preamble of AOF file is not sane, aborting.")
 		}
+		if preamble.unsupported > 0 {
+			return c.fail("RDB preamble of AOF file has keys of unsupported types, aborting.")
+		}
 		c.say("RDB preamble is OK, proceeding with AOF tail...")
 		start = preamble.in.Offset()
 	}

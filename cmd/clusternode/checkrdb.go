@@ -26,7 +26,8 @@ func checkRDBCommand() *cobra.Command {
 counts. For a corrupt file, it prints the offset, key and type at which decoding
 failed. It holds one value in memory at a time and skips module data.
 
-The exit status is 0 if the file is valid and 1 otherwise.`,
+It names keys whose type is not supported: arrays, vector sets and module types.
+The exit status is 0 if the file is valid and has no such key, and 1 otherwise.`,
 	}
 }
 
@@ -42,7 +43,7 @@ func runCheckRDB(args []string, stdout, stderr io.Writer) int {
 		return 1
 	}
 	defer f.Close()
-	if !newFileCheck(f, stdout).run(args[0]) {
+	if c := newFileCheck(f, stdout); !c.run(args[0]) || c.unsupported > 0 {
 		return 1
 	}
 	return 0
@@ -57,6 +58,7 @@ type fileCheck struct {
 	key                            []byte // the one being read; nil: none
 	keys, expires, expired         int
 	fieldExpires, libraries, empty int
+	unsupported                    int // keys
 	space                          *object.Space
 }
 
@@ -86,7 +88,11 @@ func (c *fileCheck) run(name string) bool {
 		} else {
 			c.say("RDB file was saved with checksum disabled: no check performed.")
 		}
-		c.say(`\o/ RDB looks OK! \o/`)
+		if c.unsupported > 0 {
+			c.say("The RDB is valid, but clusternode cannot load it. Keys of unsupported types: %d", c.unsupported)
+		} else {
+			c.say(`\o/ RDB looks OK! \o/`)
+		}
 	} else {
 		c.failed(err)
 	}
@@ -116,6 +122,8 @@ func (c *fileCheck) item() error {
 		c.say("Selecting DB ID %d", it.DB)
 	case rdb.ItemModuleAux:
 		c.say("MODULE AUX for: %s", it.Name)
+	case rdb.ItemSlotImport:
+		c.say("%v", rdb.ErrSlotImport)
 	case rdb.ItemFunction:
 		c.libraries++
 	case rdb.ItemKey:
@@ -124,10 +132,16 @@ func (c *fileCheck) item() error {
 	return nil
 }
 
+// maxUnsupportedShown is how many keys of unsupported types are named.
+const maxUnsupportedShown = 100
+
 // value reads the value of a key and gives it back.
 func (c *fileCheck) value(it rdb.Item) error {
 	c.doing = "read-object-value"
 	if it.Module {
+		if c.unsupported++; c.unsupported <= maxUnsupportedShown {
+			c.say("%v", it.Unsupported)
+		}
 		if err := c.in.Pass(); err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func TestReplicaDoesNotLogBrokenStream(t *testing.T) {
 	nc, err := primary.Accept()
 	require.NoError(t, err)
 	defer nc.Close()
-	handshake := "+PONG\r\n+OK\r\n+OK\r\n+FULLRESYNC " + strings.Repeat("a", 40) + " 0\r\n"
+	handshake := "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC " + strings.Repeat("a", 40) + " 0\r\n"
 	emptyRDB := "$18\r\nREDIS0011\xff" + strings.Repeat("\x00", 8)
 	_, err = io.WriteString(nc, handshake+emptyRDB+"*2\r\n$4\r\nAUTH\r\n$x\r\nhunter2\r\n")
 	require.NoError(t, err)

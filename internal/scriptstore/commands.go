@@ -2,6 +2,7 @@ package scriptstore
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"clusternode/command"
@@ -188,6 +189,11 @@ func (s *Libraries) handleFunctionRestore(x *command.Ctx) {
 	if _, err := s.addLibraries(x, base, sources, replace); err != nil {
 		x.W.Error(err.Error())
 		return
+	}
+	if x.Propagates() && rdb.PayloadVersion(x.Args[2]) > rdb.Version { // not every replica reads that version
+		args := slices.Clone(x.Args)
+		args[2] = rdb.AppendFunctions(nil, sources, rdb.Options{Old: x.Env.Settings.OldPayloads.Load()})
+		x.Rewrite(args...)
 	}
 	x.W.OK()
 }

@@ -90,6 +90,8 @@ type loader struct {
 	pace    pacer
 	key     []byte // the last, for errors
 
+	metadata int // keys whose module metadata was skipped
+
 	item  loadItem
 	part  *keyspace.Part       // of item, locked while its value is built there; else nil
 	space func() *object.Space // build, as a value that is made once
@@ -127,13 +129,16 @@ func (l *loader) run() error {
 	if err != nil {
 		return l.explain(err)
 	}
+	if l.metadata > 0 {
+		l.s.log.Warning("Skipped the metadata that modules had attached to %d keys: modules are not supported", l.metadata)
+	}
 	l.res.Rest = l.r.Buffered()
 	return nil
 }
 
 // explain says where reading ended.
 func (l *loader) explain(err error) error {
-	if l.key == nil {
+	if l.key == nil || rdb.IsUnsupported(err) { // such an error is not about the last key that was loaded
 		return fmt.Errorf("at offset %d: %w", l.r.Offset(), err)
 	}
 	return fmt.Errorf("at offset %d, key %q: %w", l.r.Offset(), l.key, err)
@@ -240,6 +245,9 @@ func wholeNumber(text string) int64 {
 func (l *loader) take(it *rdb.Item) error {
 	l.key = append(l.key[:0], it.Name...)
 	l.pace.wait()
+	if it.Metadata {
+		l.metadata++
+	}
 	if it.HasExpire && it.ExpireAt < l.now && !l.o.KeepExpired {
 		l.res.Expired++
 		if l.o.Expired != nil {

@@ -60,6 +60,7 @@ type movingKey struct {
 	sent    bool              // the other side has had it from here
 	torn    bool              // it changed before all of it was sent
 	deleted bool              // it was deleted here, and the other side is being told
+	other   bool              // the other side has refused the payload's version: see command.Restore.OtherFormat
 	text    string            // the other side's error
 }
 
@@ -181,7 +182,7 @@ func (m *migration) land(k *movingKey) { m.s.flights.set(k.id(), false) }
 
 // form is how a key is to be restored.
 func (m *migration) form(k *movingKey) command.Restore {
-	return command.Restore{Asking: m.s.host.ClusterEnabled(), Replace: m.call.Replace || k.sent}
+	return command.Restore{Asking: m.s.host.ClusterEnabled(), Replace: m.call.Replace || k.sent, OtherFormat: k.other}
 }
 
 // watch begins to look for changes of a key.
@@ -232,6 +233,10 @@ func (m *migration) arrived(keys []movingKey) {
 		}
 		changed := k.watcher.Dirty() || k.torn
 		m.unwatch(k)
+		if !k.other && command.IsPayloadRefused(k.text) && (changed || m.x.HasOtherFormat(&k.key)) {
+			// Redis and Valkey reject each other's hash field TTLs. The key is sent again like one that never arrived.
+			k.other, k.text, k.torn, changed = true, "", true, true
+		}
 		switch {
 		case k.text != "" || m.call.Copy && !k.torn:
 			m.land(k)

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
+	"clusternode/rdb"
 	"clusternode/replication"
 )
 
@@ -50,7 +51,11 @@ func (p *Primary) requestSync(r *Replica) {
 
 // form is the form of the snapshot that the replica wants.
 func (r *Replica) form() snapshot.Form {
-	return snapshot.Form{NoKeys: r.about.ExcludeData, NoFunctions: r.about.ExcludeFunctions}
+	form := snapshot.Form{NoKeys: r.about.ExcludeData, NoFunctions: r.about.ExcludeFunctions}
+	if r.about.WantsValkeyRDB() {
+		form.Version = rdb.VersionValkey
+	}
+	return form
 }
 
 // startSyncs asks for the snapshots that replicas have waited for long enough

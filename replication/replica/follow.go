@@ -29,10 +29,12 @@ type follower struct {
 	// over: it changes nothing any more. Set under the gate, so that whoever has
 	// entered the keyspace and finds it unset may go on until it leaves.
 	over atomic.Bool
+
+	retryFactor int // see backoff.go; only run uses it
 }
 
 func newFollower(link *Link, host string, port int) *follower {
-	f := &follower{link: link, host: host, port: port, done: make(chan struct{})}
+	f := &follower{link: link, host: host, port: port, done: make(chan struct{}), retryFactor: 1}
 	f.ctx, f.halt = context.WithCancel(context.Background())
 	return f
 }
@@ -56,7 +58,7 @@ func (f *follower) run() {
 		f.during(func() { f.link.down(Connect) })
 		select {
 		case <-f.ctx.Done():
-		case <-time.After(f.link.RetryEvery):
+		case <-time.After(f.retryDelay()):
 		}
 	}
 }
@@ -122,9 +124,11 @@ func (f *follower) session() (flowed bool) {
 			if f.ctx.Err() == nil {
 				l.log.Warning("%s", errtext.Cause(err))
 			}
+			f.backOff(err)
 			return false
 		}
 	}
+	f.backOff(nil)
 	f.apply(wire, answer.Kind != replication.AnswerSync)
 	return true
 }

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
+	"clusternode/rdb"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
@@ -120,7 +121,11 @@ func syncFailed(from string, err error) error {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errtext.Phrase("I/O error trying to sync with MASTER: connection lost: %v", err)
 	}
-	return errtext.Phrase("Failed trying to load the MASTER synchronization DB from %s, check server logs. Cause: %v", from, err)
+	failed := errtext.Phrase("Failed trying to load the MASTER synchronization DB from %s, check server logs. Cause: %v", from, err)
+	if rdb.IsUnsupported(err) {
+		return unsupportedData{failed}
+	}
+	return failed
 }
 
 // syncDirectly loads the payload as it comes.

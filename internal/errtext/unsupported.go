@@ -1,0 +1,25 @@
+package errtext
+
+import (
+	"fmt"
+	"strings"
+)
+
+// UnsupportedType explains the "unknown command" reply to a command that writes an array or a vector
+// set of Redis 8. It returns a suffix for a message about that reply, or "" for any other reply.
+func UnsupportedType(reply string) string {
+	rest, ok := strings.CutPrefix(strings.TrimPrefix(reply, "ERR "), "unknown command '")
+	if !ok {
+		return ""
+	}
+	name, args, _ := strings.Cut(rest, "', with args beginning with: '")
+	key, _, _ := strings.Cut(args, "' ")
+	const format = ": key %q has the unsupported type '%s'"
+	switch strings.ToLower(name) {
+	case "vadd", "vrem", "vsetattr":
+		return fmt.Sprintf(format, key, "vectorset")
+	case "arset", "armset", "arinsert", "arring", "arseek", "ardel", "ardelrange":
+		return fmt.Sprintf(format, key, "array")
+	}
+	return ""
+}

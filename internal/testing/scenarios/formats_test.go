@@ -1,0 +1,192 @@
+//go:build oracle
+
+package scenarios
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+// currentPairs has each current release in both roles.
+var currentPairs = []string{"redis88>clusternode", "clusternode>redis88", "valkey91>clusternode", "clusternode>valkey91"}
+
+// ttlHashes are the keys of fillFieldTTLs and the sizes of their values: a listpack, a hash table,
+// and one that MIGRATE and RESTORE transfer in pieces.
+var ttlHashes = map[string]int{"small": 1, "table": 100, "long": 1 << 20}
+
+func (n *node) fillFieldTTLs() {
+	for key, size := range ttlHashes {
+		n.do("HSET", key, "a", "1", "b", "2", "c", "3", "d", strings.Repeat("x", size))
+		n.do("HEXPIRE", key, "100000", "FIELDS", "2", "a", "b")
+		n.do("HEXPIRE", key, "200000", "FIELDS", "1", "d")
+	}
+}
+
+// withFieldTTLs is contents with the field TTLs of ttlHashes.
+func withFieldTTLs(t *testing.T, n *node) map[string]string {
+	out := contents(t, n)
+	for key := range ttlHashes {
+		out["field TTLs of "+key] = n.do("HPEXPIRETIME", key, "FIELDS", "5", "a", "b", "c", "d", "e").String()
+	}
+	return out
+}
+
+const formatsLibrary = "#!lua name=lib\nredis.register_function{function_name='one', callback=function() return 1 end, flags={'no-writes'}}"
+
+func TestReplicateCurrentFormats(t *testing.T) {
+	t.Parallel()
+	forPairs(t, currentPairs, func(t *testing.T, p pair) {
+		primary, replica := p.startPrimary(t), p.startReplica(t)
+		fill(t, primary, mixed{keys: 200})
+		primary.fillFieldTTLs()
+		primary.do("FUNCTION", "LOAD", formatsLibrary)
+		replica.follow(primary)
+		replica.caughtUp(primary)
+		require.Empty(t, difference(withFieldTTLs(t, primary), withFieldTTLs(t, replica)))
+		require.EqualValues(t, 1, replica.number("FCALL_RO", "one", "0"))
+
+		for key := range ttlHashes {
+			for _, command := range []string{
+				"HINCRBY % a 2", "HINCRBYFLOAT % b 0.5", "HSETEX % FNX EX 5000 FIELDS 1 e 1", "HSETEX % FXX KEEPTTL FIELDS 1 e 2",
+				"HEXPIRE % 150000 GT FIELDS 3 a c d", "HGETEX % PX 7000000 FIELDS 2 c missing", "HPERSIST % FIELDS 1 b",
+				"HSET % f 1 g 2", "HGETDEL % FIELDS 1 f", "HEXPIRE % 0 FIELDS 1 g",
+			} {
+				primary.do(strings.Fields(strings.Replace(command, "%", key, 1))...)
+			}
+			primary.do("RESTORE", key, "9000000", primary.do("DUMP", key).Str, "REPLACE")
+		}
+		replica.caughtUp(primary)
+		require.Empty(t, difference(withFieldTTLs(t, primary), withFieldTTLs(t, replica)))
+		require.EqualValues(t, 1, primary.infoNumber("sync_full"))
+		require.NotContains(t, replica.Log(), "CRITICAL")
+	})
+}
+
+func TestMigrateCurrentFormats(t *testing.T) {
+	t.Parallel()
+	forPairs(t, currentPairs, func(t *testing.T, p pair) {
+		source, target := p.startPrimary(t), p.startReplica(t)
+		// The target's replica rejects the source's payloads.
+		other := map[bool]string{true: "valkey91", false: "redis88"}[p.has("redis88")]
+		copies := []*node{target}
+		if p.replica.Name == ours {
+			replica := start(t, binary(t, other))
+			replica.follow(target)
+			replica.linked()
+			copies = append(copies, replica)
+		}
+		source.fillFieldTTLs()
+		source.do("SET", "string", "v")
+		noise := make([]byte, 2<<20)
+		for i := range noise {
+			noise[i] = byte(uint32(i*i) * 2654435761 >> 24)
+		}
+		source.do("SET", "noise", string(noise))
+		want := withFieldTTLs(t, source)
+		require.Equal(t, "OK", source.text("MIGRATE", "127.0.0.1", target.port(), "", "0", "60000", "KEYS", "small", "string", "table", "long", "noise"))
+		require.Zero(t, source.number("DBSIZE"))
+		for _, n := range copies {
+			if n != target {
+				n.caughtUp(target)
+			}
+			require.Empty(t, difference(want, withFieldTTLs(t, n)), n.Binary.Name)
+		}
+		if p.replica.Name == ours { // the format that rdb-version selects is only the first attempt
+			target.do("CONFIG", "SET", "rdb-version", "80")
+			require.Equal(t, "OK", target.text("MIGRATE", "127.0.0.1", source.port(), "", "0", "60000", "COPY", "KEYS", "small", "string", "table", "long", "noise"))
+			require.Empty(t, difference(want, withFieldTTLs(t, source)))
+		}
+
+		source.do("FUNCTION", "LOAD", formatsLibrary)
+		target.do("FUNCTION", "RESTORE", source.do("FUNCTION", "DUMP").Str)
+		for _, n := range copies {
+			if n != target {
+				n.caughtUp(target)
+			}
+			require.EqualValues(t, 1, n.number("FCALL_RO", "one", "0"), n.Binary.Name)
+		}
+	})
+}
+
+// runTool runs a subcommand of our binary.
+func runTool(t *testing.T, args ...string) (output string, err error) {
+	out, err := exec.CommandContext(t.Context(), binary(t, ours).Path, args...).CombinedOutput()
+	return string(out), err
+}
+
+func TestLoadCurrentFormats(t *testing.T) {
+	t.Parallel()
+	for _, appendOnly := range []string{"yes", "no"} {
+		t.Run("appendonly "+appendOnly, func(t *testing.T) {
+			t.Parallel()
+			forPairs(t, currentPairs, func(t *testing.T, p pair) {
+				n := p.startPrimary(t, "--appendonly", appendOnly)
+				if p.replica.Name == "valkey91" {
+					n.do("CONFIG", "SET", "rdb-version", "80")
+				}
+				fill(t, n, mixed{keys: 200})
+				n.fillFieldTTLs()
+				check := []string{"check-rdb", filepath.Join(n.Dir, "dump.rdb")}
+				if appendOnly == "yes" {
+					n.do("BGREWRITEAOF")
+					n.until("the rewrite", func() bool {
+						return n.info("aof_rewrites") != "0" && n.info("aof_rewrite_scheduled") == "0" && n.info("aof_rewrite_in_progress") == "0"
+					})
+					n.do("RESTORE", "small", "0", n.do("DUMP", "table").Str, "REPLACE")
+					check = []string{"check-aof", filepath.Join(n.Dir, "appendonlydir", "appendonly.aof.manifest")}
+				}
+				want := withFieldTTLs(t, n)
+				n.do("SAVE")
+				require.NoError(t, n.Stop(patience))
+				output, err := runTool(t, check...)
+				require.NoError(t, err, output)
+				require.NoError(t, n.RestartAs(p.replica))
+				require.Empty(t, difference(want, withFieldTTLs(t, n)))
+			})
+		})
+	}
+}
+
+func TestUnsupportedTypesAreNamed(t *testing.T) {
+	t.Parallel()
+	for name, write := range map[string]string{"vectorset": "VADD k VALUES 2 1 2 a", "array": "ARSET k 0 a"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			want := `key "k" has the unsupported type '` + name + "'"
+			redis := start(t, binary(t, "redis88"), "--appendonly", "yes")
+			early, late := start(t, binary(t, ours)), start(t, binary(t, ours))
+			early.follow(redis)
+			early.linked()
+			redis.do(strings.Fields(write)...)
+			early.logs(want)
+
+			late.do("SET", "old", "kept")
+			require.Contains(t, late.text("RESTORE", "k", "0", redis.do("DUMP", "k").Str), want)
+			require.Contains(t, redis.text("MIGRATE", "127.0.0.1", strconv.Itoa(late.Port), "k", "0", "60000"), want)
+			late.do("REPLICAOF", "127.0.0.1", redis.port())
+			late.logs(want)
+			late.logs("Retrying the synchronization in 2s")
+			require.Equal(t, "kept", late.text("GET", "old"))
+
+			redis.do("SAVE")
+			require.NoError(t, redis.Stop(patience))
+			output, err := runTool(t, "check-rdb", filepath.Join(redis.Dir, "dump.rdb"))
+			require.Error(t, err)
+			require.Contains(t, output, want)
+			for _, appendOnly := range []string{"yes", "no"} {
+				port, err := testserver.FreePort()
+				require.NoError(t, err)
+				output, err = runTool(t, "--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", redis.Dir, "--appendonly", appendOnly)
+				require.Error(t, err)
+				require.Contains(t, output, want)
+			}
+		})
+	}
+}

@@ -1,0 +1,28 @@
+package replica
+
+import (
+	"errors"
+	"time"
+)
+
+// maxRetryFactor limits the delay between synchronizations to this multiple of Link.RetryEvery.
+const maxRetryFactor = 60
+
+// unsupportedData marks a full resynchronization that failed because the primary has data that this
+// node cannot load. The next one will fail too, and each costs the primary a snapshot.
+type unsupportedData struct{ error }
+
+// backOff doubles the delay before the next attempt if the synchronization failed on unsupported
+// data, and resets it after any other result.
+func (f *follower) backOff(syncErr error) {
+	if !errors.As(syncErr, new(unsupportedData)) {
+		f.retryFactor = 1
+		return
+	}
+	f.retryFactor = min(2*f.retryFactor, maxRetryFactor)
+	f.link.log.Warning("The master has data that this server does not support. Retrying the synchronization in %v", f.retryDelay())
+}
+
+func (f *follower) retryDelay() time.Duration {
+	return time.Duration(f.retryFactor) * f.link.RetryEvery
+}
