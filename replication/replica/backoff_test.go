@@ -11,7 +11,7 @@ import (
 )
 
 func TestBackOffOnUnsupportedData(t *testing.T) {
-	f := newFollower(newNode(t, "disabled").link, "127.0.0.1", 1)
+	f := newFollower(&newNode(t, "disabled").link, "127.0.0.1", 1)
 	defer f.halt()
 	_, err := rdb.NewFileReader(bytes.NewReader([]byte("REDIS0014\x1c\x01k\x01\x00\x00\x03\x01a"))).Next()
 	unsupported := syncFailed("disk", err)
