@@ -21,6 +21,7 @@ var others = map[string]string{
 	"notify-keyspace-events":            "g$lshzxetdKEm",
 	"oom-score-adj-values":              "1 2 3",
 	"proc-title-template":               "{title} 'x' {port}",
+	"rdb-version":                       "80",
 	"replicaof":                         "host 1",
 	"save":                              "60 1 30 2",
 	"shutdown-on-sigint":                "save force",
