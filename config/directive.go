@@ -40,6 +40,7 @@ const (
 	manyWords                   // takes several words; CONFIG SET splits its value at blanks
 	adds                        // repeated lines of a file add up
 	reloads                     // names a file that CONFIG SET reads again even if the name is unchanged
+	newer                       // a row of newerTable, which Redis 7.2 refuses
 )
 
 // Directive is one row of the table.
@@ -110,7 +111,7 @@ func buildTable() ([]*Directive, map[string]*Directive) {
 	var all []*Directive
 	for _, group := range [][]row{
 		netTable, tlsTable, processTable, memoryTable, encodingTable,
-		persistenceTable, replicationTable, clusterTable, observeTable,
+		persistenceTable, replicationTable, clusterTable, observeTable, newerTable,
 	} {
 		for _, r := range group {
 			all = append(all, r.Directive)

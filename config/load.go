@@ -201,6 +201,10 @@ func (l *loader) line(o origin) (string, error) {
 
 // set gives a directive its value.
 func (l *loader) set(d *Directive, words []string, o origin) error {
+	words, err := l.translate(d, words)
+	if err != nil {
+		return err
+	}
 	if d.is(manyWords) && len(words) == 1 { // "normal 1mb 0 0" quoted, or as one argument
 		words = strings.Split(words[0], " ")
 	}
@@ -243,7 +247,7 @@ func (l *loader) other(name string, words []string, o origin) error {
 	case name == "loadmodule" && len(words) >= 2:
 		l.warnings = append(l.warnings, fmt.Sprintf("The module '%s' is not loaded: %s", words[1], modules))
 		return nil
-	case strings.Contains(name, "."):
+	case isModuleDirective(name):
 		if len(words) != 2 {
 			return wording("Module config specified without value")
 		}

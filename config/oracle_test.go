@@ -31,7 +31,8 @@ var differs = map[string][]string{
 
 // differ reports whether a name is excused for an oracle.
 func differ(table map[string][]string, oracle, name string) bool {
-	return slices.Contains(table[""], name) || slices.Contains(table[oracle], name)
+	return slices.Contains(table[""], name) || slices.Contains(table[oracle], name) ||
+		Lookup(name).is(newer) // see TestOracleNewerDirectivesLoad
 }
 
 func forEachOracle(t *testing.T, f func(t *testing.T, bin testserver.Binary)) {

@@ -22,6 +22,7 @@ var others = map[string]string{
 	"oom-score-adj-values":              "1 2 3",
 	"proc-title-template":               "{title} 'x' {port}",
 	"rdb-version":                       "80",
+	"rdma-bind":                         "127.0.0.1",
 	"replicaof":                         "host 1",
 	"save":                              "60 1 30 2",
 	"shutdown-on-sigint":                "save force",

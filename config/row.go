@@ -59,5 +59,8 @@ func (r row) checked(f func(Value) error) row { r.check = f; return r }
 // without marks a directive whose object does not exist here; why says why.
 func (r row) without(why string) row { r.Status, r.Part = NoMeaning, why; return r }
 
+// waiting marks a directive that is safe to ignore while its part is not built.
+func (r row) waiting(part string) row { r.Status, r.Part = Waiting, part; return r }
+
 // notBuilt marks a directive that would switch on a part that is not built.
 func (r row) notBuilt(part string) row { r.Status, r.Part = NotBuilt, part; return r }

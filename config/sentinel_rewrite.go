@@ -42,7 +42,7 @@ func (c *Config) RewriteSentinel(current func() []string) (notAtomic, err error)
 	c.sentinel.remember(c.file, string(old))
 	p := readPage(c.sentinel.text)
 	for _, d := range Directives {
-		if d.Name == "dir" || c.origins[d.index].transient() && !slices.Contains(notInRedis, d.Name) {
+		if d.Name == "dir" || c.origins[d.index].transient() && !d.is(newer) && !slices.Contains(notInRedis, d.Name) {
 			p.replace(d, d.codec.lines(d.Name, c.value(d), sentinelDefault(d)))
 		}
 	}

@@ -106,7 +106,9 @@ func TestRewriteSentinel(t *testing.T) {
 
 func TestRewriteSentinelKnowsOurDirectives(t *testing.T) {
 	for name := range ours {
-		require.Contains(t, notInRedis, name)
+		if !Lookup(name).is(newer) {
+			require.Contains(t, notInRedis, name)
+		}
 	}
 }
 

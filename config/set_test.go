@@ -89,7 +89,12 @@ func TestGet(t *testing.T) {
 			shown++
 		}
 	}
-	require.Len(t, c.Get("*"), shown+len(ours))
+	for _, r := range newerTable {
+		if !r.Hidden() && !ours[r.Name] {
+			shown++
+		}
+	}
+	require.Len(t, c.Get("*"), shown+len(ours)+len(valkeyAliases))
 }
 
 // Readers see old or new values while CONFIG SET runs; the race detector looks

@@ -37,8 +37,8 @@ var clusterTable = []row{
 
 // observeTable: what operators look at.
 var observeTable = []row{
-	integer("slowlog-log-slower-than", 10000, -1, maxInt64), // microseconds
-	integer("slowlog-max-len", 128, 0, maxInt64),
+	integer("slowlog-log-slower-than", 10000, -1, maxInt64).alias("commandlog-execution-slower-than"), // microseconds
+	integer("slowlog-max-len", 128, 0, maxInt64).alias("commandlog-slow-execution-max-len"),
 	integer("latency-monitor-threshold", 0, 0, maxInt64), // milliseconds
 	yesNo("latency-tracking", true),
 	special("latency-tracking-info-percentiles", percentileCodec{}, Value{list: []string{"50", "99", "99.9"}}).

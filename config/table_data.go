@@ -34,8 +34,8 @@ var persistenceTable = []row{
 // replicationTable: primaries and replicas.
 var replicationTable = []row{
 	special("replicaof", replicaOfCodec{}, Value{}).alias("slaveof").fixed().flag(manyWords),
-	optional("masteruser").flag(sensitive),
-	optional("masterauth").flag(sensitive),
+	optional("masteruser").alias("primaryuser").flag(sensitive),
+	optional("masterauth").alias("primaryauth").flag(sensitive),
 	yesNo("replica-serve-stale-data", true).alias("slave-serve-stale-data"),
 	yesNo("replica-read-only", true).alias("slave-read-only"),
 	yesNo("replica-ignore-maxmemory", true).alias("slave-ignore-maxmemory"),

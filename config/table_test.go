@@ -2,6 +2,7 @@ package config
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,8 +10,14 @@ import (
 )
 
 // ours are the directives that Redis does not have.
-var ours = map[string]bool{"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true,
+var ours = map[string]bool{
+	"commandlog-request-larger-than": true, "commandlog-reply-larger-than": true, "commandlog-large-request-max-len": true,
+	"commandlog-large-reply-max-len": true, "slowlog-entry-max-argc": true, "slowlog-entry-max-string-len": true,
+	"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true,
 	"metrics-tls": true, "cluster-databases": true, "tls-auth-clients-user": true}
+
+// valkeyAliases are Valkey's names for directives of Redis 7.2.
+var valkeyAliases = []string{"primaryauth", "primaryuser", "commandlog-execution-slower-than", "commandlog-slow-execution-max-len"}
 
 // goldenNames reads the names and aliases that Redis 7.2 knows; the value says
 // whether it hides them.
@@ -33,7 +40,7 @@ func TestTableHasAllNames(t *testing.T) {
 		require.Equal(t, hidden, d.Hidden(), name)
 	}
 	for _, name := range names {
-		if !ours[name] {
+		if !ours[name] && !byName[name].is(newer) && !slices.Contains(valkeyAliases, name) {
 			require.Contains(t, golden, name)
 		}
 	}

@@ -51,7 +51,7 @@ func TestBadRules(t *testing.T) {
 	before := u.String()
 	for rule, want := range map[string]Error{
 		"x": errSyntax, "%": errSyntax, "%R": errSyntax, "%~a": errSyntax, "%RR~a": errSyntax, "~a b": errSyntax, "&a\n": errSyntax,
-		"+select|": errSyntax, "+select|a b": errSyntax, "(on)": errSyntax, "(~a))": errSyntax, "db=1": errSyntax,
+		"+select|": errSyntax, "+select|a b": errSyntax, "(on)": errSyntax, "(~a))": errSyntax, "db=1": errDatabaseRule,
 		"+": errUnknownName, "+@": errUnknownName, "-select|0": errUnknownName, "+config|x": errUnknownName, "+config|get|x": errNestedArg,
 		"(~* ~a)": errAfterAllKeys, "(&* &a)": errAfterAllChannels, "<y": errNoSuchPassword, "#" + strings.Repeat("A", 64): errBadHash,
 	} {

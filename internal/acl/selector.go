@@ -46,9 +46,14 @@ func (s *Selector) apply(c *Catalog, rule string) Error {
 	case "nocommands", "-@all":
 		s.resetCommands(false)
 	case "alldbs": // Valkey writes it, and every user may use all databases here
+	case "resetdbs":
+		return errDatabaseRule
 	case "":
 		return errSyntax
 	default:
+		if strings.HasPrefix(lower(rule), "db=") {
+			return errDatabaseRule
+		}
 		switch rule[0] {
 		case '~', '%':
 			return s.addKeyPattern(rule)
@@ -116,7 +121,7 @@ func (s *Selector) applyCommandRule(c *Catalog, rule string) Error {
 	allow, name := rule[0] == '+', rule[1:]
 	if category, ok := strings.CutPrefix(name, "@"); ok {
 		members, ok := c.Category(category)
-		if !ok {
+		if !ok && !isForeign(name) {
 			return errUnknownName
 		}
 		for _, spec := range members {
@@ -126,6 +131,7 @@ func (s *Selector) applyCommandRule(c *Catalog, rule string) Error {
 		s.setCommand(spec, allow)
 		name = spec.FullName() // Redis cannot load a rule that names an alias
 		rule = rule[:1] + name
+	} else if isForeign(name) { // only the rule is kept
 	} else if !allow {
 		return errUnknownName
 	} else if problem := s.allowFirstArg(c, name); problem != "" {

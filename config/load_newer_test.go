@@ -1,0 +1,41 @@
+package config
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestFilesOfNewerServers(t *testing.T) {
+	for _, tc := range []struct{ line, name, value, warning, err string }{
+		{line: "primaryauth secret", name: "masterauth", value: "secret"},
+		{line: "commandlog-execution-slower-than 5", name: "slowlog-log-slower-than", value: "5"},
+		{line: "array-slice-size 4096", name: "array-slice-size", value: "4096"},
+		{line: "log-format legacy", name: "log-format", value: "text"},
+		{line: "notify-keyspace-events Kga", name: "notify-keyspace-events", value: "gK"},
+		{line: "log-format logfmt", name: "log-format", value: "text", warning: "logfmt is not implemented"},
+		{line: "hide-user-data-from-log yes", name: "hide-user-data-from-log", value: "yes", warning: "has no effect yet"},
+		{line: "repl-diskless-load flushdb", name: "repl-diskless-load", value: "disabled", warning: "instead of 'flushdb'"},
+		{line: "cluster-slot-stats-enabled cpu net", name: "cluster-slot-stats-enabled", value: "yes", warning: "instead of 'cpu net'"},
+		{line: "shutdown-on-sigterm failover", name: "shutdown-on-sigterm", value: "default", warning: "auto-failover-on-shutdown"},
+		{line: "shutdown-on-sigterm save failover now", name: "shutdown-on-sigterm", value: "save now", warning: "auto-failover-on-shutdown"},
+		{line: "search-timeout 100", name: "port", value: "6379", warning: "modules are not supported"},
+		{line: "shutdown-on-sigint safe", err: "the shutdown option 'safe'"},
+		{line: "cluster-slot-stats-enabled cpux", err: "argument must be 'yes' or 'no'"},
+		{line: "unixsocketgroup wheel", err: "the group of the Unix socket"},
+		{line: "cluster-announce-client-port 1", err: "cluster-listener"},
+		{line: "primaryauth secret extra", err: "primaryauth (redacted)"},
+	} {
+		c := New()
+		warnings, err := c.Load([]string{"-"}, strings.NewReader(tc.line))
+		if tc.err != "" {
+			require.ErrorContains(t, err, tc.err, tc.line)
+			continue
+		}
+		require.NoError(t, err, tc.line)
+		require.Equal(t, tc.value, c.Get(tc.name)[0].Value, tc.line)
+		require.Equal(t, tc.warning == "", len(warnings) == 0, "%s: %q", tc.line, warnings)
+		require.Contains(t, strings.Join(warnings, "\n"), tc.warning, tc.line)
+	}
+}

@@ -1,0 +1,80 @@
+package config
+
+// Reasons that several rows share.
+const (
+	noArrays        = "arrays are not supported"
+	noRDMA          = "RDMA is not supported"
+	noMPTCP         = "connections use plain TCP"
+	acceptsAtOnce   = "accepting connections is not rate-limited"
+	ownIOScheduling = "every I/O thread serves its own connections"
+	ownPrefetching  = "pipelined commands are prefetched in batches of a fixed size"
+	ownMigration    = "atomic slot migration uses its own limits"
+	clientEndpoints = "separate announced client endpoints; use cluster-announce-ip, cluster-announce-port or cluster-listener"
+)
+
+// newerTable holds directives of Redis 8.8 and Valkey 9.1, so that their files load. One whose
+// absence would change what clients see, or who may connect, accepts only its default.
+var newerTable = markNewer([]row{
+	// Both.
+	yesNo("hide-user-data-from-log", false).waiting("removing keys and arguments from log lines"),
+	integer("max-new-connections-per-cycle", 10, 1, 1000).without(acceptsAtOnce),
+	integer("max-new-tls-connections-per-cycle", 1, 1, 1000).without(acceptsAtOnce),
+
+	// Redis 8.8.
+	integer("slowlog-entry-max-argc", 32, 2, maxInt32),
+	memory("slowlog-entry-max-string-len", 128, 1, maxInt64),
+	memory("aof-load-corrupt-tail-max-size", 0, 0, maxInt64).without("a corrupt AOF is never truncated automatically"),
+	integer("array-slice-size", 4096, 256, 65536).without(noArrays),
+	integer("array-sparse-kmax", 10, 0, 256).without(noArrays),
+	integer("array-sparse-kmin", 5, 0, 256).without(noArrays),
+	integer("cluster-compatibility-sample-ratio", 0, 0, 100).waiting("sampling commands for cluster compatibility"),
+	memory("cluster-slot-migration-handoff-max-lag-bytes", mib, 0, maxInt64).without(ownMigration),
+	integer("cluster-slot-migration-write-pause-timeout", 10000, 0, maxInt64).without(ownMigration),
+	yesNo("key-memory-histograms", false).waiting("INFO keysizes"),
+	integer("lookahead", 16, 1, maxInt32).without(ownPrefetching),
+	memory("replica-full-sync-buffer-limit", 0, 0, maxInt64).without("the primary buffers the stream during a full resynchronization"),
+	yesNo("vset-force-single-threaded-execution", false).without("vector sets are not supported"),
+
+	// Valkey 9.1.
+	integer("commandlog-request-larger-than", mib, -1, maxInt64),
+	integer("commandlog-reply-larger-than", mib, -1, maxInt64),
+	integer("commandlog-large-request-max-len", 128, 0, maxInt64),
+	integer("commandlog-large-reply-max-len", 128, 0, maxInt64),
+	integer("active-defrag-cycle-us", 500, 0, 100000).without(alwaysEvacuat),
+	optional("cluster-announce-client-ipv4").notBuilt(clientEndpoints),
+	optional("cluster-announce-client-ipv6").notBuilt(clientEndpoints),
+	integer("cluster-announce-client-port", 0, 0, 65535).notBuilt(clientEndpoints),
+	integer("cluster-announce-client-tls-port", 0, 0, 65535).notBuilt(clientEndpoints),
+	integer("cluster-blacklist-ttl", 60, 0, maxInt64).without("CLUSTER FORGET bans a node for a fixed time"),
+	choice("cluster-config-save-behavior", "sync", "sync", "best-effort").without("votes and epochs are always synced to nodes.conf"),
+	integer("cluster-manual-failover-timeout", 5000, 1, maxInt32).without("a manual failover has a fixed timeout"),
+	integer("cluster-slot-migration-log-max-len", 1000, 0, maxInt64).without(ownMigration),
+	special("slot-migration-max-failover-repl-bytes", intCodec{min: -1, max: maxInt64}, Value{}).without(ownMigration),
+	yesNo("dual-channel-replication-enabled", false).without("a full resynchronization uses one connection"),
+	yesNo("extended-redis-compatibility", false).without("the server always identifies itself as Redis"),
+	optional("hash-seed").fixed().notBuilt("SCAN cursors that are valid on other nodes"),
+	choice("log-timestamp-format", "legacy", "legacy", "iso8601", "milliseconds").waiting("choosing the timestamp format"),
+	yesNo("lua-enable-insecure-api", false).alias("lua-enable-deprecated-api").flag(hidden).without("the Lua sandbox is not configurable"),
+	yesNo("mptcp", false).fixed().without(noMPTCP),
+	yesNo("repl-mptcp", false).fixed().without(noMPTCP),
+	integer("prefetch-batch-max-size", 16, 0, 128).without(ownPrefetching),
+	choice("rdb-version-check", "strict", "strict", "relaxed").without("unknown RDB versions are always refused"),
+	integer("rdma-port", 0, 0, 65535).notBuilt("RDMA"),
+	special("rdma-bind", addressCodec{}, Value{}).flag(manyWords).without(noRDMA),
+	integer("rdma-completion-vector", -1, -1, 1024).without(noRDMA),
+	memory("rdma-rx-size", mib, 0, maxInt32).without(noRDMA),
+	integer("tls-auto-reload-interval", 0, 0, maxInt32).without("certificate files are checked for changes every second"),
+	optional("unixsocketgroup").fixed().notBuilt("changing the group of the Unix socket"),
+	integer("events-per-io-thread", 2, 0, maxInt32).flag(hidden).without(ownIOScheduling),
+	yesNo("io-threads-always-active", false).flag(hidden).without(ownIOScheduling),
+	integer("min-io-threads-avoid-copy-reply", 7, 0, maxInt32).flag(hidden).without(ownIOScheduling),
+	memory("min-string-size-avoid-copy-reply", 16*kib, 0, maxInt32).flag(hidden).without(ownIOScheduling),
+	memory("min-string-size-avoid-copy-reply-threaded", 64*kib, 0, maxInt32).flag(hidden).without(ownIOScheduling),
+})
+
+func markNewer(rows []row) []row {
+	for _, r := range rows {
+		r.flag(newer)
+	}
+	return rows
+}

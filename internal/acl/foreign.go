@@ -1,0 +1,27 @@
+package acl
+
+import (
+	"slices"
+	"strings"
+)
+
+// Rules may name the commands and categories of Redis 8.8 and Valkey 9.1 that this server lacks.
+// Such a rule allows and denies nothing, and is kept so that saved users still suit those servers.
+
+var foreignNames = strings.Fields(`
+	@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
+	arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
+	arnext arop arring arscan arseek arset
+	vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
+	trimslots`)
+
+// modulePrefixes begin the commands of the modules that those servers are distributed with.
+var modulePrefixes = []string{"bf", "cf", "cms", "ft", "json", "tdigest", "topk", "ts"}
+
+// isForeign reports whether a lower-case name, with '@' for a category, is one of them.
+func isForeign(name string) bool {
+	if prefix, rest, ok := strings.Cut(name, "."); ok {
+		return slices.Contains(modulePrefixes, prefix) && rest != "" && strings.Trim(rest, "abcdefghijklmnopqrstuvwxyz_") == ""
+	}
+	return slices.Contains(foreignNames, name)
+}
