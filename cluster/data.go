@@ -22,6 +22,8 @@ type Data struct {
 	// Synced: the node is a replica that has data of its primary, be it that nothing was
 	// ever written there.
 	Synced bool
+	// Diverged: the replica could not apply a command of its primary. It is not Synced then.
+	Diverged bool
 	// FromPrimary: the stream of the primary that the last view names has reached the
 	// node.
 	FromPrimary bool

@@ -117,6 +117,8 @@ func (m *Machine) hindrance(p *node) string {
 	switch {
 	case m.cfg.ReplicaNoFailover:
 		return "cluster-replica-no-failover is set."
+	case d.Diverged:
+		return "This replica could not apply a command of its master. Use CLUSTER FAILOVER FORCE to promote it anyway."
 	case !d.Synced:
 		return "This replica never completed a synchronization with its master."
 	case m.tooStale():

@@ -27,9 +27,11 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	fixed("master_sync_perc", 2, func(r *reading) float64 { return 100 * ratio(r.primary().SyncRead, r.primary().SyncTotal) }).When((*reading).isSyncing),
 	level("master_sync_last_io_seconds_ago", func(r *reading) int64 { return r.primary().SyncLastIO }).When((*reading).isSyncing),
 	level("master_link_down_since_seconds", func(r *reading) int64 { return r.primary().DownSince }).When((*reading).isCutOff),
-	setting("slave_priority", "replica-priority").When((*reading).isReplica).As("slave_priority"),
+	level("slave_priority", (*reading).replicaPriority).When((*reading).isReplica).As("slave_priority"),
 	yes("slave_read_only", func(r *reading) bool { return r.s.cfg.Bool("replica-read-only") }).When((*reading).isReplica),
 	yes("replica_announced", func(r *reading) bool { return r.s.cfg.Bool("replica-announced") }).When((*reading).isReplica),
+	yes("replica_diverged", (*reading).hasDiverged).When((*reading).hasDiverged).As("replica_diverged"),
+	label("replica_diverged_command", func(r *reading) string { return r.s.link.Diverged() }).When((*reading).hasDiverged),
 	level("connected_slaves", func(r *reading) int64 { return int64(len(r.replicas())) }).As("connected_slaves"),
 	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.primary.GoodReplicas() }).When((*reading).wantsReplicas),
 	replicaFamily,
@@ -106,6 +108,16 @@ func (s *Server) primaryView() *replica.Stats {
 func (r *reading) isReplica() bool { return r.primary().Follows || r.s.repl.Replica.Load() }
 func (r *reading) isSyncing() bool { return r.isReplica() && r.primary().Syncing }
 func (r *reading) isCutOff() bool  { return r.isReplica() && !r.primary().Up }
+
+func (r *reading) hasDiverged() bool { return r.s.link.Diverged() != "" }
+
+// replicaPriority is 0 while the data has diverged, so that no sentinel promotes the node.
+func (r *reading) replicaPriority() int64 {
+	if r.hasDiverged() {
+		return 0
+	}
+	return r.s.cfg.Int("replica-priority")
+}
 
 func (r *reading) linkStatus() string {
 	if r.primary().Up {

@@ -38,6 +38,8 @@ func (s *Server) ailment() string {
 	switch {
 	case s.sentinel != nil:
 		return sentinel.Health(s.sentinel.Status())
+	case s.link.Diverged() != "":
+		return "replica_diverged: could not apply '" + s.link.Diverged() + "' and needs a full resynchronization"
 	case s.bus == nil:
 		return ""
 	case !s.bus.node.View().OK():

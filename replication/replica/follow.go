@@ -160,7 +160,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 	if o.Port == 0 {
 		o.Port = l.node.Port()
 	}
-	if l.resumes.Load() {
+	if l.resumes.Load() && l.Diverged() == "" {
 		o.Ask = replication.Request{ID: l.repl.Identity().ID, Offset: l.repl.Stream.Offset() + 1}
 	}
 	return o

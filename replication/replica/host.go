@@ -8,6 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/appendonly"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
@@ -27,6 +28,7 @@ type Options struct {
 	Repl      *replstate.State
 	Snapshots *snapshot.Service
 	Failover  *failover.Failover
+	AOFStats  func() appendonly.Stats
 	Host      Host
 	Dataset   Dataset
 	Tasks     *sync.WaitGroup // counts the link's goroutines; wait for it after Stop

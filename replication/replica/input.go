@@ -161,10 +161,11 @@ func (in *Input) DiskFailed() error {
 // mindsNothing is propagation-error-behavior ignore.
 const mindsNothing = 0
 
-// CommandFailed logs the error reply to a command of the primary, and applies
+// CommandFailed logs the error reply to a command of the primary, records the divergence, and applies
 // propagation-error-behavior. The node must exit with the error, if there is one.
 func (in *Input) CommandFailed(name, text string) error {
 	l := in.link
+	l.noteFailure(name, text)
 	if plain, ok := strings.CutPrefix(text, "ERR "); ok {
 		text = plain
 	} else {

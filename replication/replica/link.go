@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/appendonly"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
@@ -78,6 +79,9 @@ type Link struct {
 	unapplied atomic.Int64 // bytes that came and are not applied yet
 	sync      syncProgress
 
+	diverged divergence
+	aofStats func() appendonly.Stats // constant after Init
+
 	expiries ownExpiries // of a writable replica
 }
 
@@ -98,6 +102,8 @@ func (l *Link) Init(o Options) {
 	l.ks, l.cfg, l.log, l.fs, l.repl = o.Keyspace, o.Config, o.Log, o.FS, o.Repl
 	l.snaps, l.failover, l.node, l.data = o.Snapshots, o.Failover, o.Host, o.Dataset
 	l.tasks, l.stopping, l.start = o.Tasks, o.Stopping, o.Started
+	l.aofStats = o.AOFStats
+	l.loadMarker()
 	l.RetryEvery = time.Second // as Redis
 	l.ignoresDisk, l.minds = l.cfg.Var("replica-ignore-disk-write-errors"), l.cfg.Var("propagation-error-behavior")
 	if at := l.cfg.Strings("replicaof"); len(at) == 2 {
@@ -141,6 +147,9 @@ func (l *Link) Primary() (host string, port int, ok bool) {
 // has ended.
 func (l *Link) Start() {
 	l.ks.Gate(func() {
+		if !l.repl.Replica.Load() {
+			l.AcceptDivergedData()
+		}
 		if host, port, ok := l.Primary(); ok && l.follower == nil {
 			l.newFollower(host, port)
 		}

@@ -196,6 +196,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 		l.repl.Stream.SetDB(max(result.StreamDB, 0))
 		l.keepBacklog()
 		l.resumes.Store(a.Kind != replication.AnswerSync)
+		l.repaired()
 		waited = l.waitedKeys()
 		f.connected()
 	}) {

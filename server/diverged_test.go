@@ -1,0 +1,95 @@
+package server
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func awaitRemoval(t *testing.T, path string) {
+	until(t, "the marker is removed", func() bool {
+		_, err := os.Stat(path)
+		return errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+func TestDivergenceLastsUntilFullResync(t *testing.T) {
+	t.Parallel()
+	for name, directives := range map[string][]string{
+		"disk": nil, "diskless": {"--repl-diskless-load", "swapdb"}, "aof": {"--appendonly", "yes"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p, dir := newFakePrimary(t), t.TempDir()
+			start := func() *testNode {
+				return startNode(t, false, append([]string{"--dir", dir, "--replicaof", "127.0.0.1", p.port()}, directives...)...)
+			}
+			expect := func(n *testNode, diverged bool) {
+				t.Helper()
+				info := n.dial().infoText("replication")
+				require.Equal(t, diverged, n.s.ailment() != "")
+				require.Equal(t, diverged, n.s.clusterData().Diverged)
+				if diverged {
+					require.Contains(t, info, "replica_diverged:1\r\nreplica_diverged_command:lpush\r\n")
+					require.Equal(t, "0", infoField(t, info, "slave_priority"))
+					require.False(t, n.s.clusterData().Synced)
+					require.Zero(t, n.s.clusterData().Offset)
+				} else {
+					require.NotContains(t, info, "replica_diverged")
+					require.Equal(t, "100", infoField(t, info, "slave_priority"))
+				}
+			}
+			n := start()
+			l := p.accept()
+			l.handshake()
+			l.full(0, dumpOf(t, "k", "old"))
+			harmless := encode("SELECT", "0") + encode("REPLCONF", "nosuch", "1")
+			failing := encode("LPUSH", "k", "x") + encode("REPLCONF", "GETACK", "*")
+			l.send(harmless)
+			until(t, "the stream is applied", func() bool { return n.s.link.Up() && n.s.repl.Stream.Offset() == int64(len(harmless)) })
+			expect(n, false)
+			l.send(failing)
+			until(t, "the stream is applied", func() bool { return n.s.repl.Stream.Offset() == int64(len(harmless+failing)) })
+			expect(n, true)
+			if name != "aof" {
+				require.Equal(t, "+OK", n.dial().do("SAVE"))
+			}
+			n.s.Close()
+
+			n = start()
+			l = p.accept()
+			require.Equal(t, "PSYNC ? -1", l.handshake())
+			expect(n, true)
+			l.full(500, dumpOf(t, "k", "new"))
+			until(t, "the link is up", n.s.link.Up)
+			expect(n, false)
+			awaitRemoval(t, filepath.Join(dir, "dump.rdb.diverged"))
+			n.s.Close()
+
+			n = start()
+			<-n.s.Loaded()
+			expect(n, false)
+			require.Equal(t, `$"new"`, n.dial().do("GET", "k"))
+		})
+	}
+}
+
+func TestPromotedDivergedReplicaSharesNoReplicationID(t *testing.T) {
+	t.Parallel()
+	p, n := newFakePrimary(t), startNode(t, false)
+	c := n.follow(p)
+	l := p.accept()
+	l.handshake()
+	l.full(0, dumpOf(t))
+	l.send(encode("MULTI") + encode("VADD", "private") + encode("EXEC"))
+	until(t, "it has diverged", func() bool { return n.s.link.Diverged() != "" })
+	require.Equal(t, "replica_diverged: could not apply 'vadd' and needs a full resynchronization", n.s.ailment())
+	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
+	require.Empty(t, n.s.ailment())
+	require.NotContains(t, c.infoText("replication"), fakeID)
+	awaitRemoval(t, n.s.cfg.Path("dbfilename")+".diverged")
+}
