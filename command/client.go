@@ -66,6 +66,8 @@ const (
 	ClientInScript
 	// ClientTLS: the connection uses TLS.
 	ClientTLS
+	// ClientRedirects: CLIENT CAPA redirect was sent; a replica outside cluster mode replies REDIRECT.
+	ClientRedirects
 )
 
 // Has reports whether any of the flags is set.

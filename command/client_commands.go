@@ -13,6 +13,7 @@ var clientSpec = &Spec{
 		{Name: "pause", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Lock: LockGate},
 		{Name: "unblock", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection},
 		{Name: "unpause", Arity: 2, Flags: Admin | clientFlags, Cats: CatConnection},
+		{Name: "capa", Arity: -3, Flags: clientFlags | AllowBusy, Cats: CatConnection, Handler: clientCapa},
 		{Name: "getname", Arity: 2, Flags: clientFlags, Cats: CatConnection, Handler: clientGetName},
 		{Name: "setname", Arity: 3, Flags: clientFlags, Cats: CatConnection, Tips: okFromNodes, Handler: clientSetName},
 		{Name: "setinfo", Arity: 4, Flags: clientFlags, Cats: CatConnection, Tips: okFromNodes, Handler: clientSetInfo},
@@ -35,6 +36,9 @@ var okFromNodes = []string{"request_policy:all_nodes", "response_policy:all_succ
 var clientHelp = []string{
 	"CACHING (YES|NO)",
 	"    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
+	"CAPA <capability> [<capability> ...]",
+	"    Declare what the client supports. With REDIRECT, a replica outside cluster mode",
+	"    redirects reads and writes to its primary.",
 	"GETREDIR",
 	"    Return the client ID we are redirecting to when tracking is enabled.",
 	"GETNAME",
@@ -101,6 +105,16 @@ func validName(name []byte) bool {
 		}
 	}
 	return true
+}
+
+// clientCapa ignores unknown capabilities, as Valkey does: a client declares them to any server.
+func clientCapa(c *Ctx) {
+	for _, name := range c.Args[2:] {
+		if equalFold(name, "redirect") {
+			c.C.Flags |= ClientRedirects
+		}
+	}
+	c.W.OK()
 }
 
 func clientGetName(c *Ctx) {

@@ -71,8 +71,8 @@ var ClusterSpecs = []*Spec{
 		{Name: "slots", Arity: 2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterSlots)},
 	}...)},
 	{Name: "asking", Arity: 1, Flags: Fast, Cats: CatConnection, Handler: inCluster(asking)},
-	{Name: "readonly", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: inCluster(readOnly)},
-	{Name: "readwrite", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: inCluster(readWrite)},
+	{Name: "readonly", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: whereRedirected(readOnly)},
+	{Name: "readwrite", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: whereRedirected(readWrite)},
 }
 
 // inCluster is a handler that wants cluster support.
@@ -83,6 +83,18 @@ func inCluster(h Handler) Handler {
 			return
 		}
 		h(c)
+	}
+}
+
+// whereRedirected is inCluster, except for clients that declared CLIENT CAPA redirect.
+func whereRedirected(h Handler) Handler {
+	guarded := inCluster(h)
+	return func(c *Ctx) {
+		if c.C.Has(ClientRedirects) {
+			h(c)
+		} else {
+			guarded(c)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ package command
 var connectionDocs = map[string]doc{
 	"auth":                {since: "1.0.0", complexity: "O(N), N the passwords of the user", summary: "Authenticates the connection.", history: []string{"6.0.0 user names"}, args: "[username@6.0.0] password"},
 	"client":              {since: "2.4.0", complexity: "depends on the subcommand", summary: "Inspects and manages client connections."},
+	"client|capa":         {since: "8.0.0", summary: "Declares the capabilities of the client.", args: "capability..."},
 	"client|caching":      {since: "6.0.0", complexity: "O(1)", summary: "Turns key tracking on or off for the next command, in OPTIN or OPTOUT mode.", args: "mode(YES|NO)"},
 	"client|getname":      {since: "2.6.9", summary: "The name of the connection."},
 	"client|getredir":     {since: "6.0.0", complexity: "O(1)", summary: "The ID of the client that receives this connection's invalidation messages."},

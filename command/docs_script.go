@@ -26,5 +26,6 @@ var scriptDocs = map[string]doc{
 	"script|flush":     {since: "2.6.0", summary: "Empties the script cache.", history: []string{"6.2.0 ASYNC and SYNC"}, args: "[flush-type@6.2.0(ASYNC|SYNC)]"},
 	"script|help":      {since: "5.0.0", summary: "Describes the subcommands."},
 	"script|kill":      {since: "2.6.0", summary: "Stops a running script that has not written yet."},
+	"script|show":      {since: "8.0.0", summary: "Returns the source of a cached script.", args: "sha1"},
 	"script|load":      {since: "2.6.0", complexity: "O(N) for N bytes of code", summary: "Compiles and caches a script.", args: "script"},
 }

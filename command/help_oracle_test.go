@@ -52,9 +52,12 @@ func TestHelpAgainstOracles(t *testing.T) {
 		if len(s.Subs) == 0 || s.Name == "cluster" { // CLUSTER HELP wants cluster mode
 			continue
 		}
+		if s.Name == "commandlog" || s.Name == "hotkeys" { // newer than the oracles
+			continue
+		}
 		if s.Name == "script" || s.Name == "function" || s.Name == "module" { // the descriptions are our own
 			ours, theirs := n.ask(t, conns["8"], s.Name, "HELP")
-			require.Equal(t, helpSubcommands(theirs), helpSubcommands(ours))
+			require.Equal(t, helpSubcommands(theirs), slices.DeleteFunc(helpSubcommands(ours), func(name string) bool { return name == "SHOW" })) // Valkey's
 			continue
 		}
 		if own, ok := helpOwn[s.Name]; ok {
@@ -71,6 +74,9 @@ func TestHelpAgainstOracles(t *testing.T) {
 		d, ok := helpDifferences[s.Name]
 		require.True(t, ok, "%s has no HELP to compare", s.Name)
 		ours, theirs := n.ask(t, conns[d.mark], s.Name, "HELP")
+		if i := slices.IndexFunc(ours.Elems, func(line resp.Value) bool { return strings.HasPrefix(line.Str, "CAPA ") }); i >= 0 {
+			ours.Elems = slices.Delete(ours.Elems, i, i+3) // Valkey's
+		}
 		want := strings.Replace(helpText(theirs), d.without, "", 1)
 		require.Equal(t, want, helpText(ours), s.Name)
 	}

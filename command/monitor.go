@@ -11,7 +11,7 @@ import (
 var monitorSpec = &Spec{Name: "monitor", Arity: 1, Flags: Admin | NoScript | Loading | Stale}
 
 // ObserveSpecs are the commands that look at what the others do, and LOLWUT.
-var ObserveSpecs = []*Spec{slowlogSpec, latencySpec, monitorSpec, lolwutSpec}
+var ObserveSpecs = []*Spec{slowlogSpec, commandlogSpec, hotkeysSpec, latencySpec, monitorSpec, lolwutSpec}
 
 // redacted stands for an argument that nobody may see.
 var redacted = []byte(safetext.Redacted)

@@ -20,6 +20,7 @@ var ScriptSpecs = []*Spec{
 		{Name: "flush", Arity: -2, Flags: NoScript, Cats: CatScripting, Tips: scriptCacheTips},
 		{Name: "kill", Arity: 2, Flags: NoScript | AllowBusy, Cats: CatScripting, Tips: scriptKillTips},
 		{Name: "load", Arity: 3, Flags: NoScript | Stale, Cats: CatScripting, Tips: scriptCacheTips, Cost: scriptLoadCost},
+		{Name: "show", Arity: 3, Flags: NoScript | Stale, Cats: CatScripting},
 		{Name: "help", Arity: 2, Flags: helpFlags, Cats: CatScripting, Handler: helper("SCRIPT", scriptHelp...)},
 	}},
 	{Name: "function", Arity: -2, Subs: []*Spec{
@@ -64,6 +65,8 @@ var scriptHelp = []string{
 	"    Stop a running script that has not written yet.",
 	"LOAD <script>",
 	"    Compile and cache a script, and return its SHA1 digest for EVALSHA.",
+	"SHOW <sha1>",
+	"    Return the source of a cached script.",
 }
 
 var functionHelp = []string{

@@ -67,12 +67,12 @@ func (w *worker) batchable(args [][]byte) (*command.Spec, []byte) {
 
 // plainFlags are the modes in which a batch runs; in all others commands run
 // one by one.
-const plainFlags = command.ClientAuthenticated | command.ClientNoTouch | command.ClientNoEvict | command.ClientUnixSocket | command.ClientTLS | command.ClientReadOnly | command.ClientTracks | command.ClientPrimary | command.ClientImports
+const plainFlags = command.ClientAuthenticated | command.ClientRedirects | command.ClientNoTouch | command.ClientNoEvict | command.ClientUnixSocket | command.ClientTLS | command.ClientReadOnly | command.ClientTracks | command.ClientPrimary | command.ClientImports
 
 // collect fills the batch with the command that was parsed, whose input ends
 // at end, and those behind it. It reports whether there are at least two.
 func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
-	if c.Flags&^plainFlags != 0 || !c.Has(command.ClientAuthenticated) || w.inGate {
+	if c.Flags&^plainFlags != 0 || !c.Has(command.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() {
 		return false
 	}
 	b := &w.batch
@@ -97,7 +97,7 @@ func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
 		}
 		used := len(b.args)
 		all, n, err := c.parser.Next(data[end:], b.args, c.limits())
-		if n == 0 || err != nil || len(all) == used {
+		if n == 0 || err != nil || len(all) == used || w.s.obs.latency.IsLargeRequest(n) {
 			c.parser.Reset() // it will be parsed again, alone
 			break
 		}

@@ -38,6 +38,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.pubsubHandlers())
 	maps.Copy(handlers, s.observeHandlers())
 	maps.Copy(handlers, s.obs.latency.Handlers())
+	maps.Copy(handlers, s.obs.hotkeys.Handlers(s.table.Load))
 	maps.Copy(handlers, s.primaryHandlers())
 	s.replicaHandlers(handlers)
 	maps.Copy(handlers, s.saveHandlers())

@@ -257,7 +257,10 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			continue
 		}
 		w.w.Proto = c.Proto
-		if consumed+n < len(data) && w.collect(c, data, args, consumed+n) {
+		var logRequest func()
+		if w.s.obs.latency.IsLargeRequest(n) {
+			logRequest = w.s.obs.latency.LargeRequest(w.s.resolve(args), args, n, c.addr, c.Name)
+		} else if consumed+n < len(data) && w.collect(c, data, args, consumed+n) {
 			var stop bool
 			consumed, stop = w.runBatch(c, consumed)
 			if stop || w.full(c) {
@@ -277,6 +280,9 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		if v == setAside {
 			w.w.Buf = w.w.Buf[:mark]
 			break
+		}
+		if logRequest != nil {
+			logRequest()
 		}
 		consumed += n
 		if c.parked != notParked { // offloaded, or waiting for keys: the reply comes later

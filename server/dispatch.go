@@ -253,6 +253,11 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 			w.redirect(c, spec, text)
 			return finished, true
 		}
+	} else if c.Has(command.ClientRedirects) {
+		if text := w.primaryRedirect(c, spec); text != "" {
+			w.redirect(c, spec, text)
+			return finished, true
+		}
 	}
 	if w.oom && w.growsMemory(c, spec) {
 		w.reject(c, spec, resp.ErrOOM)
@@ -307,12 +312,15 @@ func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 
 // call runs the handler, with everything locked, and accounts for it.
 func (w *worker) call(c *conn, spec *command.Spec) {
-	began, args := w.last, w.cx.Args // EXEC binds others
+	began, args, before := w.last, w.cx.Args, len(w.w.Buf) // EXEC binds others
 	over := w.invoke(c, spec, args)
 	nanos := w.tick() - began
 	w.perCmd[spec.ID()].nanos += nanos
 	if u := w.s.env.Usage.Load(); u != nil && spec != w.s.execSpec {
 		w.chargeTime(u, nanos)
+	}
+	if w.s.obs.hotkeys.Active() {
+		w.noteKeyUsage(spec, args, nanos, len(w.w.Buf)-before)
 	}
 	if over {
 		w.observe(c, spec, args, nanos)
@@ -346,6 +354,9 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	}
 	if usage != nil && spec != w.s.execSpec {
 		w.chargeBytes(usage, args, before)
+	}
+	if n := len(w.w.Buf) - before; w.s.obs.latency.IsLargeReply(n) {
+		w.noteLargeReply(c, spec, args, n)
 	}
 	if c.Flags&command.ClientTracks != 0 {
 		w.trackReads(c, spec)

@@ -19,6 +19,7 @@ var figures = metrics.New("redis",
 	statsSection,
 	replicationSection,
 	cpuSection,
+	hotkeysSection,
 	metrics.Section[*reading]{Title: "Modules"}, // there are none
 	metrics.Section[*reading]{Title: "Commandstats", Shown: metrics.ByAll, Items: []metrics.Item[*reading]{commandFamily}},
 	metrics.Section[*reading]{Title: "Errorstats", Items: []metrics.Item[*reading]{errorFamily}},

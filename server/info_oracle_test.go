@@ -63,6 +63,7 @@ func TestInfoAgainstOracles(t *testing.T) {
 	b, err := os.ReadFile("testdata/info.txt")
 	require.NoError(t, err)
 	titles, ours := infoNames(string(b))
+	titles = slices.DeleteFunc(titles, func(title string) bool { return title == "Hotkeys" }) // since Redis 8.6
 	used := make(map[string]bool)
 	known := make(map[string]bool)
 	for _, name := range testserver.OracleNames {

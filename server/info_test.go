@@ -72,7 +72,7 @@ func TestInfoSections(t *testing.T) {
 	c := startNode(t, false).dial()
 	c.do("SET", "a", "b")
 	usual, _ := infoNames(c.infoText())
-	require.Equal(t, []string{"Server", "Clients", "Memory", "Persistence", "Stats", "Replication", "CPU", "Modules", "Errorstats", "Cluster", "Keyspace"}, usual)
+	require.Equal(t, []string{"Server", "Clients", "Memory", "Persistence", "Stats", "Replication", "CPU", "Hotkeys", "Modules", "Errorstats", "Cluster", "Keyspace"}, usual)
 	again, _ := infoNames(c.infoText("DEFAULT", "stats"))
 	require.Equal(t, usual, again)
 	all, _ := infoNames(c.infoText("all"))

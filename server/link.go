@@ -65,7 +65,7 @@ func (s *Server) followLocked(host string, port int) bool {
 	}
 	was := s.repl.Replica.Load()
 	s.link.Leave()
-	s.unblockAll()
+	s.unblockAll(redirectTo(host, port))
 	s.becomeReplica()
 	if !was {
 		s.link.ResumeFromOwnData()
@@ -99,6 +99,7 @@ func (s *Server) followNobodyLocked() bool {
 	s.link.Forget()
 	s.noteFollowed("no", "one")
 	s.primary.ShiftID("the node is no longer a replica")
+	s.link.AcceptDivergedData()
 	if s.repl.Strayed.Swap(false) {
 		s.aof.RewriteStrayed()
 	}
@@ -130,13 +131,17 @@ func (s *Server) setIdentity(id replication.Identity) {
 const errDemoted = errtext.Demoted
 
 // unblockAll ends the waits of all clients when a primary becomes a replica: what
-// they wait for may never come here.
-func (s *Server) unblockAll() {
+// they wait for may never come here. redirect is the error for those that understand it.
+func (s *Server) unblockAll(redirect string) {
 	reply := errorReply(errDemoted)
 	for db := range s.ks.Databases() {
 		for _, slot := range s.ks.WaitedSlots(db) {
 			for _, o := range s.ks.BlockedIn(db, slot, nil) {
-				s.endWaitAndClose(o.(*blocking), reply)
+				if b := o.(*blocking); b.redirects && s.bus == nil {
+					s.endWaitAndClose(b, errorReply(redirect))
+				} else {
+					s.endWaitAndClose(b, reply)
+				}
 			}
 		}
 	}

@@ -155,7 +155,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		return replica.ErrHalted
 	}
 	isMulti := spec != nil && spec.Name == "multi" && len(args) == 1
-	if isMulti && !c.Has(command.ClientMulti) && !w.s.obs.monitors.any() && w.s.env.Usage.Load() == nil {
+	if isMulti && !c.Has(command.ClientMulti) && !w.s.obs.monitors.any() && w.s.env.Usage.Load() == nil && !w.s.obs.hotkeys.Active() {
 		if exec := a.readBlock(end); exec > 0 {
 			return a.runBlock(spec, exec)
 		}

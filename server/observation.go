@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
+	"clusternode/internal/hotkeys"
 	"clusternode/internal/latency"
 )
 
@@ -12,6 +13,7 @@ import (
 // its place in a histogram.
 type observation struct {
 	latency  latency.Tracker
+	hotkeys  hotkeys.Tracker
 	monitors monitors
 	// nextHTTPWarning is the earliest time, by sinceStart, at which dropHTTP logs again.
 	nextHTTPWarning atomic.Int64
@@ -22,6 +24,33 @@ type observation struct {
 func (w *worker) noteSlow(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
 	w.s.obs.latency.NoteSlow(spec, args, nanos, c.addr, c.Name)
 }
+
+// noteLargeReply logs a reply for COMMANDLOG, unless it goes to a script or to nobody.
+func (w *worker) noteLargeReply(c *conn, spec *command.Spec, args [][]byte, bytes int) {
+	if !w.script.running() && !c.Has(command.ClientPrimary) && !w.cx.Wait.On() {
+		w.s.obs.latency.NoteLargeReply(spec, args, bytes, c.addr, c.Name)
+	}
+}
+
+// noteKeyUsage counts the command that ran for HOTKEYS. A script counts as a whole, for its declared keys.
+func (w *worker) noteKeyUsage(spec *command.Spec, args [][]byte, nanos int64, replyBytes int) {
+	if spec == w.s.execSpec || w.script.running() {
+		return
+	}
+	keys := w.cx.Keys
+	if spec.Is(command.PubSub) {
+		keys = nil
+	}
+	w.s.obs.hotkeys.Record(keys, nanos, respSize(args)+int64(max(replyBytes, 0)))
+}
+
+// hotkeysSection is INFO hotkeys; it is empty without a session.
+var hotkeysSection = section{Title: "Hotkeys", Items: []item{
+	yes("hotkeys-tracking-active", func(r *reading) bool { return r.s.obs.hotkeys.Status().Running }).When((*reading).hasHotkeys),
+	level("hotkeys-cmd-cpu-time", func(r *reading) int64 { return r.s.obs.hotkeys.Status().Overhead.Milliseconds() }).When((*reading).hasHotkeys),
+}}
+
+func (r *reading) hasHotkeys() bool { return r.s.obs.hotkeys.Status().Exists }
 
 // observeHandlers are the handlers of what operators watch the node with.
 func (s *Server) observeHandlers() map[string]command.Handler {

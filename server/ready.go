@@ -100,6 +100,9 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 		st.failed++
 		w.countError(w.w.LastError)
 	}
+	if n := len(w.w.Buf); w.s.obs.latency.IsLargeReply(n) {
+		w.noteLargeReply(b.c, b.spec, b.args, n)
+	}
 	w.ownPushes()
 	reply := slices.Clone(w.w.Buf)
 	nanos := w.tick() - began

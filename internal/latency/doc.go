@@ -1,5 +1,5 @@
 // Package latency implements the slow log, the latency monitor and the per-command latency
-// histograms: SLOWLOG, LATENCY and INFO latencystats.
+// histograms: SLOWLOG, COMMANDLOG, LATENCY and INFO latencystats.
 //
 // The server measures durations and reports them to one Tracker. For each command it checks
 // Tracking and IsSlow, which are single atomic loads, and records the duration in the Histograms

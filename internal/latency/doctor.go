@@ -55,7 +55,7 @@ var latencyAdvice = []advice{
 }
 
 // off reports whether nothing is logged.
-func (l *slowlog) off() bool { return l.slower.Load() == never || l.maxLen.Load() == 0 }
+func (l *slowlog) off() bool { return l.threshold.Load() == never || l.maxLen.Load() == 0 }
 
 // latencyReport is what LATENCY DOCTOR prints: the figures of all events, and
 // what may help.

@@ -35,7 +35,7 @@ func (t *Tracker) CommandRows(times *Histograms, totalNanos func(id int) int64, 
 var Metrics = []metrics.Item[*Tracker]{
 	metrics.Gauge("", func(t *Tracker) int64 { return int64(t.slowlog.len()) }).As("slowlog_length").Saying("Number of entries in the slow log."),
 	metrics.Gauge("", func(t *Tracker) int64 { return t.lastSlow().id }).As("slowlog_last_id").Saying("ID of the latest slow log entry."),
-	metrics.Gauge("", func(t *Tracker) int64 { return t.lastSlow().micros }).As("last_slow_execution_duration_seconds").Times(1e-6).
+	metrics.Gauge("", func(t *Tracker) int64 { return t.lastSlow().amount }).As("last_slow_execution_duration_seconds").Times(1e-6).
 		Saying("Execution time of the latest slow log entry, in seconds."),
 	&metrics.Family[*Tracker]{Rows: (*Tracker).spikes, Series: []metrics.Series{
 		{Name: "latency_spike_last", Help: "Time of the latest latency spike per event, as a Unix timestamp in seconds.", Kind: metrics.Level, Labels: []string{"event_name"}, Field: "unix"},

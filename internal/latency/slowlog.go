@@ -7,19 +7,15 @@ import (
 	"time"
 
 	"clusternode/command"
-)
-
-// What SLOWLOG keeps of a command at most.
-const (
-	slowlogArgs     = 32
-	slowlogArgBytes = 128
+	"clusternode/resp"
 )
 
 // slowlog keeps the last commands that took longer than slowlog-log-slower-than.
 // How long a command waited, for keys or for a slot's lock, does not count.
+// The logs of large requests and replies are of this type too.
 type slowlog struct {
-	slower atomic.Int64 // ns; never reached: off
-	maxLen atomic.Int64
+	threshold atomic.Int64 // ns or bytes; never reached: off
+	maxLen    atomic.Int64
 
 	mu      sync.Mutex
 	entries []*slowEntry // guarded by mu; the newest last
@@ -28,9 +24,10 @@ type slowlog struct {
 
 // slowEntry is one slow command; it is constant.
 type slowEntry struct {
-	id, unix, micros int64
-	args             [][]byte
-	addr, name       string
+	id, unix   int64
+	amount     int64 // microseconds or bytes
+	args       [][]byte
+	addr, name string
 }
 
 // add keeps a command, and forgets the oldest ones above slowlog-max-len.
@@ -69,24 +66,24 @@ func (l *slowlog) reset() {
 	l.entries = nil
 }
 
-// newSlowEntry describes a command of a client; its arguments are copied.
-func newSlowEntry(spec *command.Spec, args [][]byte, nanos int64, addr, name string) *slowEntry {
+// newEntry describes a command of a client; its arguments are copied.
+func (t *Tracker) newEntry(spec *command.Spec, args [][]byte, amount int64, addr, name string) *slowEntry {
 	return &slowEntry{
-		unix: time.Now().Unix(), micros: nanos / int64(time.Microsecond),
-		args: trimmedArgs(command.Redact(spec, args)), addr: addr, name: name,
+		unix: time.Now().Unix(), amount: amount,
+		args: trimmedArgs(command.Redact(spec, args), int(t.entryArgs.Load()), int(t.entryArgBytes.Load())), addr: addr, name: name,
 	}
 }
 
 // trimmedArgs copies arguments, long ones and many of them shortened.
-func trimmedArgs(args [][]byte) [][]byte {
+func trimmedArgs(args [][]byte, maxArgs, maxBytes int) [][]byte {
 	shown := args
-	if len(args) > slowlogArgs {
-		shown = args[:slowlogArgs-1]
+	if len(args) > maxArgs {
+		shown = args[:maxArgs-1]
 	}
-	out := make([][]byte, 0, min(len(args), slowlogArgs))
+	out := make([][]byte, 0, min(len(args), maxArgs))
 	for _, a := range shown {
-		if more := len(a) - slowlogArgBytes; more > 0 {
-			out = append(out, fmt.Appendf(a[:slowlogArgBytes:slowlogArgBytes], "... (%d more bytes)", more))
+		if more := len(a) - maxBytes; more > 0 {
+			out = append(out, fmt.Appendf(a[:maxBytes:maxBytes], "... (%d more bytes)", more))
 		} else {
 			out = append(out, append([]byte(nil), a...))
 		}
@@ -98,19 +95,21 @@ func trimmedArgs(args [][]byte) [][]byte {
 }
 
 func (t *Tracker) handleSlowlogGet(x *command.Ctx) {
-	count, ok := command.SlowlogCount(x)
-	if !ok {
-		return
+	if count, ok := command.SlowlogCount(x); ok {
+		t.slowlog.reply(x.W, count)
 	}
-	list := t.slowlog.newest(count)
-	w := x.W
+}
+
+// reply writes the last count entries, the newest first.
+func (l *slowlog) reply(w *resp.Writer, count int64) {
+	list := l.newest(count)
 	w.Array(len(list))
 	for i := range list {
 		e := list[len(list)-1-i]
 		w.Array(6)
 		w.Int(e.id)
 		w.Int(e.unix)
-		w.Int(e.micros)
+		w.Int(e.amount)
 		w.Array(len(e.args))
 		for _, a := range e.args {
 			w.Bulk(a)

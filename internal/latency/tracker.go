@@ -18,6 +18,9 @@ type Tracker struct {
 	slowlog slowlog
 	monitor latencyMonitor
 
+	requests, replies        slowlog    // the large ones, for COMMANDLOG
+	entryArgs, entryArgBytes config.Var // what an entry keeps of a command
+
 	// slow is the least duration, ns, that the slow log or the latency monitor
 	// wants to know of.
 	slow atomic.Int64
@@ -47,11 +50,12 @@ func (t *Tracker) Bind(c *config.Config, table *command.Table) {
 	}
 	t.tracking = c.Var("latency-tracking")
 	t.ResetPooled()
+	t.bindCommandLogs(c)
 	apply(func() {
 		t.slowlog.maxLen.Store(c.Int("slowlog-max-len"))
-		t.slowlog.slower.Store(nanos(c.Int("slowlog-log-slower-than"), time.Microsecond, -1))
+		t.slowlog.threshold.Store(nanos(c.Int("slowlog-log-slower-than"), time.Microsecond, -1))
 		t.monitor.threshold.Store(nanos(c.Int("latency-monitor-threshold"), time.Millisecond, 0))
-		slower := t.slowlog.slower.Load()
+		slower := t.slowlog.threshold.Load()
 		if c.Int("slowlog-max-len") == 0 {
 			slower = never
 		}
@@ -79,8 +83,8 @@ func nanos(n int64, unit time.Duration, off int64) int64 {
 // NoteSlow tells the slow log and the latency monitor of a command that took
 // as long as one of them waits for. addr and name identify the client.
 func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, addr, name string) {
-	if nanos >= t.slowlog.slower.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(command.SkipSlowlog) {
-		t.slowlog.add(newSlowEntry(spec, args, nanos, addr, name))
+	if nanos >= t.slowlog.threshold.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(command.SkipSlowlog) {
+		t.slowlog.add(t.newEntry(spec, args, nanos/int64(time.Microsecond), addr, name))
 	}
 	event := eventCommand
 	if spec.Is(command.Fast) {
@@ -98,16 +102,19 @@ func (t *Tracker) IsSlow(nanos int64) bool { return nanos >= t.slow.Load() }
 // TimeEach reports whether the commands of a batch must be timed individually.
 func (t *Tracker) TimeEach() bool { return t.timeEach.Load() }
 
-// Handlers returns the handlers of SLOWLOG and LATENCY, except LATENCY HISTOGRAM (see ReplyHistogram).
+// Handlers returns the handlers of SLOWLOG, COMMANDLOG and LATENCY, except LATENCY HISTOGRAM (see ReplyHistogram).
 func (t *Tracker) Handlers() map[string]command.Handler {
 	return map[string]command.Handler{
-		"slowlog|get":     t.handleSlowlogGet,
-		"slowlog|len":     t.handleSlowlogLen,
-		"slowlog|reset":   t.handleSlowlogReset,
-		"latency|latest":  t.handleLatencyLatest,
-		"latency|history": t.handleLatencyHistory,
-		"latency|graph":   t.handleLatencyGraph,
-		"latency|doctor":  t.handleLatencyDoctor,
-		"latency|reset":   t.handleLatencyReset,
+		"slowlog|get":      t.handleSlowlogGet,
+		"slowlog|len":      t.handleSlowlogLen,
+		"slowlog|reset":    t.handleSlowlogReset,
+		"commandlog|get":   t.handleCommandlogGet,
+		"commandlog|len":   t.handleCommandlogLen,
+		"commandlog|reset": t.handleCommandlogReset,
+		"latency|latest":   t.handleLatencyLatest,
+		"latency|history":  t.handleLatencyHistory,
+		"latency|graph":    t.handleLatencyGraph,
+		"latency|doctor":   t.handleLatencyDoctor,
+		"latency|reset":    t.handleLatencyReset,
 	}
 }

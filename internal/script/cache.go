@@ -72,6 +72,20 @@ func (c *Cache) BySHA(sha []byte) *Program {
 	return c.bySHA[string(lower[:])].use()
 }
 
+// Body returns the source of the script with the given digest, and whether it is cached.
+func (c *Cache) Body(sha []byte) (string, bool) {
+	p := c.BySHA(sha)
+	if p == nil {
+		return "", false
+	}
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if e := c.bySHA[p.Name]; e != nil {
+		return e.body, true
+	}
+	return "", false
+}
+
 // ByBody returns the script with the given body, or nil. It does not allocate.
 func (c *Cache) ByBody(body []byte) *Program {
 	c.mu.RLock()

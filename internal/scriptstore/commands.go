@@ -24,6 +24,7 @@ func Handlers(scripts *script.Cache, s *Libraries, guard func(command.Handler) c
 		"script|exists":    cache.handleScriptExists,
 		"script|flush":     cache.handleScriptFlush,
 		"script|load":      cache.handleScriptLoad,
+		"script|show":      cache.handleScriptShow,
 		"function|delete":  guard(s.handleFunctionDelete),
 		"function|dump":    s.handleFunctionDump,
 		"function|flush":   guard(s.handleFunctionFlush),
@@ -83,6 +84,14 @@ func (s cacheCommands) handleScriptLoad(x *command.Ctx) {
 		return
 	}
 	x.W.BulkString(p.Name)
+}
+
+func (s cacheCommands) handleScriptShow(x *command.Ctx) {
+	if body, ok := s.scripts.Body(x.Args[2]); ok {
+		x.W.BulkString(body)
+	} else {
+		x.W.Error("NOSCRIPT No matching script.")
+	}
 }
 
 // changeFunctions installs a registry. Counting the change replicates the command verbatim.
