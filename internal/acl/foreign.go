@@ -8,12 +8,14 @@ import (
 // Rules may name the commands and categories of Redis 8.8 and Valkey 9.1 that this server lacks.
 // Such a rule allows and denies nothing, and is kept so that saved users still suit those servers.
 
+// foreignNames are consulted only for names that the command table does not have.
 var foreignNames = strings.Fields(`
 	@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
 	arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
 	arnext arop arring arscan arseek arset
 	vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
-	trimslots`)
+	trimslots delex delifeq digest increx msetex xackdel xcfgset xdelex xidmprecord xnack
+	clusterscan cluster|flushslot cluster|migration client|import-source`)
 
 // modulePrefixes begin the commands of the modules that those servers are distributed with.
 var modulePrefixes = []string{"bf", "cf", "cms", "ft", "json", "tdigest", "topk", "ts"}
