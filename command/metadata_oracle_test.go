@@ -136,7 +136,7 @@ func TestMetadataAgainstOracles(t *testing.T) {
 		for _, s := range n.c.Env.Table.Specs() {
 			name := s.FullName()
 			ours, theirs := n.ask(t, conn, "COMMAND", "INFO", name)
-			if s.Cats&CatScripting != 0 {
+			if s.Cats&CatScripting != 0 && !theirs.Elems[0].Null {
 				blankKeyNotes(ours.Elems[0])
 				blankKeyNotes(theirs.Elems[0])
 			}

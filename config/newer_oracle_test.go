@@ -13,7 +13,7 @@ import (
 )
 
 // ofOptionalFeatures are in no stock file, and in a rewritten one only if their feature is used.
-var ofOptionalFeatures = []string{"availability-zone", "cluster-databases", "import-mode", "stream-idmp-duration", "stream-idmp-maxsize"}
+var ofOptionalFeatures = []string{"availability-zone", "import-mode", "stream-idmp-duration", "stream-idmp-maxsize"}
 
 // Every directive that a current server shows loads with the value that it shows.
 func TestOracleNewerDirectivesLoad(t *testing.T) {
