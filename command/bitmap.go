@@ -151,6 +151,11 @@ func bitcount(c *Ctx) {
 	r := bitRange{end: -1}
 	switch len(c.Args) {
 	case 2:
+	case 3: // as in Valkey
+		var ok bool
+		if r.start, ok = c.intArg(c.Args[2]); !ok {
+			return
+		}
 	case 4, 5:
 		var ok bool
 		if r.start, ok = c.intArg(c.Args[2]); !ok {

@@ -50,16 +50,21 @@ func commandGetKeys(c *Ctx, withFlags bool) {
 // to its key with these arguments.
 var variableAccess = map[string]func(args [][]byte) KeyFlags{
 	"set":      setAccess,
+	"delex":    delexAccess,
 	"bitfield": bitfieldAccess,
 }
 
 func setAccess(args [][]byte) KeyFlags {
+	flags := KeyOW | KeyUpdate
 	for _, a := range args[3:] {
 		if equalFold(a, "get") {
 			return KeyRW | KeyAccess | KeyUpdate
 		}
+		if comparison(a) != 0 {
+			flags = KeyRW | KeyUpdate
+		}
 	}
-	return KeyOW | KeyUpdate
+	return flags
 }
 
 // bitfieldAccess only reads if all operations do.

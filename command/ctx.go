@@ -337,10 +337,12 @@ func (c *Ctx) stampOf(k *Key) uint32 {
 // report for it. hasExpire false clears any expiry. It replies the out of
 // memory error and reports false if there is no room.
 func (c *Ctx) PutString(k *Key, value []byte, expireAt int64, hasExpire bool) bool {
+	old := c.beforeOverwrite(k)
 	if c.put(k, keyspace.TypeString, StringEncoding(value), value, expireAt, hasExpire, c.stampOf(k)) != nil {
 		c.W.Error(resp.ErrOOM)
 		return false
 	}
+	c.afterOverwrite(k, old)
 	return true
 }
 

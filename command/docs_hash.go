@@ -25,7 +25,7 @@ var hashDocs = map[string]doc{
 	"hrandfield":   {since: "6.2.0", complexity: "O(N), N the absolute count", summary: "Random fields of a hash.", args: "key:key0 [options{count:int [WITHVALUES]}]"},
 	"hscan":        {since: "2.8.0", complexity: "O(1) for each call, O(N) for all of a hash", summary: "Iterates over the fields of a hash with a cursor.", args: "key:key0 cursor:int [MATCH=pattern:pattern] [COUNT=count:int] [NOVALUES]"},
 	"hset":         {since: "2.0.0", complexity: "O(N), N the fields", summary: "Sets fields of a hash, creating it if needed.", history: []string{"4.0.0 several fields"}, args: "key:key0 data{field value}..."},
-	"hsetex":       {since: "8.0.0", complexity: "O(N), N the fields", summary: "Sets hash fields and their TTL.", args: "key:key0 [condition(FNX|FXX)] [expiration(EX=seconds:int|PX=milliseconds:int|EXAT=unix-time-seconds:time|PXAT=unix-time-milliseconds:time|KEEPTTL)] FIELDS=fields{numfields:int data{field value}...}"},
+	"hsetex":       {since: "8.0.0", complexity: "O(N), N the fields", summary: "Sets hash fields and their TTL.", args: "key:key0 [key-condition(NX|XX)] [condition(FNX|FXX)] [expiration(EX=seconds:int|PX=milliseconds:int|EXAT=unix-time-seconds:time|PXAT=unix-time-milliseconds:time|KEEPTTL)] FIELDS=fields{numfields:int data{field value}...}"},
 	"hsetnx":       {since: "2.0.0", summary: "Sets a field that does not exist.", args: "key:key0 field value"},
 	"hstrlen":      {since: "3.2.0", summary: "The length of a field's value.", args: "key:key0 field"},
 	"httl":         {since: "7.4.0", complexity: "O(N), N the fields", summary: "The remaining TTLs of hash fields, in seconds.", args: "key:key0 FIELDS=fields{numfields:int field...}"},

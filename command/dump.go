@@ -210,6 +210,7 @@ func (c *Ctx) putValue(k *Key, v rdb.Value, ttl int64, r *restoreArgs) bool {
 	if v.Type == object.TypeString {
 		enc = StringEncoding(v.Bytes)
 	}
+	old := c.beforeOverwrite(k)
 	if _, err := k.Part.Put(k.Hash, k.Bytes, v.Type, enc, v.Bytes, ttl, ttl != 0, c.restoredLRU(r)); err != nil {
 		v.Free(k.Part.Space())
 		c.W.Error(resp.ErrOOM)
@@ -218,6 +219,7 @@ func (c *Ctx) putValue(k *Key, v rdb.Value, ttl int64, r *restoreArgs) bool {
 	c.Changed(k)
 	c.Notify(NotifyNew, "new", k) // even if it was there: Redis removes it before
 	c.Notify(NotifyGeneric, "restore", k)
+	c.afterOverwrite(k, old)
 	c.W.OK()
 	return true
 }

@@ -23,6 +23,9 @@ const (
 	NotifyStream   = config.NotifyStream   // t
 	NotifyKeyMiss  = config.NotifyMiss     // m
 	NotifyNew      = config.NotifyNew      // n
+
+	NotifyOverwritten = config.NotifyOverwritten // o
+	NotifyTypeChanged = config.NotifyTypeChanged // c
 )
 
 // Events is told what commands do to keys. The server implements it; the calls

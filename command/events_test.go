@@ -166,7 +166,8 @@ func TestEventsAreRecorded(t *testing.T) {
 	require.NoError(t, err)
 	files, err := filepath.Glob("testdata/events/*.txt")
 	require.NoError(t, err)
-	recorded := []string{"hexpired"} // needs time to pass: TestExpiredFieldEvents
+	recorded := []string{"hexpired"}                           // needs time to pass: TestExpiredFieldEvents
+	recorded = append(recorded, "overwritten", "type_changed") // in testdata/recent
 	for _, path := range files {
 		for _, s := range readEvents(t, path) {
 			for _, e := range s.events {

@@ -24,6 +24,14 @@ func FuzzCommands(f *testing.F) {
 			}
 		}
 	}
+	for _, server := range recentServers {
+		for _, s := range readEvents(f, recentPath(server)) {
+			if s.args != nil {
+				_, line, _ := strings.Cut(s.head, " ")
+				f.Add(line, len(line))
+			}
+		}
+	}
 	n := newNode(f, Families()...)
 	n.c.Env.Settings.MaxBulk.Store(1 << 20)
 	f.Fuzz(func(t *testing.T, line string, proto int) {

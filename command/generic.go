@@ -139,12 +139,14 @@ func rename(c *Ctx, onlyNew bool) {
 	}
 	if !same {
 		c.live(to)
+		old := c.beforeOverwrite(to)
 		if !c.moveTo(to, from) {
 			return
 		}
 		c.Notify(NotifyNew, "new", to) // even if it was there: Redis removes it before
 		c.Notify(NotifyGeneric, "rename_from", from)
 		c.Notify(NotifyGeneric, "rename_to", to)
+		c.afterOverwrite(to, old)
 	}
 	if onlyNew {
 		c.W.Int(1)
@@ -197,12 +199,14 @@ func copyKey(c *Ctx) {
 		c.W.Int(0)
 		return
 	}
+	old := c.beforeOverwrite(&to)
 	if !c.copyTo(&to, from, c.NewLRU()) {
 		return
 	}
 	c.Changed(&to)
 	c.Notify(NotifyNew, "new", &to)
 	c.Notify(NotifyGeneric, "copy_to", &to)
+	c.afterOverwrite(&to, old)
 	c.W.Int(1)
 }
 

@@ -218,7 +218,7 @@ func (c *Ctx) geoSource(k *Key) (z object.ZSet, exists, ok bool) {
 // costOfPlaces takes it that every member of the source is looked at.
 func costOfPlaces(c *Ctx) (nanos int64) {
 	for i := range c.Keys {
-		nanos += int64(zsetLen(&c.Keys[i])) * nanosPerPlace
+		nanos += int64(zsetLen(&c.Keys[i])) * (nanosPerPlace + int64(len(c.Args))) // a polygon takes a step per vertex
 	}
 	return nanos
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"math"
 	"slices"
 
 	"clusternode/internal/geo"
@@ -28,7 +29,7 @@ type geoQuery struct {
 	target                         *Key // nil: reply
 	storeDist                      bool
 
-	fromMember, fromPoint, byRadius, byBox bool
+	fromMember, fromPoint, byRadius, byBox, byPolygon bool
 }
 
 // place is a member that was found.
@@ -93,6 +94,9 @@ func (c *Ctx) noPlaces(q *geoQuery) {
 		return
 	}
 	c.delete(q.target)
+	if q.byPolygon {
+		c.propagateScored(q.target, nil)
+	}
 	c.W.Int(0)
 }
 
@@ -138,9 +142,9 @@ func (q *geoQuery) check(c *Ctx, kind int) bool {
 			what = "GEOSEARCHSTORE"
 		}
 		c.W.Error("ERR " + what + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options")
-	case kind&geoSearch != 0 && !q.fromMember && !q.fromPoint:
+	case kind&geoSearch != 0 && !q.byPolygon && !q.fromMember && !q.fromPoint:
 		c.W.Error("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for " + string(c.Args[0]))
-	case kind&geoSearch != 0 && !q.byRadius && !q.byBox:
+	case kind&geoSearch != 0 && !q.byPolygon && !q.byRadius && !q.byBox:
 		c.W.Error("ERR exactly one of BYRADIUS and BYBOX can be specified for " + string(c.Args[0]))
 	case q.any && q.count == 0:
 		c.W.Error("ERR the ANY argument requires COUNT argument")
@@ -162,7 +166,7 @@ func (q *geoQuery) option(c *Ctx, kind int, z *object.ZSet, exists bool, args []
 		}
 		return n
 	}
-	left, search := len(args)-1, kind&geoSearch != 0
+	left, search := len(args)-1, kind&geoSearch != 0 && !q.byPolygon
 	switch a := args[0]; {
 	case equalFold(a, "withdist"):
 		q.withDist = true
@@ -201,6 +205,10 @@ func (q *geoQuery) option(c *Ctx, kind int, z *object.ZSet, exists bool, args []
 	case search && !q.byRadius && left > 2 && equalFold(a, "bybox"):
 		q.byBox = true
 		return took(4, q.box(c, args[1:]))
+	case kind&geoSearch != 0 && !q.fromMember && !q.fromPoint && !q.byRadius && !q.byBox && left > 1 && equalFold(a, "bypolygon"):
+		q.byPolygon = true
+		ok := q.polygon(c, args[1:])
+		return took(2+2*len(q.shape.Vertices), ok)
 	case kind&geoStore != 0 && equalFold(a, "storedist"):
 		q.storeDist = true
 	default:
@@ -260,6 +268,26 @@ func (q *geoQuery) box(c *Ctx, args [][]byte) (ok bool) {
 		q.shape.Box, q.shape.Width, q.shape.Height = true, w*q.unit, h*q.unit
 	}
 	return ok
+}
+
+// polygon reads the number of vertices and the vertices.
+func (q *geoQuery) polygon(c *Ctx, args [][]byte) bool {
+	n, ok := c.intBetween(args[0], math.MinInt32, math.MaxInt32, "ERR invalid number of vertices")
+	if !ok {
+		return false
+	}
+	if n < 3 || n > int64(len(args)-1)/2 {
+		c.W.Error("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices")
+		return false
+	}
+	vertices := make([]geo.Point, n)
+	for i := range vertices {
+		if vertices[i], ok = c.geoPoint(args[1+2*i:]); !ok {
+			return false
+		}
+	}
+	q.shape = geo.Polygon(vertices)
+	return true
 }
 
 // findPlaces finds the members in a shape, cell by cell in Redis' order; with a
@@ -327,12 +355,15 @@ func (c *Ctx) storePlaces(q *geoQuery, places []place) {
 	}
 	sortScored(list)
 	event := "georadiusstore"
-	if q.fromMember || q.fromPoint { // GEOSEARCHSTORE says around what
+	if q.fromMember || q.fromPoint || q.byPolygon { // GEOSEARCHSTORE says around what
 		event = "geosearchstore"
 	}
 	before := c.Stats.Dirty
 	c.storeScored(q.target, event, list)
 	if len(list) > 0 && c.Stats.Dirty > before {
 		c.Dirty(len(list) - 1) // every place counts
+		if q.byPolygon {
+			c.propagateScored(q.target, list)
+		}
 	}
 }

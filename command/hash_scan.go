@@ -151,11 +151,13 @@ func (c *Ctx) pickDifferentFields(p *fieldPicker, count int, withValues bool) {
 	}
 }
 
-// hscanArgs are the arguments of HSCAN without NOVALUES, which stands alone where
-// the other options are pairs, and whether values are wanted.
-func hscanArgs(args [][]byte) (rest [][]byte, values bool) {
+// hscanArgs are the arguments of HSCAN without NOVALUES, and whether values are wanted.
+func hscanArgs(args [][]byte) (rest [][]byte, values bool) { return cutScanFlag(args, "novalues") }
+
+// cutScanFlag removes an option that stands alone where the others are pairs.
+func cutScanFlag(args [][]byte, flag string) (rest [][]byte, absent bool) {
 	for i := 3; i < len(args); i += 2 {
-		if equalFold(args[i], "novalues") {
+		if equalFold(args[i], flag) {
 			return append(append([][]byte{}, args[:i]...), args[i+1:]...), false
 		}
 	}

@@ -14,6 +14,10 @@ import (
 // them in 46 bits.
 const maxFieldExpire = 1<<46 - 1
 
+// maxReplicatedFieldExpire replaces later times from a Valkey primary, which has no
+// limit. It is the most that an RDB file of Redis can hold, in the year 10889.
+const maxReplicatedFieldExpire = 1<<48 - 1
+
 const (
 	errNoFields    = "ERR Mandatory argument FIELDS is missing or not at the right position"
 	errFieldCount  = "ERR Number of fields must be a positive integer"
@@ -49,6 +53,9 @@ func (c *Ctx) fieldExpire(arg []byte, how setFlags) (at int64, ok bool) {
 	if at < 0 {
 		c.W.Error(errPastExpire)
 		return 0, false
+	}
+	if how == optPXAT && c.fromPrimary() {
+		return min(at, maxReplicatedFieldExpire), true
 	}
 	if how == optEX || how == optEXAT {
 		if at > maxFieldExpire/1000 {
@@ -96,16 +103,7 @@ func (c *Ctx) hexpire(how setFlags) {
 	if !ok {
 		return
 	}
-	rest := c.Args[3:]
-	condition := byte(0)
-	if len(rest[0]) == 2 {
-		for _, word := range [...]string{"nx", "xx", "gt", "lt"} {
-			if equalFold(rest[0], word) {
-				condition, rest = word[0], rest[1:]
-				break
-			}
-		}
-	}
+	condition, words, rest := hexpireArgs(c.Args[3:])
 	fields, ok := c.fieldArgs(rest, "ERR Parameter `numFields` should be greater than 0")
 	if !ok {
 		return
@@ -144,7 +142,11 @@ func (c *Ctx) hexpire(how setFlags) {
 		if how == optPXAT {
 			name = c.Args[0]
 		}
-		c.rewriteFieldExpiry(name, k, at, c.Args[3:len(c.Args)-len(rest)+1], given)
+		form := [][]byte{rest[0]}
+		if len(words) == 1 { // Redis takes no more, and the fields have passed them anyway
+			form = [][]byte{words[0], rest[0]}
+		}
+		c.rewriteFieldExpiry(name, k, at, form, given)
 	}
 	c.changedFields(k, event, &h, cell, changed)
 	if err != nil {
@@ -203,16 +205,15 @@ func (c *Ctx) changedFields(k *Key, event string, h *object.Hash, cell *keyspace
 	c.deletedFields(k, event, h, n)
 }
 
-// expireField gives a field an expiry, if the condition (the first letter of NX,
-// XX, GT or LT) holds; one that has passed deletes it.
-func (c *Ctx) expireField(h *object.Hash, field []byte, at int64, condition byte) (int64, error) {
+// expireField gives a field an expiry, if the condition holds; one that has passed
+// deletes it.
+func (c *Ctx) expireField(h *object.Hash, field []byte, at int64, cond expireCondition) (int64, error) {
 	var buf object.NumBuf
 	_, old, found := h.Get(field, &buf)
 	switch {
 	case !found:
 		return fieldMissing, nil
-	case condition == 'n' && old != 0, condition == 'x' && old == 0,
-		condition == 'g' && (old == 0 || at <= old), condition == 'l' && old != 0 && at >= old:
+	case cond.nx && old != 0, cond.xx && old == 0, cond.gt && (old == 0 || at <= old), cond.lt && old != 0 && at >= old:
 		return fieldUnchanged, nil
 	}
 	if c.passed(at) {
@@ -324,7 +325,7 @@ func hgetex(c *Ctx) {
 	if !c.wantHash(k) {
 		return
 	}
-	rest := c.Args[2:]
+	rest := hgetexArgs(c.Args[2:])
 	persist := equalFold(rest[0], "persist")
 	at, there, ok := c.expiryOption(rest)
 	switch {
@@ -500,7 +501,8 @@ func (c *Ctx) hsetexPairs(o *hsetexOptions, args [][]byte) bool {
 	return true
 }
 
-func hsetex(c *Ctx) {
+// hsetex takes the form of Redis 8.0; exists is the condition on the key, if any.
+func (c *Ctx) hsetex(exists setFlags) {
 	o, ok := c.hsetexOptions()
 	if !ok {
 		return
@@ -508,6 +510,10 @@ func hsetex(c *Ctx) {
 	k := &c.Keys[0]
 	h, cell, ok := c.openHash(k)
 	if !ok {
+		return
+	}
+	if exists == optNX && cell != nil || exists == optXX && cell == nil {
+		c.W.Int(0)
 		return
 	}
 	for i := 0; i < len(o.pairs) && (o.fnx || o.fxx); i += 2 {

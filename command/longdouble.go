@@ -28,6 +28,23 @@ const (
 	longDoubleText = 5*1024 - 1
 )
 
+// maxLongDouble is the largest finite number.
+var maxLongDouble = longDouble{mant: 1<<64 - 1, exp: longDoubleMaxExp}
+
+func (v longDouble) negated() longDouble {
+	v.negative = !v.negative
+	return v
+}
+
+// less reports whether v < w.
+func (v longDouble) less(w longDouble) bool {
+	if v.infinite || w.infinite {
+		return v.infinite && v.negative && !(w.infinite && w.negative) || w.infinite && !w.negative && !(v.infinite && !v.negative)
+	}
+	difference, _ := v.add(w.negated()) // the sign is right even if it is out of range
+	return difference.negative && difference.mant != 0
+}
+
 // inRange says whether v does not round to infinity or to zero.
 func (v longDouble) inRange() bool {
 	if v.exp == longDoubleMinExp-1 { // half the smallest number rounds to zero

@@ -70,6 +70,16 @@ var infoDifferences = map[string]string{
 	"7 bzpopmin":                     "scripts may call it later",
 	"7 bzpopmax":                     "scripts may call it later",
 	"7 latency|reset":                "its reply is a number to add up",
+	"7 delex":                        "new in 8.4",
+	"8 delex":                        "new in 8.4",
+	"7 digest":                       "new in 8.4",
+	"8 digest":                       "new in 8.4",
+	"7 msetex":                       "new in 8.4",
+	"8 msetex":                       "new in 8.4",
+	"7 increx":                       "new in 8.8",
+	"8 increx":                       "new in 8.8",
+	"7 delifeq":                      "new in Valkey 9.0",
+	"8 delifeq":                      "new in Valkey 9.0",
 	"7 hexpire":                      "new in 7.4 or 8.0",
 	"7 hpexpire":                     "new in 7.4 or 8.0",
 	"7 hexpireat":                    "new in 7.4 or 8.0",
@@ -97,9 +107,20 @@ var infoDifferences = map[string]string{
 }
 
 var docDifferences = map[string]string{
-	"8 xread":       "its complexity got lost",
-	"8 client|kill": "MAXAGE came with 7.4",
-	"8 client|list": "history of 7.4 and 8.0",
+	"8 set":            "options of 8.8",
+	"8 bitop":          "options of 8.8",
+	"8 zunion":         "options of 8.8",
+	"8 zinter":         "options of 8.8",
+	"8 zunionstore":    "options of 8.8",
+	"8 zinterstore":    "options of 8.8",
+	"8 bitcount":       "options of Valkey",
+	"8 hsetex":         "options of Valkey",
+	"8 zscan":          "options of Valkey",
+	"8 geosearch":      "options of Valkey",
+	"8 geosearchstore": "options of Valkey",
+	"8 xread":          "its complexity got lost",
+	"8 client|kill":    "MAXAGE came with 7.4",
+	"8 client|list":    "history of 7.4 and 8.0",
 }
 
 func (n *node) ask(t *testing.T, conn *testserver.Conn, args ...string) (ours, theirs resp.Value) {

@@ -132,12 +132,15 @@ func (c *Ctx) newSet(k *Key, members [][]byte) {
 func (c *Ctx) putSet(k *Key, event string, b *object.SetBuilder, keepTTL bool) bool {
 	enc, v := b.Value()
 	var expireAt int64
+	var old overwrite
 	if keepTTL {
 		if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.HasExpire() {
 			expireAt = e.ExpireAt()
 		} else {
 			keepTTL = false
 		}
+	} else {
+		old = c.beforeOverwrite(k)
 	}
 	if c.put(k, keyspace.TypeSet, enc, v, expireAt, keepTTL, c.stampOf(k)) != nil {
 		b.Discard()
@@ -145,6 +148,7 @@ func (c *Ctx) putSet(k *Key, event string, b *object.SetBuilder, keepTTL bool) b
 		return false
 	}
 	c.KeepScratch(v)
+	c.afterOverwrite(k, old)
 	c.Changed(k)
 	c.Notify(NotifySet, event, k)
 	return true

@@ -260,7 +260,7 @@ func (s *sorter) store(k *Key) {
 	err := s.build(b)
 	if err == nil {
 		enc, v := b.Value()
-		err = c.put(k, keyspace.TypeList, enc, v, 0, false, c.stampOf(k))
+		err = c.putResult(k, keyspace.TypeList, enc, v)
 	}
 	if err != nil {
 		b.Discard()

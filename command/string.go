@@ -20,6 +20,10 @@ var StringSpecs = []*Spec{
 	{Name: "mget", Arity: -2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{Range(1, -1, 1, KeyRO|KeyAccess)}, Tips: []string{"request_policy:multi_shard"}, Cost: costOfKeys, Handler: mget},
 	{Name: "mset", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{Range(1, -1, 2, KeyOW|KeyUpdate)}, Tips: []string{"request_policy:multi_shard", "response_policy:all_succeeded"}, Cost: costOfKeys, Handler: mset},
 	{Name: "msetnx", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{Range(1, -1, 2, KeyOW|KeyInsert)}, Cost: costOfKeys, Handler: msetnx},
+	{Name: "msetex", Arity: -4, Flags: Write | DenyOOM | MovableKeys, Cats: CatString, Keys: []KeySpec{{Flags: KeyOW | KeyUpdate, Index: 1, KeyNum: true, FirstKey: 1, Step: 2}}, Tips: []string{"request_policy:multi_shard", "response_policy:all_succeeded"}, Cost: costOfKeys, Handler: msetex},
+	{Name: "delex", Arity: -2, Flags: Write | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyDelete|KeyVariable)}, Cost: costOfValue, Handler: delex},
+	{Name: "delifeq", Arity: 3, Flags: Write | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRM|KeyDelete)}, Handler: delifeq},
+	{Name: "digest", Arity: 2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfValue, Handler: digestString},
 	{Name: "strlen", Arity: 2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRO)}, Handler: strlen},
 
 	{Name: "append", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyInsert)}, Cost: costOfValue, Handler: appendTo},
@@ -32,6 +36,7 @@ var StringSpecs = []*Spec{
 	{Name: "incrby", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Handler: incrby},
 	{Name: "decrby", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Handler: decrby},
 	{Name: "incrbyfloat", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Handler: incrbyfloat},
+	{Name: "increx", Arity: -2, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Handler: increx},
 
 	{Name: "lcs", Arity: -3, Flags: ReadOnly, Cats: CatString, Keys: []KeySpec{Range(1, 1, 1, KeyRO|KeyAccess)}, Cost: costOfLCS, Handler: lcs},
 }
@@ -105,7 +110,7 @@ func set(c *Ctx) {
 		}
 		return
 	}
-	o, ok := parseSetOptions(c.Args[3:], false)
+	o, ok := c.parseSetOptions(c.Args[3:], inSet)
 	if !ok {
 		c.W.Error(resp.ErrSyntax)
 		return
@@ -131,7 +136,14 @@ func (c *Ctx) setWith(k *Key, value []byte, o setOptions) {
 	} else {
 		e = c.Write(k)
 	}
-	if o.flags&optNX != 0 && e.Exists() || o.flags&optXX != 0 && !e.Exists() {
+	holds := true
+	if o.flags&optCompare != 0 {
+		if holds, ok = c.compareString(e, o.flags, o.operand); !ok {
+			c.dropReply(mark)
+			return
+		}
+	}
+	if !holds || o.flags&optNX != 0 && e.Exists() || o.flags&optXX != 0 && !e.Exists() {
 		if o.flags&optGet == 0 {
 			c.W.Null()
 		}
@@ -154,6 +166,8 @@ func (c *Ctx) setWith(k *Key, value []byte, o setOptions) {
 func (c *Ctx) rewriteSet(k *Key, value []byte, o setOptions, at int64) {
 	switch {
 	case !c.Propagates():
+	case o.flags&optCompare != 0:
+		c.propagateSet(k, value, o.flags, at)
 	case o.flags&optExpiry&^optPXAT != 0:
 		var num [20]byte
 		c.Rewrite(wordSet, k.Bytes, value, wordPxat, strconv.AppendInt(num[:0], at, 10))
@@ -235,7 +249,7 @@ func getdel(c *Ctx) {
 }
 
 func getex(c *Ctx) {
-	o, ok := parseSetOptions(c.Args[2:], true)
+	o, ok := c.parseSetOptions(c.Args[2:], inGetex)
 	if !ok {
 		c.W.Error(resp.ErrSyntax)
 		return

@@ -27,7 +27,8 @@ func TestOutOfMemoryChangesNothing(t *testing.T) {
 		{"APPEND", "k", big}, {"APPEND", "new", big}, {"SETRANGE", "k", "6000000", "x"}, {"SETRANGE", "new", "6000000", "x"},
 		{"SETBIT", "k", "50000000", "1"}, {"SETBIT", "new", "50000000", "1"},
 		{"BITFIELD", "k", "SET", "u8", "0", "1", "SET", "u8", "50000000", "1"}, {"BITFIELD", "new", "SET", "u8", "50000000", "1"},
-		{"BITOP", "NOT", "k", "{k}half"},
+		{"BITOP", "NOT", "k", "{k}half"}, {"BITOP", "ONE", "k", "{k}half"},
+		{"SET", "k", big, "IFEQ", "12345", "GET"}, {"MSETEX", "1", "k", big, "EX", "10"},
 	} {
 		dirty := n.c.Stats.Dirty
 		require.Equal(t, "-"+resp.ErrOOM, n.do(args...).String(), "%.40q", args)

@@ -25,6 +25,7 @@ type zsource struct {
 	isSet  bool
 	none   bool
 	weight float64
+	counts bool // AGGREGATE COUNT: every score is 1
 }
 
 func (s *zsource) len() int {
@@ -58,9 +59,17 @@ func (s *zsource) score(member []byte) (float64, bool) {
 	return s.z.Score(member)
 }
 
+// product is a score times the weight.
+func (s *zsource) product(score float64) float64 {
+	if s.counts {
+		return s.weight
+	}
+	return score * s.weight
+}
+
 // weighted is a score times the weight; what is not a number counts as 0.
 func (s *zsource) weighted(score float64) float64 {
-	if f := score * s.weight; !math.IsNaN(f) {
+	if f := s.product(score); !math.IsNaN(f) {
 		return f
 	}
 	return 0
@@ -102,6 +111,7 @@ func (s *zsource) take(k *Key, e keyspace.Entry) {
 // zalgebraOptions are what follows the keys.
 type zalgebraOptions struct {
 	aggregate  func(a, b float64) float64
+	count      bool
 	withScores bool
 	limit      int64
 }
@@ -145,8 +155,9 @@ func (c *Ctx) zalgebraOptions(op int, src []zsource, args [][]byte) (o zalgebraO
 			}
 		case merges && left >= 2 && equalFold(args[i], "aggregate"):
 			i++
+			o.count = equalFold(args[i], "count")
 			switch {
-			case equalFold(args[i], "sum"):
+			case o.count, equalFold(args[i], "sum"):
 				o.aggregate = sumScores
 			case equalFold(args[i], "min"):
 				o.aggregate = minScore
@@ -193,6 +204,9 @@ func (c *Ctx) zalgebra(op, at int) {
 	if !ok {
 		return
 	}
+	for i := range src {
+		src[i].counts = o.count
+	}
 	if op&^zstore != zdiff {
 		slices.SortStableFunc(src, func(a, b zsource) int { return a.len() - b.len() })
 	}
@@ -211,7 +225,11 @@ func (c *Ctx) zalgebra(op, at int) {
 	}
 	sortScored(list)
 	if op&zstore != 0 {
+		before := c.Stats.Dirty
 		c.storeScored(&c.Keys[0], [...]string{"zunionstore", "zinterstore", "zdiffstore"}[op&^zstore], list)
+		if o.count && c.Stats.Dirty > before {
+			c.propagateScored(&c.Keys[0], list)
+		}
 		return
 	}
 	c.scoredArray(len(list), o.withScores)
@@ -266,7 +284,7 @@ func intersect(src []zsource, aggregate func(a, b float64) float64) (list []scor
 	eachCommon(src, func(m []byte, scores []float64) bool {
 		score := src[0].weighted(scores[0])
 		for i := 1; i < len(src); i++ {
-			score = aggregate(score, src[i].weight*scores[i])
+			score = aggregate(score, src[i].product(scores[i]))
 		}
 		list = append(list, scored{pool.keep(m), score})
 		return true

@@ -258,13 +258,17 @@ func (c *Ctx) pickDifferent(z *object.ZSet, count int, withScores bool) {
 
 // zscan prints the scores of a big sorted set with 17 digits, as Redis does.
 func zscan(c *Ctx) {
-	c.scanValue(keyspace.TypeZSet, c.Args, func(e keyspace.Entry, cursor uint64, o *sscanOptions, list *bulkList) uint64 {
+	args, scores := cutScanFlag(c.Args, "noscores")
+	c.scanValue(keyspace.TypeZSet, args, func(e keyspace.Entry, cursor uint64, o *sscanOptions, list *bulkList) uint64 {
 		z := zsetOf(&c.Keys[0], e)
 		return z.Scan(cursor, o.count, func(m []byte, score float64) {
 			if !o.matches(m) {
 				return
 			}
 			list.add(m)
+			if !scores {
+				return
+			}
 			if z.Encoding() == object.EncSkiplist {
 				list.add(append17(c.num[:0], score))
 			} else {

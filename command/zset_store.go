@@ -72,7 +72,7 @@ func (c *Ctx) storeZSet(k *Key, event string, b *object.ZSetBuilder, err error) 
 		return
 	}
 	enc, v := b.Value()
-	if c.put(k, keyspace.TypeZSet, enc, v, 0, false, c.stampOf(k)) != nil {
+	if c.putResult(k, keyspace.TypeZSet, enc, v) != nil {
 		b.Discard()
 		c.W.Error(resp.ErrOOM)
 		return
@@ -94,6 +94,25 @@ func (c *Ctx) storeScored(k *Key, event string, list []scored) {
 		err = b.Add(list[i].bytes(), list[i].score)
 	}
 	c.storeZSet(k, event, b, err)
+}
+
+// propagateScored replicates a stored result as DEL and ZADD in place of the command,
+// whose options older replicas do not know.
+func (c *Ctx) propagateScored(k *Key, list []scored) {
+	if !c.Propagates() {
+		return
+	}
+	c.PropagateNothing()
+	c.Propagate(k.DB, c.serverDelWord(), k.Bytes)
+	for part := range slices.Chunk(list, 1024) {
+		c.PropagateHead(k.DB, 2+2*len(part))
+		c.PropagateArg(wordZadd)
+		c.PropagateArg(k.Bytes)
+		for i := range part {
+			c.PropagateArg(resp.AppendDouble(c.num[:0], part[i].score))
+			c.PropagateArg(part[i].bytes())
+		}
+	}
 }
 
 // storeRange is ZRANGESTORE of the members [from, to). Redis knows how many they

@@ -10,31 +10,33 @@ type NotifyClass int64
 
 // The classes; the letter is the one in the directive's value.
 const (
-	NotifyKeyspace NotifyClass = 1 << iota // K
-	NotifyKeyevent                         // E
-	NotifyGeneric                          // g
-	NotifyString                           // $
-	NotifyList                             // l
-	NotifySet                              // s
-	NotifyHash                             // h
-	NotifyZSet                             // z
-	NotifyExpired                          // x
-	NotifyEvicted                          // e
-	NotifyStream                           // t
-	NotifyMiss                             // m
-	NotifyModule                           // d
-	NotifyNew                              // n
+	NotifyKeyspace    NotifyClass = 1 << iota // K
+	NotifyKeyevent                            // E
+	NotifyGeneric                             // g
+	NotifyString                              // $
+	NotifyList                                // l
+	NotifySet                                 // s
+	NotifyHash                                // h
+	NotifyZSet                                // z
+	NotifyExpired                             // x
+	NotifyEvicted                             // e
+	NotifyStream                              // t
+	NotifyMiss                                // m
+	NotifyModule                              // d
+	NotifyNew                                 // n
+	NotifyOverwritten                         // o
+	NotifyTypeChanged                         // c
 
-	// NotifyAll is what A stands for: all classes but m and n.
+	// NotifyAll is what A stands for: all classes but m, n, o and c.
 	NotifyAll = NotifyGeneric | NotifyString | NotifyList | NotifySet | NotifyHash | NotifyZSet |
 		NotifyExpired | NotifyEvicted | NotifyStream | NotifyModule
 )
 
 // notifyLetters are the letters by bit position.
-const notifyLetters = "KEg$lshzxetmdn"
+const notifyLetters = "KEg$lshzxetmdnoc"
 
 // notifyOrder is the order in which CONFIG GET prints the letters.
-const notifyOrder = "g$lshzxetdnKEm"
+const notifyOrder = "g$lshzxetdnocKEm"
 
 // notifyCodec keeps a NotifyClass in num.
 type notifyCodec struct{}
@@ -64,7 +66,7 @@ func (notifyCodec) parse(words []string, _ Value) (Value, error) {
 // format prints A for all classes of it and then, as Redis does, leaves out n.
 func (c notifyCodec) format(v Value) string {
 	if NotifyClass(v.num)&NotifyAll == NotifyAll {
-		v.num &^= int64(NotifyNew)
+		v.num &^= int64(NotifyNew | NotifyOverwritten | NotifyTypeChanged)
 	}
 	return c.letters(NotifyClass(v.num))
 }

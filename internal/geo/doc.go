@@ -7,7 +7,7 @@
 //     step bits of each interleaved, latitude in the even bits. At step 26 it is
 //     the score of a member.
 //   - Area: the rectangle of a hash.
-//   - Shape: a circle or box around a point.
+//   - Shape: a circle, box or polygon around a point.
 //   - Cover: the hash of a shape's centre and its eight neighbours, at a step at
 //     which they contain the shape.
 //

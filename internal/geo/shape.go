@@ -2,16 +2,23 @@ package geo
 
 import "math"
 
-// Shape is a circle, or a box, around a point. Lengths are in meters.
+// Shape is a circle, a box or a polygon around a point. Lengths are in meters.
 type Shape struct {
 	Center        Point
 	Radius        float64 // of a circle
 	Box           bool
 	Width, Height float64 // of a box
+	Vertices      []Point // of a polygon
 }
 
 // Contains reports whether a point is in the shape, and how far from its centre.
 func (s *Shape) Contains(p Point) (distance float64, ok bool) {
+	if s.Vertices != nil {
+		if !s.polygonContains(p) {
+			return 0, false
+		}
+		return Distance(s.Center, p), true
+	}
 	if !s.Box {
 		distance = Distance(s.Center, p)
 		return distance, distance <= s.Radius
@@ -25,6 +32,9 @@ func (s *Shape) Contains(p Point) (distance float64, ok bool) {
 // bounds is a rectangle around the shape. A circle of longitude is shorter where
 // it is further from the equator.
 func (s *Shape) bounds() Area {
+	if s.Vertices != nil {
+		return s.polygonBounds()
+	}
 	height, width := s.Radius, s.Radius
 	if s.Box {
 		height, width = s.Height/2, s.Width/2

@@ -90,3 +90,13 @@ func asin(y float64) float64 {
 	s := sine(x, 0)
 	return x + ((y-s.hi)-s.lo)/c
 }
+
+// atan2 corrects the estimate by the angle that is left after turning (x, y) back by it.
+func atan2(y, x float64) float64 {
+	a := math.Atan2(y, x)
+	if y == 0 {
+		return a
+	}
+	left := sine(a, 1).mul(pair{y, 0}).add(sine(a, 0).mul(pair{-x, 0}))
+	return a + left.hi/math.Hypot(x, y)
+}

@@ -50,6 +50,12 @@ var differences = []difference{
 	{[]string{"redis8"}, "georadius_ro", anyContains("withcoord"), "the same"},
 	{[]string{"redis8"}, "georadiusbymember", anyContains("withcoord"), "the same"},
 	{[]string{"redis8"}, "georadiusbymember_ro", anyContains("withcoord"), "the same"},
+	{[]string{"redis8"}, "hexpire", nxFrom(4), "options may be repeated and follow the fields in 8.8"},
+	{[]string{"redis8"}, "hpexpire", nxFrom(4), "the same"},
+	{[]string{"redis8"}, "hexpireat", nxFrom(4), "the same"},
+	{[]string{"redis8"}, "hpexpireat", nxFrom(4), "the same"},
+	{[]string{"redis8"}, "hsetex", nxFrom(2), "NX is Valkey's"},
+	{[]string{"redis", "redis72"}, "bitcount", func(args []string) bool { return len(args) == 3 }, "the end is optional, as in Valkey"},
 	{[]string{"redis8", "valkey"}, "bitcount", not(plainRange(2, 2)), "checks arguments before the key, since 8.0"},
 	{[]string{"redis8", "valkey"}, "bitpos", not(plainRange(3, 1)), "checks arguments before the key, since 8.0"},
 	{[]string{"redis8", "valkey"}, "scan", not(plainCursor), "accepts decimal cursors only, since 8.0"},
@@ -148,6 +154,13 @@ func not(f func([]string) bool) func([]string) bool {
 func anyContains(text string) func([]string) bool {
 	return func(args []string) bool {
 		return slices.ContainsFunc(args, func(a string) bool { return strings.Contains(strings.ToLower(a), text) })
+	}
+}
+
+// nxFrom says that NX, which is among the junk, is at the given place or later.
+func nxFrom(at int) func([]string) bool {
+	return func(args []string) bool {
+		return slices.ContainsFunc(args[min(at, len(args)):], func(a string) bool { return strings.EqualFold(a, "nx") })
 	}
 }
 

@@ -17,6 +17,11 @@ var commandFields = []string{"name", "arity", "flags", "first key", "last key", 
 
 // tableDiffers holds what no oracle has: 7.2 between 7.0 and 8.0, or ours on purpose. Command and field.
 var tableDiffers = map[string]string{
+	"delex":                         "since 8.4",
+	"digest":                        "since 8.4",
+	"msetex":                        "since 8.4",
+	"increx":                        "since 8.8",
+	"delifeq":                       "in Valkey since 9.0",
 	"client|no-touch":               "since 7.2",
 	"client|capa":                   "in Valkey",
 	"script|show":                   "in Valkey",

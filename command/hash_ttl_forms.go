@@ -1,0 +1,100 @@
+package command
+
+import (
+	"slices"
+
+	"clusternode/resp"
+)
+
+// Redis 8.8 takes the options of the hash field TTL commands before or after the
+// fields, and Valkey takes repeated ones. Both replicate them as they came. The
+// functions here reduce such a command to the form of Redis 8.0, which is also the
+// form that is replicated. A command that is valid in no form is left unchanged and
+// gets the error of Redis 8.0.
+
+// cutFields separates "FIELDS numfields ..." from the options around it. Each field
+// takes width arguments. ok is false if there is no such list.
+func cutFields(args [][]byte, width int) (before, list, after [][]byte, ok bool) {
+	at := slices.IndexFunc(args, func(a []byte) bool { return equalFold(a, "fields") })
+	if at < 0 || at+1 == len(args) {
+		return nil, nil, nil, false
+	}
+	n, ok := resp.ParseInt(args[at+1])
+	if !ok || n < 1 || n > int64((len(args)-at-2)/width) {
+		return nil, nil, nil, false
+	}
+	end := at + 2 + int(n)*width
+	return args[:at:at], args[at:end], args[end:], true
+}
+
+// hexpireArgs splits what follows the time of HEXPIRE into the condition, its words
+// and the list of fields.
+func hexpireArgs(args [][]byte) (cond expireCondition, words, list [][]byte) {
+	if before, list, after, ok := cutFields(args, 1); ok {
+		words := append(before, after...)
+		if cond, problem := parseExpireCondition(words); problem == "" {
+			return cond, words, list
+		}
+	}
+	if cond, problem := parseExpireCondition(args[:1]); problem == "" {
+		return cond, args[:1], args[1:]
+	}
+	return cond, nil, args
+}
+
+// hgetexArgs returns what follows the key of HGETEX, with the option first.
+func hgetexArgs(args [][]byte) [][]byte {
+	if !equalFold(args[0], "fields") {
+		return args
+	}
+	_, list, options, ok := cutFields(args, 1)
+	if ok && (len(options) == 1 && equalFold(options[0], "persist") || len(options) == 2 && isExpiryWord(options[0])) {
+		return slices.Concat(options, list)
+	}
+	return args
+}
+
+// hsetexForm returns the arguments of HSETEX in the form of Redis 8.0, or nil if they
+// need no change. exists holds Valkey's NX or XX, which are about the key.
+func (c *Ctx) hsetexForm() (args [][]byte, exists setFlags) {
+	before, list, after, ok := cutFields(c.Args[2:], 2)
+	if !ok {
+		return nil, 0
+	}
+	options := append(before, after...)
+	var condition, ttl [][]byte
+	for i := 0; i < len(options); i++ {
+		switch flag := setOption(options[i], exists, inMsetex); {
+		case flag&(optNX|optXX) != 0:
+			exists |= flag
+		case condition == nil && (equalFold(options[i], "fnx") || equalFold(options[i], "fxx")):
+			condition = options[i : i+1]
+		case ttl != nil && !c.fromPrimary(): // Valkey replicates EX 1 EX 2 as EX 1 PXAT time
+			return nil, 0
+		case flag == optKeepTTL:
+			ttl = options[i : i+1]
+		case flag&optExpiry != 0 && i+1 < len(options) && i+1 != len(before):
+			ttl = options[i : i+2]
+			i++
+		default:
+			return nil, 0
+		}
+	}
+	if len(after) == 0 && len(condition)+len(ttl) == len(options) {
+		return nil, 0
+	}
+	return slices.Concat(c.Args[:2], condition, ttl, list), exists
+}
+
+func hsetex(c *Ctx) {
+	args, exists := c.hsetexForm()
+	if args == nil {
+		c.hsetex(0)
+		return
+	}
+	given := c.Args
+	c.Args = args
+	c.Rewrite(args...)
+	c.hsetex(exists)
+	c.Args = given
+}

@@ -1,0 +1,109 @@
+package command
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/resp"
+)
+
+// testdata/recent has a file for each server with the commands and options that it
+// added after Redis 8.0. Below each command are its reply and its events. ">~" sorts
+// the events, and ">-" leaves them out where Valkey's differ from Redis'.
+var recentServers = []string{"redis88", "valkey91"}
+
+func recentPath(server string) string { return "testdata/recent/" + server + ".txt" }
+
+// recentOutcome is what the file has below a step.
+func recentOutcome(s eventStep, reply resp.Value, events []string) []string {
+	switch s.mark {
+	case "~":
+		slices.Sort(events)
+	case "-":
+		events = nil
+	}
+	return append([]string{reply.String()}, events...)
+}
+
+func TestRecentCommands(t *testing.T) {
+	for _, server := range recentServers {
+		t.Run(server, func(t *testing.T) {
+			n := newNode(t, Families()...)
+			log := listenTo(n)
+			if server == "redis88" {
+				n.c.Env.Settings.Notify.Or(int64(NotifyOverwritten | NotifyTypeChanged))
+			}
+			primary, replica := newNode(t, Families()...), replicaNode{newNode(t, Families()...)}
+			replica.asReplica(true)
+			replica.c.Now += 12345
+			for _, s := range readEvents(t, recentPath(server)) {
+				if s.args == nil {
+					continue
+				}
+				reply := n.do(s.args...)
+				if got := recentOutcome(s, reply, log.take()); !slices.Equal(s.events, got) {
+					t.Errorf("line %d %s\nwant %q\ngot  %q", s.at, s.head, s.events, got)
+				}
+				if db, effects := primary.effectsOf(s.args...); len(effects) > 0 {
+					replica.apply(db, effects)
+					require.Equal(t, primary.contents(0), replica.contents(0), "line %d %s", s.at, s.head)
+				}
+			}
+		})
+	}
+}
+
+// A primary may send forms that it would refuse from a client.
+func TestFormsOnlyFromPrimary(t *testing.T) {
+	for _, c := range []struct{ command, query, want string }{
+		{"MSETEX 1 k v EX 10 PXAT 9999999999999", "PEXPIRETIME k", ":9999999999999"},
+		{"HSETEX h EX 10 PXAT 9999999999999 FIELDS 1 f v", "HPEXPIRETIME h FIELDS 1 f", "*[:9999999999999]"},
+		{"HSETEX h KEEPTTL KEEPTTL FIELDS 1 f v", "HGET h f", `$"v"`},
+		{"HSETEX h PXAT 99999999999999 FIELDS 1 f v", "HPEXPIRETIME h FIELDS 1 f", "*[:99999999999999]"},
+		{"HSETEX h PXAT 9000000000000000000 FIELDS 1 f v", "HPEXPIRETIME h FIELDS 1 f", "*[:281474976710655]"},
+	} {
+		n := newNode(t, Families()...)
+		require.True(t, n.do(strings.Fields(c.command)...).IsError(), c.command)
+		n.asReplica(true)
+		require.False(t, n.do(strings.Fields(c.command)...).IsError(), c.command)
+		require.Equal(t, c.want, n.do(strings.Fields(c.query)...).String(), c.command)
+	}
+}
+
+// Redis 8.8 sends both the old value and the error.
+func TestSetGetWithBadDigestRepliesOnce(t *testing.T) {
+	n := newNode(t, Families()...)
+	n.do("SET", "k", "v")
+	require.Equal(t, "-ERR must be exactly 16 hexadecimal characters\r\n", n.raw("SET", "k", "w", "IFDEQ", "x", "GET"))
+}
+
+func TestFieldsCannotSeparateOptionFromValue(t *testing.T) {
+	n := newNode(t, Families()...)
+	require.True(t, n.do("HSETEX", "h", "EX", "FIELDS", "1", "f", "v", "100").IsError())
+	require.Equal(t, ":0", n.do("EXISTS", "h").String())
+}
+
+func TestIncrexFloatsInRESP3(t *testing.T) {
+	n := newNode(t, Families()...)
+	n.w.Proto = 3
+	require.Equal(t, "*2\r\n,0.1\r\n,0.1\r\n", n.raw("INCREX", "k", "BYFLOAT", "0.1"))
+	require.Equal(t, "*2\r\n,0.1\r\n,0\r\n", n.raw("INCREX", "k", "BYFLOAT", "1", "UBOUND", "1"))
+}
+
+func TestLargeCountedUnionIsReplicatedInParts(t *testing.T) {
+	n, replica := newNode(t, Families()...), replicaNode{newNode(t, Families()...)}
+	replica.asReplica(true)
+	add := []string{"SADD", "s"}
+	for i := range 2500 {
+		add = append(add, strconv.Itoa(i))
+	}
+	replica.apply(n.effectsOf(add...))
+	db, effects := n.effectsOf("ZUNIONSTORE", "s", "1", "s", "WEIGHTS", "0.1", "AGGREGATE", "COUNT")
+	require.Len(t, effects, 6) // MULTI, DEL, three ZADDs and EXEC
+	replica.apply(db, effects)
+	require.Equal(t, n.contents(0), replica.contents(0))
+}
