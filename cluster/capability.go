@@ -17,10 +17,12 @@ const (
 	CapOpenSlots
 	// CapFunctions: the node applies FUNCTION commands from its primary.
 	CapFunctions
+	// CapExtendedStreams: the node applies the stream commands of Redis 8.8 from its primary.
+	CapExtendedStreams
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

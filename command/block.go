@@ -18,6 +18,9 @@ type Wait struct {
 	Type  object.Type // a key of another type is no reason to try again
 	// Gone: that the key is removed, or has another type, is a reason, too.
 	Gone bool
+	// Retry is when the handler runs again even if no key changes, in unix
+	// milliseconds; 0: never.
+	Retry int64
 	// For is what the handler waits for if it is no key; the server's.
 	For any
 }

@@ -30,6 +30,9 @@ type Env struct {
 	Debug DebugState
 	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
 	ClusterDatabases int
+	// OldStreamReplica names a replica that cannot apply the stream commands of
+	// Redis 8.8, or returns "". It may be nil.
+	OldStreamReplica func() string
 }
 
 // onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.
@@ -86,6 +89,7 @@ type PackedLimits struct {
 	ZSetMaxListpackEntries, ZSetMaxListpackValue atomic.Int64 // zset-max-listpack-entries, -value
 	HLLSparseMaxBytes                            atomic.Int64 // hll-sparse-max-bytes
 	StreamNodeMaxBytes, StreamNodeMaxEntries     atomic.Int64 // stream-node-max-bytes, -entries
+	StreamIdmpDuration, StreamIdmpMaxSize        atomic.Int64 // stream-idmp-duration, -maxsize
 }
 
 // Limits lists the settings by directive.
@@ -97,6 +101,7 @@ func (p *PackedLimits) Limits() map[string]*atomic.Int64 {
 		"zset-max-listpack-entries": &p.ZSetMaxListpackEntries, "zset-max-listpack-value": &p.ZSetMaxListpackValue,
 		"hll-sparse-max-bytes": &p.HLLSparseMaxBytes, "stream-node-max-bytes": &p.StreamNodeMaxBytes,
 		"stream-node-max-entries": &p.StreamNodeMaxEntries,
+		"stream-idmp-duration":    &p.StreamIdmpDuration, "stream-idmp-maxsize": &p.StreamIdmpMaxSize,
 	}
 }
 

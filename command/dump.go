@@ -126,6 +126,10 @@ func restore(c *Ctx) {
 		c.restoreFailed(k, err)
 		return
 	}
+	if object.IsExtendedStream(v.Type, v.Bytes) && c.refuseForOldReplica() {
+		k.Part.DiscardTrees(v.Type, v.Enc, v.Bytes)
+		return
+	}
 	if ttl != 0 && !r.absolute {
 		if ttl += c.Now; ttl < 0 { // past the end of time
 			ttl = math.MaxInt64

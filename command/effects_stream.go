@@ -22,8 +22,29 @@ func (c *Ctx) propagateClaim(k *Key, g *object.StreamGroup, consumer []byte, p *
 
 // propagateDropped says that an entry that is deleted is not pending any more.
 func (c *Ctx) propagateDropped(k *Key, g *object.StreamGroup, p *object.StreamPending) {
-	if c.Propagates() {
+	if p.Nacked() {
+		c.propagateAck(k, g.Name(), p.ID)
+	} else if c.Propagates() {
 		c.propagateClaim(k, g, g.ConsumerName(p.Consumer), p)
+	}
+}
+
+// propagateAck says that an entry is no longer pending in a group.
+func (c *Ctx) propagateAck(k *Key, group []byte, id object.StreamID) {
+	var text [41]byte
+	c.Propagate(k.DB, wordXack, k.Bytes, group, id.Append(text[:0]))
+}
+
+// propagateEntry replaces the command by an XADD without options.
+func (c *Ctx) propagateEntry(k *Key, id object.StreamID, fields [][]byte) {
+	var text [41]byte
+	c.PropagateNothing()
+	c.PropagateHead(k.DB, 3+len(fields))
+	c.PropagateArg(wordXadd)
+	c.PropagateArg(k.Bytes)
+	c.PropagateArg(id.Append(text[:0]))
+	for _, f := range fields {
+		c.PropagateArg(f)
 	}
 }
 

@@ -102,6 +102,16 @@ var infoDifferences = map[string]string{
 	"8 cluster|cancelslotmigrations": "new in Valkey 9.0",
 	"7 cluster|syncslots":            "new in Valkey 9.0",
 	"8 cluster|syncslots":            "new in Valkey 9.0",
+	"7 xackdel":                      "new in 8.2",
+	"8 xackdel":                      "new in 8.2",
+	"7 xdelex":                       "new in 8.2",
+	"8 xdelex":                       "new in 8.2",
+	"7 xcfgset":                      "new in 8.6",
+	"8 xcfgset":                      "new in 8.6",
+	"7 xidmprecord":                  "new in 8.6",
+	"8 xidmprecord":                  "new in 8.6",
+	"7 xnack":                        "new in 8.8",
+	"8 xnack":                        "new in 8.8",
 	"7 wait":                         "scripts may call it later",
 	"7 waitaof":                      "new in 7.2",
 }
@@ -121,6 +131,11 @@ var docDifferences = map[string]string{
 	"8 xread":          "its complexity got lost",
 	"8 client|kill":    "MAXAGE came with 7.4",
 	"8 client|list":    "history of 7.4 and 8.0",
+
+	"8 xadd":         "options of 8.8",
+	"8 xtrim":        "options of 8.8",
+	"8 xreadgroup":   "options of 8.8",
+	"8 xinfo|stream": "history of 8.8",
 }
 
 func (n *node) ask(t *testing.T, conn *testserver.Conn, args ...string) (ours, theirs resp.Value) {

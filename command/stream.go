@@ -14,12 +14,17 @@ var StreamSpecs = []*Spec{
 	{Name: "xrange", Arity: -4, Flags: ReadOnly, Cats: CatStream, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfRange, Handler: xrange},
 	{Name: "xrevrange", Arity: -4, Flags: ReadOnly, Cats: CatStream, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfRange, Handler: xrevrange},
 	{Name: "xdel", Arity: -3, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Cost: costOfIDs, Handler: xdel},
+	{Name: "xdelex", Arity: -5, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Cost: costOfIDs, Handler: xdelex},
+	{Name: "xcfgset", Arity: -2, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Handler: xcfgset},
+	{Name: "xidmprecord", Arity: 5, Flags: Write | DenyOOM | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Handler: xidmprecord},
 	{Name: "xtrim", Arity: -4, Flags: Write, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Tips: []string{"nondeterministic_output"}, Cost: costOfXtrim, Handler: xtrim},
 	{Name: "xsetid", Arity: -3, Flags: Write | DenyOOM | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Handler: xsetid},
 	{Name: "xread", Arity: -4, Flags: ReadOnly | Blocking | MovableKeys, Cats: CatStream, Keys: []KeySpec{{Keyword: "STREAMS", From: 1, Last: -1, Step: 1, Limit: 2, Flags: KeyRO | KeyAccess}}, FindKeys: streamsKeys, Cost: costOfRead, Handler: xread},
 
 	{Name: "xreadgroup", Arity: -7, Flags: Write | Blocking | MovableKeys, Cats: CatStream, Keys: []KeySpec{{Keyword: "STREAMS", From: 4, Last: -1, Step: 1, Limit: 2, Flags: KeyRO | KeyAccess}}, FindKeys: streamsKeys, Cost: costOfRead, Handler: xreadgroup},
 	{Name: "xack", Arity: -4, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Cost: costOfIDs, Handler: xack},
+	{Name: "xackdel", Arity: -6, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyUpdate|KeyDelete)}, Cost: costOfIDs, Handler: xackdel},
+	{Name: "xnack", Arity: -7, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Cost: costOfIDs, Handler: xnack},
 	{Name: "xpending", Arity: -3, Flags: ReadOnly, Cats: CatStream, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Tips: []string{"nondeterministic_output"}, Cost: costOfPending, Handler: xpending},
 	{Name: "xclaim", Arity: -6, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Tips: []string{"nondeterministic_output"}, Cost: costOfIDs, Handler: xclaim},
 	{Name: "xautoclaim", Arity: -6, Flags: Write | Fast, Cats: CatStream, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Tips: []string{"nondeterministic_output"}, Cost: costOfPending, Handler: xautoclaim},
@@ -178,8 +183,13 @@ func (c *Ctx) bulkElement(v listpack.Value) {
 // replyEntry replies the entry that an iterator has found: its ID, and its
 // fields and values in one array.
 func (c *Ctx) replyEntry(it *object.StreamIter) {
-	n := it.Fields()
 	c.W.Array(2)
+	c.replyEntryParts(it)
+}
+
+// replyEntryParts is replyEntry without the outer array.
+func (c *Ctx) replyEntryParts(it *object.StreamIter) {
+	n := it.Fields()
 	c.bulkID(it.ID)
 	c.W.Array(2 * n)
 	for range n {

@@ -18,6 +18,7 @@ const (
 	errZeroID     = "ERR The ID specified in XADD must be greater than 0-0"
 	errSmallID    = "ERR The ID specified in XADD is equal or smaller than the target stream top item"
 	errLastID     = "ERR The stream has exhausted the last possible ID, unable to add more items"
+	errIdmpID     = "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs"
 	errTooLarge   = "ERR Elements are too large to be stored"
 )
 
@@ -32,7 +33,15 @@ type addOptions struct {
 	id         object.StreamID
 	idAt       int // argument with the ID
 	trimAt     int // argument with the threshold
+	refs       refPolicy
+	pid, iid   []byte // of IDMP; IDMPAUTO has no iid at first
 }
+
+// fromRedis8 reports whether there is an option that Redis 7.2 does not know.
+func (o *addOptions) fromRedis8() bool { return o.refs != refsDefault || o.pid != nil }
+
+// skipsEntries reports whether trimming may keep an entry in front of a deleted one.
+func (o *addOptions) skipsEntries() bool { return o.trims && o.refs == onlyAcked }
 
 // parseAdd reads the options of XADD or XTRIM; problem is the error to reply,
 // "" if there is none.
@@ -57,10 +66,19 @@ func (c *Ctx) parseAdd(add bool) (o addOptions, problem string) {
 			o.limited = true
 		case add && equalFold(arg, "nomkstream"):
 			o.noMkStream = true
+		case o.refs == refsDefault && parseRefPolicy(arg) != refsDefault:
+			o.refs = parseRefPolicy(arg)
+		case add && more > 0 && equalFold(arg, "idmpauto"):
+			problem = o.idempotent(c.Args, true)
+		case add && more > 1 && equalFold(arg, "idmp"):
+			problem = o.idempotent(c.Args, false)
 		case add:
 			var ok bool
 			if o.id, o.seqGiven, ok = parseNewID(arg, 0); !ok {
 				return o, errStreamID
+			}
+			if o.pid != nil && !c.fromPrimary() {
+				return o, errIdmpID
 			}
 			o.idGiven = true
 			return o, o.settle(c, add)
@@ -168,6 +186,9 @@ func xadd(c *Ctx) {
 		c.W.Null()
 		return
 	}
+	if (o.pid != nil || o.skipsEntries()) && c.refuseForOldReplica() || o.pid != nil && c.replyDuplicate(&s, exists, &o, fields) {
+		return
+	}
 	id, ok := c.addEntry(k, &s, exists, &o, fields)
 	if !ok {
 		return
@@ -175,6 +196,10 @@ func xadd(c *Ctx) {
 	c.bulkID(id)
 	c.Changed(k)
 	c.Notify(NotifyStream, "xadd", k)
+	if o.fromRedis8() {
+		c.finishAdd(&s, &o, id, fields)
+		return
+	}
 	if o.trims {
 		// A snapshot may leave no memory to trim with. The entry is there.
 		if n, _ := s.Trim(o.trim); n > 0 {
@@ -186,6 +211,36 @@ func xadd(c *Ctx) {
 	} else {
 		c.rewriteTrim(&s, &o, &id)
 	}
+}
+
+// finishAdd ends an XADD with options of Redis 8. Each of its steps is replicated
+// as a command of its own.
+func (c *Ctx) finishAdd(s *object.Stream, o *addOptions, id object.StreamID, fields [][]byte) {
+	k := &c.Keys[0]
+	c.propagateEntry(k, id, fields)
+	if o.pid != nil {
+		c.recorded(s, o.pid, o.iid, id)
+	}
+	if !o.trims {
+		return
+	}
+	if n, _ := c.trimWithPolicy(s, o); n > 0 { // the entry is there even if memory ran out
+		c.Notify(NotifyStream, "xtrim", k)
+	}
+}
+
+// appendRecorded appends an entry with its idempotency record, or neither.
+func (c *Ctx) appendRecorded(s *object.Stream, o *addOptions, id object.StreamID, fields [][]byte) error {
+	if o.pid != nil {
+		if err := s.PutRecord(o.pid, o.iid, id); err != nil {
+			return err
+		}
+	}
+	err := s.Append(id, fields, c.streamLimits())
+	if err != nil && o.pid != nil {
+		_ = s.RemoveRecord(o.pid, o.iid) // its blocks are the stream's own, so this needs no memory
+	}
+	return err
 }
 
 // addEntry adds an entry, to a new stream unless one exists; ok is false after
@@ -208,7 +263,7 @@ func (c *Ctx) addEntry(k *Key, s *object.Stream, exists bool, o *addOptions, fie
 			return id, false
 		}
 	}
-	err := s.Append(id, fields, c.streamLimits())
+	err := c.appendRecorded(s, o, id, fields)
 	if err == nil {
 		return id, true
 	}
@@ -238,10 +293,19 @@ func xtrim(c *Ctx) {
 		c.W.Int(0)
 		return
 	}
-	n, err := s.Trim(o.trim)
+	if o.skipsEntries() && c.refuseForOldReplica() {
+		return
+	}
+	var n int64
+	var err error
+	if o.fromRedis8() {
+		c.PropagateNothing()
+		n, err = c.trimWithPolicy(&s, &o)
+	} else if n, err = s.Trim(o.trim); n > 0 {
+		c.rewriteTrim(&s, &o, nil)
+	}
 	if n > 0 {
 		c.Changed(k)
-		c.rewriteTrim(&s, &o, nil)
 		c.Notify(NotifyStream, "xtrim", k)
 		c.Dirty(int(n) - 1)
 	}

@@ -152,6 +152,9 @@ func xclaim(c *Ctx) {
 			return
 		}
 	}
+	if list.n > 0 {
+		c.wakeClaimers(&c.Keys[0], &g)
+	}
 	if raised && list.n == 0 { // no claim has told it
 		c.propagateGroup(&c.Keys[0], &g)
 		c.Dirty(1)
@@ -162,7 +165,7 @@ func xclaim(c *Ctx) {
 // claimOne gives an entry to a consumer and replies it, unless it was delivered
 // too short ago.
 func (c *Ctx) claimOne(list *bulkList, s *object.Stream, g *object.StreamGroup, consumer *object.StreamConsumer, o *claim, p object.StreamPending) (claimed bool, err error) {
-	if o.minIdle > 0 && p.Time > c.Now-o.minIdle {
+	if o.minIdle > 0 && !p.Nacked() && p.Time > c.Now-o.minIdle {
 		return false, nil
 	}
 	p.Time = o.time
@@ -170,7 +173,7 @@ func (c *Ctx) claimOne(list *bulkList, s *object.Stream, g *object.StreamGroup, 
 	case o.retries >= 0:
 		p.Count = uint64(o.retries)
 	case !o.justID:
-		p.Count++
+		p.Count = oneMoreDelivery(p.Count)
 	}
 	if err := g.Assign(consumer, p); err != nil {
 		return false, err

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"math"
+	"slices"
 
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -69,19 +70,37 @@ func costOfXtrim(c *Ctx) int64 {
 		return 0
 	}
 	s := streamOf(k, e)
-	if s.Nodes() < fewPacks {
+	if s.Nodes() < fewPacks && (s.Groups() == 0 || !c.namesRefPolicy()) {
 		return 0
 	}
 	o, problem := c.parseAdd(c.Spec.Arity == -5)
 	switch {
 	case problem != "" || !o.trims:
 		return 0
+	case o.refs == deleteRefs || o.refs == onlyAcked:
+		return entriesToTrim(&s, &o) * int64(s.Groups()+1) * nanosPerEntry
 	case o.trim.ByID:
 		return int64(s.NodesBefore(o.trim.MinID)) * nanosPerPack
 	case s.Len() <= o.trim.MaxLen:
 		return 0
 	}
 	return int64((s.Len()-o.trim.MaxLen)/(s.Len()/uint64(s.Nodes())+1)) * nanosPerPack
+}
+
+// namesRefPolicy reports whether XADD or XTRIM may have KEEPREF, DELREF or ACKED.
+func (c *Ctx) namesRefPolicy() bool {
+	return slices.ContainsFunc(c.Args[2:], func(arg []byte) bool { return parseRefPolicy(arg) != refsDefault })
+}
+
+// entriesToTrim is about how many entries TrimEntries looks at.
+func entriesToTrim(s *object.Stream, o *addOptions) int64 {
+	switch {
+	case o.trim.ByID:
+		return s.Around(object.StreamID{}, o.trim.MinID)
+	case s.Len() <= o.trim.MaxLen:
+		return 0
+	}
+	return int64(s.Len() - o.trim.MaxLen)
 }
 
 // costOfIDs is the cost of a command that finds each of the IDs it names.
@@ -107,6 +126,12 @@ func costOfRead(c *Ctx) (cost int64) {
 			n = int64(g.Pending()) * nanosPerPending
 		default:
 			n = entriesAround(k, g.LastID(), object.MaxStreamID) * (nanosPerEntry + nanosPerPending)
+			if o.claim {
+				n += int64(g.Pending()) * (nanosPerEntry + nanosPerPending)
+			}
+			if o.claim && !g.Indexed() {
+				cost += int64(g.Pending()) * nanosPerPending
+			}
 		}
 		if o.count > 0 {
 			n = min(n, o.count*(nanosPerEntry+nanosPerPending))

@@ -72,11 +72,15 @@ func xinfoStream(c *Ctx) {
 	if !ok {
 		return
 	}
+	fields := 10
 	if full {
-		c.W.Map(9)
-	} else {
-		c.W.Map(10)
+		fields = 9
 	}
+	_, idempotent := s.IdmpLimits()
+	if idempotent {
+		fields += idmpInfoFields
+	}
+	c.W.Map(fields)
 	c.infoInt("length", int64(s.Len()))
 	c.infoInt("radix-tree-keys", int64(s.Nodes()))
 	c.infoInt("radix-tree-nodes", treeNodes(&s))
@@ -84,6 +88,9 @@ func xinfoStream(c *Ctx) {
 	c.infoID("max-deleted-entry-id", s.MaxDeletedID())
 	c.infoInt("entries-added", int64(s.Added()))
 	c.infoID("recorded-first-entry-id", s.FirstID())
+	if idempotent {
+		c.infoIdempotency(&s)
+	}
 	if full {
 		c.W.BulkString("entries")
 		c.replyEntries(&s, object.StreamID{}, object.MaxStreamID, false, count)
@@ -116,9 +123,12 @@ func (c *Ctx) fullGroups(s *object.Stream, count int64) {
 	c.W.BulkString("groups")
 	c.W.Array(s.Groups())
 	s.EachGroup(func(g *object.StreamGroup) bool {
-		c.W.Map(7)
+		c.W.Map(7 + min(g.Nacked(), 1))
 		c.groupFacts(s, g, "")
 		c.infoInt("pel-count", int64(g.Pending()))
+		if g.Nacked() > 0 {
+			c.infoInt("nacked-count", int64(g.Nacked()))
+		}
 		c.W.BulkString("pending")
 		list := newBulkList(c.W)
 		g.EachPending(object.StreamID{}, func(p object.StreamPending) bool {

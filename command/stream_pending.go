@@ -105,14 +105,18 @@ func (c *Ctx) pendingEntries(g *object.StreamGroup, o *pendingOptions) {
 			return false
 		}
 		idle := c.Now - p.Time
-		if o.minIdle != 0 && idle < o.minIdle {
+		if o.minIdle != 0 && !p.Nacked() && idle < o.minIdle {
 			return true
 		}
 		list.n++
 		c.W.Array(4)
 		c.bulkID(p.ID)
 		c.W.Bulk(g.ConsumerName(p.Consumer))
-		c.W.Int(max(idle, 0))
+		if p.Nacked() {
+			c.W.Int(-1)
+		} else {
+			c.W.Int(max(idle, 0))
+		}
 		c.W.Int(int64(p.Count))
 		return true
 	}

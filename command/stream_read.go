@@ -21,7 +21,7 @@ const (
 func streamsKeys(args [][]byte, out []KeyPos) ([]KeyPos, bool) {
 	for i := 1; i < len(args); i++ {
 		switch {
-		case equalFold(args[i], "block"), equalFold(args[i], "count"):
+		case equalFold(args[i], "block"), equalFold(args[i], "count"), equalFold(args[i], "claim"):
 			i++
 		case equalFold(args[i], "group"):
 			i += 2
@@ -49,7 +49,10 @@ type readOptions struct {
 	block           bool
 	until           int64 // with block: unix ms, 0 for ever
 	noAck           bool
-	streams         int // first argument behind STREAMS
+	claim           bool
+	minIdle         int64 // with claim, ms
+	retry           int64 // with claim: when the next pending entry is idle enough, unix ms; 0: never
+	streams         int   // first argument behind STREAMS
 }
 
 // parseRead reads them; problem is the error to reply, "" if there is none.
@@ -65,6 +68,10 @@ func parseRead(c *Ctx, grouped bool) (o readOptions, problem string) {
 			i++
 			o.count, problem = parseBetween(c.Args[i], math.MinInt64, math.MaxInt64, "")
 			o.count = max(o.count, 0)
+		case more > 0 && equalFold(arg, "claim"):
+			i++
+			o.claim = true
+			o.minIdle, problem = parseMinIdle(c.Args[i], grouped)
 		case more > 0 && equalFold(arg, "streams"):
 			o.streams = i + 1
 			if more%2 != 0 {
@@ -130,7 +137,7 @@ func (c *Ctx) waitForEntries(o *readOptions, from []object.StreamID) {
 			ids[i] = from[i].Append(nil)
 		}
 	}
-	c.Block(Wait{Keys: c.Keys, Until: o.until, Type: keyspace.TypeStream, Gone: o.group != nil})
+	c.Block(Wait{Keys: c.Keys, Until: o.until, Type: keyspace.TypeStream, Gone: o.group != nil, Retry: o.retry})
 }
 
 func xread(c *Ctx)      { c.xread(false) }
@@ -276,21 +283,40 @@ func (c *Ctx) readForGroup(list *bulkList, k *Key, from object.StreamID, o *read
 		c.Dirty(1)
 		return c.replyHistory(&s, &g, &consumer, from, o.count)
 	}
-	if last, any := s.LastEntry(); !any || !g.LastID().Less(last) {
+	var idle []object.StreamPending
+	if o.claim {
+		if idle, err = c.idleEntries(&s, &g, o); err != nil {
+			c.W.Error(resp.ErrOOM)
+			return false
+		}
+	}
+	last, any := s.LastEntry()
+	unread := any && g.LastID().Less(last)
+	if !unread && len(idle) == 0 {
 		return true
 	}
-	from, _ = g.LastID().Next()
 	c.startStream(list, k)
 	c.Dirty(1)
-	ok = c.deliver(k, &s, &g, &consumer, from, o)
-	c.propagateGroup(k, &g)
+	entries := newBulkList(c.W)
+	if c.reclaim(&entries, k, &s, &g, &consumer, idle) != nil {
+		c.W.Error(resp.ErrOOM)
+		return false
+	}
+	if unread && (o.count == 0 || int64(entries.n) < o.count) {
+		from, _ = g.LastID().Next()
+		ok = c.deliver(&entries, k, &s, &g, &consumer, from, o)
+		c.propagateGroup(k, &g)
+		c.wakeClaimers(k, &g)
+	}
+	if ok {
+		entries.close(nil)
+	}
 	return ok
 }
 
 // deliver replies entries that the group has not seen and makes them pending.
 // ok is false after an error was replied.
-func (c *Ctx) deliver(k *Key, s *object.Stream, g *object.StreamGroup, consumer *object.StreamConsumer, from object.StreamID, o *readOptions) (ok bool) {
-	list := newBulkList(c.W)
+func (c *Ctx) deliver(list *bulkList, k *Key, s *object.Stream, g *object.StreamGroup, consumer *object.StreamConsumer, from object.StreamID, o *readOptions) (ok bool) {
 	for it := s.Iter(from, object.MaxStreamID, false); it.Next(); {
 		p := object.StreamPending{ID: it.ID, Time: c.Now, Count: 1}
 		if !o.noAck {
@@ -304,12 +330,15 @@ func (c *Ctx) deliver(k *Key, s *object.Stream, g *object.StreamGroup, consumer 
 		if !o.noAck {
 			c.propagateClaim(k, g, o.consumer, &p)
 		}
-		c.replyEntry(&it)
+		if o.claim {
+			c.replyClaimed(&it, 0, 0)
+		} else {
+			c.replyEntry(&it)
+		}
 		if list.n++; int64(list.n) == o.count {
 			break
 		}
 	}
-	list.close(nil)
 	return true
 }
 
@@ -341,6 +370,6 @@ func (c *Ctx) replyHistory(s *object.Stream, g *object.StreamGroup, consumer *ob
 func (c *Ctx) redeliver(g *object.StreamGroup, consumer *object.StreamConsumer, id object.StreamID) error {
 	p, _ := g.FindPending(id)
 	p.ID, p.Time = id, c.Now
-	p.Count++
+	p.Count = oneMoreDelivery(p.Count)
 	return g.Assign(consumer, p)
 }

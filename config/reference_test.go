@@ -43,6 +43,8 @@ var descriptions = map[string]string{
 	"commandlog-request-larger-than":   "The size in bytes from which a request is logged; -1 disables the log.",
 	"slowlog-entry-max-argc":           "The number of arguments that a SLOWLOG or COMMANDLOG entry keeps, as in Redis 8.8.",
 	"slowlog-entry-max-string-len":     "The number of bytes that such an entry keeps of each argument.",
+	"stream-idmp-duration":             "For how many seconds a [stream](streams.md) keeps the record of an idempotent XADD, as in Redis 8.8.",
+	"stream-idmp-maxsize":              "How many such records a stream keeps for each producer.",
 	"log-format":                       "The format of log lines.",
 	"metrics-bind":                     "The addresses of the metrics listener. If empty, those of `bind`.",
 	"metrics-port":                     "The HTTP port for `/metrics` and `/healthz`; 0 disables it. See [Monitoring](monitoring.md).",

@@ -49,4 +49,6 @@ var encodingTable = []row{
 	memory("hll-sparse-max-bytes", 3000, 0, maxInt64),
 	memory("stream-node-max-bytes", 4096, 0, maxInt64),
 	integer("stream-node-max-entries", 100, 0, maxInt64),
+	integer("stream-idmp-duration", 100, 1, 86400),
+	integer("stream-idmp-maxsize", 100, 1, 10000),
 }

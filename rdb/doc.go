@@ -33,6 +33,7 @@
 //	24       first expiry, count,             25       first expiry, listpack of
 //	         (expiry, field, value)                    fields, values, expiries
 //	15 19 21 stream, see read_stream.go       22 23    older 24 and 25, see hash_ttl.go
+//	26 27    stream, see stream_extended.go
 //
 // Lengths have the highest byte first, all other numbers the lowest.
 //

@@ -26,6 +26,7 @@ type Replconf struct {
 
 	valkeyMajor int  // from version; 0 if it was not sent
 	redisRDB    bool // capa redis-rdb
+	rdbChannel  bool // capa rdb-channel-repl
 }
 
 // Filtered reports whether the replica wants only a part of the data.
@@ -78,6 +79,7 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 				}
 				r.ClusterDatabases = int(n)
 			}
+			r.rdbChannel = r.rdbChannel || strings.EqualFold(string(value), "rdb-channel-repl")
 		case "version":
 			if errText := r.version(value); errText != "" {
 				return ReplconfReply, errText

@@ -21,6 +21,10 @@ const (
 // only in RDB version 80.
 func (r *Replconf) WantsValkeyRDB() bool { return r.valkeyMajor >= 9 && !r.redisRDB }
 
+// MayHaveExtendedStreams reports whether the replica is of this server's kind, or Redis 8.
+// Redis does not announce its minor version.
+func (r *Replconf) MayHaveExtendedStreams() bool { return r.redisRDB || r.rdbChannel }
+
 // version parses MAJOR.MINOR.PATCH.
 func (r *Replconf) version(value []byte) (errText string) {
 	parts := strings.SplitN(string(value), ".", 3)

@@ -32,6 +32,8 @@ type blocking struct {
 	want  command.Wait
 	timer *time.Timer // nil: waits for ever
 
+	retry *time.Timer // see scheduleRetry; nil: never needed
+
 	// Copies of the client's state. The connection moves on as soon as the wait is over, so
 	// code that has not claimed the wait must not read the originals.
 	proto     int
@@ -75,6 +77,7 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	}
 	slices.Sort(b.slots)
 	b.slots = slices.Compact(b.slots)
+	w.scheduleRetry(b, b.want.Retry)
 	b.want.Keys, w.cx.Wait = nil, command.Wait{}
 	if b.want.Until > 0 {
 		// It is set going last: it may end the wait at once.
@@ -171,6 +174,9 @@ func (s *Server) waitEnds(b *blocking) {
 	if b.timer != nil {
 		b.timer.Stop()
 		s.blockedFor.Add(-1)
+	}
+	if b.retry != nil {
+		b.retry.Stop()
 	}
 	s.blocked.Add(-1)
 	if acks, ok := b.want.For.(*primary.AckWait); ok {

@@ -90,6 +90,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 		}
 	}
 	if w.cx.Wait.On() {
+		w.scheduleRetry(b, w.cx.Wait.Retry)
 		w.cx.Wait = command.Wait{}
 		b.state.Store(blockWaiting)
 		outer.restore(w)

@@ -1,0 +1,28 @@
+// Package idmp computes the idempotent ID of XADD IDMPAUTO.
+//
+// Replicas, RDB files and DUMP payloads share these IDs with Redis, so the
+// function must give the same bytes. It was derived from payloads of Redis 8.8.
+package idmp
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"github.com/zeebo/xxh3"
+)
+
+// Auto returns the idempotent ID of an entry's alternating fields and values.
+// It does not depend on the order of the pairs.
+func Auto(fields [][]byte) []byte {
+	var sum, xor xxh3.Uint128
+	var pair []byte
+	for i := 0; i+1 < len(fields); i += 2 {
+		pair = binary.LittleEndian.AppendUint64(append(pair[:0], fields[i]...), uint64(len(fields[i])))
+		pair = append(pair, fields[i+1]...)
+		h := xxh3.Hash128(pair)
+		sum.Lo, sum.Hi = sum.Lo+h.Lo, sum.Hi+h.Hi
+		xor.Lo, xor.Hi = xor.Lo^h.Lo, xor.Hi^h.Hi
+	}
+	id := binary.LittleEndian.AppendUint64(make([]byte, 0, 16), sum.Lo^bits.RotateLeft64(xor.Hi, 1))
+	return binary.LittleEndian.AppendUint64(id, sum.Hi^bits.RotateLeft64(xor.Lo, 1))
+}
