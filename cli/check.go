@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -15,7 +16,8 @@ var checkVerb = verb{
 to resolve them: unreachable nodes, configuration disagreements, uncovered or
 open slots, slots with multiple owners, function libraries that differ between
 primaries, and ACL users that differ between nodes. It warns if clients need a
-password but the cluster bus has no authentication.
+password but the cluster bus has no authentication, and if all nodes of a
+shard, or half of the primaries, are in one availability zone.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -35,6 +37,7 @@ type nodeReport struct {
 	Keys      int    `json:"keys"`
 	Replicas  int    `json:"replicas"`
 	Answers   bool   `json:"answers"`
+	Zone      string `json:"availability_zone,omitempty"`
 }
 
 func (v *view) report() []nodeReport {
@@ -42,7 +45,7 @@ func (v *view) report() []nodeReport {
 	for _, n := range v.nodes {
 		r := nodeReport{
 			ID: n.ID, Address: n.addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.keys,
-			Replicas: len(v.replicasOf(n.ID)), Answers: n.conn != nil,
+			Replicas: len(v.replicasOf(n.ID)), Answers: n.conn != nil, Zone: v.zones[n],
 		}
 		if n.replica() {
 			r.Role, r.Primary = "replica", n.Primary
@@ -72,12 +75,13 @@ func runCheck(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.close()
+	v.readZones()
 	s.printNodes(v)
 	found := append(v.problems(), s.libraryProblems(v)...)
 	found = append(found, v.databaseProblems()...)
 	users := s.listUsers(v)
 	found = append(found, v.userProblems(users)...)
-	warnings := s.busWarnings(v, users)
+	warnings := append(s.busWarnings(v, users), v.zoneWarnings()...)
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}
@@ -113,9 +117,17 @@ func (s *session) printNodes(v *view) {
 		if !r.Answers {
 			keys = "?"
 		}
-		rows = append(rows, []string{r.Address, shortID(r.ID), r.Role, strconv.Itoa(r.SlotCount), keys, served})
+		row := []string{r.Address, shortID(r.ID), r.Role}
+		if len(v.zones) > 0 {
+			row = append(row, cmp.Or(r.Zone, "-"))
+		}
+		rows = append(rows, append(row, strconv.Itoa(r.SlotCount), keys, served))
 	}
-	s.out.table("ADDRESS ID ROLE SLOTS KEYS RANGES/PRIMARY", rows)
+	head := "ADDRESS ID ROLE"
+	if len(v.zones) > 0 {
+		head += " ZONE"
+	}
+	s.out.table(head+" SLOTS KEYS RANGES/PRIMARY", rows)
 }
 
 // abridged keeps a list of ranges on its line.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,7 +18,8 @@ var createVerb = verb{
 	summary: "Create a cluster from empty nodes",
 	story: `Creates a cluster from empty nodes that were started with --cluster-enabled
 yes. Slots are distributed evenly among the primaries. Where possible,
-replicas are placed on other hosts than their primaries.
+replicas are placed on other hosts than their primaries, and in other zones
+if the nodes set availability-zone.
 
 It verifies that the nodes can reach each other's client and cluster bus
 ports, and waits until every node reports cluster_state:ok.`,
@@ -44,15 +46,21 @@ func runCreate(s *session) (any, error) {
 	if err := sameBus(v.nodes); err != nil {
 		return nil, err
 	}
-	hosts := make([]string, len(v.nodes))
+	v.readZones()
+	hosts, zones := make([]string, len(v.nodes)), make([]string, len(v.nodes))
 	for i, n := range v.nodes {
 		hosts[i], _, _ = net.SplitHostPort(n.addr)
+		zones[i] = v.zones[n]
 	}
-	plan, err := migration.Place(hosts, s.o.replicas)
+	plan, err := migration.PlaceInZones(hosts, zones, s.o.replicas)
 	if err != nil {
 		return nil, err
 	}
 	s.printPlacement(v, plan, hosts)
+	together := slices.DeleteFunc(plan.Together(zones), func(r int) bool { return zones[r] == "" })
+	if len(together) > 0 {
+		s.out.sayf("Warning: %s will share an availability zone with another node of the same shard.", count(len(together), "replica"))
+	}
 	if err := s.confirm("Create this cluster?"); err != nil {
 		return nil, err
 	}

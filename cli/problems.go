@@ -29,6 +29,7 @@ const (
 	kindUsers        = "users-differ"
 	kindDatabases    = "databases-differ"
 	kindOpenBus      = "unauthenticated-bus" // a warning
+	kindZones        = "availability-zones"  // a warning
 )
 
 // claims are the slots with the nodes that call them theirs.

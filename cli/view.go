@@ -32,7 +32,8 @@ type node struct {
 // view is the whole cluster as all of its nodes see it.
 type view struct {
 	nodes []*node
-	flags []string // connection options for recommended commands
+	flags []string         // connection options for recommended commands
+	zones map[*node]string // of the nodes that have one; set by readZones
 }
 
 // look asks one node who belongs to the cluster, and then every node.

@@ -21,6 +21,7 @@ func (m *Machine) announce() {
 	}
 	r.Hostname, r.HumanName = c.AnnounceHostname, c.AnnounceHumanNodename
 	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover, c.ShardName, c.Outer
+	r.Zone = c.Zone
 	r.Capabilities = ownCapabilities
 	r.ExtraDatabases = max(c.Databases-1, 0)
 	if r != m.self.rec {

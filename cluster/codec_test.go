@@ -49,6 +49,7 @@ func TestRecordRoundTrip(t *testing.T) {
 func longestRecord(r Record) Record {
 	long := strings.Repeat("x", maxName)
 	r.Host, r.Hostname, r.HumanName, r.ShardName, r.Primary = long, long, long, long, id40("f")
+	r.Zone = long
 	for i := range r.Outer {
 		r.Outer[i] = slots.Endpoint{Host: long, Port: 65535}
 	}
@@ -75,7 +76,7 @@ func TestRecordRefuses(t *testing.T) {
 	}
 	for name, raw := range map[string][]byte{
 		"empty": nil, "format": {2}, "short": good.Append(nil)[:30], "no id": (&Record{}).Append(nil),
-		"host": field(tagHost, "a b"), "hostname": field(tagHostname, "a,b"), "human name": field(tagHumanName, "a b"),
+		"host": field(tagHost, "a b"), "hostname": field(tagHostname, "a,b"), "zone": field(tagZone, "a\nb"), "human name": field(tagHumanName, "a b"),
 		"ports": field(tagPorts, "abc"), "listener": field(tagOuter, "\x00\x01\x03a b"), "short listener": field(tagOuter, "\x00\x01\x03a"), "shard": field(tagShard, "abc"), "ranges": field(tagRanges, "\xff\xff\xff\xff\x01\x01"),
 		"bitmap": field(tagBitmap, "abc"), "epoch": field(tagEpoch, "\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"),
 		"boot": (&Record{ID: id40("1"), Version: Version{Boot{1 << 63, 0}, 0}}).Append(nil), "long": make([]byte, maxRecord+1),

@@ -28,6 +28,7 @@ type Config struct {
 	AnnouncePort, AnnounceTLSPort, AnnounceBusPort int
 	AnnounceHostname, AnnounceHumanNodename        string
 	ShardName                                      string // cluster-shard-name
+	Zone                                           string // availability-zone
 	PreferredEndpoint                              EndpointType
 	Outer                                          [MaxListeners]slots.Endpoint // cluster-listener
 	RequireFullCoverage, AllowReadsWhenDown        bool

@@ -21,6 +21,11 @@ func validExtendedName(s string) bool {
 	return len(s) <= maxName && !strings.ContainsFunc(s, func(c rune) bool { return c <= ' ' || c == 0x7f || c == ',' })
 }
 
+// validZone accepts every value of availability-zone.
+func validZone(s string) bool {
+	return len(s) <= maxName && !strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c == 0x7f })
+}
+
 // nameTag chooses the record tag for a node name or shard name.
 func nameTag(name string, plain, extended byte) byte {
 	if validHumanName(name) {

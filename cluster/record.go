@@ -47,6 +47,9 @@ type Record struct {
 
 	// HostAlias replaces Host if cluster-announce-ip is a name that older releases reject: see names.go.
 	HostAlias string
+
+	// Zone is availability-zone. It is empty in recalled records.
+	Zone string
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -91,6 +94,7 @@ const (
 	tagExtendedHumanName
 	tagExtendedShardName
 	tagExtraDatabases // uvarint
+	tagZone
 )
 
 // Append encodes the record:
@@ -162,6 +166,7 @@ func (r *Record) Append(b []byte) []byte {
 	if r.Capabilities != 0 {
 		field(tagCapabilities, binary.AppendUvarint(nil, uint64(r.Capabilities)))
 	}
+	field(tagZone, []byte(r.Zone))
 	return b
 }
 
@@ -292,6 +297,9 @@ func (r *Record) setField(tag byte, value []byte) bool {
 	case tagExtendedShardName:
 		r.ShardName = string(value)
 		return validExtendedName(r.ShardName)
+	case tagZone:
+		r.Zone = string(value)
+		return validZone(r.Zone)
 	case tagOuter:
 		return parseEndpoints(f, r.Outer[:])
 	case tagForced:

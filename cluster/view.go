@@ -34,6 +34,7 @@ type viewNode struct {
 	host                   string
 	port, tlsPort, busPort int
 	hostname, humanName    string
+	zone                   string
 	outer                  [MaxListeners]slots.Endpoint
 	shard                  string
 	primary                string // id, "" of primaries
@@ -85,7 +86,7 @@ func (m *Machine) view() *View {
 			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1,
 			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover, ranges: n.ranges, pulse: n.pulse,
-			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases,
+			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, zone: r.Zone,
 		}
 		if n == m.self {
 			v.self = i

@@ -14,7 +14,7 @@ type SlotNode struct {
 	Null bool   // the host is replied as null (unknown-endpoint)
 	Port int
 	ID   string
-	Meta []string // further endpoints: name, value, ...
+	Meta []string // further endpoints and the availability zone: name, value, ...
 }
 
 // Slots is CLUSTER SLOTS.
@@ -44,6 +44,9 @@ func (v *View) slotNode(i int, by Entrance) SlotNode {
 	}
 	if preferred != EndpointHostname && n.hostname != "" {
 		out.Meta = append(out.Meta, "hostname", n.hostname)
+	}
+	if n.zone != "" {
+		out.Meta = append(out.Meta, "availability-zone", n.zone)
 	}
 	return out
 }
@@ -75,7 +78,8 @@ type ShardNode struct {
 	EndpointNull  bool // the preferred type is unknown-endpoint, so Endpoint is empty
 	Role          string
 	Health        string
-	Offset        int64 // replication offset
+	Offset        int64  // replication offset
+	Zone          string // availability-zone
 }
 
 // Shards is CLUSTER SHARDS: the nodes by shard id.
@@ -104,7 +108,7 @@ func (v *View) shardNode(n *viewNode, by Entrance) ShardNode {
 	out := ShardNode{
 		ID: n.id, Port: n.port, TLSPort: n.tlsPort, IP: n.host, Hostname: n.hostname,
 		Endpoint: n.endpointHost(preferred), EndpointNull: preferred == EndpointUnknown,
-		Role: "master", Health: "online", Offset: n.pulse.offset.Load(),
+		Role: "master", Health: "online", Offset: n.pulse.offset.Load(), Zone: n.zone,
 	}
 	if !n.isPrimary() {
 		out.Role = "replica"

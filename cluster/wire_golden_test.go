@@ -61,6 +61,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("capabilities", Record{Capabilities: CapFlags | 1<<40})
 	check("databases", Record{ExtraDatabases: 15})
 	check("forced", Record{Forced: true})
+	check("zone", Record{Zone: "eu-1a"})
 
 	// A tag is in use if the parser rejects or stores a value for it.
 	for tag := range 256 {

@@ -34,6 +34,8 @@ const (
 
 var slotStatsTips = []string{"nondeterministic_output", "request_policy:all_shards"}
 
+var clusterScanTips = []string{"nondeterministic_output", "request_policy:special", "response_policy:special"}
+
 var changesWithTime = []string{"nondeterministic_output"}
 
 // ClusterSpecs are CLUSTER and the commands that set a client's cluster modes.
@@ -48,6 +50,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "delslots", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterDelSlots)},
 		{Name: "delslotsrange", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterDelSlotsRange)},
 		{Name: "failover", Arity: -2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterFailover)},
+		{Name: "flushslot", Arity: -3, Flags: Write | Admin | NoAsyncLoading, Cats: CatKeyspace, Lock: LockGate, Handler: clusterFlushSlot},
 		{Name: "flushslots", Arity: 2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterFlushSlots)},
 		{Name: "forget", Arity: 3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterForget)},
 		{Name: "getkeysinslot", Arity: 4, Flags: clusterRead, Tips: changesWithTime, Lock: LockScan, Handler: inCluster(clusterGetKeys)},
@@ -71,6 +74,8 @@ var ClusterSpecs = []*Spec{
 		{Name: "slots", Arity: 2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterSlots)},
 	}...)},
 	{Name: "asking", Arity: 1, Flags: Fast, Cats: CatConnection, Handler: inCluster(asking)},
+	{Name: "clusterscan", Arity: -2, Flags: ReadOnly, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyNotKey)}, Tips: clusterScanTips, Cost: clusterScanCost, Handler: inCluster(clusterScan)},
+	{Name: "trimslots", Arity: -5, Flags: Write, Cats: CatKeyspace | CatDangerous, Lock: LockGate, Handler: trimSlots},
 	{Name: "readonly", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: whereRedirected(readOnly)},
 	{Name: "readwrite", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: whereRedirected(readWrite)},
 }

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"bytes"
+
 	"clusternode/cluster"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -12,6 +14,7 @@ var clusterMoveSpecs = []*Spec{
 	{Name: "cancelslotmigrations", Arity: 2, Flags: clusterAdmin, Blocks: true},
 	{Name: "getslotmigrations", Arity: 2, Flags: clusterAdmin},
 	{Name: "migrateslots", Arity: -4, Flags: clusterAdmin, Blocks: true},
+	{Name: "migration", Arity: -4, Flags: clusterAdmin}, // as in Redis 8.4
 	{Name: "syncslots", Arity: -3, Flags: clusterAdmin, Blocks: true},
 }
 
@@ -26,7 +29,8 @@ type SlotMove struct {
 func ParseMigrateSlots(args [][]byte) (moves []SlotMove, problem string) {
 	var all slots.Set
 	for rest := args[2:]; len(rest) > 0; {
-		if !equalFold(rest[0], "slotsrange") {
+		// valkey-cli 9.1 sends this word with its terminating NUL byte.
+		if !equalFold(bytes.TrimSuffix(rest[0], []byte{0}), "slotsrange") {
 			return nil, resp.ErrSyntax
 		}
 		set, n, problem := ParseSlotRanges(rest[1:])

@@ -17,7 +17,7 @@ func TestParseMigrateSlots(t *testing.T) {
 		}
 		return ParseMigrateSlots(args)
 	}
-	moves, problem := parse("slotsrange 0 9 20 29 node " + a + " SLOTSRANGE 10 19 NODE " + b)
+	moves, problem := parse("slotsrange 0 9 20 29 node " + a + " SLOTSRANGE\x00 10 19 NODE " + b)
 	require.Empty(t, problem)
 	require.Len(t, moves, 2)
 	require.Equal(t, []string{"0-9 20-29", a, "10-19", b}, []string{moves[0].Slots.String(), moves[0].To, moves[1].Slots.String(), moves[1].To})

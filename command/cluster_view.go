@@ -86,7 +86,7 @@ func clusterShards(c *Ctx) {
 
 func (c *Ctx) shardNode(n *cluster.ShardNode) {
 	fields := 6
-	for _, more := range []bool{n.Port != 0, n.TLSPort != 0, n.Hostname != ""} {
+	for _, more := range []bool{n.Port != 0, n.TLSPort != 0, n.Hostname != "", n.Zone != ""} {
 		if more {
 			fields++
 		}
@@ -116,6 +116,9 @@ func (c *Ctx) shardNode(n *cluster.ShardNode) {
 	text("role", n.Role)
 	number("replication-offset", n.Offset)
 	text("health", n.Health)
+	if n.Zone != "" {
+		text("availability-zone", n.Zone)
+	}
 }
 
 func clusterLinks(c *Ctx) {
@@ -208,6 +211,8 @@ func clusterHelp(c *Ctx) {
 		"    Return key names stored by current node in a slot.",
 		"GETSLOTMIGRATIONS",
 		"    Return the status of running and recent slot migrations.",
+		"FLUSHSLOT <slot> [ASYNC|SYNC]",
+		"    Delete all keys in <slot>.",
 		"FLUSHSLOTS",
 		"    Delete current node own slots information.",
 		"INFO",
@@ -218,6 +223,8 @@ func clusterHelp(c *Ctx) {
 		"    Connect nodes into a working cluster.",
 		"MIGRATESLOTS SLOTSRANGE <start slot> <end slot> [...] NODE <node-id> [SLOTSRANGE ...]",
 		"    Migrate slots and their keys to other nodes. Each group migrates atomically.",
+		"MIGRATION (IMPORT <start slot> <end slot> [...]|CANCEL (ID <task-id>|ALL)|STATUS (ID <task-id>|ALL))",
+		"    Import slots and their keys atomically, cancel migrations, or return their status.",
 		"MYID",
 		"    Return the node id.",
 		"MYSHARDID",

@@ -165,12 +165,15 @@ func hello(c *Ctx) {
 		role = "replica"
 	}
 	w := c.W
+	fields := 7
 	if c.Env.Sentinel {
-		mode = "sentinel"
-		w.Map(6)
-	} else {
-		w.Map(7)
+		mode, fields = "sentinel", 6
 	}
+	zone := c.Env.Settings.Zone.Load()
+	if zone != nil {
+		fields++
+	}
+	w.Map(fields)
 	w.BulkString("server")
 	w.BulkString("redis")
 	w.BulkString("version")
@@ -187,4 +190,8 @@ func hello(c *Ctx) {
 	}
 	w.BulkString("modules")
 	w.Array(0)
+	if zone != nil {
+		w.BulkString("availability_zone")
+		w.BulkString(*zone)
+	}
 }

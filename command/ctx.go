@@ -72,6 +72,8 @@ type Settings struct {
 	OldPayloads atomic.Bool
 	// ValkeyPayloads: they write hash field TTLs as Valkey 9 does (rdb-version 80).
 	ValkeyPayloads atomic.Bool
+	// Zone is availability-zone, or nil if that is empty.
+	Zone atomic.Pointer[string]
 	// OwnInts: OBJECT REFCOUNT shows no shared integers, since eviction by LRU
 	// or LFU is on.
 	OwnInts atomic.Bool

@@ -75,6 +75,14 @@ func nodeName(v Value) error {
 	return nil
 }
 
+// zoneName accepts what fits into a line of INFO and into a node's record on the cluster bus.
+func zoneName(v Value) error {
+	if len(v.str) >= maxHostname || strings.ContainsFunc(v.str, func(c rune) bool { return c < ' ' || c == 0x7f }) {
+		return wording("The availability zone must be shorter than 256 bytes and contain no control characters")
+	}
+	return nil
+}
+
 // titleVariables are what proc-title-template may name in braces.
 var titleVariables = map[string]bool{
 	"title": true, "listen-addr": true, "server-mode": true, "port": true,

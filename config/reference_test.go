@@ -29,6 +29,7 @@ Defaults are shown as CONFIG GET prints them. Sizes are in bytes, and accept the
 // descriptions explain the directives that Redis 7.2 does not have.
 var descriptions = map[string]string{
 	"auto-failover-on-shutdown":        "A cluster primary fails over to a replica before it shuts down. Valkey 9 has this directive too, but disables it by default.",
+	"availability-zone":                "The node's [availability zone](cluster.md#availability-zones), as in Valkey.",
 	"cluster-listener":                 "Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses).",
 	"cluster-secret":                   "Authenticates and encrypts the cluster bus. All nodes of a cluster need the same value.",
 	"cluster-secret-alternate":         "A second secret that is accepted from other nodes while `cluster-secret` is rotated.",

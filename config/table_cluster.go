@@ -27,6 +27,7 @@ var clusterTable = []row{
 	// For a node without a nodes.conf: whom it meets, as host:port, and which shard it joins.
 	optional("cluster-seeds").fixed(),
 	optional("cluster-shard-name").fixed().checked(nodeName),
+	optional("availability-zone").checked(zoneName),
 	yesNo("auto-failover-on-shutdown", true),   // as in Valkey 9, where it is off by default
 	yesNo("cluster-slot-stats-enabled", false), // as in Redis 8.2 and Valkey 8.0
 	// This project's own: they authenticate and encrypt the bus.

@@ -14,7 +14,7 @@ var ours = map[string]bool{
 	"commandlog-request-larger-than": true, "commandlog-reply-larger-than": true, "commandlog-large-request-max-len": true,
 	"commandlog-large-reply-max-len": true, "slowlog-entry-max-argc": true, "slowlog-entry-max-string-len": true,
 	"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true,
-	"metrics-tls": true, "cluster-databases": true, "tls-auth-clients-user": true, "stream-idmp-duration": true, "stream-idmp-maxsize": true}
+	"metrics-tls": true, "cluster-databases": true, "availability-zone": true, "tls-auth-clients-user": true, "stream-idmp-duration": true, "stream-idmp-maxsize": true}
 
 // valkeyAliases are Valkey's names for directives of Redis 7.2.
 var valkeyAliases = []string{"primaryauth", "primaryuser", "commandlog-execution-slower-than", "commandlog-slow-execution-max-len"}
@@ -153,6 +153,8 @@ func TestCodecs(t *testing.T) {
 		{"cluster-announce-hostname", "a_b", "", "Hostnames may only contain alphanumeric characters, hyphens or dots"},
 		{"cluster-announce-hostname", strings.Repeat("a", 256), "", "Hostnames must be less than 256 characters"},
 		{"cluster-announce-human-nodename", "a-b_c.d/é", "a-b_c.d/é", ""},
+		{"availability-zone", "eu west,1=a", "eu west,1=a", ""},
+		{"availability-zone", "a\nb", "", "The availability zone must be shorter than 256 bytes and contain no control characters"},
 		{"cluster-announce-human-nodename", "a b", "", "Announced human node name contained invalid character"},
 		{"cluster-announce-human-nodename", "a,b", "", "Announced human node name contained invalid character"},
 		{"proc-title-template", "{title} {port}", "{title} {port}", ""},

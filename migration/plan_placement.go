@@ -74,23 +74,26 @@ func (p *Placement) neighbours(shard, node, except int, hosts []string) int {
 }
 
 // separate swaps replicas of two shards as long as that takes nodes of a shard apart: who chooses last has what the others left. Each swap
-// lowers the number of pairs on one host, so it ends.
-func (p *Placement) separate(hosts []string) {
+// lowers the number of pairs on one host, so it ends. Each level has a label for every node, such as its host or its zone.
+func (p *Placement) separate(levels ...[]string) {
 	for again := true; again; {
 		again = false
 		for a := range p.Replicas {
 			for b := a + 1; b < len(p.Replicas); b++ {
-				again = p.swapOne(a, b, hosts) || again
+				again = p.swapOne(a, b, levels) || again
 			}
 		}
 	}
 }
 
-func (p *Placement) swapOne(a, b int, hosts []string) bool {
+func (p *Placement) swapOne(a, b int, levels [][]string) bool {
 	for i, x := range p.Replicas[a] {
 		for j, y := range p.Replicas[b] {
-			now := p.neighbours(a, x, x, hosts) + p.neighbours(b, y, y, hosts)
-			then := p.neighbours(a, y, x, hosts) + p.neighbours(b, x, y, hosts)
+			now, then := 0, 0
+			for _, labels := range levels {
+				now += p.neighbours(a, x, x, labels) + p.neighbours(b, y, y, labels)
+				then += p.neighbours(a, y, x, labels) + p.neighbours(b, x, y, labels)
+			}
 			if then < now {
 				p.Replicas[a][i], p.Replicas[b][j] = y, x
 				return true

@@ -33,7 +33,6 @@ var notHere = map[string]string{
 	"valkey_release_stage":               "Valkey's own",
 	"server_mode":                        "Valkey's name of redis_mode",
 	"clients_hz":                         "Valkey's own",
-	"availability_zone":                  "Valkey's own",
 	"replicas_waiting_psync":             "Valkey's own",
 	"io_threaded_freed_objects":          "Valkey's own",
 	"io_threaded_accept_processed":       "Valkey's own",

@@ -48,6 +48,7 @@ var serverSection = section{Title: "Server", Items: []item{
 	label("executable", func(*reading) string { return executable }),
 	label("config_file", func(r *reading) string { return r.s.cfg.ConfigFile() }),
 	yes("io_threads_active", (*reading).threaded).As("io_threads_active"),
+	label("availability_zone", func(r *reading) string { return r.s.cfg.String("availability-zone") }),
 	level("shutdown_in_milliseconds", func(r *reading) int64 { return r.s.leaving.millisLeft() }).When(func(r *reading) bool { return r.s.leaving.underWay() }),
 	&family{Rows: (*reading).listeners},
 }}

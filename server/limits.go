@@ -68,6 +68,14 @@ func (s *Server) bindLimits(c *config.Config) {
 		return nil
 	}, "lazyfree-lazy-user-flush")
 	s.apply(func() error {
+		var zone *string
+		if name := c.String("availability-zone"); name != "" {
+			zone = &name
+		}
+		s.env.Settings.Zone.Store(zone)
+		return nil
+	}, "availability-zone")
+	s.apply(func() error {
 		s.env.Settings.LazyExpire.Store(c.Bool("lazyfree-lazy-expire"))
 		s.env.Settings.LazyServerDel.Store(c.Bool("lazyfree-lazy-server-del"))
 		return nil

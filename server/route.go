@@ -51,6 +51,12 @@ func (w *worker) alive(e keyspace.Entry) bool {
 
 // countKeys tells how many of the command's keys exist, or are on their way still.
 func (w *worker) countKeys() (existing, missing int) {
+	if w.cx.Spec.Name == "clusterscan" { // its cursor says which side of a migration it scans
+		if command.ScansImportingNode(w.cx.Args[1]) {
+			return 0, 1
+		}
+		return 1, 0
+	}
 	w.cx.BindParts()
 	for i := range w.cx.Keys {
 		if k := &w.cx.Keys[i]; w.alive(k.Part.Find(k.Hash, k.Bytes)) || w.s.keyMoves.InFlight(k.DB, k.Bytes) {

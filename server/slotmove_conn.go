@@ -31,11 +31,17 @@ func (s *Server) slotMoveHandlers() map[string]command.Handler {
 		"cluster|migrateslots":         inCluster(s.slotMoves.MigrateSlots),
 		"cluster|getslotmigrations":    inCluster(s.slotMoves.GetSlotMigrations),
 		"cluster|cancelslotmigrations": inCluster(s.slotMoves.CancelSlotMigrations),
-		"cluster|syncslots":            inCluster(s.handleSyncSlots),
+		"cluster|migration":            inCluster(s.slotMoves.Migration),
+		"cluster|syncslots": func(x *command.Ctx) {
+			// Redis 8 and Valkey 9 tell their replicas about migrations. The keys and their deletion arrive as separate commands.
+			if x.C.Has(command.ClientPrimary) {
+				x.W.OK()
+				return
+			}
+			inCluster(s.handleSyncSlots)(x)
+		},
 	}
 }
-
-const errNoImport = "ERR No slot import is in progress on this connection"
 
 // handleSyncSlots is CLUSTER SYNCSLOTS, which only nodes send.
 func (s *Server) handleSyncSlots(x *command.Ctx) {
@@ -51,8 +57,12 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 		if c.imports = s.slotMoves.Establish(x, importConn{c}); c.imports != nil {
 			c.Flags |= command.ClientImports
 		}
+	case sub == "export":
+		s.slotMoves.Export(x)
+	case sub == "export-state" && len(x.Args) == 4:
+		s.slotMoves.ExportState(x)
 	case c.imports == nil:
-		x.W.Error(errNoImport)
+		x.W.Error(transfer.NoImport)
 	case sub == "ack" && len(x.Args) == 4:
 		c.imports.Ack(x)
 	case sub == "finish" && len(x.Args) == 4:

@@ -66,7 +66,7 @@ func (s *Server) bindTracking(c *config.Config) {
 // trackReads remembers what a command has read for a client that tracks, with
 // the slots still locked.
 func (w *worker) trackReads(c *conn, spec *command.Spec) {
-	if !spec.Is(command.ReadOnly) || spec.Is(command.PubSub) || runsScript(spec) {
+	if !spec.Is(command.ReadOnly) || spec.Is(command.PubSub) || runsScript(spec) || spec.Name == "clusterscan" {
 		return
 	}
 	mode, caching := c.track.mode(), c.Has(command.ClientCaching)

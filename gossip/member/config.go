@@ -35,7 +35,7 @@ func (b *Member) config() cluster.Config {
 		AnnounceBusPort: int(c.Int("cluster-announce-bus-port")), AnnounceHostname: c.String("cluster-announce-hostname"),
 		AnnounceHumanNodename: c.String("cluster-announce-human-nodename"), PreferredEndpoint: endpoint,
 		Databases: int(c.Int("cluster-databases")),
-		ShardName: c.String("cluster-shard-name"), Outer: outer,
+		ShardName: c.String("cluster-shard-name"), Outer: outer, Zone: c.String("availability-zone"),
 		RequireFullCoverage: c.Bool("cluster-require-full-coverage"), AllowReadsWhenDown: c.Bool("cluster-allow-reads-when-down"),
 		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),
 		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,

@@ -88,7 +88,8 @@ func (b *Member) hookDirectives() {
 		"cluster-node-timeout", "cluster-require-full-coverage", "cluster-allow-reads-when-down", "cluster-announce-ip",
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
-		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port")
+		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port",
+		"availability-zone")
 	b.cfg.Hook("bind-source-addr", func() error { return b.node.SetSourceAddr(b.cfg.String("bind-source-addr")) })
 	b.cfg.Hook("cluster-link-sendbuf-limit", func() error {
 		b.node.SetSendLimit(b.cfg.Int("cluster-link-sendbuf-limit"))

@@ -19,6 +19,9 @@
 // Start at slotmove.go, which has the commands and the list of migrations. slotmove_send.go and slotmove_filter.go are the
 // source's side; slotmove_take.go and slotmove_memory.go are the target's. Commands wait in server/slotmove_hold.go.
 //
+// CLUSTER MIGRATION IMPORT runs on the target instead. It creates a task (task.go), which asks the source for such a
+// migration and retries if that fails (task_run.go).
+//
 // # MIGRATE
 //
 // [Keys] runs MIGRATE without blocking other clients. A key that changes in transit is sent again, and it is deleted only in the

@@ -28,11 +28,12 @@ type SlotMigration struct {
 	heard atomic.Int64           // unix seconds, when the other side said something last
 
 	mu      sync.Mutex
-	state   string   // guarded by mu
-	text    string   // guarded by mu: why it failed
-	changed int64    // guarded by mu: unix seconds
-	nc      net.Conn // guarded by mu: the source's connection
-	given   bool     // guarded by mu: nobody can end it any more but the machines
+	state   string    // guarded by mu
+	text    string    // guarded by mu: why it failed
+	changed int64     // guarded by mu: unix seconds
+	nc      net.Conn  // guarded by mu: the source's connection
+	given   bool      // guarded by mu: nobody can end it any more but the machines
+	times   moveTimes // guarded by mu
 }
 
 // States of a move that is over, as Valkey has them.
@@ -42,6 +43,8 @@ const (
 	moveCancelled = "cancelled"
 )
 
+const cancelledByUser = "Cancelled by the user"
+
 // enter notes a state. What is over stays so.
 func (m *SlotMigration) enter(state, text string) (ok bool) {
 	m.mu.Lock()
@@ -50,6 +53,14 @@ func (m *SlotMigration) enter(state, text string) (ok bool) {
 		return false
 	}
 	m.state, m.text, m.changed = state, text, time.Now().Unix()
+	switch now := time.Now().UnixMilli(); {
+	case m.overLocked():
+		m.times.ended = now
+	case state == "snapshotting":
+		m.times.started = now
+	case state == "failover-paused":
+		m.times.paused = now
+	}
 	return true
 }
 
@@ -126,6 +137,12 @@ func (s *Slots) MigrateSlots(x *command.Ctx) {
 		x.W.Error(problem)
 		return
 	}
+	s.startMoves(x, groups, replstate.RandomID)
+}
+
+// startMoves queues a migration for each group, and replies.
+func (s *Slots) startMoves(x *command.Ctx, groups []command.SlotMove, name func() string) {
+	times := moveTimes{created: time.Now().UnixMilli()}
 	me, now := s.node.View().MyID(), time.Now().Unix()
 	var moves []*SlotMigration
 	err := s.node.Do(func(m *cluster.Machine, at time.Duration) error {
@@ -134,7 +151,7 @@ func (s *Slots) MigrateSlots(x *command.Ctx) {
 			if err := m.CanGive(at, g.To, &g.Slots); err != nil {
 				return err
 			}
-			moves = append(moves, &SlotMigration{name: replstate.RandomID(), source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting"})
+			moves = append(moves, &SlotMigration{name: name(), times: times, source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting"})
 		}
 		return nil
 	})
@@ -238,7 +255,7 @@ func (m *SlotMigration) cancel() {
 	if given {
 		return
 	}
-	m.enter(moveCancelled, "Cancelled by the user")
+	m.enter(moveCancelled, cancelledByUser)
 	if nc != nil {
 		nc.Close()
 	}

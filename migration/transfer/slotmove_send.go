@@ -70,23 +70,44 @@ var (
 	errMoveRefused = errtext.Wording("Slot ownership was not transferred")
 )
 
-// sendMove moves the slots; without an error they are the target's.
-func (s *Slots) sendMove(m *SlotMigration) error {
+// dial connects to the client port of a node. side is its part in the migration, for errors.
+func (s *Slots) dial(ctx context.Context, id, side string) (net.Conn, error) {
 	// The connection carries masterauth and a replication stream, so either directive encrypts it.
 	tlsSwitch := "tls-replication"
 	if s.cfg.Bool("tls-cluster") {
 		tlsSwitch = "tls-cluster"
 	}
-	host, port := s.node.View().ClientAddress(m.target, s.cfg.Bool(tlsSwitch))
+	host, port := s.node.View().ClientAddress(id, s.cfg.Bool(tlsSwitch))
 	if host == "" {
-		return errtext.Wording("The address of the target is not known")
+		return nil, errtext.Phrase("The address of the %s is not known", side)
 	}
 	if port == 0 {
-		return errtext.Phrase("The target %s", member.MissingPort(s.cfg, tlsSwitch))
+		return nil, errtext.Phrase("The %s %s", side, member.MissingPort(s.cfg, tlsSwitch))
 	}
-	nc, err := s.timeout.Dial(context.Background(), s.host.Dialer(0, tlsSwitch), net.JoinHostPort(host, strconv.Itoa(port)))
+	nc, err := s.timeout.Dial(ctx, s.host.Dialer(0, tlsSwitch), net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
-		return errtext.Phrase("Can't connect to the target: %s", errtext.Cause(err))
+		return nil, errtext.Phrase("Can't connect to the %s: %s", side, errtext.Cause(err))
+	}
+	return nc, nil
+}
+
+// authCommands returns the AUTH command for another node, if one is configured.
+func (s *Slots) authCommands() [][]string {
+	user, password := s.cfg.String("masteruser"), s.cfg.String("masterauth")
+	switch {
+	case password == "":
+		return nil
+	case user == "":
+		return [][]string{{"AUTH", password}}
+	}
+	return [][]string{{"AUTH", user, password}}
+}
+
+// sendMove moves the slots; without an error they are the target's.
+func (s *Slots) sendMove(m *SlotMigration) error {
+	nc, err := s.dial(context.Background(), m.target, "target")
+	if err != nil {
+		return err
 	}
 	defer nc.Close()
 	ended := make(chan struct{})
@@ -132,16 +153,8 @@ func (x *slotSender) run() error {
 
 // introduce tells the target what comes.
 func (x *slotSender) introduce() error {
-	var commands [][]string
-	c := x.s.cfg
-	if password := c.String("masterauth"); password != "" {
-		auth := []string{"AUTH", password}
-		if user := c.String("masteruser"); user != "" {
-			auth = []string{"AUTH", user, password}
-		}
-		commands = append(commands, auth)
-	}
-	if n := c.Int("cluster-databases"); n > 1 { // the target must have every database
+	commands := x.s.authCommands()
+	if n := x.s.cfg.Int("cluster-databases"); n > 1 { // the target must have every database
 		commands = append(commands, []string{"SELECT", strconv.FormatInt(n-1, 10)})
 		x.filter.targetDB = -1 // the snapshot selects databases, too
 	}

@@ -50,6 +50,8 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 		name: resp.Quoted(x.Args[4]), source: resp.Quoted(x.Args[3]), target: s.node.View().MyID(), slots: set,
 		created: now, changed: now, state: "receiving-snapshot",
 	}
+	m.times.created = time.Now().UnixMilli()
+	m.times.started = m.times.created
 	m.heard.Store(now)
 	err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &set) })
 	if err != nil {
@@ -64,6 +66,9 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	imp := &Import{m: m, conn: c}
 	s.imports.add(imp)
 	m.imp.Store(imp)
+	if s.importTasks.stopped(m.name) {
+		s.EndImport(imp, cancelledByUser)
+	}
 	x.W.OK()
 	return imp
 }

@@ -83,8 +83,9 @@ type Slots struct {
 	tasks    *sync.WaitGroup
 	stopping <-chan struct{}
 
-	slotMoves slotMoves
-	imports   importMemory
+	slotMoves   slotMoves
+	imports     importMemory
+	importTasks importTasks
 }
 
 // Init prepares s for commands.
@@ -92,6 +93,7 @@ func (s *Slots) Init(o Options) {
 	s.ks, s.cfg, s.log, s.commands, s.repl = o.Keyspace, o.Config, o.Log, o.Commands, o.Repl
 	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
 	s.timeout = replstate.NewTimeout(o.Config)
+	s.importTasks.turn = make(chan struct{}, 1)
 }
 
 // Migrations returns the running and the remembered migrations, oldest first.

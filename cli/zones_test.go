@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/slots"
+)
+
+func TestZoneWarnings(t *testing.T) {
+	// The zones are those of three primaries and then of their replicas.
+	for zones, want := range map[string]string{
+		"- - - - - -": "",
+		"a a a a a a": "",
+		"a b c b c a": "",
+		"a b a b a b": "",
+		"a b c b c -": "but not on node5.",
+		"a b c a c b": "node0 and all of its replicas are in availability zone a.",
+		"a a b b c c": "2 of 3 primaries are in availability zone a.",
+	} {
+		v := &view{zones: map[*node]string{}}
+		for i, zone := range strings.Fields(zones) {
+			n := &node{addr: "node" + strconv.Itoa(i), conn: &conn{}}
+			if n.ID = strconv.Itoa(i); i < 3 {
+				n.Slots.Add(slots.Slot(i))
+			} else {
+				n.Primary = strconv.Itoa(i - 3)
+			}
+			if v.nodes = append(v.nodes, n); zone != "-" {
+				v.zones[n] = zone
+			}
+		}
+		got := v.zoneWarnings()
+		if want == "" {
+			require.Empty(t, got, zones)
+			continue
+		}
+		require.Len(t, got, 1, zones)
+		require.Contains(t, got[0].Text, want)
+	}
+}
