@@ -68,6 +68,8 @@ const (
 	ClientTLS
 	// ClientRedirects: CLIENT CAPA redirect was sent; a replica outside cluster mode replies REDIRECT.
 	ClientRedirects
+	// ClientImportSource: CLIENT IMPORT-SOURCE is on; see import_mode.go.
+	ClientImportSource
 )
 
 // Has reports whether any of the flags is set.

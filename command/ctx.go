@@ -79,6 +79,8 @@ type Settings struct {
 	OwnInts atomic.Bool
 	// KeepExpired: reads do not remove keys whose time has passed (CLIENT PAUSE).
 	KeepExpired atomic.Bool
+	// ImportMode: keys and hash fields neither expire nor are evicted (import-mode).
+	ImportMode atomic.Bool
 	PackedLimits
 }
 
@@ -279,7 +281,7 @@ func (c *Ctx) live(k *Key) keyspace.Entry {
 // expired reports whether the time of an entry has passed. For the node's primary
 // it is there until the primary deletes it.
 func (c *Ctx) expired(e keyspace.Entry) bool {
-	return e.HasExpire() && e.ExpireAt() < c.Now && !c.fromPrimary()
+	return e.HasExpire() && e.ExpireAt() < c.Now && !c.seesExpired()
 }
 
 // fromPrimary reports whether the command is the primary's, whose word is law, or that of

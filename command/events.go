@@ -83,7 +83,7 @@ func (c *Ctx) Signal(k *Key) {
 // be kept, and on a replica, only commands that write, and may need its place,
 // remove it.
 func (c *Ctx) removeExpired(k *Key) {
-	if !c.Spec.Is(Write) && (c.Env.Settings.KeepExpired.Load() || c.Env.Node.Replica()) {
+	if !c.Spec.Is(Write) && (c.Env.Settings.KeepExpired.Load() || c.Env.Settings.ImportMode.Load() || c.Env.Node.Replica()) {
 		return
 	}
 	if c.Env.Events != nil {

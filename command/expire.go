@@ -107,6 +107,7 @@ func expire(c *Ctx, unit, base int64) {
 		c.W.Int(1)
 		return
 	}
+	at = max(at, 0) // A negative time would read as "no TTL" or "no key" in PEXPIRETIME.
 	if _, err := k.Part.SetExpire(k.Hash, k.Bytes, at); err != nil {
 		c.W.Error(resp.ErrOOM)
 		return
@@ -124,7 +125,7 @@ func expire(c *Ctx, unit, base int64) {
 // is deleted at once. On a replica it waits until the primary says so; and what comes from a
 // primary, or out of a file, may be followed by a longer one.
 func (c *Ctx) passed(at int64) bool {
-	return at <= c.Now && !c.fromPrimary() && !c.Env.Node.Replica()
+	return at <= c.Now && !c.fromPrimary() && !c.Env.Node.Replica() && !c.Env.Settings.ImportMode.Load()
 }
 
 // ttl replies when a key goes, in units of milliseconds: the time left, or the

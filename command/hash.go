@@ -66,7 +66,7 @@ func (c *Ctx) readHash(k *Key) (h object.Hash, exists, ok bool) {
 
 // gone reports whether a field with an expiry, 0 for none, is not there any more.
 func (c *Ctx) gone(expireAt int64) bool {
-	return expireAt != 0 && expireAt < c.Now && !c.fromPrimary()
+	return expireAt != 0 && expireAt < c.Now && !c.seesExpired()
 }
 
 // openHash looks a key up for changes and wants a hash; see readHash. Fields

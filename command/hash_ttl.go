@@ -72,7 +72,7 @@ func (c *Ctx) fieldExpire(arg []byte, how setFlags) (at int64, ok bool) {
 	if at > maxFieldExpire {
 		return 0, c.badExpire()
 	}
-	return at, true
+	return max(at, 1), true // A stored 0 means no TTL.
 }
 
 // wantHash replies the error of a key that holds something else than a hash.
@@ -252,7 +252,7 @@ func fieldTTL(at, now, unit int64, relative bool) int64 {
 	case at == 0:
 		return fieldEternal
 	case relative:
-		return (at - now + unit - 1) / unit
+		return (max(at-now, 0) + unit - 1) / unit
 	}
 	return (at + unit - 1) / unit
 }

@@ -46,6 +46,8 @@ var infoDifferences = map[string]string{
 	"7 acl|setuser":                  "tips came with 7.2",
 	"7 client|setinfo":               "new in 7.2",
 	"7 client|no-touch":              "new in 7.2",
+	"7 client|import-source":         "new in Valkey 8.1",
+	"8 client|import-source":         "new in Valkey 8.1",
 	"7 cluster|myshardid":            "new in 7.2",
 	"7 command|getkeys":              "arity -4 was wrong",
 	"7 command|getkeysandflags":      "arity -4 was wrong",

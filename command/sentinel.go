@@ -40,7 +40,7 @@ func NewSentinelTable(handlers map[string]Handler) *Table {
 	for _, s := range slices.Concat(Families()...) {
 		if slices.Contains(sentinelCommands, s.Name) {
 			s = s.copyFor(nil)
-			s.Subs = slices.DeleteFunc(s.Subs, func(sub *Spec) bool { return sub.Name == "no-touch" })
+			s.Subs = slices.DeleteFunc(s.Subs, func(sub *Spec) bool { return sub.Name == "no-touch" || sub.Name == "import-source" })
 			specs = append(specs, s)
 		}
 	}

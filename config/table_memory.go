@@ -17,6 +17,7 @@ var memoryTable = []row{
 	integer("lfu-log-factor", 10, 0, maxInt32),
 	integer("lfu-decay-time", 1, 0, maxInt32),
 	integer("active-expire-effort", 1, 1, 10),
+	yesNo("import-mode", false), // as in Valkey
 	yesNo("lazyfree-lazy-eviction", false),
 	yesNo("lazyfree-lazy-expire", false),
 	yesNo("lazyfree-lazy-server-del", false),

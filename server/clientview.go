@@ -91,6 +91,7 @@ func (c *conn) flagLetters(to []byte) []byte {
 		{c.Has(command.ClientReadOnly), 'r'},
 		{c.Has(command.ClientNoEvict), 'e'},
 		{c.Has(command.ClientNoTouch), 'T'},
+		{c.Has(command.ClientImportSource), 'I'},
 	} {
 		if f.on {
 			to = append(to, f.letter)

@@ -137,6 +137,12 @@ func (w *worker) evictFor(limit, need int64) {
 		w.oom = m.rules.Load().Policy == keyspace.NoEviction && w.s.overBy(limit) > 0
 		return
 	}
+	if w.s.env.Settings.ImportMode.Load() {
+		if w.oom = w.s.overBy(limit) > 0; w.oom {
+			m.exceed(w.tick())
+		}
+		return
+	}
 	start := w.tick()
 	result := w.evict(m.rules.Load(), limit, need, time.Duration(m.spend.Load()))
 	w.s.obs.latency.Event(latency.EventEvictionCycle, w.tick()-start)
@@ -275,7 +281,7 @@ func (s *Server) evictAway() {
 			s.memory.met(w.last)
 			return
 		}
-		if !s.mayEvict(w.unixMillis()) || s.slotMoves.AbortImportsForMemory() {
+		if !s.mayEvict(w.unixMillis()) || s.slotMoves.AbortImportsForMemory() || s.env.Settings.ImportMode.Load() {
 			return
 		}
 		switch w.evict(s.memory.rules.Load(), limit, 0, evictSlice) {

@@ -233,9 +233,9 @@ func (s *Server) holdExpiry(on bool) {
 }
 
 // judgeExpiry decides whether keys expire by themselves: not while clients are
-// paused or commands come out of a file, and never on a replica, whose primary deletes them.
+// paused, in import mode or while commands come out of a file, and never on a replica, whose primary deletes them.
 func (s *Server) judgeExpiry() {
-	s.ks.HoldExpiry(s.env.Settings.KeepExpired.Load() || s.aof.replays.Load() || s.cronPaused.Load() || s.repl.Replica.Load())
+	s.ks.HoldExpiry(s.env.Settings.KeepExpired.Load() || s.env.Settings.ImportMode.Load() || s.aof.replays.Load() || s.cronPaused.Load() || s.repl.Replica.Load())
 }
 
 // state returns what INFO shows: "none", "write" or "all", and the time left

@@ -212,7 +212,7 @@ func (k *keyWriter) write(r *keyspace.Record) error {
 func entryOf(r *keyspace.Record) rdb.Entry {
 	e := rdb.Entry{Key: r.Key, Value: rdb.Value{Type: r.Type, Enc: r.Enc, Bytes: r.Value}, Space: r.Space, Idle: -1, Freq: -1}
 	if r.HasExpire {
-		e.ExpireAt = r.ExpireAt
+		e.ExpireAt = max(r.ExpireAt, 1) // The writers take 0 for no TTL.
 	}
 	return e
 }

@@ -31,7 +31,7 @@ func (s *Service) OpenFile(path string) (f vfs.File, size int64, err error) {
 // replicas which resume from the file's offset can be sent a DEL.
 func (s *Service) LoadAtStart(f io.Reader, l *Loading, replica bool, expired func(db int, key []byte)) (*keyspace.Staged, LoadResult, error) {
 	began := time.Now()
-	o := LoadOptions{Loading: l, KeepExpired: replica || s.host.Recovering()}
+	o := LoadOptions{Loading: l, KeepExpired: replica || s.host.Recovering() || s.cfg.Bool("import-mode")}
 	if !replica {
 		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size"))
 		o.Expired = expired

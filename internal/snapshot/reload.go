@@ -63,7 +63,7 @@ func (s *Service) Reload(flush, merge bool) error {
 		return err
 	}
 	defer f.Close()
-	o := LoadOptions{KeepExpired: s.repl.Replica.Load() || s.host.Recovering(), Merge: merge}
+	o := LoadOptions{KeepExpired: s.repl.Replica.Load() || s.host.Recovering() || s.cfg.Bool("import-mode"), Merge: merge}
 	if !flush {
 		o.Target = s.ks
 	}

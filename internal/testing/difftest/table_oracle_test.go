@@ -36,6 +36,7 @@ var tableDiffers = map[string]string{
 	"hotkeys|get":                   "new in 8.6",
 	"hotkeys|reset":                 "new in 8.6",
 	"hotkeys|help":                  "new in 8.6",
+	"client|import-source":          "in Valkey since 8.1",
 	"client|setinfo":                "since 7.2",
 	"xackdel":                       "since 8.2",
 	"xdelex":                        "since 8.2",
