@@ -40,6 +40,8 @@ type options struct {
 	pipeline  int           // keys in one MIGRATE
 	replace   bool
 
+	ttlTolerance time.Duration // of compare
+
 	count int // refreshes; 0: until somebody interrupts
 
 	copy        bool        // the source keeps its keys
@@ -159,6 +161,7 @@ var optionTable = []option{
 	{[]string{"force"}, "", "fail over without the primary; needs the votes of a majority of the primaries", flagTo(func(o *options) *bool { return &o.force })},
 	{[]string{"takeover"}, "", "fail over without an election, for when most primaries are down", flagTo(func(o *options) *bool { return &o.takeover })},
 	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
+	{[]string{"ttl-tolerance"}, "MILLISECONDS", "accepted difference between the TTLs of a key (default: none)", millisecondsTo(func(o *options) *time.Duration { return &o.ttlTolerance })},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
 	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }

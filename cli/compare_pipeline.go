@@ -1,0 +1,197 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/safetext"
+	"clusternode/resp"
+)
+
+const (
+	// pipelineWeight limits the requests in flight, and with them the server's output buffer.
+	pipelineWeight = 256
+	// pageWeight is the weight of a request for a further page of a large value. Other requests weigh 1.
+	pageWeight = 32
+	// maxLiteral is the length above which a string in a reply is replaced by its hash.
+	maxLiteral = 96
+)
+
+// keepPolicy says which strings of a reply are needed in full.
+type keepPolicy int
+
+const (
+	keepNone   keepPolicy = iota
+	keepFields            // the field names in a reply of HSCAN
+	keepAll
+)
+
+// readRequest is a command and what to do with its reply.
+type readRequest struct {
+	args   []string
+	keep   keepPolicy
+	weight int
+	sum    *keySummary
+	// then may add requests. size is the number of bytes in the reply's strings.
+	then func(v resp.Value, size int) error
+}
+
+// readPipeline runs requests on one connection and holds one reply at a time.
+type readPipeline struct {
+	conn    *conn
+	pending []readRequest // The newest run first, so that few values are in progress.
+}
+
+func (p *readPipeline) run(ctx context.Context) error {
+	var w resp.Writer
+	for len(p.pending) > 0 {
+		if ctx.Err() != nil {
+			return errors.New("interrupted")
+		}
+		first := len(p.pending)
+		for weight := 0; first > 0 && weight < pipelineWeight; weight += p.pending[first].weight {
+			first--
+		}
+		group := slices.Clone(p.pending[first:])
+		p.pending = slices.Delete(p.pending, first, len(p.pending))
+		w.Buf = w.Buf[:0]
+		for _, r := range group {
+			w.Strings(r.args)
+		}
+		if _, err := p.conn.send(time.Minute, w.Buf, 0); err != nil {
+			return err
+		}
+		for _, r := range group {
+			if err := p.receive(r); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p *readPipeline) receive(r readRequest) error {
+	c := p.conn
+	if err := c.nc.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+		return unreachable(c.addr, err)
+	}
+	in := hashingReader{in: c.in, keep: r.keep}
+	v, err := in.read(0, 0)
+	if err != nil {
+		return unreachable(c.addr, err)
+	}
+	if !v.IsError() {
+		if err := r.then(v, in.size); err != nil {
+			return fmt.Errorf("%s: %s of key %q: %w", c.addr, r.args[0], r.key(), err)
+		}
+		return nil
+	}
+	switch code, _, _ := strings.Cut(v.Str, " "); {
+	case code == "WRONGTYPE", code == "NOGROUP", strings.HasPrefix(v.Str, "ERR no such key"):
+		r.sum.torn = true
+		return nil
+	case code == "MOVED", code == "ASK":
+		return slotsMoved(c.addr)
+	}
+	return explain(c.addr, safetext.Line(safetext.HideArguments(v.Str)))
+}
+
+func (r *readRequest) key() string {
+	if r.args[0] == "XINFO" {
+		return r.args[2]
+	}
+	return r.args[1]
+}
+
+// hashingReader reads one RESP2 reply without holding its long strings in memory.
+type hashingReader struct {
+	in   *bufio.Reader
+	keep keepPolicy
+	size int
+}
+
+// read reads the element with the given index in an array at the given depth.
+func (h *hashingReader) read(depth, index int) (resp.Value, error) {
+	limits := resp.DefaultReplyLimits
+	head, err := h.in.Peek(1)
+	if err != nil {
+		return resp.Value{}, err
+	}
+	v := resp.Value{Type: head[0]}
+	if v.Type != '$' && v.Type != '*' {
+		return resp.ReadValue(h.in, resp.ReplyLimits{})
+	}
+	line, err := h.in.ReadSlice('\n')
+	if err != nil {
+		return v, err
+	}
+	n, err := strconv.Atoi(strings.TrimSuffix(string(line[1:]), "\r\n"))
+	switch {
+	case err != nil, n < -1, depth > limits.MaxDepth, v.Type == '*' && n > limits.MaxElems:
+		return v, fmt.Errorf("invalid reply header %q", line)
+	case n == -1:
+		v.Null = true
+	case v.Type == '$':
+		v.Str, err = h.readString(n, h.keep == keepAll || h.keep == keepFields && depth == 2 && index%2 == 0)
+	default:
+		for i := 0; i < n && err == nil; i++ {
+			var e resp.Value
+			e, err = h.read(depth+1, i)
+			v.Elems = append(v.Elems, e)
+		}
+	}
+	return v, err
+}
+
+func (h *hashingReader) readString(n int, keep bool) (string, error) {
+	h.size += n
+	var text strings.Builder
+	var err error
+	switch {
+	case n <= maxLiteral || keep:
+		err = h.copyTo(&text, n)
+	default:
+		sum := sha256.New()
+		err = h.copyTo(sum, n)
+		// The padding makes it longer than any literal, so that it cannot equal one.
+		text.Write(sum.Sum(make([]byte, maxLiteral+1-sha256.Size, maxLiteral+1)))
+	}
+	if err != nil {
+		return "", err
+	}
+	end, err := h.in.Peek(2)
+	if err != nil {
+		return "", err
+	}
+	if string(end) != "\r\n" {
+		return "", errors.New("a string in the reply does not end with CR LF")
+	}
+	_, err = h.in.Discard(2)
+	return text.String(), err
+}
+
+// copyTo is io.CopyN without a buffer of its own.
+func (h *hashingReader) copyTo(w io.Writer, n int) error {
+	for n > 0 {
+		b, err := h.in.Peek(min(n, h.in.Size()))
+		if err != nil {
+			return err
+		}
+		if _, err := w.Write(b); err != nil {
+			return err
+		}
+		n -= len(b)
+		if _, err := h.in.Discard(len(b)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,224 @@
+package cli
+
+import (
+	"errors"
+	"math"
+	"strconv"
+
+	"clusternode/internal/hll"
+	"clusternode/resp"
+)
+
+// Values are read in pages. The first is small, because it is requested for many keys at once.
+const (
+	firstPageBytes    = 32 << 10 // holds any HyperLogLog
+	pageBytes         = 1 << 20
+	firstPageElements = 64
+	maxPageElements   = 4096
+)
+
+var errUnexpectedReply = errors.New("unexpected reply")
+
+// keyReader fills the summary of one key with read commands. DUMP would depend on the encoding and on the RDB version.
+type keyReader struct {
+	p         *readPipeline
+	key       string
+	sum       *keySummary
+	fieldTTLs bool // the server has HPEXPIRETIME
+}
+
+// page is how much of a value one request asks for.
+type page struct{ count, weight int }
+
+var firstPage = page{firstPageElements, 1}
+
+// next returns the page that follows one whose reply had size bytes.
+func (p page) next(size int) page {
+	return page{max(1, min(p.count*pageBytes/max(size, 1), p.count*4, maxPageElements)), pageWeight}
+}
+
+func (r *keyReader) request(weight int, keep keepPolicy, args []string, then func(v resp.Value, size int) error) {
+	r.p.pending = append(r.p.pending, readRequest{args: args, keep: keep, weight: weight, sum: r.sum, then: then})
+}
+
+// readType reads only whether the key exists, and its type.
+func (r *keyReader) readType() { r.withType(func() {}) }
+
+func (r *keyReader) withType(then func()) {
+	r.request(1, keepNone, []string{"TYPE", r.key}, func(v resp.Value, _ int) error {
+		if v.Str != "none" {
+			r.sum.typ = v.Str
+			then()
+		}
+		return nil
+	})
+}
+
+// readKey reads the whole key.
+func (r *keyReader) readKey() {
+	r.withType(func() {
+		r.request(0, keepNone, []string{"PEXPIRETIME", r.key}, func(v resp.Value, _ int) (err error) {
+			if r.sum.expireAt, err = strconv.ParseInt(v.Str, 10, 64); r.sum.expireAt == -2 {
+				r.sum.torn = true
+			}
+			return err
+		})
+		switch r.sum.typ {
+		case "string":
+			r.readString(page{firstPageBytes, 1})
+		case "list":
+			r.readList(firstPage)
+		case "zset":
+			r.readSortedSet(firstPage)
+		case "set":
+			r.readSet("0", firstPage)
+		case "hash":
+			r.readHash("0", firstPage)
+		case "stream":
+			r.readStream()
+		default:
+			r.sum.unsupported = true
+		}
+	})
+}
+
+// rangeOf returns a command that reads the page after what has been read, by index.
+func (r *keyReader) rangeOf(command string, p page) []string {
+	return []string{command, r.key, strconv.FormatInt(r.sum.size, 10), strconv.FormatInt(r.sum.size+int64(p.count)-1, 10)}
+}
+
+func (r *keyReader) readString(p page) {
+	first, keep := r.sum.size == 0, keepNone
+	if first {
+		keep = keepAll
+	}
+	r.request(p.weight, keep, r.rangeOf("GETRANGE", p), func(v resp.Value, size int) error {
+		if first && size < p.count {
+			if registers, ok := hllRegisters(v.Str); ok {
+				r.sum.size = hll.Registers
+				r.sum.value.add(-1, registers)
+				return nil
+			}
+		}
+		r.sum.value.add(r.sum.size, v.Str)
+		if r.sum.size += int64(size); size == p.count {
+			r.readString(page{pageBytes, pageWeight})
+		}
+		return nil
+	})
+}
+
+// hllRegisters returns the content of a HyperLogLog, without its encoding and its cached count.
+func hllRegisters(value string) (registers string, ok bool) {
+	if len(value) < 4 || value[:4] != "HYLL" || !hll.Valid([]byte(value)) {
+		return "", false
+	}
+	var all [hll.Registers]byte
+	ok = hll.Merge(&all, []byte(value))
+	return string(all[:]), ok
+}
+
+func (r *keyReader) readList(p page) {
+	r.request(p.weight, keepNone, r.rangeOf("LRANGE", p), func(v resp.Value, size int) error {
+		for _, e := range v.Elems {
+			r.sum.value.add(r.sum.size, e.Str)
+			r.sum.size++
+		}
+		if len(v.Elems) == p.count {
+			r.readList(p.next(size))
+		}
+		return nil
+	})
+}
+
+func (r *keyReader) readSortedSet(p page) {
+	r.request(p.weight, keepNone, append(r.rangeOf("ZRANGE", p), "WITHSCORES"), func(v resp.Value, size int) error {
+		for i := 1; i < len(v.Elems); i += 2 {
+			// Versions print the same score differently, and some encodings drop the sign of -0.
+			score, err := strconv.ParseFloat(v.Elems[i].Str, 64)
+			if err != nil {
+				return errUnexpectedReply
+			}
+			if score == 0 {
+				score = 0
+			}
+			r.sum.value.add(int64(math.Float64bits(score)), v.Elems[i-1].Str)
+			r.sum.size++
+		}
+		if len(v.Elems) == 2*p.count {
+			r.readSortedSet(p.next(size))
+		}
+		return nil
+	})
+}
+
+// readSet and readHash count an element twice if a scan repeats it. That happens only while
+// the table is resized, and the key is then read again like any other that differs.
+func (r *keyReader) readSet(cursor string, p page) {
+	r.request(p.weight, keepNone, []string{"SSCAN", r.key, cursor, "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+		if len(v.Elems) != 2 {
+			return errUnexpectedReply
+		}
+		for _, e := range v.Elems[1].Elems {
+			r.sum.value.add(0, e.Str)
+			r.sum.size++
+		}
+		if cursor := v.Elems[0].Str; cursor != "0" {
+			r.readSet(cursor, p.next(size))
+		}
+		return nil
+	})
+}
+
+func (r *keyReader) readHash(cursor string, p page) {
+	r.request(p.weight, keepFields, []string{"HSCAN", r.key, cursor, "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+		if len(v.Elems) != 2 || len(v.Elems[1].Elems)%2 != 0 {
+			return errUnexpectedReply
+		}
+		cursor, pairs := v.Elems[0].Str, v.Elems[1].Elems
+		finish := func(expiries []resp.Value) {
+			r.addFields(pairs, expiries)
+			switch {
+			case cursor != "0":
+				r.readHash(cursor, p.next(size))
+			case r.sum.size == 0: // All fields have expired, and the server has not removed the key yet.
+				*r.sum = keySummary{}
+			}
+		}
+		if !r.fieldTTLs || len(pairs) == 0 {
+			finish(nil)
+			return nil
+		}
+		args := []string{"HPEXPIRETIME", r.key, "FIELDS", strconv.Itoa(len(pairs) / 2)}
+		for i := 0; i < len(pairs); i += 2 {
+			args = append(args, pairs[i].Str)
+		}
+		r.request(p.weight, keepNone, args, func(v resp.Value, _ int) error {
+			if len(v.Elems) != len(pairs)/2 { // Some versions reply so for a missing key.
+				r.sum.torn = true
+				return nil
+			}
+			finish(v.Elems)
+			return nil
+		})
+		return nil
+	})
+}
+
+// addFields adds the fields and values of a hash. expiries is the reply of HPEXPIRETIME, or nil.
+func (r *keyReader) addFields(pairs, expiries []resp.Value) {
+	for i := 0; i < len(pairs); i += 2 {
+		field, expiry := pairs[i].Str, "-1"
+		if expiries != nil {
+			expiry = expiries[i/2].Str
+		}
+		if expiry == "-2" {
+			continue
+		}
+		if expiry != "-1" {
+			r.sum.fieldTTLs.add(0, field, expiry)
+		}
+		r.sum.value.add(0, field, pairs[i+1].Str)
+		r.sum.size++
+	}
+}

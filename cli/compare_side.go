@@ -1,0 +1,186 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"clusternode/slots"
+)
+
+// compareSide is one of the two clusters or standalone servers of a comparison.
+type compareSide struct {
+	s          *session
+	v          *view
+	standalone bool
+	explain    func(error) error // makes the advice in an error name this side's options
+	shards     []*compareShard
+	owners     [slots.Count]*compareShard
+	dbs        []int // that have keys; may repeat
+	keys       int
+}
+
+// compareShard is a primary that owns slots.
+type compareShard struct {
+	*node
+	runID     string
+	fieldTTLs bool // it has HPEXPIRETIME
+	db        int
+	lacksDB   bool // it does not have the database that is being compared
+}
+
+func ownsSlots(n *node) bool { return n.conn != nil && !n.replica() && !n.Slots.Empty() }
+
+func (s *session) openCompareSide(addr string, who credentials) (*compareSide, error) {
+	v, standalone, err := s.lookSide(addr, who)
+	if err != nil {
+		return nil, err
+	}
+	side := &compareSide{s: s, v: v, standalone: standalone, explain: func(err error) error { return err }}
+	for _, n := range v.filter(ownsSlots) {
+		if err := side.addShard(n); err != nil {
+			v.close()
+			return nil, err
+		}
+	}
+	return side, nil
+}
+
+func (side *compareSide) addShard(n *node) error {
+	if len(n.Migrating)+len(n.Importing) > 0 {
+		return fmt.Errorf("%s is migrating slots: compare when the migration has finished", n.addr)
+	}
+	replies, err := n.conn.all([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime"})
+	if err != nil {
+		return err
+	}
+	info, known := replies[0].Str, replies[1].Elems
+	if len(known) != 2 || known[0].Null {
+		return fmt.Errorf("%s does not have PEXPIRETIME: compare needs Redis 7.0 or later", n.addr)
+	}
+	// Servers before 7.2 refuse this. The comparison then counts as an access for eviction.
+	if _, err := n.conn.do("CLIENT", "NO-TOUCH", "ON"); err != nil && errorReply(err) == "" {
+		return err
+	}
+	shard := &compareShard{node: n, runID: infoField(info, "run_id"), fieldTTLs: !known[1].Null}
+	side.shards = append(side.shards, shard)
+	for slot := range n.Slots.All() {
+		side.owners[slot] = shard
+	}
+	side.dbs = append(side.dbs, 0)
+	for line := range strings.Lines(info) {
+		var db, keys int
+		if _, err := fmt.Sscanf(line, "db%d:keys=%d", &db, &keys); err == nil {
+			side.dbs, side.keys = append(side.dbs, db), side.keys+keys
+		}
+	}
+	return nil
+}
+
+// overlaps reports whether the sides have a server in common.
+func (side *compareSide) overlaps(other *compareSide) bool {
+	return slices.ContainsFunc(side.shards, func(a *compareShard) bool {
+		return a.runID != "" && slices.ContainsFunc(other.shards, func(b *compareShard) bool { return a.runID == b.runID })
+	})
+}
+
+// selectDB switches to a database. One that a server does not have counts as empty.
+func (side *compareSide) selectDB(db int) error {
+	for _, shard := range side.shards {
+		if shard.db == db {
+			continue
+		}
+		_, err := shard.conn.do("SELECT", strconv.Itoa(db))
+		reply := errorReply(err)
+		shard.db, shard.lacksDB = db, strings.Contains(reply, "out of range") || strings.Contains(reply, "not allowed in cluster mode")
+		if err != nil && !shard.lacksDB {
+			return side.explain(err)
+		}
+	}
+	return nil
+}
+
+// scan passes all keys of the selected database to visit, some at a time.
+func (side *compareSide) scan(visit func(keys []string) error) error {
+	for _, shard := range side.shards {
+		for cursor, more := "0", !shard.lacksDB; more; more = cursor != "0" {
+			if side.s.ctx.Err() != nil {
+				return errors.New("interrupted")
+			}
+			v, err := shard.conn.do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
+			if err != nil {
+				return side.explain(err)
+			}
+			if len(v.Elems) != 2 {
+				return fmt.Errorf("%s: unexpected reply to SCAN", shard.addr)
+			}
+			cursor = v.Elems[0].Str
+			var keys []string
+			for _, key := range v.Elems[1].Elems {
+				if side.owner(key.Str) == shard { // Clients cannot reach any other key.
+					keys = append(keys, key.Str)
+				}
+			}
+			if err := visit(keys); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (side *compareSide) owner(key string) *compareShard { return side.owners[slots.Of([]byte(key))] }
+
+// summarize reads each key from its owner, on all shards at the same time.
+func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]keySummary, error) {
+	summaries := make([]keySummary, len(keys))
+	owned := map[*node][]int{}
+	shards := map[*node]*compareShard{}
+	var nodes []*node
+	for i, key := range keys {
+		shard := side.owner(key)
+		if shard.lacksDB {
+			continue
+		}
+		if shards[shard.node] == nil {
+			shards[shard.node], nodes = shard, append(nodes, shard.node)
+		}
+		owned[shard.node] = append(owned[shard.node], i)
+	}
+	err := side.v.each(nodes, func(n *node) error {
+		p := &readPipeline{conn: n.conn}
+		for batch := range slices.Chunk(owned[n], pipelineWeight) {
+			for _, i := range batch {
+				start(&keyReader{p: p, key: keys[i], sum: &summaries[i], fieldTTLs: shards[n].fieldTTLs})
+			}
+			if err := p.run(side.s.ctx); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return summaries, side.explain(err)
+}
+
+// requireSameOwners fails if slots have moved since the side was opened, because the scan may then have missed keys.
+func (side *compareSide) requireSameOwners() error {
+	if side.standalone {
+		return nil
+	}
+	for _, shard := range side.shards {
+		before := shard.Slots
+		if err := shard.refresh(); err != nil {
+			return side.explain(err)
+		}
+		if shard.Slots != before || len(shard.Migrating)+len(shard.Importing) > 0 {
+			return slotsMoved(shard.addr)
+		}
+	}
+	return nil
+}
+
+func slotsMoved(addr string) error {
+	return fmt.Errorf("a failover or a migration changed the slots of %s: compare again", addr)
+}

@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"strconv"
+
+	"clusternode/resp"
+)
+
+// readStream leaves out what replication does not preserve: idle times, and entries-read and
+// lag, which versions compute differently.
+func (r *keyReader) readStream() {
+	r.request(1, keepNone, []string{"XINFO", "STREAM", r.key}, func(v resp.Value, _ int) error {
+		r.sum.streamIDs.add(0, mapField(v, "last-generated-id"), mapField(v, "max-deleted-entry-id"), mapField(v, "entries-added"))
+		return nil
+	})
+	r.readEntries("-", firstPage)
+	r.request(1, keepAll, []string{"XINFO", "GROUPS", r.key}, func(v resp.Value, _ int) error {
+		for _, group := range v.Elems {
+			name := mapField(group, "name")
+			r.sum.groups.add(0, "group", name, mapField(group, "last-delivered-id"))
+			r.readConsumers(name)
+			r.readPending(name, "-", firstPage)
+		}
+		return nil
+	})
+}
+
+// mapField returns a value of a RESP2 map.
+func mapField(v resp.Value, name string) string {
+	for i := 1; i < len(v.Elems); i += 2 {
+		if v.Elems[i-1].Str == name {
+			return v.Elems[i].Str
+		}
+	}
+	return ""
+}
+
+// lastStreamID has no successor, so a range cannot start after it.
+const lastStreamID = "18446744073709551615-18446744073709551615"
+
+func (r *keyReader) readEntries(start string, p page) {
+	r.request(p.weight, keepNone, []string{"XRANGE", r.key, start, "+", "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+		var id string
+		for _, entry := range v.Elems {
+			if len(entry.Elems) != 2 {
+				return errUnexpectedReply
+			}
+			id = entry.Elems[0].Str
+			for i, e := range entry.Elems[1].Elems {
+				r.sum.value.add(int64(i), id, e.Str)
+			}
+			r.sum.size++
+		}
+		if len(v.Elems) == p.count && id != lastStreamID {
+			r.readEntries("("+id, p.next(size))
+		}
+		return nil
+	})
+}
+
+func (r *keyReader) readConsumers(group string) {
+	r.request(1, keepNone, []string{"XINFO", "CONSUMERS", r.key, group}, func(v resp.Value, _ int) error {
+		for _, consumer := range v.Elems {
+			r.sum.groups.add(0, "consumer", group, mapField(consumer, "name"))
+		}
+		return nil
+	})
+}
+
+func (r *keyReader) readPending(group, start string, p page) {
+	r.request(p.weight, keepNone, []string{"XPENDING", r.key, group, start, "+", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+		var id string
+		for _, entry := range v.Elems {
+			if len(entry.Elems) != 4 {
+				return errUnexpectedReply
+			}
+			id = entry.Elems[0].Str
+			consumer, deliveries := entry.Elems[1].Str, entry.Elems[3].Str
+			r.sum.groups.add(0, "pending", group, id, consumer, deliveries)
+		}
+		if len(v.Elems) == p.count && id != lastStreamID {
+			r.readPending(group, "("+id, p.next(size))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/maphash"
+	"time"
+)
+
+// differenceKind is the "kind" of a difference in JSON.
+type differenceKind string
+
+const (
+	differsMissing     differenceKind = "missing" // on the target
+	differsExtra       differenceKind = "extra"
+	differsType        differenceKind = "type"
+	differsValue       differenceKind = "value"
+	differsTTL         differenceKind = "ttl"
+	differsFieldTTL    differenceKind = "field_ttl"
+	differsGroups      differenceKind = "groups"
+	differsChanging    differenceKind = "changing"
+	differsUnsupported differenceKind = "unsupported"
+	differsFunction    differenceKind = "function"
+)
+
+// contentHash is a 128-bit hash of a multiset of tuples. The order in which they are added does not matter.
+type contentHash [2]uint64
+
+var contentSeeds = [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
+
+// add adds a tuple. position is the place of an element in an ordered value, and otherwise 0.
+func (d *contentHash) add(position int64, parts ...string) {
+	var room [256]byte
+	b := binary.AppendVarint(room[:0], position)
+	for _, p := range parts {
+		b = append(binary.AppendUvarint(b, uint64(len(p))), p...)
+	}
+	for i, seed := range contentSeeds {
+		d[i] += maphash.Bytes(seed, b)
+	}
+}
+
+// keySummary describes the content of a key in constant space. The zero value is a missing key.
+type keySummary struct {
+	typ       string
+	expireAt  int64 // Unix milliseconds, or -1
+	size      int64 // bytes of a string, elements of other types
+	value     contentHash
+	fieldTTLs contentHash
+	streamIDs contentHash // last ID, highest deleted ID and number of entries ever added
+	groups    contentHash // consumer groups, consumers and pending entries
+
+	torn        bool // the key was deleted or replaced while it was read
+	unsupported bool // its type has no known read commands
+}
+
+type summaryPair struct{ source, target keySummary }
+
+// differs returns the most important difference, or "" if there is none.
+func (p *summaryPair) differs(ttlTolerance time.Duration) (kind differenceKind, detail string) {
+	a, b := &p.source, &p.target
+	switch {
+	case a.torn || b.torn:
+		return differsChanging, "changed while it was read"
+	case a.typ == "" && b.typ == "":
+		return "", ""
+	case b.typ == "":
+		return differsMissing, "this " + a.typ + " is missing on the target"
+	case a.typ == "":
+		return differsExtra, "this " + b.typ + " exists only on the target"
+	case a.typ != b.typ:
+		return differsType, fmt.Sprintf("the type is %s on the source and %s on the target", a.typ, b.typ)
+	case a.unsupported:
+		return differsUnsupported, "values of type " + a.typ + " cannot be compared"
+	case a.size != b.size:
+		return differsValue, fmt.Sprintf("the length of this %s is %d on the source and %d on the target", a.typ, a.size, b.size)
+	case a.value != b.value:
+		return differsValue, "the content of this " + a.typ + " differs"
+	case a.streamIDs != b.streamIDs:
+		return differsValue, "last-generated-id, max-deleted-entry-id or entries-added of this stream differs"
+	case a.groups != b.groups:
+		return differsGroups, "the consumer groups, consumers or pending entries differ"
+	case a.fieldTTLs != b.fieldTTLs:
+		return differsFieldTTL, "the hash field TTLs differ"
+	case (a.expireAt < 0) != (b.expireAt < 0), max(a.expireAt-b.expireAt, b.expireAt-a.expireAt) > ttlTolerance.Milliseconds():
+		return differsTTL, fmt.Sprintf("expires %s on the source and %s on the target", expiryText(a.expireAt), expiryText(b.expireAt))
+	}
+	return "", ""
+}
+
+func expiryText(at int64) string {
+	if at < 0 {
+		return "never"
+	}
+	return time.UnixMilli(at).UTC().Format("at 2006-01-02T15:04:05.000Z")
+}
