@@ -18,6 +18,12 @@
 // and sends payloads for RESTORE that have the bytes of the file, too; only what a node does not know in that form is taken apart and
 // written anew (restore_form.go). Before it connects, restore verifies the files against backup.json (restore_verify.go).
 //
+// # Synchronization
+//
+// sync runs one datasync.Shard for each shard of the source. sync.go has its main loop, which polls both sides (sync_side.go) to notice
+// failovers and resharding. sync_host.go connects the shards, sync_target.go changes and restores the target's settings, and
+// sync_cutover.go ends the synchronization.
+//
 // # Exit statuses
 //
 // 0: all is fine. 1: problems were found, or something was not done. 2: the command line is wrong.

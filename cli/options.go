@@ -48,6 +48,9 @@ type options struct {
 	fromWho     credentials // of the server that import reads
 	fromAskPass bool
 	fromTLS     tlsOptions
+
+	cutover bool
+	pause   time.Duration // of writes on the source, at the cutover
 }
 
 func defaults(getenv func(string) string) options {
@@ -154,6 +157,8 @@ var optionTable = []option{
 	{[]string{"from-key"}, "FILE", "private key of that certificate", textTo(func(o *options) *string { return &o.fromTLS.key })},
 	{[]string{"from-sni"}, "NAME", "TLS server name indication for the source", textTo(func(o *options) *string { return &o.fromTLS.sni })},
 	{[]string{"from-insecure"}, "", "skip verification of the source's certificates", flagTo(func(o *options) *bool { return &o.fromTLS.insecure })},
+	{[]string{"cutover"}, "", "when the target has caught up, pause writes on the source and finish", flagTo(func(o *options) *bool { return &o.cutover })},
+	{[]string{"pause"}, "MILLISECONDS", "how long --cutover pauses writes (default 60000)", millisecondsTo(func(o *options) *time.Duration { return &o.pause })},
 	{[]string{"replica", "slave"}, "", "add the node as a replica", flagTo(func(o *options) *bool { return &o.asReplica })},
 	{[]string{"primary-id", "master-id"}, "NODE", "primary to replicate (default: the one with the fewest replicas)", textTo(func(o *options) *string { return &o.primary })},
 	{[]string{"key-by-key"}, "", "migrate with MIGRATE, not atomically; a full target may evict keys", flagTo(func(o *options) *bool { return &o.keyByKey })},

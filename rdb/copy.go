@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 
 	"clusternode/internal/crc64"
 )
@@ -17,9 +18,20 @@ type copied struct {
 	b    []byte
 	most int
 	long bool // there was more
+
+	to  io.Writer // takes the bytes in place of b, if it is set
+	sum uint64    // CRC of what was written to it
+	err error     // its first error
 }
 
 func (c *copied) add(b []byte) {
+	if c.to != nil {
+		if c.err == nil {
+			c.sum = crc64.Update(c.sum, b)
+			_, c.err = c.to.Write(b)
+		}
+		return
+	}
 	c.long = c.long || len(c.b)+len(b) > c.most
 	if !c.long {
 		c.b = append(c.b, b...)
@@ -53,6 +65,30 @@ func (r *FileReader) Payload(dst []byte, most int) ([]byte, error) {
 	}
 	b := binary.LittleEndian.AppendUint16(c.b, uint16(r.formVersion()))
 	return binary.LittleEndian.AppendUint64(b, crc64.Update(0, b[start:])), nil
+}
+
+// WritePayload is like Payload, but writes a payload of any size to w.
+func (r *FileReader) WritePayload(w io.Writer) error {
+	switch {
+	case r.err != nil:
+		return r.err
+	case !r.waiting:
+		return errNoValue
+	}
+	r.in.note()
+	c := &copied{to: w}
+	var buf [8]byte
+	c.add(append(buf[:0], byte(r.kind)))
+	r.src.copy = c
+	err := r.Pass()
+	r.in.note()
+	r.src.copy = nil
+	if err != nil {
+		return err
+	}
+	c.add(binary.LittleEndian.AppendUint16(buf[:0], uint16(r.formVersion())))
+	c.add(binary.LittleEndian.AppendUint64(buf[:0], c.sum))
+	return c.err
 }
 
 // formVersion is the first version that knows the form of the last key's value,

@@ -44,19 +44,22 @@ func (d *decoder) hashTTL(k kind) (Value, error) {
 	}
 	h := object.NewHashBuilder(d.space(), nil, n > d.lim.HashEntries)
 	for i := 0; i < n && err == nil; i++ {
-		err = d.fieldTTL(k, first, h)
+		var t triple
+		if t, err = d.fieldTTL(k, first); err == nil {
+			err = d.setField(h, t.field, t.value, t.expireAt)
+		}
 	}
 	return hashValue(h, err)
 }
 
 // fieldTTL reads a field with its expiry.
-func (d *decoder) fieldTTL(k kind, first uint64, h *object.HashBuilder) error {
+func (d *decoder) fieldTTL(k kind, first uint64) (triple, error) {
 	valkey := d.version >= versionValkey
 	var at uint64
 	var err error
 	if !valkey {
 		if at, err = d.number(); err != nil {
-			return err
+			return triple{}, err
 		}
 		if k == kindHashTTL && at != 0 {
 			at += first - 1
@@ -64,15 +67,15 @@ func (d *decoder) fieldTTL(k kind, first uint64, h *object.HashBuilder) error {
 	}
 	field, err := d.string()
 	if err != nil {
-		return err
+		return triple{}, err
 	}
 	value, err := d.string()
 	if err != nil {
-		return err
+		return triple{}, err
 	}
 	if valkey {
 		if at, err = d.uint64(); err != nil {
-			return err
+			return triple{}, err
 		}
 		if int64(at) == -1 {
 			at = 0
@@ -82,9 +85,9 @@ func (d *decoder) fieldTTL(k kind, first uint64, h *object.HashBuilder) error {
 		}
 	}
 	if at > maxFieldExpire {
-		return d.corrupt("invalid hash field expiration time %d", at)
+		return triple{}, d.corrupt("invalid hash field expiration time %d", at)
 	}
-	return d.setField(h, field, value, int64(at))
+	return triple{field, value, int64(at)}, nil
 }
 
 // hashTriples reads a listpack of fields, values and expiries.

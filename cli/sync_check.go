@@ -1,0 +1,263 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"clusternode/internal/datasync"
+	"clusternode/resp"
+)
+
+// syncNode is a primary with slots, as the checks before a sync see it.
+type syncNode struct {
+	*node
+	info string
+	keys int64
+}
+
+// prepare checks both sides and sets up the shards, without changing anything. It returns the question for the user.
+func (y *syncer) prepare() (question string, err error) {
+	s := y.s
+	sourceWho, err := s.sourceCredentials()
+	if err != nil {
+		return "", err
+	}
+	sourceView, standalone, err := s.lookSide(s.o.from, sourceWho)
+	if err != nil {
+		return "", explainSourceSide(err)
+	}
+	defer sourceView.close()
+	y.source = newSide(sourceView, sourceWho, standalone)
+	targetView, standalone, err := s.lookSide(s.args[0], s.o.who)
+	if err != nil {
+		return "", err
+	}
+	defer targetView.close()
+	y.target = &syncTarget{side: newSide(targetView, s.o.who, standalone), former: newFormer(), changed: map[string]setting{}}
+
+	sources, err := syncNodes(sourceView)
+	if err != nil {
+		return "", explainSourceSide(err)
+	}
+	targets, err := syncNodes(targetView)
+	if err != nil {
+		return "", err
+	}
+	s.out.sayf("Source: %s.", describeSide(sources))
+	s.out.sayf("Target: %s.", describeSide(targets))
+	for _, check := range []func(sources, targets []syncNode) error{checkDistinct, checkVersions, y.checkEmpty, checkDatabases, y.checkMemory, y.learnTarget} {
+		if err := check(sources, targets); err != nil {
+			return "", fmt.Errorf("%w; nothing was changed", err)
+		}
+	}
+	for _, n := range sources {
+		if infoField(n.info, "min_slaves_good_slaves") != "" {
+			s.out.warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.addr))
+		}
+		sh := &syncShard{y: y, slots: n.Slots, keys: n.keys, source: primary{addr: n.addr, runID: infoField(n.info, "run_id")}}
+		sh.engine = datasync.NewShard(sh, &sh.slots, &y.target.accepts, s.o.replace)
+		y.shards = append(y.shards, sh)
+	}
+	question = fmt.Sprintf("Copy %s from %s to %s", count(totalKeys(sources), "key"), s.o.from, s.args[0])
+	if existing := totalKeys(targets); existing > 0 {
+		question += fmt.Sprintf(", and delete its %s", count(existing, "key"))
+	}
+	return question + "?", nil
+}
+
+// syncNodes returns the primaries that own slots, in the order of their slots.
+func syncNodes(v *view) (nodes []syncNode, err error) {
+	for _, n := range v.primaries() {
+		if len(n.Migrating)+len(n.Importing) > 0 {
+			return nil, fmt.Errorf("%s has an importing or migrating slot: finish the resharding first, or run clusternode cluster fix", n.addr)
+		}
+		if n.Slots.Empty() {
+			continue
+		}
+		found := syncNode{node: n}
+		if found.info, err = n.conn.text("INFO"); err != nil {
+			return nil, err
+		}
+		for _, db := range databasesIn(found.info) {
+			found.keys += db.keys
+		}
+		nodes = append(nodes, found)
+	}
+	first := func(n syncNode) int {
+		for slot := range n.Slots.All() {
+			return int(slot)
+		}
+		return 0
+	}
+	slices.SortFunc(nodes, func(a, b syncNode) int { return cmp.Compare(first(a), first(b)) })
+	return nodes, nil
+}
+
+func totalKeys(nodes []syncNode) (keys int) {
+	for _, n := range nodes {
+		keys += int(n.keys)
+	}
+	return keys
+}
+
+func (n syncNode) product() string {
+	if version := infoField(n.info, "clusternode_version"); version != "" {
+		return "clusternode " + version
+	}
+	if version := infoField(n.info, "valkey_version"); version != "" {
+		return "Valkey " + version
+	}
+	return "Redis " + infoField(n.info, "redis_version")
+}
+
+// dataSize is the memory that the node's keys take.
+func (n syncNode) dataSize() int64 {
+	if n.keys == 0 {
+		return 0
+	}
+	return InfoNumber(n.info, "used_memory_dataset")
+}
+
+func describeSide(nodes []syncNode) string {
+	var size int64
+	for _, n := range nodes {
+		size += n.dataSize()
+	}
+	return fmt.Sprintf("%s, %s, %s, %s", count(len(nodes), "shard"), nodes[0].product(), count(totalKeys(nodes), "key"), byteSize(size))
+}
+
+func checkDistinct(sources, targets []syncNode) error {
+	for _, source := range sources {
+		for _, target := range targets {
+			if infoField(source.info, "run_id") == infoField(target.info, "run_id") {
+				return errSameNode(target.addr)
+			}
+		}
+	}
+	return nil
+}
+
+// checkVersions requires Redis 7.0, since which the replication stream has only the effects of scripts and absolute TTLs.
+func checkVersions(sources, targets []syncNode) error {
+	for _, n := range slices.Concat(sources, targets) {
+		major, _, _ := strings.Cut(infoField(n.info, "redis_version"), ".")
+		if number, _ := strconv.Atoi(major); number < 7 { // 0 if it is missing
+			return fmt.Errorf("%s runs %s, and sync requires Redis 7.0 or later", n.addr, n.product())
+		}
+	}
+	return nil
+}
+
+func (y *syncer) checkEmpty(_, targets []syncNode) error {
+	wanted, conflict, err := y.sourceLibraries()
+	if err = cmp.Or(explainSourceSide(err), conflict); err != nil || y.s.o.replace {
+		return err
+	}
+	for _, n := range targets {
+		if n.keys > 0 {
+			return fmt.Errorf("the target is not empty: %s has %s. Use --replace to delete the target's data", n.addr, count(int(n.keys), "key"))
+		}
+		libraries, err := n.libraries()
+		if err != nil {
+			return err
+		}
+		for name, code := range libraries {
+			if wanted[name] != code {
+				return fmt.Errorf("the target is not empty: %s has function library %q. Use --replace to delete the target's data", n.addr, name)
+			}
+		}
+	}
+	return nil
+}
+
+func checkDatabases(sources, targets []syncNode) error {
+	var highest int64
+	for _, n := range sources {
+		for _, db := range databasesIn(n.info) {
+			highest = max(highest, db.index)
+		}
+	}
+	for _, n := range targets {
+		if _, err := n.conn.all([]string{"SELECT", strconv.FormatInt(highest, 10)}, []string{"SELECT", "0"}); err != nil {
+			return fmt.Errorf("the source has keys in database %d, which the target lacks (set cluster-databases to at least %d): %w", highest, highest+1, err)
+		}
+	}
+	return nil
+}
+
+// checkMemory assumes that a shard's data is spread evenly over its slots, and takes as much memory on the target.
+func (y *syncer) checkMemory(sources, targets []syncNode) error {
+	for _, target := range targets {
+		var need int64
+		for _, source := range sources {
+			need += source.dataSize() * int64(commonSlots(&source.Slots, &target.Slots)) / int64(source.Slots.Len())
+		}
+		if limit := InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
+			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s: raise it or add shards", target.addr, byteSize(need), byteSize(limit))
+		}
+		if memory := InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
+			y.s.out.warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.addr, byteSize(need), byteSize(memory)))
+		}
+	}
+	return nil
+}
+
+// learnTarget finds out what all primaries of the target accept.
+func (y *syncer) learnTarget(_, targets []syncNode) error {
+	t := &y.target.accepts
+	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpVersions), 1<<62
+	for _, n := range targets {
+		versions, err := formsOf(n.node)
+		if err != nil {
+			return err
+		}
+		t.Versions = slices.DeleteFunc(t.Versions, func(v int) bool { return !slices.Contains(versions, v) })
+		mode, err := configValue(n.conn, "import-mode")
+		if err != nil {
+			return err
+		}
+		if t.ImportMode = t.ImportMode && mode != ""; mode == "yes" {
+			y.s.out.warning(fmt.Sprintf("%s already has import-mode yes, and will keep it. Set it to no after the sync, or its keys will not expire.", n.addr))
+		}
+		limit, err := configValue(n.conn, "proto-max-bulk-len")
+		if err != nil {
+			return err
+		}
+		bytes, _ := strconv.ParseInt(limit, 10, 64) // 0 if the node does not tell
+		t.MaxArgument = min(t.MaxArgument, cmp.Or(bytes, longestArg))
+	}
+	if !t.ImportMode {
+		y.s.out.sayf("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
+	}
+	t.Convert = func(payload []byte) ([]byte, error) {
+		if fitting := y.target.former.fit(payload, t.Versions); fitting != nil {
+			return fitting, nil
+		}
+		return nil, errors.New("the value cannot be converted to an RDB version that the target reads")
+	}
+	commands, err := targets[0].conn.do("COMMAND")
+	t.FirstKey = firstKeys(commands)
+	return err
+}
+
+// firstKeys takes the position of each command's first key from a reply of COMMAND. A container such as XGROUP gets
+// that of its subcommands.
+func firstKeys(commands resp.Value) map[string]int {
+	const nameAt, firstKeyAt, subcommandsAt = 0, 3, 9
+	positions := map[string]int{}
+	for _, c := range commands.Elems {
+		if len(c.Elems) <= subcommandsAt {
+			continue
+		}
+		position, _ := strconv.Atoi(c.Elems[firstKeyAt].Str) // an integer reply
+		for _, inner := range firstKeys(c.Elems[subcommandsAt]) {
+			position = max(position, inner)
+		}
+		positions[strings.ToLower(c.Elems[nameAt].Str)] = max(position, 0)
+	}
+	return positions
+}

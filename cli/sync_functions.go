@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+)
+
+// syncFunctions gives every primary of the target the source's function libraries. Replaying FUNCTION commands would
+// not be exact, because each shard of the source sends its own. If the shards disagree, as they do while a library is
+// being deployed, the target stays as it is; that is an error only for the final call.
+func (y *syncer) syncFunctions(final bool) (err error) {
+	if !y.staleFuncs.Swap(false) && !final {
+		return nil
+	}
+	defer func() {
+		if err != nil {
+			y.staleFuncs.Store(true)
+		}
+	}()
+	wanted, conflict, err := y.sourceLibraries()
+	switch {
+	case err != nil:
+		return err
+	case conflict != nil && final:
+		return conflict
+	case conflict != nil:
+		return nil // The change that resolves it is in a replication stream.
+	}
+	targets, err := y.target.primaries(y.ctx)
+	if err != nil {
+		return err
+	}
+	return retryable(y.target.each(y.ctx, primaryAddrs(targets), func(c *conn) error { return setLibraries(c, wanted) }))
+}
+
+// sourceLibraries returns the libraries that any shard of the source has.
+func (y *syncer) sourceLibraries() (all librarySet, conflict, err error) {
+	sources, err := y.source.primaries(y.ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	sources = slices.DeleteFunc(sources, func(p primary) bool { return p.slots.Empty() })
+	var mu sync.Mutex
+	all = librarySet{}
+	err = y.source.each(y.ctx, primaryAddrs(sources), func(c *conn) error {
+		set, err := (&node{conn: c}).libraries()
+		mu.Lock()
+		defer mu.Unlock()
+		for name, code := range set {
+			if other, ok := all[name]; ok && other != code {
+				conflict = fmt.Errorf("function library %q differs between the source's primaries: run FUNCTION LOAD REPLACE on each of them", name)
+			}
+			all[name] = code
+		}
+		return err
+	})
+	return all, conflict, retryable(err)
+}
+
+// setLibraries deletes before it loads, because a function may have moved to another library.
+func setLibraries(c *conn, wanted librarySet) error {
+	existing, err := (&node{conn: c}).libraries()
+	if err != nil {
+		return err
+	}
+	for name, code := range existing {
+		if wanted[name] != code {
+			if _, err := c.do("FUNCTION", "DELETE", name); err != nil {
+				return fmt.Errorf("cannot delete function library %q on the target: %w", name, err)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
+		if existing[name] != wanted[name] {
+			if _, err := c.do("FUNCTION", "LOAD", "REPLACE", wanted[name]); err != nil {
+				return fmt.Errorf("cannot load function library %q on the target: %w", name, err)
+			}
+		}
+	}
+	return nil
+}

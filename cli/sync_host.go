@@ -1,0 +1,257 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+
+	"clusternode/internal/datasync"
+	"clusternode/slots"
+)
+
+// syncShard is a shard of the source. It is the datasync.Host of its engine.
+type syncShard struct {
+	y      *syncer
+	engine *datasync.Shard
+	slots  slots.Set
+
+	// Only the engine's applier uses this, or the main loop after the engine has stopped.
+	clients []targetClient // connections to the target on which commands may still be in flight
+
+	keys int64 // on the source, at the start
+
+	mu     sync.Mutex // guards what follows
+	conns  shardConnections
+	source primary // at the last look
+}
+
+// shardConnections are the nodes that a shard's engine uses.
+type shardConnections struct {
+	source  *conn
+	status  datasync.Status
+	targets []primary
+	abandon func(error) // ends the copy that uses the targets
+}
+
+func (sh *syncShard) connections() shardConnections {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	c := sh.conns
+	c.status = sh.engine.Status()
+	return c
+}
+
+// primaryIn returns the shard's primary, or an error if slots have moved.
+func (sh *syncShard) primaryIn(sources []primary) (primary, error) {
+	if at := slices.IndexFunc(sources, func(p primary) bool { return p.migrates }); at >= 0 {
+		return primary{}, fmt.Errorf("%w: %s has an importing or migrating slot", datasync.ErrResharded, sources[at].addr)
+	}
+	at := slices.IndexFunc(sources, func(p primary) bool { return p.slots == sh.slots })
+	if at < 0 {
+		return primary{}, fmt.Errorf("%w: the shard with slots %s has gained or lost slots", datasync.ErrResharded, shortSlots(&sh.slots))
+	}
+	return sources[at], nil
+}
+
+// followSource makes the engine reconnect if p is not the primary that it used before the look.
+func (sh *syncShard) followSource(before shardConnections, p primary) error {
+	sh.mu.Lock()
+	sh.source = p
+	sh.mu.Unlock()
+	streaming := before.status.State() == datasync.Streaming
+	if before.source == nil || before.source.addr == p.addr && (!streaming || before.status.ReplicationID == p.replID) {
+		return nil
+	}
+	before.source.close()
+	return fmt.Errorf("%s has become a primary of the source", p.addr)
+}
+
+// followTarget abandons the copy if a primary that it used before the look has been replaced or restarted. The new
+// one may lack writes that the old one has confirmed.
+func (sh *syncShard) followTarget(before shardConnections, targets []primary) error {
+	for _, old := range before.targets {
+		if !slices.ContainsFunc(targets, func(p primary) bool {
+			return p.runID == old.runID && p.replID == old.replID && p.slots == old.slots
+		}) {
+			err := fmt.Errorf("target node %s has failed over, restarted or migrated slots", old.addr)
+			before.abandon(datasync.Transient(err))
+			return err
+		}
+	}
+	return nil
+}
+
+// lag returns how many bytes of the source's stream the target has not applied.
+func (sh *syncShard) lag(st datasync.Status) int64 {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	end := st.Received
+	if sh.source.replID == st.ReplicationID {
+		end = max(end, sh.source.offset)
+	}
+	return end - st.Applied
+}
+
+func (sh *syncShard) lags() bool {
+	st := sh.engine.Status()
+	return st.State() != datasync.Streaming || sh.lag(st) > caughtUpBytes
+}
+
+func (sh *syncShard) DialSource(ctx context.Context) (net.Conn, string, error) {
+	sources, err := sh.y.source.primaries(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	p, err := sh.primaryIn(sources)
+	if err != nil {
+		return nil, "", err
+	}
+	c, err := dial(ctx, p.addr, sh.y.source.who)
+	if err != nil {
+		return nil, "", retryable(err)
+	}
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	if slices.ContainsFunc(sh.conns.targets, func(t primary) bool { return t.runID == p.runID }) {
+		c.close()
+		return nil, "", errSameNode(p.addr)
+	}
+	sh.conns.source = c
+	return c.nc, p.addr, nil
+}
+
+func errSameNode(addr string) error {
+	return fmt.Errorf("%s belongs to both the source and the target: specify two different clusters", addr)
+}
+
+func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out []datasync.Primary, err error) {
+	targets, err := sh.y.target.primaries(ctx)
+	if err != nil {
+		return nil, err
+	}
+	targets = slices.DeleteFunc(targets, func(p primary) bool { return commonSlots(&p.slots, &sh.slots) == 0 })
+	for i := range targets {
+		c, err := sh.dialPrimary(ctx, &targets[i])
+		if err != nil {
+			for _, p := range out {
+				p.Conn.Close()
+			}
+			return nil, err
+		}
+		out = append(out, datasync.Primary{Addr: c.addr, Slots: &targets[i].slots, Conn: c.nc})
+	}
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	sh.conns.targets, sh.conns.abandon = targets, abandon
+	return out, nil
+}
+
+// dialPrimary connects to a primary of the target, and disconnects the shard's earlier clients from it.
+func (sh *syncShard) dialPrimary(ctx context.Context, p *primary) (*conn, error) {
+	sh.mu.Lock()
+	isSource := sh.source.runID == p.runID
+	sh.mu.Unlock()
+	switch {
+	case isSource:
+		return nil, errSameNode(p.addr)
+	case p.migrates:
+		return nil, datasync.Transient(fmt.Errorf("%s has an importing or migrating slot", p.addr))
+	}
+	c, client, err := sh.y.target.connect(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	if err := sh.killClients(c, p); err != nil {
+		c.close()
+		return nil, retryable(err)
+	}
+	sh.clients = append(sh.clients, client)
+	return c, nil
+}
+
+// killClients ensures that commands which are delayed in the network or in a buffer of the node never run.
+func (sh *syncShard) killClients(c *conn, p *primary) error {
+	for _, old := range sh.clients {
+		if old.runID == p.runID {
+			if _, err := c.do("CLIENT", "KILL", "ID", old.id); err != nil {
+				return err
+			}
+		}
+	}
+	sh.clients = slices.DeleteFunc(sh.clients, func(old targetClient) bool { return old.runID == p.runID })
+	return nil
+}
+
+func (sh *syncShard) Clear(ctx context.Context, db int64) error {
+	for _, p := range sh.connections().targets {
+		c, client, err := sh.y.target.connect(ctx, &p)
+		if err != nil {
+			return err
+		}
+		sh.clients = append(sh.clients, client)
+		stop := context.AfterFunc(ctx, c.close)
+		err = sh.clearNode(c, &p, db)
+		stop()
+		c.close()
+		if err != nil {
+			return retryable(fmt.Errorf("cannot delete the shard's keys on the target: %w", err))
+		}
+		sh.clients = sh.clients[:len(sh.clients)-1] // All its commands were answered.
+	}
+	return nil
+}
+
+func (sh *syncShard) clearNode(c *conn, p *primary, only int64) error {
+	return eachDatabase(c, func(db database) error {
+		if only != datasync.AllDatabases && only != db.index {
+			return nil
+		}
+		if commonSlots(&p.slots, &sh.slots) == p.slots.Len() {
+			_, err := c.doWithin(restoreLimit, "FLUSHDB", "ASYNC")
+			return err
+		}
+		return scanAll(c, []string{"SCAN"}, nil, func(keys []string) error {
+			var deletions [][]string
+			for _, key := range keys {
+				if sh.slots.Has(slots.Of([]byte(key))) {
+					deletions = append(deletions, []string{"UNLINK", key})
+				}
+			}
+			_, err := c.all(deletions...)
+			return err
+		})
+	})
+}
+
+func (sh *syncShard) FunctionsChanged() { sh.y.staleFuncs.Store(true) }
+
+func (sh *syncShard) Notice(text string) {
+	sh.y.report.notice(fmt.Sprintf("Shard with slots %s: %s", shortSlots(&sh.slots), text))
+}
+
+// scanAll calls f with each page of a SCAN-like command. The cursor goes between command and options.
+func scanAll(c *conn, command, options []string, f func(names []string) error) error {
+	for cursor := "0"; ; {
+		v, err := c.do(slices.Concat(command, []string{cursor, "COUNT", strconv.Itoa(scanCount)}, options)...)
+		if err != nil {
+			return err
+		}
+		if len(v.Elems) != 2 {
+			return errors.New(c.addr + ": unexpected reply to " + command[0])
+		}
+		var names []string
+		for _, e := range v.Elems[1].Elems {
+			names = append(names, e.Str)
+		}
+		if err := f(names); err != nil {
+			return err
+		}
+		if cursor = v.Elems[0].Str; cursor == "0" {
+			return nil
+		}
+	}
+}

@@ -1,0 +1,208 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+
+	"clusternode/internal/datasync"
+)
+
+// syncTarget is the target of sync, with the settings that were changed on it.
+type syncTarget struct {
+	*side
+	accepts datasync.Target
+	former  *former
+
+	changing sync.Mutex         // guards changed, and is held while a setting changes
+	changed  map[string]setting // by address
+}
+
+// setting is a directive that keeps a node from removing keys by itself.
+type setting struct {
+	name, original string
+	runID          string // of the process that has confirmed the change
+}
+
+// targetClient identifies a connection to the target.
+type targetClient struct{ runID, id string }
+
+func (t *syncTarget) close() {
+	t.side.close()
+	t.former.close()
+}
+
+// configValue returns the value of a directive, or "" if the node does not have it or does not tell.
+func configValue(c *conn, name string) (string, error) {
+	v, err := c.do("CONFIG", "GET", name)
+	if reply := errorReply(err); err != nil && (reply == "" || datasync.IsTransientReply(reply)) {
+		return "", err
+	}
+	if len(v.Elems) != 2 {
+		return "", nil
+	}
+	return v.Elems[1].Str, nil
+}
+
+// connect returns a connection for writing to a primary.
+func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *conn, client targetClient, err error) {
+	c, err := dial(ctx, p.addr, t.who)
+	if err != nil {
+		return nil, client, retryable(err)
+	}
+	defer func() {
+		if err != nil {
+			c.close()
+		}
+	}()
+	replies, err := c.all([]string{"INFO", "server", "memory"}, []string{"CLIENT", "ID"})
+	if err != nil {
+		return nil, client, retryable(err)
+	}
+	client = targetClient{infoField(replies[0].Str, "run_id"), replies[1].Str}
+	if client.runID != p.runID {
+		return nil, client, datasync.Transient(fmt.Errorf("%s has restarted", p.addr))
+	}
+	if err := t.keepKeys(c, replies[0].Str); err != nil {
+		return nil, client, err
+	}
+	if t.accepts.ImportMode {
+		if _, err := c.do("CLIENT", "IMPORT-SOURCE", "ON"); err != nil {
+			return nil, client, retryable(err)
+		}
+	}
+	return c, client, nil
+}
+
+// keepKeys turns on import mode, or turns off eviction on a node without it.
+func (t *syncTarget) keepKeys(c *conn, info string) (err error) {
+	t.changing.Lock()
+	defer t.changing.Unlock()
+	name, wanted, current := "maxmemory-policy", "noeviction", infoField(info, "maxmemory_policy")
+	if t.accepts.ImportMode {
+		name, wanted = "import-mode", "yes"
+	} else if current == wanted || InfoNumber(info, "maxmemory") == 0 {
+		return nil
+	}
+	if current, err = configValue(c, name); err != nil {
+		return retryable(err)
+	}
+	s, known := t.changed[c.addr]
+	runID := infoField(info, "run_id")
+	switch {
+	case current == wanted:
+		return nil
+	case known && s.runID == runID:
+		return fmt.Errorf("%s was changed on target node %s during the sync, so it may have removed keys", name, c.addr)
+	case current != "":
+		s = setting{name: name, original: current}
+		t.changed[c.addr] = s // It may take effect even if the reply is lost.
+	}
+	if _, err := c.do("CONFIG", "SET", name, wanted); err != nil {
+		return retryable(fmt.Errorf("cannot set %s to %s, which keeps the target from removing keys during the sync: %w", name, wanted, err))
+	}
+	if current != "" {
+		s.runID = runID
+		t.changed[c.addr] = s
+	}
+	return nil
+}
+
+// release returns the target to normal operation. The shards must have stopped.
+func (t *syncTarget) release(ctx context.Context, shards []*syncShard, warn func(string)) error {
+	err := t.finishWrites(ctx, shards)
+	if err != nil && !t.accepts.ImportMode {
+		err = fmt.Errorf("cannot restore the TTLs on the target, so its keys may never expire: %w", err)
+	}
+	return errors.Join(err, t.restoreSettings(ctx, warn))
+}
+
+// finishWrites disconnects the shards' clients and restores shifted TTLs.
+func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) error {
+	primaries, err := t.awaitPrimaries(ctx)
+	if err != nil {
+		return err
+	}
+	errs := make([]error, len(primaries))
+	var all sync.WaitGroup
+	var killing sync.Mutex
+	for i := range primaries {
+		p := &primaries[i]
+		if p.slots.Empty() {
+			continue
+		}
+		all.Go(func() {
+			c, _, err := t.connect(ctx, p)
+			if err != nil {
+				errs[i] = err
+				return
+			}
+			defer c.close()
+			killing.Lock()
+			for _, sh := range shards {
+				err = errors.Join(err, sh.killClients(c, p))
+			}
+			killing.Unlock()
+			if errs[i] = err; err == nil && !t.accepts.ImportMode {
+				errs[i] = restoreTTLs(c, t.accepts.HasFieldTTLs())
+			}
+		})
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// restoreSettings fails if a node that answers keeps a changed setting. A node that is down loses the change when it
+// restarts, so it only gets a warning.
+func (t *syncTarget) restoreSettings(ctx context.Context, warn func(string)) (failed error) {
+	for addr, s := range t.changed {
+		err := t.each(ctx, []string{addr}, func(c *conn) error {
+			_, err := c.doWithin(probeLimit, "CONFIG", "SET", s.name, s.original)
+			return err
+		})
+		if err == nil {
+			continue
+		}
+		err = fmt.Errorf("cannot restore a setting of the target; run CONFIG SET %s %s on %s: %w", s.name, s.original, addr, err)
+		if errorReply(err) == "" && t.isDown(addr) {
+			warn(err.Error())
+		} else {
+			failed = errors.Join(failed, err)
+		}
+	}
+	return failed
+}
+
+// database is a line of INFO keyspace.
+type database struct{ index, keys, expires int64 }
+
+// databasesIn returns the databases that have keys.
+func databasesIn(info string) (found []database) {
+	for line := range strings.Lines(info) {
+		var db database
+		if _, err := fmt.Sscanf(line, "db%d:keys=%d,expires=%d", &db.index, &db.keys, &db.expires); err == nil && db.keys > 0 {
+			found = append(found, db)
+		}
+	}
+	return found
+}
+
+// eachDatabase selects each database that has keys, and calls f.
+func eachDatabase(c *conn, f func(database) error) error {
+	info, err := c.text("INFO", "keyspace")
+	if err != nil {
+		return err
+	}
+	for _, db := range databasesIn(info) {
+		if _, err := c.do("SELECT", strconv.FormatInt(db.index, 10)); err != nil {
+			return err
+		}
+		if err := f(db); err != nil {
+			return err
+		}
+	}
+	return nil
+}

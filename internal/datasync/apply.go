@@ -1,0 +1,116 @@
+package datasync
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+
+	"clusternode/rdb"
+	"clusternode/resp"
+)
+
+const (
+	// confirmBytes is how much of the stream is sent at most before the applied offset is brought up to date.
+	confirmBytes = 1 << 20
+	// progressKeys is the number of keys between updates of the status.
+	progressKeys = 1024
+)
+
+// applier sends the snapshot and the replication stream of one copy to the target.
+type applier struct {
+	*Shard
+	ctx    context.Context
+	out    *router
+	key    []byte // of the current command
+	value  blob
+	writes int64
+}
+
+func (a *applier) run(in *receiver) error {
+	if err := a.out.awaitInput(in.snapshot); err != nil {
+		return err
+	}
+	if a.dirty {
+		if err := a.host.Clear(a.ctx, AllDatabases); err != nil {
+			return err
+		}
+	}
+	a.dirty = true
+	if err := a.applySnapshot(in.snapshot); err != nil {
+		return err
+	}
+	a.host.FunctionsChanged()
+	return a.applyStream(in.stream, in.start)
+}
+
+func (a *applier) applySnapshot(from *spool) error {
+	in := rdb.NewFileReader(from)
+	in.PassModules()
+	var keys, streamDB int64
+	for {
+		it, err := in.Next()
+		switch {
+		case err == io.EOF:
+			a.update(func(st *Status) { st.Keys = keys })
+			a.out.db = streamDB
+			_, err := io.Copy(io.Discard, from) // Wait until the receiver has finished with the spool.
+			from.close()
+			return err
+		case err != nil:
+			return fmt.Errorf("cannot read the snapshot: %w", err)
+		case it.Kind == rdb.ItemAux && string(it.Name) == "repl-stream-db":
+			db, _ := resp.ParseInt(it.Text)
+			streamDB = max(db, 0)
+		case it.Kind == rdb.ItemSlotImport:
+			return ErrResharded
+		case it.Kind == rdb.ItemModuleAux:
+			a.host.Notice(fmt.Sprintf("the auxiliary data of module %q is not copied", it.Name))
+		case it.Kind == rdb.ItemKey && a.out.owns(it.Name): // Clients of the source cannot reach other keys either.
+			if err := a.applyKey(in, it); err != nil {
+				return keyError(it.Name, err)
+			}
+			if keys++; keys%progressKeys == 0 {
+				a.update(func(st *Status) { st.Keys = keys })
+				a.out.keepAlive()
+			}
+		}
+	}
+}
+
+func (a *applier) applyKey(in *rdb.FileReader, it rdb.Item) error {
+	if it.Module {
+		return fmt.Errorf("sync cannot copy values of type %s", it.Unsupported.Type)
+	}
+	a.value.reset()
+	if err := in.WritePayload(&a.value); err != nil {
+		return err
+	}
+	a.out.db = int64(it.DB)
+	return a.restore(it.Name, keyMetadata{expires: it.HasExpire, expireAt: it.ExpireAt, idle: it.Idle, freq: int64(it.Freq)})
+}
+
+// applyStream applies the stream that begins after offset start.
+func (a *applier) applyStream(from *spool, start int64) error {
+	in := &commandReader{in: bufio.NewReaderSize(from, 64<<10), offset: start}
+	for confirmAt := start; ; {
+		idle := in.in.Buffered() == 0 && !from.ready()
+		if !a.out.inTransaction && (idle || in.offset >= confirmAt) {
+			if err := a.out.wait(); err != nil {
+				return err
+			}
+			a.update(func(st *Status) { st.Applied, st.Writes, st.copied = in.offset, a.writes, true })
+			a.caughtUp = a.caughtUp || idle
+			confirmAt = in.offset + confirmBytes
+			a.out.keepAlive()
+		}
+		if idle {
+			if err := a.out.awaitInput(from); err != nil {
+				return err
+			}
+		}
+		if err := a.applyCommand(in); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package datasync
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+type transientError struct{ error }
+
+func (e transientError) Unwrap() error { return e.error }
+
+// Transient marks an error that may go away, such as a lost connection or a failover. It returns nil for nil.
+func Transient(err error) error {
+	if err == nil {
+		return nil
+	}
+	return transientError{err}
+}
+
+// IsTransient reports whether err was marked with Transient.
+func IsTransient(err error) bool { return errors.As(err, new(transientError)) }
+
+// IsTransientReply reports whether an error reply is caused by a failover, a restart or a slot migration.
+func IsTransientReply(text string) bool {
+	code, _, _ := strings.Cut(text, " ")
+	switch code {
+	case "MOVED", "ASK", "REDIRECT", "TRYAGAIN", "CLUSTERDOWN", "MASTERDOWN", "READONLY", "LOADING", "UNBLOCKED", "NOREPLICAS", "BUSY":
+		return true
+	}
+	return false
+}
+
+// ErrResharded is in the chain of the error for a source whose slots have moved between shards.
+var ErrResharded = errors.New("the source is being resharded, which sync cannot follow")
+
+// maxShownKey is how many bytes of a key an error message shows.
+const maxShownKey = 100
+
+func shown(key []byte) []byte { return key[:min(len(key), maxShownKey)] }
+
+// keyError names the key that an error is about.
+func keyError(key []byte, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("key %q: %w", shown(key), err)
+}

@@ -1,0 +1,209 @@
+package datasync
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"clusternode/internal/safetext"
+	"clusternode/resp"
+)
+
+const (
+	// linkTimeout is how long the source or the target may be silent.
+	linkTimeout = time.Minute
+	// batchCommands is the number of commands whose replies are read together.
+	batchCommands = 512
+	// maxReplyDepth bounds the nesting of replies.
+	maxReplyDepth = 8
+)
+
+// batch describes commands that await their replies.
+type batch struct {
+	keys     []byte // the beginnings of all keys
+	commands []sentCommand
+}
+
+type sentCommand struct {
+	name   string
+	keyEnd int    // in batch.keys
+	expect string // the required reply; "" for any that is not an error
+}
+
+// link is a pipelined connection to a primary of the target. The applier writes, and readReplies reads.
+type link struct {
+	encoder
+	addr string
+	conn net.Conn
+	db   int64       // selected
+	fail func(error) // abandons the copy
+
+	next       *batch
+	sent, free chan *batch
+	unanswered sync.WaitGroup // batches
+}
+
+func newLink(p Primary, bufferSize int, fail func(error)) *link {
+	l := &link{addr: p.Addr, conn: p.Conn, fail: fail, next: new(batch), sent: make(chan *batch, 2), free: make(chan *batch, 4)}
+	l.w = bufio.NewWriterSize(l, bufferSize)
+	return l
+}
+
+func (l *link) Write(p []byte) (n int, err error) {
+	if err = l.conn.SetWriteDeadline(time.Now().Add(linkTimeout)); err == nil {
+		n, err = l.conn.Write(p)
+	}
+	return n, l.lost(err)
+}
+
+func (l *link) Read(p []byte) (n int, err error) {
+	if err = l.conn.SetReadDeadline(time.Now().Add(linkTimeout)); err == nil {
+		n, err = l.conn.Read(p)
+	}
+	return n, l.lost(err)
+}
+
+// lost abandons the copy after an I/O error: it is unknown which commands the target has run.
+func (l *link) lost(err error) error {
+	if err != nil {
+		err = Transient(fmt.Errorf("lost the connection to target node %s: %v", l.addr, err))
+		l.fail(err)
+	}
+	return err
+}
+
+// command starts a command with the given number of arguments after its name. The key is for error messages.
+func (l *link) command(name string, key []byte, args int64) {
+	if len(l.next.commands) >= batchCommands {
+		l.flush()
+	}
+	b := l.next
+	b.keys = append(b.keys, shown(key)...)
+	b.commands = append(b.commands, sentCommand{name: name, keyEnd: len(b.keys)})
+	l.header('*', args+1)
+	l.text(name)
+}
+
+// expect sets the reply that the current command must get.
+func (l *link) expect(reply string) { l.next.commands[len(l.next.commands)-1].expect = reply }
+
+// flush sends the buffered commands, which must be complete.
+func (l *link) flush() {
+	if len(l.next.commands) == 0 {
+		return
+	}
+	l.unanswered.Add(1)
+	l.sent <- l.next
+	_ = l.w.Flush() // Write has abandoned the copy.
+	select {
+	case l.next = <-l.free:
+	default:
+		l.next = new(batch)
+	}
+}
+
+// readReplies runs until l.sent is closed.
+func (l *link) readReplies() {
+	in := bufio.NewReader(l)
+	var err error
+	for b := range l.sent {
+		if err == nil {
+			if err = l.check(in, b); err != nil {
+				l.fail(err)
+			}
+		}
+		b.keys, b.commands = b.keys[:0], b.commands[:0]
+		select {
+		case l.free <- b:
+		default:
+		}
+		l.unanswered.Done()
+	}
+}
+
+// check reads the replies to a batch.
+func (l *link) check(in *bufio.Reader, b *batch) error {
+	keyStart := 0
+	for _, c := range b.commands {
+		key := b.keys[keyStart:c.keyEnd]
+		keyStart = c.keyEnd
+		if c.expect == "" {
+			refusal, err := skipReply(in, 0)
+			if err != nil {
+				return fmt.Errorf("target node %s: %w", l.addr, err)
+			}
+			if refusal != "" {
+				return l.refused(c.name, key, refusal)
+			}
+			continue
+		}
+		v, err := resp.ReadValue(in, resp.ReplyLimits{MaxBulk: 1024, MaxElems: 1, MaxDepth: 1})
+		switch {
+		case err != nil:
+			return fmt.Errorf("target node %s: %w", l.addr, err)
+		case v.IsError():
+			return l.refused(c.name, key, v.Str)
+		case v.Str != c.expect:
+			return Transient(fmt.Errorf("target node %s answered %s of key %q with %q instead of %q", l.addr, strings.ToUpper(c.name), key, v.Str, c.expect))
+		}
+	}
+	return nil
+}
+
+// refused returns the error for an error reply.
+func (l *link) refused(name string, key []byte, reply string) error {
+	what := strings.ToUpper(name)
+	if len(key) > 0 {
+		what += fmt.Sprintf(" of key %q", key)
+	}
+	err := fmt.Errorf("target node %s refused %s: %s", l.addr, what, safetext.Line(safetext.HideArguments(reply)))
+	switch {
+	case IsTransientReply(reply):
+		return Transient(err)
+	case strings.HasPrefix(reply, "CROSSSLOT"):
+		return fmt.Errorf("%w; this cross-slot command cannot be split, so give its keys a common hash tag", err)
+	case strings.HasPrefix(reply, "OOM"):
+		return fmt.Errorf("%w; raise maxmemory on the target", err)
+	}
+	return err
+}
+
+var errBadReply = errors.New("malformed reply")
+
+// skipReply discards a RESP2 reply of any size. It returns the first error reply in it, as EXEC may have one.
+func skipReply(in *bufio.Reader, depth int) (refusal string, err error) {
+	line, err := in.ReadSlice('\n')
+	if errors.Is(err, bufio.ErrBufferFull) && line[0] == '-' {
+		return string(line[1:]), nil // Nothing is read after an error reply.
+	}
+	if err != nil {
+		return "", err
+	}
+	if len(line) < 3 || depth > maxReplyDepth {
+		return "", errBadReply
+	}
+	kind, text := line[0], line[1:len(line)-2]
+	switch kind {
+	case '+', ':':
+		return "", nil
+	case '-':
+		return cmp.Or(string(text), "ERR"), nil
+	}
+	n, ok := resp.ParseInt(text)
+	switch {
+	case !ok || kind != '$' && kind != '*':
+		return "", errBadReply
+	case kind == '$' && n >= 0:
+		_, err = in.Discard(int(n) + 2)
+	case kind == '*':
+		for ; n > 0 && refusal == "" && err == nil; n-- {
+			refusal, err = skipReply(in, depth+1)
+		}
+	}
+	return refusal, err
+}

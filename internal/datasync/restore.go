@@ -1,0 +1,129 @@
+package datasync
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"clusternode/rdb"
+)
+
+// maxConverted bounds the payloads that are converted for the target, which happens in memory.
+const maxConverted = 24 << 20
+
+// keyMetadata is what RESTORE sets besides the value.
+type keyMetadata struct {
+	expires    bool
+	expireAt   int64 // Unix milliseconds
+	idle, freq int64 // negative if unknown
+}
+
+// restore replaces a key on the target with the DUMP payload in a.value.
+func (a *applier) restore(key []byte, meta keyMetadata) (err error) {
+	var expireAt int64
+	if meta.expires {
+		if expireAt, err = a.target.expiry(meta.expireAt); err != nil {
+			return err
+		}
+	}
+	payload, err := rdb.InspectPayload(&a.value, a.value.size)
+	if err != nil {
+		return err
+	}
+	if payload.HasFieldTTLs() {
+		return a.restoreFields(key, expireAt, payload)
+	}
+	var converted []byte
+	if !slices.Contains(a.target.Versions, payload.Version) {
+		a.target.converting.Lock()
+		defer a.target.converting.Unlock()
+		if converted, err = a.convert(payload.Version); err != nil {
+			return err
+		}
+	}
+	if a.value.size > a.target.MaxArgument {
+		return fmt.Errorf("the serialized value has %d bytes: raise proto-max-bulk-len and client-query-buffer-limit on the target above that", a.value.size)
+	}
+	option, argument, args := "IDLETIME", meta.idle, int64(4)
+	if meta.idle < 0 {
+		option, argument = "FREQ", meta.freq
+	}
+	if argument >= 0 {
+		args += 2
+	}
+	l, err := a.out.keyCommand("restore", key, args)
+	if err != nil {
+		return err
+	}
+	l.number(expireAt)
+	if converted != nil {
+		l.bytes(converted)
+	} else if err := l.blob(&a.value); err != nil {
+		return err
+	}
+	l.text("ABSTTL")
+	l.text("REPLACE")
+	if argument >= 0 {
+		l.text(option)
+		l.number(argument)
+	}
+	return nil
+}
+
+func (a *applier) convert(version int) ([]byte, error) {
+	if a.value.size > maxConverted {
+		return nil, fmt.Errorf("the target cannot read RDB version %d, and sync converts only values of up to %d MiB: use a newer target", version, maxConverted>>20)
+	}
+	payload := make([]byte, a.value.size)
+	if _, err := io.ReadFull(a.value.reader(), payload); err != nil {
+		return nil, err
+	}
+	return a.target.Convert(payload)
+}
+
+// restoreFields writes a hash with field TTLs by commands. Redis and Valkey cannot read each other's payloads for
+// it, and RESTORE may drop fields whose time has passed.
+func (a *applier) restoreFields(key []byte, expireAt int64, payload rdb.PayloadInfo) error {
+	if a.target.FirstKey["hpexpireat"] == 0 {
+		return errors.New("the hash has field TTLs, which the target does not support")
+	}
+	if _, err := a.out.keyCommand("unlink", key, 0); err != nil {
+		return err
+	}
+	err := payload.Fields(func(field, value []byte, at int64) error {
+		l, err := a.out.keyCommand("hset", key, 2)
+		if err != nil {
+			return err
+		}
+		l.bytes(field)
+		l.bytes(value)
+		if at == 0 {
+			return nil
+		}
+		if at, err = a.target.fieldExpiry(at); err != nil {
+			return err
+		}
+		if l, err = a.out.keyCommand("hpexpireat", key, 4); err != nil {
+			return err
+		}
+		l.number(at)
+		l.text("FIELDS")
+		l.number(1)
+		l.bytes(field)
+		return nil
+	})
+	if err != nil || expireAt == 0 {
+		return err
+	}
+	return a.expire(key, expireAt)
+}
+
+// expire sets a key's expiration time, which Target.expiry has returned.
+func (a *applier) expire(key []byte, at int64) error {
+	l, err := a.out.keyCommand("pexpireat", key, 1)
+	if err == nil {
+		l.number(at)
+	}
+	return err
+}

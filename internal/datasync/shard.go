@@ -1,0 +1,214 @@
+package datasync
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/slots"
+)
+
+const (
+	// outageLimit is how long a shard of the source or the target may be unavailable.
+	outageLimit = 5 * time.Minute
+	// retryInterval is the time between attempts to connect.
+	retryInterval = 200 * time.Millisecond
+	// maxFailedCopies is how many copies in a row may fail before they have caught up.
+	maxFailedCopies = 8
+)
+
+// AllDatabases stands for every database in [Host.Clear].
+const AllDatabases = -1
+
+// Host is what a Shard needs from its user. Errors marked with [Transient] are retried.
+type Host interface {
+	// DialSource returns an authenticated connection to the shard's current primary. The host may close it to make
+	// the shard reconnect.
+	DialSource(ctx context.Context) (conn net.Conn, addr string, err error)
+	// DialTarget connects to the target's primaries that own the shard's slots, and ensures that no command sent on
+	// earlier connections can still run. The host calls abandon if one of them is replaced.
+	DialTarget(ctx context.Context, abandon func(error)) ([]Primary, error)
+	// Clear deletes the keys of the shard's slots from a database of the target.
+	Clear(ctx context.Context, db int64) error
+	// FunctionsChanged says that the function libraries of the source and the target may differ.
+	FunctionsChanged()
+	// Notice tells the user about an event that the shard handles.
+	Notice(text string)
+}
+
+// Primary is a connection to a primary of the target.
+type Primary struct {
+	Addr  string
+	Slots *slots.Set
+	Conn  net.Conn
+}
+
+// Target describes what the target's nodes accept. All shards share it.
+type Target struct {
+	// ImportMode says that the nodes expire nothing by themselves.
+	ImportMode bool
+	// FirstKey has the position of the first key for each command name in lower case; 0 if it has no fixed one.
+	FirstKey map[string]int
+	// MaxArgument is proto-max-bulk-len.
+	MaxArgument int64
+	// Versions are the accepted versions of DUMP payloads.
+	Versions []int
+	// Convert returns a payload in one of the Versions. It is not called concurrently.
+	Convert func(payload []byte) ([]byte, error)
+
+	converting sync.Mutex // also bounds the memory of conversions
+	fieldTTLs  atomic.Bool
+}
+
+// State is what a shard is doing.
+type State string
+
+// The states of a shard.
+const (
+	Connecting State = "connecting"
+	Copying    State = "copying"
+	Streaming  State = "streaming"
+)
+
+// Status is the progress of a shard.
+type Status struct {
+	Source        string // address of the primary
+	ReplicationID string
+	Copies        int   // full copies begun
+	Keys          int64 // sent by the current copy
+	Received      int64 // replication offset received
+	Applied       int64 // replication offset that the target has confirmed; 0 until the snapshot is applied
+	Writes        int64 // commands up to Applied that changed data
+
+	connected, copied bool
+}
+
+// State returns what the shard is doing.
+func (s Status) State() State {
+	switch {
+	case !s.connected:
+		return Connecting
+	case !s.copied:
+		return Copying
+	}
+	return Streaming
+}
+
+// Shard synchronizes one shard of the source.
+type Shard struct {
+	host   Host
+	slots  *slots.Set
+	target *Target
+
+	// Only the current copy uses these.
+	dirty    bool  // the target may have keys in the slots
+	caughtUp bool  // the copy has applied all that was received, at least once
+	granted  *feed // a full resynchronization that the previous copy was offered
+
+	mu     sync.Mutex // guards status
+	status Status
+}
+
+// NewShard returns the shard with the given slots. With replace, the first copy deletes the target's keys in them.
+func NewShard(host Host, owned *slots.Set, target *Target, replace bool) *Shard {
+	return &Shard{host: host, slots: owned, target: target, dirty: replace}
+}
+
+// Status may be called at any time.
+func (s *Shard) Status() Status {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.status
+}
+
+func (s *Shard) update(change func(*Status)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change(&s.status)
+}
+
+// Run synchronizes the shard. It returns nil when ctx ends, and otherwise the reason why it cannot continue.
+func (s *Shard) Run(ctx context.Context) error {
+	defer func() {
+		if s.granted != nil {
+			s.granted.wire.Conn().Close()
+		}
+	}()
+	for failed := 0; ; failed++ {
+		s.caughtUp = false
+		err := s.copy(ctx)
+		if s.caughtUp {
+			failed = 0
+		}
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case !IsTransient(err):
+			return err
+		case failed >= maxFailedCopies:
+			return fmt.Errorf("%d copies in a row failed, the last because: %v", failed, err)
+		}
+		s.update(func(st *Status) { st.connected, st.copied, st.Applied = false, false, 0 })
+		s.host.Notice(fmt.Sprintf("copying the shard again: %v", err))
+		sleep(ctx, time.Duration(failed)*time.Second)
+	}
+}
+
+// copy makes a full copy and applies the stream after it, until an error occurs.
+func (s *Shard) copy(ctx context.Context) error {
+	ctx, abandon := context.WithCancelCause(ctx)
+	defer abandon(nil)
+	var primaries []Primary
+	err := s.retry(ctx, "target", func() (err error) {
+		primaries, err = s.host.DialTarget(ctx, abandon)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	out := newRouter(ctx, abandon, s.slots, primaries)
+	defer out.close()
+	in := &receiver{Shard: s, snapshot: newSpool(ctx), stream: newSpool(ctx)}
+	defer in.snapshot.close()
+	defer in.stream.close()
+	a := &applier{Shard: s, ctx: ctx, out: out}
+	defer a.value.reset()
+
+	var receiving sync.WaitGroup
+	receiving.Go(func() { abandon(in.run(ctx)) })
+	abandon(a.run(in))
+	receiving.Wait()
+	return context.Cause(ctx)
+}
+
+// retry calls connect until it succeeds, or its error is not transient.
+func (s *Shard) retry(ctx context.Context, side string, connect func() error) error {
+	began, told := time.Now(), false
+	for {
+		err := connect()
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case !IsTransient(err):
+			return err
+		case time.Since(began) > outageLimit:
+			return fmt.Errorf("the %s has been unavailable for %v: %v", side, outageLimit, err)
+		case !told:
+			s.host.Notice(fmt.Sprintf("waiting for the %s: %v", side, err))
+			told = true
+		}
+		sleep(ctx, retryInterval)
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

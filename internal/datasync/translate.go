@@ -1,0 +1,165 @@
+package datasync
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"clusternode/slots"
+)
+
+var errRelativeTTL = errors.New("its expiration time is not in absolute milliseconds, so it cannot be replayed exactly")
+
+// applyCommand translates one command of the replication stream. A command is in the stream only if it took effect,
+// so its conditions can be left out, and the target need not know them.
+func (a *applier) applyCommand(in *commandReader) error {
+	if err := in.next(); err != nil {
+		return err
+	}
+	name, err := in.keyword()
+	if err != nil {
+		return err
+	}
+	switch name {
+	case "ping", "replconf", "publish", "spublish", "script":
+	case "multi", "exec":
+		a.out.setTransaction(name == "multi")
+	case "select":
+		a.out.db, err = in.number()
+	default:
+		a.writes++
+		err = a.applyWrite(name, in)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot apply %s: %w", strings.ToUpper(string(shown([]byte(name)))), err)
+	}
+	return in.discard(in.left)
+}
+
+// applyWrite may leave arguments unread that the target does not need.
+func (a *applier) applyWrite(name string, in *commandReader) error {
+	switch name {
+	case "function":
+		a.host.FunctionsChanged()
+		return nil
+	case "flushall":
+		return a.clear(AllDatabases)
+	case "flushdb":
+		return a.clear(a.out.db)
+	case "swapdb":
+		return a.swapDatabases(in)
+	case "trimslots", "cluster":
+		return ErrResharded
+	case "del", "unlink":
+		return a.atomically(in.left > 1, func() error { return a.delete(name, in, in.left) })
+	case "delex", "delifeq":
+		return a.delete("del", in, 1)
+	case "mset", "msetnx":
+		return a.atomically(in.left > 2, func() error { return a.setPairs(in, setExpiry{}) })
+	case "msetex":
+		return a.atomically(true, func() error { return a.msetex(in) })
+	case "expire", "pexpire", "expireat", "setex", "psetex", "getex", "increx", "hexpire", "hpexpire", "hexpireat", "hgetex":
+		return errRelativeTTL
+	}
+	position, known := a.target.FirstKey[strings.TrimSuffix(name, "-asking")]
+	switch {
+	case !known:
+		return errors.New("the target does not have this command")
+	case position == 0:
+		return errors.New("sync cannot tell which slot it changes")
+	}
+	var before [][]byte
+	for range position - 1 {
+		word, err := in.word(nil)
+		if err != nil {
+			return err
+		}
+		before = append(before, word)
+	}
+	var err error
+	if a.key, err = in.word(a.key); err != nil {
+		return err
+	}
+	return keyError(a.key, a.applyToKey(name, before, in))
+}
+
+// applyToKey applies a command whose arguments have been read up to its first key. The target checks that any
+// other keys are in the same slot.
+func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) error {
+	switch name {
+	case "set":
+		return a.set(in)
+	case "restore", "restore-asking":
+		return a.atomically(true, func() error { return a.restoreCommand(in) })
+	case "pexpireat":
+		return a.pexpireat(in)
+	case "hpexpireat":
+		return a.hpexpireat(in)
+	case "hsetex":
+		return a.hsetex(in)
+	case "xadd":
+		return a.xadd(in)
+	}
+	l, err := a.out.command(name, a.key, int64(len(before))+1+in.left)
+	if err != nil {
+		return err
+	}
+	for _, word := range before {
+		l.bytes(word)
+	}
+	l.bytes(a.key)
+	return in.forward(l.encoder, in.left)
+}
+
+// atomically runs apply in a transaction if it sends several commands.
+func (a *applier) atomically(several bool, apply func() error) error {
+	if !several || a.out.inTransaction {
+		return apply()
+	}
+	a.out.setTransaction(true)
+	if err := apply(); err != nil {
+		return err
+	}
+	a.out.setTransaction(false)
+	return nil
+}
+
+func (a *applier) clear(db int64) error {
+	a.out.exec()
+	if err := a.out.wait(); err != nil {
+		return err
+	}
+	return a.host.Clear(a.ctx, db)
+}
+
+// swapDatabases is exact only if this shard is the whole source. A target in cluster mode refuses the command.
+func (a *applier) swapDatabases(in *commandReader) error {
+	if a.slots.Len() != slots.Count {
+		return errors.New("it cannot be limited to the slots of one shard")
+	}
+	first, err := in.number()
+	if err != nil {
+		return err
+	}
+	second, err := in.number()
+	if err != nil {
+		return err
+	}
+	a.out.exec()
+	for _, l := range a.out.links {
+		l.command("swapdb", nil, 2)
+		l.number(first)
+		l.number(second)
+	}
+	return nil
+}
+
+// delete deletes the next n keys. Keys outside the shard's slots were never copied.
+func (a *applier) delete(name string, in *commandReader, n int64) (err error) {
+	for ; n > 0 && err == nil; n-- {
+		if a.key, err = in.word(a.key); err == nil && a.out.owns(a.key) {
+			_, err = a.out.keyCommand(name, a.key, 0)
+		}
+	}
+	return err
+}

@@ -1,0 +1,173 @@
+package datasync
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// recorder is a target that notes commands, and the Host of a shard.
+type recorder struct {
+	Host
+	commands []string
+	reply    func(command string) string
+}
+
+func (r *recorder) Clear(_ context.Context, db int64) error {
+	r.commands = append(r.commands, fmt.Sprint("(clear ", db, ")"))
+	return nil
+}
+
+func (r *recorder) FunctionsChanged() {}
+
+func (r *recorder) serve(c net.Conn) {
+	replies := make(chan string, 4*batchCommands)
+	defer close(replies)
+	go func() {
+		for reply := range replies {
+			_, _ = io.WriteString(c, reply) // The test may have closed the pipe.
+		}
+	}()
+	for in := bufio.NewReader(c); ; {
+		v, err := resp.ReadValue(in, resp.DefaultReplyLimits)
+		if err != nil {
+			return
+		}
+		var words []string
+		for _, e := range v.Elems {
+			words = append(words, e.Str)
+		}
+		command, reply := strings.Join(words, " "), "+OK\r\n"
+		r.commands = append(r.commands, command)
+		if r.reply != nil {
+			reply = r.reply(command)
+		}
+		replies <- reply
+	}
+}
+
+func encode(commands string) []byte {
+	var w resp.Writer
+	for command := range strings.SplitSeq(commands, ";") {
+		w.Strings(strings.Fields(command))
+	}
+	return w.Buf
+}
+
+// translate applies a stream for a shard that owns every slot but that of the key "foreign".
+func (r *recorder) translate(stream []byte, importMode bool) error {
+	ctx, abandon := context.WithCancelCause(context.Background())
+	near, far := net.Pipe()
+	served := make(chan struct{})
+	go func() { r.serve(far); close(served) }()
+	owned := slots.Full()
+	owned.Remove(slots.Of([]byte("foreign")))
+	target := &Target{ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{11}, Convert: func([]byte) ([]byte, error) { return nil, errors.New("no conversion") }, FirstKey: map[string]int{
+		"set": 1, "incr": 1, "pexpireat": 1, "hpexpireat": 1, "hsetex": 1, "xadd": 1, "xgroup": 2, "restore": 1, "rename": 1, "eval": 0,
+	}}
+	a := &applier{Shard: NewShard(r, owned, target, false), ctx: ctx, out: newRouter(ctx, abandon, owned, []Primary{{Addr: "node", Slots: slots.Full(), Conn: near}})}
+	defer func() { abandon(nil); a.out.close(); a.value.reset(); <-served }()
+	in := &commandReader{in: bufio.NewReader(strings.NewReader(string(stream)))}
+	for in.offset < int64(len(stream)) {
+		if err := a.applyCommand(in); err != nil {
+			return err
+		}
+	}
+	return a.out.wait()
+}
+
+func TestTranslate(t *testing.T) {
+	large := strings.Repeat("x", blobMemory+1)
+	for stream, want := range map[string]string{
+		"PING; REPLCONF GETACK *; PUBLISH c m; INCR a":          "incr a",
+		"SELECT 3; INCR a; INCR b; SELECT 0; INCR a":            "select 3; incr a; incr b; select 0; incr a",
+		"set a 2 ifeq 1 keepttl; SET a 1 NX GET PXAT 5":         "set a 2 KEEPTTL; set a 1 PXAT 5",
+		"SET a " + large + " XX":                                "set a " + large,
+		"MULTI; INCR {a}1; INCR {a}2; INCR b; EXEC; INCR b":     "multi; incr {a}1; incr {a}2; exec; multi; incr b; exec; incr b",
+		"MSET {a}1 x {a}2 y b z":                                "multi; set {a}1 x; set {a}2 y; exec; multi; set b z; exec",
+		"msetex 2 {a}1 x {a}2 " + large + " nx PXAT 7":          "multi; set {a}1 x PXAT 7; set {a}2 " + large + " PXAT 7; exec",
+		"DEL a foreign; DELIFEQ b v; UNLINK foreign":            "multi; del a; exec; del b",
+		"PEXPIREAT a 9 gt; HPEXPIREAT h 9 nx FIELDS 1 f":        "pexpireat a 9; hpexpireat h 9 nx FIELDS 1 f",
+		"hsetex h fxx fields 1 pxat 1 PXAT 9":                   "hsetex h PXAT 9 FIELDS 1 pxat 1",
+		"XGROUP CREATE s g 0; XADD s MAXLEN = 5 1-1 idmp 2":     "xgroup CREATE s g 0; xadd s MAXLEN = 5 1-1 idmp 2",
+		"INCR a; FLUSHALL ASYNC; SELECT 2; FLUSHDB; INCR a":     "incr a; (clear -1); (clear 2); select 2; incr a",
+		"MULTI; INCR a; FLUSHALL; FUNCTION FLUSH; INCR a; EXEC": "multi; incr a; exec; (clear -1); multi; incr a; exec",
+	} {
+		r := new(recorder)
+		require.NoError(t, r.translate(encode(stream), true), shown([]byte(stream)))
+		require.Equal(t, want, strings.Join(r.commands, "; "))
+	}
+}
+
+func TestTranslateShiftsExpiry(t *testing.T) {
+	r := new(recorder)
+	require.NoError(t, r.translate(encode("SET a 1 PXAT 5; PEXPIREAT a 5; HPEXPIREAT h 5 FIELDS 1 f; HSETEX h PXAT 5 FIELDS 1 f v; MSETEX 1 a 1 PXAT 5"), false))
+	require.Equal(t, 5, strings.Count(strings.Join(r.commands, " "), fmt.Sprint(" ", expiryShift+5)), r.commands)
+	require.ErrorContains(t, r.translate(encode(fmt.Sprint("PEXPIREAT a ", expiryShift+5)), false), "sync reserves")
+	for _, at := range []int64{1, 1798240713680, expiryShift - 1, 2 * expiryShift, 1<<63 - 1} {
+		shifted, err := shiftExpiry(at)
+		require.NoError(t, err)
+		original, _ := OriginalExpiry(shifted)
+		require.Equal(t, at, original)
+		_, again := OriginalExpiry(original)
+		require.False(t, again)
+	}
+}
+
+func TestTranslateStops(t *testing.T) {
+	for stream, want := range map[string]string{
+		"INCR foreign":           "being resharded",
+		"TRIMSLOTS RANGES 1 0 5": "being resharded",
+		"VADD v VALUES 1 1 e":    "VADD: the target does not have this command",
+		"EVAL x 0":               "which slot",
+		"SET a 1 EX 5":           "absolute milliseconds",
+		"EXPIRE a 5":             "absolute milliseconds",
+		"SET a 1 NEW":            `unknown option "new"`,
+		"SWAPDB 0 1":             "one shard",
+		"MSET a 1 b":             "too few arguments",
+	} {
+		err := new(recorder).translate(encode(stream), true)
+		require.ErrorContains(t, err, want)
+		require.False(t, IsTransient(err), stream)
+	}
+}
+
+func TestReplies(t *testing.T) {
+	for _, c := range []struct {
+		stream, reply, want string
+		transient           bool
+	}{
+		{"RENAME a b", "-CROSSSLOT no\r\n", `refused RENAME of key "a": CROSSSLOT`, false},
+		{"INCR a", "*2\r\n$3\r\n-no\r\n-WRONGTYPE no\r\n", "WRONGTYPE", false},
+		{"INCR a", "-MOVED 1 other:1\r\n", "MOVED", true},
+		{"XADD s IDMP 1 2 5-1 f v", "$3\r\n4-0\r\n", `"4-0" instead of "5-1"`, true},
+	} {
+		err := (&recorder{reply: func(string) string { return c.reply }}).translate(encode(c.stream), true)
+		require.ErrorContains(t, err, c.want)
+		require.Equal(t, c.transient, IsTransient(err), c.reply)
+	}
+}
+
+func FuzzTranslate(f *testing.F) {
+	f.Add(encode("MULTI; SET a 1 PXAT 5; MSETEX 1 a b KEEPTTL; HSETEX h FIELDS 1 f v; EXEC; XADD s MAXLEN ~ 1 1-1 f v"))
+	f.Add(encode("RESTORE a 5 \x16\x01\x00\x01f\x01v\x0c\x00checksum ABSTTL; XGROUP CREATE s g 0; DEL a b"))
+	f.Fuzz(func(t *testing.T, stream []byte) {
+		r := new(recorder)
+		if r.translate(stream, false) == nil {
+			for _, command := range r.commands {
+				require.NotEmpty(t, command)
+			}
+		}
+		_, _ = skipReply(bufio.NewReader(strings.NewReader(string(stream))), 0) // It must not panic.
+	})
+}
