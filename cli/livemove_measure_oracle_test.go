@@ -1,0 +1,145 @@
+//go:build oracle
+
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
+)
+
+// TestMeasureSync reports the peak memory of sync, the time of its first copy beside that of a native full
+// synchronization, and its drain time under mixed writes. It needs Linux and a quiet machine:
+//
+//	KEYS=1000000 go test -tags oracle ./cli -run TestMeasureSync -v -timeout 1h
+//
+// SOURCE chooses another oracle than redis88.
+func TestMeasureSync(t *testing.T) {
+	if os.Getenv("KEYS") == "" {
+		t.Skip("set KEYS to the number of keys")
+	}
+	keys, err := strconv.Atoi(os.Getenv("KEYS"))
+	require.NoError(t, err)
+	bin := serverBinary(t, cmp.Or(os.Getenv("SOURCE"), "redis88"))
+	directives := []string{"--cluster-node-timeout", "60000", "--repl-diskless-sync-delay", "0"}
+	source := testserver.StartCluster(t, bin, 3, directives...)
+	populateShards(t, source, keys)
+	loadMoveLibrary(t, source[0])
+	native := nativeFullSync(t, bin, source, directives)
+
+	target := create(t, serverBinary(t, "ours"), 4, "0", directives...)
+	began := time.Now()
+	p := startSyncProcess(t, target[0], source[0])
+	p.await(t, "synced", time.Hour)
+	firstCopy := time.Since(began)
+	load := startMixedLoad(t, source)
+	load.await(t, 3000)
+	peak := peakMemory(t, p.cmd.Process.Pid)
+	drain := *p.cutOver(t).DrainMS
+	load.stop()
+
+	began = time.Now()
+	result, _ := compareJSON(t, exitOK, source[0].Addr, target[0].Addr)
+	require.GreaterOrEqual(t, result.TargetKeys, keys)
+	t.Logf("%d keys of 100 bytes, a tenth with a TTL, from 3 shards of %s to 4 shards", keys, bin.Name)
+	t.Logf("peak resident memory of sync before the cutover: %.1f MiB (target: under 256)", float64(peak)/(1<<20))
+	t.Logf("first copy: %.2f s, native full sync: %.2f s, ratio %.2f (target: at most 2)", firstCopy.Seconds(), native.Seconds(), firstCopy.Seconds()/native.Seconds())
+	t.Logf("drain: %d ms (target: under 1000)", drain)
+	t.Logf("compare: %.2f s", time.Since(began).Seconds())
+}
+
+// populateShards writes strings to nodes from testserver.StartCluster. The values do not compress.
+func populateShards(t *testing.T, shards []*testserver.Server, keys int) {
+	random, value := rand.NewChaCha8([32]byte{}), make([]byte, 100)
+	for i, s := range shards {
+		c, err := s.Dial()
+		require.NoError(t, err)
+		defer c.Close()
+		var batch []byte
+		waiting := 0
+		for k := range keys {
+			key := "key:" + strconv.Itoa(k)
+			if slot := int(slots.Of([]byte(key))); slot >= i*slots.Count/len(shards) && slot < (i+1)*slots.Count/len(shards) {
+				_, _ = random.Read(value) // never fails
+				args := []string{"SET", key, string(value)}
+				if k%10 == 0 {
+					args = append(args, "EX", "86400")
+				}
+				batch, waiting = testserver.AppendCommand(batch, args...), waiting+1
+			}
+			if waiting < 1000 && k < keys-1 {
+				continue
+			}
+			require.NoError(t, c.SendRaw(batch))
+			for batch = batch[:0]; waiting > 0; waiting-- {
+				if v, err := c.Receive(); err != nil || v.IsError() {
+					t.Fatal(v, err)
+				}
+			}
+		}
+	}
+}
+
+// nativeFullSync gives all shards a replica at the same time, and removes the replicas when they have the data.
+func nativeFullSync(t *testing.T, bin testserver.Binary, shards []*testserver.Server, directives []string) time.Duration {
+	replicas := testserver.StartNodes(t, bin, len(shards), directives...)
+	must := func(s *testserver.Server, args ...string) string {
+		v, err := s.Do(args...)
+		require.NoError(t, err)
+		return v.Str
+	}
+	for _, r := range replicas {
+		for _, s := range shards {
+			must(r, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(s.Port))
+		}
+	}
+	for i, r := range replicas {
+		id := must(shards[i], "CLUSTER", "MYID")
+		require.Eventually(t, func() bool { return strings.Contains(must(r, "CLUSTER", "NODES"), id) }, movePatience, pollEvery)
+	}
+	// A replica connects at its next cron tick, up to a second later. That wait is not counted.
+	for i, r := range replicas {
+		must(r, "CLUSTER", "REPLICATE", must(shards[i], "CLUSTER", "MYID"))
+	}
+	began, took := make([]time.Time, len(shards)), make([]time.Duration, len(shards))
+	require.Eventually(t, func() bool {
+		for i, r := range replicas {
+			switch {
+			case began[i].IsZero() && serverInfo(shards[i], "sync_full") != "0":
+				began[i] = time.Now()
+			case !began[i].IsZero() && took[i] == 0 && serverInfo(r, "master_link_status") == "up":
+				took[i] = time.Since(began[i])
+			}
+		}
+		return !slices.Contains(took, 0)
+	}, time.Hour, 20*time.Millisecond)
+	for _, r := range replicas {
+		id := must(r, "CLUSTER", "MYID")
+		r.Crash()
+		for _, s := range shards {
+			_, _ = s.Do("CLUSTER", "FORGET", id) // It may have heard of that from another node.
+		}
+	}
+	return slices.Max(took)
+}
+
+// peakMemory returns the highest resident set size that a running process has had, in bytes.
+func peakMemory(t *testing.T, pid int) (bytes int64) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	require.NoError(t, err)
+	_, rest, _ := strings.Cut(string(status), "VmHWM:")
+	_, err = fmt.Sscan(rest, &bytes)
+	require.NoError(t, err)
+	return bytes << 10
+}
