@@ -5,85 +5,21 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/appendonly"
-	"clusternode/internal/vfs"
+	"clusternode/internal/testing/stallfs"
 )
 
-// stallFS is the real file system, except that a test can stall or fail the writes and
-// fsyncs of incremental AOF files.
-type stallFS struct {
-	vfs.FS
-	writes, syncs stallPoint
-}
-
-type stallPoint struct {
-	mu      sync.RWMutex
-	waiting atomic.Int32
-	fails   atomic.Bool
-}
-
-// stall blocks the operation until resume is called or the test ends.
-func (p *stallPoint) stall(t *testing.T) (resume func()) {
-	p.mu.Lock()
-	resume = sync.OnceFunc(p.mu.Unlock)
-	t.Cleanup(resume)
-	return resume
-}
-
-func (p *stallPoint) pass() error {
-	p.waiting.Add(1)
-	defer p.waiting.Add(-1)
-	p.mu.RLock()
-	defer p.mu.RUnlock()
-	if p.fails.Load() {
-		return syscall.EIO
-	}
-	return nil
-}
-
-func (p *stallPoint) reached() bool { return p.waiting.Load() > 0 }
-
-func (s *stallFS) Create(name string) (vfs.File, error) {
-	f, err := s.FS.Create(name)
-	if err != nil || !strings.HasSuffix(name, ".incr.aof") {
-		return f, err
-	}
-	return stallFile{f, s}, nil
-}
-
-type stallFile struct {
-	vfs.File
-	fs *stallFS
-}
-
-func (f stallFile) Write(b []byte) (int, error) {
-	if err := f.fs.writes.pass(); err != nil {
-		return 0, err
-	}
-	return f.File.Write(b)
-}
-
-func (f stallFile) Sync() error {
-	if err := f.fs.syncs.pass(); err != nil {
-		return err
-	}
-	return f.File.Sync()
-}
-
 // withStallFS runs f against a node with AOF, on event loops and on goroutines.
-func withStallFS(t *testing.T, policy string, f func(t *testing.T, n *testNode, fs *stallFS)) {
+func withStallFS(t *testing.T, policy string, f func(t *testing.T, n *testNode, fs *stallfs.FS)) {
 	for _, goroutines := range []bool{false, true} {
 		t.Run(fmt.Sprint(policy, ",goroutines=", goroutines), func(t *testing.T) {
 			t.Parallel()
-			fs := &stallFS{FS: vfs.OS}
+			fs := stallfs.New()
 			n := startNodeOn(t, fs, goroutines, "--appendonly", "yes", "--appendfsync", policy)
 			<-n.s.Loaded()
 			f(t, n, fs)
@@ -100,13 +36,13 @@ func (n *testNode) firstIncrement() string {
 func TestRepliesWaitForTheAOFWrite(t *testing.T) {
 	t.Parallel()
 	for _, policy := range []string{"no", "always"} {
-		withStallFS(t, policy, func(t *testing.T, n *testNode, fs *stallFS) {
+		withStallFS(t, policy, func(t *testing.T, n *testNode, fs *stallfs.FS) {
 			pusher, popper, reader := n.dial(), n.dial(), n.dial()
 			popper.send("BLPOP", "list", "0")
 			eventually(t, func() bool { return n.s.blocked.Load() == 1 })
-			resume := fs.writes.stall(t)
+			resume := fs.Writes.Stall(t)
 			pusher.send("RPUSH", "list", "a", "b")
-			eventually(t, fs.writes.reached)
+			eventually(t, fs.Writes.Reached)
 			reader.send("LLEN", "list")
 			require.True(t, pusher.quiet() && popper.quiet() && reader.quiet())
 			resume()
@@ -120,11 +56,11 @@ func TestRepliesWaitForTheAOFWrite(t *testing.T) {
 
 func TestSlowFsyncDoesNotStopAOFWrites(t *testing.T) {
 	t.Parallel()
-	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallFS) {
+	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c := n.dial()
-		resume := fs.syncs.stall(t)
+		resume := fs.Syncs.Stall(t)
 		c.do("SET", "k", "before")
-		eventually(t, fs.syncs.reached)
+		eventually(t, fs.Syncs.Reached)
 		until(t, "INFO shows the fsync", func() bool { return n.info("persistence", "aof_pending_bio_fsync") == "1" })
 		require.Equal(t, "+OK", c.do("SET", "k", "during"))
 		eventually(t, func() bool { return strings.Contains(n.firstIncrement(), "during") })
@@ -137,16 +73,16 @@ func TestSlowFsyncDoesNotStopAOFWrites(t *testing.T) {
 // A write that is stuck behind an fsync lets replies pass, but not for ever.
 func TestAOFWriteStuckBehindFsync(t *testing.T) {
 	t.Parallel()
-	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallFS) {
+	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c := n.dial()
-		fs.syncs.stall(t)
+		fs.Syncs.Stall(t)
 		c.do("SET", "k", "before")
-		eventually(t, fs.syncs.reached)
+		eventually(t, fs.Syncs.Reached)
 		var resume func()
 		until(t, "a reply passes", func() (passed bool) { // a stalled process may miss the interval
-			resume = fs.writes.stall(t)
+			resume = fs.Writes.Stall(t)
 			c.send("SET", "k", "early")
-			eventually(t, fs.writes.reached)
+			eventually(t, fs.Writes.Reached)
 			time.Sleep(appendonly.StuckLimit)
 			if passed = !c.quiet(); !passed {
 				resume()
@@ -165,29 +101,29 @@ func TestAOFWriteStuckBehindFsync(t *testing.T) {
 
 func TestFailedFsyncIsNotAcknowledged(t *testing.T) {
 	t.Parallel()
-	withStallFS(t, "always", func(t *testing.T, n *testNode, fs *stallFS) {
+	withStallFS(t, "always", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c, other := n.dial(), n.dial()
 		require.Equal(t, "+OK", other.do("SET", "k", "1"))
-		fs.syncs.fails.Store(true)
+		fs.Syncs.Fails.Store(true)
 		c.send("SET", "lost", "1")
 		_, err := c.in.ReadByte()
 		require.Error(t, err)
 		require.Equal(t, `$"1"`, other.do("GET", "k"))
 		require.Contains(t, other.do("SET", "k", "2"), "MISCONF")
 	})
-	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallFS) {
+	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c := n.dial()
-		fs.syncs.fails.Store(true)
+		fs.Syncs.Fails.Store(true)
 		eventually(t, func() bool { return strings.Contains(c.do("SET", "k", "1"), "MISCONF") })
 		require.Equal(t, "*[:0 :0]", c.do("WAITAOF", "1", "0", "1"))
-		fs.syncs.fails.Store(false)
+		fs.Syncs.Fails.Store(false)
 		require.Equal(t, "*[:1 :0]", c.do("WAITAOF", "1", "0", "0"))
 	})
 }
 
 // A held reply must not share memory with the next one.
 func TestLargeHeldRepliesStayIntact(t *testing.T) {
-	withStallFS(t, "always", func(t *testing.T, n *testNode, _ *stallFS) {
+	withStallFS(t, "always", func(t *testing.T, n *testNode, _ *stallfs.FS) {
 		c := n.dial()
 		a, b := strings.Repeat("a", 300_000), strings.Repeat("b", 300_000)
 		c.do("MSET", "a", a, "b", b)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/snapshottest"
 	"clusternode/rdb"
 )
 
@@ -136,7 +137,7 @@ func TestFilesWithUncheckedLibraries(t *testing.T) {
 		"#!lua name=broken\nnot Lua", "#!js name=other\n", "no name", "no name either",
 	}
 	var commands string
-	dump := rdbOf(t, nil, func(w *rdb.FileWriter) {
+	dump := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		for _, code := range libraries {
 			require.NoError(t, w.Function([]byte(code)))
 			commands += encode("FUNCTION", "LOAD", code)
@@ -167,7 +168,7 @@ func TestFilesWithUncheckedLibraries(t *testing.T) {
 
 func TestOldRDBFillsScriptCache(t *testing.T) {
 	n := startNode(t, false)
-	file := rdbOf(t, []rdb.Aux{{Name: "lua", Value: "not Lua"}, {Name: "lua", Value: "return 7"}}, func(*rdb.FileWriter) {})
+	file := snapshottest.RDB(t, []rdb.Aux{{Name: "lua", Value: "not Lua"}, {Name: "lua", Value: "return 7"}}, func(*rdb.FileWriter) {})
 	staged, _, err := n.load(file, snapshot.LoadOptions{})
 	require.NoError(t, err)
 	staged.Discard()

@@ -12,25 +12,11 @@ import (
 
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/snapshottest"
 	"clusternode/keyspace"
 	"clusternode/rdb"
 	"clusternode/replication/replstate"
 )
-
-// rdbOf is a file with what f writes.
-func rdbOf(t testing.TB, aux []rdb.Aux, f func(w *rdb.FileWriter)) []byte {
-	var b bytes.Buffer
-	w := rdb.NewFileWriter(&b, rdb.FileOptions{Checksum: true})
-	require.NoError(t, w.Header(aux))
-	f(w)
-	require.NoError(t, w.Close())
-	return b.Bytes()
-}
-
-// putString writes a string.
-func putString(t testing.TB, w *rdb.FileWriter, key, value string, expireAt int64) {
-	require.NoError(t, w.Key(rdb.Entry{Key: []byte(key), Value: rdb.Value{Type: keyspace.TypeString, Bytes: []byte(value)}, ExpireAt: expireAt, Idle: -1, Freq: -1}))
-}
 
 // load loads a file.
 func (n *testNode) load(file []byte, o snapshot.LoadOptions) (*keyspace.Staged, snapshot.LoadResult, error) {
@@ -41,7 +27,7 @@ func (n *testNode) load(file []byte, o snapshot.LoadOptions) (*keyspace.Staged, 
 func TestLoadFacts(t *testing.T) {
 	n := startNode(t, !haveLoops)
 	id := replstate.RandomID()
-	file := rdbOf(t, []rdb.Aux{{Name: "redis-ver", Value: "7.2.4"}, {Name: "repl-stream-db", Value: "3"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "77"}, {Name: "unknown", Value: "x"}},
+	file := snapshottest.RDB(t, []rdb.Aux{{Name: "redis-ver", Value: "7.2.4"}, {Name: "repl-stream-db", Value: "3"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "77"}, {Name: "unknown", Value: "x"}},
 		func(w *rdb.FileWriter) { require.NoError(t, w.Function([]byte("#!lua name=lib"))) })
 	st, result, err := n.load(append(file, "more"...)[:len(file)], snapshot.LoadOptions{})
 	require.NoError(t, err)
@@ -75,10 +61,10 @@ func TestLoadErrors(t *testing.T) {
 		_, _, err := n.load(whole[:at], snapshot.LoadOptions{})
 		require.ErrorContains(t, err, "at offset ", at)
 	}
-	twice := rdbOf(t, nil, func(w *rdb.FileWriter) {
+	twice := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 2, 0))
-		putString(t, w, "twin", "1", 0)
-		putString(t, w, "twin", "2", 0)
+		snapshottest.PutString(t, w, "twin", "1", 0)
+		snapshottest.PutString(t, w, "twin", "2", 0)
 	})
 	_, _, err := n.load(twice, snapshot.LoadOptions{})
 	require.ErrorIs(t, err, snapshot.ErrDuplicateKey)
@@ -87,7 +73,7 @@ func TestLoadErrors(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 1, st.Keys())
 	st.Discard()
-	far := rdbOf(t, nil, func(w *rdb.FileWriter) { require.NoError(t, w.SelectDB(16, 0, 0)) })
+	far := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) { require.NoError(t, w.SelectDB(16, 0, 0)) })
 	_, _, err = n.load(far, snapshot.LoadOptions{})
 	require.ErrorContains(t, err, "database 16 is out of range: only 16 databases are configured")
 	require.Equal(t, digest, c.do("DEBUG", "DIGEST"))
@@ -97,10 +83,10 @@ func TestLoadErrors(t *testing.T) {
 // TestLoadCanceled: it ends at its next key.
 func TestLoadCanceled(t *testing.T) {
 	n := startNode(t, !haveLoops, "--key-load-delay", "1000")
-	file := rdbOf(t, nil, func(w *rdb.FileWriter) {
+	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 1e5, 0))
 		for i := range 100_000 {
-			putString(t, w, fmt.Sprint(i), "1", 0)
+			snapshottest.PutString(t, w, fmt.Sprint(i), "1", 0)
 		}
 	})
 	wanted := errors.New("enough")
@@ -131,10 +117,10 @@ func TestLoadCanceled(t *testing.T) {
 // TestLoadStops: a node that loads can be closed.
 func TestLoadStops(t *testing.T) {
 	dir := t.TempDir()
-	file := rdbOf(t, nil, func(w *rdb.FileWriter) {
+	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 1e5, 0))
 		for i := range 100_000 {
-			putString(t, w, fmt.Sprint(i), "1", 0)
+			snapshottest.PutString(t, w, fmt.Sprint(i), "1", 0)
 		}
 	})
 	path := filepath.Join(dir, "dump.rdb")
@@ -169,10 +155,10 @@ func TestSweepTemps(t *testing.T) {
 func TestHistoryResumes(t *testing.T) {
 	dir := t.TempDir()
 	id := replstate.RandomID()
-	file := rdbOf(t, []rdb.Aux{{Name: "repl-stream-db", Value: "0"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "1000"}}, func(w *rdb.FileWriter) {
+	file := snapshottest.RDB(t, []rdb.Aux{{Name: "repl-stream-db", Value: "0"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "1000"}}, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 1, 0))
-		putString(t, w, "old", "1", 5)
-		putString(t, w, "a", "1", 0)
+		snapshottest.PutString(t, w, "old", "1", 5)
+		snapshottest.PutString(t, w, "a", "1", 0)
 	})
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), file, 0o600))
 	n := startNode(t, !haveLoops, "--dir", dir)
@@ -185,7 +171,7 @@ func TestHistoryResumes(t *testing.T) {
 	require.Equal(t, "1001", c.infoField("repl_backlog_first_byte_offset"))
 
 	dir = t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), rdbOf(t, nil, func(*rdb.FileWriter) {}), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), snapshottest.RDB(t, nil, func(*rdb.FileWriter) {}), 0o600))
 	n = startNode(t, !haveLoops, "--dir", dir)
 	<-n.s.Loaded()
 	c = n.dial()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/vfs"
 )
 
@@ -38,10 +39,10 @@ func TestClearedWritesAreInTheFile(t *testing.T) {
 
 func TestAlwaysWaitsForFsync(t *testing.T) {
 	t.Parallel()
-	fs := &faultFS{FS: vfs.OS}
+	fs := stallfs.New()
 	n := startNode(t, fs, t.TempDir(), "appendfsync", "always")
 	size := n.Stats().Size
-	resume := stall(t, &fs.syncs)
+	resume := fs.Syncs.Stall(t)
 	offset := n.write(set("a"))
 	n.eventually(func() bool { return n.Stats().Size > size })
 	require.Less(t, n.ClearedOffset(), offset)
@@ -50,7 +51,7 @@ func TestAlwaysWaitsForFsync(t *testing.T) {
 	require.Equal(t, offset, n.Synced())
 
 	failures := n.Failures()
-	fs.syncFails.Store(true)
+	fs.Syncs.Fails.Store(true)
 	offset = n.write(set("b"))
 	n.eventually(func() bool { return n.ClearedOffset() >= offset })
 	require.True(t, n.FailedSince(failures), "the reply must be dropped")
@@ -60,10 +61,10 @@ func TestAlwaysWaitsForFsync(t *testing.T) {
 
 func TestRewriteKeepsOnlyLaterCommands(t *testing.T) {
 	t.Parallel()
-	fs, dir := &faultFS{FS: vfs.OS}, t.TempDir()
+	fs, dir := stallfs.New(), t.TempDir()
 	n := startNode(t, fs, dir)
 	n.write(set("a"))
-	resume := stall(t, &fs.bases)
+	resume := fs.Bases.Stall(t)
 	require.NoError(t, n.Rewrite())
 	n.eventually(func() bool { return n.Stats().Rewriting })
 	require.ErrorIs(t, n.Rewrite(), ErrRewriteRunning)

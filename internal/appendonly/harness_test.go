@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -162,44 +161,3 @@ func (snapshotHost) CommandsPerSecond() float64       { return 0 }
 func (snapshotHost) EventLoops() int                  { return 0 }
 func (snapshotHost) Functions() *script.Registry      { return new(script.Registry) }
 func (h snapshotHost) PersistedReplicationID() string { return h.n.state.Identity().ID }
-
-// faultFS is the real file system, except that fsyncs of increments can fail or wait, and new base files can wait.
-type faultFS struct {
-	vfs.FS
-	syncFails    atomic.Bool
-	syncs, bases sync.RWMutex
-}
-
-// stall blocks the operations behind mu until resume is called or the test ends.
-func stall(t *testing.T, mu *sync.RWMutex) (resume func()) {
-	mu.Lock()
-	resume = sync.OnceFunc(mu.Unlock)
-	t.Cleanup(resume)
-	return resume
-}
-
-func (s *faultFS) Create(name string) (vfs.File, error) {
-	if strings.HasSuffix(name, ".base") {
-		s.bases.RLock()
-		defer s.bases.RUnlock()
-	}
-	f, err := s.FS.Create(name)
-	if err != nil || !strings.HasSuffix(name, ".incr.aof") {
-		return f, err
-	}
-	return faultFile{f, s}, nil
-}
-
-type faultFile struct {
-	vfs.File
-	fs *faultFS
-}
-
-func (f faultFile) Sync() error {
-	f.fs.syncs.RLock()
-	defer f.fs.syncs.RUnlock()
-	if f.fs.syncFails.Load() {
-		return syscall.EIO
-	}
-	return f.File.Sync()
-}

@@ -6,20 +6,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/vfs"
+	"clusternode/internal/testing/stallfs"
 )
 
 // After a failed fsync the AOF needs a new base. The writer must not spin meanwhile.
 func TestAOFWriterSleepsDuringRecoveryRewrite(t *testing.T) {
 	t.Parallel()
-	fs := &faultFS{FS: vfs.OS}
+	fs := stallfs.New()
 	n := startNode(t, fs, t.TempDir(), "appendfsync", "everysec")
 	w := n.Current()
-	resume := stall(t, &fs.bases)
-	fs.syncFails.Store(true)
+	resume := fs.Bases.Stall(t)
+	fs.Syncs.Fails.Store(true)
 	n.write(set("a"))
 	n.eventually(n.refuses.Load)
-	fs.syncFails.Store(false)
+	fs.Syncs.Fails.Store(false)
 	var sleep time.Duration
 	n.eventually(func() (retryOverdue bool) {
 		w.do(func() {

@@ -17,21 +17,6 @@ import (
 	"clusternode/replication/replstate"
 )
 
-// rdbOf is a file with what f writes.
-func rdbOf(t testing.TB, aux []rdb.Aux, f func(w *rdb.FileWriter)) []byte {
-	var b bytes.Buffer
-	w := rdb.NewFileWriter(&b, rdb.FileOptions{Checksum: true})
-	require.NoError(t, w.Header(aux))
-	f(w)
-	require.NoError(t, w.Close())
-	return b.Bytes()
-}
-
-// putString writes a string.
-func putString(t testing.TB, w *rdb.FileWriter, key, value string, expireAt int64) {
-	require.NoError(t, w.Key(rdb.Entry{Key: []byte(key), Value: rdb.Value{Type: keyspace.TypeString, Bytes: []byte(value)}, ExpireAt: expireAt, Idle: -1, Freq: -1}))
-}
-
 func load(n *snapshottest.Node, file []byte, o snapshot.LoadOptions) (*keyspace.Staged, snapshot.LoadResult, error) {
 	return n.Snapshots.Load(bytes.NewReader(file), int64(len(file)), o)
 }
@@ -40,13 +25,13 @@ func load(n *snapshottest.Node, file []byte, o snapshot.LoadOptions) (*keyspace.
 func TestLoadExpired(t *testing.T) {
 	n := snapshottest.New(t)
 	now := time.Now().UnixMilli()
-	file := rdbOf(t, nil, func(w *rdb.FileWriter) {
+	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 3, 2))
-		putString(t, w, "gone", "1", now-1000)
-		putString(t, w, "here", "1", now+1_000_000)
+		snapshottest.PutString(t, w, "gone", "1", now-1000)
+		snapshottest.PutString(t, w, "here", "1", now+1_000_000)
 		require.NoError(t, w.SelectDB(2, 1, 0))
-		putString(t, w, "gone", "1", 1)
-		putString(t, w, "for ever", "1", 0)
+		snapshottest.PutString(t, w, "gone", "1", 1)
+		snapshottest.PutString(t, w, "for ever", "1", 0)
 	})
 	var gone []string
 	st, result, err := load(n, file, snapshot.LoadOptions{Expired: func(db int, key []byte) { gone = append(gone, fmt.Sprint(db, string(key))) }})
@@ -67,10 +52,10 @@ func TestLoadExpired(t *testing.T) {
 func TestLoadAllocatesNothing(t *testing.T) {
 	n := snapshottest.New(t)
 	const keys = 50_000
-	file := rdbOf(t, nil, func(w *rdb.FileWriter) {
+	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, keys, 0))
 		for i := range keys {
-			putString(t, w, strconv.Itoa(i), "1", 0)
+			snapshottest.PutString(t, w, strconv.Itoa(i), "1", 0)
 		}
 	})
 	allocations := testing.AllocsPerRun(1, func() {
@@ -83,9 +68,9 @@ func TestLoadAllocatesNothing(t *testing.T) {
 
 func TestLoadCancel(t *testing.T) {
 	n := snapshottest.New(t)
-	file := rdbOf(t, nil, func(w *rdb.FileWriter) {
+	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 1, 0))
-		putString(t, w, "a", "1", 0)
+		snapshottest.PutString(t, w, "a", "1", 0)
 	})
 	l := n.Snapshots.StartLoading(false, int64(len(file)))
 	require.Same(t, l, n.Snapshots.CurrentLoad())
@@ -104,9 +89,9 @@ func TestResumeReplication(t *testing.T) {
 	for _, replica := range []bool{false, true} {
 		n := snapshottest.New(t)
 		n.Repl.Replica.Store(replica)
-		file := rdbOf(t, []rdb.Aux{{Name: "repl-stream-db", Value: "0"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "77"}}, func(w *rdb.FileWriter) {
+		file := snapshottest.RDB(t, []rdb.Aux{{Name: "repl-stream-db", Value: "0"}, {Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "77"}}, func(w *rdb.FileWriter) {
 			require.NoError(t, w.SelectDB(0, 1, 1))
-			putString(t, w, "expired", "1", 5)
+			snapshottest.PutString(t, w, "expired", "1", 5)
 		})
 		dropped := 0
 		st, result, err := n.Snapshots.LoadAtStart(bytes.NewReader(file), n.Snapshots.QuietLoading(int64(len(file))), replica, func(int, []byte) { dropped++ })

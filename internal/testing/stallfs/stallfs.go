@@ -1,0 +1,84 @@
+package stallfs
+
+import (
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"clusternode/internal/vfs"
+)
+
+// FS is the file system.
+type FS struct {
+	vfs.FS
+	Writes, Syncs, Bases Point
+}
+
+// New returns a file system on which nothing stalls or fails yet.
+func New() *FS { return &FS{FS: vfs.OS} }
+
+// Point controls one kind of operation.
+type Point struct {
+	// Fails makes the operation return EIO.
+	Fails atomic.Bool
+
+	mu      sync.RWMutex
+	waiting atomic.Int32
+}
+
+// Stall blocks the operation until resume is called or the test ends.
+func (p *Point) Stall(t testing.TB) (resume func()) {
+	p.mu.Lock()
+	resume = sync.OnceFunc(p.mu.Unlock)
+	t.Cleanup(resume)
+	return resume
+}
+
+// Reached reports whether an operation is waiting.
+func (p *Point) Reached() bool { return p.waiting.Load() > 0 }
+
+func (p *Point) pass() error {
+	p.waiting.Add(1)
+	defer p.waiting.Add(-1)
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	if p.Fails.Load() {
+		return syscall.EIO
+	}
+	return nil
+}
+
+// Create implements vfs.FS.
+func (s *FS) Create(name string) (vfs.File, error) {
+	if strings.HasSuffix(name, ".base") {
+		if err := s.Bases.pass(); err != nil {
+			return nil, err
+		}
+	}
+	f, err := s.FS.Create(name)
+	if err != nil || !strings.HasSuffix(name, ".incr.aof") {
+		return f, err
+	}
+	return file{f, s}, nil
+}
+
+type file struct {
+	vfs.File
+	fs *FS
+}
+
+func (f file) Write(b []byte) (int, error) {
+	if err := f.fs.Writes.pass(); err != nil {
+		return 0, err
+	}
+	return f.File.Write(b)
+}
+
+func (f file) Sync() error {
+	if err := f.fs.Syncs.pass(); err != nil {
+		return err
+	}
+	return f.File.Sync()
+}
