@@ -31,6 +31,7 @@ type LoadOptions struct {
 	Target      LoadTarget               // nil: new staged data
 	Merge       bool                     // keys that are there already are replaced
 	Loading     *Loading                 // nil: nobody sees how far it is
+	LowPriority bool                     // yield the CPU to other work; for a node that is already running
 }
 
 // LoadResult is what an RDB says, and had in it.
@@ -55,7 +56,11 @@ func (s *Service) Load(r io.Reader, size int64, o LoadOptions) (*keyspace.Staged
 	}
 	l := newLoader(s, r, size, o)
 	var err error
-	osproc.Aside(func() { err = l.run() })
+	if o.LowPriority {
+		osproc.Aside(func() { err = l.run() })
+	} else {
+		err = l.run()
+	}
 	if err != nil {
 		if st != nil {
 			st.Discard()
@@ -164,7 +169,7 @@ func (l *loader) items() error {
 		case rdb.ItemFunction:
 			l.res.Libraries = append(l.res.Libraries, l.s.host.LoadLibrary(it.Text))
 		}
-		if n&255 == 0 {
+		if l.o.LowPriority && n&255 == 0 {
 			osproc.Yield()
 		}
 		if err == nil && n&63 == 0 {

@@ -86,10 +86,14 @@ func newInserters(s *Service, o LoadOptions) *inserters {
 	n.full = make(chan *loadBatch, 2*count)
 	for range count {
 		n.work.Go(func() {
-			osproc.StepAside()
+			if o.LowPriority {
+				osproc.StepAside()
+			}
 			for b := range n.full {
 				n.store(b)
-				osproc.Yield()
+				if o.LowPriority {
+					osproc.Yield()
+				}
 				n.release(b)
 			}
 		})

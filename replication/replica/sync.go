@@ -144,7 +144,7 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 	if from == "disk" && !f.giveUpData() {
 		return ErrHalted
 	}
-	st, result, err := l.snaps.Load(r, loading.Size, snapshot.LoadOptions{KeepExpired: true, Loading: loading})
+	st, result, err := l.snaps.Load(r, loading.Size, snapshot.LoadOptions{KeepExpired: true, Loading: loading, LowPriority: true})
 	if err != nil {
 		return syncFailed(from, err)
 	}
