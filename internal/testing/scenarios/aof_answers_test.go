@@ -27,7 +27,7 @@ var talks = []talk{
 		"CONFIG SET appendonly no", "await aof_rewrite_in_progress:0", "show aof_enabled", "show aof_rewrite_scheduled",
 	}},
 	{name: "BGSAVE, then rewrite", lines: []string{
-		"SET a 1", "CONFIG SET rdb-key-save-delay 500000", "BGSAVE", "await rdb_bgsave_in_progress:1", "BGREWRITEAOF",
+		"SET a 1", "CONFIG SET rdb-key-save-delay 2500000", "BGSAVE", "await rdb_bgsave_in_progress:1", "BGREWRITEAOF",
 		"show aof_rewrite_scheduled", "BGREWRITEAOF", "BGSAVE",
 		"await aof_rewrites:1", "await aof_rewrite_in_progress:0", "show aof_rewrite_scheduled", "show rdb_last_bgsave_status",
 		"show aof_last_bgrewrite_status",

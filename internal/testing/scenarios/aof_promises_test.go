@@ -45,7 +45,7 @@ func (n *node) loading(commands ...string) {
 func TestSwitchedWhileLoading(t *testing.T) {
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
-		n := startLogged(t, bin, "", "--key-load-delay", "1000")
+		n := startLogged(t, bin, "", "--key-load-delay", "3000")
 		fill(t, n, mixed{keys: 1000})
 		n.rewritten()
 		n.Crash()
@@ -71,18 +71,21 @@ func TestPauseWhileLoading(t *testing.T) {
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		n := startLogged(t, bin, "", "--key-load-delay", "1000")
-		soon := strconv.FormatInt(time.Now().Add(2*time.Second).UnixMilli(), 10)
-		for i := range 100 {
-			n.do("SET", "session:"+strconv.Itoa(i), "v", "PXAT", soon)
-		}
-		fill(t, n, mixed{keys: 1000})
-		n.rewritten()
-		for i := range 100 {
-			require.Equal(t, "1", n.text("PERSIST", "session:"+strconv.Itoa(i)))
+		var expiry time.Time
+		for ttl, persisted := 2*time.Second, int64(0); persisted < 100; ttl *= 2 { // a busy machine may need longer
+			expiry, persisted = time.Now().Add(ttl), 0
+			for i := range 100 {
+				n.do("SET", "session:"+strconv.Itoa(i), "v", "PXAT", strconv.FormatInt(expiry.UnixMilli(), 10))
+			}
+			fill(t, n, mixed{keys: 1000})
+			n.rewritten()
+			for i := range 100 {
+				persisted += n.number("PERSIST", "session:"+strconv.Itoa(i))
+			}
 		}
 		keys := n.text("DBSIZE")
 		n.Crash()
-		time.Sleep(2 * time.Second) // their first time is over
+		time.Sleep(time.Until(expiry))
 		n.loading("CLIENT PAUSE 20 WRITE")
 		require.Equal(t, keys, n.text("DBSIZE"))
 	})

@@ -243,12 +243,14 @@ func TestCorruptFileAtStart(t *testing.T) {
 func TestJoinsARunningSave(t *testing.T) {
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
-		primary := start(t, bin, "--repl-diskless-sync", "no", "--rdb-key-save-delay", "1000", "--appendonly", "no")
+		primary := start(t, bin, "--repl-diskless-sync", "no", "--rdb-key-save-delay", "3000", "--appendonly", "no")
 		replica := start(t, bin)
 		set := func(value string) {
+			args := []string{"MSET"}
 			for i := range 1000 {
-				primary.do("SET", "key:"+strconv.Itoa(i), value)
+				args = append(args, "key:"+strconv.Itoa(i), value)
 			}
+			primary.do(args...)
 		}
 		set("old")
 		primary.do("BGSAVE")
