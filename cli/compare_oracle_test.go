@@ -71,28 +71,41 @@ func (c *routedClient) connect(addr string) (conn *testserver.Conn, err error) {
 	return c.conns[addr], nil
 }
 
+// disconnect forgets the owner of a key, and the state of the connection to it.
+func (c *routedClient) disconnect(key string) {
+	slot := slots.Of([]byte(key))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if conn := c.conns[c.owners[slot]]; conn != nil {
+		conn.Close()
+		delete(c.conns, c.owners[slot])
+	}
+	delete(c.owners, slot)
+	c.next++
+}
+
+// doOnOwner sends a command to the last known owner of a key.
+func (c *routedClient) doOnOwner(key string, args ...string) (v resp.Value, err error) {
+	slot := slots.Of([]byte(key))
+	if c.owners[slot] == "" {
+		c.owners[slot] = c.addrs[c.next%len(c.addrs)]
+	}
+	conn, err := c.connect(c.owners[slot])
+	if err != nil {
+		return v, err
+	}
+	return conn.Do(args...)
+}
+
 // do follows redirections, and does not repeat a command after a connection error.
 func (c *routedClient) do(key string, args ...string) (v resp.Value, err error) {
-	slot := slots.Of([]byte(key))
 	for range 5 {
-		if c.owners[slot] == "" {
-			c.owners[slot] = c.addrs[c.next%len(c.addrs)]
-		}
-		conn, err := c.connect(c.owners[slot])
-		if err == nil {
-			v, err = conn.Do(args...)
-		}
-		if err != nil {
-			delete(c.owners, slot)
-			c.next++
-			return v, err
-		}
-		if !v.IsError() || !strings.HasPrefix(v.Str, "MOVED ") {
+		if v, err = c.doOnOwner(key, args...); err != nil || !v.IsError() || !strings.HasPrefix(v.Str, "MOVED ") {
 			break
 		}
-		c.owners[slot] = strings.Fields(v.Str)[2]
+		c.owners[slots.Of([]byte(key))] = strings.Fields(v.Str)[2]
 	}
-	return v, nil
+	return v, err
 }
 
 // must runs commands that are separated by semicolons. "$k" stands for the key.
@@ -174,8 +187,14 @@ func TestCompare(t *testing.T) {
 		"entry":          {"XADD $k 1-1 a b", "DEL $k; XADD $k 1-1 b a", differsValue},
 		"last id":        {stream, "XSETID $k 9-9", differsValue},
 		"group":          {stream, "XGROUP SETID $k g 2-1", differsGroups},
-		"consumer":       {stream, "XGROUP CREATECONSUMER $k g d", differsGroups},
-		"deliveries":     {stream, "XCLAIM $k g c 0 1-1", differsGroups},
+		"consumer":       {stream, "XGROUP CREATECONSUMER $k g d", differsGroupStats},
+		"deliveries":     {stream, "XCLAIM $k g c 0 1-1", differsGroupStats},
+		"entries read":   {stream, "XGROUP SETID $k g 1-1 ENTRIESREAD 2", differsGroupStats},
+		"owner":          {stream + "; XGROUP CREATECONSUMER $k g d", "XCLAIM $k g d 0 1-1 JUSTID", differsGroups},
+		"stream ttl":     {stream, "XCLAIM $k g c 0 1-1; EXPIRE $k 9000", differsTTL},
+		"field ttl gone": {"HSETEX $k PXAT 9000000000000 FIELDS 1 f v", "HPERSIST $k FIELDS 1 f", differsFieldTTL},
+		"long value":     {"HSET $k f " + long + "a", "HSET $k f " + long + "b", differsValue},
+		"full page":      {"SETRANGE $k 32767 a", "APPEND $k b", differsValue},
 		"big pending":    {bigStream, "XACK $k g 149-1", differsGroups},
 		"empty stream":   {"XGROUP CREATE $k g 0 MKSTREAM", "XGROUP DESTROY $k g", differsGroups},
 		"bin\xff\x1b[2J": {"SET $k 1", "SET $k 2", differsValue},
@@ -232,7 +251,45 @@ func TestCompareOptionsAndText(t *testing.T) {
 	require.Equal(t, exitProblems, got.status)
 	require.Equal(t, `[ERR] db 5 key "a b\n": expires at 2255-03-14T16:00:00.000Z on the source and at 2255-03-14T16:00:00.020Z on the target`+"\n", got.out)
 	require.Equal(t, ran{out: "[OK] No differences in 3 keys.\n"}, run(t, append(args, "--ttl-tolerance", "20")...))
+	asked := runWith(t, "new\nold\n", nil, "compare", source.Addr, target.Addr, "--askpass", "--from-askpass", "--ttl-tolerance", "20")
+	require.Zero(t, asked.status, asked)
+	require.Equal(t, "Password of the target: Password of the source: ", asked.err)
 	require.Contains(t, run(t, "compare", target.Addr, target.Addr, "-a", "new", "--from-pass", "new").err, "are the same server or cluster")
+}
+
+func TestCompareDatabasesAndStreamSettings(t *testing.T) {
+	t.Parallel()
+	source := testserver.Start(t, serverBinary(t, "redis88"), testserver.Options{})
+	targets := testserver.StartCluster(t, serverBinary(t, "ours"), 1, "--cluster-databases", "32")
+	a, b := newRoutedClient(t, source), newRoutedClient(t, targets...)
+	const same = "XADD stream 1-1 f v; SELECT 2; SET same 1; SET value 1;"
+	a.must(t, "", same+"SET moved 1")
+	b.must(t, "", same+"SET value 2; SELECT 20; SET moved 1; SELECT 0; XCFGSET stream IDMP-MAXSIZE 7")
+	_, kinds := compareJSON(t, exitProblems, source.Addr, targets[0].Addr)
+	require.Equal(t, map[string]differenceKind{"0 stream": differsValue, "2 value": differsValue, "2 moved": differsMissing, "20 moved": differsExtra}, kinds)
+}
+
+// What cannot be read must not count as equal.
+func TestCompareFailsOnUnreadableData(t *testing.T) {
+	t.Parallel()
+	bin := serverBinary(t, "redis88")
+	hidden := testserver.Start(t, bin, testserver.Options{Args: []string{"--rename-command", "FUNCTION", "FN"}})
+	source, target := testserver.Start(t, bin, testserver.Options{}), testserver.Start(t, bin, testserver.Options{})
+	fails := func(want string, args ...string) {
+		t.Helper()
+		got := run(t, append([]string{"compare"}, args...)...)
+		require.Equal(t, exitProblems, got.status)
+		require.Contains(t, got.out+got.err, want)
+	}
+	_, err := hidden.Do("FN", "LOAD", moveLibrary)
+	require.NoError(t, err)
+	fails("compare needs FUNCTION LIST", hidden.Addr, target.Addr)
+
+	a, b := newRoutedClient(t, source), newRoutedClient(t, target)
+	a.must(t, "k", "ARSET $k 0 a; ACL SETUSER limited on >pass ~other +@all")
+	b.must(t, "k", "ARSET $k 0 a")
+	fails("values of type array cannot be compared", source.Addr, target.Addr)
+	fails("NOPERM", source.Addr, target.Addr, "--from-user", "limited", "--from-pass", "pass")
 }
 
 // TestCompareReadsAgain repairs the differences after the first reading, while the target's scan waits in a proxy.

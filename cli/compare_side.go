@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,13 +53,16 @@ func (side *compareSide) addShard(n *node) error {
 	if len(n.Migrating)+len(n.Importing) > 0 {
 		return fmt.Errorf("%s is migrating slots: compare when the migration has finished", n.addr)
 	}
-	replies, err := n.conn.all([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime"})
+	replies, err := n.conn.all([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime", "function"})
 	if err != nil {
 		return err
 	}
 	info, known := replies[0].Str, replies[1].Elems
-	if len(known) != 2 || known[0].Null {
+	if len(known) != 3 || known[0].Null {
 		return fmt.Errorf("%s does not have PEXPIRETIME: compare needs Redis 7.0 or later", n.addr)
+	}
+	if known[2].Null && InfoNumber(info, "number_of_libraries") > 0 {
+		return fmt.Errorf("%s has function libraries, but FUNCTION is renamed or disabled: compare needs FUNCTION LIST", n.addr)
 	}
 	// Servers before 7.2 refuse this. The comparison then counts as an access for eviction.
 	if _, err := n.conn.do("CLIENT", "NO-TOUCH", "ON"); err != nil && errorReply(err) == "" {
@@ -69,13 +73,8 @@ func (side *compareSide) addShard(n *node) error {
 	for slot := range n.Slots.All() {
 		side.owners[slot] = shard
 	}
-	side.dbs = append(side.dbs, 0)
-	for line := range strings.Lines(info) {
-		var db, keys int
-		if _, err := fmt.Sscanf(line, "db%d:keys=%d", &db, &keys); err == nil {
-			side.dbs, side.keys = append(side.dbs, db), side.keys+keys
-		}
-	}
+	side.dbs = slices.AppendSeq(append(side.dbs, 0), maps.Keys(parseKeyspace(info)))
+	side.keys += n.keys
 	return nil
 }
 

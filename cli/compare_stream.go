@@ -6,11 +6,12 @@ import (
 	"clusternode/resp"
 )
 
-// readStream leaves out what replication does not preserve: idle times, and entries-read and
-// lag, which versions compute differently.
+// readStream leaves out what depends on a server's clock: idle times and the IDs that idempotent
+// XADD remembers. It also leaves out lag, which versions derive differently from the same data.
 func (r *keyReader) readStream() {
 	r.request(1, keepNone, []string{"XINFO", "STREAM", r.key}, func(v resp.Value, _ int) error {
 		r.sum.streamIDs.add(0, mapField(v, "last-generated-id"), mapField(v, "max-deleted-entry-id"), mapField(v, "entries-added"))
+		r.sum.idmp = [2]string{mapField(v, "idmp-duration"), mapField(v, "idmp-maxsize")}
 		return nil
 	})
 	r.readEntries("-", firstPage)
@@ -18,6 +19,7 @@ func (r *keyReader) readStream() {
 		for _, group := range v.Elems {
 			name := mapField(group, "name")
 			r.sum.groups.add(0, "group", name, mapField(group, "last-delivered-id"))
+			r.sum.entriesRead.add(0, name, mapField(group, "entries-read"))
 			r.readConsumers(name)
 			r.readPending(name, "-", firstPage)
 		}
@@ -61,7 +63,7 @@ func (r *keyReader) readEntries(start string, p page) {
 func (r *keyReader) readConsumers(group string) {
 	r.request(1, keepNone, []string{"XINFO", "CONSUMERS", r.key, group}, func(v resp.Value, _ int) error {
 		for _, consumer := range v.Elems {
-			r.sum.groups.add(0, "consumer", group, mapField(consumer, "name"))
+			r.sum.consumers.add(0, group, mapField(consumer, "name"))
 		}
 		return nil
 	})
@@ -76,7 +78,8 @@ func (r *keyReader) readPending(group, start string, p page) {
 			}
 			id = entry.Elems[0].Str
 			consumer, deliveries := entry.Elems[1].Str, entry.Elems[3].Str
-			r.sum.groups.add(0, "pending", group, id, consumer, deliveries)
+			r.sum.groups.add(0, "pending", group, id, consumer)
+			r.sum.deliveries.add(0, group, id, deliveries)
 		}
 		if len(v.Elems) == p.count && id != lastStreamID {
 			r.readPending(group, "("+id, p.next(size))

@@ -18,6 +18,7 @@ const (
 	differsTTL         differenceKind = "ttl"
 	differsFieldTTL    differenceKind = "field_ttl"
 	differsGroups      differenceKind = "groups"
+	differsGroupStats  differenceKind = "group_stats"
 	differsChanging    differenceKind = "changing"
 	differsUnsupported differenceKind = "unsupported"
 	differsFunction    differenceKind = "function"
@@ -48,7 +49,11 @@ type keySummary struct {
 	value     contentHash
 	fieldTTLs contentHash
 	streamIDs contentHash // last ID, highest deleted ID and number of entries ever added
-	groups    contentHash // consumer groups, consumers and pending entries
+	idmp      [2]string   // idmp-duration and idmp-maxsize; empty if the server does not have them
+	groups    contentHash // consumer groups with their last delivered IDs, and pending entries with their owners
+
+	// Redis and Valkey do not replicate every change of these, so they are reported apart from groups.
+	consumers, deliveries, entriesRead contentHash
 
 	torn        bool // the key was deleted or replaced while it was read
 	unsupported bool // its type has no known read commands
@@ -79,11 +84,19 @@ func (p *summaryPair) differs(ttlTolerance time.Duration) (kind differenceKind, 
 	case a.streamIDs != b.streamIDs:
 		return differsValue, "last-generated-id, max-deleted-entry-id or entries-added of this stream differs"
 	case a.groups != b.groups:
-		return differsGroups, "the consumer groups, consumers or pending entries differ"
+		return differsGroups, "the consumer groups, their last delivered IDs or their pending entries differ"
+	case a.idmp != b.idmp && a.idmp[0] != "" && b.idmp[0] != "":
+		return differsValue, "idmp-duration or idmp-maxsize of this stream differs"
 	case a.fieldTTLs != b.fieldTTLs:
 		return differsFieldTTL, "the hash field TTLs differ"
 	case (a.expireAt < 0) != (b.expireAt < 0), max(a.expireAt-b.expireAt, b.expireAt-a.expireAt) > ttlTolerance.Milliseconds():
 		return differsTTL, fmt.Sprintf("expires %s on the source and %s on the target", expiryText(a.expireAt), expiryText(b.expireAt))
+	case a.consumers != b.consumers:
+		return differsGroupStats, "a consumer without pending entries exists on only one side"
+	case a.deliveries != b.deliveries:
+		return differsGroupStats, "the delivery counts of pending entries differ"
+	case a.entriesRead != b.entriesRead:
+		return differsGroupStats, "entries-read of a consumer group differs"
 	}
 	return "", ""
 }

@@ -151,11 +151,15 @@ func findVerb(name string, args []string, used []*option, help bool) (*verb, err
 }
 
 func (s *session) askPasswords(stdin io.Reader) error {
+	ofTarget := ""
+	if s.o.fromAskPass {
+		ofTarget = " of the target"
+	}
 	for _, p := range []struct {
 		wanted bool
 		of     string
 		who    *credentials
-	}{{s.o.askPass, "", &s.o.who}, {s.o.fromAskPass, " of " + cmp.Or(s.o.from, "the source"), &s.o.fromWho}} {
+	}{{s.o.askPass, ofTarget, &s.o.who}, {s.o.fromAskPass, " of " + cmp.Or(s.o.from, "the source"), &s.o.fromWho}} {
 		if !p.wanted {
 			continue
 		}

@@ -84,6 +84,9 @@ func standaloneView(c *conn, info string) (*view, error) {
 	}
 	n := &node{addr: c.addr, conn: c, line: line{Flags: []string{"myself", "master"}, Linked: true, Slots: *slots.Full()}}
 	n.keys, _ = strconv.Atoi(size.Str) // an integer reply
+	for _, keys := range parseKeyspace(info) {
+		n.keys += keys
+	}
 	return &view{nodes: []*node{n}}, nil
 }
 
