@@ -187,6 +187,6 @@ func sameBus(nodes []*node) error {
 		return nil
 	}
 	return fmt.Errorf("%s runs clusternode and %s runs Redis or Valkey. They cannot be in one cluster, because their cluster bus protocols differ. "+
-		"Nothing was changed. To migrate, replace the binaries of all nodes at once, or use backup and restore (see docs/migrating.md)",
+		"Nothing was changed. To migrate, use clusternode cluster sync, or replace the binaries of all nodes at once (see docs/migrating.md)",
 		ours[0].addr, others[0].addr)
 }
