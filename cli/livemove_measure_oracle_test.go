@@ -24,7 +24,8 @@ import (
 //
 //	KEYS=1000000 go test -tags oracle ./cli -run TestMeasureSync -v -timeout 1h
 //
-// SOURCE chooses another oracle than redis88.
+// SOURCE and TARGET choose other servers than redis88 and ours. With COMPARE=1 it also measures compare, which takes
+// longer than all the rest. Otherwise it only counts the keys.
 func TestMeasureSync(t *testing.T) {
 	if os.Getenv("KEYS") == "" {
 		t.Skip("set KEYS to the number of keys")
@@ -32,63 +33,79 @@ func TestMeasureSync(t *testing.T) {
 	keys, err := strconv.Atoi(os.Getenv("KEYS"))
 	require.NoError(t, err)
 	bin := serverBinary(t, cmp.Or(os.Getenv("SOURCE"), "redis88"))
-	directives := []string{"--cluster-node-timeout", "60000", "--repl-diskless-sync-delay", "0"}
+	directives := []string{"--cluster-node-timeout", steadyTimeout, "--repl-diskless-sync-delay", "0"}
 	source := testserver.StartCluster(t, bin, 3, directives...)
 	populateShards(t, source, keys)
 	loadMoveLibrary(t, source[0])
 	native := nativeFullSync(t, bin, source, directives)
 
-	target := create(t, serverBinary(t, "ours"), 4, "0", directives...)
+	target := create(t, serverBinary(t, cmp.Or(os.Getenv("TARGET"), "ours")), 4, "0", directives...)
 	began := time.Now()
-	p := startSyncProcess(t, target[0], source[0])
+	p := startSyncProcess(t, target[0].Addr, source[0].Addr)
 	p.await(t, "synced", time.Hour)
 	firstCopy := time.Since(began)
-	load := startMixedLoad(t, source)
+	require.Equal(t, keys, countKeys(t, target))
+	load := startMixedLoad(t, mixedWrites, source)
 	load.await(t, 3000)
 	peak := peakMemory(t, p.cmd.Process.Pid)
 	drain := *p.cutOver(t).DrainMS
 	load.stop()
 
-	began = time.Now()
-	result, _ := compareJSON(t, exitOK, source[0].Addr, target[0].Addr)
-	require.GreaterOrEqual(t, result.TargetKeys, keys)
-	t.Logf("%d keys of 100 bytes, a tenth with a TTL, from 3 shards of %s to 4 shards", keys, bin.Name)
+	t.Logf("%d keys of 100 bytes, a tenth with a TTL, from 3 shards of %s to 4 shards of %s", keys, bin.Name, target[0].Binary.Name)
 	t.Logf("peak resident memory of sync before the cutover: %.1f MiB (target: under 256)", float64(peak)/(1<<20))
 	t.Logf("first copy: %.2f s, native full sync: %.2f s, ratio %.2f (target: at most 2)", firstCopy.Seconds(), native.Seconds(), firstCopy.Seconds()/native.Seconds())
 	t.Logf("drain: %d ms (target: under 1000)", drain)
-	t.Logf("compare: %.2f s", time.Since(began).Seconds())
+	if os.Getenv("COMPARE") != "" {
+		began = time.Now()
+		result, _ := compareJSON(t, exitOK, source[0].Addr, target[0].Addr)
+		require.GreaterOrEqual(t, result.TargetKeys, keys)
+		t.Logf("compare: %.2f s", time.Since(began).Seconds())
+	}
+}
+
+func countKeys(t *testing.T, primaries []*testserver.Server) (keys int) {
+	for _, s := range primaries {
+		v, err := s.Do("DBSIZE")
+		require.NoError(t, err)
+		n, err := strconv.Atoi(v.Str)
+		require.NoError(t, err)
+		keys += n
+	}
+	return keys
 }
 
 // populateShards writes strings to nodes from testserver.StartCluster. The values do not compress.
 func populateShards(t *testing.T, shards []*testserver.Server, keys int) {
-	random, value := rand.NewChaCha8([32]byte{}), make([]byte, 100)
-	for i, s := range shards {
-		c, err := s.Dial()
+	var conns []*testserver.Conn
+	for _, s := range shards {
+		c, err := testserver.DialWithin(s.Addr, movePatience)
 		require.NoError(t, err)
 		defer c.Close()
-		var batch []byte
-		waiting := 0
-		for k := range keys {
-			key := "key:" + strconv.Itoa(k)
-			if slot := int(slots.Of([]byte(key))); slot >= i*slots.Count/len(shards) && slot < (i+1)*slots.Count/len(shards) {
-				_, _ = random.Read(value) // never fails
-				args := []string{"SET", key, string(value)}
-				if k%10 == 0 {
-					args = append(args, "EX", "86400")
-				}
-				batch, waiting = testserver.AppendCommand(batch, args...), waiting+1
-			}
-			if waiting < 1000 && k < keys-1 {
-				continue
-			}
-			require.NoError(t, c.SendRaw(batch))
-			for batch = batch[:0]; waiting > 0; waiting-- {
-				if v, err := c.Receive(); err != nil || v.IsError() {
-					t.Fatal(v, err)
-				}
-			}
+		conns = append(conns, c)
+	}
+	batches := make([][]byte, len(shards))
+	for i := range batches {
+		batches[i] = testserver.AppendCommand(nil, "CLIENT", "REPLY", "OFF") // The final count shows errors.
+	}
+	random, value := rand.NewChaCha8([32]byte{}), make([]byte, 100)
+	for k := range keys {
+		_, _ = random.Read(value) // never fails
+		args := []string{"SET", "key:" + strconv.Itoa(k), string(value), "EX", "86400"}
+		if k%10 != 0 {
+			args = args[:3]
+		}
+		i := ((int(slots.Of([]byte(args[1])))+1)*len(shards) - 1) / slots.Count
+		if batches[i] = testserver.AppendCommand(batches[i], args...); len(batches[i]) > 256<<10 {
+			require.NoError(t, conns[i].SendRaw(batches[i]))
+			batches[i] = batches[i][:0]
 		}
 	}
+	for i, c := range conns {
+		require.NoError(t, c.SendRaw(testserver.AppendCommand(batches[i], "CLIENT", "REPLY", "ON")))
+		_, err := c.Receive()
+		require.NoError(t, err)
+	}
+	require.Equal(t, keys, countKeys(t, shards))
 }
 
 // nativeFullSync gives all shards a replica at the same time, and removes the replicas when they have the data.

@@ -27,7 +27,8 @@ const (
 	moveLibrary  = "#!lua name=moved\nredis.register_function('bump', function(keys) return redis.call('INCRBY', keys[1], 3) end)"
 )
 
-// mixedWrites are the operations of a workload. $k is one of a few keys for the operation, $n a random number and $ack ackScript.
+// mixedWrites are the operations of a workload. $k is one of a few keys for the operation, $n a number below 100,
+// $u a unique number and $read the script readThen.
 var mixedWrites = []string{
 	"INCR $k",
 	"INCRBYFLOAT $k 0.25",
@@ -39,7 +40,7 @@ var mixedWrites = []string{
 	"PFADD $k $n; PFCOUNT $k",
 	"XADD $k MAXLEN ~ 150 * n $n",
 	"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; XADD $k * m $n; XREADGROUP GROUP g c$n COUNT 1 STREAMS $k >; XAUTOCLAIM $k g other 0 0 COUNT 1",
-	"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $ack 1 $k",
+	"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $read 1 $k XACK $k g",
 	"EVAL redis.call('RPUSH',KEYS[2],redis.call('INCR',KEYS[1]),redis.call('TIME')[2]) 2 $k {$k}log",
 	"FCALL bump 1 $k",
 	"MULTI; INCR $k; HINCRBY {$k}h f$n 1; EXEC",
@@ -54,9 +55,25 @@ var mixedWrites = []string{
 	"SET $k a; SET $k b$n IFEQ a",
 }
 
-// ackScript reads an entry of a stream and acknowledges it.
-const ackScript = `local read = redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 1, 'STREAMS', KEYS[1], '>')
-if read then redis.call('XACK', KEYS[1], 'g', read[1][2][1][1]) end`
+// productWrites are operations that only one of the oracles has.
+var productWrites = map[string][]string{
+	"redis88": {
+		"SET $k $n; DELEX $k IFNE 7; SET {$k}b $n; DELEX {$k}b IFEQ 7",
+		"INCREX $k BYINT 2 EX 3600",
+		"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $read 1 $k XACKDEL $k g DELREF IDS 1",
+		"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $read 1 $k XDELEX $k KEEPREF IDS 1",
+		"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $read 1 $k XNACK $k g FAIL IDS 1",
+	},
+	"valkey91": {"SET $k $n; DELIFEQ $k $n; SET {$k}b $n; DELIFEQ {$k}b 7"},
+}
+
+// writesFor returns the operations for a move between an oracle and our nodes.
+func writesFor(oracle string) []string { return slices.Concat(mixedWrites, productWrites[oracle]) }
+
+// readThen reads an entry of a stream, and runs the command in ARGV with the entry's ID appended.
+const readThen = `local read = redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 1, 'STREAMS', KEYS[1], '>')
+table.insert(ARGV, read[1][2][1][1])
+return redis.call(unpack(ARGV))`
 
 // mixedLoad is a client that writes until it is stopped, and carries on after a failover.
 type mixedLoad struct {
@@ -64,7 +81,7 @@ type mixedLoad struct {
 	stop func()
 }
 
-func startMixedLoad(t *testing.T, servers []*testserver.Server) *mixedLoad {
+func startMixedLoad(t *testing.T, writes []string, servers []*testserver.Server) *mixedLoad {
 	l, c := &mixedLoad{}, newRoutedClient(t, servers...)
 	var stopped atomic.Bool
 	var running sync.WaitGroup
@@ -76,9 +93,12 @@ func startMixedLoad(t *testing.T, servers []*testserver.Server) *mixedLoad {
 	t.Cleanup(l.stop)
 	running.Go(func() {
 		for i := 0; !stopped.Load() && !t.Failed(); i++ {
-			op := i % len(mixedWrites)
-			if mixedWrite(t, c, fmt.Sprintf("op%d:%d", op, rand.IntN(12)), mixedWrites[op]) {
+			op := i % len(writes)
+			key := fmt.Sprintf("op%d:%d", op, rand.IntN(12))
+			if mixedWrite(t, c, key, writes[op]) {
 				l.done.Add(1)
+			} else {
+				c.disconnect(key) // A transaction may be open.
 			}
 			time.Sleep(time.Millisecond)
 		}
@@ -86,30 +106,30 @@ func startMixedLoad(t *testing.T, servers []*testserver.Server) *mixedLoad {
 	return l
 }
 
-// mixedWrite reports whether the operation succeeded. Only the errors of a failover are tolerated.
+// mixedWrite runs an operation on one connection, and reports whether it succeeded. It stops at the first error, and
+// tolerates only those of a failover.
 func mixedWrite(t *testing.T, c *routedClient, key, operation string) bool {
-	if _, err := c.do(key, "EXISTS", key); err != nil { // This finds the owner for MULTI.
+	if v, err := c.do(key, "EXISTS", key); err != nil || v.IsError() { // This finds the owner.
 		return false
 	}
-	ok := true
-	for command := range strings.SplitSeq(strings.ReplaceAll(operation, "$n", strconv.Itoa(rand.IntN(100))), ";") {
+	operation = strings.NewReplacer("$n", strconv.Itoa(rand.IntN(100)), "$u", strconv.Itoa(rand.Int())).Replace(operation)
+	for command := range strings.SplitSeq(operation, ";") {
 		args := commandFor(key, command)
-		if args[0] == "EVAL" && args[1] == "$ack" {
-			args[1] = ackScript
+		if args[0] == "EVAL" && args[1] == "$read" {
+			args[1] = readThen
 		}
-		v, err := c.do(key, args...)
+		v, err := c.doOnOwner(key, args...)
 		if err != nil {
 			return false
 		}
-		switch code, _, _ := strings.Cut(v.Str, " "); {
-		case !v.IsError(), code == "BUSYGROUP":
-		case slices.Contains([]string{"CLUSTERDOWN", "MOVED", "EXECABORT"}, code), !ok:
-			ok = false
-		default:
-			t.Errorf("%q: %s", args, v.Str)
+		if code, _, _ := strings.Cut(v.Str, " "); v.IsError() && code != "BUSYGROUP" {
+			if code != "CLUSTERDOWN" && code != "MOVED" {
+				t.Errorf("%q: %s", args, v.Str)
+			}
+			return false
 		}
 	}
-	return ok
+	return true
 }
 
 // await waits for more successful operations.
@@ -128,8 +148,8 @@ type syncProcess struct {
 }
 
 // startSyncProcess answers the first question.
-func startSyncProcess(t *testing.T, target, source *testserver.Server, options ...string) *syncProcess {
-	args := []string{"cluster", "sync", target.Addr, "--from", source.Addr, "--cutover", "--pause", "600000", "--json"}
+func startSyncProcess(t *testing.T, target, source string, options ...string) *syncProcess {
+	args := []string{"cluster", "sync", target, "--from", source, "--cutover", "--pause", "600000", "--json"}
 	p := &syncProcess{cmd: exec.Command(serverBinary(t, "ours").Path, append(args, options...)...), events: make(chan syncEvent, 1<<16)}
 	var stderr strings.Builder
 	p.cmd.Stderr = &stderr
@@ -155,13 +175,12 @@ func startSyncProcess(t *testing.T, target, source *testserver.Server, options .
 			t.Logf("standard error of sync: %s", &stderr)
 		}
 	})
-	p.confirm(t)
+	p.confirm()
 	return p
 }
 
-func (p *syncProcess) confirm(t *testing.T) {
-	_, err := io.WriteString(p.stdin, "yes\n")
-	require.NoError(t, err)
+func (p *syncProcess) confirm() {
+	_, _ = io.WriteString(p.stdin, "yes\n") // If sync has ended, await says why.
 }
 
 // await returns the next event of a kind.
@@ -187,7 +206,7 @@ func (p *syncProcess) await(t *testing.T, event string, limit time.Duration) syn
 
 func (p *syncProcess) cutOver(t *testing.T) syncEvent {
 	t.Helper()
-	p.confirm(t)
+	p.confirm()
 	e := p.await(t, "cutover", movePatience)
 	require.NoError(t, p.cmd.Wait())
 	return e
@@ -203,52 +222,77 @@ func serverInfo(s *testserver.Server, field string) string {
 	return infoField(info.Str, field)
 }
 
+// steadyTimeout is a cluster-node-timeout at which a busy machine causes no failover.
+const steadyTimeout = "60000"
+
+func onAll(t *testing.T, servers []*testserver.Server, args ...string) {
+	t.Helper()
+	for _, s := range servers {
+		_, err := s.Do(args...)
+		require.NoError(t, err)
+	}
+}
+
+// crashPrimary kills a primary, the first node if it is one, and waits for the automatic failover. It returns the other nodes.
+func crashPrimary(t *testing.T, servers []*testserver.Server) []*testserver.Server {
+	t.Helper()
+	victim := slices.IndexFunc(servers, func(s *testserver.Server) bool { return serverInfo(s, "role") == "master" })
+	require.GreaterOrEqual(t, victim, 0)
+	rest := slices.Delete(slices.Clone(servers), victim, victim+1)
+	id, err := servers[victim].Do("CLUSTER", "MYID")
+	require.NoError(t, err)
+	servers[victim].Crash()
+	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", "2000")
+	require.Eventually(t, func() bool {
+		return !slices.ContainsFunc(rest, func(s *testserver.Server) bool {
+			owners, err := s.Do("CLUSTER", "SLOTS")
+			if err != nil || strings.Contains(owners.String(), id.Str) {
+				return true
+			}
+			state, _ := s.Do("CLUSTER", "INFO") // The field is empty after an error.
+			return infoField(state.Str, "cluster_slots_ok") != "16384" || infoField(state.Str, "cluster_state") != "ok"
+		})
+	}, movePatience, pollEvery)
+	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", steadyTimeout)
+	return rest
+}
+
 // TestLiveMoveAndBack moves three shards under mixed writes to four of ours while a primary of the source crashes, and then back.
 func TestLiveMoveAndBack(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"redis88", "valkey91"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			// No node of ours fails, so a long timeout keeps a busy machine from making the cluster unavailable.
-			ours := create(t, serverBinary(t, "ours"), 4, "0", "--cluster-node-timeout", "60000")
+			ours := create(t, serverBinary(t, "ours"), 4, "0", "--cluster-node-timeout", steadyTimeout)
 			old := createSynced(t, serverBinary(t, name), "--cluster-replica-validity-factor", "0")
+			onAll(t, old, "CONFIG", "SET", "cluster-node-timeout", steadyTimeout)
 			loadMoveLibrary(t, old[0])
-			load := startMixedLoad(t, old)
+			writes := writesFor(name)
+			load := startMixedLoad(t, writes, old)
 			load.await(t, 500)
 
-			there := startSyncProcess(t, ours[0], old[0])
-			there.await(t, "synced", movePatience)
+			there := startSyncProcess(t, ours[0].Addr, old[0].Addr)
+			before := there.await(t, "synced", movePatience)
+			require.Len(t, before.Shards, 3)
 			load.await(t, 300)
-			// The seed crashes, if it is still a primary.
-			victim := slices.IndexFunc(old, func(s *testserver.Server) bool { return serverInfo(s, "role") == "master" })
-			crashed := old[victim]
-			crashed.Crash()
-			old = slices.Delete(slices.Clone(old), victim, victim+1)
-			require.Eventually(t, func() bool {
-				return !slices.ContainsFunc(old, func(s *testserver.Server) bool {
-					owners, err := s.Do("CLUSTER", "SLOTS")
-					return err != nil || strings.Contains(owners.String(), " :"+strconv.Itoa(crashed.Port)+" ")
-				}) && testserver.AwaitCluster(old, len(old)+1) == nil
-			}, movePatience, pollEvery)
+			old = crashPrimary(t, old)
 			load.await(t, 500)
-			there.cutOver(t)
+			after := there.cutOver(t)
 			load.stop()
+			require.False(t, slices.EqualFunc(before.Shards, after.Shards, func(a, b shardProgress) bool { return a.Source == b.Source }), "no shard has a new primary")
 			requireMoved(t, old[0], ours[0])
+			requireNoImportMode(t, ours)
 
-			got := run(t, "call", ours[0].Addr, "CONFIG", "GET", "import-mode")
-			require.NotContains(t, got.out, "yes")
-			for _, s := range old {
-				_, err := s.Do("CLIENT", "UNPAUSE")
-				require.NoError(t, err)
-			}
-			load = startMixedLoad(t, ours)
+			onAll(t, old, "CLIENT", "UNPAUSE")
+			load = startMixedLoad(t, writes, ours)
 			load.await(t, 300)
-			back := startSyncProcess(t, old[0], ours[0], "--replace")
+			back := startSyncProcess(t, old[0].Addr, ours[0].Addr, "--replace")
 			back.await(t, "synced", movePatience)
 			load.await(t, 500)
 			back.cutOver(t)
 			load.stop()
 			requireMoved(t, ours[0], old[0])
+			requireNoImportMode(t, old)
 		})
 	}
 }
@@ -257,4 +301,13 @@ func requireMoved(t *testing.T, source, target *testserver.Server) {
 	t.Helper()
 	result, _ := compareJSON(t, exitOK, source.Addr, target.Addr)
 	require.Greater(t, result.SourceKeys, 5*len(mixedWrites))
+}
+
+func requireNoImportMode(t *testing.T, servers []*testserver.Server) {
+	t.Helper()
+	for _, s := range servers {
+		v, err := s.Do("CONFIG", "GET", "import-mode")
+		require.NoError(t, err)
+		require.NotEqual(t, "yes", mapField(v, "import-mode"))
+	}
 }
