@@ -5,6 +5,7 @@ package cli
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,6 +103,20 @@ func TestNumberedDatabases(t *testing.T) {
 	}
 	require.Contains(t, ok("reshard", a.Addr, "--from", a.Addr, "--to", b.Addr, "--slots", "1", "--key-by-key", "--yes"), "with 3 keys")
 	intact()
+	// A tool that knows only database 0 reassigns a slot of a.
+	key := keyIn(slotSet(100))
+	for _, db := range dbs[1:] {
+		in(a, db, "SET", key, "left"+db)
+	}
+	in(b, "0", "CLUSTER", "SETSLOT", "100", "IMPORTING", ids[0])
+	in(a, "0", "CLUSTER", "SETSLOT", "100", "MIGRATING", ids[1])
+	in(b, "0", "CLUSTER", "SETSLOT", "100", "NODE", ids[1])
+	require.Eventually(t, func() bool { return strings.Contains(in(a, "0", "CLUSTER", "NODES").Str, "[100-<-") }, time.Minute, pollEvery)
+	require.Contains(t, ok("fix", a.Addr, "--yes"), "receives 2 keys")
+	for _, db := range dbs[1:] {
+		require.Equal(t, "left"+db, in(b, db, "GETDEL", key).Str)
+	}
+
 	ok("del-node", b.Addr, a.Addr, "--drain", "--yes")
 	a = b
 	intact()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"clusternode/slots"
 )
@@ -194,7 +195,11 @@ func (m *mover) unite(r *repair, slot slots.Slot) error {
 	}
 	for _, n := range r.gather {
 		// Only an importer works with keys of a slot that is not its own.
-		if _, err := n.conn.all(append(setSlots(one, "NODE", r.owner.ID), setSlots(one, "IMPORTING", r.owner.ID)...)...); err != nil {
+		// One that kept keys of other databases has this state already, and refuses NODE.
+		if _, err := n.conn.all(setSlots(one, "NODE", r.owner.ID)...); err != nil && !strings.Contains(errorReply(err), "still hold keys") {
+			return err
+		}
+		if _, err := n.conn.all(setSlots(one, "IMPORTING", r.owner.ID)...); err != nil {
 			return err
 		}
 		if err := m.keys(n, r.owner, slot); err != nil {

@@ -188,14 +188,16 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 		}
 	}
 	wasMine := m.bound[s] == m.self
-	if wasMine && n != m.self && keys != 0 {
+	// The tool gets the same error whether or not this node has already received the target's claim.
+	leftovers := m.bound[s] == n && m.importing[s] == n && m.hasLeftovers(s)
+	if (wasMine || leftovers) && n != m.self && keys != 0 {
 		return Error(fmt.Sprintf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", s))
 	}
 	if keys == 0 {
 		delete(m.migrating, s)
 	}
 	m.bind(s, n)
-	if wasMine && n != m.self && m.self.owned == 0 && m.cfg.AllowReplicaMigration {
+	if wasMine && n != m.self && m.self.owned == 0 && m.cfg.AllowReplicaMigration && !m.keepsShard(m.self, &slots.Set{}) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", n.label())
 		m.becomeReplica(n)
 	}

@@ -87,7 +87,7 @@ func (m *Machine) bindClaims() {
 		mine = p
 	}
 	var taker *node // the last one to take slots from mine
-	var taken slots.Set
+	var taken, kept slots.Set // kept are those with leftovers
 	lostTrial, outbid := false, false
 	for s := range claimed.All() {
 		n, o := m.best[s], m.bound[s]
@@ -114,9 +114,15 @@ func (m *Machine) bindClaims() {
 		case o == mine && !trial:
 			taker = n
 			taken.Add(s)
+			if m.leavesKeysBehind(mine, s) {
+				kept.Add(s)
+			}
 		}
 		delete(m.migrating, s)
 		m.bind(s, n)
+		if mine == m.self && kept.Has(s) {
+			m.keepLeftovers(s)
+		}
 		m.dirtySync = true // others count on it that this node knows
 	}
 	if outbid && !m.moving() {
@@ -131,7 +137,7 @@ func (m *Machine) bindClaims() {
 		// Voters renew no lease while this node's record claims a slot of another. In a
 		// reshard, gossip alone would keep them behind until the lease expires.
 		m.shout = m.shout || mine == m.self
-		m.lost(mine, taker, &taken)
+		m.lost(mine, taker, &taken, &kept)
 	}
 }
 
@@ -247,14 +253,16 @@ func (m *Machine) sendWinners(n *node) {
 }
 
 // lost goes on after slots of this node, or of its primary, went to others.
-func (m *Machine) lost(mine, taker *node, taken *slots.Set) {
-	if mine.owned == 0 && (m.cfg.AllowReplicaMigration || taken.Len() == taker.rec.Claims.Len()) {
+func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
+	gone := *taken
+	gone.Subtract(kept)
+	if mine.owned == 0 && (m.cfg.AllowReplicaMigration || taken.Len() == taker.rec.Claims.Len()) && !m.keepsShard(mine, &gone) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", taker.label())
 		m.becomeReplica(taker)
 		return
 	}
-	if mine == m.self {
-		m.loseKeys(taken)
+	if mine == m.self && !gone.Empty() {
+		m.loseKeys(&gone)
 	}
 }
 

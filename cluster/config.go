@@ -43,6 +43,8 @@ type Config struct {
 
 	// Databases is cluster-databases; 0 means 1.
 	Databases int
+	// Keyspace is needed only with several databases: see leftovers.go.
+	Keyspace Keyspace
 
 	// Listen limits the addresses that the node may learn as its own; nil: no limit.
 	Listen *ListenAddrs

@@ -1,10 +1,6 @@
 package cluster
 
-import (
-	"fmt"
-
-	"clusternode/slots"
-)
+import "fmt"
 
 // A node announces in its record how many databases it has. A release without
 // cluster-databases announces nothing, which means one. Keys must never go to a node
@@ -30,15 +26,4 @@ func (v *View) NodeWithFewerDatabases() string {
 		}
 	}
 	return ""
-}
-
-// LostWhileMigrating returns the slots that this primary was migrating key by key in
-// an earlier view, and that another node owns now.
-func (v *View) LostWhileMigrating(was *View) (lost []slots.Slot) {
-	for _, m := range was.migrating {
-		if !v.IsReplica() && was.Table.Owner(m.slot) == was.Table.Myself() && v.Table.Owner(m.slot) != v.Table.Myself() {
-			lost = append(lost, m.slot)
-		}
-	}
-	return lost
 }

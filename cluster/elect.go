@@ -336,7 +336,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 		m.stepsBack = 0
 	}
 	m.election, m.manual, m.deposed, m.deposedBy = election{}, manual{}, p.id, epoch
-	m.inheritOpenSlots()
+	m.inheritOpenSlots(p)
 	m.self.rec.Primary = ""
 	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
 	m.wantReplica(true)

@@ -7,13 +7,19 @@ import (
 )
 
 // inheritOpenSlots makes the primary's open slots this replica's own, just before its promotion.
-func (m *Machine) inheritOpenSlots() {
+func (m *Machine) inheritOpenSlots(p *node) {
 	m.migrating, m.importing = m.shardOpenSlots()
 	r := &m.slotRepl
-	r.copy, r.inherited = nil, map[slots.Slot]time.Duration{}
+	r.inherited = map[slots.Slot]time.Duration{}
 	for s := range m.importing {
 		r.inherited[s] = 0
 	}
+	for _, s := range sortedKeys(r.copy) { // p may have failed before it learned of the loss
+		if owner := m.bound[s]; owner != nil && owner != p && m.importing[s] == nil && m.leavesKeysBehind(p, s) {
+			m.keepLeftovers(s)
+		}
+	}
+	r.copy = nil
 	if len(m.migrating)+len(m.importing) > 0 {
 		m.logf(LogNotice, "Inherited %d migrating and %d importing slots", len(m.migrating), len(m.importing))
 	}

@@ -71,6 +71,10 @@ type simNode struct {
 	hello   *byte // of the record that was checked last
 	look    slotLook
 	boots   map[string]Boot
+
+	databases int      // Config.Databases of each start
+	keyspace  Keyspace // and Config.Keyspace
+	diverged  bool     // see Data.Diverged
 }
 
 type event struct {
@@ -159,7 +163,7 @@ func (s *sim) start(i int) {
 	}
 	n.cfg = Config{
 		NodeTimeout: time.Second, Port: n.port, BusPort: n.port + 10000, RequireFullCoverage: true, AllowReplicaMigration: true,
-		Migration: migration.Replicas{}, MigrationBarrier: 1,
+		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
 	}
 	n.m = New(n.cfg, saved, s.now, s.rand.Uint64())
 	n.life++

@@ -152,3 +152,6 @@ func ParsePSYNC(args [][]byte) (r Request, failover bool, errText string) {
 	r.Offset = offset
 	return r, failover, ""
 }
+
+// SentVersion reports whether the replica sent REPLCONF version, as Valkey does, and this server after its first release.
+func (r *Replconf) SentVersion() bool { return r.valkeyMajor > 0 }

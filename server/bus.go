@@ -20,8 +20,6 @@ type bus struct {
 	topology chan struct{} // the table has changed; capacity 1
 	latest   atomic.Pointer[cluster.View]
 	applying sync.Mutex // held while a table takes effect
-
-	leftovers sync.Map // of slots.Slot; see noteLeftovers
 }
 
 // openBus starts the cluster bus if cluster support is enabled.
@@ -31,7 +29,7 @@ func (s *Server) openBus() (err error) {
 	}
 	b := &bus{s: s, topology: make(chan struct{}, 1)}
 	b.Member, err = member.Start(member.Options{
-		Config: s.cfg, Log: s.log, Host: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
+		Config: s.cfg, Log: s.log, Host: memberHost{s}, Keyspace: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tls.PeerConfig, Client: s.tls.ClientConfig},
 			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.stuck,
@@ -127,7 +125,6 @@ func (b *bus) dropNow(set *slots.Set) bool {
 	if !b.s.awaitRecovery() {
 		return false
 	}
-	b.keepLeftovers(set)
 	b.s.clearSlots(set, b.isLost)
 	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 		m.Deleted(now, set)

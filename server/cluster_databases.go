@@ -2,9 +2,7 @@ package server
 
 import (
 	"fmt"
-	"time"
 
-	"clusternode/cluster"
 	"clusternode/internal/errtext"
 	"clusternode/replication"
 	"clusternode/slots"
@@ -37,8 +35,8 @@ func (s *Server) refuseFewerDatabases(r *replication.Replconf) string {
 	case n <= 1 || r == nil || r.ClusterDatabases >= n:
 	case r.ClusterDatabases > 0:
 		return fmt.Sprintf("ERR The replica has fewer databases than its master. Restart it with cluster-databases %d.", n)
-	case r.Port != 0 && !r.RDBOnly:
-		// A cluster node of an older release cannot be told from a standalone replica.
+	case r.Port != 0 && !r.RDBOnly && !r.SentVersion():
+		// A cluster node of the first release cannot be told from a standalone replica that sends no version.
 		if id := s.bus.node.View().NodeWithFewerDatabases(); id != "" {
 			return fmt.Sprintf("ERR The replica may be node %s, which has fewer databases than this master. Upgrade that node and restart it with cluster-databases %d.", id, n)
 		}
@@ -46,42 +44,15 @@ func (s *Server) refuseFewerDatabases(r *replication.Replconf) string {
 	return ""
 }
 
-// noteLeftovers remembers slots whose key-by-key migration ended while keys were left outside
-// database 0. A tool that knows only database 0 does that.
-func (b *bus) noteLeftovers(was, v *cluster.View) {
-	if b.s.env.ClusterDatabases <= 1 {
-		return
+// HasKeysOutsideDB0 implements cluster.Keyspace. Any slot may have such keys while data is being loaded.
+func (h memberHost) HasKeysOutsideDB0(slot slots.Slot) bool {
+	if !h.s.isLoaded() {
+		return true
 	}
-	for slot := range b.leftovers.Range {
-		if v.Table.Mine(slot.(slots.Slot)) {
-			b.leftovers.Delete(slot)
+	for db, p := range h.s.ks.SlotParts(slot) {
+		if db > 0 && p.Len() > 0 {
+			return true
 		}
 	}
-	for _, slot := range v.LostWhileMigrating(was) {
-		if b.s.ks.SlotSize(slot) > b.s.ks.CountKeys(slot) {
-			b.leftovers.Store(slot, nil)
-		}
-	}
-}
-
-// keepLeftovers marks those of the lost slots that noteLeftovers found as importing. That
-// saves their keys from deletion, and cluster check reports them.
-func (b *bus) keepLeftovers(lost *slots.Set) {
-	for slot := range lost.All() {
-		if _, found := b.leftovers.LoadAndDelete(slot); !found {
-			continue
-		}
-		err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			t := b.latest.Load().Table
-			if t.Owner(slot) == slots.NoNode {
-				return errtext.Wording("the slot has no owner")
-			}
-			return m.SetSlotImporting(now, slot, t.Node(t.Owner(slot)).ID, 0)
-		})
-		if err != nil {
-			b.s.log.Warning("Slot %d was reassigned before all its databases were migrated, and its keys cannot be kept: %v", slot, err)
-			continue
-		}
-		b.s.log.Warning("Slot %d was reassigned before all its databases were migrated. Keeping its keys: run 'clusternode cluster fix' to move them.", slot)
-	}
+	return false
 }

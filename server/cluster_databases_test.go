@@ -83,6 +83,7 @@ func TestClusterDatabasesKeyByKey(t *testing.T) {
 	b.expect("CLUSTER SETSLOT 3300 NODE "+b.id, "+OK")
 	require.Contains(t, waiting.read(), "-MOVED 3300")
 	eventually(t, func() bool { return strings.Contains(a.c.do("CLUSTER", "NODES"), "[3300-<-"+b.id) })
+	a.expect("CLUSTER SETSLOT 3300 NODE "+b.id, "still hold keys")
 	a.expect("SELECT 1", "+OK", "MIGRATE 127.0.0.1 "+b.port+" {b}1 1 30000", "+OK", "SELECT 3", "+OK", "MIGRATE 127.0.0.1 "+b.port+" {b}3 3 30000", "+OK")
 	b.awaitKeys(t, 3)
 }
@@ -143,6 +144,9 @@ func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
 		a.expect("REPLCONF "+option, "+OK", "PSYNC ? -1", fewer, "SYNC", fewer)
 	}
 	a.expect("REPLCONF capa cluster-databases=0", "not an integer")
+	standalone := startNode(t, false)
+	require.Equal(t, "+OK", standalone.dial().do("REPLICAOF", "127.0.0.1", a.port))
+	eventually(t, standalone.s.link.Up)
 
 	// The key must not arrive in database 0 instead.
 	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK", "ASKING", "+OK", "SET {b}k old", "+OK")

@@ -46,7 +46,6 @@ func (b *bus) published(v *cluster.View) {
 		was = v
 	}
 	b.s.slotMoves.holds.between(was.Held, v.Held)
-	b.noteLeftovers(was, v)
 	b.s.ks.Hide(v.Hidden)
 	b.s.slotMoves.EndOrphanedImports(v)
 	defer b.s.slotMoves.holds.between(nil, v.Held)

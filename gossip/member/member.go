@@ -31,6 +31,8 @@ type Options struct {
 	Config *config.Config
 	Log    *redislog.Logger
 	Host   Host
+	// Keyspace may be nil if the node has one database.
+	Keyspace cluster.Keyspace
 	// Stopping is closed when the server begins to shut down. It then waits for Tasks.
 	Stopping <-chan struct{}
 	Tasks    *sync.WaitGroup
@@ -45,6 +47,7 @@ type Member struct {
 	cfg       *config.Config
 	log       *redislog.Logger
 	host      Host
+	keyspace  cluster.Keyspace
 	stopping  <-chan struct{}
 	tasks     *sync.WaitGroup
 	handsOver config.Var  // auto-failover-on-shutdown
@@ -60,7 +63,7 @@ func Start(o Options) (*Member, error) {
 	if n := len(c.ClusterListeners()); n > cluster.MaxListeners {
 		return nil, fmt.Errorf("cluster-listener is specified %d times, but the maximum is %d", n, cluster.MaxListeners)
 	}
-	b := &Member{cfg: c, log: o.Log, host: o.Host, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
+	b := &Member{cfg: c, log: o.Log, host: o.Host, keyspace: o.Keyspace, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
 	if err := b.checkAddress(); err != nil {
 		return nil, err
 	}
