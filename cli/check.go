@@ -15,9 +15,10 @@ var checkVerb = verb{
 	story: `Queries every node, lists the nodes, and reports problems with advice on how
 to resolve them: unreachable nodes, configuration disagreements, uncovered or
 open slots, slots with multiple owners, function libraries that differ between
-primaries, and ACL users that differ between nodes. It warns if clients need a
-password but the cluster bus has no authentication, and if all nodes of a
-shard, or half of the primaries, are in one availability zone.
+primaries, ACL users that differ between nodes, nodes that lack a database,
+and diverged replicas. It warns if clients need a password but the cluster bus
+has no authentication, and if all nodes of a shard, or half of the primaries,
+are in one availability zone.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -79,6 +80,7 @@ func runCheck(s *session) (any, error) {
 	s.printNodes(v)
 	found := append(v.problems(), s.libraryProblems(v)...)
 	found = append(found, v.databaseProblems()...)
+	found = append(found, v.divergedProblems()...)
 	users := s.listUsers(v)
 	found = append(found, v.userProblems(users)...)
 	warnings := append(s.busWarnings(v, users), v.zoneWarnings()...)

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -113,10 +114,13 @@ func (s *session) nextPrimary(addr string) (*view, *node, error) {
 		return v, n, nil
 	}
 	for _, r := range v.replicasOf(n.ID) {
-		if r.conn != nil {
+		if r.conn != nil && r.divergedCommand() == "" {
 			return v, r, nil
 		}
 	}
-	v.close()
+	defer v.close()
+	if slices.ContainsFunc(v.replicasOf(n.ID), func(r *node) bool { return r.conn != nil }) {
+		return nil, nil, errors.New("all reachable replicas of " + n.addr + " have diverged. For details, run:" + v.command("check"))
+	}
 	return nil, nil, errors.New(n.addr + " is a primary without a reachable replica: start one, or add one with add-node --replica")
 }

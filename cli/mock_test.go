@@ -23,8 +23,9 @@ type mockCluster struct {
 	addrs []string
 	dump  []byte
 
-	mu       sync.Mutex
-	override func(command string) string
+	mu           sync.Mutex
+	override     func(command string) string
+	replicaFlags string // follows "slave" in CLUSTER NODES
 }
 
 func newMockCluster(t *testing.T) *mockCluster {
@@ -109,7 +110,7 @@ func (m *mockCluster) nodes(self int) string {
 	for i, owned := range []string{"1-16383", "0", "", ""} {
 		flags := "master -"
 		if i == 2 {
-			flags = fmt.Sprintf("slave %040d", 0)
+			flags = fmt.Sprintf("slave%s %040d", m.replicaFlags, 0)
 		}
 		if i == self {
 			flags = "myself," + flags

@@ -28,6 +28,7 @@ const (
 	kindFunctions    = "functions-differ"
 	kindUsers        = "users-differ"
 	kindDatabases    = "databases-differ"
+	kindDiverged     = "replica-diverged"
 	kindOpenBus      = "unauthenticated-bus" // a warning
 	kindZones        = "availability-zones"  // a warning
 )

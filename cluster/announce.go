@@ -20,8 +20,8 @@ func (m *Machine) announce() {
 		r.BusPort = or(c.Port, c.TLSPort) + BusPortOffset
 	}
 	r.Hostname, r.HumanName = c.AnnounceHostname, c.AnnounceHumanNodename
-	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover, c.ShardName, c.Outer
-	r.Zone = c.Zone
+	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover || m.data.Diverged, c.ShardName, c.Outer
+	r.Zone, r.Diverged = c.Zone, m.data.Diverged
 	r.Capabilities = ownCapabilities
 	r.ExtraDatabases = max(c.Databases-1, 0)
 	if r != m.self.rec {

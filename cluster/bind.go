@@ -86,7 +86,7 @@ func (m *Machine) bindClaims() {
 	if p := m.nodes[m.self.rec.Primary]; p != nil {
 		mine = p
 	}
-	var taker *node // the last one to take slots from mine
+	var taker *node           // the last one to take slots from mine
 	var taken, kept slots.Set // kept are those with leftovers
 	lostTrial, outbid := false, false
 	for s := range claimed.All() {

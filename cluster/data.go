@@ -22,7 +22,7 @@ type Data struct {
 	// Synced: the node is a replica that has data of its primary, be it that nothing was
 	// ever written there.
 	Synced bool
-	// Diverged: the replica could not apply a command of its primary. It is not Synced then.
+	// Diverged: the replica could not apply a command of its primary. See diverged.go.
 	Diverged bool
 	// FromPrimary: the stream of the primary that the last view names has reached the
 	// node.
@@ -61,7 +61,10 @@ func (m *Machine) SetData(d Data) {
 			n.nextPing = m.now
 		}
 	}
-	m.data = d
+	changed := d.Diverged != m.data.Diverged
+	if m.data = d; changed {
+		m.divergenceChanged()
+	}
 	if !m.comeback.on { // in a crash loop, unused replication IDs would push out those that have data
 		m.noteHistory(d.Next)
 	}

@@ -108,6 +108,8 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		return errFailoverUnknown
 	case mode == FailoverAgreed && (p.fail || !p.link):
 		return errFailoverDown
+	case mode == FailoverAgreed && m.data.Diverged:
+		return errFailoverDiverged
 	}
 	m.endHandover()
 	switch mode {
@@ -193,7 +195,7 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 		m.logf(LogNotice, "Ignoring the failover request of the master that is shutting down: cluster-replica-no-failover is set.")
 		m.shout = true // the primary has an outdated record of this node
 	case h.step == stepTake && mine:
-		if m.manual.stage == manualNone && !from.fail {
+		if m.manual.stage == manualNone && !from.fail && !m.data.Diverged {
 			m.logf(LogNotice, "Manual failover requested by the master.")
 			m.beginHandover(from)
 		}

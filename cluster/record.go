@@ -50,6 +50,9 @@ type Record struct {
 
 	// Zone is availability-zone. It is empty in recalled records.
 	Zone string
+
+	// Diverged: the node could not apply a command of its primary, see diverged.go.
+	Diverged bool
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -95,6 +98,7 @@ const (
 	tagExtendedShardName
 	tagExtraDatabases // uvarint
 	tagZone
+	tagDiverged
 )
 
 // Append encodes the record:
@@ -167,6 +171,9 @@ func (r *Record) Append(b []byte) []byte {
 		field(tagCapabilities, binary.AppendUvarint(nil, uint64(r.Capabilities)))
 	}
 	field(tagZone, []byte(r.Zone))
+	if r.Diverged {
+		field(tagDiverged, []byte{1})
+	}
 	return b
 }
 
@@ -310,6 +317,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.WantsReplica = f.byte() != 0
 	case tagFence:
 		r.fence = f.fence()
+	case tagDiverged:
+		r.Diverged = f.byte() != 0
 	case tagRecalled:
 		r.Recalled = f.byte() != 0
 	case tagExtraDatabases:

@@ -58,7 +58,10 @@ func (m *Machine) tickComeback() {
 // askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not disturbed.
 func (m *Machine) askHeir(n *node) {
 	b := &m.comeback
-	if b.heir != n.id {
+	if b.heir != n.id && n.rec.Diverged {
+		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d), but has diverged. Run CLUSTER FAILOVER FORCE on it to keep its data, "+
+			"or stop it to serve the local dataset", n.label(), n.pulse.offset.Load(), m.data.Offset)
+	} else if b.heir != n.id {
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d): requesting a failover to it", n.label(), n.pulse.offset.Load(), m.data.Offset)
 	} else if m.now-b.asked < m.cfg.heartbeatEvery() {
 		return
@@ -79,7 +82,7 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			unknown, loading = true, true
 		case offset == 0: // whoever had failed before this life may be starting, too
 			unknown = true
-		case answers && m.hasMore(n) && (best == nil || m.laterData(n.history, offset, best.history, best.pulse.offset.Load())):
+		case answers && m.hasMore(n) && m.betterHeir(n, best):
 			best = n
 		}
 	}

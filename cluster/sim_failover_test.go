@@ -32,6 +32,7 @@ func (s *sim) write() {
 			d.Silence = 0
 		}
 		d.Offset, d.Synced = max(d.Offset, 1), !n.m.self.primary()
+		d.Diverged = n.diverged && !n.m.self.primary()
 		n.m.SetData(d)
 	}
 	s.checkLeases()

@@ -27,6 +27,8 @@ import (
 //	mute a [to b]             what a sends is lost, to everybody or to b, though links stay
 //	heal                      ends all cuts
 //	fill a       empty a      its disk takes nothing more
+//	diverge a1   repair a1    a command of its primary fails; a full resynchronization
+//	wipe a                    it has no data at its next start
 //	failover a1 [force|takeover]
 //	await handover by a       to the moment at which it holds writes back
 //	forget d by a    meet d by a    meet nobody by a
@@ -128,8 +130,11 @@ var sentences = map[string]func(st *story, words []string){
 			st.run(time.Millisecond)
 		}
 	},
-	"fill":  each(func(_ *story, n *simNode) { n.full = true }),
-	"empty": each(func(_ *story, n *simNode) { n.full = false }),
+	"fill":    each(func(_ *story, n *simNode) { n.full = true }),
+	"empty":   each(func(_ *story, n *simNode) { n.full = false }),
+	"diverge": each(func(_ *story, n *simNode) { n.diverged = true }),
+	"repair":  each(func(_ *story, n *simNode) { n.diverged = false }),
+	"wipe":    each(func(_ *story, n *simNode) { n.kept.Offset = 0 }),
 	"claim": func(st *story, words []string) {
 		epoch, err := strconv.ParseUint(words[1], 10, 64)
 		st.must(err)

@@ -41,7 +41,7 @@ type viewNode struct {
 	primaryIs              int    // its index in nodes, -1 if not known; of primaries their own
 	epoch                  uint64
 	pfail, fail            bool
-	noFailover             bool
+	noFailover, diverged   bool
 	recalled               bool // see Record.Recalled
 	capabilities           Capabilities
 	extraDatabases         int
@@ -86,7 +86,7 @@ func (m *Machine) view() *View {
 			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1,
 			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover, ranges: n.ranges, pulse: n.pulse,
-			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, zone: r.Zone,
+			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, zone: r.Zone, diverged: r.Diverged,
 		}
 		if n == m.self {
 			v.self = i

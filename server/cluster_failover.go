@@ -78,7 +78,7 @@ func (s *Server) clusterData() cluster.Data {
 	}
 	joined := s.link.Joined()
 	d.Diverged = s.link.Diverged() != ""
-	d.Synced = !d.Diverged && s.link.Resumes() && (d.Offset > 0 || joined)
+	d.Synced = s.link.Resumes() && (d.Offset > 0 || joined)
 	if host, port, ok := s.link.Primary(); ok && joined {
 		d.FromPrimary = s.bus != nil && s.bus.IsPrimaryAddress(host, port)
 	}

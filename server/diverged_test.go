@@ -36,8 +36,6 @@ func TestDivergenceLastsUntilFullResync(t *testing.T) {
 				if diverged {
 					require.Contains(t, info, "replica_diverged:1\r\nreplica_diverged_command:lpush\r\n")
 					require.Equal(t, "0", infoField(t, info, "slave_priority"))
-					require.False(t, n.s.clusterData().Synced)
-					require.Zero(t, n.s.clusterData().Offset)
 				} else {
 					require.NotContains(t, info, "replica_diverged")
 					require.Equal(t, "100", infoField(t, info, "slave_priority"))
@@ -88,6 +86,7 @@ func TestPromotedDivergedReplicaSharesNoReplicationID(t *testing.T) {
 	l.send(encode("MULTI") + encode("VADD", "private") + encode("EXEC"))
 	until(t, "it has diverged", func() bool { return n.s.link.Diverged() != "" })
 	require.Equal(t, "replica_diverged: could not apply 'vadd' and needs a full resynchronization", n.s.ailment())
+	require.Contains(t, n.dial().do("PSYNC", fakeID, "1", "FAILOVER"), "has diverged")
 	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
 	require.Empty(t, n.s.ailment())
 	require.NotContains(t, c.infoText("replication"), fakeID)

@@ -72,6 +72,8 @@ func (s *Server) takeOver(c *conn, id []byte) string {
 		return "ERR PSYNC FAILOVER can't be sent to a master."
 	case !strings.EqualFold(string(id), s.replicationID()):
 		return "ERR PSYNC FAILOVER replid must match my replid."
+	case s.link.Diverged() != "":
+		return "ERR PSYNC FAILOVER can't be sent to a replica that has diverged from its master."
 	}
 	s.promote("failover request from '" + c.view(s).String() + "'")
 	return ""

@@ -1,0 +1,27 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestDivergedReplica(t *testing.T) {
+	m := newMockCluster(t)
+	m.mu.Lock()
+	m.replicaFlags = ",nofailover"
+	m.mu.Unlock()
+	require.NotContains(t, run(t, "check", m.addrs[0], "--json").out, kindDiverged)
+
+	m.intercept(func(command string) string {
+		if strings.HasPrefix(command, "INFO") {
+			return bulk("replica_diverged:1\r\nreplica_diverged_command:vadd\r\n")
+		}
+		return ""
+	})
+	got := run(t, "check", m.addrs[0])
+	require.Equal(t, exitProblems, got.status)
+	require.Contains(t, got.out, m.addrs[2]+` could not apply "vadd"`)
+	require.Contains(t, run(t, "failover", m.addrs[0]).err, "have diverged")
+}

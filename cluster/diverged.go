@@ -1,0 +1,31 @@
+package cluster
+
+// A replica that could not apply a command of its primary has diverged. Only CLUSTER FAILOVER FORCE
+// or TAKEOVER promotes it. Its record says so, and also has NoFailover, which older releases know.
+//
+// It still reports its offset. A primary that restarts with less data must not overwrite what may
+// be the only copy, so it stays in restart recovery until an operator decides.
+
+const errFailoverDiverged = Error("ERR This replica could not apply a command of its master. " +
+	"Start a full resynchronization with CLIENT KILL TYPE master, or use CLUSTER FAILOVER FORCE")
+
+// divergenceChanged announces a change of Data.Diverged, and ends a failover that began before it.
+func (m *Machine) divergenceChanged() {
+	m.announce()
+	m.shout = true
+	if m.data.Diverged && !m.self.primary() {
+		m.endHandover()
+		m.election = election{}
+	}
+}
+
+// betterHeir reports whether n, rather than best, should replace this restarted primary. best may be nil.
+func (m *Machine) betterHeir(n, best *node) bool {
+	switch {
+	case best == nil:
+		return true
+	case n.rec.Diverged != best.rec.Diverged:
+		return best.rec.Diverged
+	}
+	return m.laterData(n.history, n.pulse.offset.Load(), best.history, best.pulse.offset.Load())
+}
