@@ -46,6 +46,19 @@ func (n *node) hasDatabase(db int) (bool, error) {
 	return err == nil, err
 }
 
+// hasDatabase reports whether all primaries that own slots have a database.
+func (v *view) hasDatabase(db int) (bool, error) {
+	for _, n := range v.primaries() {
+		if n.Slots.Empty() {
+			continue
+		}
+		if has, err := n.hasDatabase(db); !has {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
 // inDatabase calls f with a database selected on the node's connection.
 func (n *node) inDatabase(db int, f func() error) error {
 	if db == 0 {

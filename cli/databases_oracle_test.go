@@ -121,6 +121,16 @@ func TestNumberedDatabases(t *testing.T) {
 	a = b
 	intact()
 
+	standalone := testserver.Start(t, ours, testserver.Options{})
+	for _, db := range []string{"0", "2", "4"} {
+		in(standalone, db, "SET", key, "imported"+db)
+	}
+	imported := run(t, "import", b.Addr, "--from", standalone.Addr, "--copy", "--yes")
+	require.Contains(t, imported.err, "skipped 1 key")
+	for _, db := range []string{"0", "2"} {
+		require.Equal(t, "imported"+db, in(b, db, "GETDEL", key).Str)
+	}
+
 	small := testserver.StartNodes(t, ours, 1)[0]
 	ok("add-node", small.Addr, b.Addr)
 	for _, mode := range []string{"--key-by-key", "--json"} {

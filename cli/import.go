@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +18,8 @@ var importVerb = verb{
 	summary: "Import the keys of a standalone server",
 	story: `Moves the keys of a standalone server, with their TTLs, to the primaries that
 own their slots. The source sends them with MIGRATE, so it must be able to
-reach the nodes. To resume an interrupted import, run it again.
+reach the nodes. To resume an interrupted import, run it again. Each key keeps
+its database number. Databases that the cluster lacks are skipped and reported.
 
 With --copy the source keeps its keys. Later writes are not copied, so stop
 its clients first. To resume an interrupted copy, add --replace.`,
@@ -30,7 +32,7 @@ its clients first. To resume an interrupted copy, add --replace.`,
 // importResult is what import prints as JSON.
 type importResult struct {
 	Keys int `json:"keys_imported"`
-	Left int `json:"keys_in_other_databases"` // import copies only database 0
+	Left int `json:"keys_in_other_databases"` // that the cluster lacks
 }
 
 // importer has a server send its keys.
@@ -50,7 +52,7 @@ func runImport(s *session) (any, error) {
 	if s.o.from == "" {
 		return nil, usagef("--from HOST:PORT is required: specify the server to import from")
 	}
-	source, left, err := s.importSource()
+	source, sizes, err := s.importSource()
 	if err != nil {
 		return nil, explainSource(err)
 	}
@@ -60,8 +62,19 @@ func runImport(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.close()
+	dbs, left := []int{0}, 0
+	for _, db := range slices.Sorted(maps.Keys(sizes)) {
+		switch has, err := v.hasDatabase(db); {
+		case err != nil:
+			return nil, err
+		case has:
+			dbs, source.keys = append(dbs, db), source.keys+sizes[db]
+		default:
+			left += sizes[db]
+		}
+	}
 	if left > 0 {
-		s.out.problem(fmt.Sprintf("%s will remain in other databases of %s: import copies only database 0, restore all of them", count(left, "key"), source.addr))
+		s.out.problem(fmt.Sprintf("%s will remain on %s, in databases that the cluster lacks (see cluster-databases)", count(left, "key"), source.addr))
 	}
 	if err := s.confirm(fmt.Sprintf("Import %s from %s?", count(source.keys, "key"), source.addr)); err != nil {
 		return nil, err
@@ -75,7 +88,12 @@ func runImport(s *session) (any, error) {
 			im.owners[slot] = n
 		}
 	}
-	err = im.all()
+	for _, im.db = range dbs {
+		clear(im.copied)
+		if err = source.inDatabase(im.db, im.all); err != nil {
+			break
+		}
+	}
 	im.progress.end()
 	result := &importResult{Keys: im.progress.done, Left: left}
 	if err != nil {
@@ -88,15 +106,15 @@ func runImport(s *session) (any, error) {
 	return result, err
 }
 
-// importSource connects to the server that has the keys. left is how many it has in other databases than 0.
-func (s *session) importSource() (n *node, left int, err error) {
+// importSource connects to the server that has the keys. sizes has their number in each database besides 0.
+func (s *session) importSource() (n *node, sizes map[int]int, err error) {
 	addr, err := parseTarget(s.o.from)
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	c, err := dial(s.ctx, addr, s.o.fromWho)
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	n = &node{addr: addr, conn: c}
 	info, err := c.text("INFO")
@@ -109,20 +127,10 @@ func (s *session) importSource() (n *node, left int, err error) {
 	}
 	if err != nil {
 		c.close()
-		return nil, 0, err
+		return nil, nil, err
 	}
-	for line := range strings.Lines(info) { // db0:keys=3,expires=1,avg_ttl=0
-		db, rest, found := strings.Cut(line, ":keys=")
-		keys, err := strconv.Atoi(strings.Split(rest, ",")[0])
-		switch {
-		case !found || err != nil:
-		case db == "db0":
-			n.keys = keys
-		default:
-			left += keys
-		}
-	}
-	return n, left, nil
+	_, _ = fmt.Sscanf(infoField(info, "db0"), "keys=%d", &n.keys) // an empty database is not listed
+	return n, parseKeyspace(info), nil
 }
 
 func (im *importer) all() error {

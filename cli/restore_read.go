@@ -122,15 +122,11 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 // fitDatabases counts the keys by what becomes of them in this cluster.
 func (found *surveyed) fitDatabases(v *view) error {
 	for db, keys := range found.byDB {
-		for _, n := range v.primaries() {
-			has, err := n.hasDatabase(db)
-			if err != nil {
-				return err
-			}
-			if !has && !n.Slots.Empty() {
-				found.lacking[db] = true
-			}
+		has, err := v.hasDatabase(db)
+		if err != nil {
+			return err
 		}
+		found.lacking[db] = !has
 		for fate, n := range keys {
 			if found.lacking[db] {
 				fate = keyElsewhere
