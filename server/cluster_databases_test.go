@@ -133,6 +133,34 @@ func TestClusterDatabasesAtomicMigration(t *testing.T) {
 	eventually(t, func() bool { return nodes[3].c.do("DEBUG", "DIGEST") == b.c.do("DEBUG", "DIGEST") })
 }
 
+func TestClusterDatabasesSlotCommands(t *testing.T) {
+	nodes := startDBCluster(t, 4, 4, 4)
+	a, b, replica := nodes[0], nodes[1], nodes[2]
+	replica.expect("CLUSTER REPLICATE "+b.id, "+OK")
+	fill := func(n dbNode) {
+		n.expect("SELECT 0", "+OK", "SET {b}0 v", "+OK", "SELECT 3", "+OK", "MSET {b}3 v {b}4 v", "+OK")
+	}
+	fill(a)
+	a.expect("CLUSTERSCAN 0-{b}-0 MATCH *[03]", `*[$"{b}3"]`, "SELECT 0", "+OK", "CLUSTERSCAN 0-{b}-0", `*[$"{b}0"]`,
+		"SELECT 1", "+OK", "CLUSTERSCAN 0-{b}-0", `*[]`)
+
+	id := b.c.value("CLUSTER", "MIGRATION", "IMPORT", "3300", "3300").Str
+	eventually(t, func() bool { return strings.Contains(b.c.do("CLUSTER", "MIGRATION", "STATUS", "ID", id), "completed") })
+	b.expect("GET {b}0", `"v"`, "SELECT 3", "+OK", "MGET {b}0 {b}3", `null $"v"`)
+	a.awaitKeys(t, 0)
+	replica.awaitKeys(t, 3)
+
+	b.expect("SELECT 1", "+OK", "CLUSTER FLUSHSLOT 3300", "+OK")
+	require.Zero(t, b.s.ks.SlotSize(3300))
+	replica.awaitKeys(t, 0)
+
+	fill(b)
+	replica.awaitKeys(t, 3)
+	b.expect("SELECT 1", "+OK", "CLUSTER DELSLOTS 3300", "+OK", "TRIMSLOTS RANGES 1 3300 3300", "+OK")
+	require.Zero(t, b.s.ks.SlotSize(3300))
+	replica.awaitKeys(t, 0)
+}
+
 func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
 	nodes := startDBCluster(t, 4, 2, 1)
 	a, b, c := nodes[0], nodes[1], nodes[2]

@@ -153,6 +153,9 @@ func (u *upgrade) restart(s *testserver.Server, bin testserver.Binary) {
 	})
 	require.NoError(u.t, s.Stop(deadline))
 	require.NoError(u.t, s.RestartAs(bin))
+	if bin != released(u.t) { // old nodes must tolerate the zone in the node's record
+		do(u.t, s, "CONFIG", "SET", "availability-zone", "zone-"+strconv.Itoa(s.Port))
+	}
 	u.check()
 }
 

@@ -66,7 +66,20 @@ func TestNewerClusterManagers(t *testing.T) {
 				out, err := exec.CommandContext(ctx, filepath.Join(os.Getenv("ORACLES"), tool[0]), append(args, tool[1:]...)...).CombinedOutput()
 				require.NoError(t, err, "%s\n%s", args, out)
 			}
-			nodes := testserver.StartNodes(t, bin, 4, "--cluster-node-timeout", "15000", "--cluster-allow-replica-migration", "no")
+			nodes := testserver.StartNodes(t, bin, 4, "--cluster-node-timeout", "15000", "--cluster-allow-replica-migration", "no", "--cluster-databases", "3")
+			dbs := []string{"0", "2"}
+			if tool[0] == "redis88-cli" { // it knows only database 0
+				dbs = dbs[:1]
+			}
+			in := func(node int, db string, args ...string) string {
+				c, err := nodes[node].Dial()
+				require.NoError(t, err)
+				defer c.Close()
+				_, err = c.Do("SELECT", db)
+				require.NoError(t, err)
+				v, _ := c.Do(args...)
+				return v.Str
+			}
 			ask := func(node int, args ...string) string {
 				v, _ := nodes[node].Do(args...)
 				return v.Str
@@ -90,16 +103,22 @@ func TestNewerClusterManagers(t *testing.T) {
 			manage("add-node", nodes[3].Addr, seed)
 			require.NoError(t, testserver.AwaitCluster(nodes, 4))
 			const key = "{06S}" // in slot 0
-			require.Equal(t, "OK", ask(0, "SET", key, "v"))
+			for _, db := range dbs {
+				require.Equal(t, "OK", in(0, db, "SET", key, "v"+db))
+			}
 			manage("reshard", seed, "--cluster-from", first, "--cluster-to", added, "--cluster-slots", "1")
 			agree(" 0")
 			manage("reshard", seed, "--cluster-from", first, "--cluster-to", added, "--cluster-slots", "4")
 			agree(" 0-4")
-			require.Equal(t, "v", ask(3, "GET", key))
+			for _, db := range dbs {
+				require.Equal(t, "v"+db, in(3, db, "GET", key))
+			}
 			manage("check", seed)
 			manage("rebalance", seed, "--cluster-weight", added+"=0")
 			agree("")
-			require.Contains(t, []string{ask(0, "GET", key), ask(1, "GET", key), ask(2, "GET", key)}, "v")
+			for _, db := range dbs {
+				require.Contains(t, []string{in(0, db, "GET", key), in(1, db, "GET", key), in(2, db, "GET", key)}, "v"+db)
+			}
 			manage("del-node", seed, added)
 		})
 	}
