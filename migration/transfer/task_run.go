@@ -39,6 +39,7 @@ func (s *Slots) runImportTask(t *importTask) {
 		}
 	})
 	for delay := firstRetryDelay; t.ctx.Err() == nil; delay = min(2*delay, maxRetryDelay) {
+		s.awaitAttempt(t) // its claim to the slots may still be given up
 		source, err := importSource(s.node.View(), &t.slots)
 		switch {
 		case errors.Is(err, errAlreadyOwner):
@@ -64,15 +65,20 @@ func (s *Slots) runImportTask(t *importTask) {
 		}
 	}
 	// The cancellation may have come while the slots were changing owner.
-	m := s.slotMoves.newest(t.id)
-	for m != nil && !m.Over() && !s.stopped() {
-		time.Sleep(taskPoll)
-	}
-	if m != nil && m.succeeded() {
+	if m := s.awaitAttempt(t); m != nil && m.succeeded() {
 		t.end(taskCompleted, "")
 	} else {
 		t.end(taskCanceled, cancelledByUser)
 	}
+}
+
+// awaitAttempt waits for the end of the task's last migration, and returns it or nil.
+func (s *Slots) awaitAttempt(t *importTask) *SlotMigration {
+	m := s.slotMoves.newest(t.id)
+	for m != nil && !m.Over() && !s.stopped() {
+		time.Sleep(taskPoll)
+	}
+	return m
 }
 
 // attemptImport asks the source to migrate the slots, and waits for the result.
