@@ -106,12 +106,8 @@ func (c *Ctx) deleteSlot(s slots.Slot, unlink bool, remove func(*Key) bool) {
 	if unlink {
 		effect[0] = []byte("UNLINK")
 	}
-	for db := range c.KS.Databases() {
-		if c.KS.DBSize(db) == 0 { // Part would allocate the database
-			continue
-		}
-		part := c.KS.Part(db, s)
-		for cursor, done := uint64(0), false; !done; {
+	for db, part := range c.KS.SlotParts(s) {
+		for cursor, done := uint64(0), part.Len() == 0; !done; {
 			effect = effect[:1]
 			cursor, done = part.Scan(cursor, scanStep, func(e keyspace.Entry) { effect = append(effect, bytes.Clone(e.Key())) })
 			for _, key := range effect[1:] {
