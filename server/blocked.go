@@ -38,6 +38,7 @@ type blocking struct {
 	// code that has not claimed the wait must not read the originals.
 	proto     int
 	readOnly  bool
+	asking    bool
 	redirects bool // CLIENT CAPA redirect
 
 	state  atomic.Uint32
@@ -67,7 +68,7 @@ func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 func (w *worker) wait(c *conn, spec *command.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
 	b.proto, b.readOnly = c.Proto, c.Has(command.ClientReadOnly)
-	b.redirects = c.Has(command.ClientRedirects)
+	b.asking, b.redirects = c.Has(command.ClientAsking), c.Has(command.ClientRedirects)
 	for i := range b.want.Keys {
 		k := &b.want.Keys[i]
 		b.keys = append(b.keys, waitedKey{name: slices.Clone(k.Bytes), slot: k.Slot, hash: k.Hash})

@@ -10,7 +10,7 @@ import (
 // the client waits for, and is no reason for ASK while the slot is migrating.
 func (w *worker) routeWaiting(b *blocking, slot slots.Slot) string {
 	r := slots.Request{
-		Slot: slot, Write: b.spec.Is(command.Write), Asking: true,
+		Slot: slot, Write: b.spec.Is(command.Write), Asking: b.asking,
 		ReadOnly: b.readOnly, Fenced: !w.leases(),
 	}
 	return w.verdict(b.c, w.s.table.Load(), r, func() (existing, missing int) { return 1, 0 })

@@ -146,7 +146,7 @@ func TestClusterDatabasesSlotCommands(t *testing.T) {
 
 	id := b.c.value("CLUSTER", "MIGRATION", "IMPORT", "3300", "3300").Str
 	eventually(t, func() bool { return strings.Contains(b.c.do("CLUSTER", "MIGRATION", "STATUS", "ID", id), "completed") })
-	b.expect("GET {b}0", `"v"`, "SELECT 3", "+OK", "MGET {b}0 {b}3", `null $"v"`)
+	b.expect("GET {b}0", `"v"`, "SELECT 3", "+OK", "MGET {b}0 {b}3", `*[(null $) $"v"]`)
 	a.awaitKeys(t, 0)
 	replica.awaitKeys(t, 3)
 
