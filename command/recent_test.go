@@ -107,3 +107,45 @@ func TestLargeCountedUnionIsReplicatedInParts(t *testing.T) {
 	replica.apply(db, effects)
 	require.Equal(t, n.contents(0), replica.contents(0))
 }
+
+// Redis 8.8 and Valkey remove an operand that spells GET from the SET that they replicate.
+func TestSetFromPrimaryWithoutOperand(t *testing.T) {
+	const kept, none = ":9999999999999", ":-1"
+	for _, c := range []struct{ old, options, expiry string }{
+		{"get", "IFEQ", none},
+		{"old", "IFNE", none},
+		{"get", "IFEQ KEEPTTL", kept},
+		{"get", "IFEQ XX KEEPTTL", kept},
+		{"get", "KEEPTTL IFEQ", kept},
+		{"old", "IFEQ IFEQ old", none},
+		{"KEEPTTL", "IFNE KEEPTTL", kept},
+		{"KEEPTTL", "IFEQ KEEPTTL", none}, // this is the operand
+	} {
+		n := newNode(t, Families()...)
+		n.do("SET", "k", c.old, "PXAT", kept[1:])
+		n.asReplica(true)
+		require.Equal(t, "+OK", n.do(strings.Fields("SET k new "+c.options)...).String(), c)
+		require.Equal(t, `$"new"`, n.do("GET", "k").String(), c)
+		require.Equal(t, c.expiry, n.do("PEXPIRETIME", "k").String(), c)
+		require.True(t, n.do("SET", "k", "v", "IFEQ", "new", "UNKNOWN").IsError())
+	}
+	require.True(t, newNode(t, Families()...).do("SET", "k", "v", "IFEQ").IsError())
+}
+
+// A result that deletes its destination must not be replicated with the new option either.
+func TestEmptyResultsAreReplicatedAsDel(t *testing.T) {
+	for _, line := range []string{
+		"GEOSEARCHSTORE d g BYPOLYGON 3 0 0 0 1 1 1",
+		"GEOSEARCHSTORE d missing BYPOLYGON 3 0 0 0 1 1 1",
+		"ZINTERSTORE d 2 g missing AGGREGATE COUNT",
+		"BITOP ONE d missing",
+	} {
+		n := newNode(t, Families()...)
+		n.do("GEOADD", "g", "50", "50", "far")
+		n.do("SET", "d", "old")
+		_, effects := n.effectsOf(strings.Fields(line)...)
+		require.Equal(t, [][]string{{"DEL", "d"}}, effects, line)
+		_, effects = n.effectsOf(strings.Fields(line)...)
+		require.Empty(t, effects, line)
+	}
+}

@@ -111,6 +111,9 @@ func set(c *Ctx) {
 		return
 	}
 	o, ok := c.parseSetOptions(c.Args[3:], inSet)
+	if c.fromPrimary() && c.lostOperand(o, ok) {
+		o, ok = c.optionsWithoutComparison()
+	}
 	if !ok {
 		c.W.Error(resp.ErrSyntax)
 		return
@@ -137,7 +140,7 @@ func (c *Ctx) setWith(k *Key, value []byte, o setOptions) {
 		e = c.Write(k)
 	}
 	holds := true
-	if o.flags&optCompare != 0 {
+	if o.flags&optCompare != 0 && !o.held {
 		if holds, ok = c.compareString(e, o.flags, o.operand); !ok {
 			c.dropReply(mark)
 			return

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/hex"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
@@ -53,6 +54,40 @@ func (c *Ctx) compareString(e keyspace.Entry, flags setFlags, operand []byte) (h
 		equal = equalFold(operand, string(text[:]))
 	}
 	return equal == (flags&(optIfEq|optIfDigestEq) != 0), true
+}
+
+// lostOperand reports whether a SET from the primary lacks the operand of its comparison.
+// Redis 8.8 and Valkey remove every argument that spells GET before they replicate it, so
+// IFEQ get GET KEEPTTL arrives as IFEQ KEEPTTL. They replicate only comparisons that held.
+// o and parsed are the result of parseSetOptions.
+func (c *Ctx) lostOperand(o setOptions, parsed bool) bool {
+	if !parsed {
+		return slices.ContainsFunc(c.Args[3:], func(arg []byte) bool { return comparison(arg) != 0 })
+	}
+	if o.flags&optCompare == 0 || setOption(o.operand, 0, inSet) == 0 {
+		return false
+	}
+	if o.flags&(optIfDigestEq|optIfDigestNe) != 0 {
+		return true
+	}
+	e := c.live(&c.Keys[0])
+	equal := e.Exists() && e.Type() == keyspace.TypeString && bytes.Equal(e.Value(), o.operand)
+	return equal != (o.flags&optIfEq != 0)
+}
+
+// optionsWithoutComparison reads the other options of such a SET.
+func (c *Ctx) optionsWithoutComparison() (o setOptions, ok bool) {
+	var others [][]byte
+	for args := c.Args[3:]; len(args) > 0; args = args[1:] {
+		if comparison(args[0]) == 0 {
+			others = append(others, args[0])
+		} else if len(args) > 1 && setOption(args[1], 0, inSet) == 0 {
+			args = args[1:] // a repeated comparison that kept its operand
+		}
+	}
+	o, ok = c.parseSetOptions(others, inSet)
+	o.flags, o.held = o.flags|optIfEq, true
+	return o, ok
 }
 
 func delex(c *Ctx) {

@@ -36,6 +36,7 @@ type setOptions struct {
 	flags   setFlags
 	expire  []byte
 	operand []byte
+	held    bool // the comparison held on the primary and is not repeated
 }
 
 // setCommands is a set of the commands that share these options.
