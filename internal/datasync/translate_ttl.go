@@ -2,9 +2,11 @@ package datasync
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 )
 
 // setExpiry is what the options of SET or MSETEX do to the TTL.
@@ -22,7 +24,7 @@ func (a *applier) readSetOptions(in *commandReader) (e setExpiry, err error) {
 		switch option {
 		case "nx", "xx", "get":
 		case "ifeq", "ifne", "ifdeq", "ifdne":
-			err = in.discard(1)
+			err = discardOperand(in)
 		case "keepttl":
 			e.keep = true
 		case "pxat", "exat":
@@ -34,6 +36,29 @@ func (a *applier) readSetOptions(in *commandReader) (e setExpiry, err error) {
 		}
 	}
 	return e, err
+}
+
+// discardOperand skips what SET compares the value with. Redis 8.8 and Valkey omit an operand that
+// spells GET, so there may be none, and a KEEPTTL in its place may be the option.
+func discardOperand(in *commandReader) error {
+	if in.left == 0 {
+		return nil
+	}
+	size, err := in.size()
+	if err != nil {
+		return err
+	}
+	if size != int64(len("keepttl")) {
+		return in.body(io.Discard, size)
+	}
+	var operand strings.Builder
+	if err := in.body(&operand, size); err != nil {
+		return err
+	}
+	if strings.EqualFold(operand.String(), "keepttl") {
+		return errors.New("KEEPTTL follows a comparison, and the stream does not show whether it is the operand or the option")
+	}
+	return nil
 }
 
 func unknownOption(option string) error {
