@@ -27,7 +27,7 @@ func ParseClientType(name []byte) (ClientType, bool) {
 		return ClientTypeReplica, true
 	case equalFold(name, "pubsub"):
 		return ClientTypePubSub, true
-	case equalFold(name, "master"):
+	case equalFold(name, "master"), equalFold(name, "primary"):
 		return ClientTypePrimary, true
 	}
 	return ClientTypeAny, false
@@ -39,6 +39,12 @@ type ClientInfo struct {
 	Type        ClientType
 	Addr, LAddr string // as CLIENT LIST prints them
 	User        string
+
+	Name, LibName, LibVer string
+	Flags                 string // as CLIENT LIST prints them
+	DB                    int
+	Age, Idle             int64 // seconds
+	Redirects             bool  // CLIENT CAPA redirect
 }
 
 // ClientKill is a parsed CLIENT KILL: which connections to close. It aliases
@@ -52,6 +58,8 @@ type ClientKill struct {
 	SkipMe bool
 	// Empty texts match nobody, nil all.
 	Addr, LAddr, User []byte
+
+	conditions clientConditions // the options that came after Redis 7.2
 }
 
 // ErrNoSuchClient is the reply of the legacy CLIENT KILL that found nothing.
@@ -72,8 +80,8 @@ func ParseClientKill(args [][]byte, knowsUser func(name []byte) bool) (k ClientK
 		}
 		value := args[i+1]
 		switch opt := args[i]; {
-		case equalFold(opt, "id"):
-			if k.ID, problem = parseBetween(value, 1, math.MaxInt64, "ERR client-id should be greater than 0"); problem != "" {
+		case equalFold(opt, "id") && len(leadingIDs(args[i+1:])) < 2:
+			if k.ID, problem = parseBetween(value, 1, math.MaxInt64, errClientID); problem != "" {
 				return k, problem
 			}
 		case equalFold(opt, "type"):
@@ -95,7 +103,11 @@ func ParseClientKill(args [][]byte, knowsUser func(name []byte) bool) (k ClientK
 		case equalFold(opt, "skipme") && equalFold(value, "no"):
 			k.SkipMe = false
 		default:
-			return k, resp.ErrSyntax
+			used, problem := k.conditions.parse(args[i:], knowsUser)
+			if problem != "" {
+				return k, problem
+			}
+			i += used - 2
 		}
 	}
 	return k, ""
@@ -118,7 +130,7 @@ func (k *ClientKill) Matches(c ClientInfo, me int64) bool {
 	case k.User != nil && string(k.User) != c.User:
 		return false
 	}
-	return !k.SkipMe || c.ID != me
+	return (!k.SkipMe || c.ID != me) && k.conditions.hold(c)
 }
 
 // ClientList is a parsed CLIENT LIST: which connections to print.
@@ -127,6 +139,37 @@ type ClientList struct {
 	// IDs, if not nil, are the connections to print, in this order; unknown
 	// ones are left out.
 	IDs []int64
+
+	conditions clientConditions // Valkey's filters
+}
+
+// ParseFilteredClientList is ParseClientList with Valkey's filters. me is the connection that asks,
+// and knowsUser reports whether there is a user of that name.
+func ParseFilteredClientList(args [][]byte, me int64, knowsUser func(name []byte) bool) (ClientList, string) {
+	l, redisProblem := ParseClientList(args)
+	if redisProblem == "" {
+		return l, ""
+	}
+	l = ClientList{Type: ClientTypeAny}
+	skipMe := false
+	for rest := args[2:]; len(rest) > 0; {
+		if len(rest) > 1 && equalFold(rest[0], "skipme") && (equalFold(rest[1], "yes") || equalFold(rest[1], "no")) {
+			skipMe, rest = equalFold(rest[1], "yes"), rest[2:]
+			continue
+		}
+		used, problem := l.conditions.parse(rest, knowsUser)
+		if problem == resp.ErrSyntax || problem == errClientID && equalFold(args[2], "id") {
+			problem = redisProblem
+		}
+		if problem != "" {
+			return l, problem
+		}
+		rest = rest[used:]
+	}
+	if skipMe {
+		l.conditions.set("skipme", func(c ClientInfo) bool { return c.ID != me })
+	}
+	return l, ""
 }
 
 // ParseClientList reads the arguments of CLIENT LIST, both names included.

@@ -28,6 +28,7 @@ type ClientView struct {
 	MultiMem, OMem int    // bytes
 	OLL            int    // pieces of the unsent replies
 	NoEvict        bool
+	Redirects      bool // CLIENT CAPA redirect
 	Reads, Writes  bool // what it waits for from its socket
 	Created        time.Time
 	Active         int64 // last input, ns since the server's start
@@ -48,9 +49,7 @@ func (v *ClientView) TotalMem() int {
 
 // Line is the connection's line of CLIENT LIST, without line end. start is the server's start time.
 func (v *ClientView) Line(start time.Time) string {
-	now := time.Now()
-	age := int64(now.Sub(v.Created) / time.Second)
-	idle := (int64(now.Sub(start)) - v.Active) / int64(time.Second)
+	info := v.InfoSince(start)
 	events, last := "", "NULL"
 	if v.Reads {
 		events += "r"
@@ -61,17 +60,13 @@ func (v *ClientView) Line(start time.Time) string {
 	if v.LastCommand != nil {
 		last = v.LastCommand.FullName()
 	}
-	flags := v.Letters[:]
-	if end := slices.Index(flags, 0); end >= 0 {
-		flags = flags[:end]
-	}
 	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d ssub=%d multi=%d "+
 		"qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=0 rbp=0 obl=0 oll=%d omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d lib-name=%s lib-ver=%s",
-		v.ID, v.Addr, v.LAddr, v.FD, v.Name, age, idle, flags, v.DB, v.Sub[0], v.Sub[1], v.Sub[2], v.Multi,
+		v.ID, v.Addr, v.LAddr, v.FD, v.Name, info.Age, info.Idle, info.Flags, v.DB, v.Sub[0], v.Sub[1], v.Sub[2], v.Multi,
 		v.QBuf, v.QBufFree, v.ArgvMem, v.MultiMem, v.OLL, v.OMem, v.TotalMem(), events, last, v.User, v.Redir, v.Proto, v.LibName, v.LibVer)
 }
 
-// Info is what filters ask of the connection.
+// Info is what filters ask of the connection, except for its idle time.
 func (v *ClientView) Info() ClientInfo {
 	kind := ClientTypeNormal
 	switch v.Letters[0] {
@@ -83,7 +78,21 @@ func (v *ClientView) Info() ClientInfo {
 	if v.Sub != [3]int{} {
 		kind = ClientTypePubSub
 	}
-	return ClientInfo{ID: v.ID, Type: kind, Addr: v.Addr, LAddr: v.LAddr, User: v.User}
+	flags := v.Letters[:]
+	if end := slices.Index(flags, 0); end >= 0 {
+		flags = flags[:end]
+	}
+	return ClientInfo{
+		ID: v.ID, Type: kind, Addr: v.Addr, LAddr: v.LAddr, User: v.User, Name: v.Name, LibName: v.LibName, LibVer: v.LibVer,
+		Flags: string(flags), DB: v.DB, Age: int64(time.Since(v.Created) / time.Second), Redirects: v.Redirects,
+	}
+}
+
+// InfoSince is Info with the idle time. start is the server's start time.
+func (v *ClientView) InfoSince(start time.Time) ClientInfo {
+	info := v.Info()
+	info.Idle = (int64(time.Since(start)) - v.Active) / int64(time.Second)
+	return info
 }
 
 // Format returns the reply of CLIENT LIST: the lines of the views that l selects. See Line for start.
@@ -101,7 +110,7 @@ func (l *ClientList) Format(views []*ClientView, start time.Time) string {
 		}
 	} else {
 		for _, v := range views {
-			if l.Type == ClientTypeAny || l.Type == v.Info().Type {
+			if info := v.InfoSince(start); (l.Type == ClientTypeAny || l.Type == info.Type) && l.conditions.hold(info) {
 				b.WriteString(v.Line(start) + "\n")
 			}
 		}

@@ -1,5 +1,7 @@
 package command
 
+import "strings"
+
 // connectionDocs documents ConnectionSpecs.
 var connectionDocs = map[string]doc{
 	"auth":                 {since: "1.0.0", complexity: "O(N), N the passwords of the user", summary: "Authenticates the connection.", history: []string{"6.0.0 user names"}, args: "[username@6.0.0] password"},
@@ -12,8 +14,8 @@ var connectionDocs = map[string]doc{
 	"client|id":            {since: "5.0.0", summary: "The client ID of the connection."},
 	"client|import-source": {since: "8.1.0", summary: "Lets the connection read and write expired keys while the server is in import mode.", args: "enabled(ON|OFF)"},
 	"client|info":          {since: "6.2.0", summary: "The properties and statistics of the connection."},
-	"client|kill":          {since: "2.4.0", complexity: "O(N), N the connections", summary: "Closes connections.", history: []string{"2.8.12 options in place of an address", "2.8.12 ID", "3.2.0 TYPE master", "5.0.0 TYPE replica; slave stays as an alias", "6.2.0 LADDR"}, args: "filter(old-format<ip:port>!2.8.12|new-format([ID=client-id:int@2.8.12]|[TYPE=client-type@2.8.12(NORMAL|MASTER@3.2.0|SLAVE|REPLICA@5.0.0|PUBSUB)]|[USER=username]|[ADDR=addr<ip:port>]|[LADDR=laddr<ip:port>@6.2.0]|[SKIPME=skipme(YES|NO)])...)"},
-	"client|list":          {since: "2.4.0", complexity: "O(N), N the connections", summary: "The properties and statistics of all connections.", history: []string{"2.8.12 field id", "5.0.0 TYPE", "6.0.0 field user", "6.2.0 fields argv-mem, tot-mem, laddr and redir; ID", "7.0.0 fields resp, multi-mem, rbs and rbp", "7.0.3 field ssub", "7.2.0 fields lib-name and lib-ver"}, args: "[TYPE=client-type@5.0.0(NORMAL|MASTER|REPLICA|PUBSUB)] [ID=client-id:int@6.2.0...]"},
+	"client|kill":          {since: "2.4.0", complexity: "O(N), N the connections", summary: "Closes connections.", history: []string{"2.8.12 options in place of an address", "2.8.12 ID", "3.2.0 TYPE master", "5.0.0 TYPE replica; slave stays as an alias", "6.2.0 LADDR", "7.4.0 MAXAGE", "9.0.0 Valkey's filters"}, args: "filter(old-format<ip:port>!2.8.12|new-format([ID=client-id:int@2.8.12]|[TYPE=client-type@2.8.12(NORMAL|MASTER@3.2.0|SLAVE|REPLICA@5.0.0|PUBSUB)]|[USER=username]|[ADDR=addr<ip:port>]|[LADDR=laddr<ip:port>@6.2.0]|[SKIPME=skipme(YES|NO)]|[MAXAGE=maxage:int@7.4.0]|" + clientFilterDocs("|") + ")...)"},
+	"client|list":          {since: "2.4.0", complexity: "O(N), N the connections", summary: "The properties and statistics of all connections.", history: []string{"2.8.12 field id", "5.0.0 TYPE", "6.0.0 field user", "6.2.0 fields argv-mem, tot-mem, laddr and redir; ID", "7.0.0 fields resp, multi-mem, rbs and rbp", "7.0.3 field ssub", "7.2.0 fields lib-name and lib-ver", "9.0.0 Valkey's filters"}, args: "[TYPE=client-type@5.0.0(NORMAL|MASTER|REPLICA|PUBSUB)] [ID=client-id:int@6.2.0...] [USER=username] [ADDR=addr<ip:port>] [LADDR=laddr<ip:port>] [SKIPME=skipme(YES|NO)] [MAXAGE=maxage:int] " + clientFilterDocs(" ")},
 	"client|no-evict":      {since: "7.0.0", summary: "Exempts the connection from eviction.", args: "enabled(ON|OFF)"},
 	"client|no-touch":      {since: "7.2.0", summary: "Sets whether the connection's commands update the LRU and LFU data of keys.", args: "enabled(ON|OFF)"},
 	"client|pause":         {since: "3.0.0", summary: "Pauses all commands, or only writes, until a timeout.", history: []string{"6.2.0 WRITE and ALL"}, args: "timeout:int [mode@6.2.0(WRITE|ALL)]"},
@@ -39,4 +41,13 @@ var transactionDocs = map[string]doc{
 	"multi":   {since: "1.2.0", summary: "Begins a transaction."},
 	"unwatch": {since: "2.2.0", summary: "Stops watching all keys."},
 	"watch":   {since: "2.2.0", complexity: "O(1) for each key", summary: "Watches keys, so that the next EXEC aborts if any of them changes.", args: "key:key0..."},
+}
+
+// clientFilterDocs documents the filters that Valkey added to both CLIENT LIST and CLIENT KILL.
+func clientFilterDocs(separator string) string {
+	return strings.Join(strings.Fields(`
+		[NAME=name] [IDLE=idle:int] [FLAGS=flags] [LIB-NAME=lib-name] [LIB-VER=lib-ver] [DB=db:int] [CAPA=capa] [IP=ip]
+		[NOT-ID=not-client-id:int...] [NOT-TYPE=not-client-type(NORMAL|MASTER|REPLICA|PUBSUB)] [NOT-USER=not-username]
+		[NOT-ADDR=not-addr<ip:port>] [NOT-LADDR=not-laddr<ip:port>] [NOT-NAME=not-name] [NOT-FLAGS=not-flags]
+		[NOT-LIB-NAME=not-lib-name] [NOT-LIB-VER=not-lib-ver] [NOT-DB=not-db:int] [NOT-CAPA=not-capa] [NOT-IP=not-ip]`), separator)
 }

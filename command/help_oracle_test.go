@@ -23,6 +23,9 @@ var helpDifferences = map[string]struct {
 	"acl": {"", "8"}, "pubsub": {"", "8"}, "slowlog": {"", "8"}, "xgroup": {"", "8"}, "xinfo": {"", "8"},
 }
 
+// helpAdditions describe what is newer than the oracles: the start of the first line, and the number of lines.
+var helpAdditions = map[string]map[string]int{"client": {"CAPA ": 3, "IMPORT-SOURCE ": 2, "    * MAXAGE ": 5}}
+
 // helpOwn are containers whose HELP describes what there is here; each entry
 // that the oracle has too stands in its words, but for these.
 var helpOwn = map[string][]string{"debug": {
@@ -74,8 +77,10 @@ func TestHelpAgainstOracles(t *testing.T) {
 		d, ok := helpDifferences[s.Name]
 		require.True(t, ok, "%s has no HELP to compare", s.Name)
 		ours, theirs := n.ask(t, conns[d.mark], s.Name, "HELP")
-		if i := slices.IndexFunc(ours.Elems, func(line resp.Value) bool { return strings.HasPrefix(line.Str, "CAPA ") }); i >= 0 {
-			ours.Elems = slices.Delete(ours.Elems, i, i+3) // Valkey's
+		for first, lines := range helpAdditions[s.Name] {
+			i := slices.IndexFunc(ours.Elems, func(line resp.Value) bool { return strings.HasPrefix(line.Str, first) })
+			require.GreaterOrEqual(t, i, 0, first)
+			ours.Elems = slices.Delete(ours.Elems, i, i+lines)
 		}
 		want := strings.Replace(helpText(theirs), d.without, "", 1)
 		require.Equal(t, want, helpText(ours), s.Name)

@@ -42,7 +42,7 @@ func (s *Server) handleClientInfo(x *command.Ctx) {
 }
 
 func (s *Server) handleClientList(x *command.Ctx) {
-	list, problem := command.ParseClientList(x.Args)
+	list, problem := command.ParseFilteredClientList(x.Args, x.C.ID, s.knowsUser)
 	if problem != "" {
 		x.W.Error(problem)
 		return
@@ -58,16 +58,18 @@ func (s *Server) handleClientList(x *command.Ctx) {
 	x.W.Verbatim("txt", list.Format(shown, s.start))
 }
 
+func (s *Server) knowsUser(name []byte) bool { return s.access.Users.Find(string(name)) != nil }
+
 func (s *Server) handleClientKill(x *command.Ctx) {
 	self := connOf(x)
-	kill, problem := command.ParseClientKill(x.Args, func(name []byte) bool { return s.access.Users.Find(string(name)) != nil })
+	kill, problem := command.ParseClientKill(x.Args, s.knowsUser)
 	if problem != "" {
 		x.W.Error(problem)
 		return
 	}
 	killed := int64(0)
 	for _, v := range s.views(workerOf(x), self) {
-		if !kill.Matches(v.Info(), self.ID) {
+		if !kill.Matches(v.InfoSince(s.start), self.ID) {
 			continue
 		}
 		killed++

@@ -41,7 +41,7 @@ func (c *conn) look(v *clientView) {
 		Multi: -1, Watch: len(c.watch.keys), QBuf: len(c.in), QBufFree: cap(c.in) - len(c.in),
 		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: len(c.out.chunks), NoEvict: c.Has(command.ClientNoEvict),
 		NetIn: c.netIn, NetOut: c.netOut, Commands: c.commands,
-		Reads: !c.readPaused, Writes: c.out.size > 0,
+		Reads: !c.readPaused, Writes: c.out.size > 0, Redirects: c.Has(command.ClientRedirects),
 	}
 	c.flagLetters(v.Letters[:0])
 	if c.replica != nil {
