@@ -29,7 +29,7 @@ var serverDocs = map[string]doc{
 	"memory|purge":            {since: "4.0.0", complexity: "depends on how much is allocated", summary: "Returns unused memory to the operating system."},
 	"memory|stats":            {since: "4.0.0", summary: "A breakdown of memory usage."},
 	"memory|usage":            {since: "4.0.0", complexity: "O(N), N the samples", summary: "The memory usage of a key, in bytes.", args: "key:key0 [SAMPLES=count:int]"},
-	"shutdown":                {since: "1.0.0", complexity: "O(N) when it saves N keys, else O(1)", summary: "Shuts down the server.", history: []string{"7.0.0 NOW, FORCE and ABORT"}, args: "[save-selector(NOSAVE|SAVE)] [NOW@7.0.0] [FORCE@7.0.0] [ABORT@7.0.0]"},
+	"shutdown":                {since: "1.0.0", complexity: "O(N) when it saves N keys, else O(1)", summary: "Shuts down the server.", history: []string{"7.0.0 NOW, FORCE and ABORT", "9.0.0 SAFE and FAILOVER"}, args: "[save-selector(NOSAVE|SAVE)] [NOW@7.0.0] [FORCE@7.0.0] [SAFE@9.0.0] [FAILOVER@9.0.0] [ABORT@7.0.0]"},
 	"swapdb":                  {since: "4.0.0", complexity: "O(N), N the clients that watch keys of either", summary: "Exchanges two databases.", args: "index1:int index2:int"},
 	"time":                    {since: "2.6.0", summary: "The wall clock, in seconds and microseconds."},
 }

@@ -139,8 +139,10 @@ var docDifferences = map[string]string{
 	"8 geosearch":      "options of Valkey",
 	"8 geosearchstore": "options of Valkey",
 	"8 xread":          "its complexity got lost",
-	"8 client|kill":    "MAXAGE came with 7.4",
-	"8 client|list":    "history of 7.4 and 8.0",
+	"8 client|kill":    "options of Valkey",
+	"8 client|list":    "options of Valkey",
+	"8 bgsave":         "options of Valkey",
+	"8 shutdown":       "options of Valkey",
 
 	"8 xadd":         "options of 8.8",
 	"8 xtrim":        "options of 8.8",

@@ -45,7 +45,7 @@ var processTable = []row{
 	integer("watchdog-period", 0, 0, maxInt32).flag(hidden).without("use a goroutine dump instead"),
 }
 
-var shutdownFlags = enumCodec{names: []string{"default", "save", "nosave", "now", "force"}, many: true}
+var shutdownFlags = enumCodec{names: []string{"default", "save", "nosave", "now", "force", "safe", "failover"}, many: true}
 
 // defaultIOThreads is half of the available CPUs, at least one and at most eight: the
 // rest is for the cluster bus, timers and the collector. It differs from

@@ -72,8 +72,11 @@ func TestNewerObservationCommands(t *testing.T) {
 			hotkeys start metrics 2 cpu; hotkeys start metrics 1 x; hotkeys start metrics 1 cpu count 65; hotkeys start metrics 1 cpu duration 0;
 			hotkeys start metrics 1 cpu sample 0; hotkeys start metrics 1 cpu slots 1 1; hotkeys start metrics 1 cpu count; hotkeys start metrics 1 cpu a b;
 			hotkeys start metrics 2 net cpu; hotkeys start metrics 1 cpu; hotkeys reset; hotkeys stop; hotkeys stop; hotkeys reset; hotkeys get;
-			command info hotkeys|start hotkeys|get hotkeys|stop hotkeys|reset`,
+			client kill maxage 0; client kill maxage x; client kill maxage 100000; command info hotkeys|start hotkeys|get hotkeys|stop hotkeys|reset`,
 		"valkey91": `commandlog get 1 x; commandlog get -2 slow; commandlog get x y; commandlog len x; commandlog get 1 large-reply;
+			client list not-id x; client list id 99999 88888 db 1; client list not-type x; client list not-user x; client list idle 0;
+			client list flags z; client list capa x; client list skipme yes name nobody; client kill id 99999 88888;
+			client kill not-id 0; client kill not-db 0 type primary; client kill not-idle 1; bgsave cancel; bgsave cancel x; shutdown safe abort;
 			commandlog reset large-request; commandlog len large-request; script show x; script load return;
 			script show 63143b6f8007b98c53ca2149822777b3566f9241; client capa x redirect; readonly; readwrite; replicaof 127.0.0.1 PORT;
 			get a; dbsize; flushall; ping; watch a; multi; get a; exec; readonly; get a; set a b; reset; get a;

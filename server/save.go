@@ -20,9 +20,17 @@ func (s *Server) handleSave(x *command.Ctx) {
 	}
 }
 
-// handleBgsave is BGSAVE [SCHEDULE]; the world is stopped. Inside EXEC the
+// handleBgsave is BGSAVE [SCHEDULE|CANCEL]; the world is stopped. Inside EXEC the
 // snapshot is of the moment after it.
 func (s *Server) handleBgsave(x *command.Ctx) {
+	if len(x.Args) == 2 && bytes.EqualFold(x.Args[1], []byte("cancel")) {
+		if status, err := s.snaps.CancelBgsave(); err != nil {
+			x.W.Error(err.Error())
+		} else {
+			x.W.SimpleString(status)
+		}
+		return
+	}
 	schedule := len(x.Args) > 1
 	if schedule && (len(x.Args) > 2 || !bytes.EqualFold(x.Args[1], []byte("schedule"))) {
 		x.W.Error(resp.ErrSyntax)

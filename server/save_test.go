@@ -131,3 +131,16 @@ func TestSaveFails(t *testing.T) {
 	require.Equal(t, "ok", c.infoField("rdb_last_bgsave_status"))
 	require.Equal(t, "+OK", c.do("SET", "c", "1"))
 }
+
+func TestBgsaveCancel(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, !haveLoops, "--rdb-key-save-delay", "100000")
+	c := n.dial()
+	require.Equal(t, "-ERR Background saving is currently not in progress or scheduled", c.do("BGSAVE", "CANCEL"))
+	require.Equal(t, "+OK", c.do("DEBUG", "POPULATE", "3000"))
+	require.Equal(t, "+Background saving started", c.do("BGSAVE"))
+	require.Equal(t, "+Background saving cancelled", c.do("BGSAVE", "CANCEL"))
+	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
+	require.Equal(t, "ok", c.infoField("rdb_last_bgsave_status"))
+	require.NoFileExists(t, n.s.cfg.Path("dbfilename"))
+}

@@ -16,6 +16,8 @@ type ShutdownFlags struct {
 	Save, NoSave bool // a dump file is written at the end, whatever save says, or none
 	Now          bool // replicas are not waited for
 	Force        bool // whatever fails
+	Safe         bool // refused while the node owns slots, unless Force is set
+	Failover     bool // a cluster primary fails over first, even with Now or without auto-failover-on-shutdown
 }
 
 // Errors of Shutdown.
@@ -130,8 +132,8 @@ func (run *shutdownRun) carry() {
 func (run *shutdownRun) prepare() error {
 	s := run.s
 	s.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
-	if s.bus != nil && !run.flags.Now && !s.bus.HandOver(run.abort) {
-		return errShutdownAborted
+	if err := run.leaveSlots(); err != nil {
+		return err
 	}
 	s.pause.hold(pauseShutdown)
 	s.ks.Gate(func() {}) // what was under way is in the stream now, and nothing follows
@@ -160,6 +162,25 @@ func (run *shutdownRun) prepare() error {
 			return errShutdownFailed
 		}
 		s.log.Warning("Error trying to save the DB. Exit anyway.")
+	}
+	return nil
+}
+
+// leaveSlots fails over to a replica where that is asked for, and then applies SAFE.
+func (run *shutdownRun) leaveSlots() error {
+	s, f := run.s, run.flags
+	if s.bus == nil {
+		return nil
+	}
+	if f.Failover && !s.bus.FailOver(run.abort) || !f.Failover && !f.Now && !s.bus.HandOver(run.abort) {
+		return errShutdownAborted
+	}
+	if f.Safe && s.bus.OwnsSlots() {
+		if !f.Force {
+			s.log.Warning("This primary owns slots, so SAFE refuses to exit. Fail over to a replica first, or use FORCE.")
+			return errShutdownFailed
+		}
+		s.log.Warning("This primary owns slots. Exit anyway.")
 	}
 	return nil
 }
@@ -229,7 +250,7 @@ func (run *shutdownRun) awaitReplicas() error {
 	}
 }
 
-// handleShutdown is SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [ABORT]. Its client waits
+// handleShutdown is SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER] [ABORT]. Its client waits
 // for the outcome; there is a reply only if the node goes on.
 func (s *Server) handleShutdown(x *command.Ctx) {
 	f, abort, ok := parseShutdown(x.Args[1:])
@@ -259,6 +280,10 @@ func (f *ShutdownFlags) Set(word string) bool {
 		f.Now = true
 	case "force":
 		f.Force = true
+	case "safe":
+		f.Safe = true
+	case "failover":
+		f.Failover = true
 	default:
 		return false
 	}

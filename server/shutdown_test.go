@@ -86,3 +86,15 @@ func TestShutdownEndsSaving(t *testing.T) {
 	<-again.s.Loaded()
 	require.Equal(t, `$"1"`, again.dial().do("GET", "last"))
 }
+
+func TestShutdownSafe(t *testing.T) {
+	t.Parallel()
+	n, _ := startPort(t, !haveLoops, "--cluster-enabled", "yes")
+	c := n.dial()
+	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	require.Equal(t, "-ERR Errors trying to SHUTDOWN. Check logs.", c.do("SHUTDOWN", "SAFE", "FAILOVER"))
+	eventually(t, func() bool { return c.do("SET", "k", "v") == "+OK" })
+	c.send("SHUTDOWN", "SAFE", "FORCE")
+	require.True(t, c.closed())
+	<-n.s.Done()
+}

@@ -70,9 +70,11 @@ func (b *Member) await(p cluster.Position) {
 // be stopping. Without it the others would have to notice. It reports false if abort came first.
 // It does nothing without auto-failover-on-shutdown.
 func (b *Member) HandOver(abort <-chan struct{}) bool {
-	if !b.handsOver.True() {
-		return true
-	}
+	return !b.handsOver.True() || b.FailOver(abort)
+}
+
+// FailOver is HandOver regardless of auto-failover-on-shutdown.
+func (b *Member) FailOver(abort <-chan struct{}) bool {
 	asked := false
 	err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 		m.SetData(b.host.Data())

@@ -106,6 +106,12 @@ func (b *Member) Node() *gossip.Node { return b.node }
 // IsReplica reports whether the node is a replica in its cluster.
 func (b *Member) IsReplica() bool { return b.node.View().IsReplica() }
 
+// OwnsSlots reports whether the node is a primary with slots.
+func (b *Member) OwnsSlots() bool {
+	v := b.node.View()
+	return !v.IsReplica() && len(v.ShardSlots()) > 0
+}
+
 // Stats describes the cluster links.
 type Stats struct {
 	Links     int

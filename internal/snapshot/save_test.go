@@ -178,6 +178,22 @@ func TestSaveCommandsWhileBusy(t *testing.T) {
 	require.Equal(t, int64(3), n.Snapshots.Stats().Saves)
 }
 
+func TestCancelBgsave(t *testing.T) {
+	n := snapshottest.New(t)
+	h := hold(t, n, snapshot.Form{Base: snapshot.BaseRDB})
+	_, err := n.Snapshots.CancelBgsave()
+	require.Equal(t, snapshot.ErrNotSaving, err)
+	_, err = bgsave(n, true, false)
+	require.NoError(t, err)
+	status, err := n.Snapshots.CancelBgsave()
+	require.NoError(t, err)
+	require.Equal(t, "Scheduled background saving cancelled", status)
+	h.release()
+	require.NoError(t, <-h.done)
+	awaitIdle(n)
+	require.NoFileExists(t, n.Config.Path("dbfilename"))
+}
+
 // renameFault is a file system whose Rename can be made to fail.
 type renameFault struct {
 	vfs.FS

@@ -184,6 +184,16 @@ func TestShutdownAbortedInAHandover(t *testing.T) {
 	})
 }
 
+func TestShutdownFailover(t *testing.T) {
+	t.Parallel()
+	primary, replica := shard(t, "60000")
+	primary.do("CONFIG", "SET", "auto-failover-on-shutdown", "no", "shutdown-on-sigterm", "safe failover")
+	require.Contains(t, primary.text("SHUTDOWN", "SAFE"), "Errors trying to SHUTDOWN")
+	require.NoError(t, primary.Signal(syscall.SIGTERM))
+	replica.await("role", "master")
+	primary.untilQuietly("the exit", func() bool { return strings.Contains(primary.Log(), "ready to exit") })
+}
+
 // shard starts a cluster of three primaries and returns the one that has the key b, with its replica.
 func shard(t *testing.T, timeout string) (primary, replica *node) {
 	bin, err := testserver.Ours()
