@@ -31,6 +31,7 @@ var descriptions = map[string]string{
 	"auto-failover-on-shutdown":        "A cluster primary fails over to a replica before it shuts down. Valkey 9 has this directive too, but disables it by default.",
 	"availability-zone":                "The node's [availability zone](cluster.md#availability-zones), as in Valkey.",
 	"cluster-listener":                 "Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses).",
+	"hide-user-data-from-log":          "Removes key names, values, and the names of clients and users from the log. Valkey enables it by default.",
 	"import-mode":                      "Suspends expiration and eviction while a tool such as `cluster sync` writes to the node, as in Valkey. See [Import mode](migrating.md#import-mode).",
 	"cluster-secret":                   "Authenticates and encrypts the cluster bus. All nodes of a cluster need the same value.",
 	"cluster-secret-alternate":         "A second secret that is accepted from other nodes while `cluster-secret` is rotated.",

@@ -16,7 +16,7 @@ const (
 // absence would change what clients see, or who may connect, accepts only its default.
 var newerTable = markNewer([]row{
 	// Both.
-	yesNo("hide-user-data-from-log", false).waiting("removing keys and arguments from log lines"),
+	yesNo("hide-user-data-from-log", false),
 	integer("max-new-connections-per-cycle", 10, 1, 1000).without(acceptsAtOnce),
 	integer("max-new-tls-connections-per-cycle", 1, 1, 1000).without(acceptsAtOnce),
 

@@ -12,6 +12,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/appendonly"
 	"clusternode/internal/errtext"
+	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/resp"
@@ -173,6 +174,6 @@ func (a *applier) failedInFile(name, text string) {
 	if a.s.bus != nil && (name == "select" || name == "move" || name == "copy") {
 		a.noDB = a.noDB || text == resp.ErrDBIndex || strings.HasSuffix(text, "not allowed in cluster mode")
 	}
-	a.s.log.Warning("== CRITICAL == This server is sending an error to its AOF-loading-client: '%s' after processing the command '%s'", text[:min(len(text), 4096)], name)
+	a.s.log.Warning("== CRITICAL == This server is sending an error to its AOF-loading-client: '%s' after processing the command '%s'", redislog.UserData(text[:min(len(text), 4096)]), name)
 	a.s.counters.unexpectedErrors.Add(1)
 }

@@ -56,6 +56,10 @@ func (s *Server) bindLimits(c *config.Config) {
 		s.env.Settings.LFUDecay.Store(int32(c.Int("lfu-decay-time")))
 		return nil
 	}, "maxmemory", "maxmemory-policy", "lfu-log-factor", "lfu-decay-time")
+	s.apply(func() error {
+		s.log.HideUserData(c.Bool("hide-user-data-from-log"))
+		return nil
+	}, "hide-user-data-from-log")
 	s.bindEviction(c)
 	s.bindClientLimit(c)
 	s.bindSlotUsage()

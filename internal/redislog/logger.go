@@ -29,6 +29,7 @@ type Options struct {
 type Logger struct {
 	level  atomic.Int32
 	role   atomic.Int32
+	hides  atomic.Bool // hide-user-data-from-log
 	file   string
 	prefix string
 	json   bool
@@ -105,7 +106,11 @@ func (l *Logger) Log(level Level, format string, args ...any) {
 	if !l.Enabled(level) {
 		return
 	}
-	text := strings.TrimRight(fmt.Sprintf(format, args...), "\n")
+	text := fmt.Sprintf(format, args...)
+	if l.hides.Load() {
+		text = formatWithoutUserData(format, args)
+	}
+	text = strings.TrimRight(text, "\n")
 	if len(text) > maxMessage {
 		text = text[:maxMessage] + "..."
 	}

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/osproc"
+	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -264,7 +265,7 @@ func (l *loader) take(it *rdb.Item) error {
 	err := l.value()
 	if errors.Is(err, rdb.ErrEmpty) {
 		if l.res.empty++; l.res.empty <= emptyLogged {
-			l.s.log.Notice("rdbLoadObject skipping empty key: %s", l.key)
+			l.s.log.Notice("rdbLoadObject skipping empty key: %s", redislog.UserData(l.key))
 		}
 		return nil
 	}

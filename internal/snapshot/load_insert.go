@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/cpus"
 	"clusternode/internal/osproc"
+	"clusternode/internal/redislog"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -174,7 +175,7 @@ func (n *inserters) insert(p *keyspace.Part, it *loadItem, key, value []byte) er
 		return err
 	}
 	if p.Len() == before && !n.merge {
-		n.s.log.Warning("RDB has duplicated key '%s' in DB %d", key, it.db)
+		n.s.log.Warning("RDB has duplicated key '%s' in DB %d", redislog.UserData(key), it.db)
 		return fmt.Errorf("%w in database %d", ErrDuplicateKey, it.db)
 	}
 	if n.merge {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/redislog"
 	"clusternode/replication"
 )
 
@@ -171,7 +172,7 @@ func (in *Input) CommandFailed(name, text string) error {
 	} else {
 		text = "-" + text
 	}
-	l.log.Warning("== CRITICAL == This replica is sending an error to its master: '%s' after processing the command '%s'%s", text[:min(len(text), 4096)], name, errtext.UnsupportedType(text))
+	l.log.Warning("== CRITICAL == This replica is sending an error to its master: '%s' after processing the command '%s'%s", redislog.UserData(text[:min(len(text), 4096)]), name, errtext.UnsupportedType(text))
 	if l.minds.Load() != mindsNothing && l.cfg.Bool("replica-read-only") {
 		return errtext.Phrase("This replica panicked sending an error to its master after processing the command '%s'", name)
 	}
