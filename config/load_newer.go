@@ -30,18 +30,11 @@ func (l *loader) translate(d *Directive, words []string) ([]string, error) {
 	case "cluster-slot-stats-enabled":
 		others := slices.DeleteFunc(slices.Clone(fields), func(w string) bool { return w == "cpu" || w == "net" || w == "mem" })
 		if len(fields) > 0 && len(others) == 0 {
-			return replace("yes", "CPU and network usage are collected together, and memory usage is not collected")
+			return replace("yes", "CPU, network and memory usage are collected together")
 		}
-	case "shutdown-on-sigint", "shutdown-on-sigterm":
-		if slices.Contains(fields, "safe") {
-			return nil, notBuiltError("the shutdown option 'safe'")
-		}
-		if slices.Contains(fields, "failover") {
-			rest := slices.DeleteFunc(fields, func(w string) bool { return w == "failover" })
-			if len(rest) == 0 {
-				rest = []string{"default"}
-			}
-			return replace(strings.Join(rest, " "), "auto-failover-on-shutdown decides on the failover")
+	case "maxmemory-policy":
+		if value == "allkeys-lrm" || value == "volatile-lrm" {
+			return replace(strings.TrimSuffix(value, "lrm")+"lru", "reads also count as a use of a key")
 		}
 	case "notify-keyspace-events":
 		return translateEventClasses(words)
@@ -49,14 +42,14 @@ func (l *loader) translate(d *Directive, words []string) ([]string, error) {
 	return words, nil
 }
 
-// translateEventClasses drops the class of array events, which cannot occur. It refuses the other
-// classes of Redis 8.8, because subscribers would miss their events.
+// translateEventClasses drops the class of array events, which cannot occur. It refuses the
+// subkey classes of Redis 8.8, because subscribers would miss their events.
 func translateEventClasses(words []string) ([]string, error) {
 	if len(words) != 1 {
 		return words, nil
 	}
-	for _, class := range "ocSTIV" {
-		if strings.ContainsRune(words[0], class) && !strings.ContainsRune(notifyLetters, class) {
+	for _, class := range "STIV" {
+		if strings.ContainsRune(words[0], class) {
 			return nil, notBuiltError(fmt.Sprintf("the keyspace event class '%c'", class))
 		}
 	}

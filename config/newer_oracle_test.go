@@ -3,7 +3,6 @@
 package config
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,9 +10,6 @@ import (
 
 	"clusternode/internal/testing/testserver"
 )
-
-// ofOptionalFeatures are in no stock file, and in a rewritten one only if their feature is used.
-var ofOptionalFeatures = []string{"availability-zone", "import-mode", "stream-idmp-duration", "stream-idmp-maxsize"}
 
 // Every directive that a current server shows loads with the value that it shows.
 func TestOracleNewerDirectivesLoad(t *testing.T) {
@@ -26,9 +22,6 @@ func TestOracleNewerDirectivesLoad(t *testing.T) {
 			for i := 0; i < len(pairs); i += 2 {
 				directive, value := pairs[i].Str, pairs[i+1].Str
 				if Lookup(directive) == Lookup("replicaof") { // no file can spell its empty value
-					continue
-				}
-				if Lookup(directive) == nil && slices.Contains(ofOptionalFeatures, directive) {
 					continue
 				}
 				if _, err := New().Load([]string{"-"}, strings.NewReader(directive+" "+Quote(value))); err != nil {

@@ -13,9 +13,7 @@ var foreignNames = strings.Fields(`
 	@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
 	arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
 	arnext arop arring arscan arseek arset
-	vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
-	trimslots delex delifeq digest increx msetex xackdel xcfgset xdelex xidmprecord xnack
-	clusterscan cluster|flushslot cluster|migration client|import-source`)
+	vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim`)
 
 // modulePrefixes begin the commands of the modules that those servers are distributed with.
 var modulePrefixes = []string{"bf", "cf", "cms", "ft", "json", "tdigest", "topk", "ts"}
