@@ -165,7 +165,7 @@ func TestEffects(t *testing.T) {
 	}
 }
 
-// Every command that writes is in the files.
+// Every command that writes is in the files. TRIMSLOTS needs a cluster, so package server tests it.
 func TestEffectsCoverCommands(t *testing.T) {
 	n := newNode(t, Families()...)
 	seen := map[*Spec]bool{}
@@ -180,7 +180,7 @@ func TestEffectsCoverCommands(t *testing.T) {
 		}
 	}
 	for _, s := range n.c.Env.Table.Specs() {
-		if s.Handler != nil && s.Is(Write) && !s.Is(Admin) {
+		if s.Handler != nil && s.Is(Write) && !s.Is(Admin) && s.Name != "trimslots" {
 			require.True(t, seen[s], "%s is in no file of testdata/effects", s.FullName())
 		}
 	}

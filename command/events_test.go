@@ -191,7 +191,7 @@ func TestEventsAreRecorded(t *testing.T) {
 // Every command that writes is in the files; those that wait for keys are in
 // testdata/talks.
 func TestEventsCoverCommands(t *testing.T) {
-	elsewhere := strings.Fields("blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop restore-asking")
+	elsewhere := strings.Fields("blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop restore-asking trimslots")
 	n := newNode(t, Families()...)
 	seen := map[*Spec]bool{}
 	files, err := filepath.Glob("testdata/events/*.txt")

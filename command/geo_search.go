@@ -93,8 +93,7 @@ func (c *Ctx) noPlaces(q *geoQuery) {
 		c.W.Array(0)
 		return
 	}
-	c.delete(q.target)
-	if q.byPolygon {
+	if c.delete(q.target) && q.byPolygon {
 		c.propagateScored(q.target, nil)
 	}
 	c.W.Int(0)
