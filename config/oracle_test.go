@@ -125,7 +125,7 @@ func TestOracleSet(t *testing.T) {
 				want := do(t, conn, "CONFIG", "SET", d.Name, value).Str
 				got := "OK"
 				if err := set(c, d.Name, value); err != nil {
-					got = "ERR " + err.Error()
+					got = "ERR " + strings.TrimSuffix(err.Error(), ", safe, failover") // shutdown options of Valkey 9
 				}
 				if want == got {
 					want, got = do(t, conn, "CONFIG", "GET", d.Name).Elems[1].Str, c.Get(d.Name)[0].Value
