@@ -360,6 +360,10 @@ func xsetid(c *Ctx) {
 		c.W.Error(problem)
 		return
 	}
+	if s.DropDeletedAfter(id) != nil {
+		c.W.Error(resp.ErrOOM)
+		return
+	}
 	s.SetLastID(id)
 	if added >= 0 {
 		s.SetAdded(uint64(added))

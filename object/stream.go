@@ -142,6 +142,14 @@ func (s *Stream) EachNode(f func(id StreamID, listpack []byte) bool) {
 	}
 }
 
+// EachLiveNode is EachNode without the packs whose entries are all deleted.
+func (s *Stream) EachLiveNode(f func(id StreamID, listpack []byte) bool) {
+	s.EachNode(func(id StreamID, lp []byte) bool {
+		live, _ := nodeCounts(lp)
+		return live == 0 || f(id, lp)
+	})
+}
+
 // setFirst finds the first entry after some were removed.
 func (s *Stream) setFirst() {
 	s.h.first = StreamID{}

@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"strconv"
@@ -49,6 +50,11 @@ func (a StreamID) Append(dst []byte) []byte {
 }
 
 func (a StreamID) String() string { return string(a.Append(nil)) }
+
+// Compare returns -1, 0 or 1 if a is below, equal to or above b.
+func (a StreamID) Compare(b StreamID) int {
+	return cmp.Or(cmp.Compare(a.MS, b.MS), cmp.Compare(a.Seq, b.Seq))
+}
 
 // appendBytes appends 16 bytes that sort as the IDs do.
 func (a StreamID) appendBytes(dst []byte) []byte {

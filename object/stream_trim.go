@@ -35,6 +35,48 @@ func (s *Stream) Delete(id StreamID) (deleted bool, err error) {
 	return true, nil
 }
 
+// DropDeletedAfter removes the deleted entries above id from their packs, so that
+// lower IDs can be appended. No live entry is above id.
+func (s *Stream) DropDeletedAfter(id StreamID) error {
+	t := s.tree()
+	for p := t.last(); p.valid(); p = t.last() {
+		lp, node := nodeOf(t.cell(&p)), idOf(t.key(&p))
+		if !id.Less(lastInNode(lp, node)) {
+			break
+		}
+		if live, _ := nodeCounts(lp); live > 0 {
+			return truncateNode(&t, &p, id)
+		}
+		if err := t.removeAt(&p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// truncateNode cuts the entries above id, which are all deleted, off the pack at p.
+func truncateNode(t *tree, p *position, id StreamID) error {
+	node := idOf(t.key(p))
+	cell, err := growFor(t, p, 0)
+	if err != nil {
+		return err
+	}
+	fields, _ := nodeFields(cell)
+	end, kept := nodeBegin(cell), int64(0)
+	for at, next := entryAt(cell, end, node, fields); !id.Less(at); at, next = entryAt(cell, end, node, fields) {
+		end, kept = next, kept+1
+	}
+	elements := 0
+	for pos := end; cell[pos] != listpackEnd; pos = behind(cell, pos) {
+		elements++
+	}
+	cell[end] = listpackEnd
+	listpack.FixHeader(cell[:end+1], -elements)
+	live, _ := nodeCounts(cell)
+	setNodeInt(cell, behind(cell, livePos), kept-live)
+	return nil
+}
+
 // countRoom is how much longer a pack gets when n of its entries are deleted.
 func countRoom(lp []byte, n int64) int {
 	live, deleted := nodeCounts(lp)

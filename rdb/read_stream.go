@@ -109,6 +109,14 @@ func (d *decoder) streamCounts(k kind, s *object.Stream) error {
 	if err != nil {
 		return err
 	}
+	if last.Less(s.LastID()) { // XSETID may have gone below deleted entries
+		if top, _ := s.LastEntry(); !last.Less(top) {
+			if err := s.DropDeletedAfter(last); err != nil {
+				return err
+			}
+			s.SetLastID(last)
+		}
+	}
 	if length != s.Len() || last.Less(s.LastID()) {
 		return d.corrupt("stream has %d entries and last ID %s, but its metadata says %d and %s", s.Len(), s.LastID(), length, last)
 	}
@@ -216,15 +224,7 @@ func (d *decoder) pending() ([]object.StreamPending, error) {
 	return out, nil
 }
 
-func comparePending(p object.StreamPending, id object.StreamID) int {
-	switch {
-	case p.ID == id:
-		return 0
-	case p.ID.Less(id):
-		return -1
-	}
-	return 1
-}
+func comparePending(p object.StreamPending, id object.StreamID) int { return p.ID.Compare(id) }
 
 // consumer reads a consumer and gives it its part of what is pending.
 func (d *decoder) consumer(k kind, g *object.StreamGroup, pending []object.StreamPending) error {

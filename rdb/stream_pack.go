@@ -79,8 +79,8 @@ type packFacts struct {
 }
 
 // checkPack reads a whole pack of a stream, whose listpack has been checked, and
-// reports whether all in it fits together: IDs ascend from the pack's own, the
-// counts are right, and there is a live entry.
+// reports whether all in it fits together: IDs ascend from the pack's own, and
+// the counts are right. All of its entries may be deleted: XTRIM MINID leaves such packs.
 func checkPack(id object.StreamID, lp []byte) (f packFacts, ok bool) {
 	n := packReader{lp: lp, at: listpack.First(lp), ok: true}
 	live, deleted, fields := n.count(), n.count(), n.count()
@@ -104,7 +104,7 @@ func checkPack(id object.StreamID, lp []byte) (f packFacts, ok bool) {
 		}
 	}
 	f.live = uint64(live)
-	return f, n.ok && live > 0 && seenLive == live && seenDeleted == deleted
+	return f, n.ok && live+deleted > 0 && seenLive == live && seenDeleted == deleted
 }
 
 // entry takes one entry.

@@ -9,8 +9,14 @@ import (
 // stream writes a stream as one of a kind, see read_stream.go.
 func (w *Writer) stream(sp *object.Space, v Value, k kind) {
 	s := object.StreamOf(sp, v.Bytes)
-	w.length(uint64(s.Nodes()))
-	s.EachNode(func(id object.StreamID, listpack []byte) bool {
+	// Redis 8.8 and earlier releases of this server refuse a pack whose entries are all deleted.
+	packs := uint64(0)
+	s.EachLiveNode(func(object.StreamID, []byte) bool {
+		packs++
+		return true
+	})
+	w.length(packs)
+	s.EachLiveNode(func(id object.StreamID, listpack []byte) bool {
 		w.length(idSize)
 		w.rawID(id)
 		w.string(listpack)
