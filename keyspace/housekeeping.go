@@ -149,6 +149,9 @@ func (h *housekeeper) tick(x *Executor, period time.Duration) {
 		h.expire(x, unixMillis(), start.Add(period*share/100))
 		h.work.expiring.Add(int64(time.Since(start)))
 		h.hold.tell("expire")
+	} else if h.expiry.Load() && h.ks.HasExtendedStreams() {
+		h.expireOnlyRecords(x, unixMillis())
+		h.hold.tell("expire")
 	}
 	h.evacuate(x, period)
 	h.hold.tell("evacuate")

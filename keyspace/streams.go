@@ -1,6 +1,8 @@
 package keyspace
 
 import (
+	"math/bits"
+
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -32,6 +34,75 @@ func (ks *Keyspace) HasExtendedStreams() bool {
 		}
 	}
 	return false
+}
+
+// recordSlices is how many slices of a database one run of expireOnlyRecords visits.
+const recordSlices = 64
+
+// expireOnlyRecords replaces active expiry while that is held, as on a replica. An expired
+// record has no effect and its removal is not replicated, so every node removes its own.
+// It shares its position with active expiry, because both use the marks in reextended.
+func (h *housekeeper) expireOnlyRecords(x *Executor, now int64) {
+	if h.sweep.at == nil {
+		h.sweep.at = make([]expirePoint, len(h.ks.dbs))
+	}
+	x.Enter()
+	defer x.Leave()
+	for db := range h.ks.dbs {
+		at := &h.sweep.at[db]
+		for range recordSlices {
+			if !h.recordSlice(x, db, at, now) {
+				break
+			}
+		}
+	}
+}
+
+// recordSlice is expireSlice for extended streams only. It reports false at the end of the database.
+func (h *housekeeper) recordSlice(x *Executor, db int, at *expirePoint, now int64) (more bool) {
+	x.Yield()
+	d, i := h.ks.dbs[db].Load(), slots.Count
+	if d != nil && at.slot < slots.Count {
+		i = d.extended.next(at.slot)
+	}
+	switch {
+	case i == slots.Count:
+		*at = expirePoint{}
+		return false
+	case h.ks.hides(i):
+		*at = expirePoint{slot: i + 1}
+		return true
+	case i != at.slot:
+		*at = expirePoint{slot: i}
+	}
+	s := slots.Slot(i)
+	x.LockSlot(s)
+	defer h.ks.Unlock(s)
+	if h.ks.dbs[db].Load() != d {
+		return true
+	}
+	h.hold.begin()
+	defer h.hold.end()
+	p := &d.parts[s]
+	if at.prefix == 0 {
+		d.reextended.clear(s)
+	}
+	d.refielded.set(s) // this walk skips hashes, so it must not let their mark go
+	at.prefix = p.slice(at.prefix, expireBuckets, func(_ view, b *bucket, places uint32) {
+		for m := places & b.volatile(); m != 0; m &= m - 1 {
+			j := bits.TrailingZeros32(m)
+			if e := (Entry{p.arena.At(b.refs[j])}); e.isExtendedStream() {
+				p.expireRecords(e, place{b, j}, now)
+			}
+		}
+	})
+	if at.prefix == prefixEnd {
+		if !d.reextended.has(s) {
+			d.extended.clear(s)
+		}
+		*at = expirePoint{slot: i + 1}
+	}
+	return true
 }
 
 // expireRecords removes expired idempotency records of an extended stream. It
