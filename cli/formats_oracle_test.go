@@ -74,6 +74,8 @@ func TestCurrentFormats(t *testing.T) {
 				verify(theirs)
 			}
 
+			checkRestoreOfExtendedStream(t, mine, theirs, name == "valkey91")
+
 			const unsupported = "../rdb/testdata/redis88-unsupported.rdb"
 			if name == "redis88" {
 				succeed("restore", theirs[0].Addr, "--from", unsupported, "--yes")
@@ -85,4 +87,24 @@ func TestCurrentFormats(t *testing.T) {
 			require.Contains(t, got.err, `"array" (type array)`)
 		})
 	}
+}
+
+// checkRestoreOfExtendedStream expects the entries on the target in any case, and a report if it lacks idempotent XADD.
+func checkRestoreOfExtendedStream(t *testing.T, from, to []*testserver.Server, reduced bool) {
+	source := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addresses(from)})
+	defer source.Close()
+	require.NoError(t, source.Do(t.Context(), "XADD", "stream", "IDMP", "p", "i", "*", "f", "v").Err())
+	require.NoError(t, source.Do(t.Context(), "XCFGSET", "stream", "IDMP-DURATION", "86400").Err())
+	dir := filepath.Join(t.TempDir(), "backup")
+	require.Zero(t, run(t, "backup", from[0].Addr, "--to", dir).status)
+	got := run(t, "restore", to[0].Addr, "--from", dir, "--replace", "--yes")
+	if reduced {
+		require.Equal(t, exitProblems, got.status, got)
+		require.Contains(t, got.err, "idempotency")
+	} else {
+		require.Zero(t, got.status, got)
+	}
+	target := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addresses(to)})
+	defer target.Close()
+	require.EqualValues(t, 1, target.XLen(t.Context(), "stream").Val())
 }

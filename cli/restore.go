@@ -33,6 +33,7 @@ type restoreResult struct {
 	Elsewhere int      `json:"keys_in_other_databases"`
 	Strays    int      `json:"keys_of_other_shards"`
 	Refused   []string `json:"keys_left_out"`
+	Reduced   []string `json:"streams_reduced,omitempty"`
 	Libraries []string `json:"functions_left_out"`
 }
 
@@ -92,6 +93,7 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 	}
 	add(r.Elsewhere, count(r.Elsewhere, "key")+" outside database 0, in databases that the cluster lacks (see cluster-databases)")
 	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someWithTypes(r.Refused, found.unsupported))
+	add(len(r.Reduced), "the idempotency state and NACK marks of "+count(len(r.Reduced), "stream")+", which these nodes do not support: "+someOf(r.Reduced))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+someOf(r.Libraries))
 	add(len(found.modules), "auxiliary data of modules: "+someOf(found.modules))
 	if len(what) == 0 {

@@ -68,6 +68,17 @@ func (f *former) fit(payload []byte, versions []int) []byte {
 	if slices.Contains(versions, rdb.PayloadVersion(payload)) {
 		return payload
 	}
+	return f.rewrite(payload, versions, rdb.Options{}, rdb.Options{Old: true}, rdb.Options{Valkey: true})
+}
+
+// reduce is for a payload that does not fit. If it is a stream, reduce returns it without the
+// state that only Redis 8.8 has, see rdb.Options.PlainStreams. Otherwise it returns nil.
+func (f *former) reduce(payload []byte, versions []int) []byte {
+	return f.rewrite(payload, versions, rdb.Options{PlainStreams: true}, rdb.Options{PlainStreams: true, Old: true})
+}
+
+// rewrite encodes a payload with the first of some options that gives one of the versions.
+func (f *former) rewrite(payload []byte, versions []int, options ...rdb.Options) []byte {
 	r, err := rdb.OpenPayload(payload, true)
 	if err != nil {
 		return nil
@@ -77,7 +88,7 @@ func (f *former) fit(payload []byte, versions []int) []byte {
 		return nil
 	}
 	defer v.Free(f.space)
-	for _, o := range []rdb.Options{{}, {Old: true}, {Valkey: true}} {
+	for _, o := range options {
 		o.Compress = true
 		fitting := rdb.AppendPayload(nil, f.space, v, o)
 		if slices.Contains(versions, rdb.PayloadVersion(fitting)) {

@@ -35,6 +35,7 @@ type restorer struct {
 
 	mu        sync.Mutex // guards what follows
 	refused   []string   // keys
+	reduced   []string   // keys, see former.reduce
 	libraries []string   // names
 }
 
@@ -137,8 +138,13 @@ func (r *restorer) refuse(key string) {
 // add puts a key into the batch of its owner.
 func (r *restorer) add(it rdb.Item, payload []byte) error {
 	to := r.owners[slots.Of(it.Name)]
-	payload = r.former.fit(payload, to.versions)
-	if payload == nil {
+	if fitting := r.former.fit(payload, to.versions); fitting != nil {
+		payload = fitting
+	} else if payload = r.former.reduce(payload, to.versions); payload != nil {
+		r.mu.Lock()
+		r.reduced = append(r.reduced, string(it.Name))
+		r.mu.Unlock()
+	} else {
 		r.refuse(string(it.Name))
 		return nil
 	}
@@ -235,6 +241,6 @@ func (r *restorer) sendBatch(to *node, b *batch) error {
 func (r *restorer) report() *restoreResult {
 	return &restoreResult{
 		Keys: r.progress.done, Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray],
-		Refused: r.refused, Libraries: r.libraries,
+		Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries,
 	}
 }

@@ -114,7 +114,7 @@ func NewFileWriter(out io.Writer, o FileOptions) *FileWriter {
 	}
 	w.out = sink{out: out, noSum: !o.Checksum}
 	w.w = Writer{Buf: make([]byte, 0, flushSize+flushSize/4), Options: Options{Compress: o.Compress, Old: w.version == version70, Valkey: w.version == versionValkey}, sink: &w.out}
-	w.w.plainStreams = w.version != versionExtendedStreams
+	w.w.PlainStreams = w.version != versionExtendedStreams
 	if o.Compress {
 		w.w.lzf, w.w.vain = compressors.Get().(*lzf.Compressor), new(vain)
 	}

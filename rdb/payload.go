@@ -24,7 +24,7 @@ var ErrPayload = errors.New("rdb: wrong payload version or checksum")
 // or 7.0 if that is asked for, unless only a later one has its form.
 func AppendPayload(dst []byte, sp *object.Space, v Value, o Options) []byte {
 	start := len(dst)
-	o.Old = o.Old && !object.IsExtendedStream(v.Type, v.Bytes)
+	o.Old = o.Old && (o.PlainStreams || !object.IsExtendedStream(v.Type, v.Bytes))
 	w := Writer{Buf: dst, Options: o}
 	k := w.Value(sp, v)
 	if w.lost > 0 { // the old form has no times to live of fields
@@ -67,7 +67,7 @@ func PayloadSize(sp *object.Space, v Value, o Options, rest func() error) (int, 
 
 func writePayload(s *sink, sp *object.Space, v Value, o Options) error {
 	o.Compress = false
-	o.Old = o.Old && !object.IsExtendedStream(v.Type, v.Bytes)
+	o.Old = o.Old && (o.PlainStreams || !object.IsExtendedStream(v.Type, v.Bytes))
 	o.Old = o.Old && !object.HasFieldTTLs(v.Type, v.Enc, v.Bytes) // as in AppendPayload
 	w := Writer{Buf: make([]byte, 0, flushSize+flushSize/4), Options: o, sink: s}
 	k := w.Value(sp, v)

@@ -37,7 +37,7 @@ func (w *Writer) kind(sp *object.Space, v Value) kind {
 		if w.Old {
 			return kindStream2
 		}
-		if !w.plainStreams && object.IsExtendedStream(v.Type, v.Bytes) {
+		if !w.PlainStreams && object.IsExtendedStream(v.Type, v.Bytes) {
 			return kindStream5
 		}
 		return kindStream3

@@ -13,12 +13,11 @@ import (
 type Writer struct {
 	Buf []byte
 	Options
-	lost         int             // times to live of fields that had no form
-	reduced      int             // extended streams that were written in an older encoding
-	plainStreams bool            // the version has no encoding for extended streams
-	sink         *sink           // takes Buf when it is long; nil: nobody does
-	lzf          *lzf.Compressor // of its own; nil: one of all
-	vain         *vain           // of a file; nil: every string is tried, as Redis does for DUMP
+	lost    int             // times to live of fields that had no form
+	reduced int             // extended streams that were written in an older encoding
+	sink    *sink           // takes Buf when it is long; nil: nobody does
+	lzf     *lzf.Compressor // of its own; nil: one of all
+	vain    *vain           // of a file; nil: every string is tried, as Redis does for DUMP
 }
 
 // full passes Buf on if it is long. It reports whether writing is in vain: then the value
@@ -54,6 +53,8 @@ type Options struct {
 	Valkey bool
 	// OmitFieldTTLs: hashes are written without the TTLs of their fields.
 	OmitFieldTTLs bool
+	// PlainStreams: streams are written without idempotency state, and NACKed entries get a consumer.
+	PlainStreams bool
 }
 
 // compressors are the tables for LZF, a quarter of a megabyte each.
