@@ -37,7 +37,7 @@ func TestFilesOfCurrentServers(t *testing.T) {
 }
 
 // payloadsOf copies the values of a file, by key.
-func payloadsOf(t *testing.T, file []byte) map[string][]byte {
+func payloadsOf(t testing.TB, file []byte) map[string][]byte {
 	r := NewFileReader(bytes.NewReader(file))
 	r.PassModules()
 	payloads := map[string][]byte{}
