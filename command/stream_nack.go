@@ -137,10 +137,10 @@ func (c *Ctx) rewriteNack(o *nackOptions, done []object.StreamID) {
 // refuseForOldReplica replies an error, and reports true, if a replica would drop
 // a stream command of Redis 8 that has no equivalent in older commands.
 func (c *Ctx) refuseForOldReplica() bool {
-	if c.Env.OldStreamReplica == nil || c.C.Has(ClientPrimary) {
+	if c.Env.AdmitExtendedStream == nil {
 		return false
 	}
-	name := c.Env.OldStreamReplica()
+	name := c.Env.AdmitExtendedStream(c.C.Has(ClientPrimary))
 	if name != "" {
 		c.W.Error("ERR Replica " + name + " does not support the stream features of Redis 8.8. Upgrade or remove it first.")
 	}

@@ -40,17 +40,46 @@ func TestBlockedClaim(t *testing.T) {
 
 func TestIdempotencyRecordsExpire(t *testing.T) {
 	t.Parallel()
-	n := startNode(t, !haveLoops)
-	c := n.dial()
+	primary, port := startPort(t, !haveLoops)
+	replica, _ := startPort(t, !haveLoops)
+	c := primary.dial()
+	require.Equal(t, "+OK", replica.dial().doLine("REPLICAOF 127.0.0.1 "+port))
+	synced(t, primary, replica)
 	c.doLine("XADD s 1 f v")
 	c.doLine("XCFGSET s IDMP-DURATION 1")
 	c.doLine("XADD s IDMPAUTO p * f v")
-	until(t, "the record expires", func() bool {
-		return strings.Contains(c.doLine("XINFO STREAM s"), `$"pids-tracked" :0 $"iids-tracked" :0`)
-	})
-	require.True(t, n.s.ks.HasExtendedStreams(), "its limits are not the defaults")
+	c.doLine("HSETEX {s}h EX 100000 FIELDS 1 f v")
+	synced(t, primary, replica)
+	for _, n := range []*testNode{primary, replica} {
+		c := n.dial()
+		until(t, "the record expires", func() bool {
+			return strings.Contains(c.doLine("XINFO STREAM s"), `$"pids-tracked" :0 $"iids-tracked" :0`)
+		})
+		require.True(t, n.s.ks.HasExtendedStreams(), "its limits are not the defaults")
+	}
 	c.doLine("XCFGSET s IDMP-DURATION 100")
-	until(t, "no stream needs RDB version 14", func() bool { return !n.s.ks.HasExtendedStreams() })
+	for _, n := range []*testNode{primary, replica} {
+		until(t, "no stream needs RDB version 14", func() bool { return !n.s.ks.HasExtendedStreams() })
+		require.True(t, n.s.ks.HasFieldTTLs())
+	}
+}
+
+// A replica that was disconnected did not make the primary refuse the command.
+func TestOldReplicaCannotResumeAcrossExtendedCommands(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, !haveLoops, "--repl-diskless-sync-delay", "0")
+	c := n.dial()
+	start := n.attach("capa", "redis-rdb")
+	resume := func(from *fakeReplica, told ...string) *fakeReplica {
+		return n.asks(from.id, from.offset+1, append([]string{"capa", "eof", "capa", "psync2"}, told...)...)
+	}
+	require.NotContains(t, c.doLine("XADD s IDMP p i * f v"), "ERR")
+	require.Contains(t, resume(start, "capa", "redis-rdb").line(), "+CONTINUE")
+
+	old := resume(start)
+	old.full()
+	c.doLine("SET k v")
+	require.Contains(t, resume(old).line(), "+CONTINUE", "its snapshot has the result of the command")
 }
 
 // makeExtendedStream returns a check of the state that it gives to a stream of slot 3300.

@@ -2,13 +2,19 @@ package server
 
 import "clusternode/cluster"
 
-// oldStreamReplica implements command.Env.OldStreamReplica. The cluster bus also
+// admitExtendedStream implements command.Env.AdmitExtendedStream. The cluster bus also
 // knows of replicas that are disconnected.
-func (s *Server) oldStreamReplica() string {
-	if s.bus != nil {
-		if id := s.bus.node.View().ReplicaWithout(cluster.CapExtendedStreams); id != "" {
-			return id
+func (s *Server) admitExtendedStream(replayed bool) (oldReplica string) {
+	if !replayed {
+		if s.bus != nil {
+			oldReplica = s.bus.node.View().ReplicaWithout(cluster.CapExtendedStreams)
+		}
+		if oldReplica == "" {
+			oldReplica = s.primary.ReplicaWithoutExtendedStreams()
 		}
 	}
-	return s.primary.ReplicaWithoutExtendedStreams()
+	if oldReplica == "" {
+		s.primary.NoteExtendedStreamCommand()
+	}
+	return oldReplica
 }

@@ -18,6 +18,7 @@ func (p *Primary) Sync(r *Replica, want *replication.Request) {
 		}
 	}
 	p.syncFull.Add(1)
+	p.settleExtendedWrites() // the snapshot covers them
 	if p.ReplicaCount() == 0 {
 		p.BeginBacklog()
 	}
@@ -30,6 +31,11 @@ func (p *Primary) Sync(r *Replica, want *replication.Request) {
 func (p *Primary) tryPartial(r *Replica, want replication.Request) (st syncStart, ok bool) {
 	stream := p.repl.Stream
 	d := replication.Decide(want, r.name, p.repl.Identity(), stream.Offset(), stream.Backlog())
+	if d.Partial && p.missedExtendedStreamCommand(r, want) {
+		p.log.Notice("Partial resynchronization not accepted: replica %s has missed stream commands of Redis 8.8, which it does not support", r.name)
+		p.syncPartialErr.Add(1)
+		return st, false
+	}
 	if d.Partial {
 		st.cursor, d.Partial = stream.CursorAt(d.From)
 	}

@@ -1,5 +1,17 @@
 package primary
 
+import (
+	"sync/atomic"
+
+	"clusternode/replication"
+)
+
+// extendedWrites locates the last stream command of Redis 8.8 in the replication stream.
+type extendedWrites struct {
+	recent atomic.Bool // there was one since upTo was set
+	upTo   int64       // guarded by the gate: none of the others ends after this offset
+}
+
 // ReplicaWithoutExtendedStreams returns the name of a connected replica that cannot apply the
 // stream commands of Redis 8.8, or "".
 func (p *Primary) ReplicaWithoutExtendedStreams() string {
@@ -9,4 +21,29 @@ func (p *Primary) ReplicaWithoutExtendedStreams() string {
 		}
 	}
 	return ""
+}
+
+// NoteExtendedStreamCommand records that such a command is about to enter the replication stream.
+func (p *Primary) NoteExtendedStreamCommand() {
+	if !p.extended.recent.Load() {
+		p.extended.recent.Store(true)
+	}
+}
+
+// missedExtendedStreamCommand reports whether a partial resynchronization may contain a command
+// that the replica would skip, along with its transaction. The caller holds the gate.
+func (p *Primary) missedExtendedStreamCommand(r *Replica, want replication.Request) bool {
+	if r.about.MayHaveExtendedStreams() {
+		return false
+	}
+	return want.Offset <= p.settleExtendedWrites()
+}
+
+// settleExtendedWrites returns the offset after which there is no such command. The caller holds the gate.
+func (p *Primary) settleExtendedWrites() int64 {
+	// The offset goes back when this node takes another primary's data.
+	if now := p.repl.Stream.Offset(); p.extended.recent.Swap(false) || now < p.extended.upTo {
+		p.extended.upTo = now
+	}
+	return p.extended.upTo
 }

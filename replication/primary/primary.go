@@ -85,6 +85,7 @@ type Primary struct {
 	replicas replicas  // those who follow this node
 	queue    syncQueue // those of them that wait for a snapshot
 	acks     ackBook
+	extended extendedWrites
 
 	askMu   sync.Mutex
 	askedAt int64 // guarded by askMu: offset behind the last GETACK
