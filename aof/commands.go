@@ -14,12 +14,16 @@ import (
 // and one element, and longer elements not at all. An error of the underlying
 // writer is returned by all later calls.
 //
-// The commands are those of Redis 7.2, in its order, and those of Redis 8.0 for
-// hashes whose fields have times to live, and of Redis 8.8 for extended streams. Some things have no command that
-// brings them back: how often and when a key was used, when the consumers of a
-// stream were last seen, and that an entry is pending which was deleted. Redis
-// loses them, too.
+// The commands are those of Redis 7.2, in its order, those of Redis 8.0 for hash
+// field TTLs, and those of Redis 8.8 for extended streams. Some things have no
+// command that brings them back: how often and when a key was used, when the
+// consumers of a stream were last seen, and that an entry is pending which was
+// deleted. Redis loses them, too.
 type CommandWriter struct {
+	// KeepDeletedPending preserves pending entries that were deleted from their stream,
+	// by adding a placeholder for each and deleting it again.
+	KeepDeletedPending bool
+
 	out    io.Writer
 	w      resp.Writer // has what is not written yet
 	pieces int         // bytes written since the last piece

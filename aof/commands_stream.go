@@ -10,13 +10,19 @@ import (
 // and its consumer groups.
 func (w *CommandWriter) stream(e *rdb.Entry) {
 	s := object.StreamOf(e.Space, e.Value.Bytes)
-	if s.Len() == 0 { // one comes and goes at once, so that there is the key
+	var deleted []object.StreamID
+	if w.KeepDeletedPending {
+		deleted = deletedPending(&s)
+	}
+	if s.Len() == 0 && len(deleted) == 0 { // one comes and goes at once, so that there is the key
 		w.command(7, "XADD")
 		w.arg(e.Key)
 		w.words("MAXLEN", "0", "0-1", "x", "y")
 	}
 	it := s.Iter(object.StreamID{}, object.MaxStreamID, false)
+	rest := deleted
 	for it.Next() && w.err == nil {
+		rest = w.placeholders(e.Key, rest, it.ID)
 		w.command(3+2*it.Fields(), "XADD")
 		w.arg(e.Key)
 		w.id(it.ID)
@@ -26,19 +32,28 @@ func (w *CommandWriter) stream(e *rdb.Entry) {
 			w.packed(value)
 		}
 	}
-	w.command(7, "XSETID")
-	w.arg(e.Key)
-	w.id(s.LastID())
-	w.words("ENTRIESADDED")
-	w.number(int64(s.Added()))
-	w.words("MAXDELETEDID")
-	w.id(s.MaxDeletedID())
+	w.placeholders(e.Key, rest, object.MaxStreamID)
+	w.setID(e.Key, &s, max(s.Added(), s.Len()+uint64(len(deleted))))
 	s.EachGroup(func(g *object.StreamGroup) bool {
 		w.group(e.Key, g)
 		w.nacked(e.Key, g)
 		return w.err == nil
 	})
+	if len(deleted) > 0 {
+		w.removePlaceholders(e.Key, &s, deleted)
+		w.setID(e.Key, &s, s.Added())
+	}
 	w.idempotency(e.Key, &s)
+}
+
+func (w *CommandWriter) setID(key []byte, s *object.Stream, added uint64) {
+	w.command(7, "XSETID")
+	w.arg(key)
+	w.id(s.LastID())
+	w.words("ENTRIESADDED")
+	w.number(int64(added))
+	w.words("MAXDELETEDID")
+	w.id(s.MaxDeletedID())
 }
 
 // nacked writes the pending entries that have no consumer, in their order.

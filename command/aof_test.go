@@ -24,11 +24,13 @@ func (n *node) writeCommands() []byte {
 }
 
 // twinOf is a node that has run the commands that n's data were written as.
-func twinOf(n *node) *node {
+func twinOf(n *node) *node { return twinFrom(n, n.writeCommands()) }
+
+func twinFrom(n *node, commands []byte) *node {
 	twin := newNode(n.t, Families()...)
 	twin.c.Now = n.c.Now
 	twin.asReplica(true) // what has expired meanwhile is loaded, too
-	for _, args := range splitStream(n.t, n.writeCommands()) {
+	for _, args := range splitStream(n.t, commands) {
 		if args[0] == "SELECT" {
 			twin.c.C.DB, _ = strconv.Atoi(args[1])
 			continue

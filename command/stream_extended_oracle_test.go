@@ -3,6 +3,8 @@
 package command
 
 import (
+	"cmp"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,7 +23,7 @@ func startRedis88(t *testing.T) (addr string, do func(args ...string) resp.Value
 	bin, err := testserver.Oracle("redis88")
 	require.NoError(t, err)
 	addr = testserver.Start(t, bin, testserver.Options{Args: []string{
-		"--enable-debug-command", "yes", "--repl-diskless-sync", "no", "--stream-node-max-entries", "4",
+		"--enable-debug-command", "yes", "--repl-diskless-sync", "no", "--stream-node-max-entries", "4", "--repl-timeout", "3600",
 	}}).Addr
 	conn, err := testserver.Dial(addr)
 	require.NoError(t, err)
@@ -35,16 +37,20 @@ func startRedis88(t *testing.T) (addr string, do func(args ...string) resp.Value
 }
 
 // Random histories give the same replies and state as in Redis 8.8. Each side
-// also applies the other's replication stream and payloads.
+// also applies the other's replication stream and payloads. STREAM_SEEDS sets
+// the number of histories.
 func TestExtendedStreamsAgainstRedis88(t *testing.T) {
 	addr, redis := startRedis88(t)
 	_, theirReplica := startRedis88(t)
+	theirReplica("CONFIG", "SET", "stream-node-max-entries", "3") // effects must not depend on pack boundaries
 	stream := follow(t, addr)
 	defer stream.close()
 	n, ourReplica := newSmallPackNode(t), replicaNode{newSmallPackNode(t)}
 	ourReplica.asReplica(true)
 	idle, moment := regexp.MustCompile(`:1[0-9]{12}\b`), regexp.MustCompile(`<now[^>]*>`)
-	for seed := range uint64(8) {
+	packs := regexp.MustCompile(`radix-tree-keys" :[0-9]+`)
+	seeds, _ := strconv.Atoi(os.Getenv("STREAM_SEEDS"))
+	for seed := range uint64(cmp.Or(seeds, 8)) {
 		for _, args := range append([][]string{{"DEL", "s"}}, streamHistory(seed, 150)...) {
 			about := []any{"seed %d: %q", seed, args}
 			n.c.Now = time.Now().UnixMilli()
@@ -54,22 +60,27 @@ func TestExtendedStreamsAgainstRedis88(t *testing.T) {
 			dirty := n.c.Stats.Dirty
 			got := n.do(args...)
 			require.Equal(t, idle.ReplaceAllString(want.String(), "idle"), idle.ReplaceAllString(got.String(), "idle"), about...)
-			state := streamState(redis(fullStreamInfo...))
+			info := redis(fullStreamInfo...)
+			state := streamState(info)
 
 			n.c.Effects.End(0, byteArgs(args...), n.c.Stats.Dirty != dirty)
 			n.c.Effects.EndUnit()
 			_, _, effects := n.c.Effects.Take()
 			for _, effect := range splitStream(t, effects) {
+				if i := slices.Index(effect, "LIMIT"); i >= 0 { // Redis accepts it with = only from a primary
+					effect = slices.Delete(effect, i, i+2)
+				}
 				require.NotContains(t, theirReplica(effect...).String(), "ERR", about...)
 			}
 			require.Equal(t, state, streamState(n.do(fullStreamInfo...)), about...)
+			require.Equal(t, packs.FindString(info.String()), packs.FindString(n.do(fullStreamInfo...).String()), about...)
 			require.Equal(t, state, streamState(theirReplica(fullStreamInfo...)), about...)
 
 			for _, line := range stream.take() {
 				ourReplica.apply(0, [][]string{strings.Fields(moment.ReplaceAllString(line, strconv.FormatInt(n.c.Now, 10)))})
 			}
 			// Redis' own replicas diverge after these commands.
-			if args[0] == "XDELEX" && args[2] == "DELREF" || slices.Contains(args, "~") {
+			if args[0] == "XDELEX" && args[2] == "DELREF" || slices.Contains(args, "~") && (slices.Contains(args, "DELREF") || slices.Contains(args, "ACKED")) {
 				require.Equal(t, "+OK", ourReplica.do("RESTORE", "s", "0", redis("DUMP", "s").Str, "REPLACE").String())
 			}
 			require.Equal(t, state, streamState(ourReplica.do(fullStreamInfo...)), about...)
@@ -94,6 +105,7 @@ func TestStreamErrorsAgainstRedis88(t *testing.T) {
 		XNACK s none x IDS 1 x, XNACK none g FAIL IDS 1 1, XNACK str g FAIL IDS 1 1,
 		XDELEX none IDS 2 1 x, XDELEX none x 2 1 x, XDELEX s IDS 2 1 x, XDELEX s IDS 0 1, XDELEX s IDS 2 1, XDELEX s IDS 1 1 2, XDELEX s ACKED ACKED IDS 1 1,
 		XDELEX str x 1 x, XACKDEL none g IDS 1 x, XACKDEL s none IDS 1 x, XACKDEL s g IDS 1 x, XACKDEL str g x 1 x,
+		XREADGROUP GROUP g c STREAMS s +, XREAD STREAMS none +, XREAD STREAMS str +,
 		XREAD CLAIM 1 STREAMS s 0, XREADGROUP GROUP g c CLAIM -1 STREAMS s >, XREADGROUP GROUP g c CLAIM x STREAMS s >,
 		COMMAND INFO xackdel xdelex xnack xcfgset xidmprecord`, ",") {
 		words, ok := resp.SplitWords([]byte(strings.TrimSpace(command)), nil)

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/aof"
 	"clusternode/rdb"
 	"clusternode/resp"
 )
@@ -31,13 +33,12 @@ func streamHistory(seed uint64, steps int) [][]string {
 	policy := func() string { return pick("", "KEEPREF", "DELREF", "ACKED", "ACKED") }
 	trim := func() string {
 		by := pick("MAXLEN %s "+strconv.Itoa(r.IntN(14)), "MINID %s "+id())
-		// Other approximate trims depend on the boundaries of packs, which may differ from Redis'.
-		return pick(fmt.Sprintf(by, "=")+" "+policy(), fmt.Sprintf(by, "~")+pick(" DELREF", " ACKED"))
+		return pick(fmt.Sprintf(by, "="), fmt.Sprintf(by, "~")+pick("", " LIMIT "+strconv.Itoa(r.IntN(10)))) + " " + policy()
 	}
 	lines := []string{"XADD s " + farMillis + "-0 f v", "XGROUP CREATE s g 0", "XGROUP CREATE s h 0"}
 	for step := range steps {
 		group, consumer, line := pick("g", "h"), pick("a", "b"), ""
-		switch r.IntN(20) {
+		switch r.IntN(21) {
 		case 0, 1, 2, 3, 4, 5:
 			added++
 			line = "XADD s " + pick("", "", "", "", "IDMP "+pick("p", "q")+" "+strconv.Itoa(r.IntN(6)), "IDMPAUTO p") +
@@ -60,6 +61,8 @@ func streamHistory(seed uint64, steps int) [][]string {
 			line = pick("XAUTOCLAIM s "+group+" "+consumer+" 100000000 0 COUNT 2", "XPENDING s "+group, "XPENDING s "+group+" IDLE 100000000 - + 9")
 		case 19:
 			line = pick("XCFGSET s IDMP-MAXSIZE "+pick("2", "3"), "XIDMPRECORD s q "+strconv.Itoa(r.IntN(6))+" "+id(), "XGROUP DELCONSUMER s "+group+" "+consumer)
+		case 20:
+			line = pick("XGROUP SETID s "+group+" "+id(), "XDEL s "+id(), "XREAD COUNT 5 STREAMS s +")
 		}
 		lines = append(lines, line)
 	}
@@ -116,11 +119,82 @@ func TestExtendedStreamsAreReplicatedAndRestored(t *testing.T) {
 			replica.apply(n.effectsOf(args...))
 			require.Equal(t, streamState(n.do(fullStreamInfo...)), streamState(replica.do(fullStreamInfo...)), "seed %d: %q", seed, args)
 		}
+		require.Equal(t, uncounted(n), uncounted(migrated(n)), "seed %d", seed)
 		payload := n.do("DUMP", "s").Str
 		require.Equal(t, "+OK", n.do("RESTORE", "restored", "0", payload, "REPLACE").String())
 		require.Equal(t, ":1", n.line("COPY restored copied REPLACE"))
 		require.Equal(t, payload, n.do("DUMP", "copied").Str)
 	}
+}
+
+// The results are those of Redis 8.8.
+func TestTrimAckedEndsInFirstPartialPack(t *testing.T) {
+	for threshold, want := range map[string]string{"MAXLEN 4": ":1", "MAXLEN 2": ":3", "MINID 7": ":3"} {
+		n, replica := newSmallPackNode(t), replicaNode{newNode(t, Families()...)}
+		replica.asReplica(true)
+		for _, command := range []string{
+			"XADD s 1 f v", "XADD s 2 f v", "XADD s 3 f v", "XADD s 4 f v", "XADD s 5 f v", "XADD s 6 f v",
+			"XGROUP CREATE s g $", "XCLAIM s g c 0 1 2 3 FORCE",
+		} {
+			replica.apply(n.effectsOf(strings.Fields(command)...))
+		}
+		replica.apply(n.effectsOf(strings.Fields("XTRIM s " + threshold + " ACKED")...))
+		require.Equal(t, want+"\r\n", string(n.w.Buf), threshold)
+		require.Equal(t, n.line("XRANGE s - +"), replica.line("XRANGE s - +"), threshold)
+	}
+}
+
+func TestReadLastEntry(t *testing.T) {
+	n := newNode(t, Families()...)
+	for _, command := range []string{"XADD s 1 f v", "XADD s 2 f v", "XADD s 3 f v", "XDEL s 3", "XGROUP CREATE empty g 0 MKSTREAM"} {
+		n.line(command)
+	}
+	require.Equal(t, n.line("XREAD STREAMS s 1"), n.line("XREAD COUNT 5 STREAMS s empty missing + + +"))
+	require.Contains(t, n.line("XREADGROUP GROUP g c STREAMS empty +"), "The + ID is meaningless")
+}
+
+// migrated is a node that got the data of n as in an atomic slot migration.
+func migrated(n *node) *node {
+	var out bytes.Buffer
+	w := aof.NewCommandWriter(&out)
+	w.KeepDeletedPending = true
+	n.writeKeys(w, w.SelectDB)
+	require.NoError(n.t, w.Close())
+	return twinFrom(n, out.Bytes())
+}
+
+// uncounted is the state of the stream s without iids-added, which no command sets.
+func uncounted(n *node) string {
+	return regexp.MustCompile(`iids-added.*\n`).ReplaceAllString(streamState(n.do(fullStreamInfo...)), "")
+}
+
+func TestSlotMigrationKeepsDeletedPendingEntries(t *testing.T) {
+	for _, deletion := range []string{"XTRIM s MAXLEN 2", "XTRIM s MAXLEN 0", "XDEL s 1", "XDEL s 2 4", "XDEL s 1 2 3 4"} {
+		n := newNode(t, Families()...)
+		for _, command := range []string{
+			"XADD s 1 f v", "XADD s 2 f v", "XADD s 3 f v", "XADD s 4 f v", "XGROUP CREATE s g 0", "XGROUP CREATE s h 1",
+			"XREADGROUP GROUP g a STREAMS s >", "XREADGROUP GROUP h b STREAMS s >", "XNACK s h FAIL IDS 1 2", deletion,
+		} {
+			require.NotContains(t, n.line(command), "ERR")
+		}
+		target := migrated(n)
+		require.Equal(t, uncounted(n), uncounted(target), deletion)
+		require.Equal(t, n.line("XINFO GROUPS s"), target.line("XINFO GROUPS s"), deletion)
+	}
+}
+
+// A replica that loaded a stream before it was extended must not use its own directives.
+func TestIdempotencyLimitsReachReplicaAfterSync(t *testing.T) {
+	n, replica := newNode(t, Families()...), replicaNode{newNode(t, Families()...)}
+	n.line("XADD s 1 f v")
+	n.line("XCFGSET s IDMP-MAXSIZE 100")
+	replica.c.Env.Settings.StreamIdmpMaxSize.Store(1)
+	replica.asReplica(true)
+	require.Equal(t, "+OK", replica.do("RESTORE", "s", "0", n.do("DUMP", "s").Str).String())
+	for _, iid := range []string{"i", "j"} {
+		replica.apply(n.effectsOf("XADD", "s", "IDMP", "p", iid, "*", "f", "v"))
+	}
+	require.Equal(t, streamState(n.do(fullStreamInfo...)), streamState(replica.do(fullStreamInfo...)))
 }
 
 // redis88Stream is a DUMP of Redis 8.8. Of the entries 1-1 to 5-1, all but 4-1 are NACKed.
@@ -241,7 +315,7 @@ func TestIdempotentAddFromRedis(t *testing.T) {
 func TestOldReplicaRefusesNewStreamState(t *testing.T) {
 	n := extendedStream(t)
 	payload := n.do("DUMP", "s").Str
-	n.c.Env.OldStreamReplica = func() string { return "r1" }
+	n.c.Env.AdmitExtendedStream = func(bool) string { return "r1" }
 	const refusal = "-ERR Replica r1 does not support"
 	for _, command := range []string{
 		"XADD s IDMP p j * f v", "XNACK s g FAIL IDS 1 2", "XCFGSET s IDMP-MAXSIZE 1", "XIDMPRECORD s p j 1",

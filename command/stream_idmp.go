@@ -80,7 +80,8 @@ func (c *Ctx) replyDuplicate(s *object.Stream, exists bool, o *addOptions, field
 // recorded applies the limits after PutRecord, and replicates the record.
 func (c *Ctx) recorded(s *object.Stream, pid, iid []byte, id object.StreamID) {
 	k := &c.Keys[0]
-	if _, own := s.IdmpLimits(); !own {
+	// A replica that loaded the stream while it was not extended has no limits for it.
+	if l, own := s.IdmpLimits(); !own || l == object.DefaultIdmpLimits && s.Records() == 1 {
 		c.setIdmpLimits(s, c.idmpLimits(s))
 	}
 	counts := s.IdmpCounts()

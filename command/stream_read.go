@@ -13,6 +13,7 @@ const (
 	errNoAckOption = "ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead."
 	errNoGroup     = "ERR Missing GROUP option for XREADGROUP"
 	errDollarGroup = "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set."
+	errLastGroup   = "ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set."
 	errNewAlone    = "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option."
 )
 
@@ -215,6 +216,17 @@ func (c *Ctx) readFrom(i int, o *readOptions) (id object.StreamID, ok bool) {
 		}
 		if exists {
 			id = s.LastID()
+		}
+		return id, true
+	case string(arg) == "+": // the last entry; a client that blocks gets the last one at that time
+		if o.group != nil {
+			c.W.Error(errLastGroup)
+			return id, false
+		}
+		if exists {
+			if last, any := s.LastEntry(); any {
+				id, _ = last.Prev()
+			}
 		}
 		return id, true
 	case string(arg) == ">":

@@ -207,25 +207,20 @@ func (c *Ctx) trimWithPolicy(s *object.Stream, o *addOptions) (n int64, err erro
 	if n == 0 {
 		return 0, err
 	}
-	var text [41]byte
-	if k := &c.Keys[0]; s.Len() > 0 && s.FirstID().Less(last) {
-		c.propagateGroupRewind(k, s)
-		// All that could go up to last is gone, so the same length selects the same entries.
-		c.Propagate(k.DB, wordXtrim, k.Bytes, wordMaxLen, appendLength(text[:0], s), wordAcked)
-	} else {
-		c.Propagate(k.DB, wordXtrim, k.Bytes, wordMaxLen, appendLength(text[:0], s))
-	}
+	c.propagateTrim(s, last)
 	return n, cmp.Or(err, ackErr)
 }
 
-// propagateGroupRewind moves the first group to 0-0 and back. Without that, a replica
-// that runs Redis 8.8 keeps entries that the groups have passed with XCLAIM LASTID.
-func (c *Ctx) propagateGroupRewind(k *Key, s *object.Stream) {
-	s.EachGroup(func(g *object.StreamGroup) bool {
-		c.Propagate(k.DB, wordXgroup, wordSetid, k.Bytes, g.Name(), wordZero)
-		c.propagateGroup(k, g)
-		return false
-	})
+// propagateTrim replicates a trim. last is the highest ID that TrimEntries deleted, or 0-0 after Trim.
+func (c *Ctx) propagateTrim(s *object.Stream, last object.StreamID) {
+	var text [41]byte
+	k := &c.Keys[0]
+	switch next, ok := last.Next(); {
+	case s.Len() == 0 || !s.FirstID().Less(last):
+		c.Propagate(k.DB, wordXtrim, k.Bytes, wordMaxLen, strconv.AppendUint(text[:0], s.Len(), 10))
+	case ok: // Unlike MAXLEN with ACKED, this does not depend on the replica's pack boundaries.
+		c.Propagate(k.DB, wordXtrim, k.Bytes, wordMinID, next.Append(text[:0]), wordAcked)
+	default: // the highest possible ID
+		c.Propagate(k.DB, wordXtrim, k.Bytes, wordMaxLen, wordZero, wordAcked)
+	}
 }
-
-func appendLength(dst []byte, s *object.Stream) []byte { return strconv.AppendUint(dst, s.Len(), 10) }

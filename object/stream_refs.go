@@ -16,6 +16,10 @@ func (s *Stream) Referenced(id StreamID) (found bool) {
 // TrimEntries is Trim one entry at a time, so Approx has no effect. With acked
 // it skips the entries that are Referenced. It calls gone with each deleted ID,
 // in ascending order; gone may change the groups.
+//
+// Like Redis 8.8, it ends with the first pack that Trim would not remove whole,
+// even if skipped entries leave the stream longer than MaxLen. A replica of Redis
+// must delete the same entries.
 func (s *Stream) TrimEntries(o StreamTrim, acked bool, gone func(id StreamID)) (deleted int64, err error) {
 	read := MaxStreamID // by all groups
 	if acked {
@@ -39,7 +43,9 @@ func (s *Stream) TrimEntries(o StreamTrim, acked bool, gone func(id StreamID)) (
 		if o.MaxWork > 0 && deleted+live > o.MaxWork {
 			break
 		}
+		whole := s.trimsWhole(&o, lp, node, uint64(live))
 		from, more = node.Next()
+		more = more && whole
 		ids, positions = ids[:0], positions[:0]
 		fields, _ := nodeFields(lp)
 		for pos := nodeBegin(lp); lp[pos] != listpackEnd; {
@@ -53,7 +59,12 @@ func (s *Stream) TrimEntries(o StreamTrim, acked bool, gone func(id StreamID)) (
 			}
 			pos = next
 		}
-		if err = deleteInNode(&t, &p, positions); err != nil {
+		if whole && int64(len(ids)) == live {
+			err = t.removeAt(&p)
+		} else {
+			err = deleteInNode(&t, &p, positions)
+		}
+		if err != nil {
 			break
 		}
 		deleted += int64(len(ids))
@@ -68,12 +79,9 @@ func (s *Stream) TrimEntries(o StreamTrim, acked bool, gone func(id StreamID)) (
 	return deleted, err
 }
 
-// deleteInNode deletes the live entries at some positions of the pack at p.
+// deleteInNode marks the live entries at some positions of the pack at p as deleted.
 func deleteInNode(t *tree, p *position, positions []int) error {
 	lp, n := nodeOf(t.cell(p)), int64(len(positions))
-	if live, _ := nodeCounts(lp); n == live {
-		return t.removeAt(p)
-	}
 	if n == 0 {
 		return nil
 	}

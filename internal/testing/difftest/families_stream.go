@@ -56,8 +56,10 @@ var streamDifferences = []difference{
 	{[]string{"redis"}, "xreadgroup", nil, "the same"},
 	{[]string{"redis"}, "xsetid", nil, "looks at other limits, in another order"},
 	{[]string{"redis"}, "xread", unbalancedStreams, "the error does not name the command"},
-	{[]string{"redis8"}, "xread", func(args []string) bool { return slices.Contains(args, "+") || unbalancedStreams(args) }, "+ is the last entry, since 7.4"},
-	{[]string{"redis8", "valkey"}, "xreadgroup", func(args []string) bool { return slices.Contains(args, "+") }, "the same"},
+	{[]string{"redis8"}, "xread", unbalancedStreams, "the error also names +"},
+	{[]string{"redis", "redis72"}, "xread", func(args []string) bool { return slices.Contains(args, "+") }, "+ is the last entry only since 7.4"},
+	{[]string{"redis", "redis72"}, "xreadgroup", func(args []string) bool { return slices.Contains(args, "+") }, "the same"},
+	{[]string{"valkey"}, "xread", func(args []string) bool { return slices.Contains(args, "+") }, "+ finds nothing if the newest entry was deleted"},
 }
 
 // unbalancedStreams tells arguments that do not have an ID for every key.
