@@ -40,7 +40,6 @@ var soleImporters = map[string]string{
 	"github.com/hashicorp/memberlist":   "gossip",
 	"github.com/prometheus":             "metrics",
 	"github.com/yuin/gopher-lua":        "internal/script",
-	"github.com/zeebo/xxh3":             "command",
 	"github.com/sigurn/crc16":           "slots",
 	"github.com/anishathalye/porcupine": "internal/testing/chaos",
 }
