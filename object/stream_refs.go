@@ -35,7 +35,7 @@ func (s *Stream) TrimEntries(o StreamTrim, acked bool, gone func(id StreamID)) (
 	var positions []int
 	for from, more := (StreamID{}), true; more; {
 		p, _ := t.find(from.key(), nil)
-		if !p.valid() {
+		if !p.valid() || !o.ByID && s.h.length <= o.MaxLen {
 			break
 		}
 		lp, node := nodeOf(t.cell(&p)), idOf(t.key(&p))
