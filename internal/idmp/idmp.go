@@ -1,7 +1,3 @@
-// Package idmp computes the idempotent ID of XADD IDMPAUTO.
-//
-// Replicas, RDB files and DUMP payloads share these IDs with Redis, so the
-// function must give the same bytes. It was derived from payloads of Redis 8.8.
 package idmp
 
 import (
