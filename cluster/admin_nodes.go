@@ -97,7 +97,11 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	for s := range m.bound {
 		m.bind(slotOf(s), nil)
 	}
+	doomed := m.doomed
 	m.forgetMoves()
+	if !doomed.Empty() { // they did not count as keys of this node
+		m.loseKeys(&doomed)
+	}
 	m.slotRepl, m.self.rec.fence = slotReplication{}, epochFence{}
 	clear(m.importing)
 	clear(m.migrating)

@@ -139,10 +139,24 @@ func (c *Ctx) stopped(f func()) {
 	c.KS.Gate(f)
 }
 
-// clusterEmpty reports whether the node holds no keys.
+// clusterEmpty reports whether the node holds no keys, besides those of lost slots. Their deletion waits for
+// heartbeats, which never come if the other nodes have already forgotten this one.
 func (c *Ctx) clusterEmpty() bool {
-	var empty bool
-	c.stopped(func() { empty = c.KS.LastUsedDB() < 0 })
+	kept := slots.Full()
+	empty := true
+	c.stopped(func() {
+		if v := c.Env.Cluster.View(); v.Hidden != nil {
+			kept.Subtract(v.Hidden)
+			if v.Incoming != nil {
+				kept.Union(v.Incoming)
+			}
+		}
+		for s := range kept.All() {
+			if empty = c.KS.SlotSize(s) == 0; !empty {
+				return
+			}
+		}
+	})
 	return empty
 }
 

@@ -161,6 +161,19 @@ func TestClusterDatabasesSlotCommands(t *testing.T) {
 	replica.awaitKeys(t, 0)
 }
 
+// valkey-cli del-node resets a drained node, which may not have deleted the migrated keys yet.
+func TestResetDeletesKeysOfLostSlots(t *testing.T) {
+	nodes := startDBCluster(t, 2, 2)
+	a, b := nodes[0], nodes[1]
+	b.expect("SELECT 1", "+OK", "SET {hia}k v", "+OK", "CLUSTER RESET", "containing keys")
+	b.expect("DEBUG DROP-CLUSTER-PACKET-FILTER 1", "+OK") // without PONG, it cannot tell that the loss is known
+	a.expect("CLUSTER SETSLOT 16383 IMPORTING "+b.id, "+OK", "CLUSTER SETSLOT 16383 NODE "+a.id, "+OK")
+	eventually(t, func() bool { return b.c.do("DBSIZE") == ":0" })
+	require.Equal(t, 1, b.s.ks.SlotSize(16383))
+	b.expect("CLUSTER RESET", "+OK")
+	eventually(t, func() bool { return b.s.ks.LastUsedDB() < 0 })
+}
+
 func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
 	nodes := startDBCluster(t, 4, 2, 1)
 	a, b, c := nodes[0], nodes[1], nodes[2]
