@@ -55,7 +55,8 @@ type syncer struct {
 	ctx        context.Context // ends with an interrupt, the first error or stopShards
 	fail       context.CancelCauseFunc
 	running    sync.WaitGroup
-	staleFuncs atomic.Bool // the function libraries have to be compared
+	wake       chan struct{} // ends the wait for the next look
+	staleFuncs atomic.Bool   // the function libraries have to be compared
 }
 
 func runSync(s *session) (any, error) {
@@ -66,7 +67,7 @@ func runSync(s *session) (any, error) {
 		return nil, usagef("--pause requires --cutover")
 	}
 	s.o.pause = cmp.Or(s.o.pause, time.Minute)
-	y := &syncer{s: s}
+	y := &syncer{s: s, wake: make(chan struct{}, 1)}
 	y.ctx, y.fail = context.WithCancelCause(s.ctx)
 	defer y.close()
 	question, err := y.prepare()
@@ -133,6 +134,7 @@ func (y *syncer) stopShards() {
 func (y *syncer) replicate() (*sourcePause, error) {
 	var answer <-chan bool
 	announced, wanted, failures := false, y.s.o.cutover && y.s.o.yes, 0
+	listed, obstacle := y.target.accepts.ImportMode, ""
 	for {
 		select {
 		case <-y.ctx.Done():
@@ -141,6 +143,7 @@ func (y *syncer) replicate() (*sourcePause, error) {
 			if !wanted {
 				return nil, errors.New("there was no cutover, because the answer was not yes")
 			}
+		case <-y.wake:
 		case <-time.After(syncPollInterval):
 		}
 		_, err := y.poll()
@@ -151,6 +154,10 @@ func (y *syncer) replicate() (*sourcePause, error) {
 			return nil, err
 		}
 		y.report.progress(answer != nil && !wanted)
+		if err != nil && announced && wanted && err.Error() != obstacle {
+			obstacle = err.Error()
+			y.report.notice("The cutover has to wait: " + obstacle)
+		}
 		if err != nil || slices.ContainsFunc(y.shards, (*syncShard).lags) {
 			continue
 		}
@@ -160,6 +167,14 @@ func (y *syncer) replicate() (*sourcePause, error) {
 			if y.s.o.cutover && !wanted {
 				answer = y.ask("Pause writes on the source and cut over?")
 			}
+		}
+		if wanted && !listed {
+			listed = true
+			y.report.notice("Listing the target's keys with TTLs, to shorten the pause.")
+			if err := y.target.listShifted(y.ctx); err != nil && y.ctx.Err() == nil {
+				y.report.notice(fmt.Sprintf("The pause will include a scan of the target: %v", err))
+			}
+			continue // The lag may have grown.
 		}
 		if wanted {
 			paused, err := y.drain()

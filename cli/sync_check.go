@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -37,7 +36,7 @@ func (y *syncer) prepare() (question string, err error) {
 		return "", err
 	}
 	defer targetView.close()
-	y.target = &syncTarget{side: newSide(targetView, s.o.who, standalone), former: newFormer(), changed: map[string]setting{}}
+	y.target = &syncTarget{side: newSide(targetView, s.o.who, standalone), former: newFormer(), changed: map[string]setting{}, guarded: map[string]bool{}}
 
 	sources, err := syncNodes(sourceView)
 	if err != nil {
@@ -183,7 +182,7 @@ func checkDatabases(sources, targets []syncNode) error {
 	}
 	for _, n := range targets {
 		if _, err := n.conn.all([]string{"SELECT", strconv.FormatInt(highest, 10)}, []string{"SELECT", "0"}); err != nil {
-			return fmt.Errorf("the source has keys in database %d, which the target lacks (set cluster-databases to at least %d): %w", highest, highest+1, err)
+			return fmt.Errorf("the source has keys in database %d, which the target lacks (set cluster-databases, or databases outside a cluster, to at least %d): %w", highest, highest+1, err)
 		}
 	}
 	return nil
@@ -233,12 +232,7 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 	if !t.ImportMode {
 		y.s.out.sayf("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
 	}
-	t.Convert = func(payload []byte) ([]byte, error) {
-		if fitting := y.target.former.fit(payload, t.Versions); fitting != nil {
-			return fitting, nil
-		}
-		return nil, errors.New("the value cannot be converted to an RDB version that the target reads")
-	}
+	t.Convert = y.target.convert
 	commands, err := targets[0].conn.do("COMMAND")
 	t.FirstKey = firstKeys(commands)
 	return err

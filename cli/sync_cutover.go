@@ -29,6 +29,7 @@ func (y *syncer) drain() (_ *sourcePause, err error) {
 	if err := y.syncFunctions(true); err != nil { // This fails before the pause if it can.
 		return nil, err
 	}
+	replicas := y.source.replicas(y.ctx)
 	sources, err := y.poll()
 	if err != nil {
 		return nil, err
@@ -49,7 +50,7 @@ func (y *syncer) drain() (_ *sourcePause, err error) {
 	}
 	// A replica that is promoted during the pause must not accept writes either. Redis applies no writes on a paused
 	// replica, so the replicas are paused last.
-	if err := y.pause(p, y.source.replicas()); err != nil {
+	if err := y.pause(p, replicas); err != nil {
 		y.report.notice(fmt.Sprintf("A replica of the source is not paused, and would accept writes after a failover: %v", err))
 	}
 	if err := y.syncFunctions(true); err != nil {

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"clusternode/internal/datasync"
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -93,7 +94,7 @@ func (sh *syncShard) lag(st datasync.Status) int64 {
 	if sh.source.replID == st.ReplicationID {
 		end = max(end, sh.source.offset)
 	}
-	return end - st.Applied
+	return end - max(st.Start, st.Applied)
 }
 
 func (sh *syncShard) lags() bool {
@@ -186,15 +187,18 @@ func (sh *syncShard) killClients(c *conn, p *primary) error {
 	return nil
 }
 
-func (sh *syncShard) Clear(ctx context.Context, db int64) error {
+func (sh *syncShard) Clear(ctx context.Context, db int64, only *slots.Set) error {
 	for _, p := range sh.connections().targets {
+		if commonSlots(&p.slots, only) == 0 {
+			continue
+		}
 		c, client, err := sh.y.target.connect(ctx, &p)
 		if err != nil {
 			return err
 		}
 		sh.clients = append(sh.clients, client)
 		stop := context.AfterFunc(ctx, c.close)
-		err = sh.clearNode(c, &p, db)
+		err = sh.clearNode(c, &p, db, only)
 		stop()
 		c.close()
 		if err != nil {
@@ -205,27 +209,76 @@ func (sh *syncShard) Clear(ctx context.Context, db int64) error {
 	return nil
 }
 
-func (sh *syncShard) clearNode(c *conn, p *primary, only int64) error {
-	return eachDatabase(c, func(db database) error {
-		if only != datasync.AllDatabases && only != db.index {
-			return nil
-		}
-		if commonSlots(&p.slots, &sh.slots) == p.slots.Len() {
-			_, err := c.doWithin(restoreLimit, "FLUSHDB", "ASYNC")
-			return err
-		}
-		return scanAll(c, []string{"SCAN"}, nil, func(keys []string) error {
-			var deletions [][]string
-			for _, key := range keys {
-				if sh.slots.Has(slots.Of([]byte(key))) {
-					deletions = append(deletions, []string{"UNLINK", key})
-				}
+func (sh *syncShard) clearNode(c *conn, p *primary, index int64, only *slots.Set) error {
+	unlink := func(keys []string) error {
+		var deletions [][]string
+		for _, key := range keys {
+			if only.Has(slots.Of([]byte(key))) {
+				deletions = append(deletions, []string{"UNLINK", key})
 			}
-			_, err := c.all(deletions...)
+		}
+		_, err := c.all(deletions...)
+		return err
+	}
+	return eachDatabase(c, func(db database) error {
+		switch {
+		case index != datasync.AllDatabases && index != db.index:
+			return nil
+		case commonSlots(&p.slots, only) == p.slots.Len():
+			_, err := c.doWithin(restoreLimit, "FLUSHDB", "ASYNC")
+			sh.abandonOthers(p)
 			return err
-		})
+		case only.Len() == 1 && !sh.y.target.standalone:
+			return emptySlot(c, only.String(), unlink)
+		}
+		return scanAll(c, []string{"SCAN"}, nil, unlink)
 	})
 }
+
+// abandonOthers makes the other shards that write to a flushed node start again. There are none, unless the node has
+// gained slots since this shard connected to it.
+func (sh *syncShard) abandonOthers(flushed *primary) {
+	for _, other := range sh.y.shards {
+		used := other.connections()
+		if other != sh && slices.ContainsFunc(used.targets, func(p primary) bool { return p.runID == flushed.runID }) {
+			used.abandon(datasync.Transient(fmt.Errorf("target node %s was flushed during a slot migration", flushed.addr)))
+		}
+	}
+}
+
+// emptySlot passes the keys of a slot to unlink until there are none.
+func emptySlot(c *conn, slot string, unlink func(keys []string) error) error {
+	for {
+		v, err := c.do("CLUSTER", "GETKEYSINSLOT", slot, strconv.Itoa(scanCount))
+		if err != nil || len(v.Elems) == 0 {
+			return err
+		}
+		if err := unlink(elementTexts(v)); err != nil {
+			return err
+		}
+	}
+}
+
+func elementTexts(v resp.Value) []string {
+	texts := make([]string, len(v.Elems))
+	for i := range v.Elems {
+		texts[i] = v.Elems[i].Str
+	}
+	return texts
+}
+
+func (sh *syncShard) Shifted(db int64, key []byte, kind datasync.TTLKind) {
+	sh.y.target.shifted.add(db, key, kind)
+}
+
+func (sh *syncShard) CaughtUp() {
+	select {
+	case sh.y.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (sh *syncShard) Differs(why datasync.Difference, key []byte) { sh.y.report.differs(why, key) }
 
 func (sh *syncShard) FunctionsChanged() { sh.y.staleFuncs.Store(true) }
 
@@ -243,11 +296,7 @@ func scanAll(c *conn, command, options []string, f func(names []string) error) e
 		if len(v.Elems) != 2 {
 			return errors.New(c.addr + ": unexpected reply to " + command[0])
 		}
-		var names []string
-		for _, e := range v.Elems[1].Elems {
-			names = append(names, e.Str)
-		}
-		if err := f(names); err != nil {
+		if err := f(elementTexts(v.Elems[1])); err != nil {
 			return err
 		}
 		if cursor = v.Elems[0].Str; cursor == "0" {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -19,6 +20,7 @@ type syncEvent struct {
 	Error     string          `json:"error,omitempty"`
 	DrainMS   *int64          `json:"drain_ms,omitempty"`
 	PauseEnds time.Time       `json:"pause_ends,omitzero"`
+	Warnings  []string        `json:"warnings,omitempty"`
 	Shards    []shardProgress `json:"shards"`
 }
 
@@ -41,6 +43,9 @@ type syncReport struct {
 	mu     sync.Mutex // guards out and what follows
 	shown  time.Time
 	states string // as last shown
+
+	differences []datasync.Difference
+	warnings    []string // one for each difference
 }
 
 func (r *syncReport) snapshot() (all []shardProgress) {
@@ -99,6 +104,30 @@ func (r *syncReport) notice(text string) {
 	r.emit(syncEvent{Event: "notice", Message: text}, func() { r.out.warning(text) })
 }
 
+// differs reports the first key with each kind of difference, at once and again at the end.
+func (r *syncReport) differs(why datasync.Difference, key []byte) {
+	r.mu.Lock()
+	if slices.Contains(r.differences, why) {
+		r.mu.Unlock()
+		return
+	}
+	text := fmt.Sprintf("Key %.100q and later ones may differ: %s.", key, why)
+	r.differences, r.warnings = append(r.differences, why), append(r.warnings, text)
+	r.mu.Unlock()
+	r.notice(text)
+}
+
+// finish emits the last event of a successful run. The shards must have stopped.
+func (r *syncReport) finish(e syncEvent, text func()) {
+	e.Warnings = r.warnings
+	r.emit(e, func() {
+		for _, warning := range r.warnings {
+			r.out.warning(warning)
+		}
+		text()
+	})
+}
+
 func (r *syncReport) prompt(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,7 +139,7 @@ func (r *syncReport) synced() {
 }
 
 func (r *syncReport) stopped(text string) {
-	r.emit(syncEvent{Event: "stopped", Message: text}, func() { r.out.sayf("%s", text) })
+	r.finish(syncEvent{Event: "stopped", Message: text}, func() { r.out.sayf("%s", text) })
 }
 
 func (r *syncReport) failed(err error) {
@@ -119,7 +148,7 @@ func (r *syncReport) failed(err error) {
 
 func (r *syncReport) cutover(target string, drain time.Duration, pauseEnds time.Time) {
 	ms := drain.Milliseconds()
-	r.emit(syncEvent{Event: "cutover", DrainMS: &ms, PauseEnds: pauseEnds.UTC().Truncate(time.Millisecond)}, func() {
+	r.finish(syncEvent{Event: "cutover", DrainMS: &ms, PauseEnds: pauseEnds.UTC().Truncate(time.Millisecond)}, func() {
 		r.out.okf("The target has every write of the source (drained in %v).", drain.Round(time.Millisecond))
 		r.out.sayf("Switch the clients to %s now. Writes on the source are paused until %s (%v from now). Later writes to it are not copied.",
 			target, clockTime(pauseEnds), time.Until(pauseEnds).Truncate(time.Second))

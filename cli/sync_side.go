@@ -5,10 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -33,7 +30,10 @@ type primary struct {
 type sideNode struct {
 	addr    string
 	conn    *conn // nil until it is needed, and after an error
-	failing bool  // according to other nodes
+	failing bool  // according to other nodes; outside a cluster, according to a probe
+
+	detached time.Time // since when the standalone primary has not listed it as a replica
+	retired  bool      // that was more than rivalLimit ago
 
 	// The result of the last probe.
 	err   error
@@ -244,43 +244,15 @@ func (d *side) learnMembers() {
 
 var errNotProbed = errors.New("the node has not answered")
 
-// standalonePrimary follows a failover by Sentinel or FAILOVER to a replica that continues the primary's stream.
-func (d *side) standalonePrimary(ctx context.Context) ([]primary, error) {
-	m := d.members[d.current]
-	if d.probe(ctx, m); !m.isPrimary() {
-		cause := cmp.Or(m.err, fmt.Errorf("%s has become a replica", m.addr))
-		m = nil
-		for addr, replica := range d.members {
-			if addr == d.current {
-				continue
-			}
-			if d.probe(ctx, replica); replica.isPrimary() && infoField(replica.info, "master_replid2") == d.replID {
-				m = replica
-			}
-		}
-		if m == nil {
-			return nil, cause
-		}
-	}
-	p := m.asPrimary()
-	p.slots = *slots.Full()
-	d.current, d.replID = p.addr, p.replID
-	for i := range InfoNumber(m.info, "connected_slaves") {
-		fields := strings.NewReplacer(",", "\n", "=", ":").Replace(infoField(m.info, "slave"+strconv.FormatInt(i, 10)))
-		addr := net.JoinHostPort(infoField(fields, "ip"), infoField(fields, "port"))
-		if InfoNumber(fields, "port") != 0 && d.members[addr] == nil {
-			d.members[addr] = &sideNode{addr: addr}
-		}
-	}
-	return []primary{p}, nil
-}
-
-// replicas returns the addresses of the cluster's replicas that answered the last look.
-func (d *side) replicas() (addrs []string) {
+// replicas returns the addresses of the replicas that answer.
+func (d *side) replicas(ctx context.Context) (addrs []string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.standalone {
+		return d.standaloneReplicas(ctx)
+	}
 	for _, m := range d.members {
-		if !d.standalone && m.err == nil && !m.isPrimary() {
+		if m.err == nil && !m.isPrimary() {
 			addrs = append(addrs, m.addr)
 		}
 	}

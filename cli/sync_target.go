@@ -17,15 +17,15 @@ type syncTarget struct {
 	accepts datasync.Target
 	former  *former
 
-	changing sync.Mutex         // guards changed, and is held while a setting changes
+	shifted shiftedKeys
+
+	changing sync.Mutex         // guards what follows, and is held while a setting changes
 	changed  map[string]setting // by address
+	guarded  map[string]bool    // run IDs of the nodes that were seen to keep their keys
 }
 
 // setting is a directive that keeps a node from removing keys by itself.
-type setting struct {
-	name, original string
-	runID          string // of the process that has confirmed the change
-}
+type setting struct{ name, original string }
 
 // targetClient identifies a connection to the target.
 type targetClient struct{ runID, id string }
@@ -33,6 +33,18 @@ type targetClient struct{ runID, id string }
 func (t *syncTarget) close() {
 	t.side.close()
 	t.former.close()
+	t.shifted.reset(nil)
+}
+
+// convert is datasync.Target.Convert.
+func (t *syncTarget) convert(payload []byte) (converted []byte, reduced bool, err error) {
+	if converted = t.former.fit(payload, t.accepts.Versions); converted != nil {
+		return converted, false, nil
+	}
+	if converted = t.former.reduce(payload, t.accepts.Versions); converted != nil {
+		return converted, true, nil
+	}
+	return nil, false, errors.New("the value cannot be converted to an RDB version that the target reads")
 }
 
 // configValue returns the value of a directive, or "" if the node does not have it or does not tell.
@@ -58,7 +70,7 @@ func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *conn, client t
 			c.close()
 		}
 	}()
-	replies, err := c.all([]string{"INFO", "server", "memory"}, []string{"CLIENT", "ID"})
+	replies, err := c.all([]string{"INFO", "server"}, []string{"CLIENT", "ID"})
 	if err != nil {
 		return nil, client, retryable(err)
 	}
@@ -66,7 +78,7 @@ func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *conn, client t
 	if client.runID != p.runID {
 		return nil, client, datasync.Transient(fmt.Errorf("%s has restarted", p.addr))
 	}
-	if err := t.keepKeys(c, replies[0].Str); err != nil {
+	if err := t.keepKeys(c, client.runID); err != nil {
 		return nil, client, err
 	}
 	if t.accepts.ImportMode {
@@ -78,36 +90,35 @@ func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *conn, client t
 }
 
 // keepKeys turns on import mode, or turns off eviction on a node without it.
-func (t *syncTarget) keepKeys(c *conn, info string) (err error) {
+func (t *syncTarget) keepKeys(c *conn, runID string) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
+	info, err := c.text("INFO", "memory")
+	if err != nil {
+		return retryable(err)
+	}
 	name, wanted, current := "maxmemory-policy", "noeviction", infoField(info, "maxmemory_policy")
 	if t.accepts.ImportMode {
 		name, wanted = "import-mode", "yes"
-	} else if current == wanted || InfoNumber(info, "maxmemory") == 0 {
-		return nil
+		if current, err = configValue(c, name); err != nil {
+			return retryable(err)
+		}
+	} else if InfoNumber(info, "maxmemory") == 0 {
+		current = wanted
 	}
-	if current, err = configValue(c, name); err != nil {
-		return retryable(err)
+	if current != wanted {
+		if t.guarded[runID] {
+			return fmt.Errorf("%s is no longer %s on target node %s, so it may have removed keys", name, wanted, c.addr)
+		}
+		t.changed[c.addr] = setting{name, current} // It may take effect even if the reply is lost.
+		if _, err := c.do("CONFIG", "SET", name, wanted); err != nil {
+			if errorReply(err) != "" {
+				delete(t.changed, c.addr)
+			}
+			return retryable(fmt.Errorf("cannot set %s to %s, which keeps the target from removing keys during the sync: %w", name, wanted, err))
+		}
 	}
-	s, known := t.changed[c.addr]
-	runID := infoField(info, "run_id")
-	switch {
-	case current == wanted:
-		return nil
-	case known && s.runID == runID:
-		return fmt.Errorf("%s was changed on target node %s during the sync, so it may have removed keys", name, c.addr)
-	case current != "":
-		s = setting{name: name, original: current}
-		t.changed[c.addr] = s // It may take effect even if the reply is lost.
-	}
-	if _, err := c.do("CONFIG", "SET", name, wanted); err != nil {
-		return retryable(fmt.Errorf("cannot set %s to %s, which keeps the target from removing keys during the sync: %w", name, wanted, err))
-	}
-	if current != "" {
-		s.runID = runID
-		t.changed[c.addr] = s
-	}
+	t.guarded[runID] = true
 	return nil
 }
 
@@ -126,28 +137,35 @@ func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) erro
 	if err != nil {
 		return err
 	}
+	var killing sync.Mutex
+	return t.eachOwner(ctx, primaries, func(c *conn, p *primary) (err error) {
+		killing.Lock()
+		for _, sh := range shards {
+			err = errors.Join(err, sh.killClients(c, p))
+		}
+		killing.Unlock()
+		if err != nil || t.accepts.ImportMode {
+			return err
+		}
+		return t.restoreTTLs(c, p)
+	})
+}
+
+// eachOwner calls f concurrently, with a new connection to each of the primaries that has slots.
+func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(*conn, *primary) error) error {
 	errs := make([]error, len(primaries))
 	var all sync.WaitGroup
-	var killing sync.Mutex
 	for i := range primaries {
 		p := &primaries[i]
 		if p.slots.Empty() {
 			continue
 		}
 		all.Go(func() {
-			c, _, err := t.connect(ctx, p)
-			if err != nil {
-				errs[i] = err
-				return
-			}
-			defer c.close()
-			killing.Lock()
-			for _, sh := range shards {
-				err = errors.Join(err, sh.killClients(c, p))
-			}
-			killing.Unlock()
-			if errs[i] = err; err == nil && !t.accepts.ImportMode {
-				errs[i] = restoreTTLs(c, t.accepts.HasFieldTTLs())
+			var c *conn
+			if c, _, errs[i] = t.connect(ctx, p); errs[i] == nil {
+				defer c.close()
+				defer context.AfterFunc(ctx, c.close)()
+				errs[i] = f(c, p)
 			}
 		})
 	}
@@ -177,15 +195,25 @@ func (t *syncTarget) restoreSettings(ctx context.Context, warn func(string)) (fa
 }
 
 // database is a line of INFO keyspace.
-type database struct{ index, keys, expires int64 }
+type database struct {
+	index, keys, expires int64
+	fieldExpires         int64 // hashes with field TTLs; -1 if the node does not tell
+}
 
 // databasesIn returns the databases that have keys.
 func databasesIn(info string) (found []database) {
 	for line := range strings.Lines(info) {
-		var db database
-		if _, err := fmt.Sscanf(line, "db%d:keys=%d,expires=%d", &db.index, &db.keys, &db.expires); err == nil && db.keys > 0 {
-			found = append(found, db)
+		db := database{fieldExpires: -1}
+		if _, err := fmt.Sscanf(line, "db%d:keys=%d,expires=%d", &db.index, &db.keys, &db.expires); err != nil || db.keys == 0 {
+			continue
 		}
+		for field := range strings.SplitSeq(strings.TrimSpace(line), ",") {
+			name, value, _ := strings.Cut(field, "=")
+			if n, err := strconv.ParseInt(value, 10, 64); err == nil && (name == "subexpiry" || name == "keys_with_volatile_items") {
+				db.fieldExpires = n
+			}
+		}
+		found = append(found, db)
 	}
 	return found
 }

@@ -1,38 +1,149 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
+	"sync"
 
 	"clusternode/internal/datasync"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
+// A target without import mode has shifted TTLs, which are restored while the source is paused. To keep the pause
+// short, their keys are listed before it. The lists are only hints: if they yield fewer keys than INFO keyspace
+// counts, the database is scanned.
+
+// shiftedKeys lists the target's keys that have shifted TTLs. It is safe for concurrent use.
+type shiftedKeys struct {
+	mu     sync.Mutex // guards what follows
+	owners []primary  // nil: nothing is listed
+	lists  map[shiftedListID]*datasync.KeyList
+}
+
+type shiftedListID struct {
+	runID string
+	db    int64
+	kind  datasync.TTLKind
+}
+
+// reset empties the lists, and makes add list the keys of the given primaries.
+func (s *shiftedKeys) reset(owners []primary) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, list := range s.lists {
+		list.Close()
+	}
+	s.owners, s.lists = owners, map[shiftedListID]*datasync.KeyList{}
+}
+
+func (s *shiftedKeys) add(db int64, key []byte, kind datasync.TTLKind) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	slot := slots.Of(key)
+	for i := range s.owners {
+		if !s.owners[i].slots.Has(slot) {
+			continue
+		}
+		id := shiftedListID{s.owners[i].runID, db, kind}
+		if s.lists[id] == nil {
+			s.lists[id] = new(datasync.KeyList)
+		}
+		s.lists[id].Add(string(key))
+	}
+}
+
+// list returns nil if there is no such list.
+func (s *shiftedKeys) list(id shiftedListID) *datasync.KeyList {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.lists[id]
+}
+
+// ttlSearch finds one kind of shifted TTL in one database of a node.
+type ttlSearch struct {
+	db          database
+	kind        datasync.TTLKind
+	count       int64 // keys with this kind of TTL; -1 if unknown
+	scanOptions []string
+	// find calls found with the commands that restore the TTLs of some of the keys.
+	find func(c *conn, keys []string, found func(commands [][]string) error) error
+}
+
+// eachTTLSearch selects each database, and calls f for the kinds of TTLs that it may have.
+func (t *syncTarget) eachTTLSearch(c *conn, f func(ttlSearch) error) error {
+	return eachDatabase(c, func(db database) (err error) {
+		if db.expires != 0 {
+			err = f(ttlSearch{db, datasync.KeyTTL, db.expires, nil, findKeyTTLs})
+		}
+		if err == nil && db.fieldExpires != 0 && t.accepts.HasFieldTTLs() {
+			err = f(ttlSearch{db, datasync.FieldTTL, db.fieldExpires, []string{"TYPE", "hash"}, findFieldTTLs})
+		}
+		return err
+	})
+}
+
+// listShifted scans the target while the shards run. They add the keys that they give a TTL from now on.
+func (t *syncTarget) listShifted(ctx context.Context) error {
+	primaries, err := t.primaries(ctx)
+	if err != nil {
+		return err
+	}
+	t.shifted.reset(primaries)
+	return t.eachOwner(ctx, primaries, func(c *conn, _ *primary) error {
+		return t.eachTTLSearch(c, func(s ttlSearch) error {
+			return scanAll(c, []string{"SCAN"}, s.scanOptions, func(keys []string) error {
+				return s.find(c, keys, func(commands [][]string) error {
+					for i, command := range commands {
+						if i == 0 || command[1] != commands[i-1][1] {
+							t.shifted.add(s.db.index, []byte(command[1]), s.kind)
+						}
+					}
+					return nil
+				})
+			})
+		})
+	})
+}
+
 // restoreTTLs gives keys and hash fields the expiration times that they have on the source.
-func restoreTTLs(c *conn, fieldsToo bool) error {
-	return eachDatabase(c, func(db database) error {
-		if db.expires > 0 {
-			err := scanAll(c, []string{"SCAN"}, nil, func(keys []string) error { return restoreKeyTTLs(c, keys) })
-			if err != nil {
+func (t *syncTarget) restoreTTLs(c *conn, p *primary) error {
+	return t.eachTTLSearch(c, func(s ttlSearch) error {
+		var restored int64 // A restored TTL is not found again, so no key is counted twice.
+		restore := func(keys []string) error {
+			changed := map[string]bool{}
+			err := s.find(c, keys, func(commands [][]string) error {
+				for _, command := range commands {
+					changed[command[1]] = true
+				}
+				_, err := c.all(commands...)
+				return err
+			})
+			restored += int64(len(changed))
+			return err
+		}
+		if list := t.shifted.list(shiftedListID{p.runID, s.db.index, s.kind}); list != nil && list.Len() < 2*s.db.keys {
+			if err := list.Pages(scanCount, restore); err != nil || restored == s.count {
 				return err
 			}
 		}
-		if !fieldsToo {
-			return nil
-		}
-		return scanAll(c, []string{"SCAN"}, []string{"TYPE", "hash"}, func(keys []string) error { return restoreFieldTTLs(c, keys) })
+		return scanAll(c, []string{"SCAN"}, s.scanOptions, restore)
 	})
 }
 
 // originalExpiry takes a reply of PEXPIRETIME or an element of HPEXPIRETIME.
 func originalExpiry(v resp.Value) (at string, shifted bool) {
 	n, _ := strconv.ParseInt(v.Str, 10, 64) // an integer reply
-	n, shifted = datasync.OriginalExpiry(n)
-	return strconv.FormatInt(n, 10), shifted
+	if n, shifted = datasync.OriginalExpiry(n); !shifted {
+		return "", false
+	}
+	return strconv.FormatInt(n, 10), true
 }
 
-func restoreKeyTTLs(c *conn, keys []string) error {
+func findKeyTTLs(c *conn, keys []string, found func([][]string) error) error {
 	var reads, writes [][]string
 	for _, key := range keys {
 		reads = append(reads, []string{"PEXPIRETIME", key})
@@ -46,24 +157,39 @@ func restoreKeyTTLs(c *conn, keys []string) error {
 			writes = append(writes, []string{"PEXPIREAT", keys[i], at})
 		}
 	}
-	_, err = c.all(writes...)
-	return err
+	return found(writes)
 }
 
-// restoreFieldTTLs scans several hashes at a time, so that small ones do not cost round trips each.
-func restoreFieldTTLs(c *conn, keys []string) error {
+// readHashes is c.all that lets WRONGTYPE replies through, because a listed key need not be a hash any more.
+func readHashes(c *conn, commands [][]string) ([]resp.Value, error) {
+	replies, err := c.exchange(patience, commands)
+	for _, v := range replies {
+		if v.IsError() && !strings.HasPrefix(v.Str, "WRONGTYPE") {
+			return nil, explain(c.addr, v.Str)
+		}
+	}
+	return replies, err
+}
+
+// findFieldTTLs scans several hashes at a time, so that small ones do not cost round trips each.
+func findFieldTTLs(c *conn, keys []string, found func([][]string) error) error {
 	const hashesAtOnce, fieldsAtOnce = 128, "128"
+	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
 	var scans [][]string
 	for len(keys)+len(scans) > 0 {
 		for ; len(keys) > 0 && len(scans) < hashesAtOnce; keys = keys[1:] {
 			scans = append(scans, []string{"HSCAN", keys[0], "0", "COUNT", fieldsAtOnce, "NOVALUES"})
 		}
-		pages, err := c.all(scans...)
+		pages, err := readHashes(c, scans)
 		if err != nil {
 			return err
 		}
 		var reads [][]string
 		for i, page := range pages {
+			if page.IsError() {
+				scans[i][2] = "0"
+				continue
+			}
 			if len(page.Elems) != 2 {
 				return errors.New(c.addr + ": unexpected reply to HSCAN")
 			}
@@ -73,7 +199,7 @@ func restoreFieldTTLs(c *conn, keys []string) error {
 			}
 		}
 		scans = slices.DeleteFunc(scans, func(scan []string) bool { return scan[2] == "0" })
-		times, err := c.all(reads...)
+		times, err := readHashes(c, reads)
 		if err != nil {
 			return err
 		}
@@ -85,7 +211,7 @@ func restoreFieldTTLs(c *conn, keys []string) error {
 				}
 			}
 		}
-		if _, err := c.all(writes...); err != nil {
+		if err := found(writes); err != nil {
 			return err
 		}
 	}

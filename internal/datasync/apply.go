@@ -32,7 +32,7 @@ func (a *applier) run(in *receiver) error {
 		return err
 	}
 	if a.dirty {
-		if err := a.host.Clear(a.ctx, AllDatabases); err != nil {
+		if err := a.host.Clear(a.ctx, AllDatabases, a.slots); err != nil {
 			return err
 		}
 	}
@@ -78,16 +78,30 @@ func (a *applier) applySnapshot(from *spool) error {
 	}
 }
 
-func (a *applier) applyKey(in *rdb.FileReader, it rdb.Item) error {
+func (a *applier) applyKey(in *rdb.FileReader, it rdb.Item) (err error) {
 	if it.Module {
-		return fmt.Errorf("sync cannot copy values of type %s", it.Unsupported.Type)
+		return unsupportedType(it.Unsupported.Type)
+	}
+	if it.Metadata {
+		a.host.Differs(moduleMetadata, it.Name)
+	}
+	a.out.db, a.key = int64(it.DB), append(a.key[:0], it.Name...)
+	meta := keyMetadata{idle: it.Idle, freq: int64(it.Freq)}
+	if it.HasExpire {
+		if meta.expireAt, err = a.target.expiry(it.ExpireAt); err != nil {
+			return err
+		}
+	}
+	if meta.idle < 0 && meta.freq < 0 { // SET costs both sides less than RESTORE, but cannot set these.
+		if value, ok := in.PlainString(); ok {
+			return a.sendSet(setExpiry{at: meta.expireAt}, func(to encoder) error { to.bytes(value); return nil })
+		}
 	}
 	a.value.reset()
 	if err := in.WritePayload(&a.value); err != nil {
 		return err
 	}
-	a.out.db = int64(it.DB)
-	return a.restore(it.Name, keyMetadata{expires: it.HasExpire, expireAt: it.ExpireAt, idle: it.Idle, freq: int64(it.Freq)})
+	return a.restore(meta)
 }
 
 // applyStream applies the stream that begins after offset start.
@@ -100,7 +114,10 @@ func (a *applier) applyStream(from *spool, start int64) error {
 				return err
 			}
 			a.update(func(st *Status) { st.Applied, st.Writes, st.copied = in.offset, a.writes, true })
-			a.caughtUp = a.caughtUp || idle
+			if idle && !a.caughtUp {
+				a.caughtUp = true
+				a.host.CaughtUp()
+			}
 			confirmAt = in.offset + confirmBytes
 			a.out.keepAlive()
 		}

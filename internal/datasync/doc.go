@@ -10,7 +10,8 @@
 //
 // Nothing is ever sent to the target twice. If the source cannot continue, or a connection to the target fails, the
 // copy is abandoned: the shard's slots are deleted on the target and copied again. Errors that a new copy may
-// resolve are marked with [Transient]. All others end the synchronization.
+// resolve are marked with [Transient]. All others end the synchronization. What can be carried only
+// approximately is reported as a [Difference].
 //
 // # Expiration
 //

@@ -27,7 +27,12 @@ func (e encoder) text(arg string) {
 	e.lineEnd()
 }
 
-func (e encoder) number(n int64) { e.text(strconv.FormatInt(n, 10)) }
+func (e encoder) number(n int64) {
+	var buf [20]byte
+	digits := strconv.AppendInt(buf[:0], n, 10)
+	e.header('$', int64(len(digits)))
+	e.w.Write(append(append(e.w.AvailableBuffer(), digits...), '\r', '\n'))
+}
 
 func (e encoder) blob(b *blob) error {
 	if b.file == nil {

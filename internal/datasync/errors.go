@@ -46,3 +46,19 @@ func keyError(key []byte, err error) error {
 	}
 	return fmt.Errorf("key %q: %w", shown(key), err)
 }
+
+func unsupportedType(name string) error {
+	return fmt.Errorf("sync cannot copy values of type %s: delete the key on the source", name)
+}
+
+// Difference is a reason why a key may not be exactly the same on the target. It does not stop the synchronization.
+type Difference string
+
+const (
+	inexactTrim          Difference = "Redis does not replicate this trimming with ACKED or DELREF exactly, so the target may trim other entries"
+	noIdempotency        Difference = "the target has no idempotent XADD, so idempotency records and limits are not copied"
+	reducedStream        Difference = "the target lacks the stream features of Redis 8.8, so idempotency records and limits are not copied, and NACKed entries go to the consumer nacked"
+	largeIdempotentEntry Difference = "the idempotency record of an IDMPAUTO entry over 8 MiB is not copied"
+	staleRecord          Difference = "the target still had an older idempotency record for a message, and may not detect a retry of it"
+	moduleMetadata       Difference = "metadata that a module has attached to a key is not copied"
+)

@@ -35,10 +35,27 @@ func (t *Target) expiry(at int64) (int64, error) {
 	return shiftExpiry(at)
 }
 
-// fieldExpiry is expiry for a hash field.
-func (t *Target) fieldExpiry(at int64) (int64, error) {
-	t.fieldTTLs.Store(true)
-	return t.expiry(at)
+// TTLKind is what a TTL belongs to.
+type TTLKind uint8
+
+// The kinds of TTLs.
+const (
+	KeyTTL TTLKind = iota
+	FieldTTL
+)
+
+// noteExpiry tells the host about a key that may get a shifted expiration time.
+func (a *applier) noteExpiry(key []byte, kind TTLKind) {
+	if !a.target.ImportMode {
+		a.host.Shifted(a.out.db, key, kind)
+	}
+}
+
+// fieldExpiry is expiry for a hash field of a.key.
+func (a *applier) fieldExpiry(at int64) (int64, error) {
+	a.target.fieldTTLs.Store(true)
+	a.noteExpiry(a.key, FieldTTL)
+	return a.target.expiry(at)
 }
 
 // HasFieldTTLs reports whether a hash field TTL was sent to the target.

@@ -31,8 +31,7 @@ type batch struct {
 
 type sentCommand struct {
 	name   string
-	keyEnd int    // in batch.keys
-	expect string // the required reply; "" for any that is not an error
+	keyEnd int // in batch.keys
 }
 
 // link is a pipelined connection to a primary of the target. The applier writes, and readReplies reads.
@@ -43,13 +42,15 @@ type link struct {
 	db   int64       // selected
 	fail func(error) // abandons the copy
 
+	differs func(Difference, []byte)
+
 	next       *batch
 	sent, free chan *batch
 	unanswered sync.WaitGroup // batches
 }
 
-func newLink(p Primary, bufferSize int, fail func(error)) *link {
-	l := &link{addr: p.Addr, conn: p.Conn, fail: fail, next: new(batch), sent: make(chan *batch, 2), free: make(chan *batch, 4)}
+func newLink(p Primary, bufferSize int, fail func(error), differs func(Difference, []byte)) *link {
+	l := &link{addr: p.Addr, conn: p.Conn, fail: fail, differs: differs, next: new(batch), sent: make(chan *batch, 2), free: make(chan *batch, 4)}
 	l.w = bufio.NewWriterSize(l, bufferSize)
 	return l
 }
@@ -88,9 +89,6 @@ func (l *link) command(name string, key []byte, args int64) {
 	l.header('*', args+1)
 	l.text(name)
 }
-
-// expect sets the reply that the current command must get.
-func (l *link) expect(reply string) { l.next.commands[len(l.next.commands)-1].expect = reply }
 
 // flush sends the buffered commands, which must be complete.
 func (l *link) flush() {
@@ -132,24 +130,14 @@ func (l *link) check(in *bufio.Reader, b *batch) error {
 	for _, c := range b.commands {
 		key := b.keys[keyStart:c.keyEnd]
 		keyStart = c.keyEnd
-		if c.expect == "" {
-			refusal, err := skipReply(in, 0)
-			if err != nil {
-				return fmt.Errorf("target node %s: %w", l.addr, err)
-			}
-			if refusal != "" {
-				return l.refused(c.name, key, refusal)
-			}
-			continue
-		}
-		v, err := resp.ReadValue(in, resp.ReplyLimits{MaxBulk: 1024, MaxElems: 1, MaxDepth: 1})
+		refusal, err := skipReply(in, 0)
 		switch {
 		case err != nil:
 			return fmt.Errorf("target node %s: %w", l.addr, err)
-		case v.IsError():
-			return l.refused(c.name, key, v.Str)
-		case v.Str != c.expect:
-			return Transient(fmt.Errorf("target node %s answered %s of key %q with %q instead of %q", l.addr, strings.ToUpper(c.name), key, v.Str, c.expect))
+		case refusal == staleRecordReply:
+			l.differs(staleRecord, key)
+		case refusal != "":
+			return l.refused(c.name, key, refusal)
 		}
 	}
 	return nil
@@ -167,6 +155,8 @@ func (l *link) refused(name string, key []byte, reply string) error {
 		return Transient(err)
 	case strings.HasPrefix(reply, "CROSSSLOT"):
 		return fmt.Errorf("%w; this cross-slot command cannot be split, so give its keys a common hash tag", err)
+	case name == "select":
+		return fmt.Errorf("%w; the source uses a database that the target lacks, so raise cluster-databases or databases", err)
 	case strings.HasPrefix(reply, "OOM"):
 		return fmt.Errorf("%w; raise maxmemory on the target", err)
 	}
@@ -175,7 +165,12 @@ func (l *link) refused(name string, key []byte, reply string) error {
 
 var errBadReply = errors.New("malformed reply")
 
-// skipReply discards a RESP2 reply of any size. It returns the first error reply in it, as EXEC may have one.
+// staleRecordReply is the only error reply that is tolerated. XIDMPRECORD gets it if the source has expired a record
+// and the target has not yet.
+const staleRecordReply = "ERR IID already exists for this producer with a different stream ID"
+
+// skipReply discards a RESP2 reply of any size. It returns the first error reply in it, as EXEC may have one, and
+// stops reading there. Only staleRecordReply gives way to a later one.
 func skipReply(in *bufio.Reader, depth int) (refusal string, err error) {
 	line, err := in.ReadSlice('\n')
 	if errors.Is(err, bufio.ErrBufferFull) && line[0] == '-' {
@@ -201,8 +196,10 @@ func skipReply(in *bufio.Reader, depth int) (refusal string, err error) {
 	case kind == '$' && n >= 0:
 		_, err = in.Discard(int(n) + 2)
 	case kind == '*':
-		for ; n > 0 && refusal == "" && err == nil; n-- {
-			refusal, err = skipReply(in, depth+1)
+		for ; n > 0 && (refusal == "" || refusal == staleRecordReply) && err == nil; n-- {
+			var inner string
+			inner, err = skipReply(in, depth+1)
+			refusal = cmp.Or(inner, refusal)
 		}
 	}
 	return refusal, err

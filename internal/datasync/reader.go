@@ -94,6 +94,11 @@ func (r *commandReader) word(dst []byte) ([]byte, error) {
 	if n > maxWord {
 		return nil, fmt.Errorf("a key or option has %d bytes, and sync supports at most %d", n, maxWord)
 	}
+	return r.bytes(dst, n)
+}
+
+// bytes reads the n bytes of the argument into the memory of dst.
+func (r *commandReader) bytes(dst []byte, n int64) ([]byte, error) {
 	dst = slices.Grow(dst[:0], int(n))[:n]
 	if _, err := io.ReadFull(r.in, dst); err != nil {
 		return nil, err

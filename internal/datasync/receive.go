@@ -40,7 +40,7 @@ func (r *receiver) run(ctx context.Context) (err error) {
 	id, offset := f.answer.ID, f.answer.Offset
 	r.start = offset
 	r.update(func(st *Status) {
-		*st = Status{Source: f.addr, ReplicationID: id, Copies: st.Copies + 1, Received: offset, connected: true}
+		*st = Status{Source: f.addr, ReplicationID: id, Copies: st.Copies + 1, Start: offset, Received: offset, connected: true}
 	})
 	if err := r.receiveSnapshot(ctx, f); err != nil {
 		f.wire.Conn().Close()

@@ -14,25 +14,18 @@ const maxConverted = 24 << 20
 
 // keyMetadata is what RESTORE sets besides the value.
 type keyMetadata struct {
-	expires    bool
-	expireAt   int64 // Unix milliseconds
+	expireAt   int64 // for the target; 0 for none
 	idle, freq int64 // negative if unknown
 }
 
-// restore replaces a key on the target with the DUMP payload in a.value.
-func (a *applier) restore(key []byte, meta keyMetadata) (err error) {
-	var expireAt int64
-	if meta.expires {
-		if expireAt, err = a.target.expiry(meta.expireAt); err != nil {
-			return err
-		}
-	}
+// restore replaces a.key on the target with the DUMP payload in a.value.
+func (a *applier) restore(meta keyMetadata) error {
 	payload, err := rdb.InspectPayload(&a.value, a.value.size)
 	if err != nil {
 		return err
 	}
 	if payload.HasFieldTTLs() {
-		return a.restoreFields(key, expireAt, payload)
+		return a.restoreFields(meta.expireAt, payload)
 	}
 	var converted []byte
 	if !slices.Contains(a.target.Versions, payload.Version) {
@@ -52,11 +45,14 @@ func (a *applier) restore(key []byte, meta keyMetadata) (err error) {
 	if argument >= 0 {
 		args += 2
 	}
-	l, err := a.out.keyCommand("restore", key, args)
+	if meta.expireAt != 0 {
+		a.noteExpiry(a.key, KeyTTL)
+	}
+	l, err := a.out.keyCommand("restore", a.key, args)
 	if err != nil {
 		return err
 	}
-	l.number(expireAt)
+	l.number(meta.expireAt)
 	if converted != nil {
 		l.bytes(converted)
 	} else if err := l.blob(&a.value); err != nil {
@@ -79,20 +75,24 @@ func (a *applier) convert(version int) ([]byte, error) {
 	if _, err := io.ReadFull(a.value.reader(), payload); err != nil {
 		return nil, err
 	}
-	return a.target.Convert(payload)
+	converted, reduced, err := a.target.Convert(payload)
+	if reduced {
+		a.host.Differs(reducedStream, a.key)
+	}
+	return converted, err
 }
 
 // restoreFields writes a hash with field TTLs by commands. Redis and Valkey cannot read each other's payloads for
 // it, and RESTORE may drop fields whose time has passed.
-func (a *applier) restoreFields(key []byte, expireAt int64, payload rdb.PayloadInfo) error {
-	if a.target.FirstKey["hpexpireat"] == 0 {
+func (a *applier) restoreFields(expireAt int64, payload rdb.PayloadInfo) error {
+	if !a.target.has("hpexpireat") {
 		return errors.New("the hash has field TTLs, which the target does not support")
 	}
-	if _, err := a.out.keyCommand("unlink", key, 0); err != nil {
+	if _, err := a.out.keyCommand("unlink", a.key, 0); err != nil {
 		return err
 	}
 	err := payload.Fields(func(field, value []byte, at int64) error {
-		l, err := a.out.keyCommand("hset", key, 2)
+		l, err := a.out.keyCommand("hset", a.key, 2)
 		if err != nil {
 			return err
 		}
@@ -101,10 +101,10 @@ func (a *applier) restoreFields(key []byte, expireAt int64, payload rdb.PayloadI
 		if at == 0 {
 			return nil
 		}
-		if at, err = a.target.fieldExpiry(at); err != nil {
+		if at, err = a.fieldExpiry(at); err != nil {
 			return err
 		}
-		if l, err = a.out.keyCommand("hpexpireat", key, 4); err != nil {
+		if l, err = a.out.keyCommand("hpexpireat", a.key, 4); err != nil {
 			return err
 		}
 		l.number(at)
@@ -116,12 +116,13 @@ func (a *applier) restoreFields(key []byte, expireAt int64, payload rdb.PayloadI
 	if err != nil || expireAt == 0 {
 		return err
 	}
-	return a.expire(key, expireAt)
+	return a.expire(expireAt)
 }
 
-// expire sets a key's expiration time, which Target.expiry has returned.
-func (a *applier) expire(key []byte, at int64) error {
-	l, err := a.out.keyCommand("pexpireat", key, 1)
+// expire sets the expiration time of a.key, which Target.expiry has returned.
+func (a *applier) expire(at int64) error {
+	a.noteExpiry(a.key, KeyTTL)
+	l, err := a.out.keyCommand("pexpireat", a.key, 1)
 	if err == nil {
 		l.number(at)
 	}

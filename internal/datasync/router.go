@@ -31,13 +31,14 @@ type router struct {
 	inTransaction bool
 	open          *link // has received MULTI
 	openSlot      slots.Slot
+	openKey       []byte // the first one, for error messages
 }
 
 // newRouter takes over the connections of primaries that together own the shard's slots.
-func newRouter(ctx context.Context, fail func(error), shard *slots.Set, primaries []Primary) *router {
+func newRouter(ctx context.Context, fail func(error), differs func(Difference, []byte), shard *slots.Set, primaries []Primary) *router {
 	r := &router{ctx: ctx, slots: shard, pings: time.NewTicker(pingInterval)}
 	for i, p := range primaries {
-		l := newLink(p, max(routerBuffers/len(primaries), 4<<10), fail)
+		l := newLink(p, max(routerBuffers/len(primaries), 4<<10), fail, differs)
 		r.links = append(r.links, l)
 		for slot := range p.Slots.All() {
 			r.owners[slot] = uint16(i)
@@ -76,7 +77,7 @@ func (r *router) command(name string, key []byte, args int64) (*link, error) {
 	}
 	if r.inTransaction && r.open == nil {
 		l.command("multi", nil, 0)
-		r.open, r.openSlot = l, slot
+		r.open, r.openSlot, r.openKey = l, slot, append(r.openKey[:0], shown(key)...)
 	}
 	l.command(name, key, args)
 	return l, nil
@@ -91,10 +92,22 @@ func (r *router) keyCommand(name string, key []byte, args int64) (*link, error) 
 	return l, err
 }
 
+// textCommand is keyCommand that also writes the words after the key. more counts the arguments after them.
+func (r *router) textCommand(name string, key []byte, more int64, words ...string) (*link, error) {
+	l, err := r.keyCommand(name, key, int64(len(words))+more)
+	if err != nil {
+		return nil, err
+	}
+	for _, word := range words {
+		l.text(word)
+	}
+	return l, nil
+}
+
 // exec ends the open transaction on the target, if there is one.
 func (r *router) exec() {
 	if r.open != nil {
-		r.open.command("exec", nil, 0)
+		r.open.command("exec", r.openKey, 0)
 		r.open = nil
 	}
 }

@@ -31,12 +31,18 @@ type Host interface {
 	// DialTarget connects to the target's primaries that own the shard's slots, and ensures that no command sent on
 	// earlier connections can still run. The host calls abandon if one of them is replaced.
 	DialTarget(ctx context.Context, abandon func(error)) ([]Primary, error)
-	// Clear deletes the keys of the shard's slots from a database of the target.
-	Clear(ctx context.Context, db int64) error
+	// Clear deletes the keys of some of the shard's slots from a database of the target.
+	Clear(ctx context.Context, db int64, only *slots.Set) error
+	// Shifted names a key that may get a shifted expiration time. Keys that get one by COPY, MOVE or SWAPDB are not named.
+	Shifted(db int64, key []byte, kind TTLKind)
+	// CaughtUp says that the current copy has applied all that it has received, for the first time.
+	CaughtUp()
 	// FunctionsChanged says that the function libraries of the source and the target may differ.
 	FunctionsChanged()
 	// Notice tells the user about an event that the shard handles.
 	Notice(text string)
+	// Differs reports a key that may differ on the target. It is called concurrently.
+	Differs(why Difference, key []byte)
 }
 
 // Primary is a connection to a primary of the target.
@@ -56,11 +62,17 @@ type Target struct {
 	MaxArgument int64
 	// Versions are the accepted versions of DUMP payloads.
 	Versions []int
-	// Convert returns a payload in one of the Versions. It is not called concurrently.
-	Convert func(payload []byte) ([]byte, error)
+	// Convert returns a payload in one of the Versions, and whether it is a stream that has lost state of Redis 8.8.
+	// It is not called concurrently.
+	Convert func(payload []byte) (converted []byte, reduced bool, err error)
 
 	converting sync.Mutex // also bounds the memory of conversions
 	fieldTTLs  atomic.Bool
+}
+
+func (t *Target) has(command string) bool {
+	_, found := t.FirstKey[command]
+	return found
 }
 
 // State is what a shard is doing.
@@ -79,6 +91,7 @@ type Status struct {
 	ReplicationID string
 	Copies        int   // full copies begun
 	Keys          int64 // sent by the current copy
+	Start         int64 // replication offset of its snapshot
 	Received      int64 // replication offset received
 	Applied       int64 // replication offset that the target has confirmed; 0 until the snapshot is applied
 	Writes        int64 // commands up to Applied that changed data
@@ -149,9 +162,9 @@ func (s *Shard) Run(ctx context.Context) error {
 		case !IsTransient(err):
 			return err
 		case failed >= maxFailedCopies:
-			return fmt.Errorf("%d copies in a row failed, the last because: %v", failed, err)
+			return fmt.Errorf("%d copies in a row failed, the last because: %v", failed+1, err)
 		}
-		s.update(func(st *Status) { st.connected, st.copied, st.Applied = false, false, 0 })
+		s.update(func(st *Status) { st.connected, st.copied, st.Start, st.Applied = false, false, st.Received, 0 })
 		s.host.Notice(fmt.Sprintf("copying the shard again: %v", err))
 		sleep(ctx, time.Duration(failed)*time.Second)
 	}
@@ -169,7 +182,7 @@ func (s *Shard) copy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	out := newRouter(ctx, abandon, s.slots, primaries)
+	out := newRouter(ctx, abandon, s.host.Differs, s.slots, primaries)
 	defer out.close()
 	in := &receiver{Shard: s, snapshot: newSpool(ctx), stream: newSpool(ctx)}
 	defer in.snapshot.close()

@@ -1,14 +1,19 @@
 package datasync
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"strings"
 
+	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
 
-var errRelativeTTL = errors.New("its expiration time is not in absolute milliseconds, so it cannot be replayed exactly")
+var (
+	errRelativeTTL    = errors.New("its expiration time is not in absolute milliseconds, so it cannot be replayed exactly")
+	errUnknownCommand = errors.New("the target does not have this command")
+)
 
 // applyCommand translates one command of the replication stream. A command is in the stream only if it took effect,
 // so its conditions can be left out, and the target need not know them.
@@ -43,13 +48,15 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 		a.host.FunctionsChanged()
 		return nil
 	case "flushall":
-		return a.clear(AllDatabases)
+		return a.clear(AllDatabases, a.slots)
 	case "flushdb":
-		return a.clear(a.out.db)
+		return a.clear(a.out.db, a.slots)
 	case "swapdb":
 		return a.swapDatabases(in)
-	case "trimslots", "cluster":
-		return ErrResharded
+	case "cluster":
+		return a.clusterCommand(in)
+	case "trimslots":
+		return a.trimSlots(in)
 	case "del", "unlink":
 		return a.atomically(in.left > 1, func() error { return a.delete(name, in, in.left) })
 	case "delex", "delifeq":
@@ -63,8 +70,10 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 	}
 	position, known := a.target.FirstKey[strings.TrimSuffix(name, "-asking")]
 	switch {
-	case !known:
-		return errors.New("the target does not have this command")
+	case !known && in.left == 0:
+		return errUnknownCommand
+	case !known: // Most commands have a key there, and some can be replaced.
+		position = 1
 	case position == 0:
 		return errors.New("sync cannot tell which slot it changes")
 	}
@@ -86,19 +95,38 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 // applyToKey applies a command whose arguments have been read up to its first key. The target checks that any
 // other keys are in the same slot.
 func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) error {
+	if typ := errtext.TypeWrittenBy(name); typ != "" {
+		return unsupportedType(typ)
+	}
+	switch name {
+	case "restore", "restore-asking":
+		return a.atomically(true, func() error { return a.restoreCommand(in) })
+	case "hsetex":
+		return a.hsetex(in)
+	case "hgetdel":
+		return a.hgetdel(in)
+	case "xcfgset", "xidmprecord":
+		if !a.target.has(name) {
+			a.host.Differs(noIdempotency, a.key)
+			return nil
+		}
+	}
+	if !a.target.has(name) {
+		return errUnknownCommand
+	}
 	switch name {
 	case "set":
 		return a.set(in)
-	case "restore", "restore-asking":
-		return a.atomically(true, func() error { return a.restoreCommand(in) })
 	case "pexpireat":
 		return a.pexpireat(in)
 	case "hpexpireat":
 		return a.hpexpireat(in)
-	case "hsetex":
-		return a.hsetex(in)
+	case "rename", "renamenx":
+		return a.rename(in)
 	case "xadd":
 		return a.xadd(in)
+	case "xtrim":
+		return a.xtrim(in)
 	}
 	l, err := a.out.command(name, a.key, int64(len(before))+1+in.left)
 	if err != nil {
@@ -109,6 +137,27 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 	}
 	l.bytes(a.key)
 	return in.forward(l.encoder, in.left)
+}
+
+func (a *applier) rename(in *commandReader) error {
+	to, err := in.word(nil)
+	if err != nil {
+		return err
+	}
+	a.noteExpiry(to, KeyTTL)
+	a.noteExpiry(to, FieldTTL)
+	_, err = a.out.textCommand("rename", a.key, 0, string(to))
+	return err
+}
+
+// setAside copies the next n arguments into a.value, in the encoding of RESP.
+func (a *applier) setAside(in *commandReader, n int64) error {
+	a.value.reset()
+	to := encoder{bufio.NewWriter(&a.value)}
+	if err := in.forward(to, n); err != nil {
+		return err
+	}
+	return to.w.Flush()
 }
 
 // atomically runs apply in a transaction if it sends several commands.
@@ -124,12 +173,12 @@ func (a *applier) atomically(several bool, apply func() error) error {
 	return nil
 }
 
-func (a *applier) clear(db int64) error {
+func (a *applier) clear(db int64, only *slots.Set) error {
 	a.out.exec()
 	if err := a.out.wait(); err != nil {
 		return err
 	}
-	return a.host.Clear(a.ctx, db)
+	return a.host.Clear(a.ctx, db, only)
 }
 
 // swapDatabases is exact only if this shard is the whole source. A target in cluster mode refuses the command.

@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/idmp"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -21,11 +24,23 @@ type recorder struct {
 	Host
 	commands []string
 	reply    func(command string) string
+	old      bool // it has the commands of Redis 7.2
+
+	mu          sync.Mutex // guards differences
+	differences []Difference
 }
 
-func (r *recorder) Clear(_ context.Context, db int64) error {
-	r.commands = append(r.commands, fmt.Sprint("(clear ", db, ")"))
+func (r *recorder) Clear(_ context.Context, db int64, only *slots.Set) error {
+	r.commands = append(r.commands, fmt.Sprint("(clear ", db, " of ", only.Len(), ")"))
 	return nil
+}
+
+func (r *recorder) Shifted(int64, []byte, TTLKind) {}
+
+func (r *recorder) Differs(why Difference, _ []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.differences = append(r.differences, why)
 }
 
 func (r *recorder) FunctionsChanged() {}
@@ -72,10 +87,15 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 	go func() { r.serve(far); close(served) }()
 	owned := slots.Full()
 	owned.Remove(slots.Of([]byte("foreign")))
-	target := &Target{ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{11}, Convert: func([]byte) ([]byte, error) { return nil, errors.New("no conversion") }, FirstKey: map[string]int{
-		"set": 1, "incr": 1, "pexpireat": 1, "hpexpireat": 1, "hsetex": 1, "xadd": 1, "xgroup": 2, "restore": 1, "rename": 1, "eval": 0,
-	}}
-	a := &applier{Shard: NewShard(r, owned, target, false), ctx: ctx, out: newRouter(ctx, abandon, owned, []Primary{{Addr: "node", Slots: slots.Full(), Conn: near}})}
+	target := &Target{
+		ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{14},
+		Convert:  func([]byte) ([]byte, bool, error) { return nil, false, errors.New("no conversion") },
+		FirstKey: map[string]int{"set": 1, "incr": 1, "pexpireat": 1, "xadd": 1, "xtrim": 1, "xgroup": 2, "restore": 1, "rename": 1, "eval": 0},
+	}
+	if !r.old {
+		maps.Copy(target.FirstKey, map[string]int{"hpexpireat": 1, "hsetex": 1, "xdelex": 1, "xnack": 1, "xcfgset": 1, "xidmprecord": 1})
+	}
+	a := &applier{Shard: NewShard(r, owned, target, false), ctx: ctx, out: newRouter(ctx, abandon, r.Differs, owned, []Primary{{Addr: "node", Slots: slots.Full(), Conn: near}})}
 	defer func() { abandon(nil); a.out.close(); a.value.reset(); <-served }()
 	in := &commandReader{in: bufio.NewReader(strings.NewReader(string(stream)))}
 	for in.offset < int64(len(stream)) {
@@ -88,26 +108,70 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 
 func TestTranslate(t *testing.T) {
 	large := strings.Repeat("x", blobMemory+1)
+	foreign := fmt.Sprint(slots.Of([]byte("foreign")))
+	auto := string(idmp.Auto([][]byte{[]byte("f"), []byte("v")}))
 	for stream, want := range map[string]string{
-		"PING; REPLCONF GETACK *; PUBLISH c m; INCR a":          "incr a",
-		"SELECT 3; INCR a; INCR b; SELECT 0; INCR a":            "select 3; incr a; incr b; select 0; incr a",
-		"set a 2 ifeq 1 keepttl; SET a 1 NX GET PXAT 5":         "set a 2 KEEPTTL; set a 1 PXAT 5",
-		"SET a 1 KEEPTTL IFEQ; SET a 2 IFNE 7-bytes":            "set a 1 KEEPTTL; set a 2",
-		"SET a " + large + " XX":                                "set a " + large,
-		"MULTI; INCR {a}1; INCR {a}2; INCR b; EXEC; INCR b":     "multi; incr {a}1; incr {a}2; exec; multi; incr b; exec; incr b",
-		"MSET {a}1 x {a}2 y b z":                                "multi; set {a}1 x; set {a}2 y; exec; multi; set b z; exec",
-		"msetex 2 {a}1 x {a}2 " + large + " nx PXAT 7":          "multi; set {a}1 x PXAT 7; set {a}2 " + large + " PXAT 7; exec",
-		"DEL a foreign; DELIFEQ b v; UNLINK foreign":            "multi; del a; exec; del b",
-		"PEXPIREAT a 9 gt; HPEXPIREAT h 9 nx FIELDS 1 f":        "pexpireat a 9; hpexpireat h 9 nx FIELDS 1 f",
-		"hsetex h fxx fields 1 pxat 1 PXAT 9":                   "hsetex h PXAT 9 FIELDS 1 pxat 1",
-		"XGROUP CREATE s g 0; XADD s MAXLEN = 5 1-1 idmp 2":     "xgroup CREATE s g 0; xadd s MAXLEN = 5 1-1 idmp 2",
-		"INCR a; FLUSHALL ASYNC; SELECT 2; FLUSHDB; INCR a":     "incr a; (clear -1); (clear 2); select 2; incr a",
-		"MULTI; INCR a; FLUSHALL; FUNCTION FLUSH; INCR a; EXEC": "multi; incr a; exec; (clear -1); multi; incr a; exec",
+		"PING; REPLCONF GETACK *; PUBLISH c m; INCR a":                  "incr a",
+		"SELECT 3; INCR a; INCR b; SELECT 0; INCR a":                    "select 3; incr a; incr b; select 0; incr a",
+		"set a 2 ifeq 1 keepttl; SET a 1 NX GET PXAT 5":                 "set a 2 KEEPTTL; set a 1 PXAT 5",
+		"SET a 1 KEEPTTL IFEQ; SET a 2 IFNE 7-bytes":                    "set a 1 KEEPTTL; set a 2",
+		"SET a " + large + " XX":                                        "set a " + large,
+		"MULTI; INCR {a}1; INCR {a}2; INCR b; EXEC; INCR b":             "multi; incr {a}1; incr {a}2; exec; multi; incr b; exec; incr b",
+		"MSET {a}1 x {a}2 y b z":                                        "multi; set {a}1 x; set {a}2 y; exec; multi; set b z; exec",
+		"msetex 2 {a}1 x {a}2 " + large + " nx PXAT 7":                  "multi; set {a}1 x PXAT 7; set {a}2 " + large + " PXAT 7; exec",
+		"DEL a foreign; DELIFEQ b v; UNLINK foreign":                    "multi; del a; exec; del b",
+		"PEXPIREAT a 9 gt; HPEXPIREAT h 9 nx FIELDS 1 f":                "pexpireat a 9; hpexpireat h 9 nx FIELDS 1 f",
+		"hsetex h fxx fields 1 pxat 1 PXAT 9":                           "hsetex h PXAT 9 FIELDS 1 pxat 1",
+		"XGROUP CREATE s g 0; XADD s MAXLEN = 5 1-1 idmp 2":             "xgroup CREATE s g 0; xadd s maxlen 5 1-1 idmp 2",
+		"INCR a; FLUSHALL ASYNC; SELECT 2; FLUSHDB; INCR a":             "incr a; (clear -1 of 16383); (clear 2 of 16383); select 2; incr a",
+		"MULTI; INCR a; FLUSHALL; FUNCTION FLUSH; INCR a; EXEC":         "multi; incr a; exec; (clear -1 of 16383); multi; incr a; exec",
+		"CLUSTER FLUSHSLOT 5 ASYNC; CLUSTER FLUSHSLOT " + foreign:       "(clear -1 of 1)",
+		"TRIMSLOTS RANGES 1 " + foreign + " " + foreign:                 "",
+		"HPEXPIREAT h 9 FIELDS 1 f XX; HPEXPIREAT h 9 XX GT FIELDS 1 f": "hpexpireat h 9 xx FIELDS 1 f; hpexpireat h 9 gt FIELDS 1 f",
+		"HSETEX h FNX FIELDS 1 f v; HGETDEL h FIELDS 2 f g":             "hset h f v; hdel h f g",
+		"XTRIM s MAXLEN = 4 LIMIT 100; XTRIM s MINID 4 KEEPREF":         "xtrim s maxlen 4; xtrim s minid 4",
+		"XADD s NOMKSTREAM MAXLEN = 6 LIMIT 9 DELREF 8 f v":             "xadd s maxlen 6 delref 8 f v",
+		"XADD s IDMP p i MAXLEN ~ 1 * f v; XADD s IDMPAUTO p * f v":     "",
+		"XADD s IDMP P * MAXLEN 0 5-1 f v":                              "multi; xadd s 5-1 f v; xidmprecord s P * 5-1; xtrim s maxlen 0; exec",
+		"XADD s IDMPAUTO p 5-1 f v":                                     "multi; xadd s 5-1 f v; xidmprecord s p " + auto + " 5-1; exec",
+		"RESTORE a 7 \x00\x02ab\x0e\x00checksum ABSTTL":                 "multi; restore a 7 \x00\x02ab\x0e\x00checksum ABSTTL REPLACE; exec",
 	} {
 		r := new(recorder)
 		require.NoError(t, r.translate(encode(stream), true), shown([]byte(stream)))
 		require.Equal(t, want, strings.Join(r.commands, "; "))
+		require.Empty(t, r.differences)
 	}
+}
+
+func TestTranslateForOldTarget(t *testing.T) {
+	r := &recorder{old: true}
+	stream := "XADD s IDMP p i ACKED 5-1 f v; XCFGSET s IDMP-MAXSIZE 5; XIDMPRECORD s p i 5-1; HSETEX h KEEPTTL FIELDS 1 f 1.5"
+	require.NoError(t, r.translate(encode(stream), true))
+	require.Equal(t, []string{"xadd s 5-1 f v", "hset h f 1.5"}, r.commands)
+	require.Equal(t, []Difference{noIdempotency, noIdempotency, noIdempotency}, r.differences)
+	for stream, want := range map[string]string{
+		"XTRIM s MAXLEN 1 DELREF":      `XTRIM: key "s": the target does not have the option DELREF`,
+		"XNACK s g FAIL IDS 1 1":       `XNACK: key "s": the target does not have this command`,
+		"HSETEX h PXAT 5 FIELDS 1 f v": "the target does not have this command",
+	} {
+		require.ErrorContains(t, (&recorder{old: true}).translate(encode(stream), true), want)
+	}
+}
+
+func TestTranslateReportsDifferences(t *testing.T) {
+	for stream, want := range map[string]Difference{
+		"XTRIM s MAXLEN 7 ACKED":                                  inexactTrim,
+		"XTRIM s MINID = 7 ACKED":                                 inexactTrim,
+		"XADD s MINID = 5-0 DELREF 9-0 f v":                       inexactTrim,
+		"XADD s IDMPAUTO p 9-0 f " + strings.Repeat("x", maxWord): largeIdempotentEntry,
+	} {
+		r := new(recorder)
+		require.NoError(t, r.translate(encode(stream), true))
+		require.Equal(t, []Difference{want}, r.differences)
+	}
+	r := &recorder{reply: func(string) string { return "*3\r\n:1\r\n-" + staleRecordReply + "\r\n:1\r\n" }}
+	require.NoError(t, r.translate(encode("INCR a; INCR b"), true))
+	require.Equal(t, []Difference{staleRecord, staleRecord}, r.differences)
 }
 
 func TestTranslateShiftsExpiry(t *testing.T) {
@@ -127,16 +191,21 @@ func TestTranslateShiftsExpiry(t *testing.T) {
 
 func TestTranslateStops(t *testing.T) {
 	for stream, want := range map[string]string{
-		"INCR foreign":           "being resharded",
-		"TRIMSLOTS RANGES 1 0 5": "being resharded",
-		"VADD v VALUES 1 1 e":    "VADD: the target does not have this command",
-		"EVAL x 0":               "which slot",
-		"SET a 1 EX 5":           "absolute milliseconds",
-		"EXPIRE a 5":             "absolute milliseconds",
-		"SET a 1 IFEQ KEEPTTL":   "the operand or the option",
-		"SET a 1 NEW":            `unknown option "new"`,
-		"SWAPDB 0 1":             "one shard",
-		"MSET a 1 b":             "too few arguments",
+		"INCR foreign":            "being resharded",
+		"TRIMSLOTS RANGES 1 0 5":  "being resharded",
+		"VADD v VALUES 1 1 e":     `VADD: key "v": sync cannot copy values of type vectorset`,
+		"CLUSTER SYNCSLOTS CONF":  "being resharded",
+		"CLUSTER FLUSHSLOT 16384": "out of range",
+		"XADD s * f v":            "no explicit ID",
+		"XTRIM s MAXLEN ~ 1":      "approximately",
+		"XTRIM s NEW":             `unknown option "new"`,
+		"EVAL x 0":                "which slot",
+		"SET a 1 EX 5":            "absolute milliseconds",
+		"EXPIRE a 5":              "absolute milliseconds",
+		"SET a 1 IFEQ KEEPTTL":    "the operand or the option",
+		"SET a 1 NEW":             `unknown option "new"`,
+		"SWAPDB 0 1":              "one shard",
+		"MSET a 1 b":              "too few arguments",
 	} {
 		err := new(recorder).translate(encode(stream), true)
 		require.ErrorContains(t, err, want)
@@ -152,7 +221,8 @@ func TestReplies(t *testing.T) {
 		{"RENAME a b", "-CROSSSLOT no\r\n", `refused RENAME of key "a": CROSSSLOT`, false},
 		{"INCR a", "*2\r\n$3\r\n-no\r\n-WRONGTYPE no\r\n", "WRONGTYPE", false},
 		{"INCR a", "-MOVED 1 other:1\r\n", "MOVED", true},
-		{"XADD s IDMP 1 2 5-1 f v", "$3\r\n4-0\r\n", `"4-0" instead of "5-1"`, true},
+		{"INCR a", "*2\r\n-" + staleRecordReply + "\r\n-OOM no\r\n", "raise maxmemory", false},
+		{"SELECT 9; INCR a", "-ERR DB index is out of range\r\n", "cluster-databases", false},
 	} {
 		err := (&recorder{reply: func(string) string { return c.reply }}).translate(encode(c.stream), true)
 		require.ErrorContains(t, err, c.want)
@@ -163,6 +233,7 @@ func TestReplies(t *testing.T) {
 func FuzzTranslate(f *testing.F) {
 	f.Add(encode("MULTI; SET a 1 PXAT 5; MSETEX 1 a b KEEPTTL; HSETEX h FIELDS 1 f v; EXEC; XADD s MAXLEN ~ 1 1-1 f v"))
 	f.Add(encode("RESTORE a 5 \x16\x01\x00\x01f\x01v\x0c\x00checksum ABSTTL; XGROUP CREATE s g 0; DEL a b"))
+	f.Add(encode("XADD s IDMPAUTO p MINID = 1 LIMIT 5 ACKED 1-1 f v; HPEXPIREAT h 5 FIELDS 1 f NX; CLUSTER FLUSHSLOT 1; TRIMSLOTS RANGES 1 5 4"))
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		r := new(recorder)
 		if r.translate(stream, false) == nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 )
 
@@ -85,6 +84,7 @@ func (a *applier) sendSet(e setExpiry, value func(encoder) error) error {
 		args = 2
 	case e.at != 0:
 		args = 3
+		a.noteExpiry(a.key, KeyTTL)
 	}
 	l, err := a.out.keyCommand("set", a.key, args)
 	if err == nil {
@@ -131,12 +131,7 @@ func (a *applier) msetex(in *commandReader) error {
 	if n < 1 || n > in.left/2 {
 		return errMalformed
 	}
-	a.value.reset()
-	pairs := encoder{bufio.NewWriter(&a.value)}
-	if err := in.forward(pairs, 2*n); err != nil {
-		return err
-	}
-	if err := pairs.w.Flush(); err != nil {
+	if err := a.setAside(in, 2*n); err != nil {
 		return err
 	}
 	e, err := a.readSetOptions(in)
@@ -151,7 +146,7 @@ func (a *applier) restoreCommand(in *commandReader) error {
 	if err == nil {
 		err = in.value(&a.value)
 	}
-	meta, absolute := keyMetadata{expires: at != 0, expireAt: at, idle: -1, freq: -1}, false
+	meta, absolute := keyMetadata{idle: -1, freq: -1}, false
 	for in.left > 0 && err == nil {
 		var option string
 		if option, err = in.keyword(); err != nil {
@@ -172,10 +167,14 @@ func (a *applier) restoreCommand(in *commandReader) error {
 	switch {
 	case err != nil:
 		return err
-	case meta.expires && !absolute:
+	case at != 0 && !absolute:
 		return errRelativeTTL
+	case at != 0:
+		if meta.expireAt, err = a.target.expiry(at); err != nil {
+			return err
+		}
 	}
-	return a.restore(a.key, meta)
+	return a.restore(meta)
 }
 
 func (a *applier) pexpireat(in *commandReader) error {
@@ -183,79 +182,5 @@ func (a *applier) pexpireat(in *commandReader) error {
 	if err != nil {
 		return err
 	}
-	return a.expire(a.key, at)
-}
-
-// hpexpireat keeps the condition, which may have held for only some of the fields.
-func (a *applier) hpexpireat(in *commandReader) error {
-	at, err := readExpiry(in, false, a.target.fieldExpiry)
-	if err != nil {
-		return err
-	}
-	l, err := a.out.keyCommand("hpexpireat", a.key, 1+in.left)
-	if err != nil {
-		return err
-	}
-	l.number(at)
-	return in.forward(l.encoder, in.left)
-}
-
-// hsetex puts the options before the fields. Redis also accepts them after the fields, but Valkey does not.
-func (a *applier) hsetex(in *commandReader) error {
-	var e setExpiry
-	var pairs int64
-	a.value.reset()
-	fields := encoder{bufio.NewWriter(&a.value)}
-	for in.left > 0 {
-		option, err := in.keyword()
-		if err != nil {
-			return err
-		}
-		switch option {
-		case "nx", "xx", "fnx", "fxx":
-		case "keepttl":
-			e.keep = true
-		case "pxat", "exat":
-			e.at, err = readExpiry(in, option == "exat", a.target.fieldExpiry)
-		case "ex", "px":
-			err = errRelativeTTL
-		case "fields":
-			if pairs != 0 {
-				return errMalformed
-			}
-			if pairs, err = in.number(); err != nil {
-				return err
-			}
-			if pairs < 1 || pairs > in.left/2 {
-				return errMalformed
-			}
-			err = in.forward(fields, 2*pairs)
-		default:
-			err = unknownOption(option)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if err := fields.w.Flush(); err != nil {
-		return err
-	}
-	var options []string
-	switch {
-	case e.keep:
-		options = []string{"KEEPTTL"}
-	case e.at != 0:
-		options = []string{"PXAT", strconv.FormatInt(e.at, 10)}
-	}
-	l, err := a.out.keyCommand("hsetex", a.key, int64(len(options))+2+2*pairs)
-	if err != nil {
-		return err
-	}
-	for _, option := range options {
-		l.text(option)
-	}
-	l.text("FIELDS")
-	l.number(pairs)
-	_, err = io.Copy(l.w, a.value.reader())
-	return err
+	return a.expire(at)
 }

@@ -14,12 +14,19 @@ func UnsupportedType(reply string) string {
 	}
 	name, args, _ := strings.Cut(rest, "', with args beginning with: '")
 	key, _, _ := strings.Cut(args, "' ")
-	const format = ": key %q has the unsupported type '%s'"
-	switch strings.ToLower(name) {
+	if typ := TypeWrittenBy(name); typ != "" {
+		return fmt.Sprintf(": key %q has the unsupported type '%s'", key, typ)
+	}
+	return ""
+}
+
+// TypeWrittenBy returns the unsupported type of Redis 8 that a command writes, or "".
+func TypeWrittenBy(command string) string {
+	switch strings.ToLower(command) {
 	case "vadd", "vrem", "vsetattr":
-		return fmt.Sprintf(format, key, "vectorset")
+		return "vectorset"
 	case "arset", "armset", "arinsert", "arring", "arseek", "ardel", "ardelrange":
-		return fmt.Sprintf(format, key, "array")
+		return "array"
 	}
 	return ""
 }
