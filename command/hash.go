@@ -88,12 +88,14 @@ func (c *Ctx) openHash(k *Key) (h object.Hash, cell *keyspace.Cell, ok bool) {
 		c.W.Error(resp.ErrOOM)
 		return h, nil, false
 	}
-	if h.Len() > 0 {
-		c.changedTo(k, NotifyHash, "hexpired", false)
-		return h, cell, true
+	// As with an expired key, this is no change by the command: one that then does nothing must not be replicated.
+	dirty, empty := c.Stats.Dirty, h.Len() == 0
+	c.changedTo(k, NotifyHash, "hexpired", empty)
+	c.Stats.Dirty = dirty
+	if empty {
+		return h, nil, true
 	}
-	c.changedTo(k, NotifyHash, "hexpired", true)
-	return h, nil, true
+	return h, cell, true
 }
 
 // hashLen is the number of fields of a key's hash, 0 if it has none.
