@@ -149,3 +149,22 @@ func TestSyncDatabases(t *testing.T) {
 	source.on(from, "SELECT 4; SET a 4")
 	r.await("error", "raise cluster-databases")
 }
+
+// A command that finds expired fields and then does nothing must not reach the target.
+func TestSyncCommandsThatOnlyExpireFields(t *testing.T) {
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0, "--enable-debug-command", "yes"), startSyncSide(t, 0, 0)
+	from := source.servers[0]
+	source.on(from, "DEBUG SET-ACTIVE-EXPIRE 0; HSET h keep 1")
+	r := startSync(t, target, source, "--cutover")
+	r.sayYes()
+	r.await("synced", "")
+	for _, command := range []string{"HPEXPIRE h 9000 XX FIELDS 1 keep", "HSETEX h FXX PX 9000 FIELDS 1 f 2", "HSETEX h FNX FIELDS 1 keep 2", "HGETEX h FIELDS 1 keep"} {
+		source.on(from, "HSETEX h PX 1 FIELDS 1 f 1")
+		require.Eventually(t, func() bool { return source.do(from, "HEXISTS", "h", "f").Str == "0" }, syncTestLimit, pollEvery)
+		source.on(from, command)
+	}
+	r.sayYes()
+	r.await("cutover", "")
+	requireSameData(t, source, target)
+}

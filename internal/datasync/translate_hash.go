@@ -66,8 +66,10 @@ func (a *applier) hpexpireat(in *commandReader) error {
 }
 
 // hsetex uses HSET where that is exact, because HINCRBYFLOAT is replicated as HSETEX, which older targets lack.
+// It keeps FNX and FXX: clusternode 0.1.0 replicates a command whose condition failed, if fields expired during it.
 func (a *applier) hsetex(in *commandReader) (err error) {
 	var e setExpiry
+	var head []string
 	var count int64
 	for in.left > 0 && err == nil {
 		var option string
@@ -75,7 +77,9 @@ func (a *applier) hsetex(in *commandReader) (err error) {
 			break
 		}
 		switch option {
-		case "nx", "xx", "fnx", "fxx":
+		case "nx", "xx":
+		case "fnx", "fxx":
+			head = []string{option}
 		case "keepttl":
 			e.keep = a.target.has("hpexpireat")
 		case "pxat", "exat":
@@ -91,14 +95,16 @@ func (a *applier) hsetex(in *commandReader) (err error) {
 	switch {
 	case err != nil:
 		return err
-	case e == setExpiry{}:
+	case e == setExpiry{} && (head == nil || !a.target.has("hpexpireat")):
 		return a.sendFields("hset", 2*count)
 	case !a.target.has("hsetex"):
 		return errUnknownCommand
 	case e.keep:
-		return a.sendFields("hsetex", 2*count, "KEEPTTL", "FIELDS", strconv.FormatInt(count, 10))
+		head = append(head, "KEEPTTL")
+	case e.at != 0:
+		head = append(head, "PXAT", strconv.FormatInt(e.at, 10))
 	}
-	return a.sendFields("hsetex", 2*count, "PXAT", strconv.FormatInt(e.at, 10), "FIELDS", strconv.FormatInt(count, 10))
+	return a.sendFields("hsetex", 2*count, append(head, "FIELDS", strconv.FormatInt(count, 10))...)
 }
 
 // hgetdel sends HDEL, which every target has.
