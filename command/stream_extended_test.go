@@ -236,6 +236,8 @@ func FuzzExtendedStreamPayload(f *testing.F) {
 		if !n.do("RESTORE", "s", "0", string(payload), "REPLACE").IsError() {
 			n.do(fullStreamInfo...)
 			n.line("XREADGROUP GROUP g c CLAIM 0 STREAMS s >")
+			n.line("XTRIM s MINID 3 ACKED")
+			n.line("XSETID s 2")
 			n.line("XADD s IDMP p j * f v")
 			require.Equal(t, "+OK", n.do("RESTORE", "s", "0", n.do("DUMP", "s").Str, "REPLACE").String())
 		}
