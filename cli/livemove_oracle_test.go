@@ -60,6 +60,7 @@ var productWrites = map[string][]string{
 	"redis88": {
 		"SET $k $n; DELEX $k IFNE 7; SET {$k}b $n; DELEX {$k}b IFEQ 7",
 		"INCREX $k BYINT 2 EX 3600",
+		"XADD $k IDMP p $u * n $n; XADD $k IDMP p $u * n $n",
 		"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $read 1 $k XACKDEL $k g DELREF IDS 1",
 		"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $read 1 $k XDELEX $k KEEPREF IDS 1",
 		"XGROUP CREATE $k g 0 MKSTREAM; XADD $k * n $n; EVAL $read 1 $k XNACK $k g FAIL IDS 1",

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
 )
 
 // securedSide is a cluster on which only the users of docs/migrating.md can log in. The test's own connections are
@@ -111,6 +112,9 @@ func TestMoveWithTLSAndUsers(t *testing.T) {
 				p := startSyncProcess(t, target.addr, source.addr, append(options, "--replace")...)
 				p.await(t, "synced", movePatience)
 				source.write(t, writes, 2*round+1)
+				if source.name == "valkey91" { // Sync lists the slot's keys on the target.
+					source.client.must(t, "op0:0", fmt.Sprint("EXISTS $k; CLUSTER FLUSHSLOT ", slots.Of([]byte("op0:0"))))
+				}
 				p.cutOver(t)
 				result, _ := compareJSON(t, exitOK, append(options, source.addr, target.addr)...)
 				require.Greater(t, result.TargetKeys, len(writes))
