@@ -211,6 +211,9 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpVersions), 1<<62
 	for _, n := range targets {
 		versions, err := formsOf(n.node)
+		if err != nil && errorReply(err) == "" { // This is the first write command, and the node has answered others.
+			return fmt.Errorf("%s does not answer write commands: if an earlier cutover has paused it, wait or run CLIENT UNPAUSE on all its cluster's nodes (%w)", n.addr, err)
+		}
 		if err != nil {
 			return err
 		}
