@@ -76,34 +76,42 @@ const readThen = `local read = redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'COUN
 table.insert(ARGV, read[1][2][1][1])
 return redis.call(unpack(ARGV))`
 
-// mixedLoad is a client that writes until it is stopped, and carries on after a failover.
+// mixedLoad is a few clients that write until they are stopped, and carry on after a failover.
 type mixedLoad struct {
 	done atomic.Int64 // operations that succeeded
 	stop func()
 }
 
 func startMixedLoad(t *testing.T, writes []string, servers []*testserver.Server) *mixedLoad {
-	l, c := &mixedLoad{}, newRoutedClient(t, servers...)
+	const writers, keysEach = 4, 3 // Each writer has its own keys, because an operation relies on its earlier commands.
+	l := &mixedLoad{}
+	var clients []*routedClient
 	var stopped atomic.Bool
 	var running sync.WaitGroup
+	for writer := range writers {
+		c := newRoutedClient(t, servers...)
+		clients = append(clients, c)
+		running.Go(func() {
+			for i := 0; !stopped.Load() && !t.Failed(); i++ {
+				op := i % len(writes)
+				key := fmt.Sprintf("op%d:%d", op, writer*keysEach+rand.IntN(keysEach))
+				if mixedWrite(t, c, key, writes[op]) {
+					l.done.Add(1)
+				} else {
+					c.disconnect(key) // A transaction may be open.
+				}
+				time.Sleep(writers * time.Millisecond)
+			}
+		})
+	}
 	l.stop = func() {
 		stopped.Store(true)
-		c.close()
+		for _, c := range clients {
+			c.close()
+		}
 		running.Wait()
 	}
 	t.Cleanup(l.stop)
-	running.Go(func() {
-		for i := 0; !stopped.Load() && !t.Failed(); i++ {
-			op := i % len(writes)
-			key := fmt.Sprintf("op%d:%d", op, rand.IntN(12))
-			if mixedWrite(t, c, key, writes[op]) {
-				l.done.Add(1)
-			} else {
-				c.disconnect(key) // A transaction may be open.
-			}
-			time.Sleep(time.Millisecond)
-		}
-	})
 	return l
 }
 
