@@ -128,7 +128,7 @@ func TestTranslate(t *testing.T) {
 		"CLUSTER FLUSHSLOT 5 ASYNC; CLUSTER FLUSHSLOT " + foreign:       "(clear -1 of 1)",
 		"TRIMSLOTS RANGES 1 " + foreign + " " + foreign:                 "",
 		"HPEXPIREAT h 9 FIELDS 1 f XX; HPEXPIREAT h 9 XX GT FIELDS 1 f": "hpexpireat h 9 xx FIELDS 1 f; hpexpireat h 9 gt FIELDS 1 f",
-		"HSETEX h NX FIELDS 1 f v; HGETDEL h FIELDS 2 f g":             "hset h f v; hdel h f g",
+		"HSETEX h NX FIELDS 1 f v; HGETDEL h FIELDS 2 f g":              "hset h f v; hdel h f g",
 		"XTRIM s MAXLEN = 4 LIMIT 100; XTRIM s MINID 4 KEEPREF":         "xtrim s maxlen 4; xtrim s minid 4",
 		"XADD s NOMKSTREAM MAXLEN = 6 LIMIT 9 DELREF 8 f v":             "xadd s maxlen 6 delref 8 f v",
 		"XADD s IDMP p i MAXLEN ~ 1 * f v; XADD s IDMPAUTO p * f v":     "",
