@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
@@ -20,7 +21,8 @@ import (
 func counting(t *testing.T, addr string) (stop func()) {
 	const counters = 300
 	ctx, cancel := context.WithCancel(context.Background())
-	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}})
+	// After a read timeout, as in the pause of a failover, the client would send INCR a second time.
+	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}, ReadTimeout: time.Minute, MaxRedirects: 16})
 	t.Cleanup(func() { cancel(); client.Close() })
 	var ended atomic.Bool
 	var rounds int64
