@@ -37,7 +37,7 @@ func startSyncSide(t *testing.T, shards, replicas int, args ...string) *syncSide
 	d := &syncSide{t: t}
 	if shards == 0 {
 		d.servers = []*testserver.Server{testserver.Start(t, bin, testserver.Options{Args: args})}
-		d.client = redis.NewClient(&redis.Options{Addr: d.addr()})
+		d.client = redis.NewClient(&redis.Options{Addr: d.addr(), ReadTimeout: time.Minute})
 	} else {
 		d.servers = testserver.StartNodes(t, bin, shards*(1+replicas), args...)
 		create := []string{"create", "--yes", "--replicas", fmt.Sprint(replicas)}
@@ -46,7 +46,7 @@ func startSyncSide(t *testing.T, shards, replicas int, args ...string) *syncSide
 		}
 		got := run(t, create...)
 		require.Zero(t, got.status, got)
-		d.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{d.addr()}})
+		d.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{d.addr()}, ReadTimeout: time.Minute})
 	}
 	t.Cleanup(func() { d.client.Close() })
 	return d

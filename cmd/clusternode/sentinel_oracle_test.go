@@ -66,7 +66,9 @@ func TestSentinelAgainstRedis72(t *testing.T) {
 
 	want := commandRows(ask(t, theirs, "COMMAND").Elems, map[string]string{})
 	want["sentinel|failover"] = strings.Replace(want["sentinel|failover"], ":3", ":-3", 1) // COORDINATED
-	require.Equal(t, want, commandRows(ask(t, ours, "COMMAND").Elems, map[string]string{}))
+	got := commandRows(ask(t, ours, "COMMAND").Elems, map[string]string{})
+	delete(got, "client|capa") // from Valkey
+	require.Equal(t, want, got)
 	for name := range want {
 		// Redis omits the tokens of SIMULATE-FAILURE.
 		if strings.HasPrefix(name, "sentinel") && name != "sentinel|failover" && name != "sentinel|simulate-failure" {
