@@ -6,8 +6,10 @@ const { Cluster } = require('ioredis');
 
 const nodes = process.argv.slice(2).map((addr) => addr.split(':')).map(([host, port]) => ({ host, port: Number(port) }));
 const clustered = nodes.length > 1;
-// Retries during a failover count as redirections.
-const connection = clustered ? new Cluster(nodes, { maxRedirections: 1000, redisOptions: { maxRetriesPerRequest: null } }) : nodes[0];
+// Retries during a failover count as redirections. If the ready check of ioredis sees cluster_state:fail, the promise of
+// connect() never settles, and a worker that reconnects at that moment waits forever.
+const clusterOptions = { maxRedirections: 1000, enableReadyCheck: false, redisOptions: { maxRetriesPerRequest: null } };
+const connection = clustered ? new Cluster(nodes, clusterOptions) : nodes[0];
 const options = { connection, prefix: '{apps}' };
 
 // Reports whether a failover or a slot migration can explain the error. They never explain a script error.
