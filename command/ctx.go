@@ -30,10 +30,7 @@ type Env struct {
 	Debug DebugState
 	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
 	ClusterDatabases int
-	// AdmitExtendedStream is called before a stream command of Redis 8.8 is replicated. It
-	// names a replica that cannot apply it, or returns "". A command that is replayed, from
-	// the primary or the AOF, is always admitted. The function may be nil.
-	AdmitExtendedStream func(replayed bool) (oldReplica string)
+	Replicas         StreamReplicas // nil where a test needs none
 }
 
 // onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.

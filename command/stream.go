@@ -106,7 +106,7 @@ func (c *Ctx) openGroups(k *Key) (s object.Stream, exists, ok bool) {
 // newStream makes an empty stream. It replies the out of memory error and
 // reports false if there is no room.
 func (c *Ctx) newStream(k *Key) (s object.Stream, ok bool) {
-	cell, ok := c.CreateAs(k, keyspace.TypeStream, keyspace.EncStream, object.StreamSize)
+	cell, ok := c.CreateAs(k, keyspace.TypeStream, keyspace.EncStream, object.ExtendedStreamSize)
 	if !ok {
 		return s, false
 	}

@@ -317,7 +317,7 @@ func TestIdempotentAddFromRedis(t *testing.T) {
 func TestOldReplicaRefusesNewStreamState(t *testing.T) {
 	n := extendedStream(t)
 	payload := n.do("DUMP", "s").Str
-	n.c.Env.AdmitExtendedStream = func(bool) string { return "r1" }
+	n.c.Env.Replicas = oldReplica("r1")
 	const refusal = "-ERR Replica r1 does not support"
 	for _, command := range []string{
 		"XADD s IDMP p j * f v", "XNACK s g FAIL IDS 1 2", "XCFGSET s IDMP-MAXSIZE 1", "XIDMPRECORD s p j 1",
@@ -329,3 +329,8 @@ func TestOldReplicaRefusesNewStreamState(t *testing.T) {
 	require.Equal(t, payload, n.do("DUMP", "s").Str)
 	require.Equal(t, "*[:1]", n.line("XACKDEL s g DELREF IDS 1 2"))
 }
+
+// oldReplica is the name of a replica that lacks the stream commands of Redis 8.8.
+type oldReplica string
+
+func (r oldReplica) AdmitExtendedStream(bool) string { return string(r) }

@@ -134,13 +134,21 @@ func (c *Ctx) rewriteNack(o *nackOptions, done []object.StreamID) {
 	c.Rewrite(args...)
 }
 
+// StreamReplicas knows which stream commands the node's replicas can apply.
+type StreamReplicas interface {
+	// AdmitExtendedStream is called before a stream command of Redis 8.8 is replicated. It
+	// names a replica that cannot apply it, or returns "". A command that is replayed, from
+	// the primary or the AOF, is always admitted.
+	AdmitExtendedStream(replayed bool) (oldReplica string)
+}
+
 // refuseForOldReplica replies an error, and reports true, if a replica would drop
 // a stream command of Redis 8 that has no equivalent in older commands.
 func (c *Ctx) refuseForOldReplica() bool {
-	if c.Env.AdmitExtendedStream == nil {
+	if c.Env.Replicas == nil {
 		return false
 	}
-	name := c.Env.AdmitExtendedStream(c.C.Has(ClientPrimary))
+	name := c.Env.Replicas.AdmitExtendedStream(c.C.Has(ClientPrimary))
 	if name != "" {
 		c.W.Error("ERR Replica " + name + " does not support the stream features of Redis 8.8. Upgrade or remove it first.")
 	}

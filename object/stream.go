@@ -20,12 +20,20 @@ type streamHead struct {
 	last          StreamID
 	first         StreamID // 0-0 if there is no entry
 	maxDeleted    StreamID
-	nacked        uint64 // of all groups
-	idmp          idmpHead
+}
+
+// streamExtension follows the head in a value of ExtendedStreamSize bytes.
+type streamExtension struct {
+	nacked uint64 // of all groups
+	idmp   idmpHead
 }
 
 // StreamSize is the length of a stream's value, bytes.
 const StreamSize = int(unsafe.Sizeof(streamHead{}))
+
+// ExtendedStreamSize is the length of a stream's value that can also have NACKed entries and idempotency
+// state. The server creates only such values. The methods that add that state must not be used on shorter ones.
+const ExtendedStreamSize = StreamSize + int(unsafe.Sizeof(streamExtension{}))
 
 // packShape is the tree of packs, each under the ID that those in it count from.
 var packShape = shape{keySize: 16, cell: -1}
@@ -40,14 +48,26 @@ type StreamLimits struct {
 type Stream struct {
 	sp *Space
 	h  *streamHead
+	x  *streamExtension
 }
 
-// InitStream makes an empty stream of StreamSize bytes.
-func InitStream(value []byte) { clear(value[:StreamSize]) }
+// InitStream makes an empty stream of StreamSize or ExtendedStreamSize bytes.
+func InitStream(value []byte) {
+	clear(value[:StreamSize])
+	*extensionOf(value) = streamExtension{}
+}
+
+// extensionOf returns an empty extension if the value has no room for one.
+func extensionOf(value []byte) *streamExtension {
+	if len(value) < ExtendedStreamSize {
+		return new(streamExtension)
+	}
+	return (*streamExtension)(unsafe.Pointer(&value[StreamSize]))
+}
 
 // StreamOf opens a value; for reading, unless nobody else has it.
 func StreamOf(sp *Space, value []byte) Stream {
-	return Stream{sp, (*streamHead)(unsafe.Pointer(&value[:StreamSize][0]))}
+	return Stream{sp, (*streamHead)(unsafe.Pointer(&value[:StreamSize][0])), extensionOf(value)}
 }
 
 // OpenStream opens the value of a host for changes.

@@ -53,7 +53,7 @@ func nameKey(name []byte) key { return key{hi: namePrefix(name)} }
 // is made or destroyed.
 type StreamGroup struct {
 	sp     *Space
-	stream *streamHead
+	stream *streamExtension
 	h      *groupHead
 	name   []byte
 }
@@ -61,7 +61,7 @@ type StreamGroup struct {
 func (s *Stream) groups() tree { return tree{s.sp, &groupShape, &s.h.groups} }
 
 func (s *Stream) groupIn(cell []byte) StreamGroup {
-	return StreamGroup{s.sp, s.h, (*groupHead)(unsafe.Pointer(&cell[0])), cell[groupHeadSize:]}
+	return StreamGroup{s.sp, s.x, (*groupHead)(unsafe.Pointer(&cell[0])), cell[groupHeadSize:]}
 }
 
 // Groups is the number of consumer groups.
@@ -123,7 +123,7 @@ func (s *Stream) DestroyGroup(name []byte) (was bool, err error) {
 	if err := t.removeAt(&p); err != nil {
 		return false, err
 	}
-	s.h.nacked -= nacked
+	s.x.nacked -= nacked
 	dead.Free(maxInt)
 	return true, nil
 }

@@ -59,33 +59,33 @@ type IdmpCounts struct{ Added, Duplicates uint64 }
 
 // IdmpLimits returns the stream's own limits; ok is false if it has none.
 func (s *Stream) IdmpLimits() (l IdmpLimits, ok bool) {
-	return IdmpLimits{int64(s.h.idmp.duration), int64(s.h.idmp.maxSize)}, s.h.idmp.duration != 0
+	return IdmpLimits{int64(s.x.idmp.duration), int64(s.x.idmp.maxSize)}, s.x.idmp.duration != 0
 }
 
 // SetIdmpLimits sets limits that the caller has validated.
 func (s *Stream) SetIdmpLimits(l IdmpLimits) {
-	s.h.idmp.duration, s.h.idmp.maxSize = uint32(l.Duration), uint32(l.MaxSize)
+	s.x.idmp.duration, s.x.idmp.maxSize = uint32(l.Duration), uint32(l.MaxSize)
 }
 
 // IdmpCounts returns the statistics.
-func (s *Stream) IdmpCounts() IdmpCounts { return IdmpCounts{s.h.idmp.added, s.h.idmp.duplicates} }
+func (s *Stream) IdmpCounts() IdmpCounts { return IdmpCounts{s.x.idmp.added, s.x.idmp.duplicates} }
 
 // SetIdmpCounts replaces the statistics.
 func (s *Stream) SetIdmpCounts(n IdmpCounts) {
-	s.h.idmp.added, s.h.idmp.duplicates = n.Added, n.Duplicates
+	s.x.idmp.added, s.x.idmp.duplicates = n.Added, n.Duplicates
 }
 
 // Producers is the number of producers that have records.
-func (s *Stream) Producers() int { return int(s.h.idmp.producers.n) }
+func (s *Stream) Producers() int { return int(s.x.idmp.producers.n) }
 
 // Records is the number of idempotency records of all producers.
-func (s *Stream) Records() int { return int(s.h.idmp.records) }
+func (s *Stream) Records() int { return int(s.x.idmp.records) }
 
 // Extended reports whether the stream has state that only Redis 8.8's encoding
 // can hold: NACKed entries, idempotency records, or limits other than the defaults.
 func (s *Stream) Extended() bool {
 	l, own := s.IdmpLimits()
-	return s.h.nacked > 0 || s.h.idmp.records > 0 || own && l != DefaultIdmpLimits
+	return s.x.nacked > 0 || s.x.idmp.records > 0 || own && l != DefaultIdmpLimits
 }
 
 // IsExtendedStream reports whether a value is a stream for which Extended holds.
@@ -105,7 +105,7 @@ type StreamProducer struct {
 	name []byte
 }
 
-func (s *Stream) producers() tree { return tree{s.sp, &producerShape, &s.h.idmp.producers} }
+func (s *Stream) producers() tree { return tree{s.sp, &producerShape, &s.x.idmp.producers} }
 
 func (s *Stream) producerIn(cell []byte) StreamProducer {
 	return StreamProducer{s.sp, (*producerHead)(unsafe.Pointer(&cell[0])), cell[producerHeadSize:]}
@@ -168,7 +168,7 @@ func (s *Stream) FindRecord(pid, iid []byte) (id StreamID, ok bool) {
 // RecordExpired reports whether a record of the entry id has expired at now,
 // in unix milliseconds. As in Redis, its age is that of the entry ID.
 func (s *Stream) RecordExpired(id StreamID, now int64) bool {
-	limit := now - int64(s.h.idmp.duration)*1000
+	limit := now - int64(s.x.idmp.duration)*1000
 	return limit >= 0 && id.MS <= uint64(limit)
 }
 
@@ -208,7 +208,7 @@ func (s *Stream) putRecord(p *StreamProducer, iid []byte, id StreamID) error {
 		_ = order.pop(false) // readers skip a cell without a record
 		return err
 	}
-	s.h.idmp.records++
+	s.x.idmp.records++
 	return nil
 }
 
@@ -222,7 +222,7 @@ func (s *Stream) removeRecord(p *StreamProducer, iid []byte) error {
 	if err := records.removeAt(&at); err != nil {
 		return err
 	}
-	s.h.idmp.records--
+	s.x.idmp.records--
 	if at, ok = order.find(key{hi: number}, nil); ok {
 		return order.removeAt(&at)
 	}
@@ -268,11 +268,11 @@ func (s *Stream) ExpireRecords(now int64, work int) (removed int) {
 	t := s.producers()
 	for visits := t.len(); visits > 0 && work > 0 && t.len() > 0; visits-- {
 		before := t.len()
-		s.h.idmp.cursor %= uint64(before)
-		at := t.at(int(s.h.idmp.cursor))
+		s.x.idmp.cursor %= uint64(before)
+		at := t.at(int(s.x.idmp.cursor))
 		n := s.prune(&t, &at, now, work)
 		if n < work && t.len() == before {
-			s.h.idmp.cursor++
+			s.x.idmp.cursor++
 		}
 		removed += n
 		work -= n + 1
@@ -292,7 +292,7 @@ func (s *Stream) prune(t *tree, at *position, now int64, most int) (n int) {
 		}
 		number, id, live := p.find(order.cell(&first))
 		live = live && number == order.key(&first).hi
-		if live && p.Len() <= int(s.h.idmp.maxSize) && !s.RecordExpired(id, now) {
+		if live && p.Len() <= int(s.x.idmp.maxSize) && !s.RecordExpired(id, now) {
 			break
 		}
 		err := t.own(at)
@@ -317,13 +317,13 @@ func (s *Stream) prune(t *tree, at *position, now int64, most int) (n int) {
 func (s *Stream) ClearRecords() {
 	dead := Remains{sp: s.sp}
 	s.idmpTrees(dead.add)
-	s.h.idmp.producers, s.h.idmp.records = root{}, 0
+	s.x.idmp.producers, s.x.idmp.records = root{}, 0
 	dead.Free(maxInt)
 }
 
 // idmpTrees calls visit with the trees of the records, as StreamGroup.trees does.
 func (s *Stream) idmpTrees(visit func(sh *shape, r *root) bool) bool {
-	more := visit(&producerShape, &s.h.idmp.producers)
+	more := visit(&producerShape, &s.x.idmp.producers)
 	if more {
 		s.EachProducer(func(p *StreamProducer) bool {
 			more = visit(&recordShape, &p.h.records) && visit(&orderShape, &p.h.order)

@@ -20,7 +20,7 @@ const noConsumer = math.MaxUint32
 func (p *StreamPending) Nacked() bool { return p.Consumer == noConsumer }
 
 // Nacked is the number of NACKed entries in all groups.
-func (s *Stream) Nacked() int { return int(s.h.nacked) }
+func (s *Stream) Nacked() int { return int(s.x.nacked) }
 
 // Nacked is the number of pending entries that have no consumer.
 func (g *StreamGroup) Nacked() int { return int(g.h.nacked) }

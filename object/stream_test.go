@@ -166,7 +166,7 @@ type streamGame struct {
 }
 
 func newStreamGame(t *testing.T, sp *Space, seed uint64, lim StreamLimits) *streamGame {
-	g := &streamGame{t: t, r: rand.New(rand.NewPCG(seed, 1)), value: make([]byte, StreamSize), lim: lim}
+	g := &streamGame{t: t, r: rand.New(rand.NewPCG(seed, 1)), value: make([]byte, ExtendedStreamSize), lim: lim}
 	g.s = StreamOf(sp, g.value)
 	g.w.groups = map[string]*groupTwin{}
 	return g

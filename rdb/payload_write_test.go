@@ -14,7 +14,7 @@ import (
 
 // busyStream is a stream with many nodes, and groups whose consumers have much to do.
 func busyStream(t testing.TB, sp *object.Space) Value {
-	h := newShell(sp, object.TypeStream, object.EncStream, object.StreamSize)
+	h := newShell(sp, object.TypeStream, object.EncStream, object.ExtendedStreamSize)
 	object.InitStream(h.b)
 	s := object.OpenStream(&h)
 	const n = 5000

@@ -27,7 +27,7 @@ const idSize = 16
 // entries ascend, the counts are right, and what is pending for a group is what
 // is pending for its consumers.
 func (d *decoder) stream(k kind) (Value, error) {
-	v := Value{Type: object.TypeStream, Enc: object.EncStream, Bytes: make([]byte, object.StreamSize)}
+	v := Value{Type: object.TypeStream, Enc: object.EncStream, Bytes: make([]byte, object.ExtendedStreamSize)}
 	object.InitStream(v.Bytes)
 	s := object.StreamOf(d.space(), v.Bytes)
 	err := d.packs(&s)

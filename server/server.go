@@ -186,7 +186,7 @@ func (s *Server) build() error {
 	s.hub = newHub()
 	s.env.Topics = topicCosts{s.hub}
 	s.env.Files = dumpFiles{s}
-	s.env.AdmitExtendedStream = s.admitExtendedStream
+	s.env.Replicas = streamReplicas{s}
 	s.env.Events = keyEvents{s}
 	if err := s.fitOpenFiles(); err != nil {
 		return err

@@ -2,9 +2,12 @@ package server
 
 import "clusternode/cluster"
 
-// admitExtendedStream implements command.Env.AdmitExtendedStream. The cluster bus also
-// knows of replicas that are disconnected.
-func (s *Server) admitExtendedStream(replayed bool) (oldReplica string) {
+// streamReplicas implements command.StreamReplicas.
+type streamReplicas struct{ s *Server }
+
+// AdmitExtendedStream also asks the cluster bus, which knows of replicas that are disconnected.
+func (r streamReplicas) AdmitExtendedStream(replayed bool) (oldReplica string) {
+	s := r.s
 	if !replayed {
 		if s.bus != nil {
 			oldReplica = s.bus.node.View().ReplicaWithout(cluster.CapExtendedStreams)
