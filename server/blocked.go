@@ -39,6 +39,7 @@ type blocking struct {
 	proto     int
 	readOnly  bool
 	asking    bool
+	tls       bool
 	redirects bool // CLIENT CAPA redirect
 
 	state  atomic.Uint32
@@ -67,7 +68,7 @@ func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 // wait lets the client wait as its handler asked; the slots are locked.
 func (w *worker) wait(c *conn, spec *command.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
-	b.proto, b.readOnly = c.Proto, c.Has(command.ClientReadOnly)
+	b.proto, b.readOnly, b.tls = c.Proto, c.Has(command.ClientReadOnly), c.Has(command.ClientTLS)
 	b.asking, b.redirects = c.Has(command.ClientAsking), c.Has(command.ClientRedirects)
 	for i := range b.want.Keys {
 		k := &b.want.Keys[i]

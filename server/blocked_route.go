@@ -13,5 +13,10 @@ func (w *worker) routeWaiting(b *blocking, slot slots.Slot) string {
 		Slot: slot, Write: b.spec.Is(command.Write), Asking: b.asking,
 		ReadOnly: b.readOnly, Fenced: !w.leases(),
 	}
-	return w.verdict(b.c, w.s.table.Load(), r, func() (existing, missing int) { return 1, 0 })
+	t, keys := w.s.table.Load(), func() (existing, missing int) { return 1, 0 }
+	if v, to := t.Route(r, keys); v == slots.Moved || v == slots.Ask {
+		// The wait is not claimed, so the client's flags must not be read.
+		return redirectText(v, slot, t.Node(to), b.c.Listener, b.tls)
+	}
+	return w.verdict(b.c, t, r, keys)
 }

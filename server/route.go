@@ -122,8 +122,12 @@ func accessesKeys(spec *command.Spec) bool {
 
 // redirectError is the text of MOVED or ASK, with the node's endpoint for this kind of client.
 func (c *conn) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node) string {
+	return redirectText(v, slot, to, c.Listener, c.Has(command.ClientTLS))
+}
+
+func redirectText(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, tls bool) string {
 	var buf [64]byte
-	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(c.Listener, c.Has(command.ClientTLS))))
+	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, tls)))
 }
 
 // verdict is the error reply for a request, "" if it is served here.
