@@ -175,11 +175,11 @@ func (d *slowDisk) SyncDir(name string) error {
 // TestSlowDisk: what can be saved later does not keep heartbeats back.
 func TestSlowDisk(t *testing.T) {
 	t.Parallel()
-	disk := &slowDisk{FS: vfs.OS}
-	first := true
+	disk := new(slowDisk)
 	nodes := startCluster(t, 3, func(c *Config) {
-		if first {
-			c.FS, first = disk, false
+		c.FS = vfs.NewDisk(c.Dir) // a slow fsync of the real disk would stall the voters
+		if disk.FS == nil {
+			disk.FS, c.FS = c.FS, disk
 		}
 	})
 	// Heartbeats do wait for the writes that form a cluster, so the disk must not stall before those have ended.
