@@ -64,6 +64,7 @@ var sections = []section{
 	{"load", (*config).load},
 	{"replica", (*config).replica},
 	{"move", (*config).move},
+	{"move-idle", (*config).moveIdle},
 	{"aof", (*config).aof},
 	{"aof-rewrite", (*config).aofRewrite},
 	{"aof-load", (*config).aofLoad},

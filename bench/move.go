@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -28,13 +29,9 @@ const (
 func (c *config) move() error {
 	s := samples{}
 	for range max(c.rounds/2, 1) {
-		for i, ct := range c.contenders {
-			ways := []string{"", "redis-cli"}
-			if i > 0 {
-				ways = ways[1:] // they know no other
-			}
-			for _, way := range ways {
-				if err := c.moveOf(s, ct, way, i > 0); err != nil {
+		for _, ct := range c.contenders {
+			for _, way := range []string{"", "redis-cli"} {
+				if err := c.moveOf(s, ct, way); err != nil {
 					return fmt.Errorf("%s: %w", ct.bin.Name, err)
 				}
 			}
@@ -42,7 +39,7 @@ func (c *config) move() error {
 	}
 	section := fmt.Sprintf("move: %d slots with %s of 16+64 B at %d requests/s", movedSlots, count(c.keys), moveRate)
 	for _, way := range []string{"", "redis-cli"} {
-		title := "CLUSTER MIGRATESLOTS, theirs redis-cli: "
+		title := "atomic migration, or else redis-cli: "
 		if way != "" {
 			title = "redis-cli --cluster reshard: "
 		}
@@ -53,24 +50,64 @@ func (c *config) move() error {
 	return nil
 }
 
-// moveOf is one round of one server. both: the figures count for either way.
-func (c *config) moveOf(s samples, ct contender, way string, both bool) error {
+// pair is a cluster of two nodes, of which from owns all slots.
+type pair struct {
+	from, to *running
+	atomic   func() error // migrates the first movedSlots atomically; nil if the server cannot
+}
+
+func startPair(ct contender) (*pair, error) {
 	from, err := ct.start("--cluster-enabled", "yes")
 	if err != nil {
+		return nil, err
+	}
+	to, err := testserver.Launch(ct.bin, testserver.Options{Args: slices.Concat([]string{"--cluster-enabled", "yes"}, directives, ct.args)})
+	if err != nil {
+		from.Kill()
+		return nil, err
+	}
+	p := &pair{from: from, to: &running{Server: to}}
+	if err := p.join(); err != nil {
+		p.kill()
+		return nil, err
+	}
+	return p, nil
+}
+
+// join forms the cluster and finds the server's command for atomic migration.
+func (p *pair) join() error {
+	if _, err := p.from.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(p.to.Port)); err != nil {
 		return err
 	}
-	defer from.Kill()
-	to, err := testserver.Launch(ct.bin, testserver.Options{Args: append(append([]string{"--cluster-enabled", "yes"}, directives...), ct.args...)})
+	help, err := p.from.do("COMMAND", "INFO", "cluster")
 	if err != nil {
 		return err
 	}
-	defer to.Kill()
-	if _, err := from.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(to.Port)); err != nil {
+	switch text := help.String(); {
+	case strings.Contains(text, "cluster|migrateslots"):
+		p.atomic = p.migrateSlots
+	case strings.Contains(text, "cluster|migration"):
+		p.atomic = p.importSlots
+	}
+	return testserver.AwaitCluster([]*testserver.Server{p.from.Server, p.to.Server}, 2)
+}
+
+func (p *pair) kill() {
+	p.from.Kill()
+	p.to.Kill()
+}
+
+// moveOf is one round of one server. Without atomic migration, the results of redis-cli count for both ways.
+func (c *config) moveOf(s samples, ct contender, way string) error {
+	p, err := startPair(ct)
+	if err != nil {
 		return err
 	}
-	if err := testserver.AwaitCluster([]*testserver.Server{from.Server, to}, 2); err != nil {
-		return err
+	defer p.kill()
+	if way == "" && p.atomic == nil {
+		return nil
 	}
+	from := p.from
 	keys := keysOfSlots(movedSlots, c.keys)
 	if err := fillKeys(from.Addr, keys); err != nil {
 		return err
@@ -85,9 +122,9 @@ func (c *config) moveOf(s samples, ct contender, way string, both bool) error {
 	busy := newFollowers(from.Addr, keys)
 	begun := time.Now()
 	if way == "" {
-		err = migrateSlots(from, to)
+		err = p.atomic()
 	} else {
-		err = reshard(from, to)
+		err = reshard(from, p.to.Server)
 	}
 	took := time.Since(begun)
 	during, failed := busy.end()
@@ -98,7 +135,7 @@ func (c *config) moveOf(s samples, ct contender, way string, both bool) error {
 		return failed
 	}
 	names := []string{way}
-	if both {
+	if p.atomic == nil {
 		names = []string{"", "redis-cli"}
 	}
 	for _, way := range names {
@@ -155,25 +192,44 @@ func fillKeys(addr string, keys []string) error {
 	return nil
 }
 
-// migrateSlots moves the slots in one step.
-func migrateSlots(from *running, to *testserver.Server) error {
-	id, err := to.Do("CLUSTER", "MYID")
+// migrateSlots is the atomic migration of Valkey, which the source starts.
+func (p *pair) migrateSlots() error {
+	id, err := p.to.do("CLUSTER", "MYID")
 	if err != nil {
 		return err
 	}
-	if _, err := from.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", strconv.Itoa(movedSlots-1), "NODE", id.Str); err != nil {
+	if _, err := p.from.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", strconv.Itoa(movedSlots-1), "NODE", id.Str); err != nil {
 		return err
 	}
+	return awaitMigration(p.from, `"success"`, "CLUSTER", "GETSLOTMIGRATIONS")
+}
+
+// importSlots is the atomic migration of Redis, which the target starts.
+func (p *pair) importSlots() error {
+	id, err := p.to.do("CLUSTER", "MIGRATION", "IMPORT", "0", strconv.Itoa(movedSlots-1))
+	if err != nil {
+		return err
+	}
+	return awaitMigration(p.to, `"completed"`, "CLUSTER", "MIGRATION", "STATUS", "ID", id.Str)
+}
+
+// awaitMigration repeats a status command until its reply contains the state done.
+func awaitMigration(r *running, done string, status ...string) error {
+	conn, err := testserver.Dial(r.Addr)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
 	for deadline := time.Now().Add(longest); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		v, err := from.do("CLUSTER", "GETSLOTMIGRATIONS")
+		v, err := conn.Do(status...)
 		if err != nil {
 			return err
 		}
-		text := v.Elems[0].String()
-		if strings.Contains(text, `"success"`) {
+		text := v.String()
+		if strings.Contains(text, done) {
 			return nil
 		}
-		if strings.Contains(text, `"failed"`) {
+		if v.IsError() || strings.Contains(text, `"failed"`) {
 			return fmt.Errorf("the slots did not move: %s", text)
 		}
 	}
