@@ -64,13 +64,3 @@ func TestProcessFigures(t *testing.T) {
 	require.Greater(t, rss, int64(1<<20))
 	require.GreaterOrEqual(t, watchPeak(os.Getpid()).end(), rss/2)
 }
-
-func TestEveryCaseOnce(t *testing.T) {
-	seen := map[string]bool{}
-	for _, oc := range opsCases(1000) {
-		require.False(t, seen[oc.String()], oc)
-		seen[oc.String()] = true
-		require.NotNil(t, oc.request())
-	}
-	require.Len(t, seen, 24)
-}

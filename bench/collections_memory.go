@@ -4,11 +4,8 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
-
-	"clusternode/internal/testing/testserver"
 )
 
 // footprint is collections whose resident bytes are measured.
@@ -50,17 +47,8 @@ func footprints(keys uint64) []footprint {
 	}
 }
 
-// collectionMemory measures the resident bytes of collections, with Valkey beside the others where it is found.
+// collectionMemory measures the resident bytes of collections.
 func (c *config) collectionMemory() error {
-	if bin, err := testserver.Oracle("valkey"); err == nil && !slices.Contains(c.report.Order, bin.Name) {
-		ct := contender{bin: bin, args: c.contenders[0].args}
-		c.contenders = append(c.contenders, ct)
-		c.report.Order = append(c.report.Order, bin.Name)
-		c.report.Servers[bin.Name] = "for the memory of collections"
-		defer func() {
-			c.contenders, c.report.Order = c.contenders[:len(c.contenders)-1], c.report.Order[:len(c.report.Order)-1]
-		}()
-	}
 	for _, f := range footprints(c.keys) {
 		values := map[string]float64{}
 		for _, ct := range c.contenders {

@@ -31,7 +31,7 @@ type config struct {
 	flushWait  time.Duration
 	rest       time.Duration  // pause after half of the keys were overwritten
 	stall      time.Duration  // how long a replica reads nothing
-	only       *regexp.Regexp // names of the cases of the collections and scripts sections
+	only       *regexp.Regexp // names of the cases of the ops, sweep, collections and scripts sections
 	report     *Report
 }
 
@@ -44,10 +44,11 @@ type section struct {
 var sections = []section{
 	{"empty", (*config).empty},
 	{"ops", (*config).ops},
-	{"tls", (*config).tls},
+	{"sweep", (*config).sweep},
 	{"slow", (*config).slow},
 	{"idle", (*config).idleConns},
 	{"memory", (*config).memory},
+	{"memory-limit", (*config).memoryLimit},
 	{"paced", (*config).paced},
 	{"collections", (*config).collections},
 	{"collection-memory", (*config).collectionMemory},
@@ -80,7 +81,7 @@ func main() {
 func run() error {
 	var (
 		names     = flag.String("sections", sectionNames(), "which sections, with commas")
-		against   = flag.String("against", "redis", "servers to compare with, with commas: "+strings.Join(testserver.OracleNames, ", "))
+		against   = flag.String("against", "redis88,valkey91", "servers to compare with, with commas: redis72, redis88, valkey91, "+strings.Join(testserver.OracleNames, ", "))
 		ours      = flag.String("ours", "clusternode", "our server, or one of the others to try the measurement itself")
 		quick     = flag.Bool("quick", false, "small and short: a smoke test, not a measurement")
 		rounds    = flag.Int("rounds", 5, "rounds per case")
@@ -93,7 +94,7 @@ func run() error {
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", 60*time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the collections and scripts sections, a regular expression")
+		only      = flag.String("only", "", "cases of the ops, sweep, collections and scripts sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "only draw the chart of an earlier run's JSON into -svg")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")

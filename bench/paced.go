@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,20 +17,29 @@ import (
 // pacedRate is the open loop of the latency figures, requests per second.
 const pacedRate = 20_000
 
-// paced measures the latency of GET in an open loop over many keys.
+// paced measures the latency of the cache workload in an open loop, with -keys and with -pace-keys keys.
 func (c *config) paced() error {
-	rs, err := startAll(c.contenders)
+	for _, keys := range slices.Compact([]uint64{c.keys, c.paceKeys}) {
+		if err := c.pacedOver(keys); err != nil {
+			return fmt.Errorf("%s: %w", count(keys), err)
+		}
+	}
+	return nil
+}
+
+func (c *config) pacedOver(keys uint64) error {
+	rs, err := startAll(c.variants())
 	if err != nil {
 		return err
 	}
-	defer func() { killAll(rs) }()
+	defer killAll(rs)
 	for _, r := range rs {
-		if err := r.fill(c.paceKeys, valueSize); err != nil {
+		if err := r.fill(keys, valueSize, "EX", "3600"); err != nil {
 			return err
 		}
 	}
 	s := samples{}
-	plan := load.Plan{Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: load.NewCommand(c.paceKeys, false, "GET", "KEY"), For: 3 * c.each}
+	plan := load.Plan{Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: cacheTraffic(keys), For: 3 * c.each}
 	for round := range c.rounds {
 		for i := range rs {
 			r := rs[(i+round)%len(rs)]
@@ -40,7 +50,7 @@ func (c *config) paced() error {
 		}
 	}
 	for _, f := range opsFigures[1:] {
-		c.report.add(Row{Section: fmt.Sprintf("paced: GET at %d/s over %s", pacedRate, count(c.paceKeys)), Case: f.name, Unit: f.unit, Values: s.medians(f.name), Less: true, Load: largest(s.medians("load"))})
+		c.report.add(Row{Section: fmt.Sprintf("paced: cache at %d/s", pacedRate), Case: f.name + ", " + count(keys), Unit: f.unit, Values: s.best(f.name, true), Less: true, Load: largest(s.medians("load"))})
 	}
 	return nil
 }

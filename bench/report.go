@@ -18,7 +18,7 @@ type Row struct {
 	Case    string             `json:"case"`
 	Unit    string             `json:"unit"`
 	Values  map[string]float64 `json:"values"` // by contender, medians of the rounds
-	Ratio   float64            `json:"ratio"`  // ours divided by the first other one
+	Ratio   float64            `json:"ratio"`  // ours divided by the best other one
 	// Less says that smaller is better.
 	Less bool `json:"smaller_is_better"`
 	// Single figures have no ratio: how long something took that was made to take so long, or what may be near zero.
@@ -42,8 +42,14 @@ type Report struct {
 
 // keep completes a row and keeps it.
 func (r *Report) keep(row Row) Row {
-	if !row.Single && len(r.Order) > 1 && row.Values[r.Order[1]] != 0 {
-		row.Ratio = row.Values[r.Order[0]] / row.Values[r.Order[1]]
+	var best float64
+	for _, name := range r.Order[1:] {
+		if v := row.Values[name]; v != 0 && (best == 0 || v < best == row.Less) {
+			best = v
+		}
+	}
+	if !row.Single && best != 0 {
+		row.Ratio = row.Values[r.Order[0]] / best
 	}
 	r.Rows = append(r.Rows, row)
 	return row
@@ -97,7 +103,7 @@ func (r *Report) addOps(name string, s samples) {
 	share := largest(s.medians("load"))
 	fmt.Fprintf(r.out, "  %-44s", name)
 	for _, f := range opsFigures {
-		row := r.keep(Row{Section: section + ": " + f.name, Case: name, Unit: f.unit, Values: s.medians(f.name), Less: f.less, Load: share})
+		row := r.keep(Row{Section: section + ": " + f.name, Case: name, Unit: f.unit, Values: s.best(f.name, f.less), Less: f.less, Load: share})
 		fmt.Fprint(r.out, " ")
 		for _, contender := range r.Order {
 			fmt.Fprintf(r.out, " %7s", number(row.Values[contender]))
