@@ -191,13 +191,21 @@ func (c *Ctx) Bind(s *Spec, args [][]byte, db int) bool {
 }
 
 func (c *Ctx) addKey(key []byte, db int) {
-	c.Keys = append(c.Keys, Key{Bytes: key, Slot: slots.Of(key), Hash: c.KS.Hash(key), DB: db})
+	slot := slots.Of(key)
+	c.KS.WarmSlot(db, slot)
+	c.Keys = append(c.Keys, Key{})
+	k := &c.Keys[len(c.Keys)-1] // filled in place: a struct that was just made is slow to copy
+	k.Bytes, k.Slot, k.Hash, k.DB = key, slot, c.KS.Hash(key), db
 }
 
 // OneKey returns the argument that is the key of a command with exactly one,
 // ok is false for others.
 func (s *Spec) OneKey(args [][]byte) (key []byte, ok bool) {
-	if s.step == 0 || s.first != s.last || s.first >= len(args) {
+	if s.step == 0 || s.first >= len(args) {
+		return nil, false
+	}
+	// DEL and similar commands often name only one key. Shard channels are not keys.
+	if s.first != s.last && (s.last != -1 || s.first+1 != len(args) || s.Is(PubSub)) {
 		return nil, false
 	}
 	return args[s.first], true

@@ -30,6 +30,7 @@ func renameKeys(target KeyFlags) []KeySpec {
 }
 
 func del(c *Ctx) {
+	PrefetchKeys(c.Keys)
 	n := int64(0)
 	for i := range c.Keys {
 		k := &c.Keys[i]
@@ -41,6 +42,7 @@ func del(c *Ctx) {
 }
 
 func exists(c *Ctx) {
+	PrefetchKeys(c.Keys)
 	n := int64(0)
 	for i := range c.Keys {
 		if c.Peek(&c.Keys[i]).Exists() {
@@ -53,6 +55,7 @@ func exists(c *Ctx) {
 // touch records an access even for a client in NO-TOUCH mode: that is what it
 // is for.
 func touch(c *Ctx) {
+	PrefetchKeys(c.Keys)
 	n := int64(0)
 	for i := range c.Keys {
 		if e := c.Peek(&c.Keys[i]); e.Exists() {

@@ -90,6 +90,7 @@ func strlen(c *Ctx) {
 }
 
 func mget(c *Ctx) {
+	PrefetchKeys(c.Keys)
 	c.W.Array(len(c.Keys))
 	for i := range c.Keys {
 		if e := c.Read(&c.Keys[i]); e.Exists() && e.Type() == keyspace.TypeString {
@@ -299,6 +300,7 @@ func mset(c *Ctx) {
 		c.W.Error(resp.WrongArity(c.Spec.FullName()))
 		return
 	}
+	PrefetchKeys(c.Keys)
 	if c.setAll() {
 		c.W.OK()
 	}
@@ -309,6 +311,7 @@ func msetnx(c *Ctx) {
 		c.W.Error(resp.WrongArity(c.Spec.FullName()))
 		return
 	}
+	PrefetchKeys(c.Keys)
 	for i := range c.Keys {
 		if c.Write(&c.Keys[i]).Exists() {
 			c.W.Int(0)

@@ -27,6 +27,7 @@ func msetex(c *Ctx) {
 	if !ok {
 		return
 	}
+	PrefetchKeys(c.Keys)
 	for i := 0; i < len(c.Keys) && o.flags&(optNX|optXX) != 0; i++ {
 		if c.Write(&c.Keys[i]).Exists() == (o.flags&optNX != 0) {
 			c.W.Int(0)

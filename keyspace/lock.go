@@ -105,7 +105,7 @@ func (ks *Keyspace) LockManyOrWait(set []slots.Slot, w *Waiter) bool {
 	for have := -1; ; {
 		missing := -1
 		for i, s := range set {
-			if i != have && !t.spin(s, t.refused(s, w)) {
+			if i != have && !t.words[s].CompareAndSwap(0, lockHeld) && !t.spin(s, t.refused(s, w)) {
 				missing = i
 				break
 			}

@@ -6,12 +6,21 @@ import (
 
 	"clusternode/internal/prefetch"
 	"clusternode/object"
+	"clusternode/slots"
 )
 
 // A lookup of a random key waits for memory three times: for its partition,
 // for a bucket, for the entry. Whoever has several keys to look up takes these
 // three steps for all of them first, one step at a time: then the waits of one
 // step overlap.
+
+// WarmSlot fetches the lock and the partition of a slot. It needs no lock, so it can be
+// called as soon as the slot is known.
+func (ks *Keyspace) WarmSlot(db int, s slots.Slot) {
+	if d := ks.dbs[db].Load(); d != nil {
+		prefetch.Lines(unsafe.Pointer(&d.parts[s]), unsafe.Pointer(&ks.locks.words[s]))
+	}
+}
 
 // WarmPart fetches what WarmTable needs.
 func (p *Part) WarmPart() { prefetch.Line(unsafe.Pointer(p)) }
@@ -23,17 +32,20 @@ func (p *Part) WarmTable(hash uint64) {
 	}
 }
 
-// WarmEntry fetches the beginning of the entry that is probably the key's.
+// WarmEntry fetches the beginning of the entry that is probably the key's, or the next
+// bucket if the lookup will continue there.
 func (p *Part) WarmEntry(hash uint64) {
 	v := p.view(hash)
 	if v.base == nil {
 		return
 	}
-	b := v.bucket(v.s.home(prefixOf(hash)))
-	if m := zeroBytes(b.tagsLow ^ uint64(tagOf(hash))*lowBits); m != 0 {
-		entry := p.arena.At(b.refs[bits.TrailingZeros64(m)>>3])
-		prefetch.Line(entry)
-		prefetch.Line(unsafe.Add(entry, 64))
+	home := v.s.home(prefixOf(hash))
+	b, tags := v.bucket(home), uint64(tagOf(hash))*lowBits
+	if m := gather(zeroBytes(b.tagsLow^tags)) | gather(zeroBytes(uint64(b.tagsHigh)^tags)&0x80808080)<<8; m != 0 {
+		entry := p.arena.At(b.refs[bits.TrailingZeros64(m)])
+		prefetch.Lines(entry, unsafe.Add(entry, 64))
+	} else if b.passed() {
+		prefetch.Line(unsafe.Pointer(v.bucket(v.s.after(home))))
 	}
 }
 

@@ -121,8 +121,10 @@ func (p *Parser) whole(data []byte, args [][]byte, lim *Limits) (out [][]byte, n
 		return args, 0, err
 	}
 	for ; count > 0; count-- {
-		var size int
-		size, pos, err = bulkLine(data, pos, 0, lim)
+		size, length := shortBulkLine(data[pos:])
+		if pos += length; length == 0 {
+			size, pos, err = bulkLine(data, pos, 0, lim)
+		}
 		if err != nil || pos == 0 || size > len(data)-pos-2 {
 			return args, 0, err
 		}
@@ -196,22 +198,29 @@ func countLine(data []byte, from, scanned int, lim *Limits) (count, next int, er
 	return int(max(v, 0)), next, nil
 }
 
+// shortBulkLine reads a "$N" line with one or two digits, and returns N and the length of the
+// line. The length is 0 for any other input. It is small enough to be inlined.
+func shortBulkLine(b []byte) (size, length int) {
+	if len(b) > 4 && b[0] == '$' {
+		d, e := b[1]-'0', b[2]-'0'
+		if d < 10 && b[2] == '\r' {
+			return int(d), 4
+		}
+		if d-1 < 9 && e < 10 && b[3] == '\r' {
+			return int(d*10 + e), 5
+		}
+	}
+	return
+}
+
 // bulkLine reads the "$N" line at pos. next is the position behind the line, 0
 // if it is not complete.
 func bulkLine(data []byte, pos, scanned int, lim *Limits) (size, next int, err error) {
 	if pos >= len(data) {
 		return 0, 0, nil
 	}
-	if data[pos] == '$' && pos+4 < len(data) {
-		d := data[pos+1] - '0'
-		if d < 10 {
-			if data[pos+2] == '\r' {
-				return int(d), pos + 4, nil
-			}
-			if e := data[pos+2] - '0'; e < 10 && data[pos+3] == '\r' && d > 0 {
-				return int(d)*10 + int(e), pos + 5, nil
-			}
-		}
+	if size, length := shortBulkLine(data[pos:]); length > 0 {
+		return size, pos + length, nil
 	}
 	line, next := lengthLine(data, pos, scanned)
 	if next == 0 {

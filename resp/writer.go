@@ -74,7 +74,16 @@ func putShortInt(b []byte, n uint64) int {
 }
 
 // Bulk appends a bulk string.
-func (w *Writer) Bulk(b []byte) { w.Buf = redcon.AppendBulk(w.Buf, b) }
+func (w *Writer) Bulk(b []byte) {
+	switch n := len(b); {
+	case n < 10:
+		w.Buf = append(append(append(w.Buf, '$', byte('0'+n), '\r', '\n'), b...), '\r', '\n')
+	case n < 100:
+		w.Buf = append(append(append(w.Buf, '$', byte('0'+n/10), byte('0'+n%10), '\r', '\n'), b...), '\r', '\n')
+	default:
+		w.Buf = redcon.AppendBulk(w.Buf, b)
+	}
+}
 
 // BulkString appends a bulk string.
 func (w *Writer) BulkString(s string) { w.Buf = redcon.AppendBulkString(w.Buf, s) }

@@ -47,10 +47,10 @@ func (w *worker) batchable(args [][]byte) (*command.Spec, []byte) {
 	b := &w.batch
 	if b.n > 0 && string(args[0]) == string(b.steps[b.n-1].args[0]) { // once more the same
 		spec := b.steps[b.n-1].spec
-		if !spec.ArityOK(len(args)) {
+		key, ok := spec.OneKey(args)
+		if !ok || !spec.ArityOK(len(args)) {
 			return nil, nil
 		}
-		key, _ := spec.OneKey(args)
 		return spec, key
 	}
 	spec := w.s.env.Table.Lookup(args[0])
@@ -89,6 +89,7 @@ func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
 			st.key.Slot, st.key.Hash = b.steps[b.n-1].key.Slot, b.steps[b.n-1].key.Hash
 		} else {
 			st.key.Slot, st.key.Hash = slots.Of(key), w.s.ks.Hash(key)
+			w.s.ks.WarmSlot(c.DB, st.key.Slot)
 		}
 		st.key.Bytes, st.key.DB = key, c.DB
 		b.n++
@@ -197,13 +198,8 @@ func (w *worker) endRun(c *conn, upTo int) {
 	}
 }
 
-// readAhead takes the three steps of a lookup for all locked keys.
+// readAhead prefetches the buckets and entries of all locked keys, after WarmSlot.
 func readAhead(steps []step) {
-	for i := range steps {
-		if steps[i].locked && !steps[i].again {
-			steps[i].key.Part.WarmPart()
-		}
-	}
 	for i := range steps {
 		if steps[i].locked && !steps[i].again {
 			steps[i].key.Part.WarmTable(steps[i].key.Hash)
@@ -238,7 +234,8 @@ func readElements(steps []step) {
 // bindStep makes the command the one that the worker executes.
 func (w *worker) bindStep(c *conn, st *step) {
 	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
-	w.cx.BindKey(st.spec, st.args, st.key)
+	w.cx.Spec, w.cx.Args = st.spec, st.args
+	w.cx.Keys = append(w.cx.Keys[:0], st.key) // not BindKey, which would copy the key three times
 }
 
 // stepIsLong reports whether the command that is bound does not belong on a loop.

@@ -47,3 +47,14 @@ func TestPipelineOnABigCollection(t *testing.T) {
 		}
 	})
 }
+
+// A command that takes any number of keys joins a batch only when it names one.
+func TestPipelineOfVariadicCommands(t *testing.T) {
+	m := &memory{limit: 1 << 30, keep: true}
+	w, c := newConn(t, m)
+	w.feed(c, []byte(encode("MSET", "a", "1", "b", "2", "c", "3", "d", "4")+
+		encode("EXISTS", "a")+encode("EXISTS", "a", "b", "x")+encode("EXISTS", "x")+encode("MGET", "b")+
+		encode("DEL", "a")+encode("DEL", "a")+encode("DEL", "b", "c")+encode("DEL", "d")+encode("DEL")+encode("DBSIZE")))
+	require.Equal(t, "+OK\r\n:1\r\n:2\r\n:0\r\n*1\r\n$1\r\n2\r\n:1\r\n:0\r\n:2\r\n:1\r\n"+
+		"-ERR wrong number of arguments for 'del' command\r\n:0\r\n", string(m.sent))
+}

@@ -80,7 +80,8 @@ type conn struct {
 	aofFailures   uint32 // aof.Failures() when its pending commands began
 
 	multi   []queued
-	multiSz int // bytes of the queued commands
+	multiSz int          // bytes of the queued commands
+	queue   *queueBuffer // holds the first of them; nil while there are none
 	watch   watchState
 	subs    *pubsub.Member[*conn, *desk] // nil until it subscribes first, as is desk
 	desk    *desk                        // where messages for it wait

@@ -54,6 +54,9 @@ func TestHotPathDoesNotAllocate(t *testing.T) {
 		"INCR":     encode("INCR", "counter"),
 		"PING":     encode("PING"),
 		"EXISTS":   encode("EXISTS", "key:000000012345"),
+		"MSET":     encode("MSET", "a", "1", "b", "2", "c", "3"),
+		"MGET":     encode("MGET", "a", "b", "c"),
+		"MULTI":    encode("MULTI") + encode("SET", "a", "1") + encode("INCR", "b") + encode("EXEC"),
 	} {
 		batch := []byte(strings.Repeat(command, 1000))
 		w.feed(c, batch) // the first round creates the key and the buffers

@@ -8,6 +8,7 @@ import (
 	"clusternode/command"
 	"clusternode/keyspace"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // verdict is what became of a command.
@@ -186,23 +187,27 @@ func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 		w.slots = set
 		return
 	}
-	if spec.Is(command.PubSub) && w.s.table.Load() == nil {
-		w.slots = set // channels belong to slots in a cluster only
+	routed := w.s.table.Load() != nil
+	if !routed && (spec.Is(command.PubSub) || c.Has(command.ClientMulti) && !spec.Is(command.Immediate)) {
+		w.slots = set // only routing needs the slots of channels and of a command that is being queued
 		return
 	}
 	for i := range w.cx.Keys {
-		set = append(set, w.cx.Keys[i].Slot)
-		if set[i] != set[0] && w.s.table.Load() != nil {
+		s := w.cx.Keys[i].Slot
+		if i > 0 && s == set[0] {
+			continue
+		}
+		if i > 0 && routed {
 			w.slots = set[:0]
 			return
 		}
+		set = append(set, s)
 	}
 	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(command.Immediate) || spec == w.s.unwatchSpec) {
 		set = c.appendTransactionSlots(set, spec == w.s.execSpec)
 	}
 	if len(set) > 1 {
-		slices.Sort(set)
-		set = slices.Compact(set)
+		set = slots.Sorted(set)
 	}
 	w.slots = set
 }

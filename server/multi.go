@@ -2,24 +2,11 @@ package server
 
 import (
 	"slices"
-	"unsafe"
 
 	"clusternode/command"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
-)
-
-// queued is one command between MULTI and EXEC. It owns its arguments.
-type queued struct {
-	spec *command.Spec
-	args [][]byte
-}
-
-// What a queued command and each of its arguments cost beside their bytes.
-const (
-	queuedBytes = int(unsafe.Sizeof(queued{})) + 16
-	argBytes    = int(unsafe.Sizeof([]byte(nil)))
 )
 
 // watchState is what WATCH remembers. The watcher is registered with the
@@ -35,21 +22,6 @@ type watchedKey struct {
 	slot    slots.Slot
 	hash    uint64
 	expired bool // it was expired already when WATCH came
-}
-
-// enqueue copies a command into the transaction.
-func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
-	// What cannot run any more is not kept, as in Redis.
-	if !c.Has(command.ClientDirtyExec) && (c.watch.w == nil || !c.watch.w.Dirty()) {
-		own := copyArgs(args)
-		c.multiSz += queuedBytes
-		for _, a := range own {
-			c.multiSz += len(a) + argBytes
-		}
-		c.multi = append(c.multi, queued{spec, own})
-	}
-	w.w.SimpleString("QUEUED")
-	w.tick()
 }
 
 func (s *Server) handleMulti(x *command.Ctx) {
@@ -75,7 +47,7 @@ func (s *Server) handleDiscard(x *command.Ctx) {
 // resetTransaction leaves MULTI and forgets the watched keys; their slots are
 // locked.
 func (s *Server) resetTransaction(c *conn) {
-	c.multi, c.multiSz = nil, 0
+	c.dropQueue()
 	c.Flags &^= command.ClientMulti | command.ClientDirtyExec
 	s.unwatch(c)
 }
@@ -83,7 +55,7 @@ func (s *Server) resetTransaction(c *conn) {
 // discard is resetTransaction for a transaction that cannot run here any
 // more. No slot is locked, so the watches go to the janitor.
 func (w *worker) discard(c *conn) {
-	c.multi, c.multiSz = nil, 0
+	c.dropQueue()
 	c.Flags &^= command.ClientMulti | command.ClientDirtyExec
 	w.s.abandonWatches(c)
 }
@@ -191,8 +163,12 @@ func (w *worker) exec(c *conn) {
 		w.w.NullArray()
 		return
 	}
-	cmds := c.multi
+	cmds, buffer := c.multi, c.queue
 	w.s.resetTransaction(c)
+	if buffer != nil && w.unit.c == nil { // a script unit locks its slots in its own way
+		w.prefetchQueued(buffer)
+		defer w.reuseQueueBuffer(buffer)
+	}
 	if w.unit.c != nil {
 		defer w.releaseBus()
 	} else if w.s.changesCluster(cmds) {
@@ -248,6 +224,12 @@ func (c *conn) queuedKeys(yield func([]byte) bool) {
 	var pos []command.KeyPos
 	for i := range c.multi {
 		q := &c.multi[i]
+		if key, ok := q.spec.OneKey(q.args); ok { // KeyPositions would allocate
+			if !yield(key) {
+				return
+			}
+			continue
+		}
 		pos, _ = q.spec.KeyPositions(q.args, pos[:0])
 		for _, p := range pos {
 			if !yield(q.args[p.Arg]) {

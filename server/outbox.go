@@ -87,6 +87,12 @@ func (w *worker) announce() {
 // ownPushes appends what the running command pushed to its own client behind
 // its reply.
 func (w *worker) ownPushes() {
+	if len(w.own)+len(w.ownLast) > 0 {
+		w.appendOwnPushes()
+	}
+}
+
+func (w *worker) appendOwnPushes() {
 	for _, own := range [...]*[]byte{&w.own, &w.ownLast} {
 		if len(*own) == 0 {
 			continue

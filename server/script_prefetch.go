@@ -29,6 +29,7 @@ func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
 		// Without keys, the argument is not a key. Prefetching it does no harm.
 		if len(args) > 3 {
 			ks, slot := w.s.ks, slots.Of(args[3])
+			ks.WarmSlot(c.DB, slot)
 			key := command.Key{Slot: slot, Hash: ks.Hash(args[3]), Part: ks.Part(c.DB, slot)}
 			steps = append(steps, step{spec: spec, key: key, locked: ks.TryLock(slot)})
 		}

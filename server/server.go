@@ -394,7 +394,7 @@ func (s *Server) release(c *conn) {
 	}
 	s.dropOut(c)
 	c.leaveHub()
-	c.in, c.multi = nil, nil
+	c.in, c.multi, c.queue = nil, nil, nil
 	s.abandonWatches(c)
 	s.endMonitor(c)
 }

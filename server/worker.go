@@ -57,6 +57,8 @@ type worker struct {
 
 	chunks [][][]byte // of clients that have read all, for what the next get
 
+	queueBuffers []*queueBuffer // for the next transactions
+
 	args  [][]byte // scratch of the parser
 	batch batch    // scratch of process
 	// interested: other nodes know what the command under way will listen to.

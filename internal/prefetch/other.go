@@ -6,3 +6,6 @@ import "unsafe"
 
 // Line does nothing here.
 func Line(unsafe.Pointer) {}
+
+// Lines does nothing here.
+func Lines(_, _ unsafe.Pointer) {}

@@ -8,3 +8,8 @@ import "unsafe"
 //
 //go:noescape
 func Line(p unsafe.Pointer)
+
+// Lines is Line for two addresses in one call.
+//
+//go:noescape
+func Lines(p, q unsafe.Pointer)

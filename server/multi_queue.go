@@ -1,0 +1,104 @@
+package server
+
+import (
+	"unsafe"
+
+	"clusternode/command"
+)
+
+// queued is one command between MULTI and EXEC. It owns its arguments.
+type queued struct {
+	spec *command.Spec
+	args [][]byte
+}
+
+// What a queued command and each of its arguments cost beside their bytes.
+const (
+	queuedBytes = int(unsafe.Sizeof(queued{})) + 16
+	argBytes    = int(unsafe.Sizeof([]byte(nil)))
+)
+
+// queueBuffer holds the first commands of a transaction, so that a short one allocates
+// nothing. What does not fit is allocated. A worker reuses the buffers of the
+// transactions that it has executed.
+type queueBuffer struct {
+	commands [8]queued
+	args     [32][]byte
+	bytes    [1024]byte
+	keys     [8]command.Key // to prefetch; only their slots, hashes and databases are set
+
+	usedArgs, usedBytes, usedKeys int
+}
+
+// keptQueueBuffers is how many buffers a worker keeps for reuse.
+const keptQueueBuffers = 64
+
+// copyArgs copies the arguments of a command.
+func (b *queueBuffer) copyArgs(args [][]byte) [][]byte {
+	if len(args) > len(b.args)-b.usedArgs || lengthOf(args) > len(b.bytes)-b.usedBytes {
+		return copyArgs(args)
+	}
+	own := b.args[b.usedArgs:][:len(args):len(args)]
+	b.usedArgs += len(args)
+	for i, a := range args {
+		own[i] = b.bytes[b.usedBytes:][:len(a):len(a)]
+		b.usedBytes += copy(own[i], a)
+	}
+	return own
+}
+
+// enqueue copies the bound command into the transaction.
+func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
+	// What cannot run any more is not kept, as in Redis.
+	if !c.Has(command.ClientDirtyExec) && (c.watch.w == nil || !c.watch.w.Dirty()) {
+		if c.queue == nil {
+			c.queue = w.takeQueueBuffer()
+			c.multi = c.queue.commands[:0]
+		}
+		b := c.queue
+		c.multi = append(c.multi, queued{spec, b.copyArgs(args)})
+		c.multiSz += queuedBytes + lengthOf(args) + len(args)*argBytes
+		for i := 0; i < len(w.cx.Keys) && b.usedKeys < len(b.keys); i++ {
+			from, to := &w.cx.Keys[i], &b.keys[b.usedKeys]
+			to.Slot, to.Hash, to.DB = from.Slot, from.Hash, from.DB
+			b.usedKeys++
+		}
+	}
+	w.w.Buf = append(w.w.Buf, "+QUEUED\r\n"...)
+	w.tick()
+}
+
+// dropQueue forgets the queued commands.
+func (c *conn) dropQueue() { c.multi, c.multiSz, c.queue = nil, 0, nil }
+
+// prefetchQueued prefetches the first keys of a transaction, whose slots are locked.
+func (w *worker) prefetchQueued(b *queueBuffer) {
+	keys := b.keys[:b.usedKeys]
+	for i := range keys {
+		keys[i].Part = w.s.ks.Part(keys[i].DB, keys[i].Slot)
+	}
+	command.PrefetchKeys(keys)
+}
+
+func (w *worker) takeQueueBuffer() *queueBuffer {
+	n := len(w.queueBuffers)
+	if n == 0 {
+		return new(queueBuffer)
+	}
+	b := w.queueBuffers[n-1]
+	w.queueBuffers[n-1], w.queueBuffers = nil, w.queueBuffers[:n-1]
+	return b
+}
+
+// reuseQueueBuffer keeps the buffer of a transaction that has ended.
+func (w *worker) reuseQueueBuffer(b *queueBuffer) {
+	if len(w.queueBuffers) == keptQueueBuffers {
+		return
+	}
+	// These may refer to long arguments and to flushed databases.
+	clear(b.commands[:])
+	clear(b.args[:b.usedArgs])
+	clear(b.keys[:b.usedKeys])
+	b.usedArgs, b.usedBytes, b.usedKeys = 0, 0, 0
+	w.queueBuffers = append(w.queueBuffers, b)
+}
