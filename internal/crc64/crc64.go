@@ -33,7 +33,10 @@ var tables = sync.OnceValue(func() *[8][256]uint64 {
 
 // Update is the CRC of what crc is the CRC of, followed by p. The CRC of
 // nothing is 0.
-func Update(crc uint64, p []byte) uint64 {
+func Update(crc uint64, p []byte) uint64 { return update(crc, p) }
+
+// updateTables is the portable form of Update.
+func updateTables(crc uint64, p []byte) uint64 {
 	t := tables()
 	for len(p) >= 8 {
 		crc ^= binary.LittleEndian.Uint64(p)

@@ -28,6 +28,19 @@ func TestAgainstStandardLibrary(t *testing.T) {
 	}
 }
 
+func TestAgainstPortable(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	p := make([]byte, 200_000)
+	for i := range p {
+		p[i] = byte(r.Uint32())
+	}
+	require.Equal(t, updateTables(1, p), Update(1, p))
+	for n := range 1200 {
+		crc, part := r.Uint64(), p[r.IntN(64):][:n]
+		require.Equal(t, updateTables(crc, part), Update(crc, part), "%d bytes", n)
+	}
+}
+
 func BenchmarkUpdate(b *testing.B) {
 	p := make([]byte, 4096)
 	b.SetBytes(int64(len(p)))

@@ -11,5 +11,9 @@
 // tables for eight bytes at a time are built once. The package owns no memory
 // but the tables, which are read only after the first call.
 //
+// On amd64, long inputs are first reduced to 16 bytes with carry-less multiplication
+// (Gopal et al., "Fast CRC Computation for Generic Polynomials Using PCLMULQDQ
+// Instruction", 2009).
+//
 // Start reading at Update.
 package crc64

@@ -1,8 +1,11 @@
 package lzf
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"math"
+	"math/bits"
 )
 
 const (
@@ -50,12 +53,12 @@ func (c *Compressor) Compress(dst, src []byte, limit int) ([]byte, bool) {
 	used := func(i int) int { return len(dst) - start + 1 + i - from }
 	i := 0
 	for i < end {
-		back, ok := c.find(src, i)
-		if !ok {
-			if used(i) >= limit {
-				return dst[:start], false
-			}
-			if i++; i-from == maxLiteral {
+		at, back := c.find(src, i, min(from+maxLiteral, end))
+		if at > i && used(at-1) >= limit {
+			return dst[:start], false
+		}
+		if i = at; back == 0 {
+			if i-from == maxLiteral {
 				dst = appendLiterals(dst, src[from:i])
 				from = i
 			}
@@ -88,40 +91,49 @@ func (c *Compressor) Compress(dst, src []byte, limit int) ([]byte, bool) {
 }
 
 func three(src []byte, i int) uint32 {
-	return uint32(src[i])<<16 | uint32(src[i+1])<<8 | uint32(src[i+2])
+	b := src[i : i+3 : i+3]
+	return uint32(binary.BigEndian.Uint16(b))<<8 | uint32(b[2])
 }
 
-// find enters the three bytes at i into the table and returns how far back
-// they stood last, if that is known and near enough.
-func (c *Compressor) find(src []byte, i int) (back int, ok bool) {
-	v := three(src, i)
-	slot := &c.place[hash(v)]
-	last := int(*slot) - int(c.base) - 1
-	*slot = c.base + uint32(i+1)
-	if last <= 0 || i-last > maxBack || three(src, last) != v {
-		return 0, false
+// find enters the positions from i on into the table until one starts a repeat. It
+// returns that position and the repeat's distance, or stop and 0.
+func (c *Compressor) find(src []byte, i, stop int) (at, back int) {
+	base := int(c.base) + 1
+	v := uint32(src[i])<<8 | uint32(src[i+1])
+	for _, b := range src[i+2 : stop+2] {
+		v = v<<8&0xffffff | uint32(b)
+		slot := &c.place[hash(v)]
+		last := int(*slot) - base
+		*slot = uint32(base + i)
+		if last > max(0, i-maxBack-1) && three(src, last) == v {
+			return i, i - last
+		}
+		i++
 	}
-	return i - last, true
+	return stop, 0
 }
 
-// repeatLength is the length of the repeat at i. Up to 16 bytes are compared
-// without a look at the limit if there is room, which makes a difference close
-// to the end of src.
+// repeatLength is the length of the repeat at i. It stops before the last two
+// bytes of src, except that liblzf compares up to 19 bytes if the limit is above 16.
 func repeatLength(src []byte, i, back int) int {
 	most := min(len(src)-i-2, maxRepeat)
-	n := 2
 	if most > 16 {
-		for range 16 {
-			if n++; src[i+n] != src[i-back+n] {
-				return n
-			}
+		most = max(most, 19)
+	}
+	a, b := src[i:], src[i-back:]
+	n := 3
+	if most == maxRepeat && a[15] == b[15] && a[most-1] == b[most-1] && bytes.Equal(a[:most], b[:most]) {
+		return most // common in sparse bitmaps and padding
+	}
+	for ; n+8 <= most; n += 8 {
+		if diff := binary.LittleEndian.Uint64(a[n:n+8]) ^ binary.LittleEndian.Uint64(b[n:n+8]); diff != 0 {
+			return n + bits.TrailingZeros64(diff)/8
 		}
 	}
-	for {
-		if n++; n >= most || src[i+n] != src[i-back+n] {
-			return n
-		}
+	for n < most && a[n] == b[n] {
+		n++
 	}
+	return n
 }
 
 // appendLiterals writes one run of at most 32 bytes.
