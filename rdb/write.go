@@ -105,7 +105,8 @@ func (w *Writer) set(sp *object.Space, v Value, k kind) {
 	}
 	s := object.SetOf(sp, v.Enc, v.Bytes)
 	w.length(uint64(s.Len()))
-	for it := s.Iter(); it.Next(); {
+	it := s.Iter() // declared in the for statement, it would be allocated for each member
+	for it.Next() {
 		w.string(it.Member())
 		if w.full() {
 			return
@@ -122,7 +123,8 @@ func (w *Writer) zset(sp *object.Space, v Value) {
 	// takes them without a search.
 	z := object.ZSetOf(sp, v.Enc, v.Bytes)
 	w.length(uint64(z.Len()))
-	for it := z.At(z.Len() - 1); it.Valid(); it.Prev() {
+	it := z.At(z.Len() - 1)
+	for ; it.Valid(); it.Prev() {
 		w.string(it.Member())
 		w.double(it.Score())
 		if w.full() {

@@ -75,7 +75,8 @@ func (w *Writer) fields(sp *object.Space, v Value, k kind) {
 		w.millis(first)
 	}
 	w.length(uint64(h.Len()))
-	for it := h.At(0); it.Valid(); it.Next() {
+	it := h.At(0)
+	for ; it.Valid(); it.Next() {
 		at := it.ExpireAt()
 		switch {
 		case k != kindHashTTL:
@@ -97,7 +98,8 @@ func (w *Writer) fields(sp *object.Space, v Value, k kind) {
 func (w *Writer) valkeyFields(sp *object.Space, v Value) {
 	h := object.HashOf(sp, v.Enc, v.Bytes)
 	w.length(uint64(h.Len()))
-	for it := h.At(0); it.Valid(); it.Next() {
+	it := h.At(0)
+	for ; it.Valid(); it.Next() {
 		w.string(it.Field())
 		w.string(it.Value())
 		w.millis(cmp.Or(it.ExpireAt(), -1))
