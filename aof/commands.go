@@ -28,6 +28,7 @@ type CommandWriter struct {
 	w      resp.Writer // has what is not written yet
 	pieces int         // bytes written since the last piece
 	err    error
+	mset   stringGroup
 }
 
 // NewCommandWriter writes to out, 64 KiB at a time.
@@ -50,6 +51,7 @@ func (w *CommandWriter) Function(code []byte) error {
 
 // SelectDB begins a database.
 func (w *CommandWriter) SelectDB(db int) error {
+	w.endGroup()
 	w.command(2, "SELECT")
 	w.number(int64(db))
 	return w.err
@@ -87,6 +89,7 @@ func (w *CommandWriter) EndPiece(n int) bool {
 	if w.pieces+len(w.w.Buf) < n {
 		return false
 	}
+	w.endGroup()
 	w.flush()
 	w.pieces = 0
 	return true
@@ -94,6 +97,7 @@ func (w *CommandWriter) EndPiece(n int) bool {
 
 // Close passes on what has been collected. The underlying writer stays open.
 func (w *CommandWriter) Close() error {
+	w.endGroup()
 	w.flush()
 	return w.err
 }

@@ -58,9 +58,9 @@ func (p *Part) makeRoom(hash uint64) (view, error) {
 	var err error
 	switch {
 	case n == 0:
-		err = p.rebuild(hash, 1)
+		err = p.rebuild(hash, max(1, p.expectedBuckets(0)))
 	case n < maxBuckets:
-		err = p.rebuild(hash, grown(n))
+		err = p.rebuild(hash, max(grown(n), p.expectedBuckets(v.s.depth)))
 	case v.s.depth < maxDepth:
 		err = p.split(hash)
 	case n < 1<<15: // a hash that does not spread

@@ -50,6 +50,7 @@ type Keyspace struct {
 	poison      bool                      // Options.Poison
 	snapshot    atomic.Pointer[Snapshot]  // the one that is open; changed under the gate
 	hidden      atomic.Pointer[slots.Set] // see Hide; constant, nil: none
+	expected    atomic.Pointer[slotSizes] // see ExpectKeys; nil until first used
 }
 
 // shards is the number of arenas of a database; slots share them.

@@ -29,16 +29,19 @@ func (m *Meter) Sample(total int64, now time.Time) {
 }
 
 // PerSecond is the average over the samples taken so far.
-func (m *Meter) PerSecond() float64 {
+func (m *Meter) PerSecond() float64 { return m.Recent(samples) }
+
+// Recent is like PerSecond, but covers at most the last n samples.
+func (m *Meter) Recent(n int) float64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	n := min(m.next, samples)
-	if n == 0 {
+	n = min(n, m.next, samples)
+	if n <= 0 {
 		return 0
 	}
 	sum := 0.0
-	for _, v := range m.ring[:n] {
-		sum += v
+	for i := m.next - n; i < m.next; i++ {
+		sum += m.ring[i%samples]
 	}
 	return sum / float64(n)
 }

@@ -64,7 +64,9 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 	case c.imports == nil:
 		x.W.Error(transfer.NoImport)
 	case sub == "ack" && len(x.Args) == 4:
-		c.imports.Ack(x)
+		s.slotMoves.Ack(x, c.imports)
+	case sub == "sizes":
+		s.slotMoves.Sizes(x, c.imports)
 	case sub == "finish" && len(x.Args) == 4:
 		s.slotMoves.Finish(x, c.imports)
 	default:

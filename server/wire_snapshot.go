@@ -28,6 +28,8 @@ func (h snapshotHost) SetFunctions(r *script.Registry) { h.s.functions.Store(r) 
 func (h snapshotHost) CacheScript(body []byte)         { h.s.cacheStoredScript(body) }
 func (h snapshotHost) RefuseWrites(on bool)            { h.s.deny(denyDisk, on) }
 
+func (h snapshotHost) RecentCommandsPerSecond() float64 { return h.s.rates.commands.Recent(2) }
+
 func (h snapshotHost) LoadLibrary(code []byte) script.StoredLibrary {
 	return h.s.functions.LoadStored(code)
 }

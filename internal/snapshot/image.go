@@ -101,7 +101,10 @@ func (m *image) writeCommands(out io.Writer) error {
 				return err
 			}
 		}
-		if err := w.Key(entryOf(r)); err != nil || m.pieceEnds == nil || !w.EndPiece(commandPiece) {
+		if m.form.Base == BaseCommands {
+			return w.Key(entryOf(r))
+		}
+		if err := w.SlotKey(r.Slot, entryOf(r)); err != nil || m.pieceEnds == nil || !w.EndPiece(commandPiece) {
 			return err
 		}
 		return m.pieceEnds()

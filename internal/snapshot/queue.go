@@ -56,7 +56,8 @@ type Request struct {
 	// those who share the snapshot, and nobody else. An error ends this request.
 	Sink io.Writer
 	// PieceEnds is called like Sink when that has got some whole commands; nil: nobody.
-	PieceEnds func() error
+	// busy reports whether the node is serving clients.
+	PieceEnds func(busy bool) error
 	// Done is called once, with no lock held: nil says that Sink has everything.
 	// It is called also for a request whose snapshot never began.
 	Done func(err error)

@@ -36,6 +36,8 @@ type Host interface {
 	// CommandsPerSecond and EventLoops decide whether a snapshot pauses to leave CPU time to clients.
 	CommandsPerSecond() float64
 	EventLoops() int
+	// RecentCommandsPerSecond is like CommandsPerSecond, but covers only a fraction of a second. Slot migrations use it.
+	RecentCommandsPerSecond() float64
 	// LoadLibrary compiles a function library of an RDB without installing it. It must copy code.
 	LoadLibrary(code []byte) script.StoredLibrary
 	// CacheScript adds a script of an RDB to the script cache.

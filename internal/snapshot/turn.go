@@ -26,7 +26,17 @@ const (
 	hurryFrom = 4 << 20
 	// servedFrom is how many commands a second mean that there are clients.
 	servedFrom = 100
+	// movesServedFrom is the same for a slot migration, whose progress is polled.
+	movesServedFrom = 1000
 )
+
+// busy reports whether the node is serving clients.
+func (t *turn) busy() bool {
+	if t.moves {
+		return t.s.host.RecentCommandsPerSecond() > movesServedFrom
+	}
+	return t.s.host.CommandsPerSecond() > servedFrom
+}
 
 // giveWay is called between two pieces of work, with nothing held.
 func (t *turn) giveWay() {
@@ -35,7 +45,7 @@ func (t *turn) giveWay() {
 	if worked < workAtLeast {
 		return
 	}
-	if t.s.host.CommandsPerSecond() > servedFrom {
+	if t.busy() {
 		switch {
 		case t.moves:
 			rest = worked / 2

@@ -4,8 +4,8 @@
 //
 // [Slots] runs CLUSTER MIGRATESLOTS. The source is a client of the target, over one connection:
 //
-//  1. It sends CLUSTER SYNCSLOTS ESTABLISH, which names the slots.
-//  2. It takes a snapshot of the slots and sends it as commands: SET, RPUSH and so on.
+//  1. It sends CLUSTER SYNCSLOTS ESTABLISH, which names the slots, and CLUSTER SYNCSLOTS SIZES, with their numbers of keys.
+//  2. It takes a snapshot of the slots and sends it as commands: MSET, RPUSH and so on.
 //  3. It sends the later writes, filtered out of the replication stream, until the target is close behind.
 //  4. It holds writes to the slots, sends the last ones, and sends CLUSTER SYNCSLOTS FINISH.
 //  5. The target waits for its replicas and asks for the slots. The state machines of package cluster transfer
@@ -17,7 +17,8 @@
 // time, and the others wait.
 //
 // Start at slotmove.go, which has the commands and the list of migrations. slotmove_send.go and slotmove_filter.go are the
-// source's side; slotmove_take.go and slotmove_memory.go are the target's. Commands wait in server/slotmove_hold.go.
+// source's side; slotmove_take.go and slotmove_memory.go are the target's. slotmove_flow.go has the flow control of both.
+// Commands wait in server/slotmove_hold.go.
 //
 // CLUSTER MIGRATION IMPORT runs on the target instead. It creates a task (task.go), which asks the source for such a
 // migration and retries if that fails (task_run.go).

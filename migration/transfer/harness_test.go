@@ -43,6 +43,8 @@ type testNode struct {
 
 	holds  atomic.Int32                         // calls of HoldWrites that have not been released
 	before atomic.Pointer[func(command string)] // called for each command from the network, before it runs
+
+	replicaWaits atomic.Int32 // calls of AwaitReplicas
 }
 
 func startNode(t *testing.T) *testNode {
@@ -154,7 +156,7 @@ func (n *testNode) SlotTable() *slots.Table               { return n.bus.View().
 func (n *testNode) PublishedView() *cluster.View          { return n.bus.View() }
 func (n *testNode) MaxLag() int64                         { return 0 }
 func (n *testNode) MaxMemory() int64                      { return 0 }
-func (n *testNode) AwaitReplicas(*command.Ctx, time.Time) {}
+func (n *testNode) AwaitReplicas(*command.Ctx, time.Time) { n.replicaWaits.Add(1) }
 
 func (n *testNode) Dialer(timeout time.Duration, _ string) netx.Dialer {
 	return netx.Dialer{Timeout: timeout}
@@ -199,11 +201,11 @@ func (n *testNode) lost(set *slots.Set) {
 // idleHost has the methods of snapshot.Host that a snapshot of slots calls.
 type idleHost struct{ snapshot.Host }
 
-func (idleHost) Changes() int64                 { return 0 }
-func (idleHost) PersistedReplicationID() string { return "" }
-func (idleHost) Functions() *script.Registry    { return new(script.Registry) }
-func (idleHost) CommandsPerSecond() float64     { return 0 }
-func (idleHost) RefuseWrites(bool)              {}
+func (idleHost) Changes() int64                   { return 0 }
+func (idleHost) PersistedReplicationID() string   { return "" }
+func (idleHost) Functions() *script.Registry      { return new(script.Registry) }
+func (idleHost) RecentCommandsPerSecond() float64 { return 0 }
+func (idleHost) RefuseWrites(bool)                {}
 
 // session runs the commands of one client. It implements Executor and SourceConn.
 type session struct {
@@ -258,7 +260,9 @@ func (s *session) syncSlots() {
 	case "ESTABLISH":
 		s.imp = s.n.slots.Establish(&s.c, s)
 	case "ACK":
-		s.imp.Ack(&s.c)
+		s.n.slots.Ack(&s.c, s.imp)
+	case "SIZES":
+		s.n.slots.Sizes(&s.c, s.imp)
 	case "FINISH":
 		s.n.slots.Finish(&s.c, s.imp)
 	}

@@ -63,6 +63,7 @@ func (s *Slots) AbortImportsForMemory() (found bool) {
 // releaseImport frees what an import has left behind and resumes eviction.
 func (s *Slots) releaseImport(imp *Import) {
 	set, finishing := &imp.m.slots, imp.finishing.Load()
+	s.forgetSizes(imp)
 	if !finishing { // the slots were never claimed, so no replica can be elected for them
 		s.host.ClearLostSlots(set)
 	}

@@ -58,6 +58,7 @@ type slotSender struct {
 	cursor *replication.Cursor // what was changed since the snapshot
 	synced chan string         // what the target has confirmed
 	marks  int                 // how often it was asked to
+	flow   flow
 
 	mu  sync.Mutex
 	err error // guarded by mu: why the connection has ended
@@ -125,7 +126,7 @@ func (s *Slots) sendMove(m *SlotMigration) error {
 	if m.Over() { // cancelled meanwhile
 		return snapshot.ErrCanceled
 	}
-	x := &slotSender{s: s, m: m, nc: nc, in: bufio.NewReaderSize(nc, 64<<10), synced: make(chan string, 1)}
+	x := &slotSender{s: s, m: m, nc: nc, in: bufio.NewReaderSize(nc, 64<<10), synced: make(chan string, maxUnconfirmed)}
 	x.filter = slotFilter{table: s.commands, slots: &m.slots}
 	err = x.run()
 	if why := x.reason(); why != nil && err != nil {
@@ -136,6 +137,9 @@ func (s *Slots) sendMove(m *SlotMigration) error {
 
 func (x *slotSender) run() error {
 	if err := x.introduce(); err != nil {
+		return err
+	}
+	if err := x.announceSizes(); err != nil {
 		return err
 	}
 	x.s.tasks.Go(x.readReplies)
@@ -162,14 +166,10 @@ func (x *slotSender) introduce() error {
 	for r := range x.m.slots.Ranges() {
 		establish = append(establish, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
 	}
-	defer x.s.timeout.Limit(x.nc)()
 	for _, words := range append(commands, establish) {
-		if err := x.say(words...); err != nil {
-			return err
-		}
-		v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
+		v, err := x.ask(words)
 		if err != nil {
-			return errtext.Phrase("No reply from the target: %s", errtext.Cause(err))
+			return err
 		}
 		if v.IsError() {
 			return errtext.Phrase("The target refused the migration: %s", safetext.HideArguments(v.Str))
@@ -191,6 +191,7 @@ func (x *slotSender) Write(b []byte) (int, error) {
 		return 0, err
 	}
 	defer x.s.timeout.Limit(x.nc)()
+	x.flow.unmarked += len(b)
 	return x.nc.Write(b)
 }
 
@@ -255,8 +256,7 @@ func (x *slotSender) reason() error {
 func (x *slotSender) snapshot() error {
 	done := make(chan error, 1)
 	r := &snapshot.Request{Form: snapshot.Form{Base: snapshot.SlotCommands, Slots: &x.m.slots}, Sink: x, Done: func(err error) { done <- err }}
-	// The source rests between two pieces. As it waits for the target before, so does that.
-	r.PieceEnds = x.awaitAck
+	r.PieceEnds = x.pieceEnds
 	r.Begin = func(at snapshot.Start) {
 		x.cursor, _ = x.s.repl.Stream.CursorAt(at.Offset) // there is always a place at the end
 		x.filter.db = at.DB
@@ -309,24 +309,35 @@ func (x *slotSender) sendUpTo(end int64) error {
 
 // confirm waits until the target has run everything that was sent, with a last command.
 func (x *slotSender) confirm(ctx context.Context, command string) error {
-	x.marks++
-	mark := strconv.Itoa(x.marks)
-	if err := x.say("CLUSTER", "SYNCSLOTS", command, mark); err != nil {
+	if err := x.mark(command); err != nil {
 		return err
 	}
-	for {
+	return x.awaitMark(ctx, x.marks)
+}
+
+// mark sends a command that the target confirms when it has run everything before it.
+func (x *slotSender) mark(command string) error {
+	x.marks++
+	x.flow.unmarked = 0
+	return x.say("CLUSTER", "SYNCSLOTS", command, strconv.Itoa(x.marks))
+}
+
+// awaitMark waits until the target has confirmed the nth mark.
+func (x *slotSender) awaitMark(ctx context.Context, n int) error {
+	for mark := strconv.Itoa(n); x.flow.confirmed < n; {
 		select {
 		case got, ok := <-x.synced:
 			if !ok {
 				return x.reason()
 			}
 			if got == mark {
-				return nil
+				x.flow.confirmed = n
 			}
 		case <-ctx.Done():
 			return errMoveSlow
 		}
 	}
+	return nil
 }
 
 // awaitAck waits, for at most repl-timeout, until the target has run everything that was sent.

@@ -18,6 +18,7 @@ type Import struct {
 	ended     atomic.Pointer[string] // why nothing more is accepted; nil while it runs
 	hasKeys   atomic.Bool            // the source has begun to send keys
 	finishing atomic.Bool            // the slots may have been claimed
+	awaited   int64                  // the stream's offset when Slots.Ack last waited for replicas; owned by the connection
 }
 
 // refusal is the error for the source once the import has ended, and "" before.
@@ -63,7 +64,7 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	s.slotMoves.keep(m)
 	s.slotMoves.mu.Unlock()
 	s.log.Notice("Importing slots %s from node %s", rangesText(&set), m.source)
-	imp := &Import{m: m, conn: c}
+	imp := &Import{m: m, conn: c, awaited: s.repl.Stream.Offset()}
 	s.imports.add(imp)
 	m.imp.Store(imp)
 	if s.importTasks.stopped(m.name) {
@@ -94,7 +95,7 @@ func (s *Slots) Admit(imp *Import, keys []command.Key) string {
 // ExpectKeys records that keys are arriving. Call it before making room for them, so that nothing is evicted for the import.
 func (imp *Import) ExpectKeys() { imp.hasKeys.Store(true) }
 
-// Ack is CLUSTER SYNCSLOTS ACK mark.
+// Ack replies to CLUSTER SYNCSLOTS ACK mark at once.
 func (imp *Import) Ack(x *command.Ctx) {
 	imp.m.heard.Store(time.Now().Unix())
 	x.W.SimpleString(syncedReply + resp.Quoted(x.Args[3]))

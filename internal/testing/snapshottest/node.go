@@ -129,3 +129,5 @@ func (h *Host) RefusesLoading() bool            { return h.Loading.Load() }
 func (h *Host) LoadLibrary(code []byte) script.StoredLibrary {
 	return script.StoredLibrary{Name: script.LibraryName(code), Code: bytes.Clone(code)}
 }
+
+func (h *Host) RecentCommandsPerSecond() float64 { return 0 }

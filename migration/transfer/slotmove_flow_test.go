@@ -1,0 +1,67 @@
+package transfer
+
+import (
+	"bufio"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/config"
+	"clusternode/replication/replstate"
+)
+
+// The target of these senders reads everything, and confirms only the marks that are put in synced.
+func TestFlowControl(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		streams, busy  bool
+		marks, waiting int // after four pieces of markBytes/2
+	}{{"idle", true, false, 2, 1}, {"busy", true, true, 4, 0}, {"old target", false, false, 4, 0}} {
+		t.Run(c.name, func(t *testing.T) {
+			near, far := net.Pipe()
+			defer near.Close()
+			go func() { _, _ = io.Copy(io.Discard, far) }()
+			s := &Slots{host: new(testNode), timeout: replstate.NewTimeout(config.New())}
+			x := &slotSender{s: s, nc: near, in: bufio.NewReader(near), synced: make(chan string, 4), flow: flow{streams: c.streams}}
+			for i := range 4 {
+				x.synced <- strconv.Itoa(i + 1)
+			}
+			for range 4 {
+				_, err := x.Write(make([]byte, markBytes/2))
+				require.NoError(t, err)
+				require.NoError(t, x.pieceEnds(c.busy))
+			}
+			require.Equal(t, c.marks, x.marks)
+			require.Equal(t, c.waiting, x.marks-x.flow.confirmed)
+		})
+	}
+}
+
+func TestImportCommands(t *testing.T) {
+	source, target := startPair(t)
+	s := target.newSession()
+	do := func(text string) string { return strings.TrimSpace(s.run(strings.Fields("CLUSTER SYNCSLOTS " + text))) }
+	require.Equal(t, "+OK", do("ESTABLISH "+source.bus.View().MyID()+" job 3300 3301"))
+	for _, good := range []string{"", "3300 0", "3300 100 3301 99999999999"} {
+		require.Equal(t, "+OK", do("SIZES "+good), good)
+	}
+	for _, bad := range []string{"3300", "3302 1", "16384 1", "-1 1", "3300 -1", "x 1", "3300 x"} {
+		require.Equal(t, "-ERR syntax error", do("SIZES "+bad), bad)
+	}
+
+	cursor, _ := target.repl.Stream.CursorAt(target.repl.Stream.Offset()) // without a reader there is no stream
+	defer cursor.Close()
+
+	// ACK waits for replicas once for each replicaBytes.
+	for waits := range int32(2) {
+		require.Equal(t, "+SYNCED 1", do("ACK 1"))
+		require.Equal(t, waits, target.replicaWaits.Load())
+		target.repl.Stream.Append(0, 0, words("SET", "{b}", strings.Repeat("x", replicaBytes)))
+		require.Equal(t, "+SYNCED 2", do("ACK 2"))
+		require.Equal(t, waits+1, target.replicaWaits.Load())
+	}
+}
