@@ -1,20 +1,20 @@
 package command
 
 import (
-	"crypto/subtle"
-	"encoding/binary"
 	"slices"
 
+	"clusternode/internal/bitvec"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
 
-// bitOperation combines src into dst; bytes that src lacks are zero.
-type bitOperation func(dst, src []byte)
+// bitOperation sets dst to a combination of a and b. Bytes that a source lacks are zero. No
+// source is longer than dst, and a may be dst.
+type bitOperation func(dst, a, b []byte)
 
-// bitOperator is an operator of BITOP. The first source is copied, and fold adds each
-// of the others to it. With last, the others are folded on their own, and last then
-// combines the first source with them.
+// bitOperator is an operator of BITOP. fold combines the first source with each of the
+// others in turn. With last, the others are folded on their own, and last then
+// combines them with the first source.
 type bitOperator struct {
 	name       string
 	fold, last bitOperation
@@ -70,6 +70,7 @@ func bitop(c *Ctx) {
 	}
 	c.Notify(NotifyString, "set", dest)
 	c.W.Int(int64(len(result)))
+	c.KeepScratch(result)
 }
 
 // bitopResult combines all sources, as long as the longest of them, in memory
@@ -97,22 +98,30 @@ func (c *Ctx) bitopResult(op *bitOperator) (result []byte, ok bool) {
 		}
 		return nil
 	}
-	result = make([]byte, size)
-	fold := op.fold
-	if op.name == "ONE" {
+	if result = c.Scratch(); cap(result) < size {
+		result = make([]byte, size)
+	}
+	result = result[:size]
+	fold, first := op.fold, 0
+	switch {
+	case op.name == "NOT":
+		bitvec.Not(result, value(0))
+		return result, true
+	case op.name == "ONE":
 		fold = exactlyOne(size)
+	case op.last != nil:
+		first = 1
 	}
-	if op.last == nil {
-		copy(result, value(0))
-	}
-	for i := 1; i < len(sources); i++ {
-		fold(result, value(i))
+	folded := value(first)
+	for i := first + 1; i < len(sources); i++ {
+		fold(result, folded, value(i))
+		folded = result
 	}
 	switch {
 	case op.last != nil:
-		op.last(result, value(0))
-	case op.name == "NOT":
-		notBits(result)
+		op.last(result, folded, value(0))
+	case len(sources) == 1:
+		copy(result, folded)
 	}
 	return result, true
 }
@@ -130,58 +139,52 @@ func costOfBitOp(c *Ctx) int64 {
 	return sum
 }
 
-func andBits(dst, src []byte) {
-	n := min(len(dst), len(src))
+func andBits(dst, a, b []byte) {
+	n := min(len(a), len(b))
+	bitvec.And(dst[:n], a, b)
 	clear(dst[n:])
-	dst, src = dst[:n], src[:n]
-	for ; len(dst) >= 8; dst, src = dst[8:], src[8:] {
-		binary.NativeEndian.PutUint64(dst, binary.NativeEndian.Uint64(dst)&binary.NativeEndian.Uint64(src))
-	}
-	for i := range dst {
-		dst[i] &= src[i]
-	}
 }
 
-func orBits(dst, src []byte) {
-	dst = dst[:len(src)]
-	for ; len(dst) >= 8; dst, src = dst[8:], src[8:] {
-		binary.NativeEndian.PutUint64(dst, binary.NativeEndian.Uint64(dst)|binary.NativeEndian.Uint64(src))
-	}
-	for i := range dst {
-		dst[i] |= src[i]
-	}
+func orBits(dst, a, b []byte) {
+	n := min(len(a), len(b))
+	bitvec.Or(dst[:n], a, b)
+	copyPadded(dst[n:], longer(a, b)[n:])
 }
 
-func xorBits(dst, src []byte) { subtle.XORBytes(dst, dst, src) }
-
-func notBits(dst []byte) {
-	for ; len(dst) >= 8; dst = dst[8:] {
-		binary.NativeEndian.PutUint64(dst, ^binary.NativeEndian.Uint64(dst))
-	}
-	for i := range dst {
-		dst[i] = ^dst[i]
-	}
+func xorBits(dst, a, b []byte) {
+	n := min(len(a), len(b))
+	bitvec.Xor(dst[:n], a, b)
+	copyPadded(dst[n:], longer(a, b)[n:])
 }
 
-// clearBits clears the bits of dst that are set in src.
-func clearBits(dst, src []byte) {
-	dst = dst[:len(src)]
-	for ; len(dst) >= 8; dst, src = dst[8:], src[8:] {
-		binary.NativeEndian.PutUint64(dst, binary.NativeEndian.Uint64(dst)&^binary.NativeEndian.Uint64(src))
-	}
-	for i := range dst {
-		dst[i] &^= src[i]
-	}
+// clearBits keeps the bits of a that are not set in b.
+func clearBits(dst, a, b []byte) {
+	n := min(len(a), len(b))
+	bitvec.AndNot(dst[:n], a, b)
+	copyPadded(dst[n:], a[n:])
 }
+
+func longer(a, b []byte) []byte {
+	if len(a) < len(b) {
+		return b
+	}
+	return a
+}
+
+// copyPadded copies src to dst and fills the rest of dst with zeros.
+func copyPadded(dst, src []byte) { clear(dst[copy(dst, src):]) }
 
 // exactlyOne returns the operation that keeps the bits that are set in exactly one of
 // all its sources, which have at most size bytes.
 func exactlyOne(size int) bitOperation {
-	several := make([]byte, size)
-	return func(dst, src []byte) {
-		for i, b := range src {
-			several[i] |= dst[i] & b
-			dst[i] = (dst[i] | b) &^ several[i]
+	several, both := make([]byte, size), make([]byte, min(size, 4096))
+	return func(dst, a, b []byte) {
+		for at, n := 0, min(len(a), len(b)); at < n; at += len(both) {
+			end := min(at+len(both), n)
+			bitvec.And(both[:end-at], a[at:], b[at:])
+			bitvec.Or(several[at:end], several[at:], both)
 		}
+		orBits(dst, a, b)
+		bitvec.AndNot(dst, dst, several)
 	}
 }

@@ -3,6 +3,8 @@ package command
 import (
 	"encoding/binary"
 	"math/bits"
+
+	"clusternode/internal/bitvec"
 )
 
 // countBits counts the ones among the bits first to limit-1 of p. There is at
@@ -14,25 +16,7 @@ func countBits(p []byte, first, limit int64) int64 {
 		return int64(bits.OnesCount8(p[from] & head & tail))
 	}
 	n := bits.OnesCount8(p[from]&head) + bits.OnesCount8(p[to]&tail)
-	return int64(n) + onesIn(p[from+1:to])
-}
-
-// onesIn counts the ones of whole bytes.
-func onesIn(p []byte) int64 {
-	n := 0
-	for ; len(p) >= 32; p = p[32:] {
-		n += bits.OnesCount64(binary.NativeEndian.Uint64(p)) +
-			bits.OnesCount64(binary.NativeEndian.Uint64(p[8:])) +
-			bits.OnesCount64(binary.NativeEndian.Uint64(p[16:])) +
-			bits.OnesCount64(binary.NativeEndian.Uint64(p[24:]))
-	}
-	for ; len(p) >= 8; p = p[8:] {
-		n += bits.OnesCount64(binary.NativeEndian.Uint64(p))
-	}
-	for _, b := range p {
-		n += bits.OnesCount8(b)
-	}
-	return int64(n)
+	return int64(n) + bitvec.Count(p[from+1:to])
 }
 
 // findBit is the position of the first bit of that value among the bits first

@@ -1,10 +1,13 @@
 package command
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/bitvec"
 )
 
 func bitAt(p []byte, i int64) byte { return p[i/8] >> (7 - i%8) & 1 }
@@ -21,7 +24,7 @@ func randomBits(r *rand.Rand, n int) []byte {
 		}
 	}
 	if r.IntN(2) == 0 {
-		notBits(p)
+		bitvec.Not(p, p)
 	}
 	return p
 }
@@ -47,26 +50,36 @@ func TestBitsAgainstTwin(t *testing.T) {
 
 func TestBitOperationsAgainstTwin(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
-	for range 3000 {
-		dst := randomBits(r, r.IntN(70))
-		src := randomBits(r, r.IntN(len(dst)+1))
-		for name, op := range map[string]bitOperation{"and": andBits, "or": orBits, "xor": xorBits} {
-			want := make([]byte, len(dst))
-			for i, d := range dst {
-				s := byte(0)
-				if i < len(src) {
-					s = src[i]
-				}
-				want[i] = map[string]byte{"and": d & s, "or": d | s, "xor": d ^ s}[name]
-			}
-			got := append([]byte{}, dst...)
-			op(got, src)
-			require.Equal(t, want, got, name)
+	at := func(p []byte, i int) byte {
+		if i < len(p) {
+			return p[i]
 		}
-		got := append([]byte{}, dst...)
-		notBits(got)
-		for i := range got {
-			require.Equal(t, ^dst[i], got[i])
+		return 0
+	}
+	for round := range 1000 {
+		size := r.IntN(200)
+		if round%100 == 0 {
+			size = 20_000
+		}
+		a, b, c := randomBits(r, r.IntN(size+1)), randomBits(r, r.IntN(size+1)), randomBits(r, r.IntN(size+1))
+		for name, op := range map[string]struct {
+			fold bitOperation
+			want func(a, b, c byte) byte
+		}{
+			"and":  {andBits, func(a, b, c byte) byte { return a & b & c }},
+			"or":   {orBits, func(a, b, c byte) byte { return a | b | c }},
+			"xor":  {xorBits, func(a, b, c byte) byte { return a ^ b ^ c }},
+			"diff": {clearBits, func(a, b, c byte) byte { return a &^ b &^ c }},
+			"one":  {exactlyOne(size), func(a, b, c byte) byte { return (a ^ b ^ c) &^ (a & b & c) }},
+		} {
+			want := make([]byte, size)
+			for i := range want {
+				want[i] = op.want(at(a, i), at(b, i), at(c, i))
+			}
+			got := bytes.Repeat([]byte{0xa5}, size) // a reused buffer
+			op.fold(got, a, b)
+			op.fold(got, got, c)
+			require.Equal(t, want, got, name)
 		}
 	}
 }
