@@ -22,7 +22,7 @@ const (
 	errCorruptHLL = "INVALIDOBJ Corrupted HLL object detected"
 
 	longCost    = 1_000_000 // a millisecond
-	nanosPerHLL = 20_000    // to merge the registers of one
+	nanosPerHLL = 5_000     // to merge the registers of one
 )
 
 func costOfHLLs(c *Ctx) int64 { return int64(len(c.Keys)) * nanosPerHLL }
@@ -83,6 +83,7 @@ func pfadd(c *Ctx) {
 		}
 		if buf = value; !hll.IsDense(value) { // dense ones are changed where they are
 			buf = append(c.Scratch(), value...)
+			c.KeepScratch(buf)
 		}
 	} else {
 		buf = hll.AppendNew(buf)
@@ -193,14 +194,9 @@ func pfmerge(c *Ctx) {
 		}
 	}
 	limit := int(c.Env.Settings.HLLSparseMaxBytes.Load())
-	for i, v := range max {
-		if v == 0 {
-			continue
-		}
-		if buf, _, ok = hll.Raise(buf, i, v, limit); !ok {
-			c.W.Error(errCorruptHLL)
-			return
-		}
+	if buf, ok = hll.RaiseAll(buf, &max, limit); !ok {
+		c.W.Error(errCorruptHLL)
+		return
 	}
 	hll.Stale(buf)
 	if !c.putHLL(k, buf) {

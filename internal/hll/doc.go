@@ -28,5 +28,5 @@
 // runs that does not cover the registers is found by whoever walks it, and
 // reported as corrupt.
 //
-// Start reading at hll.go, then sparse.go.
+// Start reading at hll.go, then sparse.go. registers.go merges and counts.
 package hll

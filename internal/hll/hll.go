@@ -93,65 +93,8 @@ func Raise(b []byte, i int, v byte, limit int) (out []byte, changed, ok bool) {
 		}
 		return b, changed, true
 	}
-	return raiseSparse(b, i, v, limit)
-}
-
-// eachDense calls f with all registers in turn. Four of them are three bytes.
-func eachDense(regs []byte, f func(i int, v byte)) {
-	for i, at := 0, 0; i < Registers; i, at = i+4, at+3 {
-		w := uint32(regs[at]) | uint32(regs[at+1])<<8 | uint32(regs[at+2])<<16
-		f(i, byte(w&63))
-		f(i+1, byte(w>>6&63))
-		f(i+2, byte(w>>12&63))
-		f(i+3, byte(w>>18))
-	}
-}
-
-// Merge raises the registers of max to those of the bytes and reports whether
-// these are sound.
-func Merge(max *[Registers]byte, b []byte) bool {
-	if IsDense(b) {
-		regs := b[HeaderSize:]
-		for i, at := 0, 0; i < Registers; i, at = i+4, at+3 {
-			w := uint32(regs[at]) | uint32(regs[at+1])<<8 | uint32(regs[at+2])<<16
-			m := max[i : i+4 : i+4]
-			m[0], m[1], m[2], m[3] = larger(m[0], byte(w&63)), larger(m[1], byte(w>>6&63)), larger(m[2], byte(w>>12&63)), larger(m[3], byte(w>>18))
-		}
-		return true
-	}
-	return eachRun(b[HeaderSize:], func(i, n int, v byte) {
-		for j := i; j < i+n; j++ {
-			max[j] = larger(max[j], v)
-		}
-	})
-}
-
-func larger(a, b byte) byte {
-	if a > b {
-		return a
-	}
-	return b
-}
-
-// Count estimates how many elements were added; ok is false if the bytes are
-// corrupt.
-func Count(b []byte) (n uint64, ok bool) {
-	var histogram [64]int
-	if IsDense(b) {
-		eachDense(b[HeaderSize:], func(_ int, v byte) { histogram[v]++ })
-		return estimate(&histogram), true
-	}
-	ok = eachRun(b[HeaderSize:], func(_, n int, v byte) { histogram[v] += n })
-	return estimate(&histogram), ok
-}
-
-// CountRegisters is Count of registers that Merge has filled.
-func CountRegisters(registers *[Registers]byte) uint64 {
-	var histogram [64]int
-	for _, v := range registers {
-		histogram[v&63]++
-	}
-	return estimate(&histogram)
+	from := firstRun
+	return raiseSparse(b, &from, i, v, limit)
 }
 
 // estimate is Ertl's estimator: histogram has the number of registers of each

@@ -1,6 +1,9 @@
 package hll
 
-import "strconv"
+import (
+	"encoding/binary"
+	"strconv"
+)
 
 // Limits of the runs.
 const (
@@ -63,32 +66,66 @@ func appendValues(dst []byte, n int, v byte) []byte {
 	return append(dst, 0x80|(v-1)<<2|byte(n-1))
 }
 
-// raiseSparse is Raise of sparse bytes.
-func raiseSparse(b []byte, i int, v byte, limit int) (out []byte, changed, ok bool) {
+// cursor is the start of a run: its offset in the bytes and its first register.
+type cursor struct{ at, first int }
+
+// firstRun is the cursor of the first run.
+var firstRun = cursor{at: HeaderSize}
+
+// seek finds the run of register i and the run before it, starting at from. If the run is
+// the one at from, so is prev. r.size is 0 if the bytes are corrupt.
+func seek(b []byte, from cursor, i int) (found, prev cursor, r run) {
+	found, prev = from, from
+	for found.at < len(b) {
+		for i-found.first > 8 && found.at+8 <= len(b) {
+			n, last := shortRuns(binary.LittleEndian.Uint64(b[found.at:]))
+			if n == 0 || i < found.first+n {
+				break
+			}
+			found = cursor{found.at + 8, found.first + n}
+			prev = cursor{found.at - 1, found.first - last}
+		}
+		for n := 0; n < 8 && found.at < len(b); n++ {
+			if r = runAt(b[found.at:]); r.size == 0 || i < found.first+r.n {
+				return found, prev, r
+			}
+			prev, found = found, cursor{found.at + r.size, found.first + r.n}
+		}
+	}
+	return found, prev, run{}
+}
+
+// shortRuns returns the number of registers in the eight one-byte runs of w, and in
+// the last of them. n is 0 if w has a two-byte run.
+func shortRuns(w uint64) (n, last int) {
+	if w&^(w>>1)&(0x40*eachByte) != 0 {
+		return 0, 0
+	}
+	w &= 0x3f*eachByte ^ (w>>7&eachByte)*0x3c
+	pairs := w&0x00ff00ff00ff00ff + w>>8&0x00ff00ff00ff00ff
+	return int(pairs*0x0001000100010001>>48) + 8, int(w>>56) + 1
+}
+
+// raiseSparse is Raise of sparse bytes. It searches from the cursor, which is not after
+// register i, and leaves it at a run that is not after register i either.
+func raiseSparse(b []byte, from *cursor, i int, v byte, limit int) (out []byte, changed, ok bool) {
 	if v > maxSparse {
 		return promote(b, i, v)
 	}
-	at, prev, first := HeaderSize, HeaderSize, 0
-	var r run
-	for ; at < len(b); at += r.size {
-		if r = runAt(b[at:]); r.size == 0 {
-			return b, false, false
-		}
-		if i < first+r.n {
-			break
-		}
-		prev = at
-		first += r.n
+	found, prev, r := seek(b, *from, i)
+	if found == prev && found != firstRun && r.v < v { // join needs the run before
+		found, prev, r = seek(b, firstRun, i)
 	}
-	if at >= len(b) {
+	if r.size == 0 {
 		return b, false, false
 	}
+	*from = prev // join leaves the start of this run in place
 	if r.v >= v {
 		return b, false, true
 	}
 	var buf [5]byte
 	seq := buf[:0]
-	before, after := i-first, first+r.n-1-i
+	before, after := i-found.first, found.first+r.n-1-i
 	if r.v == 0 {
 		seq = appendZeros(appendValues(appendZeros(seq, before), 1, v), after)
 	} else {
@@ -98,8 +135,8 @@ func raiseSparse(b []byte, i int, v byte, limit int) (out []byte, changed, ok bo
 	if grow > 0 && len(b)+grow > limit {
 		return promote(b, i, v)
 	}
-	b = splice(b, at, r.size, seq)
-	b = join(b, prev)
+	b = splice(b, found.at, r.size, seq)
+	b = join(b, prev.at)
 	Stale(b)
 	return b, true, true
 }

@@ -1,0 +1,84 @@
+package hll
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// randomRegisters are scattered or adjacent, with few or many different values.
+func randomRegisters(r *rand.Rand) (registers [Registers]byte) {
+	span, values := 1<<(4+r.IntN(11)), []int{1, 2, 5, 32, 63}[r.IntN(5)]
+	start := r.IntN(2) * (Registers - span)
+	for range r.IntN(1 << r.IntN(12)) {
+		registers[start+r.IntN(span)] = byte(1 + r.IntN(values))
+	}
+	return registers
+}
+
+func TestRaiseAllMatchesRaise(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 6))
+	for range 300 {
+		limit := []int{0, 300, 3000, 20000}[r.IntN(4)]
+		want := AppendNew(nil)
+		got := slices.Clone(want)
+		var union, merged [Registers]byte
+		for range 3 {
+			registers := randomRegisters(r)
+			var histogram [64]int
+			for i, v := range registers {
+				if v > 0 {
+					want, _, _ = Raise(want, i, v, limit)
+				}
+				union[i] = max(union[i], v)
+				histogram[union[i]]++
+			}
+			var ok bool
+			got, ok = RaiseAll(got, &registers, limit)
+			require.True(t, ok)
+			Stale(want)
+			Stale(got)
+			require.Equal(t, want, got)
+
+			require.True(t, Merge(&registers, got))
+			require.True(t, Merge(&merged, got))
+			require.True(t, registers == union && merged == union)
+			n, ok := Count(got)
+			require.True(t, ok)
+			require.Equal(t, estimate(&histogram), n)
+			require.Equal(t, n, CountRegisters(&union))
+		}
+	}
+}
+
+// TestSeek compares seek with a walk over single runs, also in corrupt bytes.
+func TestSeek(t *testing.T) {
+	r := rand.New(rand.NewPCG(7, 8))
+	for range 5000 {
+		b := AppendNew(nil)[:HeaderSize]
+		for range r.IntN(200) {
+			op := byte(r.Uint32())
+			if op>>6 == 1 && r.IntN(10) > 0 {
+				op &= 63
+			} else if op>>6 == 1 {
+				op &= 0x41
+			}
+			b = append(b, op)
+		}
+		i := r.IntN(3000)
+		want, wantPrev, wantRun := firstRun, firstRun, run{}
+		for want.at < len(b) {
+			next := runAt(b[want.at:])
+			if next.size == 0 || i < want.first+next.n {
+				wantRun = next
+				break
+			}
+			wantPrev, want = want, cursor{want.at + next.size, want.first + next.n}
+		}
+		found, prev, got := seek(b, firstRun, i)
+		require.Equal(t, wantRun, got)
+		require.Equal(t, [2]cursor{want, wantPrev}, [2]cursor{found, prev})
+	}
+}
