@@ -18,12 +18,12 @@ var GeoSpecs = []*Spec{
 	{Name: "geodist", Arity: -4, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Handler: geodist},
 	{Name: "geohash", Arity: -2, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfMembers, Handler: geohash},
 	{Name: "geopos", Arity: -2, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfMembers, Handler: geopos},
-	{Name: "geosearch", Arity: -7, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfPlaces, Handler: func(c *Ctx) { c.geosearch(geoSearch) }},
-	{Name: "geosearchstore", Arity: -8, Flags: Write | DenyOOM, Cats: CatGeo, Keys: []KeySpec{One(1, KeyOW|KeyUpdate), One(2, KeyRO|KeyAccess)}, Cost: costOfPlaces, Handler: func(c *Ctx) { c.geosearch(geoSearch | geoStore) }},
-	{Name: "georadius", Arity: -6, Flags: Write | DenyOOM | MovableKeys, Cats: CatGeo, Keys: geoRadiusKeys(6), FindKeys: findGeoKeys, Cost: costOfPlaces, Handler: func(c *Ctx) { c.geosearch(geoCoords | geoMayStore) }},
-	{Name: "georadius_ro", Arity: -6, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfPlaces, Handler: func(c *Ctx) { c.geosearch(geoCoords) }},
-	{Name: "georadiusbymember", Arity: -5, Flags: Write | DenyOOM | MovableKeys, Cats: CatGeo, Keys: geoRadiusKeys(5), FindKeys: findGeoKeys, Cost: costOfPlaces, Handler: func(c *Ctx) { c.geosearch(geoMember | geoMayStore) }},
-	{Name: "georadiusbymember_ro", Arity: -5, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfPlaces, Handler: func(c *Ctx) { c.geosearch(geoMember) }},
+	{Name: "geosearch", Arity: -7, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfPlaces(geoSearch), Handler: func(c *Ctx) { c.geosearch(geoSearch) }},
+	{Name: "geosearchstore", Arity: -8, Flags: Write | DenyOOM, Cats: CatGeo, Keys: []KeySpec{One(1, KeyOW|KeyUpdate), One(2, KeyRO|KeyAccess)}, Cost: costOfPlaces(geoSearch | geoStore), Handler: func(c *Ctx) { c.geosearch(geoSearch | geoStore) }},
+	{Name: "georadius", Arity: -6, Flags: Write | DenyOOM | MovableKeys, Cats: CatGeo, Keys: geoRadiusKeys(6), FindKeys: findGeoKeys, Cost: costOfPlaces(geoCoords | geoMayStore), Handler: func(c *Ctx) { c.geosearch(geoCoords | geoMayStore) }},
+	{Name: "georadius_ro", Arity: -6, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfPlaces(geoCoords), Handler: func(c *Ctx) { c.geosearch(geoCoords) }},
+	{Name: "georadiusbymember", Arity: -5, Flags: Write | DenyOOM | MovableKeys, Cats: CatGeo, Keys: geoRadiusKeys(5), FindKeys: findGeoKeys, Cost: costOfPlaces(geoMember | geoMayStore), Handler: func(c *Ctx) { c.geosearch(geoMember | geoMayStore) }},
+	{Name: "georadiusbymember_ro", Arity: -5, Flags: ReadOnly, Cats: CatGeo, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfPlaces(geoMember), Handler: func(c *Ctx) { c.geosearch(geoMember) }},
 }
 
 func geoRadiusKeys(from int) []KeySpec {
@@ -130,7 +130,7 @@ options:
 
 // distance replies a number of meters in a unit, with four decimals.
 func (c *Ctx) geoDistance(meters, unit float64) {
-	c.W.Bulk(strconv.AppendFloat(c.num[:0], meters/unit, 'f', 4, 64))
+	c.W.Bulk(geo.AppendDistance(c.num[:0], meters/unit))
 }
 
 // geoCoordinates replies a point with 17 decimals, without zeros at the end, as
@@ -138,7 +138,7 @@ func (c *Ctx) geoDistance(meters, unit float64) {
 func (c *Ctx) geoCoordinates(p geo.Point) {
 	c.W.Array(2)
 	for _, f := range [2]float64{p.Lon, p.Lat} {
-		b := strconv.AppendFloat(c.num[:0], f, 'f', 17, 64)
+		b := geo.AppendDegrees(c.num[:0], f)
 		for b[len(b)-1] == '0' {
 			b = b[:len(b)-1]
 		}
@@ -215,13 +215,46 @@ func (c *Ctx) geoSource(k *Key) (z object.ZSet, exists, ok bool) {
 	return zsetOf(k, e), true, true
 }
 
-// costOfPlaces takes it that every member of the source is looked at.
-func costOfPlaces(c *Ctx) (nanos int64) {
-	for i := range c.Keys {
-		nanos += int64(zsetLen(&c.Keys[i])) * (nanosPerPlace + int64(len(c.Args))) // a polygon takes a step per vertex
+// costOfPlaces estimates a kind of search. If a search of the whole source would be long,
+// it counts the members in the cells that the search will visit.
+func costOfPlaces(kind int) func(*Ctx) int64 {
+	return func(c *Ctx) int64 {
+		source := c.geoSourceKey(kind)
+		e := source.Part.Find(source.Hash, source.Bytes)
+		if !e.Exists() || e.Type() != keyspace.TypeZSet {
+			return 0
+		}
+		z := zsetOf(source, e)
+		each := nanosPerPlace + int64(len(c.Args)) // a polygon takes a step per vertex
+		if len(c.Keys) > 1 {
+			each += nanosPerScored
+		}
+		members := z.Len()
+		if int64(members)*each > longCost && len(c.Args) <= maxEstimatedArgs {
+			members = c.geoCandidates(kind, &z)
+		}
+		return int64(members) * each
 	}
-	return nanos
 }
 
-// nanosPerPlace is what it takes to decode a score and measure the distance.
-const nanosPerPlace = 150
+// geoCandidates is the number of members that a search tests at most. It does not reply.
+func (c *Ctx) geoCandidates(kind int, z *object.ZSet) (n int) {
+	saved := *c.W
+	q := geoQuery{unit: 1}
+	ok := q.parse(c, kind, z, true)
+	*c.W = saved // the handler will report the error
+	if ok {
+		q.eachCell(func(lo, hi float64) bool {
+			n += z.RankOfScore(hi, false) - z.RankOfScore(lo, false)
+			return true
+		})
+	}
+	return n
+}
+
+const (
+	// nanosPerPlace is what it takes to decode a score, measure the distance and sort it.
+	nanosPerPlace = 150
+	// maxEstimatedArgs keeps large polygons, which are slow to parse, out of the estimate.
+	maxEstimatedArgs = 128
+)

@@ -2,7 +2,6 @@ package command
 
 import (
 	"math"
-	"slices"
 
 	"clusternode/internal/geo"
 	"clusternode/object"
@@ -32,21 +31,9 @@ type geoQuery struct {
 	fromMember, fromPoint, byRadius, byBox, byPolygon bool
 }
 
-// place is a member that was found.
-type place struct {
-	member   string
-	score    float64
-	distance float64 // meters
-	at       geo.Point
-}
-
 // geosearch is all searches.
 func (c *Ctx) geosearch(kind int) {
-	source := &c.Keys[0]
-	if kind&geoStore != 0 {
-		source = &c.Keys[1]
-	}
-	z, exists, ok := c.geoSource(source)
+	z, exists, ok := c.geoSource(c.geoSourceKey(kind))
 	if !ok {
 		return
 	}
@@ -58,33 +45,24 @@ func (c *Ctx) geosearch(kind int) {
 		c.noPlaces(&q)
 		return
 	}
-	limit := int64(0)
-	if q.any {
-		limit = q.count
-	}
-	places := findPlaces(&z, &q.shape, limit)
-	if q.sort != 0 {
-		slices.SortStableFunc(places, func(a, b place) int {
-			switch {
-			case a.distance < b.distance:
-				return -q.sort
-			case a.distance > b.distance:
-				return q.sort
-			}
-			return 0
-		})
-	}
-	if q.count > 0 && q.count < int64(len(places)) {
-		places = places[:q.count]
-	}
+	found := foundPool.Get().(*foundPlaces)
+	defer found.release()
+	found.search(&z, &q)
 	switch {
-	case len(places) == 0:
+	case len(found.places) == 0:
 		c.noPlaces(&q)
 	case q.target != nil:
-		c.storePlaces(&q, places)
+		c.storePlaces(&q, found)
 	default:
-		c.replyFound(&q, places)
+		c.replyFound(&q, found)
 	}
+}
+
+func (c *Ctx) geoSourceKey(kind int) *Key {
+	if kind&geoStore != 0 {
+		return &c.Keys[1]
+	}
+	return &c.Keys[0]
 }
 
 // noPlaces replies that nothing was found, and deletes the target.
@@ -289,34 +267,8 @@ func (q *geoQuery) polygon(c *Ctx, args [][]byte) bool {
 	return true
 }
 
-// findPlaces finds the members in a shape, cell by cell in Redis' order; with a
-// limit it stops when it has so many.
-func findPlaces(z *object.ZSet, shape *geo.Shape, limit int64) (places []place) {
-	cells := shape.Cover()
-	last := 0
-	for i, cell := range cells {
-		switch {
-		case cell == geo.Hash{}:
-			continue
-		case last > 0 && cell == cells[last]: // the grid is so coarse that neighbours are the same
-			continue
-		case limit > 0 && int64(len(places)) >= limit:
-			return places
-		}
-		lo, hi := cell.Scores()
-		z.RangeByScore(lo, hi, false, true, func(member []byte, score float64) bool {
-			at := geo.Decode(score)
-			if d, ok := shape.Contains(at); ok {
-				places = append(places, place{string(member), score, d, at})
-			}
-			return limit == 0 || int64(len(places)) < limit
-		})
-		last = i
-	}
-	return places
-}
-
-func (c *Ctx) replyFound(q *geoQuery, places []place) {
+func (c *Ctx) replyFound(q *geoQuery, found *foundPlaces) {
+	places := found.places
 	parts := 1
 	for _, with := range [...]bool{q.withDist, q.withHash, q.withCoords} {
 		if with {
@@ -329,7 +281,7 @@ func (c *Ctx) replyFound(q *geoQuery, places []place) {
 		if parts > 1 {
 			c.W.Array(parts)
 		}
-		c.W.BulkString(p.member)
+		c.W.Bulk(found.member(p))
 		if q.withDist {
 			c.geoDistance(p.distance, q.unit)
 		}
@@ -337,17 +289,18 @@ func (c *Ctx) replyFound(q *geoQuery, places []place) {
 			c.W.Int(int64(p.score))
 		}
 		if q.withCoords {
-			c.geoCoordinates(p.at)
+			c.geoCoordinates(geo.Decode(p.score))
 		}
 	}
 }
 
 // storePlaces stores what was found under the target, with distances in the
 // query's unit if they are asked for.
-func (c *Ctx) storePlaces(q *geoQuery, places []place) {
+func (c *Ctx) storePlaces(q *geoQuery, found *foundPlaces) {
+	places := found.places
 	list := make([]scored, len(places))
 	for i := range places {
-		list[i] = scored{places[i].member, places[i].score}
+		list[i] = scored{string(found.member(&places[i])), places[i].score}
 		if q.storeDist {
 			list[i].score = places[i].distance / q.unit
 		}

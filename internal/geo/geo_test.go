@@ -49,10 +49,10 @@ func TestCover(t *testing.T) {
 		if r.IntN(2) == 0 {
 			s.Box, s.Width, s.Height = true, 100+r.Float64()*500000, 100+r.Float64()*500000
 		}
-		cells := s.Cover()
+		cells, m := s.Cover(), s.Matcher()
 		for range 200 {
 			p := Decode(Score(Point{s.Center.Lon + r.Float64()*6 - 3, s.Center.Lat + r.Float64()*6 - 3}))
-			if _, ok := s.Contains(p); !ok {
+			if _, ok := m.Contains(p); !ok {
 				continue
 			}
 			hits++

@@ -72,11 +72,16 @@ func (h Hash) Area() Area {
 
 // Decode is the point that a score stands for, the middle of its cell.
 func Decode(score float64) Point {
-	a := Hash{bitsOf(score), MaxStep}.Area()
-	return Point{
-		Lon: min(max((a.MinLon+a.MaxLon)/2, -MaxLongitude), MaxLongitude),
-		Lat: min(max((a.MinLat+a.MaxLat)/2, -MaxLatitude), MaxLatitude),
+	const cells = 1 << MaxStep // a constant, so that the divisions are shifts of the exponent
+	bits := bitsOf(score)
+	middle := func(i uint32, limit float64) float64 {
+		lo, hi := -limit+float64(float64(i)/cells*(2*limit)), -limit+float64((float64(i)+1)/cells*(2*limit))
+		if v := (lo + hi) / 2; v < limit {
+			return v
+		}
+		return limit
 	}
+	return Point{Lon: middle(gather(bits>>1), MaxLongitude), Lat: middle(gather(bits), MaxLatitude)}
 }
 
 // bitsOf is the integer that C makes of a score on x86-64, also for those that
@@ -153,7 +158,10 @@ func radians(degrees float64) float64 { return degrees * (math.Pi / 180) }
 func degrees(radians float64) float64 { return radians / (math.Pi / 180) }
 
 // Distance is that between two points, meters.
-func Distance(a, b Point) float64 {
+func Distance(a, b Point) float64 { return distance(a, b, cos(radians(a.Lat)), cos(radians(b.Lat))) }
+
+// distance is Distance with the cosines of both latitudes.
+func distance(a, b Point, cosA, cosB float64) float64 {
 	lonA, lonB := radians(a.Lon), radians(b.Lon)
 	v := sin((lonB - lonA) / 2)
 	if v == 0 {
@@ -161,7 +169,7 @@ func Distance(a, b Point) float64 {
 	}
 	latA, latB := radians(a.Lat), radians(b.Lat)
 	u := sin((latB - latA) / 2)
-	x := float64(u*u) + float64(float64(float64(cos(latA)*cos(latB))*v)*v)
+	x := float64(u*u) + float64(float64(float64(cosA*cosB)*v)*v)
 	return 2 * EarthRadius * asin(math.Sqrt(x))
 }
 

@@ -11,22 +11,40 @@ type Shape struct {
 	Vertices      []Point // of a polygon
 }
 
-// Contains reports whether a point is in the shape, and how far from its centre.
-func (s *Shape) Contains(p Point) (distance float64, ok bool) {
+// Matcher tests many points against one shape.
+type Matcher struct {
+	shape     *Shape
+	cosCenter float64 // of the latitude
+	reach     float64 // meters north or south of the centre beyond which nothing matches
+}
+
+// Matcher prepares the tests. The shape must not change while they run.
+func (s *Shape) Matcher() Matcher {
+	m := Matcher{shape: s, cosCenter: cos(radians(s.Center.Lat)), reach: s.Height / 2}
+	if !s.Box {
+		m.reach = s.Radius*1.001 + 0.001 // far more than the rounding errors of a distance
+	}
+	return m
+}
+
+// Contains reports whether a point is in the shape, and if so, how far from its centre.
+func (m *Matcher) Contains(p Point) (meters float64, ok bool) {
+	s := m.shape
 	if s.Vertices != nil {
 		if !s.polygonContains(p) {
 			return 0, false
 		}
-		return Distance(s.Center, p), true
+		return distance(s.Center, p, m.cosCenter, cos(radians(p.Lat))), true
 	}
-	if !s.Box {
-		distance = Distance(s.Center, p)
-		return distance, distance <= s.Radius
-	}
-	if latDistance(p.Lat, s.Center.Lat) > s.Height/2 || Distance(p, Point{s.Center.Lon, p.Lat}) > s.Width/2 {
+	if latDistance(p.Lat, s.Center.Lat) > m.reach {
 		return 0, false
 	}
-	return Distance(s.Center, p), true
+	cosP := cos(radians(p.Lat))
+	if s.Box && distance(p, Point{s.Center.Lon, p.Lat}, cosP, cosP) > s.Width/2 {
+		return 0, false
+	}
+	meters = distance(s.Center, p, m.cosCenter, cosP)
+	return meters, s.Box || meters <= s.Radius
 }
 
 // bounds is a rectangle around the shape. A circle of longitude is shorter where

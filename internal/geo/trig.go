@@ -78,10 +78,7 @@ func sine(x float64, quarters int) pair {
 	return s
 }
 
-func sin(x float64) float64 { return sine(x, 0).hi }
-func cos(x float64) float64 { return sine(x, 1).hi }
-
-func asin(y float64) float64 {
+func slowAsin(y float64) float64 {
 	x := math.Asin(y)
 	c := math.Cos(x)
 	if math.IsNaN(x) || c < 1e-8 { // so near to a quarter of a turn nothing is left to gain
