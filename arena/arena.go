@@ -84,7 +84,7 @@ func (a *Arena) At(r Ref) unsafe.Pointer {
 // content is undefined; see Zeroed.
 func (a *Arena) Alloc(size int, kind Kind) (Ref, unsafe.Pointer, error) {
 	if size > maxSmall {
-		return a.allocLarge(size, kind)
+		return a.allocLarge(size, kind, true)
 	}
 	c := classOf(size)
 	a.mu.Lock()

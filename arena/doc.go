@@ -16,6 +16,7 @@
 //     a reference is an index into it (19 bits) and a place in the page (13
 //     bits, units of 8 bytes). Reference 0 is nil. A large block takes an
 //     index for itself.
+//   - Buffer: a run or a mapping outside any arena, for a request that is arriving.
 //   - Spare: granules that are free but still backed by memory. Only whole
 //     system pages (4, 16 or 64 KiB) count, because the kernel releases nothing
 //     smaller. Free granules in a partly used system page can still be reused.
@@ -42,8 +43,8 @@
 // arena's for a page or a large block at a time. Lock order: arena, pool.
 //
 // Blocks move only through Move, which the owner of the references calls
-// (evacuate.go). Nothing here starts a goroutine: the owner calls Trim to give
-// spare memory back.
+// (evacuate.go). Nothing here starts a goroutine: the owner calls Decay or Trim
+// to give spare memory back. Extend changes a block's address, but not its reference.
 //
 // With the race detector, and on systems that are not unix, the memory comes
 // from the Go heap.

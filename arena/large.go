@@ -5,11 +5,20 @@ import (
 	"unsafe"
 )
 
-// Zeroed reports whether a new block of size bytes is all zero: it is a
+// Zeroed reports whether a block of size bytes from Alloc is all zero: it is a
 // mapping fresh from the system.
 func Zeroed(size int) bool { return granules(size) > maxRunGrains }
 
-func (a *Arena) allocLarge(size int, kind Kind) (Ref, unsafe.Pointer, error) {
+// AllocDirty is Alloc for a caller that does not rely on Zeroed. It is faster for large blocks,
+// because it can reuse a free mapping.
+func (a *Arena) AllocDirty(size int, kind Kind) (Ref, unsafe.Pointer, error) {
+	if size > maxSmall {
+		return a.allocLarge(size, kind, false)
+	}
+	return a.Alloc(size, kind)
+}
+
+func (a *Arena) allocLarge(size int, kind Kind, fresh bool) (Ref, unsafe.Pointer, error) {
 	n := granules(size)
 	if n > 1<<31 {
 		return 0, nil, ErrFull
@@ -20,7 +29,7 @@ func (a *Arena) allocLarge(size int, kind Kind) (Ref, unsafe.Pointer, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	s, err := a.pool.large(n)
+	s, err := a.pool.large(n, fresh)
 	if err != nil {
 		a.dropIndex(i)
 		return 0, nil, err

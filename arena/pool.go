@@ -51,7 +51,8 @@ type Pool struct {
 	sweep    int // where Trim goes on, index into chunks
 	closed   bool
 
-	stats PoolStats
+	stats  PoolStats
+	demand demand
 
 	sys system // constant
 }
@@ -65,8 +66,9 @@ type PoolStats struct {
 }
 
 type mapping struct {
-	p    unsafe.Pointer
-	size int
+	p      unsafe.Pointer
+	size   int
+	period int // of Pool.demand, in which it was freed
 }
 
 // NewPool makes a pool; it takes no memory yet.
@@ -112,9 +114,9 @@ func (p *Pool) page() (span, error) {
 	return p.run(pageGrains, kindPages)
 }
 
-// large takes room for a large block of n granules. That above maxRunGrains is
-// fresh from the system, so all zero.
-func (p *Pool) large(n int) (span, error) {
+// large takes room for a large block of n granules. With fresh, one above
+// maxRunGrains comes from the system, so it is all zero.
+func (p *Pool) large(n int, fresh bool) (span, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n <= maxRunGrains {
@@ -124,12 +126,20 @@ func (p *Pool) large(n int) (span, error) {
 	if p.closed || p.overLimit(size) {
 		return span{}, ErrFull
 	}
+	if !fresh {
+		if at := p.reuse(size); at != nil {
+			return span{p: at}, nil
+		}
+		if p.closed { // reuse released the lock
+			return span{}, ErrFull
+		}
+	}
 	at, err := p.sys.mapOwn(size)
 	if err != nil {
 		return span{}, ErrFull
 	}
 	p.own[at] = size
-	p.stats.Used += int64(size)
+	p.use(int64(size))
 	p.stats.Opened += int64(size)
 	p.stats.Reserved += int64(size)
 	return span{p: at}, nil
@@ -155,7 +165,7 @@ func (p *Pool) run(n, kind int) (span, error) {
 	at := c.findRun(n)
 	spare := c.take(at, n)
 	p.lists[kind].update(c)
-	p.stats.Used += int64(n) * granule
+	p.use(int64(n) * granule)
 	p.stats.Spare -= int64(spare) * granule
 	return span{unsafe.Add(c.base, at*granule), c}, nil
 }
@@ -167,20 +177,25 @@ func (p *Pool) free(s span, n int) {
 	if p.closed {
 		return
 	}
-	size := int64(n) * granule
-	p.stats.Used -= size
 	if s.chunk == nil {
-		delete(p.own, s.p)
-		p.dead = append(p.dead, mapping{s.p, int(size)})
-		p.deadSize += size
-		p.stats.Spare += size
-		p.limitDead()
+		p.bury(s.p, n*granule)
 		return
 	}
+	p.stats.Used -= int64(n) * granule
 	c := s.chunk
 	spare := c.give(int(uintptr(s.p)-uintptr(c.base))/granule, n)
 	p.stats.Spare += int64(spare) * granule
 	p.settle(c)
+}
+
+// bury frees a mapping. It stays mapped until it is reused or trimmed.
+func (p *Pool) bury(at unsafe.Pointer, size int) {
+	delete(p.own, at)
+	p.dead = append(p.dead, mapping{at, size, p.demand.period})
+	p.deadSize += int64(size)
+	p.stats.Used -= int64(size)
+	p.stats.Spare += int64(size)
+	p.limitDead()
 }
 
 // limitDead sees to it that no more than deadLimit bytes of free mappings wait for Trim. The

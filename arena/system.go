@@ -17,8 +17,9 @@ type system struct {
 	reserve  func(size int) (unsafe.Pointer, error)
 	open     func(p unsafe.Pointer, size int) error
 	mapOwn   func(size int) (unsafe.Pointer, error)
+	remap    func(p unsafe.Pointer, from, to int) (unsafe.Pointer, error) // may be nil
 	unmap    func(p unsafe.Pointer, size int)
 	purge    func(p unsafe.Pointer, size int)
 }
 
-var hostSystem = system{pageSize: os.Getpagesize(), reserve: reserve, open: open, mapOwn: mapOwn, unmap: unmap, purge: purge}
+var hostSystem = system{pageSize: os.Getpagesize(), reserve: reserve, open: open, mapOwn: mapOwn, remap: remap, unmap: unmap, purge: purge}

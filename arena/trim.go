@@ -14,6 +14,13 @@ func (p *Pool) Trim(keep, budget int64) int64 {
 	defer p.mu.Unlock()
 	was := p.stats.Spare
 	p.unmapDead(0)
+	p.trimChunks(keep, budget-(was-p.stats.Spare))
+	return was - p.stats.Spare
+}
+
+// trimChunks is the part of Trim for chunks.
+func (p *Pool) trimChunks(keep, budget int64) {
+	was := p.stats.Spare
 	for barren := 0; barren < len(p.chunks) && p.stats.Spare > keep && was-p.stats.Spare < budget; {
 		if p.sweep >= len(p.chunks) {
 			p.sweep = 0
@@ -28,7 +35,6 @@ func (p *Pool) Trim(keep, budget int64) int64 {
 		barren = 0
 		p.giveBack(c, at, min(c.dirty.next(at, false)-at, max(trimRun, c.sysPage)))
 	}
-	return was - p.stats.Spare
 }
 
 // giveBack takes a spare run out of circulation, gives its memory back, and

@@ -210,5 +210,5 @@ func costOfBitField(c *Ctx) int64 {
 			size = max(size, n/8)
 		}
 	}
-	return min(size, keyspace.MaxValue)/bytesPerNano + int64(len(c.Args))*20
+	return c.costOfGrowth(0, min(size, keyspace.MaxValue)) + int64(len(c.Args))*20
 }

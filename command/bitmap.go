@@ -73,7 +73,7 @@ func setbit(c *Ctx) {
 // costOfSetBit: a value that grows up to the bit is moved and zeroed.
 func costOfSetBit(c *Ctx) int64 {
 	offset, _ := resp.ParseInt(c.Args[2])
-	return offset / 8 / bytesPerNano
+	return c.costOfGrowth(0, offset/8+1)
 }
 
 func getbit(c *Ctx) {

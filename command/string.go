@@ -26,7 +26,7 @@ var StringSpecs = []*Spec{
 	{Name: "digest", Arity: 2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfValue, Handler: digestString},
 	{Name: "strlen", Arity: 2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRO)}, Handler: strlen},
 
-	{Name: "append", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyInsert)}, Cost: costOfValue, Handler: appendTo},
+	{Name: "append", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyInsert)}, Cost: costOfAppend, Handler: appendTo},
 	{Name: "setrange", Arity: 4, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Cost: costOfSetRange, Handler: setrange},
 	{Name: "getrange", Arity: 4, Flags: ReadOnly, Cats: CatString, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfGetRange, Handler: getrange},
 	{Name: "substr", Arity: 4, Flags: ReadOnly, Cats: CatString, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfGetRange, Handler: getrange},

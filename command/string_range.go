@@ -113,7 +113,18 @@ func setrange(c *Ctx) {
 // costOfSetRange: a value that grows up to the offset is moved and zeroed.
 func costOfSetRange(c *Ctx) int64 {
 	offset, _ := resp.ParseInt(c.Args[2])
-	return max(offset, 0) / bytesPerNano
+	return c.costOfGrowth(0, min(max(offset, 0), keyspace.MaxValue)+int64(len(c.Args[3])))
+}
+
+func costOfAppend(c *Ctx) int64 { return c.costOfGrowth(int64(len(c.Args[2])), 0) }
+
+// costOfGrowth is the cost of growing the key's string by add bytes, or to at least size bytes.
+func (c *Ctx) costOfGrowth(add, size int64) int64 {
+	if add == 0 && size < 1<<20 { // not worth a lookup
+		return size / bytesPerNano
+	}
+	k := &c.Keys[0]
+	return k.Part.GrowthCost(k.Hash, k.Bytes, add, size) / bytesPerNano
 }
 
 func getrange(c *Ctx) {

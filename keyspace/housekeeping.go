@@ -159,7 +159,7 @@ func (h *housekeeper) tick(x *Executor, period time.Duration) {
 
 // trim gives spare memory back, keeping some in proportion to what is in use.
 func (h *housekeeper) trim() {
-	h.ks.pool.Trim(h.spare(), trimPerRun)
+	h.ks.pool.Decay(time.Now(), h.spare(), trimPerRun)
 }
 
 // spare is how many free bytes are kept for reuse.

@@ -56,7 +56,7 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 	}
 	e, at := p.view(hash).find(p.arena, hash, key)
 	if !e.Exists() {
-		e, at, err := p.create(hash, entrySize(len(key), len(value), hasExpire), hasExpire)
+		e, at, err := p.create(hash, entrySize(len(key), len(value), hasExpire), hasExpire, false)
 		if err == nil {
 			e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 			p.countTrees(false, e.hasTrees())
@@ -87,7 +87,7 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 		p.markFields(at, e)
 		return e, nil
 	}
-	r, to, err := p.arena.Alloc(size, arena.Entry)
+	r, to, err := p.arena.AllocDirty(size, arena.Entry)
 	if err != nil {
 		p.retime(at, hasExpire, e.HasExpire())
 		p.markFields(at, e)
@@ -102,13 +102,19 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 }
 
 // create makes room for a new key: a block of size bytes and a place in the
-// table. The caller writes the entry.
-func (p *Part) create(hash uint64, size int, hasExpire bool) (Entry, place, error) {
+// table. The caller writes the entry. With fresh, arena.Zeroed applies to the block.
+func (p *Part) create(hash uint64, size int, hasExpire, fresh bool) (Entry, place, error) {
 	v, err := p.makeRoom(hash)
 	if err != nil {
 		return Entry{}, place{}, err
 	}
-	r, to, err := p.arena.Alloc(size, arena.Entry)
+	var r arena.Ref
+	var to unsafe.Pointer
+	if fresh {
+		r, to, err = p.arena.Alloc(size, arena.Entry)
+	} else {
+		r, to, err = p.arena.AllocDirty(size, arena.Entry)
+	}
 	if err != nil {
 		return Entry{}, place{}, ErrOOM
 	}

@@ -1,6 +1,10 @@
 package keyspace
 
-import "math"
+import (
+	"math"
+
+	"clusternode/arena"
+)
 
 // MemoryOf is Memory for one database; what the databases share is left out.
 func (ks *Keyspace) MemoryOf(db int) (m MemoryStats) {
@@ -18,6 +22,10 @@ func (ks *Keyspace) MemoryOf(db int) (m MemoryStats) {
 	}
 	return m
 }
+
+// Pool is the source of the keyspace's memory. Buffers from it do not count in UsedMemory, and
+// must not be used after Close.
+func (ks *Keyspace) Pool() *arena.Pool { return ks.pool }
 
 // GiveBack returns all spare memory to the system, beyond what housekeeping
 // does, and reports how many bytes that were. Anybody may call it.

@@ -35,7 +35,7 @@ func (p *Part) Grow(hash uint64, key []byte, t Type, enc Encoding, lru uint32, s
 
 func (p *Part) createZero(hash uint64, key []byte, t Type, enc Encoding, lru uint32, size int) (Entry, error) {
 	total := entrySize(len(key), size, false)
-	e, _, err := p.create(hash, total, false)
+	e, _, err := p.create(hash, total, false, true)
 	if err != nil {
 		return e, err
 	}
@@ -52,6 +52,9 @@ func (p *Part) enlarge(e Entry, at place, key []byte, size int) (Entry, error) {
 	ask := need
 	if old := e.Value(); size > len(old) {
 		ask += need / 8
+	}
+	if grown, ok := p.extend(e, at, key, size, ask); ok {
+		return grown, nil
 	}
 	r, to, err := p.arena.Alloc(ask, arena.Entry)
 	if err != nil && ask > need {
@@ -74,6 +77,53 @@ func (p *Part) enlarge(e Entry, at place, key []byte, size int) (Entry, error) {
 	}
 	p.move(at, r)
 	return grown, nil
+}
+
+// extend grows the entry's block to ask bytes without copying it, and its value to size bytes.
+func (p *Part) extend(e Entry, at place, key []byte, size, ask int) (Entry, bool) {
+	r := at.b.refs[at.i]
+	_, _, valueAt, n := e.layout()
+	if size <= n || p.unsaved(e) || !p.arena.CanExtend(r) { // a snapshot may be reading an unsaved block
+		return e, false
+	}
+	dirty := p.arena.Cap(r)
+	to, ok := p.arena.Extend(r, ask, arena.Entry)
+	if !ok {
+		return e, false
+	}
+	e = Entry{to}
+	total := entrySize(len(key), size, e.HasExpire())
+	block, newAt := unsafe.Slice((*byte)(to), total), total-size
+	if newAt != valueAt { // the length no longer fits the header
+		copy(block[newAt:], block[valueAt:valueAt+n])
+	}
+	if end := min(dirty, total); newAt+n < end {
+		clear(block[newAt+n : end])
+	}
+	var expireAt int64
+	if e.HasExpire() {
+		expireAt = e.ExpireAt()
+	}
+	e.writeHead(p, key, e.Type(), e.Encoding(), size, expireAt, e.HasExpire(), e.LRU())
+	return e, true
+}
+
+// GrowthCost estimates how many bytes are copied or cleared when the string value of a key is
+// changed in place and grows by add bytes, or to at least size bytes.
+func (p *Part) GrowthCost(hash uint64, key []byte, add, size int64) int64 {
+	e, at := p.view(hash).find(p.arena, hash, key)
+	if !e.Exists() || e.Type() != TypeString {
+		return size
+	}
+	_, _, valueAt, n := e.layout()
+	size = max(size, int64(n)+add)
+	if n <= largeBlock || p.unsaved(e) || size >= valueExt != (n >= valueExt) {
+		return size
+	}
+	if r := at.b.refs[at.i]; size > int64(p.arena.Cap(r)-valueAt) && !p.arena.CanExtend(r) {
+		return size
+	}
+	return size - int64(n)
 }
 
 // setValueLen changes the length of the value, staying on the same side of

@@ -351,7 +351,7 @@ func putBlobRef(b []byte, r arena.Ref, n int) {
 }
 
 func (sp *Space) newBlob(n int) (arena.Ref, []byte, error) {
-	r, p, err := sp.Arena.Alloc(n+blobHeadSize, arena.Entry)
+	r, p, err := sp.Arena.AllocDirty(n+blobHeadSize, arena.Entry)
 	if err != nil {
 		return 0, nil, ErrOOM
 	}
