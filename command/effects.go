@@ -3,6 +3,8 @@ package command
 import (
 	"slices"
 	"strconv"
+
+	"clusternode/internal/bufpool"
 )
 
 // Effects are what commands did, as commands that do the same to a copy of the
@@ -91,7 +93,7 @@ func (e *Effects) End(db int, args [][]byte, changed bool) {
 		if e.ownLong.Bytes != nil {
 			e.long = Long{e.ownLong.Bytes, len(e.buf) + e.ownLong.At}
 		}
-		e.buf = append(e.buf, e.rewritten...)
+		e.buf = append(roomFor(e.buf, len(e.rewritten)), e.rewritten...)
 	}
 }
 
@@ -121,9 +123,17 @@ func (e *Effects) Take() (first, last int, units []byte) {
 		e.buf = nil
 	}
 	if cap(e.rewritten) > keptEffects {
+		bufpool.Put(e.rewritten)
 		e.rewritten = nil
 	}
 	return e.first, e.last, units
+}
+
+// Recycle takes back the result of Take, which the caller does not use any more.
+func (e *Effects) Recycle(units []byte) {
+	if cap(units) > keptEffects {
+		bufpool.Put(units)
+	}
 }
 
 // TakeLong returns the long argument of what Take returns. There is one at most: the command that
@@ -147,8 +157,16 @@ func appendCommand(b []byte, args [][]byte) []byte {
 }
 
 func appendBulk(b, arg []byte) []byte {
-	b = appendHead(b, '$', len(arg))
+	b = appendHead(roomFor(b, len(arg)), '$', len(arg))
 	return append(append(b, arg...), '\r', '\n')
+}
+
+// roomFor prepares b for n more bytes, if they are many, and for short arguments behind them.
+func roomFor(b []byte, n int) []byte {
+	if n < bufpool.MinSize {
+		return b
+	}
+	return bufpool.Grow(b, n+256)
 }
 
 func appendHead(b []byte, kind byte, n int) []byte {

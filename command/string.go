@@ -60,7 +60,11 @@ func costOfValue(c *Ctx) int64 {
 	return 0
 }
 
-func get(c *Ctx) { c.replyString(c.Read(&c.Keys[0])) }
+func get(c *Ctx) {
+	if e := c.Read(&c.Keys[0]); !e.Exists() || len(e.Value()) < longBulk || !c.sendLong(e) {
+		c.replyString(e)
+	}
+}
 
 // replyString replies a string value, the null of a missing key, or the error
 // of another type, and reports whether it was no error.

@@ -1,6 +1,10 @@
 package replication
 
-import "sync/atomic"
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+)
 
 const (
 	// blockSize is how many bytes of the stream a block holds.
@@ -9,6 +13,8 @@ const (
 	blockCost = blockSize + 64
 	// spareBlocks are kept for the next bytes when blocks are freed.
 	spareBlocks = 8
+	// burstBlocks are kept while they are reused, so that long commands need no fresh pages.
+	burstBlocks = 512
 	// trimStep is how many blocks a writer frees at most for each that it fills.
 	trimStep = 4
 )
@@ -66,6 +72,7 @@ func (s *Stream) newBlock() *block {
 	if n := len(s.spare); n > 0 {
 		b := s.spare[n-1]
 		s.spare = s.spare[:n-1]
+		s.unused = min(s.unused, n-1)
 		return b
 	}
 	return makeBlock()
@@ -89,13 +96,28 @@ func (b *block) giveBack() {
 // given back: that takes a while, and writers wait for the mutex.
 func (s *Stream) freeBlock(b *block) {
 	s.bytes.Add(-blockCost)
-	if len(s.spare) < spareBlocks && s.active.Load() {
+	if len(s.spare) < burstBlocks && s.active.Load() {
 		b.n.Store(0)
 		b.lost = false
 		s.spare = append(s.spare, b)
 		return
 	}
 	s.dead = append(s.dead, b)
+}
+
+// ReleaseSpare frees the spare blocks that were not needed for a second, except for a few.
+// It must be called periodically.
+func (s *Stream) ReleaseSpare(now time.Time) {
+	s.mu.Lock()
+	defer s.unlock()
+	if now.Sub(s.checked) < time.Second {
+		return
+	}
+	if n := min(s.unused, len(s.spare)) - spareBlocks; n > 0 {
+		s.dead = append(s.dead, s.spare[:n]...)
+		s.spare = slices.Delete(s.spare, 0, n)
+	}
+	s.unused, s.checked = len(s.spare), now
 }
 
 // unlock gives the mutex back, and then the memory of blocks that are not needed.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Stream is the ordered stream of changes, with the backlog and the cursors of
@@ -21,6 +22,8 @@ type Stream struct {
 	blocks  ring
 	base    int64 // offset before the first byte of the first block
 	spare   []*block
+	unused  int // the fewest spare blocks since checked
+	checked time.Time
 	dead    []*block // memory to give back
 	cursors []*Cursor
 	on      bool  // the backlog is kept

@@ -79,6 +79,9 @@ func (p *Parser) Need() int {
 	return p.open.to + 2
 }
 
+// Missing is how many arguments of the incomplete command have not arrived completely.
+func (p *Parser) Missing() int { return p.left }
+
 // Open says of the argument that the incomplete command ends in how many are before it, where
 // its length stands, counted from the command's first byte, and where it begins and ends itself.
 // Without such an argument all are 0.

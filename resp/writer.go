@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/redcon"
+
+	"clusternode/internal/bufpool"
 )
 
 // Writer collects replies in the client's protocol version. It does no I/O:
@@ -80,10 +82,15 @@ func (w *Writer) Bulk(b []byte) {
 		w.Buf = append(append(append(w.Buf, '$', byte('0'+n), '\r', '\n'), b...), '\r', '\n')
 	case n < 100:
 		w.Buf = append(append(append(w.Buf, '$', byte('0'+n/10), byte('0'+n%10), '\r', '\n'), b...), '\r', '\n')
-	default:
+	case n < bufpool.MinSize:
 		w.Buf = redcon.AppendBulk(w.Buf, b)
+	default:
+		w.Buf = redcon.AppendBulk(bufpool.Grow(w.Buf, n+bulkFraming), b)
 	}
 }
+
+// bulkFraming is room for the length line and the line end of a bulk string.
+const bulkFraming = 32
 
 // BulkString appends a bulk string.
 func (w *Writer) BulkString(s string) { w.Buf = redcon.AppendBulkString(w.Buf, s) }

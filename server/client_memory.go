@@ -96,7 +96,7 @@ func (c *conn) memory() int64 {
 	if c.frozen != nil { // it belongs to a pooled worker
 		return int64(c.frozen.TotalMem() - c.frozen.OMem + c.unread() + len(c.later))
 	}
-	n := command.ConnBytes + cap(c.in) + c.multiSz + c.unread() + len(c.later)
+	n := command.ConnBytes + max(cap(c.in), c.inBuf.Len()) + c.multiSz + c.unread() + len(c.later)
 	if b := c.block.Load(); b != nil {
 		n += lengthOf(b.args)
 	}

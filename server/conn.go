@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/arena"
 	"clusternode/command"
 	"clusternode/internal/acl"
 	"clusternode/internal/netx"
@@ -60,11 +61,12 @@ type conn struct {
 	lastCmd     *command.Spec
 
 	parser resp.Parser
-	in     []byte // input not yet executed; nil when there is none
-	out    unsent // replies not yet taken by the transport
-	held   held   // behind those: replies that wait at the barrier
-	later  []byte // messages that wait for the reply of an offloaded command
-	weight weight // what it counts for in the books of memory
+	in     []byte       // input not yet executed; nil when there is none
+	inBuf  arena.Buffer // the memory of in, unless that is on the Go heap; see input.go
+	out    unsent       // replies not yet taken by the transport
+	held   held         // behind those: replies that wait at the barrier
+	later  []byte       // messages that wait for the reply of an offloaded command
+	weight weight       // what it counts for in the books of memory
 
 	parked     parking
 	waiter     keyspace.Waiter          // while parkSlot
@@ -154,17 +156,6 @@ func (w *worker) countInput(c *conn, n int) {
 	w.stats.reads++
 }
 
-// keep appends input that has to wait. Room for a long argument is made in
-// steps: a client pays for memory with bytes.
-func (w *worker) keep(c *conn, data []byte) {
-	if need := c.parser.Need(); need > cap(c.in) && len(c.in)+len(data) > cap(c.in) {
-		grown := make([]byte, len(c.in), min(need, max(2*(len(c.in)+len(data)), 4*readChunk)))
-		copy(grown, c.in)
-		c.in = grown
-	}
-	c.in = append(c.in, data...)
-}
-
 // checkQuery closes a client whose unfinished command and queued transaction
 // together exceed the query buffer limit, as Redis does.
 func (w *worker) checkQuery(c *conn) {
@@ -203,9 +194,11 @@ func (w *worker) pump(c *conn) {
 		more := len(c.in) > had // it came during a command that callOutside ran
 		switch {
 		case n >= len(c.in):
-			c.in = nil
+			w.moveInput(c, nil, 0)
 		case c.parked != notParked && len(c.in)-n > parkedInput:
 			c.in = c.in[n:] // copying it after each blocking command would take quadratic time
+		case n > 0 && c.oversized(len(c.in)-n):
+			w.moveInput(c, c.in[n:], len(c.in)-n)
 		case n > 0:
 			c.in = c.in[:copy(c.in, c.in[n:])]
 		}
@@ -374,7 +367,11 @@ func (w *worker) deliver(m letter) {
 func (w *worker) replied(c *conn, reply []byte) {
 	c.frozen = nil
 	c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
-	w.w.Buf = append(w.w.Buf, reply...)
+	if len(w.w.Buf) == 0 && len(reply) > cap(w.w.Buf) {
+		w.w.Buf = reply
+	} else {
+		w.w.Buf = append(w.w.Buf, reply...)
+	}
 	w.takeLater(c)
 	w.flush(c)
 	w.resume(c)
@@ -394,6 +391,7 @@ func (w *worker) review(c *conn) bool {
 			return true
 		}
 	}
+	w.shrinkIdleInput(c)
 	if c.parked != notParked || c.held.n > 0 {
 		return false
 	}

@@ -18,6 +18,8 @@ func (l *loop) detach(k *sock) {
 	old.leaveHub()
 	l.s.ks.CancelWait(&old.waiter)
 	l.s.unweigh(old)
+	in := l.s.takeInput(old, old.in)
+	defer l.s.ks.Pool().FreeBuffer(&in)
 	k.closed = true
 	l.conns[k.index] = nil
 	l.free = append(l.free, k.index)

@@ -317,7 +317,7 @@ func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 
 // call runs the handler, with everything locked, and accounts for it.
 func (w *worker) call(c *conn, spec *command.Spec) {
-	began, args, before := w.last, w.cx.Args, len(w.w.Buf) // EXEC binds others
+	began, args, before := w.last, w.cx.Args, w.replyBytes() // EXEC binds others
 	over := w.invoke(c, spec, args)
 	nanos := w.tick() - began
 	w.perCmd[spec.ID()].nanos += nanos
@@ -325,7 +325,7 @@ func (w *worker) call(c *conn, spec *command.Spec) {
 		w.chargeTime(u, nanos)
 	}
 	if w.s.obs.hotkeys.Active() {
-		w.noteKeyUsage(spec, args, nanos, len(w.w.Buf)-before)
+		w.noteKeyUsage(spec, args, nanos, w.replyBytes()-before)
 	}
 	if over {
 		w.observe(c, spec, args, nanos)
@@ -346,7 +346,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 		w.cx.Locker = keyspace.NoLock
 	}
 	w.w.LastError = ""
-	usage, before := w.s.env.Usage.Load(), len(w.w.Buf)
+	usage, before := w.s.env.Usage.Load(), w.replyBytes()
 	if usage != nil && spec == w.s.execSpec && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
 		w.chargeExec(usage, w.slots[0], len(c.multi))
 	}
@@ -360,7 +360,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if usage != nil && spec != w.s.execSpec {
 		w.chargeBytes(usage, args, before)
 	}
-	if n := len(w.w.Buf) - before; w.s.obs.latency.IsLargeReply(n) {
+	if n := w.replyBytes() - before; w.s.obs.latency.IsLargeReply(n) {
 		w.noteLargeReply(c, spec, args, n)
 	}
 	if c.Flags&command.ClientTracks != 0 {

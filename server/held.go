@@ -47,6 +47,7 @@ func (u *unsent) join(other unsent) {
 		return
 	}
 	u.chunks = append(u.chunks, other.chunks...)
+	u.owned = append(u.owned, other.owned...)
 	u.size += other.size
 }
 

@@ -19,9 +19,7 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 	w.flushBus()
 	w.stats.offloaded++
 	c.frozen, c.parked = c.viewRunning(l.s, args), parkOffload
-	if c.in = w.unparsed; len(c.in) == 0 {
-		c.in = nil
-	}
+	w.argsBuf = l.s.takeInput(c, w.unparsed)
 	l.buf = make([]byte, readChunk) // the arguments may be in the old one
 
 	next := l.s.pool.exchange(w)

@@ -250,26 +250,40 @@ func (l *loop) unwatch(k *sock) {
 	_ = unix.EpollCtl(l.ep, unix.EPOLL_CTL_DEL, k.sysfd, nil) // it was taken out before
 }
 
-// read takes what the socket has, once. A long argument is read straight into
-// its place behind what has come of it.
+// longReads is how many more reads a long request gets in one round. Finishing it at once
+// keeps its buffer in the cache, and frees the buffer for the next client.
+const longReads = 8
+
+// read takes what the socket has: once, or a few times within a long request.
 func (l *loop) read(k *sock) {
 	c := &k.conn
-	if c.tls != nil {
-		l.readTLS(k)
-		return
+	for i := 0; l.readOnce(k) && i < longReads && c.inLongRequest() && !c.receives(); i++ {
 	}
-	if need := c.parser.Need(); !c.closing && c.parked == notParked && len(c.in) > 0 && need > len(c.in)+readChunk && cap(c.in) > len(c.in) {
-		dst := c.in[len(c.in):min(cap(c.in), need)]
-		n := l.rawRead(k, dst[:min(len(dst), maxRawIO)])
+}
+
+// readOnce reports whether the socket may have more. A long request is read straight
+// into its buffer.
+func (l *loop) readOnce(k *sock) (more bool) {
+	c := &k.conn
+	if c.tls != nil {
+		return l.readTLS(k)
+	}
+	if c.inLongRequest() {
+		dst := l.w.inputRoom(c)
+		dst = dst[:min(len(dst), maxRawIO)]
+		n := l.rawRead(k, dst)
 		if n > 0 {
 			c.in = c.in[:len(c.in)+n]
 			l.w.fed(c, n)
 		}
-		return
+		return n == len(dst)
 	}
-	if n := l.rawRead(k, l.buf); n > 0 {
-		l.w.feed(c, l.buf[:n])
+	buf := l.buf
+	n := l.rawRead(k, buf)
+	if n > 0 {
+		l.w.feed(c, buf[:n])
 	}
+	return n == len(buf)
 }
 
 // rawRead reads without telling the scheduler: the socket is ready, so the

@@ -1,5 +1,7 @@
 package server
 
+import "clusternode/internal/bufpool"
+
 const (
 	flushAt = 256 << 10 // replies of a batch are sent when they reach this
 	// freeOutput never exceeds a limit: Redis does not count its static reply buffer.
@@ -41,6 +43,9 @@ func (w *worker) flush(c *conn) {
 	switch {
 	case holds:
 		if w.hold(c, b) {
+			if c.held.n > 0 { // else it exceeded an output limit
+				c.held.parts[c.held.n-1].out.own(w.w.Buf)
+			}
 			w.w.Buf = nil
 		}
 		b = nil
@@ -61,6 +66,7 @@ func (w *worker) flush(c *conn) {
 	if len(b) > 0 {
 		w.s.outBytes.Add(int64(len(b)))
 		if c.out.add(b) {
+			c.out.own(w.w.Buf)
 			w.w.Buf = nil
 		}
 		w.checkOutput(c)
@@ -68,10 +74,14 @@ func (w *worker) flush(c *conn) {
 	w.resetReplies()
 }
 
+// replyBytes grows by the length of each reply during a command.
+func (w *worker) replyBytes() int { return len(w.w.Buf) + w.sentDirectly }
+
 // resetReplies empties the worker's reply buffer.
 func (w *worker) resetReplies() {
 	w.w.Buf = w.w.Buf[:0]
 	if cap(w.w.Buf) > 4*flushAt {
+		bufpool.Put(w.w.Buf)
 		w.w.Buf = nil
 	}
 }

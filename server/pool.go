@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"clusternode/arena"
 	"clusternode/command"
 )
 
@@ -118,7 +119,10 @@ func (p *pool) run(c *conn, args [][]byte) {
 func (w *worker) finishHandOff(c *conn, args [][]byte, v verdict) {
 	s := w.s
 	w.w.Buf, w.mark, w.handedOff = w.w.Buf[w.mark:], 0, false
+	buf := w.argsBuf
+	w.argsBuf = arena.Buffer{}
 	c.outlet.post(s.pool.complete(w, c, args, v))
+	s.ks.Pool().FreeBuffer(&buf)
 	s.tasks.Done()
 	runtime.Goexit()
 }

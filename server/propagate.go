@@ -68,6 +68,7 @@ func (w *worker) appendUnits() {
 	} else {
 		offset = stream.Append(first, last, units)
 	}
+	w.cx.Effects.Recycle(units)
 	if w.current != nil {
 		w.current.wrote = offset
 	}

@@ -10,6 +10,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/acl"
+	"clusternode/internal/heaptrim"
 	"clusternode/internal/listen"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
@@ -334,6 +335,7 @@ const (
 func (s *Server) cron() {
 	next := time.NewTimer(tickEvery)
 	defer next.Stop()
+	var heap heaptrim.Trimmer
 	for {
 		select {
 		case <-next.C:
@@ -346,6 +348,10 @@ func (s *Server) cron() {
 			}
 			s.throttleForAOF()
 			s.keyMoves.CloseIdle()
+			s.repl.Stream.ReleaseSpare(time.Now())
+			if !s.snaps.Running() { // a collection would wait for its low-priority thread
+				heap.Tick(s.clientMemory(), s.tasks.Go)
+			}
 			if s.sampleRates() && s.sentinel == nil { // the pings of other sentinels never stop
 				next.Reset(tickEvery)
 			} else {
@@ -395,6 +401,7 @@ func (s *Server) release(c *conn) {
 	s.dropOut(c)
 	c.leaveHub()
 	c.in, c.multi, c.queue = nil, nil, nil
+	s.ks.Pool().FreeBuffer(&c.inBuf)
 	s.abandonWatches(c)
 	s.endMonitor(c)
 }

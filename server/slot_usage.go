@@ -63,7 +63,7 @@ func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
 	if len(w.cx.Keys) > 0 && !w.script.running() { // a script is charged as a whole
 		o := &u[w.cx.Keys[0].Slot]
 		o.NetIn += respSize(args)
-		o.NetOut += int64(len(w.w.Buf) - before)
+		o.NetOut += int64(w.replyBytes() - before)
 	}
 }
 

@@ -37,17 +37,18 @@ func duplicateSocket(secure *netx.TLSConn) (fd int, err error) {
 }
 
 // readTLS reads once and decrypts every complete record, so that nothing is left for which epoll
-// would not report the socket.
-func (l *loop) readTLS(k *sock) {
+// would not report the socket. It reports whether the socket may have more.
+func (l *loop) readTLS(k *sock) (more bool) {
 	if l.ciphertext == nil {
 		l.ciphertext = make([]byte, readChunk-netx.MaxRecord)
 	}
 	c := &k.conn
-	n, err := c.tls.Decrypt(l.buf, l.ciphertext[:l.rawRead(k, l.ciphertext)])
+	got := l.rawRead(k, l.ciphertext)
+	n, err := c.tls.Decrypt(l.buf, l.ciphertext[:got])
 	if err != nil && err != io.EOF {
 		l.s.log.Verbose("Reading from client %s: %v", c.addr, err)
 		l.w.hangUp(c)
-		return
+		return false
 	}
 	if err != nil {
 		c.ended = true // before feed, which does not return if a script takes over the goroutine
@@ -58,4 +59,5 @@ func (l *loop) readTLS(k *sock) {
 	if err != nil {
 		l.w.inputEnds(c)
 	}
+	return got == len(l.ciphertext)
 }

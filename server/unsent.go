@@ -1,11 +1,19 @@
 package server
 
+import (
+	"slices"
+
+	"clusternode/internal/bufpool"
+)
+
 // unsent are the replies of a connection that its transport has not taken yet,
 // in chunks: adding to them copies nothing that is there, and what was sent is
 // given back chunk by chunk. The zero value is empty and holds no memory.
 type unsent struct {
 	chunks [][]byte
 	size   int // bytes in all chunks
+	// owned are the buffers of the chunks that go to bufpool once they are sent, in their order.
+	owned [][]byte
 }
 
 const (
@@ -29,11 +37,40 @@ func (u *unsent) add(b []byte) (kept bool) {
 	}
 	if len(b) > 0 {
 		// The more has piled up, the larger the pieces.
-		chunk := make([]byte, 0, min(max(minChunk, len(b), u.size/4), maxChunk))
+		chunk := bufpool.Get(min(max(minChunk, len(b), u.size/4), maxChunk))
+		u.own(chunk)
 		u.chunks = append(u.chunks, append(chunk, b...))
 	}
 	return false
 }
+
+// addCopy is add for bytes that it must not keep.
+func (u *unsent) addCopy(b []byte) {
+	for piece := range slices.Chunk(b, maxChunk) {
+		u.add(piece)
+	}
+}
+
+// own records that nothing else refers to the buffer of the last chunk.
+func (u *unsent) own(buf []byte) {
+	if cap(buf) >= bufpool.MinSize {
+		u.owned = append(u.owned, buf)
+	}
+}
+
+// pop removes the first chunk, which was sent.
+func (u *unsent) pop() {
+	if len(u.owned) > 0 && lastByte(u.owned[0]) == lastByte(u.chunks[0]) {
+		bufpool.Put(u.owned[0])
+		u.owned[0] = nil
+		u.owned = u.owned[1:]
+	}
+	u.chunks[0] = nil
+	u.chunks = u.chunks[1:]
+}
+
+// lastByte identifies a buffer, however much of its front was cut off.
+func lastByte(b []byte) *byte { return &b[:cap(b)][cap(b)-1] }
 
 // start gives one that holds nothing the chunk that another has left.
 func (u *unsent) start(spare [][]byte) { u.chunks = spare }
@@ -57,10 +94,9 @@ func (u *unsent) sendTo(tr transport) (spare [][]byte, err error) {
 			spare[0] = spare[0][:0]
 			break
 		}
-		u.chunks[0] = nil
-		u.chunks = u.chunks[1:]
+		u.pop()
 	}
-	u.chunks = nil
+	u.chunks, u.owned = nil, nil
 	return spare, nil
 }
 
@@ -79,12 +115,13 @@ func (u *unsent) drop(n int) {
 		sent := min(n, len(u.chunks[0]))
 		n -= sent
 		u.size -= sent
-		if u.chunks[0] = u.chunks[0][sent:]; len(u.chunks[0]) == 0 {
-			u.chunks[0] = nil
-			u.chunks = u.chunks[1:]
+		if sent == len(u.chunks[0]) {
+			u.pop()
+		} else {
+			u.chunks[0] = u.chunks[0][sent:]
 		}
 	}
 	if u.size == 0 {
-		u.chunks = nil
+		u.chunks, u.owned = nil, nil
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"clusternode/arena"
 	"clusternode/command"
 	"clusternode/internal/acl"
 	"clusternode/internal/latency"
@@ -55,6 +56,8 @@ type worker struct {
 
 	postponed postponed // messages that wait for its effects
 
+	sentDirectly int // bytes that SendBulk has taken; only differences are used
+
 	chunks [][][]byte // of clients that have read all, for what the next get
 
 	queueBuffers []*queueBuffer // for the next transactions
@@ -83,6 +86,7 @@ type worker struct {
 
 	// Moving a loop away from a long script; see loop.handOff.
 	unparsed   []byte            // the client's input behind the command under way
+	argsBuf    arena.Buffer      // holds the arguments of a command after the move
 	handedOff  bool              // the loop has moved during that command
 	threadBase osproc.ThreadTime // the loop's CPU time minus that of its current thread
 

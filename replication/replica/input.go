@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/bufpool"
 	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/replication"
@@ -34,6 +35,8 @@ const (
 	applyBuffer = 128 << 10 // bytes read at once
 	// applyKept is the room that is kept after a long command.
 	applyKept = 1 << 20
+	// applyAhead is the most room that is made for bytes that have not arrived.
+	applyAhead = 16 << 20
 )
 
 // ErrProtocol is what an Applier returns if the stream cannot be parsed. The next connection
@@ -95,12 +98,13 @@ func (in *Input) run(a Applier) error {
 // makeRoom moves what is not done to the front, and makes room for a read.
 func (in *Input) makeRoom(need int) {
 	rest := len(in.Buf) - in.Done
-	room := max(rest+applyBuffer/2, rest+min(need, applyKept))
+	room := max(rest+applyBuffer/2, min(in.Parsed-in.Done+need+applyBuffer/2, rest+applyAhead))
 	if rest == 0 && cap(in.Buf) > applyKept {
-		in.Buf = make([]byte, 0, applyBuffer)
+		bufpool.Put(in.Buf)
+		in.Buf = bufpool.Get(applyBuffer)
 	} else if room > cap(in.Buf) {
-		grown := make([]byte, rest, max(room, 2*rest))
-		copy(grown, in.Buf[in.Done:])
+		grown := append(bufpool.Get(max(room, 2*rest)), in.Buf[in.Done:]...)
+		bufpool.Put(in.Buf)
 		in.Buf = grown
 	} else {
 		in.Buf = in.Buf[:copy(in.Buf, in.Buf[in.Done:])]

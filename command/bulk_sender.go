@@ -1,0 +1,29 @@
+package command
+
+import (
+	"strconv"
+
+	"clusternode/keyspace"
+)
+
+// BulkSender is implemented by a Ctx.Owner that can send a long value without copying it to the
+// reply buffer first.
+type BulkSender interface {
+	// SendBulk sends the reply buffer, header, value and a line end, and empties the buffer.
+	// It keeps no reference to its arguments. If it returns false, it has done nothing.
+	SendBulk(header, value []byte) bool
+}
+
+// longBulk is the length from which a separate write is cheaper than a copy.
+const longBulk = 48 << 10
+
+// sendLong offers a long string to the BulkSender. It must be the command's last action, because
+// the reply cannot be taken back.
+func (c *Ctx) sendLong(e keyspace.Entry) bool {
+	sender, ok := c.Owner.(BulkSender)
+	if !ok || e.Type() != keyspace.TypeString {
+		return false
+	}
+	header := strconv.AppendInt(append(make([]byte, 0, 16), '$'), int64(len(e.Value())), 10)
+	return sender.SendBulk(append(header, '\r', '\n'), e.Value())
+}

@@ -1,0 +1,82 @@
+package heaptrim
+
+import (
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+	"time"
+
+	"clusternode/internal/bufpool"
+)
+
+const (
+	period = time.Second
+	// worthwhile is the least expected gain of a trim, in bytes.
+	worthwhile = 8 << 20
+	// A process that allocates more than this part of its heap per period collects soon by itself,
+	// and would need the memory again.
+	busyShare = 8
+	// pauseFactor times the duration of a trim passes before the next one.
+	pauseFactor = 20
+)
+
+// Trimmer decides when to trim. The zero value is ready.
+type Trimmer struct {
+	mu        sync.Mutex // held during a trim; guards the rest
+	next      time.Time
+	allocated int64 // since the process started, at the last check
+	resident  int64 // the lowest since the last trim
+	buffers   int64 // the caller's, at the last trim
+	released  int64 // by bufpool since the last trim
+}
+
+// Tick must be called at least once a second. buffers is the memory of the caller's connections:
+// it may have been in use at the last trim and have become garbage since, without any allocation.
+// A trim may take long, so it runs in a goroutine that spawn starts.
+func (t *Trimmer) Tick(buffers int64, spawn func(func())) {
+	if !t.mu.TryLock() {
+		return
+	}
+	if !t.check(time.Now(), buffers) {
+		t.mu.Unlock()
+		return
+	}
+	spawn(func() {
+		defer t.mu.Unlock()
+		t.trim(buffers)
+	})
+}
+
+func (t *Trimmer) check(now time.Time, buffers int64) bool {
+	if now.Before(t.next) {
+		return false
+	}
+	t.next = now.Add(period)
+	t.released += int64(bufpool.Release(now))
+	allocated, resident := readHeap()
+	return t.due(allocated, resident, buffers)
+}
+
+func (t *Trimmer) trim(buffers int64) {
+	now := time.Now()
+	debug.FreeOSMemory()
+	_, t.resident = readHeap()
+	t.buffers, t.released = buffers, 0
+	t.next = now.Add(max(period, pauseFactor*time.Since(now)))
+}
+
+func (t *Trimmer) due(allocated, resident, buffers int64) bool {
+	busy := allocated-t.allocated > resident/busyShare
+	t.allocated, t.resident = allocated, min(t.resident, resident)
+	return !busy && resident-t.resident+max(t.buffers-buffers, 0)+t.released >= worthwhile
+}
+
+func readHeap() (allocated, resident int64) {
+	samples := [...]metrics.Sample{
+		{Name: "/gc/heap/allocs:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+	}
+	metrics.Read(samples[:])
+	return int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64() + samples[2].Value.Uint64())
+}

@@ -1,0 +1,118 @@
+package server
+
+import (
+	"bytes"
+	"time"
+
+	"clusternode/arena"
+)
+
+// Input that cannot run yet waits in conn.in. On an event loop, a large query buffer comes from the
+// keyspace's pool. It is then freed as soon as its commands have run, and it reuses the memory of
+// evicted values. Arguments point into it, so whatever outlives a command must copy them, as it
+// must for the loop's read buffer. Connections with goroutines use the Go heap, because their input
+// may grow while a command runs.
+
+const (
+	// smallInput is the largest query buffer that a loop keeps on the Go heap.
+	smallInput = 8 << 10
+	// trustFactor bounds a query buffer by the bytes that have arrived, whatever length is announced.
+	trustFactor = 256
+	// inputSlack is room for options behind a long argument.
+	inputSlack = 128
+	// evictAhead is the growth from which keys are evicted before the buffer is allocated, so that it
+	// reuses their memory. Otherwise the next command evicts for it.
+	evictAhead = 256 << 10
+	// idleInput is the time after which an idle client loses the unused part of its buffer.
+	idleInput = int64(2 * time.Second)
+)
+
+// keep appends input that has to wait.
+func (w *worker) keep(c *conn, data []byte) {
+	if n := len(c.in) + len(data); n > cap(c.in) && (n > smallInput || c.inBuf.Len() > 0) {
+		w.growInput(c, n)
+	}
+	c.in = append(c.in, data...)
+}
+
+// inLongRequest reports whether the connection waits for the rest of an argument of a long request.
+func (c *conn) inLongRequest() bool {
+	return len(c.in) > smallInput && c.parked == notParked && !c.closing && !c.ended && c.parser.Need() > len(c.in)
+}
+
+// inputRoom returns the space behind c.in for the next read of a long request.
+func (w *worker) inputRoom(c *conn) []byte {
+	if len(c.in) == cap(c.in) {
+		w.growInput(c, len(c.in)+1)
+	}
+	return c.in[len(c.in):min(cap(c.in), c.parser.Need()+readChunk)]
+}
+
+// growInput makes room for at least n bytes, and for all of the request if its length is credible.
+func (w *worker) growInput(c *conn, n int) {
+	size, need := max(n, 2*len(c.in)), c.parser.Need()
+	switch missing := c.parser.Missing(); {
+	case need < n:
+	case need/trustFactor > n:
+		size = 2 * n
+	case len(c.in) > smallInput && missing > 1: // more long arguments are likely
+		size = max(need+inputSlack, size)
+	default:
+		size = need + inputSlack
+	}
+	size = max(n, int(min(int64(size), w.s.lim.queryBuffer.Load()+readChunk)))
+	if more := int64(size - cap(c.in)); more >= evictAhead && more <= w.s.lim.maxMemory.Load()/4 && w.l != nil {
+		w.makeRoom(more)
+		w.announce()
+	}
+	if cap(c.in) == c.inBuf.Len() && w.s.ks.Pool().ExtendBuffer(&c.inBuf, size) {
+		c.in = c.inBuf.Bytes()[:len(c.in)]
+		w.weigh(c)
+		return
+	}
+	w.moveInput(c, c.in, size)
+}
+
+// moveInput replaces the query buffer with one of at least size bytes that holds a copy of rest.
+func (w *worker) moveInput(c *conn, rest []byte, size int) {
+	old, pool := c.inBuf, w.s.ks.Pool()
+	c.in, c.inBuf = nil, arena.Buffer{}
+	if size > smallInput && w.l != nil {
+		c.inBuf, _ = pool.NewBuffer(size) // after a failure, the Go heap is tried
+	}
+	if c.inBuf.Len() > 0 {
+		c.in = append(c.inBuf.Bytes()[:0], rest...)
+	} else if size > 0 {
+		c.in = append(make([]byte, 0, size), rest...)
+	}
+	if old.Len()+c.inBuf.Len() > 0 {
+		pool.FreeBuffer(&old)
+		w.weigh(c) // maxmemory applies to the next command, which may run before the connection is settled
+	}
+}
+
+// oversized reports whether the query buffer is far larger than the n bytes in it and their request need.
+func (c *conn) oversized(n int) bool {
+	return max(cap(c.in), c.inBuf.Len())/4 > max(n, c.parser.Need(), readChunk)
+}
+
+// shrinkIdleInput frees the unused part of the query buffer of a client that has stopped sending.
+func (w *worker) shrinkIdleInput(c *conn) {
+	if c.inBuf.Len() > 2*len(c.in) && w.last-c.active > idleInput {
+		w.moveInput(c, c.in, len(c.in))
+	}
+}
+
+// takeInput makes rest the connection's input, on the Go heap. It returns the previous buffer,
+// which the caller must free.
+func (s *Server) takeInput(c *conn, rest []byte) arena.Buffer {
+	buf := c.inBuf
+	switch {
+	case len(rest) == 0:
+		rest = nil
+	case buf.Len() > 0:
+		rest = bytes.Clone(rest)
+	}
+	c.in, c.inBuf = rest, arena.Buffer{}
+	return buf
+}
