@@ -12,6 +12,7 @@ import (
 // those who read it. All its methods may be called by every goroutine.
 type Stream struct {
 	active   atomic.Bool
+	_        [60]byte     // every command reads active, and every append writes what follows
 	offset   atomic.Int64 // of the last byte
 	bytes    atomic.Int64
 	sleepers atomic.Int32 // cursors that wait for bytes

@@ -235,7 +235,9 @@ func readElements(steps []step) {
 func (w *worker) bindStep(c *conn, st *step) {
 	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
 	w.cx.Spec, w.cx.Args = st.spec, st.args
-	w.cx.Keys = append(w.cx.Keys[:0], st.key) // not BindKey, which would copy the key three times
+	w.cx.Keys = append(w.cx.Keys[:0], command.Key{})
+	k := &w.cx.Keys[0] // filled in place; BindKey would copy the key three times
+	k.Bytes, k.Slot, k.Hash, k.DB, k.Part = st.key.Bytes, st.key.Slot, st.key.Hash, st.key.DB, st.key.Part
 }
 
 // stepIsLong reports whether the command that is bound does not belong on a loop.

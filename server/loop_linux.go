@@ -46,8 +46,9 @@ type loop struct {
 	listeners []*listener
 	unread    []letter // taken from the box and not handled yet
 	nextTick  int64
-	unrung    bool // the last wait ended with nothing
-	reviewed  int  // index of the connection that cron looked at last
+	unrung    bool    // the last wait ended with nothing
+	linger    uintptr // see lingerTime
+	reviewed  int     // index of the connection that cron looked at last
 	buf       []byte
 	events    [loopEvents]unix.EpollEvent
 	stopping  atomic.Bool
@@ -103,6 +104,8 @@ func newLoop(s *Server, id int) (*loop, error) {
 		return nil, err
 	}
 	l.w = s.newWorker("loop", l)
+	l.linger = shortLinger
+	openLoops.Add(1)
 	return l, nil
 }
 
@@ -122,7 +125,6 @@ func (l *loop) run() {
 		n := 0
 		if !l.mail {
 			n = l.wait()
-			l.unrung = n == 0
 		}
 		l.mail = false
 		l.w.x.Enter()
@@ -152,12 +154,6 @@ func (l *loop) run() {
 	close(l.exited) // not deferred: after handOff this goroutine ends, but the loop does not
 }
 
-// linger is how long, in milliseconds, a loop waits for events without telling
-// the Go scheduler. Clients that answer each other's replies are back by then,
-// and handing the processor over and taking it back costs more than the wait;
-// a stop of the world by the collector has to wait that long at most.
-const linger = 1
-
 // wait sleeps until something is ready: for a moment with its processor in
 // hand, then without. After a round of nothing but a tick it does not linger:
 // the Go scheduler watches a processor that is in hand, fifty times.
@@ -165,16 +161,20 @@ func (l *loop) wait() int {
 	l.idle.Store(true)
 	if !l.unrung {
 		n, _, errno := syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(l.ep),
-			uintptr(unsafe.Pointer(&l.events[0])), loopEvents, linger, 0, 0)
+			uintptr(unsafe.Pointer(&l.events[0])), loopEvents, l.linger, 0, 0)
 		if errno == 0 && n > 0 {
 			return int(n)
+		}
+		if errno == unix.EINTR { // Go preempts the loop every 10 ms; it lingers again afterwards
+			return 0
 		}
 	}
 	timeout := max((l.nextTick-l.s.sinceStart())/int64(time.Millisecond), 0) + 1
 	got, err := unix.EpollWait(l.ep, l.events[:], int(timeout))
 	if err != nil {
-		return 0
+		got = 0
 	}
+	l.unrung = got == 0
 	return got
 }
 
@@ -288,8 +288,9 @@ func (l *loop) readOnce(k *sock) (more bool) {
 
 // rawRead reads without telling the scheduler: the socket is ready, so the
 // call does not block. It returns 0 if there is nothing, and at the end.
+// recvfrom and sendto skip the kernel's file layer, which read and write pass through.
 func (l *loop) rawRead(k *sock, dst []byte) int {
-	n, _, errno := syscall.RawSyscall(unix.SYS_READ, uintptr(k.sysfd), uintptr(unsafe.Pointer(unsafe.SliceData(dst))), uintptr(len(dst)))
+	n, _, errno := syscall.RawSyscall6(unix.SYS_RECVFROM, uintptr(k.sysfd), uintptr(unsafe.Pointer(unsafe.SliceData(dst))), uintptr(len(dst)), 0, 0, 0)
 	switch {
 	case errno == unix.EAGAIN || errno == unix.EINTR:
 		return 0
@@ -315,7 +316,7 @@ func (k *sock) write(b []byte) (int, error) {
 	sent := 0
 	for sent < len(b) {
 		part := b[sent:min(len(b), sent+maxRawIO)]
-		n, _, errno := syscall.RawSyscall(unix.SYS_WRITE, uintptr(k.sysfd), uintptr(unsafe.Pointer(unsafe.SliceData(part))), uintptr(len(part)))
+		n, _, errno := syscall.RawSyscall6(unix.SYS_SENDTO, uintptr(k.sysfd), uintptr(unsafe.Pointer(unsafe.SliceData(part))), uintptr(len(part)), unix.MSG_NOSIGNAL, 0, 0)
 		switch {
 		case errno == unix.EAGAIN || errno == unix.EINTR:
 			return sent, nil
@@ -433,6 +434,7 @@ func (l *loop) shutdown() {
 	}
 	l.w.x.Leave()
 	l.w.x.Close()
+	openLoops.Add(-1)
 	unix.Close(l.bell)
 	unix.Close(l.ep)
 }
@@ -470,6 +472,7 @@ func (l *loop) cron(busy bool) {
 		share = len(l.conns)
 	}
 	l.published.store(&l.w.stats, &l.w.keyStats)
+	l.linger = lingerTime()
 	l.listenAgain()
 	if len(l.conns) == 0 {
 		return

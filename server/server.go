@@ -103,7 +103,7 @@ type Server struct {
 	// cluster support.
 	table      atomic.Pointer[slots.Table]
 	wallBase   atomic.Int64 // unix ns at s.start, corrected by cron
-	outBytes   atomic.Int64 // unread replies of all clients
+	outBytes   busyCounter  // unread replies of all clients
 	nextID     atomic.Int64
 	byID       clientIDs
 	blocked    atomic.Int64 // clients that wait for keys
@@ -439,3 +439,11 @@ func (s *Server) Close() {
 
 // Done is closed when the node has ended, by Close or SHUTDOWN.
 func (s *Server) Done() <-chan struct{} { return s.life.done }
+
+// busyCounter is a counter that all loops change for every reply. The padding keeps it
+// out of the cache lines of fields that they read for every command.
+type busyCounter struct {
+	_ [56]byte
+	atomic.Int64
+	_ [56]byte
+}
