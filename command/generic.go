@@ -81,7 +81,10 @@ func (c *Ctx) copyTo(to, from *Key, lru uint32) bool {
 	e := from.Part.Find(from.Hash, from.Bytes)
 	t, enc, sp := e.Type(), e.Encoding(), to.Part.Space()
 	at, has := expiry(e)
-	value, err := object.Copy(sp, from.Part.Space(), t, enc, e.Value())
+	value, err := e.Value(), error(nil)
+	if sp == from.Part.Space() || object.HasTrees(t, enc) { // else storing the copy cannot move the original
+		value, err = object.Copy(sp, from.Part.Space(), t, enc, value)
+	}
 	if err == nil {
 		if _, err = to.Part.Put(to.Hash, to.Bytes, t, enc, value, at, has, lru); err != nil {
 			object.Detach(sp, t, enc, value).Free(math.MaxInt)

@@ -217,7 +217,8 @@ func (c *Ctx) hgetall(fields, values bool) {
 	if n == 0 {
 		return
 	}
-	for it := h.At(0); it.Valid(); it.Next() {
+	it := h.At(0)
+	for ; it.Valid(); it.Next() {
 		if c.gone(it.ExpireAt()) {
 			continue
 		}

@@ -86,7 +86,8 @@ func linsert(c *Ctx) {
 // indexOf is the index of the first element that is equal, -1 if none is.
 func indexOf(l *object.List, elem []byte) int {
 	i := 0
-	for it := l.Iter(0, false); it.Next(); i++ {
+	it := l.Iter(0, false)
+	for ; it.Next(); i++ {
 		if bytes.Equal(it.Element(), elem) {
 			return i
 		}
@@ -134,7 +135,8 @@ func findRuns(l *object.List, elem []byte, count int64) (runs []object.ListRun, 
 	if back {
 		i, step = l.Len()-1, -1
 	}
-	for it := l.Iter(i, back); it.Next(); i += step {
+	it := l.Iter(i, back)
+	for ; it.Next(); i += step {
 		if !bytes.Equal(it.Element(), elem) {
 			continue
 		}
@@ -254,7 +256,8 @@ func (c *Ctx) replyPlaces(l *object.List, o lposOptions) {
 		i, step, skip = l.Len()-1, -1, -o.rank-1
 	}
 	left := o.maxLen
-	for it := l.Iter(i, o.rank < 0); it.Next(); i += step {
+	it := l.Iter(i, o.rank < 0)
+	for ; it.Next(); i += step {
 		if bytes.Equal(it.Element(), c.Args[2]) {
 			switch {
 			case skip > 0:

@@ -96,7 +96,13 @@ func costOfSort(c *Ctx) int64 {
 	}
 	v := sortable(k, e)
 	n := v.len()
-	return int64(n) * (nanosPerSorted + int64(len(c.Args)-2)*nanosPerLookup/2)
+	lookups := int64(0)
+	for _, arg := range c.Args[2:] {
+		if cIndex(arg, '*') >= 0 {
+			lookups++
+		}
+	}
+	return int64(n) * (nanosPerSorted + lookups*nanosPerLookup)
 }
 
 // sortOptions are the arguments of SORT behind its key.
@@ -190,7 +196,8 @@ func sortKey(c *Ctx, readOnly bool) {
 	}
 	k := &c.Keys[0]
 	e := c.Read(k)
-	s := sorter{c: c, o: &o}
+	s := sorter{c: c, o: &o, w: newWorkspace()}
+	defer s.w.release()
 	if e.Exists() {
 		switch e.Type() {
 		case keyspace.TypeSet:

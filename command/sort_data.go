@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -53,8 +54,8 @@ type sorter struct {
 	c          *Ctx
 	o          *sortOptions
 	items      []sortItem
-	start, end int    // of the items, what is replied
-	chunk      []byte // where keep copies to
+	start, end int // of the items, what is replied
+	w          *workspace
 	key, value []byte // buffers of lookup and build
 	number     object.NumBuf
 }
@@ -65,19 +66,7 @@ type sortItem struct {
 	weight []byte // what BY finds, with ALPHA; nil: nothing
 }
 
-const sortChunk = 64 << 10
-
-// keep copies bytes.
-func (s *sorter) keep(b []byte) []byte {
-	if len(b) > cap(s.chunk)-len(s.chunk) {
-		s.chunk = make([]byte, 0, max(len(b), sortChunk))
-	}
-	at := len(s.chunk)
-	s.chunk = append(s.chunk, b...)
-	return s.chunk[at:len(s.chunk):len(s.chunk)]
-}
-
-func (s *sorter) add(elem []byte) { s.items = append(s.items, sortItem{elem: s.keep(elem)}) }
+func (s *sorter) add(elem []byte) { s.items = append(s.items, sortItem{elem: s.w.keep(elem)}) }
 
 // load takes the elements; if nothing is to be sorted, those of the window only.
 func (s *sorter) load(v collection) {
@@ -87,7 +76,8 @@ func (s *sorter) load(v collection) {
 	if s.o.keepOrder && v.typ != keyspace.TypeSet {
 		take = s.end - s.start
 	}
-	s.items = make([]sortItem, 0, take)
+	s.w.items = slices.Grow(s.w.items, take)[:take]
+	s.items = s.w.items[:0]
 	switch {
 	case take == 0:
 	case v.typ == keyspace.TypeList:
@@ -114,7 +104,8 @@ func (s *sorter) loadList(l *object.List, n, take int) {
 			from = n - 1 - s.start
 		}
 	}
-	for it := l.Iter(from, back); len(s.items) < take && it.Next(); {
+	it := l.Iter(from, back)
+	for len(s.items) < take && it.Next() {
 		s.add(it.Element())
 	}
 }
@@ -127,7 +118,8 @@ func (s *sorter) loadZSet(z *object.ZSet, n, take int) {
 			from = n - 1 - s.start
 		}
 	}
-	for it := z.At(from); len(s.items) < take && it.Valid(); {
+	it := z.At(from)
+	for len(s.items) < take && it.Valid() {
 		s.add(it.Member())
 		if back {
 			it.Prev()
@@ -149,9 +141,17 @@ func (s *sorter) sort() bool {
 	}
 	if s.o.alpha {
 		compare := s.compareText()
-		slices.SortStableFunc(s.items, func(a, b sortItem) int { return sign * compare(&a, &b) })
+		for i := range s.items {
+			s.items[i].score = float64(i) // equal items keep their order
+		}
+		sortFirst(s.items, s.end, func(a, b sortItem) int {
+			if c := compare(a, b); c != 0 {
+				return sign * c
+			}
+			return cmp.Compare(a.score, b.score)
+		})
 	} else {
-		slices.SortFunc(s.items, func(a, b sortItem) int {
+		sortFirst(s.items, s.end, func(a, b sortItem) int {
 			switch {
 			case a.score < b.score:
 				return -sign
@@ -165,17 +165,38 @@ func (s *sorter) sort() bool {
 	return true
 }
 
+// fewSorted is the longest LIMIT for which insertion beats a full sort.
+const fewSorted = 64
+
+// sortFirst puts the n lowest items in order at the front. What follows them is undefined.
+func sortFirst(items []sortItem, n int, compare func(a, b sortItem) int) {
+	if n == 0 || n > fewSorted || n >= len(items) {
+		slices.SortFunc(items, compare)
+		return
+	}
+	lowest := items[:n]
+	slices.SortFunc(lowest, compare)
+	for _, it := range items[n:] {
+		if compare(it, lowest[n-1]) < 0 {
+			at, _ := slices.BinarySearchFunc(lowest, it, compare)
+			copy(lowest[at+1:], lowest[at:])
+			lowest[at] = it
+		}
+	}
+}
+
 // compareText is the order of ALPHA: of bytes in what is stored, else that of C
 // strings. Elements without a weight come first.
-func (s *sorter) compareText() func(a, b *sortItem) int {
+func (s *sorter) compareText() func(a, b sortItem) int {
 	order := bytes.Compare
-	if !s.o.store {
+	hasNUL := func(it sortItem) bool { return bytes.IndexByte(it.elem, 0) >= 0 || bytes.IndexByte(it.weight, 0) >= 0 }
+	if !s.o.store && slices.ContainsFunc(s.items, hasNUL) {
 		order = func(a, b []byte) int { return bytes.Compare(cString(a), cString(b)) }
 	}
 	if s.o.by == nil {
-		return func(a, b *sortItem) int { return order(a.elem, b.elem) }
+		return func(a, b sortItem) int { return order(a.elem, b.elem) }
 	}
-	return func(a, b *sortItem) int {
+	return func(a, b sortItem) int {
 		switch {
 		case a.weight == nil && b.weight == nil:
 			return 0
@@ -204,9 +225,7 @@ func (s *sorter) weigh() bool {
 			}
 		}
 		if s.o.alpha {
-			if it.weight = s.keep(v); it.weight == nil {
-				it.weight = []byte{}
-			}
+			it.weight = s.w.keep(v)
 			continue
 		}
 		var ok bool

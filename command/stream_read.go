@@ -329,7 +329,8 @@ func (c *Ctx) readForGroup(list *bulkList, k *Key, from object.StreamID, o *read
 // deliver replies entries that the group has not seen and makes them pending.
 // ok is false after an error was replied.
 func (c *Ctx) deliver(list *bulkList, k *Key, s *object.Stream, g *object.StreamGroup, consumer *object.StreamConsumer, from object.StreamID, o *readOptions) (ok bool) {
-	for it := s.Iter(from, object.MaxStreamID, false); it.Next(); {
+	it := s.Iter(from, object.MaxStreamID, false)
+	for it.Next() {
 		p := object.StreamPending{ID: it.ID, Time: c.Now, Count: 1}
 		if !o.noAck {
 			if err := g.Assign(consumer, p); err != nil {

@@ -51,6 +51,8 @@ var ZSetSpecs = []*Spec{
 const (
 	nanosPerScored = 700
 	nanosPerRanked = 60
+	// nanosPerCombined is a member of a source of ZUNIONSTORE and its like.
+	nanosPerCombined = 350
 )
 
 // zsetLimits are the limits up to which sorted sets are packed, as configured now.
@@ -95,14 +97,14 @@ func zsetLen(k *Key) int {
 }
 
 func costOfZadd(c *Ctx) int64   { return int64(len(c.Args)/2-1) * nanosPerScored }
-func costOfZStore(c *Ctx) int64 { return int64(zsetLen(&c.Keys[1])) * nanosPerScored }
+func costOfZStore(c *Ctx) int64 { return int64(zsetLen(&c.Keys[1])) * nanosPerCombined }
 
 func costOfZSets(c *Ctx) int64 {
 	total := 0
 	for i := range c.Keys {
 		total += zsetLen(&c.Keys[i])
 	}
-	return int64(total) * nanosPerScored
+	return int64(total) * nanosPerCombined
 }
 
 func zcard(c *Ctx) {

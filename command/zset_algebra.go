@@ -21,6 +21,7 @@ const (
 // zsource is a sorted set, or a set whose members all have score 1.
 type zsource struct {
 	z      object.ZSet
+	lookup object.ZSetLookup
 	s      object.Set
 	isSet  bool
 	none   bool
@@ -38,25 +39,40 @@ func (s *zsource) len() int {
 	return s.z.Len()
 }
 
-// each calls f with all members, until it returns false.
-func (s *zsource) each(f func(member []byte, score float64) bool) {
+// each calls f with all members, until it returns false. Unless byHash is set, the hashes are 0 and a sorted set is
+// visited by score, which leaves less to sort.
+func (s *zsource) each(byHash bool, f func(hash uint32, member []byte, score float64) bool) {
 	switch {
 	case s.none:
 	case s.isSet:
-		s.s.Each(func(m []byte) bool { return f(m, 1) })
+		s.s.Each(func(m []byte) bool { return f(0, m, 1) })
+	case byHash:
+		s.z.EachByHash(f)
 	default:
-		s.z.Each(f)
+		s.z.Each(func(m []byte, score float64) bool { return f(0, m, score) })
 	}
 }
 
-func (s *zsource) score(member []byte) (float64, bool) {
+// follow prepares the other sources for lookups in the order of the first one, and reports whether that must be
+// the order of hashes.
+func follow(src []zsource) (byHash bool) {
+	for i := 1; i < len(src) && !src[0].none; i++ {
+		if s := &src[i]; !s.none && !s.isSet {
+			s.lookup = s.z.Lookup(&src[0].z)
+			byHash = byHash || s.lookup.Walks()
+		}
+	}
+	return byHash
+}
+
+func (s *zsource) score(hash uint32, member []byte) (float64, bool) {
 	switch {
 	case s.none:
 		return 0, false
 	case s.isSet:
 		return 1, s.s.Has(member)
 	}
-	return s.z.Score(member)
+	return s.lookup.Score(hash, member)
 }
 
 // product is a score times the weight.
@@ -214,15 +230,17 @@ func (c *Ctx) zalgebra(op, at int) {
 		c.W.Int(countCommon(src, o.limit))
 		return
 	}
-	var list []scored
+	w := newWorkspace()
+	defer w.release()
 	switch op &^ zstore {
 	case zunion:
-		list = unite(src, o.aggregate)
+		unite(w, src, o.aggregate)
 	case zinter:
-		list = intersect(src, o.aggregate)
+		intersect(w, src, o.aggregate)
 	case zdiff:
-		list = subtract(src)
+		subtract(w, src)
 	}
+	list := w.scored
 	sortScored(list)
 	if op&zstore != 0 {
 		before := c.Stats.Dirty
@@ -238,40 +256,40 @@ func (c *Ctx) zalgebra(op, at int) {
 	}
 }
 
-func unite(src []zsource, aggregate func(a, b float64) float64) []scored {
-	var pool memberPool
-	most := 0
-	for i := range src {
-		most = max(most, src[i].len())
+// unite merges sources that are ordered by size.
+func unite(w *workspace, src []zsource, aggregate func(a, b float64) float64) {
+	w.scored = slices.Grow(w.scored, src[len(src)-1].len())
+	indexed := 0
+	if len(src) > 1 {
+		indexed = src[len(src)-2].len()
 	}
-	list := make([]scored, 0, most)
-	at := make(map[string]int, most)
+	at := make(map[string]int, indexed)
 	for i := range src {
 		s := &src[i]
-		s.each(func(m []byte, score float64) bool {
+		s.each(false, func(_ uint32, m []byte, score float64) bool {
 			score = s.weighted(score)
 			if j, ok := at[string(m)]; ok {
-				list[j].score = aggregate(list[j].score, score)
+				w.scored[j].score = aggregate(w.scored[j].score, score)
 				return true
 			}
-			member := pool.keep(m)
-			at[member] = len(list)
-			list = append(list, scored{member, score})
+			member := w.addScored(m, score)
+			if i < len(src)-1 { // nothing will look for the members of the last and largest source
+				at[member] = len(w.scored) - 1
+			}
 			return true
 		})
 	}
-	return list
 }
 
 // eachCommon calls f with the members of the first source that all others have,
 // and their scores in those, until it returns false.
 func eachCommon(src []zsource, f func(m []byte, scores []float64) bool) {
 	scores := make([]float64, len(src))
-	src[0].each(func(m []byte, score float64) bool {
+	src[0].each(follow(src), func(hash uint32, m []byte, score float64) bool {
 		scores[0] = score
 		for i := 1; i < len(src); i++ {
 			var ok bool
-			if scores[i], ok = src[i].score(m); !ok {
+			if scores[i], ok = src[i].score(hash, m); !ok {
 				return true
 			}
 		}
@@ -279,17 +297,15 @@ func eachCommon(src []zsource, f func(m []byte, scores []float64) bool) {
 	})
 }
 
-func intersect(src []zsource, aggregate func(a, b float64) float64) (list []scored) {
-	var pool memberPool
+func intersect(w *workspace, src []zsource, aggregate func(a, b float64) float64) {
 	eachCommon(src, func(m []byte, scores []float64) bool {
 		score := src[0].weighted(scores[0])
 		for i := 1; i < len(src); i++ {
 			score = aggregate(score, src[i].product(scores[i]))
 		}
-		list = append(list, scored{pool.keep(m), score})
+		w.addScored(m, score)
 		return true
 	})
-	return list
 }
 
 func countCommon(src []zsource, limit int64) (n int64) {
@@ -300,16 +316,14 @@ func countCommon(src []zsource, limit int64) (n int64) {
 	return n
 }
 
-func subtract(src []zsource) (list []scored) {
-	var pool memberPool
-	src[0].each(func(m []byte, score float64) bool {
+func subtract(w *workspace, src []zsource) {
+	src[0].each(follow(src), func(hash uint32, m []byte, score float64) bool {
 		for i := 1; i < len(src); i++ {
-			if _, ok := src[i].score(m); ok {
+			if _, ok := src[i].score(hash, m); ok {
 				return true
 			}
 		}
-		list = append(list, scored{pool.keep(m), score})
+		w.addScored(m, score)
 		return true
 	})
-	return list
 }

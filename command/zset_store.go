@@ -22,27 +22,6 @@ type scored struct {
 // bytes are the member's, not to be changed.
 func (s *scored) bytes() []byte { return unsafe.Slice(unsafe.StringData(s.member), len(s.member)) }
 
-// memberPool copies members out of the arena, many into one block, so that the
-// collector has few to look at.
-type memberPool struct{ free []byte }
-
-const memberPoolBlock = 64 << 10
-
-func (p *memberPool) keep(m []byte) string {
-	switch {
-	case len(m) == 0:
-		return ""
-	case len(m) > memberPoolBlock/8:
-		return string(m)
-	case len(m) > len(p.free):
-		p.free = make([]byte, memberPoolBlock)
-	}
-	n := copy(p.free, m)
-	kept := unsafe.String(&p.free[0], n)
-	p.free = p.free[n:]
-	return kept
-}
-
 // sortScored puts members into the order of a sorted set.
 func sortScored(list []scored) {
 	slices.SortFunc(list, func(a, b scored) int {
@@ -89,10 +68,7 @@ func (c *Ctx) storeScored(k *Key, event string, list []scored) {
 		longest = max(longest, len(list[i].member))
 	}
 	b := object.NewZSetBuilder(k.Part.Space(), c.zsetLimits(), len(list), longest)
-	var err error
-	for i := 0; i < len(list) && err == nil; i++ {
-		err = b.Add(list[i].bytes(), list[i].score)
-	}
+	err := b.AddSorted(len(list), func(i int) ([]byte, float64) { return list[i].bytes(), list[i].score })
 	c.storeZSet(k, event, b, err)
 }
 
@@ -115,25 +91,17 @@ func (c *Ctx) propagateScored(k *Key, list []scored) {
 	}
 }
 
-// storeRange is ZRANGESTORE of the members [from, to). Redis knows how many they
-// are if they are named by rank, and begins with the encoding for that.
-func (c *Ctx) storeRange(z *object.ZSet, from, to int, known bool) {
-	k := &c.Keys[0]
-	expected := 0
-	if known {
-		expected = to - from
-	}
-	b := object.NewZSetBuilder(k.Part.Space(), c.zsetLimits(), expected, 0)
-	var err error
+// storeRange is ZRANGESTORE of the members [from, to).
+func (c *Ctx) storeRange(z *object.ZSet, from, to int) {
+	w := newWorkspace()
+	defer w.release()
 	if from < to {
+		w.scored = slices.Grow(w.scored, to-from)
 		it := z.At(from)
-		buf := c.Scratch()
-		for n := to - from; n > 0 && err == nil; n-- {
-			buf = append(buf[:0], it.Member()...)
-			err = b.Add(buf, it.Score())
+		for range to - from {
+			w.addScored(it.Member(), it.Score())
 			it.Next()
 		}
-		c.KeepScratch(buf)
 	}
-	c.storeZSet(k, "zrangestore", b, err)
+	c.storeScored(&c.Keys[0], "zrangestore", w.scored)
 }

@@ -164,7 +164,8 @@ func (h *Hash) removePacked(at int) error {
 func (h *Hash) toTriples() error {
 	lp := make([]byte, listpack.HeaderSize, len(h.v)+2*h.Len())
 	n := 0
-	for it := h.At(0); it.Valid(); it.Next() {
+	it := h.At(0)
+	for ; it.Valid(); it.Next() {
 		lp = listpack.AppendInt(listpack.AppendEntry(listpack.AppendEntry(lp, it.Field()), it.Value()), 0)
 		n += 3
 	}
@@ -187,7 +188,8 @@ func (h *Hash) ToTree() error {
 	}
 	value := make([]byte, HashTreeSize)
 	b := Hash{sp: h.sp, enc: EncHashtable, v: value}
-	for it := h.At(0); it.Valid(); it.Next() {
+	it := h.At(0)
+	for ; it.Valid(); it.Next() {
 		if _, err := b.setBig(it.Field(), it.Value(), it.ExpireAt()); err != nil {
 			Detach(h.sp, TypeHash, EncHashtable, value).Free(maxInt)
 			return err

@@ -176,7 +176,8 @@ func packedElement(lp []byte, pos int, buf *ElementBuf) []byte {
 // Each calls f with every element until it returns false. The bytes are valid
 // during the call.
 func (l *List) Each(f func(elem []byte) bool) {
-	for it := l.Iter(0, false); it.Next(); {
+	it := l.Iter(0, false)
+	for it.Next() {
 		if !f(it.Element()) {
 			return
 		}

@@ -10,7 +10,8 @@ func (l *List) toTree(lim ListLimits) error {
 	big := List{sp: l.sp, enc: EncQuicklist, v: roots}
 	t, n := big.tree(), 0
 	var err error
-	for it := l.Iter(0, false); err == nil && it.Next(); n++ {
+	it := l.Iter(0, false)
+	for ; err == nil && it.Next(); n++ {
 		err = t.push(false, it.Element()) // in the entry, which the tree does not touch
 	}
 	if err == nil && n > 0 {
@@ -71,7 +72,8 @@ func (l *List) toListpack() {
 	big := List{sp: l.sp, enc: EncQuicklist, v: old[:]}
 	at := listpack.HeaderSize
 	copy(v, listpack.AppendEmpty(nil))
-	for it := big.Iter(0, false); it.Next(); {
+	it := big.Iter(0, false)
+	for it.Next() {
 		at += listpack.PutEntry(v[at:], it.Element())
 	}
 	v[at] = 0xFF

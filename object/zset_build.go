@@ -1,5 +1,10 @@
 package object
 
+import (
+	"bytes"
+	"slices"
+)
+
 // ZSetBuilder makes the value of a sorted set before there is an entry for it.
 // Until it is in one, a builder that is not needed any more is discarded: it may
 // have blocks.
@@ -32,6 +37,53 @@ func (b *ZSetBuilder) Set() *ZSet { return &b.set }
 // arena.
 func (b *ZSetBuilder) Add(member []byte, score float64) error {
 	return b.set.Insert(member, score, b.lim)
+}
+
+// AddSorted adds n different members, which at returns in the order of a sorted set. They do not lie in the arena.
+func (b *ZSetBuilder) AddSorted(n int, at func(i int) (member []byte, score float64)) error {
+	loads := b.set.big() && b.set.Len() == 0 && n <= MaxLen
+	for i := 0; i < n && loads; i++ {
+		m, _ := at(i)
+		loads = scoreSize+len(m) <= maxInline
+	}
+	if loads {
+		return b.set.load(n, at)
+	}
+	for i := range n {
+		if err := b.Add(at(i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// load builds both trees of an empty big set. After an error the set is only fit to be freed.
+func (z *ZSet) load(n int, at func(i int) ([]byte, float64)) error {
+	member := func(i int) []byte { m, _ := at(i); return m }
+	order := make([]uint64, n) // the hash above the index
+	byScore := z.byScore()
+	err := byScore.load(sortedCells{n, func(i int) int { return len(member(i)) }, func(i int) (key, []byte) {
+		m, score := at(i)
+		order[i] = uint64(z.sp.Hash(m))<<32 | uint64(i)
+		z.noteZero(score)
+		return key{hi: scoreBits(score)}, m
+	}})
+	if err != nil {
+		return err
+	}
+	slices.Sort(order)
+	index := func(i int) int { return int(uint32(order[i])) }
+	for i := 1; i < n; i++ { // members with the same hash are ordered by their bytes
+		for j := i; j > 0 && order[j]>>32 == order[j-1]>>32 && bytes.Compare(member(index(j)), member(index(j-1))) < 0; j-- {
+			order[j], order[j-1] = order[j-1], order[j]
+		}
+	}
+	var buf cellBuf
+	byMember := z.byMember()
+	return byMember.load(sortedCells{n, func(i int) int { return scoreSize + len(member(index(i))) }, func(i int) (key, []byte) {
+		m, score := at(index(i))
+		return key{hi: order[i] >> 32}, memberCell(&buf, m, score)
+	}})
 }
 
 // Value is the encoding and the value for the entry, which owns them then.

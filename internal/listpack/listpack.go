@@ -105,6 +105,18 @@ func Find(lp []byte, pos int, s []byte, skip int) int {
 	n, isInt := ParseInt(s)
 	skipped := 0
 	for lp[pos] != end {
+		if b := lp[pos]; b&0xC0 == str6 { // the most common entry, with a one-byte back length
+			size := int(b & 0x3F)
+			if skipped > 0 {
+				skipped--
+			} else if size == len(s) && !isInt && (size == 0 || lp[pos+size] == s[size-1]) && string(lp[pos+1:pos+1+size]) == string(s) {
+				return pos
+			} else {
+				skipped = skip
+			}
+			pos += size + 2
+			continue
+		}
 		size := dataSize(lp, pos)
 		if skipped == 0 {
 			if matches(lp, pos, size, s, n, isInt) {
@@ -119,13 +131,11 @@ func Find(lp []byte, pos int, s []byte, skip int) int {
 	return -1
 }
 
-// matches compares the entry at pos with a string that is the integer n if
-// isInt. An integer is always stored as one.
+// matches compares the entry at pos, which is no short string, with a string that
+// is the integer n if isInt. An integer is always stored as one.
 func matches(lp []byte, pos, size int, s []byte, n int64, isInt bool) bool {
 	b := lp[pos]
 	switch {
-	case b&0xC0 == str6:
-		return !isInt && size == 1+len(s) && string(lp[pos+1:pos+size]) == string(s)
 	case b < str6:
 		return isInt && n == int64(b)
 	case b&0xF0 == str12:
