@@ -49,6 +49,22 @@ func (p *Part) WarmEntry(hash uint64) {
 	}
 }
 
+// warmSlice fetches the first two cache lines of the entries in the buckets that slice will visit.
+func (p *Part) warmSlice(prefix uint64, count int) {
+	if p.base == nil {
+		return
+	}
+	v := p.view(prefix << belowBits)
+	first := v.s.home(prefix)
+	for i := first; i < min(first+count, int(v.s.buckets)); i++ {
+		b := v.bucket(i)
+		for m := b.occupied(); m != 0; m &= m - 1 {
+			entry := p.arena.At(b.refs[bits.TrailingZeros32(m)])
+			prefetch.Lines(entry, unsafe.Add(entry, 64))
+		}
+	}
+}
+
 // WarmElements fetches what lookups of the elements in the value of a key need, if it is a
 // big collection; see object.WarmElements.
 func (p *Part) WarmElements(hash uint64, key []byte, elements [][]byte) {

@@ -25,16 +25,20 @@ type Record struct {
 }
 
 // record describes an entry.
-func (s *Snapshot) record(db int, slot slots.Slot, e Entry) Record {
+func (s *Snapshot) record(db int, slot slots.Slot, e Entry) (r Record) {
+	s.describe(&r, db, slot, e)
+	return r
+}
+
+// describe is record in place: a struct that was just written is slow to copy.
+func (s *Snapshot) describe(r *Record, db int, slot slots.Slot, e Entry) {
 	c := &s.dbs[db]
-	r := Record{
-		DB: c.db, Slot: slot, Key: e.Key(), Value: e.Value(), Type: e.Type(), Enc: e.Encoding(),
-		HasExpire: e.HasExpire(), LRU: e.LRU(), Space: c.d.shard(slot).space,
-	}
+	r.DB, r.Slot, r.Space = c.db, slot, c.d.shard(slot).space
+	r.Key, r.Value, r.Type, r.Enc = e.Key(), e.Value(), e.Type(), e.Encoding()
+	r.HasExpire, r.ExpireAt, r.LRU = e.HasExpire(), 0, e.LRU()
 	if r.HasExpire {
 		r.ExpireAt = e.ExpireAt()
 	}
-	return r
 }
 
 // emitter hands records to emit.
@@ -47,7 +51,7 @@ type emitter struct {
 
 // one emits an entry that nobody else knows.
 func (m *emitter) one(db int, slot slots.Slot, e Entry) error {
-	m.rec = m.s.record(db, slot, e)
+	m.s.describe(&m.rec, db, slot, e)
 	return m.send()
 }
 

@@ -45,10 +45,9 @@ const (
 // A record is a head of 16 bytes, length of the record 48 | slot 16 and database
 // 64, and the block of the entry, padded to 8 bytes.
 type batch struct {
-	buf    []byte
-	large  int // pins of this batch
-	per    int // bytes of a bucket, on average lately
-	warmed uint64
+	buf   []byte
+	large int // pins of this batch
+	per   int // bytes of a bucket, on average lately
 }
 
 // Each calls emit with every record, in no order, until it returns an error. It
@@ -194,8 +193,8 @@ func (s *Snapshot) visit(p *Part, db int, prefix uint64, w *batch) (next uint64)
 func (s *Snapshot) gather(p *Part, db int, prefix uint64, w *batch) (next uint64) {
 	count := min(max(holdBytes/max(w.per, 1), 1), holdBuckets)
 	before := len(w.buf)
+	p.warmSlice(prefix, count)
 	next = p.slice(prefix, count, func(_ view, b *bucket, places uint32) {
-		w.warmed += b.warm(p.arena, places)
 		for m := places; m != 0; m &= m - 1 {
 			r := b.refs[bits.TrailingZeros32(m)]
 			e := Entry{p.arena.At(r)}
