@@ -13,10 +13,11 @@ import (
 type rates struct {
 	commands, netIn, netOut metrics.Meter
 	cycles, cycleNanos      metrics.Meter // of the event loops
+	keyUses                 metrics.Meter // reads and changes of keys; not in INFO
 }
 
 func (r *rates) reset() {
-	for _, m := range []*metrics.Meter{&r.commands, &r.netIn, &r.netOut, &r.cycles, &r.cycleNanos} {
+	for _, m := range []*metrics.Meter{&r.commands, &r.netIn, &r.netOut, &r.cycles, &r.cycleNanos, &r.keyUses} {
 		m.Reset()
 	}
 }
@@ -26,10 +27,12 @@ func (r *rates) reset() {
 type published struct {
 	commands, netIn, netOut, cycles, cycleNanos atomic.Int64
 	changes                                     atomic.Int64 // of the data
+	lookups                                     atomic.Int64 // hits and misses
 }
 
 func (p *published) store(st *workerStats, keys *command.Stats) {
 	p.changes.Store(keys.Dirty)
+	p.lookups.Store(keys.Hits + keys.Misses)
 	p.commands.Store(st.commands)
 	p.netIn.Store(st.netIn)
 	p.netOut.Store(st.netOut)
@@ -40,13 +43,14 @@ func (p *published) store(st *workerStats, keys *command.Stats) {
 // sampleRates feeds the meters. It reports whether something has happened
 // lately.
 func (s *Server) sampleRates() bool {
-	var commands, in, out, cycles, nanos int64
+	var commands, in, out, cycles, nanos, keyUses int64
 	add := func(p *published) {
 		commands += p.commands.Load()
 		in += p.netIn.Load()
 		out += p.netOut.Load()
 		cycles += p.cycles.Load()
 		nanos += p.cycleNanos.Load()
+		keyUses += p.changes.Load() + p.lookups.Load()
 	}
 	for _, l := range s.loops {
 		add(&l.published)
@@ -54,6 +58,7 @@ func (s *Server) sampleRates() bool {
 	add(&s.pool.published)
 	now := time.Now()
 	s.rates.commands.Sample(commands, now)
+	s.rates.keyUses.Sample(keyUses, now)
 	s.rates.netIn.Sample(in, now)
 	s.rates.netOut.Sample(out, now)
 	s.rates.cycles.Sample(cycles, now)

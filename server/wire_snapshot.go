@@ -21,14 +21,16 @@ func (h snapshotHost) PublishedChanges() int64         { return h.s.changesNow()
 func (h snapshotHost) PersistedReplicationID() string  { return h.s.persistedReplicationID() }
 func (h snapshotHost) Recovering() bool                { return h.s.recovering() }
 func (h snapshotHost) UsedMemory() int64               { return h.s.usedMemory() }
-func (h snapshotHost) CommandsPerSecond() float64      { return float64(h.s.rates.commands.PerSecond()) }
 func (h snapshotHost) EventLoops() int                 { return len(h.s.loops) }
 func (h snapshotHost) Functions() *script.Registry     { return h.s.functions.Load() }
 func (h snapshotHost) SetFunctions(r *script.Registry) { h.s.functions.Store(r) }
 func (h snapshotHost) CacheScript(body []byte)         { h.s.cacheStoredScript(body) }
 func (h snapshotHost) RefuseWrites(on bool)            { h.s.deny(denyDisk, on) }
 
-func (h snapshotHost) RecentCommandsPerSecond() float64 { return h.s.rates.commands.Recent(2) }
+func (h snapshotHost) Load() snapshot.ClientLoad {
+	const ticks = 2 // one may miss what a loop publishes
+	return snapshot.ClientLoad{Commands: h.s.rates.commands.Recent(ticks), KeyUses: h.s.rates.keyUses.Recent(ticks)}
+}
 
 func (h snapshotHost) LoadLibrary(code []byte) script.StoredLibrary {
 	return h.s.functions.LoadStored(code)

@@ -157,7 +157,7 @@ type snapshotHost struct {
 func (snapshotHost) Changes() int64                   { return 0 }
 func (snapshotHost) RefuseWrites(bool)                {}
 func (snapshotHost) UsedMemory() int64                { return 0 }
-func (snapshotHost) CommandsPerSecond() float64       { return 0 }
+func (snapshotHost) Load() snapshot.ClientLoad        { return snapshot.ClientLoad{} }
 func (snapshotHost) EventLoops() int                  { return 0 }
 func (snapshotHost) Functions() *script.Registry      { return new(script.Registry) }
 func (h snapshotHost) PersistedReplicationID() string { return h.n.state.Identity().ID }

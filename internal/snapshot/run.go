@@ -52,7 +52,7 @@ func (run *snapshotRun) add(w *wish) {
 	if ends := w.sink.PieceEnds; ends != nil {
 		run.pieceEnds = func() error {
 			defer run.rest()
-			return ends(run.turn.busy())
+			return ends(run.s.host.Load().busy())
 		}
 	}
 	if w.sink.Begin != nil {

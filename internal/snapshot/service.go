@@ -33,11 +33,9 @@ type Host interface {
 	Recovering() bool
 	// UsedMemory returns used_memory, which an RDB records.
 	UsedMemory() int64
-	// CommandsPerSecond and EventLoops decide whether a snapshot pauses to leave CPU time to clients.
-	CommandsPerSecond() float64
+	// Load and EventLoops decide whether a snapshot pauses to leave CPU time to clients.
+	Load() ClientLoad
 	EventLoops() int
-	// RecentCommandsPerSecond is like CommandsPerSecond, but covers only a fraction of a second. Slot migrations use it.
-	RecentCommandsPerSecond() float64
 	// LoadLibrary compiles a function library of an RDB without installing it. It must copy code.
 	LoadLibrary(code []byte) script.StoredLibrary
 	// CacheScript adds a script of an RDB to the script cache.

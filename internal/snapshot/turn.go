@@ -24,19 +24,17 @@ const (
 	// hurryFrom is how many bytes writers may have saved before the snapshot rests no
 	// more: else they save faster than it takes them, and memory grows.
 	hurryFrom = 4 << 20
-	// servedFrom is how many commands a second mean that there are clients.
-	servedFrom = 100
-	// movesServedFrom is the same for a slot migration, whose progress is polled.
-	movesServedFrom = 1000
 )
 
-// busy reports whether the node is serving clients.
-func (t *turn) busy() bool {
-	if t.moves {
-		return t.s.host.RecentCommandsPerSecond() > movesServedFrom
-	}
-	return t.s.host.CommandsPerSecond() > servedFrom
+// ClientLoad is what clients have done in the last fraction of a second, per second.
+type ClientLoad struct {
+	Commands float64
+	KeyUses  float64 // reads and changes of keys
 }
+
+// busy reports whether the node is serving clients. Commands without keys count less, because
+// a client that only polls for the end of the snapshot should not delay it.
+func (l ClientLoad) busy() bool { return l.KeyUses > 100 || l.Commands > 1000 }
 
 // giveWay is called between two pieces of work, with nothing held.
 func (t *turn) giveWay() {
@@ -45,7 +43,7 @@ func (t *turn) giveWay() {
 	if worked < workAtLeast {
 		return
 	}
-	if t.busy() {
+	if t.s.host.Load().busy() {
 		switch {
 		case t.moves:
 			rest = worked / 2

@@ -201,11 +201,11 @@ func (n *testNode) lost(set *slots.Set) {
 // idleHost has the methods of snapshot.Host that a snapshot of slots calls.
 type idleHost struct{ snapshot.Host }
 
-func (idleHost) Changes() int64                   { return 0 }
-func (idleHost) PersistedReplicationID() string   { return "" }
-func (idleHost) Functions() *script.Registry      { return new(script.Registry) }
-func (idleHost) RecentCommandsPerSecond() float64 { return 0 }
-func (idleHost) RefuseWrites(bool)                {}
+func (idleHost) Changes() int64                 { return 0 }
+func (idleHost) PersistedReplicationID() string { return "" }
+func (idleHost) Functions() *script.Registry    { return new(script.Registry) }
+func (idleHost) Load() snapshot.ClientLoad      { return snapshot.ClientLoad{} }
+func (idleHost) RefuseWrites(bool)              {}
 
 // session runs the commands of one client. It implements Executor and SourceConn.
 type session struct {

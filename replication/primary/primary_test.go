@@ -65,7 +65,7 @@ func (idleServer) PublishedChanges() int64        { return 0 }
 func (idleServer) PersistedReplicationID() string { return "" }
 func (idleServer) Functions() *script.Registry    { return new(script.Registry) }
 func (idleServer) UsedMemory() int64              { return 0 }
-func (idleServer) CommandsPerSecond() float64     { return 0 }
+func (idleServer) Load() snapshot.ClientLoad      { return snapshot.ClientLoad{} }
 func (idleServer) EventLoops() int                { return 1 }
 func (idleServer) RefuseWrites(bool)              {}
 

@@ -117,7 +117,7 @@ func (h *Host) PublishedChanges() int64         { return h.Dirty.Load() }
 func (h *Host) PersistedReplicationID() string  { return h.repl.Identity().ID }
 func (h *Host) Recovering() bool                { return false }
 func (h *Host) UsedMemory() int64               { return 0 }
-func (h *Host) CommandsPerSecond() float64      { return 0 }
+func (h *Host) Load() snapshot.ClientLoad       { return snapshot.ClientLoad{} }
 func (h *Host) EventLoops() int                 { return 0 }
 func (h *Host) Functions() *script.Registry     { return h.functions.Load() }
 func (h *Host) SetFunctions(r *script.Registry) { h.functions.Store(r) }
@@ -129,5 +129,3 @@ func (h *Host) RefusesLoading() bool            { return h.Loading.Load() }
 func (h *Host) LoadLibrary(code []byte) script.StoredLibrary {
 	return script.StoredLibrary{Name: script.LibraryName(code), Code: bytes.Clone(code)}
 }
-
-func (h *Host) RecentCommandsPerSecond() float64 { return 0 }
