@@ -143,6 +143,7 @@ type StreamTrim struct {
 // first of them are gone.
 func (s *Stream) Trim(o StreamTrim) (deleted int64, err error) {
 	t := s.tree()
+	firstIsSet := false
 	for err == nil {
 		p := t.first()
 		if !p.valid() || !o.ByID && s.h.length <= o.MaxLen {
@@ -160,7 +161,7 @@ func (s *Stream) Trim(o StreamTrim) (deleted int64, err error) {
 		if whole {
 			err = t.removeAt(&p)
 		} else {
-			n, err = s.trimWithin(&t, &p, &o)
+			n, firstIsSet, err = s.trimWithin(&t, &p, &o)
 		}
 		if err == nil {
 			deleted += n
@@ -170,7 +171,7 @@ func (s *Stream) Trim(o StreamTrim) (deleted int64, err error) {
 			break
 		}
 	}
-	if deleted > 0 || s.h.length == 0 {
+	if deleted > 0 && !firstIsSet || s.h.length == 0 {
 		s.setFirst()
 	}
 	return deleted, err
@@ -193,31 +194,53 @@ func lastInNode(lp []byte, node StreamID) StreamID {
 	return it.ID
 }
 
-// trimWithin marks the first entries of a pack as deleted, as many as have to
-// go, and returns how many.
-func (s *Stream) trimWithin(t *tree, p *position, o *StreamTrim) (n int64, err error) {
+// trimWithin marks the first entries of the first pack as deleted, as many as have
+// to go, and returns how many. If one stays in the pack, it becomes the stream's first.
+func (s *Stream) trimWithin(t *tree, p *position, o *StreamTrim) (n int64, firstIsSet bool, err error) {
 	node := idOf(t.key(p))
 	lp := nodeOf(t.cell(p))
-	n, end := s.trimCount(lp, node, o)
+	fields, _ := nodeFields(lp)
+	from := skipDeleted(lp, nodeBegin(lp), fields)
+	n, end := s.trimCount(lp, from, node, o)
 	cell, err := growFor(t, p, countRoom(lp, n))
 	if err != nil {
-		return 0, err
+		return 0, false, err
 	}
-	fields, _ := nodeFields(cell)
-	for pos := nodeBegin(cell); pos < end; {
+	for pos := from; pos < end; {
 		_, next := entryAt(cell, pos, node, fields)
 		markDeleted(cell, pos)
 		pos = next
 	}
+	if end = skipDeleted(cell, end, fields); cell[end] != listpackEnd {
+		s.h.first, _ = entryAt(cell, end, node, fields)
+		firstIsSet = true
+	}
 	countDeleted(cell, n)
-	return n, nil
+	return n, firstIsSet, nil
 }
 
-// trimCount is how many entries of a pack go, and the position of the first one
-// that stays.
-func (s *Stream) trimCount(lp []byte, node StreamID, o *StreamTrim) (n int64, pos int) {
+// skipDeleted is the position of the first entry from pos on that is not deleted, or
+// that of the pack's end.
+func skipDeleted(lp []byte, pos int, fields int64) int {
+	for lp[pos] != listpackEnd {
+		flags := nodeInt(lp, pos)
+		switch {
+		case flags&entryDeleted == 0:
+			return pos
+		case flags&entrySameFields != 0:
+			pos = skip(lp, pos, fields+4) // the flags, the ID's two parts, the values and their count
+		default:
+			_, pos = entryAt(lp, pos, StreamID{}, fields)
+		}
+	}
+	return pos
+}
+
+// trimCount is how many entries of a pack go, from the one at pos on, and the position
+// of the first one that stays.
+func (s *Stream) trimCount(lp []byte, pos int, node StreamID, o *StreamTrim) (n int64, end int) {
 	fields, _ := nodeFields(lp)
-	for pos = nodeBegin(lp); lp[pos] != listpackEnd; {
+	for lp[pos] != listpackEnd {
 		id, next := entryAt(lp, pos, node, fields)
 		if o.ByID && !id.Less(o.MinID) || !o.ByID && s.h.length-uint64(n) <= o.MaxLen {
 			break
