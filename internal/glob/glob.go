@@ -19,6 +19,8 @@
 // All of it is in this file.
 package glob
 
+import "bytes"
+
 // Match reports whether text matches pattern, byte for byte.
 func Match(pattern, text []byte) bool { return match(pattern, text, false) }
 
@@ -50,7 +52,15 @@ func match(p, s []byte, fold bool) bool {
 				if pi == len(p) {
 					return true
 				}
+				if rest := p[pi:]; !fold && Literal(rest) {
+					return bytes.HasSuffix(s[si:], rest)
+				}
 				star, resume = pi, si
+				continue
+			}
+			if p[pi] == s[si] && p[pi] != '[' && p[pi] != '\\' {
+				pi++
+				si++
 				continue
 			}
 			if width, ok := one(p[pi:], s[si], fold); ok {
@@ -63,6 +73,11 @@ func match(p, s []byte, fold bool) bool {
 			return false
 		}
 		resume++
+		if c := p[star]; !fold && c != '?' && c != '[' && c != '\\' {
+			for resume < len(s) && s[resume] != c {
+				resume++
+			}
+		}
 		pi, si = star, resume
 	}
 	for pi < len(p) && p[pi] == '*' {
