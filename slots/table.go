@@ -74,10 +74,8 @@ func (t *Table) Mine(s Slot) bool {
 // Assigned counts the slots that have an owner.
 func (t *Table) Assigned() int {
 	assigned := 0
-	for _, o := range &t.owner {
-		if o != NoNode {
-			assigned++
-		}
+	for r := range t.Owned() {
+		assigned += r.Len()
 	}
 	return assigned
 }
@@ -100,6 +98,10 @@ func (t *Table) Owned() iter.Seq2[Range, NodeIndex] {
 	return func(yield func(Range, NodeIndex) bool) {
 		for i := 0; i < Count; {
 			j := i + 1
+			const block = 128 // a block that equals itself shifted by one has one owner
+			for j+block <= Count && *(*[block]NodeIndex)(t.owner[j:]) == *(*[block]NodeIndex)(t.owner[j-1:]) {
+				j += block
+			}
 			for j < Count && t.owner[j] == t.owner[i] {
 				j++
 			}
