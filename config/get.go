@@ -12,20 +12,27 @@ import (
 func (c *Config) Get(patterns ...string) []Pair {
 	var out []Pair
 	seen := make(map[string]bool)
-	add := func(shown, name string) {
-		if d := byName[name]; d != nil && !seen[name] {
-			seen[name] = true
-			out = append(out, Pair{shown, d.codec.format(c.value(d))})
+	add := func(shown, name string, d *Directive) {
+		if d == nil || seen[name] {
+			return
 		}
+		if len(patterns) > 1 { // one pattern matches a name only once
+			seen[name] = true
+		}
+		out = append(out, Pair{shown, d.codec.format(c.value(d))})
 	}
 	for _, p := range patterns {
 		if !strings.ContainsAny(p, "[*?") {
-			add(p, strings.ToLower(p))
+			name := strings.ToLower(p)
+			add(p, name, byName[name])
 			continue
 		}
 		for _, name := range names {
-			if !byName[name].Hidden() && glob.MatchFold([]byte(p), []byte(name)) {
-				add(name, name)
+			if !glob.MatchFold([]byte(p), []byte(name)) {
+				continue
+			}
+			if d := byName[name]; !d.Hidden() {
+				add(name, name, d)
 			}
 		}
 	}
