@@ -6,9 +6,10 @@ import (
 	"clusternode/resp"
 )
 
-// docsCost: all of the documentation takes about a millisecond.
+// docsCost: all of the documentation takes about a millisecond, until it has been encoded.
 func docsCost(c *Ctx) int64 {
-	if len(c.Args) == 2 {
+	t := c.Env.Table
+	if len(c.Args) == 2 && !t.docs[t.top[len(t.top)-1].id].encoded(c.W) {
 		return 2_000_000
 	}
 	return int64(len(c.Args)) * 10_000
@@ -29,7 +30,7 @@ func commandDocs(c *Ctx) {
 	c.W.Map(len(list))
 	for _, s := range list {
 		c.W.BulkString(s.FullName())
-		writeDoc(c.W, s)
+		c.Env.Table.docs[s.id].write(c.W, s, writeDoc)
 	}
 }
 

@@ -1,9 +1,11 @@
 package command
 
 import (
+	"bytes"
 	"errors"
 	"math"
 	"strings"
+	"sync/atomic"
 
 	"clusternode/internal/glob"
 	"clusternode/resp"
@@ -49,18 +51,42 @@ func commandInfo(c *Ctx) {
 		all := c.Env.Table.Commands()
 		c.W.Array(len(all))
 		for _, s := range all {
-			writeInfo(c.W, s)
+			c.Env.Table.infos[s.id].write(c.W, s, writeInfo)
 		}
 		return
 	}
 	c.W.Array(len(c.Args) - 2)
 	for _, name := range c.Args[2:] {
 		if s := c.Env.Table.byFullName(name); s != nil {
-			writeInfo(c.W, s)
+			c.Env.Table.infos[s.id].write(c.W, s, writeInfo)
 		} else {
 			c.W.Null()
 		}
 	}
+}
+
+// encodedReply is a constant reply about a command in RESP2 and RESP3, each encoded at its first use.
+type encodedReply [2]atomic.Pointer[[]byte]
+
+func (e *encodedReply) of(w *resp.Writer) *atomic.Pointer[[]byte] {
+	if w.Proto >= 3 {
+		return &e[1]
+	}
+	return &e[0]
+}
+
+func (e *encodedReply) encoded(w *resp.Writer) bool { return e.of(w).Load() != nil }
+
+func (e *encodedReply) write(w *resp.Writer, s *Spec, encode func(*resp.Writer, *Spec)) {
+	kept := e.of(w)
+	if b := kept.Load(); b != nil {
+		w.Buf = append(w.Buf, *b...)
+		return
+	}
+	at := len(w.Buf)
+	encode(w, s)
+	b := bytes.Clone(w.Buf[at:])
+	kept.Store(&b)
 }
 
 // byFullName finds "get" or "config|get" in any case.

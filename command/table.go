@@ -16,6 +16,8 @@ type Table struct {
 	// fast is an open-addressing table over byName for Lookup: a hot name
 	// costs one hash of at most 8 bytes and one comparison.
 	fast [512]entry
+	// infos and docs are the encoded elements of COMMAND INFO and COMMAND DOCS, by ID.
+	infos, docs []encodedReply
 }
 
 // NewTable builds a table of families. Names must be unique and lower case.
@@ -34,6 +36,7 @@ func NewTable(handlers map[string]Handler, families ...[]*Spec) *Table {
 		}
 	}
 	t.index()
+	t.infos, t.docs = make([]encodedReply, len(t.all)), make([]encodedReply, len(t.all))
 	sort.Slice(t.top, func(i, j int) bool { return t.top[i].Name < t.top[j].Name })
 	return t
 }
