@@ -52,9 +52,10 @@
 // owns them and is guarded by its slot's lock. An Entry is a pointer into the
 // arena: it, and the slices it gives, die at the next write to the partition
 // and with the lock, because blocks are freed, reused and moved. A database
-// that is flushed is replaced under the gate, and all its arenas are given
-// back page by page afterwards, by housekeeping. Staged data has databases of its
-// own, which take the place of the served ones in the same way.
+// that is flushed is replaced under the gate, unless it is small (flush.go), and
+// all its arenas are given back page by page afterwards, by housekeeping. Staged
+// data has databases of its own, which take the place of the served ones in the
+// same way.
 //
 // # Snapshots
 //

@@ -1,9 +1,21 @@
 package keyspace
 
+import (
+	"time"
+
+	"clusternode/slots"
+)
+
+// A database within these limits is emptied faster than a new one is made.
+const (
+	smallDBKeys  = 4096
+	smallDBBytes = 1 << 20
+)
+
 // FlushDB removes all keys of a database and returns how many there were. It
-// is called under the gate, and takes the same short time whatever there was:
-// the database is replaced, and its memory given back by housekeeping. That is
-// so for both kinds of flush; async is what the client asked for.
+// is called under the gate, and takes a short time whatever there was: a small
+// database is emptied, and another is replaced and its memory given back by
+// housekeeping. That is so for both kinds of flush; async is what the client asked for.
 func (ks *Keyspace) FlushDB(db int, async bool) int {
 	d := ks.dbs[db].Load()
 	if d == nil {
@@ -13,11 +25,45 @@ func (ks *Keyspace) FlushDB(db int, async bool) int {
 	if n == 0 {
 		return 0 // nothing changes, for watchers either
 	}
+	if n <= smallDBKeys && d.emptiesInPlace() {
+		d.empty()
+		ks.house.work.freed.Add(int64(n))
+		return n
+	}
 	fresh := ks.succeed(d, nil, unixMillis())
 	ks.dbs[db].Store(fresh) // nil: made again when it is used
 	ks.fixed.Add(-fixedBytesPer)
 	ks.giveUp(d)
 	return n
+}
+
+// emptiesInPlace reports whether a flush should free the keys one by one. An open snapshot
+// needs them, and a guest has memory there. Under a memory limit, only database 0 keeps its
+// partitions, which count as used.
+func (d *database) emptiesInPlace() bool {
+	if d.ks.snapshot.Load() != nil || d.guests.Load() > 0 || d.index != 0 && d.ks.pool.Summing() {
+		return false
+	}
+	used := int64(0)
+	for i := range d.shards {
+		s := d.shards[i].arena.Stats()
+		used += s.Entries + s.Tables
+	}
+	return used <= smallDBBytes
+}
+
+// empty frees all keys and tells their watchers; the world is stopped.
+func (d *database) empty() {
+	rest := new(Part)
+	for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
+		d.parts[i].detachTable(rest)
+		(&remains{p: rest, d: d}).free(time.Time{})
+	}
+	for i := d.fielded.next(0); i < slots.Count; i = d.fielded.next(i + 1) {
+		d.fielded.clear(slots.Slot(i))
+		d.extended.clear(slots.Slot(i))
+	}
+	d.ttl.Store(0)
 }
 
 // FlushAll is FlushDB of all databases.

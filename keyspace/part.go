@@ -243,14 +243,21 @@ func (p *Part) Clear() {
 	if p.Len() == 0 {
 		return
 	}
-	p.replaced(nil, unixMillis())
-	rest := &Part{arena: p.arena, space: p.space, slot: p.slot, base: p.base, seg: p.seg, multi: p.multi, snap: p.snap}
-	p.base, p.seg, p.multi = nil, segment{}, false
-	p.snap &^= snapOpen | snapPassed
-	p.addExpires(-p.Expires())
-	keys := p.Len()
-	p.addKeys(-keys)
+	keys, rest := p.Len(), new(Part)
+	p.detachTable(rest)
 	if !p.db.ks.snapshot.Load().adopt(p.db, rest, keys) {
 		p.db.ks.house.discard(p.db, rest, keys)
 	}
+}
+
+// detachTable empties the partition and tells its watchers. rest gets the table with the entries.
+func (p *Part) detachTable(rest *Part) {
+	if p.watched != nil {
+		p.replaced(nil, unixMillis())
+	}
+	*rest = Part{arena: p.arena, space: p.space, slot: p.slot, base: p.base, seg: p.seg, multi: p.multi, snap: p.snap}
+	p.base, p.seg, p.multi = nil, segment{}, false
+	p.snap &^= snapOpen | snapPassed
+	p.addExpires(-p.Expires())
+	p.addKeys(-p.Len())
 }
