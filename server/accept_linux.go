@@ -1,20 +1,18 @@
 package server
 
 import (
-	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/osproc"
 
 	"golang.org/x/sys/unix"
 )
 
-// listenOn lets the loop accept from a listener whose descriptor belongs to
-// package net.
+// listenOn lets the loop accept from a listener.
 func (l *loop) listenOn(ln *listener) error {
-	fd, err := ln.RawFD()
+	fd, err := ln.TakeFD()
 	if err != nil {
 		return err
 	}
@@ -61,7 +59,7 @@ func (l *loop) accept(ln *listener) {
 		return // closed since the poll
 	}
 	for range acceptBatch {
-		fd, sa, err := unix.Accept4(ln.FD, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+		fd, peer, err := osproc.Accept(ln.FD)
 		switch err {
 		case nil:
 			ln.Troubled = false
@@ -73,7 +71,7 @@ func (l *loop) accept(ln *listener) {
 			l.refuseToListen(ln, err)
 			return
 		}
-		if text := l.s.turnAway(ln, ipOf(sa)); text != "" {
+		if text := l.s.turnAway(ln, peer.Addr()); text != "" {
 			_, _ = unix.Write(fd, []byte(text))
 			unix.Close(fd)
 			continue
@@ -94,32 +92,19 @@ func (l *loop) accept(ln *listener) {
 // tuneSocket sets what Redis sets on a client's socket. Failures are ignored
 // as there: the connection works without.
 func (s *Server) tuneSocket(fd int) {
-	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
+	osproc.SetSocketOption(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
 	if idle := s.lim.keepAlive.Load(); idle > 0 {
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1)
-		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, int(idle))
-		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, max(int(idle)/3, 1))
-		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPCNT, 3)
+		osproc.SetSocketOption(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1)
+		osproc.SetSocketOption(fd, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, int(idle))
+		osproc.SetSocketOption(fd, unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, max(int(idle)/3, 1))
+		osproc.SetSocketOption(fd, unix.IPPROTO_TCP, unix.TCP_KEEPCNT, 3)
 	}
-}
-
-func ipOf(sa unix.Sockaddr) (ip netip.Addr) {
-	switch a := sa.(type) {
-	case *unix.SockaddrInet4:
-		ip = netip.AddrFrom4(a.Addr)
-	case *unix.SockaddrInet6:
-		ip = netip.AddrFrom16(a.Addr).Unmap()
-	}
-	return ip
 }
 
 // sockaddrString prints an address as CLIENT LIST does.
-func sockaddrString(sa unix.Sockaddr, from *listener) string {
-	switch a := sa.(type) {
-	case *unix.SockaddrInet4:
-		return net.JoinHostPort(ipOf(sa).String(), strconv.Itoa(a.Port))
-	case *unix.SockaddrInet6:
-		return net.JoinHostPort(ipOf(sa).String(), strconv.Itoa(a.Port))
+func sockaddrString(a netip.AddrPort, from *listener) string {
+	if a.IsValid() {
+		return a.String()
 	}
 	return from.Path + ":0"
 }

@@ -382,8 +382,7 @@ func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
 		l.forget()
 		return
 	}
-	local, _ := unix.Getsockname(fd)
-	peer, _ := unix.Getpeername(fd)
+	local, peer := osproc.SocketAddresses(fd)
 	l.s.initConn(&k.conn, k, from, sockaddrString(peer, from), sockaddrString(local, from))
 	k.weight.books = &l.books
 	l.w.weigh(&k.conn)
@@ -397,7 +396,7 @@ func (l *loop) drop(k *sock) {
 	if k.tls != nil {
 		k.tls.End(k.write)
 	}
-	unix.Close(k.sysfd)
+	osproc.CloseSocket(k.sysfd)
 	l.conns[k.index] = nil
 	l.free = append(l.free, k.index)
 	l.forget()

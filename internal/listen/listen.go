@@ -33,6 +33,8 @@ type Listener struct {
 	FD       int  // -1: closed, or not on a loop
 	Deaf     bool // out of the epoll set until the loop's next tick
 	Troubled bool // accepting failed last time
+
+	taken *takenSocket // see TakeFD; nil: package net owns the socket
 }
 
 // Kind is Redis' name for the type of the listener's connections.
@@ -176,15 +178,23 @@ func (s *Set) listenUnix(path string, perm os.FileMode) (*Listener, error) {
 
 // Close closes the socket; one that has a file takes it along.
 func (l *Listener) Close() error {
-	err := l.Listener.Close()
+	var err error
+	if l.taken != nil {
+		err = l.taken.close()
+	} else {
+		err = l.Listener.Close()
+	}
 	if l.Network == "unix" {
 		err = errors.Join(err, os.Remove(l.file))
 	}
 	return err
 }
 
-// RawFD is the descriptor of the listener; package net still owns it.
+// RawFD is the descriptor of the listener, which still owns it.
 func (l *Listener) RawFD() (fd int, err error) {
+	if l.taken != nil {
+		return l.taken.fd, nil
+	}
 	sc, ok := l.Listener.(syscall.Conn)
 	if !ok {
 		return -1, errors.New("the listener has no file descriptor")
