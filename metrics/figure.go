@@ -1,6 +1,10 @@
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
 
 // Kind says how a figure behaves.
 type Kind uint8
@@ -45,7 +49,8 @@ type Figure[S any] struct {
 	kind  Kind
 	unit  Unit
 	read  func(S) Value
-	when  func(S) bool // nil: always
+	whole func(S) int64 // read without a Value, if the figure is an integer
+	when  func(S) bool  // nil: always
 	human bool
 
 	series Series
@@ -69,12 +74,18 @@ func Of[S any](name string, kind Kind, read func(S) Value) *Figure[S] {
 
 // Gauge is a whole number that goes up and down.
 func Gauge[S any](name string, read func(S) int64) *Figure[S] {
-	return Of(name, Level, func(src S) Value { return Int(read(src)) })
+	return integer(name, Level, read)
 }
 
 // Counter is a whole number that only grows.
 func Counter[S any](name string, read func(S) int64) *Figure[S] {
-	return Of(name, Count, func(src S) Value { return Int(read(src)) })
+	return integer(name, Count, read)
+}
+
+func integer[S any](name string, kind Kind, read func(S) int64) *Figure[S] {
+	f := Of(name, kind, func(src S) Value { return Int(read(src)) })
+	f.whole = read
+	return f
 }
 
 // Label is a text.
@@ -145,14 +156,22 @@ func (f *Figure[S]) info(b []byte, src S) []byte {
 	if f.when != nil && !f.when(src) {
 		return b
 	}
-	v := f.read(src)
 	b = append(b, f.name...)
 	b = append(b, ':')
-	b = append(v.Append(b), "\r\n"...)
+	var n int64
+	if f.whole == nil {
+		v := f.read(src)
+		b, n = v.Append(b), v.n
+	} else if n = f.whole(src); uint64(n) < 10 {
+		b = append(b, '0'+byte(n))
+	} else {
+		b = strconv.AppendInt(b, n, 10)
+	}
+	b = append(b, "\r\n"...)
 	if f.human {
 		b = append(b, f.name...)
 		b = append(b, "_human:"...)
-		b = append(b, Human(v.n)...)
+		b = appendHuman(b, n)
 		b = append(b, "\r\n"...)
 	}
 	return b

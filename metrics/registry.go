@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -89,15 +90,14 @@ func (r *Registry[S]) Lines(section string) []string { return r.lines[section] }
 // "default", "all", "everything" or names of sections in any case. What is not
 // known is passed over.
 func (r *Registry[S]) Info(b []byte, src S, names ...string) []byte {
-	asked := make(map[string]bool, len(names))
-	for _, name := range names {
-		asked[strings.ToLower(name)] = true
+	asked := func(name string) bool {
+		return slices.ContainsFunc(names, func(n string) bool { return len(n) == len(name) && strings.EqualFold(n, name) })
 	}
-	usual := len(names) == 0 || asked["default"]
-	all := asked["all"] || asked["everything"]
+	usual := len(names) == 0 || asked("default")
+	all := asked("all") || asked("everything")
 	start := len(b)
 	for _, sec := range r.sections {
-		if sec.Title == "" || !(all || usual && sec.Shown == Usually || asked[strings.ToLower(sec.Title)]) {
+		if sec.Title == "" || !(all || usual && sec.Shown == Usually || asked(sec.Title)) {
 			continue
 		}
 		if len(b) > start {

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"math"
 	"strconv"
 	"strings"
 
@@ -64,9 +65,9 @@ func (v Value) Append(b []byte) []byte {
 	case whole:
 		return strconv.AppendInt(b, v.n, 10)
 	case fraction:
-		return strconv.AppendFloat(b, v.f, 'f', int(v.decimals), 64)
+		return appendFixed(b, v.f, int(v.decimals))
 	case percent:
-		return append(strconv.AppendFloat(b, v.f, 'f', 2, 64), '%')
+		return append(appendFixed(b, v.f, 2), '%')
 	}
 	// Clients parse a value that has both separators as a list of fields.
 	if strings.Contains(v.s, ",") && strings.Contains(v.s, "=") {
@@ -77,7 +78,9 @@ func (v Value) Append(b []byte) []byte {
 
 // appendField appends the value as one field of a row.
 func (v Value) appendField(b []byte) []byte {
-	v.s = safetext.Field(v.s)
+	if v.s != "" {
+		v.s = safetext.Field(v.s)
+	}
 	return v.Append(b)
 }
 
@@ -93,15 +96,32 @@ func (v Value) Number() float64 {
 }
 
 // Human prints bytes as INFO's fields for people do: "1.50M".
-func Human(n int64) string {
-	units := []struct {
-		size   float64
-		letter string
-	}{{1 << 40, "T"}, {1 << 30, "G"}, {1 << 20, "M"}, {1 << 10, "K"}}
-	for _, u := range units {
-		if float64(n) >= u.size {
-			return strconv.FormatFloat(float64(n)/u.size, 'f', 2, 64) + u.letter
+func Human(n int64) string { return string(appendHuman(make([]byte, 0, 16), n)) }
+
+func appendHuman(b []byte, n int64) []byte {
+	for i, letter := range []byte("TGMK") {
+		if size := int64(1) << (40 - 10*i); n >= size {
+			return append(appendFixed(b, float64(n)/float64(size), 2), letter)
 		}
 	}
-	return strconv.FormatInt(n, 10) + "B"
+	return append(strconv.AppendInt(b, n, 10), 'B')
+}
+
+// appendFixed is strconv.AppendFloat with the format 'f', and faster for common values.
+func appendFixed(b []byte, f float64, decimals int) []byte {
+	if decimals < 1 || decimals > 6 {
+		return strconv.AppendFloat(b, f, 'f', decimals, 64)
+	}
+	scale := math.Pow10(decimals)
+	scaled := f * scale // below 1e12, its error is less than 0.001
+	rounded := math.Floor(scaled + 0.5)
+	if math.Signbit(f) || !(scaled < 1e12) || math.Abs(scaled-rounded) > 0.499 {
+		return strconv.AppendFloat(b, f, 'f', decimals, 64)
+	}
+	n, unit := int64(rounded), int64(scale)
+	b = strconv.AppendInt(b, n/unit, 10)
+	point := len(b)
+	b = strconv.AppendInt(b, unit+n%unit, 10) // the leading 1 keeps the zeros, and becomes the point
+	b[point] = '.'
+	return b
 }

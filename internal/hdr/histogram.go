@@ -59,8 +59,9 @@ func (h *Histogram) Add(o *Histogram) {
 		if h.octaves[i] == nil {
 			h.octaves[i] = new([perOctave]uint64)
 		}
+		sums := h.octaves[i]
 		for j, n := range counts {
-			h.octaves[i][j] += n
+			sums[j] += n
 		}
 	}
 	h.total += o.total
@@ -86,15 +87,23 @@ func (h *Histogram) each(visit func(octave, bucket int, n uint64) bool) {
 // empty histogram.
 func (h *Histogram) Percentile(p float64) (value int64) {
 	wanted := max(uint64(min(max(p, 0), 100)/100*float64(h.total)+0.5), 1)
+	wanted = min(wanted, max(h.total, 1))
 	sum := uint64(0)
-	h.each(func(octave, bucket int, n uint64) bool {
-		sum += n
-		if value = highest(octave, bucket); p <= 0 {
-			value -= width(octave) - 1
+	for octave, counts := range h.octaves {
+		if counts == nil {
+			continue
 		}
-		return sum < wanted
-	})
-	return value
+		for bucket, n := range counts {
+			if sum += n; sum < wanted {
+				continue
+			}
+			if value = highest(octave, bucket); p <= 0 {
+				value -= width(octave) - 1
+			}
+			return value
+		}
+	}
+	return 0
 }
 
 // Step is a point of a cumulative distribution.

@@ -3,6 +3,7 @@
 package osproc
 
 import (
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -24,7 +25,11 @@ func CPUTimes() (sys, user, childSys, childUser float64) {
 }
 
 // OSName is the kernel's name, release and machine, as uname prints them.
-func OSName() string {
+func OSName() string { return osName() }
+
+var osName = sync.OnceValue(readOSName)
+
+func readOSName() string {
 	var u unix.Utsname
 	if unix.Uname(&u) != nil {
 		return ""

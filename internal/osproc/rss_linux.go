@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"strconv"
+	"sync"
 
 	"golang.org/x/sys/unix"
 )
@@ -17,17 +18,32 @@ func SystemMemory() int64 {
 	return int64(uint64(info.Totalram) * uint64(info.Unit))
 }
 
+// statm is /proc/self/statm once it has been opened, which costs several times more than reading it.
+var statm struct {
+	sync.Mutex
+	fd   int
+	open bool
+}
+
 // ResidentBytes is the resident memory of the process, 0 if it is unknown.
 func ResidentBytes() int64 {
-	text, err := os.ReadFile("/proc/self/statm")
+	statm.Lock()
+	defer statm.Unlock()
+	if !statm.open {
+		fd, err := unix.Open("/proc/self/statm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			return 0
+		}
+		statm.fd, statm.open = fd, true
+	}
+	var buf [64]byte
+	n, err := unix.Pread(statm.fd, buf[:], 0)
 	if err != nil {
 		return 0
 	}
-	fields := bytes.Fields(text)
-	if len(fields) < 2 {
-		return 0
-	}
-	pages, err := strconv.ParseInt(string(fields[1]), 10, 64)
+	_, rest, _ := bytes.Cut(buf[:n], []byte(" "))
+	resident, _, _ := bytes.Cut(rest, []byte(" "))
+	pages, err := strconv.ParseInt(string(resident), 10, 64)
 	if err != nil {
 		return 0
 	}

@@ -26,8 +26,18 @@ func isControl(r rune) bool {
 	return unicode.IsControl(r) || r > unicode.MaxLatin1 && unicode.In(r, unicode.Zl, unicode.Zp, unicode.Bidi_Control)
 }
 
+// plain reports whether text is printable ASCII without separators, which nothing escapes.
+func plain(text string) bool {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || c == ',' || c == '=' {
+			return false
+		}
+	}
+	return true
+}
+
 func escape(text string, unsafe func(rune) bool) string {
-	if utf8.ValidString(text) && !strings.ContainsFunc(text, unsafe) {
+	if plain(text) || utf8.ValidString(text) && !strings.ContainsFunc(text, unsafe) {
 		return text
 	}
 	var b strings.Builder
