@@ -8,7 +8,7 @@ var clientSpec = &Spec{
 	Name: "client", Arity: -2, Subs: []*Spec{
 		{Name: "id", Arity: 2, Flags: clientFlags, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(c.C.ID) }},
 		{Name: "info", Arity: 2, Flags: clientFlags, Cats: CatConnection, Tips: changesByItself},
-		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Cats: CatConnection, Tips: changesByItself, Blocks: true},
+		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Cats: CatConnection, Tips: changesByItself, Blocks: true, Tries: true},
 		{Name: "kill", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Blocks: true},
 		{Name: "pause", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Lock: LockGate},
 		{Name: "unblock", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection},

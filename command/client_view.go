@@ -1,9 +1,8 @@
 package command
 
 import (
-	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 	"time"
 )
 
@@ -50,20 +49,50 @@ func (v *ClientView) TotalMem() int {
 // Line is the connection's line of CLIENT LIST, without line end. start is the server's start time.
 func (v *ClientView) Line(start time.Time) string {
 	info := v.InfoSince(start)
-	events, last := "", "NULL"
+	return string(v.appendLine(make([]byte, 0, 512), &info))
+}
+
+func (v *ClientView) appendLine(b []byte, info *ClientInfo) []byte {
+	number := func(name string, n int64) { b = strconv.AppendInt(append(b, name...), n, 10) }
+	text := func(name, value string) { b = append(append(b, name...), value...) }
+	number("id=", v.ID)
+	text(" addr=", v.Addr)
+	text(" laddr=", v.LAddr)
+	number(" fd=", int64(v.FD))
+	text(" name=", v.Name)
+	number(" age=", info.Age)
+	number(" idle=", info.Idle)
+	text(" flags=", info.Flags)
+	number(" db=", int64(v.DB))
+	number(" sub=", int64(v.Sub[0]))
+	number(" psub=", int64(v.Sub[1]))
+	number(" ssub=", int64(v.Sub[2]))
+	number(" multi=", int64(v.Multi))
+	number(" qbuf=", int64(v.QBuf))
+	number(" qbuf-free=", int64(v.QBufFree))
+	number(" argv-mem=", int64(v.ArgvMem))
+	number(" multi-mem=", int64(v.MultiMem))
+	number(" rbs=0 rbp=0 obl=0 oll=", int64(v.OLL))
+	number(" omem=", int64(v.OMem))
+	number(" tot-mem=", int64(v.TotalMem()))
+	b = append(b, " events="...)
 	if v.Reads {
-		events += "r"
+		b = append(b, 'r')
 	}
 	if v.Writes {
-		events += "w"
+		b = append(b, 'w')
 	}
+	last := "NULL"
 	if v.LastCommand != nil {
 		last = v.LastCommand.FullName()
 	}
-	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d ssub=%d multi=%d "+
-		"qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=0 rbp=0 obl=0 oll=%d omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d lib-name=%s lib-ver=%s",
-		v.ID, v.Addr, v.LAddr, v.FD, v.Name, info.Age, info.Idle, info.Flags, v.DB, v.Sub[0], v.Sub[1], v.Sub[2], v.Multi,
-		v.QBuf, v.QBufFree, v.ArgvMem, v.MultiMem, v.OLL, v.OMem, v.TotalMem(), events, last, v.User, v.Redir, v.Proto, v.LibName, v.LibVer)
+	text(" cmd=", last)
+	text(" user=", v.User)
+	number(" redir=", v.Redir)
+	number(" resp=", int64(v.Proto))
+	text(" lib-name=", v.LibName)
+	text(" lib-ver=", v.LibVer)
+	return b
 }
 
 // Info is what filters ask of the connection, except for its idle time.
@@ -97,7 +126,11 @@ func (v *ClientView) InfoSince(start time.Time) ClientInfo {
 
 // Format returns the reply of CLIENT LIST: the lines of the views that l selects. See Line for start.
 func (l *ClientList) Format(views []*ClientView, start time.Time) string {
-	var b strings.Builder
+	return string(l.Append(nil, views, start))
+}
+
+// Append appends what Format returns.
+func (l *ClientList) Append(b []byte, views []*ClientView, start time.Time) []byte {
 	if l.IDs != nil {
 		byID := make(map[int64]*ClientView, len(views))
 		for _, v := range views {
@@ -105,15 +138,16 @@ func (l *ClientList) Format(views []*ClientView, start time.Time) string {
 		}
 		for _, id := range l.IDs {
 			if v := byID[id]; v != nil {
-				b.WriteString(v.Line(start) + "\n")
+				info := v.InfoSince(start)
+				b = append(v.appendLine(b, &info), '\n')
 			}
 		}
 	} else {
 		for _, v := range views {
 			if info := v.InfoSince(start); (l.Type == ClientTypeAny || l.Type == info.Type) && l.conditions.hold(info) {
-				b.WriteString(v.Line(start) + "\n")
+				b = append(v.appendLine(b, &info), '\n')
 			}
 		}
 	}
-	return b.String()
+	return b
 }

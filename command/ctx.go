@@ -150,6 +150,8 @@ type Ctx struct {
 	// Wait is what the handler asked for with Block; the executor looks at it
 	// after the handler.
 	Wait Wait
+	// GaveUp is set by GiveUp; the executor clears it.
+	GaveUp bool
 
 	// Effects are what the command does, for replicas.
 	Effects Effects
@@ -161,6 +163,13 @@ type Ctx struct {
 	scratch  []byte
 	setMaker object.SetBuilder // for the set that SADD makes, so that none is left to the collector
 }
+
+// OnLoop reports whether the handler of a Spec with Tries runs where it must not wait.
+func (c *Ctx) OnLoop() bool { return c.Locker == nil }
+
+// GiveUp discards the reply of a handler that runs OnLoop and has changed nothing.
+// The command then runs again on a worker goroutine.
+func (c *Ctx) GiveUp() { c.GaveUp = true }
 
 // Bind resolves the keys that args name in database db into c.Keys. It reports
 // false for arguments whose keys cannot be known. Partitions are not resolved:

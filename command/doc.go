@@ -48,6 +48,8 @@
 //   - A LockScan handler locks one slot at a time with Ctx.Locker, which may
 //     wait outside the keyspace: before it has the lock the world may have been
 //     stopped and a database replaced, so partitions are resolved after.
+//   - With Spec.Tries, a LockScan or Blocks handler first runs on the event loop,
+//     where it must not wait. It calls Ctx.GiveUp instead, before any change.
 //
 // # Where to start
 //

@@ -8,7 +8,7 @@ var memorySpec = &Spec{
 	Name: "memory", Arity: -2, Subs: []*Spec{
 		{Name: "usage", Arity: -3, Flags: ReadOnly, Keys: []KeySpec{One(2, KeyRO)}, Handler: memoryUsage},
 		{Name: "doctor", Arity: 2, Tips: memoryTips, Blocks: true},
-		{Name: "stats", Arity: 2, Tips: memoryTips, Blocks: true},
+		{Name: "stats", Arity: 2, Tips: memoryTips, Blocks: true, Tries: true},
 		{Name: "malloc-stats", Arity: 2, Tips: memoryTips, Blocks: true},
 		{Name: "purge", Arity: 2, Tips: okFromShards, Blocks: true},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: helper("MEMORY",

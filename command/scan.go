@@ -13,23 +13,54 @@ import (
 )
 
 var scanSpecs = []*Spec{
-	{Name: "keys", Arity: 2, Flags: ReadOnly, Cats: CatKeyspace | CatDangerous, Tips: []string{"request_policy:all_shards", "nondeterministic_output_order"}, Lock: LockScan, Cost: costPerKey(200), Handler: keys},
-	{Name: "scan", Arity: -2, Flags: ReadOnly, Cats: CatKeyspace, Tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"}, Lock: LockScan, Cost: scanCost, Handler: scan},
-	{Name: "randomkey", Arity: 1, Flags: ReadOnly, Cats: CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:special", "nondeterministic_output"}, Lock: LockScan, Handler: randomKey},
+	{Name: "keys", Arity: 2, Flags: ReadOnly, Cats: CatKeyspace | CatDangerous, Tips: []string{"request_policy:all_shards", "nondeterministic_output_order"}, Lock: LockScan, Tries: true, Cost: keysCost, Handler: keys},
+	{Name: "scan", Arity: -2, Flags: ReadOnly, Cats: CatKeyspace, Tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"}, Lock: LockScan, Tries: true, Cost: scanCost, Handler: scan},
+	{Name: "randomkey", Arity: 1, Flags: ReadOnly, Cats: CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:special", "nondeterministic_output"}, Lock: LockScan, Tries: true, Handler: randomKey},
 }
 
 // scanStep is how many keys are visited under one hold of a slot's lock.
 const scanStep = 256
 
-// costPerKey estimates a command that visits every key of the database.
-func costPerKey(nanos int64) func(*Ctx) int64 {
-	return func(c *Ctx) int64 { return int64(c.KS.DBSize(c.C.DB)) * nanos }
+// keysCost estimates KEYS by the number of keys that it visits.
+func keysCost(c *Ctx) int64 {
+	if s, ok := patternSlot(c.Args[1]); ok {
+		return int64(c.KS.CountShownIn(c.C.DB, s)) * 200
+	}
+	return int64(c.KS.DBSize(c.C.DB)) * 200
+}
+
+// loopScanWork limits what a scan does on an event loop, in bytes of keys that it copies or
+// compares in the worst case. Spec.Cost knows only the number of keys.
+const loopScanWork = 2 << 20
+
+// scanBudget is the work that a scan may still do.
+type scanBudget struct{ left, perByte int64 }
+
+func (c *Ctx) scanBudget(pattern []byte) scanBudget {
+	if !c.OnLoop() {
+		return scanBudget{}
+	}
+	return scanBudget{left: loopScanWork, perByte: int64(1 + len(pattern))}
+}
+
+// spend reports whether the scan can afford a key, and gives up if not.
+func (b *scanBudget) spend(c *Ctx, key []byte) bool {
+	if b.left -= int64(len(key)) * b.perByte; b.left < 0 {
+		c.GiveUp()
+	}
+	return !c.GaveUp
 }
 
 func scanCost(c *Ctx) int64 {
+	if len(c.Args) == 2 {
+		return 0
+	}
 	o, err := parseScan(c.Args)
 	if err != nil {
 		return 0
+	}
+	if o.count <= scanStep {
+		return int64(o.count) * 200
 	}
 	return min(int64(o.count), int64(c.KS.DBSize(c.C.DB))) * 200
 }
@@ -64,29 +95,40 @@ func keys(c *Ctx) {
 	pattern := c.Args[1]
 	all := string(pattern) == "*"
 	list := newBulkList(c.W)
-	visit := func(e keyspace.Entry) {
-		if (all || glob.Match(pattern, e.Key())) && !c.expired(e) {
-			list.add(e.Key())
+	budget := c.scanBudget(pattern)
+	visit := func(_ slots.Slot, e keyspace.Entry) {
+		if key := e.Key(); budget.spend(c, key) && (all || glob.Match(pattern, key)) && !c.expired(e) {
+			list.add(key)
 		}
 	}
 	if s, ok := patternSlot(pattern); ok {
-		c.scanSlot(s, visit)
+		c.scanSlot(s, func(e keyspace.Entry) { visit(s, e) })
 	} else {
-		c.scanDB(visit)
+		c.scanSome(0, math.MaxInt, visit)
 	}
 	list.close(nil)
 }
 
 // scanDB visits every key of the client's database once.
-func (c *Ctx) scanDB(visit func(keyspace.Entry)) { c.scanSome(0, math.MaxInt, visit) }
+func (c *Ctx) scanDB(visit func(keyspace.Entry)) {
+	c.scanSome(0, math.MaxInt, func(_ slots.Slot, e keyspace.Entry) { visit(e) })
+}
 
 // scanSome visits about count keys from a cursor on and returns where to go on,
-// 0 at the end. However many they are, no lock is held for long.
-func (c *Ctx) scanSome(cursor uint64, count int, visit func(keyspace.Entry)) uint64 {
+// 0 at the end. However many they are, no lock is held for long. On an event loop
+// it gives up at a busy slot.
+func (c *Ctx) scanSome(cursor uint64, count int, visit func(slots.Slot, keyspace.Entry)) uint64 {
+	if c.OnLoop() { // Spec.Cost has found it short
+		next, busy := c.KS.TryScanDB(nil, c.C.DB, cursor, count, visit)
+		if busy {
+			c.GiveUp()
+		}
+		return next
+	}
 	for seen := 0; seen < count; {
-		cursor = c.KS.ScanDB(c.Locker, c.C.DB, cursor, min(count-seen, scanStep), func(_ slots.Slot, e keyspace.Entry) {
+		cursor = c.KS.ScanDB(c.Locker, c.C.DB, cursor, min(count-seen, scanStep), func(s slots.Slot, e keyspace.Entry) {
 			seen++
-			visit(e)
+			visit(s, e)
 		})
 		if cursor == 0 {
 			break
@@ -98,10 +140,30 @@ func (c *Ctx) scanSome(cursor uint64, count int, visit func(keyspace.Entry)) uin
 // scanSlot visits every key of a slot in the client's database.
 func (c *Ctx) scanSlot(s slots.Slot, visit func(keyspace.Entry)) {
 	for cursor, done := uint64(0), false; !done; {
-		c.Locker.Lock(s)
+		if !c.lockSlot(s) {
+			c.GiveUp()
+			return
+		}
 		// The world may have been stopped before the lock was had, and the
 		// database replaced.
 		cursor, done = c.KS.Part(c.C.DB, s).Scan(cursor, scanStep, visit)
+		c.unlockSlot(s)
+	}
+}
+
+// lockSlot locks a slot for a LockScan command. On an event loop it reports false if the slot is busy.
+func (c *Ctx) lockSlot(s slots.Slot) bool {
+	if c.OnLoop() {
+		return c.KS.TryLockBriefly(s)
+	}
+	c.Locker.Lock(s)
+	return true
+}
+
+func (c *Ctx) unlockSlot(s slots.Slot) {
+	if c.OnLoop() {
+		c.KS.Unlock(s)
+	} else {
 		c.Locker.Unlock(s)
 	}
 }
@@ -167,6 +229,9 @@ func parseScan(args [][]byte) (o scanOptions, err error) {
 // parseCursor reads a cursor as strtoul does: it ends at a NUL byte, a sign is
 // fine, blanks before it are not, and an empty text is 0.
 func parseCursor(b []byte) (uint64, bool) {
+	if n, ok := resp.ParseInt(b); ok {
+		return uint64(n), true
+	}
 	if i := bytes.IndexByte(b, 0); i >= 0 {
 		b = b[:i]
 	}
@@ -199,16 +264,22 @@ func scan(c *Ctx) {
 	}
 	list := newBulkList(c.W)
 	var gone [][]byte
-	next := c.scanSome(o.cursor, o.count, func(e keyspace.Entry) {
+	budget := c.scanBudget(o.pattern)
+	next := c.scanSome(o.cursor, o.count, func(s slots.Slot, e keyspace.Entry) {
+		key := e.Key()
 		switch {
+		case !budget.spend(c, key):
 		case o.typ != nil && !equalFold(o.typ, e.Type().String()):
-		case o.pattern != nil && !glob.Match(o.pattern, e.Key()):
+		case o.pattern != nil && !glob.Match(o.pattern, key):
 		case c.expired(e):
-			gone = append(gone, append([]byte(nil), e.Key()...))
+			gone = append(gone, c.noteExpired(s, key))
 		default:
-			list.add(e.Key())
+			list.add(key)
 		}
 	})
+	if c.GaveUp {
+		return
+	}
 	var tmp [64]byte
 	var digits [20]byte
 	d := strconv.AppendUint(digits[:0], next, 10)
@@ -218,18 +289,39 @@ func scan(c *Ctx) {
 	head = append(head, d...)
 	list.close(append(head, '\r', '\n'))
 	for _, key := range gone {
-		c.withKey(key, func(k *Key) { c.live(k) })
+		c.removeScanned(key)
 	}
 }
 
+// noteExpired copies an expired key for removeScanned; its slot is locked. An event loop gives
+// up if a client waits for the removal, because serving that client may need to sleep.
+func (c *Ctx) noteExpired(s slots.Slot, key []byte) []byte {
+	if c.OnLoop() && c.KS.Part(c.C.DB, s).AwaitsRemoval(key) {
+		c.GiveUp()
+	}
+	return append([]byte{}, key...)
+}
+
+// removeScanned removes a key that a scan has found expired. An event loop leaves it to active
+// expiration if its slot has become busy, or a client has begun to wait for it.
+func (c *Ctx) removeScanned(key []byte) {
+	c.withKey(key, func(k *Key) {
+		if !c.OnLoop() || !k.Part.AwaitsRemoval(key) {
+			c.live(k)
+		}
+	})
+}
+
 // withKey runs f with a key that the dispatcher does not know of, its slot
-// locked. For LockScan commands.
+// locked. For LockScan commands. On an event loop it does nothing if the slot is busy.
 func (c *Ctx) withKey(key []byte, f func(*Key)) {
 	k := Key{Bytes: key, Slot: slots.Of(key), Hash: c.KS.Hash(key), DB: c.C.DB}
-	c.Locker.Lock(k.Slot)
+	if !c.lockSlot(k.Slot) {
+		return
+	}
 	k.Part = c.KS.Part(k.DB, k.Slot) // not before: see scanSlot
 	f(&k)
-	c.Locker.Unlock(k.Slot)
+	c.unlockSlot(k.Slot)
 }
 
 // randomTries bounds the search for a key that has not expired by chance; if it
@@ -237,15 +329,22 @@ func (c *Ctx) withKey(key []byte, f func(*Key)) {
 const randomTries = 100
 
 func randomKey(c *Ctx) {
+	budget := c.scanBudget(nil)
 	for range randomTries {
 		var gone []byte
-		found := c.KS.RandomKey(c.Locker, c.C.DB, c.Rand, func(_ slots.Slot, e keyspace.Entry) {
+		found, busy := c.KS.TryRandomKey(c.Locker, c.C.DB, c.Rand, func(_ slots.Slot, e keyspace.Entry) {
 			if c.expired(e) {
-				gone = append([]byte(nil), e.Key()...)
+				gone = append([]byte{}, e.Key()...)
 				return
 			}
-			c.W.Bulk(e.Key())
+			if budget.spend(c, e.Key()) {
+				c.W.Bulk(e.Key())
+			}
 		})
+		if busy || gone != nil && c.OnLoop() { // there may be many expired keys to remove
+			c.GiveUp()
+			return
+		}
 		if !found {
 			c.W.Null()
 			return
@@ -257,7 +356,7 @@ func randomKey(c *Ctx) {
 	}
 	replied := false
 	for cursor, more := uint64(0), true; more && !replied; more = cursor != 0 {
-		cursor = c.scanSome(cursor, scanStep, func(e keyspace.Entry) {
+		cursor = c.scanSome(cursor, scanStep, func(_ slots.Slot, e keyspace.Entry) {
 			if !replied && !c.expired(e) {
 				c.W.Bulk(e.Key())
 				replied = true

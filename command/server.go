@@ -17,7 +17,7 @@ var ServerSpecs = []*Spec{
 	{Name: "flushdb", Arity: -1, Flags: Write, Cats: CatKeyspace | CatDangerous, Tips: okFromShards, Lock: LockGate, Handler: func(c *Ctx) { flush(c, false) }},
 	{Name: "flushall", Arity: -1, Flags: Write, Cats: CatKeyspace | CatDangerous, Tips: okFromShards, Lock: LockGate, Handler: func(c *Ctx) { flush(c, true) }},
 	{Name: "swapdb", Arity: 3, Flags: Write | Fast, Cats: CatKeyspace | CatDangerous, Lock: LockGate, Handler: swapDB},
-	{Name: "info", Arity: -1, Flags: Loading | Stale, Cats: CatDangerous, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}, Blocks: true},
+	{Name: "info", Arity: -1, Flags: Loading | Stale, Cats: CatDangerous, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}, Blocks: true, Tries: true},
 	{Name: "time", Arity: 1, Flags: Loading | Stale | Fast, Tips: changesByItself, Handler: clock},
 	{Name: "shutdown", Arity: -1, Flags: Admin | NoScript | Loading | Stale | NoMulti | AllowBusy, Blocks: true},
 	memorySpec,

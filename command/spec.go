@@ -45,7 +45,10 @@ type Spec struct {
 	// Blocks: the handler may wait for a disk or another goroutine, so it
 	// always runs on a worker goroutine, outside the gate and with no slot
 	// locked.
-	Blocks  bool
+	Blocks bool
+	// Tries: an event loop first runs this LockScan or Blocks handler itself, with a
+	// nil Ctx.Locker. If it would have to wait, it calls Ctx.GiveUp.
+	Tries   bool
 	Handler Handler // nil for a container, and for what NewTable is given by name
 	Subs    []*Spec
 	// InnerSubs: the subcommands choose handler and lock within this command;

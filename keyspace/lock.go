@@ -211,3 +211,25 @@ var NoLock Locker = noLock{}
 // SlotLocker is the Locker of a goroutine's executor; event loops have none,
 // since it sleeps.
 func (x *Executor) SlotLocker() Locker { return slotLocker{x} }
+
+// TryLockBriefly is TryLock that spins for a moment, and leaves a reserved slot to its waiter.
+func (ks *Keyspace) TryLockBriefly(s slots.Slot) bool {
+	return ks.locks.words[s].CompareAndSwap(0, lockHeld) || ks.locks.spin(s, lockHeld|lockReserved)
+}
+
+// lockWith locks a slot with l. A nil l never sleeps, and reports false if the slot is busy.
+func (ks *Keyspace) lockWith(l Locker, s slots.Slot) bool {
+	if l == nil {
+		return ks.TryLockBriefly(s)
+	}
+	l.Lock(s)
+	return true
+}
+
+func (ks *Keyspace) unlockWith(l Locker, s slots.Slot) {
+	if l == nil {
+		ks.Unlock(s)
+	} else {
+		l.Unlock(s)
+	}
+}

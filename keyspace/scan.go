@@ -3,6 +3,11 @@ package keyspace
 import (
 	"math/bits"
 	"math/rand/v2"
+	"unsafe"
+
+	"clusternode/arena"
+	"clusternode/internal/prefetch"
+	"clusternode/slots"
 )
 
 // Scan calls f for the keys from cursor (a hash prefix) on, until count of
@@ -11,28 +16,69 @@ import (
 // written: the cursor is a point in the order of the hashes, which the size of
 // the table does not change. f must not write to the partition.
 func (p *Part) Scan(cursor uint64, count int, f func(Entry)) (next uint64, done bool) {
-	if p.base == nil {
+	if next, _ = p.scan(cursor, count, func(_ slots.Slot, e Entry) { f(e) }); next >= prefixEnd {
 		return 0, true
 	}
-	for seen := 0; cursor < prefixEnd; {
+	return next, false
+}
+
+// scan is Scan that returns prefixEnd at the end, and how many keys f has seen.
+func (p *Part) scan(cursor uint64, count int, f func(slots.Slot, Entry)) (next uint64, seen int) {
+	if p.base == nil {
+		return prefixEnd, 0
+	}
+	if n := p.Len(); cursor == 0 && !p.multi && (n <= count || p.seg.buckets == 1) {
+		p.scanWhole(f)
+		return prefixEnd, n
+	}
+	for cursor < prefixEnd {
 		v := p.view(cursor << belowBits)
 		i := v.s.home(cursor)
+		if seen == 0 {
+			prefetch.Line(unsafe.Pointer(v.bucket(v.s.after(i))))
+			v.bucket(i).prefetchEntries(p.arena)
+		}
+		v.bucket(v.s.after(i)).prefetchEntries(p.arena)
 		partly := v.s.from(cursor, i) < cursor
 		v.eachHome(p.arena, i, func(b *bucket, places uint32) {
 			for m := places; m != 0; m &= m - 1 {
 				e := Entry{p.arena.At(b.refs[bits.TrailingZeros32(m)])}
 				if !partly || prefixOf(hashKey(e.Key())) >= cursor {
-					f(e)
+					f(p.slot, e)
 					seen++
 				}
 			}
 		})
-		cursor = v.s.from(cursor, i+1)
-		if seen >= count && cursor < prefixEnd {
-			return cursor, false
+		if cursor = v.s.from(cursor, i+1); seen >= count {
+			break
 		}
 	}
-	return 0, true
+	return cursor, seen
+}
+
+// scanWhole visits all keys of a partition with one segment. That needs no cursor, so
+// displaced keys are not hashed.
+func (p *Part) scanWhole(f func(slots.Slot, Entry)) {
+	v, buckets := p.view(0), int(p.seg.buckets)
+	if p.Len() > 1 {
+		v.bucket(0).prefetchEntries(p.arena)
+	}
+	for i := range buckets {
+		if i+1 < buckets {
+			v.bucket(i + 1).prefetchEntries(p.arena)
+		}
+		b := v.bucket(i)
+		for m := b.occupied(); m != 0; m &= m - 1 {
+			f(p.slot, Entry{p.arena.At(b.refs[bits.TrailingZeros32(m)])})
+		}
+	}
+}
+
+// prefetchEntries fetches the beginning of every entry in the bucket.
+func (b *bucket) prefetchEntries(a *arena.Arena) {
+	for m := b.occupied(); m != 0; m &= m - 1 {
+		prefetch.Line(a.At(b.refs[bits.TrailingZeros32(m)]))
+	}
 }
 
 // Each calls f for every key until it returns false. f must not write to the

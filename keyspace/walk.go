@@ -1,8 +1,10 @@
 package keyspace
 
 import (
+	"math/bits"
 	"math/rand/v2"
 
+	"clusternode/internal/prefetch"
 	"clusternode/slots"
 )
 
@@ -11,39 +13,83 @@ import (
 // count keys are visited, empty partitions cost nothing, and each slot is
 // locked with l while f sees its entries.
 func (ks *Keyspace) ScanDB(l Locker, db int, cursor uint64, count int, f func(s slots.Slot, e Entry)) (next uint64) {
+	next, _ = ks.TryScanDB(l, db, cursor, count, f)
+	return next
+}
+
+// TryScanDB is ScanDB that also accepts a nil l, for an event loop. Then it never
+// sleeps: it stops at a busy slot and reports that.
+func (ks *Keyspace) TryScanDB(l Locker, db int, cursor uint64, count int, f func(s slots.Slot, e Entry)) (next uint64, busy bool) {
 	d := ks.dbs[db].Load()
 	if d == nil || cursor>>prefixBits >= slots.Count {
-		return 0
+		return 0, false
 	}
-	seen, prefix := 0, cursor&(1<<prefixBits-1)
-	for from := int(cursor >> prefixBits); ; {
-		i := d.nonEmpty.next(from)
-		if i == slots.Count {
-			return 0
-		}
+	from, prefix := int(cursor>>prefixBits), cursor&(1<<prefixBits-1)
+	for i := d.nonEmpty.next(from); i < slots.Count; {
 		if ks.hides(i) {
-			from = i + 1
+			i = d.nonEmpty.next(i + 1)
 			continue
 		}
 		if i != from {
 			prefix = 0
 		}
-		if seen >= count {
-			return uint64(i)<<prefixBits | prefix
+		if l == nil && prefix == 0 {
+			if following, seen := d.scanSparse(i, count, f); following != i {
+				i, count = following, count-seen
+				continue
+			}
 		}
 		s := slots.Slot(i)
-		l.Lock(s)
+		if count <= 0 || !ks.lockWith(l, s) {
+			return uint64(i)<<prefixBits | prefix, count > 0
+		}
 		if d = ks.dbs[db].Load(); d == nil { // flushed while we waited
-			l.Unlock(s)
-			return 0
+			ks.unlockWith(l, s)
+			return 0, false
 		}
-		at, done := d.parts[s].Scan(prefix, count-seen, func(e Entry) { seen++; f(s, e) })
-		l.Unlock(s)
-		if !done {
-			return uint64(i)<<prefixBits | at
+		following := d.nonEmpty.next(i + 1)
+		if following < slots.Count {
+			d.parts[following].WarmPart()
 		}
-		from, prefix = i+1, 0
+		at, seen := d.parts[s].scan(prefix, count, f)
+		ks.unlockWith(l, s)
+		if at < prefixEnd {
+			return uint64(i)<<prefixBits | at, false
+		}
+		i, count = following, count-seen
 	}
+	return 0, false
+}
+
+// scanSparse visits consecutive partitions from slot i on, as long as they are free and have
+// only one bucket. It locks them together, so that their cache misses overlap. It returns the
+// next slot that has keys, which is i if it visited none.
+func (d *database) scanSparse(i, count int, f func(s slots.Slot, e Entry)) (following, seen int) {
+	var group [16]*Part
+	n, ks := 0, d.ks
+	for ; n < len(group) && seen < count && i < slots.Count && !ks.hides(i); i = d.nonEmpty.next(i + 1) {
+		p := &d.parts[i]
+		if p.Len() > bucketPlaces || !ks.locks.words[i].CompareAndSwap(0, lockHeld) {
+			break
+		}
+		if p.base == nil || p.multi || p.seg.buckets != 1 {
+			ks.Unlock(p.slot)
+			break
+		}
+		prefetch.Line(p.base)
+		group[n], n, seen = p, n+1, seen+p.Len()
+	}
+	for _, p := range group[:n] {
+		p.view(0).bucket(0).prefetchEntries(p.arena)
+	}
+	for _, p := range group[:n] {
+		b := p.view(0).bucket(0)
+		for m := b.occupied(); m != 0; m &= m - 1 {
+			f(p.slot, Entry{p.arena.At(b.refs[bits.TrailingZeros32(m)])})
+		}
+		ks.Unlock(p.slot)
+	}
+	return i, seen
 }
 
 // EachSlot calls f for every partition that has keys, its slot locked with l,
@@ -72,32 +118,39 @@ func (ks *Keyspace) EachSlot(db int, l Locker, f func(s slots.Slot, p *Part) boo
 // and reports whether there was one. Each key is about as likely: a slot is
 // picked by its number of keys.
 func (ks *Keyspace) RandomKey(l Locker, db int, r *rand.Rand, f func(s slots.Slot, e Entry)) bool {
+	found, _ := ks.TryRandomKey(l, db, r, f)
+	return found
+}
+
+// TryRandomKey is RandomKey that also accepts a nil l, as TryScanDB does.
+func (ks *Keyspace) TryRandomKey(l Locker, db int, r *rand.Rand, f func(s slots.Slot, e Entry)) (found, busy bool) {
 	d := ks.dbs[db].Load()
 	if d == nil {
-		return false
+		return false, false
 	}
 	tries := 3 // the pick may have been emptied meanwhile
 	if ks.hidden.Load() != nil {
 		tries = 100 // or be hidden
 	}
 	for range tries {
-		s, ok := d.pickSlot(r)
-		if ok && ks.visitRandom(l, db, s, r, f) {
-			return true
+		if s, ok := d.pickSlot(r); ok {
+			if found, busy = ks.visitRandom(l, db, s, r, f); found || busy {
+				return found, busy
+			}
 		}
 		if d = ks.dbs[db].Load(); d == nil { // flushed while we waited
-			return false
+			return false, false
 		}
 	}
 	for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
-		if ks.visitRandom(l, db, slots.Slot(i), r, f) {
-			return true
+		if found, busy = ks.visitRandom(l, db, slots.Slot(i), r, f); found || busy {
+			return found, busy
 		}
 		if d = ks.dbs[db].Load(); d == nil {
-			return false
+			break
 		}
 	}
-	return false
+	return false, false
 }
 
 // pickSlot picks a slot, each in proportion to its keys: first the shard, then
@@ -115,6 +168,9 @@ func (d *database) pickSlot(r *rand.Rand) (slots.Slot, bool) {
 			continue
 		}
 		for s := i; s < slots.Count; s += shards {
+			if !d.nonEmpty.has(slots.Slot(s)) { // cheaper than a look at the partition
+				continue
+			}
 			k := int64(d.parts[s].Len())
 			if n < k {
 				return slots.Slot(s), true
@@ -125,19 +181,21 @@ func (d *database) pickSlot(r *rand.Rand) (slots.Slot, bool) {
 	return 0, false
 }
 
-func (ks *Keyspace) visitRandom(l Locker, db int, s slots.Slot, r *rand.Rand, f func(s slots.Slot, e Entry)) bool {
+func (ks *Keyspace) visitRandom(l Locker, db int, s slots.Slot, r *rand.Rand, f func(s slots.Slot, e Entry)) (found, busy bool) {
 	if ks.hides(int(s)) {
-		return false
+		return false, false
 	}
-	l.Lock(s)
-	defer l.Unlock(s)
+	if !ks.lockWith(l, s) {
+		return false, true
+	}
+	defer ks.unlockWith(l, s)
 	d := ks.dbs[db].Load()
 	if d == nil {
-		return false
+		return false, false
 	}
 	e := d.parts[s].Random(r)
 	if e.Exists() {
 		f(s, e)
 	}
-	return e.Exists()
+	return e.Exists(), false
 }

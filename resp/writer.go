@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/big"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -197,6 +198,19 @@ func (w *Writer) Verbatim(format, text string) {
 	w.Buf = append(w.Buf, ':')
 	w.Buf = append(w.Buf, text...)
 	w.Buf = append(w.Buf, '\r', '\n')
+}
+
+// WrapText turns the text that was appended to Buf from offset at on into a bulk string. If
+// verbatim is set, it does what Verbatim does with the format "txt".
+func (w *Writer) WrapText(at int, verbatim bool) {
+	kind, format := byte('$'), ""
+	if verbatim && w.Proto >= 3 {
+		kind, format = '=', "txt:"
+	}
+	var tmp [32]byte
+	head := strconv.AppendInt(append(tmp[:0], kind), int64(len(w.Buf)-at+len(format)), 10)
+	head = append(append(head, '\r', '\n'), format...)
+	w.Buf = append(slices.Insert(w.Buf, at, head...), '\r', '\n')
 }
 
 // Strings appends an array of bulk strings.

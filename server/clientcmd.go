@@ -42,6 +42,10 @@ func (s *Server) handleClientInfo(x *command.Ctx) {
 }
 
 func (s *Server) handleClientList(x *command.Ctx) {
+	if x.OnLoop() && (len(s.loops) > 1 || s.counters.clients.Load() > viewSlice) {
+		x.GiveUp()
+		return
+	}
 	list, problem := command.ParseFilteredClientList(x.Args, x.C.ID, s.knowsUser)
 	if problem != "" {
 		x.W.Error(problem)
@@ -51,11 +55,13 @@ func (s *Server) handleClientList(x *command.Ctx) {
 	shown := make([]*command.ClientView, len(views))
 	for i, v := range views {
 		shown[i] = &v.ClientView
-		if v.c == connOf(x) && v != v.c.frozen { // in EXEC
+		if v.c == connOf(x) && v != v.c.frozen { // in EXEC, or on its loop
 			v.ArgvMem = lengthOf(x.Args)
 		}
 	}
-	x.W.Verbatim("txt", list.Format(shown, s.start))
+	at := len(x.W.Buf)
+	x.W.Buf = list.Append(x.W.Buf, shown, s.start)
+	x.W.WrapText(at, true)
 }
 
 func (s *Server) knowsUser(name []byte) bool { return s.access.Users.Find(string(name)) != nil }

@@ -108,9 +108,9 @@ func (c *conn) flagLetters(to []byte) []byte {
 const viewSlice = 250
 
 // views describes all connections, oldest first. The caller is a pooled worker
-// outside the gate, or holds it. self is the connection that asks.
+// outside the gate, holds it, or is the only loop. self is the connection that asks.
 func (s *Server) views(w *worker, self *conn) []*clientView {
-	var out []*clientView
+	out := make([]*clientView, 0, max(s.counters.clients.Load(), 0))
 	add := func(v *clientView) {
 		if !v.c.killed.Load() {
 			out = append(out, v)
@@ -141,10 +141,10 @@ func (s *Server) views(w *worker, self *conn) []*clientView {
 	return out
 }
 
-// onLoop runs f on the loop's thread and waits for it; with the world stopped
-// it runs here. w is nil if nobody's command asks.
+// onLoop runs f on the loop's thread and waits for it; on that thread, or with the
+// world stopped, it runs here. w is nil if nobody's command asks.
 func (s *Server) onLoop(w *worker, l *loop, f func()) {
-	if w.stopped() {
+	if w.stopped() || w != nil && w.l == l {
 		f()
 		return
 	}

@@ -136,7 +136,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 			return w.placeExclusive(c, spec)
 		}
 		// What visits many slots may have to sleep for one.
-		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil {
+		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {
 			w.offload(c, args)
 			return finished
 		}
@@ -223,6 +223,13 @@ func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 		w.enqueue(c, spec, w.cx.Args)
 	case w.mustPrepareLong(spec) && w.isLong(c, spec):
 		return tooLong
+	case spec.Tries && w.l != nil && !w.inGate:
+		mark := len(w.w.Buf)
+		w.call(c, spec)
+		if w.cx.GaveUp {
+			w.cx.GaveUp, w.w.Buf = false, w.w.Buf[:mark]
+			return tooLong
+		}
 	case spec.Blocks && !w.inGate:
 		w.callOutside(c, spec)
 	case spec.Lock == command.LockScan && !w.inGate:
@@ -333,7 +340,7 @@ func (w *worker) call(c *conn, spec *command.Spec) {
 }
 
 // invoke is call without the clock. It reports false if the command waits for
-// keys now.
+// keys now, or has given up.
 func (w *worker) invoke(c *conn, spec *command.Spec, args [][]byte) (over bool) {
 	w.cx.BindParts()
 	return w.invokeBound(c, spec, args)
@@ -353,9 +360,14 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if w.s.obs.monitors.any() {
 		given := slices.Clone(args) // the handler may replace some
 		w.runHandler(c, spec, args)
-		w.tellMonitors(c, spec, given)
+		if !w.cx.GaveUp {
+			w.tellMonitors(c, spec, given)
+		}
 	} else {
 		w.runHandler(c, spec, args)
+	}
+	if w.cx.GaveUp {
+		return false
 	}
 	if usage != nil && spec != w.s.execSpec {
 		w.chargeBytes(usage, args, before)

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"slices"
+
 	"clusternode/command"
 	"clusternode/metrics"
 )
@@ -37,13 +39,16 @@ func (s *Server) handleInfo(x *command.Ctx) {
 	for _, a := range x.Args[1:] {
 		names = append(names, string(a))
 	}
-	r := &reading{s: s, w: workerOf(x), self: connOf(x), now: x.Now}
-	text := string(s.figures().Info(nil, r, names...))
-	if s.sentinel != nil { // Redis Sentinel sends a bulk string in RESP3 too.
-		x.W.BulkString(text)
+	r := s.readingOf(x)
+	if len(names) == 0 && r.givesUp() { // the default sections need all loops
 		return
 	}
-	x.W.Verbatim("txt", text)
+	at := len(x.W.Buf)
+	x.W.Buf = s.figures().Info(slices.Grow(x.W.Buf, 6<<10), r, names...)
+	if r.sum != nil {
+		spareTotals.Put(r.sum)
+	}
+	x.W.WrapText(at, s.sentinel == nil) // Redis Sentinel sends a bulk string in RESP3 too.
 }
 
 // Short forms for the tables of figures.

@@ -26,7 +26,13 @@ type cpuReading struct {
 
 func (r *reading) processor() *cpuReading {
 	if r.cpu == nil {
-		t := &cpuReading{loops: r.totals().thread}
+		t := &cpuReading{}
+		if w := r.w; w != nil && w.l != nil && !w.stopped() && !r.givesUp() { // the only loop
+			w.thread = w.threadBase.Plus(osproc.ThreadTimes())
+			t.loops = w.thread
+		} else {
+			t.loops = r.totals().thread
+		}
 		t.sys, t.user, t.childSys, t.childUser = osproc.CPUTimes()
 		r.cpu = t
 	}

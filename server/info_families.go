@@ -19,8 +19,9 @@ var commandFamily = &family{
 }
 
 func (r *reading) commands(yield func(*metrics.Row)) {
-	for i := range r.totals().perCmd {
-		st := &r.totals().perCmd[i]
+	perCmd := r.totals().perCmd
+	for i := range perCmd {
+		st := &perCmd[i]
 		if st.calls+st.rejected+st.failed == 0 {
 			continue
 		}
@@ -72,8 +73,11 @@ var keyspaceFamily = &family{
 
 func (r *reading) databases(yield func(*metrics.Row)) {
 	for db := range r.s.ks.Databases() {
-		name := "db" + strconv.Itoa(db)
 		n, expires := r.s.ks.Visible(db)
+		if n == 0 && r.w != nil { // INFO shows no empty database
+			continue
+		}
+		name := "db" + strconv.Itoa(db)
 		row := metrics.Row{Labels: []string{name}, Fields: []metrics.Field{
 			{Name: "keys", Value: metrics.Int(int64(n))},
 			{Name: "expires", Value: metrics.Int(int64(expires))},

@@ -14,6 +14,8 @@ import (
 // executable is the path of this program, "" if it is unknown.
 var executable, _ = os.Executable()
 
+var processID = os.Getpid()
+
 // serverSection is INFO server.
 var serverSection = section{Title: "Server", Items: []item{
 	label("redis_version", func(*reading) string { return config.Version }),
@@ -35,7 +37,7 @@ var serverSection = section{Title: "Server", Items: []item{
 	label("atomicvar_api", func(*reading) string { return "sync/atomic" }),
 	label("gcc_version", func(*reading) string { return "0.0.0" }), // as Redis prints it for another compiler
 	label("go_version", func(*reading) string { return runtime.Version() }),
-	level("process_id", func(*reading) int64 { return int64(os.Getpid()) }).As("process_id"),
+	level("process_id", func(*reading) int64 { return int64(processID) }).As("process_id"),
 	label("process_supervised", func(r *reading) string { return r.s.cfg.String("supervised") }),
 	label("run_id", func(r *reading) string { return r.s.runID }),
 	level("tcp_port", func(r *reading) int64 { return int64(r.s.listeners.ServicePort()) }),

@@ -94,10 +94,10 @@ func (r *reading) ifThreaded(n int64) int64 {
 // payloads is how many payloads RESTORE took, after a check in full.
 func (r *reading) payloads() int64 {
 	n := int64(0)
-	for i := range r.totals().perCmd {
-		switch r.s.env.Table.ByID(i).Name {
-		case "restore", "restore-asking":
-			n += r.totals().perCmd[i].calls - r.totals().perCmd[i].failed
+	for _, name := range []string{"restore", "restore-asking"} {
+		if spec := r.s.env.Table.Lookup([]byte(name)); spec != nil {
+			st := &r.totals().perCmd[spec.ID()]
+			n += st.calls - st.failed
 		}
 	}
 	return n

@@ -36,7 +36,7 @@ func TestGoneWhileItsCommandRuns(t *testing.T) {
 			c := n.dial()
 			require.Equal(t, "+PONG", c.do("PING"))
 			n.s.pause.begin(time.Now().UnixMilli(), math.MaxInt64, true)
-			c.send("INFO") // offloaded, then held back by the pause
+			c.send("MEMORY", "DOCTOR") // offloaded, then held back by the pause
 			eventually(t, func() bool { return n.s.pause.blocked.Load() == 1 })
 			leave(c)
 			eventually(t, n.s.loops[0].quiet)

@@ -57,13 +57,13 @@ func (r *reading) totals() *totals {
 // some connections hold now; a loop with thousands is not to stop for them.
 func (r *reading) askLoops() {
 	var mu sync.Mutex
-	t, u := newTotals(r.s), &clientUsage{}
+	t, u := borrowTotals(r.s), &clientUsage{}
 	r.onLoops(func(l *loop) {
 		mu.Lock()
 		defer mu.Unlock()
 		w := l.worker()
 		t.add(w)
-		if !r.w.stopped() { // this is the loop's thread
+		if !r.w.stopped() && w != r.w { // this is the loop's thread; see processor for the asking one
 			w.thread = w.threadBase.Plus(osproc.ThreadTimes())
 		}
 		t.thread.Sys += w.thread.Sys
@@ -79,9 +79,12 @@ func (r *reading) askLoops() {
 }
 
 // onLoops runs f on the thread of each loop and waits for all of them; with the
-// world stopped it runs here.
+// world stopped, or on the only loop, it runs here.
 func (r *reading) onLoops(f func(l *loop)) {
-	if r.w.stopped() {
+	if r.givesUp() {
+		return
+	}
+	if r.w.stopped() || r.w != nil && r.w.l != nil {
 		for _, l := range r.s.loops {
 			f(l)
 		}
@@ -98,6 +101,16 @@ func (r *reading) onLoops(f func(l *loop)) {
 		case <-l.exited:
 		}
 	}
+}
+
+// givesUp is called before other loops are asked. A loop must not wait for them, so its
+// command gives up, and the rest of the reading is discarded.
+func (r *reading) givesUp() bool {
+	if r.w == nil || r.w.l == nil || r.w.stopped() || len(r.s.loops) == 1 {
+		return false
+	}
+	r.w.cx.GiveUp()
+	return true
 }
 
 // clients are the longest buffers of connections.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"maps"
+	"sync"
 
 	"clusternode/command"
 	"clusternode/internal/osproc"
@@ -18,6 +19,21 @@ type totals struct {
 func newTotals(s *Server) *totals {
 	t := &totals{perCmd: make([]cmdStats, s.env.Table.Len())}
 	t.errors = make(map[string]int64)
+	return t
+}
+
+// spareTotals holds *totals that no reading uses, because one is larger than an INFO reply.
+var spareTotals sync.Pool
+
+// borrowTotals is newTotals that reuses one from spareTotals.
+func borrowTotals(s *Server) *totals {
+	t, _ := spareTotals.Get().(*totals)
+	if t == nil || len(t.perCmd) != s.env.Table.Len() {
+		return newTotals(s)
+	}
+	clear(t.errors)
+	clear(t.perCmd)
+	*t = totals{workerStats: workerStats{errors: t.errors}, perCmd: t.perCmd}
 	return t
 }
 
@@ -49,7 +65,11 @@ func (t *totals) addStats(st *workerStats, keys *command.Stats, perCmd []cmdStat
 	t.keys.Expired += keys.Expired
 	t.keys.Dirty += keys.Dirty
 	for i := range perCmd {
-		a, b := &t.perCmd[i], &perCmd[i]
+		b := &perCmd[i]
+		if b.calls|b.nanos|b.rejected == 0 { // most commands are never called
+			continue
+		}
+		a := &t.perCmd[i]
 		a.calls += b.calls
 		a.nanos += b.nanos
 		a.rejected += b.rejected

@@ -18,17 +18,17 @@ func (s *Server) slotHeld(work string, longest time.Duration) {
 }
 
 // commandTimes sums the histograms of all workers. The caller is a pooled worker
-// outside the gate, or holds it; nil is some other goroutine.
+// outside the gate, holds it, or is the only loop; nil is some other goroutine.
 func (s *Server) commandTimes(w *worker) *latency.Histograms {
-	sum := latency.NewHistograms(s.env.Table)
+	sum := latency.BorrowHistograms(s.env.Table)
 	for _, l := range s.loops {
 		s.onLoop(w, l, func() { sum.Add(&l.worker().times) })
 	}
-	s.obs.latency.AddPooled(&sum)
+	s.obs.latency.AddPooled(sum)
 	if w != nil && w.l == nil {
 		sum.Add(&w.times)
 	}
-	return &sum
+	return sum
 }
 
 // resetCommandTimes starts all histograms anew; the world is stopped.
@@ -45,7 +45,15 @@ func (s *Server) handleLatencyHistogram(x *command.Ctx) {
 
 // latencyFamily is INFO latencystats; it is empty while latency-tracking is off.
 var latencyFamily = &family{Series: latency.CommandSeries, Rows: func(r *reading, yield func(*metrics.Row)) {
-	if t := &r.s.obs.latency; t.Tracking() {
-		t.CommandRows(r.s.commandTimes(r.w), func(id int) int64 { return r.totals().perCmd[id].nanos }, yield)
+	t := &r.s.obs.latency
+	if !t.Tracking() || r.givesUp() {
+		return
 	}
+	var totalNanos func(id int) int64
+	if r.w == nil { // only Prometheus shows them
+		totalNanos = func(id int) int64 { return r.totals().perCmd[id].nanos }
+	}
+	times := r.s.commandTimes(r.w)
+	t.CommandRows(times, totalNanos, yield)
+	times.Release()
 }}

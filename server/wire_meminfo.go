@@ -15,6 +15,9 @@ var memorySection = section{Title: "Memory", Items: []item{metrics.From((*readin
 func (r *reading) memory() *meminfo.Usage {
 	if r.mem == nil {
 		m := &meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: osproc.ResidentBytes()}
+		if w := r.w; w != nil && w.l != nil && !w.inGate { // an offloaded command's arguments count, too
+			m.Clients += int64(lengthOf(w.cx.Args))
+		}
 		m.Replicas = r.s.primary.BufferBytes() - r.s.primary.BacklogBytes()
 		m.Total = m.Used() + m.Clients + r.s.notesMemory()
 		r.s.peak.Raise(m.Total)

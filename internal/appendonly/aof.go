@@ -47,7 +47,8 @@ type AOF struct {
 	writer   *Writer     // guarded by mu; nil: the file is off
 	rewrites rewrites    // guarded by mu
 	places   []aof.Place // guarded by mu: where other histories begin, for the writer
-	locks    []aofLock   // guarded by mu
+	locksMu  sync.Mutex  // held during I/O, unlike mu, which INFO takes on an event loop
+	locks    []aofLock   // guarded by locksMu
 
 	failing atomic.Bool  // the last write or sync failed
 	size    atomic.Int64 // bytes of all files

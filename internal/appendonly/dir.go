@@ -28,8 +28,8 @@ func (a *AOF) aofDir() string {
 
 // lockDir creates the directory if necessary and locks the files of that name in it.
 func (a *AOF) lockDir(dir, name string) (err error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	a.locksMu.Lock()
+	defer a.locksMu.Unlock()
 	if slices.ContainsFunc(a.locks, func(l aofLock) bool { return l.covers(dir) }) {
 		return nil
 	}
@@ -76,8 +76,8 @@ func isSameFile(info os.FileInfo, path string) bool {
 
 // unlockExcept releases the locks on all directories but keep, which may be empty.
 func (a *AOF) unlockExcept(keep string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	a.locksMu.Lock()
+	defer a.locksMu.Unlock()
 	a.locks = slices.DeleteFunc(a.locks, func(l aofLock) bool {
 		if l.covers(keep) {
 			return false
@@ -105,8 +105,8 @@ func (a *AOF) rewriteInDir(w *Writer) bool {
 	log, err := a.openAOF()
 	if err != nil {
 		a.log.Warning("%v", err)
-		a.mu.Lock()
-		defer a.mu.Unlock()
+		a.locksMu.Lock()
+		defer a.locksMu.Unlock()
 		a.rewrites.fails++ // automatic rewrites back off
 		a.rewrites.tried = time.Now()
 		return false

@@ -93,7 +93,7 @@ func (t *Tracker) ReplyHistogram(x *command.Ctx, times *Histograms) {
 	var shown []*command.Spec
 	add := func(spec *command.Spec) {
 		for _, one := range append([]*command.Spec{spec}, spec.Subs...) {
-			if h := times.by[one.ID()]; h != nil && !(spec.InnerSubs && one != spec) {
+			if h := times.by[one.ID()]; h != nil && h.Total() > 0 && !(spec.InnerSubs && one != spec) {
 				shown = append(shown, one)
 			}
 		}
@@ -124,4 +124,22 @@ func (t *Tracker) ReplyHistogram(x *command.Ctx, times *Histograms) {
 			w.Int(int64(st.Count))
 		}
 	}
+}
+
+// spareSums holds empty *Histograms whose counters are allocated.
+var spareSums sync.Pool
+
+// BorrowHistograms is NewHistograms for a short-lived sum. It reuses memory that Release gave back.
+func BorrowHistograms(t *command.Table) *Histograms {
+	if h, _ := spareSums.Get().(*Histograms); h != nil && len(h.by) == t.Len() {
+		return h
+	}
+	h := NewHistograms(t)
+	return &h
+}
+
+// Release gives borrowed histograms back. The caller must not use them any more.
+func (t *Histograms) Release() {
+	t.empty()
+	spareSums.Put(t)
 }

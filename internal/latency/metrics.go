@@ -10,22 +10,28 @@ var CommandSeries = []metrics.Series{
 
 // CommandRows yields INFO latencystats: percentiles of each command that was called, in
 // microseconds. totalNanos returns a command's total execution time by its Spec.ID.
+// With a nil totalNanos, the rows have only what INFO prints.
 func (t *Tracker) CommandRows(times *Histograms, totalNanos func(id int) int64, yield func(*metrics.Row)) {
+	percentiles := *t.percentiles.Load()
 	for _, spec := range t.table.Specs() {
 		h := times.by[spec.ID()]
 		if h == nil || h.Total() == 0 {
 			continue
 		}
-		row := metrics.Row{Name: "latency_percentiles_usec_" + spec.FullName(), Labels: []string{spec.FullName()}}
-		row.Spread = &metrics.Spread{Count: h.Total(), Sum: float64(totalNanos(spec.ID())) / 1000,
-			Quantiles: make(map[float64]float64), Buckets: make(map[float64]uint64)}
-		for _, p := range *t.percentiles.Load() {
-			micros := float64(h.Percentile(p.percent)) / 1000
-			row.Fields = append(row.Fields, metrics.Field{Name: "p" + p.text, Value: metrics.Float(micros, 3)})
-			row.Spread.Quantiles[p.percent] = micros
+		row := metrics.Row{Name: "latency_percentiles_usec_" + spec.FullName(), Fields: make([]metrics.Field, len(percentiles))}
+		for i, p := range percentiles {
+			row.Fields[i] = metrics.Field{Name: "p" + p.text, Value: metrics.Float(float64(h.Percentile(p.percent))/1000, 3)}
 		}
-		for _, st := range h.Cumulative() {
-			row.Spread.Buckets[float64(st.Value/1000)] = st.Count
+		if totalNanos != nil {
+			row.Labels = []string{spec.FullName()}
+			row.Spread = &metrics.Spread{Count: h.Total(), Sum: float64(totalNanos(spec.ID())) / 1000,
+				Quantiles: make(map[float64]float64), Buckets: make(map[float64]uint64)}
+			for i, p := range percentiles {
+				row.Spread.Quantiles[p.percent] = row.Fields[i].Value.Number()
+			}
+			for _, st := range h.Cumulative() {
+				row.Spread.Buckets[float64(st.Value/1000)] = st.Count
+			}
 		}
 		yield(&row)
 	}
