@@ -28,5 +28,6 @@
 // runs that does not cover the registers is found by whoever walks it, and
 // reported as corrupt.
 //
-// Start reading at hll.go, then sparse.go. registers.go merges and counts.
+// Start reading at hll.go, then sparse.go. registers.go merges and counts,
+// with AVX2 where amd64 has it.
 package hll

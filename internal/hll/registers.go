@@ -41,13 +41,24 @@ func maxBytes(a, b uint64) uint64 {
 	return b + diff&(aWins-aWins>>7)
 }
 
+// mergeWords is the portable form of mergeDense.
+func mergeWords(registers *[Registers]byte, b *[DenseSize]byte) {
+	for g := range groups {
+		binary.LittleEndian.PutUint64(registers[g*8:], maxBytes(group(registers, g), denseGroup(b, g)))
+	}
+}
+
+// packWords is the portable form of packDense, which overwrites the registers of b.
+func packWords(b *[DenseSize]byte, registers *[Registers]byte) {
+	for g := range groups {
+		setDenseGroup(b, g, group(registers, g))
+	}
+}
+
 // Merge raises the registers to those of the bytes and reports whether these are sound.
 func Merge(registers *[Registers]byte, b []byte) bool {
 	if IsDense(b) {
-		d := (*[DenseSize]byte)(b)
-		for g := range groups {
-			binary.LittleEndian.PutUint64(registers[g*8:], maxBytes(group(registers, g), denseGroup(d, g)))
-		}
+		mergeDense(registers, (*[DenseSize]byte)(b))
 		return true
 	}
 	i := 0
@@ -66,7 +77,7 @@ func Merge(registers *[Registers]byte, b []byte) bool {
 }
 
 // RaiseAll has the result of Raise for each register that is not zero, in ascending
-// order, except that the caller must mark the count as stale.
+// order, except that the caller must mark the count as stale. It may merge b into the registers.
 func RaiseAll(b []byte, registers *[Registers]byte, limit int) (out []byte, ok bool) {
 	from := firstRun
 	for g := 0; g < groups && !IsDense(b); g++ {
@@ -79,53 +90,44 @@ func RaiseAll(b []byte, registers *[Registers]byte, limit int) (out []byte, ok b
 		}
 	}
 	if IsDense(b) {
-		d := (*[DenseSize]byte)(b)
-		for g := range groups {
-			old := denseGroup(d, g)
-			if w := maxBytes(old, group(registers, g)); w != old {
-				setDenseGroup(d, g, w)
-			}
-		}
+		mergeDense(registers, (*[DenseSize]byte)(b))
+		packDense((*[DenseSize]byte)(b), registers)
 	}
 	return b, true
 }
 
-// tally counts register values. Each byte of a word has its own counters, so that
-// increments of a frequent value do not wait for each other.
-type tally [8][64]uint32
-
-func (t *tally) add(w uint64) {
-	t[0][w&63]++
-	t[1][w>>8&63]++
-	t[2][w>>16&63]++
-	t[3][w>>24&63]++
-	t[4][w>>32&63]++
-	t[5][w>>40&63]++
-	t[6][w>>48&63]++
-	t[7][w>>56&63]++
-}
-
-// estimate takes the registers that were not added to be zero.
-func (t *tally) estimate() uint64 {
+// histogramOfWords is the portable form of histogramOf, which counts the registers of each value.
+func histogramOfWords(registers *[Registers]byte) [64]int {
+	// Each byte of a word has its own counters, so that increments of a frequent value
+	// do not wait for each other.
+	var t [8][64]uint32
+	for g := range groups {
+		if w := group(registers, g); w != 0 {
+			t[0][w&63]++
+			t[1][w>>8&63]++
+			t[2][w>>16&63]++
+			t[3][w>>24&63]++
+			t[4][w>>32&63]++
+			t[5][w>>40&63]++
+			t[6][w>>48&63]++
+			t[7][w>>56&63]++
+		}
+	}
 	histogram := [64]int{0: Registers}
 	for v := 1; v < len(histogram); v++ {
-		n := int(t[0][v] + t[1][v] + t[2][v] + t[3][v] + t[4][v] + t[5][v] + t[6][v] + t[7][v])
-		histogram[v] = n
-		histogram[0] -= n
+		for i := range t {
+			histogram[v] += int(t[i][v])
+		}
+		histogram[0] -= histogram[v]
 	}
-	return estimate(&histogram)
+	return histogram
 }
 
 // Count estimates how many elements were added; ok is false if the bytes are
 // corrupt.
 func Count(b []byte) (n uint64, ok bool) {
 	if IsDense(b) {
-		var t tally
-		d := (*[DenseSize]byte)(b)
-		for g := range groups {
-			t.add(denseGroup(d, g))
-		}
-		return t.estimate(), true
+		return countDense((*[DenseSize]byte)(b)), true
 	}
 	histogram := [64]int{0: Registers}
 	covered, set := 0, 0
@@ -144,16 +146,17 @@ func Count(b []byte) (n uint64, ok bool) {
 	return estimate(&histogram), covered == Registers
 }
 
+// countDense is not inlined, so that counting a sparse value needs no large stack frame.
+//
+//go:noinline
+func countDense(b *[DenseSize]byte) uint64 {
+	var registers [Registers]byte
+	mergeDense(&registers, b)
+	return CountRegisters(&registers)
+}
+
 // CountRegisters is Count of registers that Merge has filled.
 func CountRegisters(registers *[Registers]byte) uint64 {
-	var t tally
-	for g := 0; g < groups; g += 4 {
-		if group(registers, g)|group(registers, g+1)|group(registers, g+2)|group(registers, g+3) == 0 {
-			continue
-		}
-		for i := range 4 {
-			t.add(group(registers, g+i))
-		}
-	}
-	return t.estimate()
+	histogram := histogramOf(registers)
+	return estimate(&histogram)
 }

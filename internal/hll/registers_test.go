@@ -53,6 +53,40 @@ func TestRaiseAllMatchesRaise(t *testing.T) {
 	}
 }
 
+// TestDenseForms compares the portable functions and those for this CPU with single registers.
+func TestDenseForms(t *testing.T) {
+	r := rand.New(rand.NewPCG(9, 10))
+	for _, values := range []int{1, 2, 20, 64} {
+		var dense [DenseSize]byte
+		var start, union [Registers]byte
+		var histogram [64]int
+		for i := range HeaderSize {
+			dense[i] = 0xff
+		}
+		packed := dense
+		for i := range start {
+			v := byte(r.IntN(values))
+			setDense(dense[HeaderSize:], i, v)
+			start[i] = byte(r.IntN(values))
+			union[i] = max(start[i], v)
+			setDense(packed[HeaderSize:], i, union[i])
+			histogram[union[i]]++
+		}
+		for _, merge := range []func(*[Registers]byte, *[DenseSize]byte){mergeDense, mergeWords} {
+			got := start
+			merge(&got, &dense)
+			require.True(t, got == union)
+		}
+		for _, pack := range []func(*[DenseSize]byte, *[Registers]byte){packDense, packWords} {
+			got := append(dense[:], "after"...)
+			pack((*[DenseSize]byte)(got), &union)
+			require.True(t, string(got) == string(packed[:])+"after")
+		}
+		require.Equal(t, histogram, histogramOf(&union))
+		require.Equal(t, histogram, histogramOfWords(&union))
+	}
+}
+
 // TestSeek compares seek with a walk over single runs, also in corrupt bytes.
 func TestSeek(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 8))
