@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"math/bits"
+	"slices"
 )
 
 const (
@@ -47,39 +48,19 @@ func (c *Compressor) Compress(dst, src []byte, limit int) ([]byte, bool) {
 		return dst, false
 	}
 	c.begin(len(src))
-	start, from := len(dst), 0 // from: the first literal that is not written yet
-	end := len(src) - 2        // the last two bytes begin nothing
-	// used is the output so far, with the literals and their control byte.
-	used := func(i int) int { return len(dst) - start + 1 + i - from }
-	i := 0
-	for i < end {
-		at, back := c.find(src, i, min(from+maxLiteral, end))
-		if at > i && used(at-1) >= limit {
+	start := len(dst)
+	from, i := 0, 0 // from: the first literal that is not written yet
+	for end := len(src) - 2; i < end; {
+		// The output grows in steps, so that a long text that compresses well needs little memory.
+		stop := min(i+stepSize, end)
+		dst = slices.Grow(dst, stop-from+(stop-from)/maxLiteral+2*maxLiteral)
+		var o int
+		if o, from, i = c.step(dst[:cap(dst)], len(dst), start+limit, src, from, i, stop); o < 0 {
 			return dst[:start], false
 		}
-		if i = at; back == 0 {
-			if i-from == maxLiteral {
-				dst = appendLiterals(dst, src[from:i])
-				from = i
-			}
-			continue
-		}
-		if room := limit - used(i); room <= 4 && (i > from || room <= 3) {
-			return dst[:start], false
-		}
-		dst = appendLiterals(dst, src[from:i])
-		n := repeatLength(src, i, back)
-		dst = appendRepeat(dst, n, back)
-		i += n
-		from = i
-		if i >= end {
-			break
-		}
-		for at := i - 2; at < i; at++ {
-			c.place[hash(three(src, at))] = c.base + uint32(at+1)
-		}
+		dst = dst[:o]
 	}
-	if used(i)+3 > limit {
+	if len(dst)-start+1+i-from+3 > limit {
 		return dst[:start], false
 	}
 	for len(src)-from > maxLiteral {
@@ -90,27 +71,89 @@ func (c *Compressor) Compress(dst, src []byte, limit int) ([]byte, bool) {
 	return dst, true
 }
 
-func three(src []byte, i int) uint32 {
-	b := src[i : i+3 : i+3]
-	return uint32(binary.BigEndian.Uint16(b))<<8 | uint32(b[2])
-}
+// stepSize is how many positions one call of step examines at most.
+const stepSize = 16 << 10
 
-// find enters the positions from i on into the table until one starts a repeat. It
-// returns that position and the repeat's distance, or stop and 0.
-func (c *Compressor) find(src []byte, i, stop int) (at, back int) {
+// step examines the positions of src from i up to stop, and writes to out at o. It returns
+// the new o, from and i; o is -1 if the output comes too close to limit.
+func (c *Compressor) step(out []byte, o, limit int, src []byte, from, i, stop int) (int, int, int) {
 	base := int(c.base) + 1
-	v := uint32(src[i])<<8 | uint32(src[i+1])
-	for _, b := range src[i+2 : stop+2] {
-		v = v<<8&0xffffff | uint32(b)
+	for i < stop {
+		v := three(src, i)
 		slot := &c.place[hash(v)]
 		last := int(*slot) - base
 		*slot = uint32(base + i)
-		if last > max(0, i-maxBack-1) && three(src, last) == v {
-			return i, i - last
+		literals := i - from
+		room := limit - o - 1 - literals
+		if last <= max(0, i-maxBack-1) || three(src, last) != v {
+			if room <= 0 {
+				return -1, from, i
+			}
+			if i++; literals == maxLiteral-1 {
+				out[o] = maxLiteral - 1
+				copyRun(out[o+1:], src[from:])
+				o, from = o+1+maxLiteral, i
+			}
+			continue
 		}
-		i++
+		if room <= 4 && (literals > 0 || room <= 3) {
+			return -1, from, i
+		}
+		if literals > 0 {
+			out[o] = byte(literals - 1)
+			if from+maxLiteral <= len(src) {
+				copyRun(out[o+1:], src[from:])
+			} else {
+				for j, b := range src[from:i] {
+					out[o+1+j] = b
+				}
+			}
+			o += 1 + literals
+		}
+		n := 0
+		if i+shortRepeat+2 <= len(src) {
+			if diff := word(src, i+3) ^ word(src, last+3); diff != 0 {
+				n = 3 + bits.TrailingZeros64(diff)/8
+			} else if diff := word(src, i+11) ^ word(src, last+11); diff != 0 {
+				n = 11 + bits.TrailingZeros64(diff)/8
+			}
+		}
+		if n == 0 {
+			n = repeatLength(src, i, i-last)
+		}
+		code, offset := out[o:o+3:o+3], i-last-1
+		if n < 9 {
+			code[0], code[1] = byte((n-2)<<5|offset>>8), byte(offset)
+			o += 2
+		} else {
+			code[0], code[1], code[2] = byte(7<<5|offset>>8), byte(n-9), byte(offset)
+			o += 3
+		}
+		i += n
+		from = i
+		if i+2 < len(src) {
+			four := binary.BigEndian.Uint32(src[i-2 : i+2 : i+2])
+			c.place[hash(four>>8)] = uint32(base + i - 2)
+			c.place[hash(four&0xffffff)] = uint32(base + i - 1)
+		}
 	}
-	return stop, 0
+	return o, from, i
+}
+
+// shortRepeat is the length up to which step measures a repeat itself.
+const shortRepeat = 19
+
+func word(p []byte, i int) uint64 { return binary.LittleEndian.Uint64(p[i : i+8 : i+8]) }
+
+// copyRun copies maxLiteral bytes. That is faster than copying only the bytes that are needed.
+func copyRun(dst, src []byte) {
+	run := [maxLiteral]byte(src)
+	*(*[maxLiteral]byte)(dst) = run
+}
+
+func three(src []byte, i int) uint32 {
+	b := src[i : i+3 : i+3]
+	return uint32(binary.BigEndian.Uint16(b))<<8 | uint32(b[2])
 }
 
 // repeatLength is the length of the repeat at i. It stops before the last two
@@ -122,11 +165,11 @@ func repeatLength(src []byte, i, back int) int {
 	}
 	a, b := src[i:], src[i-back:]
 	n := 3
-	if most == maxRepeat && a[15] == b[15] && a[most-1] == b[most-1] && bytes.Equal(a[:most], b[:most]) {
+	if most == maxRepeat && a[most-1] == b[most-1] && bytes.Equal(a[:most], b[:most]) {
 		return most // common in sparse bitmaps and padding
 	}
 	for ; n+8 <= most; n += 8 {
-		if diff := binary.LittleEndian.Uint64(a[n:n+8]) ^ binary.LittleEndian.Uint64(b[n:n+8]); diff != 0 {
+		if diff := word(a, n) ^ word(b, n); diff != 0 {
 			return n + bits.TrailingZeros64(diff)/8
 		}
 	}
@@ -145,60 +188,65 @@ func appendLiterals(dst, run []byte) []byte {
 	return append(dst, run...)
 }
 
-func appendRepeat(dst []byte, n, back int) []byte {
-	o := back - 1
-	if n-2 < 7 {
-		dst = append(dst, byte((n-2)<<5|o>>8))
-	} else {
-		dst = append(dst, byte(7<<5|o>>8), byte(n-2-7))
-	}
-	return append(dst, byte(o))
-}
-
 // ErrCorrupt is returned for input that is not in the format, or does not have
 // the length that was promised.
 var ErrCorrupt = errors.New("lzf: corrupt input")
 
+// maxExpansion is the most bytes of text that one compressed byte stands for.
+const maxExpansion = maxRepeat / 3
+
 // Decompress appends the text of src, which has exactly n bytes, to dst.
 func Decompress(dst, src []byte, n int) ([]byte, error) {
+	if n < 0 || n/maxExpansion > len(src) {
+		return dst, ErrCorrupt
+	}
 	start := len(dst)
-	for i := 0; i < len(src); {
+	dst = slices.Grow(dst, n)
+	if !expand(dst[start:start+n], src) {
+		return dst, ErrCorrupt
+	}
+	return dst[:start+n], nil
+}
+
+// expand reports whether src is valid and fills out exactly.
+func expand(out, src []byte) bool {
+	i, o := 0, 0
+	for i+1 < len(src) { // every run has at least two bytes
 		control := int(src[i])
 		i++
 		if control < maxLiteral {
-			end := i + control + 1
-			if end > len(src) || len(dst)-start+control+1 > n {
-				return dst[:start], ErrCorrupt
+			length := control + 1
+			switch {
+			case i+maxLiteral <= len(src) && o+maxLiteral <= len(out):
+				copyRun(out[o:], src[i:])
+			case i+length <= len(src) && o+length <= len(out):
+				copy(out[o:], src[i:i+length])
+			default:
+				return false
 			}
-			dst = append(dst, src[i:end]...)
-			i = end
+			i, o = i+length, o+length
 			continue
 		}
-		length := control >> 5
-		if length == 7 {
-			if i == len(src) {
-				return dst[:start], ErrCorrupt
-			}
+		length := control>>5 + 2
+		if length == 9 {
 			length += int(src[i])
-			i++
+			if i++; i == len(src) {
+				return false
+			}
 		}
-		if i == len(src) {
-			return dst[:start], ErrCorrupt
-		}
-		length += 2
-		at := len(dst) - (control&31<<8 | int(src[i])) - 1
+		at, end := o-(control&31<<8|int(src[i]))-1, o+length
 		i++
-		if at < start || len(dst)-start+length > n {
-			return dst[:start], ErrCorrupt
+		switch {
+		case at < 0 || end > len(out):
+			return false
+		case length <= maxLiteral && at+length <= o && o+maxLiteral <= len(out):
+			copyRun(out[o:], out[at:])
+		default:
+			for o < end { // a repeat that overlaps itself doubles what is there
+				o += copy(out[o:end], out[at:o])
+			}
 		}
-		for length > 0 { // a repeat that overlaps itself doubles what is there
-			step := min(length, len(dst)-at)
-			dst = append(dst, dst[at:at+step]...)
-			length -= step
-		}
+		o = end
 	}
-	if len(dst)-start != n {
-		return dst[:start], ErrCorrupt
-	}
-	return dst, nil
+	return i == len(src) && o == len(out)
 }

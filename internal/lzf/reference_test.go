@@ -54,7 +54,7 @@ func TestAgainstBytewise(t *testing.T) {
 	for round := range 1500 {
 		size := minInput + r.IntN(600)
 		if round%50 == 0 {
-			size = 20_000
+			size = 2*stepSize + r.IntN(100)
 		}
 		src := make([]byte, size)
 		letters, noise := 1<<r.IntN(9), 1<<r.IntN(10)
@@ -71,5 +71,18 @@ func TestAgainstBytewise(t *testing.T) {
 			require.Equal(t, wantOK, ok, "round %d", round)
 			require.True(t, bytes.Equal(want, got), "round %d", round)
 		}
+		back, err := Decompress(nil, whole, size)
+		require.NoError(t, err)
+		require.True(t, bytes.Equal(src, back), "round %d", round)
 	}
+}
+
+func appendRepeat(dst []byte, n, back int) []byte {
+	o := back - 1
+	if n-2 < 7 {
+		dst = append(dst, byte((n-2)<<5|o>>8))
+	} else {
+		dst = append(dst, byte(7<<5|o>>8), byte(n-2-7))
+	}
+	return append(dst, byte(o))
 }
