@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"slices"
 
 	"clusternode/internal/bitvec"
@@ -47,12 +48,12 @@ func bitop(c *Ctx) {
 		c.W.Error("ERR BITOP " + op.name + " must be called with at least two source keys.")
 		return
 	}
-	result, ok := c.bitopResult(op)
+	size, ok := c.bitopSize()
 	if !ok {
 		return
 	}
 	dest := &c.Keys[0]
-	if len(result) == 0 {
+	if size == 0 {
 		c.delete(dest)
 		if op.recent {
 			c.Rewrite(wordDel, dest.Bytes)
@@ -60,7 +61,8 @@ func bitop(c *Ctx) {
 		c.W.Int(0)
 		return
 	}
-	if c.putResult(dest, keyspace.TypeString, keyspace.EncRaw, result) != nil {
+	result, err := c.storeBitop(op, size)
+	if err != nil {
 		c.W.Error(resp.ErrOOM)
 		return
 	}
@@ -70,43 +72,79 @@ func bitop(c *Ctx) {
 	}
 	c.Notify(NotifyString, "set", dest)
 	c.W.Int(int64(len(result)))
-	c.KeepScratch(result)
 }
 
-// bitopResult combines all sources, as long as the longest of them, in memory
-// of its own: the target may be one of them. ok is false after an error was
-// replied.
-func (c *Ctx) bitopResult(op *bitOperator) (result []byte, ok bool) {
+// bitopSize is the length of the longest source. ok is false after an error was replied.
+func (c *Ctx) bitopSize() (size int, ok bool) {
 	sources := c.Keys[1:]
-	size := 0
 	for i := range sources {
 		e := c.Read(&sources[i])
 		if !c.StringAt(e) {
-			return nil, false
+			return 0, false
 		}
 		if e.Exists() {
 			size = max(size, len(e.Value()))
 		}
 	}
-	if size == 0 {
-		return nil, true
+	return size, true
+}
+
+// bitopSource is the value of source i, or nil if the key is missing.
+func (c *Ctx) bitopSource(i int) []byte {
+	k := &c.Keys[1+i]
+	if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() {
+		return e.Value()
 	}
-	value := func(i int) []byte {
-		k := &sources[i]
-		if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() {
-			return e.Value()
+	return nil
+}
+
+// storeBitop computes the result and stores it in the target.
+func (c *Ctx) storeBitop(op *bitOperator, size int) (result []byte, err error) {
+	dest := &c.Keys[0]
+	if full := c.bitopInPlace(op, size); full != nil {
+		// The copy only allocates the entry, and is cheaper than a buffer in the Go heap.
+		if err := c.putResult(dest, keyspace.TypeString, keyspace.EncRaw, full); err != nil {
+			return nil, err
 		}
-		return nil
+		result = dest.Part.Own(dest.Hash, dest.Bytes, dest.Part.Find(dest.Hash, dest.Bytes)).Value()
+		c.combineSources(op, result)
+		return result, nil
 	}
 	if result = c.Scratch(); cap(result) < size {
 		result = make([]byte, size)
+		c.KeepScratch(result)
 	}
 	result = result[:size]
+	c.combineSources(op, result)
+	return result, c.putResult(dest, keyspace.TypeString, keyspace.EncRaw, result)
+}
+
+// bitopInPlace returns a source of the result's size if a long result can be computed in
+// the target's entry. That requires that no source is overwritten before it is read.
+func (c *Ctx) bitopInPlace(op *bitOperator, size int) (full []byte) {
+	if size <= maxScratch {
+		return nil
+	}
+	for i := range c.Keys[1:] {
+		v := c.bitopSource(i)
+		if bytes.Equal(c.Keys[1+i].Bytes, c.Keys[0].Bytes) && (i > 0 || op.last != nil || len(v) < size) {
+			return nil
+		}
+		if full == nil && len(v) == size {
+			full = v
+		}
+	}
+	return full
+}
+
+// combineSources overwrites all of result, which is as long as the longest source.
+func (c *Ctx) combineSources(op *bitOperator, result []byte) {
+	sources, size, value := c.Keys[1:], len(result), c.bitopSource
 	fold, first := op.fold, 0
 	switch {
 	case op.name == "NOT":
 		bitvec.Not(result, value(0))
-		return result, true
+		return
 	case op.name == "ONE":
 		fold = exactlyOne(size)
 	case op.last != nil:
@@ -123,7 +161,6 @@ func (c *Ctx) bitopResult(op *bitOperator) (result []byte, ok bool) {
 	case len(sources) == 1:
 		copy(result, folded)
 	}
-	return result, true
 }
 
 // costOfBitOp: every source is read and the result written.

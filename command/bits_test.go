@@ -83,3 +83,38 @@ func TestBitOperationsAgainstTwin(t *testing.T) {
 		}
 	}
 }
+
+// TestLongBitop: results that are computed in the target's entry equal those of short values,
+// also when the target is a source.
+func TestLongBitop(t *testing.T) {
+	n := newNode(t, StringSpecs, BitmapSpecs, GenericSpecs)
+	r := rand.New(rand.NewPCG(7, 8))
+	const repeat = maxScratch/16 + 1
+	stretch := func(s string) string {
+		var out []byte
+		for i := range len(s) {
+			out = append(out, bytes.Repeat([]byte{s[i]}, repeat)...)
+		}
+		return string(out)
+	}
+	names := []string{"a", "b", "c", "missing"}
+	for range 200 {
+		for _, name := range names[:3] {
+			v := string(randomBits(r, []int{3, 16, 20, 20}[r.IntN(4)]))
+			n.do("SET", "{k}short"+name, v, "EX", "1000")
+			n.do("SET", "{k}long"+name, stretch(v), "EX", "1000")
+		}
+		n.do("DEL", "{k}shortmissing", "{k}longmissing")
+		op := bitOperators[r.IntN(len(bitOperators))].name
+		short, long := []string{"BITOP", op}, []string{"BITOP", op}
+		for range 2 + r.IntN(3) {
+			name := names[r.IntN(len(names))]
+			short, long = append(short, "{k}short"+name), append(long, "{k}long"+name)
+		}
+		require.Equal(t, n.do(short...).IsError(), n.do(long...).IsError())
+		for _, name := range names {
+			require.True(t, stretch(n.do("GET", "{k}short"+name).Str) == n.do("GET", "{k}long"+name).Str, "%s after %q", name, long)
+			require.Equal(t, n.do("TTL", "{k}short"+name), n.do("TTL", "{k}long"+name))
+		}
+	}
+}
