@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 
@@ -113,15 +114,16 @@ options:
 		c.W.Error(resp.ErrSyntax)
 		return
 	}
+	args := append(make([][]byte, 0, len(c.Args)), c.Args[:first]...)
+	digits := make([]byte, 0, len(triples)/3*17)
 	for i := 0; i < len(triples); i += 3 {
-		if _, ok := c.geoPoint(triples[i:]); !ok {
+		p, ok := c.geoPoint(triples[i:])
+		if !ok {
 			return
 		}
-	}
-	args := append(make([][]byte, 0, len(c.Args)), c.Args[:first]...)
-	for i := 0; i < len(triples); i += 3 {
-		p, _ := c.geoPoint(triples[i:])
-		args = append(args, strconv.AppendUint(nil, geo.Encode(p, geo.MaxStep).Bits, 10), triples[i+2])
+		at := len(digits)
+		digits = strconv.AppendUint(digits, geo.Encode(p, geo.MaxStep).Bits, 10)
+		args = append(args, digits[at:len(digits):len(digits)], triples[i+2])
 	}
 	c.Args = args
 	c.RewriteArgs(edit{0, wordZadd})
@@ -231,23 +233,35 @@ func costOfPlaces(kind int) func(*Ctx) int64 {
 		}
 		members := z.Len()
 		if int64(members)*each > longCost && len(c.Args) <= maxEstimatedArgs {
-			members = c.geoCandidates(kind, &z)
+			members = c.geoCandidates(kind, &z, int(longCost/each/4))
 		}
 		return int64(members) * each
 	}
 }
 
-// geoCandidates is the number of members that a search tests at most. It does not reply.
-func (c *Ctx) geoCandidates(kind int, z *object.ZSet) (n int) {
+// geoCandidates is the number of members that a search tests, or an upper bound that is at
+// most few. It does not reply.
+func (c *Ctx) geoCandidates(kind int, z *object.ZSet, few int) (n int) {
 	saved := *c.W
 	q := geoQuery{unit: 1}
 	ok := q.parse(c, kind, z, true)
 	*c.W = saved // the handler will report the error
-	if ok {
-		q.eachCell(func(lo, hi float64) bool {
-			n += z.RankOfScore(hi, false) - z.RankOfScore(lo, false)
-			return true
-		})
+	if !ok {
+		return 0
+	}
+	// The cells are usually close in the order of scores, and one range is cheaper to count.
+	first, end := math.Inf(1), 0.0
+	var cells [9][2]float64
+	used := cells[:0]
+	q.eachCell(func(lo, hi float64) bool {
+		first, end, used = min(first, lo), max(end, hi), append(used, [2]float64{lo, hi})
+		return true
+	})
+	if all := z.RankOfScore(end, false) - z.RankOfScore(first, false); all <= few {
+		return max(all, 0)
+	}
+	for _, cell := range used {
+		n += z.RankOfScore(cell[1], false) - z.RankOfScore(cell[0], false)
 	}
 	return n
 }
