@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"strconv"
+	"sync"
 
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -121,7 +122,9 @@ func restore(c *Ctx) {
 		c.W.Error(errRestoreTTL)
 		return
 	}
-	v, err := c.restored(k)
+	buf := restoreBuffers.Get().(*rdb.Buffers)
+	defer restoreBuffers.Put(buf)
+	v, err := c.restored(k, buf)
 	if err != nil {
 		c.restoreFailed(k, err)
 		return
@@ -152,8 +155,10 @@ func restore(c *Ctx) {
 	}
 }
 
-// restored is the value that RESTORE has got.
-func (c *Ctx) restored(k *Key) (rdb.Value, error) {
+var restoreBuffers = sync.Pool{New: func() any { return new(rdb.Buffers) }}
+
+// restored is the value that RESTORE has got. Its bytes may lie in buf.
+func (c *Ctx) restored(k *Key, buf *rdb.Buffers) (rdb.Value, error) {
 	if r := c.C.Received; r != nil {
 		return r.take(k.Part)
 	}
@@ -161,7 +166,7 @@ func (c *Ctx) restored(k *Key) (rdb.Value, error) {
 	if err != nil {
 		return rdb.Value{}, err
 	}
-	return in.Value(k.Part.Space(), c.Env.rdbLimits())
+	return in.TransientValue(k.Part.Space(), c.Env.rdbLimits(), buf)
 }
 
 // rewriteRestore says what replicas get where that is not what came: a time to live that counts

@@ -2,6 +2,7 @@ package rdb
 
 import (
 	"iter"
+	"sync"
 
 	"clusternode/object"
 )
@@ -16,12 +17,18 @@ type Node struct {
 	Plain    bool // it is the element
 }
 
+var packers = sync.Pool{New: func() any { return new(packer) }}
+
 // Nodes are the nodes of a list, each alive until the next one.
 func Nodes(sp *object.Space, v Value) iter.Seq[Node] {
 	return func(yield func(Node) bool) {
 		l := object.ListOf(sp, v.Enc, v.Bytes)
 		it := l.Iter(0, false)
-		var pack packer
+		pack := packers.Get().(*packer)
+		defer func() {
+			pack.b = reusable(pack.b)
+			packers.Put(pack)
+		}()
 		for n, plain := range l.Nodes {
 			if plain && it.Next() {
 				if !yield(Node{it.Element(), 1, true}) {

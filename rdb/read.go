@@ -14,6 +14,28 @@ func (r *Reader) Value(sp *object.Space, lim *Limits) (Value, error) {
 	return d.next()
 }
 
+// Buffers is memory that TransientValue reuses. The zero value is ready.
+type Buffers struct{ text, spare, pack []byte }
+
+// TransientValue is Value without copies: the bytes of the result may lie in the input or in
+// buf, must not be changed, and are valid until buf is used again.
+func (r *Reader) TransientValue(sp *object.Space, lim *Limits, buf *Buffers) (Value, error) {
+	r.text, r.spare = buf.text, buf.spare
+	d := decoder{Reader: r, sp: sp, lim: lim, pack: packer{b: buf.pack}, passing: true}
+	v, err := d.next()
+	*buf = Buffers{reusable(r.text), reusable(r.spare), reusable(d.pack.b)}
+	r.text, r.spare = nil, nil
+	return v, err
+}
+
+// reusable is b, or nil if it is too large to keep.
+func reusable(b []byte) []byte {
+	if cap(b) > flushSize {
+		return nil
+	}
+	return b[:0]
+}
+
 // next reads a value with its kind.
 func (d *decoder) next() (Value, error) {
 	b, err := d.byte()

@@ -34,20 +34,14 @@ type packReader struct {
 	ok bool
 }
 
-// next takes an element.
-func (n *packReader) next() (v listpack.Value) {
-	if n.at < 0 {
-		n.ok = false
-		return v
-	}
-	v = listpack.Get(n.lp, n.at)
-	n.at = listpack.Next(n.lp, n.at)
-	return v
-}
-
 // number takes an element that is a number.
 func (n *packReader) number() int64 {
-	v := n.next()
+	if n.at < 0 {
+		n.ok = false
+		return 0
+	}
+	v := listpack.Get(n.lp, n.at)
+	n.at = listpack.Next(n.lp, n.at)
 	if !v.IsInt {
 		n.ok = false
 	}
@@ -67,7 +61,9 @@ func (n *packReader) count() int64 {
 // skip takes some elements.
 func (n *packReader) skip(count int64) {
 	for ; count > 0 && n.ok; count-- {
-		n.next()
+		if n.ok = n.at >= 0; n.ok {
+			n.at = listpack.Next(n.lp, n.at)
+		}
 	}
 }
 

@@ -228,8 +228,8 @@ func AppendEntry(dst, s []byte) []byte {
 	}
 	var b [5]byte
 	switch n := len(s); {
-	case n < 64:
-		dst = append(dst, str6|byte(n))
+	case n < 64: // the backlen is one byte
+		return append(append(append(dst, str6|byte(n)), s...), byte(1+n))
 	case n < 4096:
 		dst = append(dst, str12|byte(n>>8), byte(n))
 	default:
