@@ -121,53 +121,50 @@ func (c *chunk) give(at, n int) (spare int) {
 	return end - first
 }
 
-// chunkLists holds the chunks of one kind by the length of their longest free
-// run: bucket i has those of bits.Len(longest) == i, 0 the full ones.
-type chunkLists [12]*chunk
+// chunkLists holds the chunks of one kind by the length of their longest free run.
+type chunkLists struct {
+	heads  [chunkGrains + 1]*chunk
+	filled bitmap // bit i says that heads[i+1] is not nil
+}
 
-// find returns a chunk with a run of n, from the fullest ones that have one,
-// or nil. Where the bucket does not tell, only a few are looked at.
+// find returns the chunk whose longest free run fits n most closely, or nil.
 func (l *chunkLists) find(n int) *chunk {
-	first := bits.Len(uint(n))
-	tries := 8
-	for c := l[first]; c != nil && tries > 0; c = c.next {
-		if c.longest >= n {
-			return c
-		}
-		tries--
-	}
-	for _, c := range l[first+1:] {
-		if c != nil {
-			return c
-		}
+	if i := l.filled.next(n-1, true); i < chunkGrains {
+		return l.heads[i+1]
 	}
 	return nil
 }
 
 func (l *chunkLists) add(c *chunk) {
-	c.bucket = bits.Len(uint(c.longest))
-	head := l[c.bucket]
+	c.bucket = c.longest
+	head := l.heads[c.bucket]
 	c.prev, c.next = nil, head
 	if head != nil {
 		head.prev = c
 	}
-	l[c.bucket] = c
+	l.heads[c.bucket] = c
+	if c.bucket > 0 {
+		l.filled.set(c.bucket-1, 1)
+	}
 }
 
 func (l *chunkLists) remove(c *chunk) {
 	if c.prev != nil {
 		c.prev.next = c.next
 	} else {
-		l[c.bucket] = c.next
+		l.heads[c.bucket] = c.next
 	}
 	if c.next != nil {
 		c.next.prev = c.prev
 	}
 	c.prev, c.next = nil, nil
+	if c.bucket > 0 && l.heads[c.bucket] == nil {
+		l.filled.clear(c.bucket-1, 1)
+	}
 }
 
 func (l *chunkLists) update(c *chunk) {
-	if bits.Len(uint(c.longest)) != c.bucket {
+	if c.longest != c.bucket {
 		l.remove(c)
 		l.add(c)
 	}

@@ -107,3 +107,27 @@ func TestBuffersDoNotOverlap(t *testing.T) {
 	require.Zero(t, pool.Stats().Used)
 	require.Zero(t, pool.Stats().Spare)
 }
+
+// A chunk holds two of these runs, and its rest is nearly as long as a third.
+func TestFreedRunsAreFound(t *testing.T) {
+	const size = 1_500_000
+	pool := NewPool(PoolOptions{})
+	defer pool.Close()
+	buffers := make([]Buffer, 40)
+	fill := func(i int) {
+		var err error
+		buffers[i], err = pool.NewBuffer(size)
+		require.NoError(t, err)
+	}
+	for i := range buffers {
+		fill(i)
+	}
+	opened := pool.Stats().Opened
+	for i := 0; i < len(buffers); i += 2 {
+		pool.FreeBuffer(&buffers[i])
+	}
+	for i := 0; i < len(buffers); i += 2 {
+		fill(i)
+	}
+	require.Equal(t, opened, pool.Stats().Opened)
+}
