@@ -16,8 +16,8 @@ const (
 	chunkBytes   = 4 << 20
 	chunkGrains  = chunkBytes / granule
 	pageGrains   = pageBytes / granule
-	maxRunGrains = 512      // longer blocks are mappings of their own
-	deadLimit    = 64 << 20 // bytes of free mappings that wait for Trim; see limitDead
+	maxRunGrains = 512       // longer blocks are mappings of their own
+	deadLimit    = 128 << 20 // bytes of free mappings that wait for Trim; see limitDead
 )
 
 func granules(size int) int { return (size + granule - 1) / granule }

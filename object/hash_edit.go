@@ -3,6 +3,7 @@ package object
 import (
 	"math"
 
+	"clusternode/internal/bufpool"
 	"clusternode/internal/listpack"
 )
 
@@ -208,7 +209,13 @@ func (h *Hash) ToTree() error {
 
 func (h *Hash) setBig(field, value []byte, expireAt int64) (created bool, err error) {
 	var buf [256]byte
-	cell := appendCell(buf[:0], field, value, expireAt)
+	room := buf[:0]
+	if len(value) >= bufpool.MinSize {
+		long := bufpool.Get(len(field) + len(value) + len(buf))
+		defer bufpool.Put(long)
+		room = long
+	}
+	cell := appendCell(room, field, value, expireAt)
 	t, k := h.tree(), key{hi: uint64(h.sp.Hash(field))}
 	p, found := t.find(k, field)
 	var old int64

@@ -51,12 +51,13 @@ func (w *worker) inputRoom(c *conn) []byte {
 // growInput makes room for at least n bytes, and for all of the request if its length is credible.
 func (w *worker) growInput(c *conn, n int) {
 	size, need := max(n, 2*len(c.in)), c.parser.Need()
-	switch missing := c.parser.Missing(); {
+	switch before, _, from, _ := c.parser.Open(); {
 	case need < n:
 	case need/trustFactor > n:
 		size = 2 * n
-	case len(c.in) > smallInput && missing > 1: // more long arguments are likely
-		size = max(need+inputSlack, size)
+	case from > smallInput && c.parser.Missing() > 1: // the missing arguments are likely as long as the others
+		expected := need + (need/max(before, 1)+1)*min(c.parser.Missing()-1, 8*before)
+		size = max(min(expected, trustFactor*n)+inputSlack, need, n+n/4)
 	default:
 		size = need + inputSlack
 	}
