@@ -404,3 +404,25 @@ func TestCursorParts(t *testing.T) {
 	<-c.Ready()
 	c.Close()
 }
+
+func TestSpareBlocksStayWhileTheyAreReused(t *testing.T) {
+	s, now := NewStream(), time.Now()
+	s.Begin(blockSize)
+	defer s.End()
+	for range 3 {
+		s.mu.Lock()
+		var burst []*block
+		for range 4 * spareBlocks {
+			burst = append(burst, s.newBlock())
+		}
+		for _, b := range burst {
+			s.freeBlock(b)
+		}
+		s.unlock()
+		now = now.Add(time.Second)
+		s.ReleaseSpare(now)
+		require.Len(t, s.spare, len(burst))
+	}
+	s.ReleaseSpare(now.Add(time.Second))
+	require.Len(t, s.spare, spareBlocks)
+}
