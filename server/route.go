@@ -12,6 +12,7 @@ import (
 // answer still holds when the handler runs.
 func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	if c.imports != nil {
+		w.stats.imported++
 		return w.s.slotMoves.Admit(c.imports, w.cx.Keys)
 	}
 	if spec == w.s.execSpec {

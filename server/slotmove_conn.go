@@ -64,7 +64,7 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 	case c.imports == nil:
 		x.W.Error(transfer.NoImport)
 	case sub == "ack" && len(x.Args) == 4:
-		s.slotMoves.Ack(x, c.imports)
+		s.slotMoves.Ack(x, c.imports, s.rates.local.Recent(recentTicks))
 	case sub == "sizes":
 		s.slotMoves.Sizes(x, c.imports)
 	case sub == "finish" && len(x.Args) == 4:

@@ -51,6 +51,7 @@ func (t *totals) addStats(st *workerStats, keys *command.Stats, perCmd []cmdStat
 	t.reads += st.reads
 	t.writes += st.writes
 	t.errorsTotal += st.errorsTotal
+	t.imported += st.imported
 	t.parked += st.parked
 	t.offloaded += st.offloaded
 	t.evicted += st.evicted

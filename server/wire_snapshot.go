@@ -28,8 +28,7 @@ func (h snapshotHost) CacheScript(body []byte)         { h.s.cacheStoredScript(b
 func (h snapshotHost) RefuseWrites(on bool)            { h.s.deny(denyDisk, on) }
 
 func (h snapshotHost) Load() snapshot.ClientLoad {
-	const ticks = 2 // one may miss what a loop publishes
-	return snapshot.ClientLoad{Commands: h.s.rates.commands.Recent(ticks), KeyUses: h.s.rates.keyUses.Recent(ticks)}
+	return snapshot.ClientLoad{Commands: h.s.rates.commands.Recent(recentTicks), KeyUses: h.s.rates.keyUses.Recent(recentTicks)}
 }
 
 func (h snapshotHost) LoadLibrary(code []byte) script.StoredLibrary {

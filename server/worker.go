@@ -98,6 +98,7 @@ type worker struct {
 // workerStats are counters of one worker.
 type workerStats struct {
 	commands    int64
+	imported    int64 // commands from the source of a slot migration
 	netIn       int64 // bytes read from clients
 	netOut      int64 // bytes queued to clients
 	reads       int64 // pieces of input that came

@@ -44,7 +44,8 @@ type testNode struct {
 	holds  atomic.Int32                         // calls of HoldWrites that have not been released
 	before atomic.Pointer[func(command string)] // called for each command from the network, before it runs
 
-	replicaWaits atomic.Int32 // calls of AwaitReplicas
+	replicaWaits   atomic.Int32 // calls of AwaitReplicas
+	clientCommands atomic.Int32 // per second, for Ack
 }
 
 func startNode(t *testing.T) *testNode {
@@ -260,7 +261,7 @@ func (s *session) syncSlots() {
 	case "ESTABLISH":
 		s.imp = s.n.slots.Establish(&s.c, s)
 	case "ACK":
-		s.n.slots.Ack(&s.c, s.imp)
+		s.n.slots.Ack(&s.c, s.imp, float64(s.n.clientCommands.Load()))
 	case "SIZES":
 		s.n.slots.Sizes(&s.c, s.imp)
 	case "FINISH":

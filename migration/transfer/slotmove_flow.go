@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"clusternode/command"
@@ -20,12 +21,18 @@ type flow struct {
 	streams   bool
 	unmarked  int // bytes sent since the last mark
 	confirmed int // the last mark that the target has confirmed
+
+	targetBusy atomic.Bool // its last confirmation had busySuffix
 }
 
 const (
 	// markBytes is the distance between marks while the source streams, and maxUnconfirmed how many may be in transit.
 	markBytes      = 1 << 20
 	maxUnconfirmed = 2
+
+	// A target whose own clients send over busyCommands per second appends busySuffix to its confirmations.
+	busyCommands = 1000
+	busySuffix   = " BUSY"
 
 	// A slot's size is announced from announcedKeys keys on, with at most sizesPerCommand slots in one command.
 	announcedKeys   = 24
@@ -69,9 +76,9 @@ func (x *slotSender) ask(words []string) (resp.Value, error) {
 }
 
 // pieceEnds is called after each piece of the snapshot. A busy source waits for the target and then pauses, which leaves
-// time for the clients of both. An idle source sends ahead, so that both nodes work at once.
+// time for the clients of both. If neither node is busy, the source sends ahead, so that both work at once.
 func (x *slotSender) pieceEnds(busy bool) error {
-	if busy || !x.flow.streams {
+	if busy || x.flow.targetBusy.Load() || !x.flow.streams {
 		return x.awaitAck()
 	}
 	if x.flow.unmarked < markBytes {
@@ -87,6 +94,7 @@ func (x *slotSender) pieceEnds(busy bool) error {
 
 // Sizes is CLUSTER SYNCSLOTS SIZES [slot keys ...]. The numbers only size the hash tables, so they may be inexact.
 func (s *Slots) Sizes(x *command.Ctx, imp *Import) {
+	imp.streams = true
 	args := x.Args[3:]
 	if len(args)%2 != 0 {
 		x.W.Error(resp.ErrSyntax)
@@ -113,11 +121,16 @@ func (s *Slots) forgetSizes(imp *Import) {
 	}
 }
 
-// Ack is CLUSTER SYNCSLOTS ACK mark. The caller holds no lock.
-func (s *Slots) Ack(x *command.Ctx, imp *Import) {
+// Ack is CLUSTER SYNCSLOTS ACK mark. clientCommands is the rate of commands from other connections, per second.
+// The caller holds no lock.
+func (s *Slots) Ack(x *command.Ctx, imp *Import, clientCommands float64) {
 	if offset := s.repl.Stream.Offset(); offset-imp.awaited >= replicaBytes {
 		imp.awaited = offset
 		s.host.AwaitReplicas(x, time.Now().Add(replicaPatience))
 	}
-	imp.Ack(x)
+	suffix := ""
+	if imp.streams && clientCommands > busyCommands {
+		suffix = busySuffix
+	}
+	imp.confirm(x, suffix)
 }

@@ -17,16 +17,20 @@ import (
 // The target of these senders reads everything, and confirms only the marks that are put in synced.
 func TestFlowControl(t *testing.T) {
 	for _, c := range []struct {
-		name           string
-		streams, busy  bool
-		marks, waiting int // after four pieces of markBytes/2
-	}{{"idle", true, false, 2, 1}, {"busy", true, true, 4, 0}, {"old target", false, false, 4, 0}} {
+		name                      string
+		streams, busy, targetBusy bool
+		marks, waiting            int // after four pieces of markBytes/2
+	}{
+		{"idle", true, false, false, 2, 1}, {"busy source", true, true, false, 4, 0},
+		{"busy target", true, false, true, 4, 0}, {"old target", false, false, false, 4, 0},
+	} {
 		t.Run(c.name, func(t *testing.T) {
 			near, far := net.Pipe()
 			defer near.Close()
 			go func() { _, _ = io.Copy(io.Discard, far) }()
 			s := &Slots{host: new(testNode), timeout: replstate.NewTimeout(config.New())}
 			x := &slotSender{s: s, nc: near, in: bufio.NewReader(near), synced: make(chan string, 4), flow: flow{streams: c.streams}}
+			x.flow.targetBusy.Store(c.targetBusy)
 			for i := range 4 {
 				x.synced <- strconv.Itoa(i + 1)
 			}
@@ -46,12 +50,17 @@ func TestImportCommands(t *testing.T) {
 	s := target.newSession()
 	do := func(text string) string { return strings.TrimSpace(s.run(strings.Fields("CLUSTER SYNCSLOTS " + text))) }
 	require.Equal(t, "+OK", do("ESTABLISH "+source.bus.View().MyID()+" job 3300 3301"))
+	target.clientCommands.Store(2 * busyCommands)
+	require.Equal(t, "+SYNCED 1", do("ACK 1"), "an old source compares the whole reply")
 	for _, good := range []string{"", "3300 0", "3300 100 3301 99999999999"} {
 		require.Equal(t, "+OK", do("SIZES "+good), good)
 	}
 	for _, bad := range []string{"3300", "3302 1", "16384 1", "-1 1", "3300 -1", "x 1", "3300 x"} {
 		require.Equal(t, "-ERR syntax error", do("SIZES "+bad), bad)
 	}
+
+	require.Equal(t, "+SYNCED 1 BUSY", do("ACK 1"))
+	target.clientCommands.Store(0)
 
 	cursor, _ := target.repl.Stream.CursorAt(target.repl.Stream.Offset()) // without a reader there is no stream
 	defer cursor.Close()

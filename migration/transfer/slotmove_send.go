@@ -217,7 +217,9 @@ func (x *slotSender) readReplies() {
 			return
 		case v.Type == '+' && strings.HasPrefix(v.Str, syncedReply):
 			x.m.heard.Store(time.Now().Unix())
-			x.synced <- v.Str[len(syncedReply):]
+			mark, busy := strings.CutSuffix(v.Str[len(syncedReply):], busySuffix)
+			x.flow.targetBusy.Store(busy)
+			x.synced <- mark
 		}
 	}
 }

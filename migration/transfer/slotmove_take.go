@@ -19,6 +19,7 @@ type Import struct {
 	hasKeys   atomic.Bool            // the source has begun to send keys
 	finishing atomic.Bool            // the slots may have been claimed
 	awaited   int64                  // the stream's offset when Slots.Ack last waited for replicas; owned by the connection
+	streams   bool                   // the source has sent SIZES, so it knows busySuffix; owned by the connection
 }
 
 // refusal is the error for the source once the import has ended, and "" before.
@@ -96,9 +97,11 @@ func (s *Slots) Admit(imp *Import, keys []command.Key) string {
 func (imp *Import) ExpectKeys() { imp.hasKeys.Store(true) }
 
 // Ack replies to CLUSTER SYNCSLOTS ACK mark at once.
-func (imp *Import) Ack(x *command.Ctx) {
+func (imp *Import) Ack(x *command.Ctx) { imp.confirm(x, "") }
+
+func (imp *Import) confirm(x *command.Ctx, suffix string) {
 	imp.m.heard.Store(time.Now().Unix())
-	x.W.SimpleString(syncedReply + resp.Quoted(x.Args[3]))
+	x.W.SimpleString(syncedReply + resp.Quoted(x.Args[3]) + suffix)
 }
 
 // Finish is CLUSTER SYNCSLOTS FINISH mark. The caller holds no lock.

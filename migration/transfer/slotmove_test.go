@@ -51,7 +51,8 @@ func migrateSlot(t *testing.T, source, target *testNode) (state, message string)
 
 func TestSlotMigration(t *testing.T) {
 	source, target := startPair(t)
-	target.once("SET", func() { // the snapshot has begun
+	target.clientCommands.Store(2 * busyCommands) // its confirmations have a suffix
+	target.once("SET", func() {                   // the snapshot has begun
 		source.do("INCR", "{b}old")
 		source.do("SET", "{b}new", "1")
 		source.do("SET", "{f}new", "1")
