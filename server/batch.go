@@ -234,10 +234,15 @@ func readElements(steps []step) {
 // bindStep makes the command the one that the worker executes.
 func (w *worker) bindStep(c *conn, st *step) {
 	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
-	w.cx.Spec, w.cx.Args = st.spec, st.args
+	w.bindKey(st.spec, st.args, &st.key)
+}
+
+// bindKey is Ctx.BindKey without its three copies of the key.
+func (w *worker) bindKey(spec *command.Spec, args [][]byte, key *command.Key) {
+	w.cx.Spec, w.cx.Args = spec, args
 	w.cx.Keys = append(w.cx.Keys[:0], command.Key{})
-	k := &w.cx.Keys[0] // filled in place; BindKey would copy the key three times
-	k.Bytes, k.Slot, k.Hash, k.DB, k.Part = st.key.Bytes, st.key.Slot, st.key.Hash, st.key.DB, st.key.Part
+	k := &w.cx.Keys[0]
+	k.Bytes, k.Slot, k.Hash, k.DB, k.Part = key.Bytes, key.Slot, key.Hash, key.DB, key.Part
 }
 
 // stepIsLong reports whether the command that is bound does not belong on a loop.

@@ -59,6 +59,9 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	if u := c.restricted(); u != nil && w.forbids(c, u, spec, args) {
 		return finished
 	}
+	if c.Has(command.ClientMulti) && spec.Is(command.Immediate) {
+		w.tick() // queuing does not read the clock, and is not this command's time
+	}
 	w.cx.C = &c.Client
 	w.cx.Now = w.unixMillis()
 	if !w.cx.Bind(spec, args, c.DB) {

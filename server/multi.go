@@ -180,10 +180,7 @@ func (w *worker) exec(c *conn) {
 		if u := c.restricted(); u != nil && w.forbidsQueued(c, u, &cmds[i]) {
 			continue
 		}
-		w.cx.Keys = w.cx.Keys[:0]
-		if !w.cx.Bind(cmds[i].spec, cmds[i].args, c.DB) {
-			w.cx.Keys = w.cx.Keys[:0]
-		}
+		w.bindQueued(c, &cmds[i])
 		if w.unit.c != nil {
 			w.execInUnit(c, cmds[i].spec)
 		} else {
@@ -211,6 +208,12 @@ func (c *conn) appendTransactionSlots(set []slots.Slot, queuedToo bool) []slots.
 		set = append(set, c.watch.keys[i].slot)
 	}
 	if !queuedToo {
+		return set
+	}
+	if !slices.ContainsFunc(c.multi, func(q queued) bool { return q.key == nil }) {
+		for i := range c.multi {
+			set = append(set, c.multi[i].key.Slot)
+		}
 		return set
 	}
 	for key := range c.queuedKeys {

@@ -10,11 +10,12 @@ import (
 type queued struct {
 	spec *command.Spec
 	args [][]byte
+	key  *command.Key // its only key, if the queueBuffer has that; otherwise nil
 }
 
 // What a queued command and each of its arguments cost beside their bytes.
 const (
-	queuedBytes = int(unsafe.Sizeof(queued{})) + 16
+	queuedBytes = int(unsafe.Sizeof(queued{})) + 8
 	argBytes    = int(unsafe.Sizeof([]byte(nil)))
 )
 
@@ -25,7 +26,7 @@ type queueBuffer struct {
 	commands [8]queued
 	args     [32][]byte
 	bytes    [1024]byte
-	keys     [8]command.Key // to prefetch; only their slots, hashes and databases are set
+	keys     [8]command.Key // the first keys, resolved when they were queued
 
 	usedArgs, usedBytes, usedKeys int
 }
@@ -56,16 +57,31 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 			c.multi = c.queue.commands[:0]
 		}
 		b := c.queue
-		c.multi = append(c.multi, queued{spec, b.copyArgs(args)})
+		own, first := b.copyArgs(args), b.usedKeys
 		c.multiSz += queuedBytes + lengthOf(args) + len(args)*argBytes
 		for i := 0; i < len(w.cx.Keys) && b.usedKeys < len(b.keys); i++ {
 			from, to := &w.cx.Keys[i], &b.keys[b.usedKeys]
 			to.Slot, to.Hash, to.DB = from.Slot, from.Hash, from.DB
 			b.usedKeys++
 		}
+		var key *command.Key
+		if name, ok := spec.OneKey(own); ok && b.usedKeys > first {
+			key = &b.keys[first]
+			key.Bytes = name
+		}
+		c.multi = append(c.multi, queued{spec, own, key})
 	}
-	w.w.Buf = append(w.w.Buf, "+QUEUED\r\n"...)
-	w.tick()
+	w.w.Buf = append(w.w.Buf, "+QUEUED\r\n"...) // execute reads the clock before EXEC
+}
+
+// bindQueued makes a queued command the one that the worker executes.
+func (w *worker) bindQueued(c *conn, q *queued) {
+	if q.key != nil {
+		q.key.DB = c.DB // a queued SELECT may have changed it
+		w.bindKey(q.spec, q.args, q.key)
+	} else if !w.cx.Bind(q.spec, q.args, c.DB) {
+		w.cx.Keys = w.cx.Keys[:0]
+	}
 }
 
 // dropQueue forgets the queued commands.

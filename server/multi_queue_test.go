@@ -75,3 +75,14 @@ func TestMultiKeyCommandsAreAtomic(t *testing.T) {
 		clients.Wait()
 	})
 }
+
+// A key that was resolved when its command was queued follows a queued SELECT and FLUSHALL.
+func TestQueuedKeysFollowTheDatabase(t *testing.T) {
+	m := &memory{limit: 1 << 30, keep: true}
+	w, c := newConn(t, m)
+	w.feed(c, []byte(encode("MULTI")+encode("SET", "k", "0")+encode("SELECT", "1")+encode("GET", "k")+encode("SET", "k", "1")+encode("EXEC")))
+	require.Equal(t, "+OK\r\n"+strings.Repeat("+QUEUED\r\n", 4)+"*4\r\n+OK\r\n+OK\r\n$-1\r\n+OK\r\n", string(m.sent))
+	m.sent = nil
+	w.feed(c, []byte(encode("MULTI")+encode("GET", "k")+encode("FLUSHALL")+encode("INCR", "k")+encode("EXEC")+encode("GET", "k")))
+	require.Equal(t, "+OK\r\n"+strings.Repeat("+QUEUED\r\n", 3)+"*3\r\n$1\r\n1\r\n+OK\r\n:1\r\n$1\r\n1\r\n", string(m.sent))
+}
