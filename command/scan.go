@@ -109,11 +109,6 @@ func keys(c *Ctx) {
 	list.close(nil)
 }
 
-// scanDB visits every key of the client's database once.
-func (c *Ctx) scanDB(visit func(keyspace.Entry)) {
-	c.scanSome(0, math.MaxInt, func(_ slots.Slot, e keyspace.Entry) { visit(e) })
-}
-
 // scanSome visits about count keys from a cursor on and returns where to go on,
 // 0 at the end. However many they are, no lock is held for long. On an event loop
 // it gives up at a busy slot.
