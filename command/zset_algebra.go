@@ -53,9 +53,9 @@ func (s *zsource) each(byHash bool, f func(hash uint32, member []byte, score flo
 	}
 }
 
-// follow prepares the other sources for lookups in the order of the first one, and reports whether that must be
+// prepareLookups prepares the other sources for lookups in the order of the first one, and reports whether that must be
 // the order of hashes.
-func follow(src []zsource) (byHash bool) {
+func prepareLookups(src []zsource) (byHash bool) {
 	for i := 1; i < len(src) && !src[0].none; i++ {
 		if s := &src[i]; !s.none && !s.isSet {
 			s.lookup = s.z.Lookup(&src[0].z)
@@ -285,7 +285,7 @@ func unite(w *workspace, src []zsource, aggregate func(a, b float64) float64) {
 // and their scores in those, until it returns false.
 func eachCommon(src []zsource, f func(m []byte, scores []float64) bool) {
 	scores := make([]float64, len(src))
-	src[0].each(follow(src), func(hash uint32, m []byte, score float64) bool {
+	src[0].each(prepareLookups(src), func(hash uint32, m []byte, score float64) bool {
 		scores[0] = score
 		for i := 1; i < len(src); i++ {
 			var ok bool
@@ -317,7 +317,7 @@ func countCommon(src []zsource, limit int64) (n int64) {
 }
 
 func subtract(w *workspace, src []zsource) {
-	src[0].each(follow(src), func(hash uint32, m []byte, score float64) bool {
+	src[0].each(prepareLookups(src), func(hash uint32, m []byte, score float64) bool {
 		for i := 1; i < len(src); i++ {
 			if _, ok := src[i].score(hash, m); ok {
 				return true
