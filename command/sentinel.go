@@ -49,5 +49,6 @@ func NewSentinelTable(handlers map[string]Handler) *Table {
 		sub.Handler, sub.Blocks = handlers["sentinel"], true
 	}
 	t.byName["role"].Blocks = true // it asks the sentinel for its primaries
+	t.byName["info"].Tries = false // it waits for the sentinel, which may be writing its file
 	return t
 }

@@ -123,3 +123,15 @@ func TestSentinelMetrics(t *testing.T) {
 		require.Regexp(t, "NOQUORUM|TILT", body) // a stalled machine causes TILT
 	})
 }
+
+// INFO may wait for the sentinel's disk, which must not stall the event loop.
+func TestSentinelInfoIsOffloaded(t *testing.T) {
+	if !haveLoops {
+		t.Skip("needs event loops")
+	}
+	file := filepath.Join(t.TempDir(), "sentinel.conf")
+	require.NoError(t, os.WriteFile(file, nil, 0o600))
+	n := startNode(t, false, "--sentinel", file, "--bind", "127.0.0.1", "--port", freePort(t), "--io-threads", "1")
+	require.Contains(t, n.dial().infoText("sentinel"), "sentinel_masters:0")
+	require.EqualValues(t, 1, n.offloadedSoFar())
+}
