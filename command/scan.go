@@ -101,10 +101,10 @@ func keys(c *Ctx) {
 			list.add(key)
 		}
 	}
-	if s, ok := patternSlot(pattern); ok {
-		c.scanSlot(s, func(e keyspace.Entry) { visit(s, e) })
-	} else {
+	if s, ok := patternSlot(pattern); !ok {
 		c.scanSome(0, math.MaxInt, visit)
+	} else if c.KS.CountShownIn(c.C.DB, s) > 0 { // a slot that is being imported is hidden
+		c.scanSlot(s, func(e keyspace.Entry) { visit(s, e) })
 	}
 	list.close(nil)
 }

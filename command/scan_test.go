@@ -45,6 +45,13 @@ func TestKeysOfOneSlot(t *testing.T) {
 	require.Len(t, n.do("KEYS", "{tag}1??").Elems, 100)
 	require.Len(t, n.do("KEYS", "{other}*").Elems, 0)
 	require.Len(t, n.do("KEYS", "*").Elems, 1000)
+
+	var importing slots.Set
+	importing.Add(slots.Of([]byte("tag")))
+	n.ks.Hide(&importing)
+	for _, pattern := range []string{"{tag}*", "?tag}*", "{tag}1"} {
+		require.Empty(t, n.do("KEYS", pattern).Elems, pattern)
+	}
 }
 
 func TestScanVisitsEverything(t *testing.T) {
