@@ -94,9 +94,12 @@ func (r *reading) ifThreaded(n int64) int64 {
 // payloads is how many payloads RESTORE took, after a check in full.
 func (r *reading) payloads() int64 {
 	n := int64(0)
-	for _, name := range []string{"restore", "restore-asking"} {
-		if spec := r.s.env.Table.Lookup([]byte(name)); spec != nil {
-			st := &r.totals().perCmd[spec.ID()]
+	for id, st := range r.totals().perCmd {
+		if st.calls == 0 {
+			continue
+		}
+		switch r.s.env.Table.ByID(id).Name { // Lookup would miss a renamed command
+		case "restore", "restore-asking":
 			n += st.calls - st.failed
 		}
 	}

@@ -243,3 +243,10 @@ func TestInfoPeak(t *testing.T) {
 	text := c.infoText("memory")
 	require.Greater(t, infoNumber(t, text, "used_memory_peak"), infoNumber(t, text, "used_memory")+19000000)
 }
+
+func TestInfoCountsRenamedRestore(t *testing.T) {
+	c := startNode(t, false, "--rename-command", "RESTORE", "LOAD").dial()
+	c.do("SET", "a", "v")
+	require.Equal(t, "+OK", c.do("LOAD", "b", "0", c.value("DUMP", "a").Str))
+	require.EqualValues(t, 1, c.info("dump_payload_sanitizations"))
+}
