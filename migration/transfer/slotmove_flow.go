@@ -48,7 +48,7 @@ const (
 func (x *slotSender) announceSizes() error {
 	var sizes []string
 	for s := range x.m.slots.All() {
-		if n := x.s.ks.Part(0, s).Len(); n >= announcedKeys {
+		if n := x.s.ks.CountShown(s); n >= announcedKeys {
 			sizes = append(sizes, strconv.Itoa(int(s)), strconv.Itoa(n))
 		}
 	}

@@ -11,7 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/keyspace"
 	"clusternode/replication/replstate"
+	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // The target of these senders reads everything, and confirms only the marks that are put in synced.
@@ -73,4 +76,48 @@ func TestImportCommands(t *testing.T) {
 		require.Equal(t, "+SYNCED 2", do("ACK 2"))
 		require.Equal(t, waits+1, target.replicaWaits.Load())
 	}
+}
+
+func TestAnnounceSizes(t *testing.T) {
+	ks, err := keyspace.New(keyspace.Options{Databases: 1})
+	require.NoError(t, err)
+	defer ks.Close()
+	m := new(SlotMigration)
+	m.slots.Add(7)
+	m.slots.Add(8)
+	announce := func(reply string) (sent []string, streams bool) {
+		near, far := net.Pipe()
+		defer near.Close()
+		request := make(chan resp.Value, 1)
+		go func() {
+			v, _ := resp.ReadValue(bufio.NewReader(far), resp.DefaultReplyLimits)
+			request <- v
+			_, _ = io.WriteString(far, reply+"\r\n")
+		}()
+		s := &Slots{ks: ks, host: new(testNode), timeout: replstate.NewTimeout(config.New())}
+		x := &slotSender{s: s, m: m, nc: near, in: bufio.NewReader(near)}
+		require.NoError(t, x.announceSizes())
+		for _, word := range (<-request).Elems[3:] {
+			sent = append(sent, word.Str)
+		}
+		return sent, x.flow.streams
+	}
+
+	// The sender has not entered the keyspace, so a database that it created could replace one that a load installs.
+	before := ks.Memory().FixedBytes
+	sent, streams := announce("-ERR syntax error")
+	require.Equal(t, before, ks.Memory().FixedBytes)
+	require.Empty(t, sent)
+	require.False(t, streams)
+
+	for slot, keys := range map[slots.Slot]int{7: announcedKeys, 8: announcedKeys - 1, 9: announcedKeys} {
+		for i := range keys {
+			key := []byte(strconv.Itoa(i))
+			_, err := ks.Part(0, slot).Put(ks.Hash(key), key, keyspace.TypeString, keyspace.EncRaw, key, 0, false, 0)
+			require.NoError(t, err)
+		}
+	}
+	sent, streams = announce("+OK")
+	require.Equal(t, []string{"7", strconv.Itoa(announcedKeys)}, sent)
+	require.True(t, streams)
 }
