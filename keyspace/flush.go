@@ -28,13 +28,19 @@ func (ks *Keyspace) FlushDB(db int, async bool) int {
 	if n <= smallDBKeys && d.emptiesInPlace() {
 		d.empty()
 		ks.house.work.freed.Add(int64(n))
-		return n
+	} else {
+		ks.replaceDB(db)
 	}
-	fresh := ks.succeed(d, nil, unixMillis())
-	ks.dbs[db].Store(fresh) // nil: made again when it is used
-	ks.fixed.Add(-fixedBytesPer)
-	ks.giveUp(d)
 	return n
+}
+
+// replaceDB flushes a database of any size, and leaves its memory to housekeeping.
+func (ks *Keyspace) replaceDB(db int) {
+	if d := ks.dbs[db].Load(); d != nil {
+		ks.dbs[db].Store(ks.succeed(d, nil, unixMillis())) // nil: made again when it is used
+		ks.fixed.Add(-fixedBytesPer)
+		ks.giveUp(d)
+	}
 }
 
 // emptiesInPlace reports whether a flush should free the keys one by one. An open snapshot

@@ -93,7 +93,11 @@ func TestEverythingAtOnce(t *testing.T) {
 			case 0:
 				x.Exclusive(func() { ks.SwapDB(r.IntN(3), r.IntN(3)) })
 			case 1:
-				x.Exclusive(func() { ks.FlushDB(r.IntN(3), i%8 == 1) })
+				if db := r.IntN(3); i%8 == 1 {
+					x.Exclusive(func() { ks.replaceDB(db) })
+				} else {
+					x.Exclusive(func() { ks.FlushDB(db, false) })
+				}
 			case 2:
 				ks.Evacuate()
 			case 3:

@@ -123,6 +123,7 @@ func TestFreedIsCounted(t *testing.T) {
 	for i := range 100 {
 		ks.setKey(t, 0, fmt.Sprint("{a}", i), 0)
 		ks.setKey(t, 1, fmt.Sprint("b", i), 0)
+		ks.setKey(t, 2, fmt.Sprint("c", i), 0)
 	}
 	before := ks.HouseStats()
 	require.Zero(t, before.Unfreed+before.Freed)
@@ -132,9 +133,9 @@ func TestFreedIsCounted(t *testing.T) {
 	x.LockSlot(s)
 	ks.Part(0, s).Clear()
 	ks.Unlock(s)
-	x.Exclusive(func() { ks.FlushDB(1, true) })
+	x.Exclusive(func() { ks.FlushDB(1, true); ks.replaceDB(2) })
 	x.Leave()
 	x.Close()
-	eventually(t, func() bool { h := ks.HouseStats(); return h.Freed == 200 && h.Unfreed == 0 })
+	eventually(t, func() bool { h := ks.HouseStats(); return h.Freed == 300 && h.Unfreed == 0 })
 	require.Zero(t, ks.HouseStats().Since(ks.HouseStats()).Freed)
 }

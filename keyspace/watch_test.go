@@ -56,6 +56,7 @@ func TestWatchFlush(t *testing.T) {
 	for name, flush := range map[string]func(ks *Keyspace){
 		"FLUSHDB":  func(ks *Keyspace) { ks.FlushDB(1, false) },
 		"FLUSHALL": func(ks *Keyspace) { ks.FlushAll(true) },
+		"large":    func(ks *Keyspace) { ks.replaceDB(1) },
 		"clear":    func(ks *Keyspace) { ks.Part(1, 7).Clear() },
 	} {
 		t.Run(name, func(t *testing.T) {

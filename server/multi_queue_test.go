@@ -76,7 +76,7 @@ func TestMultiKeyCommandsAreAtomic(t *testing.T) {
 	})
 }
 
-// A key that was resolved when its command was queued follows a queued SELECT and FLUSHALL.
+// A key that was resolved when its command was queued follows a queued SELECT, FLUSHALL and SWAPDB.
 func TestQueuedKeysFollowTheDatabase(t *testing.T) {
 	m := &memory{limit: 1 << 30, keep: true}
 	w, c := newConn(t, m)
@@ -85,4 +85,7 @@ func TestQueuedKeysFollowTheDatabase(t *testing.T) {
 	m.sent = nil
 	w.feed(c, []byte(encode("MULTI")+encode("GET", "k")+encode("FLUSHALL")+encode("INCR", "k")+encode("EXEC")+encode("GET", "k")))
 	require.Equal(t, "+OK\r\n"+strings.Repeat("+QUEUED\r\n", 3)+"*3\r\n$1\r\n1\r\n+OK\r\n:1\r\n$1\r\n1\r\n", string(m.sent))
+	m.sent = nil
+	w.feed(c, []byte(encode("MULTI")+encode("INCR", "k")+encode("SWAPDB", "0", "1")+encode("INCR", "k")+encode("EXEC")))
+	require.Equal(t, "+OK\r\n"+strings.Repeat("+QUEUED\r\n", 3)+"*3\r\n:2\r\n+OK\r\n:1\r\n", string(m.sent))
 }

@@ -178,3 +178,35 @@ func TestFlushOfSmallDatabase(t *testing.T) {
 		}
 	})
 }
+
+// Clients notice no difference between a database that is emptied in place and one that is replaced.
+func TestFlushOfAnySize(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		for keys, inPlace := range map[string]bool{"10": true, "5000": false} {
+			n := start()
+			c, watcher, popper, reader, cache := n.dial(), n.dial(), n.dial(), n.dial(), n.resp3()
+			c.do("DEBUG", "POPULATE", keys)
+			c.do("XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM")
+			watcher.do("WATCH", "key:1")
+			n.blocks(popper, "BLPOP", "list", "0")
+			n.blocks(reader, "XREADGROUP", "GROUP", "group", "me", "BLOCK", "0", "STREAMS", "stream", ">")
+			cache.do("CLIENT", "TRACKING", "ON")
+			cache.do("GET", "key:2")
+			stream, part := n.listenToStream(), n.s.ks.Part(0, 0)
+
+			for _, line := range []string{"MULTI", "STRLEN key:3", "FLUSHALL", "INCR key:3"} {
+				c.doLine(line)
+			}
+			require.Equal(t, "*[:7 +OK :1]", c.do("EXEC"))
+			require.Equal(t, inPlace, part == n.s.ks.Part(0, 0))
+			require.Equal(t, `*[$"key:3"]`, c.do("KEYS", "*"))
+			require.Subset(t, stream(), []string{"FLUSHALL", "INCR key:3"})
+			watcher.do("MULTI")
+			require.True(t, watcher.value("EXEC").Null)
+			require.Regexp(t, "^-(NOGROUP|UNBLOCKED)", reader.read())
+			require.Equal(t, `>[$"invalidate" (null _)]`, cache.read())
+			c.do("RPUSH", "list", "a")
+			require.Equal(t, `*[$"list" $"a"]`, popper.read())
+		}
+	})
+}
