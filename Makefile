@@ -55,8 +55,8 @@ docker: ## test the Compose files with a Docker engine
 compat: ## test the Go API, files and rolling upgrade against the last release
 	.ci/release
 
-bench: ## compare speed and memory use with redis-server
-	go run ./bench
+bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BENCHFLAGS
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench $(BENCHFLAGS)
 
 docs: ## regenerate docs/directives.md and docs/cli.md
 	go test -count=1 ./config ./cmd/clusternode -run TestReferenceIsCurrent -update

@@ -203,9 +203,9 @@ func (c *config) aofRewriteUnderAll(s samples, r *running) error {
 	return nil
 }
 
-// aofLoad measures the start with a file of five commands per key, which the first other contender has written.
+// aofLoad measures the start with a file of five commands per key, which the first contender has written.
 func (c *config) aofLoad() error {
-	writer := c.contenders[min(1, len(c.contenders)-1)]
+	writer := c.contenders[0]
 	commands := int64(roundUp(int64(5*c.keys), 64))
 	r, err := writer.start(logged("no")...)
 	if err != nil {

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ func TestMedian(t *testing.T) {
 
 func TestReportKeepsRatiosAndDraws(t *testing.T) {
 	var out bytes.Buffer
-	r := &Report{Order: []string{"clusternode", "redis"}, Servers: map[string]string{"clusternode": "a", "redis": "b<c"}, out: &out}
+	r := &Report{Order: []string{"clusternode", "redis"}, Processor: "b<c", out: &out}
 	s := samples{}
 	for _, v := range []float64{1, 3, 2} {
 		s.add("server CPU", "clusternode", v)
@@ -29,14 +30,16 @@ func TestReportKeepsRatiosAndDraws(t *testing.T) {
 		s.add("requests/s", "redis", 10*v)
 	}
 	r.addOps("GET hit, pipeline 16", s)
-	r.add(Row{Section: "memory: 16 B keys, 64 B values, 1M keys, TTL", Case: "peak while loading", Unit: "B/key", Values: map[string]float64{"clusternode": 100, "redis": 80}, Less: true})
+	r.add(Row{Section: limitSection, Case: "8 MiB values", Unit: "MiB", Values: map[string]float64{"clusternode": 100, "redis": 80}, Less: true})
 	require.Equal(t, 0.5, r.Rows[1].Ratio)
 	require.Equal(t, 1.25, r.Rows[len(r.Rows)-1].Ratio)
 	require.Contains(t, out.String(), "GET hit, pipeline 16")
 	chart := r.chart()
-	require.Contains(t, chart, "1M keys, TTL: peak while loading")
+	require.Contains(t, chart, "Peak with maxmemory 100mb, 8 MiB values")
 	require.Contains(t, chart, "b&lt;c")
-	require.Equal(t, 3, strings.Count(chart, "<text x=\"420\""), chart)
+	require.Equal(t, 2, strings.Count(chart, "<text x=\"420\""), chart)
+	require.Contains(t, r.table(), "| GET hit, pipeline 16 | µs | 2.00 | 4.00 | 0.50 | 1.00 |\n")
+	require.Contains(t, r.table(), "| MiB | 100 | 80.0 | **1.25** |  |\n")
 
 	path := t.TempDir() + "/r.json"
 	require.NoError(t, r.writeJSON(path))
@@ -63,4 +66,57 @@ func TestProcessFigures(t *testing.T) {
 	require.NoError(t, err)
 	require.Greater(t, rss, int64(1<<20))
 	require.GreaterOrEqual(t, watchPeak(os.Getpid()).end(), rss/2)
+}
+
+func TestRatioIsToTheBestVariantOfTheBestServer(t *testing.T) {
+	s := samples{}
+	for name, v := range map[string]float64{"ours": 6, "a": 4, "a@2": 12, "b": 8, "b@2": 3} {
+		s.add("figure", name, v)
+	}
+	r := &Report{Order: []string{"ours", "a", "b"}}
+	require.Equal(t, 2.0, r.keep(Row{Values: s.best("figure", true), Less: true}).Ratio)
+	require.Equal(t, 0.5, r.keep(Row{Values: s.best("figure", false)}).Ratio)
+}
+
+func TestThreeDigits(t *testing.T) {
+	for v, want := range map[float64]string{0.01234: "0.0123", 9.996: "10.0", 999.6: "1,000", 2345678: "2,350,000"} {
+		require.Equal(t, want, threeDigits(v))
+	}
+}
+
+func TestWorkloadsHaveDifferentTitles(t *testing.T) {
+	seen := map[string]bool{}
+	for _, d := range deployments(1000) {
+		for _, w := range d.workloads {
+			require.False(t, seen[d.title(w)], d.title(w))
+			seen[d.title(w)] = true
+		}
+	}
+}
+
+// A pipeline of the sweep must hold whole lines, so that a command and the one that undoes it share a connection.
+func TestSweepLinesFitThePipeline(t *testing.T) {
+	families := sweepFamilies()
+	require.Greater(t, len(families), 5)
+	for _, family := range families {
+		require.NotEmpty(t, family.setup)
+		for _, line := range family.commands {
+			require.Zero(t, sweepPipeline%(1+strings.Count(line, ";")), line)
+			require.NotContains(t, sweepShapes[0].expand(line, false), "$")
+		}
+	}
+}
+
+// TestDocsShowTheRecordedRun fails after a generated table was edited. "go run ./bench -draw bench/results.json -record" restores it.
+func TestDocsShowTheRecordedRun(t *testing.T) {
+	r, err := readReport(filepath.Join("..", resultsJSON))
+	require.NoError(t, err)
+	files, err := r.recordedFiles("..")
+	require.NoError(t, err)
+	for path, want := range files {
+		got, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.Equal(t, want, string(got), path)
+	}
+	require.Equal(t, 2+len(headlines), strings.Count(r.headline(), "\n"))
 }

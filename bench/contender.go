@@ -122,9 +122,11 @@ func (r *running) version() string {
 	if err != nil {
 		return err.Error()
 	}
-	for line := range strings.Lines(v.Str) {
-		if rest, ok := strings.CutPrefix(line, "redis_version:"); ok {
-			return strings.TrimSpace(rest)
+	for _, field := range []string{"valkey_version:", "redis_version:"} {
+		for line := range strings.Lines(v.Str) {
+			if rest, ok := strings.CutPrefix(line, field); ok {
+				return strings.TrimSpace(rest)
+			}
 		}
 	}
 	return "?"

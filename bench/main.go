@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -31,7 +30,7 @@ type config struct {
 	flushWait  time.Duration
 	rest       time.Duration  // pause after half of the keys were overwritten
 	stall      time.Duration  // how long a replica reads nothing
-	only       *regexp.Regexp // names of the cases of the ops, sweep, collections and scripts sections
+	only       *regexp.Regexp // names of the cases to run
 	report     *Report
 }
 
@@ -80,12 +79,12 @@ func main() {
 
 func run() error {
 	var (
-		names     = flag.String("sections", sectionNames(), "which sections, with commas")
+		names     = flag.String("sections", summarySections, "which sections, with commas, or all: "+sectionNames())
 		against   = flag.String("against", "redis88,valkey91", "servers to compare with, with commas: redis72, redis88, valkey91, "+strings.Join(testserver.OracleNames, ", "))
 		ours      = flag.String("ours", "clusternode", "our server, or one of the others to try the measurement itself")
 		quick     = flag.Bool("quick", false, "small and short: a smoke test, not a measurement")
 		rounds    = flag.Int("rounds", 5, "rounds per case")
-		each      = flag.Duration("each", time.Second, "length of one measurement")
+		each      = flag.Duration("each", 400*time.Millisecond, "length of one measurement")
 		conns     = flag.Int("conns", 50, "connections")
 		keys      = flag.Uint64("keys", 1_000_000, "keys of the random cases")
 		sizes     = flag.String("sizes", "500000,1000000,1900000,10000000", "numbers of keys of the memory section")
@@ -93,26 +92,36 @@ func run() error {
 		idle      = flag.Int("idle", 10_000, "idle connections")
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
-		stall     = flag.Duration("stall", 60*time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the ops, sweep, collections and scripts sections, a regular expression")
+		stall     = flag.Duration("stall", 5*time.Second, "how long a replica reads nothing in the sync section")
+		only      = flag.String("only", "", "cases of the ops, sweep, collections, pubsub and scripts sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
-		draw      = flag.String("draw", "", "only draw the chart of an earlier run's JSON into -svg")
+		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg and -record")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
-		jsonPath  = flag.String("json", "", "write the results as JSON; a full run without -quick writes bench/results.json")
-		svgPath   = flag.String("svg", "", "write a chart; a full run without -quick writes bench/results.svg")
+		jsonPath  = flag.String("json", "", "write the results as JSON")
+		svgPath   = flag.String("svg", "", "write a chart")
+		record    = flag.Bool("record", false, "replace the results in bench/, docs/benchmarks.md and README.md")
 	)
 	flag.Parse()
 	if *draw != "" {
-		return redraw(*draw, *svgPath)
+		r, err := readReport(*draw)
+		if err != nil {
+			return err
+		}
+		return r.write("", *svgPath, *record)
 	}
 	if *quick {
 		if err := quicken(); err != nil {
 			return err
 		}
 	}
-	if !*quick && *names == sectionNames() {
-		*jsonPath = cmp.Or(*jsonPath, "bench/results.json")
-		*svgPath = cmp.Or(*svgPath, "bench/results.svg")
+	if *names == "all" {
+		*names = sectionNames()
+	}
+	wanted := strings.Split(*names, ",")
+	for _, name := range wanted {
+		if !slices.ContainsFunc(sections, func(s section) bool { return s.name == name }) {
+			return fmt.Errorf("-sections: unknown section %q; the sections are %s", name, sectionNames())
+		}
 	}
 	c := &config{rounds: *rounds, each: *each, conns: *conns, keys: *keys, paceKeys: *paceKeys, idle: *idle, flushWait: *flushWait, rest: *rest, stall: *stall}
 	var err error
@@ -139,21 +148,20 @@ func run() error {
 	if err := c.introduce(); err != nil {
 		return err
 	}
-	c.play(strings.Split(*names, ","))
-	return c.write(*jsonPath, *svgPath)
+	c.play(wanted)
+	return c.report.write(*jsonPath, *svgPath, *record)
 }
 
-// redraw draws the chart of an earlier run.
-func redraw(jsonPath, svgPath string) error {
-	data, err := os.ReadFile(jsonPath)
+func readReport(path string) (*Report, error) {
+	data, err := os.ReadFile(path)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var r Report
 	if err := json.Unmarshal(data, &r); err != nil {
-		return fmt.Errorf("%s: %w", jsonPath, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return os.WriteFile(svgPath, []byte(r.chart()), 0o644)
+	return &r, nil
 }
 
 // quicken gives small values to the flags that were not given.
@@ -196,7 +204,7 @@ func (c *config) find(ours, against string, extra []string) error {
 
 // introduce starts the report with what is compared.
 func (c *config) introduce() error {
-	c.report = &Report{When: time.Now().UTC().Truncate(time.Second), CPUs: runtime.NumCPU(), Servers: map[string]string{}, out: os.Stdout}
+	c.report = &Report{When: time.Now().UTC().Truncate(time.Second), CPUs: runtime.NumCPU(), Processor: processorName(), Servers: map[string]string{}, out: os.Stdout}
 	fmt.Printf("%d processors, shared by servers and load; %d rounds of %s; closed loops of %d connections\n", runtime.NumCPU(), c.rounds, c.each, c.conns)
 	for _, ct := range c.contenders {
 		r, err := ct.start()
@@ -224,19 +232,26 @@ func (c *config) play(wanted []string) {
 	}
 }
 
-func (c *config) write(jsonPath, svgPath string) error {
+func (r *Report) write(jsonPath, svgPath string, record bool) error {
 	if jsonPath != "" {
-		if err := c.report.writeJSON(jsonPath); err != nil {
+		if err := r.writeJSON(jsonPath); err != nil {
 			return err
 		}
 	}
 	if svgPath != "" {
-		if err := os.WriteFile(svgPath, []byte(c.report.chart()), 0o644); err != nil {
+		if err := os.WriteFile(svgPath, []byte(r.chart()), 0o644); err != nil {
 			return err
 		}
 	}
-	if n := len(c.report.Failures); n > 0 {
+	if n := len(r.Failures); n > 0 {
 		return fmt.Errorf("%d sections failed", n)
 	}
-	return nil
+	if !record {
+		return nil
+	}
+	root, err := testserver.ModuleRoot()
+	if err != nil {
+		return err
+	}
+	return r.record(root)
 }

@@ -33,12 +33,19 @@ func (c *config) pacedOver(keys uint64) error {
 		return err
 	}
 	defer killAll(rs)
+	s := samples{}
 	for _, r := range rs {
 		if err := r.fill(keys, valueSize, "EX", "3600"); err != nil {
 			return err
 		}
+		rss, err := resident(r.PID())
+		if err != nil {
+			return err
+		}
+		s.add("resident", r.Binary.Name, float64(rss-r.empty)/float64(keys))
 	}
-	s := samples{}
+	section := fmt.Sprintf("paced: cache at %d/s", pacedRate)
+	c.report.add(Row{Section: section, Case: "resident per key, " + count(keys), Unit: "B", Values: s.best("resident", true), Less: true})
 	plan := load.Plan{Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: cacheTraffic(keys), For: 3 * c.each}
 	for round := range c.rounds {
 		for i := range rs {
@@ -50,7 +57,7 @@ func (c *config) pacedOver(keys uint64) error {
 		}
 	}
 	for _, f := range opsFigures[1:] {
-		c.report.add(Row{Section: fmt.Sprintf("paced: cache at %d/s", pacedRate), Case: f.name + ", " + count(keys), Unit: f.unit, Values: s.best(f.name, true), Less: true, Load: largest(s.medians("load"))})
+		c.report.add(Row{Section: section, Case: f.name + ", " + count(keys), Unit: f.unit, Values: s.best(f.name, true), Less: true, Load: largest(s.medians("load"))})
 	}
 	return nil
 }

@@ -79,3 +79,14 @@ func (p *peak) end() int64 {
 	p.done.Wait()
 	return p.max
 }
+
+// processorName is the CPU's model.
+func processorName() string {
+	text, _ := os.ReadFile("/proc/cpuinfo")
+	for line := range strings.Lines(string(text)) {
+		if name, model, _ := strings.Cut(line, ":"); strings.TrimSpace(name) == "model name" {
+			return strings.TrimSpace(model)
+		}
+	}
+	return "unknown model"
+}

@@ -48,6 +48,9 @@ func talkCases() []talkCase {
 // pubsub measures what publishing costs and how many messages reach their subscribers.
 func (c *config) pubsub() error {
 	for _, tc := range talkCases() {
+		if !c.only.MatchString(tc.name) {
+			continue
+		}
 		s := samples{}
 		for range c.rounds {
 			for _, ct := range c.contenders {

@@ -29,12 +29,13 @@ type Row struct {
 
 // Report is all of a run.
 type Report struct {
-	When     time.Time         `json:"when"`
-	CPUs     int               `json:"cpus"`
-	Servers  map[string]string `json:"servers"`
-	Order    []string          `json:"order"`
-	Rows     []Row             `json:"rows"`
-	Failures []string          `json:"failures,omitempty"`
+	When      time.Time         `json:"when"`
+	CPUs      int               `json:"cpus"`
+	Processor string            `json:"processor"`
+	Servers   map[string]string `json:"servers"`
+	Order     []string          `json:"order"`
+	Rows      []Row             `json:"rows"`
+	Failures  []string          `json:"failures,omitempty"`
 
 	out     io.Writer
 	section string // whose heading was printed last

@@ -147,29 +147,28 @@ func (r *running) loadUntil(plan load.Plan, line string) (load.Result, error) {
 	return sum, fmt.Errorf("no %s within %s", line, longest)
 }
 
-// load measures the start with a dump.rdb, which each contender and then the first other one has written.
+// load measures the start with a dump.rdb of the first contender. Redis 8 and Valkey 9 do not read each other's files.
 func (c *config) load() error {
-	for _, writer := range []contender{c.contenders[0], c.contenders[min(1, len(c.contenders)-1)]} {
-		args := []string{}
-		if writer.bin.Name == "clusternode" {
-			args = []string{"--rdb-version", "10"} // so that redis-server 7.0 reads it
-		}
-		data, err := c.writtenBy(writer, args...)
-		if err != nil {
-			return fmt.Errorf("%s: %w", writer.bin.Name, err)
-		}
-		s := samples{}
-		for range c.rounds {
-			for _, ct := range c.contenders {
-				if err := c.loadOf(s, ct, data); err != nil {
-					return fmt.Errorf("%s: %w", ct.bin.Name, err)
-				}
+	writer := c.contenders[0]
+	var args []string
+	if writer.bin.Name == "clusternode" {
+		args = []string{"--rdb-version", "10"} // so that redis-server 7.0 reads it
+	}
+	data, err := c.writtenBy(writer, args...)
+	if err != nil {
+		return fmt.Errorf("%s: %w", writer.bin.Name, err)
+	}
+	s := samples{}
+	for range c.rounds {
+		for _, ct := range c.contenders {
+			if err := c.loadOf(s, ct, data); err != nil {
+				return fmt.Errorf("%s: %w", ct.bin.Name, err)
 			}
 		}
-		section := fmt.Sprintf("load: dump.rdb of %s of 16+64 B", count(c.keys))
-		c.report.add(Row{Section: section, Case: "start until it serves, file of " + writer.bin.Name, Unit: "s", Values: s.medians("time"), Less: true})
-		c.report.add(Row{Section: section, Case: "peak resident, file of " + writer.bin.Name, Unit: "MiB", Values: s.medians("peak"), Less: true})
 	}
+	section := fmt.Sprintf("load: dump.rdb of %s of 16+64 B", count(c.keys))
+	c.report.add(Row{Section: section, Case: "start until it serves", Unit: "s", Values: s.medians("time"), Less: true})
+	c.report.add(Row{Section: section, Case: "peak resident", Unit: "MiB", Values: s.medians("peak"), Less: true})
 	return nil
 }
 

@@ -16,6 +16,8 @@ import (
 //go:embed sweep.txt
 var sweepText string
 
+const sweepPipeline = 12
+
 // sweepFamily is the commands of one data type.
 type sweepFamily struct {
 	setup    []string
@@ -83,7 +85,7 @@ func (c *config) sweepFamily(rs []*running, family sweepFamily, shape sweepShape
 			continue
 		}
 		s := samples{}
-		plan := load.Plan{Conns: 4, Pipeline: 12, For: c.each / 10, Fill: sequenceOf(shape.expand(line, false))}
+		plan := load.Plan{Conns: 4, Pipeline: sweepPipeline, For: c.each / 8, Fill: sequenceOf(shape.expand(line, false))}
 		for _, r := range rs {
 			if !stored {
 				if err := r.store(fillings); err != nil {

@@ -1,0 +1,58 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// The recorded run, relative to the module's root.
+const (
+	resultsJSON  = "bench/results.json"
+	resultsChart = "bench/results.svg"
+)
+
+// The generated part of a page lies between these lines.
+const (
+	generatedBegin = "<!-- make bench: begin -->\n"
+	generatedEnd   = "<!-- make bench: end -->\n"
+)
+
+// recordedFiles returns, by path, what the chart and the pages that show the report must contain.
+func (r *Report) recordedFiles(root string) (map[string]string, error) {
+	files := map[string]string{filepath.Join(root, resultsChart): r.chart()}
+	for page, text := range map[string]string{"docs/benchmarks.md": r.table(), "README.md": r.headline()} {
+		path := filepath.Join(root, page)
+		old, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		before, rest, _ := strings.Cut(string(old), generatedBegin)
+		_, after, ok := strings.Cut(rest, generatedEnd)
+		if !ok {
+			return nil, fmt.Errorf("%s lacks the lines %q and %q", page, generatedBegin, generatedEnd)
+		}
+		files[path] = before + generatedBegin + text + generatedEnd + after
+	}
+	return files, nil
+}
+
+// record makes the report the one that the documentation shows.
+func (r *Report) record(root string) error {
+	if err := r.writeJSON(filepath.Join(root, resultsJSON)); err != nil {
+		return err
+	}
+	files, err := r.recordedFiles(root)
+	if err != nil {
+		return err
+	}
+	for path, text := range files {
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
