@@ -55,6 +55,7 @@ var sections = []section{
 	{"handover", (*config).handover},
 	{"eviction", (*config).eviction},
 	{"tracking", (*config).tracking},
+	{"publish", (*config).publish},
 	{"pubsub", (*config).pubsub},
 	{"scripts", (*config).scripts},
 	{"acl", (*config).acl},

@@ -4,7 +4,9 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -46,8 +48,16 @@ func talkCases() []talkCase {
 }
 
 // pubsub measures what publishing costs and how many messages reach their subscribers.
-func (c *config) pubsub() error {
-	for _, tc := range talkCases() {
+func (c *config) pubsub() error { return c.talks(talkCases()) }
+
+// publish measures only the cases of pubsub that the summary shows.
+func (c *config) publish() error {
+	common := regexp.MustCompile(`^PUBLISH to (1|1,000)(, pipeline 16)?$`)
+	return c.talks(slices.DeleteFunc(talkCases(), func(tc talkCase) bool { return !common.MatchString(tc.name) }))
+}
+
+func (c *config) talks(cases []talkCase) error {
+	for _, tc := range cases {
 		if !c.only.MatchString(tc.name) {
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // summarySections are the sections that the summary needs, and that run by default.
-const summarySections = "ops,slow,idle,memory-limit,paced,collection-memory,handover,pubsub,scripts,sync,snapshot,load,move-idle"
+const summarySections = "ops,slow,idle,memory-limit,paced,collection-memory,handover,publish,scripts,sync,snapshot,load,move-idle"
 
 // summaryRow selects results for the summary. Less is better in all of them.
 type summaryRow struct {
@@ -32,7 +32,8 @@ var summaryGroups = []struct {
 		{"scripts", `lock release, pipeline 16: server CPU`, "EVALSHA lock release, pipeline 16", "us"},
 		{"scripts", `arithmetic.*: server CPU`, "EVALSHA arithmetic loop", "us"},
 		{"handover", `100 waiting, 1 pushes in a write: server CPU`, "Push to 100 clients in BLPOP", ""},
-		{"pubsub", `PUBLISH to (1|1,000)(, pipeline 16)?: CPU per PUBLISH`, "PUBLISH, audience of $1$2", ""},
+		{"pubsub", `PUBLISH to 1(, pipeline 16)?: CPU per PUBLISH`, "PUBLISH to 1 subscriber$1", ""},
+		{"pubsub", `PUBLISH to 1,000(, pipeline 16)?: CPU per PUBLISH`, "PUBLISH to 1,000 subscribers$1", ""},
 	}},
 	{"Latency at a fixed rate", []summaryRow{
 		{"paced", `(p99|p99\.9), (.*)`, "Cache with TTLs, $2, $1", ""},

@@ -54,6 +54,7 @@ func deployments(keys uint64) []deployment {
 	small := dataset{keys: keys, size: valueSize}
 	tagged := dataset{keys: keys, size: valueSize, tagged: true}
 	set, get := setOf(small), getOf(small)
+	large := setOf(dataset{keys: min(keys, largeData/(100<<10)), size: 100 << 10})
 	groups, value := max(keys/keysPerCommand, 1), strings.Repeat("x", valueSize)
 	return []deployment{
 		{workloads: slices.Concat(smallValues(small), otherSizes(keys), otherTypes(keys), scripted(keys))},
@@ -62,10 +63,10 @@ func deployments(keys uint64) []deployment {
 			fixed("MSET of 10", tagged, sameSlot("MSET", groups, false, value)).pipelined(),
 			fixed("MGET of 10", tagged, sameSlot("MGET", groups, false, "")).pipelined(),
 		}},
-		{name: "replica", replica: true, workloads: []workload{set.pipelined(), set}},
+		{name: "replica", replica: true, workloads: []workload{set.pipelined(), set, large}},
 		{name: "AOF everysec", args: logged("everysec"), workloads: []workload{set.pipelined(), set}},
 		{name: "AOF always", args: logged("always"), workloads: []workload{set}},
-		{name: "TLS", tls: true, workloads: []workload{set.pipelined(), get.pipelined(), get}},
+		{name: "TLS", tls: true, workloads: []workload{set.pipelined(), get.pipelined(), get, large}},
 	}
 }
 
