@@ -17,7 +17,7 @@ const summarySections = "ops,slow,idle,memory-limit,paced,collection-memory,hand
 
 // summaryRow selects results for the summary. Less is better in all of them.
 type summaryRow struct {
-	section string // a prefix
+	section string // a pattern for its beginning
 	pattern string // matches the whole case
 	label   string // may refer to the groups of the pattern
 	unit    string // empty: that of the result
@@ -38,7 +38,8 @@ var summaryGroups = []struct {
 	{"Latency at a fixed rate", []summaryRow{
 		{"paced", `(p99|p99\.9), (.*)`, "Cache with TTLs, $2, $1", ""},
 		{"slow", `p99 beside it`, "GET during a 2-second transaction on another slot, p99", ""},
-		{"sync", `SET at .*: p99 during`, "SET during a full resynchronization, p99", ""},
+		{`sync: \d`, `SET at .*: p99 during`, "SET during a full resynchronization, p99", ""},
+		{"sync: a replica", `SET at .*: p99 during`, "SET while a replica reads nothing, p99", ""},
 	}},
 	{"Memory", []summaryRow{
 		{"paced", `resident per key, (.*)`, "String with a TTL, $1", ""},
@@ -78,9 +79,9 @@ func (r *Report) summary() []summaryGroup {
 	for _, g := range summaryGroups {
 		group := summaryGroup{title: g.title}
 		for _, want := range g.rows {
-			pattern := regexp.MustCompile("^(?:" + want.pattern + ")$")
+			section, pattern := regexp.MustCompile("^"+want.section), regexp.MustCompile("^(?:"+want.pattern+")$")
 			for _, row := range r.Rows {
-				if !strings.HasPrefix(row.Section, want.section) || !pattern.MatchString(row.Case) || row.Ratio <= 0 {
+				if !section.MatchString(row.Section) || !pattern.MatchString(row.Case) || row.Ratio <= 0 {
 					continue
 				}
 				label := pattern.ReplaceAllString(row.Case, want.label)
