@@ -231,7 +231,7 @@ func (w *worker) victims() *keyspace.Evictor {
 
 // evicted is told of a victim just before it is removed, with its slot locked.
 func (w *worker) evicted(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte) {
-	w.s.keyGone(w, db, s, key, keyspace.CauseEvicted)
+	w.s.keyGone(w, db, key, keyspace.CauseEvicted)
 	w.s.keyRemoved(db, s, key)
 	p.Changed(hash, key)
 }

@@ -32,7 +32,7 @@ func (e keyEvents) Flushed(x *command.Ctx) {
 
 // Expired implements command.Events.
 func (e keyEvents) Expired(x *command.Ctx, k *command.Key) {
-	e.s.keyGone(workerOf(x), k.DB, k.Slot, k.Bytes, keyspace.CauseExpired)
+	e.s.keyGone(workerOf(x), k.DB, k.Bytes, keyspace.CauseExpired)
 }
 
 // Notify implements command.Events.
@@ -66,13 +66,13 @@ func eventChannel(b []byte, kind string, db int) []byte {
 
 // keyGone is called for every key that expires or is evicted, just before it
 // is removed, with its slot locked. w is nil for housekeeping.
-func (s *Server) keyGone(w *worker, db int, slot slots.Slot, key []byte, why keyspace.Cause) {
+func (s *Server) keyGone(w *worker, db int, key []byte, why keyspace.Cause) {
 	s.propagateRemoval(w, db, key, why)
 	if why == keyspace.CauseExpired {
 		s.notify(w, command.NotifyExpired, "expired", db, key)
 	}
 	if command.Attention(s.env.Attention.Load())&command.AttendTracking != 0 {
-		s.trackingRemoved(w, slot, key)
+		s.trackingRemoved(w, key, why == keyspace.CauseExpired)
 	}
 	if why == keyspace.CauseEvicted {
 		s.notify(w, command.NotifyEvicted, "evicted", db, key)
@@ -81,7 +81,7 @@ func (s *Server) keyGone(w *worker, db int, slot slots.Slot, key []byte, why key
 
 // housekeepingRemoved is told of the keys that active expiry removes.
 func (s *Server) housekeepingRemoved(db int, slot slots.Slot, key []byte) {
-	s.keyGone(nil, db, slot, key, keyspace.CauseExpired)
+	s.keyGone(nil, db, key, keyspace.CauseExpired)
 	s.keyRemoved(db, slot, key)
 }
 
@@ -90,7 +90,7 @@ func (s *Server) housekeepingRemoved(db int, slot slots.Slot, key []byte) {
 func (s *Server) housekeepingFields(db int, slot slots.Slot, key []byte, fields [][]byte, gone bool) {
 	s.propagateFields(db, key, fields)
 	if command.Attention(s.env.Attention.Load())&command.AttendTracking != 0 {
-		s.trackingRemoved(nil, slot, key)
+		s.trackingRemoved(nil, key, true)
 	}
 	s.notify(nil, command.NotifyHash, "hexpired", db, key)
 	if gone {
@@ -107,7 +107,7 @@ func (s *Server) slotLost(p *keyspace.Part) {
 		return
 	}
 	p.Each(func(e keyspace.Entry) bool {
-		s.trackingRemoved(nil, p.Slot(), e.Key())
+		s.trackingRemoved(nil, e.Key(), false)
 		return true
 	})
 }

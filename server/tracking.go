@@ -10,7 +10,6 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/slots"
 	"clusternode/tracking"
 )
 
@@ -99,10 +98,13 @@ func (s *Server) trackingChanged(w *worker, by *conn, k *command.Key) {
 // not hear that a key which its command names was found expired: the reply says
 // so. Of other keys, such as those evicted for its command, it knows nothing and
 // is told; Redis does not tell it. w is nil for housekeeping.
-func (s *Server) trackingRemoved(w *worker, _ slots.Slot, key []byte) {
+//
+// Only expiry may look at the worker's keys. Eviction also runs before a command
+// is bound, when they point into the freed query buffer of an earlier one.
+func (s *Server) trackingRemoved(w *worker, key []byte, expired bool) {
 	if to := s.tracking.table.Take(s.ks.Hash(key), key); to != nil {
 		var by *conn
-		if w != nil && w.current != nil && w.names(key) {
+		if expired && w != nil && w.current != nil && w.names(key) {
 			by = w.current
 		}
 		s.invalidate(w, newInvalidation(key, to, by))

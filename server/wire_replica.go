@@ -85,7 +85,7 @@ func (w *worker) expireOne(k replica.ExpiringKey) {
 	case e.ExpireAt() >= w.unixMillis() || s.env.Settings.KeepExpired.Load() || !s.repl.Replica.Load():
 		return
 	default:
-		s.keyGone(w, k.DB, slot, key, keyspace.CauseExpired)
+		s.keyGone(w, k.DB, key, keyspace.CauseExpired)
 		p.RemoveExpired(hash, key)
 		w.keyStats.Expired++
 		s.keyRemoved(k.DB, slot, key)
