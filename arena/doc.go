@@ -43,8 +43,9 @@
 // arena's for a page or a large block at a time. Lock order: arena, pool.
 //
 // Blocks move only through Move, which the owner of the references calls
-// (evacuate.go). Nothing here starts a goroutine: the owner calls Decay or Trim
-// to give spare memory back. Extend changes a block's address, but not its reference.
+// (evacuate.go). Extend changes a block's address, but not its reference. The owner
+// calls Decay or Trim to give spare memory back. The pool starts a goroutine only
+// to unmap free mappings beyond deadLimit.
 //
 // With the race detector, and on systems that are not unix, the memory comes
 // from the Go heap.

@@ -20,6 +20,8 @@ const (
 	trustFactor = 256
 	// inputSlack is room for options behind a long argument.
 	inputSlack = 128
+	// inputStep is the size up to which a query buffer doubles.
+	inputStep = 1 << 20
 	// evictAhead is the growth from which keys are evicted before the buffer is allocated, so that it
 	// reuses their memory. Otherwise the next command evicts for it.
 	evictAhead = 256 << 10
@@ -48,20 +50,29 @@ func (w *worker) inputRoom(c *conn) []byte {
 	return c.in[len(c.in):min(cap(c.in), c.parser.Need()+readChunk)]
 }
 
-// growInput makes room for at least n bytes, and for all of the request if its length is credible.
-func (w *worker) growInput(c *conn, n int) {
-	size, need := max(n, 2*len(c.in)), c.parser.Need()
+// inputSize chooses the size of a query buffer that needs room for n bytes. It includes the rest of
+// the open argument if its length is credible. Unused room counts toward the memory limits, where it
+// can evict keys or the client, so large buffers grow in small steps.
+func (w *worker) inputSize(c *conn, n int) int {
+	size, need, missing := n+min(n, max(n/4, inputStep)), c.parser.Need(), c.parser.Missing()
 	switch before, _, from, _ := c.parser.Open(); {
-	case need < n:
-	case need/trustFactor > n:
-		size = 2 * n
-	case from > smallInput && c.parser.Missing() > 1: // the missing arguments are likely as long as the others
-		expected := need + (need/max(before, 1)+1)*min(c.parser.Missing()-1, 8*before)
-		size = max(min(expected, trustFactor*n)+inputSlack, need, n+n/4)
-	default:
+	case need > 0 && need < n && missing == 1: // the request is complete
+		size = n
+	case need < n || need/trustFactor > n:
+	case from <= smallInput || missing == 1:
 		size = need + inputSlack
+	case w.s.lim.maxMemory.Load() > 0 || w.s.clients.bytes.Load() > 0:
+		size = max(need+inputSlack, n+n/4)
+	default: // the missing arguments are likely as long as the others
+		expected := need + (need/max(before, 1)+1)*min(missing-1, 8*before)
+		size = max(min(expected, trustFactor*n)+inputSlack, need, n+n/4)
 	}
-	size = max(n, int(min(int64(size), w.s.lim.queryBuffer.Load()+readChunk)))
+	return max(n, int(min(int64(size-readChunk), w.s.lim.queryBuffer.Load()))+readChunk)
+}
+
+// growInput makes room for at least n bytes.
+func (w *worker) growInput(c *conn, n int) {
+	size := w.inputSize(c, n)
 	if more := int64(size - cap(c.in)); more >= evictAhead && more <= w.s.lim.maxMemory.Load()/4 && w.l != nil {
 		w.makeRoom(more)
 		w.announce()

@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/stallfs"
 )
 
 // largeValue returns n bytes that differ for each seed and offset.
@@ -30,7 +32,8 @@ func (c *testClient) hasValue(key, want string) bool {
 	return c.readsValue(want)
 }
 
-// Four requests are half sent at all times. The pool's used and spare bytes are its resident memory.
+// Four requests are partly sent at all times, far enough that their buffers never shrink. The pool's
+// used and spare bytes are its resident memory.
 func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
 	t.Parallel()
 	if !haveLoops {
@@ -51,8 +54,8 @@ func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
 			waitUntil(t, "the buffer is freed", func() bool { return n.s.clientMemory() < writers*size })
 		}
 		request := encode("SET", fmt.Sprintf("key%02d", i), value)
-		clients[at].raw(request[:size/2])
-		rest[at] = request[size/2:]
+		clients[at].raw(request[:size*2/3])
+		rest[at] = request[size*2/3:]
 		waitUntil(t, "the buffers are counted", func() bool { return n.s.clientMemory() >= int64(min(i+1, writers))*size })
 		m := n.s.ks.Memory()
 		require.LessOrEqual(t, m.HeldBytes+m.SpareBytes, int64(limit+size+size/2), "request %d", i)
@@ -67,6 +70,54 @@ func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
 		m := n.s.ks.Memory()
 		return m.HeldBytes+m.SpareBytes < size
 	})
+}
+
+// A long argument says nothing about the length of the next ones, or of the next request.
+func TestQueryBufferEvictsNoMoreThanItNeeds(t *testing.T) {
+	t.Parallel()
+	const size = 4 << 20
+	value := largeValue(1, size)
+	mixed := []string{"EXISTS", value}
+	for range 50 {
+		mixed = append(mixed, strings.Repeat("k", 1000))
+	}
+	files := newCertificates(t)
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		for _, limit := range []string{"maxmemory", "maxmemory-clients"} {
+			n := startTLS(start, files, "--maxmemory-policy", "allkeys-random")
+			admin, room := n.dial(), int64(size*7/4)
+			require.Equal(t, "+OK", admin.do("SET", "k", "v"))
+			if limit == "maxmemory" {
+				room += n.s.usedMemory()
+			}
+			require.Equal(t, "+OK", admin.do("CONFIG", "SET", limit, fmt.Sprint(room)))
+			for _, c := range []*testClient{n.dial(), n.dialTLS()} {
+				require.Equal(t, ":0", c.do(mixed...), limit)
+				c.raw(encode("EXISTS", value) + encode("EXISTS", value[:50_000]))
+				require.Equal(t, ":0:0", c.read()+c.read(), limit)
+				require.Equal(t, "+PONG", c.do("PING"), limit)
+			}
+			require.Zero(t, admin.info("evicted_keys"), limit)
+			require.Zero(t, admin.info("evicted_clients"), limit)
+		}
+	})
+}
+
+// A pipeline evicts before its first command is bound. The previous command's query buffer is gone by then.
+func TestEvictionAfterLargeRequestInvalidates(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false, "--maxmemory-policy", "volatile-random")
+	c := n.resp3()
+	c.do("CLIENT", "TRACKING", "ON", "NOLOOP")
+	c.do("SET", "k1", "v", "EX", "100000")
+	c.do("GET", "k1")
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", fmt.Sprint(n.s.usedMemory()+6<<20)))
+	waitUntil(t, "background eviction has ended", func() bool { return !n.s.memory.working.Load() })
+	require.Equal(t, ":13000000", c.do("SETRANGE", "k2", "10000000", largeValue(1, 3_000_000)))
+	waitUntil(t, "the buffer is freed", func() bool { return n.s.clientMemory() < 1<<20 })
+	n.s.ks.GiveBack()
+	c.raw(encode("EXISTS", "a") + encode("EXISTS", "b"))
+	require.ElementsMatch(t, []string{":0", ":0", `>[$"invalidate" *[$"k1"]]`}, []string{c.read(), c.read(), c.read()})
 }
 
 func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
@@ -110,7 +161,7 @@ func TestLargeArgumentsOutliveTheirBuffers(t *testing.T) {
 	t.Parallel()
 	files := newCertificates(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := startTLS(start, files, "--appendonly", "yes", "--slowlog-log-slower-than", "0", "--auto-aof-rewrite-percentage", "0")
+		n := startTLS(start, files, "--appendonly", "yes", "--slowlog-log-slower-than", "0", "--slowlog-max-len", "10000", "--auto-aof-rewrite-percentage", "0")
 		replica := start("--replicaof", "127.0.0.1", n.openPort("port"))
 		admin := n.dial()
 		n.online(1)
@@ -143,7 +194,7 @@ func TestLargeArgumentsOutliveTheirBuffers(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		require.Contains(t, admin.do("SLOWLOG", "GET", "128"), largeValue(33, 100))
+		require.Contains(t, admin.do("SLOWLOG", "GET", "-1"), largeValue(33, 100))
 		digest, other := admin.do("DEBUG", "DIGEST"), replica.dial()
 		waitUntil(t, "the replica has the same data", func() bool { return other.do("DEBUG", "DIGEST") == digest })
 		require.Equal(t, "+OK", admin.do("DEBUG", "LOADAOF"))
@@ -172,6 +223,22 @@ func TestLargeGetIsIsolatedFromLaterWrites(t *testing.T) {
 		}
 		require.Contains(t, writer.do("COMMANDLOG", "GET", "1", "LARGE-REPLY"), `"GET"`)
 		waitUntil(t, "no output is left", func() bool { return n.s.outBytes.Load() == 0 })
+	})
+}
+
+func TestLargeGetWaitsForTheAOFWrite(t *testing.T) {
+	t.Parallel()
+	withStallFS(t, "no", func(t *testing.T, n *testNode, fs *stallfs.FS) {
+		writer, reader, value := n.dial(), n.dial(), largeValue(1, 60_000)
+		require.Equal(t, "+OK", writer.do("SET", "k", value))
+		resume := fs.Writes.Stall(t)
+		writer.raw(encode("APPEND", "k", "x") + encode("GET", "k"))
+		eventually(t, fs.Writes.Reached)
+		reader.send("GET", "k")
+		require.True(t, writer.quiet() && reader.quiet())
+		resume()
+		require.Equal(t, ":60001", writer.read())
+		require.True(t, writer.readsValue(value+"x") && reader.readsValue(value+"x"))
 	})
 }
 

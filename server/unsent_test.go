@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/bufpool"
 )
 
 // TestUnsent compares the chunks with one growing slice.
@@ -49,4 +51,36 @@ func TestUnsent(t *testing.T) {
 		require.Nil(t, u.chunks)
 		require.True(t, bytes.Equal(want, m.sent))
 	}
+}
+
+// A buffer goes back to the pool only when it was sent, and never if other clients share it.
+func TestUnsentReusesOnlyItsSentBuffers(t *testing.T) {
+	const size = maxChunk + 1
+	r := rand.New(rand.NewPCG(2, 2))
+	shared := append(bufpool.Get(size), bytes.Repeat([]byte{'s'}, size)...)
+	var u unsent
+	var want []byte
+	m := &memory{keep: true}
+	for i := 0; i < 40 || u.size > 0; i++ {
+		var part unsent
+		reply := append(bufpool.Get(size), bytes.Repeat([]byte{byte(i)}, size)...)
+		switch {
+		case i >= 40:
+		case i%3 == 0:
+			part.add(shared)
+			want = append(want, bytes.Repeat([]byte{'s'}, size)...)
+		case i%3 == 1:
+			require.True(t, part.add(reply))
+			part.own(reply)
+			want = append(want, reply...)
+		default:
+			part.addCopy(reply)
+			want = append(want, reply...)
+		}
+		u.join(part)
+		m.limit = r.IntN(2 * size)
+		_, err := u.sendTo(m)
+		require.NoError(t, err)
+	}
+	require.True(t, bytes.Equal(want, m.sent))
 }
