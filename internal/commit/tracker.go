@@ -1,0 +1,234 @@
+package commit
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// Unknown is the commit offset before anything is committed, and what a reply needs that waits for nothing.
+	Unknown = -1
+	// All is the commit offset while writes need no replica.
+	All = math.MaxInt64
+)
+
+// Rule says what a write needs to be committed. The zero value is that of a replica.
+type Rule struct {
+	Primary bool
+	// Synchronous means that replies wait for the commit offset.
+	Synchronous bool
+	// Unconfirmed means that the voters have yet to confirm this primary. It commits nothing and feeds no replica.
+	Unconfirmed bool
+	// Refuses means that data commands get NOREPLICAS.
+	Refuses bool
+	// Replicas must acknowledge a write. A name identifies one incarnation of a node.
+	Replicas []string
+}
+
+// Equal reports whether two rules are the same.
+func (r Rule) Equal(o Rule) bool {
+	return r.Primary == o.Primary && r.Synchronous == o.Synchronous && r.Unconfirmed == o.Unconfirmed && r.Refuses == o.Refuses &&
+		slices.Equal(r.Replicas, o.Replicas)
+}
+
+// open reports whether every write is committed at once.
+func (r Rule) open() bool { return !r.Synchronous || !r.Unconfirmed && len(r.Replicas) == 0 }
+
+// Progress describes a replica that is connected or required.
+type Progress struct {
+	Name string
+	// Online means that it is connected and has acknowledged an offset.
+	Online bool
+	// CaughtUp means that it is required, and has everything that was written before that. Its offset is then
+	// above 0, which restart recovery takes for no data.
+	CaughtUp bool
+	// Stalled is for how long it has left a byte unacknowledged, or has not been online.
+	Stalled time.Duration
+}
+
+// Tracker computes the commit offset. Its methods may be called from any goroutine.
+type Tracker struct {
+	end func() int64 // the stream's offset; constant
+
+	synchronous atomic.Bool
+	offset      atomic.Int64
+	losses      atomic.Uint32
+	writes
+
+	mu        sync.Mutex
+	rule      Rule
+	committed int64 // the commit offset, unless the rule is open
+	replicas  map[string]*replica
+}
+
+type replica struct {
+	link     *Link // nil: not connected
+	acked    int64 // on that link
+	required bool
+	joinedAt int64 // the stream's offset when it became required, or connected after that
+
+	awaited int64         // Progress waits for this offset
+	since   time.Duration // from this time on; 0: Progress has not seen it yet
+}
+
+// NewTracker returns the tracker of a node without synchronous replication. end returns the offset of its stream.
+func NewTracker(end func() int64) *Tracker {
+	t := &Tracker{end: end, committed: Unknown, replicas: map[string]*replica{}}
+	t.offset.Store(All)
+	return t
+}
+
+// Synchronous reports whether replies wait for Offset.
+func (t *Tracker) Synchronous() bool { return t.synchronous.Load() }
+
+// Offset is the commit offset. Read it after the stream offset that is compared with it, and before Losses.
+func (t *Tracker) Offset() int64 { return t.offset.Load() }
+
+// Losses counts the demotions that may have discarded writes. A reply that needs a commit must be dropped if the
+// count has changed since its command began.
+func (t *Tracker) Losses() uint32 { return t.losses.Load() }
+
+// Rule returns the current rule.
+func (t *Tracker) Rule() Rule {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.rule
+}
+
+// Apply puts a rule into effect, and reports whether it is new. paused says that no write is running or can begin.
+func (t *Tracker) Apply(r Rule, paused bool) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	was := t.rule
+	if r.Equal(was) {
+		return false
+	}
+	if r.Primary != was.Primary {
+		if was.Synchronous && !(paused && t.Offset() >= t.end()) {
+			t.losses.Add(1)
+		}
+		t.committed = Unknown
+		clear(t.replicas)
+	}
+	t.rule = r
+	if !r.open() {
+		t.offset.Store(t.committed) // before the stream's offset is read: no later write passes as committed
+	}
+	if r.Synchronous && !was.Synchronous {
+		t.writes.begin(&t.synchronous, t.end)
+	}
+	t.synchronous.Store(r.Synchronous)
+	end := t.end()
+	if was.Primary && was.open() {
+		t.committed = end
+	}
+	t.require(end)
+	t.advance()
+	return true
+}
+
+// require marks the replicas of the rule, and forgets others that are not connected.
+func (t *Tracker) require(end int64) {
+	for name, p := range t.replicas {
+		if p.required = p.required && slices.Contains(t.rule.Replicas, name); !p.required && p.link == nil {
+			delete(t.replicas, name)
+		}
+	}
+	for _, name := range t.rule.Replicas {
+		if p := t.replica(name); !p.required {
+			p.required, p.joinedAt = true, end
+		}
+	}
+}
+
+func (t *Tracker) replica(name string) *replica {
+	if t.replicas[name] == nil {
+		t.replicas[name] = &replica{acked: Unknown}
+	}
+	return t.replicas[name]
+}
+
+// advance publishes the commit offset, and reports whether it has changed.
+func (t *Tracker) advance() bool {
+	offset := int64(All)
+	if !t.rule.open() {
+		for _, name := range t.rule.Replicas {
+			offset = min(offset, t.replicas[name].acked)
+		}
+		if !t.rule.Unconfirmed {
+			t.committed = max(t.committed, offset)
+		}
+		offset = t.committed
+	}
+	return t.offset.Swap(offset) != offset
+}
+
+// Link is one connection of a replica. A nil Link is that of a replica that cannot count.
+type Link struct {
+	t    *Tracker
+	name string
+}
+
+// Connect registers a replica's connection in place of its previous one. It returns nil on a replica, or for an empty name.
+func (t *Tracker) Connect(name string) *Link {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if name == "" || !t.rule.Primary {
+		return nil
+	}
+	p := t.replica(name)
+	p.link, p.acked, p.joinedAt = &Link{t, name}, Unknown, t.end()
+	return p.link
+}
+
+// Acknowledge records that the replica has applied the stream up to offset. It reports whether the commit offset has advanced.
+func (l *Link) Acknowledge(offset int64) bool {
+	if l == nil {
+		return false
+	}
+	l.t.mu.Lock()
+	defer l.t.mu.Unlock()
+	p := l.t.replicas[l.name]
+	if p == nil || p.link != l || offset > l.t.end() {
+		return false
+	}
+	p.acked = max(p.acked, offset)
+	return p.required && l.t.advance()
+}
+
+// Close records that the connection has ended.
+func (l *Link) Close() {
+	if l == nil {
+		return
+	}
+	l.t.mu.Lock()
+	defer l.t.mu.Unlock()
+	switch p := l.t.replicas[l.name]; {
+	case p == nil || p.link != l:
+	case p.required:
+		p.link = nil
+	default:
+		delete(l.t.replicas, l.name)
+	}
+}
+
+// Progress describes the replicas, by name. Stalls are measured between its calls, so call it at regular times, which
+// must be positive.
+func (t *Tracker) Progress(now time.Duration) []Progress {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var out []Progress
+	for _, name := range slices.Sorted(maps.Keys(t.replicas)) {
+		p := t.replicas[name]
+		online := p.link != nil && p.acked != Unknown
+		if p.since == 0 || online && p.acked >= p.awaited {
+			p.awaited, p.since = t.end(), now
+		}
+		out = append(out, Progress{Name: name, Online: online, CaughtUp: online && p.required && p.acked >= max(p.joinedAt, 1), Stalled: now - p.since})
+	}
+	return out
+}

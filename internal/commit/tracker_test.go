@@ -1,0 +1,87 @@
+package commit
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func waitingFor(replicas ...string) Rule {
+	return Rule{Primary: true, Synchronous: true, Replicas: replicas}
+}
+
+func TestOffsetIsTheLowestAcknowledgement(t *testing.T) {
+	end := int64(100)
+	tr := NewTracker(func() int64 { return end })
+	require.Nil(t, tr.Connect("a"), "a replica has no members")
+	elected := waitingFor("a", "b")
+	elected.Unconfirmed = true
+	tr.Apply(elected, false)
+	a, b := tr.Connect("a"), tr.Connect("b")
+	require.False(t, a.Acknowledge(100) || b.Acknowledge(90))
+	require.EqualValues(t, Unknown, tr.Offset())
+	tr.Apply(waitingFor("a", "b"), false)
+	require.EqualValues(t, 90, tr.Offset())
+	require.False(t, b.Acknowledge(101), "beyond the stream")
+
+	again := tr.Connect("b")
+	b.Close()
+	require.False(t, b.Acknowledge(100) || again.Acknowledge(50))
+	require.EqualValues(t, 90, tr.Offset(), "it never decreases")
+	require.True(t, again.Acknowledge(100))
+	tr.Apply(waitingFor(), false)
+	require.EqualValues(t, All, tr.Offset())
+}
+
+func TestReplicaCatchesUpWithEarlierWrites(t *testing.T) {
+	end := int64(100)
+	tr := NewTracker(func() int64 { return end })
+	tr.Apply(waitingFor(), false)
+	a := tr.Connect("a")
+	a.Acknowledge(100)
+	require.Equal(t, []Progress{{Name: "a", Online: true}}, tr.Progress(time.Second))
+	end = 200
+	tr.Apply(waitingFor("a"), false)
+	require.EqualValues(t, 200, tr.Offset())
+	end = 300
+	tr.Progress(2 * time.Second)
+	require.Equal(t, []Progress{{Name: "a", Online: true, Stalled: time.Second}}, tr.Progress(3*time.Second))
+	a.Acknowledge(300)
+	require.Equal(t, []Progress{{Name: "a", Online: true, CaughtUp: true}}, tr.Progress(4*time.Second))
+	a.Close()
+	require.Equal(t, []Progress{{Name: "a", Stalled: time.Second}}, tr.Progress(5*time.Second))
+}
+
+func TestDemotionIsALossUnlessDrained(t *testing.T) {
+	for _, c := range []struct {
+		acked  int64
+		paused bool
+		losses uint32
+	}{{100, true, 0}, {100, false, 1}, {99, true, 1}} {
+		tr := NewTracker(func() int64 { return 100 })
+		tr.Apply(waitingFor("a"), false)
+		tr.Connect("a").Acknowledge(c.acked)
+		tr.Apply(Rule{}, c.paused)
+		require.Equal(t, c.losses, tr.Losses(), c)
+		require.False(t, tr.Synchronous())
+	}
+}
+
+func TestLastWrite(t *testing.T) {
+	tr := NewTracker(func() int64 { return 10 })
+	tr.Apply(waitingFor("a"), false)
+	tr.Wrote(7, 30)
+	require.EqualValues(t, 10, tr.LastWrite(6))
+	tr.WroteAll(20)
+	tr.WroteAll(15)
+	require.EqualValues(t, 20, tr.LastWrite(6))
+	require.EqualValues(t, 30, tr.LastWrite(7))
+}
+
+func TestNoReplicaCatchesUpAtOffsetZero(t *testing.T) {
+	tr := NewTracker(func() int64 { return 0 })
+	tr.Apply(waitingFor("a"), false)
+	tr.Connect("a").Acknowledge(0)
+	require.Equal(t, []Progress{{Name: "a", Online: true}}, tr.Progress(time.Second))
+}
