@@ -59,6 +59,9 @@ func (m *Machine) Replicate(now time.Duration, id string, empty bool) error {
 	if err := m.checkDatabases(n, m.self); err != nil {
 		return err
 	}
+	if id != m.self.rec.Primary && !m.mayLeave() {
+		return ErrInSync
+	}
 	m.becomeReplica(n)
 	return nil
 }
@@ -88,6 +91,9 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	m.at(now)
 	if m.self.primary() && !empty {
 		return errResetData
+	}
+	if err := m.leaveSet(); err != nil {
+		return err
 	}
 	if !m.self.primary() {
 		m.out.Emptied = true

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -116,6 +117,9 @@ func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) e
 	if err == nil {
 		err = m.movesAtOnce(s)
 	}
+	if err == nil {
+		err = m.checkKeyByKey(n)
+	}
 	if err == nil && m.migrating[s] != n { // a migration that has begun may be resumed
 		err = m.checkDatabases(m.self, n)
 	}
@@ -140,6 +144,9 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	n, err := m.slotTarget(id, dontKnowNode(id))
 	if err == nil {
 		err = m.movesAtOnce(s)
+	}
+	if err == nil {
+		err = m.checkKeyByKey(n)
 	}
 	if err != nil {
 		return err
@@ -177,6 +184,10 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 	n, err := m.slotTarget(id, unknownNode(id))
 	if err == nil {
 		err = m.movesAtOnce(s)
+	}
+	// A migration that was open when the other shard became synchronous may be finished.
+	if owner := m.bound[s]; err == nil && owner != nil && owner != n && m.importing[s] == nil && m.migrating[s] == nil && (owner == m.self || n == m.self) {
+		err = cmp.Or(m.checkKeyByKey(owner), m.checkKeyByKey(n))
 	}
 	if err != nil {
 		return err

@@ -81,6 +81,9 @@ func (m *Machine) claimsNow(n *node, s slots.Slot) bool { return n == m.self || 
 // bindClaims compares all claims with the table and binds by the rules above.
 func (m *Machine) bindClaims() {
 	m.findReplaced()
+	if m.take.from != "" && m.superseded() {
+		m.giveUpTake("a replica has replaced this node")
+	}
 	claimed := m.findBest()
 	mine := m.self // whose loss of all slots makes this node a replica
 	if p := m.nodes[m.self.rec.Primary]; p != nil {
@@ -256,7 +259,7 @@ func (m *Machine) sendWinners(n *node) {
 func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
 	gone := *taken
 	gone.Subtract(kept)
-	if mine.owned == 0 && (m.cfg.AllowReplicaMigration || taken.Len() == taker.rec.Claims.Len()) && !m.keepsShard(mine, &gone) {
+	if mine.owned == 0 && (m.cfg.AllowReplicaMigration || taken.Len() == taker.rec.Claims.Len() || m.superseded()) && !m.keepsShard(mine, &gone) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", taker.label())
 		m.becomeReplica(taker)
 		return
@@ -337,6 +340,8 @@ func (m *Machine) becomeReplica(of *node) {
 	m.election, m.yielding = election{}, yielding{} // for the place of another one
 	m.forgetMoves()
 	m.followOpenSlots(of)
+	m.stayInSet()
+	m.sync = inSync{}
 	r.Primary, r.WantsReplica = of.id, false
 	m.joinShard(of.rec.Shard)
 	clear(m.importing)
@@ -351,6 +356,7 @@ func (m *Machine) becomeReplica(of *node) {
 func (m *Machine) becomePrimary() {
 	m.self.rec.Primary, m.slotRepl.copy = "", nil
 	m.self.rec.Shard = randomID(m.rand)
+	m.self.rec.sync.forgetSet()
 	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyView = true, true, true, true
 	m.save(true)
 	m.resolveCollisions()
@@ -377,6 +383,7 @@ func (m *Machine) foldChain() {
 func (m *Machine) joinShard(id string) {
 	if id != "" && id != m.self.rec.Shard {
 		m.self.rec.Shard = id
+		m.self.rec.sync.forgetSet()
 		m.foreign, m.dirtyRecord = true, true
 		m.data.FromPrimary = false
 		m.SetData(m.data)

@@ -19,10 +19,12 @@ const (
 	CapFunctions
 	// CapExtendedStreams: the node applies the stream commands of Redis 8.8 from its primary.
 	CapExtendedStreams
+	// CapSyncReplication: the node saves in-sync sets and respects them in elections, see insync.go.
+	CapSyncReplication
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -32,6 +32,7 @@ import (
 //	node-trial     id: this node claims slots of those on trial, which that one gave
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
 //	node-fences    id:provisional:replaced:epoch,... see epochFence
+//	node-sync      id:hex,... in-sync sets and cluster-durability: see syncRecord.encode
 //	node-open-slots slot:state:id,... that this replica's primary is migrating (m) or importing (i)
 //	node-aliases   id:host,... announced hosts that older releases reject on a node's line: see names.go
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
@@ -53,6 +54,7 @@ const (
 
 	varAliases   = "node-aliases"
 	varFences    = "node-fences"
+	varSync      = "node-sync"
 	varOpenSlots = "node-open-slots"
 )
 
@@ -92,6 +94,7 @@ func (m *Machine) conf() []byte {
 	}
 	b = m.appendConfMoves(b)
 	b = m.appendConfFences(b)
+	b = m.appendConfSync(b)
 	b = m.appendConfAliases(b)
 	b = m.slotRepl.copy.appendConf(b)
 	b = append(b, " "+varMembers+" "...)
@@ -226,6 +229,7 @@ type Saved struct {
 
 	aliases map[string]string     // Record.HostAlias by node
 	fences  map[string]epochFence // by node
+	sync    map[string]syncRecord // by node
 	open    openSlots             // of the node's primary
 }
 
@@ -372,7 +376,7 @@ func (m *Machine) restore(s *Saved) {
 	if m.self.rec.Shard == "" {
 		m.self.rec.Shard = randomID(m.rand)
 	}
-	m.comeback.on = m.self.voter() && m.hasReplica(m.self)
+	m.comeback.on = m.self.voter() && (m.hasReplica(m.self) || m.self.rec.sync.on())
 	m.logf(LogNotice, "Node configuration loaded, I'm %s", m.self.id)
 }
 
@@ -386,7 +390,7 @@ func (m *Machine) restoreNode(s *Saved, sn *SavedNode) {
 	}
 	n := newNode(sn.ID)
 	n.rec = sn.Record
-	n.rec.Version, n.rec.fence = s.Versions[sn.ID], s.fences[sn.ID]
+	n.rec.Version, n.rec.fence, n.rec.sync = s.Versions[sn.ID], s.fences[sn.ID], s.sync[sn.ID]
 	if alias, ok := s.aliases[sn.ID]; ok {
 		n.rec.HostAlias = alias
 	}

@@ -41,6 +41,9 @@ type Config struct {
 	// clock calls 0; only CLUSTER NODES and nodes.conf show it.
 	Wall int64
 
+	Synchronous       bool // cluster-durability sync
+	MinInSyncReplicas int  // cluster-min-in-sync-replicas
+
 	// Databases is cluster-databases; 0 means 1.
 	Databases int
 	// Keyspace is needed only with several databases: see leftovers.go.

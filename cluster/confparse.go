@@ -111,6 +111,8 @@ func (s *Saved) parseVars(words []string) error {
 			}
 		case name == varAliases:
 			err = s.parseAliases(value)
+		case name == varSync:
+			err = s.parseSync(value)
 		case name == varFences:
 			err = s.parseFences(value)
 		case name == varOpenSlots:

@@ -47,6 +47,7 @@ func (d Data) Has(p Position) bool {
 // SetData tells the machine what data the node has. That of a replica that came from another
 // shard counts for nothing until it is its primary's: nobody must be elected with it.
 func (m *Machine) SetData(d Data) {
+	m.dataKnown = true
 	if m.foreign {
 		p := m.nodes[m.self.rec.Primary]
 		if m.self.primary() || d.FromPrimary || p != nil && p.history == d.History {

@@ -47,6 +47,8 @@
 //     and inherit it in a failover (openslots.go).
 //   - Provisional epoch: a configEpoch that no majority has accepted yet. It cannot
 //     outrank the replica that has replaced its owner (epoch_fence.go).
+//   - In-sync set: with cluster-durability sync, the nodes of a shard that have every acknowledged
+//     write. Only they can be elected (insync*.go).
 //   - Orphan: a primary that has lost its replicas; a spare one of another shard
 //     moves to it (migrate.go).
 //

@@ -93,7 +93,7 @@ func (m *Machine) tickOwnPlace() {
 		doubt = doubt || n.voter() && !m.silent(n) && slices.Contains(n.contested, m.self.id)
 	}
 	switch {
-	case !doubt || m.size <= 1 || m.take.seq != 0 && !m.take.back:
+	case !doubt || m.size <= 1 || !m.electable(m.self) || m.take.seq != 0 && !m.take.back:
 		m.election = election{}
 	case m.election.start == 0:
 		m.election = election{start: m.now + m.cfg.NodeTimeout, wants: m.self.id}
@@ -104,6 +104,9 @@ func (m *Machine) tickOwnPlace() {
 
 // hindrance says why this replica may not take the place of its primary, "" if it may.
 func (m *Machine) hindrance(p *node) string {
+	if !m.electable(p) {
+		return "This replica is not in the in-sync set of its master, so it may lack acknowledged writes."
+	}
 	if m.manual.elects() && !m.foreign {
 		return ""
 	}
@@ -121,7 +124,7 @@ func (m *Machine) hindrance(p *node) string {
 		return "This replica could not apply a command of its master. Use CLUSTER FAILOVER FORCE to promote it anyway."
 	case !d.Synced:
 		return "This replica never completed a synchronization with its master."
-	case m.tooStale():
+	case m.tooStale() && !p.rec.sync.on(): // a member has every committed write, however old its data is
 		return "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
 	case m.size < 3:
 		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER."
@@ -156,7 +159,7 @@ func (m *Machine) rankFor(p *node) (rank int) {
 		return 0
 	}
 	for _, n := range m.order {
-		if n.rec.Primary == p.id && n != m.self && !n.fail && !n.pfail && !n.rec.NoFailover && m.better(n) {
+		if n.rec.Primary == p.id && n != m.self && !n.fail && !n.pfail && !n.rec.NoFailover && m.mayReplace(n.incarnation(), p) && m.better(n) {
 			rank++
 		}
 	}
@@ -286,12 +289,19 @@ func (m *Machine) retry() {
 func (m *Machine) win() {
 	e := m.election
 	p := m.nodes[e.wants]
+	if !m.electable(p) || e.epoch < m.self.epoch() { // CLUSTER BUMPEPOCH has overtaken the election
+		m.election = election{}
+		return
+	}
 	m.logf(LogNotice, "Failover election won: I'm the new master.")
 	m.logf(LogNotice, "configEpoch set to %d after successful failover", e.epoch)
 	m.elected, m.mandate = e.asked, e.least
 	m.hasty = m.now < p.leads+m.cfg.lease()
 	if e.over < m.needs() && !m.manual.paused { // the primary before may still serve
 		m.stepsBack = m.now + e.most
+	}
+	if m.sync.keepUntil = 0; e.over < m.needs() {
+		m.sync.keepUntil = m.now + e.most
 	}
 	for _, o := range e.open { // what others have voted for binds this voter, too
 		if by := m.nodes[o.by]; o.place != p.id && (by == nil || !by.primary() || by.epoch() < o.epoch) {
@@ -303,7 +313,7 @@ func (m *Machine) win() {
 	if p == m.self {
 		m.keepPlace(e.epoch)
 	} else {
-		m.takeOver(p, e.epoch, m.manual.stage == manualForced && !m.manual.paused)
+		m.takeOver(p, e.epoch, m.manual.stage == manualForced && !m.manual.paused && !p.rec.sync.on())
 	}
 }
 
@@ -314,6 +324,9 @@ func (m *Machine) keepPlace(epoch uint64) {
 		m.keepTaken()
 	}
 	m.gift = gift{}
+	if s := &m.self.rec.sync; s.on() {
+		m.beginTerm(epoch, s.members.all())
+	}
 	m.begin(epoch)
 }
 
@@ -339,6 +352,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.inheritOpenSlots(p)
 	m.self.rec.Primary = ""
 	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
+	m.inheritSet(p, epoch)
 	m.wantReplica(true)
 	stray := p.rec.Incoming // keys that came in for slots that are not the primary's,
 	stray.Union(&p.rec.Claims)

@@ -60,6 +60,7 @@ func (m *Machine) findReplaced() {
 			}
 		}
 	}
+	m.fenceOlderTerms()
 }
 
 // setProvisionalEpoch gives this node a configEpoch that nobody has voted for.

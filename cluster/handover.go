@@ -110,6 +110,8 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		return errFailoverDown
 	case mode == FailoverAgreed && m.data.Diverged:
 		return errFailoverDiverged
+	case mode != FailoverTakeover && !m.electable(p):
+		return errNotInSync
 	}
 	m.endHandover()
 	switch mode {
@@ -117,6 +119,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		m.logf(LogNotice, "Taking over the master (user request).")
 		m.elected, m.mandate = m.now, m.cfg.lease() // the command stands in for the votes
 		m.takeOver(p, min(m.currentEpoch+1, maxEpoch), true)
+		m.abandonSet(m.self.epoch())
 		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request accepted.")
@@ -157,7 +160,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	}
 	var best *node
 	for _, n := range m.order {
-		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 {
+		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 || !m.mayReplace(n.incarnation(), m.self) {
 			continue
 		}
 		if best == nil || n.pulse.offset.Load() > best.pulse.offset.Load() {
@@ -195,7 +198,7 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 		m.logf(LogNotice, "Ignoring the failover request of the master that is shutting down: cluster-replica-no-failover is set.")
 		m.shout = true // the primary has an outdated record of this node
 	case h.step == stepTake && mine:
-		if m.manual.stage == manualNone && !from.fail && !m.data.Diverged {
+		if m.manual.stage == manualNone && !from.fail && !m.data.Diverged && m.electable(from) {
 			m.logf(LogNotice, "Manual failover requested by the master.")
 			m.beginHandover(from)
 		}

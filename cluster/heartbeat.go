@@ -65,7 +65,7 @@ func (m *Machine) Suspect(now time.Duration, id string) {
 func (m *Machine) heartbeat() heartbeat {
 	return heartbeat{
 		knowledge: m.knowledge(), epoch: m.currentEpoch, record: m.self.rec.Version, promise: m.cfg.promise(),
-		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading,
+		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading || !m.dataKnown && m.shardSync().on(),
 	}
 }
 
@@ -73,7 +73,7 @@ func (m *Machine) heartbeat() heartbeat {
 func (m *Machine) stepHeartbeat(n *node, k kind, h heartbeat) {
 	m.sawEpoch(h.epoch)
 	n.pulse.offset.Store(h.offset)
-	n.history, n.loading = h.history, h.loading
+	n.history, n.loading, n.dataBoot = h.history, h.loading, m.ends[n.id].boot
 	if k == kindPing {
 		if h.clear && n.voter() {
 			m.serves(n)
@@ -95,6 +95,7 @@ func (m *Machine) answer(n *node, h heartbeat) {
 	answer := m.heartbeat()
 	answer.token, answer.record = h.token, n.rec.Version
 	answer.clear, answer.contested = m.clear(n, h.knowledge), m.contestedVoters()
+	answer.saved = n.rec.sync.counter != 0
 	if h.voted {
 		answer.voted, answer.won = true, m.lastWon()
 	}
@@ -122,7 +123,12 @@ func (m *Machine) pong(n *node, h heartbeat) {
 	m.dirtyState = true
 	if h.clear && h.record.Boot == m.boot {
 		n.knows, n.reached = h.record.Seq, h.epoch
+		if h.saved {
+			n.saved = h.record.Seq
+			m.confirmSet()
+		}
 	}
+	m.noteDeparture(n, &h)
 	m.trialKnown(n, sent)
 }
 
@@ -145,7 +151,7 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if n.badClaim {
 		m.sendWinners(n)
 	}
-	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || !m.sameVoters(its) {
+	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.abstains(n) || !m.sameVoters(its) {
 		return false
 	}
 	if p := m.nodes[n.heirOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.heirTold) {

@@ -33,7 +33,8 @@ import (
 // holder of a place, the epoch is the ballot (L. Lamport, "Paxos Made Simple", 2001).
 //
 // CLUSTER FAILOVER FORCE and TAKEOVER override the lease. The new primary serves at once, and
-// the old one may serve too until it learns of the failover or its lease expires.
+// the old one may serve too until it learns of the failover or its lease expires. In a synchronous
+// shard, only TAKEOVER does.
 
 // leaseShare is the part of T for which a majority's answers hold.
 const leaseShare = 0.9

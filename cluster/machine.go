@@ -57,6 +57,12 @@ type Machine struct {
 	comeback comeback
 	mayNot   string // why this replica cannot be elected, as the log heard last
 
+	sync             inSync
+	departure        departure
+	dataKnown        bool // SetData was called
+	saveFailing      bool // see SetSaveFailing
+	ignoreMembership bool // only for the test that the simulation notices
+
 	stale     bool   // this replica's data is too old for an automatic failover, see validity.go
 	successor string // the replica that HandOver asked
 
@@ -331,6 +337,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickHeartbeats()
 	m.tickFailures()
 	m.tickComeback()
+	m.tickInSync()
 	m.tickHandover()
 	m.tickMoves()
 	m.slotRepl.due = true
@@ -390,6 +397,9 @@ func (m *Machine) Ready() Ready {
 	if m.shout {
 		m.shout = false
 		m.tellAll()
+	}
+	if m.sync.probe {
+		m.probeVoters()
 	}
 	if m.dirtyPeers {
 		m.dirtyPeers = false
@@ -489,7 +499,11 @@ func (m *Machine) digest() uint64 {
 			b = appendVersion(b, n.rec.Version)
 			if n.voter() {
 				rank := binary.BigEndian.AppendUint64([]byte(id), n.epoch())
-				m.votersAre += uint32(hash64(binary.BigEndian.AppendUint64(rank, n.rec.TrialOver)))
+				rank = binary.BigEndian.AppendUint64(rank, n.rec.TrialOver)
+				if s := &n.rec.sync; s.counter != 0 { // so the winner of an election knows every confirmed in-sync set
+					rank = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(rank, s.term), s.counter)
+				}
+				m.votersAre += uint32(hash64(rank))
 			}
 		}
 		m.digestIs += hash64(b)

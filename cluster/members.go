@@ -127,6 +127,9 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	m.contain(n, rec)
 	old := n.rec
 	n.rec, n.raw = *rec, slices.Clone(raw)
+	if rec.Recalled && rec.sync == (syncRecord{}) { // the nodes.conf of an older release has no in-sync sets
+		n.rec.sync = old.sync
+	}
 	if n.rec.Host == "" { // it does not know where it is; we do
 		n.rec.Host = cmp.Or(m.ends[n.id].remote, old.Host)
 	}
@@ -138,6 +141,9 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 func (m *Machine) recordChanged(n *node, old *Record) {
 	m.dirtyDigest, m.dirtyClaims, m.dirtyState, m.dirtyView = true, true, true, true
 	m.save(false)
+	if !old.sync.sameVersion(&n.rec.sync) {
+		m.save(true) // before this node confirms the set, or votes by it
+	}
 	if old.busAddress() != n.rec.busAddress() {
 		n.pulse.displaced.Store(false)
 		m.dirtyPeers = true
@@ -217,6 +223,7 @@ func (m *Machine) newLife(after Boot) {
 
 // drop takes a node that was forgotten out of everything.
 func (m *Machine) drop(n *node) {
+	m.warnForgotten(n)
 	m.unbind(n)
 	for s, from := range m.importing {
 		if from == n {

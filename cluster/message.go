@@ -40,7 +40,7 @@ var kindNames = [kinds]string{
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.
 type knowledge struct {
-	voters uint32 // the voters, their configEpochs, and those of slots that they have on trial
+	voters uint32 // the voters, their configEpochs and in-sync sets, and the epochs of slots that they have on trial
 	digest uint64 // the versions of all records and memberships
 }
 
@@ -59,6 +59,7 @@ type heartbeat struct {
 	loading bool
 	promise promise // pong: for how long "clear" holds
 	clear   bool    // pong: nobody has a better claim to the slots in that record; ping: a majority says so
+	saved   bool    // pong: the in-sync set of that record is on the sender's disk
 
 	// While it is not known how elections ended, see openVote.
 	voted     bool     // ping: the sender has voted for the receiver, which shall say what it won; pong: it does
@@ -70,7 +71,11 @@ const (
 	heartbeatClear byte = 1 << iota
 	heartbeatVoted
 	heartbeatLoading
+	heartbeatSaved
 )
+
+// heartbeatFlagsAt is the position of the flags in a heartbeat with its kind.
+const heartbeatFlagsAt = usualHeartbeat - 1
 
 func (h *heartbeat) append(b []byte, k kind) []byte {
 	b = append(slices.Grow(b, usualHeartbeat), byte(k))
@@ -92,6 +97,9 @@ func (h *heartbeat) append(b []byte, k kind) []byte {
 	if h.loading {
 		flags |= heartbeatLoading
 	}
+	if h.saved {
+		flags |= heartbeatSaved
+	}
 	b = append(b, flags)
 	if h.voted {
 		b = binary.BigEndian.AppendUint64(b, h.won)
@@ -108,6 +116,7 @@ func parseHeartbeat(body []byte) (h heartbeat, err error) {
 	h.offset, h.history, h.promise = int64(r.u64()), r.u32(), promise(r.u16())
 	flags := r.byte()
 	h.clear, h.voted, h.loading = flags&heartbeatClear != 0, flags&heartbeatVoted != 0, flags&heartbeatLoading != 0
+	h.saved = flags&heartbeatSaved != 0
 	if h.voted {
 		h.won = r.u64()
 	}

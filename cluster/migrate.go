@@ -42,7 +42,7 @@ func (m *Machine) tickMigration() {
 		m.leaving = 0
 	case m.leaving == 0:
 		m.leaving = m.now
-	case m.spared(p, replicas[p.id]):
+	case m.spared(p, replicas[p.id]) && m.mayLeave():
 		m.leaving = 0
 		m.logf(LogNotice, "Migrating to orphaned master %s", m.nodes[to].label())
 		m.becomeReplica(m.nodes[to])
@@ -55,7 +55,7 @@ func (m *Machine) tickMigration() {
 func (m *Machine) spared(p *node, replicas []string) bool {
 	stay := 0
 	for _, id := range replicas {
-		if n := m.nodes[id]; n != m.self && n.answered > m.leaving {
+		if n := m.nodes[id]; n != m.self && n.answered > m.leaving && m.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving {
 			stay++
 		}
 	}

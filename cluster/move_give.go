@@ -67,6 +67,9 @@ func (m *Machine) canGive(to string, set *slots.Set) error {
 			return errMoveNotMine
 		}
 	}
+	if err := m.checkSyncTarget(m.self, n); err != nil {
+		return err
+	}
 	return m.checkDatabases(m.self, n)
 }
 

@@ -34,6 +34,9 @@ func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 	case n == nil:
 		return unknownNode(from)
 	}
+	if err := m.checkSyncTarget(n, m.self); err != nil {
+		return err
+	}
 	for s := range set.All() {
 		if m.bound[s] != n || n == m.self {
 			return slotError(int(s), "is not served by the source node")
@@ -81,6 +84,9 @@ func (m *Machine) Take(now time.Duration, from string, set *slots.Set) error {
 	m.endGift()
 	if m.take.from != "" || m.gift.given() { // the epoch that comes would lift the claim to slots that are given away
 		return ErrMoveBusy
+	}
+	if n := m.nodes[from]; n != nil && m.checkSyncTarget(n, m.self) != nil {
+		return errTargetAsync
 	}
 	for s := range set.All() {
 		if !m.self.rec.Incoming.Has(s) {
@@ -175,7 +181,7 @@ func (m *Machine) settled() bool {
 	know := 0
 	for _, id := range m.take.voters {
 		n := m.nodes[id]
-		if n == m.self && !m.promised(n) || n != nil && n != m.self && m.take.knownTo(n) {
+		if n == m.self && !m.promised(n) && !(n.rec.sync.on() && m.contested(n.id)) || n != nil && n != m.self && m.take.knownTo(n) {
 			know++
 		}
 	}

@@ -45,6 +45,10 @@ type node struct {
 	reached   uint64        // its currentEpoch then
 	refused   string        // why it did not get a vote last
 
+	saved    uint64        // as knows, if it had synced the record's in-sync set to its disk
+	dataBoot Boot          // the incarnation that history, loading and its offset describe
+	rejoinAt time.Duration // when it may join this node's in-sync set again
+
 	replacedAt uint64       // epoch of the last failover that replaced it, see epoch_fence.go
 	openSlots  replicaSlots // if it replicates this node
 

@@ -68,7 +68,12 @@ func (r *Ready) DropBinding() {
 	r.Broadcast = nil
 	r.Send = slices.DeleteFunc(r.Send, func(s Send) bool {
 		switch kind(s.Body[0]) {
-		case kindPing, kindPong, kindSync, kindWant, kindReports, kindFail, kindHandover:
+		case kindPong:
+			if len(s.Body) > heartbeatFlagsAt {
+				s.Body[heartbeatFlagsAt] &^= heartbeatSaved
+			}
+			return false
+		case kindPing, kindSync, kindWant, kindReports, kindFail, kindHandover:
 			return false
 		}
 		return true

@@ -35,6 +35,7 @@ type Record struct {
 	TrialOver uint64    // the configEpoch that they had there
 
 	fence epochFence
+	sync  syncRecord
 
 	// Recalled: who tells of the node knows it from its own nodes.conf, which does not hold everything.
 	Recalled bool
@@ -99,6 +100,7 @@ const (
 	tagExtraDatabases // uvarint
 	tagZone
 	tagDiverged
+	tagSync
 )
 
 // Append encodes the record:
@@ -174,6 +176,7 @@ func (r *Record) Append(b []byte) []byte {
 	if r.Diverged {
 		field(tagDiverged, []byte{1})
 	}
+	field(tagSync, r.sync.encode())
 	return b
 }
 
@@ -317,6 +320,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.WantsReplica = f.byte() != 0
 	case tagFence:
 		r.fence = f.fence()
+	case tagSync:
+		r.sync = f.syncRecord()
 	case tagDiverged:
 		r.Diverged = f.byte() != 0
 	case tagRecalled:

@@ -15,6 +15,8 @@ type comeback struct {
 	until time.Duration // when the wait for replicas that say nothing ends; 0: it has not begun
 	heir  string        // the replica that was asked to take over; "": none was
 	asked time.Duration // when it was last
+
+	waitsFor string // see inSync
 }
 
 // comebackWait bounds the wait for replicas that say nothing.
@@ -32,10 +34,13 @@ func (m *Machine) tickComeback() {
 	case !m.self.voter():
 		m.comeback = comeback{}
 		return
-	case m.data.Loading:
+	case m.data.Loading || m.awaitsMembers():
 		return
 	}
 	best, unknown, loading := m.richest()
+	if m.self.rec.sync.on() {
+		best = m.newestCopy()
+	}
 	if b.until == 0 || loading || m.leaseEnds() <= m.now { // without a majority's answers it may be this node that is cut off
 		b.until = m.now + m.cfg.comebackWait()
 	}
@@ -58,7 +63,10 @@ func (m *Machine) tickComeback() {
 // askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not disturbed.
 func (m *Machine) askHeir(n *node) {
 	b := &m.comeback
-	if b.heir != n.id && n.rec.Diverged {
+	m.nominate(n)
+	if b.heir != n.id && m.self.rec.sync.on() {
+		m.logf(LogWarning, "This node may have lost acknowledged writes in its restart: requesting a failover to replica %s", n.label())
+	} else if b.heir != n.id && n.rec.Diverged {
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d), but has diverged. Run CLUSTER FAILOVER FORCE on it to keep its data, "+
 			"or stop it to serve the local dataset", n.label(), n.pulse.offset.Load(), m.data.Offset)
 	} else if b.heir != n.id {

@@ -27,6 +27,10 @@ type sim struct {
 	trace  []string
 	writes bool // there are clients, see write
 
+	clients     *simClients // nil: nodes have no servers, see sim_server_test.go
+	synchronous bool        // Config.Synchronous of each start
+	minInSync   int
+
 	// How the network treats messages, as chances.
 	loss, repeat float64
 	fragile      float64                        // chance of a crash while a Ready is executed
@@ -75,6 +79,9 @@ type simNode struct {
 	databases int      // Config.Databases of each start
 	keyspace  Keyspace // and Config.Keyspace
 	diverged  bool     // see Data.Diverged
+
+	server  *simServer // of the last start; nil without clients
+	lagging bool       // as a replica it receives nothing
 }
 
 type event struct {
@@ -164,6 +171,7 @@ func (s *sim) start(i int) {
 	n.cfg = Config{
 		NodeTimeout: time.Second, Port: n.port, BusPort: n.port + 10000, RequireFullCoverage: true, AllowReplicaMigration: true,
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
+		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync,
 	}
 	n.m = New(n.cfg, saved, s.now, s.rand.Uint64())
 	n.life++
@@ -171,7 +179,11 @@ func (s *sim) start(i int) {
 	if n.disk == nil {
 		n.kept = Data{History: uint32(100*(n.life-1) + i + 1)}
 	}
-	n.m.SetData(n.kept)
+	if s.clients != nil {
+		s.startServer(n)
+	} else {
+		n.m.SetData(n.kept)
+	}
 	if b, ok := n.boots[n.m.ID()]; ok && b.Counter >= n.m.Boot().Counter {
 		s.fatalf("node %d started with boot %v after %v", i, n.m.Boot(), b)
 	}
@@ -212,6 +224,8 @@ func (s *sim) tickNow(n *simNode, life int) {
 	if n.unsafe && !n.full {
 		n.disk, n.unsaved, n.unsafe = n.unsaved, nil, false
 	}
+	n.m.SetSaveFailing(n.unsafe)
+	s.refresh(n)
 	n.m.Tick(s.now)
 	s.ready(n)
 	if n.m != nil {
@@ -239,7 +253,7 @@ func (s *sim) ready(n *simNode) {
 	if r.Save != nil {
 		s.save(n, r.Save)
 	}
-	if n.unsafe {
+	if n.m.SetSaveFailing(n.unsafe); n.unsafe {
 		r.DropBinding()
 	}
 	if s.breaks() {
@@ -248,6 +262,7 @@ func (s *sim) ready(n *simNode) {
 	}
 	if lost := r.Lost; lost != nil {
 		s.deleted(n, lost)
+		s.deleteKeys(n, lost)
 		life := n.life
 		s.after(s.delay(), func() {
 			if n.m != nil && n.life == life {
@@ -260,6 +275,7 @@ func (s *sim) ready(n *simNode) {
 	}
 	if r.View != nil {
 		n.view = r.View
+		s.applyView(n)
 	}
 	expired := n.m.until.Load() <= int64(s.now)
 	n.m.Published()
@@ -322,7 +338,10 @@ func (s *sim) handOver(n *simNode, r *Ready) {
 	}
 	if p := r.Pause; p != nil {
 		n.held = s.now + p.For
-		later(func(m *Machine) { m.Paused(s.now, p, m.data.End()) })
+		later(func(m *Machine) {
+			s.refresh(n)
+			m.Paused(s.now, p, m.data.End())
+		})
 	}
 	if r.Await != nil {
 		s.await(n, life, *r.Await)
@@ -331,6 +350,9 @@ func (s *sim) handOver(n *simNode, r *Ready) {
 
 func (s *sim) await(n *simNode, life int, p Position) {
 	s.after(time.Millisecond, func() {
+		if n.m != nil {
+			s.refresh(n)
+		}
 		switch {
 		case n.m == nil || n.life != life:
 		case !n.m.data.Has(p):
@@ -363,7 +385,9 @@ func (s *sim) checkRecord(n *simNode) {
 	if rec.ConfigEpoch < s.epochs[rec.ID] {
 		s.fatalf("node %d: configEpoch %d after %d", n.i, rec.ConfigEpoch, s.epochs[rec.ID])
 	}
-	s.epochs[rec.ID] = rec.ConfigEpoch
+	if !n.unsafe { // else nobody hears of it
+		s.epochs[rec.ID] = rec.ConfigEpoch
+	}
 }
 
 // slotLook is what the last look at a machine's slots has found. It holds as long as nothing of it has changed, which is often so.
@@ -651,6 +675,9 @@ func (s *sim) crash(i int) {
 	id := n.m.ID()
 	n.kept = n.m.data
 	n.m = nil
+	if n.server != nil {
+		n.server.disconnect()
+	}
 	for j, o := range s.nodes {
 		if s.links[pair(i, j)] {
 			delete(s.links, pair(i, j))

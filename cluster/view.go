@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"clusternode/internal/commit"
 	"clusternode/slots"
 )
 
@@ -20,6 +21,9 @@ type View struct {
 	self      int // index into nodes
 	importing []move
 	migrating []move
+
+	durability Durability
+	rule       commit.Rule
 
 	ok           bool
 	size         int
@@ -69,6 +73,7 @@ func (m *Machine) view() *View {
 		preferred: m.cfg.PreferredEndpoint, ok: m.ok, size: m.size, currentEpoch: m.currentEpoch,
 		counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
 	}
+	m.viewDurability(v)
 	v.Held = m.heldSlots()
 	in := m.incoming()
 	if !in.Empty() {

@@ -137,6 +137,10 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 			m.sendSummary(from.id, false)
 		}
 		return "it has a different view of the voting masters", false
+	case m.abstains(from):
+		return "a slot migration that changes the voting masters is undecided", false
+	case !m.mayReplace(from.incarnation(), p):
+		return "it is not in the in-sync set", false
 	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // what it promised in a handover is forgotten
 		return "its master has restarted", false
 	case !a.forced && !p.fail:

@@ -63,6 +63,11 @@ func TestGoldenRecords(t *testing.T) {
 	check("diverged", Record{Diverged: true})
 	check("forced", Record{Forced: true})
 	check("zone", Record{Zone: "eu-1a"})
+	check("in-sync", Record{sync: syncRecord{
+		wanted: true, pending: true, term: 300, counter: 7,
+		members: listOf([]incarnation{{goldenA, goldenVersion.Boot}, {goldenB, Boot{Counter: 5, Nonce: 6}}}),
+		former:  listOf([]incarnation{{goldenC, Boot{Counter: 8, Nonce: 9}}}),
+	}})
 
 	// A tag is in use if the parser rejects or stores a value for it.
 	for tag := range 256 {

@@ -1,0 +1,271 @@
+package cluster
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"clusternode/internal/commit"
+	"clusternode/slots"
+)
+
+// Clients read and increment a few keys on every node that would serve them. Each write remembers the one that it
+// replaced, so a history is linearizable if all replies of a key lie on one chain, and none is behind a reply that
+// had been given when its command began.
+
+const simKeys = 16
+
+func slotOfKey(key int) slots.Slot { return slots.Slot(key * slots.Count / simKeys) }
+
+type simWrite struct {
+	previous *simWrite
+	number   int
+}
+
+func (w *simWrite) value() int {
+	if w == nil {
+		return 0
+	}
+	return w.number
+}
+
+func (w *simWrite) next() *simWrite { return &simWrite{w, w.value() + 1} }
+
+// includes reports whether o is w or one of the writes before it.
+func (w *simWrite) includes(o *simWrite) bool {
+	for w.value() > o.value() {
+		w = w.previous
+	}
+	return w == o
+}
+
+// simReply is the reply to a command that has run.
+type simReply struct {
+	key     int
+	value   *simWrite
+	atLeast *simWrite // the key's latest reply when the command began
+	write   bool
+	checked bool
+	needs   int64
+	losses  uint32
+	since   time.Duration
+}
+
+type simClients struct {
+	latest    [simKeys]*simWrite
+	acked     [simKeys]time.Duration // when a write was last acknowledged
+	histories uint32
+
+	unchecked  bool   // the cluster promises nothing now
+	holdsNone  bool   // the fault of a server that replies at once
+	expectsBug bool   // a violation does not fail the test
+	violation  string // the first one
+}
+
+// newSyncSim makes a synchronous cluster of these shards, and waits until all replicas are in sync.
+func newSyncSim(t *testing.T, seed uint64, minReplicas int, shards ...[]int) *sim {
+	s := newSim(t, seed, 0)
+	s.clients, s.synchronous, s.minInSync = new(simClients), true, minReplicas
+	for _, shard := range shards {
+		for range shard {
+			s.add()
+		}
+	}
+	s.dialPeers()
+	s.serve()
+	s.createShards(shards)
+	s.awaitInSync()
+	return s
+}
+
+// threeShards has nodes 0 to 2 as primaries, and 3 to 5 and then 6 to 8 as their replicas.
+func threeShards(replicas int) (shards [][]int) {
+	for i := range 3 {
+		shards = append(shards, []int{i, i + 3, i + 6}[:1+replicas])
+	}
+	return shards
+}
+
+// serve runs the servers and their clients for ever.
+func (s *sim) serve() {
+	for _, n := range s.nodes {
+		if v := n.server; n.m != nil && s.now >= n.paused {
+			s.followView(v)
+			s.replicate(v)
+			for range 3 {
+				s.command(v, s.rand.IntN(simKeys))
+			}
+			s.release(v)
+		}
+	}
+	s.after(10*time.Millisecond, s.serve)
+}
+
+func (s *sim) serves(v *simServer, key int) bool {
+	m, slot := v.n.m, slotOfKey(key)
+	return v.follows == "" && m.bound[slot] == m.self && m.ok && int64(s.now) < m.until.Load() && !v.commits.Rule().Refuses &&
+		(v.n.view.Held == nil || !v.n.view.Held.Has(slot))
+}
+
+// command runs a read, a write, or an expiration, which is a write that nobody waits for.
+func (s *sim) command(v *simServer, key int) {
+	if !s.serves(v, key) {
+		return
+	}
+	c, kind := s.clients, s.rand.IntN(8)
+	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked, needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
+	if r.write {
+		if s.now < v.n.held || v.n.m.gift.slots.Has(slotOfKey(key)) {
+			return
+		}
+		v.write(key, v.values[key].next())
+	}
+	if v.commits.Synchronous() && !c.holdsNone {
+		r.needs = min(v.commits.LastWrite(uint16(slotOfKey(key))), v.end())
+	}
+	if r.value = v.values[key]; kind != 0 {
+		v.held = append(v.held, r)
+	}
+}
+
+// release sends the replies that are committed, and drops those whose connection is closed.
+func (s *sim) release(v *simServer) {
+	committed, still := v.commits.Offset(), v.held[:0]
+	for _, r := range v.held {
+		switch {
+		case r.needs != commit.Unknown && r.losses != v.commits.Losses():
+		case r.needs <= committed:
+			s.reply(v, r)
+		case s.now-r.since < 2*v.n.cfg.NodeTimeout:
+			still = append(still, r)
+		}
+	}
+	v.held = still
+}
+
+func (s *sim) reply(v *simServer, r simReply) {
+	c := s.clients
+	latest := c.latest[r.key]
+	if r.write {
+		c.acked[r.key] = s.now
+	}
+	switch {
+	case !r.checked || c.unchecked:
+	case r.value.includes(latest):
+		c.latest[r.key] = r.value
+	case (!latest.includes(r.value) || !r.value.includes(r.atLeast)) && c.violation == "":
+		c.violation = fmt.Sprintf("node %d replies %d for key %d, which does not follow the reply %d", v.n.i, r.value.value(), r.key, latest.value())
+		if !c.expectsBug {
+			s.fatalf("%s", c.violation)
+		}
+	}
+}
+
+// crashWith ends a node that keeps a share of its stream: 1 with appendfsync always, and 0 without persistence.
+func (s *sim) crashWith(n *simNode, share float64) {
+	if n.m != nil {
+		s.crash(n.i)
+		s.logf("node %d keeps %.2f of its data", n.i, share)
+		n.server.log = n.server.log[:int(share*float64(len(n.server.log)))]
+	}
+}
+
+// mayLoseData reports whether another member of the node's confirmed set is certain to keep its data.
+func (s *sim) mayLoseData(n *simNode) bool {
+	p := s.byID(n.m.self.rec.Primary)
+	if n.m.self.primary() {
+		p = n
+	}
+	if p == nil || !p.m.self.voter() || !p.m.leased() || p.m.self.rec.sync.pending || p.m.sync.unconfirmed {
+		return false
+	}
+	for _, o := range s.nodes {
+		if o != n && o.m != nil && p.m.self.rec.sync.members.has(o.m.incarnation()) {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitWrites waits until every key has acknowledged a write, and has been read.
+func (s *sim) awaitWrites(within time.Duration) {
+	began := s.now
+	s.until(within, "writes to all keys", func() bool {
+		for _, at := range s.clients.acked {
+			if at <= began {
+				return false
+			}
+		}
+		return true
+	})
+}
+
+// awaitInSync waits until every running node is a member of a confirmed set, and all keys take writes.
+func (s *sim) awaitInSync() {
+	s.until(40*time.Second, "all nodes in sync", func() bool {
+		for _, n := range s.nodes {
+			if n.m != nil && (!n.view.Durability().Member || n.view.Durability().Mode != "sync" || n.m.shardSync().pending || n.m.moving()) {
+				return false
+			}
+		}
+		return s.converged() && s.allOK()
+	})
+	s.awaitWrites(10 * time.Second)
+}
+
+// repair ends all faults and waits until the cluster is whole.
+func (s *sim) repair() {
+	s.logf("healed")
+	clear(s.cut)
+	clear(s.mute)
+	s.loss, s.repeat, s.fragile = 0, 0, 0
+	for _, n := range s.nodes {
+		if n.paused, n.full, n.lagging = 0, false, false; n.m == nil {
+			s.start(n.i)
+		}
+	}
+	s.awaitInSync()
+	s.checkEpochs()
+}
+
+func (s *sim) isolate(nodes ...*simNode) {
+	inside := map[*simNode]bool{}
+	for _, n := range nodes {
+		inside[n] = true
+	}
+	for _, n := range nodes {
+		s.logf("node %d is isolated", n.i)
+		for _, o := range s.nodes {
+			if !inside[o] {
+				s.setCut(n.i, o.i, true)
+			}
+		}
+	}
+}
+
+// runUpTo lets a random time pass.
+func (s *sim) runUpTo(d time.Duration) { s.run(time.Duration(s.rand.Int64N(int64(d)))) }
+
+// runUntil is until with steps that are shorter than any message takes.
+func (s *sim) runUntil(d time.Duration, what string, ok func() bool) {
+	for end := s.now + d; !ok(); s.run(500 * time.Microsecond) {
+		if s.now >= end {
+			s.fatalf("%s: not within %v", what, d)
+		}
+	}
+}
+
+func (s *sim) failover(n *simNode, mode FailoverMode) (err error) {
+	s.logf("node %d gets CLUSTER FAILOVER, mode %d", n.i, mode)
+	s.call(n, func(m *Machine) { err = m.Failover(s.now, mode) })
+	return err
+}
+
+func (s *sim) setSynchronous(on bool, nodes ...*simNode) {
+	for _, n := range nodes {
+		n.cfg.Synchronous = on
+		s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
+	}
+}
+
+func inSet(p, n *simNode) bool { return p.m.self.rec.sync.members.hasID(n.id()) }

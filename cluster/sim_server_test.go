@@ -1,0 +1,249 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"clusternode/internal/commit"
+	"clusternode/slots"
+)
+
+// simServer models the server around a machine: its keys, replication stream and held replies. Offsets count entries.
+type simServer struct {
+	n       *simNode
+	log     []simEntry
+	values  [simKeys]*simWrite
+	id, id2 uint32 // replication IDs
+	second  int    // where id2 ends
+	follows string // the primary that the server replicates; it changes a little later than the view
+	synced  bool
+	broken  bool // a protocol error has ended the history of its data, which is intact
+	link    *simLink
+	commits *commit.Tracker
+	held    []simReply
+}
+
+// simEntry is one command of a stream.
+type simEntry struct {
+	key     int       // -1: a ping
+	value   *simWrite // nil: a deletion
+	history uint32
+}
+
+// simLink is a replica's connection to its primary.
+type simLink struct {
+	to       *simServer
+	id       uint32 // the primary's replication ID
+	acks     *commit.Link
+	snapshot []simEntry
+	loadedAt time.Duration // when the full resynchronization ends; 0: there is none
+}
+
+func (v *simServer) end() int64 { return int64(len(v.log)) }
+
+func (v *simServer) append(key int, value *simWrite) {
+	v.log = append(v.log, simEntry{key, value, v.id})
+	if key >= 0 {
+		v.values[key] = value
+	}
+}
+
+// write appends a change of a key, as a primary.
+func (v *simServer) write(key int, value *simWrite) {
+	if v.append(key, value); v.commits.Synchronous() {
+		v.commits.Wrote(uint16(slotOfKey(key)), v.end())
+	}
+}
+
+func (v *simServer) load(log []simEntry) {
+	v.log, v.values = slices.Clip(log), [simKeys]*simWrite{}
+	for _, e := range log {
+		if e.key >= 0 {
+			v.values[e.key] = e.value
+		}
+	}
+}
+
+func (v *simServer) lastHistory() uint32 {
+	if len(v.log) == 0 {
+		return v.id
+	}
+	return v.log[len(v.log)-1].history
+}
+
+func (v *simServer) data() Data {
+	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id}
+	if v.follows != "" {
+		d.Loading = v.link != nil && v.link.loadedAt != 0
+		d.Synced, d.FromPrimary = v.synced, v.link != nil && !d.Loading && v.follows == v.n.view.MyPrimaryID()
+		if d.Silence = time.Hour; d.FromPrimary { // any validity factor is exceeded at once
+			d.Silence = 0
+		}
+		if v.broken {
+			d.Offset = 0
+		}
+	}
+	return d
+}
+
+// shiftID begins a new replication ID.
+func (c *simClients) shiftID(v *simServer) {
+	c.histories++
+	v.id2, v.second, v.id = v.lastHistory(), len(v.log), c.histories
+}
+
+// startServer gives a node that starts the data that its disk has.
+func (s *sim) startServer(n *simNode) {
+	v := &simServer{n: n, follows: n.m.self.rec.Primary}
+	v.commits = commit.NewTracker(v.end)
+	if n.server != nil && n.disk != nil {
+		v.load(n.server.log)
+	}
+	if v.id, v.synced = v.lastHistory(), len(v.log) > 0; v.follows == "" {
+		s.clients.shiftID(v)
+	}
+	n.server = v
+}
+
+// refresh tells a machine what its server would.
+func (s *sim) refresh(n *simNode) {
+	if v := n.server; v != nil {
+		n.m.SetData(v.data())
+		n.m.SetProgress(v.commits.Progress(s.now))
+	}
+}
+
+// applyView is the server's part in publishing a view.
+func (s *sim) applyView(n *simNode) {
+	if v := n.server; v != nil {
+		v.commits.Apply(n.view.CommitRule(), s.now < n.held)
+		s.release(v)
+	}
+}
+
+// deleteKeys is Ready.Lost.
+func (s *sim) deleteKeys(n *simNode, lost *slots.Set) {
+	for key := range simKeys {
+		if slot := slotOfKey(key); n.server != nil && n.server.follows == "" && !n.m.comeback.on && lost.Has(slot) && n.m.bound[slot] != n.m.self {
+			n.server.write(key, nil)
+		}
+	}
+}
+
+func (v *simServer) disconnect() {
+	if v.link != nil {
+		v.link.acks.Close()
+		v.link = nil
+	}
+}
+
+// followView changes the server's role to that of the view.
+func (s *sim) followView(v *simServer) {
+	primary := v.n.view.MyPrimaryID()
+	if primary == v.follows {
+		return
+	}
+	v.disconnect()
+	if v.synced = v.synced || len(v.log) > 0; primary == "" {
+		s.clients.shiftID(v)
+	}
+	v.follows = primary
+}
+
+// replicate is one step of a replica.
+func (s *sim) replicate(v *simServer) {
+	l := v.link
+	switch {
+	case v.follows == "":
+	case l == nil:
+		s.connect(v)
+	case l.to.n.m == nil || l.to != l.to.n.server || l.to.id != l.id || l.to.follows != "":
+		v.disconnect()
+	case s.apart(v.n, l.to.n) || s.now < l.to.n.paused || v.n.lagging:
+		if s.rand.IntN(200) == 0 {
+			v.disconnect()
+		}
+	case s.now < l.loadedAt:
+	default:
+		s.receive(v, l)
+	}
+}
+
+func (s *sim) connect(v *simServer) {
+	p := s.byID(v.follows)
+	if p == nil || s.apart(v.n, p) || s.now < p.paused || v.n.lagging || p.server.follows != "" || p.m.comeback.on || p.server.commits.Rule().Unconfirmed {
+		return
+	}
+	to := p.server
+	v.link = &simLink{to: to, id: to.id, acks: to.commits.Connect(v.n.view.Durability().Name)}
+	if h := v.lastHistory(); len(v.log) > 0 && (h == to.id || h == to.id2 && len(v.log) <= to.second) && len(v.log) <= len(to.log) {
+		v.id = to.id
+	} else {
+		v.link.snapshot, v.link.loadedAt = slices.Clip(to.log), s.now+1+time.Duration(s.rand.IntN(2)*s.rand.IntN(800))*time.Millisecond
+	}
+	to.append(-1, nil)
+}
+
+func (s *sim) receive(v *simServer, l *simLink) {
+	if l.loadedAt != 0 {
+		v.load(l.snapshot)
+		v.id, l.loadedAt = l.id, 0
+	}
+	v.synced = true
+	rest := l.to.log[len(v.log):]
+	for _, e := range rest[:len(rest)-s.rand.IntN(2)*s.rand.IntN(len(rest)+1)] {
+		v.append(e.key, e.value)
+	}
+	offset := v.end()
+	s.after(s.delay()/4, func() {
+		if p := l.to.n; p.m != nil && p.server == l.to && !s.apart(v.n, p) && s.now >= p.paused && l.acks.Acknowledge(offset) {
+			s.release(l.to)
+		}
+	})
+}
+
+// moveKeys is an atomic slot migration of a range. The source holds writes from the start.
+func (s *sim) moveKeys(from, to *simNode, r slots.Range) {
+	var set slots.Set
+	set.AddRange(r)
+	if from.m == nil || to.m == nil || from.server.follows != "" || to.server.follows != "" || from.m.comeback.on || to.m.comeback.on ||
+		from.m.gift.to != "" || s.now < max(from.paused, to.paused) {
+		return
+	}
+	source, target, sender, receiver := from.m.ID(), to.m.ID(), from.server, to.server
+	var err error
+	if s.call(to, func(m *Machine) { err = m.Import(s.now, source, &set) }); err != nil {
+		return
+	}
+	s.logf("slots %v move from node %d to %d", r, from.i, to.i)
+	s.call(from, func(m *Machine) { err = m.Offer(s.now, target, &set) })
+	if err == nil && from.m != nil && to.m != nil {
+		for key := range simKeys {
+			if set.Has(slotOfKey(key)) {
+				receiver.write(key, sender.values[key])
+			}
+		}
+		s.takeCommitted(receiver, source, &set, receiver.end(), receiver.commits.Losses(), s.now+500*time.Millisecond)
+	}
+	s.after(time.Second, func() {
+		if from.server == sender {
+			s.call(from, func(m *Machine) { m.Retract(s.now) })
+		}
+		if to.server == receiver {
+			s.call(to, func(m *Machine) { m.EndImport(s.now, &set) })
+		}
+	})
+}
+
+// takeCommitted asks for slots once their keys are committed, unless that takes until end.
+func (s *sim) takeCommitted(v *simServer, source string, set *slots.Set, offset int64, losses uint32, end time.Duration) {
+	s.after(5*time.Millisecond, func() {
+		switch {
+		case v.n.m == nil || v.n.server != v || s.now >= end || v.commits.Losses() != losses:
+		case v.commits.Offset() < offset || s.now < v.n.paused:
+			s.takeCommitted(v, source, set, offset, losses, end)
+		default:
+			s.call(v.n, func(m *Machine) { _ = m.Take(s.now, source, set) })
+		}
+	})
+}

@@ -1,0 +1,47 @@
+package cluster
+
+import "clusternode/internal/commit"
+
+// Durability describes the replication mode of a node's shard.
+type Durability struct {
+	// Mode is async, starting, sync or stopping. Acknowledged writes are guaranteed only with sync.
+	Mode string
+	// Replicas are the IDs of the in-sync replicas.
+	Replicas []string
+	// Member reports whether this node is in the set, since it last started.
+	Member bool
+	// WaitsFor is what keeps a primary from serving or from changing its mode, or "".
+	WaitsFor string
+	// Name identifies this run of the node in the replication handshake.
+	Name string
+}
+
+// Async reports whether synchronous replication is neither in effect nor requested.
+func (d *Durability) Async() bool { return d.Mode == "async" }
+
+// Durability returns the replication mode of this node's shard. The result must not be changed.
+func (v *View) Durability() *Durability { return &v.durability }
+
+// CommitRule returns what a write to this node needs to be committed.
+func (v *View) CommitRule() commit.Rule { return v.rule }
+
+func (m *Machine) viewDurability(v *View) {
+	m.sync.rule = m.commitRule()
+	s, primary := m.shardSync(), m.self.rec.Primary
+	d := Durability{Mode: "async", Member: s.members.has(m.incarnation()), Name: m.incarnation().name()}
+	if m.self.primary() {
+		primary, d.WaitsFor = m.self.id, m.sync.waitsFor
+	}
+	switch {
+	case s.on() && (!m.self.primary() || m.sync.promised || m.sync.rule.Unconfirmed):
+		d.Mode = "sync"
+	case s.pending && !s.on():
+		d.Mode = "stopping"
+	case s.on() || m.wantsSync() != nil:
+		d.Mode = "starting"
+	}
+	for _, i := range withoutID(s.members.all(), primary) {
+		d.Replicas = append(d.Replicas, i.id)
+	}
+	v.durability, v.rule = d, m.sync.rule
+}
