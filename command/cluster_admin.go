@@ -106,7 +106,7 @@ func clusterForget(c *Ctx) {
 
 func clusterReplicate(c *Ctx) {
 	id, empty := resp.Quoted(c.Args[2]), c.clusterEmpty()
-	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, id, empty) })
+	c.leaveShard(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, id, empty) })
 }
 
 func clusterReset(c *Ctx) {
@@ -122,7 +122,23 @@ func clusterReset(c *Ctx) {
 		return
 	}
 	empty := c.clusterEmpty()
-	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, hard, empty) })
+	c.leaveShard(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, hard, empty) })
+}
+
+// leaveShard is changeCluster for a change that an in-sync replica may make only after its primary has released it.
+func (c *Ctx) leaveShard(f func(m *cluster.Machine, now time.Duration) error) {
+	const attempts, pause = 300, 10 * time.Millisecond
+	err := c.Env.Cluster.Do(f)
+	// A transaction holds back the primary's answer.
+	for i := 0; err == cluster.ErrInSync && i < attempts && c.Locker != keyspace.NoLock; i++ {
+		time.Sleep(pause)
+		err = c.Env.Cluster.Do(f)
+	}
+	if err != nil {
+		c.W.Error(err.Error())
+		return
+	}
+	c.W.OK()
 }
 
 func clusterSaveConfig(c *Ctx) {

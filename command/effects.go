@@ -273,3 +273,6 @@ func (c *Ctx) PropagateNothing() { c.Effects.own = ownNothing }
 
 // ForcePropagate makes the command an effect even if it changes nothing here.
 func (c *Ctx) ForcePropagate() { c.Effects.forced = true }
+
+// Size grows with each effect until Take.
+func (e *Effects) Size() int { return len(e.buf) }

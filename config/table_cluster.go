@@ -12,6 +12,8 @@ var clusterTable = []row{
 	yesNo("cluster-require-full-coverage", true),
 	yesNo("cluster-allow-reads-when-down", false),
 	yesNo("cluster-allow-pubsubshard-when-down", true),
+	choice("cluster-durability", "async", "async", "sync"),
+	integer("cluster-min-in-sync-replicas", 0, 0, 31),
 	integer("cluster-migration-barrier", 1, 0, maxInt32),
 	yesNo("cluster-allow-replica-migration", true),
 	integer("cluster-replica-validity-factor", 10, 0, maxInt32).alias("cluster-slave-validity-factor"),

@@ -210,6 +210,9 @@ func (d *driver) tick(now time.Duration) {
 	if d.cfg.Data != nil {
 		d.machine.SetData(d.cfg.Data())
 	}
+	if d.cfg.Progress != nil {
+		d.machine.SetProgress(d.cfg.Progress(now))
+	}
 	d.machine.Tick(now)
 	if now >= d.retrySave {
 		d.writeLate()

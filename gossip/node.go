@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/commit"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
@@ -58,6 +59,8 @@ type Config struct {
 	Stuck func() bool
 	// Data tells what data the node has, see cluster.Data.
 	Data func() cluster.Data
+	// Progress describes the replicas of a synchronous primary at a time of the machine's clock.
+	Progress func(now time.Duration) []commit.Progress
 	// Pause, Resume and Await carry out what cluster.Ready has under these names.
 	Pause  func(*cluster.Pause)
 	Resume func()

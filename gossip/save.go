@@ -34,6 +34,7 @@ func (d *driver) save(s *cluster.Save) error {
 func (d *driver) writeNow() error {
 	d.awaitWrite()
 	d.unsafe = true
+	d.machine.SetSaveFailing(true)
 	return d.wrote(written{d.unwritten, d.store.save(d.unwritten.Text)})
 }
 
@@ -70,6 +71,7 @@ func (d *driver) wrote(w written) error {
 		d.log.Log(cluster.LogNotice, "The cluster configuration was saved successfully after earlier failures")
 	}
 	d.retrySave, d.unsafe = 0, false
+	d.machine.SetSaveFailing(false)
 	if d.unwritten == w.save {
 		d.unwritten = nil
 	}

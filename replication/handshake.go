@@ -16,6 +16,8 @@ type HandshakeOptions struct {
 
 	// NodeID is the cluster node ID that the primary must have; empty outside a cluster.
 	NodeID string
+	// Member names this run of the replica for synchronous replication; empty outside a cluster.
+	Member string
 	// ClusterDatabases is the replica's cluster-databases; 0 outside a cluster.
 	ClusterDatabases int
 }
@@ -139,6 +141,10 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 	steps = append(steps, "capa")
 	if o.ClusterDatabases > 0 {
 		out = appendCommand(out, "REPLCONF", "capa", capaDatabases+strconv.Itoa(o.ClusterDatabases))
+		steps = append(steps, "capa")
+	}
+	if o.Member != "" && o.NodeID != "" {
+		out = appendCommand(out, "REPLCONF", "capa", capaMember+o.Member+"@"+o.NodeID)
 		steps = append(steps, "capa")
 	}
 	out = appendCommand(out, "REPLCONF", "capa", capaRedisRDB, "version", announcedValkeyVersion)

@@ -18,6 +18,9 @@ type Replconf struct {
 
 	ClusterDatabases int // capa cluster-databases=N; 0: not announced
 
+	// From capa member=NAME@ID: the replica's name for synchronous replication, and the node ID that it expects here.
+	Member, PrimaryID string
+
 	RDBOnly          bool // wants the payload and no stream
 	ExcludeData      bool // the payload shall be without keys
 	ExcludeFunctions bool // and without functions
@@ -44,6 +47,9 @@ const (
 
 // capaDatabases precedes the number of databases of a cluster replica. Other servers ignore it.
 const capaDatabases = "cluster-databases="
+
+// capaMember precedes Replconf.Member and PrimaryID. Other servers ignore it.
+const capaMember = "member="
 
 const maxHost = 255 // bytes of an address
 
@@ -78,6 +84,13 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 					return ReplconfReply, resp.ErrNotInteger
 				}
 				r.ClusterDatabases = int(n)
+			}
+			if text, ok := strings.CutPrefix(string(value), capaMember); ok {
+				member, primary, _ := strings.Cut(text, "@")
+				if len(member) > maxHost || !ValidID(primary) {
+					return ReplconfReply, resp.ErrSyntax
+				}
+				r.Member, r.PrimaryID = member, primary
 			}
 			r.rdbChannel = r.rdbChannel || strings.EqualFold(string(value), "rdb-channel-repl")
 		case "version":

@@ -61,16 +61,25 @@ func (s *Server) clearedOffset() int64 {
 	return cleared
 }
 
-// awaitBarrier posts a message once, when the cleared offset may have reached until.
-func (s *Server) awaitBarrier(until int64, to outlet, message letter) {
+// barrierMark is a pair of stream offsets: written to the AOF and to the replicas' sockets, and committed (commit.go).
+type barrierMark struct{ written, committed int64 }
+
+func (m barrierMark) covers(o barrierMark) bool {
+	return m.written >= o.written && m.committed >= o.committed
+}
+
+// cleared is the mark up to which replies may leave.
+func (s *Server) cleared() barrierMark {
+	return barrierMark{s.clearedOffset(), s.repl.Commits.Offset()}
+}
+
+// awaitBarrier posts a message once, when the barrier advances. The caller then checks whether it already has.
+func (s *Server) awaitBarrier(to outlet, message letter) {
 	b := &s.barrier
 	b.mu.Lock()
 	b.waiting = append(b.waiting, barrierWaiter{to, message})
 	b.awaited.Store(true)
 	b.mu.Unlock()
-	if s.clearedOffset() >= until { // it advanced before the waiter was listed
-		b.advanced()
-	}
 }
 
 // forwardStream writes the new part of the stream to the replicas and the AOF, and wakes

@@ -1,5 +1,7 @@
 package server
 
+import "slices"
+
 // heldSockets are the connections of a loop whose replies wait at the barrier.
 type heldSockets struct {
 	list     []*sock
@@ -19,14 +21,14 @@ func (l *loop) passBarrier() {
 	if len(l.held.list) == 0 {
 		return
 	}
-	cleared, next := l.s.clearedOffset(), int64(noBarrier)
+	cleared := l.s.cleared()
 	still := l.held.list[:0]
 	for _, k := range l.held.list {
 		if k.closed {
 			continue
 		}
-		if until, waits := l.w.releaseHeld(&k.conn, cleared); waits {
-			still, next = append(still, k), min(next, until)
+		if l.w.releaseHeld(&k.conn, cleared) {
+			still = append(still, k)
 		}
 		l.settle(k)
 	}
@@ -34,6 +36,9 @@ func (l *loop) passBarrier() {
 	l.held.list = still
 	if len(still) > 0 && !l.held.awaiting {
 		l.held.awaiting = true
-		l.s.awaitBarrier(next, l, letter{kind: letterCall, call: func() { l.held.awaiting = false }})
+		l.s.awaitBarrier(l, letter{kind: letterCall, call: func() { l.held.awaiting = false }})
+		if now := l.s.cleared(); slices.ContainsFunc(still, func(k *sock) bool { return now.covers(k.held.parts[0].until) }) {
+			l.s.barrier.advanced() // that happened before the loop was listed
+		}
 	}
 }

@@ -19,7 +19,8 @@ type bus struct {
 	s        *Server
 	topology chan struct{} // the table has changed; capacity 1
 	latest   atomic.Pointer[cluster.View]
-	applying sync.Mutex // held while a table takes effect
+	started  atomic.Pointer[member.Member] // Member, for the driver, which runs before Start returns
+	applying sync.Mutex                    // held while a table takes effect
 }
 
 // openBus starts the cluster bus if cluster support is enabled.
@@ -33,12 +34,14 @@ func (s *Server) openBus() (err error) {
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tls.PeerConfig, Client: s.tls.ClientConfig},
 			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.stuck,
+			Progress: s.repl.Commits.Progress,
 		},
 	})
 	if err != nil {
 		return err
 	}
 	b.node = b.Node()
+	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
 	s.initSlotMigrations()
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is
@@ -62,6 +65,8 @@ func (h memberHost) Data() cluster.Data     { return h.s.clusterData() }
 func (h memberHost) Gate(f func())          { h.s.ks.Gate(f) }
 func (h memberHost) Replicas() int          { return h.s.primary.ReplicaCount() }
 func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
+
+func (h memberHost) AwaitCommit(end time.Time) bool { return h.s.awaitCommit(end) }
 
 func (h memberHost) PauseWrites(on bool) {
 	if on {

@@ -49,7 +49,12 @@ func (b *bus) published(v *cluster.View) {
 	b.s.ks.Hide(v.Hidden)
 	b.s.slotMoves.EndOrphanedImports(v)
 	defer b.s.slotMoves.holds.between(nil, v.Held)
+	// Keys are never served without the rule of a primary: it begins before the table, and ends after it.
+	if !v.IsReplica() {
+		b.applyCommitRule(v)
+	}
 	b.apply()
+	b.applyCommitRule(v)
 	b.topologyChanged()
 }
 

@@ -7,6 +7,7 @@ import (
 	"clusternode/arena"
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/commit"
 	"clusternode/internal/netx"
 	"clusternode/keyspace"
 	"clusternode/migration/transfer"
@@ -78,8 +79,10 @@ type conn struct {
 	readPaused bool
 	softSince  int64 // when out first exceeded the soft limit, ns; 0: it does not
 
-	outputDropped bool   // replies were discarded, so no later one may be sent
-	aofFailures   uint32 // aof.Failures() when its pending commands began
+	outputDropped bool        // replies were discarded, so no later one may be sent
+	losses        uint32      // commit.Tracker.Losses() when its last commands began
+	commitTimer   atomic.Bool // see watchCommit
+	aofFailures   uint32      // aof.Failures() when its pending commands began
 
 	multi   []queued
 	multiSz int          // bytes of the queued commands
@@ -229,6 +232,7 @@ func (w *worker) resume(c *conn) {
 // that was set aside is not: it is parsed again when the connection resumes.
 func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.current = c
+	w.beginReplies(c)
 	if c.held.n == 0 {
 		c.aofFailures = w.s.aof.Failures()
 	}
@@ -296,6 +300,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.current = nil
 	w.announce()
 	w.flush(c)
+	w.needs.exactFor = nil
 	if cap(w.args)+cap(w.batch.args) > keptArgs {
 		w.args, w.batch.args = nil, nil
 	}
@@ -372,8 +377,12 @@ func (w *worker) replied(c *conn, reply []byte) {
 	} else {
 		w.w.Buf = append(w.w.Buf, reply...)
 	}
+	if len(c.later) == 0 && c.lastCmd != nil && !w.s.concernsData(c.lastCmd) {
+		w.needs.exactFor, w.needs.offset = c, commit.Unknown
+	}
 	w.takeLater(c)
 	w.flush(c)
+	w.needs.exactFor = nil
 	w.resume(c)
 }
 
@@ -390,6 +399,9 @@ func (w *worker) review(c *conn) bool {
 		if w.checkOutput(c); c.outputDropped {
 			return true
 		}
+	}
+	if w.closeIfUncommitted(c) {
+		return true
 	}
 	w.shrinkIdleInput(c)
 	if c.parked != notParked || c.held.n > 0 {

@@ -19,6 +19,8 @@ const (
 	denyAsyncLoading                    // new data is being loaded beside the old
 	denyRecovering                      // a replica may have newer data, see recovery.go
 	denyBusy                            // a script has exceeded busy-reply-threshold
+	denyMemberWrites                    // a replica of a synchronous shard, whose data must equal its primary's
+	denyInSync                          // fewer replicas than cluster-min-in-sync-replicas respond
 )
 
 // deny switches a denial on or off. Who asks while the state changes may still
@@ -45,7 +47,7 @@ func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
 		return *w.s.aof.refusal.Load()
 	case d&denyReplicas != 0 && write:
 		return resp.ErrNoReplicas
-	case d&denyWrites != 0 && write:
+	case d&(denyWrites|denyMemberWrites) != 0 && write:
 		return resp.ErrReadOnly
 	}
 	return ""
@@ -68,6 +70,8 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 		return resp.ErrLoading
 	case d&denyRecovering != 0 && disturbsRecovery(spec) && w.s.recovering():
 		return resp.ErrLoading
+	case d&denyInSync != 0 && w.s.concernsData(spec):
+		return errNoInSyncReplicas
 	case d&denyAsyncLoading != 0 && spec.Is(command.NoAsyncLoading):
 		return resp.ErrLoading
 	case d&denyBusy != 0 && !spec.Is(command.AllowBusy):

@@ -55,7 +55,7 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c.in, old.in = old.in, nil
 	c.weight.books = &s.books
 	c.waiter.Wake = func() { c.outlet.post(letter{kind: letterResume, c: c}) }
-	c.talk, c.replica, c.wrote = old.talk, old.replica, old.wrote
+	c.talk, c.replica, c.wrote, c.losses = old.talk, old.replica, old.wrote, old.losses
 	c.killed.Store(old.killed.Load())
 	c.closing, c.ended = old.closing, old.ended
 	s.byID.add(c)

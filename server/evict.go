@@ -171,7 +171,9 @@ func (s *Server) mayEvict(now int64) bool {
 
 // leavesEviction reports whether the node is a replica with
 // replica-ignore-maxmemory.
-func (s *Server) leavesEviction() bool { return s.memory.ignore.Load() != 0 && s.Replica() }
+func (s *Server) leavesEviction() bool {
+	return s.memory.ignore.Load() != 0 && s.Replica() || denial(s.denials.Load())&denyMemberWrites != 0
+}
 
 // evict evicts until need bytes more are within the limit (EvictedOne), nobody
 // is left to be evicted (EvictedNone), or not now: the time is over or the

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,7 +13,7 @@ import (
 
 // replicationSection is INFO replication. Whom a node follows in a cluster may
 // have no known address yet: then it is a replica without a link.
-var replicationSection = section{Title: "Replication", Items: []item{
+var replicationSection = section{Title: "Replication", Items: slices.Concat([]item{
 	label("role", (*reading).role),
 	label("master_host", func(r *reading) string { return r.primary().Host }).When((*reading).isReplica),
 	level("master_port", func(r *reading) int64 { return int64(r.primary().Port) }).When((*reading).isReplica),
@@ -44,7 +45,7 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	setting("repl_backlog_size", "repl-backlog-size").As("replication_backlog_bytes"),
 	level("repl_backlog_first_byte_offset", func(r *reading) int64 { return r.s.repl.Stream.Backlog().First }).As("repl_backlog_first_byte_offset"),
 	level("repl_backlog_histlen", func(r *reading) int64 { return r.s.repl.Stream.Backlog().HistLen }).As("repl_backlog_history_bytes"),
-}}
+}, commitItems)}
 
 // replicaFamily are the replicas, one line each.
 var replicaFamily = &family{

@@ -105,6 +105,7 @@ func (s *Server) afterLoad(r *snapshot.LoadResult, install func()) (err error) {
 			s.link.AllowResume()
 		}
 		install()
+		s.noteAlone(nil, s.repl.Stream.Offset()) // replicas may lack what was loaded
 		if err = s.checkLoadedDatabases(); err == nil && s.bus != nil && !s.busReplica() && !s.bus.Joins() {
 			stray = s.straySlots()
 		}

@@ -128,11 +128,11 @@ const keptChunks = 256
 func (w *worker) queueOut(c *conn, data []byte) {
 	c.netOut += int64(len(data))
 	w.stats.netOut += int64(len(data))
-	if w.holds(c) {
+	if committed := w.commitNeeded(nil); w.holdsFor(c, committed) {
 		if c.held.n == 0 && c.parked == notParked { // no command is pending
-			c.aofFailures = w.s.aof.Failures()
+			c.aofFailures, c.losses = w.s.aof.Failures(), w.s.repl.Commits.Losses()
 		}
-		w.hold(c, data[:len(data):len(data)])
+		w.hold(c, data[:len(data):len(data)], committed)
 		return
 	}
 	w.s.outBytes.Add(int64(len(data)))

@@ -14,6 +14,10 @@ func (w *worker) full(c *conn) bool {
 	if w.crowding && w.holdBack(c) {
 		return true
 	}
+	if c.held.size > maxUncommitted && c.parked == notParked && w.s.repl.Commits.Synchronous() {
+		c.parked = parkCrowded // until releaseHeld
+		return true
+	}
 	if len(w.w.Buf) < flushAt {
 		return false
 	}
@@ -32,8 +36,9 @@ func (w *worker) flush(c *conn) {
 	if len(b) == 0 {
 		return
 	}
-	holds := w.holds(c) // before missedFsync: a failure is counted before it opens the barrier
-	if late || c.outputDropped || c.missedFsync() || w.enforceHardLimit(c, len(b)) {
+	committed := w.commitNeeded(c)
+	holds := w.holdsFor(c, committed) // before missedFsync: a failure is counted before it opens the barrier
+	if late || c.outputDropped || c.missedFsync() || w.lostWrites(c) || w.enforceHardLimit(c, len(b)) {
 		w.resetReplies()
 		w.hangUp(c)
 		return
@@ -42,7 +47,7 @@ func (w *worker) flush(c *conn) {
 	w.stats.netOut += int64(len(b))
 	switch {
 	case holds:
-		if w.hold(c, b) {
+		if w.hold(c, b, committed) {
 			if c.held.n > 0 { // else it exceeded an output limit
 				c.held.parts[c.held.n-1].out.own(w.w.Buf)
 			}

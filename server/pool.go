@@ -67,6 +67,7 @@ func (p *pool) takeLocked() (w *worker) {
 // put leaves and gives the worker back; what it counted becomes the pool's.
 func (p *pool) put(w *worker) {
 	w.announce()
+	w.needs.exactFor = nil
 	w.owes = false // set by routing a blocked client, whose reply this worker does not send
 	w.x.Leave()
 	p.mu.Lock()

@@ -26,15 +26,19 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 		if w.keyStats.Dirty != before && !w.applies && w.s.repl.Replica.Load() && denial(w.s.denials.Load())&denyWrites == 0 {
 			w.s.repl.Strayed.Store(true)
 		}
+		if !w.applies {
+			w.noteCommand(spec, false)
+		}
 		return
 	}
-	outer := w.postponed.writing
+	outer, size := w.postponed.writing, e.Size()
 	w.postponed.writing = spec.Is(command.Write)
 	spec.Handler(&w.cx)
 	w.postponed.writing = outer
 	if spec != w.s.execSpec {
 		e.End(c.DB, args, w.keyStats.Dirty != before)
 	}
+	w.noteCommand(spec, e.Size() != size)
 	if !c.Has(command.ClientInExec) {
 		e.EndUnit()
 	}
@@ -69,6 +73,7 @@ func (w *worker) appendUnits() {
 		offset = stream.Append(first, last, units)
 	}
 	w.cx.Effects.Recycle(units)
+	w.noteAppended(offset)
 	if w.current != nil {
 		w.current.wrote = offset
 	}
@@ -101,7 +106,7 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 	}
 	var e command.Effects
 	e.Add(db, word, key)
-	s.appendAlone(&e)
+	s.appendAloneFor(key, &e)
 }
 
 // feedsReplicas reports whether somebody wants to know what this node does to its data.
@@ -119,15 +124,18 @@ func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 	for _, field := range fields {
 		e.Add(db, hdelWord, key, field)
 	}
-	s.appendAlone(&e)
+	s.appendAloneFor(key, &e)
 }
 
 // appendAlone appends effects that belong to no command.
-func (s *Server) appendAlone(e *command.Effects) {
+func (s *Server) appendAlone(e *command.Effects) { s.appendAloneFor(nil, e) }
+
+// appendAloneFor is appendAlone for effects on one key, whose slot is locked.
+func (s *Server) appendAloneFor(key []byte, e *command.Effects) {
 	if s.scripting.abandoned.Load() { // a key may expire or be evicted because of discarded writes
 		return
 	}
 	e.EndUnit()
-	s.repl.Stream.Append(e.Take())
+	s.noteAlone(key, s.repl.Stream.Append(e.Take()))
 	s.repl.Stream.Wake()
 }

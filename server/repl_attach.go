@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"strings"
 
 	"clusternode/command"
@@ -60,7 +61,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	case about != nil && about.Filtered() && !about.EOF:
 		return "ERR Filtered replica requires EOF capability"
 	}
-	return s.refuseFewerDatabases(about)
+	return cmp.Or(s.refuseMember(about), s.refuseFewerDatabases(about))
 }
 
 // takeOver makes this node, a replica, the primary, because its primary hands over

@@ -110,7 +110,7 @@ func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
 		return resp.ErrMasterDown
 	case p.Flags&script.Declared == 0 || p.Flags&script.NoWrites != 0:
 		return ""
-	case denied&denyWrites != 0:
+	case denied&(denyWrites|denyMemberWrites) != 0:
 		return "READONLY Can not run script with write flag on readonly replica"
 	case spec.Is(command.ReadOnly):
 		return "ERR Can not execute a script with write flag using *_ro command."

@@ -43,6 +43,17 @@ func (h linkHost) PrimaryID() string {
 	return h.s.bus.node.View().MyPrimaryID()
 }
 
+func (h linkHost) Synchronous() bool {
+	return h.s.bus != nil && !h.s.bus.node.View().Durability().Async()
+}
+
+func (h linkHost) MemberName() string {
+	if h.s.bus == nil {
+		return ""
+	}
+	return h.s.bus.node.View().Durability().Name
+}
+
 func (h linkHost) PauseEnds() <-chan struct{} {
 	if h.s.pause.until.Load() == 0 {
 		return nil

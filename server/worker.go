@@ -54,7 +54,8 @@ type worker struct {
 	// deferred are waiting clients to serve once the locks were given back.
 	deferred []deferredWait
 
-	postponed postponed // messages that wait for its effects
+	needs     commitNeeds // what its replies wait for with synchronous replication
+	postponed postponed   // messages that wait for its effects
 
 	sentDirectly int // bytes that SendBulk has taken; only differences are used
 

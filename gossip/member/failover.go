@@ -22,15 +22,29 @@ func (b *Member) HistoryBegins() {
 // lets it know where the stream ends.
 func (b *Member) hold(p *cluster.Pause) {
 	b.host.PauseWrites(true)
+	pause := b.paused.Add(1)
 	b.holds.Reset(p.For) // not until a time of day: that may jump, and a write would be lost
 	b.tasks.Go(func() {
 		var end cluster.Position
 		b.host.Gate(func() { end = b.host.Data().End() }) // what was under way is in it
+		b.drained.Store(pause)
+		if !b.node.Returning() { // held replies leave before the replica takes over
+			b.host.AwaitCommit(time.Now().Add(drainMost))
+		}
 		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 			m.Paused(now, p, end)
 			return nil
 		}) // fails when the node ends: nobody waits then
 	})
+}
+
+// drainMost bounds the wait for a commit before a manual failover.
+const drainMost = time.Second
+
+// WritesDrained reports whether a manual failover has paused writes, and all that were running have ended.
+func (b *Member) WritesDrained() bool {
+	drained := b.drained.Load()
+	return drained != 0 && drained == b.paused.Load()
 }
 
 // awaitEvery is how often a replica that takes over looks whether it has everything, and

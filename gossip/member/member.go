@@ -20,6 +20,8 @@ type Host interface {
 	Gate(f func())
 	// PauseWrites starts or ends the write pause of a manual failover. It must not wait.
 	PauseWrites(on bool)
+	// AwaitCommit waits until synchronous replication has committed all writes, or until end.
+	AwaitCommit(end time.Time) bool
 	// Replicas is the number of connected replicas.
 	Replicas() int
 	// PasswordRequired reports whether clients must authenticate.
@@ -53,6 +55,9 @@ type Member struct {
 	handsOver config.Var  // auto-failover-on-shutdown
 	holds     *time.Timer // ends the pause for a replica that does not take over
 
+	paused  atomic.Uint64 // counts the starts and ends of write pauses
+	drained atomic.Uint64 // paused, when the last write of that pause had ended
+
 	warnedOpen               atomic.Bool // see WarnIfOpen
 	followedID, warnedNoPort string      // see PrimaryAddress
 }
@@ -67,7 +72,10 @@ func Start(o Options) (*Member, error) {
 	if err := b.checkAddress(); err != nil {
 		return nil, err
 	}
-	resume := func() { b.host.PauseWrites(false) }
+	resume := func() {
+		b.paused.Add(1)
+		b.host.PauseWrites(false)
+	}
 	b.holds = time.AfterFunc(time.Hour, resume)
 	secrets := b.secrets()
 	bus := o.Bus
@@ -92,7 +100,7 @@ func (b *Member) hookDirectives() {
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
 		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port",
-		"availability-zone")
+		"availability-zone", "cluster-durability", "cluster-min-in-sync-replicas")
 	b.cfg.Hook("bind-source-addr", func() error { return b.node.SetSourceAddr(b.cfg.String("bind-source-addr")) })
 	b.cfg.Hook("cluster-link-sendbuf-limit", func() error {
 		b.node.SetSendLimit(b.cfg.Int("cluster-link-sendbuf-limit"))

@@ -25,11 +25,12 @@ type host struct {
 	password bool
 }
 
-func (*host) Data() cluster.Data       { return cluster.Data{Synced: true, FromPrimary: true} }
-func (*host) Gate(f func())            { f() }
-func (h *host) PauseWrites(on bool)    { h.paused.Store(on) }
-func (*host) Replicas() int            { return 1 }
-func (h *host) PasswordRequired() bool { return h.password }
+func (*host) Data() cluster.Data         { return cluster.Data{Synced: true, FromPrimary: true} }
+func (*host) Gate(f func())              { f() }
+func (h *host) PauseWrites(on bool)      { h.paused.Store(on) }
+func (*host) AwaitCommit(time.Time) bool { return true }
+func (*host) Replicas() int              { return 1 }
+func (h *host) PasswordRequired() bool   { return h.password }
 
 func options(t *testing.T, h *host, directives ...string) Options {
 	c := config.New()

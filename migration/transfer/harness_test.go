@@ -157,6 +157,7 @@ func (n *testNode) SlotTable() *slots.Table               { return n.bus.View().
 func (n *testNode) PublishedView() *cluster.View          { return n.bus.View() }
 func (n *testNode) MaxLag() int64                         { return 0 }
 func (n *testNode) MaxMemory() int64                      { return 0 }
+func (n *testNode) AwaitCommit(time.Time) bool            { return true }
 func (n *testNode) AwaitReplicas(*command.Ctx, time.Time) { n.replicaWaits.Add(1) }
 
 func (n *testNode) Dialer(timeout time.Duration, _ string) netx.Dialer {

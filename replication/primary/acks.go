@@ -219,6 +219,9 @@ func (p *Primary) Acknowledged(r *Replica, offset, fsynced int64) {
 	r.acked.Store(offset)
 	r.fsynced.Store(fsynced)
 	r.ackedAt.Store(now)
+	if r.commits.Acknowledge(offset) {
+		p.host.BarrierAdvanced()
+	}
 	select {
 	case r.acks <- struct{}{}:
 	default: // nobody waits for the first one any more

@@ -7,6 +7,9 @@ import (
 
 // Sync starts to serve a new replica. want is its PSYNC request, or nil after SYNC. The caller holds the gate.
 func (p *Primary) Sync(r *Replica, want *replication.Request) {
+	if !r.about.RDBOnly && !r.about.Filtered() {
+		r.commits = p.repl.Commits.Connect(r.about.Member)
+	}
 	if want != nil {
 		if start, partial := p.tryPartial(r, *want); partial {
 			r.give(start)

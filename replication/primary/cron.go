@@ -46,7 +46,8 @@ func (p *Primary) replicasCron() {
 			}
 			continue
 		}
-		if second%p.pingPeriod.Load() == 0 {
+		// A replica joins an in-sync set only at an offset above 0.
+		if second%p.pingPeriod.Load() == 0 || p.repl.Commits.Synchronous() && p.repl.Stream.Offset() == 0 {
 			p.host.InKeyspace(p.pingReplicas)
 		}
 		for _, r := range all {
@@ -99,7 +100,8 @@ func (p *Primary) dropOldBacklog() {
 	t.mu.Lock()
 	since := p.sinceStart() - t.leftAt
 	t.mu.Unlock()
-	if ttl == 0 || since <= ttl*int64(time.Second) {
+	// Without a backlog, writes would not advance the offset that synchronous replication waits for.
+	if ttl == 0 || p.repl.Commits.Synchronous() || since <= ttl*int64(time.Second) {
 		return
 	}
 	p.ks.Gate(func() {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/commit"
 	"clusternode/internal/netx"
 	"clusternode/replication"
 )
@@ -28,10 +29,11 @@ type Replica struct {
 	writeUntil time.Time // the deadline that is set; its writer's
 
 	// Constant, from REPLCONF and PSYNC or SYNC.
-	about replication.Replconf
-	ip    string // where it says, or seems, to be
-	name  string // for the log
-	old   bool   // it sent SYNC: it acknowledges nothing
+	about   replication.Replconf
+	ip      string       // where it says, or seems, to be
+	name    string       // for the log
+	commits *commit.Link // nil unless it may join the in-sync set
+	old     bool         // it sent SYNC: it acknowledges nothing
 
 	state    atomic.Int32 // a replicaState
 	acked    atomic.Int64 // offset that it has
@@ -215,6 +217,7 @@ func (p *Primary) forgetReplica(r *Replica) {
 	t.leftAt = p.sinceStart()
 	t.mu.Unlock()
 	p.acks.leave(r)
+	r.commits.Close()
 	if nobodys := p.queue.leave(r); nobodys != nil {
 		p.snaps.Cancel(nobodys)
 	}

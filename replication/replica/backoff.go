@@ -23,6 +23,13 @@ func (f *follower) backOff(syncErr error) {
 	f.link.log.Warning("The master has data that this server does not support. Retrying the synchronization in %v", f.retryDelay())
 }
 
+// quickRetries is how many attempts follow each other faster in a synchronous shard. Its writes wait for this replica,
+// and a new primary refuses it until the voters have confirmed the election.
+const quickRetries = 7
+
 func (f *follower) retryDelay() time.Duration {
+	if f.retryFactor == 1 && f.failures <= quickRetries && f.link.node.Synchronous() {
+		return f.link.RetryEvery >> (quickRetries + 1 - f.failures)
+	}
 	return time.Duration(f.retryFactor) * f.link.RetryEvery
 }

@@ -31,6 +31,7 @@ type follower struct {
 	over atomic.Bool
 
 	retryFactor int // see backoff.go; only run uses it
+	failures    int // attempts since the stream last flowed; likewise
 }
 
 func newFollower(link *Link, host string, port int) *follower {
@@ -51,7 +52,9 @@ func (f *follower) run() {
 		f.link.log.Notice("%s MASTER %s:%d", how, f.host, f.port)
 		how = "Connecting to"
 		began := time.Now()
-		if f.session() && time.Since(began) >= f.link.RetryEvery {
+		flowed := f.session()
+		if f.failures++; flowed && time.Since(began) >= f.link.RetryEvery {
+			f.failures = 0
 			how = "Reconnecting to" // at once: the backlog over there moves on
 			continue
 		}
@@ -150,7 +153,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 		Port: int(c.Int("replica-announce-port")), IP: c.String("replica-announce-ip"),
 		Ask: replication.AskAll, Failover: l.failover.HandsOver(f.host, f.port),
 	}
-	o.NodeID = l.node.PrimaryID()
+	o.NodeID, o.Member = l.node.PrimaryID(), l.node.MemberName()
 	if c.Bool("cluster-enabled") {
 		o.ClusterDatabases = int(c.Int("cluster-databases"))
 	}
@@ -263,6 +266,14 @@ func (in *Input) acknowledge(ended <-chan struct{}) {
 
 // ack sends the offset up to which all is applied.
 func (in *Input) ack() error {
-	_, err := in.wire.Write(replication.AppendAck(nil, in.link.repl.Stream.Offset(), in.link.node.SyncedOffset()))
+	offset := in.link.repl.Stream.Offset() // first: a divergence is recorded before its command enters the stream
+	if in.Over() {                         // the offset may count this node's own writes
+		return ErrHalted
+	}
+	if in.link.Diverged() != "" && in.link.node.Synchronous() {
+		_, err := in.wire.Write([]byte{'\n'}) // alive, but no write may be committed on its word
+		return err
+	}
+	_, err := in.wire.Write(replication.AppendAck(nil, offset, in.link.node.SyncedOffset()))
 	return err
 }

@@ -57,6 +57,10 @@ type Host interface {
 	Port() int
 	// PrimaryID returns the cluster node ID of the primary, or "" outside a cluster.
 	PrimaryID() string
+	// Synchronous reports whether the shard uses synchronous replication, or is about to.
+	Synchronous() bool
+	// MemberName returns the node's name for synchronous replication, or "" outside a cluster.
+	MemberName() string
 	// SyncedOffset returns the offset up to which the AOF is on disk, for REPLCONF ACK.
 	SyncedOffset() int64
 	// PauseEnds returns a channel that is closed when the client pause ends, or nil if there is none.

@@ -84,7 +84,7 @@ func (in *Input) run(a Applier) error {
 			}
 			n = 0
 		}
-		if in.ackDue {
+		if in.ackDue || in.link.node.Synchronous() {
 			in.ackDue = false
 			// A dead primary's last writes may still be in the socket. Reading on applies
 			// them, and then reports the broken connection.

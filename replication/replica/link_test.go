@@ -83,6 +83,8 @@ func (n *node) LogHandshakeFailure(string, error)        {}
 func (n *node) Port() int                                { return 7000 }
 func (n *node) PrimaryID() string                        { return "" }
 func (n *node) SyncedOffset() int64                      { return 0 }
+func (n *node) Synchronous() bool                        { return false }
+func (n *node) MemberName() string                       { return "" }
 func (n *node) PauseEnds() <-chan struct{}               { return nil }
 func (n *node) SetHollow(bool)                           {}
 func (n *node) SetLibraries([]script.StoredLibrary)      {}

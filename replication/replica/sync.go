@@ -61,6 +61,9 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 // the same history; else it must not be read any more, and is there only to be
 // kept if the load fails.
 func (l *Link) loadsDirectly(id string) (direct, async bool) {
+	if l.node.Synchronous() && !l.holdsNothing() { // if the primary fails now, this may be the only copy of committed writes
+		return true, l.repl.Identity().ID == id
+	}
 	switch l.cfg.String("repl-diskless-load") {
 	case "swapdb":
 		return true, l.repl.Identity().ID == id

@@ -5,12 +5,15 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/commit"
 	"clusternode/replication"
 )
 
 // State is a node's replication stream, replication IDs and role.
 type State struct {
 	Stream *replication.Stream // constant after Init
+	// Commits has the commit offset of synchronous replication; constant after Init.
+	Commits *commit.Tracker
 
 	// Replica: the node follows a primary, because REPLICAOF or its cluster says
 	// so, or shall do so as soon as it knows where it is.
@@ -25,6 +28,7 @@ type State struct {
 // Init makes s a primary with an empty stream and a new replication ID.
 func (s *State) Init() {
 	s.Stream = replication.NewStream()
+	s.Commits = commit.NewTracker(s.Stream.Offset)
 	s.identity = replication.NewIdentity(RandomID())
 }
 

@@ -1,0 +1,179 @@
+package server
+
+import (
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/command"
+	"clusternode/internal/commit"
+	"clusternode/replication"
+	"clusternode/slots"
+)
+
+// With cluster-durability sync, the reply barrier also holds output until the in-sync replicas have applied the
+// writes that it may reveal. By default that is everything in the stream. A worker lowers that for the commands
+// that it has seen run: a read needs only its own slot, and a command without data needs nothing.
+
+const errNoInSyncReplicas = "NOREPLICAS Not enough in-sync replicas. INFO replication shows what this node waits for."
+
+// maxUncommitted is how many bytes of a client's replies may wait for a commit before its commands stop.
+const maxUncommitted = 16 << 20
+
+// commitNeeds is a worker's record of what its effects and replies concern.
+type commitNeeds struct {
+	wrote    []slots.Slot // of the effects that are not in the stream yet
+	wroteAll bool
+
+	exactFor *conn // the replies in the buffer need only offset; nil: they need everything
+	offset   int64
+}
+
+// applyCommitRule puts the cluster's rule into effect. The driver of the bus calls it.
+func (b *bus) applyCommitRule(v *cluster.View) {
+	rule, m := v.CommitRule(), b.started.Load()
+	b.s.deny(denyMemberWrites, v.IsReplica() && !v.Durability().Async()) // before a demotion ends the rule
+	if b.s.repl.Commits.Apply(rule, m != nil && m.WritesDrained()) {
+		b.s.deny(denyInSync, rule.Refuses)
+		b.s.barrier.advanced()
+	}
+}
+
+// concernsData reports whether a command's reply may depend on the data set.
+func (s *Server) concernsData(spec *command.Spec) bool {
+	return accessesKeys(spec) || spec == s.execSpec || spec.Cats&command.CatScripting != 0 && !spec.Is(command.AllowBusy) ||
+		spec.Name == "getkeysinslot" || spec.Name == "countkeysinslot"
+}
+
+// beginReplies starts to follow what the replies to a client's commands need. The buffer is empty.
+func (w *worker) beginReplies(c *conn) {
+	c.losses = w.s.repl.Commits.Losses()
+	if w.needs.exactFor, w.needs.offset = nil, commit.Unknown; len(w.w.Buf) == 0 {
+		w.needs.exactFor = c
+	}
+}
+
+// noteCommand records a command that has just run, with its slots still locked. wrote says that it had effects.
+func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
+	n, t := &w.needs, w.s.repl.Commits
+	if !t.Synchronous() {
+		n.wroteAll = n.wroteAll || wrote // the mode may begin before the effects are appended
+		if n.exactFor != nil && (wrote || w.s.concernsData(spec)) {
+			n.exactFor = nil
+		}
+		return
+	}
+	// The commands of a transaction or a script are noted one by one.
+	wraps := spec == w.s.execSpec || runsScript(spec)
+	keyed := !wraps && len(w.cx.Keys) > 0 && !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate && spec.Roams == nil
+	switch {
+	case wrote && keyed:
+		n.exactFor = nil
+		for i := range w.cx.Keys {
+			n.wrote = append(n.wrote, w.cx.Keys[i].Slot)
+		}
+	case wrote:
+		n.exactFor, n.wroteAll = nil, n.wroteAll || !wraps
+	case !w.s.concernsData(spec):
+	case keyed:
+		for i := range w.cx.Keys {
+			n.offset = max(n.offset, t.LastWrite(uint16(w.cx.Keys[i].Slot)))
+		}
+	default:
+		n.exactFor = nil
+	}
+}
+
+// noteAppended records the offset of the worker's effects for readers of their slots, which are still locked.
+func (w *worker) noteAppended(offset int64) {
+	n, t := &w.needs, w.s.repl.Commits
+	if t.Synchronous() {
+		for _, slot := range n.wrote {
+			t.Wrote(uint16(slot), offset)
+		}
+		if n.wroteAll || len(n.wrote) == 0 {
+			t.WroteAll(offset)
+		}
+	}
+	if n.wrote, n.wroteAll, n.exactFor = n.wrote[:0], false, nil; cap(n.wrote) > keptArgs {
+		n.wrote = nil
+	}
+}
+
+// noteAlone is noteAppended for effects that belong to no command. key is nil unless they concern just that key.
+func (s *Server) noteAlone(key []byte, offset int64) {
+	switch t := s.repl.Commits; {
+	case !t.Synchronous():
+	case key == nil:
+		t.WroteAll(offset)
+	default:
+		t.Wrote(uint16(slots.Of(key)), offset)
+	}
+}
+
+// commitNeeded is the offset that must be committed before the client's output in the worker's buffer leaves.
+// c is nil for other output.
+func (w *worker) commitNeeded(c *conn) int64 {
+	switch {
+	case !w.s.repl.Commits.Synchronous():
+		return commit.Unknown
+	case c != nil && w.needs.exactFor == c:
+		return min(w.needs.offset, w.s.repl.Stream.Offset())
+	}
+	return w.s.repl.Stream.Offset()
+}
+
+// lostWrites reports whether the node was demoted after the client's commands began, so that their replies may describe
+// writes that the new primary lacks. The client must then get no reply. Call it after holds.
+func (w *worker) lostWrites(c *conn) bool {
+	return c.losses != w.s.repl.Commits.Losses() && (w.needs.exactFor != c || w.needs.offset != commit.Unknown)
+}
+
+// closeIfUncommitted closes a client whose oldest held reply has waited two node timeouts for a commit, and reports
+// whether it did.
+func (w *worker) closeIfUncommitted(c *conn) bool {
+	p := &c.held.parts[0]
+	if c.held.n == 0 || p.until.committed <= w.s.repl.Commits.Offset() || w.last-p.since <= 2*w.s.cfg.Int("cluster-node-timeout")*int64(time.Millisecond) {
+		return false
+	}
+	w.s.log.Verbose("Closing a client whose writes were not committed in time")
+	w.hangUp(c)
+	return true
+}
+
+// watchCommit has a connection without a loop look at its held replies in a second. A loop's cron does that for the others.
+func (w *worker) watchCommit(c *conn) {
+	if c.held.parts[0].until.committed != commit.Unknown && !c.commitTimer.Swap(true) {
+		time.AfterFunc(time.Second, func() {
+			c.commitTimer.Store(false)
+			w.s.barrier.advanced()
+		})
+	}
+}
+
+// awaitCommit waits until everything in the stream is committed, and reports whether that happened in time.
+func (s *Server) awaitCommit(end time.Time) bool {
+	t := s.repl.Commits
+	losses, offset := t.Losses(), s.repl.Stream.Offset()
+	for s.repl.Stream.Wake(); t.Offset() < offset; time.Sleep(200 * time.Microsecond) {
+		if time.Now().After(end) || s.ending() {
+			return false
+		}
+	}
+	return t.Losses() == losses
+}
+
+// refuseMember is why a replica that named itself cannot replicate this node now, or "". In a synchronous shard it may
+// have the only copy of committed writes, so only a confirmed primary may replace its data.
+func (s *Server) refuseMember(about *replication.Replconf) string {
+	if s.bus == nil || about == nil || about.Member == "" {
+		return ""
+	}
+	v, rule := s.bus.latest.Load(), s.repl.Commits.Rule()
+	switch {
+	case about.PrimaryID != v.MyID():
+		return "NOMASTERLINK Can't SYNC: this is node " + v.MyID()
+	case !v.Durability().Async() && (!rule.Primary || rule.Unconfirmed || s.repl.Replica.Load()):
+		return "NOMASTERLINK Can't SYNC before a majority of the masters has confirmed this node as a master"
+	}
+	return ""
+}

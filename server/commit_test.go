@@ -1,0 +1,198 @@
+package server
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// startSyncPair starts a synchronous primary and its in-sync replica. The node timeout is long, so that a replica
+// that is paused stays a member.
+func startSyncPair(t *testing.T) (p, r *restartable) {
+	p, r = startShardPair(t)
+	for _, n := range []*restartable{r, p} {
+		require.Equal(t, "+OK", n.do("CONFIG", "SET", "cluster-node-timeout", "120000", "cluster-durability", "sync"))
+	}
+	awaitInSync(t, p, "1")
+	until(t, "the first write", func() bool {
+		return p.do("MSET", "{a}", "0", "{a}list", "0") == "+OK" && p.do("SET", "b", "0") == "+OK"
+	})
+	return p, r
+}
+
+func awaitInSync(t *testing.T, p *restartable, replicas string) {
+	until(t, "in-sync replicas", func() bool {
+		info := p.s.bus.node.View().Durability()
+		return info.Mode == "sync" && info.WaitsFor == "" && strings.Contains(p.do("INFO", "replication"), "in_sync_replicas:"+replicas)
+	})
+}
+
+// stall keeps a replica from applying its stream until the result is called.
+func stall(t *testing.T, r *restartable) (resume func()) {
+	require.Equal(t, "+OK", r.do("CLIENT", "PAUSE", "600000", "WRITE"))
+	return func() { require.Equal(t, "+OK", r.do("CLIENT", "UNPAUSE")) }
+}
+
+// sendHeld sends a write on a new connection, and returns when it is in the stream.
+func sendHeld(t *testing.T, p *restartable, commands ...[]string) *testClient {
+	c, before := p.dial(), p.s.repl.Stream.Offset()
+	for _, command := range commands {
+		c.send(command...)
+	}
+	until(t, "the write has run", func() bool { return p.s.repl.Stream.Offset() > before+int64(len(encode("PING"))) })
+	return c
+}
+
+func TestRepliesWaitForTheirCommit(t *testing.T) {
+	t.Parallel()
+	for name, write := range map[string][][]string{
+		"command":     {{"SET", "{a}", "1"}},
+		"transaction": {{"MULTI"}, {"SET", "{a}", "1"}, {"EXEC"}},
+		"script":      {{"EVAL", "return redis.call('SET', '{a}', '1')", "0"}},
+		"expiration":  {{"PEXPIREAT", "{a}", "1"}},
+		"large value": {{"SET", "{a}", strings.Repeat("x", 1<<20)}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p, r := startSyncPair(t)
+			resume := stall(t, r)
+			writer, reader, counter := sendHeld(t, p, write...), p.dial(), p.dial()
+			reader.send("GET", "{a}")
+			counter.send("DBSIZE")
+
+			require.Equal(t, `$"0"`, p.do("GET", "b"), "another slot")
+			require.Equal(t, "+PONG", p.do("PING"))
+			require.Contains(t, p.do("CLUSTER", "INFO"), "cluster_state:ok")
+			require.Equal(t, "+OK", p.do("CONFIG", "SET", "maxmemory", "0"))
+			require.NotContains(t, p.do("INFO", "replication"), "commit_lag_bytes:0")
+			require.True(t, reader.quiet() && counter.quiet() && (len(write) > 1 || writer.quiet()))
+
+			resume()
+			for range write {
+				require.NotContains(t, writer.read(), "-")
+			}
+			require.NotEqual(t, `$"0"`, reader.read())
+			require.Equal(t, r.do("DBSIZE"), counter.read())
+		})
+	}
+}
+
+func TestBlockedClientsAndFlushesWaitForTheirCommit(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	blocked, reader := p.dial(), p.dial()
+	blocked.send("BLPOP", "queue", "0")
+	until(t, "the client blocks", func() bool { return p.s.blocked.Load() == 1 })
+	resume := stall(t, r)
+	pusher := sendHeld(t, p, []string{"RPUSH", "queue", "job"})
+	flusher := sendHeld(t, p, []string{"FLUSHALL"})
+	until(t, "the flush", func() bool { return p.s.ks.DBSize(0) == 0 })
+	reader.send("GET", "b")
+	require.True(t, blocked.quiet() && pusher.quiet() && flusher.quiet() && reader.quiet())
+	resume()
+	require.Contains(t, blocked.read(), "job")
+	require.Equal(t, ":1", pusher.read())
+	require.Equal(t, "+OK", flusher.read())
+	require.NotContains(t, reader.read(), "0")
+}
+
+func TestDemotionDropsUncommittedReplies(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	resume := stall(t, r)
+	writer := sendHeld(t, p, []string{"SET", "{a}", "lost"})
+	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER", "TAKEOVER"))
+	require.True(t, writer.closed())
+	resume()
+	require.Equal(t, `$"0"`, r.do("GET", "{a}"))
+	awaitInSync(t, r, "1")
+	require.Contains(t, p.do("GET", "{a}"), "-MOVED")
+}
+
+func TestManualFailoverClosesNoConnection(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
+	last := ":0"
+	for reply := last; !strings.HasPrefix(reply, "-MOVED"); reply = p.do("INCR", "{a}") {
+		last = reply
+	}
+	until(t, "the new primary serves", func() bool { return !strings.HasPrefix(r.do("GET", "b"), "-") })
+	require.Equal(t, last, r.do("INCRBY", "{a}", "0"))
+	awaitInSync(t, r, "1")
+}
+
+func TestHeldRepliesAreBounded(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	value := strings.Repeat("x", 1<<20)
+	require.Equal(t, "+OK", p.do("SET", "b", value))
+	resume := stall(t, r)
+	const reads = 3 * maxUncommitted >> 20
+	c := sendHeld(t, p, []string{"SET", "{a}", "1"})
+	c.raw(strings.Repeat(encode("GET", "b"), reads))
+	until(t, "the limit", func() bool { return p.s.outBytes.Load() > maxUncommitted })
+	require.True(t, c.quiet())
+	require.Less(t, p.s.outBytes.Load(), int64(maxUncommitted+18<<20), "the limit and one batch")
+	resume()
+	require.Equal(t, "+OK", c.read())
+	for range reads {
+		require.Greater(t, len(c.read()), len(value))
+	}
+}
+
+func TestMinimumOfInSyncReplicas(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
+	resume := stall(t, r)
+	writer := sendHeld(t, p, []string{"SET", "{a}", "1"})
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-node-timeout", "200"))
+	require.True(t, writer.closed(), "after two node timeouts")
+	until(t, "the refusal", func() bool { return denial(p.s.denials.Load())&denyInSync != 0 })
+	require.Contains(t, p.do("GET", "b"), "-NOREPLICAS")
+	require.Contains(t, p.do("INFO", "replication"), "not responding: "+r.s.bus.node.View().MyID())
+
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "0"))
+	awaitInSync(t, p, "0")
+	require.Equal(t, "+OK", p.do("SET", "b", "alone"))
+	require.Contains(t, p.do("INFO", "replication"), "in_sync_single_copy:1")
+	until(t, "the replica knows", func() bool { return !r.s.bus.node.View().Durability().Member })
+	require.Contains(t, r.do("CLUSTER", "FAILOVER", "FORCE"), "not in the in-sync set")
+
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-node-timeout", "120000"))
+	resume()
+	awaitInSync(t, p, "1")
+}
+
+func TestEndingTheModeReleasesReplies(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	stall(t, r)
+	writer := sendHeld(t, p, []string{"SET", "{a}", "1"})
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-durability", "async"))
+	require.True(t, writer.quiet(), "the replica still asks for the mode")
+	require.Equal(t, "+OK", r.do("CONFIG", "SET", "cluster-durability", "async"))
+	require.Equal(t, "+OK", writer.read())
+	until(t, "INFO is as before", func() bool { return !strings.Contains(p.do("INFO", "replication"), "in_sync") })
+}
+
+func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
+	require.Contains(t, r.do("CLUSTER", "RESET"), "has not released this replica")
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "0"))
+	until(t, "the reset", func() bool { return r.do("CLUSTER", "RESET") == "+OK" })
+	require.Empty(t, p.s.bus.node.View().Durability().Replicas)
+}
+
+func TestReplicaOfAnotherNodeIsRefused(t *testing.T) {
+	t.Parallel()
+	p, _ := startSyncPair(t)
+	c := p.dial()
+	require.Contains(t, c.do("REPLCONF", "capa", "member=x@y"), "-ERR syntax")
+	require.Equal(t, "+OK", c.do("REPLCONF", "capa", "member=x@"+strings.Repeat("1", 40)))
+	require.Contains(t, c.do("PSYNC", "?", "-1"), "-NOMASTERLINK")
+}
