@@ -8,9 +8,10 @@
 #
 # Optional variables, from the environment or an .env file:
 #
-#   CLUSTER_PASSWORD  the password of clients and replicas; by default there is none
-#   CLUSTER_SECRET    authenticates and encrypts the cluster bus; set it whenever you set a password
-#   CLUSTER_HOST      an address of the host, such as 192.168.1.5, to expose the cluster to other machines
+#   CLUSTER_PASSWORD    the password of clients and replicas; by default there is none
+#   CLUSTER_SECRET      authenticates and encrypts the cluster bus; set it whenever you set a password
+#   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines
+#   CLUSTER_DURABILITY  sync for synchronous replication; the default is async
 #
 # `docker compose down` keeps the data, `down --volumes` removes it. With docker-compose 1.x, set DOCKER_BUILDKIT=1.
 
@@ -35,6 +36,8 @@ x-node: &node
     - ${CLUSTER_PASSWORD:-}
     - --cluster-secret
     - ${CLUSTER_SECRET:-}
+    - --cluster-durability
+    - ${CLUSTER_DURABILITY:-async}
     - --cluster-node-timeout
     - "5000"
     - --protected-mode

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,6 +20,9 @@ primaries, ACL users that differ between nodes, nodes that lack a database,
 and diverged replicas. It warns if clients need a password but the cluster bus
 has no authentication, and if all nodes of a shard, or half of the primaries,
 are in one availability zone.
+
+With synchronous replication, it lists each shard's in-sync replicas and commit
+lag, reports what a shard waits for, and warns if a shard has only one copy.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -57,9 +61,10 @@ func (v *view) report() []nodeReport {
 }
 
 type checkResult struct {
-	Nodes    []nodeReport `json:"nodes"`
-	Problems []problem    `json:"problems"`
-	Warnings []problem    `json:"warnings,omitempty"`
+	Nodes      []nodeReport       `json:"nodes"`
+	Problems   []problem          `json:"problems"`
+	Warnings   []problem          `json:"warnings,omitempty"`
+	Durability []durabilityReport `json:"durability,omitempty"`
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.
@@ -83,7 +88,10 @@ func runCheck(s *session) (any, error) {
 	found = append(found, v.divergedProblems()...)
 	users := s.listUsers(v)
 	found = append(found, v.userProblems(users)...)
-	warnings := append(s.busWarnings(v, users), v.zoneWarnings()...)
+	shards := v.durability()
+	waiting, weak := s.checkDurability(v, shards)
+	found = append(found, waiting...)
+	warnings := slices.Concat(s.busWarnings(v, users), v.zoneWarnings(), weak)
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}
@@ -94,7 +102,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	return checkResult{v.report(), append([]problem{}, found...), warnings}, s.printProblems(found)
+	return checkResult{v.report(), append([]problem{}, found...), warnings, shards}, s.printProblems(found)
 }
 
 // printProblems ends a look at a cluster.

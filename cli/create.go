@@ -22,17 +22,21 @@ replicas are placed on other hosts than their primaries, and in other zones
 if the nodes set availability-zone.
 
 It verifies that the nodes can reach each other's client and cluster bus
-ports, and waits until every node reports cluster_state:ok.`,
+ports, and waits until every node reports cluster_state:ok. With synchronous
+replication, it also waits until all replicas are in sync.`,
 	example: "clusternode cluster create --replicas 1 \\\n" +
 		"    10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000 \\\n" +
 		"    10.0.0.4:7000 10.0.0.5:7000 10.0.0.6:7000",
-	options: []string{"replicas", "yes", "if-needed"},
+	options: []string{"replicas", "durability", "yes", "if-needed"},
 	run:     runCreate,
 }
 
 // runCreate makes the cluster in an order that lets the news travel fast: slots are owned before the nodes meet, so that their first
 // words to each other carry them.
 func runCreate(s *session) (any, error) {
+	if mode := s.o.durability; mode != "" && mode != "sync" && mode != "async" {
+		return nil, usagef("--durability must be sync or async")
+	}
 	if s.o.ifNeeded {
 		if there, result, err := s.clusterIsThere(); there {
 			return result, err
@@ -74,13 +78,19 @@ func runCreate(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := v.form(s, plan); err != nil {
+	if err := s.setDurability(v); err != nil {
+		return nil, err
+	}
+	if err := v.withoutMinimum(func() error { return v.form(s, plan) }); err != nil {
 		return nil, err
 	}
 	if err := v.follow(plan); err != nil {
 		return nil, err
 	}
 	if err := v.settle(s); err != nil {
+		return nil, err
+	}
+	if err := v.awaitInSync(s); err != nil {
 		return nil, err
 	}
 	s.out.okf("The cluster of %d nodes is ready. All %d slots are covered.", len(v.nodes), slots.Count)
@@ -112,6 +122,9 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 	}
 	if err == nil && s.o.replicas > 0 { // it may also have ended before there were replicas
 		err = errors.Join(v.adopt(v.filter(func(n *node) bool { return !n.replica() && n.Slots.Empty() })), v.settle(s))
+	}
+	if err == nil {
+		err = s.setDurability(v)
 	}
 	if err != nil {
 		return true, nil, err

@@ -19,7 +19,8 @@ writes are lost, because the primary pauses them until the replica has caught
 up. If HOST:PORT is a primary, one of its replicas is promoted.
 
 If the primary is down, specify the replica and --force, or --takeover if no
-majority of primaries is reachable. Both can lose writes.`,
+majority of primaries is reachable. Both can lose writes. With synchronous
+replication, only --takeover can, and the other forms need an in-sync replica.`,
 	example: "clusternode cluster failover 10.0.0.4:7000",
 	options: []string{"force", "takeover"},
 	run:     runFailover,
@@ -113,7 +114,9 @@ func (s *session) nextPrimary(addr string) (*view, *node, error) {
 	if n.replica() || s.o.force || s.o.takeover {
 		return v, n, nil
 	}
-	for _, r := range v.replicasOf(n.ID) {
+	replicas := v.replicasOf(n.ID)
+	inSync := slices.DeleteFunc(slices.Clone(replicas), func(r *node) bool { return outOfSync(r.replicationInfo()) })
+	for _, r := range append(inSync, replicas...) {
 		if r.conn != nil && r.divergedCommand() == "" {
 			return v, r, nil
 		}

@@ -128,6 +128,10 @@ func (m *mover) repair(repairs []*repair) error {
 
 // appoint makes one node the owner. Who loses a slot becomes an importer of it at the same moment: importers keep their keys, whatever they hear.
 func (r *repair) appoint() error {
+	if len(r.losers) > 0 && (r.owner.synchronous || slices.ContainsFunc(r.losers, func(n *node) bool { return n.synchronous })) {
+		return fmt.Errorf("the keys of slots %s must be migrated one by one, which synchronous replication does not allow. "+
+			"Set cluster-durability async on all nodes, run fix again, and then restore the setting", &r.slots)
+	}
 	for _, loser := range r.losers {
 		for slot := range r.slots.All() {
 			word := strconv.Itoa(int(slot))

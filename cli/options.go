@@ -16,9 +16,10 @@ type options struct {
 	askPass                bool
 	quiet, json, yes, help bool
 
-	replicas      int  // of each primary
-	ifNeeded      bool // a cluster that is there already is fine
-	strays        bool // look for keys that are not where their slot is
+	replicas      int    // of each primary
+	durability    string // for cluster-durability; "": as the nodes are configured
+	ifNeeded      bool   // a cluster that is there already is fine
+	strays        bool   // look for keys that are not where their slot is
 	onlyPrimaries bool
 	onlyReplicas  bool
 	asReplica     bool
@@ -131,6 +132,7 @@ var optionTable = []option{
 	{[]string{"yes", "y"}, "", "do not ask for confirmation", flagTo(func(o *options) *bool { return &o.yes })},
 	{[]string{"replicas"}, "N", "replicas per primary (default 0)", numberTo(0, func(o *options) *int { return &o.replicas })},
 	{[]string{"search-multiple-owners"}, "", "also find keys on nodes that do not own their slot", flagTo(func(o *options) *bool { return &o.strays })},
+	{[]string{"durability"}, "MODE", "set cluster-durability on all nodes: sync or async", textTo(func(o *options) *string { return &o.durability })},
 	{[]string{"if-needed"}, "", "if the cluster already exists, only wait until its state is ok", flagTo(func(o *options) *bool { return &o.ifNeeded })},
 	{[]string{"only-primaries", "only-masters"}, "", "run on primaries only", flagTo(func(o *options) *bool { return &o.onlyPrimaries })},
 	{[]string{"from"}, "NODE,...", "source primaries, or \"all\"", textTo(func(o *options) *string { return &o.from })},

@@ -29,6 +29,8 @@ const (
 	kindUsers        = "users-differ"
 	kindDatabases    = "databases-differ"
 	kindDiverged     = "replica-diverged"
+	kindDurability   = "durability"
+	kindSingleCopy   = "single-copy"         // a warning
 	kindOpenBus      = "unauthenticated-bus" // a warning
 	kindZones        = "availability-zones"  // a warning
 )

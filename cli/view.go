@@ -17,14 +17,15 @@ import (
 // node is a member of the cluster: what it says of itself, or what others say if it does not answer.
 type node struct {
 	line
-	addr    string
-	conn    *conn // nil if it does not answer
-	err     error // why it does not
-	peers   []line
-	keys    int   // in all databases
-	lastDB  int   // the highest database that has keys
-	claimed bool  // create has given it slots
-	offset  int64 // replication offset, read only if its primary is unreachable
+	addr        string
+	conn        *conn // nil if it does not answer
+	err         error // why it does not
+	peers       []line
+	keys        int   // in all databases
+	synchronous bool  // its shard has cluster-durability sync
+	lastDB      int   // the highest database that has keys
+	claimed     bool  // create has given it slots
+	offset      int64 // replication offset, read only if its primary is unreachable
 
 	migrateField, otherPort string // cached by migrateAddress
 }
@@ -102,19 +103,32 @@ func ask(ctx context.Context, addr string, who credentials) (*node, error) {
 
 // refresh reads again what the node says of itself and of others.
 func (n *node) refresh() error {
-	replies, err := n.conn.all([]string{"CLUSTER", "NODES"}, []string{"DBSIZE"})
+	info, err := n.conn.text("INFO", "keyspace", "replication")
+	if errorReply(err) != "" { // before Redis 7, INFO takes one section
+		info, err = n.conn.text("INFO", "keyspace")
+	}
+	if err != nil && errorReply(err) == "" { // without INFO, only database 0 is counted
+		return err
+	}
+	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
+	synchronous := infoField(info, "cluster_durability") != ""
+	if synchronous { // a shard that waits refuses DBSIZE, or holds its reply
+		commands = commands[:1]
+	}
+	replies, err := n.conn.all(commands...)
 	if err != nil {
 		return err
 	}
 	if n.peers, err = parseNodes(replies[0].Str); err != nil {
 		return fmt.Errorf("%s: %w", n.addr, err)
 	}
-	n.keys, _ = strconv.Atoi(replies[1].Str) // an integer reply
-	info, err := n.conn.text("INFO", "keyspace")
-	if err != nil && errorReply(err) == "" { // without INFO, only database 0 is counted
-		return err
+	if synchronous {
+		keys, _, _ := strings.Cut(strings.TrimPrefix(infoField(info, "db0"), "keys="), ",")
+		n.keys, _ = strconv.Atoi(keys) // an empty database is not listed
+	} else {
+		n.keys, _ = strconv.Atoi(replies[1].Str) // an integer reply
 	}
-	n.lastDB = 0
+	n.lastDB, n.synchronous = 0, synchronous
 	for db, keys := range parseKeyspace(info) {
 		n.keys, n.lastDB = n.keys+keys, max(n.lastDB, db)
 	}

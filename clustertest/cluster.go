@@ -26,6 +26,8 @@ type Options struct {
 	// NodeTimeout is cluster-node-timeout: a primary that is silent for so long is replaced. Default 1 s.
 	NodeTimeout time.Duration
 	Directives  []string // more of redis.conf, as on the command line: "--maxmemory", "10mb"
+	// Synchronous sets cluster-durability sync, so that no failover loses an acknowledged write.
+	Synchronous bool
 }
 
 // Cluster is a running cluster. It lives until the end of the test.
@@ -54,6 +56,7 @@ func Start(t TB, o Options) *Cluster {
 	c := &Cluster{t: t, c: chaos.Start(t, chaos.Plan{
 		Server: testserver.Binary{Name: "clusternode", Path: self}, Inside: []string{"env", nodeMark + "=" + strconv.Itoa(os.Getpid())},
 		Primaries: cmp.Or(o.Primaries, 3), Replicas: o.Replicas, Timeout: cmp.Or(o.NodeTimeout, time.Second), Args: o.Directives,
+		Synchronous: o.Synchronous,
 	})}
 	for _, n := range c.c.Nodes {
 		c.nodes = append(c.nodes, &Node{n: n, cluster: c})

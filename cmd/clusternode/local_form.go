@@ -160,7 +160,7 @@ func (c *localCluster) awaitRoles(clients []*adminClient) error {
 func (c *localCluster) awaitLinks(clients []*adminClient) error {
 	for i, cl := range clients {
 		err := await(cl, "INFO", "replication", func(info string) bool {
-			return !c.nodes[i].Replica() || strings.Contains(info, "master_link_status:up")
+			return !c.nodes[i].Replica() || strings.Contains(info, "master_link_status:up") && !strings.Contains(info, "in_sync_member:0")
 		})
 		if err != nil {
 			return fmt.Errorf("a replica did not reach its primary within %s; %w", formTimeout, err)

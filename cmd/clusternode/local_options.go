@@ -65,7 +65,7 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster directives are refused. With
 --dir, the last primary is the primary again after a restart.`,
-		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --sentinel",
+		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --sentinel",
 		ValidArgsFunction: completeDirectives,
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
