@@ -64,6 +64,7 @@ var sections = []section{
 	{"snapshot", (*config).snapshot},
 	{"load", (*config).load},
 	{"replica", (*config).replica},
+	{"synchronous", (*config).synchronous},
 	{"move", (*config).move},
 	{"move-idle", (*config).moveIdle},
 	{"aof", (*config).aof},

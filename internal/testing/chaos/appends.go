@@ -52,14 +52,14 @@ func (l *list) write(writer int, ended <-chan struct{}) {
 	for !over(ended) {
 		commands := [][]string{{"RPUSH", l.key, fmt.Sprintf("%d:%d", writer, len(l.sent[writer]))}}
 		if waits > 0 {
-			commands = append(commands, l.shard.wait(waits))
+			commands = l.shard.withWait(waits, commands...)
 		}
 		replies, what := c.do(commands...)
 		f := rejected
 		switch {
 		case what == unsure:
 			f = unanswered
-		case what == done && writer == 0 && l.shard.confirms(replies, 1):
+		case what == done && writer == 0 && !l.shard.c.Plain && l.shard.confirms(replies, 1):
 			f = confirmed
 		case what == done && writer == 1 && holders(replies, 1) > 0:
 			f = copied
@@ -92,9 +92,12 @@ func (l *list) read() []string {
 	return elements
 }
 
-// wait is the command that waits until so many replicas have what the connection wrote.
-func (s *Shard) wait(replicas int) []string {
-	return []string{"WAIT", strconv.Itoa(replicas), strconv.FormatInt(max(s.c.Timeout.Milliseconds()/4, 100), 10)}
+// withWait appends the command that waits until so many replicas have what the connection wrote, unless clients are plain.
+func (s *Shard) withWait(replicas int, commands ...[]string) [][]string {
+	if s.c.Plain {
+		return commands
+	}
+	return append(commands, []string{"WAIT", strconv.Itoa(replicas), strconv.FormatInt(max(s.c.Timeout.Milliseconds()/4, 100), 10)})
 }
 
 // holders is how many replicas the reply of WAIT at the index counts; 0 if it did not come, or is an error.
@@ -106,9 +109,9 @@ func holders(replies []reply, at int) int {
 	return n
 }
 
-// confirms says whether the reply of WAIT at the index counts all replicas.
+// confirms says whether the reply of WAIT at the index counts all replicas. Plain clients need none.
 func (s *Shard) confirms(replies []reply, at int) bool {
-	return s.c.Replicas > 0 && holders(replies, at) == s.c.Replicas
+	return s.c.Plain || s.c.Replicas > 0 && holders(replies, at) == s.c.Replicas
 }
 
 // findings is what is wrong with a list.

@@ -18,14 +18,16 @@ const slotCount = 16384
 
 // Plan is what a cluster is made of.
 type Plan struct {
-	Server    testserver.Binary
-	Primaries int
-	Replicas  int           // of each primary
-	Timeout   time.Duration // cluster-node-timeout
-	Apart     bool          // each node on a host of its own, see InWorld; otherwise all share the loopback
-	Args      []string      // more directives
-	Eviction  bool          // the first shard has a maxmemory that WideLoad exceeds
-	Inside    []string      // a command that runs the server, see testserver.Options; not with Apart
+	Server      testserver.Binary
+	Primaries   int
+	Replicas    int           // of each primary
+	Timeout     time.Duration // cluster-node-timeout
+	Apart       bool          // each node on a host of its own, see InWorld; otherwise all share the loopback
+	Args        []string      // more directives
+	Eviction    bool          // the first shard has a maxmemory that WideLoad exceeds
+	Synchronous bool          // cluster-durability sync
+	Plain       bool          // clients send no WAIT, and trust every reply
+	Inside      []string      // a command that runs the server, see testserver.Options; not with Apart
 }
 
 // Cluster is a running cluster and the story that is told of it.
@@ -87,6 +89,9 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		"--cluster-enabled", "yes", "--cluster-node-timeout", strconv.FormatInt(c.Timeout.Milliseconds(), 10),
 		"--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", "--protected-mode", "no",
 	}, c.Args...)}
+	if c.Synchronous {
+		opts.Args = append(opts.Args, "--cluster-durability", "sync")
+	}
 	if s.evicts() {
 		opts.Args = append(opts.Args, evictionArgs...)
 	}

@@ -35,7 +35,7 @@
 // takes writes that waited for a stopped primary.
 //
 // What the tests read from the environment: SERVER, the server to break (clusternode, or one of testserver.OracleNames); SEED,
-// REPLICAS and CHAOSTIME of the random story; TRIALS, how often each failover is measured; AGAINST, the server whose sentinels are
+// REPLICAS, DURABILITY and CHAOSTIME of the random story; TRIALS, how often each failover is measured; AGAINST, the server whose sentinels are
 // measured beside ours; NICE, the niceness of redis-benchmark.
 //
 // Start reading at stories_test.go, then cluster.go.

@@ -100,6 +100,7 @@ func (r *Report) count(sent [][]fate) {
 func (r *Report) addWrites(o *Report) {
 	r.Plain, r.Copied, r.Confirmed = r.Plain+o.Plain, r.Copied+o.Copied, r.Confirmed+o.Confirmed
 	r.add(o.findings)
+	r.Operations, r.Illegal = r.Operations+o.Operations, append(r.Illegal, o.Illegal...)
 	r.Coverage = Coverage{r.Expired + o.Expired, r.Evicted + o.Evicted, r.Pops + o.Pops, r.LargeValues + o.LargeValues}
 }
 
@@ -152,9 +153,12 @@ func (r *Report) Broken() []string {
 func (r *Report) MustHold() {
 	r.c.t.Helper()
 	broken := r.Broken()
+	if r.c.Synchronous && len(r.Lost) > 0 {
+		broken = append(broken, fmt.Sprintf("%d acknowledged writes are lost: %q", len(r.Lost), r.Lost[:min(len(r.Lost), 10)]))
+	}
 	for _, o := range r.Overlaps {
 		r.c.tell("two primaries: %s", o)
-		overridden := slices.Contains(o.next.node.forced, o.next.epoch) && max(o.reads, o.writes) < r.c.Timeout
+		overridden := !r.c.Synchronous && slices.Contains(o.next.node.forced, o.next.epoch) && max(o.reads, o.writes) < r.c.Timeout
 		if r.c.Server.Name == ours && !overridden {
 			broken = append(broken, "two primaries: "+o.String())
 		}

@@ -34,19 +34,40 @@ func chaosTime(t *testing.T, otherwise time.Duration) time.Duration {
 }
 
 // TestRandom plays scenes in the order of $SEED for $CHAOSTIME. Each has a load of its own, so that what is broken has one cause.
+// With DURABILITY=sync or DURABILITY=async, the clients are plain. The second only counts what goes wrong.
 func TestRandom(t *testing.T) {
-	seed, length := fromEnv(t, "SEED", 72), chaosTime(t, 20*time.Second)
+	mode := os.Getenv("DURABILITY")
+	require.Contains(t, []string{"", "sync", "async"}, mode, "DURABILITY")
+	playRandom(t, mode, chaosTime(t, 20*time.Second))
+}
+
+func TestSynchronous(t *testing.T) { playRandom(t, "sync", 12*time.Second) }
+
+func playRandom(t *testing.T, mode string, length time.Duration) {
+	seed := fromEnv(t, "SEED", 72)
 	t.Logf("SEED=%d", seed)
-	c := Start(t, Plan{Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Eviction: true, Args: []string{"--appendonly", "yes"}})
-	script := NewScript(seed)
+	c := Start(t, Plan{
+		Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Eviction: true,
+		Args: []string{"--appendonly", "yes"}, Synchronous: mode == "sync", Plain: mode != "",
+	})
+	script, newLoad := NewScript(seed), c.WideLoad
+	if mode == "async" { // the other workloads stop at the first loss
+		newLoad = c.Load
+	}
 	var total Report
 	for began := time.Now(); time.Since(began) < length; {
-		load := c.WideLoad()
+		scene, shard := script.Next(len(c.Shards))
+		if c.Plain && scene.Name == takeover {
+			continue
+		}
+		load := newLoad()
 		c.Wait(0.3) // so that the fault finds data of each workload
-		c.Play(script.Next(len(c.Shards)))
+		c.Play(scene, shard)
 		r := load.End()
-		r.MustHold()
+		if mode != "async" {
+			r.MustHold()
+		}
 		total.addWrites(r)
 	}
-	t.Logf("%d scenes; writes lost: %s; exercised: %+v", c.loads, total.losses(), total.Coverage)
+	t.Logf("%d scenes; %s; exercised: %+v", c.loads, &total, total.Coverage)
 }

@@ -105,13 +105,13 @@ func (r *registers) now() int64 { return int64(time.Since(r.shard.c.began)) }
 // play sends the action together with its confirmation.
 func (r *registers) play(c *client, key string, a action) (result, outcome) {
 	commands := [][]string{{a.name, key}}
-	switch a.name {
-	case "SET":
+	switch {
+	case a.name == "SET":
 		commands[0] = append(commands[0], strconv.FormatInt(a.value, 10))
-	case "GET":
+	case a.name == "GET" && !r.shard.c.Plain:
 		commands = append(commands, []string{"INCR", r.fence})
 	}
-	replies, what := c.do(append(commands, r.shard.wait(r.shard.c.Replicas))...)
+	replies, what := c.do(r.shard.withWait(r.shard.c.Replicas, commands...)...)
 	if what != done || !r.shard.confirms(replies, len(commands)) {
 		return result{}, what
 	}

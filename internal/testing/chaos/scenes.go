@@ -11,6 +11,9 @@ type Scene struct {
 	play func(*Cluster, *Shard)
 }
 
+// takeover is the scene that synchronous replication does not cover.
+const takeover = "the replica takes over without a vote"
+
 // Scenes is what can happen.
 var Scenes = []Scene{
 	{"the primary crashes and comes back with its files", func(_ *Cluster, s *Shard) {
@@ -120,7 +123,7 @@ var Scenes = []Scene{
 	}},
 	{"the replica takes over by request", func(_ *Cluster, s *Shard) { s.Replica().TakeOver("") }},
 	{"the replica takes over by force", func(_ *Cluster, s *Shard) { s.Replica().TakeOver("FORCE") }},
-	{"the replica takes over without a vote", func(_ *Cluster, s *Shard) { s.Replica().TakeOver("TAKEOVER") }},
+	{takeover, func(_ *Cluster, s *Shard) { s.Replica().TakeOver("TAKEOVER") }},
 	{"the successor crashes as soon as it began", func(_ *Cluster, s *Shard) {
 		first := s.Primary()
 		first.Kill()

@@ -148,6 +148,9 @@ func (s *Shard) lacks() string {
 		if got := n.info("master_link_status"); n != primary && got != "up" {
 			return fmt.Sprintf("link of %s to its primary: %q", n, got)
 		}
+		if s.c.Synchronous && (n.info("cluster_durability") != "sync" || n.info("in_sync_member") != "1" || n.info("in_sync_waiting") == "1") {
+			return fmt.Sprintf("%s is not in a confirmed in-sync set", n)
+		}
 	}
 	return ""
 }

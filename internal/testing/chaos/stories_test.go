@@ -163,6 +163,6 @@ func TestDelay(t *testing.T) {
 	require.Equal(t, done, what)
 	require.Zero(t, holders(replies, 1))
 	c.Delay(10 * time.Millisecond)
-	replies, _ = client.do([]string{"SET", "key", "2"}, s.wait(1))
+	replies, _ = client.do(s.withWait(1, []string{"SET", "key", "2"})...)
 	require.Equal(t, 1, holders(replies, 1))
 }

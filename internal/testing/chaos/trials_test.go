@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -76,7 +77,7 @@ func TestFailoverTimes(t *testing.T) {
 	if many == 0 {
 		many, timeouts = 1, timeouts[:1]
 	}
-	bin := server(t)
+	bin, synchronous := server(t), os.Getenv("DURABILITY") == "sync"
 	fmt.Printf("\n| %s | node timeout | times | median | worst | median / timeout | worst / timeout | acknowledged writes lost |\n| --- | --- | --- | --- | --- | --- | --- | --- |\n", bin.Name)
 	for _, tr := range trials {
 		for _, timeout := range timeouts {
@@ -84,7 +85,7 @@ func TestFailoverTimes(t *testing.T) {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s %s", tr.name, timeout), func(t *testing.T) {
-				c := Start(t, Plan{Server: bin, Primaries: tr.primaries, Replicas: tr.replicas, Timeout: timeout, Apart: true})
+				c := Start(t, Plan{Server: bin, Primaries: tr.primaries, Replicas: tr.replicas, Timeout: timeout, Apart: true, Synchronous: synchronous, Plain: synchronous})
 				l := c.Load()
 				var took []time.Duration
 				for i := range many * tr.often {

@@ -94,7 +94,7 @@ func (s *Shard) query(commands ...[]string) (replies []reply) {
 
 // write sends a command followed by a WAIT for all replicas.
 func (c *client) write(command ...string) (reply, fate) {
-	replies, what := c.do(command, c.shard.wait(c.shard.c.Replicas))
+	replies, what := c.do(c.shard.withWait(c.shard.c.Replicas, command)...)
 	switch {
 	case what == refused:
 		return reply{}, rejected
