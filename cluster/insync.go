@@ -28,8 +28,9 @@ type inSync struct {
 	promised    bool          // a version with members has
 	keepUntil   time.Duration // until then a former primary may serve reads, so it stays a member
 
-	waitsFor string      // what keeps the shard from serving, or from changing its mode
-	rule     commit.Rule // as it was published
+	waitsFor string        // what keeps the shard from serving, or from changing its mode
+	warnAt   time.Duration // when that is logged
+	rule     commit.Rule   // as it was published
 }
 
 // SetProgress tells a primary how far its replicas are. Call it right before Tick, after the last view has taken effect.
@@ -69,7 +70,10 @@ func (m *Machine) tickInSync() {
 		m.confirmSet()
 		waitsFor = m.reviseSet()
 	}
-	if waitsFor != m.sync.waitsFor && waitsFor != "" && waitsFor != waitsForVoters {
+	if waitsFor != m.sync.waitsFor {
+		m.sync.warnAt = m.now + m.cfg.comebackWait() // most waits are short, as when a whole cluster starts
+	} else if waitsFor != "" && m.now >= m.sync.warnAt {
+		m.sync.warnAt = forever
 		m.logf(LogWarning, "Synchronous replication is waiting for %s", waitsFor)
 	}
 	if waitsFor != m.sync.waitsFor || !m.commitRule().Equal(m.sync.rule) {
