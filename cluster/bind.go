@@ -136,7 +136,7 @@ func (m *Machine) bindClaims() {
 	if lostTrial {
 		m.giveUpTake("another node owns them")
 	}
-	if taker != nil {
+	if !m.followSuccessor() && taker != nil {
 		// Voters renew no lease while this node's record claims a slot of another. In a
 		// reshard, gossip alone would keep them behind until the lease expires.
 		m.shout = m.shout || mine == m.self

@@ -157,7 +157,9 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if p := m.nodes[n.heirOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.heirTold) {
 		return false
 	}
-	n.toldClear = m.now
+	if n.primary() { // an answer that knows it as a replica gives no lease
+		n.toldClear = m.now
+	}
 	return true
 }
 

@@ -69,13 +69,27 @@ func (m *Machine) fenceOlderTerms() {
 	}
 }
 
-// superseded reports whether this synchronous primary has been replaced. It must then become a replica with its data
-// intact, whatever slots it was about to take, because it may be a member of its successor's set.
-func (m *Machine) superseded() bool {
+// superseded reports whether this synchronous primary has been replaced.
+func (m *Machine) superseded() bool { return slices.ContainsFunc(m.order, m.supersedes) }
+
+func (m *Machine) supersedes(n *node) bool {
 	s := &m.self.rec.sync
-	return m.self.primary() && s.on() && slices.ContainsFunc(m.order, func(n *node) bool {
-		return n.primary() && n.rec.Shard == m.self.rec.Shard && n.rec.sync.term > s.term
+	return m.self.primary() && s.on() && n.primary() && n.rec.Shard == m.self.rec.Shard && n.rec.sync.term > s.term
+}
+
+// followSuccessor makes a replaced primary a replica if its successor's set includes it, and reports whether it did.
+// It must keep its data and its shard, also if some of its slots have moved on to other nodes.
+func (m *Machine) followSuccessor() bool {
+	at := slices.IndexFunc(m.order, func(n *node) bool {
+		return m.supersedes(n) && (n.rec.sync.members.hasID(m.self.id) || n.rec.sync.former.hasID(m.self.id))
 	})
+	if at < 0 {
+		return false
+	}
+	m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", m.order[at].label())
+	m.unbind(m.self)
+	m.becomeReplica(m.order[at])
+	return true
 }
 
 // abstains reports whether this node neither votes for n nor renews its lease, because a slot migration that adds it to
@@ -132,6 +146,9 @@ func (m *Machine) leaveSet() error {
 		return ErrInSync
 	case on:
 		m.logf(LogWarning, "CLUSTER RESET of a master with slots ends synchronous replication for them")
+	}
+	if m.self.rec.sync.counter != 0 { // later terms of its old shard must not replace it
+		m.self.rec.Shard = randomID(m.rand)
 	}
 	m.self.rec.sync.forgetSet()
 	m.sync = inSync{}

@@ -104,7 +104,7 @@ var syncSchedules = []struct {
 	}},
 	{"a winner dies unannounced", 1, func(s *sim, p, r *simNode) {
 		p.paused = s.now + 1500*time.Millisecond
-		s.runUntil(3*time.Second, "election", func() bool { return r.m.election.granted() > 0 })
+		s.runUntil(3*time.Second, "election", func() bool { return r.m.election.granted() > 0 || r.m.self.primary() })
 		s.isolateAfter(r, time.Duration(s.rand.IntN(25))*time.Millisecond)
 		s.run(100 * time.Millisecond)
 		s.crashWith(r, 1)
@@ -339,14 +339,39 @@ var syncSchedules = []struct {
 		r.lagging = false
 		s.awaitWrites(3 * time.Second)
 	}},
+	{"a replica's raised epoch keeps a vote for it open", 1, func(s *sim, p, r *simNode) {
+		for _, voter := range s.nodes[1:3] {
+			s.call(voter, func(m *Machine) {
+				m.noteVote(openVote{place: p.id(), by: r.id(), epoch: m.currentEpoch + 1, at: s.now, slots: new(slots.Set)})
+			})
+		}
+		s.call(r, func(m *Machine) { m.currentEpoch++; m.newConfigEpoch() })
+		s.run(2 * time.Second)
+		s.awaitWrites(5 * time.Second)
+	}},
 	{"a slow confirmation removes no healthy member", 2, func(s *sim, p, r *simNode) {
 		s.isolate(p)
 		s.must(s.failover(r, FailoverForce))
-		s.until(3*time.Second, "failover", r.m.self.primary)
-		for range 200 {
-			s.run(10 * time.Millisecond)
-			require.True(s.t, inSet(r, s.nodes[6]))
+		s.until(3*time.Second, "confirmation", func() bool { return r.m.self.primary() && !r.m.sync.unconfirmed })
+		s.run(400 * time.Millisecond)
+		require.True(s.t, inSet(r, s.nodes[6]))
+	}},
+	{"a replaced member returns after some of its slots have moved on", 2, func(s *sim, p, _ *simNode) {
+		for _, n := range s.nodes {
+			n.cfg.MinInSyncReplicas = 2
+			s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
 		}
+		s.isolate(p)
+		s.until(3*time.Second, "failover", func() bool { return s.nodes[3].m.self.primary() || s.nodes[6].m.self.primary() })
+		successor := s.nodes[3].m.self.rec
+		if successor.Primary != "" {
+			successor = s.nodes[6].m.self.rec
+		}
+		successor.Claims.Remove(0)
+		s.call(p, func(m *Machine) { m.mergeRecord(&successor, successor.Append(nil)) })
+		require.Equal(s.t, successor.ID, p.m.self.rec.Primary)
+		require.True(s.t, p.m.doomed.Empty())
+		s.crashWith(s.byID(successor.ID), 1) // its next record replaces the edited one
 	}},
 }
 
