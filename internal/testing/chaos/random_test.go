@@ -61,7 +61,10 @@ func playRandom(t *testing.T, mode string, length time.Duration) {
 			continue
 		}
 		load := newLoad()
-		c.Wait(0.3) // so that the fault finds data of each workload
+		c.Wait(0.3)        // so that the fault finds data of each workload
+		if c.Synchronous { // scenes count on a replica that can be elected
+			c.AwaitWhole()
+		}
 		c.Play(scene, shard)
 		r := load.End()
 		if mode != "async" {

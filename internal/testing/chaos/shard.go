@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"clusternode/slots"
 )
@@ -144,6 +145,9 @@ func (s *Shard) lacks() string {
 	if got := primary.info("connected_slaves"); got != strconv.Itoa(s.c.Replicas) {
 		return fmt.Sprintf("%s has %s replicas connected", primary, got)
 	}
+	if s.c.Synchronous && !primary.commits() {
+		return fmt.Sprintf("%s has uncommitted writes, so it may be about to remove a replica", primary)
+	}
 	for _, n := range s.Nodes {
 		if got := n.info("master_link_status"); n != primary && got != "up" {
 			return fmt.Sprintf("link of %s to its primary: %q", n, got)
@@ -179,4 +183,20 @@ func (c *Cluster) Owner(key string) *Node {
 		return ""
 	})
 	return found
+}
+
+// commits reports whether a primary soon commits what it has written so far. After a partition, its replication
+// connections may still wait for a TCP retransmission.
+func (n *Node) commits() bool {
+	offset := func(field string) int {
+		value, _ := strconv.Atoi(n.info(field)) // no answer: lacks reports that
+		return value
+	}
+	written := offset("master_repl_offset")
+	for end := time.Now().Add(n.c.Timeout / 4); offset("commit_offset") < written; time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			return false
+		}
+	}
+	return true
 }
