@@ -1,0 +1,5 @@
+// Package overview defines what the dashboard shows of a cluster. Package cli collects it, and internal/web serves it
+// as the JSON API that docs/dashboard.md describes. Fields may be added, but not changed or removed.
+//
+// Times are Unix milliseconds. Start reading at State in state.go.
+package overview

@@ -1,0 +1,168 @@
+package overview
+
+// State is a cluster as one user may see it. It is not changed after it is published, and its lists are never nil.
+type State struct {
+	Time       int64       `json:"time"`
+	Interval   int64       `json:"interval_ms"` // between two polls of a node
+	Self       string      `json:"self"`        // the ID of the node that serves the page
+	Health     Health      `json:"health"`
+	Problems   []Problem   `json:"problems"`
+	Notes      []string    `json:"notes"` // what is missing, such as what the user may not read
+	Nodes      []Node      `json:"nodes"` // primaries by their first slot, each followed by its replicas
+	Migrations []Migration `json:"migrations"`
+	SlowLog    []SlowEntry `json:"slow_log"` // the newest first
+	Events     []Event     `json:"events"`   // the newest first
+	History    []Sample    `json:"history"`  // the oldest first
+}
+
+// Status is the state of the whole cluster.
+type Status string
+
+const (
+	Healthy  Status = "ok"
+	Warning  Status = "warning" // there are only warnings
+	Degraded Status = "degraded"
+	Down     Status = "down"    // some slots are not served
+	Unknown  Status = "unknown" // the list of nodes cannot be read
+)
+
+// Health is the summary of a cluster.
+type Health struct {
+	Status       Status `json:"status"`
+	Text         string `json:"text"`
+	CoveredSlots int    `json:"covered_slots"`
+}
+
+// Problem is a finding of `clusternode cluster check`.
+type Problem struct {
+	Kind     string   `json:"kind"`
+	Warning  bool     `json:"warning"` // it does not affect the exit status of check
+	Text     string   `json:"text"`
+	Commands []string `json:"commands"` // shell commands that repair it
+}
+
+// NodeState says how current the data of a node is.
+type NodeState string
+
+const (
+	NodeOK         NodeState = "ok"
+	NodeConnecting NodeState = "connecting" // it has not replied or failed yet
+	NodeStale      NodeState = "stale"      // it does not reply; its metrics are from LastReply
+	NodeDenied     NodeState = "denied"     // it refuses this user
+)
+
+// Node is a member of the cluster.
+type Node struct {
+	ID        string    `json:"id"`
+	Address   string    `json:"address"`
+	Hostname  string    `json:"hostname,omitempty"`
+	Zone      string    `json:"availability_zone,omitempty"`
+	Role      string    `json:"role"`              // primary or replica
+	Primary   string    `json:"primary,omitempty"` // the ID of a replica's primary
+	Slots     [][2]int  `json:"slots"`             // the first and the last slot of each range
+	State     NodeState `json:"state"`
+	Error     string    `json:"error,omitempty"` // why it is stale or denied
+	Failed    bool      `json:"failed"`          // the cluster has marked it as failed
+	LastReply int64     `json:"last_reply"`      // 0: never
+
+	Metrics     *Metrics     `json:"metrics,omitempty"`     // nil: INFO has not been read
+	Replication *Replication `json:"replication,omitempty"` // of a replica
+	Durability  *Durability  `json:"durability,omitempty"`  // in a synchronous shard
+}
+
+// Metrics come from a node's INFO.
+type Metrics struct {
+	Version   string  `json:"version"`
+	Uptime    int64   `json:"uptime_seconds"`
+	Keys      int64   `json:"keys"`
+	Memory    int64   `json:"used_memory"`
+	MaxMemory int64   `json:"maxmemory"` // 0: no limit
+	Clients   int64   `json:"clients"`
+	Commands  float64 `json:"commands_per_second"`
+}
+
+// Replication is the state of a replica's link.
+type Replication struct {
+	LinkUp   bool   `json:"link_up"`
+	LagBytes *int64 `json:"lag_bytes"` // nil: unknown
+}
+
+// Durability is a node's part in synchronous replication.
+type Durability struct {
+	Mode           string `json:"mode"` // starting, sync or stopping
+	InSync         bool   `json:"in_sync"`
+	InSyncReplicas int64  `json:"in_sync_replicas"`
+	CommitLagBytes int64  `json:"commit_lag_bytes"`      // of a primary
+	WaitingFor     string `json:"waiting_for,omitempty"` // of a primary
+}
+
+// Migration is a running slot migration.
+type Migration struct {
+	Source   string   `json:"source"` // node IDs
+	Target   string   `json:"target"`
+	Slots    [][2]int `json:"slots"`
+	Atomic   bool     `json:"atomic"` // false: key by key
+	State    string   `json:"state"`
+	Message  string   `json:"message,omitempty"`
+	Progress *float64 `json:"progress"` // the share of the keys that has been sent, 0 to 1; nil: unknown
+}
+
+// SlowEntry is an entry of a node's slow log. Bytes that are not printable UTF-8 are escaped, as \xff.
+type SlowEntry struct {
+	Node         string   `json:"node"`
+	ID           int64    `json:"id"`
+	Time         int64    `json:"time"`
+	Microseconds int64    `json:"duration_us"`
+	Arguments    []string `json:"arguments"`
+	Client       string   `json:"client"`
+	ClientName   string   `json:"client_name"`
+}
+
+// EventKind classifies an event.
+type EventKind string
+
+const (
+	EventFailure          EventKind = "failure"
+	EventRecovery         EventKind = "recovery"
+	EventElection         EventKind = "election"
+	EventReplicaMigration EventKind = "replica-migration"
+	EventSlotMigration    EventKind = "slot-migration"
+)
+
+// Event is something that has happened to the cluster.
+type Event struct {
+	Time  int64     `json:"time"`
+	Kind  EventKind `json:"kind"`
+	Node  string    `json:"node"`  // the ID of the node that it is about
+	Text  string    `json:"text"`  // what happened, as a sentence
+	Cause string    `json:"cause"` // why, as a sentence
+}
+
+// Sample is one point of the charts. A nil value is unknown or undefined.
+type Sample struct {
+	Time            int64    `json:"time"`
+	Commands        *float64 `json:"commands_per_second"`         // of primaries
+	ReplicaCommands *float64 `json:"replica_commands_per_second"` // includes replicated writes
+	Latency         *float64 `json:"latency_us"`                  // the mean execution time of a command on primaries
+	Memory          *int64   `json:"used_memory"`                 // of primaries
+	HitRate         *float64 `json:"hit_rate"`                    // 0 to 1
+}
+
+// SlotMetric is what the slot map can show besides owners.
+type SlotMetric string
+
+const (
+	SlotKeys   SlotMetric = "keys"
+	SlotMemory SlotMetric = "memory" // bytes
+	SlotLoad   SlotMetric = "load"   // microseconds of command execution per second
+)
+
+// SlotValues has one metric of all slots.
+type SlotValues struct {
+	Time   int64      `json:"time"`
+	Metric SlotMetric `json:"metric"`
+	// Values is indexed by slot, with -1 for unknown. It is empty until the nodes have been asked.
+	Values []float64 `json:"values"`
+	// Estimated means that some primaries lack cluster-slot-stats-enabled, so their totals were divided by key count.
+	Estimated bool `json:"estimated"`
+}
