@@ -25,6 +25,7 @@ contents:
   - {dst: /usr/share/clusternode, type: dir}
   - {src: clusternode.conf, dst: /usr/share/clusternode/clusternode.conf}
   - {src: sentinel.conf, dst: /usr/share/clusternode/sentinel.conf}
+  - {src: prometheus-alerts.yml, dst: /usr/share/clusternode/prometheus-alerts.yml}
   - {src: completions/clusternode.bash, dst: /usr/share/bash-completion/completions/clusternode}
   - {src: completions/clusternode.fish, dst: /usr/share/fish/vendor_completions.d/clusternode.fish}
   - {src: completions/clusternode.zsh, dst: /usr/share/zsh/vendor-completions/_clusternode, packager: deb}

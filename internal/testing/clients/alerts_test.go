@@ -1,0 +1,128 @@
+//go:build clients
+
+package clients
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	dto "github.com/prometheus/client_model/go"
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+const (
+	alertRulesFile = "../../../packaging/prometheus-alerts.yml"
+	alertCasesFile = "testdata/alerts_test.yml"
+)
+
+func readText(t *testing.T, path string) string {
+	b, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return string(b)
+}
+
+// alertRules returns the text of each rule, without comments, by the name of its alert.
+func alertRules(t *testing.T) map[string]string {
+	text := regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(readText(t, alertRulesFile), "")
+	rules := map[string]string{}
+	for _, rule := range strings.Split(text, "- alert: ")[1:] {
+		name, body, _ := strings.Cut(rule, "\n")
+		require.NotContains(t, rules, name)
+		rules[name] = body
+	}
+	require.NotEmpty(t, rules)
+	return rules
+}
+
+// TestAlertRules runs promtool, and checks that each alert has a summary, a quiet and a firing case, and a line in the docs.
+func TestAlertRules(t *testing.T) {
+	t.Parallel()
+	must(t, "promtool", "check", "rules", "--lint-fatal", alertRulesFile)
+	must(t, "promtool", "test", "rules", alertCasesFile)
+
+	cases := map[string]string{}
+	for _, c := range strings.Split(readText(t, alertCasesFile), "- name: ")[1:] {
+		name, body, _ := strings.Cut(c, "\n")
+		cases[name] = body
+	}
+	docs := readText(t, "../../../docs/monitoring.md")
+	for name, rule := range alertRules(t) {
+		require.Contains(t, rule, "summary: ", name)
+		require.Contains(t, cases[name], "exp_samples: []", "%s has no quiet case", name)
+		require.Contains(t, cases[name], `alertname="`+name+`"`, "%s has no firing case", name)
+		require.True(t, strings.Contains(docs, "`"+name+"`"), "%s is not documented", name)
+	}
+}
+
+var (
+	selectorPattern = regexp.MustCompile(`\b(redis_\w+)(?:\{(.*?)\})?`)
+	labelsPattern   = regexp.MustCompile(`\$labels\.(\w+)|\b(?:on|by|without) \((.*?)\)`)
+)
+
+// TestAlertMetricsAreExported finds each metric, label and label value of the rules in the metrics of real nodes.
+func TestAlertMetricsAreExported(t *testing.T) {
+	t.Parallel()
+	_, cluster := startLocalWithMetrics(t, "--primaries", "1", "--cluster-durability", "sync")
+	port, group := startLocalWithMetrics(t, "--sentinel", "--replicas", "1", "--replica-read-only", "no")
+	// The replica diverges, because the primary's LPUSH finds a string there.
+	_, err := testserver.Do("127.0.0.1:"+strconv.Itoa(port+1), "SET", "k", "v")
+	require.NoError(t, err)
+	_, err = testserver.Do("127.0.0.1:"+strconv.Itoa(port), "LPUSH", "k", "v")
+	require.NoError(t, err)
+
+	samples := map[string][]*dto.Metric{}
+	for metricsPort, awaited := range map[int]string{
+		cluster: "redis_commit_offset", cluster + 1: "redis_in_sync_member",
+		group: "redis_db_keys", group + 1: "redis_replica_diverged", group + 2: "redis_sentinel_master_status",
+	} {
+		for name, family := range scrapeUntil(t, strconv.Itoa(metricsPort), awaited) {
+			samples[name] = append(samples[name], family.Metric...)
+		}
+	}
+
+	for alert, rule := range alertRules(t) {
+		labels := []string{"job", "instance"} // Prometheus adds these.
+		selectors := selectorPattern.FindAllStringSubmatch(rule, -1)
+		require.NotEmpty(t, selectors, alert)
+		for _, s := range selectors {
+			i := slices.IndexFunc(samples[s[1]], func(m *dto.Metric) bool { return hasLabels(m, s[2]) })
+			require.NotEqual(t, -1, i, "%s: no node exports %s", alert, s[0])
+			for _, l := range samples[s[1]][i].Label {
+				labels = append(labels, l.GetName())
+			}
+		}
+		for _, used := range labelsPattern.FindAllStringSubmatch(rule, -1) {
+			require.Subset(t, labels, strings.Split(used[1]+used[2], ", "), "%s: %s", alert, used[0])
+		}
+	}
+}
+
+// hasLabels reports whether a sample satisfies matchers of the form `a="x", b="y"`.
+func hasLabels(m *dto.Metric, matchers string) bool {
+	for want := range strings.SplitSeq(matchers, ", ") {
+		if want != "" && !slices.ContainsFunc(m.Label, func(l *dto.LabelPair) bool { return want == l.GetName()+"="+strconv.Quote(l.GetValue()) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// startLocalWithMetrics runs `clusternode local` with two nodes, and returns the first client port and metrics port.
+func startLocalWithMetrics(t *testing.T, args ...string) (port, metricsPort int) {
+	port, err := testserver.FreePorts(10)
+	require.NoError(t, err)
+	metricsPort = port + 5
+	if slices.Contains(args, "--sentinel") {
+		args = append(args, "--sentinel-port", strconv.Itoa(port+2))
+	}
+	args = append([]string{"local", "--port", strconv.Itoa(port), "--metrics-port", strconv.Itoa(metricsPort), "--dir", t.TempDir()}, args...)
+	output := daemon(t, ours(t).Path, args...)
+	await(t, "local to start", func() bool { return strings.Contains(output(), "Ctrl-C stops") })
+	return port, metricsPort
+}
