@@ -1,0 +1,80 @@
+// Derives what the views need from a state of the API: shards, slot owners and names.
+
+import {slotCount} from './keyslot.js';
+
+export const paletteSize = 8; // --shard-0 to --shard-7 in theme.css
+
+let colors = new Map(); // by node ID
+
+export const countSlots = ranges => ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+
+// condition returns the level and the word for a node's state.
+export function condition(node) {
+  if (node.failed) return {level: 'bad', text: node.state === 'stale' ? 'Failed, stale' : 'Failed'};
+  switch (node.state) {
+    case 'ok': return {level: 'ok', text: 'OK'};
+    case 'stale': return {level: 'warning', text: 'Stale'};
+    case 'denied': return {level: 'warning', text: 'Denied'};
+    case 'connecting': return {level: 'unknown', text: 'Connecting'};
+    default: return {level: 'unknown', text: node.state};
+  }
+}
+
+// severity is 2 for a failed node, 1 for one that needs attention, and otherwise 0.
+function severity(node) {
+  if (node.failed) return 2;
+  const outOfSync = node.role === 'replica' && node.durability?.mode === 'sync' && !node.durability.in_sync;
+  const troubled = condition(node).level === 'warning' || node.replication?.link_up === false || outOfSync || node.durability?.waiting_for;
+  return troubled ? 1 : 0;
+}
+
+function groupShards(nodes) {
+  const shards = new Map();
+  for (const node of nodes) {
+    const id = node.primary || node.id;
+    if (!shards.has(id)) shards.set(id, {id, primary: null, nodes: [], slots: 0, severity: 0, color: null});
+    const shard = shards.get(id);
+    if (node.id === id) shard.primary = node;
+    shard.nodes.push(node);
+    shard.slots += countSlots(node.slots);
+    shard.severity = Math.max(shard.severity, severity(node));
+  }
+  return [...shards.values()];
+}
+
+// A shard keeps its color through failovers and migrations, although they change its primary and its position.
+function assignColors(shards) {
+  const owners = shards.filter(shard => shard.slots > 0);
+  const uses = new Array(paletteSize).fill(0);
+  const mostUses = Math.ceil(owners.length / paletteSize);
+  for (const shard of owners) {
+    const color = colors.get(shard.id);
+    if (uses[color] < mostUses) uses[shard.color = color]++;
+  }
+  for (const shard of owners) {
+    if (shard.color === null) uses[shard.color = uses.indexOf(Math.min(...uses))]++;
+  }
+  colors = new Map(owners.flatMap(shard => shard.nodes.map(node => [node.id, shard.color])));
+}
+
+export function describeCluster(state) {
+  const nodes = new Map(state.nodes.map(node => [node.id, node]));
+  const shards = groupShards(state.nodes);
+  assignColors(shards);
+  const owners = new Int16Array(slotCount).fill(-1); // indexes of shards
+  shards.forEach((shard, index) => {
+    for (const [first, last] of shard.primary?.slots ?? []) owners.fill(index, first, last + 1);
+  });
+  return {
+    state, shards, owners,
+    shardOf: slot => shards[owners[slot]],
+    migrationOf: slot => state.migrations.find(({slots}) => slots.some(([first, last]) => first <= slot && slot <= last)),
+    nameOf: id => nodes.get(id)?.address || id.slice(0, 8) || 'an unknown node',
+  };
+}
+
+// noCluster clears the views.
+export const noCluster = describeCluster({
+  time: 0, interval_ms: 1000, self: '', health: {status: 'unknown', text: '', covered_slots: 0},
+  problems: [], notes: [], nodes: [], migrations: [], slow_log: [], events: [], history: [],
+});

@@ -1,0 +1,38 @@
+// The health line, the totals and the notes.
+
+import {byId, h, icon, render} from './dom.js';
+import {integer, missing} from './format.js';
+import {slotCount} from './keyslot.js';
+
+const statuses = {
+  ok: {level: 'ok', word: 'Healthy'},
+  warning: {level: 'warning', word: 'Warning'},
+  degraded: {level: 'warning', word: 'Degraded'},
+  down: {level: 'bad', word: 'Down'},
+  unknown: {level: 'unknown', word: 'Unknown'},
+};
+
+export const statusOf = state => statuses[state.health.status] ?? statuses.unknown;
+
+const total = (label, value, of) => h('div', null, h('dt', null, label), h('dd', null, value, of && h('small', null, ` / ${of}`)));
+
+export function showHealth({state, shards}) {
+  const {level, word} = statusOf(state);
+  render(byId('health'),
+    h('span', {class: `emblem ${level}`}, icon(level)),
+    h('div', null, h('strong', null, word), h('p', {class: 'muted'}, state.health.text)));
+
+  const sum = (nodes, field, format) => {
+    const known = nodes.filter(node => node?.metrics);
+    return known.length ? format(known.reduce((n, node) => n + node.metrics[field], 0)) : missing;
+  };
+  const owners = shards.filter(shard => shard.slots > 0).map(shard => shard.primary);
+  const replying = state.nodes.filter(node => node.state === 'ok');
+  render(byId('totals'),
+    total('Nodes replying', integer(replying.length), integer(state.nodes.length)),
+    total('Slots covered', integer(state.health.covered_slots), integer(slotCount)),
+    total('Keys', sum(owners, 'keys', integer)),
+    total('Clients', sum(replying, 'clients', integer)));
+
+  render(byId('notes'), state.notes.map(note => h('li', {key: note}, icon('info'), h('span', null, note))));
+}
