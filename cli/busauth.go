@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,6 +42,7 @@ func (s *session) needsPassword(n *node, users userSet) bool {
 		return false
 	}
 	defer c.close()
+	defer context.AfterFunc(s.ctx, c.close)()
 	_, err = c.do("PING")
 	return strings.HasPrefix(errorReply(err), "NOAUTH")
 }

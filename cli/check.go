@@ -83,15 +83,12 @@ func runCheck(s *session) (any, error) {
 	defer v.close()
 	v.readZones()
 	s.printNodes(v)
-	found := append(v.problems(), s.libraryProblems(v)...)
-	found = append(found, v.databaseProblems()...)
-	found = append(found, v.divergedProblems()...)
-	users := s.listUsers(v)
-	found = append(found, v.userProblems(users)...)
+	differences, exposed := s.settingProblems(v)
 	shards := v.durability()
-	waiting, weak := s.checkDurability(v, shards)
-	found = append(found, waiting...)
-	warnings := slices.Concat(s.busWarnings(v, users), v.zoneWarnings(), weak)
+	s.printDurability(v, shards)
+	waiting, weak := v.durabilityProblems(shards)
+	found := slices.Concat(v.problems(), differences, v.divergedProblems(), waiting)
+	warnings := slices.Concat(exposed, v.zoneWarnings(), weak)
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}
@@ -103,6 +100,13 @@ func runCheck(s *session) (any, error) {
 		found = append(found, strays...)
 	}
 	return checkResult{v.report(), append([]problem{}, found...), warnings, shards}, s.printProblems(found)
+}
+
+// settingProblems asks the nodes for their function libraries, databases, users and bus authentication.
+func (s *session) settingProblems(v *view) (problems, warnings []problem) {
+	problems = append(s.libraryProblems(v), v.databaseProblems()...)
+	users := s.listUsers(v)
+	return append(problems, v.userProblems(users)...), s.busWarnings(v, users)
 }
 
 // printProblems ends a look at a cluster.

@@ -16,6 +16,9 @@ func parseKeyspace(info string) map[int]int {
 	out := map[int]int{}
 	for line := range strings.Lines(info) {
 		var db, keys int
+		if !strings.HasPrefix(line, "db") {
+			continue
+		}
 		if _, err := fmt.Sscanf(line, "db%d:keys=%d", &db, &keys); err == nil && db > 0 && keys > 0 {
 			out[db] = keys
 		}

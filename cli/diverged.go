@@ -7,8 +7,7 @@ func (n *node) divergedCommand() string {
 	if n.conn == nil || !n.replica() || !n.has("nofailover") { // a diverged replica has this flag
 		return ""
 	}
-	info, _ := n.conn.text("INFO", "replication") // the user may lack the permission
-	return infoField(info, "replica_diverged_command")
+	return infoField(n.replicationInfo(), "replica_diverged_command")
 }
 
 // divergedProblems reports the replicas that cannot be promoted because they have diverged.

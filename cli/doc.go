@@ -24,6 +24,10 @@
 // failovers and resharding. sync_host.go connects the shards, sync_target.go changes and restores the target's settings, and
 // sync_cutover.go ends the synchronization.
 //
+// # The dashboard
+//
+// Monitor (monitor*.go) runs inside a node. It polls all nodes as one ACL user, and applies the checks of `cluster check`.
+//
 // # Exit statuses
 //
 // 0: all is fine. 1: problems were found, or something was not done. 2: the command line is wrong.

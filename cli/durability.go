@@ -1,19 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
 )
 
-// replicationInfo is INFO replication, or "" if the node does not answer or the user lacks the permission.
-func (n *node) replicationInfo() string {
-	if n.conn == nil {
-		return ""
-	}
-	info, _ := n.conn.text("INFO", "replication")
-	return info
-}
+func (n *node) replicationInfo() string { return n.infoSection("replication") }
 
 // outOfSync reports whether a node of a synchronous shard is not a member of its in-sync set.
 func outOfSync(info string) bool { return infoField(info, "in_sync_member") == "0" }
@@ -42,25 +36,26 @@ func (v *view) durability() (shards []durabilityReport) {
 	return shards
 }
 
-// checkDurability prints the synchronous shards, and returns what is wrong with them.
-func (s *session) checkDurability(v *view, shards []durabilityReport) (problems, warnings []problem) {
-	if len(shards) == 0 {
-		return nil, nil
-	}
+func (s *session) printDurability(v *view, shards []durabilityReport) {
 	var rows [][]string
+	for _, shard := range shards {
+		var replicas []string
+		for _, id := range shard.InSyncReplicas {
+			replicas = append(replicas, v.nameOf(id))
+		}
+		rows = append(rows, []string{v.nameOf(shard.Primary), shard.Mode, fmt.Sprint(shard.CommitLagBytes), cmp.Or(strings.Join(replicas, " "), "-")})
+	}
+	if len(rows) > 0 {
+		s.out.table("PRIMARY DURABILITY LAG(BYTES) IN-SYNC-REPLICAS", rows)
+	}
+}
+
+// durabilityProblems returns what is wrong with the synchronous shards.
+func (v *view) durabilityProblems(shards []durabilityReport) (problems, warnings []problem) {
 	synchronous := map[string]bool{}
 	for _, shard := range shards {
-		primary, replicas := v.nameOf(shard.Primary), "-"
 		synchronous[shard.Primary] = true
-		for i, id := range shard.InSyncReplicas {
-			if i == 0 {
-				replicas = v.nameOf(id)
-			} else {
-				replicas += " " + v.nameOf(id)
-			}
-		}
-		rows = append(rows, []string{primary, shard.Mode, fmt.Sprint(shard.CommitLagBytes), replicas})
-		switch {
+		switch primary := v.nameOf(shard.Primary); {
 		case shard.WaitingFor != "":
 			problems = append(problems, problem{kindDurability, fmt.Sprintf("synchronous replication on %s is waiting for %s.", primary, shard.WaitingFor)})
 		case len(shard.InSyncReplicas) == 0:
@@ -68,11 +63,11 @@ func (s *session) checkDurability(v *view, shards []durabilityReport) (problems,
 		}
 	}
 	for _, n := range v.primaries() {
-		if !synchronous[n.ID] && !n.Slots.Empty() && n.replicationInfo() != "" {
-			warnings = append(warnings, problem{kindDurability, n.addr + " replicates asynchronously, unlike other shards. Set cluster-durability sync on it and its replicas."})
+		if len(shards) > 0 && !synchronous[n.ID] && !n.Slots.Empty() && n.replicationInfo() != "" {
+			warnings = append(warnings, problem{kindDurability, n.addr + " replicates asynchronously, unlike other shards. To change that, run:" +
+				v.command("call", "CONFIG", "SET", "cluster-durability", "sync")})
 		}
 	}
-	s.out.table("PRIMARY DURABILITY LAG(BYTES) IN-SYNC-REPLICAS", rows)
 	return problems, warnings
 }
 

@@ -21,6 +21,7 @@ type printer struct {
 	recorded bool // there were JSON objects already
 
 	keyboard io.Reader // standard input if standard output is a terminal, otherwise nil
+	notes    *[]string // if set, it collects the lines of sayf
 	flags    []string  // connection options for recommended commands
 }
 
@@ -60,7 +61,9 @@ func (p *printer) coloured(colour, text string) string {
 
 // sayf prints a line about what happens.
 func (p *printer) sayf(format string, args ...any) {
-	if !p.quiet {
+	if p.notes != nil {
+		*p.notes = append(*p.notes, fmt.Sprintf(format, args...))
+	} else if !p.quiet {
 		p.verbatim(wrap(safetext.Lines(fmt.Sprintf(format, args...))))
 	}
 }

@@ -162,6 +162,9 @@ func (v *view) opinions() []string {
 
 // opinion is who owns what and who follows whom as the node sees it, in a form that can be compared.
 func (n *node) opinion() string {
+	if n.fingerprint != "" {
+		return n.fingerprint
+	}
 	var rows []string
 	for _, l := range n.peers {
 		if !l.has("handshake") {

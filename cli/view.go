@@ -27,6 +27,10 @@ type node struct {
 	claimed     bool  // create has given it slots
 	offset      int64 // replication offset, read only if its primary is unreachable
 
+	// The monitor sets these from its last poll, in place of an open connection and of peers.
+	info        *string
+	fingerprint string
+
 	migrateField, otherPort string // cached by migrateAddress
 }
 
@@ -64,18 +68,48 @@ func (s *session) look(addr string) (*view, error) {
 			n.err = err
 		case asked.ID != n.ID:
 			asked.conn.close()
-			n.err = fmt.Errorf("%s has the node ID %s instead of %s: the node was reset or lost its nodes.conf, or another node took its address", n.addr, asked.ID, n.ID)
+			n.err = wrongNode(n.addr, asked.ID, n.ID)
 		default:
 			*n = *asked
 		}
 		return nil
 	})
-	slices.SortFunc(v.nodes, func(a, b *node) int {
-		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), strings.Compare(a.ID, b.ID))
-	})
+	v.sort()
 	v.recheckLinks()
 	v.readOffsets()
 	return v, nil
+}
+
+func (v *view) sort() {
+	slices.SortFunc(v.nodes, func(a, b *node) int {
+		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), strings.Compare(a.ID, b.ID))
+	})
+}
+
+func wrongNode(addr, has, want string) error {
+	return fmt.Errorf("%s has the node ID %s instead of %s: the node was reset or lost its nodes.conf, or another node took its address", addr, has, want)
+}
+
+// readInfo sets the fields that come from INFO keyspace and replication.
+func (n *node) readInfo(info string) {
+	n.keys, n.lastDB, n.synchronous = int(infoPart(infoField(info, "db0"), "keys")), 0, infoField(info, "cluster_durability") != ""
+	for db, keys := range parseKeyspace(info) {
+		n.keys, n.lastDB = n.keys+keys, max(n.lastDB, db)
+	}
+}
+
+// infoSection is a section of INFO, or "" if the node does not answer or the user lacks the permission.
+func (n *node) infoSection(name string) string {
+	switch {
+	case n.conn == nil:
+		return ""
+	case n.info != nil:
+		return *n.info
+	}
+	if info, err := n.conn.text("INFO", name); err == nil {
+		return info
+	}
+	return ""
 }
 
 // address is where the node is; one that does not know its own address is where the other one was reached.
@@ -111,8 +145,7 @@ func (n *node) refresh() error {
 		return err
 	}
 	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
-	synchronous := infoField(info, "cluster_durability") != ""
-	if synchronous { // a shard that waits refuses DBSIZE, or holds its reply
+	if n.readInfo(info); n.synchronous { // a shard that waits refuses DBSIZE, or holds its reply
 		commands = commands[:1]
 	}
 	replies, err := n.conn.all(commands...)
@@ -122,15 +155,8 @@ func (n *node) refresh() error {
 	if n.peers, err = parseNodes(replies[0].Str); err != nil {
 		return fmt.Errorf("%s: %w", n.addr, err)
 	}
-	if synchronous {
-		keys, _, _ := strings.Cut(strings.TrimPrefix(infoField(info, "db0"), "keys="), ",")
-		n.keys, _ = strconv.Atoi(keys) // an empty database is not listed
-	} else {
-		n.keys, _ = strconv.Atoi(replies[1].Str) // an integer reply
-	}
-	n.lastDB, n.synchronous = 0, synchronous
-	for db, keys := range parseKeyspace(info) {
-		n.keys, n.lastDB = n.keys+keys, max(n.lastDB, db)
+	if !n.synchronous {
+		n.keys += int(integerOf(replies[1]) - infoPart(infoField(info, "db0"), "keys"))
 	}
 	at := slices.IndexFunc(n.peers, func(l line) bool { return l.has("myself") })
 	if at < 0 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/metrics"
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -130,10 +131,10 @@ func opinionOf(members map[string]*subject, id string) (l line) {
 // movesOf are the slots that leave a member, in one step or key by key.
 func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
 	for _, v := range m.last.moves {
-		state := fieldOf(v, "state")
-		if fieldOf(v, "operation") != "EXPORT" || state == "success" || state == "failed" || state == "cancelled" {
+		if !exporting(v) {
 			continue
 		}
+		state := fieldOf(v, "state")
 		if text := fieldOf(v, "message"); text != "" {
 			state += ": " + text
 		}
@@ -142,17 +143,26 @@ func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
 	if m.last.replica() { // it repeats the open slots of its primary
 		return out
 	}
+	for to, set := range m.last.migratingByTarget() {
+		out = append(out, watchMove{m.addr, addressOf(members, to), set.String(), "key by key"})
+	}
+	return out
+}
+
+// exporting reports whether an entry of CLUSTER GETSLOTMIGRATIONS is a running export.
+func exporting(v resp.Value) bool {
+	return fieldOf(v, "operation") == "EXPORT" && !slices.Contains([]string{"success", "failed", "cancelled"}, fieldOf(v, "state"))
+}
+
+func (l *line) migratingByTarget() map[string]*slots.Set {
 	open := map[string]*slots.Set{}
-	for slot, to := range m.last.Migrating {
+	for slot, to := range l.Migrating {
 		if open[to] == nil {
 			open[to] = &slots.Set{}
 		}
 		open[to].Add(slot)
 	}
-	for to, set := range open {
-		out = append(out, watchMove{m.addr, addressOf(members, to), set.String(), "key by key"})
-	}
-	return out
+	return open
 }
 
 // summary is the cluster on one line.

@@ -13,9 +13,7 @@ func (v *view) readZones() {
 	nodes := v.alive()
 	zones := make([]string, len(nodes))
 	_ = v.each(nodes, func(n *node) error { // a user without the INFO permission sees no zones
-		if info, err := n.conn.text("INFO", "server"); err == nil {
-			zones[slices.Index(nodes, n)] = infoField(info, "availability_zone")
-		}
+		zones[slices.Index(nodes, n)] = infoField(n.infoSection("server"), "availability_zone")
 		return nil
 	})
 	for i, n := range nodes {

@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"clusternode/internal/overview"
+	"clusternode/internal/safetext"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// skimmed is what the monitor keeps of a CLUSTER NODES reply. Parsed in full, those of 500 nodes take 500 MiB.
+type skimmed struct {
+	own         line
+	hostname    string
+	fingerprint string   // equal for nodes that agree on roles and slots, as node.opinion is
+	doubted     []string // IDs of the nodes that it has no link to, or suspects
+}
+
+var skimSeed = maphash.MakeSeed()
+
+func skimNodes(text string) (s skimmed, err error) {
+	var sum uint64
+	for row := range strings.Lines(text) {
+		var f [8]string
+		rest := strings.TrimSpace(row)
+		for i := range f {
+			f[i], rest, _ = strings.Cut(rest, " ")
+		}
+		id, flags, primary := f[0], f[2], f[3]
+		switch {
+		case id == "" || strings.Contains(flags, "handshake"):
+			continue
+		case strings.Contains(flags, "myself"):
+			if s.own, err = parseNode(strings.Clone(row)); err != nil {
+				return s, fmt.Errorf("CLUSTER NODES: %q: %w", row, err)
+			}
+			_, hostname, _ := strings.Cut(f[1], ",")
+			hostname, _, _ = strings.Cut(hostname, ",")
+			s.hostname = strings.Clone(hostname)
+		case f[7] != "connected" || hasAnyFlag(flags, "fail", "fail?", "noaddr"):
+			s.doubted = append(s.doubted, strings.Clone(id))
+		}
+		owned, _, _ := strings.Cut(rest, "[") // open slots follow
+		sum += maphash.Comparable(skimSeed, [3]string{id, primary, strings.TrimSpace(owned)})
+	}
+	if s.own.ID == "" {
+		return s, errors.New("the CLUSTER NODES reply has no entry with the myself flag")
+	}
+	s.fingerprint = strconv.FormatUint(sum, 16)
+	return s, nil
+}
+
+func hasAnyFlag(flags string, wanted ...string) bool {
+	for flag := range strings.SplitSeq(flags, ",") {
+		if slices.Contains(wanted, flag) {
+			return true
+		}
+	}
+	return false
+}
+
+func slotRanges(set *slots.Set) [][2]int {
+	out := [][2]int{}
+	for r := range set.Ranges() {
+		out = append(out, [2]int{int(r.First), int(r.Last)})
+	}
+	return out
+}
+
+// atomicMigrations returns the running exports of a CLUSTER GETSLOTMIGRATIONS reply.
+func atomicMigrations(reply resp.Value) (out []overview.Migration) {
+	for _, v := range reply.Elems {
+		if !exporting(v) {
+			continue
+		}
+		var l line
+		for word := range strings.FieldsSeq(fieldOf(v, "slot_ranges")) {
+			_ = l.addSlots(word) // the valid ranges are shown
+		}
+		m := overview.Migration{
+			Source: fieldOf(v, "source_node"), Target: fieldOf(v, "target_node"), Slots: slotRanges(&l.Slots), Atomic: true,
+			State: fieldOf(v, "state"), Message: fieldOf(v, "message"),
+		}
+		var sent, total uint64
+		if _, err := fmt.Sscanf(m.Message, "%d of %d keys sent", &sent, &total); err == nil && total > 0 {
+			m.Progress = new(min(float64(sent)/float64(total), 1))
+		} else if m.State == "replicating" || strings.Contains(m.State, "pause") || strings.HasPrefix(m.State, "failover") {
+			m.Progress = new(1.0)
+		}
+		out = append(out, m)
+	}
+	return out
+}
+
+// keyByKeyMigrations returns the slots that a primary has in the migrating state.
+func keyByKeyMigrations(l *line) (out []overview.Migration) {
+	open := l.migratingByTarget()
+	for _, to := range slices.Sorted(maps.Keys(open)) {
+		out = append(out, overview.Migration{Source: l.ID, Target: to, Slots: slotRanges(open[to]), State: "migrating"})
+	}
+	return out
+}
+
+const (
+	slowLogPerNode = 16
+	slowLogShown   = 100
+)
+
+func slowEntries(node string, reply resp.Value) (out []overview.SlowEntry) {
+	for _, v := range reply.Elems {
+		if len(v.Elems) < 6 {
+			continue
+		}
+		f := v.Elems
+		e := overview.SlowEntry{
+			Node: node, ID: integerOf(f[0]), Time: 1000 * integerOf(f[1]), Microseconds: integerOf(f[2]),
+			Arguments: []string{}, Client: safetext.Line(f[4].Str), ClientName: safetext.Line(f[5].Str),
+		}
+		for _, arg := range f[3].Elems {
+			e.Arguments = append(e.Arguments, safetext.Line(arg.Str))
+		}
+		out = append(out, e)
+	}
+	return out
+}
+
+// integerOf is the value of an integer reply, and 0 for others.
+func integerOf(v resp.Value) int64 {
+	n, _ := strconv.ParseInt(v.Str, 10, 64)
+	return n
+}

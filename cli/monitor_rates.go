@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/overview"
+)
+
+// historyLength is the number of samples in the charts.
+const historyLength = 300
+
+// counters are totals from INFO, or their growth per second.
+type counters struct{ calls, microseconds, hits, misses float64 }
+
+func (c *counters) add(o counters) {
+	*c = counters{c.calls + o.calls, c.microseconds + o.microseconds, c.hits + o.hits, c.misses + o.misses}
+}
+
+// unmeasured are the commands of monitoring and replication. They would dominate the charts of an idle cluster.
+var unmeasured = []string{"info", "cluster", "slowlog", "acl", "config", "function", "auth", "replconf", "psync"}
+
+func parseCounters(info string) counters {
+	c := counters{hits: float64(InfoNumber(info, "keyspace_hits")), misses: float64(InfoNumber(info, "keyspace_misses"))}
+	for row := range strings.Lines(info) {
+		stats, ok := strings.CutPrefix(row, "cmdstat_")
+		if !ok {
+			continue
+		}
+		name, stats, _ := strings.Cut(stats, ":")
+		if name, _, _ = strings.Cut(name, "|"); !slices.Contains(unmeasured, name) {
+			c.add(counters{calls: float64(infoPart(stats, "calls")), microseconds: float64(infoPart(stats, "usec"))})
+		}
+	}
+	return c
+}
+
+// infoPart is one number of an INFO value such as "keys=1,expires=0".
+func infoPart(value, name string) int64 {
+	for part := range strings.SplitSeq(value, ",") {
+		if key, number, _ := strings.Cut(part, "="); key == name {
+			n, _ := strconv.ParseInt(number, 10, 64) // no number: not there
+			return n
+		}
+	}
+	return 0
+}
+
+// rates follows the counters of a node.
+type rates struct {
+	perSecond counters
+	totals    counters
+	at        time.Time
+	run       string
+}
+
+func (r *rates) add(info string, at time.Time) {
+	was := *r
+	*r = rates{totals: parseCounters(info), at: at, run: infoField(info, "run_id")}
+	seconds := at.Sub(was.at).Seconds()
+	grew := func(now, before float64) float64 { return (now - before) / seconds }
+	c := counters{
+		grew(r.totals.calls, was.totals.calls), grew(r.totals.microseconds, was.totals.microseconds),
+		grew(r.totals.hits, was.totals.hits), grew(r.totals.misses, was.totals.misses),
+	}
+	if r.run == "" || r.run != was.run || seconds <= 0 || min(c.calls, c.microseconds, c.hits, c.misses) < 0 { // restarted, or CONFIG RESETSTAT
+		c = counters{calls: float64(InfoNumber(info, "instantaneous_ops_per_sec"))}
+	}
+	r.perSecond = c
+}
+
+// addSample extends the charts by the nodes that have replied.
+func (m *monitor) addSample(now time.Time) {
+	var primaries, replicas, all counters
+	s := overview.Sample{Time: now.UnixMilli()}
+	var memory, timed float64
+	for _, p := range m.all() {
+		if !m.current(p, now) || p.last.info == "" {
+			continue
+		}
+		c := p.rates.perSecond
+		if all.add(c); p.last.own.replica() {
+			replicas.add(c)
+			s.ReplicaCommands = &replicas.calls
+			continue
+		}
+		if primaries.add(c); c.microseconds > 0 {
+			timed += c.calls
+		}
+		memory += float64(InfoNumber(p.last.info, "used_memory"))
+		s.Commands, s.Memory = &primaries.calls, new(int64(memory))
+	}
+	if timed > 0 {
+		s.Latency = new(primaries.microseconds / timed)
+	}
+	if lookups := all.hits + all.misses; lookups > 0 {
+		s.HitRate = new(all.hits / lookups)
+	}
+	// Published states share the old samples, so they are not moved.
+	m.history = append(m.history[max(len(m.history)+1-historyLength, 0):], s)
+}

@@ -1,0 +1,178 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"clusternode/internal/overview"
+	"clusternode/slots"
+)
+
+// eventsShown is the length of the timeline.
+const eventsShown = 200
+
+// state describes the cluster by the latest readings.
+func (m *monitor) state(v *polledView, now time.Time) *overview.State {
+	m.addSample(now)
+	st := &overview.State{
+		Time: now.UnixMilli(), Interval: m.interval().Milliseconds(), Problems: m.problems(v), Notes: m.notes(),
+		Nodes: []overview.Node{}, Migrations: []overview.Migration{}, SlowLog: []overview.SlowEntry{},
+		Events: []overview.Event{}, History: m.history,
+	}
+	byID := map[string]*polled{}
+	for n, p := range v.polled {
+		byID[n.ID] = p
+	}
+	for _, n := range byShard(v.nodes) {
+		p := v.polled[n]
+		st.Nodes = append(st.Nodes, describeNode(n, p, byID[n.Primary]))
+		if p == m.entry {
+			st.Self = n.ID
+		}
+		if p.last != nil {
+			st.SlowLog = append(st.SlowLog, p.last.slowLog...)
+		}
+		if n.conn != nil && !n.replica() {
+			st.Migrations = append(append(st.Migrations, p.last.migrations...), keyByKeyMigrations(&n.line)...)
+		}
+	}
+	slices.SortStableFunc(st.SlowLog, func(a, b overview.SlowEntry) int { return cmp.Compare(b.Time, a.Time) })
+	st.SlowLog = st.SlowLog[:min(len(st.SlowLog), slowLogShown)]
+	st.Health = m.health(v, st.Problems)
+	return st
+}
+
+// byShard orders primaries by their first slot, each before its replicas.
+func byShard(nodes []*node) []*node {
+	first := map[string]int{}
+	for _, n := range nodes {
+		first[n.ID] = slots.Count
+		for r := range n.Slots.Ranges() {
+			first[n.ID] = int(r.First)
+			break
+		}
+	}
+	return slices.SortedStableFunc(slices.Values(nodes), func(a, b *node) int {
+		ofA, ofB := cmp.Or(a.Primary, a.ID), cmp.Or(b.Primary, b.ID)
+		return cmp.Or(cmp.Compare(first[ofA], first[ofB]), cmp.Compare(ofA, ofB), cmp.Compare(a.Primary, b.Primary))
+	})
+}
+
+// describeNode reports on a node. primary is that of a replica, or nil.
+func describeNode(n *node, p, primary *polled) overview.Node {
+	out := overview.Node{ID: n.ID, Address: n.addr, Role: "primary", Slots: slotRanges(&n.Slots), State: overview.NodeOK, Failed: p.listed.has("fail")}
+	if n.replica() {
+		out.Role, out.Primary = "replica", n.Primary
+	}
+	switch {
+	case refusesUser(n.err):
+		out.State, out.Error = overview.NodeDenied, n.err.Error()
+	case n.err != nil:
+		out.State, out.Error = overview.NodeStale, n.err.Error()
+	case n.conn == nil:
+		out.State = overview.NodeConnecting
+	}
+	if p.last == nil {
+		return out
+	}
+	info := p.last.info
+	if out.LastReply, out.Hostname = p.last.at.UnixMilli(), p.last.hostname; info == "" {
+		return out
+	}
+	var counted node
+	counted.readInfo(info)
+	out.Zone, out.Metrics = infoField(info, "availability_zone"), &overview.Metrics{
+		Version: infoField(info, "clusternode_version"), Uptime: InfoNumber(info, "uptime_in_seconds"), Keys: int64(counted.keys),
+		Memory: InfoNumber(info, "used_memory"), MaxMemory: InfoNumber(info, "maxmemory"),
+		Clients: InfoNumber(info, "connected_clients"), Commands: p.rates.perSecond.calls,
+	}
+	if n.conn == nil { // links and sets have changed since
+		return out
+	}
+	if n.replica() {
+		out.Replication = &overview.Replication{LinkUp: infoField(info, "master_link_status") == "up"}
+		if out.Replication.LinkUp && primary != nil && primary.err == nil && primary.last != nil && primary.last.info != "" {
+			out.Replication.LagBytes = new(max(InfoNumber(primary.last.info, "master_repl_offset")-n.offset, 0))
+		}
+	}
+	if n.synchronous {
+		out.Durability = &overview.Durability{
+			Mode: infoField(info, "cluster_durability"), InSync: !outOfSync(info), InSyncReplicas: InfoNumber(info, "in_sync_replicas"),
+			CommitLagBytes: InfoNumber(info, "commit_lag_bytes"), WaitingFor: infoField(info, "in_sync_waiting_for"),
+		}
+	}
+	return out
+}
+
+// health sums the cluster up. A primary that the monitor cannot read counts as serving while its peers are linked to it.
+func (m *monitor) health(v *polledView, problems []overview.Problem) overview.Health {
+	if len(v.nodes) == 0 {
+		text := "Connecting to the cluster."
+		if m.entry.err != nil {
+			text = fmt.Sprintf("The list of nodes cannot be read: %v", m.entry.err)
+		}
+		return overview.Health{Status: overview.Unknown, Text: text}
+	}
+	var served slots.Set
+	primaries, replicas := 0, 0
+	for _, n := range v.nodes {
+		p := v.polled[n]
+		if n.replica() {
+			replicas++
+		} else if primaries++; n.conn != nil && !p.last.down {
+			served.Union(&n.Slots)
+			served.Union(&p.listed.Slots) // a migration may have ended between two replies
+		} else if n.conn == nil && (refusesUser(n.err) && !p.listed.has("fail") || v.seenAlive(n)) {
+			served.Union(&n.Slots)
+		}
+	}
+	h := overview.Health{Status: overview.Healthy, CoveredSlots: served.Len(), Text: "All 16,384 slots are served"}
+	warnings := 0
+	for _, p := range problems {
+		if p.Warning {
+			warnings++
+		}
+	}
+	switch missing := slots.Count - h.CoveredSlots; {
+	case missing > 0:
+		h.Status, h.Text = overview.Down, fmt.Sprintf("%s of 16,384 slots cannot be served.", grouped(missing))
+	case len(problems) > warnings:
+		h.Status, h.Text = overview.Degraded, fmt.Sprintf("%s, but the cluster has %s.", h.Text, count(len(problems)-warnings, "problem"))
+	case warnings > 0:
+		h.Status, h.Text = overview.Warning, fmt.Sprintf("%s, with %s.", h.Text, count(warnings, "warning"))
+	default:
+		h.Text += fmt.Sprintf(" by %s with %s.", strings.Replace(count(primaries, "primary"), "ys", "ies", 1), count(replicas, "replica"))
+	}
+	return h
+}
+
+// grouped formats a number of slots with a thousands separator.
+func grouped(n int) string {
+	if n < 1000 {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%d,%03d", n/1000, n%1000)
+}
+
+// notes says what the page lacks because nodes refuse commands.
+func (m *monitor) notes() []string {
+	all, refusing := m.all(), map[string]int{}
+	for _, p := range all {
+		for name, r := range p.refused {
+			if strings.HasPrefix(r.text, "NOPERM") {
+				refusing[fmt.Sprintf("This user may not run %s", name)]++
+			} else {
+				refusing[fmt.Sprintf("%s is not available", name)]++
+			}
+		}
+	}
+	out := []string{}
+	for _, text := range slices.Sorted(maps.Keys(refusing)) {
+		out = append(out, fmt.Sprintf("%s on %s.", text, count(refusing[text], "node")))
+	}
+	return append(out, m.settings.last.notes...)
+}
