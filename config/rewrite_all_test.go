@@ -17,6 +17,8 @@ var others = map[string]string{
 	"client-output-buffer-limit":        "normal 1 2 3 slave 4 5 6 pubsub 7 8 9",
 	"dir":                               "/",
 	"latency-tracking-info-percentiles": "1 2.5",
+	"dashboard-bind":                    "127.0.0.1",
+	"dashboard-hosts":                   "a.example b.example",
 	"metrics-bind":                      "127.0.0.1",
 	"notify-keyspace-events":            "g$lshzxetdKEm",
 	"oom-score-adj-values":              "1 2 3",

@@ -17,7 +17,7 @@ var notInRedis = []string{
 	"auto-failover-on-shutdown", "cluster-databases", "cluster-listener", "cluster-secret", "cluster-secret-alternate", "cluster-secret-optional",
 	"cluster-seeds", "cluster-shard-name", "cluster-slot-stats-enabled", "log-format", "metrics-bind", "metrics-port",
 	"metrics-tls", "rdb-version", "stream-idmp-duration", "stream-idmp-maxsize", "tls-auth-clients-user",
-	"availability-zone", "import-mode", "cluster-durability", "cluster-min-in-sync-replicas",
+	"availability-zone", "import-mode", "dashboard-bind", "dashboard-hosts", "dashboard-port", "cluster-durability", "cluster-min-in-sync-replicas",
 	"aof-rewrite-cpulist", "bgsave-cpulist", "bio-cpulist", "server-cpulist", // Redis 7.2 spells these with underscores
 }
 

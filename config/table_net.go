@@ -37,6 +37,9 @@ var netTable = []row{
 	special("io-threads", intCodec{min: 1, max: 128}, Value{num: defaultIOThreads()}).fixed(),
 	yesNo("io-threads-do-reads", false).fixed().without("every I/O thread always reads and parses its own connections"),
 	optional("requirepass").flag(sensitive),
+	integer("dashboard-port", 0, 0, 65535),
+	special("dashboard-bind", addressCodec{}, Value{}).flag(manyWords), // empty: as bind
+	special("dashboard-hosts", addressCodec{}, Value{}).flag(manyWords),
 	integer("metrics-port", 0, 0, 65535),
 	special("metrics-bind", addressCodec{}, Value{}).flag(manyWords), // empty: as bind
 	yesNo("metrics-tls", false),

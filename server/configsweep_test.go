@@ -21,7 +21,7 @@ var sweepValues = []string{
 
 // sweepSpares are directives that would take the test's connection away, or open
 // ports.
-var sweepSpares = []string{"port", "bind", "requirepass", "maxclients", "timeout", "metrics-port", "metrics-bind", "tls-port", "maxmemory-clients"}
+var sweepSpares = []string{"port", "bind", "requirepass", "maxclients", "timeout", "dashboard-port", "metrics-port", "metrics-bind", "tls-port", "maxmemory-clients"}
 
 // TestSetEveryDirective: CONFIG SET of anything to anything is done, and CONFIG
 // GET shows it, or refused in Redis' words; the node serves on.

@@ -107,7 +107,7 @@ func (s *Server) bindLimits(c *config.Config) {
 		return nil
 	}, "timeout")
 	s.cfg.Hook("maxclients", s.checkMaxClients)
-	s.apply(func() error { s.budgetFiles(); return nil }, "maxclients", "bind", "tls-port", "metrics-port", "metrics-bind")
+	s.apply(func() error { s.budgetFiles(); return nil }, "maxclients", "bind", "tls-port", "metrics-port", "metrics-bind", "dashboard-port", "dashboard-bind")
 }
 
 // apply runs f now, and whenever CONFIG SET changes one of the directives.

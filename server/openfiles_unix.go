@@ -26,6 +26,8 @@ const (
 	migrateFiles = 8
 	// clusterFiles covers nodes.conf and its lock, a slot migration, and bus handshakes.
 	clusterFiles = 16
+	// dashboardFiles are the connections that poll 60 nodes for one user.
+	dashboardFiles = 120
 	// peerFiles are the control link and the bulk link to another node.
 	peerFiles = 2
 )
@@ -47,6 +49,9 @@ func (s *Server) reservedFiles() uint64 {
 	}
 	if c.Int("metrics-port") != 0 {
 		n += (1 + web.MaxConns) * cmp.Or(len(c.Strings("metrics-bind")), addresses)
+	}
+	if c.Int("dashboard-port") != 0 {
+		n += dashboardFiles + (1+web.MaxDashboardConns)*cmp.Or(len(c.Strings("dashboard-bind")), addresses)
 	}
 	return uint64(n)
 }

@@ -221,7 +221,7 @@ func (s *Server) build() error {
 	if err := s.openBus(); err != nil {
 		return err
 	}
-	return s.openMetrics()
+	return s.openHTTP()
 }
 
 // makeLoops makes the event loops and gives them the listeners.

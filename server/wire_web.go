@@ -1,20 +1,25 @@
 package server
 
 import (
+	"cmp"
 	"crypto/tls"
 	"net"
 
+	"clusternode/cli"
 	"clusternode/internal/listen"
 	"clusternode/internal/sentinel"
 	"clusternode/metrics"
 )
 
-// openMetrics opens the sockets of metrics-port; Start serves them.
-func (s *Server) openMetrics() error {
-	return s.page.Open(s.cfg, s.log, webHost{s}, metrics.Handler(s.figures(), s.look))
+// openHTTP opens the sockets of metrics-port and dashboard-port; Start serves them.
+func (s *Server) openHTTP() error {
+	if err := s.page.Open(s.cfg, s.log, webHost{s}, metrics.Handler(s.figures(), s.look)); err != nil {
+		return err
+	}
+	return s.page.OpenDashboard(webHost{s}, cli.Monitor)
 }
 
-// webHost implements web.Host.
+// webHost implements web.Host and web.DashboardHost.
 type webHost struct{ s *Server }
 
 func (h webHost) Listen(addresses []string, port int) (out []net.Listener, err error) {
@@ -29,8 +34,19 @@ func (h webHost) TLSConfig() *tls.Config { return h.s.tls.ServerConfig() }
 func (h webHost) Protected() bool        { return h.s.lim.protected.True() && h.s.DefaultUserHasNoPass() }
 func (h webHost) Health() string         { return h.s.ailment() }
 
-func (h webHost) ShouldWarnOfHandshake() bool {
-	return h.s.tls.AdmitWarning("metrics-port")
+func (h webHost) ShouldWarnOfHandshake(port string) bool { return h.s.tls.AdmitWarning(port) }
+func (h webHost) PasswordRequired() bool                 { return h.s.PasswordRequired() }
+
+func (h webHost) Authenticate(user, password string) bool {
+	return h.s.Authenticate([]byte(user), []byte(password))
+}
+
+func (h webHost) Entry() (string, *tls.Config) {
+	c := h.s.cfg
+	if c.Int("tls-port") != 0 && (c.Int("port") == 0 || c.Bool("tls-cluster") || c.Bool("tls-replication")) {
+		return listen.OwnAddress(c.Strings("bind"), int(c.Int("tls-port"))), cmp.Or(h.s.tls.ClientConfig(), &tls.Config{})
+	}
+	return listen.OwnAddress(c.Strings("bind"), int(c.Int("port"))), nil
 }
 
 // ailment says why the node does not serve, "" if it does.

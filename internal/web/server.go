@@ -3,18 +3,14 @@ package web
 import (
 	"crypto/tls"
 	"io"
-	"log"
 	"net"
 	"net/http"
 	"net/netip"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"golang.org/x/net/netutil"
-
 	"clusternode/config"
-	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 )
 
@@ -30,25 +26,20 @@ type Host interface {
 	// Health says why the node does not serve, or "" if it does.
 	Health() string
 	// ShouldWarnOfHandshake limits the rate of warnings about failed TLS handshakes.
-	ShouldWarnOfHandshake() bool
+	ShouldWarnOfHandshake(port string) bool
 }
 
-// Server serves HTTP on metrics-port. The zero value is ready for Open or Close.
+// Server serves HTTP on metrics-port and dashboard-port. The zero value is ready for Open or Close.
 type Server struct {
 	// constant after Open
-	cfg     *config.Config
-	log     *redislog.Logger
-	host    Host
-	handler http.Handler
+	cfg  *config.Config
+	log  *redislog.Logger
+	host Host
 
-	accepting sync.WaitGroup // one goroutine per listener
-
-	mu sync.Mutex
-	// guarded by mu
-	listeners []net.Listener
-	secure    bool         // metrics-tls
-	server    *http.Server // of the listeners; nil: they are not served
-	serving   bool         // between Serve and Close
+	metrics   port
+	dashboard port
+	feeds     feeds
+	hostNames atomic.Pointer[[]string] // that the dashboard accepts
 
 	running sync.RWMutex // read-held by requests
 	over    bool         // guarded by running: the node ends
@@ -56,10 +47,8 @@ type Server struct {
 
 // Limits of the HTTP side: it shall cost next to nothing, whoever connects.
 const (
-	MaxConns       = 8 // per listener; their descriptors are among the reserved ones
-	metricsHeader  = 8 << 10
-	metricsTimeout = 10 * time.Second // to send a request, or to read the answer
-	metricsIdle    = 3 * time.Minute  // between scrapes on one connection
+	MaxConns    = 8               // per listener of metrics-port; their descriptors are among the reserved ones
+	metricsIdle = 3 * time.Minute // between scrapes on one connection
 )
 
 // Open opens the sockets and follows CONFIG SET; Serve serves them. metrics
@@ -69,91 +58,33 @@ func (s *Server) Open(cfg *config.Config, log *redislog.Logger, host Host, metri
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", metrics)
 	mux.HandleFunc("GET /healthz", s.serveHealth)
-	s.handler = s.counted(s.welcomed(mux))
-	s.cfg.HookAll(s.moveMetrics, "metrics-port", "metrics-bind", "metrics-tls", "bind")
-	return s.moveMetrics()
-}
-
-// moveMetrics closes the page's sockets and opens those that the configuration
-// asks for now; if that fails, Config calls again with the old values. It does
-// not wait for requests that are under way: they may wait for the caller.
-func (s *Server) moveMetrics() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.closeLocked()
-	s.secure = s.cfg.Bool("metrics-tls")
-	port, addresses := int(s.cfg.Int("metrics-port")), s.cfg.Strings("metrics-bind")
-	if port == 0 {
-		return nil
-	}
-	if len(addresses) == 0 {
-		addresses = s.cfg.Strings("bind")
-	}
-	lns, err := s.host.Listen(addresses, port)
-	if err != nil {
-		return errtext.Phrase("Unable to listen on metrics-port %d. Check server logs.", port)
-	}
-	s.listeners = lns
-	if s.serving {
-		s.servePageLocked()
-	}
-	return nil
+	s.metrics = port{name: "metrics", s: s, handler: s.counted(s.welcomed(mux)), maxConns: MaxConns, idle: metricsIdle}
+	move := func() error { return s.metrics.move(cfg.Bool("metrics-tls")) }
+	cfg.HookAll(move, "metrics-port", "metrics-bind", "metrics-tls", "bind")
+	return move()
 }
 
 // Serve serves what Open has opened. Call it once the node can answer requests.
 func (s *Server) Serve() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.serving = true
-	if s.server == nil {
-		s.servePageLocked()
-	}
+	s.metrics.serve()
+	s.dashboard.serve()
 }
 
-func (s *Server) servePageLocked() {
-	srv := &http.Server{
-		Handler: s.handler, MaxHeaderBytes: metricsHeader, ReadTimeout: metricsTimeout,
-		WriteTimeout: metricsTimeout, IdleTimeout: metricsIdle, ErrorLog: log.New(pageLog{s}, "", 0),
-	}
-	s.server = srv
-	for _, ln := range s.listeners {
-		limited := netutil.LimitListener(ln, MaxConns)
-		if s.secure {
-			limited = tls.NewListener(limited, &tls.Config{
-				GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.host.TLSConfig(), nil },
-			})
-		}
-		s.accepting.Go(func() { _ = srv.Serve(limited) }) // until it is closed
-	}
-}
-
-// closeLocked closes all sockets of the page.
-func (s *Server) closeLocked() {
-	if s.server != nil {
-		_ = s.server.Close() // they are gone, whatever it says
-		s.server = nil
-	}
-	for _, ln := range s.listeners {
-		ln.Close()
-	}
-	s.listeners = nil
-}
-
-// Close ends the page and waits for the requests under way. Loops and
+// Close closes the ports and waits for the requests under way. Loops and
 // keyspace still work.
 func (s *Server) Close() {
-	s.mu.Lock()
-	s.closeLocked()
-	s.serving = false
-	s.mu.Unlock()
-	s.accepting.Wait()
+	s.metrics.close()
+	s.dashboard.close()
+	s.feeds.close()
 	s.running.Lock()
 	s.over = true
 	s.running.Unlock()
 }
 
-// ServeHTTP answers a request as if it had arrived on a listener.
-func (s *Server) ServeHTTP(w http.ResponseWriter, req *http.Request) { s.handler.ServeHTTP(w, req) }
+// ServeHTTP answers a request as if it had arrived on metrics-port.
+func (s *Server) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	s.metrics.handler.ServeHTTP(w, req)
+}
 
 // counted lets requests in until the node ends.
 func (s *Server) counted(next http.Handler) http.Handler {
@@ -172,14 +103,17 @@ func (s *Server) counted(next http.Handler) http.Handler {
 // operator has said by metrics-bind where the page is to be seen.
 func (s *Server) welcomed(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		peer, err := netip.ParseAddrPort(req.RemoteAddr)
-		local := err == nil && peer.Addr().Unmap().IsLoopback()
-		if !local && s.host.Protected() && len(s.cfg.Strings("metrics-bind")) == 0 {
+		if !fromLoopback(req) && s.host.Protected() && len(s.cfg.Strings("metrics-bind")) == 0 {
 			http.Error(w, "protected mode: set metrics-bind, a password, or protected-mode no", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, req)
 	})
+}
+
+func fromLoopback(req *http.Request) bool {
+	peer, err := netip.ParseAddrPort(req.RemoteAddr)
+	return err == nil && peer.Addr().Unmap().IsLoopback()
 }
 
 // serveHealth answers 200 while the node serves its part, else 503 and why not.
@@ -189,19 +123,4 @@ func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
 		return
 	}
 	_, _ = io.WriteString(w, "ok\n") // to whoever is still there
-}
-
-// pageLog brings what package http has to say into the node's log.
-type pageLog struct{ s *Server }
-
-func (l pageLog) Write(b []byte) (int, error) {
-	line, log := strings.TrimSpace(string(b)), l.s.log.Verbose
-	// A connection that ends without a handshake is a TCP health check.
-	if strings.Contains(line, "TLS handshake error") && !strings.HasSuffix(line, "EOF") {
-		if l.s.host.ShouldWarnOfHandshake() {
-			log = l.s.log.Warning
-		}
-	}
-	log("metrics-port: %s", line)
-	return len(b), nil
 }

@@ -30,10 +30,10 @@ func (h *loopbackHost) Listen([]string, int) ([]net.Listener, error) {
 	return []net.Listener{ln}, nil
 }
 
-func (h *loopbackHost) TLSConfig() *tls.Config      { return nil }
-func (h *loopbackHost) Protected() bool             { return h.protected }
-func (h *loopbackHost) Health() string              { return h.health }
-func (h *loopbackHost) ShouldWarnOfHandshake() bool { return false }
+func (h *loopbackHost) TLSConfig() *tls.Config            { return nil }
+func (h *loopbackHost) Protected() bool                   { return h.protected }
+func (h *loopbackHost) Health() string                    { return h.health }
+func (h *loopbackHost) ShouldWarnOfHandshake(string) bool { return false }
 
 func open(t *testing.T, h Host) *Server {
 	s := new(Server)
@@ -49,7 +49,7 @@ func TestFollowsMetricsPort(t *testing.T) {
 	s.Serve()
 	require.Empty(t, h.addr)
 	for _, port := range []string{"9121", "9122"} {
-		old := s.listeners
+		old := s.metrics.listeners
 		require.NoError(t, s.cfg.Set([]config.Pair{{Name: "metrics-port", Value: port}}, true))
 		for _, ln := range old {
 			require.ErrorIs(t, ln.Close(), net.ErrClosed)
