@@ -65,6 +65,7 @@ var sections = []section{
 	{"load", (*config).load},
 	{"replica", (*config).replica},
 	{"synchronous", (*config).synchronous},
+	{"dashboard", (*config).dashboard},
 	{"move", (*config).move},
 	{"move-idle", (*config).moveIdle},
 	{"aof", (*config).aof},
