@@ -9,7 +9,7 @@ const shortestSpan = 60; // seconds
 const powersOfTwo = Array.from({length: 51}, (_, exponent) => 2 ** exponent);
 
 const charts = [
-  {title: 'Commands per second', scope: 'primaries', fields: ['commands_per_second', 'replica_commands_per_second'], format: integer, tick: compact},
+  {title: 'Commands/s', scope: 'primaries', fields: ['commands_per_second', 'replica_commands_per_second'], format: integer, tick: compact},
   {title: 'Latency', scope: 'mean execution time', fields: ['latency_us'], format: microseconds},
   {title: 'Memory', scope: 'primaries', fields: ['used_memory'], format: bytes, steps: powersOfTwo},
   {title: 'Hit rate', scope: 'of key lookups', fields: ['hit_rate'], format: percent, top: 1},
@@ -35,6 +35,13 @@ function showValue(chart) {
     replicas && h('span', {class: 'muted second'}, h('span', {class: 'dashes'}), `replicas ${replicas}`));
 }
 
+// timeLabels leaves out a label that the right edge would cut off.
+function timeLabels(plot, ticks, axis, space, step) {
+  const length = step < 60 ? 8 : 5;
+  const room = time => (plot.scales.x.max - time) / step * space;
+  return ticks.map(time => room(time) < 3 * length ? null : clock(time * 1000).slice(0, length));
+}
+
 function createPlot(chart) {
   const color = name => () => themeValue(name);
   const axis = {stroke: color('muted'), font: `11px ${themeValue('font')}`, ticks: {show: false}, gap: 4};
@@ -50,7 +57,7 @@ function createPlot(chart) {
     },
     axes: [
       {...axis, size: 22, space: 70, grid: {show: false}, incrs: [30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 86400],
-        values: (plot, ticks, index, space, step) => ticks.map(time => clock(time * 1000).slice(0, step < 60 ? 8 : 5))},
+        values: timeLabels},
       {...axis, size: 56, space: 26, grid: {stroke: color('line'), width: 1}, ...chart.steps && {incrs: chart.steps},
         values: (_, ticks) => ticks.map(value => value === 0 ? '0' : (chart.tick ?? chart.format)(value))},
     ],

@@ -2,7 +2,10 @@
 
 import {slotCount} from './keyslot.js';
 
-export const paletteSize = 8; // --shard-0 to --shard-7 in theme.css
+const paletteSize = 8; // --shard-0 to --shard-7 in theme.css
+
+// With more owners than this, colors cannot identify them. Two quiet tones alternate instead, so that failures stand out.
+export const mostColoredOwners = 2 * paletteSize;
 
 let colors = new Map(); // by node ID
 
@@ -45,6 +48,10 @@ function groupShards(nodes) {
 // A shard keeps its color through failovers and migrations, although they change its primary and its position.
 function assignColors(shards) {
   const owners = shards.filter(shard => shard.slots > 0);
+  if (owners.length > mostColoredOwners) {
+    owners.forEach((shard, i) => shard.color = i % 2 ? 'odd' : 'even');
+    return;
+  }
   const uses = new Array(paletteSize).fill(0);
   const mostUses = Math.ceil(owners.length / paletteSize);
   for (const shard of owners) {

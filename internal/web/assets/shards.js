@@ -34,14 +34,13 @@ function stateCell(node) {
   return [badge(level, text), small(detail)];
 }
 
-function primaryReplication({durability}, shard) {
+function primaryReplication({durability, state}, shard) {
   const replicas = shard.nodes.length - 1;
-  if (!durability) return replicas ? count(replicas, 'replica') : 'No replicas';
-  const mode = durability.mode === 'sync' ? 'synchronous' : `synchronous, ${durability.mode}`;
+  if (!durability || state !== 'ok') return replicas ? count(replicas, 'replica') : 'No replicas';
   return [
     durability.waiting_for ? badge('warning', 'Waiting') : `${durability.in_sync_replicas} of ${replicas} in sync`,
-    small(mode),
     small(durability.waiting_for ? `for ${durability.waiting_for}` : `commit lag ${bytes(durability.commit_lag_bytes)}`),
+    durability.mode !== 'sync' && small(`synchronous replication is ${durability.mode}`),
   ];
 }
 
@@ -61,8 +60,8 @@ const metric = (title, cell) => ({title, class: 'number metric', cell: node => n
 const columns = [
   {title: 'Node', class: 'wide', cell: nameCell},
   {title: 'Role', class: 'role', cell: node => node.role === 'primary' ? 'Primary' : 'Replica'},
-  {title: 'State', class: 'state', cell: stateCell},
   {title: 'Zone', class: 'zone', cell: node => node.availability_zone || missing},
+  {title: 'State', class: 'state', cell: stateCell},
   {title: 'Replication', class: 'link', cell: (node, shard) => (node.role === 'primary' ? primaryReplication : replicaReplication)(node, shard)},
   {title: 'Slots', class: 'number slots', cell: (node, shard) => node === shard.primary && [integer(shard.slots), small(slotRanges(node.slots, 1))]},
   metric('Keys', metrics => integer(metrics.keys)),

@@ -1,6 +1,6 @@
 // Paints the slots as a grid, row by row.
 
-import {paletteSize} from './cluster.js';
+import {mostColoredOwners} from './cluster.js';
 import {slotCount} from './keyslot.js';
 import {themeValue} from './theme.js';
 
@@ -10,8 +10,6 @@ export const columnsFor = width => width < 480 ? 128 : 256;
 
 // The scale follows the square root, so that a few large slots do not hide the differences among the rest.
 const heatStep = (value, most) => value <= 0 ? 0 : Math.min(heatSteps - 1, 1 + Math.floor(Math.sqrt(value / most) * (heatSteps - 1)));
-
-const themeColors = (prefix, n) => Array.from({length: n}, (_, i) => themeValue(`${prefix}-${i}`));
 
 // runs yields [first, last, value] for each longest range of slots with the same value.
 function* runs(valueOf) {
@@ -96,7 +94,7 @@ function paintLabels(context, grid, cluster, scale) {
     const [, y, width, height] = box;
     const middle = y + height / 2;
     const length = Math.min(context.measureText(text).width, width - 32 * scale);
-    context.fillStyle = themeValue('map-label');
+    context.fillStyle = themeValue('card');
     context.beginPath();
     context.roundRect(8 * scale, middle - 9 * scale, length + 14 * scale, 18 * scale, 4 * scale);
     context.fill();
@@ -119,26 +117,32 @@ export function paintSlots(canvas, cluster, heat, selected) {
     for (const [first, last] of ranges) grid.boxes(first, last).forEach(box => context.fillRect(...box));
   };
   const where = test => [...runs(test)].filter(([, , holds]) => holds);
+  // A pattern is easy to miss in a short range, so that also gets an outline.
+  const outline = (color, ranges, shorterThan) => {
+    context.strokeStyle = color;
+    context.lineWidth = 2 * scale;
+    for (const [first, last] of ranges) {
+      if (last - first < shorterThan) grid.boxes(first, last).forEach(box => context.strokeRect(...box));
+    }
+  };
 
-  const blank = themeValue('heat-0');
-  const colors = heat ? themeColors('heat', heatSteps) : themeColors('shard', paletteSize);
-  const colorOf = heat ? slot => colors[heatStep(heat.values[slot] ?? 0, heat.most)] : slot => colors[cluster.shardOf(slot)?.color] ?? blank;
+  const colors = heat
+    ? Array.from({length: heatSteps}, (_, step) => themeValue(`heat-${step}`))
+    : cluster.shards.map(shard => themeValue(`shard-${shard.color}`));
+  const colorOf = slot => colors[heat ? heatStep(heat.values[slot] ?? 0, heat.most) : cluster.owners[slot]] ?? 'transparent';
   for (const run of runs(colorOf)) fill(run[2], [run]);
   if (heat) fill(pattern(context, 'dots', themeValue('muted'), scale), where(slot => !(heat.values[slot] >= 0)));
+  if (selected) fill(themeValue('map-fade'), where(slot => cluster.shardOf(slot) !== selected));
+  if (!heat && ['even', 'odd'].includes(selected?.color)) fill(themeValue('accent'), selected.primary.slots);
 
   const unserved = where(slot => cluster.shardOf(slot)?.primary.failed ?? true);
   fill(themeValue('bad-soft'), unserved);
   fill(pattern(context, 'cross', themeValue('bad'), scale), unserved);
-  if (selected) fill(themeValue('map-fade'), where(slot => cluster.shardOf(slot) !== selected));
-  if (!heat || cluster.shards.length <= 2 * paletteSize) paintBorders(context, grid, cluster.owners, Math.max(1, Math.round(scale)));
+  if (!heat || cluster.shards.length <= mostColoredOwners) paintBorders(context, grid, cluster.owners, Math.max(1, Math.round(scale)));
 
   const migrating = cluster.state.migrations.flatMap(migration => migration.slots);
   fill(pattern(context, 'stripes', themeValue('text'), scale), migrating);
-  // A few slots have no room for a pattern.
-  context.strokeStyle = themeValue('text');
-  context.lineWidth = 2 * scale;
-  for (const [first, last] of migrating) {
-    if (last - first < 4) grid.boxes(first, last).forEach(box => context.strokeRect(...box));
-  }
+  outline(themeValue('text'), migrating, 4);
+  outline(themeValue('bad'), unserved, grid.columns);
   if (!heat) paintLabels(context, grid, cluster, scale);
 }

@@ -1,6 +1,6 @@
 // The legend of the slot map.
 
-import {paletteSize} from './cluster.js';
+import {mostColoredOwners} from './cluster.js';
 import {h, icon} from './dom.js';
 import {count, integer, sentence} from './format.js';
 import {slotCount} from './keyslot.js';
@@ -11,8 +11,8 @@ const item = (swatch, label, detail) =>
 const hint = (...text) => h('p', {class: 'hint muted'}, icon('info'), h('span', null, text));
 
 function ownerItems(owners) {
-  if (owners.length > 2 * paletteSize) return h('li', {class: 'muted'}, `${integer(owners.length)} primaries own slots, so colors repeat.`);
-  return owners.map(shard => item(`shard-${shard.color}`, shard.primary.address, count(shard.slots, 'slot')));
+  if (owners.length > mostColoredOwners) return h('li', {class: 'muted'}, `${integer(owners.length)} primaries in alternating tones`);
+  return owners.map(shard => item(shard.primary.failed ? 'cross' : `shard-${shard.color}`, shard.primary.address, count(shard.slots, 'slot')));
 }
 
 function heatItems({values, most, format}) {
