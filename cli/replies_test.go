@@ -17,7 +17,7 @@ func TestUnexpectedReplies(t *testing.T) {
 		"-ERR unknown command 'AUTH', with args beginning with: 'hunter2' \r\n",
 	}
 	for _, line := range []string{
-		"check $0", "info $0", "watch $0 --count 1", "call $0 PING", "call --json $0 PING", "create $3", "add-node $3 $0",
+		"check $0", "info $0", "events $0", "watch $0 --count 1", "call $0 PING", "call --json $0 PING", "create $3", "add-node $3 $0",
 		"del-node $0 $2", "reshard $0 --from $0 --to $1 --slots 1", "rebalance $0 --by memory --dry-run", "fix $0",
 		"import $0 --from $3", "backup $0 --to $dir", "restore $0 --from ../testdata/rdb/redis7.rdb", "failover $2",
 		"set-timeout $0 1000",

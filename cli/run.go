@@ -45,7 +45,7 @@ func (v *verb) option(name string) option {
 }
 
 // verbs in the order of help.
-var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &setTimeoutVerb}
+var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &setTimeoutVerb}
 
 // usageError is about the command line.
 type usageError struct{ text string }

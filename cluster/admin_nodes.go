@@ -62,6 +62,9 @@ func (m *Machine) Replicate(now time.Duration, id string, empty bool) error {
 	if id != m.self.rec.Primary && !m.mayLeave() {
 		return ErrInSync
 	}
+	if !m.self.primary() {
+		m.emitFollow(n, causeReplicate)
+	}
 	m.becomeReplica(n)
 	return nil
 }
@@ -109,6 +112,7 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 		m.loseKeys(&doomed)
 	}
 	m.slotRepl, m.self.rec.fence = slotReplication{}, epochFence{}
+	m.resetEvents()
 	clear(m.importing)
 	clear(m.migrating)
 	clear(m.meets)

@@ -27,6 +27,7 @@ func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 		delete(m.importing, s)
 		m.bind(s, m.self)
 	})
+	m.events.slots.command |= movedByAddSlots
 	if dead {
 		m.bumpEpoch()
 	}
@@ -208,8 +209,12 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 		delete(m.migrating, s)
 	}
 	m.bind(s, n)
+	if n == m.self {
+		m.events.slots.command |= movedBySetSlot
+	}
 	if wasMine && n != m.self && m.self.owned == 0 && m.cfg.AllowReplicaMigration && !m.keepsShard(m.self, &slots.Set{}) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", n.label())
+		m.emitFollow(n, causeLastSlots)
 		m.becomeReplica(n)
 	}
 	if imported {

@@ -261,6 +261,7 @@ func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
 	gone.Subtract(kept)
 	if mine.owned == 0 && (m.cfg.AllowReplicaMigration || taken.Len() == taker.rec.Claims.Len() || m.superseded()) && !m.keepsShard(mine, &gone) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", taker.label())
+		m.emitFollow(taker, causeLastSlots)
 		m.becomeReplica(taker)
 		return
 	}
@@ -373,6 +374,7 @@ func (m *Machine) foldChain() {
 	}
 	if pp := m.nodes[p.rec.Primary]; pp != nil && pp != m.self && pp.primary() {
 		m.logf(LogNotice, "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster %s", pp.label())
+		m.emitFollow(pp, causeChain)
 		m.becomeReplica(pp)
 		return
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"time"
 )
 
@@ -116,6 +117,7 @@ func (m *Machine) judge(n *node) {
 		return
 	}
 	m.logf(LogNotice, "Marking node %s as failing (quorum reached).", n.label())
+	m.emitFailure(n, fmt.Sprintf("as confirmed by %d of %d primaries", votes, m.size))
 	m.markFailed(n)
 	f := failure{n.id, n.rec.Version.Boot}
 	body := f.append(nil)
@@ -145,6 +147,7 @@ func (m *Machine) stepFail(from *node, f failure) {
 		return
 	}
 	m.logf(LogNotice, "FAIL message received from %s about %s", from.label(), n.label())
+	m.emitFailure(n, "as confirmed by a majority of the primaries")
 	m.markFailed(n)
 }
 
@@ -195,6 +198,7 @@ func (m *Machine) serves(n *node) {
 
 // recovered ends FAIL. All that the node claims counts again: see DelSlots.
 func (m *Machine) recovered(n *node) {
+	m.emitRecovery(n)
 	n.fail = false
 	if rec, err := ParseRecord(n.raw); err == nil { // else it is known from nodes.conf only
 		n.rec.Claims = rec.Claims

@@ -8,7 +8,7 @@
 //	   links, memberlist, timers, CLUSTER commands
 //	     |  Step  Merge  Tick  LinkUp  Meet  AddSlots ...
 //	     v
-//	+---------+    Ready{Save, Send, Broadcast, Peers, Meet, View, Lost, Log}
+//	+---------+    Ready{Save, Send, Broadcast, Peers, Meet, View, Lost, Log, Events}
 //	| Machine | ------------------------------------------------------------> driver
 //	+---------+                      Save is on disk before anything else happens
 //	     |
@@ -87,7 +87,7 @@
 //
 // ready.go for the contract, machine.go for the entry points, then bind.go
 // (slots), detect.go (failure), lease.go and elect.go (failover), members.go
-// (membership), meet.go. What clusters go through is told by the stories in
+// (membership), meet.go. events.go reports what happened. What clusters go through is told by the stories in
 // testdata/cluster, which run on the simulation (story_test.go).
 //
 // Sources: the Redis Cluster specification (https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/)

@@ -44,7 +44,7 @@ func (m *Machine) tickElection() {
 	e := &m.election
 	if p == nil || !p.fail && m.manual.stage == manualNone || p.owned == 0 {
 		*e = election{}
-		m.mayNot = ""
+		m.mayNot, m.events.hindrance = "", ""
 		return
 	}
 	if !p.fail && m.manual.stage == manualWaiting {
@@ -54,6 +54,7 @@ func (m *Machine) tickElection() {
 		if why != m.mayNot {
 			m.logf(LogWarning, "Currently unable to failover: %s", why)
 		}
+		m.emitHindrance(p, why)
 		m.mayNot, *e = why, election{}
 		return
 	}
@@ -129,7 +130,7 @@ func (m *Machine) hindrance(p *node) string {
 	case m.size < 3:
 		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER."
 	case alive < m.quorum():
-		return "Waiting for votes, but majority still not reached."
+		return noMajorityYet
 	}
 	return ""
 }
@@ -295,6 +296,7 @@ func (m *Machine) win() {
 	}
 	m.logf(LogNotice, "Failover election won: I'm the new master.")
 	m.logf(LogNotice, "configEpoch set to %d after successful failover", e.epoch)
+	m.emitWin(p, e.epoch)
 	m.elected, m.mandate = e.asked, e.least
 	m.hasty = m.now < p.leads+m.cfg.lease()
 	if e.over < m.needs() && !m.manual.paused { // the primary before may still serve

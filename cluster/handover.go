@@ -63,6 +63,7 @@ type manual struct {
 	until  time.Duration // when the replica gives up
 	paused bool          // the primary holds its writes back
 	end    Position      // of its stream then
+	cause  string        // for the event
 }
 
 // yielding is handovers on the primary's side. More than one replica may have been told to take over; writes are held back
@@ -118,16 +119,17 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 	case FailoverTakeover:
 		m.logf(LogNotice, "Taking over the master (user request).")
 		m.elected, m.mandate = m.now, m.cfg.lease() // the command stands in for the votes
+		m.emitPromotion(m.self, p, min(m.currentEpoch+1, maxEpoch), m.rankAbout(m.self), causeTakeover)
 		m.takeOver(p, min(m.currentEpoch+1, maxEpoch), true)
 		m.abandonSet(m.self.epoch())
 		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request accepted.")
-		m.manual = manual{stage: manualForced, until: m.now + handoverTimeout}
+		m.manual = manual{stage: manualForced, until: m.now + handoverTimeout, cause: causeForce}
 		m.tickElection()
 	default:
 		m.logf(LogNotice, "Manual failover user request accepted.")
-		m.beginHandover(p)
+		m.beginHandover(p, causeManual)
 	}
 	return nil
 }
@@ -136,9 +138,9 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 // the votes are void. A voter gives the primary no lease any more.
 const catchUp = 16 << 20
 
-func (m *Machine) beginHandover(p *node) {
+func (m *Machine) beginHandover(p *node, cause string) {
 	m.attempt = max(m.attempt, m.boot.Counter<<32) + 1
-	m.manual, m.election = manual{stage: manualVoting, until: m.now + handoverTimeout}, election{}
+	m.manual, m.election = manual{stage: manualVoting, until: m.now + handoverTimeout, cause: cause}, election{}
 	if d := &m.data; d.Synced && d.History == p.history && p.pulse.offset.Load()-d.Offset < catchUp {
 		m.tickElection()
 	} else {
@@ -200,7 +202,7 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 	case h.step == stepTake && mine:
 		if m.manual.stage == manualNone && !from.fail && !m.data.Diverged && m.electable(from) {
 			m.logf(LogNotice, "Manual failover requested by the master.")
-			m.beginHandover(from)
+			m.beginHandover(from, requestCause(from, h))
 		}
 	case h.step == stepPause && its && m.self.primary():
 		m.tickYielding()
@@ -271,6 +273,7 @@ func (m *Machine) tickHandover() {
 	m.tickYielding()
 	if m.manual.stage != manualNone && m.now >= m.manual.until {
 		m.logf(LogWarning, "Manual failover timed out.")
+		m.emitFailoverTimeout()
 		m.endHandover()
 	}
 	if p := m.nodes[m.self.rec.Primary]; p != nil && m.manual.stage == manualWaiting && !m.manual.paused {

@@ -298,6 +298,7 @@ func (m *Machine) beginTerm(term uint64, members []incarnation) {
 
 // propose announces a new version of the set. Until it is confirmed, writes wait for the members that it removes too.
 func (m *Machine) propose(members []incarnation) {
+	m.noteRemovals(members)
 	s := &m.self.rec.sync
 	former := slices.DeleteFunc(slices.Concat(s.members.all(), s.former.all()), func(i incarnation) bool {
 		return i.id == m.self.id || slices.Contains(members, i)

@@ -46,6 +46,9 @@ func (m *Machine) inheritSet(p *node, epoch uint64) {
 func (m *Machine) abandonSet(epoch uint64) {
 	if m.self.rec.sync.on() {
 		m.logf(LogWarning, "CLUSTER FAILOVER TAKEOVER gives up the guarantee of synchronous replication: acknowledged writes may be lost")
+		for _, i := range m.self.rec.sync.members.all() {
+			m.noteRemoval(i.id, "CLUSTER FAILOVER TAKEOVER began a new set.")
+		}
 		m.self.rec.sync.members, m.self.rec.sync.former = "", ""
 		m.beginTerm(epoch, nil)
 	}

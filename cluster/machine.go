@@ -96,6 +96,7 @@ type Machine struct {
 
 	counters *counters
 	filter   PacketFilter
+	events   eventState
 
 	// What Ready has to turn into work.
 	out         Ready
@@ -336,6 +337,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickMeets()
 	m.tickHeartbeats()
 	m.tickFailures()
+	m.observeMajority()
 	m.tickComeback()
 	m.tickInSync()
 	m.tickHandover()
@@ -379,6 +381,7 @@ func (m *Machine) wakeUp() {
 
 // Ready returns what the calls since the last Ready led to.
 func (m *Machine) Ready() Ready {
+	observe := m.dirtyClaims || m.dirtyRecord
 	if m.dirtyClaims {
 		m.dirtyClaims = false
 		m.bindClaims()
@@ -387,6 +390,9 @@ func (m *Machine) Ready() Ready {
 	if m.dirtyRecord {
 		m.dirtyRecord = false
 		m.writeRecord()
+	}
+	if observe {
+		m.observeRecords()
 	}
 	if m.dirtyState {
 		m.dirtyState = false

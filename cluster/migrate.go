@@ -45,6 +45,7 @@ func (m *Machine) tickMigration() {
 	case m.spared(p, replicas[p.id]) && m.mayLeave():
 		m.leaving = 0
 		m.logf(LogNotice, "Migrating to orphaned master %s", m.nodes[to].label())
+		m.emitFollow(m.nodes[to], causeOrphan)
 		m.becomeReplica(m.nodes[to])
 		m.shout = true
 	}

@@ -58,6 +58,8 @@ type node struct {
 	failAt      time.Duration
 	reports     map[string]time.Duration // who cannot reach the node, and when they said so
 
+	observed observed // see events.go
+
 	pulse *pulse
 }
 

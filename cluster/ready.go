@@ -53,13 +53,15 @@ type Ready struct {
 	Emptied bool
 	// Log lines, in order.
 	Log []LogLine
+	// Events for CLUSTER EVENTS, in order. One with the ID of an earlier one updates it.
+	Events []Event
 }
 
 // Empty reports whether there is nothing to do.
 func (r *Ready) Empty() bool {
 	return r.Save == nil && r.View == nil && len(r.Send) == 0 && len(r.Broadcast) == 0 && !r.PeersChanged &&
 		len(r.Meet) == 0 && !r.Renamed && r.Lost == nil && !r.Emptied && len(r.Log) == 0 &&
-		r.Pause == nil && !r.Resume && r.Await == nil
+		r.Pause == nil && !r.Resume && r.Await == nil && len(r.Events) == 0
 }
 
 // DropBinding drops what binds this node, or others, to something that has to be in nodes.conf first: votes, claims, memberships.

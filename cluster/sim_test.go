@@ -40,6 +40,7 @@ type sim struct {
 	owned        map[string]*[slotGroups]uint32 // by cluster: the history of the data, see checkLeases
 	epochs       map[string]uint64              // greatest configEpoch that each id announced
 	forced       []forcedPromotion
+	events       []simEvent
 }
 
 // recordKey names what must have one content for ever.
@@ -270,6 +271,7 @@ func (s *sim) ready(n *simNode) {
 			}
 		})
 	}
+	s.recordEvents(n, r.Events)
 	for _, l := range r.Log {
 		s.logf("node %d: %s", n.i, l.Text)
 	}

@@ -203,6 +203,8 @@ func clusterHelp(c *Ctx) {
 		"    Delete slots information from current node.",
 		"DELSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]",
 		"    Delete slots information which are between <start-slot> and <end-slot> from current node.",
+		"EVENTS [SINCE <unix-time-milliseconds>]",
+		"    Return the recent failures, elections and migrations that this node has seen.",
 		"FAILOVER [FORCE|TAKEOVER]",
 		"    Promote current replica node to being a master.",
 		"FORGET <node-id>",

@@ -96,6 +96,8 @@ var infoDifferences = map[string]string{
 	"7 hgetdel":                      "new in 7.4 or 8.0",
 	"7 cluster|slot-stats":           "new in 8.2, and in Valkey 8.0",
 	"8 cluster|slot-stats":           "new in 8.2, and in Valkey 8.0",
+	"7 cluster|events":               "only in clusternode",
+	"8 cluster|events":               "only in clusternode",
 	"7 cluster|migrateslots":         "new in Valkey 9.0",
 	"8 cluster|migrateslots":         "new in Valkey 9.0",
 	"7 cluster|getslotmigrations":    "new in Valkey 9.0",

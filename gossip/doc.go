@@ -56,5 +56,5 @@
 //
 // node.go for the API, driver.go and execute.go for the loop, events.go for what feeds it; mesh.go, dial.go, listen.go and link.go
 // for the links; transport.go and members.go for memberlist; store.go and save.go for nodes.conf. bind.go opens the listeners,
-// relocate.go finds members at new addresses, and debug.go injects faults.
+// relocate.go finds members at new addresses, timeline.go keeps recent events, and debug.go injects faults.
 package gossip

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/timeline"
 )
 
 const (
@@ -46,6 +47,8 @@ type driver struct {
 
 	view    atomic.Pointer[cluster.View]
 	carrier atomic.Pointer[members] // the current memberlist
+
+	timeline timeline.Log
 
 	lastTwinLog atomic.Int64 // clock of the last log line about a twin
 

@@ -14,6 +14,7 @@ func (d *driver) execute() error {
 	for _, line := range r.Log {
 		d.log.Log(line.Level, line.Text)
 	}
+	d.recordEvents(&r)
 	// A replica serves nobody by its view. The clients of one that was a primary are waiting to hear where to go.
 	early := r.View != nil && r.View.IsReplica()
 	if early {

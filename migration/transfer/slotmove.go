@@ -22,7 +22,8 @@ type SlotMigration struct {
 	source, target string // node ids
 	out            bool   // the slots go away
 	slots          slots.Set
-	created        int64 // unix seconds
+	created        int64                              // unix seconds
+	failed         func(m *SlotMigration, why string) // called under mu when it fails or is canceled
 
 	imp   atomic.Pointer[Import] // of the target; nil: there is none
 	heard atomic.Int64           // unix seconds, when the other side said something last
@@ -56,6 +57,9 @@ func (m *SlotMigration) enter(state, text string) (ok bool) {
 	switch now := time.Now().UnixMilli(); {
 	case m.overLocked():
 		m.times.ended = now
+		if state != moveDone {
+			m.failed(m, text)
+		}
 	case state == "snapshotting":
 		m.times.started = now
 	case state == "failover-paused":
@@ -151,7 +155,7 @@ func (s *Slots) startMoves(x *command.Ctx, groups []command.SlotMove, name func(
 			if err := m.CanGive(at, g.To, &g.Slots); err != nil {
 				return err
 			}
-			moves = append(moves, &SlotMigration{name: name(), times: times, source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting"})
+			moves = append(moves, &SlotMigration{name: name(), times: times, source: me, target: g.To, out: true, slots: g.Slots, created: now, changed: now, state: "connecting", failed: s.recordFailure})
 		}
 		return nil
 	})

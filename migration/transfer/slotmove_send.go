@@ -213,7 +213,7 @@ func (x *slotSender) readReplies() {
 			x.fail(errtext.Phrase("The connection to the target was lost: %s", errtext.Cause(err)))
 			return
 		case failedReply(&v) != "":
-			x.fail(errtext.Phrase("The target replied with an error: %s", failedReply(&v)))
+			x.fail(errtext.Phrase("%s%s", targetError, failedReply(&v)))
 			return
 		case v.Type == '+' && strings.HasPrefix(v.Str, syncedReply):
 			x.m.heard.Store(time.Now().Unix())

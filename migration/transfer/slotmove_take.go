@@ -50,7 +50,7 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	now := time.Now().Unix()
 	m := &SlotMigration{
 		name: resp.Quoted(x.Args[4]), source: resp.Quoted(x.Args[3]), target: s.node.View().MyID(), slots: set,
-		created: now, changed: now, state: "receiving-snapshot",
+		created: now, changed: now, state: "receiving-snapshot", failed: s.recordFailure,
 	}
 	m.times.created = time.Now().UnixMilli()
 	m.times.started = m.times.created

@@ -199,7 +199,7 @@ func TestSubcommandsOnSecuredCluster(t *testing.T) {
 	require.Contains(t, c.admin("call", addr[0], "PING"), "PONG")
 	c.awaitHealthy()
 	c.admin("check", addr[0], "--search-multiple-owners")
-	for _, args := range [][]string{{"info", addr[0]}, {"watch", addr[0], "--count", "1"}, {"check", addr[0]}} {
+	for _, args := range [][]string{{"info", addr[0]}, {"events", addr[0]}, {"watch", addr[0], "--count", "1"}, {"check", addr[0]}} {
 		status, out := c.try("monitoring", args...)
 		require.Zero(t, status, out)
 	}
