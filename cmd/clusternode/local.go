@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -69,6 +68,7 @@ func serveLocal(o localOptions, stdout, stderr io.Writer) error {
 	if o.sentinel {
 		c.describeSentinel(stdout, time.Since(began))
 	} else {
+		c.openDashboard(o.dashboardPort, stderr)
 		c.describe(stdout, time.Since(began))
 	}
 	var failures error
@@ -77,6 +77,7 @@ func serveLocal(o localOptions, stdout, stderr io.Writer) error {
 		select {
 		case i := <-ended:
 			fmt.Fprintf(stdout, "Node %s has stopped; %s still running.\n", o.address(i), plural(running-1, "node is", "nodes are"))
+			c.moveDashboard(i, stdout, stderr)
 			if err := c.nodes[i].Err(); err != nil {
 				failures = errors.Join(failures, fmt.Errorf("node %s: %w", o.address(i), err))
 			}
@@ -174,6 +175,8 @@ type localCluster struct {
 	configs []*config.Config // of the nodes
 	roles   []localRole      // of the nodes, when the cluster was ready
 	primary localPrimary     // with --sentinel, at the start
+
+	dashboard localDashboard
 }
 
 // startLocal starts the nodes and returns when the cluster is ok. A signal ends it.
@@ -257,18 +260,13 @@ func portsFree(o localOptions) error {
 // portFree tries to listen on the port, so that one in use is named before
 // anything is started.
 func portFree(host string, port int, option string) error {
-	ln, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-	if err != nil {
-		var errno syscall.Errno
-		if errors.As(err, &errno) {
-			err = errno
-		}
-		if errno == syscall.EADDRNOTAVAIL {
+	if _, err := probePort(host, port); err != nil {
+		if errors.Is(err, syscall.EADDRNOTAVAIL) {
 			return fmt.Errorf("cannot listen on %s: %w; choose another address with --bind", host, err)
 		}
 		return fmt.Errorf("cannot listen on port %d: %w; choose other ports with %s", port, err, option)
 	}
-	return ln.Close()
+	return nil
 }
 
 func (c *localCluster) start(signals <-chan os.Signal, stderr io.Writer) error {
@@ -304,7 +302,8 @@ func (c *localCluster) startNode(port int, stderr io.Writer) (*server.Server, er
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	cfg, _, err := c.o.nodeConfig(port, dir, c.replicaOf(port)...)
+	// openDashboard chooses one node when the cluster is ready.
+	cfg, _, err := c.o.nodeConfig(port, dir, append(c.replicaOf(port), "--dashboard-port", "0")...)
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,11 @@ func (c *localCluster) writeCertificates() error {
 	if err != nil {
 		return err
 	}
-	files, err := certgen.WriteFiles(dir, c.o.host)
+	hosts := []string{c.o.host}
+	if c.o.dashboardHost != "" && c.o.dashboardHost != c.o.host {
+		hosts = append(hosts, c.o.dashboardHost)
+	}
+	files, err := certgen.WriteFiles(dir, hosts...)
 	c.o.certs = &files
 	return err
 }

@@ -30,6 +30,7 @@ func TestLocalTLS(t *testing.T) {
 		require.Zero(t, status, out)
 		if i == 0 {
 			require.Contains(t, options, filepath.Join(dir, "tls", "ca.crt"))
+			require.Contains(t, p.output(), "A browser needs the client certificate")
 			status, out = run(t, "cluster", "check", port)
 			require.Equal(t, 1, status)
 			require.Contains(t, out, "--tls")

@@ -238,6 +238,7 @@ func (c *localCluster) describe(w io.Writer, took time.Duration) {
 		what += " and " + plural(len(c.nodes)-n, "replica", "replicas")
 	}
 	fmt.Fprintf(w, "A Redis Cluster of %s is ready (%d ms):\n%s", what, took.Milliseconds(), &shards)
+	c.describeDashboard(w)
 	fmt.Fprintf(w, "\nTry:  %s set greeting hello\n\n", c.o.clientCommand(c.o.port, c.o.user))
 	if n < 3 {
 		fmt.Fprintln(w, "With fewer than 3 primaries, a failed primary is not replaced automatically.")

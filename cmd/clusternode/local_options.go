@@ -39,6 +39,10 @@ type localOptions struct {
 	ioThreads   int
 	persistent  bool
 
+	dashboardHost string // IP address in the dashboard's URL
+	dashboardPort int    // 0 if disabled
+	clientCerts   bool   // TLS clients must present a certificate
+
 	certs *certgen.Files // with --tls, once they are written
 }
 
@@ -55,6 +59,11 @@ ports. A relative --logfile is in each node's directory. Directives that control
 the process (such as daemonize), the topology (cluster-seeds) or one node's
 address (unixsocket) are refused.
 
+One node serves the dashboard, on 127.0.0.1 unless --dashboard-bind is given.
+Its port is --port + 20000, or --port - 20000 if that would exceed 65535.
+--dashboard-port chooses another, and 0 turns the dashboard off. If the port is
+in use, a free one is taken. When the node stops, another serves the same URL.
+
 --requirepass also sets masterauth, and that password is the default for
 cluster-secret. If --user or --aclfile restricts the default user, set
 --masteruser and --masterauth to a user that may run CLUSTER, INFO, PSYNC,
@@ -63,8 +72,8 @@ REPLCONF and PING. That user creates the cluster and replicates.
 With --sentinel, it runs a primary named mymaster, two replicas and three
 sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
-directives apply only to the nodes, and cluster directives are refused. With
---dir, the last primary is the primary again after a restart.`,
+directives apply only to the nodes, and cluster and dashboard directives are
+refused. With --dir, the last primary is the primary again after a restart.`,
 		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --sentinel",
 		ValidArgsFunction: completeDirectives,
 	}
@@ -212,7 +221,8 @@ func (o *localOptions) nodeConfig(port int, dir string, extra ...string) (cfg *c
 		"--repl-diskless-sync-delay", "0", // all replicas connect at once
 	}
 	if !o.sentinel {
-		args = append(args, "--cluster-enabled", "yes", "--cluster-config-file", nodesFile)
+		args = append(args, "--cluster-enabled", "yes", "--cluster-config-file", nodesFile,
+			"--dashboard-port", strconv.Itoa(defaultDashboardPort(o.port)), "--dashboard-bind", localAddress)
 	}
 	if o.dir != "" {
 		args = append(args, "--appendonly", "yes")
@@ -243,7 +253,7 @@ func (o *localOptions) nodeConfig(port int, dir string, extra ...string) (cfg *c
 type refusal struct{ reason, names string }
 
 var refusedWithSentinel = []refusal{
-	{"--sentinel runs no cluster", "cluster-* auto-failover-on-shutdown"},
+	{"--sentinel runs no cluster", "cluster-* dashboard-* auto-failover-on-shutdown"},
 	{"local sets up replication itself", "replicaof replica-announce-ip replica-announced"},
 }
 
@@ -293,7 +303,7 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 	}
 	o.metricsPort, o.ioThreads = int(cfg.Int("metrics-port")), int(cfg.Int("io-threads"))
 	o.persistent = cfg.Bool("appendonly") || cfg.Get("save")[0].Value != ""
-	ip, err := reachableIP(cfg.Strings("bind"))
+	ip, err := reachableIP("bind", cfg.Strings("bind"))
 	switch {
 	case err != nil:
 		return err
@@ -303,6 +313,9 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return fmt.Errorf("--metrics-port must be at most %d, to leave room for all nodes", 65536-o.nodes()-o.sentinels())
 	}
 	o.host = ip.String()
+	if err := o.deriveDashboard(cfg); err != nil {
+		return err
+	}
 	for _, w := range warnings {
 		fmt.Fprintln(stderr, "clusternode local:", w)
 	}
@@ -310,9 +323,9 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 }
 
 // reachableIP returns an address at which a node with this bind directive accepts connections.
-func reachableIP(bind []string) (net.IP, error) {
+func reachableIP(directive string, bind []string) (net.IP, error) {
 	if len(bind) == 0 || bind[0] == "" {
-		return nil, errors.New("bind needs an address, because the nodes connect to each other over TCP")
+		return nil, fmt.Errorf("%s needs an address, because local uses only TCP", directive)
 	}
 	// An address with a leading dash is optional, and may not exist.
 	required := slices.IndexFunc(bind, func(a string) bool { return !strings.HasPrefix(a, "-") })
@@ -324,7 +337,7 @@ func reachableIP(bind []string) (net.IP, error) {
 	default:
 		addr, err := net.ResolveIPAddr("ip", host)
 		if err != nil {
-			return nil, fmt.Errorf("--bind: %w", err)
+			return nil, fmt.Errorf("--%s: %w", directive, err)
 		}
 		return addr.IP, nil
 	}

@@ -13,9 +13,15 @@ func TestReachableIP(t *testing.T) {
 	for bind, want := range map[string]string{
 		"* -::*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1", "-::1 127.0.0.2": "127.0.0.2", "-::1": "::1",
 	} {
-		ip, err := reachableIP(strings.Fields(bind))
+		ip, err := reachableIP("bind", strings.Fields(bind))
 		require.NoError(t, err)
 		require.Equal(t, want, ip.String(), bind)
+	}
+}
+
+func TestDefaultDashboardPort(t *testing.T) {
+	for port, want := range map[int]int{7000: 27000, 45535: 65535, 45536: 25536} {
+		require.Equal(t, want, defaultDashboardPort(port))
 	}
 }
 

@@ -18,6 +18,8 @@ const (
 	minPort   = 10000
 	maxPort   = 22000
 	busOffset = 10000
+	// `clusternode local` serves its dashboard this far above its first port.
+	dashboardOffset = 20000
 )
 
 var ports struct {
@@ -29,7 +31,8 @@ var ports struct {
 // FreePort returns a port of 127.0.0.1 that nobody listens on, with its bus port free too.
 func FreePort() (int, error) { return FreePorts(1) }
 
-// FreePorts returns the first of n ports in a row.
+// FreePorts returns the first of n ports in a row. It also reserves the default dashboard port of `clusternode local`,
+// if that could be the bus port of another server.
 func FreePorts(n int) (int, error) {
 	ports.Lock()
 	defer ports.Unlock()
@@ -42,6 +45,9 @@ func FreePorts(n int) (int, error) {
 		var wanted []int
 		for port := first; port < first+n; port++ {
 			wanted = append(wanted, port, port+busOffset)
+		}
+		if first+dashboardOffset < maxPort+busOffset {
+			wanted = append(wanted, first+dashboardOffset)
 		}
 		if slices.ContainsFunc(wanted, func(port int) bool { return ports.given[port] }) {
 			continue
