@@ -3,6 +3,8 @@
 #   docker compose up --detach
 #   redis-cli -c -p 7001 set greeting hello
 #
+# The dashboard is at http://127.0.0.1:27001/. The other nodes serve it on ports 27002 through 27006, also only on 127.0.0.1.
+#
 # Clients on the host connect to 127.0.0.1:7001 through 7006. Containers on the Compose network connect to node-1:6379
 # through node-6:6379. Each node announces the addresses that the client can reach.
 #
@@ -12,6 +14,8 @@
 #   CLUSTER_SECRET      authenticates and encrypts the cluster bus; set it whenever you set a password
 #   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines
 #   CLUSTER_DURABILITY  sync for synchronous replication; the default is async
+#   CLUSTER_DASHBOARD_PORT_1 through CLUSTER_DASHBOARD_PORT_6
+#                       the host port of each node's dashboard, if the default is in use
 #
 # `docker compose down` keeps the data, `down --volumes` removes it. With docker-compose 1.x, set DOCKER_BUILDKIT=1.
 
@@ -42,6 +46,8 @@ x-node: &node
     - "5000"
     - --protected-mode
     - "no"
+    - --dashboard-port
+    - "8080"
     # Recreated containers get new IP addresses, so the nodes rediscover each other by hostname.
     - --cluster-seeds
     - node-1:6379 node-2:6379 node-3:6379 node-4:6379 node-5:6379 node-6:6379
@@ -50,32 +56,32 @@ services:
   node-1:
     <<: *node
     command: --cluster-listener 7001 announce ${CLUSTER_HOST:-127.0.0.1}:7001
-    ports: ["${CLUSTER_HOST:-127.0.0.1}:7001:7001"]
+    ports: ["${CLUSTER_HOST:-127.0.0.1}:7001:7001", "127.0.0.1:${CLUSTER_DASHBOARD_PORT_1:-27001}:8080"]
     volumes: ["node-1:/data"]
   node-2:
     <<: *node
     command: --cluster-listener 7002 announce ${CLUSTER_HOST:-127.0.0.1}:7002
-    ports: ["${CLUSTER_HOST:-127.0.0.1}:7002:7002"]
+    ports: ["${CLUSTER_HOST:-127.0.0.1}:7002:7002", "127.0.0.1:${CLUSTER_DASHBOARD_PORT_2:-27002}:8080"]
     volumes: ["node-2:/data"]
   node-3:
     <<: *node
     command: --cluster-listener 7003 announce ${CLUSTER_HOST:-127.0.0.1}:7003
-    ports: ["${CLUSTER_HOST:-127.0.0.1}:7003:7003"]
+    ports: ["${CLUSTER_HOST:-127.0.0.1}:7003:7003", "127.0.0.1:${CLUSTER_DASHBOARD_PORT_3:-27003}:8080"]
     volumes: ["node-3:/data"]
   node-4:
     <<: *node
     command: --cluster-listener 7004 announce ${CLUSTER_HOST:-127.0.0.1}:7004
-    ports: ["${CLUSTER_HOST:-127.0.0.1}:7004:7004"]
+    ports: ["${CLUSTER_HOST:-127.0.0.1}:7004:7004", "127.0.0.1:${CLUSTER_DASHBOARD_PORT_4:-27004}:8080"]
     volumes: ["node-4:/data"]
   node-5:
     <<: *node
     command: --cluster-listener 7005 announce ${CLUSTER_HOST:-127.0.0.1}:7005
-    ports: ["${CLUSTER_HOST:-127.0.0.1}:7005:7005"]
+    ports: ["${CLUSTER_HOST:-127.0.0.1}:7005:7005", "127.0.0.1:${CLUSTER_DASHBOARD_PORT_5:-27005}:8080"]
     volumes: ["node-5:/data"]
   node-6:
     <<: *node
     command: --cluster-listener 7006 announce ${CLUSTER_HOST:-127.0.0.1}:7006
-    ports: ["${CLUSTER_HOST:-127.0.0.1}:7006:7006"]
+    ports: ["${CLUSTER_HOST:-127.0.0.1}:7006:7006", "127.0.0.1:${CLUSTER_DASHBOARD_PORT_6:-27006}:8080"]
     volumes: ["node-6:/data"]
 
   # Creates the cluster if it does not exist, and exits when the cluster state is ok.

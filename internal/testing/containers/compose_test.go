@@ -140,6 +140,7 @@ func TestCompose(t *testing.T) {
 	up(t)
 	t.Logf("up: %s", time.Since(began))
 	works(t, "1")
+	dashboardsShowAllNodes(t)
 	sameBinary(t)
 	user := docker(t, "inspect", "--format", "{{.Config.User}}", container(t, "node-1"))
 	require.NotContains(t, []string{"", "0", "root"}, user)
@@ -181,4 +182,6 @@ func TestCompose(t *testing.T) {
 	up(t)
 	works(t, "5")
 	t.Logf("node-3 lost its disk: %s", time.Since(began))
+
+	dashboardStaysOnLoopback(t)
 }
