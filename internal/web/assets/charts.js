@@ -42,10 +42,17 @@ function timeLabels(plot, ticks, axis, space, step) {
   return ticks.map(time => room(time) < 3 * length ? null : clock(time * 1000).slice(0, length));
 }
 
+// isolated returns the indexes of the values without neighbors, which a line cannot show.
+function isolated(plot, series) {
+  const values = plot.data[series];
+  const indexes = [...values.keys()].filter(i => values[i] != null && values[i - 1] == null && values[i + 1] == null);
+  return indexes.length ? indexes : null;
+}
+
 function createPlot(chart) {
   const color = name => () => themeValue(name);
   const axis = {stroke: color('muted'), font: `11px ${themeValue('font')}`, ticks: {show: false}, gap: 4};
-  const line = {width: 1.5, points: {show: false}};
+  const line = name => ({stroke: color(name), width: 1.5, points: {show: false, filter: isolated, size: 4, fill: color(name)}});
   return new uPlot({
     width: chart.area.clientWidth, height,
     padding: [8, 4, 0, 0],
@@ -61,8 +68,7 @@ function createPlot(chart) {
       {...axis, size: 56, space: 26, grid: {stroke: color('line'), width: 1}, ...chart.steps && {incrs: chart.steps},
         values: (_, ticks) => ticks.map(value => value === 0 ? '0' : (chart.tick ?? chart.format)(value))},
     ],
-    series: [{}, {...line, stroke: color('accent'), fill: color('accent-area')}, {...line, stroke: color('muted'), dash: [4, 3]}]
-      .slice(0, chart.fields.length + 1),
+    series: [{}, {...line('accent'), fill: color('accent-area')}, {...line('muted'), dash: [4, 3]}].slice(0, chart.fields.length + 1),
     hooks: {setCursor: [() => showValue(chart)]},
   }, columnsOf(chart), chart.area);
 }
