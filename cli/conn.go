@@ -35,6 +35,8 @@ type conn struct {
 	nc     net.Conn
 	in     *bufio.Reader
 	secure bool // it uses TLS
+
+	refusals *refusals // nil: every command is sent
 }
 
 // replyError is an error reply of a node.
@@ -95,11 +97,15 @@ func unreachable(addr string, err error) error {
 func (c *conn) do(args ...string) (resp.Value, error) { return c.doWithin(patience, args...) }
 
 func (c *conn) doWithin(limit time.Duration, args ...string) (resp.Value, error) {
+	if reply := c.refusals.recall(c.addr, args); reply != "" {
+		return resp.Value{Type: '-', Str: reply}, explain(c.addr, reply)
+	}
 	replies, err := c.exchange(limit, [][]string{args})
 	if err != nil {
 		return resp.Value{}, err
 	}
 	if replies[0].IsError() {
+		c.refusals.note(c.addr, args, replies[0].Str)
 		return replies[0], explain(c.addr, replies[0].Str)
 	}
 	return replies[0], nil

@@ -59,7 +59,9 @@ func (v *view) libraries() (map[*node]librarySet, error) {
 // libraryProblems reports each library that is not the same on all primaries.
 func (s *session) libraryProblems(v *view) []problem {
 	sets, err := v.libraries()
-	if err != nil {
+	if strings.HasPrefix(errorReply(err), "NOPERM") {
+		s.out.sayf("The function libraries of some primaries were not compared: this user may not run FUNCTION LIST.")
+	} else if err != nil {
 		s.out.sayf("The function libraries of some primaries were not compared: %v", err)
 	}
 	all := librarySet{}

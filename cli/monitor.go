@@ -2,6 +2,9 @@ package cli
 
 import (
 	"context"
+	"crypto/tls"
+	"fmt"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -22,6 +25,7 @@ const (
 // monitor polls a cluster for the dashboard. Its fields belong to the goroutine of Monitor.
 type monitor struct {
 	ctx    context.Context
+	fail   context.CancelCauseFunc
 	source overview.Source
 	sink   overview.Sink
 	tasks  sync.WaitGroup
@@ -30,30 +34,47 @@ type monitor struct {
 	members  map[string]*polled // the other nodes, by ID
 	topology []line             // the entry's last CLUSTER NODES reply
 
+	events    eventLog
 	history   []overview.Sample
 	settings  settingsCheck
-	lastKinds map[string]bool // of the problems that the previous round found
+	firstSeen map[string]time.Time // by kind: since when every round has found such a problem
 }
 
-// Monitor polls a cluster until ctx ends, and reports its state. It exists for the dashboard, and is not a stable API.
-func Monitor(ctx context.Context, source overview.Source, sink overview.Sink) {
+// Monitor polls a cluster until ctx ends, and reports its state. It returns why it has ended, which may also be a
+// panic. It exists for the dashboard, and is not a stable API.
+func Monitor(ctx context.Context, source overview.Source, sink overview.Sink) error {
 	m := newMonitor(ctx, source, sink)
-	defer m.tasks.Wait()
-	for {
-		began := time.Now()
-		m.round()
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(max(m.interval()-time.Since(began), monitorWait)):
+	m.start(func() {
+		for m.ctx.Err() == nil {
+			began := time.Now()
+			m.round()
+			select {
+			case <-m.ctx.Done():
+			case <-time.After(max(m.interval()-time.Since(began), monitorWait)):
+			}
 		}
-	}
+	})
+	m.tasks.Wait()
+	return context.Cause(m.ctx)
 }
 
 func newMonitor(ctx context.Context, source overview.Source, sink overview.Sink) *monitor {
-	m := &monitor{ctx: ctx, source: source, sink: sink, members: map[string]*polled{}}
+	m := &monitor{source: source, sink: sink, members: map[string]*polled{}}
+	m.ctx, m.fail = context.WithCancelCause(ctx)
 	m.entry = m.newPolled("")
 	return m
+}
+
+// start runs a task. A panic ends only the monitor, not the server that it runs in.
+func (m *monitor) start(task func()) {
+	m.tasks.Go(func() {
+		defer func() {
+			if p := recover(); p != nil {
+				m.fail(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
+			}
+		}()
+		task()
+	})
 }
 
 func (m *monitor) interval() time.Duration {
@@ -84,30 +105,43 @@ func (m *monitor) round() {
 
 // poll asks the nodes that are not being asked already, and waits a moment for their replies.
 func (m *monitor) poll(nodes []*polled, withSlots bool) {
-	var asked []*polled
-	for _, p := range nodes {
-		select {
-		case r := <-p.replies:
-			m.take(p, r)
-		default:
+	var asked []*pollLink
+	ask := func(l *pollLink, q question) {
+		if !l.asking {
+			l.asking, asked = true, append(asked, l)
+			m.start(func() { l.replies <- l.read(q) })
 		}
-		if now := time.Now(); !p.asking && !now.Before(p.retryAt) {
-			q := m.question(p, withSlots, now)
-			p.asking, asked = true, append(asked, p)
-			m.tasks.Go(func() { p.replies <- p.link.read(q) })
+	}
+	for _, p := range nodes {
+		m.collect(&p.link)
+		m.collect(&p.slotsLink)
+		now := time.Now()
+		if now.Before(p.retryAt) {
+			continue
+		}
+		ask(&p.link, m.question(p, now))
+		if withSlots && p.last != nil && !p.last.own.replica() && p.slots.due(now) && now.After(p.refused[probeSlots].until) {
+			ask(&p.slotsLink, m.slotsQuestion(p))
 		}
 	}
 	enough, cancel := context.WithTimeout(m.ctx, monitorWait)
 	defer cancel()
-	for _, p := range asked {
+	for _, l := range asked {
 		select {
-		case r := <-p.replies:
-			m.take(p, r)
+		case r := <-l.replies:
+			m.take(l, r)
 		case <-enough.Done():
-			if len(p.replies) > 0 {
-				m.take(p, <-p.replies)
-			}
+			m.collect(l)
 		}
+	}
+}
+
+// collect takes a reply if it has arrived.
+func (m *monitor) collect(l *pollLink) {
+	select {
+	case r := <-l.replies:
+		m.take(l, r)
+	default:
 	}
 }
 
@@ -125,11 +159,14 @@ func (m *monitor) adopt() (added []*polled) {
 			p = m.newPolled(l.ID)
 			m.members[l.ID], added = p, append(added, p)
 		}
+		if p.listed != nil && p.listed.Linked != l.Linked { // it may have restarted with other users
+			p.retryAt = time.Time{}
+		}
 		p.listed, listed[l.ID] = l, true
 	}
 	for id, p := range m.members {
 		if !listed[id] {
-			p.link.end()
+			p.end()
 			delete(m.members, id)
 		}
 	}
@@ -154,18 +191,12 @@ func (m *monitor) dialAddress(p *polled) string {
 	return m.addressOf(p)
 }
 
-// connect opens a connection that ends with ctx. It always sends AUTH: otherwise the node's client certificate could
-// stand for a user with other permissions.
-func connect(ctx context.Context, addr string, source overview.Source) (c *conn, disconnect func(), err error) {
-	_, secure := source.Entry()
+// connect opens a connection that ends with ctx. Its first command must be AUTH, even without a password: otherwise
+// the node's client certificate could stand for a user with other permissions.
+func connect(ctx context.Context, addr string, secure *tls.Config) (c *conn, disconnect func(), err error) {
 	if c, err = dial(ctx, addr, credentials{tls: secure}); err != nil {
 		return nil, nil, err
 	}
 	stop := context.AfterFunc(ctx, c.close)
-	disconnect = func() { stop(); c.close() }
-	if _, err = c.do("AUTH", source.User, source.Password); err != nil {
-		disconnect()
-		return nil, nil, err
-	}
-	return c, disconnect, nil
+	return c, func() { stop(); c.close() }, nil
 }

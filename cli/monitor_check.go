@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -30,6 +31,9 @@ func (m *monitor) view(now time.Time) *polledView {
 		o.who.user = m.source.User
 	}
 	v := &polledView{view{flags: connectionFlags(o, func(string) string { return "" })}, map[*node]*polled{}}
+	if refusesUser(m.entry.err) { // the list of nodes is no longer this user's to see
+		return v
+	}
 	doubted := map[string]bool{}
 	for _, p := range m.all() {
 		if p.listed == nil {
@@ -44,6 +48,8 @@ func (m *monitor) view(now time.Time) *polledView {
 			for _, id := range p.last.doubted {
 				doubted[id] = true
 			}
+		case refusesUser(p.err) && m.entry.last != nil && p.listed.Linked && !p.listed.has("fail"):
+			n.err, n.conn, n.info, n.fingerprint = nil, &conn{}, new(""), m.entry.last.fingerprint // that is no fault of the cluster
 		case p.err == nil && (p.last != nil || now.Sub(p.since) >= monitorEvery):
 			n.err = unreachable(n.addr, context.DeadlineExceeded)
 		}
@@ -61,28 +67,41 @@ func (m *monitor) view(now time.Time) *polledView {
 }
 
 // problems lists the problems, and then the warnings.
-func (m *monitor) problems(v *polledView) []overview.Problem {
+func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
+	out := []overview.Problem{}
+	if len(v.alive()) == 0 {
+		return out
+	}
 	v.readZones()
 	waiting, weak := v.durabilityProblems(v.durability())
-	settled := m.settled(v, v.problems())
-	out := []overview.Problem{}
+	settled := m.settled(v, v.problems(), now)
 	for _, p := range slices.Concat(settled, v.divergedProblems(), waiting, m.settings.last.problems) {
 		out = append(out, p.overview(false))
 	}
-	for _, p := range slices.Concat(m.settings.last.warnings, v.zoneWarnings(), weak) {
+	if !slices.ContainsFunc(v.alive(), func(n *node) bool { return *n.info == "" }) { // else zones only seem to be missing
+		weak = append(v.zoneWarnings(), weak...)
+	}
+	for _, p := range slices.Concat(m.settings.last.warnings, weak) {
 		out = append(out, p.overview(true))
 	}
 	return out
 }
 
-// settled leaves out what nodes disagree on for a single round. They are not asked at the same instant, so every
-// slot migration would otherwise show as a problem.
-func (m *monitor) settled(v *polledView, found []problem) []problem {
-	before, failures := m.lastKinds, slices.ContainsFunc(v.nodes, func(n *node) bool { return n.err != nil })
-	m.lastKinds = map[string]bool{}
+// settled leaves out what nodes disagree on until all have been asked again. They are not asked at the same instant,
+// so every slot migration would otherwise show as a problem.
+func (m *monitor) settled(v *polledView, found []problem, now time.Time) []problem {
+	oldest, failures := now, false
+	for n, p := range v.polled {
+		if failures = failures || n.err != nil; m.current(p, now) && p.last.at.Before(oldest) {
+			oldest = p.last.at
+		}
+	}
+	before := m.firstSeen
+	m.firstSeen = map[string]time.Time{}
 	return slices.DeleteFunc(found, func(p problem) bool {
-		m.lastKinds[p.Kind] = true
-		return !before[p.Kind] && (p.Kind == kindDisagreement || p.Kind == kindOwners || p.Kind == kindOpen || p.Kind == kindUncovered && !failures)
+		m.firstSeen[p.Kind] = cmp.Or(before[p.Kind], now)
+		fleeting := p.Kind == kindDisagreement || p.Kind == kindOwners || p.Kind == kindOpen || p.Kind == kindUncovered && !failures
+		return fleeting && !oldest.After(m.firstSeen[p.Kind])
 	})
 }
 
@@ -102,57 +121,4 @@ func (p problem) overview(warning bool) overview.Problem {
 	}
 	out.Text = strings.Join(text, " ")
 	return out
-}
-
-const (
-	settingsEvery = 30 * time.Second
-	// settingsEveryIfRefused limits the entries in ACL LOG.
-	settingsEveryIfRefused = 10 * time.Minute
-)
-
-// settingsCheck runs session.settingProblems from time to time.
-type settingsCheck struct {
-	running chan settingsResult // nil: it does not
-	next    time.Time
-	last    settingsResult
-}
-
-type settingsResult struct {
-	problems, warnings []problem
-	notes              []string
-}
-
-func (m *monitor) checkSettings(v *polledView, now time.Time) {
-	c := &m.settings
-	select {
-	case c.last = <-c.running:
-		if c.running, c.next = nil, now.Add(max(settingsEvery, 4*m.interval())); len(c.last.notes) > 0 {
-			c.next = now.Add(settingsEveryIfRefused)
-		}
-	default:
-	}
-	if c.running != nil || now.Before(c.next) || len(v.alive()) == 0 {
-		return
-	}
-	own, addresses := &view{flags: v.flags}, map[*node]string{}
-	for _, n := range v.alive() {
-		twin := &node{line: n.line, addr: n.addr, lastDB: n.lastDB}
-		own.nodes, addresses[twin] = append(own.nodes, twin), m.dialAddress(v.polled[n])
-	}
-	result := make(chan settingsResult, 1)
-	c.running = result
-	m.tasks.Go(func() { result <- readSettings(m.ctx, m.source, own, addresses) })
-}
-
-func readSettings(ctx context.Context, source overview.Source, v *view, addresses map[*node]string) (r settingsResult) {
-	ctx, disconnect := context.WithCancel(ctx)
-	defer disconnect()
-	_ = v.each(v.nodes, func(n *node) (err error) { // the polls report a node that is unreachable
-		n.conn, _, err = connect(ctx, addresses[n], source)
-		return err
-	})
-	_, secure := source.Entry()
-	s := &session{ctx: ctx, o: options{who: credentials{source.User, source.Password, secure}}, out: &printer{notes: &r.notes}}
-	r.problems, r.warnings = s.settingProblems(v)
-	return r
 }

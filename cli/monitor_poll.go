@@ -2,8 +2,8 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,10 +32,10 @@ type polled struct {
 	id     string // "" for the entry, whose ID may change
 	listed *line  // in the monitor's topology; nil until the entry has replied
 
-	link    pollLink // belongs to the goroutine that asks, while asking is true
-	asking  bool
-	replies chan *reading // holds one
-	retryAt time.Time     // after the node has refused the user
+	// The slow reply of CLUSTER SLOT-STATS has its own connection, so that it does not make the node look stale.
+	link, slotsLink pollLink
+	end             context.CancelFunc // closes both
+	retryAt         time.Time          // after the node has refused the user
 
 	since   time.Time // when the monitor learned of it
 	last    *reading  // the latest successful one, or nil
@@ -52,9 +52,12 @@ type refusal struct {
 }
 
 func (m *monitor) newPolled(id string) *polled {
-	p := &polled{id: id, replies: make(chan *reading, 1), since: time.Now(), refused: map[probe]refusal{}}
-	p.link.source = m.source
-	p.link.ctx, p.link.end = context.WithCancel(m.ctx)
+	p := &polled{id: id, since: time.Now(), refused: map[probe]refusal{}}
+	ctx, end := context.WithCancel(m.ctx)
+	p.end = end
+	for _, l := range []*pollLink{&p.link, &p.slotsLink} {
+		*l = pollLink{node: p, ctx: ctx, source: m.source, replies: make(chan *reading, 1)}
+	}
 	return p
 }
 
@@ -65,8 +68,17 @@ type question struct {
 	commands [][]string
 }
 
-func (m *monitor) question(p *polled, withSlots bool, now time.Time) question {
+func (m *monitor) slotsQuestion(p *polled) question {
+	return question{p.id, m.dialAddress(p), []probe{probeNodes, probeSlots}, [][]string{
+		{"CLUSTER", "NODES"}, {"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)},
+	}}
+}
+
+func (m *monitor) question(p *polled, now time.Time) question {
 	q := question{id: p.id, addr: m.dialAddress(p)}
+	if p != m.entry && p.listed.has("noaddr") {
+		q.addr = ""
+	}
 	add := func(name probe, command ...string) {
 		if now.After(p.refused[name].until) {
 			q.probes, q.commands = append(q.probes, name), append(q.commands, command)
@@ -75,12 +87,10 @@ func (m *monitor) question(p *polled, withSlots bool, now time.Time) question {
 	add(probeNodes, "CLUSTER", "NODES")
 	add(probeInfo, "INFO", "server", "clients", "memory", "stats", "replication", "commandstats", "keyspace")
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
+	add(probeEvents, m.events.command(p.id)...)
 	if p.last == nil || !p.last.own.replica() {
 		add(probeState, "CLUSTER", "INFO")
 		add(probeMigrations, "CLUSTER", "GETSLOTMIGRATIONS")
-		if withSlots && p.slots.due(now) {
-			add(probeSlots, "CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count-1))
-		}
 	}
 	return q
 }
@@ -102,25 +112,41 @@ type reading struct {
 }
 
 // take records a reading.
-func (m *monitor) take(p *polled, r *reading) {
-	p.asking, p.err = false, r.err
-	if refusesUser(r.err) {
+func (m *monitor) take(l *pollLink, r *reading) {
+	p := l.node
+	l.asking = false
+	for name, text := range r.errors {
+		switch delete(p.refused, name); {
+		case isRefusal(text):
+			p.refused[name] = refusal{text, r.at.Add(deniedPause)}
+		case text != "":
+			p.refused[name] = refusal{text: text}
+		}
+	}
+	if l == &p.slotsLink {
+		if p.slots.add(r.slots); r.slots == nil {
+			p.slots = slotReadings{}
+		}
+		return
+	}
+	if p.err = r.err; refusesUser(r.err) {
 		p.last, p.slots, p.retryAt = nil, slotReadings{}, r.at.Add(deniedPause)
 	}
 	if r.err != nil {
+		clear(p.refused)
 		return
 	}
-	for name, text := range r.errors {
-		if delete(p.refused, name); isRefusal(text) {
-			p.refused[name] = refusal{text, r.at.Add(deniedPause)}
-		}
+	if r.own.replica() {
+		maps.DeleteFunc(p.refused, func(name probe, _ refusal) bool {
+			return name == probeState || name == probeMigrations || name == probeSlots
+		})
 	}
 	if p == m.entry {
 		m.topology = r.topology
 	}
+	m.events.add(p.id, r.events)
 	r.events = resp.Value{}
 	p.rates.add(r.info, r.at)
-	p.slots.add(r.slots)
 	p.last = r
 }
 
@@ -130,58 +156,6 @@ func isRefusal(reply string) bool {
 }
 
 func refusesUser(err error) bool { return isRefusal(errorReply(err)) }
-
-// pollLink is the connection to a polled node.
-type pollLink struct {
-	ctx    context.Context
-	end    context.CancelFunc // may be called from any goroutine
-	source overview.Source
-
-	conn       *conn // nil: not connected
-	disconnect func()
-}
-
-// read polls the node. A connection that the node has closed, as after CLIENT KILL or its timeout, is replaced at once.
-func (l *pollLink) read(q question) *reading {
-	reused, began := l.conn != nil, time.Now()
-	r, err := l.exchange(q)
-	if err != nil && reused && errorReply(err) == "" && time.Since(began) < patience {
-		r, err = l.exchange(q)
-	}
-	var reply *replyError
-	if errors.As(err, &reply) { // the advice names options of the command line
-		text, _, _ := strings.Cut(reply.text, "; ")
-		err = &replyError{reply.addr, text}
-	}
-	if err != nil {
-		return &reading{at: time.Now(), err: err}
-	}
-	return r
-}
-
-func (l *pollLink) exchange(q question) (r *reading, err error) {
-	if l.conn != nil && l.conn.addr != q.addr {
-		l.close()
-	}
-	if l.conn == nil {
-		if l.conn, l.disconnect, err = connect(l.ctx, q.addr, l.source); err != nil {
-			return nil, err
-		}
-	}
-	replies, err := l.conn.exchange(patience, q.commands)
-	if err == nil {
-		r, err = parseReading(q, replies)
-	}
-	if err != nil {
-		l.close()
-	}
-	return r, err
-}
-
-func (l *pollLink) close() {
-	l.disconnect()
-	l.conn = nil
-}
 
 func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 	r = &reading{at: time.Now(), errors: map[probe]string{}}

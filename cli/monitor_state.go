@@ -19,9 +19,12 @@ const eventsShown = 200
 func (m *monitor) state(v *polledView, now time.Time) *overview.State {
 	m.addSample(now)
 	st := &overview.State{
-		Time: now.UnixMilli(), Interval: m.interval().Milliseconds(), Problems: m.problems(v), Notes: m.notes(),
+		Time: now.UnixMilli(), Interval: m.interval().Milliseconds(), Problems: m.problems(v, now), Notes: m.notes(),
 		Nodes: []overview.Node{}, Migrations: []overview.Migration{}, SlowLog: []overview.SlowEntry{},
-		Events: []overview.Event{}, History: m.history,
+		Events: m.events.newest(eventsShown), History: m.history,
+	}
+	if len(v.nodes) == 0 {
+		st.Events, st.History = []overview.Event{}, []overview.Sample{}
 	}
 	byID := map[string]*polled{}
 	for n, p := range v.polled {
@@ -36,7 +39,7 @@ func (m *monitor) state(v *polledView, now time.Time) *overview.State {
 		if p.last != nil {
 			st.SlowLog = append(st.SlowLog, p.last.slowLog...)
 		}
-		if n.conn != nil && !n.replica() {
+		if m.current(p, now) && !n.replica() {
 			st.Migrations = append(append(st.Migrations, p.last.migrations...), keyByKeyMigrations(&n.line)...)
 		}
 	}
@@ -69,8 +72,8 @@ func describeNode(n *node, p, primary *polled) overview.Node {
 		out.Role, out.Primary = "replica", n.Primary
 	}
 	switch {
-	case refusesUser(n.err):
-		out.State, out.Error = overview.NodeDenied, n.err.Error()
+	case refusesUser(p.err):
+		out.State, out.Error = overview.NodeDenied, p.err.Error()
 	case n.err != nil:
 		out.State, out.Error = overview.NodeStale, n.err.Error()
 	case n.conn == nil:
@@ -110,23 +113,27 @@ func describeNode(n *node, p, primary *polled) overview.Node {
 
 // health sums the cluster up. A primary that the monitor cannot read counts as serving while its peers are linked to it.
 func (m *monitor) health(v *polledView, problems []overview.Problem) overview.Health {
-	if len(v.nodes) == 0 {
-		text := "Connecting to the cluster."
+	if len(v.alive()) == 0 {
+		text := "Waiting for this node to reply."
 		if m.entry.err != nil {
-			text = fmt.Sprintf("The list of nodes cannot be read: %v", m.entry.err)
+			text = fmt.Sprintf("The state of the cluster cannot be read: %v", m.entry.err)
 		}
 		return overview.Health{Status: overview.Unknown, Text: text}
 	}
 	var served slots.Set
 	primaries, replicas := 0, 0
 	for _, n := range v.nodes {
-		p := v.polled[n]
 		if n.replica() {
 			replicas++
-		} else if primaries++; n.conn != nil && !p.last.down {
+			continue
+		}
+		primaries++
+		switch p, reply := v.polled[n], errorReply(n.err); {
+		case strings.HasPrefix(reply, "LOADING"), strings.HasPrefix(reply, "BUSY"):
+		case n.conn != nil && (p.last == nil || !p.last.down):
 			served.Union(&n.Slots)
 			served.Union(&p.listed.Slots) // a migration may have ended between two replies
-		} else if n.conn == nil && (refusesUser(n.err) && !p.listed.has("fail") || v.seenAlive(n)) {
+		case n.conn == nil && v.seenAlive(n):
 			served.Union(&n.Slots)
 		}
 	}
@@ -162,11 +169,17 @@ func grouped(n int) string {
 func (m *monitor) notes() []string {
 	all, refusing := m.all(), map[string]int{}
 	for _, p := range all {
+		if refusesUser(p.err) {
+			refusing["This user is refused"]++
+		}
 		for name, r := range p.refused {
-			if strings.HasPrefix(r.text, "NOPERM") {
+			switch {
+			case strings.HasPrefix(r.text, "NOPERM"):
 				refusing[fmt.Sprintf("This user may not run %s", name)]++
-			} else {
+			case isRefusal(r.text):
 				refusing[fmt.Sprintf("%s is not available", name)]++
+			default:
+				refusing[fmt.Sprintf("%s fails with %q", name, r.text)]++
 			}
 		}
 	}

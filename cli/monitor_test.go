@@ -25,7 +25,8 @@ type polledCluster struct {
 	addrs []string
 	rows  []string // of CLUSTER NODES, without the myself flag
 
-	hung sync.Map // indexes of the nodes that no longer reply
+	refusing sync.Map // by index: the error that a node gives to every command
+	hung     sync.Map // indexes of the nodes that no longer reply
 }
 
 func polledID(i int) string { return fmt.Sprintf("%040x", i+1) }
@@ -65,7 +66,10 @@ func (c *polledCluster) serve(i int, nc net.Conn) {
 			continue
 		}
 		var w resp.Writer
+		refusal, refuses := c.refusing.Load(i)
 		switch name := command.Elems[0].Str; {
+		case refuses:
+			w.Error(refusal.(string))
 		case name == "AUTH":
 			w.OK()
 		case name == "INFO":
@@ -146,6 +150,43 @@ func TestMonitorGoesOnWithoutAHungNode(t *testing.T) {
 	require.Contains(t, st.Problems[0].Text, "unreachable (timeout)")
 }
 
+func TestMonitorWithoutAReplyOfItsOwnNode(t *testing.T) {
+	t.Parallel()
+	for _, reply := range []string{"NOPERM no", "LOADING now", "BUSY script", ""} {
+		c := startPolledCluster(t, 2)
+		if c.refusing.Store(0, reply); reply == "" {
+			c.hung.Store(0, true)
+		}
+		st := c.monitor(t)(func(st *overview.State) bool { return strings.Contains(st.Health.Text, reply) })
+		require.Equal(t, overview.Unknown, st.Health.Status)
+		require.Empty(t, st.Nodes)
+	}
+}
+
+func TestMonitorWithAPrimaryThatRefuses(t *testing.T) {
+	t.Parallel()
+	for reply, want := range map[string]overview.Status{"WRONGPASS no": overview.Healthy, "LOADING now": overview.Down} {
+		c := startPolledCluster(t, 4)
+		until := c.monitor(t)
+		until(allAnswer)
+		c.refusing.Store(2, reply)
+		st := until(func(st *overview.State) bool {
+			return strings.Contains(st.Nodes[2].Error, reply) && st.Health.Status == want
+		})
+		require.Equal(t, want == overview.Healthy, len(st.Problems) == 0, st.Problems)
+		require.Equal(t, want == overview.Healthy, st.Nodes[2].Metrics == nil, "a refused user keeps nothing")
+	}
+}
+
+func TestPanicEndsOnlyTheMonitor(t *testing.T) {
+	source := overview.Source{Entry: func() (string, *tls.Config) { return "", nil }}
+	require.ErrorContains(t, Monitor(t.Context(), source, nil), "panic")
+	m := newMonitor(t.Context(), source, nil)
+	m.start(func() { _ = new(view).each([]*node{nil}, func(n *node) error { return n.err }) })
+	m.tasks.Wait()
+	require.ErrorContains(t, context.Cause(m.ctx), "panic")
+}
+
 func BenchmarkMonitorFiveHundredNodes(b *testing.B) {
 	until := startPolledCluster(b, 500).monitor(b)
 	for b.Loop() {
@@ -199,13 +240,15 @@ func FuzzParseReading(f *testing.F) {
 			return
 		}
 		m := newMonitor(t.Context(), overview.Source{Entry: func() (string, *tls.Config) { return ":1", nil }}, nil)
-		q := m.question(m.entry, true, time.Now())
+		q := m.question(m.entry, time.Now())
+		q.probes = append(q.probes, probeSlots)
 		replies := []resp.Value{{Str: nodes}}
 		for range q.probes[1:] {
 			replies = append(replies, v)
 		}
 		if r, err := parseReading(q, replies); err == nil {
-			m.take(m.entry, r)
+			m.take(&m.entry.link, r)
+			m.take(&m.entry.slotsLink, r)
 			m.adopt()
 			_, err = json.Marshal([]any{m.state(m.view(r.at), r.at), m.slotValues(r.at)[2].Values[:10]})
 			require.NoError(t, err)

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"clusternode/slots"
 )
@@ -178,10 +180,20 @@ func (v *view) close() {
 func (v *view) each(nodes []*node, f func(*node) error) error {
 	errs := make([]error, len(nodes))
 	var all sync.WaitGroup
+	var panicked atomic.Value // passed on to the caller, which may be a monitor inside a server
 	for i, n := range nodes {
-		all.Go(func() { errs[i] = f(n) })
+		all.Go(func() {
+			defer func() {
+				if p := recover(); p != nil {
+					panicked.Store(fmt.Sprintf("%v\n%s", p, debug.Stack()))
+				}
+			}()
+			errs[i] = f(n)
+		})
 	}
-	all.Wait()
+	if all.Wait(); panicked.Load() != nil {
+		panic(panicked.Load())
+	}
 	return errors.Join(errs...)
 }
 

@@ -200,6 +200,12 @@ func TestUserSeesWhatEachNodeAllows(t *testing.T) {
 
 	do(t, nodes[0], "ACL", "SETUSER", "ann", "-slowlog|get")
 	ann.await(func(st *overview.State) bool { return len(st.SlowLog) == 0 })
+	do(t, nodes[2], "CONFIG", "SET", "requirepass", "secret")
+	admin.await(func(st *overview.State) bool { return nodeAt(st, nodes[2]).State == overview.NodeDenied })
+	do(t, nodes[0], "ACL", "SETUSER", "ann", "-@all")
+	ann.await(func(st *overview.State) bool {
+		return st.Health.Status == overview.Unknown && len(st.Nodes)+len(st.Events)+len(st.History) == 0
+	})
 	do(t, nodes[0], "ACL", "SETUSER", "ann", "off")
 	require.Equal(t, 401, ann.get("state", new(any)))
 	do(t, nodes[0], "CONFIG", "SET", "requirepass", "secret")

@@ -41,7 +41,7 @@ var assets embed.FS
 
 // OpenDashboard is Open for dashboard-port, and follows it.
 func (s *Server) OpenDashboard(host DashboardHost, monitor Monitor) error {
-	s.feeds.monitor, s.feeds.entry = monitor, host.Entry
+	s.feeds.monitor, s.feeds.entry, s.feeds.log = monitor, host.Entry, s.log
 	api := &api{host: host, feeds: &s.feeds}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, req *http.Request) { serveAsset(w, req, "index.html") })
@@ -64,7 +64,7 @@ func (s *Server) readHostNames() error {
 
 func (s *Server) moveDashboard() error {
 	if s.cfg.Int("dashboard-port") == 0 {
-		s.feeds.endAll()
+		defer s.feeds.endAll()
 	} else if !s.cfg.Bool("cluster-enabled") {
 		return errtext.Phrase("dashboard-port requires cluster-enabled yes")
 	}
@@ -114,13 +114,17 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 // knownHost reports whether a Host header has an IP address or one of the names. With any other name, a foreign page
 // that has pointed its own name at this node (DNS rebinding) could read the API.
 func knownHost(header string, names []string) bool {
-	host, _, err := net.SplitHostPort(header)
-	if err != nil {
-		host = strings.TrimSuffix(strings.TrimPrefix(header, "["), "]")
-	}
+	host := hostOf(header)
 	if _, err := netip.ParseAddr(host); err == nil {
 		return true
 	}
-	host = strings.TrimSuffix(host, ".")
-	return host != "" && slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(host, strings.TrimSuffix(name, ".")) })
+	return host != "" && slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(host, hostOf(name)) })
+}
+
+// hostOf removes the port, brackets and a final dot.
+func hostOf(name string) string {
+	if host, _, err := net.SplitHostPort(name); err == nil {
+		name = host
+	}
+	return strings.TrimSuffix(strings.TrimSuffix(strings.TrimPrefix(name, "["), "]"), ".")
 }

@@ -48,7 +48,7 @@ func (n *testNode) Authenticate(user, password string) bool {
 	return want == password || !has && user == "default"
 }
 
-func (n *testNode) monitor(ctx context.Context, source overview.Source, sink overview.Sink) {
+func (n *testNode) monitor(ctx context.Context, source overview.Source, sink overview.Sink) error {
 	n.started.Add(1)
 	n.polling.Add(1)
 	defer n.polling.Add(-1)
@@ -58,6 +58,7 @@ func (n *testNode) monitor(ctx context.Context, source overview.Source, sink ove
 			sink.SetSlots([]overview.SlotValues{{Metric: overview.SlotKeys, Values: []float64{7}}})
 		}
 	}
+	return ctx.Err()
 }
 
 func openNode(t *testing.T) *testNode {
@@ -115,7 +116,7 @@ func TestPageAndHeaders(t *testing.T) {
 
 func TestHostNames(t *testing.T) {
 	n := openNode(t)
-	require.NoError(t, n.cfg.Set([]config.Pair{{Name: "dashboard-hosts", Value: "a.example b.example"}}, true))
+	require.NoError(t, n.cfg.Set([]config.Pair{{Name: "dashboard-hosts", Value: "a.example b.example:8443"}}, true))
 	for host, status := range map[string]int{
 		"localhost": 200, "192.0.2.1:80": 200, "[::1]:80": 200, "[::1]": 200, "B.example.:80": 200,
 		"": 421, ":80": 421, "c.example": 421, "a.example.c.example": 421, "127.0.0.1.c.example:80": 421, "localhost.c.example": 421,
@@ -197,10 +198,11 @@ func TestFeedsAreLimited(t *testing.T) {
 		require.NoError(t, err)
 		f.viewed = time.Now().Add(time.Hour)
 	}
-	require.Equal(t, 503, n.request("GET /api/v1/state").Code)
+	require.Equal(t, 503, n.request("GET /api/v1/state", "Basic", ":more").Code)
 	n.feeds.byLogin[login{"default", "3"}].viewed = time.Time{}
-	require.Equal(t, 200, n.request("GET /api/v1/state").Code)
+	require.Equal(t, 200, n.request("GET /api/v1/state", "Basic", ":more").Code)
 	require.Len(t, n.feeds.byLogin, maxFeeds)
+	require.Equal(t, 200, n.request("GET /api/v1/state").Code, "an anonymous viewer is always served")
 }
 
 func TestDashboardNeedsACluster(t *testing.T) {

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"clusternode/internal/overview"
+	"clusternode/internal/redislog"
 )
 
-// Monitor polls a cluster until ctx ends.
-type Monitor func(ctx context.Context, source overview.Source, sink overview.Sink)
+// Monitor polls a cluster until ctx ends or it fails, and returns the cause.
+type Monitor func(ctx context.Context, source overview.Source, sink overview.Sink) error
 
 const (
 	// maxFeeds bounds the polling: each feed has a connection to every node.
@@ -28,6 +29,7 @@ const (
 type feeds struct {
 	// constant after OpenDashboard
 	monitor Monitor
+	log     *redislog.Logger
 	entry   func() (string, *tls.Config)
 
 	running sync.WaitGroup
@@ -68,7 +70,7 @@ func (fs *feeds) view(who login) (*feed, error) {
 	switch {
 	case fs.closed:
 		return nil, errors.New("the node is shutting down")
-	case f == nil && !fs.makeRoom():
+	case f == nil && who != anonymous && !fs.makeRoom():
 		return nil, errors.New("too many different users have the dashboard of this node open: use that of another node")
 	case f == nil:
 		f = fs.start(who)
@@ -91,18 +93,25 @@ func (fs *feeds) makeRoom() bool {
 func (fs *feeds) start(who login) *feed {
 	f := &feed{ready: make(chan struct{})}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
-	f.linger = time.AfterFunc(feedLinger, func() {
+	end := func() {
 		fs.mu.Lock()
 		defer fs.mu.Unlock()
 		if fs.byLogin[who] == f {
 			fs.endLocked(who)
 		}
-	})
+	}
+	f.linger = time.AfterFunc(feedLinger, end)
 	if fs.byLogin == nil {
 		fs.byLogin = map[login]*feed{}
 	}
 	fs.byLogin[who] = f
-	fs.running.Go(func() { fs.monitor(f.ctx, overview.Source{Entry: fs.entry, User: who.User, Password: who.Password}, f) })
+	fs.running.Go(func() {
+		err := fs.monitor(f.ctx, overview.Source{Entry: fs.entry, User: who.User, Password: who.Password}, f)
+		if f.ctx.Err() == nil {
+			fs.log.Warning("The dashboard's polling has failed, and restarts with the next request: %v", err)
+			end()
+		}
+	})
 	return f
 }
 

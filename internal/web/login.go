@@ -53,7 +53,9 @@ func (a *api) logIn(w http.ResponseWriter, req *http.Request) {
 
 func (a *api) logOut(w http.ResponseWriter, req *http.Request) {
 	token, _ := bearerToken(req)
-	a.sessions.end(token)
+	if who, last := a.sessions.end(token); last {
+		a.feeds.end(who)
+	}
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -157,8 +159,15 @@ func (s *sessions) find(token string, now time.Time) (login, bool) {
 	return found.who, true
 }
 
-func (s *sessions) end(token string) {
+// end ends a session, and reports whether it was the last one of its login.
+func (s *sessions) end(token string) (who login, last bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.byToken, sha256.Sum256([]byte(token)))
+	key := sha256.Sum256([]byte(token))
+	ended := s.byToken[key]
+	if ended == nil {
+		return login{}, false
+	}
+	delete(s.byToken, key)
+	return ended.who, !slices.ContainsFunc(slices.Collect(maps.Values(s.byToken)), func(o *session) bool { return o.who == ended.who })
 }
