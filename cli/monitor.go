@@ -34,10 +34,12 @@ type monitor struct {
 	members  map[string]*polled // the other nodes, by ID
 	topology []line             // the entry's last CLUSTER NODES reply
 
-	events    eventLog
-	history   []overview.Sample
-	settings  settingsCheck
-	firstSeen map[string]time.Time // by kind: since when every round has found such a problem
+	events       eventLog
+	history      []overview.Sample
+	settings     settingsCheck
+	slotsSet     time.Time            // when the sink last got the values of slots
+	slotsChanged bool                 // since then
+	firstSeen    map[string]time.Time // by kind: since when every round has found such a problem
 }
 
 // Monitor polls a cluster until ctx ends, and reports its state. It returns why it has ended, which may also be a
@@ -98,7 +100,8 @@ func (m *monitor) round() {
 	v := m.view(now)
 	m.checkSettings(v, now)
 	m.sink.SetState(m.state(v, now))
-	if withSlots {
+	if withSlots && (m.slotsChanged || now.Sub(m.slotsSet) > slotsEvery) {
+		m.slotsChanged, m.slotsSet = false, now
 		m.sink.SetSlots(m.slotValues(now))
 	}
 }

@@ -1,14 +1,22 @@
 package cli
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
 	"clusternode/internal/overview"
+	"clusternode/internal/safetext"
+	"clusternode/resp"
+	"clusternode/slots"
 )
+
+// pollBuffer holds the replies of a usual poll.
+const pollBuffer = 32 << 10
 
 // pollLink is a connection to a polled node.
 type pollLink struct {
@@ -50,22 +58,49 @@ func (l *pollLink) exchange(q question) (r *reading, err error) {
 		if l.conn, l.disconnect, err = connect(l.ctx, q.addr, secure); err != nil {
 			return nil, err
 		}
+		// Alone, so that the error of a node that closes the connection, as at maxclients, is not lost.
+		if _, err = l.conn.do("AUTH", l.source.User, l.source.Password); err != nil {
+			l.close()
+			return nil, err
+		}
+		l.conn.in = bufio.NewReaderSize(l.conn.nc, pollBuffer)
 	}
-	if _, err = l.conn.do("AUTH", l.source.User, l.source.Password); err == nil {
-		r, err = l.ask(q)
-	}
-	if err != nil {
+	if r, err = l.ask(q); err != nil {
 		l.close()
 	}
 	return r, err
 }
 
 func (l *pollLink) ask(q question) (*reading, error) {
-	replies, err := l.conn.exchange(patience, q.commands)
-	if err != nil {
+	auth := []string{"AUTH", l.source.User, l.source.Password}
+	replies, err := l.conn.exchange(patience, append([][]string{auth}, q.commands...))
+	switch {
+	case err != nil:
+		return nil, err
+	case replies[0].IsError(): // the other commands may have run as the earlier user
+		return nil, &replyError{q.addr, replies[0].Str}
+	case q.slots:
+		return l.askSlots()
+	}
+	return parseReading(q, replies[1:])
+}
+
+func (l *pollLink) askSlots() (*reading, error) {
+	var w resp.Writer
+	w.Strings([]string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)})
+	if _, err := l.conn.send(patience, w.Buf, 0); err != nil {
 		return nil, err
 	}
-	return parseReading(q, replies)
+	r := &reading{at: time.Now(), errors: map[probe]string{probeSlots: ""}}
+	first, err := l.conn.in.Peek(1)
+	if err == nil && first[0] == '-' {
+		var reply resp.Value
+		reply, err = resp.ReadValue(l.conn.in, resp.DefaultReplyLimits)
+		r.errors[probeSlots] = safetext.Line(reply.Str)
+	} else if err == nil {
+		r.slots, err = readSlotStats(l.conn.in)
+	}
+	return r, err
 }
 
 func (l *pollLink) close() {

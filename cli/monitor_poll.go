@@ -11,7 +11,6 @@ import (
 
 	"clusternode/internal/overview"
 	"clusternode/resp"
-	"clusternode/slots"
 )
 
 // probe is one of the commands of a poll.
@@ -66,12 +65,11 @@ type question struct {
 	id, addr string
 	probes   []probe
 	commands [][]string
+	slots    bool // it asks only for CLUSTER SLOT-STATS
 }
 
 func (m *monitor) slotsQuestion(p *polled) question {
-	return question{p.id, m.dialAddress(p), []probe{probeNodes, probeSlots}, [][]string{
-		{"CLUSTER", "NODES"}, {"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)},
-	}}
+	return question{id: p.id, addr: m.dialAddress(p), slots: true}
 }
 
 func (m *monitor) question(p *polled, now time.Time) question {
@@ -124,6 +122,7 @@ func (m *monitor) take(l *pollLink, r *reading) {
 		}
 	}
 	if l == &p.slotsLink {
+		m.slotsChanged = true
 		if p.slots.add(r.slots); r.slots == nil {
 			p.slots = slotReadings{}
 		}
@@ -189,8 +188,6 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 			r.slowLog = slowEntries(r.own.ID, v)
 		case probeEvents:
 			r.events = v
-		case probeSlots:
-			r.slots = parseSlotStats(v, r.at)
 		}
 	}
 	return r, nil

@@ -1,51 +1,78 @@
 package cli
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"errors"
+	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"clusternode/internal/overview"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
 // slotsEvery is the pause between two polls of CLUSTER SLOT-STATS, whose replies have up to 200,000 elements in all.
-const slotsEvery = 5 * time.Second
+const slotsEvery = 9 * time.Second
 
 // slotReading is a CLUSTER SLOT-STATS reply.
 type slotReading struct {
 	at    time.Time
 	usage bool // the node has cluster-slot-stats-enabled
 	keys  int64
-	stats map[slots.Slot]slotStat
+	stats []slotStat // by ascending slot
 }
 
-type slotStat struct{ keys, memory, microseconds int64 }
+type slotStat struct {
+	slot                       slots.Slot
+	keys, memory, microseconds int64
+}
 
-func parseSlotStats(reply resp.Value, at time.Time) *slotReading {
-	r := &slotReading{at: at, stats: make(map[slots.Slot]slotStat, min(len(reply.Elems), slots.Count))}
-	for _, entry := range reply.Elems {
-		if len(entry.Elems) < 2 {
-			continue
+var errSlotStats = errors.New("malformed reply to CLUSTER SLOT-STATS")
+
+// readSlotStats reads a reply that is not an error. resp.ReadValue would allocate several times for each element.
+func readSlotStats(in *bufio.Reader) (r *slotReading, err error) {
+	// next returns a line without its end. It is valid until the next call.
+	next := func() []byte {
+		var row []byte
+		if err == nil {
+			row, err = in.ReadSlice('\n')
 		}
-		slot, valid := slots.ParseSlot([]byte(entry.Elems[0].Str))
-		if !valid {
-			continue
-		}
-		var s slotStat
-		for f := entry.Elems[1].Elems; len(f) >= 2; f = f[2:] {
-			switch value := max(integerOf(f[1]), 0); f[0].Str {
-			case measures["keys"]:
-				s.keys = value
-			case measures["memory"]:
-				s.memory, r.usage = value, true
-			case measures["load"]:
-				s.microseconds = value
+		return bytes.TrimRight(row, "\r\n")
+	}
+	number := func(kind byte, limit int64) int64 {
+		if row := next(); len(row) > 0 && row[0] == kind {
+			if n, bad := strconv.ParseInt(string(row[1:]), 10, 64); bad == nil && n >= 0 && n <= limit {
+				return n
 			}
 		}
-		r.stats[slot], r.keys = s, r.keys+s.keys
+		err = cmp.Or(err, errSlotStats)
+		return 0
 	}
-	return r
+	r = &slotReading{at: time.Now(), stats: make([]slotStat, number('*', slots.Count))}
+	for i := range r.stats {
+		s := &r.stats[i]
+		number('*', 2)
+		s.slot = slots.Slot(number(':', slots.Count-1))
+		for range number('*', 1000) / 2 {
+			number('$', 1000)
+			var ignored int64
+			field := &ignored
+			switch string(next()) {
+			case "key-count":
+				field = &s.keys
+			case "memory-bytes":
+				field, r.usage = &s.memory, true
+			case "cpu-usec":
+				field = &s.microseconds
+			}
+			*field = number(':', math.MaxInt64/slots.Count)
+		}
+		r.keys += s.keys
+	}
+	return r, err
 }
 
 // slotReadings are the two latest readings of a node. Load is their difference.
@@ -65,16 +92,19 @@ func (s *slotReadings) add(r *slotReading) {
 }
 
 // load is a slot's microseconds per second, or -1.
-func (s *slotReadings) load(slot slots.Slot) float64 {
+func (s *slotReadings) load(now slotStat) float64 {
 	if s.before == nil || !s.before.usage || !s.last.at.After(s.before.at) {
 		return -1
 	}
-	was, had := s.before.stats[slot]
-	if grown := s.last.stats[slot].microseconds - was.microseconds; had && grown >= 0 {
-		return float64(grown) / s.last.at.Sub(s.before.at).Seconds()
+	at, had := slices.BinarySearchFunc(s.before.stats, now.slot, func(o slotStat, slot slots.Slot) int { return cmp.Compare(o.slot, slot) })
+	if !had || now.microseconds < s.before.stats[at].microseconds {
+		return -1
 	}
-	return -1
+	return hundredths(float64(now.microseconds-s.before.stats[at].microseconds) / s.last.at.Sub(s.before.at).Seconds())
 }
+
+// hundredths rounds a value, to keep the JSON short.
+func hundredths(v float64) float64 { return math.Round(100*v) / 100 }
 
 // slotValues combines the readings of the primaries that reply.
 func (m *monitor) slotValues(now time.Time) []overview.SlotValues {
@@ -89,16 +119,17 @@ func (m *monitor) slotValues(now time.Time) []overview.SlotValues {
 			continue
 		}
 		dataset := float64(InfoNumber(p.last.info, "used_memory_dataset"))
-		for slot, s := range r.stats {
+		for _, s := range r.stats {
+			slot := s.slot
 			if !p.last.own.Slots.Has(slot) {
 				continue
 			}
 			switch keys.Values[slot] = float64(s.keys); {
 			case r.usage:
-				memory.Values[slot], load.Values[slot] = float64(s.memory), p.slots.load(slot)
+				memory.Values[slot], load.Values[slot] = float64(s.memory), p.slots.load(s)
 			case p.last.info != "":
 				share := float64(s.keys) / float64(max(r.keys, 1))
-				memory.Values[slot], load.Values[slot] = share*dataset, share*p.rates.perSecond.microseconds
+				memory.Values[slot], load.Values[slot] = math.Round(share*dataset), hundredths(share*p.rates.perSecond.microseconds)
 				memory.Estimated, load.Estimated = true, true
 			}
 		}

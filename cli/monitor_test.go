@@ -231,7 +231,7 @@ func TestProblemCommands(t *testing.T) {
 
 // FuzzParseReading gives the same reply to every probe. The result must have a JSON form.
 func FuzzParseReading(f *testing.F) {
-	f.Add("a :1@2 myself,master - 0 0 1 connected 0-9 [5->-b]\nb", []byte("*1\r\n*2\r\n:5\r\n*2\r\n+key-count\r\n:1\r\n"))
+	f.Add("a :1@2 myself,master - 0 0 1 connected 0-9 [5->-b]\nb", []byte("*1\r\n*2\r\n:5\r\n*2\r\n$9\r\nkey-count\r\n:1\r\n"))
 	f.Add("a :1@2 myself,master - 0 0 1 connected", []byte("*1\r\n*6\r\n+operation\r\n+EXPORT\r\n+message\r\n+1 of 0 keys sent\r\n+slot_ranges\r\n+1-2\r\n"))
 	f.Add("a :1@2 myself,slave b 0 0 1 connected", []byte("+cmdstat_a:calls=1,usec=\r\n"))
 	f.Fuzz(func(t *testing.T, nodes string, raw []byte) {
@@ -241,14 +241,15 @@ func FuzzParseReading(f *testing.F) {
 		}
 		m := newMonitor(t.Context(), overview.Source{Entry: func() (string, *tls.Config) { return ":1", nil }}, nil)
 		q := m.question(m.entry, time.Now())
-		q.probes = append(q.probes, probeSlots)
 		replies := []resp.Value{{Str: nodes}}
 		for range q.probes[1:] {
 			replies = append(replies, v)
 		}
 		if r, err := parseReading(q, replies); err == nil {
 			m.take(&m.entry.link, r)
-			m.take(&m.entry.slotsLink, r)
+			if stats, err := readSlotStats(bufio.NewReader(bytes.NewReader(raw))); err == nil {
+				m.take(&m.entry.slotsLink, &reading{slots: stats})
+			}
 			m.adopt()
 			_, err = json.Marshal([]any{m.state(m.view(r.at), r.at), m.slotValues(r.at)[2].Values[:10]})
 			require.NoError(t, err)
