@@ -6,7 +6,7 @@ COMMANDS ?= 100000
 CHAOSTIME ?= 5m
 TRIALS ?= 10
 
-.PHONY: help build dist test race soak fuzz sim diff chaos failover busy clients docker compat bench docs lint run
+.PHONY: help build dist test race soak fuzz sim diff chaos failover busy clients browser docker compat bench docs lint run
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
@@ -48,6 +48,9 @@ busy: ## check that CHAOSTIME (5m) of full load causes no cluster or Sentinel fa
 
 clients: ## test client libraries, applications and the Redis tools
 	.ci/clients
+
+browser: ## test the dashboard in headless Chromium; accepts SCREENSHOTS
+	.ci/browser
 
 docker: ## test the Compose files with a Docker engine
 	.ci/docker

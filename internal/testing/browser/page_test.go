@@ -1,0 +1,258 @@
+//go:build browser
+
+package browser
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"clusternode/internal/overview"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
+)
+
+// colorsIn counts the colors of the map in a row of slots. A pattern has more than one.
+func (p *tab) colorsIn(first, last int) int {
+	p.t.Helper()
+	p.settle()
+	return value[int](p, `(c => new Set(new Uint32Array(c.getContext('2d').getImageData(
+		args[0] % 256 / 256 * c.width, (Math.floor(args[0] / 256) + 0.5) / 64 * c.height, (args[1] - args[0]) / 256 * c.width, 1).data.buffer)).size)($('#map canvas'))`,
+		first, last)
+}
+
+func TestFailureAndMigrationAreMarked(t *testing.T) {
+	t.Parallel()
+	m := startMock(t, healthyState(4))
+	p := open(t, m.url)
+	p.see("#health", "Healthy")
+	p.see("#charts", "Commands/s", "Latency", "Memory", "GiB", "Hit rate")
+	p.see("#shards [data-role=replica]", "zone-b", "In sync", "lag 512 B")
+	p.see("#timeline .empty")
+	p.see("#slowlog .empty")
+	require.Equal(t, 4, p.count("#charts canvas"))
+	require.Equal(t, 1, p.colorsIn(3400, 3500))
+	require.Equal(t, 1, p.colorsIn(8800, 8900))
+
+	m.change(func(s *overview.State) {
+		failShard(s, 2)
+		s.Nodes[6].Slots[0][1] = 16000
+		s.Migrations = []overview.Migration{
+			{Source: s.Nodes[0].ID, Target: s.Nodes[2].ID, Slots: [][2]int{{3000, 4095}}, Atomic: true, State: "snapshot", Progress: new(0.62)},
+			{Source: s.Nodes[2].ID, Target: s.Nodes[6].ID, Slots: [][2]int{{7000, 7000}}, State: "migrating"},
+		}
+	})
+	p.see("#health", "Down")
+	p.see("#shards .severity-2", "Failed, stale", "replied 42 s ago", "connection refused", "Link down")
+	p.see("#migrations li", "10.0.0.1:6379 → 10.0.0.2:6379", "3000–4095", "62%")
+	p.see("#migrations li", "key by key", "Progress unknown")
+	p.see("#map-legend", "Migrating", "4,479 slots")
+	require.Greater(t, p.colorsIn(3400, 3500), 1, "migrating")
+	require.Greater(t, p.colorsIn(8800, 8900), 1, "failed")
+	require.Greater(t, p.colorsIn(16200, 16300), 1, "uncovered")
+	p.screenshot("mock-failure")
+	p.preferScheme("dark")
+	p.screenshot("mock-failure-dark")
+	p.requireFit("mock-failure-dark")
+
+	p.focus("#map")
+	p.keys(strings.Repeat(kb.ArrowDown, 12) + kb.ArrowRight)
+	p.see("#map-readout", "Slot 3073", "owned by 10.0.0.1:6379", "migrating to 10.0.0.2:6379")
+	p.keys(kb.End)
+	p.see("#map-readout", "Slot 16383", "no owner")
+	at := value[[]float64](p, "(r => [r.left + r.width * 10.5 / 256, r.top + r.height * 33.5 / 64])($('#map').getBoundingClientRect())")
+	p.do(chromedp.MouseEvent("mouseMoved", at[0], at[1]))
+	p.see("#map-readout", "Slot 8458", "10.0.0.3:6379 (failed)")
+
+	p.focus(".plot")
+	p.keys(kb.Home)
+	p.see(".chart", "64,000", "at ")
+
+	p.await("(navigator.clipboard.writeText = async text => { window.copied = text })")
+	// The button says "Copied" only briefly.
+	p.await("(new MutationObserver(() => window.label ??= $('#problems button').textContent).observe($('#problems button'), {characterData: true, subtree: true}), true)")
+	p.press("#problems button")
+	p.await("window.label === 'Copied'")
+	require.Equal(t, m.state.Problems[0].Commands[0], value[string](p, "window.copied"))
+
+	// A page on plain HTTP has no Clipboard API.
+	p.await("(delete Navigator.prototype.clipboard, document.oncopy = () => { window.selected = getSelection().toString() })")
+	p.press("#problems button")
+	p.await("window.selected === window.copied")
+}
+
+func TestSlotMetricsAreReadOnlyWhileShown(t *testing.T) {
+	t.Parallel()
+	m := startMock(t, healthyState(3))
+	p := open(t, m.url)
+	p.see("#health", "Healthy")
+	require.Zero(t, m.read(&m.slotReads))
+
+	p.colorBy("keys")
+	p.see("#map-legend", "slot 4242 (900 keys)", "Unknown")
+	require.Greater(t, p.colorsIn(3400, 3500), 3)
+	p.keys(kb.ArrowRight)
+	p.see("#map-legend", "slot 4242 (900 B)", "Estimated", "cluster-slot-stats-enabled")
+	p.screenshot("mock-memory")
+
+	p.colorBy("owner")
+	p.see("#map-legend", "10.0.0.1:6379")
+	awaitPolls := func(n int) {
+		n += m.read(&m.polls)
+		eventually(t, "polls of the state", func() bool { return m.read(&m.polls) >= n })
+	}
+	awaitPolls(2) // A request may have been under way.
+	reads := m.read(&m.slotReads)
+	awaitPolls(3)
+	require.Equal(t, reads, m.read(&m.slotReads))
+	require.Positive(t, m.read(&m.unchanged), "the page sends If-None-Match")
+}
+
+func TestHiddenTabDoesNotPoll(t *testing.T) {
+	t.Parallel()
+	m := startMock(t, healthyState(1))
+	p := open(t, m.url)
+	p.see("#health", "Healthy")
+	require.Zero(t, value[int](p, `await new Promise(done => {
+		let requests = 0;
+		const original = fetch;
+		window.fetch = (...request) => (requests++, original(...request));
+		Object.defineProperty(document, 'hidden', {value: true, configurable: true});
+		setTimeout(() => done(requests), 2500);
+	})`))
+	m.change(func(s *overview.State) { failShard(s, 0) })
+	p.await("(delete document.hidden, document.dispatchEvent(new Event('visibilitychange')))")
+	p.see("#health", "Down")
+}
+
+func TestThemes(t *testing.T) {
+	t.Parallel()
+	p := open(t, startMock(t, healthyState(3)).url)
+	const background = "getComputedStyle(document.body).backgroundColor"
+	p.see("#health", "Healthy")
+	light := value[string](p, background)
+	p.preferScheme("dark")
+	p.await(background+" !== args[0]", light)
+	p.press("#theme")
+	p.await(background+" === args[0]", light)
+	p.do(chromedp.Reload())
+	p.see("#health", "Healthy")
+	require.Equal(t, light, value[string](p, background), "the choice is kept")
+}
+
+func TestUpdatesKeepFocusSelectionAndScroll(t *testing.T) {
+	t.Parallel()
+	state := healthyState(30)
+	for shard := 10; shard < 30; shard++ {
+		failShard(&state, shard)
+	}
+	m := startMock(t, state)
+	p := open(t, m.url)
+	p.focus("#problems li:nth-child(2) button")
+	p.await("(window.button = document.activeElement, getSelection().selectAllChildren($('#problems code')), $('.scroll').scrollTop = 200)")
+	p.await("(window.entry = $('#timeline li:nth-child(5)'), window.offset = () => entry.getBoundingClientRect().top - $('.scroll').getBoundingClientRect().top)")
+	p.settle()
+	offset := value[float64](p, "offset()")
+
+	m.change(func(s *overview.State) {
+		failShard(s, 1)
+		last := len(s.Problems) - 1
+		s.Problems = append([]overview.Problem{s.Problems[last]}, s.Problems[:last]...)
+	})
+	p.see("#problems li:first-child", "10.0.0.2:6379")
+	p.settle()
+	require.True(t, value[bool](p, "document.activeElement === button"))
+	require.Equal(t, state.Problems[0].Commands[0], value[string](p, "getSelection().toString()"))
+	require.InDelta(t, offset, value[float64](p, "offset()"), 1)
+}
+
+func TestOutageOfTheServingNode(t *testing.T) {
+	t.Parallel()
+	m := startMock(t, healthyState(3))
+	p := open(t, m.url)
+	p.see("#health", "Healthy")
+
+	m.with(func() { m.outage = hanging })
+	p.see("#connection", "does not reply", "stale", "s old")
+	p.see("#shards", "10.0.0.1:6379")
+	p.screenshot("mock-stale")
+	m.with(func() { m.outage = badGateway })
+	p.see("#connection", "502", "stale")
+	m.with(func() { m.outage = noOutage })
+	p.await("$('#connection').hidden")
+
+	m.with(func() { m.outage = loginRequired })
+	p.see("#login", "requires a login")
+	require.NotContains(t, value[string](p, "document.body.outerHTML"), "10.0.0.")
+}
+
+func TestEveryNameStaysText(t *testing.T) {
+	t.Parallel()
+	name := func(s string) string { return markup(s) + strings.Repeat("w", 100) }
+	s := healthyState(3)
+	node := &s.Nodes[0]
+	node.Address, node.Hostname, node.Zone, node.Error = name("address"), name("host"), name("zone"), name("error")
+	node.Durability.WaitingFor = name("waiting")
+	s.Health.Text, s.Notes = name("health"), []string{name("note")}
+	s.Problems = []overview.Problem{{Warning: true, Text: name("problem"), Commands: []string{name("command")}}}
+	s.Events = []overview.Event{{Time: s.Time, Kind: overview.EventElection, Text: name("event"), Cause: name("cause")}}
+	s.Migrations = []overview.Migration{{Source: node.ID, Target: "gone", Slots: [][2]int{{1, 1}}, Message: name("message")}}
+	s.SlowLog = []overview.SlowEntry{{Node: node.ID, Time: s.Time, Arguments: []string{"GET", name("key")}, ClientName: name("client")}}
+	p := open(t, startMock(t, s).url)
+	p.fill("#key", name("typed"))
+	for _, field := range strings.Fields("address host zone error waiting health note problem command event cause message key client typed") {
+		p.see("#dashboard", name(field))
+	}
+	p.requireNoMarkup()
+	p.requireFit("mock-names")
+}
+
+func Test500Nodes(t *testing.T) {
+	t.Parallel()
+	s := healthyState(250)
+	failShard(&s, 199)
+	for i, node := range s.Nodes {
+		s.Problems = append(s.Problems, overview.Problem{Kind: "users", Warning: true, Text: "The ACL users of " + node.Address + " differ.", Commands: []string{}})
+		s.SlowLog = append(s.SlowLog, overview.SlowEntry{Node: node.ID, Time: s.Time - int64(i)*7000, Microseconds: int64(10_000 + 977*i),
+			Arguments: []string{"HGETALL", fmt.Sprint("cart:", i)}, Client: "10.1.0.7:51234", ClientName: "checkout"})
+		s.Events = append(s.Events, overview.Event{Time: s.Time - int64(i+1)*60_000, Kind: overview.EventRecovery, Node: node.ID,
+			Text: node.Address + " is reachable again.", Cause: "It restarted."})
+	}
+	p := open(t, startMock(t, s).url)
+	p.see("#totals", "499 / 500")
+	p.see("#problems-count", "1 problem, 500 warnings")
+	p.see("#shards-count", "250 shards, 1 needs attention")
+	p.see("#shards tbody:first-of-type", "10.0.0.200:6379", "Failed")
+	require.Less(t, p.count("*"), 3000, "the size of the document is bounded")
+	p.screenshot("mock-500")
+	p.requireFit("mock-500")
+
+	p.press("#shards-pager button:last-child")
+	p.see("#shards-pager", "13–24 of 250")
+	p.fill("#filter", "10.0.1.250")
+	p.see("#shards-count", "1 of 250 shards")
+	p.see("#shards", "10.0.0.250:6379")
+	p.fill("#filter", "nothing")
+	p.see("#shards", "No node matches")
+	p.fill("#filter", "")
+	p.fill("#key", "foo")
+	p.see("#shards tbody:first-of-type", "10.0.0.186:6379", "owns the key") // slot 12182
+}
+
+// TestFaultsAreNoticed checks the checks that all other tests rely on.
+func TestFaultsAreNoticed(t *testing.T) {
+	t.Parallel()
+	p := open(t, startMock(t, healthyState(1)).url)
+	p.see("#health", "Healthy")
+	require.Empty(t, p.takeFaults())
+	p.await(`(document.body.setAttribute('style', 'color: red'), await fetch('/outside'), setTimeout(() => { throw new Error('planted') }))`)
+	var faults string
+	eventually(t, "three faults", func() bool {
+		faults += strings.Join(p.takeFaults(), "\n")
+		return strings.Contains(faults, "Content Security Policy") && strings.Contains(faults, "request to") && strings.Contains(faults, "planted")
+	})
+	p.settle()
+	p.takeFaults()
+}
