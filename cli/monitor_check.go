@@ -74,7 +74,11 @@ func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
 	}
 	v.readZones()
 	waiting, weak := v.durabilityProblems(v.durability())
-	settled := m.settled(v, v.problems(), now)
+	seen := map[problem]bool{} // both sides of a migration report its open slots
+	settled := slices.DeleteFunc(m.settled(v, v.problems(), now), func(p problem) (twice bool) {
+		twice, seen[p] = seen[p], true
+		return twice
+	})
 	for _, p := range slices.Concat(settled, v.divergedProblems(), waiting, m.settings.last.problems) {
 		out = append(out, p.overview(false))
 	}
@@ -120,5 +124,9 @@ func (p problem) overview(warning bool) overview.Problem {
 		}
 	}
 	out.Text = strings.Join(text, " ")
+	// The command line prints a tag before the text. A first word with other characters is an address or a directive.
+	if word, _, _ := strings.Cut(out.Text, " "); word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == "" {
+		out.Text = strings.ToUpper(word[:1]) + out.Text[1:]
+	}
 	return out
 }

@@ -75,9 +75,16 @@ func (r *rates) add(info string, at time.Time) {
 func (m *monitor) addSample(now time.Time) {
 	var primaries, replicas, all counters
 	s := overview.Sample{Time: now.UnixMilli()}
-	var memory, timed float64
+	var memory int64
+	var timed float64
 	for _, p := range m.all() {
-		if !m.current(p, now) || p.last.info == "" {
+		if p.last == nil || p.last.info == "" {
+			continue
+		}
+		if !m.current(p, now) { // its data counts until another node has its slots
+			if p.listed != nil && !p.listed.Slots.Empty() {
+				memory += InfoNumber(p.last.info, "used_memory")
+			}
 			continue
 		}
 		c := p.rates.perSecond
@@ -89,8 +96,8 @@ func (m *monitor) addSample(now time.Time) {
 		if primaries.add(c); c.microseconds > 0 {
 			timed += c.calls
 		}
-		memory += float64(InfoNumber(p.last.info, "used_memory"))
-		s.Commands, s.Memory = &primaries.calls, new(int64(memory))
+		memory += InfoNumber(p.last.info, "used_memory")
+		s.Commands, s.Memory = &primaries.calls, &memory
 	}
 	if timed > 0 {
 		s.Latency = new(primaries.microseconds / timed)

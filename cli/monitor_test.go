@@ -145,6 +145,7 @@ func TestMonitorGoesOnWithoutAHungNode(t *testing.T) {
 	})
 	require.Equal(t, before.Nodes[2].LastReply, st.Nodes[2].LastReply)
 	require.NotNil(t, st.Nodes[2].Metrics, "the last metrics stay")
+	require.EqualValues(t, 200, *st.History[len(st.History)-1].Memory)
 	require.Greater(t, st.Nodes[0].LastReply, before.Nodes[0].LastReply)
 	require.Equal(t, overview.Degraded, st.Health.Status, "its peers are still linked to it")
 	require.Contains(t, st.Problems[0].Text, "unreachable (timeout)")
@@ -224,8 +225,8 @@ func TestRates(t *testing.T) {
 }
 
 func TestProblemCommands(t *testing.T) {
-	p := problem{kindUnreachable, "a is down\nRemove it:" + commandLine(nil, "del-node", "a b")}.overview(false)
-	require.Equal(t, "a is down. Remove it:", p.Text)
+	p := problem{kindUnreachable, "slot 1 is open\nRemove it:" + commandLine(nil, "del-node", "a b")}.overview(false)
+	require.Equal(t, "Slot 1 is open. Remove it:", p.Text)
 	require.Equal(t, []string{"clusternode cluster del-node 'a b'"}, p.Commands)
 }
 

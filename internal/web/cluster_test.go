@@ -151,6 +151,7 @@ func TestProblemsAreThoseOfCheck(t *testing.T) {
 	nodes := testserver.StartCluster(t, ours(t), 3, "--cluster-node-timeout", "2000")
 	do(t, nodes[1], "ACL", "SETUSER", "<b>", "on")
 	do(t, nodes[0], "CLUSTER", "SETSLOT", "5", "MIGRATING", do(t, nodes[1], "CLUSTER", "MYID").Str)
+	do(t, nodes[1], "CLUSTER", "SETSLOT", "5", "IMPORTING", do(t, nodes[0], "CLUSTER", "MYID").Str)
 	v := openDashboard(t, nodes[0])
 	st := v.await(func(st *overview.State) bool {
 		return slices.Equal(problemKinds(st), []string{"open-slots", "users-differ"})
@@ -160,8 +161,8 @@ func TestProblemsAreThoseOfCheck(t *testing.T) {
 	var checked struct{ Problems []struct{ Text string } }
 	_, out := runCLI(t, "check", "--json", nodes[0].Addr)
 	require.NoError(t, json.Unmarshal([]byte(out), &checked))
-	require.Equal(t, checked.Problems[0].Text, st.Problems[0].Text+"\n    "+st.Problems[0].Commands[0])
-	require.Equal(t, checked.Problems[1].Text, st.Problems[1].Text)
+	require.Equal(t, "S"+checked.Problems[0].Text[1:], st.Problems[0].Text+"\n    "+st.Problems[0].Commands[0])
+	require.Equal(t, checked.Problems[2].Text, st.Problems[1].Text)
 	require.True(t, await(v, "slots?metric=memory", func(s *overview.SlotValues) bool { return len(s.Values) > 0 && s.Values[0] == 0 }).Estimated)
 
 	require.NoError(t, nodes[2].Signal(syscall.SIGSTOP))

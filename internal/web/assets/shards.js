@@ -84,6 +84,7 @@ function matches(node, words) {
 function draw() {
   const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
   const shards = cluster.shards.filter(shard => words.length === 0 || shard.nodes.some(node => matches(node, words)));
+  const empty = shards.filter(shard => shard.slots === 0).length; // such as a failed primary that was replaced
   const troubled = shards.filter(shard => shard.severity > 0).length;
 
   // Shards that fit on one page keep their order, so that rows do not move while the viewer reads them.
@@ -92,7 +93,8 @@ function draw() {
   if (reorder) shards.sort((a, b) => (b === owner) - (a === owner) || b.severity - a.severity);
 
   render(byId('shards-count'), [
-    words.length ? `${integer(shards.length)} of ${count(cluster.shards.length, 'shard')}` : count(shards.length, 'shard'),
+    words.length ? `${integer(shards.length)} of ${count(cluster.shards.length, 'shard')}` : count(shards.length - empty, 'shard'),
+    !words.length && empty && `${count(empty, 'primary', 'primaries')} without slots`,
     troubled && `${count(troubled, 'needs', 'need')} attention${reorder ? ' (listed first)' : ''}`,
   ].filter(Boolean).join(', '));
   const shown = pages.select(shards);
