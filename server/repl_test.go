@@ -45,8 +45,9 @@ func TestFullResync(t *testing.T) {
 			require.Equal(t, "SET after 1", r.next())
 			r.ack()
 		}
-		until(t, "it acknowledges", func() bool {
-			return n.info("replication", "slave0") == fmt.Sprintf("ip=h.example,port=7001,state=online,offset=%d,lag=0", a.offset)
+		until(t, "both acknowledge", func() bool {
+			return n.info("replication", "slave0") == fmt.Sprintf("ip=h.example,port=7001,state=online,offset=%d,lag=0", a.offset) &&
+				strings.Contains(n.info("replication", "slave1"), fmt.Sprintf(",offset=%d,", b.offset))
 		})
 		require.Equal(t, fmt.Sprintf(`*[$"master" :%d *[*[$"h.example" $"7001" $"%d"] *[$"%s" $"0" $"%d"]]]`, a.offset, a.offset, n.path, b.offset), c.do("ROLE"))
 		require.Equal(t, "2", n.info("stats", "sync_full"))
