@@ -270,7 +270,7 @@ func (s *Server) Start() {
 		}
 	}
 	s.page.Serve()
-	go s.cron()
+	s.tasks.Go(s.cron)
 	close(s.life.begun)
 }
 
