@@ -70,12 +70,18 @@ public class RedissonRounds {
         equal(false, held.isLocked());
     }
 
-    // Reports whether a failover explains the exception. It never explains a script error.
+    // Reports whether a failover or a slot migration explains the exception. Neither explains a script error.
     static boolean unavailable(Throwable e) {
         return e != null && (e instanceof RedisConnectionException || e instanceof WriteRedisConnectionException
             || e instanceof RedisTimeoutException || e instanceof RedisClusterDownException || e instanceof RedisNodeNotFoundException
             || e instanceof IOException || e instanceof CancellationException || e instanceof RedisLoadingException
-            || String.valueOf(e.getMessage()).contains("slaves were synced") || unavailable(e.getCause()));
+            || String.valueOf(e.getMessage()).contains("slaves were synced") || slotInTransit(e) || unavailable(e.getCause()));
+    }
+
+    // Redisson 4.8.0 may remove a migrated slot from its table before it adds it for the new owner. If it handles NOSCRIPT
+    // in between, it throws this instead of RedisNodeNotFoundException.
+    static boolean slotInTransit(Throwable e) {
+        return e instanceof NullPointerException && String.valueOf(e.getMessage()).contains("MasterSlaveEntry.getClient()");
     }
 
     static void exclusion(RLock lock, RAtomicLong counter) throws Exception {
