@@ -56,7 +56,7 @@ func (c *localCluster) awaitReplicas() error {
 		}
 		defer cl.close()
 		if i == 0 {
-			if err := c.o.probeSentinelCommands(); err != nil {
+			if err := c.o.awaitSentinelCommands(); err != nil {
 				return err
 			}
 		}
@@ -68,6 +68,20 @@ func (c *localCluster) awaitReplicas() error {
 		}
 	}
 	return nil
+}
+
+// awaitSentinelCommands repeats the probe while the node is loading. After a failover it is a replica, which may be
+// loading the data of its primary.
+func (o *localOptions) awaitSentinelCommands() error {
+	for deadline := time.Now().Add(formTimeout); ; time.Sleep(10 * time.Millisecond) {
+		err := o.probeSentinelCommands()
+		if err == nil || !strings.Contains(err.Error(), "LOADING ") {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("the node on port %d did not load its data within %s", o.port, formTimeout)
+		}
+	}
 }
 
 // probeSentinelCommands checks that the nodes accept the commands of a sentinel. Otherwise a missing permission or a
