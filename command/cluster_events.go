@@ -30,14 +30,7 @@ func clusterEvents(c *Ctx) {
 		c.W.Error("ERR This node does not record cluster events")
 		return
 	}
-	text := func(name, value string) {
-		c.W.BulkString(name)
-		c.W.BulkString(value)
-	}
-	number := func(name string, value int64) {
-		c.W.BulkString(name)
-		c.W.Int(value)
-	}
+	text, number := c.writeTextField, c.writeNumberField
 	events := source.Events(since)
 	c.W.Array(len(events))
 	for _, e := range events {

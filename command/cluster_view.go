@@ -91,14 +91,7 @@ func (c *Ctx) shardNode(n *cluster.ShardNode) {
 			fields++
 		}
 	}
-	text := func(name, value string) {
-		c.W.BulkString(name)
-		c.W.BulkString(value)
-	}
-	number := func(name string, value int64) {
-		c.W.BulkString(name)
-		c.W.Int(value)
-	}
+	text, number := c.writeTextField, c.writeNumberField
 	c.W.Map(fields)
 	text("id", n.ID)
 	if n.Port != 0 {
@@ -257,4 +250,16 @@ func clusterHelp(c *Ctx) {
 		"    Return information about all network links between this node and its peers.",
 		"    Output format is an array where each array element is a map containing attributes of a link",
 	})
+}
+
+// writeTextField writes one field of a map reply.
+func (c *Ctx) writeTextField(name, value string) {
+	c.W.BulkString(name)
+	c.W.BulkString(value)
+}
+
+// writeNumberField writes one field of a map reply.
+func (c *Ctx) writeNumberField(name string, value int64) {
+	c.W.BulkString(name)
+	c.W.Int(value)
 }
