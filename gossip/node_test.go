@@ -175,12 +175,11 @@ func TestRestartOnAnotherPort(t *testing.T) {
 
 func TestRestartOfAllNodesOnOtherPorts(t *testing.T) {
 	t.Parallel()
-	nodes := startCluster(t, 3)
-	ports := []int{nodes[0].BusPort(), nodes[1].BusPort(), nodes[2].BusPort()}
+	nodes := startCluster(t, 3, fixedBusPort(t))
 	for _, n := range nodes {
 		n.Close()
 	}
-	nodes[0].cfg.Cluster.BusPort = ports[0] // one of them can be found where it was
+	nodes[1].cfg.Cluster.BusPort, nodes[2].cfg.Cluster.BusPort = 0, 0 // only node 0 can be found where it was
 	for _, n := range nodes {
 		n.start()
 	}
@@ -487,6 +486,22 @@ func TestChurn(t *testing.T) {
 			n.start() // on another port
 		}
 		allOK(t, nodes)
+		// At least one node keeps its port in the next round, and the others find each other through it.
+		awaitAddresses(t, nodes)
+	}
+}
+
+// awaitAddresses waits until every node knows the current bus port of every other node.
+// A node can be ok earlier, because a majority is enough for that.
+func awaitAddresses(t *testing.T, nodes []*testNode) {
+	t.Helper()
+	for i, n := range nodes {
+		for j, other := range nodes {
+			line := fmt.Sprintf("%s 127.0.0.1:6379@%d ", other.id(), other.BusPort())
+			eventually(t, fmt.Sprintf("node %d to know the address of node %d", i, j), func() bool {
+				return strings.Contains(string(n.View().AppendNodes(nil, cluster.Entrance{})), line)
+			})
+		}
 	}
 }
 

@@ -101,14 +101,13 @@ func TestRotationLosesNoMessage(t *testing.T) {
 func TestRestartDuringRotation(t *testing.T) {
 	t.Parallel()
 	for _, from := range []string{"", "old"} {
-		nodes, _ := pubCluster(t, 3, func(c *Config) { c.Secret = from })
+		nodes, _ := pubCluster(t, 3, fixedBusPort(t), func(c *Config) { c.Secret = from })
 		for step, secrets := range rotationSteps(from, "new") {
 			for i, n := range nodes {
 				if i != 1 {
 					require.NoError(t, n.SetSecrets(secrets))
 					continue
 				}
-				n.cfg.Cluster.BusPort = n.BusPort()
 				n.cfg.Secret, n.cfg.AlternateSecret, n.cfg.SecretOptional = secrets.Current, secrets.Alternate, secrets.Optional
 				n.Close()
 				n.start()

@@ -1,24 +1,23 @@
 package server
 
 import (
-	"net"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/testserver"
 )
 
 // TestBacklog: the length of the queue of a listening socket is what TCP_INFO
 // calls sacked; also after the listener has moved.
 func TestBacklog(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
-		free, err := net.Listen("tcp", "127.0.0.1:0")
+		port, err := testserver.FreePort()
 		require.NoError(t, err)
-		_, port, err := net.SplitHostPort(free.Addr().String())
-		require.NoError(t, err)
-		require.NoError(t, free.Close())
 		n := start("--tcp-backlog", "7", "--bind", "127.0.0.1")
-		require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "port", port))
+		require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "port", strconv.Itoa(port)))
 		for _, ln := range n.s.listeners.All() {
 			if ln.Network != "tcp" {
 				continue

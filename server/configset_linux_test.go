@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/testserver"
 )
 
 // TestLimitsAtRunTime: what CONFIG SET says holds for the next command of
@@ -41,11 +43,10 @@ func TestLimitsAtRunTime(t *testing.T) {
 // TestKeepAliveAtRunTime: connections that come later have what CONFIG SET says.
 func TestKeepAliveAtRunTime(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		free, err := net.Listen("tcp", "127.0.0.1:0")
+		free, err := testserver.FreePort()
 		require.NoError(t, err)
-		addr := free.Addr().String()
-		require.NoError(t, free.Close())
-		_, port, _ := strings.Cut(addr, ":")
+		port := strconv.Itoa(free)
+		addr := net.JoinHostPort("127.0.0.1", port)
 		n := start("--bind", "127.0.0.1", "--port", port, "--tcp-keepalive", "0")
 		admin := n.dial()
 		for _, seconds := range []int{0, 60, 0, 9} {
