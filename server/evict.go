@@ -87,8 +87,11 @@ func (s *Server) usedMemory() int64 { return s.ks.UsedMemory() + s.clientMemory(
 
 // notesMemory is the bytes of what the node remembers beside data and clients:
 // who has a copy of which key, scripts, and the usage of slots.
-func (s *Server) notesMemory() int64 {
-	n := s.tracking.table.Bytes() + s.primary.BufferBytes() + s.scriptMemory()
+func (s *Server) notesMemory() int64 { return s.bookkeepingMemory() + s.primary.BufferBytes() }
+
+// bookkeepingMemory is notesMemory without the replication buffers.
+func (s *Server) bookkeepingMemory() int64 {
+	n := s.tracking.table.Bytes() + s.scriptMemory()
 	if s.env.Usage.Load() != nil {
 		n += int64(unsafe.Sizeof(command.SlotUsages{}))
 	}
@@ -102,7 +105,13 @@ func (s *Server) uncountedMemory() int64 {
 }
 
 // overBy is how many bytes are used beyond the limit; negative is room.
-func (s *Server) overBy(limit int64) int64 { return s.usedMemory() - s.uncountedMemory() - limit }
+//
+// It is usedMemory less uncountedMemory, but memory that is freed between those two would count and cause
+// an eviction. Hence it reads the pending bytes first, and never adds the buffers of replicas.
+func (s *Server) overBy(limit int64) int64 {
+	pending := s.ks.PendingFree()
+	return s.ks.UsedMemory() - pending + s.clientMemory() + s.bookkeepingMemory() + s.primary.BacklogBytes() - limit
+}
 
 // makeRoom evicts until need bytes more are within maxmemory. The worker holds
 // no slot. w.oom tells whether the limit is exceeded all the same.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"sync"
@@ -198,35 +199,67 @@ func TestEvictionGoesOn(t *testing.T) {
 	})
 }
 
+// addBigSet makes a set of about 5 MB.
+func (c *testClient) addBigSet(key string) {
+	for i := range 100 {
+		args := []string{"SADD", key}
+		for j := range 1000 {
+			args = append(args, fmt.Sprint("a member of some length ", i, " ", j))
+		}
+		require.Equal(c.t, ":1000", c.do(args...))
+	}
+}
+
 // TestBigVictim: a victim that takes long to free does not drag others along,
 // whoever frees it, and used_memory follows.
 func TestBigVictim(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		for _, more := range [][]string{{"no", "10"}, {"no", "0"}, {"yes", "10"}}[:times(3, 1)] {
-			n := start("--maxmemory-policy", "volatile-ttl", "--maxmemory-samples", "5000", "--lazyfree-lazy-eviction", more[0], "--maxmemory-eviction-tenacity", more[1])
+		for _, tc := range []struct {
+			lazy, tenacity string
+			background     bool // evicted after CONFIG SET, not before a command
+		}{{"no", "10", true}, {"no", "0", false}, {"yes", "10", false}}[:times(3, 1)] {
+			n := start("--maxmemory-policy", "volatile-ttl", "--maxmemory-samples", "5000", "--lazyfree-lazy-eviction", tc.lazy, "--maxmemory-eviction-tenacity", tc.tenacity)
 			c := n.dial()
-			for i := range 100 {
-				args := []string{"SADD", "big"}
-				for j := range 1000 {
-					args = append(args, fmt.Sprint("a member of some length ", i, " ", j))
-				}
-				require.Equal(t, ":1000", c.do(args...))
-			}
+			c.addBigSet("big")
 			require.Equal(t, ":1", c.do("EXPIRE", "big", "1000"))
 			for i := range 1000 {
 				require.Equal(t, "+OK", c.do("SET", fmt.Sprint("k", i), "v", "EX", "2000"))
 			}
 			before := c.field("memory", "used_memory")
-			c.limitTo(-10_000)
-			eventually(t, func() bool { return c.do("EXISTS", "big") == ":0" })
-			require.Equal(t, "+OK", c.do("SET", "new", "v"))
-			// Whoever looks for a victim at the same moment takes one, too.
-			require.LessOrEqual(t, c.field("stats", "evicted_keys"), int64(3))
-			eventually(t, func() bool { return c.field("memory", "used_memory") < before-3_000_000 })
+			if tc.background {
+				c.limitTo(-500_000)
+			} else {
+				c.limitTo(500_000)
+			}
+			// A command would evict at the same time, and take other keys while the slot of the big one is locked.
+			eventually(t, func() bool { return !n.s.memory.working.Load() })
+			require.Equal(t, ":1000000", c.do("SETRANGE", "new", "999999", "v"))
+			require.Equal(t, ":0", c.do("EXISTS", "big"))
+			eventually(t, func() bool { return c.field("memory", "used_memory") < before-2_000_000 })
 			eventually(t, func() bool { return c.field("memory", "mem_not_counted_for_evict") == 0 })
-			require.LessOrEqual(t, c.field("stats", "evicted_keys"), int64(3))
+			require.EqualValues(t, 1, c.field("stats", "evicted_keys"))
 		}
 	})
+}
+
+// TestMemoryBeingFreedNeverCounts: a value that is freed while a command compares
+// the memory with maxmemory must not cause an eviction.
+func TestMemoryBeingFreedNeverCounts(t *testing.T) {
+	n := startNode(t, false, "--maxmemory", "1gb")
+	c := n.dial()
+	for range 3 {
+		writer := n.dial()
+		writer.addBigSet("big")
+		require.NoError(t, writer.nc.Close())
+		eventually(t, func() bool { return c.field("clients", "connected_clients") == 1 })
+		require.Equal(t, ":1", c.do("UNLINK", "big"))
+		most := int64(math.MinInt64)
+		for n.s.ks.PendingFree() > 0 {
+			most = max(most, n.s.overBy(0))
+		}
+		const clientBuffers = 64 << 10
+		require.LessOrEqual(t, most, n.s.overBy(0)+clientBuffers)
+	}
 }
 
 // TestReplicaKeepsKeys: a replica leaves eviction to its primary, unless
