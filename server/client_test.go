@@ -284,7 +284,7 @@ func TestTimeoutAtRunTime(t *testing.T) {
 		n := start()
 		idle, busy := n.dial(), n.dial()
 		require.Equal(t, "+PONG", idle.do("PING"))
-		require.Equal(t, "+OK", busy.do("CONFIG", "SET", "timeout", "1"))
+		require.Equal(t, "+OK", busy.do("CONFIG", "SET", "timeout", "4")) // longer than a loaded machine stalls the busy client
 		eventually(t, func() bool {
 			require.Equal(t, "+PONG", busy.do("PING"))
 			return n.s.counters.clients.Load() == 1

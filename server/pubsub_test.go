@@ -279,10 +279,10 @@ func TestManyChannelsAndPatterns(t *testing.T) {
 func TestSubscribersAreNotIdle(t *testing.T) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start("--timeout", "1")
+		n := start()
 		c, idle := n.dial(), n.dial()
 		c.do("SUBSCRIBE", "c")
-		idle.do("PING")
+		require.Equal(t, "+OK", idle.do("CONFIG", "SET", "timeout", "1"))
 		require.True(t, idle.closed())
 		require.Equal(t, ":1", n.dial().do("PUBLISH", "c", "x"))
 		require.Equal(t, `*[$"message" $"c" $"x"]`, c.read())

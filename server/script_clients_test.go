@@ -17,6 +17,13 @@ func TestScriptsSurviveDisconnectsAndEviction(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--appendonly", "yes", "--maxmemory", "12mb", "--maxmemory-policy", "volatile-random", "--maxmemory-clients", "8mb", "--busy-reply-threshold", "0")
 		<-n.s.Loaded()
+		// Memory is full from the start, because most scripts may lose their client before they run.
+		filler := n.dial()
+		for i := range 30 {
+			require.Equal(t, "+OK", filler.do("SETEX", fmt.Sprint("filler:", i), "1000", strings.Repeat("x", 500000)))
+		}
+		require.Equal(t, "+OK", filler.do("CONFIG", "RESETSTAT"))
+		require.NoError(t, filler.nc.Close())
 		var clients sync.WaitGroup
 		for id, tracking := range []string{"ON", "ON BCAST", "ON NOLOOP", "OFF"} {
 			clients.Go(func() {

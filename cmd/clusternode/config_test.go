@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -69,7 +70,7 @@ func TestIdleClientsAreClosed(t *testing.T) {
 	_, port := serve(t)
 	idle, busy := dial(t, port), dial(t, port)
 	require.Equal(t, "+PONG", idle.do("PING"))
-	require.Equal(t, "+OK", busy.do("CONFIG", "SET", "timeout", "1"))
+	require.Equal(t, "+OK", busy.do("CONFIG", "SET", "timeout", "4")) // longer than a loaded machine stalls the busy client
 	gone := make(chan struct{})
 	go func() {
 		defer close(gone)
@@ -79,7 +80,7 @@ func TestIdleClientsAreClosed(t *testing.T) {
 		select {
 		case <-gone:
 			closed = true
-		default:
+		case <-time.After(10 * time.Millisecond):
 			require.Equal(t, "+PONG", busy.do("PING"))
 		}
 	}
