@@ -11,13 +11,16 @@ import (
 )
 
 // SaveUnderGate writes the RDB file without a snapshot; the caller holds the gate. That takes
-// as long as it takes, as in Redis.
+// as long as it takes, as in Redis. A snapshot in progress does not replace the file afterwards.
 func (s *Service) SaveUnderGate() error {
 	s.saves.gateSaves.Add(1)
 	m := s.newImage()
 	m.each, m.size = s.each, func(db int) (int, int) { return s.ks.DBSize(db), s.ks.Expires(db) }
 	file := newDumpFile(s)
 	file.temp = filepath.Join(file.dir, reloadName(os.Getpid())) // a snapshot may be written, too
+	if run := s.snaps.current(); run != nil && run.path() == file.path {
+		file.older = run.file
+	}
 	err := file.finish(m.write(file))
 	s.fileEnded(&m, err, false)
 	return err

@@ -30,7 +30,9 @@ type dumpFile struct {
 	sync       osproc.RangeSync
 	step       string // what was tried last, as the log calls it
 	canceled   atomic.Bool
-	moving     sync.Mutex // held while the file gets its name, or is canceled
+	moving     sync.Mutex // held while the file gets its name, or is canceled; taken before that of older
+	older      *dumpFile  // a file for the same path that was begun earlier and may be unfinished, or nil
+	superseded bool       // guarded by moving: a file with newer data has taken the path
 }
 
 // cancel gives the file up. When it returns, it has its name already or will not get it.
@@ -134,6 +136,14 @@ func (d *dumpFile) rename() error {
 	if d.canceled.Load() {
 		return ErrCanceled
 	}
+	if d.superseded { // The data is saved, by the newer file.
+		_ = d.s.fs.Remove(d.temp) // otherwise the next save overwrites it
+		return nil
+	}
+	if d.older != nil {
+		d.older.moving.Lock()
+		defer d.older.moving.Unlock()
+	}
 	if err := d.s.fs.Rename(d.temp, d.path); err != nil {
 		d.s.log.Warning("Error moving temp DB file %s on the final destination %s (in server root dir %s): %v",
 			filepath.Base(d.temp), filepath.Base(d.path), d.dir, config.Reason(err))
@@ -142,6 +152,9 @@ func (d *dumpFile) rename() error {
 	if err := d.s.fs.SyncDir(d.dir); err != nil {
 		d.s.log.Warning("Failed to fsync directory while saving DB: %v", config.Reason(err))
 		return err
+	}
+	if d.older != nil {
+		d.older.superseded = true
 	}
 	d.s.log.Notice("DB saved on disk")
 	return nil

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
@@ -37,8 +39,8 @@ func (h *heldRequest) Write(b []byte) (int, error) {
 	return h.got.Write(b)
 }
 
-// hold requests a snapshot and returns when it has begun.
-func hold(t *testing.T, n *snapshottest.Node, form snapshot.Form) *heldRequest {
+// enqueue requests a snapshot for a sink that blocks.
+func enqueue(t *testing.T, n *snapshottest.Node, form snapshot.Form) *heldRequest {
 	h := &heldRequest{began: make(chan struct{}), free: make(chan struct{}), done: make(chan error, 1)}
 	h.release = sync.OnceFunc(func() { close(h.free) })
 	t.Cleanup(h.release)
@@ -46,6 +48,12 @@ func hold(t *testing.T, n *snapshottest.Node, form snapshot.Form) *heldRequest {
 	h.Begin = func(snapshot.Start) { close(h.began) }
 	h.Done = func(err error) { h.done <- err }
 	n.Snapshots.Request(&h.Request)
+	return h
+}
+
+// hold requests a snapshot and returns when it has begun.
+func hold(t *testing.T, n *snapshottest.Node, form snapshot.Form) *heldRequest {
+	h := enqueue(t, n, form)
 	<-h.began
 	n.Keyspace.Gate(func() {}) // Begin runs before the snapshot is published
 	return h
@@ -253,4 +261,35 @@ func TestSweepKeepsTempFileInUse(t *testing.T) {
 	require.NoError(t, err)
 	snapshottest.New(t, "--dir", n.Config.String("dir"), "--dbfilename", "other.rdb").Snapshots.SweepTemps()
 	require.NoError(t, file.Finish())
+}
+
+// DEBUG RELOAD saves while a background save runs, and must load what it has saved.
+func TestBackgroundSaveDoesNotReplaceANewerFile(t *testing.T) {
+	for _, newName := range []string{"dump.rdb", "other.rdb"} {
+		dir := t.TempDir()
+		n := snapshottest.New(t, "--dir", dir, "--enable-protected-configs", "yes")
+		n.Set("k", "old")
+		// The next two requests queue behind this one and share a snapshot, so the sink holds up the file.
+		first := hold(t, n, snapshot.Form{})
+		saved := make(chan error, 1)
+		n.Snapshots.RequestFile(&snapshot.FileRequest{Done: func(_ string, err error) { saved <- err }})
+		second := enqueue(t, n, snapshot.Form{})
+		first.release()
+		<-second.began
+
+		n.Set("k", "new")
+		require.NoError(t, n.Config.Set([]config.Pair{{Name: "dbfilename", Value: newName}}, true))
+		var err error
+		n.Keyspace.Gate(func() { err = n.Snapshots.SaveUnderGate() })
+		require.NoError(t, err)
+		require.Empty(t, saved)
+		second.release()
+		require.NoError(t, <-saved)
+
+		reload(t, n)
+		requireValue(t, n, "k", "new")
+		names, err := vfs.OS.List(dir)
+		require.NoError(t, err)
+		require.ElementsMatch(t, slices.Compact([]string{"dump.rdb", newName}), names)
+	}
 }
