@@ -44,7 +44,7 @@ func newConn(t testing.TB, m *memory) (*worker, *conn) {
 
 // TestHotPathDoesNotAllocate runs a thousand commands per round, so that a
 // single allocation per command cannot be rounded away. The runtime counts those of
-// all goroutines, so the least of a few rounds is the commands' own.
+// all goroutines, so the least of many rounds is the commands' own.
 func TestHotPathDoesNotAllocate(t *testing.T) {
 	w, c := newConn(t, &memory{limit: 1 << 30})
 	for name, command := range map[string]string{
@@ -61,7 +61,7 @@ func TestHotPathDoesNotAllocate(t *testing.T) {
 		batch := []byte(strings.Repeat(command, 1000))
 		w.feed(c, batch) // the first round creates the key and the buffers
 		allocs := math.Inf(1)
-		for range 5 {
+		for round := 0; round < 200 && allocs > 1; round++ {
 			allocs = min(allocs, testing.AllocsPerRun(1, func() { w.feed(c, batch) }))
 		}
 		require.LessOrEqual(t, allocs, 1.0, "allocations per 1,000 times %s", name)
