@@ -44,12 +44,15 @@ type Executor struct {
 	g  *gate
 	ks *Keyspace
 
+	// AfterWait, if set, is called when Enter or Yield has waited for the gate.
+	AfterWait func()
+
 	name string
 	// How it sleeps for a slot, see LockSlot.
 	waiter Waiter
 	turn   chan struct{}
 	pinned bool
-	_      [39]byte
+	_      [31]byte
 }
 
 // NewExecutor registers an executor; Close takes it out again.
@@ -99,6 +102,9 @@ func (x *Executor) enterSlow() {
 		}
 		g.mu.Unlock()
 		x.in.Store(true)
+	}
+	if x.AfterWait != nil {
+		x.AfterWait()
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -66,6 +67,21 @@ func TestHotPathDoesNotAllocate(t *testing.T) {
 		}
 		require.LessOrEqual(t, allocs, 1.0, "allocations per 1,000 times %s", name)
 	}
+}
+
+// TestClockIsReadAfterTheGate: a pipeline lets the gate through between two commands.
+// Later ones must not run with the time before that, which would also count the wait as theirs.
+func TestClockIsReadAfterTheGate(t *testing.T) {
+	m := &memory{limit: 1 << 30, keep: true}
+	w, c := newConn(t, m)
+	w.feed(c, []byte(encode("SET", "k", "v", "PX", "1000000")))
+	go w.s.ks.Gate(func() { time.Sleep(150 * time.Millisecond) })
+	eventually(t, w.s.ks.GatePending)
+	w.feed(c, []byte(encode("PING")+encode("PTTL", "k")+encode("PTTL", "k")))
+	var ttl int
+	_, err := fmt.Sscanf(string(m.sent), "+OK\r\n+PONG\r\n:%d\r\n", &ttl)
+	require.NoError(t, err)
+	require.Less(t, ttl, 1000000-100)
 }
 
 // TestArgumentsAreNotKept overwrites the input after each command: a handler

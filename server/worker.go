@@ -134,6 +134,7 @@ func (s *Server) newWorker(name string, l *loop) *worker {
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	}
 	w.cx.Owner = w
+	w.x.AfterWait = func() { w.tick() } // waiting is not the next command's time
 	if l == nil {
 		w.locker = w.x.SlotLocker()
 	}
