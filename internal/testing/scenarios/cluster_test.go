@@ -150,7 +150,7 @@ func TestCliFixesWithoutAPrimary(t *testing.T) {
 func TestReturnsWithAnOldFile(t *testing.T) {
 	t.Parallel()
 	primary, replica := shard(t, "5000")
-	primary.do("SAVE")
+	primary.save()
 	for range 2 {
 		replica.do("CLUSTER", "FAILOVER")
 		replica.await("role", "master")

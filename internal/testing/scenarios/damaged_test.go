@@ -36,7 +36,7 @@ func TestDamagedFiles(t *testing.T) {
 			n := &node{t: t, Server: s}
 			_ = n.digest()
 			_ = contents(t, n)
-			n.do("SAVE")
+			n.save()
 			s.Crash()
 		}
 		log, err := os.ReadFile(filepath.Join(dir, "server.log"))

@@ -143,7 +143,7 @@ func TestLoadCurrentFormats(t *testing.T) {
 					check = []string{"check-aof", filepath.Join(n.Dir, "appendonlydir", "appendonly.aof.manifest")}
 				}
 				want := withFieldTTLs(t, n)
-				n.do("SAVE")
+				n.save()
 				require.NoError(t, n.Stop(patience))
 				output, err := runTool(t, check...)
 				require.NoError(t, err, output)
@@ -175,7 +175,7 @@ func TestUnsupportedTypesAreNamed(t *testing.T) {
 			late.logs("Retrying the synchronization in 2s")
 			require.Equal(t, "kept", late.text("GET", "old"))
 
-			redis.do("SAVE")
+			redis.save()
 			require.NoError(t, redis.Stop(patience))
 			output, err := runTool(t, "check-rdb", filepath.Join(redis.Dir, "dump.rdb"))
 			require.Error(t, err)

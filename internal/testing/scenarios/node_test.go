@@ -92,6 +92,17 @@ func (n *node) do(args ...string) testserver.Value {
 	return v
 }
 
+// save runs SAVE, which a primary refuses until the snapshot for a replica has ended.
+func (n *node) save() {
+	n.t.Helper()
+	var reply string
+	n.until("the end of the background save", func() bool {
+		reply = n.text("SAVE")
+		return reply != "ERR Background save already in progress"
+	})
+	require.Equal(n.t, "OK", reply, n.Binary.Name)
+}
+
 // text is the reply's text, an error's too.
 func (n *node) text(args ...string) string {
 	n.t.Helper()

@@ -316,7 +316,7 @@ func TestSentinelPrimaryReboot(t *testing.T) {
 	g := startGroup(t, specSentinel, 1, "--rdbcompression", "no")
 	g.primary.do("DEBUG", "POPULATE", "20000", "key", "1024")
 	g.primary.await("rdb_bgsave_in_progress", "0")
-	g.primary.do("SAVE")
+	g.primary.save()
 	s := g.monitorAlone("sentinel master-reboot-down-after-period mymaster 100")
 	g.primary.Crash()
 	slow := exec.Command(g.primary.Binary.Path, "--port", g.primary.port(), "--bind", "127.0.0.1", "--dir", g.primary.Dir, "--save", "",
