@@ -235,7 +235,8 @@ func TestBigVictim(t *testing.T) {
 			eventually(t, func() bool { return !n.s.memory.working.Load() })
 			require.Equal(t, ":1000000", c.do("SETRANGE", "new", "999999", "v"))
 			require.Equal(t, ":0", c.do("EXISTS", "big"))
-			eventually(t, func() bool { return c.field("memory", "used_memory") < before-2_000_000 })
+			require.Equal(t, ":1", c.do("DEL", "new"))
+			eventually(t, func() bool { return c.field("memory", "used_memory") < before-3_000_000 })
 			eventually(t, func() bool { return c.field("memory", "mem_not_counted_for_evict") == 0 })
 			require.EqualValues(t, 1, c.field("stats", "evicted_keys"))
 		}
