@@ -1,23 +1,18 @@
 package server
 
 import (
-	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
-
-	"clusternode/internal/testing/testserver"
 )
 
 // TestBacklog: the length of the queue of a listening socket is what TCP_INFO
 // calls sacked; also after the listener has moved.
 func TestBacklog(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
-		port, err := testserver.FreePort()
-		require.NoError(t, err)
 		n := start("--tcp-backlog", "7", "--bind", "127.0.0.1")
-		require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "port", strconv.Itoa(port)))
+		require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "port", freePort(t)))
 		for _, ln := range n.s.listeners.All() {
 			if ln.Network != "tcp" {
 				continue

@@ -8,8 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
-
-	"clusternode/internal/testing/testserver"
 )
 
 // TestLimitsAtRunTime: what CONFIG SET says holds for the next command of
@@ -43,9 +41,7 @@ func TestLimitsAtRunTime(t *testing.T) {
 // TestKeepAliveAtRunTime: connections that come later have what CONFIG SET says.
 func TestKeepAliveAtRunTime(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		free, err := testserver.FreePort()
-		require.NoError(t, err)
-		port := strconv.Itoa(free)
+		port := freePort(t)
 		addr := net.JoinHostPort("127.0.0.1", port)
 		n := start("--bind", "127.0.0.1", "--port", port, "--tcp-keepalive", "0")
 		admin := n.dial()
