@@ -36,13 +36,15 @@ const (
 // Waiter is a place in the queue of one slot. It is embedded in what waits and
 // must not be copied. It belongs to one owner, who makes one attempt at a time.
 type Waiter struct {
-	// Wake tells the owner that it is its turn to call LockOrWait again. The
-	// unlocker calls it, from any goroutine, holding no lock. It may come once
-	// more after CancelWait, or after the lock was got otherwise.
+	// Wake tells the owner that it is its turn to call LockOrWait again, within
+	// Resume. The unlocker calls it, from any goroutine, holding no lock. It may
+	// come once more after CancelWait, or after the lock was got otherwise.
 	Wake func()
 
 	slot  slots.Slot    // owner's, while state is waitIdle
 	state atomic.Uint32 // a waitState; changed under the mutex of slot's shard
+
+	requeued bool // owner's: it was queued since Resume began
 
 	// Guarded by that mutex; reserved may be read by the owner in waitTurn.
 	reserved   bool
@@ -166,6 +168,17 @@ func (x *Executor) sleep() {
 	x.Leave()
 	<-x.turn
 	x.Enter()
+}
+
+// Resume calls work, in which the owner of w continues after a wait. Unless work queues w
+// again, its turn and reservation end with the call. An owner that got the lock by TryLock
+// or did not need it may therefore wait for anything else without blocking the slot.
+func (ks *Keyspace) Resume(w *Waiter, work func()) {
+	w.requeued = false
+	work()
+	if !w.requeued {
+		ks.locks.settle(w)
+	}
 }
 
 // CancelWait takes w out of its queue, or gives its turn to the next one: its

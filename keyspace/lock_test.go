@@ -114,6 +114,29 @@ func TestReservedWaiterGoes(t *testing.T) {
 	ks.idle(t)
 }
 
+func TestResumeEndsATurnThatWasNotUsed(t *testing.T) {
+	ks := newTest(t, Options{})
+	a, b := newWoken(), newWoken()
+	require.True(t, ks.TryLock(5))
+	require.False(t, ks.LockOrWait(5, &a.w))
+	require.False(t, ks.LockOrWait(5, &b.w))
+	for range lostTurns {
+		ks.Unlock(5)
+		require.True(t, ks.TryLock(5))
+		ks.Resume(&a.w, func() { require.False(t, ks.LockOrWait(5, &a.w)) })
+	}
+	ks.Unlock(5)
+	require.Zero(t, b.n.Load(), "a waiter that queues again keeps its place")
+	ks.Resume(&a.w, func() {
+		require.True(t, ks.TryLock(5))
+		ks.Unlock(5)
+	})
+	require.Equal(t, int32(1), b.n.Load())
+	require.True(t, ks.LockOrWait(5, &b.w))
+	ks.Unlock(5)
+	ks.idle(t)
+}
+
 func TestLockMany(t *testing.T) {
 	ks := newTest(t, Options{})
 	a := newWoken()
@@ -142,7 +165,9 @@ func TestLockMany(t *testing.T) {
 func TestLocksUnderLoad(t *testing.T) {
 	ks := newTest(t, Options{})
 	const each = 3000
+	const gates = 50
 	counters := make([]int, 8) // plain: the lock guards them
+	var want [8]atomic.Int64
 	var wg sync.WaitGroup
 	sets := [][]slots.Slot{{0, 1}, {1, 2, 3}, {0, 3}, {3, 7}}
 	for g := range 6 {
@@ -185,20 +210,26 @@ func TestLocksUnderLoad(t *testing.T) {
 					}
 				}
 				for _, s := range set {
-					counters[s]++
-				}
-				if r.IntN(50) == 0 {
-					runtime.Gosched()
+					before := counters[s]
+					if r.IntN(50) == 0 {
+						runtime.Gosched() // a second holder would lose its increment
+					}
+					counters[s] = before + 1
+					want[s].Add(1)
 				}
 				ks.UnlockMany(set)
 			}
 		})
 	}
 	wg.Go(func() { // the gate has to get through
-		for range 50 {
+		for range gates {
 			ks.Gate(func() { counters[7]++ })
 		}
 	})
 	wg.Wait()
+	want[7].Add(gates)
+	for s := range counters {
+		require.EqualValues(t, want[s].Load(), counters[s], "slot %d", s)
+	}
 	ks.idle(t)
 }

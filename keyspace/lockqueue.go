@@ -119,6 +119,7 @@ func (t *lockTable) queue(s slots.Slot, w *Waiter, refused uint32) bool {
 	}
 	sh.enqueueLocked(t, w)
 	sh.mu.Unlock()
+	w.requeued = true
 	return false
 }
 

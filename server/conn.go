@@ -34,7 +34,7 @@ type parking uint8
 
 const (
 	notParked   parking = iota
-	parkSlot            // its slot is locked; the waiter wakes it
+	parkSlot            // it waits for a slot lock or the global lock
 	parkPause           // CLIENT PAUSE
 	parkOffload         // its command runs on a pooled worker
 	parkBlocked         // its command waits for keys
@@ -70,7 +70,7 @@ type conn struct {
 	weight weight       // what it counts for in the books of memory
 
 	parked     parking
-	waiter     keyspace.Waiter          // while parkSlot
+	waiter     keyspace.Waiter          // while it waits for a slot lock
 	block      atomic.Pointer[blocking] // while its command waits for keys
 	closing    bool                     // no more commands; the transport closes it
 	ended      bool                     // the client sends no more; it may still read
@@ -217,14 +217,11 @@ func (w *worker) resume(c *conn) {
 		return
 	}
 	c.parked = notParked
-	if len(c.in) > 0 && !c.closing {
-		w.pump(c)
-	}
-	if c.parked != parkSlot {
-		// It may have been its turn for a slot, and it went on without the
-		// lock, or got it by TryLock: the turn is the next one's.
-		w.s.ks.CancelWait(&c.waiter)
-	}
+	w.s.ks.Resume(&c.waiter, func() {
+		if len(c.in) > 0 && !c.closing {
+			w.pump(c)
+		}
+	})
 }
 
 // process runs the commands in data until it is used up, the connection is

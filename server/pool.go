@@ -110,7 +110,7 @@ func (p *pool) run(c *conn, args [][]byte) {
 	w := p.get()
 	w.w.Buf, w.w.Proto, w.mark = nil, c.Proto, 0
 	w.current = c
-	answer := p.complete(w, c, args, w.execute(c, args))
+	answer := p.complete(w, c, args, w.execute(c, args), limit)
 	<-limit
 	c.outlet.post(answer)
 }
@@ -122,20 +122,27 @@ func (w *worker) finishHandOff(c *conn, args [][]byte, v verdict) {
 	w.w.Buf, w.mark, w.handedOff = w.w.Buf[w.mark:], 0, false
 	buf := w.argsBuf
 	w.argsBuf = arena.Buffer{}
-	c.outlet.post(s.pool.complete(w, c, args, v))
+	c.outlet.post(s.pool.complete(w, c, args, v, nil))
 	s.ks.Pool().FreeBuffer(&buf)
 	s.tasks.Done()
 	runtime.Goexit()
 }
 
 // complete ends an offloaded command whose first attempt gave v. It gives the worker back
-// and returns the message for the connection's owner.
-func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict) letter {
+// and returns the message for the connection's owner. The command has a place in limit,
+// unless that is nil, and gives it up during a pause, which another command may have to end.
+func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan struct{}) letter {
 	for ; v == setAside; v = w.execute(c, args) { // clients are paused
 		w.w.Buf = nil
 		w.x.Leave()
+		if limit != nil {
+			<-limit
+		}
 		p.s.pause.await()
 		p.s.slotMoves.holds.lot.await()
+		if limit != nil {
+			limit <- struct{}{}
+		}
 		w.x.Enter()
 		w.tick() // waiting is not the command's time
 		if p.s.stopping() {
