@@ -9,17 +9,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/internal/testing/testserver"
 )
 
 var databaseLine = regexp.MustCompile(`(?m)^db(\d+):`)
 
 // content lists every key of the servers with its database, type, encoding, expiry time and value. A long value is
-// replaced by its SHA-256.
+// replaced by its SHA-256. It also lists the function libraries, once if the servers agree on them.
 func content(t *testing.T, servers ...*testserver.Server) string {
 	var lines []string
 	for _, s := range servers {
 		c := dial(t, s)
+		lines = append(lines, c.libraries()...)
 		for _, db := range databaseLine.FindAllStringSubmatch(c.do("INFO", "keyspace").Str, -1) {
 			c.do("SELECT", db[1])
 			for _, key := range texts(c.do("KEYS", "*")) {
@@ -36,7 +39,17 @@ func content(t *testing.T, servers ...*testserver.Server) string {
 		}
 	}
 	slices.Sort(lines)
-	return strings.Join(lines, "")
+	return strings.Join(slices.CompactFunc(lines, func(a, b string) bool { return a == b && strings.HasPrefix(a, "library ") }), "")
+}
+
+// libraries lists the code of each function library.
+func (c client) libraries() (lines []string) {
+	v, err := c.conn.Do("FUNCTION", "LIST", "WITHCODE") // the first release replies with an error, which has no elements
+	require.NoError(c.t, err)
+	for _, library := range v.Elems {
+		lines = append(lines, fmt.Sprintf("library %+q\n", library.Elems[len(library.Elems)-1].Str))
+	}
+	return lines
 }
 
 func (c client) value(typ, key string) string {

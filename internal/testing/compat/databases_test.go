@@ -12,10 +12,11 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// The released version has one database in a cluster, so it must get no data from a node with more.
+// The first release has one database in a cluster, so it must get no data from a node with more.
 func TestReleaseGetsNoOtherDatabases(t *testing.T) {
+	t.Parallel()
 	primary := testserver.StartCluster(t, current(t), 1, "--cluster-databases", "2")[0]
-	old := testserver.StartNodes(t, released(t), 1)[0]
+	old := testserver.StartNodes(t, firstRelease.binary(t), 1)[0]
 	do(t, primary, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(old.Port))
 	require.NoError(t, testserver.AwaitCluster([]*testserver.Server{primary, old}, 2))
 	_, err := primary.Do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", nodeID(t, old))

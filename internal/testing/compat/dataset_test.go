@@ -66,6 +66,22 @@ func (c client) fillFieldTTLs(prefix string) {
 	}
 }
 
+// fillExtendedStream writes a stream that needs RDB version 14. Its IDs are in the future, so its idempotency records do not expire.
+func (c client) fillExtendedStream(prefix string) {
+	for _, command := range []string{
+		"XADD @ " + farFuture + "-1 f v", "XCFGSET @ IDMP-DURATION 500 IDMP-MAXSIZE 7", "XADD @ IDMP p1 i1 * f v", "XADD @ IDMPAUTO p2 * f w",
+		"XGROUP CREATE @ g 0", "XREADGROUP GROUP g alice COUNT 2 STREAMS @ >", "XNACK @ g FAIL IDS 1 " + farFuture + "-1",
+		"XCLAIM @ g alice 0 " + farFuture + "-2 TIME 1700000000000", "XGROUP SETID @ g " + farFuture + "-2 ENTRIESREAD 2",
+	} {
+		c.do(strings.Fields(strings.ReplaceAll(command, "@", prefix+"stream:extended"))...)
+	}
+}
+
+// loadLibrary loads a function library with one function of the same name.
+func (c client) loadLibrary(name string) {
+	c.do("FUNCTION", "LOAD", fmt.Sprintf("#!lua name=%s\nredis.register_function{function_name='%[1]s', callback=function() return 1 end, flags={'no-writes'}}", name))
+}
+
 // series formats the integers below n, separated by spaces.
 func series(format string, n int) string {
 	var b strings.Builder

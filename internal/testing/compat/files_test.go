@@ -4,6 +4,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,32 +14,56 @@ import (
 )
 
 func TestReleasedFilesLoad(t *testing.T) {
+	t.Parallel()
 	releases, err := filepath.Glob("../../../testdata/release/*")
 	require.NoError(t, err)
 	require.NotEmpty(t, releases)
 	for _, dir := range releases {
-		t.Run(filepath.Base(dir), func(t *testing.T) { loadDataFiles(t, current(t), dir) })
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			t.Parallel()
+			loadDataFiles(t, current(t), dir)
+		})
 	}
 }
 
+// loaders has a function for each kind of recorded directory. The kind is the letters at the start of the directory's name.
+var loaders = map[string]func(t *testing.T, bin testserver.Binary, dir, want string){
+	"rdb": loadRDB, "aof": loadAOF, "backup": loadBackup, "cluster": loadCluster, "config": loadConfig, "sentinel": loadSentinel,
+}
+
+var leadingLetters = regexp.MustCompile(`^[a-z]+`)
+
 // loadDataFiles loads a copy of each data directory NAME under root and compares the result with NAME.txt.
 func loadDataFiles(t *testing.T, bin testserver.Binary, root string) {
-	run := func(name string, load func(t *testing.T, bin testserver.Binary, dir, want string)) {
+	lists, err := filepath.Glob(filepath.Join(root, "*.txt"))
+	require.NoError(t, err)
+	require.NotEmpty(t, lists)
+	for _, list := range lists {
+		name := strings.TrimSuffix(filepath.Base(list), ".txt")
+		kind := leadingLetters.FindString(name)
+		if kind == "nodes" { // package gossip loads these
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
-			want, err := os.ReadFile(filepath.Join(root, name+".txt"))
-			require.NoError(t, err)
+			require.Contains(t, loaders, kind)
+			want := readFile(t, list)
 			require.NotEmpty(t, want)
-			dir := t.TempDir()
+			dir := filepath.Join(t.TempDir(), name)
 			require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(root, name))))
-			load(t, bin, dir, string(want))
+			loaders[kind](t, bin, dir, want)
 		})
 	}
-	run("rdb10", loadRDB)
-	run("rdb11", loadRDB)
-	run("rdb12", loadRDB)
-	run("aof", loadAOF)
-	run("aof-no-preamble", loadAOF)
-	run("backup", loadBackup)
+}
+
+func readFile(t *testing.T, path string) string {
+	data, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return string(data)
+}
+
+func writeFile(t *testing.T, path, text string) {
+	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 }
 
 func loadRDB(t *testing.T, bin testserver.Binary, dir, want string) {
@@ -61,7 +87,11 @@ func loadAOF(t *testing.T, bin testserver.Binary, dir, want string) {
 }
 
 func loadBackup(t *testing.T, bin testserver.Binary, dir, want string) {
-	nodes := testserver.StartCluster(t, bin, 2, "--cluster-node-timeout", "15000")
+	args := []string{"--cluster-node-timeout", "15000"}
+	if strings.Contains(want, "\ndb3 ") {
+		args = append(args, "--cluster-databases", "4")
+	}
+	nodes := testserver.StartCluster(t, bin, 2, args...)
 	admin(t, bin, "restore", nodes[0].Addr, "--from", dir, "--yes")
 	require.Equal(t, want, content(t, nodes...))
 }

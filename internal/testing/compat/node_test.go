@@ -2,12 +2,41 @@ package compat
 
 import (
 	"os/exec"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
+
+func TestMain(m *testing.M) { testrun.Main(m, 4) }
+
+const deadline = time.Minute
+
+func await(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for start := time.Now(); !done(); time.Sleep(20 * time.Millisecond) {
+		require.Less(t, time.Since(start), deadline, "timed out waiting for %s", what)
+	}
+}
+
+// do sends one command on a new connection. Any error fails the test.
+func do(t *testing.T, s *testserver.Server, args ...string) testserver.Value {
+	t.Helper()
+	v, err := s.Do(args...)
+	require.NoError(t, err)
+	return v
+}
+
+// info returns one field of INFO, or "" if it is missing.
+func info(t *testing.T, s *testserver.Server, field string) string {
+	_, rest, _ := strings.Cut(do(t, s, "INFO").Str, "\n"+field+":")
+	value, _, _ := strings.Cut(rest, "\r")
+	return value
+}
 
 func current(t *testing.T) testserver.Binary {
 	bin, err := testserver.Ours()

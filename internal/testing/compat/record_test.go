@@ -4,6 +4,7 @@ package compat
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,35 +15,51 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// TestRecord has the released server write its files and the current one load them. With $RECORD, a new directory relative
-// to the module root, the files are kept.
+// TestRecord has each release write its files and the current server load them. With $RECORD, the abbreviated commit of a
+// release, that release's files are kept in testdata/release.
 func TestRecord(t *testing.T) {
-	root := t.TempDir()
-	if dir := os.Getenv("RECORD"); dir != "" {
-		root = filepath.Join("..", "..", "..", dir)
-		require.NoError(t, os.Mkdir(root, 0o755))
-		recordNodesConf(t, released(t), root)
-	}
-	recordDataFiles(t, released(t), root)
-	loadDataFiles(t, current(t), root)
+	forEachRelease(t, func(t *testing.T, r release) {
+		root := t.TempDir()
+		if os.Getenv("RECORD") == string(r) {
+			root = filepath.Join("../../../testdata/release", string(r))
+			require.NoError(t, os.Mkdir(root, 0o755))
+			recordNodesConf(t, r.binary(t), root)
+			recordBus(t, r, root)
+		}
+		recordDataFiles(t, r.binary(t), root, r.extended())
+		loadDataFiles(t, current(t), root)
+	})
 }
 
 func TestReleaseLoadsCurrentFiles(t *testing.T) {
-	root := t.TempDir()
-	recordDataFiles(t, current(t), root)
-	loadDataFiles(t, released(t), root)
+	forEachRelease(t, func(t *testing.T, r release) {
+		root := t.TempDir()
+		recordDataFiles(t, current(t), root, r.extended())
+		loadDataFiles(t, r.binary(t), root)
+	})
 }
 
-func recordDataFiles(t *testing.T, bin testserver.Binary, root string) {
-	recordRDBs(t, bin, root)
-	recordAOF(t, bin, filepath.Join(root, "aof"), "yes")
-	recordAOF(t, bin, filepath.Join(root, "aof-no-preamble"), "no")
-	recordBackup(t, bin, filepath.Join(root, "backup"))
+// recordDataFiles writes one directory of each kind. Unless extended is set, it uses only the features of the first release.
+func recordDataFiles(t *testing.T, bin testserver.Binary, root string, extended bool) {
+	recordRDBs(t, bin, root, extended)
+	recordAOF(t, bin, filepath.Join(root, "aof"), "yes", extended)
+	recordAOF(t, bin, filepath.Join(root, "aof-no-preamble"), "no", extended)
+	recordBackup(t, bin, filepath.Join(root, "backup"), extended)
+	if extended {
+		recordCluster(t, bin, filepath.Join(root, "cluster-async-rdb"))
+		recordCluster(t, bin, filepath.Join(root, "cluster-sync-aof"))
+		recordConfig(t, bin, filepath.Join(root, "config"))
+		recordSentinel(t, bin, filepath.Join(root, "sentinel"))
+	}
 }
 
-func writeFile(t *testing.T, path, text string) {
-	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
-	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+// recordBus copies the release's golden files, which its own tests compared with what it sends and parses.
+func recordBus(t *testing.T, r release, root string) {
+	for _, pkg := range busPackages {
+		text, err := exec.Command("git", "show", string(r)+":"+pkg+"/testdata/cnbus1.hex").Output()
+		require.NoError(t, err)
+		writeFile(t, filepath.Join(root, "bus-"+pkg+".hex"), string(text))
+	}
 }
 
 // copyFile copies one of the server's files into dir and returns its content.
@@ -53,19 +70,22 @@ func copyFile(t *testing.T, s *testserver.Server, name, dir string) string {
 	return string(data)
 }
 
-func recordRDBs(t *testing.T, bin testserver.Binary, root string) {
+func recordRDBs(t *testing.T, bin testserver.Binary, root string, extended bool) {
 	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--rdb-version", "10", "--enable-debug-command", "yes"}})
 	c := dial(t, s)
 	save := func(version string) {
 		dir := filepath.Join(root, "rdb"+version)
 		writeFile(t, dir+".txt", content(t, s))
 		c.do("SAVE")
-		require.Equal(t, "REDIS00"+version, copyFile(t, s, "dump.rdb", dir)[:9])
+		require.Regexp(t, "^(REDIS00|VALKEY0)"+version, copyFile(t, s, "dump.rdb", dir)[:9])
 	}
 	c.fill("")
 	c.do("SELECT", "15")
 	c.do("PFADD", "hll:dense", "a", "b")
 	c.do("PFDEBUG", "TODENSE", "hll:dense")
+	if extended {
+		c.loadLibrary("saved")
+	}
 	save("10")
 	// The eviction policies add an idle time or an access frequency to each key.
 	c.do("CONFIG", "SET", "rdb-version", "11", "maxmemory-policy", "allkeys-lru")
@@ -73,10 +93,17 @@ func recordRDBs(t *testing.T, bin testserver.Binary, root string) {
 	c.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu")
 	c.fillFieldTTLs("")
 	save("12")
+	if extended {
+		c.do("CONFIG", "SET", "rdb-version", "80")
+		save("80")
+		c.do("CONFIG", "SET", "rdb-version", "11")
+		c.fillExtendedStream("")
+		save("14")
+	}
 }
 
 // recordAOF writes the data set into both the base file and the incremental file.
-func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string) {
+func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, extended bool) {
 	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--appendonly", "yes", "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes"}})
 	c := dial(t, s)
 	idle := func() bool {
@@ -84,6 +111,11 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string) {
 	}
 	c.fill("base:")
 	c.fillFieldTTLs("base:")
+	if extended {
+		c.fillExtendedStream("base:")
+		c.loadLibrary("base")
+		c.loadLibrary("deleted")
+	}
 	await(t, "the first base file", idle)
 	c.do("BGREWRITEAOF")
 	await(t, "the AOF rewrite", idle)
@@ -92,14 +124,31 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string) {
 	c.do("SELECT", "3")
 	c.fill("incr:")
 	c.fillFieldTTLs("incr:")
+	if extended {
+		c.fillExtendedStream("incr:")
+		c.loadLibrary("incr")
+		c.do("FUNCTION", "DELETE", "deleted")
+	}
 	writeFile(t, dir+".txt", content(t, s))
 	require.NoError(t, s.Stop(deadline))
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "appendonlydir"), os.DirFS(filepath.Join(s.Dir, "appendonlydir"))))
 }
 
 // recordBackup backs up three shards, of which the second is empty.
-func recordBackup(t *testing.T, bin testserver.Binary, dir string) {
-	nodes := testserver.StartCluster(t, bin, 3, "--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0")
+func recordBackup(t *testing.T, bin testserver.Binary, dir string, extended bool) {
+	args := []string{"--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0"}
+	if extended {
+		args = append(args, "--cluster-databases", "4")
+	}
+	nodes := testserver.StartCluster(t, bin, 3, args...)
+	if extended {
+		for _, s := range nodes {
+			dial(t, s).loadLibrary("everywhere")
+		}
+		c := dial(t, nodes[0])
+		c.do("SELECT", "3")
+		c.fillExtendedStream("{b}")
+	}
 	dial(t, nodes[0]).fill("{b}")
 	dial(t, nodes[2]).fillFieldTTLs("{a}")
 	writeFile(t, dir+".txt", content(t, nodes...))

@@ -4,43 +4,43 @@ package compat
 
 import (
 	"os"
-	"strings"
+	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/testserver"
 )
 
-const deadline = time.Minute
+// release is the abbreviated commit of a supported release. .ci/release builds the same list.
+type release string
 
-func released(t *testing.T) testserver.Binary {
-	path := os.Getenv("RELEASE_BIN")
-	require.NotEmpty(t, path, "set RELEASE_BIN to the released server, or run .ci/release")
-	return testserver.Binary{Name: "release", Path: path}
+const (
+	firstRelease  release = "55b95d2"
+	secondRelease release = "659f774"
+)
+
+var releases = []release{firstRelease, secondRelease}
+
+// extended reports whether the release has functions, extended streams, numbered databases in a cluster, synchronous
+// replication, ACL files and Sentinel.
+func (r release) extended() bool { return r != firstRelease }
+
+func (r release) binary(t *testing.T) testserver.Binary {
+	dir := os.Getenv("RELEASES")
+	require.NotEmpty(t, dir, "run .ci/release, which builds the released servers and sets RELEASES")
+	return testserver.Binary{Name: string(r), Path: filepath.Join(dir, string(r), "clusternode")}
 }
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for start := time.Now(); !done(); time.Sleep(20 * time.Millisecond) {
-		require.Less(t, time.Since(start), deadline, "timed out waiting for %s", what)
+// forEachRelease runs a parallel subtest for each release.
+func forEachRelease(t *testing.T, test func(*testing.T, release)) {
+	t.Parallel()
+	for _, r := range releases {
+		t.Run(string(r), func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
 	}
-}
-
-// do sends one command on a new connection. Any error fails the test.
-func do(t *testing.T, s *testserver.Server, args ...string) testserver.Value {
-	t.Helper()
-	v, err := s.Do(args...)
-	require.NoError(t, err)
-	return v
-}
-
-// info returns one field of INFO, or "" if it is missing.
-func info(t *testing.T, s *testserver.Server, field string) string {
-	_, rest, _ := strings.Cut(do(t, s, "INFO").Str, "\n"+field+":")
-	value, _, _ := strings.Cut(rest, "\r")
-	return value
 }
 
 func nodeID(t *testing.T, s *testserver.Server) string { return do(t, s, "CLUSTER", "MYID").Str }

@@ -12,10 +12,11 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// The released version applies the stream commands that are replicated as older ones, and never gets the others.
+// The first release applies the stream commands that are replicated as older ones, and never gets the others.
 func TestReleaseGetsNoExtendedStreams(t *testing.T) {
+	t.Parallel()
 	primary := testserver.Start(t, current(t), testserver.Options{Args: []string{"--repl-diskless-sync-delay", "0"}})
-	old := testserver.Start(t, released(t), testserver.Options{})
+	old := testserver.Start(t, firstRelease.binary(t), testserver.Options{})
 	do(t, old, "REPLICAOF", "127.0.0.1", strconv.Itoa(primary.Port))
 	await(t, "the link", func() bool { return info(t, old, "master_link_status") == "up" })
 	for _, command := range []string{

@@ -19,8 +19,18 @@ import (
 // TestRollingUpgrade upgrades six nodes one at a time under writes. After every step the cluster must confirm new writes
 // and have all writes that it confirmed before.
 func TestRollingUpgrade(t *testing.T) {
-	oldBin, newBin := released(t), current(t)
-	u := startUpgrade(t, oldBin)
+	forEachRelease(t, func(t *testing.T, r release) { rollingUpgrade(t, r, false) })
+}
+
+// With synchronous replication, every acknowledged write counts as confirmed.
+func TestSynchronousRollingUpgrade(t *testing.T) {
+	t.Parallel()
+	rollingUpgrade(t, secondRelease, true)
+}
+
+func rollingUpgrade(t *testing.T, r release, synchronous bool) {
+	oldBin, newBin := r.binary(t), current(t)
+	u := startUpgrade(t, r, synchronous)
 	a, b, c := u.shards[0], u.shards[1], u.shards[2]
 	before := u.staticContent()
 
@@ -32,7 +42,9 @@ func TestRollingUpgrade(t *testing.T) {
 	u.crash(a)    // old voters elect a new node
 
 	// Shard a has a new primary and an old replica. Shard b gets the opposite.
-	require.Contains(t, askFunctionFlush(t, a.primary), "runs a version without functions")
+	if !r.extended() {
+		require.Contains(t, askFunctionFlush(t, a.primary), "runs a version without functions")
+	}
 	u.restart(b.replica, newBin)
 	u.migrateBothWays(a, b)
 	u.publish(a.primary, b.primary)
@@ -90,15 +102,21 @@ type upgrade struct {
 	shards  []*shard
 	writers []*writer
 	owners  map[*writer]*shard
+
+	synchronous bool
 }
 
-func startUpgrade(t *testing.T, bin testserver.Binary) *upgrade {
+func startUpgrade(t *testing.T, r release, synchronous bool) *upgrade {
+	bin := r.binary(t)
 	args := []string{
 		"--cluster-node-timeout", "4000", "--cluster-secret", "upgrade", "--cluster-allow-replica-migration", "no",
 		"--appendonly", "yes", "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes",
 	}
+	if synchronous {
+		args = append(args, "--cluster-durability", "sync")
+	}
 	primaries, replicas := testserver.StartCluster(t, bin, 3, args...), testserver.StartNodes(t, bin, 3, args...)
-	u := &upgrade{t: t, nodes: slices.Concat(primaries, replicas), owners: map[*writer]*shard{}}
+	u := &upgrade{t: t, nodes: slices.Concat(primaries, replicas), owners: map[*writer]*shard{}, synchronous: synchronous}
 	var addrs []string
 	for _, s := range u.nodes {
 		addrs = append(addrs, s.Addr)
@@ -108,7 +126,11 @@ func startUpgrade(t *testing.T, bin testserver.Binary) *upgrade {
 		c := dial(t, primaries[i])
 		c.fill(tag + "static:")
 		c.fillFieldTTLs(tag + "static:")
-		s, w := &shard{primaries[i], replicas[i]}, startWriter(t, tag, addrs)
+		if r.extended() {
+			c.fillExtendedStream(tag + "static:")
+			c.loadLibrary("static")
+		}
+		s, w := &shard{primaries[i], replicas[i]}, startWriter(t, tag, addrs, synchronous)
 		u.shards, u.writers, u.owners[w] = append(u.shards, s), append(u.writers, w), s
 	}
 	u.check()
@@ -119,7 +141,7 @@ func startUpgrade(t *testing.T, bin testserver.Binary) *upgrade {
 func (u *upgrade) staticContent() []string {
 	all := content(u.t, u.shards[0].primary, u.shards[1].primary, u.shards[2].primary)
 	lines := strings.Split(nearFarFuture.ReplaceAllString(all, farFuture), "\n")
-	lines = slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, "}static:") })
+	lines = slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, "static") })
 	require.NotEmpty(u.t, lines)
 	return lines
 }
@@ -133,6 +155,9 @@ func (u *upgrade) check() {
 			await(t, n.Addr+" to see a "+role, func() bool { return strings.Contains(do(t, n, "CLUSTER", "NODES").Str, role) })
 		}
 		await(t, "replication to "+s.replica.Addr, func() bool { return info(t, s.replica, "master_link_status") == "up" })
+		if u.synchronous {
+			await(t, s.replica.Addr+" to be in sync", func() bool { return inSync(t, s.primary) && info(t, s.replica, "in_sync_member") == "1" })
+		}
 	}
 	require.NoError(t, testserver.AwaitCluster(u.nodes, len(u.nodes)))
 	for _, w := range u.writers {
@@ -153,7 +178,7 @@ func (u *upgrade) restart(s *testserver.Server, bin testserver.Binary) {
 	})
 	require.NoError(u.t, s.Stop(deadline))
 	require.NoError(u.t, s.RestartAs(bin))
-	if bin != released(u.t) { // old nodes must tolerate the zone in the node's record
+	if bin == current(u.t) { // old nodes must tolerate the zone in the node's record
 		do(u.t, s, "CONFIG", "SET", "availability-zone", "zone-"+strconv.Itoa(s.Port))
 	}
 	u.check()
@@ -191,7 +216,11 @@ func (u *upgrade) crash(s *shard) {
 // migrateBothWays moves the written slot of home to away and back, once with each kind of migration.
 func (u *upgrade) migrateBothWays(home, away *shard) {
 	w := u.writers[slices.Index(u.shards, home)]
-	for _, migrate := range []func(w *writer, from, to *testserver.Server){u.migrateAtomically, u.migrateKeys} {
+	kinds := []func(w *writer, from, to *testserver.Server){u.migrateAtomically}
+	if !u.synchronous { // a synchronous shard refuses key-by-key migration
+		kinds = append(kinds, u.migrateKeys)
+	}
+	for _, migrate := range kinds {
 		for _, to := range []*shard{away, home} {
 			from := u.owners[w]
 			migrate(w, from.primary, to.primary)

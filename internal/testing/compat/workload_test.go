@@ -21,11 +21,13 @@ import (
 // nearFarFuture matches times within a few minutes of farFuture. MIGRATE sends relative TTLs, so expiry times drift.
 var nearFarFuture = regexp.MustCompile(`\b` + farFuture[:7] + `\d{6}\b`)
 
-// writer sets numbered keys with a TTL in one slot, and remembers the writes that WAIT 1 confirmed.
+// writer sets numbered keys with a TTL in one slot, and remembers the writes that WAIT 1 or synchronous replication confirmed.
 type writer struct {
 	tag   string
 	addrs []string
 	stop  func()
+
+	synchronous bool
 
 	conns map[string]*testserver.Conn // owned by the writing goroutine
 
@@ -33,8 +35,8 @@ type writer struct {
 	confirmed []int
 }
 
-func startWriter(t *testing.T, tag string, addrs []string) *writer {
-	w := &writer{tag: tag, addrs: addrs, conns: map[string]*testserver.Conn{}}
+func startWriter(t *testing.T, tag string, addrs []string, synchronous bool) *writer {
+	w := &writer{tag: tag, addrs: addrs, synchronous: synchronous, conns: map[string]*testserver.Conn{}}
 	quit := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() { w.run(quit) })
@@ -95,7 +97,7 @@ func (w *writer) write(addr string, n int, asking bool) string {
 	if err == nil {
 		set, err = c.Do("SET", w.key(n), w.value(n), "PXAT", farFuture)
 	}
-	if err == nil && !set.IsError() {
+	if err == nil && !set.IsError() && !w.synchronous {
 		wait, err = c.Do("WAIT", "1", "200")
 	}
 	if err != nil {
@@ -103,7 +105,7 @@ func (w *writer) write(addr string, n int, asking bool) string {
 		delete(w.conns, addr)
 		return err.Error()
 	}
-	if wait.Str == "1" {
+	if wait.Str == "1" || w.synchronous && set.Str == "OK" {
 		w.mu.Lock()
 		w.confirmed = append(w.confirmed, n)
 		w.mu.Unlock()
