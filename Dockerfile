@@ -1,9 +1,9 @@
 # The clusternode image: one static binary, a data directory and a non-root user.
 #
-#   docker build -t clusternode .
+#   docker build --build-arg COMMIT=$(packaging/commit) -t clusternode .
 #   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/clusternode --push .
 #
-# The build is reproducible: the same source and Go version produce an identical binary.
+# The build is reproducible: the same source, COMMIT and Go version produce an identical binary.
 ARG GO=1.26
 FROM --platform=$BUILDPLATFORM golang:$GO AS build
 # Create an empty data directory to copy into the final image, which has no mkdir.
@@ -14,7 +14,10 @@ RUN ["go", "mod", "download"]
 COPY . .
 ARG TARGETOS TARGETARCH
 ENV CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH
-RUN ["go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", "/clusternode", "./cmd/clusternode"]
+# The build context has no Git data, so the commit that the binary reports is an argument.
+ARG COMMIT
+ENV GOFLAGS="'-ldflags=-s -w -X clusternode/internal/osproc.commit=$COMMIT'"
+RUN ["go", "build", "-trimpath", "-buildvcs=false", "-o", "/clusternode", "./cmd/clusternode"]
 
 FROM scratch
 COPY --from=build /clusternode /clusternode

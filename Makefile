@@ -5,13 +5,17 @@ SEEDS ?= 10000
 COMMANDS ?= 100000
 CHAOSTIME ?= 5m
 TRIALS ?= 10
+COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build dist test race soak fuzz sim diff chaos failover busy clients browser docker compat bench docs lint run
+.PHONY: help build image dist test race soak fuzz sim diff chaos failover busy clients browser docker compat bench docs lint run
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the static binary bin/clusternode
-	CGO_ENABLED=0 go build -trimpath -o bin/clusternode ./cmd/clusternode
+	CGO_ENABLED=0 go build -trimpath -ldflags='-X clusternode/internal/osproc.commit=$(COMMIT)' -o bin/clusternode ./cmd/clusternode
+
+image: ## build the Docker image clusternode
+	docker build --build-arg COMMIT=$(COMMIT) -t clusternode .
 
 dist: ## build tarballs, .deb and .rpm packages into dist/; accepts TARGETS
 	packaging/dist
@@ -55,7 +59,7 @@ browser: ## test the dashboard in headless Chromium; accepts SCREENSHOTS
 docker: ## test the Compose files with a Docker engine
 	.ci/docker
 
-compat: ## test the Go API, files and rolling upgrade against the last release
+compat: ## test the Go API, files and rolling upgrade against the supported releases
 	.ci/release
 
 bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BENCHFLAGS

@@ -10,6 +10,7 @@
 #
 # Optional variables, from the environment or an .env file:
 #
+#   COMMIT              the commit that a newly built image reports, as packaging/commit prints it
 #   CLUSTER_PASSWORD    the password of clients and replicas; by default there is none
 #   CLUSTER_SECRET      authenticates and encrypts the cluster bus; set it whenever you set a password
 #   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines
@@ -20,7 +21,10 @@
 # `docker compose down` keeps the data, `down --volumes` removes it. With docker-compose 1.x, set DOCKER_BUILDKIT=1.
 
 x-node: &node
-  build: .
+  build:
+    context: .
+    args:
+      COMMIT: ${COMMIT:-}
   image: clusternode
   restart: unless-stopped
   # On shutdown, a node waits up to ten seconds for its replicas (shutdown-timeout) and then saves.

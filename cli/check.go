@@ -24,6 +24,8 @@ are in one availability zone.
 With synchronous replication, it lists each shard's in-sync replicas and commit
 lag, reports what a shard waits for, and warns if a shard has only one copy.
 
+It also shows which version each node runs, to follow a rolling upgrade.
+
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
 	example: "clusternode cluster check 127.0.0.1:7000",
@@ -43,6 +45,7 @@ type nodeReport struct {
 	Replicas  int    `json:"replicas"`
 	Answers   bool   `json:"answers"`
 	Zone      string `json:"availability_zone,omitempty"`
+	build
 }
 
 func (v *view) report() []nodeReport {
@@ -50,7 +53,7 @@ func (v *view) report() []nodeReport {
 	for _, n := range v.nodes {
 		r := nodeReport{
 			ID: n.ID, Address: n.addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.keys,
-			Replicas: len(v.replicasOf(n.ID)), Answers: n.conn != nil, Zone: v.zones[n],
+			Replicas: len(v.replicasOf(n.ID)), Answers: n.conn != nil, Zone: v.zones[n], build: v.builds[n],
 		}
 		if n.replica() {
 			r.Role, r.Primary = "replica", n.Primary
@@ -83,6 +86,9 @@ func runCheck(s *session) (any, error) {
 	defer v.close()
 	v.readZones()
 	s.printNodes(v)
+	for _, line := range v.describeBuilds() {
+		s.out.sayf("%s", line)
+	}
 	differences, exposed := s.settingProblems(v)
 	shards := v.durability()
 	s.printDurability(v, shards)

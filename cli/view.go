@@ -38,9 +38,10 @@ type node struct {
 
 // view is the whole cluster as all of its nodes see it.
 type view struct {
-	nodes []*node
-	flags []string         // connection options for recommended commands
-	zones map[*node]string // of the nodes that have one; set by readZones
+	nodes  []*node
+	flags  []string         // connection options for recommended commands
+	zones  map[*node]string // of the nodes that have one; set by readZones
+	builds map[*node]build  // set by readZones
 }
 
 // look asks one node who belongs to the cluster, and then every node.

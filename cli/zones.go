@@ -7,18 +7,19 @@ import (
 	"strings"
 )
 
-// readZones reads the availability-zone of the nodes. INFO is used because Valkey 8 does not gossip it.
+// readZones reads the availability-zone and the version of the nodes. INFO is used because Valkey 8 does not gossip it.
 func (v *view) readZones() {
-	v.zones = map[*node]string{}
+	v.zones, v.builds = map[*node]string{}, map[*node]build{}
 	nodes := v.alive()
-	zones := make([]string, len(nodes))
+	infos := make([]string, len(nodes))
 	_ = v.each(nodes, func(n *node) error { // a user without the INFO permission sees no zones
-		zones[slices.Index(nodes, n)] = infoField(n.infoSection("server"), "availability_zone")
+		infos[slices.Index(nodes, n)] = n.infoSection("server")
 		return nil
 	})
 	for i, n := range nodes {
-		if zones[i] != "" {
-			v.zones[n] = zones[i]
+		v.builds[n] = buildOf(infos[i])
+		if zone := infoField(infos[i], "availability_zone"); zone != "" {
+			v.zones[n] = zone
 		}
 	}
 }

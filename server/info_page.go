@@ -20,7 +20,7 @@ var pageSection = section{Items: append([]item{
 	setting("", "io-threads").As("config_io_threads").Saying("Configured value of io-threads."),
 	&family{Rows: (*reading).instance, Series: []metrics.Series{{
 		Name: "instance_info", Help: "Role, version and other information about the node, as labels.", Kind: metrics.Level, Field: "one",
-		Labels: []string{"role", "redis_version", "redis_build_id", "redis_mode", "os", "maxmemory_policy", "tcp_port", "run_id", "process_id"},
+		Labels: []string{"role", "redis_version", "redis_build_id", "redis_mode", "os", "maxmemory_policy", "tcp_port", "run_id", "process_id", "clusternode_version"},
 	}}},
 	metrics.From(func(r *reading) *latency.Tracker { return &r.s.obs.latency }, latency.Metrics...),
 	&family{Rows: (*reading).primaryLink, Series: []metrics.Series{
@@ -36,7 +36,7 @@ var primaryLabels = []string{"master_host", "master_port"}
 func (r *reading) instance(yield func(*metrics.Row)) {
 	yield(&metrics.Row{
 		Labels: []string{r.role(), config.Version, osproc.BuildID(), r.mode(), osproc.OSName(), r.s.cfg.String("maxmemory-policy"),
-			strconv.Itoa(r.s.listeners.ServicePort()), r.s.runID, strconv.Itoa(os.Getpid())},
+			strconv.Itoa(r.s.listeners.ServicePort()), r.s.runID, strconv.Itoa(os.Getpid()), Version},
 		Fields: []metrics.Field{{Name: "one", Value: metrics.Int(1)}},
 	})
 }

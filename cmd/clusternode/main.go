@@ -14,6 +14,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/cmdhelp"
 	"clusternode/internal/daemon"
+	"clusternode/internal/osproc"
 	"clusternode/server"
 )
 
@@ -127,9 +128,19 @@ clusternode cluster check 127.0.0.1:7000`,
 	return root
 }
 
+// buildRevision returns the commit of the binary and its dirty flag, as Redis prints them.
+func buildRevision() (commit string, modified int) {
+	commit, dirty := osproc.BuildRevision()
+	if dirty {
+		modified = 1
+	}
+	return commit, modified
+}
+
 func runVersion([]string) int {
-	fmt.Printf("Redis server v=%s sha=00000000:0 malloc=arena bits=%d build=%s clusternode=%s\n",
-		config.Version, 32<<(^uint(0)>>63), runtime.Version(), server.Version)
+	commit, modified := buildRevision()
+	fmt.Printf("Redis server v=%s sha=%s:%d malloc=arena bits=%d build=%s clusternode=%s\n",
+		config.Version, commit, modified, 32<<(^uint(0)>>63), runtime.Version(), server.Version)
 	return 0
 }
 

@@ -102,7 +102,8 @@ type node struct {
 // greet logs what Redis logs before it serves.
 func (n *node) greet(args, warnings []string) {
 	n.log.Notice("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo")
-	n.log.Notice("Redis version=%s, bits=%d, commit=00000000, modified=0, pid=%d, just started", config.Version, 32<<(^uint(0)>>63), os.Getpid())
+	commit, modified := buildRevision()
+	n.log.Notice("Redis version=%s, bits=%d, commit=%s, modified=%d, pid=%d, just started", config.Version, 32<<(^uint(0)>>63), commit, modified, os.Getpid())
 	n.log.Notice("This is clusternode %s, compatible with Redis %s", server.Version, config.Version)
 	if len(args) == 0 {
 		n.log.Warning("Warning: no config file specified, using the default config. In order to specify a config file use %s /path/to/redis.conf", filepath.Base(os.Args[0]))

@@ -2,26 +2,45 @@ package osproc
 
 import (
 	"runtime/debug"
+	"strings"
 	"sync"
 )
 
-// buildSettings are what the Go tool noted about this binary.
-var buildSettings = sync.OnceValue(func() map[string]string {
-	out := make(map[string]string)
+// commit is used if the Go build information has none, as in a Docker build or a linked Git worktree. The linker sets it
+// to a commit hash, followed by "-dirty" if there were uncommitted changes.
+var commit string
+
+var buildCommit = sync.OnceValues(func() (string, bool) {
+	var settings []debug.BuildSetting
 	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			out[s.Key] = s.Value
+		settings = info.Settings
+	}
+	return commitOf(settings, commit)
+})
+
+// commitOf returns the hash of the commit, padded with zeros to at least 16 digits, and whether the source differed from it.
+func commitOf(settings []debug.BuildSetting, fallback string) (hash string, dirty bool) {
+	hash, dirty = strings.CutSuffix(fallback, "-dirty")
+	for _, s := range settings {
+		switch s.Key {
+		case "vcs.revision":
+			hash = s.Value
+		case "vcs.modified":
+			dirty = s.Value == "true"
 		}
 	}
-	return out
-})
+	return hash + strings.Repeat("0", max(0, 16-len(hash))), dirty
+}
 
 // BuildRevision is the first eight digits of the source's commit, zeros if it
 // was not built from a repository, and whether there were changes beside it.
 func BuildRevision() (short string, dirty bool) {
-	s := buildSettings()
-	return (s["vcs.revision"] + "00000000")[:8], s["vcs.modified"] == "true"
+	hash, dirty := buildCommit()
+	return hash[:8], dirty
 }
 
 // BuildID tells builds apart: the sixteen first digits of the commit.
-func BuildID() string { return (buildSettings()["vcs.revision"] + "0000000000000000")[:16] }
+func BuildID() string {
+	hash, _ := buildCommit()
+	return hash[:16]
+}

@@ -20,6 +20,9 @@ import (
 // project names containers, network and volumes.
 const project = "clusternode-test"
 
+// imageCommit is the commit that the image is told to report.
+const imageCommit = "0123456789abcdef-dirty"
+
 // patience bounds every wait; only what never comes takes as long.
 const patience = 2 * time.Minute
 
@@ -54,7 +57,7 @@ func composeFile(t *testing.T, name, file string, args ...string) string {
 	}
 	command = append(command, "--project-name", name, "--file", filepath.Join(root, file))
 	cmd := exec.Command(command[0], append(command[1:], args...)...)
-	cmd.Env = append(os.Environ(), "DOCKER_BUILDKIT=1")
+	cmd.Env = append(os.Environ(), "DOCKER_BUILDKIT=1", "COMMIT="+imageCommit)
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "docker-compose %q\n%s", args, out)
 	return strings.TrimSpace(string(out))
@@ -105,14 +108,16 @@ func works(t *testing.T, round string) {
 
 // sameBinary: whoever builds the same source with the same Go gets the same bytes.
 func sameBinary(t *testing.T) {
-	if !strings.Contains(docker(t, "run", "--rm", "--no-healthcheck", "clusternode", "--version"), "build="+runtime.Version()+" ") {
+	version := docker(t, "run", "--rm", "--no-healthcheck", "clusternode", "--version")
+	require.Contains(t, version, " sha=01234567:1 ")
+	if !strings.Contains(version, "build="+runtime.Version()+" ") {
 		t.Logf("the image is made with another Go than %s: its binary is not compared", runtime.Version())
 		return
 	}
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
 	dir := t.TempDir()
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", filepath.Join(dir, "ours"), "./cmd/clusternode")
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -X clusternode/internal/osproc.commit="+imageCommit, "-o", filepath.Join(dir, "ours"), "./cmd/clusternode")
 	build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
