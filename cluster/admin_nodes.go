@@ -113,6 +113,7 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	}
 	m.slotRepl, m.self.rec.fence = slotReplication{}, epochFence{}
 	m.resetEvents()
+	m.resetProvenance()
 	clear(m.importing)
 	clear(m.migrating)
 	clear(m.meets)

@@ -55,6 +55,7 @@ func (m *Machine) DelSlots(now time.Duration, ranges []slots.Range) error {
 		m.bind(s, nil)
 		gone.Add(s)
 	})
+	m.files.slots.Subtract(&gone) // their keys stay
 	for _, n := range m.order {
 		if n.fail {
 			n.rec.Claims.Subtract(&gone)

@@ -25,6 +25,8 @@ import (
 //	               node does not know how it ended: see openVote
 //	node-wants     1: this primary wants a replica, see migrate.go
 //	node-past      id,... of the histories that the data has gone through, the last one at the end: see noteHistory
+//	node-former-ids   id,... of the histories of shards that the node has left: see files.go
+//	node-former-slots slots,... that the shard no longer owns, and of which a data file may have keys
 //	node-lease     for how many ms the answers of this node may give others a lease
 //	node-foreign   1: this replica may still have the data of another shard
 //	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
@@ -56,6 +58,9 @@ const (
 	varFences    = "node-fences"
 	varSync      = "node-sync"
 	varOpenSlots = "node-open-slots"
+
+	varFormerHistories = "node-former-ids"
+	varFormerSlots     = "node-former-slots"
 )
 
 // conf renders nodes.conf.
@@ -80,10 +85,7 @@ func (m *Machine) conf() []byte {
 		b = append(b, m.cluster...)
 	}
 	b = m.appendVotes(b)
-	for i, h := range m.past {
-		b = append(b, []string{" " + varPast + " ", ","}[min(i, 1)]...)
-		b = strconv.AppendUint(b, uint64(h), 10)
-	}
+	b = m.appendConfProvenance(b)
 	for _, flag := range []struct {
 		name string
 		on   bool
@@ -231,6 +233,7 @@ type Saved struct {
 	fences  map[string]epochFence // by node
 	sync    map[string]syncRecord // by node
 	open    openSlots             // of the node's primary
+	files   provenance
 }
 
 // SavedNode is one node's line.
@@ -272,16 +275,16 @@ func (s *Saved) parseGift(text string) (err error) {
 	return err
 }
 
-// parsePast reads the value of node-past.
-func (s *Saved) parsePast(text string) error {
+// parseHistories reads the value of node-past or node-former-ids.
+func parseHistories(text string, limit int) (list []uint32, err error) {
 	for item := range strings.SplitSeq(text, ",") {
 		h, err := strconv.ParseUint(item, 10, 32)
-		if err != nil || len(s.Past) >= maxPast {
-			return fmt.Errorf("bad %s entry %.100q", varPast, item)
+		if err != nil || len(list) >= limit {
+			return nil, fmt.Errorf("bad entry %.100q", item)
 		}
-		s.Past = append(s.Past, uint32(h))
+		list = append(list, uint32(h))
 	}
-	return nil
+	return list, nil
 }
 
 // parseVotes reads the value of node-votes.
@@ -342,7 +345,7 @@ func (m *Machine) restore(s *Saved) {
 	m.boot.Counter = min(s.Boot+1, maxCount)
 	m.cluster, m.foreign, m.stale = s.Cluster, s.Foreign, s.Stale
 	m.honours = max(m.honours, m.now+s.Lease)
-	m.past = s.Past
+	m.past, m.files = s.Past, s.files
 	for _, v := range s.Votes {
 		m.noteVote(openVote{place: v.Place, by: v.By, epoch: v.Epoch, at: m.now})
 	}

@@ -95,7 +95,11 @@ func (s *Saved) parseVars(words []string) error {
 			ms, err = strconv.ParseUint(value, 10, 32)
 			s.Lease = time.Duration(ms) * time.Millisecond
 		case name == varPast:
-			err = s.parsePast(value)
+			s.Past, err = parseHistories(value, maxPast)
+		case name == varFormerHistories:
+			s.files.formerHistories, err = parseHistories(value, maxFormerHistories)
+		case name == varFormerSlots:
+			s.files.slots, err = parseConfSlots(value)
 		case name == varWants:
 			s.Wants = value == "1"
 		case name == varForeign:

@@ -1,9 +1,6 @@
 package cluster
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // Data is what a node says of the data that it has.
 type Data struct {
@@ -15,6 +12,10 @@ type Data struct {
 	History uint32
 	// Next names the history that the next write to a primary belongs to.
 	Next uint32
+	// Previous names the history that Next continues, or is 0.
+	Previous uint32
+	// Unsaved: the node has an AOF that lacks some of the data that it got as a replica.
+	Unsaved bool
 	// Loading: the data is not there yet.
 	Loading bool
 	// Silence is for how long a replica has been without its primary's stream. Handshakes do not count.
@@ -50,9 +51,8 @@ func (m *Machine) SetData(d Data) {
 	m.dataKnown = true
 	if m.foreign {
 		p := m.nodes[m.self.rec.Primary]
-		if m.self.primary() || d.FromPrimary || p != nil && p.history == d.History {
-			m.foreign = false
-			m.save(true) // if the primary is gone after a restart, nobody else can say so
+		if !d.Loading && (m.self.primary() || d.FromPrimary || p != nil && p.history == d.History) {
+			m.adoptShardData(&d)
 		} else {
 			d.Offset, d.Synced = 0, false
 		}
@@ -66,27 +66,11 @@ func (m *Machine) SetData(d Data) {
 	if m.data = d; changed {
 		m.divergenceChanged()
 	}
-	if !m.comeback.on { // in a crash loop, unused replication IDs would push out those that have data
+	if !m.self.primary() {
+		m.noteReplicaHistory(&d)
+	} else if !m.comeback.on { // in a crash loop, unused replication IDs would push out those that have data
 		m.noteHistory(d.Next)
 	}
 	m.trackValidity()
 	m.self.pulse.offset.Store(d.Offset)
 }
-
-// maxPast bounds the histories that a node remembers.
-const maxPast = 32
-
-// noteHistory remembers the histories that this node's data has gone through: each start and each failover begins a new one.
-// A primary that has lost what was not in its dump file knows by them who has more, see return.go. A history is on the disk
-// before a write belongs to it after a start, and moments after a failover.
-func (m *Machine) noteHistory(id uint32) {
-	if id == 0 || len(m.past) > 0 && m.past[len(m.past)-1] == id {
-		return
-	}
-	m.past = append(slices.DeleteFunc(m.past, func(h uint32) bool { return h == id }), id)
-	m.past = m.past[max(0, len(m.past)-maxPast):]
-	m.save(true)
-}
-
-// stage is how late in the life of this node's data a history came; 0: it is none of those that it remembers.
-func (m *Machine) stage(history uint32) int { return slices.Index(m.past, history) + 1 }

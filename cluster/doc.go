@@ -87,7 +87,7 @@
 //
 // ready.go for the contract, machine.go for the entry points, then bind.go
 // (slots), detect.go (failure), lease.go and elect.go (failover), members.go
-// (membership), meet.go. events.go reports what happened. What clusters go through is told by the stories in
+// (membership), meet.go and files.go (data files). events.go reports what happened. What clusters go through is told by the stories in
 // testdata/cluster, which run on the simulation (story_test.go).
 //
 // Sources: the Redis Cluster specification (https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/)

@@ -84,6 +84,7 @@ func (m *Machine) tickInSync() {
 const (
 	waitsForVoters = "a majority of the primaries to confirm the in-sync set"
 	waitsForDisk   = "this node to save its cluster configuration, so that the in-sync set can change"
+	waitsForAOF    = "this node to write its AOF, so that an unresponsive replica can leave the in-sync set"
 )
 
 // reviseSet proposes the next version of the set if one is due. It returns what the shard waits for, if anything.
@@ -113,6 +114,8 @@ func (m *Machine) reviseSet() (waitsFor string) {
 		return waitsForDisk
 	case changing:
 		return waitsForVoters
+	case m.data.Unsaved && slices.ContainsFunc(withoutID(s.members.all(), m.self.id), m.unresponsive):
+		return waitsForAOF
 	}
 	return m.missingReplicas()
 }
@@ -256,7 +259,7 @@ func (m *Machine) nextMembers(members []incarnation) []incarnation {
 		}
 	}
 	for _, i := range slices.Concat(leaving, unresponsive) {
-		if len(next)-1 < m.cfg.MinInSyncReplicas {
+		if len(next)-1 < m.cfg.MinInSyncReplicas || m.data.Unsaved { // its files may be the only copy on a disk
 			next = append(next, i)
 		} else {
 			m.delayRejoin(i)

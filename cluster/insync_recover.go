@@ -58,9 +58,10 @@ func (m *Machine) newestCopy() (best *node) {
 			if members != (s.members.hasID(n.id) || s.former.hasID(n.id)) || !m.reportsData(n) || its == 0 || !members && its <= offset {
 				continue
 			}
-			// This node may have crashed before it saved the replication ID of its term.
-			unsaved := members && m.stage(n.history) == 0 && m.stage(m.data.History) != 0 && its > m.data.Offset
-			if (unsaved || m.hasMore(n)) && m.betterHeir(n, best) {
+			if !members && best != nil && m.stage(n.history) == 0 {
+				continue
+			}
+			if (members && m.laterData(n.history, its, m.data.History, m.data.Offset) || m.hasMore(n)) && m.betterHeir(n, best) {
 				best, offset = n, its
 			}
 		}

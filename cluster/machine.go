@@ -45,7 +45,8 @@ type Machine struct {
 
 	data     Data
 	past     []uint32 // histories of it, see noteHistory
-	foreign  bool     // the data is still that of another shard
+	files    provenance
+	foreign  bool // the data is still that of another shard
 	election election
 	manual   manual
 	attempt  uint64    // numbers this replica's handovers, ascending also from life to life
@@ -416,6 +417,7 @@ func (m *Machine) Ready() Ready {
 		m.out.View = m.view()
 	}
 	if m.dirtySave {
+		m.trackSlots()
 		m.out.Save = &Save{Text: m.conf(), Sync: m.dirtySync}
 		m.dirtySave, m.dirtySync = false, false
 	}

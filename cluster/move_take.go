@@ -48,7 +48,8 @@ func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 	m.self.rec.Incoming.Union(set)
 	m.doomed.Subtract(set)
 	m.dirtyRecord, m.dirtyView = true, true
-	m.save(true) // keys that are found after a restart are known for what they are
+	m.shout = true // a replica that takes over must know what the keys in its stream are
+	m.save(true)   // keys that are found after a restart are known for what they are
 	return nil
 }
 

@@ -110,9 +110,10 @@ func (m *Machine) hasMore(n *node) bool {
 	return m.laterData(n.history, n.pulse.offset.Load(), d.History, d.Offset)
 }
 
-// laterData compares two sets of data that this node's has been.
+// laterData compares two sets of data of this shard. A history that this node does not remember may be very old, or so
+// new that it was not saved. A synchronous shard must find it in the second case, and offsets grow across histories.
 func (m *Machine) laterData(history uint32, offset int64, than uint32, thanOffset int64) bool {
-	if history == than {
+	if history == than || m.self.rec.sync.on() && (m.stage(history) == 0 || m.stage(than) == 0) {
 		return offset > thanOffset
 	}
 	return m.stage(history) > m.stage(than)

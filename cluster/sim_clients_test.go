@@ -56,10 +56,11 @@ type simClients struct {
 	acked     [simKeys]time.Duration // when a write was last acknowledged
 	histories uint32
 
-	unchecked  bool   // the cluster promises nothing now
-	holdsNone  bool   // the fault of a server that replies at once
-	expectsBug bool   // a violation does not fail the test
-	violation  string // the first one
+	unchecked   bool   // the cluster promises nothing now
+	holdsNone   bool   // the fault of a server that replies at once
+	trustsFiles bool   // the fault of a server that ignores the invariant of files.go
+	expectsBug  bool   // a violation does not fail the test
+	violation   string // the first one
 }
 
 // newSyncSim makes a synchronous cluster of these shards, and waits until all replicas are in sync.
@@ -90,7 +91,10 @@ func threeShards(replicas int) (shards [][]int) {
 func (s *sim) serve() {
 	for _, n := range s.nodes {
 		if v := n.server; n.m != nil && s.now >= n.paused {
-			s.followView(v)
+			if s.followView(v); n.m == nil {
+				continue
+			}
+			s.persist(n)
 			s.replicate(v)
 			for range 3 {
 				s.command(v, s.rand.IntN(simKeys))
@@ -115,7 +119,7 @@ func (s *sim) command(v *simServer, key int) {
 	c, kind := s.clients, s.rand.IntN(8)
 	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked, needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
 	if r.write {
-		if s.now < v.n.held || v.n.m.gift.slots.Has(slotOfKey(key)) {
+		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.gift.slots.Has(slotOfKey(key)) {
 			return
 		}
 		v.write(key, v.values[key].next())

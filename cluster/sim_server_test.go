@@ -71,8 +71,8 @@ func (v *simServer) lastHistory() uint32 {
 	return v.log[len(v.log)-1].history
 }
 
-func (v *simServer) data() Data {
-	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id}
+func (s *sim) dataOf(v *simServer) Data {
+	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id, Unsaved: s.unsaved(v.n)}
 	if v.follows != "" {
 		d.Loading = v.link != nil && v.link.loadedAt != 0
 		d.Synced, d.FromPrimary = v.synced, v.link != nil && !d.Loading && v.follows == v.n.view.MyPrimaryID()
@@ -96,9 +96,13 @@ func (c *simClients) shiftID(v *simServer) {
 func (s *sim) startServer(n *simNode) {
 	v := &simServer{n: n, follows: n.m.self.rec.Primary}
 	v.commits = commit.NewTracker(v.end)
-	if n.server != nil && n.disk != nil {
+	if n.files != nil {
+		v.load(n.files.log)
+		n.files.baseAt = 0
+	} else if n.server != nil && n.disk != nil {
 		v.load(n.server.log)
 	}
+	s.judgeFiles(v)
 	if v.id, v.synced = v.lastHistory(), len(v.log) > 0; v.follows == "" {
 		s.clients.shiftID(v)
 	}
@@ -108,7 +112,7 @@ func (s *sim) startServer(n *simNode) {
 // refresh tells a machine what its server would.
 func (s *sim) refresh(n *simNode) {
 	if v := n.server; v != nil {
-		n.m.SetData(v.data())
+		n.m.SetData(s.dataOf(v))
 		n.m.SetProgress(v.commits.Progress(s.now))
 	}
 }
@@ -121,13 +125,26 @@ func (s *sim) applyView(n *simNode) {
 	}
 }
 
-// deleteKeys is Ready.Lost.
-func (s *sim) deleteKeys(n *simNode, lost *slots.Set) {
+// deleteKeys is Ready.Lost. It waits for the end of restart recovery and of a promotion.
+func (s *sim) deleteKeys(n *simNode, life int, lost *slots.Set) {
+	if n.m == nil || n.life != life {
+		return
+	}
+	v := n.server
+	if v != nil && n.m.self.primary() && (v.follows != "" || n.m.comeback.on) {
+		s.after(10*time.Millisecond, func() { s.deleteKeys(n, life, lost) })
+		return
+	}
 	for key := range simKeys {
-		if slot := slotOfKey(key); n.server != nil && n.server.follows == "" && !n.m.comeback.on && lost.Has(slot) && n.m.bound[slot] != n.m.self {
-			n.server.write(key, nil)
+		if slot := slotOfKey(key); v != nil && n.m.self.primary() && lost.Has(slot) && n.m.bound[slot] != n.m.self && !n.m.self.rec.Incoming.Has(slot) {
+			v.write(key, nil)
 		}
 	}
+	s.after(s.delay(), func() {
+		if n.m != nil && n.life == life {
+			s.call(n, func(m *Machine) { m.Deleted(s.now, lost) })
+		}
+	})
 }
 
 func (v *simServer) disconnect() {
@@ -147,7 +164,9 @@ func (s *sim) followView(v *simServer) {
 	if v.synced = v.synced || len(v.log) > 0; primary == "" {
 		s.clients.shiftID(v)
 	}
-	v.follows = primary
+	if v.follows = primary; primary == "" && !s.clients.trustsFiles {
+		s.call(v.n, func(m *Machine) { m.ReconcileInherited(s.now, v.filled()) })
+	}
 }
 
 // replicate is one step of a replica.
@@ -188,6 +207,9 @@ func (s *sim) receive(v *simServer, l *simLink) {
 	if l.loadedAt != 0 {
 		v.load(l.snapshot)
 		v.id, l.loadedAt = l.id, 0
+		if f := v.n.files; f != nil {
+			f.baseAt = s.now + time.Duration(s.rand.IntN(4000))*time.Millisecond
+		}
 	}
 	v.synced = true
 	rest := l.to.log[len(v.log):]
@@ -206,7 +228,7 @@ func (s *sim) receive(v *simServer, l *simLink) {
 func (s *sim) moveKeys(from, to *simNode, r slots.Range) {
 	var set slots.Set
 	set.AddRange(r)
-	if from.m == nil || to.m == nil || from.server.follows != "" || to.server.follows != "" || from.m.comeback.on || to.m.comeback.on ||
+	if from.m == nil || to.m == nil || from.server.follows != "" || to.server.follows != "" || from.m.comeback.on || to.m.comeback.on || s.unsaved(to) ||
 		from.m.gift.to != "" || s.now < max(from.paused, to.paused) {
 		return
 	}

@@ -82,6 +82,7 @@ type simNode struct {
 	diverged  bool     // see Data.Diverged
 
 	server  *simServer // of the last start; nil without clients
+	files   *simFiles  // nil: a crash keeps what crashWith says
 	lagging bool       // as a replica it receives nothing
 }
 
@@ -263,13 +264,7 @@ func (s *sim) ready(n *simNode) {
 	}
 	if lost := r.Lost; lost != nil {
 		s.deleted(n, lost)
-		s.deleteKeys(n, lost)
-		life := n.life
-		s.after(s.delay(), func() {
-			if n.m != nil && n.life == life {
-				s.call(n, func(m *Machine) { m.Deleted(s.now, lost) })
-			}
-		})
+		s.deleteKeys(n, n.life, lost)
 	}
 	s.recordEvents(n, r.Events)
 	for _, l := range r.Log {
@@ -678,6 +673,7 @@ func (s *sim) crash(i int) {
 	n.kept = n.m.data
 	n.m = nil
 	if n.server != nil {
+		s.persist(n)
 		n.server.disconnect()
 	}
 	for j, o := range s.nodes {

@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"clusternode/slots"
+)
+
+// An RDB file or an AOF describes the moment at which it was written, and the topology may have changed since.
+// nodes.conf is newer, so it decides what a file is worth. This file enforces the invariant:
+//
+//  1. Shard. Loaded data counts only if it belongs to the node's present shard (AcceptsFile).
+//  2. History. Two data sets are compared only by the replication IDs of that shard, in the order in which this node
+//     saw them (noteHistory, laterData).
+//  3. Slots. A primary keeps loaded or inherited keys only for slots that it owns or imports (ReconcileLoaded,
+//     ReconcileInherited).
+//  4. Durability. While a node's AOF lacks data that it has replicated, it lets no other copy go (Data.Unsaved).
+
+const (
+	// maxPast bounds the histories of the present shard that a node remembers. Released versions read no more.
+	maxPast = 32
+	// maxFormerHistories bounds those of the shards that it has left.
+	maxFormerHistories = 8 * maxPast
+)
+
+// provenance is what a node remembers in order to judge its data files.
+type provenance struct {
+	formerHistories []uint32  // of the shards that it has left, the oldest first
+	slots           slots.Set // that its shard has owned or received: a file may have their keys
+}
+
+// noteHistory remembers that this node's data has reached a replication ID. Each start of a primary and each failover
+// begins one. It is on disk before a write belongs to it after a start, and moments after a failover.
+func (m *Machine) noteHistory(id uint32) {
+	if id == 0 || len(m.past) > 0 && m.past[len(m.past)-1] == id {
+		return
+	}
+	same := func(h uint32) bool { return h == id }
+	m.files.formerHistories = slices.DeleteFunc(m.files.formerHistories, same) // the node has returned to that shard
+	m.past = lastOf(append(slices.DeleteFunc(m.past, same), id), maxPast)
+	m.save(true)
+}
+
+func lastOf(list []uint32, n int) []uint32 { return list[max(0, len(list)-n):] }
+
+// noteReplicaHistory is noteHistory for a replica. An old file that it has loaded must not make its ID the latest, and
+// the random ID of a replica without data must not push out one that a file has.
+func (m *Machine) noteReplicaHistory(d *Data) {
+	if !m.foreign && d.Synced && !d.Loading && (d.FromPrimary || m.stage(d.Next) == 0) {
+		m.noteHistory(d.Next)
+	}
+}
+
+// stage is how late in the life of this node's data a history came; 0: it is none of those that it remembers.
+func (m *Machine) stage(history uint32) int { return slices.Index(m.past, history) + 1 }
+
+// adoptShardData is called when the data of a node that has changed its shard begins to count. Unless that data
+// continues what the node had, its files and the histories so far belong to the shard that it has left.
+func (m *Machine) adoptShardData(d *Data) {
+	m.foreign = false
+	m.save(true) // if the primary is gone after a restart, nobody else can say so
+	if m.stage(d.History) == 0 && m.stage(d.Next) == 0 && m.stage(d.Previous) == 0 {
+		m.files.formerHistories, m.past = lastOf(append(m.files.formerHistories, m.past...), maxFormerHistories), nil
+	}
+}
+
+// resetProvenance is for CLUSTER RESET. As in Redis, a node that is reset accepts any file, until it joins a shard.
+func (m *Machine) resetProvenance() {
+	m.past, m.files = lastOf(append(m.files.formerHistories, m.past...), maxPast), provenance{}
+}
+
+// shardPrimary is this node or its primary; nil if that is unknown.
+func (m *Machine) shardPrimary() *node { return m.nodes[cmp.Or(m.self.rec.Primary, m.self.id)] }
+
+// trackSlots brings provenance.slots up to date, before nodes.conf is written. Keys that were imported key by key may
+// be the only copy, also after the import was abandoned, so their slots are left out.
+func (m *Machine) trackSlots() {
+	p, set := m.shardPrimary(), &m.files.slots
+	if p == nil {
+		return
+	}
+	set.Union(&p.slots)
+	set.Union(&p.rec.Incoming)
+	_, importing := m.shardOpenSlots()
+	for s := range importing {
+		set.Remove(s)
+	}
+}
+
+// AcceptsFile reports whether the data that was loaded at the start belongs to this node's shard. If not, the node must
+// start without it. history is 0 if the file has no replication ID, and filled are the slots that have keys.
+func (m *Machine) AcceptsFile(history uint32, filled *slots.Set) bool {
+	if slices.Contains(m.files.formerHistories, history) {
+		return false
+	}
+	// The nodes.conf of an older release does not say which histories were another shard's. The keys do.
+	p := m.shardPrimary()
+	if m.self.primary() || m.foreign || p == nil || p.owned == 0 || filled.Empty() || history != 0 && m.stage(history) == len(m.past) {
+		return true
+	}
+	return overlap(filled, &p.slots)
+}
+
+// ReconcileLoaded handles the keys that a primary has loaded for slots that it does not own. history and filled are as
+// for AcceptsFile. It deletes keys that it has given away since the file was written. For the others it follows Redis:
+// it claims an unassigned slot, and marks the slot of another node as importing.
+func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slots.Set) error {
+	m.at(now)
+	var outdated, kept slots.Set
+	for s := range m.straySlots(filled).All() {
+		owner := m.bound[s]
+		switch {
+		case owner == nil:
+			m.logf(LogNotice, "I have keys for unassigned slot %d. Taking responsibility for it.", s)
+			if err := m.AddSlots(now, []slots.Range{slots.One(s)}); err != nil {
+				return fmt.Errorf("slot %d: %w", s, err)
+			}
+		case m.files.slots.Has(s):
+			outdated.Add(s)
+		case m.SetSlotImporting(now, s, owner.id, 0) == nil:
+			m.logf(LogNotice, "I have keys for slot %d, but the slot is assigned to another node. Setting it to importing state.", s)
+		case m.self.rec.sync.on() && m.stage(history) != 0: // only an atomic migration can have left them
+			outdated.Add(s)
+		default:
+			kept.Add(s)
+		}
+	}
+	if !outdated.Empty() {
+		m.logf(LogNotice, "The data file has keys of slots that have moved since it was written: %.200s", outdated.String())
+		m.loseKeys(&outdated)
+	}
+	if !kept.Empty() {
+		m.logf(LogWarning, "The data file has keys of slots that other nodes own, and they cannot be migrated key by key: %.200s. "+
+			"Load them with 'clusternode cluster restore', and delete them here with CLUSTER FLUSHSLOT", kept.String())
+	}
+	return nil
+}
+
+// ReconcileInherited handles the keys that a promoted replica has for slots that it does not own. Call it when the node
+// has stopped replicating. The old primary may have been importing them without this node's knowledge. In an
+// asynchronous shard they may instead be what an abandoned key-by-key migration has left, so they stay.
+func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
+	m.at(now)
+	stray := m.straySlots(filled)
+	for s := range stray.All() {
+		if m.bound[s] == nil {
+			stray.Remove(s)
+		}
+	}
+	switch {
+	case stray.Empty():
+	case m.self.rec.sync.on():
+		m.loseKeys(stray)
+	default:
+		m.files.slots.Subtract(stray)
+		m.save(false)
+	}
+}
+
+// straySlots are those of filled for which this primary has no use, and whose keys nothing is going to delete.
+func (m *Machine) straySlots(filled *slots.Set) *slots.Set {
+	stray := new(slots.Set)
+	if !m.self.primary() {
+		return stray
+	}
+	for s := range filled.Without(&m.self.slots) {
+		undecided := m.bound[s] != nil && m.bound[s].onTrial(s) // see trialOver
+		if !undecided && m.importing[s] == nil && !m.self.rec.Incoming.Has(s) && !m.doomed.Has(s) {
+			stray.Add(s)
+		}
+	}
+	return stray
+}
+
+// appendConfProvenance appends the histories, and the slots that the shard no longer owns.
+func (m *Machine) appendConfProvenance(b []byte) []byte {
+	b = appendHistories(appendHistories(b, varPast, m.past), varFormerHistories, m.files.formerHistories)
+	former := m.files.slots
+	if p := m.shardPrimary(); p != nil {
+		former.Subtract(&p.slots)
+	}
+	if !former.Empty() {
+		b = fmt.Appendf(b, " %s %s", varFormerSlots, confSlots(&former))
+	}
+	return b
+}
+
+func appendHistories(b []byte, name string, list []uint32) []byte {
+	sep := " " + name + " "
+	for _, h := range list {
+		b, sep = strconv.AppendUint(append(b, sep...), uint64(h), 10), ","
+	}
+	return b
+}
