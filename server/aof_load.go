@@ -77,14 +77,20 @@ func (l *aofLoad) files() error {
 // serve makes what was loaded the data that is served.
 func (l *aofLoad) serve() error {
 	s := l.s
-	if err := l.load.Continue(); err != nil {
+	place, foreign := l.load.Place(), false
+	if s.ks.Gate(func() { foreign = s.discardForeignData("the AOF", place.ID) }); foreign {
+		s.replayed()
+		return l.load.CreateBase()
+	}
+	err := l.load.Continue()
+	if err != nil {
 		return err
 	}
-	place := l.load.Place()
 	if place.ID != "" && !s.repl.Replica.Load() && !s.busReplica() {
 		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size")) // replicas go on from there
 	}
-	err := s.afterLoad(&snapshot.LoadResult{ReplID: place.ID, ReplOffset: place.Offset, StreamDB: l.db}, func() {
+	s.ks.Gate(func() {
+		err = s.afterLoad(&snapshot.LoadResult{ReplID: place.ID, ReplOffset: place.Offset, StreamDB: l.db})
 		s.snaps.MarkSaved()
 		l.load.Attach()
 	})

@@ -130,6 +130,9 @@ func (b *bus) dropNow(set *slots.Set) bool {
 	if !b.s.awaitRecovery() {
 		return false
 	}
+	if b.s.AwaitPromotion(); b.s.ending() { // as a replica it would delete nothing
+		return false
+	}
 	b.s.clearSlots(set, b.isLost)
 	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 		m.Deleted(now, set)
@@ -146,8 +149,8 @@ func (b *bus) isLost(s slots.Slot) bool {
 	if t == nil {
 		return true
 	}
-	comes := v != nil && v.Incoming != nil && v.Incoming.Has(s)
-	return t.Owner(s) != t.Myself() && t.Importing(s) == slots.NoNode && !b.s.repl.Replica.Load() && !comes
+	needed := v != nil && (v.IsReplica() || v.Incoming != nil && v.Incoming.Has(s) || v.Table.Owner(s) == v.Table.Myself())
+	return t.Owner(s) != t.Myself() && t.Importing(s) == slots.NoNode && !b.s.repl.Replica.Load() && !needed
 }
 
 // clearSlots deletes the keys of slots if that is right when the slot is locked.

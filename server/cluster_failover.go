@@ -1,7 +1,6 @@
 package server
 
 import (
-	"hash/crc32"
 	"math"
 	"time"
 
@@ -76,11 +75,12 @@ func (s *Server) clusterData() cluster.Data {
 	loading := !s.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
 	id := s.repl.Identity()
 	d := cluster.Data{Offset: s.repl.Stream.Offset(), Loading: loading}
-	name := lastWrittenID(id, d.Offset)
-	d.History, d.Next = crc32.ChecksumIEEE([]byte(name)), crc32.ChecksumIEEE([]byte(id.ID))
+	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
 	if !s.repl.Replica.Load() {
+		d.Unsaved = !s.aof.Covers(id.Second - 1) // what it had when it was promoted
 		return d
 	}
+	d.Unsaved = !s.aof.Covers(d.Offset)
 	joined := s.link.Joined()
 	d.Diverged = s.link.Diverged() != ""
 	d.Synced = s.link.Resumes() && (d.Offset > 0 || joined)

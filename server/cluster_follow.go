@@ -21,6 +21,7 @@ func (s *Server) followTopology() {
 	}
 	second := time.NewTicker(time.Second)
 	defer second.Stop()
+	owned := s.shardSlots()
 	for {
 		if now := time.Now(); s.bus.node.Leased() > 0 && !s.busReplica() {
 			s.link.NoteServing(now)
@@ -29,6 +30,7 @@ func (s *Server) followTopology() {
 		case <-second.C:
 			s.bus.WarnIfOpen() // CONFIG SET and several ACL commands can change it
 		case <-s.bus.topology:
+			s.noteGainedSlots(owned)
 			if s.busReplica() {
 				_, _, follows := s.link.Primary()
 				if host, port := s.bus.PrimaryAddress(follows); port != 0 {

@@ -67,6 +67,7 @@ func (s *Server) followLocked(host string, port int) bool {
 	s.link.Leave()
 	s.unblockAll(redirectTo(host, port))
 	s.becomeReplica()
+	s.throttleForAOF() // a pause for the disk would hold back the primary's stream
 	if !was {
 		s.link.ResumeFromOwnData()
 	}
@@ -107,6 +108,10 @@ func (s *Server) followNobodyLocked() bool {
 	s.primary.DisconnectReplicas("the node became a primary")
 	s.repl.Replica.Store(false)
 	s.aof.SetHollow(false)
+	s.throttleForAOF()
+	if s.bus != nil {
+		s.reconcileInherited()
+	}
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Primary)
 	s.reportRole()

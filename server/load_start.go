@@ -2,19 +2,15 @@ package server
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path/filepath"
-	"time"
 
-	"clusternode/cluster"
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/osproc"
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
-	"clusternode/slots"
 )
 
 // At the start the dump file is loaded beside the empty databases, while clients
@@ -90,72 +86,33 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return s.afterLoad(&result, func() {
+	s.ks.Gate(func() {
 		s.ks.Install(st)
 		s.functions.Set(result.Libraries)
+		if s.discardForeignData(s.cfg.String("dbfilename"), result.ReplID) {
+			result = snapshot.LoadResult{}
+		}
+		err = s.afterLoad(&result)
 	})
+	return err
 }
 
-// afterLoad makes what was loaded the node's data: install runs with the world stopped,
-// before and after which nobody sees half of it.
-func (s *Server) afterLoad(r *snapshot.LoadResult, install func()) (err error) {
-	var stray []slots.Slot
-	s.ks.Gate(func() {
-		if s.snaps.ResumeReplication(r) {
-			s.link.AllowResume()
-		}
-		install()
-		s.noteAlone(nil, s.repl.Stream.Offset()) // replicas may lack what was loaded
-		if err = s.checkLoadedDatabases(); err == nil && s.bus != nil && !s.busReplica() && !s.bus.Joins() {
-			stray = s.straySlots()
-		}
-	})
-	if err != nil {
+// afterLoad continues replication where the loaded data ends, and checks that data. The caller holds the gate.
+func (s *Server) afterLoad(r *snapshot.LoadResult) error {
+	if s.snaps.ResumeReplication(r) {
+		s.link.AllowResume()
+	}
+	s.noteAlone(nil, s.repl.Stream.Offset()) // replicas may lack what was loaded
+	if err := s.checkLoadedDatabases(); err != nil {
 		return err
 	}
-	return s.adoptSlots(stray)
+	return s.reconcileLoaded(r.ReplID)
 }
 
 // propagateExpired is for a key that the file has and that has expired meanwhile:
 // replicas that go on from the file's place in the stream have it still.
 func (s *Server) propagateExpired(db int, key []byte) {
 	s.propagateRemoval(nil, db, key, keyspace.CauseExpired)
-}
-
-// straySlots are the slots that have keys and are not the node's; the world is
-// stopped.
-func (s *Server) straySlots() (list []slots.Slot) {
-	t, hidden := s.table.Load(), s.bus.node.View().Hidden
-	for slot := range slots.Slot(slots.Count) {
-		if hidden != nil && hidden.Has(slot) {
-			continue // its keys are about to be deleted
-		}
-		if s.ks.SlotSize(slot) > 0 && t.Owner(slot) != t.Myself() && t.Importing(slot) == slots.NoNode {
-			list = append(list, slot)
-		}
-	}
-	return list
-}
-
-// adoptSlots makes the node responsible for slots that it has keys of: one that
-// nobody has becomes its own, one that another node has is being imported.
-func (s *Server) adoptSlots(list []slots.Slot) error {
-	for _, slot := range list {
-		err := s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			t := s.table.Load()
-			owner := t.Owner(slot)
-			if owner == slots.NoNode {
-				s.log.Notice("I have keys for unassigned slot %d. Taking responsibility for it.", slot)
-				return m.AddSlots(now, []slots.Range{{First: slot, Last: slot}})
-			}
-			s.log.Notice("I have keys for slot %d, but the slot is assigned to another node. Setting it to importing state.", slot)
-			return m.SetSlotImporting(now, slot, t.Node(owner).ID, 0)
-		})
-		if err != nil {
-			return fmt.Errorf("slot %d: %w", slot, err)
-		}
-	}
-	return nil
 }
 
 // startServing tells that the node serves, and begins what needs data.

@@ -18,6 +18,7 @@ type replicationState struct {
 func (s *Server) initReplication(c *config.Config) {
 	r := &s.repl
 	r.Init()
+	r.Clustered = c.Bool("cluster-enabled")
 	r.Timeout = replstate.NewTimeout(c)
 	s.apply(func() error { r.Stream.SetSize(c.Int("repl-backlog-size")); return nil }, "repl-backlog-size")
 }

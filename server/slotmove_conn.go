@@ -75,9 +75,9 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 }
 
 // awaitCopies waits until the replicas have what is in the stream, so that the keys outlive
-// this node.
+// this node. The AOF is fsynced meanwhile, so that little is left at the end of the import.
 func (s *Server) awaitCopies(w *worker, end time.Time) {
-	have := s.repl.Stream.Offset()
+	have := s.aof.RequestSync()
 	w.asksFrom = max(w.asksFrom, have+1)
 	w.askAcks()
 	for !s.primary.AllAcked(have) && time.Now().Before(end) {

@@ -42,14 +42,15 @@ func (h aofHost) RefuseWrites(why error) {
 	h.s.deny(denyAppend, why != nil)
 }
 
-// throttleForAOF lets clients that write wait while the file is too far behind; cron calls it.
+// throttleForAOF lets clients that write wait while the file cannot keep its promise.
 func (s *Server) throttleForAOF() {
-	switch wait, changed := s.aof.Throttle(); {
-	case changed && wait:
-		s.pause.hold(pauseDisk)
-	case changed:
-		s.pause.release(pauseDisk)
-	}
+	s.aof.Throttle(func(on bool) {
+		if on {
+			s.pause.hold(pauseDisk)
+		} else {
+			s.pause.release(pauseDisk)
+		}
+	})
 }
 
 // handleBgrewriteaof is BGREWRITEAOF.

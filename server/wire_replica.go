@@ -15,7 +15,7 @@ import (
 func (s *Server) initLink() {
 	s.link.Init(replica.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Failover: s.failover,
-		AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+		AOF: &s.aof.AOF, AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
 	})
 }
 

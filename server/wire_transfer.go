@@ -30,7 +30,10 @@ func (h transferHost) MaxMemory() int64                            { return h.s.
 func (h transferHost) ClearLostSlots(set *slots.Set)               { h.s.clearSlots(set, h.s.bus.isLost) }
 func (h transferHost) AwaitReplicas(x *command.Ctx, end time.Time) { h.s.awaitCopies(workerOf(x), end) }
 
-func (h transferHost) AwaitCommit(end time.Time) bool { return h.s.awaitCommit(end) }
+// AwaitCommit also waits for the AOF, and for a second longer: the source is about to delete its copy.
+func (h transferHost) AwaitCommit(end time.Time) bool {
+	return h.s.awaitCommit(end) && h.s.aof.AwaitSync(end.Add(time.Second))
+}
 
 func (h transferHost) ClearSlots(set *slots.Set) {
 	h.s.clearSlots(set, func(slots.Slot) bool { return true })

@@ -57,13 +57,23 @@ type AOF struct {
 	// hollow: a replica has given its data up and has not got the new yet. There must be
 	// no base of that: the files have the old data until the new is there.
 	hollow atomic.Bool
+	// outdated: the files had the node's data, and need a new base to have it again.
+	outdated atomic.Bool
+	// receiving: that base may come from the primary, see received.go.
+	receiving atomic.Bool
+	// wanted is the offset of the last RequestSync.
+	wanted atomic.Int64
 	// starting: the dataset is being loaded, and a change of appendonly waits for EndLoad.
 	starting atomic.Bool
 
 	// switching is held while the writer is started, stopped or replaced. It is taken before mu.
 	switching sync.Mutex
 
-	behind bool // cron's: writes wait for the disk
+	throttle struct {
+		sync.Mutex
+		behind bool // the writer lags too far
+		waits  bool // writes wait for the disk
+	}
 
 	settings aofSettings
 }
@@ -183,16 +193,21 @@ func (a *AOF) placeFrom(offset int64) (p aof.Place, ok bool) {
 // is in memory.
 const aofBehind = 256 << 20
 
-// Throttle reports whether clients that write must wait because the file is too far behind, and whether
-// that has changed since the last call. One goroutine calls it periodically.
-func (a *AOF) Throttle() (wait, changed bool) {
-	switch lag := a.Lag(); {
-	case lag > aofBehind && !a.behind && !a.failing.Load(): // else writes are refused
-		a.behind, changed = true, true
-	case a.behind && (lag < aofBehind/2 || a.failing.Load()):
-		a.behind, changed = false, true
+// Throttle calls pause when clients that write must begin or cease to wait for the disk. They wait while the file is too
+// far behind, and while a primary with appendfsync always has no base. Call it periodically, and after a promotion.
+func (a *AOF) Throttle(pause func(on bool)) {
+	t := &a.throttle
+	t.Lock()
+	defer t.Unlock()
+	lag := a.Lag()
+	t.behind = lag > aofBehind || t.behind && lag >= aofBehind/2
+	unbased := a.outdated.Load() && !a.repl.Replica.Load() && syncPolicy(a.settings.sync.Load()) == syncAlways
+	if waits := (t.behind || unbased) && !a.failing.Load(); waits != t.waits { // if it is failing, writes are refused
+		if t.waits = waits; waits && unbased {
+			a.log.Warning("Writes wait until the AOF has been rewritten, because appendfsync is always")
+		}
+		pause(waits)
 	}
-	return a.behind, changed
 }
 
 // openAOF opens and locks the node's files in the AOF directory.

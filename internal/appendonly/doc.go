@@ -13,6 +13,7 @@
 //   - writer.go, sync.go: the writer goroutine, fsync and failures.
 //   - barrier.go: the AOF's part of the reply barrier. Workers call it in every round.
 //   - rewrite.go: rewrites; dir.go: the lock on the directory.
+//   - received.go: the base after a full resynchronization; covers.go: what a restart would recover.
 //   - load.go, reload.go: reading and checking the files.
 //
 // Lock order: AOF.switching, Writer.mu, AOF.mu. Writer.mu is held during I/O; workers only try it, and hold no

@@ -114,11 +114,15 @@ func (r *aofRewrite) begin(at snapshot.Start) {
 	t.began = true
 	r.a.mu.Unlock()
 	r.a.log.Notice("Background append only file rewriting started by pid %d", os.Getpid())
-	if r.w == nil {
-		return
+	if r.w != nil {
+		r.turnWriter()
 	}
+}
+
+// turnWriter makes the writer begin the next increment at r.at; the world is stopped.
+func (r *aofRewrite) turnWriter() {
 	if r.fresh {
-		r.cursor, _ = r.a.repl.Stream.CursorAt(at.Offset) // there is always a place at the end
+		r.cursor, _ = r.a.repl.Stream.CursorAt(r.at.Offset) // there is always a place at the end
 	}
 	r.w.turns.Store(r)
 	r.w.ring()
@@ -143,6 +147,11 @@ func (r *aofRewrite) finish(err error) {
 	if r.base != nil {
 		err = r.base.Finish(err)
 	}
+	r.adopt(err)
+}
+
+// adopt makes the finished base that of the log, unless err says why there is none.
+func (r *aofRewrite) adopt(err error) {
 	switch {
 	case r.w == nil && err == nil:
 		if err = r.log.Adopt(r.base, math.MaxInt64); err == nil {
@@ -180,6 +189,9 @@ func (w *Writer) adopt(r *aofRewrite, err error) error {
 	}
 	if err != nil {
 		w.triedAt = time.Now()
+		if r.fresh && w.a.outdated.Load() && !w.a.repl.Replica.Load() && !r.wish.Canceled() {
+			w.fail(err) // a restart would lose every write
+		}
 		return err
 	}
 	w.a.sweepAOF(w.l)
@@ -188,6 +200,7 @@ func (w *Writer) adopt(r *aofRewrite, err error) error {
 	if r.fresh && !w.c.Lost() {
 		w.fresh = false
 		w.settle()
+		w.a.outdated.Store(false)
 	}
 	return nil
 }

@@ -6,8 +6,11 @@ import (
 	"clusternode/internal/latency"
 )
 
-// due reports whether appendfsync everysec wants a sync now.
+// due reports whether RequestSync or appendfsync everysec wants a sync now.
 func (w *Writer) due() bool {
+	if !w.fresh && !w.a.syncing.Load() && w.a.synced.Load() < min(w.a.wanted.Load(), w.c.Offset()) {
+		return true
+	}
 	if !w.unsynced || w.a.syncing.Load() || w.policy() != syncEverySecond || time.Since(w.syncedAt) < time.Second {
 		return false
 	}

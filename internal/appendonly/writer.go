@@ -186,8 +186,7 @@ func (w *Writer) step() (more bool) {
 		return false
 	}
 	if w.c.Lost() {
-		w.fresh = true
-		w.judge()
+		w.loseBase()
 		w.renew()
 		return false
 	}
@@ -298,6 +297,7 @@ func (w *Writer) turn(r *aofRewrite) {
 	w.turns.Store(nil)
 	w.syncBeforeRotation()
 	if r.fresh {
+		w.loseBase()
 		if w.c != nil {
 			w.c.Close()
 		}
@@ -425,12 +425,21 @@ func (w *Writer) judge() {
 	w.publish()
 }
 
+// loseBase is for files that the next commands do not continue.
+func (w *Writer) loseBase() {
+	if !w.fresh || w.c != nil && w.c.Lost() {
+		w.a.outdated.Store(true)
+	}
+	w.fresh = true
+	w.judge()
+}
+
 // renew asks for a base, without which what is written does not count.
 func (w *Writer) renew() {
 	if w.asked || time.Since(w.triedAt) < aofRetry {
 		return
 	}
-	if w.a.host.RefusesLoading() {
+	if w.a.host.RefusesLoading() || w.a.receiving.Load() {
 		// The files that are there are worth more than data that is about to go.
 		w.triedAt = time.Now().Add(aofLoadPoll - aofRetry)
 		return
@@ -467,6 +476,7 @@ func (w *Writer) end() {
 	w.fresh = true
 	w.judge()
 	w.a.failing.Store(false)
+	w.a.outdated.Store(false)
 	w.a.host.RefuseWrites(nil)
 }
 

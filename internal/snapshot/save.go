@@ -21,6 +21,8 @@ type saving struct {
 	base   atomic.Int64 // changes of the data before the last good one began
 	queued atomic.Int64 // bytes of the longest queue of the last snapshot
 	rules  atomic.Pointer[saveRules]
+	// outdatedAt is the time of the last MarkFileOutdated that no file has followed, or nil.
+	outdatedAt atomic.Pointer[time.Time]
 
 	flushPending bool         // guarded by the gate: see SaveFlushed
 	flushCancels atomic.Int64 // saves that FLUSHALL canceled
@@ -80,6 +82,9 @@ func (s *Service) fileEnded(m *image, err error, background bool) {
 		v.base.Store(m.changes)
 		v.last.Store(time.Now().Unix())
 		v.failed.Store(false)
+		if at := v.outdatedAt.Load(); at != nil && m.began.After(*at) {
+			v.outdatedAt.CompareAndSwap(at, nil)
+		}
 	case background && !given:
 		v.failed.Store(true)
 	}

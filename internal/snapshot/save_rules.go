@@ -48,11 +48,26 @@ func (s *Service) SaveIfDue() {
 		return
 	}
 	rule := rules.due(s.host.PublishedChanges()-v.base.Load(), now-v.last.Load())
-	if rule == nil || s.Running() {
-		return
+	switch at := v.outdatedAt.Load(); {
+	case s.Running():
+	case rule != nil:
+		s.log.Notice("%d changes in %d seconds. Saving...", rule.changes, rule.seconds)
+		s.SaveInBackground(false)
+	case at != nil && time.Since(*at) >= outdatedQuiet:
+		s.log.Notice("The RDB file predates a slot migration or a full resynchronization. Saving...")
+		s.SaveInBackground(false)
 	}
-	s.log.Notice("%d changes in %d seconds. Saving...", rule.changes, rule.seconds)
-	s.SaveInBackground(false)
+}
+
+// outdatedQuiet keeps saves out of a reshard, whose migrations would wait for them.
+const outdatedQuiet = 5 * time.Second
+
+// MarkFileOutdated says that the node has received data that other nodes may give up. If it relies on its save rules,
+// it saves once that has not happened for a few seconds.
+func (s *Service) MarkFileOutdated() {
+	if now := time.Now(); s.HasSaveRules() && !s.cfg.Bool("appendonly") {
+		s.saves.outdatedAt.Store(&now)
+	}
 }
 
 // HasSaveRules reports whether the save directive has any rule.

@@ -134,7 +134,7 @@ func (s *Slots) finishImport(x *command.Ctx, imp *Import) error {
 	m.enter("waiting-for-paused", "")
 	s.host.AwaitReplicas(x, time.Now().Add(takePatience))
 	if !s.host.AwaitCommit(time.Now().Add(takePatience)) {
-		return cluster.Error("ERR The in-sync replicas of the target did not acknowledge the imported keys in time")
+		return cluster.Error("ERR The in-sync replicas or the AOF of the target did not confirm the imported keys in time")
 	}
 	for end := time.Now().Add(takePatience); ; time.Sleep(takePoll) {
 		if text := imp.refusal(); text != "" {

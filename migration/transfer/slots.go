@@ -40,7 +40,8 @@ type SlotHost interface {
 	ClearLostSlots(set *slots.Set)
 	// AwaitReplicas makes the command x wait until all replicas have acknowledged the stream, or until end.
 	AwaitReplicas(x *command.Ctx, end time.Time)
-	// AwaitCommit waits until synchronous replication has committed the stream, and reports whether it did so before end.
+	// AwaitCommit waits until synchronous replication has committed the stream and the AOF has fsynced it, and reports
+	// whether that happened in time.
 	AwaitCommit(end time.Time) bool
 	// MaxMemory returns maxmemory.
 	MaxMemory() int64

@@ -19,7 +19,7 @@ import (
 	"clusternode/replication/replstate"
 )
 
-// Options are the parts of the node that a Link uses. All are required.
+// Options are the parts of the node that a Link uses. All but AOF are required.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -29,6 +29,7 @@ type Options struct {
 	Snapshots *snapshot.Service
 	Failover  *failover.Failover
 	AOFStats  func() appendonly.Stats
+	AOF       *appendonly.AOF // may be nil
 	Host      Host
 	Dataset   Dataset
 	Tasks     *sync.WaitGroup // counts the link's goroutines; wait for it after Stop

@@ -52,6 +52,7 @@ type Link struct {
 	fs       vfs.FS
 	repl     *replstate.State
 	snaps    *snapshot.Service
+	aof      *appendonly.AOF
 	failover *failover.Failover
 	node     Host
 	data     Dataset
@@ -102,7 +103,7 @@ func (l *Link) Init(o Options) {
 	l.ks, l.cfg, l.log, l.fs, l.repl = o.Keyspace, o.Config, o.Log, o.FS, o.Repl
 	l.snaps, l.failover, l.node, l.data = o.Snapshots, o.Failover, o.Host, o.Dataset
 	l.tasks, l.stopping, l.start = o.Tasks, o.Stopping, o.Started
-	l.aofStats = o.AOFStats
+	l.aof, l.aofStats = o.AOF, o.AOFStats
 	l.loadMarker()
 	l.RetryEvery = time.Second // as Redis
 	l.ignoresDisk, l.minds = l.cfg.Var("replica-ignore-disk-write-errors"), l.cfg.Var("propagation-error-behavior")

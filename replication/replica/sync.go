@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/appendonly"
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
@@ -135,7 +136,11 @@ func syncFailed(from string, err error) error {
 func (f *follower) syncDirectly(wire *replication.Wire, in *payloadReader, a replication.Answer, async bool) error {
 	defer f.keepAwake(wire)()
 	f.link.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	return f.load(in, f.link.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
+	err := f.load(in, f.link.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
+	if err == nil && f.link.cfg.Bool("cluster-enabled") {
+		f.link.snaps.MarkFileOutdated()
+	}
+	return err
 }
 
 // load reads an RDB and puts it in the place of the data. whole, which may be nil,
@@ -144,10 +149,12 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 	l := f.link
 	defer loading.End()
 	defer context.AfterFunc(f.ctx, func() { loading.Cancel(ErrHalted) })()
+	base := l.aof.Receive(f.ctx)
+	defer base.End() // before the first acknowledgement
 	if from == "disk" && !f.giveUpData() {
 		return ErrHalted
 	}
-	st, result, err := l.snaps.Load(r, loading.Size, snapshot.LoadOptions{KeepExpired: true, Loading: loading, LowPriority: true})
+	st, result, err := l.snaps.Load(base.Tee(r), loading.Size, snapshot.LoadOptions{KeepExpired: true, Loading: loading, LowPriority: true})
 	if err != nil {
 		return syncFailed(from, err)
 	}
@@ -163,7 +170,8 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 	if from == "socket" && l.cfg.String("repl-diskless-load") == "swapdb" {
 		l.log.Notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB")
 	}
-	return f.adopt(st, &result, a)
+	base.Sync()
+	return f.adopt(st, &result, a, base)
 }
 
 // giveUpData removes the old data before the new is loaded. It reports false if
@@ -187,7 +195,7 @@ func (f *follower) giveUpData() bool {
 }
 
 // adopt makes what was loaded the node's data.
-func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a replication.Answer) error {
+func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a replication.Answer, base *appendonly.Received) error {
 	l := f.link
 	var waited []command.ReadyKey
 	if !f.during(func() {
@@ -198,6 +206,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 		l.node.SetIdentity(replication.NewIdentity(a.ID)) // from that offset on
 		l.repl.Stream.SetDB(max(result.StreamDB, 0))
 		l.keepBacklog()
+		l.aof.Replaced(base, snapshot.Start{Offset: a.Offset, ID: a.ID, DB: max(result.StreamDB, 0)})
 		l.resumes.Store(a.Kind != replication.AnswerSync)
 		l.repaired()
 		waited = l.waitedKeys()

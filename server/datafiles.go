@@ -1,0 +1,88 @@
+package server
+
+import (
+	"hash/crc32"
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/slots"
+)
+
+// The cluster state machine decides what loaded or inherited data is worth under the present topology. The invariant
+// is in cluster/files.go.
+
+// historyOf is the cluster's name for a replication ID; 0 for "".
+func historyOf(id string) uint32 { return crc32.ChecksumIEEE([]byte(id)) }
+
+// filledSlots are the slots that have keys. The caller holds the gate.
+func (s *Server) filledSlots() *slots.Set {
+	filled := new(slots.Set)
+	for slot := range slots.Slot(slots.Count) {
+		if s.ks.SlotSize(slot) > 0 {
+			filled.Add(slot)
+		}
+	}
+	return filled
+}
+
+// discardForeignData empties the node if what it has loaded from file belongs to a shard that it has left, and reports
+// whether it did. The caller holds the gate.
+func (s *Server) discardForeignData(file, replID string) (foreign bool) {
+	if s.bus == nil {
+		return false
+	}
+	filled := s.filledSlots()
+	_ = s.bus.node.Do(func(m *cluster.Machine, _ time.Duration) error {
+		foreign = !m.AcceptsFile(historyOf(replID), filled)
+		return nil
+	}) // fails when the node ends
+	if foreign {
+		s.log.Warning("Starting without the data of %s: it was written when this node was in another shard", file)
+		s.ks.Install(s.ks.Stage())
+		s.functions.Set(nil)
+	}
+	return foreign
+}
+
+// reconcileLoaded deals with loaded keys of slots that the node does not own. The caller holds the gate.
+func (s *Server) reconcileLoaded(replID string) error {
+	if s.bus == nil || s.bus.Joins() {
+		return nil
+	}
+	filled := s.filledSlots()
+	return s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		return m.ReconcileLoaded(now, historyOf(replID), filled)
+	})
+}
+
+// reconcileInherited does the same for a replica that was promoted. The caller holds the gate.
+func (s *Server) reconcileInherited() {
+	filled := s.filledSlots()
+	s.tasks.Go(func() { // clients need not wait for nodes.conf
+		_ = s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			m.ReconcileInherited(now, filled)
+			return nil
+		}) // fails when the node ends
+	})
+}
+
+// noteGainedSlots schedules a snapshot if the shard has received keys with its slots: the node that had them deletes
+// them. known are the slots as of the last call.
+func (s *Server) noteGainedSlots(known *slots.Set) {
+	before := *known
+	*known = *s.shardSlots()
+	for slot := range known.Without(&before) {
+		if s.ks.SlotSize(slot) > 0 {
+			s.snaps.MarkFileOutdated()
+			return
+		}
+	}
+}
+
+func (s *Server) shardSlots() *slots.Set {
+	set := new(slots.Set)
+	for _, r := range s.bus.node.View().ShardSlots() {
+		set.AddRange(r)
+	}
+	return set
+}
