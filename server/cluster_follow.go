@@ -35,6 +35,7 @@ func (s *Server) followTopology() {
 				_, _, follows := s.link.Primary()
 				if host, port := s.bus.PrimaryAddress(follows); port != 0 {
 					s.follow(host, port, "cluster topology change")
+					s.bus.HistoryBegins() // a demoted primary may be asked to take over again at once
 				}
 				s.pause.release(pauseFailover) // it was for the one that is primary now
 			} else if s.repl.Replica.Load() {

@@ -45,14 +45,16 @@ func (s *Server) discardForeignData(file, replID string) (foreign bool) {
 }
 
 // reconcileLoaded deals with loaded keys of slots that the node does not own. The caller holds the gate.
-func (s *Server) reconcileLoaded(replID string) error {
+func (s *Server) reconcileLoaded(replID string) (err error) {
 	if s.bus == nil || s.bus.Joins() {
 		return nil
 	}
 	filled := s.filledSlots()
-	return s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
-		return m.ReconcileLoaded(now, historyOf(replID), filled)
-	})
+	_ = s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		err = m.ReconcileLoaded(now, historyOf(replID), filled)
+		return nil
+	}) // a node that cannot save nodes.conf starts all the same
+	return err
 }
 
 // reconcileInherited does the same for a replica that was promoted. The caller holds the gate.

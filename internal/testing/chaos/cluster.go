@@ -27,6 +27,7 @@ type Plan struct {
 	Eviction    bool          // the first shard has a maxmemory that WideLoad exceeds
 	Synchronous bool          // cluster-durability sync
 	Plain       bool          // clients send no WAIT, and trust every reply
+	Settings    bool          // each node includes a file with directives, see Restarts
 	Inside      []string      // a command that runs the server, see testserver.Options; not with Apart
 }
 
@@ -96,6 +97,10 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		opts.Args = append(opts.Args, evictionArgs...)
 	}
 	c.must(os.Mkdir(opts.Dir, 0o755))
+	if file := opts.Dir + "/" + settingsFile; c.Settings {
+		c.must(os.WriteFile(file, nil, 0o644))
+		opts.Args = append(opts.Args, "--include", file)
+	}
 	if c.Apart {
 		h, err := newHost()
 		c.must(err)

@@ -27,6 +27,9 @@
 //   - Turn: the time in which one node took writes under one epoch. Turns of a shard may not overlap, except after FORCE or
 //     TAKEOVER; the time from a kill to the next turn is how long a failover takes.
 //
+// Restarts (restarts.go) moves replicas and slots, so it has a workload of its own that follows them (ledger.go). It restarts whole
+// shards from outdated data files.
+//
 // Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),
 // optionally with mock DNS servers (resolver.go) or a virtual IP that a client-reconfig-script moves (virtualip.go).
 //

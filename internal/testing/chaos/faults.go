@@ -30,7 +30,7 @@ func (n *Node) RestartEmpty() {
 	files, err := os.ReadDir(n.Dir)
 	n.c.must(err)
 	for _, f := range files {
-		if name := f.Name(); name != "nodes.conf" && name != "server.log" {
+		if name := f.Name(); name != "nodes.conf" && name != "server.log" && name != settingsFile {
 			n.c.must(os.RemoveAll(n.Dir + "/" + name))
 		}
 	}

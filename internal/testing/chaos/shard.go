@@ -142,7 +142,7 @@ func (s *Shard) lacks() string {
 	if primary == nil {
 		return s.String() + " has no primary"
 	}
-	if got := primary.info("connected_slaves"); got != strconv.Itoa(s.c.Replicas) {
+	if got := primary.info("connected_slaves"); got != strconv.Itoa(len(s.Nodes)-1) {
 		return fmt.Sprintf("%s has %s replicas connected", primary, got)
 	}
 	if s.c.Synchronous && !primary.commits() {

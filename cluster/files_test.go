@@ -1,0 +1,154 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/slots"
+)
+
+// restarted is the machine that a restart makes of m.
+func restarted(t *testing.T, m *Machine) *Machine {
+	m.RequestSave()
+	saved, err := ParseConf(m.Ready().Save.Text)
+	require.NoError(t, err)
+	return New(m.cfg, saved, time.Second, 2)
+}
+
+func slotSet(list ...slots.Slot) *slots.Set {
+	set := new(slots.Set)
+	for _, s := range list {
+		set.Add(s)
+	}
+	return set
+}
+
+// twoShards is a node that knows the primaries 2 and 3, which own the slots 2 and 3.
+func twoShards() *Machine {
+	m := lone(nil)
+	withPeer(m, "2", func(r *Record) { r.Claims.Add(2) })
+	withPeer(m, "3", func(r *Record) { r.Claims.Add(3) })
+	m.Ready()
+	return m
+}
+
+func replicated(history, previous uint32) Data {
+	return Data{Offset: 100, History: history, Next: history, Previous: previous, Synced: true, FromPrimary: true}
+}
+
+func TestFilesOfAFormerShard(t *testing.T) {
+	m := twoShards()
+	require.NoError(t, m.Replicate(0, id40("2"), true))
+	m.SetData(replicated(20, 0))
+	m.SetData(replicated(21, 20))
+	require.NoError(t, m.Replicate(0, id40("3"), true))
+	require.True(t, restarted(t, m).AcceptsFile(21, slotSet(2)), "it is still the node's data, and counts for nothing")
+
+	m.SetData(replicated(30, 0))
+	m.SetData(replicated(31, 30))
+	m = restarted(t, m)
+	for _, filled := range []*slots.Set{slotSet(), slotSet(2), slotSet(3)} { // the slots may have moved too
+		require.False(t, m.AcceptsFile(20, filled))
+		require.False(t, m.AcceptsFile(21, filled))
+		require.True(t, m.AcceptsFile(31, filled))
+	}
+	require.True(t, m.AcceptsFile(30, slotSet(2, 3)))
+	require.True(t, m.AcceptsFile(32, slotSet(3)), "an ID that was not saved in time")
+	require.False(t, m.AcceptsFile(19, slotSet(2)), "an ID that is forgotten")
+
+	require.NoError(t, m.Reset(0, false, true))
+	require.True(t, m.AcceptsFile(21, slotSet(2)))
+}
+
+// The nodes.conf of a release has the histories of both shards in one list.
+func TestFilesOfAFormerShardWithReleasedConf(t *testing.T) {
+	m := twoShards()
+	require.NoError(t, m.Replicate(0, id40("3"), true))
+	m.foreign, m.past = false, []uint32{20, 30}
+	m = restarted(t, m)
+	require.False(t, m.AcceptsFile(20, slotSet(2)))
+	require.True(t, m.AcceptsFile(30, slotSet(3)))
+}
+
+func TestNewShardIDKeepsFiles(t *testing.T) {
+	m := twoShards()
+	require.NoError(t, m.Replicate(0, id40("2"), true))
+	m.SetData(replicated(20, 0))
+	m.joinShard(id40("9"))
+	m.SetData(replicated(21, 20))
+	require.True(t, restarted(t, m).AcceptsFile(20, slotSet(2)))
+}
+
+func TestRestartsOfAReplicaKeepTheOrderOfHistories(t *testing.T) {
+	m := twoShards()
+	require.NoError(t, m.Replicate(0, id40("2"), true))
+	m.SetData(replicated(20, 0))
+	m.SetData(replicated(21, 20))
+	for random := range uint32(2 * maxPast) {
+		m = restarted(t, m)
+		m.SetData(Data{History: 100 + random, Next: 100 + random, Loading: true})
+		m.SetData(Data{Offset: 50, History: 20, Next: 20, Synced: true})
+	}
+	require.Equal(t, []uint32{20, 21}, m.past)
+}
+
+// A synchronous primary whose file is older than all that it remembers must not win against its members.
+func TestUnknownHistoriesCompareByOffset(t *testing.T) {
+	m := lone(nil)
+	m.past = []uint32{20, 21}
+	require.True(t, m.laterData(20, 10, 99, 500))
+	m.self.rec.sync.members = listOf([]incarnation{m.incarnation()})
+	require.True(t, m.laterData(21, 10, 20, 500))
+	require.True(t, m.laterData(21, 500, 99, 10))
+	require.True(t, m.laterData(99, 500, 21, 10))
+	require.False(t, m.laterData(99, 10, 21, 500))
+}
+
+func TestReconcileLoaded(t *testing.T) {
+	const own, unassigned, given, abandoned, alien = 1, 9, 4, 5, 2
+	for _, c := range []struct {
+		name              string
+		sync              bool
+		history           uint32
+		doomed, importing *slots.Set
+	}{
+		{"async", false, 10, slotSet(given), slotSet(abandoned, alien)},
+		{"sync", true, 10, slotSet(given, abandoned, alien), slotSet()},
+		{"sync with a file from elsewhere", true, 99, slotSet(given), slotSet()},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := twoShards()
+			m.SetData(Data{History: 10, Next: 10})
+			require.NoError(t, m.AddSlots(0, ranges(t, "1 4 5")))
+			m.Ready()
+			require.NoError(t, m.SetSlotNode(0, given, id40("2"), 0))
+			require.NoError(t, m.SetSlotNode(0, abandoned, id40("2"), 0))
+			require.NoError(t, m.SetSlotImporting(0, abandoned, id40("2"), 0))
+			m.Ready()
+			require.NoError(t, m.SetSlotStable(0, abandoned))
+			if m = restarted(t, m); c.sync {
+				m.self.rec.sync.members = listOf([]incarnation{m.incarnation()})
+			}
+
+			require.NoError(t, m.ReconcileLoaded(0, c.history, slotSet(own, unassigned, given, abandoned, alien)))
+			require.Equal(t, "1 9", m.self.slots.String())
+			require.Equal(t, c.doomed.String(), m.doomed.String())
+			require.Equal(t, c.importing.String(), slotSet(sortedKeys(m.importing)...).String())
+		})
+	}
+}
+
+func TestReconcileInherited(t *testing.T) {
+	for sync, doomed := range map[bool]string{true: "2", false: ""} {
+		m := twoShards()
+		require.NoError(t, m.AddSlots(0, ranges(t, "1")))
+		if m.files.slots.Add(2); sync {
+			m.self.rec.sync.members = listOf([]incarnation{m.incarnation()})
+		}
+		m.ReconcileInherited(0, slotSet(1, 2, 9))
+		require.Equal(t, doomed, m.doomed.String())
+		require.Equal(t, sync, m.files.slots.Has(2), "keys that are kept must also survive a restart")
+	}
+}

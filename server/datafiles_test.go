@@ -1,0 +1,256 @@
+package server
+
+import (
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
+)
+
+// startTwoShards starts primaries a and b, and further nodes without a role. Key "b" is in slot 3300, which a owns.
+func startTwoShards(t *testing.T, count int, directives ...string) (nodes []*restartable) {
+	port, err := testserver.FreePorts(count)
+	require.NoError(t, err)
+	for i := range count {
+		n := &restartable{args: append([]string{"--port", strconv.Itoa(port + i), "--bind", "127.0.0.1", "--dir", t.TempDir(),
+			"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no"}, directives...)}
+		n.start(t)
+		require.Equal(t, "+OK", n.do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1)))
+		nodes = append(nodes, n)
+	}
+	require.Equal(t, "+OK", nodes[0].do("CLUSTER", "ADDSLOTSRANGE", "0", "8191"))
+	require.Equal(t, "+OK", nodes[1].do("CLUSTER", "ADDSLOTSRANGE", "8192", "16383"))
+	for i := 1; i < count; i++ {
+		require.Equal(t, "+OK", nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port+i)))
+	}
+	for _, n := range nodes {
+		until(t, "the cluster is up", func() bool { return !n.s.table.Load().Down() && n.s.bus.node.View().KnownNodes() == count })
+	}
+	return nodes
+}
+
+func (n *restartable) id() string { return n.s.bus.node.View().MyID() }
+
+func (n *restartable) eventually(t *testing.T, want string, command ...string) {
+	t.Helper()
+	until(t, strings.Join(command, " ")+" replies "+want, func() bool { return strings.Contains(n.do(command...), want) })
+}
+
+func (n *restartable) moveSlot(t *testing.T, slot string, to *restartable) {
+	require.Equal(t, "+OK", n.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.id()))
+}
+
+func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
+	t.Parallel()
+	for _, appendOnly := range []string{"no", "yes"} {
+		t.Run("appendonly="+appendOnly, func(t *testing.T) {
+			t.Parallel()
+			nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb", "--appendonly", appendOnly)
+			a, b, r := nodes[0], nodes[1], nodes[2]
+			a.eventually(t, "+OK", "MSET", "{b}1", "a", "{b}2", "a")
+			require.Contains(t, a.do("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() end)"), "lib")
+			b.eventually(t, "+OK", "SET", "a", "b")
+			require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", a.id()))
+			until(t, "the node knows its history", func() bool { return strings.Contains(a.do("CLUSTER", "SLOTS"), r.id()) })
+			require.Equal(t, "+OK", r.do("SAVE"))
+			require.Equal(t, "+OK", r.do("CONFIG", "SET", "appendonly", "no")) // the files stay as they are
+			require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", b.id()))
+			r.eventually(t, ":1", "DBSIZE")
+			until(t, "the node has saved its move", func() bool {
+				conf, err := os.ReadFile(r.dir() + "/nodes.conf")
+				return err == nil && strings.Contains(string(conf), "node-former-ids") && !strings.Contains(string(conf), "node-foreign")
+			})
+			b.s.Close()
+			for range 2 {
+				r.s.Close()
+				r.start(t)
+				require.Equal(t, ":0", r.do("DBSIZE"))
+				require.Equal(t, "*[]", r.do("FUNCTION", "LIST"))
+				require.False(t, r.s.clusterData().Synced)
+			}
+		})
+	}
+}
+
+func TestRestartAfterReshard(t *testing.T) {
+	t.Parallel()
+	for _, mode := range []string{"async", "sync"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			nodes := startTwoShards(t, 2, "--cluster-durability", mode)
+			a, b := nodes[0], nodes[1]
+			for _, n := range nodes {
+				until(t, "the mode", func() bool { return n.s.bus.node.View().Durability().Mode == mode })
+			}
+			a.eventually(t, "+OK", "SET", "b", "moves")
+			a.eventually(t, "+OK", "SET", "f", "stays")
+			require.Equal(t, "+OK", a.do("SAVE"))
+			a.moveSlot(t, "3300", b)
+			b.eventually(t, `$"moves"`, "GET", "b")
+			until(t, "the source has cleaned up", func() bool { return a.s.ks.SlotSize(3300) == 0 && a.s.bus.node.View().Hidden == nil })
+			a.s.Close()
+			a.start(t)
+			a.eventually(t, `$"stays"`, "GET", "f")
+			require.Equal(t, ":1", a.do("DBSIZE"))
+			require.NotContains(t, a.do("CLUSTER", "NODES"), "[")
+			until(t, "the keys are deleted", func() bool { return a.s.ks.SlotSize(3300) == 0 })
+		})
+	}
+}
+
+func TestTargetSavesAfterReshard(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 2, "--save", "3600 1")
+	a, b := nodes[0], nodes[1]
+	a.eventually(t, "+OK", "SET", "b", "moves")
+	a.moveSlot(t, "3300", b)
+	until(t, "the target saves", func() bool {
+		file, err := os.ReadFile(b.s.cfg.Path("dbfilename"))
+		return err == nil && strings.Contains(string(file), "moves")
+	})
+}
+
+func TestTargetSyncsItsAOFBeforeItTakesSlots(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 2, "--appendonly", "yes", "--appendfsync", "no")
+	a, b, fs := nodes[0], nodes[1], stallfs.New()
+	b.s.Close()
+	require.NoError(t, os.RemoveAll(b.appendDir())) // fs controls only the files that it creates
+	b.testNode = startNodeOn(t, fs, false, b.args...)
+	b.testClient = b.dial()
+	b.eventually(t, "+OK", "SET", "a", "v")
+	a.eventually(t, "+OK", "SET", "b", "moves")
+	resume := fs.Syncs.Stall(t)
+	a.moveSlot(t, "3300", b)
+	a.eventually(t, "failed", "CLUSTER", "GETSLOTMIGRATIONS")
+	require.Equal(t, `$"moves"`, a.do("GET", "b"))
+	resume()
+	until(t, "the import has ended", func() bool { return b.s.bus.node.View().Hidden == nil })
+	a.moveSlot(t, "3300", b)
+	b.eventually(t, `$"moves"`, "GET", "b")
+}
+
+// A replica that is promoted is told to delete keys before its role has changed.
+func TestCleanupWaitsForPromotion(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t)
+	p.eventually(t, "+OK", "SET", "b", "v")
+	r.eventually(t, ":1", "DBSIZE")
+	p.s.Close()
+	r.s.pause.mu.Lock() // followTopology, which changes the role, stops at this mutex
+	changeRole := sync.OnceFunc(r.s.pause.mu.Unlock)
+	defer changeRole()
+	r.s.bus.topology <- struct{}{}
+	r.s.bus.topology <- struct{}{}
+	r.dial().send("CLUSTER", "FAILOVER", "TAKEOVER")
+	until(t, "the view changes", func() bool { return !r.s.busReplica() })
+	require.Equal(t, "+OK", r.do("CLUSTER", "DELSLOTS", "3300"))
+	r.s.bus.drop(slots.Full())
+	require.True(t, r.quiet()) // a chance to run too early
+	changeRole()
+	until(t, "the key is deleted", func() bool { return r.s.ks.SlotSize(3300) == 0 })
+}
+
+// Without a backlog the position would be left out, and the restarted primary would yield to any replica.
+func TestFileKeepsPositionWithoutBacklog(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t, "--repl-backlog-ttl", "1")
+	p.eventually(t, "+OK", "SET", "k", "old")
+	r.eventually(t, ":1", "DBSIZE")
+	require.Equal(t, "+OK", r.do("SAVE"))
+	r.s.Close()
+	p.eventually(t, "repl_backlog_active:0", "INFO", "replication")
+	require.Equal(t, "+OK", p.do("SET", "k", "new"))
+	require.Equal(t, "+OK", p.do("SAVE"))
+	p.s.Close()
+	r.start(t)
+	p.start(t)
+	synced(t, p.testNode, r.testNode)
+	require.Equal(t, `$"new"`, p.do("GET", "k"))
+}
+
+func TestResynchronizationWritesTheBaseOfTheAOF(t *testing.T) {
+	t.Parallel()
+	for _, load := range []string{"disabled", "swapdb"} {
+		t.Run(load, func(t *testing.T) {
+			t.Parallel()
+			p, port := startPort(t, false)
+			c := p.dial()
+			require.Equal(t, "+OK", c.do("SET", "ttl", "v", "EX", "10000"))
+			require.Equal(t, "+OK", c.do("SELECT", "3"))
+			require.Equal(t, "+OK", c.do("SET", "large", strings.Repeat("v", 1<<20)))
+			// A rewrite of its own would never end.
+			r, _ := startPort(t, false, "--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-load", load, "--rdb-key-save-delay", "600000000")
+			<-r.s.Loaded()
+			require.Equal(t, "+OK", r.dial().do("SET", "old", "v"))
+			require.Equal(t, "+OK", r.dial().do("REPLICAOF", "127.0.0.1", port))
+			synced(t, p, r)
+			require.Equal(t, "+OK", c.do("SET", "after", "v"))
+			require.Equal(t, "*[:0 :1]", c.do("WAITAOF", "0", "1", "0"))
+			killed := t.TempDir()
+			require.NoError(t, os.CopyFS(killed, os.DirFS(r.dir())))
+			again := startNode(t, false, "--dir", killed, "--appendonly", "yes")
+			<-again.s.Loaded()
+			require.Equal(t, c.do("DEBUG", "DIGEST"), again.dial().do("DEBUG", "DIGEST"))
+		})
+	}
+}
+
+// startUnbasedReplica returns a replica with appendfsync always whose AOF has no base for its data, because fs stalls.
+func startUnbasedReplica(t *testing.T, fs *stallfs.FS) (r *testNode, resume func()) {
+	p, port := startPort(t, false)
+	require.Equal(t, "+OK", p.dial().do("SET", "k", "v"))
+	r = startNodeOn(t, fs, false, "--appendonly", "yes", "--appendfsync", "always", "--aof-use-rdb-preamble", "no")
+	<-r.s.Loaded()
+	resume = fs.Bases.Stall(t)
+	require.Equal(t, "+OK", r.dial().do("REPLICAOF", "127.0.0.1", port))
+	until(t, "the rewrite stalls", func() bool { return r.s.link.Up() && fs.Bases.Reached() })
+	require.False(t, r.s.aof.Covers(0))
+	return r, resume
+}
+
+func TestPromotedNodeAcknowledgesNoWriteWithoutABase(t *testing.T) {
+	t.Parallel()
+	r, resume := startUnbasedReplica(t, stallfs.New())
+	c := r.dial()
+	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
+	require.Equal(t, `$"v"`, c.do("GET", "k"))
+	c.send("SET", "k", "new")
+	require.True(t, c.quiet())
+	resume()
+	require.Equal(t, "+OK", c.read())
+	require.True(t, r.s.aof.Covers(r.s.repl.Stream.Offset()))
+}
+
+func TestPromotedNodeRefusesWritesIfItsBaseFails(t *testing.T) {
+	t.Parallel()
+	fs := stallfs.New()
+	r, resume := startUnbasedReplica(t, fs)
+	c := r.dial()
+	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
+	fs.Bases.Fails.Store(true)
+	resume()
+	require.Contains(t, c.do("SET", "k", "new"), "-MISCONF")
+	fs.Bases.Fails.Store(false)
+	until(t, "writes work again", func() bool { return c.do("SET", "k", "new") == "+OK" })
+}
+
+// The cluster samples a node's data ten times per second, which is too seldom for an operator's script.
+func TestFailoverBackAtOnce(t *testing.T) {
+	t.Parallel()
+	p, r := startSyncPair(t)
+	for range 4 {
+		require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
+		until(t, "the roles change", func() bool {
+			return p.s.link.Up() && p.s.busReplica() && p.s.bus.node.View().Durability().Member && !r.s.repl.Replica.Load()
+		})
+		p, r = r, p
+	}
+}
