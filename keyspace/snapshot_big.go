@@ -158,14 +158,14 @@ func (q *preimages) spillBigs(x *Executor) {
 
 // spillBig writes one string.
 func (q *preimages) spillBig(x *Executor, b *bigString) error {
-	if err := q.file.open(); err != nil {
-		return err
+	if !q.file.failed && q.file.open() != nil {
+		q.spillFailed()
 	}
 	size := recordSize(len(b.head) + len(b.value))
 	q.mu.Lock()
 	seg := q.file.reserve(int64(size))
 	q.mu.Unlock()
-	out := bigWriter{q: q, at: seg.at}
+	out := bigWriter{q: q, seg: seg}
 	out.write(appendRecordHead(nil, b.db, b.p.slot, size))
 	out.write(b.head)
 	buf := make([]byte, min(bigCopied, len(b.value)))
@@ -180,26 +180,50 @@ func (q *preimages) spillBig(x *Executor, b *bigString) error {
 	}
 	out.write(make([]byte, size-recordHead-len(b.head)-len(b.value)))
 	if out.err == nil && b.copied == len(b.value) {
-		q.mu.Lock()
-		q.file.written(seg)
-		q.mu.Unlock()
+		out.finish()
 		q.s.saved.Add(1)
 	}
 	return out.err
 }
 
-// bigWriter writes one part of the file after the other.
+// bigWriter writes the parts of one record to a segment of the file, or to memory if the file fails.
 type bigWriter struct {
-	q   *preimages
-	at  int64
-	err error
+	q      *preimages
+	seg    spilled
+	n      int64  // bytes that are in the file
+	record []byte // replaces the segment; nil while the file works
+	err    error
 }
 
 func (w *bigWriter) write(b []byte) {
-	if w.err == nil {
-		_, w.err = w.q.file.f.WriteAt(b, w.at)
-		w.at += int64(len(b))
+	file := &w.q.file
+	if !file.failed {
+		if _, err := file.f.WriteAt(b, w.seg.at+w.n); err == nil {
+			w.n += int64(len(b))
+			return
+		}
+		w.q.spillFailed()
 	}
+	if w.record == nil {
+		w.record = make([]byte, w.n, w.seg.n)
+		if w.n > 0 { // the string may have changed since those bytes were copied
+			_, w.err = file.f.ReadAt(w.record, w.seg.at)
+		}
+	}
+	w.record = append(w.record, b...)
+}
+
+// finish puts the complete record into the queue.
+func (w *bigWriter) finish() {
+	q := w.q
+	if w.record != nil {
+		q.extra.Add(w.seg.n) // one string may be most of the data
+		q.put(w.record)
+		return
+	}
+	q.mu.Lock()
+	q.file.written(w.seg)
+	q.mu.Unlock()
 }
 
 // endBig makes a string a saved one.

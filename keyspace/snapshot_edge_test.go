@@ -339,14 +339,14 @@ func TestSnapshotVoid(t *testing.T) {
 		hard int64
 		err  string
 	}{
-		"no place for the file": {SnapshotOptions{Dir: "/nowhere", QueueBytes: 1}, 1 << 30, "cannot be written"},
+		"no place for the file": {SnapshotOptions{Dir: "/nowhere", QueueBytes: 1}, 1 << 20, "cannot keep up with the write load"},
 		"faster than the disk":  {SnapshotOptions{}, 1, "cannot keep up with the write load"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ks := newTest(t, Options{Databases: 1})
 			put := func(v string) {
 				for i := range 3000 {
-					ks.putBytes(t, 0, fmt.Sprint("key", i), bytes.Repeat([]byte(v), 500))
+					ks.putBytes(t, 0, fmt.Sprint("key", i), bytes.Repeat([]byte(v), 4000))
 				}
 				ks.putBytes(t, 0, "large", bytes.Repeat([]byte(v), 50_000))
 			}

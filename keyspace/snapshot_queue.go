@@ -19,6 +19,8 @@ type preimages struct {
 	limit   int64 // bytes in memory, about; constant
 	hard    int64 // constant
 	mem     atomic.Int64
+	data    int64        // bytes of the keyspace at the start; constant
+	extra   atomic.Int64 // raises hard once the file cannot be written, see spillFailed
 	pieces  atomic.Int64 // bytes of pieces of big strings, no more than those have
 
 	mu     sync.Mutex // guards what follows
@@ -67,6 +69,7 @@ func (q *preimages) init(s *Snapshot, o SnapshotOptions) {
 		q.limit = min(max(s.ks.Memory().Used()/16, minQueue), maxQueue)
 	}
 	q.hard = max(4*q.limit, minHard)
+	q.data = s.ks.Memory().Used()
 	q.file.dir = tempDir(o.Dir)
 	q.kick, q.quit = make(chan struct{}, 1), make(chan struct{})
 	q.over.Go(q.spill)
@@ -138,7 +141,7 @@ func (q *preimages) grown(n int) {
 		default:
 		}
 	}
-	if now-int64(n) > q.hard {
+	if now-int64(n) > q.hard+q.extra.Load() {
 		q.s.halt(ErrSnapshotSpill)
 	}
 }

@@ -16,6 +16,7 @@ type spillFile struct {
 	end      int64
 	live     int64 // bytes of the segments
 	busy     int   // segments that are being written or read
+	failed   bool  // a write has failed, so there are no more; owned by the spiller
 }
 
 // spilled is a piece of the file with whole records.
@@ -86,24 +87,49 @@ func (q *preimages) spill() {
 		case <-q.kick:
 		}
 		q.spillBigs(x)
-		for q.mem.Load() > q.limit && !q.s.halted.Load() {
+		for q.mem.Load() > q.limit && !q.s.halted.Load() && !q.file.failed {
 			it := q.fromMemory()
 			if it.records == nil && it.block.ref == 0 {
 				break
 			}
 			// Until it is in the file it is in memory.
-			q.fail(q.spillItem(it))
+			if q.spillItem(it) != nil {
+				q.spillFailed()
+				q.putBack(it)
+			}
 		}
 	}
+}
+
+// spillFailed keeps the rest of the queue in memory, up to half the size of the data more than usual.
+// A snapshot for a replica or a slot migration must not depend on the disk.
+func (q *preimages) spillFailed() {
+	if !q.file.failed {
+		q.file.failed = true
+		q.extra.Add(q.data / 2)
+	}
+}
+
+// putBack undoes fromMemory.
+func (q *preimages) putBack(it item) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if it.block.ref != 0 {
+		q.blocks = append(q.blocks, it.block)
+	} else {
+		q.full = append(q.full, it.records)
+	}
+	q.mem.Add(int64(len(it.records) + it.block.bytes))
 }
 
 // fail ends the snapshot if there was an error.
 func (q *preimages) fail(err error) {
 	if err != nil {
-		q.s.halt(fmt.Errorf("keyspace: the snapshot's queue cannot be written: %w", err))
+		q.s.halt(fmt.Errorf("keyspace: the snapshot's queue cannot be read back: %w", err))
 	}
 }
 
+// spillItem writes an item and frees it. After an error the item is unchanged.
 func (q *preimages) spillItem(it item) error {
 	if b := it.block; b.ref != 0 {
 		e := Entry{b.arena(q.s).At(b.ref)}
@@ -111,11 +137,15 @@ func (q *preimages) spillItem(it item) error {
 		size := recordSize(n)
 		head := appendRecordHead(nil, b.db, b.slot, size)
 		err := q.append(int64(size), head, unsafe.Slice((*byte)(e.p), n), make([]byte, size-recordHead-n))
-		q.s.freeBlock(b)
+		if err == nil {
+			q.s.freeBlock(b)
+		}
 		return err
 	}
 	err := q.append(int64(len(it.records)), it.records)
-	q.recycle(it)
+	if err == nil {
+		q.recycle(it)
+	}
 	return err
 }
 

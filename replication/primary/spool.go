@@ -10,7 +10,8 @@ import (
 // spool passes the bytes of one snapshot on to several replicas, each at its own
 // pace. What the slowest have still to get is in memory, and beyond a bound in an
 // unlinked file: who takes nothing holds up neither the others nor the snapshot.
-// The snapshot itself waits only while none of them takes anything.
+// The snapshot itself waits only while none of them takes anything. If the file cannot
+// be written, it waits for the slowest instead.
 type spool struct {
 	dir  string
 	used *atomic.Int64 // bytes in memory, of all spools
@@ -27,6 +28,7 @@ type spool struct {
 	readers []*spoolReader
 	done    bool
 	failed  error
+	noDisk  bool // the file could not be written
 }
 
 const (
@@ -71,7 +73,7 @@ func (p *spool) add(b []byte) error {
 			p.mu.Unlock()
 			return errNobodyReads
 		}
-		if p.end-p.fastest() < spoolAhead {
+		if p.end-p.fastest() < spoolAhead && (!p.noDisk || p.end-p.base <= p.keep) {
 			break
 		}
 		p.mu.Unlock()
@@ -114,7 +116,7 @@ func (p *spool) fastest() (at int64) {
 }
 
 // shrink forgets what all have, and moves the oldest of what is too much into the
-// file. If that fails, the slowest have to go. The caller holds mu.
+// file. The caller holds mu.
 func (p *spool) shrink() {
 	slowest := p.end
 	for _, r := range p.readers {
@@ -128,11 +130,11 @@ func (p *spool) shrink() {
 			p.spare = append(p.spare, first)
 		case after <= slowest:
 			p.used.Add(-spoolChunk)
-		case p.end-p.base <= p.keep:
+		case p.end-p.base <= p.keep || p.noDisk:
 			return
 		default: // a reader may be at work on it, which goes on
-			if err := p.spill(first); err != nil {
-				p.abandon(after, err)
+			if p.noDisk = p.spill(first) != nil; p.noDisk {
+				return
 			}
 			p.used.Add(-spoolChunk)
 		}
@@ -154,16 +156,6 @@ func (p *spool) spill(b []byte) error {
 	}
 	_, err := p.file.WriteAt(b, p.base)
 	return err
-}
-
-// abandon lets those go that have not got as far.
-func (p *spool) abandon(before int64, err error) {
-	for _, r := range p.readers {
-		if r.at < before {
-			r.err = err
-			r.wake()
-		}
-	}
 }
 
 // finish is for the end of the snapshot; err tells why it is none.
@@ -196,7 +188,6 @@ type spoolReader struct {
 
 	// guarded by p.mu
 	at   int64
-	err  error
 	left bool
 }
 
@@ -214,8 +205,6 @@ func (r *spoolReader) next() (b []byte, over bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case r.err != nil:
-		return nil, false, r.err
 	case p.failed != nil:
 		return nil, false, p.failed
 	case r.at == p.end:

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -75,18 +76,38 @@ func TestSpoolEnds(t *testing.T) {
 	r.leave()
 	_, err = p.Write([]byte("abc"))
 	require.Equal(t, errNobodyReads, err)
+}
 
-	// Where there is no room for the file, the slow ones have to go.
-	p = newSpool(t.TempDir()+"/missing", new(atomic.Int64))
-	p.keep = spoolAhead + spoolChunk
+// Without a file, the slow reader still gets everything, and memory stays within the bound.
+func TestSpoolWithoutDisk(t *testing.T) {
+	p := newSpool(t.TempDir()+"/missing", new(atomic.Int64))
+	p.keep = 256 << 10
 	fast, slow := p.reader(), p.reader()
-	done := make(chan error)
-	go func() { _, err := fast.all(func() {}); done <- err }()
-	_, err = p.Write(make([]byte, 2*spoolAhead))
+	want := make([]byte, 2<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(want)
+	var results sync.WaitGroup
+	full := make(chan struct{})
+	fill := sync.OnceFunc(func() { close(full) })
+	for r, pause := range map[*spoolReader]func(){
+		slow: func() { <-full },
+		fast: func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			assert.LessOrEqual(t, p.end-p.base, p.keep+spoolChunk)
+			if p.noDisk {
+				fill()
+			}
+		},
+	} {
+		results.Go(func() {
+			got, err := r.all(pause)
+			assert.NoError(t, err)
+			assert.True(t, bytes.Equal(want, got))
+		})
+	}
+	_, err := p.Write(want)
 	require.NoError(t, err)
-	_, _, err = slow.next()
-	require.Error(t, err)
-	slow.leave()
 	p.finish(nil)
-	require.NoError(t, <-done)
+	results.Wait()
+	require.Zero(t, p.used.Load())
 }
