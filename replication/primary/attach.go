@@ -34,7 +34,7 @@ func (p *Primary) Sync(r *Replica, want *replication.Request) {
 func (p *Primary) tryPartial(r *Replica, want replication.Request) (st syncStart, ok bool) {
 	stream := p.repl.Stream
 	d := replication.Decide(want, r.name, p.repl.Identity(), stream.Offset(), stream.Backlog())
-	if d.Partial && p.missedExtendedStreamCommand(r, want) {
+	if d.Partial && p.missedExtendedStreamCommand(r, want.Offset-1) {
 		p.log.Notice("Partial resynchronization not accepted: replica %s has missed stream commands of Redis 8.8, which it does not support", r.name)
 		p.syncPartialErr.Add(1)
 		return st, false

@@ -1,10 +1,6 @@
 package primary
 
-import (
-	"sync/atomic"
-
-	"clusternode/replication"
-)
+import "sync/atomic"
 
 // extendedWrites locates the last stream command of Redis 8.8 in the replication stream.
 type extendedWrites struct {
@@ -30,13 +26,13 @@ func (p *Primary) NoteExtendedStreamCommand() {
 	}
 }
 
-// missedExtendedStreamCommand reports whether a partial resynchronization may contain a command
+// missedExtendedStreamCommand reports whether the stream after an offset may contain a command
 // that the replica would skip, along with its transaction. The caller holds the gate.
-func (p *Primary) missedExtendedStreamCommand(r *Replica, want replication.Request) bool {
-	if r.about.MayHaveExtendedStreams() {
+func (p *Primary) missedExtendedStreamCommand(r *Replica, from int64) bool {
+	if r.about.RDBOnly || r.about.MayHaveExtendedStreams() {
 		return false
 	}
-	return want.Offset <= p.settleExtendedWrites()
+	return from < p.settleExtendedWrites()
 }
 
 // settleExtendedWrites returns the offset after which there is no such command. The caller holds the gate.
