@@ -16,7 +16,8 @@
 // # Where to start
 //
 // link.go has the state, and follow.go the life of a connection. sync.go and file.go perform a full
-// resynchronization, and input.go reads the stream. expiry.go expires the keys that clients write to a writable
+// resynchronization, input.go reads the stream, and read_ahead.go buffers it during a client pause.
+// expiry.go expires the keys that clients write to a writable
 // replica. stats.go and data_age.go report to INFO and to the cluster.
 //
 // The API of this package is unstable: it may change in any release.

@@ -132,7 +132,9 @@ func (f *follower) session() (flowed bool) {
 		}
 	}
 	f.backOff(nil)
-	f.apply(wire, answer.Kind != replication.AnswerSync)
+	// A primary that knows only SYNC would answer REPLCONF ACK with an error. One that sends a payload without a
+	// length is newer, and starts the stream only after an acknowledgement.
+	f.apply(wire, answer.Kind != replication.AnswerSync || l.sync.size.Load() < 0)
 	return true
 }
 

@@ -27,6 +27,8 @@ type Input struct {
 	wire *replication.Wire // nil: a file is read
 	over *atomic.Bool      // nothing may be changed any more; see follower.over
 
+	ahead readAhead // what has arrived during a client pause
+
 	ackDue     bool      // the primary wants to know how far the node is
 	toldOfDisk time.Time // when the log heard last that saving fails
 }
@@ -61,7 +63,9 @@ func (in *Input) Over() bool { return in.over.Load() }
 func (in *Input) RequestAck() { in.ackDue = in.f != nil }
 
 // PublishUnapplied updates slave_read_repl_offset.
-func (in *Input) PublishUnapplied() { in.link.unapplied.Store(int64(len(in.Buf) - in.Done)) }
+func (in *Input) PublishUnapplied() {
+	in.link.unapplied.Store(int64(len(in.Buf)-in.Done) + in.ahead.size)
+}
 
 // ClearUnapplied resets it to the applied offset when the input ends.
 func (in *Input) ClearUnapplied() { in.link.unapplied.Store(0) }
@@ -70,7 +74,7 @@ func (in *Input) ClearUnapplied() { in.link.unapplied.Store(0) }
 func (in *Input) run(a Applier) error {
 	for {
 		in.makeRoom(a.Need())
-		n, err := in.wire.ReadStream(in.Buf[len(in.Buf):cap(in.Buf)])
+		n, err := in.ahead.read(in.wire, in.Buf[len(in.Buf):cap(in.Buf)])
 		if err != nil {
 			return err
 		}
@@ -113,17 +117,27 @@ func (in *Input) makeRoom(need int) {
 	in.Done, in.Ran = 0, 0
 }
 
-// awaitPause waits while clients are paused: the data stands still then.
+// awaitPause waits while clients are paused: the data stands still then. It keeps receiving,
+// because the primary disconnects a replica that lets the stream pile up.
 func (in *Input) awaitPause() error {
 	ends := in.link.node.PauseEnds()
 	if ends == nil {
 		return nil
 	}
-	select {
-	case <-ends:
-		return nil
-	case <-in.f.ctx.Done():
-		return ErrHalted
+	limit := int64(maxReadAhead)
+	if maxMemory := in.link.cfg.Int("maxmemory"); maxMemory > 0 {
+		limit = min(limit, maxMemory)
+	}
+	for {
+		in.PublishUnapplied()
+		select {
+		case r := <-in.ahead.receive(in.wire, limit):
+			in.ahead.keep(r)
+		case <-ends:
+			return nil
+		case <-in.f.ctx.Done():
+			return ErrHalted
+		}
 	}
 }
 
