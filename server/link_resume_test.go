@@ -21,7 +21,7 @@ func TestPausedReplicaKeepsReceiving(t *testing.T) {
 		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "600000", "WRITE"))
 		stream := strings.Repeat(encode("APPEND", "k", strings.Repeat("v", 10_000)), 200)
 		l.send(stream)
-		until(t, "the whole stream", func() bool { return c.info("replication", "slave_read_repl_offset") == strconv.Itoa(len(stream)) })
+		until(t, "the whole stream", func() bool { return c.info("slave_read_repl_offset") == int64(len(stream)) })
 		require.Equal(t, ":0", c.do("STRLEN", "k"))
 		if ends {
 			l.nc.Close()
