@@ -45,7 +45,9 @@ func TestSyncFallbackAcknowledgesMarkedPayload(t *testing.T) {
 	l := p.accept()
 	l.handshake()
 	l.send("-NOPERM this user has no permissions to run the 'psync' command\r\n")
-	require.Equal(t, "SYNC", l.command())
+	line, err := l.in.ReadString('\n')
+	require.NoError(t, err)
+	require.Equal(t, "SYNC\r\n", line)
 	l.send("$EOF:" + fakeID + "\r\n" + string(dumpOf(t, "k", "v")) + fakeID)
 	l.ack(0)
 }
