@@ -39,7 +39,8 @@ type Arena struct {
 	chunks  []*chunk         // by index: what the page is a run of
 	addrs   []unsafe.Pointer // what table points to
 	idle    uint32           // head of the list of free indices, through page.next
-	classes [numClasses]class
+	classes *[numClasses]class
+	borrows int             // blocks that it may still borrow; see borrow.go
 	held    int64           // bytes of pages and large blocks, atomic
 	used    [numKinds]int64 // bytes of live blocks, atomic
 	summed  bool            // they are part of pool.sum
@@ -56,8 +57,8 @@ type page struct {
 	live  uint16 // blocks
 	free  uint16 // first of the freed blocks, in units, linked by their first two bytes
 	bump  uint16 // where the part that was never used begins, in units
-	next  uint32 // in the class's list of pages with room, or the free indices; a large block's granules
-	prev  uint32
+	next  uint32 // in the class's list of pages with room, or the free indices; a large block's granules; a borrowed block's Ref
+	prev  uint32 // in that list; a borrowed block's length
 }
 
 const noBlock = 1<<16 - 1
@@ -70,7 +71,9 @@ type class struct {
 }
 
 // New makes an empty arena.
-func New(pool *Pool) *Arena { return &Arena{pool: pool, summed: pool.Summing()} }
+func New(pool *Pool) *Arena {
+	return &Arena{pool: pool, summed: pool.Summing(), classes: new([numClasses]class)}
+}
 
 // At is the address of a block. It needs no lock.
 func (a *Arena) At(r Ref) unsafe.Pointer {
@@ -90,6 +93,9 @@ func (a *Arena) Alloc(size int, kind Kind) (Ref, unsafe.Pointer, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.classes[c].room == 0 {
+		if a.borrows > 0 && size <= maxBorrowed {
+			return a.borrow(c, kind)
+		}
 		if err := a.addPage(c); err != nil {
 			return 0, nil, err
 		}
@@ -135,7 +141,10 @@ func (a *Arena) Free(r Ref, kind Kind) int {
 	defer a.mu.Unlock()
 	i := uint32(r >> unitBits)
 	pg := &a.pages[i]
-	if pg.class == largeClass {
+	if pg.class >= largeClass {
+		if pg.class == borrowedClass {
+			return a.freeBorrowed(i, kind)
+		}
 		return a.freeLarge(i, kind)
 	}
 	n := int(classSize[pg.class])
@@ -204,6 +213,9 @@ func (a *Arena) addPage(c uint8) error {
 	a.pages[i] = page{class: c, free: noBlock}
 	a.addrs[i], a.chunks[i] = s.p, s.chunk
 	a.add(&a.held, pageBytes)
+	if a.classes == &noClasses {
+		a.classes = new([numClasses]class)
+	}
 	cl := &a.classes[c]
 	cl.pages++
 	a.link(cl, i)
@@ -256,8 +268,11 @@ func (a *Arena) Cap(r Ref) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	pg := &a.pages[r>>unitBits]
-	if pg.class == largeClass {
+	switch pg.class {
+	case largeClass:
 		return int(pg.next) * granule
+	case borrowedClass:
+		return int(pg.prev)
 	}
 	return int(classSize[pg.class])
 }

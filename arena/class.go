@@ -13,6 +13,8 @@ const (
 	perDouble  = 16
 	numClasses = fineSteps + 3*perDouble + perDouble/2 + perDouble/4 // up to 1, 2, 4, 8 and 16 KiB
 	largeClass = numClasses                                          // of a page table entry that is one large block
+
+	borrowedClass = largeClass + 1 // of one that is a borrowed block
 )
 
 var (

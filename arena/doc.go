@@ -16,6 +16,7 @@
 //     a reference is an index into it (19 bits) and a place in the page (13
 //     bits, units of 8 bytes). Reference 0 is nil. A large block takes an
 //     index for itself.
+//   - Lender: the arena from which nearly empty arenas borrow small blocks (borrow.go).
 //   - Buffer: a run or a mapping outside any arena, for a request that is arriving.
 //   - Spare: granules that are free but still backed by memory. Only whole
 //     system pages (4, 16 or 64 KiB) count, because the kernel releases nothing
@@ -40,7 +41,7 @@
 // A block belongs to who allocated it. An arena's lock guards its books, not
 // the blocks: At reads the table without it, which is right for whoever holds
 // a reference that is alive. The pool has a lock of its own, taken under an
-// arena's for a page or a large block at a time. Lock order: arena, pool.
+// arena's for a page or a large block at a time. Lock order: arena, lender, pool.
 //
 // Blocks move only through Move, which the owner of the references calls
 // (evacuate.go). Extend changes a block's address, but not its reference. The owner

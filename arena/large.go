@@ -73,6 +73,11 @@ func (a *Arena) Release() {
 		if p == nil {
 			continue
 		}
+		if a.pages[i].class == borrowedClass {
+			a.pool.lender.Free(Ref(a.pages[i].next), Entry)
+			a.addrs[i] = nil
+			continue
+		}
 		n := pageGrains
 		if a.pages[i].class == largeClass {
 			n = int(a.pages[i].next)
@@ -87,6 +92,6 @@ func (a *Arena) Release() {
 	a.count(Entry, -a.used[Entry])
 	a.count(Table, -a.used[Table])
 	a.pages, a.chunks, a.addrs, a.idle = nil, nil, nil, 0
-	a.classes = [numClasses]class{}
+	a.classes = &noClasses
 	a.leaving = nil
 }

@@ -38,6 +38,7 @@ type Pool struct {
 	poison  bool
 	summing atomic.Bool // see counting.go
 	sum     counter
+	lender  *Arena // constant; see borrow.go
 
 	mu       sync.Mutex
 	zones    []zone
@@ -73,7 +74,9 @@ type mapping struct {
 
 // NewPool makes a pool; it takes no memory yet.
 func NewPool(o PoolOptions) *Pool {
-	return &Pool{sys: hostSystem, limit: o.Limit, poison: o.Poison, own: make(map[unsafe.Pointer]int)}
+	p := &Pool{sys: hostSystem, limit: o.Limit, poison: o.Poison, own: make(map[unsafe.Pointer]int)}
+	p.lender = &Arena{pool: p, classes: &noClasses, retired: true} // the borrowers count its blocks
+	return p
 }
 
 // Stats returns the sums as of now.

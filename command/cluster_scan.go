@@ -146,13 +146,13 @@ func (c *Ctx) scanSlots(t *slots.Table, o *clusterScanOptions, list *bulkList) s
 		}
 	}
 	for s := o.slot; ; s++ {
-		part, done := c.KS.Part(c.C.DB, s), true
+		done := true
 		switch {
 		case s == o.slot:
-			position, done = part.Scan(position, o.count, visit)
-		case part.Len() == 0:
+			position, done = c.KS.Part(c.C.DB, s).Scan(position, o.count, visit)
+		case c.KS.CountKeysIn(c.C.DB, s) == 0:
 		case c.KS.TryLock(s): // a handler must not wait for a second slot
-			position, done = part.Scan(0, o.count-seen, visit)
+			position, done = c.KS.Part(c.C.DB, s).Scan(0, o.count-seen, visit)
 			c.KS.Unlock(s)
 		default:
 			return clusterCursor("0", s, 0)

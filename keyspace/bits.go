@@ -7,26 +7,43 @@ import (
 	"clusternode/slots"
 )
 
-// slotBits is a set of slots that many may change at once.
+// slotBits is a set of slots that many may change at once. It takes no memory until it gets a member.
 type slotBits struct {
-	words [slots.Count / 64]atomic.Uint64
+	words atomic.Pointer[slotWords]
 }
 
-func (b *slotBits) set(s slots.Slot)      { b.words[s/64].Or(1 << (s % 64)) }
-func (b *slotBits) clear(s slots.Slot)    { b.words[s/64].And(^(uint64(1) << (s % 64))) }
-func (b *slotBits) has(s slots.Slot) bool { return b.words[s/64].Load()>>(s%64)&1 != 0 }
+type slotWords [slots.Count / 64]atomic.Uint64
+
+func (b *slotBits) set(s slots.Slot) {
+	if b.words.Load() == nil {
+		b.words.CompareAndSwap(nil, new(slotWords))
+	}
+	b.words.Load()[s/64].Or(1 << (s % 64))
+}
+
+func (b *slotBits) clear(s slots.Slot) {
+	if words := b.words.Load(); words != nil {
+		words[s/64].And(^(uint64(1) << (s % 64)))
+	}
+}
+
+func (b *slotBits) has(s slots.Slot) bool {
+	words := b.words.Load()
+	return words != nil && words[s/64].Load()>>(s%64)&1 != 0
+}
 
 // next is the first member at or after from, or slots.Count.
 func (b *slotBits) next(from int) int {
-	if from >= slots.Count {
+	words := b.words.Load()
+	if words == nil || from >= slots.Count {
 		return slots.Count
 	}
-	w := b.words[from/64].Load() &^ (1<<(from%64) - 1)
-	for i := from / 64; ; w = b.words[i].Load() {
+	w := words[from/64].Load() &^ (1<<(from%64) - 1)
+	for i := from / 64; ; w = words[i].Load() {
 		if w != 0 {
 			return i*64 + bits.TrailingZeros64(w)
 		}
-		if i++; i == len(b.words) {
+		if i++; i == len(words) {
 			return slots.Count
 		}
 	}

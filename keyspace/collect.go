@@ -124,8 +124,8 @@ func (h *housekeeper) collect(deadline time.Time) {
 // release gives the memory of a database back. It is quick, a page at a time.
 func (d *database) release() {
 	d.released.Store(true) // remains of it go with it
-	for i := range d.shards {
-		d.shards[i].arena.Release()
+	for _, sh := range d.allShards() {
+		sh.arena.Release()
 	}
 }
 

@@ -6,6 +6,7 @@
 //
 //   - Partition (Part): the keys of one slot in one database.
 //   - Shard: the slots that are equal modulo 64. They share an arena.
+//   - Sparse: a database that creates its shards and partitions on first use (database_parts.go).
 //   - Entry: a key and its value, one block of the arena with an 8-byte header.
 //   - Segment: a table of up to 2,040 places; a partition has one until that
 //     is full, and then a directory of several.

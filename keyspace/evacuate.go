@@ -44,8 +44,8 @@ func (ks *Keyspace) Evacuate() {
 	for h.evac.d != nil {
 		h.evacuateSlice(x)
 	}
-	for range len(ks.dbs) * shards {
-		for h.pickArena(); h.evac.d != nil; {
+	for looked := 0; looked < len(ks.dbs)*shards; {
+		for looked += h.pickArena(); h.evac.d != nil; {
 			h.evacuateSlice(x)
 		}
 	}
@@ -83,12 +83,11 @@ func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
 	defer x.Leave()
 	for looked := 0; ; {
 		if h.evac.d == nil {
-			if looked == len(h.ks.dbs)*shards {
+			if looked >= len(h.ks.dbs)*shards {
 				h.evac.rest = start.Add(evacuatePause)
 				return
 			}
-			h.pickArena()
-			looked++
+			looked += h.pickArena()
 			continue
 		}
 		h.evacuateSlice(x)
@@ -98,24 +97,29 @@ func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
 	}
 }
 
-// pickArena goes one arena on and begins with it if that is worth it.
-func (h *housekeeper) pickArena() {
+// pickArena goes on to the next arena that exists and begins with it if that is worth it.
+// It returns how many shards it has advanced.
+func (h *housekeeper) pickArena() (advanced int) {
 	e := &h.evac
 	if e.next++; e.next >= shards {
 		e.db, e.next = (e.db+1)%len(h.ks.dbs), 0
 	}
 	d := h.ks.dbs[e.db].Load()
-	if d == nil {
-		return
+	if d == nil || d.created.Load()>>e.next == 0 {
+		advanced, e.next = shards-e.next, shards-1
+		return advanced
 	}
-	a := d.shards[e.next].arena
+	skipped := bits.TrailingZeros64(d.created.Load() >> e.next)
+	e.next += skipped
+	a := d.shards[e.next].Load().arena
 	gain := a.BeginEvacuation(evacuateMin)
 	if gain == 0 {
-		return
+		return skipped + 1
 	}
 	e.d, e.shard, e.slot, e.prefix = d, e.next, e.next, 0
 	e.big = gain > a.Stats().Held/8
 	h.work.began(e.share())
+	return skipped + 1
 }
 
 // evacuateSlice moves what leaves a few buckets. Meanwhile the database may be
@@ -129,7 +133,7 @@ func (h *housekeeper) evacuateSlice(x *Executor) {
 	}
 	e.slot = nextInShard(e.d, e.slot, &e.prefix)
 	if e.slot >= slots.Count {
-		e.d.shards[e.shard].arena.EndEvacuation()
+		e.d.shards[e.shard].Load().arena.EndEvacuation()
 		h.giveUp()
 		return
 	}
@@ -140,7 +144,7 @@ func (h *housekeeper) evacuateSlice(x *Executor) {
 		return
 	}
 	h.hold.begin()
-	p := &e.d.parts[s]
+	p := e.d.part(s)
 	if e.prefix == 0 {
 		p.moveTable(0)
 	}

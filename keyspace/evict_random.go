@@ -105,7 +105,7 @@ func (v *Evictor) drawKey(w *slotWeights, d *database) bool {
 		return false
 	}
 	defer v.unlock(s)
-	p := &d.parts[s]
+	p := d.part(s)
 	t, at := v.randomPlace(p)
 	if at.b == nil {
 		w.left -= weightsLast / 8 // the weights are far from the truth
@@ -123,9 +123,9 @@ func (v *Evictor) weigh(w *slotWeights, d *database) {
 	sum := uint64(0)
 	set := v.members(d)
 	for i := set.next(0); i < slots.Count; i = set.next(i + 1) {
-		n := d.parts[i].Len()
+		n := d.part(slots.Slot(i)).Len()
 		if v.rules.Policy.volatile() {
-			n = d.parts[i].Expires()
+			n = d.part(slots.Slot(i)).Expires()
 		}
 		if n > 0 && !v.ks.hides(i) {
 			sum += uint64(n)

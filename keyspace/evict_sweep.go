@@ -65,7 +65,7 @@ func (v *Evictor) take(c candidate) taking {
 		return locked
 	}
 	defer v.unlock(s)
-	p := &d.parts[s]
+	p := d.part(s)
 	t := p.view(c.hash)
 	e, at := t.findHash(p.arena, c.hash)
 	if !e.Exists() || !v.allows(e) {
@@ -147,7 +147,7 @@ func (v *Evictor) sample() {
 			v.at = sweepPoint{db: v.at.db, slot: i + 1}
 			continue
 		}
-		left, buckets = v.samplePart(&d.parts[i], left, buckets)
+		left, buckets = v.samplePart(d.part(slots.Slot(i)), left, buckets)
 		v.unlock(slots.Slot(i))
 		if v.at.prefix >= prefixEnd {
 			v.at = sweepPoint{db: v.at.db, slot: i + 1}

@@ -162,7 +162,7 @@ func (h *housekeeper) expireSlice(x *Executor, db int, at *expirePoint, now int6
 		return n, true // the next slice looks at what there is now
 	}
 	h.hold.begin()
-	p := &d.parts[s]
+	p := d.part(s)
 	if at.prefix == 0 {
 		d.refielded.clear(s)
 		d.reextended.clear(s)

@@ -38,7 +38,6 @@ func (ks *Keyspace) FlushDB(db int, async bool) int {
 func (ks *Keyspace) replaceDB(db int) {
 	if d := ks.dbs[db].Load(); d != nil {
 		ks.dbs[db].Store(ks.succeed(d, nil, unixMillis())) // nil: made again when it is used
-		ks.fixed.Add(-fixedBytesPer)
 		ks.giveUp(d)
 	}
 }
@@ -51,8 +50,8 @@ func (d *database) emptiesInPlace() bool {
 		return false
 	}
 	used := int64(0)
-	for i := range d.shards {
-		s := d.shards[i].arena.Stats()
+	for _, sh := range d.allShards() {
+		s := sh.arena.Stats()
 		used += s.Entries + s.Tables
 	}
 	return used <= smallDBBytes
@@ -62,7 +61,7 @@ func (d *database) emptiesInPlace() bool {
 func (d *database) empty() {
 	rest := new(Part)
 	for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
-		d.parts[i].detachTable(rest)
+		d.part(slots.Slot(i)).detachTable(rest)
 		(&remains{p: rest, d: d}).free(time.Time{})
 	}
 	for i := d.fielded.next(0); i < slots.Count; i = d.fielded.next(i + 1) {
@@ -96,11 +95,9 @@ func (ks *Keyspace) SwapDB(a, b int) {
 		db = ks.makeDB(b)
 	}
 	now := unixMillis()
-	for i := range da.parts {
-		pa, pb := &da.parts[i], &db.parts[i]
-		if pa.watched == nil && pb.watched == nil {
-			continue
-		}
+	next := func(from int) int { return min(da.watched.next(from), db.watched.next(from)) }
+	for i := next(0); i < slots.Count; i = next(i + 1) {
+		pa, pb := da.part(slots.Slot(i)), db.part(slots.Slot(i))
 		pa.replaced(pb, now)
 		pb.replaced(pa, now)
 		pa.watched, pb.watched = pb.watched, pa.watched

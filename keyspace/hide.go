@@ -20,8 +20,9 @@ func (ks *Keyspace) Visible(db int) (keys, expires int) {
 		return keys, expires
 	}
 	for s := range set.All() {
-		p := &d.parts[s]
-		keys, expires = keys-p.Len(), expires-p.Expires()
+		if p := d.existing(s); p != nil {
+			keys, expires = keys-p.Len(), expires-p.Expires()
+		}
 	}
 	return max(keys, 0), max(expires, 0) // writers go on
 }
@@ -35,5 +36,5 @@ func (ks *Keyspace) CountShownIn(db int, s slots.Slot) int {
 	if d == nil || ks.hides(int(s)) {
 		return 0
 	}
-	return d.parts[s].Len()
+	return d.keysIn(s)
 }

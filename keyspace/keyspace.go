@@ -61,8 +61,13 @@ type database struct {
 	ks       *Keyspace
 	index    int // changed by SwapDB, under the gate
 	captured int // its place in the open snapshot, from 1 on; 0: none. Changed under the gate
-	parts    []Part
-	shards   [shards]shard
+	// See database_parts.go. Shards and partitions are created under ks.mu.
+	dense   *[slots.Count]Part // nil: the database is sparse
+	shards  [shards]atomic.Pointer[shard]
+	created atomic.Uint64 // a bit for each shard that exists
+	fixed   atomic.Int64  // its share of ks.fixed
+	retired bool          // it has no such share any more; guarded by ks.mu
+
 	nonEmpty slotBits // slots with keys
 	volatile slotBits // slots with keys that have a time to live
 	fielded  slotBits // slots that may have hashes whose fields have one
@@ -77,16 +82,6 @@ type database struct {
 	released             atomic.Bool  // its arenas are empty
 	guests               atomic.Int32 // see Guest; changed by executors that have entered
 	abandoned            bool         // the last of them gives it back; set under the gate
-}
-
-// shard is what slots that are equal modulo the number of shards share.
-type shard struct {
-	arena   *arena.Arena
-	space   *object.Space // of the arena
-	keys    atomic.Int64
-	expires atomic.Int64
-	trees   atomic.Int64 // keys whose values have trees
-	_       [24]byte
 }
 
 // New makes an empty keyspace.
@@ -138,7 +133,7 @@ func (ks *Keyspace) Part(db int, s slots.Slot) *Part {
 	if d == nil {
 		d = ks.makeDB(db)
 	}
-	return &d.parts[s]
+	return d.part(s)
 }
 
 func (ks *Keyspace) makeDB(db int) *database {
@@ -147,42 +142,21 @@ func (ks *Keyspace) makeDB(db int) *database {
 	if d := ks.dbs[db].Load(); d != nil {
 		return d
 	}
-	d := ks.newDatabase(db)
+	d := ks.newDatabaseLocked(db)
 	ks.dbs[db].Store(d)
-	ks.fixed.Add(fixedBytesPer)
-	if ks.pool.Summing() {
-		d.keepSum()
-	}
 	return d
 }
-
-func (ks *Keyspace) newDatabase(index int) *database {
-	d := &database{ks: ks, index: index, parts: make([]Part, slots.Count)}
-	for i := range d.shards {
-		a := arena.New(ks.pool)
-		d.shards[i].arena, d.shards[i].space = a, object.NewSpace(a, hashSeed)
-		d.shards[i].space.CountKept(&ks.house.pending)
-	}
-	for i := range d.parts {
-		d.parts[i].init(d, slots.Slot(i))
-	}
-	return d
-}
-
-// shard is the shard of a slot: neighbours are in different ones, as a node of
-// a cluster has ranges of slots.
-func (d *database) shard(s slots.Slot) *shard { return &d.shards[s%shards] }
 
 func (d *database) keys() (n int64) {
-	for i := range d.shards {
-		n += d.shards[i].keys.Load()
+	for _, sh := range d.allShards() {
+		n += sh.keys.Load()
 	}
 	return n
 }
 
 func (d *database) expires() (n int64) {
-	for i := range d.shards {
-		n += d.shards[i].expires.Load()
+	for _, sh := range d.allShards() {
+		n += sh.expires.Load()
 	}
 	return n
 }
@@ -213,9 +187,12 @@ func (ks *Keyspace) AvgTTL(db int) int64 {
 }
 
 // CountKeys is the number of keys of the slot in database 0.
-func (ks *Keyspace) CountKeys(s slots.Slot) int {
-	if d := ks.dbs[0].Load(); d != nil {
-		return d.parts[s].Len()
+func (ks *Keyspace) CountKeys(s slots.Slot) int { return ks.CountKeysIn(0, s) }
+
+// CountKeysIn is CountKeys for any database.
+func (ks *Keyspace) CountKeysIn(db int, s slots.Slot) int {
+	if d := ks.dbs[db].Load(); d != nil {
+		return d.keysIn(s)
 	}
 	return 0
 }

@@ -3,8 +3,6 @@ package keyspace
 import (
 	"slices"
 	"unsafe"
-
-	"clusternode/slots"
 )
 
 // MemoryStats says where the memory is, in bytes.
@@ -21,22 +19,19 @@ type MemoryStats struct {
 // Used is the logical total: what INFO calls used_memory of the data set.
 func (m MemoryStats) Used() int64 { return m.EntryBytes + m.TableBytes + m.FixedBytes }
 
-const (
-	fixedBytes    = int64(unsafe.Sizeof(lockTable{}))
-	fixedBytesPer = int64(unsafe.Sizeof(Part{})*slots.Count + unsafe.Sizeof(database{}) + shards*4096)
-)
+const fixedBytes = int64(unsafe.Sizeof(lockTable{}))
 
 // Memory sums up the memory of all databases, and of what is staged. Memory of
 // flushed ones that is on its way back counts as held only.
 func (ks *Keyspace) Memory() MemoryStats {
 	m := MemoryStats{FixedBytes: fixedBytes}
 	ks.eachDB(func(d *database) {
-		m.FixedBytes += fixedBytesPer
-		for j := range d.shards {
-			s := d.shards[j].arena.Stats()
+		m.FixedBytes += d.fixed.Load()
+		for _, sh := range d.allShards() {
+			s := sh.arena.Stats()
 			m.EntryBytes += s.Entries
 			m.TableBytes += s.Tables
-			m.Keys += d.shards[j].keys.Load()
+			m.Keys += sh.keys.Load()
 		}
 	})
 	s := ks.pool.Stats()
@@ -66,22 +61,27 @@ func (ks *Keyspace) eachDB(f func(d *database)) {
 // KeepSum makes UsedMemory cheap from now on, at the price of an atomic addition
 // per block that is made or freed.
 func (ks *Keyspace) KeepSum() {
-	// A database that is made meanwhile either sees that, or is seen here.
+	ks.mu.Lock() // an arena that is made meanwhile either sees that, or is seen here
 	ks.pool.KeepSum()
+	ks.mu.Unlock()
 	ks.eachDB((*database).keepSum)
 }
 
 func (d *database) keepSum() {
-	for i := range d.shards {
-		d.shards[i].arena.KeepSum()
+	for _, sh := range d.allShards() {
+		sh.arena.KeepSum()
 	}
 }
 
 // retire takes a database out of the books: it is on its way back.
 func (d *database) retire() {
-	for i := range d.shards {
-		d.shards[i].arena.Retire()
-		d.shards[i].space.LeaveKept()
+	d.ks.mu.Lock()
+	d.ks.fixed.Add(-d.fixed.Load())
+	d.retired = true
+	d.ks.mu.Unlock()
+	for _, sh := range d.allShards() {
+		sh.arena.Retire()
+		sh.space.LeaveKept()
 	}
 }
 

@@ -18,7 +18,8 @@ import (
 // called as soon as the slot is known.
 func (ks *Keyspace) WarmSlot(db int, s slots.Slot) {
 	if d := ks.dbs[db].Load(); d != nil {
-		prefetch.Lines(unsafe.Pointer(&d.parts[s]), unsafe.Pointer(&ks.locks.words[s]))
+		// A prefetch of nil does nothing.
+		prefetch.Lines(unsafe.Pointer(d.existing(s)), unsafe.Pointer(&ks.locks.words[s]))
 	}
 }
 

@@ -12,13 +12,13 @@ func (ks *Keyspace) MemoryOf(db int) (m MemoryStats) {
 	if d == nil {
 		return m
 	}
-	m.FixedBytes = fixedBytesPer
-	for j := range d.shards {
-		s := d.shards[j].arena.Stats()
+	m.FixedBytes = d.fixed.Load()
+	for _, sh := range d.allShards() {
+		s := sh.arena.Stats()
 		m.EntryBytes += s.Entries
 		m.TableBytes += s.Tables
 		m.HeldBytes += s.Held
-		m.Keys += d.shards[j].keys.Load()
+		m.Keys += sh.keys.Load()
 	}
 	return m
 }

@@ -107,8 +107,8 @@ func (ks *Keyspace) EachWaited(db int, f func(s slots.Slot, hash uint64, key str
 	if d == nil {
 		return
 	}
-	for i := d.watched.next(0); i < len(d.parts); i = d.watched.next(i + 1) {
-		if l := d.parts[i].watched; l != nil {
+	for i := d.watched.next(0); i < slots.Count; i = d.watched.next(i + 1) {
+		if l := d.part(slots.Slot(i)).watched; l != nil {
 			for key := range l.waiting {
 				f(slots.Slot(i), hashString(key), key)
 			}
@@ -122,7 +122,7 @@ func (ks *Keyspace) WaitedSlots(db int) (out []slots.Slot) {
 	if d == nil {
 		return nil
 	}
-	for i := d.watched.next(0); i < len(d.parts); i = d.watched.next(i + 1) {
+	for i := d.watched.next(0); i < slots.Count; i = d.watched.next(i + 1) {
 		out = append(out, slots.Slot(i))
 	}
 	return out

@@ -7,12 +7,14 @@ import (
 )
 
 // SlotParts yields the partitions of a slot with their database numbers. It skips
-// databases that were never used. Without the slot's lock, only Len may be called on them.
+// those that were never used. Without the slot's lock, only Len may be called on them.
 func (ks *Keyspace) SlotParts(s slots.Slot) iter.Seq2[int, *Part] {
 	return func(yield func(int, *Part) bool) {
 		for db := range ks.dbs {
-			if d := ks.dbs[db].Load(); d != nil && !yield(db, &d.parts[s]) {
-				return
+			if d := ks.dbs[db].Load(); d != nil {
+				if p := d.existing(s); p != nil && !yield(db, p) {
+					return
+				}
 			}
 		}
 	}

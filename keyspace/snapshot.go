@@ -100,7 +100,7 @@ func (s *Snapshot) capture(index int, d *database, db int, set *slots.Set) {
 		if set != nil && !set.Has(slots.Slot(i)) {
 			continue
 		}
-		p := &d.parts[i]
+		p := d.part(slots.Slot(i))
 		p.snap = p.snap&snapParity ^ snapParity | snapOpen
 		if s.ks.poison {
 			s.sum(index, p)
@@ -109,8 +109,8 @@ func (s *Snapshot) capture(index int, d *database, db int, set *slots.Set) {
 		c.keys += p.Len()
 		c.expires += p.Expires()
 	}
-	for i := range d.shards {
-		d.shards[i].space.Freeze()
+	for _, sh := range d.allShards() {
+		sh.space.Freeze()
 	}
 	s.total += int64(c.keys)
 }
@@ -190,10 +190,12 @@ func (s *Snapshot) windUp() {
 		for i := range s.dbs {
 			c := &s.dbs[i]
 			c.d.captured = 0
-			for j := 0; j < shards && !c.detached; j++ {
-				sp := c.d.shards[j].space
-				if refs := sp.Unfreeze(); len(refs) > 0 {
-					s.ks.house.takeKept(keptTrees{c.d, sp, refs})
+			if c.detached {
+				continue
+			}
+			for _, sh := range c.d.allShards() {
+				if refs := sh.space.Unfreeze(); len(refs) > 0 {
+					s.ks.house.takeKept(keptTrees{c.d, sh.space, refs})
 				}
 			}
 		}

@@ -156,7 +156,7 @@ func (s *Snapshot) passSlot(x *Executor, c *captured, w *batch) {
 // passLocked reports whether others want the slot.
 func (s *Snapshot) passLocked(x *Executor, c *captured, w *batch) (wanted bool) {
 	at := &s.at
-	p := &c.d.parts[at.slot]
+	p := c.d.part(slots.Slot(at.slot))
 	// A database that was flushed has no writers, but others may read something.
 	wanted = !x.LockSlot(p.slot)
 	defer s.ks.Unlock(p.slot)

@@ -33,7 +33,7 @@ func (st *Staged) Part(db int, s slots.Slot) *Part {
 	if d == nil {
 		d = st.makeDB(db)
 	}
-	return &d.parts[s]
+	return d.part(s)
 }
 
 func (st *Staged) makeDB(db int) *database {
@@ -43,12 +43,8 @@ func (st *Staged) makeDB(db int) *database {
 	if d := st.dbs[db].Load(); d != nil {
 		return d
 	}
-	d := ks.newDatabase(db)
+	d := ks.newDatabaseLocked(db)
 	st.dbs[db].Store(d)
-	ks.fixed.Add(fixedBytesPer)
-	if ks.pool.Summing() {
-		d.keepSum()
-	}
 	return d
 }
 
@@ -67,8 +63,8 @@ func (st *Staged) Keys() int {
 func (st *Staged) Used() (n int64) {
 	for i := range st.dbs {
 		if d := st.dbs[i].Load(); d != nil {
-			for j := range d.shards {
-				s := d.shards[j].arena.Stats()
+			for _, sh := range d.allShards() {
+				s := sh.arena.Stats()
 				n += s.Entries + s.Tables
 			}
 		}
@@ -90,7 +86,6 @@ func (st *Staged) Discard() {
 	st.forget()
 	for i := range st.dbs {
 		if d := st.dbs[i].Swap(nil); d != nil {
-			st.ks.fixed.Add(-fixedBytesPer)
 			st.ks.giveUp(d)
 		}
 	}
@@ -109,7 +104,6 @@ func (ks *Keyspace) Install(st *Staged) {
 		old := ks.dbs[i].Load()
 		if old != nil {
 			fresh = ks.succeed(old, fresh, now)
-			ks.fixed.Add(-fixedBytesPer)
 		}
 		ks.dbs[i].Store(fresh) // nil: made again when it is used
 		if old != nil {
@@ -123,15 +117,13 @@ func (ks *Keyspace) Install(st *Staged) {
 // being an empty one, and tells them. It returns the new one, which is still nil
 // if nobody needs it.
 func (ks *Keyspace) succeed(old, fresh *database, now int64) *database {
-	for i := old.watched.next(0); i < len(old.parts); i = old.watched.next(i + 1) {
+	for i := old.watched.next(0); i < slots.Count; i = old.watched.next(i + 1) {
 		if fresh == nil {
-			fresh = ks.newDatabase(old.index)
-			ks.fixed.Add(fixedBytesPer)
-			if ks.pool.Summing() {
-				fresh.keepSum()
-			}
+			ks.mu.Lock()
+			fresh = ks.newDatabaseLocked(old.index)
+			ks.mu.Unlock()
 		}
-		p, q := &old.parts[i], &fresh.parts[i]
+		p, q := old.part(slots.Slot(i)), fresh.part(slots.Slot(i))
 		p.replaced(q, now)
 		p.watched, q.watched = nil, p.watched
 		old.watched.clear(p.slot)

@@ -104,7 +104,7 @@ func TestInstall(t *testing.T) {
 	ks.FlushAll(false)
 	for db := range ks.Databases() { // those that were used remain, empty
 		if d := ks.dbs[db].Load(); d != nil {
-			empty += fixedBytesPer
+			empty += d.fixed.Load()
 		}
 	}
 	ks.Collect()

@@ -83,7 +83,7 @@ func (h *housekeeper) recordSlice(x *Executor, db int, at *expirePoint, now int6
 	}
 	h.hold.begin()
 	defer h.hold.end()
-	p := &d.parts[s]
+	p := d.part(s)
 	if at.prefix == 0 {
 		d.reextended.clear(s)
 	}

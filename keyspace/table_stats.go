@@ -8,8 +8,8 @@ func (ks *Keyspace) TableSize(db int) int64 {
 		return 0
 	}
 	var bytes int64
-	for i := range d.shards {
-		bytes += d.shards[i].arena.Stats().Tables
+	for _, sh := range d.allShards() {
+		bytes += sh.arena.Stats().Tables
 	}
 	return bytes / bucketBytes * bucketPlaces
 }

@@ -49,9 +49,9 @@ func (ks *Keyspace) TryScanDB(l Locker, db int, cursor uint64, count int, f func
 		}
 		following := d.nonEmpty.next(i + 1)
 		if following < slots.Count {
-			d.parts[following].WarmPart()
+			d.part(slots.Slot(following)).WarmPart()
 		}
-		at, seen := d.parts[s].scan(prefix, count, f)
+		at, seen := d.part(s).scan(prefix, count, f)
 		ks.unlockWith(l, s)
 		if at < prefixEnd {
 			return uint64(i)<<prefixBits | at, false
@@ -68,7 +68,7 @@ func (d *database) scanSparse(i, count int, f func(s slots.Slot, e Entry)) (foll
 	var group [16]*Part
 	n, ks := 0, d.ks
 	for ; n < len(group) && seen < count && i < slots.Count && !ks.hides(i); i = d.nonEmpty.next(i + 1) {
-		p := &d.parts[i]
+		p := d.part(slots.Slot(i))
 		if p.Len() > bucketPlaces || !ks.locks.words[i].CompareAndSwap(0, lockHeld) {
 			break
 		}
@@ -106,7 +106,7 @@ func (ks *Keyspace) EachSlot(db int, l Locker, f func(s slots.Slot, p *Part) boo
 			l.Unlock(s)
 			return
 		}
-		more := d.parts[s].Len() == 0 || f(s, &d.parts[s])
+		more := d.part(s).Len() == 0 || f(s, d.part(s))
 		l.Unlock(s)
 		if !more {
 			return
@@ -161,8 +161,8 @@ func (d *database) pickSlot(r *rand.Rand) (slots.Slot, bool) {
 		return 0, false
 	}
 	n := r.Int64N(total)
-	for i := range d.shards {
-		k := d.shards[i].keys.Load()
+	for i, sh := range d.allShards() {
+		k := sh.keys.Load()
 		if n >= k {
 			n -= k
 			continue
@@ -171,7 +171,7 @@ func (d *database) pickSlot(r *rand.Rand) (slots.Slot, bool) {
 			if !d.nonEmpty.has(slots.Slot(s)) { // cheaper than a look at the partition
 				continue
 			}
-			k := int64(d.parts[s].Len())
+			k := int64(d.keysIn(slots.Slot(s)))
 			if n < k {
 				return slots.Slot(s), true
 			}
@@ -193,7 +193,7 @@ func (ks *Keyspace) visitRandom(l Locker, db int, s slots.Slot, r *rand.Rand, f 
 	if d == nil {
 		return false, false
 	}
-	e := d.parts[s].Random(r)
+	e := d.part(s).Random(r)
 	if e.Exists() {
 		f(s, e)
 	}

@@ -34,6 +34,9 @@ func (s *Service) each(emit func(*keyspace.Record) error) (err error) {
 			continue
 		}
 		for slot := range slots.Slot(slots.Count) {
+			if ks.CountKeysIn(db, slot) == 0 { // Part would create the partition
+				continue
+			}
 			p := ks.Part(db, slot)
 			r := keyspace.Record{DB: db, Slot: slot, Space: p.Space()}
 			p.Each(func(e keyspace.Entry) bool {

@@ -1,0 +1,142 @@
+package keyspace
+
+import (
+	"iter"
+	"math/bits"
+	"sync/atomic"
+	"unsafe"
+
+	"clusternode/arena"
+	"clusternode/object"
+	"clusternode/slots"
+)
+
+// A database that is created as database 0 is dense: it has all its shards, and an array of all its
+// partitions. The others are sparse: a shard or a group of partitions is created when it is first
+// used, and stays at its address until the database is flushed.
+
+// groupParts is the number of partitions that a sparse database creates at once.
+const groupParts = 4
+
+// partGroup holds consecutive partitions of one shard.
+type partGroup [groupParts]Part
+
+// shard is what slots that are equal modulo the number of shards share.
+type shard struct {
+	keys    atomic.Int64
+	expires atomic.Int64
+	trees   atomic.Int64 // keys whose values have trees
+	arena   *arena.Arena
+	space   *object.Space // of the arena
+	_       [24]byte      // readers of groups do not share the counters' cache line
+
+	groups [slots.Count / shards / groupParts]atomic.Pointer[partGroup] // unused if the database is dense
+}
+
+// What the parts of a database cost on the Go heap, in bytes. The tables of an arena are estimated.
+const (
+	denseBytes  = int64(unsafe.Sizeof(Part{})*slots.Count + unsafe.Sizeof(database{}) + shards*4096)
+	sparseBytes = int64(unsafe.Sizeof(database{}) + unsafe.Sizeof(slotWords{}))
+	shardBytes  = int64(unsafe.Sizeof(shard{}) + unsafe.Sizeof(arena.Arena{}) + unsafe.Sizeof(object.Space{}) + 384)
+	groupBytes  = int64(unsafe.Sizeof(partGroup{}))
+)
+
+// newDatabaseLocked creates a database, which counts as used memory until it is retired. ks.mu is held.
+func (ks *Keyspace) newDatabaseLocked(index int) *database {
+	d := &database{ks: ks, index: index}
+	if index != 0 {
+		d.chargeLocked(sparseBytes)
+		return d
+	}
+	d.chargeLocked(denseBytes)
+	d.dense = new([slots.Count]Part)
+	for i := range shards {
+		d.addShardLocked(i, arena.New(ks.pool))
+	}
+	for i := range d.dense {
+		d.dense[i].init(d, slots.Slot(i))
+	}
+	return d
+}
+
+func (d *database) chargeLocked(n int64) {
+	if !d.retired {
+		d.fixed.Add(n)
+		d.ks.fixed.Add(n)
+	}
+}
+
+func (d *database) addShardLocked(i int, a *arena.Arena) *shard {
+	sh := &shard{arena: a, space: object.NewSpace(a, hashSeed)}
+	sh.space.CountKept(&d.ks.house.pending)
+	d.shards[i].Store(sh)
+	d.created.Or(1 << i)
+	return sh
+}
+
+// part returns the partition of a slot, and creates it if necessary.
+func (d *database) part(s slots.Slot) *Part {
+	if d.dense != nil {
+		return &d.dense[s]
+	}
+	return d.sparsePart(s)
+}
+
+func (d *database) sparsePart(s slots.Slot) *Part {
+	if p := d.existing(s); p != nil {
+		return p
+	}
+	d.ks.mu.Lock()
+	defer d.ks.mu.Unlock()
+	if p := d.existing(s); p != nil {
+		return p
+	}
+	sh := d.shard(s)
+	if sh == nil {
+		sh = d.addShardLocked(int(s%shards), arena.NewSmall(d.ks.pool))
+		d.chargeLocked(shardBytes)
+	}
+	g, first := new(partGroup), s-s/shards%groupParts*shards
+	for i := range g {
+		g[i].init(d, first+slots.Slot(i)*shards)
+	}
+	sh.groups[s/shards/groupParts].Store(g)
+	d.chargeLocked(groupBytes)
+	return &g[s/shards%groupParts]
+}
+
+// existing returns the partition of a slot, or nil if it has not been created.
+func (d *database) existing(s slots.Slot) *Part {
+	if d.dense != nil {
+		return &d.dense[s]
+	}
+	if sh := d.shard(s); sh != nil {
+		if g := sh.groups[s/shards/groupParts].Load(); g != nil {
+			return &g[s/shards%groupParts]
+		}
+	}
+	return nil
+}
+
+// keysIn is the number of keys of a slot. It needs no lock.
+func (d *database) keysIn(s slots.Slot) int {
+	if p := d.existing(s); p != nil {
+		return p.Len()
+	}
+	return 0
+}
+
+// shard returns the shard of a slot, which exists if the slot's partition does. Neighbours are in
+// different shards, as a node of a cluster has ranges of slots.
+func (d *database) shard(s slots.Slot) *shard { return d.shards[s%shards].Load() }
+
+// allShards yields the shards that have been created, with their numbers.
+func (d *database) allShards() iter.Seq2[int, *shard] {
+	return func(yield func(int, *shard) bool) {
+		for m := d.created.Load(); m != 0; m &= m - 1 {
+			if i := bits.TrailingZeros64(m); !yield(i, d.shards[i].Load()) {
+				return
+			}
+		}
+	}
+}
