@@ -6,8 +6,10 @@
 //
 //  1. It sends CLUSTER SYNCSLOTS ESTABLISH, which names the slots, and CLUSTER SYNCSLOTS SIZES, with their numbers of keys.
 //  2. It takes a snapshot of the slots and sends it as commands: MSET, RPUSH and so on.
-//  3. It sends the later writes, filtered out of the replication stream, until the target is close behind.
-//  4. It holds writes to the slots, sends the last ones, and sends CLUSTER SYNCSLOTS FINISH.
+//  3. It sends the later writes, filtered out of the replication stream, until the target is close behind. If clients write
+//     faster than that, it throttles them (slotmove_changes.go).
+//  4. It holds writes to the slots and sends the last ones. If the target confirms them in time, it sends CLUSTER SYNCSLOTS FINISH.
+//     Otherwise it returns to step 3.
 //  5. The target waits for its replicas and asks for the slots. The state machines of package cluster transfer
 //     ownership (cluster/move.go), and the held commands are redirected.
 //

@@ -44,8 +44,12 @@ type testNode struct {
 	holds  atomic.Int32                         // calls of HoldWrites that have not been released
 	before atomic.Pointer[func(command string)] // called for each command from the network, before it runs
 
+	admission  sync.Mutex // orders HoldWrites and unlessHeld
+	beforeHold func()
+
 	replicaWaits   atomic.Int32 // calls of AwaitReplicas
 	clientCommands atomic.Int32 // per second, for Ack
+	maxLag         atomic.Int64
 }
 
 func startNode(t *testing.T) *testNode {
@@ -155,7 +159,7 @@ func (n *testNode) LogHandshakeFailure(string, error)     {}
 func (n *testNode) Log(cluster.LogLevel, string)          {}
 func (n *testNode) SlotTable() *slots.Table               { return n.bus.View().Table }
 func (n *testNode) PublishedView() *cluster.View          { return n.bus.View() }
-func (n *testNode) MaxLag() int64                         { return 0 }
+func (n *testNode) MaxLag() int64                         { return n.maxLag.Load() }
 func (n *testNode) MaxMemory() int64                      { return 0 }
 func (n *testNode) AwaitCommit(time.Time) bool            { return true }
 func (n *testNode) AwaitReplicas(*command.Ctx, time.Time) { n.replicaWaits.Add(1) }
@@ -165,8 +169,22 @@ func (n *testNode) Dialer(timeout time.Duration, _ string) netx.Dialer {
 }
 
 func (n *testNode) HoldWrites(*slots.Set) func() {
+	if n.beforeHold != nil {
+		n.beforeHold()
+	}
+	n.admission.Lock()
+	defer n.admission.Unlock()
 	n.holds.Add(1)
 	return func() { n.holds.Add(-1) }
+}
+
+// unlessHeld calls write unless writes are held, as the server would.
+func (n *testNode) unlessHeld(write func()) {
+	n.admission.Lock()
+	defer n.admission.Unlock()
+	if n.holds.Load() == 0 {
+		write()
+	}
 }
 
 func (n *testNode) ClearSlots(set *slots.Set) {

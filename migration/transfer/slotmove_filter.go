@@ -34,6 +34,8 @@ type slotFilter struct {
 func (f *slotFilter) take(b []byte) ([]byte, error) {
 	if !f.inside {
 		f.out = f.out[:0]
+	} else if f.open > 0 { // what precedes the transaction has been returned
+		f.out, f.open = f.out[:copy(f.out, f.out[f.open:])], 0
 	}
 	f.in = append(f.in, b...)
 	used := 0
@@ -53,7 +55,7 @@ func (f *slotFilter) take(b []byte) ([]byte, error) {
 	}
 	f.in = f.in[:copy(f.in, f.in[used:])]
 	if f.inside { // the whole transaction goes at once
-		return nil, nil
+		return f.out[:f.open], nil
 	}
 	return f.out, nil
 }

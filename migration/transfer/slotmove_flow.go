@@ -22,7 +22,8 @@ type flow struct {
 	unmarked  int // bytes sent since the last mark
 	confirmed int // the last mark that the target has confirmed
 
-	targetBusy atomic.Bool // its last confirmation had busySuffix
+	targetBusy atomic.Bool  // its last confirmation had busySuffix
+	throttle   atomic.Int64 // the pause of writes that catchUp asks for, ns
 }
 
 const (
@@ -77,8 +78,9 @@ func (x *slotSender) ask(words []string) (resp.Value, error) {
 
 // pieceEnds is called after each piece of the snapshot. A busy source waits for the target and then pauses, which leaves
 // time for the clients of both. If neither node is busy, the source sends ahead, so that both work at once.
+// It does so too while writes are throttled, which the end of the snapshot relieves.
 func (x *slotSender) pieceEnds(busy bool) error {
-	if busy || x.flow.targetBusy.Load() || !x.flow.streams {
+	if (busy || x.flow.targetBusy.Load()) && x.pause() == 0 || !x.flow.streams {
 		return x.awaitAck()
 	}
 	if x.flow.unmarked < markBytes {

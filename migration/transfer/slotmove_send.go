@@ -3,6 +3,7 @@ package transfer
 import (
 	"bufio"
 	"context"
+	"math"
 	"net"
 	"strconv"
 	"strings"
@@ -14,7 +15,6 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/safetext"
 	"clusternode/internal/snapshot"
-	"clusternode/replication"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -50,15 +50,14 @@ func (s *Slots) sendMoves() {
 
 // slotSender sends the slots of one move. One goroutine sends, another reads replies.
 type slotSender struct {
-	s      *Slots
-	m      *SlotMigration
-	nc     net.Conn
-	in     *bufio.Reader
-	filter slotFilter
-	cursor *replication.Cursor // what was changed since the snapshot
-	synced chan string         // what the target has confirmed
-	marks  int                 // how often it was asked to
-	flow   flow
+	s       *Slots
+	m       *SlotMigration
+	nc      net.Conn
+	in      *bufio.Reader
+	changes changes     // since the snapshot
+	synced  chan string // what the target has confirmed
+	marks   int         // how often it was asked to
+	flow    flow
 
 	mu  sync.Mutex
 	err error // guarded by mu: why the connection has ended
@@ -127,7 +126,7 @@ func (s *Slots) sendMove(m *SlotMigration) error {
 		return snapshot.ErrCanceled
 	}
 	x := &slotSender{s: s, m: m, nc: nc, in: bufio.NewReaderSize(nc, 64<<10), synced: make(chan string, maxUnconfirmed)}
-	x.filter = slotFilter{table: s.commands, slots: &m.slots}
+	x.changes.stream, x.changes.filter = s.repl.Stream, slotFilter{table: s.commands, slots: &m.slots}
 	err = x.run()
 	if why := x.reason(); why != nil && err != nil {
 		err = why
@@ -143,16 +142,29 @@ func (x *slotSender) run() error {
 		return err
 	}
 	x.s.tasks.Go(x.readReplies)
+	defer x.changes.close()
+	stopRegulating := x.regulate()
+	defer stopRegulating()
 	x.m.enter("snapshotting", "")
 	if err := x.snapshot(); err != nil {
 		return err
 	}
-	defer x.cursor.Close()
-	x.m.enter("replicating", "")
-	if err := x.catchUp(); err != nil {
-		return err
+	for range maxPauses {
+		x.m.enter("replicating", "")
+		if err := x.catchUp(); err != nil {
+			return err
+		}
+		release, err := x.pauseWrites()
+		if err != nil {
+			return err
+		}
+		if release != nil {
+			defer release()
+			stopRegulating()
+			return x.handOver()
+		}
 	}
-	return x.handOver()
+	return errMoveSlow
 }
 
 // introduce tells the target what comes.
@@ -160,7 +172,7 @@ func (x *slotSender) introduce() error {
 	commands := x.s.authCommands()
 	if n := x.s.cfg.Int("cluster-databases"); n > 1 { // the target must have every database
 		commands = append(commands, []string{"SELECT", strconv.FormatInt(n-1, 10)})
-		x.filter.targetDB = -1 // the snapshot selects databases, too
+		x.changes.filter.targetDB = -1 // the snapshot selects databases, too
 	}
 	establish := []string{"CLUSTER", "SYNCSLOTS", "ESTABLISH", x.m.source, x.m.name}
 	for r := range x.m.slots.Ranges() {
@@ -187,21 +199,12 @@ func (x *slotSender) say(words ...string) error {
 
 // Write sends bytes. A target that takes nothing for repl-timeout is given up.
 func (x *slotSender) Write(b []byte) (int, error) {
-	if err := x.tooFarBehind(); err != nil {
+	if err := x.changes.failure(); err != nil {
 		return 0, err
 	}
 	defer x.s.timeout.Limit(x.nc)()
 	x.flow.unmarked += len(b)
 	return x.nc.Write(b)
-}
-
-// tooFarBehind applies the limit for replicas to what is kept for the target.
-func (x *slotSender) tooFarBehind() error {
-	limit := x.s.host.MaxLag()
-	if x.cursor != nil && limit > 0 && x.cursor.Lag() > limit {
-		return errMoveSlow
-	}
-	return nil
 }
 
 // readReplies looks for errors, and for confirmations, until the connection ends.
@@ -254,24 +257,18 @@ func (x *slotSender) reason() error {
 	return x.err
 }
 
-// snapshot sends the keys, as they are at the moment from which on the cursor has the changes.
+// snapshot sends the keys, as they are at the moment from which on the changes are collected.
 func (x *slotSender) snapshot() error {
 	done := make(chan error, 1)
 	r := &snapshot.Request{Form: snapshot.Form{Base: snapshot.SlotCommands, Slots: &x.m.slots}, Sink: x, Done: func(err error) { done <- err }}
 	r.PieceEnds = x.pieceEnds
-	r.Begin = func(at snapshot.Start) {
-		x.cursor, _ = x.s.repl.Stream.CursorAt(at.Offset) // there is always a place at the end
-		x.filter.db = at.DB
-	}
+	r.Begin = func(at snapshot.Start) { x.changes.begin(at.Offset, at.DB) }
 	x.s.snaps.Request(r)
 	look := time.NewTicker(100 * time.Millisecond)
 	defer look.Stop()
 	for {
 		select {
 		case err := <-done:
-			if err != nil && x.cursor != nil {
-				x.cursor.Close()
-			}
 			return err
 		case <-look.C:
 			if x.reason() != nil { // it may wait for its turn still
@@ -281,32 +278,19 @@ func (x *slotSender) snapshot() error {
 	}
 }
 
-// sendUpTo sends what was changed in the slots up to an offset of the stream, or what there
-// is if that is negative.
-func (x *slotSender) sendUpTo(end int64) error {
-	for end < 0 || x.cursor.Offset() < end {
-		b := x.cursor.Next()
-		if b == nil {
-			if x.cursor.Lost() {
-				return errMoveRole
-			}
-			return nil
-		}
-		if end >= 0 {
-			b = b[:min(int64(len(b)), end-x.cursor.Offset())]
-		}
-		out, err := x.filter.take(b)
-		if err != nil {
-			return err
-		}
-		x.cursor.Advance(len(b))
-		if len(out) > 0 {
-			if _, err := x.Write(out); err != nil {
-				return err
-			}
-		}
+// sendChanges sends what has been changed in the slots so far, and returns its length.
+func (x *slotSender) sendChanges() (sent int64, err error) {
+	if err := x.changes.collect(x.s.host.MaxLag()); err != nil {
+		return 0, err
 	}
-	return nil
+	for queued := x.changes.size.Load(); sent < queued; {
+		n, err := x.Write(x.changes.pop())
+		if err != nil {
+			return 0, err
+		}
+		sent += int64(n)
+	}
+	return sent, nil
 }
 
 // confirm waits until the target has run everything that was sent, with a last command.
@@ -353,37 +337,76 @@ func (x *slotSender) awaitAck() error {
 // If it needs longer each time, writes wait longer.
 const nearEnough = 5 * time.Millisecond
 
-// catchUp sends changes until the target is close behind.
+// slowRound is the duration from which a round of catchUp has to be clearly shorter than the one before.
+const slowRound = 100 * time.Millisecond
+
+// catchUp sends changes in rounds until the target is close behind. If it does not gain on the
+// clients, they are throttled more with each round.
 func (x *slotSender) catchUp() error {
+	defer x.flow.throttle.Store(0)
+	previous := int64(math.MaxInt64)
 	for near := nearEnough; ; near = min(near*5/4, handOverMost/4) {
-		if err := x.sendUpTo(-1); err != nil {
+		began := time.Now()
+		sent, err := x.sendChanges()
+		if err != nil {
 			return err
 		}
-		began := time.Now()
 		if err := x.awaitAck(); err != nil {
 			return err
 		}
-		if time.Since(began) < near {
+		took, throttle := time.Since(began), time.Duration(x.flow.throttle.Load())
+		switch {
+		case took < near || sent == 0 && x.changes.size.Load() == 0:
 			return nil
+		case took < slowRound || sent < previous/4*3:
+		case throttle == maxThrottle: // it will get no closer
+			return nil
+		default:
+			x.flow.throttle.Store(int64(min(max(2*throttle, minThrottle), maxThrottle)))
 		}
+		previous = sent
 	}
 }
 
-// handOverMost bounds the time for which writes wait before the slots are given away.
-const handOverMost = 2 * time.Second
+const (
+	// handOverMost bounds the time for which writes wait until the target has the last of them.
+	handOverMost = 2 * time.Second
+	// maxPauses is how often that may not be enough before the migration fails.
+	maxPauses = 10
+)
 
-// handOver lets writes wait, sends the last ones, and lets the target have the slots.
+// pauseWrites lets writes to the slots wait, and returns when the target has applied the last ones.
+// If that takes too long, writes continue meanwhile and release is nil. Nothing is lost then, because
+// the slots have not been offered yet.
+func (x *slotSender) pauseWrites() (release func(), err error) {
+	if !x.m.enter("failover-paused", "") {
+		return nil, snapshot.ErrCanceled
+	}
+	release = x.s.host.HoldWrites(&x.m.slots)
+	deadline := time.AfterFunc(handOverMost, release)
+	x.s.ks.Gate(func() {}) // what was under way is in the stream afterwards
+	sent, err := x.sendChanges()
+	if err == nil && sent > 0 {
+		err = x.awaitAck()
+	}
+	switch {
+	case !deadline.Stop():
+		return nil, err
+	case err != nil:
+		release()
+		return nil, err
+	}
+	return release, nil
+}
+
+// patience is how long the nodes may need to agree on the owner of the slots; see cluster/move.go.
+func (s *Slots) patience() time.Duration {
+	return time.Duration(s.cfg.Int("cluster-node-timeout")) * time.Millisecond / 2
+}
+
+// handOver lets the target have the slots. It has all changes, and writes wait.
 func (x *slotSender) handOver() error {
 	s, m := x.s, x.m
-	if !m.enter("failover-paused", "") {
-		return snapshot.ErrCanceled
-	}
-	defer s.host.HoldWrites(&m.slots)()
-	var end int64
-	s.ks.Gate(func() { end = s.repl.Stream.Offset() }) // what was under way is in it
-	if err := x.sendUpTo(end); err != nil {
-		return err
-	}
 	err := s.node.Do(func(mach *cluster.Machine, now time.Duration) error { return mach.Offer(now, m.target, &m.slots) })
 	if err != nil {
 		return err
@@ -391,7 +414,8 @@ func (x *slotSender) handOver() error {
 	m.mu.Lock()
 	m.given = true // or is about to be
 	m.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), handOverMost)
+	// FINISH is a step of that agreement. It cannot be repeated, and waits for the target's disk and replicas.
+	ctx, cancel := context.WithTimeout(context.Background(), max(handOverMost, s.patience()))
 	defer cancel()
 	if err = x.confirm(ctx, "FINISH"); err == nil {
 		m.enter("failover-granted", "")
@@ -404,7 +428,7 @@ func (x *slotSender) handOver() error {
 // returns why.
 func (x *slotSender) awaitOwner(why error) error {
 	s, first, began := x.s, firstSlot(&x.m.slots), time.Now()
-	patience := time.Duration(s.cfg.Int("cluster-node-timeout")) * time.Millisecond / 2
+	patience := s.patience()
 	for {
 		t := s.host.SlotTable()
 		if owner := t.Owner(first); owner != t.Myself() {

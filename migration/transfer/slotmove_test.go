@@ -59,9 +59,6 @@ func TestSlotMigration(t *testing.T) {
 		assert.Contains(t, source.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.bus.View().MyID()), "already migrating")
 	})
 	state, message := migrateSlot(t, source, target)
-	for try := 0; try < 5 && message == errMoveSlow.Error(); try++ { // an overloaded machine can miss the deadline of the last step
-		state, message = migrateSlot(t, source, target)
-	}
 	require.Equal(t, moveDone, state, message)
 	require.True(t, target.SlotTable().Mine(tagSlot))
 	require.False(t, source.SlotTable().Mine(tagSlot))
