@@ -46,5 +46,26 @@ func (c *Ctx) CanWait() bool { return c.C.Flags&(ClientInExec|ClientPrimary) == 
 func (c *Ctx) Block(w Wait) { c.Wait = w }
 
 func (c *Ctx) ready(k *Key) {
-	c.Ready = append(c.Ready, ReadyKey{DB: k.DB, Slot: k.Slot, Hash: k.Hash, Key: string(k.Bytes)})
+	c.addReady(ReadyKey{DB: k.DB, Slot: k.Slot, Hash: k.Hash, Key: string(k.Bytes)})
+}
+
+// fewReady is the length of Ready from which a transaction or script lists each key only once.
+const fewReady = 8
+
+// addReady lists a key. Waiting clients are served after a transaction or script, which may
+// change their key any number of times.
+func (c *Ctx) addReady(k ReadyKey) {
+	switch {
+	case len(c.Ready) < fewReady:
+		c.readySet = nil
+	case c.C != nil && c.C.Flags&ClientInExec != 0:
+		if c.readySet[k] {
+			return
+		}
+		if c.readySet == nil {
+			c.readySet = make(map[ReadyKey]bool)
+		}
+		c.readySet[k] = true
+	}
+	c.Ready = append(c.Ready, k)
 }

@@ -146,7 +146,8 @@ type Ctx struct {
 
 	// Ready are keys that clients wait for and that the command changed; the
 	// executor serves them and empties it.
-	Ready []ReadyKey
+	Ready    []ReadyKey
+	readySet map[ReadyKey]bool // see addReady
 	// Wait is what the handler asked for with Block; the executor looks at it
 	// after the handler.
 	Wait Wait
@@ -378,4 +379,17 @@ func (c *Ctx) StringAt(e keyspace.Entry) (ok bool) {
 		return false
 	}
 	return true
+}
+
+// keptKeys is how many keys of one command a Ctx keeps room for.
+const keptKeys = 4096
+
+// Forget drops the references to the last command, so that an idle executor does not keep a
+// large request or error text alive.
+func (c *Ctx) Forget() {
+	clear(c.Keys)
+	c.Args, c.Keys, c.W.LastError = nil, c.Keys[:0], ""
+	if cap(c.Keys) > keptKeys || cap(c.pos) > keptKeys {
+		c.Keys, c.pos = nil, nil
+	}
 }

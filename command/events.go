@@ -100,6 +100,6 @@ func (c *Ctx) removeExpired(k *Key) {
 // keys; the world is stopped.
 func (c *Ctx) waitersLookAgain(db int) {
 	c.KS.EachWaited(db, func(s slots.Slot, hash uint64, key string) {
-		c.Ready = append(c.Ready, ReadyKey{DB: db, Slot: s, Hash: hash, Key: key})
+		c.addReady(ReadyKey{DB: db, Slot: s, Hash: hash, Key: key})
 	})
 }

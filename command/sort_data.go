@@ -58,6 +58,7 @@ type sorter struct {
 	w          *workspace
 	key, value []byte // buffers of lookup and build
 	number     object.NumBuf
+	weights    map[string][]byte // the long ones, by element
 }
 
 type sortItem struct {
@@ -225,7 +226,7 @@ func (s *sorter) weigh() bool {
 			}
 		}
 		if s.o.alpha {
-			it.weight = s.w.keep(v)
+			it.weight = s.keepWeight(it.elem, v)
 			continue
 		}
 		var ok bool
@@ -234,6 +235,25 @@ func (s *sorter) weigh() bool {
 		}
 	}
 	return all
+}
+
+// longWeight is the length from which equal elements share the copy of their weight.
+const longWeight = 256
+
+// keepWeight copies the weight of an element. A list may repeat the element any number of times.
+func (s *sorter) keepWeight(elem, weight []byte) []byte {
+	if len(weight) < longWeight {
+		return s.w.keep(weight)
+	}
+	kept, ok := s.weights[string(elem)]
+	if !ok {
+		if s.weights == nil {
+			s.weights = make(map[string][]byte)
+		}
+		kept = s.w.keep(weight)
+		s.weights[string(elem)] = kept
+	}
+	return kept
 }
 
 // lookup finds what a pattern stands for with an element: the element, a string

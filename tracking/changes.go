@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"unsafe"
 )
 
 // Changes collects the keys that an executor changes, by prefix, until it
@@ -13,6 +14,9 @@ type Changes struct {
 	byPrefix map[*Prefix]*changed
 	log      []byte // the keys
 	found    []*Prefix
+
+	size      int // bytes of the log and the lists
+	compacted int // size after the last compact
 }
 
 // changed are the changes under one prefix, in their order.
@@ -48,6 +52,30 @@ func (c *Changes) Add(t *Prefixes, key []byte, by Client) {
 		}
 		list.keys = append(list.keys, at)
 	}
+	if c.size += len(key) + len(c.found)*changeBytes; c.size > 2*c.compacted+compactFrom {
+		c.compact()
+	}
+}
+
+const (
+	changeBytes = int(unsafe.Sizeof(change{}))
+	compactFrom = 1 << 20
+)
+
+// compact keeps only the last change of each key, because a script may change one key any number of times.
+func (c *Changes) compact() {
+	var log []byte
+	c.size = 0
+	for _, list := range c.byPrefix {
+		keys := c.sorted(list.keys)
+		list.keys = list.keys[:0]
+		for _, k := range keys {
+			list.keys = append(list.keys, change{begin: len(log), end: len(log) + len(k.Name), by: k.By})
+			log = append(log, k.Name...)
+			c.size += len(k.Name) + changeBytes
+		}
+	}
+	c.log, c.compacted = log, c.size
 }
 
 // Any reports whether there is something to Take.
@@ -75,6 +103,7 @@ func (c *Changes) Take(f func(p *Prefix, keys []Key)) {
 		f(p, c.sorted(c.byPrefix[p].keys))
 	}
 	clear(c.byPrefix)
+	c.size, c.compacted = 0, 0
 	if c.log = c.log[:0]; cap(c.log) > keptChanges {
 		c.log, c.byPrefix = nil, nil
 	}
