@@ -128,11 +128,14 @@ func bzpop(c *Ctx, last bool) {
 
 // popOne removes the first or last member and replies key, member and score.
 func (c *Ctx) popOne(k *Key, z *object.ZSet, last bool) {
-	mark := len(c.W.Buf)
+	mark, dropped := len(c.W.Buf), c.W.Dropped
 	c.W.Array(3)
 	c.W.Bulk(k.Bytes)
 	pair := len(c.W.Buf)
 	c.popScored(k, z, last, 1, false)
+	if c.W.Dropped != dropped {
+		return
+	}
 	rest := c.W.Buf[pair:]
 	if rest[0] == '-' { // out of memory
 		c.W.Buf = append(c.W.Buf[:mark], rest...)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"clusternode/resp"
 )
 
 // ClientView is what CLIENT LIST, CLIENT INFO and log lines show of a
@@ -131,6 +133,21 @@ func (l *ClientList) Format(views []*ClientView, start time.Time) string {
 
 // Append appends what Format returns.
 func (l *ClientList) Append(b []byte, views []*ClientView, start time.Time) []byte {
+	l.each(views, start, func(v *ClientView, info ClientInfo) { b = append(v.appendLine(b, &info), '\n') })
+	return b
+}
+
+// Reply writes the text of Append as a reply, within the limit of w.
+func (l *ClientList) Reply(w *resp.Writer, views []*ClientView, start time.Time) {
+	at, line := len(w.Buf), []byte(nil)
+	l.each(views, start, func(v *ClientView, info ClientInfo) {
+		line = append(v.appendLine(line[:0], &info), '\n')
+		w.Raw(line)
+	})
+	w.WrapText(at, true)
+}
+
+func (l *ClientList) each(views []*ClientView, start time.Time, f func(*ClientView, ClientInfo)) {
 	if l.IDs != nil {
 		byID := make(map[int64]*ClientView, len(views))
 		for _, v := range views {
@@ -138,16 +155,14 @@ func (l *ClientList) Append(b []byte, views []*ClientView, start time.Time) []by
 		}
 		for _, id := range l.IDs {
 			if v := byID[id]; v != nil {
-				info := v.InfoSince(start)
-				b = append(v.appendLine(b, &info), '\n')
+				f(v, v.InfoSince(start))
 			}
 		}
 	} else {
 		for _, v := range views {
 			if info := v.InfoSince(start); (l.Type == ClientTypeAny || l.Type == info.Type) && l.conditions.hold(info) {
-				b = append(v.appendLine(b, &info), '\n')
+				f(v, info)
 			}
 		}
 	}
-	return b
 }

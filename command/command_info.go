@@ -79,14 +79,15 @@ func (e *encodedReply) encoded(w *resp.Writer) bool { return e.of(w).Load() != n
 
 func (e *encodedReply) write(w *resp.Writer, s *Spec, encode func(*resp.Writer, *Spec)) {
 	kept := e.of(w)
-	if b := kept.Load(); b != nil {
-		w.Buf = append(w.Buf, *b...)
-		return
+	b := kept.Load()
+	if b == nil {
+		own := resp.Writer{Proto: w.Proto} // w may drop a part
+		encode(&own, s)
+		encoded := bytes.Clone(own.Buf)
+		b = &encoded
+		kept.Store(b)
 	}
-	at := len(w.Buf)
-	encode(w, s)
-	b := bytes.Clone(w.Buf[at:])
-	kept.Store(&b)
+	w.Raw(*b)
 }
 
 // byFullName finds "get" or "config|get" in any case.

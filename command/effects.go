@@ -163,10 +163,10 @@ func appendBulk(b, arg []byte) []byte {
 
 // roomFor prepares b for n more bytes, if they are many, and for short arguments behind them.
 func roomFor(b []byte, n int) []byte {
-	if n < bufpool.MinSize {
+	if n < bufpool.MinSize || n+256 <= cap(b)-len(b) {
 		return b
 	}
-	return bufpool.Grow(b, n+256)
+	return bufpool.Move(b, max(len(b)+n+256, 2*len(b)))
 }
 
 func appendHead(b []byte, kind byte, n int) []byte {

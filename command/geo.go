@@ -147,11 +147,7 @@ func (c *Ctx) geoCoordinates(p geo.Point) {
 		if b[len(b)-1] == '.' {
 			b = b[:len(b)-1]
 		}
-		if c.W.Proto > 2 {
-			c.W.Buf = append(append(append(c.W.Buf, ','), b...), '\r', '\n')
-		} else {
-			c.W.Bulk(b)
-		}
+		c.W.FormattedDouble(b)
 	}
 }
 

@@ -114,9 +114,9 @@ func (c *Ctx) pickFields(p *fieldPicker, count int64, withValues bool) {
 		c.W.Error(errRandomReply)
 		return
 	}
-	mark := len(c.W.Buf)
+	mark, dropped := len(c.W.Buf), c.W.Dropped
 	c.scoredArray(int(count), withValues)
-	for range count {
+	for ; count > 0 && c.W.Dropped == dropped; count-- {
 		it := p.at(c.Rand.IntN(p.n))
 		c.replyPicked(&it, withValues)
 		if len(c.W.Buf)-mark > maxRandomReply {

@@ -186,8 +186,8 @@ func (c *Ctx) increxFloat(o *increxOptions) {
 	}
 	if !within && !o.saturate {
 		c.W.Array(2)
-		c.humanDouble(old.appendHuman(c.num[:0]))
-		c.humanDouble(wordZero)
+		c.W.FormattedDouble(old.appendHuman(c.num[:0]))
+		c.W.FormattedDouble(wordZero)
 		return
 	}
 	applied, ok := value.add(old.negated())
@@ -201,18 +201,9 @@ func (c *Ctx) increxFloat(o *increxOptions) {
 	}
 	if c.increxStore(o, e, at, text, enc, "incrbyfloat") {
 		c.W.Array(2)
-		c.humanDouble(text)
-		c.humanDouble(applied.appendHuman(c.num[:0]))
+		c.W.FormattedDouble(text)
+		c.W.FormattedDouble(applied.appendHuman(c.num[:0]))
 	}
-}
-
-// humanDouble replies a double that is already formatted.
-func (c *Ctx) humanDouble(text []byte) {
-	if c.W.Proto < 3 {
-		c.W.Bulk(text)
-		return
-	}
-	c.W.Buf = append(append(append(c.W.Buf, ','), text...), '\r', '\n')
 }
 
 // increxStore stores the result where e is and applies the TTL option. It reports

@@ -162,12 +162,12 @@ func (c *Ctx) popFirst(pop func(k *Key, l *object.List), missing func()) {
 			return
 		}
 		if exists {
-			mark := len(c.W.Buf)
+			mark, dropped := len(c.W.Buf), c.W.Dropped
 			c.W.Array(2)
 			c.W.Bulk(k.Bytes)
 			popped := len(c.W.Buf)
 			pop(k, &l)
-			if c.W.Buf[popped] == '-' { // out of memory
+			if c.W.Dropped == dropped && c.W.Buf[popped] == '-' { // out of memory
 				c.W.Buf = append(c.W.Buf[:mark], c.W.Buf[popped:]...)
 			}
 			return

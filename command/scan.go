@@ -81,13 +81,17 @@ func (l *bulkList) add(b []byte) {
 }
 
 // close puts head and the array's header before the elements.
-func (l *bulkList) close(head []byte) {
-	head = append(head, '*')
+func (l *bulkList) close(head []byte) { l.closeAs('*', head) }
+
+// closeAs is close for an aggregate that has the given type in RESP3.
+func (l *bulkList) closeAs(kind byte, head []byte) {
+	if l.w.Proto < 3 {
+		kind = '*'
+	}
+	head = append(head, kind)
 	head = strconv.AppendInt(head, int64(l.n), 10)
 	head = append(head, '\r', '\n')
-	l.w.Buf = append(l.w.Buf, head...)
-	copy(l.w.Buf[l.at+len(head):], l.w.Buf[l.at:])
-	copy(l.w.Buf[l.at:], head)
+	l.w.Insert(l.at, head)
 }
 
 // keys visits the whole database, or the one slot that the pattern can match.

@@ -253,9 +253,4 @@ func (c *Ctx) bulkMembers(s *object.Set) {
 }
 
 // closeSet is close for an array that RESP3 clients get as a set.
-func (l *bulkList) closeSet() {
-	l.close(nil)
-	if l.w.Proto >= 3 {
-		l.w.Buf[l.at] = '~'
-	}
-}
+func (l *bulkList) closeSet() { l.closeAs('~', nil) }

@@ -85,11 +85,11 @@ func (c *Ctx) pickRepeated(s *object.Set, count int64, limit int) {
 		c.W.Error(errRandomReply)
 		return
 	}
-	mark := len(c.W.Buf)
+	mark, dropped := len(c.W.Buf), c.W.Dropped
 	c.W.Array(int(count))
 	pick := s.Picker()
 	n := s.Len()
-	for range count {
+	for ; count > 0 && c.W.Dropped == dropped; count-- {
 		c.W.Bulk(pick.At(c.Rand.IntN(n)))
 		if len(c.W.Buf)-mark > limit {
 			c.W.Error(errRandomReply)

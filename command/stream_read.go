@@ -179,10 +179,7 @@ func (c *Ctx) xread(grouped bool) {
 	}
 	switch {
 	case list.n > 0:
-		list.close(nil)
-		if c.W.Proto >= 3 {
-			c.W.Buf[mark] = '%'
-		}
+		list.closeAs('%', nil)
 	case o.block && c.CanWait():
 		c.waitForEntries(&o, from)
 	default:

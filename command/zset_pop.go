@@ -219,10 +219,10 @@ func (c *Ctx) pickScored(z *object.ZSet, count int64, withScores bool) {
 		c.W.Error(errRandomReply)
 		return
 	}
-	mark := len(c.W.Buf)
+	mark, dropped := len(c.W.Buf), c.W.Dropped
 	c.scoredArray(int(count), withScores)
 	n := z.Len()
-	for range count {
+	for ; count > 0 && c.W.Dropped == dropped; count-- {
 		it := z.At(c.Rand.IntN(n))
 		c.replyScored(it.Member(), it.Score(), withScores)
 		if len(c.W.Buf)-mark > maxRandomReply {

@@ -17,7 +17,8 @@
 // # Memory
 //
 // Arguments alias the input: they are valid as long as the caller keeps the
-// bytes that it passed to Next. A Writer's buffer belongs to its owner.
+// bytes that it passed to Next. A Writer's buffer belongs to its owner, who
+// can bound it with a Limiter (writer_limit.go).
 //
 // # On redcon
 //

@@ -9,8 +9,6 @@ import (
 	"strings"
 
 	"github.com/tidwall/redcon"
-
-	"clusternode/internal/bufpool"
 )
 
 // Writer collects replies in the client's protocol version. It does no I/O:
@@ -21,18 +19,33 @@ type Writer struct {
 	// LastError is the text of the last error reply. Its owner clears it
 	// before a command and looks after it, for statistics.
 	LastError string
+	// Limit, if not nil, bounds Buf. Slices of Buf are then valid only until the next append.
+	Limit Limiter
+	// Dropped counts the elements that Limit has refused. A reply during which it changes is
+	// incomplete, and must be neither sent nor parsed. Offsets into Buf stay valid for truncating it.
+	Dropped int
 }
 
 // OK appends "+OK".
-func (w *Writer) OK() { w.Buf = redcon.AppendOK(w.Buf) }
+func (w *Writer) OK() {
+	if w.room(0) {
+		w.Buf = redcon.AppendOK(w.Buf)
+	}
+}
 
 // SimpleString appends "+text". Line ends in it become spaces.
-func (w *Writer) SimpleString(text string) { w.Buf = redcon.AppendString(w.Buf, oneLine(text)) }
+func (w *Writer) SimpleString(text string) {
+	if w.room(len(text)) {
+		w.Buf = redcon.AppendString(w.Buf, oneLine(text))
+	}
+}
 
 // Error appends "-text"; text begins with the error's code ("ERR ...").
 func (w *Writer) Error(text string) {
 	w.LastError = text
-	w.Buf = redcon.AppendError(w.Buf, oneLine(text))
+	if w.room(len(text)) {
+		w.Buf = redcon.AppendError(w.Buf, oneLine(text))
+	}
 }
 
 // oneLine replaces line ends: they would break the framing.
@@ -45,6 +58,9 @@ func oneLine(s string) string {
 
 // Int appends an integer.
 func (w *Writer) Int(n int64) {
+	if !w.room(0) {
+		return
+	}
 	if n >= 0 && n < 10 {
 		w.Buf = append(w.Buf, ':', byte('0'+n), '\r', '\n')
 		return
@@ -79,22 +95,22 @@ func putShortInt(b []byte, n uint64) int {
 // Bulk appends a bulk string.
 func (w *Writer) Bulk(b []byte) {
 	switch n := len(b); {
+	case !w.room(n):
 	case n < 10:
 		w.Buf = append(append(append(w.Buf, '$', byte('0'+n), '\r', '\n'), b...), '\r', '\n')
 	case n < 100:
 		w.Buf = append(append(append(w.Buf, '$', byte('0'+n/10), byte('0'+n%10), '\r', '\n'), b...), '\r', '\n')
-	case n < bufpool.MinSize:
-		w.Buf = redcon.AppendBulk(w.Buf, b)
 	default:
-		w.Buf = redcon.AppendBulk(bufpool.Grow(w.Buf, n+bulkFraming), b)
+		w.Buf = redcon.AppendBulk(w.Buf, b)
 	}
 }
 
-// bulkFraming is room for the length line and the line end of a bulk string.
-const bulkFraming = 32
-
 // BulkString appends a bulk string.
-func (w *Writer) BulkString(s string) { w.Buf = redcon.AppendBulkString(w.Buf, s) }
+func (w *Writer) BulkString(s string) {
+	if w.room(len(s)) {
+		w.Buf = redcon.AppendBulkString(w.Buf, s)
+	}
+}
 
 // BulkInt appends an integer as bulk string.
 func (w *Writer) BulkInt(n int64) {
@@ -103,7 +119,11 @@ func (w *Writer) BulkInt(n int64) {
 }
 
 // Array opens an array of n replies.
-func (w *Writer) Array(n int) { w.Buf = redcon.AppendArray(w.Buf, n) }
+func (w *Writer) Array(n int) {
+	if w.room(0) {
+		w.Buf = redcon.AppendArray(w.Buf, n)
+	}
+}
 
 // Map opens a map of n pairs; RESP2 clients get an array of 2n.
 func (w *Writer) Map(n int) { w.aggregate('%', n, 2*n) }
@@ -123,6 +143,9 @@ func (w *Writer) aggregate(kind byte, n3, n2 int) {
 		w.Array(n2)
 		return
 	}
+	if !w.room(0) {
+		return
+	}
 	w.Buf = append(w.Buf, kind)
 	w.Buf = strconv.AppendInt(w.Buf, int64(n3), 10)
 	w.Buf = append(w.Buf, '\r', '\n')
@@ -130,6 +153,9 @@ func (w *Writer) aggregate(kind byte, n3, n2 int) {
 
 // Null appends the null of a missing value: "$-1" or "_".
 func (w *Writer) Null() {
+	if !w.room(0) {
+		return
+	}
 	if w.Proto < 3 {
 		w.Buf = append(w.Buf, "$-1\r\n"...)
 		return
@@ -139,6 +165,9 @@ func (w *Writer) Null() {
 
 // NullArray appends the null of a missing array: "*-1" or "_".
 func (w *Writer) NullArray() {
+	if !w.room(0) {
+		return
+	}
 	if w.Proto < 3 {
 		w.Buf = append(w.Buf, "*-1\r\n"...)
 		return
@@ -153,6 +182,7 @@ func (w *Writer) Bool(v bool) {
 		w.Int(1)
 	case w.Proto < 3:
 		w.Int(0)
+	case !w.room(0):
 	case v:
 		w.Buf = append(w.Buf, "#t\r\n"...)
 	default:
@@ -163,9 +193,16 @@ func (w *Writer) Bool(v bool) {
 // Double appends a double; RESP2 clients get a bulk string.
 func (w *Writer) Double(f float64) {
 	var tmp [32]byte
-	text := AppendDouble(tmp[:0], f)
+	w.FormattedDouble(AppendDouble(tmp[:0], f))
+}
+
+// FormattedDouble is Double for a number that is already formatted.
+func (w *Writer) FormattedDouble(text []byte) {
 	if w.Proto < 3 {
 		w.Bulk(text)
+		return
+	}
+	if !w.room(len(text)) {
 		return
 	}
 	w.Buf = append(w.Buf, ',')
@@ -179,9 +216,7 @@ func (w *Writer) BigNumber(n *big.Int) {
 		w.BulkString(n.String())
 		return
 	}
-	w.Buf = append(w.Buf, '(')
-	w.Buf = n.Append(w.Buf, 10)
-	w.Buf = append(w.Buf, '\r', '\n')
+	w.Raw(append(n.Append([]byte{'('}, 10), '\r', '\n'))
 }
 
 // Verbatim appends text of a three letter format ("txt", "mkd"); RESP2 clients
@@ -189,6 +224,9 @@ func (w *Writer) BigNumber(n *big.Int) {
 func (w *Writer) Verbatim(format, text string) {
 	if w.Proto < 3 {
 		w.BulkString(text)
+		return
+	}
+	if !w.room(len(text)) {
 		return
 	}
 	w.Buf = append(w.Buf, '=')
@@ -203,6 +241,9 @@ func (w *Writer) Verbatim(format, text string) {
 // WrapText turns the text that was appended to Buf from offset at on into a bulk string. If
 // verbatim is set, it does what Verbatim does with the format "txt".
 func (w *Writer) WrapText(at int, verbatim bool) {
+	if !w.admit(at) {
+		return
+	}
 	kind, format := byte('$'), ""
 	if verbatim && w.Proto >= 3 {
 		kind, format = '=', "txt:"

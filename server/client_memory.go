@@ -8,6 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/outlimit"
 )
 
 // What connections cost is kept as a sum per loop, one for all goroutine
@@ -29,7 +30,8 @@ type weight struct {
 	class atomic.Int32 // size class it is in, 0 none; changed under clientLimit.mu
 	// leaving is what it weighed when it was evicted; 0: it was not. It is set
 	// under clientLimit.mu.
-	leaving atomic.Int64
+	leaving  atomic.Int64
+	overflow atomic.Uint32 // the outlimit.Limit for which output was dropped; anybody sets it, once
 }
 
 // sizeClasses of connections: the first ends at 32 KiB, each other one at twice
@@ -121,8 +123,10 @@ func (c *conn) sparedEviction() bool {
 	if c.frozen != nil {
 		return c.frozen.NoEvict
 	}
-	return c.Has(command.ClientNoEvict | command.ClientReplica | command.ClientPrimary | command.ClientImports)
+	return c.Has(sparedFlags)
 }
+
+const sparedFlags = command.ClientNoEvict | command.ClientReplica | command.ClientPrimary | command.ClientImports
 
 // weigh brings the books up to date. The connection's owner calls it.
 func (w *worker) weigh(c *conn) {
@@ -201,6 +205,15 @@ func (s *Server) evictClients(limit int64) {
 
 // evictClient closes a connection for its size; its owner calls it.
 func (w *worker) evictClient(c *conn) {
+	switch limit := c.weight.overflow.Load(); {
+	case limit != 0 && c.outputDropped:
+		return
+	case limit == outlimit.OutputBuffer:
+		w.closeForOutput(c)
+		return
+	case c.weight.leaving.Load() == 0: // else evictClients has counted it
+		w.s.clients.evicted.Add(1)
+	}
 	w.s.log.Notice("Evicting client: %s", c.describe())
 	w.hangUp(c)
 }

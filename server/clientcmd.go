@@ -59,9 +59,7 @@ func (s *Server) handleClientList(x *command.Ctx) {
 			v.ArgvMem = lengthOf(x.Args)
 		}
 	}
-	at := len(x.W.Buf)
-	x.W.Buf = list.Append(x.W.Buf, shown, s.start)
-	x.W.WrapText(at, true)
+	list.Reply(x.W, shown, s.start)
 }
 
 func (s *Server) knowsUser(name []byte) bool { return s.access.Users.Find(string(name)) != nil }

@@ -23,7 +23,7 @@ func (w *worker) SendBulk(header, value []byte) bool {
 		return false
 	}
 	total := len(w.w.Buf) + len(header) + len(value) + len(crlf)
-	if hard, _, _ := w.s.lim.output(c.outputClass()); hard != 0 && int64(total+len(c.later)) >= hard {
+	if total+len(c.later) >= w.s.outputRoom(c.outputClass(), !c.Has(sparedFlags)).Bytes || c.overflowed() {
 		return false
 	}
 	w.w.Buf = append(w.w.Buf, header...)

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -268,7 +269,10 @@ func (k *stream) finish() {
 // readLetters delivers what is in the mailbox.
 func (k *stream) readLetters() {
 	k.drive(func(w *worker) {
-		for _, m := range k.box.take() {
+		taken := k.box.take()
+		letters := slices.Clone(taken) // a command may release k.mu, and another goroutine then takes again
+		clear(taken)
+		for _, m := range letters {
 			switch m.kind {
 			case letterPush:
 				w.pushed(m.c, m.data)

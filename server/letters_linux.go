@@ -22,7 +22,7 @@ func (l *loop) readLetters() {
 	}
 	for len(l.unread) > 0 {
 		m := l.unread[0]
-		l.unread = l.unread[1:]
+		l.unread[0], l.unread = letter{}, l.unread[1:] // the mailbox must not keep a long reply alive
 		switch m.kind {
 		case letterAdopt:
 			l.adopt(m.fd, m.from, nil)
@@ -44,6 +44,7 @@ func (l *loop) readLetters() {
 			}
 		}
 	}
+	l.unread = nil
 	l.sendWet()
 }
 

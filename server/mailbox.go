@@ -101,6 +101,8 @@ func (m *mailbox) take() []letter {
 	}
 	clear(m.spare)
 	got := m.letters
-	m.letters, m.spare = m.spare[:0], got
+	if m.letters, m.spare = m.spare[:0], got; cap(got) > keptPostings {
+		m.spare = nil
+	}
 	return got
 }

@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"clusternode/command"
+	"clusternode/internal/bufpool"
+	"clusternode/internal/outlimit"
 )
 
 // Messages that no command of the client asked for: pub/sub, invalidations,
@@ -27,12 +29,15 @@ type outlet interface {
 
 // push brings a message to a client. The worker may hold slot locks.
 func (w *worker) push(c *conn, data []byte) {
+	if w.pushing += len(data); w.pushing > outlimit.SocketBytes && !c.fitsMessages(w.excess.Add(c, len(data)), w.classOf(c)) {
+		return
+	}
 	switch {
 	case c == w.current:
-		w.own = append(w.own, data...)
+		w.own = bufpool.Append(w.own, data)
 		return
 	case w.under != nil && c == w.under.current:
-		w.under.own = append(w.under.own, data...)
+		w.under.own = bufpool.Append(w.under.own, data)
 		return
 	}
 	w.leave(c.outlet, letter{kind: letterPush, c: c, data: data})
@@ -65,6 +70,10 @@ func (w *worker) leave(o outlet, l letter) {
 // announce wakes those that the worker has left letters for.
 func (w *worker) announce() {
 	w.sendPostponed()
+	w.pushing, w.excess = 0, nil
+	if w.current == nil { // between batches
+		w.cx.Forget()
+	}
 	w.askAcks()
 	if w.l == nil {
 		w.forwardStream() // a loop does so once per round
@@ -93,11 +102,12 @@ func (w *worker) ownPushes() {
 }
 
 func (w *worker) appendOwnPushes() {
+	delete(w.excess, w.current) // flush applies the limits from here on
 	for _, own := range [...]*[]byte{&w.own, &w.ownLast} {
 		if len(*own) == 0 {
 			continue
 		}
-		w.w.Buf = append(w.w.Buf, *own...)
+		w.w.Buf = bufpool.Append(w.w.Buf, *own)
 		*own = (*own)[:0]
 		if cap(*own) > flushAt {
 			*own = nil
@@ -108,9 +118,9 @@ func (w *worker) appendOwnPushes() {
 // pushed queues a message for the client; the owner of the connection calls it.
 func (w *worker) pushed(c *conn, data []byte) {
 	switch {
-	case c.closed || c.closing:
+	case c.closed || c.closing || c.overflowed():
 	case c.parked == parkOffload:
-		c.later = append(c.later, data...)
+		c.later = bufpool.Append(c.later, data)
 		w.s.outBytes.Add(int64(len(data)))
 		w.checkOutput(c)
 	case c.Has(command.ClientMonitor) && c.Has(command.ClientReplyOff) && data[0] == '+':

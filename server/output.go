@@ -33,7 +33,12 @@ func (w *worker) full(c *conn) bool {
 // what it does not take.
 func (w *worker) flush(c *conn) {
 	b, late := w.w.Buf, w.outlived()
+	if c.overflowed() {
+		w.evictClient(c)
+		b = nil
+	}
 	if len(b) == 0 {
+		w.resetReplies() // a reply that was taken back may have enlarged the buffer
 		return
 	}
 	committed := w.commitNeeded(c)

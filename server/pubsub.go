@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
+	"clusternode/internal/outlimit"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )
@@ -54,7 +55,8 @@ type desk struct {
 	open sync.Mutex
 	// guarded by open
 	queue  []posting
-	buf    []byte // what the messages of queue are
+	buf    []byte                 // what the messages of queue are
+	excess outlimit.Excess[*conn] // of buf
 	closed bool
 
 	// Owned by whoever delivers.
@@ -98,6 +100,9 @@ func (h *hub) join(c *conn) *pubsub.Member[*conn, *desk] {
 
 // put adds a message and reports whether the outlet has to be told.
 func (d *desk) put(to *crowd, channel, text []byte, except selves) (tell bool) {
+	if d.h.backlog.Load() > maxBacklog && !d.admits(to, except, len(to.Name)+len(channel)+len(text)) {
+		return false
+	}
 	d.open.Lock()
 	defer d.open.Unlock()
 	if d.closed {
@@ -108,6 +113,17 @@ func (d *desk) put(to *crowd, channel, text []byte, except selves) (tell bool) {
 	d.buf = appendMessage(d.buf, to, channel, text)
 	d.h.backlog.Add(int64(len(d.buf) - from))
 	return len(d.queue) == 1
+}
+
+// admits counts a message of n bytes against the limits of a crowd's clients, and reports whether any is left to get it.
+func (d *desk) admits(to *crowd, except selves, n int) (some bool) {
+	clients := to.Clients(nil)
+	d.open.Lock()
+	defer d.open.Unlock()
+	for _, c := range clients {
+		some = !except.has(c) && c.fitsMessages(d.excess.Add(c, n), outputPubSub) || some
+	}
+	return some
 }
 
 // putLeave adds the end of a subscription.
@@ -170,7 +186,7 @@ func (d *desk) deliver(yield func(c *conn, data []byte) bool, now bool) {
 	d.open.Lock()
 	queue, buf := d.queue, d.buf
 	d.queue, d.buf = d.spare[:0], d.spareBuf[:0]
-	d.spare, d.spareBuf = nil, nil
+	d.spare, d.spareBuf, d.excess = nil, nil, nil
 	d.open.Unlock()
 	if left := d.h.backlog.Add(-int64(len(buf))); d.h.crowded.Load() > 0 && left <= maxBacklog/2 {
 		defer d.h.relieve()

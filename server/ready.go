@@ -105,7 +105,10 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 		w.noteLargeReply(b.c, b.spec, b.args, n)
 	}
 	w.ownPushes()
-	reply := slices.Clone(w.w.Buf)
+	reply := w.w.Buf
+	if cap(reply) <= flushAt { // restore keeps that buffer
+		reply = slices.Clone(reply)
+	}
 	nanos := w.tick() - began
 	st.nanos += nanos
 	w.observe(b.c, b.spec, b.args, nanos)

@@ -29,6 +29,9 @@ type scriptRun struct {
 	hasEffects   bool // it has called a command that must not be repeated
 	unreplicated bool // redis.set_repl(redis.REPL_NONE)
 	lastError    string
+
+	calling bool // the worker's buffer takes the reply of a call, from replyAt on
+	replyAt int
 }
 
 func (r *scriptRun) running() bool { return r.program != nil }
@@ -49,9 +52,12 @@ func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
 		return nil, err
 	}
 	out := &r.w.w
-	mark, clientProto := len(out.Buf), out.Proto
-	out.Proto = proto
+	mark, clientProto, dropped := len(out.Buf), out.Proto, out.Dropped
+	out.Proto, r.calling, r.replyAt = proto, true, mark
 	abort = r.call(args)
+	if r.calling = false; out.Dropped != dropped {
+		abort = cmp.Or(abort, script.MemoryError())
+	}
 	reply, r.lastError = out.Buf[mark:], cmp.Or(out.LastError, r.lastError)
 	out.Buf, out.Proto, out.LastError = out.Buf[:mark], clientProto, ""
 	return reply, abort

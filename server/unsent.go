@@ -24,6 +24,10 @@ const (
 // add appends a copy of b. It reports true if it kept b itself instead: then b
 // belongs to the chunks.
 func (u *unsent) add(b []byte) (kept bool) {
+	if len(b) > maxChunk && len(b) < cap(b)/4 { // it would keep much more memory than it counts for
+		u.addCopy(b)
+		return false
+	}
 	u.size += len(b)
 	if len(b) > maxChunk {
 		u.chunks = append(u.chunks, b)
@@ -60,13 +64,24 @@ func (u *unsent) own(buf []byte) {
 
 // pop removes the first chunk, which was sent.
 func (u *unsent) pop() {
-	if len(u.owned) > 0 && lastByte(u.owned[0]) == lastByte(u.chunks[0]) {
+	if u.ownsFirst() {
 		bufpool.Put(u.owned[0])
 		u.owned[0] = nil
 		u.owned = u.owned[1:]
 	}
 	u.chunks[0] = nil
 	u.chunks = u.chunks[1:]
+}
+
+// advance removes n bytes, which were sent, from the first chunk.
+func (u *unsent) advance(n int) {
+	if u.chunks[0] = u.chunks[0][n:]; u.ownsFirst() {
+		bufpool.Consumed(u.owned[0], u.chunks[0], n)
+	}
+}
+
+func (u *unsent) ownsFirst() bool {
+	return len(u.owned) > 0 && lastByte(u.owned[0]) == lastByte(u.chunks[0])
 }
 
 // lastByte identifies a buffer, however much of its front was cut off.
@@ -85,7 +100,7 @@ func (u *unsent) sendTo(tr transport) (spare [][]byte, err error) {
 		}
 		u.size -= n
 		if n < len(u.chunks[0]) {
-			u.chunks[0] = u.chunks[0][n:]
+			u.advance(n)
 			return nil, nil
 		}
 		// A full chunk may be the end of a long message that other clients share.
@@ -118,7 +133,7 @@ func (u *unsent) drop(n int) {
 		if sent == len(u.chunks[0]) {
 			u.pop()
 		} else {
-			u.chunks[0] = u.chunks[0][sent:]
+			u.advance(sent)
 		}
 	}
 	if u.size == 0 {

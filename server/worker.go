@@ -2,6 +2,7 @@ package server
 
 import (
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"clusternode/arena"
@@ -9,6 +10,7 @@ import (
 	"clusternode/internal/acl"
 	"clusternode/internal/latency"
 	"clusternode/internal/osproc"
+	"clusternode/internal/outlimit"
 	"clusternode/keyspace"
 	"clusternode/metrics"
 	"clusternode/resp"
@@ -36,10 +38,12 @@ type worker struct {
 	changes tracking.Changes // for clients that hear about prefixes, see tracking.go
 	sending bool             // sendChanges will be called
 
-	current *conn    // whose commands it runs
-	own     []byte   // messages for that client, behind the reply under way
-	ownLast []byte   // invalidations for it, behind those
-	knocks  []outlet // whose mailboxes have letters that nobody was woken for
+	current *conn                  // whose commands it runs
+	own     []byte                 // messages for that client, behind the reply under way
+	ownLast []byte                 // invalidations for it, behind those
+	pushing int                    // bytes that it has pushed since they were last passed on
+	excess  outlimit.Excess[*conn] // of those
+	knocks  []outlet               // whose mailboxes have letters that nobody was woken for
 	outer   underWay
 	under   *underWay // the command that made ready what it tries again now
 	mark    int       // where the reply of the command under way begins in w.Buf
@@ -124,6 +128,9 @@ type cmdStats struct {
 // making up error names.
 const maxErrorPrefixes = 128
 
+// maxErrorCode is the longest first word that errorstats lists. Other errors count as ERR, as in Redis.
+const maxErrorCode = 30
+
 func (s *Server) newWorker(name string, l *loop) *worker {
 	w := &worker{s: s, x: s.ks.NewExecutor(name), l: l}
 	w.perCmd = make([]cmdStats, s.env.Table.Len())
@@ -133,7 +140,7 @@ func (s *Server) newWorker(name string, l *loop) *worker {
 		W: &w.w, Env: &s.env, KS: s.ks, Stats: &w.keyStats,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	}
-	w.cx.Owner = w
+	w.cx.Owner, w.w.Limit = w, w
 	w.x.AfterWait = func() { w.tick() } // waiting is not the next command's time
 	if l == nil {
 		w.locker = w.x.SlotLocker()
@@ -158,12 +165,9 @@ func (w *worker) countError(text string) {
 		w.primary.failed(text)
 	}
 	w.stats.errorsTotal++
-	prefix := text
-	for i := range len(text) {
-		if text[i] == ' ' {
-			prefix = text[:i]
-			break
-		}
+	prefix := "ERR"
+	if i := strings.IndexByte(text[:min(len(text), maxErrorCode+1)], ' '); i >= 0 {
+		prefix = strings.Clone(text[:i]) // the map must not keep the whole text
 	}
 	if _, known := w.stats.errors[prefix]; !known && len(w.stats.errors) >= maxErrorPrefixes {
 		w.stats.errorsOver = true

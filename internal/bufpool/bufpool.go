@@ -58,7 +58,7 @@ func class(n int) (size, step int) {
 
 func (p *pool) get(n int) []byte {
 	if n < MinSize || n > maxBytes {
-		return make([]byte, 0, n)
+		return allocate(n)
 	}
 	size, step := class(n)
 	if size < n {
@@ -67,7 +67,7 @@ func (p *pool) get(n int) []byte {
 	if b := p.take(size); b != nil {
 		return b
 	}
-	return make([]byte, 0, size)
+	return allocate(size)
 }
 
 func (p *pool) take(size int) []byte {

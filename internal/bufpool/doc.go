@@ -4,5 +4,5 @@
 // The pool belongs to the process. Unlike sync.Pool, it is bounded, and it releases unused
 // slices without waiting for collections, which an idle process does not run.
 //
-// Start reading at bufpool.go.
+// Start reading at bufpool.go. large.go keeps the resident size of very large slices close to their length.
 package bufpool

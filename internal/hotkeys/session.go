@@ -145,7 +145,7 @@ func (s *session) reply(w *resp.Writer, served *slots.Set) {
 	top(s.net, "by-net-bytes", s.byNet, 1)
 	w.Array(1)
 	w.Map(fields)
-	w.Buf = append(w.Buf, body.Buf...)
+	w.Raw(body.Buf)
 }
 
 func writeRanges(w *resp.Writer, set *slots.Set) {

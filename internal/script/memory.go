@@ -20,6 +20,14 @@ var memoryLimit = 1 << 30
 
 func maxAllocation() int { return memoryLimit/2 + memoryLimit/1024 }
 
+// MaxCallReply is the longest reply that Host.Call has to build. A script could not hold a longer one.
+func MaxCallReply() int { return memoryLimit }
+
+// MemoryError is the error that ends a script at its memory limit.
+func MemoryError() error {
+	return fmt.Errorf("ERR Script exceeded the memory limit of %d MB", memoryLimit>>20)
+}
+
 // Approximate sizes of gopher-lua's objects in bytes.
 const (
 	slotSize        = 16 // an interface value
@@ -104,7 +112,7 @@ func (v *vm) enforceMemoryLimit(extra int) {
 	m.charged, m.sampled = 0, 0
 	if used > memoryLimit {
 		m.headroom = 0 // a library keeps its data
-		v.stopOn(fmt.Errorf("ERR Script exceeded the memory limit of %d MB", memoryLimit>>20))
+		v.stopOn(MemoryError())
 	}
 	// Little data is cheap to measure, but a script near the limit must not be
 	// measured constantly.

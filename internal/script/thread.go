@@ -72,6 +72,9 @@ func (v *vm) returnThread(t *thread) {
 			unwind(t.LState)
 		}
 		t.SetTop(0)
+		if v.interval == shortPollInterval { // registers above the top may refer to large values
+			clear(registers(t.LState).array)
+		}
 		v.idle = append(v.idle, t)
 	}
 }

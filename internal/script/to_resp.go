@@ -11,7 +11,10 @@ import (
 
 // writeValue appends a result of the script to v.reply. It calls no metamethods.
 func (v *vm) writeValue(value lua.LValue, depth int) {
-	w := &v.reply
+	w := v.reply
+	if w.Dropped != v.replyDropped { // the client will not get it
+		return
+	}
 	v.step()
 	if depth >= maxReplyDepth {
 		w.Error("ERR reached lua stack limit")
@@ -39,7 +42,7 @@ func (v *vm) writeValue(value lua.LValue, depth int) {
 		w.Null()
 	}
 	// Tables that share their elements can expand to a reply of any size.
-	if len(w.Buf) > maxAllocation() {
+	if len(w.Buf)-v.replyAt > maxAllocation() {
 		v.raiseReply(fmt.Sprintf("ERR Script reply exceeds the limit of %d MB", maxAllocation()>>20))
 	}
 }
@@ -60,7 +63,7 @@ var newlinesToSpaces = strings.NewReplacer("\r", " ", "\n", " ")
 
 // writeTagged writes t if it has a field that selects a reply type.
 func (v *vm) writeTagged(t *lua.LTable, depth int) bool {
-	w := &v.reply
+	w := v.reply
 	if text, ok := t.RawGetString("err").(lua.LString); ok {
 		w.Error(strings.TrimRight(untilNUL(string(text)), "\r\n"))
 	} else if text, ok := t.RawGetString("ok").(lua.LString); ok {
@@ -71,7 +74,7 @@ func (v *vm) writeTagged(t *lua.LTable, depth int) bool {
 		if digits := newlinesToSpaces.Replace(string(text)); w.Proto < 3 {
 			w.BulkString(digits)
 		} else {
-			w.Buf = fmt.Appendf(w.Buf, "(%s\r\n", digits)
+			w.Raw(fmt.Appendf(nil, "(%s\r\n", digits))
 		}
 	} else if format, text, ok := verbatimFields(t); ok {
 		w.Verbatim(format, text)

@@ -35,6 +35,10 @@ type vm struct {
 	abort   error    // once set, no pcall can resume the script
 	errorAt position // where the latest error was raised
 
+	// The destination of the result, with its length and its Dropped count before it.
+	reply                 *resp.Writer
+	replyAt, replyDropped int
+
 	// See limits.go.
 	countdown     int           // instructions until the next poll
 	interval      int           // instructions between polls
@@ -45,7 +49,6 @@ type vm struct {
 	// Reused buffers.
 	command [][]byte
 	scratch []byte
-	reply   resp.Writer
 }
 
 func newVM() *vm {
@@ -61,7 +64,7 @@ func newVM() *vm {
 
 // execute calls f and appends its result or error to w.
 func (v *vm) execute(name string, h Host, w *resp.Writer, f *lua.LFunction, args ...lua.LValue) {
-	v.host, v.proto, v.reply.Proto = h, 2, w.Proto
+	v.host, v.proto = h, 2
 	t := v.takeThread()
 	failure := t.protect(func() {
 		t.Push(f)
@@ -69,6 +72,7 @@ func (v *vm) execute(name string, h Host, w *resp.Writer, f *lua.LFunction, args
 			t.Push(arg)
 		}
 		t.Call(len(args), 1)
+		v.reply, v.replyAt, v.replyDropped = w, len(w.Buf), w.Dropped
 		v.writeValue(t.Get(-1), 0)
 	})
 	if failure != nil {
@@ -76,12 +80,10 @@ func (v *vm) execute(name string, h Host, w *resp.Writer, f *lua.LFunction, args
 		if at := v.errorAt; at.source != "" {
 			text += fmt.Sprintf(", on %s:%d.", at.source, at.line)
 		}
-		w.Error(text)
-	} else {
-		w.Buf = append(w.Buf, v.reply.Buf...)
-		if v.reply.LastError != "" {
-			w.LastError = v.reply.LastError
+		if v.reply != nil {
+			w.Buf = w.Buf[:v.replyAt]
 		}
+		w.Error(text)
 	}
 	v.returnThread(t)
 	v.finish()
@@ -93,10 +95,7 @@ func (v *vm) finish() {
 	v.interval, v.intervalStart = pollInterval, 0
 	v.stdlib.Reset()
 	v.compact()
-	v.reply = resp.Writer{Buf: v.reply.Buf[:0]}
-	if cap(v.reply.Buf) > maxIdleBuffer {
-		v.reply.Buf = nil
-	}
+	v.reply = nil
 	if cap(v.scratch) > maxIdleBuffer {
 		v.scratch, v.command = nil, nil
 	}

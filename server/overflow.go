@@ -1,0 +1,59 @@
+package server
+
+import (
+	"math"
+
+	"clusternode/command"
+	"clusternode/internal/outlimit"
+	"clusternode/internal/script"
+)
+
+// outputRoom returns how much output a running command may produce for a client.
+func (s *Server) outputRoom(class outputClass, evictable bool) outlimit.Room {
+	hard, _, _ := s.lim.output(class)
+	return outlimit.RoomFor(hard, s.clients.bytes.Load(), evictable)
+}
+
+// MaxOutput implements resp.Limiter for the worker's reply buffer.
+func (w *worker) MaxOutput(need int) int {
+	c := w.current
+	switch {
+	case w.script.calling: // the reply is for the script, not for the client
+		return w.script.replyAt + script.MaxCallReply()
+	case c == nil:
+		return math.MaxInt
+	case w.applies, c.overflowed():
+		return 0
+	case c.Has(command.ClientReplyOff|command.ClientReplySkip) && (w.cx.Spec == nil || !w.cx.Spec.Is(command.PubSub)):
+		return 0 // nobody reads it, unlike the confirmation of a subscription
+	}
+	room := w.s.outputRoom(w.classOf(c), !c.Has(sparedFlags))
+	if !c.fits(need, room) && w.under == nil && c.parked == notParked { // this worker owns the connection
+		c.closing = true
+	}
+	return room.Bytes
+}
+
+// classOf is conn.outputClass for a worker that may not own the connection.
+func (w *worker) classOf(c *conn) outputClass {
+	if w.selves().has(c) && c.Has(command.ClientPubSub) {
+		return outputPubSub
+	}
+	return outputNormal
+}
+
+// fits reports whether the client may get n bytes. If not, the caller drops them, and the client's owner closes it.
+func (c *conn) fits(n int, room outlimit.Room) bool {
+	if n > room.Bytes && c.weight.overflow.CompareAndSwap(0, room.Limit) {
+		c.outlet.post(letter{kind: letterEvict, c: c})
+	}
+	return !c.overflowed()
+}
+
+// fitsMessages is fits for a goroutine that may not read the client's flags.
+func (c *conn) fitsMessages(n int, class outputClass) bool {
+	return c.fits(n, c.s.outputRoom(class, c.weight.class.Load() != 0))
+}
+
+// overflowed reports whether output was dropped. Nothing may be sent to the client then.
+func (c *conn) overflowed() bool { return c.weight.overflow.Load() != 0 }
