@@ -206,6 +206,9 @@ func (run *shutdownRun) settleAOF() error {
 		return errShutdownAborted
 	case <-s.life.stopping:
 	case <-timeout.C:
+		if ended(w.Based()) { // select takes any case that is ready
+			break
+		}
 		if !run.flags.Force {
 			s.log.Warning("Writing initial AOF, can't exit.")
 			return errShutdownFailed

@@ -98,3 +98,13 @@ func TestShutdownSafe(t *testing.T) {
 	require.True(t, c.closed())
 	<-n.s.Done()
 }
+
+// The timeout has passed at once, which must not matter for an AOF that has its base.
+func TestShutdownWithoutTimeoutAcceptsACompleteAOF(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false, "--appendonly", "yes", "--shutdown-timeout", "0")
+	n.dial().awaitRewrite()
+	for range 50 {
+		require.NoError(t, (&shutdownRun{s: n.s}).settleAOF())
+	}
+}
