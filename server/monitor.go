@@ -45,6 +45,11 @@ func (m *monitors) remove(c *conn) {
 // any reports whether somebody monitors.
 func (m *monitors) any() bool { return m.list.Load() != nil }
 
+func (m *monitors) has(c *conn) bool {
+	list := m.list.Load()
+	return list != nil && slices.Contains(*list, c)
+}
+
 // handleMonitor makes the client a monitor, which gets commands and sends few.
 // The second time it has no reply, as in Redis.
 func (s *Server) handleMonitor(x *command.Ctx) {
@@ -95,7 +100,13 @@ func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 	}
 	line := w.monitorLine(c, command.Redact(spec, args))
 	for _, m := range *list {
-		if m != c || !c.Has(command.ClientCloseAfterReply|command.ClientReplyOff|command.ClientReplySkip) {
+		if !w.selves().has(m) {
+			w.broadcast(m.outlet, func(yield func(*conn, []byte) bool) {
+				if m.s.obs.monitors.has(m) { // after RESET, the client would take the line for a reply
+					yield(m, line)
+				}
+			})
+		} else if m != c || !c.Has(command.ClientCloseAfterReply|command.ClientReplyOff|command.ClientReplySkip) {
 			w.push(m, line)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -200,4 +201,25 @@ func TestMonitorThatDoesNotRead(t *testing.T) {
 		m.in = bufio.NewReader(m.nc)
 		require.True(t, m.closed())
 	})
+}
+
+// A line that is on its way while the monitor sends RESET would be read as the next reply.
+func TestMonitorGetsNoLineAfterReset(t *testing.T) {
+	if !haveLoops {
+		t.Skip("the test holds an event loop")
+	}
+	n := startNode(t, false, "--io-threads", "1")
+	c := n.dial()
+	id, err := strconv.ParseInt(c.id(), 10, 64)
+	require.NoError(t, err)
+	require.Equal(t, "+OK", c.do("MONITOR"))
+	l, monitor := n.s.loops[0], n.s.byID.find(id)
+	n.s.onLoop(nil, l, func() {
+		w := l.worker()
+		w.feedMonitors(new(conn), n.s.execSpec, [][]byte{[]byte("EXEC")})
+		w.feed(monitor, []byte(encode("RESET")))
+	})
+	require.Equal(t, "+RESET", c.read())
+	n.s.onLoop(nil, l, func() {})
+	require.Equal(t, "+PONG", c.do("PING"))
 }
