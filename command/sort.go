@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"slices"
 
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -81,6 +82,8 @@ func cIndex(b []byte, c byte) int { return bytes.IndexByte(cString(b), c) }
 // isHash reports whether a pattern of GET stands for the element itself.
 func isHash(pattern []byte) bool { return string(cString(pattern)) == "#" }
 
+func namesField(pattern []byte) bool { return bytes.Contains(pattern, []byte("->")) }
+
 // What SORT costs, for Spec.Cost: an element that is compared with others, and
 // a key that is looked up for it.
 const (
@@ -113,6 +116,7 @@ type sortOptions struct {
 	keepOrder    bool   // BY without '*'
 	gets         [][]byte
 	store        bool
+	local        bool // another node may get another result from the same data
 }
 
 // sortArgs reads the options; ok is false after an error was replied.
@@ -212,6 +216,9 @@ func sortKey(c *Ctx, readOnly bool) {
 			c.W.Error(resp.ErrWrongType)
 			return
 		}
+		// Equal weights keep the order in which a node happens to hold the members. A replica
+		// also sees hash fields that have expired here.
+		o.local = o.alpha && !o.keepOrder && o.by != nil && e.Type() != keyspace.TypeList || namesField(o.by) || slices.ContainsFunc(o.gets, namesField)
 		s.load(sortable(k, e))
 	}
 	if !o.keepOrder && !s.sort() {
@@ -278,6 +285,28 @@ func (s *sorter) store(k *Key) {
 	c.Notify(NotifyList, "sortstore", k)
 	c.Dirty(n - 1)
 	c.W.Int(int64(n))
+	if s.o.local {
+		c.propagateList(k)
+	}
+}
+
+// propagateList replicates a stored list as DEL and RPUSH in place of the command.
+func (c *Ctx) propagateList(k *Key) {
+	if !c.Propagates() {
+		return
+	}
+	c.PropagateNothing()
+	c.Propagate(k.DB, c.serverDelWord(), k.Bytes)
+	l := sortable(k, k.Part.Find(k.Hash, k.Bytes)).list
+	const perCommand = 1024
+	for it, i := l.Iter(0, false), 0; it.Next(); i++ {
+		if i%perCommand == 0 {
+			c.PropagateHead(k.DB, 2+min(l.Len()-i, perCommand))
+			c.PropagateArg([]byte("RPUSH"))
+			c.PropagateArg(k.Bytes)
+		}
+		c.PropagateArg(it.Element())
+	}
 }
 
 func (s *sorter) build(b *object.ListBuilder) error {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"math"
+	"strconv"
 
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -116,10 +117,32 @@ func (c *Ctx) zrange(q rangeQuery, at int) {
 		from, to = q.cut(from, to)
 	}
 	if q.store {
+		if exists && c.replicatesRanks(q.by, &z) {
+			first, last := rankArgs(from, to)
+			c.Rewrite([]byte("ZRANGESTORE"), c.Args[1], c.Args[2], first, last)
+		}
 		c.storeRange(&z, from, to)
 		return
 	}
 	c.replyRange(&z, from, to, q.rev, q.withScores)
+}
+
+// replicatesRanks reports whether a range has to be replicated by its ranks. Among different
+// scores, the members of a lexical range depend on the encoding, which a replica need not share.
+func (c *Ctx) replicatesRanks(by int, z *object.ZSet) bool {
+	if by != byLex || !c.Propagates() {
+		return false
+	}
+	first, last := z.At(0), z.At(z.Len()-1)
+	return first.Score() != last.Score()
+}
+
+// rankArgs are the arguments for the ranks [from, to).
+func rankArgs(from, to int) (first, last []byte) {
+	if from >= to {
+		from, to = 1, 1
+	}
+	return strconv.AppendInt(nil, int64(from), 10), strconv.AppendInt(nil, int64(to-1), 10)
 }
 
 // replyRange replies the members [from, to), the last first if rev is set.
@@ -252,6 +275,10 @@ func (c *Ctx) zremrange(by int) {
 		return
 	}
 	from, to := ends.ranks(&z)
+	if c.replicatesRanks(by, &z) {
+		first, last := rankArgs(from, to)
+		c.Rewrite([]byte("ZREMRANGEBYRANK"), k.Bytes, first, last)
+	}
 	event := [...]string{byRank: "zremrangebyrank", byScore: "zremrangebyscore", byLex: "zremrangebylex"}[by]
 	if to-from == z.Len() {
 		n := to - from
