@@ -93,7 +93,7 @@ func runCheck(s *session) (any, error) {
 	shards := v.durability()
 	s.printDurability(v, shards)
 	waiting, weak := v.durabilityProblems(shards)
-	found := slices.Concat(v.problems(), differences, v.divergedProblems(), waiting)
+	found := slices.Concat(v.problems(), differences, v.divergedProblems(), v.stalledProblems(), waiting)
 	warnings := slices.Concat(exposed, v.zoneWarnings(), weak)
 	for _, w := range warnings {
 		s.out.warning(w.Text)

@@ -79,7 +79,7 @@ func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
 		twice, seen[p] = seen[p], true
 		return twice
 	})
-	for _, p := range slices.Concat(settled, v.divergedProblems(), waiting, m.settings.last.problems) {
+	for _, p := range slices.Concat(settled, v.divergedProblems(), v.stalledProblems(), waiting, m.settings.last.problems) {
 		out = append(out, p.overview(false))
 	}
 	if !slices.ContainsFunc(v.alive(), func(n *node) bool { return *n.info == "" }) { // else zones only seem to be missing

@@ -29,6 +29,7 @@ const (
 	kindUsers        = "users-differ"
 	kindDatabases    = "databases-differ"
 	kindDiverged     = "replica-diverged"
+	kindStalled      = "execution-stalled"
 	kindDurability   = "durability"
 	kindSingleCopy   = "single-copy"         // a warning
 	kindOpenBus      = "unauthenticated-bus" // a warning

@@ -21,6 +21,8 @@ type gate struct {
 	world sync.Mutex    // held by the one who has, or is waiting for, the world
 	left  chan struct{} // an executor left while pending; capacity 1
 
+	attempts atomic.Uint64 // how often pending was raised, for the Probe
+
 	mu    sync.Mutex // guards what follows, and the lowering of pending
 	open  *sync.Cond
 	cells []*Executor // replaced, never changed in place
@@ -36,11 +38,18 @@ func (g *gate) init() {
 	g.open = sync.NewCond(&g.mu)
 }
 
+// The states of an executor's cell.
+const (
+	cellOut = iota
+	cellIn
+	cellMarked // in, and seen by the Probe
+)
+
 // Executor is somebody who executes against the keyspace: an event loop, a
 // worker, housekeeping. Its methods belong to one goroutine at a time.
 type Executor struct {
-	in atomic.Bool // the gate cell
-	_  [63]byte
+	in atomic.Uint32 // the gate cell
+	_  [60]byte
 	g  *gate
 	ks *Keyspace
 
@@ -87,7 +96,7 @@ func (x *Executor) Close() {
 
 // Enter begins work on the keyspace; it waits while the gate is raised.
 func (x *Executor) Enter() {
-	x.in.Store(true)
+	x.in.Store(cellIn)
 	if x.g.pending.Load() {
 		x.enterSlow()
 	}
@@ -101,7 +110,7 @@ func (x *Executor) enterSlow() {
 			g.open.Wait()
 		}
 		g.mu.Unlock()
-		x.in.Store(true)
+		x.in.Store(cellIn)
 	}
 	if x.AfterWait != nil {
 		x.AfterWait()
@@ -110,7 +119,7 @@ func (x *Executor) enterSlow() {
 
 // Leave ends what Enter began. No slot may be locked, unless the executor is pinned.
 func (x *Executor) Leave() {
-	x.in.Store(false)
+	x.in.Store(cellOut)
 	if x.g.pending.Load() {
 		select {
 		case x.g.left <- struct{}{}:
@@ -134,7 +143,7 @@ func (x *Executor) enterSlowly() { x.Enter() }
 // Exclusive runs f with the world stopped. The executor may be entered or not,
 // and is so again afterwards; it must hold no slot lock. f needs none.
 func (x *Executor) Exclusive(f func()) {
-	if x.in.Load() {
+	if x.in.Load() != cellOut {
 		x.Leave()
 		defer x.Enter()
 	}
@@ -161,6 +170,7 @@ func (g *gate) try(f func(), despitePins bool) bool {
 	}
 	g.world.Lock()
 	defer g.world.Unlock()
+	g.attempts.Add(1)
 	g.pending.Store(true)
 	defer func() {
 		g.mu.Lock()
@@ -172,7 +182,7 @@ func (g *gate) try(f func(), despitePins bool) bool {
 	cells := g.cells // one that comes later sees pending in Enter
 	g.mu.Unlock()
 	for _, x := range cells {
-		for spin := 0; x.in.Load(); spin++ {
+		for spin := 0; x.in.Load() != cellOut; spin++ {
 			if blocked() {
 				return false
 			}

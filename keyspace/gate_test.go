@@ -63,7 +63,7 @@ func TestGateFallsAfterPanic(t *testing.T) {
 	x := ks.NewExecutor("x")
 	x.Enter()
 	x.Exclusive(func() {})
-	require.True(t, x.in.Load())
+	require.EqualValues(t, cellIn, x.in.Load())
 	x.Leave()
 }
 

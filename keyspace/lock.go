@@ -25,6 +25,7 @@ const (
 	lockHeld     = 1 << iota // somebody has the slot
 	lockQueued               // its queue is not empty
 	lockReserved             // the next turn belongs to one woken waiter
+	lockMarked               // the Probe has seen it taken, and there was no progress since
 )
 
 const (

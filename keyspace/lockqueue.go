@@ -193,16 +193,20 @@ func (sh *lockShard) settleLocked(t *lockTable, w *Waiter) (next *Waiter) {
 	return nil
 }
 
-// unlockSlow is Unlock when there is a queue or a reservation.
+// unlockSlow is Unlock when there is a queue, a reservation or a mark.
 func (t *lockTable) unlockSlow(s slots.Slot) {
 	sh := t.shard(s)
 	sh.mu.Lock()
 	var next *Waiter
 	q := sh.queues[s]
-	if q != nil && q.reserved == nil && q.head != nil {
-		next = sh.popLocked(t, s, q)
+	released := uint32(lockHeld)
+	if q == nil || q.reserved == nil {
+		released |= lockMarked
+		if q != nil && q.head != nil {
+			next = sh.popLocked(t, s, q)
+		}
 	}
-	t.words[s].And(^uint32(lockHeld))
+	t.words[s].And(^released)
 	sh.mu.Unlock()
 	next.wake()
 }

@@ -15,6 +15,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped. Check its process, its log and the network, and restart it if it has stopped."
 
+      - alert: ClusternodeExecutionStalled
+        expr: redis_execution_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot execute commands. Keep its log, which has the cause, and restart it."
+
       - alert: ClusternodeMemoryNearLimit
         expr: |
           (redis_memory_used_bytes - redis_mem_not_counted_for_eviction_bytes) / (redis_memory_max_bytes > 0) > 0.9

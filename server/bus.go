@@ -91,8 +91,8 @@ func (b *bus) rebind() error {
 }
 
 // stuck reports whether a loop or the AOF has made no progress for longer than the node
-// timeout: then the others shall see this node fail. It runs on the driver's
-// goroutine.
+// timeout, or the watchdog has found a stall: then the others shall see this node fail.
+// It runs on the driver's goroutine.
 func (b *bus) stuck() bool {
 	limit := b.s.cfg.Int("cluster-node-timeout") * int64(time.Millisecond)
 	now := b.s.sinceStart()
@@ -101,7 +101,7 @@ func (b *bus) stuck() bool {
 			return true
 		}
 	}
-	return b.s.aof.StalledFor(now) > limit
+	return b.s.aof.StalledFor(now) > limit || b.s.stall() != ""
 }
 
 // empty deletes everything: the node was a replica and is a primary without slots

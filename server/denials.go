@@ -21,6 +21,7 @@ const (
 	denyBusy                            // a script has exceeded busy-reply-threshold
 	denyMemberWrites                    // a replica of a synchronous shard, whose data must equal its primary's
 	denyInSync                          // fewer replicas than cluster-min-in-sync-replicas respond
+	denyStalled                         // a lock or an event loop makes no progress; only PING is refused
 )
 
 // deny switches a denial on or off. Who asks while the state changes may still
@@ -41,6 +42,8 @@ func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
 	}
 	write := spec.Is(command.Write) || spec == w.s.execSpec && c.queuedAny(func(q *command.Spec) bool { return q.Is(command.Write) })
 	switch {
+	case d&denyStalled != 0 && spec.Name == "ping":
+		return errStalled
 	case d&denyDisk != 0 && (write || spec.Name == "ping"):
 		return resp.ErrMisconf
 	case d&denyAppend != 0 && (write || spec.Name == "ping"):

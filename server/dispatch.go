@@ -81,6 +81,9 @@ func (w *worker) refusal(c *conn, spec *command.Spec) string {
 		return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), "enable-"+rootName(spec)+"-command")
 	}
 	if !c.Has(command.ClientAuthenticated) && !spec.Is(command.NoAuth) && w.s.PasswordRequired() {
+		if spec.Name == "ping" && denial(w.s.denials.Load())&denyStalled != 0 { // health checks have no password
+			return errStalled
+		}
 		return resp.ErrNoAuth
 	}
 	if spec.Is(command.NoMulti) && c.Has(command.ClientMulti) {

@@ -15,6 +15,7 @@ import (
 var pageSection = section{Items: append([]item{
 	none("", 1).As("up").Saying("Whether the node is up."),
 	level("", func(r *reading) int64 { return r.s.start.Unix() }).As("start_time_seconds").Saying("Start time of the node, as a Unix timestamp in seconds."),
+	yes("", (*reading).stalled).As("execution_stalled").Saying("Whether the node cannot execute commands."),
 	setting("", "maxclients").As("config_maxclients").Saying("Configured value of maxclients."),
 	setting("", "maxmemory").As("config_maxmemory").Saying("Configured value of maxmemory, in bytes."),
 	setting("", "io-threads").As("config_io_threads").Saying("Configured value of io-threads."),

@@ -52,6 +52,8 @@ var serverSection = section{Title: "Server", Items: []item{
 	yes("io_threads_active", (*reading).threaded).As("io_threads_active"),
 	label("availability_zone", func(r *reading) string { return r.s.cfg.String("availability-zone") }),
 	level("shutdown_in_milliseconds", func(r *reading) int64 { return r.s.leaving.millisLeft() }).When(func(r *reading) bool { return r.s.leaving.underWay() }),
+	yes("execution_stalled", (*reading).stalled).When((*reading).stalled),
+	label("execution_stalled_reason", func(r *reading) string { return r.s.stall() }).When((*reading).stalled),
 	&family{Rows: (*reading).listeners},
 }}
 

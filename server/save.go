@@ -67,5 +67,6 @@ func (w *worker) saveIfFlushed() {
 		return
 	}
 	w.appendEffects() // the replication offset in the file must include the flush
+	defer s.life.watchdog.FileIO()()
 	s.snaps.SaveFlushed()
 }

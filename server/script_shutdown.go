@@ -28,6 +28,8 @@ func (run *shutdownRun) blockedByScript(now bool) bool {
 		select {
 		case <-run.decided:
 			return false
+		case <-s.life.done:
+			return false
 		case <-*t.busy.Load():
 			return true
 		case <-time.After(limit):

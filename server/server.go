@@ -20,6 +20,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/tlsstate"
 	"clusternode/internal/vfs"
+	"clusternode/internal/watchdog"
 	"clusternode/internal/web"
 	"clusternode/keyspace"
 	"clusternode/metrics"
@@ -271,6 +272,7 @@ func (s *Server) Start() {
 	}
 	s.page.Serve()
 	s.tasks.Go(s.cron)
+	go s.life.watchdog.Run(watchdogHost{s}, s.ks, s.cfg, s.log, s.life.done) // it also watches the teardown
 	close(s.life.begun)
 }
 
@@ -419,20 +421,26 @@ type life struct {
 	failure  atomic.Pointer[error] // why it came, nil if somebody wanted it
 	stopping chan struct{}         // closed when the end begins
 	once     sync.Once
-	done     chan struct{} // closed when everything is released
+	done     chan struct{} // closed when everything is released, or the watchdog has given up on that
+	end      func()        // closes done, once
+	watchdog watchdog.Watchdog
 }
 
 func (l *life) init() {
 	l.begun, l.stopping = make(chan struct{}), make(chan struct{})
 	l.done = make(chan struct{})
+	l.end = sync.OnceFunc(func() { close(l.done) })
 }
 
-// Close ends the node in good order and returns when everything is released.
+// Close ends the node in good order and returns when everything is released. If the node
+// cannot execute commands, it returns after shutdown-timeout without that; see Err.
 func (s *Server) Close() {
 	s.life.once.Do(func() {
 		close(s.life.stopping)
-		s.teardown()
-		close(s.life.done)
+		go func() {
+			s.teardown()
+			s.life.end()
+		}()
 	})
 	<-s.life.done
 }

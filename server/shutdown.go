@@ -82,8 +82,12 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 		s.shutDownDuringScript()
 		return nil
 	}
-	<-run.decided
-	return run.err
+	select {
+	case <-run.decided:
+		return run.err
+	case <-s.life.done:
+		return s.Err()
+	}
 }
 
 // abortShutdown calls it off. It reports whether one was under way.
@@ -109,6 +113,9 @@ func (run *shutdownRun) carry() {
 	}
 	s.log.Notice("User requested shutdown...")
 	run.err = run.prepare()
+	if run.err == errShutdownFailed && s.stall() != "" {
+		return // the node cannot go on serving, so the watchdog ends it
+	}
 	s.leaving.deadline.Store(nil)
 	if run.err != nil {
 		s.pause.release(pauseShutdown)

@@ -51,8 +51,15 @@ func (h snapshotHost) RefusesLoading() bool {
 // world stopped.
 type dumpFiles struct{ s *Server }
 
-func (d dumpFiles) Save() error                    { return d.s.snaps.SaveUnderGate() }
-func (d dumpFiles) Reload(flush, merge bool) error { return d.s.snaps.Reload(flush, merge) }
+func (d dumpFiles) Save() error {
+	defer d.s.life.watchdog.FileIO()()
+	return d.s.snaps.SaveUnderGate()
+}
+
+func (d dumpFiles) Reload(flush, merge bool) error {
+	defer d.s.life.watchdog.FileIO()()
+	return d.s.snaps.Reload(flush, merge)
+}
 
 // changesNow is how many changes there were, as the workers published it last.
 func (s *Server) changesNow() (n int64) {

@@ -51,7 +51,9 @@ func (h webHost) Entry() (string, *tls.Config) {
 
 // ailment says why the node does not serve, "" if it does.
 func (s *Server) ailment() string {
-	switch {
+	switch why := s.stall(); {
+	case why != "":
+		return "execution_stalled: " + why
 	case s.sentinel != nil:
 		return sentinel.Health(s.sentinel.Status())
 	case s.link.Diverged() != "":

@@ -26,8 +26,8 @@ func healthCommand() *cobra.Command {
 		Short: "check that a node on this machine responds",
 		Long: `Sends PING to 127.0.0.1:PORT (default 6379), for container health checks. A node
 that requires a password or a client certificate, or has lost its primary, is
-healthy; a node that reports that it is loading its data is not. For a
-sentinel, give its port, usually 26379.
+healthy; a node that is loading its data or cannot execute commands is not. For
+a sentinel, give its port, usually 26379.
 
 If the node closes the connection, the check is repeated with TLS. The node may
 log failed handshakes; --tls, with --cert and --key if it requires them, avoids

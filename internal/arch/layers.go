@@ -8,7 +8,7 @@ var layers = [][]string{
 	{"config", "arena", "metrics"},
 	{"object", "internal/listen", "internal/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
-	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script"},
+	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/watchdog"},
 	{"command", "internal/datasync", "internal/sentinel", "replication/replstate", "gossip/member"},
 	{"cli", "internal/acl", "internal/scriptstore", "internal/latency", "internal/hotkeys", "internal/meminfo", "internal/web", "internal/snapshot"},
 	{"internal/appendonly", "replication/failover"},

@@ -238,6 +238,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClusternodeReplicationLag", instance="a", slave_port="1", slave_state="online"}', value: 1}
 
+  - name: ClusternodeExecutionStalled
+    interval: 1m
+    input_series:
+      - {series: 'redis_execution_stalled{instance="bad"}', values: 1x20}
+      - {series: 'redis_execution_stalled{instance="recovered"}', values: 1 0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeExecutionStalled", instance="bad"}', value: 1}
+
   - name: ClusternodeReplicaDiverged
     interval: 1m
     input_series:

@@ -1,0 +1,147 @@
+package watchdog
+
+import (
+	"fmt"
+	"runtime/pprof"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"clusternode/config"
+	"clusternode/internal/redislog"
+	"clusternode/keyspace"
+)
+
+const (
+	calmStep = time.Second // between samples while everything moves
+	// minLimit keeps a short cluster-node-timeout from taking scheduling delays for a stall.
+	minLimit        = 2 * time.Second
+	samplesPerLimit = 10
+	flushLimit      = 5 * time.Second // for the AOF of a node that is abandoned
+)
+
+// Host is the node. Only FlushAOF may wait.
+type Host interface {
+	// LoopSteps identifies the step that each event loop is executing; 0 for an idle one.
+	LoopSteps() []int64
+	// LongScript reports whether a script has left its event loop.
+	LongScript() bool
+	// RefusePing makes PING fail, or succeed again.
+	RefusePing(on bool)
+	// Ending reports whether the node is shutting down.
+	Ending() bool
+	// FlushAOF writes and syncs what the AOF lacks.
+	FlushAOF()
+	// Abandon ends the node with an error, without waiting for anything.
+	Abandon(err error)
+}
+
+// Watchdog watches one node. The zero value is ready for Run.
+type Watchdog struct {
+	stall  atomic.Pointer[string]
+	fileIO atomic.Int32
+}
+
+// Stall returns why the node cannot execute commands, or "" if it can.
+func (w *Watchdog) Stall() string {
+	if why := w.stall.Load(); why != nil {
+		return *why
+	}
+	return ""
+}
+
+// FileIO announces that a file is saved or loaded under the global lock until done is
+// called. That may take any time.
+func (w *Watchdog) FileIO() (done func()) {
+	w.fileIO.Add(1)
+	return func() { w.fileIO.Add(-1) }
+}
+
+// Run watches the node until done is closed or it has abandoned the node.
+func (w *Watchdog) Run(host Host, ks *keyspace.Keyspace, cfg *config.Config, log *redislog.Logger, done <-chan struct{}) {
+	// Variables are read without the lock that a stalled CONFIG SET may hold.
+	nodeTimeout, shutdownTimeout := cfg.Var("cluster-node-timeout"), cfg.Var("shutdown-timeout")
+	var (
+		probe  = ks.NewProbe()
+		loops  loopTimes
+		rules  judge
+		ending time.Duration // for how long a stalled node has been shutting down
+	)
+	timer := time.NewTimer(calmStep)
+	defer timer.Stop()
+	for step := calmStep; ; timer.Reset(step) {
+		select {
+		case <-timer.C:
+		case <-done:
+			return
+		}
+		limit := max(time.Duration(min(nodeTimeout.Load(), 1<<40))*time.Millisecond, minLimit)
+		s := sample{probe.Sample(step), loops.longest(host.LoopSteps(), step), host.LongScript(), w.fileIO.Load() > 0}
+		why := rules.next(s, step, limit)
+		w.report(why, host, log)
+		if ending += step; why == "" || !host.Ending() {
+			ending = 0
+		} else if ending.Seconds() > float64(shutdownTimeout.Load()) {
+			abandon(why, host, log)
+			return
+		}
+		if step = calmStep; s.longest() > 0 {
+			step = min(step, limit/samplesPerLimit)
+		}
+	}
+}
+
+func (w *Watchdog) report(why string, host Host, log *redislog.Logger) {
+	if why == w.Stall() {
+		return
+	}
+	host.RefusePing(why != "" && why != gateHeld) // a PING that runs shows that the gate is open again
+	w.stall.Store(&why)
+	if why == "" {
+		log.Warning("The node executes commands again.")
+		return
+	}
+	log.Warning("The node cannot execute commands: %s. If this persists, restart it and report the following goroutine stacks.", why)
+	var stacks strings.Builder
+	_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1) // a Builder does not fail
+	for line := range strings.Lines(stacks.String()) {
+		if frame := strings.Join(strings.Fields(line), " "); frame != "" {
+			log.Warning("%s", frame)
+		}
+	}
+}
+
+// abandon ends a node whose shutdown waits for a lock. Every acknowledged write is in the
+// replication stream, from which the AOF is written without those locks.
+func abandon(why string, host Host, log *redislog.Logger) {
+	log.Warning("The shutdown is blocked because %s. Exiting without saving an RDB file.", why)
+	flushed := make(chan struct{})
+	go func() {
+		host.FlushAOF()
+		close(flushed)
+	}()
+	select {
+	case <-flushed:
+	case <-time.After(flushLimit):
+		log.Warning("The AOF could not be synced within %v. It may lack the last writes.", flushLimit)
+	}
+	host.Abandon(fmt.Errorf("stopped without a final save: %s", why))
+}
+
+// loopTimes measures for how long each event loop has been at its current step.
+type loopTimes struct {
+	steps []int64
+	times []time.Duration
+}
+
+func (l *loopTimes) longest(steps []int64, step time.Duration) (longest time.Duration) {
+	times := make([]time.Duration, len(steps))
+	for i := range l.steps {
+		if steps[i] != 0 && steps[i] == l.steps[i] {
+			times[i] = l.times[i] + step
+			longest = max(longest, times[i])
+		}
+	}
+	l.steps, l.times = steps, times
+	return longest
+}

@@ -1,0 +1,190 @@
+package server
+
+import (
+	"net/http"
+	"os"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/vfs"
+	"clusternode/slots"
+)
+
+// The watchdog's shortest limit applies.
+var impatient = []string{"--cluster-node-timeout", "1000", "--shutdown-timeout", "0"}
+
+// wedge takes a lock as a bug would, until release or the end of the test.
+func (n *testNode) wedge(lock string) (release func()) {
+	ks, slot := n.s.ks, slots.Of([]byte("b"))
+	switch lock {
+	case "slot":
+		eventually(n.t, func() bool { return ks.TryLock(slot) })
+		release = func() { ks.Unlock(slot) }
+	case "gate":
+		held, end := make(chan struct{}), make(chan struct{})
+		go ks.Gate(func() { close(held); <-end })
+		<-held
+		release = func() { close(end) }
+	case "pin":
+		x := ks.NewExecutor("leak")
+		x.Pin()
+		go ks.Gate(func() {})
+		release = func() { x.Unpin(); x.Close() }
+	case "loop":
+		end := make(chan struct{})
+		n.s.loops[1].post(letter{kind: letterCall, call: func() { <-end }})
+		release = func() { close(end) }
+	}
+	release = sync.OnceFunc(release)
+	n.t.Cleanup(release)
+	return release
+}
+
+func TestStallIsReportedUntilItEnds(t *testing.T) {
+	t.Parallel()
+	for lock, why := range map[string]string{
+		"slot": "the lock of slot 3300 is not released",
+		"gate": "the global lock is not released",
+		"pin":  "the global lock is not granted",
+		"loop": "an event loop is blocked",
+	} {
+		if lock == "loop" && !haveLoops {
+			continue
+		}
+		t.Run(lock, func(t *testing.T) {
+			t.Parallel()
+			port := freePort(t)
+			n := startQuietNode(t, append(impatient, "--metrics-port", port, "--bind", "127.0.0.1", "--requirepass", "secret")...)
+			c := n.dial()
+			require.Equal(t, "+OK", c.do("AUTH", "secret"))
+			release := n.wedge(lock)
+			eventually(t, func() bool { return n.s.stall() != "" })
+			status, body := get(port, "/healthz")
+			assert.Equal(t, http.StatusServiceUnavailable, status)
+			assert.Equal(t, "execution_stalled: "+why+"\n", body)
+			if lock == "slot" || lock == "pin" {
+				assert.Equal(t, "-"+errStalled, c.do("PING"))
+				assert.Equal(t, "-"+errStalled, n.dial().do("PING"), "without a password")
+				assert.Contains(t, c.infoText("server"), "execution_stalled:1\r\nexecution_stalled_reason:"+why+"\r\n")
+				assert.Equal(t, 1.0, sampleOf(t, scrape(t, port), "redis_execution_stalled"))
+			}
+			release()
+			if lock == "gate" { // as after a long DEBUG SLEEP
+				assert.Equal(t, "+PONG", c.do("PING"))
+			}
+			eventually(t, func() bool { status, _ := get(port, "/healthz"); return status == http.StatusOK })
+			assert.Equal(t, "+PONG", c.do("PING"))
+			assert.NotContains(t, c.infoText("server"), "execution_stalled")
+		})
+	}
+}
+
+// startQuietNode starts a node that may still log when its test has ended.
+func startQuietNode(t *testing.T, directives ...string) *testNode {
+	return startNodeOn(quietTB{t}, nil, false, directives...)
+}
+
+type quietTB struct{ testing.TB }
+
+func (quietTB) Log(...any) {}
+
+func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
+	t.Parallel()
+	for _, lock := range []string{"slot", "gate", "pin"} {
+		t.Run(lock, func(t *testing.T) {
+			t.Parallel()
+			n := startQuietNode(t, append(impatient, "--appendonly", "yes", "--appendfsync", "no", "--save", "3600 1")...)
+			c := n.dial()
+			c.awaitRewrite()
+			require.Equal(t, "+OK", c.do("SET", "b", "acknowledged"))
+			release := n.wedge(lock)
+			require.ErrorContains(t, n.s.Shutdown(ShutdownFlags{}), "stopped without a final save")
+			n.awaitExit()
+			require.Error(t, n.s.Err())
+			assert.NoFileExists(t, n.dir()+"/dump.rdb")
+			assert.Equal(t, n.s.repl.Stream.Offset(), n.s.aof.Synced())
+
+			copied := t.TempDir()
+			require.NoError(t, os.CopyFS(copied+"/appendonlydir", os.DirFS(n.appendDir())))
+			assert.Equal(t, `$"acknowledged"`, n.again(t, false, "--appendonly", "yes", "--dir", copied).dial().do("GET", "b"))
+			release()
+			eventually(t, func() bool { return n.s.aof.Current() == nil }) // the teardown has continued
+		})
+	}
+}
+
+func TestCloseOfAStalledNodeReturns(t *testing.T) {
+	t.Parallel()
+	n := startQuietNode(t, impatient...)
+	require.Equal(t, "+PONG", n.dial().do("PING"))
+	n.wedge("gate")
+	n.s.Close()
+	assert.ErrorContains(t, n.s.Err(), "the global lock is not released")
+}
+
+func TestStalledPrimaryLosesItsSlots(t *testing.T) {
+	t.Parallel()
+	for _, lock := range []string{"slot", "gate"} {
+		t.Run(lock, func(t *testing.T) {
+			t.Parallel()
+			nodes, port := startCluster(t, 3, false), freePort(t)
+			replica := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000")
+			p, r := nodes[0].dial(), replica.dial()
+			require.Equal(t, "+OK", p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))
+			require.Equal(t, "+OK", r.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(nodes[0].s.listeners.Port())))
+			until(t, "the nodes meet", func() bool { return r.do("CLUSTER", "REPLICATE", nodes[0].s.bus.node.View().MyID()) == "+OK" })
+			for _, n := range nodes {
+				n.dial().awaitNodesText("slave")
+			}
+			until(t, "the first write", func() bool { return p.do("SET", "b", "v") == "+OK" })
+			until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
+			nodes[0].wedge(lock)
+			until(t, "the replica serves the slot", func() bool { return r.do("GET", "b") == `$"v"` })
+		})
+	}
+}
+
+func TestLongWorkIsNoStall(t *testing.T) {
+	t.Parallel()
+	for name, begin := range map[string]func(t *testing.T, n *testNode){
+		"busy script": func(t *testing.T, n *testNode) {
+			n.dial().send("EVAL", endlessScript, "1", "b")
+			n.awaitLongScripts(1)
+			n.dial().send("GET", "b")
+			n.dial().send("FLUSHALL")
+		},
+		"pause": func(t *testing.T, n *testNode) {
+			require.Equal(t, "+OK", n.dial().do("CLIENT", "PAUSE", "3600000"))
+			n.dial().send("GET", "b")
+		},
+		"save under the global lock": func(t *testing.T, n *testNode) {
+			disk := n.s.fs.(*slowCreate)
+			t.Cleanup(func() { close(disk.proceed) })
+			n.dial().send("DEBUG", "RELOAD")
+			eventually(t, n.s.ks.GatePending)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := startNodeOn(t, &slowCreate{vfs.OS, make(chan struct{})}, false, append(impatient, "--busy-reply-threshold", "0")...)
+			begin(t, n)
+			assert.Never(t, func() bool { return n.s.stall() != "" }, 5*time.Second, 50*time.Millisecond)
+		})
+	}
+}
+
+// slowCreate is a file system on which Create waits for proceed.
+type slowCreate struct {
+	vfs.FS
+	proceed chan struct{}
+}
+
+func (d *slowCreate) Create(name string) (vfs.File, error) {
+	<-d.proceed
+	return d.FS.Create(name)
+}

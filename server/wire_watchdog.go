@@ -1,0 +1,36 @@
+package server
+
+// watchdogHost implements watchdog.Host.
+type watchdogHost struct{ s *Server }
+
+func (h watchdogHost) LongScript() bool   { return h.s.hasLongScript() }
+func (h watchdogHost) RefusePing(on bool) { h.s.deny(denyStalled, on) }
+func (h watchdogHost) Ending() bool       { return h.s.leaving.underWay() || ended(h.s.life.stopping) }
+
+func (h watchdogHost) LoopSteps() (steps []int64) {
+	for _, l := range h.s.loops {
+		steps = append(steps, l.busySince())
+	}
+	return steps
+}
+
+func (h watchdogHost) FlushAOF() {
+	if w := h.s.aof.Current(); w != nil {
+		w.Flush()
+	}
+}
+
+func (h watchdogHost) Abandon(err error) {
+	h.s.scripting.abandoned.Store(true) // memory may hold half of a command, so nothing may save it
+	h.s.life.failure.CompareAndSwap(nil, &err)
+	h.s.life.end()
+	h.s.Close()
+}
+
+// stall returns why the node cannot execute commands, or "" if it can.
+func (s *Server) stall() string { return s.life.watchdog.Stall() }
+
+// errStalled is the reply to PING during a stall, so that health checks and sentinels notice it.
+const errStalled = "STALLED The node cannot execute commands. See its log for the cause."
+
+func (r *reading) stalled() bool { return r.s.stall() != "" }
