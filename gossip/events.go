@@ -50,6 +50,9 @@ func (d *driver) current(l *link) bool { return l.self == d.self && d.mesh.contr
 
 // frame implements meshEvents.
 func (d *driver) frame(l *link, typ byte, body []byte) error {
+	// A link from before a CLUSTER RESET may still deliver a frame. The new memberlist would learn the old cluster from it.
+	list := d.carrier.Load()
+	fromMember := func() bool { return l.self == list.name && d.mesh.isMember(l.peer.id) }
 	switch {
 	case typ == frameMachine && l.kind == controlLink:
 		if len(body) > cluster.MaxMessage {
@@ -58,11 +61,11 @@ func (d *driver) frame(l *link, typ byte, body []byte) error {
 		body = append([]byte(nil), body...)
 		d.post(func() { d.step(l, body) })
 		return nil
-	case typ == framePacket && l.kind == controlLink && d.mesh.isMember(l.peer.id):
-		d.carrier.Load().carry.deliverPacket(body, l.conn.RemoteAddr())
+	case typ == framePacket && l.kind == controlLink && fromMember():
+		list.carry.deliverPacket(body, l.conn.RemoteAddr())
 		return nil
-	case typ == frameStream && l.kind == bulkLink && d.mesh.isMember(l.peer.id):
-		return l.streams.frame(body, d.carrier.Load().carry.deliverStream)
+	case typ == frameStream && l.kind == bulkLink && fromMember():
+		return l.streams.frame(body, list.carry.deliverStream)
 	case typ == framePubSub && l.kind == bulkLink:
 		return d.talk.frame(l, body)
 	default:
@@ -87,6 +90,8 @@ func (d *driver) dialled(token uint64, l *link, err error) {
 	var r *refusal
 	d.post(func() {
 		switch {
+		case err == nil && l.self != d.self: // the link was closed by a CLUSTER RESET
+			d.machine.MeetFailed(clock(), token, net.ErrClosed)
 		case err == nil:
 			d.machine.MeetLink(clock(), token, l.peer.id)
 		case errors.As(err, &r) && r.status == helloSelf:

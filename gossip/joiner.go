@@ -11,9 +11,9 @@ const (
 	// in the gossip of others first. The node with the greater id waits twice as long. A memberlist that has nobody yet hears
 	// no gossip and does not wait.
 	joinDelay = 300 * time.Millisecond
-	// joinPace is the pause after a join: what it told the other one spreads by gossip, and may make the next join needless.
+	// joinPace is the least time between the starts of two joins: what it told the other one spreads by gossip, and may make the next join needless.
 	joinPace = 250 * time.Millisecond
-	// joinRetry is the pause after a join that failed.
+	// joinRetry is the pause before a member whose join failed is tried again.
 	joinRetry = 2 * time.Second
 )
 
@@ -25,10 +25,16 @@ type joiner struct {
 	wake    chan struct{} // one token: look again
 	stop    chan struct{}
 	once    sync.Once
+
+	joining map[peerName]bool // owned by run: members with a join or its retry pause in progress
+	ended   chan peerName     // removes one of them
 }
 
 func newJoiner(s *members, m *mesh) *joiner {
-	return &joiner{members: s, mesh: m, wake: make(chan struct{}, 1), stop: make(chan struct{})}
+	return &joiner{
+		members: s, mesh: m, wake: make(chan struct{}, 1), stop: make(chan struct{}),
+		joining: make(map[peerName]bool), ended: make(chan peerName),
+	}
 }
 
 // kick never blocks.
@@ -51,27 +57,32 @@ func (j *joiner) run() {
 			return
 		case <-j.mesh.ctx.Done():
 			return
+		case name := <-j.ended:
+			delete(j.joining, name)
 		case <-j.wake:
-			if time.Now().Before(notBefore) {
-				continue // the timer runs
-			}
 		case <-timer.C:
 		}
-		wait, joined, ok := j.step(time.Now())
-		if ok {
-			timer.Reset(wait)
+		now := time.Now()
+		if now.Before(notBefore) {
+			timer.Reset(notBefore.Sub(now))
+			continue
 		}
-		if joined {
-			notBefore = time.Now().Add(wait)
+		switch due, wait := j.next(now); {
+		case due != nil:
+			j.joining[due.peer] = true
+			j.mesh.tasks.Go(func() { j.join(due.peer) })
+			notBefore = now.Add(joinPace)
+			timer.Reset(joinPace)
+		case wait > 0:
+			timer.Reset(wait)
 		}
 	}
 }
 
-// step joins a member whose time has come, and returns when to look again, if anybody is missing.
-func (j *joiner) step(now time.Time) (wait time.Duration, joined, ok bool) {
-	var due *link
+// next returns the link to a member whose time has come, or else when to look again; 0 if no member is waiting.
+func (j *joiner) next(now time.Time) (due *link, wait time.Duration) {
 	for _, l := range j.mesh.memberLinks() {
-		if j.members.has(l.peer.String()) {
+		if j.joining[l.peer] || j.members.has(l.peer.String()) {
 			continue
 		}
 		delay := joinDelay
@@ -83,19 +94,33 @@ func (j *joiner) step(now time.Time) (wait time.Duration, joined, ok bool) {
 		}
 		left := l.created.Add(delay).Sub(now)
 		if left <= 0 {
-			due = l
-			break
+			return l, 0
 		}
-		if !ok || left < wait {
-			wait, ok = left, true
+		if wait == 0 || left < wait {
+			wait = left
 		}
 	}
-	if due == nil {
-		return wait, false, ok
+	return nil, wait
+}
+
+// join exchanges states with one member. Each join has its own goroutine, because a frozen member blocks it for seconds.
+func (j *joiner) join(name peerName) {
+	var pause time.Duration
+	if _, err := j.members.list.Join([]string{name.String() + "/" + advertiseAddr}); err != nil || !j.members.has(name.String()) {
+		j.mesh.log.debugf("cluster bus: push/pull with %.8s: %v", name.id, err)
+		pause = joinRetry + rand.N(joinRetry/4)
 	}
-	if _, err := j.members.list.Join([]string{due.peer.String() + "/" + advertiseAddr}); err != nil || !j.members.has(due.peer.String()) {
-		j.mesh.log.debugf("cluster bus: push/pull with %.8s: %v", due.peer.id, err)
-		return joinRetry + rand.N(joinRetry/4), true, true
+	var ended chan<- peerName // nil during the pause
+	for paused := time.After(pause); ; {
+		select {
+		case <-paused:
+			ended = j.ended
+		case ended <- name:
+			return
+		case <-j.stop:
+			return
+		case <-j.mesh.ctx.Done():
+			return
+		}
 	}
-	return joinPace, true, true
 }
