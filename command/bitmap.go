@@ -31,7 +31,7 @@ func (c *Ctx) bitOffset(arg []byte, width int) (offset int64, ok bool) {
 	}
 	offset, ok = resp.ParseInt(arg)
 	offset *= scale // may wrap around, as it does in Redis
-	if !ok || offset < 0 || offset>>3 >= c.Env.Settings.MaxBulk.Load() {
+	if !ok || offset < 0 || offset>>3 >= c.maxString() {
 		c.W.Error(errBitOffset)
 		return 0, false
 	}

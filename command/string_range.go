@@ -5,10 +5,19 @@ import (
 	"clusternode/resp"
 )
 
+// maxString is the length up to which a command may grow a string. proto-max-bulk-len does not apply
+// to a write that a primary has already accepted.
+func (c *Ctx) maxString() int64 {
+	if c.fromPrimary() {
+		return keyspace.MaxValue
+	}
+	return c.Env.Settings.MaxBulk.Load()
+}
+
 // tooLong replies an error if a string of size bytes, grown by more, were
 // longer than proto-max-bulk-len allows.
 func (c *Ctx) tooLong(size, more int64) bool {
-	if limit := c.Env.Settings.MaxBulk.Load(); size > limit || size+more > limit {
+	if limit := c.maxString(); size > limit || size+more > limit {
 		c.W.Error(resp.ErrStringTooLong)
 		return true
 	}

@@ -13,6 +13,8 @@ type Table struct {
 	byName map[string]*Spec // every command; lower-case names
 	all    []*Spec          // commands and subcommands by ID
 	top    []*Spec          // commands that have a name, sorted by it
+	// renamed lists the commands that rename-command has renamed or removed.
+	renamed []*Spec
 	// fast is an open-addressing table over byName for Lookup: a hot name
 	// costs one hash of at most 8 bytes and one comparison.
 	fast [512]entry
@@ -116,6 +118,7 @@ func (t *Table) Rename(from, to string) error {
 		return errNameTaken
 	}
 	delete(t.byName, from)
+	t.renamed = append(t.renamed, s)
 	if to != "" {
 		t.byName[to] = s
 	} else {

@@ -163,7 +163,7 @@ func (w *worker) countInput(c *conn, n int) {
 // together exceed the query buffer limit, as Redis does.
 func (w *worker) checkQuery(c *conn) {
 	// A connection that is set aside may belong to a pooled worker.
-	if c.parked != notParked && c.parked != parkBlocked || c.closing || int64(len(c.in)+c.multiSz) <= w.s.lim.queryBuffer.Load() {
+	if c.parked != notParked && c.parked != parkBlocked || c.closing || c.Has(command.ClientImports) || int64(len(c.in)+c.multiSz) <= w.s.lim.queryBuffer.Load() {
 		return
 	}
 	w.s.log.Warning("Closing client that reached max query buffer length: %s", c.view(w.s).String())
@@ -412,8 +412,11 @@ func (w *worker) review(c *conn) bool {
 	return false
 }
 
-// limits are the parser's limits: tight ones before authentication.
+// limits are the parser's limits: tight ones before authentication, and none for writes that a primary has accepted.
 func (c *conn) limits() *resp.Limits {
+	if c.Has(command.ClientPrimary | command.ClientImports) {
+		return &primaryLimits
+	}
 	if c.Has(command.ClientAuthenticated) {
 		return c.s.lim.authenticated.Load()
 	}

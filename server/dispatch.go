@@ -35,6 +35,9 @@ const manyArgs = 5000
 func (w *worker) execute(c *conn, args [][]byte) verdict {
 	spec := w.s.env.Table.Lookup(args[0])
 	if spec == nil {
+		spec = w.s.env.Table.LookupReplicated(&c.Client, args)
+	}
+	if spec == nil {
 		if !w.dropHTTP(c, args[0]) {
 			w.reject(c, nil, resp.UnknownCommand(args))
 		}

@@ -67,6 +67,9 @@ func (w *worker) inputSize(c *conn, n int) int {
 		expected := need + (need/max(before, 1)+1)*min(missing-1, 8*before)
 		size = max(min(expected, trustFactor*n)+inputSlack, need, n+n/4)
 	}
+	if c.imports != nil { // it has no query buffer limit
+		return max(n+readChunk, size)
+	}
 	return max(n, int(min(int64(size-readChunk), w.s.lim.queryBuffer.Load()))+readChunk)
 }
 

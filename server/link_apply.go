@@ -33,8 +33,8 @@ type applier struct {
 	noDB        bool   // a command in a file needs a database that the cluster node does not have
 }
 
-// primaryLimits are the parser's limits for the primary.
-var primaryLimits = resp.AuthenticatedLimits(math.MaxInt)
+// primaryLimits are the parser's limits for the primary, the AOF and the source of a slot migration.
+var primaryLimits = resp.AuthenticatedLimits(math.MaxInt / 2) // an offset plus a length must not overflow
 
 // newApplier makes the connection to the primary one that clients can see.
 func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
@@ -151,6 +151,9 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		return nil
 	}
 	spec := w.s.env.Table.Lookup(args[0])
+	if spec == nil {
+		spec = w.s.env.Table.LookupReplicated(&c.Client, args)
+	}
 	if a.diskFailed(spec) {
 		return replica.ErrHalted
 	}

@@ -194,9 +194,9 @@ func (s *Server) build() error {
 		return err
 	}
 	s.initScripting(table)
-	s.execSpec = table.Lookup([]byte("exec"))
-	s.unwatchSpec = table.Lookup([]byte("unwatch"))
-	s.migrateSpec = table.Lookup([]byte("migrate"))
+	s.execSpec = table.Original("exec")
+	s.unwatchSpec = table.Original("unwatch")
+	s.migrateSpec = table.Original("migrate")
 	s.initReplication(s.cfg)
 	s.bindLimits(s.cfg)
 	s.obs.latency.Bind(s.cfg, s.env.Table)
