@@ -53,6 +53,9 @@ type Log struct {
 	broken bool   // what the file has behind synced is not known
 	torn   bool   // it ends within a command, see Abandon
 
+	// postponed: Continue has failed, and f is nil. Every write tries again, see settle.
+	postponed bool
+
 	syncing *backgroundSync // nil unless StartSync awaits its FinishSync
 }
 
@@ -187,7 +190,11 @@ func (l *Log) save(m Manifest) error {
 
 // settle brings the manifest that counts to the disk again, if another one may be there.
 // Until then nothing is written, and no file is made anew or removed.
+// It also completes a Continue that was postponed.
 func (l *Log) settle() error {
+	if l.postponed {
+		return l.resume()
+	}
 	if !l.doubt {
 		return nil
 	}
@@ -222,6 +229,22 @@ func (l *Log) Continue(size int64) error {
 	l.f, l.incr, l.listed = f, last, true
 	l.begin(size)
 	return nil
+}
+
+// Postpone is for a Continue that has failed because the disk is full or read-only. Writes and
+// syncs repeat it first, and fail for as long as it does.
+func (l *Log) Postpone(size int64) {
+	l.postponed = true
+	l.begin(size)
+}
+
+// resume repeats Continue, and keeps what was appended since Postpone.
+func (l *Log) resume() error {
+	buf, sealed, sum, hollow, torn := l.buf, l.sealed, l.sum, l.hollow, l.torn
+	l.buf, l.postponed = nil, false
+	err := l.Continue(l.size)
+	l.buf, l.sealed, l.sum, l.hollow, l.torn, l.postponed = buf, sealed, sum, hollow, torn, err != nil
+	return err
 }
 
 // cut opens a file to write behind its first size bytes, which are on the disk then: a process that was killed may have left some that are not.

@@ -343,6 +343,7 @@ func parseVersion(text string) (v Version, err error) {
 func (m *Machine) restore(s *Saved) {
 	m.currentEpoch, m.lastVoteEpoch = s.CurrentEpoch, s.LastVote
 	m.boot.Counter = min(s.Boot+1, maxCount)
+	m.orderBoot()
 	m.cluster, m.foreign, m.stale = s.Cluster, s.Foreign, s.Stale
 	m.honours = max(m.honours, m.now+s.Lease)
 	m.past, m.files = s.Past, s.files

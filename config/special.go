@@ -283,6 +283,15 @@ func Reason(err error) error {
 	if !errors.As(err, &no) {
 		return err
 	}
-	s := no.Error()
-	return wording(strings.ToUpper(s[:1]) + s[1:])
+	return systemError{no}
+}
+
+// systemError is an error number with the capitalized text of strerror.
+type systemError struct{ no syscall.Errno }
+
+func (e systemError) Unwrap() error { return e.no }
+
+func (e systemError) Error() string {
+	s := e.no.Error()
+	return strings.ToUpper(s[:1]) + s[1:]
 }

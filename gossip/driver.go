@@ -13,6 +13,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/timeline"
+	"clusternode/internal/vfs"
 )
 
 const (
@@ -64,6 +65,7 @@ type driver struct {
 	writing   <-chan written  // the end of a write beside the driver; nil: none is under way
 	unsafe    bool            // what others would rely on is not in the file: see save.go
 	retrySave time.Duration   // when a failed save is repeated; 0: none failed
+	unsaved   *unsavedBoot    // nil once this process has written nodes.conf
 	stale     bool            // the state for push/pull is older than what the machine knows
 	nextState time.Duration
 	ticker    *time.Ticker
@@ -106,8 +108,11 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	d.mesh.setDeadAfter(cfg.Cluster.NodeTimeout)
 	err = d.renew()
 	if err == nil {
-		// The life that begins is on disk before anybody hears of it.
-		err = d.execute()
+		// The life that begins is on disk before anybody hears of it, unless the disk has no room: see unsaved.go.
+		if err = d.execute(); saved != nil && vfs.NoRoom(err) {
+			d.startUnsaved(err)
+			err = nil
+		}
 	}
 	if err != nil {
 		d.cancel()
@@ -284,7 +289,7 @@ func (d *driver) configure(c cluster.Config, now time.Duration) {
 	}
 }
 
-func (d *driver) stuck() bool { return d.cfg.Stuck != nil && d.cfg.Stuck() }
+func (d *driver) stuck() bool { return d.cfg.Stuck != nil && d.cfg.Stuck() || d.unannounced() }
 
 // sourceAddr is the local end of outgoing connections; "" leaves it to the system.
 func sourceAddr(ip string) (*net.TCPAddr, error) {

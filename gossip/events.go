@@ -26,6 +26,7 @@ func (d *driver) linkUp(l *link) {
 			return
 		}
 		boot := cluster.Boot{Counter: l.peer.boot.counter, Nonce: l.peer.boot.nonce}
+		d.introduce(l)
 		d.machine.LinkUp(clock(), l.peer.id, boot, ipOf(l.conn.LocalAddr()), ipOf(l.conn.RemoteAddr()))
 		d.carrier.Load().joiner.kick()
 	})

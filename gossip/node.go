@@ -54,6 +54,9 @@ type Config struct {
 	Lost func(*slots.Set)
 	// Emptied: the node was a replica and was reset; its data set must go.
 	Emptied func()
+	// Unsaved is called before Start returns if nodes.conf cannot be written, and with nil once it is. The node
+	// must refuse writes in between, because the file lacks the replication ID that would protect them in a restart.
+	Unsaved func(error)
 	// Stuck reports that a part of the node has not made progress for longer than it may. Meanwhile the node neither sends
 	// nor takes messages of the cluster, so that the others notice.
 	Stuck func() bool

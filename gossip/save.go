@@ -72,6 +72,7 @@ func (d *driver) wrote(w written) error {
 	}
 	d.retrySave, d.unsafe = 0, false
 	d.machine.SetSaveFailing(false)
+	d.endUnsaved()
 	if d.unwritten == w.save {
 		d.unwritten = nil
 	}

@@ -31,15 +31,9 @@ func openStore(files vfs.FS, dir, name string) (s *store, saved *cluster.Saved, 
 	if filepath.IsAbs(name) {
 		path = name
 	}
-	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, nil, fmt.Errorf("can't open %s.lock in order to acquire a lock: %w", path, err)
-	}
-	s = &store{files: files, path: path, lock: lock}
-	if err := lockFile(lock); err != nil {
-		s.close()
-		return nil, nil, fmt.Errorf("sorry, the cluster configuration file %s is already used by a different Redis Cluster node; "+
-			"please make sure that different nodes use different cluster configuration files: %w", path, err)
+	s = &store{files: files, path: path}
+	if err := s.acquire(); err != nil && !vfs.NoRoom(err) {
+		return nil, nil, err
 	}
 	saved, err = s.load()
 	if err != nil {
@@ -47,6 +41,30 @@ func openStore(files vfs.FS, dir, name string) (s *store, saved *cluster.Saved, 
 		return nil, nil, err
 	}
 	return s, saved, nil
+}
+
+// acquire takes the lock unless the store has it. If the disk has no room for the lock file, the node
+// starts without it, and every write tries again.
+func (s *store) acquire() error {
+	if s.lock != nil {
+		return nil
+	}
+	lock, err := os.OpenFile(s.path+".lock", os.O_CREATE|os.O_RDWR, 0o644)
+	if vfs.NoRoom(err) {
+		if existing, readErr := os.Open(s.path + ".lock"); readErr == nil {
+			lock, err = existing, nil
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("can't open %s.lock in order to acquire a lock: %w", s.path, err)
+	}
+	if err := lockFile(lock); err != nil {
+		_ = lock.Close() // nothing was written
+		return fmt.Errorf("sorry, the cluster configuration file %s is already used by a different Redis Cluster node; "+
+			"please make sure that different nodes use different cluster configuration files: %w", s.path, err)
+	}
+	s.lock = lock
+	return nil
 }
 
 func (s *store) load() (*cluster.Saved, error) {
@@ -69,6 +87,9 @@ func (s *store) load() (*cluster.Saved, error) {
 
 // save replaces the file: after a crash at any point it is the old one or the new one, whole.
 func (s *store) save(text []byte) error {
+	if err := s.acquire(); err != nil {
+		return err
+	}
 	err := vfs.Replace(s.files, filepath.Dir(s.path), s.path+".tmp", s.path, text)
 	if err == nil {
 		_ = s.files.Remove(s.notePath()) // if there is one, it is out of date
@@ -79,6 +100,9 @@ func (s *store) save(text []byte) error {
 // note keeps a content that save has not brought to the disk yet, in a file beside. That takes microseconds, as nothing is synced: it is there
 // after a kill, if not always after a loss of power.
 func (s *store) note(text []byte) error {
+	if err := s.acquire(); err != nil {
+		return err
+	}
 	before, err := vfs.ReadFile(s.files, s.path, maxConf)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func (s *Server) openBus() (err error) {
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tls.PeerConfig, Client: s.tls.ClientConfig},
 			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.stuck,
-			Progress: s.repl.Commits.Progress,
+			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})
 	if err != nil {

@@ -22,6 +22,7 @@ const (
 	denyMemberWrites                    // a replica of a synchronous shard, whose data must equal its primary's
 	denyInSync                          // fewer replicas than cluster-min-in-sync-replicas respond
 	denyStalled                         // a lock or an event loop makes no progress; only PING is refused
+	denyTopology                        // nodes.conf could not be written since the start
 )
 
 // deny switches a denial on or off. Who asks while the state changes may still
@@ -46,8 +47,11 @@ func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
 		return errStalled
 	case d&denyDisk != 0 && (write || spec.Name == "ping"):
 		return resp.ErrMisconf
-	case d&denyAppend != 0 && (write || spec.Name == "ping"):
+	case d&denyAppend != 0 && (write || spec.Name == "ping" && !w.s.aof.untried.Load()):
+		w.s.aof.untried.Store(false)
 		return *w.s.aof.refusal.Load()
+	case d&denyTopology != 0 && write && !w.s.Replica():
+		return "MISCONF The cluster configuration file cannot be written, so write commands are disabled. Check the logs for details."
 	case d&denyReplicas != 0 && write:
 		return resp.ErrNoReplicas
 	case d&(denyWrites|denyMemberWrites) != 0 && write:

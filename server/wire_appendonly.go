@@ -14,6 +14,8 @@ type appendOnly struct {
 	appendonly.AOF
 
 	refusal atomic.Pointer[string] // of writes while denyAppend is set
+	// untried: the file has been unwritable since the start, and no write was refused yet. As in Redis, PING still succeeds.
+	untried atomic.Bool
 	// replays: the file is loaded, and a later command may make a key live on.
 	replays atomic.Bool
 }
@@ -38,6 +40,7 @@ func (h aofHost) RefuseWrites(why error) {
 	if why != nil {
 		text := resp.MisconfAOF(why.Error())
 		h.s.aof.refusal.Store(&text)
+		h.s.aof.untried.Store(!h.s.isLoaded())
 	}
 	h.s.deny(denyAppend, why != nil)
 }

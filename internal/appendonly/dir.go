@@ -7,12 +7,14 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"clusternode/internal/vfs"
 )
 
 // aofLock keeps other nodes away from the files of one appendfilename in one AOF directory.
 type aofLock struct {
 	dir  *os.File // shared lock: excludes earlier releases, which lock the whole directory
-	name *os.File // exclusive lock on <appendfilename>.lock
+	name *os.File // exclusive lock on <appendfilename>.lock; nil if that cannot be created
 }
 
 var errDirInUse = errors.New("another process uses it; give each node its own dir or appendfilename")
@@ -40,7 +42,15 @@ func (a *AOF) lockDir(dir, name string) (err error) {
 	if l.dir, err = openLocked(dir, os.O_RDONLY, syscall.LOCK_SH); err != nil {
 		return err
 	}
-	if l.name, err = openLocked(filepath.Join(dir, name+".lock"), os.O_CREATE|os.O_RDWR, syscall.LOCK_EX); err != nil {
+	path := filepath.Join(dir, name+".lock")
+	l.name, err = openLocked(path, os.O_CREATE|os.O_RDWR, syscall.LOCK_EX)
+	if vfs.NoRoom(err) {
+		l.name, err = openLocked(path, os.O_RDONLY, syscall.LOCK_EX)
+		if errors.Is(err, os.ErrNotExist) { // lock the whole directory instead
+			err = syscall.Flock(int(l.dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		}
+	}
+	if err != nil {
 		l.dir.Close()
 		return err
 	}

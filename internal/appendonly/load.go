@@ -36,6 +36,7 @@ type Load struct {
 	read    int64 // bytes of the files before
 	place   aof.Place
 	good    int64 // how much of the last file counts
+	noRoom  error // why Continue could not open the last increment yet
 }
 
 // Open begins the load at the start of a node with appendonly yes, as BeginLoad does, and opens the files.
@@ -119,9 +120,15 @@ func aofKindName(f aof.File) string {
 	return "incr"
 }
 
-// Continue opens the last increment for writing, behind what Read has loaded.
+// Continue opens the last increment for writing, behind what Read has loaded. On a full or read-only
+// disk it succeeds too: the node serves reads, and refuses writes until the writer has opened the file.
 func (l *Load) Continue() error {
-	if err := l.log.Continue(l.good); err != nil {
+	switch err := l.log.Continue(l.good); {
+	case vfs.NoRoom(err):
+		l.log.Postpone(l.good)
+		l.noRoom = err
+		return nil
+	case err != nil:
 		return errtext.Phrase("Can't open the append-only file: %v", config.Reason(err))
 	}
 	files := l.log.Files()
@@ -143,6 +150,9 @@ func (l *Load) Attach() {
 
 // Start runs the writer that Attach has made, and ends the load.
 func (l *Load) Start() {
+	if l.noRoom != nil {
+		l.next.fail(l.noRoom)
+	}
 	l.a.runAOF(l.next)
 	l.a.EndLoad()
 }

@@ -110,6 +110,8 @@ func (s *Sentinel) execute() {
 	}
 }
 
+const notSavedMessage = "WARNING: Sentinel was not able to save the new configuration on disk!!!: %v. It will not vote until it can"
+
 func (s *Sentinel) save() {
 	s.snapshotDirectives()
 	err := s.opts.Save()
@@ -117,7 +119,7 @@ func (s *Sentinel) save() {
 	case err == nil:
 		s.opts.Log.Notice(savedMessage)
 	case s.saveErr == nil:
-		s.opts.Log.Warning("WARNING: Sentinel was not able to save the new configuration on disk!!!: %v. It will not vote until it can", err)
+		s.opts.Log.Warning(notSavedMessage, err)
 	}
 	s.saveErr = err
 	s.machine.Saved(err == nil)

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sentinel/monitor"
+	"clusternode/internal/vfs"
 	"clusternode/resp"
 )
 
@@ -92,11 +94,17 @@ func New(o Options) (*Sentinel, error) {
 }
 
 // Start saves the configuration, which gives a new sentinel its permanent ID, and begins to monitor.
+// One that has its ID starts on a full disk too. It gives no vote that it cannot save.
 func (s *Sentinel) Start() error {
-	if err := s.opts.Save(); err != nil {
+	hasID := slices.ContainsFunc(s.opts.Directives, func(words []string) bool { return len(words) > 0 && strings.EqualFold(words[0], "myid") })
+	switch err := s.opts.Save(); {
+	case err == nil:
+		s.opts.Log.Notice(savedMessage)
+	case hasID && vfs.NoRoom(err):
+		s.opts.Log.Warning(notSavedMessage, err)
+	default:
 		return err
 	}
-	s.opts.Log.Notice(savedMessage)
 	s.resolveConfiguredNames()
 	s.machine.Start(s.now())
 	s.execute()

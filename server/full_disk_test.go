@@ -1,0 +1,55 @@
+package server
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/vfs"
+)
+
+// A node that starts on a full or read-only disk serves reads, refuses writes, and recovers by itself.
+func TestStartWithoutRoomOnDisk(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		err          syscall.Errno
+		aof, cluster string
+	}{
+		"AOF, full": {syscall.ENOSPC, "yes", "no"}, "AOF, read-only": {syscall.EROFS, "yes", "no"},
+		"cluster, full": {syscall.ENOSPC, "no", "yes"}, "both, read-only": {syscall.EROFS, "yes", "yes"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			args := []string{"--appendonly", c.aof, "--appendfsync", "always", "--cluster-enabled", c.cluster,
+				"--bind", "127.0.0.1", "--port", freePort(t), "--cluster-port", freePort(t)}
+			n, disk := onDisk(t, args...)
+			<-n.s.Loaded()
+			client := n.dial()
+			if c.cluster == "yes" {
+				require.Equal(t, "+OK", client.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+			}
+			until(t, "a write", func() bool { return client.do("SET", "k", "old") == "+OK" })
+			require.Equal(t, "+OK", client.do("SAVE"))
+			n.s.Close()
+
+			disk.Fail("", c.err, vfs.Always)
+			n = n.againOn(t, disk, "without room", args...)
+			client = n.dial()
+			until(t, "a read", func() bool { return client.do("GET", "k") == `$"old"` })
+			require.Equal(t, "+PONG", client.do("PING"))
+			require.Regexp(t, "^-MISCONF ", client.do("SET", "k", "refused"))
+			require.Equal(t, c.aof == "no", client.do("PING") == "+PONG")
+			require.Contains(t, client.do("EVAL", "redis.call('SET', KEYS[1], 'refused')", "1", "k"), "MISCONF ")
+
+			disk.Heal()
+			until(t, "the recovery", func() bool { return client.do("APPEND", "k", "+new") == ":7" })
+			if c.aof == "no" {
+				require.Equal(t, "+OK", client.do("SAVE"))
+			}
+			n.s.Close()
+			client = n.againOn(t, disk, "with room", args...).dial()
+			until(t, "the new value", func() bool { return client.do("GET", "k") == `$"old+new"` })
+		})
+	}
+}
