@@ -81,7 +81,7 @@ func (m *Machine) claimsNow(n *node, s slots.Slot) bool { return n == m.self || 
 // bindClaims compares all claims with the table and binds by the rules above.
 func (m *Machine) bindClaims() {
 	m.findReplaced()
-	if m.take.from != "" && m.superseded() {
+	if m.take.from != "" && (m.superseded() || !m.take.back && m.beingReplaced()) {
 		m.giveUpTake("a replica has replaced this node")
 	}
 	claimed := m.findBest()

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"clusternode/slots"
@@ -200,6 +201,13 @@ func (m *Machine) keepTaken() {
 		m.gift = gift{}
 	}
 	m.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
+}
+
+// beingReplaced reports whether this node has just heard that a replica was elected for its slots.
+func (m *Machine) beingReplaced() bool {
+	return slices.ContainsFunc(m.order, func(n *node) bool {
+		return n.rec.fence.replaced == m.self.id && n.claimEpoch() > m.self.claimEpoch() && claimsAny(n, &m.self.slots)
+	})
 }
 
 // giveUpTake leaves the slots to who gave them.

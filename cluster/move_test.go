@@ -94,3 +94,23 @@ func TestEpochOfMove(t *testing.T) {
 	require.Equal(t, epoch, m.self.epoch())
 	require.Equal(t, m.self, m.bound[100])
 }
+
+// A target that kept the slots would split its shard, and serve them without a replica.
+func TestReplacedTargetGivesUpItsTrial(t *testing.T) {
+	m := lone(func(c *Config) { c.AllowReplicaMigration = false })
+	giver := withPeer(m, "2", func(r *Record) { r.Claims.Add(100) })
+	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
+	m.Ready()
+	require.NoError(t, m.Import(0, giver.id, slotSet(100)))
+	require.NoError(t, m.Take(0, giver.id, slotSet(100)))
+	m.claimOnTrial(giver.epoch(), 200)
+	m.Ready()
+
+	heir := withPeer(m, "3", func(r *Record) {
+		r.Shard, r.fence = m.self.rec.Shard, epochFence{replaced: m.ID(), replacedAt: r.ConfigEpoch}
+		r.Claims.AddRange(slots.Range{First: 0, Last: 10})
+	})
+	m.Ready()
+	require.Equal(t, heir.id, m.self.rec.Primary)
+	require.Equal(t, giver, m.bound[100])
+}
