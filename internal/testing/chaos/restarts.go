@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -48,7 +49,10 @@ var changes = map[string]func(r *Restarts, s, other *Shard) []*Shard{
 	"resharding without an AOF": (*Restarts).reshardFromSnapshots,
 	"promotion":                 (*Restarts).promote,
 	"full resynchronization": func(r *Restarts, s, _ *Shard) []*Shard {
-		r.resynchronize(s.Replica())
+		n := s.Replica()
+		n.Kill()
+		n.RestartEmpty()
+		r.c.AwaitWhole()
 		return []*Shard{s}
 	},
 }
@@ -92,18 +96,14 @@ func (r *Restarts) Play(change string) {
 // configure gives a running node a setting, also for its next start, and waits until that is in effect.
 func (r *Restarts) configure(n *Node, p persistence) {
 	p = slices.Concat(persistence{
-		{"aof-use-rdb-preamble", r.either("yes", "no")}, {"repl-diskless-load", r.either("disabled", "swapdb")}, {"rdb-key-save-delay", "0"},
+		{"aof-use-rdb-preamble", r.either("yes", "no")}, {"repl-diskless-load", r.either("disabled", "swapdb")},
+		{"rdb-key-save-delay", "0"}, {"rdb-version", "11"},
 	}, p)
-	var text string
 	for _, d := range p {
 		n.Do("CONFIG", "SET", d[0], d[1])
-		if text += d[0] + " "; d[1] == "" {
-			text += `""`
-		}
-		text += d[1] + "\n"
 	}
-	r.c.must(os.WriteFile(filepath.Join(n.Dir, settingsFile), []byte(text), 0o644))
-	r.c.tell("%s has %s", n, strings.ReplaceAll(strings.TrimSpace(text), "\n", ", "))
+	n.writeSettings(p)
+	r.c.tell("%s has %q", n, p)
 	r.c.until("AOF of "+n.Name, func() string {
 		info := n.Do("INFO", "persistence").Str
 		if infoField(info, "aof_rewrite_in_progress") != "0" || infoField(info, "aof_rewrite_scheduled") != "0" {
@@ -111,6 +111,15 @@ func (r *Restarts) configure(n *Node, p persistence) {
 		}
 		return ""
 	})
+}
+
+// writeSettings sets the directives of the node's next start.
+func (n *Node) writeSettings(p persistence) {
+	var text string
+	for _, d := range p {
+		text += d[0] + " " + cmp.Or(d[1], `""`) + "\n"
+	}
+	n.c.must(os.WriteFile(filepath.Join(n.Dir, settingsFile), []byte(text), 0o644))
 }
 
 func (r *Restarts) either(a, b string) string { return []string{a, b}[r.rng.IntN(2)] }
@@ -209,12 +218,18 @@ func (r *Restarts) reshardFromSnapshots(s, other *Shard) []*Shard {
 // promote replaces the primary by a replica that has just had a full resynchronization, and rewrites its AOF slowly.
 func (r *Restarts) promote(s, _ *Shard) []*Shard {
 	old := s.Primary()
+	// With version 10, the primary's RDB cannot be the base of the AOF.
+	setting := slices.Concat(fsyncAlways, persistence{{"aof-use-rdb-preamble", "yes"}, {"rdb-version", r.either("10", "11")}})
 	for _, n := range s.Nodes {
 		if n != old {
-			r.configure(n, slices.Concat(fsyncAlways, persistence{{"rdb-key-save-delay", "400000"}}))
-			r.resynchronize(n)
+			r.configure(n, setting)
+			n.Kill()
+			n.writeSettings(slices.Concat(setting, persistence{{"rdb-key-save-delay", "1000000"}}))
+			n.RestartEmpty()
+			n.writeSettings(setting)
 		}
 	}
+	r.c.AwaitWhole()
 	if r.rng.IntN(3) == 0 {
 		s.Replica().TakeOver("")
 	} else {
@@ -223,13 +238,6 @@ func (r *Restarts) promote(s, _ *Shard) []*Shard {
 	}
 	r.c.Wait(0.3)
 	return []*Shard{s}
-}
-
-// resynchronize restarts a replica without its data.
-func (r *Restarts) resynchronize(n *Node) {
-	n.Kill()
-	n.RestartEmpty()
-	r.c.AwaitWhole()
 }
 
 // restart kills all nodes of the shards, and starts them again in any order. In an asynchronous cluster the primaries

@@ -13,9 +13,14 @@ import (
 	"clusternode/internal/testing/testrun"
 )
 
-// TestRestarts plays each kind of round once, and then goes on for $CHAOSTIME. $DURABILITY selects one of the modes.
+// TestRestarts plays each kind of round once, and then goes on for $CHAOSTIME. $DURABILITY selects one of the modes,
+// and $CHANGE one kind of round.
 func TestRestarts(t *testing.T) {
-	seed := fromEnv(t, "SEED", 72)
+	seed, kinds := fromEnv(t, "SEED", 72), Changes()
+	if only := os.Getenv("CHANGE"); only != "" {
+		require.Contains(t, kinds, only, "CHANGE")
+		kinds = []string{only}
+	}
 	for _, mode := range []string{"sync", "async"} {
 		if only := os.Getenv("DURABILITY"); only != "" && only != mode {
 			continue
@@ -27,7 +32,7 @@ func TestRestarts(t *testing.T) {
 				Server: server(t), Primaries: 3, Replicas: 2, Timeout: time.Second, Synchronous: mode == "sync", Settings: true,
 				Args: []string{"--cluster-allow-replica-migration", "no"},
 			})
-			r, rng, kinds := NewRestarts(c, seed), rand.New(rand.NewPCG(seed, 0)), Changes()
+			r, rng := NewRestarts(c, seed), rand.New(rand.NewPCG(seed, 0))
 			length, rounds := chaosTime(t, time.Duration(testrun.Count(0, 5))*time.Minute), 0
 			for began := time.Now(); rounds == 0 || time.Since(began) < length; {
 				for _, i := range rng.Perm(len(kinds)) {
