@@ -41,8 +41,9 @@ sim: ## run the cluster and Sentinel simulations with SEEDS (10000) seeds
 diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/testing/difftest
 
-chaos: ## inject faults for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY and SERVER
+chaos: ## inject faults, then restart whole shards, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY and SERVER
 	SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom
+	$(if $(SERVER),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRestarts)
 
 failover: ## time TRIALS (10) failovers of each kind; accepts SERVER=redis, DURABILITY=sync and AGAINST
 	TRIALS=$(TRIALS) .ci/chaos -run TestFailoverTimes -v
