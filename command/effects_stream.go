@@ -20,6 +20,11 @@ func (c *Ctx) propagateClaim(k *Key, g *object.StreamGroup, consumer []byte, p *
 		wordForce, wordJustID, wordLastID, g.LastID().Append(last[:0]))
 }
 
+// propagateConsumer says that a consumer was created. No claim may follow that would imply it.
+func (c *Ctx) propagateConsumer(k *Key, g *object.StreamGroup, consumer []byte) {
+	c.Propagate(k.DB, wordXgroup, wordCreateConsumer, k.Bytes, g.Name(), consumer)
+}
+
 // propagateDropped says that an entry that is deleted is not pending any more.
 func (c *Ctx) propagateDropped(k *Key, g *object.StreamGroup, p *object.StreamPending) {
 	if p.Nacked() {

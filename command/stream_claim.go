@@ -101,6 +101,7 @@ func (c *Ctx) claimer(g *object.StreamGroup) (consumer object.StreamConsumer, ok
 		return consumer, false
 	}
 	if created {
+		c.propagateConsumer(&c.Keys[0], g, c.Args[3])
 		c.groupEvent("xgroup-createconsumer")
 	}
 	consumer.SetSeen(c.Now)
@@ -118,25 +119,25 @@ func xclaim(c *Ctx) {
 		return
 	}
 	c.PropagateNothing() // but what becomes of each entry
-	raised := g.LastID().Less(o.lastID)
-	if raised {
-		g.SetLast(o.lastID)
-	}
 	consumer, ok := c.claimer(&g)
 	if !ok {
 		return
 	}
+	raised := g.LastID().Less(o.lastID)
+	if raised {
+		g.SetLast(o.lastID)
+	}
 	mark := len(c.W.Buf)
 	list := newBulkList(c.W)
+	var err error
 	for _, arg := range o.ids {
 		id, _ := parseStrictID(arg, 0)
 		p, found := g.FindPending(id)
-		var err error
 		switch {
 		case !s.Has(id): // nor shall it be pending
 			if found {
 				c.propagateDropped(&c.Keys[0], &g, &p)
-				raised = false
+				raised = raised && p.Nacked() // XACK does not carry the last ID
 				_, err = g.Acknowledge(id)
 				c.Dirty(1)
 			}
@@ -147,9 +148,7 @@ func xclaim(c *Ctx) {
 			_, err = c.claimOne(&list, &s, &g, &consumer, &o, p)
 		}
 		if err != nil {
-			c.W.Buf = c.W.Buf[:mark]
-			c.W.Error(resp.ErrOOM)
-			return
+			break
 		}
 	}
 	if list.n > 0 {
@@ -158,6 +157,11 @@ func xclaim(c *Ctx) {
 	if raised && list.n == 0 { // no claim has told it
 		c.propagateGroup(&c.Keys[0], &g)
 		c.Dirty(1)
+	}
+	if err != nil {
+		c.W.Buf = c.W.Buf[:mark]
+		c.W.Error(resp.ErrOOM)
+		return
 	}
 	list.close(nil)
 }

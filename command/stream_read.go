@@ -279,9 +279,7 @@ func (c *Ctx) readForGroup(list *bulkList, k *Key, from object.StreamID, o *read
 		return false
 	}
 	if created {
-		if o.noAck { // else it comes with what it claims
-			c.Propagate(k.DB, wordXgroup, wordCreateConsumer, k.Bytes, o.group, o.consumer)
-		}
+		c.propagateConsumer(k, &g, o.consumer)
 		c.Dirty(1)
 		c.Notify(NotifyStream, "xgroup-createconsumer", k)
 	}
@@ -290,7 +288,7 @@ func (c *Ctx) readForGroup(list *bulkList, k *Key, from object.StreamID, o *read
 		from, _ = from.Next()
 		c.startStream(list, k)
 		c.Dirty(1)
-		return c.replyHistory(&s, &g, &consumer, from, o.count)
+		return c.replyHistory(k, &s, &g, &consumer, from, o.count)
 	}
 	var idle []object.StreamPending
 	if o.claim {
@@ -354,7 +352,7 @@ func (c *Ctx) deliver(list *bulkList, k *Key, s *object.Stream, g *object.Stream
 
 // replyHistory replies what a consumer has pending from an ID on, and counts
 // that as another delivery. ok is false after an error was replied.
-func (c *Ctx) replyHistory(s *object.Stream, g *object.StreamGroup, consumer *object.StreamConsumer, from object.StreamID, count int64) (ok bool) {
+func (c *Ctx) replyHistory(k *Key, s *object.Stream, g *object.StreamGroup, consumer *object.StreamConsumer, from object.StreamID, count int64) (ok bool) {
 	list := newBulkList(c.W)
 	var err error
 	consumer.EachPending(from, func(id object.StreamID) bool {
@@ -362,7 +360,7 @@ func (c *Ctx) replyHistory(s *object.Stream, g *object.StreamGroup, consumer *ob
 			c.W.Array(2)
 			c.bulkID(id)
 			c.W.NullArray()
-		} else if err = c.redeliver(g, consumer, id); err != nil {
+		} else if err = c.redeliver(k, g, consumer, id); err != nil {
 			return false
 		}
 		list.n++
@@ -377,9 +375,13 @@ func (c *Ctx) replyHistory(s *object.Stream, g *object.StreamGroup, consumer *ob
 }
 
 // redeliver counts another delivery of an entry to the consumer that has it.
-func (c *Ctx) redeliver(g *object.StreamGroup, consumer *object.StreamConsumer, id object.StreamID) error {
+func (c *Ctx) redeliver(k *Key, g *object.StreamGroup, consumer *object.StreamConsumer, id object.StreamID) error {
 	p, _ := g.FindPending(id)
 	p.ID, p.Time = id, c.Now
 	p.Count = oneMoreDelivery(p.Count)
-	return g.Assign(consumer, p)
+	if err := g.Assign(consumer, p); err != nil {
+		return err
+	}
+	c.propagateClaim(k, g, consumer.Name(), &p)
+	return nil
 }

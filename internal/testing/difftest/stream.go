@@ -252,7 +252,7 @@ func nearMoments(a, b string) bool {
 }
 
 // plainEffects leaves out where ours is known to send something else than Redis, so that replicas stay equal: a BITFIELD
-// that only made its value longer is sent, and HINCRBYFLOAT keeps a field's time to live. See plainSet, too.
+// that only made its value longer is sent, HINCRBYFLOAT keeps a field's time to live, and every new consumer is sent. See plainSet, too.
 func plainEffects(v testserver.Value) testserver.Value {
 	out := testserver.Value{Type: v.Type}
 	for _, c := range v.Elems {
@@ -263,6 +263,8 @@ func plainEffects(v testserver.Value) testserver.Value {
 		switch {
 		case name == "bitfield" && slices.ContainsFunc(c.Elems, func(e testserver.Value) bool { return strings.EqualFold(e.Str, "fail") }):
 			continue
+		case name == "xgroup" && c.Elems[2].Str == "CREATECONSUMER":
+			continue
 		case name == "set":
 			c.Elems = plainSet(c.Elems)
 		case name == "hsetex" && len(c.Elems) == 8 && c.Elems[3].Str == "KEEPTTL":
@@ -270,8 +272,8 @@ func plainEffects(v testserver.Value) testserver.Value {
 		}
 		out.Elems = append(out.Elems, c)
 	}
-	if n := len(out.Elems); n == 3 && len(out.Elems[0].Elems) == 2 && out.Elems[0].Elems[1].Str == "MULTI" { // around what is left
-		out.Elems = out.Elems[1:2]
+	if n := len(out.Elems); (n == 2 || n == 3) && len(out.Elems[0].Elems) == 2 && out.Elems[0].Elems[1].Str == "MULTI" { // around what is left
+		out.Elems = out.Elems[1 : n-1]
 	}
 	return out
 }
@@ -309,9 +311,25 @@ func streamHistory(h History) History {
 		}
 		name := strings.ToLower(st.Args[0])
 		return name == "cluster" || name == "debug" && len(st.Args) > 1 && strings.EqualFold(st.Args[1], "reload") ||
-			slices.Contains(sentDifferences[h.Oracle], name)
+			slices.Contains(sentDifferences[h.Oracle], name) || sendsMore(name, st.Args)
 	})
 	return h
+}
+
+// sendsMore reports whether ours may send effects for a command that would let a replica of Redis diverge: the delivery
+// counts of pending entries that XREADGROUP reads again, and the result of SORT STORE with patterns.
+func sendsMore(name string, args []string) bool {
+	at := func(word string) int {
+		return slices.IndexFunc(args, func(a string) bool { return strings.EqualFold(a, word) })
+	}
+	switch name {
+	case "xreadgroup":
+		ids := args[(at("streams")+1+len(args))/2:]
+		return slices.ContainsFunc(ids, func(id string) bool { return id != ">" })
+	case "sort":
+		return at("store") >= 0 && slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, "*") })
+	}
+	return false
 }
 
 // sentDifferences names commands whose effects the oracle sends in another way than Redis 7.2.
