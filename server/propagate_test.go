@@ -310,3 +310,17 @@ func TestStreamOfEviction(t *testing.T) {
 		require.Equal(t, ":1", c.do("EXISTS", k), k)
 	}
 }
+
+// A replica that kept the key would apply the next write to its old value and TTL.
+func TestReloadReplicatesTheRemovalOfExpiredKeys(t *testing.T) {
+	n := startNode(t, false)
+	c := n.dial()
+	c.do("DEBUG", "SET-ACTIVE-EXPIRE", "0")
+	c.do("SET", "k", "7", "PX", "1")
+	eventually(t, func() bool { return c.do("KEYS", "k") == "*[]" })
+	require.Equal(t, ":1", c.do("DBSIZE"))
+	sent := n.listenToStream()
+	require.Equal(t, "+OK", c.do("DEBUG", "RELOAD"))
+	require.Equal(t, ":1", c.do("INCR", "k"))
+	require.Contains(t, sent(), "DEL k")
+}

@@ -69,7 +69,8 @@ func (s *Service) Reload(flush, merge bool) error {
 		return err
 	}
 	defer f.Close()
-	o := LoadOptions{KeepExpired: s.repl.Replica.Load() || s.host.Recovering() || s.cfg.Bool("import-mode"), Merge: merge}
+	// Replicas and the AOF learn of an expired key only when it is removed in the usual way.
+	o := LoadOptions{KeepExpired: s.repl.Stream.Active() || s.repl.Replica.Load() || s.host.Recovering() || s.cfg.Bool("import-mode"), Merge: merge}
 	if !flush {
 		o.Target = s.ks
 	}
