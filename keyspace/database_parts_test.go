@@ -74,3 +74,11 @@ func TestLookingAtASparseDatabaseCreatesNothing(t *testing.T) {
 	ks.Evacuate()
 	require.Equal(t, before.FixedBytes, ks.Memory().FixedBytes)
 }
+
+func TestFlushFreesASparseDatabase(t *testing.T) {
+	ks := newTest(t, Options{})
+	ks.putBytes(t, 1, "key", nil)
+	ks.writer(2, "missing", func(*Part, uint64, []byte) {})
+	ks.requireEmpty(t)
+	require.Equal(t, fixedBytes, ks.UsedMemory())
+}

@@ -22,7 +22,7 @@ func (ks *Keyspace) FlushDB(db int, async bool) int {
 		return 0
 	}
 	n := int(d.keys())
-	if n == 0 {
+	if n == 0 && d.dense != nil {
 		return 0 // nothing changes, for watchers either
 	}
 	if n <= smallDBKeys && d.emptiesInPlace() {
@@ -43,10 +43,10 @@ func (ks *Keyspace) replaceDB(db int) {
 }
 
 // emptiesInPlace reports whether a flush should free the keys one by one. An open snapshot
-// needs them, and a guest has memory there. Under a memory limit, only database 0 keeps its
-// partitions, which count as used.
+// needs them, and a guest has memory there. A sparse database is cheap to make again. Under a
+// memory limit, only database 0 keeps its partitions, which count as used.
 func (d *database) emptiesInPlace() bool {
-	if d.ks.snapshot.Load() != nil || d.guests.Load() > 0 || d.index != 0 && d.ks.pool.Summing() {
+	if d.dense == nil || d.ks.snapshot.Load() != nil || d.guests.Load() > 0 || d.index != 0 && d.ks.pool.Summing() {
 		return false
 	}
 	used := int64(0)
