@@ -4,10 +4,11 @@ FUZZTIME ?= 60s
 SEEDS ?= 10000
 COMMANDS ?= 100000
 CHAOSTIME ?= 5m
+MIXEDTIME ?= 5m
 TRIALS ?= 10
 COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build image dist test race soak fuzz sim diff chaos failover busy clients browser docker compat bench docs lint run
+.PHONY: help build image dist test race soak fuzz sim diff mixed chaos failover busy clients browser docker compat bench docs lint run
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
@@ -40,6 +41,9 @@ sim: ## run the cluster and Sentinel simulations with SEEDS (10000) seeds
 
 diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/testing/difftest
+
+mixed: ## run random commands of all kinds together for MIXEDTIME (5m); accepts SEED
+	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) go test -count=1 -timeout 24h -v ./internal/testing/mixed
 
 chaos: ## inject faults, then restart whole shards, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY and SERVER
 	SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom

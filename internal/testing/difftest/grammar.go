@@ -75,24 +75,36 @@ func (p *templateParser) alternatives(end string) []seq {
 
 // expand appends one random command of the template.
 func (g *Generator) expand(dst []string, n node) []string {
+	return n.expand(dst, g.rng, func(word string) []string {
+		if many := manyPlaceholders[word]; many != nil {
+			return many(g)
+		}
+		return []string{g.word(word)}
+	})
+}
+
+// Compile parses a template for a test that has its own placeholders. The result returns
+// one random expansion, in which words has replaced each word.
+func Compile(text string) func(rng *rand.Rand, words func(string) []string) []string {
+	root := parseTemplate(text).root
+	return func(rng *rand.Rand, words func(string) []string) []string { return root.expand(nil, rng, words) }
+}
+
+func (n node) expand(dst []string, rng *rand.Rand, words func(string) []string) []string {
 	times := 1
 	if n.optional {
-		times = g.rng.IntN(2)
+		times = rng.IntN(2)
 	}
 	if n.repeat && times > 0 {
-		times = 1 + g.skewed(4)
+		times = 1 + min(rng.IntN(4), rng.IntN(4))
 	}
 	for range times {
-		if many := manyPlaceholders[n.word]; many != nil {
-			dst = append(dst, many(g)...)
-			continue
-		}
 		if n.word != "" {
-			dst = append(dst, g.word(n.word))
+			dst = append(dst, words(n.word)...)
 			continue
 		}
-		for _, part := range shuffleOptional(g.rng, n.alts[g.rng.IntN(len(n.alts))]) {
-			dst = g.expand(dst, part)
+		for _, part := range shuffleOptional(rng, n.alts[rng.IntN(len(n.alts))]) {
+			dst = part.expand(dst, rng, words)
 		}
 	}
 	return dst

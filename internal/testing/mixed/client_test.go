@@ -1,0 +1,102 @@
+package mixed
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"clusternode/internal/testing/testserver"
+)
+
+// patience is how long a node may take for anything before it counts as stuck.
+const patience = 30 * time.Second
+
+// endMark is an unknown command. Its error ends a batch in every state of a connection or node.
+const endMark = "END-OF-BATCH"
+
+// client sends the batches of one generator.
+type client struct {
+	gen  *generator
+	addr string
+	conn *testserver.Conn // nil: not connected
+
+	replies map[string]int // of the batches that are not modal, by error code; "ok" for the others
+}
+
+// run sends batches until the deadline, at least one.
+func (c *client) run(deadline time.Time) error {
+	defer c.disconnect()
+	for {
+		if err := c.send(c.gen.batch()); err != nil || !time.Now().Before(deadline) {
+			return err
+		}
+	}
+}
+
+func (c *client) disconnect() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
+
+// send sends a batch and reads its replies. Sometimes it disconnects instead, while the commands run or wait.
+func (c *client) send(b batch) (err error) {
+	if c.conn == nil {
+		if c.conn, err = testserver.DialWithin(c.addr, patience); err != nil {
+			return err
+		}
+	}
+	var request []byte
+	for _, args := range b.commands {
+		request = testserver.AppendCommand(request, args...)
+	}
+	if b.modal {
+		request = testserver.AppendCommand(request, "RESET")
+	}
+	abandon := c.gen.oneIn(50)
+	if err = c.conn.SendRaw(testserver.AppendCommand(request, endMark)); err == nil && !abandon {
+		err = c.receive(b)
+	}
+	if err != nil && (!b.modal || errors.Is(err, os.ErrDeadlineExceeded)) {
+		return fmt.Errorf("%w\nthe batch:\n%s", err, b)
+	}
+	if err != nil || abandon {
+		c.disconnect()
+	}
+	return nil
+}
+
+func (c *client) receive(b batch) error {
+	var got []testserver.Value
+	for {
+		v, err := c.conn.Receive()
+		switch {
+		case err != nil:
+			return fmt.Errorf("after %d replies: %w", len(got), err)
+		case v.IsError() && strings.Contains(v.Str, "unknown command '"+endMark):
+			if !b.modal && len(got) != len(b.commands) {
+				return fmt.Errorf("%d replies to %d commands: %.100s", len(got), len(b.commands), got)
+			}
+			return nil
+		case b.modal || v.Type == '>':
+			continue
+		case v.IsError():
+			code, _, _ := strings.Cut(v.Str, " ")
+			c.replies[code]++
+		default:
+			c.replies["ok"]++
+		}
+		got = append(got, v)
+	}
+}
+
+func (b batch) String() string {
+	var out strings.Builder
+	for _, args := range b.commands {
+		fmt.Fprintf(&out, "%.30q\n", args[:min(len(args), 40)])
+	}
+	return out.String()
+}
