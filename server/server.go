@@ -20,6 +20,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/tlsstate"
 	"clusternode/internal/vfs"
+	"clusternode/internal/wallclock"
 	"clusternode/internal/watchdog"
 	"clusternode/internal/web"
 	"clusternode/keyspace"
@@ -103,8 +104,8 @@ type Server struct {
 	// table is the slot table that commands are routed by; nil without
 	// cluster support.
 	table      atomic.Pointer[slots.Table]
-	wallBase   atomic.Int64 // unix ns at s.start, corrected by cron
-	outBytes   busyCounter  // unread replies of all clients
+	clock      wallclock.Clock
+	outBytes   busyCounter // unread replies of all clients
 	nextID     atomic.Int64
 	byID       clientIDs
 	blocked    atomic.Int64 // clients that wait for keys
@@ -150,7 +151,7 @@ func New(o Options) (*Server, error) {
 		s.fs = vfs.OS
 	}
 	s.runID = replstate.RandomID()
-	s.syncClock()
+	s.clock.Init(s.sinceStart)
 	s.life.init()
 	s.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
 	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tls.ServerConfig() != nil })
@@ -319,12 +320,6 @@ func (s *Server) teardown() {
 	s.ks.Close()
 }
 
-// syncClock reads the wall clock: commands compute theirs from the monotonic
-// one, which costs less.
-func (s *Server) syncClock() {
-	s.wallBase.Store(time.Now().UnixNano() - s.sinceStart())
-}
-
 // The rhythm of the node's and the loops' cron, and of a node without work:
 // each wake-up of an idle process costs far more than what it then does, since
 // the Go scheduler starts watching again.
@@ -341,7 +336,6 @@ func (s *Server) cron() {
 	for {
 		select {
 		case <-next.C:
-			s.syncClock()
 			s.peak.Raise(s.usedMemory())
 			s.muteBus()
 			if !s.cronPaused.Load() {

@@ -3,7 +3,6 @@ package server
 import (
 	"math/rand/v2"
 	"strings"
-	"time"
 
 	"clusternode/arena"
 	"clusternode/command"
@@ -156,7 +155,7 @@ func (w *worker) tick() int64 {
 
 // unixMillis is the wall clock at the last tick.
 func (w *worker) unixMillis() int64 {
-	return (w.s.wallBase.Load() + w.last) / int64(time.Millisecond)
+	return w.s.clock.UnixMillis(w.last)
 }
 
 // countError adds an error reply to errorstats by its first word.
