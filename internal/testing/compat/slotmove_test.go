@@ -14,7 +14,12 @@ import (
 )
 
 // A slot with 2 MiB of strings migrates to the release and its replica, and back.
-func TestBulkMigrationWithRelease(t *testing.T) { forEachRelease(t, bulkMigration) }
+// It keeps the CPUs busy and a migration has a time limit, so it does not run in parallel with other tests.
+func TestBulkMigrationWithRelease(t *testing.T) {
+	for _, r := range releases {
+		t.Run(string(r), func(t *testing.T) { bulkMigration(t, r) })
+	}
+}
 
 func bulkMigration(t *testing.T, r release) {
 	args := []string{"--cluster-allow-replica-migration", "no", "--repl-diskless-sync-delay", "0"}
