@@ -3,6 +3,8 @@ package cluster
 import (
 	"strconv"
 	"time"
+
+	"clusternode/slots"
 )
 
 func (m *Machine) known(id string) (*node, error) {
@@ -113,7 +115,7 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	}
 	m.slotRepl, m.self.rec.fence = slotReplication{}, epochFence{}
 	m.resetEvents()
-	m.resetProvenance()
+	m.files.slots = slots.Set{} // as in Redis, a file may be put here to be restored
 	clear(m.importing)
 	clear(m.migrating)
 	clear(m.meets)

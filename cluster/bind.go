@@ -384,6 +384,7 @@ func (m *Machine) foldChain() {
 // joinShard gives this replica the shard id of its primary, "" if that is not known.
 func (m *Machine) joinShard(id string) {
 	if id != "" && id != m.self.rec.Shard {
+		m.changeShardHistories(id)
 		m.self.rec.Shard = id
 		m.self.rec.sync.forgetSet()
 		m.foreign, m.dirtyRecord = true, true

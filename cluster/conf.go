@@ -25,7 +25,7 @@ import (
 //	               node does not know how it ended: see openVote
 //	node-wants     1: this primary wants a replica, see migrate.go
 //	node-past      id,... of the histories that the data has gone through, the last one at the end: see noteHistory
-//	node-former-ids   id,... of the histories of shards that the node has left: see files.go
+//	node-former-ids   shard:id,... of the histories of shards that the node has left: see files.go
 //	node-former-slots slots,... that the shard no longer owns, and of which a data file may have keys
 //	node-lease     for how many ms the answers of this node may give others a lease
 //	node-foreign   1: this replica may still have the data of another shard
@@ -275,16 +275,16 @@ func (s *Saved) parseGift(text string) (err error) {
 	return err
 }
 
-// parseHistories reads the value of node-past or node-former-ids.
-func parseHistories(text string, limit int) (list []uint32, err error) {
+// parsePast reads the value of node-past.
+func (s *Saved) parsePast(text string) error {
 	for item := range strings.SplitSeq(text, ",") {
 		h, err := strconv.ParseUint(item, 10, 32)
-		if err != nil || len(list) >= limit {
-			return nil, fmt.Errorf("bad entry %.100q", item)
+		if err != nil || len(s.Past) >= maxPast {
+			return fmt.Errorf("bad %s entry %.100q", varPast, item)
 		}
-		list = append(list, uint32(h))
+		s.Past = append(s.Past, uint32(h))
 	}
-	return list, nil
+	return nil
 }
 
 // parseVotes reads the value of node-votes.

@@ -95,9 +95,9 @@ func (s *Saved) parseVars(words []string) error {
 			ms, err = strconv.ParseUint(value, 10, 32)
 			s.Lease = time.Duration(ms) * time.Millisecond
 		case name == varPast:
-			s.Past, err = parseHistories(value, maxPast)
+			err = s.parsePast(value)
 		case name == varFormerHistories:
-			s.files.formerHistories, err = parseHistories(value, maxFormerHistories)
+			err = s.parseFormerHistories(value)
 		case name == varFormerSlots:
 			s.files.slots, err = parseConfSlots(value)
 		case name == varWants:

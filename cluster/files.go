@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"clusternode/slots"
@@ -29,8 +30,21 @@ const (
 
 // provenance is what a node remembers in order to judge its data files.
 type provenance struct {
-	formerHistories []uint32  // of the shards that it has left, the oldest first
-	slots           slots.Set // that its shard has owned or received: a file may have their keys
+	former []formerHistory // the oldest first
+	slots  slots.Set       // that its shard has owned or received: a file may have their keys
+
+	replicated bool // the stream of a primary has reached this incarnation; not saved
+}
+
+// formerHistory is a history of a shard that the node has left.
+type formerHistory struct{ shard, id uint32 }
+
+// shardTag is short for a shard ID.
+func shardTag(id string) uint32 { return uint32(hash64([]byte(id))) }
+
+// forget takes a history off the list of former ones.
+func (p *provenance) forget(id uint32) {
+	p.former = slices.DeleteFunc(p.former, func(h formerHistory) bool { return h.id == id })
 }
 
 // noteHistory remembers that this node's data has reached a replication ID. Each start of a primary and each failover
@@ -39,17 +53,17 @@ func (m *Machine) noteHistory(id uint32) {
 	if id == 0 || len(m.past) > 0 && m.past[len(m.past)-1] == id {
 		return
 	}
-	same := func(h uint32) bool { return h == id }
-	m.files.formerHistories = slices.DeleteFunc(m.files.formerHistories, same) // the node has returned to that shard
-	m.past = lastOf(append(slices.DeleteFunc(m.past, same), id), maxPast)
+	m.files.forget(id)
+	m.past = lastOf(append(slices.DeleteFunc(m.past, func(h uint32) bool { return h == id }), id), maxPast)
 	m.save(true)
 }
 
-func lastOf(list []uint32, n int) []uint32 { return list[max(0, len(list)-n):] }
+func lastOf[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }
 
 // noteReplicaHistory is noteHistory for a replica. An old file that it has loaded must not make its ID the latest, and
 // the random ID of a replica without data must not push out one that a file has.
 func (m *Machine) noteReplicaHistory(d *Data) {
+	m.files.replicated = m.files.replicated || d.FromPrimary
 	if !m.foreign && d.Synced && !d.Loading && (d.FromPrimary || m.stage(d.Next) == 0) {
 		m.noteHistory(d.Next)
 	}
@@ -58,19 +72,34 @@ func (m *Machine) noteReplicaHistory(d *Data) {
 // stage is how late in the life of this node's data a history came; 0: it is none of those that it remembers.
 func (m *Machine) stage(history uint32) int { return slices.Index(m.past, history) + 1 }
 
-// adoptShardData is called when the data of a node that has changed its shard begins to count. Unless that data
-// continues what the node had, its files and the histories so far belong to the shard that it has left.
+// changeShardHistories sets the histories of the node's shard aside, and takes up those that it remembers of the next.
+func (m *Machine) changeShardHistories(next string) {
+	for _, id := range m.past {
+		m.files.former = append(m.files.former, formerHistory{shardTag(m.self.rec.Shard), id})
+	}
+	m.past, m.files.former = nil, lastOf(m.files.former, maxFormerHistories)
+	m.restoreHistories(shardTag(next))
+}
+
+func (m *Machine) restoreHistories(shard uint32) {
+	var restored []uint32
+	m.files.former = slices.DeleteFunc(m.files.former, func(h formerHistory) bool {
+		if h.shard == shard {
+			restored = append(restored, h.id)
+		}
+		return h.shard == shard
+	})
+	m.past = lastOf(append(restored, m.past...), maxPast)
+}
+
+// adoptShardData is called when the data of a node that has changed its shard begins to count. If that data continues
+// what the node had last, as when only the shard ID has changed, its files are still good.
 func (m *Machine) adoptShardData(d *Data) {
 	m.foreign = false
 	m.save(true) // if the primary is gone after a restart, nobody else can say so
-	if m.stage(d.History) == 0 && m.stage(d.Next) == 0 && m.stage(d.Previous) == 0 {
-		m.files.formerHistories, m.past = lastOf(append(m.files.formerHistories, m.past...), maxFormerHistories), nil
+	if last := lastOf(m.files.former, 1); len(last) == 1 && slices.Contains([]uint32{d.History, d.Next, d.Previous}, last[0].id) {
+		m.restoreHistories(last[0].shard)
 	}
-}
-
-// resetProvenance is for CLUSTER RESET. As in Redis, a node that is reset accepts any file, until it joins a shard.
-func (m *Machine) resetProvenance() {
-	m.past, m.files = lastOf(append(m.files.formerHistories, m.past...), maxPast), provenance{}
 }
 
 // shardPrimary is this node or its primary; nil if that is unknown.
@@ -94,12 +123,18 @@ func (m *Machine) trackSlots() {
 // AcceptsFile reports whether the data that was loaded at the start belongs to this node's shard. If not, the node must
 // start without it. history is 0 if the file has no replication ID, and filled are the slots that have keys.
 func (m *Machine) AcceptsFile(history uint32, filled *slots.Set) bool {
-	if slices.Contains(m.files.formerHistories, history) {
+	switch {
+	case m.foreign: // the data counts for nothing, and may still be the only copy
+		return true
+	case len(m.order) == 1 && m.self.owned == 0: // as in Redis, a node that was reset takes any file
+		m.files.forget(history)
+		return true
+	case slices.ContainsFunc(m.files.former, func(h formerHistory) bool { return h.id == history }):
 		return false
 	}
 	// The nodes.conf of an older release does not say which histories were another shard's. The keys do.
 	p := m.shardPrimary()
-	if m.self.primary() || m.foreign || p == nil || p.owned == 0 || filled.Empty() || history != 0 && m.stage(history) == len(m.past) {
+	if m.self.primary() || p == nil || p.owned == 0 || filled.Empty() || history != 0 && m.stage(history) == len(m.past) {
 		return true
 	}
 	return overlap(filled, &p.slots)
@@ -142,7 +177,8 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 
 // ReconcileInherited handles the keys that a promoted replica has for slots that it does not own. Call it when the node
 // has stopped replicating. The old primary may have been importing them without this node's knowledge. In an
-// asynchronous shard they may instead be what an abandoned key-by-key migration has left, so they stay.
+// asynchronous shard they may instead be what an abandoned key-by-key migration has left, so they stay, unless they
+// come straight from a file that predates the loss of their slots.
 func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
 	m.at(now)
 	stray := m.straySlots(filled)
@@ -151,13 +187,18 @@ func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
 			stray.Remove(s)
 		}
 	}
-	switch {
-	case stray.Empty():
-	case m.self.rec.sync.on():
-		m.loseKeys(stray)
-	default:
-		m.files.slots.Subtract(stray)
-		m.save(false)
+	outdated := *stray
+	if !m.self.rec.sync.on() {
+		for s := range stray.All() {
+			if m.files.replicated || !m.files.slots.Has(s) {
+				outdated.Remove(s)
+				m.files.slots.Remove(s) // a restart keeps them too
+				m.save(false)
+			}
+		}
+	}
+	if !outdated.Empty() {
+		m.loseKeys(&outdated)
 	}
 }
 
@@ -178,7 +219,14 @@ func (m *Machine) straySlots(filled *slots.Set) *slots.Set {
 
 // appendConfProvenance appends the histories, and the slots that the shard no longer owns.
 func (m *Machine) appendConfProvenance(b []byte) []byte {
-	b = appendHistories(appendHistories(b, varPast, m.past), varFormerHistories, m.files.formerHistories)
+	sep := " " + varPast + " "
+	for _, id := range m.past {
+		b, sep = fmt.Appendf(b, "%s%d", sep, id), ","
+	}
+	sep = " " + varFormerHistories + " "
+	for _, h := range m.files.former {
+		b, sep = fmt.Appendf(b, "%s%d:%d", sep, h.shard, h.id), ","
+	}
 	former := m.files.slots
 	if p := m.shardPrimary(); p != nil {
 		former.Subtract(&p.slots)
@@ -189,10 +237,16 @@ func (m *Machine) appendConfProvenance(b []byte) []byte {
 	return b
 }
 
-func appendHistories(b []byte, name string, list []uint32) []byte {
-	sep := " " + name + " "
-	for _, h := range list {
-		b, sep = strconv.AppendUint(append(b, sep...), uint64(h), 10), ","
+// parseFormerHistories reads the value of node-former-ids.
+func (s *Saved) parseFormerHistories(text string) error {
+	for item := range strings.SplitSeq(text, ",") {
+		before, after, _ := strings.Cut(item, ":")
+		shard, shardErr := strconv.ParseUint(before, 10, 32)
+		id, err := strconv.ParseUint(after, 10, 32)
+		if shardErr != nil || err != nil || len(s.files.former) >= maxFormerHistories {
+			return fmt.Errorf("bad entry %.100q", item)
+		}
+		s.files.former = append(s.files.former, formerHistory{uint32(shard), uint32(id)})
 	}
-	return b
+	return nil
 }

@@ -60,6 +60,37 @@ func TestFilesOfAFormerShard(t *testing.T) {
 
 	require.NoError(t, m.Reset(0, false, true))
 	require.True(t, m.AcceptsFile(21, slotSet(2)))
+	require.NoError(t, m.AddSlots(0, ranges(t, "2")))
+	require.True(t, restarted(t, m).AcceptsFile(21, slotSet(2)), "it has been restored")
+}
+
+func TestFilesAfterReturningToAShard(t *testing.T) {
+	m := twoShards()
+	for _, step := range []struct {
+		primary string
+		history uint32
+	}{{"2", 20}, {"3", 30}, {"2", 21}} {
+		require.NoError(t, m.Replicate(0, id40(step.primary), true))
+		m.SetData(replicated(step.history, 0))
+		m = restarted(t, m)
+	}
+	require.Equal(t, []uint32{20, 21}, m.past)
+	require.True(t, m.AcceptsFile(20, slotSet(2)))
+	require.False(t, m.AcceptsFile(30, slotSet(2)))
+}
+
+// A replica that is reset continues the history of its shard. That it knows the ID when it returns proves nothing.
+func TestFilesAfterResetAndReturn(t *testing.T) {
+	m := twoShards()
+	require.NoError(t, m.Replicate(0, id40("2"), true))
+	m.SetData(replicated(20, 0))
+	require.NoError(t, m.Reset(0, false, true))
+	m.SetData(Data{Offset: 200, History: 40, Next: 40, Previous: 20})
+	withPeer(m, "2", func(r *Record) { r.Claims.Add(2) })
+	m.Ready()
+	require.NoError(t, m.Replicate(0, id40("2"), true))
+	m.SetData(replicated(20, 0))
+	require.False(t, restarted(t, m).AcceptsFile(40, slotSet(2)))
 }
 
 // The nodes.conf of a release has the histories of both shards in one list.
@@ -141,14 +172,19 @@ func TestReconcileLoaded(t *testing.T) {
 }
 
 func TestReconcileInherited(t *testing.T) {
-	for sync, doomed := range map[bool]string{true: "2", false: ""} {
+	const own, given, alien, unassigned = 1, 2, 3, 9
+	for _, c := range []struct {
+		sync, replicated bool
+		doomed           string
+	}{{true, true, "2-3"}, {false, true, ""}, {false, false, "2"}} {
 		m := twoShards()
 		require.NoError(t, m.AddSlots(0, ranges(t, "1")))
-		if m.files.slots.Add(2); sync {
+		m.files.slots.Add(given)
+		if m.files.replicated = c.replicated; c.sync {
 			m.self.rec.sync.members = listOf([]incarnation{m.incarnation()})
 		}
-		m.ReconcileInherited(0, slotSet(1, 2, 9))
-		require.Equal(t, doomed, m.doomed.String())
-		require.Equal(t, sync, m.files.slots.Has(2), "keys that are kept must also survive a restart")
+		m.ReconcileInherited(0, slotSet(own, given, alien, unassigned))
+		require.Equal(t, c.doomed, m.doomed.String())
+		require.Equal(t, c.doomed != "", m.files.slots.Has(given), "keys that are kept must also survive a restart")
 	}
 }
