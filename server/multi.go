@@ -175,6 +175,7 @@ func (w *worker) exec(c *conn) {
 		defer w.s.env.Cluster.Hold()()
 	}
 	c.Flags |= command.ClientInExec
+	w.execSetsReplyMode = slices.ContainsFunc(cmds, isClientReply)
 	w.w.Array(len(cmds))
 	for i := range cmds {
 		if u := c.restricted(); u != nil && w.forbidsQueued(c, u, &cmds[i]) {
@@ -189,7 +190,7 @@ func (w *worker) exec(c *conn) {
 		w.w.Proto = c.Proto // HELLO may have changed it
 	}
 	c.Flags &^= command.ClientInExec
-	w.w.LastError = ""
+	w.w.LastError, w.execSetsReplyMode = "", false
 	c.lastCmd = w.s.execSpec
 }
 

@@ -22,10 +22,8 @@ func (w *worker) MaxOutput(need int) int {
 		return w.script.replyAt + script.MaxCallReply()
 	case c == nil:
 		return math.MaxInt
-	case w.applies, c.overflowed():
+	case c.overflowed(), w.discardsReply(c):
 		return 0
-	case c.Has(command.ClientReplyOff|command.ClientReplySkip) && (w.cx.Spec == nil || !w.cx.Spec.Is(command.PubSub)):
-		return 0 // nobody reads it, unlike the confirmation of a subscription
 	}
 	room := w.s.outputRoom(w.classOf(c), !c.Has(sparedFlags))
 	if !c.fits(need, room) && w.under == nil && c.parked == notParked { // this worker owns the connection
@@ -33,6 +31,19 @@ func (w *worker) MaxOutput(need int) int {
 	}
 	return room.Bytes
 }
+
+// discardsReply reports whether it is certain that the reply being built for c will not be sent.
+// Only then may a part of it be dropped without closing the connection.
+func (w *worker) discardsReply(c *conn) bool {
+	if w.applies && w.under == nil { // with under, c is a blocked client that a replicated write serves
+		return true
+	}
+	confirms := w.cx.Spec != nil && w.cx.Spec.Is(command.PubSub) // subscriptions are confirmed in any mode
+	return c.Has(command.ClientReplyOff|command.ClientReplySkip) && !confirms && !w.execSetsReplyMode
+}
+
+// isClientReply reports whether a queued command is CLIENT REPLY.
+func isClientReply(q queued) bool { return q.spec.Name == "reply" && rootName(q.spec) == "client" }
 
 // classOf is conn.outputClass for a worker that may not own the connection.
 func (w *worker) classOf(c *conn) outputClass {

@@ -127,6 +127,42 @@ func TestOutputWithinTheLimitsIsComplete(t *testing.T) {
 	}, "--client-output-buffer-limit", "normal 71mb 0 0", "--maxmemory-clients", "4mb")
 }
 
+func TestClientBlockedOnAReplicaHasItsOwnLimits(t *testing.T) {
+	t.Parallel()
+	primary, port := startPort(t, false)
+	replica := startNode(t, false, "--replicaof", "127.0.0.1", port, "--client-output-buffer-limit", "normal 3mb 0 0")
+	synced(t, primary, replica)
+	c, within, beyond, silent := primary.dial(), replica.dial(), replica.dial(), replica.dial()
+	replica.blocks(within, "XREAD", "BLOCK", "0", "STREAMS", "s", "0")
+	replica.blocks(beyond, "XREAD", "BLOCK", "0", "STREAMS", "s", "s", "0", "0")
+	silent.send("CLIENT", "REPLY", "SKIP")
+	replica.blocks(silent, "XREAD", "BLOCK", "0", "STREAMS", "s", "s", "0", "0")
+	c.do("XADD", "s", "1-1", "f", mebibyte, "g", mebibyte)
+	within.send("PING")
+	require.True(t, within.read() == c.do("XREAD", "STREAMS", "s", "0"))
+	require.Equal(t, "+PONG", within.read())
+	beyond.requireCutOff("XREAD")
+	require.Equal(t, "+PONG", silent.do("PING"))
+}
+
+func TestTransactionThatTurnsRepliesOnIsCompleteOrCutOff(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		n := start("--client-output-buffer-limit", "normal 3mb 0 0")
+		n.dial().do("SET", "k", mebibyte+mebibyte)
+		off, get, on := encode("CLIENT", "REPLY", "OFF"), encode("GET", "k"), encode("CLIENT", "REPLY", "ON")
+		c := n.dial()
+		c.raw(off + encode("MULTI") + get + on + encode("EXEC") + encode("PING"))
+		require.True(t, c.read() == `*[$"`+mebibyte+mebibyte+`" +OK]`)
+		require.Equal(t, "+PONG", c.read())
+
+		c.raw(off + encode("MULTI") + get + get + encode("EXEC") + on)
+		require.Equal(t, "+OK", c.read(), "a reply that stays off has no limit")
+
+		c.raw(encode("MULTI") + off + get + get + on + encode("EXEC"))
+		c.requireCutOff("EXEC")
+	})
+}
+
 // Each request sends 1,000 MiB to one client.
 func TestLimitsBoundTheMessagesOfOneCommand(t *testing.T) {
 	script := func(call string) []string {

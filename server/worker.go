@@ -37,6 +37,8 @@ type worker struct {
 	changes tracking.Changes // for clients that hear about prefixes, see tracking.go
 	sending bool             // sendChanges will be called
 
+	execSetsReplyMode bool // the running transaction contains CLIENT REPLY, so its reply may still be sent
+
 	current *conn                  // whose commands it runs
 	own     []byte                 // messages for that client, behind the reply under way
 	ownLast []byte                 // invalidations for it, behind those
