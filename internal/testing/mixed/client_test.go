@@ -49,6 +49,7 @@ func (c *client) send(b batch) (err error) {
 			return err
 		}
 	}
+	time.Sleep(b.pause)
 	var request []byte
 	for _, args := range b.commands {
 		request = testserver.AppendCommand(request, args...)

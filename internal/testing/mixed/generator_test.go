@@ -78,6 +78,7 @@ type target struct {
 type batch struct {
 	commands [][]string
 	modal    bool
+	pause    time.Duration // before it is sent
 }
 
 // style is the kind of load in a round.
@@ -90,10 +91,21 @@ const (
 	styles
 )
 
+// role is what a connection sends in a contended round.
+type role uint64
+
+const (
+	slowOnly role = iota
+	fastThenSlow
+	fastThenGlobal
+	roles
+)
+
 // generator makes the batches of one connection.
 type generator struct {
 	target
 	style  style
+	role   role
 	rng    *rand.Rand
 	edges  *difftest.Generator
 	steps  []difftest.Step // that edges has made and that are not used yet
@@ -104,21 +116,33 @@ type generator struct {
 
 func newGenerator(to target, seed, stream uint64) *generator {
 	rng := rand.New(rand.NewPCG(seed, stream))
-	return &generator{target: to, rng: rng, edges: difftest.NewGenerator("redis8", rng.Uint64())}
+	return &generator{target: to, role: role(stream) % roles, rng: rng, edges: difftest.NewGenerator("redis8", rng.Uint64())}
 }
 
 func (g *generator) pick(from ...string) string { return from[g.rng.IntN(len(from))] }
 func (g *generator) oneIn(n int) bool           { return g.rng.IntN(n) == 0 }
 func (g *generator) below(n int) string         { return strconv.Itoa(g.rng.IntN(n)) }
 
-// contendedBatch returns a few fast commands, and then one that is slow or may have to wait.
+// contendedBatch returns a command that is slow or takes the global lock, often after two fast ones.
+// Each connection keeps its role, so that the queue of the slot always has all three kinds.
 func (g *generator) contendedBatch() (b batch) {
 	g.tag = tags[0]
-	for range g.rng.IntN(2) * (2 + g.rng.IntN(2)) {
-		b.commands = append(b.commands, g.expand(g.family(func(f family) bool { return slices.Contains(kinds, f.kind) }))...)
+	if g.role != slowOnly {
+		fast := family{kind: "string", templates: []string{"GET key ; GET key"}}
+		for range 1 + g.rng.IntN(2) {
+			if g.oneIn(4) {
+				fast = g.family(func(f family) bool { return slices.Contains(kinds, f.kind) })
+			}
+			b.commands = append(b.commands, g.expand(fast)...)
+		}
 	}
-	slow := !g.oneIn(6) // the global lock would otherwise keep the queues short
-	last := g.family(func(f family) bool { return f.heavy && slow == (f.kind == "large") })
+	last := g.family(func(f family) bool { return f.kind == "large" })
+	if g.role == fastThenGlobal {
+		b.pause = 10 * time.Millisecond // the global lock would otherwise keep the queues short
+		if last = (family{templates: []string{"MULTI ; INFO KEYSPACE ; EXEC"}}); g.oneIn(3) {
+			last = g.family(func(f family) bool { return f.heavy && f.kind != "large" })
+		}
+	}
 	b.commands = append(b.commands, g.expand(last)...)
 	return b
 }
