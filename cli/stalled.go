@@ -6,7 +6,7 @@ import "fmt"
 func (v *view) stalledProblems() (out []problem) {
 	for _, n := range v.nodes {
 		if why := infoField(n.infoSection("server"), "execution_stalled_reason"); why != "" {
-			out = append(out, problem{kindStalled, fmt.Sprintf("%s cannot execute commands: %s. Keep its log, and restart it.", n.addr, why)})
+			out = append(out, problem{kindStalled, fmt.Sprintf("%s cannot execute commands: %s. Keep its log, and restart it unless the log shows a command that is still working.", n.addr, why)})
 		}
 	}
 	return out

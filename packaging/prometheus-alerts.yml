@@ -20,7 +20,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot execute commands. Keep its log, which has the cause, and restart it."
+          summary: "{{ $labels.instance }} cannot execute commands. Keep its log, which has the cause, and restart it unless a command is still working."
 
       - alert: ClusternodeMemoryNearLimit
         expr: |

@@ -48,10 +48,12 @@ func (t *shutdown) millisLeft() int64 {
 	return 0
 }
 
-func (t *shutdown) underWay() bool {
+func (t *shutdown) underWay() bool { return t.current() != nil }
+
+func (t *shutdown) current() *shutdownRun {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.run != nil
+	return t.run
 }
 
 // shutdownRun is one attempt. err is valid when decided is closed; nil: the node
@@ -74,6 +76,9 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 	run := t.run
 	if run == nil {
 		run = &shutdownRun{s: s, flags: f, abort: make(chan struct{}, 1), decided: make(chan struct{})}
+		if s.denials.Load()&uint32(denyLoading) != 0 || s.sentinel != nil {
+			run.flags.Save, run.flags.NoSave = false, true // there is no data, or none yet
+		}
 		t.run = run
 		go run.carry()
 	}
@@ -108,13 +113,15 @@ func (s *Server) abortShutdown() bool {
 // carry does it.
 func (run *shutdownRun) carry() {
 	s := run.s
-	if s.denials.Load()&uint32(denyLoading) != 0 || s.sentinel != nil {
-		run.flags.Save, run.flags.NoSave = false, true // there is no data, or none yet
-	}
 	s.log.Notice("User requested shutdown...")
 	run.err = run.prepare()
-	if run.err == errShutdownFailed && s.stall() != "" {
-		return // the node cannot go on serving, so the watchdog ends it
+	// A stalled node cannot go on serving. Either the stall ends, or the watchdog ends the node.
+	for run.err == errShutdownFailed && s.stall() != "" {
+		select {
+		case <-s.life.done:
+			return
+		case <-time.After(tickEvery):
+		}
 	}
 	s.leaving.deadline.Store(nil)
 	if run.err != nil {
@@ -158,8 +165,7 @@ func (run *shutdownRun) prepare() error {
 	if err := run.settleAOF(); err != nil {
 		return err
 	}
-	save := run.flags.Save || !run.flags.NoSave && s.snaps.HasSaveRules()
-	if s.snaps.CancelSave("There is a child saving an .rdb. Killing it!"); !save {
+	if s.snaps.CancelSave("There is a child saving an .rdb. Killing it!"); !run.saves() {
 		return nil
 	}
 	s.log.Notice("Saving the final RDB snapshot before exiting.")
@@ -171,6 +177,11 @@ func (run *shutdownRun) prepare() error {
 		s.log.Warning("Error trying to save the DB. Exit anyway.")
 	}
 	return nil
+}
+
+// saves reports whether the shutdown ends with a final save.
+func (run *shutdownRun) saves() bool {
+	return run.flags.Save || !run.flags.NoSave && run.s.snaps.HasSaveRules()
 }
 
 // leaveSlots fails over to a replica where that is asked for, and then applies SAFE.

@@ -1,10 +1,13 @@
 package server
 
 import (
+	"net"
 	"net/http"
 	"os"
+	"runtime"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -93,8 +96,8 @@ type quietTB struct{ testing.TB }
 
 func (quietTB) Log(...any) {}
 
+// The test is not parallel, because the commands of other nodes in the process count as work.
 func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
-	t.Parallel()
 	for _, lock := range []string{"slot", "gate", "pin"} {
 		t.Run(lock, func(t *testing.T) {
 			t.Parallel()
@@ -116,6 +119,73 @@ func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
 			eventually(t, func() bool { return n.s.aof.Current() == nil }) // the teardown has continued
 		})
 	}
+}
+
+// outlast waits until the node is stalled, and then for longer than a deadlocked node would run.
+func (n *testNode) outlast(t *testing.T) {
+	eventually(t, func() bool { return n.s.stall() != "" })
+	require.Never(t, func() bool { return ended(n.s.Done()) }, 3*time.Second, 50*time.Millisecond)
+}
+
+// The cases are not parallel, because the work of one would hide a mistake in another.
+func TestShutdownWaitsForWork(t *testing.T) {
+	underGate := func(n *testNode, commands ...[]string) {
+		c := n.dial()
+		for _, args := range commands {
+			c.send(args...)
+		}
+		eventually(n.t, n.s.ks.GatePending)
+	}
+	for name, begin := range map[string]func(t *testing.T, n *testNode) (finish func()){
+		"computing": func(t *testing.T, n *testNode) func() {
+			var begun, over atomic.Bool
+			go n.s.ks.Gate(func() {
+				for begun.Store(true); !over.Load(); {
+					runtime.Gosched()
+				}
+			})
+			eventually(t, begun.Load)
+			return func() { over.Store(true) }
+		},
+		"MIGRATE in a transaction": func(t *testing.T, n *testNode) func() {
+			target, err := net.Listen("tcp", "127.0.0.1:0")
+			require.NoError(t, err)
+			_, port, _ := net.SplitHostPort(target.Addr().String())
+			underGate(n, []string{"MULTI"}, []string{"MIGRATE", "127.0.0.1", port, "b", "0", "3600000"}, []string{"EXEC"})
+			silent, err := target.Accept()
+			require.NoError(t, err)
+			return func() { target.Close(); silent.Close() }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := startQuietNode(t, append(impatient, "--save", "3600 1")...)
+			require.Equal(t, "+OK", n.dial().do("SET", "b", "acknowledged"))
+			finish := sync.OnceFunc(begin(t, n))
+			defer finish()
+			result := make(chan error, 1)
+			go func() { result <- n.s.Shutdown(ShutdownFlags{}) }()
+			n.outlast(t)
+			finish()
+			require.NoError(t, <-result)
+			n.awaitExit()
+			require.NoError(t, n.s.Err())
+			assert.Equal(t, `$"acknowledged"`, n.again(t, false).dial().do("GET", "b"))
+		})
+	}
+}
+
+func TestShutdownThatFailsDuringAStallEndsWithIt(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 1, false)
+	n := nodes[0]
+	release := n.wedge("gate")
+	eventually(t, func() bool { return n.s.stall() != "" })
+	result := make(chan error, 1)
+	go func() { result <- n.s.Shutdown(ShutdownFlags{Safe: true, Now: true}) }()
+	eventually(t, func() bool { return n.s.leaving.deadline.Load() != nil })
+	release()
+	eventually(t, func() bool { return !n.s.leaving.underWay() })
+	assert.Equal(t, errShutdownFailed, <-result)
 }
 
 func TestCloseOfAStalledNodeReturns(t *testing.T) {

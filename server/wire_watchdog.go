@@ -14,6 +14,12 @@ func (h watchdogHost) LoopSteps() (steps []int64) {
 	return steps
 }
 
+// SaveDue includes the AOF, whose first rewrite may be unfinished, and SAFE, which may refuse to exit.
+func (h watchdogHost) SaveDue() bool {
+	run := h.s.leaving.current()
+	return run != nil && !ended(h.s.life.stopping) && (run.saves() || run.flags.Safe || h.s.cfg.Bool("appendonly"))
+}
+
 func (h watchdogHost) FlushAOF() {
 	if w := h.s.aof.Current(); w != nil {
 		w.Flush()

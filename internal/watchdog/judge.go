@@ -63,3 +63,21 @@ func (j *judge) next(s sample, step, limit time.Duration) string {
 	}
 	return j.stall
 }
+
+// ending decides when the shutdown of a stalled node is abandoned.
+type ending struct {
+	stalled time.Duration // for how long the node has been both stalled and shutting down
+	idle    time.Duration // since a command, save or load was seen at work
+}
+
+// overdue takes a sample that follows the last one by step. While there is data to save, only a deadlock ends the wait.
+func (e *ending) overdue(saveDue, working bool, step, timeout time.Duration) bool {
+	e.stalled += step
+	if e.idle += step; working {
+		e.idle = 0
+	}
+	if saveDue {
+		return e.idle > max(timeout, minLimit) // one sample may find a working command at a mutex
+	}
+	return e.stalled > timeout
+}

@@ -30,6 +30,8 @@ type Host interface {
 	RefusePing(on bool)
 	// Ending reports whether the node is shutting down.
 	Ending() bool
+	// SaveDue reports whether ending the node without the rest of its shutdown could lose data.
+	SaveDue() bool
 	// FlushAOF writes and syncs what the AOF lacks.
 	FlushAOF()
 	// Abandon ends the node with an error, without waiting for anything.
@@ -62,10 +64,10 @@ func (w *Watchdog) Run(host Host, ks *keyspace.Keyspace, cfg *config.Config, log
 	// Variables are read without the lock that a stalled CONFIG SET may hold.
 	nodeTimeout, shutdownTimeout := cfg.Var("cluster-node-timeout"), cfg.Var("shutdown-timeout")
 	var (
-		probe  = ks.NewProbe()
-		loops  loopTimes
-		rules  judge
-		ending time.Duration // for how long a stalled node has been shutting down
+		probe = ks.NewProbe()
+		loops loopTimes
+		rules judge
+		end   ending
 	)
 	timer := time.NewTimer(calmStep)
 	defer timer.Stop()
@@ -78,12 +80,18 @@ func (w *Watchdog) Run(host Host, ks *keyspace.Keyspace, cfg *config.Config, log
 		limit := max(time.Duration(min(nodeTimeout.Load(), 1<<40))*time.Millisecond, minLimit)
 		s := sample{probe.Sample(step), loops.longest(host.LoopSteps(), step), host.LongScript(), w.fileIO.Load() > 0}
 		why := rules.next(s, step, limit)
-		w.report(why, host, log)
-		if ending += step; why == "" || !host.Ending() {
-			ending = 0
-		} else if ending.Seconds() > float64(shutdownTimeout.Load()) {
-			abandon(why, host, log)
-			return
+		w.report(why, &s, host, log)
+		if why == "" || !host.Ending() {
+			end = ending{}
+		} else {
+			saveDue, working := host.SaveDue() || s.fileIO, s.working()
+			if saveDue && working && end.stalled == 0 {
+				log.Warning("The shutdown waits for a command, save or load that is still working.")
+			}
+			if end.overdue(saveDue, working, step, time.Duration(shutdownTimeout.Load())*time.Second) {
+				abandon(why, saveDue, host, log)
+				return
+			}
 		}
 		if step = calmStep; s.longest() > 0 {
 			step = min(step, limit/samplesPerLimit)
@@ -91,7 +99,7 @@ func (w *Watchdog) Run(host Host, ks *keyspace.Keyspace, cfg *config.Config, log
 	}
 }
 
-func (w *Watchdog) report(why string, host Host, log *redislog.Logger) {
+func (w *Watchdog) report(why string, s *sample, host Host, log *redislog.Logger) {
 	if why == w.Stall() {
 		return
 	}
@@ -101,7 +109,11 @@ func (w *Watchdog) report(why string, host Host, log *redislog.Logger) {
 		log.Warning("The node executes commands again.")
 		return
 	}
-	log.Warning("The node cannot execute commands: %s. If this persists, restart it and report the following goroutine stacks.", why)
+	advice := "If this persists, restart it and report the following goroutine stacks."
+	if s.working() {
+		advice = "A command, save or load is still working. The following goroutine stacks show which."
+	}
+	log.Warning("The node cannot execute commands: %s. %s", why, advice)
 	var stacks strings.Builder
 	_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1) // a Builder does not fail
 	for line := range strings.Lines(stacks.String()) {
@@ -113,8 +125,12 @@ func (w *Watchdog) report(why string, host Host, log *redislog.Logger) {
 
 // abandon ends a node whose shutdown waits for a lock. Every acknowledged write is in the
 // replication stream, from which the AOF is written without those locks.
-func abandon(why string, host Host, log *redislog.Logger) {
-	log.Warning("The shutdown is blocked because %s. Exiting without saving an RDB file.", why)
+func abandon(why string, saveDue bool, host Host, log *redislog.Logger) {
+	verdict := "No final save is due. Exiting now."
+	if saveDue {
+		verdict = "No command, save or load is working. Exiting without saving an RDB file."
+	}
+	log.Warning("The shutdown is blocked because %s. %s", why, verdict)
 	flushed := make(chan struct{})
 	go func() {
 		host.FlushAOF()
