@@ -29,7 +29,6 @@ var readInTime = map[string]string{
 	"replica-announce-ip":   "at every connection to the primary",
 	"replica-announce-port": "at every connection to the primary",
 	"repl-diskless-load":    "by every full resynchronization",
-	"shutdown-timeout":      "at every shutdown",
 	"replica-announced":     "by INFO",
 	"replica-priority":      "by INFO",
 }
