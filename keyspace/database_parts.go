@@ -41,14 +41,14 @@ const (
 	groupBytes  = int64(unsafe.Sizeof(partGroup{}))
 )
 
-// newDatabaseLocked creates a database, which counts as used memory until it is retired. ks.mu is held.
+// newDatabaseLocked creates a database. ks.mu is held.
 func (ks *Keyspace) newDatabaseLocked(index int) *database {
 	d := &database{ks: ks, index: index}
 	if index != 0 {
-		d.chargeLocked(sparseBytes)
+		d.fixed.Add(sparseBytes)
 		return d
 	}
-	d.chargeLocked(denseBytes)
+	d.fixed.Add(denseBytes)
 	d.dense = new([slots.Count]Part)
 	for i := range shards {
 		d.addShardLocked(i, arena.New(ks.pool))
@@ -57,13 +57,6 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 		d.dense[i].init(d, slots.Slot(i))
 	}
 	return d
-}
-
-func (d *database) chargeLocked(n int64) {
-	if !d.retired {
-		d.fixed.Add(n)
-		d.ks.fixed.Add(n)
-	}
 }
 
 func (d *database) addShardLocked(i int, a *arena.Arena) *shard {
@@ -94,14 +87,14 @@ func (d *database) sparsePart(s slots.Slot) *Part {
 	sh := d.shard(s)
 	if sh == nil {
 		sh = d.addShardLocked(int(s%shards), arena.NewSmall(d.ks.pool))
-		d.chargeLocked(shardBytes)
+		d.fixed.Add(shardBytes)
 	}
 	g, first := new(partGroup), s-s/shards%groupParts*shards
 	for i := range g {
 		g[i].init(d, first+slots.Slot(i)*shards)
 	}
 	sh.groups[s/shards/groupParts].Store(g)
-	d.chargeLocked(groupBytes)
+	d.fixed.Add(groupBytes)
 	return &g[s/shards%groupParts]
 }
 

@@ -31,13 +31,13 @@ func TestDatabasesWithFewKeysAreCheap(t *testing.T) {
 			}
 		}
 		m := ks.Memory()
-		actual, counted := (liveHeap()-heap+m.HeldBytes)/databases, (m.Used()-empty)/databases
+		actual, counted := (liveHeap()-heap+m.HeldBytes)/databases, (m.Used()+m.PartitionBytes-empty)/databases
 		t.Logf("%d keys: %d bytes per database, of which %d are counted", keys, actual, counted)
 		require.Less(t, actual, most)
 		require.Less(t, counted, most)
 		require.Equal(t, m.Used(), ks.UsedMemory())
 		ks.requireEmpty(t)
-		require.Equal(t, fixedBytes, ks.UsedMemory())
+		require.Equal(t, fixedBytes, ks.UsedMemory()+ks.Memory().PartitionBytes)
 	}
 }
 
@@ -80,5 +80,5 @@ func TestFlushFreesASparseDatabase(t *testing.T) {
 	ks.putBytes(t, 1, "key", nil)
 	ks.writer(2, "missing", func(*Part, uint64, []byte) {})
 	ks.requireEmpty(t)
-	require.Equal(t, fixedBytes, ks.UsedMemory())
+	require.Equal(t, fixedBytes, ks.UsedMemory()+ks.Memory().PartitionBytes)
 }

@@ -43,7 +43,6 @@ type Keyspace struct {
 	mu     sync.Mutex
 	staged []*Staged // what is being loaded, guarded by mu
 
-	fixed       atomic.Int64 // bytes of locks, partitions and books
 	waitedKeys  atomic.Int64 // keys that somebody waits for
 	removalKeys atomic.Int64 // keys whose removal somebody waits for
 	house       housekeeper
@@ -65,8 +64,7 @@ type database struct {
 	dense   *[slots.Count]Part // nil: the database is sparse
 	shards  [shards]atomic.Pointer[shard]
 	created atomic.Uint64 // a bit for each shard that exists
-	fixed   atomic.Int64  // its share of ks.fixed
-	retired bool          // it has no such share any more; guarded by ks.mu
+	fixed   atomic.Int64  // see MemoryStats.PartitionBytes
 
 	nonEmpty slotBits // slots with keys
 	volatile slotBits // slots with keys that have a time to live
@@ -94,7 +92,6 @@ func New(o Options) (*Keyspace, error) {
 		dbs:    make([]atomic.Pointer[database], o.Databases),
 		pool:   arena.NewPool(arena.PoolOptions{Limit: o.Limit, Poison: o.Poison}),
 	}
-	ks.fixed.Store(fixedBytes)
 	ks.gate.init()
 	ks.house.init(ks)
 	return ks, nil

@@ -14,10 +14,16 @@ type MemoryStats struct {
 	HeldBytes     int64 // pages and large blocks in use, with the free blocks in them
 	SpareBytes    int64 // kept for reuse, not given back yet
 	ReservedBytes int64 // address space
+
+	// PartitionBytes is the part of FixedBytes that belongs to databases. It is not in Used: a
+	// lookup may create partitions, and eviction cannot free them.
+	PartitionBytes int64
 }
 
 // Used is the logical total: what INFO calls used_memory of the data set.
-func (m MemoryStats) Used() int64 { return m.EntryBytes + m.TableBytes + m.FixedBytes }
+func (m MemoryStats) Used() int64 {
+	return m.EntryBytes + m.TableBytes + m.FixedBytes - m.PartitionBytes
+}
 
 const fixedBytes = int64(unsafe.Sizeof(lockTable{}))
 
@@ -26,7 +32,7 @@ const fixedBytes = int64(unsafe.Sizeof(lockTable{}))
 func (ks *Keyspace) Memory() MemoryStats {
 	m := MemoryStats{FixedBytes: fixedBytes}
 	ks.eachDB(func(d *database) {
-		m.FixedBytes += d.fixed.Load()
+		m.PartitionBytes += d.fixed.Load()
 		for _, sh := range d.allShards() {
 			s := sh.arena.Stats()
 			m.EntryBytes += s.Entries
@@ -34,6 +40,7 @@ func (ks *Keyspace) Memory() MemoryStats {
 			m.Keys += sh.keys.Load()
 		}
 	})
+	m.FixedBytes += m.PartitionBytes
 	s := ks.pool.Stats()
 	m.HeldBytes, m.SpareBytes, m.ReservedBytes = s.Used, s.Spare, s.Reserved
 	return m
@@ -75,10 +82,6 @@ func (d *database) keepSum() {
 
 // retire takes a database out of the books: it is on its way back.
 func (d *database) retire() {
-	d.ks.mu.Lock()
-	d.ks.fixed.Add(-d.fixed.Load())
-	d.retired = true
-	d.ks.mu.Unlock()
 	for _, sh := range d.allShards() {
 		sh.arena.Retire()
 		sh.space.LeaveKept()
@@ -89,7 +92,7 @@ func (d *database) retire() {
 // be asked before every command.
 func (ks *Keyspace) UsedMemory() int64 {
 	if ks.pool.Summing() {
-		return ks.pool.Sum() + ks.fixed.Load()
+		return ks.pool.Sum() + fixedBytes
 	}
 	return ks.Memory().Used()
 }

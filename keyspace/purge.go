@@ -12,7 +12,8 @@ func (ks *Keyspace) MemoryOf(db int) (m MemoryStats) {
 	if d == nil {
 		return m
 	}
-	m.FixedBytes = d.fixed.Load()
+	m.PartitionBytes = d.fixed.Load()
+	m.FixedBytes = m.PartitionBytes
 	for _, sh := range d.allShards() {
 		s := sh.arena.Stats()
 		m.EntryBytes += s.Entries

@@ -102,11 +102,6 @@ func TestInstall(t *testing.T) {
 	}
 	require.Zero(t, ks.DBSize(0)+ks.DBSize(1)+ks.DBSize(2)+ks.DBSize(3))
 	ks.FlushAll(false)
-	for db := range ks.Databases() { // those that were used remain, empty
-		if d := ks.dbs[db].Load(); d != nil {
-			empty += d.fixed.Load()
-		}
-	}
 	ks.Collect()
 	require.Equal(t, empty, ks.UsedMemory())
 }

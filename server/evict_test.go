@@ -42,6 +42,41 @@ func TestEvictionTime(t *testing.T) {
 	require.Greater(t, evictionTime(100), 24*time.Hour)
 }
 
+func TestEmptyPartitionsTakeNoRoomFromKeys(t *testing.T) {
+	t.Parallel()
+	c := startNode(t, false, "--maxmemory-policy", "allkeys-lru").dial()
+	inEachDatabase := func(name string, args ...string) {
+		for db := range 16 {
+			c.do("SELECT", strconv.Itoa(db))
+			for i := range 20 {
+				for j := range 50 {
+					c.send(append([]string{name, fmt.Sprint(i, ".", j)}, args...)...)
+				}
+				for range 50 {
+					require.NotEqual(t, oomReply, c.read())
+				}
+			}
+		}
+	}
+	c.do("SELECT", "1")
+	c.do("SET", "kept", "v")
+	limit := c.limitTo(1 << 20)
+	inEachDatabase("GET")
+	c.do("SELECT", "0")
+	for db := 2; db < 16; db++ { // each swap leaves an array of partitions in another database
+		c.do("SWAPDB", "0", strconv.Itoa(db))
+		c.do("FLUSHDB")
+		c.do("GET", "missing")
+	}
+	require.Zero(t, c.field("stats", "evicted_keys"))
+	require.Less(t, c.field("memory", "used_memory"), limit)
+	require.Greater(t, c.field("memory", "mem_partitions"), int64(15<<20))
+
+	inEachDatabase("SET", strings.Repeat("v", 200))
+	require.Positive(t, c.field("stats", "evicted_keys"))
+	require.NotEqual(t, ":0", c.do("DBSIZE"))
+}
+
 // TestPolicies: with each policy new keys take the place of those that it names;
 // when there are none, writes are refused, and reads and deletions are not.
 func TestPolicies(t *testing.T) {

@@ -49,6 +49,7 @@ var onlyHere = map[string]string{
 	"mem_arena_spare":     "pages kept for reuse",
 	"mem_arena_reserved":  "address space",
 	"mem_tables":          "tables that find the keys",
+	"mem_partitions":      "partitions of databases, which used_memory leaves out",
 	"go_heap_objects":     "the Go heap stands beside used_memory",
 	"go_memory_mapped":    "the same",
 	"commands_set_aside":  "waits for slot locks",

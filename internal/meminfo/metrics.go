@@ -58,6 +58,7 @@ var Metrics = []metrics.Item[*Usage]{
 	memoryBytes("mem_arena_spare", func(m *Usage) int64 { return m.SpareBytes }).As("mem_arena_spare_bytes"),
 	memoryBytes("mem_arena_reserved", func(m *Usage) int64 { return m.ReservedBytes }).As("mem_arena_reserved_bytes"),
 	memoryBytes("mem_tables", func(m *Usage) int64 { return m.TableBytes }).As("mem_tables_bytes"),
+	memoryBytes("mem_partitions", func(m *Usage) int64 { return m.PartitionBytes }).As("mem_partitions_bytes"),
 	memoryBytes("go_heap_objects", func(m *Usage) int64 { return m.GoObjects }).As("go_heap_objects_bytes"),
 	memoryBytes("go_memory_mapped", func(m *Usage) int64 { return m.GoMapped }).As("go_memory_mapped_bytes"),
 }
