@@ -174,6 +174,18 @@ func (c *Crowd[C, O]) Clients(to []C) []C {
 	return to
 }
 
+// All reports whether f holds for every client that is in the crowd now. f must not use the crowd.
+func (c *Crowd[C, O]) All(f func(C) bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i := range c.subs {
+		if !f(c.subs[i].client) {
+			return false
+		}
+	}
+	return true
+}
+
 // manyCrowds is the number of outlets of one topic above which they are looked up instead of searched: where every
 // connection is an outlet of its own, a channel may have thousands.
 const manyCrowds = 16

@@ -95,12 +95,15 @@ func (w *worker) tellMonitors(c *conn, spec *command.Spec, args [][]byte) {
 // feedMonitors shows a command to the monitors, whatever its flags.
 func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 	list := w.s.obs.monitors.list.Load()
-	if list == nil {
+	if list == nil || !slices.ContainsFunc(*list, func(m *conn) bool { return !m.overflowed() }) {
 		return
 	}
 	line := w.monitorLine(c, command.Redact(spec, args))
 	for _, m := range *list {
 		if !w.selves().has(m) {
+			if !w.admitsPush(m, len(line)) {
+				continue
+			}
 			w.broadcast(m.outlet, func(yield func(*conn, []byte) bool) {
 				if m.s.obs.monitors.has(m) { // after RESET, the client would take the line for a reply
 					yield(m, line)

@@ -29,7 +29,7 @@ type outlet interface {
 
 // push brings a message to a client. The worker may hold slot locks.
 func (w *worker) push(c *conn, data []byte) {
-	if w.pushing += len(data); w.pushing > outlimit.SocketBytes && !c.fitsMessages(w.excess.Add(c, len(data)), w.classOf(c)) {
+	if !w.admitsPush(c, len(data)) {
 		return
 	}
 	switch {
@@ -41,6 +41,12 @@ func (w *worker) push(c *conn, data []byte) {
 		return
 	}
 	w.leave(c.outlet, letter{kind: letterPush, c: c, data: data})
+}
+
+// admitsPush counts a message of n bytes against the client's limits, and reports whether it may be sent.
+func (w *worker) admitsPush(c *conn, n int) bool {
+	w.pushing += n
+	return w.pushing <= outlimit.SocketBytes || c.fitsMessages(w.excess.Add(c, n), w.classOf(c))
 }
 
 // selves are the clients that get messages with their replies: the one whose

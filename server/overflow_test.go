@@ -191,6 +191,25 @@ func TestLimitsBoundTheMessagesOfOneCommand(t *testing.T) {
 	}, "--client-output-buffer-limit", "pubsub 2mb 0 0")
 }
 
+// Each script produces 400 MiB of messages.
+func TestMessagesForACutOffClientAreNotEncoded(t *testing.T) {
+	onEachPath(t, func(t *testing.T, n *testNode) {
+		c, monitor := n.dial(), n.dial()
+		c.do("HELLO", "3")
+		c.do("SUBSCRIBE", "news")
+		require.Less(t, allocatedBy(func() {
+			c.send("EVAL", "for i = 1, 400 do redis.call('PUBLISH', 'news', ARGV[1]) end", "0", mebibyte)
+			c.requireCutOff("own subscription")
+		}), uint64(48))
+
+		monitor.do("MONITOR")
+		require.Less(t, allocatedBy(func() {
+			n.dial().do("EVAL", "for i = 1, 400 do redis.call('EXISTS', ARGV[1]) end", "0", mebibyte)
+		}), uint64(128))
+		monitor.requireCutOff("MONITOR")
+	}, "--client-output-buffer-limit", "normal 2mb 0 0 pubsub 2mb 0 0")
+}
+
 func TestPushesToTheOwnClientAreBounded(t *testing.T) {
 	n := startNode(t, false, "--client-output-buffer-limit", "normal 2mb 0 0")
 	w, c := n.s.newWorker("test", nil), &conn{s: n.s, outlet: new(stream)}

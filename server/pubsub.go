@@ -252,15 +252,15 @@ func (d *desk) hand(yield func(c *conn, data []byte) bool, now bool) {
 		r := &d.runs[i]
 		var pushes []byte
 		for _, c := range d.clients[r.first:r.last] {
-			data := r.data
-			if c.Proto > 2 {
+			data, skip := r.data, r.postings[0].except.has(c) || c.overflowed()
+			if c.Proto > 2 && !skip {
 				if pushes == nil {
 					pushes = d.asPushes(r.postings, r.data)
 				}
 				data = pushes
 			}
 			switch c.pieces--; {
-			case r.postings[0].except.has(c):
+			case skip:
 			case now && c.pieces == 0:
 				d.l.sendNow(c, data)
 			default:
@@ -339,6 +339,9 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 				got[i] = nil
 				continue
 			}
+			if self.overflowed() {
+				continue
+			}
 			own := appendMessage(nil, to, channel, text)
 			if self.Proto > 2 {
 				own[0] = '>'
@@ -346,6 +349,7 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 			w.push(self, own)
 		}
 		switch d := to.Outlet; {
+		case got != selves{} && to.All(got.has): // nobody else is left to get it
 		case w.postpones():
 			w.postpone(to, channel, text, got)
 		case !d.put(to, channel, text, got):
