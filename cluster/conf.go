@@ -29,6 +29,7 @@ import (
 //	node-former-slots slots,... that the shard no longer owns, and of which a data file may have keys
 //	node-lease     for how many ms the answers of this node may give others a lease
 //	node-foreign   1: this replica may still have the data of another shard
+//	node-unsaved   1: the AOF of this primary lacks data that it has taken over
 //	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
 //	node-incoming  slots,... that have keys which are not the node's: they come in (move.go) or are being deleted
 //	node-trial     id: this node claims slots of those on trial, which that one gave
@@ -48,6 +49,7 @@ const (
 	varLease   = "node-lease"
 	varPast    = "node-past"
 	varForeign = "node-foreign"
+	varUnsaved = "node-unsaved"
 	varStale   = "node-stale"
 
 	varIncoming = "node-incoming"
@@ -89,7 +91,7 @@ func (m *Machine) conf() []byte {
 	for _, flag := range []struct {
 		name string
 		on   bool
-	}{{varWants, m.self.rec.WantsReplica}, {varForeign, m.foreign}, {varStale, m.stale}} {
+	}{{varWants, m.self.rec.WantsReplica}, {varForeign, m.foreign}, {varStale, m.stale}, {varUnsaved, m.files.unsaved}} {
 		if flag.on {
 			b = fmt.Appendf(b, " %s 1", flag.name)
 		}
@@ -380,7 +382,7 @@ func (m *Machine) restore(s *Saved) {
 	if m.self.rec.Shard == "" {
 		m.self.rec.Shard = randomID(m.rand)
 	}
-	m.comeback.on = m.self.voter() && (m.hasReplica(m.self) || m.self.rec.sync.on())
+	m.comeback.on = m.self.voter() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved)
 	m.logf(LogNotice, "Node configuration loaded, I'm %s", m.self.id)
 }
 

@@ -104,6 +104,8 @@ func (s *Saved) parseVars(words []string) error {
 			s.Wants = value == "1"
 		case name == varForeign:
 			s.Foreign = value == "1"
+		case name == varUnsaved:
+			s.files.unsaved = value == "1"
 		case name == varStale:
 			s.Stale = value == "1"
 		case name == varIncoming:

@@ -72,5 +72,6 @@ func (m *Machine) SetData(d Data) {
 		m.noteHistory(d.Next)
 	}
 	m.trackValidity()
+	m.trackUnsaved()
 	m.self.pulse.offset.Store(d.Offset)
 }

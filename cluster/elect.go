@@ -354,6 +354,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.inheritOpenSlots(p)
 	m.self.rec.Primary = ""
 	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
+	m.trackUnsaved()
 	m.inheritSet(p, epoch)
 	m.wantReplica(true)
 	stray := p.rec.Incoming // keys that came in for slots that are not the primary's,

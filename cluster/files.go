@@ -19,7 +19,8 @@ import (
 //     saw them (noteHistory, laterData).
 //  3. Slots. A primary keeps loaded or inherited keys only for slots that it owns or imports (ReconcileLoaded,
 //     ReconcileInherited).
-//  4. Durability. While a node's AOF lacks data that it has replicated, it lets no other copy go (Data.Unsaved).
+//  4. Durability. While a node's AOF lacks data that it has replicated, it lets no other copy go (Data.Unsaved,
+//     awaitsPredecessor).
 
 const (
 	// maxPast bounds the histories of the present shard that a node remembers. Released versions read no more.
@@ -30,8 +31,9 @@ const (
 
 // provenance is what a node remembers in order to judge its data files.
 type provenance struct {
-	former []formerHistory // the oldest first
-	slots  slots.Set       // that its shard has owned or received: a file may have their keys
+	former  []formerHistory // the oldest first
+	slots   slots.Set       // that its shard has owned or received: a file may have their keys
+	unsaved bool            // this primary was promoted with Data.Unsaved, and its AOF is not complete yet
 
 	replicated bool // the stream of a primary has reached this incarnation; not saved
 }
@@ -100,6 +102,33 @@ func (m *Machine) adoptShardData(d *Data) {
 	if last := lastOf(m.files.former, 1); len(last) == 1 && slices.Contains([]uint32{d.History, d.Next, d.Previous}, last[0].id) {
 		m.restoreHistories(last[0].shard)
 	}
+}
+
+// trackUnsaved saves whether a restart would leave this primary without the data that it has taken over.
+func (m *Machine) trackUnsaved() {
+	if unsaved := m.self.primary() && m.data.Unsaved; unsaved != m.files.unsaved && !m.comeback.on {
+		m.files.unsaved = unsaved
+		m.save(true)
+	}
+}
+
+// awaitsPredecessor reports whether restart recovery in an asynchronous shard has to wait for the primary that this
+// node replaced. It would otherwise serve an incomplete AOF, and overwrite what may be the only copy. best is the
+// replica with the newest data, or nil.
+func (m *Machine) awaitsPredecessor(best *node) bool {
+	p := m.nodes[m.self.rec.fence.replaced]
+	if !m.files.unsaved || m.self.rec.sync.on() || p == nil || p.rec.Shard != m.self.rec.Shard || m.reportsData(p) {
+		return false
+	}
+	if best != nil && m.stage(best.history) >= max(len(m.past)-1, 1) { // that of this node, or of its predecessor
+		return false
+	}
+	if !m.comeback.warned {
+		m.comeback.warned = true
+		m.logf(LogWarning, "This node restarted before its AOF had the data that it took over. Waiting for its former master %s: "+
+			"bring it back, or accept the loss with CLUSTER FORGET", m.describe(p.id))
+	}
+	return true
 }
 
 // shardPrimary is this node or its primary; nil if that is unknown.

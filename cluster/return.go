@@ -17,6 +17,7 @@ type comeback struct {
 	asked time.Duration // when it was last
 
 	waitsFor string // see inSync
+	warned   bool   // see awaitsPredecessor
 }
 
 // comebackWait bounds the wait for replicas that say nothing.
@@ -40,6 +41,10 @@ func (m *Machine) tickComeback() {
 	best, unknown, loading := m.richest()
 	if m.self.rec.sync.on() {
 		best = m.newestCopy()
+	}
+	if m.awaitsPredecessor(best) {
+		b.until = 0
+		return
 	}
 	if b.until == 0 || loading || m.leaseEnds() <= m.now { // without a majority's answers it may be this node that is cut off
 		b.until = m.now + m.cfg.comebackWait()

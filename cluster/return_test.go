@@ -124,3 +124,27 @@ func TestReturnReplicaGoes(t *testing.T) {
 		}
 	}
 }
+
+// A replica is elected while its AOF has no base, and restarts empty. Only the old primary has the data, however late it is.
+func TestReturnWithoutABaseWaitsForThePredecessor(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		h := newHandoverShard(t)
+		old, heir := h.primary, h.replica
+		heir.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Unsaved: true})
+		h.crash(old.i)
+		h.expectServes(heir)
+		h.crash(heir.i)
+		heir.kept = Data{History: 9, Next: 9}
+		h.start(heir.i)
+		h.run(time.Minute)
+		require.Nil(t, h.primaryOf(0), "the shard is served without its data")
+		if returns {
+			old.kept = Data{History: 7, Next: 7, Offset: 100, Synced: true}
+			h.start(old.i)
+			h.expectServes(old)
+		} else {
+			h.call(heir, func(m *Machine) { h.must(m.Forget(h.now, old.id())) })
+			h.expectServes(heir)
+		}
+	}
+}
