@@ -33,3 +33,18 @@ func TestAOFWriterSleepsDuringRecoveryRewrite(t *testing.T) {
 	resume()
 	n.eventually(func() bool { return !n.refuses.Load() && n.HoldsReplies() })
 }
+
+// With appendfsync always, replies wait for an fsync again after a failure. No write may be needed to cause it.
+func TestRepliesLeaveAfterRecovery(t *testing.T) {
+	t.Parallel()
+	for _, failure := range []string{"write", "fsync"} {
+		fs := stallfs.New()
+		n := startNode(t, fs, t.TempDir(), "appendfsync", "always")
+		point := map[string]*stallfs.Point{"write": &fs.Writes, "fsync": &fs.Syncs}[failure]
+		point.Fails.Store(true)
+		offset := n.write(set("a"))
+		n.eventually(n.refuses.Load)
+		point.Fails.Store(false)
+		n.eventually(func() bool { return !n.refuses.Load() && n.HoldsReplies() && n.ClearedOffset() >= offset })
+	}
+}

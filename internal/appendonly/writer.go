@@ -381,6 +381,7 @@ func (w *Writer) recover() {
 	w.a.log.Warning("AOF write error looks solved, Redis can write again.")
 	w.a.host.RefuseWrites(nil)
 	w.judge()
+	w.ring() // with appendfsync always, replies now wait for the next sync
 }
 
 // settle is for a file that counts from now on, or does not.
