@@ -147,10 +147,10 @@ func (f *follower) syncDirectly(wire *replication.Wire, in *payloadReader, a rep
 // tells at the end whether it is all.
 func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.Answer, from string, whole func() error) error {
 	l := f.link
+	base := l.aof.Receive(f.ctx)
+	defer base.End() // before the first acknowledgement, but clients need not wait for it
 	defer loading.End()
 	defer context.AfterFunc(f.ctx, func() { loading.Cancel(ErrHalted) })()
-	base := l.aof.Receive(f.ctx)
-	defer base.End() // before the first acknowledgement
 	if from == "disk" && !f.giveUpData() {
 		return ErrHalted
 	}
