@@ -152,7 +152,13 @@ func (u *upgrade) check() {
 	for _, s := range u.shards {
 		role := "slave " + nodeID(t, s.primary)
 		for _, n := range u.nodes {
-			await(t, n.Addr+" to see a "+role, func() bool { return strings.Contains(do(t, n, "CLUSTER", "NODES").Str, role) })
+			await(t, n.Addr+" to see a "+role, func() bool {
+				v, err := n.Do("CLUSTER", "NODES")
+				if err != nil { // a former primary may need a full resynchronization
+					require.ErrorContains(t, err, "LOADING")
+				}
+				return strings.Contains(v.Str, role)
+			})
 		}
 		await(t, "replication to "+s.replica.Addr, func() bool { return info(t, s.replica, "master_link_status") == "up" })
 		if u.synchronous {
