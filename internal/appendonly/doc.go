@@ -4,7 +4,8 @@
 //
 // The Writer is one more reader of the replication stream, so the file gets what replicas get. A reply may leave
 // when ClearedOffset has reached the stream offset at which it was produced. A fresh writer has no base file yet:
-// what it writes does not count, and replies do not wait for it.
+// what it writes does not count, and replies do not wait for it. On a promoted replica with appendfsync always,
+// writes wait for that base instead (Throttle).
 //
 // Where to start:
 //
