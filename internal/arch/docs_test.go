@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +28,7 @@ const readmeLimit = 8000 // bytes
 // page is a parsed Markdown file.
 type page struct {
 	links   []string // destinations of links and images
+	code    []string // contents of code spans
 	anchors map[string]bool
 }
 
@@ -42,6 +44,10 @@ func parsePage(source []byte) page {
 			p.links = append(p.links, string(n.Destination))
 		case *ast.Image:
 			p.links = append(p.links, string(n.Destination))
+		case *ast.CodeSpan:
+			if t, ok := n.FirstChild().(*ast.Text); ok {
+				p.code = append(p.code, string(t.Value(source)))
+			}
 		case *ast.Heading:
 			base := anchor(n, source)
 			name := base
@@ -127,6 +133,35 @@ func resolves(root fs.FS, pages map[string]page, from, link string) bool {
 	return u.Fragment == "" || pages[target].anchors[u.Fragment]
 }
 
+// relativePath matches a path or glob pattern with at least one directory.
+var relativePath = regexp.MustCompile(`^[\w.-]+(/[\w.*-]+)+$`)
+
+// missingPaths lists the code spans that name a source path that does not exist. A source path is a Go file, or
+// anything below a directory of the module's root.
+func missingPaths(root fs.FS, pages map[string]page) []string {
+	var missing []string
+	for _, name := range slices.Sorted(maps.Keys(pages)) {
+		for _, code := range pages[name].code {
+			top, _, _ := strings.Cut(code, "/")
+			if !relativePath.MatchString(code) || top == "dist" || top == "bin" { // both hold build output
+				continue
+			}
+			if _, err := fs.Stat(root, top); err != nil && path.Ext(code) != ".go" {
+				continue
+			}
+			matches, _ := fs.Glob(root, code) // relativePath admits no malformed pattern
+			// Tests often stay behind when code moves, so they match only a pattern that asks for tests.
+			if !strings.HasSuffix(code, "_test.go") {
+				matches = slices.DeleteFunc(matches, func(m string) bool { return strings.HasSuffix(m, "_test.go") })
+			}
+			if len(matches) == 0 {
+				missing = append(missing, name+": "+code)
+			}
+		}
+	}
+	return missing
+}
+
 // unlistedPages lists the pages under docs/ that their index does not link to. The index is
 // ARCHITECTURE.md for docs/internals/, and the README for all others.
 func unlistedPages(pages map[string]page) []string {
@@ -152,6 +187,21 @@ func moduleFS(t *testing.T) fs.FS {
 func TestDocsLinksResolve(t *testing.T) {
 	root := moduleFS(t)
 	require.Empty(t, brokenLinks(root, readPages(t, root)))
+}
+
+func TestDocsSourcePathsExist(t *testing.T) {
+	root := moduleFS(t)
+	require.Empty(t, missingPaths(root, readPages(t, root)))
+}
+
+func TestDocsPathCheckFindsFaults(t *testing.T) {
+	root := fstest.MapFS{
+		"README.md":   {Data: []byte("`a/b.go` `a/b*.go` `a/c_test.go` `crypto/tls` `dist/x` `doc.go` `a/gone` `gone/b.go` `a/c*.go`\n")},
+		"a/b.go":      {},
+		"a/c_test.go": {},
+		"dist/y":      {},
+	}
+	require.Equal(t, []string{"README.md: a/gone", "README.md: gone/b.go", "README.md: a/c*.go"}, missingPaths(root, readPages(t, root)))
 }
 
 func TestDocsAreListed(t *testing.T) {
