@@ -74,9 +74,11 @@ func TestNoVoteAfterStartOnReadOnlyDisk(t *testing.T) {
 	replica.meet(nodes[0])
 	eventually(t, "the cluster to be known", func() bool { return replica.ok(4) })
 	require.NoError(t, replica.Do(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, nodes[0].id(), true) }))
-	eventually(t, "the replica to be known", func() bool {
-		return strings.Contains(string(nodes[1].View().AppendNodes(nil, cluster.Entrance{})), "slave "+nodes[0].id())
-	})
+	for _, voter := range nodes[1:] { // a node that cannot save does not tell the other voter
+		eventually(t, "the replica to be known", func() bool {
+			return strings.Contains(string(voter.View().AppendNodes(nil, cluster.Entrance{})), "slave "+nodes[0].id())
+		})
+	}
 	nodes[1].Close()
 	disks[1].Fail("", syscall.EROFS, vfs.Always)
 	nodes[1].start()
