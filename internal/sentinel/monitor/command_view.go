@@ -34,7 +34,7 @@ func flagsOf(in *instance) string {
 		{"s_down", in.sdown()},
 		{"o_down", primary && g.odownSince != 0},
 		{in.role.String(), true},
-		{"disconnected", !in.link.commands.up() || in.role != roleSentinel && !in.link.subscription.up()},
+		{"disconnected", in.disconnected()},
 		{"master_down", in.seesDown},
 		{"failover_in_progress", primary && failing},
 		{"promoted", in == g.failover.promoted},

@@ -9,11 +9,6 @@ import "clusternode/resp"
 // acknowledge only once a second.
 func handoverTimeout(g *group) Millis { return min(max(g.downAfter, 3000), 10_000) }
 
-// handingOver reports whether the primary may be pausing writes for this sentinel.
-func (g *group) handingOver() bool {
-	return g.failover.kind == coordinated && g.failover.state == promoting
-}
-
 func (m *Machine) requestHandover(g *group) {
 	target, epoch := g.failover.promoted, g.failover.epoch
 	m.event(Notice, "+failover-state-send-slaveof-noone", target)

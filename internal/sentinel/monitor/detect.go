@@ -8,7 +8,7 @@ import (
 
 func (m *Machine) sendPing(in *instance) {
 	l := in.link
-	if !m.begin(&l.ping, l, m.pingPeriod(in.group)) {
+	if !m.begin(&l.ping, &l.commands, m.pingPeriod(in.group)) {
 		return
 	}
 	if l.silentSince == 0 {
@@ -67,7 +67,7 @@ func (m *Machine) checkSubjectivelyDown(in *instance) {
 	g := in.group
 	down := in.link.silentSince != 0 && m.due(in.link.silentSince+g.downAfter)
 	if in.role == rolePrimary {
-		down = down || in.reportedRole == roleReplica && m.due(in.roleSince+g.downAfter+2*m.timers.info) ||
+		down = down || in.reportedRole == roleReplica && g.failover.state != reconfiguring && m.due(in.roleSince+g.downAfter+2*m.timers.info) ||
 			g.rebootedAt != 0 && m.due(g.rebootedAt+g.rebootDownAfter)
 	}
 	switch {
@@ -79,6 +79,7 @@ func (m *Machine) checkSubjectivelyDown(in *instance) {
 	default:
 		in.sdownSince, in.recoveredAt, in.scriptKillSent = 0, m.now, false
 		m.event(Warning, "-sdown", in)
+		in.info.soon() // It may be a replaced primary that accepts writes.
 	}
 	if in.role == rolePrimary {
 		for _, s := range g.sentinels {
@@ -131,7 +132,7 @@ func (m *Machine) askSentinels(g *group) {
 		if candidate != "*" && s.ask.epoch != epoch {
 			s.ask.soon()
 		}
-		if !m.begin(&s.ask.request, s.link, backoff(&s.ask.request, since, m.timers.ask)) {
+		if !m.begin(&s.ask.request, &s.link.commands, backoff(&s.ask.request, since, m.timers.ask)) {
 			continue
 		}
 		if candidate != "*" {

@@ -12,5 +12,6 @@
 // A link holds the connections to an instance; all groups share one link to each sentinel.
 //
 // Start reading at machine.go. detect.go, elect.go and failover.go follow a failover in order, and repair.go
-// reconfigures the instances that missed it.
+// reconfigures the instances that missed it. data.go decides whether a replica has the primary's data, and demote.go
+// stops a replaced primary from accepting writes.
 package monitor

@@ -32,6 +32,7 @@ type failover struct {
 	promoted   *instance
 	selected   report // of the promoted replica, when it was selected
 	abortSent  bool   // FAILOVER ABORT, in a coordinated failover
+	demoted    bool   // the old primary was told to replicate the new one
 }
 
 // reconfState is a replica's progress towards the promoted replica.
@@ -96,7 +97,7 @@ func (m *Machine) stepPromotion(g *group) {
 	f := &g.failover
 	r := f.promoted
 	switch {
-	case f.targetRestarted():
+	case f.targetRestarted(), r.report.role == roleReplica && m.wouldLoseData(r, f.kind):
 		m.abort(g, "-failover-abort-slave-timeout")
 		g.holdUntil = 0
 	case r.infoIsFresh() && r.report.role == rolePrimary:
@@ -105,6 +106,8 @@ func (m *Machine) stepPromotion(g *group) {
 		m.abort(g, "-failover-abort-slave-timeout")
 	case f.kind == automatic && !g.primary.sdown(), r.report.source != f.selected.source:
 		// The primary accepts writes again, or another leader has reconfigured the replica: do not repeat the command.
+	case r.report.loading:
+		// Only the end of the load shows which data it has.
 	case r.infoIsFresh() && m.responsive(r) && m.due(r.reconfSentAt+m.timers.ping):
 		// The command was refused, for example during loading, or lost with its connection.
 		m.reconfigure(r, "SLAVEOF", "NO", "ONE")
@@ -123,6 +126,10 @@ func (m *Machine) announcePromotion(g *group) {
 	}
 	m.event(Warning, "+failover-state-reconf-slaves", g.primary)
 	m.runReconfigScript(g, "leader", g.primary.addr, f.promoted.addr)
+	// Every write that the old primary still accepts will be lost, so it does not wait for its turn.
+	if f.kind != coordinated && !g.primary.sdown() {
+		m.demote(g.primary)
+	}
 	for in := range g.instances {
 		in.hello.soon()
 	}
@@ -133,7 +140,7 @@ func (m *Machine) stepReconfiguration(g *group) {
 	f := &g.failover
 	syncing, remaining := 0, 0
 	for _, r := range g.replicas {
-		if r == f.promoted {
+		if r == f.promoted || sameServer(r, f.promoted) {
 			continue
 		}
 		m.trackReconfiguration(r)
@@ -155,8 +162,7 @@ func (m *Machine) stepReconfiguration(g *group) {
 		return
 	}
 	for _, r := range g.replicas {
-		if syncing < g.parallelSyncs && r != f.promoted && r.reconf == reconfNone && !r.sdown() && r.link.commands.up() {
-			m.replicate(r, f.promoted)
+		if syncing < g.parallelSyncs && r != f.promoted && r.reconf == reconfNone && !r.sdown() && m.replicate(r, f.promoted) {
 			r.reconf = reconfSent
 			syncing++
 			m.event(Notice, "+slave-reconf-sent", r)
@@ -177,9 +183,7 @@ func (m *Machine) trackReconfiguration(r *instance) {
 	case r.reconf == reconfSent && m.due(r.reconfSentAt+m.timers.reconfTimeout):
 		r.reconf = reconfDone
 		m.event(Notice, "-slave-reconf-sent-timeout", r)
-		if r.link.commands.up() {
-			m.replicate(r, r.group.failover.promoted)
-		}
+		m.replicate(r, r.group.failover.promoted)
 	}
 }
 
@@ -187,15 +191,12 @@ func (m *Machine) endFailover(g *group, timedOut bool) {
 	f, old := g.failover, g.primary
 	m.event(Warning, "+failover-end", old)
 	for _, r := range g.replicas {
-		if timedOut && r != f.promoted && r.reconf == reconfNone && r.link.commands.up() {
-			m.replicate(r, f.promoted)
+		if timedOut && r != f.promoted && r.reconf == reconfNone && m.replicate(r, f.promoted) {
 			m.event(Notice, "+slave-reconf-sent-be", r)
 		}
 	}
 	m.switchPrimary(g, f.promoted.addr)
-	// Every write that the old primary still accepts will be lost, so it is not left to the slower repair.
-	if f.kind == forced && !timedOut && m.responsive(old) && m.responsive(f.promoted) {
-		m.replicate(old, f.promoted)
-		m.event(Notice, "+convert-to-slave", old)
+	if f.demoted {
+		m.event(Notice, "+convert-to-slave", old) // The event names a replica, which it is only now.
 	}
 }

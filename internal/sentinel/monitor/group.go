@@ -115,6 +115,7 @@ type instance struct {
 	info         request
 	infoText     string
 	infoAt       Millis // when the last reply arrived
+	infoConn     *conn  // on which it arrived
 	infoSerial   uint64 // the value of info.serial that the last reply answers
 	staleSerial  uint64 // replies up to this serial may predate a change
 	report       report
@@ -122,16 +123,19 @@ type instance struct {
 	roleSince    Millis
 	sourceSince  Millis // when the replica's primary last changed
 	listedHost   string // the replica's host in its primary's INFO
+	listedAt     Millis // when that INFO last listed it
+	heldOffset   int64  // the replica's offset before it restarted; 0 once it has synchronized again
 	reconf       reconfState
 	reconfSentAt Millis
 
 	// Sentinels.
-	helloAt    Millis
-	ask        question
-	answeredAt Millis
-	seesDown   bool
-	vote       vote
-	askedIn    uint64 // the epoch of the last vote request that it answered
+	helloAt     Millis
+	configEpoch uint64 // in its last hello message
+	ask         question
+	answeredAt  Millis
+	seesDown    bool
+	vote        vote
+	askedIn     uint64 // the epoch of the last vote request that it answered
 }
 
 func (in *instance) sdown() bool { return in.sdownSince != 0 }

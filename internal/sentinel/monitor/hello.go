@@ -54,17 +54,21 @@ func parseHello(payload string) (hello, error) {
 
 func (m *Machine) sendHello(in *instance) {
 	g := in.group
-	// PUBLISH would wait for the end of a write pause, and all later commands with it.
-	if in == g.primary && g.handingOver() || in.report.pausesWrites() || !m.begin(&in.hello, in.link, m.timers.publish) {
+	e := &in.link.publisher
+	if in.role == roleSentinel {
+		e = &in.link.commands
+	}
+	if !m.begin(&in.hello, e, m.timers.publish) {
 		return
 	}
 	primary := g.currentPrimary().addr
 	payload := strings.Join([]string{
-		cmp.Or(m.announceIP, in.link.commands.conn.localIP), formatInt(cmp.Or(m.announcePort, m.env.Port())), m.id, formatUint(m.epoch),
+		cmp.Or(m.announceIP, e.conn.localIP), formatInt(cmp.Or(m.announcePort, m.env.Port())), m.id, formatUint(m.epoch),
 		g.name, m.announced(primary), formatInt(primary.port), formatUint(g.configEpoch),
 	}, ",")
-	m.send(in, func(v resp.Value) {
+	m.sendOn(e.conn, in, func(v resp.Value) {
 		in.hello.done()
+		g.touch()
 		if !strings.HasPrefix(v.Str, "LOADING") {
 			m.warnOnError(in, "PUBLISH")(v)
 		}
@@ -86,7 +90,7 @@ func (m *Machine) Hello(payload string) {
 	if s == nil {
 		return
 	}
-	s.helloAt = m.now
+	s.helloAt, s.configEpoch = m.now, h.configEpoch
 	m.raiseEpoch(max(h.epoch, h.configEpoch))
 	if h.configEpoch <= g.configEpoch || !m.usable(h.primary) {
 		return

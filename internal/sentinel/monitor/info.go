@@ -30,12 +30,13 @@ func (m *Machine) infoPeriod(in *instance) Millis {
 }
 
 func (m *Machine) requestInfo(in *instance) {
-	if in.role == roleSentinel || !m.begin(&in.info, in.link, m.infoPeriod(in)) {
+	if in.role == roleSentinel || !m.begin(&in.info, &in.link.commands, m.infoPeriod(in)) {
 		return
 	}
 	serial := in.info.serial
 	m.send(in, func(v resp.Value) {
 		in.info.done()
+		in.infoConn = in.link.commands.conn
 		if v.IsError() {
 			m.warnOnError(in, "INFO")(v)
 			return
@@ -54,6 +55,7 @@ func (m *Machine) onReport(in *instance, r report) {
 	g := in.group
 	if in.id != "" && r.runID != in.id {
 		m.event(Notice, "+reboot", in)
+		in.heldOffset = max(in.heldOffset, in.report.offset)
 		if in.role == rolePrimary && g.rebootDownAfter != 0 {
 			g.rebootedAt = m.now
 			in.link.ping.soon()
@@ -61,6 +63,9 @@ func (m *Machine) onReport(in *instance, r report) {
 	}
 	if r.role == rolePrimary {
 		r.priority, r.announced = in.report.priority, in.report.announced // A primary does not report them.
+	}
+	if r.hasSynchronized() {
+		in.heldOffset = 0
 	}
 	if r.source != in.report.source {
 		in.sourceSince = m.now
@@ -74,6 +79,7 @@ func (m *Machine) onReport(in *instance, r report) {
 		}
 		m.eventf(Verbose, channel, in, "new reported role is %s", r.role)
 	}
+	m.demoteIfReplaced(in)
 	if in.role == rolePrimary {
 		m.discoverReplicas(g, r.replicas)
 	} else {
@@ -96,6 +102,6 @@ func (m *Machine) discoverReplicas(g *group, listed []address) {
 			m.event(Notice, "+slave", r)
 			m.save()
 		}
-		r.listedHost = addr.host
+		r.listedHost, r.listedAt = addr.host, m.now
 	}
 }

@@ -13,7 +13,9 @@ type link struct {
 	addr  address
 	users []*instance // several only for a sentinel
 
-	commands, subscription endpoint
+	// A node holds PUBLISH, and every command behind it, while it pauses writes. So hello messages to a node have
+	// their own connection. A sentinel has only the first of these.
+	commands, subscription, publisher endpoint
 
 	ping request
 	// silentSince is the time of the first PING that has no valid reply, or of the loss of the connection.
@@ -32,7 +34,8 @@ type peerKey struct {
 type endpoint struct {
 	conn     *conn
 	dialedAt Millis
-	failures int // selects among the addresses of a host name
+	failures int  // selects among the addresses of a host name
+	refused  bool // the last SUBSCRIBE failed
 }
 
 func (e *endpoint) up() bool { return e.conn != nil && e.conn.up }
@@ -45,6 +48,7 @@ type conn struct {
 	localIP  string
 	up       bool
 	lastRead Millis
+	useless  bool               // the server refuses its commands
 	pending  []func(resp.Value) // one for each command without a reply
 }
 
@@ -60,11 +64,11 @@ type request struct {
 func (r *request) soon() { r.forced = true }
 
 // begin reports whether the request must be sent now, and marks it as outstanding. The reply handler calls done.
-func (m *Machine) begin(r *request, l *link, period Millis) bool {
-	if !l.commands.up() || r.conn == l.commands.conn || !r.forced && r.sentAt != 0 && !m.due(r.sentAt+period) {
+func (m *Machine) begin(r *request, e *endpoint, period Millis) bool {
+	if !e.up() || r.conn == e.conn || !r.forced && r.sentAt != 0 && !m.due(r.sentAt+period) {
 		return false
 	}
-	r.sentAt, r.forced, r.conn = m.now, false, l.commands.conn
+	r.sentAt, r.forced, r.conn = m.now, false, e.conn
 	r.serial++
 	return true
 }
@@ -132,6 +136,10 @@ func (m *Machine) maintainLink(in *instance) {
 			m.close(e)
 		}
 		m.maintainEndpoint(in, e)
+		if e = &l.publisher; e.up() && in.hello.conn == e.conn && m.due(in.hello.sentAt+m.timers.minReconnect) {
+			m.close(e)
+		}
+		m.maintainEndpoint(in, e)
 	}
 	m.sendPing(in)
 }
@@ -140,6 +148,10 @@ func (m *Machine) maintainEndpoint(in *instance, e *endpoint) {
 	l := in.link
 	if e.conn != nil && !e.conn.up && m.due(e.dialedAt+min(max(in.group.downAfter, 2000), 5000)) {
 		m.dialFailed(e.conn, "timeout")
+		m.close(e)
+	}
+	// The node's users may have changed, and only a new connection repeats AUTH and SUBSCRIBE.
+	if e.conn != nil && e.conn.useless && m.due(e.dialedAt+m.timers.ping) {
 		m.close(e)
 	}
 	if e.conn != nil || e.dialedAt != 0 && !m.due(e.dialedAt+m.pingPeriod(in.group)) {
@@ -175,16 +187,17 @@ func (m *Machine) close(e *endpoint) {
 	}
 }
 
-// disconnect closes both connections of a link.
+// disconnect closes all connections of a link.
 func (m *Machine) disconnect(l *link) {
 	m.close(&l.commands)
 	m.close(&l.subscription)
+	m.close(&l.publisher)
 }
 
 // reconnect replaces the connections to an instance at once.
 func (m *Machine) reconnect(in *instance) {
 	m.disconnect(in.link)
-	in.link.commands.dialedAt, in.link.subscription.dialedAt = 0, 0
+	in.link.commands.dialedAt, in.link.subscription.dialedAt, in.link.publisher.dialedAt = 0, 0, 0
 	in.link.touch()
 }
 
@@ -202,9 +215,18 @@ func (m *Machine) Connected(id ConnID, localIP string) {
 		m.sendOn(c, in, m.warnOnError(in, "AUTH"), auth...)
 	}
 	name := "sentinel-" + m.id[:8]
-	if c.endpoint == &l.subscription {
+	switch c.endpoint {
+	case &l.subscription:
 		m.sendOn(c, in, nil, "CLIENT", "SETNAME", name+"-pubsub")
-		m.sendOn(c, in, m.warnOnError(in, "SUBSCRIBE"), "SUBSCRIBE", HelloChannel)
+		m.sendOn(c, in, func(v resp.Value) {
+			m.warnOnError(in, "SUBSCRIBE")(v)
+			c.useless, c.endpoint.refused = v.IsError(), v.IsError()
+			l.touch()
+		}, "SUBSCRIBE", HelloChannel)
+		return
+	case &l.publisher:
+		m.sendOn(c, in, nil, "CLIENT", "SETNAME", name+"-hello")
+		in.hello.soon()
 		return
 	}
 	m.sendOn(c, in, nil, "CLIENT", "SETNAME", name+"-cmd")
@@ -214,6 +236,12 @@ func (m *Machine) Connected(id ConnID, localIP string) {
 		user.hello.soon()
 		user.ask.soon()
 	}
+}
+
+// disconnected reports whether the sentinel lacks a connection that it needs to monitor the instance.
+func (in *instance) disconnected() bool {
+	l := in.link
+	return !l.commands.up() || in.role != roleSentinel && (!l.subscription.up() || l.subscription.refused)
 }
 
 // credentials returns the AUTH command for an instance, or nil.
@@ -255,6 +283,9 @@ func (m *Machine) Received(id ConnID, v resp.Value) {
 		return
 	}
 	c.lastRead = m.now
+	if v.IsError() && strings.HasPrefix(v.Str, "NOAUTH") && c.link.users[0].role != roleSentinel {
+		c.useless = true
+	}
 	switch {
 	case len(c.pending) > 0:
 		handle := c.pending[0]
@@ -262,7 +293,7 @@ func (m *Machine) Received(id ConnID, v resp.Value) {
 		if handle != nil {
 			handle(v)
 		}
-	case c.endpoint == &c.link.commands:
+	case c.endpoint != &c.link.subscription:
 		m.warnOnce("Closing the connection to %s: it sent a reply without a command", m.hostPort(c.link.addr))
 		m.close(c.endpoint)
 		c.link.touch()

@@ -19,12 +19,18 @@ type node struct {
 	offset                 int64
 	priority               int
 	disabled               string // a command that it does not know
+	empty, aof             bool
+	refuses                bool   // it wants a password that the sentinels lack
+	announcesAlias         bool   // its primary lists it under its second address
+	pausedUntil            Millis // CLIENT PAUSE WRITE
 
 	source      netip.AddrPort // invalid on a primary
+	sourceIP    netip.Addr     // as given to REPLICAOF, which may be an alias
 	syncTime    Millis
 	syncedAt    Millis // when the current attempt to replicate will succeed; 0 if there is none
 	linkUp      bool
 	linkLostAt  Millis
+	neverLinked bool // since it restarted without its data
 	lagging     bool
 	handover    *node // the target of FAILOVER
 	handoverEnd Millis
@@ -43,7 +49,26 @@ func (w *world) newID() string { return fmt.Sprintf("%040x", w.rand.Uint64()) }
 func (n *node) addr() netip.AddrPort { return netip.AddrPortFrom(hostIP(n.host), uint16(n.port)) }
 func (n *node) hostNumber() int      { return n.host }
 func (n *node) isPrimary() bool      { return !n.source.IsValid() }
-func (n *node) writable() bool       { return n.running && !n.hung && n.isPrimary() && n.handover == nil }
+func (n *node) writable() bool       { return n.running && !n.hung && n.isPrimary() && !n.paused() }
+func (n *node) paused() bool         { return n.handover != nil || n.w.now < n.pausedUntil }
+
+// announced is the address under which the node's primary lists it.
+func (n *node) announced() netip.Addr {
+	if n.announcesAlias {
+		return hostIP(aliasHosts + n.host)
+	}
+	return hostIP(n.host)
+}
+
+// refuse begins or ends the refusal of the sentinels' commands.
+func (n *node) refuse(on bool) {
+	n.refuses = on
+	for _, c := range n.w.wiresTo(n) {
+		if on {
+			c.reset()
+		}
+	}
+}
 
 func (n *node) start() { n.running, n.runID = true, n.w.newID() }
 
@@ -51,12 +76,13 @@ func (n *node) kill() {
 	for _, c := range n.w.wiresTo(n) {
 		c.reset()
 	}
-	n.running, n.hung, n.handover = false, false, nil
+	n.running, n.hung, n.handover, n.pausedUntil = false, false, nil, 0
 	n.loseLink()
 }
 
 func (n *node) follow(source netip.AddrPort) {
-	if source != n.source {
+	n.sourceIP = source.Addr()
+	if source = withoutAlias(source); source != n.source {
 		n.source, n.linkLostAt = source, n.w.now
 		n.loseLink()
 	}
@@ -86,6 +112,7 @@ func (n *node) tick() {
 		n.offset++
 	case n.handover != nil:
 		n.stepHandover()
+	case n.isPrimary():
 	default:
 		source := w.serverAt(n.source).(*node)
 		switch {
@@ -95,6 +122,7 @@ func (n *node) tick() {
 			n.syncedAt = w.now + n.syncTime
 		case w.now >= n.syncedAt && !n.lagging && !source.hung:
 			n.linkUp, n.offset, n.replID = true, source.offset, source.replID
+			n.empty, n.neverLinked = source.empty, false
 		}
 	}
 }
@@ -115,11 +143,13 @@ func (n *node) stepHandover() {
 }
 
 func (n *node) accepts(args []string) bool {
-	return !n.hung && (n.handover == nil || args[0] != "PUBLISH")
+	return !n.hung && (!n.paused() || args[0] != "PUBLISH")
 }
 
 func (n *node) execute(c *wire, args []string) {
 	switch name := args[0]; {
+	case n.refuses:
+		c.reply(failure("NOAUTH Authentication required."))
 	case name == n.disabled:
 		c.queued = append(c.queued, nil)
 		c.reply(failure("ERR unknown command"))
@@ -168,9 +198,11 @@ func (n *node) run(c *wire, args []string) resp.Value {
 	case name == "SLAVEOF" && n.handover != nil:
 		return failure("ERR REPLICAOF not allowed while failing over.")
 	case name == "SLAVEOF" && args[1] == "NO":
+		n.w.checkPromotion(n)
 		n.promote()
 	case name == "SLAVEOF":
 		n.follow(n.w.parseAddr(args[1], args[2]))
+		n.w.checkSource(n)
 	case name == "FAILOVER":
 		return n.failover(args)
 	}
@@ -193,7 +225,7 @@ func (n *node) failover(args []string) resp.Value {
 		return status("OK")
 	}
 	target := n.w.serverAt(n.w.parseAddr(args[2], args[3])).(*node)
-	if !n.writable() || target.source != n.addr() || !target.linkUp {
+	if !n.isPrimary() || n.handover != nil || target.source != n.addr() || !target.linkUp {
 		return failure("ERR FAILOVER target HOST and PORT is not a replica.")
 	}
 	timeout, _ := strconv.Atoi(args[5])
@@ -219,16 +251,28 @@ func (n *node) info() string {
 		n.runID, state, n.replID, n.previousReplID, n.offset)
 	for i, r := range n.w.nodes {
 		if r.source == n.addr() && r.linkUp {
-			fmt.Fprintf(&b, "slave%d:ip=%s,port=%d,state=online,offset=%d,lag=0\r\n", i, hostIP(r.host), r.port, r.offset)
+			fmt.Fprintf(&b, "slave%d:ip=%s,port=%d,state=online,offset=%d,lag=0\r\n", i, r.announced(), r.port, r.offset)
 		}
+	}
+	if !n.empty {
+		b.WriteString("db0:keys=1,expires=0,avg_ttl=0\r\n")
+	}
+	if n.loading {
+		b.WriteString("loading:1\r\n")
+	}
+	if n.aof {
+		b.WriteString("aof_enabled:1\r\n")
 	}
 	if n.isPrimary() {
 		return b.String() + "role:master\r\n"
 	}
 	fmt.Fprintf(&b, "role:slave\r\nmaster_host:%s\r\nmaster_port:%d\r\nslave_priority:%d\r\nslave_repl_offset:%d\r\n",
-		n.source.Addr(), n.source.Port(), n.priority, n.offset)
+		n.sourceIP, n.source.Port(), n.priority, n.offset)
 	if n.linkUp {
 		return b.String() + "master_link_status:up\r\n"
+	}
+	if n.neverLinked {
+		return b.String() + "master_link_status:down\r\nmaster_link_down_since_seconds:-1\r\n"
 	}
 	return b.String() + fmt.Sprintf("master_link_status:down\r\nmaster_link_down_since_seconds:%d\r\n", (n.w.now-n.linkLostAt)/1000)
 }

@@ -11,6 +11,7 @@ import (
 func (n *node) restartEmpty() {
 	n.kill()
 	n.offset, n.replID, n.previousReplID, n.loading = 0, n.w.newID(), "", false
+	n.empty, n.neverLinked = true, true
 	n.start()
 }
 

@@ -6,9 +6,28 @@ import (
 	"clusternode/resp"
 )
 
-// replicate makes an instance a replica of primary.
-func (m *Machine) replicate(in, primary *instance) {
+// replicate makes an instance a replica of primary, and reports whether it has sent the command. It sends nothing
+// while the two addresses could belong to one server, which would then replicate itself and refuse all writes.
+func (m *Machine) replicate(in, primary *instance) bool {
+	if !in.identified() || !primary.identified() || sameServer(in, primary) {
+		return false
+	}
 	m.reconfigure(in, "SLAVEOF", m.announced(primary.addr), formatInt(primary.addr.port))
+	return true
+}
+
+// identified reports whether an instance is connected, and has not restarted since it last answered INFO.
+func (in *instance) identified() bool {
+	return in.link.commands.up() && in.infoConn == in.link.commands.conn
+}
+
+// sameServer reports whether two instances are addresses of one process.
+func sameServer(a, b *instance) bool { return a.id != "" && a.id == b.id }
+
+// sound reports whether an instance is up and has recently reported that it is a primary.
+func (m *Machine) sound(p *instance) bool {
+	return p.reportedRole == rolePrimary && p.report.role == rolePrimary && !p.sdown() && p.link.commands.up() &&
+		p.infoAt != 0 && m.now-p.infoAt < 2*m.timers.info
 }
 
 // reconfigure runs a command, if one is given, on a connected instance. In the same transaction the instance saves its
@@ -64,13 +83,10 @@ func (m *Machine) misconfigured(r *instance) bool {
 func (m *Machine) repair(r *instance) {
 	g := r.group
 	p := g.primary
-	primaryIsSound := p.reportedRole == rolePrimary && p.report.role == rolePrimary && !p.sdown() && p.link.commands.up() &&
-		p.infoAt != 0 && m.now-p.infoAt < 2*m.timers.info
-	if m.inTilt() || g.failover.state != noFailover || !primaryIsSound || r.sdown() || !r.infoIsFresh() || !m.misconfigured(r) {
+	if m.inTilt() || g.failover.state != noFailover || !m.sound(p) || r.sdown() || !r.infoIsFresh() || !m.misconfigured(r) {
 		return
 	}
-	// One server under two addresses must not be told to replicate itself.
-	if r.id != "" && r.id == p.id {
+	if sameServer(r, p) {
 		m.warnOnce("Replica %s of %s is the primary itself under another address. Run SENTINEL RESET to forget it", m.hostPort(r.addr), g.name)
 		return
 	}
@@ -78,8 +94,7 @@ func (m *Machine) repair(r *instance) {
 	if r.report.role == rolePrimary {
 		channel, since, wait = "+convert-to-slave", r.roleSince, 4*m.timers.publish
 	}
-	if m.now-max(since, r.recoveredAt) > wait && m.now-r.reconfSentAt >= m.timers.ping {
-		m.replicate(r, p)
+	if m.now-max(since, r.recoveredAt) > wait && m.now-r.reconfSentAt >= m.timers.ping && m.replicate(r, p) {
 		m.event(Notice, channel, r)
 	}
 }

@@ -9,24 +9,25 @@ import (
 
 // report is what a sentinel uses of a reply to INFO.
 type report struct {
-	runID          string
-	role           role
-	replID         string
-	previousReplID string
-	primaryOffset  int64
-	failoverState  string // empty if the server has no FAILOVER command
-	replicas       []address
+	runID                 string
+	role                  role
+	replID                string
+	previousReplID        string
+	primaryOffset         int64
+	failoverState         string // empty if the server has no FAILOVER command
+	replicas              []address
+	hasKeys, loading, aof bool
 
 	// Only replicas report these.
 	source    address
 	linkUp    bool
-	linkDown  Millis
+	linkDown  Millis // negative if the link was never up
 	priority  int64
 	offset    int64
 	announced bool
 }
 
-// pausesWrites reports whether the server is running FAILOVER. It then refuses REPLICAOF and delays PUBLISH.
+// pausesWrites reports whether the server is running FAILOVER. It then refuses REPLICAOF.
 func (r *report) pausesWrites() bool {
 	return r.failoverState != "" && r.failoverState != "no-failover"
 }
@@ -60,6 +61,10 @@ func parseReport(text string) (report, error) {
 			number(&r.primaryOffset)
 		case "master_failover_state":
 			r.failoverState = value
+		case "loading":
+			r.loading = value == "1"
+		case "aof_enabled":
+			r.aof = value == "1"
 		case "master_host":
 			sourceHost = value
 		case "master_port":
@@ -75,7 +80,9 @@ func parseReport(text string) (report, error) {
 		case "replica_announced":
 			r.announced = value != "0"
 		default:
-			if index, found := strings.CutPrefix(name, "slave"); found && index != "" && strings.Trim(index, "0123456789") == "" {
+			if isNumbered(name, "db") {
+				r.hasKeys = r.hasKeys || !strings.HasPrefix(value, "keys=0,")
+			} else if isNumbered(name, "slave") {
 				// Tools that use PSYNC, such as redis-cli --rdb, have no port.
 				if a, valid := parseReplicaLine(value); valid && a.port != 0 {
 					r.replicas = append(r.replicas, a)
@@ -95,6 +102,12 @@ func parseReport(text string) (report, error) {
 		return r, errors.New("no valid role")
 	}
 	return r, nil
+}
+
+// isNumbered reports whether name is prefix followed by a number.
+func isNumbered(name, prefix string) bool {
+	index, found := strings.CutPrefix(name, prefix)
+	return found && index != "" && strings.Trim(index, "0123456789") == ""
 }
 
 // parseReplicaLine reads "ip=...,port=...,...".

@@ -22,7 +22,9 @@ func (m *Machine) eligible(r *instance, kind failoverKind) bool {
 	switch {
 	case r.sdown(), !r.link.commands.up(), m.now-r.link.lastOK > 5*m.timers.ping,
 		r.infoAt == 0, m.now-r.infoAt > infoValidity,
-		r.report.priority == 0, r.report.linkDown > maxLinkDown:
+		r.report.priority == 0, r.report.linkDown > maxLinkDown, m.wouldLoseData(r, kind):
+		return false
+	case sameServer(r, g.primary) && !g.primary.sdown():
 		return false
 	case kind == coordinated:
 		return r.report.role == roleReplica && r.report.linkUp && m.same(r.report.source, g.primary.addr)
@@ -41,15 +43,26 @@ func offsetOf(r *instance) int64 {
 	return r.report.offset
 }
 
-// bestReplica chooses by the lowest priority, then the highest offset, then the lowest run ID. It may return nil.
+// bestReplica prefers a replica that has the primary's stream, and then chooses by the lowest priority, the highest
+// offset and the lowest run ID. Of two addresses of one server, it takes the one that the primary listed last.
+// It may return nil.
 func (m *Machine) bestReplica(g *group, kind failoverKind) *instance {
 	candidates := slices.DeleteFunc(slices.Clone(g.replicas), func(r *instance) bool { return !m.eligible(r, kind) })
 	if len(candidates) == 0 {
 		return nil
 	}
-	return slices.MinFunc(candidates, func(a, b *instance) int {
+	if slices.ContainsFunc(candidates, m.hasStream) {
+		candidates = slices.DeleteFunc(candidates, func(r *instance) bool { return !m.hasStream(r) })
+	}
+	best := slices.MinFunc(candidates, func(a, b *instance) int {
 		return cmp.Or(cmp.Compare(a.report.priority, b.report.priority), cmp.Compare(offsetOf(b), offsetOf(a)), strings.Compare(a.id, b.id))
 	})
+	for _, r := range candidates {
+		if sameServer(r, best) && r.listedAt > best.listedAt {
+			best = r
+		}
+	}
+	return best
 }
 
 // stepSelection chooses the replica once the offsets are newer than the start of the failover.
@@ -66,6 +79,7 @@ func (m *Machine) stepSelection(g *group) {
 			m.send(p, m.warnOnError(p, "FAILOVER ABORT"), "FAILOVER", "ABORT")
 			p.refreshInfo()
 		}
+		m.explainMissingData(g)
 		m.abort(g, "-failover-abort-no-good-slave")
 		return
 	}
@@ -76,7 +90,9 @@ func (m *Machine) stepSelection(g *group) {
 		m.requestHandover(g)
 	} else {
 		m.event(Notice, "+failover-state-send-slaveof-noone", f.promoted)
-		m.reconfigure(f.promoted, "SLAVEOF", "NO", "ONE")
+		if !f.selected.loading {
+			m.reconfigure(f.promoted, "SLAVEOF", "NO", "ONE")
+		}
 	}
 	m.event(Notice, "+failover-state-wait-promotion", f.promoted)
 }

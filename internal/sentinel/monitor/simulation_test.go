@@ -85,6 +85,55 @@ func (w *world) checkEvent(p *process, e Event) {
 	}
 }
 
+// checkPromotion fails if a node without data is promoted. All other nodes would discard theirs.
+func (w *world) checkPromotion(n *node) {
+	if n.empty && !w.acceptsLoss {
+		w.t.Fatalf("the empty node on host %d is promoted", n.host)
+	}
+}
+
+// checkSource fails if a node replicates itself.
+func (w *world) checkSource(n *node) {
+	if n.source == n.addr() {
+		w.t.Fatalf("the node on host %d is told to replicate itself", n.host)
+	}
+}
+
+// checkConnected fails if a node is shown as connected although it has refused the sentinel's subscription.
+func (w *world) checkConnected(p *process) {
+	for _, g := range p.m.groups {
+		for in := range g.instances {
+			if e := in.link.subscription; e.up() && len(e.conn.pending) == 0 && !p.wires[e.conn.id].subscribed && !strings.Contains(flagsOf(in), "disconnected") {
+				w.t.Fatalf("host %d shows %s as connected without a subscription", p.host, p.m.hostPort(in.addr))
+			}
+		}
+	}
+}
+
+// checkPausedFailover fails over a primary that pauses writes. It must never accept a write again.
+func (w *world) checkPausedFailover(pause Millis, args ...string) {
+	w.t.Helper()
+	old := w.sentinels[0].primary(0)
+	old.pausedUntil = w.now + pause
+	w.run(pause / 2)
+	w.manual = true
+	require.Equal(w.t, "OK", w.sentinels[0].command(append([]string{"failover", groupName(0)}, args...)...).Str)
+	require.False(w.t, w.runUntil(pause, old.writable), "the old primary accepts writes after its pause")
+	w.requireSettled(60_000)
+}
+
+// checkReturnOfPrimary hangs a primary until it is replaced. It may then accept writes only for a few round trips.
+func (w *world) checkReturnOfPrimary() {
+	w.t.Helper()
+	old := w.sentinels[0].primary(0)
+	old.hung = true
+	require.True(w.t, w.runUntil(60_000, w.switched(0, old)))
+	w.run(w.between(2000, 20_000))
+	old.hung = false
+	require.True(w.t, w.runUntil(500+12*w.latency, func() bool { return !old.isPrimary() }), "the old primary still accepts writes")
+	w.requireSettled(60_000)
+}
+
 // settled reports whether all running sentinels name the same primaries, and all running nodes replicate them.
 func (w *world) settled() bool {
 	running := slices.DeleteFunc(slices.Clone(w.sentinels), func(p *process) bool { return p.m == nil })
@@ -116,7 +165,7 @@ func (w *world) injectFault() {
 		n = p.primary(group)
 	}
 	usable := p.m != nil && !p.paused()
-	switch w.rand.IntN(12) {
+	switch w.rand.IntN(16) {
 	case 0, 1:
 		n.kill()
 		w.after(w.between(10, 15_000), func() {
@@ -153,6 +202,26 @@ func (w *world) injectFault() {
 		if usable {
 			p.command("simulate-failure", []string{"crash-after-election", "crash-after-promotion"}[w.rand.IntN(2)])
 		}
+	case 12:
+		// A replica loses its data, and often its primary before it has synchronized again.
+		if n.running && n.linkUp {
+			if source := w.serverAt(n.source).(*node); w.rand.IntN(2) == 0 {
+				source.kill()
+				w.after(w.between(10, 15_000), func() {
+					if !source.running {
+						source.start()
+					}
+				})
+			}
+			n.restartEmpty()
+		}
+	case 13:
+		n.announcesAlias = !n.announcesAlias
+	case 14:
+		n.pausedUntil = w.now + w.between(100, 8000)
+	case 15:
+		n.refuse(true)
+		w.after(w.between(100, 8000), func() { n.refuse(false) })
 	}
 }
 
@@ -188,6 +257,10 @@ func TestSimulation(t *testing.T) {
 				}
 				w.requireSettled(60_000)
 			}
+			w.run(2 * failoverTimeout)
+			w.checkReturnOfPrimary()
+			w.run(2 * failoverTimeout)
+			w.checkPausedFailover(w.between(10_000, 20_000))
 			for _, p := range w.sentinels {
 				reloaded, err := New(testEnv(""), p.file)
 				require.NoError(t, err)

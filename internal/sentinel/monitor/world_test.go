@@ -17,7 +17,7 @@ import (
 )
 
 // world is a seeded simulation of sentinels, Redis nodes and the network between their hosts.
-// Host n has the address 10.0.0.n.
+// Host n has the address 10.0.0.n, and the alias 10.0.0.(100+n).
 type world struct {
 	t         *testing.T
 	rand      *rand.Rand
@@ -37,6 +37,8 @@ type world struct {
 	leaders map[epochKey]string
 	configs map[epochKey]string
 	manual  bool // a forced failover was requested, so epochs may have a leader without votes
+	// acceptsLoss is set if the operator forces the promotion of a node without data.
+	acceptsLoss bool
 }
 
 type epochKey struct {
@@ -78,9 +80,14 @@ func (q *eventQueue) Pop() any {
 const (
 	firstNodePort = 6379
 	sentinelPort  = 26379
+	aliasHosts    = 100
 )
 
 func hostIP(host int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(host)}) }
+
+func withoutAlias(a netip.AddrPort) netip.AddrPort {
+	return netip.AddrPortFrom(hostIP(int(a.Addr().As4()[3])%aliasHosts), a.Port())
+}
 
 func newWorld(t *testing.T, seed uint64) *world {
 	w := &world{
@@ -361,6 +368,7 @@ func (p *process) input(f func(m *Machine)) bool {
 		}
 		p.scripts, p.killed = append(p.scripts, r.Run...), append(p.killed, r.Kill...)
 	}
+	w.checkConnected(p)
 	if at := m.Wake() + p.startedAt - 1; p.timer <= w.now || at < p.timer {
 		p.setTimer(m, at)
 	}
@@ -423,7 +431,7 @@ func (p *process) perform(op Op) {
 
 // serverAt returns the server at an address, or a stopped node.
 func (w *world) serverAt(addr netip.AddrPort) server {
-	host := int(addr.Addr().As4()[3])
+	host := int(addr.Addr().As4()[3]) % aliasHosts
 	for _, p := range w.sentinels {
 		if p.host == host && addr.Port() == sentinelPort {
 			return p
@@ -438,6 +446,9 @@ func (w *world) serverAt(addr netip.AddrPort) server {
 }
 
 func (p *process) execute(c *wire, args []string) {
+	if p.m == nil {
+		return // The sender closed the connection before this process was killed.
+	}
 	switch args[0] {
 	case "PING":
 		c.reply(status("PONG"))

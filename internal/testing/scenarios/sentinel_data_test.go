@@ -1,0 +1,70 @@
+//go:build oracle
+
+package scenarios
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestSentinelDemotesPausedPrimary(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		g := startGroup(t, kind, 1)
+		s := g.monitor([]string{ours})
+		g.primary.do("CLIENT", "PAUSE", longTime, "WRITE")
+		g.primary.await("blocked_clients", "1") // the hello message
+		s.failover()
+		g.primary.await("master_port", g.replicas[0].port())
+	})
+}
+
+func TestSentinelDoesNotPromoteEmptyReplica(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		g := startGroup(t, kind, 1)
+		replica := g.replicas[0]
+		s := g.monitor([]string{ours})
+		g.primary.do("SET", "k", "v")
+		g.primary.Crash()
+		replica.Crash()
+		require.NoError(t, replica.Restart()) // It loads at most the empty RDB file of its first synchronization.
+		s.logs("+reboot slave")
+		s.set("down-after-milliseconds", "1000", "failover-timeout", "500")
+		s.logs("Not promoting replica 127.0.0.1:" + replica.port())
+		assert.NotContains(t, s.Log(), "+promoted-slave")
+
+		s.set("failover-timeout", "10000")
+		s.failover()
+		replica.await("role", "master")
+	})
+}
+
+func TestSentinelKnowsReplicaUnderTwoAddresses(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		g := startGroup(t, kind, 1, "--bind", "127.0.0.1", "127.0.0.2")
+		replica := g.replicas[0]
+		s := startSentinel(t, ours, monitorLines(g.primary.port(), 1, "sentinel known-replica mymaster 127.0.0.2 "+replica.port())...)
+		s.until("both addresses", func() bool {
+			list := s.do("SENTINEL", "REPLICAS", groupName).Elems
+			return len(list) == 2 && replyFields(list[0])["runid"] != "" && replyFields(list[1])["runid"] != ""
+		})
+		s.failover()
+		g.primary.awaitReplicaOf(replica)
+		assert.Equal(t, "127.0.0.1", s.primary()["ip"])
+		assert.Equal(t, "OK", replica.text("SET", "k", "v"))
+		assert.NotContains(t, s.Log(), "+slave-reconf-sent")
+	})
+}
+
+func TestSentinelShowsRefusingPrimaryAsDisconnected(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		primary := start(t, binary(t, kind))
+		primary.do("ACL", "SETUSER", "default", "resetchannels")
+		s := startSentinel(t, ours, monitorLines(primary.port(), 2)...)
+		s.logs("SUBSCRIBE failed")
+		assert.Equal(t, "master,disconnected", s.primary()["flags"])
+		primary.do("ACL", "SETUSER", "default", "allchannels")
+		s.awaitInstances(0, 0)
+	})
+}
