@@ -185,6 +185,27 @@ func TestPausedReplica(t *testing.T) {
 	require.Equal(t, `$"1"`, c.do("GET", "a"))
 }
 
+// A replica that held back its primary's PINGs would leave the in-sync set while the whole shard is paused.
+func TestPausedReplicaAppliesPings(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false)
+	p := newFakePrimary(t)
+	c := n.follow(p)
+	l := p.accept()
+	l.handshake()
+	l.full(0, dumpOf(t))
+	l.ack(0)
+	require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "600000", "WRITE"))
+	pings, set := encode("PING")+encode("ping"), encode("SET", "a", "1")
+	l.send(pings)
+	l.ack(int64(len(pings)))
+	l.send(set + pings)
+	until(t, "the write has arrived", func() bool {
+		return strings.Contains(c.do("INFO", "replication"), "slave_read_repl_offset:"+strconv.Itoa(2*len(pings)+len(set)))
+	})
+	require.Equal(t, "(null $)", c.do("GET", "a"))
+}
+
 // TestCommandsThatComeTooLate: one that waits for its slot when the node is told to leave its primary either runs and is passed on, or neither.
 func TestCommandsThatComeTooLate(t *testing.T) {
 	set := encode("SET", "a", "1")

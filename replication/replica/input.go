@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -121,7 +122,7 @@ func (in *Input) makeRoom(need int) {
 // because the primary disconnects a replica that lets the stream pile up.
 func (in *Input) awaitPause() error {
 	ends := in.link.node.PauseEnds()
-	if ends == nil {
+	if ends == nil || onlyPings(in.Buf[in.Parsed:]) {
 		return nil
 	}
 	limit := int64(maxReadAhead)
@@ -139,6 +140,18 @@ func (in *Input) awaitPause() error {
 			return ErrHalted
 		}
 	}
+}
+
+// onlyPings reports whether the bytes are PINGs, of which the last may be incomplete. They change no data. A paused
+// replica applies them, so that it stays in the in-sync set of a primary that is paused too.
+func onlyPings(b []byte) bool {
+	const ping = "*1\r\n$4\r\nping\r\n"
+	for part := range slices.Chunk(b, len(ping)) {
+		if !bytes.EqualFold(part, []byte(ping[:len(part)])) {
+			return false
+		}
+	}
+	return true
 }
 
 // PassOn appends the commands that have run to the node's own stream, as they came, and reports
