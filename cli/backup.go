@@ -140,12 +140,16 @@ func (s *session) backup(v *view) (*backupIndex, error) {
 
 // unmoved is an error if a shard has other slots now.
 func (s *session) unmoved(v *view) error {
+	before := v.layout()
+	for _, n := range v.primaries() { // A new look would not wait for a primary that is busy.
+		_ = n.refresh() // The look reports a lasting error.
+	}
 	now, err := s.lookServed()
 	if err != nil {
 		return err
 	}
 	defer now.close()
-	if !slices.Equal(v.layout(), now.layout()) {
+	if !slices.Equal(before, now.layout()) {
 		return errors.New("slots migrated during the backup: try again when no migration is running")
 	}
 	return nil

@@ -169,8 +169,7 @@ func TestBackup(t *testing.T) {
 
 		got = run(t, "restore", smaller[0].Addr, "--from", dir, "--yes")
 		require.Equal(t, exitProblems, got.status)
-		require.Contains(t, got.err, "already exists") // functions come before keys
-		require.Contains(t, got.err, "Restored 0 keys before the error. To resume, resolve it and run restore with --replace")
+		require.Contains(t, got.err, "Use --replace to overwrite existing keys; nothing was changed")
 		require.NoError(t, again.Del(ctx, "key:1").Err())
 		got = run(t, "restore", smaller[0].Addr, "--from", dir, "--yes", "--replace")
 		require.Zero(t, got.status, got)
@@ -215,8 +214,8 @@ func TestRestoreRefuses(t *testing.T) {
 	require.NoError(t, client.Set(ctx, "set-big", "mine", 0).Err())
 	got := run(t, "restore", addr, "--from", dir, "--yes")
 	require.Equal(t, exitProblems, got.status)
-	require.Contains(t, got.err, `"set-big": `)
+	require.Contains(t, got.err, `"set-big"`)
 	require.Contains(t, got.err, "BUSYKEY")
-	require.Contains(t, got.err, fmt.Sprintf("Restored %d keys before the error", client.DBSize(ctx).Val()-1))
+	require.EqualValues(t, 1, client.DBSize(ctx).Val())
 	require.Equal(t, "mine", client.Get(ctx, "set-big").Val())
 }

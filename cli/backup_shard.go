@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/safetext"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/replication"
@@ -46,19 +48,46 @@ func (s *session) backupShard(v *view, primary *node, f *backupFile, p *progress
 		return err
 	}
 	f.Source = from.addr
-	payload, done, err := s.requestData(from.addr, f)
+	return from.conn.retry(func() error {
+		counted := 0
+		err := s.saveSnapshot(from.addr, f, func(keys int) { counted += keys; p.add(keys, "to "+s.o.to) })
+		if err != nil {
+			p.add(-counted, "to "+s.o.to)
+		}
+		return err
+	})
+}
+
+// saveSnapshot makes one attempt to write the file.
+func (s *session) saveSnapshot(addr string, f *backupFile, counted func(keys int)) error {
+	payload, done, err := s.requestData(addr, f)
 	if err != nil {
 		return err
 	}
 	defer done()
-	name := filepath.Join(s.o.to, f.Name)
-	err = vfs.ReplaceBy(vfs.OS, s.o.to, name+unfinished, name, func(w io.Writer) error {
-		return f.save(w, payload, func(keys int) { p.add(keys, "to "+s.o.to) })
-	})
-	if err != nil {
-		return fmt.Errorf("%s: %w", from.addr, err)
+	name, in := filepath.Join(s.o.to, f.Name), &errorKeeper{r: payload}
+	err = vfs.ReplaceBy(vfs.OS, s.o.to, name+unfinished, name, func(w io.Writer) error { return f.save(w, in, counted) })
+	if err == nil {
+		return nil
 	}
-	return nil
+	if err = fmt.Errorf("%s: %w", addr, err); isDisconnect(in.err) {
+		return lostError{err}
+	}
+	return err
+}
+
+// errorKeeper remembers why reading failed, which tells a lost connection from a damaged snapshot.
+type errorKeeper struct {
+	r   io.Reader
+	err error
+}
+
+func (k *errorKeeper) Read(p []byte) (int, error) {
+	n, err := k.r.Read(p)
+	if err != io.EOF {
+		k.err = err
+	}
+	return n, err
 }
 
 // sourceOf chooses who gives the data of a shard: a replica that has all that the primary has now, or the primary.
@@ -104,7 +133,7 @@ func InfoNumber(info, name string) int64 {
 
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.
 func (s *session) requestData(addr string, f *backupFile) (payload *replication.Payload, done func(), err error) {
-	c, err := dial(s.ctx, addr, s.o.who)
+	c, err := dialOnce(s.ctx, addr, s.o.who)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -115,22 +144,37 @@ func (s *session) requestData(addr string, f *backupFile) (payload *replication.
 			release()
 		}
 	}()
-	if _, err := c.do("REPLCONF", "rdb-only", "1"); err != nil && !errors.As(err, new(*replyError)) { // Redis before 7.0 does not know it
+	if _, err := c.do("REPLCONF", "rdb-only", "1"); isTemporary(err) || err != nil && errorReply(err) == "" { // Redis before 7.0 does not know it
 		return nil, nil, err
 	}
 	w := replication.NewWire(c.nc, func() time.Duration { return syncPatience }, nil)
-	answer, err := w.Handshake(replication.HandshakeOptions{Ask: replication.AskAll}, func(replication.Line) {})
+	refusal := ""
+	answer, err := w.Handshake(replication.HandshakeOptions{Ask: replication.AskAll}, func(l replication.Line) { refusal = cmp.Or(temporaryReplyIn(l.Text), refusal) })
 	if err == nil && answer.Kind == replication.AnswerLater {
 		err = errors.New(answer.Text)
 	}
 	if err == nil {
 		payload, err = w.Payload()
 	}
+	switch {
+	case err != nil && refusal != "":
+		err = explain(addr, refusal)
+	case isDisconnect(err):
+		err = lostError{err}
+	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot get a snapshot from %s: %w", addr, err)
 	}
 	f.History, f.Offset = answer.ID, answer.Offset
 	return payload, release, nil
+}
+
+// temporaryReplyIn returns the temporary error reply that a log line of the handshake quotes, or "".
+func temporaryReplyIn(line string) string {
+	if _, reply, _ := strings.Cut(line, "-"); isTemporaryReply(reply) {
+		return safetext.Line(strings.TrimRight(reply, "')"))
+	}
+	return ""
 }
 
 // save copies a dump file and reads it on the way, so that what is on the disk is whole.

@@ -71,6 +71,7 @@ func (p *readPipeline) run(ctx context.Context) error {
 		}
 		for _, r := range group {
 			if err := p.receive(r); err != nil {
+				p.conn.failed = true // Replies are left unread.
 				return err
 			}
 		}
@@ -81,12 +82,12 @@ func (p *readPipeline) run(ctx context.Context) error {
 func (p *readPipeline) receive(r readRequest) error {
 	c := p.conn
 	if err := c.nc.SetDeadline(time.Now().Add(time.Minute)); err != nil {
-		return unreachable(c.addr, err)
+		return c.fail(err)
 	}
 	in := hashingReader{in: c.in, keep: r.keep}
 	v, err := in.read(0, 0)
 	if err != nil {
-		return unreachable(c.addr, err)
+		return c.fail(err)
 	}
 	if !v.IsError() {
 		if err := r.then(v, in.size); err != nil {

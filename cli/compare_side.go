@@ -149,12 +149,16 @@ func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]key
 		owned[shard.node] = append(owned[shard.node], i)
 	}
 	err := side.v.each(nodes, func(n *node) error {
-		p := &readPipeline{conn: n.conn}
 		for batch := range slices.Chunk(owned[n], pipelineWeight) {
-			for _, i := range batch {
-				start(&keyReader{p: p, key: keys[i], sum: &summaries[i], fieldTTLs: shards[n].fieldTTLs})
-			}
-			if err := p.run(side.s.ctx); err != nil {
+			err := n.conn.retry(func() error {
+				p := &readPipeline{conn: n.conn}
+				for _, i := range batch {
+					summaries[i] = keySummary{}
+					start(&keyReader{p: p, key: keys[i], sum: &summaries[i], fieldTTLs: shards[n].fieldTTLs})
+				}
+				return p.run(side.s.ctx)
+			})
+			if err != nil {
 				return err
 			}
 		}

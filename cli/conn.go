@@ -6,10 +6,11 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"net"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -37,6 +38,17 @@ type conn struct {
 	secure bool // it uses TLS
 
 	refusals *refusals // nil: every command is sent
+
+	// See conn_retry.go.
+	policy *retryPolicy // nil: it never reconnects or waits
+	wait   time.Duration
+	redial func() (*conn, error)
+	runID  string     // "" if the node does not tell
+	state  [][]string // commands that a new connection repeats
+	failed bool       // nc is closed or out of step
+
+	mu     sync.Mutex // orders close and the replacement of nc
+	closed atomic.Bool
 }
 
 // replyError is an error reply of a node.
@@ -44,12 +56,69 @@ type replyError struct{ addr, text string }
 
 func (e *replyError) Error() string { return e.addr + ": " + e.text }
 
-// dial connects and authenticates.
-func dial(ctx context.Context, addr string, who credentials) (*conn, error) {
+// dial connects and authenticates. The connection has the retryPolicy of ctx.
+func dial(ctx context.Context, addr string, who credentials) (c *conn, err error) {
+	policy, _ := ctx.Value(retryPolicyKey{}).(*retryPolicy)
+	if policy == nil {
+		return dialOnce(ctx, addr, who)
+	}
+	wait, losses := min(policy.wait, briefWait), 0
+	_ = policy.run(wait, func() error { // The outcome is in c and err.
+		if c, err = dialOnce(ctx, addr, who); err == nil {
+			err = c.identify(ctx)
+			if errorReply(err) != "" && (wait == 0 || !isTemporary(err)) { // The caller's commands show whether it matters.
+				err = nil
+			} else if err != nil {
+				c.close()
+			}
+		}
+		if isLost(err) {
+			if losses++; losses == leastAttempts { // This is probably the wrong port.
+				return nil
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.policy, c.wait = policy, wait
+	c.redial = func() (*conn, error) {
+		ctx := context.WithoutCancel(ctx) // An interrupted subcommand still has to clean up.
+		fresh, err := dialOnce(ctx, addr, who)
+		if err == nil && c.runID != "" {
+			if err = fresh.identify(ctx); err != nil {
+				fresh.close()
+			}
+		}
+		return fresh, err
+	}
+	return c, nil
+}
+
+// identify reads the node's run ID.
+func (c *conn) identify(ctx context.Context) error {
+	limit := patience
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = time.Until(deadline)
+	}
+	info, err := c.doWithin(limit, "INFO", "server")
+	c.runID = infoField(info.Str, "run_id")
+	return err
+}
+
+// wrapSocketKey is the context key of a function through which tests inject faults.
+type wrapSocketKey struct{}
+
+// dialOnce is dial for a connection that never reconnects or waits.
+func dialOnce(ctx context.Context, addr string, who credentials) (*conn, error) {
 	dialer := net.Dialer{Timeout: patience}
 	nc, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, unreachable(addr, err)
+	}
+	if wrap, ok := ctx.Value(wrapSocketKey{}).(func(net.Conn) net.Conn); ok {
+		nc = wrap(nc)
 	}
 	if who.tls != nil {
 		if nc, err = secure(ctx, nc, addr, who.tls); err != nil {
@@ -79,8 +148,8 @@ func unreachable(addr string, err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("interrupted while connecting to %s", addr)
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
-		return fmt.Errorf("%s closed the connection: the node may have stopped, or this port may not be its client port, or may require TLS (--tls) or a client certificate (--cert, --key)", addr)
+	case isDisconnect(err):
+		return lostError{fmt.Errorf("%s closed the connection: the node may have stopped, or this port may not be its client port, or may require TLS (--tls) or a client certificate (--cert, --key)", addr)}
 	case errors.As(err, &op) && op.Op == "remote error": // of TLS; that a certificate is missing comes in place of the first reply
 		return fmt.Errorf("%s: %w", addr, op)
 	case errors.As(err, &dns):
@@ -141,11 +210,7 @@ func (c *conn) exchange(limit time.Duration, commands [][]string) ([]resp.Value,
 	for len(commands) > 0 {
 		group := commands[:min(len(commands), atOnce)]
 		commands = commands[len(group):]
-		w := resp.Writer{}
-		for _, args := range group {
-			w.Strings(args)
-		}
-		more, err := c.send(limit, w.Buf, len(group))
+		more, err := c.sendRetrying(limit, group)
 		if err != nil {
 			return nil, err
 		}
@@ -154,18 +219,25 @@ func (c *conn) exchange(limit time.Duration, commands [][]string) ([]resp.Value,
 	return replies, nil
 }
 
-// send sends commands and returns their replies; after an error, those that came before it.
-func (c *conn) send(limit time.Duration, commands []byte, count int) (replies []resp.Value, err error) {
+// send sends commands once and returns their replies; after an error, those that came before it.
+func (c *conn) send(limit time.Duration, commands []byte, count int) ([]resp.Value, error) {
+	if err := c.retry(c.revive); err != nil {
+		return nil, err
+	}
+	return c.transmit(limit, commands, count)
+}
+
+func (c *conn) transmit(limit time.Duration, commands []byte, count int) (replies []resp.Value, err error) {
 	if err := c.nc.SetDeadline(time.Now().Add(limit)); err != nil {
-		return nil, unreachable(c.addr, err)
+		return nil, c.fail(err)
 	}
 	if _, err := c.nc.Write(commands); err != nil {
-		return nil, unreachable(c.addr, err)
+		return nil, c.fail(err)
 	}
 	for range count {
 		v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
 		if err != nil {
-			return replies, unreachable(c.addr, err)
+			return replies, c.fail(err)
 		}
 		if v.IsError() {
 			v.Str = safetext.Line(safetext.HideArguments(v.Str))
@@ -175,7 +247,20 @@ func (c *conn) send(limit time.Duration, commands []byte, count int) (replies []
 	return replies, nil
 }
 
-func (c *conn) close() { c.nc.Close() }
+// fail closes the socket after an I/O error, because a late reply would be taken for that of the next command.
+func (c *conn) fail(err error) error {
+	c.failed = true
+	c.nc.Close()
+	return unreachable(c.addr, err)
+}
+
+// close may be called from any goroutine.
+func (c *conn) close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.closed.Store(true)
+	c.nc.Close()
+}
 
 // explain adds to an error reply what can be done about it.
 func explain(addr, text string) error {

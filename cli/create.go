@@ -81,7 +81,7 @@ func runCreate(s *session) (any, error) {
 	if err := s.setDurability(v); err != nil {
 		return nil, err
 	}
-	if err := v.withoutMinimum(func() error { return v.form(s, plan) }); err != nil {
+	if err := s.withoutMinimum(v.nodes, func() error { return v.form(s, plan) }); err != nil {
 		return nil, err
 	}
 	if err := v.follow(plan); err != nil {
@@ -114,7 +114,7 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 		for _, n := range v.alive() {
 			n.claimed = !n.Slots.Empty()
 		}
-		_ = v.undo()
+		_ = s.withoutMinimum(v.filter(func(n *node) bool { return n.claimed }), v.undo)
 		return false, nil, nil // whoever wants them empty says what else is wrong
 	}
 	if err == nil {
@@ -171,7 +171,7 @@ func (s *session) namedNodes(addrs []string) (*view, error) {
 		*n = *asked
 		return nil
 	})
-	errs := []error{}
+	errs := []error{s.restoreSettings(v)}
 	seen := map[string]string{}
 	for _, n := range v.nodes {
 		if other, ok := seen[n.ID]; ok && n.conn != nil {
@@ -246,7 +246,14 @@ func (v *view) assign(plan migration.Placement) error {
 		for s := range keep[i].All() {
 			drop.Remove(s)
 		}
-		if _, err := n.conn.all([]string{"DEL", probeKey}, append([]string{"CLUSTER", "DELSLOTS"}, slotWords(&drop)...)); err != nil {
+		if _, err := n.conn.do("DEL", probeKey); err != nil {
+			return err
+		}
+		err := n.conn.ensure(append([]string{"CLUSTER", "DELSLOTS"}, slotWords(&drop)...), func() (bool, error) {
+			err := n.refresh()
+			return n.Slots == keep[i], err
+		})
+		if err != nil {
 			return err
 		}
 		// A node that was in a cluster before has an epoch already; the nodes sort that out among themselves.
@@ -260,8 +267,13 @@ func (v *view) assign(plan migration.Placement) error {
 // undo takes everything from nodes that had nothing before this run gave them slots. Others may be in use.
 func (v *view) undo() error {
 	return v.each(v.filter(func(n *node) bool { return n.claimed }), func(n *node) error {
-		_, err := n.conn.exchange(patience, [][]string{{"DEL", probeKey}, {"CLUSTER", "RESET", "HARD"}})
-		return err
+		return n.conn.retry(func() error { // DEL gets CLUSTERDOWN for good once the node has dropped slots.
+			replies, err := n.conn.send(patience, encodeCommands([]string{"DEL", probeKey}, []string{"CLUSTER", "RESET", "HARD"}), 2)
+			if err == nil && isTemporaryReply(replies[1].Str) {
+				err = explain(n.addr, replies[1].Str)
+			}
+			return err
+		})
 	})
 }
 

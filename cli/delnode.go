@@ -36,7 +36,7 @@ func runDelNode(s *session) (any, error) {
 	if !n.Slots.Empty() && (!s.o.drain || n.conn == nil) {
 		return nil, v.hasSlots(n)
 	}
-	if err := s.confirm(fmt.Sprintf("Remove %s (%s), which has %s?", n.addr, n.ID, count(n.Slots.Len(), "slot"))); err != nil {
+	if err := s.confirmFor(v, fmt.Sprintf("Remove %s (%s), which has %s?", n.addr, n.ID, count(n.Slots.Len(), "slot"))); err != nil {
 		return nil, err
 	}
 	if !n.Slots.Empty() {
@@ -136,7 +136,11 @@ func (v *view) adopt(orphans []*node) error {
 // as for a minute the others refuse the one that they were told to forget, and it may come back before.
 func (v *view) forget(n *node) error {
 	if n.conn != nil {
-		if _, err := n.conn.do("CLUSTER", "RESET", "HARD"); err != nil {
+		err := n.conn.ensure([]string{"CLUSTER", "RESET", "HARD"}, func() (bool, error) {
+			id, err := n.conn.text("CLUSTER", "MYID")
+			return id != n.ID, err
+		})
+		if err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,12 @@
 // A verb decides with pure functions over a view (problems.go; plans are in package migration) and then acts; what it was about to change is known before
 // the first command that changes something. An interrupt ends a verb where the cluster is in order.
 //
+// # Lost connections and temporary errors
+//
+// A conn reconnects and waits out temporary error replies (conn_retry.go). After a lost reply it resends only the commands that
+// repeatable lists. Add a new command there if it is safe to run twice, and otherwise send it with ensure. A directive that is changed
+// temporarily is recorded first (settinglog.go), so that the next run can restore it after a kill.
+//
 // # Backups
 //
 // backup asks each shard for its data as a replica does (backup_shard.go) and passes the bytes on to a file. restore reads files

@@ -104,16 +104,22 @@ func (n *node) setting(name string) string {
 }
 
 // withoutMinimum runs f while empty nodes accept writes without replicas.
-func (v *view) withoutMinimum(f func() error) (err error) {
+func (s *session) withoutMinimum(nodes []*node, f func() error) (err error) {
 	const name = "cluster-min-in-sync-replicas"
-	for _, n := range v.nodes {
+	for _, n := range nodes {
 		if value := n.setting(name); value != "" && value != "0" {
+			if err := s.settings.record(n.conn, n.conn.runID, settingChange{name, value, "0"}); err != nil {
+				s.out.warning(err.Error())
+			}
 			if _, err := n.conn.do("CONFIG", "SET", name, "0"); err != nil {
 				return err
 			}
 			defer func() {
-				_, failed := n.conn.do("CONFIG", "SET", name, value)
-				err = errors.Join(err, failed)
+				if _, failed := n.conn.do("CONFIG", "SET", name, value); failed != nil {
+					err = errors.Join(err, fmt.Errorf("cannot restore a setting; run CONFIG SET %s %s on %s: %w", name, value, n.addr, failed))
+					return
+				}
+				s.settings.forget(n.conn.runID, name)
 			}()
 		}
 	}

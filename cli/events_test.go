@@ -117,7 +117,7 @@ func TestEventsNotes(t *testing.T) {
 	require.Contains(t, got.out, "not supported")
 	require.Contains(t, got.out, "NOPERM")
 
-	got = events([]string{two, disconnect, two}, "--json")
+	got = events([]string{two, two, disconnect, disconnect, disconnect}, "--json")
 	var result eventsResult
 	require.NoError(t, json.Unmarshal([]byte(got.out), &result))
 	require.Len(t, result.Events, 2)

@@ -65,7 +65,7 @@ func runFix(s *session) (any, error) {
 		return result, s.printProblems(result.Problems)
 	}
 	if len(repairs) > 0 {
-		if err := s.confirm("Apply these repairs?"); err != nil {
+		if err := s.confirmFor(v, "Apply these repairs?"); err != nil {
 			return result, err
 		}
 	}
@@ -135,8 +135,10 @@ func (r *repair) appoint() error {
 	for _, loser := range r.losers {
 		for slot := range r.slots.All() {
 			word := strconv.Itoa(int(slot))
-			err := loser.transaction([]string{"CLUSTER", "DELSLOTS", word}, []string{"CLUSTER", "SETSLOT", word, "NODE", r.owner.ID},
-				[]string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.owner.ID})
+			err := loser.conn.retryLost(func() error {
+				return loser.transaction([]string{"CLUSTER", "DELSLOTS", word}, []string{"CLUSTER", "SETSLOT", word, "NODE", r.owner.ID},
+					[]string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.owner.ID})
+			})
 			if err != nil {
 				return err
 			}
@@ -146,7 +148,7 @@ func (r *repair) appoint() error {
 	if _, err := r.owner.conn.do("CLUSTER", "BUMPEPOCH"); err != nil || !r.claims {
 		return err
 	}
-	return r.owner.claim(&r.slots)
+	return r.owner.conn.retryLost(func() error { return r.owner.claim(&r.slots) })
 }
 
 // claim makes a node the owner of slots. It may believe that a node has them which is gone: then they are busy until it deletes them, and would

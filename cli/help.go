@@ -11,6 +11,10 @@ ports. HOST:PORT is any node of the cluster; PORT alone means 127.0.0.1:PORT.
 Options may appear anywhere and may be spelled as in redis-cli, for example
 --cluster-replicas for --replicas. Add --help to a subcommand for its options.
 
+A subcommand reconnects after a closed connection, waits up to a minute for a
+temporary error such as BUSY or CLUSTERDOWN, and continues if its terminal is
+closed. Ctrl-C or SIGTERM stops it at a safe point.
+
 The exit status is 0 on success, 1 if problems were found or the operation
 failed, and 2 if the command line is invalid.`
 

@@ -76,7 +76,7 @@ func runImport(s *session) (any, error) {
 	if left > 0 {
 		s.out.problem(fmt.Sprintf("%s will remain on %s, in databases that the cluster lacks (see cluster-databases)", count(left, "key"), source.addr))
 	}
-	if err := s.confirm(fmt.Sprintf("Import %s from %s?", count(source.keys, "key"), source.addr)); err != nil {
+	if err := s.confirmFor(v, fmt.Sprintf("Import %s from %s?", count(source.keys, "key"), source.addr)); err != nil {
 		return nil, err
 	}
 	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.keys)}, source: source, keys: map[*node][]resp.Value{}}
@@ -129,6 +129,7 @@ func (s *session) importSource() (n *node, sizes map[int]int, err error) {
 		c.close()
 		return nil, nil, err
 	}
+	c.endure()
 	_, _ = fmt.Sscanf(infoField(info, "db0"), "keys=%d", &n.keys) // an empty database is not listed
 	return n, parseKeyspace(info), nil
 }
@@ -192,9 +193,41 @@ func (im *importer) send(to *node) error {
 	// SCAN repeats keys while the source's table shrinks. One that went with others before is no error, but twice in one MIGRATE it would be.
 	slices.SortFunc(keys, func(a, b resp.Value) int { return strings.Compare(a.Str, b.Str) })
 	keys = slices.CompactFunc(keys, func(a, b resp.Value) bool { return a.Str == b.Str })
-	if err := im.sendKeys(im.source, to, keys, im.s.o.replace); err != nil {
+	var err error
+	if im.copied != nil {
+		err = to.inDatabase(im.db, func() error { return im.copyNew(to, keys) })
+	} else {
+		err = im.sendKeys(im.source, to, keys, im.s.o.replace)
+	}
+	if err == nil {
+		im.progress.add(len(keys), "to "+to.addr)
+	}
+	return err
+}
+
+// copyNew copies keys without replacing any. MIGRATE would refuse those that it has copied before a temporary error,
+// so a further attempt leaves them out. That is correct only if the target had none of them at first.
+func (im *importer) copyNew(to *node, keys []resp.Value) error {
+	names := elementTexts(resp.Value{Elems: keys})
+	existing, err := to.existing(names)
+	if err != nil && !isForbidden(errorReply(err)) {
 		return err
 	}
-	im.progress.add(len(keys), "to "+to.addr)
-	return nil
+	if err != nil || len(existing) > 0 {
+		return im.sendKeys(im.source, to, keys, false)
+	}
+	sent := false
+	return im.source.conn.retry(func() error {
+		if sent {
+			if existing, err = to.existing(names); err != nil {
+				return err
+			}
+		}
+		sent = true
+		missing := slices.DeleteFunc(slices.Clone(keys), func(k resp.Value) bool { return slices.Contains(existing, k.Str) })
+		if len(missing) == 0 {
+			return nil
+		}
+		return im.sendKeys(im.source, to, missing, false)
+	})
 }

@@ -65,7 +65,7 @@ func (m *mockCluster) serve(self int, nc net.Conn) {
 			return
 		}
 		command := request.Elems[0].Str
-		if command == "CLUSTER" {
+		if command == "CLUSTER" || command == "INFO" && len(request.Elems) == 2 && request.Elems[1].Str == "server" {
 			command += " " + request.Elems[1].Str
 		}
 		reply := m.reply(self, command)
@@ -92,7 +92,7 @@ func (m *mockCluster) reply(self int, command string) string {
 	switch command {
 	case "CLUSTER NODES":
 		return bulk(m.nodes(self))
-	case "INFO", "CLUSTER INFO":
+	case "INFO", "INFO server", "CLUSTER INFO":
 		return bulk("cluster_state:ok\r\nmaster_link_status:up\r\n")
 	case "DBSIZE", "CLUSTER COUNTKEYSINSLOT":
 		return ":0\r\n"

@@ -248,6 +248,9 @@ func (m *mover) sendKeys(from, to *node, keys []resp.Value, replace bool) error 
 	replies, err := from.conn.exchange(patience+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, replace)})
 	if err == nil && replies[0].IsError() {
 		err = migrateFailed(replies[0].Str)
+		if reply, ok := strings.CutPrefix(replies[0].Str, targetReplied); ok && isTemporaryReply(reply) {
+			err = fmt.Errorf("MIGRATE: %w", explain(to.addr, reply))
+		}
 	}
 	return err
 }

@@ -54,7 +54,7 @@ func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
 	}
 	words = append(words, "NODE", to.ID)
 	for try := 1; ; try++ {
-		err := m.once(from, words)
+		err := m.once(from, words, group[0])
 		var failed errNotMoved
 		switch {
 		case err == nil:
@@ -83,8 +83,8 @@ func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
 }
 
 // once begins a move and waits for its end.
-func (m *mover) once(from *node, migrateSlots []string) error {
-	if _, err := from.conn.all(migrateSlots); err != nil {
+func (m *mover) once(from *node, migrateSlots []string, first slots.Slot) error {
+	if err := from.conn.ensure(migrateSlots, func() (bool, error) { return from.exports(first) }); err != nil {
 		return err
 	}
 	for cancelled := false; ; time.Sleep(lookEvery) {
@@ -107,6 +107,25 @@ func (m *mover) once(from *node, migrateSlots []string) error {
 	}
 }
 
+// exports reports whether the node is migrating a slot atomically, or has given it away.
+func (n *node) exports(slot slots.Slot) (bool, error) {
+	state, _, err := n.lastMove()
+	switch {
+	case errors.Is(err, errNoMove):
+		return false, nil
+	case err != nil:
+		return false, err
+	case state != "success" && state != "failed" && state != "cancelled":
+		return true, nil
+	}
+	if err := n.refresh(); err != nil {
+		return false, err
+	}
+	return !n.Slots.Has(slot), nil
+}
+
+var errNoMove = errors.New("does not list the migration that it started")
+
 // groups moves slots key by key.
 func (m *mover) groups(from, to *node, all []slots.Slot) error {
 	for group := range slices.Chunk(all, groupSize) {
@@ -128,7 +147,7 @@ func (n *node) lastMove() (state, text string, err error) {
 	}
 	at := slices.IndexFunc(replies[0].Elems, func(v resp.Value) bool { return fieldOf(v, "operation") == "EXPORT" })
 	if at < 0 {
-		return "", "", errors.New("CLUSTER GETSLOTMIGRATIONS: " + n.addr + " does not list the migration that it started")
+		return "", "", fmt.Errorf("CLUSTER GETSLOTMIGRATIONS: %s %w", n.addr, errNoMove)
 	}
 	last := replies[0].Elems[at]
 	return fieldOf(last, "state"), fieldOf(last, "message"), nil

@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"clusternode/internal/safetext"
 )
@@ -23,14 +25,32 @@ type printer struct {
 	keyboard io.Reader // standard input if standard output is a terminal, otherwise nil
 	notes    *[]string // if set, it collects the lines of sayf
 	flags    []string  // connection options for recommended commands
+
+	outLost  atomic.Bool // a write to standard output has failed
+	waitNote sync.Mutex
+}
+
+// lossDetector notes a failed write.
+type lossDetector struct {
+	w    io.Writer
+	lost *atomic.Bool
+}
+
+func (d lossDetector) Write(p []byte) (int, error) {
+	n, err := d.w.Write(p)
+	if err != nil {
+		d.lost.Store(true)
+	}
+	return n, err
 }
 
 func newPrinter(std Streams, o options) *printer {
 	p := &printer{
-		out: safetext.NewWriter(std.Out), err: safetext.NewWriter(std.Err), raw: std.Out,
+		err: safetext.NewWriter(std.Err), raw: std.Out,
 		json: o.json, quiet: o.quiet || o.json, terminal: isTerminal(std.Out) && std.Getenv("NO_COLOR") == "" && std.Getenv("TERM") != "dumb",
 		flags: connectionFlags(o, std.Getenv),
 	}
+	p.out = safetext.NewWriter(lossDetector{std.Out, &p.outLost})
 	if isTerminal(std.Out) {
 		p.keyboard = std.In
 	}
@@ -77,7 +97,7 @@ func (p *printer) verbatim(text string) {
 
 // tagged prints a message after a coloured tag.
 func (p *printer) tagged(colour, tag, text string) {
-	fmt.Fprintln(p.raw, p.coloured(colour, tag)+strings.TrimPrefix(wrap(tag+" "+safetext.Lines(text)), tag))
+	fmt.Fprintln(lossDetector{p.raw, &p.outLost}, p.coloured(colour, tag)+strings.TrimPrefix(wrap(tag+" "+safetext.Lines(text)), tag))
 }
 
 // okf prints a line about something that is well.
@@ -103,6 +123,13 @@ func (p *printer) warning(text string) {
 
 // prompt asks on standard error, so that standard output can go to a file.
 func (p *printer) prompt(text string) { fmt.Fprint(p.err, wrap(text)) }
+
+// waiting says why a subcommand waits. It may be called concurrently.
+func (p *printer) waiting(why error) {
+	p.waitNote.Lock()
+	defer p.waitNote.Unlock()
+	p.prompt("Waiting for a temporary error to pass: " + safetext.Line(safetext.HideCredentials(why.Error())) + "\n")
+}
 
 // table prints rows in columns.
 func (p *printer) table(head string, rows [][]string) {

@@ -44,7 +44,10 @@ const probeKey = "clusternode:probe"
 func (v *view) checkClientPorts(s *session) error {
 	addAll := append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(slots.Full())...)
 	err := v.each(v.nodes, func(n *node) error {
-		_, err := n.conn.all(addAll) // refused by a node that is in a cluster
+		err := n.conn.ensure(addAll, func() (bool, error) { // refused by a node that is in a cluster
+			err := n.refresh()
+			return len(n.peers) == 1 && n.Slots.Len() == slots.Count, err
+		})
 		n.claimed = err == nil
 		return err
 	})

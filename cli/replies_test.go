@@ -65,10 +65,10 @@ func TestUnexpectedReplies(t *testing.T) {
 
 func TestBackupReportsRefusal(t *testing.T) {
 	m := newMockCluster(t)
-	m.intercept(func(command string) string { return map[string]string{"PSYNC": "-LOADING not yet\r\n"}[command] })
+	m.intercept(func(command string) string { return map[string]string{"PSYNC": "-NOMASTERLINK not yet\r\n"}[command] })
 	got := run(t, "backup", m.addrs[0], "--to", t.TempDir())
 	require.Equal(t, exitProblems, got.status)
-	require.Contains(t, got.err, "-LOADING not yet")
+	require.Contains(t, got.err, "-NOMASTERLINK not yet")
 }
 
 func TestDelNodeLosesSeedAfterDrain(t *testing.T) {

@@ -55,7 +55,7 @@ func runReshard(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.confirm("Migrate these slots?"); err != nil {
+	if err := s.confirmFor(v, "Migrate these slots?"); err != nil {
 		return nil, err
 	}
 	return &result, s.carryOut(v, nodes, moves, &result, keys)
@@ -67,6 +67,7 @@ func (s *session) answer(given, question string) (string, error) {
 		return given, nil
 	}
 	s.out.prompt(question + " ")
+	s.asked = true
 	text, _ := s.readLine() // the end of the input is an empty answer
 	if text = strings.TrimSpace(text); text == "" {
 		return "", usagef("no value was entered for: %s", question)

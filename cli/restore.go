@@ -14,7 +14,8 @@ number of nodes and may already hold keys. Function libraries are loaded into
 every primary first.
 
 The files are verified beforehand, against backup.json if it exists. If a file
-is damaged, missing or unlisted, nothing is changed.
+is damaged, missing or unlisted, nothing is changed. Without --replace, the same
+holds if one of the keys exists, or a function library with different code.
 
 Expired keys are skipped. Data that the cluster cannot store is reported, and
 the exit status is then 1: keys in databases that the cluster lacks (see
@@ -57,8 +58,13 @@ func runRestore(s *session) (any, error) {
 	if err := found.fitDatabases(v); err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	if err := s.confirm(fmt.Sprintf("Restore %s from %s?", count(found.keys[keyWanted], "key"), count(len(dumps), "file"))); err != nil {
+	if err := s.confirmFor(v, fmt.Sprintf("Restore %s from %s?", count(found.keys[keyWanted], "key"), count(len(dumps), "file"))); err != nil {
 		return nil, err
+	}
+	if !s.o.replace {
+		if err := s.requireNoConflicts(v, dumps, found); err != nil {
+			return nil, fmt.Errorf("%w; nothing was changed", err)
+		}
 	}
 	r, err := s.newRestorer(v, found)
 	defer r.close()

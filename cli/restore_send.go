@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,7 @@ type sender struct {
 type batch struct {
 	w    resp.Writer
 	keys []string
+	ends []int         // of the commands in w.Buf
 	db   int           // of all keys
 	done chan struct{} // closed when they have been answered
 }
@@ -183,7 +185,7 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 		w.BulkString("FREQ")
 		w.BulkInt(int64(it.Freq))
 	}
-	to.next.keys = append(to.next.keys, string(it.Name))
+	to.next.keys, to.next.ends = append(to.next.keys, string(it.Name)), append(to.next.ends, len(w.Buf))
 	if len(w.Buf) < batchBytes {
 		return nil
 	}
@@ -220,21 +222,43 @@ func (r *restorer) send(to *sender) {
 	}
 }
 
+// sendBatch sends again the commands that got a temporary error or no reply. The keys did not exist before the
+// restore, so BUSYKEY for a command whose first reply was lost means that it has run.
 func (r *restorer) sendBatch(to *node, b *batch) error {
-	replies, err := to.conn.send(restoreLimit, b.w.Buf, len(b.keys))
-	restored := 0
-	for i, v := range replies {
-		switch {
-		case !v.IsError():
-			restored++
-		case strings.HasPrefix(v.Str, "ERR Bad data format"), isVersionRefused(v):
-			r.refuse(b.keys[i])
-		case err == nil: // the others have been done, too
-			err = fmt.Errorf("%q: %w", b.keys[i], explain(to.addr, v.Str))
+	unsure := map[string]bool{}
+	return to.conn.retry(func() error {
+		replies, err := to.conn.send(restoreLimit, b.w.Buf, len(b.keys))
+		rest, restored, start := new(batch), 0, 0
+		var failed error
+		for i, key := range b.keys {
+			command := b.w.Buf[start:b.ends[i]]
+			start = b.ends[i]
+			if i >= len(replies) {
+				unsure[key] = true
+				rest.add(key, command)
+				continue
+			}
+			switch v := replies[i]; {
+			case !v.IsError(), unsure[key] && strings.HasPrefix(v.Str, "BUSYKEY"):
+				restored++
+			case strings.HasPrefix(v.Str, "ERR Bad data format"), isVersionRefused(v):
+				r.refuse(key)
+			case isTemporaryReply(v.Str):
+				rest.add(key, command)
+				err = cmp.Or(err, explain(to.addr, v.Str))
+			case failed == nil: // the others have been done, too
+				failed = fmt.Errorf("%q: %w", key, explain(to.addr, v.Str))
+			}
 		}
-	}
-	r.progress.add(restored, "to "+to.addr)
-	return err
+		b = rest
+		r.progress.add(restored, "to "+to.addr)
+		return cmp.Or(failed, err)
+	})
+}
+
+func (b *batch) add(key string, command []byte) {
+	b.w.Buf = append(b.w.Buf, command...)
+	b.keys, b.ends = append(b.keys, key), append(b.ends, len(b.w.Buf))
 }
 
 // report may be asked for when nobody sends.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -68,6 +69,10 @@ type session struct {
 	args []string
 	in   *bufio.Reader
 	out  *printer
+
+	retries  *retryPolicy
+	asked    bool        // it has waited for an answer, so what it read before may be outdated
+	settings *settingLog // of the directives that it changes temporarily
 }
 
 // Run does what the command line after "cluster" says and returns the exit status: 0 fine, 1 problems found or not done, 2 wrong usage.
@@ -97,8 +102,34 @@ func Run(ctx context.Context, args []string, std Streams) int {
 		fmt.Fprint(std.Err, cmdhelp.Text(Command(nil)))
 		return exitUsage
 	}
-	s := &session{ctx: ctx, o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o)}
+	s := &session{o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), settings: newSettingLog(std.Getenv)}
+	defer s.settings.close()
+	s.retries = &retryPolicy{}
+	if !slices.Contains(reporting, v.name) {
+		s.retries = &retryPolicy{wait: longWait, interrupt: ctx.Done(), notify: s.out.waiting}
+	}
+	s.ctx = withRetries(ctx, s.retries)
 	return s.perform(v, std.In)
+}
+
+// reporting are the subcommands that show a temporary error reply, and do not wait for it to pass.
+var reporting = []string{"check", "info", "watch", "events", "call"}
+
+// retry runs a step again after a temporary error.
+func (s *session) retry(step func() error) error { return s.retries.run(s.retries.wait, step) }
+
+// restoreSettings undoes the temporary changes that a killed run has left on the nodes.
+func (s *session) restoreSettings(v *view) error {
+	for _, n := range v.alive() {
+		restored, err := s.settings.restore(n.conn)
+		if err != nil {
+			return err
+		}
+		for _, change := range restored {
+			s.out.sayf("Restored %s %s on %s, which an earlier run had left at %s.", change.Name, change.Original, n.addr, change.Temporary)
+		}
+	}
+	return nil
 }
 
 func (s *session) perform(v *verb, stdin io.Reader) int {
@@ -203,9 +234,34 @@ func (s *session) confirm(question string) error {
 		return nil
 	}
 	s.out.prompt(question + " (yes or no): ")
+	s.asked = true
 	answer, _ := s.readLine() // the end of the input is no yes
 	if a := strings.ToLower(strings.TrimSpace(answer)); a == "yes" || a == "y" {
 		return nil
 	}
 	return errors.New("nothing was changed, because the answer was not yes; use --yes to skip the confirmation")
+}
+
+// confirmFor is confirm for a plan that is based on v. It fails if roles or slots have changed during a question.
+func (s *session) confirmFor(v *view, question string) error {
+	if err := s.confirm(question); err != nil || !s.asked {
+		return err
+	}
+	err := v.each(v.alive(), func(n *node) error {
+		before := n.line
+		if err := n.refresh(); err != nil {
+			if before.replica() { // If it was promoted, its primary says so.
+				return nil
+			}
+			return err
+		}
+		if n.Primary != before.Primary || n.Slots != before.Slots || !maps.Equal(n.Migrating, before.Migrating) || !maps.Equal(n.Importing, before.Importing) {
+			return fmt.Errorf("the role or the slots of %s changed before the answer", n.addr)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("%w\nNothing was changed. Run the command again", err)
+	}
+	return nil
 }

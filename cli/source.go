@@ -31,6 +31,9 @@ func explainSourceSide(err error) error {
 	if err == nil || errors.As(err, new(*usageError)) {
 		return err
 	}
+	if isLost(err) {
+		return lostError{errors.New(sourceSpelling.Replace(err.Error()))}
+	}
 	if errors.As(err, new(*replyError)) {
 		return explainSource(err)
 	}
@@ -50,6 +53,7 @@ func (s *session) lookSide(addr string, who credentials) (v *view, standalone bo
 	info, err := c.text("INFO")
 	if err == nil && infoField(info, "cluster_enabled") != "1" {
 		if v, err = standaloneView(c, info); err == nil {
+			c.endure()
 			return v, true, nil
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/internal/datasync"
+	"clusternode/internal/safetext"
 )
 
 var syncVerb = verb{
@@ -25,6 +26,10 @@ source or write to the target meanwhile.
 
 With --cutover it asks again when the target has caught up. Then it pauses
 writes on the source, applies the last ones, and says when to switch clients.
+--yes answers both questions, so the pause starts without further notice.
+
+Before it copies, it checks the target's memory and the commands that the
+cutover needs. If it is killed, the next sync restores the target's settings.
 
 The source's data is buffered in $TMPDIR. The --from-* options apply to the
 source, and the other connection options to the target.`,
@@ -33,6 +38,7 @@ source, and the other connection options to the target.`,
 	means: map[string][2]string{
 		"from":    {"HOST:PORT", "any node of the source cluster, or a standalone primary"},
 		"replace": {"", "delete the keys and function libraries that the target has"},
+		"yes":     {"", "do not ask before the copy or the cutover"},
 	},
 	run: runSync,
 }
@@ -52,6 +58,8 @@ type syncer struct {
 	shards []*syncShard
 	report *syncReport
 
+	warnings []string // of the checks, about the cutover
+
 	ctx        context.Context // ends with an interrupt, the first error or stopShards
 	fail       context.CancelCauseFunc
 	running    sync.WaitGroup
@@ -68,7 +76,7 @@ func runSync(s *session) (any, error) {
 	}
 	s.o.pause = cmp.Or(s.o.pause, time.Minute)
 	y := &syncer{s: s, wake: make(chan struct{}, 1)}
-	y.ctx, y.fail = context.WithCancelCause(s.ctx)
+	y.ctx, y.fail = context.WithCancelCause(withRetries(s.ctx, &retryPolicy{})) // Polls must not wait for a node.
 	defer y.close()
 	question, err := y.prepare()
 	if err != nil {
@@ -77,7 +85,15 @@ func runSync(s *session) (any, error) {
 	if err := s.confirm(question); err != nil {
 		return nil, err
 	}
-	y.report = &syncReport{out: s.out, shards: y.shards}
+	if err := y.recheck(); err != nil {
+		return nil, err
+	}
+	y.report = &syncReport{out: s.out, shards: y.shards, warnings: y.warnings}
+	if s.out.json {
+		for _, text := range y.warnings {
+			y.report.notice(text)
+		}
+	}
 	for _, sh := range y.shards {
 		y.running.Go(func() {
 			if err := sh.engine.Run(y.ctx); err != nil {
@@ -90,6 +106,12 @@ func runSync(s *session) (any, error) {
 		return nil, err
 	}
 	return nil, nil
+}
+
+// warn prints a warning now, and again when sync ends.
+func (y *syncer) warn(text string) {
+	y.warnings = append(y.warnings, safetext.HideCredentials(text))
+	y.s.out.warning(text)
 }
 
 func (y *syncer) close() {
@@ -176,6 +198,9 @@ func (y *syncer) replicate() (*sourcePause, error) {
 			}
 			continue // The lag may have grown.
 		}
+		if wanted && y.s.out.outLost.Load() {
+			return nil, errors.New("there was no cutover, because standard output is closed and could not say when to switch the clients")
+		}
 		if wanted {
 			paused, err := y.drain()
 			if failures++; !datasync.IsTransient(err) || failures == maxCutovers || y.ctx.Err() != nil {
@@ -229,7 +254,7 @@ func (y *syncer) poll() ([]primary, error) {
 
 // retryable marks an error as transient, unless it is an error reply that a new attempt would get again.
 func retryable(err error) error {
-	if reply := errorReply(err); reply != "" && !datasync.IsTransientReply(reply) {
+	if reply := errorReply(err); reply != "" && !datasync.IsTransientReply(reply) && !isTemporaryReply(reply) {
 		return err
 	}
 	return datasync.Transient(err)

@@ -36,7 +36,10 @@ func (y *syncer) prepare() (question string, err error) {
 		return "", err
 	}
 	defer targetView.close()
-	y.target = &syncTarget{side: newSide(targetView, s.o.who, standalone), former: newFormer(), changed: map[string]setting{}, guarded: map[string]bool{}}
+	y.target = newSyncTarget(newSide(targetView, s.o.who, standalone), s.settings, func(text string) { y.report.notice(text) })
+	if err := s.restoreSettings(targetView); err != nil {
+		return "", err
+	}
 
 	sources, err := syncNodes(sourceView)
 	if err != nil {
@@ -48,8 +51,10 @@ func (y *syncer) prepare() (question string, err error) {
 	}
 	s.out.sayf("Source: %s.", describeSide(sources))
 	s.out.sayf("Target: %s.", describeSide(targets))
-	for _, check := range []func(sources, targets []syncNode) error{checkDistinct, checkVersions, y.checkEmpty, checkDatabases, y.checkMemory, y.learnTarget} {
-		if err := check(sources, targets); err != nil {
+	for _, check := range []func(sources, targets []syncNode) error{
+		checkDistinct, checkVersions, y.checkEmpty, checkDatabases, y.checkMemory, y.learnTarget, y.checkTargetCommands, y.checkCutover,
+	} {
+		if err := s.retry(func() error { return check(sources, targets) }); err != nil {
 			return "", fmt.Errorf("%w; nothing was changed", err)
 		}
 	}
@@ -66,6 +71,26 @@ func (y *syncer) prepare() (question string, err error) {
 		question += fmt.Sprintf(", and delete its %s", count(existing, "key"))
 	}
 	return question + "?", nil
+}
+
+// recheck verifies that the target has stayed empty while the question was open.
+func (y *syncer) recheck() error {
+	if !y.s.asked || y.s.o.replace {
+		return nil
+	}
+	v, _, err := y.s.lookSide(y.s.args[0], y.s.o.who)
+	if err != nil {
+		return err
+	}
+	defer v.close()
+	targets, err := syncNodes(v)
+	if err == nil {
+		err = y.s.retry(func() error { return y.checkEmpty(nil, targets) })
+	}
+	if err != nil {
+		return fmt.Errorf("%w; nothing was changed", err)
+	}
+	return nil
 }
 
 // syncNodes returns the primaries that own slots, in the order of their slots.
@@ -188,30 +213,15 @@ func checkDatabases(sources, targets []syncNode) error {
 	return nil
 }
 
-// checkMemory assumes that a shard's data is spread evenly over its slots, and takes as much memory on the target.
-func (y *syncer) checkMemory(sources, targets []syncNode) error {
-	for _, target := range targets {
-		var need int64
-		for _, source := range sources {
-			need += source.dataSize() * int64(commonSlots(&source.Slots, &target.Slots)) / int64(source.Slots.Len())
-		}
-		if limit := InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
-			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s: raise it or add shards", target.addr, byteSize(need), byteSize(limit))
-		}
-		if memory := InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
-			y.s.out.warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.addr, byteSize(need), byteSize(memory)))
-		}
-	}
-	return nil
-}
-
 // learnTarget finds out what all primaries of the target accept.
 func (y *syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpVersions), 1<<62
 	for _, n := range targets {
+		n.conn.wait = min(n.conn.wait, patience) // A pause would hold the reply for long.
 		versions, err := formsOf(n.node)
-		if err != nil && errorReply(err) == "" { // This is the first write command, and the node has answered others.
+		n.conn.endure()
+		if err != nil && errorReply(err) == "" && !isLost(err) { // This is the first write command, and the node has answered others.
 			return fmt.Errorf("%s does not answer write commands: if an earlier cutover has paused it, wait or run CLIENT UNPAUSE on all its cluster's nodes (%w)", n.addr, err)
 		}
 		if err != nil {

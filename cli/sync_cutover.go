@@ -75,9 +75,12 @@ func (y *syncer) pause(p *sourcePause, addrs []string) error {
 
 func (y *syncer) unpause(p *sourcePause) {
 	slices.Sort(p.addrs)
-	err := y.source.each(context.WithoutCancel(y.ctx), slices.Compact(p.addrs), func(c *conn) error {
-		_, err := c.do("CLIENT", "UNPAUSE")
-		return err
+	addrs := slices.Compact(p.addrs)
+	err := y.s.retry(func() error {
+		return y.source.each(context.WithoutCancel(y.ctx), addrs, func(c *conn) error {
+			_, err := c.do("CLIENT", "UNPAUSE")
+			return err
+		})
 	})
 	if err != nil {
 		y.report.notice(fmt.Sprintf("Writes on the source may stay paused until %s: %v", clockTime(p.ends), err))

@@ -111,7 +111,7 @@ func (sh *syncShard) DialSource(ctx context.Context) (net.Conn, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	c, err := dial(ctx, p.addr, sh.y.source.who)
+	c, err := dialOnce(ctx, p.addr, sh.y.source.who)
 	if err != nil {
 		return nil, "", retryable(err)
 	}
@@ -226,8 +226,10 @@ func (sh *syncShard) clearNode(c *conn, p *primary, index int64, only *slots.Set
 			return nil
 		case commonSlots(&p.slots, only) == p.slots.Len():
 			_, err := c.doWithin(restoreLimit, "FLUSHDB", "ASYNC")
-			sh.abandonOthers(p)
-			return err
+			if !isForbidden(errorReply(err)) { // FLUSHDB is often disabled.
+				sh.abandonOthers(p)
+				return err
+			}
 		case only.Len() == 1 && !sh.y.target.standalone:
 			return emptySlot(c, only.String(), unlink)
 		}

@@ -45,7 +45,7 @@ type syncReport struct {
 	states string // as last shown
 
 	differences []datasync.Difference
-	warnings    []string // one for each difference
+	warnings    []string // those of the checks, and one for each difference
 }
 
 func (r *syncReport) snapshot() (all []shardProgress) {

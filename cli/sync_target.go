@@ -18,6 +18,8 @@ type syncTarget struct {
 	former  *former
 
 	shifted shiftedKeys
+	log     *settingLog
+	warn    func(string)
 
 	changing sync.Mutex         // guards what follows, and is held while a setting changes
 	changed  map[string]setting // by address
@@ -25,10 +27,14 @@ type syncTarget struct {
 }
 
 // setting is a directive that keeps a node from removing keys by itself.
-type setting struct{ name, original string }
+type setting struct{ name, original, runID string }
 
 // targetClient identifies a connection to the target.
 type targetClient struct{ runID, id string }
+
+func newSyncTarget(d *side, log *settingLog, warn func(string)) *syncTarget {
+	return &syncTarget{side: d, former: newFormer(), log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
+}
 
 func (t *syncTarget) close() {
 	t.side.close()
@@ -61,7 +67,7 @@ func configValue(c *conn, name string) (string, error) {
 
 // connect returns a connection for writing to a primary.
 func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *conn, client targetClient, err error) {
-	c, err := dial(ctx, p.addr, t.who)
+	c, err := dialOnce(ctx, p.addr, t.who) // A new socket would have another client ID.
 	if err != nil {
 		return nil, client, retryable(err)
 	}
@@ -110,10 +116,14 @@ func (t *syncTarget) keepKeys(c *conn, runID string) error {
 		if t.guarded[runID] {
 			return fmt.Errorf("%s is no longer %s on target node %s, so it may have removed keys", name, wanted, c.addr)
 		}
-		t.changed[c.addr] = setting{name, current} // It may take effect even if the reply is lost.
+		t.changed[c.addr] = setting{name, current, runID} // It may take effect even if the reply is lost.
+		if err := t.log.record(c, runID, settingChange{name, current, wanted}); err != nil {
+			t.warn(err.Error())
+		}
 		if _, err := c.do("CONFIG", "SET", name, wanted); err != nil {
 			if errorReply(err) != "" {
 				delete(t.changed, c.addr)
+				t.log.forget(runID, name)
 			}
 			return retryable(fmt.Errorf("cannot set %s to %s, which keeps the target from removing keys during the sync: %w", name, wanted, err))
 		}
@@ -124,12 +134,15 @@ func (t *syncTarget) keepKeys(c *conn, runID string) error {
 
 // release returns the target to normal operation. The shards must have stopped.
 func (t *syncTarget) release(ctx context.Context, shards []*syncShard, warn func(string)) error {
-	err := t.finishWrites(ctx, shards)
+	err := persist(func() error { return t.finishWrites(ctx, shards) })
 	if err != nil && !t.accepts.ImportMode {
 		err = fmt.Errorf("cannot restore the TTLs on the target, so its keys may never expire: %w", err)
 	}
 	return errors.Join(err, t.restoreSettings(ctx, warn))
 }
+
+// persist waits out temporary errors even after an interrupt, which is how sync usually ends.
+func persist(step func() error) error { return new(retryPolicy).run(longWait, step) }
 
 // finishWrites disconnects the shards' clients and restores shifted TTLs.
 func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) error {
@@ -177,11 +190,14 @@ func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(
 // restarts, so it only gets a warning.
 func (t *syncTarget) restoreSettings(ctx context.Context, warn func(string)) (failed error) {
 	for addr, s := range t.changed {
-		err := t.each(ctx, []string{addr}, func(c *conn) error {
-			_, err := c.doWithin(probeLimit, "CONFIG", "SET", s.name, s.original)
-			return err
+		err := persist(func() error {
+			return t.each(ctx, []string{addr}, func(c *conn) error {
+				_, err := c.doWithin(probeLimit, "CONFIG", "SET", s.name, s.original)
+				return err
+			})
 		})
 		if err == nil {
+			t.log.forget(s.runID, s.name)
 			continue
 		}
 		err = fmt.Errorf("cannot restore a setting of the target; run CONFIG SET %s %s on %s: %w", s.name, s.original, addr, err)

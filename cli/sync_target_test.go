@@ -11,7 +11,7 @@ import (
 
 func standaloneTarget(t *testing.T, addr string) *syncTarget {
 	v := &view{nodes: []*node{{addr: addr}}}
-	target := &syncTarget{side: newSide(v, credentials{}, true), former: newFormer(), changed: map[string]setting{}, guarded: map[string]bool{}}
+	target := newSyncTarget(newSide(v, credentials{}, true), newSettingLog(func(string) string { return t.TempDir() }), func(text string) { t.Error(text) })
 	t.Cleanup(target.close)
 	return target
 }

@@ -135,6 +135,7 @@ func ask(ctx context.Context, addr string, who credentials) (*node, error) {
 		c.close()
 		return nil, err
 	}
+	c.endure()
 	return n, nil
 }
 

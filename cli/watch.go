@@ -75,7 +75,7 @@ func (w *watcher) run() error {
 			return nil
 		}
 		show(stateOf(w.members, time.Now()))
-		if n == w.s.o.count {
+		if n == w.s.o.count || w.s.out.outLost.Load() {
 			return nil
 		}
 		select {

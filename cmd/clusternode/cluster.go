@@ -16,6 +16,7 @@ import (
 // ends it at once.
 func runCluster(args []string) int {
 	hidePasswords()
+	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // Losing the terminal must not stop a change halfway.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)

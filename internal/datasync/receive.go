@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
@@ -92,6 +93,9 @@ func (f *feed) handshake(ask replication.Request) (err error) {
 	case f.answer.Kind == replication.AnswerLater:
 		return Transient(fmt.Errorf("source node %s: %s", f.addr, f.answer.Text))
 	case f.answer.Kind == replication.AnswerSync: // The line before the fallback to SYNC has the reply.
+		if _, reply, _ := strings.Cut(previous, ": -"); IsTransientReply(reply) {
+			return Transient(fmt.Errorf("source node %s: %s", f.addr, reply))
+		}
 		return fmt.Errorf("source node %s refused PSYNC, which sync needs together with REPLCONF: %s", f.addr, previous)
 	}
 	return nil

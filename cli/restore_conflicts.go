@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"clusternode/internal/script"
+	"clusternode/rdb"
+	"clusternode/slots"
+)
+
+// requireNoConflicts fails if the cluster has one of the keys, or one of the function libraries with different code.
+func (s *session) requireNoConflicts(v *view, dumps []dump, found *surveyed) error {
+	if err := v.libraryConflict(found.libraries); err != nil {
+		return err
+	}
+	var owners [slots.Count]*node // only those that have keys
+	occupied := false
+	for _, n := range v.primaries() {
+		if err := n.refresh(); err != nil {
+			return err
+		}
+		if n.keys > 0 || n.synchronous { // Without INFO, the keys of a synchronous shard are not counted.
+			occupied = true
+			for slot := range n.Slots.All() {
+				owners[slot] = n
+			}
+		}
+	}
+	if !occupied {
+		return nil
+	}
+	s.out.sayf("Checking for existing keys ...")
+	type place struct {
+		n  *node
+		db int
+	}
+	pending, total := map[place][]string{}, 0
+	var examples []string
+	check := func(at place) error {
+		return at.n.inDatabase(at.db, func() error {
+			existing, err := at.n.existing(pending[at])
+			delete(pending, at)
+			if total += len(existing); len(examples) < atOnce {
+				examples = append(examples, existing...)
+			}
+			return err
+		})
+	}
+	for _, d := range dumps {
+		err := s.read(d, false, func(_ *rdb.FileReader, it rdb.Item) error {
+			at := place{owners[slots.Of(it.Name)], it.DB}
+			if it.Kind != rdb.ItemKey || at.n == nil || found.lacking[it.DB] || d.judge(it, found.now) != keyWanted {
+				return nil
+			}
+			if pending[at] = append(pending[at], string(it.Name)); len(pending[at]) < atOnce {
+				return nil
+			}
+			return check(at)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for at := range pending {
+		if err := check(at); err != nil {
+			return err
+		}
+	}
+	if total > 0 {
+		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. Use --replace to overwrite existing keys", count(total, "key"), someOf(examples))
+	}
+	return nil
+}
+
+// libraryConflict finds a library that a primary has with different code. Of several versions, the first counts.
+func (v *view) libraryConflict(codes []string) error {
+	if len(codes) == 0 {
+		return nil
+	}
+	existing, err := v.libraries()
+	if err != nil {
+		return err
+	}
+	seen := map[string]bool{}
+	for _, code := range codes {
+		name := script.LibraryName([]byte(code))
+		for _, n := range v.primaries() {
+			if old, ok := existing[n][name]; ok && old != code && !seen[name] {
+				return fmt.Errorf("%s: function library %q already exists with different code. Use --replace to overwrite it", n.addr, name)
+			}
+		}
+		seen[name] = true
+	}
+	return nil
+}
+
+// existing returns those of the keys that the node has in the selected database.
+func (n *node) existing(keys []string) (found []string, err error) {
+	commands := make([][]string, len(keys))
+	for i, key := range keys {
+		commands[i] = []string{"EXISTS", key}
+	}
+	replies, err := n.conn.all(commands...)
+	if strings.HasPrefix(errorReply(err), "NOPERM") {
+		// The user may only be allowed to restore. RESTORE reports an existing key before it rejects the payload.
+		for i, key := range keys {
+			commands[i] = []string{"RESTORE", key, "0", ""}
+		}
+		replies, err = n.conn.exchange(patience, commands)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, v := range replies {
+		switch {
+		case v.Str == "1", strings.HasPrefix(v.Str, "BUSYKEY"):
+			found = append(found, keys[i])
+		case v.IsError() && !isVersionRefused(v):
+			return nil, explain(n.addr, v.Str)
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+)
+
+// settingLog records the directives that a run changes temporarily, so that the next run can restore them if this
+// one is killed. Each change is a file, which the run keeps locked. It is safe for concurrent use.
+type settingLog struct {
+	dir string
+
+	mu   sync.Mutex
+	held map[string]*os.File // by path
+}
+
+// settingChange is the content of a file.
+type settingChange struct {
+	Name      string `json:"name"`
+	Original  string `json:"original"`
+	Temporary string `json:"temporary"`
+}
+
+func newSettingLog(getenv func(string) string) *settingLog {
+	l := &settingLog{dir: filepath.Join(os.TempDir(), fmt.Sprint("clusternode-", os.Getuid())), held: map[string]*os.File{}}
+	if dir := getenv("XDG_STATE_HOME"); dir != "" {
+		l.dir = filepath.Join(dir, "clusternode")
+	} else if home := getenv("HOME"); home != "" {
+		l.dir = filepath.Join(home, ".local", "state", "clusternode")
+	}
+	return l
+}
+
+// prefix starts the names of a node's files. A restart changes the run ID, and also resets the directives.
+func (l *settingLog) prefix(runID string) string {
+	return filepath.Join(l.dir, hex.EncodeToString([]byte(runID[:min(len(runID), 40)]))+".")
+}
+
+// private fails if another user could have written to the directory.
+func (l *settingLog) private() error {
+	st, err := os.Lstat(l.dir)
+	if err == nil && (!st.IsDir() || st.Mode()&0o022 != 0 || int(st.Sys().(*syscall.Stat_t).Uid) != os.Getuid()) {
+		err = fmt.Errorf("%s is not a directory that only this user can write to", l.dir)
+	}
+	return err
+}
+
+// record must be called before the change. An error is a warning for the user.
+func (l *settingLog) record(c *conn, runID string, change settingChange) error {
+	if err := l.write(runID, change); err != nil {
+		return fmt.Errorf("if this command is killed, run CONFIG SET %s %s on %s, because the setting cannot be recorded: %w", change.Name, change.Original, c.addr, err)
+	}
+	return nil
+}
+
+func (l *settingLog) write(runID string, change settingChange) error {
+	if runID == "" {
+		return errors.New("the node does not report its run_id")
+	}
+	if err := errors.Join(os.MkdirAll(l.dir, 0o700), l.private()); err != nil {
+		return err
+	}
+	l.forget(runID, change.Name)
+	f, err := l.lock(l.prefix(runID)+change.Name, os.O_CREATE)
+	if err != nil {
+		return err
+	}
+	if err := f.Truncate(0); err != nil {
+		return err
+	}
+	return errors.Join(json.NewEncoder(f).Encode(change), f.Sync())
+}
+
+// lock opens a file, unless a run that is still alive holds it.
+func (l *settingLog) lock(path string, flag int) (*os.File, error) {
+	f, err := os.OpenFile(path, os.O_RDWR|flag, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		f.Close()
+		return nil, fmt.Errorf("cannot lock %s: %w", path, err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.held[path] = f
+	return f, nil
+}
+
+// forget removes the record of a directive that has its original value again.
+func (l *settingLog) forget(runID, name string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	path := l.prefix(runID) + name
+	if f := l.held[path]; f != nil {
+		os.Remove(path) // If it stays, the next run finds nothing to restore.
+		f.Close()
+		delete(l.held, path)
+	}
+}
+
+// close leaves the remaining records to the next run.
+func (l *settingLog) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, f := range l.held {
+		f.Close()
+	}
+	clear(l.held)
+}
+
+// restore undoes what earlier runs have left on a node, and returns it. A directive that somebody has set to another
+// value since stays as it is.
+func (l *settingLog) restore(c *conn) (restored []settingChange, err error) {
+	if c.runID == "" || l.private() != nil {
+		return nil, nil
+	}
+	entries, _ := os.ReadDir(l.dir) // What cannot be read cannot be restored.
+	for _, entry := range entries {
+		path := filepath.Join(l.dir, entry.Name())
+		name, ok := strings.CutPrefix(path, l.prefix(c.runID))
+		if !ok {
+			continue
+		}
+		f, err := l.lock(path, 0)
+		if err != nil {
+			continue
+		}
+		var change settingChange
+		if json.NewDecoder(f).Decode(&change) == nil { // Otherwise the run ended before it changed anything.
+			current, err := configValue(c, name)
+			if err == nil && (current == change.Temporary || current == "") {
+				_, err = c.do("CONFIG", "SET", name, change.Original)
+				restored = append(restored, change)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("cannot restore %s %s, which an earlier run has changed: %w", name, change.Original, err)
+			}
+		}
+		l.forget(c.runID, name)
+	}
+	return restored, nil
+}

@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// isForbidden reports whether an error reply says that the ACL denies a command, or that it is renamed or disabled.
+func isForbidden(reply string) bool {
+	return strings.HasPrefix(reply, "NOPERM") || strings.HasPrefix(reply, "ERR unknown command") || strings.HasPrefix(reply, "ERR unknown subcommand")
+}
+
+// requireCommands fails if a node forbids one of the commands. They must have no effect. Most have an invalid
+// argument, which a node checks only after the name and the permissions.
+func requireCommands(c *conn, commands ...[]string) error {
+	return c.retry(func() error {
+		replies, err := c.exchange(patience, commands)
+		for i, v := range replies {
+			if isTemporaryReply(v.Str) {
+				return explain(c.addr, v.Str)
+			}
+			if v.IsError() && isForbidden(v.Str) {
+				name := commands[i][0]
+				if name == "CLIENT" || name == "CONFIG" || name == "FUNCTION" {
+					name += " " + commands[i][1]
+				}
+				return fmt.Errorf("sync needs %s, which is denied, renamed or disabled: %w", name, explain(c.addr, v.Str))
+			}
+		}
+		return err
+	})
+}
+
+// checkTargetCommands tries the commands that sync needs only after a failure, or at its end.
+func (y *syncer) checkTargetCommands(sources, targets []syncNode) error {
+	for _, n := range targets {
+		key := keyIn(&n.Slots)
+		commands := [][]string{{"CLIENT", "ID"}, {"CLIENT", "KILL", "ID", strconv.Itoa(math.MaxInt64)}, {"SCAN", "invalid"}, {"UNLINK", key}, {"MULTI"}, {"EXEC"}}
+		if y.target.accepts.ImportMode {
+			commands = append(commands, []string{"CLIENT", "IMPORT-SOURCE", "OFF"})
+		} else {
+			commands = append(commands, []string{"PEXPIRETIME", key}, []string{"PEXPIREAT", key, "invalid"})
+		}
+		if y.target.accepts.ImportMode && n.setting("import-mode") != "yes" ||
+			!y.target.accepts.ImportMode && InfoNumber(n.info, "maxmemory") > 0 && infoField(n.info, "maxmemory_policy") != "noeviction" {
+			commands = append(commands, []string{"CONFIG", "SET", "maxmemory-policy", "invalid"})
+		}
+		if InfoNumber(sources[0].info, "number_of_libraries") > 0 {
+			commands = append(commands, []string{"FUNCTION", "LOAD", "invalid"})
+		}
+		if _, err := n.libraries(); err != nil {
+			return err
+		}
+		if err := requireCommands(n.conn, commands...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkCutover verifies that the source can be paused, and warns of what the pause would cause.
+func (y *syncer) checkCutover(sources, _ []syncNode) error {
+	if !y.s.o.cutover {
+		return nil
+	}
+	for _, n := range sources {
+		if err := requirePause(n.conn); err != nil {
+			return fmt.Errorf("--cutover needs CLIENT PAUSE and CLIENT UNPAUSE on the source: %w", explainSource(err))
+		}
+	}
+	if err := y.source.each(y.ctx, y.source.replicas(y.ctx), requirePause); err != nil {
+		y.warn(fmt.Sprintf("The cutover may be unable to pause a replica of the source, which would then accept writes after a failover: %v", explainSource(err)))
+	}
+	if n := sources[0]; y.source.standalone && InfoNumber(n.info, "pubsub_channels") > 0 {
+		// Sentinel's PUBLISH waits for the end of the pause, and its PINGs wait behind that.
+		v, err := n.conn.do("PUBSUB", "NUMSUB", "__sentinel__:hello")
+		const risk = "the pause can make the sentinels report it as down and fail over. Before the cutover, set down-after-milliseconds above %d on every sentinel with SENTINEL SET."
+		switch pause := y.s.o.pause.Milliseconds(); {
+		case err != nil || len(v.Elems) != 2:
+			y.warn(fmt.Sprintf("If Sentinel monitors %s, "+risk, n.addr, pause))
+		case v.Elems[1].Str != "0":
+			y.warn(fmt.Sprintf("Sentinel monitors %s, so "+risk, n.addr, pause))
+		}
+	}
+	return nil
+}
+
+// requirePause tries CLIENT UNPAUSE in a transaction that it discards, because it would end another client's pause.
+func requirePause(c *conn) error {
+	if err := requireCommands(c, []string{"CLIENT", "PAUSE", "invalid", "WRITE"}); err != nil {
+		return err
+	}
+	if requireCommands(c, []string{"DISCARD"}) != nil || requireCommands(c, []string{"MULTI"}, []string{"DISCARD"}) != nil {
+		return nil // There is no safe way to try it, and a pause also ends by itself.
+	}
+	return requireCommands(c, []string{"MULTI"}, []string{"CLIENT", "UNPAUSE"}, []string{"DISCARD"})
+}
+
+// keyMemory is the memory that the node's keys take, including their hash tables.
+func (n syncNode) keyMemory() int64 {
+	if n.keys == 0 {
+		return 0
+	}
+	size := InfoNumber(n.info, "used_memory")
+	for _, other := range []string{"used_memory_startup", "mem_clients_normal", "mem_total_replication_buffers", "mem_aof_buffer", "mem_cluster_links", "used_memory_scripts"} {
+		size -= InfoNumber(n.info, other)
+	}
+	return max(size, n.dataSize())
+}
+
+// checkMemory assumes that a shard's data is spread evenly over its slots, and takes up to a tenth more memory on the
+// target. The target cannot evict during the sync.
+func (y *syncer) checkMemory(sources, targets []syncNode) error {
+	for _, target := range targets {
+		var need int64
+		for _, source := range sources {
+			need += source.keyMemory() * int64(commonSlots(&source.Slots, &target.Slots)) / int64(source.Slots.Len())
+		}
+		need += need/10 + max(0, InfoNumber(target.info, "used_memory")-InfoNumber(target.info, "mem_not_counted_for_evict")-target.keyMemory())
+		if limit := InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
+			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s, and it cannot evict keys during the sync: "+
+				"raise maxmemory until the sync has ended, or add shards", target.addr, byteSize(need), byteSize(limit))
+		}
+		if memory := InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
+			y.s.out.warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.addr, byteSize(need), byteSize(memory)))
+		}
+	}
+	return nil
+}
