@@ -9,6 +9,7 @@
 //	  appendonly.aof.5.incr.aof      every change since
 //	  appendonly.aof.6.incr.aof      a rewrite is under way: the next base is the
 //	                                 data when this one began
+//	  appendonly.aof.seal-<secret>   empty; listed while no other server has written (marker.go)
 //
 // # Words
 //

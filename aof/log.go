@@ -13,7 +13,9 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/vfs"
 )
 
@@ -85,6 +87,7 @@ func Open(f vfs.FS, dir, name string) (*Log, error) {
 	}
 	if !slices.Contains(names, ManifestName(name)) {
 		l.findStrays(names)
+		l.reuseMarker(names)
 	} else if err := l.readManifest(); err != nil {
 		return nil, fmt.Errorf("%s: %w", ManifestName(name), err)
 	}
@@ -93,10 +96,10 @@ func Open(f vfs.FS, dir, name string) (*Log, error) {
 	}
 	for _, file := range l.m.Files() {
 		if !l.Upgraded && !slices.Contains(names, file.Name) {
-			return nil, fmt.Errorf("the AOF file %s is listed in the manifest but doesn't exist", file.Name)
+			return nil, sizeError(file, fmt.Errorf("the AOF file %s is listed in the manifest but doesn't exist", file.Name), syscall.ENOENT)
 		}
 		if l.sizes[file.Name], err = f.Size(l.path(file.Name)); err != nil {
-			return nil, err
+			return nil, sizeError(file, err, err)
 		}
 	}
 	return l, nil
@@ -119,7 +122,7 @@ func (l *Log) findStrays(names []string) {
 func (l *Log) readManifest() error {
 	text, err := vfs.ReadFile(l.fs, l.path(ManifestName(l.name)), maxManifest)
 	if err != nil {
-		return err
+		return &fileError{err, fmt.Sprintf("Fatal error: can't open the AOF manifest file %s for reading: %s", ManifestName(l.name), errtext.Cause(err))}
 	}
 	m, err := ParseManifest(text)
 	if err != nil {
@@ -180,8 +183,11 @@ func (l *Log) makeDir() error {
 func (l *Log) save(m Manifest) error {
 	m.Seals.Secret = l.secret
 	name := ManifestName(l.name)
+	if err := l.createMarker(); err != nil {
+		return err
+	}
 	l.doubt = true
-	if err := vfs.Replace(l.fs, l.dir, l.path(tempPrefix+name), l.path(name), m.Text()); err != nil {
+	if err := vfs.Replace(l.fs, l.dir, l.path(tempPrefix+name), l.path(name), m.text(l.markerPrefix())); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	l.m, l.doubt = m, false

@@ -387,7 +387,8 @@ func TestOperations(t *testing.T) {
 	require.NoError(t, h.l.Adopt(b, h.l.Incr()))
 	require.NoError(t, h.l.Sweep())
 	require.NoError(t, h.l.End(Place{ID: strings.Repeat("0", 40)}))
-	require.NoError(t, vfs.CheckLog(h.d.Log(), "testdata/rewrite.log", *update))
+	log := strings.ReplaceAll(strings.Join(h.d.Log(), "\n"), markerName(h.l), "MARKER")
+	require.NoError(t, vfs.CheckLog(strings.Split(log, "\n"), "testdata/rewrite.log", *update))
 }
 
 // TestAbandon: half a command at the end does no harm, whatever the log does then.

@@ -106,7 +106,7 @@ func TestRewrite(t *testing.T) {
 		require.NoError(t, l.Adopt(b, l.Incr()))
 		require.NoError(t, l.Sweep())
 	}
-	require.Equal(t, []string{"appendonly.aof.3.base.rdb", "appendonly.aof.4.incr.aof", "appendonly.aof.manifest"}, names(t, dir))
+	require.ElementsMatch(t, []string{"appendonly.aof.3.base.rdb", "appendonly.aof.4.incr.aof", "appendonly.aof.manifest", markerName(l)}, names(t, dir))
 	require.NoError(t, l.End(Place{}))
 	text, _ := contents(t, open(t, dir))
 	require.Equal(t, cmd("SET", "b", "1"), text)
@@ -133,7 +133,7 @@ func TestRestart(t *testing.T) {
 	require.NoError(t, l.End(Place{}))
 	text, _ = contents(t, open(t, dir))
 	require.Equal(t, cmd("SET", "c", "1"), text)
-	require.Len(t, names(t, dir), 3)
+	require.Len(t, names(t, dir), 4)
 }
 
 // A file of Redis 6 becomes the base, also if the last try ended half-way.
@@ -163,9 +163,11 @@ func TestOpenErrors(t *testing.T) {
 	require.NoError(t, os.WriteFile(manifest, []byte("file x seq 1 type i\n"), 0o644))
 	_, err := Open(vfs.OS, dir, testName)
 	require.EqualError(t, err, "the AOF file x is listed in the manifest but doesn't exist")
+	require.Equal(t, []string{"Unable to obtain the AOF file x length. stat: No such file or directory"}, RedisLog(err))
 	require.NoError(t, os.WriteFile(manifest, []byte("garbage\n"), 0o644))
 	_, err = Open(vfs.OS, dir, testName)
 	require.EqualError(t, err, "appendonly.aof.manifest: line 1: invalid AOF manifest file format")
+	require.Equal(t, []string{"*** FATAL AOF MANIFEST FILE ERROR ***", "Reading the manifest file, at line 1", ">>> 'garbage'", "Invalid AOF manifest file format"}, RedisLog(err))
 }
 
 // What a loss of power leaves behind the last sync does not count, and what was synced

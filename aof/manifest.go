@@ -28,9 +28,8 @@ type File struct {
 	Kind Kind
 }
 
-// Seals says what is known of the seals in the last increment. It stands in a comment:
-// whoever writes the manifest anew without it writes no seals either. So does Redis when
-// it starts: it removes the files of the history, of which there is always one.
+// Seals says what is known of the seals in the last increment. The manifest holds it in
+// the entry of the marker (marker.go), which servers that write no seals remove.
 type Seals struct {
 	// Secret is what all seals of this log have in common, and nobody who can only write
 	// values knows; 0: there are none.
@@ -50,13 +49,9 @@ type Manifest struct {
 
 const (
 	manifestSuffix = ".manifest"
-	sealComment    = "# seal "
-	// tracer is the line of a file that never exists, see Seals.
-	tracerName    = "never.written"
-	tracer        = "file " + tracerName + " seq 1 type h\n"
-	baseRDBSuffix = ".base.rdb"
-	baseAOFSuffix = ".base.aof"
-	incrSuffix    = ".incr.aof"
+	baseRDBSuffix  = ".base.rdb"
+	baseAOFSuffix  = ".base.aof"
+	incrSuffix     = ".incr.aof"
 
 	// maxManifest bounds the file: Redis keeps at most some dozen increments.
 	maxManifest = 1 << 20
@@ -71,62 +66,52 @@ func ManifestName(filename string) string { return filename + manifestSuffix }
 func ParseManifest(text []byte) (*Manifest, error) {
 	text, err := textfile.Decode(text)
 	if err != nil {
-		return nil, err
+		return nil, &manifestError{err: err}
 	}
 	m := new(Manifest)
 	if len(bytes.TrimSpace(text)) == 0 {
-		return nil, fmt.Errorf("found an empty AOF manifest")
+		return nil, &manifestError{err: errEmptyManifest}
 	}
 	lastIncr := int64(0)
 	for n, rest := 1, text; len(rest) > 0; n++ {
 		line, after, whole := bytes.Cut(rest, []byte{'\n'})
 		if !whole {
-			return nil, fmt.Errorf("line %d: invalid AOF manifest file format: missing newline", n)
+			return nil, &manifestError{line: n, err: errNoNewline}
 		}
 		rest = after
 		if len(line) > 0 && line[0] == '#' {
-			if words, ok := strings.CutPrefix(string(line), sealComment); ok {
-				m.Seals = parseSeals(words)
+			if words, ok := strings.CutPrefix(string(line), legacyComment); ok {
+				m.Seals = parseLegacySeals(words)
 			}
 			continue
 		}
 		if len(line) >= maxManifestLine {
-			return nil, fmt.Errorf("line %d: the AOF manifest file contains too long line", n)
+			return nil, &manifestError{line: n, err: errLongLine}
 		}
 		f, err := parseLine(line)
 		if err == nil {
 			err = m.add(f, &lastIncr)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", n, err)
+			return nil, &manifestError{line: n, text: string(line), err: err}
 		}
 	}
+	m.takeMarker()
 	return m, nil
-}
-
-// parseSeals reads the comment about seals; another comment: there are none.
-func parseSeals(words string) (s Seals) {
-	secret, from, _ := strings.Cut(words, " ")
-	s.Secret, _ = strconv.ParseUint(secret, 16, 64)
-	var err error
-	if s.From, err = strconv.ParseInt(from, 10, 64); err != nil || s.From < 0 || s.Secret == 0 {
-		return Seals{}
-	}
-	return s
 }
 
 // parseLine reads "file NAME seq N type T", with pairs that are not known passed over.
 func parseLine(line []byte) (f File, err error) {
 	words, ok := resp.SplitWords(line, nil)
 	if !ok || len(words) < 6 || len(words)%2 != 0 {
-		return f, fmt.Errorf("invalid AOF manifest file format")
+		return f, errFormat
 	}
 	for i := 0; i < len(words); i += 2 {
 		value := string(words[i+1])
 		switch strings.ToLower(string(words[i])) {
 		case "file":
 			if strings.ContainsRune(value, '/') || value == "." || value == ".." {
-				return f, fmt.Errorf("file can't be a path, just a filename")
+				return f, errPath
 			}
 			f.Name = value
 		case "seq":
@@ -140,7 +125,7 @@ func parseLine(line []byte) (f File, err error) {
 		}
 	}
 	if f.Name == "" || f.Seq <= 0 || f.Kind == 0 {
-		return f, fmt.Errorf("invalid AOF manifest file format")
+		return f, errFormat
 	}
 	return f, nil
 }
@@ -150,34 +135,38 @@ func (m *Manifest) add(f File, lastIncr *int64) error {
 	switch f.Kind {
 	case KindBase:
 		if m.Base != nil {
-			return fmt.Errorf("found duplicate base file information")
+			return errTwoBases
 		}
 		m.Base = &f
 	case KindIncr:
 		if f.Seq <= *lastIncr {
-			return fmt.Errorf("found a non-monotonic sequence number")
+			return errSequence
 		}
 		*lastIncr = f.Seq
 		m.Incrs = append(m.Incrs, f)
 	case KindHistory:
-		if f.Name == tracerName {
+		if f.Name == legacyMarker {
 			return nil
 		}
 		m.History = append(m.History, f)
 	default:
-		return fmt.Errorf("unknown AOF file type %q", string(f.Kind))
+		return fmt.Errorf("%w %q", errKind, string(f.Kind))
 	}
 	return nil
 }
 
 // Text is the manifest as it is written.
-func (m *Manifest) Text() []byte {
+func (m *Manifest) Text() []byte { return m.text("") }
+
+// text is Text with a prefix for the name of the marker.
+func (m *Manifest) text(markerPrefix string) []byte {
 	var b []byte
-	if m.Seals.Secret != 0 {
-		b = fmt.Appendf(b, "%s%016x %d\n%s", sealComment, m.Seals.Secret, m.Seals.From, tracer)
-	}
 	if m.Base != nil {
 		b = m.Base.line(b)
+	}
+	if m.Seals.Secret != 0 {
+		marker := m.Seals.marker(markerPrefix)
+		b = marker.line(b)
 	}
 	for _, list := range [][]File{m.History, m.Incrs} {
 		for i := range list {

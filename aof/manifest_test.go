@@ -55,9 +55,12 @@ func FuzzManifest(f *testing.F) {
 	f.Add([]byte("file appendonly.aof.2.base.rdb seq 2 type b\nfile x seq 1 type i\n"))
 	f.Add([]byte("#\n"))
 	f.Add([]byte("# seal 0 5\nfile x seq 1 type i\n"))
+	f.Add([]byte("file a.seal-00000000000000ff seq 6 type h\nfile seal-00000000000000fe seq 1 type h\n"))
+	f.Add([]byte("# seal 1 9223372036854775807\nfile seal-00000000000000fe seq 1 type h\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		m, err := ParseManifest(text)
 		if err != nil {
+			require.NotEmpty(t, RedisLog(err))
 			return
 		}
 		again, err := ParseManifest(m.Text())

@@ -54,6 +54,9 @@ func (r *Reader) Times(f func(unix int64) (more bool)) { r.times = f }
 // Good is the offset behind the last command that is whole, with its transaction.
 func (r *Reader) Good() int64 { return r.good }
 
+// InMulti reports whether the last command that was read belongs to a transaction without its EXEC.
+func (r *Reader) InMulti() bool { return r.multi }
+
 // Offset is how far the file was used.
 func (r *Reader) Offset() int64 { return r.base + int64(r.at) }
 

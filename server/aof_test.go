@@ -22,12 +22,12 @@ func (n *testNode) again(t *testing.T, goroutines bool, directives ...string) *t
 // appendDir is the folder with the append-only file.
 func (n *testNode) appendDir() string { return filepath.Join(n.dir(), "appendonlydir") }
 
-// appendFiles are the names in it, without lock files.
+// appendFiles are the names in it, without lock files and the marker.
 func (n *testNode) appendFiles(t *testing.T) (names []string) {
 	entries, err := os.ReadDir(n.appendDir())
 	require.NoError(t, err)
 	for _, e := range entries {
-		if filepath.Ext(e.Name()) != ".lock" {
+		if filepath.Ext(e.Name()) != ".lock" && !strings.Contains(e.Name(), ".seal-") {
 			names = append(names, e.Name())
 		}
 	}

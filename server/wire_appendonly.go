@@ -58,11 +58,10 @@ func (s *Server) throttleForAOF() {
 
 // handleBgrewriteaof is BGREWRITEAOF.
 func (s *Server) handleBgrewriteaof(x *command.Ctx) {
-	busy := s.snaps.Running() || x.C.Has(command.ClientInExec)
-	switch err := s.aof.Rewrite(); {
+	switch started, err := s.aof.RewriteCommand(x.C.Has(command.ClientInExec)); {
 	case errors.Is(err, appendonly.ErrRewriteRunning):
 		x.W.Error("ERR Background append only file rewriting already in progress")
-	case errors.Is(err, appendonly.ErrRewriteScheduled), err == nil && busy:
+	case err == nil && !started:
 		x.W.SimpleString("Background append only file rewriting scheduled")
 	case err != nil:
 		x.W.Error("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")

@@ -134,7 +134,11 @@ func (c *logCheck) manifest(path string, text []byte) (good bool) {
 	c.say("Start checking Multi Part AOF")
 	m, err := aof.ParseManifest(text)
 	if err != nil {
-		return c.fail("%s: %v", path, err)
+		c.say("%s: %v", path, err)
+		for _, line := range aof.RedisLog(err) {
+			c.say("%s", line)
+		}
+		return false
 	}
 	dir := filepath.Dir(path)
 	if m.Base != nil && !c.file(logFile{filepath.Join(dir, m.Base.Name), m.Base.Name, "BASE ", len(m.Incrs) == 0, aof.Seals{}}) {

@@ -218,6 +218,9 @@ func (a *AOF) openAOF() (*aof.Log, error) {
 	}
 	log, err := aof.Open(a.fs, dir, name)
 	if err != nil {
+		for _, line := range aof.RedisLog(err) {
+			a.log.Warning("%s", line)
+		}
 		return nil, errtext.Phrase("Can't open the append only file in %s: %v", dir, err)
 	}
 	if len(log.Strays) > 0 {
@@ -256,8 +259,15 @@ func (a *AOF) startAOF() error {
 		a.log.Warning("%v", err)
 		return errtext.Wording("Unable to turn on AOF. Check server logs.")
 	}
-	a.runAOF(a.newAOFWriter(log, nil))
+	a.switchOn(log)
 	return nil
+}
+
+// switchOn runs a writer that begins with a new base.
+func (a *AOF) switchOn(log *aof.Log) {
+	w := a.newAOFWriter(log, nil)
+	w.switchedOn.Store(true)
+	a.runAOF(w)
 }
 
 // runAOF makes the writer the node's, and lets it run.

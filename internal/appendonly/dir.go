@@ -123,8 +123,6 @@ func (a *AOF) rewriteInDir(w *Writer) bool {
 	}
 	a.log.Notice("Moving the append only file from %s to %s", w.l.Dir(), log.Dir())
 	a.stopAOF()
-	w = a.newAOFWriter(log, nil)
-	a.runAOF(w)
-	w.do(func() {}) // the writer has scheduled its first base, so INFO shows the rewrite
+	a.switchOn(log)
 	return true
 }

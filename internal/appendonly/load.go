@@ -129,11 +129,16 @@ func (l *Load) Continue() error {
 		l.noRoom = err
 		return nil
 	case err != nil:
-		return errtext.Phrase("Can't open the append-only file: %v", config.Reason(err))
+		return errtext.Phrase("Can't open the append-only file %s: %v", l.lastName(), config.Reason(err))
 	}
-	files := l.log.Files()
-	l.a.log.Notice("Opening AOF incr file %s on server start", files[len(files)-1].Name)
+	l.a.log.Notice("Opening AOF incr file %s on server start", l.lastName())
 	return nil
+}
+
+// lastName is the name of the last file of the manifest.
+func (l *Load) lastName() string {
+	files := l.log.Files()
+	return files[len(files)-1].Name
 }
 
 // Attach makes the writer, which begins at the current end of the stream. The caller holds the gate.
@@ -217,7 +222,13 @@ func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.
 		if errors.Is(err, errtext.ErrStopping) {
 			return 0, nil, err
 		}
+		if errors.Is(err, io.ErrUnexpectedEOF) {
+			l.a.log.Warning("Short read or OOM loading DB. Unrecoverable error, aborting now.")
+		}
 		return 0, nil, errtext.Phrase("Error reading the RDB %s %s, AOF loading aborted: %v", part, f.Name, err)
+	}
+	if !isRDB {
+		l.a.log.Notice("Reading the remaining AOF tail...")
 	}
 	return in.n - int64(len(ahead)), io.MultiReader(strings.NewReader(string(ahead)), file), nil
 }
@@ -247,19 +258,25 @@ func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) erro
 		return err
 	}
 	log := l.a.log
-	if !d.Truncated || !last {
+	if d.Truncated && r.InMulti() {
+		log.Warning("Revert incomplete MULTI/EXEC transaction in AOF file %s", f.Name)
+	}
+	if d.Truncated && !last && l.a.settings.truncated.True() { // Redis truncates the file first; here it stays as it is
+		return errtext.Phrase("Fatal error: the truncated file is not the last file (%s, at offset %d: %s)", f.Name, d.Offset, d.Reason)
+	}
+	if !d.Truncated {
 		return errtext.Phrase("Bad file format reading the append only file %s: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
 	}
 	if !l.a.settings.truncated.True() {
 		return errtext.Phrase("Unexpected end of file reading the append only file %s. You can: 1) Make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server. (at offset %d: %s)", f.Name, d.Offset, d.Reason)
 	}
 	log.Warning("!!! Warning: short read while loading the AOF file %s!!!", f.Name)
-	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
 	log.Warning("!!! Truncating the AOF %s at offset %d !!!", f.Name, d.Good)
 	if f.Kind == aof.KindBase {
 		if err := l.log.CutBase(d.Good); err != nil {
-			return errtext.Phrase("Can't truncate the append only file %s: %v", f.Name, config.Reason(err))
+			return errtext.Phrase("Error truncating the AOF file %s: %v", f.Name, config.Reason(err))
 		}
 	} // an increment is cut when it is gone on with
+	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
 	return nil
 }

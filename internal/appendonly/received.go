@@ -39,7 +39,7 @@ func (a *AOF) Receive(ctx context.Context) *Received {
 	if w == nil || !a.settings.preamble.True() {
 		return nil
 	}
-	r := &aofRewrite{a: a, w: w, log: w.l, fresh: true, form: snapshot.BaseRDB, asked: time.Now(), wish: new(snapshot.Request)}
+	r := &aofRewrite{a: a, w: w, log: w.l, fresh: true, form: snapshot.BaseRDB, asked: time.Now(), wish: new(snapshot.Request), begun: make(chan struct{})}
 	a.receiving.Store(true)
 	for !a.reserve(r) {
 		if ctx.Err() != nil || time.Since(r.asked) > receivePatience {
@@ -61,6 +61,7 @@ func (a *AOF) reserve(r *aofRewrite) bool {
 		return false
 	}
 	t.run, t.began, t.tried = r, true, r.asked
+	r.markBegun()
 	return true
 }
 

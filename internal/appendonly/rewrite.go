@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"os"
+	"sync"
 	"time"
 
 	"clusternode/aof"
@@ -28,6 +29,8 @@ type aofRewrite struct {
 	asked time.Time
 	end   func(error) // is told how it ended; nil: nobody
 	wish  *snapshot.Request
+	begun chan struct{} // closed when its snapshot has begun, or never will
+	once  sync.Once     // closes begun
 
 	// Set under the gate when it begins.
 	at     snapshot.Start
@@ -44,11 +47,16 @@ type aofRewrite struct {
 type rewrites struct {
 	run   *aofRewrite // nil: none is under way or asked for
 	began bool        // its snapshot is being taken
+	waits bool        // it was asked for during another snapshot or in a transaction
 	last  int64       // s that the last one took; -1: there was none
 	count int64
 	fails int64 // since the last good one
 	tried time.Time
 }
+
+// inProgress reports whether clients see a rewrite as running. One that has nothing to wait for counts from its
+// request on, as in Redis: backup scripts copy the files as soon as aof_rewrite_in_progress is 0.
+func (t *rewrites) inProgress() bool { return t.run != nil && (t.began || !t.waits) }
 
 // rewriteAOF asks for a rewrite. w is nil if the file is off. It reports false if one is
 // under way, or there is nothing to write.
@@ -56,7 +64,7 @@ func (a *AOF) rewriteAOF(w *Writer, fresh bool, end func(error)) bool {
 	if a.hollow.Load() {
 		return false
 	}
-	r := &aofRewrite{a: a, w: w, fresh: fresh, form: snapshot.BaseRDB, asked: time.Now(), end: end}
+	r := &aofRewrite{a: a, w: w, fresh: fresh, form: snapshot.BaseRDB, asked: time.Now(), end: end, begun: make(chan struct{})}
 	if !a.settings.preamble.True() {
 		r.form = snapshot.BaseCommands
 	}
@@ -75,7 +83,7 @@ func (a *AOF) rewriteAOF(w *Writer, fresh bool, end func(error)) bool {
 	if t.run != nil {
 		return false
 	}
-	t.run, t.began, t.tried = r, false, r.asked
+	t.run, t.began, t.waits, t.tried = r, false, a.snaps.Running(), r.asked
 	r.wish = &snapshot.Request{Form: snapshot.Form{Base: r.form}, Begin: r.begin, Sink: r, Done: r.finish}
 	a.snaps.Request(r.wish)
 	return true
@@ -117,7 +125,10 @@ func (r *aofRewrite) begin(at snapshot.Start) {
 	if r.w != nil {
 		r.turnWriter()
 	}
+	r.markBegun()
 }
+
+func (r *aofRewrite) markBegun() { r.once.Do(func() { close(r.begun) }) }
 
 // turnWriter makes the writer begin the next increment at r.at; the world is stopped.
 func (r *aofRewrite) turnWriter() {
@@ -199,6 +210,7 @@ func (w *Writer) adopt(r *aofRewrite, err error) error {
 	w.a.base.Store(w.l.Size())
 	if r.fresh && !w.c.Lost() {
 		w.fresh = false
+		w.switchedOn.Store(false)
 		w.settle()
 		w.a.outdated.Store(false)
 	}
@@ -217,6 +229,7 @@ func (a *AOF) sweepAOF(l *aof.Log) {
 
 // over notes how it ended.
 func (r *aofRewrite) over(err error) {
+	defer r.markBegun()
 	a := r.a
 	unwanted := r.wish.Canceled()
 	a.mu.Lock()
@@ -293,25 +306,42 @@ func (a *AOF) RewriteIfDue() {
 	a.rewriteInDir(w)
 }
 
-// Reasons why Rewrite has not asked for a rewrite.
+// Reasons why RewriteCommand has not asked for a rewrite.
 var (
-	ErrRewriteRunning   = errors.New("an AOF rewrite is in progress")
-	ErrRewriteScheduled = errors.New("an AOF rewrite is already scheduled")
-	errCannotRewrite    = errors.New("the AOF cannot be rewritten now")
+	ErrRewriteRunning = errors.New("an AOF rewrite is in progress")
+	errCannotRewrite  = errors.New("the AOF cannot be rewritten now")
 )
 
-// Rewrite asks for a rewrite, as BGREWRITEAOF does, and does not wait for it.
+// Rewrite is RewriteCommand outside a transaction.
 func (a *AOF) Rewrite() error {
-	a.mu.Lock()
-	asked, running, w := a.rewrites.run != nil, a.rewrites.began, a.writer
-	a.mu.Unlock()
-	switch {
-	case running:
-		return ErrRewriteRunning
-	case asked:
-		return ErrRewriteScheduled
-	case !a.rewriteInDir(w):
-		return errCannotRewrite
+	_, err := a.RewriteCommand(false)
+	return err
+}
+
+// RewriteCommand is BGREWRITEAOF. A rewrite that has nothing to wait for has begun when it returns; any other is
+// scheduled. Unless inExec, the caller must be outside the keyspace.
+func (a *AOF) RewriteCommand(inExec bool) (started bool, err error) {
+	switch stats := a.Stats(); {
+	case stats.Rewriting:
+		return false, ErrRewriteRunning
+	case stats.Scheduled:
+		return false, nil
+	case !a.rewriteInDir(a.Current()):
+		return false, errCannotRewrite
 	}
-	return nil
+	a.mu.Lock()
+	t := &a.rewrites
+	t.waits = t.waits || inExec
+	r, waits := t.run, t.waits
+	a.mu.Unlock()
+	if r == nil { // it is over already, or the writer of another directory is about to request it
+		return !inExec, nil
+	}
+	if !waits {
+		select {
+		case <-r.begun:
+		case <-a.stopping:
+		}
+	}
+	return !waits, nil
 }

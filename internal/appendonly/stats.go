@@ -28,9 +28,14 @@ func (a *AOF) Stats() Stats {
 		LastSeconds: t.last, CurrentSeconds: -1, Rewrites: t.count, RewriteFailures: t.fails,
 	}
 	if t.run != nil {
-		v.Rewriting, v.Scheduled = t.began, !t.began
-		if t.began {
+		v.Rewriting, v.Scheduled = t.inProgress(), !t.inProgress()
+		if v.Rewriting {
 			v.CurrentSeconds = int64(time.Since(t.run.asked) / time.Second)
+		}
+	} else if a.writer != nil && a.writer.switchedOn.Load() {
+		v.Scheduled = a.snaps.Running()
+		if v.Rewriting = !v.Scheduled; v.Rewriting {
+			v.CurrentSeconds = 0
 		}
 	}
 	return v

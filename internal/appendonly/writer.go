@@ -25,6 +25,10 @@ type Writer struct {
 	turns  atomic.Pointer[aofRewrite]         // whose increment begins next; set under the gate
 	cursor atomic.Pointer[replication.Cursor] // c, for others to look at
 
+	// switchedOn: a command has started this writer, which is about to request its first base. INFO shows that
+	// rewrite already.
+	switchedOn atomic.Bool
+
 	// mu is held by whoever is at work. It guards what follows.
 	mu sync.Mutex
 	l  *aof.Log
@@ -443,11 +447,16 @@ func (w *Writer) renew() {
 	if w.a.host.RefusesLoading() || w.a.receiving.Load() {
 		// The files that are there are worth more than data that is about to go.
 		w.triedAt = time.Now().Add(aofLoadPoll - aofRetry)
+		w.switchedOn.Store(false)
 		return
 	}
 	w.asked = true
 	go func() { // it may have to wait for the writer
-		if !w.a.rewriteAOF(w, true, nil) {
+		requested := w.a.rewriteAOF(w, true, nil)
+		if requested || w.a.hollow.Load() {
+			w.switchedOn.Store(false)
+		}
+		if !requested {
 			w.do(func() { w.asked, w.triedAt = false, time.Now() })
 		}
 	}()
