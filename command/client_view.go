@@ -3,6 +3,7 @@ package command
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"clusternode/resp"
@@ -95,6 +96,15 @@ func (v *ClientView) appendLine(b []byte, info *ClientInfo) []byte {
 	text(" lib-name=", v.LibName)
 	text(" lib-ver=", v.LibVer)
 	return b
+}
+
+// AsBlocked returns a copy of the view that has the flag b.
+func (v *ClientView) AsBlocked() ClientView {
+	blocked := *v
+	flags := strings.TrimRight(string(v.Letters[:]), "N\x00")
+	rest := strings.TrimLeft(flags, "OSMPx")
+	copy(blocked.Letters[:], flags[:len(flags)-len(rest)]+"b"+rest)
+	return blocked
 }
 
 // Info is what filters ask of the connection, except for its idle time.

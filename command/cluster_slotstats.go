@@ -14,7 +14,7 @@ import (
 type SlotUsage struct {
 	CPU    int64 // time in handlers, nanoseconds
 	NetIn  int64 // bytes of the requests, as RESP
-	NetOut int64 // bytes of the replies
+	NetOut int64 // bytes of the replies, shard messages and replication
 }
 
 // SlotUsages has the usage of every slot. Each is guarded by its slot's lock.
@@ -154,7 +154,7 @@ func (c *Ctx) slotStats(first, last slots.Slot) (list []slotStat) {
 				s.keys = int64(c.KS.SlotSize(s.slot))
 			} else {
 				c.Locker.Lock(s.slot)
-				s.SlotUsage = usage[n]
+				s.SlotUsage = c.Env.withCharges(s.slot, usage[n])
 				for _, p := range c.KS.SlotParts(s.slot) {
 					s.keys, s.memory = s.keys+int64(p.Len()), s.memory+p.Bytes()
 				}

@@ -10,7 +10,7 @@ type ConfigStore interface {
 	// Get returns the directives that match the patterns.
 	Get(patterns ...string) []config.Pair
 	// Set changes all of the directives or none, for the client of the Ctx; its
-	// error is replied behind "ERR ".
+	// error is replied behind "ERR ", except for config.ErrLoading.
 	Set(c *Ctx, pairs []config.Pair) error
 	// Rewrite writes the values into the configuration file.
 	Rewrite() error
@@ -60,11 +60,14 @@ func configSet(c *Ctx) {
 	for i := 2; i < len(c.Args); i += 2 {
 		pairs = append(pairs, config.Pair{Name: string(c.Args[i]), Value: string(c.Args[i+1])})
 	}
-	if err := c.Env.Config.Set(c, pairs); err != nil {
+	switch err := c.Env.Config.Set(c, pairs); err {
+	case nil:
+		c.W.OK()
+	case config.ErrLoading:
+		c.W.Error(err.Error())
+	default:
 		c.W.Error("ERR " + err.Error())
-		return
 	}
-	c.W.OK()
 }
 
 // RewriteLogger is implemented by a node that logs the result of CONFIG REWRITE.

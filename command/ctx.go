@@ -26,8 +26,9 @@ type Env struct {
 	// Attention is what somebody listens for, see Events.
 	Attention atomic.Uint32
 	// Usage is what commands cost, by slot; nil while nobody counts.
-	Usage atomic.Pointer[SlotUsages]
-	Debug DebugState
+	Usage   atomic.Pointer[SlotUsages]
+	charges atomic.Pointer[slotCharges]
+	Debug   DebugState
 	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
 	ClusterDatabases int
 	Replicas         StreamReplicas // nil where a test needs none

@@ -13,4 +13,6 @@ type DebugState struct {
 	PlainFrom atomic.Int64
 	// AOFFlushSleep is the delay before each write to the AOF, in nanoseconds.
 	AOFFlushSleep atomic.Int64
+
+	scriptsMayAdminister atomic.Bool // SET-DISABLE-DENY-SCRIPTS
 }

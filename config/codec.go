@@ -118,6 +118,9 @@ func (c enumCodec) parse(words []string, _ Value) (Value, error) {
 			return Value{}, err
 		}
 	}
+	if len(words) == 0 {
+		words = []string{""} // which is no name
+	}
 	var v Value
 	for _, w := range words {
 		n, ok := c.find(w)

@@ -52,6 +52,22 @@ func (c *Config) Set(pairs []Pair, loopback bool) error {
 	return nil
 }
 
+// ErrLoading is the error for a change that has to wait until the dataset is loaded.
+var ErrLoading error = wording(resp.ErrLoading)
+
+// CheckLoading is called before Set while the dataset is loaded. It returns ErrLoading if a directive decides where
+// or how the data is stored, unless Set would refuse the names up to that one anyway.
+func (c *Config) CheckLoading(pairs []Pair, loopback bool) error {
+	i := slices.IndexFunc(pairs, func(p Pair) bool { d := Lookup(p.Name); return d == byName["dir"] || d == byName["appendonly"] })
+	if i < 0 {
+		return nil
+	}
+	if _, err := c.mayChange(pairs[:i+1], loopback); err != nil {
+		return err
+	}
+	return ErrLoading
+}
+
 // mayChange finds the directives and refuses what may not be set, whatever the
 // value.
 func (c *Config) mayChange(pairs []Pair, loopback bool) ([]*Directive, error) {

@@ -34,6 +34,10 @@ var newerTable = markNewer([]row{
 	integer("lookahead", 16, 1, maxInt32).without(ownPrefetching),
 	memory("replica-full-sync-buffer-limit", 0, 0, maxInt64).without("the primary buffers the stream during a full resynchronization"),
 	yesNo("vset-force-single-threaded-execution", false).without("vector sets are not supported"),
+	integer("cluster-slot-migration-max-archived-tasks", 32, 1, maxInt32).flag(hidden).without(ownMigration),
+	integer("cluster-slot-migration-sync-buffer-drain-timeout", 60000, 0, maxInt64).flag(hidden).without(ownMigration),
+	yesNo("lazyexpire-nested-arbitrary-keys", true).flag(hidden).without("an expired key is deleted whenever a command finds it"),
+	yesNo("repl-rdb-channel", true).flag(hidden).without("a full resynchronization uses one connection"),
 
 	// Valkey 9.1.
 	integer("commandlog-request-larger-than", mib, -1, maxInt64),
@@ -65,6 +69,9 @@ var newerTable = markNewer([]row{
 	memory("rdma-rx-size", mib, 0, maxInt32).without(noRDMA),
 	integer("tls-auto-reload-interval", 0, 0, maxInt32).without("certificate files are checked for changes every second"),
 	optional("unixsocketgroup").fixed().notBuilt("changing the group of the Unix socket"),
+	integer("cluster-message-gossip-perc", 10, 1, 100).flag(hidden).without("the cluster bus has its own gossip protocol"),
+	optional("debug-context").flag(hidden).without("there are no crash reports to add it to"),
+	yesNo("enable-debug-assert", false).fixed().flag(hidden).without("there are no optional assertions"),
 	integer("events-per-io-thread", 2, 0, maxInt32).flag(hidden).without(ownIOScheduling),
 	yesNo("io-threads-always-active", false).flag(hidden).without(ownIOScheduling),
 	integer("min-io-threads-avoid-copy-reply", 7, 0, maxInt32).flag(hidden).without(ownIOScheduling),

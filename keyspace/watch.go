@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -42,6 +43,12 @@ func (ks *Keyspace) Watch(db int, s slots.Slot, hash uint64, key []byte, w *Watc
 // it for that reason is not a change.
 func (ks *Keyspace) WatchExpired(db int, s slots.Slot, hash uint64, key []byte, w *Watcher) {
 	ks.Part(db, s).watch(key, w, true)
+}
+
+// WatchedExpired reports whether w has only known the key as expired: it had expired before Watch, or it came with
+// another database in that state.
+func (p *Part) WatchedExpired(key []byte, w *Watcher) bool {
+	return p.watched != nil && slices.Contains(p.watched.keys[string(key)], watch{w, true})
 }
 
 // Unwatch ends Watch. The slot is locked.

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/config"
 )
 
 func TestSmallDatasetNeverAnswersLoading(t *testing.T) {
@@ -76,7 +78,7 @@ func TestAppendOnlyEnabledWhileLoading(t *testing.T) {
 
 	n := startNode(t, !haveLoops, "--dir", first.dir(), "--key-load-delay", "20000")
 	c = n.dial()
-	require.Equal(t, "+OK", c.do("CONFIG", "SET", "appendonly", "yes"))
+	require.NoError(t, n.s.cfg.Set([]config.Pair{{Name: "appendonly", Value: "yes"}}, true)) // CONFIG SET would get LOADING
 	c.awaitRewrite()
 	require.Equal(t, "1", c.infoField("loading"))
 	require.NoDirExists(t, n.appendDir(), "an empty AOF would hide the RDB file at the next start")

@@ -45,6 +45,8 @@ type blocking struct {
 	state  atomic.Uint32
 	closes bool       // close the connection after the reply; set by whoever claimed the wait
 	denied *acl.Event // the user may not run the command any more; set likewise
+	failed string     // the error that ended the wait from outside; set likewise
+	nanos  int64      // time in the handler so far, for CLUSTER SLOT-STATS; the claimant adds to it
 }
 
 type waitedKey struct {
@@ -76,6 +78,10 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	}
 	for i := range w.cx.Keys {
 		b.slots = append(b.slots, w.cx.Keys[i].Slot)
+	}
+	if w.s.env.Usage.Load() != nil {
+		began := w.last
+		b.nanos = w.tick() - began
 	}
 	slices.Sort(b.slots)
 	b.slots = slices.Compact(b.slots)
@@ -168,6 +174,9 @@ func (s *Server) endWaitAndClose(b *blocking, reply []byte) {
 
 // answer sends the reply to a wait that was claimed.
 func (s *Server) answer(b *blocking, reply []byte) {
+	if b.denied == nil && reply[0] == '-' {
+		b.failed = string(reply[1 : len(reply)-len("\r\n")])
+	}
 	s.waitEnds(b)
 	b.c.outlet.post(letter{kind: letterServed, c: b.c, data: reply, wait: b})
 }
@@ -216,6 +225,11 @@ func (w *worker) served(c *conn, m letter) {
 		c.commands++
 		w.stats.commands++
 		w.perCmd[m.wait.spec.ID()].calls++
+		w.chargeWait(m.wait, len(m.data))
+	}
+	if text := m.wait.failed; text != "" {
+		w.perCmd[m.wait.spec.ID()].failed++
+		w.countError(text)
 	}
 	mark := len(w.w.Buf)
 	w.w.Buf = append(w.w.Buf, m.data...)

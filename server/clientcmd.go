@@ -80,9 +80,7 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 		if v.c == self {
 			self.Flags |= command.ClientCloseAfterReply
 		} else {
-			v.c.killed.Store(true)
-			s.stopWaiting(v.c)
-			v.c.outlet.post(letter{kind: letterHangUp, c: v.c})
+			s.kill(v.c)
 		}
 		if kill.Legacy {
 			break
@@ -96,4 +94,17 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 	default:
 		x.W.OK()
 	}
+}
+
+// kill closes another client's connection. Its owner does that later, so everything that could reach the client
+// until then is cut off here. Any goroutine may call it.
+func (s *Server) kill(c *conn) {
+	c.killed.Store(true)
+	s.stopWaiting(c)
+	if m := c.member.Load(); m != nil {
+		m.Close()
+	}
+	s.obs.monitors.remove(c)
+	s.primary.CutOff(c.ID)
+	c.outlet.post(letter{kind: letterHangUp, c: c})
 }

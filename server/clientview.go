@@ -117,8 +117,11 @@ func (s *Server) views(w *worker, self *conn) []*clientView {
 		}
 	}
 	collect := func(c *conn) {
-		if c.frozen != nil {
-			add(c.frozen)
+		if f := c.frozen; f != nil {
+			if f.LastCommand != nil && f.LastCommand.Name == "shutdown" {
+				f = &clientView{f.AsBlocked(), c}
+			}
+			add(f)
 			return
 		}
 		add(c.view(s))

@@ -89,6 +89,11 @@ type configStore struct {
 // Set implements command.ConfigStore. It logs what has no effect, as a start
 // does.
 func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
+	if denial(c.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0 {
+		if err := c.CheckLoading(pairs, connOf(x).local()); err != nil {
+			return err
+		}
+	}
 	if workerOf(x).inGate {
 		c.s.stoppedSet.Store(true)
 		defer c.s.stoppedSet.Store(false)

@@ -233,7 +233,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	if c.held.n == 0 {
 		c.aofFailures = w.s.aof.Failures()
 	}
-	for consumed < len(data) && !c.closing {
+	for consumed < len(data) && !c.closing && !c.killed.Load() {
 		args, n, err := c.parser.Next(data[consumed:], w.args[:0], c.limits())
 		w.args = args[:0]
 		if err != nil {
@@ -264,8 +264,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			w.x.Yield()
 			continue
 		}
-		mark := len(w.w.Buf)
-		w.mark = mark
+		w.mark = len(w.w.Buf) // eviction may advance it
 		w.unparsed = data[consumed+n:]
 		v := w.execute(c, args)
 		w.unparsed = nil
@@ -273,7 +272,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			w.finishHandOff(c, args, v)
 		}
 		if v == setAside {
-			w.w.Buf = w.w.Buf[:mark]
+			w.w.Buf = w.w.Buf[:w.mark]
 			break
 		}
 		if logRequest != nil {
@@ -284,7 +283,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			break
 		}
 		if c.Flags&(command.ClientReplyOff|command.ClientReplySkip|command.ClientReplySkipNext|command.ClientAsking|command.ClientCaching|command.ClientCloseAfterReply) != 0 {
-			w.afterReply(c, mark)
+			w.afterReply(c, w.mark)
 			c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
 		}
 		w.ownPushes()

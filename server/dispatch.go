@@ -337,7 +337,7 @@ func (w *worker) call(c *conn, spec *command.Spec) {
 	over := w.invoke(c, spec, args)
 	nanos := w.tick() - began
 	w.perCmd[spec.ID()].nanos += nanos
-	if u := w.s.env.Usage.Load(); u != nil && spec != w.s.execSpec {
+	if u := w.s.env.Usage.Load(); u != nil && spec != w.s.execSpec && over {
 		w.chargeTime(u, nanos)
 	}
 	if w.s.obs.hotkeys.Active() {
@@ -378,7 +378,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if w.cx.GaveUp {
 		return false
 	}
-	if usage != nil && spec != w.s.execSpec {
+	if usage != nil && spec != w.s.execSpec && !w.cx.Wait.On() {
 		w.chargeBytes(usage, args, before)
 	}
 	if n := w.replyBytes() - before; w.s.obs.latency.IsLargeReply(n) {

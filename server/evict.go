@@ -4,7 +4,6 @@ import (
 	"math"
 	"sync/atomic"
 	"time"
-	"unsafe"
 
 	"clusternode/command"
 	"clusternode/config"
@@ -91,11 +90,7 @@ func (s *Server) notesMemory() int64 { return s.bookkeepingMemory() + s.primary.
 
 // bookkeepingMemory is notesMemory without the replication buffers.
 func (s *Server) bookkeepingMemory() int64 {
-	n := s.tracking.table.Bytes() + s.scriptMemory()
-	if s.env.Usage.Load() != nil {
-		n += int64(unsafe.Sizeof(command.SlotUsages{}))
-	}
-	return n
+	return s.tracking.table.Bytes() + s.scriptMemory() + s.env.SlotUsageBytes()
 }
 
 // uncountedMemory is what of usedMemory does not count for maxmemory: values
@@ -155,6 +150,10 @@ func (w *worker) evictFor(limit, need int64) {
 	start := w.tick()
 	result := w.evict(m.rules.Load(), limit, need, time.Duration(m.spend.Load()))
 	w.s.obs.latency.Event(latency.EventEvictionCycle, w.tick()-start)
+	if c := w.current; c != nil && c.parked == notParked { // as in Redis, its messages about the victims precede the reply
+		w.ownPushes()
+		w.mark = len(w.w.Buf)
+	}
 	switch result {
 	case keyspace.EvictedOne:
 		m.met(w.last)

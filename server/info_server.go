@@ -104,7 +104,9 @@ var clientsSection = section{Title: "Clients", Items: []item{
 	setting("maxclients", "maxclients").As("max_clients"),
 	level("client_recent_max_input_buffer", func(r *reading) int64 { return int64(r.clients().maxIn) }).In(metrics.Bytes).As("client_recent_max_input_buffer_bytes"),
 	level("client_recent_max_output_buffer", func(r *reading) int64 { return int64(r.clients().maxOut) }).In(metrics.Bytes).As("client_recent_max_output_buffer_bytes"),
-	level("blocked_clients", func(r *reading) int64 { return r.s.pause.blocked.Load() + r.s.blocked.Load() }).As("blocked_clients"),
+	level("blocked_clients", func(r *reading) int64 {
+		return r.s.pause.blocked.Load() + r.s.blocked.Load() + r.s.leaving.clients.Load()
+	}).As("blocked_clients"),
 	level("tracking_clients", func(r *reading) int64 { return r.s.tracking.on.Load() }).As("tracking_clients"),
 	level("pubsub_clients", func(r *reading) int64 { return r.s.subscribers.Load() }).As("pubsub_clients"),
 	level("watching_clients", func(r *reading) int64 { return r.s.watching.Load() }).As("watching_clients"),

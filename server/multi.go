@@ -17,11 +17,10 @@ type watchState struct {
 }
 
 type watchedKey struct {
-	name    []byte
-	db      int
-	slot    slots.Slot
-	hash    uint64
-	expired bool // it was expired already when WATCH came
+	name []byte
+	db   int
+	slot slots.Slot
+	hash uint64
 }
 
 func (s *Server) handleMulti(x *command.Ctx) {
@@ -76,11 +75,8 @@ func (s *Server) handleWatch(x *command.Ctx) {
 			continue
 		}
 		e := k.Part.Find(k.Hash, k.Bytes)
-		wk := watchedKey{
-			name: append([]byte(nil), k.Bytes...), db: k.DB, slot: k.Slot, hash: k.Hash,
-			expired: e.Exists() && e.HasExpire() && e.ExpireAt() < x.Now,
-		}
-		if wk.expired {
+		wk := watchedKey{name: append([]byte(nil), k.Bytes...), db: k.DB, slot: k.Slot, hash: k.Hash}
+		if e.Exists() && e.HasExpire() && e.ExpireAt() < x.Now {
 			s.ks.WatchExpired(wk.db, wk.slot, wk.hash, wk.name, c.watch.w)
 		} else {
 			s.ks.Watch(wk.db, wk.slot, wk.hash, wk.name, c.watch.w)
@@ -136,11 +132,8 @@ func (s *Server) touched(c *conn, now int64) bool {
 	}
 	for i := range c.watch.keys {
 		k := &c.watch.keys[i]
-		if k.expired {
-			continue
-		}
-		e := s.ks.Part(k.db, k.slot).Find(k.hash, k.name)
-		if e.Exists() && e.HasExpire() && e.ExpireAt() < now {
+		p := s.ks.Part(k.db, k.slot)
+		if e := p.Find(k.hash, k.name); e.Exists() && e.HasExpire() && e.ExpireAt() < now && !p.WatchedExpired(k.name, c.watch.w) {
 			return true
 		}
 	}

@@ -41,6 +41,9 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 	w.noteCommand(spec, e.Size() != size)
 	if !c.Has(command.ClientInExec) {
 		e.EndUnit()
+		if w.s.env.Usage.Load() != nil {
+			w.chargeEffects(spec, e.Size()-size)
+		}
 	}
 }
 

@@ -321,6 +321,7 @@ func (s *Server) publishShard(w *worker, channel, text []byte) (receivers int) {
 	var few [8]*crowd
 	crowds, n := s.hub.ShardReceivers(channel, few[:0])
 	if n > 0 {
+		s.chargeMessage(channel, text, n)
 		s.post(w, crowds, channel, text)
 	}
 	return n

@@ -111,6 +111,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	}
 	nanos := w.tick() - began
 	st.nanos += nanos
+	b.nanos += nanos
 	w.observe(b.c, b.spec, b.args, nanos)
 	outer.restore(w)
 	// Another loop may pick the reply up at once. The barrier and WAIT then rely on the

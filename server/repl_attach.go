@@ -30,6 +30,7 @@ func (s *Server) handleSync(x *command.Ctx) {
 		return
 	}
 	r := s.primary.NewReplica(c.talk, c.addr, !psync, func() { c.outlet.post(letter{kind: letterHangUp, c: c}) })
+	r.ClientID = c.ID
 	s.log.Notice("Replica %s asks for synchronization", r.Name())
 	var want *replication.Request
 	if psync {

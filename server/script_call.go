@@ -119,7 +119,7 @@ func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
 		return "ERR Unknown Redis command called from script"
 	case !spec.ArityOK(len(args)):
 		return "ERR Wrong number of args calling Redis command from script"
-	case spec.Is(command.NoScript):
+	case spec.Is(command.NoScript) && !w.s.env.Debug.AllowsInScript(spec):
 		return "ERR This Redis command is not allowed from script"
 	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote && !w.applies:
 		return "ERR Can not execute the command on a stale replica"

@@ -136,9 +136,13 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 		}
 	}
 	c.Flags |= command.ClientInExec | command.ClientInScript
+	effects := x.Effects.Size()
 
 	p.Run(r, args[3:3+numKeys], args[3+numKeys:], &w.w)
 
+	if w.s.env.Usage.Load() != nil {
+		w.chargeScript(r, len(w.w.Buf)-mark, max(x.Effects.Size()-effects, 0))
+	}
 	c.DB, c.Flags = db, flags
 	x.Spec, x.Args, x.Keys = spec, args, append(x.Keys[:0], r.keys...)
 	if r.long != nil {

@@ -32,6 +32,7 @@ type shutdown struct {
 	run *shutdownRun // guarded by mu; nil: none is under way
 
 	deadline atomic.Pointer[time.Time] // of the wait in progress; nil: there is none
+	clients  atomic.Int64              // that are blocked in SHUTDOWN
 }
 
 // waitsFor starts the countdown that INFO shows. Each step that waits starts it again.
@@ -275,6 +276,10 @@ func (run *shutdownRun) awaitReplicas() error {
 // for the outcome; there is a reply only if the node goes on.
 func (s *Server) handleShutdown(x *command.Ctx) {
 	f, abort, ok := parseShutdown(x.Args[1:])
+	if ok && !abort {
+		s.leaving.clients.Add(1)
+		defer s.leaving.clients.Add(-1)
+	}
 	switch {
 	case !ok:
 		x.W.Error(resp.ErrSyntax)

@@ -2,39 +2,34 @@ package server
 
 import (
 	"clusternode/command"
+	"clusternode/internal/script"
 	"clusternode/slots"
 )
 
 // What commands cost is counted per slot while cluster-slot-stats-enabled says
 // so, for CLUSTER SLOT-STATS: time in handlers, and the bytes of requests and
 // replies. A command belongs to the slot of its first key, and is counted under
-// that slot's lock.
+// that slot's lock. What arises elsewhere goes through Env.ChargeSlot.
 
 // bindSlotUsage connects the counting with its directive.
 func (s *Server) bindSlotUsage() {
 	s.apply(func() error {
-		switch on := s.cfg.Bool("cluster-slot-stats-enabled") && s.cfg.Bool("cluster-enabled"); {
-		case !on:
-			s.env.Usage.Store(nil)
-		case s.env.Usage.Load() == nil:
-			s.env.Usage.Store(new(command.SlotUsages))
-		}
+		s.env.CountSlotUsage(s.cfg.Bool("cluster-slot-stats-enabled") && s.cfg.Bool("cluster-enabled"))
 		return nil
 	}, "cluster-slot-stats-enabled")
 }
 
 // resetSlotUsage begins the counting anew; the world is stopped.
 func (s *Server) resetSlotUsage() {
-	if u := s.env.Usage.Load(); u != nil {
-		*u = command.SlotUsages{}
+	for i := range slots.Slot(slots.Count) {
+		s.env.ResetSlotUsage(i)
 	}
 }
 
 // forgetUsage begins anew for the slots that the node's shard had in one table
 // and has not in the next.
 func (s *Server) forgetUsage(was, now *slots.Table) {
-	u := s.env.Usage.Load()
-	if u == nil || was == nil {
+	if s.env.Usage.Load() == nil || was == nil {
 		return
 	}
 	var lost []slots.Slot
@@ -51,7 +46,7 @@ func (s *Server) forgetUsage(was, now *slots.Table) {
 		defer s.pool.put(w)
 		for _, i := range lost {
 			w.locker.Lock(i)
-			u[i] = command.SlotUsage{}
+			s.env.ResetSlotUsage(i)
 			w.locker.Unlock(i)
 		}
 	})
@@ -79,6 +74,42 @@ func (w *worker) chargeTime(u *command.SlotUsages, nanos int64) {
 func (w *worker) chargeExec(u *command.SlotUsages, s slots.Slot, queued int) {
 	u[s].NetIn += int64(len("*1\r\n$5\r\nmulti\r\n*1\r\n$4\r\nexec\r\n"))
 	u[s].NetOut += int64(len("+OK\r\n*\r\n") + digits(queued) + queued*len("+QUEUED\r\n"))
+}
+
+// chargeWait counts a blocking command when its wait has ended, with a reply of that many bytes.
+func (w *worker) chargeWait(b *blocking, reply int) {
+	if len(b.keys) > 0 && w.s.env.Usage.Load() != nil {
+		w.s.env.ChargeSlot(b.keys[0].slot, command.SlotUsage{CPU: b.nanos, NetIn: respSize(b.args), NetOut: int64(reply)})
+	}
+}
+
+// chargeScript counts a script without declared keys for the slot that it used, if it may use only one. reply and
+// effects are the bytes that it produced.
+func (w *worker) chargeScript(r *scriptRun, reply, effects int) {
+	if len(r.keys) == 0 && r.hasSlot && !w.unit.restart && r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) == script.Declared {
+		out := reply + effects*w.s.primary.ReplicaCount()
+		w.s.env.ChargeSlot(r.slot, command.SlotUsage{CPU: w.tick() - r.began, NetIn: respSize(r.args), NetOut: int64(out)})
+	}
+}
+
+// chargeEffects counts the bytes that the command or transaction that ran sends to each replica.
+func (w *worker) chargeEffects(spec *command.Spec, n int) {
+	u := command.SlotUsage{NetOut: int64(n * w.s.primary.ReplicaCount())}
+	switch {
+	case u.NetOut <= 0:
+	case spec != w.s.execSpec && len(w.cx.Keys) > 0:
+		w.s.env.ChargeSlot(w.cx.Keys[0].Slot, u)
+	case spec == w.s.execSpec && len(w.slots) > 0 && w.slots[0] < crossSlotLock:
+		w.s.env.ChargeSlot(w.slots[0], u)
+	}
+}
+
+// chargeMessage counts a shard message for its receivers on this node.
+func (s *Server) chargeMessage(channel, text []byte, receivers int) {
+	if s.env.Usage.Load() != nil {
+		size := respSize([][]byte{[]byte("smessage"), channel, text})
+		s.env.ChargeSlot(slots.Of(channel), command.SlotUsage{NetOut: size * int64(receivers)})
+	}
 }
 
 // respSize is the length of a request in RESP.

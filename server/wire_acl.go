@@ -27,12 +27,7 @@ func (s *Server) disconnectRevoked(self *conn) {
 		case c == self:
 			c.Flags |= command.ClientCloseAfterReply
 		default:
-			c.killed.Store(true)
-			s.stopWaiting(c)
-			if m := c.member.Load(); m != nil {
-				m.Close() // no later message may overtake the request to close
-			}
-			c.outlet.post(letter{kind: letterHangUp, c: c})
+			s.kill(c)
 		}
 	}
 }

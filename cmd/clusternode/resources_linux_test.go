@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -36,6 +37,13 @@ func TestOOMScoreFollowsRole(t *testing.T) {
 		require.Equal(t, "+OK", c.do(step.command...))
 		require.Equal(t, base+step.want, score(p.cmd.Process.Pid), step.command)
 	}
+
+	// With no, the score is the operator's, and the next yes is relative to it.
+	require.NoError(t, os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", p.cmd.Process.Pid), []byte(strconv.Itoa(base+5)), 0))
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "oom-score-adj-values", "10 15 800"))
+	require.Equal(t, base+5, score(p.cmd.Process.Pid))
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "oom-score-adj", "yes"))
+	require.Equal(t, base+20, score(p.cmd.Process.Pid))
 }
 
 func TestFullOfClientsStillSaves(t *testing.T) {

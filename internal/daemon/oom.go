@@ -50,5 +50,6 @@ func (o *OOMScore) Apply(mode string, value int) error {
 	if err := os.WriteFile(path, []byte(strconv.Itoa(score)), 0); err != nil {
 		return fmt.Errorf("oom_score_adj cannot be written: %w", err)
 	}
+	o.touched = mode != "no" // from here on the score is the operator's again
 	return nil
 }

@@ -145,3 +145,9 @@ func LibraryName(code []byte) string {
 	}
 	return ""
 }
+
+// ValidLibraryName is LibraryName, but returns "" if anything in the first line is wrong, such as the engine.
+func ValidLibraryName(code []byte) string {
+	name, _, _ := parseLibraryHeader(string(code)) // loading the library reports the error
+	return name
+}

@@ -135,7 +135,7 @@ func (s *Libraries) handleFunctionLoad(x *command.Ctx) {
 		}
 	}
 	base, replace := s.Load(), last > 2 || x.C.Has(command.ClientPrimary)
-	if name := script.LibraryName(x.Args[last]); !replace && name != "" && base.Has(name) {
+	if name := script.ValidLibraryName(x.Args[last]); !replace && name != "" && base.Has(name) {
 		x.W.Error("ERR Library '" + name + "' already exists")
 		return
 	}

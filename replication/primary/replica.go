@@ -17,6 +17,9 @@ import (
 // read and run like that of every client; what it gets is written by the
 // connection's writer, see feed.go.
 type Replica struct {
+	// ClientID identifies its connection for CutOff. Set it before Sync.
+	ClientID int64
+
 	p      *Primary
 	hangUp func() // lets the connection end
 
@@ -252,5 +255,21 @@ func (p *Primary) DisconnectReplicas(why string) {
 			c.Part() // the connection ends later
 		}
 		r.hangUp()
+	}
+}
+
+// CutOff keeps later writes and snapshots from the replica on a connection, if there is one. The caller closes the
+// connection.
+func (p *Primary) CutOff(clientID int64) {
+	for _, r := range p.replicas.all() {
+		if r.ClientID != clientID {
+			continue
+		}
+		r.mu.Lock()
+		r.dead = true
+		r.mu.Unlock()
+		if c := r.cursor.Load(); c != nil {
+			c.Part()
+		}
 	}
 }

@@ -1,0 +1,63 @@
+package command
+
+import (
+	"sync/atomic"
+	"unsafe"
+
+	"clusternode/slots"
+)
+
+// slotCharges is the usage that arises without the slot's lock: that of blocked commands, shard messages and
+// replication. CLUSTER SLOT-STATS adds it to Env.Usage.
+type slotCharges [slots.Count]struct{ cpu, netIn, netOut atomic.Int64 }
+
+// CountSlotUsage starts or ends the counting. Calls must not overlap.
+func (e *Env) CountSlotUsage(on bool) {
+	switch {
+	case !on:
+		e.Usage.Store(nil)
+		e.charges.Store(nil)
+	case e.Usage.Load() == nil:
+		e.charges.Store(new(slotCharges))
+		e.Usage.Store(new(SlotUsages))
+	}
+}
+
+// SlotUsageBytes is the memory that the counting takes.
+func (e *Env) SlotUsageBytes() int64 {
+	if e.Usage.Load() == nil {
+		return 0
+	}
+	return int64(unsafe.Sizeof(SlotUsages{}) + unsafe.Sizeof(slotCharges{}))
+}
+
+// ChargeSlot adds to the usage of a slot, if that is counted. It needs no lock.
+func (e *Env) ChargeSlot(s slots.Slot, u SlotUsage) {
+	if t := e.charges.Load(); t != nil {
+		t[s].cpu.Add(u.CPU)
+		t[s].netIn.Add(u.NetIn)
+		t[s].netOut.Add(u.NetOut)
+	}
+}
+
+// ResetSlotUsage zeroes the usage of a slot. The caller holds its lock or the gate.
+func (e *Env) ResetSlotUsage(s slots.Slot) {
+	if u := e.Usage.Load(); u != nil {
+		u[s] = SlotUsage{}
+	}
+	if t := e.charges.Load(); t != nil {
+		t[s].cpu.Store(0)
+		t[s].netIn.Store(0)
+		t[s].netOut.Store(0)
+	}
+}
+
+// withCharges adds what ChargeSlot has counted for s to u.
+func (e *Env) withCharges(s slots.Slot, u SlotUsage) SlotUsage {
+	if t := e.charges.Load(); t != nil {
+		u.CPU += t[s].cpu.Load()
+		u.NetIn += t[s].netIn.Load()
+		u.NetOut += t[s].netOut.Load()
+	}
+	return u
+}

@@ -1,0 +1,141 @@
+package server
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/config"
+)
+
+// The expected replies in this file are those of Redis 7.2.
+
+func TestStorageDirectivesWaitForLoading(t *testing.T) {
+	n := startNode(t, !haveLoops, "--enable-protected-configs", "yes")
+	<-n.s.Loaded()
+	c := n.dial()
+	const loading = "-LOADING Redis is loading the dataset in memory"
+	for _, state := range []denial{denyLoading, denyAsyncLoading} {
+		n.s.deny(state, true)
+		require.Equal(t, loading, c.do("CONFIG", "SET", "dir", t.TempDir()))
+		require.Equal(t, loading, c.do("CONFIG", "SET", "hz", "x", "APPENDONLY", "yes"))
+		require.Contains(t, c.do("CONFIG", "SET", "nonsense", "1", "appendonly", "yes"), "-ERR Unknown option")
+		require.Equal(t, "+OK", c.do("CONFIG", "SET", "dbfilename", "other.rdb"))
+		n.s.deny(state, false)
+	}
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "appendonly", "no"))
+}
+
+func TestInterruptedWaitsCountAsFailed(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		n := start()
+		c, waiting := n.dial(), n.dial()
+		id := waiting.do("CLIENT", "ID")[1:]
+		for _, end := range [][]string{{"CLIENT", "UNBLOCK", id}, {"CLIENT", "UNBLOCK", id, "ERROR"}, {"REPLICAOF", "127.0.0.1", freePort(t)}} {
+			waiting.send("BLPOP", "k", "0")
+			eventually(t, func() bool { return c.infoField("blocked_clients") == "1" })
+			c.do(end...)
+			waiting.read()
+		}
+		eventually(t, func() bool { return c.infoField("total_error_replies") == "2" })
+		require.Regexp(t, `cmdstat_blpop:calls=3,[^:]*,rejected_calls=0,failed_calls=2\\r`, c.do("INFO", "commandstats"))
+		require.Contains(t, c.do("INFO", "errorstats"), `errorstat_UNBLOCKED:count=2\r`)
+	})
+}
+
+func TestShutdownCallerIsBlocked(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		n := start("--repl-diskless-sync-delay", "0", "--shutdown-timeout", "1000")
+		n.attach()
+		c, waiting := n.dial(), n.dial()
+		c.do("SET", "unacknowledged", "1")
+		id := waiting.do("CLIENT", "ID")[1:]
+		waiting.send("SHUTDOWN")
+		eventually(t, n.s.leaving.underWay)
+		require.Equal(t, "1", c.infoField("blocked_clients"))
+		eventually(t, func() bool { return strings.Contains(c.do("CLIENT", "LIST", "ID", id), " flags=bU ") })
+		require.Equal(t, "+OK", c.do("SHUTDOWN", "ABORT"))
+		require.Contains(t, waiting.read(), "-ERR Errors trying to SHUTDOWN")
+		require.Equal(t, "0", c.infoField("blocked_clients"))
+	})
+}
+
+func TestOwnEvictionInvalidatesBeforeTheReply(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		for _, silent := range []bool{false, true} {
+			n := start("--maxmemory-policy", "volatile-lru", "--maxmemory-eviction-tenacity", "100")
+			c := n.dial()
+			c.do("HELLO", "3")
+			c.do("CLIENT", "TRACKING", "ON")
+			c.do("SET", "k", "v", "EX", "10000")
+			c.do("GET", "k")
+			if silent {
+				c.send("CLIENT", "REPLY", "OFF")
+				eventually(t, func() bool { return strings.Contains(n.dial().do("CLIENT", "LIST"), "cmd=client|reply") })
+			}
+			n.s.memory.working.Store(true) // no eviction in the background
+			require.NoError(t, n.s.cfg.Set([]config.Pair{{Name: "maxmemory", Value: "1"}}, true))
+			c.send("PING")
+			require.Equal(t, `>[$"invalidate" *[$"k"]]`, c.read())
+			if silent {
+				require.Equal(t, "+OK", c.do("CLIENT", "REPLY", "ON"))
+			} else {
+				require.Equal(t, "+PONG", c.read())
+			}
+		}
+	})
+}
+
+func TestWatchAndSwapWithExpiredKey(t *testing.T) {
+	c := startNode(t, !haveLoops).dial()
+	c.do("DEBUG", "SET-ACTIVE-EXPIRE", "0")
+	for before, want := range map[string]string{"missing": "*[+PONG]", "live": "(null *)"} {
+		c.do("FLUSHALL")
+		c.do("SELECT", "1")
+		c.do("SET", "k", "v", "PX", "1")
+		c.do("DEBUG", "SLEEP", "0.003") // the key has expired afterwards
+		c.do("SELECT", "0")
+		if before == "live" {
+			c.do("SET", "k", "v")
+		}
+		c.do("WATCH", "k")
+		c.do("SWAPDB", "0", "1")
+		c.do("MULTI")
+		c.do("PING")
+		require.Equal(t, want, c.do("EXEC"), before)
+	}
+}
+
+func TestFunctionLoadChecksHeaderBeforeName(t *testing.T) {
+	c := startNode(t, !haveLoops).dial()
+	const body = "\nredis.register_function('f', function() end)"
+	require.Equal(t, `$"lib"`, c.do("FUNCTION", "LOAD", "REPLACE", "#!lua name=lib"+body))
+	require.Equal(t, "-ERR Engine 'js' not found", c.do("FUNCTION", "LOAD", "#!js name=lib"+body))
+	require.Equal(t, "-ERR Invalid metadata value given: a=b", c.do("FUNCTION", "LOAD", "#!lua name=lib a=b"+body))
+	require.Equal(t, "-ERR Library 'lib' already exists", c.do("FUNCTION", "LOAD", "#!lua name=lib\nsyntax error"))
+}
+
+func TestDisableDenyScripts(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		c := start().dial()
+		call := func(args ...string) string {
+			return c.do(append([]string{"EVAL", "redis.setresp(3) return redis.call(unpack(ARGV))", "0"}, args...)...)
+		}
+		const forbidden = "-ERR This Redis command is not allowed from script"
+		require.Contains(t, call("DEBUG", "SLEEP", "0"), forbidden)
+		require.Equal(t, "+OK", c.do("DEBUG", "SET-DISABLE-DENY-SCRIPTS", "1"))
+		require.Equal(t, "+OK", call("DEBUG", "SLEEP", "0"))
+		require.Equal(t, "+OK", call("CONFIG", "SET", "hz", "11"))
+		require.Equal(t, `$"1234567999999999999999999999999999999"`, call("DEBUG", "PROTOCOL", "bignum"))
+		require.Equal(t, `$"Some real reply following the attribute"`, call("DEBUG", "PROTOCOL", "attrib"))
+		require.Equal(t, c.do("CLIENT", "ID"), call("CLIENT", "ID"))
+		require.Contains(t, call("ROLE"), "master")
+		require.Equal(t, "*[]", call("LATENCY", "LATEST"))
+		for _, args := range [][]string{{"MULTI"}, {"SUBSCRIBE", "c"}, {"EVAL", "return 1", "0"}, {"DEBUG", "RELOAD"}} { // unlike Redis
+			require.Contains(t, call(args...), forbidden)
+		}
+		require.Equal(t, "+OK", c.do("DEBUG", "SET-DISABLE-DENY-SCRIPTS", "0"))
+		require.Contains(t, call("DEBUG", "SLEEP", "0"), forbidden)
+	})
+}
