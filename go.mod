@@ -2,6 +2,9 @@ module clusternode
 
 go 1.26.0
 
+// OpenSSL accepts certificates with a negative serial number, and some CAs have one.
+godebug x509negativeserial=1
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/chromedp/cdproto v0.160.1

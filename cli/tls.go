@@ -3,11 +3,11 @@ package cli
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
-	"os"
+
+	"clusternode/internal/netx"
 )
 
 // tlsOptions are those of redis-cli.
@@ -26,48 +26,26 @@ func (o *tlsOptions) config() (*tls.Config, error) {
 	}
 	c := &tls.Config{ServerName: o.sni, InsecureSkipVerify: o.insecure}
 	if o.cacert != "" && !o.insecure {
-		roots, err := readRoots(o.cacert)
+		roots, err := netx.ReadAuthorities(o.cacert)
 		if err != nil {
-			return nil, err
+			return nil, usagef("--cacert: %v", err)
 		}
 		// Nodes are known by addresses that change, which certificates of one's own seldom name. So, as redis-cli has it, who signed
 		// them is enough. With the authorities of the system it is not: they sign for everybody.
 		c.InsecureSkipVerify = true
-		c.VerifyConnection = func(s tls.ConnectionState) error { return verifyChain(s.PeerCertificates, roots) }
+		c.VerifyConnection = func(s tls.ConnectionState) error { return roots.VerifyServer(s.PeerCertificates) }
 	}
 	if (o.cert == "") != (o.key == "") {
 		return nil, usagef("--cert and --key must be used together")
 	}
 	if o.cert != "" {
-		pair, err := tls.LoadX509KeyPair(o.cert, o.key)
+		pair, err := netx.ReadKeyPair(o.cert, o.key)
 		if err != nil {
 			return nil, usagef("--cert %s, --key %s: %v", o.cert, o.key, err)
 		}
 		c.Certificates = []tls.Certificate{pair}
 	}
 	return c, nil
-}
-
-func readRoots(name string) (*x509.CertPool, error) {
-	text, err := os.ReadFile(name)
-	if err != nil {
-		return nil, usagef("--cacert: %v", err)
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(text) {
-		return nil, usagef("--cacert: %s contains no PEM certificate", name)
-	}
-	return roots, nil
-}
-
-// verifyChain says whether the first certificate was signed by one of the roots, whatever names it has.
-func verifyChain(certs []*x509.Certificate, roots *x509.CertPool) error {
-	between := x509.NewCertPool()
-	for _, c := range certs[1:] {
-		between.AddCert(c)
-	}
-	_, err := certs[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between})
-	return err
 }
 
 // secure begins TLS on a connection to a node.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"clusternode/internal/cmdhelp"
+	"clusternode/internal/netx"
 	"clusternode/internal/safetext"
 )
 
@@ -114,7 +115,7 @@ func (o *healthOptions) pingTLS() error {
 	var pair tls.Certificate
 	if o.cert != "" {
 		var err error
-		if pair, err = tls.LoadX509KeyPair(o.cert, o.key); err != nil {
+		if pair, err = netx.ReadKeyPair(o.cert, o.key); err != nil {
 			return fmt.Errorf("--cert and --key: %w", err)
 		}
 	}

@@ -6,6 +6,7 @@
 // other way would cross the partition.
 //
 // LoadTLS turns the tls-* directives into crypto/tls configurations (tls_config.go).
+// tls_pem.go and tls_authorities.go read certificates as OpenSSL does, also for the tools.
 // Handshakes bounds the handshakes of accepted connections (tls_accept.go). Both it and
 // Dialer produce a TLSConn, which goroutines and event loops can drive (tls_conn.go).
 package netx

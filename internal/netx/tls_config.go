@@ -1,11 +1,11 @@
 package netx
 
 import (
-	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -32,6 +32,8 @@ type TLS struct {
 	Cert, ClientCert *x509.Certificate
 	// Notes name the parts of the settings that have no effect.
 	Notes []string
+
+	clients *anchors // nil unless Server verifies client certificates itself
 }
 
 // LoadTLS reads the files and builds the configurations. Errors name the directive.
@@ -62,24 +64,35 @@ func LoadTLS(s TLSSettings) (*TLS, error) {
 		SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
 	}
 	t := &TLS{Peer: base.Clone(), Client: base.Clone(), Cert: cert.Leaf, ClientCert: clientCert.Leaf, Notes: p.notes}
+	for _, why := range roots.skipped {
+		t.Notes = append(t.Notes, "Skipping a CA certificate in "+why)
+	}
 
-	t.Peer.Certificates, t.Peer.ClientCAs, t.Peer.ClientAuth = []tls.Certificate{cert}, roots, tls.RequireAndVerifyClientCert
-	t.Peer.VerifyConnection = func(cs tls.ConnectionState) error { return p.checkKeys(cs.VerifiedChains) }
+	t.Peer.Certificates, t.Peer.ClientCAs, t.Peer.ClientAuth = []tls.Certificate{cert}, roots.clients.pool, tls.RequireAndVerifyClientCert
+	t.Peer.VerifyConnection = func(cs tls.ConnectionState) error {
+		chains, err := roots.clients.withoutDistrusted(cs.VerifiedChains)
+		if len(cs.VerifiedChains) == 0 && len(cs.PeerCertificates) > 0 { // see takeOverVerification
+			chains, err = roots.clients.verify(cs.PeerCertificates)
+		}
+		if err != nil {
+			return err
+		}
+		return p.checkKeys(chains)
+	}
 
 	t.Server = t.Peer.Clone()
 	t.Server.ClientAuth = s.AuthClients
 	if s.SessionCaching {
 		resumeSessions(t.Server, s.SessionTimeout)
 	}
+	if slices.ContainsFunc(slices.Concat(roots.clients.list, parsedChain(cert), parsedChain(clientCert)), needsPSSChain) {
+		t.takeOverVerification(&roots.clients)
+	}
 
 	// Redis verifies a server's chain but not its host name: nodes know each other by address.
 	t.Client.InsecureSkipVerify = true
 	t.Client.VerifyConnection = func(cs tls.ConnectionState) error {
-		options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
-		for _, c := range cs.PeerCertificates[1:] {
-			options.Intermediates.AddCert(c)
-		}
-		chains, err := cs.PeerCertificates[0].Verify(options)
+		chains, err := roots.servers.verify(cs.PeerCertificates)
 		if err != nil {
 			return err
 		}
@@ -89,12 +102,48 @@ func LoadTLS(s TLSSettings) (*TLS, error) {
 	return t, nil
 }
 
+// parsedChain returns those certificates of a pair that can be parsed.
+func parsedChain(pair tls.Certificate) (chain []*x509.Certificate) {
+	for _, der := range pair.Certificate {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			chain = append(chain, c)
+		}
+	}
+	return chain
+}
+
+// takeOverVerification leaves client certificates to VerifyConnection, for a deployment whose signatures crypto/tls
+// would reject. Others keep the built-in verification, which sends a specific alert for each failure.
+func (t *TLS) takeOverVerification(clients *anchors) {
+	t.clients = clients
+	for _, c := range []*tls.Config{t.Server, t.Peer} {
+		switch c.ClientAuth {
+		case tls.RequireAndVerifyClientCert:
+			c.ClientAuth = tls.RequireAnyClientCert
+		case tls.VerifyClientCertIfGiven:
+			c.ClientAuth = tls.RequestClientCert
+		}
+	}
+}
+
+// VerifiedClient returns the certificate of an accepted connection if it is valid, and otherwise nil.
+func (t TLS) VerifiedClient(cs tls.ConnectionState) *x509.Certificate {
+	chains := cs.VerifiedChains
+	if len(chains) == 0 && len(cs.PeerCertificates) > 0 && t.clients != nil {
+		chains, _ = t.clients.verify(cs.PeerCertificates) // none after an error
+	}
+	if len(chains) == 0 {
+		return nil
+	}
+	return chains[0][0]
+}
+
 // checkKeys applies the RSA key size of @SECLEVEL to a peer's certificates.
 func (p policy) checkKeys(chains [][]*x509.Certificate) (err error) {
 	for _, chain := range chains {
 		err = nil
 		for _, c := range chain {
-			if key, ok := c.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() < p.minRSABits {
+			if key := rsaKey(c); key != nil && key.N.BitLen() < p.minRSABits {
 				err = fmt.Errorf("a %d-bit RSA key is too small for @SECLEVEL in tls-ciphers", key.N.BitLen())
 			}
 		}

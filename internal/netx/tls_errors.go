@@ -41,6 +41,8 @@ func reason(err error) string {
 		return "the peer does not use TLS on this connection"
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "the peer's certificate has expired or is not valid yet"
+	case errors.As(err, &authority) && authority.Cert != nil && strings.Contains(err.Error(), x509.ErrUnsupportedAlgorithm.Error()) && signedWithPSS(authority.Cert):
+		return "the peer's certificate has RSA-PSS parameters that this node's certificates do not use; sign it with rsa_pss_saltlen:digest"
 	case errors.As(err, &authority):
 		return "the peer's certificate is not signed by a CA in tls-ca-cert-file or tls-ca-cert-dir"
 	case errors.As(err, &op) && op.Op == "remote error":

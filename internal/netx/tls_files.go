@@ -1,10 +1,8 @@
 package netx
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -28,7 +26,7 @@ func (f KeyPairFiles) load(prefix string) (none tls.Certificate, err error) {
 	case f.Key == "":
 		return none, fmt.Errorf("no %skey-file is configured", prefix)
 	}
-	chain, _, err := readCertificates(f.Cert)
+	chain, err := readCertificates(f.Cert)
 	if err != nil {
 		return none, fmt.Errorf("%scert-file: %w", prefix, err)
 	}
@@ -36,10 +34,10 @@ func (f KeyPairFiles) load(prefix string) (none tls.Certificate, err error) {
 	if err != nil {
 		return none, fmt.Errorf("%skey-file: %w", prefix, err)
 	}
-	if key, err = decryptKey(key, f.Password); err != nil {
+	if key, err = decryptKey(decodeText(key), f.Password); err != nil {
 		return none, fmt.Errorf("%skey-file %s with %[1]skey-file-pass: %[3]w", prefix, f.Key, err)
 	}
-	pair, err := tls.X509KeyPair(chain, key)
+	pair, err := keyPair(chain, key)
 	if err != nil {
 		return none, fmt.Errorf("%scert-file %s with %[1]skey-file %[3]s: %w", prefix, f.Cert, f.Key, err)
 	}
@@ -63,40 +61,29 @@ func readPEM(path string) ([]byte, error) {
 	return text, err
 }
 
-// readCertificates returns a PEM file and its certificates. Any damage is an error, because
+// readCertificates returns the certificates of a PEM file. An incomplete block is an error, because
 // a partly written file must not replace a complete one.
-func readCertificates(path string) (text []byte, certs []*x509.Certificate, err error) {
-	if text, err = readPEM(path); err != nil {
-		return nil, nil, err
+func readCertificates(path string) ([]pemCertificate, error) {
+	text, err := readPEM(path)
+	if err != nil {
+		return nil, err
 	}
-	blocks := 0
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		blocks++
-		if block.Type == "CERTIFICATE" {
-			c, err := x509.ParseCertificate(block.Bytes)
-			if err != nil {
-				return nil, nil, fmt.Errorf("%s: certificate %d: %w", path, len(certs)+1, err)
-			}
-			certs = append(certs, c)
-		}
-	}
+	certs, complete := parseCertificates(text)
 	switch {
-	case blocks != bytes.Count(text, []byte("-----BEGIN ")):
-		return nil, nil, fmt.Errorf("%s contains a truncated or damaged PEM block", path)
+	case !complete:
+		return nil, fmt.Errorf("%s contains a truncated or damaged PEM block", path)
 	case len(certs) == 0:
-		return nil, nil, fmt.Errorf("%s contains no PEM certificate", path)
+		return nil, fmt.Errorf("%s contains no PEM certificate", path)
 	}
-	return text, certs, nil
+	return certs, nil
 }
 
-// loadAuthorities never returns a nil pool, which would stand for the system's authorities.
-func loadAuthorities(file, dir string) (*x509.CertPool, error) {
-	pool := x509.NewCertPool()
+// loadAuthorities reads tls-ca-cert-file and tls-ca-cert-dir. Either may be empty.
+func loadAuthorities(file, dir string) (*Authorities, error) {
+	a := newAuthorities()
 	add := func(path string) error {
-		_, certs, err := readCertificates(path)
-		for _, c := range certs {
-			pool.AddCert(c)
-		}
+		certs, err := readCertificates(path)
+		a.add(path, certs)
 		return err
 	}
 	if file != "" {
@@ -105,7 +92,10 @@ func loadAuthorities(file, dir string) (*x509.CertPool, error) {
 		}
 	}
 	if dir == "" {
-		return pool, nil
+		if err := a.checkUsable(); err != nil {
+			return nil, fmt.Errorf("tls-ca-cert-file: %w", err)
+		}
+		return a, nil
 	}
 	paths, err := hashedFiles(dir)
 	if err == nil && len(paths) == 0 && file == "" {
@@ -116,10 +106,10 @@ func loadAuthorities(file, dir string) (*x509.CertPool, error) {
 			err = e
 		}
 	}
-	if err != nil {
+	if err = cmp.Or(err, a.checkUsable()); err != nil {
 		return nil, fmt.Errorf("tls-ca-cert-dir: %w", err)
 	}
-	return pool, nil
+	return a, nil
 }
 
 // hashedName matches the only files that OpenSSL trusts in a directory.

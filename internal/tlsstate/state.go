@@ -190,10 +190,11 @@ func (s *State) CheckCertificates(w *Watch) {
 // client's verified certificate.
 func (s *State) CertificateUsers(state tls.ConnectionState) (names []string) {
 	field := *s.userField.Load()
-	if len(state.VerifiedChains) == 0 {
+	if field == "off" {
 		return nil
 	}
-	switch cert := state.VerifiedChains[0][0]; {
+	switch cert := s.currentTLS().VerifiedClient(state); {
+	case cert == nil:
 	case field == "CN" && cert.Subject.CommonName != "":
 		names = append(names, cert.Subject.CommonName)
 	case field == "URI":
