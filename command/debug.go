@@ -95,8 +95,6 @@ var DebugSpecs = []*Spec{{
 			"QUICKLIST-PACKED-THRESHOLD <size>",
 			"    Sets the threshold for elements to be inserted as plain vs packed nodes",
 			"    Default value is 1GB, allows values up to 4GB. Setting to 0 restores to default.",
-			"SET-DISABLE-DENY-SCRIPTS <0|1>",
-			"    Let scripts call DEBUG, CONFIG, LATENCY, ROLE, CLIENT ID and CLIENT GETNAME.",
 			"SET-SKIP-CHECKSUM-VALIDATION <0|1>",
 			"    Enables or disables checksum checks for RDB files and RESTORE's payload.",
 			"SLEEP <seconds>",
