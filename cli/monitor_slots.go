@@ -19,15 +19,16 @@ const slotsEvery = 9 * time.Second
 
 // slotReading is a CLUSTER SLOT-STATS reply.
 type slotReading struct {
-	at    time.Time
-	usage bool // the node has cluster-slot-stats-enabled
-	keys  int64
-	stats []slotStat // by ascending slot
+	at     time.Time
+	usage  bool // the node has cluster-slot-stats-enabled
+	counts bool // it tells the calls of slots
+	keys   int64
+	stats  []slotStat // by ascending slot
 }
 
 type slotStat struct {
-	slot                       slots.Slot
-	keys, memory, microseconds int64
+	slot                              slots.Slot
+	keys, memory, microseconds, calls int64
 }
 
 var errSlotStats = errors.New("malformed reply to CLUSTER SLOT-STATS")
@@ -67,6 +68,8 @@ func readSlotStats(in *bufio.Reader) (r *slotReading, err error) {
 				field, r.usage = &s.memory, true
 			case "cpu-usec":
 				field = &s.microseconds
+			case "calls":
+				field, r.counts = &s.calls, true
 			}
 			*field = number(':', math.MaxInt64/slots.Count)
 		}
@@ -96,11 +99,37 @@ func (s *slotReadings) load(now slotStat) float64 {
 	if s.before == nil || !s.before.usage || !s.last.at.After(s.before.at) {
 		return -1
 	}
-	at, had := slices.BinarySearchFunc(s.before.stats, now.slot, func(o slotStat, slot slots.Slot) int { return cmp.Compare(o.slot, slot) })
-	if !had || now.microseconds < s.before.stats[at].microseconds {
+	was, had := s.earlier(now.slot)
+	if !had || now.microseconds < was.microseconds {
 		return -1
 	}
-	return hundredths(float64(now.microseconds-s.before.stats[at].microseconds) / s.last.at.Sub(s.before.at).Seconds())
+	return hundredths(float64(now.microseconds-was.microseconds) / s.last.at.Sub(s.before.at).Seconds())
+}
+
+func (s *slotReadings) earlier(slot slots.Slot) (slotStat, bool) {
+	at, had := slices.BinarySearchFunc(s.before.stats, slot, func(o slotStat, slot slots.Slot) int { return cmp.Compare(o.slot, slot) })
+	if !had {
+		return slotStat{}, false
+	}
+	return s.before.stats[at], true
+}
+
+// callShares returns each slot's part of the commands between the two readings, or nil if that is unknown.
+func (s *slotReadings) callShares() []float64 {
+	if s.before == nil || !s.before.counts || !s.last.counts {
+		return nil
+	}
+	shares, total := make([]float64, len(s.last.stats)), 0.0
+	for i, now := range s.last.stats {
+		if was, had := s.earlier(now.slot); had && now.calls > was.calls {
+			shares[i] = float64(now.calls - was.calls)
+			total += shares[i]
+		}
+	}
+	for i := range shares {
+		shares[i] /= max(total, 1)
+	}
+	return shares
 }
 
 // hundredths rounds a value, to keep the JSON short.
@@ -119,7 +148,8 @@ func (m *monitor) slotValues(now time.Time) []overview.SlotValues {
 			continue
 		}
 		dataset := float64(InfoNumber(p.last.info, "used_memory_dataset"))
-		for _, s := range r.stats {
+		shares := p.slots.callShares()
+		for i, s := range r.stats {
 			slot := s.slot
 			if !p.last.own.Slots.Has(slot) {
 				continue
@@ -128,8 +158,10 @@ func (m *monitor) slotValues(now time.Time) []overview.SlotValues {
 			case r.usage:
 				memory.Values[slot], load.Values[slot] = float64(s.memory), p.slots.load(s)
 			case p.last.info != "":
-				share := float64(s.keys) / float64(max(r.keys, 1))
-				memory.Values[slot], load.Values[slot] = math.Round(share*dataset), hundredths(share*p.rates.perSecond.microseconds)
+				memory.Values[slot] = math.Round(dataset * float64(s.keys) / float64(max(r.keys, 1)))
+				if shares != nil { // the number of keys says nothing about the load
+					load.Values[slot] = hundredths(shares[i] * p.rates.perSecond.microseconds)
+				}
 				memory.Estimated, load.Estimated = true, true
 			}
 		}

@@ -54,7 +54,9 @@ func (c *Ctx) slotMetrics() int {
 func clusterSlotStats(c *Ctx) {
 	switch {
 	case equalFold(c.Args[2], "slotsrange") && len(c.Args) == 5:
-		c.slotStatsRange()
+		c.slotStatsRange(false)
+	case equalFold(c.Args[2], "slotsrange") && len(c.Args) == 6 && equalFold(c.Args[5], "withcalls"):
+		c.slotStatsRange(true)
 	case equalFold(c.Args[2], "orderby"):
 		c.slotStatsOrdered()
 	default:
@@ -62,7 +64,7 @@ func clusterSlotStats(c *Ctx) {
 	}
 }
 
-func (c *Ctx) slotStatsRange() {
+func (c *Ctx) slotStatsRange(withCalls bool) {
 	first, ok := c.slotArg(c.Args[3])
 	if !ok {
 		return
@@ -73,7 +75,7 @@ func (c *Ctx) slotStatsRange() {
 	case first > last:
 		c.W.Error("ERR Start slot number " + decimal(int64(first)) + " is greater than end slot number " + decimal(int64(last)))
 	default:
-		c.replySlotStats(c.slotStats(first, last))
+		c.replySlotStats(c.slotStats(first, last), withCalls)
 	}
 }
 
@@ -99,7 +101,7 @@ func (c *Ctx) slotStatsOrdered() {
 		}
 		return cmp.Or(n, cmp.Compare(a.slot, b.slot))
 	})
-	c.replySlotStats(list[:min(o.limit, int64(len(list)))])
+	c.replySlotStats(list[:min(o.limit, int64(len(list)))], false)
 }
 
 const (
@@ -166,8 +168,13 @@ func (c *Ctx) slotStats(first, last slots.Slot) (list []slotStat) {
 	return list
 }
 
-func (c *Ctx) replySlotStats(list []slotStat) {
-	metrics := slotMetrics[:c.slotMetrics()]
+func (c *Ctx) replySlotStats(list []slotStat, withCalls bool) {
+	metrics := slices.Clip(slotMetrics[:c.slotMetrics()])
+	if withCalls {
+		calls := metrics[0]
+		calls.name, calls.value = "calls", func(s *slotStat) int64 { return c.Env.calls[s.slot].Load() }
+		metrics = append(metrics, calls)
+	}
 	c.W.Array(len(list))
 	for i := range list {
 		c.W.Array(2)

@@ -29,6 +29,7 @@ type Env struct {
 	Usage   atomic.Pointer[SlotUsages]
 	charges atomic.Pointer[slotCharges]
 	Debug   DebugState
+	calls   slotCalls
 	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
 	ClusterDatabases int
 	Replicas         StreamReplicas // nil where a test needs none

@@ -394,6 +394,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	st := &w.perCmd[spec.ID()]
 	st.calls++
 	w.stats.commands++
+	w.cx.CountCall(w.stats.commands)
 	c.commands++
 	if w.w.LastError != "" {
 		st.failed++

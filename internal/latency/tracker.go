@@ -2,12 +2,14 @@ package latency
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/overview"
 )
 
 // Tracker holds a node's slow log, latency monitor and shared histograms. Call Bind before any
@@ -83,7 +85,7 @@ func nanos(n int64, unit time.Duration, off int64) int64 {
 // NoteSlow tells the slow log and the latency monitor of a command that took
 // as long as one of them waits for. addr and name identify the client.
 func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, addr, name string) {
-	if nanos >= t.slowlog.threshold.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(command.SkipSlowlog) {
+	if nanos >= t.slowlog.threshold.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(command.SkipSlowlog) && !isDashboardPoll(spec, name) {
 		t.slowlog.add(t.newEntry(spec, args, nanos/int64(time.Microsecond), addr, name))
 	}
 	event := eventCommand
@@ -91,6 +93,15 @@ func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, addr,
 		event = eventFastCommand
 	}
 	t.Event(event, nanos)
+}
+
+// isDashboardPoll recognizes the commands with which the dashboard would push those of applications out of the slow
+// log. Any client can take its name, so the list has no command that touches data.
+func isDashboardPoll(spec *command.Spec, client string) bool {
+	return client == overview.ClientName && slices.Contains([]string{
+		"hello", "auth", "select", "info", "slowlog|get", "acl|list", "function|list", "config|get",
+		"cluster|nodes", "cluster|info", "cluster|events", "cluster|slot-stats", "cluster|getslotmigrations",
+	}, spec.FullName())
 }
 
 // Tracking reports whether latency-tracking is on.

@@ -2,6 +2,9 @@ package overview
 
 import "crypto/tls"
 
+// ClientName is the name of the dashboard's connections. Their administrative commands are kept out of the slow log.
+const ClientName = "clusternode-dashboard"
+
 // Source says how to read a cluster.
 type Source struct {
 	// Entry returns the client address of the first node, and the TLS configuration for all nodes or nil.

@@ -163,6 +163,7 @@ type SlotValues struct {
 	Metric SlotMetric `json:"metric"`
 	// Values is indexed by slot, with -1 for unknown. It is empty until the nodes have been asked.
 	Values []float64 `json:"values"`
-	// Estimated means that some primaries lack cluster-slot-stats-enabled, so their totals were divided by key count.
+	// Estimated means that some primaries lack cluster-slot-stats-enabled, so their memory was divided by key count,
+	// and their load by the number of commands.
 	Estimated bool `json:"estimated"`
 }

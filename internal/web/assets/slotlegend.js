@@ -28,7 +28,7 @@ function heatHints({metric, values, highest, format, estimated, error}) {
       `Highest: ${highest.map(slot => `slot ${slot} (${format(values[slot])})`).join(', ')}.`,
       metric === 'load' && ' Load is command execution time per second.'),
     error ? hint(`The values cannot be updated. ${sentence(error)}`) : values.length === 0 && hint('Reading the slots…'),
-    estimated && hint('Estimated: the total of a primary is divided among its slots by key count. For measured values, set ',
+    estimated && hint(`Estimated: the total of a primary is divided among its slots by ${metric === 'load' ? 'a sample of its commands' : 'key count'}. For measured values, set `,
       h('code', null, 'cluster-slot-stats-enabled yes'), ' on all primaries.'),
   ];
 }
