@@ -2,11 +2,13 @@ package member
 
 import (
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/gossip"
 	"clusternode/internal/netaddr"
 )
 
@@ -23,18 +25,19 @@ func (b *Member) Joins() bool { return b.node.Fresh() && b.cfg.String("cluster-s
 func (b *Member) FollowSeeds() {
 	every := time.NewTicker(joinEvery)
 	defer every.Stop()
-	placed := !b.node.Fresh()
+	placed, replaced := !b.node.Fresh(), !b.node.Fresh()
 	seeds := b.seeds()
 	for round := 0; ; round++ {
 		if v := b.node.View(); v.Apart() || !placed && v.KnownNodes() < 2 {
 			b.joinSeeds(v, seeds, round)
 		}
-		if !placed {
+		if !replaced {
 			err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-				placed = m.JoinShard(now)
+				replaced = placed && m.ForgetFormerSelf(now)
+				placed = placed || m.JoinShard(now)
 				return nil
 			})
-			if err != nil {
+			if errors.Is(err, gossip.ErrClosed) {
 				return
 			}
 		}
@@ -74,9 +77,29 @@ func (b *Member) joinSeeds(v *cluster.View, seeds []netaddr.Node, round int) {
 		if v.Connected(host, seed.Port) {
 			continue
 		}
-		err = b.node.Do(func(m *cluster.Machine, now time.Duration) error { return m.JoinAt(now, host, seed.Port, seed.BusPort) })
-		if err != nil {
-			b.log.Warning("cluster-seeds: %s: %v", seed.HostPort(), err)
+		for _, busPort := range b.busPortsOf(seed) {
+			err = b.node.Do(func(m *cluster.Machine, now time.Duration) error { return m.JoinAt(now, host, seed.Port, busPort) })
+			if err != nil {
+				b.log.Warning("cluster-seeds: %s: %v", seed.HostPort(), err)
+			}
 		}
 	}
+}
+
+// busPortsOf returns where a seed may have its bus; 0 is the default. Unless the entry says so, a node with a
+// cluster-port expects the same distance between the two ports, or the default.
+func (b *Member) busPortsOf(seed netaddr.Node) []int {
+	own, port := int(b.cfg.Int("cluster-port")), int(b.cfg.Int("port"))
+	if port == 0 || b.cfg.Bool("tls-cluster") {
+		port = int(b.cfg.Int("tls-port"))
+	}
+	const maxPort = 65535
+	alike := seed.Port + own - port
+	switch {
+	case seed.BusPort != 0 || own == 0 || alike < 1 || alike > maxPort:
+		return []int{seed.BusPort}
+	case seed.Port+cluster.BusPortOffset > maxPort:
+		return []int{alike}
+	}
+	return []int{alike, 0}
 }
