@@ -14,6 +14,9 @@ and waits until all nodes agree. By default it becomes a primary without slots
 and receives the cluster's function libraries. Use rebalance
 --use-empty-primaries to assign slots to it.
 
+With --replica, it joins the primary with the fewest reachable replicas, which
+may be a new primary without slots. --primary-id selects another one.
+
 A clusternode node cannot join a Redis or Valkey cluster, or the reverse.`,
 	example: "clusternode cluster add-node 10.0.0.7:7000 10.0.0.1:7000 --replica",
 	options: []string{"replica", "primary-id"},
@@ -81,21 +84,25 @@ func (s *session) futurePrimary(v *view, n *node) (*node, error) {
 	}
 	primary := v.needsReplica(n)
 	if primary == nil {
-		return nil, errors.New("cannot add a replica, because no primary with slots is reachable. For details, run:" + v.command("check"))
+		return nil, errors.New("cannot add a replica, because no primary is reachable. For details, run:" + v.command("check"))
 	}
 	return primary, nil
 }
 
-// needsReplica is the primary with the fewest replicas, of equal ones one on another host than n.
+// needsReplica is the primary with the fewest reachable replicas. Of equal ones, it prefers one with slots, and then one
+// on another host than n. A primary without slots counts too: it was added to become a shard.
 func (v *view) needsReplica(n *node) *node {
 	host, _, _ := net.SplitHostPort(n.addr)
 	var best *node
 	least := 0
 	for _, p := range v.primaries() {
-		if p.Slots.Empty() || p.ID == n.ID {
+		if p.ID == n.ID {
 			continue
 		}
-		cost := 2 * len(v.replicasOf(p.ID))
+		cost := 4 * len(v.liveReplicasOf(p))
+		if p.Slots.Empty() {
+			cost += 2
+		}
 		if other, _, _ := net.SplitHostPort(p.addr); other == host {
 			cost++
 		}

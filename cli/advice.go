@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -40,7 +41,16 @@ var shellSafe = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 
 // commandLine formats a subcommand on a line of its own, ready to paste into a shell.
 func commandLine(flags []string, subcommand string, args ...string) string {
-	words := slices.Concat([]string{"clusternode", "cluster", subcommand}, flags, args)
+	return shellLine(slices.Concat([]string{"clusternode", "cluster", subcommand}, flags, args))
+}
+
+// nodeCommand formats a Redis command for one node. redis-cli has the same connection options.
+func (v *view) nodeCommand(n *node, command ...string) string {
+	host, port, _ := net.SplitHostPort(n.addr)
+	return shellLine(slices.Concat([]string{"redis-cli", "-h", host, "-p", port}, v.flags, command))
+}
+
+func shellLine(words []string) string {
 	for i, word := range words {
 		if !shellSafe.MatchString(word) {
 			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
@@ -64,6 +74,13 @@ func (v *view) fixAdvice() string {
 		return "Recover the unreachable primaries first, then run:" + v.command("fix")
 	}
 	return "To review and apply a repair, run:" + v.command("fix")
+}
+
+// createAdvice is for an empty node that is alone. After fix it would own all slots, and create would refuse it.
+func (v *view) createAdvice() string {
+	addr := v.nodes[0].addr
+	return "This node belongs to no cluster yet. Create one from empty nodes, or add it to an existing one:" +
+		commandLine(v.flags, "create", addr, "HOST:PORT", "HOST:PORT") + commandLine(v.flags, "add-node", addr, "HOST:PORT")
 }
 
 // lostSlots returns the slots of an unreachable node that no reachable primary has taken over.
@@ -154,7 +171,7 @@ func (v *view) recoveryAdvice(n *node) string {
 		return "The node is running. Resolve this error, then try again."
 	case v.seenAlive(n):
 		return "Other nodes are still connected to it. Check that this machine can reach the address that it announces. " +
-			"If it has just failed, try again after cluster-node-timeout."
+			"After CLIENT PAUSE ALL, a node replies to nothing until the pause is over. If it has just failed, try again after cluster-node-timeout."
 	case n.replica() || lost.Empty():
 		if len(v.lostPrimaries()) > 0 {
 			return "It serves no slots. Restart it, or remove it after the unreachable primaries are recovered."

@@ -13,18 +13,17 @@ import (
 var checkVerb = verb{
 	name: "check", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Check a cluster for problems",
-	story: `Queries every node, lists the nodes, and reports problems with advice on how
-to resolve them: unreachable nodes, configuration disagreements, uncovered or
-open slots, slots with multiple owners, function libraries that differ between
-primaries, ACL users that differ between nodes, nodes that lack a database,
-and diverged replicas. It warns if clients need a password but the cluster bus
-has no authentication, and if all nodes of a shard, or half of the primaries,
-are in one availability zone.
+	story: `Queries every node, lists the nodes, and checks that every shard accepts reads
+and writes, would survive the loss of its primary, and can save its data, and
+that the nodes agree on slots, users, functions and important settings. Each
+finding has its cause and a way to repair it. docs/monitoring.md lists them.
+
+A state that may be deliberate, such as a shard without replicas or a running
+reshard, is a warning. A problem that may be momentary is reported only if it
+lasts for three seconds.
 
 With synchronous replication, it lists each shard's in-sync replicas and commit
-lag, reports what a shard waits for, and warns if a shard has only one copy.
-
-It also shows which version each node runs, to follow a rolling upgrade.
+lag. It also shows which version each node runs, to follow a rolling upgrade.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -84,6 +83,7 @@ func runCheck(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.close()
+	found, risks := s.diagnose(v)
 	v.readZones()
 	s.printNodes(v)
 	for _, line := range v.describeBuilds() {
@@ -92,9 +92,8 @@ func runCheck(s *session) (any, error) {
 	differences, exposed := s.settingProblems(v)
 	shards := v.durability()
 	s.printDurability(v, shards)
-	waiting, weak := v.durabilityProblems(shards)
-	found := slices.Concat(v.problems(), differences, v.divergedProblems(), v.stalledProblems(), waiting)
-	warnings := slices.Concat(exposed, v.zoneWarnings(), weak)
+	found = append(found, differences...)
+	warnings := slices.Concat(exposed, v.zoneWarnings(), risks, v.durabilityWarnings(shards))
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/health"
 )
 
 func TestDivergedReplica(t *testing.T) {
@@ -12,16 +14,16 @@ func TestDivergedReplica(t *testing.T) {
 	m.mu.Lock()
 	m.replicaFlags = ",nofailover"
 	m.mu.Unlock()
-	require.NotContains(t, run(t, "check", m.addrs[0], "--json").out, kindDiverged)
+	require.NotContains(t, run(t, "check", m.addrs[0], "--json").out, health.Diverged)
 
 	m.intercept(func(command string) string {
 		if strings.HasPrefix(command, "INFO") {
-			return bulk("replica_diverged:1\r\nreplica_diverged_command:vadd\r\n")
+			return bulk("role:slave\r\nreplica_diverged:1\r\nreplica_diverged_command:vadd\r\n")
 		}
 		return ""
 	})
 	got := run(t, "check", m.addrs[0])
 	require.Equal(t, exitProblems, got.status)
-	require.Contains(t, got.out, m.addrs[2]+` could not apply "vadd"`)
+	require.Contains(t, strings.Join(strings.Fields(got.out), " "), ` could not apply "vadd"`)
 	require.Contains(t, run(t, "failover", m.addrs[0]).err, "have diverged")
 }

@@ -50,17 +50,11 @@ func (s *session) printDurability(v *view, shards []durabilityReport) {
 	}
 }
 
-// durabilityProblems returns what is wrong with the synchronous shards.
-func (v *view) durabilityProblems(shards []durabilityReport) (problems, warnings []problem) {
+// durabilityWarnings reports the asynchronous shards of a cluster that has synchronous ones.
+func (v *view) durabilityWarnings(shards []durabilityReport) (warnings []problem) {
 	synchronous := map[string]bool{}
 	for _, shard := range shards {
 		synchronous[shard.Primary] = true
-		switch primary := v.nameOf(shard.Primary); {
-		case shard.WaitingFor != "":
-			problems = append(problems, problem{kindDurability, fmt.Sprintf("synchronous replication on %s is waiting for %s.", primary, shard.WaitingFor)})
-		case len(shard.InSyncReplicas) == 0:
-			warnings = append(warnings, problem{kindSingleCopy, primary + " has no in-sync replica. Its acknowledged writes have one copy, and it cannot fail over."})
-		}
 	}
 	for _, n := range v.primaries() {
 		if len(shards) > 0 && !synchronous[n.ID] && !n.Slots.Empty() && n.replicationInfo() != "" {
@@ -68,7 +62,7 @@ func (v *view) durabilityProblems(shards []durabilityReport) (problems, warnings
 				v.command("call", "CONFIG", "SET", "cluster-durability", "sync")})
 		}
 	}
-	return problems, warnings
+	return warnings
 }
 
 // setDurability applies --durability to all nodes, and to their configuration files.

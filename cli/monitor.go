@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/health"
 	"clusternode/internal/overview"
 )
 
@@ -37,9 +38,11 @@ type monitor struct {
 	events       eventLog
 	history      []overview.Sample
 	settings     settingsCheck
-	slotsSet     time.Time            // when the sink last got the values of slots
-	slotsChanged bool                 // since then
-	firstSeen    map[string]time.Time // by kind: since when every round has found such a problem
+	slotsSet     time.Time                 // when the sink last got the values of slots
+	slotsChanged bool                      // since then
+	moves        string                    // view.moves of the last round
+	movedAt      time.Time                 // when that last changed
+	firstSeen    map[health.Kind]time.Time // since when every round has found such a problem
 }
 
 // Monitor polls a cluster until ctx ends, and reports its state. It returns why it has ended, which may also be a
@@ -194,7 +197,7 @@ func (m *monitor) dialAddress(p *polled) string {
 	return m.addressOf(p)
 }
 
-// connect opens a connection that ends with ctx. Its first command must be AUTH, even without a password: otherwise
+// connect opens a connection that ends with ctx. Its first command must be loginCommand, even without a password: otherwise
 // the node's client certificate could stand for a user with other permissions.
 func connect(ctx context.Context, addr string, secure *tls.Config) (c *conn, disconnect func(), err error) {
 	if c, err = dial(ctx, addr, credentials{tls: secure}); err != nil {
@@ -202,4 +205,9 @@ func connect(ctx context.Context, addr string, secure *tls.Config) (c *conn, dis
 	}
 	stop := context.AfterFunc(ctx, c.close)
 	return c, func() { stop(); c.close() }, nil
+}
+
+// loginCommand authenticates and names a connection. Unlike CLIENT SETNAME, it needs no permission.
+func loginCommand(source overview.Source) []string {
+	return []string{"HELLO", "2", "AUTH", source.User, source.Password, "SETNAME", overview.ClientName}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/health"
 	"clusternode/internal/overview"
 )
 
@@ -73,15 +74,17 @@ func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
 		return out
 	}
 	v.readZones()
-	waiting, weak := v.durabilityProblems(v.durability())
-	seen := map[problem]bool{} // both sides of a migration report its open slots
-	settled := slices.DeleteFunc(m.settled(v, v.problems(), now), func(p problem) (twice bool) {
-		twice, seen[p] = seen[p], true
-		return twice
-	})
-	for _, p := range slices.Concat(settled, v.divergedProblems(), v.stalledProblems(), waiting, m.settings.last.problems) {
+	if moves := v.moves(); moves != m.moves {
+		if m.moves != "" {
+			m.movedAt = now
+		}
+		m.moves = moves
+	}
+	found, weak := v.diagnose(now.Sub(m.movedAt) < 2*m.interval())
+	for _, p := range slices.Concat(m.settled(v, found, now), m.settings.last.problems) {
 		out = append(out, p.overview(false))
 	}
+	weak = append(weak, v.durabilityWarnings(v.durability())...)
 	if !slices.ContainsFunc(v.alive(), func(n *node) bool { return *n.info == "" }) { // else zones only seem to be missing
 		weak = append(v.zoneWarnings(), weak...)
 	}
@@ -101,17 +104,17 @@ func (m *monitor) settled(v *polledView, found []problem, now time.Time) []probl
 		}
 	}
 	before := m.firstSeen
-	m.firstSeen = map[string]time.Time{}
+	m.firstSeen = map[health.Kind]time.Time{}
 	return slices.DeleteFunc(found, func(p problem) bool {
 		m.firstSeen[p.Kind] = cmp.Or(before[p.Kind], now)
-		fleeting := p.Kind == kindDisagreement || p.Kind == kindOwners || p.Kind == kindOpen || p.Kind == kindUncovered && !failures
+		fleeting := momentary(p.Kind) && (p.Kind != kindUncovered || !failures)
 		return fleeting && !oldest.After(m.firstSeen[p.Kind])
 	})
 }
 
 // overview separates the commands from the text.
 func (p problem) overview(warning bool) overview.Problem {
-	out := overview.Problem{Kind: p.Kind, Warning: warning, Commands: []string{}}
+	out := overview.Problem{Kind: string(p.Kind), Warning: warning, Commands: []string{}}
 	var text []string
 	for row := range strings.SplitSeq(p.Text, "\n") {
 		switch command, is := strings.CutPrefix(row, commandIndent); {

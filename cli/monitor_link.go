@@ -30,6 +30,7 @@ type pollLink struct {
 
 	conn       *conn // nil: not connected
 	disconnect func()
+	noCalls    bool // this connection's node does not know WITHCALLS
 }
 
 // read polls the node. A connection that the node has closed, as after CLIENT KILL or its timeout, is replaced at once.
@@ -59,7 +60,7 @@ func (l *pollLink) exchange(q question) (r *reading, err error) {
 			return nil, err
 		}
 		// Alone, so that the error of a node that closes the connection, as at maxclients, is not lost.
-		if _, err = l.conn.do("AUTH", l.source.User, l.source.Password); err != nil {
+		if _, err = l.conn.do(loginCommand(l.source)...); err != nil {
 			l.close()
 			return nil, err
 		}
@@ -87,7 +88,11 @@ func (l *pollLink) ask(q question) (*reading, error) {
 
 func (l *pollLink) askSlots() (*reading, error) {
 	var w resp.Writer
-	w.Strings([]string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)})
+	command := []string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)}
+	if !l.noCalls {
+		command = append(command, "WITHCALLS")
+	}
+	w.Strings(command)
 	if _, err := l.conn.send(patience, w.Buf, 0); err != nil {
 		return nil, err
 	}
@@ -96,6 +101,10 @@ func (l *pollLink) askSlots() (*reading, error) {
 	if err == nil && first[0] == '-' {
 		var reply resp.Value
 		reply, err = resp.ReadValue(l.conn.in, resp.DefaultReplyLimits)
+		if err == nil && !l.noCalls && strings.HasPrefix(reply.Str, "ERR") {
+			l.noCalls = true
+			return l.askSlots()
+		}
 		r.errors[probeSlots] = safetext.Line(reply.Str)
 	} else if err == nil {
 		r.slots, err = readSlotStats(l.conn.in)
@@ -105,7 +114,7 @@ func (l *pollLink) askSlots() (*reading, error) {
 
 func (l *pollLink) close() {
 	l.disconnect()
-	l.conn = nil
+	l.conn, l.noCalls = nil, false
 }
 
 var optionHints = strings.NewReplacer(" (--tls)", "", " (--cert, --key)", "", "specify its tls-port, or omit --tls", "check that it has a tls-port")

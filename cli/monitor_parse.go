@@ -115,7 +115,7 @@ const (
 
 func slowEntries(node string, reply resp.Value) (out []overview.SlowEntry) {
 	for _, v := range reply.Elems {
-		if len(v.Elems) < 6 {
+		if len(v.Elems) < 6 || v.Elems[5].Str == overview.ClientName && isPoll(v.Elems[3]) { // earlier releases log the polls
 			continue
 		}
 		f := v.Elems
@@ -129,6 +129,10 @@ func slowEntries(node string, reply resp.Value) (out []overview.SlowEntry) {
 		out = append(out, e)
 	}
 	return out
+}
+
+func isPoll(command resp.Value) bool {
+	return len(command.Elems) > 0 && slices.Contains([]string{"HELLO", "AUTH", "SELECT", "INFO", "SLOWLOG", "ACL", "FUNCTION", "CONFIG", "CLUSTER"}, command.Elems[0].Str)
 }
 
 // integerOf is the value of an integer reply, and 0 for others.

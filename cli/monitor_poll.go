@@ -83,7 +83,7 @@ func (m *monitor) question(p *polled, now time.Time) question {
 		}
 	}
 	add(probeNodes, "CLUSTER", "NODES")
-	add(probeInfo, "INFO", "server", "clients", "memory", "stats", "replication", "commandstats", "keyspace")
+	add(probeInfo, "INFO", "server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "keyspace", "health")
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
 	add(probeEvents, m.events.command(p.id)...)
 	if p.last == nil || !p.last.own.replica() {

@@ -58,7 +58,7 @@ func (m *monitor) readSettings(v *view, addresses map[*node]string) (r settingsR
 	_ = v.each(v.nodes, func(n *node) error { // the polls report a node that is unreachable
 		c, _, err := connect(ctx, addresses[n], secure)
 		if err == nil {
-			_, err = c.do("AUTH", who.user, who.pass)
+			_, err = c.do(loginCommand(m.source)...)
 		}
 		if err == nil {
 			n.conn, c.refusals = c, &m.settings.refusals

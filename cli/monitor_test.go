@@ -70,7 +70,7 @@ func (c *polledCluster) serve(i int, nc net.Conn) {
 		switch name := command.Elems[0].Str; {
 		case refuses:
 			w.Error(refusal.(string))
-		case name == "AUTH":
+		case name == "AUTH", name == "HELLO":
 			w.OK()
 		case name == "INFO":
 			w.BulkString("run_id:1\r\nused_memory:100\r\nmaster_link_status:up\r\nmaster_repl_offset:30\r\nslave_repl_offset:10\r\ndb0:keys=3,expires=0\r\n")
@@ -166,7 +166,7 @@ func TestMonitorWithoutAReplyOfItsOwnNode(t *testing.T) {
 
 func TestMonitorWithAPrimaryThatRefuses(t *testing.T) {
 	t.Parallel()
-	for reply, want := range map[string]overview.Status{"WRONGPASS no": overview.Healthy, "LOADING now": overview.Down} {
+	for reply, want := range map[string]overview.Status{"WRONGPASS no": overview.Warning, "LOADING now": overview.Down} {
 		c := startPolledCluster(t, 4)
 		until := c.monitor(t)
 		until(allAnswer)
@@ -174,8 +174,8 @@ func TestMonitorWithAPrimaryThatRefuses(t *testing.T) {
 		st := until(func(st *overview.State) bool {
 			return strings.Contains(st.Nodes[2].Error, reply) && st.Health.Status == want
 		})
-		require.Equal(t, want == overview.Healthy, len(st.Problems) == 0, st.Problems)
-		require.Equal(t, want == overview.Healthy, st.Nodes[2].Metrics == nil, "a refused user keeps nothing")
+		require.Equal(t, want == overview.Warning, st.Problems[0].Kind == "not-checked", st.Problems)
+		require.Equal(t, want == overview.Warning, st.Nodes[2].Metrics == nil, "a refused user keeps nothing")
 	}
 }
 

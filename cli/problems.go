@@ -8,32 +8,30 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/health"
 	"clusternode/slots"
 )
 
 // problem is something that is wrong with a cluster, and what helps.
 type problem struct {
-	Kind string `json:"kind"`
-	Text string `json:"text"`
+	Kind health.Kind `json:"kind"`
+	Text string      `json:"text"`
 }
 
-// Kinds of problems.
+// Kinds of problems that are found by comparing nodes.
 const (
-	kindUnreachable  = "unreachable"
-	kindDisagreement = "disagreement"
-	kindOpen         = "open-slots"
-	kindUncovered    = "uncovered-slots"
-	kindOwners       = "several-owners"
-	kindStrays       = "stray-keys"
-	kindFunctions    = "functions-differ"
-	kindUsers        = "users-differ"
-	kindDatabases    = "databases-differ"
-	kindDiverged     = "replica-diverged"
-	kindStalled      = "execution-stalled"
-	kindDurability   = "durability"
-	kindSingleCopy   = "single-copy"         // a warning
-	kindOpenBus      = "unauthenticated-bus" // a warning
-	kindZones        = "availability-zones"  // a warning
+	kindUnreachable  = health.Unreachable
+	kindDisagreement = health.Disagreement
+	kindOpen         = health.OpenSlots
+	kindUncovered    = health.Uncovered
+	kindOwners       = health.SeveralOwners
+	kindStrays       = health.StrayKeys
+	kindFunctions    = health.FunctionsDiffer
+	kindUsers        = health.UsersDiffer
+	kindDatabases    = health.DatabasesDiffer
+	kindDurability   = health.Durability
+	kindOpenBus      = health.OpenBus
+	kindZones        = health.Zones
 )
 
 // claims are the slots with the nodes that call them theirs.
@@ -49,9 +47,13 @@ func (v *view) claims() (of [slots.Count][]*node) {
 // problems looks at what the nodes have said.
 func (v *view) problems() []problem {
 	var out []problem
-	add := func(kind, format string, args ...any) { out = append(out, problem{kind, fmt.Sprintf(format, args...)}) }
+	add := func(kind health.Kind, format string, args ...any) {
+		out = append(out, problem{kind, fmt.Sprintf(format, args...)})
+	}
 	for _, n := range v.nodes {
-		if n.err != nil {
+		if p, refuses := v.refusal(n); refuses {
+			out = append(out, p)
+		} else if n.err != nil && !v.replaced(n) {
 			add(kindUnreachable, "%v\n%s", n.err, v.recoveryAdvice(n))
 		}
 	}
@@ -70,7 +72,9 @@ func (v *view) problems() []problem {
 		for _, n := range v.lostPrimaries() {
 			unassigned.Subtract(&n.Slots)
 		}
-		if !unassigned.Empty() {
+		if len(v.nodes) == 1 && v.nodes[0].empty() == nil {
+			advice = v.createAdvice()
+		} else if !unassigned.Empty() {
 			advice = v.fixAdvice()
 		}
 		add(kindUncovered, "%s not covered by a reachable primary: %s. %s", count(uncovered.Len(), "slot"), &uncovered, advice)
@@ -103,7 +107,7 @@ func (s *session) served(v *view) error {
 	bad := 0
 	for _, p := range v.problems() {
 		s.out.problem(p.Text)
-		if p.Kind != kindUnreachable {
+		if ofSlots(p.Kind) {
 			bad++
 		}
 	}
@@ -113,7 +117,7 @@ func (s *session) served(v *view) error {
 	return nil
 }
 
-func (v *view) openSlots(add func(kind, format string, args ...any)) {
+func (v *view) openSlots(add func(kind health.Kind, format string, args ...any)) {
 	for _, n := range v.primaries() { // replicas repeat the open slots of their primaries
 		for i, open := range []map[slots.Slot]string{n.Migrating, n.Importing} {
 			by := map[string]*slots.Set{}

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/health"
 )
 
 func TestStalledNode(t *testing.T) {
 	m := newMockCluster(t)
-	require.NotContains(t, run(t, "check", m.addrs[0], "--json").out, kindStalled)
+	require.NotContains(t, run(t, "check", m.addrs[0], "--json").out, health.Stalled)
 
 	m.intercept(func(command string) string {
 		if strings.HasPrefix(command, "INFO") {
@@ -19,5 +21,5 @@ func TestStalledNode(t *testing.T) {
 	})
 	got := run(t, "check", m.addrs[0])
 	require.Equal(t, exitProblems, got.status)
-	require.Contains(t, got.out, m.addrs[0]+" cannot execute commands: the lock of slot 7 is not released.")
+	require.Contains(t, strings.Join(strings.Fields(got.out), " "), " cannot execute commands: the lock of slot 7 is not released.")
 }

@@ -89,7 +89,7 @@ func TestCheckWarnsOfOpenBus(t *testing.T) {
 		m.intercept(func(command string) string {
 			return map[string]string{"ACL": c.acl, "PING": c.ping, "CLUSTER INFO": c.info, "CONFIG": c.config}[command]
 		})
-		for want, args := range map[string][]string{"[WARNING]": nil, kindOpenBus: {"--json"}} {
+		for want, args := range map[string][]string{"[WARNING] clients need a password": nil, string(kindOpenBus): {"--json"}} {
 			got := run(t, append([]string{"check", m.addrs[0], "-a", "secret"}, args...)...)
 			require.Zero(t, got.status, got)
 			require.Equal(t, c.warns, strings.Contains(got.out, want), c)

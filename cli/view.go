@@ -26,6 +26,7 @@ type node struct {
 	keys        int   // in all databases
 	synchronous bool  // its shard has cluster-durability sync
 	lastDB      int   // the highest database that has keys
+	dataless    bool  // it refuses commands that read data
 	claimed     bool  // create has given it slots
 	offset      int64 // replication offset, read only if its primary is unreachable
 
@@ -149,7 +150,7 @@ func (n *node) refresh() error {
 		return err
 	}
 	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
-	if n.readInfo(info); n.synchronous { // a shard that waits refuses DBSIZE, or holds its reply
+	if n.readInfo(info); n.synchronous || n.dataless { // a shard that waits refuses DBSIZE, or holds its reply
 		commands = commands[:1]
 	}
 	replies, err := n.conn.all(commands...)
@@ -159,7 +160,7 @@ func (n *node) refresh() error {
 	if n.peers, err = parseNodes(replies[0].Str); err != nil {
 		return fmt.Errorf("%s: %w", n.addr, err)
 	}
-	if !n.synchronous {
+	if len(replies) > 1 {
 		n.keys += int(integerOf(replies[1]) - infoPart(infoField(info, "db0"), "keys"))
 	}
 	at := slices.IndexFunc(n.peers, func(l line) bool { return l.has("myself") })

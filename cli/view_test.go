@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/health"
 	"clusternode/slots"
 )
 
@@ -52,7 +53,7 @@ func agree(nodes ...*node) *view {
 }
 
 func TestProblems(t *testing.T) {
-	kinds := func(v *view) (out []string) {
+	kinds := func(v *view) (out []health.Kind) {
 		for _, p := range v.problems() {
 			out = append(out, p.Kind)
 		}
@@ -62,24 +63,24 @@ func TestProblems(t *testing.T) {
 	require.Empty(t, kinds(agree(a, b)))
 
 	b = member(t, "b", "10000-16382")
-	require.Equal(t, []string{kindUncovered}, kinds(agree(member(t, "a", "0-9999"), b)))
+	require.Equal(t, []health.Kind{kindUncovered}, kinds(agree(member(t, "a", "0-9999"), b)))
 
 	b = member(t, "b", "9999-16383")
-	require.Equal(t, []string{kindOwners}, kinds(agree(member(t, "a", "0-9999"), b)))
+	require.Equal(t, []health.Kind{kindOwners}, kinds(agree(member(t, "a", "0-9999"), b)))
 
 	a, b = member(t, "a", "0-9999"), member(t, "b", "10000-16383")
 	a.Migrating = map[slots.Slot]string{5: "b"}
 	v := agree(a, b)
-	require.Equal(t, []string{kindOpen}, kinds(v))
+	require.Equal(t, []health.Kind{kindOpen}, kinds(v))
 	require.Contains(t, v.problems()[0].Text, "slot 5 is migrating from a:1 to b:1")
 
 	v = agree(member(t, "a", "0-9999"), member(t, "b", "10000-16383"))
 	v.nodes[1].peers = v.nodes[1].peers[1:]
-	require.Equal(t, []string{kindDisagreement}, kinds(v))
+	require.Equal(t, []health.Kind{kindDisagreement}, kinds(v))
 
 	v = agree(member(t, "a", "0-9999"), member(t, "b", "10000-16383"))
 	v.nodes[1].conn, v.nodes[1].err = nil, errors.New("it is down")
-	require.Equal(t, []string{kindUnreachable, kindUncovered}, kinds(v))
+	require.Equal(t, []health.Kind{kindUnreachable, kindUncovered}, kinds(v))
 }
 
 func TestFind(t *testing.T) {

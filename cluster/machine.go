@@ -82,6 +82,7 @@ type Machine struct {
 	answers   []time.Duration // scratch of leaseEnds
 
 	ok        bool          // cluster_state
+	whyDown   string        // "" while it is ok
 	size      int           // voters
 	confirm   time.Duration // answers of voters sent before do not count for becoming ok
 	healing   time.Duration // until then it finds nobody failed, see judge

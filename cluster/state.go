@@ -33,9 +33,7 @@ func (m *Machine) updateState() {
 		return
 	}
 	if !m.leased() {
-		if m.ok {
-			m.setState(false, "a majority of the primaries has not answered in time")
-		}
+		m.setState(false, "a majority of the primaries has not answered in time")
 		return
 	}
 	m.setState(true, "")
@@ -55,6 +53,9 @@ func (m *Machine) covered() bool {
 }
 
 func (m *Machine) setState(ok bool, why string) {
+	if m.whyDown != why {
+		m.whyDown, m.dirtyView = why, true
+	}
 	if m.ok == ok {
 		return
 	}

@@ -26,6 +26,7 @@ type View struct {
 	rule       commit.Rule
 
 	ok           bool
+	whyDown      string
 	size         int
 	currentEpoch uint64
 	counters     *counters
@@ -70,7 +71,7 @@ type move struct {
 // view builds the current view.
 func (m *Machine) view() *View {
 	v := &View{
-		preferred: m.cfg.PreferredEndpoint, ok: m.ok, size: m.size, currentEpoch: m.currentEpoch,
+		preferred: m.cfg.PreferredEndpoint, ok: m.ok, whyDown: m.whyDown, size: m.size, currentEpoch: m.currentEpoch,
 		counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
 	}
 	m.viewDurability(v)
@@ -104,7 +105,9 @@ func (m *Machine) view() *View {
 	b.SetState(!m.ok, m.cfg.AllowReadsWhenDown)
 	m.viewSlots(v, b)
 	for _, h := range m.sortedMeets() {
-		v.meets = append(v.meets, viewMeet{h.place, h.addr.Host, h.port, h.addr.Port, m.wall(h.started)})
+		if !h.joins { // tools take a node that lists a handshake for a member of a cluster
+			v.meets = append(v.meets, viewMeet{h.place, h.addr.Host, h.port, h.addr.Port, m.wall(h.started)})
+		}
 	}
 	v.Table = b.Build()
 	return v

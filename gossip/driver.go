@@ -51,7 +51,8 @@ type driver struct {
 
 	timeline timeline.Log
 
-	lastTwinLog atomic.Int64 // clock of the last log line about a twin
+	saveError   atomic.Pointer[error] // of the last write of nodes.conf, or nil
+	lastTwinLog atomic.Int64          // clock of the last log line about a twin
 
 	// Owned by the driver goroutine.
 	cfg       Config

@@ -159,6 +159,14 @@ func (n *Node) Leased() time.Duration {
 // than its replicas: they must not copy its data yet.
 func (n *Node) Returning() bool { return n.d.lease.Load() < 0 }
 
+// SaveError returns why the last write of nodes.conf failed, or nil if it did not.
+func (n *Node) SaveError() error {
+	if err := n.d.saveError.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
 // Links describes the links for CLUSTER LINKS.
 func (n *Node) Links() []cluster.LinkInfo { return n.d.links() }
 

@@ -71,6 +71,7 @@ func (d *driver) wrote(w written) error {
 		d.log.Log(cluster.LogNotice, "The cluster configuration was saved successfully after earlier failures")
 	}
 	d.retrySave, d.unsafe = 0, false
+	d.saveError.Store(nil)
 	d.machine.SetSaveFailing(false)
 	d.endUnsaved()
 	if d.unwritten == w.save {
@@ -85,5 +86,6 @@ func (d *driver) saveFailed(err error) error {
 		d.log.warnf("Could not save the cluster configuration to %s, retrying: %v", d.store.path, err)
 	}
 	d.retrySave = clock() + saveRetry
+	d.saveError.Store(&err)
 	return &cluster.SaveError{Err: err}
 }

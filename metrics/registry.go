@@ -13,6 +13,7 @@ type Shown uint8
 const (
 	Usually Shown = iota // without arguments, by "default", "all" and "everything"
 	ByAll                // by "all" and "everything"
+	ByName               // only by its title
 )
 
 // Section is a part of INFO.
@@ -97,7 +98,7 @@ func (r *Registry[S]) Info(b []byte, src S, names ...string) []byte {
 	all := asked("all") || asked("everything")
 	start := len(b)
 	for _, sec := range r.sections {
-		if sec.Title == "" || !(all || usual && sec.Shown == Usually || asked(sec.Title)) {
+		if sec.Title == "" || !(all && sec.Shown != ByName || usual && sec.Shown == Usually || asked(sec.Title)) {
 			continue
 		}
 		if len(b) > start {

@@ -58,8 +58,44 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not rewrite its AOF, which keeps growing. Fix the cause in its log, then run BGREWRITEAOF."
 
+      # These two report every state of INFO health that has no rule of its own, including those of later releases.
+      - alert: ClusternodeProblem
+        expr: |
+          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down"}
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}. Run INFO health on it, or `clusternode cluster check`, for the cause and the repair."
+
+      - alert: ClusternodeWarning
+        expr: |
+          redis_health_condition{level="warning", kind!~"memory-near-limit|replica-not-in-sync|replica-syncing|resharding|single-copy"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}. Run INFO health on it, or `clusternode cluster check`, for the cause and the repair. Silence this kind if it is deliberate."
+
   - name: clusternode-cluster
     rules:
+      # The topology differs for a moment whenever a slot moves, so a value counts only if it has lasted.
+      - alert: ClusternodeNodesDiffer
+        expr: count without (value) (count without (instance) (redis_health_setting and redis_health_setting offset 2m)) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The nodes of {{ $labels.job }} differ in {{ $labels.name }}. Run `clusternode cluster check` to see which ones, and how to make them equal."
+
+      - alert: ClusternodeMigrationInterrupted
+        expr: |
+          count without (instance, kind, level) (redis_health_condition{kind="open-slots"})
+          unless on (job) increase(redis_commands_total{cmd="migrate"}[5m]) > 0
+          unless on (job) changes(redis_cluster_current_epoch[5m]) > 0
+          unless on (job) redis_health_condition{kind="resharding"}
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has open slots, but no keys are moving. Run `clusternode cluster fix`."
+
       # A new node that has not joined a cluster knows no slots.
       - alert: ClusternodeClusterDown
         expr: count without (instance) (redis_cluster_state == 0 and redis_cluster_slots_assigned > 0)

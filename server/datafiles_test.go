@@ -2,6 +2,7 @@ package server
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/health"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
@@ -224,6 +226,7 @@ func TestPromotedNodeAcknowledgesNoWriteWithoutABase(t *testing.T) {
 	require.Equal(t, `$"v"`, c.do("GET", "k"))
 	c.send("SET", "k", "new")
 	require.True(t, c.quiet())
+	require.Contains(t, r.dial().findings(), health.AOFBehind)
 	resume()
 	require.Equal(t, "+OK", c.read())
 	require.True(t, r.s.aof.Covers(r.s.repl.Stream.Offset()))
@@ -238,6 +241,8 @@ func TestPromotedNodeRefusesWritesIfItsBaseFails(t *testing.T) {
 	fs.Bases.Fails.Store(true)
 	resume()
 	require.Contains(t, c.do("SET", "k", "new"), "-MISCONF")
+	require.Contains(t, c.findings(), health.AOFWriteFailed)
+	until(t, "the failure is counted", func() bool { return slices.Contains(c.findings(), health.AOFRewriteFailed) })
 	fs.Bases.Fails.Store(false)
 	until(t, "writes work again", func() bool { return c.do("SET", "k", "new") == "+OK" })
 }

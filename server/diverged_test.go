@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/health"
 )
 
 func awaitRemoval(t *testing.T, path string) {
@@ -35,6 +37,7 @@ func TestDivergenceLastsUntilFullResync(t *testing.T) {
 				require.Equal(t, diverged, n.s.clusterData().Diverged)
 				if diverged {
 					require.Contains(t, info, "replica_diverged:1\r\nreplica_diverged_command:lpush\r\n")
+					require.Contains(t, n.dial().findings(), health.Diverged)
 					require.Equal(t, "0", infoField(t, info, "slave_priority"))
 				} else {
 					require.NotContains(t, info, "replica_diverged")

@@ -30,6 +30,8 @@ var figures = metrics.New("redis",
 		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.s.bus != nil) }).As("cluster_enabled"),
 	}},
 	metrics.Section[*reading]{Title: "Keyspace", Items: []metrics.Item[*reading]{keyspaceFamily}},
+	healthSection,
+	healthSeries,
 	pageSection,
 )
 

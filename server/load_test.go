@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/health"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/snapshottest"
@@ -105,6 +106,7 @@ func TestLoadCanceled(t *testing.T) {
 		} else {
 			require.Equal(t, "-LOADING Redis is loading the dataset in memory", c.do("PING"))
 			require.Equal(t, "1", c.infoField("loading"))
+			require.Contains(t, c.findings(), health.Loading)
 			require.Equal(t, fmt.Sprint(len(file)), c.infoField("loading_total_bytes"))
 		}
 		l.Cancel(wanted)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/health"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -86,6 +87,7 @@ func TestRecoveryKeepsNewerReplica(t *testing.T) {
 				require.NotContains(t, p.do("KEYS", "*"), "short")
 				require.Contains(t, p.do("PFCOUNT", "hll"), "-LOADING")
 				require.Contains(t, p.do("PSYNC", "?", "-1"), "-LOADING")
+				require.Contains(t, p.dial().findings(), health.Recovering)
 				require.Contains(t, p.do("CLUSTER", "SYNCSLOTS", "ESTABLISH", "source", "name", "0", "1"), "-LOADING")
 				time.Sleep(300 * time.Millisecond) // a chance for active expiry
 				require.Equal(t, ":3", p.do("DBSIZE"))

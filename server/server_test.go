@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/health"
 )
 
 func TestBasics(t *testing.T) {
@@ -174,6 +176,7 @@ func TestMaxClients(t *testing.T) {
 		require.Equal(t, "+PONG", a.do("PING"))
 		require.Equal(t, "+PONG", b.do("PING"))
 		require.Equal(t, "-ERR max number of clients reached", n.dial().read())
+		require.Equal(t, []health.Kind{health.MaxClients}, a.findings())
 		require.Equal(t, "+OK", a.do("CONFIG", "SET", "maxclients", "3"))
 		require.Equal(t, "+PONG", n.dial().do("PING"))
 	})

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/health"
 )
 
 // TestShutdownWaits: the end waits until replicas have everything, with writes held
@@ -33,6 +35,7 @@ func TestShutdownWaits(t *testing.T) {
 		left, err := strconv.Atoi(c.infoField("shutdown_in_milliseconds"))
 		require.NoError(t, err)
 		require.InDelta(t, 900_000, left, 100_000)
+		require.Contains(t, c.findings(), health.ShuttingDown)
 		require.Equal(t, "+OK", c.do("SHUTDOWN", "ABORT"))
 		require.Equal(t, "-ERR Errors trying to SHUTDOWN. Check logs.", waiting.read())
 		require.Equal(t, "-ERR Errors trying to SHUTDOWN. Check logs.", second.read())

@@ -23,9 +23,13 @@ func (b *Member) hookSecurity() {
 // WarnIfOpen logs a warning each time that the node enters the state in which clients need a
 // password but the bus does not authenticate its peers.
 func (b *Member) WarnIfOpen() {
-	open := b.host.PasswordRequired() && b.node.Authentication() == "none"
+	open := b.exposed()
 	if was := b.warnedOpen.Swap(open); open && !was {
 		b.log.Warning("WARNING: Clients need a password, but the cluster bus has no authentication. Anyone who can reach port %d can join "+
 			"the cluster and take over slots. Set cluster-secret (without cluster-secret-optional) or tls-cluster on all nodes.", b.node.BusPort())
 	}
+}
+
+func (b *Member) exposed() bool {
+	return b.host.PasswordRequired() && b.node.Authentication() == "none"
 }

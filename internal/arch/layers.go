@@ -6,7 +6,7 @@ var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp"},
 	{"config", "arena", "metrics"},
-	{"object", "internal/listen", "internal/tlsstate"},
+	{"object", "internal/health", "internal/listen", "internal/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/watchdog"},
 	{"command", "internal/datasync", "internal/sentinel", "replication/replstate", "gossip/member"},

@@ -154,7 +154,7 @@ func TestProblemsAreThoseOfCheck(t *testing.T) {
 	do(t, nodes[1], "CLUSTER", "SETSLOT", "5", "IMPORTING", do(t, nodes[0], "CLUSTER", "MYID").Str)
 	v := openDashboard(t, nodes[0])
 	st := v.await(func(st *overview.State) bool {
-		return slices.Equal(problemKinds(st), []string{"open-slots", "users-differ"})
+		return slices.Equal(problemKinds(st), []string{"open-slots", "users-differ", "no-replica"})
 	})
 	require.Equal(t, overview.Degraded, st.Health.Status)
 	require.Equal(t, [][2]int{{5, 5}}, st.Migrations[0].Slots)
@@ -162,7 +162,7 @@ func TestProblemsAreThoseOfCheck(t *testing.T) {
 	_, out := runCLI(t, "check", "--json", nodes[0].Addr)
 	require.NoError(t, json.Unmarshal([]byte(out), &checked))
 	require.Equal(t, "S"+checked.Problems[0].Text[1:], st.Problems[0].Text+"\n    "+st.Problems[0].Commands[0])
-	require.Equal(t, checked.Problems[2].Text, st.Problems[1].Text)
+	require.Equal(t, checked.Problems[1].Text, st.Problems[1].Text)
 	require.True(t, await(v, "slots?metric=memory", func(s *overview.SlotValues) bool { return len(s.Values) > 0 && s.Values[0] == 0 }).Estimated)
 
 	require.NoError(t, nodes[2].Signal(syscall.SIGSTOP))
@@ -230,5 +230,6 @@ func TestDashboardFollowsTLS(t *testing.T) {
 	_, err = through(files.CA.ClientConfig()).Get(v.url)
 	require.Error(t, err, "tls-auth-clients requires a certificate")
 	v.client = through(files.ClientConfig())
-	require.Equal(t, node.Addr, v.await(healthy).Nodes[0].Address)
+	st := v.await(func(st *overview.State) bool { return slices.Equal(problemKinds(st), []string{"no-replica"}) })
+	require.Equal(t, node.Addr, st.Nodes[0].Address)
 }

@@ -50,6 +50,9 @@ func (s *Keys) Init(host KeyHost, repl *replstate.State, stopping <-chan struct{
 // InFlight reports whether MIGRATE is sending the key. Clients must not be redirected for such a key, even if it was deleted.
 func (s *Keys) InFlight(db int, key []byte) bool { return s.flights.has(db, key) }
 
+// Moving reports whether a MIGRATE is sending keys.
+func (s *Keys) Moving() bool { return s.flights.flying.Load() > 0 }
+
 // LimitSockets limits the connection cache to n connections, or to MaxCachedSockets if that is less.
 func (s *Keys) LimitSockets(n int64) { s.moves.shortfall.Store(max(MaxCachedSockets-n, 0)) }
 

@@ -1,8 +1,12 @@
 package primary
 
 import (
+	"net"
+	"strconv"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/health"
 )
 
 // Stats are the counters of INFO stats.
@@ -57,6 +61,16 @@ func (r *Replica) Status() ReplicaStatus {
 		st.Lag = (r.p.sinceStart() - st.AckedAt) / int64(time.Second)
 	}
 	return st
+}
+
+// Followers describes the online replicas for health checks.
+func (p *Primary) Followers() (list []health.Follower) {
+	for _, r := range p.Replicas() {
+		if st := r.Status(); st.Online && st.Acked > 0 { // tools that only read the stream acknowledge nothing
+			list = append(list, health.Follower{Address: net.JoinHostPort(st.IP, strconv.Itoa(st.Port)), SilentSeconds: st.Lag, BehindBytes: p.repl.Stream.Offset() - st.Acked})
+		}
+	}
+	return list
 }
 
 // Sent is the number of bytes written to the replica.

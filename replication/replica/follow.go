@@ -30,8 +30,9 @@ type follower struct {
 	// entered the keyspace and finds it unset may go on until it leaves.
 	over atomic.Bool
 
-	retryFactor int // see backoff.go; only run uses it
-	failures    int // attempts since the stream last flowed; likewise
+	retryFactor int    // see backoff.go; only run uses it
+	failures    int    // attempts since the stream last flowed; likewise
+	lastLine    string // of the handshake, which says why it failed; likewise
 }
 
 func newFollower(link *Link, host string, port int) *follower {
@@ -92,6 +93,7 @@ func (f *follower) session() (flowed bool) {
 	l.log.Notice("MASTER <-> REPLICA sync started")
 	nc, err := l.node.Dial(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)))
 	if err != nil {
+		f.fail(errtext.Cause(err), Handshake)
 		var handshake *netx.HandshakeError
 		switch {
 		case f.ctx.Err() != nil:
@@ -114,9 +116,11 @@ func (f *follower) session() (flowed bool) {
 	l.failover.Answered(f.host, f.port, answer, err, f.during)
 	switch {
 	case timedOut(err) && f.ctx.Err() == nil:
+		f.fail("the primary does not reply", Sync)
 		l.log.Warning("Timeout connecting to the MASTER...")
 		return false
 	case err != nil || answer.Kind == replication.AnswerLater:
+		f.fail(f.lastLine, Sync)
 		return false
 	case answer.Kind == replication.AnswerContinue:
 		if !f.goOn(answer) {
@@ -127,6 +131,7 @@ func (f *follower) session() (flowed bool) {
 			if f.ctx.Err() == nil {
 				l.log.Warning("%s", errtext.Cause(err))
 			}
+			f.fail("the full resynchronization failed: "+errtext.Cause(err), Connected)
 			f.backOff(err)
 			return false
 		}
@@ -187,6 +192,7 @@ func (f *follower) heard(int) {
 // log writes a line of package replication, unless the follower was told to stop:
 // then all errors come from that.
 func (f *follower) log(l replication.Line) {
+	f.lastLine = l.Text
 	switch {
 	case f.ctx.Err() != nil:
 	case l.Warning:
@@ -217,6 +223,7 @@ func (f *follower) goOn(a replication.Answer) bool {
 func (f *follower) connected() {
 	l := f.link
 	l.unapplied.Store(0)
+	l.failure.Store(nil)
 	l.heard.Store(l.sinceStart())
 	l.set(Connected)
 	l.node.LinkChanged()

@@ -79,6 +79,7 @@ type Link struct {
 	downSince atomic.Int64 // unix seconds; 0: it was never up
 	unapplied atomic.Int64 // bytes that came and are not applied yet
 	sync      syncProgress
+	failure   atomic.Pointer[failure] // nil since the link was up, or since the primary changed
 
 	diverged divergence
 	aofStats func() appendonly.Stats // constant after Init
@@ -187,6 +188,7 @@ func (l *Link) ResumeFromOwnData() {
 // Follow begins to replicate a primary. The caller holds the gate and has called Leave.
 func (l *Link) Follow(host string, port int) {
 	l.downSince.Store(0)
+	l.failure.Store(nil)
 	l.newFollower(host, port)
 }
 

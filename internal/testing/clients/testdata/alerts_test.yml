@@ -403,3 +403,67 @@ tests:
         eval_time: 2m
         exp_samples:
           - {labels: '{alertname="ClusternodeSentinelSaveFailed", instance="bad"}', value: 1}
+
+  - name: ClusternodeProblem
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{instance="bad", kind="out-of-memory", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{instance="own-rule", kind="rdb-save-failed", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{instance="brief", kind="loading", level="problem"}', values: 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeProblem", instance="bad", kind="out-of-memory", level="problem"}', value: 1}
+
+  - name: ClusternodeWarning
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{instance="bad", kind="replication-credentials", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{instance="own-rule", kind="single-copy", level="warning"}', values: 1x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeWarning", instance="bad", kind="replication-credentials", level="warning"}', value: 1}
+
+  - name: ClusternodeNodesDiffer
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_setting{job="bad", instance="a", name="maxmemory", scope="1", value="0"}', values: 1x20}
+      - {series: 'redis_health_setting{job="bad", instance="b", name="maxmemory", scope="1", value="9"}', values: 1x20}
+      - {series: 'redis_health_setting{job="shards", instance="a", name="maxmemory", scope="1", value="0"}', values: 1x20}
+      - {series: 'redis_health_setting{job="shards", instance="b", name="maxmemory", scope="1", value="0"}', values: 1x20}
+      - {series: 'redis_health_setting{job="shards", instance="c", name="maxmemory", scope="2", value="9"}', values: 1x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeNodesDiffer", job="bad", name="maxmemory", scope="1"}', value: 1}
+
+  - name: ClusternodeMigrationInterrupted
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="open-slots", level="problem"}', values: 1x20}
+      - {series: 'redis_commands_total{job="bad", instance="a", cmd="migrate"}', values: 7x20}
+      - {series: 'redis_health_condition{job="keys", instance="a", kind="open-slots", level="problem"}', values: 1x20}
+      - {series: 'redis_commands_total{job="keys", instance="b", cmd="migrate"}', values: 0+9x20}
+      - {series: 'redis_health_condition{job="empty-slots", instance="a", kind="open-slots", level="problem"}', values: 1x20}
+      - {series: 'redis_cluster_current_epoch{job="empty-slots", instance="a"}', values: 0+1x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeMigrationInterrupted", job="bad"}', value: 1}

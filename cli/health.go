@@ -1,0 +1,212 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/health"
+)
+
+const (
+	// momentaryFor is how long check waits for a problem that may pass, and lookAgainEvery how often it looks.
+	momentaryFor   = 3 * time.Second
+	lookAgainEvery = 100 * time.Millisecond
+	// commandsShown limits the commands of a finding that many nodes share.
+	commandsShown = 6
+)
+
+// momentary reports whether a problem also appears for a moment in a healthy cluster, as during a slot migration or
+// a manual failover, or because the nodes are not asked at the same instant.
+func momentary(kind health.Kind) bool {
+	return ofSlots(kind) || slices.Contains([]health.Kind{health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering}, kind)
+}
+
+func ofSlots(kind health.Kind) bool {
+	return kind == health.Disagreement || kind == health.SeveralOwners || kind == health.OpenSlots || kind == health.Uncovered
+}
+
+// diagnose is view.diagnose, repeated while all problems may be momentary.
+func (s *session) diagnose(v *view) (problems, warnings []problem) {
+	_ = v.each(v.nodes, s.askWithoutData) // a node keeps its first error
+	problems, warnings = v.diagnose(false)
+	before := ""
+	for end := time.Now().Add(momentaryFor); time.Now().Before(end) && s.ctx.Err() == nil; {
+		if len(v.nodes) == 1 || len(v.lostPrimaries()) > 0 || !slices.ContainsFunc(problems, func(p problem) bool { return momentary(p.Kind) }) {
+			break
+		}
+		if before == "" {
+			before = v.moves()
+		}
+		time.Sleep(lookAgainEvery)
+		_ = v.each(v.alive(), func(n *node) error {
+			if err := n.refresh(); err != nil {
+				n.conn.close()
+				n.conn, n.err = nil, err
+			}
+			return nil
+		})
+		problems, warnings = v.diagnose(v.moves() != before)
+	}
+	return problems, warnings
+}
+
+// askWithoutData queries a replica again that has refused DBSIZE. It may only be in a full resynchronization.
+func (s *session) askWithoutData(n *node) error {
+	if reply := errorReply(n.err); !n.replica() || !strings.HasPrefix(reply, "LOADING") && !strings.HasPrefix(reply, "MASTERDOWN") {
+		return nil
+	}
+	c, err := dial(s.ctx, n.addr, s.o.who)
+	if err != nil {
+		return err
+	}
+	asked := node{addr: n.addr, conn: c, dataless: true}
+	if err := asked.refresh(); err != nil || asked.ID != n.ID {
+		c.close()
+		return err
+	}
+	*n = asked
+	return nil
+}
+
+// moves is a text that changes while slots or keys are moving. A failover does not change it.
+func (v *view) moves() string {
+	var shards []string
+	for _, n := range v.primaries() {
+		if !n.Slots.Empty() || len(n.Importing) > 0 {
+			migrates := infoPart(infoField(n.infoSection("commandstats"), "cmdstat_migrate"), "calls")
+			shards = append(shards, fmt.Sprint(n.Slots.String(), n.Migrating, n.Importing, migrates))
+		}
+	}
+	slices.Sort(shards)
+	return fmt.Sprint(shards)
+}
+
+// nodeHealth is what one node says about itself.
+type nodeHealth struct {
+	findings []health.Finding
+	settings map[string]string
+	info     string // of a node without INFO health
+	refused  bool   // it does not answer INFO
+}
+
+// diagnose returns all that is wrong with slots, shards and single nodes. moving says that moves has just changed.
+func (v *view) diagnose(moving bool) (problems, warnings []problem) {
+	reports := make([]nodeHealth, len(v.nodes))
+	for _, ask := range [][]*node{v.primaries(), v.filter(func(n *node) bool { return n.conn != nil && n.replica() })} {
+		_ = v.each(ask, func(n *node) error { // a node that does not tell has no findings
+			reports[slices.Index(v.nodes, n)] = v.healthOf(n, reports)
+			return nil
+		})
+	}
+	for _, r := range reports {
+		moving = moving || slices.ContainsFunc(r.findings, func(f health.Finding) bool { return f.Kind == health.Resharding })
+	}
+	for _, p := range v.problems() {
+		if !slices.Contains(problems, p) { // both sides of a migration report its open slots
+			problems = append(problems, p)
+		}
+	}
+	if count := len(problems); moving && len(v.lostPrimaries()) == 0 {
+		if problems = slices.DeleteFunc(problems, func(p problem) bool { return ofSlots(p.Kind) }); len(problems) < count {
+			warnings = append(warnings, problem{health.Resharding, "slots are being moved. Their ownership is checked when that has ended."})
+		}
+	}
+	if silent := v.filter(func(n *node) bool { return reports[slices.Index(v.nodes, n)].refused }); len(silent) > 0 {
+		warnings = append(warnings, problem{health.Unchecked, fmt.Sprintf("the health of %s is unknown, because INFO is refused. Give the user the permission +info.", names(silent))})
+	}
+	uncovered := slices.ContainsFunc(problems, func(p problem) bool { return p.Kind == health.Uncovered })
+	own, risks := v.findings(reports, func(n *node, kind health.Kind) (explained bool) {
+		return kind == health.ClusterDown && uncovered ||
+			kind == health.LinkDown && slices.ContainsFunc(v.lostPrimaries(), func(p *node) bool { return p.ID == n.Primary })
+	})
+	return slices.Concat(problems, own, v.busProblems()), slices.Concat(warnings, risks, v.replicaWarnings(), v.settingWarnings(reports))
+}
+
+// healthOf asks a node for its own findings. For one that has no INFO health, it derives them from INFO and the topology.
+// For a replica, reports must have that of its primary.
+func (v *view) healthOf(n *node, reports []nodeHealth) (h nodeHealth) {
+	var ok bool
+	if h.findings, h.settings, ok = health.Parse(n.infoSection("health")); ok {
+		return h
+	}
+	h.info = n.infoSection("default")
+	h.refused = h.info == ""
+	f := health.FromInfo(h.info)
+	if n.info == nil { // the monitor's user need not have CONFIG GET
+		h.settings = n.settings(slices.Concat(health.ClusterSettings, health.ShardSettings))
+		if state, err := n.conn.text("CLUSTER", "INFO"); err == nil && infoField(state, "cluster_state") == "fail" {
+			f.Down = "it does not reach a majority of the primaries, or slots are not covered"
+		}
+	}
+	if good, err := strconv.Atoi(infoField(h.info, "min_slaves_good_slaves")); err == nil { // only with a minimum
+		least, _ := strconv.Atoi(h.settings["min-replicas-to-write"]) // 0 if it is unknown
+		f.TooFewReplicas = good < max(least, 1)
+	}
+	if f.Replica {
+		f.NoFailover, f.Voters = n.has("nofailover") && f.Link.Diverged == "", len(v.voters())
+	}
+	if at := slices.IndexFunc(v.nodes, func(p *node) bool { return p.ID == n.Primary && !p.replica() }); at >= 0 {
+		f.Link.Syncing = f.Link.Syncing || health.Attached(reports[at].info, n.Port)
+	}
+	h.findings = f.Findings()
+	return h
+}
+
+// settings returns those of the directives that the node tells.
+func (n *node) settings(names []string) map[string]string {
+	values := map[string]string{}
+	reply, _ := n.conn.do(append([]string{"CONFIG", "GET"}, names...)...) // CONFIG may be forbidden or renamed
+	for i := 0; i+1 < len(reply.Elems); i += 2 {
+		values[reply.Elems[i].Str] = reply.Elems[i+1].Str
+	}
+	return values
+}
+
+// findings lists those of single nodes. Equal ones are reported together.
+func (v *view) findings(reports []nodeHealth, explained func(*node, health.Kind) bool) (problems, warnings []problem) {
+	var order []health.Finding
+	nodes := map[health.Finding][]*node{}
+	for i, n := range v.nodes {
+		for _, f := range reports[i].findings {
+			if f.Kind.State().Compared || explained(n, f.Kind) {
+				continue
+			}
+			if nodes[f] = append(nodes[f], n); len(nodes[f]) == 1 {
+				order = append(order, f)
+			}
+		}
+	}
+	for _, f := range order {
+		if f.Warning {
+			warnings = append(warnings, v.describeFinding(f, nodes[f]...))
+		} else {
+			problems = append(problems, v.describeFinding(f, nodes[f]...))
+		}
+	}
+	return problems, warnings
+}
+
+func (v *view) describeFinding(f health.Finding, nodes ...*node) problem {
+	text := names(nodes) + " " + f.Text
+	if len(nodes) > 1 {
+		text = "each of " + text
+	}
+	for _, n := range nodes[:min(len(nodes), commandsShown)] {
+		if f.Command != "" {
+			text += v.nodeCommand(n, strings.Fields(f.Command)...)
+		}
+	}
+	return problem{f.Kind, text}
+}
+
+// refusal explains an error reply that keeps a node from being queried. It reports false for other errors.
+func (v *view) refusal(n *node) (problem, bool) {
+	facts, known := health.FromReply(errorReply(n.err))
+	if !known {
+		return problem{}, false
+	}
+	return v.describeFinding(facts.Findings()[0], n), true
+}

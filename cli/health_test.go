@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/health"
+	"clusternode/internal/testing/testserver"
+)
+
+func ourBinary(t *testing.T) testserver.Binary {
+	bin, err := testserver.Ours()
+	require.NoError(t, err)
+	return bin
+}
+
+func mustDo(t *testing.T, n *testserver.Server, command ...string) testserver.Value {
+	t.Helper()
+	reply, err := n.Do(command...)
+	require.NoError(t, err)
+	return reply
+}
+
+func createFrom(t *testing.T, nodes []*testserver.Server, replicas int) {
+	args := []string{"create", "--yes", "--replicas", strconv.Itoa(replicas)}
+	for _, n := range nodes {
+		args = append(args, n.Addr)
+	}
+	got := run(t, args...)
+	require.Zero(t, got.status, got.err)
+}
+
+// awaitCheck runs check until its result meets a condition.
+func awaitCheck(t *testing.T, addr string, ok func(checkResult) bool) (result checkResult) {
+	t.Helper()
+	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		got := run(t, "check", "--json", addr)
+		result = checkResult{}
+		if require.NoError(t, json.Unmarshal([]byte(got.out), &result)); ok(result) {
+			return result
+		}
+		require.False(t, time.Now().After(end), got.out)
+	}
+}
+
+func kindsOf(found []problem) (kinds []health.Kind) {
+	for _, p := range found {
+		kinds = append(kinds, p.Kind)
+	}
+	return kinds
+}
+
+func TestAdviceFromAnEmptyNodeToANewShard(t *testing.T) {
+	t.Parallel()
+	nodes := testserver.StartNodes(t, ourBinary(t), 4, "--cluster-node-timeout", "60000", "--cluster-allow-replica-migration", "no")
+	got := run(t, "check", nodes[0].Addr)
+	require.Equal(t, exitProblems, got.status)
+	require.Contains(t, got.out, "cluster create "+nodes[0].Addr)
+	require.NotContains(t, got.out, "cluster fix")
+
+	mustDo(t, nodes[0], "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
+	result := awaitCheck(t, nodes[0].Addr, func(r checkResult) bool { return len(r.Problems) == 0 })
+	require.Equal(t, []health.Kind{health.NoReplica}, kindsOf(result.Warnings))
+
+	require.Zero(t, run(t, "add-node", nodes[1].Addr, nodes[0].Addr).status)
+	for i, primary := range nodes[:2] { // first the shard that has data to lose
+		require.Contains(t, run(t, "add-node", nodes[2+i].Addr, nodes[0].Addr, "--replica").out, "replica of "+primary.Addr)
+	}
+}
+
+// Each node has its bus on the port after its client port, and all have the same seeds.
+func TestSeedsWithAClusterPortAndALostNodesConf(t *testing.T) {
+	t.Parallel()
+	base, err := testserver.FreePorts(12)
+	require.NoError(t, err)
+	var nodes []*testserver.Server
+	for port := base; port < base+12; port += 2 {
+		nodes = append(nodes, testserver.Start(t, ourBinary(t), testserver.Options{Port: port, Args: []string{
+			"--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(port + 1), "--cluster-node-timeout", "3000", "--repl-diskless-sync-delay", "0",
+			"--cluster-seeds", fmt.Sprintf("127.0.0.1:%d 127.0.0.1:%d", base, base+2),
+		}}))
+	}
+	createFrom(t, nodes, 1)
+	awaitCheck(t, nodes[0].Addr, func(r checkResult) bool { return len(r.Problems)+len(r.Warnings) == 0 })
+
+	lost := nodes[5]
+	old, shard := mustDo(t, lost, "CLUSTER", "MYID").Str, mustDo(t, lost, "CLUSTER", "MYSHARDID").Str
+	lost.Crash()
+	files, err := filepath.Glob(filepath.Join(lost.Dir, "nodes.conf*"))
+	require.NoError(t, err)
+	for _, name := range files {
+		require.NoError(t, os.Remove(name))
+	}
+	require.NoError(t, lost.Restart())
+	result := awaitCheck(t, nodes[0].Addr, func(r checkResult) bool {
+		return len(r.Problems)+len(r.Warnings) == 0 && !strings.Contains(fmt.Sprint(r.Nodes), old)
+	})
+	require.Len(t, result.Nodes, 6)
+	require.Equal(t, shard, mustDo(t, lost, "CLUSTER", "MYSHARDID").Str)
+}
+
+func TestEntryOfAReplacedNode(t *testing.T) {
+	primary, replica, stale := member(t, "a", "0-16383"), member(t, "b", ""), member(t, "c", "")
+	replica.Flags, replica.Primary = []string{"slave"}, primary.ID
+	v := agree(primary, replica, stale)
+	stale.conn, stale.err, stale.Flags = nil, os.ErrNotExist, []string{"master", "fail", "noaddr"}
+	require.Empty(t, v.problems())
+	require.Equal(t, []health.Kind{health.ReplacedNode}, kindsOf(v.replicaWarnings()))
+
+	replica.conn, replica.err = nil, os.ErrNotExist
+	require.Len(t, v.problems(), 2, "nothing has replaced it")
+}
+
+func TestNodeThatIsCutOffFromTheBus(t *testing.T) {
+	t.Parallel()
+	nodes := testserver.StartNodes(t, ourBinary(t), 4, "--cluster-node-timeout", "3000", "--enable-debug-command", "yes")
+	createFrom(t, nodes[:3], 0)
+	require.Zero(t, run(t, "add-node", nodes[3].Addr, nodes[0].Addr, "--replica").status)
+	mustDo(t, nodes[3], "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-2")
+	awaitCheck(t, nodes[0].Addr, func(r checkResult) bool {
+		text := fmt.Sprint(r.Problems)
+		return strings.Contains(text, string(health.BusLinkDown)) && strings.Contains(text, nodes[3].Addr+" replies CLUSTERDOWN because a majority")
+	})
+}

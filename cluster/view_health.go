@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"fmt"
+	"hash/crc32"
+)
+
+// Condition is what a view tells about the health of its node.
+type Condition struct {
+	// Down says why cluster_state is fail. It is "" if the state is ok, or if no slot is assigned yet.
+	Down string
+	// Voters counts the primaries with slots.
+	Voters int
+	// Unlinked counts the nodes that are suspected or have failed, except those whose address another node has taken.
+	Unlinked int
+	// OpenSlots counts the slots that this primary is migrating or importing.
+	OpenSlots int
+}
+
+// Condition describes the health of the node.
+func (v *View) Condition() Condition {
+	c := Condition{Voters: v.size}
+	if !v.ok && v.size > 0 {
+		c.Down = v.whyDown
+	}
+	if !v.IsReplica() {
+		c.OpenSlots = len(v.migrating) + len(v.importing)
+	}
+	for i := range v.nodes {
+		if n := &v.nodes[i]; (n.pfail || n.fail) && !n.pulse.displaced.Load() {
+			c.Unlinked++
+		}
+	}
+	return c
+}
+
+// TopologyDigest is equal on nodes that agree on the members, their roles and their slots.
+func (v *View) TopologyDigest() string {
+	sum := crc32.NewIEEE()
+	for i := range v.nodes {
+		fmt.Fprintln(sum, v.nodes[i].id, v.nodes[i].primary, v.nodes[i].ranges)
+	}
+	return fmt.Sprintf("%08x", sum.Sum32())
+}

@@ -1,0 +1,141 @@
+package health
+
+// Kind names an unhealthy state. The names appear in JSON and in metric labels, so they must not change.
+type Kind string
+
+// The states that a node finds in itself.
+const (
+	Stalled          Kind = "execution-stalled"
+	Loading          Kind = "loading"
+	Recovering       Kind = "restart-recovery"
+	ScriptBusy       Kind = "script-busy"
+	Paused           Kind = "paused"
+	ShuttingDown     Kind = "shutting-down"
+	ClusterDown      Kind = "cluster-down"
+	OutOfMemory      Kind = "out-of-memory"
+	MemoryNearLimit  Kind = "memory-near-limit"
+	MaxClients       Kind = "max-clients"
+	TooFewReplicas   Kind = "too-few-replicas"
+	Durability       Kind = "durability"
+	RDBSaveFailed    Kind = "rdb-save-failed"
+	AOFWriteFailed   Kind = "aof-write-failed"
+	AOFRewriteFailed Kind = "aof-rewrite-failed"
+	AOFBehind        Kind = "aof-behind"
+	NodesConfFailed  Kind = "nodes-conf-save-failed"
+	LinkDown         Kind = "replica-link-down"
+	Syncing          Kind = "replica-syncing"
+	Lagging          Kind = "replica-lagging"
+	Diverged         Kind = "replica-diverged"
+	NotInSync        Kind = "replica-not-in-sync"
+	SingleCopy       Kind = "single-copy"
+	NoFailover       Kind = "no-automatic-failover"
+	Credentials      Kind = "replication-credentials"
+)
+
+// The states that are found by comparing nodes.
+const (
+	Unreachable     Kind = "unreachable"
+	Unchecked       Kind = "not-checked"
+	BusLinkDown     Kind = "bus-link-down"
+	Disagreement    Kind = "disagreement"
+	Uncovered       Kind = "uncovered-slots"
+	SeveralOwners   Kind = "several-owners"
+	OpenSlots       Kind = "open-slots"
+	Resharding      Kind = "resharding"
+	StrayKeys       Kind = "stray-keys"
+	NoReplica       Kind = "no-replica"
+	ReplacedNode    Kind = "replaced-node"
+	SettingsDiffer  Kind = "settings-differ"
+	UsersDiffer     Kind = "users-differ"
+	FunctionsDiffer Kind = "functions-differ"
+	DatabasesDiffer Kind = "databases-differ"
+	OpenBus         Kind = "unauthenticated-bus"
+	Zones           Kind = "availability-zones"
+)
+
+// The alerts for the states that have no alert of their own.
+const (
+	ProblemAlert = "ClusternodeProblem"
+	WarningAlert = "ClusternodeWarning"
+)
+
+// State describes one kind.
+type State struct {
+	Kind Kind
+	// Warning means that the state is deliberate or only a risk. It does not change the exit status of check.
+	Warning bool
+	// Compared means that check finds it by comparing nodes, and ignores what a single node says about it.
+	Compared bool
+	// Alert is the rule that reports it, or "" if there is none.
+	Alert string
+}
+
+// Catalog lists all states.
+var Catalog = []State{
+	{Kind: Unreachable, Compared: true, Alert: "ClusternodeDown"},
+	{Kind: Unchecked, Warning: true, Compared: true},
+	{Kind: Stalled, Alert: "ClusternodeExecutionStalled"},
+	{Kind: Loading, Alert: ProblemAlert},
+	{Kind: Recovering, Alert: ProblemAlert},
+	{Kind: ScriptBusy, Alert: ProblemAlert},
+	{Kind: Paused, Alert: ProblemAlert},
+	{Kind: ShuttingDown, Alert: ProblemAlert},
+	{Kind: ClusterDown, Alert: "ClusternodeClusterDown"},
+	{Kind: Uncovered, Compared: true, Alert: "ClusternodeSlotsFailing"},
+	{Kind: OutOfMemory, Alert: ProblemAlert},
+	{Kind: MemoryNearLimit, Warning: true, Alert: "ClusternodeMemoryNearLimit"},
+	{Kind: MaxClients, Alert: ProblemAlert},
+	{Kind: TooFewReplicas, Alert: ProblemAlert},
+	{Kind: Durability, Alert: "ClusternodeShardWaiting"},
+
+	{Kind: LinkDown, Alert: "ClusternodeReplicaLinkDown"},
+	{Kind: Syncing, Warning: true, Alert: "ClusternodeReplicaLinkDown"},
+	{Kind: Lagging, Alert: "ClusternodeReplicationLag"},
+	{Kind: Diverged, Alert: "ClusternodeReplicaDiverged"},
+	{Kind: NotInSync, Warning: true, Alert: "ClusternodeReplicaNotInSync"},
+	{Kind: BusLinkDown, Compared: true, Alert: ProblemAlert},
+	{Kind: NoReplica, Warning: true, Compared: true, Alert: "ClusternodePrimaryWithoutReplica"},
+	{Kind: SingleCopy, Warning: true, Alert: "ClusternodeSingleCopy"},
+	{Kind: NoFailover, Warning: true, Alert: WarningAlert},
+	{Kind: Credentials, Warning: true, Alert: WarningAlert},
+	{Kind: Zones, Warning: true, Compared: true},
+
+	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
+	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},
+	{Kind: AOFRewriteFailed, Alert: "ClusternodeAOFRewriteFailed"},
+	{Kind: AOFBehind, Alert: ProblemAlert},
+	{Kind: NodesConfFailed, Alert: ProblemAlert},
+
+	{Kind: Disagreement, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	{Kind: SeveralOwners, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	{Kind: OpenSlots, Compared: true, Alert: "ClusternodeMigrationInterrupted"},
+	{Kind: Resharding, Warning: true, Compared: true},
+	{Kind: StrayKeys, Compared: true},
+	{Kind: ReplacedNode, Warning: true, Compared: true},
+	{Kind: SettingsDiffer, Warning: true, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	{Kind: UsersDiffer, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	{Kind: FunctionsDiffer, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	{Kind: DatabasesDiffer, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	{Kind: OpenBus, Warning: true, Compared: true, Alert: WarningAlert},
+}
+
+// State describes the kind. It is empty for a kind of a later release.
+func (k Kind) State() State {
+	for _, s := range Catalog {
+		if s.Kind == k {
+			return s
+		}
+	}
+	return State{}
+}
+
+// The directives that nodes should agree on.
+var (
+	// ClusterSettings decide when a node counts as failed, and whether the others then serve.
+	ClusterSettings = []string{"cluster-node-timeout", "cluster-require-full-coverage"}
+	// ShardSettings change what a shard stores or accepts after a failover.
+	ShardSettings = []string{
+		"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save", "min-replicas-to-write",
+		"cluster-durability", "cluster-min-in-sync-replicas", "notify-keyspace-events", "proto-max-bulk-len",
+	}
+)

@@ -1,0 +1,142 @@
+package health
+
+import (
+	"net"
+	"strconv"
+	"strings"
+)
+
+// Facts describe one node. The zero value is a healthy standalone primary.
+type Facts struct {
+	Stall                  string // why it cannot execute commands
+	Loading, Recovering    bool
+	ScriptBusy             bool
+	Paused, ShuttingDown   bool
+	Clients, MaxClients    int64
+	Memory, MaxMemory      int64 // the bytes that count toward the limit, and the limit
+	CanEvict               bool  // the policy allows it, and there are such keys
+	TooFewReplicas         bool  // for min-replicas-to-write
+	RDBFailed              bool
+	AOFError               string
+	AOFRewriteFailed       bool
+	AOFBehind              bool // writes wait for the AOF
+	RefusesOwnMasterauth   bool // a node with its users would not accept it as a replica
+	Replica                bool
+	Link                   Link       // of a replica
+	Followers              []Follower // the replicas that are online
+	Synchronous            bool       // the shard has cluster-durability sync
+	InSync                 bool
+	InSyncReplicas         int
+	WaitsFor               string // what synchronous replication waits for
+	Down                   string // why cluster_state is fail
+	NodesConfError         string
+	NoFailover             bool // cluster-replica-no-failover
+	Voters                 int  // primaries with slots; 0 outside a cluster
+	Unlinked, OpenSlots    int  // nodes that it suspects; slots that are migrating or importing
+	MovingKeys, BusExposed bool // a MIGRATE is running; only the bus lacks authentication
+}
+
+// Link is a replica's connection to its primary.
+type Link struct {
+	Up       bool
+	Syncing  bool   // it is connecting or resynchronizing, and has not failed at that
+	Failure  string // why the last attempt failed, if known
+	Diverged string // the command that it could not apply
+}
+
+// Follower is a replica as its primary sees it.
+type Follower struct {
+	Address       string
+	SilentSeconds int64
+	BehindBytes   int64
+}
+
+// Evicts reports whether a maxmemory-policy has keys to evict.
+func Evicts(policy string, keys, expires int64) bool {
+	return strings.HasPrefix(policy, "allkeys") && keys > 0 || strings.HasPrefix(policy, "volatile") && expires > 0
+}
+
+// fields are the lines of an INFO reply, or the parts of one line.
+type fields map[string]string
+
+func split(text, between, sign string) fields {
+	f := fields{}
+	for part := range strings.SplitSeq(text, between) {
+		if name, value, ok := strings.Cut(strings.TrimSpace(part), sign); ok {
+			f[name] = value
+		}
+	}
+	return f
+}
+
+func (f fields) number(name string) int64 {
+	n, _ := strconv.ParseInt(f[name], 10, 64) // 0 if it is missing
+	return n
+}
+
+// FromInfo takes what the default sections of INFO tell. They say nothing about the cluster.
+func FromInfo(info string) Facts {
+	in := split(info, "\n", ":")
+	f := Facts{
+		Stall: in["execution_stalled_reason"], Loading: in["loading"] == "1", ShuttingDown: in["shutdown_in_milliseconds"] != "",
+		Paused:  in["paused_actions"] == "write" || in["paused_actions"] == "all",
+		Clients: in.number("connected_clients") + in.number("connected_slaves") + in.number("cluster_connections"), MaxClients: in.number("maxclients"),
+		Memory: in.number("used_memory") - in.number("mem_not_counted_for_evict"), MaxMemory: in.number("maxmemory"),
+		RDBFailed:        in["rdb_last_bgsave_status"] == "err",
+		AOFRewriteFailed: in["aof_enabled"] == "1" && in["aof_last_bgrewrite_status"] == "err",
+		Replica:          in["role"] == "slave",
+		Link:             Link{Up: in["master_link_status"] == "up", Syncing: in["master_sync_in_progress"] == "1", Diverged: in["replica_diverged_command"]},
+		Synchronous:      in["cluster_durability"] != "", InSync: in["in_sync_member"] == "1",
+		InSyncReplicas: int(in.number("in_sync_replicas")), WaitsFor: in["in_sync_waiting_for"],
+	}
+	if in["aof_last_write_status"] == "err" {
+		f.AOFError = "see its log"
+	}
+	for name, value := range in {
+		if strings.HasPrefix(name, "db") {
+			db := split(value, ",", "=")
+			f.CanEvict = f.CanEvict || Evicts(in["maxmemory_policy"], db.number("keys"), db.number("expires"))
+		}
+	}
+	for _, r := range replicaLines(in) {
+		if r["state"] == "online" {
+			f.Followers = append(f.Followers, Follower{net.JoinHostPort(r["ip"], r["port"]), r.number("lag"), in.number("master_repl_offset") - r.number("offset")})
+		}
+	}
+	return f
+}
+
+func replicaLines(in fields) (lines []fields) {
+	for i := 0; in["slave"+strconv.Itoa(i)] != ""; i++ {
+		lines = append(lines, split(in["slave"+strconv.Itoa(i)], ",", "="))
+	}
+	return lines
+}
+
+// Attached reports whether a primary's INFO lists a replica with this port that is not online yet. A Redis replica does
+// not show that it is waiting for its snapshot, but its primary does.
+func Attached(primaryInfo string, port int) bool {
+	for _, r := range replicaLines(split(primaryInfo, "\n", ":")) {
+		if r.number("port") == int64(port) && r["state"] != "online" {
+			return true
+		}
+	}
+	return false
+}
+
+// FromReply takes the facts that an error reply gives away. It reports false for other errors.
+func FromReply(reply string) (f Facts, known bool) {
+	switch code, _, _ := strings.Cut(reply, " "); {
+	case code == "LOADING":
+		f.Loading = true
+	case code == "BUSY":
+		f.ScriptBusy = true
+	case code == "MASTERDOWN":
+		f.Replica = true
+	case strings.Contains(reply, "max number of clients"):
+		f.Clients, f.MaxClients = 1, 1
+	default:
+		return f, false
+	}
+	return f, true
+}

@@ -1,0 +1,190 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// Finding is an unhealthy state of one node.
+type Finding struct {
+	Kind    Kind
+	Warning bool
+	Text    string // the effect, the cause and the remedy
+	Command string // the Redis command for this node that Text ends with, or ""
+}
+
+const (
+	// A replica acknowledges once a second. The limit in bytes is the default soft limit of its output buffer.
+	maxSilentSeconds = 10
+	maxBehindBytes   = 64 << 20
+
+	nearLimitPercent = 90
+)
+
+type findings []Finding
+
+func (l *findings) add(kind Kind, command, format string, args ...any) {
+	*l = append(*l, Finding{kind, kind.State().Warning, fmt.Sprintf(format, args...), command})
+}
+
+// Findings judges the facts. Each kind occurs at most once.
+func (f *Facts) Findings() []Finding {
+	var l findings
+	f.judgeService(&l)
+	f.judgeLimits(&l)
+	f.judgeDisk(&l)
+	if f.Replica {
+		f.judgeReplica(&l)
+	} else {
+		f.judgePrimary(&l)
+	}
+	f.judgeCluster(&l)
+	return l
+}
+
+func (f *Facts) judgeService(l *findings) {
+	if f.Stall != "" {
+		l.add(Stalled, "", "cannot execute commands: %s. Keep its log, and restart it unless the log shows a command that is still working.", f.Stall)
+	}
+	switch {
+	case f.Loading && !(f.Replica && f.Link.Syncing):
+		l.add(Loading, "INFO persistence", "is loading its data and replies LOADING. Wait for it. To see the progress, run:")
+	case f.Recovering && f.WaitsFor == "":
+		l.add(Recovering, "", "has restarted, and does not serve until it knows that no other node of its shard has newer data. If this lasts, "+
+			"its log names the node that it waits for. Start that node, or accept the loss of its data with CLUSTER FORGET.")
+	}
+	if f.ScriptBusy {
+		l.add(ScriptBusy, "SCRIPT KILL", "replies BUSY because a script has exceeded busy-reply-threshold. A script that has written must finish, "+
+			"or be ended with SHUTDOWN NOSAVE. Stop any other with FUNCTION KILL or:")
+	}
+	switch {
+	case f.ShuttingDown:
+		l.add(ShuttingDown, "SHUTDOWN ABORT", "is shutting down, and holds writes until its replicas have caught up. To cancel that, run:")
+	case f.Paused:
+		l.add(Paused, "CLIENT UNPAUSE", "holds writes because of CLIENT PAUSE. Unless it protects a failover or the source of a cutover, end the pause:")
+	}
+}
+
+func (f *Facts) judgeLimits(l *findings) {
+	if f.MaxClients > 0 && f.Clients >= f.MaxClients {
+		l.add(MaxClients, "CONFIG SET maxclients NUMBER", "refuses connections because it has reached maxclients. Close some clients, and look for a leak with CLIENT LIST. To raise the limit, run:")
+	}
+	if f.MaxMemory <= 0 || f.CanEvict {
+		return
+	}
+	const remedy = "Delete keys, add a shard, or raise the limit:"
+	const raise = "CONFIG SET maxmemory BYTES"
+	switch {
+	case f.Memory > f.MaxMemory && f.Replica:
+		l.add(OutOfMemory, raise, "is over its maxmemory of %d bytes and has nothing to evict, so it would refuse writes after a failover. "+remedy, f.MaxMemory)
+	case f.Memory > f.MaxMemory:
+		l.add(OutOfMemory, raise, "refuses writes with OOM: it is over its maxmemory of %d bytes and has nothing to evict. "+remedy, f.MaxMemory)
+	case f.Memory > f.MaxMemory/100*nearLimitPercent && !f.Replica:
+		l.add(MemoryNearLimit, raise, "uses over %d%% of its maxmemory of %d bytes, and will refuse writes at the limit. "+remedy, nearLimitPercent, f.MaxMemory)
+	}
+}
+
+func (f *Facts) judgeDisk(l *findings) {
+	const remedy = "Fix the cause that its log names, such as a full disk, then run:"
+	if f.RDBFailed {
+		l.add(RDBSaveFailed, "BGSAVE", "could not save its RDB file. With save rules and stop-writes-on-bgsave-error, it refuses writes with MISCONF. "+remedy)
+	}
+	if f.AOFError != "" {
+		l.add(AOFWriteFailed, "", "cannot write its AOF (%s), and refuses writes with MISCONF. Free or repair its disk. It then recovers by itself.", f.AOFError)
+	}
+	if f.AOFRewriteFailed {
+		l.add(AOFRewriteFailed, "BGREWRITEAOF", "could not rewrite its AOF. "+remedy)
+	}
+	if f.AOFBehind {
+		l.add(AOFBehind, "INFO persistence", "holds writes until its AOF has caught up or has been rewritten. If this lasts, its disk is too slow or hangs. To see the progress, run:")
+	}
+	if f.NodesConfError != "" {
+		l.add(NodesConfFailed, "CLUSTER SAVECONFIG", "cannot save its cluster configuration (%s). It may neither vote nor be elected, and after a restart it refuses writes. "+
+			"Free or repair its disk, then run:", f.NodesConfError)
+	}
+}
+
+func (f *Facts) judgePrimary(l *findings) {
+	if f.TooFewReplicas {
+		l.add(TooFewReplicas, "CONFIG SET min-replicas-to-write 0", "refuses writes with NOREPLICAS: fewer replicas than min-replicas-to-write are connected and current. "+
+			"Restore its replicas. To accept writes without them, run:")
+	}
+	switch {
+	case f.WaitsFor != "":
+		l.add(Durability, "", "has synchronous replication, which is waiting for %s.", f.WaitsFor)
+	case f.Synchronous && f.InSyncReplicas == 0:
+		l.add(SingleCopy, "", "has no in-sync replica. Its acknowledged writes have one copy, and it cannot fail over. Restart its replica, or add one.")
+	}
+	var late []string
+	for _, r := range f.Followers {
+		if r.SilentSeconds >= maxSilentSeconds {
+			late = append(late, fmt.Sprintf("%s has acknowledged nothing for %d seconds or more", r.Address, maxSilentSeconds))
+		} else if r.BehindBytes > maxBehindBytes {
+			late = append(late, fmt.Sprintf("%s is over %d MiB behind", r.Address, maxBehindBytes>>20))
+		}
+	}
+	if len(late) > 0 {
+		l.add(Lagging, "INFO replication", "has writes that a failover could lose: %s. Check the replica's CPU, disk and network, or reduce the write rate. To follow the lag, run:", strings.Join(late, ", and "))
+	}
+}
+
+func (f *Facts) judgeReplica(l *findings) {
+	switch link := f.Link; {
+	case link.Diverged != "":
+		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted automatically. "+
+			"Remove the cause that its log names. Then start a full resynchronization:", link.Diverged)
+	case link.Up && f.Synchronous && !f.InSync:
+		l.add(NotInSync, "", "is not in the in-sync set of its shard, so it cannot be elected. It joins when it has caught up. If this lasts, check its CPU, disk and network.")
+	case link.Up:
+	case link.Syncing:
+		l.add(Syncing, "INFO replication", "is synchronizing with its primary, and cannot safely replace it until that is done. To see the progress, run:")
+	case !f.Loading:
+		remedy, command := link.remedy()
+		l.add(LinkDown, command, "is not connected to its primary, so a failover would lose writes or not happen. Cause: %s. %s",
+			strings.TrimRight(cmp.Or(link.Failure, "see its log"), ". "), remedy)
+	}
+	switch {
+	case f.NoFailover:
+		l.add(NoFailover, "CONFIG SET cluster-replica-no-failover no", "will not be promoted automatically, because cluster-replica-no-failover is set. To change that, run:")
+	case f.Voters == 1 || f.Voters == 2:
+		l.add(NoFailover, "", "cannot be promoted automatically, because an election needs three primaries with slots. Add shards, "+
+			"or be ready to run CLUSTER FAILOVER TAKEOVER on a replica when its primary fails.")
+	}
+}
+
+func (l Link) remedy() (text, command string) {
+	cause := strings.ToLower(l.Failure)
+	switch {
+	case strings.Contains(cause, "noperm"):
+		return "On the primary, give the user in masteruser the permissions +psync, +replconf and +ping.", ""
+	case strings.Contains(cause, "wrongpass"), strings.Contains(cause, "noauth"), strings.Contains(cause, "auth to master"):
+		return "Set masteruser and masterauth to what the primary accepts, or to \"\" if it has no password:", "CONFIG SET masterauth PASSWORD"
+	case cause == "":
+		return "Check masteruser, masterauth, tls-replication, and that it can reach the primary's client port.", ""
+	}
+	return "It retries by itself when the cause is gone.", ""
+}
+
+func (f *Facts) judgeCluster(l *findings) {
+	if f.RefusesOwnMasterauth && (!f.Replica || f.Link.Up) {
+		l.add(Credentials, "CONFIG SET masterauth PASSWORD", "has a masteruser and masterauth that its own users do not accept. "+
+			"If the other nodes have the same users, it cannot replicate after the next failover or reconnection. To correct that, run:")
+	}
+	if f.Down != "" && !f.Recovering && !f.Loading {
+		l.add(ClusterDown, "CLUSTER NODES", "replies CLUSTERDOWN because %s. Check its cluster bus connections, and that all nodes have the same cluster-secret. "+
+			"To see which nodes it reaches, run:", f.Down)
+	}
+	if f.Unlinked > 0 {
+		l.add(BusLinkDown, "CLUSTER NODES", "gets no reply from %d of the nodes on the cluster bus. To see which, run:", f.Unlinked)
+	}
+	switch {
+	case f.MovingKeys:
+		l.add(Resharding, "", "is moving keys to another node.")
+	case f.OpenSlots > 0:
+		l.add(OpenSlots, "", "has slots that are migrating or importing. If no migration is running, repair them with clusternode cluster fix.")
+	}
+	if f.BusExposed {
+		l.add(OpenBus, "", "needs a password from clients, but not on the cluster bus. Set cluster-secret or tls-cluster on every node.")
+	}
+}

@@ -1,0 +1,169 @@
+package health
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/metrics"
+)
+
+// examples has, for each state that a node can find in itself, facts with only that state.
+var examples = map[Kind]Facts{
+	Stalled:          {Stall: "slot 7 is locked"},
+	Loading:          {Loading: true, Replica: true, Down: "why"},
+	Recovering:       {Recovering: true, Down: "why"},
+	ScriptBusy:       {ScriptBusy: true},
+	Paused:           {Paused: true},
+	ShuttingDown:     {ShuttingDown: true, Paused: true},
+	ClusterDown:      {Down: "a=b, c\r\nwarning_injected:1"},
+	OutOfMemory:      {Memory: 1001, MaxMemory: 1000},
+	MemoryNearLimit:  {Memory: 901, MaxMemory: 1000},
+	MaxClients:       {Clients: 5, MaxClients: 5},
+	TooFewReplicas:   {TooFewReplicas: true},
+	Durability:       {Synchronous: true, Recovering: true, WaitsFor: "a replica"},
+	RDBSaveFailed:    {RDBFailed: true},
+	AOFWriteFailed:   {AOFError: "No space left on device"},
+	AOFRewriteFailed: {AOFRewriteFailed: true},
+	AOFBehind:        {AOFBehind: true},
+	NodesConfFailed:  {NodesConfError: "read-only file system"},
+	LinkDown:         {Replica: true, RefusesOwnMasterauth: true},
+	Syncing:          {Replica: true, Loading: true, Link: Link{Syncing: true}},
+	Lagging:          {Followers: []Follower{{Address: "a:1", SilentSeconds: 10}, {Address: "b:1", BehindBytes: 1 << 30}}},
+	Diverged:         {Replica: true, Link: Link{Up: true, Diverged: "vadd"}},
+	NotInSync:        {Replica: true, Synchronous: true, Link: Link{Up: true}},
+	SingleCopy:       {Synchronous: true},
+	NoFailover:       {Replica: true, Voters: 2, Link: Link{Up: true}},
+	Credentials:      {RefusesOwnMasterauth: true},
+	BusLinkDown:      {Unlinked: 1},
+	OpenSlots:        {OpenSlots: 1},
+	Resharding:       {OpenSlots: 1, MovingKeys: true},
+	OpenBus:          {BusExposed: true},
+}
+
+func kinds(f Facts) (list []Kind) {
+	for _, found := range f.Findings() {
+		list = append(list, found.Kind)
+	}
+	return list
+}
+
+func TestEveryStateIsFoundAndPublished(t *testing.T) {
+	registry := metrics.New("redis", metrics.Section[*Report]{Title: "Health", Items: Fields()})
+	for _, s := range Catalog {
+		f, has := examples[s.Kind]
+		if !has {
+			require.True(t, s.Compared, "no example of %s", s.Kind)
+			continue
+		}
+		require.Equal(t, []Kind{s.Kind}, kinds(f))
+		want := f.Findings()[0]
+		require.Equal(t, want.Command != "", strings.HasSuffix(want.Text, ":"), "%s: %s", s.Kind, want.Text)
+
+		info := string(registry.Info(nil, &Report{Findings: f.Findings(), Setting: func(name string) string { return name + " 1" }}))
+		require.NotContains(t, info, "=")
+		found, settings, ok := Parse(info + "\r\n# Later\r\nproblem_of_another_section:1\r\n")
+		require.True(t, ok)
+		require.Len(t, found, 1)
+		if s.Kind == ClusterDown { // its text was escaped
+			want.Text = found[0].Text
+		}
+		require.Equal(t, Finding{s.Kind, s.Warning, want.Text, want.Command}, found[0])
+		require.Equal(t, "maxmemory-policy 1", settings["maxmemory-policy"])
+	}
+}
+
+func TestHealthyFacts(t *testing.T) {
+	for _, f := range []Facts{
+		{},
+		{Memory: 2000, MaxMemory: 1000, CanEvict: true},
+		{Replica: true, Voters: 3, Link: Link{Up: true}, Memory: 950, MaxMemory: 1000},
+		{Replica: true, Synchronous: true, InSync: true, Link: Link{Up: true}},
+		{Voters: 1, Synchronous: true, InSyncReplicas: 1, Followers: []Follower{{SilentSeconds: 2, BehindBytes: 1 << 20}}},
+	} {
+		require.Empty(t, kinds(f), "%+v", f)
+	}
+}
+
+func TestFromInfo(t *testing.T) {
+	for info, want := range map[string][]Kind{
+		"role:master|loading:0|rdb_last_bgsave_status:ok|paused_actions:none":                     nil,
+		"role:slave|master_link_status:down":                                                      {LinkDown},
+		"role:slave|master_link_status:down|master_sync_in_progress:1":                            {Syncing},
+		"rdb_last_bgsave_status:err|aof_last_write_status:err|aof_last_bgrewrite_status:err":      {RDBSaveFailed, AOFWriteFailed},
+		"used_memory:9|maxmemory:5|maxmemory_policy:volatile-lru|db0:keys=3,expires=0":            {OutOfMemory},
+		"used_memory:9|maxmemory:5|maxmemory_policy:volatile-lru|db3:keys=3,expires=1":            nil,
+		"used_memory:900|mem_not_counted_for_evict:600|maxmemory:500|maxmemory_policy:noeviction": nil,
+		"master_repl_offset:9|slave0:ip=::1,port=1,state=online,offset=9,lag=30":                  {Lagging},
+		"master_repl_offset:999999999|slave0:ip=a,port=1,state=wait_bgsave,offset=0,lag=0":        nil,
+	} {
+		require.Equal(t, want, kinds(FromInfo(strings.ReplaceAll(info, "|", "\r\n"))), info)
+	}
+}
+
+func FuzzInfo(f *testing.F) {
+	f.Add("# Health\r\nhealth_status:problem\r\nproblem_x:y\r\ncommand_x:z\r\nsetting_a:b\r\nslave0:state=online,lag=99\r\n")
+	f.Fuzz(func(t *testing.T, info string) {
+		if found, settings, ok := Parse(info); !ok {
+			require.Empty(t, found)
+			require.Empty(t, settings)
+		}
+		list := kinds(FromInfo(info))
+		require.Len(t, slices.Compact(slices.Sorted(slices.Values(list))), len(list), "a kind occurs once")
+	})
+}
+
+func read(t *testing.T, path string) string {
+	text, err := os.ReadFile("../../" + path)
+	require.NoError(t, err)
+	return string(text)
+}
+
+// Each state is reported by one rule: the two general rules leave out exactly the published states that have their own.
+func TestAlertRulesCoverTheCatalog(t *testing.T) {
+	rules := read(t, "packaging/prometheus-alerts.yml")
+	want := map[string][]string{}
+	for _, s := range Catalog {
+		if s.Alert != "" {
+			require.Contains(t, rules, "- alert: "+s.Alert+"\n")
+		}
+		level := Finding{Warning: s.Warning}.level()
+		_, published := examples[s.Kind]
+		if s.Alert == ProblemAlert || s.Alert == WarningAlert {
+			require.True(t, published, s.Kind)
+			require.Equal(t, s.Warning, s.Alert == WarningAlert, s.Kind)
+		} else if published {
+			want[level] = append(want[level], string(s.Kind))
+		}
+	}
+	general := regexp.MustCompile(`level="(\w+)", kind!~"(.*?)"`).FindAllStringSubmatch(rules, -1)
+	require.Len(t, general, 2)
+	for _, rule := range general {
+		require.ElementsMatch(t, want[rule[1]], strings.Split(rule[2], "|"))
+	}
+	for _, named := range regexp.MustCompile(`kind="(.*?)"`).FindAllStringSubmatch(rules, -1) {
+		require.Contains(t, examples, Kind(named[1]))
+	}
+}
+
+func TestDocsListTheCatalog(t *testing.T) {
+	docs := read(t, "docs/monitoring.md")
+	for _, s := range Catalog {
+		row := regexp.MustCompile("(?m)^\\| `" + string(s.Kind) + "` .*").FindString(docs)
+		cells := strings.Split(row, " | ")
+		require.Len(t, cells, 6, s.Kind)
+		require.Equal(t, s.Warning, strings.HasPrefix(cells[3], "Warning"), row)
+		if s.Alert == "" {
+			require.Contains(t, cells[5], "None", row)
+		} else {
+			require.Contains(t, cells[5], "`"+s.Alert+"`", row)
+		}
+	}
+	for _, name := range slices.Concat(ClusterSettings, ShardSettings) {
+		require.Contains(t, docs, "`"+name+"`")
+	}
+}

@@ -1,0 +1,37 @@
+package replica
+
+import (
+	"strings"
+
+	"clusternode/internal/health"
+)
+
+// failure is why the last attempt to connect has ended.
+type failure struct {
+	cause string
+	// passes is the first state that shows that the cause is gone.
+	passes State
+}
+
+// fail records a failure, unless the follower was told to stop.
+func (f *follower) fail(cause string, passes State) {
+	if password := f.link.cfg.String("masterauth"); password != "" { // a server without AUTH repeats the arguments
+		cause = strings.ReplaceAll(cause, "'"+password+"'", "(redacted)")
+	}
+	if f.ctx.Err() == nil {
+		f.link.failure.Store(&failure{cause, passes})
+	}
+}
+
+// Health describes the link for health checks.
+func (l *Link) Health() health.Link {
+	state := l.State()
+	h := health.Link{Up: state == Connected, Syncing: state >= Connect, Diverged: l.Diverged()}
+	if last := l.failure.Load(); last != nil && state < last.passes {
+		h.Syncing, h.Failure = false, last.cause
+	}
+	if state == None {
+		h.Failure = "the address of its primary is unknown, or the primary has no port for its tls-replication setting"
+	}
+	return h
+}

@@ -1,0 +1,44 @@
+package server
+
+import (
+	"strconv"
+
+	"clusternode/internal/health"
+	"clusternode/metrics"
+)
+
+// healthSection is INFO health, and healthSeries is the same for Prometheus.
+var (
+	healthSection = section{Title: "Health", Shown: metrics.ByName, Items: []item{metrics.From((*reading).health, health.Fields()...)}}
+	healthSeries  = section{Items: []item{metrics.From((*reading).health, health.Series()...)}}
+)
+
+// health judges the node. It takes no slot lock and asks no event loop, so that it works during a stall.
+func (r *reading) health() *health.Report {
+	s, d := r.s, denial(r.s.denials.Load())
+	f := health.Facts{
+		Stall: s.stall(), Loading: d&denyLoading != 0, Recovering: s.recovering(), ScriptBusy: s.scriptBusy(),
+		Paused: s.pause.wanted(pauseClient), ShuttingDown: s.leaving.underWay(), AOFBehind: s.pause.wanted(pauseDisk),
+		Clients: s.counters.clients.Load() + int64(s.busStats().Links), MaxClients: s.lim.maxClients.Load(),
+		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0,
+		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
+		Replica: r.isReplica(), Link: s.link.Health(), Followers: s.primary.Followers(),
+	}
+	if d&denyAppend != 0 {
+		f.AOFError = *s.aof.refusal.Load()
+	}
+	for db, policy := 0, s.cfg.String("maxmemory-policy"); db < s.ks.Databases() && f.MaxMemory > 0; db++ {
+		f.CanEvict = f.CanEvict || health.Evicts(policy, int64(s.ks.DBSize(db)), int64(s.ks.Expires(db)))
+	}
+	if s.bus == nil && !f.Replica && len(f.Followers) == 0 { // it needs no masterauth
+		return &health.Report{Findings: f.Findings()}
+	}
+	f.RefusesOwnMasterauth = !s.access.Users.AcceptsReplica(s.cfg.String("masteruser"), s.cfg.String("masterauth"))
+	if s.bus == nil {
+		return &health.Report{Findings: f.Findings()}
+	}
+	f.MovingKeys = s.keyMoves.Moving()
+	return s.bus.Health(&f, func() map[string]string {
+		return map[string]string{"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.functions.Load().CodeBytes(), 10)}
+	})
+}
