@@ -47,16 +47,23 @@ func (s *session) backupShard(v *view, primary *node, f *backupFile, p *progress
 	if err != nil {
 		return err
 	}
-	f.Source = from.addr
-	return from.conn.retry(func() error {
+	attempt := func() error {
 		counted := 0
+		f.Source = from.addr
 		err := s.saveSnapshot(from.addr, f, func(keys int) { counted += keys; p.add(keys, "to "+s.o.to) })
 		if err != nil {
 			p.add(-counted, "to "+s.o.to)
 		}
 		return err
-	})
+	}
+	if err = from.conn.retry(attempt); from != primary && errors.Is(err, errNoSnapshot) { // It may have lost its link.
+		from = primary
+		err = from.conn.retry(attempt)
+	}
+	return err
 }
+
+var errNoSnapshot = errors.New("cannot get a snapshot")
 
 // saveSnapshot makes one attempt to write the file.
 func (s *session) saveSnapshot(addr string, f *backupFile, counted func(keys int)) error {
@@ -163,7 +170,7 @@ func (s *session) requestData(addr string, f *backupFile) (payload *replication.
 		err = lostError{err}
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("cannot get a snapshot from %s: %w", addr, err)
+		return nil, nil, fmt.Errorf("%w from %s: %w", errNoSnapshot, addr, err)
 	}
 	f.History, f.Offset = answer.ID, answer.Offset
 	return payload, release, nil

@@ -64,11 +64,15 @@ func isTemporary(err error) bool { return isLost(err) || isTemporaryReply(errorR
 
 // run calls step until it ends without a temporary error, or the wait is over. p may be nil.
 func (p *retryPolicy) run(wait time.Duration, step func() error) error {
-	began, delay, told := time.Now(), time.Millisecond, false
+	var began time.Time // of the first failure, because a step may take long
+	delay, told := time.Millisecond, false
 	for attempt := 1; ; attempt++ {
 		err := step()
 		if p == nil || !isTemporary(err) {
 			return err
+		}
+		if attempt == 1 {
+			began = time.Now()
 		}
 		select {
 		case <-p.interrupt:

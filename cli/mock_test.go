@@ -70,6 +70,7 @@ func (m *mockCluster) serve(self int, nc net.Conn) {
 		}
 		reply := m.reply(self, command)
 		if reply == disconnect {
+			out.Flush()
 			return
 		}
 		out.WriteString(reply)

@@ -56,7 +56,13 @@ func (v *view) checkClientPorts(s *session) error {
 	}
 	// A node of Redis that had no slots takes writes after cluster-node-timeout, or five seconds.
 	err = s.await(joinLimit, func() error {
-		return v.each(v.nodes, func(n *node) error { _, err := n.conn.do("SET", probeKey, ""); return err })
+		return v.each(v.nodes, func(n *node) error {
+			replies, err := n.conn.send(patience, encodeCommands([]string{"SET", probeKey, ""}), 1) // do would report the wait
+			if err == nil && replies[0].IsError() {
+				err = explain(n.addr, replies[0].Str)
+			}
+			return err
+		})
 	})
 	if err != nil {
 		return err

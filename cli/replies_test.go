@@ -3,7 +3,10 @@ package cli
 import (
 	"bytes"
 	"context"
+	"fmt"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -69,6 +72,47 @@ func TestBackupReportsRefusal(t *testing.T) {
 	got := run(t, "backup", m.addrs[0], "--to", t.TempDir())
 	require.Equal(t, exitProblems, got.status)
 	require.Contains(t, got.err, "-NOMASTERLINK not yet")
+}
+
+func TestBackupFallsBackToThePrimary(t *testing.T) {
+	m := newMockCluster(t)
+	refuse := func(c *faultyConn, batch [][]string) [][]string {
+		if c.RemoteAddr().String() == m.addrs[2] {
+			return [][]string{{"UNLINKED"}}
+		}
+		return batch
+	}
+	refusals := 0
+	m.intercept(func(command string) string {
+		if command != "UNLINKED" {
+			return ""
+		}
+		refusals++
+		return "-NOMASTERLINK no link\r\n"
+	})
+	got := runFaulty(t, onCommand("PSYNC", refuse), Streams{}, "backup", m.addrs[0], "--to", t.TempDir())
+	m.intercept(nil)
+	require.Zero(t, got.status, got)
+	require.Equal(t, 1, refusals)
+}
+
+func TestBackupRestartsABrokenSnapshot(t *testing.T) {
+	m := newMockCluster(t)
+	var broken atomic.Bool
+	truncate := func(c *faultyConn, batch [][]string) [][]string {
+		if broken.Swap(true) {
+			return batch
+		}
+		return [][]string{{"HALF"}, {"CLOSE"}}
+	}
+	m.intercept(func(command string) string {
+		return map[string]string{"HALF": fmt.Sprintf("+FULLRESYNC %040d 0\r\n$%d\r\n%s", 1, len(m.dump), m.dump[:len(m.dump)/2]), "CLOSE": disconnect}[command]
+	})
+	want := run(t, "backup", m.addrs[0], "--to", t.TempDir())
+	got := runFaulty(t, onCommand("PSYNC", truncate), Streams{}, "backup", m.addrs[0], "--to", t.TempDir())
+	require.Zero(t, got.status, got)
+	total := regexp.MustCompile(`Backed up \d+ keys`)
+	require.Equal(t, total.FindString(want.out), total.FindString(got.out))
 }
 
 func TestDelNodeLosesSeedAfterDrain(t *testing.T) {
