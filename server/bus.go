@@ -33,7 +33,7 @@ func (s *Server) openBus() (err error) {
 		Config: s.cfg, Log: s.log, Host: memberHost{s}, Keyspace: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tls.PeerConfig, Client: s.tls.ClientConfig},
-			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.stuck,
+			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.silent,
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})
@@ -103,6 +103,9 @@ func (b *bus) stuck() bool {
 	}
 	return b.s.aof.StalledFor(now) > limit || b.s.stall() != ""
 }
+
+// silent reports whether the node stops its heartbeats. A blocked node does so before it counts as stuck.
+func (b *bus) silent() bool { return b.s.life.watchdog.Blocked() || b.stuck() }
 
 // empty deletes everything: the node was a replica and is a primary without slots
 // now.

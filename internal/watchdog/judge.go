@@ -64,6 +64,12 @@ func (j *judge) next(s sample, step, limit time.Duration) string {
 	return j.stall
 }
 
+// blocksAll reports whether one command has kept all others out for so long that the node should stop answering
+// heartbeats. The other nodes then wait a whole node timeout, so a shorter block causes no failover.
+func (j *judge) blocksAll(s sample, nodeTimeout time.Duration) bool {
+	return s.GateRaised && min(s.GateFor, j.noFileIO) >= max(nodeTimeout/4, minLimit-nodeTimeout)
+}
+
 // ending decides when the shutdown of a stalled node is abandoned.
 type ending struct {
 	stalled time.Duration // for how long the node has been both stalled and shutting down

@@ -63,6 +63,33 @@ func TestWhenANodeIsStalled(t *testing.T) {
 	}
 }
 
+func TestWhenABlockedNodeStopsItsHeartbeats(t *testing.T) {
+	const step = 50 * time.Millisecond
+	raised := func(d time.Duration) sample { return sample{Standstill: gateRaised(d)} }
+	for name, tc := range map[string]struct {
+		at             func(d time.Duration) sample
+		timeout, after time.Duration // after 0: never
+	}{
+		"global lock":   {raised, 3 * time.Second, 750 * time.Millisecond},
+		"short timeout": {raised, 500 * time.Millisecond, 1500 * time.Millisecond},
+		"long save":     {func(d time.Duration) sample { return sample{Standstill: gateRaised(d), fileIO: true} }, 3 * time.Second, 0},
+		"slow command":  {func(d time.Duration) sample { return sample{Standstill: slotHeld(d, true)} }, 3 * time.Second, 0},
+		"global lock behind a busy script": {func(d time.Duration) sample {
+			return sample{Standstill: keyspace.Standstill{GateFor: d, Working: true}, script: true}
+		}, 3 * time.Second, 0},
+	} {
+		var j judge
+		var after time.Duration
+		for d := step; d < time.Minute && after == 0; d += step {
+			if j.next(tc.at(d), step, limit); j.blocksAll(tc.at(d), tc.timeout) {
+				after = d
+			}
+		}
+		assert.Equal(t, tc.after, after, name)
+		assert.False(t, j.blocksAll(sample{}, tc.timeout), name)
+	}
+}
+
 func TestOnlyProgressEndsAStall(t *testing.T) {
 	var j judge
 	assert.NotEmpty(t, j.next(sample{Standstill: slotHeld(limit, false)}, limit, limit))

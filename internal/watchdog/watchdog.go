@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	calmStep = time.Second // between samples while everything moves
+	calmStep = time.Second // the longest time between samples
 	// minLimit keeps a short cluster-node-timeout from taking scheduling delays for a stall.
 	minLimit        = 2 * time.Second
 	samplesPerLimit = 10
@@ -40,9 +40,13 @@ type Host interface {
 
 // Watchdog watches one node. The zero value is ready for Run.
 type Watchdog struct {
-	stall  atomic.Pointer[string]
-	fileIO atomic.Int32
+	stall   atomic.Pointer[string]
+	blocked atomic.Bool
+	fileIO  atomic.Int32
 }
+
+// Blocked reports whether one command has kept all others out for a part of cluster-node-timeout. It precedes a stall.
+func (w *Watchdog) Blocked() bool { return w.blocked.Load() }
 
 // Stall returns why the node cannot execute commands, or "" if it can.
 func (w *Watchdog) Stall() string {
@@ -77,9 +81,11 @@ func (w *Watchdog) Run(host Host, ks *keyspace.Keyspace, cfg *config.Config, log
 		case <-done:
 			return
 		}
-		limit := max(time.Duration(min(nodeTimeout.Load(), 1<<40))*time.Millisecond, minLimit)
+		timeout := time.Duration(min(nodeTimeout.Load(), 1<<40)) * time.Millisecond
+		limit := max(timeout, minLimit)
 		s := sample{probe.Sample(step), loops.longest(host.LoopSteps(), step), host.LongScript(), w.fileIO.Load() > 0}
 		why := rules.next(s, step, limit)
+		w.blocked.Store(rules.blocksAll(s, timeout))
 		w.report(why, &s, host, log)
 		if why == "" || !host.Ending() {
 			end = ending{}
@@ -93,9 +99,7 @@ func (w *Watchdog) Run(host Host, ks *keyspace.Keyspace, cfg *config.Config, log
 				return
 			}
 		}
-		if step = calmStep; s.longest() > 0 {
-			step = min(step, limit/samplesPerLimit)
-		}
+		step = min(calmStep, limit/samplesPerLimit)
 	}
 }
 
