@@ -162,6 +162,7 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	}
 	m.importing[s] = n
 	delete(m.slotRepl.inherited, s) // the operator finishes this import
+	delete(m.slotRepl.released, s)
 	m.slotsChanged(false)
 	return nil
 }

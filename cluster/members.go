@@ -159,6 +159,7 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 		m.logf(LogNotice, "Node %s is now a replica of this node", n.label())
 		m.save(true) // after a start this node asks its replicas first, see return.go
 	}
+	m.noteReleasedImports(n, old)
 	m.observeRecord(n, old)
 	m.roleKnown(n)
 	if p := m.nodes[old.Primary]; p != nil && p != m.self && n.primary() {

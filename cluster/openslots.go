@@ -27,6 +27,8 @@ type slotReplication struct {
 
 	// After a promotion: the inherited imports, and since when no other shard claims each (0: one does).
 	inherited map[slots.Slot]time.Duration
+	// The imports that their source has stopped claiming, and since when.
+	released map[slots.Slot]time.Duration
 }
 
 // replicaSlots is what a primary knows about one replica's copy.

@@ -29,7 +29,7 @@ func (m *Machine) inheritOpenSlots(p *node) {
 // state stays valid until p sends its own, in case p fails before that.
 func (m *Machine) followOpenSlots(p *node) {
 	r := &m.slotRepl
-	r.received, r.replacedBy, r.inherited = Version{}, nil, nil
+	r.received, r.replacedBy, r.inherited, r.released = Version{}, nil, nil, nil
 	switch {
 	case p.rec.Shard != m.self.rec.Shard:
 		r.copy = nil
@@ -74,6 +74,7 @@ func (m *Machine) replacementOf(n *node) (next *node) {
 // finishInheritedImports claims imported slots that the source has given up. The
 // SETSLOT NODE for this shard went to the old primary, so nobody else would.
 func (m *Machine) finishInheritedImports() {
+	m.finishReleasedImports() // the same for imports that began on this node
 	inherited := m.slotRepl.inherited
 	for _, s := range sortedKeys(inherited) {
 		switch since := inherited[s]; {
