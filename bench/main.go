@@ -68,6 +68,7 @@ var sections = []section{
 	{"dashboard", (*config).dashboard},
 	{"move", (*config).move},
 	{"move-idle", (*config).moveIdle},
+	{"rebalance", (*config).rebalance},
 	{"aof", (*config).aof},
 	{"aof-rewrite", (*config).aofRewrite},
 	{"aof-load", (*config).aofLoad},

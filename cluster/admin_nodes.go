@@ -157,4 +157,7 @@ func (m *Machine) resetHard() {
 }
 
 // RequestSave has nodes.conf written: CLUSTER SAVECONFIG.
-func (m *Machine) RequestSave() { m.save(true) }
+func (m *Machine) RequestSave() {
+	m.save(true)
+	m.out.Rewrite = true
+}

@@ -54,7 +54,7 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 	if old == m.self || n == m.self {
 		m.dirtyRecord = true
 	}
-	m.dirtyState, m.dirtyView = true, true
+	m.dirtyState, m.dirtyView, m.out.Rebound = true, true, true
 	m.save(false)
 }
 

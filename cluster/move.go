@@ -163,7 +163,7 @@ func (m *Machine) heldSlots() *slots.Set {
 	if held.Empty() {
 		return nil
 	}
-	return &held
+	return new(held) // so that the usual case allocates nothing
 }
 
 // moving reports whether slots are between two nodes. What this node claims must not become

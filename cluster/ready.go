@@ -21,6 +21,10 @@ import (
 // it whole before the next one.
 type Ready struct {
 	Save *Save
+	// Rebound: a slot has a new owner. A driver can recognize a reshard by it, and keep Save in
+	// another file for a while. Rewrite forbids that: an admin has asked for nodes.conf itself.
+	Rebound, Rewrite bool
+
 	View *View
 
 	Send []Send

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"math"
 	"time"
 
 	"clusternode/cluster"
@@ -23,14 +24,16 @@ func (c *Ctx) setSlot(change func(*cluster.Machine, time.Duration) error) {
 // replicateSlotChange applies a change and waits until the replicas have it.
 func (c *Ctx) replicateSlotChange(change func(*cluster.Machine, time.Duration) error) error {
 	var before, after uint64
+	var alone bool
 	err := c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) error {
 		if err := c.Env.Cluster.View().CanSetSlot(); err != nil { // a failover came first
 			return err
 		}
 		before = m.SlotChanges()
+		alone, _ = m.SlotsReplicated(math.MaxUint64) // true only if no replica is reachable
 		return change(m, now)
 	})
-	if err != nil || c.Locker == keyspace.NoLock { // no acknowledgement can arrive during EXEC
+	if err != nil || alone || c.Locker == keyspace.NoLock { // no acknowledgement can arrive during EXEC
 		return err
 	}
 	for start := time.Now(); time.Since(start) < setSlotTimeout; time.Sleep(100*time.Microsecond + time.Since(start)/8) {

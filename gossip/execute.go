@@ -20,7 +20,7 @@ func (d *driver) execute() error {
 	if early {
 		d.publish(r.View)
 	}
-	err := d.save(r.Save)
+	err := d.saveOrJournal(&r)
 	if !early {
 		d.publish(r.View)
 	}

@@ -23,6 +23,9 @@ type store struct {
 	files vfs.FS
 	path  string
 	lock  *os.File // of the system's own: it keeps processes apart
+
+	journal journal
+	burst   burst
 }
 
 // openStore locks the file and reads it; saved is nil if there is none yet.
@@ -74,7 +77,10 @@ func (s *store) load() (*cluster.Saved, error) {
 	}
 	var saved *cluster.Saved
 	if err == nil {
-		text, err = textfile.Decode(s.latest(text))
+		text, err = s.latest(text)
+	}
+	if err == nil {
+		text, err = textfile.Decode(text)
 	}
 	if err == nil {
 		saved, err = cluster.ParseConf(text)
@@ -90,9 +96,11 @@ func (s *store) save(text []byte) error {
 	if err := s.acquire(); err != nil {
 		return err
 	}
+	s.journal.close() // even a save that fails may replace the file that the journal follows
 	err := vfs.Replace(s.files, filepath.Dir(s.path), s.path+".tmp", s.path, text)
 	if err == nil {
 		_ = s.files.Remove(s.notePath()) // if there is one, it is out of date
+		s.removeJournal()
 	}
 	return err
 }
@@ -116,8 +124,16 @@ func noteHead(before, text []byte) []byte {
 	return fmt.Appendf(nil, "after %016x: %016x\n", crc64.Checksum(before, table), crc64.Checksum(text, table))
 }
 
-// latest is the text of nodes.conf, or of a note that follows it.
-func (s *store) latest(text []byte) []byte {
+// latest is the text of nodes.conf, or of a journal or note that follows it.
+func (s *store) latest(text []byte) ([]byte, error) {
+	if last, err := s.readJournal(text); last != nil || err != nil {
+		return last, err
+	}
+	return s.noted(text), nil
+}
+
+// noted is the text of nodes.conf, or of a note that follows it.
+func (s *store) noted(text []byte) []byte {
 	note, err := vfs.ReadFile(s.files, s.notePath(), maxConf)
 	if err != nil {
 		return text
@@ -131,4 +147,7 @@ func (s *store) latest(text []byte) []byte {
 func (s *store) notePath() string { return s.path + ".new" }
 
 // close gives up the lock. The lock file stays: removing it would let two others lock different files of its name.
-func (s *store) close() { _ = s.lock.Close() }
+func (s *store) close() {
+	s.journal.close()
+	_ = s.lock.Close()
+}

@@ -44,7 +44,9 @@ func (s *store) read(t *testing.T, d vfs.FS) string {
 	if err != nil {
 		return ""
 	}
-	return string(again.latest(text))
+	text, err = again.latest(text)
+	require.NoError(t, err)
+	return string(text)
 }
 
 // TestSaveAndCut: whenever the power goes, nodes.conf is the one before or the new one, and after the save it is the new one.

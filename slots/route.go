@@ -50,7 +50,7 @@ type Missing func() (existing, missing int)
 // key, and for Moved and Ask returns the node to go to. The order of checks is
 // Redis' getNodeByQuery.
 func (t *Table) Route(r Request, keys Missing) (Verdict, NodeIndex) {
-	owner := t.owner[r.Slot]
+	owner := t.owner.of(r.Slot)
 	switch {
 	case owner == NoNode:
 		return DownUnbound, NoNode

@@ -47,7 +47,7 @@ func (n *Node) For(listener int, tls bool) Endpoint {
 // to this node. It is immutable: changes make a new one with a Builder.
 type Table struct {
 	nodes     []Node // by NodeIndex-1
-	owner     [Count]NodeIndex
+	owner     owners
 	importing map[Slot]NodeIndex // this node takes the slot from that one
 	migrating map[Slot]NodeIndex // this node gives the slot to that one
 	myself    NodeIndex
@@ -57,7 +57,7 @@ type Table struct {
 }
 
 // Owner returns the index of the slot's owner, or NoNode.
-func (t *Table) Owner(s Slot) NodeIndex { return t.owner[s] }
+func (t *Table) Owner(s Slot) NodeIndex { return t.owner.of(s) }
 
 // Node returns what is known of a node. i is not NoNode.
 func (t *Table) Node(i NodeIndex) *Node { return &t.nodes[i-1] }
@@ -67,7 +67,7 @@ func (t *Table) Myself() NodeIndex { return t.myself }
 
 // Mine reports whether this node, or its primary, owns the slot.
 func (t *Table) Mine(s Slot) bool {
-	o := t.owner[s]
+	o := t.owner.of(s)
 	return o != NoNode && o == t.Node(t.myself).Primary
 }
 
@@ -97,15 +97,8 @@ func (t *Table) Migrating(s Slot) NodeIndex { return t.migrating[s] }
 func (t *Table) Owned() iter.Seq2[Range, NodeIndex] {
 	return func(yield func(Range, NodeIndex) bool) {
 		for i := 0; i < Count; {
-			j := i + 1
-			const block = 128 // a block that equals itself shifted by one has one owner
-			for j+block <= Count && *(*[block]NodeIndex)(t.owner[j:]) == *(*[block]NodeIndex)(t.owner[j-1:]) {
-				j += block
-			}
-			for j < Count && t.owner[j] == t.owner[i] {
-				j++
-			}
-			if t.owner[i] != NoNode && !yield(Range{Slot(i), Slot(j - 1)}, t.owner[i]) {
+			owner, j := t.owner.of(Slot(i)), t.owner.endOfRun(i)
+			if owner != NoNode && !yield(Range{Slot(i), Slot(j - 1)}, owner) {
 				return
 			}
 			i = j
@@ -135,13 +128,7 @@ func (b *Builder) SetPrimary(i, primary NodeIndex) { b.t.nodes[i-1].Primary = pr
 func (b *Builder) SetMyself(i NodeIndex) { b.t.myself = i }
 
 // SetOwner gives slots to a node.
-func (b *Builder) SetOwner(r Range, i NodeIndex) {
-	owner := b.t.owner[r.First : int(r.Last)+1]
-	owner[0] = i
-	for done := 1; done < len(owner); done *= 2 { // copy fills many at once
-		copy(owner[done:], owner[:done])
-	}
-}
+func (b *Builder) SetOwner(r Range, i NodeIndex) { b.t.owner.set(r, i) }
 
 // SetImporting marks the slot as coming from a node.
 func (b *Builder) SetImporting(s Slot, from NodeIndex) {

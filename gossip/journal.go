@@ -1,0 +1,158 @@
+package gossip
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/internal/vfs"
+)
+
+// A reshard changes nodes.conf several times for each slot, and replacing a file costs a creation, a rename and up to
+// two syncs. During such a burst each new content is appended to a journal instead, and synced there if nodes.conf
+// would have been. The next tick writes nodes.conf and removes the journal.
+// Redis and older releases do not read the journal, so it is not used for occasional changes.
+//
+// A record is the length of the content, a space, and the content in the format of a note. The last record before
+// the first invalid one counts.
+
+const (
+	// A burst begins with the burstChanges-th change of a series without a pause of burstPause.
+	burstChanges = 32
+	burstPause   = time.Second
+	maxJournal   = 16 << 20
+)
+
+var errJournalClosed = errors.New("the journal takes no more records")
+
+// burst recognizes a reshard: a long series of changes to the owners of slots.
+type burst struct {
+	changes int
+	last    time.Duration
+}
+
+func (b *burst) add(now time.Duration) {
+	if now-b.last >= burstPause {
+		b.changes = 0
+	}
+	b.changes, b.last = min(b.changes+1, burstChanges), now
+}
+
+func (b *burst) active(now time.Duration) bool {
+	return b.changes == burstChanges && now-b.last < burstPause
+}
+
+// saveOrJournal is save, except that a content which cannot wait goes to the journal during a burst.
+func (d *driver) saveOrJournal(r *cluster.Ready) error {
+	s, now := r.Save, clock()
+	if r.Rebound {
+		d.store.burst.add(now)
+	}
+	if s == nil || r.Rewrite || !s.Sync && len(d.waiting) == 0 {
+		return d.save(s)
+	}
+	d.awaitWrite()
+	if !d.store.journal.exists && (!d.store.burst.active(now) || d.retrySave != 0) {
+		return d.save(s)
+	}
+	d.unwritten = s
+	if d.store.appendJournal(s.Text, s.Sync) != nil {
+		return d.writeNow() // not a note, which the journal would hide
+	}
+	return nil
+}
+
+// journal is the state of the journal file.
+type journal struct {
+	exists bool     // it may have the only copy of a synced content
+	file   vfs.File // nil if nothing may be appended
+	base   []byte   // the nodes.conf that it follows
+	size   int
+	named  bool // its directory entry is synced
+}
+
+func (j *journal) close() {
+	if j.file != nil {
+		_ = j.file.Close() // what had to reach the disk was synced
+		j.file = nil
+	}
+}
+
+func (s *store) journalPath() string { return s.path + ".journal" }
+
+// appendJournal adds a content to the journal. After an error, only save can store another one.
+func (s *store) appendJournal(text []byte, sync bool) (err error) {
+	j := &s.journal
+	if !j.exists {
+		if err := s.createJournal(); err != nil {
+			return err
+		}
+	}
+	record := fmt.Appendf(nil, "%d %s%s", len(text), noteHead(j.base, text), text)
+	if j.size += len(record); j.file == nil || j.size > maxJournal {
+		return errJournalClosed
+	}
+	if _, err = j.file.Write(record); err == nil && sync {
+		err = j.file.Sync()
+	}
+	if err == nil && sync && !j.named {
+		err, j.named = s.files.SyncDir(filepath.Dir(s.path)), true
+	}
+	if err != nil {
+		j.close()
+	}
+	return err
+}
+
+func (s *store) createJournal() error {
+	if err := s.acquire(); err != nil {
+		return err
+	}
+	base, err := vfs.ReadFile(s.files, s.path, maxConf)
+	if err != nil {
+		return err
+	}
+	file, err := s.files.Create(s.journalPath())
+	if err == nil {
+		s.journal = journal{exists: true, file: file, base: base}
+	}
+	return err
+}
+
+// removeJournal follows a save. If the removal fails or is lost, the journal no longer matches nodes.conf.
+func (s *store) removeJournal() {
+	if s.journal.exists {
+		_ = s.files.Remove(s.journalPath())
+		s.journal = journal{}
+	}
+}
+
+// readJournal returns the last content of a journal that follows base, or nil.
+func (s *store) readJournal(base []byte) (last []byte, err error) {
+	rest, err := vfs.ReadFile(s.files, s.journalPath(), maxJournal)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.journal.exists = true
+	for {
+		length, record, _ := bytes.Cut(rest, []byte(" "))
+		size, err := strconv.ParseUint(string(length), 10, 31)
+		start := bytes.IndexByte(record, '\n') + 1
+		if err != nil || int(size) > len(record)-start {
+			return last, nil
+		}
+		text := record[start : start+int(size)]
+		if !bytes.Equal(record[:start], noteHead(base, text)) {
+			return last, nil
+		}
+		last, rest = text, record[start+len(text):]
+	}
+}
