@@ -76,6 +76,7 @@ func TestStallIsReportedUntilItEnds(t *testing.T) {
 				assert.Contains(t, c.infoText("server"), "execution_stalled:1\r\nexecution_stalled_reason:"+why+"\r\n")
 				assert.Equal(t, 1.0, sampleOf(t, scrape(t, port), "redis_execution_stalled"))
 			}
+			assert.Equal(t, lock == "gate", n.s.life.watchdog.Blocked())
 			release()
 			if lock == "gate" { // as after a long DEBUG SLEEP
 				assert.Equal(t, "+PONG", c.do("PING"))
@@ -83,6 +84,7 @@ func TestStallIsReportedUntilItEnds(t *testing.T) {
 			eventually(t, func() bool { status, _ := get(port, "/healthz"); return status == http.StatusOK })
 			assert.Equal(t, "+PONG", c.do("PING"))
 			assert.NotContains(t, c.infoText("server"), "execution_stalled")
+			assert.False(t, n.s.life.watchdog.Blocked())
 		})
 	}
 }
