@@ -355,6 +355,7 @@ func (m *Machine) Tick(now time.Duration) {
 		m.resolveCollisions()
 		m.confirmEpoch()
 		m.finishInheritedImports()
+		m.finishReleasedImports()
 		m.tickMigration()
 	} else if m.leaving != 0 { // who stays has answered by now, and may not live much longer
 		m.tickMigration()

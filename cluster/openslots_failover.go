@@ -74,7 +74,6 @@ func (m *Machine) replacementOf(n *node) (next *node) {
 // finishInheritedImports claims imported slots that the source has given up. The
 // SETSLOT NODE for this shard went to the old primary, so nobody else would.
 func (m *Machine) finishInheritedImports() {
-	m.finishReleasedImports() // the same for imports that began on this node
 	inherited := m.slotRepl.inherited
 	for _, s := range sortedKeys(inherited) {
 		switch since := inherited[s]; {

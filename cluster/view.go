@@ -78,11 +78,10 @@ func (m *Machine) view() *View {
 	v.Held = m.heldSlots()
 	in := m.incoming()
 	if !in.Empty() {
-		v.Incoming = &in
+		v.Incoming = new(in)
 	}
-	if hidden := in; !in.Empty() || !m.doomed.Empty() {
-		hidden.Union(&m.doomed)
-		v.Hidden = &hidden
+	if in.Union(&m.doomed); !in.Empty() {
+		v.Hidden = new(in)
 	}
 	b := slots.NewBuilder()
 	m.findRanges()

@@ -15,7 +15,7 @@ import (
 
 // A reshard changes nodes.conf several times for each slot, and replacing a file costs a creation, a rename and up to
 // two syncs. During such a burst each new content is appended to a journal instead, and synced there if nodes.conf
-// would have been. The next tick writes nodes.conf and removes the journal.
+// would have been. When the burst pauses, and about once a second, nodes.conf is written and the journal removed.
 // Redis and older releases do not read the journal, so it is not used for occasional changes.
 //
 // A record is the length of the content, a space, and the content in the format of a note. The last record before
@@ -25,7 +25,10 @@ const (
 	// A burst begins with the burstChanges-th change of a series without a pause of burstPause.
 	burstChanges = 32
 	burstPause   = time.Second
-	maxJournal   = 16 << 20
+	// A journal is kept while it grows, for at most journalLifetime.
+	journalIdle     = 100 * time.Millisecond
+	journalLifetime = time.Second
+	maxJournal      = 16 << 20
 )
 
 var errJournalClosed = errors.New("the journal takes no more records")
@@ -73,7 +76,13 @@ type journal struct {
 	file   vfs.File // nil if nothing may be appended
 	base   []byte   // the nodes.conf that it follows
 	size   int
+	opened time.Duration
 	named  bool // its directory entry is synced
+}
+
+// current reports whether nodes.conf can wait, because the burst that fills the journal goes on.
+func (j *journal) current(now time.Duration, b burst) bool {
+	return j.file != nil && now-b.last < journalIdle && now-j.opened < journalLifetime
 }
 
 func (j *journal) close() {
@@ -119,7 +128,7 @@ func (s *store) createJournal() error {
 	}
 	file, err := s.files.Create(s.journalPath())
 	if err == nil {
-		s.journal = journal{exists: true, file: file, base: base}
+		s.journal = journal{exists: true, file: file, base: base, opened: clock()}
 	}
 	return err
 }

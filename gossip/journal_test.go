@@ -116,6 +116,18 @@ func TestBurst(t *testing.T) {
 	}
 }
 
+func TestJournalDelaysNodesConfOnlyBriefly(t *testing.T) {
+	s, _, first, second := diskStore(t)
+	require.NoError(t, s.save(first))
+	require.NoError(t, s.appendJournal(second, false))
+	j, at := &s.journal, s.journal.opened
+	require.True(t, j.current(at+journalIdle/2, burst{last: at}))
+	require.False(t, j.current(at+journalIdle, burst{last: at}))
+	require.False(t, j.current(at+journalLifetime, burst{last: at + journalLifetime}))
+	j.close()
+	require.False(t, j.current(at, burst{last: at}))
+}
+
 // In a burst, a slot that a node gains costs one sync, and survives a power loss as soon as the command has returned.
 func TestBurstOfSlotChangesUsesTheJournal(t *testing.T) {
 	dir := t.TempDir()

@@ -40,7 +40,7 @@ func (d *driver) writeNow() error {
 
 // writeLate begins to write what is left.
 func (d *driver) writeLate() {
-	if d.unwritten == nil || d.writing != nil {
+	if d.unwritten == nil || d.writing != nil || d.store.journal.current(clock(), d.store.burst) {
 		return
 	}
 	s, done := d.unwritten, make(chan written, 1)
