@@ -30,7 +30,8 @@ func TestFollowingAdviceRecoversCluster(t *testing.T) {
 						break
 					}
 					require.True(t, time.Now().Before(deadline), got)
-					if commands := recommended(got.out); len(commands) > 0 {
+					_, problems, _ := strings.Cut(got.out, "[ERR]") // the warnings come first
+					if commands := recommended(problems); len(commands) > 0 {
 						got = runWith(t, "yes\n", nil, strings.Fields(commands[0])...)
 						require.Zero(t, got.status, "%s: %v", commands[0], got)
 						followed = append(followed, commands[0])

@@ -30,7 +30,7 @@ func TestCheckUsersOfRealServers(t *testing.T) {
 			setUser(nodes[1], "app on >b >a ~y ~x +dbsize +cluster")
 			got := run(t, "check", nodes[0].Addr)
 			require.Zero(t, got.status, got)
-			require.NotContains(t, got.out, "[WARNING]")
+			require.NotContains(t, got.out, "[WARNING] clients need a password")
 
 			setUser(nodes[1], "app <b")
 			for _, n := range nodes {

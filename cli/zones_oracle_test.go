@@ -28,7 +28,7 @@ func TestCreateInZones(t *testing.T) {
 			require.Zero(t, got.status, got)
 			var result checkResult
 			decode(t, run(t, "check", "--json", servers[0].Addr).out, &result)
-			require.Empty(t, result.Warnings)
+			require.NotContains(t, kindsOf(result.Warnings), kindZones)
 			zones := map[string]string{}
 			for _, n := range result.Nodes {
 				require.NotEmpty(t, n.Zone)

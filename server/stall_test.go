@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/health"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
@@ -74,6 +75,7 @@ func TestStallIsReportedUntilItEnds(t *testing.T) {
 				assert.Equal(t, "-"+errStalled, c.do("PING"))
 				assert.Equal(t, "-"+errStalled, n.dial().do("PING"), "without a password")
 				assert.Contains(t, c.infoText("server"), "execution_stalled:1\r\nexecution_stalled_reason:"+why+"\r\n")
+				assert.Contains(t, c.findings(), health.Stalled)
 				assert.Equal(t, 1.0, sampleOf(t, scrape(t, port), "redis_execution_stalled"))
 			}
 			assert.Equal(t, lock == "gate", n.s.life.watchdog.Blocked())
