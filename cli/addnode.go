@@ -82,7 +82,7 @@ func (s *session) futurePrimary(v *view, n *node) (*node, error) {
 	if !s.o.asReplica {
 		return nil, nil
 	}
-	primary := v.needsReplica(n)
+	primary := v.needsReplica(n, v.primaries()) // one without slots was added to become a shard
 	if primary == nil {
 		return nil, errors.New("cannot add a replica, because no primary is reachable. For details, run:" + v.command("check"))
 	}
@@ -90,13 +90,13 @@ func (s *session) futurePrimary(v *view, n *node) (*node, error) {
 }
 
 // needsReplica is the primary with the fewest reachable replicas. Of equal ones, it prefers one with slots, and then one
-// on another host than n. A primary without slots counts too: it was added to become a shard.
-func (v *view) needsReplica(n *node) *node {
+// on another host than n.
+func (v *view) needsReplica(n *node, among []*node) *node {
 	host, _, _ := net.SplitHostPort(n.addr)
 	var best *node
 	least := 0
-	for _, p := range v.primaries() {
-		if p.ID == n.ID {
+	for _, p := range among {
+		if p.ID == n.ID || p.conn == nil {
 			continue
 		}
 		cost := 4 * len(v.liveReplicasOf(p))

@@ -120,7 +120,7 @@ func (v *view) adopt(orphans []*node) error {
 		}
 		gone := r.Primary
 		r.Primary = ""
-		next := v.needsReplica(&node{line: line{ID: gone}, addr: r.addr})
+		next := v.needsReplica(&node{line: line{ID: gone}, addr: r.addr}, v.voters())
 		if next == nil {
 			return errors.New("cannot reassign the replicas, because no other primary with slots is reachable: remove the replicas first")
 		}

@@ -130,3 +130,15 @@ func TestNodeThatIsCutOffFromTheBus(t *testing.T) {
 		return strings.Contains(text, string(health.BusLinkDown)) && strings.Contains(text, nodes[3].Addr+" replies CLUSTERDOWN because a majority")
 	})
 }
+
+func TestOrphansGoToPrimariesWithSlots(t *testing.T) {
+	m := newMockCluster(t)
+	c, err := dial(t.Context(), m.addrs[0], credentials{})
+	require.NoError(t, err)
+	defer c.close()
+	primary, first, second := member(t, "a", "0-16383"), member(t, "b", ""), member(t, "c", "")
+	v := agree(primary, first, second)
+	first.conn, second.conn = c, c
+	require.NoError(t, v.adopt([]*node{first, second}))
+	require.Equal(t, []string{primary.ID, primary.ID}, []string{first.Primary, second.Primary})
+}
