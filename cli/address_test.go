@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
 )
 
 func TestTargetAcceptsRedisAddresses(t *testing.T) {
@@ -20,7 +22,7 @@ func TestTargetAcceptsRedisAddresses(t *testing.T) {
 func TestMeetCommandUsesAnIPAddress(t *testing.T) {
 	n := &node{
 		line: line{Host: "node-1", Port: 7000}, addr: "node-1:7000", peers: make([]line, 3),
-		conn: &conn{nc: wired{local: "10.0.0.1", remote: "10.0.0.2"}},
+		conn: &client.Conn{Socket: wired{local: "10.0.0.1", remote: "10.0.0.2"}},
 	}
 	require.Equal(t, []string{"CLUSTER", "MEET", "10.0.0.2", "7000"}, n.meetCommand(&node{}))
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -26,8 +27,8 @@ func connectionFlags(o options, getenv func(string) string) (flags []string) {
 			flags = append(flags, name)
 		}
 	}
-	value("--user", o.who.user)
-	toggle("--askpass", o.askPass || o.who.pass != "" && o.who.pass != getenv("REDISCLI_AUTH"))
+	value("--user", o.who.User)
+	toggle("--askpass", o.askPass || o.who.Password != "" && o.who.Password != getenv("REDISCLI_AUTH"))
 	toggle("--tls", o.tls.on)
 	toggle("--insecure", o.tls.insecure)
 	value("--sni", o.tls.sni)
@@ -111,8 +112,8 @@ func (v *view) readOffsets() {
 	for _, p := range v.lostPrimaries() {
 		for _, r := range v.replicasOf(p.ID) {
 			if r.conn != nil {
-				info, _ := r.conn.text("INFO", "replication")
-				r.offset = InfoNumber(info, "slave_repl_offset")
+				info, _ := r.conn.Text("INFO", "replication")
+				r.offset = client.InfoNumber(info, "slave_repl_offset")
 			}
 		}
 	}
@@ -128,7 +129,7 @@ func (v *view) recheckLinks() {
 		time.Sleep(pollEvery)
 		for _, n := range v.alive() {
 			if err := n.refresh(); err != nil {
-				n.conn.close()
+				n.conn.Close()
 				n.conn, n.err = nil, err
 			}
 		}
@@ -167,7 +168,7 @@ func (v *view) failoverAdvice(replica *node) string {
 func (v *view) recoveryAdvice(n *node) string {
 	lost := v.lostSlots(n)
 	switch {
-	case errors.As(n.err, new(*replyError)):
+	case errors.As(n.err, new(*client.ReplyError)):
 		return "The node is running. Resolve this error, then try again."
 	case v.seenAlive(n):
 		return "Other nodes are still connected to it. Check that this machine can reach the address that it announces. " +
@@ -193,10 +194,10 @@ func (v *view) recoveryAdvice(n *node) string {
 func sameBus(nodes []*node) error {
 	var ours, others []*node
 	for _, n := range nodes {
-		switch info, _ := n.conn.text("INFO", "server"); {
-		case infoField(info, "clusternode_version") != "":
+		switch info, _ := n.conn.Text("INFO", "server"); {
+		case client.InfoField(info, "clusternode_version") != "":
 			ours = append(ours, n)
-		case infoField(info, "redis_version") != "":
+		case client.InfoField(info, "redis_version") != "":
 			others = append(others, n)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
 )
 
 // recommended returns the arguments of the commands that a text recommends.
@@ -30,7 +32,7 @@ func TestAdviceForUnreachableNodes(t *testing.T) {
 		"no majority":                {down: "ab", want: []string{"failover s:1 --takeover"}},
 		"primary without replicas":   {down: "b", want: []string{"fix a:1 --fix-with-unreachable-primaries"}},
 		"replica":                    {down: "r", want: []string{"del-node a:1 r"}},
-		"running, with an error":     {down: "a", err: explain("a:1", "LOADING")},
+		"running, with an error":     {down: "a", err: &client.ReplyError{Addr: "a:1", Text: "LOADING"}},
 		"unreachable only from here": {down: "a", linked: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -56,7 +58,7 @@ func TestAdviceForUnreachableNodes(t *testing.T) {
 }
 
 func TestRecommendedCommandsKeepConnectionOptions(t *testing.T) {
-	o := options{who: credentials{user: "o'neil", pass: "secret"}, tls: tlsOptions{on: true, cacert: "my ca.crt"}}
+	o := options{who: client.Credentials{User: "o'neil", Password: "secret"}, tls: tlsOptions{on: true, cacert: "my ca.crt"}}
 	line := func(env string) []string {
 		return recommended(commandLine(connectionFlags(o, func(string) string { return env }), "fix", "[::1]:7000"))
 	}

@@ -9,10 +9,10 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/safetext"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
@@ -56,9 +56,9 @@ func (s *session) backupShard(v *view, primary *node, f *backupFile, p *progress
 		}
 		return err
 	}
-	if err = from.conn.retry(attempt); from != primary && errors.Is(err, errNoSnapshot) { // It may have lost its link.
+	if err = from.conn.Retry(attempt); from != primary && errors.Is(err, errNoSnapshot) { // It may have lost its link.
 		from = primary
-		err = from.conn.retry(attempt)
+		err = from.conn.Retry(attempt)
 	}
 	return err
 }
@@ -77,8 +77,8 @@ func (s *session) saveSnapshot(addr string, f *backupFile, counted func(keys int
 	if err == nil {
 		return nil
 	}
-	if err = fmt.Errorf("%s: %w", addr, err); isDisconnect(in.err) {
-		return lostError{err}
+	if err = fmt.Errorf("%s: %w", addr, err); client.IsDisconnect(in.err) {
+		return client.LostError{Cause: err}
 	}
 	return err
 }
@@ -99,18 +99,18 @@ func (k *errorKeeper) Read(p []byte) (int, error) {
 
 // sourceOf chooses who gives the data of a shard: a replica that has all that the primary has now, or the primary.
 func (s *session) sourceOf(v *view, primary *node) (*node, error) {
-	info, err := primary.conn.text("INFO", "replication")
+	info, err := primary.conn.Text("INFO", "replication")
 	if err != nil {
 		return nil, err
 	}
-	offset := InfoNumber(info, "master_repl_offset")
+	offset := client.InfoNumber(info, "master_repl_offset")
 	for _, r := range v.replicasOf(primary.ID) {
 		if r.conn == nil {
 			continue
 		}
 		behind := s.await(catchUpLimit, func() error {
-			info, err := r.conn.text("INFO", "replication")
-			if err == nil && (infoField(info, "master_link_status") != "up" || InfoNumber(info, "slave_repl_offset") < offset) {
+			info, err := r.conn.Text("INFO", "replication")
+			if err == nil && (client.InfoField(info, "master_link_status") != "up" || client.InfoNumber(info, "slave_repl_offset") < offset) {
 				err = errors.New("the replica is behind")
 			}
 			return err
@@ -122,39 +122,23 @@ func (s *session) sourceOf(v *view, primary *node) (*node, error) {
 	return primary, nil
 }
 
-// infoField is a field of INFO, "" if it is not there.
-func infoField(info, name string) string {
-	for line := range strings.Lines(info) {
-		if value, ok := strings.CutPrefix(line, name+":"); ok {
-			return strings.TrimSpace(value)
-		}
-	}
-	return ""
-}
-
-// InfoNumber is a field that is a number, 0 if it is not there.
-func InfoNumber(info, name string) int64 {
-	n, _ := strconv.ParseInt(infoField(info, name), 10, 64) // no number: not there
-	return n
-}
-
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.
 func (s *session) requestData(addr string, f *backupFile) (payload *replication.Payload, done func(), err error) {
-	c, err := dialOnce(s.ctx, addr, s.o.who)
+	c, err := client.DialOnce(s.ctx, addr, s.o.who)
 	if err != nil {
 		return nil, nil, err
 	}
-	stop := context.AfterFunc(s.ctx, c.close)
-	release := func() { stop(); c.close() }
+	stop := context.AfterFunc(s.ctx, c.Close)
+	release := func() { stop(); c.Close() }
 	defer func() {
 		if err != nil {
 			release()
 		}
 	}()
-	if _, err := c.do("REPLCONF", "rdb-only", "1"); isTemporary(err) || err != nil && errorReply(err) == "" { // Redis before 7.0 does not know it
+	if _, err := c.Do("REPLCONF", "rdb-only", "1"); client.IsTemporary(err) || err != nil && client.ErrorReply(err) == "" { // Redis before 7.0 does not know it
 		return nil, nil, err
 	}
-	w := replication.NewWire(c.nc, func() time.Duration { return syncPatience }, nil)
+	w := replication.NewWire(c.Socket, func() time.Duration { return syncPatience }, nil)
 	refusal := ""
 	answer, err := w.Handshake(replication.HandshakeOptions{Ask: replication.AskAll}, func(l replication.Line) { refusal = cmp.Or(temporaryReplyIn(l.Text), refusal) })
 	if err == nil && answer.Kind == replication.AnswerLater {
@@ -165,9 +149,9 @@ func (s *session) requestData(addr string, f *backupFile) (payload *replication.
 	}
 	switch {
 	case err != nil && refusal != "":
-		err = explain(addr, refusal)
-	case isDisconnect(err):
-		err = lostError{err}
+		err = c.Refused(refusal)
+	case client.IsDisconnect(err):
+		err = client.LostError{Cause: err}
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w from %s: %w", errNoSnapshot, addr, err)
@@ -178,7 +162,7 @@ func (s *session) requestData(addr string, f *backupFile) (payload *replication.
 
 // temporaryReplyIn returns the temporary error reply that a log line of the handshake quotes, or "".
 func temporaryReplyIn(line string) string {
-	if _, reply, _ := strings.Cut(line, "-"); isTemporaryReply(reply) {
+	if _, reply, _ := strings.Cut(line, "-"); client.IsTemporaryReply(reply) {
 		return safetext.Line(strings.TrimRight(reply, "')"))
 	}
 	return ""

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"clusternode/internal/admin/client"
 )
 
 // busWarnings reports the nodes that require a password from clients but accept any peer on the cluster bus.
@@ -34,29 +36,29 @@ func (s *session) needsPassword(n *node, users userSet) bool {
 	if users != nil {
 		return !users["default"].open()
 	}
-	if s.o.who.pass == "" {
+	if s.o.who.Password == "" {
 		return false
 	}
-	c, err := dial(s.ctx, n.addr, credentials{tls: s.o.who.tls})
+	c, err := client.Dial(s.ctx, n.addr, client.Credentials{TLS: s.o.who.TLS})
 	if err != nil {
 		return false
 	}
-	defer c.close()
-	defer context.AfterFunc(s.ctx, c.close)()
-	_, err = c.do("PING")
-	return strings.HasPrefix(errorReply(err), "NOAUTH")
+	defer c.Close()
+	defer context.AfterFunc(s.ctx, c.Close)()
+	_, err = c.Do("PING")
+	return strings.HasPrefix(client.ErrorReply(err), "NOAUTH")
 }
 
 // busIsOpen reports whether the node is known to have no authentication on the cluster bus.
 func (n *node) busIsOpen() bool {
-	info, err := n.conn.text("CLUSTER", "INFO")
+	info, err := n.conn.Text("CLUSTER", "INFO")
 	if err != nil {
 		return false
 	}
-	if method := infoField(info, "cluster_bus_authentication"); method != "" {
+	if method := client.InfoField(info, "cluster_bus_authentication"); method != "" {
 		return method == "none"
 	}
 	// Redis, Valkey and the first release of clusternode do not have that field.
-	replies, err := n.conn.all([]string{"CONFIG", "GET", "tls-cluster"}, []string{"CONFIG", "GET", "cluster-secret"})
-	return err == nil && fieldOf(replies[0], "tls-cluster") != "yes" && fieldOf(replies[1], "cluster-secret") == ""
+	replies, err := n.conn.All([]string{"CONFIG", "GET", "tls-cluster"}, []string{"CONFIG", "GET", "cluster-secret"})
+	return err == nil && client.FieldOf(replies[0], "tls-cluster") != "yes" && client.FieldOf(replies[1], "cluster-secret") == ""
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/resp"
 )
 
@@ -51,9 +52,9 @@ func runCall(s *session) (any, error) {
 	_ = v.each(nodes, func(n *node) error { // errors stand in the results
 		i, err := at[n], n.err
 		if err == nil {
-			replies[i], err = n.conn.doOnce(s.args[1:])
+			replies[i], err = n.conn.DoOnce(s.args[1:])
 			if replies[i].IsError() { // The advice of explain is about our own commands.
-				err = &replyError{n.addr, replies[i].Str}
+				err = &client.ReplyError{Addr: n.addr, Text: replies[i].Str}
 			} else if err != nil && s.ctx.Err() != nil {
 				err = errors.New("interrupted while waiting for the reply of " + n.addr)
 			}
@@ -77,18 +78,6 @@ func runCall(s *session) (any, error) {
 		return results, fmt.Errorf("the command failed on %s%s", count(failed, "node"), callAdvice(replies))
 	}
 	return results, nil
-}
-
-// doOnce sends a command of the user, which is never repeated.
-func (c *conn) doOnce(args []string) (resp.Value, error) {
-	replies, err := c.send(noLimit, encodeCommands(args), 1)
-	if isLost(err) {
-		err = fmt.Errorf("%s closed the connection before it replied, so the command may or may not have run", c.addr)
-	}
-	if err != nil {
-		return resp.Value{}, err
-	}
-	return replies[0], nil
 }
 
 // callAdvice explains the errors that come from sending a command to nodes that cannot run it.

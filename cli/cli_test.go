@@ -82,10 +82,10 @@ func TestParseArgs(t *testing.T) {
 		words string
 		check func(o options) bool
 	}{
-		"-a secret check h:1 --cluster-yes":      {"check h:1", func(o options) bool { return o.who.pass == "secret" && o.yes }},
+		"-a secret check h:1 --cluster-yes":      {"check h:1", func(o options) bool { return o.who.Password == "secret" && o.yes }},
 		"create h:1 --cluster-replicas 2 h:2":    {"create h:1 h:2", func(o options) bool { return o.replicas == 2 }},
 		"create --replicas=2 h:1":                {"create h:1", func(o options) bool { return o.replicas == 2 }},
-		"call --only-masters h:1 GET -a --quiet": {"call h:1 GET -a --quiet", func(o options) bool { return o.onlyPrimaries && !o.quiet && o.who.pass == "" }},
+		"call --only-masters h:1 GET -a --quiet": {"call h:1 GET -a --quiet", func(o options) bool { return o.onlyPrimaries && !o.quiet && o.who.Password == "" }},
 		"call h:1 PING --cluster-only-masters":   {"call h:1 PING", func(o options) bool { return o.onlyPrimaries }},
 		"check -- --yes":                         {"check --yes", func(o options) bool { return !o.yes }},
 		"call h:1 LRANGE l 0 -1":                 {"call h:1 LRANGE l 0 -1", func(options) bool { return true }},

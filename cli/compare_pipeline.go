@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/safetext"
 	"clusternode/resp"
 )
@@ -46,7 +47,7 @@ type readRequest struct {
 
 // readPipeline runs requests on one connection and holds one reply at a time.
 type readPipeline struct {
-	conn    *conn
+	conn    *client.Conn
 	pending []readRequest // The newest run first, so that few values are in progress.
 }
 
@@ -66,12 +67,12 @@ func (p *readPipeline) run(ctx context.Context) error {
 		for _, r := range group {
 			w.Strings(r.args)
 		}
-		if _, err := p.conn.send(time.Minute, w.Buf, 0); err != nil {
+		if _, err := p.conn.Send(time.Minute, w.Buf, 0); err != nil {
 			return err
 		}
 		for _, r := range group {
 			if err := p.receive(r); err != nil {
-				p.conn.failed = true // Replies are left unread.
+				p.conn.Failed = true // Replies are left unread.
 				return err
 			}
 		}
@@ -81,17 +82,17 @@ func (p *readPipeline) run(ctx context.Context) error {
 
 func (p *readPipeline) receive(r readRequest) error {
 	c := p.conn
-	if err := c.nc.SetDeadline(time.Now().Add(time.Minute)); err != nil {
-		return c.fail(err)
+	if err := c.Socket.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+		return c.Fail(err)
 	}
-	in := hashingReader{in: c.in, keep: r.keep}
+	in := hashingReader{in: c.In, keep: r.keep}
 	v, err := in.read(0, 0)
 	if err != nil {
-		return c.fail(err)
+		return c.Fail(err)
 	}
 	if !v.IsError() {
 		if err := r.then(v, in.size); err != nil {
-			return fmt.Errorf("%s: %s of key %q: %w", c.addr, r.args[0], r.key(), err)
+			return fmt.Errorf("%s: %s of key %q: %w", c.Addr, r.args[0], r.key(), err)
 		}
 		return nil
 	}
@@ -100,9 +101,9 @@ func (p *readPipeline) receive(r readRequest) error {
 		r.sum.torn = true
 		return nil
 	case code == "MOVED", code == "ASK":
-		return slotsMoved(c.addr)
+		return slotsMoved(c.Addr)
 	}
-	return explain(c.addr, safetext.Line(safetext.HideArguments(v.Str)))
+	return c.Refused(safetext.Line(safetext.HideArguments(v.Str)))
 }
 
 func (r *readRequest) key() string {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -34,7 +35,7 @@ type compareShard struct {
 
 func ownsSlots(n *node) bool { return n.conn != nil && !n.replica() && !n.Slots.Empty() }
 
-func (s *session) openCompareSide(addr string, who credentials) (*compareSide, error) {
+func (s *session) openCompareSide(addr string, who client.Credentials) (*compareSide, error) {
 	v, standalone, err := s.lookSide(addr, who)
 	if err != nil {
 		return nil, err
@@ -53,7 +54,7 @@ func (side *compareSide) addShard(n *node) error {
 	if len(n.Migrating)+len(n.Importing) > 0 {
 		return fmt.Errorf("%s is migrating slots: compare when the migration has finished", n.addr)
 	}
-	replies, err := n.conn.all([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime", "function"})
+	replies, err := n.conn.All([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime", "function"})
 	if err != nil {
 		return err
 	}
@@ -61,19 +62,19 @@ func (side *compareSide) addShard(n *node) error {
 	if len(known) != 3 || known[0].Null {
 		return fmt.Errorf("%s does not have PEXPIRETIME: compare needs Redis 7.0 or later", n.addr)
 	}
-	if known[2].Null && InfoNumber(info, "number_of_libraries") > 0 {
+	if known[2].Null && client.InfoNumber(info, "number_of_libraries") > 0 {
 		return fmt.Errorf("%s has function libraries, but FUNCTION is renamed or disabled: compare needs FUNCTION LIST", n.addr)
 	}
 	// Servers before 7.2 refuse this. The comparison then counts as an access for eviction.
-	if _, err := n.conn.do("CLIENT", "NO-TOUCH", "ON"); err != nil && errorReply(err) == "" {
+	if _, err := n.conn.Do("CLIENT", "NO-TOUCH", "ON"); err != nil && client.ErrorReply(err) == "" {
 		return err
 	}
-	shard := &compareShard{node: n, runID: infoField(info, "run_id"), fieldTTLs: !known[1].Null}
+	shard := &compareShard{node: n, runID: client.InfoField(info, "run_id"), fieldTTLs: !known[1].Null}
 	side.shards = append(side.shards, shard)
 	for slot := range n.Slots.All() {
 		side.owners[slot] = shard
 	}
-	side.dbs = slices.AppendSeq(append(side.dbs, 0), maps.Keys(parseKeyspace(info)))
+	side.dbs = slices.AppendSeq(append(side.dbs, 0), maps.Keys(client.ParseKeyspace(info)))
 	side.keys += n.keys
 	return nil
 }
@@ -91,8 +92,8 @@ func (side *compareSide) selectDB(db int) error {
 		if shard.db == db {
 			continue
 		}
-		_, err := shard.conn.do("SELECT", strconv.Itoa(db))
-		reply := errorReply(err)
+		_, err := shard.conn.Do("SELECT", strconv.Itoa(db))
+		reply := client.ErrorReply(err)
 		shard.db, shard.lacksDB = db, strings.Contains(reply, "out of range") || strings.Contains(reply, "not allowed in cluster mode")
 		if err != nil && !shard.lacksDB {
 			return side.explain(err)
@@ -108,7 +109,7 @@ func (side *compareSide) scan(visit func(keys []string) error) error {
 			if side.s.ctx.Err() != nil {
 				return errors.New("interrupted")
 			}
-			v, err := shard.conn.do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
+			v, err := shard.conn.Do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
 			if err != nil {
 				return side.explain(err)
 			}
@@ -150,7 +151,7 @@ func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]key
 	}
 	err := side.v.each(nodes, func(n *node) error {
 		for batch := range slices.Chunk(owned[n], pipelineWeight) {
-			err := n.conn.retry(func() error {
+			err := n.conn.Retry(func() error {
 				p := &readPipeline{conn: n.conn}
 				for _, i := range batch {
 					summaries[i] = keySummary{}

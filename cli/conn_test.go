@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
 )
 
 // played is a connection to a node that a test plays: it answers what has come together.
-func played(t *testing.T, answer func(request string) string) *conn {
+func played(t *testing.T, answer func(request string) string) *client.Conn {
 	nc, node := net.Pipe()
 	t.Cleanup(func() { nc.Close() })
 	go func() {
@@ -25,7 +27,7 @@ func played(t *testing.T, answer func(request string) string) *conn {
 			}
 		}
 	}()
-	return &conn{addr: "played", nc: nc, in: bufio.NewReader(nc)}
+	return &client.Conn{Addr: "played", Socket: nc, In: bufio.NewReader(nc)}
 }
 
 // TestLastMoveOfANodeThatLoads: who has given all its slots away may follow their new owner at once.

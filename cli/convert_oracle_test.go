@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -54,7 +55,7 @@ func byRole(t *testing.T, servers []*testserver.Server) (primaries, replicas []*
 	for _, s := range servers {
 		info, err := s.Do("INFO", "replication")
 		require.NoError(t, err)
-		if infoField(info.Str, "role") == "master" {
+		if client.InfoField(info.Str, "role") == "master" {
 			primaries = append(primaries, s)
 		} else {
 			replicas = append(replicas, s)
@@ -84,11 +85,11 @@ func shutDown(t *testing.T, servers []*testserver.Server) {
 func isHealthy(servers []*testserver.Server) bool {
 	for _, s := range servers {
 		state, err := s.Do("CLUSTER", "INFO")
-		if err != nil || infoField(state.Str, "cluster_state") != "ok" {
+		if err != nil || client.InfoField(state.Str, "cluster_state") != "ok" {
 			return false
 		}
 		info, err := s.Do("INFO", "replication")
-		if err != nil || infoField(info.Str, "master_link_status") == "down" {
+		if err != nil || client.InfoField(info.Str, "master_link_status") == "down" {
 			return false
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/migration"
 	"clusternode/slots"
 )
@@ -50,8 +51,8 @@ func (s *session) costs(v *view, nodes []*node) (migration.Costs, error) {
 // slotStats adds a measure that CLUSTER SLOT-STATS knows to the costs of a node's slots.
 func (n *node) slotStats(v *view, what string, costs migration.Costs) error {
 	metric := measures[what]
-	replies, err := n.conn.all([]string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)})
-	if strings.HasPrefix(strings.ToLower(errorReply(err)), "err unknown") {
+	replies, err := n.conn.All([]string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)})
+	if strings.HasPrefix(strings.ToLower(client.ErrorReply(err)), "err unknown") {
 		return fmt.Errorf("%w\nThis server version supports only --by slots and --by keys", err)
 	}
 	if err != nil {

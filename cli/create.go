@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/migration"
 	"clusternode/slots"
 )
@@ -246,10 +247,10 @@ func (v *view) assign(plan migration.Placement) error {
 		for s := range keep[i].All() {
 			drop.Remove(s)
 		}
-		if _, err := n.conn.do("DEL", probeKey); err != nil {
+		if _, err := n.conn.Do("DEL", client.ProbeKey); err != nil {
 			return err
 		}
-		err := n.conn.ensure(append([]string{"CLUSTER", "DELSLOTS"}, slotWords(&drop)...), func() (bool, error) {
+		err := n.conn.Ensure(append([]string{"CLUSTER", "DELSLOTS"}, slotWords(&drop)...), func() (bool, error) {
 			err := n.refresh()
 			return n.Slots == keep[i], err
 		})
@@ -257,7 +258,7 @@ func (v *view) assign(plan migration.Placement) error {
 			return err
 		}
 		// A node that was in a cluster before has an epoch already; the nodes sort that out among themselves.
-		if _, err := n.conn.exchange(patience, [][]string{{"CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i + 1)}}); err != nil {
+		if _, err := n.conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i + 1)}}); err != nil {
 			return err
 		}
 	}
@@ -267,10 +268,10 @@ func (v *view) assign(plan migration.Placement) error {
 // undo takes everything from nodes that had nothing before this run gave them slots. Others may be in use.
 func (v *view) undo() error {
 	return v.each(v.filter(func(n *node) bool { return n.claimed }), func(n *node) error {
-		return n.conn.retry(func() error { // DEL gets CLUSTERDOWN for good once the node has dropped slots.
-			replies, err := n.conn.send(patience, encodeCommands([]string{"DEL", probeKey}, []string{"CLUSTER", "RESET", "HARD"}), 2)
-			if err == nil && isTemporaryReply(replies[1].Str) {
-				err = explain(n.addr, replies[1].Str)
+		return n.conn.Retry(func() error { // DEL gets CLUSTERDOWN for good once the node has dropped slots.
+			replies, err := n.conn.Send(client.Timeout, client.EncodeCommands([]string{"DEL", client.ProbeKey}, []string{"CLUSTER", "RESET", "HARD"}), 2)
+			if err == nil && client.IsTemporaryReply(replies[1].Str) {
+				err = n.conn.Refused(replies[1].Str)
 			}
 			return err
 		})
@@ -290,6 +291,6 @@ func (v *view) follow(plan migration.Placement) error {
 }
 
 func (n *node) replicate(primary string) error {
-	_, err := n.conn.all([]string{"CLUSTER", "REPLICATE", primary})
+	_, err := n.conn.All([]string{"CLUSTER", "REPLICATE", primary})
 	return err
 }

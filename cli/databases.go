@@ -7,29 +7,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/admin/client"
 )
-
-// A node's connection stays in database 0. Only inDatabase selects another one.
-
-// parseKeyspace returns the number of keys in each database that INFO lists, besides database 0.
-func parseKeyspace(info string) map[int]int {
-	out := map[int]int{}
-	for line := range strings.Lines(info) {
-		var db, keys int
-		if !strings.HasPrefix(line, "db") {
-			continue
-		}
-		if _, err := fmt.Sscanf(line, "db%d:keys=%d", &db, &keys); err == nil && db > 0 && keys > 0 {
-			out[db] = keys
-		}
-	}
-	return out
-}
 
 // usedDatabases returns 0 and the other databases in which the node has keys now.
 func (n *node) usedDatabases() ([]int, error) {
-	info, err := n.conn.text("INFO", "keyspace")
-	if strings.HasPrefix(errorReply(err), "NOPERM") { // a node with one database needs no INFO
+	info, err := n.conn.Text("INFO", "keyspace")
+	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") { // a node with one database needs no INFO
 		if has, failed := n.hasDatabase(1); failed == nil && !has {
 			return []int{0}, nil
 		}
@@ -37,13 +22,13 @@ func (n *node) usedDatabases() ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append([]int{0}, slices.Sorted(maps.Keys(parseKeyspace(info)))...), nil
+	return append([]int{0}, slices.Sorted(maps.Keys(client.ParseKeyspace(info)))...), nil
 }
 
 // hasDatabase reports whether a database can be selected on the node.
 func (n *node) hasDatabase(db int) (bool, error) {
 	err := n.inDatabase(db, func() error { return nil })
-	if text := errorReply(err); strings.Contains(text, "out of range") || strings.Contains(text, "not allowed in cluster mode") {
+	if text := client.ErrorReply(err); strings.Contains(text, "out of range") || strings.Contains(text, "not allowed in cluster mode") {
 		return false, nil
 	}
 	return err == nil, err
@@ -67,12 +52,12 @@ func (n *node) inDatabase(db int, f func() error) error {
 	if db == 0 {
 		return f()
 	}
-	if _, err := n.conn.all([]string{"SELECT", strconv.Itoa(db)}); err != nil {
+	if _, err := n.conn.All([]string{"SELECT", strconv.Itoa(db)}); err != nil {
 		return err
 	}
 	err := f()
-	if _, failed := n.conn.do("SELECT", "0"); failed != nil {
-		n.conn.close() // later commands would run in the wrong database
+	if _, failed := n.conn.Do("SELECT", "0"); failed != nil {
+		n.conn.Close() // later commands would run in the wrong database
 		err = errors.Join(err, failed)
 	}
 	return err

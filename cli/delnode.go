@@ -66,7 +66,7 @@ func runDelNode(s *session) (any, error) {
 		return nil, err
 	}
 	if n.conn != nil {
-		n.conn.close()
+		n.conn.Close()
 	}
 	v.nodes = v.filter(func(other *node) bool { return other != n })
 	if err := v.settle(s); err != nil {
@@ -136,8 +136,8 @@ func (v *view) adopt(orphans []*node) error {
 // as for a minute the others refuse the one that they were told to forget, and it may come back before.
 func (v *view) forget(n *node) error {
 	if n.conn != nil {
-		err := n.conn.ensure([]string{"CLUSTER", "RESET", "HARD"}, func() (bool, error) {
-			id, err := n.conn.text("CLUSTER", "MYID")
+		err := n.conn.Ensure([]string{"CLUSTER", "RESET", "HARD"}, func() (bool, error) {
+			id, err := n.conn.Text("CLUSTER", "MYID")
 			return id != n.ID, err
 		})
 		if err != nil {
@@ -148,7 +148,7 @@ func (v *view) forget(n *node) error {
 		if other == n {
 			return nil
 		}
-		_, err := other.conn.do("CLUSTER", "FORGET", n.ID)
+		_, err := other.conn.Do("CLUSTER", "FORGET", n.ID)
 		if err != nil && strings.Contains(err.Error(), "Unknown node") {
 			return nil // it has heard of it already
 		}

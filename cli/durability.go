@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"clusternode/internal/admin/client"
 )
 
 func (n *node) replicationInfo() string { return n.infoSection("replication") }
 
 // outOfSync reports whether a node of a synchronous shard is not a member of its in-sync set.
-func outOfSync(info string) bool { return infoField(info, "in_sync_member") == "0" }
+func outOfSync(info string) bool { return client.InfoField(info, "in_sync_member") == "0" }
 
 // durabilityReport describes a shard with synchronous replication in JSON.
 type durabilityReport struct {
@@ -28,9 +30,9 @@ func (v *view) durability() (shards []durabilityReport) {
 			continue
 		}
 		info := n.replicationInfo()
-		if mode := infoField(info, "cluster_durability"); mode != "" {
-			ids := strings.FieldsFunc(infoField(info, "in_sync_replica_ids"), func(r rune) bool { return r == ',' })
-			shards = append(shards, durabilityReport{n.ID, mode, ids, InfoNumber(info, "commit_lag_bytes"), infoField(info, "in_sync_waiting_for")})
+		if mode := client.InfoField(info, "cluster_durability"); mode != "" {
+			ids := strings.FieldsFunc(client.InfoField(info, "in_sync_replica_ids"), func(r rune) bool { return r == ',' })
+			shards = append(shards, durabilityReport{n.ID, mode, ids, client.InfoNumber(info, "commit_lag_bytes"), client.InfoField(info, "in_sync_waiting_for")})
 		}
 	}
 	return shards
@@ -75,10 +77,10 @@ func (s *session) setDurability(v *view) error {
 		if n.setting("cluster-durability") == s.o.durability {
 			continue
 		}
-		if _, err := n.conn.do("CONFIG", "SET", "cluster-durability", s.o.durability); err != nil {
+		if _, err := n.conn.Do("CONFIG", "SET", "cluster-durability", s.o.durability); err != nil {
 			return fmt.Errorf("cannot set cluster-durability, which needs a current release of clusternode on every node: %w", err)
 		}
-		if _, err := n.conn.do("CONFIG", "REWRITE"); err != nil {
+		if _, err := n.conn.Do("CONFIG", "REWRITE"); err != nil {
 			unsaved = append(unsaved, n.addr)
 		}
 	}
@@ -91,7 +93,7 @@ func (s *session) setDurability(v *view) error {
 
 // setting is the value of a directive, or "" if the node does not tell.
 func (n *node) setting(name string) string {
-	if v, err := n.conn.do("CONFIG", "GET", name); err == nil && len(v.Elems) == 2 {
+	if v, err := n.conn.Do("CONFIG", "GET", name); err == nil && len(v.Elems) == 2 {
 		return v.Elems[1].Str
 	}
 	return ""
@@ -102,18 +104,18 @@ func (s *session) withoutMinimum(nodes []*node, f func() error) (err error) {
 	const name = "cluster-min-in-sync-replicas"
 	for _, n := range nodes {
 		if value := n.setting(name); value != "" && value != "0" {
-			if err := s.settings.record(n.conn, n.conn.runID, settingChange{name, value, "0"}); err != nil {
+			if err := s.settings.record(n.conn, n.conn.RunID, settingChange{name, value, "0"}); err != nil {
 				s.out.warning(err.Error())
 			}
-			if _, err := n.conn.do("CONFIG", "SET", name, "0"); err != nil {
+			if _, err := n.conn.Do("CONFIG", "SET", name, "0"); err != nil {
 				return err
 			}
 			defer func() {
-				if _, failed := n.conn.do("CONFIG", "SET", name, value); failed != nil {
+				if _, failed := n.conn.Do("CONFIG", "SET", name, value); failed != nil {
 					err = errors.Join(err, fmt.Errorf("cannot restore a setting; run CONFIG SET %s %s on %s: %w", name, value, n.addr, failed))
 					return
 				}
-				s.settings.forget(n.conn.runID, name)
+				s.settings.forget(n.conn.RunID, name)
 			}()
 		}
 	}
@@ -124,7 +126,7 @@ func (s *session) withoutMinimum(nodes []*node, f func() error) (err error) {
 func (v *view) awaitInSync(s *session) error {
 	return s.await(settleLimit, func() error {
 		return v.each(v.alive(), func(n *node) error {
-			if info := n.replicationInfo(); outOfSync(info) || infoField(info, "cluster_durability") == "starting" {
+			if info := n.replicationInfo(); outOfSync(info) || client.InfoField(info, "cluster_durability") == "starting" {
 				return fmt.Errorf("%s is not in the in-sync set of its shard yet. For details, run:%s", n.addr, v.command("check"))
 			}
 			return nil

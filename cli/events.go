@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/overview"
 	"clusternode/resp"
 )
@@ -73,18 +74,18 @@ func (v *view) readEvents() (*eventLog, map[*node]error) {
 		_ = v.each(batch, func(n *node) error { // errors are in errs
 			i := slices.Index(batch, n)
 			if errs[i] = n.err; n.err == nil {
-				replies[i], errs[i] = n.conn.do(log.command(n.ID)...)
+				replies[i], errs[i] = n.conn.Do(log.command(n.ID)...)
 			}
 			return nil
 		})
 		for i, n := range batch {
 			switch {
-			case strings.HasPrefix(strings.ToLower(errorReply(errs[i])), "err unknown subcommand"):
+			case strings.HasPrefix(strings.ToLower(client.ErrorReply(errs[i])), "err unknown subcommand"):
 				failures[n] = errNoEvents
 			case errs[i] != nil:
 				failures[n] = errs[i]
 			case replies[i].Type != '*':
-				failures[n] = &replyError{n.addr, "the reply to CLUSTER EVENTS is not a list"}
+				failures[n] = &client.ReplyError{Addr: n.addr, Text: "the reply to CLUSTER EVENTS is not a list"}
 			default:
 				log.add(n.ID, replies[i])
 			}
@@ -100,7 +101,7 @@ func eventNotes(nodes []*node, failures map[*node]error) []string {
 	addrs := map[string][]string{}
 	for _, n := range nodes {
 		err := failures[n]
-		reason := errorReply(err)
+		reason := client.ErrorReply(err)
 		if errors.Is(err, errNoEvents) {
 			reason = err.Error()
 		}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"clusternode/internal/admin/client"
 )
 
 // attemptLasts is a moment longer than a node tries to take over.
@@ -46,7 +48,7 @@ func runFailover(s *session) (any, error) {
 	case s.o.takeover:
 		command = append(command, "TAKEOVER")
 	default:
-		if p, err := v.find(n.Primary); err == nil && p.conn == nil && !v.seenAlive(p) && errorReply(p.err) == "" {
+		if p, err := v.find(n.Primary); err == nil && p.conn == nil && !v.seenAlive(p) && client.ErrorReply(p.err) == "" {
 			return nil, fmt.Errorf("a manual failover needs the primary: %w\n%s", p.err, v.failoverAdvice(n))
 		}
 		// A replica that is still being filled would give up after some seconds, and say so in its log only.
@@ -62,7 +64,7 @@ func runFailover(s *session) (any, error) {
 			return err
 		}
 		if time.Since(begun) > attemptLasts {
-			if _, err := n.conn.do(command...); err != nil {
+			if _, err := n.conn.Do(command...); err != nil {
 				return err
 			}
 			begun = time.Now()
@@ -89,7 +91,7 @@ func runFailover(s *session) (any, error) {
 
 // follows says why a replica does not receive what its primary writes.
 func (n *node) follows() error {
-	info, err := n.conn.text("INFO", "replication")
+	info, err := n.conn.Text("INFO", "replication")
 	if err == nil && !strings.Contains(info, "master_link_status:up") {
 		err = fmt.Errorf("%s is not in sync with its primary: wait until INFO replication shows master_link_status:up, or use --force if the primary is down", n.addr)
 	}
@@ -100,7 +102,7 @@ func (n *node) follows() error {
 // named and no other.
 func (s *session) nextPrimary(addr string) (*view, *node, error) {
 	v, err := s.look(addr)
-	if errors.As(err, new(*usageError)) || errorReply(err) != "" {
+	if errors.As(err, new(*usageError)) || client.ErrorReply(err) != "" {
 		return nil, nil, err
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"clusternode/internal/admin/client"
 	"clusternode/resp"
 )
 
@@ -43,7 +44,7 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 		c.Close()
 		return 0, syscall.EPIPE
 	}
-	_, err := c.TCPConn.Write(encodeCommands(batch...))
+	_, err := c.TCPConn.Write(client.EncodeCommands(batch...))
 	return len(p), err
 }
 
@@ -85,7 +86,7 @@ func oncePerKind(f fault) fault {
 				kind += args[3]
 			}
 		case "RESTORE":
-			kind += fmt.Sprint(strings.HasPrefix(args[1], probeKey))
+			kind += fmt.Sprint(strings.HasPrefix(args[1], client.ProbeKey))
 		}
 		if _, again := seen.LoadOrStore(kind, true); again || args[0] == "ping" || strings.HasSuffix(kind, "ACK") {
 			return batch
@@ -121,7 +122,7 @@ func runFaulty(t *testing.T, f fault, std Streams, args ...string) ran {
 	t.Helper()
 	ctx := t.Context()
 	if f != nil {
-		ctx = context.WithValue(ctx, wrapSocketKey{}, func(nc net.Conn) net.Conn { return &faultyConn{TCPConn: nc.(*net.TCPConn), fault: f} })
+		ctx = context.WithValue(ctx, client.WrapSocketKey{}, func(nc net.Conn) net.Conn { return &faultyConn{TCPConn: nc.(*net.TCPConn), fault: f} })
 	}
 	var out, err bytes.Buffer
 	if std.Err = &err; std.Out == nil {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -135,7 +136,7 @@ func (r *repair) appoint() error {
 	for _, loser := range r.losers {
 		for slot := range r.slots.All() {
 			word := strconv.Itoa(int(slot))
-			err := loser.conn.retryLost(func() error {
+			err := loser.conn.RetryLost(func() error {
 				return loser.transaction([]string{"CLUSTER", "DELSLOTS", word}, []string{"CLUSTER", "SETSLOT", word, "NODE", r.owner.ID},
 					[]string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.owner.ID})
 			})
@@ -145,10 +146,10 @@ func (r *repair) appoint() error {
 		}
 	}
 	// All others believe who has the greatest epoch. The owner itself needs it first: it would give the slots back to a node that is gone.
-	if _, err := r.owner.conn.do("CLUSTER", "BUMPEPOCH"); err != nil || !r.claims {
+	if _, err := r.owner.conn.Do("CLUSTER", "BUMPEPOCH"); err != nil || !r.claims {
 		return err
 	}
-	return r.owner.conn.retryLost(func() error { return r.owner.claim(&r.slots) })
+	return r.owner.conn.RetryLost(func() error { return r.owner.claim(&r.slots) })
 }
 
 // claim makes a node the owner of slots. It may believe that a node has them which is gone: then they are busy until it deletes them, and would
@@ -174,13 +175,13 @@ func (n *node) claim(set *slots.Set) error {
 
 // transaction runs commands between MULTI and EXEC; an error of any of them is an error.
 func (n *node) transaction(commands ...[]string) error {
-	replies, err := n.conn.all(slices.Concat([][]string{{"MULTI"}}, commands, [][]string{{"EXEC"}})...)
+	replies, err := n.conn.All(slices.Concat([][]string{{"MULTI"}}, commands, [][]string{{"EXEC"}})...)
 	if err != nil {
 		return err
 	}
 	for _, v := range replies[len(replies)-1].Elems {
 		if v.IsError() {
-			return explain(n.addr, v.Str)
+			return n.conn.Refused(v.Str)
 		}
 	}
 	return nil
@@ -195,17 +196,17 @@ func (m *mover) unite(r *repair, slot slots.Slot) error {
 		}
 	}
 	if len(r.gather) > 0 || slices.Contains(r.marked, r.owner) {
-		if _, err := r.owner.conn.all(setSlots(one, "STABLE")...); err != nil {
+		if _, err := r.owner.conn.All(setSlots(one, "STABLE")...); err != nil {
 			return err
 		}
 	}
 	for _, n := range r.gather {
 		// Only an importer works with keys of a slot that is not its own.
 		// One that kept keys of other databases has this state already, and refuses NODE.
-		if _, err := n.conn.all(setSlots(one, "NODE", r.owner.ID)...); err != nil && !strings.Contains(errorReply(err), "still hold keys") {
+		if _, err := n.conn.All(setSlots(one, "NODE", r.owner.ID)...); err != nil && !strings.Contains(client.ErrorReply(err), "still hold keys") {
 			return err
 		}
-		if _, err := n.conn.all(setSlots(one, "IMPORTING", r.owner.ID)...); err != nil {
+		if _, err := n.conn.All(setSlots(one, "IMPORTING", r.owner.ID)...); err != nil {
 			return err
 		}
 		if err := m.keys(n, r.owner, slot); err != nil {
@@ -216,7 +217,7 @@ func (m *mover) unite(r *repair, slot slots.Slot) error {
 		if n == r.owner {
 			continue
 		}
-		if _, err := n.conn.all(setSlots(one, "STABLE")...); err != nil {
+		if _, err := n.conn.All(setSlots(one, "STABLE")...); err != nil {
 			return err
 		}
 	}

@@ -1,12 +1,13 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+
+	"clusternode/internal/admin/client"
 )
 
 // Function libraries are replicated only within a shard, so each primary needs its own copy.
@@ -14,19 +15,10 @@ import (
 // librarySet maps the names of function libraries to their code.
 type librarySet map[string]string
 
-// errorReply returns the text of an error reply, or "" if err is something else.
-func errorReply(err error) string {
-	var reply *replyError
-	if errors.As(err, &reply) {
-		return reply.text
-	}
-	return ""
-}
-
 // libraries returns the node's function libraries. A server without FUNCTION has none.
 func (n *node) libraries() (librarySet, error) {
-	list, err := n.conn.do("FUNCTION", "LIST", "WITHCODE")
-	if err != nil && !strings.HasPrefix(errorReply(err), "ERR unknown command") {
+	list, err := n.conn.Do("FUNCTION", "LIST", "WITHCODE")
+	if err != nil && !strings.HasPrefix(client.ErrorReply(err), "ERR unknown command") {
 		return nil, err
 	}
 	set := librarySet{}
@@ -59,7 +51,7 @@ func (v *view) libraries() (map[*node]librarySet, error) {
 // libraryProblems reports each library that is not the same on all primaries.
 func (s *session) libraryProblems(v *view) []problem {
 	sets, err := v.libraries()
-	if strings.HasPrefix(errorReply(err), "NOPERM") {
+	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
 		s.out.sayf("The function libraries of some primaries were not compared: this user may not run FUNCTION LIST.")
 	} else if err != nil {
 		s.out.sayf("The function libraries of some primaries were not compared: %v", err)
@@ -129,7 +121,7 @@ func (s *session) copyFunctions(v *view, to *node) error {
 	}
 	// Unlike a FUNCTION DUMP payload, source code does not depend on the RDB version.
 	for _, name := range slices.Sorted(maps.Keys(sets[from])) {
-		if _, err := to.conn.do("FUNCTION", "LOAD", "REPLACE", sets[from][name]); err != nil {
+		if _, err := to.conn.Do("FUNCTION", "LOAD", "REPLACE", sets[from][name]); err != nil {
 			return fmt.Errorf("the node was not added, because function library %q of %s could not be copied: %w", name, from.addr, err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/health"
 )
 
@@ -43,7 +44,7 @@ func (s *session) diagnose(v *view) (problems, warnings []problem) {
 		time.Sleep(lookAgainEvery)
 		_ = v.each(v.alive(), func(n *node) error {
 			if err := n.refresh(); err != nil {
-				n.conn.close()
+				n.conn.Close()
 				n.conn, n.err = nil, err
 			}
 			return nil
@@ -55,16 +56,16 @@ func (s *session) diagnose(v *view) (problems, warnings []problem) {
 
 // askWithoutData queries a replica again that has refused DBSIZE. It may only be in a full resynchronization.
 func (s *session) askWithoutData(n *node) error {
-	if reply := errorReply(n.err); !n.replica() || !strings.HasPrefix(reply, "LOADING") && !strings.HasPrefix(reply, "MASTERDOWN") {
+	if reply := client.ErrorReply(n.err); !n.replica() || !strings.HasPrefix(reply, "LOADING") && !strings.HasPrefix(reply, "MASTERDOWN") {
 		return nil
 	}
-	c, err := dial(s.ctx, n.addr, s.o.who)
+	c, err := client.Dial(s.ctx, n.addr, s.o.who)
 	if err != nil {
 		return err
 	}
 	asked := node{addr: n.addr, conn: c, dataless: true}
 	if err := asked.refresh(); err != nil || asked.ID != n.ID {
-		c.close()
+		c.Close()
 		return err
 	}
 	*n = asked
@@ -76,7 +77,7 @@ func (v *view) moves() string {
 	var shards []string
 	for _, n := range v.primaries() {
 		if !n.Slots.Empty() || len(n.Importing) > 0 {
-			migrates := infoPart(infoField(n.infoSection("commandstats"), "cmdstat_migrate"), "calls")
+			migrates := client.InfoPart(client.InfoField(n.infoSection("commandstats"), "cmdstat_migrate"), "calls")
 			shards = append(shards, fmt.Sprint(n.Slots.String(), n.Migrating, n.Importing, migrates))
 		}
 	}
@@ -137,11 +138,11 @@ func (v *view) healthOf(n *node, reports []nodeHealth) (h nodeHealth) {
 	f := health.FromInfo(h.info)
 	if n.info == nil { // the monitor's user need not have CONFIG GET
 		h.settings = n.settings(slices.Concat(health.ClusterSettings, health.ShardSettings))
-		if state, err := n.conn.text("CLUSTER", "INFO"); err == nil && infoField(state, "cluster_state") == "fail" {
+		if state, err := n.conn.Text("CLUSTER", "INFO"); err == nil && client.InfoField(state, "cluster_state") == "fail" {
 			f.Down = "it does not reach a majority of the primaries, or slots are not covered"
 		}
 	}
-	if good, err := strconv.Atoi(infoField(h.info, "min_slaves_good_slaves")); err == nil { // only with a minimum
+	if good, err := strconv.Atoi(client.InfoField(h.info, "min_slaves_good_slaves")); err == nil { // only with a minimum
 		least, _ := strconv.Atoi(h.settings["min-replicas-to-write"]) // 0 if it is unknown
 		f.TooFewReplicas = good < max(least, 1)
 	}
@@ -158,7 +159,7 @@ func (v *view) healthOf(n *node, reports []nodeHealth) (h nodeHealth) {
 // settings returns those of the directives that the node tells.
 func (n *node) settings(names []string) map[string]string {
 	values := map[string]string{}
-	reply, _ := n.conn.do(append([]string{"CONFIG", "GET"}, names...)...) // CONFIG may be forbidden or renamed
+	reply, _ := n.conn.Do(append([]string{"CONFIG", "GET"}, names...)...) // CONFIG may be forbidden or renamed
 	for i := 0; i+1 < len(reply.Elems); i += 2 {
 		values[reply.Elems[i].Str] = reply.Elems[i+1].Str
 	}
@@ -204,7 +205,7 @@ func (v *view) describeFinding(f health.Finding, nodes ...*node) problem {
 
 // refusal explains an error reply that keeps a node from being queried. It reports false for other errors.
 func (v *view) refusal(n *node) (problem, bool) {
-	facts, known := health.FromReply(errorReply(n.err))
+	facts, known := health.FromReply(client.ErrorReply(n.err))
 	if !known {
 		return problem{}, false
 	}

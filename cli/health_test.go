@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/health"
 	"clusternode/internal/testing/testserver"
 )
@@ -133,9 +134,9 @@ func TestNodeThatIsCutOffFromTheBus(t *testing.T) {
 
 func TestOrphansGoToPrimariesWithSlots(t *testing.T) {
 	m := newMockCluster(t)
-	c, err := dial(t.Context(), m.addrs[0], credentials{})
+	c, err := client.Dial(t.Context(), m.addrs[0], client.Credentials{})
 	require.NoError(t, err)
-	defer c.close()
+	defer c.Close()
 	primary, first, second := member(t, "a", "0-16383"), member(t, "b", ""), member(t, "c", "")
 	v := agree(primary, first, second)
 	first.conn, second.conn = c, c

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -56,7 +57,7 @@ func runImport(s *session) (any, error) {
 	if err != nil {
 		return nil, explainSource(err)
 	}
-	defer source.conn.close()
+	defer source.conn.Close()
 	v, err := s.lookServed()
 	if err != nil {
 		return nil, err
@@ -112,12 +113,12 @@ func (s *session) importSource() (n *node, sizes map[int]int, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := dial(s.ctx, addr, s.o.fromWho)
+	c, err := client.Dial(s.ctx, addr, s.o.fromWho)
 	if err != nil {
 		return nil, nil, err
 	}
 	n = &node{addr: addr, conn: c}
-	info, err := c.text("INFO")
+	info, err := c.Text("INFO")
 	switch {
 	case err != nil:
 	case strings.Contains(info, "cluster_enabled:1"):
@@ -126,12 +127,12 @@ func (s *session) importSource() (n *node, sizes map[int]int, err error) {
 		err = fmt.Errorf("%s is a replica: specify its primary with --from", addr)
 	}
 	if err != nil {
-		c.close()
+		c.Close()
 		return nil, nil, err
 	}
-	c.endure()
-	_, _ = fmt.Sscanf(infoField(info, "db0"), "keys=%d", &n.keys) // an empty database is not listed
-	return n, parseKeyspace(info), nil
+	c.Endure()
+	_, _ = fmt.Sscanf(client.InfoField(info, "db0"), "keys=%d", &n.keys) // an empty database is not listed
+	return n, client.ParseKeyspace(info), nil
 }
 
 func (im *importer) all() error {
@@ -142,7 +143,7 @@ func (im *importer) all() error {
 		if cursor == "" {
 			cursor = "0"
 		}
-		v, err := im.source.conn.do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
+		v, err := im.source.conn.Do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
 		if err != nil {
 			return err
 		}
@@ -210,14 +211,14 @@ func (im *importer) send(to *node) error {
 func (im *importer) copyNew(to *node, keys []resp.Value) error {
 	names := elementTexts(resp.Value{Elems: keys})
 	existing, err := to.existing(names)
-	if err != nil && !isForbidden(errorReply(err)) {
+	if err != nil && !isForbidden(client.ErrorReply(err)) {
 		return err
 	}
 	if err != nil || len(existing) > 0 {
 		return im.sendKeys(im.source, to, keys, false)
 	}
 	sent := false
-	return im.source.conn.retry(func() error {
+	return im.source.conn.Retry(func() error {
 		if sent {
 			if existing, err = to.existing(names); err != nil {
 				return err

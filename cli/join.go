@@ -34,15 +34,15 @@ func (s *session) await(limit time.Duration, missing func() error) error {
 // the other node.
 func (n *node) reachedAt(from *node) (host, port string) {
 	host, port, _ = net.SplitHostPort(n.addr)
-	if n.conn != nil && n.conn.nc != nil {
-		host = hostOf(n.conn.nc.RemoteAddr())
+	if n.conn != nil && n.conn.Socket != nil {
+		host = hostOf(n.conn.Socket.RemoteAddr())
 	}
 	// cluster-announce-ip may be a hostname, which CLUSTER MEET does not accept.
 	if len(n.peers) > 1 && net.ParseIP(n.Host) != nil && (isLocal(host) || !isLocal(n.Host)) {
 		host, port = n.Host, strconv.Itoa(n.Port)
 	}
-	if isLocal(host) && from.conn != nil && !isLocal(hostOf(from.conn.nc.RemoteAddr())) {
-		host = hostOf(from.conn.nc.LocalAddr())
+	if isLocal(host) && from.conn != nil && !isLocal(hostOf(from.conn.Socket.RemoteAddr())) {
+		host = hostOf(from.conn.Socket.LocalAddr())
 	}
 	return host, port
 }
@@ -82,7 +82,7 @@ func (v *view) introduce(nodes []*node) error {
 			if other == n {
 				return nil
 			}
-			_, err := other.conn.do(n.meetCommand(other)...)
+			_, err := other.conn.Do(n.meetCommand(other)...)
 			return err
 		})
 		if err != nil {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
 )
 
 // wired is a connection between two addresses.
@@ -19,7 +21,7 @@ func (w wired) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(w.rem
 // TestReachedAt: no node is told to look for another one at an address that means itself, or a node of an earlier life.
 func TestReachedAt(t *testing.T) {
 	at := func(local, remote, says string, peers int) *node {
-		return &node{line: line{Host: says, Port: 7000}, addr: "typed:7000", conn: &conn{nc: wired{local: local, remote: remote}}, peers: make([]line, peers)}
+		return &node{line: line{Host: says, Port: 7000}, addr: "typed:7000", conn: &client.Conn{Socket: wired{local: local, remote: remote}}, peers: make([]line, peers)}
 	}
 	far := at("10.0.0.1", "10.0.0.2", "10.0.0.2", 3)
 	near := at("127.0.0.1", "127.0.0.1", "", 1)

@@ -22,7 +22,7 @@ func (n *node) keysBySlot(set *slots.Set) (map[slots.Slot]int, error) {
 	for _, db := range dbs {
 		var replies []resp.Value
 		err := n.inDatabase(db, func() (err error) {
-			replies, err = n.conn.all(commands...)
+			replies, err = n.conn.All(commands...)
 			return err
 		})
 		if err != nil {

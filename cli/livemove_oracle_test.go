@@ -19,6 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -228,7 +229,7 @@ func loadMoveLibrary(t *testing.T, seed *testserver.Server) {
 
 func serverInfo(s *testserver.Server, field string) string {
 	info, _ := s.Do("INFO") // The field is empty after an error.
-	return infoField(info.Str, field)
+	return client.InfoField(info.Str, field)
 }
 
 // steadyTimeout is a cluster-node-timeout at which a busy machine causes no failover.
@@ -259,7 +260,7 @@ func crashPrimary(t *testing.T, servers []*testserver.Server) []*testserver.Serv
 				return true
 			}
 			state, _ := s.Do("CLUSTER", "INFO") // The field is empty after an error.
-			return infoField(state.Str, "cluster_slots_ok") != "16384" || infoField(state.Str, "cluster_state") != "ok"
+			return client.InfoField(state.Str, "cluster_slots_ok") != "16384" || client.InfoField(state.Str, "cluster_state") != "ok"
 		})
 	}, movePatience, pollEvery)
 	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", steadyTimeout)

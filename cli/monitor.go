@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/health"
 	"clusternode/internal/overview"
 )
@@ -199,12 +200,12 @@ func (m *monitor) dialAddress(p *polled) string {
 
 // connect opens a connection that ends with ctx. Its first command must be loginCommand, even without a password: otherwise
 // the node's client certificate could stand for a user with other permissions.
-func connect(ctx context.Context, addr string, secure *tls.Config) (c *conn, disconnect func(), err error) {
-	if c, err = dial(ctx, addr, credentials{tls: secure}); err != nil {
+func connect(ctx context.Context, addr string, secure *tls.Config) (c *client.Conn, disconnect func(), err error) {
+	if c, err = client.Dial(ctx, addr, client.Credentials{TLS: secure}); err != nil {
 		return nil, nil, err
 	}
-	stop := context.AfterFunc(ctx, c.close)
-	return c, func() { stop(); c.close() }, nil
+	stop := context.AfterFunc(ctx, c.Close)
+	return c, func() { stop(); c.Close() }, nil
 }
 
 // loginCommand authenticates and names a connection. Unlike CLIENT SETNAME, it needs no permission.

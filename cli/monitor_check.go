@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/health"
 	"clusternode/internal/overview"
 )
@@ -27,9 +28,9 @@ type polledView struct {
 
 func (m *monitor) view(now time.Time) *polledView {
 	_, secure := m.source.Entry()
-	o := options{who: credentials{pass: m.source.Password}, tls: tlsOptions{on: secure != nil}}
+	o := options{who: client.Credentials{Password: m.source.Password}, tls: tlsOptions{on: secure != nil}}
 	if m.source.User != "default" {
-		o.who.user = m.source.User
+		o.who.User = m.source.User
 	}
 	v := &polledView{view{flags: connectionFlags(o, func(string) string { return "" })}, map[*node]*polled{}}
 	if refusesUser(m.entry.err) { // the list of nodes is no longer this user's to see
@@ -43,16 +44,16 @@ func (m *monitor) view(now time.Time) *polledView {
 		n := &node{line: *p.listed, addr: m.addressOf(p), err: p.err}
 		switch {
 		case m.current(p, now):
-			n.line, n.conn, n.info, n.fingerprint = p.last.own, &conn{}, &p.last.info, p.last.fingerprint
+			n.line, n.conn, n.info, n.fingerprint = p.last.own, &client.Conn{}, &p.last.info, p.last.fingerprint
 			n.readInfo(p.last.info)
-			n.offset = InfoNumber(p.last.info, "slave_repl_offset")
+			n.offset = client.InfoNumber(p.last.info, "slave_repl_offset")
 			for _, id := range p.last.doubted {
 				doubted[id] = true
 			}
 		case refusesUser(p.err) && m.entry.last != nil && p.listed.Linked && !p.listed.has("fail"):
-			n.err, n.conn, n.info, n.fingerprint = nil, &conn{}, new(""), m.entry.last.fingerprint // that is no fault of the cluster
+			n.err, n.conn, n.info, n.fingerprint = nil, &client.Conn{}, new(""), m.entry.last.fingerprint // that is no fault of the cluster
 		case p.err == nil && (p.last != nil || now.Sub(p.since) >= monitorEvery):
-			n.err = unreachable(n.addr, context.DeadlineExceeded)
+			n.err = client.Unreachable(n.addr, context.DeadlineExceeded)
 		}
 		v.nodes, v.polled[n] = append(v.nodes, n), p
 	}

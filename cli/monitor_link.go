@@ -3,12 +3,12 @@ package cli
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/overview"
 	"clusternode/internal/safetext"
 	"clusternode/resp"
@@ -28,7 +28,7 @@ type pollLink struct {
 
 	asking bool // a goroutine runs read, and owns the fields below
 
-	conn       *conn // nil: not connected
+	conn       *client.Conn // nil: not connected
 	disconnect func()
 	noCalls    bool // this connection's node does not know WITHCALLS
 }
@@ -37,11 +37,11 @@ type pollLink struct {
 func (l *pollLink) read(q question) *reading {
 	reused, began := l.conn != nil, time.Now()
 	r, err := l.exchange(q)
-	if err != nil && reused && errorReply(err) == "" && time.Since(began) < patience {
+	if err != nil && reused && client.ErrorReply(err) == "" && time.Since(began) < client.Timeout {
 		r, err = l.exchange(q)
 	}
 	if err != nil {
-		return &reading{at: time.Now(), err: withoutOptions(err)}
+		return &reading{at: time.Now(), err: err}
 	}
 	return r
 }
@@ -49,7 +49,7 @@ func (l *pollLink) read(q question) *reading {
 // exchange authenticates in every poll, because a connection keeps its user after a password has changed.
 func (l *pollLink) exchange(q question) (r *reading, err error) {
 	_, secure := l.source.Entry()
-	if l.conn != nil && (l.conn.addr != q.addr || l.conn.secure != (secure != nil)) {
+	if l.conn != nil && (l.conn.Addr != q.addr || l.conn.Secure != (secure != nil)) {
 		l.close()
 	}
 	if q.addr == "" {
@@ -60,11 +60,11 @@ func (l *pollLink) exchange(q question) (r *reading, err error) {
 			return nil, err
 		}
 		// Alone, so that the error of a node that closes the connection, as at maxclients, is not lost.
-		if _, err = l.conn.do(loginCommand(l.source)...); err != nil {
+		if _, err = l.conn.Do(loginCommand(l.source)...); err != nil {
 			l.close()
 			return nil, err
 		}
-		l.conn.in = bufio.NewReaderSize(l.conn.nc, pollBuffer)
+		l.conn.In = bufio.NewReaderSize(l.conn.Socket, pollBuffer)
 	}
 	if r, err = l.ask(q); err != nil {
 		l.close()
@@ -74,12 +74,12 @@ func (l *pollLink) exchange(q question) (r *reading, err error) {
 
 func (l *pollLink) ask(q question) (*reading, error) {
 	auth := []string{"AUTH", l.source.User, l.source.Password}
-	replies, err := l.conn.exchange(patience, append([][]string{auth}, q.commands...))
+	replies, err := l.conn.Exchange(client.Timeout, append([][]string{auth}, q.commands...))
 	switch {
 	case err != nil:
 		return nil, err
 	case replies[0].IsError(): // the other commands may have run as the earlier user
-		return nil, &replyError{q.addr, replies[0].Str}
+		return nil, &client.ReplyError{Addr: q.addr, Text: replies[0].Str}
 	case q.slots:
 		return l.askSlots()
 	}
@@ -93,21 +93,21 @@ func (l *pollLink) askSlots() (*reading, error) {
 		command = append(command, "WITHCALLS")
 	}
 	w.Strings(command)
-	if _, err := l.conn.send(patience, w.Buf, 0); err != nil {
+	if _, err := l.conn.Send(client.Timeout, w.Buf, 0); err != nil {
 		return nil, err
 	}
 	r := &reading{at: time.Now(), errors: map[probe]string{probeSlots: ""}}
-	first, err := l.conn.in.Peek(1)
+	first, err := l.conn.In.Peek(1)
 	if err == nil && first[0] == '-' {
 		var reply resp.Value
-		reply, err = resp.ReadValue(l.conn.in, resp.DefaultReplyLimits)
+		reply, err = resp.ReadValue(l.conn.In, resp.DefaultReplyLimits)
 		if err == nil && !l.noCalls && strings.HasPrefix(reply.Str, "ERR") {
 			l.noCalls = true
 			return l.askSlots()
 		}
 		r.errors[probeSlots] = safetext.Line(reply.Str)
 	} else if err == nil {
-		r.slots, err = readSlotStats(l.conn.in)
+		r.slots, err = readSlotStats(l.conn.In)
 	}
 	return r, err
 }
@@ -115,16 +115,4 @@ func (l *pollLink) askSlots() (*reading, error) {
 func (l *pollLink) close() {
 	l.disconnect()
 	l.conn, l.noCalls = nil, false
-}
-
-var optionHints = strings.NewReplacer(" (--tls)", "", " (--cert, --key)", "", "specify its tls-port, or omit --tls", "check that it has a tls-port")
-
-// withoutOptions removes the advice about options of the command line from an error.
-func withoutOptions(err error) error {
-	var reply *replyError
-	if errors.As(err, &reply) {
-		text, _, _ := strings.Cut(reply.text, "; ")
-		return &replyError{reply.addr, text}
-	}
-	return errors.New(optionHints.Replace(err.Error()))
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/overview"
 	"clusternode/internal/safetext"
 	"clusternode/resp"
@@ -81,12 +82,12 @@ func atomicMigrations(reply resp.Value) (out []overview.Migration) {
 			continue
 		}
 		var l line
-		for word := range strings.FieldsSeq(fieldOf(v, "slot_ranges")) {
+		for word := range strings.FieldsSeq(client.FieldOf(v, "slot_ranges")) {
 			_ = l.addSlots(word) // the valid ranges are shown
 		}
 		m := overview.Migration{
-			Source: fieldOf(v, "source_node"), Target: fieldOf(v, "target_node"), Slots: slotRanges(&l.Slots), Atomic: true,
-			State: fieldOf(v, "state"), Message: fieldOf(v, "message"),
+			Source: client.FieldOf(v, "source_node"), Target: client.FieldOf(v, "target_node"), Slots: slotRanges(&l.Slots), Atomic: true,
+			State: client.FieldOf(v, "state"), Message: client.FieldOf(v, "message"),
 		}
 		var sent, total uint64
 		if _, err := fmt.Sscanf(m.Message, "%d of %d keys sent", &sent, &total); err == nil && total > 0 {
@@ -120,7 +121,7 @@ func slowEntries(node string, reply resp.Value) (out []overview.SlowEntry) {
 		}
 		f := v.Elems
 		e := overview.SlowEntry{
-			Node: node, ID: integerOf(f[0]), Time: 1000 * integerOf(f[1]), Microseconds: integerOf(f[2]),
+			Node: node, ID: client.IntegerOf(f[0]), Time: 1000 * client.IntegerOf(f[1]), Microseconds: client.IntegerOf(f[2]),
 			Arguments: []string{}, Client: safetext.Line(f[4].Str), ClientName: safetext.Line(f[5].Str),
 		}
 		for _, arg := range f[3].Elems {
@@ -133,10 +134,4 @@ func slowEntries(node string, reply resp.Value) (out []overview.SlowEntry) {
 
 func isPoll(command resp.Value) bool {
 	return len(command.Elems) > 0 && slices.Contains([]string{"HELLO", "AUTH", "SELECT", "INFO", "SLOWLOG", "ACL", "FUNCTION", "CONFIG", "CLUSTER"}, command.Elems[0].Str)
-}
-
-// integerOf is the value of an integer reply, and 0 for others.
-func integerOf(v resp.Value) int64 {
-	n, _ := strconv.ParseInt(v.Str, 10, 64)
-	return n
 }

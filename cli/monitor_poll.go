@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/overview"
 	"clusternode/resp"
 )
@@ -154,13 +155,13 @@ func isRefusal(reply string) bool {
 	return slices.ContainsFunc([]string{"NOPERM", "WRONGPASS", "NOAUTH", "ERR unknown"}, func(code string) bool { return strings.HasPrefix(reply, code) })
 }
 
-func refusesUser(err error) bool { return isRefusal(errorReply(err)) }
+func refusesUser(err error) bool { return isRefusal(client.ErrorReply(err)) }
 
 func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 	r = &reading{at: time.Now(), errors: map[probe]string{}}
 	nodes := replies[0]
 	if nodes.IsError() {
-		return nil, &replyError{q.addr, nodes.Str}
+		return nil, &client.ReplyError{Addr: q.addr, Text: nodes.Str}
 	}
 	if r.skimmed, err = skimNodes(nodes.Str); err == nil && q.id == "" {
 		r.topology, err = parseNodes(nodes.Str)
@@ -181,7 +182,7 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 		case probeInfo:
 			r.info = v.Str
 		case probeState:
-			r.down = infoField(v.Str, "cluster_state") == "fail"
+			r.down = client.InfoField(v.Str, "cluster_state") == "fail"
 		case probeMigrations:
 			r.migrations = atomicMigrations(v)
 		case probeSlowLog:

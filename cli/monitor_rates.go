@@ -2,10 +2,10 @@ package cli
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/overview"
 )
 
@@ -23,7 +23,7 @@ func (c *counters) add(o counters) {
 var unmeasured = []string{"info", "cluster", "slowlog", "acl", "config", "function", "auth", "replconf", "psync"}
 
 func parseCounters(info string) counters {
-	c := counters{hits: float64(InfoNumber(info, "keyspace_hits")), misses: float64(InfoNumber(info, "keyspace_misses"))}
+	c := counters{hits: float64(client.InfoNumber(info, "keyspace_hits")), misses: float64(client.InfoNumber(info, "keyspace_misses"))}
 	for row := range strings.Lines(info) {
 		stats, ok := strings.CutPrefix(row, "cmdstat_")
 		if !ok {
@@ -31,21 +31,10 @@ func parseCounters(info string) counters {
 		}
 		name, stats, _ := strings.Cut(stats, ":")
 		if name, _, _ = strings.Cut(name, "|"); !slices.Contains(unmeasured, name) {
-			c.add(counters{calls: float64(infoPart(stats, "calls")), microseconds: float64(infoPart(stats, "usec"))})
+			c.add(counters{calls: float64(client.InfoPart(stats, "calls")), microseconds: float64(client.InfoPart(stats, "usec"))})
 		}
 	}
 	return c
-}
-
-// infoPart is one number of an INFO value such as "keys=1,expires=0".
-func infoPart(value, name string) int64 {
-	for part := range strings.SplitSeq(value, ",") {
-		if key, number, _ := strings.Cut(part, "="); key == name {
-			n, _ := strconv.ParseInt(number, 10, 64) // no number: not there
-			return n
-		}
-	}
-	return 0
 }
 
 // rates follows the counters of a node.
@@ -58,7 +47,7 @@ type rates struct {
 
 func (r *rates) add(info string, at time.Time) {
 	was := *r
-	*r = rates{totals: parseCounters(info), at: at, run: infoField(info, "run_id")}
+	*r = rates{totals: parseCounters(info), at: at, run: client.InfoField(info, "run_id")}
 	seconds := at.Sub(was.at).Seconds()
 	grew := func(now, before float64) float64 { return (now - before) / seconds }
 	c := counters{
@@ -66,7 +55,7 @@ func (r *rates) add(info string, at time.Time) {
 		grew(r.totals.hits, was.totals.hits), grew(r.totals.misses, was.totals.misses),
 	}
 	if r.run == "" || r.run != was.run || seconds <= 0 || min(c.calls, c.microseconds, c.hits, c.misses) < 0 { // restarted, or CONFIG RESETSTAT
-		c = counters{calls: float64(InfoNumber(info, "instantaneous_ops_per_sec"))}
+		c = counters{calls: float64(client.InfoNumber(info, "instantaneous_ops_per_sec"))}
 	}
 	r.perSecond = c
 }
@@ -83,7 +72,7 @@ func (m *monitor) addSample(now time.Time) {
 		}
 		if !m.current(p, now) { // its data counts until another node has its slots
 			if p.listed != nil && !p.listed.Slots.Empty() {
-				memory += InfoNumber(p.last.info, "used_memory")
+				memory += client.InfoNumber(p.last.info, "used_memory")
 			}
 			continue
 		}
@@ -96,7 +85,7 @@ func (m *monitor) addSample(now time.Time) {
 		if primaries.add(c); c.microseconds > 0 {
 			timed += c.calls
 		}
-		memory += InfoNumber(p.last.info, "used_memory")
+		memory += client.InfoNumber(p.last.info, "used_memory")
 		s.Commands, s.Memory = &primaries.calls, &memory
 	}
 	if timed > 0 {

@@ -2,9 +2,9 @@ package cli
 
 import (
 	"context"
-	"strings"
-	"sync"
 	"time"
+
+	"clusternode/internal/admin/client"
 )
 
 const settingsEvery = 30 * time.Second
@@ -14,7 +14,7 @@ type settingsCheck struct {
 	running  chan settingsResult // nil: it does not
 	next     time.Time
 	last     settingsResult
-	refusals refusals
+	refusals client.Refusals
 }
 
 type settingsResult struct {
@@ -54,39 +54,18 @@ func (m *monitor) readSettings(v *view, addresses map[*node]string) (r settingsR
 	ctx, disconnect := context.WithCancel(m.ctx)
 	defer disconnect()
 	_, secure := m.source.Entry()
-	who := credentials{m.source.User, m.source.Password, secure}
+	who := client.Credentials{User: m.source.User, Password: m.source.Password, TLS: secure}
 	_ = v.each(v.nodes, func(n *node) error { // the polls report a node that is unreachable
 		c, _, err := connect(ctx, addresses[n], secure)
 		if err == nil {
-			_, err = c.do(loginCommand(m.source)...)
+			_, err = c.Do(loginCommand(m.source)...)
 		}
 		if err == nil {
-			n.conn, c.refusals = c, &m.settings.refusals
+			n.conn, c.Refusals = c, &m.settings.refusals
 		}
 		return err
 	})
 	s := &session{ctx: ctx, o: options{who: who}, out: &printer{notes: &r.notes}}
 	r.problems, r.warnings = s.settingProblems(v)
 	return r
-}
-
-// refusals remembers NOPERM replies for a while, so that repeated checks do not fill ACL LOG.
-type refusals struct{ byCommand sync.Map }
-
-const refusalLasts = 10 * time.Minute
-
-// recall returns the reply that a node gave to a command, or "". r may be nil.
-func (r *refusals) recall(addr string, args []string) string {
-	if r != nil {
-		if found, ok := r.byCommand.Load(addr + " " + strings.Join(args, " ")); ok && time.Now().Before(found.(refusal).until) {
-			return found.(refusal).text
-		}
-	}
-	return ""
-}
-
-func (r *refusals) note(addr string, args []string, reply string) {
-	if r != nil && strings.HasPrefix(reply, "NOPERM") {
-		r.byCommand.Store(addr+" "+strings.Join(args, " "), refusal{reply, time.Now().Add(refusalLasts)})
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/overview"
 	"clusternode/slots"
 )
@@ -147,7 +148,7 @@ func (m *monitor) slotValues(now time.Time) []overview.SlotValues {
 		if !m.current(p, now) || r == nil || p.last.own.replica() {
 			continue
 		}
-		dataset := float64(InfoNumber(p.last.info, "used_memory_dataset"))
+		dataset := float64(client.InfoNumber(p.last.info, "used_memory_dataset"))
 		shares := p.slots.callShares()
 		for i, s := range r.stats {
 			slot := s.slot

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/overview"
 	"clusternode/slots"
 )
@@ -88,24 +89,24 @@ func describeNode(n *node, p, primary *polled) overview.Node {
 	}
 	var counted node
 	counted.readInfo(info)
-	out.Zone, out.Metrics = infoField(info, "availability_zone"), &overview.Metrics{
-		Version: infoField(info, "clusternode_version"), Uptime: InfoNumber(info, "uptime_in_seconds"), Keys: int64(counted.keys),
-		Memory: InfoNumber(info, "used_memory"), MaxMemory: InfoNumber(info, "maxmemory"),
-		Clients: InfoNumber(info, "connected_clients"), Commands: p.rates.perSecond.calls,
+	out.Zone, out.Metrics = client.InfoField(info, "availability_zone"), &overview.Metrics{
+		Version: client.InfoField(info, "clusternode_version"), Uptime: client.InfoNumber(info, "uptime_in_seconds"), Keys: int64(counted.keys),
+		Memory: client.InfoNumber(info, "used_memory"), MaxMemory: client.InfoNumber(info, "maxmemory"),
+		Clients: client.InfoNumber(info, "connected_clients"), Commands: p.rates.perSecond.calls,
 	}
 	if n.conn == nil { // links and sets have changed since
 		return out
 	}
 	if n.replica() {
-		out.Replication = &overview.Replication{LinkUp: infoField(info, "master_link_status") == "up"}
+		out.Replication = &overview.Replication{LinkUp: client.InfoField(info, "master_link_status") == "up"}
 		if out.Replication.LinkUp && primary != nil && primary.err == nil && primary.last != nil && primary.last.info != "" {
-			out.Replication.LagBytes = new(max(InfoNumber(primary.last.info, "master_repl_offset")-n.offset, 0))
+			out.Replication.LagBytes = new(max(client.InfoNumber(primary.last.info, "master_repl_offset")-n.offset, 0))
 		}
 	}
 	if n.synchronous {
 		out.Durability = &overview.Durability{
-			Mode: infoField(info, "cluster_durability"), InSync: !outOfSync(info), InSyncReplicas: InfoNumber(info, "in_sync_replicas"),
-			CommitLagBytes: InfoNumber(info, "commit_lag_bytes"), WaitingFor: infoField(info, "in_sync_waiting_for"),
+			Mode: client.InfoField(info, "cluster_durability"), InSync: !outOfSync(info), InSyncReplicas: client.InfoNumber(info, "in_sync_replicas"),
+			CommitLagBytes: client.InfoNumber(info, "commit_lag_bytes"), WaitingFor: client.InfoField(info, "in_sync_waiting_for"),
 		}
 	}
 	return out
@@ -128,7 +129,7 @@ func (m *monitor) health(v *polledView, problems []overview.Problem) overview.He
 			continue
 		}
 		primaries++
-		switch p, reply := v.polled[n], errorReply(n.err); {
+		switch p, reply := v.polled[n], client.ErrorReply(n.err); {
 		case strings.HasPrefix(reply, "LOADING"), strings.HasPrefix(reply, "BUSY"):
 		case n.conn != nil && (p.last == nil || !p.last.down):
 			served.Union(&n.Slots)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/migration"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -128,9 +129,9 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 	if err := m.beginImport(from, to, group); err != nil {
 		return err
 	}
-	if _, err := from.conn.all(setSlots(group, "MIGRATING", to.ID)...); err != nil {
-		if strings.Contains(errorReply(err), "has fewer databases") { // no key has moved
-			_, undo := to.conn.all(setSlots(group, "STABLE")...)
+	if _, err := from.conn.All(setSlots(group, "MIGRATING", to.ID)...); err != nil {
+		if strings.Contains(client.ErrorReply(err), "has fewer databases") { // no key has moved
+			_, undo := to.conn.All(setSlots(group, "STABLE")...)
 			return errors.Join(err, undo)
 		}
 		return err
@@ -143,7 +144,7 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 				slot, from.addr, to.addr, err, m.v.command("fix"))
 			done = i
 			for _, n := range []*node{from, to} {
-				_, err := n.conn.all(setSlots(group[i+1:], "STABLE")...)
+				_, err := n.conn.All(setSlots(group[i+1:], "STABLE")...)
 				failed = errors.Join(failed, err)
 			}
 			break
@@ -156,8 +157,8 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 // which waits for a heartbeat. With a long cluster-node-timeout, that takes longer than the node itself waits.
 func (m *mover) beginImport(from, to *node, group []slots.Slot) (err error) {
 	stale := m.s.await(settleLimit, func() error {
-		_, err = to.conn.all(setSlots(group, "IMPORTING", from.ID)...)
-		if strings.HasPrefix(errorReply(err), "ERR Keys that this hash slot had here before") {
+		_, err = to.conn.All(setSlots(group, "IMPORTING", from.ID)...)
+		if strings.HasPrefix(client.ErrorReply(err), "ERR Keys that this hash slot had here before") {
 			return err
 		}
 		return nil
@@ -169,11 +170,11 @@ func (m *mover) beginImport(from, to *node, group []slots.Slot) (err error) {
 // are only spared a redirection, gossip brings them the same news, so their errors do not matter.
 func (m *mover) handOver(from, to *node, group []slots.Slot) error {
 	commands := setSlots(group, "NODE", to.ID)
-	if _, err := to.conn.all(commands...); err != nil {
+	if _, err := to.conn.All(commands...); err != nil {
 		return err
 	}
 	// A primary that gives its last slot away becomes a replica of who got it, and wants no more of these commands.
-	if _, err := from.conn.all(commands...); err != nil && !strings.Contains(err.Error(), "SETSLOT only with masters") {
+	if _, err := from.conn.All(commands...); err != nil && !strings.Contains(err.Error(), "SETSLOT only with masters") {
 		return err
 	}
 	m.moved += len(group)
@@ -181,7 +182,7 @@ func (m *mover) handOver(from, to *node, group []slots.Slot) error {
 		if n == from || n == to {
 			return nil
 		}
-		_, err := n.conn.exchange(patience, commands)
+		_, err := n.conn.Exchange(client.Timeout, commands)
 		return err
 	})
 	return nil
@@ -218,11 +219,11 @@ func (m *mover) keys(from, to *node, slot slots.Slot) error {
 // selectedKeys moves the keys of a slot in m.db. The next ones are asked for behind each MIGRATE, which saves a round trip.
 func (m *mover) selectedKeys(from, to *node, slot slots.Slot) error {
 	next := []string{"CLUSTER", "GETKEYSINSLOT", strconv.Itoa(int(slot)), strconv.Itoa(m.s.o.pipeline)}
-	replies, err := from.conn.all(next)
+	replies, err := from.conn.All(next)
 	for err == nil && len(replies[len(replies)-1].Elems) > 0 {
 		keys := replies[len(replies)-1].Elems
 		// The time is for each step of the conversation, and there may be some with big keys.
-		replies, err = from.conn.exchange(patience+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, m.s.o.replace), next})
+		replies, err = from.conn.Exchange(client.Timeout+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, m.s.o.replace), next})
 		if err != nil {
 			return err
 		}
@@ -230,7 +231,7 @@ func (m *mover) selectedKeys(from, to *node, slot slots.Slot) error {
 			if err := to.inDatabase(m.db, func() error { return m.twins(from, to, slot) }); err != nil {
 				return err
 			}
-			replies, err = from.conn.all(next)
+			replies, err = from.conn.All(next)
 			continue
 		}
 		for _, v := range replies {
@@ -245,11 +246,11 @@ func (m *mover) selectedKeys(from, to *node, slot slots.Slot) error {
 
 // sendKeys moves keys from one node to another.
 func (m *mover) sendKeys(from, to *node, keys []resp.Value, replace bool) error {
-	replies, err := from.conn.exchange(patience+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, replace)})
+	replies, err := from.conn.Exchange(client.Timeout+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, replace)})
 	if err == nil && replies[0].IsError() {
 		err = migrateFailed(replies[0].Str)
-		if reply, ok := strings.CutPrefix(replies[0].Str, targetReplied); ok && isTemporaryReply(reply) {
-			err = fmt.Errorf("MIGRATE: %w", explain(to.addr, reply))
+		if reply, ok := strings.CutPrefix(replies[0].Str, client.TargetReplied); ok && client.IsTemporaryReply(reply) {
+			err = fmt.Errorf("MIGRATE: %w", to.conn.Refused(reply))
 		}
 	}
 	return err
@@ -267,10 +268,10 @@ func (m *mover) migrate(from, to *node, keys []resp.Value, replace bool) []strin
 		args = append(args, "REPLACE")
 	}
 	switch {
-	case o.who.user != "":
-		args = append(args, "AUTH2", o.who.user, o.who.pass)
-	case o.who.pass != "":
-		args = append(args, "AUTH", o.who.pass)
+	case o.who.User != "":
+		args = append(args, "AUTH2", o.who.User, o.who.Password)
+	case o.who.Password != "":
+		args = append(args, "AUTH", o.who.Password)
 	}
 	args = append(args, "KEYS")
 	for _, k := range keys {

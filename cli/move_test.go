@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -16,9 +17,9 @@ func TestImportWaitsForStaleKeys(t *testing.T) {
 		reply, replies = replies[0], replies[1:]
 		return reply
 	})
-	c, err := dial(t.Context(), mock.addrs[0], credentials{})
+	c, err := client.Dial(t.Context(), mock.addrs[0], client.Credentials{})
 	require.NoError(t, err)
-	defer c.close()
+	defer c.Close()
 	m := &mover{s: &session{ctx: t.Context()}}
 	require.NoError(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}))
 	require.ErrorContains(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}), "ERR other")

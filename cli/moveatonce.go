@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -25,7 +26,7 @@ const (
 
 // knowsAtOnce reports whether a node can move slots in one step.
 func (n *node) knowsAtOnce() (bool, error) {
-	replies, err := n.conn.exchange(patience, [][]string{{"COMMAND", "INFO", "cluster|migrateslots"}})
+	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"COMMAND", "INFO", "cluster|migrateslots"}})
 	if err != nil {
 		return false, err
 	}
@@ -84,7 +85,7 @@ func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
 
 // once begins a move and waits for its end.
 func (m *mover) once(from *node, migrateSlots []string, first slots.Slot) error {
-	if err := from.conn.ensure(migrateSlots, func() (bool, error) { return from.exports(first) }); err != nil {
+	if err := from.conn.Ensure(migrateSlots, func() (bool, error) { return from.exports(first) }); err != nil {
 		return err
 	}
 	for cancelled := false; ; time.Sleep(lookEvery) {
@@ -100,7 +101,7 @@ func (m *mover) once(from *node, migrateSlots []string, first slots.Slot) error 
 		}
 		if m.s.ctx.Err() != nil && !cancelled {
 			cancelled = true
-			if _, err := from.conn.exchange(patience, [][]string{{"CLUSTER", "CANCELSLOTMIGRATIONS"}}); err != nil {
+			if _, err := from.conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "CANCELSLOTMIGRATIONS"}}); err != nil {
 				return err
 			}
 		}
@@ -138,27 +139,17 @@ func (m *mover) groups(from, to *node, all []slots.Slot) error {
 
 // lastMove is how far the last move is that a node has begun.
 func (n *node) lastMove() (state, text string, err error) {
-	replies, err := n.conn.exchange(patience, [][]string{{"CLUSTER", "GETSLOTMIGRATIONS"}})
+	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "GETSLOTMIGRATIONS"}})
 	if err != nil {
 		return "", "", err
 	}
 	if strings.HasPrefix(replies[0].Str, "LOADING") {
 		return "", "", nil // it has no slots any more, and gets the data of who has them now
 	}
-	at := slices.IndexFunc(replies[0].Elems, func(v resp.Value) bool { return fieldOf(v, "operation") == "EXPORT" })
+	at := slices.IndexFunc(replies[0].Elems, func(v resp.Value) bool { return client.FieldOf(v, "operation") == "EXPORT" })
 	if at < 0 {
 		return "", "", fmt.Errorf("CLUSTER GETSLOTMIGRATIONS: %s %w", n.addr, errNoMove)
 	}
 	last := replies[0].Elems[at]
-	return fieldOf(last, "state"), fieldOf(last, "message"), nil
-}
-
-// fieldOf is a field of a map, "" if there is none.
-func fieldOf(v resp.Value, name string) string {
-	for i := 0; i+1 < len(v.Elems); i += 2 {
-		if v.Elems[i].Str == name {
-			return v.Elems[i+1].Str
-		}
-	}
-	return ""
+	return client.FieldOf(last, "state"), client.FieldOf(last, "message"), nil
 }

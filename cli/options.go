@@ -6,12 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/safetext"
 )
 
 // options are all that verbs take; each verb names those that it reads.
 type options struct {
-	who                    credentials
+	who                    client.Credentials
 	tls                    tlsOptions
 	askPass                bool
 	quiet, json, yes, help bool
@@ -45,8 +46,8 @@ type options struct {
 
 	count int // refreshes; 0: until somebody interrupts
 
-	copy        bool        // the source keeps its keys
-	fromWho     credentials // of the server that import reads
+	copy        bool               // the source keeps its keys
+	fromWho     client.Credentials // of the server that import reads
 	fromAskPass bool
 	fromTLS     tlsOptions
 
@@ -55,7 +56,7 @@ type options struct {
 }
 
 func defaults(getenv func(string) string) options {
-	return options{who: credentials{pass: getenv("REDISCLI_AUTH")}, timeout: time.Minute, pipeline: 100, threshold: 2, by: "slots"}
+	return options{who: client.Credentials{Password: getenv("REDISCLI_AUTH"), Advise: explain}, fromWho: client.Credentials{Advise: explain}, timeout: time.Minute, pipeline: 100, threshold: 2, by: "slots"}
 }
 
 // option is one word of the command line. Every name is accepted with the prefix --cluster-, too, as redis-cli has it.
@@ -117,8 +118,8 @@ var everyVerb = []string{"pass", "user", "askpass", "tls", "cacert", "cert", "ke
 var anyVerb = []string{"yes", "search-multiple-owners"}
 
 var optionTable = []option{
-	{[]string{"pass", "a"}, "PASSWORD", "password; prefer the REDISCLI_AUTH environment variable", textTo(func(o *options) *string { return &o.who.pass })},
-	{[]string{"user"}, "NAME", "ACL user name", textTo(func(o *options) *string { return &o.who.user })},
+	{[]string{"pass", "a"}, "PASSWORD", "password; prefer the REDISCLI_AUTH environment variable", textTo(func(o *options) *string { return &o.who.Password })},
+	{[]string{"user"}, "NAME", "ACL user name", textTo(func(o *options) *string { return &o.who.User })},
 	{[]string{"askpass"}, "", "read the password from standard input", flagTo(func(o *options) *bool { return &o.askPass })},
 	{[]string{"tls"}, "", "connect with TLS", flagTo(func(o *options) *bool { return &o.tls.on })},
 	{[]string{"cacert"}, "FILE", "CA certificates (default: the system's)", textTo(func(o *options) *string { return &o.tls.cacert })},
@@ -150,8 +151,8 @@ var optionTable = []option{
 	{[]string{"pipeline"}, "N", "keys per MIGRATE command (default 100)", numberTo(1, func(o *options) *int { return &o.pipeline })},
 	{[]string{"replace"}, "", "overwrite keys that exist on the target", flagTo(func(o *options) *bool { return &o.replace })},
 	{[]string{"copy"}, "", "keep the keys on the source", flagTo(func(o *options) *bool { return &o.copy })},
-	{[]string{"from-pass"}, "PASSWORD", "password of the source", textTo(func(o *options) *string { return &o.fromWho.pass })},
-	{[]string{"from-user"}, "NAME", "ACL user of the source", textTo(func(o *options) *string { return &o.fromWho.user })},
+	{[]string{"from-pass"}, "PASSWORD", "password of the source", textTo(func(o *options) *string { return &o.fromWho.Password })},
+	{[]string{"from-user"}, "NAME", "ACL user of the source", textTo(func(o *options) *string { return &o.fromWho.User })},
 	{[]string{"from-askpass"}, "", "read the source's password from standard input", flagTo(func(o *options) *bool { return &o.fromAskPass })},
 	{[]string{"from-tls"}, "", "connect to the source with TLS", flagTo(func(o *options) *bool { return &o.fromTLS.on })},
 	{[]string{"from-cacert"}, "FILE", "CA certificates for the source (default: the system's)", textTo(func(o *options) *string { return &o.fromTLS.cacert })},

@@ -1,6 +1,10 @@
 package cli
 
-import "strings"
+import (
+	"strings"
+
+	"clusternode/internal/admin/client"
+)
 
 // migrateAddress returns the address at which from reaches n with MIGRATE. A node reports the ports that match this
 // program's connection, but MIGRATE uses TLS if the source has tls-cluster. The two differ only on nodes with both ports.
@@ -9,7 +13,7 @@ func (n *node) migrateAddress(from *node) (host, port string) {
 	if from.migrateField == "" {
 		from.migrateField = from.askMigrateField()
 	}
-	if from.migrateField == portField(from.conn.secure) || n.conn == nil {
+	if from.migrateField == portField(from.conn.Secure) || n.conn == nil {
 		return host, port
 	}
 	if n.otherPort == "" {
@@ -31,24 +35,24 @@ func portField(secure bool) string {
 
 // askMigrateField returns the kind of port that the node's MIGRATE needs. If the node does not tell, it is that of the connection.
 func (n *node) askMigrateField() string {
-	info, _ := n.conn.text("CLUSTER", "INFO") // A standalone server refuses it.
-	if method := infoField(info, "cluster_bus_authentication"); method != "" {
+	info, _ := n.conn.Text("CLUSTER", "INFO") // A standalone server refuses it.
+	if method := client.InfoField(info, "cluster_bus_authentication"); method != "" {
 		return portField(strings.Contains(method, "tls"))
 	}
-	if v, err := n.conn.do("CONFIG", "GET", "tls-cluster"); err == nil {
-		return portField(fieldOf(v, "tls-cluster") == "yes")
+	if v, err := n.conn.Do("CONFIG", "GET", "tls-cluster"); err == nil {
+		return portField(client.FieldOf(v, "tls-cluster") == "yes")
 	}
-	return portField(n.conn.secure)
+	return portField(n.conn.Secure)
 }
 
 // askPort returns one of the node's own ports, or "" if it has none of that kind.
 func (n *node) askPort(field string) string {
-	shards, _ := n.conn.do("CLUSTER", "SHARDS") // An error has no elements.
+	shards, _ := n.conn.Do("CLUSTER", "SHARDS") // An error has no elements.
 	for _, shard := range shards.Elems {
 		for _, list := range shard.Elems {
 			for _, member := range list.Elems {
-				if fieldOf(member, "id") == n.ID {
-					return fieldOf(member, field)
+				if client.FieldOf(member, "id") == n.ID {
+					return client.FieldOf(member, field)
 				}
 			}
 		}

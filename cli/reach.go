@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -34,9 +35,6 @@ func describe(gaps []gap, total int, where func(*node) string) error {
 	return errors.Join(errs...)
 }
 
-// probeKey is on every node while client ports are tried.
-const probeKey = "clusternode:probe"
-
 // checkClientPorts tries the client port of every node from every other, which they need for replication and for moving keys. The only
 // command that makes a node connect to another one and says how it went is MIGRATE, and it wants a key that exists. So for a
 // moment each node, empty and alone, has all slots and the same key: the other side refuses the copy, and has been reached.
@@ -44,7 +42,7 @@ const probeKey = "clusternode:probe"
 func (v *view) checkClientPorts(s *session) error {
 	addAll := append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(slots.Full())...)
 	err := v.each(v.nodes, func(n *node) error {
-		err := n.conn.ensure(addAll, func() (bool, error) { // refused by a node that is in a cluster
+		err := n.conn.Ensure(addAll, func() (bool, error) { // refused by a node that is in a cluster
 			err := n.refresh()
 			return len(n.peers) == 1 && n.Slots.Len() == slots.Count, err
 		})
@@ -57,9 +55,9 @@ func (v *view) checkClientPorts(s *session) error {
 	// A node of Redis that had no slots takes writes after cluster-node-timeout, or five seconds.
 	err = s.await(joinLimit, func() error {
 		return v.each(v.nodes, func(n *node) error {
-			replies, err := n.conn.send(patience, encodeCommands([]string{"SET", probeKey, ""}), 1) // do would report the wait
+			replies, err := n.conn.Send(client.Timeout, client.EncodeCommands([]string{"SET", client.ProbeKey, ""}), 1) // do would report the wait
 			if err == nil && replies[0].IsError() {
-				err = explain(n.addr, replies[0].Str)
+				err = n.conn.Refused(replies[0].Str)
 			}
 			return err
 		})
@@ -111,6 +109,6 @@ func (v *view) clientGaps() (gaps []gap, err error) {
 // replication only.
 func (n *node) reaches(to *node) (bool, error) {
 	host, port := to.migrateAddress(n)
-	replies, err := n.conn.exchange(patience, [][]string{{"MIGRATE", host, port, probeKey, "0", "1000", "COPY"}})
+	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"MIGRATE", host, port, client.ProbeKey, "0", "1000", "COPY"}})
 	return err == nil && !strings.HasPrefix(replies[0].Str, "IOERR"), err
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -41,7 +42,7 @@ func (s *session) requireNoConflicts(v *view, dumps []dump, found *surveyed) err
 		return at.n.inDatabase(at.db, func() error {
 			existing, err := at.n.existing(pending[at])
 			delete(pending, at)
-			if total += len(existing); len(examples) < atOnce {
+			if total += len(existing); len(examples) < client.AtOnce {
 				examples = append(examples, existing...)
 			}
 			return err
@@ -53,7 +54,7 @@ func (s *session) requireNoConflicts(v *view, dumps []dump, found *surveyed) err
 			if it.Kind != rdb.ItemKey || at.n == nil || found.lacking[it.DB] || d.judge(it, found.now) != keyWanted {
 				return nil
 			}
-			if pending[at] = append(pending[at], string(it.Name)); len(pending[at]) < atOnce {
+			if pending[at] = append(pending[at], string(it.Name)); len(pending[at]) < client.AtOnce {
 				return nil
 			}
 			return check(at)
@@ -101,13 +102,13 @@ func (n *node) existing(keys []string) (found []string, err error) {
 	for i, key := range keys {
 		commands[i] = []string{"EXISTS", key}
 	}
-	replies, err := n.conn.all(commands...)
-	if strings.HasPrefix(errorReply(err), "NOPERM") {
+	replies, err := n.conn.All(commands...)
+	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
 		// The user may only be allowed to restore. RESTORE reports an existing key before it rejects the payload.
 		for i, key := range keys {
 			commands[i] = []string{"RESTORE", key, "0", ""}
 		}
-		replies, err = n.conn.exchange(patience, commands)
+		replies, err = n.conn.Exchange(client.Timeout, commands)
 	}
 	if err != nil {
 		return nil, err
@@ -117,7 +118,7 @@ func (n *node) existing(keys []string) (found []string, err error) {
 		case v.Str == "1", strings.HasPrefix(v.Str, "BUSYKEY"):
 			found = append(found, keys[i])
 		case v.IsError() && !isVersionRefused(v):
-			return nil, explain(n.addr, v.Str)
+			return nil, n.conn.Refused(v.Str)
 		}
 	}
 	return found, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"clusternode/arena"
+	"clusternode/internal/admin/client"
 	"clusternode/object"
 	"clusternode/rdb"
 	"clusternode/resp"
@@ -22,7 +23,7 @@ func formsOf(n *node) (versions []int, err error) {
 	for _, v := range dumpVersions {
 		commands = append(commands, []string{"RESTORE", keyIn(&n.Slots), "0", string(rdb.NoValue(v)), "REPLACE"})
 	}
-	replies, err := n.conn.exchange(patience, commands)
+	replies, err := n.conn.Exchange(client.Timeout, commands)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +32,7 @@ func formsOf(n *node) (versions []int, err error) {
 		case strings.HasPrefix(v.Str, "ERR Bad data format"):
 			versions = append(versions, dumpVersions[i])
 		case !isVersionRefused(v):
-			return nil, explain(n.addr, v.Str)
+			return nil, n.conn.Refused(v.Str)
 		}
 	}
 	return versions, nil
@@ -44,7 +45,7 @@ func isVersionRefused(v resp.Value) bool {
 // keyIn is a key whose slot is one of a set, which is not empty.
 func keyIn(set *slots.Set) string {
 	for i := 0; ; i++ {
-		if key := fmt.Sprint(probeKey, i); set.Has(slots.Of([]byte(key))) {
+		if key := fmt.Sprint(client.ProbeKey, i); set.Has(slots.Of([]byte(key))) {
 			return key
 		}
 	}

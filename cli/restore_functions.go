@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/script"
 )
 
@@ -58,8 +59,8 @@ func (r *restorer) restoreLibrary(v *view, existing map[*node]librarySet, name, 
 		if existing[n][name] == code {
 			continue
 		}
-		_, err := n.conn.do("FUNCTION", "LOAD", "REPLACE", code)
-		if strings.HasPrefix(errorReply(err), "ERR ") {
+		_, err := n.conn.Do("FUNCTION", "LOAD", "REPLACE", code)
+		if strings.HasPrefix(client.ErrorReply(err), "ERR ") {
 			r.s.out.sayf("Function library %q was rejected: %v", name, err)
 			complete = false
 		} else if err != nil {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/rdb"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -226,8 +227,8 @@ func (r *restorer) send(to *sender) {
 // restore, so BUSYKEY for a command whose first reply was lost means that it has run.
 func (r *restorer) sendBatch(to *node, b *batch) error {
 	unsure := map[string]bool{}
-	return to.conn.retry(func() error {
-		replies, err := to.conn.send(restoreLimit, b.w.Buf, len(b.keys))
+	return to.conn.Retry(func() error {
+		replies, err := to.conn.Send(restoreLimit, b.w.Buf, len(b.keys))
 		rest, restored, start := new(batch), 0, 0
 		var failed error
 		for i, key := range b.keys {
@@ -243,11 +244,11 @@ func (r *restorer) sendBatch(to *node, b *batch) error {
 				restored++
 			case strings.HasPrefix(v.Str, "ERR Bad data format"), isVersionRefused(v):
 				r.refuse(key)
-			case isTemporaryReply(v.Str):
+			case client.IsTemporaryReply(v.Str):
 				rest.add(key, command)
-				err = cmp.Or(err, explain(to.addr, v.Str))
+				err = cmp.Or(err, to.conn.Refused(v.Str))
 			case failed == nil: // the others have been done, too
-				failed = fmt.Errorf("%q: %w", key, explain(to.addr, v.Str))
+				failed = fmt.Errorf("%q: %w", key, to.conn.Refused(v.Str))
 			}
 		}
 		b = rest

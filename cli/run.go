@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/cmdhelp"
 	"clusternode/internal/safetext"
 )
@@ -70,7 +71,7 @@ type session struct {
 	in   *bufio.Reader
 	out  *printer
 
-	retries  *retryPolicy
+	retries  *client.RetryPolicy
 	asked    bool        // it has waited for an answer, so what it read before may be outdated
 	settings *settingLog // of the directives that it changes temporarily
 }
@@ -104,11 +105,11 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	}
 	s := &session{o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), settings: newSettingLog(std.Getenv)}
 	defer s.settings.close()
-	s.retries = &retryPolicy{}
+	s.retries = &client.RetryPolicy{}
 	if !slices.Contains(reporting, v.name) {
-		s.retries = &retryPolicy{wait: longWait, interrupt: ctx.Done(), notify: s.out.waiting}
+		s.retries = &client.RetryPolicy{Wait: client.LongWait, Interrupt: ctx.Done(), Notify: s.out.waiting}
 	}
-	s.ctx = withRetries(ctx, s.retries)
+	s.ctx = client.WithRetries(ctx, s.retries)
 	return s.perform(v, std.In)
 }
 
@@ -116,7 +117,7 @@ func Run(ctx context.Context, args []string, std Streams) int {
 var reporting = []string{"check", "info", "watch", "events", "call"}
 
 // retry runs a step again after a temporary error.
-func (s *session) retry(step func() error) error { return s.retries.run(s.retries.wait, step) }
+func (s *session) retry(step func() error) error { return s.retries.Run(s.retries.Wait, step) }
 
 // restoreSettings undoes the temporary changes that a killed run has left on the nodes.
 func (s *session) restoreSettings(v *view) error {
@@ -135,7 +136,7 @@ func (s *session) restoreSettings(v *view) error {
 func (s *session) perform(v *verb, stdin io.Reader) int {
 	var result any
 	secure, err := s.o.tls.config()
-	s.o.who.tls, s.o.fromWho.tls = secure, secure
+	s.o.who.TLS, s.o.fromWho.TLS = secure, secure
 	if err == nil {
 		err = s.askPasswords(stdin)
 	}
@@ -189,7 +190,7 @@ func (s *session) askPasswords(stdin io.Reader) error {
 	for _, p := range []struct {
 		wanted bool
 		of     string
-		who    *credentials
+		who    *client.Credentials
 	}{{s.o.askPass, ofTarget, &s.o.who}, {s.o.fromAskPass, " of " + cmp.Or(s.o.from, "the source"), &s.o.fromWho}} {
 		if !p.wanted {
 			continue
@@ -204,7 +205,7 @@ func (s *session) askPasswords(stdin io.Reader) error {
 		if err != nil && text == "" {
 			return usagef("cannot read the password%s from standard input", p.of)
 		}
-		p.who.pass = strings.TrimRight(text, "\r\n")
+		p.who.Password = strings.TrimRight(text, "\r\n")
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 	"clusternode/migration"
 )
@@ -52,7 +53,7 @@ func createSynced(t *testing.T, bin testserver.Binary, directives ...string) []*
 	for _, s := range servers {
 		require.Eventually(t, func() bool {
 			info, err := s.Do("INFO", "replication")
-			return err == nil && (infoField(info.Str, "role") == "master" || infoField(info.Str, "master_link_status") == "up")
+			return err == nil && (client.InfoField(info.Str, "role") == "master" || client.InfoField(info.Str, "master_link_status") == "up")
 		}, time.Minute, pollEvery)
 	}
 	return servers
@@ -152,7 +153,7 @@ func TestCallWaits(t *testing.T) {
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	addr := testserver.StartNodes(t, bin, 1)[0].Addr
-	got := run(t, "call", addr, "WAIT", "1", strconv.FormatInt((patience+time.Second).Milliseconds(), 10))
+	got := run(t, "call", addr, "WAIT", "1", strconv.FormatInt((client.Timeout+time.Second).Milliseconds(), 10))
 	require.Zero(t, got.status, got)
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -170,7 +171,7 @@ func TestCreateAfterAKill(t *testing.T) {
 	require.NoError(t, err)
 	servers := testserver.StartNodes(t, bin, 4)
 	addrs := addresses(servers)
-	trial, placed := [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "16383"}, {"SET", probeKey, ""}}, [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "5460"}}
+	trial, placed := [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "16383"}, {"SET", client.ProbeKey, ""}}, [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "5460"}}
 	for i, commands := range [][][]string{placed, trial, trial} {
 		for _, command := range commands {
 			require.Eventually(t, func() bool { v, err := servers[i].Do(command...); return err == nil && v.Str == "OK" }, time.Minute, pollEvery)

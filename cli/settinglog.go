@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+
+	"clusternode/internal/admin/client"
 )
 
 // settingLog records the directives that a run changes temporarily, so that the next run can restore them if this
@@ -53,9 +55,9 @@ func (l *settingLog) private() error {
 }
 
 // record must be called before the change. An error is a warning for the user.
-func (l *settingLog) record(c *conn, runID string, change settingChange) error {
+func (l *settingLog) record(c *client.Conn, runID string, change settingChange) error {
 	if err := l.write(runID, change); err != nil {
-		return fmt.Errorf("if this command is killed, run CONFIG SET %s %s on %s, because the setting cannot be recorded: %w", change.Name, change.Original, c.addr, err)
+		return fmt.Errorf("if this command is killed, run CONFIG SET %s %s on %s, because the setting cannot be recorded: %w", change.Name, change.Original, c.Addr, err)
 	}
 	return nil
 }
@@ -118,14 +120,14 @@ func (l *settingLog) close() {
 
 // restore undoes what earlier runs have left on a node, and returns it. A directive that somebody has set to another
 // value since stays as it is.
-func (l *settingLog) restore(c *conn) (restored []settingChange, err error) {
-	if c.runID == "" || l.private() != nil {
+func (l *settingLog) restore(c *client.Conn) (restored []settingChange, err error) {
+	if c.RunID == "" || l.private() != nil {
 		return nil, nil
 	}
 	entries, _ := os.ReadDir(l.dir) // What cannot be read cannot be restored.
 	for _, entry := range entries {
 		path := filepath.Join(l.dir, entry.Name())
-		name, ok := strings.CutPrefix(path, l.prefix(c.runID))
+		name, ok := strings.CutPrefix(path, l.prefix(c.RunID))
 		if !ok {
 			continue
 		}
@@ -137,14 +139,14 @@ func (l *settingLog) restore(c *conn) (restored []settingChange, err error) {
 		if json.NewDecoder(f).Decode(&change) == nil { // Otherwise the run ended before it changed anything.
 			current, err := configValue(c, name)
 			if err == nil && (current == change.Temporary || current == "") {
-				_, err = c.do("CONFIG", "SET", name, change.Original)
+				_, err = c.Do("CONFIG", "SET", name, change.Original)
 				restored = append(restored, change)
 			}
 			if err != nil {
 				return nil, fmt.Errorf("cannot restore %s %s, which an earlier run has changed: %w", name, change.Original, err)
 			}
 		}
-		l.forget(c.runID, name)
+		l.forget(c.RunID, name)
 	}
 	return restored, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -84,5 +85,5 @@ func TestSettingLogDistrustsSharedDirectory(t *testing.T) {
 	defer l.close()
 	require.NoError(t, os.Mkdir(l.dir, 0o700))
 	require.NoError(t, os.Chmod(l.dir, 0o777))
-	require.ErrorContains(t, l.record(&conn{addr: "a:1"}, "id", settingChange{"import-mode", "no", "yes"}), "run CONFIG SET import-mode no on a:1")
+	require.ErrorContains(t, l.record(&client.Conn{Addr: "a:1"}, "id", settingChange{"import-mode", "no", "yes"}), "run CONFIG SET import-mode no on a:1")
 }

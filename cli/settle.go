@@ -43,7 +43,7 @@ func (v *view) remember() error {
 		}
 		if !forgotten.Empty() {
 			// If it has learnt of an owner since, that is an error, and the next look sees it.
-			_, _ = n.conn.do(append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(&forgotten)...)...)
+			_, _ = n.conn.Do(append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(&forgotten)...)...)
 		}
 		return nil
 	})
@@ -74,7 +74,7 @@ func (v *view) agreed(n *node) slots.Set {
 
 // up is an error if the node does not serve.
 func (n *node) up() error {
-	info, err := n.conn.text("CLUSTER", "INFO")
+	info, err := n.conn.Text("CLUSTER", "INFO")
 	if err == nil && !strings.Contains(info, "cluster_state:ok") {
 		err = fmt.Errorf("%s does not report cluster_state:ok yet", n.addr)
 	}

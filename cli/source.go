@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -18,12 +19,12 @@ var sourceSpelling = strings.NewReplacer("--tls", "--from-tls", "--cacert", "--f
 	"--key", "--from-key", "--sni", "--from-sni", "--insecure", "--from-insecure")
 
 // sourceCredentials returns what sourceOptions specify. The target's options do not apply to the source.
-func (s *session) sourceCredentials() (credentials, error) {
+func (s *session) sourceCredentials() (client.Credentials, error) {
 	secure, err := s.o.fromTLS.config()
 	if err != nil {
-		return credentials{}, usagef("%s", sourceSpelling.Replace(err.Error()))
+		return client.Credentials{}, usagef("%s", sourceSpelling.Replace(err.Error()))
 	}
-	return credentials{user: s.o.fromWho.user, pass: s.o.fromWho.pass, tls: secure}, nil
+	return client.Credentials{User: s.o.fromWho.User, Password: s.o.fromWho.Password, TLS: secure, Advise: explain}, nil
 }
 
 // explainSourceSide makes the advice in an error of the source name sourceOptions.
@@ -31,10 +32,10 @@ func explainSourceSide(err error) error {
 	if err == nil || errors.As(err, new(*usageError)) {
 		return err
 	}
-	if isLost(err) {
-		return lostError{errors.New(sourceSpelling.Replace(err.Error()))}
+	if client.IsLost(err) {
+		return client.LostError{Cause: errors.New(sourceSpelling.Replace(err.Error()))}
 	}
-	if errors.As(err, new(*replyError)) {
+	if errors.As(err, new(*client.ReplyError)) {
 		return explainSource(err)
 	}
 	return errors.New(sourceSpelling.Replace(err.Error()))
@@ -42,22 +43,22 @@ func explainSourceSide(err error) error {
 
 // lookSide returns the view of a cluster in which every slot has an owner that answers. A standalone
 // server is returned as a single primary that owns all slots.
-func (s *session) lookSide(addr string, who credentials) (v *view, standalone bool, err error) {
+func (s *session) lookSide(addr string, who client.Credentials) (v *view, standalone bool, err error) {
 	if addr, err = parseTarget(addr); err != nil {
 		return nil, false, err
 	}
-	c, err := dial(s.ctx, addr, who)
+	c, err := client.Dial(s.ctx, addr, who)
 	if err != nil {
 		return nil, false, err
 	}
-	info, err := c.text("INFO")
-	if err == nil && infoField(info, "cluster_enabled") != "1" {
+	info, err := c.Text("INFO")
+	if err == nil && client.InfoField(info, "cluster_enabled") != "1" {
 		if v, err = standaloneView(c, info); err == nil {
-			c.endure()
+			c.Endure()
 			return v, true, nil
 		}
 	}
-	c.close()
+	c.Close()
 	if err != nil {
 		return nil, false, err
 	}
@@ -73,22 +74,22 @@ func (s *session) lookSide(addr string, who credentials) (v *view, standalone bo
 	return v, false, nil
 }
 
-func standaloneView(c *conn, info string) (*view, error) {
-	switch infoField(info, "role") {
+func standaloneView(c *client.Conn, info string) (*view, error) {
+	switch client.InfoField(info, "role") {
 	case "master":
 	case "slave":
-		primary := net.JoinHostPort(infoField(info, "master_host"), infoField(info, "master_port"))
-		return nil, fmt.Errorf("%s is a replica: specify its primary, %s", c.addr, primary)
+		primary := net.JoinHostPort(client.InfoField(info, "master_host"), client.InfoField(info, "master_port"))
+		return nil, fmt.Errorf("%s is a replica: specify its primary, %s", c.Addr, primary)
 	default:
-		return nil, fmt.Errorf("%s is not a data node: specify a primary", c.addr)
+		return nil, fmt.Errorf("%s is not a data node: specify a primary", c.Addr)
 	}
-	size, err := c.do("DBSIZE")
+	size, err := c.Do("DBSIZE")
 	if err != nil {
 		return nil, err
 	}
-	n := &node{addr: c.addr, conn: c, line: line{Flags: []string{"myself", "master"}, Linked: true, Slots: *slots.Full()}}
+	n := &node{addr: c.Addr, conn: c, line: line{Flags: []string{"myself", "master"}, Linked: true, Slots: *slots.Full()}}
 	n.keys, _ = strconv.Atoi(size.Str) // an integer reply
-	for _, keys := range parseKeyspace(info) {
+	for _, keys := range client.ParseKeyspace(info) {
 		n.keys += keys
 	}
 	return &view{nodes: []*node{n}}, nil

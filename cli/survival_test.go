@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -55,9 +56,9 @@ func TestSubcommandsSurvive(t *testing.T) {
 			}
 			flush := func() { cluster.onPrimaries("FLUSHALL") }
 			openSlot := func() {
-				n, err := ask(t.Context(), nodes[0].Addr, credentials{})
+				n, err := ask(t.Context(), nodes[0].Addr, client.Credentials{})
 				require.NoError(t, err)
-				defer n.conn.close()
+				defer n.conn.Close()
 				slot, to := fmt.Sprint(slots.Of([]byte(keyIn(&n.Slots)))), cluster.do(nodes[1], "CLUSTER", "MYID").Str
 				cluster.do(nodes[1], "CLUSTER", "SETSLOT", slot, "IMPORTING", n.ID)
 				cluster.do(nodes[0], "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
@@ -103,7 +104,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				}
 				if args[0] == "sync" && event.closedOutput { // Nobody would learn when to switch the clients.
 					require.Contains(t, runFaulty(t, nil, std, args...).err, "there was no cutover")
-					require.Equal(t, "none", infoField(single.do(server, "INFO").Str, "paused_actions"))
+					require.Equal(t, "none", client.InfoField(single.do(server, "INFO").Str, "paused_actions"))
 					require.Zero(t, runFaulty(t, nil, Streams{}, args...).status)
 					continue
 				}
@@ -137,22 +138,22 @@ func TestReconnect(t *testing.T) {
 	t.Parallel()
 	d := startSyncSide(t, 0, 0)
 	s := d.servers[0]
-	c, err := dial(withRetries(t.Context(), &retryPolicy{}), s.Addr, credentials{})
+	c, err := client.Dial(client.WithRetries(t.Context(), &client.RetryPolicy{}), s.Addr, client.Credentials{})
 	require.NoError(t, err)
-	defer c.close()
-	_, err = c.all([]string{"SELECT", "3"}, []string{"INCR", "n"})
+	defer c.Close()
+	_, err = c.All([]string{"SELECT", "3"}, []string{"INCR", "n"})
 	require.NoError(t, err)
 
 	// The connection is closed before the command is sent, so any command is safe.
 	d.do(s, "CLIENT", "KILL", "TYPE", "normal")
-	require.Eventually(t, func() bool { return !c.idle() }, syncTestLimit, pollEvery)
-	n, err := c.text("INCR", "n")
+	require.Eventually(t, func() bool { return !c.Idle() }, syncTestLimit, pollEvery)
+	n, err := c.Text("INCR", "n")
 	require.NoError(t, err)
 	require.Equal(t, "2", n, "the database is selected again")
 
 	s.Crash()
 	require.NoError(t, s.Restart())
-	_, err = c.do("SCAN", "0")
+	_, err = c.Do("SCAN", "0")
 	require.ErrorContains(t, err, "has restarted")
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 	"clusternode/internal/safetext"
 )
@@ -76,7 +77,7 @@ func runSync(s *session) (any, error) {
 	}
 	s.o.pause = cmp.Or(s.o.pause, time.Minute)
 	y := &syncer{s: s, wake: make(chan struct{}, 1)}
-	y.ctx, y.fail = context.WithCancelCause(withRetries(s.ctx, &retryPolicy{})) // Polls must not wait for a node.
+	y.ctx, y.fail = context.WithCancelCause(client.WithRetries(s.ctx, &client.RetryPolicy{})) // Polls must not wait for a node.
 	defer y.close()
 	question, err := y.prepare()
 	if err != nil {
@@ -254,7 +255,7 @@ func (y *syncer) poll() ([]primary, error) {
 
 // retryable marks an error as transient, unless it is an error reply that a new attempt would get again.
 func retryable(err error) error {
-	if reply := errorReply(err); reply != "" && !datasync.IsTransientReply(reply) && !isTemporaryReply(reply) {
+	if reply := client.ErrorReply(err); reply != "" && !datasync.IsTransientReply(reply) && !client.IsTemporaryReply(reply) {
 		return err
 	}
 	return datasync.Transient(err)

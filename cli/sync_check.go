@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 	"clusternode/resp"
 )
@@ -59,10 +60,10 @@ func (y *syncer) prepare() (question string, err error) {
 		}
 	}
 	for _, n := range sources {
-		if infoField(n.info, "min_slaves_good_slaves") != "" {
+		if client.InfoField(n.info, "min_slaves_good_slaves") != "" {
 			s.out.warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.addr))
 		}
-		sh := &syncShard{y: y, slots: n.Slots, keys: n.keys, source: primary{addr: n.addr, runID: infoField(n.info, "run_id")}}
+		sh := &syncShard{y: y, slots: n.Slots, keys: n.keys, source: primary{addr: n.addr, runID: client.InfoField(n.info, "run_id")}}
 		sh.engine = datasync.NewShard(sh, &sh.slots, &y.target.accepts, s.o.replace)
 		y.shards = append(y.shards, sh)
 	}
@@ -103,7 +104,7 @@ func syncNodes(v *view) (nodes []syncNode, err error) {
 			continue
 		}
 		found := syncNode{node: n}
-		if found.info, err = n.conn.text("INFO"); err != nil {
+		if found.info, err = n.conn.Text("INFO"); err != nil {
 			return nil, err
 		}
 		for _, db := range databasesIn(found.info) {
@@ -129,13 +130,13 @@ func totalKeys(nodes []syncNode) (keys int) {
 }
 
 func (n syncNode) product() string {
-	if version := infoField(n.info, "clusternode_version"); version != "" {
+	if version := client.InfoField(n.info, "clusternode_version"); version != "" {
 		return "clusternode " + version
 	}
-	if version := infoField(n.info, "valkey_version"); version != "" {
+	if version := client.InfoField(n.info, "valkey_version"); version != "" {
 		return "Valkey " + version
 	}
-	return "Redis " + infoField(n.info, "redis_version")
+	return "Redis " + client.InfoField(n.info, "redis_version")
 }
 
 // dataSize is the memory that the node's keys take.
@@ -143,7 +144,7 @@ func (n syncNode) dataSize() int64 {
 	if n.keys == 0 {
 		return 0
 	}
-	return InfoNumber(n.info, "used_memory_dataset")
+	return client.InfoNumber(n.info, "used_memory_dataset")
 }
 
 func describeSide(nodes []syncNode) string {
@@ -157,7 +158,7 @@ func describeSide(nodes []syncNode) string {
 func checkDistinct(sources, targets []syncNode) error {
 	for _, source := range sources {
 		for _, target := range targets {
-			if infoField(source.info, "run_id") == infoField(target.info, "run_id") {
+			if client.InfoField(source.info, "run_id") == client.InfoField(target.info, "run_id") {
 				return errSameNode(target.addr)
 			}
 		}
@@ -168,7 +169,7 @@ func checkDistinct(sources, targets []syncNode) error {
 // checkVersions requires Redis 7.0, since which the replication stream has only the effects of scripts and absolute TTLs.
 func checkVersions(sources, targets []syncNode) error {
 	for _, n := range slices.Concat(sources, targets) {
-		major, _, _ := strings.Cut(infoField(n.info, "redis_version"), ".")
+		major, _, _ := strings.Cut(client.InfoField(n.info, "redis_version"), ".")
 		if number, _ := strconv.Atoi(major); number < 7 { // 0 if it is missing
 			return fmt.Errorf("%s runs %s, and sync requires Redis 7.0 or later", n.addr, n.product())
 		}
@@ -206,7 +207,7 @@ func checkDatabases(sources, targets []syncNode) error {
 		}
 	}
 	for _, n := range targets {
-		if _, err := n.conn.all([]string{"SELECT", strconv.FormatInt(highest, 10)}, []string{"SELECT", "0"}); err != nil {
+		if _, err := n.conn.All([]string{"SELECT", strconv.FormatInt(highest, 10)}, []string{"SELECT", "0"}); err != nil {
 			return fmt.Errorf("the source has keys in database %d, which the target lacks (set cluster-databases, or databases outside a cluster, to at least %d): %w", highest, highest+1, err)
 		}
 	}
@@ -218,10 +219,10 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpVersions), 1<<62
 	for _, n := range targets {
-		n.conn.wait = min(n.conn.wait, patience) // A pause would hold the reply for long.
+		n.conn.Wait = min(n.conn.Wait, client.Timeout) // A pause would hold the reply for long.
 		versions, err := formsOf(n.node)
-		n.conn.endure()
-		if err != nil && errorReply(err) == "" && !isLost(err) { // This is the first write command, and the node has answered others.
+		n.conn.Endure()
+		if err != nil && client.ErrorReply(err) == "" && !client.IsLost(err) { // This is the first write command, and the node has answered others.
 			return fmt.Errorf("%s does not answer write commands: if an earlier cutover has paused it, wait or run CLIENT UNPAUSE on all its cluster's nodes (%w)", n.addr, err)
 		}
 		if err != nil {
@@ -246,7 +247,7 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 		y.s.out.sayf("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
 	}
 	t.Convert = y.target.convert
-	commands, err := targets[0].conn.do("COMMAND")
+	commands, err := targets[0].conn.Do("COMMAND")
 	t.FirstKey = firstKeys(commands)
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 )
 
@@ -67,8 +68,8 @@ func (y *syncer) drain() (_ *sourcePause, err error) {
 
 func (y *syncer) pause(p *sourcePause, addrs []string) error {
 	p.addrs = append(p.addrs, addrs...)
-	return y.source.each(y.ctx, addrs, func(c *conn) error {
-		_, err := c.do("CLIENT", "PAUSE", strconv.FormatInt(y.s.o.pause.Milliseconds(), 10), "WRITE")
+	return y.source.each(y.ctx, addrs, func(c *client.Conn) error {
+		_, err := c.Do("CLIENT", "PAUSE", strconv.FormatInt(y.s.o.pause.Milliseconds(), 10), "WRITE")
 		return err
 	})
 }
@@ -77,8 +78,8 @@ func (y *syncer) unpause(p *sourcePause) {
 	slices.Sort(p.addrs)
 	addrs := slices.Compact(p.addrs)
 	err := y.s.retry(func() error {
-		return y.source.each(context.WithoutCancel(y.ctx), addrs, func(c *conn) error {
-			_, err := c.do("CLIENT", "UNPAUSE")
+		return y.source.each(context.WithoutCancel(y.ctx), addrs, func(c *client.Conn) error {
+			_, err := c.Do("CLIENT", "UNPAUSE")
 			return err
 		})
 	})

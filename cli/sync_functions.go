@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	"clusternode/internal/admin/client"
 )
 
 // syncFunctions gives every primary of the target the source's function libraries. Replaying FUNCTION commands would
@@ -32,7 +34,7 @@ func (y *syncer) syncFunctions(final bool) (err error) {
 	if err != nil {
 		return err
 	}
-	return retryable(y.target.each(y.ctx, primaryAddrs(targets), func(c *conn) error { return setLibraries(c, wanted) }))
+	return retryable(y.target.each(y.ctx, primaryAddrs(targets), func(c *client.Conn) error { return setLibraries(c, wanted) }))
 }
 
 // sourceLibraries returns the libraries that any shard of the source has.
@@ -44,7 +46,7 @@ func (y *syncer) sourceLibraries() (all librarySet, conflict, err error) {
 	sources = slices.DeleteFunc(sources, func(p primary) bool { return p.slots.Empty() })
 	var mu sync.Mutex
 	all = librarySet{}
-	err = y.source.each(y.ctx, primaryAddrs(sources), func(c *conn) error {
+	err = y.source.each(y.ctx, primaryAddrs(sources), func(c *client.Conn) error {
 		set, err := (&node{conn: c}).libraries()
 		mu.Lock()
 		defer mu.Unlock()
@@ -60,21 +62,21 @@ func (y *syncer) sourceLibraries() (all librarySet, conflict, err error) {
 }
 
 // setLibraries deletes before it loads, because a function may have moved to another library.
-func setLibraries(c *conn, wanted librarySet) error {
+func setLibraries(c *client.Conn, wanted librarySet) error {
 	existing, err := (&node{conn: c}).libraries()
 	if err != nil {
 		return err
 	}
 	for name, code := range existing {
 		if wanted[name] != code {
-			if _, err := c.do("FUNCTION", "DELETE", name); err != nil {
+			if _, err := c.Do("FUNCTION", "DELETE", name); err != nil {
 				return fmt.Errorf("cannot delete function library %q on the target: %w", name, err)
 			}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		if existing[name] != wanted[name] {
-			if _, err := c.do("FUNCTION", "LOAD", "REPLACE", wanted[name]); err != nil {
+			if _, err := c.Do("FUNCTION", "LOAD", "REPLACE", wanted[name]); err != nil {
 				return fmt.Errorf("cannot load function library %q on the target: %w", name, err)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"sync"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -32,7 +33,7 @@ type syncShard struct {
 
 // shardConnections are the nodes that a shard's engine uses.
 type shardConnections struct {
-	source  *conn
+	source  *client.Conn
 	status  datasync.Status
 	targets []primary
 	abandon func(error) // ends the copy that uses the targets
@@ -64,10 +65,10 @@ func (sh *syncShard) followSource(before shardConnections, p primary) error {
 	sh.source = p
 	sh.mu.Unlock()
 	streaming := before.status.State() == datasync.Streaming
-	if before.source == nil || before.source.addr == p.addr && (!streaming || before.status.ReplicationID == p.replID) {
+	if before.source == nil || before.source.Addr == p.addr && (!streaming || before.status.ReplicationID == p.replID) {
 		return nil
 	}
-	before.source.close()
+	before.source.Close()
 	return fmt.Errorf("%s has become a primary of the source", p.addr)
 }
 
@@ -111,18 +112,18 @@ func (sh *syncShard) DialSource(ctx context.Context) (net.Conn, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	c, err := dialOnce(ctx, p.addr, sh.y.source.who)
+	c, err := client.DialOnce(ctx, p.addr, sh.y.source.who)
 	if err != nil {
 		return nil, "", retryable(err)
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	if slices.ContainsFunc(sh.conns.targets, func(t primary) bool { return t.runID == p.runID }) {
-		c.close()
+		c.Close()
 		return nil, "", errSameNode(p.addr)
 	}
 	sh.conns.source = c
-	return c.nc, p.addr, nil
+	return c.Socket, p.addr, nil
 }
 
 func errSameNode(addr string) error {
@@ -143,7 +144,7 @@ func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out [
 			}
 			return nil, err
 		}
-		out = append(out, datasync.Primary{Addr: c.addr, Slots: &targets[i].slots, Conn: c.nc})
+		out = append(out, datasync.Primary{Addr: c.Addr, Slots: &targets[i].slots, Conn: c.Socket})
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
@@ -152,7 +153,7 @@ func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out [
 }
 
 // dialPrimary connects to a primary of the target, and disconnects the shard's earlier clients from it.
-func (sh *syncShard) dialPrimary(ctx context.Context, p *primary) (*conn, error) {
+func (sh *syncShard) dialPrimary(ctx context.Context, p *primary) (*client.Conn, error) {
 	sh.mu.Lock()
 	isSource := sh.source.runID == p.runID
 	sh.mu.Unlock()
@@ -167,7 +168,7 @@ func (sh *syncShard) dialPrimary(ctx context.Context, p *primary) (*conn, error)
 		return nil, err
 	}
 	if err := sh.killClients(c, p); err != nil {
-		c.close()
+		c.Close()
 		return nil, retryable(err)
 	}
 	sh.clients = append(sh.clients, client)
@@ -175,10 +176,10 @@ func (sh *syncShard) dialPrimary(ctx context.Context, p *primary) (*conn, error)
 }
 
 // killClients ensures that commands which are delayed in the network or in a buffer of the node never run.
-func (sh *syncShard) killClients(c *conn, p *primary) error {
+func (sh *syncShard) killClients(c *client.Conn, p *primary) error {
 	for _, old := range sh.clients {
 		if old.runID == p.runID {
-			if _, err := c.do("CLIENT", "KILL", "ID", old.id); err != nil {
+			if _, err := c.Do("CLIENT", "KILL", "ID", old.id); err != nil {
 				return err
 			}
 		}
@@ -197,10 +198,10 @@ func (sh *syncShard) Clear(ctx context.Context, db int64, only *slots.Set) error
 			return err
 		}
 		sh.clients = append(sh.clients, client)
-		stop := context.AfterFunc(ctx, c.close)
+		stop := context.AfterFunc(ctx, c.Close)
 		err = sh.clearNode(c, &p, db, only)
 		stop()
-		c.close()
+		c.Close()
 		if err != nil {
 			return retryable(fmt.Errorf("cannot delete the shard's keys on the target: %w", err))
 		}
@@ -209,7 +210,7 @@ func (sh *syncShard) Clear(ctx context.Context, db int64, only *slots.Set) error
 	return nil
 }
 
-func (sh *syncShard) clearNode(c *conn, p *primary, index int64, only *slots.Set) error {
+func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *slots.Set) error {
 	unlink := func(keys []string) error {
 		var deletions [][]string
 		for _, key := range keys {
@@ -217,7 +218,7 @@ func (sh *syncShard) clearNode(c *conn, p *primary, index int64, only *slots.Set
 				deletions = append(deletions, []string{"UNLINK", key})
 			}
 		}
-		_, err := c.all(deletions...)
+		_, err := c.All(deletions...)
 		return err
 	}
 	return eachDatabase(c, func(db database) error {
@@ -225,8 +226,8 @@ func (sh *syncShard) clearNode(c *conn, p *primary, index int64, only *slots.Set
 		case index != datasync.AllDatabases && index != db.index:
 			return nil
 		case commonSlots(&p.slots, only) == p.slots.Len():
-			_, err := c.doWithin(restoreLimit, "FLUSHDB", "ASYNC")
-			if !isForbidden(errorReply(err)) { // FLUSHDB is often disabled.
+			_, err := c.DoWithin(restoreLimit, "FLUSHDB", "ASYNC")
+			if !isForbidden(client.ErrorReply(err)) { // FLUSHDB is often disabled.
 				sh.abandonOthers(p)
 				return err
 			}
@@ -249,9 +250,9 @@ func (sh *syncShard) abandonOthers(flushed *primary) {
 }
 
 // emptySlot passes the keys of a slot to unlink until there are none.
-func emptySlot(c *conn, slot string, unlink func(keys []string) error) error {
+func emptySlot(c *client.Conn, slot string, unlink func(keys []string) error) error {
 	for {
-		v, err := c.do("CLUSTER", "GETKEYSINSLOT", slot, strconv.Itoa(scanCount))
+		v, err := c.Do("CLUSTER", "GETKEYSINSLOT", slot, strconv.Itoa(scanCount))
 		if err != nil || len(v.Elems) == 0 {
 			return err
 		}
@@ -289,14 +290,14 @@ func (sh *syncShard) Notice(text string) {
 }
 
 // scanAll calls f with each page of a SCAN-like command. The cursor goes between command and options.
-func scanAll(c *conn, command, options []string, f func(names []string) error) error {
+func scanAll(c *client.Conn, command, options []string, f func(names []string) error) error {
 	for cursor := "0"; ; {
-		v, err := c.do(slices.Concat(command, []string{cursor, "COUNT", strconv.Itoa(scanCount)}, options)...)
+		v, err := c.Do(slices.Concat(command, []string{cursor, "COUNT", strconv.Itoa(scanCount)}, options)...)
 		if err != nil {
 			return err
 		}
 		if len(v.Elems) != 2 {
-			return errors.New(c.addr + ": unexpected reply to " + command[0])
+			return errors.New(c.Addr + ": unexpected reply to " + command[0])
 		}
 		if err := f(elementTexts(v.Elems[1])); err != nil {
 			return err

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/admin/client"
 )
 
 // isForbidden reports whether an error reply says that the ACL denies a command, or that it is renamed or disabled.
@@ -14,19 +16,19 @@ func isForbidden(reply string) bool {
 
 // requireCommands fails if a node forbids one of the commands. They must have no effect. Most have an invalid
 // argument, which a node checks only after the name and the permissions.
-func requireCommands(c *conn, commands ...[]string) error {
-	return c.retry(func() error {
-		replies, err := c.exchange(patience, commands)
+func requireCommands(c *client.Conn, commands ...[]string) error {
+	return c.Retry(func() error {
+		replies, err := c.Exchange(client.Timeout, commands)
 		for i, v := range replies {
-			if isTemporaryReply(v.Str) {
-				return explain(c.addr, v.Str)
+			if client.IsTemporaryReply(v.Str) {
+				return c.Refused(v.Str)
 			}
 			if v.IsError() && isForbidden(v.Str) {
 				name := commands[i][0]
 				if name == "CLIENT" || name == "CONFIG" || name == "FUNCTION" {
 					name += " " + commands[i][1]
 				}
-				return fmt.Errorf("sync needs %s, which is denied, renamed or disabled: %w", name, explain(c.addr, v.Str))
+				return fmt.Errorf("sync needs %s, which is denied, renamed or disabled: %w", name, c.Refused(v.Str))
 			}
 		}
 		return err
@@ -44,10 +46,10 @@ func (y *syncer) checkTargetCommands(sources, targets []syncNode) error {
 			commands = append(commands, []string{"PEXPIRETIME", key}, []string{"PEXPIREAT", key, "invalid"})
 		}
 		if y.target.accepts.ImportMode && n.setting("import-mode") != "yes" ||
-			!y.target.accepts.ImportMode && InfoNumber(n.info, "maxmemory") > 0 && infoField(n.info, "maxmemory_policy") != "noeviction" {
+			!y.target.accepts.ImportMode && client.InfoNumber(n.info, "maxmemory") > 0 && client.InfoField(n.info, "maxmemory_policy") != "noeviction" {
 			commands = append(commands, []string{"CONFIG", "SET", "maxmemory-policy", "invalid"})
 		}
-		if InfoNumber(sources[0].info, "number_of_libraries") > 0 {
+		if client.InfoNumber(sources[0].info, "number_of_libraries") > 0 {
 			commands = append(commands, []string{"FUNCTION", "LOAD", "invalid"})
 		}
 		if _, err := n.libraries(); err != nil {
@@ -73,9 +75,9 @@ func (y *syncer) checkCutover(sources, _ []syncNode) error {
 	if err := y.source.each(y.ctx, y.source.replicas(y.ctx), requirePause); err != nil {
 		y.warn(fmt.Sprintf("The cutover may be unable to pause a replica of the source, which would then accept writes after a failover: %v", explainSource(err)))
 	}
-	if n := sources[0]; y.source.standalone && InfoNumber(n.info, "pubsub_channels") > 0 {
+	if n := sources[0]; y.source.standalone && client.InfoNumber(n.info, "pubsub_channels") > 0 {
 		// Sentinel's PUBLISH waits for the end of the pause, and its PINGs wait behind that.
-		v, err := n.conn.do("PUBSUB", "NUMSUB", "__sentinel__:hello")
+		v, err := n.conn.Do("PUBSUB", "NUMSUB", "__sentinel__:hello")
 		const risk = "the pause can make the sentinels report it as down and fail over. Before the cutover, set down-after-milliseconds above %d on every sentinel with SENTINEL SET."
 		switch pause := y.s.o.pause.Milliseconds(); {
 		case err != nil || len(v.Elems) != 2:
@@ -88,7 +90,7 @@ func (y *syncer) checkCutover(sources, _ []syncNode) error {
 }
 
 // requirePause tries CLIENT UNPAUSE in a transaction that it discards, because it would end another client's pause.
-func requirePause(c *conn) error {
+func requirePause(c *client.Conn) error {
 	if err := requireCommands(c, []string{"CLIENT", "PAUSE", "invalid", "WRITE"}); err != nil {
 		return err
 	}
@@ -103,9 +105,9 @@ func (n syncNode) keyMemory() int64 {
 	if n.keys == 0 {
 		return 0
 	}
-	size := InfoNumber(n.info, "used_memory")
+	size := client.InfoNumber(n.info, "used_memory")
 	for _, other := range []string{"used_memory_startup", "mem_clients_normal", "mem_total_replication_buffers", "mem_aof_buffer", "mem_cluster_links", "used_memory_scripts"} {
-		size -= InfoNumber(n.info, other)
+		size -= client.InfoNumber(n.info, other)
 	}
 	return max(size, n.dataSize())
 }
@@ -118,12 +120,12 @@ func (y *syncer) checkMemory(sources, targets []syncNode) error {
 		for _, source := range sources {
 			need += source.keyMemory() * int64(commonSlots(&source.Slots, &target.Slots)) / int64(source.Slots.Len())
 		}
-		need += need/10 + max(0, InfoNumber(target.info, "used_memory")-InfoNumber(target.info, "mem_not_counted_for_evict")-target.keyMemory())
-		if limit := InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
+		need += need/10 + max(0, client.InfoNumber(target.info, "used_memory")-client.InfoNumber(target.info, "mem_not_counted_for_evict")-target.keyMemory())
+		if limit := client.InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
 			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s, and it cannot evict keys during the sync: "+
 				"raise maxmemory until the sync has ended, or add shards", target.addr, byteSize(need), byteSize(limit))
 		}
-		if memory := InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
+		if memory := client.InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
 			y.s.out.warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.addr, byteSize(need), byteSize(memory)))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 	"clusternode/slots"
 )
@@ -29,8 +30,8 @@ type primary struct {
 // sideNode is a node of a side.
 type sideNode struct {
 	addr    string
-	conn    *conn // nil until it is needed, and after an error
-	failing bool  // according to other nodes; outside a cluster, according to a probe
+	conn    *client.Conn // nil until it is needed, and after an error
+	failing bool         // according to other nodes; outside a cluster, according to a probe
 
 	detached time.Time // since when the standalone primary has not listed it as a replica
 	retired  bool      // that was more than rivalLimit ago
@@ -43,7 +44,7 @@ type sideNode struct {
 
 // side finds the current primaries of the source or the target. Unlike a view, it lasts through failovers.
 type side struct {
-	who        credentials
+	who        client.Credentials
 	standalone bool
 
 	mu      sync.Mutex           // guards what follows, and is held during I/O
@@ -53,7 +54,7 @@ type side struct {
 	settled bool                 // the last look found all primaries
 }
 
-func newSide(v *view, who credentials, standalone bool) *side {
+func newSide(v *view, who client.Credentials, standalone bool) *side {
 	d := &side{who: who, standalone: standalone, members: map[string]*sideNode{}, current: v.nodes[0].addr, settled: true}
 	for _, n := range v.nodes {
 		d.members[cmp.Or(n.ID, n.addr)] = &sideNode{addr: n.addr, failing: n.conn == nil}
@@ -71,17 +72,17 @@ func (d *side) close() {
 
 func (m *sideNode) disconnect() {
 	if m.conn != nil {
-		m.conn.close()
+		m.conn.Close()
 		m.conn = nil
 	}
 }
 
 // use calls f with the member's connection.
-func (m *sideNode) use(ctx context.Context, who credentials, f func(*conn) error) (err error) {
+func (m *sideNode) use(ctx context.Context, who client.Credentials, f func(*client.Conn) error) (err error) {
 	if m.conn == nil {
 		ctx, cancel := context.WithTimeout(ctx, probeLimit)
 		defer cancel()
-		if m.conn, err = dial(ctx, m.addr, who); err != nil {
+		if m.conn, err = client.Dial(ctx, m.addr, who); err != nil {
 			return err
 		}
 	}
@@ -92,7 +93,7 @@ func (m *sideNode) use(ctx context.Context, who credentials, f func(*conn) error
 }
 
 // each calls f for the nodes at the given addresses, concurrently.
-func (d *side) each(ctx context.Context, addrs []string, f func(*conn) error) error {
+func (d *side) each(ctx context.Context, addrs []string, f func(*client.Conn) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	errs := make([]error, len(addrs))
@@ -117,14 +118,14 @@ func (d *side) probe(ctx context.Context, m *sideNode) {
 	if d.standalone {
 		commands = commands[:1]
 	}
-	m.err = m.use(ctx, d.who, func(c *conn) error {
-		replies, err := c.exchange(probeLimit, commands)
+	m.err = m.use(ctx, d.who, func(c *client.Conn) error {
+		replies, err := c.Exchange(probeLimit, commands)
 		if err != nil {
 			return err
 		}
 		for _, v := range replies {
 			if v.IsError() {
-				return explain(c.addr, v.Str)
+				return c.Refused(v.Str)
 			}
 		}
 		if m.info = replies[0].Str; !d.standalone {
@@ -135,12 +136,14 @@ func (d *side) probe(ctx context.Context, m *sideNode) {
 	})
 }
 
-func (m *sideNode) isPrimary() bool { return m.err == nil && infoField(m.info, "role") == "master" }
+func (m *sideNode) isPrimary() bool {
+	return m.err == nil && client.InfoField(m.info, "role") == "master"
+}
 
 func (m *sideNode) asPrimary() primary {
 	return primary{
-		addr: m.addr, runID: infoField(m.info, "run_id"), replID: infoField(m.info, "master_replid"),
-		offset: InfoNumber(m.info, "master_repl_offset"),
+		addr: m.addr, runID: client.InfoField(m.info, "run_id"), replID: client.InfoField(m.info, "master_replid"),
+		offset: client.InfoNumber(m.info, "master_repl_offset"),
 	}
 }
 
@@ -160,7 +163,7 @@ func (d *side) primaries(ctx context.Context) (found []primary, err error) {
 
 // awaitPrimaries is like primaries, but waits a little for a failover.
 func (d *side) awaitPrimaries(ctx context.Context) ([]primary, error) {
-	for deadline := time.Now().Add(patience); ; time.Sleep(syncPollInterval) {
+	for deadline := time.Now().Add(client.Timeout); ; time.Sleep(syncPollInterval) {
 		found, err := d.primaries(ctx)
 		if err == nil || ctx.Err() != nil || time.Now().After(deadline) {
 			return found, err
@@ -191,7 +194,7 @@ func (d *side) clusterPrimaries(ctx context.Context) ([]primary, error) {
 			m.err = fmt.Errorf("%s is no longer node %s", m.addr, id)
 			cause = m.err
 		case !m.isPrimary():
-		case infoField(m.info, "cluster_state") != "ok":
+		case client.InfoField(m.info, "cluster_state") != "ok":
 			cause = fmt.Errorf("%s reports that the cluster is down", m.addr)
 		default:
 			p, self := m.asPrimary(), &m.lines[at]

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -28,7 +29,7 @@ func (d *side) standalonePrimary(ctx context.Context) ([]primary, error) {
 			return nil, cmp.Or(m.err, fmt.Errorf("%s has become a replica", m.addr))
 		}
 		m = next
-		d.current, d.replID = m.addr, infoField(m.info, "master_replid")
+		d.current, d.replID = m.addr, client.InfoField(m.info, "master_replid")
 	}
 	if err := d.watchReplicas(ctx, m); err != nil {
 		return nil, err
@@ -53,7 +54,7 @@ func (d *side) probeOthers(ctx context.Context, wanted func(*sideNode) bool) (pr
 
 // wasPromoted reports whether m is a primary that continues the replication stream of the last known primary.
 func (d *side) wasPromoted(m *sideNode) bool {
-	return m.isPrimary() && infoField(m.info, "master_replid2") == d.replID
+	return m.isPrimary() && client.InfoField(m.info, "master_replid2") == d.replID
 }
 
 // successor returns the primary that the old one replicates, or else the only promoted replica, or nil.
@@ -61,7 +62,7 @@ func (d *side) successor(ctx context.Context, old *sideNode) *sideNode {
 	var promoted []*sideNode
 	for _, m := range d.probeOthers(ctx, func(*sideNode) bool { return true }) {
 		switch {
-		case old.err == nil && m.isPrimary() && infoField(m.info, "master_replid") == infoField(old.info, "master_replid"):
+		case old.err == nil && m.isPrimary() && client.InfoField(m.info, "master_replid") == client.InfoField(old.info, "master_replid"):
 			return m
 		case d.wasPromoted(m) && !m.retired:
 			promoted = append(promoted, m)
@@ -76,10 +77,10 @@ func (d *side) successor(ctx context.Context, old *sideNode) *sideNode {
 // watchReplicas learns the primary's replicas. It fails while one of them may be replacing the primary.
 func (d *side) watchReplicas(ctx context.Context, current *sideNode) error {
 	listed := map[string]bool{}
-	for i := range InfoNumber(current.info, "connected_slaves") {
-		fields := strings.NewReplacer(",", "\n", "=", ":").Replace(infoField(current.info, "slave"+strconv.FormatInt(i, 10)))
-		addr := net.JoinHostPort(infoField(fields, "ip"), infoField(fields, "port"))
-		if InfoNumber(fields, "port") == 0 {
+	for i := range client.InfoNumber(current.info, "connected_slaves") {
+		fields := strings.NewReplacer(",", "\n", "=", ":").Replace(client.InfoField(current.info, "slave"+strconv.FormatInt(i, 10)))
+		addr := net.JoinHostPort(client.InfoField(fields, "ip"), client.InfoField(fields, "port"))
+		if client.InfoNumber(fields, "port") == 0 {
 			continue
 		}
 		if listed[addr] = true; d.members[addr] == nil {
@@ -109,7 +110,7 @@ func (d *side) watchReplicas(ctx context.Context, current *sideNode) error {
 // standaloneReplicas verifies the replicas' addresses, which may mean other servers on this host.
 func (d *side) standaloneReplicas(ctx context.Context) (addrs []string) {
 	for _, m := range d.probeOthers(ctx, func(m *sideNode) bool { return m.detached.IsZero() }) {
-		if m.err == nil && !m.isPrimary() && infoField(m.info, "master_replid") == d.replID {
+		if m.err == nil && !m.isPrimary() && client.InfoField(m.info, "master_replid") == d.replID {
 			addrs = append(addrs, m.addr)
 		}
 	}

@@ -7,17 +7,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 )
 
 // on runs commands that are separated by semicolons on one connection.
 func (d *syncSide) on(s *testserver.Server, commands string) {
 	d.t.Helper()
-	c, err := dial(d.t.Context(), s.Addr, credentials{})
+	c, err := client.Dial(d.t.Context(), s.Addr, client.Credentials{})
 	require.NoError(d.t, err)
-	defer c.close()
+	defer c.Close()
 	for command := range strings.SplitSeq(commands, ";") {
-		_, err := c.doWithin(syncTestLimit, strings.Fields(command)...)
+		_, err := c.DoWithin(syncTestLimit, strings.Fields(command)...)
 		require.NoError(d.t, err, command)
 	}
 }
@@ -26,7 +27,7 @@ func (d *syncSide) awaitInfo(s *testserver.Server, field, want string) {
 	d.t.Helper()
 	require.Eventually(d.t, func() bool {
 		v, err := s.Do("INFO")
-		return err == nil && infoField(v.Str, field) == want
+		return err == nil && client.InfoField(v.Str, field) == want
 	}, syncTestLimit, pollEvery, "%s:%s", field, want)
 }
 

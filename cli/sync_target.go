@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 )
 
@@ -54,9 +55,9 @@ func (t *syncTarget) convert(payload []byte) (converted []byte, reduced bool, er
 }
 
 // configValue returns the value of a directive, or "" if the node does not have it or does not tell.
-func configValue(c *conn, name string) (string, error) {
-	v, err := c.do("CONFIG", "GET", name)
-	if reply := errorReply(err); err != nil && (reply == "" || datasync.IsTransientReply(reply)) {
+func configValue(c *client.Conn, name string) (string, error) {
+	v, err := c.Do("CONFIG", "GET", name)
+	if reply := client.ErrorReply(err); err != nil && (reply == "" || datasync.IsTransientReply(reply)) {
 		return "", err
 	}
 	if len(v.Elems) != 2 {
@@ -66,63 +67,63 @@ func configValue(c *conn, name string) (string, error) {
 }
 
 // connect returns a connection for writing to a primary.
-func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *conn, client targetClient, err error) {
-	c, err := dialOnce(ctx, p.addr, t.who) // A new socket would have another client ID.
+func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *client.Conn, writer targetClient, err error) {
+	c, err := client.DialOnce(ctx, p.addr, t.who) // A new socket would have another client ID.
 	if err != nil {
-		return nil, client, retryable(err)
+		return nil, writer, retryable(err)
 	}
 	defer func() {
 		if err != nil {
-			c.close()
+			c.Close()
 		}
 	}()
-	replies, err := c.all([]string{"INFO", "server"}, []string{"CLIENT", "ID"})
+	replies, err := c.All([]string{"INFO", "server"}, []string{"CLIENT", "ID"})
 	if err != nil {
-		return nil, client, retryable(err)
+		return nil, writer, retryable(err)
 	}
-	client = targetClient{infoField(replies[0].Str, "run_id"), replies[1].Str}
-	if client.runID != p.runID {
-		return nil, client, datasync.Transient(fmt.Errorf("%s has restarted", p.addr))
+	writer = targetClient{client.InfoField(replies[0].Str, "run_id"), replies[1].Str}
+	if writer.runID != p.runID {
+		return nil, writer, datasync.Transient(fmt.Errorf("%s has restarted", p.addr))
 	}
-	if err := t.keepKeys(c, client.runID); err != nil {
-		return nil, client, err
+	if err := t.keepKeys(c, writer.runID); err != nil {
+		return nil, writer, err
 	}
 	if t.accepts.ImportMode {
-		if _, err := c.do("CLIENT", "IMPORT-SOURCE", "ON"); err != nil {
-			return nil, client, retryable(err)
+		if _, err := c.Do("CLIENT", "IMPORT-SOURCE", "ON"); err != nil {
+			return nil, writer, retryable(err)
 		}
 	}
-	return c, client, nil
+	return c, writer, nil
 }
 
 // keepKeys turns on import mode, or turns off eviction on a node without it.
-func (t *syncTarget) keepKeys(c *conn, runID string) error {
+func (t *syncTarget) keepKeys(c *client.Conn, runID string) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
-	info, err := c.text("INFO", "memory")
+	info, err := c.Text("INFO", "memory")
 	if err != nil {
 		return retryable(err)
 	}
-	name, wanted, current := "maxmemory-policy", "noeviction", infoField(info, "maxmemory_policy")
+	name, wanted, current := "maxmemory-policy", "noeviction", client.InfoField(info, "maxmemory_policy")
 	if t.accepts.ImportMode {
 		name, wanted = "import-mode", "yes"
 		if current, err = configValue(c, name); err != nil {
 			return retryable(err)
 		}
-	} else if InfoNumber(info, "maxmemory") == 0 {
+	} else if client.InfoNumber(info, "maxmemory") == 0 {
 		current = wanted
 	}
 	if current != wanted {
 		if t.guarded[runID] {
-			return fmt.Errorf("%s is no longer %s on target node %s, so it may have removed keys", name, wanted, c.addr)
+			return fmt.Errorf("%s is no longer %s on target node %s, so it may have removed keys", name, wanted, c.Addr)
 		}
-		t.changed[c.addr] = setting{name, current, runID} // It may take effect even if the reply is lost.
+		t.changed[c.Addr] = setting{name, current, runID} // It may take effect even if the reply is lost.
 		if err := t.log.record(c, runID, settingChange{name, current, wanted}); err != nil {
 			t.warn(err.Error())
 		}
-		if _, err := c.do("CONFIG", "SET", name, wanted); err != nil {
-			if errorReply(err) != "" {
-				delete(t.changed, c.addr)
+		if _, err := c.Do("CONFIG", "SET", name, wanted); err != nil {
+			if client.ErrorReply(err) != "" {
+				delete(t.changed, c.Addr)
 				t.log.forget(runID, name)
 			}
 			return retryable(fmt.Errorf("cannot set %s to %s, which keeps the target from removing keys during the sync: %w", name, wanted, err))
@@ -142,7 +143,7 @@ func (t *syncTarget) release(ctx context.Context, shards []*syncShard, warn func
 }
 
 // persist waits out temporary errors even after an interrupt, which is how sync usually ends.
-func persist(step func() error) error { return new(retryPolicy).run(longWait, step) }
+func persist(step func() error) error { return new(client.RetryPolicy).Run(client.LongWait, step) }
 
 // finishWrites disconnects the shards' clients and restores shifted TTLs.
 func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) error {
@@ -151,7 +152,7 @@ func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) erro
 		return err
 	}
 	var killing sync.Mutex
-	return t.eachOwner(ctx, primaries, func(c *conn, p *primary) (err error) {
+	return t.eachOwner(ctx, primaries, func(c *client.Conn, p *primary) (err error) {
 		killing.Lock()
 		for _, sh := range shards {
 			err = errors.Join(err, sh.killClients(c, p))
@@ -165,7 +166,7 @@ func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) erro
 }
 
 // eachOwner calls f concurrently, with a new connection to each of the primaries that has slots.
-func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(*conn, *primary) error) error {
+func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(*client.Conn, *primary) error) error {
 	errs := make([]error, len(primaries))
 	var all sync.WaitGroup
 	for i := range primaries {
@@ -174,10 +175,10 @@ func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(
 			continue
 		}
 		all.Go(func() {
-			var c *conn
+			var c *client.Conn
 			if c, _, errs[i] = t.connect(ctx, p); errs[i] == nil {
-				defer c.close()
-				defer context.AfterFunc(ctx, c.close)()
+				defer c.Close()
+				defer context.AfterFunc(ctx, c.Close)()
 				errs[i] = f(c, p)
 			}
 		})
@@ -191,8 +192,8 @@ func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(
 func (t *syncTarget) restoreSettings(ctx context.Context, warn func(string)) (failed error) {
 	for addr, s := range t.changed {
 		err := persist(func() error {
-			return t.each(ctx, []string{addr}, func(c *conn) error {
-				_, err := c.doWithin(probeLimit, "CONFIG", "SET", s.name, s.original)
+			return t.each(ctx, []string{addr}, func(c *client.Conn) error {
+				_, err := c.DoWithin(probeLimit, "CONFIG", "SET", s.name, s.original)
 				return err
 			})
 		})
@@ -201,7 +202,7 @@ func (t *syncTarget) restoreSettings(ctx context.Context, warn func(string)) (fa
 			continue
 		}
 		err = fmt.Errorf("cannot restore a setting of the target; run CONFIG SET %s %s on %s: %w", s.name, s.original, addr, err)
-		if errorReply(err) == "" && t.isDown(addr) {
+		if client.ErrorReply(err) == "" && t.isDown(addr) {
 			warn(err.Error())
 		} else {
 			failed = errors.Join(failed, err)
@@ -235,13 +236,13 @@ func databasesIn(info string) (found []database) {
 }
 
 // eachDatabase selects each database that has keys, and calls f.
-func eachDatabase(c *conn, f func(database) error) error {
-	info, err := c.text("INFO", "keyspace")
+func eachDatabase(c *client.Conn, f func(database) error) error {
+	info, err := c.Text("INFO", "keyspace")
 	if err != nil {
 		return err
 	}
 	for _, db := range databasesIn(info) {
-		if _, err := c.do("SELECT", strconv.FormatInt(db.index, 10)); err != nil {
+		if _, err := c.Do("SELECT", strconv.FormatInt(db.index, 10)); err != nil {
 			return err
 		}
 		if err := f(db); err != nil {

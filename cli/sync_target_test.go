@@ -5,13 +5,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 	"clusternode/slots"
 )
 
 func standaloneTarget(t *testing.T, addr string) *syncTarget {
 	v := &view{nodes: []*node{{addr: addr}}}
-	target := newSyncTarget(newSide(v, credentials{}, true), newSettingLog(func(string) string { return t.TempDir() }), func(text string) { t.Error(text) })
+	target := newSyncTarget(newSide(v, client.Credentials{}, true), newSettingLog(func(string) string { return t.TempDir() }), func(text string) { t.Error(text) })
 	t.Cleanup(target.close)
 	return target
 }

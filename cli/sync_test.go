@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 	"clusternode/internal/testing/testserver"
 )
@@ -81,17 +82,17 @@ func (d *syncSide) failOver() {
 func (d *syncSide) contents() map[string]string {
 	all := map[string]string{}
 	for _, s := range d.withRole("master") {
-		c, err := dial(d.t.Context(), s.Addr, credentials{})
+		c, err := client.Dial(d.t.Context(), s.Addr, client.Credentials{})
 		require.NoError(d.t, err)
 		libraries, err := (&node{conn: c}).libraries()
 		require.NoError(d.t, err)
 		all[fmt.Sprint(libraries)] = "libraries"
 		for _, key := range d.do(s, "KEYS", "*").Elems {
-			replies, err := c.all([]string{"DUMP", key.Str}, []string{"PEXPIRETIME", key.Str})
+			replies, err := c.All([]string{"DUMP", key.Str}, []string{"PEXPIRETIME", key.Str})
 			require.NoError(d.t, err)
 			all[key.Str] = fmt.Sprint(replies)
 		}
-		c.close()
+		c.Close()
 	}
 	return all
 }
@@ -268,10 +269,10 @@ func TestSyncKeepsExtendedKeys(t *testing.T) {
 
 // waitForReplicas returns the reply of WAIT after a write.
 func waitForReplicas(t *testing.T, s *testserver.Server) string {
-	c, err := dial(t.Context(), s.Addr, credentials{})
+	c, err := client.Dial(t.Context(), s.Addr, client.Credentials{})
 	require.NoError(t, err)
-	defer c.close()
-	replies, err := c.all([]string{"SET", "k", "v"}, []string{"DEL", "k"}, []string{"WAIT", "1", "300"})
+	defer c.Close()
+	replies, err := c.All([]string{"SET", "k", "v"}, []string{"DEL", "k"}, []string{"WAIT", "1", "300"})
 	require.NoError(t, err)
 	return replies[2].Str
 }

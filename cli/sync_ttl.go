@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datasync"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -70,11 +71,11 @@ type ttlSearch struct {
 	count       int64 // keys with this kind of TTL; -1 if unknown
 	scanOptions []string
 	// find calls found with the commands that restore the TTLs of some of the keys.
-	find func(c *conn, keys []string, found func(commands [][]string) error) error
+	find func(c *client.Conn, keys []string, found func(commands [][]string) error) error
 }
 
 // eachTTLSearch selects each database, and calls f for the kinds of TTLs that it may have.
-func (t *syncTarget) eachTTLSearch(c *conn, f func(ttlSearch) error) error {
+func (t *syncTarget) eachTTLSearch(c *client.Conn, f func(ttlSearch) error) error {
 	return eachDatabase(c, func(db database) (err error) {
 		if db.expires != 0 {
 			err = f(ttlSearch{db, datasync.KeyTTL, db.expires, nil, findKeyTTLs})
@@ -93,7 +94,7 @@ func (t *syncTarget) listShifted(ctx context.Context) error {
 		return err
 	}
 	t.shifted.reset(primaries)
-	return t.eachOwner(ctx, primaries, func(c *conn, _ *primary) error {
+	return t.eachOwner(ctx, primaries, func(c *client.Conn, _ *primary) error {
 		return t.eachTTLSearch(c, func(s ttlSearch) error {
 			return scanAll(c, []string{"SCAN"}, s.scanOptions, func(keys []string) error {
 				return s.find(c, keys, func(commands [][]string) error {
@@ -110,7 +111,7 @@ func (t *syncTarget) listShifted(ctx context.Context) error {
 }
 
 // restoreTTLs gives keys and hash fields the expiration times that they have on the source.
-func (t *syncTarget) restoreTTLs(c *conn, p *primary) error {
+func (t *syncTarget) restoreTTLs(c *client.Conn, p *primary) error {
 	return t.eachTTLSearch(c, func(s ttlSearch) error {
 		var restored int64 // A restored TTL is not found again, so no key is counted twice.
 		restore := func(keys []string) error {
@@ -119,7 +120,7 @@ func (t *syncTarget) restoreTTLs(c *conn, p *primary) error {
 				for _, command := range commands {
 					changed[command[1]] = true
 				}
-				_, err := c.all(commands...)
+				_, err := c.All(commands...)
 				return err
 			})
 			restored += int64(len(changed))
@@ -143,12 +144,12 @@ func originalExpiry(v resp.Value) (at string, shifted bool) {
 	return strconv.FormatInt(n, 10), true
 }
 
-func findKeyTTLs(c *conn, keys []string, found func([][]string) error) error {
+func findKeyTTLs(c *client.Conn, keys []string, found func([][]string) error) error {
 	var reads, writes [][]string
 	for _, key := range keys {
 		reads = append(reads, []string{"PEXPIRETIME", key})
 	}
-	times, err := c.all(reads...)
+	times, err := c.All(reads...)
 	if err != nil {
 		return err
 	}
@@ -161,18 +162,18 @@ func findKeyTTLs(c *conn, keys []string, found func([][]string) error) error {
 }
 
 // readHashes is c.all that lets WRONGTYPE replies through, because a listed key need not be a hash any more.
-func readHashes(c *conn, commands [][]string) ([]resp.Value, error) {
-	replies, err := c.exchange(patience, commands)
+func readHashes(c *client.Conn, commands [][]string) ([]resp.Value, error) {
+	replies, err := c.Exchange(client.Timeout, commands)
 	for _, v := range replies {
 		if v.IsError() && !strings.HasPrefix(v.Str, "WRONGTYPE") {
-			return nil, explain(c.addr, v.Str)
+			return nil, c.Refused(v.Str)
 		}
 	}
 	return replies, err
 }
 
 // findFieldTTLs scans several hashes at a time, so that small ones do not cost round trips each.
-func findFieldTTLs(c *conn, keys []string, found func([][]string) error) error {
+func findFieldTTLs(c *client.Conn, keys []string, found func([][]string) error) error {
 	const hashesAtOnce, fieldsAtOnce = 128, "128"
 	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
 	var scans [][]string
@@ -191,7 +192,7 @@ func findFieldTTLs(c *conn, keys []string, found func([][]string) error) error {
 				continue
 			}
 			if len(page.Elems) != 2 {
-				return errors.New(c.addr + ": unexpected reply to HSCAN")
+				return errors.New(c.Addr + ": unexpected reply to HSCAN")
 			}
 			scans[i][2] = page.Elems[0].Str
 			for _, field := range page.Elems[1].Elems {

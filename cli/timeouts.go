@@ -32,13 +32,13 @@ func runSetTimeout(s *session) (any, error) {
 	var errs []error
 	for _, n := range v.nodes {
 		if n.err == nil {
-			_, n.err = n.conn.do("CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(ms))
+			_, n.err = n.conn.Do("CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(ms))
 		}
 		if n.err != nil {
 			errs = append(errs, n.err)
 			continue
 		}
-		if _, err := n.conn.do("CONFIG", "REWRITE"); err != nil {
+		if _, err := n.conn.Do("CONFIG", "REWRITE"); err != nil {
 			s.out.sayf("%s: the timeout is set only until the node restarts, because CONFIG REWRITE failed (%v)", n.addr, err)
 		}
 	}

@@ -1,11 +1,7 @@
 package cli
 
 import (
-	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
-	"net"
 
 	"clusternode/internal/netx"
 )
@@ -46,24 +42,4 @@ func (o *tlsOptions) config() (*tls.Config, error) {
 		c.Certificates = []tls.Certificate{pair}
 	}
 	return c, nil
-}
-
-// secure begins TLS on a connection to a node.
-func secure(ctx context.Context, nc net.Conn, addr string, c *tls.Config) (net.Conn, error) {
-	if c.ServerName == "" {
-		c = c.Clone()
-		c.ServerName, _, _ = net.SplitHostPort(addr)
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	t := tls.Client(nc, c)
-	err := t.HandshakeContext(ctx)
-	if err == nil {
-		return t, nil
-	}
-	nc.Close()
-	if errors.As(err, new(tls.RecordHeaderError)) || errors.Is(err, context.DeadlineExceeded) { // Redis waits for the end of the line
-		return nil, fmt.Errorf("%s did not answer the TLS handshake: specify its tls-port, or omit --tls", addr)
-	}
-	return nil, fmt.Errorf("%s: %w", addr, err)
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
 )
 
 // TestPlainPort connects by TLS to ports that do not speak it: one answers, the other waits for more.
@@ -22,7 +24,7 @@ func TestPlainPort(t *testing.T) {
 		if answer != "" {
 			ctx = context.Background()
 		}
-		_, err := secure(ctx, here, "h:1", &tls.Config{})
+		_, err := client.StartTLS(ctx, here, "h:1", &tls.Config{})
 		cancel()
 		there.Close()
 		require.EqualError(t, err, "h:1 did not answer the TLS handshake: specify its tls-port, or omit --tls")

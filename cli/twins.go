@@ -17,7 +17,7 @@ func (m *mover) twins(from, to *node, slot slots.Slot) error {
 		return err
 	}
 	serves := from.Slots.Has(slot)
-	keys, err := from.conn.do("CLUSTER", "GETKEYSINSLOT", strconv.Itoa(int(slot)), strconv.Itoa(1<<30))
+	keys, err := from.conn.Do("CLUSTER", "GETKEYSINSLOT", strconv.Itoa(int(slot)), strconv.Itoa(1<<30))
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (m *mover) twins(from, to *node, slot slots.Slot) error {
 
 // askingFor runs a command on a node that may hold the slot on its way only.
 func (n *node) askingFor(args ...string) (string, error) {
-	replies, err := n.conn.all([]string{"ASKING"}, args)
+	replies, err := n.conn.All([]string{"ASKING"}, args)
 	if err != nil {
 		return "", err
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"clusternode/internal/admin/client"
 )
 
 // ACL users are not replicated, so every node needs its own copy. Rules contain password hashes and are never printed.
@@ -90,7 +92,7 @@ func (u aclUser) open() bool {
 }
 
 func (n *node) users() (userSet, error) {
-	list, err := n.conn.do("ACL", "LIST")
+	list, err := n.conn.Do("ACL", "LIST")
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +135,7 @@ func (s *session) listUsers(v *view) map[*node]userSet {
 }
 
 func whyNoUsers(err error) string {
-	switch reply := errorReply(err); {
+	switch reply := client.ErrorReply(err); {
 	case strings.HasPrefix(reply, "NOPERM"):
 		return "this user may not run ACL LIST"
 	case strings.HasPrefix(reply, "ERR unknown command"):

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"clusternode/internal/admin/client"
 )
 
 // build identifies the program that a node runs.
@@ -16,14 +18,14 @@ type build struct {
 // buildOf reads INFO server. Valkey and clusternode also report a redis_version, so Redis comes last.
 func buildOf(info string) (b build) {
 	for _, server := range []string{"clusternode", "valkey", "redis"} {
-		if version := infoField(info, server+"_version"); version != "" {
+		if version := client.InfoField(info, server+"_version"); version != "" {
 			b.Server, b.Version = server, version
 			break
 		}
 	}
-	if commit := infoField(info, "redis_git_sha1"); strings.Trim(commit, "0") != "" {
+	if commit := client.InfoField(info, "redis_git_sha1"); strings.Trim(commit, "0") != "" {
 		b.Commit = commit
-		if infoField(info, "redis_git_dirty") == "1" {
+		if client.InfoField(info, "redis_git_dirty") == "1" {
 			b.Commit += "-dirty"
 		}
 	}

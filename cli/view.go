@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -20,8 +21,8 @@ import (
 type node struct {
 	line
 	addr        string
-	conn        *conn // nil if it does not answer
-	err         error // why it does not
+	conn        *client.Conn // nil if it does not answer
+	err         error        // why it does not
 	peers       []line
 	keys        int   // in all databases
 	synchronous bool  // its shard has cluster-durability sync
@@ -71,7 +72,7 @@ func (s *session) look(addr string) (*view, error) {
 		case err != nil:
 			n.err = err
 		case asked.ID != n.ID:
-			asked.conn.close()
+			asked.conn.Close()
 			n.err = wrongNode(n.addr, asked.ID, n.ID)
 		default:
 			*n = *asked
@@ -96,8 +97,8 @@ func wrongNode(addr, has, want string) error {
 
 // readInfo sets the fields that come from INFO keyspace and replication.
 func (n *node) readInfo(info string) {
-	n.keys, n.lastDB, n.synchronous = int(infoPart(infoField(info, "db0"), "keys")), 0, infoField(info, "cluster_durability") != ""
-	for db, keys := range parseKeyspace(info) {
+	n.keys, n.lastDB, n.synchronous = int(client.InfoPart(client.InfoField(info, "db0"), "keys")), 0, client.InfoField(info, "cluster_durability") != ""
+	for db, keys := range client.ParseKeyspace(info) {
 		n.keys, n.lastDB = n.keys+keys, max(n.lastDB, db)
 	}
 }
@@ -110,7 +111,7 @@ func (n *node) infoSection(name string) string {
 	case n.info != nil:
 		return *n.info
 	}
-	if info, err := n.conn.text("INFO", name); err == nil {
+	if info, err := n.conn.Text("INFO", name); err == nil {
 		return info
 	}
 	return ""
@@ -126,34 +127,34 @@ func (l *line) address(seed *node) string {
 }
 
 // ask connects to a node and reads what it says.
-func ask(ctx context.Context, addr string, who credentials) (*node, error) {
-	c, err := dial(ctx, addr, who)
+func ask(ctx context.Context, addr string, who client.Credentials) (*node, error) {
+	c, err := client.Dial(ctx, addr, who)
 	if err != nil {
 		return nil, err
 	}
 	n := &node{addr: addr, conn: c}
 	if err := n.refresh(); err != nil {
-		c.close()
+		c.Close()
 		return nil, err
 	}
-	c.endure()
+	c.Endure()
 	return n, nil
 }
 
 // refresh reads again what the node says of itself and of others.
 func (n *node) refresh() error {
-	info, err := n.conn.text("INFO", "keyspace", "replication")
-	if errorReply(err) != "" { // before Redis 7, INFO takes one section
-		info, err = n.conn.text("INFO", "keyspace")
+	info, err := n.conn.Text("INFO", "keyspace", "replication")
+	if client.ErrorReply(err) != "" { // before Redis 7, INFO takes one section
+		info, err = n.conn.Text("INFO", "keyspace")
 	}
-	if err != nil && errorReply(err) == "" { // without INFO, only database 0 is counted
+	if err != nil && client.ErrorReply(err) == "" { // without INFO, only database 0 is counted
 		return err
 	}
 	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
 	if n.readInfo(info); n.synchronous || n.dataless { // a shard that waits refuses DBSIZE, or holds its reply
 		commands = commands[:1]
 	}
-	replies, err := n.conn.all(commands...)
+	replies, err := n.conn.All(commands...)
 	if err != nil {
 		return err
 	}
@@ -161,7 +162,7 @@ func (n *node) refresh() error {
 		return fmt.Errorf("%s: %w", n.addr, err)
 	}
 	if len(replies) > 1 {
-		n.keys += int(integerOf(replies[1]) - infoPart(infoField(info, "db0"), "keys"))
+		n.keys += int(client.IntegerOf(replies[1]) - client.InfoPart(client.InfoField(info, "db0"), "keys"))
 	}
 	at := slices.IndexFunc(n.peers, func(l line) bool { return l.has("myself") })
 	if at < 0 {
@@ -174,7 +175,7 @@ func (n *node) refresh() error {
 func (v *view) close() {
 	for _, n := range v.nodes {
 		if n.conn != nil {
-			n.conn.close()
+			n.conn.Close()
 		}
 	}
 }
@@ -245,7 +246,7 @@ func (s *session) find(v *view, name string) (*node, error) {
 	n, err := v.find(name)
 	if addr, bad := parseTarget(name); err != nil && bad == nil {
 		if asked, bad := ask(s.ctx, addr, s.o.who); bad == nil {
-			asked.conn.close()
+			asked.conn.Close()
 			if n, bad := v.find(asked.ID); bad == nil {
 				return n, nil
 			}

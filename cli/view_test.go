@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/health"
 	"clusternode/slots"
 )
@@ -39,7 +40,7 @@ func TestParseNodes(t *testing.T) {
 func member(t *testing.T, id, ranges string) *node {
 	set, err := slots.ParseSet(ranges)
 	require.NoError(t, err)
-	return &node{line: line{ID: id, Flags: []string{"master"}, Slots: *set}, addr: id + ":1", conn: &conn{}}
+	return &node{line: line{ID: id, Flags: []string{"master"}, Slots: *set}, addr: id + ":1", conn: &client.Conn{}}
 }
 
 // agree lets every node know the others as they are.

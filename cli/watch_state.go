@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/metrics"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -83,7 +84,7 @@ func watched(members map[string]*subject, id string, m *subject, now time.Time) 
 	if n.Answers {
 		l = m.last.line
 		n.Keys = m.last.keys
-		n.Ops, n.Memory, n.Clients = InfoNumber(m.last.info, "instantaneous_ops_per_sec"), InfoNumber(m.last.info, "used_memory"), InfoNumber(m.last.info, "connected_clients")
+		n.Ops, n.Memory, n.Clients = client.InfoNumber(m.last.info, "instantaneous_ops_per_sec"), client.InfoNumber(m.last.info, "used_memory"), client.InfoNumber(m.last.info, "connected_clients")
 	} else {
 		n.Silent = int(now.Sub(m.heard).Seconds())
 		n.State = fmt.Sprintf("silent for %d s", n.Silent)
@@ -105,10 +106,10 @@ func watched(members map[string]*subject, id string, m *subject, now time.Time) 
 	if !n.Answers {
 		return n
 	}
-	if infoField(m.last.info, "master_link_status") != "up" {
+	if client.InfoField(m.last.info, "master_link_status") != "up" {
 		n.State = "not connected to its primary"
 	} else if p := members[l.Primary]; p != nil && p.last != nil {
-		lag := max(0, InfoNumber(p.last.info, "master_repl_offset")-InfoNumber(m.last.info, "slave_repl_offset"))
+		lag := max(0, client.InfoNumber(p.last.info, "master_repl_offset")-client.InfoNumber(m.last.info, "slave_repl_offset"))
 		n.Lag = &lag
 	}
 	return n
@@ -134,11 +135,11 @@ func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
 		if !exporting(v) {
 			continue
 		}
-		state := fieldOf(v, "state")
-		if text := fieldOf(v, "message"); text != "" {
+		state := client.FieldOf(v, "state")
+		if text := client.FieldOf(v, "message"); text != "" {
 			state += ": " + text
 		}
-		out = append(out, watchMove{m.addr, addressOf(members, fieldOf(v, "target_node")), fieldOf(v, "slot_ranges"), state})
+		out = append(out, watchMove{m.addr, addressOf(members, client.FieldOf(v, "target_node")), client.FieldOf(v, "slot_ranges"), state})
 	}
 	if m.last.replica() { // it repeats the open slots of its primary
 		return out
@@ -151,7 +152,7 @@ func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
 
 // exporting reports whether an entry of CLUSTER GETSLOTMIGRATIONS is a running export.
 func exporting(v resp.Value) bool {
-	return fieldOf(v, "operation") == "EXPORT" && !slices.Contains([]string{"success", "failed", "cancelled"}, fieldOf(v, "state"))
+	return client.FieldOf(v, "operation") == "EXPORT" && !slices.Contains([]string{"success", "failed", "cancelled"}, client.FieldOf(v, "state"))
 }
 
 func (l *line) migratingByTarget() map[string]*slots.Set {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/resp"
 )
 
@@ -42,12 +43,12 @@ func (w *watcher) newSubject(addr string, n *node) *subject {
 // use goes on with a connection, if there is one.
 func (m *subject) use(n *node) {
 	if m.n = n; n != nil {
-		context.AfterFunc(m.ctx, n.conn.close)
+		context.AfterFunc(m.ctx, n.conn.Close)
 	}
 }
 
 // ask asks the node, which has to be the one with this id.
-func (m *subject) ask(id string, who credentials) {
+func (m *subject) ask(id string, who client.Credentials) {
 	s := &said{}
 	if m.n == nil {
 		var n *node
@@ -63,19 +64,19 @@ func (m *subject) ask(id string, who credentials) {
 		s.err = s.read(m.n)
 	}
 	if m.n != nil && s.err != nil {
-		m.n.conn.close()
+		m.n.conn.Close()
 		m.n = nil
 	}
 	m.answers <- s
 }
 
 func (s *said) read(n *node) error {
-	replies, err := n.conn.exchange(patience, [][]string{{"INFO"}, {"CLUSTER", "GETSLOTMIGRATIONS"}})
+	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"INFO"}, {"CLUSTER", "GETSLOTMIGRATIONS"}})
 	if err != nil {
 		return err
 	}
 	if replies[0].IsError() {
-		return explain(n.addr, replies[0].Str)
+		return n.conn.Refused(replies[0].Str)
 	}
 	s.line, s.peers, s.keys, s.info, s.moves = n.line, n.peers, n.keys, replies[0].Str, replies[1].Elems
 	return nil

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"clusternode/internal/admin/client"
 )
 
 // readZones reads the availability-zone and the version of the nodes. INFO is used because Valkey 8 does not gossip it.
@@ -18,7 +20,7 @@ func (v *view) readZones() {
 	})
 	for i, n := range nodes {
 		v.builds[n] = buildOf(infos[i])
-		if zone := infoField(infos[i], "availability_zone"); zone != "" {
+		if zone := client.InfoField(infos[i], "availability_zone"); zone != "" {
 			v.zones[n] = zone
 		}
 	}

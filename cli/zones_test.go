@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/slots"
 )
 
@@ -23,7 +24,7 @@ func TestZoneWarnings(t *testing.T) {
 	} {
 		v := &view{zones: map[*node]string{}}
 		for i, zone := range strings.Fields(zones) {
-			n := &node{addr: "node" + strconv.Itoa(i), conn: &conn{}}
+			n := &node{addr: "node" + strconv.Itoa(i), conn: &client.Conn{}}
 			if n.ID = strconv.Itoa(i); i < 3 {
 				n.Slots.Add(slots.Slot(i))
 			} else {

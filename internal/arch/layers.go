@@ -5,7 +5,7 @@ package arch
 var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp"},
-	{"config", "arena", "metrics"},
+	{"config", "arena", "metrics", "internal/admin/client"},
 	{"object", "internal/health", "internal/listen", "internal/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/watchdog"},

@@ -1,4 +1,4 @@
-package cli
+package client
 
 import (
 	"context"
@@ -19,92 +19,94 @@ import (
 const (
 	// briefWait is how long a temporary error is waited out at first contact with a node, and after an interrupt.
 	briefWait = 2 * time.Second
-	// longWait is how long it is waited out otherwise.
-	longWait = time.Minute
+	// LongWait is how long it is waited out otherwise.
+	LongWait = time.Minute
 	// leastAttempts is how often a step is tried whose connection is closed, even if there is no time to wait.
 	leastAttempts = 3
-	// targetReplied precedes an error reply that MIGRATE passes on.
-	targetReplied = "ERR Target instance replied with error: "
+	// TargetReplied precedes an error reply that MIGRATE passes on.
+	TargetReplied = "ERR Target instance replied with error: "
 )
 
-// retryPolicy makes connections reconnect, and wait out temporary errors.
-type retryPolicy struct {
-	wait      time.Duration   // for a temporary error to pass; 0 returns error replies at once
-	interrupt <-chan struct{} // shortens the wait when it is closed
-	notify    func(error)     // is told why a wait is longer than briefWait; may be nil
+// RetryPolicy makes connections reconnect, and wait out temporary errors.
+type RetryPolicy struct {
+	Wait      time.Duration   // for a temporary error to pass; 0 returns error replies at once
+	Interrupt <-chan struct{} // shortens the wait when it is closed
+	Notify    func(error)     // is told why a wait is longer than briefWait; may be nil
 }
 
 type retryPolicyKey struct{}
 
-// withRetries gives the connections that are dialed with the context a policy. Without one they never reconnect.
-func withRetries(ctx context.Context, p *retryPolicy) context.Context {
+// WithRetries gives the connections that are dialed with the context a policy. Without one they never reconnect.
+func WithRetries(ctx context.Context, p *RetryPolicy) context.Context {
 	return context.WithValue(ctx, retryPolicyKey{}, p)
 }
 
-// lostError is a connection that was closed or reset. The commands in flight may or may not have run.
-type lostError struct{ error }
+// LostError is a connection that was closed or reset. The commands in flight may or may not have run.
+type LostError struct{ Cause error }
 
-func (e lostError) Unwrap() error { return e.error }
+func (e LostError) Error() string { return e.Cause.Error() }
 
-func isLost(err error) bool { return errors.As(err, new(lostError)) }
+func (e LostError) Unwrap() error { return e.Cause }
 
-func isDisconnect(err error) bool {
+func IsLost(err error) bool { return errors.As(err, new(LostError)) }
+
+func IsDisconnect(err error) bool {
 	return slices.ContainsFunc([]error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.ECONNABORTED, syscall.EPIPE},
 		func(cause error) bool { return errors.Is(err, cause) })
 }
 
-// isTemporaryReply reports whether an error reply says that the node did not run the command, and may do so later.
-func isTemporaryReply(text string) bool {
+// IsTemporaryReply reports whether an error reply says that the node did not run the command, and may do so later.
+func IsTemporaryReply(text string) bool {
 	code, _, _ := strings.Cut(text, " ")
 	return slices.Contains([]string{"LOADING", "BUSY", "TRYAGAIN", "CLUSTERDOWN", "MASTERDOWN", "NOREPLICAS"}, code) ||
 		strings.HasPrefix(text, "ERR max number of clients")
 }
 
-func isTemporary(err error) bool { return isLost(err) || isTemporaryReply(errorReply(err)) }
+func IsTemporary(err error) bool { return IsLost(err) || IsTemporaryReply(ErrorReply(err)) }
 
-// run calls step until it ends without a temporary error, or the wait is over. p may be nil.
-func (p *retryPolicy) run(wait time.Duration, step func() error) error {
+// Run calls step until it ends without a temporary error, or the wait is over. p may be nil.
+func (p *RetryPolicy) Run(wait time.Duration, step func() error) error {
 	var began time.Time // of the first failure, because a step may take long
 	delay, told := time.Millisecond, false
 	for attempt := 1; ; attempt++ {
 		err := step()
-		if p == nil || !isTemporary(err) {
+		if p == nil || !IsTemporary(err) {
 			return err
 		}
 		if attempt == 1 {
 			began = time.Now()
 		}
 		select {
-		case <-p.interrupt:
+		case <-p.Interrupt:
 			wait = min(wait, briefWait)
 		default:
 		}
 		waited := time.Since(began)
-		if waited >= wait && (!isLost(err) || attempt >= leastAttempts) {
+		if waited >= wait && (!IsLost(err) || attempt >= leastAttempts) {
 			return err
 		}
-		if waited > briefWait && !told && p.notify != nil {
+		if waited > briefWait && !told && p.Notify != nil {
 			told = true
-			p.notify(err)
+			p.Notify(err)
 		}
 		time.Sleep(delay)
 		delay = min(2*delay, 250*time.Millisecond)
 	}
 }
 
-// retry runs a step again after a temporary error. The step must be correct whether or not its commands have run before.
-func (c *conn) retry(step func() error) error {
-	err := c.policy.run(c.wait, step)
-	if isTemporary(err) {
-		c.wait = 0 // The wait is used up. Further commands must not each wait again.
+// Retry runs a step again after a temporary error. The step must be correct whether or not its commands have run before.
+func (c *Conn) Retry(step func() error) error {
+	err := c.policy.Run(c.Wait, step)
+	if IsTemporary(err) {
+		c.Wait = 0 // The wait is used up. Further commands must not each wait again.
 	}
 	return err
 }
 
-// retryLost is retry for a step whose commands have already waited for temporary error replies to pass.
-func (c *conn) retryLost(step func() error) (err error) {
-	_ = c.retry(func() error { // The outcome is in err.
-		if err = step(); isLost(err) {
+// RetryLost is retry for a step whose commands have already waited for temporary error replies to pass.
+func (c *Conn) RetryLost(step func() error) (err error) {
+	_ = c.Retry(func() error { // The outcome is in err.
+		if err = step(); IsLost(err) {
 			return err
 		}
 		return nil
@@ -112,37 +114,37 @@ func (c *conn) retryLost(step func() error) (err error) {
 	return err
 }
 
-// ensure sends a command that is not repeatable. After a lost connection, it sends it again only if ran says no.
-func (c *conn) ensure(args []string, ran func() (bool, error)) error {
+// Ensure sends a command that is not repeatable. After a lost connection, it sends it again only if ran says no.
+func (c *Conn) Ensure(args []string, ran func() (bool, error)) error {
 	sent := false
-	return c.retryLost(func() error {
+	return c.RetryLost(func() error {
 		if sent {
 			if done, err := ran(); done || err != nil {
 				return err
 			}
 		}
 		sent = true
-		_, err := c.all(args)
+		_, err := c.All(args)
 		return err
 	})
 }
 
-// endure gives the connection the full wait of its policy. Until then, a node that refuses commands fails quickly.
-func (c *conn) endure() {
+// Endure gives the connection the full wait of its policy. Until then, a node that refuses commands fails quickly.
+func (c *Conn) Endure() {
 	if c.policy != nil {
-		c.wait = c.policy.wait
+		c.Wait = c.policy.Wait
 	}
 }
 
 // sendRetrying is send that waits out temporary error replies, and resends after a lost connection if that is safe.
-func (c *conn) sendRetrying(limit time.Duration, commands [][]string) (replies []resp.Value, err error) {
-	wire := encodeCommands(commands...)
+func (c *Conn) sendRetrying(limit time.Duration, commands [][]string) (replies []resp.Value, err error) {
+	wire := EncodeCommands(commands...)
 	unsafe := slices.ContainsFunc(commands, func(args []string) bool { return !repeatable(args) })
-	_ = c.retry(func() error { // The outcome is in replies and err.
+	_ = c.Retry(func() error { // The outcome is in replies and err.
 		if err = c.revive(); err != nil { // Nothing was sent.
 			return err
 		}
-		replies, err = c.transmit(max(limit, c.wait), wire, len(commands))
+		replies, err = c.transmit(max(limit, c.Wait), wire, len(commands))
 		switch {
 		case err == nil:
 			return c.refusal(commands, replies)
@@ -157,7 +159,7 @@ func (c *conn) sendRetrying(limit time.Duration, commands [][]string) (replies [
 	return replies, err
 }
 
-func encodeCommands(commands ...[]string) []byte {
+func EncodeCommands(commands ...[]string) []byte {
 	var w resp.Writer
 	for _, args := range commands {
 		w.Strings(args)
@@ -166,16 +168,16 @@ func encodeCommands(commands ...[]string) []byte {
 }
 
 // refusal returns a temporary error reply, if there is one and all of the commands may be sent again.
-func (c *conn) refusal(commands [][]string, replies []resp.Value) (err error) {
+func (c *Conn) refusal(commands [][]string, replies []resp.Value) (err error) {
 	aborted := commands[0][0] == "MULTI" && !replies[0].IsError() && strings.HasPrefix(replies[len(replies)-1].Str, "EXECABORT")
 	for i, v := range replies {
 		text := strings.TrimPrefix(v.Str, "EXECABORT Transaction discarded because of: ")
 		if repeatable(commands[i]) { // MIGRATE may have moved some of its keys.
-			text = strings.TrimPrefix(text, targetReplied)
+			text = strings.TrimPrefix(text, TargetReplied)
 		}
 		switch {
-		case v.IsError() && isTemporaryReply(text):
-			err = &replyError{c.addr, text}
+		case v.IsError() && IsTemporaryReply(text):
+			err = &ReplyError{c.Addr, text}
 		case !aborted && !repeatable(commands[i]):
 			return nil
 		}
@@ -190,15 +192,15 @@ func repeatable(args []string) bool {
 	case "PING", "INFO", "ROLE", "DBSIZE", "COMMAND", "CONFIG", "SELECT", "ASKING", "SCAN", "EXISTS", "DUMP", "PEXPIRETIME", "PUBSUB":
 		return true
 	case "SET", "DEL":
-		return args[1] == probeKey
+		return args[1] == ProbeKey
 	case "RESTORE": // only with an invalid payload
-		return strings.HasPrefix(args[1], probeKey) || args[3] == ""
+		return strings.HasPrefix(args[1], ProbeKey) || args[3] == ""
 	case "MIGRATE": // Keys that have moved are skipped, but copies would be refused.
 		options := args[6:]
 		if at := slices.Index(options, "KEYS"); at >= 0 {
 			options = options[:at]
 		}
-		return args[3] == probeKey || !slices.Contains(options, "COPY") || slices.Contains(options, "REPLACE")
+		return args[3] == ProbeKey || !slices.Contains(options, "COPY") || slices.Contains(options, "REPLACE")
 	}
 	switch strings.Join(args[:min(2, len(args))], " ") {
 	case "ACL LIST", "FUNCTION LIST", "CLIENT NO-TOUCH", "CLIENT PAUSE", "CLIENT UNPAUSE",
@@ -213,7 +215,7 @@ func repeatable(args []string) bool {
 }
 
 // rememberState keeps the commands that a new connection needs to behave like this one.
-func (c *conn) rememberState(commands [][]string, replies []resp.Value) {
+func (c *Conn) rememberState(commands [][]string, replies []resp.Value) {
 	for i, args := range commands {
 		if !replies[i].IsError() && (args[0] == "SELECT" || args[0] == "CLIENT" && args[1] == "NO-TOUCH") {
 			c.state = append(slices.DeleteFunc(c.state, func(old []string) bool { return old[0] == args[0] }), args)
@@ -222,38 +224,38 @@ func (c *conn) rememberState(commands [][]string, replies []resp.Value) {
 }
 
 // revive replaces a connection that has failed, or that the node has closed since its last reply.
-func (c *conn) revive() error {
-	if c.policy == nil || c.closed.Load() || !c.failed && c.idle() {
+func (c *Conn) revive() error {
+	if c.policy == nil || c.closed.Load() || !c.Failed && c.Idle() {
 		return nil
 	}
-	c.failed = true
-	c.nc.Close()
+	c.Failed = true
+	c.Socket.Close()
 	fresh, err := c.redial()
 	if err != nil {
 		return err
 	}
 	// Cursors, copied keys and changed settings do not outlast the process.
-	if c.runID != "" && fresh.runID != c.runID {
-		err = fmt.Errorf("%s has restarted: check the cluster, and then run the command again", c.addr)
+	if c.RunID != "" && fresh.RunID != c.RunID {
+		err = fmt.Errorf("%s has restarted: check the cluster, and then run the command again", c.Addr)
 	}
 	for _, args := range c.state {
 		if err == nil {
-			_, err = fresh.do(args...)
+			_, err = fresh.Do(args...)
 		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil || c.closed.Load() {
-		fresh.close()
+		fresh.Close()
 		return err
 	}
-	c.nc, c.in, c.failed = fresh.nc, fresh.in, false
+	c.Socket, c.In, c.Failed = fresh.Socket, fresh.In, false
 	return nil
 }
 
-// idle reports whether the socket has nothing to read. Between commands, only the end of the connection can arrive.
-func (c *conn) idle() bool {
-	nc := c.nc
+// Idle reports whether the socket has nothing to read. Between commands, only the end of the connection can arrive.
+func (c *Conn) Idle() bool {
+	nc := c.Socket
 	if secure, ok := nc.(*tls.Conn); ok {
 		nc = secure.NetConn()
 	}
@@ -263,5 +265,8 @@ func (c *conn) idle() bool {
 	}
 	var peeked error
 	err = raw.Control(func(fd uintptr) { _, _, peeked = unix.Recvfrom(int(fd), make([]byte, 1), unix.MSG_PEEK) })
-	return err == nil && errors.Is(peeked, unix.EAGAIN) && c.in.Buffered() == 0
+	return err == nil && errors.Is(peeked, unix.EAGAIN) && c.In.Buffered() == 0
 }
+
+// ProbeKey is on every node while client ports are tried.
+const ProbeKey = "clusternode:probe"
