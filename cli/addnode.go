@@ -59,7 +59,7 @@ func runAddNode(s *session) (any, error) {
 			return nil, err
 		}
 	}
-	if err := v.settle(s); err != nil {
+	if err := v.settle(&s.access); err != nil {
 		return nil, err
 	}
 	if primary != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
 
@@ -37,6 +38,9 @@ func connectionFlags(o options, getenv func(string) string) (flags []string) {
 	value("--key", o.tls.key)
 	return flags
 }
+
+// commandIndent starts a line that holds a command to paste. Such a line is never wrapped.
+const commandIndent = "    "
 
 var shellSafe = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 
@@ -179,7 +183,7 @@ func (v *view) recoveryAdvice(n *node) string {
 		}
 		return "It serves no slots. Restart it or, if it is permanently lost, remove it:" + v.command("del-node", shortID(n.ID))
 	}
-	owns := fmt.Sprintf("It is the primary of %s", count(lost.Len(), "slot"))
+	owns := fmt.Sprintf("It is the primary of %s", errtext.Count(lost.Len(), "slot"))
 	if r := v.successor(n); r != nil {
 		return owns + ". " + v.failoverAdvice(r)
 	}

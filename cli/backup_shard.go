@@ -124,7 +124,7 @@ func (s *session) sourceOf(v *view, primary *node) (*node, error) {
 
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.
 func (s *session) requestData(addr string, f *backupFile) (payload *replication.Payload, done func(), err error) {
-	c, err := client.DialOnce(s.ctx, addr, s.o.who)
+	c, err := client.DialOnce(s.ctx, addr, s.who)
 	if err != nil {
 		return nil, nil, err
 	}

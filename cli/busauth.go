@@ -11,7 +11,7 @@ import (
 )
 
 // busWarnings reports the nodes that require a password from clients but accept any peer on the cluster bus.
-func (s *session) busWarnings(v *view, users map[*node]userSet) []problem {
+func (s *access) busWarnings(v *view, users map[*node]userSet) []problem {
 	var mu sync.Mutex
 	var exposed []string
 	_ = v.each(v.alive(), func(n *node) error { // a node that cannot be asked gets no warning
@@ -32,14 +32,14 @@ func (s *session) busWarnings(v *view, users map[*node]userSet) []problem {
 }
 
 // needsPassword reports whether a node refuses clients that do not authenticate. users is nil if the node did not list them.
-func (s *session) needsPassword(n *node, users userSet) bool {
+func (s *access) needsPassword(n *node, users userSet) bool {
 	if users != nil {
 		return !users["default"].open()
 	}
-	if s.o.who.Password == "" {
+	if s.who.Password == "" {
 		return false
 	}
-	c, err := client.Dial(s.ctx, n.addr, client.Credentials{TLS: s.o.who.TLS})
+	c, err := client.Dial(s.ctx, n.addr, client.Credentials{TLS: s.who.TLS})
 	if err != nil {
 		return false
 	}

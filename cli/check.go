@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/health"
 	"clusternode/slots"
 )
 
@@ -104,11 +105,16 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	return checkResult{v.report(), append([]problem{}, found...), warnings, shards}, s.printProblems(found)
+	result := checkResult{v.report(), append([]problem{}, found...), warnings, shards}
+	if len(found) == 0 && slices.ContainsFunc(warnings, func(w problem) bool { return w.Kind == health.Resharding }) {
+		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
+		return result, nil
+	}
+	return result, s.printProblems(found)
 }
 
 // settingProblems asks the nodes for their function libraries, databases, users and bus authentication.
-func (s *session) settingProblems(v *view) (problems, warnings []problem) {
+func (s *access) settingProblems(v *view) (problems, warnings []problem) {
 	problems = append(s.libraryProblems(v), v.databaseProblems()...)
 	users := s.listUsers(v)
 	return append(problems, v.userProblems(users)...), s.busWarnings(v, users)

@@ -92,7 +92,7 @@ func runCompare(s *session) (any, error) {
 	}
 	defer source.v.close()
 	source.explain = explainSourceSide
-	target, err := s.openCompareSide(s.args[1], s.o.who)
+	target, err := s.openCompareSide(s.args[1], s.who)
 	if err != nil {
 		return nil, err
 	}

@@ -82,16 +82,16 @@ func runCreate(s *session) (any, error) {
 	if err := s.setDurability(v); err != nil {
 		return nil, err
 	}
-	if err := s.withoutMinimum(v.nodes, func() error { return v.form(s, plan) }); err != nil {
+	if err := s.withoutMinimum(v.nodes, func() error { return v.form(&s.access, plan) }); err != nil {
 		return nil, err
 	}
 	if err := v.follow(plan); err != nil {
 		return nil, err
 	}
-	if err := v.settle(s); err != nil {
+	if err := v.settle(&s.access); err != nil {
 		return nil, err
 	}
-	if err := v.awaitInSync(s); err != nil {
+	if err := v.awaitInSync(&s.access); err != nil {
 		return nil, err
 	}
 	s.out.okf("The cluster of %d nodes is ready. All %d slots are covered.", len(v.nodes), slots.Count)
@@ -119,10 +119,10 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 		return false, nil, nil // whoever wants them empty says what else is wrong
 	}
 	if err == nil {
-		err = v.settle(s)
+		err = v.settle(&s.access)
 	}
 	if err == nil && s.o.replicas > 0 { // it may also have ended before there were replicas
-		err = errors.Join(v.adopt(v.filter(func(n *node) bool { return !n.replica() && n.Slots.Empty() })), v.settle(s))
+		err = errors.Join(v.adopt(v.filter(func(n *node) bool { return !n.replica() && n.Slots.Empty() })), v.settle(&s.access))
 	}
 	if err == nil {
 		err = s.setDurability(v)
@@ -155,7 +155,7 @@ func (s *session) emptyNodes(addrs []string) (*view, error) {
 
 // namedNodes connects to nodes. If some do not answer or are there twice, the error says which, and the others are in the view.
 func (s *session) namedNodes(addrs []string) (*view, error) {
-	v := &view{flags: s.out.flags}
+	v := &view{flags: s.flags}
 	for _, a := range addrs {
 		addr, err := parseTarget(a)
 		if err != nil {
@@ -164,7 +164,7 @@ func (s *session) namedNodes(addrs []string) (*view, error) {
 		v.nodes = append(v.nodes, &node{addr: addr})
 	}
 	_ = v.each(v.nodes, func(n *node) error { // errors are looked at together
-		asked, err := ask(s.ctx, n.addr, s.o.who)
+		asked, err := ask(s.ctx, n.addr, s.who)
 		if err != nil {
 			n.err = err
 			return nil
@@ -221,7 +221,7 @@ func share(i, n int) slots.Range {
 }
 
 // form makes primaries with slots of the nodes and lets them meet. If that fails they are as empty as before.
-func (v *view) form(s *session, plan migration.Placement) error {
+func (v *view) form(s *access, plan migration.Placement) error {
 	err := v.checkClientPorts(s)
 	if err == nil {
 		err = errors.Join(v.assign(plan), s.ctx.Err())

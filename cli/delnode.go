@@ -69,7 +69,7 @@ func runDelNode(s *session) (any, error) {
 		n.conn.Close()
 	}
 	v.nodes = v.filter(func(other *node) bool { return other != n })
-	if err := v.settle(s); err != nil {
+	if err := v.settle(&s.access); err != nil {
 		return nil, err
 	}
 	s.out.okf("%s (%s) was removed from the cluster.", n.addr, n.ID)

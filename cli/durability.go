@@ -123,7 +123,7 @@ func (s *session) withoutMinimum(nodes []*node, f func() error) (err error) {
 }
 
 // awaitInSync waits until the nodes of synchronous shards are members of their sets.
-func (v *view) awaitInSync(s *session) error {
+func (v *view) awaitInSync(s *access) error {
 	return s.await(settleLimit, func() error {
 		return v.each(v.alive(), func(n *node) error {
 			if info := n.replicationInfo(); outOfSync(info) || client.InfoField(info, "cluster_durability") == "starting" {

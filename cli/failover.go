@@ -77,7 +77,7 @@ func runFailover(s *session) (any, error) {
 	case lost > 0: // The cluster cannot become ok before the other shards are recovered.
 		err = s.await(settleLimit, func() error { return errors.Join(v.each(v.alive(), (*node).refresh), v.disagreement()) })
 	default:
-		err = v.settle(s)
+		err = v.settle(&s.access)
 	}
 	if err != nil {
 		return nil, err

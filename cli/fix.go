@@ -76,7 +76,7 @@ func runFix(s *session) (any, error) {
 	if err != nil {
 		return result, err
 	}
-	if err := v.settle(s); err != nil {
+	if err := v.settle(&s.access); err != nil {
 		return result, err
 	}
 	result.Problems = append([]problem{}, v.problems()...)

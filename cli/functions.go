@@ -49,12 +49,12 @@ func (v *view) libraries() (map[*node]librarySet, error) {
 }
 
 // libraryProblems reports each library that is not the same on all primaries.
-func (s *session) libraryProblems(v *view) []problem {
+func (s *access) libraryProblems(v *view) []problem {
 	sets, err := v.libraries()
 	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
-		s.out.sayf("The function libraries of some primaries were not compared: this user may not run FUNCTION LIST.")
+		s.notef("The function libraries of some primaries were not compared: this user may not run FUNCTION LIST.")
 	} else if err != nil {
-		s.out.sayf("The function libraries of some primaries were not compared: %v", err)
+		s.notef("The function libraries of some primaries were not compared: %v", err)
 	}
 	all := librarySet{}
 	for _, set := range sets {
@@ -105,10 +105,10 @@ func describeVersions(nodes []*node, versionOn func(*node) (version string, exis
 }
 
 // copyFunctions gives a new primary the libraries of the primary that has the most.
-func (s *session) copyFunctions(v *view, to *node) error {
+func (s *access) copyFunctions(v *view, to *node) error {
 	sets, err := v.libraries()
 	if err != nil {
-		s.out.sayf("Function libraries cannot be copied from some primaries: %v", err)
+		s.notef("Function libraries cannot be copied from some primaries: %v", err)
 	}
 	var from *node
 	for _, n := range v.primaries() {

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/health"
+	"clusternode/slots"
 )
 
 const (
@@ -30,9 +31,10 @@ func ofSlots(kind health.Kind) bool {
 }
 
 // diagnose is view.diagnose, repeated while all problems may be momentary.
-func (s *session) diagnose(v *view) (problems, warnings []problem) {
+func (s *access) diagnose(v *view) (problems, warnings []problem) {
 	_ = v.each(v.nodes, s.askWithoutData) // a node keeps its first error
-	problems, warnings = v.diagnose(false)
+	var doubts slotDoubts
+	problems, warnings = v.diagnose(false, &doubts)
 	before := ""
 	for end := time.Now().Add(momentaryFor); time.Now().Before(end) && s.ctx.Err() == nil; {
 		if len(v.nodes) == 1 || len(v.lostPrimaries()) > 0 || !slices.ContainsFunc(problems, func(p problem) bool { return momentary(p.Kind) }) {
@@ -49,17 +51,17 @@ func (s *session) diagnose(v *view) (problems, warnings []problem) {
 			}
 			return nil
 		})
-		problems, warnings = v.diagnose(v.moves() != before)
+		problems, warnings = v.diagnose(v.moves() != before, &doubts)
 	}
 	return problems, warnings
 }
 
 // askWithoutData queries a replica again that has refused DBSIZE. It may only be in a full resynchronization.
-func (s *session) askWithoutData(n *node) error {
+func (s *access) askWithoutData(n *node) error {
 	if reply := client.ErrorReply(n.err); !n.replica() || !strings.HasPrefix(reply, "LOADING") && !strings.HasPrefix(reply, "MASTERDOWN") {
 		return nil
 	}
-	c, err := client.Dial(s.ctx, n.addr, s.o.who)
+	c, err := client.Dial(s.ctx, n.addr, s.who)
 	if err != nil {
 		return err
 	}
@@ -93,8 +95,28 @@ type nodeHealth struct {
 	refused  bool   // it does not answer INFO
 }
 
+// slotDoubts are the slots that did not have exactly one owner at the last look. A slot that moves is among them only for
+// a moment.
+type slotDoubts struct {
+	looked bool
+	slots  slots.Set
+}
+
+// update records the present look, and reports whether every doubt is known to be new.
+func (d *slotDoubts) update(v *view) (fresh bool) {
+	before := *d
+	*d, fresh = slotDoubts{looked: true}, before.looked
+	for slot, owners := range v.claims() {
+		if len(owners) != 1 {
+			d.slots.Add(slots.Slot(slot))
+			fresh = fresh && !before.slots.Has(slots.Slot(slot))
+		}
+	}
+	return fresh
+}
+
 // diagnose returns all that is wrong with slots, shards and single nodes. moving says that moves has just changed.
-func (v *view) diagnose(moving bool) (problems, warnings []problem) {
+func (v *view) diagnose(moving bool, doubts *slotDoubts) (problems, warnings []problem) {
 	reports := make([]nodeHealth, len(v.nodes))
 	for _, ask := range [][]*node{v.primaries(), v.filter(func(n *node) bool { return n.conn != nil && n.replica() })} {
 		_ = v.each(ask, func(n *node) error { // a node that does not tell has no findings
@@ -110,9 +132,13 @@ func (v *view) diagnose(moving bool) (problems, warnings []problem) {
 			problems = append(problems, p)
 		}
 	}
+	fresh := doubts.update(v)
+	passing := func(p problem) bool {
+		return p.Kind == health.OpenSlots || p.Kind == health.Disagreement || ofSlots(p.Kind) && fresh
+	}
 	if count := len(problems); moving && len(v.lostPrimaries()) == 0 {
-		if problems = slices.DeleteFunc(problems, func(p problem) bool { return ofSlots(p.Kind) }); len(problems) < count {
-			warnings = append(warnings, problem{health.Resharding, "slots are being moved. Their ownership is checked when that has ended."})
+		if problems = slices.DeleteFunc(problems, passing); len(problems) < count {
+			warnings = append(warnings, problem{health.Resharding, "slots are being moved. Open slots, and whether the nodes agree, are checked when that has ended."})
 		}
 	}
 	if silent := v.filter(func(n *node) bool { return reports[slices.Index(v.nodes, n)].refused }); len(silent) > 0 {

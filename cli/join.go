@@ -15,7 +15,7 @@ const (
 )
 
 // await polls until done returns nothing, which is what is still missing.
-func (s *session) await(limit time.Duration, missing func() error) error {
+func (s *access) await(limit time.Duration, missing func() error) error {
 	for deadline := time.Now().Add(limit); ; {
 		err := missing()
 		if err == nil || time.Now().After(deadline) {
@@ -68,7 +68,7 @@ func (n *node) meetCommand(to *node) []string {
 }
 
 // meet introduces every node to every other, which tries each bus port from each node, and waits until all are connected.
-func (v *view) meet(s *session) error {
+func (v *view) meet(s *access) error {
 	if err := v.introduce(v.nodes); err != nil {
 		return err
 	}

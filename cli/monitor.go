@@ -39,9 +39,10 @@ type monitor struct {
 	events       eventLog
 	history      []overview.Sample
 	settings     settingsCheck
-	slotsSet     time.Time                 // when the sink last got the values of slots
-	slotsChanged bool                      // since then
-	moves        string                    // view.moves of the last round
+	slotsSet     time.Time // when the sink last got the values of slots
+	slotsChanged bool      // since then
+	moves        string    // view.moves of the last round
+	doubts       slotDoubts
 	movedAt      time.Time                 // when that last changed
 	firstSeen    map[health.Kind]time.Time // since when every round has found such a problem
 }

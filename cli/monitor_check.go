@@ -28,11 +28,17 @@ type polledView struct {
 
 func (m *monitor) view(now time.Time) *polledView {
 	_, secure := m.source.Entry()
-	o := options{who: client.Credentials{Password: m.source.Password}, tls: tlsOptions{on: secure != nil}}
-	if m.source.User != "default" {
-		o.who.User = m.source.User
+	var flags []string
+	if m.source.User != "default" && m.source.User != "" {
+		flags = append(flags, "--user", m.source.User)
 	}
-	v := &polledView{view{flags: connectionFlags(o, func(string) string { return "" })}, map[*node]*polled{}}
+	if m.source.Password != "" {
+		flags = append(flags, "--askpass")
+	}
+	if secure != nil {
+		flags = append(flags, "--tls")
+	}
+	v := &polledView{view{flags: flags}, map[*node]*polled{}}
 	if refusesUser(m.entry.err) { // the list of nodes is no longer this user's to see
 		return v
 	}
@@ -81,7 +87,7 @@ func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
 		}
 		m.moves = moves
 	}
-	found, weak := v.diagnose(now.Sub(m.movedAt) < 2*m.interval())
+	found, weak := v.diagnose(now.Sub(m.movedAt) < 2*m.interval(), &m.doubts)
 	for _, p := range slices.Concat(m.settled(v, found, now), m.settings.last.problems) {
 		out = append(out, p.overview(false))
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -9,7 +10,7 @@ import (
 
 const settingsEvery = 30 * time.Second
 
-// settingsCheck runs session.settingProblems from time to time.
+// settingsCheck runs Access.SettingProblems from time to time.
 type settingsCheck struct {
 	running  chan settingsResult // nil: it does not
 	next     time.Time
@@ -65,7 +66,7 @@ func (m *monitor) readSettings(v *view, addresses map[*node]string) (r settingsR
 		}
 		return err
 	})
-	s := &session{ctx: ctx, o: options{who: who}, out: &printer{notes: &r.notes}}
+	s := &access{ctx: ctx, who: who, note: func(format string, args ...any) { r.notes = append(r.notes, fmt.Sprintf(format, args...)) }}
 	r.problems, r.warnings = s.settingProblems(v)
 	return r
 }

@@ -88,7 +88,7 @@ func (s *session) carryOut(v *view, nodes []*node, moves []migration.Move, resul
 	m.progress.end()
 	result.Slots, result.Keys = m.moved, m.progress.done
 	if err == nil {
-		err = v.settle(s)
+		err = v.settle(&s.access)
 	}
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ func TestImportWaitsForStaleKeys(t *testing.T) {
 	c, err := client.Dial(t.Context(), mock.addrs[0], client.Credentials{})
 	require.NoError(t, err)
 	defer c.Close()
-	m := &mover{s: &session{ctx: t.Context()}}
+	m := &mover{s: &session{access: access{ctx: t.Context()}}}
 	require.NoError(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}))
 	require.ErrorContains(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}), "ERR other")
 }

@@ -114,14 +114,14 @@ func TestForgottenSlot(t *testing.T) {
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 3, "0")
-		s := &session{ctx: t.Context(), out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
+		s := &session{access: access{ctx: t.Context()}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
 		v, err := s.look(servers[0].Addr)
 		require.NoError(t, err)
 		defer v.close()
 		reply, err := servers[0].Do("CLUSTER", "DELSLOTS", "5")
 		require.NoError(t, err)
 		require.Equal(t, "OK", reply.Str)
-		require.NoError(t, v.settle(s))
+		require.NoError(t, v.settle(&s.access))
 		slots, _ := shareOf(t, servers[0].Addr, servers[0].Addr)
 		require.Equal(t, 5461, slots)
 	})

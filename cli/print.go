@@ -23,8 +23,6 @@ type printer struct {
 	recorded bool // there were JSON objects already
 
 	keyboard io.Reader // standard input if standard output is a terminal, otherwise nil
-	notes    *[]string // if set, it collects the lines of sayf
-	flags    []string  // connection options for recommended commands
 
 	outLost  atomic.Bool // a write to standard output has failed
 	waitNote sync.Mutex
@@ -48,7 +46,6 @@ func newPrinter(std Streams, o options) *printer {
 	p := &printer{
 		err: safetext.NewWriter(std.Err), raw: std.Out,
 		json: o.json, quiet: o.quiet || o.json, terminal: isTerminal(std.Out) && std.Getenv("NO_COLOR") == "" && std.Getenv("TERM") != "dumb",
-		flags: connectionFlags(o, std.Getenv),
 	}
 	p.out = safetext.NewWriter(lossDetector{std.Out, &p.outLost})
 	if isTerminal(std.Out) {
@@ -81,9 +78,7 @@ func (p *printer) coloured(colour, text string) string {
 
 // sayf prints a line about what happens.
 func (p *printer) sayf(format string, args ...any) {
-	if p.notes != nil {
-		*p.notes = append(*p.notes, fmt.Sprintf(format, args...))
-	} else if !p.quiet {
+	if !p.quiet {
 		p.verbatim(wrap(safetext.Lines(fmt.Sprintf(format, args...))))
 	}
 }

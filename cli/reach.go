@@ -39,7 +39,7 @@ func describe(gaps []gap, total int, where func(*node) string) error {
 // command that makes a node connect to another one and says how it went is MIGRATE, and it wants a key that exists. So for a
 // moment each node, empty and alone, has all slots and the same key: the other side refuses the copy, and has been reached.
 // Slots and keys stay with the caller.
-func (v *view) checkClientPorts(s *session) error {
+func (v *view) checkClientPorts(s *access) error {
 	addAll := append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(slots.Full())...)
 	err := v.each(v.nodes, func(n *node) error {
 		err := n.conn.Ensure(addAll, func() (bool, error) { // refused by a node that is in a cluster
@@ -67,7 +67,7 @@ func (v *view) checkClientPorts(s *session) error {
 	}
 	gaps, err := v.clientGaps()
 	return errors.Join(err, describe(gaps, len(v.nodes), func(*node) string {
-		if s.o.tls.on {
+		if s.who.TLS != nil {
 			return "client port: check the firewall, the bind and tls-cluster directives, and that the nodes trust each other's certificates"
 		}
 		return "client port: check the firewall and the node's bind directive"

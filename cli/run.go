@@ -65,7 +65,7 @@ type Streams struct {
 
 // session is one run of a verb.
 type session struct {
-	ctx  context.Context // ends with an interrupt: what is under way is brought to a good end
+	access
 	o    options
 	args []string
 	in   *bufio.Reader
@@ -109,7 +109,7 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	if !slices.Contains(reporting, v.name) {
 		s.retries = &client.RetryPolicy{Wait: client.LongWait, Interrupt: ctx.Done(), Notify: s.out.waiting}
 	}
-	s.ctx = client.WithRetries(ctx, s.retries)
+	s.ctx, s.flags, s.note = client.WithRetries(ctx, s.retries), connectionFlags(o, std.Getenv), s.out.sayf
 	return s.perform(v, std.In)
 }
 
@@ -141,6 +141,7 @@ func (s *session) perform(v *verb, stdin io.Reader) int {
 		err = s.askPasswords(stdin)
 	}
 	if err == nil {
+		s.who = s.o.who
 		result, err = v.run(s)
 	}
 	s.out.result(result, err)

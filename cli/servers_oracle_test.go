@@ -204,7 +204,7 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 4)
 		addrs := addresses(servers)
-		s := &session{ctx: t.Context(), o: options{quiet: true}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
+		s := &session{access: access{ctx: t.Context()}, o: options{quiet: true}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
 		late, err := s.emptyNodes(addrs)
 		require.NoError(t, err)
 		defer late.close()
@@ -219,7 +219,7 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 		require.Equal(t, exitProblems, status)
 		require.Contains(t, errs.String(), addrs[0]+" already belongs to a cluster of 3 nodes")
 
-		require.ErrorContains(t, late.form(s, migration.Placement{Primaries: []int{0, 1, 2, 3}}), "busy")
+		require.ErrorContains(t, late.form(&s.access, migration.Placement{Primaries: []int{0, 1, 2, 3}}), "busy")
 		got := run(t, "check", addrs[0])
 		require.Zero(t, got.status, got)
 		got = run(t, "add-node", addrs[3], addrs[0]) // it has been emptied

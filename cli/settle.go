@@ -10,7 +10,7 @@ import (
 )
 
 // settle waits until every node says that the cluster is ok, and all agree.
-func (v *view) settle(s *session) error {
+func (v *view) settle(s *access) error {
 	began, reminded := time.Now(), false
 	return s.await(settleLimit, func() error {
 		err := v.unsettled()

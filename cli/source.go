@@ -43,7 +43,7 @@ func explainSourceSide(err error) error {
 
 // lookSide returns the view of a cluster in which every slot has an owner that answers. A standalone
 // server is returned as a single primary that owns all slots.
-func (s *session) lookSide(addr string, who client.Credentials) (v *view, standalone bool, err error) {
+func (s *access) lookSide(addr string, who client.Credentials) (v *view, standalone bool, err error) {
 	if addr, err = parseTarget(addr); err != nil {
 		return nil, false, err
 	}
@@ -63,7 +63,7 @@ func (s *session) lookSide(addr string, who client.Credentials) (v *view, standa
 		return nil, false, err
 	}
 	side := *s
-	side.o.who = who
+	side.who = who
 	if v, err = side.look(addr); err != nil {
 		return nil, false, err
 	}

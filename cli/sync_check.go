@@ -32,12 +32,12 @@ func (y *syncer) prepare() (question string, err error) {
 	}
 	defer sourceView.close()
 	y.source = newSide(sourceView, sourceWho, standalone)
-	targetView, standalone, err := s.lookSide(s.args[0], s.o.who)
+	targetView, standalone, err := s.lookSide(s.args[0], s.who)
 	if err != nil {
 		return "", err
 	}
 	defer targetView.close()
-	y.target = newSyncTarget(newSide(targetView, s.o.who, standalone), s.settings, func(text string) { y.report.notice(text) })
+	y.target = newSyncTarget(newSide(targetView, s.who, standalone), s.settings, func(text string) { y.report.notice(text) })
 	if err := s.restoreSettings(targetView); err != nil {
 		return "", err
 	}
@@ -79,7 +79,7 @@ func (y *syncer) recheck() error {
 	if !y.s.asked || y.s.o.replace {
 		return nil
 	}
-	v, _, err := y.s.lookSide(y.s.args[0], y.s.o.who)
+	v, _, err := y.s.lookSide(y.s.args[0], y.s.who)
 	if err != nil {
 		return err
 	}

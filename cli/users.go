@@ -109,7 +109,7 @@ func (n *node) users() (userSet, error) {
 }
 
 // listUsers returns the users of each node that lists them, and prints a note about the other nodes.
-func (s *session) listUsers(v *view) map[*node]userSet {
+func (s *access) listUsers(v *view) map[*node]userSet {
 	var mu sync.Mutex
 	sets, skipped := map[*node]userSet{}, map[string][]string{}
 	_ = v.each(v.alive(), func(n *node) error { // errors become notes
@@ -129,7 +129,7 @@ func (s *session) listUsers(v *view) map[*node]userSet {
 		if len(skipped[reason]) == len(v.alive()) {
 			where = "the nodes"
 		}
-		s.out.sayf("The ACL users of %s were not compared: %s.", where, reason)
+		s.notef("The ACL users of %s were not compared: %s.", where, reason)
 	}
 	return sets
 }

@@ -47,16 +47,16 @@ type view struct {
 }
 
 // look asks one node who belongs to the cluster, and then every node.
-func (s *session) look(addr string) (*view, error) {
+func (s *access) look(addr string) (*view, error) {
 	target, err := parseTarget(addr)
 	if err != nil {
 		return nil, err
 	}
-	seed, err := ask(s.ctx, target, s.o.who)
+	seed, err := ask(s.ctx, target, s.who)
 	if err != nil {
 		return nil, err
 	}
-	v := &view{nodes: []*node{seed}, flags: s.out.flags}
+	v := &view{nodes: []*node{seed}, flags: s.flags}
 	for _, l := range seed.peers {
 		if l.ID != seed.ID && !l.has("handshake") {
 			v.nodes = append(v.nodes, &node{line: l, addr: l.address(seed)})
@@ -67,7 +67,7 @@ func (s *session) look(addr string) (*view, error) {
 			n.err = fmt.Errorf("node %s has no known address", n.ID)
 			return nil
 		}
-		asked, err := ask(s.ctx, n.addr, s.o.who)
+		asked, err := ask(s.ctx, n.addr, s.who)
 		switch {
 		case err != nil:
 			n.err = err
@@ -242,10 +242,10 @@ func (v *view) find(name string) (*node, error) {
 }
 
 // find also takes other addresses than the nodes give each other, as host names are: who answers there says its id.
-func (s *session) find(v *view, name string) (*node, error) {
+func (s *access) find(v *view, name string) (*node, error) {
 	n, err := v.find(name)
 	if addr, bad := parseTarget(name); err != nil && bad == nil {
-		if asked, bad := ask(s.ctx, addr, s.o.who); bad == nil {
+		if asked, bad := ask(s.ctx, addr, s.who); bad == nil {
 			asked.conn.Close()
 			if n, bad := v.find(asked.ID); bad == nil {
 				return n, nil

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"net"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -103,4 +104,17 @@ func TestDescribe(t *testing.T) {
 	port := func(*node) string { return "port" }
 	require.NoError(t, describe(nil, 3, port))
 	require.EqualError(t, describe([]gap{{a, c}, {a, b}, {b, c}}, 3, port), "no other node can reach c:1 on its port\na:1 cannot reach b:1 on its port")
+}
+
+func TestReshardHidesNoLastingGap(t *testing.T) {
+	var doubts slotDoubts
+	for _, look := range []struct {
+		owned    string
+		reported bool
+	}{{"1-16383", true}, {"1-16383", true}, {"0-16382", false}, {"2-16383", false}, {"1-16382", true}} {
+		n := member(t, "a", look.owned)
+		n.info = new("role:master")
+		problems, _ := agree(n).diagnose(true, &doubts)
+		require.Equal(t, look.reported, slices.Contains(kindsOf(problems), health.Uncovered), look.owned)
+	}
 }

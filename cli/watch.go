@@ -41,7 +41,7 @@ func runWatch(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	seed, err := ask(s.ctx, target, s.o.who)
+	seed, err := ask(s.ctx, target, s.who)
 	if err != nil {
 		return nil, err
 	}

@@ -103,7 +103,7 @@ func (w *watcher) gather() {
 	for id, m := range w.members {
 		if !m.asking && m.round != w.round {
 			m.asking, m.round = true, w.round
-			go m.ask(id, w.s.o.who)
+			go m.ask(id, w.s.who)
 		}
 	}
 	enough, cancel := context.WithTimeout(w.ctx, answerLimit)

@@ -10,8 +10,6 @@ const (
 	lineWidth = 80
 	// hangingIndent starts the continuation of a wrapped line.
 	hangingIndent = "  "
-	// commandIndent starts a line that holds a command to paste. Such a line is never wrapped.
-	commandIndent = "    "
 	columnGap     = 2
 )
 
