@@ -3,7 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"net"
+
+	"clusternode/internal/admin/topology"
 )
 
 var addNodeVerb = verb{
@@ -24,91 +25,67 @@ A clusternode node cannot join a Redis or Valkey cluster, or the reverse.`,
 }
 
 func runAddNode(s *session) (any, error) {
-	v, err := s.look(s.args[1])
+	v, err := s.Look(s.args[1])
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
+	defer v.Close()
 	fresh, err := s.emptyNodes(s.args[:1])
-	if errors.Is(err, errMember) {
+	if errors.Is(err, topology.ErrMember) {
 		return nil, fmt.Errorf("%w\nThe first address must be the new node, and the second a node of the cluster", err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	n := fresh.nodes[0]
+	n := fresh.Nodes[0]
 	primary, err := s.futurePrimary(v, n)
 	if err == nil {
-		err = sameBus(append(v.alive(), n))
+		err = topology.SameBus(append(v.Alive(), n))
 	}
 	if err == nil && primary == nil {
-		err = s.copyFunctions(v, n)
+		err = s.CopyFunctions(v, n)
 	}
-	v.nodes = append(v.nodes, n) // which v closes, too
+	v.Nodes = append(v.Nodes, n) // which v closes, too
 	if err != nil {
 		return nil, err
 	}
-	if err := v.introduce([]*node{n}); err != nil {
+	if err := v.Introduce([]*topology.Node{n}); err != nil {
 		return nil, err
 	}
-	if err := s.await(joinLimit, func() error { return v.apart(n) }); err != nil {
-		return nil, errors.Join(err, v.forget(n))
+	if err := s.Await(topology.JoinLimit, func() error { return v.Apart(n) }); err != nil {
+		return nil, errors.Join(err, v.Forget(n))
 	}
 	if primary != nil {
-		if err := n.replicate(primary.ID); err != nil {
+		if err := n.Replicate(primary.ID); err != nil {
 			return nil, err
 		}
 	}
-	if err := v.settle(&s.access); err != nil {
+	if err := v.Settle(&s.Access); err != nil {
 		return nil, err
 	}
 	if primary != nil {
-		s.out.okf("%s is now a replica of %s.", n.addr, primary.addr)
+		s.out.okf("%s is now a replica of %s.", n.Addr, primary.Addr)
 	} else {
-		s.out.okf("%s is now a primary without slots. To assign slots to it, run:%s", n.addr, v.command("rebalance", "--use-empty-primaries"))
+		s.out.okf("%s is now a primary without slots. To assign slots to it, run:%s", n.Addr, v.Command("rebalance", "--use-empty-primaries"))
 	}
-	return checkResult{Nodes: v.report(), Problems: []problem{}}, nil
+	return checkResult{Nodes: nodeReports(v), Problems: []topology.Problem{}}, nil
 }
 
 // futurePrimary is whose replica the new node becomes, nil if it becomes a primary.
-func (s *session) futurePrimary(v *view, n *node) (*node, error) {
+func (s *session) futurePrimary(v *topology.View, n *topology.Node) (*topology.Node, error) {
 	if s.o.primary != "" {
-		primary, err := s.find(v, s.o.primary)
-		if err == nil && primary.replica() {
-			err = fmt.Errorf("%s is a replica: specify its primary, %s, with --primary-id", primary.addr, v.nameOf(primary.Primary))
+		primary, err := s.Find(v, s.o.primary)
+		if err == nil && primary.Replica() {
+			err = fmt.Errorf("%s is a replica: specify its primary, %s, with --primary-id", primary.Addr, v.NameOf(primary.Primary))
 		}
 		return primary, err
 	}
 	if !s.o.asReplica {
 		return nil, nil
 	}
-	primary := v.needsReplica(n, v.primaries()) // one without slots was added to become a shard
+	primary := v.NeedsReplica(n, v.Primaries()) // one without slots was added to become a shard
 	if primary == nil {
-		return nil, errors.New("cannot add a replica, because no primary is reachable. For details, run:" + v.command("check"))
+		return nil, errors.New("cannot add a replica, because no primary is reachable. For details, run:" + v.Command("check"))
 	}
 	return primary, nil
-}
-
-// needsReplica is the primary with the fewest reachable replicas. Of equal ones, it prefers one with slots, and then one
-// on another host than n.
-func (v *view) needsReplica(n *node, among []*node) *node {
-	host, _, _ := net.SplitHostPort(n.addr)
-	var best *node
-	least := 0
-	for _, p := range among {
-		if p.ID == n.ID || p.conn == nil {
-			continue
-		}
-		cost := 4 * len(v.liveReplicasOf(p))
-		if p.Slots.Empty() {
-			cost += 2
-		}
-		if other, _, _ := net.SplitHostPort(p.addr); other == host {
-			cost++
-		}
-		if best == nil || cost < least {
-			best, least = p, cost
-		}
-	}
-	return best
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -24,7 +25,7 @@ func TestFollowingAdviceRecoversCluster(t *testing.T) {
 					s.Crash()
 				}
 				var followed []string
-				for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(pollEvery) {
+				for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(topology.PollEvery) {
 					got := run(t, "check", servers[2].Addr)
 					if got.status == exitOK {
 						break

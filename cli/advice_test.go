@@ -1,66 +1,29 @@
 package cli
 
 import (
-	"net"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 )
 
 // recommended returns the arguments of the commands that a text recommends.
 func recommended(text string) (commands []string) {
 	for line := range strings.Lines(text) {
-		if args, ok := strings.CutPrefix(line, commandIndent+"clusternode cluster "); ok {
+		if args, ok := strings.CutPrefix(line, topology.CommandIndent+"clusternode cluster "); ok {
 			commands = append(commands, strings.TrimSpace(args))
 		}
 	}
 	return commands
 }
 
-func TestAdviceForUnreachableNodes(t *testing.T) {
-	for name, c := range map[string]struct {
-		down   string
-		err    error
-		linked bool
-		want   []string
-	}{
-		"primary with replicas":      {down: "a", want: []string{"failover s:1 --force"}},
-		"best replica is down too":   {down: "as", want: []string{"failover r:1 --force"}},
-		"no majority":                {down: "ab", want: []string{"failover s:1 --takeover"}},
-		"primary without replicas":   {down: "b", want: []string{"fix a:1 --fix-with-unreachable-primaries"}},
-		"replica":                    {down: "r", want: []string{"del-node a:1 r"}},
-		"running, with an error":     {down: "a", err: &client.ReplyError{Addr: "a:1", Text: "LOADING"}},
-		"unreachable only from here": {down: "a", linked: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			nodes := []*node{member(t, "a", "0-99"), member(t, "b", "100-199"), member(t, "c", "200-16383"), member(t, "r", ""), member(t, "s", "")}
-			for i, r := range nodes[3:] {
-				r.Flags, r.Primary, r.offset = []string{"slave"}, "a", int64(i)
-			}
-			for _, n := range nodes {
-				if strings.Contains(c.down, n.ID) {
-					n.conn, n.err, n.Linked = nil, net.ErrClosed, c.linked
-					if c.err != nil {
-						n.err = c.err
-					}
-				}
-			}
-			var got []string
-			for _, p := range agree(nodes...).problems() {
-				got = append(got, recommended(p.Text)...)
-			}
-			require.Equal(t, c.want, got)
-		})
-	}
-}
-
 func TestRecommendedCommandsKeepConnectionOptions(t *testing.T) {
 	o := options{who: client.Credentials{User: "o'neil", Password: "secret"}, tls: tlsOptions{on: true, cacert: "my ca.crt"}}
 	line := func(env string) []string {
-		return recommended(commandLine(connectionFlags(o, func(string) string { return env }), "fix", "[::1]:7000"))
+		return recommended(topology.CommandLine(connectionFlags(o, func(string) string { return env }), "fix", "[::1]:7000"))
 	}
 	require.Equal(t, []string{`fix --user 'o'\''neil' --askpass --tls --cacert 'my ca.crt' '[::1]:7000'`}, line(""))
 	require.NotContains(t, line("secret")[0], "--askpass")

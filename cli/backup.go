@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/internal/vfs"
 )
 
@@ -60,13 +62,13 @@ type backupFile struct {
 
 func runBackup(s *session) (any, error) {
 	if s.o.to == "" {
-		return nil, usagef("--to DIR is required: specify the backup directory")
+		return nil, topology.Usagef("--to DIR is required: specify the backup directory")
 	}
 	v, err := s.lookServed()
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
+	defer v.Close()
 	if err := makeEmptyFolder(vfs.OS, s.o.to); err != nil {
 		return nil, err
 	}
@@ -87,7 +89,7 @@ func runBackup(s *session) (any, error) {
 		rows = append(rows, []string{f.Name, f.Source, fmt.Sprint(f.Keys), fmt.Sprint(f.Bytes)})
 	}
 	s.out.table("FILE SOURCE KEYS BYTES", rows)
-	s.out.okf("Backed up %s to %s.", count(index.Keys, "key"), s.o.to)
+	s.out.okf("Backed up %s to %s.", errtext.Count(index.Keys, "key"), s.o.to)
 	return index, nil
 }
 
@@ -109,15 +111,15 @@ func makeEmptyFolder(f vfs.FS, dir string) error {
 }
 
 // backup writes the files of all shards at once, so that they are of nearly the same moment.
-func (s *session) backup(v *view) (*backupIndex, error) {
-	index := &backupIndex{Version: indexVersion, Time: time.Now().UTC().Truncate(time.Second), Nodes: v.report()}
-	var shards []*node
+func (s *session) backup(v *topology.View) (*backupIndex, error) {
+	index := &backupIndex{Version: indexVersion, Time: time.Now().UTC().Truncate(time.Second), Nodes: nodeReports(v)}
+	var shards []*topology.Node
 	keys := 0
-	for _, n := range v.primaries() {
+	for _, n := range v.Primaries() {
 		if !n.Slots.Empty() {
 			shards = append(shards, n)
 			index.Files = append(index.Files, backupFile{Name: dumpName(len(shards), n.Slots.String()), Slots: n.Slots.String(), Primary: n.ID})
-			keys += n.keys
+			keys += n.Keys
 		}
 	}
 	p := newProgress(s.out, keys)
@@ -128,7 +130,7 @@ func (s *session) backup(v *view) (*backupIndex, error) {
 	}
 	all.Wait()
 	p.end()
-	if s.ctx.Err() != nil {
+	if s.Ctx.Err() != nil {
 		return index, errors.New("interrupted")
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -139,25 +141,25 @@ func (s *session) backup(v *view) (*backupIndex, error) {
 }
 
 // unmoved is an error if a shard has other slots now.
-func (s *session) unmoved(v *view) error {
-	before := v.layout()
-	for _, n := range v.primaries() { // A new look would not wait for a primary that is busy.
-		_ = n.refresh() // The look reports a lasting error.
+func (s *session) unmoved(v *topology.View) error {
+	before := layoutOf(v)
+	for _, n := range v.Primaries() { // A new look would not wait for a primary that is busy.
+		_ = n.Refresh() // The look reports a lasting error.
 	}
 	now, err := s.lookServed()
 	if err != nil {
 		return err
 	}
-	defer now.close()
-	if !slices.Equal(before, now.layout()) {
+	defer now.Close()
+	if !slices.Equal(before, layoutOf(now)) {
 		return errors.New("slots migrated during the backup: try again when no migration is running")
 	}
 	return nil
 }
 
-// layout are the slots of the shards, whoever is their primary.
-func (v *view) layout() (out []string) {
-	for _, n := range v.primaries() {
+// layoutOf are the slots of the shards, whoever is their primary.
+func layoutOf(v *topology.View) (out []string) {
+	for _, n := range v.Primaries() {
 		if !n.Slots.Empty() {
 			out = append(out, n.Slots.String())
 		}

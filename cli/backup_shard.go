@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/safetext"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
@@ -42,23 +43,23 @@ func dumpName(shard int, ranges string) string {
 }
 
 // backupShard writes the data of a primary's shard. It tells in f what they are.
-func (s *session) backupShard(v *view, primary *node, f *backupFile, p *progress) error {
+func (s *session) backupShard(v *topology.View, primary *topology.Node, f *backupFile, p *progress) error {
 	from, err := s.sourceOf(v, primary)
 	if err != nil {
 		return err
 	}
 	attempt := func() error {
 		counted := 0
-		f.Source = from.addr
-		err := s.saveSnapshot(from.addr, f, func(keys int) { counted += keys; p.add(keys, "to "+s.o.to) })
+		f.Source = from.Addr
+		err := s.saveSnapshot(from.Addr, f, func(keys int) { counted += keys; p.add(keys, "to "+s.o.to) })
 		if err != nil {
 			p.add(-counted, "to "+s.o.to)
 		}
 		return err
 	}
-	if err = from.conn.Retry(attempt); from != primary && errors.Is(err, errNoSnapshot) { // It may have lost its link.
+	if err = from.Conn.Retry(attempt); from != primary && errors.Is(err, errNoSnapshot) { // It may have lost its link.
 		from = primary
-		err = from.conn.Retry(attempt)
+		err = from.Conn.Retry(attempt)
 	}
 	return err
 }
@@ -98,18 +99,18 @@ func (k *errorKeeper) Read(p []byte) (int, error) {
 }
 
 // sourceOf chooses who gives the data of a shard: a replica that has all that the primary has now, or the primary.
-func (s *session) sourceOf(v *view, primary *node) (*node, error) {
-	info, err := primary.conn.Text("INFO", "replication")
+func (s *session) sourceOf(v *topology.View, primary *topology.Node) (*topology.Node, error) {
+	info, err := primary.Conn.Text("INFO", "replication")
 	if err != nil {
 		return nil, err
 	}
 	offset := client.InfoNumber(info, "master_repl_offset")
-	for _, r := range v.replicasOf(primary.ID) {
-		if r.conn == nil {
+	for _, r := range v.ReplicasOf(primary.ID) {
+		if r.Conn == nil {
 			continue
 		}
-		behind := s.await(catchUpLimit, func() error {
-			info, err := r.conn.Text("INFO", "replication")
+		behind := s.Await(catchUpLimit, func() error {
+			info, err := r.Conn.Text("INFO", "replication")
 			if err == nil && (client.InfoField(info, "master_link_status") != "up" || client.InfoNumber(info, "slave_repl_offset") < offset) {
 				err = errors.New("the replica is behind")
 			}
@@ -124,11 +125,11 @@ func (s *session) sourceOf(v *view, primary *node) (*node, error) {
 
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.
 func (s *session) requestData(addr string, f *backupFile) (payload *replication.Payload, done func(), err error) {
-	c, err := client.DialOnce(s.ctx, addr, s.who)
+	c, err := client.DialOnce(s.Ctx, addr, s.Who)
 	if err != nil {
 		return nil, nil, err
 	}
-	stop := context.AfterFunc(s.ctx, c.Close)
+	stop := context.AfterFunc(s.Ctx, c.Close)
 	release := func() { stop(); c.Close() }
 	defer func() {
 		if err != nil {

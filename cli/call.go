@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 
@@ -32,36 +34,36 @@ type callReply struct {
 
 func runCall(s *session) (any, error) {
 	if s.o.onlyPrimaries && s.o.onlyReplicas {
-		return nil, usagef("--only-primaries and --only-replicas are mutually exclusive")
+		return nil, topology.Usagef("--only-primaries and --only-replicas are mutually exclusive")
 	}
-	v, err := s.look(s.args[0])
+	v, err := s.Look(s.args[0])
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
-	nodes := v.filter(func(n *node) bool {
-		return !(s.o.onlyPrimaries && n.replica() || s.o.onlyReplicas && !n.replica())
+	defer v.Close()
+	nodes := v.Filter(func(n *topology.Node) bool {
+		return !(s.o.onlyPrimaries && n.Replica() || s.o.onlyReplicas && !n.Replica())
 	})
 	results := make([]callReply, len(nodes))
 	replies := make([]resp.Value, len(nodes))
-	at := map[*node]int{}
+	at := map[*topology.Node]int{}
 	for i, n := range nodes {
 		at[n] = i
 	}
-	defer context.AfterFunc(s.ctx, v.close)()
-	_ = v.each(nodes, func(n *node) error { // errors stand in the results
-		i, err := at[n], n.err
+	defer context.AfterFunc(s.Ctx, v.Close)()
+	_ = v.Each(nodes, func(n *topology.Node) error { // errors stand in the results
+		i, err := at[n], n.Err
 		if err == nil {
-			replies[i], err = n.conn.DoOnce(s.args[1:])
+			replies[i], err = n.Conn.DoOnce(s.args[1:])
 			if replies[i].IsError() { // The advice of explain is about our own commands.
-				err = &client.ReplyError{Addr: n.addr, Text: replies[i].Str}
-			} else if err != nil && s.ctx.Err() != nil {
-				err = errors.New("interrupted while waiting for the reply of " + n.addr)
+				err = &client.ReplyError{Addr: n.Addr, Text: replies[i].Str}
+			} else if err != nil && s.Ctx.Err() != nil {
+				err = errors.New("interrupted while waiting for the reply of " + n.Addr)
 			}
 		}
-		results[i] = callReply{Address: n.addr, Reply: plain(replies[i])}
+		results[i] = callReply{Address: n.Addr, Reply: plain(replies[i])}
 		if err != nil {
-			results[i] = callReply{Address: n.addr, Error: err.Error()}
+			results[i] = callReply{Address: n.Addr, Error: err.Error()}
 		}
 		return nil
 	})
@@ -75,7 +77,7 @@ func runCall(s *session) (any, error) {
 		s.out.verbatim(r.Address + ": " + readable(replies[i], ""))
 	}
 	if failed > 0 {
-		return results, fmt.Errorf("the command failed on %s%s", count(failed, "node"), callAdvice(replies))
+		return results, fmt.Errorf("the command failed on %s%s", errtext.Count(failed, "node"), callAdvice(replies))
 	}
 	return results, nil
 }

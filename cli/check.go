@@ -2,11 +2,14 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/internal/health"
 	"clusternode/slots"
 )
@@ -45,17 +48,17 @@ type nodeReport struct {
 	Replicas  int    `json:"replicas"`
 	Answers   bool   `json:"answers"`
 	Zone      string `json:"availability_zone,omitempty"`
-	build
+	topology.Build
 }
 
-func (v *view) report() []nodeReport {
+func nodeReports(v *topology.View) []nodeReport {
 	var out []nodeReport
-	for _, n := range v.nodes {
+	for _, n := range v.Nodes {
 		r := nodeReport{
-			ID: n.ID, Address: n.addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.keys,
-			Replicas: len(v.replicasOf(n.ID)), Answers: n.conn != nil, Zone: v.zones[n], build: v.builds[n],
+			ID: n.ID, Address: n.Addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.Keys,
+			Replicas: len(v.ReplicasOf(n.ID)), Answers: n.Conn != nil, Zone: v.Zones[n], Build: v.Builds[n],
 		}
-		if n.replica() {
+		if n.Replica() {
 			r.Role, r.Primary = "replica", n.Primary
 		}
 		out = append(out, r)
@@ -64,10 +67,10 @@ func (v *view) report() []nodeReport {
 }
 
 type checkResult struct {
-	Nodes      []nodeReport       `json:"nodes"`
-	Problems   []problem          `json:"problems"`
-	Warnings   []problem          `json:"warnings,omitempty"`
-	Durability []durabilityReport `json:"durability,omitempty"`
+	Nodes      []nodeReport                `json:"nodes"`
+	Problems   []topology.Problem          `json:"problems"`
+	Warnings   []topology.Problem          `json:"warnings,omitempty"`
+	Durability []topology.DurabilityReport `json:"durability,omitempty"`
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.
@@ -79,96 +82,113 @@ func (s *session) target() string {
 }
 
 func runCheck(s *session) (any, error) {
-	v, err := s.look(s.target())
+	v, err := s.Look(s.target())
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
-	found, risks := s.diagnose(v)
-	v.readZones()
+	defer v.Close()
+	found, risks := s.Diagnose(v)
+	v.ReadZones()
 	s.printNodes(v)
-	for _, line := range v.describeBuilds() {
+	for _, line := range v.DescribeBuilds() {
 		s.out.sayf("%s", line)
 	}
-	differences, exposed := s.settingProblems(v)
-	shards := v.durability()
+	differences, exposed := s.SettingProblems(v)
+	shards := v.Durability()
 	s.printDurability(v, shards)
 	found = append(found, differences...)
-	warnings := slices.Concat(exposed, v.zoneWarnings(), risks, v.durabilityWarnings(shards))
+	warnings := slices.Concat(exposed, v.ZoneWarnings(), risks, v.DurabilityWarnings(shards))
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}
 	if s.o.strays {
-		strays, err := v.strays()
+		strays, err := v.Strays()
 		if err != nil {
 			return nil, err
 		}
 		found = append(found, strays...)
 	}
-	result := checkResult{v.report(), append([]problem{}, found...), warnings, shards}
-	if len(found) == 0 && slices.ContainsFunc(warnings, func(w problem) bool { return w.Kind == health.Resharding }) {
+	result := checkResult{nodeReports(v), append([]topology.Problem{}, found...), warnings, shards}
+	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == health.Resharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil
 	}
 	return result, s.printProblems(found)
 }
 
-// settingProblems asks the nodes for their function libraries, databases, users and bus authentication.
-func (s *access) settingProblems(v *view) (problems, warnings []problem) {
-	problems = append(s.libraryProblems(v), v.databaseProblems()...)
-	users := s.listUsers(v)
-	return append(problems, v.userProblems(users)...), s.busWarnings(v, users)
-}
-
 // printProblems ends a look at a cluster.
-func (s *session) printProblems(found []problem) error {
+func (s *session) printProblems(found []topology.Problem) error {
 	for _, p := range found {
 		s.out.problem(p.Text)
 	}
 	if len(found) > 0 {
-		return fmt.Errorf("%s found", count(len(found), "problem"))
+		return fmt.Errorf("%s found", errtext.Count(len(found), "problem"))
 	}
 	s.out.okf("All nodes agree on the configuration. All %d slots are covered.", slots.Count)
 	return nil
 }
 
-func (s *session) printNodes(v *view) {
+func (s *session) printNodes(v *topology.View) {
 	var rows [][]string
-	for _, r := range v.report() {
-		served, keys := abridged(r.Slots), strconv.Itoa(r.Keys)
+	for _, r := range nodeReports(v) {
+		served, keys := topology.Abridged(r.Slots), strconv.Itoa(r.Keys)
 		if r.Primary != "" {
-			served = v.nameOf(r.Primary)
+			served = v.NameOf(r.Primary)
 		}
 		if !r.Answers {
 			keys = "?"
 		}
-		row := []string{r.Address, shortID(r.ID), r.Role}
-		if len(v.zones) > 0 {
+		row := []string{r.Address, topology.ShortID(r.ID), r.Role}
+		if len(v.Zones) > 0 {
 			row = append(row, cmp.Or(r.Zone, "-"))
 		}
 		rows = append(rows, append(row, strconv.Itoa(r.SlotCount), keys, served))
 	}
 	head := "ADDRESS ID ROLE"
-	if len(v.zones) > 0 {
+	if len(v.Zones) > 0 {
 		head += " ZONE"
 	}
 	s.out.table(head+" SLOTS KEYS RANGES/PRIMARY", rows)
 }
 
-// abridged keeps a list of ranges on its line.
-func abridged(ranges string) string {
-	const most = 6
-	words := strings.Fields(ranges)
-	if len(words) <= most {
-		return ranges
+func (s *session) printDurability(v *topology.View, shards []topology.DurabilityReport) {
+	var rows [][]string
+	for _, shard := range shards {
+		var replicas []string
+		for _, id := range shard.InSyncReplicas {
+			replicas = append(replicas, v.NameOf(id))
+		}
+		rows = append(rows, []string{v.NameOf(shard.Primary), shard.Mode, fmt.Sprint(shard.CommitLagBytes), cmp.Or(strings.Join(replicas, " "), "-")})
 	}
-	return fmt.Sprintf("%s ... (%d ranges)", strings.Join(words[:most], " "), len(words))
+	if len(rows) > 0 {
+		s.out.table("PRIMARY DURABILITY LAG(BYTES) IN-SYNC-REPLICAS", rows)
+	}
 }
 
-// count is "1 key" or "2 keys".
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
+// lookServed is look for verbs that need the owner of every slot.
+func (s *session) lookServed() (*topology.View, error) {
+	v, err := s.Look(s.target())
+	if err != nil {
+		return nil, err
 	}
-	return fmt.Sprintf("%d %s", n, noun)
+	if err := s.served(v); err != nil {
+		v.Close()
+		return nil, err
+	}
+	return v, nil
+}
+
+// served prints all problems. An error is what is wrong with slots: a node that is down matters only if nobody has taken its place.
+func (s *session) served(v *topology.View) error {
+	bad := 0
+	for _, p := range v.Problems() {
+		s.out.problem(p.Text)
+		if topology.OfSlots(p.Kind) {
+			bad++
+		}
+	}
+	if bad > 0 {
+		return errors.New("the cluster is not healthy: resolve the problems that the check subcommand reports, then try again")
+	}
+	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/internal/safetext"
 )
 
@@ -82,7 +84,7 @@ func runCompare(s *session) (any, error) {
 		return nil, err
 	}
 	for _, addr := range s.args {
-		if _, err := parseTarget(addr); err != nil {
+		if _, err := topology.ParseTarget(addr); err != nil {
 			return nil, err
 		}
 	}
@@ -90,13 +92,13 @@ func runCompare(s *session) (any, error) {
 	if err != nil {
 		return nil, explainSourceSide(err)
 	}
-	defer source.v.close()
+	defer source.v.Close()
 	source.explain = explainSourceSide
-	target, err := s.openCompareSide(s.args[1], s.who)
+	target, err := s.openCompareSide(s.args[1], s.Who)
 	if err != nil {
 		return nil, err
 	}
-	defer target.v.close()
+	defer target.v.Close()
 	if source.overlaps(target) {
 		return nil, fmt.Errorf("%s and %s are the same server or cluster: specify two different ones", s.args[0], s.args[1])
 	}
@@ -110,12 +112,12 @@ func runCompare(s *session) (any, error) {
 		r.Error = safetext.HideCredentials(err.Error())
 		return r, fmt.Errorf("the comparison is incomplete: %w", err)
 	case r.Count > maxListed:
-		return r, fmt.Errorf("found %s; the first %d are listed", count(r.Count, "difference"), maxListed)
+		return r, fmt.Errorf("found %s; the first %d are listed", errtext.Count(r.Count, "difference"), maxListed)
 	case r.Count > 0:
-		return r, fmt.Errorf("found %s", count(r.Count, "difference"))
+		return r, fmt.Errorf("found %s", errtext.Count(r.Count, "difference"))
 	}
 	r.Equal = true
-	s.out.okf("No differences in %s.", count(r.SourceKeys, "key"))
+	s.out.okf("No differences in %s.", errtext.Count(r.SourceKeys, "key"))
 	return r, nil
 }
 
@@ -245,7 +247,7 @@ func (c *comparison) sleep(d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
-	case <-c.s.ctx.Done():
+	case <-c.s.Ctx.Done():
 		return errors.New("interrupted")
 	}
 }
@@ -285,9 +287,9 @@ func (c *comparison) compareLibraries() error {
 }
 
 func (c *comparison) libraryDifferences() (found []difference, err error) {
-	sets, all := map[*node]librarySet{}, librarySet{}
+	sets, all := map[*topology.Node]topology.LibrarySet{}, topology.LibrarySet{}
 	for _, side := range []*compareSide{c.source, c.target} {
-		more, err := side.v.libraries()
+		more, err := side.v.Libraries()
 		if err != nil {
 			return nil, side.explain(err)
 		}
@@ -296,9 +298,9 @@ func (c *comparison) libraryDifferences() (found []difference, err error) {
 	for _, set := range sets {
 		maps.Copy(all, set)
 	}
-	primaries := slices.Concat(c.source.v.filter(ownsSlots), c.target.v.filter(ownsSlots))
+	primaries := slices.Concat(c.source.v.Filter(ownsSlots), c.target.v.Filter(ownsSlots))
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		groups := describeVersions(primaries, func(n *node) (string, bool) {
+		groups := topology.DescribeVersions(primaries, func(n *topology.Node) (string, bool) {
 			code, ok := sets[n][name]
 			return code, ok
 		})

@@ -9,13 +9,14 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/slots"
 )
 
 // compareSide is one of the two clusters or standalone servers of a comparison.
 type compareSide struct {
 	s          *session
-	v          *view
+	v          *topology.View
 	standalone bool
 	explain    func(error) error // makes the advice in an error name this side's options
 	shards     []*compareShard
@@ -26,56 +27,56 @@ type compareSide struct {
 
 // compareShard is a primary that owns slots.
 type compareShard struct {
-	*node
+	*topology.Node
 	runID     string
 	fieldTTLs bool // it has HPEXPIRETIME
 	db        int
 	lacksDB   bool // it does not have the database that is being compared
 }
 
-func ownsSlots(n *node) bool { return n.conn != nil && !n.replica() && !n.Slots.Empty() }
+func ownsSlots(n *topology.Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() }
 
 func (s *session) openCompareSide(addr string, who client.Credentials) (*compareSide, error) {
-	v, standalone, err := s.lookSide(addr, who)
+	v, standalone, err := s.LookSide(addr, who)
 	if err != nil {
 		return nil, err
 	}
 	side := &compareSide{s: s, v: v, standalone: standalone, explain: func(err error) error { return err }}
-	for _, n := range v.filter(ownsSlots) {
+	for _, n := range v.Filter(ownsSlots) {
 		if err := side.addShard(n); err != nil {
-			v.close()
+			v.Close()
 			return nil, err
 		}
 	}
 	return side, nil
 }
 
-func (side *compareSide) addShard(n *node) error {
+func (side *compareSide) addShard(n *topology.Node) error {
 	if len(n.Migrating)+len(n.Importing) > 0 {
-		return fmt.Errorf("%s is migrating slots: compare when the migration has finished", n.addr)
+		return fmt.Errorf("%s is migrating slots: compare when the migration has finished", n.Addr)
 	}
-	replies, err := n.conn.All([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime", "function"})
+	replies, err := n.Conn.All([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime", "function"})
 	if err != nil {
 		return err
 	}
 	info, known := replies[0].Str, replies[1].Elems
 	if len(known) != 3 || known[0].Null {
-		return fmt.Errorf("%s does not have PEXPIRETIME: compare needs Redis 7.0 or later", n.addr)
+		return fmt.Errorf("%s does not have PEXPIRETIME: compare needs Redis 7.0 or later", n.Addr)
 	}
 	if known[2].Null && client.InfoNumber(info, "number_of_libraries") > 0 {
-		return fmt.Errorf("%s has function libraries, but FUNCTION is renamed or disabled: compare needs FUNCTION LIST", n.addr)
+		return fmt.Errorf("%s has function libraries, but FUNCTION is renamed or disabled: compare needs FUNCTION LIST", n.Addr)
 	}
 	// Servers before 7.2 refuse this. The comparison then counts as an access for eviction.
-	if _, err := n.conn.Do("CLIENT", "NO-TOUCH", "ON"); err != nil && client.ErrorReply(err) == "" {
+	if _, err := n.Conn.Do("CLIENT", "NO-TOUCH", "ON"); err != nil && client.ErrorReply(err) == "" {
 		return err
 	}
-	shard := &compareShard{node: n, runID: client.InfoField(info, "run_id"), fieldTTLs: !known[1].Null}
+	shard := &compareShard{Node: n, runID: client.InfoField(info, "run_id"), fieldTTLs: !known[1].Null}
 	side.shards = append(side.shards, shard)
 	for slot := range n.Slots.All() {
 		side.owners[slot] = shard
 	}
 	side.dbs = slices.AppendSeq(append(side.dbs, 0), maps.Keys(client.ParseKeyspace(info)))
-	side.keys += n.keys
+	side.keys += n.Keys
 	return nil
 }
 
@@ -92,7 +93,7 @@ func (side *compareSide) selectDB(db int) error {
 		if shard.db == db {
 			continue
 		}
-		_, err := shard.conn.Do("SELECT", strconv.Itoa(db))
+		_, err := shard.Conn.Do("SELECT", strconv.Itoa(db))
 		reply := client.ErrorReply(err)
 		shard.db, shard.lacksDB = db, strings.Contains(reply, "out of range") || strings.Contains(reply, "not allowed in cluster mode")
 		if err != nil && !shard.lacksDB {
@@ -106,15 +107,15 @@ func (side *compareSide) selectDB(db int) error {
 func (side *compareSide) scan(visit func(keys []string) error) error {
 	for _, shard := range side.shards {
 		for cursor, more := "0", !shard.lacksDB; more; more = cursor != "0" {
-			if side.s.ctx.Err() != nil {
+			if side.s.Ctx.Err() != nil {
 				return errors.New("interrupted")
 			}
-			v, err := shard.conn.Do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
+			v, err := shard.Conn.Do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
 			if err != nil {
 				return side.explain(err)
 			}
 			if len(v.Elems) != 2 {
-				return fmt.Errorf("%s: unexpected reply to SCAN", shard.addr)
+				return fmt.Errorf("%s: unexpected reply to SCAN", shard.Addr)
 			}
 			cursor = v.Elems[0].Str
 			var keys []string
@@ -136,28 +137,28 @@ func (side *compareSide) owner(key string) *compareShard { return side.owners[sl
 // summarize reads each key from its owner, on all shards at the same time.
 func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]keySummary, error) {
 	summaries := make([]keySummary, len(keys))
-	owned := map[*node][]int{}
-	shards := map[*node]*compareShard{}
-	var nodes []*node
+	owned := map[*topology.Node][]int{}
+	shards := map[*topology.Node]*compareShard{}
+	var nodes []*topology.Node
 	for i, key := range keys {
 		shard := side.owner(key)
 		if shard.lacksDB {
 			continue
 		}
-		if shards[shard.node] == nil {
-			shards[shard.node], nodes = shard, append(nodes, shard.node)
+		if shards[shard.Node] == nil {
+			shards[shard.Node], nodes = shard, append(nodes, shard.Node)
 		}
-		owned[shard.node] = append(owned[shard.node], i)
+		owned[shard.Node] = append(owned[shard.Node], i)
 	}
-	err := side.v.each(nodes, func(n *node) error {
+	err := side.v.Each(nodes, func(n *topology.Node) error {
 		for batch := range slices.Chunk(owned[n], pipelineWeight) {
-			err := n.conn.Retry(func() error {
-				p := &readPipeline{conn: n.conn}
+			err := n.Conn.Retry(func() error {
+				p := &readPipeline{conn: n.Conn}
 				for _, i := range batch {
 					summaries[i] = keySummary{}
 					start(&keyReader{p: p, key: keys[i], sum: &summaries[i], fieldTTLs: shards[n].fieldTTLs})
 				}
-				return p.run(side.s.ctx)
+				return p.run(side.s.Ctx)
 			})
 			if err != nil {
 				return err
@@ -175,11 +176,11 @@ func (side *compareSide) requireSameOwners() error {
 	}
 	for _, shard := range side.shards {
 		before := shard.Slots
-		if err := shard.refresh(); err != nil {
+		if err := shard.Refresh(); err != nil {
 			return side.explain(err)
 		}
 		if shard.Slots != before || len(shard.Migrating)+len(shard.Importing) > 0 {
-			return slotsMoved(shard.addr)
+			return slotsMoved(shard.Addr)
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -39,7 +40,7 @@ func TestReplaceAllBinaries(t *testing.T) {
 			for _, s := range servers {
 				require.NoError(t, s.RestartAs(next))
 			}
-			require.Eventually(t, func() bool { return isHealthy(servers) }, time.Minute, pollEvery)
+			require.Eventually(t, func() bool { return isHealthy(servers) }, time.Minute, topology.PollEvery)
 
 			got := run(t, "check", servers[0].Addr)
 			require.Zero(t, got.status, got)

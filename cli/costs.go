@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/migration"
 	"clusternode/slots"
 )
@@ -26,7 +27,7 @@ func setMeasure(o *options, v string) error {
 const perUnit = slots.Count
 
 // costs asks primaries what each slot counts.
-func (s *session) costs(v *view, nodes []*node) (migration.Costs, error) {
+func (s *session) costs(v *topology.View, nodes []*topology.Node) (migration.Costs, error) {
 	costs := migration.EvenCosts()
 	for _, n := range nodes {
 		var err error
@@ -34,12 +35,12 @@ func (s *session) costs(v *view, nodes []*node) (migration.Costs, error) {
 		case "slots":
 		case "keys": // every version counts them
 			var counts map[slots.Slot]int
-			counts, err = n.keysBySlot(&n.Slots)
+			counts, err = n.KeysBySlot(&n.Slots)
 			for slot, keys := range counts {
 				costs[slot] += keys * perUnit
 			}
 		default:
-			err = n.slotStats(v, s.o.by, costs)
+			err = slotStatsOf(n, v, s.o.by, costs)
 		}
 		if err != nil {
 			return nil, err
@@ -48,10 +49,10 @@ func (s *session) costs(v *view, nodes []*node) (migration.Costs, error) {
 	return costs, nil
 }
 
-// slotStats adds a measure that CLUSTER SLOT-STATS knows to the costs of a node's slots.
-func (n *node) slotStats(v *view, what string, costs migration.Costs) error {
+// slotStatsOf adds a measure that CLUSTER SLOT-STATS knows to the costs of a node's slots.
+func slotStatsOf(n *topology.Node, v *topology.View, what string, costs migration.Costs) error {
 	metric := measures[what]
-	replies, err := n.conn.All([]string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)})
+	replies, err := n.Conn.All([]string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)})
 	if strings.HasPrefix(strings.ToLower(client.ErrorReply(err)), "err unknown") {
 		return fmt.Errorf("%w\nThis server version supports only --by slots and --by keys", err)
 	}
@@ -64,7 +65,7 @@ func (n *node) slotStats(v *view, what string, costs migration.Costs) error {
 		}
 		slot, err := strconv.Atoi(entry.Elems[0].Str)
 		if err != nil || slot < 0 || slot >= slots.Count {
-			return fmt.Errorf("%s: CLUSTER SLOT-STATS returned the invalid slot %q", n.addr, entry.Elems[0].Str)
+			return fmt.Errorf("%s: CLUSTER SLOT-STATS returned the invalid slot %q", n.Addr, entry.Elems[0].Str)
 		}
 		found := false
 		for i, stats := 0, entry.Elems[1].Elems; i+1 < len(stats); i += 2 {
@@ -77,10 +78,10 @@ func (n *node) slotStats(v *view, what string, costs migration.Costs) error {
 		switch {
 		case found:
 		case len(entry.Elems[1].Elems) > 2:
-			return fmt.Errorf("%s does not report %s per slot, because its version has no metric %s: use --by slots or --by keys", n.addr, what, metric)
+			return fmt.Errorf("%s does not report %s per slot, because its version has no metric %s: use --by slots or --by keys", n.Addr, what, metric)
 		default:
 			return fmt.Errorf("%s does not track %s per slot. Enable slot statistics, let clients run for a while, and try again:%s",
-				n.addr, what, v.command("call", "CONFIG", "SET", "cluster-slot-stats-enabled", "yes"))
+				n.Addr, what, v.Command("call", "CONFIG", "SET", "cluster-slot-stats-enabled", "yes"))
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -77,7 +78,7 @@ func TestNumberedDatabases(t *testing.T) {
 			for _, s := range servers {
 				require.NoError(t, s.RestartAs(ours))
 			}
-			require.Eventually(t, func() bool { return isHealthy(servers) }, time.Minute, pollEvery)
+			require.Eventually(t, func() bool { return isHealthy(servers) }, time.Minute, topology.PollEvery)
 			intact()
 		}
 		// fix completes a migration that has moved a key of database 1 and copied one of database 3.
@@ -111,7 +112,7 @@ func TestNumberedDatabases(t *testing.T) {
 	in(b, "0", "CLUSTER", "SETSLOT", "100", "IMPORTING", ids[0])
 	in(a, "0", "CLUSTER", "SETSLOT", "100", "MIGRATING", ids[1])
 	in(b, "0", "CLUSTER", "SETSLOT", "100", "NODE", ids[1])
-	require.Eventually(t, func() bool { return strings.Contains(in(a, "0", "CLUSTER", "NODES").Str, "[100-<-") }, time.Minute, pollEvery)
+	require.Eventually(t, func() bool { return strings.Contains(in(a, "0", "CLUSTER", "NODES").Str, "[100-<-") }, time.Minute, topology.PollEvery)
 	require.Contains(t, ok("fix", a.Addr, "--yes"), "receives 2 keys")
 	for _, db := range dbs[1:] {
 		require.Equal(t, "left"+db, in(b, db, "GETDEL", key).Str)
@@ -141,7 +142,7 @@ func TestNumberedDatabases(t *testing.T) {
 	var result checkResult
 	decode(t, run(t, "check", b.Addr, "--json").out, &result)
 	require.Len(t, result.Problems, 1)
-	require.Equal(t, kindDatabases, result.Problems[0].Kind)
+	require.Equal(t, topology.KindDatabases, result.Problems[0].Kind)
 }
 
 func slotSet(s slots.Slot) *slots.Set {

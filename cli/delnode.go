@@ -3,9 +3,10 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/migration"
 )
 
@@ -24,19 +25,19 @@ them to the other primaries.`,
 }
 
 func runDelNode(s *session) (any, error) {
-	v, err := s.look(s.args[0])
+	v, err := s.Look(s.args[0])
 	if err != nil {
 		return nil, err
 	}
-	defer func() { v.close() }()
-	n, err := s.find(v, s.args[1])
+	defer func() { v.Close() }()
+	n, err := s.Find(v, s.args[1])
 	if err != nil {
 		return nil, err
 	}
-	if !n.Slots.Empty() && (!s.o.drain || n.conn == nil) {
-		return nil, v.hasSlots(n)
+	if !n.Slots.Empty() && (!s.o.drain || n.Conn == nil) {
+		return nil, v.HasSlots(n)
 	}
-	if err := s.confirmFor(v, fmt.Sprintf("Remove %s (%s), which has %s?", n.addr, n.ID, count(n.Slots.Len(), "slot"))); err != nil {
+	if err := s.confirmFor(v, fmt.Sprintf("Remove %s (%s), which has %s?", n.Addr, n.ID, errtext.Count(n.Slots.Len(), "slot"))); err != nil {
 		return nil, err
 	}
 	if !n.Slots.Empty() {
@@ -45,54 +46,46 @@ func runDelNode(s *session) (any, error) {
 		}
 		// Clients that do not know yet who has the slots now are told so only while the node is in the cluster.
 		select {
-		case <-s.ctx.Done():
+		case <-s.Ctx.Done():
 			return nil, errors.New("interrupted: the node was drained but is still in the cluster; run del-node again to remove it")
 		case <-time.After(clientsLearn):
 		}
-		v.close() // roles have changed: who has lost all slots may follow who has them now
-		drained, err := s.look(s.args[0])
+		v.Close() // roles have changed: who has lost all slots may follow who has them now
+		drained, err := s.Look(s.args[0])
 		if err != nil {
-			return nil, fmt.Errorf("%s was drained but is still in the cluster: %w", n.addr, err)
+			return nil, fmt.Errorf("%s was drained but is still in the cluster: %w", n.Addr, err)
 		}
 		v = drained
-		if n, err = v.find(n.ID); err != nil {
+		if n, err = v.Find(n.ID); err != nil {
 			return nil, err
 		}
 	}
-	if err := v.adopt(v.replicasOf(n.ID)); err != nil {
+	if err := v.Adopt(v.ReplicasOf(n.ID)); err != nil {
 		return nil, err
 	}
-	if err := v.forget(n); err != nil {
+	if err := v.Forget(n); err != nil {
 		return nil, err
 	}
-	if n.conn != nil {
-		n.conn.Close()
+	if n.Conn != nil {
+		n.Conn.Close()
 	}
-	v.nodes = v.filter(func(other *node) bool { return other != n })
-	if err := v.settle(&s.access); err != nil {
+	v.Nodes = v.Filter(func(other *topology.Node) bool { return other != n })
+	if err := v.Settle(&s.Access); err != nil {
 		return nil, err
 	}
-	s.out.okf("%s (%s) was removed from the cluster.", n.addr, n.ID)
+	s.out.okf("%s (%s) was removed from the cluster.", n.Addr, n.ID)
 	return nil, nil
 }
 
 // clientsLearn is how long a drained node goes on to redirect clients.
 const clientsLearn = 2 * time.Second
 
-func (v *view) hasSlots(n *node) error {
-	if n.conn == nil {
-		return fmt.Errorf("cannot remove %s while it owns slots: %w\n%s", n.addr, n.err, v.recoveryAdvice(n))
-	}
-	return fmt.Errorf("cannot remove %s, because it has %s with %s. To migrate them to the other primaries and remove it, run:%s",
-		n.addr, count(n.Slots.Len(), "slot"), count(n.keys, "key"), v.command("del-node", shortID(n.ID), "--drain"))
-}
-
 // drain moves all slots of a node to the primaries that have some.
-func (s *session) drain(v *view, n *node) error {
+func (s *session) drain(v *topology.View, n *topology.Node) error {
 	if err := s.served(v); err != nil {
 		return err
 	}
-	nodes, from := v.primaries(), 0
+	nodes, from := v.Primaries(), 0
 	var to []int
 	for i, p := range nodes {
 		if p == n {
@@ -104,54 +97,10 @@ func (s *session) drain(v *view, n *node) error {
 	if len(to) == 0 {
 		return errors.New("cannot drain the only primary that owns slots: first migrate some to another primary with reshard")
 	}
-	moves := migration.Drain(slotsOf(nodes), from, to)
+	moves := migration.Drain(topology.SlotsOf(nodes), from, to)
 	result, keys, err := s.announce(nodes, moves)
 	if err != nil {
 		return err
 	}
 	return s.carryOut(v, nodes, moves, &result, keys)
-}
-
-// adopt finds other primaries for replicas whose own one goes.
-func (v *view) adopt(orphans []*node) error {
-	for _, r := range orphans {
-		if r.conn == nil {
-			continue
-		}
-		gone := r.Primary
-		r.Primary = ""
-		next := v.needsReplica(&node{line: line{ID: gone}, addr: r.addr}, v.voters())
-		if next == nil {
-			return errors.New("cannot reassign the replicas, because no other primary with slots is reachable: remove the replicas first")
-		}
-		if err := r.replicate(next.ID); err != nil {
-			return err
-		}
-		r.Primary = next.ID
-	}
-	return nil
-}
-
-// forget takes a node out of the cluster. It is emptied first: if it still knew the others it would tell them of itself. It also gets a new id,
-// as for a minute the others refuse the one that they were told to forget, and it may come back before.
-func (v *view) forget(n *node) error {
-	if n.conn != nil {
-		err := n.conn.Ensure([]string{"CLUSTER", "RESET", "HARD"}, func() (bool, error) {
-			id, err := n.conn.Text("CLUSTER", "MYID")
-			return id != n.ID, err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return v.each(v.alive(), func(other *node) error {
-		if other == n {
-			return nil
-		}
-		_, err := other.conn.Do("CLUSTER", "FORGET", n.ID)
-		if err != nil && strings.Contains(err.Error(), "Unknown node") {
-			return nil // it has heard of it already
-		}
-		return err
-	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/resp"
 )
@@ -35,25 +36,25 @@ type eventsResult struct {
 var errNoEvents = errors.New("CLUSTER EVENTS is not supported by Redis, Valkey or older releases of clusternode")
 
 func runEvents(s *session) (any, error) {
-	v, err := s.look(s.target())
+	v, err := s.Look(s.target())
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
-	defer context.AfterFunc(s.ctx, v.close)()
-	log, failures := v.readEvents()
-	if s.ctx.Err() != nil {
+	defer v.Close()
+	defer context.AfterFunc(s.Ctx, v.Close)()
+	log, failures := readEvents(v)
+	if s.Ctx.Err() != nil {
 		return nil, errors.New("interrupted while reading the events")
 	}
-	result := eventsResult{Events: log.newest(maxMergedEvents), Notes: eventNotes(v.nodes, failures)}
-	if len(failures) == len(v.nodes) {
+	result := eventsResult{Events: log.newest(maxMergedEvents), Notes: eventNotes(v.Nodes, failures)}
+	if len(failures) == len(v.Nodes) {
 		return nil, fmt.Errorf("no node reported its events:\n%s", strings.Join(result.Notes, "\n"))
 	}
 	slices.Reverse(result.Events)
 	for _, e := range result.Events {
 		s.out.sayf("%s  %s", time.UnixMilli(e.Time).Format(time.DateTime+".000"), e.Kind)
 		for _, sentence := range []string{e.Text, e.Cause} {
-			s.out.verbatim(commandIndent + wrapLine(sentence, len(commandIndent), commandIndent))
+			s.out.verbatim(topology.CommandIndent + wrapLine(sentence, len(topology.CommandIndent), topology.CommandIndent))
 		}
 	}
 	if len(result.Events) == 0 {
@@ -66,15 +67,15 @@ func runEvents(s *session) (any, error) {
 }
 
 // readEvents asks all nodes, and returns why some did not report their events.
-func (v *view) readEvents() (*eventLog, map[*node]error) {
-	log, failures := new(eventLog), map[*node]error{}
+func readEvents(v *topology.View) (*eventLog, map[*topology.Node]error) {
+	log, failures := new(eventLog), map[*topology.Node]error{}
 	// Batches bound the memory for replies. Merging in the order of the nodes makes the output repeatable.
-	for batch := range slices.Chunk(v.nodes, 32) {
+	for batch := range slices.Chunk(v.Nodes, 32) {
 		replies, errs := make([]resp.Value, len(batch)), make([]error, len(batch))
-		_ = v.each(batch, func(n *node) error { // errors are in errs
+		_ = v.Each(batch, func(n *topology.Node) error { // errors are in errs
 			i := slices.Index(batch, n)
-			if errs[i] = n.err; n.err == nil {
-				replies[i], errs[i] = n.conn.Do(log.command(n.ID)...)
+			if errs[i] = n.Err; n.Err == nil {
+				replies[i], errs[i] = n.Conn.Do(log.command(n.ID)...)
 			}
 			return nil
 		})
@@ -85,7 +86,7 @@ func (v *view) readEvents() (*eventLog, map[*node]error) {
 			case errs[i] != nil:
 				failures[n] = errs[i]
 			case replies[i].Type != '*':
-				failures[n] = &client.ReplyError{Addr: n.addr, Text: "the reply to CLUSTER EVENTS is not a list"}
+				failures[n] = &client.ReplyError{Addr: n.Addr, Text: "the reply to CLUSTER EVENTS is not a list"}
 			default:
 				log.add(n.ID, replies[i])
 			}
@@ -95,7 +96,7 @@ func (v *view) readEvents() (*eventLog, map[*node]error) {
 }
 
 // eventNotes describes the failures. Nodes that refuse for the same reason share a note.
-func eventNotes(nodes []*node, failures map[*node]error) []string {
+func eventNotes(nodes []*topology.Node, failures map[*topology.Node]error) []string {
 	notes := []string{}
 	var reasons []string
 	addrs := map[string][]string{}
@@ -110,7 +111,7 @@ func eventNotes(nodes []*node, failures map[*node]error) []string {
 			if addrs[reason] == nil {
 				reasons = append(reasons, reason)
 			}
-			addrs[reason] = append(addrs[reason], n.addr)
+			addrs[reason] = append(addrs[reason], n.Addr)
 		case err != nil:
 			notes = append(notes, "The events of one node are missing: "+err.Error())
 		}

@@ -58,3 +58,27 @@ func explainSource(err error) error {
 	}
 	return err
 }
+
+// connectionFlags returns the options that another command needs to connect as this one does. A password from the
+// command line is never repeated, so the other command asks for it.
+func connectionFlags(o options, getenv func(string) string) (flags []string) {
+	value := func(name, v string) {
+		if v != "" {
+			flags = append(flags, name, v)
+		}
+	}
+	toggle := func(name string, on bool) {
+		if on {
+			flags = append(flags, name)
+		}
+	}
+	value("--user", o.who.User)
+	toggle("--askpass", o.askPass || o.who.Password != "" && o.who.Password != getenv("REDISCLI_AUTH"))
+	toggle("--tls", o.tls.on)
+	toggle("--insecure", o.tls.insecure)
+	value("--sni", o.tls.sni)
+	value("--cacert", o.tls.cacert)
+	value("--cert", o.tls.cert)
+	value("--key", o.tls.key)
+	return flags
+}

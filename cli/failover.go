@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 )
 
 // attemptLasts is a moment longer than a node tries to take over.
@@ -30,15 +32,15 @@ replication, only --takeover can, and the other forms need an in-sync replica.`,
 
 func runFailover(s *session) (any, error) {
 	if s.o.force && s.o.takeover {
-		return nil, usagef("--force and --takeover are mutually exclusive")
+		return nil, topology.Usagef("--force and --takeover are mutually exclusive")
 	}
 	v, n, err := s.nextPrimary(s.target())
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
-	if !n.replica() { // it has taken over by itself, or an attempt before has worked
-		s.out.okf("%s is already the primary of %s.", n.addr, count(n.Slots.Len(), "slot"))
+	defer v.Close()
+	if !n.Replica() { // it has taken over by itself, or an attempt before has worked
+		s.out.okf("%s is already the primary of %s.", n.Addr, errtext.Count(n.Slots.Len(), "slot"))
 		return nil, nil
 	}
 	command := []string{"CLUSTER", "FAILOVER"}
@@ -48,84 +50,84 @@ func runFailover(s *session) (any, error) {
 	case s.o.takeover:
 		command = append(command, "TAKEOVER")
 	default:
-		if p, err := v.find(n.Primary); err == nil && p.conn == nil && !v.seenAlive(p) && client.ErrorReply(p.err) == "" {
-			return nil, fmt.Errorf("a manual failover needs the primary: %w\n%s", p.err, v.failoverAdvice(n))
+		if p, err := v.Find(n.Primary); err == nil && p.Conn == nil && !v.SeenAlive(p) && client.ErrorReply(p.Err) == "" {
+			return nil, fmt.Errorf("a manual failover needs the primary: %w\n%s", p.Err, v.FailoverAdvice(n))
 		}
 		// A replica that is still being filled would give up after some seconds, and say so in its log only.
-		if err := s.await(joinLimit, n.follows); err != nil {
+		if err := s.Await(topology.JoinLimit, func() error { return followsPrimary(n) }); err != nil {
 			return nil, err
 		}
 	}
 	// Refusals may pass: the link on the bus to a primary that the replica has just met is not there at once. An
 	// attempt may fail for such a reason, too: Redis counts no votes of primaries that it does not know as such yet.
 	var begun time.Time
-	err = s.await(settleLimit, func() error {
-		if err := n.refresh(); err != nil || !n.replica() {
+	err = s.Await(topology.SettleLimit, func() error {
+		if err := n.Refresh(); err != nil || !n.Replica() {
 			return err
 		}
 		if time.Since(begun) > attemptLasts {
-			if _, err := n.conn.Do(command...); err != nil {
+			if _, err := n.Conn.Do(command...); err != nil {
 				return err
 			}
 			begun = time.Now()
 		}
-		return fmt.Errorf("%s is still a replica: see its log for the reason. Use --force if its primary is down, or --takeover if no majority of primaries is reachable", n.addr)
+		return fmt.Errorf("%s is still a replica: see its log for the reason. Use --force if its primary is down, or --takeover if no majority of primaries is reachable", n.Addr)
 	})
-	lost := len(v.lostPrimaries())
+	lost := len(v.LostPrimaries())
 	switch {
 	case err != nil:
 	case lost > 0: // The cluster cannot become ok before the other shards are recovered.
-		err = s.await(settleLimit, func() error { return errors.Join(v.each(v.alive(), (*node).refresh), v.disagreement()) })
+		err = s.Await(topology.SettleLimit, func() error { return errors.Join(v.Each(v.Alive(), (*topology.Node).Refresh), v.Disagreement()) })
 	default:
-		err = v.settle(&s.access)
+		err = v.Settle(&s.Access)
 	}
 	if err != nil {
 		return nil, err
 	}
-	s.out.okf("%s is now the primary of %s.", n.addr, count(n.Slots.Len(), "slot"))
+	s.out.okf("%s is now the primary of %s.", n.Addr, errtext.Count(n.Slots.Len(), "slot"))
 	if lost > 0 {
-		s.out.sayf("Other shards still have no reachable primary. For details, run:%s", v.command("check"))
+		s.out.sayf("Other shards still have no reachable primary. For details, run:%s", v.Command("check"))
 	}
 	return nil, nil
 }
 
-// follows says why a replica does not receive what its primary writes.
-func (n *node) follows() error {
-	info, err := n.conn.Text("INFO", "replication")
+// followsPrimary says why a replica does not receive what its primary writes.
+func followsPrimary(n *topology.Node) error {
+	info, err := n.Conn.Text("INFO", "replication")
 	if err == nil && !strings.Contains(info, "master_link_status:up") {
-		err = fmt.Errorf("%s is not in sync with its primary: wait until INFO replication shows master_link_status:up, or use --force if the primary is down", n.addr)
+		err = fmt.Errorf("%s is not in sync with its primary: wait until INFO replication shows master_link_status:up, or use --force if the primary is down", n.Addr)
 	}
 	return err
 }
 
 // nextPrimary finds the replica that shall take over. With --force and --takeover, which do not wait for data, that is the node that was
 // named and no other.
-func (s *session) nextPrimary(addr string) (*view, *node, error) {
-	v, err := s.look(addr)
-	if errors.As(err, new(*usageError)) || client.ErrorReply(err) != "" {
+func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, error) {
+	v, err := s.Look(addr)
+	if errors.As(err, new(*topology.UsageError)) || client.ErrorReply(err) != "" {
 		return nil, nil, err
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w\nIf this is a failed primary, specify the address of its replica and --force", err)
 	}
-	n, err := v.find(addr)
+	n, err := v.Find(addr)
 	if err != nil {
-		v.close()
+		v.Close()
 		return nil, nil, err
 	}
-	if n.replica() || s.o.force || s.o.takeover {
+	if n.Replica() || s.o.force || s.o.takeover {
 		return v, n, nil
 	}
-	replicas := v.replicasOf(n.ID)
-	inSync := slices.DeleteFunc(slices.Clone(replicas), func(r *node) bool { return outOfSync(r.replicationInfo()) })
+	replicas := v.ReplicasOf(n.ID)
+	inSync := slices.DeleteFunc(slices.Clone(replicas), func(r *topology.Node) bool { return topology.OutOfSync(r.ReplicationInfo()) })
 	for _, r := range append(inSync, replicas...) {
-		if r.conn != nil && r.divergedCommand() == "" {
+		if r.Conn != nil && r.DivergedCommand() == "" {
 			return v, r, nil
 		}
 	}
-	defer v.close()
-	if slices.ContainsFunc(v.replicasOf(n.ID), func(r *node) bool { return r.conn != nil }) {
-		return nil, nil, errors.New("all reachable replicas of " + n.addr + " have diverged. For details, run:" + v.command("check"))
+	defer v.Close()
+	if slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Conn != nil }) {
+		return nil, nil, errors.New("all reachable replicas of " + n.Addr + " have diverged. For details, run:" + v.Command("check"))
 	}
-	return nil, nil, errors.New(n.addr + " is a primary without a reachable replica: start one, or add one with add-node --replica")
+	return nil, nil, errors.New(n.Addr + " is a primary without a reachable replica: start one, or add one with add-node --replica")
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
 
@@ -34,34 +36,34 @@ type repairReport struct {
 }
 
 type fixResult struct {
-	Repairs  []repairReport `json:"repairs"`
-	Problems []problem      `json:"problems"` // that are left
+	Repairs  []repairReport     `json:"repairs"`
+	Problems []topology.Problem `json:"problems"` // that are left
 }
 
 func runFix(s *session) (any, error) {
-	v, err := s.look(s.target())
+	v, err := s.Look(s.target())
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
+	defer v.Close()
 	if err := s.mayFix(v); err != nil {
 		return nil, err
 	}
-	keys, err := v.keyCounts()
+	keys, err := v.KeyCounts()
 	if err != nil {
 		return nil, err
 	}
-	repairs := v.repairs(keys)
-	result := fixResult{Repairs: []repairReport{}, Problems: v.problems()}
+	repairs := v.Repairs(keys)
+	result := fixResult{Repairs: []repairReport{}, Problems: v.Problems()}
 	total := 0
 	for _, r := range repairs {
-		result.Repairs = append(result.Repairs, repairReport{r.slots.String(), r.owner.addr, r.keys, r.String()})
-		total += r.keys
+		result.Repairs = append(result.Repairs, repairReport{r.Slots.String(), r.Owner.Addr, r.Keys, r.String()})
+		total += r.Keys
 		s.out.sayf("%s", r)
 	}
 	if s.o.dryRun {
 		if len(repairs) > 0 {
-			return result, fmt.Errorf("%s needed: run fix without --dry-run to apply the changes", count(len(repairs), "repair"))
+			return result, fmt.Errorf("%s needed: run fix without --dry-run to apply the changes", errtext.Count(len(repairs), "repair"))
 		}
 		return result, s.printProblems(result.Problems)
 	}
@@ -76,49 +78,49 @@ func runFix(s *session) (any, error) {
 	if err != nil {
 		return result, err
 	}
-	if err := v.settle(&s.access); err != nil {
+	if err := v.Settle(&s.Access); err != nil {
 		return result, err
 	}
-	result.Problems = append([]problem{}, v.problems()...)
+	result.Problems = append([]topology.Problem{}, v.Problems()...)
 	return result, s.printProblems(result.Problems)
 }
 
 // mayFix refuses to give away slots of a primary that may come back.
-func (s *session) mayFix(v *view) error {
-	if len(v.primaries()) == 0 {
-		return errors.New("cannot repair slots, because no primary is reachable. For details, run:" + v.command("check"))
+func (s *session) mayFix(v *topology.View) error {
+	if len(v.Primaries()) == 0 {
+		return errors.New("cannot repair slots, because no primary is reachable. For details, run:" + v.Command("check"))
 	}
-	for _, n := range v.nodes {
-		if n.conn != nil || n.replica() || n.Slots.Empty() {
+	for _, n := range v.Nodes {
+		if n.Conn != nil || n.Replica() || n.Slots.Empty() {
 			continue
 		}
-		if v.successor(n) != nil || !s.o.unreachableToo {
-			return fmt.Errorf("%w\n%s", n.err, v.recoveryAdvice(n))
+		if v.Successor(n) != nil || !s.o.unreachableToo {
+			return fmt.Errorf("%w\n%s", n.Err, v.RecoveryAdvice(n))
 		}
 	}
 	return nil
 }
 
 // repair carries out what was decided. First every slot gets its one owner, as nodes move no keys while the cluster is down.
-func (m *mover) repair(repairs []*repair) error {
+func (m *mover) repair(repairs []*topology.Repair) error {
 	changed := false
 	for _, r := range repairs {
-		if r.claims || len(r.losers) > 0 {
+		if r.Claims || len(r.Losers) > 0 {
 			changed = true
-			if err := r.appoint(); err != nil {
+			if err := appoint(r); err != nil {
 				return err
 			}
 		}
 	}
 	if changed {
-		if err := m.s.await(settleLimit, func() error { return m.v.each(m.v.primaries(), (*node).up) }); err != nil {
+		if err := m.s.Await(topology.SettleLimit, func() error { return m.v.Each(m.v.Primaries(), (*topology.Node).Up) }); err != nil {
 			return err
 		}
 	}
 	var errs []error
 	for _, r := range repairs {
-		for slot := range r.slots.All() {
-			if err := m.s.ctx.Err(); err != nil {
+		for slot := range r.Slots.All() {
+			if err := m.s.Ctx.Err(); err != nil {
 				return errors.Join(append(errs, errors.New("interrupted; run fix again to complete the repair"))...)
 			}
 			errs = append(errs, m.unite(r, slot))
@@ -128,17 +130,17 @@ func (m *mover) repair(repairs []*repair) error {
 }
 
 // appoint makes one node the owner. Who loses a slot becomes an importer of it at the same moment: importers keep their keys, whatever they hear.
-func (r *repair) appoint() error {
-	if len(r.losers) > 0 && (r.owner.synchronous || slices.ContainsFunc(r.losers, func(n *node) bool { return n.synchronous })) {
+func appoint(r *topology.Repair) error {
+	if len(r.Losers) > 0 && (r.Owner.Synchronous || slices.ContainsFunc(r.Losers, func(n *topology.Node) bool { return n.Synchronous })) {
 		return fmt.Errorf("the keys of slots %s must be migrated one by one, which synchronous replication does not allow. "+
-			"Set cluster-durability async on all nodes, run fix again, and then restore the setting", &r.slots)
+			"Set cluster-durability async on all nodes, run fix again, and then restore the setting", &r.Slots)
 	}
-	for _, loser := range r.losers {
-		for slot := range r.slots.All() {
+	for _, loser := range r.Losers {
+		for slot := range r.Slots.All() {
 			word := strconv.Itoa(int(slot))
-			err := loser.conn.RetryLost(func() error {
-				return loser.transaction([]string{"CLUSTER", "DELSLOTS", word}, []string{"CLUSTER", "SETSLOT", word, "NODE", r.owner.ID},
-					[]string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.owner.ID})
+			err := loser.Conn.RetryLost(func() error {
+				return transaction(loser, []string{"CLUSTER", "DELSLOTS", word}, []string{"CLUSTER", "SETSLOT", word, "NODE", r.Owner.ID},
+					[]string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.Owner.ID})
 			})
 			if err != nil {
 				return err
@@ -146,78 +148,78 @@ func (r *repair) appoint() error {
 		}
 	}
 	// All others believe who has the greatest epoch. The owner itself needs it first: it would give the slots back to a node that is gone.
-	if _, err := r.owner.conn.Do("CLUSTER", "BUMPEPOCH"); err != nil || !r.claims {
+	if _, err := r.Owner.Conn.Do("CLUSTER", "BUMPEPOCH"); err != nil || !r.Claims {
 		return err
 	}
-	return r.owner.conn.RetryLost(func() error { return r.owner.claim(&r.slots) })
+	return r.Owner.Conn.RetryLost(func() error { return claimSlots(r.Owner, &r.Slots) })
 }
 
-// claim makes a node the owner of slots. It may believe that a node has them which is gone: then they are busy until it deletes them, and would
+// claimSlots makes a node the owner of slots. It may believe that a node has them which is gone: then they are busy until it deletes them, and would
 // be again a moment later without the transaction.
-func (n *node) claim(set *slots.Set) error {
-	if err := n.refresh(); err != nil {
+func claimSlots(n *topology.Node, set *slots.Set) error {
+	if err := n.Refresh(); err != nil {
 		return err
 	}
 	var busy slots.Set
-	for _, l := range n.peers {
+	for _, l := range n.Peers {
 		for slot := range l.Slots.All() {
 			if set.Has(slot) {
 				busy.Add(slot)
 			}
 		}
 	}
-	commands := [][]string{append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(set)...)}
+	commands := [][]string{append([]string{"CLUSTER", "ADDSLOTS"}, topology.SlotWords(set)...)}
 	if !busy.Empty() {
-		commands = append([][]string{append([]string{"CLUSTER", "DELSLOTS"}, slotWords(&busy)...)}, commands...)
+		commands = append([][]string{append([]string{"CLUSTER", "DELSLOTS"}, topology.SlotWords(&busy)...)}, commands...)
 	}
-	return n.transaction(commands...)
+	return transaction(n, commands...)
 }
 
 // transaction runs commands between MULTI and EXEC; an error of any of them is an error.
-func (n *node) transaction(commands ...[]string) error {
-	replies, err := n.conn.All(slices.Concat([][]string{{"MULTI"}}, commands, [][]string{{"EXEC"}})...)
+func transaction(n *topology.Node, commands ...[]string) error {
+	replies, err := n.Conn.All(slices.Concat([][]string{{"MULTI"}}, commands, [][]string{{"EXEC"}})...)
 	if err != nil {
 		return err
 	}
 	for _, v := range replies[len(replies)-1].Elems {
 		if v.IsError() {
-			return n.conn.Refused(v.Str)
+			return n.Conn.Refused(v.Str)
 		}
 	}
 	return nil
 }
 
 // unite brings all keys of a slot to its owner and closes it everywhere.
-func (m *mover) unite(r *repair, slot slots.Slot) error {
+func (m *mover) unite(r *topology.Repair, slot slots.Slot) error {
 	one := []slots.Slot{slot}
-	if r.source != nil {
-		if err := m.group(r.source, r.owner, one); err != nil {
+	if r.Source != nil {
+		if err := m.group(r.Source, r.Owner, one); err != nil {
 			return err
 		}
 	}
-	if len(r.gather) > 0 || slices.Contains(r.marked, r.owner) {
-		if _, err := r.owner.conn.All(setSlots(one, "STABLE")...); err != nil {
+	if len(r.Gather) > 0 || slices.Contains(r.Marked, r.Owner) {
+		if _, err := r.Owner.Conn.All(setSlots(one, "STABLE")...); err != nil {
 			return err
 		}
 	}
-	for _, n := range r.gather {
+	for _, n := range r.Gather {
 		// Only an importer works with keys of a slot that is not its own.
 		// One that kept keys of other databases has this state already, and refuses NODE.
-		if _, err := n.conn.All(setSlots(one, "NODE", r.owner.ID)...); err != nil && !strings.Contains(client.ErrorReply(err), "still hold keys") {
+		if _, err := n.Conn.All(setSlots(one, "NODE", r.Owner.ID)...); err != nil && !strings.Contains(client.ErrorReply(err), "still hold keys") {
 			return err
 		}
-		if _, err := n.conn.All(setSlots(one, "IMPORTING", r.owner.ID)...); err != nil {
+		if _, err := n.Conn.All(setSlots(one, "IMPORTING", r.Owner.ID)...); err != nil {
 			return err
 		}
-		if err := m.keys(n, r.owner, slot); err != nil {
-			return fmt.Errorf("slot %d from %s to %s: %w", slot, n.addr, r.owner.addr, err)
+		if err := m.keys(n, r.Owner, slot); err != nil {
+			return fmt.Errorf("slot %d from %s to %s: %w", slot, n.Addr, r.Owner.Addr, err)
 		}
 	}
-	for _, n := range slices.Concat(r.gather, r.losers, r.marked) {
-		if n == r.owner {
+	for _, n := range slices.Concat(r.Gather, r.Losers, r.Marked) {
+		if n == r.Owner {
 			continue
 		}
-		if _, err := n.conn.All(setSlots(one, "STABLE")...); err != nil {
+		if _, err := n.Conn.All(setSlots(one, "STABLE")...); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -70,7 +71,7 @@ func TestCurrentFormats(t *testing.T) {
 				for _, s := range theirs {
 					require.NoError(t, s.RestartAs(next))
 				}
-				require.Eventually(t, func() bool { return isHealthy(theirs) }, time.Minute, pollEvery)
+				require.Eventually(t, func() bool { return isHealthy(theirs) }, time.Minute, topology.PollEvery)
 				verify(theirs)
 			}
 

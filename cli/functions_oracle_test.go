@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -26,7 +27,7 @@ func TestFunctionLibraries(t *testing.T) {
 			loadVersion(t, "2", source[1])
 			got := run(t, "check", source[0].Addr, "--json")
 			require.Equal(t, exitProblems, got.status)
-			require.Contains(t, got.out, kindFunctions)
+			require.Contains(t, got.out, topology.KindFunctions)
 			require.Contains(t, got.out, "another version on")
 			require.Contains(t, got.out, "missing on "+source[2].Addr)
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/script"
 )
 
@@ -32,7 +33,7 @@ func TestNodesWithoutFunctionCommand(t *testing.T) {
 	m.answerFunction(oneLibrary)
 	got := run(t, "check", m.addrs[0], "--json")
 	require.Equal(t, exitProblems, got.status)
-	require.Contains(t, got.out, kindFunctions)
+	require.Contains(t, got.out, topology.KindFunctions)
 
 	m.answerFunction(oneLibrary, "-NOPERM no\r\n")
 	got = run(t, "check", m.addrs[0])

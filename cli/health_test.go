@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/health"
 	"clusternode/internal/testing/testserver"
 )
@@ -52,7 +53,7 @@ func awaitCheck(t *testing.T, addr string, ok func(checkResult) bool) (result ch
 	}
 }
 
-func kindsOf(found []problem) (kinds []health.Kind) {
+func kindsOf(found []topology.Problem) (kinds []health.Kind) {
 	for _, p := range found {
 		kinds = append(kinds, p.Kind)
 	}
@@ -108,18 +109,6 @@ func TestSeedsWithAClusterPortAndALostNodesConf(t *testing.T) {
 	require.Equal(t, shard, mustDo(t, lost, "CLUSTER", "MYSHARDID").Str)
 }
 
-func TestEntryOfAReplacedNode(t *testing.T) {
-	primary, replica, stale := member(t, "a", "0-16383"), member(t, "b", ""), member(t, "c", "")
-	replica.Flags, replica.Primary = []string{"slave"}, primary.ID
-	v := agree(primary, replica, stale)
-	stale.conn, stale.err, stale.Flags = nil, os.ErrNotExist, []string{"master", "fail", "noaddr"}
-	require.Empty(t, v.problems())
-	require.Equal(t, []health.Kind{health.ReplacedNode}, kindsOf(v.replicaWarnings()))
-
-	replica.conn, replica.err = nil, os.ErrNotExist
-	require.Len(t, v.problems(), 2, "nothing has replaced it")
-}
-
 func TestNodeThatIsCutOffFromTheBus(t *testing.T) {
 	t.Parallel()
 	nodes := testserver.StartNodes(t, ourBinary(t), 4, "--cluster-node-timeout", "3000", "--enable-debug-command", "yes")
@@ -139,7 +128,7 @@ func TestOrphansGoToPrimariesWithSlots(t *testing.T) {
 	defer c.Close()
 	primary, first, second := member(t, "a", "0-16383"), member(t, "b", ""), member(t, "c", "")
 	v := agree(primary, first, second)
-	first.conn, second.conn = c, c
-	require.NoError(t, v.adopt([]*node{first, second}))
+	first.Conn, second.Conn = c, c
+	require.NoError(t, v.Adopt([]*topology.Node{first, second}))
 	require.Equal(t, []string{primary.ID, primary.ID}, []string{first.Primary, second.Primary})
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -39,10 +41,10 @@ type importResult struct {
 // importer has a server send its keys.
 type importer struct {
 	mover
-	source *node // not of the cluster
-	owners [slots.Count]*node
-	keys   map[*node][]resp.Value // that wait to be sent together
-	copied map[[2]uint64]struct{} // hashes of keys, as SCAN may name one twice; nil: that does no harm
+	source *topology.Node // not of the cluster
+	owners [slots.Count]*topology.Node
+	keys   map[*topology.Node][]resp.Value // that wait to be sent together
+	copied map[[2]uint64]struct{}          // hashes of keys, as SCAN may name one twice; nil: that does no harm
 	seeds  [2]maphash.Seed
 }
 
@@ -51,73 +53,73 @@ const scanCount = 1000
 
 func runImport(s *session) (any, error) {
 	if s.o.from == "" {
-		return nil, usagef("--from HOST:PORT is required: specify the server to import from")
+		return nil, topology.Usagef("--from HOST:PORT is required: specify the server to import from")
 	}
 	source, sizes, err := s.importSource()
 	if err != nil {
 		return nil, explainSource(err)
 	}
-	defer source.conn.Close()
+	defer source.Conn.Close()
 	v, err := s.lookServed()
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
+	defer v.Close()
 	dbs, left := []int{0}, 0
 	for _, db := range slices.Sorted(maps.Keys(sizes)) {
-		switch has, err := v.hasDatabase(db); {
+		switch has, err := v.HasDatabase(db); {
 		case err != nil:
 			return nil, err
 		case has:
-			dbs, source.keys = append(dbs, db), source.keys+sizes[db]
+			dbs, source.Keys = append(dbs, db), source.Keys+sizes[db]
 		default:
 			left += sizes[db]
 		}
 	}
 	if left > 0 {
-		s.out.problem(fmt.Sprintf("%s will remain on %s, in databases that the cluster lacks (see cluster-databases)", count(left, "key"), source.addr))
+		s.out.problem(fmt.Sprintf("%s will remain on %s, in databases that the cluster lacks (see cluster-databases)", errtext.Count(left, "key"), source.Addr))
 	}
-	if err := s.confirmFor(v, fmt.Sprintf("Import %s from %s?", count(source.keys, "key"), source.addr)); err != nil {
+	if err := s.confirmFor(v, fmt.Sprintf("Import %s from %s?", errtext.Count(source.Keys, "key"), source.Addr)); err != nil {
 		return nil, err
 	}
-	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.keys)}, source: source, keys: map[*node][]resp.Value{}}
+	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, keys: map[*topology.Node][]resp.Value{}}
 	if s.o.copy && !s.o.replace {
 		im.copied, im.seeds = map[[2]uint64]struct{}{}, [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
 	}
-	for _, n := range v.primaries() {
+	for _, n := range v.Primaries() {
 		for slot := range n.Slots.All() {
 			im.owners[slot] = n
 		}
 	}
 	for _, im.db = range dbs {
 		clear(im.copied)
-		if err = source.inDatabase(im.db, im.all); err != nil {
+		if err = source.InDatabase(im.db, im.all); err != nil {
 			break
 		}
 	}
 	im.progress.end()
 	result := &importResult{Keys: im.progress.done, Left: left}
 	if err != nil {
-		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, count(result.Keys, "key"), source.addr)
+		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)
 	}
-	s.out.okf("%s imported.", count(result.Keys, "key"))
+	s.out.okf("%s imported.", errtext.Count(result.Keys, "key"))
 	if left > 0 {
-		err = fmt.Errorf("skipped %s outside database 0", count(left, "key"))
+		err = fmt.Errorf("skipped %s outside database 0", errtext.Count(left, "key"))
 	}
 	return result, err
 }
 
 // importSource connects to the server that has the keys. sizes has their number in each database besides 0.
-func (s *session) importSource() (n *node, sizes map[int]int, err error) {
-	addr, err := parseTarget(s.o.from)
+func (s *session) importSource() (n *topology.Node, sizes map[int]int, err error) {
+	addr, err := topology.ParseTarget(s.o.from)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := client.Dial(s.ctx, addr, s.o.fromWho)
+	c, err := client.Dial(s.Ctx, addr, s.o.fromWho)
 	if err != nil {
 		return nil, nil, err
 	}
-	n = &node{addr: addr, conn: c}
+	n = &topology.Node{Addr: addr, Conn: c}
 	info, err := c.Text("INFO")
 	switch {
 	case err != nil:
@@ -131,24 +133,24 @@ func (s *session) importSource() (n *node, sizes map[int]int, err error) {
 		return nil, nil, err
 	}
 	c.Endure()
-	_, _ = fmt.Sscanf(client.InfoField(info, "db0"), "keys=%d", &n.keys) // an empty database is not listed
+	_, _ = fmt.Sscanf(client.InfoField(info, "db0"), "keys=%d", &n.Keys) // an empty database is not listed
 	return n, client.ParseKeyspace(info), nil
 }
 
 func (im *importer) all() error {
 	for cursor := ""; cursor != "0"; {
-		if im.s.ctx.Err() != nil {
+		if im.s.Ctx.Err() != nil {
 			return errors.New("interrupted")
 		}
 		if cursor == "" {
 			cursor = "0"
 		}
-		v, err := im.source.conn.Do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
+		v, err := im.source.Conn.Do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
 		if err != nil {
 			return err
 		}
 		if len(v.Elems) != 2 {
-			return fmt.Errorf("%s: unexpected reply to SCAN: %s", im.source.addr, v)
+			return fmt.Errorf("%s: unexpected reply to SCAN: %s", im.source.Addr, v)
 		}
 		cursor = v.Elems[0].Str
 		if err := im.found(v.Elems[1].Elems); err != nil {
@@ -185,7 +187,7 @@ func (im *importer) found(keys []resp.Value) error {
 }
 
 // send has the source send the keys that wait for a node.
-func (im *importer) send(to *node) error {
+func (im *importer) send(to *topology.Node) error {
 	keys := im.keys[to]
 	im.keys[to] = keys[:0]
 	if len(keys) == 0 {
@@ -196,21 +198,21 @@ func (im *importer) send(to *node) error {
 	keys = slices.CompactFunc(keys, func(a, b resp.Value) bool { return a.Str == b.Str })
 	var err error
 	if im.copied != nil {
-		err = to.inDatabase(im.db, func() error { return im.copyNew(to, keys) })
+		err = to.InDatabase(im.db, func() error { return im.copyNew(to, keys) })
 	} else {
 		err = im.sendKeys(im.source, to, keys, im.s.o.replace)
 	}
 	if err == nil {
-		im.progress.add(len(keys), "to "+to.addr)
+		im.progress.add(len(keys), "to "+to.Addr)
 	}
 	return err
 }
 
 // copyNew copies keys without replacing any. MIGRATE would refuse those that it has copied before a temporary error,
 // so a further attempt leaves them out. That is correct only if the target had none of them at first.
-func (im *importer) copyNew(to *node, keys []resp.Value) error {
+func (im *importer) copyNew(to *topology.Node, keys []resp.Value) error {
 	names := elementTexts(resp.Value{Elems: keys})
-	existing, err := to.existing(names)
+	existing, err := existingKeys(to, names)
 	if err != nil && !isForbidden(client.ErrorReply(err)) {
 		return err
 	}
@@ -218,9 +220,9 @@ func (im *importer) copyNew(to *node, keys []resp.Value) error {
 		return im.sendKeys(im.source, to, keys, false)
 	}
 	sent := false
-	return im.source.conn.Retry(func() error {
+	return im.source.Conn.Retry(func() error {
 		if sent {
-			if existing, err = to.existing(names); err != nil {
+			if existing, err = existingKeys(to, names); err != nil {
 				return err
 			}
 		}

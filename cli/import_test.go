@@ -7,18 +7,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/resp"
 )
 
 // TestImportNamesAKeyOnce: SCAN repeats keys while the source's table shrinks, and of two in one MIGRATE the second would find the first.
 func TestImportNamesAKeyOnce(t *testing.T) {
 	var got string
-	source := &node{conn: played(t, func(request string) string {
+	source := &topology.Node{Conn: played(t, func(request string) string {
 		got = request
 		return "+OK\r\n"
 	})}
 	s := &session{o: options{pipeline: 4}, out: &printer{out: io.Discard, quiet: true}}
-	im := &importer{mover: mover{s: s, progress: newProgress(s.out, 3)}, source: source, keys: map[*node][]resp.Value{}}
+	im := &importer{mover: mover{s: s, progress: newProgress(s.out, 3)}, source: source, keys: map[*topology.Node][]resp.Value{}}
 	to := member(t, "a", "")
 	to.Host, to.Port = "10.0.0.2", 7000
 	for i := range im.owners {

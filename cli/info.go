@@ -3,6 +3,8 @@ package cli
 import (
 	"strconv"
 
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
 
@@ -22,28 +24,28 @@ type infoResult struct {
 }
 
 func runInfo(s *session) (any, error) {
-	v, err := s.look(s.target())
+	v, err := s.Look(s.target())
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
+	defer v.Close()
 	result := infoResult{Primaries: []nodeReport{}}
 	var rows [][]string
-	for _, r := range v.report() {
+	for _, r := range nodeReports(v) {
 		if r.Role != "primary" || !r.Answers {
 			continue
 		}
 		result.Primaries = append(result.Primaries, r)
 		result.Keys += r.Keys
-		rows = append(rows, []string{r.Address, shortID(r.ID), strconv.Itoa(r.Keys), strconv.Itoa(r.SlotCount), strconv.Itoa(r.Replicas)})
+		rows = append(rows, []string{r.Address, topology.ShortID(r.ID), strconv.Itoa(r.Keys), strconv.Itoa(r.SlotCount), strconv.Itoa(r.Replicas)})
 	}
 	result.KeysPerSlot = float64(result.Keys) / slots.Count
 	s.out.table("PRIMARY ID KEYS SLOTS REPLICAS", rows)
-	s.out.okf("%s in %s, %.2f keys per slot on average.", count(result.Keys, "key"), count(len(rows), "primary node"), result.KeysPerSlot)
-	for _, n := range v.nodes {
-		if n.err != nil {
-			s.out.problem(n.err.Error())
-			err = n.err
+	s.out.okf("%s in %s, %.2f keys per slot on average.", errtext.Count(result.Keys, "key"), errtext.Count(len(rows), "primary node"), result.KeysPerSlot)
+	for _, n := range v.Nodes {
+		if n.Err != nil {
+			s.out.problem(n.Err.Error())
+			err = n.Err
 		}
 	}
 	return result, err

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -123,7 +124,7 @@ func nativeFullSync(t *testing.T, bin testserver.Binary, shards []*testserver.Se
 	}
 	for i, r := range replicas {
 		id := must(shards[i], "CLUSTER", "MYID")
-		require.Eventually(t, func() bool { return strings.Contains(must(r, "CLUSTER", "NODES"), id) }, movePatience, pollEvery)
+		require.Eventually(t, func() bool { return strings.Contains(must(r, "CLUSTER", "NODES"), id) }, movePatience, topology.PollEvery)
 	}
 	// A replica connects at its next cron tick, up to a second later. That wait is not counted.
 	for i, r := range replicas {

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -146,7 +147,7 @@ func mixedWrite(t *testing.T, c *routedClient, key, operation string) bool {
 func (l *mixedLoad) await(t *testing.T, operations int64) {
 	t.Helper()
 	goal := l.done.Load() + operations
-	require.Eventually(t, func() bool { return l.done.Load() >= goal || t.Failed() }, movePatience, pollEvery)
+	require.Eventually(t, func() bool { return l.done.Load() >= goal || t.Failed() }, movePatience, topology.PollEvery)
 	require.False(t, t.Failed())
 }
 
@@ -262,7 +263,7 @@ func crashPrimary(t *testing.T, servers []*testserver.Server) []*testserver.Serv
 			state, _ := s.Do("CLUSTER", "INFO") // The field is empty after an error.
 			return client.InfoField(state.Str, "cluster_slots_ok") != "16384" || client.InfoField(state.Str, "cluster_state") != "ok"
 		})
-	}, movePatience, pollEvery)
+	}, movePatience, topology.PollEvery)
 	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", steadyTimeout)
 	return rest
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/health"
 	"clusternode/internal/overview"
 )
@@ -34,7 +35,7 @@ type monitor struct {
 
 	entry    *polled            // the node that serves the dashboard
 	members  map[string]*polled // the other nodes, by ID
-	topology []line             // the entry's last CLUSTER NODES reply
+	topology []topology.Line    // the entry's last CLUSTER NODES reply
 
 	events       eventLog
 	history      []overview.Sample
@@ -42,7 +43,7 @@ type monitor struct {
 	slotsSet     time.Time // when the sink last got the values of slots
 	slotsChanged bool      // since then
 	moves        string    // view.moves of the last round
-	doubts       slotDoubts
+	doubts       topology.SlotDoubts
 	movedAt      time.Time                 // when that last changed
 	firstSeen    map[health.Kind]time.Time // since when every round has found such a problem
 }
@@ -128,7 +129,7 @@ func (m *monitor) poll(nodes []*polled, withSlots bool) {
 			continue
 		}
 		ask(&p.link, m.question(p, now))
-		if withSlots && p.last != nil && !p.last.own.replica() && p.slots.due(now) && now.After(p.refused[probeSlots].until) {
+		if withSlots && p.last != nil && !p.last.own.Replica() && p.slots.due(now) && now.After(p.refused[probeSlots].until) {
 			ask(&p.slotsLink, m.slotsQuestion(p))
 		}
 	}
@@ -158,7 +159,7 @@ func (m *monitor) adopt() (added []*polled) {
 	listed := map[string]bool{}
 	for i := range m.topology {
 		l := &m.topology[i]
-		if l.has("myself") {
+		if l.Has("myself") {
 			m.entry.listed = l
 			continue
 		}
@@ -187,7 +188,7 @@ func (m *monitor) addressOf(p *polled) string {
 	if p.listed == nil {
 		return entry
 	}
-	return p.listed.address(&node{addr: entry})
+	return p.listed.Address(&topology.Node{Addr: entry})
 }
 
 // dialAddress is where the monitor reaches a node.

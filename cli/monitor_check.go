@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/health"
 	"clusternode/internal/overview"
 )
@@ -22,8 +23,8 @@ func (m *monitor) current(p *polled, now time.Time) bool {
 
 // polledView is a view of the monitor's readings. Its connections are not open, and must not be used.
 type polledView struct {
-	view
-	polled map[*node]*polled
+	topology.View
+	polled map[*topology.Node]*polled
 }
 
 func (m *monitor) view(now time.Time) *polledView {
@@ -38,7 +39,7 @@ func (m *monitor) view(now time.Time) *polledView {
 	if secure != nil {
 		flags = append(flags, "--tls")
 	}
-	v := &polledView{view{flags: flags}, map[*node]*polled{}}
+	v := &polledView{topology.View{Flags: flags}, map[*topology.Node]*polled{}}
 	if refusesUser(m.entry.err) { // the list of nodes is no longer this user's to see
 		return v
 	}
@@ -47,27 +48,27 @@ func (m *monitor) view(now time.Time) *polledView {
 		if p.listed == nil {
 			continue
 		}
-		n := &node{line: *p.listed, addr: m.addressOf(p), err: p.err}
+		n := &topology.Node{Line: *p.listed, Addr: m.addressOf(p), Err: p.err}
 		switch {
 		case m.current(p, now):
-			n.line, n.conn, n.info, n.fingerprint = p.last.own, &client.Conn{}, &p.last.info, p.last.fingerprint
-			n.readInfo(p.last.info)
-			n.offset = client.InfoNumber(p.last.info, "slave_repl_offset")
+			n.Line, n.Conn, n.Info, n.Fingerprint = p.last.own, &client.Conn{}, &p.last.info, p.last.fingerprint
+			n.ReadInfo(p.last.info)
+			n.Offset = client.InfoNumber(p.last.info, "slave_repl_offset")
 			for _, id := range p.last.doubted {
 				doubted[id] = true
 			}
-		case refusesUser(p.err) && m.entry.last != nil && p.listed.Linked && !p.listed.has("fail"):
-			n.err, n.conn, n.info, n.fingerprint = nil, &client.Conn{}, new(""), m.entry.last.fingerprint // that is no fault of the cluster
+		case refusesUser(p.err) && m.entry.last != nil && p.listed.Linked && !p.listed.Has("fail"):
+			n.Err, n.Conn, n.Info, n.Fingerprint = nil, &client.Conn{}, new(""), m.entry.last.fingerprint // that is no fault of the cluster
 		case p.err == nil && (p.last != nil || now.Sub(p.since) >= monitorEvery):
-			n.err = client.Unreachable(n.addr, context.DeadlineExceeded)
+			n.Err = client.Unreachable(n.Addr, context.DeadlineExceeded)
 		}
-		v.nodes, v.polled[n] = append(v.nodes, n), p
+		v.Nodes, v.polled[n] = append(v.Nodes, n), p
 	}
-	v.sort()
-	if alive := v.alive(); len(alive) > 0 { // one list stands for the opinions of all
-		alive[0].peers = slices.Clone(m.topology)
-		for i := range alive[0].peers {
-			l := &alive[0].peers[i]
+	v.Sort()
+	if alive := v.Alive(); len(alive) > 0 { // one list stands for the opinions of all
+		alive[0].Peers = slices.Clone(m.topology)
+		for i := range alive[0].Peers {
+			l := &alive[0].Peers[i]
 			l.Linked = l.Linked && !doubted[l.ID]
 		}
 	}
@@ -77,54 +78,54 @@ func (m *monitor) view(now time.Time) *polledView {
 // problems lists the problems, and then the warnings.
 func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
 	out := []overview.Problem{}
-	if len(v.alive()) == 0 {
+	if len(v.Alive()) == 0 {
 		return out
 	}
-	v.readZones()
-	if moves := v.moves(); moves != m.moves {
+	v.ReadZones()
+	if moves := v.Moves(); moves != m.moves {
 		if m.moves != "" {
 			m.movedAt = now
 		}
 		m.moves = moves
 	}
-	found, weak := v.diagnose(now.Sub(m.movedAt) < 2*m.interval(), &m.doubts)
+	found, weak := v.Diagnose(now.Sub(m.movedAt) < 2*m.interval(), &m.doubts)
 	for _, p := range slices.Concat(m.settled(v, found, now), m.settings.last.problems) {
-		out = append(out, p.overview(false))
+		out = append(out, overviewOf(p, false))
 	}
-	weak = append(weak, v.durabilityWarnings(v.durability())...)
-	if !slices.ContainsFunc(v.alive(), func(n *node) bool { return *n.info == "" }) { // else zones only seem to be missing
-		weak = append(v.zoneWarnings(), weak...)
+	weak = append(weak, v.DurabilityWarnings(v.Durability())...)
+	if !slices.ContainsFunc(v.Alive(), func(n *topology.Node) bool { return *n.Info == "" }) { // else zones only seem to be missing
+		weak = append(v.ZoneWarnings(), weak...)
 	}
 	for _, p := range slices.Concat(m.settings.last.warnings, weak) {
-		out = append(out, p.overview(true))
+		out = append(out, overviewOf(p, true))
 	}
 	return out
 }
 
 // settled leaves out what nodes disagree on until all have been asked again. They are not asked at the same instant,
 // so every slot migration would otherwise show as a problem.
-func (m *monitor) settled(v *polledView, found []problem, now time.Time) []problem {
+func (m *monitor) settled(v *polledView, found []topology.Problem, now time.Time) []topology.Problem {
 	oldest, failures := now, false
 	for n, p := range v.polled {
-		if failures = failures || n.err != nil; m.current(p, now) && p.last.at.Before(oldest) {
+		if failures = failures || n.Err != nil; m.current(p, now) && p.last.at.Before(oldest) {
 			oldest = p.last.at
 		}
 	}
 	before := m.firstSeen
 	m.firstSeen = map[health.Kind]time.Time{}
-	return slices.DeleteFunc(found, func(p problem) bool {
+	return slices.DeleteFunc(found, func(p topology.Problem) bool {
 		m.firstSeen[p.Kind] = cmp.Or(before[p.Kind], now)
-		fleeting := momentary(p.Kind) && (p.Kind != kindUncovered || !failures)
+		fleeting := topology.Momentary(p.Kind) && (p.Kind != topology.KindUncovered || !failures)
 		return fleeting && !oldest.After(m.firstSeen[p.Kind])
 	})
 }
 
-// overview separates the commands from the text.
-func (p problem) overview(warning bool) overview.Problem {
+// overviewOf separates the commands from the text.
+func overviewOf(p topology.Problem, warning bool) overview.Problem {
 	out := overview.Problem{Kind: string(p.Kind), Warning: warning, Commands: []string{}}
 	var text []string
 	for row := range strings.SplitSeq(p.Text, "\n") {
-		switch command, is := strings.CutPrefix(row, commandIndent); {
+		switch command, is := strings.CutPrefix(row, topology.CommandIndent); {
 		case is:
 			out.Commands = append(out.Commands, command)
 		case strings.HasSuffix(row, ":") || strings.HasSuffix(row, "."):

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/internal/safetext"
 	"clusternode/resp"
@@ -18,7 +19,7 @@ import (
 
 // skimmed is what the monitor keeps of a CLUSTER NODES reply. Parsed in full, those of 500 nodes take 500 MiB.
 type skimmed struct {
-	own         line
+	own         topology.Line
 	hostname    string
 	fingerprint string   // equal for nodes that agree on roles and slots, as node.opinion is
 	doubted     []string // IDs of the nodes that it has no link to, or suspects
@@ -39,7 +40,7 @@ func skimNodes(text string) (s skimmed, err error) {
 		case id == "" || strings.Contains(flags, "handshake"):
 			continue
 		case strings.Contains(flags, "myself"):
-			if s.own, err = parseNode(strings.Clone(row)); err != nil {
+			if s.own, err = topology.ParseNode(strings.Clone(row)); err != nil {
 				return s, fmt.Errorf("CLUSTER NODES: %q: %w", row, err)
 			}
 			_, hostname, _ := strings.Cut(f[1], ",")
@@ -81,9 +82,9 @@ func atomicMigrations(reply resp.Value) (out []overview.Migration) {
 		if !exporting(v) {
 			continue
 		}
-		var l line
+		var l topology.Line
 		for word := range strings.FieldsSeq(client.FieldOf(v, "slot_ranges")) {
-			_ = l.addSlots(word) // the valid ranges are shown
+			_ = l.AddSlots(word) // the valid ranges are shown
 		}
 		m := overview.Migration{
 			Source: client.FieldOf(v, "source_node"), Target: client.FieldOf(v, "target_node"), Slots: slotRanges(&l.Slots), Atomic: true,
@@ -101,8 +102,8 @@ func atomicMigrations(reply resp.Value) (out []overview.Migration) {
 }
 
 // keyByKeyMigrations returns the slots that a primary has in the migrating state.
-func keyByKeyMigrations(l *line) (out []overview.Migration) {
-	open := l.migratingByTarget()
+func keyByKeyMigrations(l *topology.Line) (out []overview.Migration) {
+	open := l.MigratingByTarget()
 	for _, to := range slices.Sorted(maps.Keys(open)) {
 		out = append(out, overview.Migration{Source: l.ID, Target: to, Slots: slotRanges(open[to]), State: "migrating"})
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/resp"
 )
@@ -29,8 +30,8 @@ const (
 
 // polled is a node that the monitor polls.
 type polled struct {
-	id     string // "" for the entry, whose ID may change
-	listed *line  // in the monitor's topology; nil until the entry has replied
+	id     string         // "" for the entry, whose ID may change
+	listed *topology.Line // in the monitor's topology; nil until the entry has replied
 
 	// The slow reply of CLUSTER SLOT-STATS has its own connection, so that it does not make the node look stale.
 	link, slotsLink pollLink
@@ -75,7 +76,7 @@ func (m *monitor) slotsQuestion(p *polled) question {
 
 func (m *monitor) question(p *polled, now time.Time) question {
 	q := question{id: p.id, addr: m.dialAddress(p)}
-	if p != m.entry && p.listed.has("noaddr") {
+	if p != m.entry && p.listed.Has("noaddr") {
 		q.addr = ""
 	}
 	add := func(name probe, command ...string) {
@@ -87,7 +88,7 @@ func (m *monitor) question(p *polled, now time.Time) question {
 	add(probeInfo, "INFO", "server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "keyspace", "health")
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
 	add(probeEvents, m.events.command(p.id)...)
-	if p.last == nil || !p.last.own.replica() {
+	if p.last == nil || !p.last.own.Replica() {
 		add(probeState, "CLUSTER", "INFO")
 		add(probeMigrations, "CLUSTER", "GETSLOTMIGRATIONS")
 	}
@@ -100,9 +101,9 @@ type reading struct {
 	err error // if set, nothing else is
 
 	skimmed
-	topology   []line // only from the entry
-	info       string // "" if it was refused
-	down       bool   // its cluster_state is fail
+	topology   []topology.Line // only from the entry
+	info       string          // "" if it was refused
+	down       bool            // its cluster_state is fail
 	migrations []overview.Migration
 	slowLog    []overview.SlowEntry
 	events     resp.Value
@@ -136,7 +137,7 @@ func (m *monitor) take(l *pollLink, r *reading) {
 		clear(p.refused)
 		return
 	}
-	if r.own.replica() {
+	if r.own.Replica() {
 		maps.DeleteFunc(p.refused, func(name probe, _ refusal) bool {
 			return name == probeState || name == probeMigrations || name == probeSlots
 		})
@@ -164,14 +165,14 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 		return nil, &client.ReplyError{Addr: q.addr, Text: nodes.Str}
 	}
 	if r.skimmed, err = skimNodes(nodes.Str); err == nil && q.id == "" {
-		r.topology, err = parseNodes(nodes.Str)
-		r.topology = slices.DeleteFunc(r.topology, func(l line) bool { return l.has("handshake") })
+		r.topology, err = topology.ParseNodes(nodes.Str)
+		r.topology = slices.DeleteFunc(r.topology, func(l topology.Line) bool { return l.Has("handshake") })
 	}
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", q.addr, err)
 	case q.id != "" && r.own.ID != q.id:
-		return nil, wrongNode(q.addr, r.own.ID, q.id)
+		return nil, topology.WrongNode(q.addr, r.own.ID, q.id)
 	}
 	for i, v := range replies {
 		if r.errors[q.probes[i]] = ""; v.IsError() {

@@ -77,7 +77,7 @@ func (m *monitor) addSample(now time.Time) {
 			continue
 		}
 		c := p.rates.perSecond
-		if all.add(c); p.last.own.replica() {
+		if all.add(c); p.last.own.Replica() {
 			replicas.add(c)
 			s.ReplicaCommands = &replicas.calls
 			continue

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 )
 
 const settingsEvery = 30 * time.Second
@@ -19,7 +20,7 @@ type settingsCheck struct {
 }
 
 type settingsResult struct {
-	problems, warnings []problem
+	problems, warnings []topology.Problem
 	notes              []string
 }
 
@@ -33,17 +34,17 @@ func (m *monitor) checkSettings(v *polledView, now time.Time) {
 	if c.running != nil || now.Before(c.next) {
 		return
 	}
-	own, addresses := &view{flags: v.flags}, map[*node]string{}
-	for _, n := range v.nodes {
+	own, addresses := &topology.View{Flags: v.Flags}, map[*topology.Node]string{}
+	for _, n := range v.Nodes {
 		switch p := v.polled[n]; {
 		case m.current(p, now):
-			twin := &node{line: n.line, addr: n.addr, lastDB: n.lastDB}
-			own.nodes, addresses[twin] = append(own.nodes, twin), m.dialAddress(p)
-		case n.conn == nil && n.err == nil:
+			twin := &topology.Node{Line: n.Line, Addr: n.Addr, LastDB: n.LastDB}
+			own.Nodes, addresses[twin] = append(own.Nodes, twin), m.dialAddress(p)
+		case n.Conn == nil && n.Err == nil:
 			return // its first reply is on its way
 		}
 	}
-	if len(own.nodes) > 0 {
+	if len(own.Nodes) > 0 {
 		result := make(chan settingsResult, 1)
 		c.running = result
 		m.start(func() { result <- m.readSettings(own, addresses) })
@@ -51,22 +52,22 @@ func (m *monitor) checkSettings(v *polledView, now time.Time) {
 }
 
 // readSettings runs beside the monitor's goroutine.
-func (m *monitor) readSettings(v *view, addresses map[*node]string) (r settingsResult) {
+func (m *monitor) readSettings(v *topology.View, addresses map[*topology.Node]string) (r settingsResult) {
 	ctx, disconnect := context.WithCancel(m.ctx)
 	defer disconnect()
 	_, secure := m.source.Entry()
 	who := client.Credentials{User: m.source.User, Password: m.source.Password, TLS: secure}
-	_ = v.each(v.nodes, func(n *node) error { // the polls report a node that is unreachable
+	_ = v.Each(v.Nodes, func(n *topology.Node) error { // the polls report a node that is unreachable
 		c, _, err := connect(ctx, addresses[n], secure)
 		if err == nil {
 			_, err = c.Do(loginCommand(m.source)...)
 		}
 		if err == nil {
-			n.conn, c.Refusals = c, &m.settings.refusals
+			n.Conn, c.Refusals = c, &m.settings.refusals
 		}
 		return err
 	})
-	s := &access{ctx: ctx, who: who, note: func(format string, args ...any) { r.notes = append(r.notes, fmt.Sprintf(format, args...)) }}
-	r.problems, r.warnings = s.settingProblems(v)
+	s := &topology.Access{Ctx: ctx, Who: who, Note: func(format string, args ...any) { r.notes = append(r.notes, fmt.Sprintf(format, args...)) }}
+	r.problems, r.warnings = s.SettingProblems(v)
 	return r
 }

@@ -145,7 +145,7 @@ func (m *monitor) slotValues(now time.Time) []overview.SlotValues {
 	keys, memory, load := &out[0], &out[1], &out[2]
 	for _, p := range m.all() {
 		r := p.slots.last
-		if !m.current(p, now) || r == nil || p.last.own.replica() {
+		if !m.current(p, now) || r == nil || p.last.own.Replica() {
 			continue
 		}
 		dataset := float64(client.InfoNumber(p.last.info, "used_memory_dataset"))

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
 	"clusternode/slots"
 )
@@ -24,14 +26,14 @@ func (m *monitor) state(v *polledView, now time.Time) *overview.State {
 		Nodes: []overview.Node{}, Migrations: []overview.Migration{}, SlowLog: []overview.SlowEntry{},
 		Events: m.events.newest(eventsShown), History: m.history,
 	}
-	if len(v.nodes) == 0 {
+	if len(v.Nodes) == 0 {
 		st.Events, st.History = []overview.Event{}, []overview.Sample{}
 	}
 	byID := map[string]*polled{}
 	for n, p := range v.polled {
 		byID[n.ID] = p
 	}
-	for _, n := range byShard(v.nodes) {
+	for _, n := range byShard(v.Nodes) {
 		p := v.polled[n]
 		st.Nodes = append(st.Nodes, describeNode(n, p, byID[n.Primary]))
 		if p == m.entry {
@@ -40,8 +42,8 @@ func (m *monitor) state(v *polledView, now time.Time) *overview.State {
 		if p.last != nil {
 			st.SlowLog = append(st.SlowLog, p.last.slowLog...)
 		}
-		if m.current(p, now) && !n.replica() {
-			st.Migrations = append(append(st.Migrations, p.last.migrations...), keyByKeyMigrations(&n.line)...)
+		if m.current(p, now) && !n.Replica() {
+			st.Migrations = append(append(st.Migrations, p.last.migrations...), keyByKeyMigrations(&n.Line)...)
 		}
 	}
 	slices.SortStableFunc(st.SlowLog, func(a, b overview.SlowEntry) int { return cmp.Compare(b.Time, a.Time) })
@@ -51,7 +53,7 @@ func (m *monitor) state(v *polledView, now time.Time) *overview.State {
 }
 
 // byShard orders primaries by their first slot, each before its replicas.
-func byShard(nodes []*node) []*node {
+func byShard(nodes []*topology.Node) []*topology.Node {
 	first := map[string]int{}
 	for _, n := range nodes {
 		first[n.ID] = slots.Count
@@ -60,24 +62,24 @@ func byShard(nodes []*node) []*node {
 			break
 		}
 	}
-	return slices.SortedStableFunc(slices.Values(nodes), func(a, b *node) int {
+	return slices.SortedStableFunc(slices.Values(nodes), func(a, b *topology.Node) int {
 		ofA, ofB := cmp.Or(a.Primary, a.ID), cmp.Or(b.Primary, b.ID)
 		return cmp.Or(cmp.Compare(first[ofA], first[ofB]), cmp.Compare(ofA, ofB), cmp.Compare(a.Primary, b.Primary))
 	})
 }
 
 // describeNode reports on a node. primary is that of a replica, or nil.
-func describeNode(n *node, p, primary *polled) overview.Node {
-	out := overview.Node{ID: n.ID, Address: n.addr, Role: "primary", Slots: slotRanges(&n.Slots), State: overview.NodeOK, Failed: p.listed.has("fail")}
-	if n.replica() {
+func describeNode(n *topology.Node, p, primary *polled) overview.Node {
+	out := overview.Node{ID: n.ID, Address: n.Addr, Role: "primary", Slots: slotRanges(&n.Slots), State: overview.NodeOK, Failed: p.listed.Has("fail")}
+	if n.Replica() {
 		out.Role, out.Primary = "replica", n.Primary
 	}
 	switch {
 	case refusesUser(p.err):
 		out.State, out.Error = overview.NodeDenied, p.err.Error()
-	case n.err != nil:
-		out.State, out.Error = overview.NodeStale, n.err.Error()
-	case n.conn == nil:
+	case n.Err != nil:
+		out.State, out.Error = overview.NodeStale, n.Err.Error()
+	case n.Conn == nil:
 		out.State = overview.NodeConnecting
 	}
 	if p.last == nil {
@@ -87,25 +89,25 @@ func describeNode(n *node, p, primary *polled) overview.Node {
 	if out.LastReply, out.Hostname = p.last.at.UnixMilli(), p.last.hostname; info == "" {
 		return out
 	}
-	var counted node
-	counted.readInfo(info)
+	var counted topology.Node
+	counted.ReadInfo(info)
 	out.Zone, out.Metrics = client.InfoField(info, "availability_zone"), &overview.Metrics{
-		Version: client.InfoField(info, "clusternode_version"), Uptime: client.InfoNumber(info, "uptime_in_seconds"), Keys: int64(counted.keys),
+		Version: client.InfoField(info, "clusternode_version"), Uptime: client.InfoNumber(info, "uptime_in_seconds"), Keys: int64(counted.Keys),
 		Memory: client.InfoNumber(info, "used_memory"), MaxMemory: client.InfoNumber(info, "maxmemory"),
 		Clients: client.InfoNumber(info, "connected_clients"), Commands: p.rates.perSecond.calls,
 	}
-	if n.conn == nil { // links and sets have changed since
+	if n.Conn == nil { // links and sets have changed since
 		return out
 	}
-	if n.replica() {
+	if n.Replica() {
 		out.Replication = &overview.Replication{LinkUp: client.InfoField(info, "master_link_status") == "up"}
 		if out.Replication.LinkUp && primary != nil && primary.err == nil && primary.last != nil && primary.last.info != "" {
-			out.Replication.LagBytes = new(max(client.InfoNumber(primary.last.info, "master_repl_offset")-n.offset, 0))
+			out.Replication.LagBytes = new(max(client.InfoNumber(primary.last.info, "master_repl_offset")-n.Offset, 0))
 		}
 	}
-	if n.synchronous {
+	if n.Synchronous {
 		out.Durability = &overview.Durability{
-			Mode: client.InfoField(info, "cluster_durability"), InSync: !outOfSync(info), InSyncReplicas: client.InfoNumber(info, "in_sync_replicas"),
+			Mode: client.InfoField(info, "cluster_durability"), InSync: !topology.OutOfSync(info), InSyncReplicas: client.InfoNumber(info, "in_sync_replicas"),
 			CommitLagBytes: client.InfoNumber(info, "commit_lag_bytes"), WaitingFor: client.InfoField(info, "in_sync_waiting_for"),
 		}
 	}
@@ -114,7 +116,7 @@ func describeNode(n *node, p, primary *polled) overview.Node {
 
 // health sums the cluster up. A primary that the monitor cannot read counts as serving while its peers are linked to it.
 func (m *monitor) health(v *polledView, problems []overview.Problem) overview.Health {
-	if len(v.alive()) == 0 {
+	if len(v.Alive()) == 0 {
 		text := "Waiting for this node to reply."
 		if m.entry.err != nil {
 			text = fmt.Sprintf("The state of the cluster cannot be read: %v", m.entry.err)
@@ -123,18 +125,18 @@ func (m *monitor) health(v *polledView, problems []overview.Problem) overview.He
 	}
 	var served slots.Set
 	primaries, replicas := 0, 0
-	for _, n := range v.nodes {
-		if n.replica() {
+	for _, n := range v.Nodes {
+		if n.Replica() {
 			replicas++
 			continue
 		}
 		primaries++
-		switch p, reply := v.polled[n], client.ErrorReply(n.err); {
+		switch p, reply := v.polled[n], client.ErrorReply(n.Err); {
 		case strings.HasPrefix(reply, "LOADING"), strings.HasPrefix(reply, "BUSY"):
-		case n.conn != nil && (p.last == nil || !p.last.down):
+		case n.Conn != nil && (p.last == nil || !p.last.down):
 			served.Union(&n.Slots)
 			served.Union(&p.listed.Slots) // a migration may have ended between two replies
-		case n.conn == nil && v.seenAlive(n):
+		case n.Conn == nil && v.SeenAlive(n):
 			served.Union(&n.Slots)
 		}
 	}
@@ -149,11 +151,11 @@ func (m *monitor) health(v *polledView, problems []overview.Problem) overview.He
 	case missing > 0:
 		h.Status, h.Text = overview.Down, fmt.Sprintf("%s of 16,384 slots cannot be served.", grouped(missing))
 	case len(problems) > warnings:
-		h.Status, h.Text = overview.Degraded, fmt.Sprintf("%s, but the cluster has %s.", h.Text, count(len(problems)-warnings, "problem"))
+		h.Status, h.Text = overview.Degraded, fmt.Sprintf("%s, but the cluster has %s.", h.Text, errtext.Count(len(problems)-warnings, "problem"))
 	case warnings > 0:
-		h.Status, h.Text = overview.Warning, fmt.Sprintf("%s, with %s.", h.Text, count(warnings, "warning"))
+		h.Status, h.Text = overview.Warning, fmt.Sprintf("%s, with %s.", h.Text, errtext.Count(warnings, "warning"))
 	default:
-		h.Text += fmt.Sprintf(" by %s with %s.", strings.Replace(count(primaries, "primary"), "ys", "ies", 1), count(replicas, "replica"))
+		h.Text += fmt.Sprintf(" by %s with %s.", strings.Replace(errtext.Count(primaries, "primary"), "ys", "ies", 1), errtext.Count(replicas, "replica"))
 	}
 	return h
 }
@@ -186,7 +188,7 @@ func (m *monitor) notes() []string {
 	}
 	out := []string{}
 	for _, text := range slices.Sorted(maps.Keys(refusing)) {
-		out = append(out, fmt.Sprintf("%s on %s.", text, count(refusing[text], "node")))
+		out = append(out, fmt.Sprintf("%s on %s.", text, errtext.Count(refusing[text], "node")))
 	}
 	return append(out, m.settings.last.notes...)
 }

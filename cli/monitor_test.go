@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -183,7 +184,9 @@ func TestPanicEndsOnlyTheMonitor(t *testing.T) {
 	source := overview.Source{Entry: func() (string, *tls.Config) { return "", nil }}
 	require.ErrorContains(t, Monitor(t.Context(), source, nil), "panic")
 	m := newMonitor(t.Context(), source, nil)
-	m.start(func() { _ = new(view).each([]*node{nil}, func(n *node) error { return n.err }) })
+	m.start(func() {
+		_ = new(topology.View).Each([]*topology.Node{nil}, func(n *topology.Node) error { return n.Err })
+	})
 	m.tasks.Wait()
 	require.ErrorContains(t, context.Cause(m.ctx), "panic")
 }
@@ -225,7 +228,7 @@ func TestRates(t *testing.T) {
 }
 
 func TestProblemCommands(t *testing.T) {
-	p := problem{kindUnreachable, "slot 1 is open\nRemove it:" + commandLine(nil, "del-node", "a b")}.overview(false)
+	p := overviewOf(topology.Problem{Kind: topology.KindUnreachable, Text: "slot 1 is open\nRemove it:" + topology.CommandLine(nil, "del-node", "a b")}, false)
 	require.Equal(t, "Slot 1 is open. Remove it:", p.Text)
 	require.Equal(t, []string{"clusternode cluster del-node 'a b'"}, p.Commands)
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/migration"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -25,7 +27,7 @@ import (
 // group of slots at once: a node writes its nodes.conf to the disk after each command, but only once for commands that come together.
 type mover struct {
 	s        *session
-	v        *view
+	v        *topology.View
 	progress *progress
 	moved    int  // slots
 	merge    bool // keys that are on both sides are compared, not refused
@@ -50,61 +52,52 @@ type moveReport struct {
 	Keys  int    `json:"keys"`
 }
 
-// slotsOf are the slots of nodes, as plans want them.
-func slotsOf(nodes []*node) []slots.Set {
-	out := make([]slots.Set, len(nodes))
-	for i, n := range nodes {
-		out[i] = n.Slots
-	}
-	return out
-}
-
 // announce prints a plan with the number of keys that it moves.
-func (s *session) announce(nodes []*node, moves []migration.Move) (result moveResult, keys int, err error) {
+func (s *session) announce(nodes []*topology.Node, moves []migration.Move) (result moveResult, keys int, err error) {
 	result.Moves = []moveReport{}
 	var rows [][]string
 	for i := range moves {
 		m := &moves[i]
-		counts, err := nodes[m.From].keysBySlot(&m.Slots)
+		counts, err := nodes[m.From].KeysBySlot(&m.Slots)
 		if err != nil {
 			return result, 0, err
 		}
-		r := moveReport{From: nodes[m.From].addr, To: nodes[m.To].addr, Slots: m.Slots.String(), Count: m.Slots.Len()}
+		r := moveReport{From: nodes[m.From].Addr, To: nodes[m.To].Addr, Slots: m.Slots.String(), Count: m.Slots.Len()}
 		for _, c := range counts {
 			r.Keys += c
 		}
 		keys += r.Keys
 		result.Moves = append(result.Moves, r)
-		rows = append(rows, []string{r.From, r.To, strconv.Itoa(r.Count), strconv.Itoa(r.Keys), abridged(r.Slots)})
+		rows = append(rows, []string{r.From, r.To, strconv.Itoa(r.Count), strconv.Itoa(r.Keys), topology.Abridged(r.Slots)})
 	}
 	s.out.table("FROM TO SLOTS KEYS RANGES", rows)
 	return result, keys, nil
 }
 
 // carryOut moves slots as planned. An interrupt ends it after the group of slots that is under way, or takes that back (moveatonce.go).
-func (s *session) carryOut(v *view, nodes []*node, moves []migration.Move, result *moveResult, keys int) error {
+func (s *session) carryOut(v *topology.View, nodes []*topology.Node, moves []migration.Move, result *moveResult, keys int) error {
 	m := &mover{s: s, v: v, progress: newProgress(s.out, keys)}
 	err := m.all(nodes, moves)
 	m.progress.end()
 	result.Slots, result.Keys = m.moved, m.progress.done
 	if err == nil {
-		err = v.settle(&s.access)
+		err = v.Settle(&s.Access)
 	}
 	if err != nil {
 		return err
 	}
-	s.out.okf("Migrated %s with %s.", count(m.moved, "slot"), count(m.progress.done, "key"))
+	s.out.okf("Migrated %s with %s.", errtext.Count(m.moved, "slot"), errtext.Count(m.progress.done, "key"))
 	return nil
 }
 
-func (m *mover) all(nodes []*node, moves []migration.Move) error {
+func (m *mover) all(nodes []*topology.Node, moves []migration.Move) error {
 	for i := range moves {
 		from, to := nodes[moves[i].From], nodes[moves[i].To]
-		gives, err := from.knowsAtOnce()
+		gives, err := knowsAtOnce(from)
 		if err != nil {
 			return err
 		}
-		takes, err := to.knowsAtOnce()
+		takes, err := knowsAtOnce(to)
 		if err != nil {
 			return err
 		}
@@ -113,8 +106,8 @@ func (m *mover) all(nodes []*node, moves []migration.Move) error {
 			size, move = groupAtOnce, m.atOnce
 		}
 		for group := range slices.Chunk(slices.Collect(moves[i].Slots.All()), size) {
-			if m.s.ctx.Err() != nil {
-				return fmt.Errorf("interrupted after %s; no slot is left open", count(m.moved, "slot"))
+			if m.s.Ctx.Err() != nil {
+				return fmt.Errorf("interrupted after %s; no slot is left open", errtext.Count(m.moved, "slot"))
 			}
 			if err := move(from, to, group); err != nil {
 				return err
@@ -125,13 +118,13 @@ func (m *mover) all(nodes []*node, moves []migration.Move) error {
 }
 
 // group moves some slots. If a key cannot be moved its slot stays open, those before it are finished and those behind it stay where they are.
-func (m *mover) group(from, to *node, group []slots.Slot) error {
+func (m *mover) group(from, to *topology.Node, group []slots.Slot) error {
 	if err := m.beginImport(from, to, group); err != nil {
 		return err
 	}
-	if _, err := from.conn.All(setSlots(group, "MIGRATING", to.ID)...); err != nil {
+	if _, err := from.Conn.All(setSlots(group, "MIGRATING", to.ID)...); err != nil {
 		if strings.Contains(client.ErrorReply(err), "has fewer databases") { // no key has moved
-			_, undo := to.conn.All(setSlots(group, "STABLE")...)
+			_, undo := to.Conn.All(setSlots(group, "STABLE")...)
 			return errors.Join(err, undo)
 		}
 		return err
@@ -141,10 +134,10 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 	for i, slot := range group {
 		if err := m.keys(from, to, slot); err != nil {
 			failed = fmt.Errorf("slot %d from %s to %s: %w\nThe slot remains open, and clients are still served. Resolve the error, then complete the migration:%s",
-				slot, from.addr, to.addr, err, m.v.command("fix"))
+				slot, from.Addr, to.Addr, err, m.v.Command("fix"))
 			done = i
-			for _, n := range []*node{from, to} {
-				_, err := n.conn.All(setSlots(group[i+1:], "STABLE")...)
+			for _, n := range []*topology.Node{from, to} {
+				_, err := n.Conn.All(setSlots(group[i+1:], "STABLE")...)
 				failed = errors.Join(failed, err)
 			}
 			break
@@ -155,9 +148,9 @@ func (m *mover) group(from, to *node, group []slots.Slot) error {
 
 // beginImport marks slots as importing. A target that has just given them away refuses until it has deleted their old keys,
 // which waits for a heartbeat. With a long cluster-node-timeout, that takes longer than the node itself waits.
-func (m *mover) beginImport(from, to *node, group []slots.Slot) (err error) {
-	stale := m.s.await(settleLimit, func() error {
-		_, err = to.conn.All(setSlots(group, "IMPORTING", from.ID)...)
+func (m *mover) beginImport(from, to *topology.Node, group []slots.Slot) (err error) {
+	stale := m.s.Await(topology.SettleLimit, func() error {
+		_, err = to.Conn.All(setSlots(group, "IMPORTING", from.ID)...)
 		if strings.HasPrefix(client.ErrorReply(err), "ERR Keys that this hash slot had here before") {
 			return err
 		}
@@ -168,21 +161,21 @@ func (m *mover) beginImport(from, to *node, group []slots.Slot) (err error) {
 
 // handOver makes the target the owner of empty slots. It hears of it first: if this program ends in between, the slots have an owner. The others
 // are only spared a redirection, gossip brings them the same news, so their errors do not matter.
-func (m *mover) handOver(from, to *node, group []slots.Slot) error {
+func (m *mover) handOver(from, to *topology.Node, group []slots.Slot) error {
 	commands := setSlots(group, "NODE", to.ID)
-	if _, err := to.conn.All(commands...); err != nil {
+	if _, err := to.Conn.All(commands...); err != nil {
 		return err
 	}
 	// A primary that gives its last slot away becomes a replica of who got it, and wants no more of these commands.
-	if _, err := from.conn.All(commands...); err != nil && !strings.Contains(err.Error(), "SETSLOT only with masters") {
+	if _, err := from.Conn.All(commands...); err != nil && !strings.Contains(err.Error(), "SETSLOT only with masters") {
 		return err
 	}
 	m.moved += len(group)
-	_ = m.v.each(m.v.primaries(), func(n *node) error {
+	_ = m.v.Each(m.v.Primaries(), func(n *topology.Node) error {
 		if n == from || n == to {
 			return nil
 		}
-		_, err := n.conn.Exchange(client.Timeout, commands)
+		_, err := n.Conn.Exchange(client.Timeout, commands)
 		return err
 	})
 	return nil
@@ -198,18 +191,18 @@ func setSlots(group []slots.Slot, what ...string) [][]string {
 }
 
 // keys moves the keys of an open slot in all databases.
-func (m *mover) keys(from, to *node, slot slots.Slot) error {
+func (m *mover) keys(from, to *topology.Node, slot slots.Slot) error {
 	if err := m.selectedKeys(from, to, slot); err != nil {
 		return err
 	}
 	// Writes that began before the slot was opened have finished now, so no database gets new keys of it.
-	dbs, err := from.usedDatabases()
+	dbs, err := from.UsedDatabases()
 	if err != nil {
 		return err
 	}
 	defer func() { m.db = 0 }()
 	for _, m.db = range dbs[1:] {
-		if err := from.inDatabase(m.db, func() error { return m.selectedKeys(from, to, slot) }); err != nil {
+		if err := from.InDatabase(m.db, func() error { return m.selectedKeys(from, to, slot) }); err != nil {
 			return fmt.Errorf("database %d: %w", m.db, err)
 		}
 	}
@@ -217,21 +210,21 @@ func (m *mover) keys(from, to *node, slot slots.Slot) error {
 }
 
 // selectedKeys moves the keys of a slot in m.db. The next ones are asked for behind each MIGRATE, which saves a round trip.
-func (m *mover) selectedKeys(from, to *node, slot slots.Slot) error {
+func (m *mover) selectedKeys(from, to *topology.Node, slot slots.Slot) error {
 	next := []string{"CLUSTER", "GETKEYSINSLOT", strconv.Itoa(int(slot)), strconv.Itoa(m.s.o.pipeline)}
-	replies, err := from.conn.All(next)
+	replies, err := from.Conn.All(next)
 	for err == nil && len(replies[len(replies)-1].Elems) > 0 {
 		keys := replies[len(replies)-1].Elems
 		// The time is for each step of the conversation, and there may be some with big keys.
-		replies, err = from.conn.Exchange(client.Timeout+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, m.s.o.replace), next})
+		replies, err = from.Conn.Exchange(client.Timeout+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, m.s.o.replace), next})
 		if err != nil {
 			return err
 		}
 		if m.merge && strings.Contains(replies[0].Str, "BUSYKEY") {
-			if err := to.inDatabase(m.db, func() error { return m.twins(from, to, slot) }); err != nil {
+			if err := to.InDatabase(m.db, func() error { return m.twins(from, to, slot) }); err != nil {
 				return err
 			}
-			replies, err = from.conn.All(next)
+			replies, err = from.Conn.All(next)
 			continue
 		}
 		for _, v := range replies {
@@ -239,27 +232,27 @@ func (m *mover) selectedKeys(from, to *node, slot slots.Slot) error {
 				return migrateFailed(v.Str)
 			}
 		}
-		m.progress.add(len(keys), fmt.Sprintf("%s to %s, slot %d", from.addr, to.addr, slot))
+		m.progress.add(len(keys), fmt.Sprintf("%s to %s, slot %d", from.Addr, to.Addr, slot))
 	}
 	return err
 }
 
 // sendKeys moves keys from one node to another.
-func (m *mover) sendKeys(from, to *node, keys []resp.Value, replace bool) error {
-	replies, err := from.conn.Exchange(client.Timeout+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, replace)})
+func (m *mover) sendKeys(from, to *topology.Node, keys []resp.Value, replace bool) error {
+	replies, err := from.Conn.Exchange(client.Timeout+10*m.s.o.timeout, [][]string{m.migrate(from, to, keys, replace)})
 	if err == nil && replies[0].IsError() {
 		err = migrateFailed(replies[0].Str)
 		if reply, ok := strings.CutPrefix(replies[0].Str, client.TargetReplied); ok && client.IsTemporaryReply(reply) {
-			err = fmt.Errorf("MIGRATE: %w", to.conn.Refused(reply))
+			err = fmt.Errorf("MIGRATE: %w", to.Conn.Refused(reply))
 		}
 	}
 	return err
 }
 
 // migrate is the command that moves keys to a node.
-func (m *mover) migrate(from, to *node, keys []resp.Value, replace bool) []string {
+func (m *mover) migrate(from, to *topology.Node, keys []resp.Value, replace bool) []string {
 	o := m.s.o
-	host, port := to.migrateAddress(from)
+	host, port := to.MigrateAddress(from)
 	args := []string{"MIGRATE", host, port, "", strconv.Itoa(m.db), strconv.FormatInt(o.timeout.Milliseconds(), 10)}
 	if o.copy {
 		args = append(args, "COPY")

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/slots"
 )
 
@@ -20,7 +21,7 @@ func TestImportWaitsForStaleKeys(t *testing.T) {
 	c, err := client.Dial(t.Context(), mock.addrs[0], client.Credentials{})
 	require.NoError(t, err)
 	defer c.Close()
-	m := &mover{s: &session{access: access{ctx: t.Context()}}}
-	require.NoError(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}))
-	require.ErrorContains(t, m.beginImport(&node{}, &node{conn: c}, []slots.Slot{0}), "ERR other")
+	m := &mover{s: &session{Access: topology.Access{Ctx: t.Context()}}}
+	require.NoError(t, m.beginImport(&topology.Node{}, &topology.Node{Conn: c}, []slots.Slot{0}))
+	require.ErrorContains(t, m.beginImport(&topology.Node{}, &topology.Node{Conn: c}, []slots.Slot{0}), "ERR other")
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -25,8 +27,8 @@ const (
 )
 
 // knowsAtOnce reports whether a node can move slots in one step.
-func (n *node) knowsAtOnce() (bool, error) {
-	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"COMMAND", "INFO", "cluster|migrateslots"}})
+func knowsAtOnce(n *topology.Node) (bool, error) {
+	replies, err := n.Conn.Exchange(client.Timeout, [][]string{{"COMMAND", "INFO", "cluster|migrateslots"}})
 	if err != nil {
 		return false, err
 	}
@@ -40,12 +42,12 @@ type errNotMoved struct{ why string }
 func (e errNotMoved) Error() string { return e.why }
 
 // atOnce moves some slots in one step. An interrupt takes back what is not done.
-func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
+func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 	var set slots.Set
 	for _, s := range group {
 		set.Add(s)
 	}
-	counts, err := from.keysBySlot(&set)
+	counts, err := from.KeysBySlot(&set)
 	if err != nil {
 		return err
 	}
@@ -64,7 +66,7 @@ func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
 			for _, n := range counts {
 				keys += n
 			}
-			m.progress.add(keys, fmt.Sprintf("%s to %s", from.addr, to.addr))
+			m.progress.add(keys, fmt.Sprintf("%s to %s", from.Addr, to.Addr))
 			return nil
 		case !errors.As(err, &failed):
 			return err
@@ -72,24 +74,24 @@ func (m *mover) atOnce(from, to *node, group []slots.Slot) error {
 			return m.groups(from, to, group)
 		case strings.Contains(failed.why, "NOPERM"), strings.Contains(failed.why, "WRONGPASS"):
 			return fmt.Errorf("%s cannot migrate slots to %s: %w\nAtomic slot migration authenticates with the source's masteruser and masterauth. "+
-				"Correct them or that user's permissions on the target (see docs/acl.md), or use --key-by-key", from.addr, to.addr, err)
+				"Correct them or that user's permissions on the target (see docs/acl.md), or use --key-by-key", from.Addr, to.Addr, err)
 		case strings.Contains(failed.why, "maxmemory"): // a retry would only fill the target again
 			return fmt.Errorf("%s reached maxmemory while importing %s from %s, which keeps the keys (%s moved before). "+
 				"Raise maxmemory on the target or, if its maxmemory-policy evicts, use --key-by-key to let it evict keys",
-				to.addr, count(len(group), "slot"), from.addr, count(m.moved, "slot"))
-		case try == triesAtOnce || m.s.ctx.Err() != nil:
-			return fmt.Errorf("failed to migrate %s from %s to %s: %w", count(len(group), "slot"), from.addr, to.addr, err)
+				to.Addr, errtext.Count(len(group), "slot"), from.Addr, errtext.Count(m.moved, "slot"))
+		case try == triesAtOnce || m.s.Ctx.Err() != nil:
+			return fmt.Errorf("failed to migrate %s from %s to %s: %w", errtext.Count(len(group), "slot"), from.Addr, to.Addr, err)
 		}
 	}
 }
 
 // once begins a move and waits for its end.
-func (m *mover) once(from *node, migrateSlots []string, first slots.Slot) error {
-	if err := from.conn.Ensure(migrateSlots, func() (bool, error) { return from.exports(first) }); err != nil {
+func (m *mover) once(from *topology.Node, migrateSlots []string, first slots.Slot) error {
+	if err := from.Conn.Ensure(migrateSlots, func() (bool, error) { return exportsOf(from, first) }); err != nil {
 		return err
 	}
 	for cancelled := false; ; time.Sleep(lookEvery) {
-		state, text, err := from.lastMove()
+		state, text, err := lastMove(from)
 		if err != nil {
 			return err
 		}
@@ -99,18 +101,18 @@ func (m *mover) once(from *node, migrateSlots []string, first slots.Slot) error 
 		case "failed", "cancelled":
 			return errNotMoved{text}
 		}
-		if m.s.ctx.Err() != nil && !cancelled {
+		if m.s.Ctx.Err() != nil && !cancelled {
 			cancelled = true
-			if _, err := from.conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "CANCELSLOTMIGRATIONS"}}); err != nil {
+			if _, err := from.Conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "CANCELSLOTMIGRATIONS"}}); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// exports reports whether the node is migrating a slot atomically, or has given it away.
-func (n *node) exports(slot slots.Slot) (bool, error) {
-	state, _, err := n.lastMove()
+// exportsOf reports whether the node is migrating a slot atomically, or has given it away.
+func exportsOf(n *topology.Node, slot slots.Slot) (bool, error) {
+	state, _, err := lastMove(n)
 	switch {
 	case errors.Is(err, errNoMove):
 		return false, nil
@@ -119,7 +121,7 @@ func (n *node) exports(slot slots.Slot) (bool, error) {
 	case state != "success" && state != "failed" && state != "cancelled":
 		return true, nil
 	}
-	if err := n.refresh(); err != nil {
+	if err := n.Refresh(); err != nil {
 		return false, err
 	}
 	return !n.Slots.Has(slot), nil
@@ -128,7 +130,7 @@ func (n *node) exports(slot slots.Slot) (bool, error) {
 var errNoMove = errors.New("does not list the migration that it started")
 
 // groups moves slots key by key.
-func (m *mover) groups(from, to *node, all []slots.Slot) error {
+func (m *mover) groups(from, to *topology.Node, all []slots.Slot) error {
 	for group := range slices.Chunk(all, groupSize) {
 		if err := m.group(from, to, group); err != nil {
 			return err
@@ -138,8 +140,8 @@ func (m *mover) groups(from, to *node, all []slots.Slot) error {
 }
 
 // lastMove is how far the last move is that a node has begun.
-func (n *node) lastMove() (state, text string, err error) {
-	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "GETSLOTMIGRATIONS"}})
+func lastMove(n *topology.Node) (state, text string, err error) {
+	replies, err := n.Conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "GETSLOTMIGRATIONS"}})
 	if err != nil {
 		return "", "", err
 	}
@@ -148,7 +150,7 @@ func (n *node) lastMove() (state, text string, err error) {
 	}
 	at := slices.IndexFunc(replies[0].Elems, func(v resp.Value) bool { return client.FieldOf(v, "operation") == "EXPORT" })
 	if at < 0 {
-		return "", "", fmt.Errorf("CLUSTER GETSLOTMIGRATIONS: %s %w", n.addr, errNoMove)
+		return "", "", fmt.Errorf("CLUSTER GETSLOTMIGRATIONS: %s %w", n.Addr, errNoMove)
 	}
 	last := replies[0].Elems[at]
 	return client.FieldOf(last, "state"), client.FieldOf(last, "message"), nil

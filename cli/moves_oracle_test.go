@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -114,14 +115,14 @@ func TestForgottenSlot(t *testing.T) {
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 3, "0")
-		s := &session{access: access{ctx: t.Context()}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
-		v, err := s.look(servers[0].Addr)
+		s := &session{Access: topology.Access{Ctx: t.Context()}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
+		v, err := s.Look(servers[0].Addr)
 		require.NoError(t, err)
-		defer v.close()
+		defer v.Close()
 		reply, err := servers[0].Do("CLUSTER", "DELSLOTS", "5")
 		require.NoError(t, err)
 		require.Equal(t, "OK", reply.Str)
-		require.NoError(t, v.settle(&s.access))
+		require.NoError(t, v.Settle(&s.Access))
 		slots, _ := shareOf(t, servers[0].Addr, servers[0].Addr)
 		require.Equal(t, 5461, slots)
 	})

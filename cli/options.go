@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/safetext"
 )
 
@@ -229,17 +230,17 @@ func parseArgs(args []string, o *options) (words []string, used []*option, err e
 		}
 		switch {
 		case p == nil:
-			return nil, nil, usagef("unknown option %s", shown)
+			return nil, nil, topology.Usagef("unknown option %s", shown)
 		case p.arg == "" && joined:
-			return nil, nil, usagef("%s takes no value", shown)
+			return nil, nil, topology.Usagef("%s takes no value", shown)
 		case p.arg != "" && !joined:
 			if i++; i == len(args) {
-				return nil, nil, usagef("%s needs a value: %s", args[i-1], p.spelling())
+				return nil, nil, topology.Usagef("%s needs a value: %s", args[i-1], p.spelling())
 			}
 			value = args[i]
 		}
 		if err := p.set(o, value); err != nil {
-			return nil, nil, usagef("--%s: %v", name, err)
+			return nil, nil, topology.Usagef("--%s: %v", name, err)
 		}
 		if p.names[0] == "weight" { // redis-cli takes a list of words
 			for ; i+1 < len(args) && strings.Contains(args[i+1], "=") && !strings.HasPrefix(args[i+1], "-"); i++ {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/migration"
 )
 
@@ -32,8 +33,8 @@ func runRebalance(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
-	nodes := v.primaries()
+	defer v.Close()
+	nodes := v.Primaries()
 	weights, err := s.weights(v, nodes)
 	if err != nil {
 		return nil, err
@@ -42,10 +43,10 @@ func runRebalance(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	moves := migration.Rebalance(slotsOf(nodes), costs, weights, s.o.threshold)
+	moves := migration.Rebalance(topology.SlotsOf(nodes), costs, weights, s.o.threshold)
 	if len(moves) == 0 {
 		s.out.okf("All primaries are within %g%% of their share of %s. No rebalancing is needed.", s.o.threshold, s.o.by)
-		if !s.o.useEmpty && slices.ContainsFunc(nodes, func(n *node) bool { return n.Slots.Empty() }) {
+		if !s.o.useEmpty && slices.ContainsFunc(nodes, func(n *topology.Node) bool { return n.Slots.Empty() }) {
 			s.out.sayf("Primaries without slots were ignored. Add --use-empty-primaries to include them.")
 		}
 		return moveResult{Moves: []moveReport{}}, nil
@@ -58,7 +59,7 @@ func runRebalance(s *session) (any, error) {
 }
 
 // weights are those of the nodes, in their order.
-func (s *session) weights(v *view, nodes []*node) ([]float64, error) {
+func (s *session) weights(v *topology.View, nodes []*topology.Node) ([]float64, error) {
 	out := make([]float64, len(nodes))
 	for i := range out {
 		out[i] = 1
@@ -67,7 +68,7 @@ func (s *session) weights(v *view, nodes []*node) ([]float64, error) {
 		name, text, _ := strings.Cut(word, "=")
 		w, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(w >= 0 && w <= 1e6) {
-			return nil, usagef("--weight %s: expected NODE=WEIGHT with a weight from 0 to 1000000", word)
+			return nil, topology.Usagef("--weight %s: expected NODE=WEIGHT with a weight from 0 to 1000000", word)
 		}
 		i, err := s.primaryCalled(v, nodes, name)
 		if err != nil {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/migration"
 )
 
@@ -26,8 +28,8 @@ func runReshard(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
-	nodes := v.primaries()
+	defer v.Close()
+	nodes := v.Primaries()
 	if s.o.from == "" || s.o.to == "" || s.o.slots == 0 {
 		s.printNodes(v)
 	}
@@ -48,9 +50,9 @@ func runReshard(s *session) (any, error) {
 		have += nodes[f].Slots.Len()
 	}
 	if n > have {
-		return nil, fmt.Errorf("cannot migrate %s, because the source nodes own only %d: lower --slots or add nodes to --from", count(n, "slot"), have)
+		return nil, fmt.Errorf("cannot migrate %s, because the source nodes own only %d: lower --slots or add nodes to --from", errtext.Count(n, "slot"), have)
 	}
-	moves := migration.Reshard(slotsOf(nodes), from, to, n)
+	moves := migration.Reshard(topology.SlotsOf(nodes), from, to, n)
 	result, keys, err := s.announce(nodes, moves)
 	if err != nil {
 		return nil, err
@@ -70,7 +72,7 @@ func (s *session) answer(given, question string) (string, error) {
 	s.asked = true
 	text, _ := s.readLine() // the end of the input is an empty answer
 	if text = strings.TrimSpace(text); text == "" {
-		return "", usagef("no value was entered for: %s", question)
+		return "", topology.Usagef("no value was entered for: %s", question)
 	}
 	return text, nil
 }
@@ -85,12 +87,12 @@ func (s *session) wantedSlots() (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, usagef("invalid number of slots %q: must be an integer of at least 1", text)
+		return 0, topology.Usagef("invalid number of slots %q: must be an integer of at least 1", text)
 	}
 	return n, nil
 }
 
-func (s *session) wantedTarget(v *view, nodes []*node) (int, error) {
+func (s *session) wantedTarget(v *topology.View, nodes []*topology.Node) (int, error) {
 	name, err := s.answer(s.o.to, "Target primary (--to):")
 	if err != nil {
 		return 0, err
@@ -98,7 +100,7 @@ func (s *session) wantedTarget(v *view, nodes []*node) (int, error) {
 	return s.primaryCalled(v, nodes, name)
 }
 
-func (s *session) wantedSources(v *view, nodes []*node, to int) (from []int, err error) {
+func (s *session) wantedSources(v *topology.View, nodes []*topology.Node, to int) (from []int, err error) {
 	names, err := s.answer(s.o.from, `Source primaries, comma-separated, or "all" (--from):`)
 	if err != nil {
 		return nil, err
@@ -117,7 +119,7 @@ func (s *session) wantedSources(v *view, nodes []*node, to int) (from []int, err
 		case err != nil:
 			return nil, err
 		case i == to:
-			return nil, fmt.Errorf("%s cannot be both a source and the target: remove it from --from", nodes[i].addr)
+			return nil, fmt.Errorf("%s cannot be both a source and the target: remove it from --from", nodes[i].Addr)
 		case !slices.Contains(from, i):
 			from = append(from, i)
 		}
@@ -126,17 +128,17 @@ func (s *session) wantedSources(v *view, nodes []*node, to int) (from []int, err
 }
 
 // primaryCalled finds a primary among nodes.
-func (s *session) primaryCalled(v *view, nodes []*node, name string) (int, error) {
-	n, err := s.find(v, name)
+func (s *session) primaryCalled(v *topology.View, nodes []*topology.Node, name string) (int, error) {
+	n, err := s.Find(v, name)
 	if err != nil {
 		return 0, err
 	}
 	at := slices.Index(nodes, n)
-	if at < 0 && !n.replica() {
-		return 0, n.err // It is unreachable.
+	if at < 0 && !n.Replica() {
+		return 0, n.Err // It is unreachable.
 	}
 	if at < 0 {
-		return 0, fmt.Errorf("%s is a replica: specify its primary, %s", n.addr, v.nameOf(n.Primary))
+		return 0, fmt.Errorf("%s is a replica: specify its primary, %s", n.Addr, v.NameOf(n.Primary))
 	}
 	return at, nil
 }

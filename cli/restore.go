@@ -3,6 +3,9 @@ package cli
 import (
 	"fmt"
 	"strings"
+
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 )
 
 var restoreVerb = verb{
@@ -40,7 +43,7 @@ type restoreResult struct {
 
 func runRestore(s *session) (any, error) {
 	if s.o.from == "" {
-		return nil, usagef("--from DIR is required: specify a backup directory or an RDB file")
+		return nil, topology.Usagef("--from DIR is required: specify a backup directory or an RDB file")
 	}
 	dumps, err := findDumps(s.o.from)
 	if err != nil {
@@ -54,11 +57,11 @@ func runRestore(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
+	defer v.Close()
 	if err := found.fitDatabases(v); err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	if err := s.confirmFor(v, fmt.Sprintf("Restore %s from %s?", count(found.keys[keyWanted], "key"), count(len(dumps), "file"))); err != nil {
+	if err := s.confirmFor(v, fmt.Sprintf("Restore %s from %s?", errtext.Count(found.keys[keyWanted], "key"), errtext.Count(len(dumps), "file"))); err != nil {
 		return nil, err
 	}
 	if !s.o.replace {
@@ -77,19 +80,19 @@ func runRestore(s *session) (any, error) {
 	r.progress.end()
 	result := r.report()
 	if err != nil {
-		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and run restore with --replace, which overwrites existing keys and function libraries", err, count(result.Keys, "key"))
+		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and run restore with --replace, which overwrites existing keys and function libraries", err, errtext.Count(result.Keys, "key"))
 	}
-	s.out.okf("%s restored.", count(result.Keys, "key"))
+	s.out.okf("%s restored.", errtext.Count(result.Keys, "key"))
 	return result, s.leftOut(result, found)
 }
 
 // leftOut tells what is not in the cluster.
 func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 	if r.Expired > 0 {
-		s.out.sayf("Skipped %s.", count(r.Expired, "expired key"))
+		s.out.sayf("Skipped %s.", errtext.Count(r.Expired, "expired key"))
 	}
 	if r.Strays > 0 {
-		s.out.sayf("Skipped %s found in the file of a shard that did not own the slot.", count(r.Strays, "key"))
+		s.out.sayf("Skipped %s found in the file of a shard that did not own the slot.", errtext.Count(r.Strays, "key"))
 	}
 	var what []string
 	add := func(n int, text string) {
@@ -97,9 +100,9 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 			what = append(what, text)
 		}
 	}
-	add(r.Elsewhere, count(r.Elsewhere, "key")+" outside database 0, in databases that the cluster lacks (see cluster-databases)")
-	add(len(r.Refused), count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someWithTypes(r.Refused, found.unsupported))
-	add(len(r.Reduced), "the idempotency state and NACK marks of "+count(len(r.Reduced), "stream")+", which these nodes do not support: "+someOf(r.Reduced))
+	add(r.Elsewhere, errtext.Count(r.Elsewhere, "key")+" outside database 0, in databases that the cluster lacks (see cluster-databases)")
+	add(len(r.Refused), errtext.Count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someWithTypes(r.Refused, found.unsupported))
+	add(len(r.Reduced), "the idempotency state and NACK marks of "+errtext.Count(len(r.Reduced), "stream")+", which these nodes do not support: "+someOf(r.Reduced))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+someOf(r.Libraries))
 	add(len(found.modules), "auxiliary data of modules: "+someOf(found.modules))
 	if len(what) == 0 {

@@ -5,23 +5,25 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 	"clusternode/slots"
 )
 
 // requireNoConflicts fails if the cluster has one of the keys, or one of the function libraries with different code.
-func (s *session) requireNoConflicts(v *view, dumps []dump, found *surveyed) error {
-	if err := v.libraryConflict(found.libraries); err != nil {
+func (s *session) requireNoConflicts(v *topology.View, dumps []dump, found *surveyed) error {
+	if err := libraryConflict(v, found.libraries); err != nil {
 		return err
 	}
-	var owners [slots.Count]*node // only those that have keys
+	var owners [slots.Count]*topology.Node // only those that have keys
 	occupied := false
-	for _, n := range v.primaries() {
-		if err := n.refresh(); err != nil {
+	for _, n := range v.Primaries() {
+		if err := n.Refresh(); err != nil {
 			return err
 		}
-		if n.keys > 0 || n.synchronous { // Without INFO, the keys of a synchronous shard are not counted.
+		if n.Keys > 0 || n.Synchronous { // Without INFO, the keys of a synchronous shard are not counted.
 			occupied = true
 			for slot := range n.Slots.All() {
 				owners[slot] = n
@@ -33,14 +35,14 @@ func (s *session) requireNoConflicts(v *view, dumps []dump, found *surveyed) err
 	}
 	s.out.sayf("Checking for existing keys ...")
 	type place struct {
-		n  *node
+		n  *topology.Node
 		db int
 	}
 	pending, total := map[place][]string{}, 0
 	var examples []string
 	check := func(at place) error {
-		return at.n.inDatabase(at.db, func() error {
-			existing, err := at.n.existing(pending[at])
+		return at.n.InDatabase(at.db, func() error {
+			existing, err := existingKeys(at.n, pending[at])
 			delete(pending, at)
 			if total += len(existing); len(examples) < client.AtOnce {
 				examples = append(examples, existing...)
@@ -69,26 +71,26 @@ func (s *session) requireNoConflicts(v *view, dumps []dump, found *surveyed) err
 		}
 	}
 	if total > 0 {
-		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. Use --replace to overwrite existing keys", count(total, "key"), someOf(examples))
+		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. Use --replace to overwrite existing keys", errtext.Count(total, "key"), someOf(examples))
 	}
 	return nil
 }
 
 // libraryConflict finds a library that a primary has with different code. Of several versions, the first counts.
-func (v *view) libraryConflict(codes []string) error {
+func libraryConflict(v *topology.View, codes []string) error {
 	if len(codes) == 0 {
 		return nil
 	}
-	existing, err := v.libraries()
+	existing, err := v.Libraries()
 	if err != nil {
 		return err
 	}
 	seen := map[string]bool{}
 	for _, code := range codes {
 		name := script.LibraryName([]byte(code))
-		for _, n := range v.primaries() {
+		for _, n := range v.Primaries() {
 			if old, ok := existing[n][name]; ok && old != code && !seen[name] {
-				return fmt.Errorf("%s: function library %q already exists with different code. Use --replace to overwrite it", n.addr, name)
+				return fmt.Errorf("%s: function library %q already exists with different code. Use --replace to overwrite it", n.Addr, name)
 			}
 		}
 		seen[name] = true
@@ -96,19 +98,19 @@ func (v *view) libraryConflict(codes []string) error {
 	return nil
 }
 
-// existing returns those of the keys that the node has in the selected database.
-func (n *node) existing(keys []string) (found []string, err error) {
+// existingKeys returns those of the keys that the node has in the selected database.
+func existingKeys(n *topology.Node, keys []string) (found []string, err error) {
 	commands := make([][]string, len(keys))
 	for i, key := range keys {
 		commands[i] = []string{"EXISTS", key}
 	}
-	replies, err := n.conn.All(commands...)
+	replies, err := n.Conn.All(commands...)
 	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
 		// The user may only be allowed to restore. RESTORE reports an existing key before it rejects the payload.
 		for i, key := range keys {
 			commands[i] = []string{"RESTORE", key, "0", ""}
 		}
-		replies, err = n.conn.Exchange(client.Timeout, commands)
+		replies, err = n.Conn.Exchange(client.Timeout, commands)
 	}
 	if err != nil {
 		return nil, err
@@ -118,7 +120,7 @@ func (n *node) existing(keys []string) (found []string, err error) {
 		case v.Str == "1", strings.HasPrefix(v.Str, "BUSYKEY"):
 			found = append(found, keys[i])
 		case v.IsError() && !isVersionRefused(v):
-			return nil, n.conn.Refused(v.Str)
+			return nil, n.Conn.Refused(v.Str)
 		}
 	}
 	return found, nil

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/object"
 	"clusternode/rdb"
 	"clusternode/resp"
@@ -18,12 +19,12 @@ import (
 var dumpVersions = []int{10, 11, 12, 13, 14, 80}
 
 // formsOf asks a node which versions of payloads it takes. It judges the version before the value, so a value that is none changes nothing.
-func formsOf(n *node) (versions []int, err error) {
+func formsOf(n *topology.Node) (versions []int, err error) {
 	var commands [][]string
 	for _, v := range dumpVersions {
 		commands = append(commands, []string{"RESTORE", keyIn(&n.Slots), "0", string(rdb.NoValue(v)), "REPLACE"})
 	}
-	replies, err := n.conn.Exchange(client.Timeout, commands)
+	replies, err := n.Conn.Exchange(client.Timeout, commands)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +33,7 @@ func formsOf(n *node) (versions []int, err error) {
 		case strings.HasPrefix(v.Str, "ERR Bad data format"):
 			versions = append(versions, dumpVersions[i])
 		case !isVersionRefused(v):
-			return nil, n.conn.Refused(v.Str)
+			return nil, n.Conn.Refused(v.Str)
 		}
 	}
 	return versions, nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/script"
 )
 
@@ -21,11 +22,11 @@ func (found *surveyed) addLibraries(inFile []script.StoredLibrary) {
 
 // restoreLibraries loads the libraries into all primaries, including those without slots.
 // If the files have different versions of a library, the first file wins.
-func (r *restorer) restoreLibraries(v *view) error {
+func (r *restorer) restoreLibraries(v *topology.View) error {
 	if len(r.found.libraries) == 0 {
 		return nil
 	}
-	existing, err := v.libraries()
+	existing, err := v.Libraries()
 	if err != nil {
 		return err
 	}
@@ -48,18 +49,18 @@ func (r *restorer) restoreLibraries(v *view) error {
 
 // restoreLibrary reports whether all primaries have the library afterwards. Code that a node
 // rejects is no error, because it must not keep the keys from being restored.
-func (r *restorer) restoreLibrary(v *view, existing map[*node]librarySet, name, code string) (complete bool, err error) {
-	for _, n := range v.primaries() {
+func (r *restorer) restoreLibrary(v *topology.View, existing map[*topology.Node]topology.LibrarySet, name, code string) (complete bool, err error) {
+	for _, n := range v.Primaries() {
 		if old, ok := existing[n][name]; ok && old != code && !r.s.o.replace {
-			return false, fmt.Errorf("%s: function library %q already exists with different code", n.addr, name)
+			return false, fmt.Errorf("%s: function library %q already exists with different code", n.Addr, name)
 		}
 	}
 	complete = true
-	for _, n := range v.primaries() {
+	for _, n := range v.Primaries() {
 		if existing[n][name] == code {
 			continue
 		}
-		_, err := n.conn.Do("FUNCTION", "LOAD", "REPLACE", code)
+		_, err := n.Conn.Do("FUNCTION", "LOAD", "REPLACE", code)
 		if strings.HasPrefix(client.ErrorReply(err), "ERR ") {
 			r.s.out.sayf("Function library %q was rejected: %v", name, err)
 			complete = false

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/script"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
@@ -120,9 +121,9 @@ func (s *session) survey(dumps []dump) (*surveyed, error) {
 }
 
 // fitDatabases counts the keys by what becomes of them in this cluster.
-func (found *surveyed) fitDatabases(v *view) error {
+func (found *surveyed) fitDatabases(v *topology.View) error {
 	for db, keys := range found.byDB {
-		has, err := v.hasDatabase(db)
+		has, err := v.HasDatabase(db)
 		if err != nil {
 			return err
 		}
@@ -160,7 +161,7 @@ func (s *session) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Item) 
 	r.SetChecksum(checksum)
 	r.PassModules()
 	for {
-		if s.ctx.Err() != nil {
+		if s.Ctx.Err() != nil {
 			return errors.New("interrupted")
 		}
 		it, err := r.Next()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/rdb"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -43,7 +44,7 @@ type restorer struct {
 
 // sender is the way to a primary.
 type sender struct {
-	to       *node
+	to       *topology.Node
 	versions []int // of payloads that it takes
 	next     *batch
 	queue    chan *batch
@@ -60,10 +61,10 @@ type batch struct {
 
 func newBatch() *batch { return &batch{done: make(chan struct{})} }
 
-func (s *session) newRestorer(v *view, found *surveyed) (*restorer, error) {
+func (s *session) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
 	r := &restorer{s: s, found: found, progress: newProgress(s.out, found.keys[keyWanted]), former: newFormer(), refused: []string{}, libraries: []string{}}
-	r.ctx, r.fail = context.WithCancelCause(s.ctx)
-	for _, n := range v.primaries() {
+	r.ctx, r.fail = context.WithCancelCause(s.Ctx)
+	for _, n := range v.Primaries() {
 		if n.Slots.Empty() {
 			continue
 		}
@@ -100,7 +101,7 @@ func (r *restorer) all(dumps []dump) error {
 	}
 	sending.Wait()
 	switch {
-	case r.s.ctx.Err() != nil:
+	case r.s.Ctx.Err() != nil:
 		return errors.New("interrupted")
 	case r.ctx.Err() != nil: // reading ended because sending had failed
 		return context.Cause(r.ctx)
@@ -215,7 +216,7 @@ func (r *restorer) hand(to *sender) error {
 func (r *restorer) send(to *sender) {
 	for b := range to.queue {
 		if r.ctx.Err() == nil {
-			if err := to.to.inDatabase(b.db, func() error { return r.sendBatch(to.to, b) }); err != nil {
+			if err := to.to.InDatabase(b.db, func() error { return r.sendBatch(to.to, b) }); err != nil {
 				r.fail(err)
 			}
 		}
@@ -225,10 +226,10 @@ func (r *restorer) send(to *sender) {
 
 // sendBatch sends again the commands that got a temporary error or no reply. The keys did not exist before the
 // restore, so BUSYKEY for a command whose first reply was lost means that it has run.
-func (r *restorer) sendBatch(to *node, b *batch) error {
+func (r *restorer) sendBatch(to *topology.Node, b *batch) error {
 	unsure := map[string]bool{}
-	return to.conn.Retry(func() error {
-		replies, err := to.conn.Send(restoreLimit, b.w.Buf, len(b.keys))
+	return to.Conn.Retry(func() error {
+		replies, err := to.Conn.Send(restoreLimit, b.w.Buf, len(b.keys))
 		rest, restored, start := new(batch), 0, 0
 		var failed error
 		for i, key := range b.keys {
@@ -246,13 +247,13 @@ func (r *restorer) sendBatch(to *node, b *batch) error {
 				r.refuse(key)
 			case client.IsTemporaryReply(v.Str):
 				rest.add(key, command)
-				err = cmp.Or(err, to.conn.Refused(v.Str))
+				err = cmp.Or(err, to.Conn.Refused(v.Str))
 			case failed == nil: // the others have been done, too
-				failed = fmt.Errorf("%q: %w", key, to.conn.Refused(v.Str))
+				failed = fmt.Errorf("%q: %w", key, to.Conn.Refused(v.Str))
 			}
 		}
 		b = rest
-		r.progress.add(restored, "to "+to.addr)
+		r.progress.add(restored, "to "+to.Addr)
 		return cmp.Or(failed, err)
 	})
 }

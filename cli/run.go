@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/cmdhelp"
 	"clusternode/internal/safetext"
 )
@@ -49,13 +50,6 @@ func (v *verb) option(name string) option {
 // verbs in the order of help.
 var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &setTimeoutVerb}
 
-// usageError is about the command line.
-type usageError struct{ text string }
-
-func (e *usageError) Error() string { return e.text }
-
-func usagef(format string, args ...any) error { return &usageError{fmt.Sprintf(format, args...)} }
-
 // Streams are what a verb reads and prints to.
 type Streams struct {
 	In       io.Reader
@@ -65,7 +59,7 @@ type Streams struct {
 
 // session is one run of a verb.
 type session struct {
-	access
+	topology.Access
 	o    options
 	args []string
 	in   *bufio.Reader
@@ -109,7 +103,7 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	if !slices.Contains(reporting, v.name) {
 		s.retries = &client.RetryPolicy{Wait: client.LongWait, Interrupt: ctx.Done(), Notify: s.out.waiting}
 	}
-	s.ctx, s.flags, s.note = client.WithRetries(ctx, s.retries), connectionFlags(o, std.Getenv), s.out.sayf
+	s.Ctx, s.Flags, s.Note = client.WithRetries(ctx, s.retries), connectionFlags(o, std.Getenv), s.out.sayf
 	return s.perform(v, std.In)
 }
 
@@ -120,14 +114,14 @@ var reporting = []string{"check", "info", "watch", "events", "call"}
 func (s *session) retry(step func() error) error { return s.retries.Run(s.retries.Wait, step) }
 
 // restoreSettings undoes the temporary changes that a killed run has left on the nodes.
-func (s *session) restoreSettings(v *view) error {
-	for _, n := range v.alive() {
-		restored, err := s.settings.restore(n.conn)
+func (s *session) restoreSettings(v *topology.View) error {
+	for _, n := range v.Alive() {
+		restored, err := s.settings.restore(n.Conn)
 		if err != nil {
 			return err
 		}
 		for _, change := range restored {
-			s.out.sayf("Restored %s %s on %s, which an earlier run had left at %s.", change.Name, change.Original, n.addr, change.Temporary)
+			s.out.sayf("Restored %s %s on %s, which an earlier run had left at %s.", change.Name, change.Original, n.Addr, change.Temporary)
 		}
 	}
 	return nil
@@ -141,11 +135,11 @@ func (s *session) perform(v *verb, stdin io.Reader) int {
 		err = s.askPasswords(stdin)
 	}
 	if err == nil {
-		s.who = s.o.who
+		s.Who = s.o.who
 		result, err = v.run(s)
 	}
 	s.out.result(result, err)
-	var usage *usageError
+	var usage *topology.UsageError
 	switch {
 	case errors.As(err, &usage):
 		return exitUsage
@@ -168,17 +162,17 @@ func findVerb(name string, args []string, used []*option, help bool) (*verb, err
 	v := lookupVerb(name)
 	if v == nil {
 		if similar := cmdhelp.Suggest(Command(nil), name); len(similar) > 0 {
-			return nil, usagef("unknown subcommand %q; did you mean %s?", name, strings.Join(similar, " or "))
+			return nil, topology.Usagef("unknown subcommand %q; did you mean %s?", name, strings.Join(similar, " or "))
 		}
-		return nil, usagef("unknown subcommand %q", name)
+		return nil, topology.Usagef("unknown subcommand %q", name)
 	}
 	for _, p := range used {
 		if !slices.Contains(slices.Concat(v.options, everyVerb, anyVerb), p.names[0]) {
-			return nil, usagef("%s does not take --%s", name, p.names[0])
+			return nil, topology.Usagef("%s does not take --%s", name, p.names[0])
 		}
 	}
 	if !help && (len(args) < v.least || v.most >= 0 && len(args) > v.most) {
-		return nil, usagef("usage: clusternode cluster %s", v.use())
+		return nil, topology.Usagef("usage: clusternode cluster %s", v.use())
 	}
 	return v, nil
 }
@@ -204,7 +198,7 @@ func (s *session) askPasswords(stdin io.Reader) error {
 		text, err := s.readLine()
 		restore()
 		if err != nil && text == "" {
-			return usagef("cannot read the password%s from standard input", p.of)
+			return topology.Usagef("cannot read the password%s from standard input", p.of)
 		}
 		p.who.Password = strings.TrimRight(text, "\r\n")
 	}
@@ -225,8 +219,8 @@ func (s *session) readLine() (string, error) {
 	select {
 	case l := <-read:
 		return l.text, l.err
-	case <-s.ctx.Done():
-		return "", s.ctx.Err()
+	case <-s.Ctx.Done():
+		return "", s.Ctx.Err()
 	}
 }
 
@@ -245,20 +239,20 @@ func (s *session) confirm(question string) error {
 }
 
 // confirmFor is confirm for a plan that is based on v. It fails if roles or slots have changed during a question.
-func (s *session) confirmFor(v *view, question string) error {
+func (s *session) confirmFor(v *topology.View, question string) error {
 	if err := s.confirm(question); err != nil || !s.asked {
 		return err
 	}
-	err := v.each(v.alive(), func(n *node) error {
-		before := n.line
-		if err := n.refresh(); err != nil {
-			if before.replica() { // If it was promoted, its primary says so.
+	err := v.Each(v.Alive(), func(n *topology.Node) error {
+		before := n.Line
+		if err := n.Refresh(); err != nil {
+			if before.Replica() { // If it was promoted, its primary says so.
 				return nil
 			}
 			return err
 		}
 		if n.Primary != before.Primary || n.Slots != before.Slots || !maps.Equal(n.Migrating, before.Migrating) || !maps.Equal(n.Importing, before.Importing) {
-			return fmt.Errorf("the role or the slots of %s changed before the answer", n.addr)
+			return fmt.Errorf("the role or the slots of %s changed before the answer", n.Addr)
 		}
 		return nil
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 	"clusternode/migration"
 )
@@ -54,7 +55,7 @@ func createSynced(t *testing.T, bin testserver.Binary, directives ...string) []*
 		require.Eventually(t, func() bool {
 			info, err := s.Do("INFO", "replication")
 			return err == nil && (client.InfoField(info.Str, "role") == "master" || client.InfoField(info.Str, "master_link_status") == "up")
-		}, time.Minute, pollEvery)
+		}, time.Minute, topology.PollEvery)
 	}
 	return servers
 }
@@ -174,7 +175,7 @@ func TestCreateAfterAKill(t *testing.T) {
 	trial, placed := [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "16383"}, {"SET", client.ProbeKey, ""}}, [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "5460"}}
 	for i, commands := range [][][]string{placed, trial, trial} {
 		for _, command := range commands {
-			require.Eventually(t, func() bool { v, err := servers[i].Do(command...); return err == nil && v.Str == "OK" }, time.Minute, pollEvery)
+			require.Eventually(t, func() bool { v, err := servers[i].Do(command...); return err == nil && v.Str == "OK" }, time.Minute, topology.PollEvery)
 		}
 	}
 	again := func(more ...string) {
@@ -204,10 +205,10 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 4)
 		addrs := addresses(servers)
-		s := &session{access: access{ctx: t.Context()}, o: options{quiet: true}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
+		s := &session{Access: topology.Access{Ctx: t.Context()}, o: options{quiet: true}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
 		late, err := s.emptyNodes(addrs)
 		require.NoError(t, err)
-		defer late.close()
+		defer late.Close()
 
 		var out, errs strings.Builder
 		answer := readerFunc(func(p []byte) (int, error) {
@@ -219,7 +220,7 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 		require.Equal(t, exitProblems, status)
 		require.Contains(t, errs.String(), addrs[0]+" already belongs to a cluster of 3 nodes")
 
-		require.ErrorContains(t, late.form(&s.access, migration.Placement{Primaries: []int{0, 1, 2, 3}}), "busy")
+		require.ErrorContains(t, late.Form(&s.Access, migration.Placement{Primaries: []int{0, 1, 2, 3}}), "busy")
 		got := run(t, "check", addrs[0])
 		require.Zero(t, got.status, got)
 		got = run(t, "add-node", addrs[3], addrs[0]) // it has been emptied

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -40,7 +41,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 			single.do(server, "FUNCTION", "LOAD", syncTestLibrary)
 			const keys = 40
 			var first slots.Set // of the third node, for a migration key by key
-			first.Add(share(2, 3).First)
+			first.Add(topology.Share(2, 3).First)
 			single.do(server, "SET", "{"+keyIn(&first)+"}", "v")
 			for i := range keys - 1 {
 				single.on(server, fmt.Sprintf("RPUSH list%d a b; PEXPIREAT list%[1]d 4102444800000", i))
@@ -56,9 +57,9 @@ func TestSubcommandsSurvive(t *testing.T) {
 			}
 			flush := func() { cluster.onPrimaries("FLUSHALL") }
 			openSlot := func() {
-				n, err := ask(t.Context(), nodes[0].Addr, client.Credentials{})
+				n, err := topology.Ask(t.Context(), nodes[0].Addr, client.Credentials{})
 				require.NoError(t, err)
-				defer n.conn.Close()
+				defer n.Conn.Close()
 				slot, to := fmt.Sprint(slots.Of([]byte(keyIn(&n.Slots)))), cluster.do(nodes[1], "CLUSTER", "MYID").Str
 				cluster.do(nodes[1], "CLUSTER", "SETSLOT", slot, "IMPORTING", n.ID)
 				cluster.do(nodes[0], "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
@@ -146,7 +147,7 @@ func TestReconnect(t *testing.T) {
 
 	// The connection is closed before the command is sent, so any command is safe.
 	d.do(s, "CLIENT", "KILL", "TYPE", "normal")
-	require.Eventually(t, func() bool { return !c.Idle() }, syncTestLimit, pollEvery)
+	require.Eventually(t, func() bool { return !c.Idle() }, syncTestLimit, topology.PollEvery)
 	n, err := c.Text("INCR", "n")
 	require.NoError(t, err)
 	require.Equal(t, "2", n, "the database is selected again")

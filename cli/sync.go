@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/datasync"
 	"clusternode/internal/safetext"
 )
@@ -71,13 +72,13 @@ type syncer struct {
 func runSync(s *session) (any, error) {
 	switch {
 	case s.o.from == "":
-		return nil, usagef("--from HOST:PORT is required: specify a node of the source")
+		return nil, topology.Usagef("--from HOST:PORT is required: specify a node of the source")
 	case s.o.pause != 0 && !s.o.cutover:
-		return nil, usagef("--pause requires --cutover")
+		return nil, topology.Usagef("--pause requires --cutover")
 	}
 	s.o.pause = cmp.Or(s.o.pause, time.Minute)
 	y := &syncer{s: s, wake: make(chan struct{}, 1)}
-	y.ctx, y.fail = context.WithCancelCause(client.WithRetries(s.ctx, &client.RetryPolicy{})) // Polls must not wait for a node.
+	y.ctx, y.fail = context.WithCancelCause(client.WithRetries(s.Ctx, &client.RetryPolicy{})) // Polls must not wait for a node.
 	defer y.close()
 	question, err := y.prepare()
 	if err != nil {
@@ -137,7 +138,7 @@ func (y *syncer) run() error {
 	releaseErr := y.target.release(context.WithoutCancel(y.ctx), y.shards, y.report.notice)
 	const restart = "To start again, run sync with --replace"
 	switch {
-	case y.s.ctx.Err() == nil:
+	case y.s.Ctx.Err() == nil:
 		return errors.Join(fmt.Errorf("%w\nThe target is incomplete, and the source's data is unchanged. %s", err, restart), releaseErr)
 	case !copied:
 		return errors.Join(errors.New("interrupted before all shards were copied. "+restart), releaseErr)

@@ -8,13 +8,15 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/datasync"
+	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 
 // syncNode is a primary with slots, as the checks before a sync see it.
 type syncNode struct {
-	*node
+	*topology.Node
 	info string
 	keys int64
 }
@@ -26,18 +28,18 @@ func (y *syncer) prepare() (question string, err error) {
 	if err != nil {
 		return "", err
 	}
-	sourceView, standalone, err := s.lookSide(s.o.from, sourceWho)
+	sourceView, standalone, err := s.LookSide(s.o.from, sourceWho)
 	if err != nil {
 		return "", explainSourceSide(err)
 	}
-	defer sourceView.close()
+	defer sourceView.Close()
 	y.source = newSide(sourceView, sourceWho, standalone)
-	targetView, standalone, err := s.lookSide(s.args[0], s.who)
+	targetView, standalone, err := s.LookSide(s.args[0], s.Who)
 	if err != nil {
 		return "", err
 	}
-	defer targetView.close()
-	y.target = newSyncTarget(newSide(targetView, s.who, standalone), s.settings, func(text string) { y.report.notice(text) })
+	defer targetView.Close()
+	y.target = newSyncTarget(newSide(targetView, s.Who, standalone), s.settings, func(text string) { y.report.notice(text) })
 	if err := s.restoreSettings(targetView); err != nil {
 		return "", err
 	}
@@ -61,15 +63,15 @@ func (y *syncer) prepare() (question string, err error) {
 	}
 	for _, n := range sources {
 		if client.InfoField(n.info, "min_slaves_good_slaves") != "" {
-			s.out.warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.addr))
+			s.out.warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.Addr))
 		}
-		sh := &syncShard{y: y, slots: n.Slots, keys: n.keys, source: primary{addr: n.addr, runID: client.InfoField(n.info, "run_id")}}
+		sh := &syncShard{y: y, slots: n.Slots, keys: n.keys, source: primary{addr: n.Addr, runID: client.InfoField(n.info, "run_id")}}
 		sh.engine = datasync.NewShard(sh, &sh.slots, &y.target.accepts, s.o.replace)
 		y.shards = append(y.shards, sh)
 	}
-	question = fmt.Sprintf("Copy %s from %s to %s", count(totalKeys(sources), "key"), s.o.from, s.args[0])
+	question = fmt.Sprintf("Copy %s from %s to %s", errtext.Count(totalKeys(sources), "key"), s.o.from, s.args[0])
 	if existing := totalKeys(targets); existing > 0 {
-		question += fmt.Sprintf(", and delete its %s", count(existing, "key"))
+		question += fmt.Sprintf(", and delete its %s", errtext.Count(existing, "key"))
 	}
 	return question + "?", nil
 }
@@ -79,11 +81,11 @@ func (y *syncer) recheck() error {
 	if !y.s.asked || y.s.o.replace {
 		return nil
 	}
-	v, _, err := y.s.lookSide(y.s.args[0], y.s.who)
+	v, _, err := y.s.LookSide(y.s.args[0], y.s.Who)
 	if err != nil {
 		return err
 	}
-	defer v.close()
+	defer v.Close()
 	targets, err := syncNodes(v)
 	if err == nil {
 		err = y.s.retry(func() error { return y.checkEmpty(nil, targets) })
@@ -95,16 +97,16 @@ func (y *syncer) recheck() error {
 }
 
 // syncNodes returns the primaries that own slots, in the order of their slots.
-func syncNodes(v *view) (nodes []syncNode, err error) {
-	for _, n := range v.primaries() {
+func syncNodes(v *topology.View) (nodes []syncNode, err error) {
+	for _, n := range v.Primaries() {
 		if len(n.Migrating)+len(n.Importing) > 0 {
-			return nil, fmt.Errorf("%s has an importing or migrating slot: finish the resharding first, or run clusternode cluster fix", n.addr)
+			return nil, fmt.Errorf("%s has an importing or migrating slot: finish the resharding first, or run clusternode cluster fix", n.Addr)
 		}
 		if n.Slots.Empty() {
 			continue
 		}
-		found := syncNode{node: n}
-		if found.info, err = n.conn.Text("INFO"); err != nil {
+		found := syncNode{Node: n}
+		if found.info, err = n.Conn.Text("INFO"); err != nil {
 			return nil, err
 		}
 		for _, db := range databasesIn(found.info) {
@@ -152,14 +154,14 @@ func describeSide(nodes []syncNode) string {
 	for _, n := range nodes {
 		size += n.dataSize()
 	}
-	return fmt.Sprintf("%s, %s, %s, %s", count(len(nodes), "shard"), nodes[0].product(), count(totalKeys(nodes), "key"), byteSize(size))
+	return fmt.Sprintf("%s, %s, %s, %s", errtext.Count(len(nodes), "shard"), nodes[0].product(), errtext.Count(totalKeys(nodes), "key"), byteSize(size))
 }
 
 func checkDistinct(sources, targets []syncNode) error {
 	for _, source := range sources {
 		for _, target := range targets {
 			if client.InfoField(source.info, "run_id") == client.InfoField(target.info, "run_id") {
-				return errSameNode(target.addr)
+				return errSameNode(target.Addr)
 			}
 		}
 	}
@@ -171,7 +173,7 @@ func checkVersions(sources, targets []syncNode) error {
 	for _, n := range slices.Concat(sources, targets) {
 		major, _, _ := strings.Cut(client.InfoField(n.info, "redis_version"), ".")
 		if number, _ := strconv.Atoi(major); number < 7 { // 0 if it is missing
-			return fmt.Errorf("%s runs %s, and sync requires Redis 7.0 or later", n.addr, n.product())
+			return fmt.Errorf("%s runs %s, and sync requires Redis 7.0 or later", n.Addr, n.product())
 		}
 	}
 	return nil
@@ -184,15 +186,15 @@ func (y *syncer) checkEmpty(_, targets []syncNode) error {
 	}
 	for _, n := range targets {
 		if n.keys > 0 {
-			return fmt.Errorf("the target is not empty: %s has %s. Use --replace to delete the target's data", n.addr, count(int(n.keys), "key"))
+			return fmt.Errorf("the target is not empty: %s has %s. Use --replace to delete the target's data", n.Addr, errtext.Count(int(n.keys), "key"))
 		}
-		libraries, err := n.libraries()
+		libraries, err := n.Libraries()
 		if err != nil {
 			return err
 		}
 		for name, code := range libraries {
 			if wanted[name] != code {
-				return fmt.Errorf("the target is not empty: %s has function library %q. Use --replace to delete the target's data", n.addr, name)
+				return fmt.Errorf("the target is not empty: %s has function library %q. Use --replace to delete the target's data", n.Addr, name)
 			}
 		}
 	}
@@ -207,7 +209,7 @@ func checkDatabases(sources, targets []syncNode) error {
 		}
 	}
 	for _, n := range targets {
-		if _, err := n.conn.All([]string{"SELECT", strconv.FormatInt(highest, 10)}, []string{"SELECT", "0"}); err != nil {
+		if _, err := n.Conn.All([]string{"SELECT", strconv.FormatInt(highest, 10)}, []string{"SELECT", "0"}); err != nil {
 			return fmt.Errorf("the source has keys in database %d, which the target lacks (set cluster-databases, or databases outside a cluster, to at least %d): %w", highest, highest+1, err)
 		}
 	}
@@ -219,24 +221,24 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpVersions), 1<<62
 	for _, n := range targets {
-		n.conn.Wait = min(n.conn.Wait, client.Timeout) // A pause would hold the reply for long.
-		versions, err := formsOf(n.node)
-		n.conn.Endure()
+		n.Conn.Wait = min(n.Conn.Wait, client.Timeout) // A pause would hold the reply for long.
+		versions, err := formsOf(n.Node)
+		n.Conn.Endure()
 		if err != nil && client.ErrorReply(err) == "" && !client.IsLost(err) { // This is the first write command, and the node has answered others.
-			return fmt.Errorf("%s does not answer write commands: if an earlier cutover has paused it, wait or run CLIENT UNPAUSE on all its cluster's nodes (%w)", n.addr, err)
+			return fmt.Errorf("%s does not answer write commands: if an earlier cutover has paused it, wait or run CLIENT UNPAUSE on all its cluster's nodes (%w)", n.Addr, err)
 		}
 		if err != nil {
 			return err
 		}
 		t.Versions = slices.DeleteFunc(t.Versions, func(v int) bool { return !slices.Contains(versions, v) })
-		mode, err := configValue(n.conn, "import-mode")
+		mode, err := configValue(n.Conn, "import-mode")
 		if err != nil {
 			return err
 		}
 		if t.ImportMode = t.ImportMode && mode != ""; mode == "yes" {
-			y.s.out.warning(fmt.Sprintf("%s already has import-mode yes, and will keep it. Set it to no after the sync, or its keys will not expire.", n.addr))
+			y.s.out.warning(fmt.Sprintf("%s already has import-mode yes, and will keep it. Set it to no after the sync, or its keys will not expire.", n.Addr))
 		}
-		limit, err := configValue(n.conn, "proto-max-bulk-len")
+		limit, err := configValue(n.Conn, "proto-max-bulk-len")
 		if err != nil {
 			return err
 		}
@@ -247,7 +249,7 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 		y.s.out.sayf("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
 	}
 	t.Convert = y.target.convert
-	commands, err := targets[0].conn.Do("COMMAND")
+	commands, err := targets[0].Conn.Do("COMMAND")
 	t.FirstKey = firstKeys(commands)
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 )
 
 // syncFunctions gives every primary of the target the source's function libraries. Replaying FUNCTION commands would
@@ -38,16 +39,16 @@ func (y *syncer) syncFunctions(final bool) (err error) {
 }
 
 // sourceLibraries returns the libraries that any shard of the source has.
-func (y *syncer) sourceLibraries() (all librarySet, conflict, err error) {
+func (y *syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error) {
 	sources, err := y.source.primaries(y.ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	sources = slices.DeleteFunc(sources, func(p primary) bool { return p.slots.Empty() })
 	var mu sync.Mutex
-	all = librarySet{}
+	all = topology.LibrarySet{}
 	err = y.source.each(y.ctx, primaryAddrs(sources), func(c *client.Conn) error {
-		set, err := (&node{conn: c}).libraries()
+		set, err := (&topology.Node{Conn: c}).Libraries()
 		mu.Lock()
 		defer mu.Unlock()
 		for name, code := range set {
@@ -62,8 +63,8 @@ func (y *syncer) sourceLibraries() (all librarySet, conflict, err error) {
 }
 
 // setLibraries deletes before it loads, because a function may have moved to another library.
-func setLibraries(c *client.Conn, wanted librarySet) error {
-	existing, err := (&node{conn: c}).libraries()
+func setLibraries(c *client.Conn, wanted topology.LibrarySet) error {
+	existing, err := (&topology.Node{Conn: c}).Libraries()
 	if err != nil {
 		return err
 	}

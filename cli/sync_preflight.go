@@ -45,17 +45,17 @@ func (y *syncer) checkTargetCommands(sources, targets []syncNode) error {
 		} else {
 			commands = append(commands, []string{"PEXPIRETIME", key}, []string{"PEXPIREAT", key, "invalid"})
 		}
-		if y.target.accepts.ImportMode && n.setting("import-mode") != "yes" ||
+		if y.target.accepts.ImportMode && n.Setting("import-mode") != "yes" ||
 			!y.target.accepts.ImportMode && client.InfoNumber(n.info, "maxmemory") > 0 && client.InfoField(n.info, "maxmemory_policy") != "noeviction" {
 			commands = append(commands, []string{"CONFIG", "SET", "maxmemory-policy", "invalid"})
 		}
 		if client.InfoNumber(sources[0].info, "number_of_libraries") > 0 {
 			commands = append(commands, []string{"FUNCTION", "LOAD", "invalid"})
 		}
-		if _, err := n.libraries(); err != nil {
+		if _, err := n.Libraries(); err != nil {
 			return err
 		}
-		if err := requireCommands(n.conn, commands...); err != nil {
+		if err := requireCommands(n.Conn, commands...); err != nil {
 			return err
 		}
 	}
@@ -68,7 +68,7 @@ func (y *syncer) checkCutover(sources, _ []syncNode) error {
 		return nil
 	}
 	for _, n := range sources {
-		if err := requirePause(n.conn); err != nil {
+		if err := requirePause(n.Conn); err != nil {
 			return fmt.Errorf("--cutover needs CLIENT PAUSE and CLIENT UNPAUSE on the source: %w", explainSource(err))
 		}
 	}
@@ -77,13 +77,13 @@ func (y *syncer) checkCutover(sources, _ []syncNode) error {
 	}
 	if n := sources[0]; y.source.standalone && client.InfoNumber(n.info, "pubsub_channels") > 0 {
 		// Sentinel's PUBLISH waits for the end of the pause, and its PINGs wait behind that.
-		v, err := n.conn.Do("PUBSUB", "NUMSUB", "__sentinel__:hello")
+		v, err := n.Conn.Do("PUBSUB", "NUMSUB", "__sentinel__:hello")
 		const risk = "the pause can make the sentinels report it as down and fail over. Before the cutover, set down-after-milliseconds above %d on every sentinel with SENTINEL SET."
 		switch pause := y.s.o.pause.Milliseconds(); {
 		case err != nil || len(v.Elems) != 2:
-			y.warn(fmt.Sprintf("If Sentinel monitors %s, "+risk, n.addr, pause))
+			y.warn(fmt.Sprintf("If Sentinel monitors %s, "+risk, n.Addr, pause))
 		case v.Elems[1].Str != "0":
-			y.warn(fmt.Sprintf("Sentinel monitors %s, so "+risk, n.addr, pause))
+			y.warn(fmt.Sprintf("Sentinel monitors %s, so "+risk, n.Addr, pause))
 		}
 	}
 	return nil
@@ -123,10 +123,10 @@ func (y *syncer) checkMemory(sources, targets []syncNode) error {
 		need += need/10 + max(0, client.InfoNumber(target.info, "used_memory")-client.InfoNumber(target.info, "mem_not_counted_for_evict")-target.keyMemory())
 		if limit := client.InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
 			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s, and it cannot evict keys during the sync: "+
-				"raise maxmemory until the sync has ended, or add shards", target.addr, byteSize(need), byteSize(limit))
+				"raise maxmemory until the sync has ended, or add shards", target.Addr, byteSize(need), byteSize(limit))
 		}
 		if memory := client.InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
-			y.s.out.warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.addr, byteSize(need), byteSize(memory)))
+			y.s.out.warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.Addr, byteSize(need), byteSize(memory)))
 		}
 	}
 	return nil

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/datasync"
+	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
 
@@ -39,7 +41,7 @@ type sideNode struct {
 	// The result of the last probe.
 	err   error
 	info  string
-	lines []line
+	lines []topology.Line
 }
 
 // side finds the current primaries of the source or the target. Unlike a view, it lasts through failovers.
@@ -54,10 +56,10 @@ type side struct {
 	settled bool                 // the last look found all primaries
 }
 
-func newSide(v *view, who client.Credentials, standalone bool) *side {
-	d := &side{who: who, standalone: standalone, members: map[string]*sideNode{}, current: v.nodes[0].addr, settled: true}
-	for _, n := range v.nodes {
-		d.members[cmp.Or(n.ID, n.addr)] = &sideNode{addr: n.addr, failing: n.conn == nil}
+func newSide(v *topology.View, who client.Credentials, standalone bool) *side {
+	d := &side{who: who, standalone: standalone, members: map[string]*sideNode{}, current: v.Nodes[0].Addr, settled: true}
+	for _, n := range v.Nodes {
+		d.members[cmp.Or(n.ID, n.Addr)] = &sideNode{addr: n.Addr, failing: n.Conn == nil}
 	}
 	return d
 }
@@ -130,7 +132,7 @@ func (d *side) probe(ctx context.Context, m *sideNode) {
 		}
 		if m.info = replies[0].Str; !d.standalone {
 			m.info += "\n" + replies[1].Str
-			m.lines, err = parseNodes(replies[2].Str)
+			m.lines, err = topology.ParseNodes(replies[2].Str)
 		}
 		return err
 	})
@@ -188,7 +190,7 @@ func (d *side) clusterPrimaries(ctx context.Context) ([]primary, error) {
 			cause = cmp.Or(cause, m.err)
 			continue
 		}
-		at := slices.IndexFunc(m.lines, func(l line) bool { return l.has("myself") })
+		at := slices.IndexFunc(m.lines, func(l topology.Line) bool { return l.Has("myself") })
 		switch {
 		case at < 0 || m.lines[at].ID != id:
 			m.err = fmt.Errorf("%s is no longer node %s", m.addr, id)
@@ -214,7 +216,7 @@ func (d *side) clusterPrimaries(ctx context.Context) ([]primary, error) {
 		}
 	}
 	if missing := slots.Count - owned.Len(); missing > 0 {
-		return nil, fmt.Errorf("no primary serves %s: %w", count(missing, "slot"), cmp.Or(cause, errors.New("a failover or migration may be in progress")))
+		return nil, fmt.Errorf("no primary serves %s: %w", errtext.Count(missing, "slot"), cmp.Or(cause, errors.New("a failover or migration may be in progress")))
 	}
 	return found, nil
 }
@@ -227,8 +229,8 @@ func (d *side) learnMembers() {
 			continue
 		}
 		for _, l := range m.lines {
-			if !l.has("handshake") && !l.has("noaddr") {
-				listed[l.ID] = &sideNode{addr: l.address(&node{addr: m.addr}), failing: l.has("fail") || l.has("fail?"), err: errNotProbed}
+			if !l.Has("handshake") && !l.Has("noaddr") {
+				listed[l.ID] = &sideNode{addr: l.Address(&topology.Node{Addr: m.addr}), failing: l.Has("fail") || l.Has("fail?"), err: errNotProbed}
 			}
 		}
 	}

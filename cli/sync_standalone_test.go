@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -28,7 +29,7 @@ func (d *syncSide) awaitInfo(s *testserver.Server, field, want string) {
 	require.Eventually(d.t, func() bool {
 		v, err := s.Do("INFO")
 		return err == nil && client.InfoField(v.Str, field) == want
-	}, syncTestLimit, pollEvery, "%s:%s", field, want)
+	}, syncTestLimit, topology.PollEvery, "%s:%s", field, want)
 }
 
 // addReplica gives a standalone server a replica.
@@ -162,7 +163,7 @@ func TestSyncCommandsThatOnlyExpireFields(t *testing.T) {
 	r.await("synced", "")
 	for _, command := range []string{"HPEXPIRE h 9000 XX FIELDS 1 keep", "HSETEX h FXX PX 9000 FIELDS 1 f 2", "HSETEX h FNX FIELDS 1 keep 2", "HGETEX h FIELDS 1 keep"} {
 		source.on(from, "HSETEX h PX 1 FIELDS 1 f 1")
-		require.Eventually(t, func() bool { return source.do(from, "HEXISTS", "h", "f").Str == "0" }, syncTestLimit, pollEvery)
+		require.Eventually(t, func() bool { return source.do(from, "HEXISTS", "h", "f").Str == "0" }, syncTestLimit, topology.PollEvery)
 		source.on(from, command)
 	}
 	r.sayYes()

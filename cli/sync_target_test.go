@@ -6,12 +6,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/datasync"
 	"clusternode/slots"
 )
 
 func standaloneTarget(t *testing.T, addr string) *syncTarget {
-	v := &view{nodes: []*node{{addr: addr}}}
+	v := &topology.View{Nodes: []*topology.Node{{Addr: addr}}}
 	target := newSyncTarget(newSide(v, client.Credentials{}, true), newSettingLog(func(string) string { return t.TempDir() }), func(text string) { t.Error(text) })
 	t.Cleanup(target.close)
 	return target

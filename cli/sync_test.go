@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/datasync"
 	"clusternode/internal/testing/testserver"
 )
@@ -84,7 +85,7 @@ func (d *syncSide) contents() map[string]string {
 	for _, s := range d.withRole("master") {
 		c, err := client.Dial(d.t.Context(), s.Addr, client.Credentials{})
 		require.NoError(d.t, err)
-		libraries, err := (&node{conn: c}).libraries()
+		libraries, err := (&topology.Node{Conn: c}).Libraries()
 		require.NoError(d.t, err)
 		all[fmt.Sprint(libraries)] = "libraries"
 		for _, key := range d.do(s, "KEYS", "*").Elems {
@@ -186,7 +187,7 @@ func (r *runningSync) wait() int {
 func awaitSameContents(t *testing.T, source, target *syncSide) {
 	t.Helper()
 	for deadline := time.Now().Add(syncTestLimit); fmt.Sprint(source.contents()) != fmt.Sprint(target.contents()) && time.Now().Before(deadline); {
-		time.Sleep(pollEvery)
+		time.Sleep(topology.PollEvery)
 	}
 	require.Equal(t, source.contents(), target.contents())
 }
@@ -252,14 +253,14 @@ func TestSyncKeepsExtendedKeys(t *testing.T) {
 			source.do(from, "DEBUG", "SET-ACTIVE-EXPIRE", "0")
 			source.do(from, "SET", "late", "1", "PX", "1")
 			source.do(from, "SET", "counter", "1", "PX", "3600000")
-			require.Eventually(t, func() bool { return target.do(to, "EXISTS", "counter").Str == "1" }, syncTestLimit, pollEvery)
+			require.Eventually(t, func() bool { return target.do(to, "EXISTS", "counter").Str == "1" }, syncTestLimit, topology.PollEvery)
 			target.do(to, "EXISTS", "late")
 			require.Contains(t, target.do(to, "INFO", "keyspace").Str, "keys=3,")
 
 			r.interrupt()
 			r.await("stopped", "")
 			require.Zero(t, r.wait())
-			require.Eventually(t, func() bool { return target.do(to, "EXISTS", "late").Str == "0" }, syncTestLimit, pollEvery)
+			require.Eventually(t, func() bool { return target.do(to, "EXISTS", "late").Str == "0" }, syncTestLimit, topology.PollEvery)
 			for _, read := range [][]string{{"PEXPIRETIME", "counter"}, {"HPEXPIRETIME", "hash", "FIELDS", "2", "a", "b"}} {
 				require.Equal(t, source.do(from, read...), target.do(to, read...))
 			}

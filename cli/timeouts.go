@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 )
 
 var setTimeoutVerb = verb{
@@ -22,29 +25,29 @@ const leastTimeout = 100
 func runSetTimeout(s *session) (any, error) {
 	ms, err := strconv.Atoi(s.args[1])
 	if err != nil || ms < leastTimeout {
-		return nil, usagef("invalid timeout %q: must be an integer of at least %d milliseconds", s.args[1], leastTimeout)
+		return nil, topology.Usagef("invalid timeout %q: must be an integer of at least %d milliseconds", s.args[1], leastTimeout)
 	}
-	v, err := s.look(s.args[0])
+	v, err := s.Look(s.args[0])
 	if err != nil {
 		return nil, err
 	}
-	defer v.close()
+	defer v.Close()
 	var errs []error
-	for _, n := range v.nodes {
-		if n.err == nil {
-			_, n.err = n.conn.Do("CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(ms))
+	for _, n := range v.Nodes {
+		if n.Err == nil {
+			_, n.Err = n.Conn.Do("CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(ms))
 		}
-		if n.err != nil {
-			errs = append(errs, n.err)
+		if n.Err != nil {
+			errs = append(errs, n.Err)
 			continue
 		}
-		if _, err := n.conn.Do("CONFIG", "REWRITE"); err != nil {
-			s.out.sayf("%s: the timeout is set only until the node restarts, because CONFIG REWRITE failed (%v)", n.addr, err)
+		if _, err := n.Conn.Do("CONFIG", "REWRITE"); err != nil {
+			s.out.sayf("%s: the timeout is set only until the node restarts, because CONFIG REWRITE failed (%v)", n.Addr, err)
 		}
 	}
 	if len(errs) > 0 {
 		return nil, fmt.Errorf("the timeout was not set on every node: %w", errors.Join(errs...))
 	}
-	s.out.okf("Set cluster-node-timeout to %d ms on %s.", ms, count(len(v.nodes), "node"))
+	s.out.okf("Set cluster-node-timeout to %d ms on %s.", ms, errtext.Count(len(v.Nodes), "node"))
 	return nil, nil
 }

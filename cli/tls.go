@@ -3,6 +3,7 @@ package cli
 import (
 	"crypto/tls"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/netx"
 )
 
@@ -16,7 +17,7 @@ type tlsOptions struct {
 func (o *tlsOptions) config() (*tls.Config, error) {
 	if !o.on {
 		if *o != (tlsOptions{}) {
-			return nil, usagef("--insecure, --sni, --cacert, --cert and --key require --tls")
+			return nil, topology.Usagef("--insecure, --sni, --cacert, --cert and --key require --tls")
 		}
 		return nil, nil
 	}
@@ -24,7 +25,7 @@ func (o *tlsOptions) config() (*tls.Config, error) {
 	if o.cacert != "" && !o.insecure {
 		roots, err := netx.ReadAuthorities(o.cacert)
 		if err != nil {
-			return nil, usagef("--cacert: %v", err)
+			return nil, topology.Usagef("--cacert: %v", err)
 		}
 		// Nodes are known by addresses that change, which certificates of one's own seldom name. So, as redis-cli has it, who signed
 		// them is enough. With the authorities of the system it is not: they sign for everybody.
@@ -32,12 +33,12 @@ func (o *tlsOptions) config() (*tls.Config, error) {
 		c.VerifyConnection = func(s tls.ConnectionState) error { return roots.VerifyServer(s.PeerCertificates) }
 	}
 	if (o.cert == "") != (o.key == "") {
-		return nil, usagef("--cert and --key must be used together")
+		return nil, topology.Usagef("--cert and --key must be used together")
 	}
 	if o.cert != "" {
 		pair, err := netx.ReadKeyPair(o.cert, o.key)
 		if err != nil {
-			return nil, usagef("--cert %s, --key %s: %v", o.cert, o.key, err)
+			return nil, topology.Usagef("--cert %s, --key %s: %v", o.cert, o.key, err)
 		}
 		c.Certificates = []tls.Certificate{pair}
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/topology"
 )
 
 func array(lines ...string) string {
@@ -50,7 +52,7 @@ func TestCheckComparesUsers(t *testing.T) {
 			continue
 		}
 		require.Equal(t, exitProblems, got.status, c)
-		require.Contains(t, got.out, kindUsers)
+		require.Contains(t, got.out, topology.KindUsers)
 		require.Contains(t, got.out, c.want)
 		require.NotRegexp(t, "aaaa|bbbb|cccc", got.out+got.err)
 	}
@@ -89,20 +91,10 @@ func TestCheckWarnsOfOpenBus(t *testing.T) {
 		m.intercept(func(command string) string {
 			return map[string]string{"ACL": c.acl, "PING": c.ping, "CLUSTER INFO": c.info, "CONFIG": c.config}[command]
 		})
-		for want, args := range map[string][]string{"[WARNING] clients need a password": nil, string(kindOpenBus): {"--json"}} {
+		for want, args := range map[string][]string{"[WARNING] clients need a password": nil, string(topology.KindOpenBus): {"--json"}} {
 			got := run(t, append([]string{"check", m.addrs[0], "-a", "secret"}, args...)...)
 			require.Zero(t, got.status, got)
 			require.Equal(t, c.warns, strings.Contains(got.out, want), c)
 		}
 	}
-}
-
-// FuzzParseUser checks that the canonical form is stable.
-func FuzzParseUser(f *testing.F) {
-	f.Add("user app on #aa ~b ~a &c -@all +set +get (~c) +get)")
-	f.Fuzz(func(t *testing.T, line string) {
-		_, user, _ := parseUser(line)
-		delete(user, partSelectors)
-		require.Equal(t, user.canonical(), parseRules(user.canonical()).canonical())
-	})
 }

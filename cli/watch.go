@@ -5,6 +5,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"clusternode/internal/admin/topology"
 )
 
 var watchVerb = verb{
@@ -37,15 +39,15 @@ type watcher struct {
 }
 
 func runWatch(s *session) (any, error) {
-	target, err := parseTarget(s.target())
+	target, err := topology.ParseTarget(s.target())
 	if err != nil {
 		return nil, err
 	}
-	seed, err := ask(s.ctx, target, s.who)
+	seed, err := topology.Ask(s.Ctx, target, s.Who)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(s.ctx)
+	ctx, cancel := context.WithCancel(s.Ctx)
 	if s.out.keyboard != nil {
 		// By default these signals would end the process without restoring the terminal.
 		var stop func()
@@ -55,7 +57,7 @@ func runWatch(s *session) (any, error) {
 	}
 	w := &watcher{s: s, ctx: ctx, members: map[string]*subject{}}
 	defer cancel()
-	w.members[seed.ID] = w.newSubject(seed.addr, seed)
+	w.members[seed.ID] = w.newSubject(seed.Addr, seed)
 	return nil, w.run()
 }
 

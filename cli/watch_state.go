@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/metrics"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -80,21 +82,21 @@ func addressOf(members map[string]*subject, id string) string {
 // watched is a member as it is shown. Of one that does not answer others say what it was.
 func watched(members map[string]*subject, id string, m *subject, now time.Time) watchNode {
 	n := watchNode{nodeReport: nodeReport{ID: id, Address: m.addr, Role: "primary", Answers: m.err == nil && now.Sub(m.heard) < 2*watchEvery && m.last != nil}, State: "ok"}
-	var l line
+	var l topology.Line
 	if n.Answers {
-		l = m.last.line
+		l = m.last.Line
 		n.Keys = m.last.keys
 		n.Ops, n.Memory, n.Clients = client.InfoNumber(m.last.info, "instantaneous_ops_per_sec"), client.InfoNumber(m.last.info, "used_memory"), client.InfoNumber(m.last.info, "connected_clients")
 	} else {
 		n.Silent = int(now.Sub(m.heard).Seconds())
 		n.State = fmt.Sprintf("silent for %d s", n.Silent)
 		l = opinionOf(members, id)
-		if l.has("fail") {
+		if l.Has("fail") {
 			n.State += ", failed"
 		}
 	}
 	n.Slots, n.SlotCount = l.Slots.String(), l.Slots.Len()
-	if !l.replica() {
+	if !l.Replica() {
 		for _, o := range members {
 			if o.last != nil && o.last.Primary == id {
 				n.Replicas++
@@ -116,13 +118,13 @@ func watched(members map[string]*subject, id string, m *subject, now time.Time) 
 }
 
 // opinionOf is what the member that was heard last says of another one.
-func opinionOf(members map[string]*subject, id string) (l line) {
+func opinionOf(members map[string]*subject, id string) (l topology.Line) {
 	var heard time.Time
 	for _, m := range members {
 		if m.last == nil || m.err != nil || !m.heard.After(heard) {
 			continue
 		}
-		if at := slices.IndexFunc(m.last.peers, func(l line) bool { return l.ID == id && !l.has("myself") }); at >= 0 {
+		if at := slices.IndexFunc(m.last.peers, func(l topology.Line) bool { return l.ID == id && !l.Has("myself") }); at >= 0 {
 			l, heard = m.last.peers[at], m.heard
 		}
 	}
@@ -141,10 +143,10 @@ func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
 		}
 		out = append(out, watchMove{m.addr, addressOf(members, client.FieldOf(v, "target_node")), client.FieldOf(v, "slot_ranges"), state})
 	}
-	if m.last.replica() { // it repeats the open slots of its primary
+	if m.last.Replica() { // it repeats the open slots of its primary
 		return out
 	}
-	for to, set := range m.last.migratingByTarget() {
+	for to, set := range m.last.MigratingByTarget() {
 		out = append(out, watchMove{m.addr, addressOf(members, to), set.String(), "key by key"})
 	}
 	return out
@@ -153,17 +155,6 @@ func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
 // exporting reports whether an entry of CLUSTER GETSLOTMIGRATIONS is a running export.
 func exporting(v resp.Value) bool {
 	return client.FieldOf(v, "operation") == "EXPORT" && !slices.Contains([]string{"success", "failed", "cancelled"}, client.FieldOf(v, "state"))
-}
-
-func (l *line) migratingByTarget() map[string]*slots.Set {
-	open := map[string]*slots.Set{}
-	for slot, to := range l.Migrating {
-		if open[to] == nil {
-			open[to] = &slots.Set{}
-		}
-		open[to].Add(slot)
-	}
-	return open
 }
 
 // summary is the cluster on one line.
@@ -177,12 +168,12 @@ func (st *watchState) summary() string {
 			lag = max(lag, *n.Lag)
 		}
 	}
-	text := fmt.Sprintf("%s  %d of %d slots, %s, %d ops/s, %s", st.Time.Local().Format(time.TimeOnly), st.Served, slots.Count, count(st.Keys, "key"), st.Ops, metrics.Human(st.Memory))
+	text := fmt.Sprintf("%s  %d of %d slots, %s, %d ops/s, %s", st.Time.Local().Format(time.TimeOnly), st.Served, slots.Count, errtext.Count(st.Keys, "key"), st.Ops, metrics.Human(st.Memory))
 	if lag > 0 {
 		text += ", max lag " + metrics.Human(lag)
 	}
 	if silent > 0 {
-		text += fmt.Sprintf(", %d of %s unreachable", silent, count(len(st.Nodes), "node"))
+		text += fmt.Sprintf(", %d of %s unreachable", silent, errtext.Count(len(st.Nodes), "node"))
 	}
 	if len(st.Moves) > 0 {
 		text += ", migrating slots"
@@ -217,7 +208,7 @@ func (st *watchState) text() string {
 		if i == 0 {
 			b.WriteString("\nSlot migrations:\n")
 		}
-		b.WriteString(wrap(fmt.Sprintf("%s -> %s  %s  %s\n", m.From, m.To, abridged(m.Slots), m.State)))
+		b.WriteString(wrap(fmt.Sprintf("%s -> %s  %s  %s\n", m.From, m.To, topology.Abridged(m.Slots), m.State)))
 	}
 	return b.String()
 }

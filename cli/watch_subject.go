@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/resp"
 )
 
@@ -14,26 +15,26 @@ type subject struct {
 	ctx     context.Context
 	leave   context.CancelFunc // also ends the connection
 	addr    string
-	round   int        // in which it was asked last
-	asking  bool       // n belongs to the goroutine that asks
-	n       *node      // nil: not connected
-	answers chan *said // one at most
-	last    *said      // nil before the first answer
-	heard   time.Time  // when it answered last, or we began to ask
-	err     error      // why it has not answered since
+	round   int            // in which it was asked last
+	asking  bool           // n belongs to the goroutine that asks
+	n       *topology.Node // nil: not connected
+	answers chan *said     // one at most
+	last    *said          // nil before the first answer
+	heard   time.Time      // when it answered last, or we began to ask
+	err     error          // why it has not answered since
 }
 
 // said is what a node says of itself and of others.
 type said struct {
-	line
-	peers []line
+	topology.Line
+	peers []topology.Line
 	keys  int
 	info  string
 	moves []resp.Value // of CLUSTER GETSLOTMIGRATIONS, none where that is not known
 	err   error
 }
 
-func (w *watcher) newSubject(addr string, n *node) *subject {
+func (w *watcher) newSubject(addr string, n *topology.Node) *subject {
 	m := &subject{addr: addr, answers: make(chan *said, 1), heard: time.Now()}
 	m.ctx, m.leave = context.WithCancel(w.ctx)
 	m.use(n)
@@ -41,9 +42,9 @@ func (w *watcher) newSubject(addr string, n *node) *subject {
 }
 
 // use goes on with a connection, if there is one.
-func (m *subject) use(n *node) {
+func (m *subject) use(n *topology.Node) {
 	if m.n = n; n != nil {
-		context.AfterFunc(m.ctx, n.conn.Close)
+		context.AfterFunc(m.ctx, n.Conn.Close)
 	}
 }
 
@@ -51,11 +52,11 @@ func (m *subject) use(n *node) {
 func (m *subject) ask(id string, who client.Credentials) {
 	s := &said{}
 	if m.n == nil {
-		var n *node
-		n, s.err = ask(m.ctx, m.addr, who)
+		var n *topology.Node
+		n, s.err = topology.Ask(m.ctx, m.addr, who)
 		m.use(n)
 	} else {
-		s.err = m.n.refresh()
+		s.err = m.n.Refresh()
 	}
 	if s.err == nil && m.n.ID != id {
 		s.err = fmt.Errorf("%s now has a different node ID", m.addr)
@@ -64,21 +65,21 @@ func (m *subject) ask(id string, who client.Credentials) {
 		s.err = s.read(m.n)
 	}
 	if m.n != nil && s.err != nil {
-		m.n.conn.Close()
+		m.n.Conn.Close()
 		m.n = nil
 	}
 	m.answers <- s
 }
 
-func (s *said) read(n *node) error {
-	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"INFO"}, {"CLUSTER", "GETSLOTMIGRATIONS"}})
+func (s *said) read(n *topology.Node) error {
+	replies, err := n.Conn.Exchange(client.Timeout, [][]string{{"INFO"}, {"CLUSTER", "GETSLOTMIGRATIONS"}})
 	if err != nil {
 		return err
 	}
 	if replies[0].IsError() {
-		return n.conn.Refused(replies[0].Str)
+		return n.Conn.Refused(replies[0].Str)
 	}
-	s.line, s.peers, s.keys, s.info, s.moves = n.line, n.peers, n.keys, replies[0].Str, replies[1].Elems
+	s.Line, s.peers, s.keys, s.info, s.moves = n.Line, n.Peers, n.Keys, replies[0].Str, replies[1].Elems
 	return nil
 }
 
@@ -103,7 +104,7 @@ func (w *watcher) gather() {
 	for id, m := range w.members {
 		if !m.asking && m.round != w.round {
 			m.asking, m.round = true, w.round
-			go m.ask(id, w.s.who)
+			go m.ask(id, w.s.Who)
 		}
 	}
 	enough, cancel := context.WithTimeout(w.ctx, answerLimit)
@@ -134,8 +135,8 @@ func (w *watcher) adopt() (more bool) {
 			continue
 		}
 		for _, l := range m.last.peers {
-			if l.ID != id && !l.has("handshake") && !l.has("noaddr") {
-				named[l.ID] = l.address(&node{addr: m.addr})
+			if l.ID != id && !l.Has("handshake") && !l.Has("noaddr") {
+				named[l.ID] = l.Address(&topology.Node{Addr: m.addr})
 			}
 		}
 	}

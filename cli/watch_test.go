@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -19,8 +20,8 @@ func subjects(t *testing.T, now time.Time) map[string]*subject {
 	c.Flags = append(c.Flags, "fail")
 	agree(a, b, c, d)
 	out := map[string]*subject{}
-	for _, n := range []*node{a, b, c, d} {
-		out[n.ID] = &subject{addr: n.addr, heard: now, last: &said{line: n.line, peers: n.peers, keys: 10,
+	for _, n := range []*topology.Node{a, b, c, d} {
+		out[n.ID] = &subject{addr: n.Addr, heard: now, last: &said{Line: n.Line, peers: n.Peers, keys: 10,
 			info: "instantaneous_ops_per_sec:5\r\nused_memory:2048\r\nconnected_clients:3\r\nmaster_link_status:up\r\nmaster_repl_offset:5000\r\nslave_repl_offset:900\r\n"}}
 	}
 	move := func(fields ...string) (v resp.Value) {

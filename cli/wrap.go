@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"unicode/utf8"
+
+	"clusternode/internal/admin/topology"
 )
 
 const (
@@ -19,7 +21,7 @@ func textWidth(text string) int { return utf8.RuneCountInString(text) }
 func wrap(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		if !strings.HasPrefix(line, commandIndent) {
+		if !strings.HasPrefix(line, topology.CommandIndent) {
 			lines[i] = wrapLine(line, 0, hangingIndent)
 		}
 	}
@@ -60,7 +62,7 @@ func columns(head string, rows [][]string) string {
 	}
 	stacked, indent := 0, ""
 	for ; stacked < last && len(indent)+start+textWidth(rows[0][last]) > lineWidth; stacked++ {
-		start, indent = start-widths[stacked], commandIndent
+		start, indent = start-widths[stacked], topology.CommandIndent
 	}
 	start += len(indent)
 	var b strings.Builder
@@ -75,7 +77,7 @@ func columns(head string, rows [][]string) string {
 		if cell := wrapLine(row[last], start, strings.Repeat(" ", start)); fits(line+cell) && strings.Count(cell, "\n") < 2 {
 			line += cell
 		} else {
-			line = strings.TrimRight(line, " ") + "\n" + commandIndent + wrapLine(row[last], len(commandIndent), commandIndent)
+			line = strings.TrimRight(line, " ") + "\n" + topology.CommandIndent + wrapLine(row[last], len(topology.CommandIndent), topology.CommandIndent)
 		}
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
@@ -90,6 +92,3 @@ func fits(text string) bool {
 	}
 	return true
 }
-
-// shortID abbreviates a node ID for tables. Every subcommand accepts a prefix of an ID.
-func shortID(id string) string { return id[:min(len(id), 8)] }

@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/topology"
 )
 
 // requireFits checks the width of all lines except commands to paste and single words.
 func requireFits(t *testing.T, text string) {
 	t.Helper()
 	for line := range strings.SplitSeq(text, "\n") {
-		if !strings.HasPrefix(line, commandIndent+"clusternode ") && strings.Contains(strings.TrimSpace(line), " ") && !jsonField.MatchString(line) {
+		if !strings.HasPrefix(line, topology.CommandIndent+"clusternode ") && strings.Contains(strings.TrimSpace(line), " ") && !jsonField.MatchString(line) {
 			require.LessOrEqual(t, textWidth(line), lineWidth, line)
 		}
 	}
@@ -35,7 +37,7 @@ func unwrapped(t *testing.T, text string) string {
 }
 
 func TestWrapKeepsCommandsAndWords(t *testing.T) {
-	command := commandLine(nil, "fix", strings.Fields(strings.Repeat("argument ", 20))...)
+	command := topology.CommandLine(nil, "fix", strings.Fields(strings.Repeat("argument ", 20))...)
 	text := strings.Repeat("word ", 40) + strings.Repeat("x", 100) + " end:" + command
 	got := wrap(text)
 	requireFits(t, got)
@@ -45,7 +47,7 @@ func TestWrapKeepsCommandsAndWords(t *testing.T) {
 
 func TestTablesFit(t *testing.T) {
 	for _, addr := range []string{"127.0.0.1:7000", "192.168.100.200:17000", "[2001:db8:1234:5678:9abc:def0:1234:5678]:7000", strings.Repeat("h", 70) + ":7000"} {
-		ranges := abridged(strings.Repeat("10000-10001 ", 20))
+		ranges := topology.Abridged(strings.Repeat("10000-10001 ", 20))
 		for head, row := range map[string][]string{
 			"ADDRESS ID ROLE SLOTS KEYS RANGES/PRIMARY":         {addr, "01234567", "replica", "16384", "1234567890", addr},
 			"FROM TO SLOTS KEYS RANGES":                         {addr, addr, "16384", "1234567890", ranges},

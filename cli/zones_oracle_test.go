@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -28,7 +29,7 @@ func TestCreateInZones(t *testing.T) {
 			require.Zero(t, got.status, got)
 			var result checkResult
 			decode(t, run(t, "check", "--json", servers[0].Addr).out, &result)
-			require.NotContains(t, kindsOf(result.Warnings), kindZones)
+			require.NotContains(t, kindsOf(result.Warnings), topology.KindZones)
 			zones := map[string]string{}
 			for _, n := range result.Nodes {
 				require.NotEmpty(t, n.Zone)

@@ -1,28 +1,29 @@
-package cli
+package topology
 
 import (
 	"fmt"
 	"strconv"
 
+	"clusternode/internal/errtext"
 	"clusternode/resp"
 	"clusternode/slots"
 )
 
-// keysBySlot counts the keys of a node in each of some slots, over all databases.
-func (n *node) keysBySlot(set *slots.Set) (map[slots.Slot]int, error) {
+// KeysBySlot counts the keys of a node in each of some slots, over all databases.
+func (n *Node) KeysBySlot(set *slots.Set) (map[slots.Slot]int, error) {
 	var commands [][]string
-	for _, s := range slotWords(set) {
+	for _, s := range SlotWords(set) {
 		commands = append(commands, []string{"CLUSTER", "COUNTKEYSINSLOT", s})
 	}
-	dbs, err := n.usedDatabases()
+	dbs, err := n.UsedDatabases()
 	if err != nil {
 		return nil, err
 	}
 	out := map[slots.Slot]int{}
 	for _, db := range dbs {
 		var replies []resp.Value
-		err := n.inDatabase(db, func() (err error) {
-			replies, err = n.conn.All(commands...)
+		err := n.InDatabase(db, func() (err error) {
+			replies, err = n.Conn.All(commands...)
 			return err
 		})
 		if err != nil {
@@ -39,11 +40,11 @@ func (n *node) keysBySlot(set *slots.Set) (map[slots.Slot]int, error) {
 	return out, nil
 }
 
-// strays finds keys in slots that are not their node's.
-func (v *view) strays() ([]problem, error) {
-	var out []problem
-	for _, n := range v.primaries() {
-		counts, err := n.keysBySlot(slots.Full())
+// Strays finds keys in slots that are not their node's.
+func (v *View) Strays() ([]Problem, error) {
+	var out []Problem
+	for _, n := range v.Primaries() {
+		counts, err := n.KeysBySlot(slots.Full())
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +57,7 @@ func (v *view) strays() ([]problem, error) {
 			}
 		}
 		if keys > 0 {
-			out = append(out, problem{kindStrays, fmt.Sprintf("%s has %s in slots that it does not own: %s. %s", n.addr, count(keys, "key"), &where, v.fixAdvice())})
+			out = append(out, Problem{kindStrays, fmt.Sprintf("%s has %s in slots that it does not own: %s. %s", n.Addr, errtext.Count(keys, "key"), &where, v.fixAdvice())})
 		}
 	}
 	return out, nil

@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"testing"
@@ -13,26 +13,26 @@ func TestRepairs(t *testing.T) {
 	move := func(id string) map[slots.Slot]string { return map[slots.Slot]string{5: id} }
 	for name, c := range map[string]struct {
 		a, b   string // slots
-		change func(a, b, c *node)
+		change func(a, b, c *Node)
 		keys   [3]int // of a, b and c in slot 5
 		want   []string
 	}{
 		"nothing": {a: "0-7999", b: rest, keys: [3]int{9, 0, 0}},
 		"a move that was broken off": {
 			a: "0-7999", b: rest, keys: [3]int{2, 7, 0},
-			change: func(a, b, c *node) { a.Migrating, b.Importing = move("b"), move("a") },
+			change: func(a, b, c *Node) { a.Migrating, b.Importing = move("b"), move("a") },
 			want:   []string{"1 slot 5: migrating from a:1 to b:1; b:1 completes the import and receives 2 keys from a:1"},
 		},
 		"only the source knows of a move": {
-			a: "0-7999", b: rest, change: func(a, b, c *node) { a.Migrating = move("b") },
+			a: "0-7999", b: rest, change: func(a, b, c *Node) { a.Migrating = move("b") },
 			want: []string{"1 slot 5: stale migrating or importing state on a:1; a:1 remains the owner"},
 		},
 		"only the target knows of a move": {
-			a: "0-7999", b: rest, keys: [3]int{1, 3, 0}, change: func(a, b, c *node) { b.Importing = move("a") },
+			a: "0-7999", b: rest, keys: [3]int{1, 3, 0}, change: func(a, b, c *Node) { b.Importing = move("a") },
 			want: []string{"1 slot 5: owned by a:1, but with keys on b:1; a:1 remains the owner and receives 3 keys from b:1"},
 		},
 		"keys on a third node, too": {
-			a: "0-7999", b: rest, keys: [3]int{1, 3, 2}, change: func(a, b, c *node) { a.Migrating, b.Importing = move("b"), move("a") },
+			a: "0-7999", b: rest, keys: [3]int{1, 3, 2}, change: func(a, b, c *Node) { a.Migrating, b.Importing = move("b"), move("a") },
 			want: []string{"1 slot 5: migrating from a:1 to b:1; b:1 completes the import and receives 3 keys from a:1, c:1"},
 		},
 		"nobody has some": {
@@ -47,12 +47,12 @@ func TestRepairs(t *testing.T) {
 			want: []string{"1 slot 5: claimed by a:1, b:1; b:1 remains the owner and receives 1 key from a:1"},
 		},
 		"two have it, the greater epoch stays": {
-			a: "0-7999", b: "5 8000-16383", change: func(a, b, c *node) { a.Epoch = 3 },
+			a: "0-7999", b: "5 8000-16383", change: func(a, b, c *Node) { a.Epoch = 3 },
 			want: []string{"1 slot 5: claimed by a:1, b:1; a:1 remains the owner"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			nodes := []*node{member(t, "a", c.a), member(t, "b", c.b), member(t, "c", "")}
+			nodes := []*Node{member(t, "a", c.a), member(t, "b", c.b), member(t, "c", "")}
 			if c.change != nil {
 				c.change(nodes[0], nodes[1], nodes[2])
 			}
@@ -61,7 +61,7 @@ func TestRepairs(t *testing.T) {
 				keys[n] = map[slots.Slot]int{5: c.keys[i]}
 			}
 			var got []string
-			for _, r := range agree(nodes...).repairs(keys) {
+			for _, r := range agree(nodes...).Repairs(keys) {
 				got = append(got, r.String())
 			}
 			require.Equal(t, c.want, got)

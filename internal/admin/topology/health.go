@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"fmt"
@@ -20,53 +20,53 @@ const (
 	commandsShown = 6
 )
 
-// momentary reports whether a problem also appears for a moment in a healthy cluster, as during a slot migration or
+// Momentary reports whether a problem also appears for a moment in a healthy cluster, as during a slot migration or
 // a manual failover, or because the nodes are not asked at the same instant.
-func momentary(kind health.Kind) bool {
-	return ofSlots(kind) || slices.Contains([]health.Kind{health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering}, kind)
+func Momentary(kind health.Kind) bool {
+	return OfSlots(kind) || slices.Contains([]health.Kind{health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering}, kind)
 }
 
-func ofSlots(kind health.Kind) bool {
+func OfSlots(kind health.Kind) bool {
 	return kind == health.Disagreement || kind == health.SeveralOwners || kind == health.OpenSlots || kind == health.Uncovered
 }
 
-// diagnose is view.diagnose, repeated while all problems may be momentary.
-func (s *access) diagnose(v *view) (problems, warnings []problem) {
-	_ = v.each(v.nodes, s.askWithoutData) // a node keeps its first error
-	var doubts slotDoubts
-	problems, warnings = v.diagnose(false, &doubts)
+// Diagnose is view.diagnose, repeated while all problems may be momentary.
+func (s *Access) Diagnose(v *View) (problems, warnings []Problem) {
+	_ = v.Each(v.Nodes, s.askWithoutData) // a node keeps its first error
+	var doubts SlotDoubts
+	problems, warnings = v.Diagnose(false, &doubts)
 	before := ""
-	for end := time.Now().Add(momentaryFor); time.Now().Before(end) && s.ctx.Err() == nil; {
-		if len(v.nodes) == 1 || len(v.lostPrimaries()) > 0 || !slices.ContainsFunc(problems, func(p problem) bool { return momentary(p.Kind) }) {
+	for end := time.Now().Add(momentaryFor); time.Now().Before(end) && s.Ctx.Err() == nil; {
+		if len(v.Nodes) == 1 || len(v.LostPrimaries()) > 0 || !slices.ContainsFunc(problems, func(p Problem) bool { return Momentary(p.Kind) }) {
 			break
 		}
 		if before == "" {
-			before = v.moves()
+			before = v.Moves()
 		}
 		time.Sleep(lookAgainEvery)
-		_ = v.each(v.alive(), func(n *node) error {
-			if err := n.refresh(); err != nil {
-				n.conn.Close()
-				n.conn, n.err = nil, err
+		_ = v.Each(v.Alive(), func(n *Node) error {
+			if err := n.Refresh(); err != nil {
+				n.Conn.Close()
+				n.Conn, n.Err = nil, err
 			}
 			return nil
 		})
-		problems, warnings = v.diagnose(v.moves() != before, &doubts)
+		problems, warnings = v.Diagnose(v.Moves() != before, &doubts)
 	}
 	return problems, warnings
 }
 
 // askWithoutData queries a replica again that has refused DBSIZE. It may only be in a full resynchronization.
-func (s *access) askWithoutData(n *node) error {
-	if reply := client.ErrorReply(n.err); !n.replica() || !strings.HasPrefix(reply, "LOADING") && !strings.HasPrefix(reply, "MASTERDOWN") {
+func (s *Access) askWithoutData(n *Node) error {
+	if reply := client.ErrorReply(n.Err); !n.Replica() || !strings.HasPrefix(reply, "LOADING") && !strings.HasPrefix(reply, "MASTERDOWN") {
 		return nil
 	}
-	c, err := client.Dial(s.ctx, n.addr, s.who)
+	c, err := client.Dial(s.Ctx, n.Addr, s.Who)
 	if err != nil {
 		return err
 	}
-	asked := node{addr: n.addr, conn: c, dataless: true}
-	if err := asked.refresh(); err != nil || asked.ID != n.ID {
+	asked := Node{Addr: n.Addr, Conn: c, dataless: true}
+	if err := asked.Refresh(); err != nil || asked.ID != n.ID {
 		c.Close()
 		return err
 	}
@@ -74,10 +74,10 @@ func (s *access) askWithoutData(n *node) error {
 	return nil
 }
 
-// moves is a text that changes while slots or keys are moving. A failover does not change it.
-func (v *view) moves() string {
+// Moves is a text that changes while slots or keys are moving. A failover does not change it.
+func (v *View) Moves() string {
 	var shards []string
-	for _, n := range v.primaries() {
+	for _, n := range v.Primaries() {
 		if !n.Slots.Empty() || len(n.Importing) > 0 {
 			migrates := client.InfoPart(client.InfoField(n.infoSection("commandstats"), "cmdstat_migrate"), "calls")
 			shards = append(shards, fmt.Sprint(n.Slots.String(), n.Migrating, n.Importing, migrates))
@@ -95,17 +95,17 @@ type nodeHealth struct {
 	refused  bool   // it does not answer INFO
 }
 
-// slotDoubts are the slots that did not have exactly one owner at the last look. A slot that moves is among them only for
+// SlotDoubts are the slots that did not have exactly one owner at the last look. A slot that moves is among them only for
 // a moment.
-type slotDoubts struct {
+type SlotDoubts struct {
 	looked bool
 	slots  slots.Set
 }
 
 // update records the present look, and reports whether every doubt is known to be new.
-func (d *slotDoubts) update(v *view) (fresh bool) {
+func (d *SlotDoubts) update(v *View) (fresh bool) {
 	before := *d
-	*d, fresh = slotDoubts{looked: true}, before.looked
+	*d, fresh = SlotDoubts{looked: true}, before.looked
 	for slot, owners := range v.claims() {
 		if len(owners) != 1 {
 			d.slots.Add(slots.Slot(slot))
@@ -115,46 +115,46 @@ func (d *slotDoubts) update(v *view) (fresh bool) {
 	return fresh
 }
 
-// diagnose returns all that is wrong with slots, shards and single nodes. moving says that moves has just changed.
-func (v *view) diagnose(moving bool, doubts *slotDoubts) (problems, warnings []problem) {
-	reports := make([]nodeHealth, len(v.nodes))
-	for _, ask := range [][]*node{v.primaries(), v.filter(func(n *node) bool { return n.conn != nil && n.replica() })} {
-		_ = v.each(ask, func(n *node) error { // a node that does not tell has no findings
-			reports[slices.Index(v.nodes, n)] = v.healthOf(n, reports)
+// Diagnose returns all that is wrong with slots, shards and single nodes. moving says that moves has just changed.
+func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []Problem) {
+	reports := make([]nodeHealth, len(v.Nodes))
+	for _, ask := range [][]*Node{v.Primaries(), v.Filter(func(n *Node) bool { return n.Conn != nil && n.Replica() })} {
+		_ = v.Each(ask, func(n *Node) error { // a node that does not tell has no findings
+			reports[slices.Index(v.Nodes, n)] = v.healthOf(n, reports)
 			return nil
 		})
 	}
 	for _, r := range reports {
 		moving = moving || slices.ContainsFunc(r.findings, func(f health.Finding) bool { return f.Kind == health.Resharding })
 	}
-	for _, p := range v.problems() {
+	for _, p := range v.Problems() {
 		if !slices.Contains(problems, p) { // both sides of a migration report its open slots
 			problems = append(problems, p)
 		}
 	}
 	fresh := doubts.update(v)
-	passing := func(p problem) bool {
-		return p.Kind == health.OpenSlots || p.Kind == health.Disagreement || ofSlots(p.Kind) && fresh
+	passing := func(p Problem) bool {
+		return p.Kind == health.OpenSlots || p.Kind == health.Disagreement || OfSlots(p.Kind) && fresh
 	}
-	if count := len(problems); moving && len(v.lostPrimaries()) == 0 {
+	if count := len(problems); moving && len(v.LostPrimaries()) == 0 {
 		if problems = slices.DeleteFunc(problems, passing); len(problems) < count {
-			warnings = append(warnings, problem{health.Resharding, "slots are being moved. Open slots, and whether the nodes agree, are checked when that has ended."})
+			warnings = append(warnings, Problem{health.Resharding, "slots are being moved. Open slots, and whether the nodes agree, are checked when that has ended."})
 		}
 	}
-	if silent := v.filter(func(n *node) bool { return reports[slices.Index(v.nodes, n)].refused }); len(silent) > 0 {
-		warnings = append(warnings, problem{health.Unchecked, fmt.Sprintf("the health of %s is unknown, because INFO is refused. Give the user the permission +info.", names(silent))})
+	if silent := v.Filter(func(n *Node) bool { return reports[slices.Index(v.Nodes, n)].refused }); len(silent) > 0 {
+		warnings = append(warnings, Problem{health.Unchecked, fmt.Sprintf("the health of %s is unknown, because INFO is refused. Give the user the permission +info.", names(silent))})
 	}
-	uncovered := slices.ContainsFunc(problems, func(p problem) bool { return p.Kind == health.Uncovered })
-	own, risks := v.findings(reports, func(n *node, kind health.Kind) (explained bool) {
+	uncovered := slices.ContainsFunc(problems, func(p Problem) bool { return p.Kind == health.Uncovered })
+	own, risks := v.findings(reports, func(n *Node, kind health.Kind) (explained bool) {
 		return kind == health.ClusterDown && uncovered ||
-			kind == health.LinkDown && slices.ContainsFunc(v.lostPrimaries(), func(p *node) bool { return p.ID == n.Primary })
+			kind == health.LinkDown && slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return p.ID == n.Primary })
 	})
 	return slices.Concat(problems, own, v.busProblems()), slices.Concat(warnings, risks, v.replicaWarnings(), v.settingWarnings(reports))
 }
 
 // healthOf asks a node for its own findings. For one that has no INFO health, it derives them from INFO and the topology.
 // For a replica, reports must have that of its primary.
-func (v *view) healthOf(n *node, reports []nodeHealth) (h nodeHealth) {
+func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 	var ok bool
 	if h.findings, h.settings, ok = health.Parse(n.infoSection("health")); ok {
 		return h
@@ -162,9 +162,9 @@ func (v *view) healthOf(n *node, reports []nodeHealth) (h nodeHealth) {
 	h.info = n.infoSection("default")
 	h.refused = h.info == ""
 	f := health.FromInfo(h.info)
-	if n.info == nil { // the monitor's user need not have CONFIG GET
+	if n.Info == nil { // the monitor's user need not have CONFIG GET
 		h.settings = n.settings(slices.Concat(health.ClusterSettings, health.ShardSettings))
-		if state, err := n.conn.Text("CLUSTER", "INFO"); err == nil && client.InfoField(state, "cluster_state") == "fail" {
+		if state, err := n.Conn.Text("CLUSTER", "INFO"); err == nil && client.InfoField(state, "cluster_state") == "fail" {
 			f.Down = "it does not reach a majority of the primaries, or slots are not covered"
 		}
 	}
@@ -173,9 +173,9 @@ func (v *view) healthOf(n *node, reports []nodeHealth) (h nodeHealth) {
 		f.TooFewReplicas = good < max(least, 1)
 	}
 	if f.Replica {
-		f.NoFailover, f.Voters = n.has("nofailover") && f.Link.Diverged == "", len(v.voters())
+		f.NoFailover, f.Voters = n.Has("nofailover") && f.Link.Diverged == "", len(v.voters())
 	}
-	if at := slices.IndexFunc(v.nodes, func(p *node) bool { return p.ID == n.Primary && !p.replica() }); at >= 0 {
+	if at := slices.IndexFunc(v.Nodes, func(p *Node) bool { return p.ID == n.Primary && !p.Replica() }); at >= 0 {
 		f.Link.Syncing = f.Link.Syncing || health.Attached(reports[at].info, n.Port)
 	}
 	h.findings = f.Findings()
@@ -183,9 +183,9 @@ func (v *view) healthOf(n *node, reports []nodeHealth) (h nodeHealth) {
 }
 
 // settings returns those of the directives that the node tells.
-func (n *node) settings(names []string) map[string]string {
+func (n *Node) settings(names []string) map[string]string {
 	values := map[string]string{}
-	reply, _ := n.conn.Do(append([]string{"CONFIG", "GET"}, names...)...) // CONFIG may be forbidden or renamed
+	reply, _ := n.Conn.Do(append([]string{"CONFIG", "GET"}, names...)...) // CONFIG may be forbidden or renamed
 	for i := 0; i+1 < len(reply.Elems); i += 2 {
 		values[reply.Elems[i].Str] = reply.Elems[i+1].Str
 	}
@@ -193,10 +193,10 @@ func (n *node) settings(names []string) map[string]string {
 }
 
 // findings lists those of single nodes. Equal ones are reported together.
-func (v *view) findings(reports []nodeHealth, explained func(*node, health.Kind) bool) (problems, warnings []problem) {
+func (v *View) findings(reports []nodeHealth, explained func(*Node, health.Kind) bool) (problems, warnings []Problem) {
 	var order []health.Finding
-	nodes := map[health.Finding][]*node{}
-	for i, n := range v.nodes {
+	nodes := map[health.Finding][]*Node{}
+	for i, n := range v.Nodes {
 		for _, f := range reports[i].findings {
 			if f.Kind.State().Compared || explained(n, f.Kind) {
 				continue
@@ -216,7 +216,7 @@ func (v *view) findings(reports []nodeHealth, explained func(*node, health.Kind)
 	return problems, warnings
 }
 
-func (v *view) describeFinding(f health.Finding, nodes ...*node) problem {
+func (v *View) describeFinding(f health.Finding, nodes ...*Node) Problem {
 	text := names(nodes) + " " + f.Text
 	if len(nodes) > 1 {
 		text = "each of " + text
@@ -226,14 +226,14 @@ func (v *view) describeFinding(f health.Finding, nodes ...*node) problem {
 			text += v.nodeCommand(n, strings.Fields(f.Command)...)
 		}
 	}
-	return problem{f.Kind, text}
+	return Problem{f.Kind, text}
 }
 
 // refusal explains an error reply that keeps a node from being queried. It reports false for other errors.
-func (v *view) refusal(n *node) (problem, bool) {
-	facts, known := health.FromReply(client.ErrorReply(n.err))
+func (v *View) refusal(n *Node) (Problem, bool) {
+	facts, known := health.FromReply(client.ErrorReply(n.Err))
 	if !known {
-		return problem{}, false
+		return Problem{}, false
 	}
 	return v.describeFinding(facts.Findings()[0], n), true
 }

@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"strings"
@@ -6,14 +6,14 @@ import (
 	"clusternode/internal/admin/client"
 )
 
-// migrateAddress returns the address at which from reaches n with MIGRATE. A node reports the ports that match this
+// MigrateAddress returns the address at which from reaches n with MIGRATE. A node reports the ports that match this
 // program's connection, but MIGRATE uses TLS if the source has tls-cluster. The two differ only on nodes with both ports.
-func (n *node) migrateAddress(from *node) (host, port string) {
+func (n *Node) MigrateAddress(from *Node) (host, port string) {
 	host, port = n.reachedAt(from)
 	if from.migrateField == "" {
 		from.migrateField = from.askMigrateField()
 	}
-	if from.migrateField == portField(from.conn.Secure) || n.conn == nil {
+	if from.migrateField == portField(from.Conn.Secure) || n.Conn == nil {
 		return host, port
 	}
 	if n.otherPort == "" {
@@ -34,20 +34,20 @@ func portField(secure bool) string {
 }
 
 // askMigrateField returns the kind of port that the node's MIGRATE needs. If the node does not tell, it is that of the connection.
-func (n *node) askMigrateField() string {
-	info, _ := n.conn.Text("CLUSTER", "INFO") // A standalone server refuses it.
+func (n *Node) askMigrateField() string {
+	info, _ := n.Conn.Text("CLUSTER", "INFO") // A standalone server refuses it.
 	if method := client.InfoField(info, "cluster_bus_authentication"); method != "" {
 		return portField(strings.Contains(method, "tls"))
 	}
-	if v, err := n.conn.Do("CONFIG", "GET", "tls-cluster"); err == nil {
+	if v, err := n.Conn.Do("CONFIG", "GET", "tls-cluster"); err == nil {
 		return portField(client.FieldOf(v, "tls-cluster") == "yes")
 	}
-	return portField(n.conn.Secure)
+	return portField(n.Conn.Secure)
 }
 
 // askPort returns one of the node's own ports, or "" if it has none of that kind.
-func (n *node) askPort(field string) string {
-	shards, _ := n.conn.Do("CLUSTER", "SHARDS") // An error has no elements.
+func (n *Node) askPort(field string) string {
+	shards, _ := n.Conn.Do("CLUSTER", "SHARDS") // An error has no elements.
 	for _, shard := range shards.Elems {
 		for _, list := range shard.Elems {
 			for _, member := range list.Elems {

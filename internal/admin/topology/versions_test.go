@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"testing"
@@ -13,12 +13,12 @@ func TestDescribeBuilds(t *testing.T) {
 		valkey = "# Server\r\nredis_version:7.2.4\r\nvalkey_version:9.1.0\r\n"
 	)
 	describe := func(infos ...string) []string {
-		v := &view{builds: map[*node]build{}}
+		v := &View{Builds: map[*Node]Build{}}
 		for i, info := range infos {
-			n := &node{addr: string(rune('a'+i)) + ":1"}
-			v.nodes, v.builds[n] = append(v.nodes, n), buildOf(info)
+			n := &Node{Addr: string(rune('a'+i)) + ":1"}
+			v.Nodes, v.Builds[n] = append(v.Nodes, n), buildOf(info)
 		}
-		return v.describeBuilds()
+		return v.DescribeBuilds()
 	}
 	require.Empty(t, describe("", ""))
 	require.Equal(t, []string{"All nodes run clusternode 0.3.0 (0123abcd-dirty)."}, describe(dirty, dirty))

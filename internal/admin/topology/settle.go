@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"fmt"
@@ -9,16 +9,16 @@ import (
 	"clusternode/slots"
 )
 
-// settle waits until every node says that the cluster is ok, and all agree.
-func (v *view) settle(s *access) error {
+// Settle waits until every node says that the cluster is ok, and all agree.
+func (v *View) Settle(s *Access) error {
 	began, reminded := time.Now(), false
-	return s.await(settleLimit, func() error {
+	return s.Await(SettleLimit, func() error {
 		err := v.unsettled()
-		if err != nil && time.Since(began) > 10*pollEvery {
+		if err != nil && time.Since(began) > 10*PollEvery {
 			if !reminded {
 				// Redis tells news to one node a second. A node that is introduced again tells all at once.
 				reminded = true
-				if err := v.introduce(v.alive()); err != nil {
+				if err := v.Introduce(v.Alive()); err != nil {
 					return err
 				}
 			}
@@ -32,64 +32,64 @@ func (v *view) settle(s *access) error {
 
 // remember gives primaries back what they have forgotten: slots that are nobody's for them, and theirs for all others. With Redis 7.0 that
 // happens once in some hundred moves, when an old message of the former owner comes after SETSLOT. Nobody else would ever tell them.
-func (v *view) remember() error {
-	if err := v.each(v.alive(), (*node).refresh); err != nil {
+func (v *View) remember() error {
+	if err := v.Each(v.Alive(), (*Node).Refresh); err != nil {
 		return err
 	}
-	return v.each(v.primaries(), func(n *node) error {
+	return v.Each(v.Primaries(), func(n *Node) error {
 		forgotten := v.agreed(n)
-		for _, l := range n.peers {
+		for _, l := range n.Peers {
 			forgotten.Subtract(&l.Slots)
 		}
 		if !forgotten.Empty() {
 			// If it has learnt of an owner since, that is an error, and the next look sees it.
-			_, _ = n.conn.Do(append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(&forgotten)...)...)
+			_, _ = n.Conn.Do(append([]string{"CLUSTER", "ADDSLOTS"}, SlotWords(&forgotten)...)...)
 		}
 		return nil
 	})
 }
 
 // agreed are the slots that all other nodes call the node's own.
-func (v *view) agreed(n *node) slots.Set {
+func (v *View) agreed(n *Node) slots.Set {
 	var all slots.Set
 	first := true
-	for _, o := range v.alive() {
+	for _, o := range v.Alive() {
 		if o == n {
 			continue
 		}
-		i := slices.IndexFunc(o.peers, func(l line) bool { return l.ID == n.ID })
+		i := slices.IndexFunc(o.Peers, func(l Line) bool { return l.ID == n.ID })
 		if i < 0 {
 			return slots.Set{}
 		}
 		if first {
-			all, first = o.peers[i].Slots, false
+			all, first = o.Peers[i].Slots, false
 			continue
 		}
 		missing := all
-		missing.Subtract(&o.peers[i].Slots)
+		missing.Subtract(&o.Peers[i].Slots)
 		all.Subtract(&missing)
 	}
 	return all
 }
 
-// up is an error if the node does not serve.
-func (n *node) up() error {
-	info, err := n.conn.Text("CLUSTER", "INFO")
+// Up is an error if the node does not serve.
+func (n *Node) Up() error {
+	info, err := n.Conn.Text("CLUSTER", "INFO")
 	if err == nil && !strings.Contains(info, "cluster_state:ok") {
-		err = fmt.Errorf("%s does not report cluster_state:ok yet", n.addr)
+		err = fmt.Errorf("%s does not report cluster_state:ok yet", n.Addr)
 	}
 	return err
 }
 
-func (v *view) unsettled() error {
-	err := v.each(v.alive(), func(n *node) error {
-		err := n.up()
+func (v *View) unsettled() error {
+	err := v.Each(v.Alive(), func(n *Node) error {
+		err := n.Up()
 		if err == nil {
-			err = n.refresh()
+			err = n.Refresh()
 		}
-		for _, l := range n.peers {
-			if err == nil && l.has("handshake") {
-				err = fmt.Errorf("%s has not completed a handshake with another node yet", n.addr)
+		for _, l := range n.Peers {
+			if err == nil && l.Has("handshake") {
+				err = fmt.Errorf("%s has not completed a handshake with another node yet", n.Addr)
 			}
 		}
 		return err
@@ -97,10 +97,10 @@ func (v *view) unsettled() error {
 	if err != nil {
 		return err
 	}
-	return v.disagreement()
+	return v.Disagreement()
 }
 
-func (v *view) disagreement() error {
+func (v *View) Disagreement() error {
 	if views := v.opinions(); len(views) > 1 {
 		return fmt.Errorf("the nodes do not agree on the configuration yet. These groups differ: %s", strings.Join(views, " | "))
 	}

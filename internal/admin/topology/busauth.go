@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"context"
@@ -11,14 +11,14 @@ import (
 )
 
 // busWarnings reports the nodes that require a password from clients but accept any peer on the cluster bus.
-func (s *access) busWarnings(v *view, users map[*node]userSet) []problem {
+func (s *Access) busWarnings(v *View, users map[*Node]userSet) []Problem {
 	var mu sync.Mutex
 	var exposed []string
-	_ = v.each(v.alive(), func(n *node) error { // a node that cannot be asked gets no warning
+	_ = v.Each(v.Alive(), func(n *Node) error { // a node that cannot be asked gets no warning
 		if s.needsPassword(n, users[n]) && n.busIsOpen() {
 			mu.Lock()
 			defer mu.Unlock()
-			exposed = append(exposed, n.addr)
+			exposed = append(exposed, n.Addr)
 		}
 		return nil
 	})
@@ -26,32 +26,32 @@ func (s *access) busWarnings(v *view, users map[*node]userSet) []problem {
 		return nil
 	}
 	slices.Sort(exposed)
-	return []problem{{kindOpenBus, fmt.Sprintf("clients need a password, but the cluster bus has no authentication on %s. "+
+	return []Problem{{KindOpenBus, fmt.Sprintf("clients need a password, but the cluster bus has no authentication on %s. "+
 		"Anyone who can reach the bus port can join the cluster and take over slots. "+
 		"Set cluster-secret (clusternode only) or tls-cluster on every node.", strings.Join(exposed, " "))}}
 }
 
 // needsPassword reports whether a node refuses clients that do not authenticate. users is nil if the node did not list them.
-func (s *access) needsPassword(n *node, users userSet) bool {
+func (s *Access) needsPassword(n *Node, users userSet) bool {
 	if users != nil {
 		return !users["default"].open()
 	}
-	if s.who.Password == "" {
+	if s.Who.Password == "" {
 		return false
 	}
-	c, err := client.Dial(s.ctx, n.addr, client.Credentials{TLS: s.who.TLS})
+	c, err := client.Dial(s.Ctx, n.Addr, client.Credentials{TLS: s.Who.TLS})
 	if err != nil {
 		return false
 	}
 	defer c.Close()
-	defer context.AfterFunc(s.ctx, c.Close)()
+	defer context.AfterFunc(s.Ctx, c.Close)()
 	_, err = c.Do("PING")
 	return strings.HasPrefix(client.ErrorReply(err), "NOAUTH")
 }
 
 // busIsOpen reports whether the node is known to have no authentication on the cluster bus.
-func (n *node) busIsOpen() bool {
-	info, err := n.conn.Text("CLUSTER", "INFO")
+func (n *Node) busIsOpen() bool {
+	info, err := n.Conn.Text("CLUSTER", "INFO")
 	if err != nil {
 		return false
 	}
@@ -59,6 +59,6 @@ func (n *node) busIsOpen() bool {
 		return method == "none"
 	}
 	// Redis, Valkey and the first release of clusternode do not have that field.
-	replies, err := n.conn.All([]string{"CONFIG", "GET", "tls-cluster"}, []string{"CONFIG", "GET", "cluster-secret"})
+	replies, err := n.Conn.All([]string{"CONFIG", "GET", "tls-cluster"}, []string{"CONFIG", "GET", "cluster-secret"})
 	return err == nil && client.FieldOf(replies[0], "tls-cluster") != "yes" && client.FieldOf(replies[1], "cluster-secret") == ""
 }

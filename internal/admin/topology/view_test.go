@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"errors"
@@ -8,13 +8,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/admin/client"
 	"clusternode/internal/health"
 	"clusternode/slots"
 )
 
 func TestParseNodes(t *testing.T) {
-	lines, err := parseNodes("a1 10.0.0.1:7000@17000,one.example myself,master - 0 0 3 connected 0-5460 7000 [93->-b2] [77-<-b2]\n" +
+	lines, err := ParseNodes("a1 10.0.0.1:7000@17000,one.example myself,master - 0 0 3 connected 0-5460 7000 [93->-b2] [77-<-b2]\n" +
 		"b2 ::1:7001@27001,,shard-id=x slave,fail a1 1 2 4 disconnected\n" +
 		"c3 :0@0 handshake - 0 0 0 connected\n")
 	require.NoError(t, err)
@@ -24,39 +23,22 @@ func TestParseNodes(t *testing.T) {
 	require.Equal(t, "0-5460 7000", a.Slots.String())
 	require.Equal(t, map[slots.Slot]string{93: "b2"}, a.Migrating)
 	require.Equal(t, map[slots.Slot]string{77: "b2"}, a.Importing)
-	require.True(t, a.Linked && !a.replica() && a.has("myself") && a.Epoch == 3)
+	require.True(t, a.Linked && !a.Replica() && a.Has("myself") && a.Epoch == 3)
 	require.Equal(t, []any{"::1", 7001, 27001, "a1"}, []any{b.Host, b.Port, b.Bus, b.Primary})
-	require.True(t, b.has("fail") && b.replica() && !b.Linked)
+	require.True(t, b.Has("fail") && b.Replica() && !b.Linked)
 	for _, bad := range []string{
 		"a1", "a1 nothing master - 0 0 0 connected", "a1 h:x master - 0 0 0 connected", "a1 h:1@x master - 0 0 0 connected",
 		"a1 h:1@2 master - 0 0 x connected", "a1 h:1@2 master - 0 0 0 connected 5-x", "a1 h:1@2 master - 0 0 0 connected [5-b2]",
 		"a1 h:1@2 master - 0 0 0 connected [99999->-b2]",
 	} {
-		_, err := parseNodes(bad)
+		_, err := ParseNodes(bad)
 		require.Error(t, err, bad)
 	}
 }
 
-// member is a node that answers; ranges are the slots that it calls its own.
-func member(t *testing.T, id, ranges string) *node {
-	set, err := slots.ParseSet(ranges)
-	require.NoError(t, err)
-	return &node{line: line{ID: id, Flags: []string{"master"}, Slots: *set}, addr: id + ":1", conn: &client.Conn{}}
-}
-
-// agree lets every node know the others as they are.
-func agree(nodes ...*node) *view {
-	for _, n := range nodes {
-		for _, other := range nodes {
-			n.peers = append(n.peers, other.line)
-		}
-	}
-	return &view{nodes: nodes}
-}
-
 func TestProblems(t *testing.T) {
-	kinds := func(v *view) (out []health.Kind) {
-		for _, p := range v.problems() {
+	kinds := func(v *View) (out []health.Kind) {
+		for _, p := range v.Problems() {
 			out = append(out, p.Kind)
 		}
 		return out
@@ -65,7 +47,7 @@ func TestProblems(t *testing.T) {
 	require.Empty(t, kinds(agree(a, b)))
 
 	b = member(t, "b", "10000-16382")
-	require.Equal(t, []health.Kind{kindUncovered}, kinds(agree(member(t, "a", "0-9999"), b)))
+	require.Equal(t, []health.Kind{KindUncovered}, kinds(agree(member(t, "a", "0-9999"), b)))
 
 	b = member(t, "b", "9999-16383")
 	require.Equal(t, []health.Kind{kindOwners}, kinds(agree(member(t, "a", "0-9999"), b)))
@@ -74,47 +56,47 @@ func TestProblems(t *testing.T) {
 	a.Migrating = map[slots.Slot]string{5: "b"}
 	v := agree(a, b)
 	require.Equal(t, []health.Kind{kindOpen}, kinds(v))
-	require.Contains(t, v.problems()[0].Text, "slot 5 is migrating from a:1 to b:1")
+	require.Contains(t, v.Problems()[0].Text, "slot 5 is migrating from a:1 to b:1")
 
 	v = agree(member(t, "a", "0-9999"), member(t, "b", "10000-16383"))
-	v.nodes[1].peers = v.nodes[1].peers[1:]
+	v.Nodes[1].Peers = v.Nodes[1].Peers[1:]
 	require.Equal(t, []health.Kind{kindDisagreement}, kinds(v))
 
 	v = agree(member(t, "a", "0-9999"), member(t, "b", "10000-16383"))
-	v.nodes[1].conn, v.nodes[1].err = nil, errors.New("it is down")
-	require.Equal(t, []health.Kind{kindUnreachable, kindUncovered}, kinds(v))
+	v.Nodes[1].Conn, v.Nodes[1].Err = nil, errors.New("it is down")
+	require.Equal(t, []health.Kind{KindUnreachable, KindUncovered}, kinds(v))
 }
 
 func TestFind(t *testing.T) {
 	v := agree(member(t, "abc1", ""), member(t, "abd2", ""))
-	v.nodes[1].addr = net.JoinHostPort("127.0.0.1", "7001")
+	v.Nodes[1].Addr = net.JoinHostPort("127.0.0.1", "7001")
 	for name, want := range map[string]int{"abc1": 0, "abc": 0, "ABD": 1, "7001": 1, "127.0.0.1:7001": 1} {
-		n, err := v.find(name)
+		n, err := v.Find(name)
 		require.NoError(t, err, name)
-		require.Same(t, v.nodes[want], n, name)
+		require.Same(t, v.Nodes[want], n, name)
 	}
-	_, err := v.find("ab")
+	_, err := v.Find("ab")
 	require.ErrorContains(t, err, "matches 2 nodes")
-	_, err = v.find("")
+	_, err = v.Find("")
 	require.ErrorContains(t, err, "no node of the cluster")
 }
 
 func TestDescribe(t *testing.T) {
 	a, b, c := member(t, "a", ""), member(t, "b", ""), member(t, "c", "")
-	port := func(*node) string { return "port" }
+	port := func(*Node) string { return "port" }
 	require.NoError(t, describe(nil, 3, port))
 	require.EqualError(t, describe([]gap{{a, c}, {a, b}, {b, c}}, 3, port), "no other node can reach c:1 on its port\na:1 cannot reach b:1 on its port")
 }
 
 func TestReshardHidesNoLastingGap(t *testing.T) {
-	var doubts slotDoubts
+	var doubts SlotDoubts
 	for _, look := range []struct {
 		owned    string
 		reported bool
 	}{{"1-16383", true}, {"1-16383", true}, {"0-16382", false}, {"2-16383", false}, {"1-16382", true}} {
 		n := member(t, "a", look.owned)
-		n.info = new("role:master")
-		problems, _ := agree(n).diagnose(true, &doubts)
+		n.Info = new("role:master")
+		problems, _ := agree(n).Diagnose(true, &doubts)
 		require.Equal(t, look.reported, slices.Contains(kindsOf(problems), health.Uncovered), look.owned)
 	}
 }

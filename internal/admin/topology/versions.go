@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"cmp"
@@ -8,15 +8,15 @@ import (
 	"clusternode/internal/admin/client"
 )
 
-// build identifies the program that a node runs.
-type build struct {
+// Build identifies the program that a node runs.
+type Build struct {
 	Server  string `json:"server,omitempty"`
 	Version string `json:"version,omitempty"`
 	Commit  string `json:"commit,omitempty"` // ends in "-dirty" if the source had uncommitted changes
 }
 
 // buildOf reads INFO server. Valkey and clusternode also report a redis_version, so Redis comes last.
-func buildOf(info string) (b build) {
+func buildOf(info string) (b Build) {
 	for _, server := range []string{"clusternode", "valkey", "redis"} {
 		if version := client.InfoField(info, server+"_version"); version != "" {
 			b.Server, b.Version = server, version
@@ -32,25 +32,25 @@ func buildOf(info string) (b build) {
 	return b
 }
 
-func (b build) String() string {
+func (b Build) String() string {
 	if b.Commit == "" {
 		return b.Server + " " + b.Version
 	}
 	return b.Server + " " + b.Version + " (" + b.Commit + ")"
 }
 
-// describeBuilds returns one sentence for each version in the cluster, or none if no node reports its version.
-func (v *view) describeBuilds() (lines []string) {
-	var builds []build
-	addrs := map[build][]string{}
-	for _, n := range v.nodes {
-		if b := v.builds[n]; b.Version != "" {
-			builds, addrs[b] = append(builds, b), append(addrs[b], n.addr)
+// DescribeBuilds returns one sentence for each version in the cluster, or none if no node reports its version.
+func (v *View) DescribeBuilds() (lines []string) {
+	var builds []Build
+	addrs := map[Build][]string{}
+	for _, n := range v.Nodes {
+		if b := v.Builds[n]; b.Version != "" {
+			builds, addrs[b] = append(builds, b), append(addrs[b], n.Addr)
 		}
 	}
-	slices.SortFunc(builds, func(a, b build) int { return cmp.Compare(a.String(), b.String()) })
+	slices.SortFunc(builds, func(a, b Build) int { return cmp.Compare(a.String(), b.String()) })
 	for _, b := range slices.Compact(builds) {
-		if len(addrs[b]) == len(v.nodes) {
+		if len(addrs[b]) == len(v.Nodes) {
 			return []string{"All nodes run " + b.String() + "."}
 		}
 		lines = append(lines, b.String()+" runs on "+strings.Join(addrs[b], " ")+".")

@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"fmt"
@@ -9,53 +9,53 @@ import (
 	"clusternode/internal/admin/client"
 )
 
-// readZones reads the availability-zone and the version of the nodes. INFO is used because Valkey 8 does not gossip it.
-func (v *view) readZones() {
-	v.zones, v.builds = map[*node]string{}, map[*node]build{}
-	nodes := v.alive()
+// ReadZones reads the availability-zone and the version of the nodes. INFO is used because Valkey 8 does not gossip it.
+func (v *View) ReadZones() {
+	v.Zones, v.Builds = map[*Node]string{}, map[*Node]Build{}
+	nodes := v.Alive()
 	infos := make([]string, len(nodes))
-	_ = v.each(nodes, func(n *node) error { // a user without the INFO permission sees no zones
+	_ = v.Each(nodes, func(n *Node) error { // a user without the INFO permission sees no zones
 		infos[slices.Index(nodes, n)] = n.infoSection("server")
 		return nil
 	})
 	for i, n := range nodes {
-		v.builds[n] = buildOf(infos[i])
+		v.Builds[n] = buildOf(infos[i])
 		if zone := client.InfoField(infos[i], "availability_zone"); zone != "" {
-			v.zones[n] = zone
+			v.Zones[n] = zone
 		}
 	}
 }
 
-// zoneWarnings reports what the failure of one availability zone would take down, if the cluster spans several.
-func (v *view) zoneWarnings() []problem {
-	if len(v.zones) == 0 {
+// ZoneWarnings reports what the failure of one availability zone would take down, if the cluster spans several.
+func (v *View) ZoneWarnings() []Problem {
+	if len(v.Zones) == 0 {
 		return nil
 	}
-	var found []problem
+	var found []Problem
 	warn := func(format string, args ...any) {
-		found = append(found, problem{kindZones, fmt.Sprintf(format, args...)})
+		found = append(found, Problem{KindZones, fmt.Sprintf(format, args...)})
 	}
 	var unset []string
-	for _, n := range v.alive() {
-		if v.zones[n] == "" {
-			unset = append(unset, n.addr)
+	for _, n := range v.Alive() {
+		if v.Zones[n] == "" {
+			unset = append(unset, n.Addr)
 		}
 	}
 	if len(unset) > 0 {
 		warn("availability-zone is set on some nodes, but not on %s.", strings.Join(unset, " "))
 	}
-	names := slices.Compact(slices.Sorted(maps.Values(v.zones)))
+	names := slices.Compact(slices.Sorted(maps.Values(v.Zones)))
 	if len(names) < 2 {
 		return found
 	}
-	voters := v.filter(func(n *node) bool { return !n.replica() && !n.Slots.Empty() })
+	voters := v.Filter(func(n *Node) bool { return !n.Replica() && !n.Slots.Empty() })
 	votersIn := map[string]int{}
 	for _, p := range voters {
-		zone, replicas := v.zones[p], v.replicasOf(p.ID)
+		zone, replicas := v.Zones[p], v.ReplicasOf(p.ID)
 		votersIn[zone]++
-		if zone != "" && len(replicas) > 0 && !slices.ContainsFunc(replicas, func(r *node) bool { return v.zones[r] != zone }) {
+		if zone != "" && len(replicas) > 0 && !slices.ContainsFunc(replicas, func(r *Node) bool { return v.Zones[r] != zone }) {
 			warn("%s and all of its replicas are in availability zone %s. A failure of that zone takes down the shard. "+
-				"Give it a replica in another zone with CLUSTER REPLICATE or add-node.", p.addr, zone)
+				"Give it a replica in another zone with CLUSTER REPLICATE or add-node.", p.Addr, zone)
 		}
 	}
 	for _, zone := range names {

@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"clusternode/slots"
 )
 
-// line is one node as another one, or itself, describes it in CLUSTER NODES.
-type line struct {
+// Line is one node as another one, or itself, describes it in CLUSTER NODES.
+type Line struct {
 	ID      string
 	Host    string // "" when the node does not know its own address yet
 	Port    int
@@ -24,7 +24,7 @@ type line struct {
 	Migrating, Importing map[slots.Slot]string
 }
 
-func (l *line) has(flag string) bool {
+func (l *Line) Has(flag string) bool {
 	for _, f := range l.Flags {
 		if f == flag {
 			return true
@@ -33,17 +33,17 @@ func (l *line) has(flag string) bool {
 	return false
 }
 
-// replica is what Redis calls a slave.
-func (l *line) replica() bool { return l.has("slave") }
+// Replica is what Redis calls a slave.
+func (l *Line) Replica() bool { return l.Has("slave") }
 
-// parseNodes reads the reply of CLUSTER NODES.
-func parseNodes(text string) ([]line, error) {
-	var out []line
+// ParseNodes reads the reply of CLUSTER NODES.
+func ParseNodes(text string) ([]Line, error) {
+	var out []Line
 	for row := range strings.Lines(text) {
 		if row = strings.TrimSpace(row); row == "" {
 			continue
 		}
-		l, err := parseNode(row)
+		l, err := ParseNode(row)
 		if err != nil {
 			return nil, fmt.Errorf("CLUSTER NODES: %q: %w", row, err)
 		}
@@ -52,12 +52,12 @@ func parseNodes(text string) ([]line, error) {
 	return out, nil
 }
 
-func parseNode(row string) (l line, err error) {
+func ParseNode(row string) (l Line, err error) {
 	f := strings.Fields(row)
 	if len(f) < 8 {
 		return l, fmt.Errorf("%d fields, at least 8 are there", len(f))
 	}
-	l = line{ID: f[0], Flags: strings.Split(f[2], ","), Linked: f[7] == "connected"}
+	l = Line{ID: f[0], Flags: strings.Split(f[2], ","), Linked: f[7] == "connected"}
 	if l.Host, l.Port, l.Bus, err = parseAddress(f[1]); err != nil {
 		return l, err
 	}
@@ -68,7 +68,7 @@ func parseNode(row string) (l line, err error) {
 		return l, err
 	}
 	for _, word := range f[8:] {
-		if err := l.addSlots(word); err != nil {
+		if err := l.AddSlots(word); err != nil {
 			return l, err
 		}
 	}
@@ -94,8 +94,8 @@ func parseAddress(text string) (host string, port, bus int, err error) {
 	return text[:at], port, bus, nil
 }
 
-// addSlots reads "7", "0-5460", "[5->-ID]" (the slot leaves) or "[5-<-ID]" (it comes).
-func (l *line) addSlots(word string) error {
+// AddSlots reads "7", "0-5460", "[5->-ID]" (the slot leaves) or "[5-<-ID]" (it comes).
+func (l *Line) AddSlots(word string) error {
 	if !strings.HasPrefix(word, "[") {
 		r, err := slots.ParseRange(word)
 		if err == nil {
@@ -121,14 +121,32 @@ func (l *line) addSlots(word string) error {
 	return nil
 }
 
-// parseTarget reads an address that the user typed; a port alone means this machine.
-func parseTarget(text string) (string, error) {
+// ParseTarget reads an address that the user typed; a port alone means this machine.
+func ParseTarget(text string) (string, error) {
 	if _, err := strconv.Atoi(text); err == nil {
 		text = "127.0.0.1:" + text
 	}
 	addr, err := netaddr.ParseNode(text)
 	if err != nil {
-		return "", usagef("%v", err)
+		return "", Usagef("%v", err)
 	}
 	return addr.HostPort(), nil
+}
+
+// UsageError is about the command line.
+type UsageError struct{ text string }
+
+func (e *UsageError) Error() string { return e.text }
+
+func Usagef(format string, args ...any) error { return &UsageError{fmt.Sprintf(format, args...)} }
+
+func (l *Line) MigratingByTarget() map[string]*slots.Set {
+	open := map[string]*slots.Set{}
+	for slot, to := range l.Migrating {
+		if open[to] == nil {
+			open[to] = &slots.Set{}
+		}
+		open[to].Add(slot)
+	}
+	return open
 }

@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"fmt"
@@ -91,8 +91,8 @@ func (u aclUser) open() bool {
 	return slices.Contains(u[partFlags], "on") && slices.Contains(u[partPasswords], "nopass")
 }
 
-func (n *node) users() (userSet, error) {
-	list, err := n.conn.Do("ACL", "LIST")
+func (n *Node) users() (userSet, error) {
+	list, err := n.Conn.Do("ACL", "LIST")
 	if err != nil {
 		return nil, err
 	}
@@ -103,16 +103,16 @@ func (n *node) users() (userSet, error) {
 		}
 	}
 	if len(set) == 0 {
-		return nil, fmt.Errorf("%s: the ACL LIST reply contains no users", n.addr)
+		return nil, fmt.Errorf("%s: the ACL LIST reply contains no users", n.Addr)
 	}
 	return set, nil
 }
 
 // listUsers returns the users of each node that lists them, and prints a note about the other nodes.
-func (s *access) listUsers(v *view) map[*node]userSet {
+func (s *Access) listUsers(v *View) map[*Node]userSet {
 	var mu sync.Mutex
-	sets, skipped := map[*node]userSet{}, map[string][]string{}
-	_ = v.each(v.alive(), func(n *node) error { // errors become notes
+	sets, skipped := map[*Node]userSet{}, map[string][]string{}
+	_ = v.Each(v.Alive(), func(n *Node) error { // errors become notes
 		set, err := n.users()
 		mu.Lock()
 		defer mu.Unlock()
@@ -120,13 +120,13 @@ func (s *access) listUsers(v *view) map[*node]userSet {
 			sets[n] = set
 		} else {
 			reason := whyNoUsers(err)
-			skipped[reason] = append(skipped[reason], n.addr)
+			skipped[reason] = append(skipped[reason], n.Addr)
 		}
 		return nil
 	})
 	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
 		where := strings.Join(slices.Sorted(slices.Values(skipped[reason])), " ")
-		if len(skipped[reason]) == len(v.alive()) {
+		if len(skipped[reason]) == len(v.Alive()) {
 			where = "the nodes"
 		}
 		s.notef("The ACL users of %s were not compared: %s.", where, reason)
@@ -145,15 +145,15 @@ func whyNoUsers(err error) string {
 }
 
 // userProblems reports each user that is not the same on all nodes that list their users.
-func (v *view) userProblems(sets map[*node]userSet) []problem {
+func (v *View) userProblems(sets map[*Node]userSet) []Problem {
 	all := userSet{}
 	for _, set := range sets {
 		maps.Copy(all, set)
 	}
-	listed := v.filter(func(n *node) bool { return sets[n] != nil })
-	var found []problem
+	listed := v.Filter(func(n *Node) bool { return sets[n] != nil })
+	var found []Problem
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		groups := describeVersions(listed, func(n *node) (string, bool) {
+		groups := DescribeVersions(listed, func(n *Node) (string, bool) {
 			user, ok := sets[n][name]
 			return user.canonical(), ok
 		})
@@ -161,7 +161,7 @@ func (v *view) userProblems(sets map[*node]userSet) []problem {
 			continue
 		}
 		parts := slices.DeleteFunc(slices.Clone(userParts), func(part string) bool {
-			return !slices.ContainsFunc(listed, func(n *node) bool {
+			return !slices.ContainsFunc(listed, func(n *Node) bool {
 				user, ok := sets[n][name]
 				return ok && !slices.Equal(user[part], all[name][part])
 			})
@@ -170,7 +170,7 @@ func (v *view) userProblems(sets map[*node]userSet) []problem {
 		if len(parts) > 0 {
 			what = " in its " + strings.Join(parts, ", ")
 		}
-		found = append(found, problem{kindUsers, fmt.Sprintf(
+		found = append(found, Problem{KindUsers, fmt.Sprintf(
 			"ACL user %q differs between nodes%s: %s. Users are not replicated: run ACL SETUSER, ACL DELUSER or ACL LOAD on every node.",
 			name, what, strings.Join(groups, ", "))})
 	}

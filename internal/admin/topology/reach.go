@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"errors"
@@ -12,17 +12,17 @@ import (
 )
 
 // gap is a node that cannot connect to another one.
-type gap struct{ from, to *node }
+type gap struct{ from, to *Node }
 
 // describe says for each node who does not reach it, nil if there are no gaps. total is how many nodes there are.
-func describe(gaps []gap, total int, where func(*node) string) error {
-	var order []*node
-	from := map[*node][]string{}
+func describe(gaps []gap, total int, where func(*Node) string) error {
+	var order []*Node
+	from := map[*Node][]string{}
 	for _, g := range gaps {
 		if from[g.to] == nil {
 			order = append(order, g.to)
 		}
-		from[g.to] = append(from[g.to], g.from.addr)
+		from[g.to] = append(from[g.to], g.from.Addr)
 	}
 	var errs []error
 	for _, to := range order {
@@ -30,7 +30,7 @@ func describe(gaps []gap, total int, where func(*node) string) error {
 		if len(from[to]) == total-1 {
 			who = "no other node can reach"
 		}
-		errs = append(errs, fmt.Errorf("%s %s on its %s", who, to.addr, where(to)))
+		errs = append(errs, fmt.Errorf("%s %s on its %s", who, to.Addr, where(to)))
 	}
 	return errors.Join(errs...)
 }
@@ -39,25 +39,25 @@ func describe(gaps []gap, total int, where func(*node) string) error {
 // command that makes a node connect to another one and says how it went is MIGRATE, and it wants a key that exists. So for a
 // moment each node, empty and alone, has all slots and the same key: the other side refuses the copy, and has been reached.
 // Slots and keys stay with the caller.
-func (v *view) checkClientPorts(s *access) error {
-	addAll := append([]string{"CLUSTER", "ADDSLOTS"}, slotWords(slots.Full())...)
-	err := v.each(v.nodes, func(n *node) error {
-		err := n.conn.Ensure(addAll, func() (bool, error) { // refused by a node that is in a cluster
-			err := n.refresh()
-			return len(n.peers) == 1 && n.Slots.Len() == slots.Count, err
+func (v *View) checkClientPorts(s *Access) error {
+	addAll := append([]string{"CLUSTER", "ADDSLOTS"}, SlotWords(slots.Full())...)
+	err := v.Each(v.Nodes, func(n *Node) error {
+		err := n.Conn.Ensure(addAll, func() (bool, error) { // refused by a node that is in a cluster
+			err := n.Refresh()
+			return len(n.Peers) == 1 && n.Slots.Len() == slots.Count, err
 		})
-		n.claimed = err == nil
+		n.Claimed = err == nil
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	// A node of Redis that had no slots takes writes after cluster-node-timeout, or five seconds.
-	err = s.await(joinLimit, func() error {
-		return v.each(v.nodes, func(n *node) error {
-			replies, err := n.conn.Send(client.Timeout, client.EncodeCommands([]string{"SET", client.ProbeKey, ""}), 1) // do would report the wait
+	err = s.Await(JoinLimit, func() error {
+		return v.Each(v.Nodes, func(n *Node) error {
+			replies, err := n.Conn.Send(client.Timeout, client.EncodeCommands([]string{"SET", client.ProbeKey, ""}), 1) // do would report the wait
 			if err == nil && replies[0].IsError() {
-				err = n.conn.Refused(replies[0].Str)
+				err = n.Conn.Refused(replies[0].Str)
 			}
 			return err
 		})
@@ -66,8 +66,8 @@ func (v *view) checkClientPorts(s *access) error {
 		return err
 	}
 	gaps, err := v.clientGaps()
-	return errors.Join(err, describe(gaps, len(v.nodes), func(*node) string {
-		if s.who.TLS != nil {
+	return errors.Join(err, describe(gaps, len(v.Nodes), func(*Node) string {
+		if s.Who.TLS != nil {
 			return "client port: check the firewall, the bind and tls-cluster directives, and that the nodes trust each other's certificates"
 		}
 		return "client port: check the firewall and the node's bind directive"
@@ -76,10 +76,10 @@ func (v *view) checkClientPorts(s *access) error {
 
 // clientGaps lets the nodes connect to each other in rounds in which each has one partner: a node that runs MIGRATE answers nobody, so two
 // that wait for each other, or a circle of them, would look unreachable.
-func (v *view) clientGaps() (gaps []gap, err error) {
+func (v *View) clientGaps() (gaps []gap, err error) {
 	var mu sync.Mutex
-	n := len(v.nodes)
-	try := func(from, to *node) {
+	n := len(v.Nodes)
+	try := func(from, to *Node) {
 		reached, bad := from.reaches(to)
 		mu.Lock()
 		defer mu.Unlock()
@@ -91,14 +91,14 @@ func (v *view) clientGaps() (gaps []gap, err error) {
 	began := time.Now()
 	for round := range n {
 		var pairs sync.WaitGroup
-		for i, a := range v.nodes {
+		for i, a := range v.Nodes {
 			if j := (round - i + n) % n; i < j {
-				b := v.nodes[j]
+				b := v.Nodes[j]
 				pairs.Go(func() { try(a, b); try(b, a) })
 			}
 		}
 		pairs.Wait()
-		if err != nil || len(gaps) > 0 && time.Since(began) > joinLimit {
+		if err != nil || len(gaps) > 0 && time.Since(began) > JoinLimit {
 			break // enough to work on
 		}
 	}
@@ -107,8 +107,8 @@ func (v *view) clientGaps() (gaps []gap, err error) {
 
 // reaches says whether one node can connect to the client port of another. A node without MIGRATE cannot be asked, and needs the port for
 // replication only.
-func (n *node) reaches(to *node) (bool, error) {
-	host, port := to.migrateAddress(n)
-	replies, err := n.conn.Exchange(client.Timeout, [][]string{{"MIGRATE", host, port, client.ProbeKey, "0", "1000", "COPY"}})
+func (n *Node) reaches(to *Node) (bool, error) {
+	host, port := to.MigrateAddress(n)
+	replies, err := n.Conn.Exchange(client.Timeout, [][]string{{"MIGRATE", host, port, client.ProbeKey, "0", "1000", "COPY"}})
 	return err == nil && !strings.HasPrefix(replies[0].Str, "IOERR"), err
 }

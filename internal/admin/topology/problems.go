@@ -1,42 +1,42 @@
-package cli
+package topology
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/health"
 	"clusternode/slots"
 )
 
-// problem is something that is wrong with a cluster, and what helps.
-type problem struct {
+// Problem is something that is wrong with a cluster, and what helps.
+type Problem struct {
 	Kind health.Kind `json:"kind"`
 	Text string      `json:"text"`
 }
 
 // Kinds of problems that are found by comparing nodes.
 const (
-	kindUnreachable  = health.Unreachable
+	KindUnreachable  = health.Unreachable
 	kindDisagreement = health.Disagreement
 	kindOpen         = health.OpenSlots
-	kindUncovered    = health.Uncovered
+	KindUncovered    = health.Uncovered
 	kindOwners       = health.SeveralOwners
 	kindStrays       = health.StrayKeys
-	kindFunctions    = health.FunctionsDiffer
-	kindUsers        = health.UsersDiffer
-	kindDatabases    = health.DatabasesDiffer
+	KindFunctions    = health.FunctionsDiffer
+	KindUsers        = health.UsersDiffer
+	KindDatabases    = health.DatabasesDiffer
 	kindDurability   = health.Durability
-	kindOpenBus      = health.OpenBus
-	kindZones        = health.Zones
+	KindOpenBus      = health.OpenBus
+	KindZones        = health.Zones
 )
 
 // claims are the slots with the nodes that call them theirs.
-func (v *view) claims() (of [slots.Count][]*node) {
-	for _, n := range v.primaries() {
+func (v *View) claims() (of [slots.Count][]*Node) {
+	for _, n := range v.Primaries() {
 		for s := range n.Slots.All() {
 			of[s] = append(of[s], n)
 		}
@@ -44,17 +44,17 @@ func (v *view) claims() (of [slots.Count][]*node) {
 	return of
 }
 
-// problems looks at what the nodes have said.
-func (v *view) problems() []problem {
-	var out []problem
+// Problems looks at what the nodes have said.
+func (v *View) Problems() []Problem {
+	var out []Problem
 	add := func(kind health.Kind, format string, args ...any) {
-		out = append(out, problem{kind, fmt.Sprintf(format, args...)})
+		out = append(out, Problem{kind, fmt.Sprintf(format, args...)})
 	}
-	for _, n := range v.nodes {
+	for _, n := range v.Nodes {
 		if p, refuses := v.refusal(n); refuses {
 			out = append(out, p)
-		} else if n.err != nil && !v.replaced(n) {
-			add(kindUnreachable, "%v\n%s", n.err, v.recoveryAdvice(n))
+		} else if n.Err != nil && !v.replaced(n) {
+			add(KindUnreachable, "%v\n%s", n.Err, v.RecoveryAdvice(n))
 		}
 	}
 	v.openSlots(add)
@@ -69,18 +69,18 @@ func (v *view) problems() []problem {
 	}
 	if !uncovered.Empty() {
 		unassigned, advice := uncovered, "Recover the unreachable primaries as described above."
-		for _, n := range v.lostPrimaries() {
+		for _, n := range v.LostPrimaries() {
 			unassigned.Subtract(&n.Slots)
 		}
-		if len(v.nodes) == 1 && v.nodes[0].empty() == nil {
+		if len(v.Nodes) == 1 && v.Nodes[0].Empty() == nil {
 			advice = v.createAdvice()
 		} else if !unassigned.Empty() {
 			advice = v.fixAdvice()
 		}
-		add(kindUncovered, "%s not covered by a reachable primary: %s. %s", count(uncovered.Len(), "slot"), &uncovered, advice)
+		add(KindUncovered, "%s not covered by a reachable primary: %s. %s", errtext.Count(uncovered.Len(), "slot"), &uncovered, advice)
 	}
 	if !several.Empty() {
-		add(kindOwners, "%s claimed by multiple primaries: %s. %s", count(several.Len(), "slot"), &several, v.fixAdvice())
+		add(kindOwners, "%s claimed by multiple primaries: %s. %s", errtext.Count(several.Len(), "slot"), &several, v.fixAdvice())
 	}
 	if views := v.opinions(); len(views) > 1 {
 		add(kindDisagreement, "the nodes disagree about the cluster configuration. These groups differ: %s. "+
@@ -89,36 +89,8 @@ func (v *view) problems() []problem {
 	return out
 }
 
-// lookServed is look for verbs that need the owner of every slot.
-func (s *session) lookServed() (*view, error) {
-	v, err := s.look(s.target())
-	if err != nil {
-		return nil, err
-	}
-	if err := s.served(v); err != nil {
-		v.close()
-		return nil, err
-	}
-	return v, nil
-}
-
-// served prints all problems. An error is what is wrong with slots: a node that is down matters only if nobody has taken its place.
-func (s *session) served(v *view) error {
-	bad := 0
-	for _, p := range v.problems() {
-		s.out.problem(p.Text)
-		if ofSlots(p.Kind) {
-			bad++
-		}
-	}
-	if bad > 0 {
-		return errors.New("the cluster is not healthy: resolve the problems that the check subcommand reports, then try again")
-	}
-	return nil
-}
-
-func (v *view) openSlots(add func(kind health.Kind, format string, args ...any)) {
-	for _, n := range v.primaries() { // replicas repeat the open slots of their primaries
+func (v *View) openSlots(add func(kind health.Kind, format string, args ...any)) {
+	for _, n := range v.Primaries() { // replicas repeat the open slots of their primaries
 		for i, open := range []map[slots.Slot]string{n.Migrating, n.Importing} {
 			by := map[string]*slots.Set{}
 			for s, id := range open {
@@ -128,7 +100,7 @@ func (v *view) openSlots(add func(kind health.Kind, format string, args ...any))
 				by[id].Add(s)
 			}
 			for _, id := range slices.Sorted(maps.Keys(by)) {
-				from, to := n.addr, v.nameOf(id)
+				from, to := n.Addr, v.NameOf(id)
 				if i == 1 {
 					from, to = to, from
 				}
@@ -142,20 +114,20 @@ func (v *view) openSlots(add func(kind health.Kind, format string, args ...any))
 	}
 }
 
-func (v *view) nameOf(id string) string {
-	for _, n := range v.nodes {
+func (v *View) NameOf(id string) string {
+	for _, n := range v.Nodes {
 		if n.ID == id {
-			return n.addr
+			return n.Addr
 		}
 	}
 	return id
 }
 
 // opinions groups the nodes by what they hold for the cluster's state; one group means agreement.
-func (v *view) opinions() []string {
+func (v *View) opinions() []string {
 	groups := map[string][]string{}
-	for _, n := range v.alive() {
-		groups[n.opinion()] = append(groups[n.opinion()], n.addr)
+	for _, n := range v.Alive() {
+		groups[n.opinion()] = append(groups[n.opinion()], n.Addr)
 	}
 	var out []string
 	for _, addrs := range groups {
@@ -166,16 +138,23 @@ func (v *view) opinions() []string {
 }
 
 // opinion is who owns what and who follows whom as the node sees it, in a form that can be compared.
-func (n *node) opinion() string {
-	if n.fingerprint != "" {
-		return n.fingerprint
+func (n *Node) opinion() string {
+	if n.Fingerprint != "" {
+		return n.Fingerprint
 	}
 	var rows []string
-	for _, l := range n.peers {
-		if !l.has("handshake") {
+	for _, l := range n.Peers {
+		if !l.Has("handshake") {
 			rows = append(rows, l.ID+" "+l.Primary+" "+l.Slots.String())
 		}
 	}
 	slices.Sort(rows)
 	return strings.Join(rows, "\n")
+}
+
+// SettingProblems asks the nodes for their function libraries, databases, users and bus authentication.
+func (s *Access) SettingProblems(v *View) (problems, warnings []Problem) {
+	problems = append(s.libraryProblems(v), v.databaseProblems()...)
+	users := s.listUsers(v)
+	return append(problems, v.userProblems(users)...), s.busWarnings(v, users)
 }

@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"fmt"
@@ -12,16 +12,16 @@ import (
 
 // Function libraries are replicated only within a shard, so each primary needs its own copy.
 
-// librarySet maps the names of function libraries to their code.
-type librarySet map[string]string
+// LibrarySet maps the names of function libraries to their code.
+type LibrarySet map[string]string
 
-// libraries returns the node's function libraries. A server without FUNCTION has none.
-func (n *node) libraries() (librarySet, error) {
-	list, err := n.conn.Do("FUNCTION", "LIST", "WITHCODE")
+// Libraries returns the node's function libraries. A server without FUNCTION has none.
+func (n *Node) Libraries() (LibrarySet, error) {
+	list, err := n.Conn.Do("FUNCTION", "LIST", "WITHCODE")
 	if err != nil && !strings.HasPrefix(client.ErrorReply(err), "ERR unknown command") {
 		return nil, err
 	}
-	set := librarySet{}
+	set := LibrarySet{}
 	for _, library := range list.Elems {
 		fields := map[string]string{}
 		for i := 1; i < len(library.Elems); i += 2 {
@@ -32,12 +32,12 @@ func (n *node) libraries() (librarySet, error) {
 	return set, nil
 }
 
-// libraries returns the function libraries of each primary that lists them, and the errors of the others.
-func (v *view) libraries() (map[*node]librarySet, error) {
+// Libraries returns the function libraries of each primary that lists them, and the errors of the others.
+func (v *View) Libraries() (map[*Node]LibrarySet, error) {
 	var mu sync.Mutex
-	sets := map[*node]librarySet{}
-	err := v.each(v.primaries(), func(n *node) error {
-		set, err := n.libraries()
+	sets := map[*Node]LibrarySet{}
+	err := v.Each(v.Primaries(), func(n *Node) error {
+		set, err := n.Libraries()
 		if err == nil {
 			mu.Lock()
 			defer mu.Unlock()
@@ -49,26 +49,26 @@ func (v *view) libraries() (map[*node]librarySet, error) {
 }
 
 // libraryProblems reports each library that is not the same on all primaries.
-func (s *access) libraryProblems(v *view) []problem {
-	sets, err := v.libraries()
+func (s *Access) libraryProblems(v *View) []Problem {
+	sets, err := v.Libraries()
 	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
 		s.notef("The function libraries of some primaries were not compared: this user may not run FUNCTION LIST.")
 	} else if err != nil {
 		s.notef("The function libraries of some primaries were not compared: %v", err)
 	}
-	all := librarySet{}
+	all := LibrarySet{}
 	for _, set := range sets {
 		maps.Copy(all, set)
 	}
-	listed := v.filter(func(n *node) bool { return sets[n] != nil })
-	var found []problem
+	listed := v.Filter(func(n *Node) bool { return sets[n] != nil })
+	var found []Problem
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		groups := describeVersions(listed, func(n *node) (string, bool) {
+		groups := DescribeVersions(listed, func(n *Node) (string, bool) {
 			code, ok := sets[n][name]
 			return code, ok
 		})
 		if len(groups) > 1 {
-			found = append(found, problem{kindFunctions, fmt.Sprintf(
+			found = append(found, Problem{KindFunctions, fmt.Sprintf(
 				"function library %q differs between primaries: %s; run FUNCTION LOAD REPLACE or FUNCTION DELETE on every primary",
 				name, strings.Join(groups, ", "))})
 		}
@@ -76,20 +76,20 @@ func (s *access) libraryProblems(v *view) []problem {
 	return found
 }
 
-// describeVersions groups nodes by their version of a library or user and describes each group.
-func describeVersions(nodes []*node, versionOn func(*node) (version string, exists bool)) (groups []string) {
+// DescribeVersions groups nodes by their version of a library or user and describes each group.
+func DescribeVersions(nodes []*Node, versionOn func(*Node) (version string, exists bool)) (groups []string) {
 	var versions, missing []string
 	holders := map[string][]string{}
 	for _, n := range nodes {
 		code, ok := versionOn(n)
 		if !ok {
-			missing = append(missing, n.addr)
+			missing = append(missing, n.Addr)
 			continue
 		}
 		if holders[code] == nil {
 			versions = append(versions, code)
 		}
-		holders[code] = append(holders[code], n.addr)
+		holders[code] = append(holders[code], n.Addr)
 	}
 	for i, code := range versions {
 		label := "another version on "
@@ -104,14 +104,14 @@ func describeVersions(nodes []*node, versionOn func(*node) (version string, exis
 	return groups
 }
 
-// copyFunctions gives a new primary the libraries of the primary that has the most.
-func (s *access) copyFunctions(v *view, to *node) error {
-	sets, err := v.libraries()
+// CopyFunctions gives a new primary the libraries of the primary that has the most.
+func (s *Access) CopyFunctions(v *View, to *Node) error {
+	sets, err := v.Libraries()
 	if err != nil {
 		s.notef("Function libraries cannot be copied from some primaries: %v", err)
 	}
-	var from *node
-	for _, n := range v.primaries() {
+	var from *Node
+	for _, n := range v.Primaries() {
 		if len(sets[n]) > len(sets[from]) {
 			from = n
 		}
@@ -121,8 +121,8 @@ func (s *access) copyFunctions(v *view, to *node) error {
 	}
 	// Unlike a FUNCTION DUMP payload, source code does not depend on the RDB version.
 	for _, name := range slices.Sorted(maps.Keys(sets[from])) {
-		if _, err := to.conn.Do("FUNCTION", "LOAD", "REPLACE", sets[from][name]); err != nil {
-			return fmt.Errorf("the node was not added, because function library %q of %s could not be copied: %w", name, from.addr, err)
+		if _, err := to.Conn.Do("FUNCTION", "LOAD", "REPLACE", sets[from][name]); err != nil {
+			return fmt.Errorf("the node was not added, because function library %q of %s could not be copied: %w", name, from.Addr, err)
 		}
 	}
 	return nil

@@ -1,4 +1,4 @@
-package cli
+package topology
 
 import (
 	"strconv"
@@ -22,19 +22,19 @@ func TestZoneWarnings(t *testing.T) {
 		"a b c a c b": "node0 and all of its replicas are in availability zone a.",
 		"a a b b c c": "2 of 3 primaries are in availability zone a.",
 	} {
-		v := &view{zones: map[*node]string{}}
+		v := &View{Zones: map[*Node]string{}}
 		for i, zone := range strings.Fields(zones) {
-			n := &node{addr: "node" + strconv.Itoa(i), conn: &client.Conn{}}
+			n := &Node{Addr: "node" + strconv.Itoa(i), Conn: &client.Conn{}}
 			if n.ID = strconv.Itoa(i); i < 3 {
 				n.Slots.Add(slots.Slot(i))
 			} else {
 				n.Primary = strconv.Itoa(i - 3)
 			}
-			if v.nodes = append(v.nodes, n); zone != "-" {
-				v.zones[n] = zone
+			if v.Nodes = append(v.Nodes, n); zone != "-" {
+				v.Zones[n] = zone
 			}
 		}
-		got := v.zoneWarnings()
+		got := v.ZoneWarnings()
 		if want == "" {
 			require.Empty(t, got, zones)
 			continue

@@ -1,0 +1,62 @@
+package topology
+
+import (
+	"net"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/health"
+)
+
+func TestAdviceForUnreachableNodes(t *testing.T) {
+	for name, c := range map[string]struct {
+		down   string
+		err    error
+		linked bool
+		want   []string
+	}{
+		"primary with replicas":      {down: "a", want: []string{"failover s:1 --force"}},
+		"best replica is down too":   {down: "as", want: []string{"failover r:1 --force"}},
+		"no majority":                {down: "ab", want: []string{"failover s:1 --takeover"}},
+		"primary without replicas":   {down: "b", want: []string{"fix a:1 --fix-with-unreachable-primaries"}},
+		"replica":                    {down: "r", want: []string{"del-node a:1 r"}},
+		"running, with an error":     {down: "a", err: &client.ReplyError{Addr: "a:1", Text: "LOADING"}},
+		"unreachable only from here": {down: "a", linked: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodes := []*Node{member(t, "a", "0-99"), member(t, "b", "100-199"), member(t, "c", "200-16383"), member(t, "r", ""), member(t, "s", "")}
+			for i, r := range nodes[3:] {
+				r.Flags, r.Primary, r.Offset = []string{"slave"}, "a", int64(i)
+			}
+			for _, n := range nodes {
+				if strings.Contains(c.down, n.ID) {
+					n.Conn, n.Err, n.Linked = nil, net.ErrClosed, c.linked
+					if c.err != nil {
+						n.Err = c.err
+					}
+				}
+			}
+			var got []string
+			for _, p := range agree(nodes...).Problems() {
+				got = append(got, recommended(p.Text)...)
+			}
+			require.Equal(t, c.want, got)
+		})
+	}
+}
+
+func TestEntryOfAReplacedNode(t *testing.T) {
+	primary, replica, stale := member(t, "a", "0-16383"), member(t, "b", ""), member(t, "c", "")
+	replica.Flags, replica.Primary = []string{"slave"}, primary.ID
+	v := agree(primary, replica, stale)
+	stale.Conn, stale.Err, stale.Flags = nil, os.ErrNotExist, []string{"master", "fail", "noaddr"}
+	require.Empty(t, v.Problems())
+	require.Equal(t, []health.Kind{health.ReplacedNode}, kindsOf(v.replicaWarnings()))
+
+	replica.Conn, replica.Err = nil, os.ErrNotExist
+	require.Len(t, v.Problems(), 2, "nothing has replaced it")
+}

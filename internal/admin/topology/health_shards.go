@@ -1,0 +1,96 @@
+package topology
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"clusternode/internal/health"
+)
+
+// voters are the primaries with slots, whether they answer or not.
+func (v *View) voters() []*Node {
+	return v.Filter(func(n *Node) bool { return !n.Replica() && !n.Slots.Empty() })
+}
+
+func (v *View) liveReplicasOf(p *Node) []*Node {
+	return v.Filter(func(n *Node) bool { return n.Primary == p.ID && n.Conn != nil })
+}
+
+// replaced reports whether n is only an entry that is left over: another node has its address, and no shard misses it.
+func (v *View) replaced(n *Node) bool {
+	return n.Conn == nil && n.Has("noaddr") && n.Slots.Empty() &&
+		!slices.ContainsFunc(v.voters(), func(p *Node) bool { return len(v.liveReplicasOf(p)) == 0 })
+}
+
+// replicaWarnings reports the shards that have no replica, and the entries of replaced nodes.
+func (v *View) replicaWarnings() (out []Problem) {
+	// A synchronous shard says so itself, and a replica that is down is a problem already.
+	alone := slices.DeleteFunc(v.voters(), func(p *Node) bool { return p.Conn == nil || p.Synchronous || len(v.ReplicasOf(p.ID)) > 0 })
+	if len(alone) > 0 {
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add one, start an empty node and run:%s",
+			names(alone), CommandLine(v.Flags, "add-node", "NEW_HOST:PORT", alone[0].Addr, "--replica"))})
+	}
+	for _, n := range v.Filter(v.replaced) {
+		out = append(out, Problem{health.ReplacedNode, fmt.Sprintf("node %s serves no slots, and another node has taken its address. "+
+			"Unless it will return at a new address, remove its entry:%s", n.ID, v.Command("del-node", ShortID(n.ID)))})
+	}
+	return out
+}
+
+// busProblems reports the nodes that answer clients, but that other nodes cannot reach.
+func (v *View) busProblems() []Problem {
+	doubted := map[string]bool{}
+	for _, n := range v.Alive() {
+		for _, l := range n.Peers {
+			doubted[l.ID] = doubted[l.ID] || !l.Linked || l.Has("fail") || l.Has("fail?")
+		}
+	}
+	cut := v.Filter(func(n *Node) bool { return n.Conn != nil && doubted[n.ID] })
+	if len(cut) == 0 {
+		return nil
+	}
+	return []Problem{{health.BusLinkDown, fmt.Sprintf("some nodes get no reply on the cluster bus from %s. That can cause a failover, or prevent one. "+
+		"Check the firewall, the announced addresses, cluster-secret and tls-cluster. To see which nodes are connected, run:%s",
+		names(cut), v.nodeCommand(cut[0], "CLUSTER", "NODES"))}}
+}
+
+// settingWarnings reports the directives that differ within the cluster or within a shard. reports are those of v.nodes.
+func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
+	settings := map[*Node]map[string]string{}
+	for i, n := range v.Nodes {
+		settings[n] = reports[i].settings
+	}
+	compare := func(name string, model *Node, nodes []*Node, effect string) {
+		want, known := settings[model][name]
+		others := slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool {
+			value, has := settings[n][name]
+			return !known || !has || value == want
+		})
+		if len(others) == 0 {
+			return
+		}
+		text := fmt.Sprintf("%s is %q on %s, but not on %s. %s To make it equal, change the configuration file and run:", name, want, model.Addr, names(others), effect)
+		for _, n := range others[:min(len(others), commandsShown)] {
+			text += v.nodeCommand(n, "CONFIG", "SET", name, want)
+		}
+		out = append(out, Problem{health.SettingsDiffer, text})
+	}
+	for _, name := range health.ClusterSettings {
+		votes := map[string]int{}
+		for _, n := range v.Nodes {
+			if value, has := settings[n][name]; has {
+				votes[value]++
+			}
+		}
+		usual := slices.MaxFunc(v.Nodes, func(a, b *Node) int { return cmp.Compare(votes[settings[a][name]], votes[settings[b][name]]) })
+		compare(name, usual, v.Nodes, "These nodes react differently to a failure.")
+	}
+	for _, p := range v.voters() {
+		replicas := v.ReplicasOf(p.ID)
+		for _, name := range health.ShardSettings {
+			compare(name, p, replicas, "A failover would change it.")
+		}
+	}
+	return out
+}

@@ -1,0 +1,87 @@
+package topology
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/errtext"
+	"clusternode/slots"
+)
+
+// LookSide returns the view of a cluster in which every slot has an owner that answers. A standalone
+// server is returned as a single primary that owns all slots.
+func (s *Access) LookSide(addr string, who client.Credentials) (v *View, standalone bool, err error) {
+	if addr, err = ParseTarget(addr); err != nil {
+		return nil, false, err
+	}
+	c, err := client.Dial(s.Ctx, addr, who)
+	if err != nil {
+		return nil, false, err
+	}
+	info, err := c.Text("INFO")
+	if err == nil && client.InfoField(info, "cluster_enabled") != "1" {
+		if v, err = standaloneView(c, info); err == nil {
+			c.Endure()
+			return v, true, nil
+		}
+	}
+	c.Close()
+	if err != nil {
+		return nil, false, err
+	}
+	side := *s
+	side.Who = who
+	if v, err = side.Look(addr); err != nil {
+		return nil, false, err
+	}
+	if err := v.requireOwners(addr); err != nil {
+		v.Close()
+		return nil, false, err
+	}
+	return v, false, nil
+}
+
+func standaloneView(c *client.Conn, info string) (*View, error) {
+	switch client.InfoField(info, "role") {
+	case "master":
+	case "slave":
+		primary := net.JoinHostPort(client.InfoField(info, "master_host"), client.InfoField(info, "master_port"))
+		return nil, fmt.Errorf("%s is a replica: specify its primary, %s", c.Addr, primary)
+	default:
+		return nil, fmt.Errorf("%s is not a data node: specify a primary", c.Addr)
+	}
+	size, err := c.Do("DBSIZE")
+	if err != nil {
+		return nil, err
+	}
+	n := &Node{Addr: c.Addr, Conn: c, Line: Line{Flags: []string{"myself", "master"}, Linked: true, Slots: *slots.Full()}}
+	n.Keys, _ = strconv.Atoi(size.Str) // an integer reply
+	for _, keys := range client.ParseKeyspace(info) {
+		n.Keys += keys
+	}
+	return &View{Nodes: []*Node{n}}, nil
+}
+
+// requireOwners fails unless every slot is claimed by exactly one primary that answers.
+func (v *View) requireOwners(addr string) error {
+	var owned slots.Set
+	for _, n := range v.Primaries() {
+		for slot := range n.Slots.All() {
+			if owned.Has(slot) {
+				return fmt.Errorf("slot %d of the cluster of %s has two owners: run clusternode cluster check on it", slot, addr)
+			}
+			owned.Add(slot)
+		}
+	}
+	if owned.Len() == slots.Count {
+		return nil
+	}
+	for _, n := range v.Nodes {
+		if n.Conn == nil && !n.Slots.Empty() {
+			return n.Err
+		}
+	}
+	return fmt.Errorf("%s of the cluster of %s have no owner: run clusternode cluster check on it", errtext.Count(slots.Count-owned.Len(), "slot"), addr)
+}

@@ -1,0 +1,265 @@
+package topology
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"clusternode/internal/admin/client"
+	"clusternode/slots"
+)
+
+// Node is a member of the cluster: what it says of itself, or what others say if it does not answer.
+type Node struct {
+	Line
+	Addr        string
+	Conn        *client.Conn // nil if it does not answer
+	Err         error        // why it does not
+	Peers       []Line
+	Keys        int   // in all databases
+	Synchronous bool  // its shard has cluster-durability sync
+	LastDB      int   // the highest database that has keys
+	dataless    bool  // it refuses commands that read data
+	Claimed     bool  // create has given it slots
+	Offset      int64 // replication offset, read only if its primary is unreachable
+
+	// The monitor sets these from its last poll, in place of an open connection and of peers.
+	Info        *string
+	Fingerprint string
+
+	migrateField, otherPort string // cached by migrateAddress
+}
+
+// View is the whole cluster as all of its nodes see it.
+type View struct {
+	Nodes  []*Node
+	Flags  []string         // connection options for recommended commands
+	Zones  map[*Node]string // of the nodes that have one; set by readZones
+	Builds map[*Node]Build  // set by readZones
+}
+
+// Look asks one node who belongs to the cluster, and then every node.
+func (s *Access) Look(addr string) (*View, error) {
+	target, err := ParseTarget(addr)
+	if err != nil {
+		return nil, err
+	}
+	seed, err := Ask(s.Ctx, target, s.Who)
+	if err != nil {
+		return nil, err
+	}
+	v := &View{Nodes: []*Node{seed}, Flags: s.Flags}
+	for _, l := range seed.Peers {
+		if l.ID != seed.ID && !l.Has("handshake") {
+			v.Nodes = append(v.Nodes, &Node{Line: l, Addr: l.Address(seed)})
+		}
+	}
+	v.Each(v.Nodes[1:], func(n *Node) error {
+		if n.Has("noaddr") {
+			n.Err = fmt.Errorf("node %s has no known address", n.ID)
+			return nil
+		}
+		asked, err := Ask(s.Ctx, n.Addr, s.Who)
+		switch {
+		case err != nil:
+			n.Err = err
+		case asked.ID != n.ID:
+			asked.Conn.Close()
+			n.Err = WrongNode(n.Addr, asked.ID, n.ID)
+		default:
+			*n = *asked
+		}
+		return nil
+	})
+	v.Sort()
+	v.recheckLinks()
+	v.readOffsets()
+	return v, nil
+}
+
+func (v *View) Sort() {
+	slices.SortFunc(v.Nodes, func(a, b *Node) int {
+		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), strings.Compare(a.ID, b.ID))
+	})
+}
+
+func WrongNode(addr, has, want string) error {
+	return fmt.Errorf("%s has the node ID %s instead of %s: the node was reset or lost its nodes.conf, or another node took its address", addr, has, want)
+}
+
+// ReadInfo sets the fields that come from INFO keyspace and replication.
+func (n *Node) ReadInfo(info string) {
+	n.Keys, n.LastDB, n.Synchronous = int(client.InfoPart(client.InfoField(info, "db0"), "keys")), 0, client.InfoField(info, "cluster_durability") != ""
+	for db, keys := range client.ParseKeyspace(info) {
+		n.Keys, n.LastDB = n.Keys+keys, max(n.LastDB, db)
+	}
+}
+
+// infoSection is a section of INFO, or "" if the node does not answer or the user lacks the permission.
+func (n *Node) infoSection(name string) string {
+	switch {
+	case n.Conn == nil:
+		return ""
+	case n.Info != nil:
+		return *n.Info
+	}
+	if info, err := n.Conn.Text("INFO", name); err == nil {
+		return info
+	}
+	return ""
+}
+
+// Address is where the node is; one that does not know its own address is where the other one was reached.
+func (l *Line) Address(seed *Node) string {
+	host := l.Host
+	if host == "" && !l.Has("noaddr") {
+		host, _, _ = net.SplitHostPort(seed.Addr)
+	}
+	return net.JoinHostPort(host, strconv.Itoa(l.Port))
+}
+
+// Ask connects to a node and reads what it says.
+func Ask(ctx context.Context, addr string, who client.Credentials) (*Node, error) {
+	c, err := client.Dial(ctx, addr, who)
+	if err != nil {
+		return nil, err
+	}
+	n := &Node{Addr: addr, Conn: c}
+	if err := n.Refresh(); err != nil {
+		c.Close()
+		return nil, err
+	}
+	c.Endure()
+	return n, nil
+}
+
+// Refresh reads again what the node says of itself and of others.
+func (n *Node) Refresh() error {
+	info, err := n.Conn.Text("INFO", "keyspace", "replication")
+	if client.ErrorReply(err) != "" { // before Redis 7, INFO takes one section
+		info, err = n.Conn.Text("INFO", "keyspace")
+	}
+	if err != nil && client.ErrorReply(err) == "" { // without INFO, only database 0 is counted
+		return err
+	}
+	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
+	if n.ReadInfo(info); n.Synchronous || n.dataless { // a shard that waits refuses DBSIZE, or holds its reply
+		commands = commands[:1]
+	}
+	replies, err := n.Conn.All(commands...)
+	if err != nil {
+		return err
+	}
+	if n.Peers, err = ParseNodes(replies[0].Str); err != nil {
+		return fmt.Errorf("%s: %w", n.Addr, err)
+	}
+	if len(replies) > 1 {
+		n.Keys += int(client.IntegerOf(replies[1]) - client.InfoPart(client.InfoField(info, "db0"), "keys"))
+	}
+	at := slices.IndexFunc(n.Peers, func(l Line) bool { return l.Has("myself") })
+	if at < 0 {
+		return fmt.Errorf("%s: the CLUSTER NODES reply has no entry with the myself flag", n.Addr)
+	}
+	n.Line = n.Peers[at]
+	return nil
+}
+
+func (v *View) Close() {
+	for _, n := range v.Nodes {
+		if n.Conn != nil {
+			n.Conn.Close()
+		}
+	}
+}
+
+// Each runs f for all nodes at once and returns all errors in their order.
+func (v *View) Each(nodes []*Node, f func(*Node) error) error {
+	errs := make([]error, len(nodes))
+	var all sync.WaitGroup
+	var panicked atomic.Value // passed on to the caller, which may be a monitor inside a server
+	for i, n := range nodes {
+		all.Go(func() {
+			defer func() {
+				if p := recover(); p != nil {
+					panicked.Store(fmt.Sprintf("%v\n%s", p, debug.Stack()))
+				}
+			}()
+			errs[i] = f(n)
+		})
+	}
+	if all.Wait(); panicked.Load() != nil {
+		panic(panicked.Load())
+	}
+	return errors.Join(errs...)
+}
+
+// Alive are the nodes that answer.
+func (v *View) Alive() []*Node { return v.Filter(func(n *Node) bool { return n.Conn != nil }) }
+
+// Primaries are those that answer.
+func (v *View) Primaries() []*Node {
+	return v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Replica() })
+}
+
+func (v *View) Filter(keep func(*Node) bool) []*Node {
+	var out []*Node
+	for _, n := range v.Nodes {
+		if keep(n) {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+func (v *View) ReplicasOf(id string) []*Node {
+	return v.Filter(func(n *Node) bool { return n.Primary == id })
+}
+
+// Find takes an address, an id or the beginning of one.
+func (v *View) Find(name string) (*Node, error) {
+	var found []*Node
+	if addr, err := ParseTarget(name); err == nil {
+		found = v.Filter(func(n *Node) bool { return n.Addr == addr })
+	}
+	if len(found) == 0 {
+		found = v.Filter(func(n *Node) bool { return name != "" && strings.HasPrefix(n.ID, strings.ToLower(name)) })
+	}
+	switch len(found) {
+	case 0:
+		return nil, fmt.Errorf("no node of the cluster matches %q. Specify a node ID, an ID prefix or HOST:PORT. To list the nodes, run:%s", name, v.Command("check"))
+	case 1:
+		return found[0], nil
+	}
+	return nil, fmt.Errorf("%q matches %d nodes: specify HOST:PORT or the full node ID, which check --json prints", name, len(found))
+}
+
+// Find also takes other addresses than the nodes give each other, as host names are: who answers there says its id.
+func (s *Access) Find(v *View, name string) (*Node, error) {
+	n, err := v.Find(name)
+	if addr, bad := ParseTarget(name); err != nil && bad == nil {
+		if asked, bad := Ask(s.Ctx, addr, s.Who); bad == nil {
+			asked.Conn.Close()
+			if n, bad := v.Find(asked.ID); bad == nil {
+				return n, nil
+			}
+		}
+	}
+	return n, err
+}
+
+// SlotWords prints slots as arguments of a command.
+func SlotWords(set *slots.Set) []string {
+	var out []string
+	for s := range set.All() {
+		out = append(out, strconv.Itoa(int(s)))
+	}
+	return out
+}
