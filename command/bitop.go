@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"clusternode/internal/bitvec"
+	"clusternode/internal/encoding/bitvec"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
-	"clusternode/internal/bitvec"
+	"clusternode/internal/encoding/bitvec"
 )
 
 // countBits counts the ones among the bits first to limit-1 of p. There is at

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/bitvec"
+	"clusternode/internal/encoding/bitvec"
 )
 
 func bitAt(p []byte, i int64) byte { return p[i/8] >> (7 - i%8) & 1 }
