@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 )
 
 // payload is a line of rdb/testdata: a payload, and the digest of the value

@@ -17,7 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/testing/testserver"
 	"clusternode/rdb"
 )

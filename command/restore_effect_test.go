@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/rdb"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 )
 
 // ErrTooLong is returned for a value whose payload would have more bytes than it

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/lzf"
 	"clusternode/object"
 )

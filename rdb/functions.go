@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 )
 
 // The payload of FUNCTION DUMP has the function records of an RDB file, followed by the

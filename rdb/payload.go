@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/object"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/object"
 )
 

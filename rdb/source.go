@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 )
 
 // A file is read into two windows in turn. When a window has no room for what is

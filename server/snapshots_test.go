@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/crc64"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/rdb"
