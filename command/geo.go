@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/internal/geo"
+	"clusternode/internal/encoding/geo"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"

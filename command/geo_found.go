@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"clusternode/internal/geo"
+	"clusternode/internal/encoding/geo"
 	"clusternode/object"
 )
 

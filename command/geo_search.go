@@ -3,7 +3,7 @@ package command
 import (
 	"math"
 
-	"clusternode/internal/geo"
+	"clusternode/internal/encoding/geo"
 	"clusternode/object"
 	"clusternode/resp"
 )
