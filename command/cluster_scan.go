@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"sync"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/resp"
 )
 

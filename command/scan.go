@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"

@@ -3,7 +3,7 @@ package command
 import (
 	"strconv"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"

@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 )
 
 // Get answers CONFIG GET: the directives whose name or alias matches a pattern,

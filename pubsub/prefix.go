@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 )
 
 // Redis compares a message's channel with every pattern. Most patterns begin with literal bytes ("news.*"), so they are

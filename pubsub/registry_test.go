@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 )
 
 // twin is the registry as one would write it without a thought for speed.

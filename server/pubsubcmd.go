@@ -2,7 +2,7 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )

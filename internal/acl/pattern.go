@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 )
 
 // access is a set of permissions on a key.

@@ -170,7 +170,7 @@ func TestEveryRuleCanFire(t *testing.T) {
 		{"server", "clusternode/internal/testing/chaos/sub"},
 		{"keyspace", "clusternode/server"},
 		{"keyspace", "clusternode/cluster"},
-		{"internal/glob", "clusternode/resp"},
+		{"internal/encoding/glob", "clusternode/resp"},
 	} {
 		require.NotEmpty(t, importBan(c[0], c[1]), "%s imports %s", c[0], c[1])
 	}

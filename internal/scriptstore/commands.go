@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 	"clusternode/resp"

@@ -3,7 +3,7 @@ package monitor
 import (
 	"strings"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/resp"
 )
 

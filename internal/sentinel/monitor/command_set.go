@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/glob"
+	"clusternode/internal/encoding/glob"
 	"clusternode/resp"
 )
 
