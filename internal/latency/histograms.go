@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"clusternode/command"
-	"clusternode/internal/hdr"
+	"clusternode/internal/encoding/hdr"
 )
 
 // Histograms are the histograms of a worker: how long calls of each command
