@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"clusternode/internal/hll"
+	"clusternode/internal/encoding/hll"
 	"clusternode/resp"
 )
 

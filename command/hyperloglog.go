@@ -3,7 +3,7 @@ package command
 import (
 	"math/rand/v2"
 
-	"clusternode/internal/hll"
+	"clusternode/internal/encoding/hll"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
