@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"clusternode/internal/idmp"
+	"clusternode/internal/encoding/idmp"
 	"clusternode/object"
 	"clusternode/resp"
 )

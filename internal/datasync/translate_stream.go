@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"clusternode/internal/idmp"
+	"clusternode/internal/encoding/idmp"
 )
 
 // A primary replicates XADD and XTRIM in forms that only its replicas accept: an exact trim with LIMIT, and an

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/idmp"
+	"clusternode/internal/encoding/idmp"
 	"clusternode/resp"
 	"clusternode/slots"
 )
