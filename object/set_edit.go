@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"clusternode/internal/intset"
+	"clusternode/internal/encoding/intset"
 	"clusternode/internal/listpack"
 )
 

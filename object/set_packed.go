@@ -1,7 +1,7 @@
 package object
 
 import (
-	"clusternode/internal/intset"
+	"clusternode/internal/encoding/intset"
 	"clusternode/internal/listpack"
 )
 

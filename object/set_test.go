@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/arena"
-	"clusternode/internal/intset"
+	"clusternode/internal/encoding/intset"
 	"clusternode/internal/listpack"
 )
 

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"strconv"
 
-	"clusternode/internal/intset"
+	"clusternode/internal/encoding/intset"
 	"clusternode/internal/listpack"
 	"clusternode/object"
 )
