@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"clusternode/internal/encoding/crc64"
-	"clusternode/internal/lzf"
+	"clusternode/internal/encoding/lzf"
 	"clusternode/object"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"clusternode/internal/lzf"
+	"clusternode/internal/encoding/lzf"
 )
 
 // Reader takes the parts of values from bytes that may be hostile. Nothing it

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync"
 
-	"clusternode/internal/lzf"
+	"clusternode/internal/encoding/lzf"
 	"clusternode/resp"
 )
 
