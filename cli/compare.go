@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
-	"clusternode/internal/safetext"
 )
 
 var compareVerb = verb{

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/resp"
 )
 

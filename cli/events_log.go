@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
-	"clusternode/internal/safetext"
 	"clusternode/internal/timeline"
 	"clusternode/resp"
 	"clusternode/slots"

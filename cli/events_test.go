@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
-	"clusternode/internal/safetext"
 	"clusternode/resp"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
-	"clusternode/internal/safetext"
 	"clusternode/resp"
 	"clusternode/slots"
 )

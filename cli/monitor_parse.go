@@ -11,8 +11,8 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
-	"clusternode/internal/safetext"
 	"clusternode/resp"
 	"clusternode/slots"
 )

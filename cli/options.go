@@ -8,7 +8,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // options are all that verbs take; each verb names those that it reads.

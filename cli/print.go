@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // printer writes for people: to standard output what happens and what is wrong with the cluster, to standard error questions and why a run has

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // progress tells how far long work is, with its rate and the time left. On a terminal one line is written over and over, elsewhere a line comes

@@ -14,7 +14,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/cmdhelp"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // Exit statuses.

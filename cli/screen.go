@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // screen is a terminal on which a text is shown that changes. It has the other page of the terminal, so that what was there before comes

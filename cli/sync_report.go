@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/datasync"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/slots"
 )
 

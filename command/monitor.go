@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"clusternode/config"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // monitorSpec is MONITOR; the list of monitors is the server's.

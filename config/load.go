@@ -10,7 +10,7 @@ import (
 	"sort"
 	"strings"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/textfile"
 	"clusternode/resp"
 )

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 var (

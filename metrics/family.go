@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // Family is a figure that exists once per something.

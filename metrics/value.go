@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // Value is what a figure is at one moment. It has a form for INFO and, unless

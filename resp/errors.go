@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // Error replies, without the leading '-'. Every text that more than one place

@@ -15,7 +15,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/internal/cmdhelp"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/textfile"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/cmdhelp"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/object"
 	"clusternode/rdb"
 )

@@ -9,7 +9,7 @@ import (
 
 	"clusternode/cli"
 	"clusternode/internal/daemon"
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // runCluster is the verb cluster; it returns the exit status. The first signal lets it bring what is under way to a good end, the second one

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"clusternode/internal/cmdhelp"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/netx"
-	"clusternode/internal/safetext"
 )
 
 // defaultPort is where a node serves that is told nothing.

@@ -20,8 +20,8 @@ import (
 	"clusternode/config"
 	"clusternode/internal/cmdhelp"
 	"clusternode/internal/cpus"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/redislog"
-	"clusternode/internal/safetext"
 	"clusternode/server"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/textfile"
 )
 

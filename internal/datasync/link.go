@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/resp"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // Options of a Logger.

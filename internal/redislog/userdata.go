@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 )
 
 // UserData marks an argument of a log line that hide-user-data-from-log removes.

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
-	"clusternode/internal/safetext"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"

@@ -12,8 +12,8 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/gossip/member"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
-	"clusternode/internal/safetext"
 	"clusternode/internal/snapshot"
 	"clusternode/resp"
 	"clusternode/slots"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
-	"clusternode/internal/safetext"
 	"clusternode/resp"
 )
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"clusternode/internal/safetext"
+	"clusternode/internal/encoding/safetext"
 	"clusternode/resp"
 )
 
