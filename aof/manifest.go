@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"clusternode/config"
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
 )
 

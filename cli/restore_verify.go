@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )

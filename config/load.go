@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"clusternode/cluster"
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 	"clusternode/internal/vfs"
 )
 

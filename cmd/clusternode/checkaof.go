@@ -16,7 +16,7 @@ import (
 	"clusternode/aof"
 	"clusternode/internal/cmdhelp"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 )
 
 func checkAOFCommand() *cobra.Command {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 )
 
 // maxFileErrors bounds the broken lines that one error lists.

@@ -13,7 +13,7 @@ import (
 	"os"
 	"slices"
 
-	"clusternode/internal/textfile"
+	"clusternode/internal/encoding/textfile"
 )
 
 // pemCertificate is one certificate of a PEM file.
