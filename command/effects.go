@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/internal/bufpool"
+	"clusternode/internal/sys/bufpool"
 )
 
 // Effects are what commands did, as commands that do the same to a copy of the

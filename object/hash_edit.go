@@ -3,8 +3,8 @@ package object
 import (
 	"math"
 
-	"clusternode/internal/bufpool"
 	"clusternode/internal/listpack"
+	"clusternode/internal/sys/bufpool"
 )
 
 // EmptyHash is the value that a hash begins with, made in buf: packed, unless it

@@ -3,7 +3,7 @@ package resp
 import (
 	"slices"
 
-	"clusternode/internal/bufpool"
+	"clusternode/internal/sys/bufpool"
 )
 
 // Unlimited is the length up to which a Writer's buffer grows without asking its Limiter.

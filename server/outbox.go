@@ -4,8 +4,8 @@ import (
 	"sync"
 
 	"clusternode/command"
-	"clusternode/internal/bufpool"
 	"clusternode/internal/outlimit"
+	"clusternode/internal/sys/bufpool"
 )
 
 // Messages that no command of the client asked for: pub/sub, invalidations,

@@ -1,6 +1,6 @@
 package server
 
-import "clusternode/internal/bufpool"
+import "clusternode/internal/sys/bufpool"
 
 const (
 	flushAt = 256 << 10 // replies of a batch are sent when they reach this

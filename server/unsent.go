@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/internal/bufpool"
+	"clusternode/internal/sys/bufpool"
 )
 
 // unsent are the replies of a connection that its transport has not taken yet,

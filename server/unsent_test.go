@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/bufpool"
+	"clusternode/internal/sys/bufpool"
 )
 
 // TestUnsent compares the chunks with one growing slice.

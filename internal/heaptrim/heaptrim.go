@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/internal/bufpool"
+	"clusternode/internal/sys/bufpool"
 )
 
 const (

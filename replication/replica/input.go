@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/bufpool"
 	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/replication"
 )
 
