@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/cpus"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/cpus"
 	"clusternode/server"
 )
 

@@ -1,6 +1,6 @@
 package config
 
-import "clusternode/internal/cpus"
+import "clusternode/internal/sys/cpus"
 
 // processTable: the process itself, its log, and what its clients may do to it.
 var processTable = []row{

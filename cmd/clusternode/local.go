@@ -19,9 +19,9 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/cmdhelp"
-	"clusternode/internal/cpus"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/cpus"
 	"clusternode/server"
 )
 

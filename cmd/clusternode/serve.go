@@ -14,9 +14,9 @@ import (
 	"syscall"
 
 	"clusternode/config"
-	"clusternode/internal/cpus"
 	"clusternode/internal/daemon"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/cpus"
 	"clusternode/server"
 )
 

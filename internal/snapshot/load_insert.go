@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/internal/cpus"
 	"clusternode/internal/osproc"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/cpus"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"

@@ -3,7 +3,7 @@ package snapshot
 import (
 	"time"
 
-	"clusternode/internal/cpus"
+	"clusternode/internal/sys/cpus"
 )
 
 // turn lets a snapshot leave room for clients. While they are served it rests for one
