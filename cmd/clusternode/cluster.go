@@ -8,8 +8,8 @@ import (
 	"syscall"
 
 	"clusternode/cli"
-	"clusternode/internal/daemon"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/sys/daemon"
 )
 
 // runCluster is the verb cluster; it returns the exit status. The first signal lets it bring what is under way to a good end, the second one

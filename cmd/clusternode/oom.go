@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"clusternode/config"
-	"clusternode/internal/daemon"
+	"clusternode/internal/sys/daemon"
 	"clusternode/server"
 )
 

@@ -14,9 +14,9 @@ import (
 	"syscall"
 
 	"clusternode/config"
-	"clusternode/internal/daemon"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/cpus"
+	"clusternode/internal/sys/daemon"
 	"clusternode/server"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"clusternode/config"
-	"clusternode/internal/daemon"
+	"clusternode/internal/sys/daemon"
 )
 
 // applyTitle puts set-proc-title into effect, now and when CONFIG SET changes

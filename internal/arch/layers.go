@@ -30,7 +30,7 @@ var pure = []string{"slots", "cluster", "migration", "object", "internal/sentine
 
 // impureRoots are the packages that do I/O, including everything below them. Pure packages must not import them.
 var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/x/sys", "golang.org/x/net",
-	"clusternode/internal/vfs", "clusternode/internal/redislog", "clusternode/internal/daemon"}
+	"clusternode/internal/vfs", "clusternode/internal/redislog", "clusternode/internal/sys/daemon"}
 
 // badNames say nothing of what a package is.
 var badNames = []string{"util", "utils", "common", "helper", "helpers", "misc", "base", "shared", "lib", "manager", "types"}
