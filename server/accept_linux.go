@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"clusternode/internal/errtext"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 
 	"golang.org/x/sys/unix"
 )

@@ -3,7 +3,7 @@ package server
 import (
 	"golang.org/x/sys/unix"
 
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 )
 
 // pin binds the loop's thread to the processors of server-cpulist. As in Redis

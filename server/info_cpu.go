@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
 

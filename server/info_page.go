@@ -6,7 +6,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/latency"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
 

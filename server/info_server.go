@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
 

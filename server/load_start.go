@@ -8,8 +8,8 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
-	"clusternode/internal/osproc"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 )
 

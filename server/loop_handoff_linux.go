@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 )
 
 // The duration of a script is unknown when it starts, and moving each one to another

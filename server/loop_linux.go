@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/netx"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 )
 
 const (

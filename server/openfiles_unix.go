@@ -9,7 +9,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/web"
 	"clusternode/migration/transfer"
 )

@@ -8,9 +8,9 @@ import (
 
 	"clusternode/internal/appendonly"
 	"clusternode/internal/meminfo"
-	"clusternode/internal/osproc"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/replication/primary"
 	"clusternode/replication/replica"

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"clusternode/command"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 )
 
 // totals are the counters of several workers together.

@@ -5,7 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/meminfo"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
 

@@ -13,8 +13,8 @@ import (
 	"clusternode/cli"
 	"clusternode/config"
 	"clusternode/internal/cmdhelp"
-	"clusternode/internal/osproc"
 	"clusternode/internal/sys/daemon"
+	"clusternode/internal/sys/osproc"
 	"clusternode/server"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/resp"
 	"clusternode/slots"
 )

@@ -1,7 +1,7 @@
 package meminfo
 
 import (
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
 

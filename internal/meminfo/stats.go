@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"strings"
 
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )

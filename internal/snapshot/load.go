@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/osproc"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"

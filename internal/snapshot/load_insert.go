@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/internal/osproc"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/cpus"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"

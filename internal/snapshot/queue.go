@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )

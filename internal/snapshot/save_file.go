@@ -13,7 +13,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/vfs"
 )
 

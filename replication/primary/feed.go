@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/netx"
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"clusternode/internal/osproc"
+	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"clusternode/internal/errtext"
-	"clusternode/internal/osproc"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/replication"
