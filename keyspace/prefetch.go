@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"clusternode/internal/prefetch"
+	"clusternode/internal/sys/prefetch"
 	"clusternode/object"
 	"clusternode/slots"
 )

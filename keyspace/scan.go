@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
-	"clusternode/internal/prefetch"
+	"clusternode/internal/sys/prefetch"
 	"clusternode/slots"
 )
 

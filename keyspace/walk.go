@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"math/rand/v2"
 
-	"clusternode/internal/prefetch"
+	"clusternode/internal/sys/prefetch"
 	"clusternode/slots"
 )
 

@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
-	"clusternode/internal/prefetch"
+	"clusternode/internal/sys/prefetch"
 )
 
 // warmMax is how many elements WarmElements takes; it does nothing for those behind them.
