@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 	"clusternode/internal/testing/testserver"
 )
 

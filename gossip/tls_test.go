@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 )
 
 func newCA(t *testing.T, name string) *certgen.CA {

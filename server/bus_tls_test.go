@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 	"clusternode/internal/testing/testserver"
 )
 

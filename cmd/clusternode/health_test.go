@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 	"clusternode/internal/testing/testserver"
 )
 

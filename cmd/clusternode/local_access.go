@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"clusternode/config"
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 )
 
 // deriveCredentials chooses the user that creates the cluster. It is the one that the replicas use.

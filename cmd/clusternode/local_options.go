@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"clusternode/config"
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 )
 
 // localOptions is the command line of local.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 )
 
 func testSettings(t testing.TB) (TLSSettings, certgen.Files) {

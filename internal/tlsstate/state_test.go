@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 	"clusternode/internal/redislog"
 )
 

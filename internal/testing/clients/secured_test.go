@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cli"
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 	"clusternode/internal/testing/testserver"
 )
 

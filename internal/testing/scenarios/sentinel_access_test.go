@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/internal/certgen"
+	"clusternode/internal/netx/certgen"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/assert"
