@@ -8,7 +8,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/gossip"
 	"clusternode/gossip/member"
-	"clusternode/internal/listen"
+	"clusternode/internal/netx/listen"
 	"clusternode/slots"
 )
 

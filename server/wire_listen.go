@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
-	"clusternode/internal/listen"
+	"clusternode/internal/netx/listen"
 )
 
 type listener = listen.Listener

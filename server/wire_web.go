@@ -6,7 +6,7 @@ import (
 	"net"
 
 	"clusternode/cli"
-	"clusternode/internal/listen"
+	"clusternode/internal/netx/listen"
 	"clusternode/internal/sentinel"
 	"clusternode/metrics"
 )
