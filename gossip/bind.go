@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/internal/netaddr"
+	"clusternode/internal/netx/netaddr"
 )
 
 // SetBind moves the listeners to other addresses, see Config.Bind. Links stay

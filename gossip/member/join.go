@@ -9,7 +9,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/gossip"
-	"clusternode/internal/netaddr"
+	"clusternode/internal/netx/netaddr"
 )
 
 // joinEvery is how often a new node looks for its cluster.

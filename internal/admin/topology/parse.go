@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/internal/netaddr"
+	"clusternode/internal/netx/netaddr"
 	"clusternode/slots"
 )
 

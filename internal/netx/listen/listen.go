@@ -16,7 +16,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
-	"clusternode/internal/netaddr"
+	"clusternode/internal/netx/netaddr"
 	"clusternode/internal/redislog"
 )
 
