@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/netx/tlsstate"
 	"clusternode/internal/testing/testserver"
-	"clusternode/internal/tlsstate"
 )
 
 // tlsNode is a test node with a tls-port and no plain port.
