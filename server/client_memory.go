@@ -8,7 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/outlimit"
+	"clusternode/internal/netx/outlimit"
 )
 
 // What connections cost is kept as a sum per loop, one for all goroutine

@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"clusternode/command"
-	"clusternode/internal/outlimit"
+	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/sys/bufpool"
 )
 

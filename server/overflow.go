@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"clusternode/command"
-	"clusternode/internal/outlimit"
+	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/script"
 )
 

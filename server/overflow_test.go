@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/outlimit"
+	"clusternode/internal/netx/outlimit"
 )
 
 var mebibyte = strings.Repeat("v", 1<<20)

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
-	"clusternode/internal/outlimit"
+	"clusternode/internal/netx/outlimit"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )

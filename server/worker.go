@@ -8,7 +8,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/acl"
 	"clusternode/internal/latency"
-	"clusternode/internal/outlimit"
+	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/metrics"
