@@ -4,7 +4,7 @@ const hotkeysFlags = Admin | NoScript
 
 var hotkeysTips = []string{"request_policy:special"}
 
-// hotkeysSpec is HOTKEYS. Package internal/hotkeys has its handlers.
+// hotkeysSpec is HOTKEYS. Package internal/observe/hotkeys has its handlers.
 var hotkeysSpec = &Spec{
 	Name: "hotkeys", Arity: -2, Subs: []*Spec{
 		{Name: "start", Arity: -2, Flags: hotkeysFlags, Tips: hotkeysTips},
