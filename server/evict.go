@@ -7,7 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/latency"
+	"clusternode/internal/observe/latency"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"clusternode/config"
-	"clusternode/internal/latency"
+	"clusternode/internal/observe/latency"
 	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )

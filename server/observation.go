@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
-	"clusternode/internal/latency"
 	"clusternode/internal/observe/hotkeys"
+	"clusternode/internal/observe/latency"
 )
 
 // observation is what operators watch the node with: SLOWLOG, LATENCY and

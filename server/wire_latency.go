@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/latency"
+	"clusternode/internal/observe/latency"
 	"clusternode/metrics"
 )
 

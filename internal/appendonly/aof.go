@@ -10,7 +10,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/errtext"
-	"clusternode/internal/latency"
+	"clusternode/internal/observe/latency"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"

@@ -14,7 +14,7 @@ import (
 	"clusternode/aof"
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/latency"
+	"clusternode/internal/observe/latency"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/config"
-	"clusternode/internal/latency"
+	"clusternode/internal/observe/latency"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"

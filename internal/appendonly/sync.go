@@ -3,7 +3,7 @@ package appendonly
 import (
 	"time"
 
-	"clusternode/internal/latency"
+	"clusternode/internal/observe/latency"
 )
 
 // due reports whether RequestSync or appendfsync everysec wants a sync now.
