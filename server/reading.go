@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"clusternode/internal/appendonly"
-	"clusternode/internal/meminfo"
+	"clusternode/internal/observe/meminfo"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"

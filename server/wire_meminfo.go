@@ -4,7 +4,7 @@ import (
 	"runtime/debug"
 
 	"clusternode/command"
-	"clusternode/internal/meminfo"
+	"clusternode/internal/observe/meminfo"
 	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
