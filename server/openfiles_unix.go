@@ -9,8 +9,8 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/web"
 	"clusternode/internal/sys/osproc"
-	"clusternode/internal/web"
 	"clusternode/migration/transfer"
 )
 

@@ -49,7 +49,7 @@ const (
 func startMock(t *testing.T, state overview.State) *mock {
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
-	assets := filepath.Join(root, "internal/web/assets")
+	assets := filepath.Join(root, "internal/observe/web/assets")
 	m := &mock{state: state}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /prefix/{$}", func(w http.ResponseWriter, r *http.Request) {
