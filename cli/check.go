@@ -10,7 +10,7 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )
 

@@ -9,7 +9,7 @@
 //   - Problem: something that is wrong, with what helps against it.
 //   - Result: what --json prints. Everything else a verb prints is for people.
 //
-// check and the dashboard judge a view with health.go, by the definitions of package internal/health.
+// check and the dashboard judge a view with health.go, by the definitions of package internal/observe/health.
 //
 // A verb decides with pure functions over a view (problems.go; plans are in package migration) and then acts; what it was about to change is known before
 // the first command that changes something. An interrupt ends a verb where the cluster is in order.

@@ -14,7 +14,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/testserver"
 )
 

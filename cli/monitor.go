@@ -10,7 +10,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/overview"
 )
 

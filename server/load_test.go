@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/snapshottest"

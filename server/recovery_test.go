@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 func TestBasics(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 // TestShutdownWaits: the end waits until replicas have everything, with writes held

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )

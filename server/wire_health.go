@@ -3,7 +3,7 @@ package server
 import (
 	"strconv"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/metrics"
 )
 

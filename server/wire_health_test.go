@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 // findings returns the kinds that INFO health reports. The tests that bring a node into an unhealthy state use it.

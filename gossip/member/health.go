@@ -1,7 +1,7 @@
 package member
 
 import (
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 // Health adds what the cluster knows to the facts of a node, and judges them. digests returns those of the server.

@@ -6,7 +6,7 @@ var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp"},
 	{"config", "arena", "metrics", "internal/admin/client"},
-	{"object", "internal/health", "internal/netx/listen", "internal/netx/tlsstate"},
+	{"object", "internal/observe/health", "internal/netx/listen", "internal/netx/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/observe/watchdog"},
 	{"command", "internal/admin/topology", "internal/datasync", "internal/sentinel", "replication/replstate", "gossip/member"},

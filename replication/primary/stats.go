@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 // Stats are the counters of INFO stats.

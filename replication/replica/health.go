@@ -3,7 +3,7 @@ package replica
 import (
 	"strings"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 // failure is why the last attempt to connect has ended.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 func TestAdviceForUnreachableNodes(t *testing.T) {

@@ -6,7 +6,7 @@
 //   - Access: the credentials and the context with which a tool reaches the nodes.
 //   - Node: a member with what it says about itself. The opinions of others count only if it does not answer.
 //   - View: all nodes, each asked at the same time.
-//   - Problem: something that is wrong, with a remedy. Package internal/health defines the kinds.
+//   - Problem: something that is wrong, with a remedy. Package internal/observe/health defines the kinds.
 //
 // view.go reads a cluster, and side.go also accepts a standalone server. problems.go and health.go judge a view, and
 // repairs.go plans what fix does. form.go creates a cluster, members.go changes its members, and settle.go waits

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )
 

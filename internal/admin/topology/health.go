@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 )
 
 // voters are the primaries with slots, whether they answer or not.

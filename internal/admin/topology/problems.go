@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"clusternode/internal/errtext"
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/health"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/overview"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"

@@ -115,7 +115,7 @@ func TestAlertMetricsAreExported(t *testing.T) {
 // hasLabels reports whether a sample satisfies matchers of the form `a="x", b="y"`.
 func hasLabels(m *dto.Metric, matchers string) bool {
 	for want := range strings.SplitSeq(matchers, ", ") {
-		// TestAlertRulesCoverTheCatalog in internal/health checks the kinds.
+		// TestAlertRulesCoverTheCatalog in internal/observe/health checks the kinds.
 		if want != "" && !strings.HasPrefix(want, "kind") && !slices.ContainsFunc(m.Label, func(l *dto.LabelPair) bool { return want == l.GetName()+"="+strconv.Quote(l.GetValue()) }) {
 			return false
 		}

@@ -118,7 +118,7 @@ func FuzzInfo(f *testing.F) {
 }
 
 func read(t *testing.T, path string) string {
-	text, err := os.ReadFile("../../" + path)
+	text, err := os.ReadFile("../../../" + path)
 	require.NoError(t, err)
 	return string(text)
 }
