@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/cmdhelp"
 	"clusternode/internal/encoding/safetext"
 )
 

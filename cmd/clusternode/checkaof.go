@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"clusternode/aof"
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/encoding/textfile"
 )

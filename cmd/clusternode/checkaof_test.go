@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/aof"
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 )

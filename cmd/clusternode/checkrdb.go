@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"clusternode/arena"
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/object"
 	"clusternode/rdb"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/rdb"
 )
 

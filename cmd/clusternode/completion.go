@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"clusternode/config"
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 )
 
 func completionCommand() *cobra.Command {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/netx"
 )

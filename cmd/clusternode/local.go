@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/cpus"

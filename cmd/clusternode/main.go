@@ -12,7 +12,7 @@ import (
 
 	"clusternode/cli"
 	"clusternode/config"
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/sys/daemon"
 	"clusternode/internal/sys/osproc"
 	"clusternode/server"

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/cmdhelp"
+	"clusternode/internal/admin/cmdhelp"
 )
 
 const referenceIntro = `# Command-line reference
