@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/datasync"
 	"clusternode/internal/encoding/safetext"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/datasync"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
 )

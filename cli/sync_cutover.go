@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/datasync"
+	"clusternode/internal/admin/datasync"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/datasync"
+	"clusternode/internal/admin/datasync"
 	"clusternode/resp"
 	"clusternode/slots"
 )

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/internal/datasync"
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/slots"
 )

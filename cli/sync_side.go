@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/datasync"
 	"clusternode/internal/errtext"
 	"clusternode/slots"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/datasync"
+	"clusternode/internal/admin/datasync"
 )
 
 // syncTarget is the target of sync, with the settings that were changed on it.

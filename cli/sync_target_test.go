@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/datasync"
 	"clusternode/slots"
 )
 
