@@ -8,7 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/scriptstore"
+	"clusternode/internal/script/store"
 )
 
 // commandTable builds the node's table: all families, the handlers that are
@@ -44,7 +44,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.saveHandlers())
 	maps.Copy(handlers, s.slotMoveHandlers())
 	maps.Copy(handlers, s.scriptHandlers())
-	maps.Copy(handlers, scriptstore.Handlers(&s.scripts, s.functions, s.ifReplicasUpgraded))
+	maps.Copy(handlers, store.Handlers(&s.scripts, s.functions, s.ifReplicasUpgraded))
 	maps.Copy(handlers, s.access.Handlers(aclHost{s}))
 	var t *command.Table
 	if s.cfg.Sentinel() {

@@ -17,7 +17,7 @@ import (
 	"clusternode/internal/observe/web"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
-	"clusternode/internal/scriptstore"
+	"clusternode/internal/script/store"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/heaptrim"
@@ -95,7 +95,7 @@ type Server struct {
 	loaded    chan struct{} // closed when the start's load is over
 
 	scripts   script.Cache
-	functions *scriptstore.Libraries
+	functions *store.Libraries
 
 	memory  memoryLimit
 	clients clientLimit
@@ -156,7 +156,7 @@ func New(o Options) (*Server, error) {
 	s.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
 	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tls.ServerConfig() != nil })
 	s.loaded = make(chan struct{})
-	s.functions = scriptstore.NewLibraries(s.log)
+	s.functions = store.NewLibraries(s.log)
 	s.pause.freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
 	s.slotMoves.holds.lot.freeze = func(bool) {}

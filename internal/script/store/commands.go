@@ -1,4 +1,4 @@
-package scriptstore
+package store
 
 import (
 	"errors"

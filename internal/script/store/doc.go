@@ -1,4 +1,4 @@
-// Package scriptstore keeps a node's function libraries, and implements the subcommands of FUNCTION
+// Package store keeps a node's function libraries, and implements the subcommands of FUNCTION
 // and SCRIPT that load, list and delete libraries and cached scripts. Package script compiles and
 // runs them. The commands that run or stop a script need a worker, and are in package server.
 //
@@ -6,4 +6,4 @@
 // goroutine. It is replaced only under the gate, because libraries are part of the dataset.
 //
 // Start with Libraries in libraries.go. commands.go has the subcommands.
-package scriptstore
+package store
