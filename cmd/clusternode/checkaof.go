@@ -2,21 +2,16 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
-	"clusternode/aof"
 	"clusternode/internal/admin/cmdhelp"
-	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/encoding/textfile"
+	"clusternode/internal/admin/filecheck"
 )
 
 func checkAOFCommand() *cobra.Command {
@@ -30,14 +25,18 @@ but not executed. An RDB preamble is validated as by check-rdb.
 Stop the node before truncating its files. The exit status is 0 if the files are
 valid or were repaired, and 1 otherwise.`,
 	}
-	c.Flags().AddGoFlagSet(new(logCheck).flags())
+	c.Flags().AddGoFlagSet(checkAOFFlags(new(filecheck.AOFOptions)))
 	return c
 }
 
 // runCheckAOF is the verb check-aof; it returns the exit status.
 func runCheckAOF(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	c := logCheck{out: stdout, in: bufio.NewReader(stdin)}
-	f := c.flags()
+	o := filecheck.AOFOptions{Confirm: func() bool {
+		fmt.Fprint(stdout, "Continue? [y/N]: ")
+		answer, _ := bufio.NewReader(stdin).ReadString('\n') // The end of the input means no.
+		return strings.HasPrefix(strings.ToLower(answer), "y")
+	}}
+	f := checkAOFFlags(&o)
 	f.SetOutput(io.Discard)
 	err := f.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
@@ -51,107 +50,16 @@ func runCheckAOF(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		fmt.Fprint(stderr, cmdhelp.Text(checkAOFCommand()))
 		return 1
 	}
-	if !c.run(f.Arg(0)) {
+	if !filecheck.AOF(f.Arg(0), o, linesTo(stdout)) {
 		return 1
 	}
 	return 0
 }
 
-// logCheck checks an append-only file. Its words are those of redis-check-aof. Its
-// methods report whether all is good now; if not, they have said why.
-type logCheck struct {
-	out   io.Writer
-	in    *bufio.Reader // answers
-	fix   bool
-	until int64 // unix seconds; what was written later is cut off. 0: nothing is
-}
-
-func (c *logCheck) flags() *flag.FlagSet {
+func checkAOFFlags(o *filecheck.AOFOptions) *flag.FlagSet {
 	f := flag.NewFlagSet("check-aof", flag.ContinueOnError)
-	f.BoolVar(&c.fix, "fix", false, "truncate the last file at the first error, after confirmation")
-	f.Int64Var(&c.until, "truncate-to-timestamp", 0,
+	f.BoolVar(&o.Fix, "fix", false, "truncate the last file at the first error, after confirmation")
+	f.Int64Var(&o.Until, "truncate-to-timestamp", 0,
 		"remove writes after the Unix time `SECONDS`, without confirmation; requires aof-timestamp-enabled")
 	return f
-}
-
-func (c *logCheck) say(format string, args ...any) {
-	fmt.Fprintln(c.out, safetext.Line(fmt.Sprintf(format, args...)))
-}
-
-// fail says why something is not good.
-func (c *logCheck) fail(format string, args ...any) (good bool) {
-	c.say(format, args...)
-	return false
-}
-
-// maxManifest is more than a manifest has.
-const maxManifest = 1 << 20
-
-// run checks what is at a path.
-func (c *logCheck) run(path string) (good bool) {
-	f, ok := c.open(path)
-	if !ok {
-		return false
-	}
-	text, err := io.ReadAll(io.LimitReader(f, maxManifest))
-	f.Close()
-	switch {
-	case err != nil:
-		return c.fail("Cannot read file: %s", path)
-	case filepath.Ext(path) == ".manifest" || isManifest(text): // --fix would empty a damaged manifest
-		return c.manifest(path, text)
-	}
-	c.say("Start checking Old-Style AOF")
-	return c.file(logFile{path: path, name: path, last: true})
-}
-
-func (c *logCheck) open(path string) (f *os.File, ok bool) {
-	f, err := os.Open(path)
-	if err == nil {
-		return f, true
-	}
-	if why := (*fs.PathError)(nil); errors.As(err, &why) {
-		err = why.Err
-	}
-	return nil, c.fail("Cannot open file %s: %v", path, err)
-}
-
-// isManifest reports whether the first line that is no remark is about a file.
-func isManifest(text []byte) bool {
-	if decoded, err := textfile.Decode(text); err == nil {
-		text = decoded
-	}
-	for line := range bytes.Lines(text) {
-		if line[0] != '#' {
-			return bytes.HasPrefix(line, []byte("file"))
-		}
-	}
-	return false
-}
-
-// manifest checks all files of a manifest.
-func (c *logCheck) manifest(path string, text []byte) (good bool) {
-	c.say("Start checking Multi Part AOF")
-	m, err := aof.ParseManifest(text)
-	if err != nil {
-		c.say("%s: %v", path, err)
-		for _, line := range aof.RedisLog(err) {
-			c.say("%s", line)
-		}
-		return false
-	}
-	dir := filepath.Dir(path)
-	if m.Base != nil && !c.file(logFile{filepath.Join(dir, m.Base.Name), m.Base.Name, "BASE ", len(m.Incrs) == 0, aof.Seals{}}) {
-		return false
-	}
-	if len(m.Incrs) > 0 {
-		c.say("Start to check INCR files.")
-	}
-	for i, f := range m.Incrs {
-		if !c.file(logFile{filepath.Join(dir, f.Name), f.Name, "INCR ", i == len(m.Incrs)-1, m.Seals}) {
-			return false
-		}
-	}
-	c.say("All AOF files and manifest are valid")
-	return true
 }

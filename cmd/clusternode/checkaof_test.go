@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,10 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/aof"
 	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/testing/testserver"
-	"clusternode/internal/vfs"
 )
 
 func respCommand(words ...string) string { return string(testserver.AppendCommand(nil, words...)) }
@@ -114,72 +111,6 @@ func TestCheckAOF(t *testing.T) {
 	want, err := os.ReadFile(checkAOFFile)
 	require.NoError(t, err)
 	require.Equal(t, string(want), transcript(t, callCheckAOF))
-}
-
-// What is damaged, and in which line.
-func TestCheckAOFReasons(t *testing.T) {
-	t.Chdir(t.TempDir())
-	for content, want := range map[string]string{
-		withTimes + "garbage":   "0x              83: expected a command, found 'g'\nAOF analyzed: filename=file, size=138, ok_up_to=131, ok_up_to_line=30, diff=7\n",
-		twoCommands + inMulti:   "0x              5c: unexpected end of file\nAOF analyzed: filename=file, size=92, ok_up_to=50, ok_up_to_line=13, diff=42\n",
-		preamble[:14]:           "[info] 0 already expired\nRDB preamble of AOF file is not sane, aborting.\n",
-		"file x\n":              "Start checking Multi Part AOF\nfile: line 1: invalid AOF manifest file format\n",
-		"file x seq 1 type b\n": "Cannot open file x: no such file or directory\n",
-	} {
-		require.NoError(t, os.WriteFile("file", []byte(content), 0o644))
-		text, status := callCheckAOF([]string{"file"}, "")
-		require.Contains(t, text, want)
-		require.Equal(t, 1, status)
-	}
-	text, status := callCheckAOF([]string{"."}, "")
-	require.Equal(t, "Cannot read file: .\n", text)
-	require.Equal(t, 1, status)
-}
-
-// What a loss of power has torn out of the end of a file of ours is found and cut off.
-func TestCheckAOFTornEnd(t *testing.T) {
-	t.Chdir(t.TempDir())
-	l, err := aof.Open(vfs.OS, "dir", "log")
-	require.NoError(t, err)
-	require.NoError(t, l.Continue(0))
-	require.NoError(t, l.Append([]byte(twoCommands)))
-	require.NoError(t, l.Sync())
-	path := l.Path(l.Files()[0])
-	synced, err := os.ReadFile(path)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(path, append(synced, make([]byte, 5000)...), 0o644))
-
-	args := []string{"--fix", filepath.Join("dir", aof.ManifestName("log"))}
-	text, status := callCheckAOF(args, "y\n")
-	require.Contains(t, text, fmt.Sprintf("0x%16x: bytes are missing that did not get to the disk\n", len(synced)))
-	require.Zero(t, status)
-	fixed, err := os.ReadFile(path)
-	require.NoError(t, err)
-	require.Equal(t, synced, fixed)
-	text, status = callCheckAOF(args, "")
-	require.Contains(t, text, "is valid\nAll AOF files and manifest are valid\n")
-	require.Zero(t, status)
-}
-
-func TestCheckAOFNeverTruncatesAManifest(t *testing.T) {
-	t.Chdir(t.TempDir())
-	require.NoError(t, os.WriteFile("one", []byte(oneCommand), 0o644))
-	const line = "file one seq 1 type i\n"
-	for _, c := range []struct {
-		name, content string
-		status        int
-	}{
-		{"edited", "\ufeff" + line, 0},
-		{"a.manifest", "seq 1 type i file one\n", 0},
-		{"a.manifest", "garbage\n" + line, 1},
-	} {
-		require.NoError(t, os.WriteFile(c.name, []byte(c.content), 0o644))
-		text, status := callCheckAOF([]string{"--fix", c.name}, "y\n")
-		require.Equal(t, c.status, status, text)
-		after, err := os.ReadFile(c.name)
-		require.NoError(t, err)
-		require.Equal(t, c.content, string(after))
-	}
 }
 
 func TestCheckAOFUsage(t *testing.T) {

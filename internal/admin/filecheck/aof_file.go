@@ -1,12 +1,10 @@
-package main
+package filecheck
 
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"clusternode/aof"
 	"clusternode/rdb"
@@ -43,15 +41,15 @@ func (c *logCheck) file(l logFile) (good bool) {
 		return true
 	}
 	if form == "RDB" {
-		preamble := newFileCheck(f, c.out)
-		if !preamble.run(l.path) {
+		preamble := RDB(l.path, f, c.report)
+		if !preamble.Valid {
 			return c.fail("RDB preamble of AOF file is not sane, aborting.")
 		}
-		if preamble.unsupported > 0 {
+		if preamble.Unsupported > 0 {
 			return c.fail("RDB preamble of AOF file has keys of unsupported types, aborting.")
 		}
 		c.say("RDB preamble is OK, proceeding with AOF tail...")
-		start = preamble.in.Offset()
+		start = preamble.End
 	}
 	e, err := c.commands(l, f, start, st.Size())
 	if err != nil {
@@ -83,8 +81,8 @@ func (c *logCheck) commands(l logFile, f io.ReaderAt, start, size int64) (e exte
 	}
 	in := lineCounter{in: io.NewSectionReader(f, start, size-start)}
 	r := aof.NewReader(&in, start, tail)
-	if c.until != 0 {
-		r.Times(func(unix int64) bool { e.late = unix > c.until; return !e.late })
+	if c.Until != 0 {
+		r.Times(func(unix int64) bool { e.late = unix > c.Until; return !e.late })
 	}
 	for buf := []byte(nil); err == nil; {
 		buf, err = r.Next(buf[:0])
@@ -124,8 +122,8 @@ func (c *logCheck) judge(l logFile, size int64, e extent) (good bool) {
 	switch {
 	case e.late:
 		return c.cutLate(l, e.good)
-	case e.good == size && c.until != 0:
-		c.say("Truncate nothing in AOF %s to timestamp %d", l.name, c.until)
+	case e.good == size && c.Until != 0:
+		c.say("Truncate nothing in AOF %s to timestamp %d", l.name, c.Until)
 	default:
 		c.say("AOF analyzed: filename=%s, size=%d, ok_up_to=%d, ok_up_to_line=%d, diff=%d", l.name, size, e.good, e.line, size-e.good)
 	}
@@ -133,14 +131,13 @@ func (c *logCheck) judge(l logFile, size int64, e extent) (good bool) {
 	case e.good == size:
 		c.say("%sAOF %s is valid", l.role, l.name)
 		return true
-	case !c.fix:
+	case !c.Fix:
 		return c.fail("AOF %s is not valid. Use the --fix option to try fixing it.", l.name)
 	case !l.last:
 		return c.fail("Failed to truncate AOF %s because it is not the last file", l.name)
 	}
 	c.say("This will shrink the AOF %s from %d bytes, with %d bytes, to %d bytes", l.name, size, size-e.good, e.good)
-	fmt.Fprint(c.out, "Continue? [y/N]: ")
-	if answer, _ := c.in.ReadString('\n'); !strings.HasPrefix(strings.ToLower(answer), "y") { // without an answer it is no
+	if !c.Confirm() {
 		return c.fail("Aborting...")
 	}
 	if err := cut(l.path, e.good); err != nil {
@@ -154,15 +151,15 @@ func (c *logCheck) judge(l logFile, size int64, e extent) (good bool) {
 func (c *logCheck) cutLate(l logFile, size int64) (good bool) {
 	switch {
 	case size == 0:
-		return c.fail("AOF %s has nothing before timestamp %d, aborting...", l.path, c.until)
+		return c.fail("AOF %s has nothing before timestamp %d, aborting...", l.path, c.Until)
 	case !l.last:
-		c.say("Failed to truncate AOF %s to timestamp %d to offset %d because it is not the last file.", l.path, c.until, size)
+		c.say("Failed to truncate AOF %s to timestamp %d to offset %d because it is not the last file.", l.path, c.Until, size)
 		return c.fail("If you insist, please delete all files after this file according to the manifest file and delete the corresponding records in manifest file manually. Then re-run clusternode check-aof.")
 	}
 	if err := cut(l.path, size); err != nil {
-		return c.fail("Failed to truncate AOF %s to timestamp %d: %v", l.name, c.until, err)
+		return c.fail("Failed to truncate AOF %s to timestamp %d: %v", l.name, c.Until, err)
 	}
-	c.say("Successfully truncated AOF %s to timestamp %d", l.name, c.until)
+	c.say("Successfully truncated AOF %s to timestamp %d", l.name, c.Until)
 	return true
 }
 
