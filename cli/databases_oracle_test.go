@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
@@ -44,7 +45,7 @@ func TestNumberedDatabases(t *testing.T) {
 		return got.out
 	}
 	// The keys are in the first and the last slot of a, whichever end reshard takes.
-	keys := []string{keyIn(slotSet(0)), keyIn(slotSet(5460))}
+	keys := []string{client.KeyIn(slotSet(0)), client.KeyIn(slotSet(5460))}
 	for _, key := range keys {
 		for _, db := range dbs {
 			in(a, db, "SET", key, "value"+db)
@@ -105,7 +106,7 @@ func TestNumberedDatabases(t *testing.T) {
 	require.Contains(t, ok("reshard", a.Addr, "--from", a.Addr, "--to", b.Addr, "--slots", "1", "--key-by-key", "--yes"), "with 3 keys")
 	intact()
 	// A tool that knows only database 0 reassigns a slot of a.
-	key := keyIn(slotSet(100))
+	key := client.KeyIn(slotSet(100))
 	for _, db := range dbs[1:] {
 		in(a, db, "SET", key, "left"+db)
 	}

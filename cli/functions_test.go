@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/script"
 )
@@ -43,7 +44,7 @@ func TestNodesWithoutFunctionCommand(t *testing.T) {
 	m.answerFunction(oneLibrary)
 	require.Contains(t, run(t, "add-node", m.addrs[3], m.addrs[0]).err, `the node was not added, because function library "lib"`)
 
-	probes := 2 * len(dumpVersions)
+	probes := 2 * len(dumpconv.Versions)
 	m.intercept(func(command string) string {
 		if command == "RESTORE" && probes > 0 {
 			probes--

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/internal/script"
@@ -119,7 +120,7 @@ func existingKeys(n *topology.Node, keys []string) (found []string, err error) {
 		switch {
 		case v.Str == "1", strings.HasPrefix(v.Str, "BUSYKEY"):
 			found = append(found, keys[i])
-		case v.IsError() && !isVersionRefused(v):
+		case v.IsError() && !dumpconv.IsVersionRefused(v):
 			return nil, n.Conn.Refused(v.Str)
 		}
 	}

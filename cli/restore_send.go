@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 	"clusternode/rdb"
 	"clusternode/resp"
@@ -19,26 +20,24 @@ import (
 const (
 	// batchBytes is about how much goes to a node at once. While a node works on that, as much again is collected.
 	batchBytes = 256 << 10
-	// longestArg is what nodes take at most as one argument (proto-max-bulk-len).
-	longestArg = 512 << 20
 	// restoreLimit bounds the wait for the replies to a batch.
 	restoreLimit = time.Minute
 )
 
 // restorer reads dump files and deals their keys out to the primaries. One goroutine reads; each primary has one that sends.
 type restorer struct {
-	s        *session
-	ctx      context.Context // ends with the first error
-	fail     context.CancelCauseFunc
-	found    *surveyed
-	progress *progress
-	former   *former
-	senders  []*sender
-	owners   [slots.Count]*sender
+	s         *session
+	ctx       context.Context // ends with the first error
+	fail      context.CancelCauseFunc
+	found     *surveyed
+	progress  *progress
+	converter *dumpconv.Converter
+	senders   []*sender
+	owners    [slots.Count]*sender
 
 	mu        sync.Mutex // guards what follows
 	refused   []string   // keys
-	reduced   []string   // keys, see former.reduce
+	reduced   []string   // keys, see dumpconv.Converter.Fit
 	libraries []string   // names
 }
 
@@ -62,7 +61,7 @@ type batch struct {
 func newBatch() *batch { return &batch{done: make(chan struct{})} }
 
 func (s *session) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
-	r := &restorer{s: s, found: found, progress: newProgress(s.out, found.keys[keyWanted]), former: newFormer(), refused: []string{}, libraries: []string{}}
+	r := &restorer{s: s, found: found, progress: newProgress(s.out, found.keys[keyWanted]), converter: dumpconv.NewConverter(), refused: []string{}, libraries: []string{}}
 	r.ctx, r.fail = context.WithCancelCause(s.Ctx)
 	for _, n := range v.Primaries() {
 		if n.Slots.Empty() {
@@ -74,7 +73,7 @@ func (s *session) newRestorer(v *topology.View, found *surveyed) (*restorer, err
 			r.owners[slot] = to
 		}
 		var err error
-		if to.versions, err = formsOf(n); err != nil {
+		if to.versions, err = dumpconv.Accepted(n.Conn, &n.Slots); err != nil {
 			return r, err
 		}
 	}
@@ -83,7 +82,7 @@ func (s *session) newRestorer(v *topology.View, found *surveyed) (*restorer, err
 
 func (r *restorer) close() {
 	r.fail(nil)
-	r.former.close()
+	r.converter.Close()
 }
 
 // all restores the keys.
@@ -116,7 +115,7 @@ func (r *restorer) read(dumps []dump) error {
 			if it.Kind != rdb.ItemKey || r.found.lacking[it.DB] || d.judge(it, r.found.now) != keyWanted {
 				return nil
 			}
-			payload, err = in.Payload(payload[:0], longestArg)
+			payload, err = in.Payload(payload[:0], dumpconv.DefaultMaxPayload)
 			if errors.Is(err, rdb.ErrTooLong) {
 				r.refuse(string(it.Name))
 				return nil
@@ -142,15 +141,15 @@ func (r *restorer) refuse(key string) {
 // add puts a key into the batch of its owner.
 func (r *restorer) add(it rdb.Item, payload []byte) error {
 	to := r.owners[slots.Of(it.Name)]
-	if fitting := r.former.fit(payload, to.versions); fitting != nil {
-		payload = fitting
-	} else if payload = r.former.reduce(payload, to.versions); payload != nil {
+	payload, reduced := r.converter.Fit(payload, to.versions)
+	if payload == nil {
+		r.refuse(string(it.Name))
+		return nil
+	}
+	if reduced {
 		r.mu.Lock()
 		r.reduced = append(r.reduced, string(it.Name))
 		r.mu.Unlock()
-	} else {
-		r.refuse(string(it.Name))
-		return nil
 	}
 	if to.next.db != it.DB {
 		if err := r.hand(to); err != nil {
@@ -162,31 +161,14 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 	if it.HasExpire {
 		expireAt = it.ExpireAt
 	}
-	args := 5
-	if r.s.o.replace {
-		args++
-	}
-	if it.Idle >= 0 || it.Freq >= 0 {
-		args += 2
-	}
+	options := dumpconv.Options{Replace: r.s.o.replace, Idle: it.Idle, Freq: int64(it.Freq)}
 	w := &to.next.w
-	w.Array(args)
+	w.Array(4 + options.Len())
 	w.BulkString("RESTORE")
 	w.Bulk(it.Name)
 	w.BulkInt(expireAt)
 	w.Bulk(payload)
-	w.BulkString("ABSTTL")
-	if r.s.o.replace {
-		w.BulkString("REPLACE")
-	}
-	switch {
-	case it.Idle >= 0:
-		w.BulkString("IDLETIME")
-		w.BulkInt(it.Idle)
-	case it.Freq >= 0:
-		w.BulkString("FREQ")
-		w.BulkInt(int64(it.Freq))
-	}
+	options.Write(w.BulkString, w.BulkInt)
 	to.next.keys, to.next.ends = append(to.next.keys, string(it.Name)), append(to.next.ends, len(w.Buf))
 	if len(w.Buf) < batchBytes {
 		return nil
@@ -243,7 +225,7 @@ func (r *restorer) sendBatch(to *topology.Node, b *batch) error {
 			switch v := replies[i]; {
 			case !v.IsError(), unsure[key] && strings.HasPrefix(v.Str, "BUSYKEY"):
 				restored++
-			case strings.HasPrefix(v.Str, "ERR Bad data format"), isVersionRefused(v):
+			case strings.HasPrefix(v.Str, "ERR Bad data format"), dumpconv.IsVersionRefused(v):
 				r.refuse(key)
 			case client.IsTemporaryReply(v.Str):
 				rest.add(key, command)

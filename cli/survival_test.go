@@ -42,7 +42,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 			const keys = 40
 			var first slots.Set // of the third node, for a migration key by key
 			first.Add(topology.Share(2, 3).First)
-			single.do(server, "SET", "{"+keyIn(&first)+"}", "v")
+			single.do(server, "SET", "{"+client.KeyIn(&first)+"}", "v")
 			for i := range keys - 1 {
 				single.on(server, fmt.Sprintf("RPUSH list%d a b; PEXPIREAT list%[1]d 4102444800000", i))
 			}
@@ -60,7 +60,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				n, err := topology.Ask(t.Context(), nodes[0].Addr, client.Credentials{})
 				require.NoError(t, err)
 				defer n.Conn.Close()
-				slot, to := fmt.Sprint(slots.Of([]byte(keyIn(&n.Slots)))), cluster.do(nodes[1], "CLUSTER", "MYID").Str
+				slot, to := fmt.Sprint(slots.Of([]byte(client.KeyIn(&n.Slots)))), cluster.do(nodes[1], "CLUSTER", "MYID").Str
 				cluster.do(nodes[1], "CLUSTER", "SETSLOT", slot, "IMPORTING", n.ID)
 				cluster.do(nodes[0], "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
 			}

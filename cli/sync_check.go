@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
@@ -219,10 +220,10 @@ func checkDatabases(sources, targets []syncNode) error {
 // learnTarget finds out what all primaries of the target accept.
 func (y *syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
-	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpVersions), 1<<62
+	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpconv.Versions), 1<<62
 	for _, n := range targets {
 		n.Conn.Wait = min(n.Conn.Wait, client.Timeout) // A pause would hold the reply for long.
-		versions, err := formsOf(n.Node)
+		versions, err := dumpconv.Accepted(n.Conn, &n.Slots)
 		n.Conn.Endure()
 		if err != nil && client.ErrorReply(err) == "" && !client.IsLost(err) { // This is the first write command, and the node has answered others.
 			return fmt.Errorf("%s does not answer write commands: if an earlier cutover has paused it, wait or run CLIENT UNPAUSE on all its cluster's nodes (%w)", n.Addr, err)
@@ -243,12 +244,11 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 			return err
 		}
 		bytes, _ := strconv.ParseInt(limit, 10, 64) // 0 if the node does not tell
-		t.MaxArgument = min(t.MaxArgument, cmp.Or(bytes, longestArg))
+		t.MaxArgument = min(t.MaxArgument, cmp.Or(bytes, dumpconv.DefaultMaxPayload))
 	}
 	if !t.ImportMode {
 		y.s.out.sayf("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
 	}
-	t.Convert = y.target.convert
 	commands, err := targets[0].Conn.Do("COMMAND")
 	t.FirstKey = firstKeys(commands)
 	return err

@@ -38,7 +38,7 @@ func requireCommands(c *client.Conn, commands ...[]string) error {
 // checkTargetCommands tries the commands that sync needs only after a failure, or at its end.
 func (y *syncer) checkTargetCommands(sources, targets []syncNode) error {
 	for _, n := range targets {
-		key := keyIn(&n.Slots)
+		key := client.KeyIn(&n.Slots)
 		commands := [][]string{{"CLIENT", "ID"}, {"CLIENT", "KILL", "ID", strconv.Itoa(math.MaxInt64)}, {"SCAN", "invalid"}, {"UNLINK", key}, {"MULTI"}, {"EXEC"}}
 		if y.target.accepts.ImportMode {
 			commands = append(commands, []string{"CLIENT", "IMPORT-SOURCE", "OFF"})

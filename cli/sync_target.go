@@ -10,13 +10,13 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
+	"clusternode/internal/admin/dumpconv"
 )
 
 // syncTarget is the target of sync, with the settings that were changed on it.
 type syncTarget struct {
 	*side
 	accepts datasync.Target
-	former  *former
 
 	shifted shiftedKeys
 	log     *settingLog
@@ -34,24 +34,13 @@ type setting struct{ name, original, runID string }
 type targetClient struct{ runID, id string }
 
 func newSyncTarget(d *side, log *settingLog, warn func(string)) *syncTarget {
-	return &syncTarget{side: d, former: newFormer(), log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
+	return &syncTarget{side: d, accepts: datasync.Target{Converter: dumpconv.NewConverter()}, log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
 }
 
 func (t *syncTarget) close() {
 	t.side.close()
-	t.former.close()
+	t.accepts.Converter.Close()
 	t.shifted.reset(nil)
-}
-
-// convert is datasync.Target.Convert.
-func (t *syncTarget) convert(payload []byte) (converted []byte, reduced bool, err error) {
-	if converted = t.former.fit(payload, t.accepts.Versions); converted != nil {
-		return converted, false, nil
-	}
-	if converted = t.former.reduce(payload, t.accepts.Versions); converted != nil {
-		return converted, true, nil
-	}
-	return nil, false, errors.New("the value cannot be converted to an RDB version that the target reads")
 }
 
 // configValue returns the value of a directive, or "" if the node does not have it or does not tell.

@@ -8,7 +8,7 @@ var layers = [][]string{
 	{"config", "arena", "metrics", "internal/admin/client"},
 	{"object", "internal/observe/health", "internal/netx/listen", "internal/netx/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
-	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/observe/watchdog"},
+	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/observe/watchdog", "internal/admin/dumpconv"},
 	{"command", "internal/admin/topology", "internal/admin/datasync", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
 	{"internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot"},
 	{"internal/appendonly", "replication/failover", "cli"},

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/rdb"
 )
 
@@ -38,17 +39,11 @@ func (a *applier) restore(meta keyMetadata) error {
 	if a.value.size > a.target.MaxArgument {
 		return fmt.Errorf("the serialized value has %d bytes: raise proto-max-bulk-len and client-query-buffer-limit on the target above that", a.value.size)
 	}
-	option, argument, args := "IDLETIME", meta.idle, int64(4)
-	if meta.idle < 0 {
-		option, argument = "FREQ", meta.freq
-	}
-	if argument >= 0 {
-		args += 2
-	}
+	options := dumpconv.Options{Replace: true, Idle: meta.idle, Freq: meta.freq}
 	if meta.expireAt != 0 {
 		a.noteExpiry(a.key, KeyTTL)
 	}
-	l, err := a.out.keyCommand("restore", a.key, args)
+	l, err := a.out.keyCommand("restore", a.key, int64(2+options.Len()))
 	if err != nil {
 		return err
 	}
@@ -58,12 +53,7 @@ func (a *applier) restore(meta keyMetadata) error {
 	} else if err := l.blob(&a.value); err != nil {
 		return err
 	}
-	l.text("ABSTTL")
-	l.text("REPLACE")
-	if argument >= 0 {
-		l.text(option)
-		l.number(argument)
-	}
+	options.Write(l.text, l.number)
 	return nil
 }
 
@@ -75,11 +65,14 @@ func (a *applier) convert(version int) ([]byte, error) {
 	if _, err := io.ReadFull(a.value.reader(), payload); err != nil {
 		return nil, err
 	}
-	converted, reduced, err := a.target.Convert(payload)
+	converted, reduced := a.target.Converter.Fit(payload, a.target.Versions)
+	if converted == nil {
+		return nil, errors.New("the value cannot be converted to an RDB version that the target reads")
+	}
 	if reduced {
 		a.host.Differs(reducedStream, a.key)
 	}
-	return converted, err
+	return converted, nil
 }
 
 // restoreFields writes a hash with field TTLs by commands. Redis and Valkey cannot read each other's payloads for

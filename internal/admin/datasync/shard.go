@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/slots"
 )
 
@@ -62,9 +63,8 @@ type Target struct {
 	MaxArgument int64
 	// Versions are the accepted versions of DUMP payloads.
 	Versions []int
-	// Convert returns a payload in one of the Versions, and whether it is a stream that has lost state of Redis 8.8.
-	// It is not called concurrently.
-	Convert func(payload []byte) (converted []byte, reduced bool, err error)
+	// Converter encodes other payloads in one of the Versions. It is used with converting held.
+	Converter *dumpconv.Converter
 
 	converting sync.Mutex // also bounds the memory of conversions
 	fieldTTLs  atomic.Bool

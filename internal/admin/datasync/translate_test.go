@@ -3,7 +3,6 @@ package datasync
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/encoding/idmp"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -89,9 +89,10 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 	owned.Remove(slots.Of([]byte("foreign")))
 	target := &Target{
 		ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{14},
-		Convert:  func([]byte) ([]byte, bool, error) { return nil, false, errors.New("no conversion") },
-		FirstKey: map[string]int{"set": 1, "incr": 1, "pexpireat": 1, "xadd": 1, "xtrim": 1, "xgroup": 2, "restore": 1, "rename": 1, "eval": 0},
+		Converter: dumpconv.NewConverter(),
+		FirstKey:  map[string]int{"set": 1, "incr": 1, "pexpireat": 1, "xadd": 1, "xtrim": 1, "xgroup": 2, "restore": 1, "rename": 1, "eval": 0},
 	}
+	defer target.Converter.Close()
 	if !r.old {
 		maps.Copy(target.FirstKey, map[string]int{"hpexpireat": 1, "hsetex": 1, "xdelex": 1, "xnack": 1, "xcfgset": 1, "xidmprecord": 1})
 	}
