@@ -1,8 +1,8 @@
 package cli
 
 import (
+	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"runtime/debug"
 	"sync"
@@ -25,31 +25,40 @@ const (
 	deniedPause = time.Minute
 )
 
-// monitor polls a cluster for the dashboard. Its fields belong to the goroutine of Monitor.
-type monitor struct {
+// poller asks all nodes of a cluster in rounds. Each is asked by a goroutine of its own, so that one that hangs delays
+// no other. Its fields belong to one goroutine.
+type poller struct {
 	ctx    context.Context
 	fail   context.CancelCauseFunc
 	source overview.Source
-	sink   overview.Sink
+	who    *client.Credentials // if set, replaces the user of source, and a poll has only what Watcher needs
 	tasks  sync.WaitGroup
 
-	entry    *polled            // the node that serves the dashboard
-	members  map[string]*polled // the other nodes, by ID
-	topology []topology.Line    // the entry's last CLUSTER NODES reply
+	entry    *polled            // the node that serves the dashboard, or nil
+	lead     *polled            // the node whose list of members counts
+	members  map[string]*polled // the nodes other than entry, by ID
+	topology []topology.Line    // the lead's last CLUSTER NODES reply
 
 	events       eventLog
-	history      []overview.Sample
-	settings     settingsCheck
-	slotsSet     time.Time // when the sink last got the values of slots
-	slotsChanged bool      // since then
-	moves        string    // view.moves of the last round
-	doubts       topology.SlotDoubts
-	movedAt      time.Time                 // when that last changed
-	firstSeen    map[health.Kind]time.Time // since when every round has found such a problem
+	slotsChanged bool // since the sink last got the values of slots
+}
+
+// monitor polls a cluster for the dashboard. Its fields belong to the goroutine of Monitor.
+type monitor struct {
+	poller
+	sink overview.Sink
+
+	history   []overview.Sample
+	settings  settingsCheck
+	slotsSet  time.Time // when the sink last got the values of slots
+	moves     string    // view.moves of the last round
+	doubts    topology.SlotDoubts
+	movedAt   time.Time                 // when that last changed
+	firstSeen map[health.Kind]time.Time // since when every round has found such a problem
 }
 
 // Monitor polls a cluster until ctx ends, and reports its state. It returns why it has ended, which may also be a
-// panic. It exists for the dashboard, and is not a stable API.
+// panic.
 func Monitor(ctx context.Context, source overview.Source, sink overview.Sink) error {
 	m := newMonitor(ctx, source, sink)
 	m.start(func() {
@@ -67,14 +76,15 @@ func Monitor(ctx context.Context, source overview.Source, sink overview.Sink) er
 }
 
 func newMonitor(ctx context.Context, source overview.Source, sink overview.Sink) *monitor {
-	m := &monitor{source: source, sink: sink, members: map[string]*polled{}}
+	m := &monitor{poller: poller{source: source, members: map[string]*polled{}}, sink: sink}
 	m.ctx, m.fail = context.WithCancelCause(ctx)
 	m.entry = m.newPolled("")
+	m.lead = m.entry
 	return m
 }
 
 // start runs a task. A panic ends only the monitor, not the server that it runs in.
-func (m *monitor) start(task func()) {
+func (m *poller) start(task func()) {
 	m.tasks.Go(func() {
 		defer func() {
 			if p := recover(); p != nil {
@@ -89,9 +99,12 @@ func (m *monitor) interval() time.Duration {
 	return max(monitorEvery, time.Duration(len(m.topology))*monitorEveryPerNode)
 }
 
-// all returns the entry and the other nodes.
-func (m *monitor) all() []*polled {
-	all := []*polled{m.entry}
+// all returns every node.
+func (m *poller) all() []*polled {
+	var all []*polled
+	if m.entry != nil {
+		all = append(all, m.entry)
+	}
 	for _, p := range m.members {
 		all = append(all, p)
 	}
@@ -113,7 +126,7 @@ func (m *monitor) round() {
 }
 
 // poll asks the nodes that are not being asked already, and waits a moment for their replies.
-func (m *monitor) poll(nodes []*polled, withSlots bool) {
+func (m *poller) poll(nodes []*polled, withSlots bool) {
 	var asked []*pollLink
 	ask := func(l *pollLink, q question) {
 		if !l.asking {
@@ -146,7 +159,7 @@ func (m *monitor) poll(nodes []*polled, withSlots bool) {
 }
 
 // collect takes a reply if it has arrived.
-func (m *monitor) collect(l *pollLink) {
+func (m *poller) collect(l *pollLink) {
 	select {
 	case r := <-l.replies:
 		m.take(l, r)
@@ -154,12 +167,12 @@ func (m *monitor) collect(l *pollLink) {
 	}
 }
 
-// adopt follows the entry's list of nodes, and returns those that are new.
-func (m *monitor) adopt() (added []*polled) {
+// adopt follows the lead's list of nodes, and returns those that are new.
+func (m *poller) adopt() (added []*polled) {
 	listed := map[string]bool{}
 	for i := range m.topology {
 		l := &m.topology[i]
-		if l.Has("myself") {
+		if l.Has("myself") && m.entry != nil {
 			m.entry.listed = l
 			continue
 		}
@@ -183,16 +196,16 @@ func (m *monitor) adopt() (added []*polled) {
 }
 
 // addressOf is the address by which the cluster knows a node.
-func (m *monitor) addressOf(p *polled) string {
+func (m *poller) addressOf(p *polled) string {
 	entry, _ := m.source.Entry()
-	if p.listed == nil {
-		return entry
+	if p.listed == nil || p.fixedAddr != "" {
+		return cmp.Or(p.fixedAddr, entry)
 	}
 	return p.listed.Address(&topology.Node{Addr: entry})
 }
 
 // dialAddress is where the monitor reaches a node.
-func (m *monitor) dialAddress(p *polled) string {
+func (m *poller) dialAddress(p *polled) string {
 	if p == m.entry {
 		entry, _ := m.source.Entry()
 		return entry
@@ -200,17 +213,23 @@ func (m *monitor) dialAddress(p *polled) string {
 	return m.addressOf(p)
 }
 
-// connect opens a connection that ends with ctx. Its first command must be loginCommand, even without a password: otherwise
-// the node's client certificate could stand for a user with other permissions.
-func connect(ctx context.Context, addr string, secure *tls.Config) (c *client.Conn, disconnect func(), err error) {
-	if c, err = client.Dial(ctx, addr, client.Credentials{TLS: secure}); err != nil {
+// connect opens a connection that ends with ctx. Without who, it logs in as the user of source, even if that has no
+// password: otherwise the node's client certificate could stand for a user with other permissions.
+func connect(ctx context.Context, addr string, source overview.Source, who *client.Credentials) (c *client.Conn, disconnect func(), err error) {
+	_, secure := source.Entry()
+	if c, err = client.Dial(ctx, addr, *cmp.Or(who, &client.Credentials{TLS: secure})); err != nil {
 		return nil, nil, err
 	}
 	stop := context.AfterFunc(ctx, c.Close)
-	return c, func() { stop(); c.Close() }, nil
-}
-
-// loginCommand authenticates and names a connection. Unlike CLIENT SETNAME, it needs no permission.
-func loginCommand(source overview.Source) []string {
-	return []string{"HELLO", "2", "AUTH", source.User, source.Password, "SETNAME", overview.ClientName}
+	disconnect = func() { stop(); c.Close() }
+	if who != nil {
+		return c, disconnect, nil
+	}
+	// HELLO names the connection without a permission. It is sent alone, so that the error of a node that closes the
+	// connection, as at maxclients, is not lost.
+	if _, err = c.Do("HELLO", "2", "AUTH", source.User, source.Password, "SETNAME", overview.ClientName); err != nil {
+		disconnect()
+		return nil, nil, err
+	}
+	return c, disconnect, nil
 }

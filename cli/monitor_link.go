@@ -24,7 +24,8 @@ type pollLink struct {
 	node    *polled
 	ctx     context.Context
 	source  overview.Source
-	replies chan *reading // holds one
+	who     *client.Credentials // see poller
+	replies chan *reading       // holds one
 
 	asking bool // a goroutine runs read, and owns the fields below
 
@@ -56,12 +57,7 @@ func (l *pollLink) exchange(q question) (r *reading, err error) {
 		return nil, fmt.Errorf("node %s has no known address", q.id)
 	}
 	if l.conn == nil {
-		if l.conn, l.disconnect, err = connect(l.ctx, q.addr, secure); err != nil {
-			return nil, err
-		}
-		// Alone, so that the error of a node that closes the connection, as at maxclients, is not lost.
-		if _, err = l.conn.Do(loginCommand(l.source)...); err != nil {
-			l.close()
+		if l.conn, l.disconnect, err = connect(l.ctx, q.addr, l.source, l.who); err != nil {
 			return nil, err
 		}
 		l.conn.In = bufio.NewReaderSize(l.conn.Socket, pollBuffer)
@@ -73,6 +69,13 @@ func (l *pollLink) exchange(q question) (r *reading, err error) {
 }
 
 func (l *pollLink) ask(q question) (*reading, error) {
+	if l.who != nil {
+		replies, err := l.conn.Exchange(client.Timeout, q.commands)
+		if err != nil {
+			return nil, err
+		}
+		return parseReading(q, replies)
+	}
 	auth := []string{"AUTH", l.source.User, l.source.Password}
 	replies, err := l.conn.Exchange(client.Timeout, append([][]string{auth}, q.commands...))
 	switch {

@@ -38,12 +38,13 @@ type polled struct {
 	end             context.CancelFunc // closes both
 	retryAt         time.Time          // after the node has refused the user
 
-	since   time.Time // when the monitor learned of it
-	last    *reading  // the latest successful one, or nil
-	err     error     // why there is no later one
-	rates   rates
-	slots   slotReadings
-	refused map[probe]refusal
+	fixedAddr string    // where the user has reached it; "" for the address that it announces
+	since     time.Time // when the monitor learned of it
+	last      *reading  // the latest successful one, or nil
+	err       error     // why there is no later one
+	rates     rates
+	slots     slotReadings
+	refused   map[probe]refusal
 }
 
 // refusal is an error reply to a probe, which is then left out for a while.
@@ -52,12 +53,12 @@ type refusal struct {
 	until time.Time
 }
 
-func (m *monitor) newPolled(id string) *polled {
+func (m *poller) newPolled(id string) *polled {
 	p := &polled{id: id, since: time.Now(), refused: map[probe]refusal{}}
 	ctx, end := context.WithCancel(m.ctx)
 	p.end = end
 	for _, l := range []*pollLink{&p.link, &p.slotsLink} {
-		*l = pollLink{node: p, ctx: ctx, source: m.source, replies: make(chan *reading, 1)}
+		*l = pollLink{node: p, ctx: ctx, source: m.source, who: m.who, replies: make(chan *reading, 1)}
 	}
 	return p
 }
@@ -67,15 +68,16 @@ type question struct {
 	id, addr string
 	probes   []probe
 	commands [][]string
+	members  bool // it wants the whole CLUSTER NODES reply
 	slots    bool // it asks only for CLUSTER SLOT-STATS
 }
 
-func (m *monitor) slotsQuestion(p *polled) question {
+func (m *poller) slotsQuestion(p *polled) question {
 	return question{id: p.id, addr: m.dialAddress(p), slots: true}
 }
 
-func (m *monitor) question(p *polled, now time.Time) question {
-	q := question{id: p.id, addr: m.dialAddress(p)}
+func (m *poller) question(p *polled, now time.Time) question {
+	q := question{id: p.id, addr: m.dialAddress(p), members: p == m.lead}
 	if p != m.entry && p.listed.Has("noaddr") {
 		q.addr = ""
 	}
@@ -85,6 +87,11 @@ func (m *monitor) question(p *polled, now time.Time) question {
 		}
 	}
 	add(probeNodes, "CLUSTER", "NODES")
+	if m.who != nil {
+		add(probeInfo, "INFO")
+		add(probeMigrations, "CLUSTER", "GETSLOTMIGRATIONS")
+		return q
+	}
 	add(probeInfo, "INFO", "server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "keyspace", "health")
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
 	add(probeEvents, m.events.command(p.id)...)
@@ -101,7 +108,7 @@ type reading struct {
 	err error // if set, nothing else is
 
 	skimmed
-	topology   []topology.Line // only from the entry
+	topology   []topology.Line // only from the lead
 	info       string          // "" if it was refused
 	down       bool            // its cluster_state is fail
 	migrations []overview.Migration
@@ -112,7 +119,7 @@ type reading struct {
 }
 
 // take records a reading.
-func (m *monitor) take(l *pollLink, r *reading) {
+func (m *poller) take(l *pollLink, r *reading) {
 	p := l.node
 	l.asking = false
 	for name, text := range r.errors {
@@ -130,6 +137,9 @@ func (m *monitor) take(l *pollLink, r *reading) {
 		}
 		return
 	}
+	if r.err != nil && p.listed != nil && !p.listed.Has("myself") {
+		p.fixedAddr = "" // it may have moved
+	}
 	if p.err = r.err; refusesUser(r.err) {
 		p.last, p.slots, p.retryAt = nil, slotReadings{}, r.at.Add(deniedPause)
 	}
@@ -142,7 +152,7 @@ func (m *monitor) take(l *pollLink, r *reading) {
 			return name == probeState || name == probeMigrations || name == probeSlots
 		})
 	}
-	if p == m.entry {
+	if p == m.lead && r.topology != nil {
 		m.topology = r.topology
 	}
 	m.events.add(p.id, r.events)
@@ -164,7 +174,7 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 	if nodes.IsError() {
 		return nil, &client.ReplyError{Addr: q.addr, Text: nodes.Str}
 	}
-	if r.skimmed, err = skimNodes(nodes.Str); err == nil && q.id == "" {
+	if r.skimmed, err = skimNodes(nodes.Str); err == nil && q.members {
 		r.topology, err = topology.ParseNodes(nodes.Str)
 		r.topology = slices.DeleteFunc(r.topology, func(l topology.Line) bool { return l.Has("handshake") })
 	}

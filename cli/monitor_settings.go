@@ -58,10 +58,7 @@ func (m *monitor) readSettings(v *topology.View, addresses map[*topology.Node]st
 	_, secure := m.source.Entry()
 	who := client.Credentials{User: m.source.User, Password: m.source.Password, TLS: secure}
 	_ = v.Each(v.Nodes, func(n *topology.Node) error { // the polls report a node that is unreachable
-		c, _, err := connect(ctx, addresses[n], secure)
-		if err == nil {
-			_, err = c.Do(loginCommand(m.source)...)
-		}
+		c, _, err := connect(ctx, addresses[n], m.source, nil)
 		if err == nil {
 			n.Conn, c.Refusals = c, &m.settings.refusals
 		}

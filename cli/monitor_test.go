@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/resp"
@@ -259,4 +260,34 @@ func FuzzParseReading(f *testing.F) {
 			require.NoError(t, err)
 		}
 	})
+}
+
+func TestOnlyRunningExportsAreShown(t *testing.T) {
+	move := func(fields ...string) (v resp.Value) {
+		for _, f := range fields {
+			v.Elems = append(v.Elems, resp.Value{Str: f})
+		}
+		return v
+	}
+	moves := []resp.Value{
+		move("operation", "EXPORT", "slot_ranges", "100-200", "target_node", "b", "state", "snapshotting", "message", "3 of 4 keys sent"),
+		move("operation", "EXPORT", "slot_ranges", "300-300", "target_node", "b", "state", "success", "message", ""),
+		move("operation", "IMPORT", "slot_ranges", "400-400", "target_node", "a", "state", "snapshotting", "message", ""),
+	}
+	got := atomicMigrations(resp.Value{Elems: moves})
+	require.Len(t, got, 1)
+	require.Equal(t, [][2]int{{100, 200}}, got[0].Slots)
+}
+
+func TestWatcherGoesOnWithoutItsFirstNode(t *testing.T) {
+	t.Parallel()
+	c := startPolledCluster(t, 4)
+	peers, err := topology.ParseNodes(strings.Join(c.rows[:2], ""))
+	require.NoError(t, err)
+	c.refusing.Store(0, "ERR gone")
+	w := NewWatcher(t.Context(), &topology.Node{Line: peers[0], Addr: c.addrs[0], Peers: peers}, client.Credentials{})
+	require.Eventually(t, func() bool {
+		members, err := w.Poll()
+		return err == nil && len(members) == 4 && members[polledID(0)].Info == "" && members[polledID(3)].Info != ""
+	}, 2*time.Minute, time.Millisecond)
 }

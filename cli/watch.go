@@ -24,19 +24,7 @@ If standard output is not a terminal, it prints a summary every second. With
 	run:     runWatch,
 }
 
-const (
-	watchEvery = time.Second
-	// answerLimit is how long a refresh waits for a node. One that is slower is shown as it was.
-	answerLimit = watchEvery / 2
-)
-
-// watcher asks all nodes again and again. Each has a goroutine of its own while it is asked, so that one that hangs holds up nobody.
-type watcher struct {
-	s       *session
-	ctx     context.Context
-	round   int
-	members map[string]*subject // by id
-}
+const watchEvery = time.Second
 
 func runWatch(s *session) (any, error) {
 	target, err := topology.ParseTarget(s.target())
@@ -47,6 +35,7 @@ func runWatch(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	seed.Conn.Close()
 	ctx, cancel := context.WithCancel(s.Ctx)
 	if s.out.keyboard != nil {
 		// By default these signals would end the process without restoring the terminal.
@@ -55,33 +44,33 @@ func runWatch(s *session) (any, error) {
 		defer stop()
 		defer onQuitKey(s.out.keyboard, cancel)()
 	}
-	w := &watcher{s: s, ctx: ctx, members: map[string]*subject{}}
 	defer cancel()
-	w.members[seed.ID] = w.newSubject(seed.Addr, seed)
-	return nil, w.run()
+	return nil, s.watch(ctx, NewWatcher(ctx, seed, s.Who))
 }
 
-// run shows the cluster until the count is reached or somebody interrupts, which is no error.
-func (w *watcher) run() error {
-	show := func(st *watchState) { w.s.out.record(st, st.summary()) }
-	if w.s.out.terminal && !w.s.out.quiet {
-		screen := openScreen(w.s.out.raw)
+// watch shows the cluster until the count is reached or somebody interrupts, which is no error.
+func (s *session) watch(ctx context.Context, w *Watcher) error {
+	show := func(st *watchState) { s.out.record(st, st.summary()) }
+	if s.out.terminal && !s.out.quiet {
+		screen := openScreen(s.out.raw)
 		defer screen.close()
 		show = func(st *watchState) { screen.draw(st.text()) }
 	}
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
 	for n := 1; ; n++ {
-		w.refresh()
-		if w.ctx.Err() != nil {
+		members, err := w.Poll()
+		if ctx.Err() != nil {
 			return nil
+		} else if err != nil {
+			return err
 		}
-		show(stateOf(w.members, time.Now()))
-		if n == w.s.o.count || w.s.out.outLost.Load() {
+		show(stateOf(members, time.Now()))
+		if n == s.o.count || s.out.outLost.Load() {
 			return nil
 		}
 		select {
-		case <-w.ctx.Done():
+		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
 		}

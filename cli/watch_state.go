@@ -46,13 +46,13 @@ type watchMove struct {
 }
 
 // stateOf puts together what the members said last.
-func stateOf(members map[string]*subject, now time.Time) *watchState {
+func stateOf(members map[string]*Member, now time.Time) *watchState {
 	st := &watchState{Time: now.UTC().Truncate(time.Millisecond), Nodes: []watchNode{}, Moves: []watchMove{}}
 	var served slots.Set
 	for id, m := range members {
 		n := watched(members, id, m, now)
 		if n.Answers && n.Role == "primary" {
-			served.Union(&m.last.Slots)
+			served.Union(&m.Own.Slots)
 			st.Keys += n.Keys
 			st.Ops += n.Ops
 			st.Memory += n.Memory
@@ -72,25 +72,25 @@ func stateOf(members map[string]*subject, now time.Time) *watchState {
 // shard is the id of the node's primary, or its own.
 func (n *watchNode) shard() string { return cmp.Or(n.Primary, n.ID) }
 
-func addressOf(members map[string]*subject, id string) string {
+func addressOf(members map[string]*Member, id string) string {
 	if m := members[id]; m != nil {
-		return m.addr
+		return m.Addr
 	}
 	return id
 }
 
 // watched is a member as it is shown. Of one that does not answer others say what it was.
-func watched(members map[string]*subject, id string, m *subject, now time.Time) watchNode {
-	n := watchNode{nodeReport: nodeReport{ID: id, Address: m.addr, Role: "primary", Answers: m.err == nil && now.Sub(m.heard) < 2*watchEvery && m.last != nil}, State: "ok"}
-	var l topology.Line
+func watched(members map[string]*Member, id string, m *Member, now time.Time) watchNode {
+	n := watchNode{nodeReport: nodeReport{ID: id, Address: m.Addr, Role: "primary", Answers: m.Info != "" && now.Sub(m.Heard) < 2*watchEvery}, State: "ok"}
+	l := &m.Listed
 	if n.Answers {
-		l = m.last.Line
-		n.Keys = m.last.keys
-		n.Ops, n.Memory, n.Clients = client.InfoNumber(m.last.info, "instantaneous_ops_per_sec"), client.InfoNumber(m.last.info, "used_memory"), client.InfoNumber(m.last.info, "connected_clients")
+		var counted topology.Node
+		counted.ReadInfo(m.Info)
+		l, n.Keys = &m.Own, counted.Keys
+		n.Ops, n.Memory, n.Clients = client.InfoNumber(m.Info, "instantaneous_ops_per_sec"), client.InfoNumber(m.Info, "used_memory"), client.InfoNumber(m.Info, "connected_clients")
 	} else {
-		n.Silent = int(now.Sub(m.heard).Seconds())
+		n.Silent = int(now.Sub(m.Heard).Seconds())
 		n.State = fmt.Sprintf("silent for %d s", n.Silent)
-		l = opinionOf(members, id)
 		if l.Has("fail") {
 			n.State += ", failed"
 		}
@@ -98,7 +98,7 @@ func watched(members map[string]*subject, id string, m *subject, now time.Time) 
 	n.Slots, n.SlotCount = l.Slots.String(), l.Slots.Len()
 	if !l.Replica() {
 		for _, o := range members {
-			if o.last != nil && o.last.Primary == id {
+			if o.Own.Primary == id {
 				n.Replicas++
 			}
 		}
@@ -108,46 +108,26 @@ func watched(members map[string]*subject, id string, m *subject, now time.Time) 
 	if !n.Answers {
 		return n
 	}
-	if client.InfoField(m.last.info, "master_link_status") != "up" {
+	if client.InfoField(m.Info, "master_link_status") != "up" {
 		n.State = "not connected to its primary"
-	} else if p := members[l.Primary]; p != nil && p.last != nil {
-		lag := max(0, client.InfoNumber(p.last.info, "master_repl_offset")-client.InfoNumber(m.last.info, "slave_repl_offset"))
+	} else if p := members[l.Primary]; p != nil && p.Info != "" {
+		lag := max(0, client.InfoNumber(p.Info, "master_repl_offset")-client.InfoNumber(m.Info, "slave_repl_offset"))
 		n.Lag = &lag
 	}
 	return n
 }
 
-// opinionOf is what the member that was heard last says of another one.
-func opinionOf(members map[string]*subject, id string) (l topology.Line) {
-	var heard time.Time
-	for _, m := range members {
-		if m.last == nil || m.err != nil || !m.heard.After(heard) {
-			continue
-		}
-		if at := slices.IndexFunc(m.last.peers, func(l topology.Line) bool { return l.ID == id && !l.Has("myself") }); at >= 0 {
-			l, heard = m.last.peers[at], m.heard
-		}
-	}
-	return l
-}
-
 // movesOf are the slots that leave a member, in one step or key by key.
-func movesOf(members map[string]*subject, m *subject) (out []watchMove) {
-	for _, v := range m.last.moves {
-		if !exporting(v) {
-			continue
+func movesOf(members map[string]*Member, m *Member) (out []watchMove) {
+	for _, e := range m.Exports {
+		var ranges []string
+		for _, r := range e.Slots {
+			ranges = append(ranges, fmt.Sprintf("%d-%d", r[0], r[1]))
 		}
-		state := client.FieldOf(v, "state")
-		if text := client.FieldOf(v, "message"); text != "" {
-			state += ": " + text
-		}
-		out = append(out, watchMove{m.addr, addressOf(members, client.FieldOf(v, "target_node")), client.FieldOf(v, "slot_ranges"), state})
+		out = append(out, watchMove{m.Addr, addressOf(members, e.Target), strings.Join(ranges, " "), strings.TrimSuffix(e.State+": "+e.Message, ": ")})
 	}
-	if m.last.Replica() { // it repeats the open slots of its primary
-		return out
-	}
-	for to, set := range m.last.MigratingByTarget() {
-		out = append(out, watchMove{m.addr, addressOf(members, to), set.String(), "key by key"})
+	for to, set := range m.Own.MigratingByTarget() {
+		out = append(out, watchMove{m.Addr, addressOf(members, to), set.String(), "key by key"})
 	}
 	return out
 }

@@ -8,34 +8,24 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/resp"
+	"clusternode/internal/overview"
 	"clusternode/slots"
 )
 
 // subjects are a primary that gives slots away in both ways, its replica, another primary, and one that fell silent.
-func subjects(t *testing.T, now time.Time) map[string]*subject {
+func subjects(t *testing.T, now time.Time) map[string]*Member {
 	a, b, c, d := member(t, "a", "0-9999"), member(t, "b", "10000-15000"), member(t, "c", "15001-16383"), member(t, "d", "")
 	a.Migrating = map[slots.Slot]string{7: "b", 8: "b"}
 	d.Flags, d.Primary = []string{"slave"}, "a"
 	c.Flags = append(c.Flags, "fail")
 	agree(a, b, c, d)
-	out := map[string]*subject{}
+	out := map[string]*Member{}
 	for _, n := range []*topology.Node{a, b, c, d} {
-		out[n.ID] = &subject{addr: n.Addr, heard: now, last: &said{Line: n.Line, peers: n.Peers, keys: 10,
-			info: "instantaneous_ops_per_sec:5\r\nused_memory:2048\r\nconnected_clients:3\r\nmaster_link_status:up\r\nmaster_repl_offset:5000\r\nslave_repl_offset:900\r\n"}}
+		out[n.ID] = &Member{Addr: n.Addr, Heard: now, Own: n.Line, Listed: n.Line,
+			Info: "db0:keys=10,expires=0\r\ninstantaneous_ops_per_sec:5\r\nused_memory:2048\r\nconnected_clients:3\r\nmaster_link_status:up\r\nmaster_repl_offset:5000\r\nslave_repl_offset:900\r\n"}
 	}
-	move := func(fields ...string) (v resp.Value) {
-		for _, f := range fields {
-			v.Elems = append(v.Elems, resp.Value{Str: f})
-		}
-		return v
-	}
-	out["a"].last.moves = []resp.Value{
-		move("operation", "EXPORT", "slot_ranges", "100-200", "target_node", "b", "state", "snapshotting", "message", "3 of 4 keys sent"),
-		move("operation", "EXPORT", "slot_ranges", "300-300", "target_node", "b", "state", "success", "message", ""),
-		move("operation", "IMPORT", "slot_ranges", "400-400", "target_node", "a", "state", "snapshotting", "message", ""),
-	}
-	out["c"].heard = now.Add(-5 * time.Second)
+	out["a"].Exports = []overview.Migration{{Slots: [][2]int{{100, 200}}, Target: "b", State: "snapshotting", Message: "3 of 4 keys sent"}}
+	out["c"].Heard = now.Add(-5 * time.Second)
 	return out
 }
 
