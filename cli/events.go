@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/monitor"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/resp"
@@ -46,7 +47,7 @@ func runEvents(s *session) (any, error) {
 	if s.Ctx.Err() != nil {
 		return nil, errors.New("interrupted while reading the events")
 	}
-	result := eventsResult{Events: log.newest(maxMergedEvents), Notes: eventNotes(v.Nodes, failures)}
+	result := eventsResult{Events: log.Newest(monitor.MaxMergedEvents), Notes: eventNotes(v.Nodes, failures)}
 	if len(failures) == len(v.Nodes) {
 		return nil, fmt.Errorf("no node reported its events:\n%s", strings.Join(result.Notes, "\n"))
 	}
@@ -67,15 +68,15 @@ func runEvents(s *session) (any, error) {
 }
 
 // readEvents asks all nodes, and returns why some did not report their events.
-func readEvents(v *topology.View) (*eventLog, map[*topology.Node]error) {
-	log, failures := new(eventLog), map[*topology.Node]error{}
+func readEvents(v *topology.View) (*monitor.EventLog, map[*topology.Node]error) {
+	log, failures := new(monitor.EventLog), map[*topology.Node]error{}
 	// Batches bound the memory for replies. Merging in the order of the nodes makes the output repeatable.
 	for batch := range slices.Chunk(v.Nodes, 32) {
 		replies, errs := make([]resp.Value, len(batch)), make([]error, len(batch))
 		_ = v.Each(batch, func(n *topology.Node) error { // errors are in errs
 			i := slices.Index(batch, n)
 			if errs[i] = n.Err; n.Err == nil {
-				replies[i], errs[i] = n.Conn.Do(log.command(n.ID)...)
+				replies[i], errs[i] = n.Conn.Do(log.Command(n.ID)...)
 			}
 			return nil
 		})
@@ -88,7 +89,7 @@ func readEvents(v *topology.View) (*eventLog, map[*topology.Node]error) {
 			case replies[i].Type != '*':
 				failures[n] = &client.ReplyError{Addr: n.Addr, Text: "the reply to CLUSTER EVENTS is not a list"}
 			default:
-				log.add(n.ID, replies[i])
+				log.Add(n.ID, replies[i])
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"time"
 
+	"clusternode/internal/admin/monitor"
 	"clusternode/internal/admin/topology"
 )
 
@@ -45,11 +46,11 @@ func runWatch(s *session) (any, error) {
 		defer onQuitKey(s.out.keyboard, cancel)()
 	}
 	defer cancel()
-	return nil, s.watch(ctx, NewWatcher(ctx, seed, s.Who))
+	return nil, s.watch(ctx, monitor.NewWatcher(ctx, seed, s.Who))
 }
 
 // watch shows the cluster until the count is reached or somebody interrupts, which is no error.
-func (s *session) watch(ctx context.Context, w *Watcher) error {
+func (s *session) watch(ctx context.Context, w *monitor.Watcher) error {
 	show := func(st *watchState) { s.out.record(st, st.summary()) }
 	if s.out.terminal && !s.out.quiet {
 		screen := openScreen(s.out.raw)

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/monitor"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/metrics"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -46,7 +46,7 @@ type watchMove struct {
 }
 
 // stateOf puts together what the members said last.
-func stateOf(members map[string]*Member, now time.Time) *watchState {
+func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 	st := &watchState{Time: now.UTC().Truncate(time.Millisecond), Nodes: []watchNode{}, Moves: []watchMove{}}
 	var served slots.Set
 	for id, m := range members {
@@ -72,7 +72,7 @@ func stateOf(members map[string]*Member, now time.Time) *watchState {
 // shard is the id of the node's primary, or its own.
 func (n *watchNode) shard() string { return cmp.Or(n.Primary, n.ID) }
 
-func addressOf(members map[string]*Member, id string) string {
+func addressOf(members map[string]*monitor.Member, id string) string {
 	if m := members[id]; m != nil {
 		return m.Addr
 	}
@@ -80,7 +80,7 @@ func addressOf(members map[string]*Member, id string) string {
 }
 
 // watched is a member as it is shown. Of one that does not answer others say what it was.
-func watched(members map[string]*Member, id string, m *Member, now time.Time) watchNode {
+func watched(members map[string]*monitor.Member, id string, m *monitor.Member, now time.Time) watchNode {
 	n := watchNode{nodeReport: nodeReport{ID: id, Address: m.Addr, Role: "primary", Answers: m.Info != "" && now.Sub(m.Heard) < 2*watchEvery}, State: "ok"}
 	l := &m.Listed
 	if n.Answers {
@@ -118,7 +118,7 @@ func watched(members map[string]*Member, id string, m *Member, now time.Time) wa
 }
 
 // movesOf are the slots that leave a member, in one step or key by key.
-func movesOf(members map[string]*Member, m *Member) (out []watchMove) {
+func movesOf(members map[string]*monitor.Member, m *monitor.Member) (out []watchMove) {
 	for _, e := range m.Exports {
 		var ranges []string
 		for _, r := range e.Slots {
@@ -130,11 +130,6 @@ func movesOf(members map[string]*Member, m *Member) (out []watchMove) {
 		out = append(out, watchMove{m.Addr, addressOf(members, to), set.String(), "key by key"})
 	}
 	return out
-}
-
-// exporting reports whether an entry of CLUSTER GETSLOTMIGRATIONS is a running export.
-func exporting(v resp.Value) bool {
-	return client.FieldOf(v, "operation") == "EXPORT" && !slices.Contains([]string{"success", "failed", "cancelled"}, client.FieldOf(v, "state"))
 }
 
 // summary is the cluster on one line.

@@ -7,21 +7,22 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/monitor"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/slots"
 )
 
 // subjects are a primary that gives slots away in both ways, its replica, another primary, and one that fell silent.
-func subjects(t *testing.T, now time.Time) map[string]*Member {
+func subjects(t *testing.T, now time.Time) map[string]*monitor.Member {
 	a, b, c, d := member(t, "a", "0-9999"), member(t, "b", "10000-15000"), member(t, "c", "15001-16383"), member(t, "d", "")
 	a.Migrating = map[slots.Slot]string{7: "b", 8: "b"}
 	d.Flags, d.Primary = []string{"slave"}, "a"
 	c.Flags = append(c.Flags, "fail")
 	agree(a, b, c, d)
-	out := map[string]*Member{}
+	out := map[string]*monitor.Member{}
 	for _, n := range []*topology.Node{a, b, c, d} {
-		out[n.ID] = &Member{Addr: n.Addr, Heard: now, Own: n.Line, Listed: n.Line,
+		out[n.ID] = &monitor.Member{Addr: n.Addr, Heard: now, Own: n.Line, Listed: n.Line,
 			Info: "db0:keys=10,expires=0\r\ninstantaneous_ops_per_sec:5\r\nused_memory:2048\r\nconnected_clients:3\r\nmaster_link_status:up\r\nmaster_repl_offset:5000\r\nslave_repl_offset:900\r\n"}
 	}
 	out["a"].Exports = []overview.Migration{{Slots: [][2]int{{100, 200}}, Target: "b", State: "snapshotting", Message: "3 of 4 keys sent"}}

@@ -5,7 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 
-	"clusternode/cli"
+	"clusternode/internal/admin/monitor"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/sentinel"
 	"clusternode/metrics"
@@ -16,7 +16,7 @@ func (s *Server) openHTTP() error {
 	if err := s.page.Open(s.cfg, s.log, webHost{s}, metrics.Handler(s.figures(), s.look)); err != nil {
 		return err
 	}
-	return s.page.OpenDashboard(webHost{s}, cli.Monitor)
+	return s.page.OpenDashboard(webHost{s}, monitor.Run)
 }
 
 // webHost implements web.Host and web.DashboardHost.

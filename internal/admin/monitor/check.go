@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 // checks that send further commands run in the background.
 
 // current reports whether a node's last reading is recent.
-func (m *monitor) current(p *polled, now time.Time) bool {
+func (m *dashboard) current(p *polled, now time.Time) bool {
 	return p.err == nil && p.last != nil && now.Sub(p.last.at) < 2*m.interval()
 }
 
@@ -27,7 +27,7 @@ type polledView struct {
 	polled map[*topology.Node]*polled
 }
 
-func (m *monitor) view(now time.Time) *polledView {
+func (m *dashboard) view(now time.Time) *polledView {
 	_, secure := m.source.Entry()
 	var flags []string
 	if m.source.User != "default" && m.source.User != "" {
@@ -76,7 +76,7 @@ func (m *monitor) view(now time.Time) *polledView {
 }
 
 // problems lists the problems, and then the warnings.
-func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
+func (m *dashboard) problems(v *polledView, now time.Time) []overview.Problem {
 	out := []overview.Problem{}
 	if len(v.Alive()) == 0 {
 		return out
@@ -104,7 +104,7 @@ func (m *monitor) problems(v *polledView, now time.Time) []overview.Problem {
 
 // settled leaves out what nodes disagree on until all have been asked again. They are not asked at the same instant,
 // so every slot migration would otherwise show as a problem.
-func (m *monitor) settled(v *polledView, found []topology.Problem, now time.Time) []topology.Problem {
+func (m *dashboard) settled(v *polledView, found []topology.Problem, now time.Time) []topology.Problem {
 	oldest, failures := now, false
 	for n, p := range v.polled {
 		if failures = failures || n.Err != nil; m.current(p, now) && p.last.at.Before(oldest) {

@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"context"
@@ -94,7 +94,7 @@ func (m *poller) question(p *polled, now time.Time) question {
 	}
 	add(probeInfo, "INFO", "server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "keyspace", "health")
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
-	add(probeEvents, m.events.command(p.id)...)
+	add(probeEvents, m.events.Command(p.id)...)
 	if p.last == nil || !p.last.own.Replica() {
 		add(probeState, "CLUSTER", "INFO")
 		add(probeMigrations, "CLUSTER", "GETSLOTMIGRATIONS")
@@ -155,7 +155,7 @@ func (m *poller) take(l *pollLink, r *reading) {
 	if p == m.lead && r.topology != nil {
 		m.topology = r.topology
 	}
-	m.events.add(p.id, r.events)
+	m.events.Add(p.id, r.events)
 	r.events = resp.Value{}
 	p.rates.add(r.info, r.at)
 	p.last = r

@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"slices"
@@ -61,7 +61,7 @@ func (r *rates) add(info string, at time.Time) {
 }
 
 // addSample extends the charts by the nodes that have replied.
-func (m *monitor) addSample(now time.Time) {
+func (m *dashboard) addSample(now time.Time) {
 	var primaries, replicas, all counters
 	s := overview.Sample{Time: now.UnixMilli()}
 	var memory int64

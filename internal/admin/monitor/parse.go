@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"errors"
@@ -135,4 +135,9 @@ func slowEntries(node string, reply resp.Value) (out []overview.SlowEntry) {
 
 func isPoll(command resp.Value) bool {
 	return len(command.Elems) > 0 && slices.Contains([]string{"HELLO", "AUTH", "SELECT", "INFO", "SLOWLOG", "ACL", "FUNCTION", "CONFIG", "CLUSTER"}, command.Elems[0].Str)
+}
+
+// exporting reports whether an entry of CLUSTER GETSLOTMIGRATIONS is a running export.
+func exporting(v resp.Value) bool {
+	return client.FieldOf(v, "operation") == "EXPORT" && !slices.Contains([]string{"success", "failed", "cancelled"}, client.FieldOf(v, "state"))
 }

@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"bufio"
@@ -99,7 +99,7 @@ func (s *lastState) SetSlots([]overview.SlotValues) {}
 func (c *polledCluster) monitor(t testing.TB) (until func(func(*overview.State) bool) *overview.State) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var sink lastState
-	m := newMonitor(ctx, overview.Source{User: "default", Entry: func() (string, *tls.Config) { return c.addrs[0], nil }}, &sink)
+	m := newDashboard(ctx, overview.Source{User: "default", Entry: func() (string, *tls.Config) { return c.addrs[0], nil }}, &sink)
 	t.Cleanup(func() { cancel(); m.tasks.Wait() })
 	return func(ok func(*overview.State) bool) *overview.State {
 		for end := time.Now().Add(2 * time.Minute); ; {
@@ -183,8 +183,8 @@ func TestMonitorWithAPrimaryThatRefuses(t *testing.T) {
 
 func TestPanicEndsOnlyTheMonitor(t *testing.T) {
 	source := overview.Source{Entry: func() (string, *tls.Config) { return "", nil }}
-	require.ErrorContains(t, Monitor(t.Context(), source, nil), "panic")
-	m := newMonitor(t.Context(), source, nil)
+	require.ErrorContains(t, Run(t.Context(), source, nil), "panic")
+	m := newDashboard(t.Context(), source, nil)
 	m.start(func() {
 		_ = new(topology.View).Each([]*topology.Node{nil}, func(n *topology.Node) error { return n.Err })
 	})
@@ -244,7 +244,7 @@ func FuzzParseReading(f *testing.F) {
 		if err != nil {
 			return
 		}
-		m := newMonitor(t.Context(), overview.Source{Entry: func() (string, *tls.Config) { return ":1", nil }}, nil)
+		m := newDashboard(t.Context(), overview.Source{Entry: func() (string, *tls.Config) { return ":1", nil }}, nil)
 		q := m.question(m.entry, time.Now())
 		replies := []resp.Value{{Str: nodes}}
 		for range q.probes[1:] {

@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"bufio"
@@ -137,7 +137,7 @@ func (s *slotReadings) callShares() []float64 {
 func hundredths(v float64) float64 { return math.Round(100*v) / 100 }
 
 // slotValues combines the readings of the primaries that reply.
-func (m *monitor) slotValues(now time.Time) []overview.SlotValues {
+func (m *dashboard) slotValues(now time.Time) []overview.SlotValues {
 	var out []overview.SlotValues
 	for _, metric := range []overview.SlotMetric{overview.SlotKeys, overview.SlotMemory, overview.SlotLoad} {
 		out = append(out, overview.SlotValues{Time: now.UnixMilli(), Metric: metric, Values: slices.Repeat([]float64{-1}, slots.Count)})

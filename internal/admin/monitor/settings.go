@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"context"
@@ -24,7 +24,7 @@ type settingsResult struct {
 	notes              []string
 }
 
-func (m *monitor) checkSettings(v *polledView, now time.Time) {
+func (m *dashboard) checkSettings(v *polledView, now time.Time) {
 	c := &m.settings
 	select {
 	case c.last = <-c.running:
@@ -52,7 +52,7 @@ func (m *monitor) checkSettings(v *polledView, now time.Time) {
 }
 
 // readSettings runs beside the monitor's goroutine.
-func (m *monitor) readSettings(v *topology.View, addresses map[*topology.Node]string) (r settingsResult) {
+func (m *dashboard) readSettings(v *topology.View, addresses map[*topology.Node]string) (r settingsResult) {
 	ctx, disconnect := context.WithCancel(m.ctx)
 	defer disconnect()
 	_, secure := m.source.Entry()

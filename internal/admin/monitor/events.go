@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"cmp"
@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	maxMergedEvents = 2 * timeline.Capacity
+	MaxMergedEvents = 2 * timeline.Capacity
 	maxEventField   = 1024 // bytes
 )
 
-// eventLog merges the replies of many nodes to CLUSTER EVENTS, and keeps one account of each event. The zero value is
+// EventLog merges the replies of many nodes to CLUSTER EVENTS, and keeps one account of each event. The zero value is
 // empty. It is not safe for concurrent use.
-type eventLog struct {
+type EventLog struct {
 	cursors map[string]int64 // by node ID: the latest update that the node has reported
 	byID    map[string]*mergedEvent
 	added   int64
@@ -33,16 +33,16 @@ type mergedEvent struct {
 	order    int64 // keeps a cause before its effect within one millisecond
 }
 
-// command returns the command that asks a node for what is new.
-func (l *eventLog) command(nodeID string) []string {
+// Command returns the command that asks a node for what is new.
+func (l *EventLog) Command(nodeID string) []string {
 	if since := l.cursors[nodeID]; since > 0 {
 		return []string{"CLUSTER", "EVENTS", "SINCE", strconv.FormatInt(since, 10)}
 	}
 	return []string{"CLUSTER", "EVENTS"}
 }
 
-// add takes a node's reply to command. It ignores errors and malformed events.
-func (l *eventLog) add(nodeID string, reply resp.Value) {
+// Add takes a node's reply to command. It ignores errors and malformed events.
+func (l *EventLog) Add(nodeID string, reply resp.Value) {
 	if reply.Type != '*' {
 		return
 	}
@@ -55,20 +55,20 @@ func (l *eventLog) add(nodeID string, reply resp.Value) {
 	// SINCE is inclusive, so only a node that has lost its events replies with none. It is then asked from the
 	// beginning, because its clock may have gone back.
 	var cursor int64
-	for _, v := range reply.Elems[max(len(reply.Elems)-maxMergedEvents, 0):] {
+	for _, v := range reply.Elems[max(len(reply.Elems)-MaxMergedEvents, 0):] {
 		if e, ok := parseEvent(v); ok {
 			cursor = max(cursor, e.Updated)
 			l.merge(nodeID, e)
 		}
 	}
 	l.cursors[nodeID] = cursor
-	if len(l.byID) > maxMergedEvents {
+	if len(l.byID) > MaxMergedEvents {
 		l.trim()
 	}
 }
 
 // merge keeps the account with the highest rank, and the earliest of those. A node may update its own account.
-func (l *eventLog) merge(reporter string, e timeline.Entry) {
+func (l *EventLog) merge(reporter string, e timeline.Entry) {
 	switch old := l.byID[e.ID]; {
 	case old == nil:
 		l.added++
@@ -83,16 +83,16 @@ func (l *eventLog) merge(reporter string, e timeline.Entry) {
 	l.sorted = nil
 }
 
-func (l *eventLog) trim() {
+func (l *EventLog) trim() {
 	all := l.oldestFirst()
-	l.sorted = timeline.Trim(all, maxMergedEvents, func(e *mergedEvent) overview.Event { return e.Event })
+	l.sorted = timeline.Trim(all, MaxMergedEvents, func(e *mergedEvent) overview.Event { return e.Event })
 	clear(l.byID)
 	for _, e := range l.sorted {
 		l.byID[e.ID] = e
 	}
 }
 
-func (l *eventLog) oldestFirst() []*mergedEvent {
+func (l *EventLog) oldestFirst() []*mergedEvent {
 	if l.sorted == nil {
 		l.sorted = slices.SortedFunc(maps.Values(l.byID), func(a, b *mergedEvent) int {
 			return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.order, b.order))
@@ -101,8 +101,8 @@ func (l *eventLog) oldestFirst() []*mergedEvent {
 	return l.sorted
 }
 
-// newest returns up to n events, the newest first, in a new slice that is not nil.
-func (l *eventLog) newest(n int) []overview.Event {
+// Newest returns up to n events, the newest first, in a new slice that is not nil.
+func (l *EventLog) Newest(n int) []overview.Event {
 	all := l.oldestFirst()
 	events := make([]overview.Event, min(max(n, 0), len(all)))
 	for i := range events {

@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"cmp"
@@ -39,12 +39,12 @@ type poller struct {
 	members  map[string]*polled // the nodes other than entry, by ID
 	topology []topology.Line    // the lead's last CLUSTER NODES reply
 
-	events       eventLog
+	events       EventLog
 	slotsChanged bool // since the sink last got the values of slots
 }
 
-// monitor polls a cluster for the dashboard. Its fields belong to the goroutine of Monitor.
-type monitor struct {
+// dashboard polls a cluster for the dashboard. Its fields belong to the goroutine of Run.
+type dashboard struct {
 	poller
 	sink overview.Sink
 
@@ -57,10 +57,10 @@ type monitor struct {
 	firstSeen map[health.Kind]time.Time // since when every round has found such a problem
 }
 
-// Monitor polls a cluster until ctx ends, and reports its state. It returns why it has ended, which may also be a
+// Run polls a cluster until ctx ends, and reports its state. It returns why it has ended, which may also be a
 // panic.
-func Monitor(ctx context.Context, source overview.Source, sink overview.Sink) error {
-	m := newMonitor(ctx, source, sink)
+func Run(ctx context.Context, source overview.Source, sink overview.Sink) error {
+	m := newDashboard(ctx, source, sink)
 	m.start(func() {
 		for m.ctx.Err() == nil {
 			began := time.Now()
@@ -75,8 +75,8 @@ func Monitor(ctx context.Context, source overview.Source, sink overview.Sink) er
 	return context.Cause(m.ctx)
 }
 
-func newMonitor(ctx context.Context, source overview.Source, sink overview.Sink) *monitor {
-	m := &monitor{poller: poller{source: source, members: map[string]*polled{}}, sink: sink}
+func newDashboard(ctx context.Context, source overview.Source, sink overview.Sink) *dashboard {
+	m := &dashboard{poller: poller{source: source, members: map[string]*polled{}}, sink: sink}
 	m.ctx, m.fail = context.WithCancelCause(ctx)
 	m.entry = m.newPolled("")
 	m.lead = m.entry
@@ -95,7 +95,7 @@ func (m *poller) start(task func()) {
 	})
 }
 
-func (m *monitor) interval() time.Duration {
+func (m *dashboard) interval() time.Duration {
 	return max(monitorEvery, time.Duration(len(m.topology))*monitorEveryPerNode)
 }
 
@@ -111,7 +111,7 @@ func (m *poller) all() []*polled {
 	return all
 }
 
-func (m *monitor) round() {
+func (m *dashboard) round() {
 	withSlots := m.sink.WantsSlots()
 	m.poll(m.all(), withSlots)
 	m.poll(m.adopt(), withSlots)

@@ -1,4 +1,4 @@
-package cli
+package monitor
 
 import (
 	"cmp"
@@ -19,12 +19,12 @@ import (
 const eventsShown = 200
 
 // state describes the cluster by the latest readings.
-func (m *monitor) state(v *polledView, now time.Time) *overview.State {
+func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	m.addSample(now)
 	st := &overview.State{
 		Time: now.UnixMilli(), Interval: m.interval().Milliseconds(), Problems: m.problems(v, now), Notes: m.notes(),
 		Nodes: []overview.Node{}, Migrations: []overview.Migration{}, SlowLog: []overview.SlowEntry{},
-		Events: m.events.newest(eventsShown), History: m.history,
+		Events: m.events.Newest(eventsShown), History: m.history,
 	}
 	if len(v.Nodes) == 0 {
 		st.Events, st.History = []overview.Event{}, []overview.Sample{}
@@ -115,7 +115,7 @@ func describeNode(n *topology.Node, p, primary *polled) overview.Node {
 }
 
 // health sums the cluster up. A primary that the monitor cannot read counts as serving while its peers are linked to it.
-func (m *monitor) health(v *polledView, problems []overview.Problem) overview.Health {
+func (m *dashboard) health(v *polledView, problems []overview.Problem) overview.Health {
 	if len(v.Alive()) == 0 {
 		text := "Waiting for this node to reply."
 		if m.entry.err != nil {
@@ -169,7 +169,7 @@ func grouped(n int) string {
 }
 
 // notes says what the page lacks because nodes refuse commands.
-func (m *monitor) notes() []string {
+func (m *dashboard) notes() []string {
 	all, refusing := m.all(), map[string]int{}
 	for _, p := range all {
 		if refusesUser(p.err) {
