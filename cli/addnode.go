@@ -68,7 +68,7 @@ func runAddNode(s *session) (any, error) {
 	} else {
 		s.out.okf("%s is now a primary without slots. To assign slots to it, run:%s", n.Addr, v.Command("rebalance", "--use-empty-primaries"))
 	}
-	return checkResult{Nodes: nodeReports(v), Problems: []topology.Problem{}}, nil
+	return checkResult{Nodes: v.Reports(), Problems: []topology.Problem{}}, nil
 }
 
 // futurePrimary is whose replica the new node becomes, nil if it becomes a primary.

@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/backup"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -61,7 +62,7 @@ func TestRestoreDumps(t *testing.T) {
 				return c.FlushAll(ctx).Err()
 			}))
 			got := run(t, "restore", servers[0].Addr, "--from", "../testdata/rdb/"+name+".rdb", "--yes", "--json")
-			var result restoreResult
+			var result backup.RestoreResult
 			decode(t, got.out, &result)
 			keys, elsewhere := 0, 0
 			for _, f := range golden(t, name) {
@@ -128,7 +129,7 @@ func TestBackup(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "new")
 		got = run(t, "backup", servers[1].Addr, "--to", dir, "--json")
 		require.Zero(t, got.status, got)
-		var index backupIndex
+		var index backup.Index
 		decode(t, got.out, &index)
 		require.Len(t, index.Files, 3)
 		names, err := filepath.Glob(filepath.Join(dir, "*"))
@@ -203,7 +204,7 @@ func TestRestoreRefuses(t *testing.T) {
 	refused("wrong checksum")
 	text[len(text)-1]--
 	require.NoError(t, os.WriteFile(file, text, 0o600))
-	index := filepath.Join(dir, indexName)
+	index := filepath.Join(dir, backup.IndexName)
 	require.NoError(t, os.WriteFile(index, []byte(`{"files": [{"file": "a.rdb"}, {"file": "b.rdb"}]}`), 0o600))
 	refused("b.rdb is missing")
 	require.NoError(t, os.WriteFile(index, []byte(`{"files": [{"file": "a.rdb", "slots": ""}]}`), 0o600))

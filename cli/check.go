@@ -36,38 +36,10 @@ The table abbreviates node IDs; --json prints them in full. The exit status is
 	run:     runCheck,
 }
 
-// nodeReport is a node in tables and in JSON.
-type nodeReport struct {
-	ID        string `json:"id"`
-	Address   string `json:"address"`
-	Role      string `json:"role"`
-	Primary   string `json:"primary,omitempty"`
-	Slots     string `json:"slots,omitempty"`
-	SlotCount int    `json:"slot_count"`
-	Keys      int    `json:"keys"`
-	Replicas  int    `json:"replicas"`
-	Answers   bool   `json:"answers"`
-	Zone      string `json:"availability_zone,omitempty"`
-	topology.Build
-}
-
-func nodeReports(v *topology.View) []nodeReport {
-	var out []nodeReport
-	for _, n := range v.Nodes {
-		r := nodeReport{
-			ID: n.ID, Address: n.Addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.Keys,
-			Replicas: len(v.ReplicasOf(n.ID)), Answers: n.Conn != nil, Zone: v.Zones[n], Build: v.Builds[n],
-		}
-		if n.Replica() {
-			r.Role, r.Primary = "replica", n.Primary
-		}
-		out = append(out, r)
-	}
-	return out
-}
+type nodeReport = topology.NodeReport
 
 type checkResult struct {
-	Nodes      []nodeReport                `json:"nodes"`
+	Nodes      []topology.NodeReport       `json:"nodes"`
 	Problems   []topology.Problem          `json:"problems"`
 	Warnings   []topology.Problem          `json:"warnings,omitempty"`
 	Durability []topology.DurabilityReport `json:"durability,omitempty"`
@@ -108,7 +80,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	result := checkResult{nodeReports(v), append([]topology.Problem{}, found...), warnings, shards}
+	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards}
 	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == health.Resharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil
@@ -130,7 +102,7 @@ func (s *session) printProblems(found []topology.Problem) error {
 
 func (s *session) printNodes(v *topology.View) {
 	var rows [][]string
-	for _, r := range nodeReports(v) {
+	for _, r := range v.Reports() {
 		served, keys := topology.Abridged(r.Slots), strconv.Itoa(r.Keys)
 		if r.Primary != "" {
 			served = v.NameOf(r.Primary)

@@ -95,7 +95,7 @@ func runCreate(s *session) (any, error) {
 		return nil, err
 	}
 	s.out.okf("The cluster of %d nodes is ready. All %d slots are covered.", len(v.Nodes), slots.Count)
-	return checkResult{Nodes: nodeReports(v), Problems: []topology.Problem{}}, nil
+	return checkResult{Nodes: v.Reports(), Problems: []topology.Problem{}}, nil
 }
 
 // clusterIsThere looks whether one of the nodes belongs to a cluster with slots; then it waits until all of them say that it is ok.
@@ -131,7 +131,7 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 		return true, nil, err
 	}
 	s.out.okf("The cluster of %d nodes already exists.", len(v.Nodes))
-	return true, checkResult{Nodes: nodeReports(v), Problems: []topology.Problem{}}, nil
+	return true, checkResult{Nodes: v.Reports(), Problems: []topology.Problem{}}, nil
 }
 
 // emptyNodes connects to nodes that belong to no cluster yet.

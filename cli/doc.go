@@ -20,12 +20,6 @@
 // repeatable lists. Add a new command there if it is safe to run twice, and otherwise send it with ensure. A directive that is changed
 // temporarily is recorded first (settinglog.go), so that the next run can restore it after a kill.
 //
-// # Backups
-//
-// backup asks each shard for its data as a replica does (backup_shard.go) and passes the bytes on to a file. restore reads files
-// and sends payloads for RESTORE that have the bytes of the file, too; only what a node does not know in that form is taken apart and
-// written anew (restore_form.go). Before it connects, restore verifies the files against backup.json (restore_verify.go).
-//
 // # Synchronization
 //
 // sync runs one datasync.Shard for each shard of the source. sync.go has its main loop, which polls both sides (sync_side.go) to notice

@@ -7,7 +7,6 @@ import (
 
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/script"
 )
 
 // answerFunction sets the next replies to FUNCTION. After them the command is unknown.
@@ -55,12 +54,4 @@ func TestNodesWithoutFunctionCommand(t *testing.T) {
 	got = run(t, "restore", m.addrs[0], "--from", "../testdata/rdb/redis7.rdb", "--yes")
 	require.Contains(t, got.out, "keys restored")
 	require.Contains(t, got.err, "#!lua name=mylib")
-}
-
-func TestLastLibraryVersionInFileCounts(t *testing.T) {
-	var found surveyed
-	for range 2 {
-		found.addLibraries([]script.StoredLibrary{{Name: "a", Code: []byte("old")}, {Name: "a", Code: []byte("new")}})
-	}
-	require.Equal(t, []string{"new"}, found.libraries)
 }

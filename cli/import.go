@@ -212,7 +212,7 @@ func (im *importer) send(to *topology.Node) error {
 // so a further attempt leaves them out. That is correct only if the target had none of them at first.
 func (im *importer) copyNew(to *topology.Node, keys []resp.Value) error {
 	names := elementTexts(resp.Value{Elems: keys})
-	existing, err := existingKeys(to, names)
+	existing, err := to.ExistingKeys(names)
 	if err != nil && !isForbidden(client.ErrorReply(err)) {
 		return err
 	}
@@ -222,7 +222,7 @@ func (im *importer) copyNew(to *topology.Node, keys []resp.Value) error {
 	sent := false
 	return im.source.Conn.Retry(func() error {
 		if sent {
-			if existing, err = existingKeys(to, names); err != nil {
+			if existing, err = to.ExistingKeys(names); err != nil {
 				return err
 			}
 		}

@@ -18,9 +18,9 @@ var infoVerb = verb{
 }
 
 type infoResult struct {
-	Primaries   []nodeReport `json:"primaries"`
-	Keys        int          `json:"keys"`
-	KeysPerSlot float64      `json:"keys_per_slot"`
+	Primaries   []topology.NodeReport `json:"primaries"`
+	Keys        int                   `json:"keys"`
+	KeysPerSlot float64               `json:"keys_per_slot"`
 }
 
 func runInfo(s *session) (any, error) {
@@ -29,9 +29,9 @@ func runInfo(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
-	result := infoResult{Primaries: []nodeReport{}}
+	result := infoResult{Primaries: []topology.NodeReport{}}
 	var rows [][]string
-	for _, r := range nodeReports(v) {
+	for _, r := range v.Reports() {
 		if r.Role != "primary" || !r.Answers {
 			continue
 		}

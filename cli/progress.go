@@ -30,6 +30,12 @@ func newProgress(out *printer, total int) *progress {
 	return &progress{out: out, total: total, began: now, shown: now}
 }
 
+// startProgress is a backup.Progress.
+func (s *session) startProgress(total int) (add func(keys int, doing string), end func()) {
+	p := newProgress(s.out, total)
+	return p.add, p.end
+}
+
 // add counts keys and tells about it if it is time to.
 func (p *progress) add(keys int, doing string) {
 	p.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 )
@@ -30,64 +31,28 @@ encoding.`,
 	run:     runRestore,
 }
 
-// restoreResult is what restore prints as JSON.
-type restoreResult struct {
-	Keys      int      `json:"keys_restored"`
-	Expired   int      `json:"keys_expired"`
-	Elsewhere int      `json:"keys_in_other_databases"`
-	Strays    int      `json:"keys_of_other_shards"`
-	Refused   []string `json:"keys_left_out"`
-	Reduced   []string `json:"streams_reduced,omitempty"`
-	Libraries []string `json:"functions_left_out"`
-}
-
 func runRestore(s *session) (any, error) {
 	if s.o.from == "" {
 		return nil, topology.Usagef("--from DIR is required: specify a backup directory or an RDB file")
 	}
-	dumps, err := findDumps(s.o.from)
-	if err != nil {
-		return nil, fmt.Errorf("%w; nothing was changed", err)
-	}
-	found, err := s.survey(dumps)
-	if err != nil {
-		return nil, fmt.Errorf("%w; nothing was changed", err)
-	}
-	v, err := s.lookServed()
-	if err != nil {
+	result, err := backup.Restore(&s.Access, backup.RestoreOptions{
+		From: s.o.from, Replace: s.o.replace, NewView: s.lookServed, Progress: s.startProgress,
+		Confirm: func(v *topology.View, keys, files int) error {
+			return s.confirmFor(v, fmt.Sprintf("Restore %s from %s?", errtext.Count(keys, "key"), errtext.Count(files, "file")))
+		},
+	})
+	if result == nil {
 		return nil, err
 	}
-	defer v.Close()
-	if err := found.fitDatabases(v); err != nil {
-		return nil, fmt.Errorf("%w; nothing was changed", err)
-	}
-	if err := s.confirmFor(v, fmt.Sprintf("Restore %s from %s?", errtext.Count(found.keys[keyWanted], "key"), errtext.Count(len(dumps), "file"))); err != nil {
-		return nil, err
-	}
-	if !s.o.replace {
-		if err := s.requireNoConflicts(v, dumps, found); err != nil {
-			return nil, fmt.Errorf("%w; nothing was changed", err)
-		}
-	}
-	r, err := s.newRestorer(v, found)
-	defer r.close()
-	if err == nil {
-		err = r.restoreLibraries(v)
-	}
-	if err == nil {
-		err = r.all(dumps)
-	}
-	r.progress.end()
-	result := r.report()
 	if err != nil {
 		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and run restore with --replace, which overwrites existing keys and function libraries", err, errtext.Count(result.Keys, "key"))
 	}
 	s.out.okf("%s restored.", errtext.Count(result.Keys, "key"))
-	return result, s.leftOut(result, found)
+	return result, s.leftOut(result)
 }
 
 // leftOut tells what is not in the cluster.
-func (s *session) leftOut(r *restoreResult, found *surveyed) error {
+func (s *session) leftOut(r *backup.RestoreResult) error {
 	if r.Expired > 0 {
 		s.out.sayf("Skipped %s.", errtext.Count(r.Expired, "expired key"))
 	}
@@ -101,31 +66,12 @@ func (s *session) leftOut(r *restoreResult, found *surveyed) error {
 		}
 	}
 	add(r.Elsewhere, errtext.Count(r.Elsewhere, "key")+" outside database 0, in databases that the cluster lacks (see cluster-databases)")
-	add(len(r.Refused), errtext.Count(len(r.Refused), "key")+" with values that these nodes cannot store: "+someWithTypes(r.Refused, found.unsupported))
-	add(len(r.Reduced), "the idempotency state and NACK marks of "+errtext.Count(len(r.Reduced), "stream")+", which these nodes do not support: "+someOf(r.Reduced))
-	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+someOf(r.Libraries))
-	add(len(found.modules), "auxiliary data of modules: "+someOf(found.modules))
+	add(len(r.Refused), errtext.Count(len(r.Refused), "key")+" with values that these nodes cannot store: "+backup.SomeWithTypes(r.Refused, r.Types))
+	add(len(r.Reduced), "the idempotency state and NACK marks of "+errtext.Count(len(r.Reduced), "stream")+", which these nodes do not support: "+backup.SomeOf(r.Reduced))
+	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+backup.SomeOf(r.Libraries))
+	add(len(r.Modules), "auxiliary data of modules: "+backup.SomeOf(r.Modules))
 	if len(what) == 0 {
 		return nil
 	}
 	return fmt.Errorf("not restored: %s", strings.Join(what, "; "))
-}
-
-// someOf names the first ones of many.
-func someOf(names []string) string { return someWithTypes(names, nil) }
-
-// someWithTypes is like someOf, and adds the type of each key that types has.
-func someWithTypes(names []string, types map[string]string) string {
-	const most = 10
-	out := make([]string, 0, most)
-	for _, n := range names[:min(len(names), most)] {
-		out = append(out, fmt.Sprintf("%q", n))
-		if t := types[n]; t != "" {
-			out = append(out, "(type "+t+")")
-		}
-	}
-	if len(names) > most {
-		out = append(out, "...")
-	}
-	return strings.Join(out, " ")
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/internal/admin/backup"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -37,11 +39,11 @@ func TestRestoreVerifiesBackup(t *testing.T) {
 		want string
 	}{
 		"intact":          {last, strings.Clone, "", accepted},
-		"no version":      {indexName, replace(`"version": 1,`, ""), "", accepted},
-		"byte order mark": {indexName, replace("{", "\ufeff{"), "", accepted},
-		"UTF-16":          {indexName, func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" }, "", accepted},
-		"no index":        {indexName, nil, "", unverified},
-		"no checksum":     {indexName, replace("sha256", "other"), "", unverified},
+		"no version":      {backup.IndexName, replace(`"version": 1,`, ""), "", accepted},
+		"byte order mark": {backup.IndexName, replace("{", "\ufeff{"), "", accepted},
+		"UTF-16":          {backup.IndexName, func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" }, "", accepted},
+		"no index":        {backup.IndexName, nil, "", unverified},
+		"no checksum":     {backup.IndexName, replace("sha256", "other"), "", unverified},
 		"changed":         {last, replace("redis-ver", "redis-vex"), "", "SHA-256"},
 		"changed alone":   {last, replace("redis-ver", "redis-vex"), last, "SHA-256"},
 		"sibling missing": {first, nil, last, accepted},
@@ -49,11 +51,11 @@ func TestRestoreVerifiesBackup(t *testing.T) {
 		"shorter":         {last, func(s string) string { return s[:100] }, "", "has 100 bytes"},
 		"missing":         {last, nil, "", last + " is missing"},
 		"unlisted":        {"dump.rdb", func(string) string { return string(m.dump) }, "", "dump.rdb is not part of the backup"},
-		"listed twice":    {indexName, replace(last, first), "", "is listed twice"},
-		"outside":         {indexName, replace(last, "../"+last), "", "is missing"},
-		"newer":           {indexName, func(string) string { return `{"files": {}, "version": 2}` }, "", "format version 2"},
-		"version zero":    {indexName, replace(`"version": 1`, `"version": 0`), "", "format version 0"},
-		"truncated index": {indexName, func(s string) string { return s[:100] }, "", "not valid UTF-8 JSON"},
+		"listed twice":    {backup.IndexName, replace(last, first), "", "is listed twice"},
+		"outside":         {backup.IndexName, replace(last, "../"+last), "", "is missing"},
+		"newer":           {backup.IndexName, func(string) string { return `{"files": {}, "version": 2}` }, "", "format version 2"},
+		"version zero":    {backup.IndexName, replace(`"version": 1`, `"version": 0`), "", "format version 0"},
+		"truncated index": {backup.IndexName, func(s string) string { return s[:100] }, "", "not valid UTF-8 JSON"},
 	} {
 		dir := t.TempDir()
 		require.NoError(t, os.CopyFS(dir, os.DirFS(original)))

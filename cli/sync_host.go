@@ -8,12 +8,16 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
 	"clusternode/resp"
 	"clusternode/slots"
 )
+
+// flushLimit bounds the wait for the reply to FLUSHDB.
+const flushLimit = time.Minute
 
 // syncShard is a shard of the source. It is the datasync.Host of its engine.
 type syncShard struct {
@@ -226,7 +230,7 @@ func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *sl
 		case index != datasync.AllDatabases && index != db.index:
 			return nil
 		case commonSlots(&p.slots, only) == p.slots.Len():
-			_, err := c.DoWithin(restoreLimit, "FLUSHDB", "ASYNC")
+			_, err := c.DoWithin(flushLimit, "FLUSHDB", "ASYNC")
 			if !isForbidden(client.ErrorReply(err)) { // FLUSHDB is often disabled.
 				sh.abandonOthers(p)
 				return err

@@ -10,7 +10,7 @@ var layers = [][]string{
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/observe/watchdog", "internal/admin/dumpconv"},
 	{"command", "internal/admin/topology", "internal/admin/datasync", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
-	{"internal/admin/monitor", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot"},
+	{"internal/admin/monitor", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot", "internal/admin/backup"},
 	{"internal/appendonly", "replication/failover"},
 	{"migration/transfer", "replication/primary", "replication/replica"},
 	{"server"},

@@ -3,7 +3,10 @@ package topology
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -61,4 +64,32 @@ func (v *View) Strays() ([]Problem, error) {
 		}
 	}
 	return out, nil
+}
+
+// ExistingKeys returns those of the keys that the node has in the selected database.
+func (n *Node) ExistingKeys(keys []string) (found []string, err error) {
+	commands := make([][]string, len(keys))
+	for i, key := range keys {
+		commands[i] = []string{"EXISTS", key}
+	}
+	replies, err := n.Conn.All(commands...)
+	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
+		// The user may only be allowed to restore. RESTORE reports an existing key before it rejects the payload.
+		for i, key := range keys {
+			commands[i] = []string{"RESTORE", key, "0", ""}
+		}
+		replies, err = n.Conn.Exchange(client.Timeout, commands)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, v := range replies {
+		switch {
+		case v.Str == "1", strings.HasPrefix(v.Str, "BUSYKEY"):
+			found = append(found, keys[i])
+		case v.IsError() && !dumpconv.IsVersionRefused(v):
+			return nil, n.Conn.Refused(v.Str)
+		}
+	}
+	return found, nil
 }

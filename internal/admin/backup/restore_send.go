@@ -1,4 +1,4 @@
-package cli
+package backup
 
 import (
 	"cmp"
@@ -26,11 +26,11 @@ const (
 
 // restorer reads dump files and deals their keys out to the primaries. One goroutine reads; each primary has one that sends.
 type restorer struct {
-	s         *session
+	s         *restoreRun
 	ctx       context.Context // ends with the first error
 	fail      context.CancelCauseFunc
 	found     *surveyed
-	progress  *progress
+	progress  *meter
 	converter *dumpconv.Converter
 	senders   []*sender
 	owners    [slots.Count]*sender
@@ -60,8 +60,8 @@ type batch struct {
 
 func newBatch() *batch { return &batch{done: make(chan struct{})} }
 
-func (s *session) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
-	r := &restorer{s: s, found: found, progress: newProgress(s.out, found.keys[keyWanted]), converter: dumpconv.NewConverter(), refused: []string{}, libraries: []string{}}
+func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
+	r := &restorer{s: s, found: found, progress: s.Progress.start(found.keys[keyWanted]), converter: dumpconv.NewConverter(), refused: []string{}, libraries: []string{}}
 	r.ctx, r.fail = context.WithCancelCause(s.Ctx)
 	for _, n := range v.Primaries() {
 		if n.Slots.Empty() {
@@ -161,7 +161,7 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 	if it.HasExpire {
 		expireAt = it.ExpireAt
 	}
-	options := dumpconv.Options{Replace: r.s.o.replace, Idle: it.Idle, Freq: int64(it.Freq)}
+	options := dumpconv.Options{Replace: r.s.Replace, Idle: it.Idle, Freq: int64(it.Freq)}
 	w := &to.next.w
 	w.Array(4 + options.Len())
 	w.BulkString("RESTORE")
@@ -246,9 +246,9 @@ func (b *batch) add(key string, command []byte) {
 }
 
 // report may be asked for when nobody sends.
-func (r *restorer) report() *restoreResult {
-	return &restoreResult{
-		Keys: r.progress.done, Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray],
-		Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries,
+func (r *restorer) report() *RestoreResult {
+	return &RestoreResult{
+		Keys: int(r.progress.done.Load()), Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray],
+		Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
 	}
 }

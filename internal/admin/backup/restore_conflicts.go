@@ -1,11 +1,9 @@
-package cli
+package backup
 
 import (
 	"fmt"
-	"strings"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/internal/script"
@@ -14,7 +12,7 @@ import (
 )
 
 // requireNoConflicts fails if the cluster has one of the keys, or one of the function libraries with different code.
-func (s *session) requireNoConflicts(v *topology.View, dumps []dump, found *surveyed) error {
+func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *surveyed) error {
 	if err := libraryConflict(v, found.libraries); err != nil {
 		return err
 	}
@@ -34,7 +32,7 @@ func (s *session) requireNoConflicts(v *topology.View, dumps []dump, found *surv
 	if !occupied {
 		return nil
 	}
-	s.out.sayf("Checking for existing keys ...")
+	s.Note("Checking for existing keys ...")
 	type place struct {
 		n  *topology.Node
 		db int
@@ -43,7 +41,7 @@ func (s *session) requireNoConflicts(v *topology.View, dumps []dump, found *surv
 	var examples []string
 	check := func(at place) error {
 		return at.n.InDatabase(at.db, func() error {
-			existing, err := existingKeys(at.n, pending[at])
+			existing, err := at.n.ExistingKeys(pending[at])
 			delete(pending, at)
 			if total += len(existing); len(examples) < client.AtOnce {
 				examples = append(examples, existing...)
@@ -72,7 +70,7 @@ func (s *session) requireNoConflicts(v *topology.View, dumps []dump, found *surv
 		}
 	}
 	if total > 0 {
-		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. Use --replace to overwrite existing keys", errtext.Count(total, "key"), someOf(examples))
+		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. Use --replace to overwrite existing keys", errtext.Count(total, "key"), SomeOf(examples))
 	}
 	return nil
 }
@@ -97,32 +95,4 @@ func libraryConflict(v *topology.View, codes []string) error {
 		seen[name] = true
 	}
 	return nil
-}
-
-// existingKeys returns those of the keys that the node has in the selected database.
-func existingKeys(n *topology.Node, keys []string) (found []string, err error) {
-	commands := make([][]string, len(keys))
-	for i, key := range keys {
-		commands[i] = []string{"EXISTS", key}
-	}
-	replies, err := n.Conn.All(commands...)
-	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
-		// The user may only be allowed to restore. RESTORE reports an existing key before it rejects the payload.
-		for i, key := range keys {
-			commands[i] = []string{"RESTORE", key, "0", ""}
-		}
-		replies, err = n.Conn.Exchange(client.Timeout, commands)
-	}
-	if err != nil {
-		return nil, err
-	}
-	for i, v := range replies {
-		switch {
-		case v.Str == "1", strings.HasPrefix(v.Str, "BUSYKEY"):
-			found = append(found, keys[i])
-		case v.IsError() && !dumpconv.IsVersionRefused(v):
-			return nil, n.Conn.Refused(v.Str)
-		}
-	}
-	return found, nil
 }

@@ -1,4 +1,4 @@
-package cli
+package backup
 
 import (
 	"fmt"
@@ -34,7 +34,7 @@ func (r *restorer) restoreLibraries(v *topology.View) error {
 	for _, code := range r.found.libraries {
 		name, complete := script.LibraryName([]byte(code)), false
 		if seen[name] {
-			r.s.out.sayf("The files have different versions of function library %q. Only the first is restored.", name)
+			r.s.Note("The files have different versions of function library %q. Only the first is restored.", name)
 		} else if complete, err = r.restoreLibrary(v, existing, name, code); err != nil {
 			return err
 		}
@@ -51,7 +51,7 @@ func (r *restorer) restoreLibraries(v *topology.View) error {
 // rejects is no error, because it must not keep the keys from being restored.
 func (r *restorer) restoreLibrary(v *topology.View, existing map[*topology.Node]topology.LibrarySet, name, code string) (complete bool, err error) {
 	for _, n := range v.Primaries() {
-		if old, ok := existing[n][name]; ok && old != code && !r.s.o.replace {
+		if old, ok := existing[n][name]; ok && old != code && !r.s.Replace {
 			return false, fmt.Errorf("%s: function library %q already exists with different code", n.Addr, name)
 		}
 	}
@@ -62,7 +62,7 @@ func (r *restorer) restoreLibrary(v *topology.View, existing map[*topology.Node]
 		}
 		_, err := n.Conn.Do("FUNCTION", "LOAD", "REPLACE", code)
 		if strings.HasPrefix(client.ErrorReply(err), "ERR ") {
-			r.s.out.sayf("Function library %q was rejected: %v", name, err)
+			r.s.Note("Function library %q was rejected: %v", name, err)
 			complete = false
 		} else if err != nil {
 			return false, err

@@ -1,8 +1,7 @@
-package cli
+package backup
 
 import (
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,41 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/encoding/textfile"
-	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
-
-// maxIndex bounds the size of backup.json.
-const maxIndex = 64 << 20
-
-// readIndex reads the backup.json of a directory.
-func readIndex(dir string) (*backupIndex, error) {
-	text, err := vfs.ReadFile(vfs.OS, filepath.Join(dir, indexName), maxIndex)
-	if err != nil {
-		return nil, err
-	}
-	if text, err = textfile.Decode(text); err != nil {
-		return nil, err
-	}
-	index := &backupIndex{Version: 1} // The first release wrote no version.
-	// The version is read first because a newer format may have changed the other fields.
-	header := struct {
-		Version *int `json:"version"`
-	}{&index.Version}
-	err = json.Unmarshal(text, &header)
-	switch {
-	case errors.As(err, new(*json.SyntaxError)):
-		return nil, fmt.Errorf("the file is not valid UTF-8 JSON: %w", err)
-	case err != nil:
-		return nil, err
-	case index.Version > indexVersion:
-		return nil, fmt.Errorf("format version %d is not supported (the latest known version is %d): use a newer clusternode", index.Version, indexVersion)
-	case index.Version < 1:
-		return nil, fmt.Errorf("format version %d is invalid", index.Version)
-	}
-	return index, json.Unmarshal(text, index)
-}
 
 // useIndex pairs the dump files of a directory with the entries of its backup.json, if it has one.
 func useIndex(dir string, dumps []dump) error {
@@ -56,13 +22,13 @@ func useIndex(dir string, dumps []dump) error {
 		err = index.match(dir, dumps)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", filepath.Join(dir, indexName), err)
+		return fmt.Errorf("%s: %w", filepath.Join(dir, IndexName), err)
 	}
 	return nil
 }
 
 // match requires exactly one entry for each file and one file for each entry.
-func (index *backupIndex) match(dir string, dumps []dump) (err error) {
+func (index *Index) match(dir string, dumps []dump) (err error) {
 	for _, f := range index.Files {
 		at := slices.IndexFunc(dumps, func(d dump) bool { return d.name == filepath.Join(dir, f.Name) })
 		switch {
@@ -86,7 +52,7 @@ func (index *backupIndex) match(dir string, dumps []dump) (err error) {
 
 // entryOf returns what the backup.json next to a single dump file records about it, or nil. An unreadable backup.json
 // is not an error, so that the files of such a backup can still be restored one by one.
-func entryOf(path string) *backupFile {
+func entryOf(path string) *File {
 	index, err := readIndex(filepath.Dir(path))
 	if err != nil {
 		return nil
@@ -105,14 +71,14 @@ const damageAdvice = "the file is damaged or comes from another backup, so copy 
 
 func (d *dump) verifySize(size int64) error {
 	if d.entry != nil && d.entry.Bytes != 0 && d.entry.Bytes != size {
-		return fmt.Errorf("%s has %d bytes, but %s records %d: %s", d.name, size, indexName, d.entry.Bytes, damageAdvice)
+		return fmt.Errorf("%s has %d bytes, but %s records %d: %s", d.name, size, IndexName, d.entry.Bytes, damageAdvice)
 	}
 	return nil
 }
 
 func (d *dump) verifyChecksum(sum []byte) error {
 	if got := hex.EncodeToString(sum); !strings.EqualFold(got, d.entry.SHA256) {
-		return fmt.Errorf("%s has the SHA-256 checksum %s, but %s records %s: %s", d.name, got, indexName, d.entry.SHA256, damageAdvice)
+		return fmt.Errorf("%s has the SHA-256 checksum %s, but %s records %s: %s", d.name, got, IndexName, d.entry.SHA256, damageAdvice)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package cli
+package backup
 
 import (
 	"bytes"
@@ -19,10 +19,10 @@ func TestDumpName(t *testing.T) {
 
 // TestDumpIsWholeOrAbsent takes data from a node whose connection ends in the middle, and then from one that sends all.
 func TestDumpIsWholeOrAbsent(t *testing.T) {
-	text, err := os.ReadFile("../testdata/rdb/redis8.rdb")
+	text, err := os.ReadFile("../../../testdata/rdb/redis8.rdb")
 	require.NoError(t, err)
 	d := vfs.NewDisk("/b")
-	var f backupFile
+	var f File
 	counted := 0
 	fetch := func(text []byte) error {
 		return vfs.ReplaceBy(d, "/b", "/b/x.part", "/b/x.rdb", func(w io.Writer) error {
@@ -39,7 +39,7 @@ func TestDumpIsWholeOrAbsent(t *testing.T) {
 	got, err := vfs.ReadFile(d, "/b/x.rdb", 1<<30)
 	require.NoError(t, err)
 	require.Equal(t, text, got)
-	golden, err := os.ReadFile("../testdata/rdb/redis8.txt")
+	golden, err := os.ReadFile("../../../testdata/rdb/redis8.txt")
 	require.NoError(t, err)
 	require.Equal(t, strings.Count(string(golden), "\n")-1, f.Keys) // its first line is about all
 	require.Equal(t, f.Keys, counted)

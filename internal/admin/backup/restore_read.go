@@ -1,4 +1,4 @@
-package cli
+package backup
 
 import (
 	"crypto/sha256"
@@ -21,8 +21,8 @@ import (
 // dump is a file that has keys.
 type dump struct {
 	name  string
-	slots *slots.Set  // those of its shard, if an index says so
-	entry *backupFile // what backup.json records about it, or nil
+	slots *slots.Set // those of its shard, if an index says so
+	entry *File      // what backup.json records about it, or nil
 }
 
 // findDumps are the files of a folder, or one by its name.
@@ -86,12 +86,12 @@ type surveyed struct {
 }
 
 // survey reads files to their ends. One that is damaged is an error.
-func (s *session) survey(dumps []dump) (*surveyed, error) {
+func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 	found := &surveyed{now: time.Now(), byDB: map[int][keyFates]int{}, lacking: map[int]bool{}, unsupported: map[string]string{}}
 	for _, d := range dumps {
-		s.out.sayf("Reading %s ...", d.name)
+		s.Note("Reading %s ...", d.name)
 		if !d.hasChecksum() {
-			s.out.sayf("%s is not verified against a %s: no checksum is recorded for it.", d.name, indexName)
+			s.Note("%s is not verified against a %s: no checksum is recorded for it.", d.name, IndexName)
 		}
 		var libraries []script.StoredLibrary
 		err := s.read(d, true, func(_ *rdb.FileReader, it rdb.Item) error {
@@ -139,7 +139,7 @@ func (found *surveyed) fitDatabases(v *topology.View) error {
 }
 
 // read gives all items of a file to f. With checksum it verifies the checksums in the file and in backup.json.
-func (s *session) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Item) error) error {
+func (s *restoreRun) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Item) error) error {
 	file, err := os.Open(d.name)
 	if err != nil {
 		return err

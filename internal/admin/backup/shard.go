@@ -1,4 +1,4 @@
-package cli
+package backup
 
 import (
 	"cmp"
@@ -43,7 +43,7 @@ func dumpName(shard int, ranges string) string {
 }
 
 // backupShard writes the data of a primary's shard. It tells in f what they are.
-func (s *session) backupShard(v *topology.View, primary *topology.Node, f *backupFile, p *progress) error {
+func (s *backupRun) backupShard(v *topology.View, primary *topology.Node, f *File, p *meter) error {
 	from, err := s.sourceOf(v, primary)
 	if err != nil {
 		return err
@@ -51,9 +51,9 @@ func (s *session) backupShard(v *topology.View, primary *topology.Node, f *backu
 	attempt := func() error {
 		counted := 0
 		f.Source = from.Addr
-		err := s.saveSnapshot(from.Addr, f, func(keys int) { counted += keys; p.add(keys, "to "+s.o.to) })
+		err := s.saveSnapshot(from.Addr, f, func(keys int) { counted += keys; p.add(keys, "to "+s.Dir) })
 		if err != nil {
-			p.add(-counted, "to "+s.o.to)
+			p.add(-counted, "to "+s.Dir)
 		}
 		return err
 	}
@@ -67,14 +67,14 @@ func (s *session) backupShard(v *topology.View, primary *topology.Node, f *backu
 var errNoSnapshot = errors.New("cannot get a snapshot")
 
 // saveSnapshot makes one attempt to write the file.
-func (s *session) saveSnapshot(addr string, f *backupFile, counted func(keys int)) error {
+func (s *backupRun) saveSnapshot(addr string, f *File, counted func(keys int)) error {
 	payload, done, err := s.requestData(addr, f)
 	if err != nil {
 		return err
 	}
 	defer done()
-	name, in := filepath.Join(s.o.to, f.Name), &errorKeeper{r: payload}
-	err = vfs.ReplaceBy(vfs.OS, s.o.to, name+unfinished, name, func(w io.Writer) error { return f.save(w, in, counted) })
+	name, in := filepath.Join(s.Dir, f.Name), &errorKeeper{r: payload}
+	err = vfs.ReplaceBy(vfs.OS, s.Dir, name+unfinished, name, func(w io.Writer) error { return f.save(w, in, counted) })
 	if err == nil {
 		return nil
 	}
@@ -99,7 +99,7 @@ func (k *errorKeeper) Read(p []byte) (int, error) {
 }
 
 // sourceOf chooses who gives the data of a shard: a replica that has all that the primary has now, or the primary.
-func (s *session) sourceOf(v *topology.View, primary *topology.Node) (*topology.Node, error) {
+func (s *backupRun) sourceOf(v *topology.View, primary *topology.Node) (*topology.Node, error) {
 	info, err := primary.Conn.Text("INFO", "replication")
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (s *session) sourceOf(v *topology.View, primary *topology.Node) (*topology.
 }
 
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.
-func (s *session) requestData(addr string, f *backupFile) (payload *replication.Payload, done func(), err error) {
+func (s *backupRun) requestData(addr string, f *File) (payload *replication.Payload, done func(), err error) {
 	c, err := client.DialOnce(s.Ctx, addr, s.Who)
 	if err != nil {
 		return nil, nil, err
@@ -170,7 +170,7 @@ func temporaryReplyIn(line string) string {
 }
 
 // save copies a dump file and reads it on the way, so that what is on the disk is whole.
-func (f *backupFile) save(to io.Writer, from io.Reader, counted func(keys int)) error {
+func (f *File) save(to io.Writer, from io.Reader, counted func(keys int)) error {
 	sum := sha256.New()
 	r := rdb.NewFileReader(io.TeeReader(from, io.MultiWriter(to, sum)))
 	r.PassModules()

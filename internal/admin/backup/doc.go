@@ -1,0 +1,11 @@
+// Package backup is the engine of `clusternode cluster backup` and `restore`.
+//
+// [Write] asks each shard for a snapshot as a replica does (shard.go), and copies the bytes to an RDB file. It writes
+// backup.json last (index.go), so a directory that has it holds a complete backup.
+//
+// [Restore] verifies the files against backup.json before it connects (restore_verify.go), and looks for existing keys
+// before it writes (restore_conflicts.go). Its RESTORE payloads have the bytes of the file. A value is decoded only if
+// a node does not read its encoding; package dumpconv then converts it.
+//
+// Start reading at backup.go and restore.go.
+package backup

@@ -1,0 +1,32 @@
+package topology
+
+// NodeReport is a node in tables and in JSON.
+type NodeReport struct {
+	ID        string `json:"id"`
+	Address   string `json:"address"`
+	Role      string `json:"role"`
+	Primary   string `json:"primary,omitempty"`
+	Slots     string `json:"slots,omitempty"`
+	SlotCount int    `json:"slot_count"`
+	Keys      int    `json:"keys"`
+	Replicas  int    `json:"replicas"`
+	Answers   bool   `json:"answers"`
+	Zone      string `json:"availability_zone,omitempty"`
+	Build
+}
+
+// Reports describes each node.
+func (v *View) Reports() []NodeReport {
+	var out []NodeReport
+	for _, n := range v.Nodes {
+		r := NodeReport{
+			ID: n.ID, Address: n.Addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.Keys,
+			Replicas: len(v.ReplicasOf(n.ID)), Answers: n.Conn != nil, Zone: v.Zones[n], Build: v.Builds[n],
+		}
+		if n.Replica() {
+			r.Role, r.Primary = "replica", n.Primary
+		}
+		out = append(out, r)
+	}
+	return out
+}
