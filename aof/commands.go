@@ -74,6 +74,8 @@ func (w *CommandWriter) Key(e rdb.Entry) error {
 		w.hash(&e)
 	case object.TypeStream:
 		w.stream(&e)
+	default:
+		w.fail(e.Key, rdb.ErrUnknownType)
 	}
 	if e.ExpireAt != 0 {
 		w.command(3, "PEXPIREAT")
@@ -81,6 +83,13 @@ func (w *CommandWriter) Key(e rdb.Entry) error {
 		w.number(e.ExpireAt)
 	}
 	return w.err
+}
+
+// fail makes all later calls fail too, so that an output without the key is never completed.
+func (w *CommandWriter) fail(key []byte, err error) {
+	if w.err == nil {
+		w.err = fmt.Errorf("key %.256q: %w", string(key), err)
+	}
 }
 
 // EndPiece passes on what has been collected if that makes n bytes or more since it did so

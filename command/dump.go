@@ -40,7 +40,11 @@ func dump(c *Ctx) {
 		return
 	}
 	buf := rdb.AppendPayload(c.Scratch(), k.Part.Space(), valueOf(e), c.dumpOptions())
-	c.W.Bulk(buf)
+	if rdb.IsNoValue(buf) {
+		c.W.Error("ERR DUMP failed: the value has an unknown type")
+	} else {
+		c.W.Bulk(buf)
+	}
 	c.KeepScratch(buf)
 }
 

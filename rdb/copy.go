@@ -113,7 +113,6 @@ func PayloadVersion(payload []byte) int {
 // NoValue is a payload of a version whose value is of no kind: who takes the
 // version refuses the value.
 func NoValue(version int) []byte {
-	const noKind = 8 // it was never used
-	b := binary.LittleEndian.AppendUint16([]byte{noKind}, uint16(version))
+	b := binary.LittleEndian.AppendUint16([]byte{byte(kindNone)}, uint16(version))
 	return binary.LittleEndian.AppendUint64(b, crc64.Update(0, b))
 }

@@ -162,6 +162,10 @@ func (w *FileWriter) Key(e Entry) error {
 		return w.out.err
 	}
 	k := w.w.kind(e.Space, e.Value)
+	if k == kindNone {
+		w.w.fail(fmt.Errorf("%w: %q", ErrUnknownType, cut(e.Key)))
+		return w.out.err
+	}
 	if k > kindStream3 && w.version < versionHashTTL {
 		return fmt.Errorf("%w: %q", ErrFieldTTLs, cut(e.Key))
 	}

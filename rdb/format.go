@@ -46,6 +46,7 @@ const (
 	kindZSet       kind = 5 // scores as eight bytes
 	kindModuleOld  kind = 6
 	kindModule     kind = 7
+	kindNone       kind = 8 // every reader refuses it
 	kindZipmap     kind = 9
 	kindListZip    kind = 10 // one ziplist
 	kindIntset     kind = 11
@@ -95,6 +96,9 @@ const (
 // ErrCorrupt is in the chain of every error about bytes that are not a value.
 // Other errors than this are object.ErrOOM and object.ErrTooBig.
 var ErrCorrupt = errors.New("rdb: corrupt value")
+
+// ErrUnknownType is returned for a value that cannot be written because its type is not known.
+var ErrUnknownType = errors.New("rdb: the value has an unknown type")
 
 // ErrEmpty is returned for a collection without elements. Some servers of old
 // wrote such; in a file it can be passed over, as all of it has been read.

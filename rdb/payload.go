@@ -21,7 +21,8 @@ const payloadTail = 2 + 8
 var ErrPayload = errors.New("rdb: wrong payload version or checksum")
 
 // AppendPayload appends the payload of a value. It has the version of Redis 7.2,
-// or 7.0 if that is asked for, unless only a later one has its form.
+// or 7.0 if that is asked for, unless only a later one has its form. A value of an
+// unknown type gives a payload that every reader refuses, see IsNoValue.
 func AppendPayload(dst []byte, sp *object.Space, v Value, o Options) []byte {
 	start := len(dst)
 	o.Old = o.Old && (o.PlainStreams || !object.IsExtendedStream(v.Type, v.Bytes))
@@ -34,6 +35,9 @@ func AppendPayload(dst []byte, sp *object.Space, v Value, o Options) []byte {
 	w.Buf = binary.LittleEndian.AppendUint16(w.Buf, payloadVersion(k, o))
 	return binary.LittleEndian.AppendUint64(w.Buf, crc64.Update(0, w.Buf[start:]))
 }
+
+// IsNoValue reports whether a payload that AppendPayload or NoValue made holds no value.
+func IsNoValue(payload []byte) bool { return kind(payload[0]) == kindNone }
 
 // payloadVersion is that of a payload with a value of a kind.
 func payloadVersion(k kind, o Options) uint16 {

@@ -5,7 +5,7 @@ import (
 )
 
 // Value writes a value with its kind, which it returns. sp is where the value's
-// trees are.
+// trees are. See Err for a value of an unknown type.
 func (w *Writer) Value(sp *object.Space, v Value) kind {
 	k := w.kind(sp, v)
 	w.byte(byte(k))
@@ -16,6 +16,8 @@ func (w *Writer) Value(sp *object.Space, v Value) kind {
 // kind is the kind of which a value is written.
 func (w *Writer) kind(sp *object.Space, v Value) kind {
 	switch v.Type {
+	case object.TypeString:
+		return kindString
 	case object.TypeList:
 		return kindQuick
 	case object.TypeSet:
@@ -42,7 +44,7 @@ func (w *Writer) kind(sp *object.Space, v Value) kind {
 		}
 		return kindStream3
 	}
-	return kindString
+	return kindNone
 }
 
 // body writes a value without its kind, which is k.
@@ -60,6 +62,8 @@ func (w *Writer) body(sp *object.Space, v Value, k kind) {
 		w.hash(sp, v, k)
 	case object.TypeStream:
 		w.stream(sp, v, k)
+	default:
+		w.fail(ErrUnknownType)
 	}
 }
 

@@ -18,6 +18,19 @@ type Writer struct {
 	sink    *sink           // takes Buf when it is long; nil: nobody does
 	lzf     *lzf.Compressor // of its own; nil: one of all
 	vain    *vain           // of a file; nil: every string is tried, as Redis does for DUMP
+	err     error           // why a value could not be written
+}
+
+// Err returns ErrUnknownType if a value could not be written. Buf then has a kind in its place
+// that every reader refuses.
+func (w *Writer) Err() error { return w.err }
+
+// fail records an error, after which the sink takes nothing more.
+func (w *Writer) fail(err error) {
+	w.err = err
+	if w.sink != nil && w.sink.err == nil {
+		w.sink.err = err
+	}
 }
 
 // full passes Buf on if it is long. It reports whether writing is in vain: then the value
