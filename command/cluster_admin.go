@@ -164,7 +164,7 @@ func clusterFailover(c *Ctx) {
 		return
 	}
 	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.Failover(now, mode) })
-	if node, ok := c.Env.Node.(interface{ AwaitPromotion() }); ok && mode == cluster.FailoverTakeover && !c.C.Has(ClientInExec) {
+	if node, ok := c.Env.Node.(PromotionWaiter); ok && mode == cluster.FailoverTakeover && !c.C.Has(ClientInExec) {
 		node.AwaitPromotion()
 	}
 }
@@ -228,3 +228,6 @@ func (c *Ctx) importSlot(slot slots.Slot, id string) {
 		}
 	}
 }
+
+// PromotionWaiter is implemented by a Node that accepts writes only some time after the cluster has promoted it.
+type PromotionWaiter interface{ AwaitPromotion() }

@@ -7,8 +7,8 @@ import (
 	"clusternode/resp"
 )
 
-// eventSource is implemented by a Cluster that records events. It is separate because Cluster cannot gain methods.
-type eventSource interface {
+// EventSource is implemented by a Cluster that records events. It is separate because Cluster cannot gain methods.
+type EventSource interface {
 	Events(since int64) []cluster.Event
 }
 
@@ -25,7 +25,7 @@ func clusterEvents(c *Ctx) {
 			return
 		}
 	}
-	source, ok := c.Env.Cluster.(eventSource)
+	source, ok := c.Env.Cluster.(EventSource)
 	if !ok {
 		c.W.Error("ERR This node does not record cluster events")
 		return

@@ -3,11 +3,8 @@ package server
 import (
 	"errors"
 
-	"clusternode/command"
 	"clusternode/internal/errtext"
 )
-
-var _ command.Debugger = (*Server)(nil)
 
 // DebugLog implements command.Debugger.
 func (s *Server) DebugLog(message string) { s.log.Warning("DEBUG LOG: %s", message) }
