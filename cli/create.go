@@ -172,7 +172,7 @@ func (s *session) namedNodes(addrs []string) (*topology.View, error) {
 		*n = *asked
 		return nil
 	})
-	errs := []error{s.restoreSettings(v)}
+	errs := []error{s.RestoreSettings(s.settings, v)}
 	seen := map[string]string{}
 	for _, n := range v.Nodes {
 		if other, ok := seen[n.ID]; ok && n.Conn != nil {
@@ -228,7 +228,7 @@ func (s *session) withoutMinimum(nodes []*topology.Node, f func() error) (err er
 	const name = "cluster-min-in-sync-replicas"
 	for _, n := range nodes {
 		if value := n.Setting(name); value != "" && value != "0" {
-			if err := s.settings.record(n.Conn, n.Conn.RunID, settingChange{name, value, "0"}); err != nil {
+			if err := s.settings.Record(n.Conn, n.Conn.RunID, topology.SettingChange{Name: name, Original: value, Temporary: "0"}); err != nil {
 				s.out.warning(err.Error())
 			}
 			if _, err := n.Conn.Do("CONFIG", "SET", name, "0"); err != nil {
@@ -239,7 +239,7 @@ func (s *session) withoutMinimum(nodes []*topology.Node, f func() error) (err er
 					err = errors.Join(err, fmt.Errorf("cannot restore a setting; run CONFIG SET %s %s on %s: %w", name, value, n.Addr, failed))
 					return
 				}
-				s.settings.forget(n.Conn.RunID, name)
+				s.settings.Forget(n.Conn.RunID, name)
 			}()
 		}
 	}

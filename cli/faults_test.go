@@ -38,7 +38,7 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 		if err != nil || len(v.Elems) == 0 { // an inline command, or a part of a large batch
 			return c.TCPConn.Write(p)
 		}
-		batch = append(batch, elementTexts(v))
+		batch = append(batch, client.ElementTexts(v))
 	}
 	if batch = c.fault(c, batch); batch == nil {
 		c.Close()

@@ -211,9 +211,9 @@ func (im *importer) send(to *topology.Node) error {
 // copyNew copies keys without replacing any. MIGRATE would refuse those that it has copied before a temporary error,
 // so a further attempt leaves them out. That is correct only if the target had none of them at first.
 func (im *importer) copyNew(to *topology.Node, keys []resp.Value) error {
-	names := elementTexts(resp.Value{Elems: keys})
+	names := client.ElementTexts(resp.Value{Elems: keys})
 	existing, err := to.ExistingKeys(names)
-	if err != nil && !isForbidden(client.ErrorReply(err)) {
+	if err != nil && !client.IsForbidden(client.ErrorReply(err)) {
 		return err
 	}
 	if err != nil || len(existing) > 0 {

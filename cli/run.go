@@ -66,8 +66,8 @@ type session struct {
 	out  *printer
 
 	retries  *client.RetryPolicy
-	asked    bool        // it has waited for an answer, so what it read before may be outdated
-	settings *settingLog // of the directives that it changes temporarily
+	asked    bool                 // it has waited for an answer, so what it read before may be outdated
+	settings *topology.SettingLog // of the directives that it changes temporarily
 }
 
 // Run does what the command line after "cluster" says and returns the exit status: 0 fine, 1 problems found or not done, 2 wrong usage.
@@ -97,8 +97,8 @@ func Run(ctx context.Context, args []string, std Streams) int {
 		fmt.Fprint(std.Err, cmdhelp.Text(Command(nil)))
 		return exitUsage
 	}
-	s := &session{o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), settings: newSettingLog(std.Getenv)}
-	defer s.settings.close()
+	s := &session{o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), settings: topology.NewSettingLog(std.Getenv)}
+	defer s.settings.Close()
 	s.retries = &client.RetryPolicy{}
 	if !slices.Contains(reporting, v.name) {
 		s.retries = &client.RetryPolicy{Wait: client.LongWait, Interrupt: ctx.Done(), Notify: s.out.waiting}
@@ -112,20 +112,6 @@ var reporting = []string{"check", "info", "watch", "events", "call"}
 
 // retry runs a step again after a temporary error.
 func (s *session) retry(step func() error) error { return s.retries.Run(s.retries.Wait, step) }
-
-// restoreSettings undoes the temporary changes that a killed run has left on the nodes.
-func (s *session) restoreSettings(v *topology.View) error {
-	for _, n := range v.Alive() {
-		restored, err := s.settings.restore(n.Conn)
-		if err != nil {
-			return err
-		}
-		for _, change := range restored {
-			s.out.sayf("Restored %s %s on %s, which an earlier run had left at %s.", change.Name, change.Original, n.Addr, change.Temporary)
-		}
-	}
-	return nil
-}
 
 func (s *session) perform(v *verb, stdin io.Reader) int {
 	var result any

@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -78,12 +77,4 @@ func TestCreateRestoresWhatAnEarlierRunLeft(t *testing.T) {
 	for i, want := range []string{"1", "1", "2"} {
 		require.Equal(t, want, d.config(d.servers[i], name))
 	}
-}
-
-func TestSettingLogDistrustsSharedDirectory(t *testing.T) {
-	l := newSettingLog(stateIn(t.TempDir()))
-	defer l.close()
-	require.NoError(t, os.Mkdir(l.dir, 0o700))
-	require.NoError(t, os.Chmod(l.dir, 0o777))
-	require.ErrorContains(t, l.record(&client.Conn{Addr: "a:1"}, "id", settingChange{"import-mode", "no", "yes"}), "run CONFIG SET import-mode no on a:1")
 }

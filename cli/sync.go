@@ -256,7 +256,7 @@ func (y *syncer) poll() ([]primary, error) {
 
 // retryable marks an error as transient, unless it is an error reply that a new attempt would get again.
 func retryable(err error) error {
-	if reply := client.ErrorReply(err); reply != "" && !datasync.IsTransientReply(reply) && !client.IsTemporaryReply(reply) {
+	if reply := client.ErrorReply(err); reply != "" && !client.IsTransientReply(reply) && !client.IsTemporaryReply(reply) {
 		return err
 	}
 	return datasync.Transient(err)

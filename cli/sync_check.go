@@ -41,7 +41,7 @@ func (y *syncer) prepare() (question string, err error) {
 	}
 	defer targetView.Close()
 	y.target = newSyncTarget(newSide(targetView, s.Who, standalone), s.settings, func(text string) { y.report.notice(text) })
-	if err := s.restoreSettings(targetView); err != nil {
+	if err := s.RestoreSettings(s.settings, targetView); err != nil {
 		return "", err
 	}
 
@@ -232,14 +232,14 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 			return err
 		}
 		t.Versions = slices.DeleteFunc(t.Versions, func(v int) bool { return !slices.Contains(versions, v) })
-		mode, err := configValue(n.Conn, "import-mode")
+		mode, err := n.Conn.ConfigValue("import-mode")
 		if err != nil {
 			return err
 		}
 		if t.ImportMode = t.ImportMode && mode != ""; mode == "yes" {
 			y.s.out.warning(fmt.Sprintf("%s already has import-mode yes, and will keep it. Set it to no after the sync, or its keys will not expire.", n.Addr))
 		}
-		limit, err := configValue(n.Conn, "proto-max-bulk-len")
+		limit, err := n.Conn.ConfigValue("proto-max-bulk-len")
 		if err != nil {
 			return err
 		}

@@ -12,7 +12,6 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -231,7 +230,7 @@ func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *sl
 			return nil
 		case commonSlots(&p.slots, only) == p.slots.Len():
 			_, err := c.DoWithin(flushLimit, "FLUSHDB", "ASYNC")
-			if !isForbidden(client.ErrorReply(err)) { // FLUSHDB is often disabled.
+			if !client.IsForbidden(client.ErrorReply(err)) { // FLUSHDB is often disabled.
 				sh.abandonOthers(p)
 				return err
 			}
@@ -260,18 +259,10 @@ func emptySlot(c *client.Conn, slot string, unlink func(keys []string) error) er
 		if err != nil || len(v.Elems) == 0 {
 			return err
 		}
-		if err := unlink(elementTexts(v)); err != nil {
+		if err := unlink(client.ElementTexts(v)); err != nil {
 			return err
 		}
 	}
-}
-
-func elementTexts(v resp.Value) []string {
-	texts := make([]string, len(v.Elems))
-	for i := range v.Elems {
-		texts[i] = v.Elems[i].Str
-	}
-	return texts
 }
 
 func (sh *syncShard) Shifted(db int64, key []byte, kind datasync.TTLKind) {
@@ -303,7 +294,7 @@ func scanAll(c *client.Conn, command, options []string, f func(names []string) e
 		if len(v.Elems) != 2 {
 			return errors.New(c.Addr + ": unexpected reply to " + command[0])
 		}
-		if err := f(elementTexts(v.Elems[1])); err != nil {
+		if err := f(client.ElementTexts(v.Elems[1])); err != nil {
 			return err
 		}
 		if cursor = v.Elems[0].Str; cursor == "0" {

@@ -4,15 +4,9 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 
 	"clusternode/internal/admin/client"
 )
-
-// isForbidden reports whether an error reply says that the ACL denies a command, or that it is renamed or disabled.
-func isForbidden(reply string) bool {
-	return strings.HasPrefix(reply, "NOPERM") || strings.HasPrefix(reply, "ERR unknown command") || strings.HasPrefix(reply, "ERR unknown subcommand")
-}
 
 // requireCommands fails if a node forbids one of the commands. They must have no effect. Most have an invalid
 // argument, which a node checks only after the name and the permissions.
@@ -23,7 +17,7 @@ func requireCommands(c *client.Conn, commands ...[]string) error {
 			if client.IsTemporaryReply(v.Str) {
 				return c.Refused(v.Str)
 			}
-			if v.IsError() && isForbidden(v.Str) {
+			if v.IsError() && client.IsForbidden(v.Str) {
 				name := commands[i][0]
 				if name == "CLIENT" || name == "CONFIG" || name == "FUNCTION" {
 					name += " " + commands[i][1]

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/admin/topology"
 )
 
 // syncTarget is the target of sync, with the settings that were changed on it.
@@ -19,7 +20,7 @@ type syncTarget struct {
 	accepts datasync.Target
 
 	shifted shiftedKeys
-	log     *settingLog
+	log     *topology.SettingLog
 	warn    func(string)
 
 	changing sync.Mutex         // guards what follows, and is held while a setting changes
@@ -33,7 +34,7 @@ type setting struct{ name, original, runID string }
 // targetClient identifies a connection to the target.
 type targetClient struct{ runID, id string }
 
-func newSyncTarget(d *side, log *settingLog, warn func(string)) *syncTarget {
+func newSyncTarget(d *side, log *topology.SettingLog, warn func(string)) *syncTarget {
 	return &syncTarget{side: d, accepts: datasync.Target{Converter: dumpconv.NewConverter()}, log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
 }
 
@@ -41,18 +42,6 @@ func (t *syncTarget) close() {
 	t.side.close()
 	t.accepts.Converter.Close()
 	t.shifted.reset(nil)
-}
-
-// configValue returns the value of a directive, or "" if the node does not have it or does not tell.
-func configValue(c *client.Conn, name string) (string, error) {
-	v, err := c.Do("CONFIG", "GET", name)
-	if reply := client.ErrorReply(err); err != nil && (reply == "" || datasync.IsTransientReply(reply)) {
-		return "", err
-	}
-	if len(v.Elems) != 2 {
-		return "", nil
-	}
-	return v.Elems[1].Str, nil
 }
 
 // connect returns a connection for writing to a primary.
@@ -96,7 +85,7 @@ func (t *syncTarget) keepKeys(c *client.Conn, runID string) error {
 	name, wanted, current := "maxmemory-policy", "noeviction", client.InfoField(info, "maxmemory_policy")
 	if t.accepts.ImportMode {
 		name, wanted = "import-mode", "yes"
-		if current, err = configValue(c, name); err != nil {
+		if current, err = c.ConfigValue(name); err != nil {
 			return retryable(err)
 		}
 	} else if client.InfoNumber(info, "maxmemory") == 0 {
@@ -107,13 +96,13 @@ func (t *syncTarget) keepKeys(c *client.Conn, runID string) error {
 			return fmt.Errorf("%s is no longer %s on target node %s, so it may have removed keys", name, wanted, c.Addr)
 		}
 		t.changed[c.Addr] = setting{name, current, runID} // It may take effect even if the reply is lost.
-		if err := t.log.record(c, runID, settingChange{name, current, wanted}); err != nil {
+		if err := t.log.Record(c, runID, topology.SettingChange{Name: name, Original: current, Temporary: wanted}); err != nil {
 			t.warn(err.Error())
 		}
 		if _, err := c.Do("CONFIG", "SET", name, wanted); err != nil {
 			if client.ErrorReply(err) != "" {
 				delete(t.changed, c.Addr)
-				t.log.forget(runID, name)
+				t.log.Forget(runID, name)
 			}
 			return retryable(fmt.Errorf("cannot set %s to %s, which keeps the target from removing keys during the sync: %w", name, wanted, err))
 		}
@@ -187,7 +176,7 @@ func (t *syncTarget) restoreSettings(ctx context.Context, warn func(string)) (fa
 			})
 		})
 		if err == nil {
-			t.log.forget(s.runID, s.name)
+			t.log.Forget(s.runID, s.name)
 			continue
 		}
 		err = fmt.Errorf("cannot restore a setting of the target; run CONFIG SET %s %s on %s: %w", s.name, s.original, addr, err)

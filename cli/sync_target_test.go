@@ -13,7 +13,7 @@ import (
 
 func standaloneTarget(t *testing.T, addr string) *syncTarget {
 	v := &topology.View{Nodes: []*topology.Node{{Addr: addr}}}
-	target := newSyncTarget(newSide(v, client.Credentials{}, true), newSettingLog(func(string) string { return t.TempDir() }), func(text string) { t.Error(text) })
+	target := newSyncTarget(newSide(v, client.Credentials{}, true), topology.NewSettingLog(func(string) string { return t.TempDir() }), func(text string) { t.Error(text) })
 	t.Cleanup(target.close)
 	return target
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"strconv"
+	"strings"
 
 	"clusternode/resp"
 )
@@ -30,4 +31,40 @@ func FieldOf(v resp.Value, name string) string {
 		}
 	}
 	return ""
+}
+
+// IsTransientReply reports whether an error reply is caused by a failover, a restart or a slot migration.
+func IsTransientReply(text string) bool {
+	code, _, _ := strings.Cut(text, " ")
+	switch code {
+	case "MOVED", "ASK", "REDIRECT", "TRYAGAIN", "CLUSTERDOWN", "MASTERDOWN", "READONLY", "LOADING", "UNBLOCKED", "NOREPLICAS", "BUSY":
+		return true
+	}
+	return false
+}
+
+// IsForbidden reports whether an error reply says that the ACL denies a command, or that it is renamed or disabled.
+func IsForbidden(reply string) bool {
+	return strings.HasPrefix(reply, "NOPERM") || strings.HasPrefix(reply, "ERR unknown command") || strings.HasPrefix(reply, "ERR unknown subcommand")
+}
+
+// ElementTexts returns the elements of an array of strings.
+func ElementTexts(v resp.Value) []string {
+	texts := make([]string, len(v.Elems))
+	for i := range v.Elems {
+		texts[i] = v.Elems[i].Str
+	}
+	return texts
+}
+
+// ConfigValue returns the value of a directive, or "" if the node does not have it or does not tell.
+func (c *Conn) ConfigValue(name string) (string, error) {
+	v, err := c.Do("CONFIG", "GET", name)
+	if reply := ErrorReply(err); err != nil && (reply == "" || IsTransientReply(reply)) {
+		return "", err
+	}
+	if len(v.Elems) != 2 {
+		return "", nil
+	}
+	return v.Elems[1].Str, nil
 }

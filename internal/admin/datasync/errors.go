@@ -3,7 +3,6 @@ package datasync
 import (
 	"errors"
 	"fmt"
-	"strings"
 )
 
 type transientError struct{ error }
@@ -20,16 +19,6 @@ func Transient(err error) error {
 
 // IsTransient reports whether err was marked with Transient.
 func IsTransient(err error) bool { return errors.As(err, new(transientError)) }
-
-// IsTransientReply reports whether an error reply is caused by a failover, a restart or a slot migration.
-func IsTransientReply(text string) bool {
-	code, _, _ := strings.Cut(text, " ")
-	switch code {
-	case "MOVED", "ASK", "REDIRECT", "TRYAGAIN", "CLUSTERDOWN", "MASTERDOWN", "READONLY", "LOADING", "UNBLOCKED", "NOREPLICAS", "BUSY":
-		return true
-	}
-	return false
-}
 
 // ErrResharded is in the chain of the error for a source whose slots have moved between shards.
 var ErrResharded = errors.New("the source is being resharded, which sync cannot follow")

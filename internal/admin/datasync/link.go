@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/resp"
 )
@@ -151,7 +152,7 @@ func (l *link) refused(name string, key []byte, reply string) error {
 	}
 	err := fmt.Errorf("target node %s refused %s: %s", l.addr, what, safetext.Line(safetext.HideArguments(reply)))
 	switch {
-	case IsTransientReply(reply):
+	case client.IsTransientReply(reply):
 		return Transient(err)
 	case strings.HasPrefix(reply, "CROSSSLOT"):
 		return fmt.Errorf("%w; this cross-slot command cannot be split, so give its keys a common hash tag", err)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/replication"
 )
 
@@ -93,7 +94,7 @@ func (f *feed) handshake(ask replication.Request) (err error) {
 	case f.answer.Kind == replication.AnswerLater:
 		return Transient(fmt.Errorf("source node %s: %s", f.addr, f.answer.Text))
 	case f.answer.Kind == replication.AnswerSync: // The line before the fallback to SYNC has the reply.
-		if _, reply, _ := strings.Cut(previous, ": -"); IsTransientReply(reply) {
+		if _, reply, _ := strings.Cut(previous, ": -"); client.IsTransientReply(reply) {
 			return Transient(fmt.Errorf("source node %s: %s", f.addr, reply))
 		}
 		return fmt.Errorf("source node %s refused PSYNC, which sync needs together with REPLCONF: %s", f.addr, previous)
