@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
@@ -290,7 +291,7 @@ func TestLiveMoveAndBack(t *testing.T) {
 			load.await(t, 500)
 			after := there.cutOver(t)
 			load.stop()
-			require.False(t, slices.EqualFunc(before.Shards, after.Shards, func(a, b shardProgress) bool { return a.Source == b.Source }), "no shard has a new primary")
+			require.False(t, slices.EqualFunc(before.Shards, after.Shards, func(a, b datasync.ShardProgress) bool { return a.Source == b.Source }), "no shard has a new primary")
 			requireMoved(t, old[0], ours[0])
 			requireNoImportMode(t, ours)
 

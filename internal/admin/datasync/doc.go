@@ -1,6 +1,9 @@
 // Package datasync is the engine of `clusternode cluster sync`. A [Shard] replicates one shard of the source with
-// PSYNC, and applies its snapshot and its replication stream to the target as an ordinary client. Package cli finds
-// the nodes, prepares the target and performs the cutover; the engine sees it as a [Host].
+// PSYNC, and applies its snapshot and its replication stream to the target as an ordinary client.
+//
+// A [Syncer] checks both sides (check.go, preflight.go) and runs a Shard for each shard of the source. Its main loop
+// (sync.go) polls both sides (side.go) to notice failovers and resharding. host.go connects the shards, target.go
+// changes and restores the target's settings, and cutover.go ends the synchronization.
 //
 // # Exactly once
 //
@@ -17,7 +20,7 @@
 //
 // The target must not expire a key that a command still on its way extends or changes. Only the source's deletions
 // may remove keys. A target in import mode guarantees that. For other targets, expiration times are moved far into
-// the future (expiry.go), and package cli moves them back at the end.
+// the future (expiry.go), and moved back at the end (ttl.go).
 //
-// Start reading at shard.go, then receive.go and translate.go.
+// Start reading at sync.go, then shard.go, receive.go and translate.go.
 package datasync

@@ -1,15 +1,30 @@
-package cli
+package datasync
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
+
+func startServer(t *testing.T, args ...string) *testserver.Server {
+	bin, err := testserver.Ours()
+	require.NoError(t, err)
+	return testserver.Start(t, bin, testserver.Options{Args: args})
+}
+
+func do(t *testing.T, s *testserver.Server, command string) testserver.Value {
+	t.Helper()
+	v, err := s.Do(strings.Fields(command)...)
+	require.NoError(t, err)
+	require.False(t, v.IsError(), v.Str)
+	return v
+}
 
 func standaloneTarget(t *testing.T, addr string) *syncTarget {
 	v := &topology.View{Nodes: []*topology.Node{{Addr: addr}}}
@@ -21,44 +36,44 @@ func standaloneTarget(t *testing.T, addr string) *syncTarget {
 // The lists of keys with shifted TTLs lack the keys that got their TTL from another key.
 func TestSyncVerifiesListedTTLs(t *testing.T) {
 	t.Parallel()
-	node := startSyncSide(t, 0, 0)
-	s, target := node.servers[0], standaloneTarget(t, node.addr())
+	s := startServer(t)
+	target := standaloneTarget(t, s.Addr)
 	const at, shifted = "4102444800000", "39286816888832"
-	node.on(s, "SET listed 1 PXAT "+shifted)
+	do(t, s, "SET listed 1 PXAT "+shifted)
 	require.NoError(t, target.listShifted(t.Context()))
 	require.Len(t, target.shifted.lists, 1)
-	target.shifted.add(0, []byte("listed"), datasync.KeyTTL)
-	node.on(s, "COPY listed copied")
+	target.shifted.add(0, []byte("listed"), KeyTTL)
+	do(t, s, "COPY listed copied")
 	require.NoError(t, target.release(t.Context(), nil, nil))
 	for _, key := range []string{"listed", "copied"} {
-		require.Equal(t, at, node.do(s, "PEXPIRETIME", key).Str)
+		require.Equal(t, at, do(t, s, "PEXPIRETIME "+key).Str)
 	}
 }
 
 func TestSyncNoticesEviction(t *testing.T) {
 	t.Parallel()
-	node := startSyncSide(t, 0, 0, "--maxmemory-policy", "allkeys-lru")
-	target := standaloneTarget(t, node.addr())
+	s := startServer(t, "--maxmemory-policy", "allkeys-lru")
+	target := standaloneTarget(t, s.Addr)
 	require.NoError(t, target.listShifted(t.Context()))
-	node.on(node.servers[0], "CONFIG SET maxmemory 1gb")
+	do(t, s, "CONFIG SET maxmemory 1gb")
 	require.ErrorContains(t, target.release(t.Context(), nil, nil), "may have removed keys")
 }
 
 // A shard flushes a node that it believes to have only its slots, after another shard has begun to write to it.
 func TestSyncFlushWithOutdatedSlots(t *testing.T) {
 	t.Parallel()
-	node := startSyncSide(t, 0, 0)
-	node.on(node.servers[0], "SET k v")
-	y := &syncer{target: standaloneTarget(t, node.addr())}
+	s := startServer(t)
+	do(t, s, "SET k v")
+	y := &Syncer{target: standaloneTarget(t, s.Addr)}
 	abandoned := make([]bool, 2)
 	for i := range abandoned {
 		sh := &syncShard{y: y, slots: *slots.Full()}
-		sh.engine = datasync.NewShard(sh, &sh.slots, &y.target.accepts, false)
+		sh.engine = NewShard(sh, &sh.slots, &y.target.accepts, false)
 		y.shards = append(y.shards, sh)
-		primaries, err := sh.DialTarget(t.Context(), func(err error) { abandoned[i] = datasync.IsTransient(err) })
+		primaries, err := sh.DialTarget(t.Context(), func(err error) { abandoned[i] = IsTransient(err) })
 		require.NoError(t, err)
 		defer primaries[0].Conn.Close()
 	}
-	require.NoError(t, y.shards[0].Clear(t.Context(), datasync.AllDatabases, slots.Full()))
+	require.NoError(t, y.shards[0].Clear(t.Context(), AllDatabases, slots.Full()))
 	require.Equal(t, []bool{false, true}, abandoned)
 }

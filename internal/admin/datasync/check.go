@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"cmp"
@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
@@ -22,74 +21,67 @@ type syncNode struct {
 	keys int64
 }
 
-// prepare checks both sides and sets up the shards, without changing anything. It returns the question for the user.
-func (y *syncer) prepare() (question string, err error) {
+// Prepare checks both sides and sets up the shards. It changes nothing but the settings that a killed run has left.
+// It returns the number of keys to copy, and the number that the target has.
+func (y *Syncer) Prepare() (keys, existing int, err error) {
 	s := y.s
-	sourceWho, err := s.sourceCredentials()
+	sourceView, standalone, err := s.LookSide(y.o.Source, y.o.SourceWho)
 	if err != nil {
-		return "", err
-	}
-	sourceView, standalone, err := s.LookSide(s.o.from, sourceWho)
-	if err != nil {
-		return "", explainSourceSide(err)
+		return 0, 0, y.o.ExplainSource(err)
 	}
 	defer sourceView.Close()
-	y.source = newSide(sourceView, sourceWho, standalone)
-	targetView, standalone, err := s.LookSide(s.args[0], s.Who)
+	y.source = newSide(sourceView, y.o.SourceWho, standalone)
+	targetView, standalone, err := s.LookSide(y.o.Target, s.Who)
 	if err != nil {
-		return "", err
+		return 0, 0, err
 	}
 	defer targetView.Close()
-	y.target = newSyncTarget(newSide(targetView, s.Who, standalone), s.settings, func(text string) { y.report.notice(text) })
-	if err := s.RestoreSettings(s.settings, targetView); err != nil {
-		return "", err
+	y.target = newSyncTarget(newSide(targetView, s.Who, standalone), y.o.Settings, y.report.Notice)
+	if err := s.RestoreSettings(y.o.Settings, targetView); err != nil {
+		return 0, 0, err
 	}
 
 	sources, err := syncNodes(sourceView)
 	if err != nil {
-		return "", explainSourceSide(err)
+		return 0, 0, y.o.ExplainSource(err)
 	}
 	targets, err := syncNodes(targetView)
 	if err != nil {
-		return "", err
+		return 0, 0, err
 	}
-	s.out.sayf("Source: %s.", describeSide(sources))
-	s.out.sayf("Target: %s.", describeSide(targets))
+	s.Note("Source: %s.", describeSide(sources))
+	s.Note("Target: %s.", describeSide(targets))
 	for _, check := range []func(sources, targets []syncNode) error{
 		checkDistinct, checkVersions, y.checkEmpty, checkDatabases, y.checkMemory, y.learnTarget, y.checkTargetCommands, y.checkCutover,
 	} {
-		if err := s.retry(func() error { return check(sources, targets) }); err != nil {
-			return "", fmt.Errorf("%w; nothing was changed", err)
+		if err := y.retry(func() error { return check(sources, targets) }); err != nil {
+			return 0, 0, fmt.Errorf("%w; nothing was changed", err)
 		}
 	}
 	for _, n := range sources {
 		if client.InfoField(n.info, "min_slaves_good_slaves") != "" {
-			s.out.warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.Addr))
+			y.report.Warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.Addr))
 		}
 		sh := &syncShard{y: y, slots: n.Slots, keys: n.keys, source: primary{addr: n.Addr, runID: client.InfoField(n.info, "run_id")}}
-		sh.engine = datasync.NewShard(sh, &sh.slots, &y.target.accepts, s.o.replace)
+		sh.engine = NewShard(sh, &sh.slots, &y.target.accepts, y.o.Replace)
 		y.shards = append(y.shards, sh)
 	}
-	question = fmt.Sprintf("Copy %s from %s to %s", errtext.Count(totalKeys(sources), "key"), s.o.from, s.args[0])
-	if existing := totalKeys(targets); existing > 0 {
-		question += fmt.Sprintf(", and delete its %s", errtext.Count(existing, "key"))
-	}
-	return question + "?", nil
+	return totalKeys(sources), totalKeys(targets), nil
 }
 
-// recheck verifies that the target has stayed empty while the question was open.
-func (y *syncer) recheck() error {
-	if !y.s.asked || y.s.o.replace {
+// Recheck verifies that the target has stayed empty since Prepare.
+func (y *Syncer) Recheck() error {
+	if y.o.Replace {
 		return nil
 	}
-	v, _, err := y.s.LookSide(y.s.args[0], y.s.Who)
+	v, _, err := y.s.LookSide(y.o.Target, y.s.Who)
 	if err != nil {
 		return err
 	}
 	defer v.Close()
 	targets, err := syncNodes(v)
 	if err == nil {
-		err = y.s.retry(func() error { return y.checkEmpty(nil, targets) })
+		err = y.retry(func() error { return y.checkEmpty(nil, targets) })
 	}
 	if err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
@@ -155,7 +147,7 @@ func describeSide(nodes []syncNode) string {
 	for _, n := range nodes {
 		size += n.dataSize()
 	}
-	return fmt.Sprintf("%s, %s, %s, %s", errtext.Count(len(nodes), "shard"), nodes[0].product(), errtext.Count(totalKeys(nodes), "key"), byteSize(size))
+	return fmt.Sprintf("%s, %s, %s, %s", errtext.Count(len(nodes), "shard"), nodes[0].product(), errtext.Count(totalKeys(nodes), "key"), ByteSize(size))
 }
 
 func checkDistinct(sources, targets []syncNode) error {
@@ -180,9 +172,9 @@ func checkVersions(sources, targets []syncNode) error {
 	return nil
 }
 
-func (y *syncer) checkEmpty(_, targets []syncNode) error {
+func (y *Syncer) checkEmpty(_, targets []syncNode) error {
 	wanted, conflict, err := y.sourceLibraries()
-	if err = cmp.Or(explainSourceSide(err), conflict); err != nil || y.s.o.replace {
+	if err = cmp.Or(y.o.ExplainSource(err), conflict); err != nil || y.o.Replace {
 		return err
 	}
 	for _, n := range targets {
@@ -218,7 +210,7 @@ func checkDatabases(sources, targets []syncNode) error {
 }
 
 // learnTarget finds out what all primaries of the target accept.
-func (y *syncer) learnTarget(_, targets []syncNode) error {
+func (y *Syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpconv.Versions), 1<<62
 	for _, n := range targets {
@@ -237,7 +229,7 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 			return err
 		}
 		if t.ImportMode = t.ImportMode && mode != ""; mode == "yes" {
-			y.s.out.warning(fmt.Sprintf("%s already has import-mode yes, and will keep it. Set it to no after the sync, or its keys will not expire.", n.Addr))
+			y.report.Warning(fmt.Sprintf("%s already has import-mode yes, and will keep it. Set it to no after the sync, or its keys will not expire.", n.Addr))
 		}
 		limit, err := n.Conn.ConfigValue("proto-max-bulk-len")
 		if err != nil {
@@ -247,7 +239,7 @@ func (y *syncer) learnTarget(_, targets []syncNode) error {
 		t.MaxArgument = min(t.MaxArgument, cmp.Or(bytes, dumpconv.DefaultMaxPayload))
 	}
 	if !t.ImportMode {
-		y.s.out.sayf("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
+		y.s.Note("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
 	}
 	commands, err := targets[0].Conn.Do("COMMAND")
 	t.FirstKey = firstKeys(commands)

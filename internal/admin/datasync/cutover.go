@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/datasync"
 )
 
 const (
@@ -19,6 +18,12 @@ const (
 	drainPollInterval = 2 * time.Millisecond
 )
 
+// Cutover describes a successful cutover.
+type Cutover struct {
+	Drain     time.Duration // from the start of the pause until the target was ready
+	PauseEnds time.Time     // when the source accepts writes again
+}
+
 // sourcePause is a CLIENT PAUSE on nodes of the source.
 type sourcePause struct {
 	addrs       []string
@@ -26,7 +31,7 @@ type sourcePause struct {
 }
 
 // drain pauses writes on the source and waits until the target has all of them. After an error the source is not paused.
-func (y *syncer) drain() (_ *sourcePause, err error) {
+func (y *Syncer) drain() (_ *sourcePause, err error) {
 	if err := y.syncFunctions(true); err != nil { // This fails before the pause if it can.
 		return nil, err
 	}
@@ -36,7 +41,7 @@ func (y *syncer) drain() (_ *sourcePause, err error) {
 		return nil, err
 	}
 	p := &sourcePause{began: time.Now()}
-	p.ends = p.began.Add(y.s.o.pause)
+	p.ends = p.began.Add(y.o.Pause)
 	defer func() {
 		if err != nil {
 			y.unpause(p)
@@ -52,7 +57,7 @@ func (y *syncer) drain() (_ *sourcePause, err error) {
 	// A replica that is promoted during the pause must not accept writes either. Redis applies no writes on a paused
 	// replica, so the replicas are paused last.
 	if err := y.pause(p, replicas); err != nil {
-		y.report.notice(fmt.Sprintf("A replica of the source is not paused, and would accept writes after a failover: %v", err))
+		y.report.Notice(fmt.Sprintf("A replica of the source is not paused, and would accept writes after a failover: %v", err))
 	}
 	if err := y.syncFunctions(true); err != nil {
 		return nil, err
@@ -66,31 +71,31 @@ func (y *syncer) drain() (_ *sourcePause, err error) {
 	}
 }
 
-func (y *syncer) pause(p *sourcePause, addrs []string) error {
+func (y *Syncer) pause(p *sourcePause, addrs []string) error {
 	p.addrs = append(p.addrs, addrs...)
 	return y.source.each(y.ctx, addrs, func(c *client.Conn) error {
-		_, err := c.Do("CLIENT", "PAUSE", strconv.FormatInt(y.s.o.pause.Milliseconds(), 10), "WRITE")
+		_, err := c.Do("CLIENT", "PAUSE", strconv.FormatInt(y.o.Pause.Milliseconds(), 10), "WRITE")
 		return err
 	})
 }
 
-func (y *syncer) unpause(p *sourcePause) {
+func (y *Syncer) unpause(p *sourcePause) {
 	slices.Sort(p.addrs)
 	addrs := slices.Compact(p.addrs)
-	err := y.s.retry(func() error {
+	err := y.retry(func() error {
 		return y.source.each(context.WithoutCancel(y.ctx), addrs, func(c *client.Conn) error {
 			_, err := c.Do("CLIENT", "UNPAUSE")
 			return err
 		})
 	})
 	if err != nil {
-		y.report.notice(fmt.Sprintf("Writes on the source may stay paused until %s: %v", clockTime(p.ends), err))
+		y.report.Notice(fmt.Sprintf("Writes on the source may stay paused until %s: %v", ClockTime(p.ends), err))
 	}
 }
 
 // awaitOffsets waits until each shard has applied the current offset of its primary, which must be a paused one. It
 // returns the number of writes that all shards have applied.
-func (y *syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, err error) {
+func (y *Syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, err error) {
 	sources, err := y.poll()
 	if err != nil {
 		return 0, err
@@ -101,17 +106,17 @@ func (y *syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, e
 			return 0, err
 		}
 		if !slices.ContainsFunc(paused, func(old primary) bool { return old.runID == source.runID && old.replID == source.replID }) {
-			return 0, datasync.Transient(fmt.Errorf("%s became a primary of the source during the pause", source.addr))
+			return 0, Transient(fmt.Errorf("%s became a primary of the source during the pause", source.addr))
 		}
 		for {
 			st := sh.engine.Status()
 			switch {
 			case y.ctx.Err() != nil:
 				return 0, context.Cause(y.ctx)
-			case st.State() != datasync.Streaming || st.ReplicationID != source.replID:
-				return 0, datasync.Transient(fmt.Errorf("the shard with slots %s lost a connection during the pause", shortSlots(&sh.slots)))
-			case time.Since(p.began) > y.s.o.pause/2:
-				return 0, datasync.Transient(errors.New("the target did not catch up within half of --pause"))
+			case st.State() != Streaming || st.ReplicationID != source.replID:
+				return 0, Transient(fmt.Errorf("the shard with slots %s lost a connection during the pause", shortSlots(&sh.slots)))
+			case time.Since(p.began) > y.o.Pause/2:
+				return 0, Transient(errors.New("the target did not catch up within half of --pause"))
 			}
 			if st.Applied >= source.offset {
 				writes += st.Writes
@@ -124,10 +129,10 @@ func (y *syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, e
 }
 
 // finishCutover releases the target, and verifies that neither side has changed since the drain.
-func (y *syncer) finishCutover(p *sourcePause) error {
+func (y *Syncer) finishCutover(p *sourcePause) (*Cutover, error) {
 	y.stopShards()
 	ctx := context.WithoutCancel(y.ctx)
-	err := y.target.release(ctx, y.shards, y.report.notice)
+	err := y.target.release(ctx, y.shards, y.report.Notice)
 	if err == nil {
 		err = y.verifyDrained(ctx)
 	}
@@ -136,13 +141,12 @@ func (y *syncer) finishCutover(p *sourcePause) error {
 	}
 	if err != nil {
 		y.unpause(p)
-		return fmt.Errorf("the cutover failed: %w\nKeep the clients on the source. To start again, run sync with --replace", err)
+		return nil, fmt.Errorf("the cutover failed: %w\nKeep the clients on the source. To start again, run sync with --replace", err)
 	}
-	y.report.cutover(y.s.args[0], time.Since(p.began), p.ends)
-	return nil
+	return &Cutover{Drain: time.Since(p.began), PauseEnds: p.ends}, nil
 }
 
-func (y *syncer) verifyDrained(ctx context.Context) error {
+func (y *Syncer) verifyDrained(ctx context.Context) error {
 	if cause := context.Cause(y.ctx); !errors.Is(cause, context.Canceled) {
 		return cause
 	}
@@ -160,7 +164,7 @@ func (y *syncer) verifyDrained(ctx context.Context) error {
 		switch {
 		case err != nil:
 			return err
-		case used.status.State() != datasync.Streaming || used.status.ReplicationID != source.replID:
+		case used.status.State() != Streaming || used.status.ReplicationID != source.replID:
 			return fmt.Errorf("the shard with slots %s failed over or lost a connection during the pause", shortSlots(&sh.slots))
 		}
 		if err := sh.followTarget(used, targets); err != nil {

@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 )
@@ -17,7 +16,7 @@ import (
 // syncTarget is the target of sync, with the settings that were changed on it.
 type syncTarget struct {
 	*side
-	accepts datasync.Target
+	accepts Target
 
 	shifted shiftedKeys
 	log     *topology.SettingLog
@@ -35,7 +34,7 @@ type setting struct{ name, original, runID string }
 type targetClient struct{ runID, id string }
 
 func newSyncTarget(d *side, log *topology.SettingLog, warn func(string)) *syncTarget {
-	return &syncTarget{side: d, accepts: datasync.Target{Converter: dumpconv.NewConverter()}, log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
+	return &syncTarget{side: d, accepts: Target{Converter: dumpconv.NewConverter()}, log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
 }
 
 func (t *syncTarget) close() {
@@ -61,7 +60,7 @@ func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *client.Conn, w
 	}
 	writer = targetClient{client.InfoField(replies[0].Str, "run_id"), replies[1].Str}
 	if writer.runID != p.runID {
-		return nil, writer, datasync.Transient(fmt.Errorf("%s has restarted", p.addr))
+		return nil, writer, Transient(fmt.Errorf("%s has restarted", p.addr))
 	}
 	if err := t.keepKeys(c, writer.runID); err != nil {
 		return nil, writer, err

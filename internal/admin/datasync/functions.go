@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 // syncFunctions gives every primary of the target the source's function libraries. Replaying FUNCTION commands would
 // not be exact, because each shard of the source sends its own. If the shards disagree, as they do while a library is
 // being deployed, the target stays as it is; that is an error only for the final call.
-func (y *syncer) syncFunctions(final bool) (err error) {
+func (y *Syncer) syncFunctions(final bool) (err error) {
 	if !y.staleFuncs.Swap(false) && !final {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (y *syncer) syncFunctions(final bool) (err error) {
 }
 
 // sourceLibraries returns the libraries that any shard of the source has.
-func (y *syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error) {
+func (y *Syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error) {
 	sources, err := y.source.primaries(y.ctx)
 	if err != nil {
 		return nil, nil, err

@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"fmt"
@@ -30,7 +30,7 @@ func requireCommands(c *client.Conn, commands ...[]string) error {
 }
 
 // checkTargetCommands tries the commands that sync needs only after a failure, or at its end.
-func (y *syncer) checkTargetCommands(sources, targets []syncNode) error {
+func (y *Syncer) checkTargetCommands(sources, targets []syncNode) error {
 	for _, n := range targets {
 		key := client.KeyIn(&n.Slots)
 		commands := [][]string{{"CLIENT", "ID"}, {"CLIENT", "KILL", "ID", strconv.Itoa(math.MaxInt64)}, {"SCAN", "invalid"}, {"UNLINK", key}, {"MULTI"}, {"EXEC"}}
@@ -57,23 +57,23 @@ func (y *syncer) checkTargetCommands(sources, targets []syncNode) error {
 }
 
 // checkCutover verifies that the source can be paused, and warns of what the pause would cause.
-func (y *syncer) checkCutover(sources, _ []syncNode) error {
-	if !y.s.o.cutover {
+func (y *Syncer) checkCutover(sources, _ []syncNode) error {
+	if !y.o.Cutover {
 		return nil
 	}
 	for _, n := range sources {
 		if err := requirePause(n.Conn); err != nil {
-			return fmt.Errorf("--cutover needs CLIENT PAUSE and CLIENT UNPAUSE on the source: %w", explainSource(err))
+			return fmt.Errorf("--cutover needs CLIENT PAUSE and CLIENT UNPAUSE on the source: %w", y.o.ExplainSourceReply(err))
 		}
 	}
 	if err := y.source.each(y.ctx, y.source.replicas(y.ctx), requirePause); err != nil {
-		y.warn(fmt.Sprintf("The cutover may be unable to pause a replica of the source, which would then accept writes after a failover: %v", explainSource(err)))
+		y.warn(fmt.Sprintf("The cutover may be unable to pause a replica of the source, which would then accept writes after a failover: %v", y.o.ExplainSourceReply(err)))
 	}
 	if n := sources[0]; y.source.standalone && client.InfoNumber(n.info, "pubsub_channels") > 0 {
 		// Sentinel's PUBLISH waits for the end of the pause, and its PINGs wait behind that.
 		v, err := n.Conn.Do("PUBSUB", "NUMSUB", "__sentinel__:hello")
 		const risk = "the pause can make the sentinels report it as down and fail over. Before the cutover, set down-after-milliseconds above %d on every sentinel with SENTINEL SET."
-		switch pause := y.s.o.pause.Milliseconds(); {
+		switch pause := y.o.Pause.Milliseconds(); {
 		case err != nil || len(v.Elems) != 2:
 			y.warn(fmt.Sprintf("If Sentinel monitors %s, "+risk, n.Addr, pause))
 		case v.Elems[1].Str != "0":
@@ -108,7 +108,7 @@ func (n syncNode) keyMemory() int64 {
 
 // checkMemory assumes that a shard's data is spread evenly over its slots, and takes up to a tenth more memory on the
 // target. The target cannot evict during the sync.
-func (y *syncer) checkMemory(sources, targets []syncNode) error {
+func (y *Syncer) checkMemory(sources, targets []syncNode) error {
 	for _, target := range targets {
 		var need int64
 		for _, source := range sources {
@@ -117,10 +117,10 @@ func (y *syncer) checkMemory(sources, targets []syncNode) error {
 		need += need/10 + max(0, client.InfoNumber(target.info, "used_memory")-client.InfoNumber(target.info, "mem_not_counted_for_evict")-target.keyMemory())
 		if limit := client.InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
 			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s, and it cannot evict keys during the sync: "+
-				"raise maxmemory until the sync has ended, or add shards", target.Addr, byteSize(need), byteSize(limit))
+				"raise maxmemory until the sync has ended, or add shards", target.Addr, ByteSize(need), ByteSize(limit))
 		}
 		if memory := client.InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
-			y.s.out.warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.Addr, byteSize(need), byteSize(memory)))
+			y.report.Warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.Addr, ByteSize(need), ByteSize(memory)))
 		}
 	}
 	return nil

@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/datasync"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -22,13 +21,13 @@ import (
 type shiftedKeys struct {
 	mu     sync.Mutex // guards what follows
 	owners []primary  // nil: nothing is listed
-	lists  map[shiftedListID]*datasync.KeyList
+	lists  map[shiftedListID]*KeyList
 }
 
 type shiftedListID struct {
 	runID string
 	db    int64
-	kind  datasync.TTLKind
+	kind  TTLKind
 }
 
 // reset empties the lists, and makes add list the keys of the given primaries.
@@ -38,10 +37,10 @@ func (s *shiftedKeys) reset(owners []primary) {
 	for _, list := range s.lists {
 		list.Close()
 	}
-	s.owners, s.lists = owners, map[shiftedListID]*datasync.KeyList{}
+	s.owners, s.lists = owners, map[shiftedListID]*KeyList{}
 }
 
-func (s *shiftedKeys) add(db int64, key []byte, kind datasync.TTLKind) {
+func (s *shiftedKeys) add(db int64, key []byte, kind TTLKind) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	slot := slots.Of(key)
@@ -51,14 +50,14 @@ func (s *shiftedKeys) add(db int64, key []byte, kind datasync.TTLKind) {
 		}
 		id := shiftedListID{s.owners[i].runID, db, kind}
 		if s.lists[id] == nil {
-			s.lists[id] = new(datasync.KeyList)
+			s.lists[id] = new(KeyList)
 		}
 		s.lists[id].Add(string(key))
 	}
 }
 
 // list returns nil if there is no such list.
-func (s *shiftedKeys) list(id shiftedListID) *datasync.KeyList {
+func (s *shiftedKeys) list(id shiftedListID) *KeyList {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.lists[id]
@@ -67,7 +66,7 @@ func (s *shiftedKeys) list(id shiftedListID) *datasync.KeyList {
 // ttlSearch finds one kind of shifted TTL in one database of a node.
 type ttlSearch struct {
 	db          database
-	kind        datasync.TTLKind
+	kind        TTLKind
 	count       int64 // keys with this kind of TTL; -1 if unknown
 	scanOptions []string
 	// find calls found with the commands that restore the TTLs of some of the keys.
@@ -78,10 +77,10 @@ type ttlSearch struct {
 func (t *syncTarget) eachTTLSearch(c *client.Conn, f func(ttlSearch) error) error {
 	return eachDatabase(c, func(db database) (err error) {
 		if db.expires != 0 {
-			err = f(ttlSearch{db, datasync.KeyTTL, db.expires, nil, findKeyTTLs})
+			err = f(ttlSearch{db, KeyTTL, db.expires, nil, findKeyTTLs})
 		}
 		if err == nil && db.fieldExpires != 0 && t.accepts.HasFieldTTLs() {
-			err = f(ttlSearch{db, datasync.FieldTTL, db.fieldExpires, []string{"TYPE", "hash"}, findFieldTTLs})
+			err = f(ttlSearch{db, FieldTTL, db.fieldExpires, []string{"TYPE", "hash"}, findFieldTTLs})
 		}
 		return err
 	})
@@ -138,7 +137,7 @@ func (t *syncTarget) restoreTTLs(c *client.Conn, p *primary) error {
 // originalExpiry takes a reply of PEXPIRETIME or an element of HPEXPIRETIME.
 func originalExpiry(v resp.Value) (at string, shifted bool) {
 	n, _ := strconv.ParseInt(v.Str, 10, 64) // an integer reply
-	if n, shifted = datasync.OriginalExpiry(n); !shifted {
+	if n, shifted = OriginalExpiry(n); !shifted {
 		return "", false
 	}
 	return strconv.FormatInt(n, 10), true

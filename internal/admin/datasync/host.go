@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"context"
@@ -11,17 +11,19 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/datasync"
 	"clusternode/slots"
 )
+
+// scanCount is the COUNT of each SCAN.
+const scanCount = 1000
 
 // flushLimit bounds the wait for the reply to FLUSHDB.
 const flushLimit = time.Minute
 
-// syncShard is a shard of the source. It is the datasync.Host of its engine.
+// syncShard is a shard of the source. It is the Host of its engine.
 type syncShard struct {
-	y      *syncer
-	engine *datasync.Shard
+	y      *Syncer
+	engine *Shard
 	slots  slots.Set
 
 	// Only the engine's applier uses this, or the main loop after the engine has stopped.
@@ -37,7 +39,7 @@ type syncShard struct {
 // shardConnections are the nodes that a shard's engine uses.
 type shardConnections struct {
 	source  *client.Conn
-	status  datasync.Status
+	status  Status
 	targets []primary
 	abandon func(error) // ends the copy that uses the targets
 }
@@ -53,11 +55,11 @@ func (sh *syncShard) connections() shardConnections {
 // primaryIn returns the shard's primary, or an error if slots have moved.
 func (sh *syncShard) primaryIn(sources []primary) (primary, error) {
 	if at := slices.IndexFunc(sources, func(p primary) bool { return p.migrates }); at >= 0 {
-		return primary{}, fmt.Errorf("%w: %s has an importing or migrating slot", datasync.ErrResharded, sources[at].addr)
+		return primary{}, fmt.Errorf("%w: %s has an importing or migrating slot", ErrResharded, sources[at].addr)
 	}
 	at := slices.IndexFunc(sources, func(p primary) bool { return p.slots == sh.slots })
 	if at < 0 {
-		return primary{}, fmt.Errorf("%w: the shard with slots %s has gained or lost slots", datasync.ErrResharded, shortSlots(&sh.slots))
+		return primary{}, fmt.Errorf("%w: the shard with slots %s has gained or lost slots", ErrResharded, shortSlots(&sh.slots))
 	}
 	return sources[at], nil
 }
@@ -67,7 +69,7 @@ func (sh *syncShard) followSource(before shardConnections, p primary) error {
 	sh.mu.Lock()
 	sh.source = p
 	sh.mu.Unlock()
-	streaming := before.status.State() == datasync.Streaming
+	streaming := before.status.State() == Streaming
 	if before.source == nil || before.source.Addr == p.addr && (!streaming || before.status.ReplicationID == p.replID) {
 		return nil
 	}
@@ -83,7 +85,7 @@ func (sh *syncShard) followTarget(before shardConnections, targets []primary) er
 			return p.runID == old.runID && p.replID == old.replID && p.slots == old.slots
 		}) {
 			err := fmt.Errorf("target node %s has failed over, restarted or migrated slots", old.addr)
-			before.abandon(datasync.Transient(err))
+			before.abandon(Transient(err))
 			return err
 		}
 	}
@@ -91,7 +93,7 @@ func (sh *syncShard) followTarget(before shardConnections, targets []primary) er
 }
 
 // lag returns how many bytes of the source's stream the target has not applied.
-func (sh *syncShard) lag(st datasync.Status) int64 {
+func (sh *syncShard) lag(st Status) int64 {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	end := st.Received
@@ -103,7 +105,7 @@ func (sh *syncShard) lag(st datasync.Status) int64 {
 
 func (sh *syncShard) lags() bool {
 	st := sh.engine.Status()
-	return st.State() != datasync.Streaming || sh.lag(st) > caughtUpBytes
+	return st.State() != Streaming || sh.lag(st) > caughtUpBytes
 }
 
 func (sh *syncShard) DialSource(ctx context.Context) (net.Conn, string, error) {
@@ -133,7 +135,7 @@ func errSameNode(addr string) error {
 	return fmt.Errorf("%s belongs to both the source and the target: specify two different clusters", addr)
 }
 
-func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out []datasync.Primary, err error) {
+func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out []Primary, err error) {
 	targets, err := sh.y.target.primaries(ctx)
 	if err != nil {
 		return nil, err
@@ -147,7 +149,7 @@ func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out [
 			}
 			return nil, err
 		}
-		out = append(out, datasync.Primary{Addr: c.Addr, Slots: &targets[i].slots, Conn: c.Socket})
+		out = append(out, Primary{Addr: c.Addr, Slots: &targets[i].slots, Conn: c.Socket})
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
@@ -164,7 +166,7 @@ func (sh *syncShard) dialPrimary(ctx context.Context, p *primary) (*client.Conn,
 	case isSource:
 		return nil, errSameNode(p.addr)
 	case p.migrates:
-		return nil, datasync.Transient(fmt.Errorf("%s has an importing or migrating slot", p.addr))
+		return nil, Transient(fmt.Errorf("%s has an importing or migrating slot", p.addr))
 	}
 	c, client, err := sh.y.target.connect(ctx, p)
 	if err != nil {
@@ -226,7 +228,7 @@ func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *sl
 	}
 	return eachDatabase(c, func(db database) error {
 		switch {
-		case index != datasync.AllDatabases && index != db.index:
+		case index != AllDatabases && index != db.index:
 			return nil
 		case commonSlots(&p.slots, only) == p.slots.Len():
 			_, err := c.DoWithin(flushLimit, "FLUSHDB", "ASYNC")
@@ -247,7 +249,7 @@ func (sh *syncShard) abandonOthers(flushed *primary) {
 	for _, other := range sh.y.shards {
 		used := other.connections()
 		if other != sh && slices.ContainsFunc(used.targets, func(p primary) bool { return p.runID == flushed.runID }) {
-			used.abandon(datasync.Transient(fmt.Errorf("target node %s was flushed during a slot migration", flushed.addr)))
+			used.abandon(Transient(fmt.Errorf("target node %s was flushed during a slot migration", flushed.addr)))
 		}
 	}
 }
@@ -265,7 +267,7 @@ func emptySlot(c *client.Conn, slot string, unlink func(keys []string) error) er
 	}
 }
 
-func (sh *syncShard) Shifted(db int64, key []byte, kind datasync.TTLKind) {
+func (sh *syncShard) Shifted(db int64, key []byte, kind TTLKind) {
 	sh.y.target.shifted.add(db, key, kind)
 }
 
@@ -276,12 +278,12 @@ func (sh *syncShard) CaughtUp() {
 	}
 }
 
-func (sh *syncShard) Differs(why datasync.Difference, key []byte) { sh.y.report.differs(why, key) }
+func (sh *syncShard) Differs(why Difference, key []byte) { sh.y.differs(why, key) }
 
 func (sh *syncShard) FunctionsChanged() { sh.y.staleFuncs.Store(true) }
 
 func (sh *syncShard) Notice(text string) {
-	sh.y.report.notice(fmt.Sprintf("Shard with slots %s: %s", shortSlots(&sh.slots), text))
+	sh.y.report.Notice(fmt.Sprintf("Shard with slots %s: %s", shortSlots(&sh.slots), text))
 }
 
 // scanAll calls f with each page of a SCAN-like command. The cursor goes between command and options.

@@ -1,4 +1,4 @@
-package cli
+package datasync
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/slots"
@@ -160,7 +159,7 @@ func (d *side) primaries(ctx context.Context) (found []primary, err error) {
 		found, err = d.clusterPrimaries(ctx)
 	}
 	d.settled = err == nil
-	return found, datasync.Transient(err)
+	return found, Transient(err)
 }
 
 // awaitPrimaries is like primaries, but waits a little for a failover.

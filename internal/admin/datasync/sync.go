@@ -1,0 +1,209 @@
+package datasync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+)
+
+// Options say what a [Syncer] copies and how it ends.
+type Options struct {
+	Source, Target string // the address of any node of each side
+	SourceWho      client.Credentials
+	Replace        bool // delete the target's data
+
+	Cutover   bool
+	Confirmed bool          // cut over without Reporter.AskCutover
+	Pause     time.Duration // of writes on the source, at the cutover
+
+	Retries  *client.RetryPolicy // for the checks, and for ending the pause
+	Settings *topology.SettingLog
+	// ExplainSource adapts the advice in an error of the source, and ExplainSourceReply only that in an error reply.
+	// Both return nil for nil.
+	ExplainSource, ExplainSourceReply func(error) error
+}
+
+const (
+	// syncPollInterval is the time between two looks at both sides.
+	syncPollInterval = 250 * time.Millisecond
+	// caughtUpBytes is the lag below which a shard has caught up.
+	caughtUpBytes = 1 << 20
+)
+
+// Syncer is one run of sync. Call Prepare, then Run, and finally Close.
+type Syncer struct {
+	s      *topology.Access
+	o      Options
+	source *side
+	target *syncTarget
+	shards []*syncShard
+	report Reporter
+
+	mu          sync.Mutex // guards differences and warnings
+	differences []Difference
+	warnings    []string // those of the checks about the cutover, and one for each difference
+
+	ctx        context.Context // ends with an interrupt, the first error or stopShards
+	fail       context.CancelCauseFunc
+	running    sync.WaitGroup
+	wake       chan struct{} // ends the wait for the next look
+	staleFuncs atomic.Bool   // the function libraries have to be compared
+}
+
+// New returns a Syncer that reaches the target through a. It describes both sides to a.Note, which must be set.
+func New(a *topology.Access, o Options, report Reporter) *Syncer {
+	y := &Syncer{s: a, o: o, report: report, wake: make(chan struct{}, 1)}
+	y.ctx, y.fail = context.WithCancelCause(client.WithRetries(a.Ctx, &client.RetryPolicy{})) // Polls must not wait for a node.
+	return y
+}
+
+// Close closes the connections to both sides.
+func (y *Syncer) Close() {
+	y.fail(nil)
+	if y.source != nil {
+		y.source.close()
+	}
+	if y.target != nil {
+		y.target.close()
+	}
+}
+
+// Run replicates until the cutover, an interrupt or an error, and restores the target's settings. It returns nil, nil
+// if it was interrupted after all shards had been copied.
+func (y *Syncer) Run() (*Cutover, error) {
+	for _, sh := range y.shards {
+		y.running.Go(func() {
+			if err := sh.engine.Run(y.ctx); err != nil {
+				y.fail(fmt.Errorf("shard with slots %s: %w", shortSlots(&sh.slots), err))
+			}
+		})
+	}
+	paused, err := y.replicate()
+	if err == nil {
+		return y.finishCutover(paused)
+	}
+	err = cmp.Or(context.Cause(y.ctx), err)
+	y.stopShards()
+	copied := !slices.ContainsFunc(y.shards, func(sh *syncShard) bool { return sh.engine.Status().State() != Streaming })
+	releaseErr := y.target.release(context.WithoutCancel(y.ctx), y.shards, y.report.Notice)
+	const restart = "To start again, run sync with --replace"
+	switch {
+	case y.s.Ctx.Err() == nil:
+		return nil, errors.Join(fmt.Errorf("%w\nThe target is incomplete, and the source's data is unchanged. %s", err, restart), releaseErr)
+	case !copied:
+		return nil, errors.Join(errors.New("interrupted before all shards were copied. "+restart), releaseErr)
+	}
+	return nil, releaseErr
+}
+
+func (y *Syncer) stopShards() {
+	y.fail(nil)
+	y.running.Wait()
+}
+
+// replicate watches the shards. It returns without an error when the source is paused and the target has all writes.
+func (y *Syncer) replicate() (*sourcePause, error) {
+	var answer <-chan bool
+	announced, wanted, failures := false, y.o.Cutover && y.o.Confirmed, 0
+	listed, obstacle := y.target.accepts.ImportMode, ""
+	for {
+		select {
+		case <-y.ctx.Done():
+			return nil, context.Cause(y.ctx)
+		case wanted = <-answer:
+			if !wanted {
+				return nil, errors.New("there was no cutover, because the answer was not yes")
+			}
+		case <-y.wake:
+		case <-time.After(syncPollInterval):
+		}
+		_, err := y.poll()
+		if err == nil {
+			err = y.syncFunctions(false)
+		}
+		if err != nil && !IsTransient(err) {
+			return nil, err
+		}
+		y.report.Progress(answer != nil && !wanted)
+		if err != nil && announced && wanted && err.Error() != obstacle {
+			obstacle = err.Error()
+			y.report.Notice("The cutover has to wait: " + obstacle)
+		}
+		if err != nil || slices.ContainsFunc(y.shards, (*syncShard).lags) {
+			continue
+		}
+		if !announced {
+			announced = true
+			y.report.Synced()
+			if y.o.Cutover && !wanted {
+				answer = y.report.AskCutover()
+			}
+		}
+		if wanted && !listed {
+			listed = true
+			y.report.Notice("Listing the target's keys with TTLs, to shorten the pause.")
+			if err := y.target.listShifted(y.ctx); err != nil && y.ctx.Err() == nil {
+				y.report.Notice(fmt.Sprintf("The pause will include a scan of the target: %v", err))
+			}
+			continue // The lag may have grown.
+		}
+		if wanted && y.report.OutputLost() {
+			return nil, errors.New("there was no cutover, because standard output is closed and could not say when to switch the clients")
+		}
+		if wanted {
+			paused, err := y.drain()
+			if failures++; !IsTransient(err) || failures == maxCutovers || y.ctx.Err() != nil {
+				return paused, err
+			}
+			y.report.Notice(fmt.Sprintf("The cutover will be tried again: %v", err))
+		}
+	}
+}
+
+// poll looks at both sides, makes the shards follow failovers, and returns the source's primaries. The error is
+// transient while a side is unavailable or a shard is affected by a failover.
+func (y *Syncer) poll() ([]primary, error) {
+	before := make([]shardConnections, len(y.shards))
+	for i, sh := range y.shards {
+		before[i] = sh.connections()
+	}
+	var sources, targets []primary
+	var sourceErr, targetErr error
+	var both sync.WaitGroup
+	both.Go(func() { targets, targetErr = y.target.primaries(y.ctx) })
+	sources, sourceErr = y.source.primaries(y.ctx)
+	both.Wait()
+	changed := errors.Join(sourceErr, targetErr)
+	for i, sh := range y.shards {
+		if sourceErr == nil {
+			p, err := sh.primaryIn(sources)
+			if err != nil {
+				return nil, err
+			}
+			changed = errors.Join(changed, sh.followSource(before[i], p))
+		}
+		if targetErr == nil {
+			changed = errors.Join(changed, sh.followTarget(before[i], targets))
+		}
+	}
+	return sources, Transient(changed)
+}
+
+// retry runs a step again after a temporary error.
+func (y *Syncer) retry(step func() error) error { return y.o.Retries.Run(y.o.Retries.Wait, step) }
+
+// retryable marks an error as transient, unless it is an error reply that a new attempt would get again.
+func retryable(err error) error {
+	if reply := client.ErrorReply(err); reply != "" && !client.IsTransientReply(reply) && !client.IsTemporaryReply(reply) {
+		return err
+	}
+	return Transient(err)
+}
