@@ -7,7 +7,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -36,33 +35,31 @@ var errSlotStats = errors.New("malformed reply to CLUSTER SLOT-STATS")
 
 // readSlotStats reads a reply that is not an error. resp.ReadValue would allocate several times for each element.
 func readSlotStats(in *bufio.Reader) (r *slotReading, err error) {
-	// next returns a line without its end. It is valid until the next call.
-	next := func() []byte {
-		var row []byte
-		if err == nil {
-			row, err = in.ReadSlice('\n')
-		}
-		return bytes.TrimRight(row, "\r\n")
-	}
 	number := func(kind byte, limit int64) int64 {
-		if row := next(); len(row) > 0 && row[0] == kind {
-			if n, bad := strconv.ParseInt(string(row[1:]), 10, 64); bad == nil && n >= 0 && n <= limit {
-				return n
-			}
+		var e client.Element
+		if err == nil {
+			e, err = client.ReadElement(in)
 		}
-		err = cmp.Or(err, errSlotStats)
-		return 0
+		if e.Type != kind || e.N < 0 || e.N > limit {
+			err = cmp.Or(err, errSlotStats)
+			return 0
+		}
+		return e.N
 	}
+	var name bytes.Buffer
 	r = &slotReading{at: time.Now(), stats: make([]slotStat, number('*', slots.Count))}
 	for i := range r.stats {
 		s := &r.stats[i]
 		number('*', 2)
 		s.slot = slots.Slot(number(':', slots.Count-1))
 		for range number('*', 1000) / 2 {
-			number('$', 1000)
+			if n := number('$', 1000); err == nil {
+				name.Reset()
+				err = client.ReadBulk(in, &name, n)
+			}
 			var ignored int64
 			field := &ignored
-			switch string(next()) {
+			switch string(name.Bytes()) {
 			case "key-count":
 				field = &s.keys
 			case "memory-bytes":
