@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/compare"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -137,14 +138,14 @@ func numbered(n int, format string) string {
 	return b.String()
 }
 
-func compareJSON(t *testing.T, status int, args ...string) (result compareResult, kinds map[string]differenceKind) {
+func compareJSON(t *testing.T, status int, args ...string) (result compare.Result, kinds map[string]compare.DifferenceKind) {
 	t.Helper()
 	got := run(t, append([]string{"compare", "--json"}, args...)...)
 	require.Equal(t, status, got.status, got)
 	decode(t, got.out, &result)
 	require.Empty(t, result.Error)
 	require.Equal(t, status == exitOK, result.Equal)
-	kinds = map[string]differenceKind{}
+	kinds = map[string]compare.DifferenceKind{}
 	for _, d := range result.Differences {
 		if d.Key == nil {
 			kinds["library "+d.Library] = d.Kind
@@ -164,40 +165,40 @@ func TestCompare(t *testing.T) {
 	bigStream := numbered(150, "XADD $k %d-1 f v;") + "XGROUP CREATE $k g 0; XREADGROUP GROUP g c STREAMS $k >"
 	cases := map[string]struct {
 		write, change string
-		want          differenceKind
+		want          compare.DifferenceKind
 	}{
-		"missing":        {"SET $k 1", "DEL $k", differsMissing},
-		"extra":          {"", "SET $k 1", differsExtra},
-		"type":           {"RPUSH $k a", "DEL $k; SADD $k a", differsType},
-		"007":            {"SET $k 7", "SET $k 07", differsValue},
-		"big string":     {"SETRANGE $k 2500000 a", "SETRANGE $k 2000000 b", differsValue},
-		"hyperloglog":    {"PFADD $k a b c", "PFADD $k d", differsValue},
-		"ttl":            {"SET $k 1 PXAT 9000000000000", "PEXPIREAT $k 9000000000001", differsTTL},
-		"persisted":      {"SET $k 1 PXAT 9000000000000", "PERSIST $k", differsTTL},
-		"list order":     {"RPUSH $k a b", "LMOVE $k $k LEFT RIGHT", differsValue},
-		"big list":       {"RPUSH $k" + numbered(2000, " %d"), "LSET $k 1999 x", differsValue},
-		"long element":   {"RPUSH $k " + long + "a", "LSET $k 0 " + long + "b", differsValue},
-		"set":            {"SADD $k 3 1 2", "SREM $k 1; SADD $k 4", differsValue},
-		"big set":        {"SADD $k" + numbered(2000, " m%d"), "SREM $k m7; SADD $k x", differsValue},
-		"score":          {"ZADD $k 0.1 a -0 b inf c 1e30 d", "ZADD $k 0.10000000000000002 a", differsValue},
-		"big zset":       {"ZADD $k" + numbered(2000, " 1 m%d"), "ZADD $k 2 m999", differsValue},
-		"hash":           {"HSET $k a 1 b 2", "HSET $k a 2 b 1", differsValue},
-		"big hash":       {"HSET $k" + numbered(2000, " f%d v"), "HPEXPIREAT $k 9000000000000 FIELDS 1 f77", differsFieldTTL},
-		"long field":     {"HSETEX $k PXAT 9000000000000 FIELDS 1 " + long + " v", "HPEXPIREAT $k 9000000000001 FIELDS 1 " + long, differsFieldTTL},
-		"entry":          {"XADD $k 1-1 a b", "DEL $k; XADD $k 1-1 b a", differsValue},
-		"last id":        {stream, "XSETID $k 9-9", differsValue},
-		"group":          {stream, "XGROUP SETID $k g 2-1", differsGroups},
-		"consumer":       {stream, "XGROUP CREATECONSUMER $k g d", differsGroupStats},
-		"deliveries":     {stream, "XCLAIM $k g c 0 1-1", differsGroupStats},
-		"entries read":   {stream, "XGROUP SETID $k g 1-1 ENTRIESREAD 2", differsGroupStats},
-		"owner":          {stream + "; XGROUP CREATECONSUMER $k g d", "XCLAIM $k g d 0 1-1 JUSTID", differsGroups},
-		"stream ttl":     {stream, "XCLAIM $k g c 0 1-1; EXPIRE $k 9000", differsTTL},
-		"field ttl gone": {"HSETEX $k PXAT 9000000000000 FIELDS 1 f v", "HPERSIST $k FIELDS 1 f", differsFieldTTL},
-		"long value":     {"HSET $k f " + long + "a", "HSET $k f " + long + "b", differsValue},
-		"full page":      {"SETRANGE $k 32767 a", "APPEND $k b", differsValue},
-		"big pending":    {bigStream, "XACK $k g 149-1", differsGroups},
-		"empty stream":   {"XGROUP CREATE $k g 0 MKSTREAM", "XGROUP DESTROY $k g", differsGroups},
-		"bin\xff\x1b[2J": {"SET $k 1", "SET $k 2", differsValue},
+		"missing":        {"SET $k 1", "DEL $k", compare.DiffersMissing},
+		"extra":          {"", "SET $k 1", compare.DiffersExtra},
+		"type":           {"RPUSH $k a", "DEL $k; SADD $k a", compare.DiffersType},
+		"007":            {"SET $k 7", "SET $k 07", compare.DiffersValue},
+		"big string":     {"SETRANGE $k 2500000 a", "SETRANGE $k 2000000 b", compare.DiffersValue},
+		"hyperloglog":    {"PFADD $k a b c", "PFADD $k d", compare.DiffersValue},
+		"ttl":            {"SET $k 1 PXAT 9000000000000", "PEXPIREAT $k 9000000000001", compare.DiffersTTL},
+		"persisted":      {"SET $k 1 PXAT 9000000000000", "PERSIST $k", compare.DiffersTTL},
+		"list order":     {"RPUSH $k a b", "LMOVE $k $k LEFT RIGHT", compare.DiffersValue},
+		"big list":       {"RPUSH $k" + numbered(2000, " %d"), "LSET $k 1999 x", compare.DiffersValue},
+		"long element":   {"RPUSH $k " + long + "a", "LSET $k 0 " + long + "b", compare.DiffersValue},
+		"set":            {"SADD $k 3 1 2", "SREM $k 1; SADD $k 4", compare.DiffersValue},
+		"big set":        {"SADD $k" + numbered(2000, " m%d"), "SREM $k m7; SADD $k x", compare.DiffersValue},
+		"score":          {"ZADD $k 0.1 a -0 b inf c 1e30 d", "ZADD $k 0.10000000000000002 a", compare.DiffersValue},
+		"big zset":       {"ZADD $k" + numbered(2000, " 1 m%d"), "ZADD $k 2 m999", compare.DiffersValue},
+		"hash":           {"HSET $k a 1 b 2", "HSET $k a 2 b 1", compare.DiffersValue},
+		"big hash":       {"HSET $k" + numbered(2000, " f%d v"), "HPEXPIREAT $k 9000000000000 FIELDS 1 f77", compare.DiffersFieldTTL},
+		"long field":     {"HSETEX $k PXAT 9000000000000 FIELDS 1 " + long + " v", "HPEXPIREAT $k 9000000000001 FIELDS 1 " + long, compare.DiffersFieldTTL},
+		"entry":          {"XADD $k 1-1 a b", "DEL $k; XADD $k 1-1 b a", compare.DiffersValue},
+		"last id":        {stream, "XSETID $k 9-9", compare.DiffersValue},
+		"group":          {stream, "XGROUP SETID $k g 2-1", compare.DiffersGroups},
+		"consumer":       {stream, "XGROUP CREATECONSUMER $k g d", compare.DiffersGroupStats},
+		"deliveries":     {stream, "XCLAIM $k g c 0 1-1", compare.DiffersGroupStats},
+		"entries read":   {stream, "XGROUP SETID $k g 1-1 ENTRIESREAD 2", compare.DiffersGroupStats},
+		"owner":          {stream + "; XGROUP CREATECONSUMER $k g d", "XCLAIM $k g d 0 1-1 JUSTID", compare.DiffersGroups},
+		"stream ttl":     {stream, "XCLAIM $k g c 0 1-1; EXPIRE $k 9000", compare.DiffersTTL},
+		"field ttl gone": {"HSETEX $k PXAT 9000000000000 FIELDS 1 f v", "HPERSIST $k FIELDS 1 f", compare.DiffersFieldTTL},
+		"long value":     {"HSET $k f " + long + "a", "HSET $k f " + long + "b", compare.DiffersValue},
+		"full page":      {"SETRANGE $k 32767 a", "APPEND $k b", compare.DiffersValue},
+		"big pending":    {bigStream, "XACK $k g 149-1", compare.DiffersGroups},
+		"empty stream":   {"XGROUP CREATE $k g 0 MKSTREAM", "XGROUP DESTROY $k g", compare.DiffersGroups},
+		"bin\xff\x1b[2J": {"SET $k 1", "SET $k 2", compare.DiffersValue},
 	}
 	const library = "#!lua name=lib\nredis.register_function('f', function() return 1 end)"
 	for _, name := range []string{"redis88", "valkey91"} {
@@ -221,7 +222,7 @@ func TestCompare(t *testing.T) {
 			result, _ := compareJSON(t, exitOK, source.Addr, targets[0].Addr)
 			require.Equal(t, [2]int{len(cases) - 1, len(cases) - 1}, [2]int{result.SourceKeys, result.TargetKeys})
 
-			want := map[string]differenceKind{"library lib": differsFunction, "3 elsewhere": differsMissing}
+			want := map[string]compare.DifferenceKind{"library lib": compare.DiffersFunction, "3 elsewhere": compare.DiffersMissing}
 			for key, c := range cases {
 				b.must(t, key, c.change)
 				want["0 "+strings.Replace(key, "\xff\x1b", `\xff\x1b`, 1)] = c.want
@@ -266,7 +267,7 @@ func TestCompareDatabasesAndStreamSettings(t *testing.T) {
 	a.must(t, "", same+"SET moved 1")
 	b.must(t, "", same+"SET value 2; SELECT 20; SET moved 1; SELECT 0; XCFGSET stream IDMP-MAXSIZE 7")
 	_, kinds := compareJSON(t, exitProblems, source.Addr, targets[0].Addr)
-	require.Equal(t, map[string]differenceKind{"0 stream": differsValue, "2 value": differsValue, "2 moved": differsMissing, "20 moved": differsExtra}, kinds)
+	require.Equal(t, map[string]compare.DifferenceKind{"0 stream": compare.DiffersValue, "2 value": compare.DiffersValue, "2 moved": compare.DiffersMissing, "20 moved": compare.DiffersExtra}, kinds)
 }
 
 // What cannot be read must not count as equal.
@@ -315,7 +316,7 @@ func TestCompareReadsAgain(t *testing.T) {
 		}
 	})
 	_, kinds := compareJSON(t, exitProblems, source.Addr, addr)
-	require.Equal(t, map[string]differenceKind{"0 hot": differsChanging}, kinds)
+	require.Equal(t, map[string]compare.DifferenceKind{"0 hot": compare.DiffersChanging}, kinds)
 }
 
 // interceptingProxy serves one connection, and calls before ahead of each command.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/compare"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -43,5 +44,5 @@ func TestMoveLargeValues(t *testing.T) {
 
 	write(last, "SETRANGE", "string", strconv.Itoa(len(large)-1), string([]byte{^large[len(large)-1]}))
 	_, kinds := compareJSON(t, exitProblems, servers[1].Addr, servers[2].Addr)
-	require.Equal(t, map[string]differenceKind{"0 string": differsValue}, kinds)
+	require.Equal(t, map[string]compare.DifferenceKind{"0 string": compare.DiffersValue}, kinds)
 }

@@ -1,4 +1,4 @@
-package cli
+package compare
 
 import (
 	"strconv"
@@ -10,16 +10,16 @@ import (
 // XADD remembers. It also leaves out lag, which versions derive differently from the same data.
 func (r *keyReader) readStream() {
 	r.request(1, keepNone, []string{"XINFO", "STREAM", r.key}, func(v resp.Value, _ int) error {
-		r.sum.streamIDs.add(0, mapField(v, "last-generated-id"), mapField(v, "max-deleted-entry-id"), mapField(v, "entries-added"))
-		r.sum.idmp = [2]string{mapField(v, "idmp-duration"), mapField(v, "idmp-maxsize")}
+		r.sum.streamIDs.add(0, MapField(v, "last-generated-id"), MapField(v, "max-deleted-entry-id"), MapField(v, "entries-added"))
+		r.sum.idmp = [2]string{MapField(v, "idmp-duration"), MapField(v, "idmp-maxsize")}
 		return nil
 	})
 	r.readEntries("-", firstPage)
 	r.request(1, keepAll, []string{"XINFO", "GROUPS", r.key}, func(v resp.Value, _ int) error {
 		for _, group := range v.Elems {
-			name := mapField(group, "name")
-			r.sum.groups.add(0, "group", name, mapField(group, "last-delivered-id"))
-			r.sum.entriesRead.add(0, name, mapField(group, "entries-read"))
+			name := MapField(group, "name")
+			r.sum.groups.add(0, "group", name, MapField(group, "last-delivered-id"))
+			r.sum.entriesRead.add(0, name, MapField(group, "entries-read"))
 			r.readConsumers(name)
 			r.readPending(name, "-", firstPage)
 		}
@@ -27,8 +27,8 @@ func (r *keyReader) readStream() {
 	})
 }
 
-// mapField returns a value of a RESP2 map.
-func mapField(v resp.Value, name string) string {
+// MapField returns a value of a RESP2 map.
+func MapField(v resp.Value, name string) string {
 	for i := 1; i < len(v.Elems); i += 2 {
 		if v.Elems[i-1].Str == name {
 			return v.Elems[i].Str
@@ -63,7 +63,7 @@ func (r *keyReader) readEntries(start string, p page) {
 func (r *keyReader) readConsumers(group string) {
 	r.request(1, keepNone, []string{"XINFO", "CONSUMERS", r.key, group}, func(v resp.Value, _ int) error {
 		for _, consumer := range v.Elems {
-			r.sum.consumers.add(0, group, mapField(consumer, "name"))
+			r.sum.consumers.add(0, group, MapField(consumer, "name"))
 		}
 		return nil
 	})

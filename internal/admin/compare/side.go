@@ -1,6 +1,7 @@
-package cli
+package compare
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,7 +16,7 @@ import (
 
 // compareSide is one of the two clusters or standalone servers of a comparison.
 type compareSide struct {
-	s          *session
+	ctx        context.Context
 	v          *topology.View
 	standalone bool
 	explain    func(error) error // makes the advice in an error name this side's options
@@ -36,12 +37,12 @@ type compareShard struct {
 
 func ownsSlots(n *topology.Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() }
 
-func (s *session) openCompareSide(addr string, who client.Credentials) (*compareSide, error) {
+func openCompareSide(s topology.Access, addr string, who client.Credentials) (*compareSide, error) {
 	v, standalone, err := s.LookSide(addr, who)
 	if err != nil {
 		return nil, err
 	}
-	side := &compareSide{s: s, v: v, standalone: standalone, explain: func(err error) error { return err }}
+	side := &compareSide{ctx: s.Ctx, v: v, standalone: standalone, explain: func(err error) error { return err }}
 	for _, n := range v.Filter(ownsSlots) {
 		if err := side.addShard(n); err != nil {
 			v.Close()
@@ -103,14 +104,16 @@ func (side *compareSide) selectDB(db int) error {
 	return nil
 }
 
+const scanBatch = "1000"
+
 // scan passes all keys of the selected database to visit, some at a time.
 func (side *compareSide) scan(visit func(keys []string) error) error {
 	for _, shard := range side.shards {
 		for cursor, more := "0", !shard.lacksDB; more; more = cursor != "0" {
-			if side.s.Ctx.Err() != nil {
+			if side.ctx.Err() != nil {
 				return errors.New("interrupted")
 			}
-			v, err := shard.Conn.Do("SCAN", cursor, "COUNT", strconv.Itoa(scanCount))
+			v, err := shard.Conn.Do("SCAN", cursor, "COUNT", scanBatch)
 			if err != nil {
 				return side.explain(err)
 			}
@@ -158,7 +161,7 @@ func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]key
 					summaries[i] = keySummary{}
 					start(&keyReader{p: p, key: keys[i], sum: &summaries[i], fieldTTLs: shards[n].fieldTTLs})
 				}
-				return p.run(side.s.Ctx)
+				return p.run(side.ctx)
 			})
 			if err != nil {
 				return err

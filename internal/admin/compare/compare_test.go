@@ -1,8 +1,9 @@
-package cli
+package compare
 
 import (
 	"bufio"
 	"bytes"
+	"fmt"
 	"io"
 	"runtime"
 	"strings"
@@ -18,10 +19,10 @@ func TestCompareTTLTolerance(t *testing.T) {
 	for _, c := range []struct {
 		source, target int64
 		tolerance      time.Duration
-		want           differenceKind
+		want           DifferenceKind
 	}{
-		{5000, 5000, 0, ""}, {5000, 5001, 0, differsTTL}, {5000, 6000, time.Second, ""}, {6001, 5000, time.Second, differsTTL},
-		{-1, -1, 0, ""}, {-1, 5, time.Hour, differsTTL},
+		{5000, 5000, 0, ""}, {5000, 5001, 0, DiffersTTL}, {5000, 6000, time.Second, ""}, {6001, 5000, time.Second, DiffersTTL},
+		{-1, -1, 0, ""}, {-1, 5, time.Hour, DiffersTTL},
 	} {
 		pair := summaryPair{keySummary{typ: "string", expireAt: c.source}, keySummary{typ: "string", expireAt: c.target}}
 		kind, _ := pair.differs(c.tolerance)
@@ -57,7 +58,7 @@ func TestHashingReaderDoesNotHoldLongStrings(t *testing.T) {
 
 // FuzzHashingReader requires the same result as resp.ReadValue when all strings are kept.
 func FuzzHashingReader(f *testing.F) {
-	for _, seed := range []string{"+OK\r\n", "$-1\r\n", "*2\r\n$1\r\n0\r\n*2\r\n$1\r\nf\r\n:1\r\n", "$5\r\nab", "*-2\r\n", "%1\r\n", bulk(strings.Repeat("x", 200))} {
+	for _, seed := range []string{"+OK\r\n", "$-1\r\n", "*2\r\n$1\r\n0\r\n*2\r\n$1\r\nf\r\n:1\r\n", "$5\r\nab", "*-2\r\n", "%1\r\n", wireBulk(strings.Repeat("x", 200))} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, input []byte) {
@@ -71,3 +72,5 @@ func FuzzHashingReader(f *testing.F) {
 		}
 	})
 }
+
+func wireBulk(text string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(text), text) }

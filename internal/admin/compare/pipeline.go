@@ -1,4 +1,4 @@
-package cli
+package compare
 
 import (
 	"bufio"
@@ -6,9 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -123,22 +121,14 @@ type hashingReader struct {
 // read reads the element with the given index in an array at the given depth.
 func (h *hashingReader) read(depth, index int) (resp.Value, error) {
 	limits := resp.DefaultReplyLimits
-	head, err := h.in.Peek(1)
-	if err != nil {
-		return resp.Value{}, err
-	}
-	v := resp.Value{Type: head[0]}
-	if v.Type != '$' && v.Type != '*' {
-		return resp.ReadValue(h.in, resp.ReplyLimits{})
-	}
-	line, err := h.in.ReadSlice('\n')
-	if err != nil {
-		return v, err
-	}
-	n, err := strconv.Atoi(strings.TrimSuffix(string(line[1:]), "\r\n"))
+	head, err := client.ReadElement(h.in)
+	v, n := resp.Value{Type: head.Type}, int(head.N)
 	switch {
-	case err != nil, n < -1, depth > limits.MaxDepth, v.Type == '*' && n > limits.MaxElems:
-		return v, fmt.Errorf("invalid reply header %q", line)
+	case err != nil:
+	case v.Type != '$' && v.Type != '*':
+		v.Str = string(head.Text)
+	case depth > limits.MaxDepth, v.Type == '*' && n > limits.MaxElems:
+		err = client.ErrMalformed
 	case n == -1:
 		v.Null = true
 	case v.Type == '$':
@@ -159,41 +149,12 @@ func (h *hashingReader) readString(n int, keep bool) (string, error) {
 	var err error
 	switch {
 	case n <= maxLiteral || keep:
-		err = h.copyTo(&text, n)
+		err = client.ReadBulk(h.in, &text, int64(n))
 	default:
 		sum := sha256.New()
-		err = h.copyTo(sum, n)
+		err = client.ReadBulk(h.in, sum, int64(n))
 		// The padding makes it longer than any literal, so that it cannot equal one.
 		text.Write(sum.Sum(make([]byte, maxLiteral+1-sha256.Size, maxLiteral+1)))
 	}
-	if err != nil {
-		return "", err
-	}
-	end, err := h.in.Peek(2)
-	if err != nil {
-		return "", err
-	}
-	if string(end) != "\r\n" {
-		return "", errors.New("a string in the reply does not end with CR LF")
-	}
-	_, err = h.in.Discard(2)
 	return text.String(), err
-}
-
-// copyTo is io.CopyN without a buffer of its own.
-func (h *hashingReader) copyTo(w io.Writer, n int) error {
-	for n > 0 {
-		b, err := h.in.Peek(min(n, h.in.Size()))
-		if err != nil {
-			return err
-		}
-		if _, err := w.Write(b); err != nil {
-			return err
-		}
-		n -= len(b)
-		if _, err := h.in.Discard(len(b)); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -1,4 +1,4 @@
-package cli
+package compare
 
 import (
 	"encoding/binary"
@@ -7,21 +7,21 @@ import (
 	"time"
 )
 
-// differenceKind is the "kind" of a difference in JSON.
-type differenceKind string
+// DifferenceKind is the "kind" of a difference in JSON.
+type DifferenceKind string
 
 const (
-	differsMissing     differenceKind = "missing" // on the target
-	differsExtra       differenceKind = "extra"
-	differsType        differenceKind = "type"
-	differsValue       differenceKind = "value"
-	differsTTL         differenceKind = "ttl"
-	differsFieldTTL    differenceKind = "field_ttl"
-	differsGroups      differenceKind = "groups"
-	differsGroupStats  differenceKind = "group_stats"
-	differsChanging    differenceKind = "changing"
-	differsUnsupported differenceKind = "unsupported"
-	differsFunction    differenceKind = "function"
+	DiffersMissing     DifferenceKind = "missing" // on the target
+	DiffersExtra       DifferenceKind = "extra"
+	DiffersType        DifferenceKind = "type"
+	DiffersValue       DifferenceKind = "value"
+	DiffersTTL         DifferenceKind = "ttl"
+	DiffersFieldTTL    DifferenceKind = "field_ttl"
+	DiffersGroups      DifferenceKind = "groups"
+	DiffersGroupStats  DifferenceKind = "group_stats"
+	DiffersChanging    DifferenceKind = "changing"
+	differsUnsupported DifferenceKind = "unsupported"
+	DiffersFunction    DifferenceKind = "function"
 )
 
 // contentHash is a 128-bit hash of a multiset of tuples. The order in which they are added does not matter.
@@ -62,41 +62,41 @@ type keySummary struct {
 type summaryPair struct{ source, target keySummary }
 
 // differs returns the most important difference, or "" if there is none.
-func (p *summaryPair) differs(ttlTolerance time.Duration) (kind differenceKind, detail string) {
+func (p *summaryPair) differs(ttlTolerance time.Duration) (kind DifferenceKind, detail string) {
 	a, b := &p.source, &p.target
 	switch {
 	case a.torn || b.torn:
-		return differsChanging, "changed while it was read"
+		return DiffersChanging, "changed while it was read"
 	case a.typ == "" && b.typ == "":
 		return "", ""
 	case b.typ == "":
-		return differsMissing, "this " + a.typ + " is missing on the target"
+		return DiffersMissing, "this " + a.typ + " is missing on the target"
 	case a.typ == "":
-		return differsExtra, "this " + b.typ + " exists only on the target"
+		return DiffersExtra, "this " + b.typ + " exists only on the target"
 	case a.typ != b.typ:
-		return differsType, fmt.Sprintf("the type is %s on the source and %s on the target", a.typ, b.typ)
+		return DiffersType, fmt.Sprintf("the type is %s on the source and %s on the target", a.typ, b.typ)
 	case a.unsupported:
 		return differsUnsupported, "values of type " + a.typ + " cannot be compared"
 	case a.size != b.size:
-		return differsValue, fmt.Sprintf("the length of this %s is %d on the source and %d on the target", a.typ, a.size, b.size)
+		return DiffersValue, fmt.Sprintf("the length of this %s is %d on the source and %d on the target", a.typ, a.size, b.size)
 	case a.value != b.value:
-		return differsValue, "the content of this " + a.typ + " differs"
+		return DiffersValue, "the content of this " + a.typ + " differs"
 	case a.streamIDs != b.streamIDs:
-		return differsValue, "last-generated-id, max-deleted-entry-id or entries-added of this stream differs"
+		return DiffersValue, "last-generated-id, max-deleted-entry-id or entries-added of this stream differs"
 	case a.groups != b.groups:
-		return differsGroups, "the consumer groups, their last delivered IDs or their pending entries differ"
+		return DiffersGroups, "the consumer groups, their last delivered IDs or their pending entries differ"
 	case a.idmp != b.idmp && a.idmp[0] != "" && b.idmp[0] != "":
-		return differsValue, "idmp-duration or idmp-maxsize of this stream differs"
+		return DiffersValue, "idmp-duration or idmp-maxsize of this stream differs"
 	case a.fieldTTLs != b.fieldTTLs:
-		return differsFieldTTL, "the hash field TTLs differ"
+		return DiffersFieldTTL, "the hash field TTLs differ"
 	case (a.expireAt < 0) != (b.expireAt < 0), max(a.expireAt-b.expireAt, b.expireAt-a.expireAt) > ttlTolerance.Milliseconds():
-		return differsTTL, fmt.Sprintf("expires %s on the source and %s on the target", expiryText(a.expireAt), expiryText(b.expireAt))
+		return DiffersTTL, fmt.Sprintf("expires %s on the source and %s on the target", expiryText(a.expireAt), expiryText(b.expireAt))
 	case a.consumers != b.consumers:
-		return differsGroupStats, "a consumer without pending entries exists on only one side"
+		return DiffersGroupStats, "a consumer without pending entries exists on only one side"
 	case a.deliveries != b.deliveries:
-		return differsGroupStats, "the delivery counts of pending entries differ"
+		return DiffersGroupStats, "the delivery counts of pending entries differ"
 	case a.entriesRead != b.entriesRead:
-		return differsGroupStats, "entries-read of a consumer group differs"
+		return DiffersGroupStats, "entries-read of a consumer group differs"
 	}
 	return "", ""
 }

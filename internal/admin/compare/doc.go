@@ -1,0 +1,8 @@
+// Package compare finds the differences between the data of two clusters or standalone servers, for `cluster compare`.
+//
+// It scans each side (side.go) and reduces every key to a summary of its content (read.go, stream.go, summary.go).
+// Values are read in pages and long strings are hashed (pipeline.go), so memory does not depend on their size. A key
+// that differs is read again before it is reported, because clients may still be writing.
+//
+// Start reading at compare.go.
+package compare
