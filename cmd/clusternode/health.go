@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"flag"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/netx"
@@ -97,18 +99,20 @@ func runHealth(args []string, stderr io.Writer) int {
 
 // ping returns nil if the node is healthy, which includes refusing this client or waiting for its primary.
 func ping(port int, secure *tls.Config) error {
-	c, err := dialAdmin(localAddress, port, adminAccess{tls: secure})
+	c, err := client.Dial(context.Background(), net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), client.Credentials{TLS: secure})
 	if err != nil {
 		return err
 	}
-	defer c.close()
-	if _, err = c.do("PING"); err != nil {
-		switch code, _, _ := strings.Cut(err.Error(), " "); code {
-		case "NOAUTH", "NOPERM", "MASTERDOWN":
-			return nil
-		}
+	defer c.Close()
+	reply, err := c.Do("PING")
+	if !reply.IsError() {
+		return err
 	}
-	return err
+	switch code, _, _ := strings.Cut(reply.Str, " "); code {
+	case "NOAUTH", "NOPERM", "MASTERDOWN":
+		return nil
+	}
+	return errors.New(reply.Str)
 }
 
 func (o *healthOptions) pingTLS() error {
@@ -136,6 +140,6 @@ func (o *healthOptions) pingTLS() error {
 // closedByPeer reports whether the node ended an established connection, with or without a TLS alert.
 func closedByPeer(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
-	return ok && op.Op == "remote error" ||
+	return ok && op.Op == "remote error" || client.IsLost(err) ||
 		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }

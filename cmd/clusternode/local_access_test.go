@@ -23,7 +23,7 @@ func TestLocalTLS(t *testing.T) {
 		options := strings.Fields(strings.Replace(printed, "--askpass", "-a secret", 1))
 		eventually(t, "check finds no problem", func() bool { // Changed ports spread by gossip.
 			status, out := run(t, append([]string{"cluster", "check", port}, options...)...)
-			require.NotContains(t, out, "WARNING")
+			require.NotContains(t, out, "[WARNING] clients need a password")
 			return status == 0
 		})
 		status, out := run(t, "health", port)

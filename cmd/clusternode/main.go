@@ -13,6 +13,7 @@ import (
 	"clusternode/cli"
 	"clusternode/config"
 	"clusternode/internal/admin/cmdhelp"
+	"clusternode/internal/admin/local"
 	"clusternode/internal/sys/daemon"
 	"clusternode/internal/sys/osproc"
 	"clusternode/server"
@@ -107,7 +108,12 @@ clusternode cluster check 127.0.0.1:7000`,
 		c.Flags().BoolP("help", "h", false, "print this help")
 		root.AddCommand(c)
 	}
-	add(localCommand(), func(args []string) int { return runLocal(args, os.Stdout, os.Stderr) })
+	development := local.Command()
+	development.ValidArgsFunction = completeDirectives
+	add(development, func(args []string) int {
+		hidePasswords()
+		return local.Run(args, os.Stdout, os.Stderr)
+	})
 	root.AddCommand(cli.Command(func() { *status = runCluster(line[1:]) }))
 	add(healthCommand(), func(args []string) int { return runHealth(args, os.Stderr) })
 	add(checkRDBCommand(), func(args []string) int { return runCheckRDB(args, os.Stdout, os.Stderr) })

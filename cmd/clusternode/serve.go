@@ -41,7 +41,7 @@ func runNode(cfg *config.Config, args []string) int {
 		}
 		return 0
 	}
-	log := newLogger(cfg, os.Stdout, "")
+	log := redislog.FromSettings(cfg, os.Stdout, "")
 	defer log.Close()
 	program := "Redis"
 	if cfg.Sentinel() {

@@ -36,7 +36,7 @@ func Share(i, n int) slots.Range {
 func (v *View) Form(s *Access, plan migration.Placement) error {
 	err := v.checkClientPorts(s)
 	if err == nil {
-		err = errors.Join(v.assign(plan), s.Ctx.Err())
+		err = errors.Join(v.Assign(plan), s.Ctx.Err())
 	}
 	if err == nil {
 		err = v.meet(s)
@@ -47,26 +47,15 @@ func (v *View) Form(s *Access, plan migration.Placement) error {
 	return err
 }
 
-// assign leaves each node its part of the slots, all of which it has had since checkClientPorts, and gives it an epoch, which nobody may do once
+// Assign leaves each node its part of the slots, whether it has none or, since checkClientPorts, all of them, and gives it an epoch, which nobody may do once
 // nodes know each other. A primary has slots at every moment: Redis lets one that had none wait for up to five seconds before it serves.
-func (v *View) assign(plan migration.Placement) error {
+func (v *View) Assign(plan migration.Placement) error {
 	keep := make([]slots.Set, len(v.Nodes))
 	for i, p := range plan.Primaries {
 		keep[p].AddRange(Share(i, len(plan.Primaries)))
 	}
 	for i, n := range v.Nodes {
-		drop := *slots.Full()
-		for s := range keep[i].All() {
-			drop.Remove(s)
-		}
-		if _, err := n.Conn.Do("DEL", client.ProbeKey); err != nil {
-			return err
-		}
-		err := n.Conn.Ensure(append([]string{"CLUSTER", "DELSLOTS"}, SlotWords(&drop)...), func() (bool, error) {
-			err := n.Refresh()
-			return n.Slots == keep[i], err
-		})
-		if err != nil {
+		if err := n.keepOnly(&keep[i]); err != nil {
 			return err
 		}
 		// A node that was in a cluster before has an epoch already; the nodes sort that out among themselves.
@@ -75,6 +64,24 @@ func (v *View) assign(plan migration.Placement) error {
 		}
 	}
 	return nil
+}
+
+func (n *Node) keepOnly(keep *slots.Set) error {
+	command, change := "ADDSLOTS", *keep
+	if n.Claimed {
+		command, change = "DELSLOTS", *slots.Full()
+		change.Subtract(keep)
+		if _, err := n.Conn.Do("DEL", client.ProbeKey); err != nil {
+			return err
+		}
+	}
+	if change.Empty() {
+		return nil
+	}
+	return n.Conn.Ensure(append([]string{"CLUSTER", command}, SlotWords(&change)...), func() (bool, error) {
+		err := n.Refresh()
+		return n.Slots == *keep, err
+	})
 }
 
 // Undo takes everything from nodes that had nothing before this run gave them slots. Others may be in use.

@@ -65,7 +65,7 @@ func (s *Access) askWithoutData(n *Node) error {
 	if err != nil {
 		return err
 	}
-	asked := Node{Addr: n.Addr, Conn: c, dataless: true}
+	asked := Node{Addr: n.Addr, Conn: c, Dataless: true}
 	if err := asked.Refresh(); err != nil || asked.ID != n.ID {
 		c.Close()
 		return err

@@ -13,7 +13,7 @@ import (
 func (v *View) Settle(s *Access) error {
 	began, reminded := time.Now(), false
 	return s.Await(SettleLimit, func() error {
-		err := v.unsettled()
+		err := v.Unsettled()
 		if err != nil && time.Since(began) > 10*PollEvery {
 			if !reminded {
 				// Redis tells news to one node a second. A node that is introduced again tells all at once.
@@ -81,7 +81,8 @@ func (n *Node) Up() error {
 	return err
 }
 
-func (v *View) unsettled() error {
+// Unsettled says why the nodes do not all serve and agree yet.
+func (v *View) Unsettled() error {
 	err := v.Each(v.Alive(), func(n *Node) error {
 		err := n.Up()
 		if err == nil {

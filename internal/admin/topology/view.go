@@ -27,7 +27,7 @@ type Node struct {
 	Keys        int   // in all databases
 	Synchronous bool  // its shard has cluster-durability sync
 	LastDB      int   // the highest database that has keys
-	dataless    bool  // it refuses commands that read data
+	Dataless    bool  // it may refuse DBSIZE, so Keys comes from INFO
 	Claimed     bool  // create has given it slots
 	Offset      int64 // replication offset, read only if its primary is unreachable
 
@@ -151,7 +151,7 @@ func (n *Node) Refresh() error {
 		return err
 	}
 	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
-	if n.ReadInfo(info); n.Synchronous || n.dataless { // a shard that waits refuses DBSIZE, or holds its reply
+	if n.ReadInfo(info); n.Synchronous || n.Dataless { // a shard that waits refuses DBSIZE, or holds its reply
 		commands = commands[:1]
 	}
 	replies, err := n.Conn.All(commands...)

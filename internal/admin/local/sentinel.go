@@ -1,9 +1,11 @@
-package main
+package local
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
+	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -11,6 +13,8 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/admin/client"
+	"clusternode/internal/redislog"
 	"clusternode/resp"
 	"clusternode/server"
 )
@@ -54,49 +58,36 @@ func (c *localCluster) awaitReplicas() error {
 		if err != nil {
 			return err
 		}
-		defer cl.close()
+		defer cl.Close()
 		if i == 0 {
-			if err := c.o.awaitSentinelCommands(); err != nil {
+			// After a failover it is a replica, which may be loading the data of its primary.
+			if err := await("the first node did not load its data", c.o.probeSentinelCommands); err != nil {
 				return err
 			}
 		}
-		err = await(cl, "INFO", "replication", func(info string) bool {
+		err = awaitText(cl, "a replica did not reach its primary", func(info string) bool {
 			return strings.Contains(info, "master_link_status:up") || strings.Count(info, "state=online") == c.o.replicas
-		})
+		}, "INFO", "replication")
 		if err != nil {
-			return fmt.Errorf("a replica did not reach its primary within %s; %w", formTimeout, err)
+			return err
 		}
 	}
 	return nil
 }
 
-// awaitSentinelCommands repeats the probe while the node is loading. After a failover it is a replica, which may be
-// loading the data of its primary.
-func (o *localOptions) awaitSentinelCommands() error {
-	for deadline := time.Now().Add(formTimeout); ; time.Sleep(10 * time.Millisecond) {
-		err := o.probeSentinelCommands()
-		if err == nil || !strings.Contains(err.Error(), "LOADING ") {
-			return err
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("the node on port %d did not load its data within %s", o.port, formTimeout)
-		}
-	}
-}
-
 // probeSentinelCommands checks that the nodes accept the commands of a sentinel. Otherwise a missing permission or a
 // renamed command would show only when a failover fails. The second transaction is never executed.
 func (o *localOptions) probeSentinelCommands() error {
-	cl, err := dialAdmin(o.host, o.port, o.access())
+	cl, err := client.Dial(context.Background(), net.JoinHostPort(o.host, strconv.Itoa(o.port)), o.access())
 	if err != nil {
 		return err
 	}
-	defer cl.close()
+	defer cl.Close()
 	for _, probe := range []string{
 		"MULTI", "EXEC", "MULTI", "PING", "SLAVEOF NO ONE", "CONFIG REWRITE", "CLIENT KILL TYPE normal",
 		"PUBLISH __sentinel__:hello x", "SUBSCRIBE __sentinel__:hello",
 	} {
-		if _, err := cl.do(strings.Fields(probe)...); err != nil {
+		if _, err := cl.Do(strings.Fields(probe)...); err != nil {
 			return fmt.Errorf("the sentinels need the command %s: %w", probe, err)
 		}
 	}
@@ -109,7 +100,7 @@ func (c *localCluster) openSentinel(file string, stderr io.Writer) error {
 	if _, err := cfg.Load([]string{file, "--sentinel"}, strings.NewReader("")); err != nil {
 		return err
 	}
-	s, err := server.New(server.Options{Config: cfg, Log: newLogger(cfg, stderr, filepath.Base(filepath.Dir(file)))})
+	s, err := server.New(server.Options{Config: cfg, Log: redislog.FromSettings(cfg, stderr, filepath.Base(filepath.Dir(file)))})
 	if err != nil {
 		return err
 	}
@@ -120,12 +111,12 @@ func (c *localCluster) openSentinel(file string, stderr io.Writer) error {
 // awaitQuorum waits until a sentinel is connected to the primary, all replicas and the other sentinels.
 func (c *localCluster) awaitQuorum(port int) error {
 	access := c.o.access()
-	access.user = "" // The nodes' users do not exist on a sentinel.
-	cl, err := dialAdmin(c.o.host, port, access)
+	access.User = "" // The nodes' users do not exist on a sentinel.
+	cl, err := client.Dial(context.Background(), net.JoinHostPort(c.o.host, strconv.Itoa(port)), access)
 	if err != nil {
 		return fmt.Errorf("sentinel on port %d: %w", port, err)
 	}
-	defer cl.close()
+	defer cl.Close()
 	deadline := time.Now().Add(formTimeout)
 	for _, want := range []struct {
 		count   int
@@ -136,7 +127,7 @@ func (c *localCluster) awaitQuorum(port int) error {
 		{localSentinels - 1, []string{"SENTINEL", "SENTINELS", localPrimaryName}},
 	} {
 		for ; ; time.Sleep(10 * time.Millisecond) {
-			reply, err := cl.do(want.command...)
+			reply, err := cl.Do(want.command...)
 			if err != nil {
 				return fmt.Errorf("sentinel on port %d: %w", port, err)
 			}

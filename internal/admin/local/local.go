@@ -1,4 +1,4 @@
-package main
+package local
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/admin/cmdhelp"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/cpus"
@@ -33,12 +34,11 @@ const (
 	localAddress = "127.0.0.1"
 )
 
-// runLocal is the verb local; it returns the exit status.
-func runLocal(args []string, stdout, stderr io.Writer) int {
-	hidePasswords()
+// Run is the verb local; it returns the exit status.
+func Run(args []string, stdout, stderr io.Writer) int {
 	o, err := parseLocal(args)
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprint(stdout, cmdhelp.Text(localCommand()))
+		fmt.Fprint(stdout, cmdhelp.Text(Command()))
 		return 0
 	}
 	if err == nil {
@@ -173,7 +173,7 @@ type localCluster struct {
 	dir     string
 	nodes   []*server.Server // followed by the sentinels, if any
 	configs []*config.Config // of the nodes
-	roles   []localRole      // of the nodes, when the cluster was ready
+	roles   []topology.Line  // of the nodes, when the cluster was ready
 	primary localPrimary     // with --sentinel, at the start
 
 	dashboard localDashboard
@@ -308,7 +308,7 @@ func (c *localCluster) startNode(port int, stderr io.Writer) (*server.Server, er
 		return nil, err
 	}
 	c.configs = append(c.configs, cfg)
-	log := newLogger(cfg, stderr, strconv.Itoa(port))
+	log := redislog.FromSettings(cfg, stderr, strconv.Itoa(port))
 	s, err := server.New(server.Options{Config: cfg, Log: log})
 	if err != nil {
 		return nil, fmt.Errorf("node on port %d: %w", port, err)

@@ -1,4 +1,4 @@
-package main
+package local
 
 import (
 	"crypto/rand"
@@ -35,7 +35,8 @@ func savedFiles(dir, name string) ([]string, error) {
 	}
 	var files []string
 	for _, e := range entries {
-		if file := filepath.Join(dir, e.Name(), name); strings.Trim(e.Name(), "0123456789") == "" && isFile(file) {
+		file := filepath.Join(dir, e.Name(), name)
+		if info, err := os.Stat(file); strings.Trim(e.Name(), "0123456789") == "" && err == nil && !info.IsDir() {
 			files = append(files, file)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package local
 
 import (
 	"errors"
@@ -46,7 +46,7 @@ type localOptions struct {
 	certs *certgen.Files // with --tls, once they are written
 }
 
-func localCommand() *cobra.Command {
+func Command() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "local [option ...] [--directive value ...]",
 		Short: "run a whole cluster in one process, for development",
@@ -74,8 +74,7 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster and dashboard directives are
 refused. With --dir, the last primary is the primary again after a restart.`,
-		Example:           "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --sentinel",
-		ValidArgsFunction: completeDirectives,
+		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --sentinel",
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
 	return c

@@ -1,9 +1,11 @@
-package main
+package local
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,6 +13,7 @@ import (
 	"strings"
 
 	"clusternode/config"
+	"clusternode/internal/admin/client"
 	"clusternode/internal/netx/certgen"
 )
 
@@ -70,25 +73,25 @@ func (o *localOptions) refuseOwnCertificates(cfg *config.Config) error {
 	return nil
 }
 
-func (o *localOptions) access() adminAccess {
-	access := adminAccess{user: o.user, password: o.password}
+func (o *localOptions) access() client.Credentials {
+	access := client.Credentials{User: o.user, Password: o.password}
 	if o.certs != nil {
-		access.tls = o.certs.ClientConfig()
+		access.TLS = o.certs.ClientConfig()
 	}
 	return access
 }
 
 // dial connects to a node and checks that the user may replicate. Otherwise the replicas would retry until formTimeout.
-func (o *localOptions) dial(node int) (*adminClient, error) {
-	cl, err := dialAdmin(o.host, o.port+node, o.access())
+func (o *localOptions) dial(node int) (*client.Conn, error) {
+	cl, err := client.Dial(context.Background(), net.JoinHostPort(o.host, strconv.Itoa(o.port+node)), o.access())
 	if err != nil || o.replicas == 0 || node > 0 {
 		return cl, err
 	}
 	// The arguments are invalid, so the commands have no effect if they are permitted.
 	// FAILOVER makes the node reject the replication ID before it logs a warning about the offset.
 	for _, probe := range [][]string{{"REPLCONF", "x"}, {"PSYNC", "?", "x", "FAILOVER"}} {
-		if _, err := cl.do(probe...); deniesAccess(err) {
-			cl.close()
+		if _, err := cl.Do(probe...); deniesAccess(err) {
+			cl.Close()
 			return nil, err
 		}
 	}
@@ -107,6 +110,9 @@ const sentinelUserRules = "+psync +replconf +ping +info +role +multi +exec +slav
 func (o *localOptions) explainAccess(err error) error {
 	if !deniesAccess(err) {
 		return err
+	}
+	if reply := client.ErrorReply(err); reply != "" && !o.sentinel { // every node would say the same
+		err = errors.New(reply)
 	}
 	if o.sentinel {
 		return fmt.Errorf("cannot replicate and monitor as user %q: %w\n"+
