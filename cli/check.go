@@ -36,8 +36,6 @@ The table abbreviates node IDs; --json prints them in full. The exit status is
 	run:     runCheck,
 }
 
-type nodeReport = topology.NodeReport
-
 type checkResult struct {
 	Nodes      []topology.NodeReport       `json:"nodes"`
 	Problems   []topology.Problem          `json:"problems"`

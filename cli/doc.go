@@ -18,13 +18,12 @@
 //
 // A conn reconnects and waits out temporary error replies (conn_retry.go). After a lost reply it resends only the commands that
 // repeatable lists. Add a new command there if it is safe to run twice, and otherwise send it with ensure. A directive that is changed
-// temporarily is recorded first (settinglog.go), so that the next run can restore it after a kill.
+// temporarily is recorded first (topology.SettingLog), so that the next run can restore it after a kill.
 //
-// # Synchronization
+// # Engines
 //
-// sync runs one datasync.Shard for each shard of the source. sync.go has its main loop, which polls both sides (sync_side.go) to notice
-// failovers and resharding. sync_host.go connects the shards, sync_target.go changes and restores the target's settings, and
-// sync_cutover.go ends the synchronization.
+// The engines of backup, restore and sync are in internal/admin/backup and internal/admin/datasync. This package has
+// their options, questions and output.
 //
 // # The dashboard
 //

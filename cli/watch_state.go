@@ -28,7 +28,7 @@ type watchState struct {
 }
 
 type watchNode struct {
-	nodeReport
+	topology.NodeReport
 	Ops     int64  `json:"ops_per_sec"`
 	Memory  int64  `json:"used_memory"`
 	Clients int64  `json:"connected_clients"`
@@ -81,7 +81,7 @@ func addressOf(members map[string]*monitor.Member, id string) string {
 
 // watched is a member as it is shown. Of one that does not answer others say what it was.
 func watched(members map[string]*monitor.Member, id string, m *monitor.Member, now time.Time) watchNode {
-	n := watchNode{nodeReport: nodeReport{ID: id, Address: m.Addr, Role: "primary", Answers: m.Info != "" && now.Sub(m.Heard) < 2*watchEvery}, State: "ok"}
+	n := watchNode{NodeReport: topology.NodeReport{ID: id, Address: m.Addr, Role: "primary", Answers: m.Info != "" && now.Sub(m.Heard) < 2*watchEvery}, State: "ok"}
 	l := &m.Listed
 	if n.Answers {
 		var counted topology.Node
