@@ -210,9 +210,12 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 	if keys == 0 {
 		delete(m.migrating, s)
 	}
+	reassigned := m.slotRepl.assigned[s] != nil
 	m.bind(s, n)
 	if n == m.self {
 		m.events.slots.command |= movedBySetSlot
+	} else if wasMine || reassigned {
+		m.noteAssigned(s, n)
 	}
 	if wasMine && n != m.self && m.self.owned == 0 && m.cfg.AllowReplicaMigration && !m.keepsShard(m.self, &slots.Set{}) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", n.label())

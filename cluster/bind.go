@@ -48,6 +48,7 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 		}
 	}
 	m.bound[s] = n
+	delete(m.slotRepl.assigned, s)
 	if old == m.self {
 		delete(m.came, s)
 	}

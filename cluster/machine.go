@@ -273,6 +273,8 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 		return m.stepOpenSlots(n, body)
 	case kindOpenSlotsAck:
 		return m.stepOpenSlotsAck(n, body)
+	case kindAssigned:
+		return m.stepAssigned(n, body)
 	case kindMove:
 		o, err := parseMove(body)
 		if err == nil {
@@ -355,7 +357,8 @@ func (m *Machine) Tick(now time.Duration) {
 		m.resolveCollisions()
 		m.confirmEpoch()
 		m.finishInheritedImports()
-		m.finishReleasedImports()
+		m.pruneReleasedImports()
+		m.sendAssignments()
 		m.tickMigration()
 	} else if m.leaving != 0 { // who stays has answered by now, and may not live much longer
 		m.tickMigration()

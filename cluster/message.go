@@ -27,6 +27,7 @@ const (
 	kindMove                         // see move.go
 	kindOpenSlots                    // see openslots.go
 	kindOpenSlotsAck                 // its answer
+	kindAssigned                     // see openslots_released.go
 	kinds
 )
 
@@ -35,7 +36,7 @@ var kindNames = [kinds]string{
 	kindPing: "ping", kindPong: "pong", kindMeet: "meet", kindMeetAck: "meetack", kindDelta: "update",
 	kindSync: "sync", kindWant: "want", kindReports: "report", kindFail: "fail",
 	kindAsk: "auth-req", kindVote: "auth-ack", kindHandover: "mfstart", kindMove: "slotmove",
-	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack",
+	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.

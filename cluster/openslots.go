@@ -29,6 +29,8 @@ type slotReplication struct {
 	inherited map[slots.Slot]time.Duration
 	// The imports that their source has stopped claiming, and since when.
 	released map[slots.Slot]time.Duration
+	// The slots that SETSLOT NODE has taken from this node, and their new owners, which have yet to claim them.
+	assigned map[slots.Slot]*node
 }
 
 // replicaSlots is what a primary knows about one replica's copy.

@@ -47,6 +47,21 @@ func TestImportStaysOpenUnlessTheSourceReleasesTheSlot(t *testing.T) {
 			s.run(200 * time.Millisecond)
 			s.setSlot(third, func(m *Machine) error { return m.SetSlotNode(s.now, 5, m.ID(), 0) })
 		},
+		"the source names a third node": func(s *sim, source, _ *simNode) {
+			s.setSlot(source, func(m *Machine) error { return m.SetSlotNode(s.now, 5, s.nodes[2].m.ID(), 0) })
+		},
+		"the source corrects itself": func(s *sim, source, target *simNode) {
+			s.setSlot(source, func(m *Machine) error { return m.SetSlotNode(s.now, 5, target.m.ID(), 0) })
+			s.run(900 * time.Millisecond)
+			s.setSlot(source, func(m *Machine) error { return m.SetSlotNode(s.now, 5, s.nodes[2].m.ID(), 0) })
+		},
+		"DELSLOTS": func(s *sim, source, _ *simNode) {
+			s.call(source, func(m *Machine) { s.must(m.DelSlots(s.now, slot5)) })
+		},
+		"DELSLOTS hides that the source has keys": func(s *sim, source, target *simNode) {
+			s.call(source, func(m *Machine) { s.must(m.DelSlots(s.now, slot5)) })
+			s.setSlot(source, func(m *Machine) error { return m.SetSlotNode(s.now, 5, target.m.ID(), 1) })
+		},
 		"the source takes it back": func(s *sim, source, _ *simNode) {
 			s.call(source, func(m *Machine) { s.must(m.DelSlots(s.now, slot5)) })
 			s.run(200 * time.Millisecond)
@@ -72,5 +87,32 @@ func TestImportStaysOpenUnlessTheSourceReleasesTheSlot(t *testing.T) {
 			require.Len(t, target.view.importing, 1)
 			require.NotSame(t, target.m.self, target.m.bound[5])
 		})
+	}
+}
+
+func TestOnlyTheNamedImporterTakesTheSlot(t *testing.T) {
+	for seed := range uint64(6) {
+		s := servingSim(t, seed, 3)
+		source, target := s.openSlot5()
+		other := s.nodes[2]
+		s.setSlot(other, func(m *Machine) error { return m.SetSlotImporting(s.now, 5, source.m.ID(), 0) })
+		s.setSlot(source, func(m *Machine) error { return m.SetSlotNode(s.now, 5, target.m.ID(), 0) })
+		if seed%2 == 1 {
+			s.call(target, (*Machine).RequestSave)
+			s.crash(target.i)
+			s.run(3 * time.Second)
+			s.start(target.i)
+		}
+		s.until(10*time.Second, "the end", func() bool {
+			require.NotSame(t, other.m.self, other.m.bound[5])
+			return target.m.bound[5] == target.m.self && len(source.m.slotRepl.assigned) == 0
+		})
+	}
+}
+
+func TestMalformedAssignment(t *testing.T) {
+	for _, tail := range []string{"\x00", "\x40\x00"} {
+		_, err := parseAssignment(append(assignment{}.append(nil)[1:], tail...))
+		require.ErrorIs(t, err, ErrWire)
 	}
 }

@@ -158,6 +158,8 @@ func TestGoldenMessages(t *testing.T) {
 	checkMessage(g, "openslots", open.append(nil), open, parseOpenSlots)
 	ack := openSlotsAck{goldenVersion, Version{Boot{5, 6}, 7}}
 	checkMessage(g, "openslots-ack", ack.append(nil), ack, parseOpenSlotsAck)
+	assigned := assignment{goldenVersion, []slots.Slot{5, 16383}}
+	checkMessage(g, "assigned", assigned.append(nil), assigned, parseAssignment)
 
 	for k := kindPing; k < kinds; k++ {
 		require.True(t, g.seen[k], "message kind %d (%s) has no golden bytes; add it to this test", k, kindNames[k])
