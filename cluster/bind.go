@@ -278,6 +278,8 @@ type loss struct {
 	seq   uint64    // of the record that a majority has to know
 	next  slots.Set // for the next record
 	open  bool      // there are any in slots or next
+
+	unconfirmed unconfirmedLoss
 }
 
 // loseKeys has the keys of slots deleted. If the node ends before that is done, it goes on after its next start.

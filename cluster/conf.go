@@ -430,8 +430,12 @@ func (m *Machine) restoreGifts(s *Saved) {
 			}
 		}
 	}
-	if !s.Incoming.Empty() {
+	switch {
+	case s.Incoming.Empty():
+	case s.Trial != "": // the source has the keys, and takes the slots back
 		m.loseKeys(&s.Incoming)
+	default:
+		m.loseKeysIfClaimed(&s.Incoming)
 	}
 	if g := s.Gift; g.To != "" {
 		m.gift = gift{to: g.To, slots: g.Slots, token: g.Token, epoch: g.Epoch, at: m.now, mine: map[string]bool{}}

@@ -18,7 +18,7 @@ import (
 //  2. History. Two data sets are compared only by the replication IDs of that shard, in the order in which this node
 //     saw them (noteHistory, laterData).
 //  3. Slots. A primary keeps loaded or inherited keys only for slots that it owns or imports (ReconcileLoaded,
-//     ReconcileInherited).
+//     ReconcileInherited). It deletes the others only if another node claims their slots (confirmLosses).
 //  4. Durability. While a node's AOF lacks data that it has replicated, it lets no other copy go (Data.Unsaved,
 //     awaitsPredecessor).
 
@@ -195,7 +195,7 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 	}
 	if !outdated.Empty() {
 		m.logf(LogNotice, "The data file has keys of slots that have moved since it was written: %.200s", outdated.String())
-		m.loseKeys(&outdated)
+		m.loseKeysIfClaimed(&outdated)
 	}
 	if !kept.Empty() {
 		m.logf(LogWarning, "The data file has keys of slots that other nodes own, and they cannot be migrated key by key: %.200s. "+
@@ -227,7 +227,7 @@ func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
 		}
 	}
 	if !outdated.Empty() {
-		m.loseKeys(&outdated)
+		m.loseKeysIfClaimed(&outdated)
 	}
 }
 

@@ -100,6 +100,8 @@ type Machine struct {
 	filter   PacketFilter
 	events   eventState
 
+	savedRole savedRole
+
 	// What Ready has to turn into work.
 	out         Ready
 	dirtyRecord bool // the own record has to be written anew
@@ -392,6 +394,7 @@ func (m *Machine) Ready() Ready {
 		m.dirtyClaims = false
 		m.bindClaims()
 		m.updateOpenSlots()
+		m.confirmLosses()
 	}
 	if m.dirtyRecord {
 		m.dirtyRecord = false
@@ -424,6 +427,9 @@ func (m *Machine) Ready() Ready {
 	if m.dirtySave {
 		m.trackSlots()
 		m.out.Save = &Save{Text: m.conf(), Sync: m.dirtySync}
+		if role := (savedRole{m.self.rec.Primary, m.lastVoteEpoch}); role != m.savedRole && m.dirtySync {
+			m.savedRole, m.out.Rewrite = role, true
+		}
 		m.dirtySave, m.dirtySync = false, false
 	}
 	for _, id := range m.news {

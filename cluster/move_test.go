@@ -18,6 +18,10 @@ func TestMovesInConf(t *testing.T) {
 		again := New(m.cfg, saved, time.Second, 2)
 		r := again.Ready()
 		require.Nil(t, r.Lost)
+		claim := m.nodes[id40("2")].rec // keys are deleted only after their slot's owner is heard from
+		claim.Version.Seq++
+		again.mergeRecord(&claim, claim.Append(nil))
+		again.Ready()
 		r.Lost = heard(again).Lost
 		return again, r
 	}

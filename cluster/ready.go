@@ -22,7 +22,8 @@ import (
 type Ready struct {
 	Save *Save
 	// Rebound: a slot has a new owner. A driver can recognize a reshard by it, and keep Save in
-	// another file for a while. Rewrite forbids that: an admin has asked for nodes.conf itself.
+	// another file for a while. Rewrite forbids that: an admin has asked for nodes.conf itself,
+	// or the node's role or vote has changed.
 	Rebound, Rewrite bool
 
 	View *View
@@ -100,6 +101,13 @@ type Save struct {
 	// be synced to the disk first. Otherwise it is enough that a kill after an
 	// admin's answer leaves it there, and it can wait if no admin does.
 	Sync bool
+}
+
+// savedRole is what must be in nodes.conf itself. A node that lost it with another file could vote twice, or
+// replace its data with that of the primary that it has replaced.
+type savedRole struct {
+	primary   string
+	voteEpoch uint64
 }
 
 // Send is one message over the control link of a node.

@@ -18,8 +18,8 @@ import (
 // would have been. When the burst pauses, and about once a second, nodes.conf is written and the journal removed.
 // Redis and older releases do not read the journal, so it is not used for occasional changes.
 //
-// A record is the length of the content, a space, and the content in the format of a note. The last record before
-// the first invalid one counts.
+// A record is the length of the content, a space, and the content in the format of a note. Each record is a
+// complete content, so the last valid one counts, even after an invalid one.
 
 const (
 	// A burst begins with the burstChanges-th change of a series without a pause of burstPause.
@@ -78,6 +78,8 @@ type journal struct {
 	size   int
 	opened time.Duration
 	named  bool // its directory entry is synced
+
+	ignored int // bytes that were in no valid record when it was read
 }
 
 // current reports whether nodes.conf can wait, because the burst that fills the journal goes on.
@@ -151,17 +153,44 @@ func (s *store) readJournal(base []byte) (last []byte, err error) {
 		return nil, err
 	}
 	s.journal.exists = true
-	for {
-		length, record, _ := bytes.Cut(rest, []byte(" "))
-		size, err := strconv.ParseUint(string(length), 10, 31)
-		start := bytes.IndexByte(record, '\n') + 1
-		if err != nil || int(size) > len(record)-start {
-			return last, nil
+	mark, _, _ := bytes.Cut(noteHead(base, nil), []byte(":"))
+	mark = append([]byte(" "), mark...)
+	valid := 0 // bytes
+	for at := 0; ; at++ {
+		skip := bytes.Index(rest[at:], mark)
+		if skip < 0 {
+			break
 		}
-		text := record[start : start+int(size)]
-		if !bytes.Equal(record[:start], noteHead(base, text)) {
-			return last, nil
+		at += skip
+		if text, size := journalRecord(rest, at, base); text != nil {
+			last, valid = text, valid+size
 		}
-		last, rest = text, record[start+len(text):]
+	}
+	s.journal.ignored = len(rest) - valid
+	return last, nil
+}
+
+// journalRecord returns the content and the size of the record whose length ends at journal[at], or nil if it is invalid.
+func journalRecord(journal []byte, at int, base []byte) (text []byte, size int) {
+	const maxDigits = 8 // of maxJournal
+	record := journal[at+1:]
+	start := bytes.IndexByte(record, '\n') + 1
+	for digits := min(at, maxDigits); digits > 0; digits-- { // after damage, it is not known where the length begins
+		length, err := strconv.ParseUint(string(journal[at-digits:at]), 10, 31)
+		if err != nil || int(length) > len(record)-start {
+			continue
+		}
+		if text = record[start : start+int(length)]; bytes.Equal(record[:start], noteHead(base, text)) {
+			return text, digits + 1 + start + len(text)
+		}
+	}
+	return nil, 0
+}
+
+// warnOfJournal logs what load has ignored.
+func (s *store) warnOfJournal(log logger) {
+	if n := s.journal.ignored; n > 0 {
+		log.warnf("Ignoring %d bytes of %s that are damaged, incomplete or outdated. A power loss can cause this. "+
+			"This node may have lost its latest slot changes: run 'clusternode cluster check'.", n, s.journalPath())
 	}
 }

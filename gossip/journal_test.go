@@ -164,3 +164,24 @@ func TestBurstOfSlotChangesUsesTheJournal(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(text), " 40\n", "after CLUSTER SAVECONFIG")
 }
+
+func TestJournalContinuesAfterADamagedRecord(t *testing.T) {
+	s, d, first, second := diskStore(t)
+	require.NoError(t, s.save(first))
+	require.NoError(t, s.appendJournal(second, true))
+	size, third := s.journal.size, version(second, 1)
+	require.NoError(t, s.appendJournal(third, true))
+	whole, err := vfs.ReadFile(d, s.journalPath(), maxJournal)
+	require.NoError(t, err)
+	for at := range size {
+		for _, b := range []byte("\x01\n1 ") {
+			damaged := slices.Clone(whole)
+			damaged[at] = b
+			require.NoError(t, vfs.ReplaceUnsynced(d, s.path+".tmp", s.journalPath(), damaged))
+			last, err := s.readJournal(first)
+			require.NoError(t, err)
+			require.Equal(t, string(third), string(last), "byte %d", at)
+			require.Equal(t, b != whole[at], s.journal.ignored > 0, "byte %d", at)
+		}
+	}
+}

@@ -89,6 +89,7 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	st.warnOfJournal(log)
 	secret, others, err := Secrets{cfg.Secret, cfg.AlternateSecret, cfg.SecretOptional}.stretch()
 	if err != nil {
 		st.close()

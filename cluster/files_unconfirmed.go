@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"clusternode/slots"
+)
+
+// The slot table that a node loads may be older than its data, if nodes.conf is an old copy or its journal was
+// damaged. So the table alone never deletes keys. They stay hidden until another node is heard to claim their slot.
+
+// unclaimedPatience is how long a slot may be without a claim while it passes between two other nodes.
+const unclaimedPatience = 2 * time.Second
+
+// unconfirmedLoss is the part of Machine.doomed that waits for a claim.
+type unconfirmedLoss struct {
+	slots slots.Set
+	open  bool          // slots may have members
+	since time.Duration // when the records of all primaries were known; 0: they are not
+}
+
+// loseKeysIfClaimed is loseKeys for slots of which only the saved table says that other nodes own them.
+func (m *Machine) loseKeysIfClaimed(set *slots.Set) {
+	u := &m.loss.unconfirmed
+	u.slots.Union(set)
+	u.open, u.since = true, 0
+	m.doomed.Union(set)
+	m.dirtyRecord, m.dirtyClaims, m.dirtyView = true, true, true
+	m.save(false)
+}
+
+// confirmLosses has the keys of claimed slots deleted, and keeps those of slots that no node claims.
+func (m *Machine) confirmLosses() {
+	u := &m.loss.unconfirmed
+	if !u.open {
+		return
+	}
+	var claimed slots.Set
+	for s := range u.slots.All() {
+		switch {
+		case !m.doomed.Has(s): // it has come back
+			u.slots.Remove(s)
+		case slices.ContainsFunc(m.order, func(n *node) bool { return n != m.self && n.raw != nil && n.claims(s) }):
+			claimed.Add(s)
+		}
+	}
+	if u.slots.Subtract(&claimed); !claimed.Empty() {
+		m.loseKeys(&claimed)
+	}
+	switch {
+	case u.slots.Empty():
+		*u = unconfirmedLoss{}
+	case slices.ContainsFunc(m.order, func(n *node) bool { return n != m.self && n.raw == nil && n.primary() }):
+		u.since = 0
+	case u.since == 0:
+		u.since = m.now
+	case m.now-u.since >= unclaimedPatience:
+		m.keepUnclaimed(&u.slots)
+		*u = unconfirmedLoss{}
+	}
+}
+
+// keepUnclaimed leaves keys to the operator. The node does not claim their slots, because the keys may be outdated.
+func (m *Machine) keepUnclaimed(set *slots.Set) {
+	m.doomed.Subtract(set)
+	m.files.slots.Subtract(set) // a restart keeps them too
+	for s := range set.All() {
+		if owner := m.bound[s]; owner != nil && m.self.primary() {
+			_ = m.SetSlotImporting(m.now, s, owner.id, 0) // fails in a synchronous shard, where the keys stay all the same
+		}
+	}
+	m.dirtyRecord, m.dirtyView = true, true
+	m.save(true)
+	m.logf(LogWarning, "No node claims the slots %.200s, which the saved cluster configuration assigns to other nodes. "+
+		"It may be outdated. Keeping their keys: run 'clusternode cluster fix' to assign the slots.", set.String())
+}
