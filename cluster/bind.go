@@ -127,7 +127,8 @@ func (m *Machine) bindClaims() {
 		if mine == m.self && kept.Has(s) {
 			m.keepLeftovers(s)
 		}
-		m.dirtySync = true // others count on it that this node knows
+		// Others count on what a primary knows. A replica has no vote: only the slots that it would inherit must be on its disk.
+		m.dirtySync = m.dirtySync || m.self.primary() || n == mine || n.rec.Shard == m.self.rec.Shard
 	}
 	if outbid && !m.moving() {
 		m.newConfigEpoch()

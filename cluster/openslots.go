@@ -18,7 +18,8 @@ type slotReplication struct {
 	sent   openSlots
 	claims slots.Set
 	seq    uint64
-	due    bool // a tick has passed: look for replicas that need it again
+	due    bool          // a tick has passed: look for replicas that need it again
+	acked  chan struct{} // see NextSlotsAck; nil while nobody waits
 
 	// On a replica: the state of its primary.
 	copy       openSlots
@@ -117,6 +118,15 @@ func (m *Machine) SlotsReplicated(changes uint64) (bool, error) {
 	return true, nil
 }
 
+// NextSlotsAck returns a channel that is closed when a replica next acknowledges SlotChanges.
+// SlotsReplicated can also change without that, for example when a replica fails.
+func (m *Machine) NextSlotsAck() <-chan struct{} {
+	if m.slotRepl.acked == nil {
+		m.slotRepl.acked = make(chan struct{})
+	}
+	return m.slotRepl.acked
+}
+
 // stepOpenSlots takes the state of this replica's primary.
 func (m *Machine) stepOpenSlots(from *node, body []byte) error {
 	o, err := parseOpenSlots(body)
@@ -143,6 +153,10 @@ func (m *Machine) stepOpenSlotsAck(from *node, body []byte) error {
 	a, err := parseOpenSlotsAck(body)
 	if err == nil && a.version.Boot == m.boot && !a.version.Less(from.openSlots.ack.version) {
 		from.openSlots.ack = a
+		if r := &m.slotRepl; r.acked != nil {
+			close(r.acked)
+			r.acked = nil
+		}
 	}
 	return err
 }

@@ -12,6 +12,9 @@ import (
 // in effect either way, and a slow replica receives it later.
 const setSlotTimeout = 2 * time.Second
 
+// setSlotRecheck is how soon a waiting SETSLOT notices that a replica has failed or has replaced this node.
+const setSlotRecheck = 20 * time.Millisecond
+
 // setSlot applies a SETSLOT change and replies.
 func (c *Ctx) setSlot(change func(*cluster.Machine, time.Duration) error) {
 	if err := c.replicateSlotChange(change); err != nil {
@@ -36,17 +39,23 @@ func (c *Ctx) replicateSlotChange(change func(*cluster.Machine, time.Duration) e
 	if err != nil || alone || c.Locker == keyspace.NoLock { // no acknowledgement can arrive during EXEC
 		return err
 	}
-	for start := time.Now(); time.Since(start) < setSlotTimeout; time.Sleep(100*time.Microsecond + time.Since(start)/8) {
+	for start := time.Now(); time.Since(start) < setSlotTimeout; {
 		var done bool
+		var acked <-chan struct{}
 		err := c.Env.Cluster.Do(func(m *cluster.Machine, _ time.Duration) (err error) {
 			if after == 0 {
 				after = m.SlotChanges()
 			}
 			done, err = m.SlotsReplicated(after)
+			acked = m.NextSlotsAck()
 			return err
 		})
 		if err != nil || done || after == before {
 			return err
+		}
+		select {
+		case <-acked:
+		case <-time.After(setSlotRecheck):
 		}
 	}
 	return nil
