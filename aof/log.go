@@ -91,6 +91,8 @@ func Open(f vfs.FS, dir, name string) (*Log, error) {
 	} else if err := l.readManifest(); err != nil {
 		return nil, fmt.Errorf("%s: %w", ManifestName(name), err)
 	}
+	// A crash during Sweep leaves entries of removed files. The next save, as in Continue, writes the manifest without them.
+	l.m.History = slices.DeleteFunc(l.m.History, func(f File) bool { return !slices.Contains(names, f.Name) })
 	if err := l.upgrade(names); err != nil {
 		return nil, err
 	}

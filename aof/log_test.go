@@ -112,6 +112,30 @@ func TestRewrite(t *testing.T) {
 	require.Equal(t, cmd("SET", "b", "1"), text)
 }
 
+func TestStartDropsHistoryFilesThatAreGone(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "appendonlydir")
+	l := open(t, dir)
+	require.NoError(t, l.Continue(0))
+	require.NoError(t, l.Rotate(true))
+	require.NoError(t, l.Rotate(true))
+	b, err := l.NewBase(true)
+	require.NoError(t, err)
+	require.NoError(t, b.Finish(nil))
+	require.NoError(t, l.Adopt(b, l.Incr()))
+	require.NoError(t, l.End(Place{}))
+	gone, kept := l.m.History[0], l.m.History[1]
+	require.NoError(t, os.Remove(l.Path(gone))) // as by a Sweep that a crash has interrupted
+
+	l = open(t, dir)
+	require.NoError(t, l.Continue(0))
+	require.NoError(t, l.End(Place{}))
+	text, err := os.ReadFile(filepath.Join(dir, ManifestName(testName)))
+	require.NoError(t, err)
+	require.NotContains(t, string(text), gone.Name)
+	require.Contains(t, string(text), kept.Name)
+	require.Contains(t, string(text), markerName(l))
+}
+
 // Until its base is there, an increment that begins anew does not count.
 func TestRestart(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "appendonlydir")
