@@ -141,7 +141,7 @@ func (m *Machine) bindClaims() {
 	if !m.followSuccessor() && taker != nil {
 		// Voters renew no lease while this node's record claims a slot of another. In a
 		// reshard, gossip alone would keep them behind until the lease expires.
-		m.shout = m.shout || mine == m.self
+		m.shoutPrimaries = m.shoutPrimaries || mine == m.self
 		m.lost(mine, taker, &taken, &kept)
 	}
 }

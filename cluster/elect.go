@@ -376,11 +376,11 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 }
 
 // tellAll sends the own record to everybody who can be reached: what changed cannot wait
-// for gossip.
-func (m *Machine) tellAll() {
+// for gossip. Without otherReplicas, it leaves out the replicas of other shards.
+func (m *Machine) tellAll(otherReplicas bool) {
 	body := m.appendNode([]byte{byte(kindDelta), deltaFormat}, m.self.id)
 	for _, n := range m.order {
-		if n != m.self && n.link {
+		if n != m.self && n.link && (otherReplicas || n.primary() || n.rec.Primary == m.self.id) {
 			m.send(n.id, kindDelta, body)
 		}
 	}

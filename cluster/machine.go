@@ -114,6 +114,8 @@ type Machine struct {
 	dirtySync   bool     // with dirtySave
 	shout       bool     // everybody is told of the own record at once
 	news        []string // ids of nodes to broadcast
+
+	shoutPrimaries bool // as shout, but the replicas of other shards can wait for gossip
 }
 
 // New makes the machine. saved is the content of nodes.conf, nil for a new
@@ -409,9 +411,9 @@ func (m *Machine) Ready() Ready {
 	}
 	m.deleteLost()
 	m.replicateOpenSlots()
-	if m.shout {
-		m.shout = false
-		m.tellAll()
+	if m.shout || m.shoutPrimaries {
+		m.tellAll(m.shout)
+		m.shout, m.shoutPrimaries = false, false
 	}
 	if m.sync.probe {
 		m.probeVoters()

@@ -21,6 +21,8 @@ type slotReplication struct {
 	due    bool          // a tick has passed: look for replicas that need it again
 	acked  chan struct{} // see NextSlotsAck; nil while nobody waits
 
+	postponed bool // sent is out of date: see onlyArrivalsEnded
+
 	// On a replica: the state of its primary.
 	copy       openSlots
 	received   Version
@@ -76,14 +78,16 @@ func (m *Machine) replicateOpenSlots() {
 	if !m.self.primary() || !r.due && !m.dirtyView {
 		return
 	}
-	r.due = false
-	if m.dirtyView || len(m.came) > 0 {
+	if m.dirtyView || len(m.came) > 0 || r.postponed {
 		open := m.ownOpenSlots()
-		if changed = r.claims != m.self.slots || !maps.Equal(open, r.sent); changed {
+		changed = r.claims != m.self.slots || !maps.Equal(open, r.sent)
+		r.postponed = changed && !r.due && r.claims == m.self.slots && m.onlyArrivalsEnded(open)
+		if changed = changed && !r.postponed; changed {
 			r.sent, r.claims = open, m.self.slots
 			r.seq++
 		}
 	}
+	r.due = false
 	for _, n := range m.order {
 		if !m.lacksOpenSlots(n, r.seq) || !changed && m.now < n.openSlots.resend {
 			continue
@@ -96,6 +100,17 @@ func (m *Machine) replicateOpenSlots() {
 			m.logf(LogWarning, "Cannot replicate the state of migrating and importing slots to %s: too many nodes are involved", n.label())
 		}
 	}
+}
+
+// onlyArrivalsEnded reports whether open differs from the sent state only by imports of slots that this node
+// owns. Replicas ignore such entries while it does, so their removal can wait for the next change or tick.
+func (m *Machine) onlyArrivalsEnded(open openSlots) bool {
+	rest := maps.Clone(m.slotRepl.sent)
+	maps.DeleteFunc(rest, func(s slots.Slot, state openSlot) bool {
+		_, still := open[s]
+		return !still && state.importing && m.bound[s] == m.self
+	})
+	return maps.Equal(rest, open)
 }
 
 // SlotChanges counts the changes of this primary's own, importing and migrating slots up to the last Ready.

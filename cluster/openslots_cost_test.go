@@ -45,3 +45,38 @@ func TestAcknowledgementWakesSetSlot(t *testing.T) {
 	acked = source.m.NextSlotsAck()
 	require.False(t, closed())
 }
+
+func TestEndOfAnArrivalWaitsForTheNextTick(t *testing.T) {
+	m := twoShards()
+	require.NoError(t, m.SetSlotImporting(0, 2, id40("2"), 0))
+	require.NoError(t, m.SetSlotNode(0, 2, m.ID(), 0))
+	m.Ready()
+	changes := m.SlotChanges()
+	withPeer(m, "2", func(r *Record) { r.Version.Seq++ })
+	m.Ready()
+	require.Equal(t, changes, m.SlotChanges())
+	require.Len(t, m.slotRepl.sent, 1)
+	m.Tick(0)
+	m.Ready()
+	require.Equal(t, changes+1, m.SlotChanges())
+	require.Empty(t, m.slotRepl.sent)
+}
+
+func TestLossOfASlotIsNotSentToOtherShardsReplicas(t *testing.T) {
+	m := twoShards()
+	require.NoError(t, m.AddSlots(0, ranges(t, "5-6")))
+	withPeer(m, "4", func(r *Record) { r.Primary = id40("2") })
+	withPeer(m, "5", func(r *Record) { r.Primary = m.ID() })
+	m.Ready()
+	for _, n := range m.order {
+		n.link = true
+	}
+	withPeer(m, "2", func(r *Record) { r.Version.Seq++; r.Claims = *slotSet(2, 5) })
+	var told []string
+	for _, s := range m.Ready().Send {
+		if kind(s.Body[0]) == kindDelta {
+			told = append(told, s.To[:1])
+		}
+	}
+	require.Equal(t, []string{"2", "3", "5"}, told)
+}
