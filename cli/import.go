@@ -25,7 +25,9 @@ reach the nodes. To resume an interrupted import, run it again. Each key keeps
 its database number. Databases that the cluster lacks are skipped and reported.
 
 With --copy the source keeps its keys. Later writes are not copied, so stop
-its clients first. To resume an interrupted copy, add --replace.`,
+its clients first. A key that is already on the target with the same value and
+TTL counts as imported. A different one stops the import, unless you add
+--replace.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
 	options: []string{"from", "from-user", "from-pass", "from-askpass", "copy", "replace", "yes", "timeout", "pipeline"},
 	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
@@ -196,12 +198,7 @@ func (im *importer) send(to *topology.Node) error {
 	// SCAN repeats keys while the source's table shrinks. One that went with others before is no error, but twice in one MIGRATE it would be.
 	slices.SortFunc(keys, func(a, b resp.Value) int { return strings.Compare(a.Str, b.Str) })
 	keys = slices.CompactFunc(keys, func(a, b resp.Value) bool { return a.Str == b.Str })
-	var err error
-	if im.copied != nil {
-		err = to.InDatabase(im.db, func() error { return im.copyNew(to, keys) })
-	} else {
-		err = im.sendKeys(im.source, to, keys, im.s.o.replace)
-	}
+	err := im.deliver(to, keys)
 	if err == nil {
 		im.progress.add(len(keys), "to "+to.Addr)
 	}

@@ -79,10 +79,20 @@ func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 			return fmt.Errorf("%s reached maxmemory while importing %s from %s, which keeps the keys (%s moved before). "+
 				"Raise maxmemory on the target or, if its maxmemory-policy evicts, use --key-by-key to let it evict keys",
 				to.Addr, errtext.Count(len(group), "slot"), from.Addr, errtext.Count(m.moved, "slot"))
-		case try == triesAtOnce || m.s.Ctx.Err() != nil:
+		case try == triesAtOnce || !m.pause(try):
 			return fmt.Errorf("failed to migrate %s from %s to %s: %w", errtext.Count(len(group), "slot"), from.Addr, to.Addr, err)
 		}
 	}
+}
+
+// pause waits after a failed attempt, longer each time, so that one event does not use up all attempts.
+// It reports false after an interrupt.
+func (m *mover) pause(failures int) bool {
+	select {
+	case <-m.s.Ctx.Done():
+	case <-time.After(min(25*time.Millisecond<<failures, time.Second)):
+	}
+	return m.s.Ctx.Err() == nil
 }
 
 // once begins a move and waits for its end.

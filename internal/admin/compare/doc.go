@@ -4,5 +4,5 @@
 // Values are read in pages and long strings are hashed (pipeline.go), so memory does not depend on their size. A key
 // that differs is read again before it is reported, because clients may still be writing.
 //
-// Start reading at compare.go.
+// Start reading at compare.go. keys.go compares given keys, for `cluster import`.
 package compare

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"strconv"
+	"time"
 
 	"clusternode/internal/encoding/hll"
 	"clusternode/resp"
@@ -25,6 +26,8 @@ type keyReader struct {
 	key       string
 	sum       *keySummary
 	fieldTTLs bool // the server has HPEXPIRETIME
+	// relativeTTL reads PTTL, which all versions have, and does not depend on the server's clock.
+	relativeTTL bool
 }
 
 // page is how much of a value one request asks for.
@@ -57,9 +60,15 @@ func (r *keyReader) withType(then func()) {
 // readKey reads the whole key.
 func (r *keyReader) readKey() {
 	r.withType(func() {
-		r.request(0, keepNone, []string{"PEXPIRETIME", r.key}, func(v resp.Value, _ int) (err error) {
+		command := "PEXPIRETIME"
+		if r.relativeTTL {
+			command = "PTTL"
+		}
+		r.request(0, keepNone, []string{command, r.key}, func(v resp.Value, _ int) (err error) {
 			if r.sum.expireAt, err = strconv.ParseInt(v.Str, 10, 64); r.sum.expireAt == -2 {
 				r.sum.torn = true
+			} else if r.relativeTTL && r.sum.expireAt >= 0 {
+				r.sum.expireAt += time.Now().UnixMilli()
 			}
 			return err
 		})

@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/compare"
+	"clusternode/internal/admin/topology"
+	"clusternode/resp"
+)
+
+// When MIGRATE loses its connection, the target may have keys that the source considers unsent. A further attempt,
+// or a further run, is refused with BUSYKEY for them. So import compares such keys, and accepts identical ones.
+
+// importAttempts is how often a batch of keys is sent without progress.
+const importAttempts = 8
+
+// deliver sends keys until the target has them all. It never overwrites a key, except with --replace.
+func (im *importer) deliver(to *topology.Node, keys []resp.Value) error {
+	failures := 0
+	return im.source.Conn.Retry(func() error {
+		for len(keys) > 0 {
+			began, count := time.Now(), len(keys)
+			err := im.sendOnce(to, keys)
+			switch {
+			case err == nil:
+				return nil
+			case strings.Contains(err.Error(), "BUSYKEY"):
+				left, why := im.withoutImported(to, keys)
+				if client.IsTemporary(why) {
+					return why
+				} else if why != nil {
+					return fmt.Errorf("%w\n%v", err, why)
+				}
+				keys = left
+			case !strings.HasPrefix(err.Error(), "MIGRATE: IOERR"), time.Since(began) >= im.s.o.timeout: // a timeout would recur
+				return err
+			}
+			if len(keys) == count {
+				if failures++; failures == importAttempts || !im.pause(failures) {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+func (im *importer) sendOnce(to *topology.Node, keys []resp.Value) error {
+	if im.copied != nil {
+		return to.InDatabase(im.db, func() error { return im.copyNew(to, keys) })
+	}
+	return im.sendKeys(im.source, to, keys, im.s.o.replace)
+}
+
+// withoutImported returns the keys that are still to be sent. Those that are identical on the target count as
+// imported, and without --copy are deleted from the source. A key that differs is an error.
+func (im *importer) withoutImported(to *topology.Node, keys []resp.Value) (left []resp.Value, err error) {
+	source, names := im.source.Conn, client.ElementTexts(resp.Value{Elems: keys})
+	if !im.s.o.copy {
+		defer func() { source.Failed = true }() // a new connection has neither WATCH nor MULTI
+		if _, err := source.Do(append([]string{"WATCH"}, names...)...); err != nil {
+			return nil, err
+		}
+	}
+	watching := source.Socket
+	var states []compare.KeyState
+	if err := to.InDatabase(im.db, func() (err error) {
+		// MIGRATE sends relative TTLs, so a copy expires later by the time that it took.
+		states, err = compare.Keys(im.s.Ctx, source, to.Conn, names, max(im.s.o.timeout, time.Second))
+		return err
+	}); err != nil {
+		return nil, fmt.Errorf("cannot compare the existing keys: %w", err)
+	}
+	del := []string{"DEL"}
+	for i, state := range states {
+		switch {
+		case state.Identical:
+			del = append(del, names[i])
+		case state.Conflict != "":
+			return nil, fmt.Errorf("key %.200q: %s", names[i], state.Conflict)
+		case state.OnSource:
+			left = append(left, keys[i])
+		}
+	}
+	if im.s.o.copy || len(del) == 1 {
+		return left, nil
+	}
+	// EXEC is sent apart, so that it fails on a connection that has replaced the watching one.
+	if _, err := source.All([]string{"MULTI"}, del); err != nil {
+		return nil, err
+	}
+	if source.Socket != watching {
+		return nil, client.LostError{Cause: errors.New(im.source.Addr + " closed the connection")}
+	}
+	replies, err := source.Exchange(client.Timeout, [][]string{{"EXEC"}})
+	switch {
+	case err != nil:
+		return nil, err
+	case len(replies[0].Elems) == 1 && !replies[0].Elems[0].IsError():
+		return left, nil
+	}
+	return keys, nil // a key has changed since it was compared, or the connection has
+}

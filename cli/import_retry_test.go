@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+// deafProxy forwards connections to addr, and closes each at its first reply. It returns its port.
+func deafProxy(t *testing.T, addr string) string {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { ln.Close() })
+	go func() {
+		for {
+			in, err := ln.Accept()
+			if err != nil {
+				return
+			}
+			if out, err := net.Dial("tcp", addr); err == nil {
+				go func() { _, _ = io.Copy(out, in) }()
+				_, _ = out.Read(make([]byte, 1))
+				out.Close()
+			}
+			in.Close()
+		}
+	}()
+	_, port, _ := net.SplitHostPort(ln.Addr().String())
+	return port
+}
+
+func TestImportResumes(t *testing.T) {
+	t.Parallel()
+	bin, err := testserver.Ours()
+	require.NoError(t, err)
+	d := &syncSide{t: t, servers: testserver.StartCluster(t, bin, 1, "--cluster-databases", "2")}
+	source, target := startSyncSide(t, 0, 0).servers[0], d.servers[0]
+	const data = "SET a 1; SET b 2 EX 100000; SADD s x y z; HSET h f v; SELECT 1; RPUSH l 1 2"
+	reset := func(onTarget string) {
+		d.on(source, "FLUSHALL; "+data)
+		d.on(target, "FLUSHALL; "+onTarget)
+	}
+	imports := func(f fault, more ...string) ran {
+		return runFaulty(t, f, Streams{}, append([]string{"import", d.addr(), "--from", source.Addr, "--yes"}, more...)...)
+	}
+	keyspace := func(s *testserver.Server) string { return d.do(s, "INFO", "keyspace").Str }
+	requireImported := func(got ran, options []string) {
+		t.Helper()
+		require.Contains(t, got.out, "5 keys imported", got)
+		require.Regexp(t, `(?s)db0:keys=4,expires=1.*db1:keys=1`, keyspace(target))
+		if slices.Contains(options, "--copy") {
+			require.Regexp(t, `(?s)db0:keys=4.*db1:keys=1`, keyspace(source))
+		} else {
+			require.NotContains(t, keyspace(source), "keys=")
+		}
+	}
+	port := deafProxy(t, target.Addr)
+	for _, options := range [][]string{nil, {"--copy"}, {"--replace"}} {
+		reset("PING")
+		var cut atomic.Int64
+		requireImported(imports(onCommand("MIGRATE", func(_ *faultyConn, batch [][]string) [][]string {
+			if cut.Add(1) <= 2 {
+				batch[0][2] = port
+			}
+			return batch
+		}), options...), options)
+
+		reset("SET b 2 EX 100000; SADD s z y x; SELECT 1; RPUSH l 1 2")
+		requireImported(imports(nil, options...), options)
+	}
+
+	for _, different := range []string{"SET a other", "SET a 1 EX 100000", "RPUSH a 1"} {
+		reset(different)
+		before := d.do(target, "DUMP", "a").Str
+		got := imports(nil)
+		require.Contains(t, got.err, "BUSYKEY")
+		require.Contains(t, got.err, `key "a"`)
+		require.Equal(t, before, d.do(target, "DUMP", "a").Str)
+		require.Equal(t, "1", d.do(source, "GET", "a").Str)
+	}
+
+	// A write after the comparison must not be deleted, even if the connection that watches the key is lost.
+	for _, step := range []string{"MULTI", "EXEC"} {
+		for _, f := range []fault{loseRequest, func(_ *faultyConn, batch [][]string) [][]string { return batch }} {
+			reset("SET a 1")
+			var once sync.Once
+			got := imports(onCommand(step, func(c *faultyConn, batch [][]string) [][]string {
+				once.Do(func() {
+					d.do(source, "SET", "a", "newer")
+					batch = f(c, batch)
+				})
+				return batch
+			}))
+			require.Contains(t, got.err, `key "a"`)
+			require.Equal(t, "newer", d.do(source, "GET", "a").Str)
+		}
+	}
+}
+
+func TestAtomicMigrationIsRetried(t *testing.T) {
+	t.Parallel()
+	d := startSyncSide(t, 3, 0)
+	const lost = `return {{"operation", "EXPORT", "state", "failed", "message", "The connection to the target was lost: EOF"}}`
+	var tries atomic.Int64
+	got := runFaulty(t, func(_ *faultyConn, batch [][]string) [][]string {
+		switch args := batch[0]; {
+		case slices.Contains(args, "MIGRATESLOTS") && tries.Add(1) < triesAtOnce:
+			return [][]string{{"PING"}}
+		case slices.Contains(args, "GETSLOTMIGRATIONS") && tries.Load() > 0 && tries.Load() < triesAtOnce:
+			return [][]string{{"EVAL_RO", lost, "0"}}
+		}
+		return batch
+	}, Streams{}, "reshard", d.addr(), "--from", d.servers[0].Addr, "--to", d.servers[1].Addr, "--slots", "10", "--yes")
+	require.Contains(t, got.out, "Migrated 10 slots", got)
+	require.GreaterOrEqual(t, tries.Load(), int64(triesAtOnce))
+}

@@ -1,0 +1,60 @@
+package compare
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"clusternode/internal/admin/client"
+)
+
+// KeyState is how a key on a source relates to the same key on a target.
+type KeyState struct {
+	OnSource  bool
+	Identical bool   // both have it, with the same value and TTL
+	Conflict  string // how they differ, if both have it
+}
+
+// Keys compares some keys in the selected databases of two servers. It works with servers before Redis 7.0.
+func Keys(ctx context.Context, source, target *client.Conn, keys []string, ttlTolerance time.Duration) ([]KeyState, error) {
+	a, err := summarizeOn(ctx, source, keys)
+	if err != nil {
+		return nil, err
+	}
+	b, err := summarizeOn(ctx, target, keys)
+	if err != nil {
+		return nil, err
+	}
+	states := make([]KeyState, len(keys))
+	for i := range keys {
+		states[i].OnSource = a[i].typ != ""
+		if states[i].OnSource && b[i].typ != "" && !a[i].torn && !b[i].torn {
+			kind, detail := (&summaryPair{a[i], b[i]}).differs(ttlTolerance)
+			states[i].Identical, states[i].Conflict = kind == "", detail
+		}
+	}
+	return states, nil
+}
+
+func summarizeOn(ctx context.Context, c *client.Conn, keys []string) (summaries []keySummary, err error) {
+	known, err := c.Do("COMMAND", "INFO", "hpexpiretime")
+	if err != nil {
+		return nil, err
+	}
+	fieldTTLs := len(known.Elems) == 1 && !known.Elems[0].Null
+	for batch := range slices.Chunk(keys, pipelineWeight) {
+		var sums []keySummary
+		if err := c.Retry(func() error {
+			p := &readPipeline{conn: c}
+			sums = make([]keySummary, len(batch))
+			for i, key := range batch {
+				(&keyReader{p: p, key: key, sum: &sums[i], fieldTTLs: fieldTTLs, relativeTTL: true}).readKey()
+			}
+			return p.run(ctx)
+		}); err != nil {
+			return nil, err
+		}
+		summaries = append(summaries, sums...)
+	}
+	return summaries, nil
+}
