@@ -110,9 +110,6 @@ func Run(ctx context.Context, args []string, std Streams) int {
 // reporting are the subcommands that show a temporary error reply, and do not wait for it to pass.
 var reporting = []string{"check", "info", "watch", "events", "call"}
 
-// retry runs a step again after a temporary error.
-func (s *session) retry(step func() error) error { return s.retries.Run(s.retries.Wait, step) }
-
 func (s *session) perform(v *verb, stdin io.Reader) int {
 	var result any
 	secure, err := s.o.tls.config()
