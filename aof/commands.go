@@ -75,7 +75,7 @@ func (w *CommandWriter) Key(e rdb.Entry) error {
 	case object.TypeStream:
 		w.stream(&e)
 	default:
-		w.fail(e.Key, rdb.ErrUnknownType)
+		w.registered(&e)
 	}
 	if e.ExpireAt != 0 {
 		w.command(3, "PEXPIREAT")

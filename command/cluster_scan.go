@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"sync"
 
+	"clusternode/internal/datatype"
 	"clusternode/internal/encoding/glob"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -80,7 +81,7 @@ func parseClusterScan(args [][]byte) (o clusterScanOptions, problem string) {
 	}
 	o.count = min(o.count, maxClusterScanCount)
 	isType := func(name string) bool { return equalFold(o.typ, name) }
-	if o.typ != nil && !slices.ContainsFunc([]string{"string", "list", "set", "zset", "hash", "stream"}, isType) {
+	if o.typ != nil && !slices.ContainsFunc(datatype.Names(), isType) {
 		return o, "ERR unknown type name '" + resp.Quoted(o.typ) + "'"
 	}
 	if o.initial = string(args[1]) == "0"; !o.initial {
@@ -141,7 +142,7 @@ func (c *Ctx) scanSlots(t *slots.Table, o *clusterScanOptions, list *bulkList) s
 	}
 	visit := func(e keyspace.Entry) {
 		seen++
-		if (o.typ == nil || equalFold(o.typ, e.Type().String())) && (o.pattern == nil || glob.Match(o.pattern, e.Key())) && !c.expired(e) {
+		if (o.typ == nil || equalFold(o.typ, typeName(e))) && (o.pattern == nil || glob.Match(o.pattern, e.Key())) && !c.expired(e) {
 			list.add(e.Key())
 		}
 	}

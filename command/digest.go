@@ -58,6 +58,8 @@ func (d *digest) mixValue(sp *object.Space, e keyspace.Entry) {
 		d.addHash(sp, e)
 	case object.TypeStream:
 		d.mixStream(sp, e)
+	default:
+		d.mixRegistered(sp, e)
 	}
 	if e.HasExpire() {
 		d.add([]byte("!!expire!!"))
@@ -65,7 +67,7 @@ func (d *digest) mixValue(sp *object.Space, e keyspace.Entry) {
 }
 
 // digestTypes are the numbers of the types within a digest.
-var digestTypes = [...]uint32{object.TypeString: 0, object.TypeList: 1, object.TypeSet: 2, object.TypeZSet: 3, object.TypeHash: 4, object.TypeStream: 6}
+var digestTypes = [...]uint32{object.TypeString: 0, object.TypeList: 1, object.TypeSet: 2, object.TypeZSet: 3, object.TypeHash: 4, object.TypeStream: 6, object.TypeRegistered: 5}
 
 // addPair adds a name and what belongs to it, and a mark if that is not "".
 func (d *digest) addPair(name, value []byte, mark string) {

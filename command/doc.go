@@ -54,6 +54,7 @@
 // # Where to start
 //
 // spec.go for the table, ctx.go for what handlers use, string.go for a family,
-// families.go for the list of all. testdata/dialogues holds conversations with
+// families.go for the list of all. family.go and registered.go serve the data types
+// of other packages. testdata/dialogues holds conversations with
 // redis-server that the tests replay; dialogue_test.go explains them.
 package command

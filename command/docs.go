@@ -29,11 +29,14 @@ type docArg struct {
 	args                       []docArg
 }
 
-// docTables are the tables of all families.
-var docTables = []struct {
+// docTable is the documentation of one family.
+type docTable struct {
 	group string
 	docs  map[string]doc
-}{
+}
+
+// docTables are the tables of all families. RegisterFamily appends to them.
+var docTables = []docTable{
 	{"string", stringDocs}, {"bitmap", bitmapDocs}, {"generic", genericDocs}, {"connection", connectionDocs},
 	{"server", serverDocs}, {"transactions", transactionDocs}, {"cluster", clusterDocs}, {"server", moduleDocs},
 	{"set", setDocs}, {"stream", streamDocs}, {"list", listDocs}, {"list", blockingListDocs}, {"sorted-set", blockingZSetDocs}, {"generic", sortDocs}, {"sorted-set", zsetDocs}, {"hash", hashDocs},

@@ -72,7 +72,7 @@ func typeOf(c *Ctx) {
 		c.W.SimpleString("none")
 		return
 	}
-	c.W.SimpleString(e.Type().String())
+	c.W.SimpleString(typeName(e))
 }
 
 // copyTo writes a copy of the value at from, in any partition, under to. It

@@ -6,7 +6,7 @@ import "clusternode/keyspace"
 // the events "overwritten" and "type_changed". It is zero if both classes are off.
 type overwrite struct {
 	existed bool
-	was     keyspace.Type
+	was     string // the name of the type
 }
 
 func (c *Ctx) beforeOverwrite(k *Key) overwrite {
@@ -18,7 +18,7 @@ func (c *Ctx) beforeOverwrite(k *Key) overwrite {
 
 func (c *Ctx) overwriteOf(k *Key) overwrite {
 	if e := c.live(k); e.Exists() {
-		return overwrite{true, e.Type()}
+		return overwrite{true, typeName(e)}
 	}
 	return overwrite{}
 }
@@ -30,9 +30,9 @@ func (c *Ctx) afterOverwrite(k *Key, o overwrite) {
 	}
 }
 
-func (c *Ctx) notifyOverwritten(k *Key, was keyspace.Type) {
+func (c *Ctx) notifyOverwritten(k *Key, was string) {
 	c.Notify(NotifyOverwritten, "overwritten", k)
-	if k.Part.Find(k.Hash, k.Bytes).Type() != was {
+	if typeName(k.Part.Find(k.Hash, k.Bytes)) != was {
 		c.Notify(NotifyTypeChanged, "type_changed", k)
 	}
 }

@@ -53,7 +53,7 @@ func (c *Ctx) object() (e keyspace.Entry, ok bool) {
 
 func objectEncoding(c *Ctx) {
 	if e, ok := c.object(); ok {
-		c.W.BulkString(e.Encoding().String())
+		c.W.BulkString(encodingName(e))
 	}
 }
 

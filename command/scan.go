@@ -268,7 +268,7 @@ func scan(c *Ctx) {
 		key := e.Key()
 		switch {
 		case !budget.spend(c, key):
-		case o.typ != nil && !equalFold(o.typ, e.Type().String()):
+		case o.typ != nil && !equalFold(o.typ, typeName(e)):
 		case o.pattern != nil && !glob.Match(o.pattern, key):
 		case c.expired(e):
 			gone = append(gone, c.noteExpired(s, key))

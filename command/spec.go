@@ -174,8 +174,8 @@ const (
 	CatScripting
 )
 
-// categoryNames are the wire names, without '@', by bit position.
-var categoryNames = [...]string{
+// categoryNames are the wire names, without '@', by bit position. RegisterFamily appends to them.
+var categoryNames = []string{
 	"keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap",
 	"hyperloglog", "geo", "stream", "pubsub", "admin", "fast", "slow", "blocking",
 	"dangerous", "connection", "transaction", "scripting",

@@ -60,5 +60,6 @@
 // host.go, then tree.go (roots, positions, search), leaf.go and branch.go (the
 // bytes), tree_edit.go, tree_split.go and tree_link.go (changes), value.go
 // (freeing, copying and moving whole values). hash.go, list.go, set.go, zset.go
-// and stream.go are the types.
+// and stream.go are the types. registered.go and registered_tree.go let other
+// packages define further types on the same trees.
 package object

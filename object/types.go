@@ -65,10 +65,10 @@ func (e Encoding) Bits() uint64 {
 // EncodingOf is the encoding that the bits stand for in a value of type t.
 func EncodingOf(t Type, bits uint64) Encoding {
 	if bits == 0 {
-		switch t {
-		case TypeStream:
+		switch {
+		case t >= TypeStream: // or EncTrees of TypeRegistered
 			return EncStream
-		case TypeHash:
+		case t == TypeHash:
 			return EncListpackEx
 		}
 	}
@@ -82,7 +82,7 @@ func HasTrees(t Type, e Encoding) bool {
 	case EncHashtable, EncSkiplist, EncQuicklist:
 		return true
 	case EncStream:
-		return t == TypeStream
+		return t >= TypeStream // or EncTrees of TypeRegistered
 	}
 	return false
 }

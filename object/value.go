@@ -36,6 +36,9 @@ func eachTree(sp *Space, t Type, enc Encoding, value []byte, f func(sh *shape, r
 		shapes = hashTrees
 	case t == TypeZSet:
 		shapes = zsetTrees
+	default:
+		eachRoot(sp, registeredTrees[value[0]], value[1:], f)
+		return
 	}
 	for i, sh := range shapes {
 		if !f(sh, value[i*rootSize:(i+1)*rootSize]) {
@@ -78,14 +81,17 @@ type deadTree struct {
 // free, now.
 func Detach(sp *Space, t Type, enc Encoding, value []byte) *Remains {
 	r := &Remains{sp: sp}
-	eachTree(sp, t, enc, value, func(sh *shape, rootBytes []byte) bool {
-		if tr := openTree(sp, sh, rootBytes); tr.r.ref != 0 {
-			r.trees = append(r.trees, deadTree{sh: sh, r: *tr.r})
-			r.left += tr.bytes()
-		}
-		return true
-	})
+	eachTree(sp, t, enc, value, r.take)
 	return r
+}
+
+// take is Detach for one tree.
+func (r *Remains) take(sh *shape, rootBytes []byte) bool {
+	if tr := openTree(r.sp, sh, rootBytes); tr.r.ref != 0 {
+		r.trees = append(r.trees, deadTree{sh: sh, r: *tr.r})
+		r.left += tr.bytes()
+	}
+	return true
 }
 
 // Free frees up to n leaves and reports whether nothing is left.

@@ -102,7 +102,7 @@ func (r *FileReader) formVersion() int {
 	case r.kind <= kindPackTTL && r.in.version < versionValkey:
 		return versionHashTTL
 	}
-	return max(r.in.version, versionHashTTL) // Valkey has a form of its own
+	return max(r.in.version, codeVersion(r.kind), versionHashTTL) // Valkey has a form of its own
 }
 
 // PayloadVersion is the version that a payload has.

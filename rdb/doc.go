@@ -52,7 +52,8 @@
 // A reader decides nothing about the data: that a key has expired, is there
 // twice or has no elements (ErrEmpty) is for the caller to judge. A value that is
 // not asked for is passed over without being looked at. Arrays and the
-// values of modules are refused with their key and type (unsupported.go).
+// values of modules are refused with their key and type (unsupported.go), unless
+// package datatype has their format (registered.go).
 //
 // # Hostile input
 //

@@ -8,23 +8,25 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/datatype"
 	"clusternode/object"
 )
 
 // FileReader reads a file from its beginning to its end, in bounded memory: two
 // windows, the string that is being read, and what Value makes.
 type FileReader struct {
-	in      Reader
-	src     source
-	dec     decoder
-	began   bool
-	modules bool // data of modules are passed over
-	summed  bool // there was a checksum, and it was right
-	waiting bool // for Value: the last item was a key
-	kind    kind // of its value
-	key     []byte
-	next    Item // what has been said of the next key
-	err     error
+	in         Reader
+	src        source
+	dec        decoder
+	began      bool
+	modules    bool // data of modules are passed over
+	summed     bool // there was a checksum, and it was right
+	waiting    bool // for Value: the last item was a key
+	unreadable bool // that value has an unsupported type
+	kind       kind // of its value
+	key        []byte
+	next       Item // what has been said of the next key
+	err        error
 }
 
 // NewFileReader reads from src, in large pieces.
@@ -60,6 +62,9 @@ func (r *FileReader) Summed() bool { return r.summed }
 // Form is the byte that stands for the form of the last key's value, and its
 // name in redis-check-rdb.
 func (r *FileReader) Form() (byte, string) {
+	if t, _ := datatype.ByCode(byte(r.kind)); t != nil {
+		return byte(r.kind), t.Name
+	}
 	if r.kind == kindArray {
 		return byte(r.kind), "array"
 	}
@@ -109,7 +114,7 @@ type Item struct {
 	Idle      int64       // seconds since the key was used; -1: not said
 	Freq      int         // how often, 0 to 255; -1: not said
 	Type      object.Type // of the key's value
-	Module    bool        // it is a value of a module or an array, only after PassModules: Value has none
+	Module    bool        // it is an unsupported value of a module or an array, only after PassModules: Value has none
 	// Unsupported names the key and its type if Module is set.
 	Unsupported *UnsupportedError
 	// Metadata reports that modules had attached data to the key. It was skipped.
@@ -198,8 +203,10 @@ func (r *FileReader) begin() error {
 func (r *FileReader) keyItem(k kind) (Item, error) {
 	t, ok := typeOf(k)
 	if !ok && !r.in.isUnsupported(k) {
-		r.in.at--
-		return Item{}, r.in.corrupt("unknown value type %d", k)
+		if registered, _, _ := r.in.registered(k); registered == nil { // only a module's kind can fail
+			r.in.at--
+			return Item{}, r.in.corrupt("unknown value type %d", k)
+		}
 	}
 	r.kind = k
 	name, err := r.in.string()
@@ -210,7 +217,16 @@ func (r *FileReader) keyItem(k kind) (Item, error) {
 	it := r.next
 	it.Kind, it.Name, it.Type, it.Module = ItemKey, r.key, t, !ok
 	r.forget()
+	r.unreadable = false
 	if it.Module {
+		switch registered, _, err := r.in.registered(k); {
+		case err != nil:
+			return it, err
+		case registered != nil:
+			it.Type, it.Module, r.waiting = object.TypeRegistered, false, true
+			return it, nil
+		}
+		r.unreadable = true
 		if it.Unsupported, err = r.in.unsupported(k); err != nil {
 			return it, err
 		}
@@ -246,7 +262,7 @@ func (r *FileReader) value() (Value, error) {
 	if r.err != nil {
 		return Value{}, r.err
 	}
-	if !r.waiting || r.in.isUnsupported(r.kind) {
+	if !r.waiting || r.unreadable {
 		return Value{}, errNoValue
 	}
 	r.waiting = false

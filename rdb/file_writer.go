@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"clusternode/internal/datatype"
 	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/encoding/lzf"
 	"clusternode/object"
@@ -166,7 +167,11 @@ func (w *FileWriter) Key(e Entry) error {
 		w.w.fail(fmt.Errorf("%w: %q", ErrUnknownType, cut(e.Key)))
 		return w.out.err
 	}
-	if k > kindStream3 && w.version < versionHashTTL {
+	if k >= datatype.FirstCode && w.version == versionValkey {
+		w.w.fail(fmt.Errorf("rdb: the type of key %q has no format in RDB version %d: set rdb-version to 11", cut(e.Key), w.version))
+		return w.out.err
+	}
+	if k > kindStream3 && k < datatype.FirstCode && w.version < versionHashTTL {
 		return fmt.Errorf("%w: %q", ErrFieldTTLs, cut(e.Key))
 	}
 	if e.ExpireAt != 0 {

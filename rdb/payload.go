@@ -47,7 +47,7 @@ func payloadVersion(k kind, o Options) uint16 {
 	case k == kindStream5:
 		return versionExtendedStreams
 	case k > kindStream3:
-		return versionHashTTL
+		return uint16(max(codeVersion(k), versionHashTTL))
 	case o.Old:
 		return version70
 	}

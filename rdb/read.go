@@ -69,6 +69,12 @@ func (d *decoder) value(k kind) (Value, error) {
 	case kindStream1, kindStream2, kindStream3, kindStream4, kindStream5:
 		return d.stream(k)
 	}
+	switch t, f, err := d.registered(k); {
+	case err != nil:
+		return Value{}, err
+	case t != nil:
+		return d.registeredValue(t, f)
+	}
 	if d.isUnsupported(k) {
 		return Value{}, d.refuse(k)
 	}

@@ -58,13 +58,19 @@ func (r *Reader) skipValue(k kind) error {
 		return r.skipEach(3, r.skipNumber, r.skipString, r.skipString)
 	case kindStream1, kindStream2, kindStream3, kindStream4, kindStream5:
 		return r.skipStream(k)
-	case kindArray:
-		return r.skipArray()
 	case kindModule:
 		if err := r.skipNumber(); err != nil {
 			return err
 		}
 		return r.skipModule()
+	}
+	switch _, f, err := r.registered(k); {
+	case err != nil:
+		return err
+	case f != nil:
+		return r.skipRegistered(f)
+	case k == kindArray:
+		return r.skipArray()
 	}
 	return r.corrupt("unknown value type %d", k)
 }

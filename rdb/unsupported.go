@@ -3,6 +3,8 @@ package rdb
 import (
 	"errors"
 	"fmt"
+
+	"clusternode/internal/datatype"
 )
 
 // kindArray is an array of Redis 8.8:
@@ -24,7 +26,8 @@ type UnsupportedError struct {
 	Key  string // empty for a DUMP payload, which has no key
 	Type string // as the TYPE command reports it; empty for a module format that has no names
 
-	module *ModuleError // nil for an array
+	module  *ModuleError // nil for an array
+	version string       // begins the message if only the encoding version is unsupported
 }
 
 func (e *UnsupportedError) Error() string {
@@ -35,6 +38,7 @@ func (e *UnsupportedError) Error() string {
 	case e.module != nil && e.Type != "vectorset": // Redis 8 has this module built in
 		what = "module " + what
 	}
+	what = e.version + what
 	if e.Key == "" {
 		return "the value has the unsupported " + what
 	}
@@ -67,7 +71,7 @@ func IsUnsupported(err error) bool {
 		errors.As(err, new(*VersionError)) || errors.Is(err, ErrSlotImport)
 }
 
-// isUnsupported reports whether k is a known kind that cannot be loaded.
+// isUnsupported reports whether k is a known kind that cannot be loaded without a registered type.
 func (r *Reader) isUnsupported(k kind) bool {
 	return k == kindModule || k == kindModuleOld || k == kindArray && r.version < versionValkey
 }
@@ -80,18 +84,31 @@ func (r *Reader) unsupported(k kind) (*UnsupportedError, error) {
 	case kindModuleOld:
 		return &UnsupportedError{module: &ModuleError{}}, nil
 	}
+	id, err := r.peekModuleID()
+	if err != nil {
+		return nil, err
+	}
+	name := moduleName(id)
+	u := &UnsupportedError{Type: name, module: &ModuleError{Name: name}}
+	if datatype.HasModule(name) {
+		u.version = fmt.Sprintf("encoding version %d of ", moduleVersion(id))
+	}
+	return u, nil
+}
+
+// peekModuleID returns the module ID that follows, and consumes nothing.
+func (r *Reader) peekModuleID() (uint64, error) {
 	const idBytes = 9 // the longest form of a number
 	b, err := r.bytes(idBytes)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	r.at -= idBytes
 	id, err := NewReader(b, r.version).number()
 	if err != nil {
-		return nil, r.corrupt("invalid module ID")
+		return 0, r.corrupt("invalid module ID")
 	}
-	name := moduleName(id)
-	return &UnsupportedError{Type: name, module: &ModuleError{Name: name}}, nil
+	return id, nil
 }
 
 // refuse returns the error for a value that is read without its key.

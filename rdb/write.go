@@ -44,7 +44,7 @@ func (w *Writer) kind(sp *object.Space, v Value) kind {
 		}
 		return kindStream3
 	}
-	return kindNone
+	return registeredKind(sp, v)
 }
 
 // body writes a value without its kind, which is k.
@@ -63,7 +63,7 @@ func (w *Writer) body(sp *object.Space, v Value, k kind) {
 	case object.TypeStream:
 		w.stream(sp, v, k)
 	default:
-		w.fail(ErrUnknownType)
+		w.registered(sp, v)
 	}
 }
 

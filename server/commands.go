@@ -8,6 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	_ "clusternode/internal/datatype/all" // adds to command.Families
 	"clusternode/internal/script/store"
 )
 

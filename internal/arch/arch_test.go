@@ -92,7 +92,7 @@ func layer(pkgPath string) int {
 	if i := slices.IndexFunc(layers, func(row []string) bool { return slices.Contains(row, pkgPath) }); i >= 0 {
 		return i
 	}
-	for i, row := range layers {
+	for i, row := range slices.Backward(layers) { // "internal/" last
 		for _, name := range row {
 			if strings.HasSuffix(name, "/") && strings.HasPrefix(pkgPath, name) {
 				return i
@@ -296,5 +296,7 @@ func g(time struct{ Now int }) int { return time.Now }
 	require.Less(t, layer("gossip"), layer("command"))
 	require.Less(t, layer("command"), layer("server"))
 	require.Less(t, layer("server"), layer("cmd/clusternode"))
+	require.Less(t, layer("command"), layer("internal/datatype/json"))
+	require.Less(t, layer("internal/datatype/json"), layer("internal/datatype/all"))
 	require.Equal(t, -1, layer("utils"))
 }

@@ -1,0 +1,74 @@
+package command
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+)
+
+// Family holds the commands of a registered data type.
+type Family struct {
+	// Group is the group in COMMAND DOCS.
+	Group string
+	// Category is the ACL category of all its commands, in lower case and without '@'. It is created if it is
+	// new, and may be empty.
+	Category string
+	Specs    []*Spec
+	// Docs has the documentation of every command and subcommand, by its full name.
+	Docs map[string]Doc
+}
+
+// Doc is what COMMAND DOCS says about a command of a Family.
+type Doc struct {
+	Since      string
+	Complexity string // "O(1)" if empty
+	Summary    string
+	Args       string // in the notation of parseDocArgs
+}
+
+// registeredSpecs are the commands of each registered family.
+var registeredSpecs [][]*Spec
+
+// RegisterFamily adds a family to Families. It may be called only while the program is initialized, and panics
+// if a command has no valid documentation.
+func RegisterFamily(f *Family) {
+	docs := map[string]doc{}
+	specs := f.adopt(f.Specs, "", addCategory(f.Category), docs)
+	registeredSpecs = append(registeredSpecs, specs)
+	docTables = append(docTables, docTable{f.Group, docs})
+}
+
+// adopt returns copies of specs that have the category, and adds their documentation to docs.
+func (f *Family) adopt(specs []*Spec, prefix string, cat Categories, docs map[string]doc) []*Spec {
+	var out []*Spec
+	for _, s := range specs {
+		name := prefix + s.Name
+		d := f.Docs[name]
+		if d.Since == "" || d.Summary == "" {
+			panic(fmt.Sprintf("command: %q is not documented", name))
+		}
+		parseDocArgs(d.Args) // panics now, and not in COMMAND DOCS
+		docs[name] = doc{since: d.Since, complexity: d.Complexity, summary: d.Summary, args: d.Args}
+		c := *s
+		c.Cats |= cat
+		if !s.InnerSubs {
+			c.Subs = f.adopt(s.Subs, name+"|", cat, docs)
+		}
+		out = append(out, &c)
+	}
+	return out
+}
+
+// addCategory returns the category with a name, and creates it if needed.
+func addCategory(name string) Categories {
+	if name == "" {
+		return 0
+	}
+	if !slices.Contains(categoryNames, name) {
+		if len(categoryNames) == bits.OnesCount64(uint64(^Categories(0))) {
+			panic("command: too many ACL categories")
+		}
+		categoryNames = append(categoryNames, name)
+	}
+	return categoryByName([]byte(name))
+}

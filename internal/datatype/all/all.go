@@ -1,0 +1,25 @@
+package all
+
+import (
+	"clusternode/command"
+	"clusternode/internal/datatype"
+)
+
+// Entry is a data type with its commands.
+type Entry struct {
+	Type   *datatype.Type
+	Family *command.Family
+}
+
+// shipped has one line for each package of a type.
+var shipped = []Entry{}
+
+func init() { Register(shipped...) }
+
+// Register adds types and their commands. It may be called only while the program is initialized.
+func Register(entries ...Entry) {
+	for _, e := range entries {
+		datatype.Register(e.Type)
+		command.RegisterFamily(e.Family)
+	}
+}

@@ -1,0 +1,142 @@
+package object
+
+import "unsafe"
+
+// RootSize is the length of a tree's root in bytes. A root of zeros is an empty tree.
+const RootSize = rootSize
+
+// ShapeOptions describe the cells of a tree.
+type ShapeOptions struct {
+	// KeySize is the length of a cell's key in bytes: 4 for a Space.Hash, 8, or 16. With 0, cells
+	// have no keys and are found only by their index.
+	KeySize int
+	// CellSize is the length of every cell, at most 512 bytes. With 0, each has its own length.
+	CellSize int
+	// Name returns the part of a cell that orders cells with equal keys of 4 or 8 bytes. If it is
+	// nil, the key alone identifies a cell.
+	Name func(cell []byte) []byte
+	// Nested returns the shapes of the trees whose roots are the last bytes of a cell. It is nil
+	// if no cell has roots. Counting or freeing a value visits every cell of a tree that has it.
+	Nested func(cell []byte) []*Shape
+}
+
+// Shape is the layout of one tree of a registered type.
+type Shape struct {
+	sh     shape
+	nested func(cell []byte) []*Shape
+}
+
+// NewShape panics on invalid options, which are constants of the source.
+func NewShape(o ShapeOptions) *Shape {
+	named := o.KeySize == 4 || o.KeySize == 8
+	if !named && (o.KeySize != 0 && o.KeySize != 16 || o.Name != nil) || o.CellSize < 0 || o.CellSize > maxInline {
+		panic("object: invalid tree shape")
+	}
+	s := &Shape{sh: shape{keySize: o.KeySize, cell: o.CellSize, name: o.Name}, nested: o.Nested}
+	if o.CellSize == 0 {
+		s.sh.cell = -1
+	}
+	return s
+}
+
+// nestedIn returns the shapes and the roots of the trees in a cell.
+func (s *Shape) nestedIn(cell []byte) (shapes []*Shape, roots []byte) {
+	shapes = s.nested(cell)
+	return shapes, cell[len(cell)-len(shapes)*rootSize:]
+}
+
+// TreeKey orders the cells of a tree, Hi before Lo. Keys of 4 and 8 bytes use only Hi.
+type TreeKey struct{ Hi, Lo uint64 }
+
+// Tree is a B+tree of a registered type. It is invalid once the bytes of its root move. A change
+// that fails has changed nothing. A cell that is passed to a method must not lie in the arena.
+type Tree struct {
+	t     tree
+	shape *Shape
+}
+
+// OpenTree opens the tree whose root is the first RootSize bytes of root. To change the tree, root
+// must lie in a Host's value or in a cell that Tree.Own returned.
+func OpenTree(sp *Space, s *Shape, root []byte) Tree { return Tree{openTree(sp, &s.sh, root), s} }
+
+// Cursor is the position of a cell, or the end of a tree. It is invalid after a change of the tree.
+type Cursor struct{ p position }
+
+// Valid reports whether there is a cell at the cursor.
+func (c *Cursor) Valid() bool { return c.p.valid() }
+
+// Len is the number of cells.
+func (t *Tree) Len() int { return t.t.len() }
+
+// At returns the position of the cell with an index, or the end.
+func (t *Tree) At(index int) Cursor { return Cursor{t.t.at(index)} }
+
+// Find returns the position of the first cell that is not before (k, name), and whether it is equal.
+func (t *Tree) Find(k TreeKey, name []byte) (c Cursor, found bool) {
+	c.p, found = t.t.find(key{k.Hi, k.Lo}, name)
+	return c, found
+}
+
+// Next advances a valid cursor.
+func (t *Tree) Next(c *Cursor) { t.t.next(&c.p) }
+
+// Key is the key at a valid cursor.
+func (t *Tree) Key(c *Cursor) TreeKey {
+	k := t.t.key(&c.p)
+	return TreeKey{k.hi, k.lo}
+}
+
+// Cell is the cell at a valid cursor. It is read-only, and invalid after a change of the tree.
+func (t *Tree) Cell(c *Cursor) []byte { return t.t.cell(&c.p) }
+
+// Own is Cell for a change in place, including one of a nested tree. It copies what a snapshot
+// still needs. The cursor stays valid.
+func (t *Tree) Own(c *Cursor) ([]byte, error) {
+	if err := t.t.own(&c.p); err != nil {
+		return nil, err
+	}
+	return t.t.cell(&c.p), nil
+}
+
+// Insert adds a cell to a tree with keys, which must not have one with the same key and name.
+func (t *Tree) Insert(k TreeKey, cell []byte) error {
+	var name []byte
+	if t.t.sh.name != nil {
+		name = t.t.sh.name(cell)
+	}
+	return t.t.insert(key{k.Hi, k.Lo}, name, cell)
+}
+
+// InsertAt adds a cell to a tree without keys, before the cursor.
+func (t *Tree) InsertAt(c *Cursor, cell []byte) error { return t.t.insertAt(&c.p, key{}, cell) }
+
+// Replace replaces the cell at a valid cursor by one with the same name. It does not free nested trees.
+func (t *Tree) Replace(c *Cursor, cell []byte) error { return t.t.replaceAt(&c.p, cell) }
+
+// Remove removes the cell at a valid cursor, and frees its nested trees.
+func (t *Tree) Remove(c *Cursor) error {
+	if t.shape.nested == nil {
+		return t.t.removeAt(&c.p)
+	}
+	shapes, roots := t.shape.nestedIn(t.Cell(c))
+	dead := detachRoots(t.t.sp, shapes, roots)
+	if err := t.t.removeAt(&c.p); err != nil {
+		return err
+	}
+	dead.Free(maxInt)
+	return nil
+}
+
+// Clear frees all cells and their nested trees.
+func (t *Tree) Clear() {
+	rootBytes := unsafe.Slice((*byte)(unsafe.Pointer(t.t.r)), rootSize)
+	detachRoots(t.t.sp, []*Shape{t.shape}, rootBytes).Free(maxInt)
+	clear(rootBytes)
+}
+
+// detachRoots is Detach for a part of a value.
+func detachRoots(sp *Space, shapes []*Shape, roots []byte) *Remains {
+	r := &Remains{sp: sp}
+	eachRoot(sp, shapes, roots, r.take)
+	return r
+}
