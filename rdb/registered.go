@@ -12,8 +12,8 @@ const moduleVersionBits = 10
 
 func moduleVersion(id uint64) int { return int(id & (1<<moduleVersionBits - 1)) }
 
-// moduleID is the inverse of moduleName and moduleVersion.
-func moduleID(f *datatype.Format) uint64 {
+// idOfFormat is the inverse of moduleName and moduleVersion.
+func idOfFormat(f *datatype.Format) uint64 {
 	var id uint64
 	for i := range len(f.Module) {
 		id = id<<6 | uint64(strings.IndexByte(nameLetters, f.Module[i]))
@@ -67,7 +67,7 @@ func (w *Writer) registered(sp *object.Space, v Value) {
 	// w is copied because a pointer in an interface would move every Writer to the heap.
 	out := &fieldWriter{w: *w, tagged: f.Module != ""}
 	if out.tagged {
-		out.w.length(moduleID(f))
+		out.w.length(idOfFormat(f))
 	}
 	f.Write(out, datatype.ValueOf(sp, v.Enc, v.Bytes))
 	out.tag(moduleEnd)
