@@ -20,7 +20,8 @@ func UnsupportedType(reply string) string {
 	return ""
 }
 
-// TypeWrittenBy returns the unsupported type of Redis 8 that a command writes, or "".
+// TypeWrittenBy returns the unsupported type of Redis 8 that a command writes, or "". The caller must
+// check whether that type is registered in package datatype.
 func TypeWrittenBy(command string) string {
 	switch strings.ToLower(command) {
 	case "vadd", "vrem", "vsetattr":

@@ -2,7 +2,8 @@
 //
 // It scans each side (side.go) and reduces every key to a summary of its content (read.go, stream.go, summary.go).
 // Values are read in pages and long strings are hashed (pipeline.go), so memory does not depend on their size. A key
-// that differs is read again before it is reported, because clients may still be writing.
+// that differs is read again before it is reported, because clients may still be writing. A value of a
+// registered type is read whole, with DUMP (registered.go).
 //
 // Start reading at compare.go. keys.go compares given keys, for `cluster import`.
 package compare

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/resp"
 )
@@ -46,10 +47,17 @@ type readRequest struct {
 // readPipeline runs requests on one connection and holds one reply at a time.
 type readPipeline struct {
 	conn    *client.Conn
-	pending []readRequest // The newest run first, so that few values are in progress.
+	pending []readRequest       // The newest run first, so that few values are in progress.
+	decoder *dumpconv.Converter // nil until a value is read with DUMP
 }
 
 func (p *readPipeline) run(ctx context.Context) error {
+	defer func() {
+		if p.decoder != nil {
+			p.decoder.Close()
+			p.decoder = nil
+		}
+	}()
 	var w resp.Writer
 	for len(p.pending) > 0 {
 		if ctx.Err() != nil {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/datatype"
 	"clusternode/internal/encoding/hll"
 	"clusternode/resp"
 )
@@ -86,7 +87,11 @@ func (r *keyReader) readKey() {
 		case "stream":
 			r.readStream()
 		default:
-			r.sum.unsupported = true
+			if t := datatype.ByName(r.sum.typ); t != nil {
+				r.readRegistered(t)
+			} else {
+				r.sum.unsupported = true
+			}
 		}
 	})
 }

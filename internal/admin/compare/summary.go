@@ -56,7 +56,7 @@ type keySummary struct {
 	consumers, deliveries, entriesRead contentHash
 
 	torn        bool // the key was deleted or replaced while it was read
-	unsupported bool // its type has no known read commands
+	unsupported bool // its type has no known read commands, or its payload cannot be decoded
 }
 
 type summaryPair struct{ source, target keySummary }
@@ -75,7 +75,7 @@ func (p *summaryPair) differs(ttlTolerance time.Duration) (kind DifferenceKind, 
 		return DiffersExtra, "this " + b.typ + " exists only on the target"
 	case a.typ != b.typ:
 		return DiffersType, fmt.Sprintf("the type is %s on the source and %s on the target", a.typ, b.typ)
-	case a.unsupported:
+	case a.unsupported || b.unsupported:
 		return differsUnsupported, "values of type " + a.typ + " cannot be compared"
 	case a.size != b.size:
 		return DiffersValue, fmt.Sprintf("the length of this %s is %d on the source and %d on the target", a.typ, a.size, b.size)
