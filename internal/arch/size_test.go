@@ -19,16 +19,34 @@ const (
 	maxServerFields = 65
 )
 
-func TestServerStaysSmall(t *testing.T) {
+// maxCLILines limits package cli, without its tests. It has the options and output of the tools; their engines belong
+// in internal/admin.
+const maxCLILines = 6000
+
+// measure returns a package and its number of lines.
+func measure(t *testing.T, path string) (p *pkg, lines int) {
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
 	all := packages(t)
-	server := all[slices.IndexFunc(all, func(p *pkg) bool { return p.path == "server" })]
-	lines, fields := 0, 0
-	for i, file := range server.files {
-		text, err := os.ReadFile(filepath.Join(root, server.path, server.names[i]))
+	p = all[slices.IndexFunc(all, func(p *pkg) bool { return p.path == path })]
+	for _, name := range p.names {
+		text, err := os.ReadFile(filepath.Join(root, path, name))
 		require.NoError(t, err)
 		lines += bytes.Count(text, []byte("\n"))
+	}
+	return p, lines
+}
+
+func TestCLIStaysSmall(t *testing.T) {
+	_, lines := measure(t, "cli")
+	require.Positive(t, lines)
+	require.LessOrEqual(t, lines, maxCLILines)
+}
+
+func TestServerStaysSmall(t *testing.T) {
+	server, lines := measure(t, "server")
+	fields := 0
+	for _, file := range server.files {
 		ast.Inspect(file, func(n ast.Node) bool {
 			if spec, ok := n.(*ast.TypeSpec); ok && spec.Name.Name == "Server" {
 				fields = spec.Type.(*ast.StructType).Fields.NumFields()

@@ -3,8 +3,8 @@ package datasync
 import (
 	"bufio"
 	"cmp"
-	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"sync"
@@ -12,7 +12,6 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/resp"
 )
 
 const (
@@ -164,8 +163,6 @@ func (l *link) refused(name string, key []byte, reply string) error {
 	return err
 }
 
-var errBadReply = errors.New("malformed reply")
-
 // staleRecordReply is the only error reply that is tolerated. XIDMPRECORD gets it if the source has expired a record
 // and the target has not yet.
 const staleRecordReply = "ERR IID already exists for this producer with a different stream ID"
@@ -173,31 +170,17 @@ const staleRecordReply = "ERR IID already exists for this producer with a differ
 // skipReply discards a RESP2 reply of any size. It returns the first error reply in it, as EXEC may have one, and
 // stops reading there. Only staleRecordReply gives way to a later one.
 func skipReply(in *bufio.Reader, depth int) (refusal string, err error) {
-	line, err := in.ReadSlice('\n')
-	if errors.Is(err, bufio.ErrBufferFull) && line[0] == '-' {
-		return string(line[1:]), nil // Nothing is read after an error reply.
-	}
-	if err != nil {
-		return "", err
-	}
-	if len(line) < 3 || depth > maxReplyDepth {
-		return "", errBadReply
-	}
-	kind, text := line[0], line[1:len(line)-2]
-	switch kind {
-	case '+', ':':
-		return "", nil
-	case '-':
-		return cmp.Or(string(text), "ERR"), nil
-	}
-	n, ok := resp.ParseInt(text)
+	e, err := client.ReadElement(in)
 	switch {
-	case !ok || kind != '$' && kind != '*':
-		return "", errBadReply
-	case kind == '$' && n >= 0:
-		_, err = in.Discard(int(n) + 2)
-	case kind == '*':
-		for ; n > 0 && (refusal == "" || refusal == staleRecordReply) && err == nil; n-- {
+	case err != nil:
+	case depth > maxReplyDepth:
+		err = client.ErrMalformed
+	case e.Type == '-':
+		refusal = cmp.Or(string(e.Text), "ERR")
+	case e.Type == '$' && e.N >= 0:
+		err = client.ReadBulk(in, io.Discard, e.N)
+	case e.Type == '*':
+		for n := e.N; n > 0 && (refusal == "" || refusal == staleRecordReply) && err == nil; n-- {
 			var inner string
 			inner, err = skipReply(in, depth+1)
 			refusal = cmp.Or(inner, refusal)

@@ -59,7 +59,7 @@ func readSlotStats(in *bufio.Reader) (r *slotReading, err error) {
 			}
 			var ignored int64
 			field := &ignored
-			switch string(name.Bytes()) {
+			switch name.String() {
 			case "key-count":
 				field = &s.keys
 			case "memory-bytes":
