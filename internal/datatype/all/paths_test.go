@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/resp"
 	"clusternode/slots"
 
@@ -70,8 +71,11 @@ func TestAOFRewrite(t *testing.T) {
 			n := start(t, "--aof-use-rdb-preamble", preamble, "--appendfsync", "no")
 			n.fill()
 			n.do("CONFIG", "SET", "appendonly", "yes") // only the rewrite has the data
-			n.awaitInfo("aof_rewrites", "1")
-			n.awaitInfo("aof_rewrite_in_progress", "0")
+			n.await("the rewrite", func() bool {
+				info := n.do("INFO", "persistence").Str
+				number := func(field string) int64 { return client.InfoNumber(info, field) }
+				return number("aof_rewrites") > 0 && number("aof_rewrite_in_progress")+number("aof_rewrite_scheduled") == 0
+			})
 			require.Equal(t, "ok", n.info("aof_last_bgrewrite_status"))
 			want := n.change()
 			n.stop()
