@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
-	"strings"
 
 	"clusternode/config"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/netx/certgen"
 )
 
@@ -122,8 +122,6 @@ func (o *localOptions) explainAccess(err error) error {
 		"Set --masteruser and --masterauth to an enabled user with +cluster +info +psync +replconf +ping", cmp.Or(o.user, "default"), err)
 }
 
-var shellSafe = regexp.MustCompile(`^[\w@%+:,./-]+$`)
-
 // clientCommand returns a redis-cli command line that connects to a port. The user is empty for the default user.
 func (o *localOptions) clientCommand(port int, user string) string {
 	words := []string{"redis-cli"}
@@ -143,10 +141,5 @@ func (o *localOptions) clientCommand(port int, user string) string {
 	if o.password != "" {
 		words = append(words, "--askpass") // This output may end up in a log.
 	}
-	for i, word := range words {
-		if !shellSafe.MatchString(word) {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(words, " ")
+	return topology.ShellCommand(words)
 }

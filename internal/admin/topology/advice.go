@@ -31,13 +31,16 @@ func (v *View) nodeCommand(n *Node, command ...string) string {
 	return shellLine(slices.Concat([]string{"redis-cli", "-h", host, "-p", port}, v.Flags, command))
 }
 
-func shellLine(words []string) string {
+func shellLine(words []string) string { return "\n" + CommandIndent + ShellCommand(words) }
+
+// ShellCommand quotes words for a shell, in place, and joins them.
+func ShellCommand(words []string) string {
 	for i, word := range words {
 		if !shellSafe.MatchString(word) {
 			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}
-	return "\n" + CommandIndent + strings.Join(words, " ")
+	return strings.Join(words, " ")
 }
 
 // Command formats a subcommand whose first argument is a reachable node of the cluster.

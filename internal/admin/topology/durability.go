@@ -53,10 +53,8 @@ func (v *View) DurabilityWarnings(shards []DurabilityReport) (warnings []Problem
 
 // Setting is the value of a directive, or "" if the node does not tell.
 func (n *Node) Setting(name string) string {
-	if v, err := n.Conn.Do("CONFIG", "GET", name); err == nil && len(v.Elems) == 2 {
-		return v.Elems[1].Str
-	}
-	return ""
+	value, _ := n.Conn.ConfigValue(name) // the next command reports a lost connection
+	return value
 }
 
 // AwaitInSync waits until the nodes of synchronous shards are members of their sets.
