@@ -156,7 +156,7 @@ func (m *Machine) claimOnTrial(over, epoch uint64) {
 	m.dirtyRecord, m.dirtyClaims, m.dirtyView, m.dirtyState, m.shout = true, true, true, true, true
 	m.save(true)
 	for _, n := range m.order {
-		if n != m.self && n.voter() {
+		if n != m.self && (n.voter() || slices.Contains(t.voters, n.id)) { // the giver may have no slots left
 			m.ping(n)
 		}
 	}
@@ -172,6 +172,8 @@ func (m *Machine) trialKnown(n *node, sent time.Duration) {
 		m.ping(n)
 	case m.settled():
 		m.keepTaken()
+	case !t.knownTo(n) && !n.voter() && n.id == t.from: // its next heartbeat would be half a node timeout away
+		n.nextPing = min(n.nextPing, m.now+m.soon(n))
 	}
 }
 

@@ -118,3 +118,20 @@ func TestReplacedTargetGivesUpItsTrial(t *testing.T) {
 	require.Equal(t, heir.id, m.self.rec.Primary)
 	require.Equal(t, giver, m.bound[100])
 }
+
+// With two primaries the majority needs the giver, also when it gives its last slot.
+func TestTakerAsksAGiverThatHasNoSlotsLeft(t *testing.T) {
+	m := lone(nil)
+	giver := withPeer(m, "2", func(r *Record) { r.Claims.Add(100) })
+	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
+	m.Ready()
+	require.NoError(t, m.Import(0, giver.id, slotSet(100)))
+	require.NoError(t, m.Take(0, giver.id, slotSet(100)))
+	giver.since = 0
+	m.claimOnTrial(giver.epoch(), 200)
+	require.NotZero(t, giver.since, "a heartbeat is outstanding")
+
+	giver.nextPing = time.Hour
+	m.trialKnown(giver, m.now+1)
+	require.LessOrEqual(t, giver.nextPing, m.now+m.soon(giver))
+}
