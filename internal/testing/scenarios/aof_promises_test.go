@@ -41,27 +41,25 @@ func (n *node) loading(commands ...string) {
 	n.await("loading", "0")
 }
 
-// TestSwitchedWhileLoading: appendonly goes off and on while the file is loaded. There is one writer afterwards.
+// TestSwitchedWhileLoading: appendonly cannot go off while the file is loaded. There is one writer afterwards.
 func TestSwitchedWhileLoading(t *testing.T) {
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
-		n := startLogged(t, bin, "", "--key-load-delay", "3000")
+		n := startLogged(t, bin, "", "--key-load-delay", "500000")
+		const finish = "CONFIG SET key-load-delay 0"
 		fill(t, n, mixed{keys: 1000})
-		n.rewritten()
+		n.rewrites()
 		n.Crash()
-		n.loading("CONFIG SET appendonly no", "CONFIG SET appendonly yes")
+		n.loading("CONFIG SET appendonly no", finish)
+		require.Equal(t, "1", n.info("aof_enabled"))
 		for i := range 10 {
 			n.do("RPUSH", "list", strconv.Itoa(i))
 			time.Sleep(50 * time.Millisecond)
 		}
 		require.Equal(t, "0", n.info("aof_rewrites"), "a second writer would make a base first")
 		n.Crash()
-		require.NoError(t, n.Restart())
-		n.await("loading", "0")
+		n.loading(finish)
 		require.Equal(t, "10", n.text("LLEN", "list"))
-		n.Crash()
-		n.loading("CONFIG SET appendonly no")
-		n.await("aof_enabled", "0")
 	})
 }
 

@@ -314,6 +314,8 @@ func TestSentinelCorrectsReplicaOfAnotherPrimary(t *testing.T) {
 func TestSentinelPrimaryReboot(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, specSentinel, 1, "--rdbcompression", "no")
+	g.primary.do("SET", "replicated", "1") // DEBUG POPULATE is not, and an empty replica is not promoted
+	g.replicas[0].until("the key", func() bool { return g.replicas[0].text("GET", "replicated") == "1" })
 	g.primary.do("DEBUG", "POPULATE", "20000", "key", "1024")
 	g.primary.await("rdb_bgsave_in_progress", "0")
 	g.primary.save()
