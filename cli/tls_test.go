@@ -27,6 +27,6 @@ func TestPlainPort(t *testing.T) {
 		_, err := client.StartTLS(ctx, here, "h:1", &tls.Config{})
 		cancel()
 		there.Close()
-		require.EqualError(t, err, "h:1 did not answer the TLS handshake: specify its tls-port, or omit --tls")
+		require.EqualError(t, explain(err), "h:1 did not answer the TLS handshake: specify its tls-port, or omit --tls")
 	}
 }
