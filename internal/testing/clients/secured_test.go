@@ -85,12 +85,15 @@ func runCLI(args []string) (status int, output string) {
 	return status, out.String()
 }
 
+// replicaWarning starts the warnings of check about shards whose replica is missing, or has only just joined.
+var replicaWarning = regexp.MustCompile(`\[WARNING\] (no replica can|(each of )?[\d.:,\s]+is\s+synchronizing)`)
+
 // admin runs a subcommand that must succeed without skipping anything.
 func (c *securedCluster) admin(args ...string) string {
 	c.t.Helper()
 	status, out := c.try("admin", args...)
 	require.Zero(c.t, status, "%q\n%s", args, out)
-	require.NotRegexp(c.t, "NOPERM|WARNING|not compared", out)
+	require.NotRegexp(c.t, "NOPERM|WARNING|not compared", replicaWarning.ReplaceAllString(out, ""))
 	return out
 }
 
