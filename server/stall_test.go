@@ -114,7 +114,12 @@ func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
 			n.awaitExit()
 			require.Error(t, n.s.Err())
 			assert.NoFileExists(t, n.dir()+"/dump.rdb")
-			assert.Equal(t, n.s.repl.Stream.Offset(), n.s.aof.Synced())
+			if synced := n.s.aof.Synced(); lock == "pin" && synced == -1 {
+				// A pin does not stop the teardown, which syncs the file, closes it and resets the offset.
+				eventually(t, func() bool { return n.s.aof.Current() == nil })
+			} else {
+				assert.Equal(t, n.s.repl.Stream.Offset(), synced)
+			}
 
 			copied := t.TempDir()
 			require.NoError(t, os.CopyFS(copied+"/appendonlydir", os.DirFS(n.appendDir())))
