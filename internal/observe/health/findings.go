@@ -142,7 +142,7 @@ func (f *Facts) judgeReplica(l *findings) {
 	case !f.Loading:
 		remedy, command := link.remedy()
 		l.add(LinkDown, command, "is not connected to its primary, so a failover would lose writes or not happen. Cause: %s. %s",
-			strings.TrimRight(cmp.Or(link.Failure, "see its log"), ". "), remedy)
+			strings.TrimRight(cmp.Or(link.Failure, "see its log"), ".? "), remedy)
 	}
 	switch {
 	case f.NoFailover:
