@@ -40,7 +40,7 @@ var descriptions = map[string]string{
 	"cluster-secret-optional":          "Also accepts nodes without a secret, while a running cluster adopts or drops `cluster-secret`.",
 	"cluster-databases":                "The number of databases in cluster mode, as in Valkey 9. Use the same value on every node.",
 	"cluster-seeds":                    "Nodes to meet, as one string of `host:port[@busport]` entries. Used by a node that has no `nodes.conf` or has lost contact with its cluster.",
-	"cluster-shard-name":               "The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard with the fewest replicas.",
+	"cluster-shard-name":               "The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard that it was in before it lost its `nodes.conf`, or else the one with the fewest working replicas.",
 	"cluster-slot-stats-enabled":       "Collects per-slot usage for CLUSTER SLOT-STATS, as in Redis 8.2 and Valkey 8.0.",
 	"commandlog-large-reply-max-len":   "The number of entries in COMMANDLOG's `large-reply` log, as in Valkey.",
 	"commandlog-large-request-max-len": "The number of entries in COMMANDLOG's `large-request` log, as in Valkey.",
