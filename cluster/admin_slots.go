@@ -223,7 +223,7 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 		m.becomeReplica(n)
 	}
 	if imported {
-		m.came[s] = arrival{m.importing[s], m.now + m.cfg.NodeTimeout}
+		m.came[s] = arrival{m.importing[s], m.now + m.cfg.patience()}
 		delete(m.importing, s)
 		m.newConfigEpoch() // though it may have the greatest that it knows: another one may be on its way
 		m.logf(LogNotice, "configEpoch updated after importing slot %d", s)

@@ -24,6 +24,8 @@ type election struct {
 	most  time.Duration   // and the lease that the primary may have of those who voted
 	open  []openVote      // what those who voted have voted for, too
 	wants string          // the primary's id
+
+	floor time.Duration // see electionLimit
 }
 
 // What an election takes, as parts of T.
@@ -83,7 +85,7 @@ func (m *Machine) goOn(p *node) {
 // counting reports whether votes count that arrive now.
 func (m *Machine) counting() bool {
 	e := &m.election
-	return e.epoch != 0 && m.now-e.asked <= m.cfg.NodeTimeout/electionTimeout
+	return e.epoch != 0 && m.now-e.asked <= m.electionLimit()
 }
 
 // tickOwnPlace has a primary elected for its own place if others may have lost it to a replica
@@ -181,7 +183,7 @@ func (m *Machine) better(n *node) bool {
 func (m *Machine) stand(p *node) {
 	m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
 	m.election.epoch, m.election.asked = m.currentEpoch, m.now
-	m.election.votes = make(map[string]bool)
+	m.election.votes, m.election.floor = make(map[string]bool), m.electionFloor()
 	m.election.least, m.election.most = m.cfg.lease(), m.cfg.lease()
 	m.dirtyView = true
 	m.save(true)

@@ -64,7 +64,7 @@ func (m *Machine) Suspect(now time.Duration, id string) {
 
 func (m *Machine) heartbeat() heartbeat {
 	return heartbeat{
-		knowledge: m.knowledge(), epoch: m.currentEpoch, record: m.self.rec.Version, promise: m.cfg.promise(),
+		knowledge: m.knowledge(), epoch: m.told().epoch, record: m.self.rec.Version, promise: m.told().promise,
 		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading || !m.dataKnown && m.shardSync().on(),
 	}
 }

@@ -193,10 +193,10 @@ func (m *Machine) progressOf(i incarnation) commit.Progress {
 	return commit.Progress{}
 }
 
-// stalled reports whether a replica has kept writes waiting for T/2. The time in which this node was itself stopped,
+// stalled reports whether a replica has kept writes waiting for too long. The time in which this node was itself stopped,
 // cut off or unconfirmed does not count.
 func (m *Machine) stalled(i incarnation) bool {
-	return !m.sync.unconfirmed && min(m.progressOf(i).Stalled, m.now-max(m.confirm, m.sync.fedSince)) >= m.cfg.NodeTimeout/2
+	return !m.sync.unconfirmed && min(m.progressOf(i).Stalled, m.now-max(m.confirm, m.sync.fedSince)) >= m.replicaLimit(i.id)
 }
 
 // unresponsive reports whether writes cannot expect an acknowledgement from a replica.
@@ -221,7 +221,7 @@ func (m *Machine) reviseJoining() {
 	for _, n := range m.order {
 		i := n.incarnation()
 		room := len(members)+len(m.sync.joining) < maxInSync || hasID(members, n.id)
-		if room && eligible(n) && m.now >= n.rejoinAt && m.progressOf(i).Stalled <= m.cfg.heartbeatEvery() &&
+		if room && eligible(n) && m.now >= n.rejoinAt && m.progressOf(i).Stalled <= m.cfg.patience()/10 &&
 			!slices.Contains(members, i) && !hasID(m.sync.joining, n.id) {
 			m.sync.joining = append(m.sync.joining, i)
 		}
@@ -231,7 +231,7 @@ func (m *Machine) reviseJoining() {
 // delayRejoin keeps a replica that stalls from holding up writes again at once.
 func (m *Machine) delayRejoin(i incarnation) {
 	if n := m.nodes[i.id]; n != nil && n.incarnation() == i && m.stalled(i) {
-		n.rejoinAt = m.now + m.cfg.NodeTimeout
+		n.rejoinAt = m.now + m.cfg.patience()
 	}
 }
 

@@ -100,7 +100,8 @@ type Machine struct {
 	filter   PacketFilter
 	events   eventState
 
-	savedRole savedRole
+	savedRole  savedRole
+	beforeSave *savedState // see told; nil unless a save is slow
 
 	// What Ready has to turn into work.
 	out         Ready
@@ -383,7 +384,9 @@ func (m *Machine) wakeUp() {
 		n.since = 0 // what answers arrive now were given before
 		n.nextPing = m.now
 	}
-	m.confirm = m.now
+	if slept > m.cfg.patience()/2 { // a shorter pause leaves the rest of the lease
+		m.confirm = m.now
+	}
 	if slept > m.cfg.NodeTimeout && m.self.voter() && m.size > 1 {
 		m.setState(false, fmt.Sprintf("this node was stalled for %d ms", slept.Milliseconds()))
 	}
@@ -428,7 +431,7 @@ func (m *Machine) Ready() Ready {
 	}
 	if m.dirtySave {
 		m.trackSlots()
-		m.out.Save = &Save{Text: m.conf(), Sync: m.dirtySync}
+		m.out.Save = &Save{Text: m.conf(), Sync: m.dirtySync, state: m.stateToSave()}
 		if role := (savedRole{m.self.rec.Primary, m.lastVoteEpoch}); role != m.savedRole && m.dirtySync {
 			m.savedRole, m.out.Rewrite = role, true
 		}
@@ -521,8 +524,8 @@ func (m *Machine) digest() uint64 {
 			if n.voter() {
 				rank := binary.BigEndian.AppendUint64([]byte(id), n.epoch())
 				rank = binary.BigEndian.AppendUint64(rank, n.rec.TrialOver)
-				if s := &n.rec.sync; s.counter != 0 { // so the winner of an election knows every confirmed in-sync set
-					rank = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(rank, s.term), s.counter)
+				if term, counter := m.toldSet(n); counter != 0 { // so the winner of an election knows every confirmed in-sync set
+					rank = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(rank, term), counter)
 				}
 				m.votersAre += uint32(hash64(rank))
 			}

@@ -101,6 +101,8 @@ type Save struct {
 	// be synced to the disk first. Otherwise it is enough that a kill after an
 	// admin's answer leaves it there, and it can wait if no admin does.
 	Sync bool
+
+	state savedState
 }
 
 // savedRole is what must be in nodes.conf itself. A node that lost it with another file could vote twice, or

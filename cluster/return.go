@@ -21,7 +21,7 @@ type comeback struct {
 }
 
 // comebackWait bounds the wait for replicas that say nothing.
-func (c *Config) comebackWait() time.Duration { return min(c.NodeTimeout/2, 2*time.Second) }
+func (c *Config) comebackWait() time.Duration { return min(c.patience()/2, 2*time.Second) }
 
 // returning is the lease of a primary that does not know yet whether it may serve.
 const returning = -1

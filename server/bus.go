@@ -90,11 +90,11 @@ func (b *bus) rebind() error {
 	return nil
 }
 
-// stuck reports whether a loop or the AOF has made no progress for longer than the node
-// timeout, or the watchdog has found a stall: then the others shall see this node fail.
+// stuck reports whether a loop or the AOF has made no progress for longer than the stall
+// limit, or the watchdog has found a stall: then the others shall see this node fail.
 // It runs on the driver's goroutine.
 func (b *bus) stuck() bool {
-	limit := b.s.cfg.Int("cluster-node-timeout") * int64(time.Millisecond)
+	limit := int64(cluster.StallLimit(time.Duration(b.s.cfg.Int("cluster-node-timeout")) * time.Millisecond))
 	now := b.s.sinceStart()
 	for _, l := range b.s.loops {
 		if since := l.busySince(); since != 0 && now-since > limit {

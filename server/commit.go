@@ -128,11 +128,11 @@ func (w *worker) lostWrites(c *conn) bool {
 	return c.losses != w.s.repl.Commits.Losses() && (w.needs.exactFor != c || w.needs.offset != commit.Unknown)
 }
 
-// closeIfUncommitted closes a client whose oldest held reply has waited two node timeouts for a commit, and reports
-// whether it did.
+// closeIfUncommitted closes a client whose oldest held reply has waited two node timeouts, and at least two seconds,
+// for a commit, and reports whether it did.
 func (w *worker) closeIfUncommitted(c *conn) bool {
 	p := &c.held.parts[0]
-	if c.held.n == 0 || p.until.committed <= w.s.repl.Commits.Offset() || w.last-p.since <= 2*w.s.cfg.Int("cluster-node-timeout")*int64(time.Millisecond) {
+	if c.held.n == 0 || p.until.committed <= w.s.repl.Commits.Offset() || w.last-p.since <= 2*int64(cluster.Patience(time.Duration(w.s.cfg.Int("cluster-node-timeout"))*time.Millisecond)) {
 		return false
 	}
 	w.s.log.Verbose("Closing a client whose writes were not committed in time")

@@ -102,7 +102,7 @@ func (b *Member) FailOver(abort <-chan struct{}) bool {
 	defer look.Stop()
 	followed := time.Now()
 	var seen *cluster.View
-	for end := followed.Add(2 * time.Duration(b.cfg.Int("cluster-node-timeout")) * time.Millisecond); !b.node.View().IsReplica(); {
+	for end := followed.Add(2 * cluster.Patience(time.Duration(b.cfg.Int("cluster-node-timeout"))*time.Millisecond)); !b.node.View().IsReplica(); {
 		select {
 		case <-look.C:
 		case <-abort:

@@ -1,0 +1,49 @@
+package cluster
+
+import "time"
+
+// A short cluster-node-timeout is meant to detect a crash quickly. It does not make disks or busy processes faster, so
+// the limits that wait for those have a floor. None of them is part of the failover after a crash, or of a lease.
+
+// Patience replaces cluster-node-timeout in the limits that wait for a node that is slow but has not failed.
+func Patience(nodeTimeout time.Duration) time.Duration { return max(nodeTimeout, time.Second) }
+
+func (c *Config) patience() time.Duration { return Patience(c.NodeTimeout) }
+
+// slowest is how long a node may stand still, or an election wait for disks, under the shortest timeout.
+const slowest = 2 * time.Second
+
+// StallLimit is how long an event loop or the AOF may make no progress before the node stops its heartbeats. The other
+// nodes then wait for a node timeout, so a stall of less than two seconds causes no failover.
+func StallLimit(nodeTimeout time.Duration) time.Duration {
+	return max(nodeTimeout, slowest-nodeTimeout)
+}
+
+// replicaLimit is how long a replica may keep writes waiting before it leaves the in-sync set.
+func (m *Machine) replicaLimit(id string) time.Duration {
+	if n := m.nodes[id]; n != nil && n.fail {
+		return m.cfg.NodeTimeout / 2
+	}
+	return m.cfg.patience() / 2
+}
+
+// electionLimit is how long the votes of the current attempt count. The candidate and the voters each sync a file in that
+// time, and a new attempt would only repeat that. After a refusal the votes may be split, which a new attempt resolves.
+//
+// Refusals only shorten the limit, as they must: the candidate may already have told the voters that it will not win.
+func (m *Machine) electionLimit() time.Duration {
+	e, limit := &m.election, m.cfg.NodeTimeout/electionTimeout
+	if e.refused() == 0 {
+		return max(limit, e.floor)
+	}
+	return limit
+}
+
+// electionFloor is the floor of an attempt that begins now. The first votes of a manual failover have none, because the
+// primary still serves, and gets no lease from those who have voted.
+func (m *Machine) electionFloor() time.Duration {
+	if m.manual.stage == manualVoting {
+		return 0
+	}
+	return slowest - m.cfg.NodeTimeout
+}

@@ -1,0 +1,34 @@
+package cluster
+
+// savedState is the part of a Save that heartbeats tell.
+type savedState struct {
+	epoch         uint64 // currentEpoch
+	promise       promise
+	term, counter uint64 // of this node's in-sync set
+}
+
+// told is the state that heartbeats may tell. During a slow save it is the one before that save:
+//   - A candidate's epoch would make its rivals take a later one before its own request has left.
+//   - A longer promise would be forgotten in a crash.
+//   - Voters give no lease for an in-sync set that they do not know, and they learn it after the save.
+func (m *Machine) told() savedState {
+	now := m.stateToSave()
+	if m.beforeSave == nil {
+		return now
+	}
+	before := *m.beforeSave
+	before.promise = min(before.promise, now.promise)
+	return before
+}
+
+func (m *Machine) stateToSave() savedState {
+	return savedState{m.currentEpoch, m.cfg.promise(), m.self.rec.sync.term, m.self.rec.sync.counter}
+}
+
+// toldSet is the version of a node's in-sync set that the hash of the voters covers.
+func (m *Machine) toldSet(n *node) (term, counter uint64) {
+	if n == m.self && m.beforeSave != nil {
+		return m.beforeSave.term, m.beforeSave.counter
+	}
+	return n.rec.sync.term, n.rec.sync.counter
+}
