@@ -306,6 +306,11 @@ func (l *loader) finish() error {
 	if d := byName["replicaof"]; c.Bool("cluster-enabled") && len(c.value(d).list) > 0 {
 		return l.fail(c.origins[d.index], d.Name, wording("replicaof directive not allowed in cluster mode"))
 	}
+	for _, d := range []*Directive{byName["cluster-voters"], byName["cluster-witness"]} {
+		if !c.value(d).equal(d.def) && !c.Bool("cluster-enabled") && !c.Sentinel() {
+			return l.fail(c.origins[d.index], d.Name, wording(d.Name+" requires cluster-enabled yes"))
+		}
+	}
 	if len(c.users) > 0 && c.value(byName["aclfile"]).str != "" {
 		return c.users[0].Fault(wording(errUsersAndFile))
 	}

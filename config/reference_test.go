@@ -32,6 +32,8 @@ var descriptions = map[string]string{
 	"availability-zone":                "The node's [availability zone](cluster.md#availability-zones), as in Valkey.",
 	"cluster-durability":               "With `sync`, a primary replies when its in-sync replicas have the write. See [Synchronous replication](durability.md).",
 	"cluster-min-in-sync-replicas":     "The number of replicas below which an in-sync set does not shrink. A shard with fewer replies NOREPLICAS.",
+	"cluster-voters":                   "With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it.",
+	"cluster-witness":                  "Makes the node a witness, which can vote but has no slots, replicas or keys.",
 	"cluster-listener":                 "Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses).",
 	"hide-user-data-from-log":          "Removes key names, values, and the names of clients and users from the log. Valkey enables it by default.",
 	"import-mode":                      "Suspends expiration and eviction while a tool such as `cluster sync` writes to the node, as in Valkey. See [Import mode](migrating.md#import-mode).",

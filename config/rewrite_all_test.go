@@ -15,6 +15,7 @@ var others = map[string]string{
 	"bind-source-addr":                  "::1",
 	"cluster-listener":                  "7001 announce a.example:1 7002 announce [::1]:2",
 	"client-output-buffer-limit":        "normal 1 2 3 slave 4 5 6 pubsub 7 8 9",
+	"cluster-voters":                    "5",
 	"dir":                               "/",
 	"latency-tracking-info-percentiles": "1 2.5",
 	"dashboard-bind":                    "127.0.0.1",

@@ -77,6 +77,8 @@ func (c *Config) mayChange(pairs []Pair, loopback bool) ([]*Directive, error) {
 		switch {
 		case d == nil:
 			return nil, &SetError{Arg: p.Name, Unknown: true}
+		case d.Name == "cluster-voters":
+			return nil, &SetError{Arg: p.Name, Reason: "can't set immutable config: use CLUSTER VOTERS SET"}
 		case d.Immutable():
 			return nil, &SetError{Arg: p.Name, Reason: "can't set immutable config"}
 		case d.Protected() && !c.Allowed("enable-protected-configs", loopback):

@@ -14,6 +14,8 @@ var clusterTable = []row{
 	yesNo("cluster-allow-pubsubshard-when-down", true),
 	choice("cluster-durability", "async", "async", "sync"),
 	integer("cluster-min-in-sync-replicas", 0, 0, 31),
+	integer("cluster-voters", 0, 0, maxInt32).fixed().checked(voterCount),
+	yesNo("cluster-witness", false).fixed(),
 	integer("cluster-migration-barrier", 1, 0, maxInt32),
 	yesNo("cluster-allow-replica-migration", true),
 	integer("cluster-replica-validity-factor", 10, 0, maxInt32).alias("cluster-slave-validity-factor"),
@@ -36,6 +38,13 @@ var clusterTable = []row{
 	optional("cluster-secret").flag(sensitive),
 	optional("cluster-secret-alternate").flag(sensitive),
 	yesNo("cluster-secret-optional", false),
+}
+
+func voterCount(v Value) error {
+	if v.num != 0 && v.num != 3 && v.num != 5 {
+		return wording("argument must be 0, 3 or 5")
+	}
+	return nil
 }
 
 // observeTable: what operators look at.

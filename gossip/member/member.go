@@ -53,6 +53,8 @@ type Member struct {
 	stopping  <-chan struct{}
 	tasks     *sync.WaitGroup
 	handsOver config.Var  // auto-failover-on-shutdown
+	voters    int         // cluster-voters
+	witness   bool        // cluster-witness
 	holds     *time.Timer // ends the pause for a replica that does not take over
 
 	paused  atomic.Uint64 // counts the starts and ends of write pauses
@@ -69,6 +71,7 @@ func Start(o Options) (*Member, error) {
 		return nil, fmt.Errorf("cluster-listener is specified %d times, but the maximum is %d", n, cluster.MaxListeners)
 	}
 	b := &Member{cfg: c, log: o.Log, host: o.Host, keyspace: o.Keyspace, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
+	b.voters, b.witness = int(c.Int("cluster-voters")), c.Bool("cluster-witness")
 	if err := b.checkAddress(); err != nil {
 		return nil, err
 	}
