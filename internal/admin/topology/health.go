@@ -118,7 +118,7 @@ func (d *SlotDoubts) update(v *View) (fresh bool) {
 // Diagnose returns all that is wrong with slots, shards and single nodes. moving says that moves has just changed.
 func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []Problem) {
 	reports := make([]nodeHealth, len(v.Nodes))
-	for _, ask := range [][]*Node{v.Primaries(), v.Filter(func(n *Node) bool { return n.Conn != nil && n.Replica() })} {
+	for _, ask := range [][]*Node{v.Primaries(), v.Filter(func(n *Node) bool { return n.Conn != nil && (n.Replica() || n.Witness) })} {
 		_ = v.Each(ask, func(n *Node) error { // a node that does not tell has no findings
 			reports[slices.Index(v.Nodes, n)] = v.healthOf(n, reports)
 			return nil
@@ -173,7 +173,7 @@ func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 		f.TooFewReplicas = good < max(least, 1)
 	}
 	if f.Replica {
-		f.NoFailover, f.Voters = n.Has("nofailover") && f.Link.Diverged == "", len(v.voters())
+		f.NoFailover, f.Voters = n.Has("nofailover") && f.Link.Diverged == "", len(v.owners())
 	}
 	if at := slices.IndexFunc(v.Nodes, func(p *Node) bool { return p.ID == n.Primary && !p.Replica() }); at >= 0 {
 		f.Link.Syncing = f.Link.Syncing || health.Attached(reports[at].info, n.Port)

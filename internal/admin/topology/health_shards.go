@@ -8,8 +8,8 @@ import (
 	"clusternode/internal/observe/health"
 )
 
-// voters are the primaries with slots, whether they answer or not.
-func (v *View) voters() []*Node {
+// owners are the primaries with slots, whether they answer or not.
+func (v *View) owners() []*Node {
 	return v.Filter(func(n *Node) bool { return !n.Replica() && !n.Slots.Empty() })
 }
 
@@ -20,13 +20,13 @@ func (v *View) liveReplicasOf(p *Node) []*Node {
 // replaced reports whether n is only an entry that is left over: another node has its address, and no shard misses it.
 func (v *View) replaced(n *Node) bool {
 	return n.Conn == nil && n.Has("noaddr") && n.Slots.Empty() &&
-		!slices.ContainsFunc(v.voters(), func(p *Node) bool { return len(v.liveReplicasOf(p)) == 0 })
+		!slices.ContainsFunc(v.owners(), func(p *Node) bool { return len(v.liveReplicasOf(p)) == 0 })
 }
 
 // replicaWarnings reports the shards that have no replica, and the entries of replaced nodes.
 func (v *View) replicaWarnings() (out []Problem) {
 	// A synchronous shard says so itself, and a replica that is down is a problem already.
-	alone := slices.DeleteFunc(v.voters(), func(p *Node) bool { return p.Conn == nil || p.Synchronous || len(v.ReplicasOf(p.ID)) > 0 })
+	alone := slices.DeleteFunc(v.owners(), func(p *Node) bool { return p.Conn == nil || p.Synchronous || len(v.ReplicasOf(p.ID)) > 0 })
 	if len(alone) > 0 {
 		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add one, start an empty node and run:%s",
 			names(alone), CommandLine(v.Flags, "add-node", "NEW_HOST:PORT", alone[0].Addr, "--replica"))})
@@ -86,7 +86,7 @@ func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 		usual := slices.MaxFunc(v.Nodes, func(a, b *Node) int { return cmp.Compare(votes[settings[a][name]], votes[settings[b][name]]) })
 		compare(name, usual, v.Nodes, "These nodes react differently to a failure.")
 	}
-	for _, p := range v.voters() {
+	for _, p := range v.owners() {
 		replicas := v.ReplicasOf(p.ID)
 		for _, name := range health.ShardSettings {
 			compare(name, p, replicas, "A failover would change it.")

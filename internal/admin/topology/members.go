@@ -49,7 +49,7 @@ func (v *View) Adopt(orphans []*Node) error {
 		}
 		gone := r.Primary
 		r.Primary = ""
-		next := v.NeedsReplica(&Node{Line: Line{ID: gone}, Addr: r.Addr}, v.voters())
+		next := v.NeedsReplica(&Node{Line: Line{ID: gone}, Addr: r.Addr}, v.owners())
 		if next == nil {
 			return errors.New("cannot reassign the replicas, because no other primary with slots is reachable: remove the replicas first")
 		}

@@ -11,6 +11,7 @@ type NodeReport struct {
 	Keys      int    `json:"keys"`
 	Replicas  int    `json:"replicas"`
 	Answers   bool   `json:"answers"`
+	Votes     bool   `json:"votes,omitempty"`
 	Zone      string `json:"availability_zone,omitempty"`
 	Build
 }
@@ -18,13 +19,16 @@ type NodeReport struct {
 // Reports describes each node.
 func (v *View) Reports() []NodeReport {
 	var out []NodeReport
+	voters := v.Voters()
 	for _, n := range v.Nodes {
 		r := NodeReport{
 			ID: n.ID, Address: n.Addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.Keys,
-			Replicas: len(v.ReplicasOf(n.ID)), Answers: n.Conn != nil, Zone: v.Zones[n], Build: v.Builds[n],
+			Replicas: len(v.ReplicasOf(n.ID)), Answers: n.Conn != nil, Zone: v.Zones[n], Build: v.Builds[n], Votes: voters.Votes(n.ID),
 		}
 		if n.Replica() {
 			r.Role, r.Primary = "replica", n.Primary
+		} else if n.Witness {
+			r.Role = "witness"
 		}
 		out = append(out, r)
 	}

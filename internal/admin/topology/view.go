@@ -24,12 +24,14 @@ type Node struct {
 	Conn        *client.Conn // nil if it does not answer
 	Err         error        // why it does not
 	Peers       []Line
-	Keys        int   // in all databases
-	Synchronous bool  // its shard has cluster-durability sync
-	LastDB      int   // the highest database that has keys
-	Dataless    bool  // it may refuse DBSIZE, so Keys comes from INFO
-	Claimed     bool  // create has given it slots
-	Offset      int64 // replication offset, read only if its primary is unreachable
+	Keys        int    // in all databases
+	Synchronous bool   // its shard has cluster-durability sync
+	LastDB      int    // the highest database that has keys
+	Dataless    bool   // it may refuse DBSIZE, so Keys comes from INFO
+	Claimed     bool   // create has given it slots
+	Offset      int64  // replication offset, read only if its primary is unreachable
+	Witness     bool   // it has cluster-witness yes; Primaries leaves it out
+	Voters      Voters // as this node knows them; State is "" if it does not tell
 
 	// The monitor sets these from its last poll, in place of an open connection and of peers.
 	Info        *string
@@ -80,6 +82,7 @@ func (s *Access) Look(addr string) (*View, error) {
 		return nil
 	})
 	v.Sort()
+	v.MarkWitnesses()
 	v.recheckLinks()
 	v.readOffsets()
 	return v, nil
@@ -95,12 +98,13 @@ func WrongNode(addr, has, want string) error {
 	return fmt.Errorf("%s has the node ID %s instead of %s: the node was reset or lost its nodes.conf, or another node took its address", addr, has, want)
 }
 
-// ReadInfo sets the fields that come from INFO keyspace and replication.
+// ReadInfo sets the fields that come from INFO keyspace, replication and cluster.
 func (n *Node) ReadInfo(info string) {
 	n.Keys, n.LastDB, n.Synchronous = int(client.InfoPart(client.InfoField(info, "db0"), "keys")), 0, client.InfoField(info, "cluster_durability") != ""
 	for db, keys := range client.ParseKeyspace(info) {
 		n.Keys, n.LastDB = n.Keys+keys, max(n.LastDB, db)
 	}
+	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
 }
 
 // infoSection is a section of INFO, or "" if the node does not answer or the user lacks the permission.
@@ -143,13 +147,14 @@ func Ask(ctx context.Context, addr string, who client.Credentials) (*Node, error
 
 // Refresh reads again what the node says of itself and of others.
 func (n *Node) Refresh() error {
-	info, err := n.Conn.Text("INFO", "keyspace", "replication")
+	info, err := n.Conn.Text("INFO", "keyspace", "replication", "cluster")
 	if client.ErrorReply(err) != "" { // before Redis 7, INFO takes one section
 		info, err = n.Conn.Text("INFO", "keyspace")
 	}
 	if err != nil && client.ErrorReply(err) == "" { // without INFO, only database 0 is counted
 		return err
 	}
+	withoutInfo := err != nil
 	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
 	if n.ReadInfo(info); n.Synchronous || n.Dataless { // a shard that waits refuses DBSIZE, or holds its reply
 		commands = commands[:1]
@@ -169,6 +174,14 @@ func (n *Node) Refresh() error {
 		return fmt.Errorf("%s: the CLUSTER NODES reply has no entry with the myself flag", n.Addr)
 	}
 	n.Line = n.Peers[at]
+	if withoutInfo {
+		reply, err := n.Conn.Do("CLUSTER", "VOTERS")
+		if err != nil && client.ErrorReply(err) == "" {
+			return err
+		}
+		n.Voters = votersOfReply(reply)
+		n.Witness = slices.Contains(n.Voters.Witnesses, n.ID)
+	}
 	return nil
 }
 
@@ -204,9 +217,9 @@ func (v *View) Each(nodes []*Node, f func(*Node) error) error {
 // Alive are the nodes that answer.
 func (v *View) Alive() []*Node { return v.Filter(func(n *Node) bool { return n.Conn != nil }) }
 
-// Primaries are those that answer.
+// Primaries are those that answer. A witness is not a primary.
 func (v *View) Primaries() []*Node {
-	return v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Replica() })
+	return v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Replica() && !n.Witness })
 }
 
 func (v *View) Filter(keep func(*Node) bool) []*Node {
