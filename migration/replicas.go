@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -12,7 +13,7 @@ const leastPatience = 5 * time.Second
 // notice that it was gone follows the node timeout, and so does this.
 func patience(nodeTimeout time.Duration) time.Duration { return max(leastPatience, nodeTimeout) }
 
-// Replicas decides about moves of replicas; it implements cluster.Migration.
+// Replicas decides about moves of replicas; it implements cluster.Migration and cluster.ZoneMigration.
 type Replicas struct{}
 
 // Next returns the replica that moves now, and the primary that it moves to; "" if none
@@ -22,24 +23,51 @@ type Replicas struct{}
 // The replica comes from where there are most, and is the one with the smallest id: all
 // nodes that see the same choose the same. A primary that gives one away keeps one even if
 // the barrier is 0: otherwise it would be the next orphan.
-func (Replicas) Next(replicas map[string][]string, orphans map[string]time.Duration, barrier int, nodeTimeout time.Duration) (replica, to string) {
-	to = longest(orphans, patience(nodeTimeout))
-	most := 0
-	for _, ids := range replicas {
-		most = max(most, len(ids))
-	}
-	if to == "" || most <= max(barrier, 1) {
+func (r Replicas) Next(replicas map[string][]string, orphans map[string]time.Duration, barrier int, nodeTimeout time.Duration) (replica, to string) {
+	return r.NextInZones(replicas, orphans, nil, barrier, nodeTimeout)
+}
+
+// NextInZones is like Next, but first prefers a replica that leaves both shards spread over availability zones. If only one
+// of them can be, the shard that gives the replica stays spread. zones has the zone of each node that sets one.
+func (Replicas) NextInZones(replicas map[string][]string, orphans map[string]time.Duration, zones map[string]string, barrier int, nodeTimeout time.Duration) (replica, to string) {
+	if to = longest(orphans, patience(nodeTimeout)); to == "" {
 		return "", ""
 	}
-	for _, ids := range replicas {
-		if len(ids) < most {
+	var leastCost, most int
+	for primary, ids := range replicas {
+		if len(ids) <= max(barrier, 1) {
 			continue
 		}
-		if first := slices.Min(ids); replica == "" || first < replica {
-			replica = first
+		shard := append([]string{primary}, ids...)
+		for i, id := range ids {
+			cost := 0
+			if !spread(zones, to, id) {
+				cost++
+			}
+			if spread(zones, shard...) && !spread(zones, slices.Concat(shard[:i+1], shard[i+2:])...) {
+				cost += 2
+			}
+			if replica == "" || cmp.Or(cmp.Compare(cost, leastCost), cmp.Compare(most, len(ids)), cmp.Compare(id, replica)) < 0 {
+				replica, leastCost, most = id, cost, len(ids)
+			}
 		}
 	}
+	if replica == "" {
+		return "", ""
+	}
 	return replica, to
+}
+
+// spread reports whether the nodes are known to be in at least two zones.
+func spread(zones map[string]string, ids ...string) bool {
+	first := ""
+	for _, id := range ids {
+		first = cmp.Or(first, zones[id])
+		if zones[id] != "" && zones[id] != first {
+			return true
+		}
+	}
+	return false
 }
 
 // longest is the orphan that has been one for the longest time, if that is long enough.

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -37,6 +38,36 @@ func TestNext(t *testing.T) {
 		for range 20 { // maps have no order
 			replica, to := Replicas{}.Next(c.replicas, c.orphans, c.barrier, c.timeout)
 			require.Equal(t, [2]string{c.replica, c.to}, [2]string{replica, to}, name)
+		}
+	}
+}
+
+func TestNextInZones(t *testing.T) {
+	type shards = map[string][]string
+	for name, c := range map[string]struct {
+		replicas shards
+		zones    string // node:zone; the orphan is x
+		replica  string
+	}{
+		"another zone than the orphan":      {shards{"a": {"a1", "a2"}}, "x:1 a:3 a1:1 a2:2", "a2"},
+		"its own shard stays spread":        {shards{"a": {"a1", "a2"}}, "x:3 a:1 a1:2 a2:1", "a2"},
+		"only one shard can be spread":      {shards{"a": {"a1", "a2"}}, "x:1 a:1 a1:2 a2:1", "a2"},
+		"both from another shard":           {shards{"a": {"a1", "a2"}, "b": {"b1", "b2"}}, "x:1 a:1 a1:2 a2:1 b:2 b1:1 b2:2", "b2"},
+		"zones before the number":           {shards{"a": {"a1", "a2", "a3"}, "b": {"b1", "b2"}}, "x:1 a:2 a1:1 a2:1 a3:1 b:1 b1:2 b2:2", "b1"},
+		"the number among equal zones":      {shards{"a": {"a1", "a2"}, "b": {"b1", "b2", "b3"}}, "x:1 a:1 a1:2 a2:2 b:1 b1:2 b2:2 b3:2", "b1"},
+		"a shard in one zone loses nothing": {shards{"a": {"a1", "a2"}, "b": {"b1", "b2"}}, "x:1 a:2 a1:1 a2:1 b:2 b1:2 b2:2", "b1"},
+		"the barrier before zones":          {shards{"a": {"a1", "a2"}, "b": {"b1"}}, "x:1 a:1 a1:1 a2:1 b:2 b1:2", "a1"},
+		"an unknown zone is not another":    {shards{"a": {"a1", "a2"}}, "x:1 a2:2", "a2"},
+		"the orphan has no zone":            {shards{"a": {"a1", "a2"}}, "a:1 a1:2 a2:3", "a1"},
+	} {
+		zones := map[string]string{}
+		for word := range strings.FieldsSeq(c.zones) {
+			id, zone, _ := strings.Cut(word, ":")
+			zones[id] = zone
+		}
+		for range 20 { // maps have no order
+			replica, to := Replicas{}.NextInZones(c.replicas, map[string]time.Duration{"x": time.Minute}, zones, 1, time.Second)
+			require.Equal(t, [2]string{c.replica, "x"}, [2]string{replica, to}, name)
 		}
 	}
 }
