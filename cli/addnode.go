@@ -18,6 +18,8 @@ and receives the cluster's function libraries. Use rebalance
 With --replica, it joins the primary with the fewest reachable replicas, which
 may be a new primary without slots. --primary-id selects another one.
 
+A node with cluster-witness yes joins as a witness, without slots or data.
+
 A clusternode node cannot join a Redis or Valkey cluster, or the reverse.`,
 	example: "clusternode cluster add-node 10.0.0.7:7000 10.0.0.1:7000 --replica",
 	options: []string{"replica", "primary-id"},
@@ -42,7 +44,7 @@ func runAddNode(s *session) (any, error) {
 	if err == nil {
 		err = topology.SameBus(append(v.Alive(), n))
 	}
-	if err == nil && primary == nil {
+	if err == nil && primary == nil && !n.Witness {
 		err = s.CopyFunctions(v, n)
 	}
 	v.Nodes = append(v.Nodes, n) // which v closes, too
@@ -65,6 +67,8 @@ func runAddNode(s *session) (any, error) {
 	}
 	if primary != nil {
 		s.out.okf("%s is now a replica of %s.", n.Addr, primary.Addr)
+	} else if n.Witness {
+		s.out.okf("%s is now a witness. To see whether it votes, run:%s", n.Addr, v.Command("voters"))
 	} else {
 		s.out.okf("%s is now a primary without slots. To assign slots to it, run:%s", n.Addr, v.Command("rebalance", "--use-empty-primaries"))
 	}
@@ -73,10 +77,16 @@ func runAddNode(s *session) (any, error) {
 
 // futurePrimary is whose replica the new node becomes, nil if it becomes a primary.
 func (s *session) futurePrimary(v *topology.View, n *topology.Node) (*topology.Node, error) {
+	if n.Witness && (s.o.primary != "" || s.o.asReplica) {
+		return nil, fmt.Errorf("%s is a witness, which cannot be a replica: add it without --replica and --primary-id", n.Addr)
+	}
 	if s.o.primary != "" {
 		primary, err := s.Find(v, s.o.primary)
 		if err == nil && primary.Replica() {
 			err = fmt.Errorf("%s is a replica: specify its primary, %s, with --primary-id", primary.Addr, v.NameOf(primary.Primary))
+		}
+		if err == nil && primary.Witness {
+			err = witnessError(primary)
 		}
 		return primary, err
 	}

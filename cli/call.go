@@ -42,7 +42,7 @@ func runCall(s *session) (any, error) {
 	}
 	defer v.Close()
 	nodes := v.Filter(func(n *topology.Node) bool {
-		return !(s.o.onlyPrimaries && n.Replica() || s.o.onlyReplicas && !n.Replica())
+		return !(s.o.onlyPrimaries && (n.Replica() || n.Witness) || s.o.onlyReplicas && !n.Replica())
 	})
 	results := make([]callReply, len(nodes))
 	replies := make([]resp.Value, len(nodes))

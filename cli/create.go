@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 
@@ -24,7 +23,12 @@ if the nodes set availability-zone.
 
 It verifies that the nodes can reach each other's client and cluster bus
 ports, and waits until every node reports cluster_state:ok. With synchronous
-replication, it also waits until all replicas are in sync.`,
+replication, it also waits until all replicas are in sync.
+
+A cluster needs three primaries, unless the nodes set cluster-voters. Then one
+primary with two replicas is enough for automatic failover, and create waits
+until the fixed voters are active. A node with cluster-witness yes can replace
+one of the replicas. It gets no slots and does not count for --replicas.`,
 	example: "clusternode cluster create --replicas 1 \\\n" +
 		"    10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000 \\\n" +
 		"    10.0.0.4:7000 10.0.0.5:7000 10.0.0.6:7000",
@@ -51,17 +55,13 @@ func runCreate(s *session) (any, error) {
 	if err := topology.SameBus(v.Nodes); err != nil {
 		return nil, err
 	}
-	v.ReadZones()
-	hosts, zones := make([]string, len(v.Nodes)), make([]string, len(v.Nodes))
-	for i, n := range v.Nodes {
-		hosts[i], _, _ = net.SplitHostPort(n.Addr)
-		zones[i] = v.Zones[n]
-	}
-	plan, err := migration.PlaceInZones(hosts, zones, s.o.replicas)
+	layout, err := v.Place(s.o.replicas)
 	if err != nil {
 		return nil, err
 	}
-	s.printPlacement(v, plan, hosts)
+	plan, zones := layout.Placement, layout.Zones
+	s.printPlacement(v, plan, layout.Hosts)
+	s.printVoterPlan(layout)
 	together := slices.DeleteFunc(plan.Together(zones), func(r int) bool { return zones[r] == "" })
 	if len(together) > 0 {
 		s.out.sayf("Warning: %s will share an availability zone with another node of the same shard.", errtext.Count(len(together), "replica"))
@@ -94,6 +94,9 @@ func runCreate(s *session) (any, error) {
 	if err := v.AwaitInSync(&s.Access); err != nil {
 		return nil, err
 	}
+	if err := s.awaitVoters(v, layout.Voters); err != nil {
+		return nil, err
+	}
 	s.out.okf("The cluster of %d nodes is ready. All %d slots are covered.", len(v.Nodes), slots.Count)
 	return checkResult{Nodes: v.Reports(), Problems: []topology.Problem{}}, nil
 }
@@ -122,10 +125,13 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 		err = v.Settle(&s.Access)
 	}
 	if err == nil && s.o.replicas > 0 { // it may also have ended before there were replicas
-		err = errors.Join(v.Adopt(v.Filter(func(n *topology.Node) bool { return !n.Replica() && n.Slots.Empty() })), v.Settle(&s.Access))
+		err = errors.Join(v.Adopt(v.Filter(func(n *topology.Node) bool { return !n.Replica() && !n.Witness && n.Slots.Empty() })), v.Settle(&s.Access))
 	}
 	if err == nil {
 		err = s.setDurability(v)
+	}
+	if err == nil && v.Voters().State != "on" {
+		err = s.awaitVoters(v, v.WantedVoters())
 	}
 	if err != nil {
 		return true, nil, err
@@ -197,6 +203,28 @@ func (s *session) printPlacement(v *topology.View, plan migration.Placement, hos
 	if together := plan.Together(hosts); len(together) > 0 {
 		s.out.sayf("Warning: %s will share a host with another node of the same shard. A failure of that host takes down both.", errtext.Count(len(together), "replica"))
 	}
+}
+
+func (s *session) printVoterPlan(layout topology.Layout) {
+	for _, n := range layout.Witnesses {
+		s.out.sayf("%s is a witness, which holds no data.", n.Addr)
+	}
+	if layout.Voters != 0 {
+		s.out.sayf("%d fixed nodes will vote in failovers.", layout.Voters)
+	} else if len(layout.Witnesses) > 0 {
+		s.out.sayf("Warning: no node sets cluster-voters, so a witness does not vote until you run voters set 3.")
+	}
+}
+
+// awaitVoters waits for the fixed voters that the nodes ask for, if any.
+func (s *session) awaitVoters(v *topology.View, wanted int) error {
+	if wanted == 0 {
+		return nil
+	}
+	if err := v.AwaitVoters(&s.Access, wanted); err != nil {
+		return fmt.Errorf("the cluster exists, but %w\nTo see the voters, run:%s", err, v.Command("voters"))
+	}
+	return nil
 }
 
 // setDurability applies --durability to all nodes, and to their configuration files.

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"clusternode/internal/admin/topology"
@@ -18,7 +19,10 @@ forget it, its replicas are assigned to other primaries, and it is reset. An
 unreachable node can be removed if it owns no slots.
 
 A primary that owns slots is removed only with --drain, which first migrates
-them to the other primaries.`,
+them to the other primaries.
+
+The vote of a fixed voter first moves to another node. If none can take it,
+nothing is changed.`,
 	example: "clusternode cluster del-node 10.0.0.1:7000 10.0.0.4:7000 --drain",
 	options: []string{"drain", "yes", "timeout", "key-by-key", "pipeline", "replace"},
 	run:     runDelNode,
@@ -37,8 +41,14 @@ func runDelNode(s *session) (any, error) {
 	if !n.Slots.Empty() && (!s.o.drain || n.Conn == nil) {
 		return nil, v.HasSlots(n)
 	}
+	if !n.Slots.Empty() && !slices.ContainsFunc(v.Primaries(), func(p *topology.Node) bool { return p != n && !p.Slots.Empty() }) {
+		return nil, errOnlyPrimary
+	}
 	if err := s.confirmFor(v, fmt.Sprintf("Remove %s (%s), which has %s?", n.Addr, n.ID, errtext.Count(n.Slots.Len(), "slot"))); err != nil {
 		return nil, err
+	}
+	if err := v.RemoveVoter(&s.Access, n); err != nil {
+		return nil, fmt.Errorf("%s was not removed, because its vote did not move to another node: %w", n.Addr, err)
 	}
 	if !n.Slots.Empty() {
 		if err := s.drain(v, n); err != nil {
@@ -59,6 +69,9 @@ func runDelNode(s *session) (any, error) {
 		if n, err = v.Find(n.ID); err != nil {
 			return nil, err
 		}
+		if err := v.RemoveVoter(&s.Access, n); err != nil { // It may have replaced a failed voter meanwhile.
+			return nil, fmt.Errorf("%s was drained but is still in the cluster, because its vote did not move: %w", n.Addr, err)
+		}
 	}
 	if err := v.Adopt(v.ReplicasOf(n.ID)); err != nil {
 		return nil, err
@@ -76,6 +89,8 @@ func runDelNode(s *session) (any, error) {
 	s.out.okf("%s (%s) was removed from the cluster.", n.Addr, n.ID)
 	return nil, nil
 }
+
+var errOnlyPrimary = errors.New("cannot drain the only primary that owns slots: first migrate some to another primary with reshard")
 
 // clientsLearn is how long a drained node goes on to redirect clients.
 const clientsLearn = 2 * time.Second
@@ -95,7 +110,7 @@ func (s *session) drain(v *topology.View, n *topology.Node) error {
 		}
 	}
 	if len(to) == 0 {
-		return errors.New("cannot drain the only primary that owns slots: first migrate some to another primary with reshard")
+		return errOnlyPrimary
 	}
 	moves := migration.Drain(topology.SlotsOf(nodes), from, to)
 	result, keys, err := s.announce(nodes, moves)

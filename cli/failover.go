@@ -24,7 +24,10 @@ up. If HOST:PORT is a primary, one of its replicas is promoted.
 
 If the primary is down, specify the replica and --force, or --takeover if no
 majority of primaries is reachable. Both can lose writes. With synchronous
-replication, only --takeover can, and the other forms need an in-sync replica.`,
+replication, only --takeover can, and the other forms need an in-sync replica.
+
+With fixed voters, every form needs a majority of them. If that is lost for
+good, see "voters force".`,
 	example: "clusternode cluster failover 10.0.0.4:7000",
 	options: []string{"force", "takeover"},
 	run:     runFailover,
@@ -42,6 +45,9 @@ func runFailover(s *session) (any, error) {
 	if !n.Replica() { // it has taken over by itself, or an attempt before has worked
 		s.out.okf("%s is already the primary of %s.", n.Addr, errtext.Count(n.Slots.Len(), "slot"))
 		return nil, nil
+	}
+	if err := v.LostQuorum(n); err != nil {
+		return nil, err
 	}
 	command := []string{"CLUSTER", "FAILOVER"}
 	switch {
@@ -111,6 +117,9 @@ func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, erro
 		return nil, nil, fmt.Errorf("%w\nIf this is a failed primary, specify the address of its replica and --force", err)
 	}
 	n, err := v.Find(addr)
+	if err == nil && n.Witness {
+		err = witnessError(n)
+	}
 	if err != nil {
 		v.Close()
 		return nil, nil, err

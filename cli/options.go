@@ -167,7 +167,7 @@ var optionTable = []option{
 	{[]string{"primary-id", "master-id"}, "NODE", "primary to replicate (default: the one with the fewest replicas)", textTo(func(o *options) *string { return &o.primary })},
 	{[]string{"key-by-key"}, "", "migrate with MIGRATE, not atomically; a full target may evict keys", flagTo(func(o *options) *bool { return &o.keyByKey })},
 	{[]string{"drain"}, "", "first migrate its slots to the other primaries", flagTo(func(o *options) *bool { return &o.drain })},
-	{[]string{"force"}, "", "fail over without the primary; needs the votes of a majority of the primaries", flagTo(func(o *options) *bool { return &o.force })},
+	{[]string{"force"}, "", "fail over without the primary; needs a majority of the voters", flagTo(func(o *options) *bool { return &o.force })},
 	{[]string{"takeover"}, "", "fail over without an election, for when most primaries are down", flagTo(func(o *options) *bool { return &o.takeover })},
 	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
 	{[]string{"ttl-tolerance"}, "MILLISECONDS", "accepted difference between the TTLs of a key (default: none)", millisecondsTo(func(o *options) *time.Duration { return &o.ttlTolerance })},

@@ -133,6 +133,9 @@ func (s *session) primaryCalled(v *topology.View, nodes []*topology.Node, name s
 	if err != nil {
 		return 0, err
 	}
+	if n.Witness {
+		return 0, witnessError(n)
+	}
 	at := slices.Index(nodes, n)
 	if at < 0 && !n.Replica() {
 		return 0, n.Err // It is unreachable.

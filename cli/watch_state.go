@@ -87,6 +87,9 @@ func watched(members map[string]*monitor.Member, id string, m *monitor.Member, n
 		var counted topology.Node
 		counted.ReadInfo(m.Info)
 		l, n.Keys = &m.Own, counted.Keys
+		if counted.Witness {
+			n.Role = "witness"
+		}
 		n.Ops, n.Memory, n.Clients = client.InfoNumber(m.Info, "instantaneous_ops_per_sec"), client.InfoNumber(m.Info, "used_memory"), client.InfoNumber(m.Info, "connected_clients")
 	} else {
 		n.Silent = int(now.Sub(m.Heard).Seconds())
@@ -166,7 +169,7 @@ func (st *watchState) text() string {
 		row := []string{n.Address, n.Role, "-", "-", "-", "-", "-", stateWords.Replace(n.State)}
 		if n.Role == "replica" {
 			row[0] = "  " + row[0]
-		} else {
+		} else if n.Role == "primary" {
 			row[1] = strconv.Itoa(n.SlotCount)
 		}
 		if n.Answers {

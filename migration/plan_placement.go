@@ -8,16 +8,20 @@ type Placement struct {
 	Replicas  [][]int // of each primary
 }
 
-// MinPrimaries is how many a cluster has at least: with fewer no majority is left when one fails.
+// MinPrimaries is how many a cluster with voting primaries has at least: with fewer no majority is left when one fails.
 const MinPrimaries = 3
 
 // Place spreads primaries over the hosts and puts replicas on other hosts than their primary and its other replicas, where that is possible.
 // hosts has the host of each node. Nodes that are too many become further replicas.
 func Place(hosts []string, replicas int) (Placement, error) {
+	return place(MinPrimaries, hosts, replicas)
+}
+
+func place(least int, hosts []string, replicas int) (Placement, error) {
 	n := len(hosts) / (replicas + 1)
-	if n < MinPrimaries {
+	if n < least {
 		return Placement{}, fmt.Errorf("%d nodes with %d replicas per primary give %d primaries, but a cluster needs at least %d: use %d nodes or fewer replicas",
-			len(hosts), replicas, n, MinPrimaries, MinPrimaries*(replicas+1))
+			len(hosts), replicas, n, least, least*(replicas+1))
 	}
 	order := interleave(hosts)
 	p := Placement{Primaries: order[:n], Replicas: make([][]int, n)}

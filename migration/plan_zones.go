@@ -5,8 +5,14 @@ import "slices"
 // PlaceInZones is like Place, but keeps the nodes of a shard in different availability zones as well as on different hosts.
 // zones has the zone of each node, or "". A node without a zone is assumed to share one only with the nodes on its host that have none.
 func PlaceInZones(hosts, zones []string, replicas int) (Placement, error) {
+	return PlaceAtLeast(MinPrimaries, hosts, zones, replicas)
+}
+
+// PlaceAtLeast is like PlaceInZones with another minimum number of primaries. A cluster with fixed voters needs only one.
+func PlaceAtLeast(primaries int, hosts, zones []string, replicas int) (Placement, error) {
+	primaries = max(primaries, 1)
 	if !slices.ContainsFunc(zones, func(z string) bool { return z != "" }) {
-		return Place(hosts, replicas)
+		return place(primaries, hosts, replicas)
 	}
 	domains := failureDomains(hosts, zones)
 	order := interleave(hosts) // so that the primaries within a zone are on different hosts
@@ -14,7 +20,7 @@ func PlaceInZones(hosts, zones []string, replicas int) (Placement, error) {
 	for i, node := range order {
 		ordered[i] = domains[node]
 	}
-	p, err := Place(ordered, replicas)
+	p, err := place(primaries, ordered, replicas)
 	if err != nil {
 		return p, err
 	}

@@ -282,6 +282,8 @@ func TestLocalBadFlags(t *testing.T) {
 		{[]string{"--maxmemory", "much"}, "--maxmemory: argument must be a memory value"},
 		{[]string{"--cluster-enabled", "no"}, "cannot set cluster-enabled"},
 		{[]string{"--daemonize", "yes"}, "cannot set daemonize"},
+		{[]string{"--cluster-witness", "yes"}, "cannot set cluster-witness"},
+		{[]string{"--primaries", "1", "--cluster-voters", "3"}, "needs at least 3 nodes, but the cluster would have 2"},
 		{[]string{"--unixsocket", "s"}, "cannot set unixsocket"},
 		{[]string{"--include", writeFile(t, "a.conf", "port 1\n")}, "cannot set port"},
 		{[]string{"--requirepass", "a", "--masterauth", "b"}, "masterauth must equal requirepass"},

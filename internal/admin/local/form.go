@@ -35,6 +35,10 @@ func (c *localCluster) form() error {
 	if err == nil {
 		err = c.awaitLinks(v)
 	}
+	if wanted := v.WantedVoters(); err == nil && wanted != 0 { // An old cluster may have another number than the directive.
+		err = await("the voters were not ready", func() error { return v.VotersUnsettled(wanted) })
+		c.voters = len(v.Voters().IDs)
+	}
 	for _, n := range v.Nodes {
 		c.roles = append(c.roles, n.Line)
 	}
@@ -66,6 +70,9 @@ func (c *localCluster) fresh(v *topology.View) (bool, error) {
 		}, "INFO", "persistence", "keyspace"); err != nil || keys {
 			return false, err
 		}
+	}
+	if err := v.StopVoters(v.Nodes); err != nil {
+		return false, err
 	}
 	for _, n := range v.Nodes {
 		if _, err := n.Conn.All([]string{"CLUSTER", "RESET", "HARD"}); err != nil {
@@ -169,8 +176,11 @@ func (c *localCluster) describe(w io.Writer, took time.Duration) {
 	fmt.Fprintf(w, "A Redis Cluster of %s is ready (%d ms):\n%s", what, took.Milliseconds(), &shards)
 	c.describeDashboard(w)
 	fmt.Fprintf(w, "\nTry:  %s set greeting hello\n\n", c.o.clientCommand(c.o.port, c.o.user))
-	if n < 3 {
+	if c.voters != 0 {
+		fmt.Fprintf(w, "Failovers are decided by %s.\n", plural(c.voters, "fixed voter", "fixed voters"))
+	} else if n < 3 {
 		fmt.Fprintln(w, "With fewer than 3 primaries, a failed primary is not replaced automatically.")
+		fmt.Fprintln(w, "To change that, run at least 3 nodes with --cluster-voters 3.")
 	}
 	c.describeStop(w)
 }

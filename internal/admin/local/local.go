@@ -174,6 +174,7 @@ type localCluster struct {
 	nodes   []*server.Server // followed by the sentinels, if any
 	configs []*config.Config // of the nodes
 	roles   []topology.Line  // of the nodes, when the cluster was ready
+	voters  int              // fixed voters at that time
 	primary localPrimary     // with --sentinel, at the start
 
 	dashboard localDashboard

@@ -64,6 +64,9 @@ Its port is --port + 20000, or --port - 20000 if that would exceed 65535.
 --dashboard-port chooses another, and 0 turns the dashboard off. If the port is
 in use, a free one is taken. When the node stops, another serves the same URL.
 
+With --cluster-voters 3, three fixed nodes vote instead of the primaries, so
+that even one shard with two replicas fails over.
+
 --requirepass also sets masterauth, and that password is the default for
 cluster-secret. If --user or --aclfile restricts the default user, set
 --masteruser and --masterauth to a user that may run CLUSTER, INFO, PSYNC,
@@ -74,7 +77,7 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster and dashboard directives are
 refused. With --dir, the last primary is the primary again after a restart.`,
-		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --sentinel",
+		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --sentinel",
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
 	return c
@@ -260,6 +263,7 @@ var refusedLocally = []refusal{
 	{"use the options --port and --dir", "port dir"},
 	{"use the option --tls", "tls-port tls-cluster tls-replication"},
 	{"local creates the cluster itself", "cluster-enabled cluster-config-file cluster-seeds cluster-shard-name"},
+	{"it would apply to every node, and leave none for the data", "cluster-witness"},
 	{"each node needs its own value", "unixsocket cluster-port cluster-listener cluster-announce-port cluster-announce-tls-port cluster-announce-bus-port replica-announce-port"},
 	{"it applies only to a process that runs one node", "daemonize supervised pidfile set-proc-title proc-title-template " +
 		"oom-score-adj oom-score-adj-values always-show-logo shutdown-on-sigint shutdown-on-sigterm"},
@@ -308,6 +312,8 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return err
 	case !ip.IsLoopback() && o.password == "" && cfg.Bool("protected-mode"):
 		return fmt.Errorf("protected mode refuses connections to %s; add --requirepass or --protected-mode no", ip)
+	case int(cfg.Int("cluster-voters")) > o.nodes():
+		return fmt.Errorf("--cluster-voters %d needs at least %[1]d nodes, but the cluster would have %d; raise --replicas or --primaries", cfg.Int("cluster-voters"), o.nodes())
 	case o.metricsPort+o.nodes()+o.sentinels() > 65536:
 		return fmt.Errorf("--metrics-port must be at most %d, to leave room for all nodes", 65536-o.nodes()-o.sentinels())
 	}

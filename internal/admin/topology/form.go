@@ -34,11 +34,14 @@ func Share(i, n int) slots.Range {
 
 // Form makes primaries with slots of the nodes and lets them meet. If that fails they are as empty as before.
 func (v *View) Form(s *Access, plan migration.Placement) error {
-	err := v.checkClientPorts(s)
+	err := (&View{Nodes: v.dataNodes()}).checkClientPorts(s) // A witness refuses the slots for this test.
 	if err == nil {
 		err = errors.Join(v.Assign(plan), s.Ctx.Err())
 	}
 	if err == nil {
+		for _, n := range v.Nodes {
+			n.Claimed = true // Undo also resets a witness that has met the others.
+		}
 		err = v.meet(s)
 	}
 	if err != nil {
@@ -86,7 +89,9 @@ func (n *Node) keepOnly(keep *slots.Set) error {
 
 // Undo takes everything from nodes that had nothing before this run gave them slots. Others may be in use.
 func (v *View) Undo() error {
-	return v.Each(v.Filter(func(n *Node) bool { return n.Claimed }), func(n *Node) error {
+	claimed := v.Filter(func(n *Node) bool { return n.Claimed })
+	stopped := v.StopVoters(claimed)
+	return errors.Join(stopped, v.Each(claimed, func(n *Node) error {
 		return n.Conn.Retry(func() error { // DEL gets CLUSTERDOWN for good once the node has dropped slots.
 			replies, err := n.Conn.Send(client.Timeout, client.EncodeCommands([]string{"DEL", client.ProbeKey}, []string{"CLUSTER", "RESET", "HARD"}), 2)
 			if err == nil && client.IsTemporaryReply(replies[1].Str) {
@@ -94,7 +99,7 @@ func (v *View) Undo() error {
 			}
 			return err
 		})
-	})
+	}))
 }
 
 // Follow makes replicas of the nodes that own nothing.
