@@ -18,7 +18,7 @@ import (
 //     dropped: the machine repeats what still matters.
 //
 // A driver calls Ready after each call (or short batch of calls) and executes
-// it whole before the next one.
+// it whole before the next one, unless a slow Save makes it begin a Backlog.
 type Ready struct {
 	Save *Save
 	// Rebound: a slot has a new owner. A driver can recognize a reshard by it, and keep Save in

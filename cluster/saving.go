@@ -1,7 +1,14 @@
 package cluster
 
+import "time"
+
+// SaveWait is how long a driver may wait for a Save before it begins a Backlog: one interval between heartbeats.
+func (m *Machine) SaveWait() time.Duration { return m.cfg.heartbeatEvery() }
+
 // savedState is the part of a Save that heartbeats tell.
 type savedState struct {
+	serial uint64 // the place of the Save in a Backlog
+
 	epoch         uint64 // currentEpoch
 	promise       promise
 	term, counter uint64 // of this node's in-sync set
@@ -22,7 +29,7 @@ func (m *Machine) told() savedState {
 }
 
 func (m *Machine) stateToSave() savedState {
-	return savedState{m.currentEpoch, m.cfg.promise(), m.self.rec.sync.term, m.self.rec.sync.counter}
+	return savedState{epoch: m.currentEpoch, promise: m.cfg.promise(), term: m.self.rec.sync.term, counter: m.self.rec.sync.counter}
 }
 
 // toldSet is the version of a node's in-sync set that the hash of the voters covers.

@@ -30,6 +30,7 @@ type sim struct {
 	clients     *simClients // nil: nodes have no servers, see sim_server_test.go
 	synchronous bool        // Config.Synchronous of each start
 	minInSync   int
+	slow        *slowDisks // nil: every save ends at once, see sim_backlog_test.go
 
 	// How the network treats messages, as chances.
 	loss, repeat float64
@@ -226,7 +227,7 @@ func (s *sim) tickNow(n *simNode, life int) {
 	if n.unsafe && !n.full {
 		n.disk, n.unsaved, n.unsafe = n.unsaved, nil, false
 	}
-	n.m.SetSaveFailing(n.unsafe)
+	n.m.SetSaveFailing(n.unsafe || s.slow.busy(n))
 	s.refresh(n)
 	n.m.Tick(s.now)
 	s.ready(n)
@@ -250,6 +251,9 @@ func (s *sim) ready(n *simNode) {
 	r := n.m.Ready()
 	if s.breaks() {
 		s.crash(n.i)
+		return
+	}
+	if s.slow.takes(n, &r) {
 		return
 	}
 	if r.Save != nil {

@@ -45,7 +45,7 @@
 //
 // # Goroutines and locks
 //
-// One driver per node; per link a reader and a writer; one per listener, dial and handshake; the dial loop; the joiner of
+// One driver per node, and one for the write of nodes.conf that is under way; per link a reader and a writer; one per listener, dial and handshake; the dial loop; the joiner of
 // memberlist, and one per join; memberlist's own.
 // Readers wait when the driver's inbox is full; the driver never waits for them, or for any link.
 // Callbacks of memberlist hold its locks: they never wait and never call it.
@@ -56,6 +56,6 @@
 // # Where to start
 //
 // node.go for the API, driver.go and execute.go for the loop, events.go for what feeds it; mesh.go, dial.go, listen.go and link.go
-// for the links; transport.go and members.go for memberlist; store.go, save.go, journal.go and unsaved.go for nodes.conf. bind.go opens the listeners,
+// for the links; transport.go and members.go for memberlist; store.go, save.go, backlog.go, journal.go and unsaved.go for nodes.conf. bind.go opens the listeners,
 // relocate.go finds members at new addresses, timeline.go keeps recent events, and debug.go injects faults.
 package gossip

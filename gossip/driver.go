@@ -61,13 +61,17 @@ type driver struct {
 	self      peerName
 	peers     []cluster.Peer // as the machine named them last
 	waiting   []waiter
-	held      <-chan struct{} // closed when who holds the machine lets go; nil: nobody does
-	unwritten *cluster.Save   // the newest content of nodes.conf, if it is not in the file
-	writing   <-chan written  // the end of a write beside the driver; nil: none is under way
-	unsafe    bool            // what others would rely on is not in the file: see save.go
-	retrySave time.Duration   // when a failed save is repeated; 0: none failed
-	unsaved   *unsavedBoot    // nil once this process has written nodes.conf
-	stale     bool            // the state for push/pull is older than what the machine knows
+	held      <-chan struct{}  // closed when who holds the machine lets go; nil: nobody does
+	unwritten *cluster.Save    // the newest content of nodes.conf, if it is not in the file
+	lastSave  *cluster.Save    // the newest content
+	due       urgency          // of what has come since the last write began
+	writing   *write           // under way beside the driver; nil: none is
+	lastErr   error            // of the last urgent write
+	backlog   *cluster.Backlog // what waits for a slow write; nil: nothing does
+	unsafe    bool             // what others would rely on is not in the file: see save.go
+	retrySave time.Duration    // when a failed save is repeated; 0: none failed
+	unsaved   *unsavedBoot     // nil once this process has written nodes.conf
+	stale     bool             // the state for push/pull is older than what the machine knows
 	nextState time.Duration
 	ticker    *time.Ticker
 	tickEvery time.Duration
@@ -179,8 +183,8 @@ func (d *driver) run() {
 			f()
 		case <-d.held:
 			d.held = nil
-		case w := <-d.writing:
-			_ = d.wrote(w) // logged and repeated there
+		case <-d.writeDone():
+			_ = d.wrote() // logged and repeated there
 		case <-ticks:
 			d.tick(clock())
 		case <-d.ctx.Done():
@@ -188,14 +192,19 @@ func (d *driver) run() {
 			return
 		}
 		err := d.execute()
-		for _, w := range d.waiting {
-			if w.err == nil {
-				w.err = err
-			}
-			w.done <- w.err
-		}
+		answer(d.waiting, err)
 		clear(d.waiting)
 		d.waiting = d.waiting[:0]
+	}
+}
+
+// answer ends admin calls. err is that of their save.
+func answer(waiting []waiter, err error) {
+	for _, w := range waiting {
+		if w.err == nil {
+			w.err = err
+		}
+		w.done <- w.err
 	}
 }
 
@@ -226,7 +235,7 @@ func (d *driver) tick(now time.Duration) {
 	if now >= d.retrySave {
 		d.writeLate()
 	}
-	if d.stale && now >= d.nextState && !d.unsafe {
+	if d.stale && now >= d.nextState && !d.unsafe && d.backlog == nil {
 		d.stale, d.nextState = false, now+stateEvery
 		d.carrier.Load().setState(d.machine.State())
 	}

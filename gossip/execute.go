@@ -1,13 +1,17 @@
 package gossip
 
-import "clusternode/cluster"
+import (
+	"errors"
+
+	"clusternode/cluster"
+)
 
 // execute does what the machine asks for, in the order of cluster.Ready. Its error is that of an urgent save. Then, and until
 // the save has worked, messages that may rest on it are dropped (the machine repeats what still matters). The view is
 // published nevertheless: a disk that fails takes a node's say in the cluster, not its service.
 func (d *driver) execute() error {
 	r := d.machine.Ready()
-	if r.Empty() {
+	if r.Empty() && d.backlog == nil {
 		d.machine.Published()
 		return nil
 	}
@@ -15,28 +19,44 @@ func (d *driver) execute() error {
 		d.log.Log(line.Level, line.Text)
 	}
 	d.recordEvents(&r)
+	if d.backlog != nil {
+		r.Log, r.Events = nil, nil
+		d.postpone(&r)
+		return nil
+	}
 	// A replica serves nobody by its view. The clients of one that was a primary are waiting to hear where to go.
 	early := r.View != nil && r.View.IsReplica()
 	if early {
 		d.publish(r.View)
 	}
+	before := d.lastSave
 	err := d.saveOrJournal(&r)
+	if errors.Is(err, errSlowSave) {
+		d.beginBacklog(&r, before)
+		return nil
+	}
 	if !early {
 		d.publish(r.View)
 	}
+	d.act(&r, r.View != nil)
+	return err
+}
+
+// act does what follows the save and the view.
+func (d *driver) act(r *cluster.Ready, newView bool) {
 	if r.Renamed {
 		d.rename()
 	}
 	if r.PeersChanged {
 		d.peers = r.Peers
 	}
-	if r.View != nil || r.PeersChanged {
+	if newView || r.PeersChanged {
 		d.talk.setTargets(d.peers, d.view.Load()) // before anybody of them may dial
 	}
 	if r.PeersChanged {
 		d.setPeers(r.Peers)
 	}
-	d.send(&r)
+	d.send(r)
 	for _, dial := range r.Meet {
 		if failed := d.mesh.meet(address(dial.Addr), dial.Token); failed != nil {
 			d.machine.MeetFailed(clock(), dial.Token, failed)
@@ -48,19 +68,22 @@ func (d *driver) execute() error {
 	if r.Emptied && d.cfg.Emptied != nil {
 		d.cfg.Emptied()
 	}
-	d.handOver(&r)
-	return err
+	d.handOver(r)
 }
 
 // publish puts a view into effect, nil if there is no new one, and the lease that goes with it.
 func (d *driver) publish(v *cluster.View) {
 	if v != nil {
-		d.view.Store(v)
-		if d.cfg.Published != nil {
-			d.cfg.Published(v)
-		}
+		d.show(v)
 	}
 	d.machine.Published()
+}
+
+func (d *driver) show(v *cluster.View) {
+	d.view.Store(v)
+	if d.cfg.Published != nil {
+		d.cfg.Published(v)
+	}
 }
 
 // handOver carries out the node's part in a failover without a failure.
@@ -68,7 +91,7 @@ func (d *driver) handOver(r *cluster.Ready) {
 	if r.Resume && d.cfg.Resume != nil {
 		d.cfg.Resume()
 	}
-	if r.Pause != nil && d.cfg.Pause != nil {
+	if r.Pause != nil && d.cfg.Pause != nil && !d.view.Load().IsReplica() { // the demotion may have overtaken it in a backlog
 		d.cfg.Pause(r.Pause)
 	}
 	if r.Await != nil && d.cfg.Await != nil {
@@ -86,10 +109,14 @@ func (d *driver) send(r *cluster.Ready) {
 			d.carrier.Load().broadcast(b.ID, b.Body)
 		}
 	}
-	if len(r.Send) == 0 || d.stuck() {
+	d.transmit(r.Send)
+}
+
+func (d *driver) transmit(messages []cluster.Send) {
+	if len(messages) == 0 || d.stuck() {
 		return
 	}
-	for _, s := range r.Send {
+	for _, s := range messages {
 		if l := d.mesh.control(s.To); l != nil {
 			_ = l.send(frameMachine, s.Body, false) // lost with the link: the machine repeats
 		}

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"time"
 
-	"clusternode/cluster"
 	"clusternode/internal/vfs"
 )
 
@@ -48,26 +47,6 @@ func (b *burst) add(now time.Duration) {
 
 func (b *burst) active(now time.Duration) bool {
 	return b.changes == burstChanges && now-b.last < burstPause
-}
-
-// saveOrJournal is save, except that a content which cannot wait goes to the journal during a burst.
-func (d *driver) saveOrJournal(r *cluster.Ready) error {
-	s, now := r.Save, clock()
-	if r.Rebound {
-		d.store.burst.add(now)
-	}
-	if s == nil || r.Rewrite || !s.Sync && len(d.waiting) == 0 {
-		return d.save(s)
-	}
-	d.awaitWrite()
-	if !d.store.journal.exists && (!d.store.burst.active(now) || d.retrySave != 0) {
-		return d.save(s)
-	}
-	d.unwritten = s
-	if d.store.appendJournal(s.Text, s.Sync) != nil {
-		return d.writeNow() // not a note, which the journal would hide
-	}
-	return nil
 }
 
 // journal is the state of the journal file.
