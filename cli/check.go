@@ -41,6 +41,8 @@ type checkResult struct {
 	Problems   []topology.Problem          `json:"problems"`
 	Warnings   []topology.Problem          `json:"warnings,omitempty"`
 	Durability []topology.DurabilityReport `json:"durability,omitempty"`
+	Voters     *topology.Voters            `json:"voters,omitempty"`
+	Critical   []health.Risk               `json:"critical,omitzero"`
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.
@@ -66,8 +68,13 @@ func runCheck(s *session) (any, error) {
 	differences, exposed := s.SettingProblems(v)
 	shards := v.Durability()
 	s.printDurability(v, shards)
-	found = append(found, differences...)
-	warnings := slices.Concat(exposed, v.ZoneWarnings(), risks, v.DurabilityWarnings(shards))
+	critical := v.Risks()
+	for _, line := range append([]string{v.DescribeVoters()}, v.DescribeRisks(critical)...) {
+		s.out.sayf("%s", line)
+	}
+	votersLost, votersWeak := v.VoterProblems()
+	found = slices.Concat(found, votersLost, differences)
+	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards))
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}
@@ -78,7 +85,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards}
+	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical}
 	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == health.Resharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil

@@ -61,7 +61,7 @@ groups:
       # These two report every state of INFO health that has no rule of its own, including those of later releases.
       - alert: ClusternodeProblem
         expr: |
-          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down"}
+          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|voter-abstains|voter-unreachable"}
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -69,7 +69,7 @@ groups:
 
       - alert: ClusternodeWarning
         expr: |
-          redis_health_condition{level="warning", kind!~"memory-near-limit|replica-not-in-sync|replica-syncing|resharding|single-copy"}
+          redis_health_condition{level="warning", kind!~"memory-near-limit|replica-not-in-sync|replica-syncing|resharding|single-copy|too-few-voters|voters-in-one-zone|voters-waiting|witness-without-vote"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -102,7 +102,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The cluster state is fail on {{ $value }} node(s) of {{ $labels.job }}. Run `clusternode cluster check`, and restart or reconnect the failed primaries."
+          summary: "The cluster state is fail on {{ $value }} node(s) of {{ $labels.job }}. Run `clusternode cluster check`, and restart or reconnect the failed primaries and voters."
 
       # With cluster-require-full-coverage no, the state stays ok while a shard is down.
       - alert: ClusternodeSlotsFailing
@@ -111,6 +111,30 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The primary of {{ $value }} slots of {{ $labels.job }} is unreachable and was not replaced. Run `clusternode cluster check`, and restart it or fail over to its replica."
+
+  # Every node reports the state of the fixed voters, so these rules combine the instances.
+  - name: clusternode-voters
+    rules:
+      - alert: ClusternodeVoterLost
+        expr: count without (instance, level) (redis_health_condition{kind=~"voter-abstains|voter-unreachable"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.kind }}, so it tolerates fewer failures. Run `clusternode cluster check`, and restart or replace the voter that it names."
+
+      - alert: ClusternodeVotersWaiting
+        expr: count without (instance, kind, level) (redis_health_condition{kind="voters-waiting"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The fixed voters of {{ $labels.job }} do not start, or a change of them is stuck. Run CLUSTER VOTERS, and provide what waits-for names."
+
+      - alert: ClusternodeVotersMisplaced
+        expr: count without (instance, level) (redis_health_condition{kind=~"too-few-voters|voters-in-one-zone|witness-without-vote"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.kind }}. Run `clusternode cluster check` for the repair. Silence this kind if it is deliberate."
 
   - name: clusternode-replication
     rules:
@@ -180,7 +204,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} commits no writes. Run `clusternode cluster check`, and restore its in-sync replicas or its connection to a majority of the primaries."
+          summary: "{{ $labels.instance }} commits no writes. Run `clusternode cluster check`, and restore its in-sync replicas or its connection to a majority of the voters."
 
   # The labels master_address, master_status and message change during a failure, which would restart the `for` period.
   - name: clusternode-sentinel

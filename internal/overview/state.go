@@ -9,6 +9,8 @@ type State struct {
 	Problems   []Problem   `json:"problems"`
 	Notes      []string    `json:"notes"` // what is missing, such as what the user may not read
 	Nodes      []Node      `json:"nodes"` // primaries by their first slot, each followed by its replicas
+	Voters     Voters      `json:"voters"`
+	Critical   []Critical  `json:"critical"` // the nodes, then the zones
 	Migrations []Migration `json:"migrations"`
 	SlowLog    []SlowEntry `json:"slow_log"` // the newest first
 	Events     []Event     `json:"events"`   // the newest first
@@ -41,6 +43,25 @@ type Problem struct {
 	Commands []string `json:"commands"` // shell commands that repair it
 }
 
+// Voters are the nodes whose majority grants leases and elects replicas.
+type Voters struct {
+	State     string   `json:"state"` // off (the primaries with slots vote), starting, on, changing or stopping
+	Wanted    int      `json:"wanted"`
+	IDs       []string `json:"ids"`
+	Reachable int      `json:"reachable"`
+	Quorum    int      `json:"quorum"`
+	Text      []string `json:"text"` // sentences about the voters and about what is critical
+}
+
+// Critical is a node or an availability zone that the cluster could not lose.
+type Critical struct {
+	Node          string   `json:"node,omitempty"` // its ID; either this or Zone is set
+	Zone          string   `json:"availability_zone,omitempty"`
+	Majority      bool     `json:"majority"`                        // no majority of the voters would be left
+	OnlyCopy      []string `json:"only_copy,omitempty"`             // the primaries whose shards would have no copy
+	NotPromotable []string `json:"no_promotable_replica,omitempty"` // those whose remaining replicas cannot be elected
+}
+
 // NodeState says how current the data of a node is.
 type NodeState string
 
@@ -57,9 +78,10 @@ type Node struct {
 	Address   string    `json:"address"`
 	Hostname  string    `json:"hostname,omitempty"`
 	Zone      string    `json:"availability_zone,omitempty"`
-	Role      string    `json:"role"`              // primary or replica
+	Role      string    `json:"role"`              // primary, replica or witness
 	Primary   string    `json:"primary,omitempty"` // the ID of a replica's primary
 	Slots     [][2]int  `json:"slots"`             // the first and the last slot of each range
+	Votes     bool      `json:"votes"`
 	State     NodeState `json:"state"`
 	Error     string    `json:"error,omitempty"` // why it is stale or denied
 	Failed    bool      `json:"failed"`          // the cluster has marked it as failed

@@ -65,6 +65,7 @@ func (m *dashboard) view(now time.Time) *polledView {
 		v.Nodes, v.polled[n] = append(v.Nodes, n), p
 	}
 	v.Sort()
+	v.MarkWitnesses()
 	if alive := v.Alive(); len(alive) > 0 { // one list stands for the opinions of all
 		alive[0].Peers = slices.Clone(m.topology)
 		for i := range alive[0].Peers {
@@ -89,6 +90,8 @@ func (m *dashboard) problems(v *polledView, now time.Time) []overview.Problem {
 		m.moves = moves
 	}
 	found, weak := v.Diagnose(now.Sub(m.movedAt) < 2*m.interval(), &m.doubts)
+	votersLost, votersWeak := v.VoterProblems()
+	found, weak = append(found, votersLost...), append(votersWeak, weak...)
 	for _, p := range slices.Concat(m.settled(v, found, now), m.settings.last.problems) {
 		out = append(out, overviewOf(p, false))
 	}

@@ -29,13 +29,17 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	if len(v.Nodes) == 0 {
 		st.Events, st.History = []overview.Event{}, []overview.Sample{}
 	}
+	voters := v.Voters()
+	st.Voters, st.Critical = describeVoters(v, voters)
 	byID := map[string]*polled{}
 	for n, p := range v.polled {
 		byID[n.ID] = p
 	}
 	for _, n := range byShard(v.Nodes) {
 		p := v.polled[n]
-		st.Nodes = append(st.Nodes, describeNode(n, p, byID[n.Primary]))
+		node := describeNode(n, p, byID[n.Primary])
+		node.Votes = voters.Votes(n.ID)
+		st.Nodes = append(st.Nodes, node)
 		if p == m.entry {
 			st.Self = n.ID
 		}
@@ -50,6 +54,21 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	st.SlowLog = st.SlowLog[:min(len(st.SlowLog), slowLogShown)]
 	st.Health = m.health(v, st.Problems)
 	return st
+}
+
+// describeVoters says who votes, and what the cluster could not lose. It needs the zones, which problems reads.
+func describeVoters(v *polledView, s topology.Voters) (overview.Voters, []overview.Critical) {
+	out := overview.Voters{State: s.State, Wanted: s.Wanted, IDs: append([]string{}, s.IDs...), Reachable: s.Reachable, Quorum: s.Quorum, Text: []string{}}
+	critical := []overview.Critical{}
+	if len(v.Alive()) == 0 {
+		return out, critical
+	}
+	risks := v.Risks()
+	out.Text = append([]string{v.DescribeVoters()}, v.DescribeRisks(risks)...)
+	for _, r := range risks {
+		critical = append(critical, overview.Critical(r))
+	}
+	return out, critical
 }
 
 // byShard orders primaries by their first slot, each before its replicas.
@@ -73,6 +92,8 @@ func describeNode(n *topology.Node, p, primary *polled) overview.Node {
 	out := overview.Node{ID: n.ID, Address: n.Addr, Role: "primary", Slots: slotRanges(&n.Slots), State: overview.NodeOK, Failed: p.listed.Has("fail")}
 	if n.Replica() {
 		out.Role, out.Primary = "replica", n.Primary
+	} else if n.Witness {
+		out.Role = "witness"
 	}
 	switch {
 	case refusesUser(p.err):
@@ -128,6 +149,9 @@ func (m *dashboard) health(v *polledView, problems []overview.Problem) overview.
 	for _, n := range v.Nodes {
 		if n.Replica() {
 			replicas++
+			continue
+		}
+		if n.Witness {
 			continue
 		}
 		primaries++

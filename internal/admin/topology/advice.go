@@ -139,8 +139,14 @@ func (v *View) SeenAlive(n *Node) (known bool) {
 func (v *View) FailoverAdvice(replica *Node) string {
 	const loss = "Writes that it has not received are lost:"
 	voters := v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() })
-	if len(voters) > len(v.LostPrimaries()) {
+	l := v.layout()
+	if l.Fixed && l.HasMajority() || !l.Fixed && len(voters) > len(v.LostPrimaries()) {
 		return "Restart the primary, or promote its replica. " + loss + CommandLine(v.Flags, "failover", replica.Addr, "--force")
+	}
+	if l.Fixed {
+		return "No majority of the voters is reachable to elect a replica. Restart the lost nodes or, if you are sure that they stay down, " +
+			"make the replica the only voter and promote it. " + loss + v.nodeCommand(replica, "CLUSTER", "VOTERS", "FORCE") +
+			CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
 	}
 	return "No majority of primaries is reachable to elect a replica. Restart the primary or, if you are sure that it is down, " +
 		"promote its replica without an election. " + loss + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
@@ -159,6 +165,9 @@ func (v *View) RecoveryAdvice(n *Node) string {
 	case n.Replica() || lost.Empty():
 		if len(v.LostPrimaries()) > 0 {
 			return "It serves no slots. Restart it, or remove it after the unreachable primaries are recovered."
+		}
+		if l := v.layout(); l.Fixed && !l.HasMajority() {
+			return "It serves no slots. Restart it, or remove it after a majority of the voters is restored."
 		}
 		return "It serves no slots. Restart it or, if it is permanently lost, remove it:" + v.Command("del-node", ShortID(n.ID))
 	}

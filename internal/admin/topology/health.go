@@ -165,7 +165,7 @@ func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 	if n.Info == nil { // the monitor's user need not have CONFIG GET
 		h.settings = n.settings(slices.Concat(health.ClusterSettings, health.ShardSettings))
 		if state, err := n.Conn.Text("CLUSTER", "INFO"); err == nil && client.InfoField(state, "cluster_state") == "fail" {
-			f.Down = "it does not reach a majority of the primaries, or slots are not covered"
+			f.Down = "it does not reach a majority of the voters, or slots are not covered"
 		}
 	}
 	if good, err := strconv.Atoi(client.InfoField(h.info, "min_slaves_good_slaves")); err == nil { // only with a minimum
@@ -173,7 +173,8 @@ func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 		f.TooFewReplicas = good < max(least, 1)
 	}
 	if f.Replica {
-		f.NoFailover, f.Voters = n.Has("nofailover") && f.Link.Diverged == "", len(v.owners())
+		voters := v.Voters()
+		f.NoFailover, f.Voters, f.FixedVoters = n.Has("nofailover") && f.Link.Diverged == "", len(voters.IDs), voters.Fixed()
 	}
 	if at := slices.IndexFunc(v.Nodes, func(p *Node) bool { return p.ID == n.Primary && !p.Replica() }); at >= 0 {
 		f.Link.Syncing = f.Link.Syncing || health.Attached(reports[at].info, n.Port)

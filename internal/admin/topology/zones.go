@@ -58,11 +58,12 @@ func (v *View) ZoneWarnings() []Problem {
 				"Give it a replica in another zone with CLUSTER REPLICATE or add-node.", p.Addr, zone)
 		}
 	}
+	fixed := v.Voters().Fixed() // VoterProblems judges those
 	for _, zone := range names {
 		// With two zones, one of them always has at least half of the primaries.
-		if len(names) > 2 && len(voters) > 2 && 2*votersIn[zone] >= len(voters) {
+		if !fixed && len(names) > 2 && len(voters) > 2 && 2*votersIn[zone] >= len(voters) {
 			warn("%d of %d primaries are in availability zone %s. If that zone fails, no majority is left for an automatic failover. "+
-				"Promote replicas in other zones with failover.", votersIn[zone], len(voters), zone)
+				"Promote replicas in other zones with failover, or let fixed voters decide with CLUSTER VOTERS SET 3.", votersIn[zone], len(voters), zone)
 		}
 	}
 	return found

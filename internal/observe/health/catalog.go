@@ -53,6 +53,16 @@ const (
 	Zones           Kind = "availability-zones"
 )
 
+// The states of the fixed voters, which [Layout.Findings] finds.
+const (
+	VoterUnreachable Kind = "voter-unreachable"
+	VoterAbstains    Kind = "voter-abstains"
+	VotersWaiting    Kind = "voters-waiting"
+	TooFewVoters     Kind = "too-few-voters"
+	IdleWitness      Kind = "witness-without-vote"
+	VotersInOneZone  Kind = "voters-in-one-zone"
+)
+
 // The alerts for the states that have no alert of their own.
 const (
 	ProblemAlert = "ClusternodeProblem"
@@ -99,6 +109,13 @@ var Catalog = []State{
 	{Kind: NoFailover, Warning: true, Alert: WarningAlert},
 	{Kind: Credentials, Warning: true, Alert: WarningAlert},
 	{Kind: Zones, Warning: true, Compared: true},
+
+	{Kind: VoterUnreachable, Compared: true, Alert: "ClusternodeVoterLost"},
+	{Kind: VoterAbstains, Compared: true, Alert: "ClusternodeVoterLost"},
+	{Kind: VotersWaiting, Warning: true, Compared: true, Alert: "ClusternodeVotersWaiting"},
+	{Kind: TooFewVoters, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
+	{Kind: IdleWitness, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
+	{Kind: VotersInOneZone, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
 
 	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},

@@ -5,5 +5,8 @@
 // it back. Redis, Valkey and earlier releases have no INFO health, so [FromInfo] takes their facts from the other
 // sections of INFO.
 //
+// A [Layout] describes a whole cluster, as a node or a tool sees it. It judges the fixed voters, and finds the nodes and
+// zones that the cluster could not lose.
+//
 // Start reading at catalog.go, then findings.go.
 package health

@@ -31,9 +31,12 @@ type Facts struct {
 	Down                   string // why cluster_state is fail
 	NodesConfError         string
 	NoFailover             bool // cluster-replica-no-failover
-	Voters                 int  // primaries with slots; 0 outside a cluster
-	Unlinked, OpenSlots    int  // nodes that it suspects; slots that are migrating or importing
-	MovingKeys, BusExposed bool // a MIGRATE is running; only the bus lacks authentication
+	Voters                 int  // the fixed voters, or else the primaries with slots; 0 outside a cluster
+	FixedVoters            bool
+	Witness                bool
+	Layout                 *Layout // of the cluster; may be nil
+	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
+	MovingKeys, BusExposed bool    // a MIGRATE is running; only the bus lacks authentication
 }
 
 // Link is a replica's connection to its primary.

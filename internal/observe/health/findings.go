@@ -36,10 +36,13 @@ func (f *Facts) Findings() []Finding {
 	f.judgeDisk(&l)
 	if f.Replica {
 		f.judgeReplica(&l)
-	} else {
+	} else if !f.Witness {
 		f.judgePrimary(&l)
 	}
 	f.judgeCluster(&l)
+	if f.Layout != nil {
+		l = append(l, f.Layout.Findings()...)
+	}
 	return l
 }
 
@@ -147,8 +150,12 @@ func (f *Facts) judgeReplica(l *findings) {
 	switch {
 	case f.NoFailover:
 		l.add(NoFailover, "CONFIG SET cluster-replica-no-failover no", "will not be promoted automatically, because cluster-replica-no-failover is set. To change that, run:")
-	case f.Voters == 1 || f.Voters == 2:
-		l.add(NoFailover, "", "cannot be promoted automatically, because an election needs three primaries with slots. Add shards, "+
+	case f.Voters != 1 && f.Voters != 2:
+	case f.FixedVoters:
+		l.add(NoFailover, "", "cannot be promoted automatically, because an election needs three voters. Add a node or a witness.")
+	default:
+		l.add(NoFailover, "", "cannot be promoted automatically, because an election needs three primaries with slots, or fixed voters. "+
+			"With three nodes, of which one may be a witness, use cluster-voters 3 or CLUSTER VOTERS SET 3. Otherwise add shards, "+
 			"or be ready to run CLUSTER FAILOVER TAKEOVER on a replica when its primary fails.")
 	}
 }
@@ -167,7 +174,7 @@ func (l Link) remedy() (text, command string) {
 }
 
 func (f *Facts) judgeCluster(l *findings) {
-	if f.RefusesOwnMasterauth && (!f.Replica || f.Link.Up) {
+	if f.RefusesOwnMasterauth && !f.Witness && (!f.Replica || f.Link.Up) {
 		l.add(Credentials, "CONFIG SET masterauth PASSWORD", "has a masteruser and masterauth that its own users do not accept. "+
 			"If the other nodes have the same users, it cannot replicate after the next failover or reconnection. To correct that, run:")
 	}

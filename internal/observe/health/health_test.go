@@ -43,6 +43,12 @@ var examples = map[Kind]Facts{
 	OpenSlots:        {OpenSlots: 1},
 	Resharding:       {OpenSlots: 1, MovingKeys: true},
 	OpenBus:          {BusExposed: true},
+	VoterUnreachable: {Layout: layoutOf("p* r*:p w*-")},
+	VoterAbstains:    {Layout: layoutOf("p* r*:p w*!")},
+	VotersWaiting:    {Layout: &Layout{Members: []Member{{OwnsSlots: true}}, Wanted: 3, WaitsFor: "3 nodes"}},
+	TooFewVoters:     {Layout: layoutOf("p* r:p")},
+	IdleWitness:      {Layout: layoutOf("p r:p w")},
+	VotersInOneZone:  {Layout: layoutOf("p*@a r*:p@a s*:p@b t:p@c")},
 }
 
 func kinds(f Facts) (list []Kind) {
@@ -80,6 +86,9 @@ func TestEveryStateIsFoundAndPublished(t *testing.T) {
 func TestHealthyFacts(t *testing.T) {
 	for _, f := range []Facts{
 		{},
+		{Replica: true, Link: Link{Up: true}, Voters: 3, FixedVoters: true, Layout: layoutOf("p*@a r*:p@a w*@b")},
+		{Witness: true, Synchronous: true, TooFewReplicas: true, RefusesOwnMasterauth: true},
+		{Layout: &Layout{Members: []Member{{Up: true, Witness: true}}, Wanted: 3, WaitsFor: "slots"}},
 		{Memory: 2000, MaxMemory: 1000, CanEvict: true},
 		{Replica: true, Voters: 3, Link: Link{Up: true}, Memory: 950, MaxMemory: 1000},
 		{Replica: true, Synchronous: true, InSync: true, Link: Link{Up: true}},

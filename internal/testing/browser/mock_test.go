@@ -141,7 +141,8 @@ func healthyState(shards int) overview.State {
 	now := time.Now().UnixMilli()
 	s := overview.State{
 		Time: now, Interval: 1000,
-		Health:   overview.Health{Status: overview.Healthy, Text: "All slots are served.", CoveredSlots: slots.Count},
+		Health: overview.Health{Status: overview.Healthy, Text: "All slots are served.", CoveredSlots: slots.Count},
+		Voters: overview.Voters{State: "off", IDs: []string{}, Text: []string{}}, Critical: []overview.Critical{},
 		Problems: []overview.Problem{}, Notes: []string{}, Migrations: []overview.Migration{}, SlowLog: []overview.SlowEntry{}, Events: []overview.Event{},
 	}
 	for i := range 2 * shards {

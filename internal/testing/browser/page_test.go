@@ -256,3 +256,22 @@ func TestFaultsAreNoticed(t *testing.T) {
 	p.settle()
 	p.takeFaults()
 }
+
+func TestVotersAndWitnessAreShown(t *testing.T) {
+	t.Parallel()
+	s := healthyState(1)
+	s.Nodes = append(s.Nodes, overview.Node{ID: strings.Repeat("f", 40), Address: "10.0.2.1:6379", Role: "witness", Slots: [][2]int{}, State: overview.NodeOK})
+	s.Voters = overview.Voters{State: "on", Wanted: 3, Reachable: 3, Quorum: 2, Text: []string{"The cluster could not lose availability zone " + markup("a")}}
+	for i := range s.Nodes {
+		s.Nodes[i].Votes, s.Voters.IDs = true, append(s.Voters.IDs, s.Nodes[i].ID)
+	}
+	p := open(t, startMock(t, s).url)
+	p.see("#totals", "Voters reachable", "3 / 3")
+	p.see("#voters", s.Voters.Text[0])
+	p.see("#shards [data-role=witness]", "Witness", "voter")
+	p.see("#shards-count", "1 shard, 1 witness")
+	require.NotContains(t, value[string](p, "$('#shards-card').textContent"), "No replicas")
+	p.requireNoMarkup()
+	p.screenshot("mock-voters")
+	p.requireFit("mock-voters")
+}

@@ -83,5 +83,6 @@ export function describeCluster(state) {
 // noCluster clears the views.
 export const noCluster = describeCluster({
   time: 0, interval_ms: 1000, self: '', health: {status: 'unknown', text: '', covered_slots: 0},
+  voters: {state: 'off', wanted: 0, ids: [], reachable: 0, quorum: 0, text: []}, critical: [],
   problems: [], notes: [], nodes: [], migrations: [], slow_log: [], events: [], history: [],
 });

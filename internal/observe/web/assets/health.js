@@ -31,8 +31,10 @@ export function showHealth({state, shards}) {
   render(byId('totals'),
     total('Nodes replying', integer(replying.length), integer(state.nodes.length)),
     total('Slots covered', integer(state.health.covered_slots), integer(slotCount)),
+    state.voters.state !== 'off' && total('Voters reachable', integer(state.voters.reachable), integer(state.voters.ids.length)),
     total('Keys', sum(owners, 'keys', integer)),
     total('Clients', sum(replying, 'clients', integer)));
 
+  render(byId('voters'), state.voters.text.map(text => h('li', {key: text}, text)));
   render(byId('notes'), state.notes.map(note => h('li', {key: note}, icon('info'), h('span', null, note))));
 }

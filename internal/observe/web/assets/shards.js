@@ -21,6 +21,7 @@ function nameCell(node, shard) {
     h('div', null,
       h('span', {class: 'name'}, node.address || 'No address'),
       node.id === cluster.state.self && h('span', {class: 'tag'}, 'this node'),
+      node.votes && cluster.state.voters.state !== 'off' && h('span', {class: 'tag', key: 'voter'}, 'voter'),
       isPrimary && shard === keyOwner() && h('span', {class: 'tag accent', key: 'owner'}, 'owns the key'),
       h('small', null,
         h('span', {title: node.metrics ? `${node.id}, version ${node.metrics.version}` : node.id}, node.id.slice(0, 8)),
@@ -52,6 +53,12 @@ function replicaReplication({replication, durability, state}) {
   return [durability.in_sync ? badge('ok', 'In sync') : badge('warning', 'Not in sync'), small(lag)];
 }
 
+const roles = {
+  primary: {name: 'Primary', replication: primaryReplication},
+  replica: {name: 'Replica', replication: replicaReplication},
+  witness: {name: 'Witness', replication: () => missing},
+};
+
 const memoryCell = ({used_memory, maxmemory}) =>
   [bytes(used_memory), maxmemory > 0 && small(`${percent(used_memory / maxmemory)} of ${bytes(maxmemory)}`)];
 
@@ -59,11 +66,11 @@ const metric = (title, cell) => ({title, class: 'number metric', cell: node => n
 
 const columns = [
   {title: 'Node', class: 'wide', cell: nameCell},
-  {title: 'Role', class: 'role', cell: node => node.role === 'primary' ? 'Primary' : 'Replica'},
+  {title: 'Role', class: 'role', cell: node => roles[node.role].name},
   {title: 'Zone', class: 'zone', cell: node => node.availability_zone || missing},
   {title: 'State', class: 'state', cell: stateCell},
-  {title: 'Replication', class: 'link', cell: (node, shard) => (node.role === 'primary' ? primaryReplication : replicaReplication)(node, shard)},
-  {title: 'Slots', class: 'number slots', cell: (node, shard) => node === shard.primary && [integer(shard.slots), small(slotRanges(node.slots, 1))]},
+  {title: 'Replication', class: 'link', cell: (node, shard) => roles[node.role].replication(node, shard)},
+  {title: 'Slots', class: 'number slots', cell: (node, shard) => node.role === 'primary' && [integer(shard.slots), small(slotRanges(node.slots, 1))]},
   metric('Keys', metrics => integer(metrics.keys)),
   metric('Memory', memoryCell),
   metric('Commands/s', metrics => integer(metrics.commands_per_second)),
@@ -84,7 +91,8 @@ function matches(node, words) {
 function draw() {
   const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
   const shards = cluster.shards.filter(shard => words.length === 0 || shard.nodes.some(node => matches(node, words)));
-  const empty = shards.filter(shard => shard.slots === 0).length; // such as a failed primary that was replaced
+  const witnesses = shards.filter(shard => shard.primary?.role === 'witness').length;
+  const empty = shards.filter(shard => shard.slots === 0).length - witnesses; // such as a failed primary that was replaced
   const troubled = shards.filter(shard => shard.severity > 0).length;
 
   // Shards that fit on one page keep their order, so that rows do not move while the viewer reads them.
@@ -93,7 +101,8 @@ function draw() {
   if (reorder) shards.sort((a, b) => (b === owner) - (a === owner) || b.severity - a.severity);
 
   render(byId('shards-count'), [
-    words.length ? `${integer(shards.length)} of ${count(cluster.shards.length, 'shard')}` : count(shards.length - empty, 'shard'),
+    words.length ? `${integer(shards.length)} of ${count(cluster.shards.length, 'shard')}` : count(shards.length - empty - witnesses, 'shard'),
+    !words.length && witnesses && count(witnesses, 'witness', 'witnesses'),
     !words.length && empty && `${count(empty, 'primary', 'primaries')} without slots`,
     troubled && `${count(troubled, 'needs', 'need')} attention${reorder ? ' (listed first)' : ''}`,
   ].filter(Boolean).join(', '));

@@ -467,3 +467,57 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="ClusternodeMigrationInterrupted", job="bad"}', value: 1}
+
+  - name: ClusternodeVoterLost
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="voter-unreachable", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="voter-unreachable", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="voter-abstains", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="voter-abstains", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="voter-unreachable", level="problem"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeVoterLost", job="bad", kind="voter-unreachable"}', value: 1}
+          - {labels: '{alertname="ClusternodeVoterLost", job="bad", kind="voter-abstains"}', value: 1}
+
+  - name: ClusternodeVotersWaiting
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="voters-waiting", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="voters-waiting", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="voters-waiting", level="warning"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeVotersWaiting", job="bad"}', value: 1}
+
+  - name: ClusternodeVotersMisplaced
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="too-few-voters", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="too-few-voters", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="voters-in-one-zone", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="voters-in-one-zone", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="witness-without-vote", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="witness-without-vote", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="too-few-voters", level="warning"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeVotersMisplaced", job="bad", kind="too-few-voters"}', value: 1}
+          - {labels: '{alertname="ClusternodeVotersMisplaced", job="bad", kind="voters-in-one-zone"}', value: 1}
+          - {labels: '{alertname="ClusternodeVotersMisplaced", job="bad", kind="witness-without-vote"}', value: 1}
