@@ -77,11 +77,13 @@ func (d *slowDisks) write(n *simNode, v *slowDriver) {
 	s, m, save := d.s, n.m, v.newest
 	v.writing, v.due = true, false
 	m.SetSaveFailing(true)
-	s.after(d.delay(n), func() {
-		s.wait(n, func() {
-			if n.m != m {
-				return
-			}
+	var written func()
+	written = func() {
+		switch {
+		case n.m != m:
+		case s.now < n.paused:
+			s.wait(n, written)
+		default:
 			s.save(n, &Save{Text: save.Text, Sync: true})
 			v.backlog.Written(save)
 			if v.writing = false; v.due {
@@ -89,8 +91,9 @@ func (d *slowDisks) write(n *simNode, v *slowDriver) {
 			}
 			m.SetSaveFailing(n.unsafe || v.writing)
 			d.advance(n, v)
-		})
-	})
+		}
+	}
+	s.after(d.delay(n), written)
 }
 
 func (d *slowDisks) advance(n *simNode, v *slowDriver) {
