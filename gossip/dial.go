@@ -123,7 +123,7 @@ func (m *mesh) dialEnded(id string, kind linkKind, failed bool) {
 	close(end.dial)
 	end.dial = nil
 	if failed {
-		end.backOff = min(max(2*end.backOff, minBackOff), maxBackOff)
+		end.backOff = min(max(2*end.backOff, minBackOff), m.shortened(maxBackOff))
 		end.nextTry = time.Now().Add(end.backOff/2 + rand.N(end.backOff))
 	}
 	m.forgetLocked(p) // if it left the members meanwhile
@@ -290,10 +290,10 @@ func (m *mesh) uninstall(l *link) {
 		// link, as it has too many of strangers.
 		end.nextTry = time.Now()
 		if end.nextTry.Sub(l.created) < steadyLink {
-			end.nextTry = end.nextTry.Add(rand.N(flapPause))
+			end.nextTry = end.nextTry.Add(rand.N(m.shortened(flapPause)))
 		}
 		if !l.outbound {
-			end.nextTry = end.nextTry.Add(firstDialDelay + rand.N(firstDialDelay))
+			end.nextTry = end.nextTry.Add(m.dialDelay())
 		}
 		m.forgetLocked(p)
 	}

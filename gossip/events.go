@@ -3,6 +3,7 @@ package gossip
 import (
 	"errors"
 	"net"
+	"time"
 
 	"clusternode/cluster"
 )
@@ -42,8 +43,20 @@ func (d *driver) linkDown(l *link, err error) {
 	d.post(func() {
 		if d.mesh.control(l.peer.id) == nil {
 			d.machine.LinkDown(clock(), l.peer.id)
+			d.timeSilence(l.peer.id)
 		}
 	})
+}
+
+// timeSilence starts the node timeout of a peer whose link has closed, and has a tick follow its end at once. That saves
+// up to two ticks of a failover, which matter only under a short timeout. The closed link itself proves nothing.
+func (d *driver) timeSilence(id string) {
+	timeout := d.cfg.Cluster.NodeTimeout
+	if timeout >= cluster.Patience(0) {
+		return
+	}
+	d.machine.Suspect(clock(), id)
+	time.AfterFunc(timeout+time.Millisecond, func() { d.post(func() { d.tick(clock()) }) })
 }
 
 // current reports whether the link is the one in use, made under our present name.

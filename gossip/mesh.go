@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -70,6 +69,7 @@ type mesh struct {
 
 	source    atomic.Pointer[net.TCPAddr] // of outgoing connections; nil: the system chooses
 	sendLimit atomic.Int64                // cluster-link-sendbuf-limit; 0: defaultSendLimit
+	timeout   atomic.Int64                // cluster-node-timeout, a time.Duration; 0: it is not known
 	deadAfter atomic.Int64                // how long sent bytes may stay unacknowledged, a time.Duration; 0: the system's default
 
 	complained [len(grounds)]atomic.Int64 // clock of the last log line about each
@@ -210,7 +210,7 @@ func (m *mesh) firstTryLocked(id string) time.Time {
 	if m.id.self.id < id {
 		return time.Time{}
 	}
-	return time.Now().Add(firstDialDelay + rand.N(firstDialDelay))
+	return time.Now().Add(m.dialDelay())
 }
 
 func (m *mesh) peerLocked(id string) *peer {
