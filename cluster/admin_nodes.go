@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -58,7 +59,7 @@ func (m *Machine) Replicate(now time.Duration, id string, empty bool) error {
 	case m.self.primary() && (m.self.owned != 0 || !empty):
 		return errReplicateData
 	}
-	if err := m.checkDatabases(n, m.self); err != nil {
+	if err := cmp.Or(checkNoWitness(n, m.self), m.checkDatabases(n, m.self)); err != nil {
 		return err
 	}
 	if id != m.self.rec.Primary && !m.mayLeave() {
@@ -84,6 +85,8 @@ func (m *Machine) Forget(now time.Duration, id string) error {
 		return unknownNode(id)
 	case m.self.rec.Primary == id:
 		return errForgetPrimary
+	case m.doc.votes(id):
+		return errForgetVoter
 	}
 	m.setMember(id, Membership{Version: min(e.Version+1, maxMemberVersion), Forgotten: true})
 	m.tell(id)
@@ -97,9 +100,13 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	if m.self.primary() && !empty {
 		return errResetData
 	}
+	if m.doc.group().has(m.self.id) && !m.members[m.self.id].Forgotten {
+		return errResetVoter
+	}
 	if err := m.leaveSet(); err != nil {
 		return err
 	}
+	m.resetVoting()
 	if !m.self.primary() {
 		m.out.Emptied = true
 		m.self.rec.Primary = ""

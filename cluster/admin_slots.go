@@ -17,6 +17,9 @@ func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 	if err != nil {
 		return err
 	}
+	if err := checkNoWitness(m.self); err != nil {
+		return err
+	}
 	dead := m.deadRival()
 	if dead {
 		if err := m.canBump(); err != nil {
@@ -145,7 +148,7 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	}
 	n, err := m.slotTarget(id, dontKnowNode(id))
 	if err == nil {
-		err = m.movesAtOnce(s)
+		err = cmp.Or(checkNoWitness(m.self), m.movesAtOnce(s))
 	}
 	if err == nil {
 		err = m.checkKeyByKey(n)
@@ -254,7 +257,7 @@ func (m *Machine) slotTarget(id string, missing error) (*node, error) {
 	if !n.primary() {
 		return nil, errTargetReplica
 	}
-	return n, nil
+	return n, checkNoWitness(n)
 }
 
 // CanSetSlot reports the error of SETSLOT on a replica, which Redis checks

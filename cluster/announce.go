@@ -23,6 +23,7 @@ func (m *Machine) announce() {
 	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover || m.data.Diverged, c.ShardName, c.Outer
 	r.Zone, r.Diverged = c.Zone, m.data.Diverged
 	r.sync.wanted = c.Synchronous
+	r.voters, r.witness = c.Voters, c.Witness
 	r.Capabilities = ownCapabilities
 	r.ExtraDatabases = max(c.Databases-1, 0)
 	if r != m.self.rec {

@@ -127,8 +127,8 @@ func (m *Machine) bindClaims() {
 		if mine == m.self && kept.Has(s) {
 			m.keepLeftovers(s)
 		}
-		// Others count on what a primary knows. A replica has no vote: only the slots that it would inherit must be on its disk.
-		m.dirtySync = m.dirtySync || m.self.primary() || n == mine || n.rec.Shard == m.self.rec.Shard
+		// Others count on what a primary or a voter knows. Of another replica, only the slots that it would inherit must be on its disk.
+		m.dirtySync = m.dirtySync || m.self.primary() || m.votes(m.self) || n == mine || n.rec.Shard == m.self.rec.Shard
 	}
 	if outbid && !m.moving() {
 		m.newConfigEpoch()
@@ -302,13 +302,7 @@ func (m *Machine) deleteLost() {
 	if l.slots.Empty() {
 		l.slots, l.seq, l.next = l.next, m.seq, slots.Set{}
 	}
-	know := 0
-	for _, n := range m.order {
-		if n.voter() && (n == m.self || n.knows >= l.seq) {
-			know++
-		}
-	}
-	if m.size > 0 && know < m.quorum() {
+	if !m.noVoters() && !m.quorate(func(n *node) bool { return n == m.self || n.knows >= l.seq }, nil) {
 		return
 	}
 	gone := l.slots
@@ -340,7 +334,9 @@ func (m *Machine) becomeReplica(of *node) {
 	if r.Primary == of.id {
 		return
 	}
-	m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
+	if !m.doc.votes(m.self.id) { // a fixed voter stays one
+		m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
+	}
 	m.endHandover()
 	m.election, m.yielding = election{}, yielding{} // for the place of another one
 	m.forgetMoves()

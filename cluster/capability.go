@@ -21,10 +21,12 @@ const (
 	CapExtendedStreams
 	// CapSyncReplication: the node saves in-sync sets and respects them in elections, see insync.go.
 	CapSyncReplication
+	// CapVoters: the node keeps the cluster document and counts fixed voters, see voters.go.
+	CapVoters
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

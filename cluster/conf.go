@@ -38,6 +38,10 @@ import (
 //	node-sync      id:hex,... in-sync sets and cluster-durability: see syncRecord.encode
 //	node-open-slots slot:state:id,... that this replica's primary is migrating (m) or importing (i)
 //	node-aliases   id:host,... announced hosts that older releases reject on a node's line: see names.go
+//	node-document  hex: the cluster document, see document.append
+//	node-proposal  hex: the generation and the node whose proposal of a first document this node has accepted
+//	node-copied    1: this node has copied the old voters' state in the document's round: see voters_copy.go
+//	node-raft      serial:id of the Raft file, and this node's Raft ID or 0: see voters_file.go
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
 	varFormat  = "node-format"
@@ -61,6 +65,11 @@ const (
 	varSync      = "node-sync"
 	varOpenSlots = "node-open-slots"
 
+	varDocument = "node-document"
+	varProposal = "node-proposal"
+	varCopied   = "node-copied"
+	varRaft     = "node-raft"
+
 	varFormerHistories = "node-former-ids"
 	varFormerSlots     = "node-former-slots"
 )
@@ -77,7 +86,7 @@ func (m *Machine) conf() []byte {
 	b = strconv.AppendUint(b, m.currentEpoch, 10)
 	b = append(b, " lastVoteEpoch "...)
 	b = strconv.AppendUint(b, m.lastVoteEpoch, 10)
-	b = fmt.Appendf(b, " %s %d", varFormat, confFormat)
+	b = fmt.Appendf(b, " %s %d", varFormat, m.confFormat())
 	b = append(b, " "+varBoot+" "...)
 	b = strconv.AppendUint(b, m.boot.Counter, 10)
 	b = append(b, " "+varLease+" "...)
@@ -99,6 +108,7 @@ func (m *Machine) conf() []byte {
 	b = m.appendConfMoves(b)
 	b = m.appendConfFences(b)
 	b = m.appendConfSync(b)
+	b = m.appendConfVoting(b)
 	b = m.appendConfAliases(b)
 	b = m.slotRepl.copy.appendConf(b)
 	b = append(b, " "+varMembers+" "...)
@@ -236,6 +246,7 @@ type Saved struct {
 	sync    map[string]syncRecord // by node
 	open    openSlots             // of the node's primary
 	files   provenance
+	voting  savedVoting
 }
 
 // SavedNode is one node's line.
@@ -347,7 +358,7 @@ func (m *Machine) restore(s *Saved) {
 	m.boot.Counter = min(s.Boot+1, maxCount)
 	m.orderBoot()
 	m.cluster, m.foreign, m.stale = s.Cluster, s.Foreign, s.Stale
-	m.honours = max(m.honours, m.now+s.Lease)
+	m.honours = max(m.honours, m.now+outlast(s.Lease))
 	m.past, m.files = s.Past, s.files
 	for _, v := range s.Votes {
 		m.noteVote(openVote{place: v.Place, by: v.By, epoch: v.Epoch, at: m.now})
@@ -375,6 +386,7 @@ func (m *Machine) restore(s *Saved) {
 		}
 	}
 	m.restoreGifts(s)
+	m.restoreVoting(&s.voting)
 	m.slotRepl.copy, m.pendingEpoch = s.open, pendingEpoch{m.self.epoch(), 1}
 	if s.Boot != 0 { // Redis does not save it, and works it out from the slots
 		m.self.rec.WantsReplica = s.Wants
@@ -382,7 +394,7 @@ func (m *Machine) restore(s *Saved) {
 	if m.self.rec.Shard == "" {
 		m.self.rec.Shard = randomID(m.rand)
 	}
-	m.comeback.on = m.self.voter() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved)
+	m.comeback.on = m.self.owner() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved)
 	m.logf(LogNotice, "Node configuration loaded, I'm %s", m.self.id)
 }
 

@@ -6,10 +6,18 @@ import (
 	"strings"
 )
 
-// confFormat is the version of nodes.conf that this release writes, and the
-// newest that it reads. Raise it only for a change that older releases must not
+// confFormat is the newest version of nodes.conf that this release reads and
+// writes. Raise it only for a change that older releases must not
 // ignore: they skip unknown variables and address fields.
-const confFormat = 1
+const confFormat = 2
+
+// confFormat is 2 only with fixed voters, so that a cluster without them can be downgraded.
+func (m *Machine) confFormat() int {
+	if m.needsNewFormat() {
+		return confFormat
+	}
+	return 1
+}
 
 // checkConfFormat refuses a nodes.conf of a newer format. It runs before the
 // file is parsed, so that new syntax is not reported as corruption. A file

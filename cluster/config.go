@@ -44,6 +44,9 @@ type Config struct {
 	Synchronous       bool // cluster-durability sync
 	MinInSyncReplicas int  // cluster-min-in-sync-replicas
 
+	Voters  int  // cluster-voters
+	Witness bool // cluster-witness
+
 	// Databases is cluster-databases; 0 means 1.
 	Databases int
 	// Keyspace is needed only with several databases: see leftovers.go.

@@ -123,6 +123,8 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.parseFences(value)
 		case name == varOpenSlots:
 			err = s.parseOpenSlots(value)
+		case name == varDocument || name == varProposal || name == varCopied || name == varRaft:
+			err = s.voting.parseVar(name, value)
 		case name == varGift:
 			err = s.parseGift(value)
 		case name == varVotes:

@@ -32,7 +32,7 @@ func (m *Machine) silent(n *node) bool { return n.since != 0 && m.now-n.since > 
 // sendReports sends a voter's list of unreachable nodes to everybody who can be
 // reached, also when it has just become empty: absence takes a report back.
 func (m *Machine) sendReports() {
-	if !m.self.voter() {
+	if !m.votes(m.self) {
 		return
 	}
 	var ids []string
@@ -52,7 +52,7 @@ func (m *Machine) sendReports() {
 
 // stepReports takes a node's whole list of nodes that it cannot reach.
 func (m *Machine) stepReports(from *node, ids []string) {
-	if !from.primary() {
+	if !from.primary() && !m.votes(from) {
 		return
 	}
 	listed := make(map[string]bool, len(ids))
@@ -70,6 +70,9 @@ func (m *Machine) stepReports(from *node, ids []string) {
 		if n.reports == nil {
 			n.reports = make(map[string]time.Duration)
 		}
+		if m.inRotation(n) {
+			n.nextPing = m.now
+		}
 		n.reports[from.id] = m.now
 		m.judge(n)
 	}
@@ -85,7 +88,7 @@ func (m *Machine) freshReports(n *node) (all, voters int) {
 			continue
 		}
 		all++
-		if by.voter() {
+		if m.votes(by) {
 			voters++
 		}
 	}
@@ -109,15 +112,14 @@ func (m *Machine) judge(n *node) {
 	if !n.pfail || n.fail || m.now < m.healing {
 		return
 	}
-	_, votes := m.freshReports(n)
-	if m.self.voter() {
-		votes++
-	}
-	if votes < m.quorum() {
+	m.freshReports(n)
+	agrees := func(o *node) bool { return o == m.self || n.reports[o.id] != 0 }
+	if !m.quorate(agrees, nil) {
 		return
 	}
+	votes, voters := m.countVoters(agrees)
 	m.logf(LogNotice, "Marking node %s as failing (quorum reached).", n.label())
-	m.emitFailure(n, fmt.Sprintf("as confirmed by %d of %d primaries", votes, m.size))
+	m.emitFailure(n, fmt.Sprintf("as confirmed by %d of %d %s", votes, voters, m.votersNoun()))
 	m.markFailed(n)
 	f := failure{n.id, n.rec.Version.Boot}
 	body := f.append(nil)
@@ -128,10 +130,10 @@ func (m *Machine) judge(n *node) {
 	}
 }
 
-// quorum is a majority of the voters.
-func (m *Machine) quorum() int { return m.size/2 + 1 }
-
 func (m *Machine) markFailed(n *node) {
+	if m.inRotation(n) {
+		n.nextPing = m.now
+	}
 	n.pfail, n.fail, n.failAt = false, true, m.now
 	m.dirtyState, m.dirtyView = true, true
 	m.save(false)
@@ -147,7 +149,7 @@ func (m *Machine) stepFail(from *node, f failure) {
 		return
 	}
 	m.logf(LogNotice, "FAIL message received from %s about %s", from.label(), n.label())
-	m.emitFailure(n, "as confirmed by a majority of the primaries")
+	m.emitFailure(n, "as confirmed by a majority of the "+m.votersNoun())
 	m.markFailed(n)
 }
 
@@ -159,7 +161,7 @@ func (m *Machine) alive(n *node) {
 	switch {
 	case n.pfail:
 		n.pfail = false
-	case n.fail && !n.voter():
+	case n.fail && !n.owner():
 		role := "replica"
 		if n.primary() {
 			role = "master without slots"

@@ -19,7 +19,7 @@ type election struct {
 	asked time.Duration   // when it did so first
 	again time.Duration   // when those who have not answered are asked once more
 	votes map[string]bool // who has answered, and whether with a vote
-	over  int             // votes of those of whom the primary has no lease any more
+	over  []string        // those who have voted, and of whom the primary has no lease any more
 	least time.Duration   // for how long the votes hold
 	most  time.Duration   // and the lease that the primary may have of those who voted
 	open  []openVote      // what those who voted have voted for, too
@@ -38,7 +38,7 @@ const (
 
 // tickElection does what is due; called when the own primary fails, and at each tick.
 func (m *Machine) tickElection() {
-	if m.self.voter() {
+	if m.self.owner() {
 		m.tickOwnPlace()
 		return
 	}
@@ -79,6 +79,9 @@ func (m *Machine) goOn(p *node) {
 		m.retry()
 	case e.epoch != 0 && m.now >= e.again:
 		m.ask(p)
+		if m.doc.votes(m.self.id) { // its own vote may have become possible
+			m.tally()
+		}
 	}
 }
 
@@ -93,10 +96,10 @@ func (m *Machine) counting() bool {
 func (m *Machine) tickOwnPlace() {
 	doubt := m.contested(m.self.id)
 	for _, n := range m.order {
-		doubt = doubt || n.voter() && !m.silent(n) && slices.Contains(n.contested, m.self.id)
+		doubt = doubt || m.votes(n) && !m.silent(n) && slices.Contains(n.contested, m.self.id)
 	}
 	switch {
-	case !doubt || m.size <= 1 || !m.electable(m.self) || m.take.seq != 0 && !m.take.back:
+	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.electable(m.self) || m.take.seq != 0 && !m.take.back:
 		m.election = election{}
 	case m.election.start == 0:
 		m.election = election{start: m.now + m.cfg.NodeTimeout, wants: m.self.id}
@@ -113,12 +116,6 @@ func (m *Machine) hindrance(p *node) string {
 	if m.manual.elects() && !m.foreign {
 		return ""
 	}
-	alive := 0
-	for _, n := range m.order {
-		if n.voter() && !n.fail && !n.pfail {
-			alive++
-		}
-	}
 	d := &m.data
 	switch {
 	case m.cfg.ReplicaNoFailover:
@@ -129,9 +126,9 @@ func (m *Machine) hindrance(p *node) string {
 		return "This replica never completed a synchronization with its master."
 	case m.tooStale() && !p.rec.sync.on(): // a member has every committed write, however old its data is
 		return "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
-	case m.size < 3:
+	case m.size < 3 && m.primariesVote():
 		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER."
-	case alive < m.quorum():
+	case !m.quorate((*node).reachable, nil):
 		return noMajorityYet
 	}
 	return ""
@@ -170,13 +167,28 @@ func (m *Machine) rankFor(p *node) (rank int) {
 }
 
 // better reports whether another replica of the own shard should go first: it has more,
-// or the same and a smaller id.
+// or the same and wins the tie.
 func (m *Machine) better(n *node) bool {
 	offset := n.pulse.offset.Load()
 	if n.history != m.data.History { // nobody can say who has more
-		return n.id < m.self.id && offset != 0
+		return offset != 0 && m.winsTie(n)
 	}
-	return offset > m.data.Offset || offset == m.data.Offset && n.id < m.self.id
+	return offset > m.data.Offset || offset == m.data.Offset && m.winsTie(n)
+}
+
+// winsTie prefers the replica whose zone has fewer working primaries, and then the smaller id.
+func (m *Machine) winsTie(n *node) bool {
+	more := 0
+	for _, o := range m.order {
+		switch {
+		case !o.owner() || !o.reachable() || n.rec.Zone == m.self.rec.Zone || o.rec.Zone == "":
+		case o.rec.Zone == n.rec.Zone:
+			more++
+		case o.rec.Zone == m.self.rec.Zone:
+			more--
+		}
+	}
+	return more < 0 || more == 0 && n.id < m.self.id
 }
 
 // stand begins to ask for votes. The epoch is on the disk before anybody hears of it.
@@ -195,13 +207,18 @@ func (m *Machine) stand(p *node) {
 func (m *Machine) ask(p *node) {
 	e := &m.election
 	e.again = m.now + m.cfg.NodeTimeout/askEvery
-	a := ask{epoch: e.epoch, of: failure{p.id, p.rec.Version.Boot}, claimed: p.epoch(), forced: m.manual.elects() || p == m.self, knowledge: m.knowledge()}
-	a.slots = p.slots
-	body := a.append(nil)
+	body := m.askFor(p).append(nil)
 	for _, n := range m.order {
-		if _, answered := e.votes[n.id]; n != m.self && n.voter() && n.link && !answered {
+		if _, answered := e.votes[n.id]; n != m.self && m.votes(n) && n.link && !answered {
 			m.send(n.id, kindAsk, body)
 		}
+	}
+}
+
+func (m *Machine) askFor(p *node) *ask {
+	return &ask{
+		epoch: m.election.epoch, of: failure{p.id, p.rec.Version.Boot}, claimed: p.epoch(), forced: m.manual.elects() || p == m.self,
+		knowledge: m.knowledge(), slots: p.slots,
 	}
 }
 
@@ -209,52 +226,20 @@ func (m *Machine) ask(p *node) {
 func (m *Machine) stepVote(from *node, v vote) {
 	e := &m.election
 	m.sawEpoch(v.current)
-	if !m.counting() || v.epoch != e.epoch || !from.voter() {
+	if !m.counting() || v.epoch != e.epoch || !m.votes(from) {
 		return
 	}
 	if _, again := e.votes[from.id]; !again {
 		v.granted = v.granted && len(e.open)+len(v.open) <= maxOpenVotes
 		e.open = append(e.open, v.open...)
 		if v.over {
-			e.over++
+			e.over = append(e.over, from.id)
 		}
 	}
 	if e.votes[from.id] = v.granted; v.granted {
 		e.least, e.most = min(e.least, v.promise.lasts()), max(e.most, v.promise.lasts())
 	}
-	p, granted := m.nodes[e.wants], m.granted()
-	switch {
-	case p == nil:
-	case granted >= m.needs() && !p.fail && m.manual.stage == manualVoting:
-		m.askPause(p)
-	case granted >= m.needs() && !p.fail && m.manual.stage == manualWaiting: // for the data
-	case granted >= m.needs():
-		m.win()
-	case e.refused() > m.size-m.quorum():
-		m.logf(LogNotice, "Failover attempt for epoch %d refused by a majority.", e.epoch)
-		m.retry()
-	}
-}
-
-// needs is how many votes win the election. A primary that stands for its own place has no vote, as it may have lost it; the
-// others that it needs are so many that none of them is missing in any majority.
-func (m *Machine) needs() int {
-	if m.self.primary() {
-		return m.size - m.quorum() + 1
-	}
-	return m.quorum()
-}
-
-// granted counts the votes for this node. Those of nodes do not count that may have lost their own places to others.
-func (m *Machine) granted() (n int) {
-	e := &m.election
-	for id, yes := range e.votes {
-		lost := slices.ContainsFunc(e.open, func(o openVote) bool { return o.place == id })
-		if v := m.nodes[id]; yes && !lost && v != nil && v.voter() {
-			n++
-		}
-	}
-	return n
+	m.tally()
 }
 
 func (e *election) refused() (n int) {
@@ -268,7 +253,7 @@ func (e *election) refused() (n int) {
 
 // hasVotes reports whether the votes that are there make this node the primary in place of its own.
 func (m *Machine) hasVotes() bool {
-	return m.counting() && m.granted() >= m.quorum() && m.election.wants == m.self.rec.Primary
+	return m.counting() && m.election.wants == m.self.rec.Primary && m.hasMajority(m.nodes[m.election.wants])
 }
 
 // retry plans another attempt, for another epoch. A handover goes on without votes for now. Who is not the best leaves out
@@ -296,21 +281,24 @@ func (m *Machine) win() {
 		m.election = election{}
 		return
 	}
+	if m.castOwnVote(p) {
+		e.over = append(e.over, m.self.id)
+	}
+	over := m.enoughVotes(func(n *node) bool { return slices.Contains(e.over, n.id) }, nil)
 	m.logf(LogNotice, "Failover election won: I'm the new master.")
 	m.logf(LogNotice, "configEpoch set to %d after successful failover", e.epoch)
 	m.emitWin(p, e.epoch)
 	m.elected, m.mandate = e.asked, e.least
-	m.hasty = m.now < p.leads+m.cfg.lease()
-	if e.over < m.needs() && !m.manual.paused { // the primary before may still serve
-		m.stepsBack = m.now + e.most
+	m.hasty = m.now < p.leads+outlast(m.cfg.lease())
+	if !over && !m.manual.paused { // the primary before may still serve
+		m.stepsBack = m.now + outlast(e.most)
 	}
-	if m.sync.keepUntil = 0; e.over < m.needs() {
-		m.sync.keepUntil = m.now + e.most
+	if m.sync.keepUntil = 0; !over {
+		m.sync.keepUntil = m.now + outlast(e.most)
 	}
 	for _, o := range e.open { // what others have voted for binds this voter, too
-		if by := m.nodes[o.by]; o.place != p.id && (by == nil || !by.primary() || by.epoch() < o.epoch) {
-			o.at = m.now
-			m.noteVote(o)
+		if o.place != p.id && m.primariesVote() {
+			m.inheritVote(o)
 		}
 	}
 	m.confirm = m.now
@@ -372,8 +360,8 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	if !stray.Empty() {
 		m.loseKeys(&stray)
 	}
-	m.endVotes(func(o *openVote) bool { return o.place == p.id })
-	m.honours = max(m.honours, m.now+max(m.cfg.lease(), p.promise))
+	m.succeedInVotes(p, epoch)
+	m.honours = max(m.honours, m.now+outlast(max(m.cfg.lease(), p.promise)))
 	m.begin(epoch)
 }
 
@@ -382,7 +370,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 func (m *Machine) tellAll(otherReplicas bool) {
 	body := m.appendNode([]byte{byte(kindDelta), deltaFormat}, m.self.id)
 	for _, n := range m.order {
-		if n != m.self && n.link && (otherReplicas || n.primary() || n.rec.Primary == m.self.id) {
+		if n != m.self && n.link && (otherReplicas || n.primary() || n.rec.Primary == m.self.id || m.votes(n)) {
 			m.send(n.id, kindDelta, body)
 		}
 	}

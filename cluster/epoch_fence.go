@@ -3,7 +3,6 @@ package cluster
 import (
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -66,7 +65,7 @@ func (m *Machine) findReplaced() {
 // setProvisionalEpoch gives this node a configEpoch that nobody has voted for.
 func (m *Machine) setProvisionalEpoch(epoch uint64) {
 	from, pending := m.self.rec.fence.provisional, m.pendingEpoch
-	if from == 0 && m.self.voter() {
+	if from == 0 && m.self.owner() {
 		// A failover that this node has already applied does not count against it.
 		from = min(max(m.self.epoch(), m.self.replacedAt)+1, maxEpoch)
 		pending = pendingEpoch{epoch, m.seq + 1}
@@ -78,10 +77,10 @@ func (m *Machine) setProvisionalEpoch(epoch uint64) {
 // confirmEpoch announces how far a majority has accepted this node's configEpoch.
 func (m *Machine) confirmEpoch() {
 	f, p := &m.self.rec.fence, m.pendingEpoch
-	if f.provisional == 0 || m.self.voter() && !m.majority(func(n *node) bool { return n.knows >= p.seq }) {
+	if f.provisional == 0 || m.self.owner() && !m.majority(func(n *node) bool { return n.knows >= p.seq }) {
 		return
 	}
-	if m.self.voter() && p.epoch < m.self.epoch() { // it was raised again, perhaps since the last record
+	if m.self.owner() && p.epoch < m.self.epoch() { // it was raised again, perhaps since the last record
 		f.provisional, m.pendingEpoch = max(f.provisional, p.epoch+1), pendingEpoch{m.self.epoch(), m.seq + 1}
 	} else {
 		f.provisional = 0
@@ -91,13 +90,7 @@ func (m *Machine) confirmEpoch() {
 
 // majority reports whether this node has a lease and forms a majority with the voters that agree.
 func (m *Machine) majority(agrees func(*node) bool) bool {
-	count, displaced := 0, m.displaced()
-	for _, n := range m.order {
-		if n.voter() && !slices.Contains(displaced, n.id) && (n == m.self || agrees(n)) {
-			count++
-		}
-	}
-	return m.leased() && count >= m.quorum()
+	return m.leased() && m.quorate(func(n *node) bool { return n == m.self || agrees(n) }, m.displaced())
 }
 
 // encode returns the value of tagFence, or nil if there is nothing to announce.

@@ -20,7 +20,7 @@ func (m *Machine) emitFailure(n *node, confirmation string) {
 	text := "Primary %s failed."
 	if !n.primary() {
 		text = "Replica %s failed."
-	} else if n.voter() && !m.hasReplica(n) {
+	} else if n.owner() && !m.hasReplica(n) {
 		text = "Primary %s failed and has no replica."
 	}
 	id := m.nextEventID(n, "failure")
@@ -50,13 +50,13 @@ func (m *Machine) emitRecovery(n *node) {
 func (m *Machine) observeMajority() {
 	var missing []string
 	for _, n := range m.order {
-		if n.voter() && (n.pfail || n.fail) {
+		if m.votes(n) && (n.pfail || n.fail) {
 			missing = append(missing, n.id)
 		}
 	}
 	e, me := &m.events, m.self.id
 	e.hadMajority = e.hadMajority || m.ok
-	switch lost := len(missing) > 0 && m.size-len(missing) < m.quorum(); {
+	switch lost := len(missing) > 0 && !m.quorate((*node).reachable, nil); {
 	case lost && e.hadMajority && e.noMajority == "":
 		// All nodes on this side of a partition count the event for the same node.
 		e.noMajority = m.nextEventID(m.nodes[missing[0]], "majority")
@@ -68,11 +68,12 @@ func (m *Machine) observeMajority() {
 		if more := len(missing) - len(names); more > 0 {
 			names = append(names, fmt.Sprintf("%d more", more))
 		}
-		m.emit(overview.EventFailure, m.self, e.noMajority, timeline.Observed, m.eventName(me)+" cannot reach a majority of the primaries.",
+		m.emit(overview.EventFailure, m.self, e.noMajority, timeline.Observed, m.eventName(me)+" cannot reach a majority of the "+m.votersNoun()+".",
 			fmt.Sprintf("%s did not reply for the node timeout of %d ms.", joinWords(names), m.cfg.NodeTimeout.Milliseconds()))
 	case !lost && e.noMajority != "":
+		reachable, voters := m.countVoters((*node).reachable)
 		m.emit(overview.EventRecovery, m.self, eventID("recovery %s", e.noMajority), timeline.Observed,
-			m.eventName(me)+" reaches a majority of the primaries again.", fmt.Sprintf("%d of %d primaries are reachable.", m.size-len(missing), m.size))
+			m.eventName(me)+" reaches a majority of the "+m.votersNoun()+" again.", fmt.Sprintf("%d of %d %s are reachable.", reachable, voters, m.votersNoun()))
 		e.noMajority = ""
 	}
 }

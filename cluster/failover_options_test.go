@@ -31,7 +31,7 @@ func defaultTimeoutCluster(t *testing.T, nodes int) *sim {
 func (s *sim) requireKeepsServing(nodes ...*simNode) {
 	for end := s.now + 2*nodes[0].cfg.NodeTimeout; s.now < end; s.run(5 * time.Millisecond) {
 		for _, n := range nodes {
-			if !n.m.self.voter() || !n.m.ok || int64(s.now) >= n.m.until.Load() {
+			if !n.m.self.owner() || !n.m.ok || int64(s.now) >= n.m.until.Load() {
 				s.fatalf("node %d does not serve", n.i)
 			}
 		}
@@ -104,7 +104,7 @@ func TestNoFailoverJustBeforeShutdown(t *testing.T) {
 func TestNoFailoverEndsElection(t *testing.T) {
 	h := newHandoverShard(t)
 	h.crash(h.primary.i)
-	for end := h.now + time.Minute; h.replica.m.granted() == 0; h.run(10 * time.Microsecond) {
+	for end := h.now + time.Minute; len(h.replica.m.election.votes) == 0; h.run(10 * time.Microsecond) {
 		require.Less(t, h.now, end)
 	}
 	h.configure(h.replica, func(c *Config) { c.ReplicaNoFailover = true })

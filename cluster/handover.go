@@ -157,7 +157,7 @@ func (m *Machine) askPause(p *node) {
 // is one that can.
 func (m *Machine) HandOver(now time.Duration) bool {
 	m.at(now)
-	if !m.self.voter() || m.size < 2 {
+	if !m.self.owner() || m.size < 2 && m.primariesVote() {
 		return false
 	}
 	var best *node

@@ -6,7 +6,9 @@ import "time"
 // repeated under the same token until the answer comes, so that its age is
 // exactly how long the peer has been silent after being asked. Voters and nodes
 // of the own shard are asked ten times per node timeout, others twice, and
-// primaries that have not given a good answer yet more often (soon).
+// primaries that have not given a good answer yet more often (soon). With fixed
+// voters, a node without a vote asks most others only in rotation, so that its
+// traffic does not grow with the cluster.
 
 // Heartbeats while cluster_state is fail: so often in a cluster of up to
 // urgentNodes nodes, and less often in proportion in larger ones.
@@ -23,16 +25,38 @@ func (m *Machine) tickHeartbeats() {
 	}
 }
 
-// ping sends the outstanding heartbeat again, or a new one.
-func (m *Machine) ping(n *node) {
+// rotationNodes is how many nodes in rotation are asked per half node timeout, at most.
+const rotationNodes = 32
+
+// watches reports whether this node needs to hear from another ten times per node timeout.
+func (m *Machine) watches(n *node) bool {
+	return m.votes(n) || n.owner() && m.votes(m.self) || n.rec.Shard == m.self.rec.Shard
+}
+
+// inRotation reports whether this node leaves it to the voters to watch another one.
+func (m *Machine) inRotation(n *node) bool {
+	return !m.primariesVote() && !m.votes(m.self) && !m.watches(n) && n.reachable() && len(n.reports) == 0 &&
+		!m.hasOpenVote(n) && (n.primary() || n.pulse.offset.Load() != 0)
+}
+
+// asksForLease reports whether this node needs the other's answers for a lease, or will with its first slot.
+func (m *Machine) asksForLease(n *node) bool {
+	return m.self.primary() && (n.primary() && m.primariesVote() || m.doc.votes(n.id))
+}
+
+func (m *Machine) pingInterval(n *node) time.Duration {
 	every := m.cfg.heartbeatEvery()
-	if !n.voter() && n.rec.Shard != m.self.rec.Shard && n.since == 0 {
+	switch {
+	case n.since != 0 || m.watches(n):
+	case m.inRotation(n):
+		return m.cfg.NodeTimeout / 2 * time.Duration(1+len(m.order)/rotationNodes)
+	default:
 		every = m.cfg.NodeTimeout / 2
 	}
-	if m.self.voter() && n.voter() && n.promise > 0 { // the lease goes by its cluster-node-timeout, too
+	if m.self.owner() && m.votes(n) && n.promise > 0 { // the lease goes by its cluster-node-timeout, too
 		every = min(every, max(n.promise/9, minHeartbeat))
 	}
-	if m.self.primary() && n.primary() && (n.cleared == 0 || n.unclear != 0) {
+	if m.asksForLease(n) && (n.cleared == 0 || n.unclear != 0) {
 		every = min(every, m.soon(n))
 	}
 	if !m.ok {
@@ -40,6 +64,12 @@ func (m *Machine) ping(n *node) {
 		// is, the more answers there are.
 		every = min(every, urgentHeartbeat*time.Duration(1+len(m.order)/urgentNodes))
 	}
+	return every
+}
+
+// ping sends the outstanding heartbeat again, or a new one.
+func (m *Machine) ping(n *node) {
+	every := m.pingInterval(n)
 	n.nextPing = m.now + every*3/4 + time.Duration(m.rand.Int64N(int64(every/2)+1))
 	if n.since == 0 {
 		n.token = uint32(m.rand.Uint64())
@@ -50,7 +80,7 @@ func (m *Machine) ping(n *node) {
 		return // LinkUp sends it
 	}
 	h := m.heartbeat()
-	h.token, h.clear, h.voted = n.token, m.self.voter() && m.leased(), m.hasOpenVote(n)
+	h.token, h.clear, h.voted = n.token, m.self.owner() && m.leased(), m.hasOpenVote(n)
 	m.send(n.id, kindPing, h.append(nil, kindPing))
 }
 
@@ -75,7 +105,7 @@ func (m *Machine) stepHeartbeat(n *node, k kind, h heartbeat) {
 	n.pulse.offset.Store(h.offset)
 	n.history, n.loading, n.dataBoot = h.history, h.loading, m.ends[n.id].boot
 	if k == kindPing {
-		if h.clear && n.voter() {
+		if h.clear && n.owner() {
 			m.serves(n)
 		}
 		m.answer(n, h)
@@ -108,7 +138,7 @@ func (m *Machine) pong(n *node, h heartbeat) {
 	// a primary. If it does not, what it said before holds, for its time.
 	if h.clear && h.record.Boot == m.boot && h.record.Seq >= m.mustKnow {
 		n.cleared, n.clearFor, n.unclear = n.since, h.promise.lasts(), 0
-	} else if m.self.primary() && n.primary() {
+	} else if m.asksForLease(n) {
 		n.nextPing = min(n.nextPing, m.now+m.soon(n))
 	}
 	sent := n.since
@@ -151,7 +181,7 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if n.badClaim {
 		m.sendWinners(n)
 	}
-	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.abstains(n) || !m.sameVoters(its) {
+	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.abstains(n) || m.self.rec.abstains || !m.sameVoters(its) {
 		return false
 	}
 	if p := m.nodes[n.heirOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.heirTold) {

@@ -82,10 +82,13 @@ func (m *Machine) tickInSync() {
 }
 
 const (
-	waitsForVoters = "a majority of the primaries to confirm the in-sync set"
-	waitsForDisk   = "this node to save its cluster configuration, so that the in-sync set can change"
-	waitsForAOF    = "this node to write its AOF, so that an unresponsive replica can leave the in-sync set"
+	waitsForDisk = "this node to save its cluster configuration, so that the in-sync set can change"
+	waitsForAOF  = "this node to write its AOF, so that an unresponsive replica can leave the in-sync set"
 )
+
+func (m *Machine) waitsForVoters() string {
+	return "a majority of the " + m.votersNoun() + " to confirm the in-sync set"
+}
 
 // reviseSet proposes the next version of the set if one is due. It returns what the shard waits for, if anything.
 func (m *Machine) reviseSet() (waitsFor string) {
@@ -113,7 +116,7 @@ func (m *Machine) reviseSet() (waitsFor string) {
 	case changing && m.saveFailing:
 		return waitsForDisk
 	case changing:
-		return waitsForVoters
+		return m.waitsForVoters()
 	case m.data.Unsaved && slices.ContainsFunc(withoutID(s.members.all(), m.self.id), m.unresponsive):
 		return waitsForAOF
 	}
@@ -127,17 +130,15 @@ func (m *Machine) canConfirm() bool {
 		m.sync.due = m.now
 		m.save(true)
 	}
-	answers := 0
+	answered := func(n *node) bool {
+		return n == m.self || n.cleared >= m.sync.due && m.now-n.cleared < m.cfg.NodeTimeout/4
+	}
 	for _, n := range m.order {
-		switch {
-		case !n.voter():
-		case n == m.self || n.cleared >= m.sync.due && m.now-n.cleared < m.cfg.NodeTimeout/4:
-			answers++
-		case n.since == 0:
+		if m.votes(n) && !answered(n) && n.since == 0 {
 			m.ping(n)
 		}
 	}
-	return m.now > m.sync.due && !m.saveFailing && (m.size == 0 || answers >= m.quorum())
+	return m.now > m.sync.due && !m.saveFailing && (m.noVoters() || m.quorate(answered, nil))
 }
 
 // startSync makes the first set. It includes the replicas that are current, so that the shard can fail over at all times.
@@ -317,7 +318,7 @@ func (m *Machine) propose(members []incarnation) {
 func (m *Machine) probeVoters() {
 	m.sync.probe = false
 	for _, n := range m.order {
-		if n != m.self && n.voter() {
+		if n != m.self && m.votes(n) {
 			m.ping(n)
 		}
 	}
@@ -329,14 +330,10 @@ func (m *Machine) confirmSet() {
 	if !s.pending || !m.self.primary() || m.comeback.on || m.seq < m.sync.seq || m.saveFailing || s.on() && !s.members.has(m.incarnation()) {
 		return
 	}
-	count, displaced := 0, m.displaced()
-	for _, n := range m.order {
-		saved := n == m.self || n.saved >= max(m.sync.seq, m.mustKnow) && m.answered(n) && m.now < m.holds(n.cleared, n.clearFor)
-		if n.voter() && saved && !slices.Contains(displaced, n.id) {
-			count++
-		}
+	saved := func(n *node) bool {
+		return n == m.self || n.saved >= max(m.sync.seq, m.mustKnow) && m.answered(n) && m.now < m.holds(n.cleared, n.clearFor)
 	}
-	if m.size > 0 && count < m.quorum() {
+	if !m.noVoters() && !m.quorate(saved, m.displaced()) {
 		return
 	}
 	if m.sync.unconfirmed {
@@ -344,7 +341,7 @@ func (m *Machine) confirmSet() {
 	}
 	s.pending, s.former = false, ""
 	m.sync.unconfirmed, m.sync.promised = false, s.on()
-	if m.sync.waitsFor == waitsForVoters {
+	if m.sync.waitsFor == m.waitsForVoters() {
 		m.sync.waitsFor = ""
 	}
 	m.dirtyRecord, m.dirtyView, m.shout = true, true, true

@@ -100,7 +100,7 @@ func (m *Machine) followSuccessor() bool {
 func (m *Machine) abstains(n *node) bool {
 	joins := m.take.seq != 0 && !slices.Contains(m.take.voters, m.self.id)
 	leaves := m.gift.given() && m.gift.slots.Len() >= m.self.owned && n.id != m.gift.to
-	return (joins || leaves) && slices.ContainsFunc(m.order, func(o *node) bool { return o.primary() && o.rec.sync.on() })
+	return (joins || leaves) && m.primariesVote() && slices.ContainsFunc(m.order, func(o *node) bool { return o.primary() && o.rec.sync.on() })
 }
 
 // checkKeyByKey refuses a key-by-key migration of a synchronous shard: a failover can undo its SETSLOT NODE.
@@ -142,7 +142,7 @@ func (m *Machine) mayLeave() bool {
 
 // leaveSet is the part of CLUSTER RESET about the set.
 func (m *Machine) leaveSet() error {
-	switch on := m.self.voter() && m.self.rec.sync.on(); {
+	switch on := m.self.owner() && m.self.rec.sync.on(); {
 	case on && m.comeback.on:
 		return errResetRecovering
 	case !m.mayLeave():
@@ -178,7 +178,7 @@ func (m *Machine) stayInSet() {
 
 // warnForgotten logs that CLUSTER FORGET removes a node that the guarantee rests on.
 func (m *Machine) warnForgotten(n *node) {
-	if s := m.shardSync(); s.on() && (n.voter() || s.members.hasID(n.id)) {
+	if s := m.shardSync(); s.on() && (n.owner() || s.members.hasID(n.id)) {
 		m.logf(LogWarning, "CLUSTER FORGET of %s gives up the guarantee of synchronous replication: acknowledged writes that depend on that node may be lost", n.label())
 	}
 }

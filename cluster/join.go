@@ -14,7 +14,7 @@ import (
 // working replicas. It reports false as long as there is no such shard.
 func (m *Machine) JoinShard(now time.Duration) (joined bool) {
 	m.at(now)
-	if !m.self.primary() || m.self.owned > 0 {
+	if !m.self.primary() || m.self.owned > 0 || m.self.rec.witness {
 		return true // an admin has decided
 	}
 	replicas := map[string]int{}
@@ -26,7 +26,7 @@ func (m *Machine) JoinShard(now time.Duration) (joined bool) {
 	}
 	for _, n := range m.order {
 		if m.wasSelf(n) {
-			replicas[m.voterOfShard(n.rec.Shard)] = -1
+			replicas[m.ownerOfShard(n.rec.Shard)] = -1
 		}
 	}
 	var best *node
@@ -35,7 +35,7 @@ func (m *Machine) JoinShard(now time.Duration) (joined bool) {
 		if name != "" && !n.primary() { // a shard keeps its name when a nameless node leads it
 			p = m.nodes[n.rec.Primary]
 		}
-		if p == nil || p == m.self || !p.voter() || n.rec.ShardName != name && name != "" {
+		if p == nil || p == m.self || !p.owner() || n.rec.ShardName != name && name != "" {
 			continue
 		}
 		if best == nil || replicas[p.id] < replicas[best.id] {
@@ -57,10 +57,10 @@ func (m *Machine) wasSelf(n *node) bool {
 		r.Hostname == own.Hostname && (r.Hostname != "" || r.announcedHost() != "" && r.announcedHost() == own.announcedHost())
 }
 
-// voterOfShard returns the ID of the shard's primary, or "" if it has none with slots.
-func (m *Machine) voterOfShard(shard string) string {
+// ownerOfShard returns the ID of the shard's primary, or "" if it has none with slots.
+func (m *Machine) ownerOfShard(shard string) string {
 	for _, n := range m.order {
-		if n.voter() && n.rec.Shard == shard {
+		if n.owner() && n.rec.Shard == shard {
 			return n.id
 		}
 	}
@@ -75,10 +75,13 @@ func (m *Machine) ForgetFormerSelf(now time.Duration) (done bool) {
 	m.at(now)
 	done = true
 	for _, n := range slices.Clone(m.order) {
-		if !m.wasSelf(n) || n.rec.Shard != m.self.rec.Shard {
+		if !m.wasSelf(n) || n.rec.Shard != m.self.rec.Shard && !(m.self.rec.witness && n.primary() && n.owned == 0) {
 			continue
 		}
-		hasData := m.self.voter() || m.data.Synced && m.data.FromPrimary
+		if n.fail && m.doc.votes(n.id) {
+			_ = m.RemoveVoter(now, n.id) // Forget is refused until that has worked
+		}
+		hasData := m.self.owner() || m.self.rec.witness || m.data.Synced && m.data.FromPrimary
 		if !n.fail || n.owned > 0 || !hasData || m.shardSync().members.hasID(n.id) || m.Forget(now, n.id) != nil {
 			done = false
 			continue

@@ -2,20 +2,19 @@ package cluster
 
 import (
 	"math"
-	"slices"
 	"sync/atomic"
 	"time"
 )
 
-// The lease keeps two primaries of one slot from serving at once, as long as clocks run
-// at the same rate. A primary serves for leaseShare of T after the moment at which it
+// The lease keeps two primaries of one slot from serving at once, as long as the rates of
+// their clocks differ by no more than 6%. A primary serves for leaseShare of T after the moment at which it
 // sent the last heartbeats that a majority of the voters answered with "clear". A voter
 // votes for a replica only when what it said to the primary last is over. After that it says
 // "clear" to that primary no more before it knows how the election ended: its vote is open
 // (openVote). So of the majority that a new primary needs and the one that the old one needs,
 // somebody refuses one of the two.
 //
-// An election also changes who the voters are: the new primary is one in the place of the
+// While the primaries vote, an election also changes who the voters are: the new primary is one in the place of the
 // old. Those who have not heard of it must not make a majority with the old one, as the new
 // one and the others may be another. So
 //   - a voter says with every answer and vote whose places are contested by its open votes. Who
@@ -53,6 +52,9 @@ func (p promise) lasts() time.Duration { return time.Duration(p) * promiseUnit }
 
 func (c *Config) lease() time.Duration { return c.promise().lasts() }
 
+// outlast is how long this node waits for a time to pass on another node, whose clock may be up to 6% slower.
+func outlast(d time.Duration) time.Duration { return d + d/15 }
+
 // holds is until when the word counts that a voter gave at a time. What was said before a handover holds only while that keeps
 // the writes back: the replica that asked for it may have won.
 func (m *Machine) holds(said, promised time.Duration) time.Duration {
@@ -72,21 +74,19 @@ const forever = time.Duration(math.MaxInt64)
 // leaseEnds works out until when this node may serve the slots that it owns, 0 if no
 // majority has answered. An answer counts if it knows this node as a primary.
 func (m *Machine) leaseEnds() time.Duration {
-	if !m.self.voter() || m.size <= 1 && !m.contested(m.self.id) {
+	if !m.self.owner() || m.soleVoter() && !m.contested(m.self.id) {
 		return forever
 	}
-	ends, displaced := append(m.answers[:0], m.holds(m.ownAnswer(), m.cfg.lease())), m.displaced()
-	for _, n := range m.order {
-		if n != m.self && m.answered(n) && !slices.Contains(displaced, n.id) {
-			ends = append(ends, m.holds(n.cleared, n.clearFor))
+	end := m.majorityUntil(func(n *node) time.Duration {
+		switch {
+		case n == m.self:
+			return m.holds(m.ownAnswer(), m.cfg.lease())
+		case m.answered(n):
+			return m.holds(n.cleared, n.clearFor)
 		}
-	}
-	m.answers = ends
-	end, need := time.Duration(0), m.quorum()
-	if len(ends) >= need {
-		slices.Sort(ends)
-		end = ends[len(ends)-need]
-	}
+		return 0
+	})
+	end = max(end, m.carriedLease())
 	if m.elected != 0 { // the votes are as good as answers
 		end = max(end, m.holds(m.elected, m.mandate))
 	}
@@ -95,7 +95,7 @@ func (m *Machine) leaseEnds() time.Duration {
 
 // answered reports whether a voter has said "clear", in this node's present role.
 func (m *Machine) answered(n *node) bool {
-	return n.voter() && n.cleared != 0 && n.cleared >= m.confirm
+	return m.votes(n) && n.cleared != 0 && n.cleared >= m.confirm
 }
 
 // ownAnswer is when this voter can have said "clear" to itself last: before it voted for another node.

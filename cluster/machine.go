@@ -58,6 +58,10 @@ type Machine struct {
 	comeback comeback
 	mayNot   string // why this replica cannot be elected, as the log heard last
 
+	doc      document
+	voting   votingState
+	skipCopy bool // only for the test that the simulation notices
+
 	sync             inSync
 	departure        departure
 	dataKnown        bool // SetData was called
@@ -83,7 +87,7 @@ type Machine struct {
 
 	ok        bool          // cluster_state
 	whyDown   string        // "" while it is ok
-	size      int           // voters
+	size      int           // primaries with slots
 	confirm   time.Duration // answers of voters sent before do not count for becoming ok
 	healing   time.Duration // until then it finds nobody failed, see judge
 	settling  time.Duration // since when the membership has not changed
@@ -132,7 +136,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 		confirm: now, settling: now, lastTick: now, counters: new(counters), until: new(atomic.Int64), mustKnow: 1,
 	}
 	m.boot = Boot{Counter: 1, Nonce: m.rand.Uint64()}
-	m.honours = now + cfg.lease()
+	m.honours = now + outlast(cfg.lease())
 	if saved != nil {
 		m.restore(saved)
 	} else {
@@ -161,7 +165,7 @@ func (m *Machine) Configure(now time.Duration, cfg Config) {
 		}
 	}
 	if before := m.cfg.lease(); cfg.lease() != before {
-		m.honours = max(m.honours, m.now+before)
+		m.honours = max(m.honours, m.now+outlast(before))
 		m.save(true)
 	}
 	previous := m.cfg
@@ -280,6 +284,12 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 		return m.stepOpenSlotsAck(n, body)
 	case kindAssigned:
 		return m.stepAssigned(n, body)
+	case kindDocument:
+		return m.stepDocument(n, body)
+	case kindRaft:
+		return m.stepRaft(n, body)
+	case kindVoters:
+		return m.stepVoters(n, body)
 	case kindMove:
 		o, err := parseMove(body)
 		if err == nil {
@@ -355,6 +365,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickVotes()
 	m.tickElection()
 	m.tickCluster()
+	m.tickVoters()
 	if m.now >= m.nextBind {
 		m.nextBind = m.now + time.Second
 		m.dirtyClaims = true
@@ -387,13 +398,14 @@ func (m *Machine) wakeUp() {
 	if slept > m.cfg.patience()/2 { // a shorter pause leaves the rest of the lease
 		m.confirm = m.now
 	}
-	if slept > m.cfg.NodeTimeout && m.self.voter() && m.size > 1 {
+	if slept > m.cfg.NodeTimeout && m.self.owner() && !m.soleVoter() {
 		m.setState(false, fmt.Sprintf("this node was stalled for %d ms", slept.Milliseconds()))
 	}
 }
 
 // Ready returns what the calls since the last Ready led to.
 func (m *Machine) Ready() Ready {
+	m.advanceRaft()
 	observe := m.dirtyClaims || m.dirtyRecord
 	if m.dirtyClaims {
 		m.dirtyClaims = false
@@ -431,7 +443,8 @@ func (m *Machine) Ready() Ready {
 	}
 	if m.dirtySave {
 		m.trackSlots()
-		m.out.Save = &Save{Text: m.conf(), Sync: m.dirtySync, state: m.stateToSave()}
+		raft := m.nextRaftFile()
+		m.out.Save = &Save{Text: m.conf(), Raft: raft, Sync: m.dirtySync, state: m.stateToSave()}
 		if role := (savedRole{m.self.rec.Primary, m.lastVoteEpoch}); role != m.savedRole && m.dirtySync {
 			m.savedRole, m.out.Rewrite = role, true
 		}
@@ -510,9 +523,12 @@ func (m *Machine) peers() []Peer {
 }
 
 // digest is a hash over all versions that the node knows.
-func (m *Machine) digest() uint64 {
+func (m *Machine) digest() uint64 { return m.knowledge().digest }
+
+// recordKnowledge is knowledge without the document.
+func (m *Machine) recordKnowledge() knowledge {
 	if !m.dirtyDigest {
-		return m.digestIs
+		return knowledge{m.votersAre, m.digestIs}
 	}
 	m.dirtyDigest = false
 	m.digestIs, m.votersAre = 0, 0
@@ -521,7 +537,7 @@ func (m *Machine) digest() uint64 {
 		b = appendMember(b[:0], id, e)
 		if n := m.nodes[id]; n != nil && !e.Forgotten {
 			b = appendVersion(b, n.rec.Version)
-			if n.voter() {
+			if n.owner() {
 				rank := binary.BigEndian.AppendUint64([]byte(id), n.epoch())
 				rank = binary.BigEndian.AppendUint64(rank, n.rec.TrialOver)
 				if term, counter := m.toldSet(n); counter != 0 { // so the winner of an election knows every confirmed in-sync set
@@ -532,20 +548,17 @@ func (m *Machine) digest() uint64 {
 		}
 		m.digestIs += hash64(b)
 	}
-	return m.digestIs
+	return knowledge{m.votersAre, m.digestIs}
 }
 
 func (m *Machine) knowledge() knowledge {
-	digest := m.digest()
-	return knowledge{m.votersAre, digest}
+	k := m.recordKnowledge()
+	return knowledge{k.voters + uint32(m.doc.stamp()), k.digest + m.documentHash()}
 }
 
 // sameVoters reports whether another node means the same nodes when it speaks of a majority, see lease.go. If it knows the
 // same records the difference is one of the slot tables, which may last: CLUSTER DELSLOTS changes that of one node.
-func (m *Machine) sameVoters(its knowledge) bool {
-	mine := m.knowledge()
-	return its.voters == mine.voters || its.digest == mine.digest
-}
+func (m *Machine) sameVoters(its knowledge) bool { return m.knowledge().matches(its) }
 
 // hash64 is FNV-1a with a final mix, so that sums of hashes spread.
 func hash64(b []byte) uint64 {

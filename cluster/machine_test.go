@@ -385,7 +385,7 @@ func TestFailClears(t *testing.T) {
 func TestFailEndsWithLease(t *testing.T) {
 	m := small(t)
 	p := m.nodes[id40("3")]
-	require.True(t, p.fail && p.voter())
+	require.True(t, p.fail && p.owner())
 	ping := heartbeat{token: 1, knowledge: m.knowledge(), record: p.rec.Version}
 	require.NoError(t, m.Step(m.now, p.id, ping.append(nil, kindPing)))
 	require.True(t, p.fail, "it is there, and may have lost its slots")

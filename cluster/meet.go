@@ -161,7 +161,9 @@ func (m *Machine) sendMeeting(to string, k kind, msg meeting) {
 
 // big reports whether this is a cluster that must not be merged by accident: two nodes or more, and slots, of which a node
 // that has just joined may not have heard yet.
-func (m *Machine) big() bool { return len(m.nodes) > 1 && (m.assigned > 0 || m.cluster != "") }
+func (m *Machine) big() bool {
+	return len(m.nodes) > 1 && (m.assigned > 0 || m.cluster != "") || m.doc.active()
+}
 
 // stepMeeting takes a Meet or the answer to one from a node that may be unknown.
 func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
@@ -186,8 +188,8 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 		m.endMeet(h)
 		return nil
 	}
-	if msg.refused || m.refuses(from, &msg) {
-		m.logf(LogWarning, "CLUSTER MEET between %s and %s refused: the nodes belong to different clusters, and both clusters have assigned slots", m.self.id, from)
+	if why := m.refusesMeeting(from, &msg, d); why != "" {
+		m.logf(LogWarning, "CLUSTER MEET between %s and %s refused: %s", m.self.id, from, why)
 		if k == kindMeet {
 			m.sendMeeting(from, kindMeetAck, meeting{refused: true})
 		} else {
@@ -195,6 +197,9 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 			m.leave(from)
 		}
 		return nil
+	}
+	if len(m.order) == 1 && !m.doc.active() && msg.cluster != "" && msg.cluster != m.cluster {
+		m.doc = document{} // of a former cluster, and must not end the mode in this one
 	}
 	for _, e := range d.members {
 		if e.id == from || e.id == m.self.id {
@@ -230,6 +235,17 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 func (m *Machine) leave(id string) {
 	out := Membership{Version: min(m.members[m.self.id].Version+1, maxMemberVersion), Forgotten: true}
 	m.send(id, kindDelta, appendMember([]byte{byte(kindDelta), deltaFormat}, m.self.id, out))
+}
+
+// refusesMeeting says why a meeting is refused, or returns "".
+func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
+	switch {
+	case m.tooOld(d):
+		return "this cluster has fixed voters, and that node runs a release without them"
+	case msg.refused || m.refuses(from, msg):
+		return "the nodes belong to different clusters, and both clusters have assigned slots"
+	}
+	return ""
 }
 
 // refuses reports whether a meeting would merge two clusters by accident.
@@ -281,6 +297,9 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	n.pulse.link.Store(true)
 	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
+	if m.voting.raft != nil {
+		m.sendDocument(n)
+	}
 	m.ping(n) // what was lost with the old link may have been the answer
 	if n.rec.Version.Boot.Less(boot) {
 		m.want(id)

@@ -28,6 +28,9 @@ const (
 	kindOpenSlots                    // see openslots.go
 	kindOpenSlotsAck                 // its answer
 	kindAssigned                     // see openslots_released.go
+	kindDocument                     // the cluster document, see voters.go
+	kindRaft                         // see voters_raft.go
+	kindVoters                       // see voters_wire.go
 	kinds
 )
 
@@ -37,6 +40,7 @@ var kindNames = [kinds]string{
 	kindSync: "sync", kindWant: "want", kindReports: "report", kindFail: "fail",
 	kindAsk: "auth-req", kindVote: "auth-ack", kindHandover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
+	kindDocument: "document", kindRaft: "raft", kindVoters: "voters",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.
@@ -44,6 +48,9 @@ type knowledge struct {
 	voters uint32 // the voters, their configEpochs and in-sync sets, and the epochs of slots that they have on trial
 	digest uint64 // the versions of all records and memberships
 }
+
+// matches is Machine.sameVoters for two sets of hashes.
+func (k knowledge) matches(o knowledge) bool { return k.voters == o.voters || k.digest == o.digest }
 
 // usualHeartbeat is how many bytes most heartbeats have, with the kind.
 const usualHeartbeat = 64

@@ -24,7 +24,7 @@ func (m *Machine) tickMigration() {
 	replicas := m.workingReplicas()
 	orphans := make(map[string]time.Duration)
 	for _, n := range m.order {
-		if !calm || !n.voter() || !n.rec.WantsReplica || n.fail || n.pfail || len(replicas[n.id]) > 0 {
+		if !calm || !n.owner() || !n.rec.WantsReplica || n.fail || n.pfail || len(replicas[n.id]) > 0 {
 			n.orphaned = 0
 			continue
 		}

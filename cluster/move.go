@@ -58,7 +58,7 @@ const (
 type moveMessage struct {
 	step  moveStep
 	token uint64 // of the taker's Take
-	epoch uint64 // want: the taker's currentEpoch; given: the configEpoch that it gets
+	epoch uint64 // want: the taker's currentEpoch; given: the configEpoch that it gets; whose, yours: document.stamp
 	over  uint64 // given: the configEpoch of the giver
 	slots slots.Set
 }
@@ -95,6 +95,9 @@ func (m *Machine) stepMove(from *node, o moveMessage) {
 			m.giveUpTake("the source node refused the transfer")
 		}
 	case moveWhose:
+		if o.epoch != m.doc.stamp() || m.self.rec.abstains {
+			return
+		}
 		for s := range o.slots.All() {
 			if m.bound[s] != from {
 				return

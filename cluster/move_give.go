@@ -53,6 +53,8 @@ func (m *Machine) canGive(to string, set *slots.Set) error {
 		return errMoveSelf
 	case !n.primary():
 		return errTargetReplica
+	case n.rec.witness:
+		return errWitness
 	case len(m.migrating) > 0:
 		return errMoveMigrating
 	case len(m.importing) > 0:
@@ -134,13 +136,13 @@ func (m *Machine) takesFirst(from *node) bool {
 func (m *Machine) tickGift() {
 	m.endGift()
 	g := &m.gift
-	if !g.given() || m.take.back || m.now-g.at <= m.cfg.movePatience() || m.now < g.again {
+	if !g.given() || m.take.back || m.now-g.at <= outlast(m.cfg.movePatience()) || m.now < g.again {
 		return
 	}
 	g.again = m.now + m.cfg.NodeTimeout/askEvery
 	for _, n := range m.order {
-		if n != m.self && n.voter() && !g.mine[n.id] {
-			m.tellMove(n.id, moveMessage{step: moveWhose, token: g.token, slots: g.slots})
+		if n != m.self && m.votes(n) && !g.mine[n.id] {
+			m.tellMove(n.id, moveMessage{step: moveWhose, token: g.token, epoch: m.doc.stamp(), slots: g.slots})
 		}
 	}
 	m.takeBack()
@@ -148,7 +150,7 @@ func (m *Machine) tickGift() {
 
 // stepYours takes a voter's word that the slots are still this node's.
 func (m *Machine) stepYours(from *node, o *moveMessage) {
-	if g := &m.gift; g.given() && g.token == o.token && m.now-g.at > m.cfg.movePatience() {
+	if g := &m.gift; g.given() && g.token == o.token && o.epoch == m.doc.stamp() && m.now-g.at > outlast(m.cfg.movePatience()) {
 		g.mine[from.id] = true
 		m.takeBack()
 	}
@@ -156,13 +158,9 @@ func (m *Machine) stepYours(from *node, o *moveMessage) {
 
 // takeBack ends a gift that a majority knows nothing of.
 func (m *Machine) takeBack() {
-	g, mine := &m.gift, 0
-	for _, n := range m.order {
-		if n.voter() && (g.mine[n.id] || n == m.self && !claimsAny(m.nodes[g.to], &g.slots)) {
-			mine++
-		}
-	}
-	if mine < m.quorum() || m.take.from != "" {
+	g := &m.gift
+	mine := func(n *node) bool { return g.mine[n.id] || n == m.self && !claimsAny(m.nodes[g.to], &g.slots) }
+	if !m.quorate(mine, nil) || m.take.from != "" {
 		return
 	}
 	m.logf(LogWarning, "Node %s did not take ownership of the migrated slots: this node keeps them", g.to)

@@ -20,7 +20,7 @@ type take struct {
 	seq    uint64        // of the record that says so; 0: they are not
 	epoch  uint64        // the configEpoch that this node gets at the end
 	at     time.Duration // when it was written
-	voters []string      // of whom a majority has to know
+	voters []string      // the primaries with slots, of whom a majority has to know if they vote
 	back   bool          // they were this node's before: see takeBack
 }
 
@@ -34,6 +34,8 @@ func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 		return errMoveReplica
 	case n == nil:
 		return unknownNode(from)
+	case m.self.rec.witness:
+		return errWitness
 	}
 	if err := m.checkSyncTarget(n, m.self); err != nil {
 		return err
@@ -113,7 +115,7 @@ func (m *Machine) tickTake() {
 	case t.seq != 0 && m.settled():
 		m.keepTaken()
 	case !t.back && m.now-t.began >= m.cfg.movePatience():
-		m.giveUpTake("timed out waiting for confirmation from a majority of the primaries")
+		m.giveUpTake("timed out waiting for confirmation from a majority of the " + m.votersNoun())
 	case t.seq == 0 && m.now >= t.again:
 		m.askForSlots()
 	}
@@ -140,7 +142,7 @@ func (m *Machine) claimOnTrial(over, epoch uint64) {
 	t := &m.take
 	t.voters = t.voters[:0]
 	for _, n := range m.order { // as they are without this claim
-		if n.voter() {
+		if n.owner() {
 			t.voters = append(t.voters, n.id)
 		}
 	}
@@ -156,7 +158,7 @@ func (m *Machine) claimOnTrial(over, epoch uint64) {
 	m.dirtyRecord, m.dirtyClaims, m.dirtyView, m.dirtyState, m.shout = true, true, true, true, true
 	m.save(true)
 	for _, n := range m.order {
-		if n != m.self && (n.voter() || slices.Contains(t.voters, n.id)) { // the giver may have no slots left
+		if n != m.self && (m.votes(n) || m.primariesVote() && slices.Contains(t.voters, n.id)) { // the giver may have no slots left
 			m.ping(n)
 		}
 	}
@@ -167,12 +169,12 @@ func (m *Machine) claimOnTrial(over, epoch uint64) {
 func (m *Machine) trialKnown(n *node, sent time.Duration) {
 	t := &m.take
 	switch {
-	case t.seq == 0:
+	case t.seq == 0 || !m.primariesVote() && !m.votes(n):
 	case !t.knownTo(n) && sent <= t.at:
 		m.ping(n)
 	case m.settled():
 		m.keepTaken()
-	case !t.knownTo(n) && !n.voter() && n.id == t.from: // its next heartbeat would be half a node timeout away
+	case !t.knownTo(n) && !n.owner() && n.id == t.from: // its next heartbeat would be half a node timeout away
 		n.nextPing = min(n.nextPing, m.now+m.soon(n))
 	}
 }
@@ -182,15 +184,17 @@ func (t *take) knownTo(n *node) bool { return n.knows >= t.seq && n.reached > t.
 
 // settled reports whether a majority of those who voted before the trial knows of it.
 func (m *Machine) settled() bool {
+	knows := func(n *node) bool {
+		return n == m.self && !m.promised(n) && !(n.rec.sync.on() && m.contested(n.id)) || n != nil && n != m.self && m.take.knownTo(n)
+	}
 	know := 0
 	for _, id := range m.take.voters {
-		n := m.nodes[id]
-		if n == m.self && !m.promised(n) && !(n.rec.sync.on() && m.contested(n.id)) || n != nil && n != m.self && m.take.knownTo(n) {
+		if knows(m.nodes[id]) {
 			know++
 		}
 	}
 	late := !m.take.back && m.now-m.take.began >= m.cfg.movePatience()
-	return !late && know >= len(m.take.voters)/2+1
+	return !late && (!m.primariesVote() || know > len(m.take.voters)/2) && m.listsAgree(knows)
 }
 
 // keepTaken ends the trial: the slots are this node's.

@@ -49,6 +49,8 @@ type node struct {
 	dataBoot Boot          // the incarnation that history, loading and its offset describe
 	rejoinAt time.Duration // when it may join this node's in-sync set again
 
+	copied uint64 // the stamp of the last round in which it has copied the old voters' state, see voters_copy.go
+
 	replacedAt uint64       // epoch of the last failover that replaced it, see epoch_fence.go
 	openSlots  replicaSlots // if it replicates this node
 
@@ -76,8 +78,11 @@ func newNode(id string) *node { return &node{id: id, pulse: new(pulse), rec: Rec
 
 func (n *node) primary() bool { return n.rec.IsPrimary() }
 
-// voter reports whether the node counts for majorities.
-func (n *node) voter() bool { return n.primary() && n.owned > 0 }
+// owner reports whether the node is a primary with slots. Machine.votes says whether it counts for majorities.
+func (n *node) owner() bool { return n.primary() && n.owned > 0 }
+
+// reachable reports whether the node is neither suspected nor failed.
+func (n *node) reachable() bool { return !n.pfail && !n.fail }
 
 func (n *node) epoch() uint64 { return n.rec.ConfigEpoch }
 

@@ -64,7 +64,7 @@ func (m *Machine) replacementOf(n *node) (next *node) {
 		return nil
 	}
 	for _, o := range m.order {
-		if o != m.self && o.voter() && o.rec.Shard == n.rec.Shard && (next == nil || o.epoch() > next.epoch()) {
+		if o != m.self && o.owner() && o.rec.Shard == n.rec.Shard && (next == nil || o.epoch() > next.epoch()) {
 			next = o
 		}
 	}

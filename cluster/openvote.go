@@ -37,6 +37,24 @@ func (m *Machine) noteVote(v openVote) {
 	}
 }
 
+// inheritVote makes another voter's open vote this node's own, unless its candidate is known to have won.
+func (m *Machine) inheritVote(o openVote) {
+	if by := m.nodes[o.by]; by == nil || !by.primary() || by.epoch() < o.epoch {
+		o.at = m.now
+		m.noteVote(o)
+	}
+}
+
+// succeedInVotes is placesTaken for this node's own promotion. Only a fixed voter can have voted in a later epoch.
+func (m *Machine) succeedInVotes(p *node, epoch uint64) {
+	for i := range m.open {
+		if o := &m.open[i]; o.place == p.id && o.epoch > epoch && m.doc.exists() {
+			o.place = m.self.id
+		}
+	}
+	m.endVotes(func(o *openVote) bool { return o.place == p.id })
+}
+
 // contested reports whether a primary may have lost its place by a vote that this node knows of.
 func (m *Machine) contested(id string) bool {
 	return slices.ContainsFunc(m.open, func(o openVote) bool { return o.place == id })
@@ -46,7 +64,7 @@ func (m *Machine) contested(id string) bool {
 func (m *Machine) contestedVoters() (ids []string) {
 	for i := range m.open {
 		id := m.open[i].place
-		if n := m.nodes[id]; n != nil && n.voter() && !slices.Contains(ids, id) {
+		if n := m.nodes[id]; n != nil && n.owner() && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}

@@ -97,6 +97,9 @@ type Pause struct {
 // Save is a new content of nodes.conf.
 type Save struct {
 	Text []byte
+	// Raft, if not nil, is the new content of the Raft file, and Sync is set. It must be synced before Text is written,
+	// and before the Text of any later Save.
+	Raft []byte
 	// Sync: other nodes will rely on it (epochs, membership, votes), so it must
 	// be synced to the disk first. Otherwise it is enough that a kill after an
 	// admin's answer leaves it there, and it can wait if no admin does.

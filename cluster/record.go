@@ -54,6 +54,10 @@ type Record struct {
 
 	// Diverged: the node could not apply a command of its primary, see diverged.go.
 	Diverged bool
+
+	voters   int  // cluster-voters
+	witness  bool // cluster-witness
+	abstains bool // it is in the Raft group, but has lost its state
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -101,6 +105,9 @@ const (
 	tagZone
 	tagDiverged
 	tagSync
+	tagVoters // uvarint
+	tagWitness
+	tagAbstains
 )
 
 // Append encodes the record:
@@ -177,6 +184,15 @@ func (r *Record) Append(b []byte) []byte {
 		field(tagDiverged, []byte{1})
 	}
 	field(tagSync, r.sync.encode())
+	if r.voters != 0 {
+		field(tagVoters, binary.AppendUvarint(nil, uint64(r.voters)))
+	}
+	if r.witness {
+		field(tagWitness, []byte{1})
+	}
+	if r.abstains {
+		field(tagAbstains, []byte{1})
+	}
 	return b
 }
 
@@ -322,6 +338,12 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.fence = f.fence()
 	case tagSync:
 		r.sync = f.syncRecord()
+	case tagVoters:
+		r.voters = int(f.uvarint(maxVoters))
+	case tagWitness:
+		r.witness = f.byte() != 0
+	case tagAbstains:
+		r.abstains = f.byte() != 0
 	case tagDiverged:
 		r.Diverged = f.byte() != 0
 	case tagRecalled:

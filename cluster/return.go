@@ -32,7 +32,7 @@ func (m *Machine) tickComeback() {
 	switch {
 	case !b.on:
 		return
-	case !m.self.voter():
+	case !m.self.owner():
 		m.comeback = comeback{}
 		return
 	case m.data.Loading || m.awaitsMembers():

@@ -19,6 +19,7 @@ type slowDisks struct {
 type slowDriver struct {
 	backlog *Backlog
 	newest  *Save
+	raft    []byte // the Raft file that is to be written next
 	writing bool
 	due     bool // another write follows
 }
@@ -51,6 +52,9 @@ func (d *slowDisks) takes(n *simNode, r *Ready) bool {
 	if v.backlog == nil && (!urgent || before == nil || r.Renamed || d.delay(n) == 0) {
 		return false
 	}
+	if r.Save != nil && r.Save.Raft != nil {
+		v.raft = r.Save.Raft
+	}
 	require.False(s.t, r.Renamed, "a driver waits for that save")
 	s.recordEvents(n, r.Events)
 	for _, l := range r.Log {
@@ -74,8 +78,8 @@ func (d *slowDisks) takes(n *simNode, r *Ready) bool {
 }
 
 func (d *slowDisks) write(n *simNode, v *slowDriver) {
-	s, m, save := d.s, n.m, v.newest
-	v.writing, v.due = true, false
+	s, m, save, raft := d.s, n.m, v.newest, v.raft
+	v.writing, v.due, v.raft = true, false, nil
 	m.SetSaveFailing(true)
 	var written func()
 	written = func() {
@@ -84,7 +88,7 @@ func (d *slowDisks) write(n *simNode, v *slowDriver) {
 		case s.now < n.paused:
 			s.wait(n, written)
 		default:
-			s.save(n, &Save{Text: save.Text, Sync: true})
+			s.save(n, &Save{Text: save.Text, Raft: raft, Sync: true})
 			v.backlog.Written(save)
 			if v.writing = false; v.due {
 				d.write(n, v)

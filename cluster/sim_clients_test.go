@@ -107,7 +107,7 @@ func (s *sim) serve() {
 
 func (s *sim) serves(v *simServer, key int) bool {
 	m, slot := v.n.m, slotOfKey(key)
-	return v.follows == "" && m.bound[slot] == m.self && m.ok && int64(s.now) < m.until.Load() && !v.commits.Rule().Refuses &&
+	return v.follows == "" && m.bound[slot] == m.self && m.ok && s.leased(v.n) && !v.commits.Rule().Refuses &&
 		(v.n.view.Held == nil || !v.n.view.Held.Has(slot))
 }
 
@@ -180,7 +180,7 @@ func (s *sim) mayLoseData(n *simNode) bool {
 	if n.m.self.primary() {
 		p = n
 	}
-	if p == nil || !p.m.self.voter() || !p.m.leased() || p.m.self.rec.sync.pending || p.m.sync.unconfirmed {
+	if p == nil || !p.m.self.owner() || !p.m.leased() || p.m.self.rec.sync.pending || p.m.sync.unconfirmed {
 		return false
 	}
 	for _, o := range s.nodes {
@@ -208,7 +208,7 @@ func (s *sim) awaitWrites(within time.Duration) {
 func (s *sim) awaitInSync() {
 	s.until(40*time.Second, "all nodes in sync", func() bool {
 		for _, n := range s.nodes {
-			if n.m != nil && (!n.view.Durability().Member || n.view.Durability().Mode != "sync" || n.m.shardSync().pending || n.m.moving()) {
+			if n.m != nil && !n.cfg.Witness && (!n.view.Durability().Member || n.view.Durability().Mode != "sync" || n.m.shardSync().pending || n.m.moving()) {
 				return false
 			}
 		}

@@ -134,7 +134,7 @@ func (s *sim) different(nodes ...*simNode) string {
 func (s *sim) inconsistent(n *simNode) string {
 	epochs := map[uint64]string{}
 	for _, o := range n.m.order {
-		if !o.voter() {
+		if !o.owner() {
 			continue
 		}
 		if other, taken := epochs[o.epoch()]; taken {

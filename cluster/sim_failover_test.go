@@ -48,7 +48,7 @@ const slotGroups = 64
 func (s *sim) checkLeases() {
 	holders := map[string]*[slotGroups]*simNode{}
 	for _, n := range s.nodes {
-		if n.m == nil || s.now < max(n.paused, n.held) || n.m.size <= 1 || n.m.cluster == "" || !n.m.self.voter() || int64(s.now) >= n.m.until.Load() {
+		if n.m == nil || s.now < max(n.paused, n.held) || n.m.soleVoter() && s.voters == 0 || n.m.cluster == "" || !n.m.self.owner() || !s.leased(n) {
 			continue
 		}
 		holder, owned := holders[n.m.cluster], s.owned[n.m.cluster]
@@ -373,8 +373,8 @@ func TestLeaseWithoutOthersSlots(t *testing.T) {
 	s.until(10*time.Second, "ok", s.allOK)
 	s.call(s.nodes[1], func(m *Machine) { s.must(m.DelSlots(s.now, []slots.Range{share(1, 2)})) })
 	s.run(5 * time.Second)
-	require.True(t, s.nodes[0].m.nodes[s.nodes[1].m.ID()].voter())
-	require.False(t, s.nodes[1].m.self.voter())
+	require.True(t, s.nodes[0].m.nodes[s.nodes[1].m.ID()].owner())
+	require.False(t, s.nodes[1].m.self.owner())
 	require.True(t, s.nodes[0].m.leased())
 }
 
@@ -395,7 +395,7 @@ func TestOnePrimaryHandsOver(t *testing.T) {
 		require.False(t, next.m.self.primary())
 		s.mute[[2]int{next.i, old.i}] = true
 		serves := func(n *simNode) bool {
-			return n.m.self.voter() && s.now >= n.held && int64(s.now) < n.m.until.Load()
+			return n.m.self.owner() && s.now >= n.held && int64(s.now) < n.m.until.Load()
 		}
 		s.until(10*time.Second, "the failover", func() bool { return serves(next) })
 		for range 2000 {

@@ -459,7 +459,7 @@ func (s *sim) syncTrouble() {
 		}
 	default:
 		first := slotOfKey(2 * s.rand.IntN(simKeys/2)) // each shard keeps its odd keys
-		if from := s.primaryOf(int(first)); from != nil && o.m != nil && o.m.self.voter() {
+		if from := s.primaryOf(int(first)); from != nil && o.m != nil && o.m.self.owner() {
 			s.moveKeys(from, o, slots.Range{First: first, Last: first + 1})
 			s.runUpTo(100 * time.Millisecond)
 			s.syncTrouble()

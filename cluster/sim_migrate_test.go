@@ -23,7 +23,7 @@ func (s *sim) replicasOf(p *simNode) (all []*simNode) {
 func (s *sim) unbalanced() bool {
 	least, most := len(s.nodes), 0
 	for _, n := range s.nodes {
-		if n.m != nil && n.m.self.voter() {
+		if n.m != nil && n.m.self.owner() {
 			least, most = min(least, len(s.replicasOf(n))), max(most, len(s.replicasOf(n)))
 		}
 	}

@@ -231,7 +231,7 @@ func TestSimulationMoves(t *testing.T) {
 			from := s.serving(r.First)[0]
 			var others []*simNode
 			for _, n := range s.nodes {
-				if n != from && n.m.self.voter() && len(s.replicasOf(n)) > 0 {
+				if n != from && n.m.self.owner() && len(s.replicasOf(n)) > 0 {
 					others = append(others, n)
 				}
 			}

@@ -30,16 +30,20 @@ type sim struct {
 	clients     *simClients // nil: nodes have no servers, see sim_server_test.go
 	synchronous bool        // Config.Synchronous of each start
 	minInSync   int
+	voters      int        // Config.Voters of each start
+	commands    int        // CLUSTER VOTERS commands under way
+	places      []simPlace // by node; later nodes have the zero value
 	slow        *slowDisks // nil: every save ends at once, see sim_backlog_test.go
 
 	// How the network treats messages, as chances.
 	loss, repeat float64
-	fragile      float64                        // chance of a crash while a Ready is executed
-	old          []simOld                       // broadcasts that may come again
-	contents     map[recordKey]uint64           // hashes
-	copies       *copies                        // nil: no slots have moved
-	owned        map[string]*[slotGroups]uint32 // by cluster: the history of the data, see checkLeases
-	epochs       map[string]uint64              // greatest configEpoch that each id announced
+	drops        func(from, to *simNode, k kind) bool // nil: no kind of message is lost always
+	fragile      float64                              // chance of a crash while a Ready is executed
+	old          []simOld                             // broadcasts that may come again
+	contents     map[recordKey]uint64                 // hashes
+	copies       *copies                              // nil: no slots have moved
+	owned        map[string]*[slotGroups]uint32       // by cluster: the history of the data, see checkLeases
+	epochs       map[string]uint64                    // greatest configEpoch that each id announced
 	forced       []forcedPromotion
 	events       []simEvent
 }
@@ -58,25 +62,26 @@ type simOld struct {
 
 // simNode is a place (host and disk) with, while it runs, a machine.
 type simNode struct {
-	i       int
-	host    string
-	port    int
-	cfg     Config
-	m       *Machine // nil: stopped
-	life    int      // counts starts: events of former lives are void
-	name    int      // counts identities: what was queued under a former one is gone with its memberlist
-	disk    []byte   // nodes.conf as it would be after a crash of the machine
-	unsaved []byte   // a later content that a crash may lose
-	full    bool     // the disk takes nothing
-	unsafe  bool     // what others would rely on is not on it
-	paused  time.Duration
-	held    time.Duration // until then it takes no writes
-	kept    Data          // what a crash leaves of its data
-	peers   []Peer
-	view    *View
-	hello   *byte // of the record that was checked last
-	look    slotLook
-	boots   map[string]Boot
+	i                 int
+	host              string
+	port              int
+	cfg               Config
+	m                 *Machine // nil: stopped
+	life              int      // counts starts: events of former lives are void
+	name              int      // counts identities: what was queued under a former one is gone with its memberlist
+	disk              []byte   // nodes.conf as it would be after a crash of the machine
+	unsaved           []byte   // a later content that a crash may lose
+	raft, unsavedRaft []byte   // the same for the Raft file
+	full              bool     // the disk takes nothing
+	unsafe            bool     // what others would rely on is not on it
+	paused            time.Duration
+	held              time.Duration // until then it takes no writes
+	kept              Data          // what a crash leaves of its data
+	peers             []Peer
+	view              *View
+	hello             *byte // of the record that was checked last
+	look              slotLook
+	boots             map[string]Boot
 
 	databases int      // Config.Databases of each start
 	keyspace  Keyspace // and Config.Keyspace
@@ -86,6 +91,29 @@ type simNode struct {
 	files   *simFiles  // nil: a crash keeps what crashWith says
 	lagging bool       // as a replica it receives nothing
 }
+
+// simPlace is what stays the same when a node restarts.
+type simPlace struct {
+	zone    string
+	witness bool
+	old     bool    // it announces no support for fixed voters
+	fast    float64 // by which share its clock runs faster than the simulation's
+}
+
+func (s *sim) placeOf(n *simNode) simPlace {
+	if n.i < len(s.places) {
+		return s.places[n.i]
+	}
+	return simPlace{}
+}
+
+// clock is the node's own time.
+func (s *sim) clock(n *simNode) time.Duration {
+	return s.now + time.Duration(s.placeOf(n).fast*float64(s.now))
+}
+
+// leased reports whether the published lease lets the node serve.
+func (s *sim) leased(n *simNode) bool { return int64(s.clock(n)) < n.m.until.Load() }
 
 type event struct {
 	at time.Duration
@@ -155,7 +183,7 @@ func (s *sim) fatalf(format string, args ...any) {
 	for _, n := range s.nodes {
 		if n.m != nil {
 			n.m.dirtyView = true
-			s.t.Logf("node %d epoch %d cluster %.6s ok %v open votes %v\n%s", n.i, n.m.currentEpoch, n.m.cluster, n.m.ok, n.m.open, n.m.view().AppendNodes(nil, Entrance{}))
+			s.t.Logf("node %d epoch %d cluster %.6s ok %v open votes %v voters %+v\n%s", n.i, n.m.currentEpoch, n.m.cluster, n.m.ok, n.m.open, n.m.viewVoters(), n.m.view().AppendNodes(nil, Entrance{}))
 		}
 	}
 	s.t.Fatalf("seed %d: "+format, append([]any{s.seed}, args...)...)
@@ -170,13 +198,18 @@ func (s *sim) start(i int) {
 		if saved, err = ParseConf(n.disk); err != nil {
 			s.fatalf("node %d cannot read its own nodes.conf: %v\n%s", i, err, n.disk)
 		}
+		s.must(saved.LoadRaft(n.raft, n.raft != nil))
 	}
 	n.cfg = Config{
 		NodeTimeout: time.Second, Port: n.port, BusPort: n.port + 10000, RequireFullCoverage: true, AllowReplicaMigration: true,
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
 		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync,
+		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,
 	}
-	n.m = New(n.cfg, saved, s.now, s.rand.Uint64())
+	n.m = New(n.cfg, saved, s.clock(n), s.rand.Uint64())
+	if s.placeOf(n).old {
+		n.m.self.rec.Capabilities &^= CapVoters
+	}
 	n.life++
 	n.peers, n.held = nil, 0
 	if n.disk == nil {
@@ -225,11 +258,12 @@ func (s *sim) tickNow(n *simNode, life int) {
 		return
 	}
 	if n.unsafe && !n.full {
+		n.flushRaft()
 		n.disk, n.unsaved, n.unsafe = n.unsaved, nil, false
 	}
 	n.m.SetSaveFailing(n.unsafe || s.slow.busy(n))
 	s.refresh(n)
-	n.m.Tick(s.now)
+	n.m.Tick(s.clock(n))
 	s.ready(n)
 	if n.m != nil {
 		s.tick(n, n.life)
@@ -241,6 +275,7 @@ func (s *sim) call(n *simNode, f func(m *Machine)) {
 	if n.m == nil {
 		return
 	}
+	n.m.at(s.clock(n)) // the machine ignores the earlier time that f passes
 	f(n.m)
 	s.ready(n)
 }
@@ -250,6 +285,9 @@ func (s *sim) ready(n *simNode) {
 	s.noteForced(n)
 	r := n.m.Ready()
 	if s.breaks() {
+		if r.Save != nil && r.Save.Raft != nil && !n.full && !s.slow.busy(n) && s.rand.IntN(2) == 0 { // between the two files
+			n.raft, n.unsavedRaft = r.Save.Raft, nil
+		}
 		s.crash(n.i)
 		return
 	}
@@ -278,7 +316,7 @@ func (s *sim) ready(n *simNode) {
 		n.view = r.View
 		s.applyView(n)
 	}
-	expired := n.m.until.Load() <= int64(s.now)
+	expired := !s.leased(n)
 	n.m.Published()
 	mayBegin := r.View != nil || r.Resume || expired && n.m.leased() // to serve a slot
 	s.checkRecord(n)
@@ -315,12 +353,21 @@ func (s *sim) ready(n *simNode) {
 }
 
 func (s *sim) save(n *simNode, save *Save) {
-	n.unsaved = save.Text
+	if n.unsaved = save.Text; save.Raft != nil {
+		n.unsavedRaft = save.Raft
+	}
 	switch {
 	case n.full:
 		n.unsafe = n.unsafe || save.Sync
 	case save.Sync || s.rand.IntN(2) == 0:
+		n.flushRaft()
 		n.disk, n.unsaved, n.unsafe = save.Text, nil, false
+	}
+}
+
+func (n *simNode) flushRaft() {
+	if n.unsavedRaft != nil {
+		n.raft, n.unsavedRaft = n.unsavedRaft, nil
 	}
 }
 
@@ -594,7 +641,7 @@ func (s *sim) deliver(from *simNode, out Send) {
 	if len(out.Body) == 0 || len(out.Body) > MaxMessage {
 		s.fatalf("message of %d bytes", len(out.Body))
 	}
-	if to == nil || !s.links[pair(from.i, to.i)] || s.mute[[2]int{from.i, to.i}] {
+	if to == nil || !s.links[pair(from.i, to.i)] || s.mute[[2]int{from.i, to.i}] || s.drops != nil && s.drops(from, to, kind(out.Body[0])) {
 		return
 	}
 	copies := 1
@@ -617,7 +664,7 @@ func (s *sim) arrive(to *simNode, life int, from string, body []byte) {
 		s.wait(to, func() { s.arrive(to, life, from, body) })
 		return
 	}
-	if err := to.m.Step(s.now, from, body); err != nil {
+	if err := to.m.Step(s.clock(to), from, body); err != nil {
 		s.fatalf("node %d cannot read a message: %v", to.i, err)
 	}
 	s.ready(to)
@@ -640,10 +687,10 @@ func (s *sim) broadcast(from int, body []byte) {
 // what the driver checks.
 func (s *sim) gossip(from int, n *simNode, body []byte) {
 	f := s.nodes[from]
-	if n.m == nil || f.m == nil || n.m.nodes[f.m.ID()] == nil || s.now < n.paused {
+	if n.m == nil || f.m == nil || n.m.nodes[f.m.ID()] == nil || s.now < n.paused || s.drops != nil && s.drops(f, n, kindDelta) {
 		return
 	}
-	if err := n.m.Merge(s.now, body); err != nil {
+	if err := n.m.Merge(s.clock(n), body); err != nil {
 		s.fatalf("node %d cannot read a delta: %v", n.i, err)
 	}
 	s.ready(n)
@@ -670,9 +717,10 @@ func (s *sim) crash(i int) {
 	}
 	s.logf("node %d crashes", i)
 	if n.unsaved != nil && s.rand.IntN(2) == 0 && !n.full {
+		n.flushRaft()
 		n.disk = n.unsaved
 	}
-	n.unsaved, n.unsafe = nil, false
+	n.unsaved, n.unsavedRaft, n.unsafe = nil, nil, false
 	id := n.m.ID()
 	n.kept = n.m.data
 	n.m = nil

@@ -12,20 +12,15 @@ import "time"
 // better claim to its slots.
 func (m *Machine) updateState() {
 	m.size = 0
-	reachable := 0
 	for _, n := range m.order {
-		if !n.voter() {
-			continue
-		}
-		m.size++
-		if !n.pfail && !n.fail {
-			reachable++
+		if n.owner() {
+			m.size++
 		}
 	}
 	m.renewLease()
-	if reachable < m.quorum() && m.size > 0 {
+	if !m.noVoters() && !m.quorate((*node).reachable, nil) {
 		m.confirm, m.healing = m.now, m.now+m.cfg.NodeTimeout/2
-		m.setState(false, "a majority of the primaries cannot be reached")
+		m.setState(false, "a majority of the "+m.votersNoun()+" cannot be reached")
 		return
 	}
 	if m.cfg.RequireFullCoverage && !m.covered() {
@@ -33,7 +28,7 @@ func (m *Machine) updateState() {
 		return
 	}
 	if !m.leased() {
-		m.setState(false, "a majority of the primaries has not answered in time")
+		m.setState(false, "a majority of the "+m.votersNoun()+" has not answered in time")
 		return
 	}
 	m.setState(true, "")

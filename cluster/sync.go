@@ -32,6 +32,14 @@ func (m *Machine) compareDigest(n *node, digest uint64) {
 	m.sendSummary(n.id, false)
 }
 
+// compareVersions starts a comparison with a node, unless one was started a moment ago.
+func (m *Machine) compareVersions(n *node) {
+	if m.now >= m.nextSync {
+		m.nextSync = m.now + syncGap
+		m.sendSummary(n.id, false)
+	}
+}
+
 // sendSummary sends the versions of all nodes, in as many messages as it takes;
 // each covers a range of ids, so that the receiver sees what is missing.
 func (m *Machine) sendSummary(to string, answer bool) {
@@ -51,6 +59,9 @@ func (m *Machine) sendSummary(to string, answer bool) {
 		size += summaryEntryMax
 	}
 	m.send(to, kindSync, s.append(nil))
+	if n := m.nodes[to]; n != nil {
+		m.sendDocument(n)
+	}
 }
 
 const (
@@ -86,6 +97,8 @@ func (m *Machine) stepSummary(from *node, s summary) {
 	m.sendRecords(from.id, ids)
 	if behind && !s.answer {
 		m.sendSummary(from.id, true)
+	} else {
+		m.sendDocument(from)
 	}
 }
 

@@ -25,6 +25,8 @@ type View struct {
 	durability Durability
 	rule       commit.Rule
 
+	voters Voters
+
 	ok           bool
 	whyDown      string
 	size         int
@@ -75,6 +77,7 @@ func (m *Machine) view() *View {
 		counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
 	}
 	m.viewDurability(v)
+	v.voters = m.viewVoters()
 	v.Held = m.heldSlots()
 	in := m.incoming()
 	if !in.Empty() {

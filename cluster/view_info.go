@@ -80,6 +80,9 @@ func (v *View) AppendInfo(b []byte, links LinkStats) []byte {
 	if links.Authentication != "" {
 		b = append(b, "cluster_bus_authentication:"+links.Authentication+"\r\n"...)
 		number("cluster_bus_links_other_secret", links.OtherSecret)
+		number("cluster_voters", int64(len(v.voters.IDs)))
+		number("cluster_voters_reachable", int64(v.voters.Reachable))
+		number("cluster_quorum", int64(v.voters.Quorum))
 	}
 	return b
 }

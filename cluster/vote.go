@@ -87,7 +87,7 @@ func parseVote(body []byte) (v vote, err error) {
 // stepAsk answers a replica that wants the place of its primary. A refusal that may
 // become a vote in a moment is not sent: the replica asks again.
 func (m *Machine) stepAsk(from *node, a ask) {
-	if !m.self.voter() {
+	if !m.votes(m.self) || m.self.rec.abstains {
 		return
 	}
 	m.sawEpoch(a.epoch)
@@ -99,6 +99,7 @@ func (m *Machine) stepAsk(from *node, a ask) {
 	switch {
 	case why == "":
 		m.grant(from, p, &a)
+		m.standBack(p)
 	case why != from.refused:
 		m.logf(LogWarning, "Failover auth denied to %s: %s", from.label(), why)
 	}
@@ -132,10 +133,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 	case a.epoch <= p.epoch():
 		return "its epoch is not greater than its master's configEpoch", true
 	case !m.sameVoters(a.knowledge):
-		if m.now >= m.nextSync {
-			m.nextSync = m.now + syncGap
-			m.sendSummary(from.id, false)
-		}
+		m.compareVersions(from)
 		return "it has a different view of the voting masters", false
 	case m.abstains(from):
 		return "a slot migration that changes the voting masters is undecided", false
@@ -149,12 +147,16 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "its master's lease may not have expired", false
 	case m.othersMayServe(from, p):
 		return "another node may have been elected and may still be serving", false
+	case m.keepsVote(from, p, a.epoch):
+		return "this node is a candidate in that epoch", true
 	case len(m.open) >= maxOpenVotes:
 		return "too many elections are unresolved", false
 	}
 	for s := range a.slots.All() {
 		if o := m.bound[s]; o != nil && o.rank(s) > 2*a.claimed && !(o == p && o.onTrial(s)) { // the successor has those on trial, too
-			m.sendRecords(from.id, []string{o.id})
+			if from != m.self {
+				m.sendRecords(from.id, []string{o.id})
+			}
 			return "a slot that it claims has an owner with a greater configEpoch", true
 		}
 	}
@@ -179,7 +181,7 @@ func (m *Machine) clearOver(p *node) bool { return p != m.self && m.now >= m.lea
 // leaseGiven is until when a primary that was told "clear" at that time may count on it. What this node said in an earlier
 // life, with another cluster-node-timeout, and what the voter said whose place it took, may have been up to the last moment.
 func (m *Machine) leaseGiven(told time.Duration) time.Duration {
-	return max(told+m.cfg.lease(), m.honours)
+	return max(told+outlast(m.cfg.lease()), m.honours)
 }
 
 // grant gives the vote; it is on the disk before the replica hears of it.

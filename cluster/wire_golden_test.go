@@ -63,6 +63,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("diverged", Record{Diverged: true})
 	check("forced", Record{Forced: true})
 	check("zone", Record{Zone: "eu-1a"})
+	check("voters", Record{voters: 5, witness: true, abstains: true})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,
 		members: listOf([]incarnation{{goldenA, goldenVersion.Boot}, {goldenB, Boot{Counter: 5, Nonce: 6}}}),
@@ -160,6 +161,8 @@ func TestGoldenMessages(t *testing.T) {
 	checkMessage(g, "openslots-ack", ack.append(nil), ack, parseOpenSlotsAck)
 	assigned := assignment{goldenVersion, []slots.Slot{5, 16383}}
 	checkMessage(g, "assigned", assigned.append(nil), assigned, parseAssignment)
+
+	checkVotersMessages(g)
 
 	for k := kindPing; k < kinds; k++ {
 		require.True(t, g.seen[k], "message kind %d (%s) has no golden bytes; add it to this test", k, kindNames[k])

@@ -1,0 +1,132 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"clusternode/internal/overview"
+	"clusternode/internal/timeline"
+)
+
+// Voters says who votes. Its slices must not be modified.
+type Voters struct {
+	// State is "off" if the primaries with slots vote, and else "starting", "on", "changing" or "stopping".
+	State string
+	// Wanted is 0, 3 or 5. In state off it is not 0 while the mode waits to start.
+	Wanted int
+	// Generation and Version are those of the cluster document, and 0 if there is none.
+	Generation, Version uint64
+	// Leader is the node ID of the Raft leader. Only the voters know it.
+	Leader string
+	// WaitsFor is what a start or a change waits for, or "".
+	WaitsFor string
+	// IDs are the voters. Former are the previous ones during a change, of whom a majority is needed too.
+	IDs, Former []string
+	// Abstaining are the voters that have lost their Raft state and do not vote.
+	Abstaining []string
+	// Witnesses are the members with cluster-witness yes.
+	Witnesses []string
+	// Reachable counts those of IDs that can vote, and Quorum is a majority of IDs.
+	Reachable, Quorum int
+}
+
+// Voters describes the voters.
+func (v *View) Voters() Voters { return v.voters }
+
+func (m *Machine) viewVoters() Voters {
+	d := &m.doc
+	v := Voters{
+		State: phaseNames[d.phase], Wanted: m.voting.wanted, Generation: d.gen.counter, Version: d.version,
+		Leader: m.voting.leader, WaitsFor: m.voting.waitsFor, IDs: d.voters.nodes(), Former: d.outgoing.nodes(),
+	}
+	var primaries []string
+	for _, n := range m.order {
+		if n.owner() && m.primariesVote() {
+			primaries = append(primaries, n.id)
+		}
+		if n.rec.abstains && d.votes(n.id) {
+			v.Abstaining = append(v.Abstaining, n.id)
+		}
+		if n.rec.witness {
+			v.Witnesses = append(v.Witnesses, n.id)
+		}
+	}
+	switch d.phase {
+	case phaseOff:
+		v.IDs = primaries
+	case phaseStarting:
+		v.Former = primaries
+	case phaseStopping:
+		v.IDs, v.Former = primaries, v.IDs
+	}
+	for _, id := range v.IDs {
+		if n := m.nodes[id]; n != nil && n.reachable() && !n.rec.abstains {
+			v.Reachable++
+		}
+	}
+	v.Quorum = len(v.IDs)/2 + 1
+	return v
+}
+
+// describeVoting updates the parts of Voters that depend on time and on Raft.
+func (m *Machine) describeVoting() {
+	v, wanted, leader := &m.voting, m.doc.wanted, ""
+	if !m.doc.active() {
+		wanted, _ = m.wantedStart()
+	}
+	for _, s := range m.doc.group() {
+		if v.raft != nil && s.raftID == v.raft.Leader() {
+			leader = s.node
+		}
+	}
+	waitsFor := m.votersWaitFor(wanted)
+	if waitsFor != v.waitsFor && !m.doc.active() && wanted > 0 && slices.ContainsFunc(m.order, m.olderRelease) {
+		m.logf(LogWarning, "Fixed voters cannot start: waiting for %s", waitsFor)
+	}
+	if wanted != v.wanted || leader != v.leader || waitsFor != v.waitsFor {
+		v.wanted, v.leader, v.waitsFor, m.dirtyView = wanted, leader, waitsFor, true
+	}
+}
+
+func (m *Machine) votersWaitFor(wanted int) (why string) {
+	d := &m.doc
+	switch {
+	case !d.active() && wanted > 0:
+		return m.startObstacle(wanted)
+	case !d.active():
+		return m.absentMember(func(n *node) bool { return n.id == m.voting.start.accepted.by })
+	case !m.listsAgree((*node).reachable):
+		return "a majority of the voters to respond: start them, or give them up with CLUSTER VOTERS FORCE"
+	case wanted == 0:
+		return m.stopObstacle()
+	case d.phase == phaseStarting:
+		return m.absentMember(anyNode)
+	case len(d.voters) < wanted && len(m.chooseVoters(wanted, d.excluded)) < wanted:
+		return fmt.Sprintf("%d reachable nodes", wanted)
+	}
+	return ""
+}
+
+// emitVoters reports the end of a change in CLUSTER EVENTS.
+func (m *Machine) emitVoters(old *document) {
+	d := &m.doc
+	if d.joint() || !old.active() && !d.active() {
+		return
+	}
+	text, cause := "The primaries vote again.", "CLUSTER VOTERS SET 0 turned fixed voters off."
+	if d.active() {
+		var names []string
+		for _, id := range d.voters.nodes() {
+			names = append(names, m.eventName(id))
+		}
+		slices.Sort(names)
+		text, cause = "The voters are now "+strings.Join(names, ", ")+".", fmt.Sprintf("The cluster keeps %d fixed voters.", d.wanted)
+		if d.round == 1 {
+			cause = "CLUSTER VOTERS FORCE gave up the previous voters."
+		}
+	}
+	if n := m.nodes[d.voters[0].node]; n != nil {
+		m.emit(overview.EventElection, n, eventID("voters %x %d", d.gen, d.round), timeline.Observed, text, cause)
+	}
+}

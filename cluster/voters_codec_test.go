@@ -1,0 +1,108 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/raftdoc"
+)
+
+var goldenDocument = document{
+	gen: generation{2, 0x1112131415161718}, version: 300, round: 7, phase: phaseChanging, wanted: 3, lastRaftID: 9,
+	voters: seats{{4, goldenA}, {9, goldenB}}, outgoing: seats{{4, goldenA}}, learners: seats{{8, goldenC}},
+	excluded: []string{goldenC}, unknown: []byte{0xee}, at: raftdoc.Position{Index: 400, Term: 5},
+}
+
+// checkVotersMessages is the part of TestGoldenMessages about fixed voters.
+func checkVotersMessages(g *goldenMessages) {
+	m := lone(nil)
+	peer := withPeer(m, "2", func(*Record) {})
+	m.doc, peer.link, m.dirtyDigest = goldenDocument, true, false
+	m.votersAre, m.digestIs, m.out = goldenKnowledge.voters, goldenKnowledge.digest, Ready{}
+	m.sendDocument(peer)
+	checkMessage(g, "document", m.out.Send[0].Body, goldenDocument, func(b []byte) (document, error) { return parseDocument(b[12:]) })
+	k := m.knowledge()
+	checkMessage(g, "hash/document", (&votersMessage{version: uint64(k.voters), number: k.digest}).append(nil),
+		votersMessage{version: uint64(k.voters), number: k.digest}, parseVotersMessage)
+
+	for step, name := range map[votersStep]string{
+		votersPropose: "propose", votersAccept: "accept", votersAbort: "abort", votersWantCopy: "want-copy",
+		votersCopy: "copy", votersCopied: "copied", votersSet: "set", votersRemove: "remove",
+	} {
+		o := votersMessage{step: step, gen: goldenDocument.gen, version: 300, number: 0x2122, node: goldenA}
+		if step == votersCopy {
+			o.state = votersState{goldenKnowledge, 301, 299, time.Second, []openVote{{place: goldenA, by: goldenB, epoch: 0x3132}}}
+		}
+		checkMessage(g, "voters/"+name, o.append(nil), o, parseVotersMessage)
+	}
+
+	// Protocol Buffers have no canonical encoding, so the recorded request for a pre-vote only has to be understood.
+	raw := goldenWire.Check(g.t, "raft", append(goldenDocument.gen.append([]byte{byte(kindRaft)}), 8, 17, 16, 9, 24, 4, 32, 6, 40, 5, 48, 0x90, 3))
+	voter := raftdoc.Start(9, goldenDocument.raftVersion())
+	require.NoError(g.t, voter.Step(4, raw[10:]))
+	answers, _ := voter.Drain()
+	require.Len(g.t, answers, 1)
+	g.seen[kindRaft] = true
+}
+
+func FuzzDocument(f *testing.F) {
+	f.Add(goldenDocument.append(nil))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		d, err := parseDocument(b)
+		if err != nil {
+			return
+		}
+		again, err := parseDocument(d.append(nil))
+		require.NoError(t, err)
+		require.Equal(t, d, again)
+		require.NoError(t, raftdoc.Start(d.voters[0].raftID, d.raftVersion()).Err())
+	})
+}
+
+// soleFixedVoter is a machine that is the only voter, and the files that it has written.
+func soleFixedVoter() (m *Machine, conf, raft []byte) {
+	m = lone(nil)
+	d := document{gen: generation{1, 1}, phase: phaseOn, wanted: 3}
+	m.voting.start.accepted = proposal{d.gen, m.ID()}
+	m.found(d, []string{m.ID()})
+	save := m.Ready().Save
+	return m, save.Text, save.Raft
+}
+
+// FuzzVotersMessages sends a voter what a member could, and requires files that it can start from.
+func FuzzVotersMessages(f *testing.F) {
+	f.Add(goldenDocument.append(append([]byte{byte(kindDocument)}, make([]byte, 12)...)))
+	f.Add((&votersMessage{step: votersSet, gen: generation{1, 1}, version: 1}).append(nil))
+	f.Add((&votersMessage{step: votersCopy}).append(nil))
+	f.Add(append(generation{1, 1}.append([]byte{byte(kindRaft)}), 8, 8, 16, 1, 24, 0, 32, 6, 64, 99))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		m, conf, raft := soleFixedVoter()
+		peer := withPeer(m, "2", func(*Record) {})
+		for range 3 {
+			_ = m.Step(m.now, peer.id, body) // malformed bytes only close the link
+			m.Tick(m.now + time.Second)
+			if save := m.Ready().Save; save != nil && save.Raft != nil {
+				conf, raft = save.Text, save.Raft
+			}
+		}
+		saved, err := ParseConf(conf)
+		require.NoError(t, err)
+		require.NoError(t, saved.LoadRaft(raft, true))
+	})
+}
+
+func FuzzRaftFile(f *testing.F) {
+	_, conf, raft := soleFixedVoter()
+	f.Add(raft[:len(raft)-4])
+	f.Fuzz(func(t *testing.T, b []byte) {
+		saved, err := ParseConf(conf)
+		require.NoError(t, err)
+		if saved.LoadRaft(withChecksum(b), true) == nil {
+			m := New(Config{NodeTimeout: time.Second}, saved, 1, 1)
+			m.Tick(time.Minute)
+			require.NotNil(t, m.Ready().View)
+		}
+	})
+}

@@ -1,0 +1,205 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/raftdoc"
+)
+
+// A member of the Raft group has a second file, which is written before nodes.conf:
+//
+//	"CNRAFT" | format 1 | node ID 20 | serial | floor: serial, vote epoch | generation | Raft ID | state | CRC-32C 4
+//
+// The numbers are uvarints. Each file names what the other one has at least, so an old copy of either is detected. A
+// node that leaves the group writes a last version with Raft ID 0, no state and no floor.
+
+const (
+	raftMagic  = "CNRAFT"
+	raftFormat = 1
+	// floorDelay keeps the write that records a vote out of the failover.
+	floorDelay = time.Second
+)
+
+// fileMarks tell how recent a nodes.conf is.
+type fileMarks struct {
+	serial    uint64 // of the Raft file that was written with it
+	voteEpoch uint64
+}
+
+// raftFile is the accounting for the Raft file.
+type raftFile struct {
+	serial  uint64
+	dirty   bool
+	synced  fileMarks     // what nodes.conf is known to have
+	floor   fileMarks     // what the Raft file says about that
+	raiseAt time.Duration // when it is written for that alone; 0: that is not planned
+}
+
+// savedVoting is the part of Saved about fixed voters.
+type savedVoting struct {
+	doc            document
+	accepted       proposal
+	copied         bool
+	serial, raftID uint64
+	state          []byte // from the Raft file; nil if it has none for raftID
+}
+
+func (m *Machine) saveRaft() {
+	m.voting.file.dirty, m.out.Rewrite = true, true
+	m.save(true)
+}
+
+func (m *Machine) tickRaftFile() {
+	f := &m.voting.file
+	if !m.dirtySave && !m.saveFailing && m.beforeSave == nil {
+		f.synced = fileMarks{f.serial, m.lastVoteEpoch}
+	}
+	switch {
+	case m.voting.raft == nil || f.synced.voteEpoch <= f.floor.voteEpoch:
+		f.raiseAt = 0
+	case f.raiseAt == 0:
+		f.raiseAt = m.now + floorDelay
+	case m.now >= f.raiseAt:
+		m.saveRaft()
+	}
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// nextRaftFile returns the new content of the Raft file, or nil if it has not changed. Call it before conf.
+func (m *Machine) nextRaftFile() []byte {
+	v := &m.voting
+	f := &v.file
+	if !f.dirty {
+		return nil
+	}
+	var state []byte
+	if f.dirty, f.serial, f.floor = false, f.serial+1, (fileMarks{}); v.raft != nil {
+		f.floor, state = f.synced, v.raft.Encode()
+	}
+	b := appendID(append([]byte(raftMagic), raftFormat), m.self.id)
+	for _, n := range [...]uint64{f.serial, f.floor.serial, f.floor.voteEpoch} {
+		b = binary.AppendUvarint(b, n)
+	}
+	return withChecksum(append(binary.AppendUvarint(m.doc.gen.append(b), v.raftID), state...))
+}
+
+func withChecksum(b []byte) []byte {
+	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
+}
+
+// LoadRaft adds the Raft file to a parsed nodes.conf. If it returns an error, the node must not start.
+// A voter that is started without this call does not vote.
+func (s *Saved) LoadRaft(content []byte, exists bool) error {
+	if err := s.loadRaft(content, exists); err != nil {
+		return fmt.Errorf("%w. This node could vote twice. Restore the current files, or delete both the Raft file "+
+			"and the cluster configuration file, so that the node can rejoin with a new ID", err)
+	}
+	return nil
+}
+
+func (s *Saved) loadRaft(content []byte, exists bool) error {
+	v := &s.voting
+	unusable := func(why string) error {
+		if v.raftID == 0 { // a leftover that nothing depends on
+			return nil
+		}
+		return errors.New(why)
+	}
+	if !exists {
+		return unusable("the Raft file of this voter is missing")
+	}
+	end := len(content) - 4
+	if end < len(raftMagic) || string(content[:len(raftMagic)]) != raftMagic || binary.BigEndian.Uint32(content[end:]) != crc32.Checksum(content[:end], castagnoli) {
+		return unusable("the Raft file is corrupt")
+	}
+	r := reader{b: content[len(raftMagic):end]}
+	if format := r.byte(); format != raftFormat {
+		return unusable(fmt.Sprintf("the Raft file has format version %d, which only a newer release reads", format))
+	}
+	node, serial, floor := r.id(), r.uvarint(maxCount), fileMarks{r.uvarint(maxCount), r.uvarint(maxEpoch)}
+	gen, raftID := r.generation(), r.uvarint(maxCount)
+	switch {
+	case r.bad:
+		return unusable("the Raft file is corrupt")
+	case node != s.Self:
+		return unusable("the Raft file belongs to node " + node)
+	case serial < v.serial:
+		return unusable("the Raft file is older than the cluster configuration file")
+	case floor.serial > v.serial || floor.voteEpoch > s.LastVote:
+		return errors.New("the cluster configuration file is older than the Raft file")
+	}
+	if v.serial = serial; raftID == 0 || raftID != v.raftID || gen != v.doc.gen { // a crash between the two writes
+		return nil
+	}
+	if _, err := raftdoc.Load(raftID, r.b); err != nil {
+		return fmt.Errorf("the Raft file is corrupt: %w", err)
+	}
+	v.state = append([]byte{}, r.b...)
+	return nil
+}
+
+func (m *Machine) restoreVoting(s *savedVoting) {
+	v := &m.voting
+	m.doc, v.copy.done, v.file.serial = s.doc, s.copied, s.serial
+	if s.accepted.by != m.self.id { // a restart ends this node's own proposal
+		v.start.accepted = s.accepted
+	}
+	if s.state != nil {
+		v.raft, _ = raftdoc.Load(s.raftID, s.state) // checked by LoadRaft
+		v.raftID = s.raftID
+		v.raft.Install(m.doc.raftVersion())
+		m.awaitLeader()
+	}
+	m.checkSeat()
+}
+
+func (m *Machine) appendConfVoting(b []byte) []byte {
+	v := &m.voting
+	if m.doc.exists() {
+		b = fmt.Appendf(b, " %s %x", varDocument, m.doc.append(nil))
+	}
+	if p := v.start.accepted; p.by != "" {
+		b = fmt.Appendf(b, " %s %x", varProposal, appendID(p.gen.append(nil), p.by))
+	}
+	if m.hasCopied() {
+		b = fmt.Appendf(b, " %s 1", varCopied)
+	}
+	if v.file.serial != 0 {
+		b = fmt.Appendf(b, " %s %d:%d", varRaft, v.file.serial, v.raftID)
+	}
+	return b
+}
+
+// parseVar reads one of the variables of appendConfVoting.
+func (s *savedVoting) parseVar(name, value string) (err error) {
+	if name == varCopied {
+		s.copied = value == "1"
+		return nil
+	}
+	if name == varRaft {
+		serial, id, _ := strings.Cut(value, ":")
+		if s.serial, err = strconv.ParseUint(serial, 10, 62); err == nil {
+			s.raftID, err = strconv.ParseUint(id, 10, 62)
+		}
+		return err
+	}
+	raw, err := hex.DecodeString(value)
+	if r := (reader{b: raw}); err == nil && name == varProposal {
+		s.accepted = proposal{r.generation(), r.id()}
+		err = r.end()
+	} else if err == nil {
+		s.doc, err = parseDocument(raw)
+	}
+	if err != nil {
+		return fmt.Errorf("bad value %.100q", value)
+	}
+	return nil
+}

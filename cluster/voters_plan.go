@@ -1,0 +1,194 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// replaceAfter is how long a voter has to have failed before another node takes its vote.
+func (c *Config) replaceAfter() time.Duration { return max(4*c.NodeTimeout, 30*time.Second) }
+
+// nextDocument is the change that the leader proposes next, or nil.
+func (m *Machine) nextDocument() *document {
+	d := &m.doc
+	switch {
+	case d.wanted == 0 && (d.phase == phaseOn || d.phase == phaseStarting):
+		if m.stopObstacle() == "" {
+			return d.enter(phaseStopping)
+		}
+	case d.phase == phaseOn:
+		return m.nextVoters()
+	case !m.copyComplete():
+	case d.phase == phaseStopping:
+		return d.enter(phaseOff)
+	default:
+		next := d.enter(phaseOn)
+		next.outgoing = nil
+		return next
+	}
+	return nil
+}
+
+// stopObstacle is what the return to voting primaries waits for, or "". Without one of them, the joint round could leave
+// the cluster without a majority.
+func (m *Machine) stopObstacle() string {
+	for _, n := range m.order {
+		if n.owner() && n.rec.abstains {
+			return "node " + m.describe(n.id) + " to rejoin with a new ID, as it has lost its Raft state"
+		}
+	}
+	return m.absentMember((*node).owner)
+}
+
+// nextVoters is the next step towards the best list: one learner more or less, or the joint round.
+func (m *Machine) nextVoters() *document {
+	d := &m.doc
+	best, next := m.chooseVoters(d.wanted, d.excluded), d.next()
+	if at := slices.IndexFunc(d.learners, func(s seat) bool { return !slices.Contains(best, s.node) }); at >= 0 {
+		next.learners = slices.Delete(slices.Clone(d.learners), at, at+1)
+		return next
+	}
+	var voters seats
+	for _, id := range best {
+		raftID := d.group().raftID(id)
+		if raftID == 0 {
+			next.lastRaftID++
+			next.learners = append(slices.Clone(d.learners), seat{next.lastRaftID, id})
+			next.excluded = slices.DeleteFunc(slices.Clone(d.excluded), func(o string) bool { return o == id })
+			return next
+		}
+		voters = append(voters, seat{raftID, id})
+	}
+	behind := func(s seat) bool { return !m.voting.raft.Current(s.raftID) }
+	if len(d.learners) == 0 && len(voters) == len(d.voters) || slices.ContainsFunc(d.learners, behind) {
+		return nil
+	}
+	next = d.enter(phaseChanging)
+	next.voters, next.outgoing, next.learners = voters, d.voters, nil
+	return next
+}
+
+// fit reports whether a node can be given a vote.
+func (m *Machine) fit(n *node) bool {
+	return n != nil && m.connected(n) && !n.rec.abstains && m.Supports(n.id, CapVoters) && !m.members[n.id].Forgotten
+}
+
+// spent reports whether a voter is to be replaced.
+func (m *Machine) spent(id string, excluded []string) bool {
+	n := m.nodes[id]
+	if n == nil {
+		return m.members[id].Forgotten
+	}
+	return n.rec.abstains || n.fail && m.now-n.failAt >= m.cfg.replaceAfter() || slices.Contains(excluded, id)
+}
+
+// chooseVoters returns the best list that the present one can become. Its length is odd, and at most wanted.
+func (m *Machine) chooseVoters(wanted int, excluded []string) []string {
+	var list, spent, free []string
+	current := m.doc.lists()[0]
+	for _, id := range current.nodes() {
+		if m.spent(id, excluded) {
+			spent = append(spent, id)
+		} else {
+			list = append(list, id)
+		}
+	}
+	for _, n := range m.order {
+		if m.fit(n) && !current.has(n.id) {
+			free = append(free, n.id)
+		}
+	}
+	cost := func(ids []string) listCost { return m.costOf(ids, excluded) }
+	for len(list) < wanted && len(free) > 0 {
+		list, free = addBest(list, free, cost)
+	}
+	for len(list) < wanted && len(spent) > 0 { // a voter that nothing can replace may yet return
+		list, spent = addBest(list, spent, cost)
+	}
+	for len(list) > wanted || len(list)%2 == 0 {
+		list = dropWorst(list, cost)
+	}
+	settled := len(list) == len(current) && !slices.ContainsFunc(list, func(id string) bool { return !current.has(id) || !m.fit(m.nodes[id]) })
+	if settled && len(free) > 0 {
+		return m.spreadVoters(list, free, cost)
+	}
+	return list
+}
+
+// spreadVoters replaces one voter if that improves the spread.
+func (m *Machine) spreadVoters(list, free []string, cost func([]string) listCost) []string {
+	best := list
+	for i := range list {
+		swapped, _ := addBest(slices.Delete(slices.Clone(list), i, i+1), free, cost)
+		if cost(swapped).compare(cost(best)) < 0 {
+			best = swapped
+		}
+	}
+	if now, then := cost(list), cost(best); slices.Equal(now[:costNewcomers], then[:costNewcomers]) {
+		return list
+	}
+	return best
+}
+
+// listCost ranks lists of voters. Earlier elements weigh more, and less is better.
+type listCost [6]int
+
+const (
+	costUnfit     = iota // voters that cannot vote now
+	costExcluded         // nodes named by CLUSTER VOTERS REMOVE
+	costZones            // pairs in one zone
+	costHosts            // pairs on one host
+	costData             // voters that are not witnesses
+	costNewcomers        // nodes that are not in the Raft group yet
+)
+
+func (c listCost) compare(o listCost) int { return slices.Compare(c[:], o[:]) }
+
+func (m *Machine) costOf(ids, excluded []string) (c listCost) {
+	count := func(which int, holds bool) {
+		if holds {
+			c[which]++
+		}
+	}
+	for i, id := range ids {
+		n := m.nodes[id]
+		count(costUnfit, !m.fit(n))
+		count(costExcluded, slices.Contains(excluded, id))
+		count(costNewcomers, !m.doc.votes(id) && !m.doc.learners.has(id))
+		if n == nil {
+			continue
+		}
+		count(costData, !n.rec.witness)
+		for _, other := range ids[:i] {
+			if o := m.nodes[other]; o != nil {
+				count(costZones, o.rec.Zone == n.rec.Zone)
+				count(costHosts, cmp.Or(o.rec.Hostname, o.rec.Host) == cmp.Or(n.rec.Hostname, n.rec.Host))
+			}
+		}
+	}
+	return c
+}
+
+// addBest moves the best of free, the first of equals, to a copy of list.
+func addBest(list, free []string, cost func([]string) listCost) (longer, rest []string) {
+	longer = append(slices.Clone(list), "")
+	best, least := 0, listCost{}
+	for i, id := range free {
+		longer[len(list)] = id
+		if c := cost(longer); i == 0 || c.compare(least) < 0 {
+			best, least = i, c
+		}
+	}
+	longer[len(list)] = free[best]
+	return longer, slices.Delete(slices.Clone(free), best, best+1)
+}
+
+func dropWorst(list []string, cost func([]string) listCost) (best []string) {
+	for i := range list {
+		if shorter := slices.Delete(slices.Clone(list), i, i+1); i == 0 || cost(shorter).compare(cost(best)) <= 0 {
+			best = shorter
+		}
+	}
+	return best
+}
