@@ -11,6 +11,27 @@ type Migration interface {
 	Next(replicas map[string][]string, orphans map[string]time.Duration, barrier int, nodeTimeout time.Duration) (replica, to string)
 }
 
+// ZoneMigration is a Migration that takes availability zones into account.
+type ZoneMigration interface {
+	Migration
+	// NextInZones is called in place of Next. zones has the zone of each node that is known to have one.
+	NextInZones(replicas map[string][]string, orphans map[string]time.Duration, zones map[string]string, barrier int, nodeTimeout time.Duration) (replica, to string)
+}
+
+func (m *Machine) nextMigration(replicas map[string][]string, orphans map[string]time.Duration) (replica, to string) {
+	zoned, ok := m.cfg.Migration.(ZoneMigration)
+	if !ok {
+		return m.cfg.Migration.Next(replicas, orphans, m.cfg.MigrationBarrier, m.cfg.NodeTimeout)
+	}
+	zones := make(map[string]string)
+	for _, n := range m.order {
+		if n.rec.Zone != "" {
+			zones[n.id] = n.rec.Zone
+		}
+	}
+	return zoned.NextInZones(replicas, orphans, zones, m.cfg.MigrationBarrier, m.cfg.NodeTimeout)
+}
+
 // tickMigration moves this replica to an orphan if it is the one that can be spared. Every
 // replica asks for itself; what it does the others hear at once, so that only one goes.
 func (m *Machine) tickMigration() {
@@ -35,7 +56,7 @@ func (m *Machine) tickMigration() {
 	}
 	replica, to := "", ""
 	if len(orphans) > 0 && m.cfg.Migration != nil && m.cfg.AllowReplicaMigration {
-		replica, to = m.cfg.Migration.Next(replicas, orphans, m.cfg.MigrationBarrier, m.cfg.NodeTimeout)
+		replica, to = m.nextMigration(replicas, orphans)
 	}
 	switch {
 	case replica != m.self.id:

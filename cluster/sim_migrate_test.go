@@ -64,6 +64,26 @@ func TestSimulationMigration(t *testing.T) {
 	})
 }
 
+// TestSimulationMigrationInZones: of four spare replicas, only one leaves both shards spread over zones.
+func TestSimulationMigrationInZones(t *testing.T) {
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newSim(t, seed, 0)
+		for _, zone := range "abb" + "ba" + "ba" + "c" {
+			s.places = append(s.places, simPlace{zone: string(zone)})
+		}
+		for range s.places {
+			s.add()
+		}
+		s.dialPeers()
+		s.createShards([][]int{{0, 3, 4}, {1, 5, 6}, {2, 7}})
+		s.write()
+		s.until(10*time.Second, "ok", s.allOK)
+		s.crash(7)
+		s.until(15*time.Second, "a move", func() bool { return len(s.replicasOf(s.nodes[2])) == 1 })
+		require.Equal(t, 4, s.replicasOf(s.nodes[2])[0].i)
+	})
+}
+
 // TestSimulationSpares: replicas and primaries come and go. Whenever it has been quiet for a
 // while, no primary is without a replica while another has two, and nobody moves any more.
 func TestSimulationSpares(t *testing.T) {
