@@ -29,6 +29,9 @@ lasts for three seconds.
 With synchronous replication, it lists each shard's in-sync replicas and commit
 lag. It also shows which version each node runs, to follow a rolling upgrade.
 
+It names the voters, and each single node or availability zone that the cluster
+could not lose. That alone is neither a problem nor a warning.
+
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
 	example: "clusternode cluster check 127.0.0.1:7000",

@@ -145,7 +145,7 @@ func (v *View) FailoverAdvice(replica *Node) string {
 	}
 	if l.Fixed {
 		return "No majority of the voters is reachable to elect a replica. Restart the lost nodes or, if you are sure that they stay down, " +
-			"make the replica the only voter and promote it. " + loss + v.nodeCommand(replica, "CLUSTER", "VOTERS", "FORCE") +
+			"make the replica the only voter and promote it. " + loss + CommandLine(v.Flags, "voters", replica.Addr, "force") +
 			CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
 	}
 	return "No majority of primaries is reachable to elect a replica. Restart the primary or, if you are sure that it is down, " +
