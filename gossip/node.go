@@ -89,6 +89,12 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	if saved != nil && cfg.Cluster.Witness {
+		if err := saved.CheckWitness(); err != nil {
+			st.close()
+			return nil, err
+		}
+	}
 	st.warnOfJournal(log)
 	secret, others, err := Secrets{cfg.Secret, cfg.AlternateSecret, cfg.SecretOptional}.stretch()
 	if err != nil {

@@ -46,10 +46,13 @@ func (s *Server) discardForeignData(file, replID string) (foreign bool) {
 
 // reconcileLoaded deals with loaded keys of slots that the node does not own. The caller holds the gate.
 func (s *Server) reconcileLoaded(replID string) (err error) {
-	if s.bus == nil || s.bus.Joins() {
+	if s.bus == nil {
 		return nil
 	}
 	filled := s.filledSlots()
+	if err := s.bus.CheckWitness(filled); err != nil || s.bus.Joins() {
+		return err
+	}
 	_ = s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
 		err = m.ReconcileLoaded(now, historyOf(replID), filled)
 		return nil

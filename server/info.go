@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/gossip/member"
 	"clusternode/metrics"
 )
 
@@ -28,12 +29,21 @@ var figures = metrics.New("redis",
 	metrics.Section[*reading]{Title: "Latencystats", Shown: metrics.ByAll, Items: []metrics.Item[*reading]{latencyFamily}},
 	metrics.Section[*reading]{Title: "Cluster", Items: []metrics.Item[*reading]{
 		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.s.bus != nil) }).As("cluster_enabled"),
+		metrics.From((*reading).voting, member.VotingMetrics()...),
 	}},
 	metrics.Section[*reading]{Title: "Keyspace", Items: []metrics.Item[*reading]{keyspaceFamily}},
 	healthSection,
 	healthSeries,
 	pageSection,
 )
+
+// voting is nil outside cluster mode.
+func (r *reading) voting() *member.Voting {
+	if r.s.bus == nil {
+		return nil
+	}
+	return r.s.bus.Voting()
+}
 
 // handleInfo replies INFO [section ...].
 func (s *Server) handleInfo(x *command.Ctx) {

@@ -40,6 +40,7 @@ func (b *Member) config() cluster.Config {
 		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),
 		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,
 		Synchronous: c.String("cluster-durability") == "sync", MinInSyncReplicas: int(c.Int("cluster-min-in-sync-replicas")),
+		Voters: b.voters, Witness: b.witness,
 		Migration: migration.Replicas{}, MigrationBarrier: int(c.Int("cluster-migration-barrier")),
 	}
 }

@@ -6,10 +6,12 @@ import (
 
 // Health adds what the cluster knows to the facts of a node, and judges them. digests returns those of the server.
 func (b *Member) Health(f *health.Facts, digests func() map[string]string) *health.Report {
-	v := b.node.View()
+	voting := b.Voting()
+	v := voting.view
 	d, c := v.Durability(), v.Condition()
 	f.Synchronous, f.InSync, f.InSyncReplicas, f.WaitsFor = !d.Async(), d.Member, len(d.Replicas), d.WaitsFor
-	f.Down, f.Voters, f.Unlinked, f.OpenSlots = c.Down, c.Voters, c.Unlinked, c.OpenSlots
+	f.Down, f.Unlinked, f.OpenSlots = c.Down, c.Unlinked, c.OpenSlots
+	f.Voters, f.FixedVoters, f.Witness, f.Layout = len(voting.IDs), voting.layout.Fixed && voting.State != "stopping", b.witness, voting.layout
 	f.NoFailover, f.BusExposed = b.cfg.Bool("cluster-replica-no-failover"), b.exposed()
 	if err := b.node.SaveError(); err != nil {
 		f.NodesConfError = err.Error()
@@ -20,6 +22,9 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 		}
 		all := digests()
 		all["cluster-databases"], all["topology"] = b.cfg.String("cluster-databases"), v.TopologyDigest()
+		if b.witness { // nobody loads libraries on it
+			delete(all, "functions")
+		}
 		return all
 	}}
 }

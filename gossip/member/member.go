@@ -60,6 +60,8 @@ type Member struct {
 	paused  atomic.Uint64 // counts the starts and ends of write pauses
 	drained atomic.Uint64 // paused, when the last write of that pause had ended
 
+	voting atomic.Pointer[Voting] // of the view that was last asked for
+
 	warnedOpen               atomic.Bool // see WarnIfOpen
 	followedID, warnedNoPort string      // see PrimaryAddress
 }

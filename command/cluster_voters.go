@@ -1,0 +1,74 @@
+package command
+
+import (
+	"errors"
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/keyspace"
+	"clusternode/resp"
+)
+
+// A change of the voters is repeated at votersRetry until it is complete, for at most votersPatience.
+const (
+	votersRetry    = 20 * time.Millisecond
+	votersPatience = 10 * time.Second
+)
+
+func clusterVoters(c *Ctx) {
+	switch args := c.Args[2:]; {
+	case len(args) == 0, len(args) == 1 && equalFold(args[0], "list"):
+		c.writeVoters(c.Env.Cluster.View().Voters())
+	case len(args) == 2 && equalFold(args[0], "set"):
+		if n, ok := c.intBetween(args[1], 0, 5, "ERR The number of voters must be 0, 3 or 5"); ok {
+			c.changeVoters(func(m *cluster.Machine, now time.Duration) error { return m.SetVoters(now, int(n)) })
+		}
+	case len(args) == 2 && equalFold(args[0], "remove"):
+		id := resp.Quoted(args[1])
+		c.changeVoters(func(m *cluster.Machine, now time.Duration) error { return m.RemoveVoter(now, id) })
+	case len(args) == 1 && equalFold(args[0], "force"):
+		c.changeVoters((*cluster.Machine).ForceVoters)
+	default:
+		c.W.Error(resp.SubcommandSyntax(c.Args[1], "cluster"))
+	}
+}
+
+// changeVoters is changeCluster for a change that other nodes must agree to. A transaction holds back their answers,
+// so it does not wait.
+func (c *Ctx) changeVoters(f func(m *cluster.Machine, now time.Duration) error) {
+	var pending *cluster.VotersPending
+	err := c.Env.Cluster.Do(f)
+	for end := time.Now().Add(votersPatience); errors.As(err, &pending) && c.Locker != keyspace.NoLock && time.Now().Before(end); {
+		time.Sleep(votersRetry)
+		err = c.Env.Cluster.Do(f)
+	}
+	if err != nil {
+		c.W.Error(err.Error())
+		return
+	}
+	c.W.OK()
+}
+
+func (c *Ctx) writeVoters(v cluster.Voters) {
+	number := func(name string, n int64) {
+		c.W.BulkString(name)
+		c.W.Int(n)
+	}
+	list := func(name string, ids []string) {
+		c.W.BulkString(name)
+		c.W.Strings(ids)
+	}
+	c.W.Map(12)
+	c.writeTextField("state", v.State)
+	number("wanted", int64(v.Wanted))
+	number("generation", int64(v.Generation))
+	number("version", int64(v.Version))
+	c.writeTextField("leader", v.Leader)
+	c.writeTextField("waits-for", v.WaitsFor)
+	list("voters", v.IDs)
+	list("former", v.Former)
+	list("abstaining", v.Abstaining)
+	list("witnesses", v.Witnesses)
+	number("reachable", int64(v.Reachable))
+	number("quorum", int64(v.Quorum))
+}

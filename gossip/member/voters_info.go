@@ -1,0 +1,82 @@
+package member
+
+import (
+	"slices"
+	"strings"
+
+	"clusternode/metrics"
+)
+
+// criticalShown limits cluster_critical_node_ids, because every primary without a replica is critical.
+const criticalShown = 16
+
+// VotingMetrics returns the fields of INFO cluster about the voters. A nil source, as outside a cluster, has none.
+// Package internal/admin/topology reads them.
+func VotingMetrics() []metrics.Item[*Voting] {
+	number := func(name string, read func(*Voting) int) *metrics.Figure[*Voting] {
+		return metrics.Gauge(name, func(s *Voting) int64 { return int64(read(s)) }).When(func(s *Voting) bool { return s != nil })
+	}
+	series := func(name, help string, read func(*Voting) int) metrics.Item[*Voting] {
+		return number(name, read).As(name).Saying(help)
+	}
+	text := func(name string, read func(*Voting) string) metrics.Item[*Voting] {
+		return metrics.Label(name, read).When(func(s *Voting) bool { return s != nil && read(s) != "" })
+	}
+	list := func(name string, read func(*Voting) []string) metrics.Item[*Voting] {
+		return text(name, func(s *Voting) string { return strings.Join(read(s), ",") })
+	}
+	return []metrics.Item[*Voting]{
+		series("cluster_voter", "Whether the node votes.", func(s *Voting) int { return max(s.listsSelf(s.IDs), s.listsSelf(s.Former)) }),
+		series("cluster_witness", "Whether the node is a witness.", func(s *Voting) int { return s.listsSelf(s.Witnesses) }),
+		series("cluster_voters", "Number of voters.", func(s *Voting) int { return len(s.IDs) }),
+		series("cluster_voters_reachable", "Number of voters that are reachable and can vote.", func(s *Voting) int { return s.Reachable }),
+		series("cluster_quorum", "Size of a majority of the voters.", func(s *Voting) int { return s.Quorum }),
+		text("cluster_voters_state", func(s *Voting) string { return s.State }),
+		series("cluster_voters_wanted", "Wanted number of fixed voters; 0 if the primaries vote.", func(s *Voting) int { return s.Wanted }),
+		number("cluster_voters_generation", func(s *Voting) int { return int(s.Generation) }),
+		number("cluster_voters_version", func(s *Voting) int { return int(s.Version) }),
+		text("cluster_voters_leader", func(s *Voting) string { return s.Leader }),
+		text("cluster_voters_waiting_for", func(s *Voting) string { return s.WaitsFor }),
+		list("cluster_voter_ids", (*Voting).fixedIDs),
+		list("cluster_former_voter_ids", func(s *Voting) []string { return s.Former }),
+		list("cluster_abstaining_voter_ids", func(s *Voting) []string { return s.Abstaining }),
+		list("cluster_witness_ids", func(s *Voting) []string { return s.Witnesses }),
+		series("cluster_critical_node", "Whether the cluster could not lose this node.", func(s *Voting) int { return s.listsSelf(s.criticalNodes) }),
+		series("cluster_critical_nodes", "Number of single nodes that the cluster could not lose.", func(s *Voting) int { return len(s.criticalNodes) }),
+		list("cluster_critical_node_ids", func(s *Voting) []string { return s.criticalNodes[:min(len(s.criticalNodes), criticalShown)] }),
+		list("cluster_critical_zones", func(s *Voting) []string { return s.criticalZones }),
+		labeled("cluster_voters_state", "State of the fixed voters, as a label.", "state", func(s *Voting) []string { return []string{s.State} }),
+		labeled("cluster_critical_zone", "An availability zone that the cluster could not lose.", "zone", func(s *Voting) []string { return s.criticalZones }),
+	}
+}
+
+// labeled is a series with the sample 1 for each value of its label.
+func labeled(name, help, label string, values func(*Voting) []string) metrics.Item[*Voting] {
+	return &metrics.Family[*Voting]{
+		Rows: func(s *Voting, yield func(*metrics.Row)) {
+			if s == nil {
+				return
+			}
+			for _, value := range values(s) {
+				yield(&metrics.Row{Labels: []string{value}, Fields: []metrics.Field{{Name: "one", Value: metrics.Int(1)}}})
+			}
+		},
+		Series: []metrics.Series{{Name: name, Help: help, Kind: metrics.Level, Labels: []string{label}, Field: "one"}},
+	}
+}
+
+// listsSelf is 1 if this node is among ids, and else 0.
+func (s *Voting) listsSelf(ids []string) int {
+	if slices.Contains(ids, s.view.MyID()) {
+		return 1
+	}
+	return 0
+}
+
+// fixedIDs is empty while the primaries vote, of which there may be a thousand.
+func (s *Voting) fixedIDs() []string {
+	if !s.layout.Fixed {
+		return nil
+	}
+	return s.IDs
+}

@@ -1,0 +1,49 @@
+//go:build release
+
+package compat
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+func TestFixedVotersNeedTheUpgradeOfEveryNode(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, r release) {
+		old := testserver.StartNodes(t, r.binary(t), 1)[0]
+		nodes := append(testserver.StartNodes(t, current(t), 2, "--cluster-voters", "3"), old)
+		first, oldID := nodes[0], nodeID(t, old)
+		do(t, first, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
+		for _, n := range nodes[1:] {
+			do(t, first, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(n.Port))
+		}
+		require.NoError(t, testserver.AwaitCluster(nodes, 3))
+		awaitState := func(state string) {
+			for _, n := range nodes {
+				await(t, "the state "+state, func() bool { return info(t, n, "cluster_voters_state") == state })
+			}
+		}
+
+		await(t, "the name of the old node", func() bool {
+			return strings.Contains(info(t, first, "cluster_voters_waiting_for"), oldID) && strings.Contains(first.Log(), "Fixed voters cannot start: waiting for node "+oldID)
+		})
+		require.Equal(t, "off", info(t, first, "cluster_voters_state"))
+		_, err := first.Do("CLUSTER", "VOTERS", "SET", "3")
+		require.ErrorContains(t, err, oldID)
+
+		require.NoError(t, old.Stop(deadline))
+		require.NoError(t, old.RestartAs(current(t)))
+		awaitState("on")
+
+		do(t, first, "CLUSTER", "VOTERS", "SET", "0")
+		awaitState("off")
+		require.NoError(t, old.Stop(deadline))
+		require.NoError(t, old.RestartAs(r.binary(t)))
+		require.Equal(t, oldID, nodeID(t, old))
+		require.NoError(t, testserver.AwaitCluster(nodes, 3))
+	})
+}
