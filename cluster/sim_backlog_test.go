@@ -71,6 +71,10 @@ func (d *slowDisks) takes(n *simNode, r *Ready) bool {
 		d.write(n, v)
 	}
 	for _, out := range heartbeats {
+		d.checkSaved(n, m, out)
+		if h, _ := parseHeartbeat(out.Body[1:]); kind(out.Body[0]) == kindPong && h.saved {
+			s.fatalf("node %d confirms an in-sync set during a save", n.i)
+		}
 		s.deliver(n, out)
 	}
 	d.advance(n, v)
