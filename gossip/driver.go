@@ -64,6 +64,7 @@ type driver struct {
 	held      <-chan struct{}  // closed when who holds the machine lets go; nil: nobody does
 	unwritten *cluster.Save    // the newest content of nodes.conf, if it is not in the file
 	lastSave  *cluster.Save    // the newest content
+	raft      []byte           // a content of the Raft file that no write has taken yet
 	due       urgency          // of what has come since the last write began
 	writing   *write           // under way beside the driver; nil: none is
 	lastErr   error            // of the last urgent write

@@ -77,6 +77,9 @@ func (s *store) journalPath() string { return s.path + ".journal" }
 
 // appendJournal adds a content to the journal. After an error, only save can store another one.
 func (s *store) appendJournal(text []byte, sync bool) (err error) {
+	if err := s.prepare(); err != nil {
+		return err
+	}
 	j := &s.journal
 	if !j.exists {
 		if err := s.createJournal(); err != nil {
@@ -100,9 +103,6 @@ func (s *store) appendJournal(text []byte, sync bool) (err error) {
 }
 
 func (s *store) createJournal() error {
-	if err := s.acquire(); err != nil {
-		return err
-	}
 	base, err := vfs.ReadFile(s.files, s.path, maxConf)
 	if err != nil {
 		return err

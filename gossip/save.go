@@ -23,7 +23,8 @@ type urgency struct {
 type write struct {
 	urgency
 	save    *cluster.Save
-	journal bool // the journal may take it
+	raft    []byte // the newest content of the Raft file since the last write; nil: there is none
+	journal bool   // the journal may take it
 
 	// When done is closed.
 	done     chan struct{}
@@ -34,6 +35,9 @@ type write struct {
 // run does the write. The store belongs to it meanwhile.
 func (w *write) run(s *store) {
 	defer close(w.done)
+	if w.raft != nil {
+		s.raft = w.raft
+	}
 	text := w.save.Text
 	switch {
 	case w.journal && s.appendJournal(text, w.sync) == nil:
@@ -53,6 +57,9 @@ func (d *driver) queueSave(r *cluster.Ready) (urgent bool) {
 		return false
 	}
 	d.unwritten, d.lastSave = r.Save, r.Save
+	if r.Save.Raft != nil {
+		d.raft = r.Save.Raft
+	}
 	if !r.Save.Sync && len(d.waiting) == 0 {
 		return false
 	}
@@ -93,9 +100,9 @@ func (d *driver) awaitWrites(limit <-chan time.Time) (err error) {
 
 // beginWrite begins to write the newest content.
 func (d *driver) beginWrite() {
-	w := &write{urgency: d.due, save: d.unwritten, done: make(chan struct{})}
+	w := &write{urgency: d.due, save: d.unwritten, raft: d.raft, done: make(chan struct{})}
 	w.journal = w.awaited && !w.rewrite && (d.store.journal.exists || d.store.burst.active(clock()) && d.retrySave == 0)
-	d.writing, d.due = w, urgency{}
+	d.writing, d.due, d.raft = w, urgency{}, nil
 	go w.run(d.store)
 }
 

@@ -24,6 +24,8 @@ type store struct {
 	path  string
 	lock  *os.File // of the system's own: it keeps processes apart
 
+	raft []byte // a content of the Raft file that is not written yet; see store_raft.go
+
 	journal journal
 	burst   burst
 }
@@ -88,12 +90,12 @@ func (s *store) load() (*cluster.Saved, error) {
 	if err != nil {
 		return nil, fmt.Errorf("unrecoverable error: corrupted cluster config file %s: %w", s.path, err)
 	}
-	return saved, nil
+	return saved, s.loadRaft(saved)
 }
 
 // save replaces the file: after a crash at any point it is the old one or the new one, whole.
 func (s *store) save(text []byte) error {
-	if err := s.acquire(); err != nil {
+	if err := s.prepare(); err != nil {
 		return err
 	}
 	s.journal.close() // even a save that fails may replace the file that the journal follows
@@ -108,7 +110,7 @@ func (s *store) save(text []byte) error {
 // note keeps a content that save has not brought to the disk yet, in a file beside. That takes microseconds, as nothing is synced: it is there
 // after a kill, if not always after a loss of power.
 func (s *store) note(text []byte) error {
-	if err := s.acquire(); err != nil {
+	if err := s.prepare(); err != nil {
 		return err
 	}
 	before, err := vfs.ReadFile(s.files, s.path, maxConf)
