@@ -212,6 +212,10 @@ func (m *Machine) outlived(v Version) {
 		return
 	}
 	m.logf(LogWarning, "Other nodes know a newer incarnation of this node: nodes.conf is an outdated copy")
+	if v.Boot.Counter > m.boot.Counter && m.voting.raft != nil { // both files are, and may lack votes
+		m.dropRaft()
+		m.checkSeat()
+	}
 	m.newLife(v.Boot)
 }
 

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -163,7 +162,7 @@ func (m *Machine) costOf(ids, excluded []string) (c listCost) {
 		for _, other := range ids[:i] {
 			if o := m.nodes[other]; o != nil {
 				count(costZones, o.rec.Zone == n.rec.Zone)
-				count(costHosts, cmp.Or(o.rec.Hostname, o.rec.Host) == cmp.Or(n.rec.Hostname, n.rec.Host))
+				count(costHosts, o.rec.Host == n.rec.Host)
 			}
 		}
 	}
