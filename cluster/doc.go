@@ -32,7 +32,9 @@
 //   - Digest: a hash over all versions that a node knows. Heartbeats carry it;
 //     two nodes whose digests stay different compare versions (sync.go). So
 //     everything converges even if every broadcast is lost.
-//   - Voter: a primary that owns slots. Majorities are of voters.
+//   - Owner: a primary that owns slots.
+//   - Voter: a node that counts for majorities (quorum.go): an owner or, with fixed
+//     voters, a node on the list in the cluster document (voters.go).
 //   - Shard: a primary and its replicas; they share a shard id.
 //   - Election: a replica whose primary has failed gets the place if a majority of
 //     the voters gives it their votes for an epoch (elect.go, vote.go).

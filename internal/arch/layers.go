@@ -39,6 +39,7 @@ var badNames = []string{"util", "utils", "common", "helper", "helpers", "misc", 
 // soleImporters names the only package that, with its subpackages, may import a path or anything below it.
 var soleImporters = map[string]string{
 	"github.com/hashicorp/memberlist":   "gossip",
+	"go.etcd.io/raft/v3":                "internal/raftdoc",
 	"github.com/prometheus":             "metrics",
 	"github.com/yuin/gopher-lua":        "internal/script",
 	"github.com/sigurn/crc16":           "slots",
