@@ -88,7 +88,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{flush, "restore $0 --from $dir", fmt.Sprint(keys, " keys restored")},
 				{nil, "add-node $3 $0 --primary-id $2", "is now a replica"},
 				{nil, "failover $3", "is now the primary"},
-				{nil, "voters $0", "The primaries with slots vote"},
+				{nil, "voters $0 set 3", "Fixed voters are on"},
 				{nil, "del-node $0 $2", "was removed"},
 				{nil, "compare $single $0", fmt.Sprint("No differences in ", keys, " keys")},
 			} {

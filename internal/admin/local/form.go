@@ -35,7 +35,11 @@ func (c *localCluster) form() error {
 	if err == nil {
 		err = c.awaitLinks(v)
 	}
-	if wanted := v.WantedVoters(); err == nil && wanted != 0 { // An old cluster may have another number than the directive.
+	wanted := c.o.voters
+	if !fresh { // CLUSTER VOTERS SET may have changed the number
+		wanted = v.WantedVoters()
+	}
+	if err == nil && wanted != 0 {
 		err = await("the voters were not ready", func() error { return v.VotersUnsettled(wanted) })
 		c.voters = len(v.Voters().IDs)
 	}

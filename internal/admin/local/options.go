@@ -38,6 +38,7 @@ type localOptions struct {
 	metricsPort int // of the first node; 0 if disabled
 	ioThreads   int
 	persistent  bool
+	voters      int // cluster-voters
 
 	dashboardHost string // IP address in the dashboard's URL
 	dashboardPort int    // 0 if disabled
@@ -305,6 +306,7 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return err
 	}
 	o.metricsPort, o.ioThreads = int(cfg.Int("metrics-port")), int(cfg.Int("io-threads"))
+	o.voters = int(cfg.Int("cluster-voters"))
 	o.persistent = cfg.Bool("appendonly") || cfg.Get("save")[0].Value != ""
 	ip, err := reachableIP("bind", cfg.Strings("bind"))
 	switch {
@@ -312,8 +314,8 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return err
 	case !ip.IsLoopback() && o.password == "" && cfg.Bool("protected-mode"):
 		return fmt.Errorf("protected mode refuses connections to %s; add --requirepass or --protected-mode no", ip)
-	case int(cfg.Int("cluster-voters")) > o.nodes():
-		return fmt.Errorf("--cluster-voters %d needs at least %[1]d nodes, but the cluster would have %d; raise --replicas or --primaries", cfg.Int("cluster-voters"), o.nodes())
+	case o.voters > o.nodes():
+		return fmt.Errorf("--cluster-voters %d needs at least %[1]d nodes, but the cluster would have %d; raise --replicas or --primaries", o.voters, o.nodes())
 	case o.metricsPort+o.nodes()+o.sentinels() > 65536:
 		return fmt.Errorf("--metrics-port must be at most %d, to leave room for all nodes", 65536-o.nodes()-o.sentinels())
 	}

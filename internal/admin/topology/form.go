@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/errtext"
@@ -94,7 +95,7 @@ func (v *View) Undo() error {
 	return errors.Join(stopped, v.Each(claimed, func(n *Node) error {
 		return n.Conn.Retry(func() error { // DEL gets CLUSTERDOWN for good once the node has dropped slots.
 			replies, err := n.Conn.Send(client.Timeout, client.EncodeCommands([]string{"DEL", client.ProbeKey}, []string{"CLUSTER", "RESET", "HARD"}), 2)
-			if err == nil && client.IsTemporaryReply(replies[1].Str) {
+			if err == nil && (client.IsTemporaryReply(replies[1].Str) || strings.Contains(replies[1].Str, "CLUSTER VOTERS")) {
 				err = n.Conn.Refused(replies[1].Str)
 			}
 			return err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 
 	"clusternode/internal/errtext"
 	"clusternode/migration"
@@ -22,6 +23,11 @@ func (v *View) dataNodes() []*Node { return v.Filter(func(n *Node) bool { return
 
 // Place plans a cluster of the view's empty nodes. It moves the witnesses to the end of the view.
 func (v *View) Place(replicas int) (Layout, error) {
+	for _, n := range v.Nodes {
+		if n.Voters.State == VotersOff && n.Voters.Wanted == 0 { // A node that has just started may not report its directive yet.
+			n.Voters.Wanted, _ = strconv.Atoi(n.Setting("cluster-voters")) // 0 if it does not tell
+		}
+	}
 	data := v.dataNodes()
 	l := Layout{Witnesses: v.Filter(func(n *Node) bool { return n.Witness }), Voters: v.WantedVoters()}
 	v.Nodes = slices.Concat(data, l.Witnesses)

@@ -124,7 +124,7 @@ func (v *View) StopVoters(nodes []*Node) error {
 		if n.Voters.Wanted == 0 && !n.Voters.Fixed() {
 			return nil
 		}
-		if err := n.Refresh(); err != nil || len(n.Peers) == 1 {
+		if err := n.Refresh(); err != nil || !n.Voters.Fixed() {
 			return err
 		}
 		_, err := n.Conn.Do("CLUSTER", "VOTERS", "SET", "0")
