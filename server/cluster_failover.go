@@ -16,7 +16,7 @@ import (
 func (w *worker) fence() {
 	w.leased = math.MaxInt64
 	if w.s.bus != nil {
-		w.leased = w.last + int64(w.s.bus.node.Leased())
+		w.leased = w.last + int64(w.s.bus.Leased())
 	}
 }
 

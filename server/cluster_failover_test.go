@@ -1,11 +1,14 @@
 package server
 
 import (
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
 )
 
 func TestTakeoverServesTheNextCommand(t *testing.T) {
@@ -67,4 +70,31 @@ func TestReadsAndShardChannelsWithoutLease(t *testing.T) {
 		require.Equal(t, `*[$"v"]`, inTransaction("GET", "b"))
 		require.Contains(t, c.do("SPUBLISH", "b", "m"), "-CLUSTERDOWN")
 	})
+}
+
+// A slow command may begin while its primary is the only voter, and end after fixed voters have replaced that primary.
+func TestEndlessLeaseOfALonePrimaryIsNotKept(t *testing.T) {
+	t.Parallel()
+	port, err := testserver.FreePorts(3)
+	require.NoError(t, err)
+	var nodes []*testNode
+	for i := range 3 {
+		nodes = append(nodes, startNode(t, false, "--port", strconv.Itoa(port+i), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "500"))
+		require.Equal(t, "+OK", nodes[i].dial().do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port)))
+	}
+	s, c := nodes[0].s, nodes[0].dial()
+	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	until(t, "the first write", func() bool { return c.do("SET", "k", "v") == "+OK" })
+	w := s.pool.get()
+	w.x.Leave()
+	defer s.pool.put(w)
+	defer w.x.Enter()
+	require.True(t, w.leases())
+
+	until(t, "the voters", func() bool { return c.do("CLUSTER", "VOTERS", "SET", "3") == "+OK" })
+	nodes[1].s.Close()
+	nodes[2].s.Close()
+	until(t, "the lease expires", func() bool { return s.bus.node.Leased() <= 0 })
+	w.tick()
+	require.False(t, w.leases())
 }

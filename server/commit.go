@@ -173,7 +173,7 @@ func (s *Server) refuseMember(about *replication.Replconf) string {
 	case about.PrimaryID != v.MyID():
 		return "NOMASTERLINK Can't SYNC: this is node " + v.MyID()
 	case !v.Durability().Async() && (!rule.Primary || rule.Unconfirmed || s.repl.Replica.Load()):
-		return "NOMASTERLINK Can't SYNC before a majority of the masters has confirmed this node as a master"
+		return "NOMASTERLINK Can't SYNC before a majority of the voters has confirmed this node as a master"
 	}
 	return ""
 }

@@ -55,6 +55,7 @@ type Member struct {
 	handsOver config.Var  // auto-failover-on-shutdown
 	voters    int         // cluster-voters
 	witness   bool        // cluster-witness
+	timeout   config.Var  // cluster-node-timeout
 	holds     *time.Timer // ends the pause for a replica that does not take over
 
 	paused  atomic.Uint64 // counts the starts and ends of write pauses
@@ -73,6 +74,7 @@ func Start(o Options) (*Member, error) {
 		return nil, fmt.Errorf("cluster-listener is specified %d times, but the maximum is %d", n, cluster.MaxListeners)
 	}
 	b := &Member{cfg: c, log: o.Log, host: o.Host, keyspace: o.Keyspace, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
+	b.timeout = c.Var("cluster-node-timeout")
 	b.voters, b.witness = int(c.Int("cluster-voters")), c.Bool("cluster-witness")
 	if err := b.checkAddress(); err != nil {
 		return nil, err
@@ -123,6 +125,16 @@ func (b *Member) IsReplica() bool { return b.node.View().IsReplica() }
 func (b *Member) OwnsSlots() bool {
 	v := b.node.View()
 	return !v.IsReplica() && len(v.ShardSlots()) > 0
+}
+
+// Leased is for how long the node may serve its slots without asking again. The endless lease of a primary that is the
+// only voter ends when the cluster gains others, so it is handed out in parts that are shorter than a lease from them.
+func (b *Member) Leased() time.Duration {
+	left, part := b.node.Leased(), max(time.Duration(b.timeout.Load())*time.Millisecond/4*3, time.Millisecond)
+	if left > time.Hour && !b.IsReplica() {
+		return min(left, part)
+	}
+	return left
 }
 
 // Stats describes the cluster links.
