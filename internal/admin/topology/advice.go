@@ -145,8 +145,7 @@ func (v *View) FailoverAdvice(replica *Node) string {
 	}
 	if l.Fixed {
 		return "No majority of the voters is reachable to elect a replica. Restart the lost nodes or, if you are sure that they stay down, " +
-			"make the replica the only voter and promote it. " + loss + CommandLine(v.Flags, "voters", replica.Addr, "force") +
-			CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
+			"make the replica the only voter, so that it can be elected. " + loss + CommandLine(v.Flags, "voters", replica.Addr, "force")
 	}
 	return "No majority of primaries is reachable to elect a replica. Restart the primary or, if you are sure that it is down, " +
 		"promote its replica without an election. " + loss + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
@@ -168,6 +167,9 @@ func (v *View) RecoveryAdvice(n *Node) string {
 		}
 		if l := v.layout(); l.Fixed && !l.HasMajority() {
 			return "It serves no slots. Restart it, or remove it after a majority of the voters is restored."
+		}
+		if s := v.Voters(); s.Fixed() && s.Votes(n.ID) && !slices.ContainsFunc(v.Alive(), func(other *Node) bool { return !s.Votes(other.ID) }) {
+			return "It serves no slots. Restart it or, if it is permanently lost, add a node that can take its vote, and then remove it:" + v.Command("del-node", ShortID(n.ID))
 		}
 		return "It serves no slots. Restart it or, if it is permanently lost, remove it:" + v.Command("del-node", ShortID(n.ID))
 	}

@@ -58,6 +58,19 @@ func TestTheNewestVotersCount(t *testing.T) {
 	require.Empty(t, v.LostPrimaries())
 }
 
+func TestAdviceCountsFixedVoters(t *testing.T) {
+	primary, replica, witness := member(t, "p", "0-16383"), member(t, "r", ""), member(t, "w", "")
+	replica.Flags, replica.Primary, witness.Witness, primary.Conn = []string{"slave"}, "p", true, nil
+	v := agree(primary, replica, witness)
+	require.Equal(t, []string{"failover r:1 --takeover"}, recommended(v.RecoveryAdvice(primary)))
+	replica.Voters = Voters{State: "on", Generation: 1, IDs: []string{"p", "r", "w"}}
+	require.Equal(t, []string{"failover r:1 --force"}, recommended(v.RecoveryAdvice(primary)))
+	witness.Conn = nil
+	require.Equal(t, []string{"voters r:1 force"}, recommended(v.RecoveryAdvice(primary)))
+	primary.Conn = replica.Conn
+	require.Contains(t, v.RecoveryAdvice(witness), "add a node that can take its vote")
+}
+
 func FuzzVotersOfInfo(f *testing.F) {
 	f.Add("# Cluster\r\ncluster_voters_state:on\r\ncluster_voter_ids:a,,b\r\ncluster_quorum:-1\r\n")
 	f.Fuzz(func(t *testing.T, info string) { require.NotContains(t, votersOfInfo(info).IDs, "") })
