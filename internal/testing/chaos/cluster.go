@@ -29,6 +29,9 @@ type Plan struct {
 	Plain       bool          // clients send no WAIT, and trust every reply
 	Settings    bool          // each node includes a file with directives, see Restarts
 	Inside      []string      // a command that runs the server, see testserver.Options; not with Apart
+	Voters      int           // cluster-voters
+	Witnesses   int           // nodes with cluster-witness yes, after all others
+	Zones       bool          // the first nodes of all shards share an availability zone, the second ones another, and so on
 }
 
 // Cluster is a running cluster and the story that is told of it.
@@ -37,13 +40,15 @@ type Cluster struct {
 	Nodes  []*Node
 	Shards []*Shard
 
-	t      testserver.TB
-	began  time.Time
-	dir    string  // holds the folder of each node
-	losses []loss  // what the router does at the moment
-	detour *detour // and how it delays; nil: not at all
-	hosts  []host  // of the nodes, if they are apart
-	loads  int     // how many there were: each has keys of its own
+	t       testserver.TB
+	began   time.Time
+	dir     string  // holds the folder of each node
+	losses  []loss  // what the router does at the moment
+	detour  *detour // and how it delays; nil: not at all
+	hosts   []host  // of the nodes, if they are apart
+	loads   int     // how many there were: each has keys of its own
+	voters  int     // how many fixed voters there should be now
+	removed bool    // CLUSTER VOTERS REMOVE has excluded a node
 }
 
 // Start starts a cluster, which lives until the end of the test, and returns when it is whole. If the test failed, everything that the
@@ -61,6 +66,9 @@ func Start(t testserver.TB, p Plan) *Cluster {
 		s.Nodes = append(s.Nodes, n)
 		c.Nodes = append(c.Nodes, n)
 	}
+	for i := range p.Witnesses {
+		c.Nodes = append(c.Nodes, c.startNode(nil, fmt.Sprintf("witness%d", i+1)))
+	}
 	c.form()
 	c.AwaitWhole()
 	return c
@@ -69,7 +77,7 @@ func Start(t testserver.TB, p Plan) *Cluster {
 // newCluster returns a cluster that has a directory and no nodes.
 func newCluster(t testserver.TB, p Plan) *Cluster {
 	t.Helper()
-	c := &Cluster{Plan: p, t: t, began: time.Now()}
+	c := &Cluster{Plan: p, t: t, began: time.Now(), voters: p.Voters}
 	var err error
 	c.dir, err = os.MkdirTemp("", "chaos-*")
 	c.must(err)
@@ -83,7 +91,7 @@ func newCluster(t testserver.TB, p Plan) *Cluster {
 	return c
 }
 
-// startNode starts a node that knows nobody yet.
+// startNode starts a node that knows nobody yet. Without a shard, it is a witness.
 func (c *Cluster) startNode(s *Shard, name string) *Node {
 	c.t.Helper()
 	opts := testserver.Options{Inside: c.Inside, Dir: c.dir + "/" + name, Args: append([]string{
@@ -93,8 +101,16 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 	if c.Synchronous {
 		opts.Args = append(opts.Args, "--cluster-durability", "sync")
 	}
-	if s.evicts() {
+	if c.Voters != 0 {
+		opts.Args = append(opts.Args, "--cluster-voters", strconv.Itoa(c.Voters))
+	}
+	if s == nil {
+		opts.Args = append(opts.Args, "--cluster-witness", "yes")
+	} else if s.evicts() {
 		opts.Args = append(opts.Args, evictionArgs...)
+	}
+	if s != nil && c.Zones {
+		opts.Args = append(opts.Args, "--availability-zone", fmt.Sprintf("zone%d", len(s.Nodes)+1))
 	}
 	c.must(os.Mkdir(opts.Dir, 0o755))
 	if file := opts.Dir + "/" + settingsFile; c.Settings {
@@ -115,7 +131,7 @@ func (c *Cluster) form() {
 	c.t.Helper()
 	for i, n := range c.Nodes {
 		n.Do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
-		if s := n.Shard; n == s.Nodes[0] {
+		if s := n.Shard; s != nil && n == s.Nodes[0] {
 			n.Do("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(int(s.slots.First)), strconv.Itoa(int(s.slots.Last)))
 		}
 		if i > 0 {

@@ -24,13 +24,13 @@ func (n *Node) Restart() {
 	n.start()
 }
 
-// RestartEmpty starts a killed node that has lost its data. Its nodes.conf is there: it knows who it is, not what it had.
+// RestartEmpty starts a killed node that has lost its data. Its nodes.conf and its Raft file are there: it knows who it is, not what it had.
 func (n *Node) RestartEmpty() {
 	n.c.t.Helper()
 	files, err := os.ReadDir(n.Dir)
 	n.c.must(err)
 	for _, f := range files {
-		if name := f.Name(); name != "nodes.conf" && name != "server.log" && name != settingsFile {
+		if name := f.Name(); name != "nodes.conf" && name != "nodes.conf.raft" && name != "server.log" && name != settingsFile {
 			n.c.must(os.RemoveAll(n.Dir + "/" + name))
 		}
 	}

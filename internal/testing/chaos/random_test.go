@@ -50,27 +50,37 @@ func playRandom(t *testing.T, mode string, length time.Duration) {
 		Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Eviction: true,
 		Args: []string{"--appendonly", "yes"}, Synchronous: mode == "sync", Plain: mode != "",
 	})
-	script, newLoad := NewScript(seed), c.WideLoad
-	if mode == "async" { // the other workloads stop at the first loss
-		newLoad = c.Load
-	}
+	c.playScript(NewScript(seed), length)
+}
+
+// playScript plays scenes until the time is over.
+func (c *Cluster) playScript(script *Script, length time.Duration) {
 	var total Report
 	for began := time.Now(); time.Since(began) < length; {
 		scene, shard := script.Next(len(c.Shards))
 		if c.Plain && scene.Name == takeover {
 			continue
 		}
-		load := newLoad()
-		c.Wait(0.3)        // so that the fault finds data of each workload
-		if c.Synchronous { // scenes count on a replica that can be elected
-			c.AwaitWhole()
-		}
-		c.Play(scene, shard)
-		r := load.End()
-		if mode != "async" {
-			r.MustHold()
-		}
-		total.addWrites(r)
+		total.addWrites(c.playUnderLoad(scene, shard))
 	}
-	t.Logf("%d scenes; %s; exercised: %+v", c.loads, &total, total.Coverage)
+	c.t.Logf("%d scenes; %s; exercised: %+v", c.loads, &total, total.Coverage)
+}
+
+// playUnderLoad plays a scene with a load of its own. Plain clients of an asynchronous cluster only count what goes wrong.
+func (c *Cluster) playUnderLoad(scene Scene, shard int) *Report {
+	newLoad, lossy := c.WideLoad, c.Plain && !c.Synchronous
+	if lossy { // the other workloads stop at the first loss
+		newLoad = c.Load
+	}
+	load := newLoad()
+	c.Wait(0.3)        // so that the fault finds data of each workload
+	if c.Synchronous { // scenes count on a replica that can be elected
+		c.AwaitWhole()
+	}
+	c.Play(scene, shard)
+	r := load.End()
+	if !lossy {
+		r.MustHold()
+	}
+	return r
 }

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -160,18 +161,21 @@ func (c *Cluster) Wait(timeouts float64) { time.Sleep(time.Duration(timeouts * f
 // gives the same one.
 type Script struct {
 	rng  *rand.Rand
+	all  []Scene
 	rest []int // numbers of the scenes that are still to come in this round
 }
 
-// NewScript returns the order that the seed stands for.
-func NewScript(seed uint64) *Script { return &Script{rng: rand.New(rand.NewPCG(seed, 0))} }
+// NewScript returns the order that the seed stands for, of Scenes and more.
+func NewScript(seed uint64, more ...Scene) *Script {
+	return &Script{rng: rand.New(rand.NewPCG(seed, 0)), all: slices.Concat(Scenes, more)}
+}
 
 // Next draws a scene and the number of its shard.
 func (s *Script) Next(shards int) (Scene, int) {
 	if len(s.rest) == 0 {
-		s.rest = s.rng.Perm(len(Scenes))
+		s.rest = s.rng.Perm(len(s.all))
 	}
-	scene := Scenes[s.rest[0]]
+	scene := s.all[s.rest[0]]
 	s.rest = s.rest[1:]
 	return scene, s.rng.IntN(shards)
 }

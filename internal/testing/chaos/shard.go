@@ -102,7 +102,7 @@ func (c *Cluster) AwaitWhole() {
 				return lack
 			}
 		}
-		return ""
+		return c.votersPending()
 	})
 	c.tell("the cluster is whole")
 }
