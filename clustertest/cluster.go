@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,13 +22,17 @@ type TB = testserver.TB
 
 // Options say what a cluster is made of. The zero value is one of three primaries without replicas.
 type Options struct {
-	Primaries int // default 3; with fewer there is no majority, and no failover
+	Primaries int // default 3; with fewer, failover needs Voters
 	Replicas  int // of each primary
 	// NodeTimeout is cluster-node-timeout: a primary that is silent for so long is replaced. Default 1 s.
 	NodeTimeout time.Duration
 	Directives  []string // more of redis.conf, as on the command line: "--maxmemory", "10mb"
 	// Synchronous sets cluster-durability sync, so that no failover loses an acknowledged write.
 	Synchronous bool
+	// Voters is cluster-voters: 3 or 5 fixed voters elect new primaries, so that one shard can fail over. Default 0: the primaries vote.
+	Voters int
+	// Witnesses is the number of additional nodes that vote and hold no data. They need Voters.
+	Witnesses int
 }
 
 // Cluster is a running cluster. It lives until the end of the test.
@@ -46,17 +51,21 @@ type Node struct {
 	gone    bool
 }
 
-// Start starts a cluster and returns when all nodes say that it is ok and every replica has its primary's data.
+// Start starts a cluster and returns when all nodes say that it is ok and every replica has its primary's data. With Voters, it also
+// waits until they vote.
 func Start(t TB, o Options) *Cluster {
 	t.Helper()
 	self, err := os.Executable()
+	if err == nil {
+		err = o.checkVoters()
+	}
 	if err != nil {
 		t.Fatalf("clustertest: %v", err)
 	}
 	c := &Cluster{t: t, c: chaos.Start(t, chaos.Plan{
 		Server: testserver.Binary{Name: "clusternode", Path: self}, Inside: []string{"env", nodeMark + "=" + strconv.Itoa(os.Getpid())},
 		Primaries: cmp.Or(o.Primaries, 3), Replicas: o.Replicas, Timeout: cmp.Or(o.NodeTimeout, time.Second), Args: o.Directives,
-		Synchronous: o.Synchronous,
+		Synchronous: o.Synchronous, Voters: o.Voters, Witnesses: o.Witnesses,
 	})}
 	for _, n := range c.c.Nodes {
 		c.nodes = append(c.nodes, &Node{n: n, cluster: c})
@@ -65,7 +74,19 @@ func Start(t TB, o Options) *Cluster {
 	return c
 }
 
-// Nodes are all processes: first the original primaries, then their replicas.
+func (o *Options) checkVoters() error {
+	switch nodes := cmp.Or(o.Primaries, 3)*(1+o.Replicas) + o.Witnesses; {
+	case o.Voters != 0 && o.Voters != 3 && o.Voters != 5:
+		return fmt.Errorf("Options.Voters must be 0, 3 or 5, not %d", o.Voters)
+	case o.Witnesses < 0 || o.Witnesses > o.Voters:
+		return fmt.Errorf("Options.Witnesses must be between 0 and Options.Voters, which is %d", o.Voters)
+	case nodes < o.Voters:
+		return fmt.Errorf("%d voters need as many nodes, but the cluster has %d: add Replicas or Witnesses", o.Voters, nodes)
+	}
+	return nil
+}
+
+// Nodes are all processes: first the original primaries, then their replicas, then the witnesses.
 func (c *Cluster) Nodes() []*Node { return slices.Clone(c.nodes) }
 
 // Addrs are the addresses of all nodes, for a client to begin with.
@@ -86,7 +107,16 @@ func (c *Cluster) Owner(key string) *Node {
 // ReplicaOf is a node that runs and has the data of this primary.
 func (c *Cluster) ReplicaOf(n *Node) *Node {
 	c.t.Helper()
-	return c.node(n.n.Shard.Replica())
+	return c.node(n.shard().Replica())
+}
+
+// shard fails the test for a witness, which has none.
+func (n *Node) shard() *chaos.Shard {
+	n.cluster.t.Helper()
+	if n.n.Shard == nil {
+		n.cluster.t.Fatalf("clustertest: %s is a witness, which belongs to no shard", n.Addr())
+	}
+	return n.n.Shard
 }
 
 func (c *Cluster) node(n *chaos.Node) *Node { return c.nodes[slices.Index(c.c.Nodes, n)] }
@@ -140,7 +170,7 @@ func offset(n *chaos.Node) int {
 // AwaitFailover waits until another node than this one serves what it served.
 func (c *Cluster) AwaitFailover(old *Node) *Node {
 	c.t.Helper()
-	return c.node(old.n.Shard.AwaitFailover(old.n))
+	return c.node(old.shard().AwaitFailover(old.n))
 }
 
 // MoveSlots moves so many slots with their keys from one primary to another, while clients are served. A primary keeps one slot at least.

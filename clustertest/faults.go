@@ -34,5 +34,6 @@ func (n *Node) Resume() {
 // Failover makes this replica the primary, without losing a write (CLUSTER FAILOVER).
 func (n *Node) Failover() {
 	n.cluster.t.Helper()
+	n.shard()
 	n.n.TakeOver("")
 }
