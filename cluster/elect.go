@@ -361,7 +361,9 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 		m.loseKeys(&stray)
 	}
 	m.succeedInVotes(p, epoch)
-	m.honours = max(m.honours, m.now+outlast(max(m.cfg.lease(), p.promise)))
+	if m.primariesVote() { // it inherits the old primary's vote
+		m.honours = max(m.honours, m.now+outlast(max(m.cfg.lease(), p.promise)))
+	}
 	m.begin(epoch)
 }
 

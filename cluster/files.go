@@ -50,7 +50,7 @@ func (p *provenance) forget(id uint32) {
 }
 
 // noteHistory remembers that this node's data has reached a replication ID. Each start of a primary and each failover
-// begins one. It is on disk before a write belongs to it after a start, and moments after a failover.
+// begins one. It is on disk before a write belongs to it after a start, or before one is committed after a failover.
 func (m *Machine) noteHistory(id uint32) {
 	if id == 0 || len(m.past) > 0 && m.past[len(m.past)-1] == id {
 		return
@@ -205,11 +205,12 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 }
 
 // ReconcileInherited handles the keys that a promoted replica has for slots that it does not own. Call it when the node
-// has stopped replicating. The old primary may have been importing them without this node's knowledge. In an
+// has stopped replicating, after SetData. The old primary may have been importing them without this node's knowledge. In an
 // asynchronous shard they may instead be what an abandoned key-by-key migration has left, so they stay, unless they
 // come straight from a file that predates the loss of their slots.
 func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
 	m.at(now)
+	m.sync.probe = m.sync.probe || m.sync.unconfirmed // confirmSet has waited for the new replication ID
 	stray := m.straySlots(filled)
 	for s := range stray.All() {
 		if m.bound[s] == nil {

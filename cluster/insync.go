@@ -330,6 +330,11 @@ func (m *Machine) confirmSet() {
 	if !s.pending || !m.self.primary() || m.comeback.on || m.seq < m.sync.seq || m.saveFailing || s.on() && !s.members.has(m.incarnation()) {
 		return
 	}
+	// After a promotion, the new replication ID must be on the disk first. Restart recovery would otherwise compare
+	// offsets, and prefer a former member's uncommitted writes.
+	if m.sync.unconfirmed && (m.data.Synced || m.dirtySync) {
+		return
+	}
 	saved := func(n *node) bool {
 		return n == m.self || n.saved >= max(m.sync.seq, m.mustKnow) && m.answered(n) && m.now < m.holds(n.cleared, n.clearFor)
 	}

@@ -152,6 +152,9 @@ func (s *sim) reply(v *simServer, r simReply) {
 	latest := c.latest[r.key]
 	if r.write {
 		c.acked[r.key] = s.now
+		if r.needs != commit.Unknown && v.n.m.stage(v.id) == 0 { // restart recovery could not tell which data is newer
+			s.fatalf("node %d acknowledges a write under a replication ID that it has not saved", v.n.i)
+		}
 	}
 	switch {
 	case !r.checked || c.unchecked:

@@ -165,6 +165,7 @@ func (s *sim) followView(v *simServer) {
 		s.clients.shiftID(v)
 	}
 	if v.follows = primary; primary == "" && !s.clients.trustsFiles {
+		s.refresh(v.n)
 		s.call(v.n, func(m *Machine) { m.ReconcileInherited(s.now, v.filled()) })
 	}
 }

@@ -306,7 +306,7 @@ func TestSimulationZoneLoss(t *testing.T) {
 			s.crashWith(s.nodes[i], 0)
 		}
 		s.run(100 * time.Millisecond)
-		s.awaitWrites(4 * time.Second)
+		s.awaitWrites(3 * time.Second)
 		s.run(25 * time.Second)
 		require.Equal(t, "abc", zones(), "a voter keeps its vote for 30 seconds")
 		s.until(15*time.Second, "a replacement", func() bool { return zones() == "bbc" })

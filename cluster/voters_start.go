@@ -62,7 +62,7 @@ func (m *Machine) outdatedMember() string {
 func (m *Machine) absentMember(needed func(*node) bool) string {
 	for _, n := range m.order {
 		if needed(n) && !m.connected(n) {
-			return fmt.Sprintf("node %s to respond: start it, or remove it with CLUSTER FORGET", m.describe(n.id))
+			return fmt.Sprintf("node %s to respond: start it, or remove it with CLUSTER FORGET once it has no slots", m.describe(n.id))
 		}
 	}
 	return ""

@@ -65,6 +65,7 @@ func (s *Server) reconcileInherited() {
 	filled := s.filledSlots()
 	s.tasks.Go(func() { // clients need not wait for nodes.conf
 		_ = s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			m.SetData(s.clusterData())
 			m.ReconcileInherited(now, filled)
 			return nil
 		}) // fails when the node ends
