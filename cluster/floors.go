@@ -19,6 +19,18 @@ func StallLimit(nodeTimeout time.Duration) time.Duration {
 	return max(nodeTimeout, slowest-nodeTimeout)
 }
 
+// LeaseGrace is how long after the end of its lease a primary lets commands wait for the next one, before it refuses
+// them. It serves nothing meanwhile. A busy host can delay heartbeats for longer than a short lease lasts.
+func LeaseGrace(nodeTimeout time.Duration) time.Duration {
+	return max(Patience(nodeTimeout)/2-nodeTimeout, 0)
+}
+
+// inGrace reports whether cluster_state stays ok although the voters are late. The lease alone stops the commands then.
+func (m *Machine) inGrace() bool {
+	grace := LeaseGrace(m.cfg.NodeTimeout)
+	return m.ok && grace > 0 && m.lease > 0 && m.lease != forever && m.now-m.lease < grace
+}
+
 // replicaLimit is how long a replica may keep writes waiting before it leaves the in-sync set.
 func (m *Machine) replicaLimit(id string) time.Duration {
 	if n := m.nodes[id]; n != nil && n.fail {

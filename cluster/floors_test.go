@@ -35,6 +35,7 @@ func TestFloorsLeaveLongTimeoutsAlone(t *testing.T) {
 		m.election.floor = m.electionFloor()
 		require.Equal(t, timeout, Patience(timeout))
 		require.Equal(t, timeout, StallLimit(timeout))
+		require.Zero(t, LeaseGrace(timeout))
 		require.Equal(t, timeout/4, m.electionLimit())
 	}
 	require.Equal(t, 2*time.Second, shortTimeout+StallLimit(shortTimeout))
@@ -62,10 +63,25 @@ func TestShortPauseKeepsLease(t *testing.T) {
 	}
 	m.Tick(m.now + shortTimeout*3/4)
 	m.Ready()
-	require.True(t, m.ok)
+	require.True(t, m.ok && m.leased())
 	m.Tick(m.now + shortTimeout/4)
 	m.Ready()
-	require.False(t, m.ok, "the lease has ended")
+	require.False(t, m.leased())
+}
+
+func TestLateLeaseIsNoOutage(t *testing.T) {
+	s := newShortSim(t, 1, 1)
+	p := s.nodes[0]
+	for _, n := range s.nodes[1:] {
+		n.paused = s.now + 350*time.Millisecond
+	}
+	s.holdsFor(300*time.Millisecond, "cluster_state is ok", func() bool { return p.view.OK() })
+	require.False(t, s.serves(p.server, 0))
+	s.holdsFor(time.Second, "cluster_state is ok", func() bool { return p.view.OK() })
+	require.True(t, s.serves(p.server, 0))
+
+	s.isolate(p)
+	s.runUntil(500*time.Millisecond, "cluster_state fail", func() bool { return !p.view.OK() })
 }
 
 func TestShortTimeoutWaitsForSlowVotes(t *testing.T) {

@@ -19,7 +19,10 @@ func (m *Machine) updateState() {
 	}
 	m.renewLease()
 	if !m.noVoters() && !m.quorate((*node).reachable, nil) {
-		m.confirm, m.healing = m.now, m.now+m.cfg.NodeTimeout/2
+		if m.healing = m.now + m.cfg.NodeTimeout/2; m.inGrace() {
+			return
+		}
+		m.confirm = m.now
 		m.setState(false, "a majority of the "+m.votersNoun()+" cannot be reached")
 		return
 	}
@@ -27,7 +30,7 @@ func (m *Machine) updateState() {
 		m.setState(false, "some slots are not covered")
 		return
 	}
-	if !m.leased() {
+	if !m.leased() && !m.inGrace() {
 		m.setState(false, "a majority of the "+m.votersNoun()+" has not answered in time")
 		return
 	}

@@ -162,6 +162,17 @@ func (n *Node) Leased() time.Duration {
 	return min(time.Duration(n.d.lease.Load())-clock(), math.MaxInt64/2) // room to add to it
 }
 
+// AwaitLease waits while the lease has only just ended, for cluster.LeaseGrace at most. It reports whether it has waited.
+func (n *Node) AwaitLease() (waited bool) {
+	grace := cluster.LeaseGrace(time.Duration(n.d.mesh.timeout.Load()))
+	for ; ; waited = true {
+		if end, now := time.Duration(n.d.lease.Load()), clock(); end <= 0 || now < end || now-end >= grace {
+			return waited
+		}
+		time.Sleep(time.Millisecond)
+	}
+}
+
 // Returning reports whether the node is a primary that has just started, and may have less
 // than its replicas: they must not copy its data yet.
 func (n *Node) Returning() bool { return n.d.lease.Load() < 0 }

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,4 +19,22 @@ func TestDialPausesFitTheTimeout(t *testing.T) {
 	require.Positive(t, m.dialDelay())
 	m.setDeadAfter(time.Second)
 	require.Equal(t, maxBackOff, m.shortened(maxBackOff))
+}
+
+func TestAwaitLease(t *testing.T) {
+	n := &Node{d: &driver{mesh: new(mesh), lease: new(atomic.Int64)}}
+	n.d.mesh.setDeadAfter(200 * time.Millisecond)
+	for _, end := range []time.Duration{-1, 0, clock() + time.Hour} {
+		n.d.lease.Store(int64(end))
+		require.False(t, n.AwaitLease())
+	}
+	end := clock()
+	n.d.lease.Store(int64(end))
+	n.AwaitLease()
+	require.GreaterOrEqual(t, clock()-end, 300*time.Millisecond)
+	require.False(t, n.AwaitLease(), "the grace period is over for all commands")
+
+	n.d.mesh.setDeadAfter(time.Second)
+	n.d.lease.Store(int64(clock()))
+	require.False(t, n.AwaitLease())
 }

@@ -26,6 +26,10 @@ func (w *worker) fence() {
 func (w *worker) leases() bool {
 	if w.last >= w.leased {
 		w.fence() // there may be news
+		if w.last >= w.leased && w.s.bus.node.AwaitLease() {
+			w.tick() // waiting is not the command's time
+			w.fence()
+		}
 	}
 	return w.last < w.leased
 }
