@@ -1,0 +1,10 @@
+//go:build !linux
+
+package chaos
+
+import (
+	"errors"
+	"time"
+)
+
+func delaySyncs(func() time.Duration) error { return errors.New("fsync can be delayed on Linux only") }
