@@ -121,7 +121,7 @@ func (b *Member) FailOver(abort <-chan struct{}) bool {
 		if b.host.Replicas() > 0 {
 			followed = now
 		}
-		if now.After(end) || now.Sub(followed) > awaitNews {
+		if (now.After(end) || now.Sub(followed) > awaitNews) && !b.node.View().IsReplica() { // continueHandOver waits for the disk
 			b.log.Warning("Timed out waiting for a replica to be promoted.")
 			return true
 		}

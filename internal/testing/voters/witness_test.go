@@ -69,7 +69,7 @@ func TestShardWithAWitness(t *testing.T) {
 
 	primary.do("SET key value")
 	require.NoError(t, primary.Stop(time.Minute))
-	require.Contains(t, primary.Log(), "Failover completed")
+	require.Contains(t, primary.Log(), "Asking replica "+replica.id)
 	await(t, "the key", func() bool { return replica.reply("GET key") == "value" })
 	require.Contains(t, replica.check().kinds(), health.VoterUnreachable)
 }
@@ -87,9 +87,10 @@ func TestAWitnessDoesNotStartWithData(t *testing.T) {
 	}
 	nodes := shard(t, "", "")
 	nodes[1].Crash()
-	nodes[0].Crash()
-	refused(nodes[0].Dir, "this node has slots")
 	refused(nodes[1].Dir, "this node is a replica")
+	alone := shard(t, "")[0]
+	alone.Crash()
+	refused(alone.Dir, "this node has slots")
 
 	for _, appendonly := range []string{"no", "yes"} {
 		standalone := &node{t: t, Server: testserver.Start(t, binary(t), testserver.Options{Args: []string{"--appendonly", appendonly}})}
