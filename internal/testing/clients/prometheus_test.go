@@ -168,9 +168,12 @@ func TestRedisExporter(t *testing.T) {
 					require.Equal(t, kind, direct[name], "%s of the node", name)
 				}
 			}
-			// These come from CLUSTER INFO fields that Redis does not have.
+			// These come from fields of CLUSTER INFO and INFO cluster that Redis does not have.
 			delete(through, "redis_cluster_bus_links_other_secret")
 			delete(through, "redis_cluster_bus_authentication")
+			for _, name := range strings.Fields("voter witness voters voters_reachable quorum voters_wanted voters_generation voters_version critical_node critical_nodes") {
+				delete(through, "redis_cluster_"+name)
+			}
 			for name, kind := range through {
 				require.Equal(t, kind, want[name], "%s: the exporter does not know it of redis-server", name)
 			}
