@@ -44,6 +44,9 @@ func runAddNode(s *session) (any, error) {
 	if err == nil {
 		err = topology.SameBus(append(v.Alive(), n))
 	}
+	if err == nil {
+		err = v.CheckJoiner(n)
+	}
 	if err == nil && primary == nil && !n.Witness {
 		err = s.CopyFunctions(v, n)
 	}

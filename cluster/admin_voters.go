@@ -11,6 +11,7 @@ const (
 	errVotersOff   = Error("ERR Fixed voters are off: the primaries vote. Use CLUSTER VOTERS SET 3 to turn them on")
 	errVotersSpare = Error("ERR No other node is available to take this vote. Add a node, or reduce the number of voters with CLUSTER VOTERS SET")
 	errVotersAlive = Error("ERR A majority of the voters is reachable. Use CLUSTER VOTERS REMOVE to replace one")
+	errVotersLeft  = Error("ERR This node was removed from the cluster. Use CLUSTER MEET to rejoin, or CLUSTER RESET to reset it")
 	errForgetVoter = Error("ERR Can't forget a voter. Move its vote to another node with CLUSTER VOTERS REMOVE first")
 	errResetVoter  = Error("ERR Can't reset a voter. Move its vote to another node with CLUSTER VOTERS REMOVE first, or use CLUSTER VOTERS SET 0")
 )
@@ -143,6 +144,8 @@ func (m *Machine) ForceVoters(now time.Duration) error {
 	switch {
 	case !d.active():
 		return errVotersOff
+	case m.members[m.self.id].Forgotten:
+		return errVotersLeft
 	case m.now < f.until && f.gen != d.gen: // another node was first
 		return nil
 	case m.listsAgree((*node).reachable):

@@ -72,7 +72,7 @@ func (m *Machine) tickElection() {
 func (m *Machine) goOn(p *node) {
 	e := &m.election
 	switch {
-	case e.epoch == 0 && m.now >= e.start:
+	case e.epoch == 0 && m.now >= e.start && !m.awaitsRival(p):
 		m.stand(p)
 	case e.epoch != 0 && !m.counting():
 		m.logf(LogNotice, "Failover attempt expired.")

@@ -362,6 +362,7 @@ func (m *Machine) logSet() {
 	switch {
 	case !m.self.rec.sync.on():
 		m.logf(LogNotice, "Replication is asynchronous now")
+	case m.self.rec.witness:
 	case len(replicas) == 0:
 		m.logf(LogNotice, "The in-sync set has no replica: acknowledged writes have one copy")
 	default:

@@ -241,7 +241,7 @@ func (m *Machine) leave(id string) {
 func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
 	switch {
 	case m.tooOld(d):
-		return "this cluster has fixed voters, and that node runs a release without them"
+		return "this cluster has fixed voters, and the node at " + m.ends[from].remote + " runs a release without them"
 	case msg.refused || m.refuses(from, msg):
 		return "the nodes belong to different clusters, and both clusters have assigned slots"
 	}

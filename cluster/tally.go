@@ -1,5 +1,7 @@
 package cluster
 
+import "slices"
+
 // A candidate that is a fixed voter casts its own vote last, at the moment when it wins. It then never has an open vote
 // for itself, and can still give its vote to a better candidate.
 
@@ -99,4 +101,12 @@ func (m *Machine) standBack(p *node) {
 	if m.doc.active() && m.election.wants == p.id && p != m.self {
 		m.election = election{start: m.now + m.cfg.NodeTimeout/electionTimeout, wants: p.id}
 	}
+}
+
+// awaitsRival reports whether a replica that this one has voted for may be saving its promotion.
+func (m *Machine) awaitsRival(p *node) bool {
+	return p != m.self && m.manual.stage == manualNone && m.doc.votes(m.self.id) && slices.ContainsFunc(m.open, func(o openVote) bool {
+		by := m.nodes[o.by]
+		return o.place == p.id && by != nil && by != p && m.connected(by) && m.now-o.at < m.cfg.patience()
+	})
 }

@@ -96,6 +96,8 @@ func (m *Machine) votersWaitFor(wanted int) (why string) {
 		return m.startObstacle(wanted)
 	case !d.active():
 		return m.absentMember(func(n *node) bool { return n.id == m.voting.start.accepted.by })
+	case m.members[m.self.id].Forgotten:
+		return "this node to rejoin with CLUSTER MEET, or to be reset: it was removed from the cluster"
 	case !m.listsAgree((*node).reachable):
 		return "a majority of the voters to respond: start them, or give them up with CLUSTER VOTERS FORCE"
 	case wanted == 0:

@@ -99,8 +99,8 @@ func withChecksum(b []byte) []byte {
 // A voter that is started without this call does not vote.
 func (s *Saved) LoadRaft(content []byte, exists bool) error {
 	if err := s.loadRaft(content, exists); err != nil {
-		return fmt.Errorf("%w. This node could vote twice. Restore the current files, or delete both the Raft file "+
-			"and the cluster configuration file, so that the node can rejoin with a new ID", err)
+		return fmt.Errorf("%w. This node could vote twice. Restore the current files, or move all files out of "+
+			"its directory, so that it can rejoin with a new ID", err)
 	}
 	return nil
 }

@@ -22,6 +22,9 @@ func TestVotersRefusals(t *testing.T) {
 	require.Equal(t, errForgetVoter, primary.Forget(s.now, witness.ID()))
 	require.Equal(t, errResetVoter, witness.Reset(s.now, true, true))
 
+	s.nodes[1].m.members[replica.ID()] = Membership{Version: 2, Forgotten: true}
+	require.Equal(t, errVotersLeft, replica.ForceVoters(s.now))
+
 	var set slots.Set
 	set.Add(1)
 	s.must(witness.DelSlots(s.now, []slots.Range{slots.One(2)}))

@@ -116,7 +116,7 @@ func (v *View) openSlots(add func(kind health.Kind, format string, args ...any))
 
 func (v *View) NameOf(id string) string {
 	for _, n := range v.Nodes {
-		if n.ID == id {
+		if n.ID == id && !n.Has("noaddr") {
 			return n.Addr
 		}
 	}

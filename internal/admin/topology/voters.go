@@ -2,6 +2,7 @@ package topology
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -110,4 +111,15 @@ func (v *View) MarkWitnesses() {
 	for _, n := range v.Filter(func(n *Node) bool { return n.Voters.State == "" }) {
 		n.Witness = slices.ContainsFunc(v.Nodes, func(other *Node) bool { return slices.Contains(other.Voters.Witnesses, n.ID) })
 	}
+}
+
+// CheckJoiner returns an error if the cluster has fixed voters and the new node does not support them.
+func (v *View) CheckJoiner(n *Node) error {
+	if !v.Voters().Fixed() || n.Voters.State != "" {
+		return nil
+	}
+	if _, err := n.Conn.Do("CLUSTER", "VOTERS"); err == nil || !strings.Contains(strings.ToLower(err.Error()), "unknown subcommand") {
+		return nil
+	}
+	return fmt.Errorf("%s cannot join: the cluster has fixed voters, and that node runs a release without them. Upgrade it first", n.Addr)
 }
