@@ -138,10 +138,14 @@ func TestToolsWithAWitness(t *testing.T) {
 		{"add-node $4 $0 --replica", "is now a replica of " + g.nodes[2].Addr},
 		{"add-node $1 $0", "is now a witness"},
 		{"del-node $2 $0", "was removed"},
-		{"check $1", "slots are covered"},
 	} {
 		require.Contains(t, g.must(step[0]), step[1], step[0])
 	}
+	require.Eventually(t, func() bool { // add-node does not wait for the new replica to enter the in-sync set.
+		info := mustDo(t, g.nodes[2], "INFO", "replication").Str
+		return strings.Contains(info, "in_sync_replicas:2\r\n") && !strings.Contains(info, "in_sync_waiting:1")
+	}, time.Minute, 10*time.Millisecond)
+	require.Contains(t, g.must("check $1"), "slots are covered")
 	require.NotContains(t, g.must("call $1 --cluster-only-primaries PING"), g.nodes[1].Addr)
 	require.Empty(t, mustDo(t, g.nodes[1], "FUNCTION", "LIST").Elems)
 	require.Equal(t, -1, indexOfAddress(g.voters("$1"), g.nodes[0].Addr))
