@@ -78,6 +78,9 @@ const (
 func (m *Machine) conf() []byte {
 	const usualPerNode = 320 // bytes
 	b := make([]byte, 0, usualPerNode*len(m.order))
+	if m.needsNewFormat() {
+		b = append(b, formatGuard+"\n"...)
+	}
 	m.findRanges()
 	for _, n := range m.order {
 		b = m.appendConfNode(b, n, n.ranges)

@@ -11,6 +11,9 @@ import (
 // ignore: they skip unknown variables and address fields.
 const confFormat = 2
 
+// formatGuard is the first line in format 2. Redis and the first release skip node-format, but cannot parse this line.
+const formatGuard = "needs-fixed-voters"
+
 // confFormat is 2 only with fixed voters, so that a cluster without them can be downgraded.
 func (m *Machine) confFormat() int {
 	if m.needsNewFormat() {

@@ -28,7 +28,7 @@ func ParseConf(text []byte) (*Saved, error) {
 	for line := range strings.Lines(string(text)) {
 		number++
 		words := strings.Fields(line)
-		if len(words) == 0 {
+		if len(words) == 0 || len(words) == 1 && words[0] == formatGuard {
 			continue
 		}
 		var err error

@@ -126,8 +126,10 @@ func (m *Machine) hindrance(p *node) string {
 		return "This replica never completed a synchronization with its master."
 	case m.tooStale() && !p.rec.sync.on(): // a member has every committed write, however old its data is
 		return "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
+	case m.size < 3 && m.doc.joint() && m.primariesVote():
+		return "Fixed voters are being turned on or off, which needs a majority of the masters too. Use CLUSTER FAILOVER TAKEOVER."
 	case m.size < 3 && m.primariesVote():
-		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER."
+		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER, and cluster-voters to avoid this."
 	case !m.quorate((*node).reachable, nil):
 		return noMajorityYet
 	}

@@ -20,6 +20,8 @@ func (m *Machine) emitFailure(n *node, confirmation string) {
 	text := "Primary %s failed."
 	if !n.primary() {
 		text = "Replica %s failed."
+	} else if n.rec.witness {
+		text = "Witness %s failed."
 	} else if n.owner() && !m.hasReplica(n) {
 		text = "Primary %s failed and has no replica."
 	}

@@ -1,6 +1,9 @@
 package cluster
 
-import "errors"
+import (
+	"errors"
+	"slices"
+)
 
 // A witness is a member without data. It appears as a primary without slots, and is preferred as a voter.
 
@@ -24,9 +27,10 @@ func (s *Saved) CheckWitness() error {
 			return errors.New("cluster-witness is yes, but this node is a replica: start it without the directive and run CLUSTER RESET first")
 		case n.ID == s.Self && (!n.Record.Claims.Empty() || len(n.Importing) > 0 || !s.Incoming.Empty()):
 			return errors.New("cluster-witness is yes, but this node has slots: start it without the directive and move them away first")
-		case n.Record.Primary == s.Self:
-			return errors.New("cluster-witness is yes, but this node has replicas: start it without the directive and move them away first")
 		}
+	}
+	if slices.ContainsFunc(s.Nodes, func(n SavedNode) bool { return n.Record.Primary == s.Self }) {
+		return errors.New("cluster-witness is yes, but this node has replicas: start it without the directive and move them away first")
 	}
 	return nil
 }

@@ -41,17 +41,15 @@ func TestFixedVotersNeedTheUpgradeOfEveryNode(t *testing.T) {
 		require.NoError(t, old.RestartAs(current(t)))
 		awaitState("on")
 
-		if r.extended() { // the first release does not read the format version
-			dir := t.TempDir()
-			conf, err := os.ReadFile(filepath.Join(old.Dir, "nodes.conf"))
-			require.NoError(t, err)
-			require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), conf, 0o600))
-			early, err := testserver.Launch(r.binary(t), testserver.Options{Dir: dir, Args: []string{"--cluster-enabled", "yes"}})
-			if err == nil {
-				early.Kill()
-			}
-			require.ErrorContains(t, err, "nodes.conf", "a rollback while the mode is on")
+		dir := t.TempDir()
+		conf, err := os.ReadFile(filepath.Join(old.Dir, "nodes.conf"))
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), conf, 0o600))
+		early, err := testserver.Launch(r.binary(t), testserver.Options{Dir: dir, Args: []string{"--cluster-enabled", "yes"}})
+		if err == nil {
+			early.Kill()
 		}
+		require.ErrorContains(t, err, "nodes.conf", "a rollback while the mode is on")
 
 		do(t, first, "CLUSTER", "VOTERS", "SET", "0")
 		awaitState("off")
