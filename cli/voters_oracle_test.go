@@ -77,15 +77,17 @@ func TestRedisCLIWithFixedVoters(t *testing.T) {
 	stop := counting(t, g.nodes[0].Addr)
 	must("check $0")
 	must("add-node $2 $0")
-	// redis-cli takes a witness for an empty primary.
-	must("rebalance $0 --cluster-use-empty-masters --cluster-weight " + ids[3] + "=0 " + ids[0] + "=200")
+	out, err := try("reshard $0 --cluster-from " + ids[0] + " --cluster-to " + ids[3] + " --cluster-slots 1")
+	require.Error(t, err, out) // redis-cli takes a witness for an empty primary.
+	require.Contains(t, out, "cluster-witness")
 	must("reshard $0 --cluster-from " + ids[0] + " --cluster-to " + ids[2] + " --cluster-slots 20")
+	must("rebalance $0 --cluster-weight " + ids[0] + "=200")
 	moved, _ := shareOfHealthy(t, g.nodes[2])
 	require.Greater(t, moved, 20)
 	must("rebalance $0 --cluster-weight " + ids[2] + "=0")
 
 	require.Contains(t, g.voters("$0").IDs, ids[1])
-	out, err := try("del-node $0 " + ids[1])
+	out, err = try("del-node $0 " + ids[1])
 	require.Error(t, err, out)
 	require.Contains(t, out, "CLUSTER VOTERS REMOVE")
 	g.must("voters $0 remove $1")
