@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"clusternode/internal/autopilot"
 	"fmt"
 	"slices"
 	"time"
@@ -40,6 +41,8 @@ func (m *Machine) SetVoters(now time.Duration, n int) error {
 	switch {
 	case n != 0 && n != 3 && n != 5:
 		return errVotersCount
+	case n == 0 && (d.pilot.on || m.pilotWantsVoters()):
+		return errPilotVoters
 	case n == 0 && !d.active():
 		return m.cancelStart()
 	case d.phase == phaseOn && d.wanted == n && len(d.voters) == n:
@@ -119,7 +122,7 @@ func (m *Machine) stepRequest(o *votersMessage) {
 	switch {
 	case o.step == votersRemove && o.node != "":
 		next.excluded = m.excluding(o.node)
-	case o.step == votersSet && (o.number == 0 || o.number == 3 || o.number == 5):
+	case o.step == votersSet && (o.number == 0 && !m.doc.pilot.on || o.number == 3 || o.number == 5):
 		next.wanted = int(o.number)
 	default:
 		return
@@ -160,7 +163,10 @@ func (m *Machine) ForceVoters(now time.Duration) error {
 	*f = forcing{}
 	m.logf(LogWarning, "CLUSTER VOTERS FORCE gives up the guarantees of the lost voters: if they are still running, two primaries may serve a slot. "+
 		"Acknowledged writes and recent changes of the cluster document may be lost.")
-	next := document{gen: generation{min(d.gen.counter+1, maxCount), m.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, unknown: d.unknown}
+	next := document{gen: generation{min(d.gen.counter+1, maxCount), m.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, unknown: d.unknown}
+	if p := &next.pilot; p.on {
+		p.step, p.paused = autopilot.Step{}, "CLUSTER VOTERS FORCE may have lost changes of the goal. Check it, then resume."
+	}
 	m.voting.start.accepted = proposal{next.gen, m.self.id}
 	m.honours = m.leaseGiven(m.now)
 	m.found(next, []string{m.self.id})
@@ -174,5 +180,6 @@ func (m *Machine) resetVoting() {
 	}
 	file := m.voting.file
 	file.synced.voteEpoch = 0
+	m.pilot = pilotState{usage: m.pilot.usage}
 	m.doc, m.voting, m.self.rec.abstains = document{}, votingState{file: file}, false
 }

@@ -24,6 +24,9 @@ func (m *Machine) announce() {
 	r.Zone, r.Diverged = c.Zone, m.data.Diverged
 	r.sync.wanted = c.Synchronous
 	r.voters, r.witness = c.Voters, c.Witness
+	if r.pilot.AutopilotConfig = c.Autopilot; c.Autopilot.Mode == AutopilotOff {
+		r.pilot = pilotRecord{}
+	}
 	r.Capabilities = ownCapabilities
 	r.ExtraDatabases = max(c.Databases-1, 0)
 	if r != m.self.rec {

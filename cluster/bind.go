@@ -261,7 +261,7 @@ func (m *Machine) sendWinners(n *node) {
 func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
 	gone := *taken
 	gone.Subtract(kept)
-	if mine.owned == 0 && (m.cfg.AllowReplicaMigration || taken.Len() == taker.rec.Claims.Len() || m.superseded()) && !m.keepsShard(mine, &gone) {
+	if mine.owned == 0 && (m.followsTaker(mine, taker) || taken.Len() == taker.rec.Claims.Len() || m.superseded()) && !m.keepsShard(mine, &gone) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", taker.label())
 		m.emitFollow(taker, causeLastSlots)
 		m.becomeReplica(taker)
@@ -270,6 +270,15 @@ func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
 	if mine == m.self && !gone.Empty() {
 		m.loseKeys(&gone)
 	}
+}
+
+// followsTaker reports whether a node follows the one that got its shard's last slots. The autopilot has its own plans
+// for a drained shard.
+func (m *Machine) followsTaker(mine, taker *node) bool {
+	if m.piloted() {
+		return taker.rec.Shard == mine.rec.Shard
+	}
+	return m.cfg.AllowReplicaMigration
 }
 
 // loss is slots whose keys are to be deleted, as they belong to another node now. That waits until a majority of the voters knows: before

@@ -47,6 +47,8 @@ type Config struct {
 	Voters  int  // cluster-voters
 	Witness bool // cluster-witness
 
+	Autopilot AutopilotConfig
+
 	// Databases is cluster-databases; 0 means 1.
 	Databases int
 	// Keyspace is needed only with several databases: see leftovers.go.

@@ -90,6 +90,8 @@ type document struct {
 	voters, outgoing, learners seats
 	excluded                   []string // nodes named by CLUSTER VOTERS REMOVE
 
+	pilot pilotDocument
+
 	unknown []byte           // fields of newer releases, which every change keeps
 	at      raftdoc.Position // a committed position of the log with this content
 }
@@ -168,7 +170,7 @@ func (d *document) append(b []byte) []byte {
 // appendContent encodes what Raft replicates. Newer releases may add fields at the end.
 //
 //	format 1 | generation | version, round, phase, wanted, last Raft ID: uvarint |
-//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20...
+//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot
 func (d *document) appendContent(b []byte) []byte {
 	b = d.gen.append(append(b, documentFormat))
 	for _, n := range [...]uint64{d.version, d.round, uint64(d.phase), uint64(d.wanted), d.lastRaftID} {
@@ -184,7 +186,7 @@ func (d *document) appendContent(b []byte) []byte {
 	for _, id := range d.excluded {
 		b = appendID(b, id)
 	}
-	return append(b, d.unknown...)
+	return append(d.pilot.append(b), d.unknown...)
 }
 
 func parseDocument(b []byte) (document, error) {
@@ -208,7 +210,7 @@ func parseContent(b []byte, at raftdoc.Position) (document, error) {
 	for range r.uvarint(maxExcluded) {
 		d.excluded = append(d.excluded, r.id())
 	}
-	if r.bad || !d.valid() {
+	if d.pilot = r.pilotDocument(); r.bad || !d.valid() {
 		return document{}, ErrWire
 	}
 	d.unknown = append(d.unknown, r.b...)

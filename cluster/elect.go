@@ -113,7 +113,7 @@ func (m *Machine) hindrance(p *node) string {
 	if !m.electable(p) {
 		return "This replica is not in the in-sync set of its master, so it may lack acknowledged writes."
 	}
-	if m.manual.elects() && !m.foreign {
+	if m.manual.elects() && !m.foreign || m.revives(p) {
 		return ""
 	}
 	d := &m.data

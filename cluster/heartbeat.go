@@ -181,7 +181,7 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if n.badClaim {
 		m.sendWinners(n)
 	}
-	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.abstains(n) || m.self.rec.abstains || !m.sameVoters(its) {
+	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.abstains(n) || m.self.rec.abstains || m.barred(n) || !m.sameVoters(its) {
 		return false
 	}
 	if p := m.nodes[n.heirOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.heirTold) {

@@ -213,7 +213,7 @@ func (m *Machine) unresponsive(i incarnation) bool {
 func (m *Machine) reviseJoining() {
 	members := m.self.rec.sync.members.all()
 	eligible := func(n *node) bool {
-		return n != nil && n.rec.Primary == m.self.id && !n.rec.sync.leaving && m.progressOf(n.incarnation()).Online && !m.unresponsive(n.incarnation())
+		return n != nil && n.rec.Primary == m.self.id && !n.rec.sync.leaving && !m.barred(n) && m.progressOf(n.incarnation()).Online && !m.unresponsive(n.incarnation())
 	}
 	m.sync.joining = slices.DeleteFunc(m.sync.joining, func(i incarnation) bool {
 		m.delayRejoin(i)

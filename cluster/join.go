@@ -14,7 +14,7 @@ import (
 // working replicas. It reports false as long as there is no such shard.
 func (m *Machine) JoinShard(now time.Duration) (joined bool) {
 	m.at(now)
-	if !m.self.primary() || m.self.owned > 0 || m.self.rec.witness {
+	if !m.self.primary() || m.self.owned > 0 || m.self.rec.witness || m.cfg.Autopilot.Mode != AutopilotOff {
 		return true // an admin has decided
 	}
 	replicas := map[string]int{}

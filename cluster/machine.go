@@ -60,6 +60,7 @@ type Machine struct {
 
 	doc      document
 	voting   votingState
+	pilot    pilotState
 	skipCopy bool // only for the test that the simulation notices
 
 	sync             inSync
@@ -288,6 +289,8 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 		return m.stepDocument(n, body)
 	case kindRaft:
 		return m.stepRaft(n, body)
+	case kindAutopilot:
+		return m.stepPilot(n, body)
 	case kindVoters:
 		return m.stepVoters(n, body)
 	case kindMove:
@@ -365,6 +368,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickVotes()
 	m.tickElection()
 	m.tickCluster()
+	m.tickPilot()
 	m.tickVoters()
 	if m.now >= m.nextBind {
 		m.nextBind = m.now + time.Second

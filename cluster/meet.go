@@ -103,6 +103,7 @@ func (m *Machine) MeetLink(now time.Duration, token uint64, id string) {
 		if !h.joins { // meeting itself is how a single node is told its address
 			m.learnAddress(h.addr.Host, true)
 		}
+		m.seedAnswered(h, id)
 		m.endMeet(h)
 		return
 	}
@@ -180,7 +181,7 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 	if k == kindMeetAck && h == nil {
 		return nil // given up meanwhile
 	}
-	if k == kindMeet && msg.joins && !m.big() {
+	if k == kindMeet && msg.joins && !m.big() && !m.gathers(d) {
 		m.sendMeeting(from, kindMeetAck, meeting{refused: true})
 		return nil
 	}
@@ -266,6 +267,7 @@ func (m *Machine) acknowledged(h *meet, from string, member, raised bool) {
 		return
 	}
 	m.endMeet(h)
+	m.seedAnswered(h, from)
 	m.logf(LogNotice, "CLUSTER MEET: node %s has joined", from)
 	m.sendSummary(from, false)
 }

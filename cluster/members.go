@@ -180,6 +180,7 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	m.adoptCluster(n.rec.Cluster)
 	m.resolveCollision(n)
 	m.foldChain()
+	m.voting.replan = m.voting.replan || m.doc.pilot.on
 }
 
 // roleKnown notes since when a node leads.

@@ -31,6 +31,7 @@ const (
 	kindDocument                     // the cluster document, see voters.go
 	kindRaft                         // see voters_raft.go
 	kindVoters                       // see voters_wire.go
+	kindAutopilot                    // see pilot_wire.go
 	kinds
 )
 
@@ -40,7 +41,7 @@ var kindNames = [kinds]string{
 	kindSync: "sync", kindWant: "want", kindReports: "report", kindFail: "fail",
 	kindAsk: "auth-req", kindVote: "auth-ack", kindHandover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
-	kindDocument: "document", kindRaft: "raft", kindVoters: "voters",
+	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.

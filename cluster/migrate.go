@@ -55,7 +55,7 @@ func (m *Machine) tickMigration() {
 		orphans[n.id] = m.now - n.orphaned
 	}
 	replica, to := "", ""
-	if len(orphans) > 0 && m.cfg.Migration != nil && m.cfg.AllowReplicaMigration {
+	if len(orphans) > 0 && m.cfg.Migration != nil && m.cfg.AllowReplicaMigration && !m.piloted() {
 		replica, to = m.nextMigration(replicas, orphans)
 	}
 	switch {

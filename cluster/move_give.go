@@ -47,7 +47,7 @@ func (m *Machine) canGive(to string, set *slots.Set) error {
 	switch {
 	case !m.self.primary():
 		return errMoveReplica
-	case n == nil:
+	case n == nil || m.barred(n):
 		return errMoveUnknown
 	case n == m.self:
 		return errMoveSelf

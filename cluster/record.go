@@ -58,6 +58,7 @@ type Record struct {
 	voters   int  // cluster-voters
 	witness  bool // cluster-witness
 	abstains bool // it is in the Raft group, but has lost its state
+	pilot    pilotRecord
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -108,6 +109,7 @@ const (
 	tagVoters // uvarint
 	tagWitness
 	tagAbstains
+	tagAutopilot
 )
 
 // Append encodes the record:
@@ -193,6 +195,7 @@ func (r *Record) Append(b []byte) []byte {
 	if r.abstains {
 		field(tagAbstains, []byte{1})
 	}
+	field(tagAutopilot, r.pilot.encode())
 	return b
 }
 
@@ -340,6 +343,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.sync = f.syncRecord()
 	case tagVoters:
 		r.voters = int(f.uvarint(maxVoters))
+	case tagAutopilot:
+		r.pilot = f.pilotRecord()
 	case tagWitness:
 		r.witness = f.byte() != 0
 	case tagAbstains:

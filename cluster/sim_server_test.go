@@ -229,16 +229,21 @@ func (s *sim) receive(v *simServer, l *simLink) {
 func (s *sim) moveKeys(from, to *simNode, r slots.Range) {
 	var set slots.Set
 	set.AddRange(r)
+	s.moveSet(from, to, set)
+}
+
+// moveSet reports whether the migration has begun.
+func (s *sim) moveSet(from, to *simNode, set slots.Set) bool {
 	if from.m == nil || to.m == nil || from.server.follows != "" || to.server.follows != "" || from.m.comeback.on || to.m.comeback.on || s.unsaved(to) ||
 		from.m.gift.to != "" || s.now < max(from.paused, to.paused) {
-		return
+		return false
 	}
 	source, target, sender, receiver := from.m.ID(), to.m.ID(), from.server, to.server
 	var err error
 	if s.call(to, func(m *Machine) { err = m.Import(s.now, source, &set) }); err != nil {
-		return
+		return false
 	}
-	s.logf("slots %v move from node %d to %d", r, from.i, to.i)
+	s.logf("slots %.40s move from node %d to %d", set.String(), from.i, to.i)
 	s.call(from, func(m *Machine) { err = m.Offer(s.now, target, &set) })
 	if err == nil && from.m != nil && to.m != nil {
 		for key := range simKeys {
@@ -249,13 +254,14 @@ func (s *sim) moveKeys(from, to *simNode, r slots.Range) {
 		s.takeCommitted(receiver, source, &set, receiver.end(), receiver.commits.Losses(), s.now+500*time.Millisecond)
 	}
 	s.after(time.Second, func() {
-		if from.server == sender {
+		if from.server == sender && from.m != nil && from.m.gift.slots == set {
 			s.call(from, func(m *Machine) { m.Retract(s.now) })
 		}
 		if to.server == receiver {
 			s.call(to, func(m *Machine) { m.EndImport(s.now, &set) })
 		}
 	})
+	return true
 }
 
 // takeCommitted asks for slots once their keys are committed, unless that takes until end.

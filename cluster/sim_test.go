@@ -33,6 +33,7 @@ type sim struct {
 	voters      int        // Config.Voters of each start
 	commands    int        // CLUSTER VOTERS commands under way
 	places      []simPlace // by node; later nodes have the zero value
+	pilots      *simPilots // nil: the autopilot is off
 	slow        *slowDisks // nil: every save ends at once, see sim_backlog_test.go
 
 	// How the network treats messages, as chances.
@@ -206,6 +207,9 @@ func (s *sim) start(i int) {
 		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync,
 		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,
 	}
+	if s.pilots != nil {
+		n.cfg.Autopilot, n.cfg.AnnounceHumanNodename = s.pilots.config, fmt.Sprint("pod-", i)
+	}
 	n.m = New(n.cfg, saved, s.clock(n), s.rand.Uint64())
 	if s.placeOf(n).old {
 		n.m.self.rec.Capabilities &^= CapVoters
@@ -307,6 +311,9 @@ func (s *sim) ready(n *simNode) {
 	if lost := r.Lost; lost != nil {
 		s.deleted(n, lost)
 		s.deleteKeys(n, n.life, lost)
+	}
+	if r.Emptied && s.pilots != nil {
+		s.emptyServer(n.server)
 	}
 	s.recordEvents(n, r.Events)
 	for _, l := range r.Log {

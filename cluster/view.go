@@ -25,7 +25,8 @@ type View struct {
 	durability Durability
 	rule       commit.Rule
 
-	voters Voters
+	voters    Voters
+	autopilot Autopilot
 
 	ok           bool
 	whyDown      string
@@ -77,7 +78,7 @@ func (m *Machine) view() *View {
 		counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
 	}
 	m.viewDurability(v)
-	v.voters = m.viewVoters()
+	v.voters, v.autopilot = m.viewVoters(), m.viewAutopilot()
 	v.Held = m.heldSlots()
 	in := m.incoming()
 	if !in.Empty() {

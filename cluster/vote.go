@@ -135,6 +135,8 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 	case !m.sameVoters(a.knowledge):
 		m.compareVersions(from)
 		return "it has a different view of the voting masters", false
+	case m.barred(from):
+		return "it is being forgotten", false
 	case m.abstains(from):
 		return "a slot migration that changes the voting masters is undecided", false
 	case !m.mayReplace(from.incarnation(), p):

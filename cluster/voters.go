@@ -106,6 +106,7 @@ func (m *Machine) adopt(d document) {
 		m.beginRound()
 		m.logVoters(&old)
 	}
+	m.pilotAdopted(&old)
 }
 
 // carryLease keeps what the voters of the round that ends have promised. The next voters honour it: see takeCopy.

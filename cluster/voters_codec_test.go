@@ -6,12 +6,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/autopilot"
 	"clusternode/internal/raftdoc"
 )
 
 var goldenDocument = document{
 	gen: generation{2, 0x1112131415161718}, version: 300, round: 7, phase: phaseChanging, wanted: 3, lastRaftID: 9,
 	voters: seats{{4, goldenA}, {9, goldenB}}, outgoing: seats{{4, goldenA}}, learners: seats{{8, goldenC}},
+	pilot: pilotDocument{
+		on: true, formed: true, goal: goldenGoal, serial: 301, failures: 2, paused: "why", waitsFor: "what",
+		step: autopilot.Step{Kind: autopilot.Migrate, Node: goldenA, Target: goldenB, Slots: goldenSlots(3, 100, 1), Reason: "because"},
+	},
 	excluded: []string{goldenC}, unknown: []byte{0xee}, at: raftdoc.Position{Index: 400, Term: 5},
 }
 
@@ -45,6 +50,37 @@ func checkVotersMessages(g *goldenMessages) {
 	answers, _ := voter.Drain()
 	require.Len(g.t, answers, 1)
 	g.seen[kindRaft] = true
+}
+
+var goldenGoal = autopilot.Goal{Shards: 300, Replicas: 2, Balance: autopilot.ByLoad, Retiring: []string{"pod-7"}}
+
+var goldenPilotMessages = map[string]pilotMessage{
+	"usage":  {step: pilotUsage, used: 1 << 33, max: 1 << 34},
+	"costs":  {step: pilotCosts, number: 1, slots: goldenSlots(3, 5, 1), costs: []int{0, 100, 3 << 30}},
+	"failed": {step: pilotFailed, number: 301, text: "why"},
+	"barred": {step: pilotBarred, number: 301},
+	"scale":  {step: pilotScale, number: 300, goal: goldenGoal},
+	"pause":  {step: pilotPause, number: 300, text: "why"},
+}
+
+func checkPilotMessages(g *goldenMessages) {
+	for name, o := range goldenPilotMessages {
+		o.gen = goldenDocument.gen
+		checkMessage(g, "autopilot/"+name, o.append(nil), o, parsePilotMessage)
+	}
+}
+
+func FuzzPilotMessage(f *testing.F) {
+	for _, o := range goldenPilotMessages {
+		f.Add(o.append(nil)[1:])
+	}
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if o, err := parsePilotMessage(b); err == nil {
+			_, err := parsePilotMessage(o.append(nil)[1:])
+			require.NoError(t, err)
+			require.NotContains(t, o.text, "\n")
+		}
+	})
 }
 
 func FuzzDocument(f *testing.F) {

@@ -158,6 +158,7 @@ func (m *Machine) restoreVoting(s *savedVoting) {
 		v.raft.Install(m.doc.raftVersion())
 		m.awaitLeader()
 	}
+	m.pilot.began = m.now
 	m.checkSeat()
 }
 

@@ -17,7 +17,10 @@ func (m *Machine) nextDocument() *document {
 			return d.enter(phaseStopping)
 		}
 	case d.phase == phaseOn:
-		return m.nextVoters()
+		if next := m.nextVoters(); next != nil {
+			return next
+		}
+		return m.nextPilot()
 	case !m.copyComplete():
 	case d.phase == phaseStopping:
 		return d.enter(phaseOff)
@@ -43,7 +46,7 @@ func (m *Machine) stopObstacle() string {
 // nextVoters is the next step towards the best list: one learner more or less, or the joint round.
 func (m *Machine) nextVoters() *document {
 	d := &m.doc
-	best, next := m.chooseVoters(d.wanted, d.excluded), d.next()
+	best, next := m.chooseVoters(d.wanted, m.unwantedVoters()), d.next()
 	if at := slices.IndexFunc(d.learners, func(s seat) bool { return !slices.Contains(best, s.node) }); at >= 0 {
 		next.learners = slices.Delete(slices.Clone(d.learners), at, at+1)
 		return next

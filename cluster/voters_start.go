@@ -42,6 +42,9 @@ func (m *Machine) wantedStart() (int, *node) {
 			}
 		}
 	}
+	if m.pilotWantsVoters() {
+		return 3, m.order[0]
+	}
 	return 0, nil
 }
 

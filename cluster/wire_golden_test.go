@@ -64,6 +64,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("forced", Record{Forced: true})
 	check("zone", Record{Zone: "eu-1a"})
 	check("voters", Record{voters: 5, witness: true, abstains: true})
+	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true}})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,
 		members: listOf([]incarnation{{goldenA, goldenVersion.Boot}, {goldenB, Boot{Counter: 5, Nonce: 6}}}),
@@ -163,6 +164,7 @@ func TestGoldenMessages(t *testing.T) {
 	checkMessage(g, "assigned", assigned.append(nil), assigned, parseAssignment)
 
 	checkVotersMessages(g)
+	checkPilotMessages(g)
 
 	for k := kindPing; k < kinds; k++ {
 		require.True(t, g.seen[k], "message kind %d (%s) has no golden bytes; add it to this test", k, kindNames[k])

@@ -5,10 +5,10 @@ package arch
 var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp", "arena"},
-	{"config", "object", "metrics", "internal/admin/client"},
-	{"internal/datatype", "internal/observe/health", "internal/netx/listen", "internal/netx/tlsstate"},
+	{"config", "migration", "object", "metrics", "internal/admin/client"},
+	{"internal/autopilot", "internal/datatype", "internal/observe/health", "internal/netx/listen", "internal/netx/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
-	{"aof", "replication", "migration", "gossip", "internal/sentinel/monitor", "internal/script", "internal/observe/watchdog", "internal/admin/dumpconv"},
+	{"aof", "replication", "gossip", "internal/sentinel/monitor", "internal/script", "internal/observe/watchdog", "internal/admin/dumpconv"},
 	{"command", "internal/admin/topology", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
 	{"internal/admin/monitor", "internal/admin/compare", "internal/datatype/", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot", "internal/admin/backup", "internal/admin/datasync"},
 	{"internal/datatype/all", "internal/appendonly", "replication/failover"},
@@ -27,7 +27,7 @@ var tools = []string{"internal/testing", "internal/arch"}
 var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos"}
 
 // pure packages neither reach outside nor know the time.
-var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor"}
+var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot"}
 
 // impureRoots are the packages that do I/O, including everything below them. Pure packages must not import them.
 var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/x/sys", "golang.org/x/net",

@@ -149,6 +149,7 @@ const (
 	EventElection         EventKind = "election"
 	EventReplicaMigration EventKind = "replica-migration"
 	EventSlotMigration    EventKind = "slot-migration"
+	EventAutopilot        EventKind = "autopilot"
 )
 
 // Event is something that has happened to the cluster.

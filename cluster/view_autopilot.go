@@ -1,0 +1,148 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+
+	"clusternode/internal/autopilot"
+	"clusternode/internal/overview"
+	"clusternode/internal/timeline"
+)
+
+// Autopilot describes the autopilot. Its slices must not be modified.
+type Autopilot struct {
+	// State is one of:
+	//   - off
+	//   - forming: this node has not joined or founded a cluster
+	//   - starting: it has, but the autopilot does not run yet
+	//   - working: a step is under way, or the next one is being planned
+	//   - waiting: there is work that cannot be done now
+	//   - idle: the cluster is as desired
+	//   - paused
+	//   - observing: Step is what it would do
+	State string
+	// Goal is that of the document, or of the directives before the autopilot runs.
+	Goal autopilot.Goal
+	// Step is the current step, and StepText a sentence that describes it. Serial identifies it.
+	Step     autopilot.Step
+	StepText string
+	Serial   uint64
+	// WaitsFor completes "waiting for", and Paused says why the autopilot is paused. Either may be "".
+	WaitsFor, Paused string
+	// NotReady says why this node must not count as a working copy in a rolling restart, or is "".
+	NotReady string
+	// Forgotten reports whether this node knows that it was removed from the cluster.
+	Forgotten bool
+}
+
+// Autopilot describes the autopilot.
+func (v *View) Autopilot() *Autopilot { return &v.autopilot }
+
+func (m *Machine) viewAutopilot() Autopilot {
+	p, c := &m.doc.pilot, &m.cfg.Autopilot
+	a := Autopilot{
+		Goal: p.goal, Step: p.step, StepText: m.describeStep(&p.step), Serial: p.serial, WaitsFor: m.pilot.waitsFor, Paused: p.paused,
+		NotReady: m.pilot.notReady, Forgotten: m.members[m.self.id].Forgotten,
+	}
+	switch {
+	case !p.on && c.Mode == AutopilotOff:
+		a.State = "off"
+	case !p.on:
+		a.State, a.Goal, a.NotReady = "starting", autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas, Balance: c.Balance}, m.whyNotReady()
+		if m.unformed() {
+			a.State = "forming"
+		}
+	case p.paused != "":
+		a.State = "paused"
+	case p.observing:
+		a.State = "observing"
+	case a.WaitsFor != "":
+		a.State = "waiting"
+	case p.settled:
+		a.State = "idle"
+	default:
+		a.State = "working"
+	}
+	return a
+}
+
+func (m *Machine) describePilot(waitsFor, notReady string) {
+	s := &m.pilot
+	if waitsFor != s.waitsFor && waitsFor != "" && !m.doc.pilot.on {
+		m.logf(LogNotice, "The autopilot is waiting for %s", waitsFor)
+	}
+	if waitsFor != s.waitsFor || notReady != s.notReady {
+		s.waitsFor, s.notReady, m.dirtyView = waitsFor, notReady, true
+	}
+}
+
+func (m *Machine) pilotWaitsFor() string {
+	p := &m.doc.pilot
+	switch {
+	case m.unformed():
+		return cmp.Or(m.formationObstacle(), "node "+m.describe(cmp.Or(m.founder(), m.self).id)+" to found the cluster")
+	case !p.on:
+		return cmp.Or(m.settingsObstacle(), m.voting.waitsFor, "the voters to start")
+	case !m.listsAgree((*node).reachable) || m.doc.joint() || m.members[m.self.id].Forgotten:
+		return m.voting.waitsFor
+	case p.step.Kind == autopilot.Assign:
+		return m.absentMember(func(n *node) bool { return n.id == p.step.Node })
+	}
+	return p.waitsFor
+}
+
+// whyNotReady covers what only the autopilot knows. The server checks the data and the replication link.
+func (m *Machine) whyNotReady() string {
+	switch p := &m.doc.pilot; {
+	case m.cfg.Autopilot.Mode == AutopilotOff:
+		return ""
+	case m.members[m.self.id].Forgotten:
+		return "this node was removed from the cluster"
+	case m.assigned == 0 || p.on && !p.formed:
+		return "the cluster has not formed yet"
+	case !p.on:
+		return ""
+	case !m.listsAgree(func(n *node) bool { return n == m.self || n.answered != 0 && n.reachable() }):
+		return "a majority of the voters has not answered"
+	}
+	for _, n := range m.order {
+		switch {
+		case n.rec.HumanName != m.self.rec.HumanName || m.replacement(n) != m.self:
+		case m.doc.group().has(n.id):
+			return "its predecessor " + n.id + " is still a voter"
+		case m.self.primary() && m.self.owned == 0 && !m.self.rec.witness:
+			return "it has not taken the place of its predecessor " + n.id
+		}
+	}
+	return ""
+}
+
+// describeStep returns a sentence, or "" if there is no step.
+func (m *Machine) describeStep(step *autopilot.Step) string {
+	n, target := m.eventName(step.Node), m.eventName(step.Target)
+	switch step.Kind {
+	case autopilot.None:
+		return ""
+	case autopilot.Replicate:
+		return fmt.Sprintf("Making %s a replica of %s.", n, target)
+	case autopilot.Release:
+		return fmt.Sprintf("Making replica %s a spare.", n)
+	case autopilot.Failover:
+		return fmt.Sprintf("Promoting %s in place of %s.", n, target)
+	case autopilot.Assign:
+		return fmt.Sprintf("Assigning %d slots to %s.", step.Slots.Len(), n)
+	case autopilot.Migrate:
+		return fmt.Sprintf("Migrating %d slots from %s to %s.", step.Slots.Len(), n, target)
+	case autopilot.Forget:
+		return fmt.Sprintf("Forgetting node %s.", step.Node)
+	case autopilot.Revive:
+		return fmt.Sprintf("Promoting %s, which has no data, in place of %s.", n, target)
+	}
+	return fmt.Sprintf("Step %d of a newer release.", step.Kind)
+}
+
+func (m *Machine) emitPilot(text, cause string) {
+	d := &m.doc
+	about := cmp.Or(m.nodes[d.pilot.step.Node], m.nodes[d.voters[0].node], m.self)
+	m.emit(overview.EventAutopilot, about, eventID("autopilot %x %d %t", d.gen, d.pilot.serial, d.pilot.paused != ""), timeline.Observed, text, cause)
+}

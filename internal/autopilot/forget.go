@@ -1,0 +1,70 @@
+package autopilot
+
+import "slices"
+
+// forget removes failed nodes that were replaced, have retired, or have been away for an hour.
+func (l *layout) forget() Step {
+	for i := range l.Nodes {
+		n := &l.Nodes[i]
+		if n.Reachable {
+			continue
+		}
+		reason := l.whyForget(n)
+		if reason != "" && l.canForget(n) {
+			return Step{Kind: Forget, Node: n.ID, Reason: reason}
+		}
+		switch {
+		case reason == "":
+			l.wait("node " + label(n) + " to return or be replaced")
+		case n.Voter:
+			l.wait("another node to take the vote of " + label(n))
+		default:
+			l.wait("the shard of " + label(n) + " to recover, so that this node can be forgotten")
+		}
+	}
+	return Step{}
+}
+
+func (l *layout) whyForget(n *Node) string {
+	switch {
+	case n.FailedFor == 0:
+	case l.retiring(n):
+		return "It has retired and stopped."
+	case l.successors[n] != nil:
+		return label(l.successors[n]) + " has replaced it."
+	case n.FailedFor >= forgetAfter && !l.outage():
+		return "It failed more than an hour ago."
+	}
+	return ""
+}
+
+// canForget reports whether nothing depends on a failed node. A replaced node may have been the second copy of its
+// shard, so it stays until there is another.
+func (l *layout) canForget(n *Node) bool {
+	if n.Voter || n.Needed || !n.Slots.Empty() || slices.ContainsFunc(l.empty, func(h *shard) bool { return h.primary == n }) {
+		return false
+	}
+	at := slices.IndexFunc(l.shards, func(h *shard) bool { return slices.Contains(h.absent, n) })
+	if at < 0 {
+		return true
+	}
+	h := l.shards[at]
+	return h.serving() && (len(h.replicas) == 0 || slices.ContainsFunc(h.replicas, synced))
+}
+
+// outage reports whether a third of the nodes, or a whole zone, is unreachable. They are then likely to return.
+func (l *layout) outage() bool {
+	down, zoneUp := 0, map[string]bool{}
+	for i := range l.Nodes {
+		n := &l.Nodes[i]
+		if zoneUp[n.Zone] = zoneUp[n.Zone] || n.Reachable; !n.Reachable {
+			down++
+		}
+	}
+	for zone, up := range zoneUp {
+		if zone != "" && !up {
+			return true
+		}
+	}
+	return 3*down >= len(l.Nodes)
+}

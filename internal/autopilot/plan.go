@@ -1,0 +1,45 @@
+package autopilot
+
+import "time"
+
+const (
+	// A failed node may be restarting, so a spare takes its place only after replaceAfter, or after orphanAfter if the
+	// shard has no replica left. A successor takes it at once.
+	replaceAfter = 30 * time.Second
+	orphanAfter  = 5 * time.Second
+	// forgetAfter is how long a node that nothing has replaced stays a member.
+	forgetAfter = time.Hour
+)
+
+// Next returns what the autopilot does next.
+func Next(s *State) Plan {
+	l := newLayout(s)
+	for _, work := range []func() Step{
+		l.recoverShards, l.rejoinShards, l.addReplicas, l.retire, l.releaseSurplus, l.spreadShards, l.resize, l.forget, l.lastChecks,
+	} {
+		if step := work(); step.Kind != None {
+			return Plan{Step: step}
+		}
+	}
+	return Plan{WaitsFor: l.waitsFor}
+}
+
+// lastChecks looks for what keeps the cluster from being as desired, although there is nothing to do.
+func (l *layout) lastChecks() Step {
+	for _, h := range l.shards {
+		for _, n := range h.replicas {
+			if !n.Synced {
+				return l.wait("replica " + label(n) + " to synchronize")
+			}
+		}
+	}
+	for i := range l.Nodes {
+		switch n := &l.Nodes[i]; {
+		case n.Voter && l.retiring(n):
+			return l.wait("another node to take the vote of " + label(n))
+		case n.Primary == "" && n.Slots.Empty() && !n.Empty && !n.Witness:
+			return l.wait("node " + label(n) + " to be empty: it has keys but no slots. Save what you need, then run FLUSHALL on it")
+		}
+	}
+	return Step{}
+}

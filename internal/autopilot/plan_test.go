@@ -1,0 +1,232 @@
+package autopilot
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/slots"
+)
+
+// add adds a spare for each letter, which is its zone.
+func (s *State) add(zones string) {
+	for _, zone := range zones {
+		id := fmt.Sprintf("%08d", len(s.Nodes))
+		s.Nodes = append(s.Nodes, Node{ID: id, Name: fmt.Sprint("pod-", len(s.Nodes)), Zone: string(zone), Host: id, Shard: id, Reachable: true, Empty: true})
+	}
+}
+
+// run takes all steps, and requires that none leaves a shard with slots without a replica that it had.
+func (s *State) run(t *testing.T) (steps []Step, waitsFor string) {
+	steps, waitsFor = Preview(s)
+	for i := range steps {
+		step := &steps[i]
+		if n := s.node(step.Node); (step.Kind == Release || step.Kind == Replicate) && n.Primary != "" && s.Goal.Replicas > 0 && !s.node(n.Primary).Slots.Empty() {
+			require.Greater(t, len(s.shardOf(n.Primary).replicas), 1, "%+v", step.Reason)
+		}
+		require.NotEmpty(t, step.Reason)
+		require.False(t, step.Kind == Migrate && step.Slots.Len() > maxMove)
+		s.apply(step)
+	}
+	return steps, waitsFor
+}
+
+func (s *State) shardOf(primary string) *shard {
+	shards := newLayout(s).shards
+	return shards[slices.IndexFunc(shards, func(h *shard) bool { return h.primary.ID == primary })]
+}
+
+func formed(t *testing.T, shards, replicas int, zones string) *State {
+	s := &State{Goal: Goal{Shards: shards, Replicas: replicas}}
+	s.add(zones)
+	s.reachGoal(t)
+	return s
+}
+
+func (s *State) reachGoal(t *testing.T) []Step {
+	steps, waitsFor := s.run(t)
+	require.Empty(t, waitsFor)
+	l := newLayout(s)
+	require.Len(t, l.shards, s.Goal.Shards)
+	require.Empty(t, l.empty)
+	require.True(t, l.unassigned().Empty())
+	for _, h := range l.shards {
+		require.Len(t, h.replicas, s.Goal.Replicas)
+		require.Zero(t, l.countRetiring(h))
+		if s.Goal.Balance == BySlots {
+			require.InDelta(t, float64(slots.Count)/float64(s.Goal.Shards), h.primary.Slots.Len(), 1)
+		}
+	}
+	return steps
+}
+
+func (s *State) scale(t *testing.T, shards, replicas int) {
+	r := Request{Shards: &shards, Replicas: &replicas}
+	goal, err := Rescale(s, r, 1)
+	require.NoError(t, err)
+	s.Goal = goal
+	again, err := Rescale(s, r, 1)
+	require.NoError(t, err)
+	require.ElementsMatch(t, goal.Retiring, again.Retiring)
+}
+
+func (s *State) fail(id string, since time.Duration) {
+	n := s.node(id)
+	n.Reachable, n.FailedFor = false, since
+}
+
+func TestFormationSpreadsZones(t *testing.T) {
+	for zones, replicas := range map[string]int{"aabbcc": 1, "abcabc": 1, "aaabbb": 1, "aaabbbccc": 2, "aaaabbbbcccc": 1} {
+		for _, h := range newLayout(formed(t, len(zones)/(1+replicas), replicas, zones)).shards {
+			for _, n := range h.members() {
+				require.Zero(t, overlap(n, h.members())[0], zones)
+			}
+		}
+	}
+}
+
+// Any series of sizes is reached with exactly the nodes that a StatefulSet provides.
+func TestRandomScaling(t *testing.T) {
+	for seed := range uint64(10) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		s := formed(t, 3, 1, "abcabc")
+		for range 4 {
+			shards, replicas := 1+r.IntN(6), r.IntN(3)
+			s.scale(t, shards, replicas)
+			for len(s.Nodes) < s.Goal.nodes() {
+				s.add(string(rune('a' + r.IntN(3))))
+			}
+			s.reachGoal(t)
+			require.Len(t, s.Goal.Retiring, len(s.Nodes)-s.Goal.nodes())
+			for _, n := range slices.Clone(s.Nodes[s.Goal.nodes():]) {
+				s.fail(n.ID, time.Second)
+			}
+			s.reachGoal(t)
+			require.Len(t, s.Nodes, s.Goal.nodes())
+			s.Goal.Retiring = nil
+		}
+	}
+}
+
+func TestGrowthMovesEachSlotOnce(t *testing.T) {
+	s := formed(t, 3, 1, "abcabcabcabc")
+	s.scale(t, 6, 1)
+	moved := 0
+	for _, step := range s.reachGoal(t) {
+		moved += step.Slots.Len()
+	}
+	require.InDelta(t, slots.Count/2, moved, 3)
+}
+
+func TestReplacement(t *testing.T) {
+	s := formed(t, 2, 2, "abcabca")
+	gone := *newLayout(s).shards[0].replicas[0]
+	s.fail(gone.ID, time.Second)
+	require.Equal(t, Plan{WaitsFor: "node " + label(&gone) + " to return or be replaced"}, Next(s), "it may be restarting")
+	s.fail(gone.ID, replaceAfter)
+	require.Equal(t, Replicate, Next(s).Step.Kind)
+
+	s.fail(gone.ID, time.Second)
+	s.add(gone.Zone)
+	s.Nodes[7].Name = gone.Name
+	steps := s.reachGoal(t)
+	require.Equal(t, []string{s.Nodes[6].ID, gone.ID}, []string{steps[0].Node, steps[1].Node})
+	require.Equal(t, Forget, steps[1].Kind)
+}
+
+func TestDuplicateNamesDoNotMatch(t *testing.T) {
+	s := formed(t, 1, 1, "abab")
+	gone := newLayout(s).shards[0].replicas[0]
+	for _, n := range newLayout(s).spares {
+		n.Name = gone.Name
+	}
+	s.fail(gone.ID, time.Second)
+	require.Equal(t, None, Next(s).Step.Kind)
+}
+
+func TestForgetByAge(t *testing.T) {
+	for zones, forgets := range map[string]bool{"aaabbb": true, "aaaaab": false, "aaa": false} {
+		s := formed(t, 1, 0, zones)
+		last := newLayout(s).spares[len(zones)-2]
+		s.fail(last.ID, forgetAfter)
+		require.Equal(t, forgets, Next(s).Step.Kind == Forget, zones)
+	}
+}
+
+func TestGuardRails(t *testing.T) {
+	for want, change := range map[string]func(s *State){
+		"no slot moves while": func(s *State) { s.fail(s.Nodes[len(s.Nodes)-1].ID, time.Second) },
+		"migration of":        func(s *State) { newLayout(s).shards[0].primary.Migrating = true },
+		"80% of its maxmemory": func(s *State) {
+			newLayout(s).shards[0].primary.UsedMemory = 1 << 30
+			for _, n := range newLayout(s).spares {
+				n.MaxMemory = 1 << 29
+			}
+		},
+		"all slots to be assigned": func(s *State) { newLayout(s).shards[0].primary.Slots.Remove(7) },
+		"more nodes":               func(s *State) { s.Goal.Shards = 4 },
+	} {
+		s := formed(t, 1, 1, "aaaaa")
+		s.Goal.Shards = 2
+		change(s)
+		_, waitsFor := s.run(t)
+		require.Contains(t, waitsFor, want)
+		for _, n := range s.Nodes {
+			require.False(t, n.MaxMemory > 0 && n.UsedMemory > n.MaxMemory/10*8)
+		}
+	}
+}
+
+func TestBalanceByMemory(t *testing.T) {
+	s := formed(t, 3, 0, "abcd")
+	s.Goal.Balance, s.Costs = ByMemory, new([slots.Count]int)
+	for slot := range 3000 {
+		s.Costs[slot] = 1 << 20
+	}
+	require.True(t, Uneven(s))
+	require.Equal(t, Plan{}, Next(s), "the imbalance has not lasted")
+	s.UnevenFor = unevenAfter
+	s.Moved.Add(0)
+	var moved slots.Set
+	for _, step := range s.reachGoal(t) {
+		for slot := range step.Slots.All() {
+			require.False(t, moved.Has(slot) || slot == 0, "slot %d moves twice in an hour", slot)
+			moved.Add(slot)
+		}
+	}
+	require.False(t, Uneven(s))
+
+	s.UnevenFor, s.Moved = 0, slots.Set{}
+	s.scale(t, 4, 0)
+	s.reachGoal(t)
+	_, _, _, below, mean := newLayout(s).extremes()
+	require.Less(t, below, mean/4, "a new shard is filled at once")
+
+	s.UnevenFor, s.Moved, s.Costs = unevenAfter, slots.Set{}, &[slots.Count]int{5: 1 << 40}
+	s.reachGoal(t)
+	s.Moved = slots.Set{}
+	require.Equal(t, Plan{}, Next(s), "one large slot does not wander")
+}
+
+func TestRescaleErrors(t *testing.T) {
+	s := formed(t, 2, 1, "abca")
+	for want, r := range map[string]Request{
+		"between 1 and 16384":    {Shards: new(0)},
+		"between 0 and 31":       {Replicas: new(32)},
+		"fewer nodes than the 3": {Shards: new(1)},
+		"no node has":            {Remove: []string{"nobody"}},
+		"would remain":           {Remove: []string{"pod-0", "pod-1"}},
+	} {
+		_, err := Rescale(s, r, 3)
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestNamesSortByNumber(t *testing.T) {
+	names := []string{"a", "pod-2", "pod-9", "pod-10", "pod-10:7000", "pod-10:10000", "poe-1"}
+	require.True(t, slices.IsSortedFunc(names, compareNames))
+}

@@ -1,0 +1,156 @@
+package autopilot
+
+import (
+	"fmt"
+	"slices"
+)
+
+func replicate(n *Node, h *shard, reason string) Step {
+	return Step{Kind: Replicate, Node: n.ID, Target: h.primary.ID, Reason: reason}
+}
+
+func release(n *Node, reason string) Step { return Step{Kind: Release, Node: n.ID, Reason: reason} }
+
+// recoverShards looks at the shards whose primary is unreachable. Only AcceptDataLoss lets it do more than wait.
+func (l *layout) recoverShards() Step {
+	for _, h := range l.shards {
+		if h.serving() {
+			continue
+		}
+		p, lost := h.primary, append([]*Node{h.primary}, h.absent...)
+		heirs := make([]*Node, len(lost))
+		for i, n := range lost {
+			if n.FailedFor > 0 {
+				heirs[i] = l.successors[n]
+			}
+		}
+		hasCopy := slices.ContainsFunc(h.replicas, func(n *Node) bool { return !slices.Contains(heirs, n) })
+		switch at := slices.IndexFunc(heirs, l.usable); {
+		case hasCopy || p.FailedFor == 0:
+			l.wait("primary " + label(p) + " to return, or a replica to take over")
+		case !l.AcceptDataLoss || p.Synchronous || slices.Contains(heirs, nil):
+			l.wait("a node of the shard of " + label(p) + " to return, as no copy of its data is reachable. If all are lost, " +
+				"assign its slots with 'clusternode cluster fix' and restore a backup")
+		case len(h.replicas) > 0:
+			return Step{Kind: Revive, Node: h.replicas[0].ID, Target: p.ID, Reason: "Every node of the shard was replaced, and cluster-accept-data-loss is set."}
+		case at >= 0:
+			return replicate(heirs[at], h, "It has replaced "+label(lost[at])+".")
+		}
+	}
+	return Step{}
+}
+
+// rejoinShards helps replicas that have missed a failover, and still follow the former primary.
+func (l *layout) rejoinShards() Step {
+	for _, stale := range l.empty {
+		at := slices.IndexFunc(l.shards, func(h *shard) bool { return h.serving() && h.primary.Shard == stale.primary.Shard })
+		if at >= 0 {
+			return replicate(stale.replicas[0], l.shards[at], "Its primary has been replaced.")
+		}
+	}
+	return Step{}
+}
+
+// wantedReplicas is how many staying replicas a shard needs. A primary can retire only if it has one.
+func (l *layout) wantedReplicas(h *shard) int {
+	if l.retiring(h.primary) && !h.draining {
+		return max(l.Goal.Replicas, 1)
+	}
+	return l.Goal.Replicas
+}
+
+func (l *layout) addReplicas() Step {
+	needy := filter(l.shards, func(h *shard) bool { return h.serving() && len(l.staying(h)) < l.wantedReplicas(h) })
+	slices.SortStableFunc(needy, func(a, b *shard) int { return len(a.replicas) - len(b.replicas) })
+	for _, h := range needy {
+		expected, patience := len(l.staying(h)), replaceAfter
+		if len(h.replicas) == 0 {
+			patience = orphanAfter
+		}
+		for _, n := range h.absent {
+			switch next := l.successors[n]; {
+			case l.usable(next):
+				return replicate(next, h, "It has replaced "+label(n)+".")
+			case next == nil && n.FailedFor < patience && !l.retiring(n):
+				expected++
+			}
+		}
+		if expected >= l.wantedReplicas(h) {
+			continue
+		}
+		if n := l.findReplica(h); n != nil {
+			return replicate(n, h, fmt.Sprintf("The shard needs %d replicas and has %d.", l.wantedReplicas(h), len(l.staying(h))))
+		}
+		if len(l.shards) <= l.Goal.Shards { // else a drained shard will provide one
+			l.wait("another node, to be a replica of " + label(h.primary))
+		}
+	}
+	return Step{}
+}
+
+// findReplica returns a node for a shard: a spare, a replica that guards no slots, or one that its shard can do without.
+func (l *layout) findReplica(h *shard) *Node {
+	members := filter(h.members(), func(n *Node) bool { return !l.retiring(n) })
+	if n := farthest(l.spares, members); n != nil {
+		return n
+	}
+	var idle, surplus []*Node
+	for _, o := range l.empty {
+		if !o.primary.Migrating {
+			idle = append(idle, l.staying(o)...)
+		}
+	}
+	for _, o := range l.shards {
+		keep := l.wantedReplicas(o)
+		if len(h.replicas) == 0 { // a shard without any copy goes before a second one
+			keep = min(keep, 1)
+		}
+		if copies := filter(l.staying(o), synced); o != h && o.serving() && len(copies) > keep {
+			surplus = append(surplus, filter(copies, func(n *Node) bool { return !l.retiring(n) })...)
+		}
+	}
+	if len(idle) > 0 {
+		return farthest(idle, members)
+	}
+	return farthest(surplus, members)
+}
+
+// retire takes the roles in the remaining shards from retiring nodes, once others have the data.
+func (l *layout) retire() Step {
+	for _, h := range l.shards {
+		if !h.serving() || h.draining {
+			continue
+		}
+		copies := filter(l.staying(h), synced)
+		if l.retiring(h.primary) && len(copies) > 0 {
+			return Step{Kind: Failover, Node: farthest(copies, l.primaries()).ID, Target: h.primary.ID, Reason: label(h.primary) + " is retiring."}
+		}
+		if leaving := filter(h.replicas, l.retiring); len(leaving) > 0 && len(copies) >= l.wantedReplicas(h) {
+			return release(leaving[0], "It is retiring.")
+		}
+	}
+	return Step{}
+}
+
+func (l *layout) primaries() (list []*Node) {
+	for _, h := range slices.Concat(l.shards, l.empty) {
+		if !h.draining && !l.retiring(h.primary) {
+			list = append(list, h.primary)
+		}
+	}
+	return list
+}
+
+func (l *layout) releaseSurplus() Step {
+	for _, h := range l.shards {
+		replicas := l.staying(h)
+		if !h.serving() || len(replicas) <= l.wantedReplicas(h) {
+			continue
+		}
+		n := nearest(replicas, append([]*Node{h.primary}, replicas...))
+		if len(filter(without(replicas, n), synced)) >= l.wantedReplicas(h) {
+			return release(n, fmt.Sprintf("The shard needs %d replicas and has %d.", l.Goal.Replicas, len(replicas)))
+		}
+	}
+	return Step{}
+}
