@@ -44,6 +44,7 @@ type pilotState struct {
 	usage    Usage
 	reportAt time.Duration
 	seeds    seedState
+	goalAt   time.Duration // when the goal last changed, or this node started
 
 	// About the document's step.
 	began    time.Duration
@@ -51,6 +52,9 @@ type pilotState struct {
 	actAt    time.Duration // when this node tries it next
 	failure  string        // why it has failed, or ""
 	failedAt time.Duration
+
+	obstacle   string // what the leader's last plan waited for
+	obstacleAt time.Duration
 
 	costs    *slotCosts // nil until a primary has reported some
 	unevenAt time.Duration
@@ -100,6 +104,10 @@ func (m *Machine) pilotAdopted(old *document) {
 	if p.paused != "" && old.pilot.paused == "" {
 		m.logf(LogWarning, "The autopilot is paused: %s", p.paused)
 		m.emitPilot("The autopilot is paused.", p.paused)
+	}
+	if g := &p.goal; p.on && !slices.Equal(appendGoal(nil, g), appendGoal(nil, &old.pilot.goal)) {
+		s.goalAt = m.now
+		m.logf(LogNotice, "The autopilot keeps %d shards with %d replicas each; retiring nodes: %q", g.Shards, g.Replicas, g.Retiring)
 	}
 	if p.waitsFor != "" && p.waitsFor != old.pilot.waitsFor {
 		m.logf(LogNotice, "The autopilot is waiting for %s", p.waitsFor)

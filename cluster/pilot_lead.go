@@ -12,6 +12,10 @@ import (
 const (
 	// maxFailures is how many steps may fail in a row before the autopilot pauses.
 	maxFailures = 3
+	// briefWait is how long the autopilot waits before it says so. Most waits are for news of the last step.
+	briefWait = time.Second
+	// retirePause is how long a name stays retiring without a node, which may only be restarting.
+	retirePause = time.Hour
 	// movePause is how long a slot stays where it has moved, when slots are balanced by memory or load.
 	movePause = time.Hour
 )
@@ -71,7 +75,8 @@ func (m *Machine) advancePilot(p *pilotDocument) {
 		return
 	}
 	p.goal.Retiring = slices.DeleteFunc(slices.Clone(p.goal.Retiring), func(name string) bool {
-		return !slices.ContainsFunc(m.order, func(n *node) bool { return n.id == name || n.rec.HumanName == name })
+		present := slices.ContainsFunc(m.order, func(n *node) bool { return n.id == name || n.rec.HumanName == name })
+		return !present && (ValidID(name) || m.now-m.pilot.goalAt > retirePause)
 	})
 	plan := autopilot.Plan{WaitsFor: m.memberObstacle(m.connected)}
 	if plan.WaitsFor == "" && p.paused == "" {
@@ -83,7 +88,12 @@ func (m *Machine) advancePilot(p *pilotDocument) {
 	if plan.Step != p.step || observing != p.observing || plan.Step.Kind != autopilot.None && !observing {
 		p.serial++
 	}
-	p.step, p.observing, p.waitsFor = plan.Step, observing, plan.WaitsFor
+	if s := &m.pilot; plan.WaitsFor != s.obstacle {
+		s.obstacle, s.obstacleAt = plan.WaitsFor, m.now
+	}
+	if p.step, p.observing = plan.Step, observing; plan.WaitsFor == "" || m.now-m.pilot.obstacleAt >= briefWait {
+		p.waitsFor = plan.WaitsFor
+	}
 	p.settled = plan == autopilot.Plan{} && p.paused == ""
 }
 

@@ -158,7 +158,7 @@ func (m *Machine) restoreVoting(s *savedVoting) {
 		v.raft.Install(m.doc.raftVersion())
 		m.awaitLeader()
 	}
-	m.pilot.began = m.now
+	m.pilot.began, m.pilot.goalAt = m.now, m.now
 	m.checkSeat()
 }
 
