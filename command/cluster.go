@@ -44,6 +44,7 @@ var ClusterSpecs = []*Spec{
 	{Name: "cluster", Arity: -2, Subs: append(clusterMoveSpecs, []*Spec{
 		{Name: "addslots", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlots)},
 		{Name: "addslotsrange", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlotsRange)},
+		{Name: "autopilot", Arity: -2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterAutopilot)},
 		{Name: "bumpepoch", Arity: 2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterBumpEpoch)},
 		{Name: "count-failure-reports", Arity: 3, Flags: Admin | Stale, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterFailureReports)},
 		{Name: "countkeysinslot", Arity: 3, Flags: clusterRead, Handler: inCluster(clusterCountKeys)},

@@ -36,9 +36,11 @@ func clusterVoters(c *Ctx) {
 // changeVoters is changeCluster for a change that other nodes must agree to. A transaction holds back their answers,
 // so it does not wait.
 func (c *Ctx) changeVoters(f func(m *cluster.Machine, now time.Duration) error) {
-	var pending *cluster.VotersPending
+	pending := func(err error) bool {
+		return errors.As(err, new(*cluster.VotersPending)) || errors.As(err, new(*cluster.AutopilotPending))
+	}
 	err := c.Env.Cluster.Do(f)
-	for end := time.Now().Add(votersPatience); errors.As(err, &pending) && c.Locker != keyspace.NoLock && time.Now().Before(end); {
+	for end := time.Now().Add(votersPatience); pending(err) && c.Locker != keyspace.NoLock && time.Now().Before(end); {
 		time.Sleep(votersRetry)
 		err = c.Env.Cluster.Do(f)
 	}

@@ -6,6 +6,7 @@ var clusterDocs = map[string]doc{
 	"cluster":                       {since: "3.0.0", complexity: "depends on the subcommand", summary: "Inspects and manages the cluster."},
 	"cluster|addslots":              {since: "3.0.0", complexity: "O(N), N the slots", summary: "Assigns slots to the node.", args: "slot:int..."},
 	"cluster|addslotsrange":         {since: "7.0.0", complexity: "O(N), N the slots", summary: "Assigns ranges of slots to the node.", args: "range{start-slot:int end-slot:int}..."},
+	"cluster|autopilot":             {since: "7.2.0", complexity: "O(N), N the nodes; DRYRUN also grows with the steps", summary: "Reports, pauses or resumes the autopilot, or changes the size of the cluster.", args: "[subcommand(STATUS|PAUSE|RESUME|SCALE)] [SHARDS=shards:int] [REPLICAS=replicas:int] [BALANCE=balance] [REMOVE=node...] [DRYRUN]"},
 	"cluster|bumpepoch":             {since: "3.0.0", summary: "Raises the configuration epoch of the node."},
 	"cluster|cancelslotmigrations":  {since: "9.0.0", complexity: "O(N), N the migrations canceled", summary: "Cancels the atomic slot migrations started on this node."},
 	"cluster|count-failure-reports": {since: "3.0.0", complexity: "O(N), N the reports", summary: "The number of failure reports about a node.", args: "node-id"},

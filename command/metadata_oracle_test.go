@@ -98,6 +98,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|slot-stats":           "new in 8.2, and in Valkey 8.0",
 	"7 cluster|events":               "only in clusternode",
 	"8 cluster|events":               "only in clusternode",
+	"7 cluster|autopilot":            "only in clusternode",
+	"8 cluster|autopilot":            "only in clusternode",
 	"7 cluster|voters":               "only in clusternode",
 	"8 cluster|voters":               "only in clusternode",
 	"7 cluster|migrateslots":         "new in Valkey 9.0",

@@ -306,9 +306,14 @@ func (l *loader) finish() error {
 	if d := byName["replicaof"]; c.Bool("cluster-enabled") && len(c.value(d).list) > 0 {
 		return l.fail(c.origins[d.index], d.Name, wording("replicaof directive not allowed in cluster mode"))
 	}
-	for _, d := range []*Directive{byName["cluster-voters"], byName["cluster-witness"]} {
+	for _, d := range []*Directive{byName["cluster-voters"], byName["cluster-witness"], byName["cluster-autopilot"]} {
 		if !c.value(d).equal(d.def) && !c.Bool("cluster-enabled") && !c.Sentinel() {
 			return l.fail(c.origins[d.index], d.Name, wording(d.Name+" requires cluster-enabled yes"))
+		}
+	}
+	for _, name := range []string{"cluster-shards", "cluster-replicas", "cluster-balance", "cluster-accept-data-loss"} {
+		if d := byName[name]; !c.value(d).equal(d.def) && c.String("cluster-autopilot") == "no" && !c.Sentinel() {
+			return l.fail(c.origins[d.index], d.Name, wording(d.Name+" requires cluster-autopilot"))
 		}
 	}
 	if len(c.users) > 0 && c.value(byName["aclfile"]).str != "" {

@@ -18,7 +18,7 @@ var notInRedis = []string{
 	"cluster-seeds", "cluster-shard-name", "cluster-slot-stats-enabled", "log-format", "metrics-bind", "metrics-port",
 	"metrics-tls", "rdb-version", "stream-idmp-duration", "stream-idmp-maxsize", "tls-auth-clients-user",
 	"availability-zone", "import-mode", "dashboard-bind", "dashboard-hosts", "dashboard-port", "cluster-durability", "cluster-min-in-sync-replicas",
-	"cluster-voters", "cluster-witness",
+	"cluster-voters", "cluster-witness", "cluster-autopilot", "cluster-shards", "cluster-replicas", "cluster-balance", "cluster-accept-data-loss",
 	"aof-rewrite-cpulist", "bgsave-cpulist", "bio-cpulist", "server-cpulist", // Redis 7.2 spells these with underscores
 }
 

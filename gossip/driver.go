@@ -229,6 +229,9 @@ func (d *driver) tick(now time.Duration) {
 	if d.cfg.Data != nil {
 		d.machine.SetData(d.cfg.Data())
 	}
+	if d.cfg.Usage != nil && d.cfg.Cluster.Autopilot.Mode != cluster.AutopilotOff {
+		d.machine.SetUsage(d.cfg.Usage())
+	}
 	if d.cfg.Progress != nil {
 		d.machine.SetProgress(d.cfg.Progress(now))
 	}

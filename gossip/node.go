@@ -62,6 +62,8 @@ type Config struct {
 	Stuck func() bool
 	// Data tells what data the node has, see cluster.Data.
 	Data func() cluster.Data
+	// Usage is what the autopilot knows of the node's keys and memory.
+	Usage func() cluster.Usage
 	// Progress describes the replicas of a synchronous primary at a time of the machine's clock.
 	Progress func(now time.Duration) []commit.Progress
 	// Pause, Resume and Await carry out what cluster.Ready has under these names.

@@ -33,7 +33,7 @@ func (s *Server) openBus() (err error) {
 		Config: s.cfg, Log: s.log, Host: memberHost{s}, Keyspace: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tls.PeerConfig, Client: s.tls.ClientConfig},
-			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.silent,
+			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})

@@ -59,6 +59,7 @@ func (b *bus) published(v *cluster.View) {
 	b.apply()
 	b.applyCommitRule(v)
 	b.topologyChanged()
+	b.s.slotMoves.FollowAutopilot(v)
 }
 
 // apply puts the latest table into effect. A table that promotes the node waits until followTopology has changed its

@@ -29,7 +29,7 @@ var figures = metrics.New("redis",
 	metrics.Section[*reading]{Title: "Latencystats", Shown: metrics.ByAll, Items: []metrics.Item[*reading]{latencyFamily}},
 	metrics.Section[*reading]{Title: "Cluster", Items: []metrics.Item[*reading]{
 		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.s.bus != nil) }).As("cluster_enabled"),
-		metrics.From((*reading).voting, member.VotingMetrics()...),
+		metrics.From((*reading).voting, append(member.VotingMetrics(), member.AutopilotMetrics()...)...),
 	}},
 	metrics.Section[*reading]{Title: "Keyspace", Items: []metrics.Item[*reading]{keyspaceFamily}},
 	healthSection,

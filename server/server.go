@@ -267,9 +267,7 @@ func (s *Server) Start() {
 	s.life.started.Store(true)
 	if s.bus != nil {
 		s.tasks.Go(s.followTopology)
-		if s.cfg.String("cluster-seeds") != "" {
-			s.tasks.Go(s.bus.FollowSeeds)
-		}
+		s.tasks.Go(s.bus.FollowSeeds)
 	}
 	s.page.Serve()
 	s.tasks.Go(s.cron)

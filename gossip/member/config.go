@@ -33,14 +33,14 @@ func (b *Member) config() cluster.Config {
 		Port:        port, TLSPort: tlsPort, BusPort: busPort, AnnounceTLSPort: int(c.Int("cluster-announce-tls-port")),
 		AnnounceIP: c.String("cluster-announce-ip"), AnnouncePort: int(c.Int("cluster-announce-port")),
 		AnnounceBusPort: int(c.Int("cluster-announce-bus-port")), AnnounceHostname: c.String("cluster-announce-hostname"),
-		AnnounceHumanNodename: c.String("cluster-announce-human-nodename"), PreferredEndpoint: endpoint,
+		AnnounceHumanNodename: b.nodeName(), PreferredEndpoint: endpoint,
 		Databases: int(c.Int("cluster-databases")), Keyspace: b.keyspace,
 		ShardName: c.String("cluster-shard-name"), Outer: outer, Zone: c.String("availability-zone"),
 		RequireFullCoverage: c.Bool("cluster-require-full-coverage"), AllowReadsWhenDown: c.Bool("cluster-allow-reads-when-down"),
 		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),
 		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,
 		Synchronous: c.String("cluster-durability") == "sync", MinInSyncReplicas: int(c.Int("cluster-min-in-sync-replicas")),
-		Voters: b.voters, Witness: b.witness,
+		Voters: b.voters, Witness: b.witness, Autopilot: b.autopilotConfig(),
 		Migration: migration.Replicas{}, MigrationBarrier: int(c.Int("cluster-migration-barrier")),
 	}
 }

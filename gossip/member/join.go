@@ -22,7 +22,15 @@ func (b *Member) Joins() bool { return b.node.Fresh() && b.cfg.String("cluster-s
 // FollowSeeds looks for the cluster with the help of cluster-seeds, as long as the node
 // runs. A node without a nodes.conf becomes a replica there. One whose nodes.conf leads
 // nowhere, as containers that are made anew all have new addresses, meets the others again.
+// The autopilot has its own rules: see autopilot_seeds.go.
 func (b *Member) FollowSeeds() {
+	if b.piloted() {
+		b.gather()
+		return
+	}
+	if b.cfg.String("cluster-seeds") == "" {
+		return
+	}
 	every := time.NewTicker(joinEvery)
 	defer every.Stop()
 	placed, replaced := !b.node.Fresh(), !b.node.Fresh()

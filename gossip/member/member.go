@@ -52,14 +52,18 @@ type Member struct {
 	keyspace  cluster.Keyspace
 	stopping  <-chan struct{}
 	tasks     *sync.WaitGroup
-	handsOver config.Var  // auto-failover-on-shutdown
-	voters    int         // cluster-voters
-	witness   bool        // cluster-witness
-	timeout   config.Var  // cluster-node-timeout
-	holds     *time.Timer // ends the pause for a replica that does not take over
+	handsOver config.Var              // auto-failover-on-shutdown
+	voters    int                     // cluster-voters
+	witness   bool                    // cluster-witness
+	autopilot cluster.AutopilotConfig // its directives
+	hostname  string                  // of the machine, if the autopilot is on
+	timeout   config.Var              // cluster-node-timeout
+	holds     *time.Timer             // ends the pause for a replica that does not take over
 
 	paused  atomic.Uint64 // counts the starts and ends of write pauses
 	drained atomic.Uint64 // paused, when the last write of that pause had ended
+
+	configuring sync.Mutex // held from reading the directives until the machine has them
 
 	voting atomic.Pointer[Voting] // of the view that was last asked for
 
@@ -76,6 +80,7 @@ func Start(o Options) (*Member, error) {
 	b := &Member{cfg: c, log: o.Log, host: o.Host, keyspace: o.Keyspace, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
 	b.timeout = c.Var("cluster-node-timeout")
 	b.voters, b.witness = int(c.Int("cluster-voters")), c.Bool("cluster-witness")
+	b.readAutopilot()
 	if err := b.checkAddress(); err != nil {
 		return nil, err
 	}
@@ -101,8 +106,15 @@ func Start(o Options) (*Member, error) {
 	return b, nil
 }
 
+// configure gives the machine the current directives.
+func (b *Member) configure() error {
+	b.configuring.Lock()
+	defer b.configuring.Unlock()
+	return b.node.Configure(b.config())
+}
+
 func (b *Member) hookDirectives() {
-	b.cfg.HookAll(func() error { return b.node.Configure(b.config()) },
+	b.cfg.HookAll(b.configure,
 		"cluster-node-timeout", "cluster-require-full-coverage", "cluster-allow-reads-when-down", "cluster-announce-ip",
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",

@@ -21,10 +21,14 @@ func (b *Member) hookSecurity() {
 }
 
 // WarnIfOpen logs a warning each time that the node enters the state in which clients need a
-// password but the bus does not authenticate its peers.
+// password but the bus does not authenticate its peers. It also tells the autopilot, which waits in that state.
 func (b *Member) WarnIfOpen() {
 	open := b.exposed()
-	if was := b.warnedOpen.Swap(open); open && !was {
+	was := b.warnedOpen.Swap(open)
+	if open != was && b.piloted() {
+		_ = b.configure() // fails when the node ends
+	}
+	if open && !was {
 		b.log.Warning("WARNING: Clients need a password, but the cluster bus has no authentication. Anyone who can reach port %d can join "+
 			"the cluster and take over slots. Set cluster-secret (without cluster-secret-optional) or tls-cluster on all nodes.", b.node.BusPort())
 	}

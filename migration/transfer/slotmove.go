@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"errors"
 	"net"
 	"slices"
 	"strconv"
@@ -144,8 +145,17 @@ func (s *Slots) MigrateSlots(x *command.Ctx) {
 	s.startMoves(x, groups, replstate.RandomID)
 }
 
-// startMoves queues a migration for each group, and replies.
+// startMoves is queueMoves with a reply.
 func (s *Slots) startMoves(x *command.Ctx, groups []command.SlotMove, name func() string) {
+	if _, err := s.queueMoves(groups, name); err != nil {
+		x.W.Error(err.Error())
+		return
+	}
+	x.W.OK()
+}
+
+// queueMoves queues a migration for each group.
+func (s *Slots) queueMoves(groups []command.SlotMove, name func() string) ([]*SlotMigration, error) {
 	times := moveTimes{created: time.Now().UnixMilli()}
 	me, now := s.node.View().MyID(), time.Now().Unix()
 	var moves []*SlotMigration
@@ -160,13 +170,11 @@ func (s *Slots) startMoves(x *command.Ctx, groups []command.SlotMove, name func(
 		return nil
 	})
 	if err != nil {
-		x.W.Error(err.Error())
-		return
+		return nil, err
 	}
 	t := &s.slotMoves
 	if problem := t.add(moves...); problem != "" {
-		x.W.Error(problem)
-		return
+		return nil, errors.New(problem)
 	}
 	t.mu.Lock()
 	if !t.sending {
@@ -174,7 +182,7 @@ func (s *Slots) startMoves(x *command.Ctx, groups []command.SlotMove, name func(
 		s.tasks.Go(s.sendMoves)
 	}
 	t.mu.Unlock()
-	x.W.OK()
+	return moves, nil
 }
 
 // GetSlotMigrations is CLUSTER GETSLOTMIGRATIONS, the newest first.

@@ -89,6 +89,7 @@ type Slots struct {
 	slotMoves   slotMoves
 	imports     importMemory
 	importTasks importTasks
+	steps       pilotSteps
 }
 
 // Init prepares s for commands.
@@ -97,6 +98,8 @@ func (s *Slots) Init(o Options) {
 	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
 	s.timeout = replstate.NewTimeout(o.Config)
 	s.importTasks.turn = make(chan struct{}, 1)
+	s.steps.ready.Store(true)
+	s.FollowAutopilot(s.node.View())
 }
 
 // Migrations returns the running and the remembered migrations, oldest first.

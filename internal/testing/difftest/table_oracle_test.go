@@ -45,6 +45,7 @@ var tableDiffers = map[string]string{
 	"xnack":                         "since 8.8",
 	"cluster|myshardid":             "since 7.2",
 	"cluster|slot-stats":            "in Valkey, and in Redis since 8.2",
+	"cluster|autopilot":             "only in clusternode",
 	"cluster|voters":                "only in clusternode",
 	"cluster|events":                "only in clusternode",
 	"cluster|migrateslots":          "in Valkey since 9.0",

@@ -1,0 +1,121 @@
+package command
+
+import (
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/internal/autopilot"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+func clusterAutopilot(c *Ctx) {
+	switch args := c.Args[2:]; {
+	case len(args) == 0, len(args) == 1 && equalFold(args[0], "status"):
+		c.writeAutopilot(c.Env.Cluster.View().Autopilot())
+	case len(args) == 1 && (equalFold(args[0], "pause") || equalFold(args[0], "resume")):
+		pause := equalFold(args[0], "pause")
+		c.changeVoters(func(m *cluster.Machine, now time.Duration) error { return m.PauseAutopilot(now, pause) })
+	case equalFold(args[0], "scale"):
+		switch r, dryRun, problem := parseScale(args[1:]); {
+		case problem != "":
+			c.W.Error(problem)
+		case dryRun:
+			c.previewScale(r)
+		default:
+			c.changeVoters(func(m *cluster.Machine, now time.Duration) error { return m.Scale(now, r) })
+		}
+	default:
+		c.W.Error(resp.SubcommandSyntax(c.Args[1], "cluster"))
+	}
+}
+
+// maxRemove bounds the REMOVE arguments, each of which the cluster's driver compares with all nodes.
+const maxRemove = 1024
+
+// parseScale reads the arguments after SCALE. problem is the error reply, or "".
+func parseScale(args [][]byte) (r autopilot.Request, dryRun bool, problem string) {
+	count := func(arg []byte, least, most int64, name string) *int {
+		var n int64
+		n, problem = parseBetween(arg, least, most, "ERR The number of "+name+" must be between "+decimal(least)+" and "+decimal(most))
+		return new(int(n))
+	}
+	for ; len(args) > 0 && problem == ""; args = args[1:] {
+		option := args[0]
+		if equalFold(option, "dryrun") {
+			dryRun = true
+			continue
+		}
+		switch args = args[1:]; {
+		case len(args) == 0:
+			return r, false, resp.ErrSyntax
+		case equalFold(option, "shards") && r.Shards == nil:
+			r.Shards = count(args[0], 1, slots.Count, "shards")
+		case equalFold(option, "replicas") && r.Replicas == nil:
+			r.Replicas = count(args[0], 0, autopilot.MaxReplicas, "replicas")
+		case equalFold(option, "balance") && r.Balance == nil:
+			by, ok := autopilot.ParseBalance(string(args[0]))
+			if r.Balance = &by; !ok {
+				problem = "ERR BALANCE must be slots, memory or load"
+			}
+		case equalFold(option, "remove"):
+			if r.Remove = append(r.Remove, string(args[0])); len(r.Remove) > maxRemove {
+				problem = "ERR Too many nodes to remove at once"
+			}
+		default:
+			problem = resp.ErrSyntax
+		}
+	}
+	return r, dryRun, problem
+}
+
+// previewScale plans on the command's own goroutine, because the driver must not be held up.
+func (c *Ctx) previewScale(r autopilot.Request) {
+	var state autopilot.State
+	err := c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) (err error) {
+		state = m.AutopilotState(now)
+		state.Goal, err = m.Rescale(&state, r)
+		return err
+	})
+	if err != nil {
+		c.W.Error(err.Error())
+		return
+	}
+	steps, waitsFor := autopilot.Preview(&state)
+	c.W.Map(6)
+	c.writeGoal(&state.Goal)
+	c.W.BulkString("steps")
+	c.W.Array(len(steps))
+	for i := range steps {
+		step := &steps[i]
+		c.W.Map(5)
+		c.writeTextField("kind", step.Kind.String())
+		c.writeTextField("node", step.Node)
+		c.writeTextField("target", step.Target)
+		c.W.BulkString("slots")
+		c.W.Int(int64(step.Slots.Len()))
+		c.writeTextField("reason", step.Reason)
+	}
+	c.writeTextField("waits-for", waitsFor)
+}
+
+func (c *Ctx) writeAutopilot(a *cluster.Autopilot) {
+	c.W.Map(9)
+	c.writeTextField("state", a.State)
+	c.writeGoal(&a.Goal)
+	c.writeTextField("step", a.StepText)
+	c.writeTextField("reason", a.Step.Reason)
+	c.writeTextField("waits-for", a.WaitsFor)
+	c.writeTextField("paused", a.Paused)
+}
+
+// writeGoal writes four fields of a map.
+func (c *Ctx) writeGoal(g *autopilot.Goal) {
+	c.W.BulkString("shards")
+	c.W.Int(int64(g.Shards))
+	c.W.BulkString("replicas")
+	c.W.Int(int64(g.Replicas))
+	c.writeTextField("balance", g.Balance.String())
+	c.W.BulkString("retiring")
+	c.W.Strings(g.Retiring)
+}

@@ -1,0 +1,56 @@
+package member
+
+import (
+	"cmp"
+	"os"
+	"strconv"
+	"strings"
+
+	"clusternode/cluster"
+	"clusternode/internal/autopilot"
+)
+
+var autopilotModes = map[string]cluster.AutopilotMode{
+	"no": cluster.AutopilotOff, "yes": cluster.AutopilotOn, "join": cluster.AutopilotJoin, "observe": cluster.AutopilotObserve,
+}
+
+// readAutopilot reads the directives of the autopilot, which cannot change.
+func (b *Member) readAutopilot() {
+	c := b.cfg
+	balance, _ := autopilot.ParseBalance(c.String("cluster-balance")) // the directive has no other values
+	b.autopilot = cluster.AutopilotConfig{
+		Mode: autopilotModes[c.String("cluster-autopilot")], Shards: int(c.Int("cluster-shards")), Replicas: int(c.Int("cluster-replicas")),
+		Balance: balance, AcceptDataLoss: c.Bool("cluster-accept-data-loss"),
+	}
+	if b.piloted() {
+		b.hostname, _ = os.Hostname() // without one, the node has no default name
+	}
+}
+
+func (b *Member) piloted() bool { return b.autopilot.Mode != cluster.AutopilotOff }
+
+func (b *Member) autopilotConfig() cluster.AutopilotConfig {
+	a, c := b.autopilot, b.cfg
+	secret := c.String("cluster-secret") != "" && !c.Bool("cluster-secret-optional")
+	a.OpenBus = b.piloted() && b.host.PasswordRequired() && !secret && !c.Bool("tls-cluster")
+	return a
+}
+
+// nodeName is cluster-announce-human-nodename, or the autopilot's default for it.
+func (b *Member) nodeName() string {
+	if name := b.cfg.String("cluster-announce-human-nodename"); name != "" || b.hostname == "" {
+		return name
+	}
+	return defaultName(b.hostname, int(cmp.Or(b.cfg.Int("port"), b.cfg.Int("tls-port"))))
+}
+
+// defaultName joins with a hyphen, because a colon is not valid in a node's name.
+func defaultName(hostname string, port int) string {
+	const maxHost = 240 // names are shorter than 256 bytes
+	return strings.Map(func(c rune) rune {
+		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '.' || c == '-' {
+			return c
+		}
+		return '_'
+	}, hostname[:min(len(hostname), maxHost)]) + "-" + strconv.Itoa(port)
+}

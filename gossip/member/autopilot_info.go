@@ -1,0 +1,34 @@
+package member
+
+import (
+	"strings"
+
+	"clusternode/cluster"
+	"clusternode/metrics"
+)
+
+// AutopilotMetrics returns the fields of INFO cluster about the autopilot. While it is off, only the state is shown.
+// A nil source, as outside a cluster, has none.
+func AutopilotMetrics() []metrics.Item[*Voting] {
+	on := func(s *Voting) bool { return s != nil && s.view.Autopilot().State != "off" }
+	number := func(name string, read func(*cluster.Autopilot) int) *metrics.Figure[*Voting] {
+		return metrics.Gauge(name, func(s *Voting) int64 { return int64(read(s.view.Autopilot())) }).When(on).As(name)
+	}
+	text := func(name string, read func(*cluster.Autopilot) string) metrics.Item[*Voting] {
+		return metrics.Label(name, func(s *Voting) string { return read(s.view.Autopilot()) }).When(on)
+	}
+	state := func(s *Voting) string { return s.view.Autopilot().State }
+	return []metrics.Item[*Voting]{
+		metrics.Label("cluster_autopilot_state", state).When(func(s *Voting) bool { return s != nil }),
+		number("cluster_autopilot_shards", func(a *cluster.Autopilot) int { return a.Goal.Shards }).Saying("Desired number of shards."),
+		number("cluster_autopilot_replicas", func(a *cluster.Autopilot) int { return a.Goal.Replicas }).Saying("Desired number of replicas per shard."),
+		text("cluster_autopilot_balance", func(a *cluster.Autopilot) string { return a.Goal.Balance.String() }),
+		text("cluster_autopilot_retiring", func(a *cluster.Autopilot) string { return strings.Join(a.Goal.Retiring, ",") }),
+		number("cluster_autopilot_retiring_nodes", func(a *cluster.Autopilot) int { return len(a.Goal.Retiring) }).Saying("Number of nodes that retire."),
+		text("cluster_autopilot_step", func(a *cluster.Autopilot) string { return a.StepText }),
+		text("cluster_autopilot_reason", func(a *cluster.Autopilot) string { return a.Step.Reason }),
+		text("cluster_autopilot_waits_for", func(a *cluster.Autopilot) string { return a.WaitsFor }),
+		text("cluster_autopilot_paused", func(a *cluster.Autopilot) string { return a.Paused }),
+		labeled("cluster_autopilot_state", "State of the autopilot, as a label.", "state", func(s *Voting) []string { return []string{state(s)} }),
+	}
+}
