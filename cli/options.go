@@ -54,6 +54,11 @@ type options struct {
 
 	cutover bool
 	pause   time.Duration // of writes on the source, at the cutover
+
+	shards               int
+	balance              string
+	remove               []string
+	noWait, waitToShrink bool
 }
 
 func defaults(getenv func(string) string) options {
@@ -172,6 +177,14 @@ var optionTable = []option{
 	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
 	{[]string{"ttl-tolerance"}, "MILLISECONDS", "accepted difference between the TTLs of a key (default: none)", millisecondsTo(func(o *options) *time.Duration { return &o.ttlTolerance })},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
+	{[]string{"shards"}, "N", "number of shards", numberTo(1, func(o *options) *int { return &o.shards })},
+	{[]string{"balance"}, "METRIC", "what to balance: slots, memory or load", setBalance},
+	{[]string{"remove"}, "NODE", "retire this name, ID or HOST:PORT; may be repeated", func(o *options, v string) error {
+		o.remove = append(o.remove, v)
+		return nil
+	}},
+	{[]string{"no-wait"}, "", "return when the goal is set", flagTo(func(o *options) *bool { return &o.noWait })},
+	{[]string{"wait-only-to-shrink"}, "", "as --no-wait, unless nodes retire", flagTo(func(o *options) *bool { return &o.waitToShrink })},
 	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }
 

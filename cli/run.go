@@ -49,7 +49,7 @@ func (v *verb) option(name string) option {
 }
 
 // verbs in the order of help.
-var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &votersVerb, &setTimeoutVerb}
+var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &votersVerb, &scaleVerb, &autopilotVerb, &setTimeoutVerb}
 
 // Streams are what a verb reads and prints to.
 type Streams struct {
@@ -62,6 +62,7 @@ type Streams struct {
 type session struct {
 	topology.Access
 	o    options
+	used []*option
 	args []string
 	in   *bufio.Reader
 	out  *printer
@@ -98,7 +99,7 @@ func Run(ctx context.Context, args []string, std Streams) int {
 		fmt.Fprint(std.Err, cmdhelp.Text(Command(nil)))
 		return exitUsage
 	}
-	s := &session{o: o, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), settings: topology.NewSettingLog(std.Getenv)}
+	s := &session{o: o, used: used, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), settings: topology.NewSettingLog(std.Getenv)}
 	defer s.settings.Close()
 	s.retries = &client.RetryPolicy{}
 	if !slices.Contains(reporting, v.name) {
@@ -107,6 +108,9 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	s.Ctx, s.Flags, s.Note = client.WithRetries(ctx, s.retries), connectionFlags(o, std.Getenv), s.out.sayf
 	return s.perform(v, std.In)
 }
+
+// given reports whether the command line has an option.
+func (s *session) given(name string) bool { return slices.Contains(s.used, findOption(name)) }
 
 // reporting are the subcommands that show a temporary error reply, and do not wait for it to pass.
 var reporting = []string{"check", "info", "watch", "events", "call"}

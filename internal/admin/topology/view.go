@@ -33,6 +33,8 @@ type Node struct {
 	Witness     bool   // it has cluster-witness yes; Primaries leaves it out
 	Voters      Voters // as this node knows them; State is "" if it does not tell
 
+	Autopilot Autopilot // likewise
+
 	// The monitor sets these from its last poll, in place of an open connection and of peers.
 	Info        *string
 	Fingerprint string
@@ -105,6 +107,7 @@ func (n *Node) ReadInfo(info string) {
 		n.Keys, n.LastDB = n.Keys+keys, max(n.LastDB, db)
 	}
 	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
+	n.Autopilot = autopilotOfInfo(info)
 }
 
 // infoSection is a section of INFO, or "" if the node does not answer or the user lacks the permission.
@@ -181,6 +184,13 @@ func (n *Node) Refresh() error {
 		}
 		n.Voters = votersOfReply(reply)
 		n.Witness = slices.Contains(n.Voters.Witnesses, n.ID)
+		if n.Voters.State == "" {
+			return nil
+		}
+		if reply, err = n.Conn.Do("CLUSTER", "AUTOPILOT"); err != nil && client.ErrorReply(err) == "" {
+			return err
+		}
+		n.Autopilot = AutopilotOfReply(reply)
 	}
 	return nil
 }

@@ -33,6 +33,11 @@ type Voters struct {
 // Fixed reports whether a fixed list of nodes votes, alone or together with the primaries.
 func (s Voters) Fixed() bool { return s.State != VotersOff && s.State != "" }
 
+// Compare orders two accounts by the age of their cluster document, the older first.
+func (s Voters) Compare(o Voters) int {
+	return cmp.Or(cmp.Compare(s.Generation, o.Generation), cmp.Compare(s.Version, o.Version))
+}
+
 // Votes reports whether a node is in the list of voters or, during a change, in the previous one.
 func (s Voters) Votes(id string) bool {
 	return slices.Contains(s.IDs, id) || slices.Contains(s.Former, id)
@@ -69,15 +74,18 @@ func votersOfInfo(info string) Voters {
 }
 
 // votersOfReply reads the reply of CLUSTER VOTERS. An error reply, as that of Redis, has no fields.
-func votersOfReply(reply resp.Value) Voters {
-	return parseVoters(func(name string) string {
+func votersOfReply(reply resp.Value) Voters { return parseVoters(fieldsOf(reply)) }
+
+// fieldsOf returns the fields of a map by name. A list has commas between its elements.
+func fieldsOf(reply resp.Value) func(name string) string {
+	return func(name string) string {
 		for i := 0; i+1 < len(reply.Elems); i += 2 {
 			if value := reply.Elems[i+1]; reply.Elems[i].Str == name {
 				return value.Str + strings.Join(client.ElementTexts(value), ",")
 			}
 		}
 		return ""
-	})
+	}
 }
 
 // Voters returns the newest account of the voters that a node has given, preferably that of their leader. Its State is
@@ -86,7 +94,7 @@ func (v *View) Voters() Voters {
 	var newest Voters
 	for _, n := range v.Alive() {
 		told := n.Voters
-		order := cmp.Or(cmp.Compare(told.Generation, newest.Generation), cmp.Compare(told.Version, newest.Version))
+		order := told.Compare(newest)
 		if order > 0 || order == 0 && told.State != "" && (newest.State == "" || told.Leader == n.ID || newest.Leader == "" && told.Wanted > newest.Wanted) {
 			newest = told
 		}

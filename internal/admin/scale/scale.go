@@ -1,0 +1,199 @@
+package scale
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
+	"clusternode/resp"
+)
+
+// Request is a change of the goal. What is nil or empty stays as it is.
+type Request struct {
+	Shards, Replicas *int
+	Balance          string
+	Remove           []string // names, IDs, ID prefixes or addresses
+}
+
+// Plan is what a request would lead to.
+type Plan struct {
+	From, To topology.Goal
+	Steps    []Step
+	WaitsFor string // after the last step
+
+	args []string // of CLUSTER AUTOPILOT SCALE
+}
+
+// Step is one step of the autopilot, or all migrations between two nodes.
+type Step struct {
+	Kind   string `json:"kind"`
+	Node   string `json:"node"`
+	Target string `json:"target,omitempty"`
+	Slots  int    `json:"slots,omitempty"`
+	Reason string `json:"reason"`
+}
+
+// Changes reports whether the request changes the goal.
+func (p *Plan) Changes() bool {
+	return !sameSize(p.From, p.To) || !slices.Equal(p.From.Retiring, p.To.Retiring)
+}
+
+// Removes reports whether the request takes away shards, replicas or nodes.
+func (p *Plan) Removes() bool {
+	return p.To.Shards < p.From.Shards || p.To.Replicas < p.From.Replicas ||
+		slices.ContainsFunc(p.To.Retiring, func(name string) bool { return !slices.Contains(p.From.Retiring, name) })
+}
+
+// Shrinks reports whether nodes will leave, also because of an earlier request that may not be complete.
+func (p *Plan) Shrinks() bool { return len(p.To.Retiring) > 0 || p.To.Nodes() < p.From.Nodes() }
+
+func sameSize(a, b topology.Goal) bool {
+	return a.Shards == b.Shards && a.Replicas == b.Replicas && a.Balance == b.Balance
+}
+
+// Plan asks the autopilot what it would do. It changes nothing.
+func (c *Cluster) Plan(r Request) (*Plan, error) {
+	if err := c.checkStarted(); err != nil {
+		return nil, err
+	}
+	p := &Plan{From: c.Status().Goal}
+	if r.Shards != nil {
+		p.args = append(p.args, "SHARDS", strconv.Itoa(*r.Shards))
+	}
+	if r.Replicas != nil {
+		p.args = append(p.args, "REPLICAS", strconv.Itoa(*r.Replicas))
+	}
+	if r.Balance != "" {
+		p.args = append(p.args, "BALANCE", r.Balance)
+	}
+	for _, name := range r.Remove {
+		id, err := c.resolve(name)
+		if err != nil {
+			return nil, err
+		}
+		p.args = append(p.args, "REMOVE", id)
+	}
+	if len(p.args) == 0 {
+		p.args = []string{"SHARDS", strconv.Itoa(p.From.Shards)}
+	}
+	var reply resp.Value
+	err := c.do(func() (err error) {
+		reply, err = c.node.Conn.Do(slices.Concat([]string{"CLUSTER", "AUTOPILOT", "SCALE"}, p.args, []string{"DRYRUN"})...)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	preview := topology.AutopilotOfReply(reply)
+	p.To, p.WaitsFor, p.Steps = preview.Goal, preview.WaitsFor, parseSteps(reply)
+	return p, nil
+}
+
+// resolve returns the ID for an address or an ID prefix. Anything else is a name, which only the nodes know.
+func (c *Cluster) resolve(name string) (string, error) {
+	addr, bad := topology.ParseTarget(name)
+	var found []string
+	for _, l := range c.node.Peers {
+		if bad == nil && l.Address(c.node) == addr || len(name) >= 8 && strings.HasPrefix(l.ID, name) {
+			found = append(found, l.ID)
+		}
+	}
+	switch {
+	case len(found) == 1:
+		return found[0], nil
+	case len(found) > 1:
+		return "", fmt.Errorf("%q matches %d nodes: specify the full node ID, which check --json prints", name, len(found))
+	case bad != nil || !strings.Contains(name, ":"):
+		return name, nil
+	}
+	n, err := topology.Ask(c.access.Ctx, addr, c.access.Who) // The nodes may know it by another address.
+	if err != nil {
+		return "", fmt.Errorf("no node of the cluster announces the address %s, and %w", addr, err)
+	}
+	if n.Conn.Close(); !c.members[n.ID] {
+		return "", fmt.Errorf("%s is not a member of this cluster", addr)
+	}
+	return n.ID, nil
+}
+
+// parseSteps reads the steps of a dry run, and adds up the migrations between the same nodes.
+func parseSteps(reply resp.Value) (steps []Step) {
+	for i := 0; i+1 < len(reply.Elems); i += 2 {
+		if reply.Elems[i].Str != "steps" {
+			continue
+		}
+		for _, e := range reply.Elems[i+1].Elems {
+			s := Step{Kind: client.FieldOf(e, "kind"), Node: client.FieldOf(e, "node"), Target: client.FieldOf(e, "target"), Reason: client.FieldOf(e, "reason")}
+			s.Slots, _ = strconv.Atoi(client.FieldOf(e, "slots")) // 0 if it is missing
+			at := slices.IndexFunc(steps, func(o Step) bool {
+				return o.Kind == "migrate" && s.Kind == o.Kind && s.Node == o.Node && s.Target == o.Target
+			})
+			if at < 0 {
+				steps = append(steps, s)
+			} else {
+				steps[at].Slots += s.Slots
+			}
+		}
+	}
+	return steps
+}
+
+// NameOf returns the address of a member, or else its argument.
+func (c *Cluster) NameOf(id string) string { return cmp.Or(c.names[id], id) }
+
+// Commit makes the plan's goal that of the autopilot.
+func (c *Cluster) Commit(p *Plan) error { return c.commit(append([]string{"SCALE"}, p.args...)...) }
+
+// Await waits until the cluster has reached the goal that Commit has set. progress is told each new activity.
+func (c *Cluster) Await(progress func(text string)) error {
+	goal, told := c.Status().Goal, ""
+	for {
+		a := c.Status()
+		if err := c.CheckActive(); err != nil {
+			return fmt.Errorf("the goal was not reached: %w", err)
+		}
+		switch {
+		case !sameSize(a.Goal, goal):
+			return fmt.Errorf("another command has changed the goal to %s", a.Goal)
+		case a.State == "idle":
+			return nil
+		}
+		if text := c.activity(); text != told && text != "" {
+			told = text
+			progress(text)
+		}
+		err := c.sleep()
+		if err == nil {
+			err = c.poll()
+		}
+		if err != nil {
+			return fmt.Errorf("%w. The goal stays in effect. %s To wait again, run:%s", err, a.Activity(), topology.CommandLine(c.access.Flags, "scale", c.entry))
+		}
+	}
+}
+
+// activity is "" between two steps.
+func (c *Cluster) activity() string {
+	a := c.Status()
+	switch {
+	case a.WaitsFor != "":
+		return "Waiting for " + strings.TrimRight(a.WaitsFor, ".") + "."
+	case a.Step == "":
+		return ""
+	}
+	var owned []int
+	for _, l := range c.node.Peers {
+		if count := l.Slots.Len(); count > 0 {
+			owned = append(owned, count)
+		}
+	}
+	if len(owned) < 2 || !strings.HasPrefix(a.Step, "Migrating") {
+		return a.Step + " " + a.Reason
+	}
+	return fmt.Sprintf("%s Now %s have %d to %d slots.", a.Step, errtext.Count(len(owned), "shard"), slices.Min(owned), slices.Max(owned))
+}

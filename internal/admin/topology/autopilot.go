@@ -1,0 +1,133 @@
+package topology
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/errtext"
+	"clusternode/resp"
+)
+
+// Autopilot is what CLUSTER AUTOPILOT replies.
+type Autopilot struct {
+	State string `json:"state"` // off, forming, starting, working, waiting, idle, paused or observing
+	Goal
+	Step     string `json:"step,omitempty"`
+	Reason   string `json:"reason,omitempty"`
+	WaitsFor string `json:"waits_for,omitempty"`
+	Paused   string `json:"paused,omitempty"` // why
+}
+
+// Goal is the cluster that the autopilot works towards.
+type Goal struct {
+	Shards   int      `json:"shards"`
+	Replicas int      `json:"replicas"` // per shard
+	Balance  string   `json:"balance,omitempty"`
+	Retiring []string `json:"retiring,omitempty"` // names or IDs
+}
+
+// Nodes is the number of data nodes that the goal needs.
+func (g Goal) Nodes() int { return g.Shards * (1 + g.Replicas) }
+
+func (g Goal) String() string {
+	return fmt.Sprintf("%s with %s each, balanced by %s", errtext.Count(g.Shards, "shard"), errtext.Count(g.Replicas, "replica"), g.Balance)
+}
+
+// Enabled reports whether the node has the autopilot turned on, or belongs to a cluster that has.
+func (a Autopilot) Enabled() bool { return a.State != "" && a.State != "off" }
+
+// Started reports whether the cluster document has the autopilot's goal.
+func (a Autopilot) Started() bool {
+	return a.Enabled() && a.State != "forming" && a.State != "starting"
+}
+
+// Active reports whether the autopilot changes the cluster when it differs from the goal.
+func (a Autopilot) Active() bool { return a.Started() && a.State != "paused" && a.State != "observing" }
+
+// Activity says what the autopilot is doing and why, or what it waits for.
+func (a Autopilot) Activity() string {
+	var text []string
+	switch a.State {
+	case "", "off":
+		return "The autopilot is off."
+	case "idle":
+		return "The autopilot is idle: the cluster is as desired."
+	case "forming":
+		text = []string{"The autopilot is forming the cluster."}
+	case "paused":
+		text = []string{"The autopilot is paused.", a.Paused}
+	case "observing":
+		text = []string{"The autopilot only observes."}
+		if a.Step != "" {
+			text = append(text, "Its next step would be:")
+		} else if a.WaitsFor == "" {
+			text = append(text, "It would change nothing.")
+		}
+	case "waiting":
+	default:
+		text = []string{"The autopilot is " + a.State + "."}
+	}
+	if text = append(text, a.Step, a.Reason); a.WaitsFor != "" {
+		subject := "It"
+		if a.State == "waiting" {
+			subject = "The autopilot"
+		}
+		text = append(text, subject+" is waiting for "+strings.TrimRight(a.WaitsFor, ".")+".")
+	}
+	return strings.Join(slices.DeleteFunc(text, func(s string) bool { return s == "" }), " ")
+}
+
+// Describe returns the activity and the goal, as sentences.
+func (a Autopilot) Describe() []string {
+	lines := []string{a.Activity()}
+	if a.Enabled() && a.Shards > 0 {
+		lines = append(lines, fmt.Sprintf("Its goal is %s.", a.Goal))
+	}
+	if len(a.Retiring) > 0 {
+		lines = append(lines, fmt.Sprintf("These nodes retire, and are forgotten when they stop: %s.", strings.Join(a.Retiring, " ")))
+	}
+	return lines
+}
+
+// parseAutopilot reads the fields of CLUSTER AUTOPILOT. field returns a list with commas between its elements.
+func parseAutopilot(field func(name string) string) Autopilot {
+	number := func(name string) int {
+		n, _ := strconv.Atoi(field(name)) // 0 if it is missing
+		return n
+	}
+	return Autopilot{
+		State: field("state"), Step: field("step"), Reason: field("reason"), WaitsFor: field("waits-for"), Paused: field("paused"),
+		Goal: Goal{number("shards"), number("replicas"), field("balance"), strings.FieldsFunc(field("retiring"), func(r rune) bool { return r == ',' })},
+	}
+}
+
+func autopilotOfInfo(info string) Autopilot {
+	_, info, _ = strings.Cut(info, "# Cluster\r\n")
+	return parseAutopilot(func(name string) string {
+		return client.InfoField(info, "cluster_autopilot_"+strings.ReplaceAll(name, "-", "_"))
+	})
+}
+
+// AutopilotOfReply reads the reply of CLUSTER AUTOPILOT. An error reply, as that of Redis, has no fields.
+func AutopilotOfReply(reply resp.Value) Autopilot { return parseAutopilot(fieldsOf(reply)) }
+
+// Autopilot returns the newest account of the autopilot that a node has given. Its State is never empty.
+func (v *View) Autopilot() Autopilot {
+	told := v.Filter(func(n *Node) bool { return n.Conn != nil && n.Autopilot.State != "" })
+	if len(told) == 0 {
+		return Autopilot{State: "off"}
+	}
+	rank := func(n *Node) (rank int) {
+		for _, better := range []bool{n.Autopilot.Enabled(), n.Voters.Leader == n.ID, n.Autopilot.WaitsFor != ""} {
+			if rank *= 2; better {
+				rank++
+			}
+		}
+		return rank
+	}
+	return slices.MaxFunc(told, func(a, b *Node) int { return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(rank(a), rank(b))) }).Autopilot
+}
