@@ -59,6 +59,8 @@ type options struct {
 	balance              string
 	remove               []string
 	noWait, waitToShrink bool
+
+	exec string
 }
 
 func defaults(getenv func(string) string) options {
@@ -185,6 +187,7 @@ var optionTable = []option{
 	}},
 	{[]string{"no-wait"}, "", "return when the goal is set", flagTo(func(o *options) *bool { return &o.noWait })},
 	{[]string{"wait-only-to-shrink"}, "", "as --no-wait, unless nodes retire", flagTo(func(o *options) *bool { return &o.waitToShrink })},
+	{[]string{"exec"}, "COMMAND", "shell command that restarts one node", textTo(func(o *options) *string { return &o.exec })},
 	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }
 

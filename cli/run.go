@@ -49,7 +49,7 @@ func (v *verb) option(name string) option {
 }
 
 // verbs in the order of help.
-var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &votersVerb, &scaleVerb, &autopilotVerb, &setTimeoutVerb}
+var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &votersVerb, &scaleVerb, &autopilotVerb, &restartVerb, &setTimeoutVerb}
 
 // Streams are what a verb reads and prints to.
 type Streams struct {
@@ -66,6 +66,8 @@ type session struct {
 	args []string
 	in   *bufio.Reader
 	out  *printer
+
+	stderr io.Writer // unfiltered, for a command of the user
 
 	retries  *client.RetryPolicy
 	asked    bool                 // it has waited for an answer, so what it read before may be outdated
@@ -99,7 +101,7 @@ func Run(ctx context.Context, args []string, std Streams) int {
 		fmt.Fprint(std.Err, cmdhelp.Text(Command(nil)))
 		return exitUsage
 	}
-	s := &session{o: o, used: used, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), settings: topology.NewSettingLog(std.Getenv)}
+	s := &session{o: o, used: used, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), stderr: std.Err, settings: topology.NewSettingLog(std.Getenv)}
 	defer s.settings.Close()
 	s.retries = &client.RetryPolicy{}
 	if !slices.Contains(reporting, v.name) {

@@ -65,7 +65,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				cluster.do(nodes[0], "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
 			}
 			expand := strings.NewReplacer("$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
-			covered := map[string]bool{"scale": true} // TestScaleSurvives has a cluster with the autopilot
+			covered := map[string]bool{"scale": true} // TestScale has a cluster with the autopilot
 			for _, step := range []struct {
 				before func()
 				line   string
@@ -88,6 +88,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{flush, "restore $0 --from $dir", fmt.Sprint(keys, " keys restored")},
 				{nil, "add-node $3 $0 --primary-id $2", "is now a replica"},
 				{nil, "failover $3", "is now the primary"},
+				{nil, "restart $0 --exec {port} --force --dry-run", "(primary)"},
 				{nil, "voters $0 set 3", "Fixed voters are on"},
 				{nil, "autopilot status $0", "is off"},
 				{nil, "del-node $0 $2", "was removed"},

@@ -131,3 +131,11 @@ func (v *View) Autopilot() Autopilot {
 	}
 	return slices.MaxFunc(told, func(a, b *Node) int { return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(rank(a), rank(b))) }).Autopilot
 }
+
+// Name returns the node's cluster-announce-human-nodename or the autopilot's default for it, or "" if it does not tell.
+func (n *Node) Name() (string, error) {
+	if name := client.InfoField(n.infoSection("cluster"), "cluster_autopilot_node_name"); name != "" {
+		return name, nil
+	}
+	return n.Conn.ConfigValue("cluster-announce-human-nodename")
+}

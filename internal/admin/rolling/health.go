@@ -1,0 +1,113 @@
+package rolling
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/observe/health"
+)
+
+const (
+	lookEvery = 100 * time.Millisecond
+	// noteAfter is how long a wait lasts before its reason is reported, and the least time between two reasons.
+	noteAfter = 3 * time.Second
+)
+
+// blocking are the warnings with which the cluster cannot spare a node.
+var blocking = []health.Kind{health.Syncing, health.NotInSync, health.Resharding, health.Unchecked}
+
+// finalError ends a wait at once.
+type finalError struct{ error }
+
+// await reads the cluster until ready returns nil, and returns that view.
+func (r *Restart) await(limit time.Duration, ready func(*topology.View) error) (*topology.View, error) {
+	began, told := time.Now(), ""
+	for noteAt := began.Add(noteAfter); ; {
+		v, err := r.look()
+		if err == nil {
+			if err = ready(v); err == nil {
+				return v, nil
+			}
+			v.Close()
+		}
+		switch {
+		case errors.As(err, new(finalError)):
+			return nil, err
+		case time.Since(began) > limit:
+			return nil, fmt.Errorf("after %v, %w", limit, err)
+		case time.Now().After(noteAt) && err.Error() != told:
+			told, noteAt = err.Error(), time.Now().Add(noteAfter)
+			r.o.Progress("Waiting, because " + firstLine(told))
+		}
+		select {
+		case <-r.access.Ctx.Done():
+			return nil, errInterrupted
+		case <-time.After(lookEvery):
+		}
+	}
+}
+
+var errInterrupted = errors.New("interrupted")
+
+// look reads the cluster through any member. It prefers one that is not being restarted.
+func (r *Restart) look() (v *topology.View, err error) {
+	for range r.addresses {
+		if v, err = r.access.Look(r.addresses[0]); err == nil {
+			if slices.ContainsFunc(v.Nodes, func(n *topology.Node) bool { return r.node(n.ID) != nil }) {
+				return v, nil
+			}
+			v.Close()
+			err = fmt.Errorf("%s is no longer a member of the cluster", r.addresses[0])
+		}
+		r.addresses = append(r.addresses[1:], r.addresses[0])
+	}
+	return nil, err
+}
+
+// healthy says why the cluster cannot spare a node now.
+func healthy(v *topology.View) error {
+	problems, warnings := v.Diagnose(false, &topology.SlotDoubts{})
+	lost, _ := v.VoterProblems()
+	warnings = slices.DeleteFunc(warnings, func(p topology.Problem) bool { return !slices.Contains(blocking, p.Kind) })
+	if found := slices.Concat(problems, lost, warnings); len(found) > 0 {
+		return errors.New(found[0].Text)
+	}
+	if err := v.Unsettled(); err != nil {
+		return err
+	}
+	if a := v.Autopilot(); a.State == "working" {
+		return errors.New("the autopilot is changing the cluster. " + a.Step)
+	}
+	for _, n := range v.Alive() {
+		if s := n.Voters; s.Fixed() && (s.State != "on" || s.Reachable < len(s.IDs)) {
+			return fmt.Errorf("%s reaches %d of %d voters, whose state is %s", n.Addr, s.Reachable, len(s.IDs), s.State)
+		}
+		if err := replicated(v, n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replicated compares replication IDs, because a link that is up may still be the one to a former primary.
+func replicated(v *topology.View, primary *topology.Node) error {
+	replicas := slices.DeleteFunc(v.ReplicasOf(primary.ID), func(n *topology.Node) bool { return n.Conn == nil })
+	if len(replicas) == 0 {
+		return nil
+	}
+	own := primary.ReplicationInfo()
+	for _, n := range replicas {
+		info := n.ReplicationInfo()
+		if client.InfoField(info, "master_link_status") != "up" || client.InfoField(info, "master_replid") != client.InfoField(own, "master_replid") {
+			return fmt.Errorf("%s has not synchronized with its primary %s", n.Addr, primary.Addr)
+		}
+	}
+	if members := client.InfoNumber(own, "in_sync_replicas"); primary.Synchronous && !primary.Slots.Empty() && members < int64(len(replicas)) {
+		return fmt.Errorf("%d of the %d replicas of %s are in sync", members, len(replicas), primary.Addr)
+	}
+	return nil
+}
