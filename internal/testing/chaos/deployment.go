@@ -56,7 +56,7 @@ func Deploy(t testserver.TB, p SentinelPlan) *Deployment {
 		d.addHost()
 	}
 	if p.Hostnames {
-		d.nodeDNS, d.sentinelDNS = d.startResolver(d.Hosts[0].neighbor(1)), d.startResolver(d.Hosts[1].neighbor(1))
+		d.nodeDNS, d.sentinelDNS = d.c.startResolver(d.Hosts[0].neighbor(1)), d.c.startResolver(d.Hosts[1].neighbor(1))
 		for _, h := range d.Hosts {
 			d.assignName(h, h.name+".test")
 		}

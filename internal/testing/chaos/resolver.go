@@ -21,20 +21,20 @@ type resolver struct {
 	ignored atomic.Int64 // queries that got no reply
 
 	mu      sync.Mutex
-	records map[string]netip.Addr // by name with a trailing dot
+	records map[string][]netip.Addr // by name with a trailing dot
 }
 
 // startResolver serves DNS on an address of the router until the end of the test.
-func (d *Deployment) startResolver(addr string) *resolver {
-	d.c.t.Helper()
-	r := &resolver{conf: filepath.Join(d.c.dir, "resolv-"+addr+".conf"), records: map[string]netip.Addr{}}
+func (c *Cluster) startResolver(addr string) *resolver {
+	c.t.Helper()
+	r := &resolver{conf: filepath.Join(c.dir, "resolv-"+addr+".conf"), records: map[string][]netip.Addr{}}
 	// These are the largest values that glibc accepts. An unanswered lookup then takes longer than Patience.
-	d.c.must(os.WriteFile(r.conf, fmt.Appendf(nil, "nameserver %s\noptions timeout:30 attempts:5\n", addr), 0o644))
-	d.c.must(restoreResolvConf())
+	c.must(os.WriteFile(r.conf, fmt.Appendf(nil, "nameserver %s\noptions timeout:30 attempts:5\n", addr), 0o644))
+	c.must(restoreResolvConf())
 	var err error
 	r.conn, err = net.ListenPacket("udp", net.JoinHostPort(addr, "53"))
-	d.c.must(err)
-	d.c.t.Cleanup(func() { r.conn.Close() })
+	c.must(err)
+	c.t.Cleanup(func() { r.conn.Close() })
 	go r.serve()
 	return r
 }
@@ -60,10 +60,13 @@ func (r *resolver) inside() []string {
 	return []string{"unshare", "--mount", "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, r.conf}
 }
 
-func (r *resolver) set(name, addr string) {
+func (r *resolver) set(name string, addrs ...string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.records[name+"."] = netip.MustParseAddr(addr)
+	r.records[name+"."] = nil
+	for _, addr := range addrs {
+		r.records[name+"."] = append(r.records[name+"."], netip.MustParseAddr(addr))
+	}
 }
 
 func (r *resolver) serve() {
@@ -91,14 +94,16 @@ func (r *resolver) answer(id uint16, q dnsmessage.Question) *dnsmessage.Message 
 		Header:    dnsmessage.Header{ID: id, Response: true, Authoritative: true, RecursionAvailable: true},
 		Questions: []dnsmessage.Question{q},
 	}
-	switch addr, ok := r.records[q.Name.String()]; {
+	switch addrs, ok := r.records[q.Name.String()]; {
 	case !ok:
 		m.RCode = dnsmessage.RCodeNameError
 	case q.Type == dnsmessage.TypeA:
-		m.Answers = []dnsmessage.Resource{{
-			Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
-			Body:   &dnsmessage.AResource{A: addr.As4()},
-		}}
+		for _, addr := range addrs {
+			m.Answers = append(m.Answers, dnsmessage.Resource{
+				Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
+				Body:   &dnsmessage.AResource{A: addr.As4()},
+			})
+		}
 	}
 	return m
 }
