@@ -51,6 +51,7 @@
 //     outrank the replica that has replaced its owner (epoch_fence.go).
 //   - In-sync set: with cluster-durability sync, the nodes of a shard that have every acknowledged
 //     write. Only they can be elected (insync*.go).
+//   - Step: what the autopilot does next, as the cluster document says (pilot.go).
 //   - Orphan: a primary that has lost its replicas; a spare one of another shard
 //     moves to it (migrate.go).
 //
