@@ -409,7 +409,6 @@ func (m *Machine) wakeUp() {
 
 // Ready returns what the calls since the last Ready led to.
 func (m *Machine) Ready() Ready {
-	m.advanceRaft()
 	observe := m.dirtyClaims || m.dirtyRecord
 	if m.dirtyClaims {
 		m.dirtyClaims = false
@@ -417,6 +416,7 @@ func (m *Machine) Ready() Ready {
 		m.updateOpenSlots()
 		m.confirmLosses()
 	}
+	m.advanceRaft() // the planner needs the slots that go with the records
 	if m.dirtyRecord {
 		m.dirtyRecord = false
 		m.writeRecord()

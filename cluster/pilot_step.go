@@ -100,7 +100,7 @@ func (m *Machine) canLeaveRole() bool {
 		return m.self.rec.pilot.empty && m.self.rec.Incoming.Empty() && !m.hasReplica(m.self)
 	case p == nil || !p.primary(): // it is about to follow another node
 		return false
-	case p.owned == 0 && p.rec.Incoming.Empty():
+	case p.owned == 0 && p.rec.Claims.Empty() && p.rec.Incoming.Empty():
 		return true
 	}
 	stays := func(n *node) bool {

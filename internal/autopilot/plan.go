@@ -13,6 +13,11 @@ const (
 
 // Next returns what the autopilot does next.
 func Next(s *State) Plan {
+	for i := range s.Nodes {
+		if n := &s.Nodes[i]; n.Primary != "" && !n.Slots.Empty() {
+			return Plan{WaitsFor: "the failover of " + label(n) + " to complete"}
+		}
+	}
 	l := newLayout(s)
 	for _, work := range []func() Step{
 		l.recoverShards, l.rejoinShards, l.addReplicas, l.retire, l.releaseSurplus, l.spreadShards, l.resize, l.forget, l.lastChecks,

@@ -168,6 +168,7 @@ func TestGuardRails(t *testing.T) {
 			}
 		},
 		"all slots to be assigned": func(s *State) { newLayout(s).shards[0].primary.Slots.Remove(7) },
+		"the failover of":          func(s *State) { h := newLayout(s).shards[0]; h.primary.Primary = h.replicas[0].ID },
 		"more nodes":               func(s *State) { s.Goal.Shards = 4 },
 	} {
 		s := formed(t, 1, 1, "aaaaa")
