@@ -106,6 +106,14 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	if err := m.leaveSet(); err != nil {
 		return err
 	}
+	belonged := m.assigned > 0 || m.pilot.dismissed
+	m.reset(hard)
+	m.pilot.dismissed = belonged && m.cfg.Autopilot.Mode != AutopilotOff
+	return nil
+}
+
+// reset is Reset without its checks.
+func (m *Machine) reset(hard bool) {
 	m.resetVoting()
 	if !m.self.primary() {
 		m.out.Emptied = true
@@ -145,7 +153,6 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	m.confirm, m.settling = m.now, m.now
 	m.dirtyRecord, m.dirtyState, m.dirtyDigest, m.dirtyPeers, m.dirtyView = true, true, true, true, true
 	m.save(true)
-	return nil
 }
 
 // resetHard makes this a new node. Its links and memberlist go with its name.

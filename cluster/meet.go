@@ -126,7 +126,7 @@ func (m *Machine) tickMeets() {
 	for _, h := range m.sortedMeets() {
 		switch {
 		case m.now-h.started > m.cfg.handshakeTimeout():
-			m.logf(LogNotice, "CLUSTER MEET %s port %d: handshake timed out", h.addr.Host, h.port)
+			m.logf(m.meetLevel(h), "CLUSTER MEET %s port %d: handshake timed out", h.addr.Host, h.port)
 			m.endMeet(h)
 		case h.dialing || m.now < h.next:
 		case h.peer != "" && m.ends[h.peer].up:
@@ -135,6 +135,14 @@ func (m *Machine) tickMeets() {
 			m.dialMeet(h)
 		}
 	}
+}
+
+// meetLevel keeps the autopilot's joins, which repeat for every address of the seeds, out of the normal log.
+func (m *Machine) meetLevel(h *meet) LogLevel {
+	if h.joins && m.cfg.Autopilot.Mode != AutopilotOff {
+		return LogVerbose
+	}
+	return LogNotice
 }
 
 func (m *Machine) sendMeet(h *meet) {
@@ -268,7 +276,7 @@ func (m *Machine) acknowledged(h *meet, from string, member, raised bool) {
 	}
 	m.endMeet(h)
 	m.seedAnswered(h, from)
-	m.logf(LogNotice, "CLUSTER MEET: node %s has joined", from)
+	m.logf(m.meetLevel(h), "CLUSTER MEET: node %s has joined", from)
 	m.sendSummary(from, false)
 }
 

@@ -70,7 +70,9 @@ func (m *Machine) mergeMember(e memberEntry) bool {
 	}
 	m.setMember(e.id, e.Membership)
 	if e.id == m.self.id && e.Forgotten {
-		m.logf(LogWarning, "This node was removed from the cluster with CLUSTER FORGET. Use CLUSTER MEET to rejoin, or CLUSTER RESET to reset it.")
+		if m.noteForgotten(); m.cfg.Autopilot.Mode == AutopilotOff {
+			m.logf(LogWarning, "This node was removed from the cluster with CLUSTER FORGET. Use CLUSTER MEET to rejoin, or CLUSTER RESET to reset it.")
+		}
 		m.dropUnshared()
 	}
 	return true

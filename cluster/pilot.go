@@ -41,10 +41,11 @@ type Usage struct {
 
 // pilotState is a node's state for the autopilot, besides the document.
 type pilotState struct {
-	usage    Usage
-	reportAt time.Duration
-	seeds    seedState
-	goalAt   time.Duration // when the goal last changed, or this node started
+	usage     Usage
+	reportAt  time.Duration
+	seeds     seedState
+	dismissed bool          // an operator has removed this node since it started: see pilot_rejoin.go
+	goalAt    time.Duration // when the goal last changed, or this node started
 
 	// About the document's step.
 	began    time.Duration
@@ -78,6 +79,7 @@ func (m *Machine) tickPilot() {
 		return
 	}
 	m.announceCondition()
+	m.endDismissal()
 	m.tickFormation()
 	m.tickStep()
 	m.reportUsage()

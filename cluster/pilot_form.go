@@ -45,7 +45,7 @@ func (m *Machine) unformed() bool {
 
 // gathers reports whether a join from a node without a cluster is accepted, although this one has none either.
 func (m *Machine) gathers(d delta) bool {
-	if m.cfg.Autopilot.Mode == AutopilotOff || len(d.records) == 0 {
+	if m.cfg.Autopilot.Mode == AutopilotOff || m.pilot.dismissed || len(d.records) == 0 {
 		return false
 	}
 	rec, err := ParseRecord(d.records[0])
@@ -87,6 +87,8 @@ func (m *Machine) formationObstacle() string {
 	}
 	need := c.Shards * (1 + c.Replicas)
 	switch why := m.settingsObstacle(); {
+	case m.pilot.dismissed:
+		return waitsForReadmission
 	case c.OpenBus:
 		return m.openBusText(m.self)
 	case m.founder() == nil:

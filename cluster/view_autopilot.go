@@ -33,6 +33,8 @@ type Autopilot struct {
 	NotReady string
 	// Forgotten reports whether this node knows that it was removed from the cluster.
 	Forgotten bool
+	// Dismissed reports whether an operator has removed or reset this node since it started. It then does not rejoin by itself.
+	Dismissed bool
 }
 
 // Autopilot describes the autopilot.
@@ -42,7 +44,7 @@ func (m *Machine) viewAutopilot() Autopilot {
 	p, c := &m.doc.pilot, &m.cfg.Autopilot
 	a := Autopilot{
 		Goal: p.goal, Step: p.step, StepText: m.describeStep(&p.step), Serial: p.serial, WaitsFor: m.pilot.waitsFor, Paused: p.paused,
-		NotReady: m.pilot.notReady, Forgotten: m.members[m.self.id].Forgotten,
+		NotReady: m.pilot.notReady, Forgotten: m.members[m.self.id].Forgotten, Dismissed: m.pilot.dismissed,
 	}
 	switch {
 	case !p.on && c.Mode == AutopilotOff:
@@ -79,6 +81,8 @@ func (m *Machine) describePilot(waitsFor, notReady string) {
 func (m *Machine) pilotWaitsFor() string {
 	p := &m.doc.pilot
 	switch {
+	case m.pilot.dismissed:
+		return waitsForReadmission
 	case m.unformed():
 		return cmp.Or(m.formationObstacle(), "node "+m.describe(cmp.Or(m.founder(), m.self).id)+" to found the cluster")
 	case !p.on:
@@ -96,7 +100,7 @@ func (m *Machine) whyNotReady() string {
 	switch p := &m.doc.pilot; {
 	case m.cfg.Autopilot.Mode == AutopilotOff:
 		return ""
-	case m.members[m.self.id].Forgotten:
+	case m.members[m.self.id].Forgotten || m.pilot.dismissed:
 		return "this node was removed from the cluster"
 	case m.assigned == 0 || p.on && !p.formed:
 		return "the cluster has not formed yet"

@@ -61,3 +61,19 @@ func (e *Env) withCharges(s slots.Slot, u SlotUsage) SlotUsage {
 	}
 	return u
 }
+
+// SlotCPU is the nanoseconds that commands have spent on a slot, or 0 if that is not counted. The caller has locked the slot.
+func (e *Env) SlotCPU(s slots.Slot) int64 {
+	if usage := e.Usage.Load(); usage != nil {
+		return e.withCharges(s, usage[s]).CPU
+	}
+	return 0
+}
+
+// SlotBytes is the memory of a slot's keys, as CLUSTER SLOT-STATS estimates it. The caller has locked the slot.
+func (e *Env) SlotBytes(s slots.Slot) (bytes int64) {
+	for _, p := range e.KS.SlotParts(s) {
+		bytes += p.Bytes()
+	}
+	return bytes
+}

@@ -62,7 +62,7 @@ var descriptions = map[string]string{
 	"dashboard-hosts":                  "Further host names by which browsers may reach the dashboard.",
 	"dashboard-port":                   "The HTTP port of the [dashboard](dashboard.md); 0 disables it.",
 	"metrics-bind":                     "The addresses of the metrics listener. If empty, those of `bind`.",
-	"metrics-port":                     "The HTTP port for `/metrics` and `/healthz`; 0 disables it. See [Monitoring](monitoring.md).",
+	"metrics-port":                     "The HTTP port for `/metrics`, `/healthz`, `/livez` and `/readyz`; 0 disables it. See [Monitoring](monitoring.md).",
 	"metrics-tls":                      "Serves `metrics-port` with [TLS](tls.md#the-http-port).",
 	"tls-auth-clients-user":            "The field of a client certificate that names its ACL user, as in Redis 8.8 and Valkey 9.1. See [TLS](tls.md#client-certificates).",
 	"rdb-version":                      "The RDB version of files and full resynchronizations. Redis 7.0 needs 10, which omits hash field TTLs. With 11, version 12 is written while any hash field has a TTL, and version 14 while there is an [extended stream](streams.md#files-and-payloads); neither can be set. Valkey 9 needs 80 for hash field TTLs.",

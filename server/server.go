@@ -268,6 +268,7 @@ func (s *Server) Start() {
 	if s.bus != nil {
 		s.tasks.Go(s.followTopology)
 		s.tasks.Go(s.bus.FollowSeeds)
+		s.bus.ServeAutopilot(pilotHost{s}, s.fs)
 	}
 	s.page.Serve()
 	s.tasks.Go(s.cron)

@@ -1,8 +1,44 @@
 package server
 
-import "clusternode/cluster"
+import (
+	"clusternode/cluster"
+	"clusternode/internal/autopilot"
+	"clusternode/slots"
+)
 
 // clusterUsage runs on the driver's goroutine, and takes no lock that a command may hold for long.
 func (s *Server) clusterUsage() cluster.Usage {
 	return cluster.Usage{Empty: s.isLoaded() && s.ks.LastUsedDB() < 0, UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
+}
+
+// pilotHost implements member.AutopilotHost.
+type pilotHost struct{ s *Server }
+
+func (h pilotHost) Active() bool { return h.s.isLoaded() && !h.s.leaving.underWay() }
+
+func (h pilotHost) MeasureSlot(slot slots.Slot, by autopilot.Balance) int64 {
+	w := h.s.pool.get()
+	defer h.s.pool.put(w)
+	w.locker.Lock(slot)
+	defer w.locker.Unlock(slot)
+	if by == autopilot.ByLoad {
+		return h.s.env.SlotCPU(slot)
+	}
+	return h.s.env.SlotBytes(slot)
+}
+
+func (h pilotHost) SetDataAside(dir string) error {
+	s := h.s
+	s.followNobodyLocked()
+	return s.aof.MoveFiles(dir, func() error {
+		if err := s.snaps.MoveFile(dir); err != nil {
+			return err
+		}
+		s.ks.FlushAll(true)
+		s.functions.Set(nil)
+		s.trackingFlushed(nil, nil)
+		s.primary.NewID() // with the old one, it could continue its successor's stream without the keys
+		s.primary.DisconnectReplicas("the node was removed from its cluster")
+		return nil
+	})
 }

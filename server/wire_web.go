@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/admin/monitor"
 	"clusternode/internal/netx/listen"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/sentinel"
 	"clusternode/metrics"
 )
@@ -16,6 +17,7 @@ func (s *Server) openHTTP() error {
 	if err := s.page.Open(s.cfg, s.log, webHost{s}, metrics.Handler(s.figures(), s.look)); err != nil {
 		return err
 	}
+	s.page.AddProbes(func() string { return (&health.Facts{Stall: s.stall()}).NotLive() }, s.notReady)
 	return s.page.OpenDashboard(webHost{s}, monitor.Run)
 }
 
@@ -66,4 +68,16 @@ func (s *Server) ailment() string {
 		return "an event loop is stalled"
 	}
 	return ""
+}
+
+// notReady says why /readyz fails, or returns "".
+func (s *Server) notReady() string {
+	f := health.Facts{Stall: s.stall(), ShuttingDown: s.leaving.underWay(), Replica: s.repl.Replica.Load() || s.busReplica()}
+	if s.sentinel == nil {
+		f.Loading, f.Recovering, f.Link = !s.isLoaded() || denial(s.denials.Load())&denyLoading != 0, s.recovering(), s.link.Health()
+	}
+	if s.bus == nil {
+		return f.NotReady()
+	}
+	return s.bus.NotReady(&f)
 }

@@ -5,9 +5,12 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"clusternode/cluster"
 	"clusternode/internal/autopilot"
+	"clusternode/internal/vfs"
+	"clusternode/slots"
 )
 
 var autopilotModes = map[string]cluster.AutopilotMode{
@@ -24,6 +27,35 @@ func (b *Member) readAutopilot() {
 	}
 	if b.piloted() {
 		b.hostname, _ = os.Hostname() // without one, the node has no default name
+	}
+}
+
+// AutopilotHost is what the autopilot needs from its server, besides Host.
+type AutopilotHost interface {
+	// Active reports whether the server has loaded its data and is not shutting down.
+	Active() bool
+	// MeasureSlot returns the bytes of a slot's keys, or the nanoseconds that commands have spent on it so far. It locks the slot.
+	MeasureSlot(slot slots.Slot, by autopilot.Balance) int64
+	// SetDataAside moves the data files into a directory, and leaves an empty primary. It is called inside Host.Gate.
+	// If it fails, the node still has its keys.
+	SetDataAside(dir string) error
+}
+
+// ServeAutopilot starts the goroutines that report the costs of slots and bring back a forgotten node, if the autopilot is on.
+func (b *Member) ServeAutopilot(h AutopilotHost, files vfs.FS) {
+	if b.piloted() {
+		b.tasks.Go(func() { b.reportCosts(h) })
+		b.tasks.Go(func() { b.rejoinWhenForgotten(h, files) })
+	}
+}
+
+// sleep reports false if the server begins to stop first.
+func (b *Member) sleep(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-b.stopping:
+		return false
 	}
 }
 

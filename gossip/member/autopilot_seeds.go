@@ -40,7 +40,8 @@ func (b *Member) gather() {
 	for rounds := 0; ; {
 		pause := joinEvery
 		v := b.node.View()
-		if forming := v.Autopilot().State == "forming"; !v.Autopilot().Forgotten && (forming || v.Apart()) {
+		a := v.Autopilot()
+		if forming := a.State == "forming"; !a.Forgotten && !a.Dismissed && (forming || v.Apart()) {
 			b.meetSeeds(ctx, seeds, invalid)
 			if rounds++; forming || rounds < eagerRounds {
 				pause = gatherEvery
@@ -48,9 +49,7 @@ func (b *Member) gather() {
 		} else {
 			rounds = 0
 		}
-		select {
-		case <-time.After(pause):
-		case <-b.stopping:
+		if !b.sleep(pause) {
 			return
 		}
 	}

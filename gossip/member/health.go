@@ -1,6 +1,8 @@
 package member
 
 import (
+	"cmp"
+
 	"clusternode/internal/observe/health"
 )
 
@@ -27,4 +29,15 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 		}
 		return all
 	}}
+}
+
+// NotReady adds what the cluster knows to the facts of a node, and says why it is not ready, or returns "".
+func (b *Member) NotReady(f *health.Facts) string {
+	v := b.node.View()
+	d := v.Durability()
+	f.Synchronous, f.InSync = d.Mode == "sync" || d.Mode == "starting", d.Member
+	if why := v.Autopilot().NotReady; why != "" {
+		return cmp.Or(f.NotReady(), "cluster: "+why)
+	}
+	return f.NotReady()
 }

@@ -23,7 +23,7 @@
 // Commands wait in server/slotmove_hold.go.
 //
 // CLUSTER MIGRATION IMPORT runs on the target instead. It creates a task (task.go), which asks the source for such a
-// migration and retries if that fails (task_run.go).
+// migration and retries if that fails (task_run.go). autopilot.go starts the migrations that the autopilot asks for.
 //
 // # MIGRATE
 //

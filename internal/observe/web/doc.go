@@ -1,4 +1,4 @@
-// Package web has the node's HTTP servers. metrics-port serves /metrics for Prometheus and /healthz for health checks.
+// Package web has the node's HTTP servers. metrics-port serves /metrics for Prometheus and /healthz, /livez and /readyz for health checks.
 // dashboard-port serves the page in assets and its JSON API. Both follow CONFIG SET and apply protected mode.
 //
 // A request never enters the keyspace, so it cannot delay the gate. It may wait for an event loop,

@@ -32,9 +32,10 @@ type Host interface {
 // Server serves HTTP on metrics-port and dashboard-port. The zero value is ready for Open or Close.
 type Server struct {
 	// constant after Open
-	cfg  *config.Config
-	log  *redislog.Logger
-	host Host
+	cfg    *config.Config
+	log    *redislog.Logger
+	host   Host
+	routes *http.ServeMux // of metrics-port
 
 	metrics   port
 	dashboard port
@@ -57,7 +58,8 @@ func (s *Server) Open(cfg *config.Config, log *redislog.Logger, host Host, metri
 	s.cfg, s.log, s.host = cfg, log, host
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", metrics)
-	mux.HandleFunc("GET /healthz", s.serveHealth)
+	mux.Handle("GET /healthz", check(host.Health))
+	s.routes = mux
 	s.metrics = port{name: "metrics", s: s, handler: s.counted(s.welcomed(mux)), maxConns: MaxConns, idle: metricsIdle}
 	move := func() error { return s.metrics.move(cfg.Bool("metrics-tls")) }
 	cfg.HookAll(move, "metrics-port", "metrics-bind", "metrics-tls", "bind")
@@ -116,9 +118,18 @@ func fromLoopback(req *http.Request) bool {
 	return err == nil && peer.Addr().Unmap().IsLoopback()
 }
 
-// serveHealth answers 200 while the node serves its part, else 503 and why not.
-func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
-	if why := s.host.Health(); why != "" {
+// AddProbes adds /livez and /readyz. Call it between Open and Serve. Each function says why the node fails that probe, or
+// returns "", and is bound by the rules of Host.
+func (s *Server) AddProbes(notLive, notReady func() string) {
+	s.routes.Handle("GET /livez", check(notLive))
+	s.routes.Handle("GET /readyz", check(notReady))
+}
+
+// check answers 200 while it returns "", and else 503 with its result.
+type check func() string
+
+func (c check) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	if why := c(); why != "" {
 		http.Error(w, why, http.StatusServiceUnavailable)
 		return
 	}

@@ -1,0 +1,34 @@
+package health
+
+import "cmp"
+
+// NotLive says why the process should be restarted, or returns "". The state of other nodes never counts.
+func (f *Facts) NotLive() string {
+	if f.Stall != "" {
+		return "execution_stalled: " + f.Stall
+	}
+	return ""
+}
+
+// NotReady says why the node does not count as a working copy of its data, or returns "".
+func (f *Facts) NotReady() string {
+	switch {
+	case f.Stall != "":
+		return f.NotLive()
+	case f.ShuttingDown:
+		return "shutting_down: the node is about to stop"
+	case f.Loading:
+		return "loading: the node is loading its data"
+	case f.Recovering:
+		return "recovering: the node has restarted, and a replica may have newer data"
+	case !f.Replica:
+		return ""
+	case f.Link.Diverged != "":
+		return "replica_diverged: could not apply '" + f.Link.Diverged + "' and needs a full resynchronization"
+	case !f.Link.Up:
+		return "replica_not_synchronized: " + cmp.Or(f.Link.Failure, "the synchronization with its primary is not complete")
+	case f.Synchronous && !f.InSync:
+		return "replica_not_in_sync: its primary has not added it to the in-sync set"
+	}
+	return ""
+}
