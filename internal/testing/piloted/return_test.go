@@ -1,0 +1,124 @@
+package piloted
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+const oneShard = "--cluster-shards 1 --cluster-replicas 2 "
+
+func TestEmptiedNodeTakesItsPlace(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, oneShard+"--cluster-durability sync").add(3)
+	settle(t, 1, g.nodes...)
+	g.nodes[0].fill()
+	n := g.withRole("master")
+	old := n.id()
+	n.Crash()
+	require.NoError(t, os.RemoveAll(n.Dir))
+	require.NoError(t, os.Mkdir(n.Dir, 0o755))
+	require.NoError(t, n.Restart())
+	settle(t, 1, g.nodes...)
+	require.NotEqual(t, old, n.id())
+	require.Equal(t, strconv.Itoa(keys), n.do("DBSIZE").Str)
+	n.verify()
+}
+
+// forget removes a node that does not answer, as the autopilot would after an hour. A spare takes its vote.
+func (g *group) forget(n *node, id string) {
+	other := g.without(n)[0]
+	awaitText(g.t, "OK", func() string {
+		for line := range strings.Lines(other.reply("CLUSTER NODES")) {
+			if strings.HasPrefix(line, id) && (!strings.Contains(line, ",fail ") || strings.Contains(line, "0-16383")) {
+				return line
+			}
+		}
+		other.reply("CLUSTER VOTERS REMOVE " + id) // fails if it has no vote
+		return other.reply("CLUSTER FORGET " + id)
+	})
+	settle(g.t, 1, g.without(n)...)
+}
+
+func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
+	for _, c := range []struct {
+		name, role, directives string
+		restarts               bool
+	}{
+		{"restarted primary", "master", "--appendonly yes --cluster-durability sync", true},
+		{"suspended primary", "master", "--save 3600 1", false},
+		{"restarted replica", "slave", "--appendonly yes", true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			g := newGroup(t, oneShard+c.directives).add(3)
+			settle(t, 1, g.nodes...)
+			settle(t, 1, g.add(1).nodes...)
+			g.nodes[0].fill()
+			for _, n := range g.nodes[:3] {
+				awaitText(t, "keys=40,", func() string { return n.info("db0") })
+			}
+			n := g.withRole(c.role)
+			old := n.id()
+			if c.restarts {
+				n.do("BGREWRITEAOF")
+				awaitText(t, "00", func() string { return n.info("aof_rewrite_scheduled") + n.info("aof_rewrite_in_progress") })
+				n.Crash()
+				g.forget(n, old)
+				require.NoError(t, n.Restart())
+			} else {
+				require.NoError(t, n.Signal(syscall.SIGSTOP))
+				g.forget(n, old)
+				require.NoError(t, n.Signal(syscall.SIGCONT))
+			}
+			settle(t, 1, g.nodes...)
+			require.NotEqual(t, old, n.id())
+			require.Equal(t, "0", n.do("DBSIZE").Str, "it is a spare")
+
+			kept := filepath.Join(n.Dir, "forgotten-"+old)
+			conf, err := os.ReadFile(filepath.Join(kept, "nodes.conf"))
+			require.NoError(t, err)
+			require.Contains(t, string(conf), old)
+			args := map[bool][]string{true: {"--appendonly", "yes"}}[c.restarts]
+			reader := &node{t: t, Server: testserver.Start(t, n.Binary, testserver.Options{Dir: kept, Args: args})}
+			reader.verify()
+
+			g.nodes[0].do("CLUSTER AUTOPILOT SCALE REPLICAS 3")
+			awaitText(t, "keys=40,", func() string { return n.info("db0") })
+			n.verify()
+		})
+	}
+}
+
+func TestRemovedNodeStaysOutUntilItRestarts(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, oneShard).add(3)
+	settle(t, 1, g.nodes...)
+	settle(t, 1, g.add(2).nodes...)
+	first, forgotten, reset := g.nodes[0], g.nodes[3], g.nodes[4]
+	ids := []string{forgotten.id(), reset.id()}
+	reset.do("CLUSTER RESET HARD") // as del-node does
+	for _, id := range ids {
+		first.do("CLUSTER FORGET " + id)
+	}
+	settle(t, 1, g.nodes[:3]...)
+	for _, n := range g.nodes[3:] {
+		awaitText(t, "an operator has removed it", func() string { return n.status("waits-for") })
+		require.Equal(t, "503 cluster: this node was removed from the cluster", n.probe("/readyz"))
+	}
+
+	forgotten.Crash()
+	require.NoError(t, forgotten.Restart())
+	settle(t, 1, g.nodes[:4]...) // the other has had as long to rejoin
+	require.NotEqual(t, ids[0], forgotten.id())
+	reset.Crash()
+	require.NoError(t, reset.Restart())
+	settle(t, 1, g.nodes...)
+}
