@@ -18,7 +18,7 @@ import (
 	"clusternode/resp"
 )
 
-func TestMain(m *testing.M) { testrun.Main(m, 3) }
+func TestMain(m *testing.M) { testrun.Main(m, 6) }
 
 type node struct {
 	*testserver.Server
