@@ -32,7 +32,10 @@ func runAddNode(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
-	fresh, err := s.emptyNodes(s.args[:1])
+	if err := v.CheckManual("A node with cluster-autopilot and cluster-seeds joins by itself. To put it to use, run:", "--shards", "N", "--replicas", "M"); err != nil {
+		return nil, err
+	}
+	fresh, err := s.emptyNodes(s.args[:1], (*topology.Node).Empty)
 	if errors.Is(err, topology.ErrMember) {
 		return nil, fmt.Errorf("%w\nThe first address must be the new node, and the second a node of the cluster", err)
 	}

@@ -30,7 +30,8 @@ With synchronous replication, it lists each shard's in-sync replicas and commit
 lag. It also shows which version each node runs, to follow a rolling upgrade.
 
 It names the voters, and each single node or availability zone that the cluster
-could not lose. That alone is neither a problem nor a warning.
+could not lose. That alone is neither a problem nor a warning. It also says
+what the autopilot is doing, and what it waits for.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -46,6 +47,7 @@ type checkResult struct {
 	Durability []topology.DurabilityReport `json:"durability,omitempty"`
 	Voters     *topology.Voters            `json:"voters,omitempty"`
 	Critical   []health.Risk               `json:"critical,omitzero"`
+	Autopilot  *topology.Autopilot         `json:"autopilot,omitempty"` // unless it is off
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.
@@ -75,6 +77,11 @@ func runCheck(s *session) (any, error) {
 	for _, line := range append([]string{v.DescribeVoters()}, v.DescribeRisks(critical)...) {
 		s.out.sayf("%s", line)
 	}
+	var pilot *topology.Autopilot
+	if a := v.Autopilot(); a.Enabled() {
+		pilot = &a
+		s.out.sayf("%s", strings.Join(a.Describe(), "\n"))
+	}
 	votersLost, votersWeak := v.VoterProblems()
 	found = slices.Concat(found, votersLost, differences)
 	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards))
@@ -88,7 +95,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical}
+	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot}
 	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == health.Resharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil
@@ -110,7 +117,10 @@ func (s *session) printProblems(found []topology.Problem) error {
 
 func (s *session) printNodes(v *topology.View) {
 	var rows [][]string
-	for _, r := range v.Reports() {
+	for i, r := range v.Reports() {
+		if v.Spare(v.Nodes[i]) {
+			r.Role = "spare"
+		}
 		served, keys := topology.Abridged(r.Slots), strconv.Itoa(r.Keys)
 		if r.Primary != "" {
 			served = v.NameOf(r.Primary)

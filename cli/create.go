@@ -47,7 +47,7 @@ func runCreate(s *session) (any, error) {
 			return result, err
 		}
 	}
-	v, err := s.emptyNodes(s.args)
+	v, err := s.emptyNodes(s.args, func(n *topology.Node) error { return cmp.Or(n.CheckNotFounding(s.Flags), n.Empty()) })
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 	if err == nil {
 		err = v.Settle(&s.Access)
 	}
-	if err == nil && s.o.replicas > 0 { // it may also have ended before there were replicas
+	if err == nil && s.o.replicas > 0 && !v.Autopilot().Enabled() { // it may also have ended before there were replicas
 		err = errors.Join(v.Adopt(v.Filter(func(n *topology.Node) bool { return !n.Replica() && !n.Witness && n.Slots.Empty() })), v.Settle(&s.Access))
 	}
 	if err == nil {
@@ -141,7 +141,7 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 }
 
 // emptyNodes connects to nodes that belong to no cluster yet.
-func (s *session) emptyNodes(addrs []string) (*topology.View, error) {
+func (s *session) emptyNodes(addrs []string, check func(*topology.Node) error) (*topology.View, error) {
 	v, err := s.namedNodes(addrs)
 	if v == nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (s *session) emptyNodes(addrs []string) (*topology.View, error) {
 	errs := []error{err}
 	for _, n := range v.Nodes {
 		if n.Err == nil {
-			errs = append(errs, n.Empty())
+			errs = append(errs, check(n))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {

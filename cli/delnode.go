@@ -38,6 +38,9 @@ func runDelNode(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := v.CheckManual("To retire the node, run:", "--remove", topology.ShortID(n.ID)); err != nil {
+		return nil, err
+	}
 	if !n.Slots.Empty() && (!s.o.drain || n.Conn == nil) {
 		return nil, v.HasSlots(n)
 	}

@@ -49,6 +49,9 @@ func runFix(s *session) (any, error) {
 	if err := s.mayFix(v); err != nil {
 		return nil, err
 	}
+	if err := v.Alive()[0].CheckNotFounding(s.Flags); err != nil {
+		return nil, err
+	}
 	keys, err := v.KeyCounts()
 	if err != nil {
 		return nil, err

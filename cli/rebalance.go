@@ -34,6 +34,9 @@ func runRebalance(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
+	if err := v.CheckManual("To change what it balances, run:", "--balance", "METRIC"); err != nil && !s.o.dryRun {
+		return nil, err
+	}
 	nodes := v.Primaries()
 	weights, err := s.weights(v, nodes)
 	if err != nil {

@@ -29,6 +29,9 @@ func runReshard(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
+	if err := v.CheckManual("To change the number of shards, run:", "--shards", "N"); err != nil {
+		return nil, err
+	}
 	nodes := v.Primaries()
 	if s.o.from == "" || s.o.to == "" || s.o.slots == 0 {
 		s.printNodes(v)

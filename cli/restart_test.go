@@ -114,7 +114,7 @@ func TestRestartStops(t *testing.T) {
 	require.NoFileExists(t, ran)
 
 	fails("with 0 of 3 nodes restarted: the command failed (exit status 3)", record+"; exit 3", "--yes", "--force")
-	fails("still runs the same process", record, "--yes", "--force", "--timeout", "1000")
+	fails("still runs the same process", record, "--yes", "--force", "--timeout", "2000")
 	g.nodes[2].Crash()
 	fails("nothing was restarted, because the cluster is not healthy", record, "--yes", "--force", "--timeout", "1")
 	lines, err := os.ReadFile(ran)

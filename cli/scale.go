@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -65,10 +64,9 @@ func runScale(s *session) (any, error) {
 	if s.given("replicas") {
 		r.Replicas = &s.o.replicas
 	}
+	var limit time.Duration
 	if s.given("timeout") {
-		var cancel func()
-		s.Ctx, cancel = context.WithTimeout(s.Ctx, s.o.timeout)
-		defer cancel()
+		limit = s.o.timeout
 	}
 	c, err := scale.Connect(&s.Access, s.args[0])
 	if err != nil {
@@ -100,7 +98,7 @@ func runScale(s *session) (any, error) {
 	}
 	if result.Goal = c.Status().Goal; wait {
 		began := time.Now()
-		err = c.Await(func(text string) { s.out.sayf("[%v] %s", time.Since(began).Round(time.Second), text) })
+		err = c.Await(limit, func(text string) { s.out.sayf("[%v] %s", time.Since(began).Round(time.Second), text) })
 	}
 	now := c.Status()
 	result.Reached, result.WaitsFor = err == nil && now.State == "idle", now.WaitsFor

@@ -210,6 +210,9 @@ func (v *View) OK() bool { return v.ok }
 // MyID is the node's own id.
 func (v *View) MyID() string { return v.nodes[v.self].id }
 
+// MyName is the human-readable name that this node announces, or "".
+func (v *View) MyName() string { return v.nodes[v.self].humanName }
+
 // MyShardID is the shard id of the node.
 func (v *View) MyShardID() string { return v.nodes[v.self].shard }
 

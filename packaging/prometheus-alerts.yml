@@ -69,7 +69,7 @@ groups:
 
       - alert: ClusternodeWarning
         expr: |
-          redis_health_condition{level="warning", kind!~"memory-near-limit|replica-not-in-sync|replica-syncing|resharding|single-copy|too-few-voters|voters-in-one-zone|voters-waiting|witness-without-vote"}
+          redis_health_condition{level="warning", kind!~"autopilot-paused|autopilot-waiting|memory-near-limit|replica-not-in-sync|replica-syncing|resharding|single-copy|too-few-voters|voters-in-one-zone|voters-waiting|witness-without-vote"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -128,6 +128,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The fixed voters of {{ $labels.job }} do not start, or a change of them is stuck. Run CLUSTER VOTERS, and provide what waits-for names."
+
+      - alert: ClusternodeAutopilotPaused
+        expr: count without (instance, kind, level) (redis_health_condition{kind="autopilot-paused"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The autopilot of {{ $labels.job }} is paused and repairs nothing. Run `clusternode cluster autopilot status` for the reason, and then resume it."
+
+      - alert: ClusternodeAutopilotWaiting
+        expr: count without (instance, kind, level) (redis_health_condition{kind="autopilot-waiting"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The autopilot of {{ $labels.job }} cannot form, repair or resize the cluster. Run `clusternode cluster autopilot status`, and provide what it waits for."
 
       - alert: ClusternodeVotersMisplaced
         expr: count without (instance, level) (redis_health_condition{kind=~"too-few-voters|voters-in-one-zone|witness-without-vote"})

@@ -29,6 +29,7 @@ func AutopilotMetrics() []metrics.Item[*Voting] {
 		text("cluster_autopilot_reason", func(a *cluster.Autopilot) string { return a.Step.Reason }),
 		text("cluster_autopilot_waits_for", func(a *cluster.Autopilot) string { return a.WaitsFor }),
 		text("cluster_autopilot_paused", func(a *cluster.Autopilot) string { return a.Paused }),
+		metrics.Label("cluster_autopilot_node_name", func(s *Voting) string { return s.view.MyName() }).When(on),
 		labeled("cluster_autopilot_state", "State of the autopilot, as a label.", "state", func(s *Voting) []string { return []string{state(s)} }),
 	}
 }

@@ -2,6 +2,7 @@ package member
 
 import (
 	"cmp"
+	"slices"
 
 	"clusternode/internal/observe/health"
 )
@@ -14,6 +15,9 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	f.Synchronous, f.InSync, f.InSyncReplicas, f.WaitsFor = !d.Async(), d.Member, len(d.Replicas), d.WaitsFor
 	f.Down, f.Unlinked, f.OpenSlots = c.Down, c.Unlinked, c.OpenSlots
 	f.Voters, f.FixedVoters, f.Witness, f.Layout = len(voting.IDs), voting.layout.Fixed && voting.State != "stopping", b.witness, voting.layout
+	a := v.Autopilot()
+	f.Autopilot = health.Autopilot{State: a.State, WaitsFor: a.WaitsFor, Paused: a.Paused}
+	f.Spare = a.State != "off" && !f.Replica && !slices.ContainsFunc(f.Layout.Members, func(m health.Member) bool { return m.ID == v.MyID() && m.OwnsSlots })
 	f.NoFailover, f.BusExposed = b.cfg.Bool("cluster-replica-no-failover"), b.exposed()
 	if err := b.node.SaveError(); err != nil {
 		f.NodesConfError = err.Error()
@@ -24,7 +28,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 		}
 		all := digests()
 		all["cluster-databases"], all["topology"] = b.cfg.String("cluster-databases"), v.TopologyDigest()
-		if b.witness { // nobody loads libraries on it
+		if b.witness || f.Spare { // nobody loads libraries on it
 			delete(all, "functions")
 		}
 		return all

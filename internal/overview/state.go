@@ -10,6 +10,7 @@ type State struct {
 	Notes      []string    `json:"notes"` // what is missing, such as what the user may not read
 	Nodes      []Node      `json:"nodes"` // primaries by their first slot, each followed by its replicas
 	Voters     Voters      `json:"voters"`
+	Autopilot  Autopilot   `json:"autopilot"`
 	Critical   []Critical  `json:"critical"` // the nodes, then the zones
 	Migrations []Migration `json:"migrations"`
 	SlowLog    []SlowEntry `json:"slow_log"` // the newest first
@@ -53,6 +54,14 @@ type Voters struct {
 	Text      []string `json:"text"` // sentences about the voters and about what is critical
 }
 
+// Autopilot says what the autopilot is doing.
+type Autopilot struct {
+	State    string   `json:"state"`  // off, forming, starting, working, waiting, idle, paused or observing
+	Shards   int      `json:"shards"` // of its goal
+	Replicas int      `json:"replicas"`
+	Text     []string `json:"text"` // sentences about its step, its reason, what it waits for, and its goal; none if it is off
+}
+
 // Critical is a node or an availability zone that the cluster could not lose.
 type Critical struct {
 	Node          string   `json:"node,omitempty"` // its ID; either this or Zone is set
@@ -82,6 +91,7 @@ type Node struct {
 	Primary   string    `json:"primary,omitempty"` // the ID of a replica's primary
 	Slots     [][2]int  `json:"slots"`             // the first and the last slot of each range
 	Votes     bool      `json:"votes"`
+	Spare     bool      `json:"spare,omitempty"` // an empty primary that the autopilot keeps
 	State     NodeState `json:"state"`
 	Error     string    `json:"error,omitempty"` // why it is stale or denied
 	Failed    bool      `json:"failed"`          // the cluster has marked it as failed

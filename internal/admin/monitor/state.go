@@ -31,6 +31,11 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	}
 	voters := v.Voters()
 	st.Voters, st.Critical = describeVoters(v, voters)
+	pilot := v.Autopilot()
+	st.Autopilot = overview.Autopilot{State: pilot.State, Shards: pilot.Shards, Replicas: pilot.Replicas, Text: []string{}}
+	if pilot.Enabled() {
+		st.Autopilot.Text = pilot.Describe()
+	}
 	byID := map[string]*polled{}
 	for n, p := range v.polled {
 		byID[n.ID] = p
@@ -38,7 +43,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	for _, n := range byShard(v.Nodes) {
 		p := v.polled[n]
 		node := describeNode(n, p, byID[n.Primary])
-		node.Votes = voters.Votes(n.ID)
+		node.Votes, node.Spare = voters.Votes(n.ID), v.Spare(n)
 		st.Nodes = append(st.Nodes, node)
 		if p == m.entry {
 			st.Self = n.ID
@@ -151,7 +156,7 @@ func (m *dashboard) health(v *polledView, problems []overview.Problem) overview.
 			replicas++
 			continue
 		}
-		if n.Witness {
+		if n.Witness || v.Spare(n) {
 			continue
 		}
 		primaries++

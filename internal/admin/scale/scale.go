@@ -2,10 +2,12 @@ package scale
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
@@ -150,7 +152,13 @@ func (c *Cluster) NameOf(id string) string { return cmp.Or(c.names[id], id) }
 func (c *Cluster) Commit(p *Plan) error { return c.commit(append([]string{"SCALE"}, p.args...)...) }
 
 // Await waits until the cluster has reached the goal that Commit has set. progress is told each new activity.
-func (c *Cluster) Await(progress func(text string)) error {
+// A limit of 0 means none.
+func (c *Cluster) Await(limit time.Duration, progress func(text string)) error {
+	if limit > 0 {
+		var cancel func()
+		c.access.Ctx, cancel = context.WithTimeout(c.access.Ctx, limit)
+		defer cancel()
+	}
 	goal, told := c.Status().Goal, ""
 	for {
 		a := c.Status()

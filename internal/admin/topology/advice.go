@@ -161,6 +161,8 @@ func (v *View) RecoveryAdvice(n *Node) string {
 	case v.SeenAlive(n):
 		return "Other nodes are still connected to it. Check that this machine can reach the address that it announces. " +
 			"After CLIENT PAUSE ALL, a node replies to nothing until the pause is over. If it has just failed, try again after cluster-node-timeout."
+	case v.Autopilot().Active() && (n.Replica() || lost.Empty()):
+		return "It serves no slots. Restart it or, if it is permanently lost, start an empty node. The autopilot then replaces it."
 	case n.Replica() || lost.Empty():
 		if len(v.LostPrimaries()) > 0 {
 			return "It serves no slots. Restart it, or remove it after the unreachable primaries are recovered."

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/health"
 	"clusternode/resp"
 )
 
@@ -138,4 +139,46 @@ func (n *Node) Name() (string, error) {
 		return name, nil
 	}
 	return n.Conn.ConfigValue("cluster-announce-human-nodename")
+}
+
+// idle reports whether n is a primary to which the autopilot has given no slots.
+func (n *Node) idle() bool {
+	return n.Autopilot.Enabled() && !n.Replica() && !n.Witness && n.Slots.Empty()
+}
+
+// Spare reports whether n is an empty node that the autopilot keeps for a repair or a new shard, or has retired.
+func (v *View) Spare(n *Node) bool { return n.idle() && n.Keys == 0 && len(v.ReplicasOf(n.ID)) == 0 }
+
+// AutopilotWarnings judges the autopilot.
+func (v *View) AutopilotWarnings() (warnings []Problem) {
+	a := v.Autopilot()
+	for _, f := range (health.Autopilot{State: a.State, WaitsFor: a.WaitsFor, Paused: a.Paused}).Findings() {
+		if f.Kind == health.AutopilotPaused {
+			f.Text += CommandLine(v.Flags, "autopilot", "resume", v.Alive()[0].Addr)
+		}
+		warnings = append(warnings, Problem{f.Kind, f.Text})
+	}
+	return warnings
+}
+
+// CheckManual returns an error if the autopilot would undo a change by hand. instead says how to get it from the
+// autopilot, and ends before the scale command with the given options.
+func (v *View) CheckManual(instead string, options ...string) error {
+	if !v.Autopilot().Active() {
+		return nil
+	}
+	return fmt.Errorf("nothing was changed, because the autopilot manages this cluster. %s%s\nTo work by hand, pause it first. It restores its goal when it resumes:%s",
+		instead, v.Command("scale", options...), CommandLine(v.Flags, "autopilot", "pause", v.Alive()[0].Addr))
+}
+
+// CheckNotFounding returns an error if the node waits to found a cluster. Slots from a tool could then make a second one.
+func (n *Node) CheckNotFounding(flags []string) error {
+	if n.Autopilot.State != "forming" {
+		return nil
+	}
+	if mode := n.Setting("cluster-autopilot"); mode == "join" || mode == "observe" {
+		return nil
+	}
+	return fmt.Errorf("%s has cluster-autopilot yes, so the nodes form their cluster by themselves. To see what they wait for, run:%s",
+		n.Addr, CommandLine(flags, "autopilot", "status", n.Addr))
 }

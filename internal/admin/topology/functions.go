@@ -56,6 +56,7 @@ func (s *Access) libraryProblems(v *View) []Problem {
 	} else if err != nil {
 		s.notef("The function libraries of some primaries were not compared: %v", err)
 	}
+	maps.DeleteFunc(sets, func(n *Node, _ LibrarySet) bool { return n.idle() })
 	all := LibrarySet{}
 	for _, set := range sets {
 		maps.Copy(all, set)

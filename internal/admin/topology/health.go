@@ -149,7 +149,7 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 		return kind == health.ClusterDown && uncovered ||
 			kind == health.LinkDown && slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return p.ID == n.Primary })
 	})
-	return slices.Concat(problems, own, v.busProblems()), slices.Concat(warnings, risks, v.replicaWarnings(), v.settingWarnings(reports))
+	return slices.Concat(problems, own, v.busProblems()), slices.Concat(warnings, risks, v.replicaWarnings(), v.settingWarnings(reports), v.AutopilotWarnings())
 }
 
 // healthOf asks a node for its own findings. For one that has no INFO health, it derives them from INFO and the topology.

@@ -27,11 +27,21 @@ func (v *View) replaced(n *Node) bool {
 func (v *View) replicaWarnings() (out []Problem) {
 	// A synchronous shard says so itself, and a replica that is down is a problem already.
 	alone := slices.DeleteFunc(v.owners(), func(p *Node) bool { return p.Conn == nil || p.Synchronous || len(v.ReplicasOf(p.ID)) > 0 })
-	if len(alone) > 0 {
+	switch a := v.Autopilot(); {
+	case len(alone) == 0:
+	case a.Active() && a.Replicas > 0:
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. The autopilot adds one when it has a spare node.", names(alone))})
+	case a.Active():
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add replicas, start empty nodes and run:%s",
+			names(alone), v.Command("scale", "--replicas", "1"))})
+	default:
 		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add one, start an empty node and run:%s",
 			names(alone), CommandLine(v.Flags, "add-node", "NEW_HOST:PORT", alone[0].Addr, "--replica"))})
 	}
 	for _, n := range v.Filter(v.replaced) {
+		if v.Autopilot().Active() { // it forgets the node
+			break
+		}
 		out = append(out, Problem{health.ReplacedNode, fmt.Sprintf("node %s serves no slots, and another node has taken its address. "+
 			"Unless it will return at a new address, remove its entry:%s", n.ID, v.Command("del-node", ShortID(n.ID)))})
 	}

@@ -72,7 +72,9 @@ func (v *View) Problems() []Problem {
 		for _, n := range v.LostPrimaries() {
 			unassigned.Subtract(&n.Slots)
 		}
-		if len(v.Nodes) == 1 && v.Nodes[0].Empty() == nil {
+		if a := v.Autopilot(); a.Enabled() && len(v.owners()) == 0 && a.State != "waiting" {
+			advice = a.Activity()
+		} else if len(v.Nodes) == 1 && v.Nodes[0].Empty() == nil {
 			advice = v.createAdvice()
 		} else if !unassigned.Empty() {
 			advice = v.fixAdvice()

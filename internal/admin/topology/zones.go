@@ -49,13 +49,16 @@ func (v *View) ZoneWarnings() []Problem {
 		return found
 	}
 	voters := v.Filter(func(n *Node) bool { return !n.Replica() && !n.Slots.Empty() })
+	remedy := "Give it a replica in another zone with CLUSTER REPLICATE or add-node."
+	if v.Autopilot().Active() {
+		remedy = "The autopilot moves a replica when it has a node for that in another zone."
+	}
 	votersIn := map[string]int{}
 	for _, p := range voters {
 		zone, replicas := v.Zones[p], v.ReplicasOf(p.ID)
 		votersIn[zone]++
 		if zone != "" && len(replicas) > 0 && !slices.ContainsFunc(replicas, func(r *Node) bool { return v.Zones[r] != zone }) {
-			warn("%s and all of its replicas are in availability zone %s. A failure of that zone takes down the shard. "+
-				"Give it a replica in another zone with CLUSTER REPLICATE or add-node.", p.Addr, zone)
+			warn("%s and all of its replicas are in availability zone %s. A failure of that zone takes down the shard. %s", p.Addr, zone, remedy)
 		}
 	}
 	fixed := v.Voters().Fixed() // VoterProblems judges those

@@ -63,6 +63,12 @@ const (
 	VotersInOneZone  Kind = "voters-in-one-zone"
 )
 
+// The states of the autopilot, which [Autopilot.Findings] finds.
+const (
+	AutopilotPaused  Kind = "autopilot-paused"
+	AutopilotWaiting Kind = "autopilot-waiting"
+)
+
 // The alerts for the states that have no alert of their own.
 const (
 	ProblemAlert = "ClusternodeProblem"
@@ -116,6 +122,9 @@ var Catalog = []State{
 	{Kind: TooFewVoters, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
 	{Kind: IdleWitness, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
 	{Kind: VotersInOneZone, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
+
+	{Kind: AutopilotPaused, Warning: true, Compared: true, Alert: "ClusternodeAutopilotPaused"},
+	{Kind: AutopilotWaiting, Warning: true, Compared: true, Alert: "ClusternodeAutopilotWaiting"},
 
 	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},

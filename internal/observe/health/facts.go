@@ -34,6 +34,8 @@ type Facts struct {
 	Voters                 int  // the fixed voters, or else the primaries with slots; 0 outside a cluster
 	FixedVoters            bool
 	Witness                bool
+	Spare                  bool // a primary to which the autopilot has given no slots
+	Autopilot              Autopilot
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
 	MovingKeys, BusExposed bool    // a MIGRATE is running; only the bus lacks authentication

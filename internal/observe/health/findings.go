@@ -36,14 +36,14 @@ func (f *Facts) Findings() []Finding {
 	f.judgeDisk(&l)
 	if f.Replica {
 		f.judgeReplica(&l)
-	} else if !f.Witness {
+	} else if !f.Witness && !f.Spare {
 		f.judgePrimary(&l)
 	}
 	f.judgeCluster(&l)
 	if f.Layout != nil {
 		l = append(l, f.Layout.Findings()...)
 	}
-	return l
+	return append(l, f.Autopilot.Findings()...)
 }
 
 func (f *Facts) judgeService(l *findings) {

@@ -48,6 +48,8 @@ var examples = map[Kind]Facts{
 	VotersWaiting:    {Layout: &Layout{Members: []Member{{OwnsSlots: true}}, Wanted: 3, WaitsFor: "3 nodes"}},
 	TooFewVoters:     {Layout: layoutOf("p* r:p")},
 	IdleWitness:      {Layout: layoutOf("p r:p w")},
+	AutopilotPaused:  {Autopilot: Autopilot{State: "paused", Paused: "An operator has paused it."}},
+	AutopilotWaiting: {Autopilot: Autopilot{State: "forming", WaitsFor: "6 nodes"}},
 	VotersInOneZone:  {Layout: layoutOf("p*@a r*:p@a s*:p@b t:p@c")},
 }
 
@@ -89,6 +91,8 @@ func TestHealthyFacts(t *testing.T) {
 		{Replica: true, Link: Link{Up: true}, Voters: 3, FixedVoters: true, Layout: layoutOf("p*@a r*:p@a w*@b")},
 		{Witness: true, Synchronous: true, TooFewReplicas: true, RefusesOwnMasterauth: true},
 		{Layout: &Layout{Members: []Member{{Up: true, Witness: true}}, Wanted: 3, WaitsFor: "slots"}},
+		{Spare: true, Synchronous: true, TooFewReplicas: true, Autopilot: Autopilot{State: "idle"}},
+		{Autopilot: Autopilot{State: "observing", WaitsFor: "more nodes"}},
 		{Memory: 2000, MaxMemory: 1000, CanEvict: true},
 		{Replica: true, Voters: 3, Link: Link{Up: true}, Memory: 950, MaxMemory: 1000},
 		{Replica: true, Synchronous: true, InSync: true, Link: Link{Up: true}},

@@ -27,7 +27,7 @@ export function condition(node) {
 function severity(node) {
   if (node.failed) return 2;
   const outOfSync = node.role === 'replica' && node.durability?.mode === 'sync' && !node.durability.in_sync;
-  const troubled = condition(node).level === 'warning' || node.replication?.link_up === false || outOfSync || node.durability?.waiting_for;
+  const troubled = condition(node).level === 'warning' || node.replication?.link_up === false || outOfSync || !node.spare && node.durability?.waiting_for;
   return troubled ? 1 : 0;
 }
 
@@ -84,5 +84,6 @@ export function describeCluster(state) {
 export const noCluster = describeCluster({
   time: 0, interval_ms: 1000, self: '', health: {status: 'unknown', text: '', covered_slots: 0},
   voters: {state: 'off', wanted: 0, ids: [], reachable: 0, quorum: 0, text: []}, critical: [],
+  autopilot: {state: 'off', shards: 0, replicas: 0, text: []},
   problems: [], notes: [], nodes: [], migrations: [], slow_log: [], events: [], history: [],
 });

@@ -35,6 +35,7 @@ export function showHealth({state, shards}) {
     total('Keys', sum(owners, 'keys', integer)),
     total('Clients', sum(replying, 'clients', integer)));
 
+  render(byId('autopilot'), state.autopilot.text.map(text => h('li', {key: text}, text)));
   render(byId('voters'), state.voters.text.map(text => h('li', {key: text}, text)));
   render(byId('notes'), state.notes.map(note => h('li', {key: note}, icon('info'), h('span', null, note))));
 }

@@ -57,7 +57,10 @@ const roles = {
   primary: {name: 'Primary', replication: primaryReplication},
   replica: {name: 'Replica', replication: replicaReplication},
   witness: {name: 'Witness', replication: () => missing},
+  spare: {name: 'Spare', replication: () => missing},
 };
+
+const roleOf = node => roles[node.spare ? 'spare' : node.role];
 
 const memoryCell = ({used_memory, maxmemory}) =>
   [bytes(used_memory), maxmemory > 0 && small(`${percent(used_memory / maxmemory)} of ${bytes(maxmemory)}`)];
@@ -66,10 +69,10 @@ const metric = (title, cell) => ({title, class: 'number metric', cell: node => n
 
 const columns = [
   {title: 'Node', class: 'wide', cell: nameCell},
-  {title: 'Role', class: 'role', cell: node => roles[node.role].name},
+  {title: 'Role', class: 'role', cell: node => roleOf(node).name},
   {title: 'Zone', class: 'zone', cell: node => node.availability_zone || missing},
   {title: 'State', class: 'state', cell: stateCell},
-  {title: 'Replication', class: 'link', cell: (node, shard) => roles[node.role].replication(node, shard)},
+  {title: 'Replication', class: 'link', cell: (node, shard) => roleOf(node).replication(node, shard)},
   {title: 'Slots', class: 'number slots', cell: (node, shard) => node.role === 'primary' && [integer(shard.slots), small(slotRanges(node.slots, 1))]},
   metric('Keys', metrics => integer(metrics.keys)),
   metric('Memory', memoryCell),
@@ -92,7 +95,8 @@ function draw() {
   const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
   const shards = cluster.shards.filter(shard => words.length === 0 || shard.nodes.some(node => matches(node, words)));
   const witnesses = shards.filter(shard => shard.primary?.role === 'witness').length;
-  const empty = shards.filter(shard => shard.slots === 0).length - witnesses; // such as a failed primary that was replaced
+  const spares = shards.filter(shard => shard.primary?.spare).length;
+  const empty = shards.filter(shard => shard.slots === 0).length - witnesses - spares; // such as a failed primary that was replaced
   const troubled = shards.filter(shard => shard.severity > 0).length;
 
   // Shards that fit on one page keep their order, so that rows do not move while the viewer reads them.
@@ -101,8 +105,9 @@ function draw() {
   if (reorder) shards.sort((a, b) => (b === owner) - (a === owner) || b.severity - a.severity);
 
   render(byId('shards-count'), [
-    words.length ? `${integer(shards.length)} of ${count(cluster.shards.length, 'shard')}` : count(shards.length - empty - witnesses, 'shard'),
+    words.length ? `${integer(shards.length)} of ${count(cluster.shards.length, 'shard')}` : count(shards.length - empty - witnesses - spares, 'shard'),
     !words.length && witnesses && count(witnesses, 'witness', 'witnesses'),
+    !words.length && spares && count(spares, 'spare'),
     !words.length && empty && `${count(empty, 'primary', 'primaries')} without slots`,
     troubled && `${count(troubled, 'needs', 'need')} attention${reorder ? ' (listed first)' : ''}`,
   ].filter(Boolean).join(', '));

@@ -10,6 +10,7 @@ const kinds = {
   'election': {level: 'info', shape: 'promote', label: 'Election'},
   'replica-migration': {level: 'info', shape: 'move', label: 'Replica migration'},
   'slot-migration': {level: 'info', shape: 'move', label: 'Slot migration'},
+  'autopilot': {level: 'info', shape: 'info', label: 'Autopilot'},
 };
 
 const pages = pager('timeline-pager', 50, 'events', () => {

@@ -501,6 +501,36 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClusternodeVotersWaiting", job="bad"}', value: 1}
 
+  - name: ClusternodeAutopilotPaused
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="autopilot-paused", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="autopilot-paused", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="autopilot-paused", level="warning"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeAutopilotPaused", job="bad"}', value: 1}
+
+  - name: ClusternodeAutopilotWaiting
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="autopilot-waiting", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="autopilot-waiting", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="autopilot-waiting", level="warning"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeAutopilotWaiting", job="bad"}', value: 1}
+
   - name: ClusternodeVotersMisplaced
     interval: 1m
     input_series:

@@ -1,0 +1,24 @@
+package health
+
+import "strings"
+
+// Autopilot is the state of the autopilot, as CLUSTER AUTOPILOT gives it.
+type Autopilot struct{ State, WaitsFor, Paused string }
+
+// Findings judges the autopilot. The texts are about the cluster, so they do not follow the name of a node.
+func (a Autopilot) Findings() []Finding {
+	var found findings
+	waitsFor := strings.TrimRight(a.WaitsFor, ".")
+	switch {
+	case a.State == "paused":
+		found.add(AutopilotPaused, "CLUSTER AUTOPILOT RESUME", "the autopilot is paused, so it repairs nothing. %s To resume it, run:", a.Paused)
+	case waitsFor == "":
+	case a.State == "forming":
+		found.add(AutopilotWaiting, "", "the cluster has not formed. The autopilot is waiting for %s.", waitsFor)
+	case a.State == "starting":
+		found.add(AutopilotWaiting, "", "the autopilot has not started. It is waiting for %s.", waitsFor)
+	case a.State == "waiting":
+		found.add(AutopilotWaiting, "", "the autopilot is waiting for %s.", waitsFor)
+	}
+	return found
+}
