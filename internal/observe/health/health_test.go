@@ -164,7 +164,7 @@ func TestAlertRulesCoverTheCatalog(t *testing.T) {
 }
 
 func TestDocsListTheCatalog(t *testing.T) {
-	docs := read(t, "docs/monitoring.md")
+	_, docs, _ := strings.Cut(read(t, "docs/monitoring.md"), "\n## Unhealthy states\n")
 	for _, s := range Catalog {
 		row := regexp.MustCompile("(?m)^\\| `" + string(s.Kind) + "` .*").FindString(docs)
 		cells := strings.Split(row, " | ")
