@@ -50,6 +50,7 @@ func TestAutopilotLifeCycle(t *testing.T) {
 	before := w.Errors.Load()
 	f.Scale("--shards", "4", "--no-wait")
 	f.Start(6, 7)
+	f.Scale("--shards", "4")
 	settle(4)
 	f.Scale("--shards", "2")
 	w.AwaitWrites()
