@@ -99,7 +99,7 @@ func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
 
 func TestRemovedNodeStaysOutUntilItRestarts(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t, oneShard).add(3)
+	g := newGroup(t, oneShard+"--cluster-node-timeout 15000").add(3) // a slow node must not count as absent
 	settle(t, 1, g.nodes...)
 	settle(t, 1, g.add(2).nodes...)
 	first, forgotten, reset := g.nodes[0], g.nodes[3], g.nodes[4]
