@@ -1,0 +1,259 @@
+# Prometheus alert rules for clusternode's nodes and sentinels. See docs/monitoring.md.
+#
+# Give each cluster its own job or target label, because the alerts about a whole cluster combine all instances whose
+# other labels are equal. The rules expect a scrape interval of at most one minute.
+groups:
+  - name: clusternode-node
+    rules:
+      # In a job with another name, a target is known to be a node for a day after its last successful scrape.
+      - alert: ClusternodeDown
+        expr: |
+          up{job=~"redis|clusternode"} == 0
+          or (up == 0 and on (job, instance) last_over_time(redis_up[1d]))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped. Check its process, its log and the network, and restart it if it has stopped."
+
+      - alert: ClusternodeExecutionStalled
+        expr: redis_execution_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot execute commands. Keep its log, which has the cause, and restart it unless a command is still working."
+
+      - alert: ClusternodeMemoryNearLimit
+        expr: |
+          (redis_memory_used_bytes - redis_mem_not_counted_for_eviction_bytes) / (redis_memory_max_bytes > 0) > 0.9
+          and on (job, instance) redis_instance_info{maxmemory_policy="noeviction", role="master"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory and will refuse writes at the limit. Raise maxmemory, delete keys or add a shard."
+
+      - alert: ClusternodeRejectedConnections
+        expr: increase(redis_rejected_connections_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects connections. Look for a leak with CLIENT LIST, raise maxclients and the limit of open files, or check protected mode."
+
+      - alert: ClusternodeRDBSaveFailed
+        expr: redis_rdb_last_bgsave_status == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not save its RDB file and may refuse writes. Fix the cause in its log, such as a full disk, then run BGSAVE."
+
+      - alert: ClusternodeAOFWriteFailed
+        expr: redis_aof_last_write_status == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its AOF and refuses writes. Fix the cause in its log, such as a full disk."
+
+      - alert: ClusternodeAOFRewriteFailed
+        expr: redis_aof_last_bgrewrite_status == 0 and redis_aof_enabled == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not rewrite its AOF, which keeps growing. Fix the cause in its log, then run BGREWRITEAOF."
+
+      # These two report every state of INFO health that has no rule of its own, including those of later releases.
+      - alert: ClusternodeProblem
+        expr: |
+          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|voter-abstains|voter-unreachable"}
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}. Run INFO health on it, or `clusternode cluster check`, for the cause and the repair."
+
+      - alert: ClusternodeWarning
+        expr: |
+          redis_health_condition{level="warning", kind!~"autopilot-paused|autopilot-waiting|memory-near-limit|replica-not-in-sync|replica-syncing|resharding|single-copy|too-few-voters|voters-in-one-zone|voters-waiting|witness-without-vote"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}. Run INFO health on it, or `clusternode cluster check`, for the cause and the repair. Silence this kind if it is deliberate."
+
+  - name: clusternode-cluster
+    rules:
+      # The topology differs for a moment whenever a slot moves, so a value counts only if it has lasted.
+      - alert: ClusternodeNodesDiffer
+        expr: count without (value) (count without (instance) (redis_health_setting and redis_health_setting offset 2m)) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The nodes of {{ $labels.job }} differ in {{ $labels.name }}. Run `clusternode cluster check` to see which ones, and how to make them equal."
+
+      - alert: ClusternodeMigrationInterrupted
+        expr: |
+          count without (instance, kind, level) (redis_health_condition{kind="open-slots"})
+          unless on (job) increase(redis_commands_total{cmd="migrate"}[5m]) > 0
+          unless on (job) changes(redis_cluster_current_epoch[5m]) > 0
+          unless on (job) redis_health_condition{kind="resharding"}
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has open slots, but no keys are moving. Run `clusternode cluster fix`."
+
+      # A new node that has not joined a cluster knows no slots.
+      - alert: ClusternodeClusterDown
+        expr: count without (instance) (redis_cluster_state == 0 and redis_cluster_slots_assigned > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster state is fail on {{ $value }} node(s) of {{ $labels.job }}. Run `clusternode cluster check`, and restart or reconnect the failed primaries and voters."
+
+      # With cluster-require-full-coverage no, the state stays ok while a shard is down.
+      - alert: ClusternodeSlotsFailing
+        expr: max without (instance) (redis_cluster_slots_fail + redis_cluster_slots_pfail > 0 and redis_cluster_state == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The primary of {{ $value }} slots of {{ $labels.job }} is unreachable and was not replaced. Run `clusternode cluster check`, and restart it or fail over to its replica."
+
+  # Every node reports the state of the fixed voters, so these rules combine the instances.
+  - name: clusternode-voters
+    rules:
+      - alert: ClusternodeVoterLost
+        expr: count without (instance, level) (redis_health_condition{kind=~"voter-abstains|voter-unreachable"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.kind }}, so it tolerates fewer failures. Run `clusternode cluster check`, and restart or replace the voter that it names."
+
+      - alert: ClusternodeVotersWaiting
+        expr: count without (instance, kind, level) (redis_health_condition{kind="voters-waiting"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The fixed voters of {{ $labels.job }} do not start, or a change of them is stuck. Run CLUSTER VOTERS, and provide what waits-for names."
+
+      - alert: ClusternodeAutopilotPaused
+        expr: count without (instance, kind, level) (redis_health_condition{kind="autopilot-paused"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The autopilot of {{ $labels.job }} is paused and repairs nothing. Run `clusternode cluster autopilot status` for the reason, and then resume it."
+
+      - alert: ClusternodeAutopilotWaiting
+        expr: count without (instance, kind, level) (redis_health_condition{kind="autopilot-waiting"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The autopilot of {{ $labels.job }} cannot form, repair or resize the cluster. Run `clusternode cluster autopilot status`, and provide what it waits for."
+
+      - alert: ClusternodeVotersMisplaced
+        expr: count without (instance, level) (redis_health_condition{kind=~"too-few-voters|voters-in-one-zone|witness-without-vote"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.kind }}. Run `clusternode cluster check` for the repair. Silence this kind if it is deliberate."
+
+  - name: clusternode-replication
+    rules:
+      # A standalone server counts only if it had a replica in the last day. A synchronous shard has ClusternodeSingleCopy.
+      - alert: ClusternodePrimaryWithoutReplica
+        expr: |
+          redis_connected_slaves == 0
+          and on (job, instance) redis_instance_info{role="master"}
+          and on (job, instance) redis_db_keys > 0
+          and (redis_cluster_enabled == 1 or max_over_time(redis_connected_slaves[1d]) > 0)
+          unless redis_in_sync_single_copy
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The primary {{ $labels.instance }} has keys but no replica, so it cannot fail over. Restart its replica or add one."
+
+      - alert: ClusternodeReplicaLinkDown
+        expr: redis_master_link_up == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not replicate {{ $labels.master_host }}:{{ $labels.master_port }}. Check its log for connection or authentication errors, and for repeated full resynchronizations."
+
+      # Comparing with an earlier offset measures the lag in time, so the threshold does not depend on the write rate.
+      - alert: ClusternodeReplicationLag
+        expr: |
+          redis_connected_slave_offset_bytes{slave_state="online"}
+          < on (job, instance) group_left redis_master_repl_offset offset 1m
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is more than a minute behind {{ $labels.instance }}. Check its CPU, disk and network, or reduce the write rate."
+
+      - alert: ClusternodeReplicaDiverged
+        expr: redis_replica_diverged == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not apply a command from its primary and will not be promoted. Remove the cause that its log names, then run CLIENT KILL TYPE master on it."
+
+  - name: clusternode-synchronous-replication
+    rules:
+      - alert: ClusternodeSingleCopy
+        expr: redis_in_sync_single_copy == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no in-sync replica, so its shard cannot fail over. Restart its replica or add one."
+
+      # ClusternodeReplicaLinkDown covers a replica that is not connected.
+      - alert: ClusternodeReplicaNotInSync
+        expr: redis_in_sync_member == 0 and on (job, instance) redis_master_link_up == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is connected but not in the in-sync set, so it cannot be elected. Run `clusternode cluster check`, and check its CPU, disk and network."
+
+      - alert: ClusternodeShardWaiting
+        expr: redis_in_sync_waiting == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} waits before it serves or changes its durability mode. Read in_sync_waiting_for in INFO replication, and bring back the nodes that it names."
+
+      - alert: ClusternodeCommitsStalled
+        expr: redis_commit_lag_bytes > 0 and redis_commit_offset == redis_commit_offset offset 1m
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} commits no writes. Run `clusternode cluster check`, and restore its in-sync replicas or its connection to a majority of the voters."
+
+  # The labels master_address, master_status and message change during a failure, which would restart the `for` period.
+  - name: clusternode-sentinel
+    rules:
+      - alert: ClusternodeSentinelPrimaryDown
+        expr: count without (instance, master_address, master_status) (redis_sentinel_master_status == 0)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.master_name }} is down for {{ $value }} sentinel(s) and was not replaced. Restart the primary, or find in the sentinels' logs why the failover fails."
+
+      - alert: ClusternodeSentinelNoQuorum
+        expr: count without (instance, message) (redis_sentinel_master_ckquorum_status == 0)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Too few sentinels are reachable to fail over {{ $labels.master_name }}. Run SENTINEL CKQUORUM, and restart or reconnect the missing sentinels."
+
+      - alert: ClusternodeSentinelNoReplica
+        expr: max without (instance, master_address) (redis_sentinel_master_ok_slaves) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "No sentinel reaches a replica of {{ $labels.master_name }}, so it cannot fail over. Restart a replica or add one."
+
+      - alert: ClusternodeSentinelTilt
+        expr: redis_sentinel_tilt == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sentinel {{ $labels.instance }} stays in TILT mode and takes no action. Check its host for overload and pauses."
+
+      - alert: ClusternodeSentinelSaveFailed
+        expr: redis_sentinel_last_save_status == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The sentinel {{ $labels.instance }} cannot save its configuration file, so it does not vote. Fix the cause in its log, then run SENTINEL FLUSHCONFIG."

@@ -1,0 +1,44 @@
+{{/* The directives whose change needs a restart. */}}
+{{- define "clusternode.config" -}}
+dir /data
+metrics-port 9121
+cluster-enabled yes
+cluster-seeds {{ include "clusternode.domain" . }}:6379
+{{- if .Values.tls.existingSecret }}
+port 0
+tls-port 6379
+tls-cert-file /etc/clusternode/tls/tls.crt
+tls-key-file /etc/clusternode/tls/tls.key
+tls-ca-cert-file /etc/clusternode/tls/ca.crt
+tls-auth-clients {{ ternary "yes" "no" .Values.tls.authClients }}
+tls-replication yes
+tls-cluster yes
+cluster-preferred-endpoint-type hostname
+{{- end }}
+{{- range $name, $value := .Values.config }}
+{{- include "clusternode.checkDirective" $name }}
+{{- if kindIs "slice" $value }}
+{{- range $value }}
+{{ $name }} {{ . | default `""` }}
+{{- end }}
+{{- else if kindIs "bool" $value }}
+{{ $name }} {{ ternary "yes" "no" $value }}
+{{- else if not (kindIs "invalid" $value) }}
+{{ $name }} {{ include "clusternode.text" $value | default `""` }}
+{{- end }}
+{{- end }}
+include /etc/clusternode/auth/secrets.conf
+{{- end }}
+
+{{/* Refuses a directive that would put a secret in the ConfigMap, or that conflicts with the chart. */}}
+{{- define "clusternode.checkDirective" -}}
+{{- if regexMatch "^(requirepass|masterauth|primaryauth|user|cluster-secret(-alternate)?|tls-(client-)?key-file-pass)$" . -}}
+{{- fail (printf "config.%s would put a secret in a ConfigMap. Put it in secrets.conf of auth.existingSecret" .) -}}
+{{- else if regexMatch "^cluster-(shards|replicas|balance)$" . -}}
+{{- fail (printf "config.%s is set by the chart. Use the value %s" . (trimPrefix "cluster-" .)) -}}
+{{- else if regexMatch "^tls-(port|cert-file|key-file|ca-cert-file|auth-clients|replication|cluster)$" . -}}
+{{- fail (printf "config.%s is set by the chart. Use the values under tls" .) -}}
+{{- else if regexMatch "^(dir|port|daemonize|availability-zone|metrics-(port|tls)|cluster-(enabled|port|seeds|witness|announce-(ip|hostname|human-nodename)))$" . -}}
+{{- fail (printf "config.%s cannot be set, because the chart depends on its value. Remove it" .) -}}
+{{- end -}}
+{{- end }}

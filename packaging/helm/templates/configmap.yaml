@@ -1,0 +1,13 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "clusternode.name" . }}
+  labels:
+    {{- include "clusternode.labels" . | nindent 4 }}
+data:
+  {{- /* The first three only initialize a new cluster. They are not in the pods' checksum, so scaling restarts no pod. */}}
+  clusternode.conf: |
+    cluster-shards {{ int .Values.shards }}
+    cluster-replicas {{ int .Values.replicas }}
+    cluster-balance {{ .Values.balance }}
+    {{- include "clusternode.config" . | nindent 4 }}

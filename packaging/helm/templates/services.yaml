@@ -1,0 +1,29 @@
+# The first address for clients. It leads to the pods that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "clusternode.name" . }}
+  labels:
+    {{- include "clusternode.labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "clusternode.selector" . | nindent 4 }}
+  ports:
+    - {name: redis, port: 6379, targetPort: redis}
+---
+# The seed of the nodes. It includes pods that are not ready, because they become ready only after they have found each other.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "clusternode.name" . }}-nodes
+  labels:
+    {{- include "clusternode.selector" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "clusternode.selector" . | nindent 4 }}
+  ports:
+    - {name: redis, port: 6379, targetPort: redis}
+    - {name: bus, port: 16379, targetPort: bus}
+    - {name: metrics, port: 9121, targetPort: metrics}

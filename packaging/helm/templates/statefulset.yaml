@@ -1,0 +1,129 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "clusternode.name" . }}
+  labels:
+    {{- include "clusternode.labels" . | nindent 4 }}
+spec:
+  replicas: {{ include "clusternode.pods" . }}
+  serviceName: {{ include "clusternode.name" . }}-nodes
+  # No pod is ready before the others have started. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+  selector:
+    matchLabels:
+      {{- include "clusternode.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- merge (include "clusternode.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations:
+        {{- merge (dict "checksum/config" (include "clusternode.config" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+    spec:
+      {{- include "clusternode.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
+      {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: {{ quote .Values.zones.topologyKey }}
+          maxSkew: 1
+          whenUnsatisfiable: {{ .Values.zones.whenUnsatisfiable }}
+          labelSelector:
+            matchLabels:
+              {{- include "clusternode.selector" . | nindent 14 }}
+        {{- if ne .Values.zones.topologyKey "kubernetes.io/hostname" }}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              {{- include "clusternode.selector" . | nindent 14 }}
+        {{- end }}
+      containers:
+        - name: clusternode
+          {{- include "clusternode.container" . | nindent 10 }}
+          args:
+            - /etc/clusternode/config/clusternode.conf
+            - --cluster-announce-human-nodename
+            - $(POD_NAME)
+            - --cluster-announce-hostname
+            - $(POD_NAME).{{ include "clusternode.domain" . }}
+            - --cluster-announce-ip
+            - $(POD_IP)
+            - --availability-zone
+            - $(ZONE)
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: POD_IP
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
+            - name: ZONE
+              valueFrom:
+                fieldRef: {fieldPath: {{ printf "metadata.labels['%s']" .Values.zones.podLabel | quote }}}
+            # For `clusternode cluster` under `kubectl exec`.
+            - name: REDISCLI_AUTH
+              valueFrom:
+                secretKeyRef: {name: {{ include "clusternode.secret" . | quote }}, key: password}
+          ports:
+            - {name: redis, containerPort: 6379}
+            - {name: bus, containerPort: 16379}
+            - {name: metrics, containerPort: 9121}
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 12
+          lifecycle:
+            # The Service stops sending new clients during this time. On SIGTERM, a primary fails over to its replica.
+            preStop:
+              sleep: {seconds: 5}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: config, mountPath: /etc/clusternode/config, readOnly: true}
+            - {name: auth, mountPath: /etc/clusternode/auth, readOnly: true}
+            {{- if .Values.tls.existingSecret }}
+            - {name: tls, mountPath: /etc/clusternode/tls, readOnly: true}
+            {{- end }}
+      volumes:
+        - name: config
+          configMap:
+            name: {{ include "clusternode.name" . }}
+        - name: auth
+          secret:
+            secretName: {{ include "clusternode.secret" . | quote }}
+            defaultMode: 288 # 0440
+            items:
+              - {key: secrets.conf, path: secrets.conf}
+        {{- with .Values.tls.existingSecret }}
+        - name: tls
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 288 # 0440
+        {{- end }}
+  {{- if not .Values.persistence.enabled }}
+        - name: data
+          emptyDir: {}
+  {{- else }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.persistence.size }}
+  {{- end }}

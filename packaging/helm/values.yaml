@@ -1,0 +1,86 @@
+# See docs/kubernetes.md.
+
+# The cluster has shards * (1 + replicas) pods, and needs at least three. Change these with `helm upgrade`.
+shards: 3
+replicas: 1
+# What is balanced among the shards: slots, memory or load.
+balance: slots
+
+# The defaults name the image that `make image` builds. Push it to your registry, and set its name here.
+image:
+  repository: clusternode
+  tag: latest
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Directives. A list repeats the directive. A change restarts the pods one at a time.
+config:
+  cluster-autopilot: "yes"
+  cluster-node-timeout: 5000
+  appendonly: "yes"
+
+auth:
+  # A Secret with the keys `password` and `secrets.conf`. If empty, the chart generates one.
+  existingSecret: ""
+
+tls:
+  # A Secret with the keys `tls.crt`, `tls.key` and `ca.crt`. If set, clients, replication and the cluster bus use only TLS.
+  existingSecret: ""
+  # Whether clients need a certificate.
+  authClients: true
+
+# Kubernetes does not allow these to change after the installation.
+persistence:
+  # If false, a pod loses its data when it is deleted.
+  enabled: true
+  size: 8Gi
+  # If empty, the default storage class.
+  storageClass: ""
+
+zones:
+  # The node label over whose values the pods are spread.
+  topologyKey: topology.kubernetes.io/zone
+  # DoNotSchedule enforces the spread, and needs the label on the nodes.
+  whenUnsatisfiable: ScheduleAnyway
+  # The pod label that sets availability-zone.
+  podLabel: topology.kubernetes.io/zone
+
+# Set config.maxmemory well below any memory limit.
+resources:
+  requests:
+    cpu: 100m
+    memory: 256Mi
+
+# This must cover a failover and the final save.
+terminationGracePeriodSeconds: 600
+
+podDisruptionBudget:
+  enabled: true
+
+# These need the Prometheus Operator.
+metrics:
+  serviceMonitor:
+    enabled: false
+    interval: 30s
+    labels: {}
+  # The rules cover every cluster that Prometheus scrapes, so enable them in one release only.
+  prometheusRule:
+    enabled: false
+    labels: {}
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+clusterDomain: cluster.local
+podLabels: {}
+podAnnotations: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+affinity: {}
