@@ -8,9 +8,9 @@ MIXEDTIME ?= 5m
 TRIALS ?= 10
 COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build image dist test race soak fuzz sim diff mixed chaos failover busy clients browser docker compat bench docs lint run
+.PHONY: help build image dist test race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench docs lint run
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-8s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the static binary bin/clusternode
 	CGO_ENABLED=0 go build -trimpath -ldflags='-X clusternode/internal/sys/osproc.commit=$(COMMIT)' -o bin/clusternode ./cmd/clusternode
@@ -64,6 +64,12 @@ browser: ## test the dashboard in headless Chromium; accepts SCREENSHOTS
 
 docker: ## test the Compose files with a Docker engine
 	.ci/docker
+
+helm: ## lint and render the Helm chart
+	.ci/helm
+
+kubernetes: ## test the Helm chart on real pods, in a private Kubernetes; needs root and cgroup v1
+	.ci/kubernetes
 
 compat: ## test the Go API, files and rolling upgrade against the supported releases
 	.ci/release

@@ -1,0 +1,130 @@
+//go:build helm
+
+package kubernetes
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/netx/certgen"
+)
+
+// TestPodsLifeCycle follows one release from its installation through failures, an upgrade and scaling, under synchronous writes.
+func TestPodsLifeCycle(t *testing.T) {
+	r := newRelease(t, "clusternode")
+	secret := func(key string) string {
+		return decode(t, kubectl(t, "get", "secret", r.name+"-auth", "-o", "jsonpath={.data."+key+"}"))
+	}
+	step := func(name string, f func(t *testing.T)) {
+		if !t.Run(name, f) {
+			t.FailNow()
+		}
+	}
+
+	step("install", func(t *testing.T) {
+		r.helm(t, "install", r.chart, "--wait", "--set", "config.cluster-durability=sync")
+		r.password = secret("password")
+		r.settle(t, 3, 1)
+		require.Contains(t, r.ask(t, 0, "INFO", "server"), "availability_zone:zone-a\r")
+		require.Contains(t, kubectl(t, "exec", r.pod(0), "--", "/clusternode", "cluster", "autopilot", "status", r.domain()+":6379"), "idle")
+		require.NotContains(t, kubectl(t, "get", "pods,statefulsets,configmaps", "-o", "yaml"), r.password)
+	})
+	secrets := secret(`secrets\.conf`)
+	w := startWriters(t, r.clientOptions())
+
+	step("write", func(t *testing.T) {
+		require.Empty(t, w.check(t))
+		require.Equal(t, []string{"never written"}, w.missing(t, append(w.keys(), "never written")))
+	})
+	step("delete all pods", func(t *testing.T) {
+		id, addresses := r.ask(t, 0, "CLUSTER", "MYID"), r.pods(t, "{.status.podIP}")
+		kubectl(t, "delete", "pods", "-l", r.selector())
+		r.settle(t, 3, 1)
+		w.check(t)
+		require.Equal(t, id, r.ask(t, 0, "CLUSTER", "MYID"))
+		requireDisjoint(t, addresses, r.pods(t, "{.status.podIP}"))
+	})
+	step("lose the volume of a primary", func(t *testing.T) {
+		primary := 0
+		for !strings.Contains(r.ask(t, primary, "INFO", "replication").(string), "role:master") {
+			primary++
+		}
+		pod, id := r.pod(primary), r.ask(t, primary, "CLUSTER", "MYID")
+		container := kubectl(t, "get", "pod", pod, "-o", "jsonpath={.status.containerStatuses[0].containerID}")
+		kubectl(t, "delete", "--wait=false", "pvc/data-"+pod, "pod/"+pod)
+		// The preStop hook delays SIGTERM, so the primary dies without a manual failover.
+		run(t, "ctr", "--namespace", "k8s.io", "tasks", "kill", "--signal", "SIGKILL", strings.TrimPrefix(container, "containerd://"))
+		r.settle(t, 3, 1)
+		w.check(t)
+		require.NotEqual(t, id, r.ask(t, primary, "CLUSTER", "MYID"))
+	})
+	step("upgrade", func(t *testing.T) {
+		before := r.incarnations(t)
+		r.upgrade(t, "config.maxmemory=200mb")
+		r.settle(t, 3, 1)
+		w.check(t)
+		requireDisjoint(t, before, r.incarnations(t))
+		require.Contains(t, r.ask(t, 0, "INFO", "memory"), "maxmemory:209715200\r")
+	})
+	step("scale to 4 shards", func(t *testing.T) {
+		before := r.incarnations(t)
+		r.upgrade(t, "shards=4")
+		r.settle(t, 4, 1)
+		require.Empty(t, w.check(t))
+		require.Subset(t, r.incarnations(t), before)
+	})
+	step("scale to 2 shards", func(t *testing.T) {
+		before := r.incarnations(t)
+		r.upgrade(t, "shards=2")
+		r.settle(t, 2, 1)
+		require.Empty(t, w.check(t))
+		require.Subset(t, before, r.incarnations(t))
+	})
+	// The new pods get the volumes of forgotten nodes.
+	step("roll back to 3 shards", func(t *testing.T) {
+		r.helm(t, "rollback", "2", "--wait")
+		r.settle(t, 3, 1)
+		require.Empty(t, w.check(t))
+	})
+
+	w.stop()
+	require.Empty(t, w.missing(t, w.keys()))
+	t.Logf("%d acknowledged writes, none lost", len(w.keys()))
+	require.Equal(t, secrets, secret(`secrets\.conf`))
+	require.Equal(t, slices.Repeat([]string{"0"}, 6), r.pods(t, "{.status.containerStatuses[0].restartCount}"))
+}
+
+// TestPodsWithExistingSecrets installs and scales a release with TLS and its own password.
+func TestPodsWithExistingSecrets(t *testing.T) {
+	r := newRelease(t, "tls-clusternode")
+	files, err := certgen.WriteFiles(t.TempDir(), r.domain(), "*."+r.domain())
+	require.NoError(t, err)
+	r.password, r.tls = "a $(POD_NAME) #password", files.ClientConfig()
+	r.tls.ServerName = "" // Verify the names that the nodes announce.
+	quoted := strconv.Quote(r.password)
+	kubectl(t, "create", "secret", "generic", "passwords", "--from-literal", "password="+r.password,
+		"--from-literal", "secrets.conf=requirepass "+quoted+"\nmasterauth "+quoted+"\ncluster-secret 0123456789abcdef0123456789abcdef")
+	kubectl(t, "create", "secret", "generic", "certificate",
+		"--from-file", "ca.crt="+files.CAFile, "--from-file", "tls.crt="+files.CertFile, "--from-file", "tls.key="+files.KeyFile)
+
+	r.helm(t, "install", r.chart, "--wait", "--set",
+		"shards=2,persistence.enabled=false,auth.existingSecret=passwords,tls.existingSecret=certificate,config.cluster-durability=sync")
+	r.settle(t, 2, 1)
+	require.Contains(t, r.ask(t, 0, "CLUSTER", "INFO"), "cluster_bus_authentication:secret+tls")
+	w := startWriters(t, r.clientOptions())
+	require.Empty(t, w.check(t))
+	r.upgrade(t, "shards=1,replicas=2")
+	r.settle(t, 1, 2)
+	require.Empty(t, w.check(t))
+}
+
+func requireDisjoint(t *testing.T, before, after []string) {
+	t.Helper()
+	for _, value := range before {
+		require.NotContains(t, after, value)
+	}
+}
