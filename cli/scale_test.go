@@ -55,14 +55,7 @@ func TestScale(t *testing.T) {
 	primary := awaitWrite(t, g.nodes...)
 	mustDo(t, primary, "FUNCTION", "LOAD", syncTestLibrary)
 	g.startPiloted(durable...).awaitAutopilot("idle", g.nodes...)
-	checked := g.must("check $0")
-	require.Contains(t, checked, "The autopilot is idle")
-	require.Contains(t, checked, " spare ")
-	require.NotContains(t, checked, "[WARNING]")
-	require.Contains(t, g.must("restart $0 --exec {name} --dry-run"), "(empty):\n    n-3")
-	for _, line := range []string{"reshard $0", "rebalance $0", "del-node $0 $3", "add-node $3 $0"} {
-		g.refused(line, "autopilot pause")
-	}
+	require.NoError(t, testserver.AwaitCluster(g.nodes, 4))
 
 	require.Equal(t, "paused", decoded[topology.Autopilot](t, g.must("autopilot pause $0 --json")).State)
 	g.awaitAutopilot("paused", g.nodes...)
@@ -71,6 +64,16 @@ func TestScale(t *testing.T) {
 	require.Contains(t, g.must("rebalance $0"), "No rebalancing is needed")
 	require.Contains(t, g.must("check $0"), "[WARNING] the autopilot is paused")
 	g.must("autopilot resume $0")
+	g.must("scale $0") // Only a plan made after the join shows that the new node causes no more work.
+
+	checked := g.must("check $0")
+	require.Contains(t, checked, "The autopilot is idle")
+	require.Contains(t, checked, " spare ")
+	require.NotContains(t, checked, "[WARNING]")
+	require.Contains(t, g.must("restart $0 --exec {name} --dry-run"), "(empty):\n    n-3")
+	for _, line := range []string{"reshard $0", "rebalance $0", "del-node $0 $3", "add-node $3 $0"} {
+		g.refused(line, "autopilot pause")
+	}
 
 	require.False(t, decoded[scaleResult](t, g.must("scale $0 --shards 2 --wait-only-to-shrink --json")).Reached)
 	g.refused("scale $0 --timeout 1", "the timeout has passed")

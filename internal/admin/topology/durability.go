@@ -24,7 +24,7 @@ type DurabilityReport struct {
 // Durability describes the shards that use synchronous replication, or are about to.
 func (v *View) Durability() (shards []DurabilityReport) {
 	for _, n := range v.Primaries() {
-		if !n.Synchronous {
+		if !n.Synchronous || v.Spare(n) {
 			continue
 		}
 		info := n.ReplicationInfo()
