@@ -310,6 +310,9 @@ func (m *Machine) deleteLost() {
 	}
 	if l.slots.Empty() {
 		l.slots, l.seq, l.next = l.next, m.seq, slots.Set{}
+		if m.piloted() { // the next step waits for the deletion
+			m.shoutPrimaries, m.sync.probe = true, true
+		}
 	}
 	if !m.noVoters() && !m.quorate(func(n *node) bool { return n == m.self || n.knows >= l.seq }, nil) {
 		return
@@ -333,7 +336,7 @@ func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
 	gone.Subtract(&m.loss.slots) // these came, and were lost, once more since
 	gone.Subtract(&m.loss.next)
 	m.doomed.Subtract(&gone)
-	m.dirtyRecord, m.dirtyView = true, true
+	m.dirtyRecord, m.dirtyView, m.shoutPrimaries = true, true, m.shoutPrimaries || m.piloted()
 	m.save(false)
 }
 

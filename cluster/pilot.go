@@ -109,7 +109,7 @@ func (m *Machine) pilotAdopted(old *document) {
 	}
 	if g := &p.goal; p.on && !slices.Equal(appendGoal(nil, g), appendGoal(nil, &old.pilot.goal)) {
 		s.goalAt = m.now
-		m.logf(LogNotice, "The autopilot keeps %d shards with %d replicas each; retiring nodes: %q", g.Shards, g.Replicas, g.Retiring)
+		m.logf(LogNotice, "The autopilot keeps %s; retiring nodes: %q", g.Size(), g.Retiring)
 	}
 	if p.waitsFor != "" && p.waitsFor != old.pilot.waitsFor {
 		m.logf(LogNotice, "The autopilot is waiting for %s", p.waitsFor)

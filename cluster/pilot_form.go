@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"clusternode/internal/autopilot"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -100,7 +101,7 @@ func (m *Machine) formationObstacle() string {
 	case m.seedObstacle() != "":
 		return m.seedObstacle()
 	case data < need:
-		return fmt.Sprintf("%d nodes to form %d shards with %d replicas each: %d are present", need, c.Shards, c.Replicas, data)
+		return fmt.Sprintf("%d nodes to form %s: %d are present", need, (&autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas}).Size(), data)
 	case len(m.order) < 3:
 		return fmt.Sprintf("3 nodes, of which one may be a witness, to vote: %d are present", len(m.order))
 	}

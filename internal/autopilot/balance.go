@@ -129,8 +129,10 @@ func (l *layout) byCost() move {
 func (l *layout) moveObstacle(m *move) string {
 	for i := range l.Nodes {
 		switch n := &l.Nodes[i]; {
+		case n.FailedFor > 0 && n.Slots.Empty() && l.retiring(n): // it may be forgotten only after its shard is drained
 		case !n.Reachable:
-			return "node " + label(n) + " to return or be replaced, as no slot moves while a node is unreachable"
+			return "node " + label(n) + " to return or be replaced, as no slot moves while a node is unreachable. " +
+				"If it is gone for good, run 'clusternode cluster scale' with --remove " + n.ID
 		case n.Migrating:
 			return "the slot migration of " + label(n) + " to end"
 		}

@@ -15,9 +15,11 @@ func (l *layout) forget() Step {
 		}
 		switch {
 		case reason == "":
-			l.wait("node " + label(n) + " to return or be replaced")
+			l.wait("node " + label(n) + " to return or be replaced. If it is gone for good, run 'clusternode cluster scale' with --remove " + n.ID)
 		case n.Voter:
 			l.wait("another node to take the vote of " + label(n))
+		case n.Needed:
+			l.wait("node " + label(n) + " to return, as it may have the only copy of acknowledged writes. To accept their loss, run CLUSTER FORGET " + n.ID)
 		default:
 			l.wait("the shard of " + label(n) + " to recover, so that this node can be forgotten")
 		}
@@ -38,8 +40,8 @@ func (l *layout) whyForget(n *Node) string {
 	return ""
 }
 
-// canForget reports whether nothing depends on a failed node. A replaced node may have been the second copy of its
-// shard, so it stays until there is another.
+// canForget reports whether nothing depends on a failed node. It may return with the second copy of its shard, so
+// it stays until there is another, or for an hour.
 func (l *layout) canForget(n *Node) bool {
 	if n.Voter || n.Needed || !n.Slots.Empty() || slices.ContainsFunc(l.empty, func(h *shard) bool { return h.primary == n }) {
 		return false
@@ -49,7 +51,7 @@ func (l *layout) canForget(n *Node) bool {
 		return true
 	}
 	h := l.shards[at]
-	return h.serving() && (len(h.replicas) == 0 || slices.ContainsFunc(h.replicas, synced))
+	return h.serving() && (l.Goal.Replicas == 0 || n.FailedFor >= forgetAfter || slices.ContainsFunc(h.replicas, synced))
 }
 
 // outage reports whether a third of the nodes, or a whole zone, is unreachable. They are then likely to return.

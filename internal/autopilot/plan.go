@@ -20,7 +20,7 @@ func Next(s *State) Plan {
 	}
 	l := newLayout(s)
 	for _, work := range []func() Step{
-		l.recoverShards, l.rejoinShards, l.addReplicas, l.retire, l.releaseSurplus, l.spreadShards, l.resize, l.forget, l.lastChecks,
+		l.recoverShards, l.findStrayKeys, l.rejoinShards, l.addReplicas, l.retire, l.releaseSurplus, l.spreadShards, l.resize, l.forget, l.lastChecks,
 	} {
 		if step := work(); step.Kind != None {
 			return Plan{Step: step}
@@ -39,10 +39,17 @@ func (l *layout) lastChecks() Step {
 		}
 	}
 	for i := range l.Nodes {
-		switch n := &l.Nodes[i]; {
-		case n.Voter && l.retiring(n):
+		if n := &l.Nodes[i]; n.Voter && l.retiring(n) {
 			return l.wait("another node to take the vote of " + label(n))
-		case n.Primary == "" && n.Slots.Empty() && !n.Empty && !n.Witness:
+		}
+	}
+	return Step{}
+}
+
+// findStrayKeys reports a node that has keys but no role, as after the loss of its nodes.conf. Only an operator deletes them.
+func (l *layout) findStrayKeys() Step {
+	for i := range l.Nodes {
+		if n := &l.Nodes[i]; n.Reachable && n.Primary == "" && n.Slots.Empty() && !n.Empty && !n.Migrating && !n.Witness {
 			return l.wait("node " + label(n) + " to be empty: it has keys but no slots. Save what you need, then run FLUSHALL on it")
 		}
 	}

@@ -126,7 +126,7 @@ func TestReplacement(t *testing.T) {
 	s := formed(t, 2, 2, "abcabca")
 	gone := *newLayout(s).shards[0].replicas[0]
 	s.fail(gone.ID, time.Second)
-	require.Equal(t, Plan{WaitsFor: "node " + label(&gone) + " to return or be replaced"}, Next(s), "it may be restarting")
+	require.Contains(t, Next(s).WaitsFor, label(&gone)+" to return or be replaced", "it may be restarting")
 	s.fail(gone.ID, replaceAfter)
 	require.Equal(t, Replicate, Next(s).Step.Kind)
 
@@ -136,6 +136,26 @@ func TestReplacement(t *testing.T) {
 	steps := s.reachGoal(t)
 	require.Equal(t, []string{s.Nodes[6].ID, gone.ID}, []string{steps[0].Node, steps[1].Node})
 	require.Equal(t, Forget, steps[1].Kind)
+}
+
+// A retiring replica that fails may return with the second copy, so it is forgotten only after its shard is drained.
+func TestFailedRetiringReplica(t *testing.T) {
+	s := formed(t, 3, 1, "aaaaaa")
+	s.scale(t, 2, 1)
+	draining := filter(newLayout(s).shards, func(h *shard) bool { return h.draining })[0]
+	s.fail(draining.replicas[0].ID, time.Second)
+	steps := s.reachGoal(t)
+	require.Equal(t, len(steps)-1, slices.IndexFunc(steps, func(step Step) bool { return step.Kind == Forget }))
+}
+
+func TestStrayKeysAreReportedFirst(t *testing.T) {
+	s := formed(t, 1, 1, "aaa")
+	l := newLayout(s)
+	s.fail(l.shards[0].replicas[0].ID, time.Minute)
+	l.spares[0].Name, l.spares[0].Empty = l.shards[0].replicas[0].Name, false
+	require.Contains(t, Next(s).WaitsFor, "it has keys but no slots")
+	l.shards[0].primary.Reachable, l.shards[0].primary.FailedFor = false, time.Minute
+	require.Contains(t, Next(s).WaitsFor, "may be the only copy")
 }
 
 func TestDuplicateNamesDoNotMatch(t *testing.T) {
@@ -174,8 +194,10 @@ func TestGuardRails(t *testing.T) {
 		s := formed(t, 1, 1, "aaaaa")
 		s.Goal.Shards = 2
 		change(s)
-		_, waitsFor := s.run(t)
-		require.Contains(t, waitsFor, want)
+		for plan := Next(s); plan.Step.Kind != None; plan = Next(s) {
+			s.apply(&plan.Step)
+		}
+		require.Contains(t, Next(s).WaitsFor, want)
 		for _, n := range s.Nodes {
 			require.False(t, n.MaxMemory > 0 && n.UsedMemory > n.MaxMemory/10*8)
 		}

@@ -13,9 +13,9 @@ const maxPreview = 4 * slots.Count
 func Preview(from *State) (steps []Step, waitsFor string) {
 	s := *from
 	s.Nodes = slices.Clone(from.Nodes)
-	for i := range s.Nodes { // the voters move by themselves
+	for i := range s.Nodes { // votes move, and migrations end, by themselves
 		n := &s.Nodes[i]
-		n.Voter = n.Voter && !s.retiring(n)
+		n.Voter, n.Empty, n.Migrating = n.Voter && !s.retiring(n), n.Empty || n.Migrating && n.Slots.Empty(), false
 	}
 	for range maxPreview {
 		plan := Next(&s)

@@ -27,7 +27,9 @@ func (l *layout) recoverShards() Step {
 		hasCopy := slices.ContainsFunc(h.replicas, func(n *Node) bool { return !slices.Contains(heirs, n) })
 		switch at := slices.IndexFunc(heirs, l.usable); {
 		case hasCopy || p.FailedFor == 0:
-			l.wait("primary " + label(p) + " to return, or a replica to take over")
+			l.wait("primary " + label(p) + " to return, or a replica to take over. If none does, 'clusternode cluster check' says why")
+		case slices.ContainsFunc(heirs, func(n *Node) bool { return n != nil && n.Primary == "" && !n.Empty }):
+			l.wait("an operator: the shard of " + label(p) + " is down, and a node that has replaced one of its nodes has keys, which may be the only copy")
 		case !l.AcceptDataLoss || p.Synchronous || slices.Contains(heirs, nil):
 			l.wait("a node of the shard of " + label(p) + " to return, as no copy of its data is reachable. If all are lost, " +
 				"assign its slots with 'clusternode cluster fix' and restore a backup")
@@ -79,7 +81,7 @@ func (l *layout) addReplicas() Step {
 			continue
 		}
 		if n := l.findReplica(h); n != nil {
-			return replicate(n, h, fmt.Sprintf("The shard needs %d replicas and has %d.", l.wantedReplicas(h), len(l.staying(h))))
+			return replicate(n, h, fmt.Sprintf("The shard needs %s and has %d.", count(l.wantedReplicas(h), "replica"), len(l.staying(h))))
 		}
 		if len(l.shards) <= l.Goal.Shards { // else a drained shard will provide one
 			l.wait("another node, to be a replica of " + label(h.primary))
@@ -149,7 +151,7 @@ func (l *layout) releaseSurplus() Step {
 		}
 		n := nearest(replicas, append([]*Node{h.primary}, replicas...))
 		if len(filter(without(replicas, n), synced)) >= l.wantedReplicas(h) {
-			return release(n, fmt.Sprintf("The shard needs %d replicas and has %d.", l.Goal.Replicas, len(replicas)))
+			return release(n, fmt.Sprintf("The shard needs %s and has %d.", count(l.Goal.Replicas, "replica"), len(replicas)))
 		}
 	}
 	return Step{}

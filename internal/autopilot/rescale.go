@@ -20,6 +20,22 @@ type Request struct {
 
 func (g *Goal) nodes() int { return g.Shards * (1 + g.Replicas) }
 
+// Size returns words such as "3 shards with 1 replica each".
+func (g *Goal) Size() string {
+	text := count(g.Shards, "shard") + " with " + count(g.Replicas, "replica")
+	if g.Shards != 1 {
+		text += " each"
+	}
+	return text
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}
+
 // Rescale returns the goal after a request. Repeating a request changes nothing more.
 func Rescale(s *State, r Request, voters int) (Goal, error) {
 	next := State{Goal: s.Goal, Nodes: s.Nodes}
@@ -60,7 +76,7 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 	staying, _ = next.stayingNodes()
 	switch {
 	case grows < 0 && g.nodes()+witnesses < voters:
-		return *g, fmt.Errorf("%d shards with %d replicas each leave fewer nodes than the %d voters. Keep more nodes, or add a witness", g.Shards, g.Replicas, voters)
+		return *g, fmt.Errorf("a size of %s leaves fewer nodes than the %d voters. Keep more nodes, or add a witness", g.Size(), voters)
 	case len(r.Remove) > 0 && len(staying)+witnesses < voters:
 		return *g, fmt.Errorf("fewer nodes than the %d voters would remain. Add a node first", voters)
 	}

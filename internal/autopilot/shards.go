@@ -38,7 +38,7 @@ func (l *layout) resize() Step {
 		fresh = append(fresh, h)
 	}
 	if len(fresh) < missing {
-		l.wait(fmt.Sprintf("more nodes: %d shards with %d replicas each need %d", l.Goal.Shards, l.Goal.Replicas, l.Goal.Shards*(1+l.Goal.Replicas)))
+		l.wait(fmt.Sprintf("more nodes: the goal of %s needs %d", l.Goal.Size(), l.Goal.nodes()))
 	}
 	if free := l.unassigned(); !free.Empty() {
 		return l.assign(free, fresh, missing)
@@ -55,7 +55,7 @@ func (l *layout) fitReplicas(h *shard) Step {
 		return release(nearest(h.replicas, h.members()), "The new shard has too many replicas.")
 	}
 	if n := farthest(l.spares, h.members()); n != nil && len(h.replicas) < l.Goal.Replicas {
-		return replicate(n, h, fmt.Sprintf("The cluster needs %d shards and has %d.", l.Goal.Shards, len(l.shards)))
+		return replicate(n, h, fmt.Sprintf("The cluster needs %s and has %d.", count(l.Goal.Shards, "shard"), len(l.shards)))
 	}
 	return Step{}
 }

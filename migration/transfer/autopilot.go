@@ -99,6 +99,9 @@ func (s *Slots) attemptStep(id stepID, step *autopilot.Step) error {
 	if move.Slots.Empty() {
 		return nil
 	}
+	if err := s.copyLibraries(step.Target); err != nil {
+		return err
+	}
 	moves, err := s.queueMoves([]command.SlotMove{move}, replstate.RandomID)
 	if err != nil {
 		return err

@@ -55,7 +55,7 @@ type SourceConn interface {
 	Close()
 }
 
-// Options are the dependencies of Slots. All are required.
+// Options are the dependencies of Slots. All but Libraries are required.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -65,6 +65,8 @@ type Options struct {
 	Snapshots *snapshot.Service
 	Node      *gossip.Node
 	Host      SlotHost
+	// Libraries returns the source code of the function libraries.
+	Libraries func() [][]byte
 	// Tasks counts the goroutines of migrations. Wait for it after closing Stopping, before closing the keyspace.
 	Tasks    *sync.WaitGroup
 	Stopping <-chan struct{}
@@ -74,17 +76,18 @@ type Options struct {
 // only the commands need Init, and the other methods may be called before or during it.
 type Slots struct {
 	// Constant after Init.
-	ks       *keyspace.Keyspace
-	cfg      *config.Config
-	log      *redislog.Logger
-	commands *command.Table
-	repl     *replstate.State
-	timeout  replstate.Timeout
-	snaps    *snapshot.Service
-	node     *gossip.Node
-	host     SlotHost
-	tasks    *sync.WaitGroup
-	stopping <-chan struct{}
+	ks        *keyspace.Keyspace
+	cfg       *config.Config
+	log       *redislog.Logger
+	commands  *command.Table
+	repl      *replstate.State
+	timeout   replstate.Timeout
+	snaps     *snapshot.Service
+	node      *gossip.Node
+	host      SlotHost
+	libraries func() [][]byte
+	tasks     *sync.WaitGroup
+	stopping  <-chan struct{}
 
 	slotMoves   slotMoves
 	imports     importMemory
@@ -96,7 +99,7 @@ type Slots struct {
 func (s *Slots) Init(o Options) {
 	s.ks, s.cfg, s.log, s.commands, s.repl = o.Keyspace, o.Config, o.Log, o.Commands, o.Repl
 	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
-	s.timeout = replstate.NewTimeout(o.Config)
+	s.timeout, s.libraries = replstate.NewTimeout(o.Config), o.Libraries
 	s.importTasks.turn = make(chan struct{}, 1)
 	s.steps.ready.Store(true)
 	s.FollowAutopilot(s.node.View())

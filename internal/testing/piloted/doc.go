@@ -2,4 +2,6 @@
 // of emptied and forgotten nodes, CLUSTER AUTOPILOT and the HTTP probes. The package has only tests, and they need only Go.
 //
 // Start reading at cluster_test.go, which has the helpers.
+//
+// Start reading at scale_test.go.
 package piloted

@@ -22,6 +22,13 @@ func TestFormsAndScales(t *testing.T) {
 	settle(t, 2, g.add(1).nodes...)
 	require.Contains(t, first.probe("/metrics"), `redis_cluster_autopilot_state{state="idle"} 1`)
 	first.fill()
+	for _, n := range g.nodes {
+		if n.info("role") == "master" {
+			v, err := n.Do("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function{function_name='f', callback=function() return 'called' end, flags={'no-writes'}}")
+			require.NoError(t, err)
+			require.Equal(t, "lib", v.Str)
+		}
+	}
 
 	settle(t, 2, g.add(2).nodes...)
 	plan := first.do("CLUSTER AUTOPILOT SCALE SHARDS 3 DRYRUN")
@@ -38,6 +45,9 @@ func TestFormsAndScales(t *testing.T) {
 	settle(t, 3, g.nodes...)
 	require.Equal(t, "3", client.InfoField(first.reply("CLUSTER INFO"), "cluster_size"))
 	first.verify()
+	for _, n := range g.nodes {
+		awaitText(t, "called", func() string { return n.reply("FCALL_RO f 0") })
+	}
 
 	first.do("CLUSTER AUTOPILOT SCALE SHARDS 2")
 	settle(t, 2, g.nodes...)

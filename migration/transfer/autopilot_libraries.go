@@ -1,0 +1,49 @@
+package transfer
+
+import (
+	"bufio"
+	"context"
+
+	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/errtext"
+	"clusternode/resp"
+)
+
+// copyLibraries loads this node's function libraries on a new shard before its first slots, as add-node does.
+// Otherwise FCALL would fail for the keys that move.
+func (s *Slots) copyLibraries(target string) error {
+	t := s.node.View().Table
+	for _, owner := range t.Owned() {
+		if t.Node(owner).ID == target {
+			return nil
+		}
+	}
+	if s.libraries == nil || len(s.libraries()) == 0 {
+		return nil
+	}
+	nc, err := s.dial(context.Background(), target, "target")
+	if err != nil {
+		return err
+	}
+	defer nc.Close()
+	commands, in := s.authCommands(), bufio.NewReader(nc)
+	for _, code := range s.libraries() {
+		commands = append(commands, []string{"FUNCTION", "LOAD", "REPLACE", string(code)})
+	}
+	for _, words := range commands {
+		var w resp.Writer
+		var v resp.Value
+		w.Strings(words)
+		done := s.timeout.Limit(nc)
+		if _, err = nc.Write(w.Buf); err == nil {
+			v, err = resp.ReadValue(in, resp.DefaultReplyLimits)
+		}
+		if done(); err != nil {
+			return errtext.Phrase("Can't copy the function libraries to the target: %s", errtext.Cause(err))
+		}
+		if v.IsError() {
+			return errtext.Phrase("The target refused the function libraries: %s", safetext.HideArguments(v.Str))
+		}
+	}
+	return nil
+}
