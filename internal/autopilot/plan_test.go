@@ -112,6 +112,13 @@ func TestRandomScaling(t *testing.T) {
 	}
 }
 
+func TestGrowthEndsAnEarlierScaleIn(t *testing.T) {
+	s := formed(t, 2, 1, "abca")
+	s.Goal.Retiring = []string{"pod-4", "pod-5", "pod-6", "pod-7"}
+	s.scale(t, 3, 1)
+	require.Empty(t, s.Goal.Retiring)
+}
+
 func TestGrowthMovesEachSlotOnce(t *testing.T) {
 	s := formed(t, 3, 1, "abcabcabcabc")
 	s.scale(t, 6, 1)

@@ -61,6 +61,11 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 	grows := g.nodes() - s.Goal.nodes()
 	slices.SortFunc(g.Retiring, compareNames)
 	g.Retiring = g.Retiring[min(max(grows, 0), len(g.Retiring)):]
+	if grows > 0 { // the earlier scale-in is over for nodes that have been forgotten
+		g.Retiring = filter(g.Retiring, func(name string) bool {
+			return slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.ID == name || n.Name == name })
+		})
+	}
 	for _, name := range r.Remove {
 		if err := next.remove(name, s.Goal.Retiring); err != nil {
 			return *g, err

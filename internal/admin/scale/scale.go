@@ -52,7 +52,10 @@ func (p *Plan) Removes() bool {
 }
 
 // Shrinks reports whether nodes will leave, also because of an earlier request that may not be complete.
-func (p *Plan) Shrinks() bool { return len(p.To.Retiring) > 0 || p.To.Nodes() < p.From.Nodes() }
+// A cluster that grows waits for new nodes, so it never counts as shrinking.
+func (p *Plan) Shrinks() bool {
+	return p.To.Nodes() < p.From.Nodes() || p.To.Nodes() == p.From.Nodes() && len(p.To.Retiring) > 0
+}
 
 func sameSize(a, b topology.Goal) bool {
 	return a.Shards == b.Shards && a.Replicas == b.Replicas && a.Balance == b.Balance
