@@ -206,7 +206,7 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 		servers := testserver.StartNodes(t, bin, 4)
 		addrs := addresses(servers)
 		s := &session{Access: topology.Access{Ctx: t.Context()}, o: options{quiet: true}, out: &printer{out: io.Discard, err: io.Discard, quiet: true}}
-		late, err := s.emptyNodes(addrs)
+		late, err := s.emptyNodes(addrs, (*topology.Node).Empty)
 		require.NoError(t, err)
 		defer late.Close()
 

@@ -27,7 +27,7 @@ echo "${COMPREPLY[*]}"`
 		{[]string{"--maxmemory-p"}, "--maxmemory-policy"},
 		{[]string{"--port", "6379", "--maxmemory-p"}, "--maxmemory-policy"},
 		{[]string{"--port", ""}, ""},
-		{[]string{"cluster", "re"}, "reshard rebalance restore"},
+		{[]string{"cluster", "re"}, "reshard rebalance restore restart"},
 		{[]string{"cluster", "backup", "127.0.0.1", ":", "7000", "--to"}, "--to"}, // bash takes addresses apart
 		{[]string{"cluster", "backup", "--to", ""}, ""},
 		{[]string{"local", "--pri"}, "--primaries"},

@@ -135,7 +135,7 @@ func TestReleasedCompletionScripts(t *testing.T) {
 		"cl":                        "cluster",
 		"--port 6379 --maxmemory-p": "--maxmemory-policy",
 		"--port ":                   "",
-		"cluster re":                "reshard rebalance restore",
+		"cluster re":                "reshard rebalance restore restart",
 		"cluster -a secret cr":      "create",
 		"cluster backup 7000 --to":  "--to",
 		"cluster backup --to ":      "",
