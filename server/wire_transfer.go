@@ -51,7 +51,7 @@ func (s *Server) initSlotMigrations() {
 	s.slotMoves.Init(transfer.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, Commands: s.env.Table, Repl: &s.repl.State, Snapshots: s.snaps,
 		Node: s.bus.node, Host: transferHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping,
-		Libraries: func() [][]byte { return s.functions.Load().Code() },
+		Libraries: s.functions,
 	})
 }
 

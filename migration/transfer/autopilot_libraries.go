@@ -9,6 +9,11 @@ import (
 	"clusternode/resp"
 )
 
+// LibrarySource provides the source code of a node's function libraries.
+type LibrarySource interface {
+	LibraryCode() [][]byte
+}
+
 // copyLibraries loads this node's function libraries on a new shard before its first slots, as add-node does.
 // Otherwise FCALL would fail for the keys that move.
 func (s *Slots) copyLibraries(target string) error {
@@ -18,7 +23,7 @@ func (s *Slots) copyLibraries(target string) error {
 			return nil
 		}
 	}
-	if s.libraries == nil || len(s.libraries()) == 0 {
+	if s.libraries == nil || len(s.libraries.LibraryCode()) == 0 {
 		return nil
 	}
 	nc, err := s.dial(context.Background(), target, "target")
@@ -27,7 +32,7 @@ func (s *Slots) copyLibraries(target string) error {
 	}
 	defer nc.Close()
 	commands, in := s.authCommands(), bufio.NewReader(nc)
-	for _, code := range s.libraries() {
+	for _, code := range s.libraries.LibraryCode() {
 		commands = append(commands, []string{"FUNCTION", "LOAD", "REPLACE", string(code)})
 	}
 	for _, words := range commands {

@@ -65,8 +65,7 @@ type Options struct {
 	Snapshots *snapshot.Service
 	Node      *gossip.Node
 	Host      SlotHost
-	// Libraries returns the source code of the function libraries.
-	Libraries func() [][]byte
+	Libraries LibrarySource
 	// Tasks counts the goroutines of migrations. Wait for it after closing Stopping, before closing the keyspace.
 	Tasks    *sync.WaitGroup
 	Stopping <-chan struct{}
@@ -85,7 +84,7 @@ type Slots struct {
 	snaps     *snapshot.Service
 	node      *gossip.Node
 	host      SlotHost
-	libraries func() [][]byte
+	libraries LibrarySource
 	tasks     *sync.WaitGroup
 	stopping  <-chan struct{}
 

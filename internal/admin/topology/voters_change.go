@@ -83,11 +83,12 @@ func (v *View) RemoveVoter(s *Access, n *Node) error {
 	if _, err := through.Conn.Do("CLUSTER", "VOTERS", "REMOVE", n.ID); err != nil {
 		return err
 	}
+	id, addr := n.ID, n.Addr // n is refreshed concurrently below
 	return s.Await(SettleLimit, func() error {
 		return v.Each(v.Alive(), func(other *Node) error {
 			err := other.Refresh()
-			if err == nil && other.Voters.Fixed() && other.Voters.Votes(n.ID) {
-				err = fmt.Errorf("%s still lists %s as a voter", other.Addr, n.Addr)
+			if err == nil && other.Voters.Fixed() && other.Voters.Votes(id) {
+				err = fmt.Errorf("%s still lists %s as a voter", other.Addr, addr)
 			}
 			return err
 		})

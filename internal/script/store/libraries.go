@@ -111,3 +111,6 @@ func (s *Libraries) VMMemory() (n int64) {
 	}
 	return n
 }
+
+// LibraryCode returns the source code of all libraries.
+func (l *Libraries) LibraryCode() [][]byte { return l.Load().Code() }

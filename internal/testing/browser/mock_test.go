@@ -144,7 +144,7 @@ func healthyState(shards int) overview.State {
 		Health: overview.Health{Status: overview.Healthy, Text: "All slots are served.", CoveredSlots: slots.Count},
 		Voters: overview.Voters{State: "off", IDs: []string{}, Text: []string{}}, Critical: []overview.Critical{},
 		Autopilot: overview.Autopilot{State: "off", Text: []string{}},
-		Problems: []overview.Problem{}, Notes: []string{}, Migrations: []overview.Migration{}, SlowLog: []overview.SlowEntry{}, Events: []overview.Event{},
+		Problems:  []overview.Problem{}, Notes: []string{}, Migrations: []overview.Migration{}, SlowLog: []overview.SlowEntry{}, Events: []overview.Event{},
 	}
 	for i := range 2 * shards {
 		shard := i / 2

@@ -171,7 +171,7 @@ func TestRedisExporter(t *testing.T) {
 			// These come from fields of CLUSTER INFO and INFO cluster that Redis does not have.
 			delete(through, "redis_cluster_bus_links_other_secret")
 			delete(through, "redis_cluster_bus_authentication")
-			for _, name := range strings.Fields("voter witness voters voters_reachable quorum voters_state voters_wanted voters_generation voters_version critical_node critical_nodes critical_node_ids") {
+			for _, name := range strings.Fields("autopilot_state voter witness voters voters_reachable quorum voters_state voters_wanted voters_generation voters_version critical_node critical_nodes critical_node_ids") {
 				delete(through, "redis_cluster_"+name)
 			}
 			for name, kind := range through {
