@@ -39,9 +39,9 @@ func (c *conn) look(v *clientView) {
 		FD: c.tr.fd(), DB: c.DB, Proto: c.Proto, Created: c.created, Active: c.active,
 		Redir: c.redirect(), Subscribed: c.Has(command.ClientPubSub), SubMem: c.track.memory() + c.namesMemory() + c.tlsMemory(),
 		Multi: -1, Watch: len(c.watch.keys), QBuf: len(c.in), QBufFree: cap(c.in) - len(c.in),
-		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: len(c.out.chunks), NoEvict: c.Has(command.ClientNoEvict),
+		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: c.out.Chunks(), NoEvict: c.Has(command.ClientNoEvict),
 		NetIn: c.netIn, NetOut: c.netOut, Commands: c.commands,
-		Reads: !c.readPaused, Writes: c.out.size > 0, Redirects: c.Has(command.ClientRedirects),
+		Reads: !c.readPaused, Writes: c.out.Len() > 0, Redirects: c.Has(command.ClientRedirects),
 	}
 	c.flagLetters(v.Letters[:0])
 	if c.replica != nil {

@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/acl"
 	"clusternode/internal/commit"
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/sendq"
 	"clusternode/keyspace"
 	"clusternode/migration/transfer"
 	"clusternode/pubsub"
@@ -64,7 +65,7 @@ type conn struct {
 	parser resp.Parser
 	in     []byte       // input not yet executed; nil when there is none
 	inBuf  arena.Buffer // the memory of in, unless that is on the Go heap; see input.go
-	out    unsent       // replies not yet taken by the transport
+	out    sendq.Queue  // replies not yet taken by the transport
 	held   held         // behind those: replies that wait at the barrier
 	later  []byte       // messages that wait for the reply of an offloaded command
 	weight weight       // what it counts for in the books of memory
@@ -187,7 +188,7 @@ func (c *conn) over() bool {
 }
 
 // unread is how many bytes of replies the client has not got yet.
-func (c *conn) unread() int { return c.out.size + c.held.size }
+func (c *conn) unread() int { return c.out.Len() + c.held.size }
 
 // pump runs what c.in holds and moves the rest to its front.
 func (w *worker) pump(c *conn) {

@@ -32,10 +32,10 @@ func (w *worker) SendBulk(header, value []byte) bool {
 		c.closing = true
 	} else {
 		for _, rest := range parts {
-			c.out.addCopy(rest)
+			c.out.AddCopy(rest)
 		}
 	}
-	w.s.outBytes.Add(int64(c.out.size))
+	w.s.outBytes.Add(int64(c.out.Len()))
 	w.sentDirectly += total
 	c.netOut += int64(total)
 	w.stats.netOut += int64(total)

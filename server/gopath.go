@@ -14,6 +14,8 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/netx/sendq"
 )
 
 // stream is the transport of a connection that has goroutines of its own:
@@ -37,7 +39,7 @@ type stream struct {
 	room *sync.Cond // on mu: it may read on
 	// class is its outputClass when it was driven last: a command that runs
 	// elsewhere may change it meanwhile. Guarded by mu.
-	class outputClass
+	class outlimit.Class
 
 	seenMu sync.Mutex // taken last
 	seen   clientView // guarded by seenMu: how it was when it was driven last
@@ -293,7 +295,7 @@ func (k *stream) write() {
 	for range k.bell {
 		for {
 			k.mu.Lock()
-			b, end, r := k.out.first(), k.writeEnds(), k.replica
+			b, end, r := k.out.First(), k.writeEnds(), k.replica
 			over := k.closed || k.over()
 			if over {
 				k.finish()
@@ -326,11 +328,11 @@ func (k *stream) writeEnds() (end time.Time) {
 
 // writeOne sends some of what waits.
 func (k *stream) writeOne(b []byte, end time.Time) {
-	_ = k.nc.SetWriteDeadline(end)                  // fails on a closed connection: so will the write
-	n, err := k.nc.Write(b[:min(len(b), maxChunk)]) // in pieces, so that timeout sees progress
+	_ = k.nc.SetWriteDeadline(end)                        // fails on a closed connection: so will the write
+	n, err := k.nc.Write(b[:min(len(b), sendq.MaxChunk)]) // in pieces, so that timeout sees progress
 	k.drive(func(w *worker) {
-		w.s.outBytes.Add(-int64(min(n, k.out.size)))
-		k.out.drop(n)
+		w.s.outBytes.Add(-int64(min(n, k.out.Len())))
+		k.out.Drop(n)
 		if n > 0 {
 			k.active = w.last
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/internal/commit"
+	"clusternode/internal/netx/sendq"
 )
 
 // Replies that may not pass the barrier yet (barrier.go) wait in their connection, whose
@@ -22,10 +23,10 @@ type heldPart struct {
 	until  barrierMark // what the barrier must have cleared
 	since  int64       // when it began to wait
 	losses uint32      // see commit.Tracker.Losses
-	out    unsent
+	out    sendq.Queue
 }
 
-// add appends b, which waits for a mark. The result is that of unsent.add.
+// add appends b, which waits for a mark. The result is that of Queue.Add.
 func (h *held) add(w *worker, b []byte, until barrierMark, losses uint32) (kept bool) {
 	if h.n == 0 || h.n == 1 && !h.parts[0].until.covers(until) {
 		h.parts[h.n] = heldPart{until: until, since: w.last, losses: losses}
@@ -35,15 +36,15 @@ func (h *held) add(w *worker, b []byte, until barrierMark, losses uint32) (kept 
 	p.until = barrierMark{max(p.until.written, until.written), max(p.until.committed, until.committed)}
 	w.lendChunk(&p.out, len(b))
 	h.size += len(b)
-	return p.out.add(b)
+	return p.out.Add(b)
 }
 
 // release moves what need not wait any more to out.
-func (h *held) release(cleared barrierMark, out *unsent) {
+func (h *held) release(cleared barrierMark, out *sendq.Queue) {
 	for h.n > 0 && cleared.covers(h.parts[0].until) {
 		p := &h.parts[0]
-		h.size -= p.out.size
-		out.join(p.out)
+		h.size -= p.out.Len()
+		out.Join(p.out)
 		h.parts[0], h.parts[1] = h.parts[1], heldPart{}
 		h.n--
 	}
@@ -52,17 +53,6 @@ func (h *held) release(cleared barrierMark, out *unsent) {
 // lost reports whether a reply waits for a commit from before a demotion.
 func (h *held) lost(losses uint32) bool {
 	return slices.ContainsFunc(h.parts[:h.n], func(p heldPart) bool { return p.until.committed != commit.Unknown && p.losses != losses })
-}
-
-// join appends what another has, without copying.
-func (u *unsent) join(other unsent) {
-	if u.size == 0 {
-		*u = other
-		return
-	}
-	u.chunks = append(u.chunks, other.chunks...)
-	u.owned = append(u.owned, other.owned...)
-	u.size += other.size
 }
 
 // holds reports whether output that is produced now, and reveals any write, has to wait at the barrier.
@@ -97,7 +87,7 @@ func (w *worker) releaseHeld(c *conn, cleared barrierMark) (waits bool) {
 		w.hangUp(c)
 	}
 	stopped := c.held.size > maxUncommitted
-	if c.held.release(cleared, &c.out); c.out.size > 0 {
+	if c.held.release(cleared, &c.out); c.out.Len() > 0 {
 		w.drain(c)
 	}
 	if stopped && c.held.size <= maxUncommitted && c.parked == parkCrowded {

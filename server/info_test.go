@@ -238,7 +238,7 @@ func TestInfoPeak(t *testing.T) {
 	c := n.dial()
 	used := infoNumber(t, c.infoText("memory"), "used_memory")
 	c.do("SETRANGE", "big", "20000000", "x")
-	eventually(t, func() bool { return n.s.peak.Load() > int64(used)+20000000 })
+	eventually(t, func() bool { return n.s.counters.peak.Load() > int64(used)+20000000 })
 	c.do("DEL", "big")
 	text := c.infoText("memory")
 	require.Greater(t, infoNumber(t, text, "used_memory_peak"), infoNumber(t, text, "used_memory")+19000000)

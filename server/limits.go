@@ -1,11 +1,11 @@
 package server
 
 import (
-	"math"
 	"strings"
 	"sync/atomic"
 
 	"clusternode/config"
+	"clusternode/internal/netx/outlimit"
 	"clusternode/resp"
 )
 
@@ -26,7 +26,7 @@ type limits struct {
 	// authenticated and anonymous are the parser's limits.
 	authenticated atomic.Pointer[resp.Limits]
 	anonymous     resp.Limits
-	outputs       atomic.Pointer[outputLimits]
+	outputs       atomic.Pointer[outlimit.Limits]
 }
 
 // bindLimits connects the limits and the command settings with the
@@ -45,7 +45,7 @@ func (s *Server) bindLimits(c *config.Config) {
 		return nil
 	}, "proto-max-bulk-len")
 	s.apply(func() error {
-		l.outputs.Store(newOutputLimits(c.OutputLimits()))
+		l.outputs.Store(outlimit.NewLimits(c.OutputLimits()))
 		return nil
 	}, "client-output-buffer-limit")
 	s.apply(func() error {
@@ -106,7 +106,7 @@ func (s *Server) bindLimits(c *config.Config) {
 		}
 		return nil
 	}, "timeout")
-	s.cfg.Hook("maxclients", s.checkMaxClients)
+	s.cfg.Hook("maxclients", s.files().CheckMaxClients)
 	s.apply(func() error { s.budgetFiles(); return nil }, "maxclients", "bind", "tls-port", "metrics-port", "metrics-bind", "dashboard-port", "dashboard-bind")
 }
 
@@ -115,5 +115,3 @@ func (s *Server) apply(f func() error, directives ...string) {
 	_ = f() // at the start nothing can be refused: Load has checked the values
 	s.cfg.HookAll(f, directives...)
 }
-
-func clamp(n uint64) int64 { return int64(min(n, math.MaxInt64)) }

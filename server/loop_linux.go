@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/sendq"
 	"clusternode/internal/sys/osproc"
 )
 
@@ -204,7 +205,7 @@ func (l *loop) serveAll(events []unix.EpollEvent) {
 // sendsLater reports whether replies of n bytes wait for the end of the round. Long
 // ones do not: they would have to be copied.
 func (l *loop) sendsLater(c *conn, n int) bool {
-	if l == nil || l.late == 0 || n > minChunk {
+	if l == nil || l.late == 0 || n > sendq.MinChunk {
 		return false
 	}
 	l.wets(c.tr.(*sock))
@@ -347,7 +348,7 @@ func (l *loop) settle(k *sock) {
 		l.drop(k)
 		return
 	}
-	want := c.out.size > 0
+	want := c.out.Len() > 0
 	// A client that is set aside and goes on sending is held back by TCP.
 	pauseRead := c.ended || !c.closing && !c.reads()
 	if want != k.writable || pauseRead != c.readPaused {
@@ -482,7 +483,7 @@ func (l *loop) cron(busy bool) {
 		if k == nil {
 			continue
 		}
-		l.w.recent.Note(l.w.last, len(k.in), k.out.size)
+		l.w.recent.Note(l.w.last, len(k.in), k.out.Len())
 		if l.w.review(&k.conn) {
 			l.settle(k)
 		}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/netx/sendq"
 )
 
 // quiet reports whether the loop's poll finds nothing for a while: a socket
@@ -63,7 +65,7 @@ func TestGoneWithUnreadReplies(t *testing.T) {
 // round, whose replies go out together. Everybody gets his, also who leaves.
 func TestRepliesOfOneRound(t *testing.T) {
 	n := startNode(t, false, "--io-threads", "1")
-	long := strings.Repeat("v", 3*minChunk)
+	long := strings.Repeat("v", 3*sendq.MinChunk)
 	var clients []*testClient
 	for range 6 {
 		c := n.dial()

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/netx/sendq"
 	"clusternode/internal/sys/bufpool"
 )
 
@@ -140,7 +141,7 @@ func (w *worker) pushed(c *conn, data []byte) {
 const keptChunks = 256
 
 // queueOut adds to what waits for the client to read it. data may be shared. It is
-// not copied if it is longer than maxChunk, and must not change then.
+// not copied if it is longer than sendq.MaxChunk, and must not change then.
 func (w *worker) queueOut(c *conn, data []byte) {
 	c.netOut += int64(len(data))
 	w.stats.netOut += int64(len(data))
@@ -153,14 +154,14 @@ func (w *worker) queueOut(c *conn, data []byte) {
 	}
 	w.s.outBytes.Add(int64(len(data)))
 	w.lendChunk(&c.out, len(data))
-	c.out.add(data[:len(data):len(data)])
+	c.out.Add(data[:len(data):len(data)])
 	w.checkOutput(c)
 }
 
 // lendChunk gives an empty queue a chunk that another client has read, if n bytes fit.
-func (w *worker) lendChunk(u *unsent, n int) {
-	if last := len(w.chunks) - 1; last >= 0 && u.size == 0 && n <= minChunk {
-		u.start(w.chunks[last])
+func (w *worker) lendChunk(u *sendq.Queue, n int) {
+	if last := len(w.chunks) - 1; last >= 0 && u.Len() == 0 && n <= sendq.MinChunk {
+		u.Start(w.chunks[last])
 		w.chunks = w.chunks[:last]
 	}
 }

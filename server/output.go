@@ -1,6 +1,10 @@
 package server
 
-import "clusternode/internal/sys/bufpool"
+import (
+	"clusternode/internal/sys/bufpool"
+
+	"clusternode/internal/netx/sendq"
+)
 
 const (
 	flushAt = 256 << 10 // replies of a batch are sent when they reach this
@@ -54,14 +58,14 @@ func (w *worker) flush(c *conn) {
 	case holds:
 		if w.hold(c, b, committed) {
 			if c.held.n > 0 { // else it exceeded an output limit
-				c.held.parts[c.held.n-1].out.own(w.w.Buf)
+				c.held.parts[c.held.n-1].out.Own(w.w.Buf)
 			}
 			w.w.Buf = nil
 		}
 		b = nil
-	case c.out.size == 0 && w.l.sendsLater(c, len(b)):
+	case c.out.Len() == 0 && w.l.sendsLater(c, len(b)):
 		w.lendChunk(&c.out, len(b))
-	case c.out.size == 0:
+	case c.out.Len() == 0:
 		w.stats.writes++
 		n, err := c.tr.send(b)
 		if err != nil {
@@ -75,8 +79,8 @@ func (w *worker) flush(c *conn) {
 	}
 	if len(b) > 0 {
 		w.s.outBytes.Add(int64(len(b)))
-		if c.out.add(b) {
-			c.out.own(w.w.Buf)
+		if c.out.Add(b) {
+			c.out.Own(w.w.Buf)
 			w.w.Buf = nil
 		}
 		w.checkOutput(c)
@@ -99,25 +103,25 @@ func (w *worker) resetReplies() {
 // dropOut forgets the unsent replies.
 func (s *Server) dropOut(c *conn) {
 	s.outBytes.Add(-int64(c.unread() + len(c.later)))
-	c.out, c.held, c.later = unsent{}, held{}, nil
+	c.out, c.held, c.later = sendq.Queue{}, held{}, nil
 	c.outputDropped = true
 }
 
 // drain sends what waited in c.out, when the transport is writable again.
 func (w *worker) drain(c *conn) {
 	w.stats.writes++
-	before := c.out.size
-	spare, err := c.out.sendTo(c.tr)
+	before := c.out.Len()
+	spare, err := c.out.SendTo(c.tr.send)
 	if spare != nil && len(w.chunks) < keptChunks {
 		w.chunks = append(w.chunks, spare)
 	}
-	w.s.outBytes.Add(int64(c.out.size - before))
+	w.s.outBytes.Add(int64(c.out.Len() - before))
 	if err != nil {
 		c.closing = true
 		w.s.dropOut(c)
 		return
 	}
-	if c.out.size < before {
+	if c.out.Len() < before {
 		c.active = w.last
 	}
 	w.drained(c)

@@ -9,7 +9,7 @@ import (
 )
 
 // outputRoom returns how much output a running command may produce for a client.
-func (s *Server) outputRoom(class outputClass, evictable bool) outlimit.Room {
+func (s *Server) outputRoom(class outlimit.Class, evictable bool) outlimit.Room {
 	hard, _, _ := s.lim.output(class)
 	return outlimit.RoomFor(hard, s.clients.bytes.Load(), evictable)
 }
@@ -46,11 +46,11 @@ func (w *worker) discardsReply(c *conn) bool {
 func isClientReply(q queued) bool { return q.spec.Name == "reply" && rootName(q.spec) == "client" }
 
 // classOf is conn.outputClass for a worker that may not own the connection.
-func (w *worker) classOf(c *conn) outputClass {
+func (w *worker) classOf(c *conn) outlimit.Class {
 	if w.selves().has(c) && c.Has(command.ClientPubSub) {
-		return outputPubSub
+		return outlimit.PubSub
 	}
-	return outputNormal
+	return outlimit.Normal
 }
 
 // fits reports whether the client may get n bytes. If not, the caller drops them, and the client's owner closes it.
@@ -62,7 +62,7 @@ func (c *conn) fits(n int, room outlimit.Room) bool {
 }
 
 // fitsMessages is fits for a goroutine that may not read the client's flags.
-func (c *conn) fitsMessages(n int, class outputClass) bool {
+func (c *conn) fitsMessages(n int, class outlimit.Class) bool {
 	return c.fits(n, c.s.outputRoom(class, c.weight.class.Load() != 0))
 }
 

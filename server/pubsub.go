@@ -6,6 +6,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/netx/sendq"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )
@@ -121,7 +122,7 @@ func (d *desk) admits(to *crowd, except selves, n int) (some bool) {
 	d.open.Lock()
 	defer d.open.Unlock()
 	for _, c := range clients {
-		some = !except.has(c) && c.fitsMessages(d.excess.Add(c, n), outputPubSub) || some
+		some = !except.has(c) && c.fitsMessages(d.excess.Add(c, n), outlimit.PubSub) || some
 	}
 	return some
 }
@@ -181,7 +182,7 @@ const (
 func (d *desk) serve(yield func(c *conn, data []byte) bool) { d.deliver(yield, d.l != nil) }
 
 // deliver is serve. With now a loop's clients that get one piece only are sent
-// it at once; others get theirs through yield, which copies up to maxChunk bytes.
+// it at once; others get theirs through yield, which copies up to sendq.MaxChunk bytes.
 func (d *desk) deliver(yield func(c *conn, data []byte) bool, now bool) {
 	d.open.Lock()
 	queue, buf := d.queue, d.buf
@@ -218,7 +219,7 @@ func (d *desk) deliver(yield func(c *conn, data []byte) bool, now bool) {
 	if cap(queue) <= keptPostings {
 		d.spare = queue[:0]
 	}
-	if cap(buf) <= keptMessages && len(buf) <= maxChunk { // else a client may have kept it
+	if cap(buf) <= keptMessages && len(buf) <= sendq.MaxChunk { // else a client may have kept it
 		d.spareBuf = buf[:0]
 	}
 	if cap(d.pushes) > keptMessages {
@@ -276,7 +277,7 @@ func (d *desk) hand(yield func(c *conn, data []byte) bool, now bool) {
 // asPushes are the messages for RESP3: only the first byte tells a push from an
 // array.
 func (d *desk) asPushes(messages []posting, data []byte) []byte {
-	if len(d.pushes) > maxChunk { // a client may have kept it
+	if len(d.pushes) > sendq.MaxChunk { // a client may have kept it
 		d.pushes = nil
 	}
 	d.pushes = append(d.pushes[:0], data...)

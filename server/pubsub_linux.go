@@ -3,7 +3,7 @@ package server
 // sendNow gives a message to a client of the loop that gets nothing else in
 // this round: what its socket takes is not copied.
 func (l *loop) sendNow(c *conn, data []byte) {
-	if c.out.size > 0 || l.w.holds(c) || c.parked == parkOffload || c.closing || c.closed || c.overflowed() {
+	if c.out.Len() > 0 || l.w.holds(c) || c.parked == parkOffload || c.closing || c.closed || c.overflowed() {
 		l.pushed(c, data)
 		return
 	}

@@ -135,7 +135,7 @@ func (r *reading) clients() *clientUsage {
 func (r *reading) housekeeping() *keyspace.HouseStats {
 	if r.house == nil {
 		h := r.s.ks.HouseStats()
-		if base := r.s.houseBase.Load(); base != nil {
+		if base := r.s.counters.houseBase.Load(); base != nil {
 			h = h.Since(*base)
 		}
 		r.house = &h
@@ -173,7 +173,7 @@ func (u *clientUsage) add(c *conn) {
 		u.addView(v)
 		return
 	}
-	u.maxIn, u.maxOut = max(u.maxIn, len(c.in)), max(u.maxOut, c.out.size)
+	u.maxIn, u.maxOut = max(u.maxIn, len(c.in)), max(u.maxOut, c.out.Len())
 }
 
 // addView counts in a connection that a pooled worker has, as it was before.

@@ -57,7 +57,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 		return resp.ErrLoading
 	case s.repl.Replica.Load() && (!s.link.Up() || s.followsClient(c)):
 		return "NOMASTERLINK Can't SYNC while not connected with my master"
-	case len(x.W.Buf) > 0 || c.held.n > 0 || !goroutines && c.out.size > 0: // what a goroutine still writes comes first anyway
+	case len(x.W.Buf) > 0 || c.held.n > 0 || !goroutines && c.out.Len() > 0: // what a goroutine still writes comes first anyway
 		return "ERR SYNC and PSYNC are invalid with pending output"
 	case about != nil && about.Filtered() && !about.EOF:
 		return "ERR Filtered replica requires EOF capability"

@@ -115,11 +115,9 @@ type Server struct {
 	// subscribers are the connections that listen to channels.
 	subscribers atomic.Int64
 
-	page      web.Server
-	rates     rates
-	peak      metrics.Peak                        // of used_memory, as INFO and cron saw it
-	houseBase atomic.Pointer[keyspace.HouseStats] // when statistics began anew; nil: never
-	watching  atomic.Int64                        // connections with watched keys
+	page     web.Server
+	rates    rates
+	watching atomic.Int64 // connections with watched keys
 
 	cronPaused atomic.Bool // DEBUG PAUSE-CRON
 	stoppedSet atomic.Bool // CONFIG SET runs with the world stopped
@@ -142,6 +140,9 @@ type counters struct {
 	outputDisconnects atomic.Int64
 	queryDisconnects  atomic.Int64
 	unexpectedErrors  atomic.Int64 // of commands that the primary sent
+
+	peak      metrics.Peak                        // of used_memory, as INFO and cron saw it
+	houseBase atomic.Pointer[keyspace.HouseStats] // when statistics began anew; nil: never
 }
 
 // New builds a node and opens its sockets. Nothing is served before Start.
@@ -191,7 +192,7 @@ func (s *Server) build() error {
 	s.env.Files = dumpFiles{s}
 	s.env.Replicas = streamReplicas{s}
 	s.env.Events = keyEvents{s}
-	if err := s.fitOpenFiles(); err != nil {
+	if err := s.files().Fit(s.log); err != nil {
 		return err
 	}
 	s.initScripting(table)
@@ -335,7 +336,7 @@ func (s *Server) cron() {
 	for {
 		select {
 		case <-next.C:
-			s.peak.Raise(s.usedMemory())
+			s.counters.peak.Raise(s.usedMemory())
 			s.muteBus()
 			if !s.cronPaused.Load() {
 				s.snaps.SaveIfDue()

@@ -9,12 +9,13 @@ import (
 	"clusternode/command"
 	"clusternode/internal/acl"
 	"clusternode/internal/netx"
+	"clusternode/internal/openfiles"
 )
 
 // Limits of the TLS handshakes of clients, which do not count towards maxclients.
 const (
 	maxHandshakes    = 1024
-	handshakeFiles   = 16 // descriptors that are reserved for them
+	handshakeFiles   = openfiles.HandshakeFiles
 	handshakeTimeout = 10 * time.Second
 	handshakeGrace   = time.Second
 )
@@ -83,7 +84,7 @@ func (c *conn) tlsMemory() int {
 	if c.tls == nil {
 		return 0
 	}
-	return sessionBytes + min(c.out.size, netx.MaxSealed)
+	return sessionBytes + min(c.out.Len(), netx.MaxSealed)
 }
 
 // dialer returns a dialer for connections to other nodes. It uses TLS if the directive tlsSwitch is on.

@@ -126,5 +126,5 @@ func (s *Server) resetStat() {
 	s.memory.evictedScriptsBase.Store(s.scripts.Stats().Evicted)
 	s.resetSlotUsage()
 	house := s.ks.HouseStats()
-	s.houseBase.Store(&house)
+	s.counters.houseBase.Store(&house)
 }

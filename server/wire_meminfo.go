@@ -20,8 +20,8 @@ func (r *reading) memory() *meminfo.Usage {
 		}
 		m.Replicas = r.s.primary.BufferBytes() - r.s.primary.BacklogBytes()
 		m.Total = m.Used() + m.Clients + r.s.notesMemory()
-		r.s.peak.Raise(m.Total)
-		m.Peak = r.s.peak.Load()
+		r.s.counters.peak.Raise(m.Total)
+		m.Peak = r.s.counters.peak.Load()
 		m.GoObjects, m.GoMapped = osproc.GoHeap()
 		m.Startup = r.s.startMemory
 		m.NotCounted = r.s.uncountedMemory()

@@ -3,6 +3,7 @@ package server
 import (
 	"net"
 
+	"clusternode/internal/netx/outlimit"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
 )
@@ -53,7 +54,7 @@ type replicaPeer struct{ k *stream }
 func (p replicaPeer) Conn() net.Conn           { return p.k.nc }
 func (p replicaPeer) Changed() <-chan struct{} { return p.k.bell }
 func (p replicaPeer) OutputLimit() (hard, soft, softFor int64) {
-	return p.k.s.lim.output(outputReplica)
+	return p.k.s.lim.output(outlimit.Replica)
 }
 
 // Gone is also true for a replica to which a reply was made: it could not tell that from the stream.
@@ -64,7 +65,7 @@ func (p replicaPeer) Gone() bool {
 	if k.closed || k.closing || k.ended {
 		return true
 	}
-	if k.out.size == 0 {
+	if k.out.Len() == 0 {
 		return false
 	}
 	name := "<unknown>"

@@ -6,6 +6,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/outlimit"
 	"clusternode/migration/transfer"
 	"clusternode/slots"
 )
@@ -40,7 +41,7 @@ func (h transferHost) ClearSlots(set *slots.Set) {
 }
 
 func (h transferHost) MaxLag() int64 {
-	if hard, _, _ := h.s.lim.output(outputReplica); hard > 0 {
+	if hard, _, _ := h.s.lim.output(outlimit.Replica); hard > 0 {
 		return max(hard, h.s.primary.BacklogSize())
 	}
 	return 0

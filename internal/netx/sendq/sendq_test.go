@@ -1,4 +1,4 @@
-package server
+package sendq
 
 import (
 	"bytes"
@@ -10,33 +10,33 @@ import (
 	"clusternode/internal/sys/bufpool"
 )
 
-// TestUnsent compares the chunks with one growing slice.
-func TestUnsent(t *testing.T) {
+// TestQueue compares the chunks with one growing slice.
+func TestQueue(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 1))
-	for range repeats(5, 50) {
-		var u unsent
+	for range 5 {
+		var u Queue
 		var want []byte
 		var spare [][]byte
-		m := &memory{keep: true}
+		m := &memory{}
 		for range 200 {
 			if r.IntN(3) > 0 {
 				n := r.IntN(3000)
 				if r.IntN(20) == 0 {
-					n = maxChunk + r.IntN(1000)
+					n = MaxChunk + r.IntN(1000)
 				}
 				b := bytes.Repeat([]byte{byte(r.Uint32())}, n)
 				want = append(want, b...)
 				if u.size == 0 && spare != nil {
-					u.start(spare)
+					u.Start(spare)
 					spare = nil
 				}
-				if !u.add(b) {
+				if !u.Add(b) {
 					clear(b)
 				}
 			} else {
 				m.limit = r.IntN(50_000)
-				last, err := u.sendTo(m)
+				last, err := u.SendTo(m.send)
 				require.NoError(t, err)
 				if last != nil {
 					spare = last
@@ -45,7 +45,7 @@ func TestUnsent(t *testing.T) {
 			require.Equal(t, len(want)-len(m.sent), u.size)
 		}
 		m.limit = 1 << 30
-		_, err := u.sendTo(m)
+		_, err := u.SendTo(m.send)
 		require.NoError(t, err)
 		require.Zero(t, u.size)
 		require.Nil(t, u.chunks)
@@ -54,33 +54,45 @@ func TestUnsent(t *testing.T) {
 }
 
 // A buffer goes back to the pool only when it was sent, and never if other clients share it.
-func TestUnsentReusesOnlyItsSentBuffers(t *testing.T) {
-	const size = maxChunk + 1
+func TestQueueReusesOnlyItsSentBuffers(t *testing.T) {
+	const size = MaxChunk + 1
 	r := rand.New(rand.NewPCG(2, 2))
 	shared := append(bufpool.Get(size), bytes.Repeat([]byte{'s'}, size)...)
-	var u unsent
+	var u Queue
 	var want []byte
-	m := &memory{keep: true}
+	m := &memory{}
 	for i := 0; i < 40 || u.size > 0; i++ {
-		var part unsent
+		var part Queue
 		reply := append(bufpool.Get(size), bytes.Repeat([]byte{byte(i)}, size)...)
 		switch {
 		case i >= 40:
 		case i%3 == 0:
-			part.add(shared)
+			part.Add(shared)
 			want = append(want, bytes.Repeat([]byte{'s'}, size)...)
 		case i%3 == 1:
-			require.True(t, part.add(reply))
-			part.own(reply)
+			require.True(t, part.Add(reply))
+			part.Own(reply)
 			want = append(want, reply...)
 		default:
-			part.addCopy(reply)
+			part.AddCopy(reply)
 			want = append(want, reply...)
 		}
-		u.join(part)
+		u.Join(part)
 		m.limit = r.IntN(2 * size)
-		_, err := u.sendTo(m)
+		_, err := u.SendTo(m.send)
 		require.NoError(t, err)
 	}
 	require.True(t, bytes.Equal(want, m.sent))
+}
+
+// memory is a transport that takes up to limit bytes at a time.
+type memory struct {
+	sent  []byte
+	limit int
+}
+
+func (m *memory) send(b []byte) (int, error) {
+	n := min(len(b), m.limit)
+	m.sent = append(m.sent, b[:n]...)
+	return n, nil
 }
