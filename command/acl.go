@@ -61,6 +61,15 @@ type AccessControl interface {
 	ReadsAllKeys(c *Ctx) bool
 }
 
+// sharedUsers is implemented by a Node whose users may come from its cluster.
+type sharedUsers interface {
+	// UserUnconfirmed reports whether the node cannot tell yet if the user may log in.
+	UserUnconfirmed(user []byte) bool
+}
+
+// ErrUsersUnconfirmed is the reply to a login that the client should repeat later.
+const ErrUsersUnconfirmed = "LOADING This node has not yet confirmed the shared users with a majority of the voters"
+
 func (c *Ctx) login(user, password []byte) bool {
 	if a, ok := c.Env.Node.(AccessControl); ok {
 		return a.Login(c, user, password)

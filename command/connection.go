@@ -92,6 +92,10 @@ func auth(c *Ctx) {
 
 // authenticate makes user the client's user; it replies the error otherwise.
 func (c *Ctx) authenticate(user, password []byte) bool {
+	if n, ok := c.Env.Node.(sharedUsers); ok && n.UserUnconfirmed(user) {
+		c.W.Error(ErrUsersUnconfirmed)
+		return false
+	}
 	if !c.login(user, password) {
 		c.W.Error(resp.ErrWrongPass)
 		return false

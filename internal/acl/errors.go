@@ -18,6 +18,7 @@ const (
 	errBadName        Error = "Usernames can't contain spaces or null characters"
 	errDatabaseRule   Error = "Restricting a user to some databases is not supported"
 	errDeleteDefault  Error = "The 'default' user cannot be removed"
+	errNowShared      Error = "The user has just become shared. Repeat the command"
 	errDuplicate      Error = "Duplicate user found. A user can only be defined once in config files"
 )
 

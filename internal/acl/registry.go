@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
+	"clusternode/internal/encoding/safetext"
 )
 
 // Account is what a connection holds of its user. The zero Account has no user and may do
@@ -15,6 +16,7 @@ import (
 type Account struct {
 	user       atomic.Pointer[User]
 	restricted atomic.Pointer[User]
+	shared     atomic.Bool // see shared.go
 }
 
 // User returns the current state of the user.
@@ -36,11 +38,14 @@ func (a *Account) set(u *User) {
 type Registry struct {
 	catalog     *Catalog
 	allChannels atomic.Bool
+	unconfirmed atomic.Bool
 	def         Account
 
 	changing sync.Mutex   // held for a whole change, so that logins do not wait while rules are applied
 	mu       sync.RWMutex // accounts is written under both mutexes
 	accounts map[string]*Account
+	inFile   map[string]bool        // guarded by mu
+	reserved func(name string) bool // guarded by changing; may be nil
 }
 
 // NewRegistry returns a registry whose default user may do everything without a password.
@@ -85,7 +90,7 @@ func (r *Registry) Find(name string) *Account {
 
 // Authenticate returns the account of an enabled user with this password, or nil.
 func (r *Registry) Authenticate(name string, password []byte) *Account {
-	a := r.Find(name)
+	a := r.FindActive(name)
 	if a == nil {
 		new(User).Accepts(password) // the time must not tell whether the user exists
 		return nil
@@ -97,12 +102,16 @@ func (r *Registry) Authenticate(name string, password []byte) *Account {
 }
 
 // Users returns all users, sorted by name.
-func (r *Registry) Users() []*User {
+func (r *Registry) Users() []*User { return r.list(true) }
+
+func (r *Registry) list(withShared bool) []*User {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	users := make([]*User, 0, len(r.accounts))
 	for a := range maps.Values(r.accounts) {
-		users = append(users, a.User())
+		if withShared || !a.shared.Load() {
+			users = append(users, a.User())
+		}
 	}
 	slices.SortFunc(users, func(a, b *User) int { return strings.Compare(a.name, b.name) })
 	return users
@@ -113,7 +122,9 @@ func (r *Registry) SetUser(name string, rules ...string) (err error) {
 	r.changing.Lock()
 	defer r.changing.Unlock()
 	var u *User
-	if a := r.accounts[name]; a != nil {
+	if r.isShared(name) {
+		return errNowShared
+	} else if a := r.accounts[name]; a != nil {
 		u = a.User()
 	} else if u, err = NewUser(r.Options(), name); err != nil {
 		return err
@@ -143,6 +154,9 @@ func (r *Registry) Delete(names ...string) (n int, err error) {
 	defer r.changing.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if slices.ContainsFunc(names, r.isShared) {
+		return 0, errNowShared
+	}
 	for _, name := range names {
 		if r.accounts[name] != nil {
 			r.remove(name)
@@ -152,15 +166,20 @@ func (r *Registry) Delete(names ...string) (n int, err error) {
 	return n, nil
 }
 
-// Replace deletes all users but the default one, and installs these. If they do not include
-// the default user, it gets all permissions and requirepass.
-func (r *Registry) Replace(users []*User, requirepass string) {
+// Replace deletes all local users but the default one, and installs these, which come from a file. If they do not
+// include the default user, it gets all permissions and requirepass. A shared or reserved name fails the whole change.
+func (r *Registry) Replace(users []*User, requirepass string) error {
 	r.changing.Lock()
 	defer r.changing.Unlock()
+	for _, u := range users {
+		if r.isShared(u.name) || r.reserved != nil && r.reserved(u.name) {
+			return Error("The name of user '" + safetext.Line(u.name) + "' belongs to the cluster's shared users. Remove it from the file. " + unchanged)
+		}
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for name := range r.accounts {
-		if name != command.DefaultUser {
+		if name != command.DefaultUser && !r.isShared(name) {
 			r.remove(name)
 		}
 	}
@@ -170,6 +189,14 @@ func (r *Registry) Replace(users []*User, requirepass string) {
 	for _, u := range users {
 		r.put(u)
 	}
+	r.inFile = nameSet(users)
+	return nil
+}
+
+// isShared needs one of the mutexes.
+func (r *Registry) isShared(name string) bool {
+	a := r.accounts[name]
+	return a != nil && a.shared.Load()
 }
 
 func (r *Registry) put(u *User) {

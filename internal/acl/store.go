@@ -31,6 +31,7 @@ type Store struct {
 	setting     sync.Mutex
 	deferred    atomic.Bool
 	requirepass atomic.Pointer[string] // the value that was applied last
+	rewritten   []*User                // what userLines returned last; guarded by setting
 }
 
 // Open creates the users of the configuration.
@@ -61,9 +62,8 @@ func (s *Store) Open(cfg *config.Config, log *redislog.Logger, table *command.Ta
 			return line.Fault(err)
 		}
 	}
-	s.replaceUsers(users)
 	cfg.RewriteUsersFrom(s.userLines)
-	return nil
+	return s.replaceUsers(users)
 }
 
 // apply calls f now and after each change of the directive.
@@ -106,17 +106,24 @@ func (s *Store) DeferRequirepass(pairs []config.Pair) (done func()) {
 func (s *Store) RewriteConfig() error {
 	s.setting.Lock()
 	defer s.setting.Unlock()
-	return s.cfg.Rewrite()
+	err := s.cfg.Rewrite()
+	if err == nil && s.file == "" {
+		s.Users.noteSaved(s.rewritten)
+	}
+	return err
 }
 
-func (s *Store) replaceUsers(users []*User) {
+func (s *Store) replaceUsers(users []*User) error {
 	s.setting.Lock()
 	defer s.setting.Unlock()
 	password := *s.requirepass.Load()
-	s.Users.Replace(users, password)
+	if err := s.Users.Replace(users, password); err != nil {
+		return err
+	}
 	if u := s.Users.Default().User(); password != "" && u.Enabled() && (u.NoPass() || !u.Accepts([]byte(password))) {
 		s.log.Warning("The directive 'requirepass' has no effect: the ACL rules of the default user replace it. Check them with ACL GETUSER default")
 	}
+	return nil
 }
 
 // loadACLFile replaces all users, or none if the file is broken.
@@ -128,23 +135,29 @@ func (s *Store) loadACLFile() error {
 		return errtext.Phrase("Error loading ACLs, opening file '%s': %s", s.file, config.Reason(err))
 	}
 	users, err := ParseFile(s.Users.Options(), s.file, content)
-	if err == nil {
-		s.replaceUsers(users)
+	if err != nil {
+		return err
 	}
-	return err
+	return s.replaceUsers(users)
 }
 
 func (s *Store) saveACLFile() error {
 	s.fileMu.Lock()
 	defer s.fileMu.Unlock()
-	return config.ReplaceFile(s.file, FormatFile(s.Users.Users()))
+	users := s.Users.LocalUsers()
+	err := config.ReplaceFile(s.file, FormatFile(users))
+	if err == nil {
+		s.Users.noteSaved(users)
+	}
+	return err
 }
 
 // userLines returns the users for CONFIG REWRITE. A node that uses only requirepass gets no
 // "user" line, which would override later edits of requirepass and which older releases refuse.
 func (s *Store) userLines() (lines []config.User) {
 	implied := DefaultUser(s.Users.Options(), s.cfg.String("requirepass")).String()
-	for _, u := range s.Users.Users() {
+	s.rewritten = s.Users.LocalUsers()
+	for _, u := range s.rewritten {
 		text := u.String()
 		lines = append(lines, config.User{Name: u.Name(), Rules: strings.Split(text, " ")[2:], Implied: text == implied})
 	}

@@ -28,7 +28,7 @@ func (s *testStore) Resolve(args [][]byte) *command.Spec {
 
 func (s *testStore) DisconnectRevoked(*command.Ctx) { s.revoked++ }
 
-func openStore(t *testing.T, directives ...string) *testStore {
+func openStore(t testing.TB, directives ...string) *testStore {
 	cfg, s := config.New(), new(testStore)
 	_, err := cfg.Load(directives, nil)
 	require.NoError(t, err)

@@ -17,6 +17,7 @@ const (
 	Setting Kind = iota + 1
 	User
 	Library
+	Adopted // the name of a user that came from files, without a value; it outlasts the user
 )
 
 // The limits of a state.

@@ -125,21 +125,27 @@ func (s *Libraries) addLibraries(x *command.Ctx, base *script.Registry, sources 
 	return added, nil
 }
 
-// handleFunctionLoad is FUNCTION LOAD [REPLACE] code.
-func (s *Libraries) handleFunctionLoad(x *command.Ctx) {
-	last := len(x.Args) - 1
-	for _, option := range x.Args[2:last] {
+// parseLoad reads FUNCTION LOAD [REPLACE] code. An error is a complete error reply.
+func parseLoad(args [][]byte) (Change, error) {
+	last := len(args) - 1
+	for _, option := range args[2:last] {
 		if !isOption(option, "replace") {
-			x.W.Error("ERR Unknown option given: " + resp.Quoted(option))
-			return
+			return Change{}, errors.New("ERR Unknown option given: " + resp.Quoted(option))
 		}
 	}
-	base, replace := s.Load(), last > 2 || x.C.Has(command.ClientPrimary)
-	if name := script.ValidLibraryName(x.Args[last]); !replace && name != "" && base.Has(name) {
-		x.W.Error("ERR Library '" + name + "' already exists")
-		return
+	return Change{Sources: args[last:], Replace: last > 2, load: true}, nil
+}
+
+func (s *Libraries) handleFunctionLoad(x *command.Ctx) {
+	c, err := parseLoad(x.Args)
+	base, replace := s.Load(), c.Replace || x.C.Has(command.ClientPrimary)
+	if err == nil && !replace {
+		err = c.exists(base)
 	}
-	added, err := s.addLibraries(x, base, x.Args[last:], replace)
+	var added []script.StoredLibrary
+	if err == nil {
+		added, err = s.addLibraries(x, base, c.Sources, replace)
+	}
 	if err != nil {
 		x.W.Error(err.Error())
 		return
@@ -150,23 +156,31 @@ func (s *Libraries) handleFunctionLoad(x *command.Ctx) {
 func (s *Libraries) handleFunctionDelete(x *command.Ctx) {
 	r, name := s.Load(), string(x.Args[2])
 	if !r.Has(name) {
-		x.W.Error("ERR Library not found")
+		x.W.Error(ErrNotFound.Error())
 		return
 	}
 	s.changeFunctions(x, r.Without(name))
 	x.W.OK()
 }
 
-func (s *Libraries) handleFunctionFlush(x *command.Ctx) {
+// parseFlush reads FUNCTION FLUSH [ASYNC|SYNC].
+func parseFlush(args [][]byte) (Change, error) {
 	switch {
-	case len(x.Args) > 3:
-		x.W.Error(resp.SubcommandSyntax(x.Args[1], "function"))
-	case !isFlushMode(x.Args[2:]):
-		x.W.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
-	default:
-		s.changeFunctions(x, noFunctions)
-		x.W.OK()
+	case len(args) > 3:
+		return Change{}, errors.New(resp.SubcommandSyntax(args[1], "function"))
+	case !isFlushMode(args[2:]):
+		return Change{}, errors.New("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
 	}
+	return Change{Flush: true}, nil
+}
+
+func (s *Libraries) handleFunctionFlush(x *command.Ctx) {
+	if _, err := parseFlush(x.Args); err != nil {
+		x.W.Error(err.Error())
+		return
+	}
+	s.changeFunctions(x, noFunctions)
+	x.W.OK()
 }
 
 func (s *Libraries) handleFunctionDump(x *command.Ctx) {
@@ -174,34 +188,41 @@ func (s *Libraries) handleFunctionDump(x *command.Ctx) {
 	x.W.Bulk(rdb.AppendFunctions(nil, s.Load().Code(), o))
 }
 
-// handleFunctionRestore is FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE].
-func (s *Libraries) handleFunctionRestore(x *command.Ctx) {
-	base, replace := s.Load(), false
+// parseRestore reads FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE].
+func parseRestore(x *command.Ctx) (c Change, err error) {
 	switch {
 	case len(x.Args) > 4:
-		x.W.Error(resp.SubcommandSyntax(x.Args[1], "function"))
-		return
+		return c, errors.New(resp.SubcommandSyntax(x.Args[1], "function"))
 	case len(x.Args) == 3, isOption(x.Args[3], "append"):
 	case isOption(x.Args[3], "replace"):
-		replace = true
+		c.Replace = true
 	case isOption(x.Args[3], "flush"):
-		base = noFunctions
+		c.Flush = true
 	default:
-		x.W.Error("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")
-		return
+		return c, errors.New("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")
 	}
-	sources, err := rdb.ReadFunctions(x.Args[2], x.Env.Debug.AnySum.Load())
+	if c.Sources, err = rdb.ReadFunctions(x.Args[2], x.Env.Debug.AnySum.Load()); err != nil {
+		return c, errors.New(functionPayloadError(err))
+	}
+	return c, nil
+}
+
+func (s *Libraries) handleFunctionRestore(x *command.Ctx) {
+	c, err := parseRestore(x)
+	base := s.Load()
+	if c.Flush {
+		base = noFunctions
+	}
+	if err == nil {
+		_, err = s.addLibraries(x, base, c.Sources, c.Replace)
+	}
 	if err != nil {
-		x.W.Error(functionPayloadError(err))
-		return
-	}
-	if _, err := s.addLibraries(x, base, sources, replace); err != nil {
 		x.W.Error(err.Error())
 		return
 	}
 	if x.Propagates() && rdb.PayloadVersion(x.Args[2]) > rdb.Version { // not every replica reads that version
 		args := slices.Clone(x.Args)
-		args[2] = rdb.AppendFunctions(nil, sources, rdb.Options{Old: x.Env.Settings.OldPayloads.Load()})
+		args[2] = rdb.AppendFunctions(nil, c.Sources, rdb.Options{Old: x.Env.Settings.OldPayloads.Load()})
 		x.Rewrite(args...)
 	}
 	x.W.OK()

@@ -5,5 +5,6 @@
 // The package has no lock. The registry of libraries is immutable and may be read from any
 // goroutine. It is replaced only under the gate, because libraries are part of the dataset.
 //
-// Start with Libraries in libraries.go. commands.go has the subcommands.
+// Start with Libraries in libraries.go. commands.go has the subcommands, and change.go lets
+// package sharing apply them to the libraries of a whole cluster.
 package store
