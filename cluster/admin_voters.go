@@ -43,6 +43,8 @@ func (m *Machine) SetVoters(now time.Duration, n int) error {
 		return errVotersCount
 	case n == 0 && (d.pilot.on || m.pilotWantsVoters()):
 		return errPilotVoters
+	case n == 0 && !d.shared.empty():
+		return errSharedInUse
 	case n == 0 && !d.active():
 		return m.cancelStart()
 	case d.phase == phaseOn && d.wanted == n && len(d.voters) == n:
@@ -122,7 +124,7 @@ func (m *Machine) stepRequest(o *votersMessage) {
 	switch {
 	case o.step == votersRemove && o.node != "":
 		next.excluded = m.excluding(o.node)
-	case o.step == votersSet && (o.number == 0 && !m.doc.pilot.on || o.number == 3 || o.number == 5):
+	case o.step == votersSet && (o.number == 0 && !m.doc.pilot.on && m.doc.shared.empty() || o.number == 3 || o.number == 5):
 		next.wanted = int(o.number)
 	default:
 		return
@@ -163,7 +165,7 @@ func (m *Machine) ForceVoters(now time.Duration) error {
 	*f = forcing{}
 	m.logf(LogWarning, "CLUSTER VOTERS FORCE gives up the guarantees of the lost voters: if they are still running, two primaries may serve a slot. "+
 		"Acknowledged writes and recent changes of the cluster document may be lost.")
-	next := document{gen: generation{min(d.gen.counter+1, maxCount), m.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, unknown: d.unknown}
+	next := document{gen: generation{min(d.gen.counter+1, maxCount), m.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, shared: d.shared, unknown: d.unknown}
 	if p := &next.pilot; p.on {
 		p.step, p.paused = autopilot.Step{}, "CLUSTER VOTERS FORCE may have lost changes of the goal. Check it, then resume."
 	}
@@ -178,6 +180,7 @@ func (m *Machine) resetVoting() {
 	if m.voting.raft != nil {
 		m.dropRaft()
 	}
+	m.resetShared()
 	file := m.voting.file
 	file.synced.voteEpoch = 0
 	m.pilot = pilotState{usage: m.pilot.usage}

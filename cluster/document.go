@@ -90,7 +90,8 @@ type document struct {
 	voters, outgoing, learners seats
 	excluded                   []string // nodes named by CLUSTER VOTERS REMOVE
 
-	pilot pilotDocument
+	pilot  pilotDocument
+	shared sharedRef
 
 	unknown []byte           // fields of newer releases, which every change keeps
 	at      raftdoc.Position // a committed position of the log with this content
@@ -170,7 +171,7 @@ func (d *document) append(b []byte) []byte {
 // appendContent encodes what Raft replicates. Newer releases may add fields at the end.
 //
 //	format 1 | generation | version, round, phase, wanted, last Raft ID: uvarint |
-//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot
+//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot | shared state
 func (d *document) appendContent(b []byte) []byte {
 	b = d.gen.append(append(b, documentFormat))
 	for _, n := range [...]uint64{d.version, d.round, uint64(d.phase), uint64(d.wanted), d.lastRaftID} {
@@ -186,7 +187,7 @@ func (d *document) appendContent(b []byte) []byte {
 	for _, id := range d.excluded {
 		b = appendID(b, id)
 	}
-	return append(d.pilot.append(b), d.unknown...)
+	return append(d.shared.append(d.pilot.append(b)), d.unknown...)
 }
 
 func parseDocument(b []byte) (document, error) {
@@ -210,7 +211,7 @@ func parseContent(b []byte, at raftdoc.Position) (document, error) {
 	for range r.uvarint(maxExcluded) {
 		d.excluded = append(d.excluded, r.id())
 	}
-	if d.pilot = r.pilotDocument(); r.bad || !d.valid() {
+	if d.pilot, d.shared = r.pilotDocument(), r.sharedRef(); r.bad || !d.valid() {
 		return document{}, ErrWire
 	}
 	d.unknown = append(d.unknown, r.b...)

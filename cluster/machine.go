@@ -58,10 +58,12 @@ type Machine struct {
 	comeback comeback
 	mayNot   string // why this replica cannot be elected, as the log heard last
 
-	doc      document
-	voting   votingState
-	pilot    pilotState
-	skipCopy bool // only for the test that the simulation notices
+	doc     document
+	voting  votingState
+	pilot   pilotState
+	sharing sharing
+
+	skipCopy, skipSharedSync, skipConfirmation bool // only for the tests that the simulation notices
 
 	sync             inSync
 	departure        departure
@@ -291,6 +293,8 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 		return m.stepRaft(n, body)
 	case kindAutopilot:
 		return m.stepPilot(n, body)
+	case kindShared:
+		return m.stepShared(n, body)
 	case kindVoters:
 		return m.stepVoters(n, body)
 	case kindMove:
@@ -416,6 +420,7 @@ func (m *Machine) Ready() Ready {
 		m.updateOpenSlots()
 		m.confirmLosses()
 	}
+	m.advanceShared()
 	m.advanceRaft() // the planner needs the slots that go with the records
 	if m.dirtyRecord {
 		m.dirtyRecord = false
@@ -441,7 +446,7 @@ func (m *Machine) Ready() Ready {
 		m.dirtyPeers = false
 		m.out.Peers, m.out.PeersChanged = m.peers(), true
 	}
-	if m.dirtyView {
+	if m.showShared(); m.dirtyView {
 		m.dirtyView = false
 		m.out.View = m.view()
 	}

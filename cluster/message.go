@@ -32,6 +32,7 @@ const (
 	kindRaft                         // see voters_raft.go
 	kindVoters                       // see voters_wire.go
 	kindAutopilot                    // see pilot_wire.go
+	kindShared                       // see shared_wire.go
 	kinds
 )
 
@@ -41,7 +42,7 @@ var kindNames = [kinds]string{
 	kindSync: "sync", kindWant: "want", kindReports: "report", kindFail: "fail",
 	kindAsk: "auth-req", kindVote: "auth-ack", kindHandover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
-	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot",
+	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot", kindShared: "shared",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.

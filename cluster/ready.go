@@ -80,7 +80,7 @@ func (r *Ready) DropBinding() {
 				s.Body[heartbeatFlagsAt] &^= heartbeatSaved
 			}
 			return false
-		case kindPing, kindSync, kindWant, kindReports, kindFail, kindHandover:
+		case kindPing, kindSync, kindWant, kindReports, kindFail, kindHandover, kindShared:
 			return false
 		}
 		return true

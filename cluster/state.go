@@ -34,6 +34,10 @@ func (m *Machine) updateState() {
 		m.setState(false, "a majority of the "+m.votersNoun()+" has not answered in time")
 		return
 	}
+	if m.awaitsShared() {
+		m.setState(false, "this node has not applied the shared settings, users and libraries yet")
+		return
+	}
 	m.setState(true, "")
 }
 

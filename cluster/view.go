@@ -27,6 +27,7 @@ type View struct {
 
 	voters    Voters
 	autopilot Autopilot
+	shared    Shared
 
 	ok           bool
 	whyDown      string
@@ -78,7 +79,7 @@ func (m *Machine) view() *View {
 		counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
 	}
 	m.viewDurability(v)
-	v.voters, v.autopilot = m.viewVoters(), m.viewAutopilot()
+	v.voters, v.autopilot, v.shared = m.viewVoters(), m.viewAutopilot(), m.sharing.shown
 	v.Held = m.heldSlots()
 	in := m.incoming()
 	if !in.Empty() {

@@ -107,6 +107,7 @@ func (m *Machine) adopt(d document) {
 		m.logVoters(&old)
 	}
 	m.pilotAdopted(&old)
+	m.sharedAdopted(&old)
 }
 
 // carryLease keeps what the voters of the round that ends have promised. The next voters honour it: see takeCopy.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"clusternode/internal/raftdoc"
+	"clusternode/internal/sharedstate"
 )
 
 // A member of the Raft group has a second file, which is written before nodes.conf:
@@ -49,6 +50,9 @@ type savedVoting struct {
 	copied         bool
 	serial, raftID uint64
 	state          []byte // from the Raft file; nil if it has none for raftID
+
+	shared        []sharedstate.Held // from the file of the shared state
+	sharedCorrupt bool
 }
 
 func (m *Machine) saveRaft() {
@@ -159,6 +163,7 @@ func (m *Machine) restoreVoting(s *savedVoting) {
 		m.awaitLeader()
 	}
 	m.pilot.began, m.pilot.goalAt = m.now, m.now
+	m.restoreShared(s)
 	m.checkSeat()
 }
 

@@ -17,6 +17,9 @@ func (m *Machine) nextDocument() *document {
 			return d.enter(phaseStopping)
 		}
 	case d.phase == phaseOn:
+		if next := m.nextShared(); next != nil {
+			return next
+		}
 		if next := m.nextVoters(); next != nil {
 			return next
 		}

@@ -86,6 +86,7 @@ func (m *Machine) stepRaft(from *node, body []byte) error {
 	switch {
 	case r.bad:
 		return ErrWire
+	case gen == m.doc.gen && v.raft != nil && m.delayRaft(from, body, r.b):
 	case gen != m.doc.gen || v.raft == nil || v.raft.Step(sender, r.b) != nil:
 		// One of the two nodes has an outdated document.
 		m.sendDocument(from)
@@ -116,6 +117,9 @@ func (m *Machine) mayPropose() bool {
 }
 
 func (m *Machine) proposeDocument(next *document) {
+	if m.lacksState(next) { // it is planned or requested again
+		return
+	}
 	m.voting.raft.Propose(next.appendContent(nil), next.raftMembers())
 	m.drainRaft()
 }

@@ -76,6 +76,8 @@ type driver struct {
 	nextState time.Duration
 	ticker    *time.Ticker
 	tickEvery time.Duration
+
+	sharedDone <-chan error // ends the write of the shared state; nil: none is under way
 }
 
 // waiter is an admin call whose effects are being executed.
@@ -112,6 +114,7 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	d.talk = newTalk(d.mesh, cfg.Message)
 	d.mesh.sendLimit.Store(cfg.SendLimit)
 	d.mesh.setDeadAfter(cfg.Cluster.NodeTimeout)
+	d.tellAuthentication()
 	err = d.renew()
 	if err == nil {
 		// The life that begins is on disk before anybody hears of it, unless the disk has no room: see unsaved.go.
@@ -186,13 +189,17 @@ func (d *driver) run() {
 			d.held = nil
 		case <-d.writeDone():
 			_ = d.wrote() // logged and repeated there
+		case err := <-d.sharedDone:
+			d.sharedSaved(err)
 		case <-ticks:
 			d.tick(clock())
 		case <-d.ctx.Done():
 			d.writeLast()
+			d.saveSharedLast()
 			return
 		}
 		err := d.execute()
+		d.saveShared()
 		answer(d.waiting, err)
 		clear(d.waiting)
 		d.waiting = d.waiting[:0]
@@ -226,6 +233,7 @@ func (d *driver) drain() {
 }
 
 func (d *driver) tick(now time.Duration) {
+	d.tellAuthentication()
 	if d.cfg.Data != nil {
 		d.machine.SetData(d.cfg.Data())
 	}
@@ -249,7 +257,10 @@ func (d *driver) tick(now time.Duration) {
 func (d *driver) do(f func(m *cluster.Machine, now time.Duration) error) error {
 	done := make(chan error, 1)
 	select {
-	case d.calls <- func() { d.waiting = append(d.waiting, waiter{done, f(d.machine, clock())}) }:
+	case d.calls <- func() {
+		d.tellAuthentication()
+		d.waiting = append(d.waiting, waiter{done, f(d.machine, clock())})
+	}:
 	case <-d.ctx.Done():
 		return ErrClosed
 	}

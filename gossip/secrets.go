@@ -82,6 +82,10 @@ func (n *Node) Authentication() string {
 	return "none"
 }
 
+func (d *driver) tellAuthentication() {
+	d.machine.SetBusOpen(d.mesh.identity().accepts(nil) && !d.mesh.tlsRequired.Load())
+}
+
 // linksOnOtherSecret counts the links that do not use the current secret in both directions.
 func (m *mesh) linksOnOtherSecret() (n int64) {
 	current := m.identity().secret

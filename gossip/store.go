@@ -26,6 +26,8 @@ type store struct {
 
 	raft []byte // a content of the Raft file that is not written yet; see store_raft.go
 
+	shared sharedFile
+
 	journal journal
 	burst   burst
 }
@@ -36,11 +38,13 @@ func openStore(files vfs.FS, dir, name string) (s *store, saved *cluster.Saved, 
 	if filepath.IsAbs(name) {
 		path = name
 	}
-	s = &store{files: files, path: path}
+	s = &store{files: files, path: path, shared: sharedFile{files: files, path: path + ".shared"}}
 	if err := s.acquire(); err != nil && !vfs.NoRoom(err) {
 		return nil, nil, err
 	}
-	saved, err = s.load()
+	if saved, err = s.load(); err == nil {
+		err = s.shared.load(saved)
+	}
 	if err != nil {
 		s.close()
 		return nil, nil, err

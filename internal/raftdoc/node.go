@@ -224,3 +224,30 @@ func (n *Node) apply(e *pb.Entry) {
 		n.applied.Data = data
 	}
 }
+
+// Log returns the applied document and those that are proposed after it.
+func (n *Node) Log() [][]byte {
+	return append([][]byte{n.applied.Data}, documentsOf(n.entriesAfter(n.applied.Index))...)
+}
+
+// Proposals returns the documents that a message would add to the log.
+func Proposals(body []byte) [][]byte {
+	msg := new(pb.Message)
+	if proto.Unmarshal(body, msg) != nil {
+		return nil
+	}
+	return documentsOf(msg.GetEntries())
+}
+
+func documentsOf(entries []*pb.Entry) (list [][]byte) {
+	for _, e := range entries {
+		data := e.GetData()
+		if change := new(pb.ConfChangeV2); e.GetType() == pb.EntryConfChangeV2 && proto.Unmarshal(data, change) == nil {
+			data = change.GetContext()
+		}
+		if len(data) > 0 {
+			list = append(list, data)
+		}
+	}
+	return list
+}
