@@ -30,6 +30,8 @@ type Cluster interface {
 const (
 	clusterAdmin = Admin | Stale | NoAsyncLoading
 	clusterRead  = Stale
+	// clusterShared is for the subcommands of package internal/sharing, which wait for other nodes.
+	clusterShared = configFlags | NoMulti
 )
 
 var slotStatsTips = []string{"nondeterministic_output", "request_policy:all_shards"}
@@ -46,6 +48,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "addslotsrange", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlotsRange)},
 		{Name: "autopilot", Arity: -2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterAutopilot)},
 		{Name: "bumpepoch", Arity: 2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterBumpEpoch)},
+		{Name: "config", Arity: -4, Flags: clusterShared, Blocks: true},
 		{Name: "count-failure-reports", Arity: 3, Flags: Admin | Stale, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterFailureReports)},
 		{Name: "countkeysinslot", Arity: 3, Flags: clusterRead, Handler: inCluster(clusterCountKeys)},
 		{Name: "delslots", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterDelSlots)},
@@ -71,6 +74,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "set-config-epoch", Arity: 3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSetConfigEpoch)},
 		{Name: "setslot", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSetSlot)},
 		{Name: "shards", Arity: 2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterShards)},
+		{Name: "shared", Arity: -3, Flags: clusterShared, Tips: changesWithTime, Blocks: true},
 		{Name: "slaves", Arity: 3, Flags: Admin | Stale, Tips: changesWithTime, Handler: inCluster(clusterReplicas)},
 		{Name: "slot-stats", Arity: -4, Flags: Loading | Stale, Tips: slotStatsTips, Lock: LockScan, Handler: inCluster(clusterSlotStats)},
 		{Name: "slots", Arity: 2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterSlots)},

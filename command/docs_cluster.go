@@ -26,6 +26,8 @@ var clusterDocs = map[string]doc{
 	"cluster|links":                 {since: "7.0.0", complexity: "O(N), N the nodes", summary: "The cluster bus links to other nodes."},
 	"cluster|meet":                  {since: "3.0.0", summary: "Starts a handshake with another node to join it to the cluster.", history: []string{"4.0.0 cluster-bus-port"}, args: "ip port:int [cluster-bus-port:int@4.0.0]"},
 	"cluster|migrateslots":          {since: "9.0.0", complexity: "O(N), N the slots", summary: "Starts atomic slot migrations to other primaries.", args: "migration-group{SLOTSRANGE=slotsrange-token:token range{start-slot:int end-slot:int}... NODE=node-token:token node-id}..."},
+	"cluster|config":                {since: "7.2.0", complexity: "O(N), N the nodes and the shared entries", summary: "Reads or changes the settings that all nodes share.", args: "subcommand(GET=pattern...|SET=data{parameter value}...|UNSET=name...)"},
+	"cluster|shared":                {since: "7.2.0", complexity: "O(N), N the size of the shared state", summary: "Reports, saves or restores the shared settings, users and libraries.", args: "subcommand(STATUS|DUMP|RESTORE=payload|RECOVER|ADOPT=username...)"},
 	"cluster|voters":                {since: "7.2.0", complexity: "O(N), N the nodes", summary: "Lists or changes the nodes that vote in failovers.", args: "[subcommand(LIST|SET=count:int|REMOVE=node-id|FORCE)]"},
 	"cluster|migration":             {since: "8.4.0", complexity: "O(N), N the slots", summary: "Starts, cancels or reports atomic slot imports.", args: "subcommand(IMPORT=import{start-slot:int end-slot:int}...|CANCEL=cancel(ID=task-id|ALL)|STATUS=status([ID=task-id]|[ALL]))"},
 	"cluster|myid":                  {since: "3.0.0", summary: "The id of the node."},

@@ -45,12 +45,22 @@ func Redact(s *Spec, args [][]byte) [][]byte {
 		}
 	case "migrate":
 		secret = migrateSecrets(args)
+	case "cluster|shared": // the payload has password hashes
+		for i := 3; i < len(args); i++ {
+			secret = append(secret, i)
+		}
+	case "cluster|config":
+		// SET may be missing too, so whatever follows the name of a secret is hidden.
+		for i := 2; i+1 < len(args); i++ {
+			if namesSecret(args[i], true) {
+				secret = append(secret, i+1)
+			}
+		}
 	case "config|set":
 		// If a value is missing, a name may be at any position.
 		step := 2 - len(args)%2
 		for i := 2; i+1 < len(args); i += step {
-			name := strings.ToLower(string(args[i]))
-			if d := config.Lookup(name); d != nil && d.Sensitive() || d == nil && i%2 == 0 && safetext.SuggestsSecret(name) {
+			if namesSecret(args[i], i%2 == 0) {
 				secret = append(secret, i+1)
 			}
 		}
@@ -65,6 +75,13 @@ func Redact(s *Spec, args [][]byte) [][]byte {
 		}
 	}
 	return shown
+}
+
+// namesSecret reports whether an argument is a sensitive directive or, with guess, an unknown one that sounds like it.
+func namesSecret(arg []byte, guess bool) bool {
+	name := strings.ToLower(string(arg))
+	d := config.Lookup(name)
+	return d != nil && d.Sensitive() || d == nil && guess && safetext.SuggestsSecret(name)
 }
 
 // isHelloOption reports whether args start with an option of HELLO.

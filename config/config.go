@@ -19,6 +19,8 @@ type Config struct {
 
 	mu    sync.Mutex // held for a whole Load, Set or Rewrite
 	hooks [][]*hook  // by Directive.index
+	// overrides are the directives whose value comes from the cluster.
+	overrides map[*Directive]override
 	// currentUsers gives Rewrite the "user" lines; nil: they stay.
 	currentUsers func() []User
 	// What Load found; constant afterwards.

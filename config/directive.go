@@ -30,7 +30,7 @@ var statusNames = [...]string{"built", "accepted without meaning", "waiting", "n
 func (s Status) String() string { return statusNames[s] }
 
 // flags of a directive.
-type flags uint8
+type flags uint16
 
 const (
 	immutable flags = 1 << iota // set at start only
@@ -41,6 +41,8 @@ const (
 	adds                        // repeated lines of a file add up
 	reloads                     // names a file that CONFIG SET reads again even if the name is unchanged
 	newer                       // a row of newerTable, which Redis 7.2 refuses
+	shareable                   // CLUSTER CONFIG SET accepts it
+	perNode                     // mutable, but an address, a path, a secret or otherwise specific to one node
 )
 
 // Directive is one row of the table.
@@ -64,6 +66,9 @@ func (d *Directive) Protected() bool { return d.flags&protected != 0 }
 
 // Sensitive reports that its value must not reach logs, MONITOR or SLOWLOG.
 func (d *Directive) Sensitive() bool { return d.flags&sensitive != 0 }
+
+// Shareable reports that CLUSTER CONFIG SET accepts it.
+func (d *Directive) Shareable() bool { return d.flags&shareable != 0 }
 
 // Hidden reports that patterns of CONFIG GET do not match it.
 func (d *Directive) Hidden() bool { return d.flags&hidden != 0 }

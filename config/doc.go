@@ -29,6 +29,9 @@
 //	                                                 |
 //	   server: Int, Bool, IntVar (one atomic load) <-+-> Get (get.go), Rewrite (rewrite.go)
 //
+// A cluster can override the values of shareable directives (override.go). The node's own
+// value is kept for CONFIG REWRITE, and returns when the override ends.
+//
 // # Who owns what
 //
 // The table is constant. A Config's cells are written under its mutex, which

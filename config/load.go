@@ -306,8 +306,8 @@ func (l *loader) finish() error {
 	if d := byName["replicaof"]; c.Bool("cluster-enabled") && len(c.value(d).list) > 0 {
 		return l.fail(c.origins[d.index], d.Name, wording("replicaof directive not allowed in cluster mode"))
 	}
-	for _, d := range []*Directive{byName["cluster-voters"], byName["cluster-witness"], byName["cluster-autopilot"]} {
-		if !c.value(d).equal(d.def) && !c.Bool("cluster-enabled") && !c.Sentinel() {
+	for _, name := range []string{"cluster-voters", "cluster-witness", "cluster-autopilot", "cluster-shared-users", "cluster-shared-functions"} {
+		if d := byName[name]; !c.value(d).equal(d.def) && !c.Bool("cluster-enabled") && !c.Sentinel() {
 			return l.fail(c.origins[d.index], d.Name, wording(d.Name+" requires cluster-enabled yes"))
 		}
 	}

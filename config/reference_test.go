@@ -23,7 +23,7 @@ const referenceIntro = `# Directive reference
 
 This page lists every directive. [Configuration](configuration.md) explains how to set them.
 
-Defaults are shown as CONFIG GET prints them. Sizes are in bytes, and accept the suffixes k, kb, m, mb, g and gb. In the CONFIG SET column, "protected" means that ` + "`enable-protected-configs`" + ` must allow the change.
+Defaults are shown as CONFIG GET prints them. Sizes are in bytes, and accept the suffixes k, kb, m, mb, g and gb. In the CONFIG SET column, "protected" means that ` + "`enable-protected-configs`" + ` must allow the change. The Shareable column says whether CLUSTER CONFIG SET can change the directive on all nodes.
 `
 
 // descriptions explain the directives that Redis 7.2 does not have.
@@ -39,6 +39,8 @@ var descriptions = map[string]string{
 	"cluster-replicas":                 "The number of replicas per shard that the autopilot starts with, if `cluster-shards` is set. `clusternode cluster scale` changes both.",
 	"cluster-balance":                  "What the autopilot spreads evenly over the shards. `clusternode cluster scale --balance` changes it.",
 	"cluster-accept-data-loss":         "Lets the autopilot serve the slots of an asynchronous shard again, without keys, after it has lost every copy. All nodes must set it.",
+	"cluster-shared-users":             "With `yes`, ACL SETUSER and ACL DELUSER apply to the whole cluster. CONFIG SET changes it on all nodes. In a file, it turns sharing on unless the cluster has a value.",
+	"cluster-shared-functions":         "The same for FUNCTION LOAD, DELETE, FLUSH and RESTORE.",
 	"cluster-listener":                 "Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses).",
 	"hide-user-data-from-log":          "Removes key names, values, and the names of clients and users from the log. Valkey enables it by default.",
 	"import-mode":                      "Suspends expiration and eviction while a tool such as `cluster sync` writes to the node, as in Valkey. See [Import mode](migrating.md#import-mode).",
@@ -94,6 +96,12 @@ var (
 		}
 		return "yes"
 	}}
+	shareColumn = referenceColumn{"Shareable", func(d *Directive) string {
+		if d.Shareable() {
+			return "yes"
+		}
+		return "no"
+	}}
 	descriptionColumn = referenceColumn{"Description", func(d *Directive) string { return descriptions[d.Name] }}
 	reasonColumn      = referenceColumn{"Why it has no effect", func(d *Directive) string { return d.Part }}
 	featureColumn     = referenceColumn{"Missing feature", func(d *Directive) string { return d.Part }}
@@ -107,13 +115,13 @@ var referenceSections = []struct {
 	columns      []referenceColumn
 }{
 	{"Directives that Redis 7.2 does not have", "Remove these before you use a configuration file with Redis.",
-		Built, true, []referenceColumn{defaultColumn, valuesColumn, setColumn, descriptionColumn}},
+		Built, true, []referenceColumn{defaultColumn, valuesColumn, setColumn, shareColumn, descriptionColumn}},
 	{"Redis directives", "These have the meaning that the `redis.conf` of Redis 7.2 describes, except as noted under [Tuning](configuration.md#tuning) and in [Compatibility](compatibility.md).",
-		Built, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn}},
+		Built, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, shareColumn}},
 	{"Directives without effect", "These are accepted, shown by CONFIG GET and kept by CONFIG REWRITE. The node logs a warning at startup if one is set.",
-		NoMeaning, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, reasonColumn}},
+		NoMeaning, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, shareColumn, reasonColumn}},
 	{"Directives of missing features", "These are accepted in the same way, but the feature that they configure is not implemented.",
-		Waiting, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, featureColumn}},
+		Waiting, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, shareColumn, featureColumn}},
 	{"Directives that accept only their default", "Any other value would enable a missing feature, so startup or CONFIG SET fails with an error.",
 		NotBuilt, false, []referenceColumn{aliasColumn, defaultColumn, featureColumn}},
 }

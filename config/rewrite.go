@@ -44,7 +44,7 @@ func (c *Config) Rewrite() error {
 func (c *Config) rewritten(old string) string {
 	p := readPage(old)
 	for _, d := range Directives {
-		v := c.value(d)
+		v := c.ownValue(d)
 		if d.Name == "replicaof" && c.Bool("cluster-enabled") {
 			v = d.def // whom it follows is the cluster's business
 		}

@@ -54,6 +54,10 @@ func (r row) alias(name string) row { r.Alias = name; return r }
 func (r row) flag(f flags) row      { r.flags |= f; return r }
 func (r row) fixed() row            { return r.flag(immutable) }
 
+// Each row that is not fixed is either shared or local.
+func (r row) shared() row { return r.flag(shareable) }
+func (r row) local() row  { return r.flag(perNode) }
+
 func (r row) checked(f func(Value) error) row { r.check = f; return r }
 
 // without marks a directive whose object does not exist here; why says why.

@@ -41,6 +41,9 @@ func (c *Config) Set(pairs []Pair, loopback bool) error {
 	if err != nil {
 		return err
 	}
+	if err := c.checkOverrides(ds, staged); err != nil {
+		return err
+	}
 	if err := c.apply(ds, staged); err != nil {
 		return err
 	}
@@ -113,27 +116,33 @@ func (c *Config) Allowed(name string, loopback bool) bool {
 func (c *Config) stage(ds []*Directive, pairs []Pair) (map[*Directive]Value, error) {
 	staged := make(map[*Directive]Value, len(ds))
 	for i, d := range ds {
-		words := []string{pairs[i].Value}
-		if d.is(manyWords) {
-			words = strings.Split(pairs[i].Value, " ")
-		}
 		prev, again := staged[d]
 		if !again {
 			prev = c.value(d)
 		}
-		if d.is(adds) {
-			prev = Value{}
-		}
-		v, err := d.read(words, prev)
-		if err == nil && d.Status == NotBuilt && !v.equal(d.def) {
-			err = notBuiltError(d.Part)
-		}
+		v, err := d.readArgument(pairs[i].Value, prev)
 		if err != nil {
 			return nil, &SetError{Arg: strings.ToLower(pairs[i].Name), Reason: err.Error()}
 		}
 		staged[d] = v
 	}
 	return staged, nil
+}
+
+// readArgument reads a value as CONFIG SET gets it. prev is the value that it changes.
+func (d *Directive) readArgument(text string, prev Value) (Value, error) {
+	words := []string{text}
+	if d.is(manyWords) {
+		words = strings.Split(text, " ")
+	}
+	if d.is(adds) {
+		prev = Value{}
+	}
+	v, err := d.read(words, prev)
+	if err == nil && d.Status == NotBuilt && !v.equal(d.def) {
+		err = notBuiltError(d.Part)
+	}
+	return v, err
 }
 
 // apply stores the values and runs the hooks of those that changed, each hook

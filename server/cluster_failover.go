@@ -60,6 +60,7 @@ func (b *bus) published(v *cluster.View) {
 	b.applyCommitRule(v)
 	b.topologyChanged()
 	b.s.slotMoves.FollowAutopilot(v)
+	b.s.shared.Wake()
 }
 
 // apply puts the latest table into effect. A table that promotes the node waits until followTopology has changed its

@@ -47,6 +47,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.scriptHandlers())
 	maps.Copy(handlers, store.Handlers(&s.scripts, s.functions, s.ifReplicasUpgraded))
 	maps.Copy(handlers, s.access.Handlers(aclHost{s}))
+	maps.Copy(handlers, s.shared.Handlers())
 	var t *command.Table
 	if s.cfg.Sentinel() {
 		t = s.sentinelTable(handlers)
@@ -90,6 +91,9 @@ type configStore struct {
 // Set implements command.ConfigStore. It logs what has no effect, as a start
 // does.
 func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
+	if handled, err := c.s.shared.SetSwitches(x, pairs); handled {
+		return err
+	}
 	if denial(c.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0 {
 		if err := c.CheckLoading(pairs, connOf(x).local()); err != nil {
 			return err

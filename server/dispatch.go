@@ -142,7 +142,11 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 			return w.placeScripts(c, spec, args)
 		}
 		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.execSpec && c.queuedNeedsGate(w.cx.Env) {
-			return w.placeExclusive(c, spec)
+			diverted := w.s.shared.Diverted(spec, &c.Client)
+			if diverted == nil {
+				return w.placeExclusive(c, spec)
+			}
+			spec = diverted
 		}
 		// What visits many slots may have to sleep for one.
 		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {

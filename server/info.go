@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/gossip/member"
+	"clusternode/internal/sharing"
 	"clusternode/metrics"
 )
 
@@ -30,6 +31,7 @@ var figures = metrics.New("redis",
 	metrics.Section[*reading]{Title: "Cluster", Items: []metrics.Item[*reading]{
 		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.s.bus != nil) }).As("cluster_enabled"),
 		metrics.From((*reading).voting, append(member.VotingMetrics(), member.AutopilotMetrics()...)...),
+		metrics.From(func(r *reading) *sharing.Status { return r.s.shared.Status() }, sharing.Metrics()...),
 	}},
 	metrics.Section[*reading]{Title: "Keyspace", Items: []metrics.Item[*reading]{keyspaceFamily}},
 	healthSection,

@@ -19,6 +19,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
 	"clusternode/internal/sentinel"
+	"clusternode/internal/sharing"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/heaptrim"
 	"clusternode/internal/sys/wallclock"
@@ -72,6 +73,7 @@ type Server struct {
 	dialControl func(network, address string, c syscall.RawConn) error
 
 	access acl.Store
+	shared *sharing.Service
 	lim    limits
 	obs    observation
 	pause  pause
@@ -158,6 +160,7 @@ func New(o Options) (*Server, error) {
 	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tls.ServerConfig() != nil })
 	s.loaded = make(chan struct{})
 	s.functions = store.NewLibraries(s.log)
+	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping})
 	s.pause.freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
 	s.slotMoves.holds.lot.freeze = func(bool) {}
@@ -203,6 +206,9 @@ func (s *Server) build() error {
 	s.bindLimits(s.cfg)
 	s.obs.latency.Bind(s.cfg, s.env.Table)
 	s.bindTracking(s.cfg)
+	if err := s.shared.RestoreSettings(); err != nil {
+		return err
+	}
 	s.bindAOF()
 	s.failover = s.newFailover()
 	s.bindLink()
@@ -268,6 +274,7 @@ func (s *Server) Start() {
 	s.life.started.Store(true)
 	if s.bus != nil {
 		s.tasks.Go(s.followTopology)
+		s.tasks.Go(s.shared.Run)
 		s.tasks.Go(s.bus.FollowSeeds)
 		s.bus.ServeAutopilot(pilotHost{s}, s.fs)
 	}

@@ -37,7 +37,7 @@ func (r *reading) health() *health.Report {
 	if s.bus == nil {
 		return &health.Report{Findings: f.Findings()}
 	}
-	f.MovingKeys = s.keyMoves.Moving()
+	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared
 	return s.bus.Health(&f, func() map[string]string {
 		return map[string]string{"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.functions.Load().CodeBytes(), 10)}
 	})

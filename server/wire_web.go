@@ -79,5 +79,6 @@ func (s *Server) notReady() string {
 	if s.bus == nil {
 		return f.NotReady()
 	}
+	f.Shared = s.shared.Status().Shared
 	return s.bus.NotReady(&f)
 }

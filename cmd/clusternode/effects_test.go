@@ -31,6 +31,9 @@ var readInTime = map[string]string{
 	"repl-diskless-load":    "by every full resynchronization",
 	"replica-announced":     "by INFO",
 	"replica-priority":      "by INFO",
+
+	"cluster-shared-users":     "from the shared state",
+	"cluster-shared-functions": "from the shared state",
 }
 
 // effect says how a directive's value takes effect in running nodes.

@@ -52,6 +52,8 @@ func (b *Member) countLoad(needed, counting bool) bool {
 		value = "yes"
 	case needed || !counting:
 		return counting
+	case b.cfg.Overridden(directive): // it can be turned off once the cluster no longer sets it
+		return true
 	}
 	b.log.Notice("Setting %s to %s: the autopilot needs it while it balances by load", directive, value)
 	if err := b.cfg.Set([]config.Pair{{Name: directive, Value: value}}, true); err != nil {

@@ -69,6 +69,14 @@ const (
 	AutopilotWaiting Kind = "autopilot-waiting"
 )
 
+// The states of the shared settings, users and libraries, which a node finds in itself.
+const (
+	SharedLagging     Kind = "shared-state-lagging"
+	SharedWaiting     Kind = "shared-state-waiting"
+	SharedApplyFailed Kind = "shared-state-apply-failed"
+	SharedSaveFailed  Kind = "shared-state-save-failed"
+)
+
 // The alerts for the states that have no alert of their own.
 const (
 	ProblemAlert = "ClusternodeProblem"
@@ -125,6 +133,11 @@ var Catalog = []State{
 
 	{Kind: AutopilotPaused, Warning: true, Compared: true, Alert: "ClusternodeAutopilotPaused"},
 	{Kind: AutopilotWaiting, Warning: true, Compared: true, Alert: "ClusternodeAutopilotWaiting"},
+
+	{Kind: SharedLagging, Alert: ProblemAlert},
+	{Kind: SharedWaiting, Warning: true, Alert: WarningAlert},
+	{Kind: SharedApplyFailed, Alert: ProblemAlert},
+	{Kind: SharedSaveFailed, Alert: ProblemAlert},
 
 	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},

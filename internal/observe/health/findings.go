@@ -40,6 +40,7 @@ func (f *Facts) Findings() []Finding {
 		f.judgePrimary(&l)
 	}
 	f.judgeCluster(&l)
+	f.Shared.judge(&l)
 	if f.Layout != nil {
 		l = append(l, f.Layout.Findings()...)
 	}

@@ -51,6 +51,11 @@ var examples = map[Kind]Facts{
 	AutopilotPaused:  {Autopilot: Autopilot{State: "paused", Paused: "An operator has paused it."}},
 	AutopilotWaiting: {Autopilot: Autopilot{State: "forming", WaitsFor: "6 nodes"}},
 	VotersInOneZone:  {Layout: layoutOf("p*@a r*:p@a s*:p@b t:p@c")},
+
+	SharedLagging:     {Shared: Shared{State: "fetching", Version: 2, Applied: 1, Behind: 2 * maxSharedLag}},
+	SharedWaiting:     {Shared: Shared{State: "starting", WaitsFor: "the fixed voters to start"}},
+	SharedApplyFailed: {Shared: Shared{State: "current", Behind: maxSharedLag, Problems: []string{"a setting", "a user"}}},
+	SharedSaveFailed:  {Shared: Shared{SaveError: "read-only file system"}},
 }
 
 func kinds(f Facts) (list []Kind) {

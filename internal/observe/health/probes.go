@@ -21,6 +21,8 @@ func (f *Facts) NotReady() string {
 		return "loading: the node is loading its data"
 	case f.Recovering:
 		return "recovering: the node has restarted, and a replica may have newer data"
+	case f.Shared.notReady() != "":
+		return f.Shared.notReady()
 	case !f.Replica:
 		return ""
 	case f.Link.Diverged != "":

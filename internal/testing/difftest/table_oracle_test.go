@@ -45,6 +45,8 @@ var tableDiffers = map[string]string{
 	"xnack":                         "since 8.8",
 	"cluster|myshardid":             "since 7.2",
 	"cluster|slot-stats":            "in Valkey, and in Redis since 8.2",
+	"cluster|config":                "only in clusternode",
+	"cluster|shared":                "only in clusternode",
 	"cluster|autopilot":             "only in clusternode",
 	"cluster|voters":                "only in clusternode",
 	"cluster|events":                "only in clusternode",

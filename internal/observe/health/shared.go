@@ -1,0 +1,51 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Shared describes the shared settings, users and libraries on one node. The zero value shares nothing.
+type Shared struct {
+	State            string // as in CLUSTER SHARED STATUS
+	Version, Applied uint64
+	Behind           time.Duration // for how long it has not been current
+	Ready            bool          // it has applied a confirmed state, or there is none
+	WaitsFor         string
+	SaveError        string
+	Problems         []string // each completes "cannot apply"
+}
+
+// maxSharedLag is well above the time that a change takes to spread.
+const maxSharedLag = 3 * time.Second
+
+func (s *Shared) judge(l *findings) {
+	waitsFor := strings.TrimRight(cmp.Or(s.WaitsFor, "a command or a load to end"), ".")
+	switch {
+	case s.Behind > maxSharedLag:
+		l.add(SharedLagging, "", "may have outdated shared settings, users and libraries: it has applied version %d, and knows of version %d. It is waiting for %s.",
+			s.Applied, s.Version, waitsFor)
+	case s.State == "starting" && s.WaitsFor != "":
+		l.add(SharedWaiting, "", "is configured to share users or functions, and refuses to change them until sharing has begun. It is waiting for %s.", waitsFor)
+	}
+	if len(s.Problems) > 0 {
+		more := ""
+		if n := len(s.Problems) - 1; n > 0 {
+			more = fmt.Sprintf(" (and %d more)", n)
+		}
+		l.add(SharedApplyFailed, "CLUSTER SHARED STATUS", "cannot apply %s%s. It keeps what it had, and tries again every second. For the full list, run:",
+			strings.TrimRight(s.Problems[0], "."), more)
+	}
+	if s.SaveError != "" {
+		l.add(SharedSaveFailed, "", "cannot save the shared state: %s. As a voter it acknowledges no change of it. Free or repair its disk.", s.SaveError)
+	}
+}
+
+func (s *Shared) notReady() string {
+	if s.Version == 0 || s.Ready {
+		return ""
+	}
+	return "shared_state: waiting for " + cmp.Or(s.WaitsFor, "the node to apply it")
+}

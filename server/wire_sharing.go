@@ -1,0 +1,30 @@
+package server
+
+import (
+	"clusternode/command"
+	"clusternode/internal/acl"
+)
+
+// sharingHost implements sharing.Host.
+type sharingHost struct{ s *Server }
+
+func (h sharingHost) Loading() bool {
+	return !h.s.isLoaded() || denial(h.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0
+}
+
+func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) string {
+	c := connOf(x)
+	if u := c.restricted(); u != nil {
+		if v := workerOf(x).checker.Check(u, spec, args); v.Reason != acl.Allowed {
+			h.s.logDenial(c, denialEvent(v, u, acl.TopLevel, spec, args), x.Args)
+			return "NOPERM " + v.Message(u, spec)
+		}
+	}
+	return ""
+}
+
+// connectSharing gives the sharing service its bus and its parts.
+func (s *Server) connectSharing() {
+	s.shared.Connect(s.bus.node)
+	s.WatchRole(func(bool) { s.shared.Reapply() })
+}
