@@ -52,6 +52,7 @@
 //   - In-sync set: with cluster-durability sync, the nodes of a shard that have every acknowledged
 //     write. Only they can be elected (insync*.go).
 //   - Step: what the autopilot does next, as the cluster document says (pilot.go).
+//   - Shared state: the settings, users and libraries of the whole cluster. The document names its version (shared.go).
 //   - Orphan: a primary that has lost its replicas; a spare one of another shard
 //     moves to it (migrate.go).
 //

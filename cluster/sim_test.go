@@ -30,11 +30,12 @@ type sim struct {
 	clients     *simClients // nil: nodes have no servers, see sim_server_test.go
 	synchronous bool        // Config.Synchronous of each start
 	minInSync   int
-	voters      int        // Config.Voters of each start
-	commands    int        // CLUSTER VOTERS commands under way
-	places      []simPlace // by node; later nodes have the zero value
-	pilots      *simPilots // nil: the autopilot is off
-	slow        *slowDisks // nil: every save ends at once, see sim_backlog_test.go
+	voters      int         // Config.Voters of each start
+	commands    int         // CLUSTER VOTERS commands under way
+	places      []simPlace  // by node; later nodes have the zero value
+	pilots      *simPilots  // nil: the autopilot is off
+	sharing     *simSharing // nil: nothing is shared
+	slow        *slowDisks  // nil: every save ends at once, see sim_backlog_test.go
 
 	// How the network treats messages, as chances.
 	loss, repeat float64
@@ -201,6 +202,7 @@ func (s *sim) start(i int) {
 		}
 		s.must(saved.LoadRaft(n.raft, n.raft != nil))
 	}
+	s.loadShared(n, saved)
 	n.cfg = Config{
 		NodeTimeout: time.Second, Port: n.port, BusPort: n.port + 10000, RequireFullCoverage: true, AllowReplicaMigration: true,
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
@@ -295,6 +297,7 @@ func (s *sim) ready(n *simNode) {
 		s.crash(n.i)
 		return
 	}
+	defer s.driveShared(n)
 	if s.slow.takes(n, &r) {
 		return
 	}

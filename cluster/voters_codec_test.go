@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/autopilot"
 	"clusternode/internal/raftdoc"
+	"clusternode/internal/sharedstate"
 )
 
 var goldenDocument = document{
@@ -17,6 +18,7 @@ var goldenDocument = document{
 		on: true, formed: true, goal: goldenGoal, serial: 301, failures: 2, paused: "why", waitsFor: "what",
 		step: autopilot.Step{Kind: autopilot.Migrate, Node: goldenA, Target: goldenB, Slots: goldenSlots(3, 100, 1), Reason: "because"},
 	},
+	shared:   sharedRef{version: 302, sum: sharedstate.Sum{1, 31: 2}, requests: []uint64{0x4142, 0x4344}},
 	excluded: []string{goldenC}, unknown: []byte{0xee}, at: raftdoc.Position{Index: 400, Term: 5},
 }
 
@@ -41,6 +43,14 @@ func checkVotersMessages(g *goldenMessages) {
 			o.state = votersState{goldenKnowledge, 301, 299, time.Second, []openVote{{place: goldenA, by: goldenB, epoch: 0x3132}}}
 		}
 		checkMessage(g, "voters/"+name, o.append(nil), o, parseVotersMessage)
+	}
+
+	for step, name := range map[sharedStep]string{
+		sharedRequest: "request", sharedWant: "want", sharedGive: "give", sharedMissing: "missing", sharedQuery: "query", sharedLogEnd: "log-end",
+		sharedAskApplied: "ask-applied", sharedIsApplied: "applied", sharedSurvey: "survey", sharedInventory: "inventory",
+	} {
+		o := sharedMessage{step, goldenDocument.gen, 0x4142, 302, 7, 400, 500, sharedstate.Sum{1, 31: 2}, sharedstate.Sum{3}, []byte("piece")}
+		checkMessage(g, "shared/"+name, o.append(nil), o, parseSharedMessage)
 	}
 
 	// Protocol Buffers have no canonical encoding, so the recorded request for a pre-vote only has to be understood.
@@ -112,6 +122,9 @@ func FuzzVotersMessages(f *testing.F) {
 	f.Add(goldenDocument.append(append([]byte{byte(kindDocument)}, make([]byte, 12)...)))
 	f.Add((&votersMessage{step: votersSet, gen: generation{1, 1}, version: 1}).append(nil))
 	f.Add((&votersMessage{step: votersCopy}).append(nil))
+	for step := sharedRequest; step <= sharedInventory; step++ {
+		f.Add((&sharedMessage{step: step, gen: generation{1, 1}, version: 1, sum: sharedstate.Sum{1}, piece: []byte{1}}).append(nil))
+	}
 	f.Add(append(generation{1, 1}.append([]byte{byte(kindRaft)}), 8, 8, 16, 1, 24, 0, 32, 6, 64, 99))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		m, conf, raft := soleFixedVoter()
