@@ -24,6 +24,9 @@ func (s *Server) Authenticate(user, password []byte) bool {
 	return false
 }
 
+// UserUnconfirmed makes AUTH and HELLO reply LOADING while a user may be shared and out of date.
+func (s *Server) UserUnconfirmed(user []byte) bool { return s.access.Users.Unconfirmed(string(user)) }
+
 // Login implements command.AccessControl.
 func (s *Server) Login(x *command.Ctx, user, password []byte) bool {
 	c, account := connOf(x), s.access.Users.Authenticate(string(user), password)
@@ -38,8 +41,8 @@ func (s *Server) Login(x *command.Ctx, user, password []byte) bool {
 // authenticateAs logs a connection in without a password, as a client certificate does. It
 // reports false, and changes nothing, unless the user exists and is enabled. The caller owns c.
 func (s *Server) authenticateAs(c *conn, user string) bool {
-	account := s.access.Users.Find(user)
-	if account == nil || !account.User().Enabled() {
+	account := s.access.Users.FindActive(user)
+	if account == nil {
 		return false
 	}
 	c.setUser(account, true)
@@ -51,7 +54,7 @@ func (s *Server) logOut(c *conn) { c.setUser(s.access.Users.Default(), !s.Passwo
 
 func (c *conn) setUser(account *acl.Account, authenticated bool) {
 	c.account.Store(account)
-	c.User = account.User().Name()
+	c.User, c.certificateWaits = account.User().Name(), false
 	if c.Flags &^= command.ClientAuthenticated; authenticated {
 		c.Flags |= command.ClientAuthenticated
 	}

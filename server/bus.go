@@ -43,8 +43,7 @@ func (s *Server) openBus() (err error) {
 	b.node = b.Node()
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
-	s.initSlotMigrations()
-	s.connectSharing()
+	s.initSlotMigrations(s.connectSharing())
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is
 		s.becomeReplica()
 		s.judgeData()

@@ -57,6 +57,9 @@ type conn struct {
 
 	tls *netx.TLSConn // nil without TLS; only tr reads and writes it
 
+	certificateWaits bool        // see applyCertificate
+	changesUsers     atomic.Bool // its command waits for a change of the shared users, and gets the reply in any case
+
 	addr, laddr string
 	created     time.Time
 	active      int64 // last input, or output taken late, ns since s.start

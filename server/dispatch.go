@@ -83,6 +83,9 @@ func (w *worker) refusal(c *conn, spec *command.Spec) string {
 	if spec.Is(command.Protected) && !w.s.protectedAllowed(c, spec) {
 		return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), "enable-"+rootName(spec)+"-command")
 	}
+	if c.certificateWaits && !spec.Is(command.NoAuth) && !w.s.applyCertificate(c) {
+		return command.ErrUsersUnconfirmed
+	}
 	if !c.Has(command.ClientAuthenticated) && !spec.Is(command.NoAuth) && w.s.PasswordRequired() {
 		if spec.Name == "ping" && denial(w.s.denials.Load())&denyStalled != 0 { // health checks have no password
 			return errStalled
@@ -132,6 +135,14 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	}
 	w.makeRoom(0)
 	queueing := c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
+	if spec.Blocks || spec.Lock == command.LockGate {
+		if shared := w.s.routes.Shared(&c.Client, spec, args); shared != nil && queueing {
+			w.reject(c, spec, resp.ErrNotInMulti)
+			return finished
+		} else if shared != nil {
+			spec = shared
+		}
+	}
 	if !queueing {
 		if w.s.bus != nil && !w.interested && (spec.Is(command.PubSub) || spec == w.s.execSpec) {
 			if want := c.wants(spec); want != 0 {
@@ -142,11 +153,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 			return w.placeScripts(c, spec, args)
 		}
 		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.execSpec && c.queuedNeedsGate(w.cx.Env) {
-			diverted := w.s.shared.Diverted(spec, &c.Client)
-			if diverted == nil {
-				return w.placeExclusive(c, spec)
-			}
-			spec = diverted
+			return w.placeExclusive(c, spec)
 		}
 		// What visits many slots may have to sleep for one.
 		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {

@@ -103,7 +103,7 @@ func (w *worker) offload(c *conn, args [][]byte) {
 // run executes one offloaded command and sends its owner the reply.
 func (p *pool) run(c *conn, args [][]byte) {
 	limit := p.long
-	if s, _ := p.s.env.Table.Resolve(args); s != nil && s.Blocks {
+	if s, _ := p.s.env.Table.Resolve(args); s != nil && (s.Blocks || s.Lock == command.LockGate) { // the latter changes shared libraries
 		limit = p.waiting
 	}
 	limit <- struct{}{}

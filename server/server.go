@@ -74,6 +74,7 @@ type Server struct {
 
 	access acl.Store
 	shared *sharing.Service
+	routes sharing.Routes
 	lim    limits
 	obs    observation
 	pause  pause

@@ -68,15 +68,28 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 // A client whose certificate names no enabled user stays the default user, as in Redis.
 func (s *Server) initTLS(c *conn) {
 	c.Flags |= command.ClientTLS
+	s.applyCertificate(c)
+}
+
+// applyCertificate reports false if the certificate may name a shared user, and those are not confirmed yet. The client is
+// then nobody, and its next command tries again. An unknown name does not keep it from a default user without a password.
+func (s *Server) applyCertificate(c *conn) bool {
+	s.logOut(c)
 	names := s.tls.CertificateUsers(c.tls.State())
 	for _, name := range names {
+		if s.access.Users.Unconfirmed(name) && (s.PasswordRequired() || s.access.Users.Find(name) != nil) {
+			c.setUser(s.access.Users.Default(), false)
+			c.certificateWaits = true
+			return false
+		}
 		if s.authenticateAs(c, name) {
-			return
+			return true
 		}
 	}
 	if len(names) > 0 {
 		s.logDenial(c, acl.Event{Reason: acl.DeniedCertificate, Context: acl.TopLevel, User: names[len(names)-1]}, nil)
 	}
+	return true
 }
 
 // tlsMemory is the bytes of the connection's TLS session and of its unsent ciphertext.

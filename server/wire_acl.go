@@ -12,18 +12,21 @@ import (
 // superuser is the account of the primary's stream and of the AOF.
 var superuser acl.Account
 
-// aclHost implements acl.Host.
+// aclHost implements acl.Host and sharing.UsersHost.
 type aclHost struct{ s *Server }
 
 func (h aclHost) Resolve(args [][]byte) *command.Spec { return h.s.resolve(args) }
 func (h aclHost) DisconnectRevoked(x *command.Ctx)    { h.s.disconnectRevoked(connOf(x)) }
+
+func (h aclHost) UsersChanged()                 { h.s.disconnectRevoked(nil) }
+func (h aclHost) Spare(x *command.Ctx, on bool) { connOf(x).changesUsers.Store(on) }
 
 // disconnectRevoked closes the connections of deleted users, and those with a subscription that
 // their user may not have any more. self, which changed the users, gets its reply first.
 func (s *Server) disconnectRevoked(self *conn) {
 	for _, c := range s.byID.all() {
 		switch {
-		case !c.revoked():
+		case !c.revoked() || c.changesUsers.Load():
 		case c == self:
 			c.Flags |= command.ClientCloseAfterReply
 		default:

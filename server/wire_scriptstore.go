@@ -4,6 +4,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/script"
+	"clusternode/internal/sharing"
 )
 
 // ifReplicasUpgraded refuses a library change during a rolling upgrade. An old replica would
@@ -31,6 +32,35 @@ func (s *Server) dropLibraries(old *script.Registry) {
 	if e.Any() && s.feedsReplicas() {
 		s.appendAlone(&e)
 	}
+}
+
+// functionsHost implements sharing.FunctionsHost.
+type functionsHost struct{ s *Server }
+
+func (h functionsHost) Go(f func())          { h.s.tasks.Go(f) }
+func (h functionsHost) Wrote(x *command.Ctx) { connOf(x).wrote = h.s.repl.Stream.Offset() }
+
+func (h functionsHost) Hold() sharing.Hold {
+	switch s := h.s; {
+	case sharingHost(h).Loading() || s.recovering():
+		return sharing.HoldLoading
+	case s.repl.Replica.Load():
+		return sharing.HoldRole
+	case s.pause.until.Load() != 0:
+		return sharing.HoldPause
+	case s.bus.node.Leased() <= 0 || s.repl.Commits.Rule().Unconfirmed: // it may have a successor
+		return sharing.HoldVoters
+	}
+	return sharing.Free
+}
+
+func (h functionsHost) Gate(f func(*command.Effects)) {
+	h.s.ks.Gate(func() {
+		var e command.Effects
+		if f(&e); e.Any() && h.s.feedsReplicas() {
+			h.s.appendAlone(&e)
+		}
+	})
 }
 
 // cacheStoredScript caches a script from a "lua" field, which RDB files had before Redis 7.

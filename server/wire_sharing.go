@@ -3,6 +3,7 @@ package server
 import (
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/sharing"
 )
 
 // sharingHost implements sharing.Host.
@@ -24,7 +25,10 @@ func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) s
 }
 
 // connectSharing gives the sharing service its bus and its parts.
-func (s *Server) connectSharing() {
+func (s *Server) connectSharing() *sharing.Functions {
 	s.shared.Connect(s.bus.node)
 	s.WatchRole(func(bool) { s.shared.Reapply() })
+	functions := sharing.NewFunctions(s.shared, s.functions, functionsHost{s})
+	s.routes = sharing.NewRoutes(s.env.Table, sharing.NewUsers(s.shared, &s.access, aclHost{s}), functions)
+	return functions
 }

@@ -48,11 +48,11 @@ func (h transferHost) MaxLag() int64 {
 }
 
 // initSlotMigrations enables slot migrations once the cluster bus runs.
-func (s *Server) initSlotMigrations() {
+func (s *Server) initSlotMigrations(libraries transfer.LibrarySource) {
 	s.slotMoves.Init(transfer.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, Commands: s.env.Table, Repl: &s.repl.State, Snapshots: s.snaps,
 		Node: s.bus.node, Host: transferHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping,
-		Libraries: s.functions,
+		Libraries: libraries,
 	})
 }
 

@@ -74,7 +74,7 @@ func nameSet(users []*User) map[string]bool {
 	return names
 }
 
-// Reserve makes ACL LOAD refuse the names for which reserved is true. It must be quick and must not call the registry.
+// Reserve makes ACL LOAD refuse the names for which reserved is true. It must be quick and must not change the registry.
 func (r *Registry) Reserve(reserved func(name string) bool) {
 	r.changing.Lock()
 	defer r.changing.Unlock()
@@ -177,18 +177,25 @@ func (u *User) WithOnce(o Options, removed func(hash string) bool, words ...stri
 	}
 	c, _ := u.With(o) // a copy; no rule can fail
 	for _, rule := range rules {
-		before := len(c.selectors)
+		if strings.HasPrefix(rule, "(") && c.hasSelector(o.Catalog, rule) {
+			continue
+		}
 		if problem := c.apply(o, rule); problem != "" && (problem != errNoSuchPassword || !removed(hashIn(rule))) {
 			return nil, &RuleError{rule, problem}
 		}
-		if len(c.selectors) > before {
-			added := c.selectors[before].String()
-			if slices.ContainsFunc(c.selectors[1:before], func(s *Selector) bool { return s.String() == added }) {
-				c.selectors = c.selectors[:before]
-			}
-		}
 	}
 	return c, nil
+}
+
+// hasSelector reports whether the user has the selector that a rule makes under either acl-pubsub-default.
+func (u *User) hasSelector(c *Catalog, rule string) bool {
+	var made User
+	for _, allChannels := range []bool{false, true} {
+		made.apply(Options{c, allChannels}, rule) // an invalid rule adds none
+	}
+	return slices.ContainsFunc(u.selectors[1:], func(have *Selector) bool {
+		return slices.ContainsFunc(made.selectors, func(s *Selector) bool { return s.String() == have.String() })
+	})
 }
 
 // hashIn returns the hash that a "<password" or "!hash" rule names.

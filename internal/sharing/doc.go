@@ -17,5 +17,7 @@
 // The goroutine of [Service.Run] owns the parts' Apply and Inventory, and publishes its result as an immutable value.
 // Whatever waits for the cluster must run in a handler that Blocks, and outside a transaction; see [MayWait].
 //
-// Start reading at service.go, then update.go.
+// Start reading at service.go, then update.go. users.go and functions.go are the other parts, and routes.go hands them
+// the ACL and FUNCTION commands that they cover. Functions installs libraries on a goroutine of its own, because that
+// needs the gate, and a revoked user must not wait for it.
 package sharing

@@ -57,7 +57,6 @@ type Service struct {
 	bus      Bus
 	settings settings
 	switches []*partSwitch
-	diverted []diversion
 	adopt    command.Handler
 
 	wake     chan struct{} // the view has changed; capacity 1

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/errtext"
 	"clusternode/internal/sharedstate"
 )
@@ -154,28 +153,4 @@ func (s *Service) turnOn(sw *partSwitch) {
 	} else if before := sw.failure.Swap(&err); before == nil || (*before).Error() != err.Error() {
 		s.o.Log.Warning("Cannot turn on %s yet: %s", sw.name, withoutCode(err))
 	}
-}
-
-// diversion replaces a command that runs under the gate while a switch covers it.
-type diversion struct {
-	name         string
-	spec, blocks *command.Spec
-}
-
-// Divert makes h the handler of a LockGate command while the switch covers it. h runs like a handler that Blocks. The
-// command keeps its own handler in transactions, and for the primary's stream and the AOF. Call it before clients are served.
-func (s *Service) Divert(name string, spec *command.Spec, h command.Handler) {
-	blocks := *spec
-	blocks.Lock, blocks.Blocks, blocks.Handler = command.LockKeys, true, h
-	s.diverted = append(s.diverted, diversion{name, spec, &blocks})
-}
-
-// Diverted returns the spec that runs instead of a LockGate command, or nil.
-func (s *Service) Diverted(spec *command.Spec, c *command.Client) *command.Spec {
-	for _, d := range s.diverted {
-		if d.spec == spec && !c.Has(command.ClientPrimary) && s.Covers(d.name) {
-			return d.blocks
-		}
-	}
-	return nil
 }
