@@ -31,6 +31,9 @@ func TestRedact(t *testing.T) {
 		{"CONFIG SET requirpass pw", "CONFIG SET requirpass (redacted)"},
 		{"CONFIG SET save requirepass pw", "CONFIG SET save requirepass (redacted)"},
 		{"CONFIG GET requirepass", "CONFIG GET requirepass"},
+		{"CLUSTER CONFIG SET hz 1 requirepass pw masterauth pw", "CLUSTER CONFIG SET hz 1 requirepass (redacted) masterauth (redacted)"},
+		{"CLUSTER CONFIG requirepass pw", "CLUSTER CONFIG requirepass (redacted)"},
+		{"CLUSTER SHARED RESTORE hashes", "CLUSTER SHARED RESTORE (redacted)"},
 		{"SET auth secret", "SET auth secret"},
 	} {
 		var args [][]byte

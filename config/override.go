@@ -105,8 +105,8 @@ func (d *Directive) canonical(text, before string) (string, error) {
 
 // Override makes values the complete list of the cluster's values. Directives that are no longer listed return to the
 // node's own values. All change in one step, as in Set, except those in the result, which keep their current values.
-// While loading is true, that includes a change of appendonly; see CheckLoading.
-func (c *Config) Override(values []Pair, loading bool) (failed []*SetError) {
+// prepareAOF may be nil. It runs like a hook before appendonly changes, and can refuse that.
+func (c *Config) Override(values []Pair, prepareAOF func(on bool) error) (failed []*SetError) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.overrides == nil {
@@ -130,10 +130,11 @@ func (c *Config) Override(values []Pair, loading bool) (failed []*SetError) {
 	for d, v := range staged {
 		c.overrides[d] = override{own: c.ownValue(d), wanted: v}
 	}
-	if d := byName["appendonly"]; loading {
-		if v, ok := staged[d]; ok && !v.equal(c.value(d)) {
-			failed = append(failed, &SetError{Arg: d.Name, Reason: "it cannot change until the dataset is loaded"})
-			delete(staged, d)
+	aof := byName["appendonly"]
+	if v, ok := staged[aof]; ok && !v.equal(c.value(aof)) && prepareAOF != nil {
+		if err := prepareAOF(v.num != 0); err != nil {
+			failed = append(failed, &SetError{Arg: aof.Name, Reason: err.Error()})
+			delete(staged, aof)
 		}
 	}
 	for {

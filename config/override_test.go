@@ -75,7 +75,7 @@ func FuzzCanonical(f *testing.F) {
 		require.Equal(t, shared, again)
 		local, member := New(), New()
 		require.NoError(t, local.Set([]Pair{{name, value}}, false))
-		require.Empty(t, member.Override(shared, false))
+		require.Empty(t, member.Override(shared, nil))
 		require.Equal(t, local.Get(name), member.Get(name))
 		require.NoError(t, member.Set([]Pair{{name, value}}, false))
 	})
@@ -92,7 +92,7 @@ func TestOverride(t *testing.T) {
 	before, err := os.ReadFile(path)
 	require.NoError(t, err)
 
-	require.Empty(t, c.Override([]Pair{{"timeout", "7"}, {"hz", "20"}, {"client-output-buffer-limit", "pubsub 1 2 3"}}, false))
+	require.Empty(t, c.Override([]Pair{{"timeout", "7"}, {"hz", "20"}, {"client-output-buffer-limit", "pubsub 1 2 3"}}, nil))
 	require.EqualValues(t, 7, c.Int("timeout"))
 	require.Equal(t, "normal 0 0 0 slave 1073741824 1073741824 1 pubsub 1 2 3", c.String("client-output-buffer-limit"))
 	require.NoError(t, c.Set([]Pair{{"timeout", "7"}}, true))
@@ -103,7 +103,7 @@ func TestOverride(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, string(before), string(after))
 
-	require.Empty(t, c.Override([]Pair{{"hz", "30"}}, false))
+	require.Empty(t, c.Override([]Pair{{"hz", "30"}}, nil))
 	require.EqualValues(t, 5, c.Int("timeout"))
 	require.Equal(t, []Pair{{"hz", "30"}}, c.Overrides())
 	require.False(t, c.Overridden("timeout"))
@@ -123,29 +123,29 @@ func TestOverrideKeepsWhatItCannotApply(t *testing.T) {
 		require.True(t, c.Int("maxmemory") == 0 || c.String("maxmemory-policy") == "volatile-ttl")
 		return nil
 	})
-	require.Empty(t, c.Override([]Pair{{"maxclients", "15000"}, {"hz", "20"}}, false))
+	require.Empty(t, c.Override([]Pair{{"maxclients", "15000"}, {"hz", "20"}}, nil))
 	values := []Pair{
 		{"appendonly", "yes"}, {"future", "1"}, {"hz", "fast"}, {"maxclients", "30000"}, {"maxmemory", "9"}, {"maxmemory-policy", "volatile-ttl"}, {"port", "1"},
 	}
-	failing := func(loading bool) (names []string) {
-		for _, e := range c.Override(values, loading) {
+	failing := func(aof error) (names []string) {
+		for _, e := range c.Override(values, func(bool) error { return aof }) {
 			names = append(names, e.Arg)
 		}
 		return names
 	}
-	require.ElementsMatch(t, []string{"appendonly", "future", "hz", "maxclients", "port"}, failing(true))
+	require.ElementsMatch(t, []string{"appendonly", "future", "hz", "maxclients", "port"}, failing(ErrLoading))
 	require.Equal(t, []Pair{{"hz", "20"}, {"maxclients", "15000"}, {"maxmemory", "9"}, {"maxmemory-policy", "volatile-ttl"}}, c.Overrides())
 	require.EqualValues(t, 6379, c.Int("port"))
 
 	limit = 30000
-	require.ElementsMatch(t, []string{"future", "hz", "port"}, failing(false))
+	require.ElementsMatch(t, []string{"future", "hz", "port"}, failing(nil))
 	require.True(t, c.Bool("appendonly"))
 	require.EqualValues(t, 30000, c.Int("maxclients"))
 
 	limit, values = 0, nil // the node's own value is refused too
-	require.Equal(t, []string{"maxclients"}, failing(false))
+	require.Equal(t, []string{"maxclients"}, failing(nil))
 	limit = 30000
-	require.Empty(t, failing(false))
+	require.Empty(t, failing(nil))
 	require.Equal(t, New().Get("*"), c.Get("*"))
 	require.Empty(t, c.Overrides())
 }

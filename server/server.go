@@ -161,7 +161,7 @@ func New(o Options) (*Server, error) {
 	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tls.ServerConfig() != nil })
 	s.loaded = make(chan struct{})
 	s.functions = store.NewLibraries(s.log)
-	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping})
+	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
 	s.pause.freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
 	s.slotMoves.holds.lot.freeze = func(bool) {}

@@ -2,6 +2,7 @@ package appendonly
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"regexp"
@@ -24,6 +25,49 @@ func (a *AOF) MoveFiles(parent string, then func() error) error {
 		err = errors.Join(err, a.startAOF())
 	}
 	return err
+}
+
+// SetStaleAside moves the files of an AOF that is off to the directory <appendfilename>.outdated, and replaces what an
+// earlier call has put there. Until the AOF has a new base, a start with appendonly then loads the dump file.
+func (a *AOF) SetStaleAside() error {
+	a.switching.Lock()
+	defer a.switching.Unlock()
+	if a.Current() != nil || a.starting.Load() {
+		return nil
+	}
+	a.giveUpRewrite()
+	dir, name := a.aofDir(), a.cfg.String("appendfilename")
+	if _, err := a.fs.Size(filepath.Join(dir, name+".manifest")); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	to := a.cfg.Path("appendfilename") + ".outdated"
+	err := a.lockDir(dir, name) // the files may be those of another node
+	if err == nil {
+		err = a.removeDir(to)
+	}
+	if err == nil {
+		err = a.moveFiles(to)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot move the outdated AOF files to %s: %w", to, err)
+	}
+	a.log.Notice("The outdated AOF files have been moved to %s. They can be deleted.", to)
+	return nil
+}
+
+// removeDir removes a directory with its files, if it exists.
+func (a *AOF) removeDir(dir string) error {
+	files, err := a.fs.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, file := range files {
+		err = errors.Join(err, a.fs.Remove(filepath.Join(dir, file)))
+	}
+	if err != nil {
+		return err
+	}
+	return a.fs.Remove(dir)
 }
 
 // moveFiles leaves the lock file, and the files of other nodes that share the directory.

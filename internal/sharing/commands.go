@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,7 +54,9 @@ func (s *Service) handleShared(x *command.Ctx) {
 
 func (s *Service) dump(x *command.Ctx) {
 	shared, err := s.read(time.Now().Add(patience))
-	if err == nil {
+	if late, ok := err.(*timeoutError); ok {
+		err = &cluster.SharedPending{WaitsFor: late.waitsFor}
+	} else if err == nil {
 		err = s.denial(x, toRead.of(shared.State)...)
 	}
 	if err != nil {
@@ -83,9 +86,28 @@ func (s *Service) restore(x *command.Ctx, payload []byte) error {
 	if err != nil {
 		return errtext.Phrase("ERR The payload cannot be restored: %s", withoutCode(err))
 	}
-	return s.Update(func(current *sharedstate.State) ([]sharedstate.Change, error) {
-		return sharedstate.Diff(current, state), s.denial(x, toWrite.of(current)...)
+	end := time.Now().Add(patience)
+	return s.update(end, func(current *sharedstate.State) ([]sharedstate.Change, error) {
+		err := s.denial(x, toWrite.of(current)...)
+		if err == nil && IsOn(state, FunctionsSwitch) && !IsOn(current, FunctionsSwitch) {
+			err = s.checkLocalLibraries(end, state)
+		}
+		return sharedstate.Diff(current, state), err
 	})
+}
+
+// checkLocalLibraries refuses a state that would delete a library which has never been shared.
+func (s *Service) checkLocalLibraries(end time.Time, state *sharedstate.State) error {
+	nodes, err := s.survey(end)
+	for _, n := range nodes {
+		for name := range n.State.All(sharedstate.Library) {
+			if _, kept := state.Get(sharedstate.Library, name); !kept {
+				return errtext.Phrase("ERR The payload turns on %s, which would delete the library '%s' of node %s. Delete it first with FUNCTION DELETE.",
+					FunctionsSwitch, name, cmp.Or(n.Name, n.ID))
+			}
+		}
+	}
+	return err
 }
 
 func (s *Service) recoverState(x *command.Ctx) error {

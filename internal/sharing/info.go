@@ -46,7 +46,7 @@ func (s *Service) Status() *Status {
 	shared := s.Shared()
 	st := &Status{content: shared.State, Shared: health.Shared{
 		State: "off", Version: shared.Version, Applied: a.version(), WaitsFor: shared.WaitsFor, SaveError: shared.SaveError,
-		Problems: slices.Clip(a.problems), Ready: shared.Version == 0 || a.Confirmed && a.version() != 0,
+		Problems: slices.Clip(a.problems), Ready: shared.Version == 0 || shared.Confirmed && a.Confirmed && a.joined,
 	}}
 	if shared.Version != 0 {
 		st.State = progress(shared, a)

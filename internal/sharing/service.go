@@ -48,6 +48,8 @@ type Options struct {
 	FS       vfs.FS
 	Host     Host
 	Stopping <-chan struct{}
+	// SetStaleAOFAside is called before a shared value turns the AOF on.
+	SetStaleAOFAside func() error
 }
 
 // Service is a node's part in sharing. Without a bus, nothing is shared.
@@ -70,6 +72,8 @@ type Service struct {
 type applied struct {
 	cluster.Shared
 	problems []string
+	// joined is false for the empty state of a node that has not seen the document of a cluster.
+	joined bool
 }
 
 // New returns a service that is not connected to a cluster yet.
@@ -124,9 +128,11 @@ func (s *Service) Run() {
 	var answered uint64
 	var retry, survey <-chan time.Time
 	for s.reapply.Store(true); ; {
-		shared := s.Shared()
-		if s.reapply.Swap(false) || withoutStatus(shared) != s.applied.Load().Shared {
-			if s.noteProgress(); s.apply(withoutStatus(shared)) && retry == nil {
+		again := s.reapply.Swap(false)
+		view := s.bus.View()
+		shared, joined := view.Shared(), view.Voters().Generation != 0
+		if a := s.applied.Load(); again || withoutStatus(shared) != a.Shared || joined != a.joined {
+			if s.noteProgress(); s.apply(withoutStatus(shared), joined) && retry == nil {
 				retry = time.After(retryEvery)
 			}
 		}
@@ -158,14 +164,14 @@ func withoutStatus(s cluster.Shared) cluster.Shared {
 }
 
 // apply gives a state to the parts, and reports whether there are problems.
-func (s *Service) apply(shared cluster.Shared) (again bool) {
+func (s *Service) apply(shared cluster.Shared, joined bool) (again bool) {
 	problems := s.settings.apply(shared)
 	for _, sw := range s.switches {
 		if sw.part != nil {
 			problems = append(problems, sw.part.Apply(shared)...)
 		}
 	}
-	before := s.applied.Swap(&applied{shared, problems})
+	before := s.applied.Swap(&applied{shared, problems, joined})
 	for _, p := range problems[:min(len(problems), problemsLogged)] {
 		if !slices.Contains(before.problems, p) {
 			s.o.Log.Warning("This node cannot apply %s", p)

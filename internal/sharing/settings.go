@@ -50,7 +50,7 @@ func (s *Service) RestoreSettings() error {
 			"and set appendonly in the configuration as the cluster has it", p.path, err)
 	}
 	p.saved = settingsOf(state)
-	c.Override(p.saved, false) // what fails is reported when the shared state is applied
+	c.Override(p.saved, nil) // what fails is reported when the shared state is applied
 	return nil
 }
 
@@ -69,10 +69,10 @@ func settingChanges(pairs []config.Pair) (changes []sharedstate.Change) {
 }
 
 func (p *settings) apply(shared cluster.Shared) (problems []string) {
-	if !shared.Current { // it may be older than what is in effect, or empty because its file was lost
+	if !shared.Confirmed || !shared.Current && shared.StateVersion == 0 { // it may be older than what is in effect
 		return nil
 	}
-	for _, e := range p.o.Config.Override(settingsOf(shared.State), p.o.Host.Loading()) {
+	for _, e := range p.o.Config.Override(settingsOf(shared.State), p.prepareAOF) {
 		problems = append(problems, fmt.Sprintf("the setting %q: %s", e.Arg, e.Reason))
 	}
 	now := p.o.Config.Overrides()
@@ -85,6 +85,18 @@ func (p *settings) apply(shared cluster.Shared) (problems []string) {
 	p.logChanges(now)
 	p.saved = now
 	return problems
+}
+
+// prepareAOF runs before appendonly changes. The next start loads the AOF even if its first rewrite has not ended, so it
+// must not find the files of an earlier one.
+func (p *settings) prepareAOF(on bool) error {
+	switch {
+	case p.o.Host.Loading():
+		return errors.New("it cannot change until the dataset is loaded")
+	case on:
+		return p.o.SetStaleAOFAside()
+	}
+	return nil
 }
 
 func (p *settings) save(pairs []config.Pair) error {

@@ -103,16 +103,23 @@ func (s *Service) turn(end time.Time, sw *partSwitch, on bool, current *sharedst
 	if on == IsOn(current, sw.name) || sw.part == nil {
 		return nil, nil
 	}
-	var nodes []cluster.Inventory
-	if on {
-		if err := s.ask(end, func(m *cluster.Machine, now, since time.Duration) (err error) {
-			nodes, err = m.Survey(now, since)
-			return err
-		}); err != nil {
-			return nil, err
-		}
+	if !on {
+		return sw.part.Switch(false, current, nil)
 	}
-	return sw.part.Switch(on, current, nodes)
+	nodes, err := s.survey(end)
+	if err != nil {
+		return nil, err
+	}
+	return sw.part.Switch(true, current, nodes)
+}
+
+// survey returns the inventories of all nodes.
+func (s *Service) survey(end time.Time) (nodes []cluster.Inventory, err error) {
+	err = s.ask(end, func(m *cluster.Machine, now, since time.Duration) (err error) {
+		nodes, err = m.Survey(now, since)
+		return err
+	})
+	return nodes, err
 }
 
 // pendingPoll is how often a node looks whether it can turn on a pending switch.
@@ -141,13 +148,18 @@ func (s *Service) turnOnPending() {
 
 func (s *Service) turnOn(sw *partSwitch) {
 	end := time.Now().Add(patience)
-	_, err := s.commit(end, func(current *sharedstate.State) ([]sharedstate.Change, error) {
-		if !s.pending(sw, current) {
-			return nil, nil
-		}
-		changes, err := s.turn(end, sw, true, current)
-		return append(changes, sharedstate.Change{Kind: sharedstate.Setting, Name: sw.name, Value: "yes"}), err
-	})
+	// A node that does not answer shall not hold up the changes of clients, so the first survey is outside the commit.
+	_, err := s.survey(end)
+	if err == nil {
+		end = time.Now().Add(patience)
+		_, err = s.commit(end, func(current *sharedstate.State) ([]sharedstate.Change, error) {
+			if !s.pending(sw, current) {
+				return nil, nil
+			}
+			changes, err := s.turn(end, sw, true, current)
+			return append(changes, sharedstate.Change{Kind: sharedstate.Setting, Name: sw.name, Value: "yes"}), err
+		})
+	}
 	if err == nil {
 		sw.failure.Store(nil)
 	} else if before := sw.failure.Swap(&err); before == nil || (*before).Error() != err.Error() {

@@ -1,0 +1,86 @@
+package sharedtest
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// awaitValue waits until the node serves a key, and checks its value.
+func (n *node) awaitValue(key, want string) {
+	n.t.Helper()
+	await(n.t, "the node to serve", func() bool { _, err := n.Do("GET", key); return err == nil })
+	require.Equal(n.t, want, n.do("GET "+key).Str)
+}
+
+func (n *node) awaitAOF() {
+	await(n.t, "the first AOF rewrite", func() bool {
+		return n.info("aof_enabled") == "1" && n.info("aof_rewrite_in_progress") == "0" && n.info("aof_rewrite_scheduled") == "0"
+	})
+}
+
+// change repeats a change while the voters elect a leader.
+func (n *node) change(command string) {
+	await(n.t, command, func() bool { return n.reply(command) == "OK" })
+}
+
+func TestSharedAppendOnlyDecidesWhatIsLoaded(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, "--appendonly no", "", "", "")
+	a := nodes[0]
+	a.do("SET k dump")
+	a.do("SAVE")
+	a.do("CLUSTER CONFIG SET appendonly yes appendfsync always")
+	a.awaitAOF()
+	a.do("SET k aof")
+	a.restart()
+	require.Equal(t, "always", a.setting("appendfsync"))
+	a.awaitValue("k", "aof")
+
+	// The node also loads its AOF without its copy of the shared state.
+	a.do("SET k later")
+	a.Crash()
+	require.NoError(t, os.Remove(filepath.Join(a.Dir, "nodes.conf.shared")))
+	a.restart()
+	a.awaitValue("k", "later")
+
+	// After a time without the AOF, a crash during its first rewrite must not bring back its old files.
+	a.change("CLUSTER CONFIG UNSET appendonly")
+	require.Equal(t, "0", a.info("aof_enabled"))
+	a.do("SET k newest")
+	a.do("SAVE")
+	a.do("CONFIG SET rdb-key-save-delay 600000000")
+	a.change("CLUSTER CONFIG SET appendonly yes")
+	a.restart()
+	a.awaitValue("k", "newest")
+	require.Equal(t, "1", a.info("aof_enabled"))
+	require.FileExists(t, filepath.Join(a.Dir, "appendonly.aof.outdated", "appendonly.aof.manifest"))
+
+	a.Crash()
+	require.NoError(t, os.WriteFile(filepath.Join(a.Dir, "nodes.conf.settings"), []byte("damaged"), 0o600))
+	require.ErrorContains(t, a.Restart(), "cannot read the shared settings")
+}
+
+func TestNodeThatCannotApplyAValue(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, "", "", "")
+	a, b := nodes[0], nodes[1]
+	obstacle := filepath.Join(b.Dir, "appendonlydir")
+	require.NoError(t, os.WriteFile(obstacle, nil, 0o600))
+	a.do("CLUSTER CONFIG SET appendonly yes hz 20")
+	awaitCurrent(t, nodes...)
+	require.Equal(t, "no", b.setting("appendonly"))
+	require.Equal(t, "20", b.setting("hz"))
+	require.Contains(t, b.problems(), `the setting "appendonly"`)
+	require.Equal(t, "1", b.info("cluster_shared_problems"))
+	require.Contains(t, b.do("INFO health").Str, "shared_state_apply_failed")
+	require.Empty(t, a.problems())
+
+	b.restart() // it must not take an AOF that it never had for granted
+	awaitCurrent(t, b)
+	require.NoError(t, os.Remove(obstacle))
+	await(t, "the node to try again", func() bool { return b.problems() == "" })
+	require.Equal(t, "yes", b.setting("appendonly"))
+}
