@@ -17,9 +17,12 @@ and is written last, so a directory that has it holds a complete backup.
 
 Each file is a point-in-time snapshot, but the shards are not captured at the
 same instant. The backup fails if slots migrate while it runs. Use restore to
-load it into a cluster of any size.`,
+load it into a cluster of any size.
+
+Shared settings, users and function libraries go to shared.state. That file has
+password hashes, so only its owner can read it.`,
 	example: "clusternode cluster backup 127.0.0.1:7000 --to /backups/monday",
-	options: []string{"to"},
+	options: []string{"to", "no-shared"},
 	means:   map[string][2]string{"to": {"DIR", "backup directory, created if missing"}},
 	run:     runBackup,
 }
@@ -33,7 +36,7 @@ func runBackup(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
-	index, err := backup.Write(&s.Access, v, backup.Options{Dir: s.o.to, NewView: s.lookServed, Progress: s.startProgress})
+	index, err := backup.Write(&s.Access, v, backup.Options{Dir: s.o.to, NoShared: s.o.noShared, NewView: s.lookServed, Progress: s.startProgress})
 	if err != nil {
 		return nil, err
 	}
@@ -42,6 +45,9 @@ func runBackup(s *session) (any, error) {
 		rows = append(rows, []string{f.Name, f.Source, fmt.Sprint(f.Keys), fmt.Sprint(f.Bytes)})
 	}
 	s.out.table("FILE SOURCE KEYS BYTES", rows)
+	if index.Shared != nil {
+		s.out.sayf("%s has the shared state: %s.", index.Shared.Name, index.Shared.Contents())
+	}
 	s.out.okf("Backed up %s to %s.", errtext.Count(index.Keys, "key"), s.o.to)
 	return index, nil
 }

@@ -31,7 +31,8 @@ lag. It also shows which version each node runs, to follow a rolling upgrade.
 
 It names the voters, and each single node or availability zone that the cluster
 could not lose. That alone is neither a problem nor a warning. It also says
-what the autopilot is doing, and what it waits for.
+what the autopilot is doing, and what it waits for. If the nodes share settings,
+users or libraries, it names those that lag or cannot apply a value.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -48,6 +49,7 @@ type checkResult struct {
 	Voters     *topology.Voters            `json:"voters,omitempty"`
 	Critical   []health.Risk               `json:"critical,omitzero"`
 	Autopilot  *topology.Autopilot         `json:"autopilot,omitempty"` // unless it is off
+	Shared     *topology.Shared            `json:"shared,omitempty"`    // unless it is empty
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.
@@ -82,6 +84,11 @@ func runCheck(s *session) (any, error) {
 		pilot = &a
 		s.out.sayf("%s", strings.Join(a.Describe(), "\n"))
 	}
+	var shared *topology.Shared
+	if state := v.Shared(); !state.Empty() {
+		shared = &state
+		s.out.sayf("The nodes share %s (version %d).", state.Contents(), state.Version)
+	}
 	votersLost, votersWeak := v.VoterProblems()
 	found = slices.Concat(found, votersLost, differences)
 	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards))
@@ -95,7 +102,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot}
+	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot, shared}
 	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == health.Resharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil

@@ -42,6 +42,8 @@ type options struct {
 	timeout   time.Duration // of each step of one MIGRATE
 	pipeline  int           // keys in one MIGRATE
 	replace   bool
+	reset     bool
+	noShared  bool
 
 	ttlTolerance time.Duration // of compare
 
@@ -187,6 +189,8 @@ var optionTable = []option{
 	}},
 	{[]string{"no-wait"}, "", "return when the goal is set", flagTo(func(o *options) *bool { return &o.noWait })},
 	{[]string{"wait-only-to-shrink"}, "", "as --no-wait, unless nodes retire", flagTo(func(o *options) *bool { return &o.waitToShrink })},
+	{[]string{"no-shared"}, "", "leave out the shared settings and users", flagTo(func(o *options) *bool { return &o.noShared })},
+	{[]string{"reset"}, "", "give the other shared settings their default values", flagTo(func(o *options) *bool { return &o.reset })},
 	{[]string{"exec"}, "COMMAND", "shell command that restarts one node", textTo(func(o *options) *string { return &o.exec })},
 	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }

@@ -21,14 +21,21 @@ The files are verified beforehand, against backup.json if it exists. If a file
 is damaged, missing or unlisted, nothing is changed. Without --replace, the same
 holds if one of the keys exists, or a function library with different code.
 
+A backup's shared settings and users are added after the keys. The cluster
+needs fixed voters and an authenticated bus for that. Without --replace, nothing
+is changed if it has one of them with another value.
+
 Expired keys are skipped. Data that the cluster cannot store is reported, and
 the exit status is then 1: keys in databases that the cluster lacks (see
 cluster-databases), libraries that fail to load, and values in an unsupported
 encoding.`,
 	example: "clusternode cluster restore 10.0.0.4:7000 --from /backups/monday --yes",
-	options: []string{"from", "replace", "yes"},
-	means:   map[string][2]string{"from": {"DIR", "directory of RDB files, or one RDB file"}},
-	run:     runRestore,
+	options: []string{"from", "replace", "no-shared", "yes"},
+	means: map[string][2]string{
+		"from":    {"DIR", "directory of RDB files, or one RDB file"},
+		"replace": {"", "overwrite keys, libraries, shared settings and users"},
+	},
+	run: runRestore,
 }
 
 func runRestore(s *session) (any, error) {
@@ -36,7 +43,7 @@ func runRestore(s *session) (any, error) {
 		return nil, topology.Usagef("--from DIR is required: specify a backup directory or an RDB file")
 	}
 	result, err := backup.Restore(&s.Access, backup.RestoreOptions{
-		From: s.o.from, Replace: s.o.replace, NewView: s.lookServed, Progress: s.startProgress,
+		From: s.o.from, Replace: s.o.replace, NoShared: s.o.noShared, NewView: s.lookServed, Progress: s.startProgress,
 		Confirm: func(v *topology.View, keys, files int) error {
 			return s.confirmFor(v, fmt.Sprintf("Restore %s from %s?", errtext.Count(keys, "key"), errtext.Count(files, "file")))
 		},
@@ -48,6 +55,9 @@ func runRestore(s *session) (any, error) {
 		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and run restore with --replace, which overwrites existing keys and function libraries", err, errtext.Count(result.Keys, "key"))
 	}
 	s.out.okf("%s restored.", errtext.Count(result.Keys, "key"))
+	if result.SharedRestored && len(result.SharedLeftOut) == 0 {
+		s.out.okf("The shared state is restored.")
+	}
 	return result, s.leftOut(result)
 }
 
@@ -69,6 +79,7 @@ func (s *session) leftOut(r *backup.RestoreResult) error {
 	add(len(r.Refused), errtext.Count(len(r.Refused), "key")+" with values that these nodes cannot store: "+backup.SomeWithTypes(r.Refused, r.Types))
 	add(len(r.Reduced), "the idempotency state and NACK marks of "+errtext.Count(len(r.Reduced), "stream")+", which these nodes do not support: "+backup.SomeOf(r.Reduced))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+backup.SomeOf(r.Libraries))
+	add(len(r.SharedLeftOut), "shared values that the cluster has as local users, or got during the restore: "+backup.SomeOf(r.SharedLeftOut))
 	add(len(r.Modules), "auxiliary data of modules: "+backup.SomeOf(r.Modules))
 	if len(what) == 0 {
 		return nil

@@ -49,7 +49,7 @@ func (v *verb) option(name string) option {
 }
 
 // verbs in the order of help.
-var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &votersVerb, &scaleVerb, &autopilotVerb, &restartVerb, &setTimeoutVerb}
+var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &configureVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &votersVerb, &scaleVerb, &autopilotVerb, &restartVerb, &setTimeoutVerb}
 
 // Streams are what a verb reads and prints to.
 type Streams struct {

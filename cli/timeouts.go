@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 )
@@ -14,7 +16,8 @@ var setTimeoutVerb = verb{
 	summary: "Set cluster-node-timeout on every node",
 	story: `Sets cluster-node-timeout, the time after which an unresponsive node is
 considered failing, on every node, and saves it with CONFIG REWRITE. A node
-without a configuration file keeps the value until it restarts.`,
+without a configuration file keeps the value until it restarts. If the
+directive is shared, it changes the shared value instead.`,
 	example: "clusternode cluster set-timeout 127.0.0.1:7000 5000",
 	run:     runSetTimeout,
 }
@@ -36,6 +39,13 @@ func runSetTimeout(s *session) (any, error) {
 	for _, n := range v.Nodes {
 		if n.Err == nil {
 			_, n.Err = n.Conn.Do("CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(ms))
+		}
+		if strings.Contains(client.ErrorReply(n.Err), "use CLUSTER CONFIG SET") {
+			if _, err := n.Conn.Do("CLUSTER", "CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(ms)); err != nil {
+				return nil, err
+			}
+			s.out.okf("Set the shared cluster-node-timeout to %d ms.", ms)
+			return nil, nil
 		}
 		if n.Err != nil {
 			errs = append(errs, n.Err)

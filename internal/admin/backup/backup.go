@@ -16,7 +16,8 @@ import (
 
 // Options are those of [Write].
 type Options struct {
-	Dir string // created if it is missing
+	Dir      string // created if it is missing
+	NoShared bool   // leave out the shared state
 	// NewView returns a new view in which every slot is served. It shows whether slots have migrated meanwhile.
 	NewView  func() (*topology.View, error)
 	Progress Progress
@@ -39,8 +40,15 @@ func Write(a *topology.Access, v *topology.View, o Options) (*Index, error) {
 		err = writeIndex(vfs.OS, s.Dir, index)
 	}
 	if err != nil {
+		var names []string
 		for _, f := range index.Files {
-			if bad := vfs.OS.Remove(filepath.Join(s.Dir, f.Name)); bad != nil && !errors.Is(bad, fs.ErrNotExist) {
+			names = append(names, f.Name)
+		}
+		if index.Shared != nil {
+			names = append(names, index.Shared.Name)
+		}
+		for _, name := range names {
+			if bad := vfs.OS.Remove(filepath.Join(s.Dir, name)); bad != nil && !errors.Is(bad, fs.ErrNotExist) {
 				err = errors.Join(err, bad)
 			}
 		}
@@ -59,7 +67,7 @@ func makeEmptyFolder(f vfs.FS, dir string) error {
 		return err
 	}
 	for _, name := range names {
-		if name == IndexName || strings.HasSuffix(name, dumpSuffix) {
+		if name == IndexName || name == sharedName || strings.HasSuffix(name, dumpSuffix) {
 			return fmt.Errorf("%s already exists: use a separate directory for each backup", filepath.Join(dir, name))
 		}
 	}
@@ -69,6 +77,9 @@ func makeEmptyFolder(f vfs.FS, dir string) error {
 // backup writes the files of all shards at once, so that they are of nearly the same moment.
 func (s *backupRun) backup(v *topology.View) (*Index, error) {
 	index := &Index{Version: indexVersion, Time: time.Now().UTC().Truncate(time.Second), Nodes: v.Reports()}
+	if err := s.backupShared(v, index); err != nil {
+		return index, err
+	}
 	var shards []*topology.Node
 	keys := 0
 	for _, n := range v.Primaries() {

@@ -7,5 +7,7 @@
 // before it writes (restore_conflicts.go). Its RESTORE payloads have the bytes of the file. A value is decoded only if
 // a node does not read its encoding; package dumpconv then converts it.
 //
+// A cluster's shared settings, users and libraries have a file of their own (shared.go, restore_shared.go).
+//
 // Start reading at backup.go and restore.go.
 package backup

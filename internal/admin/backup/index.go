@@ -25,6 +25,7 @@ type Index struct {
 	Keys    int                   `json:"keys"`
 	Files   []File                `json:"files"`
 	Nodes   []topology.NodeReport `json:"nodes"`
+	Shared  *SharedFile           `json:"shared,omitempty"`
 }
 
 // File is the file of one shard.

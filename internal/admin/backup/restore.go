@@ -9,8 +9,9 @@ import (
 
 // RestoreOptions are those of [Restore].
 type RestoreOptions struct {
-	From    string // a directory of RDB files, or one file
-	Replace bool   // overwrite existing keys and function libraries
+	From     string // a directory of RDB files, or one file
+	Replace  bool   // overwrite existing keys, function libraries, and shared settings and users
+	NoShared bool   // leave out the backup's shared state
 	// NewView returns a view in which every slot is served. It is called after the files have been verified.
 	NewView func() (*topology.View, error)
 	// Confirm is called before anything changes. An error ends the restore.
@@ -27,6 +28,9 @@ type RestoreResult struct {
 	Refused   []string `json:"keys_left_out"`
 	Reduced   []string `json:"streams_reduced,omitempty"`
 	Libraries []string `json:"functions_left_out"`
+
+	SharedRestored bool     `json:"shared_restored,omitempty"`
+	SharedLeftOut  []string `json:"shared_left_out,omitempty"`
 
 	Types   map[string]string `json:"-"` // of the first keys whose type is not supported
 	Modules []string          `json:"-"` // those whose auxiliary data was left out
@@ -46,6 +50,12 @@ func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
+	shared := &sharedRestore{restoreRun: s}
+	if !s.NoShared {
+		if shared.backup, err = readShared(o.From); err != nil {
+			return nil, withoutShared(err)
+		}
+	}
 	found, err := s.survey(dumps)
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
@@ -58,12 +68,26 @@ func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 	if err := found.fitDatabases(v); err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
+	if shared.backup != nil {
+		shared.v, shared.node = v, v.SharingNode()
+		if err := shared.check(); err != nil {
+			return nil, err
+		}
+		if shared.describe(); isOn(shared.backup, topology.FunctionsSwitch) {
+			found.libraries = shared.libraries()
+		}
+	}
 	if err := o.Confirm(v, found.keys[keyWanted], len(dumps)); err != nil {
 		return nil, err
 	}
 	if !s.Replace {
 		if err := s.requireNoConflicts(v, dumps, found); err != nil {
 			return nil, fmt.Errorf("%w; nothing was changed", err)
+		}
+	}
+	if shared.backup != nil {
+		if err := shared.turnOn(); err != nil {
+			return nil, err
 		}
 	}
 	r, err := s.newRestorer(v, found)
@@ -75,7 +99,14 @@ func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 		err = r.all(dumps)
 	}
 	r.progress.end()
-	return r.report(), err
+	result := r.report()
+	if err == nil && shared.backup != nil {
+		if result.SharedLeftOut, err = shared.finish(); err != nil {
+			return result, fmt.Errorf("cannot restore the shared settings and users: %w", err)
+		}
+		result.SharedRestored = true
+	}
+	return result, err
 }
 
 // SomeOf names the first ones of many.

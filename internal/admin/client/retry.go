@@ -210,6 +210,8 @@ func repeatable(args []string) bool {
 		return true
 	case "CLUSTER VOTERS":
 		return len(args) == 2 || args[2] != "FORCE"
+	case "CLUSTER CONFIG", "CLUSTER SHARED": // A second RESTORE would undo the changes since the first.
+		return len(args) > 2 && args[2] != "RESTORE"
 	case "FUNCTION LOAD":
 		return args[2] == "REPLACE"
 	}

@@ -70,7 +70,8 @@ func setLibraries(c *client.Conn, wanted topology.LibrarySet) error {
 	}
 	for name, code := range existing {
 		if wanted[name] != code {
-			if _, err := c.Do("FUNCTION", "DELETE", name); err != nil {
+			// If the target shares its libraries, the call for another primary may have deleted it.
+			if _, err := c.Do("FUNCTION", "DELETE", name); err != nil && client.ErrorReply(err) != "ERR Library not found" {
 				return fmt.Errorf("cannot delete function library %q on the target: %w", name, err)
 			}
 		}

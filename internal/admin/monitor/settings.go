@@ -38,7 +38,7 @@ func (m *dashboard) checkSettings(v *polledView, now time.Time) {
 	for _, n := range v.Nodes {
 		switch p := v.polled[n]; {
 		case m.current(p, now):
-			twin := &topology.Node{Line: n.Line, Addr: n.Addr, LastDB: n.LastDB}
+			twin := &topology.Node{Line: n.Line, Addr: n.Addr, LastDB: n.LastDB, Shared: n.Shared}
 			own.Nodes, addresses[twin] = append(own.Nodes, twin), m.dialAddress(p)
 		case n.Conn == nil && n.Err == nil:
 			return // its first reply is on its way

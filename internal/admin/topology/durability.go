@@ -45,7 +45,7 @@ func (v *View) DurabilityWarnings(shards []DurabilityReport) (warnings []Problem
 	for _, n := range v.Primaries() {
 		if len(shards) > 0 && !synchronous[n.ID] && !n.Slots.Empty() && n.ReplicationInfo() != "" {
 			warnings = append(warnings, Problem{kindDurability, n.Addr + " replicates asynchronously, unlike other shards. To change that, run:" +
-				v.Command("call", "CONFIG", "SET", "cluster-durability", "sync")})
+				v.SettingCommand("cluster-durability", "sync")})
 		}
 	}
 	return warnings

@@ -10,7 +10,7 @@ import (
 	"clusternode/internal/admin/client"
 )
 
-// Function libraries are replicated only within a shard, so each primary needs its own copy.
+// Unless they are shared, function libraries are replicated only within a shard, so each primary needs its own copy.
 
 // LibrarySet maps the names of function libraries to their code.
 type LibrarySet map[string]string
@@ -50,7 +50,11 @@ func (v *View) Libraries() (map[*Node]LibrarySet, error) {
 
 // libraryProblems reports each library that is not the same on all primaries.
 func (s *Access) libraryProblems(v *View) []Problem {
-	sets, err := v.Libraries()
+	var err error
+	sets := atOneSharedVersion(v, func() (sets map[*Node]LibrarySet) {
+		sets, err = v.Libraries()
+		return sets
+	})
 	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
 		s.notef("The function libraries of some primaries were not compared: this user may not run FUNCTION LIST.")
 	} else if err != nil {
@@ -62,6 +66,10 @@ func (s *Access) libraryProblems(v *View) []Problem {
 		maps.Copy(all, set)
 	}
 	listed := v.Filter(func(n *Node) bool { return sets[n] != nil })
+	advice := "run FUNCTION LOAD REPLACE or FUNCTION DELETE on every primary"
+	if v.Shared().Libraries > 0 {
+		advice = "libraries are shared, so run CLUSTER SHARED STATUS on these primaries to see which one cannot apply it"
+	}
 	var found []Problem
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		groups := DescribeVersions(listed, func(n *Node) (string, bool) {
@@ -70,8 +78,7 @@ func (s *Access) libraryProblems(v *View) []Problem {
 		})
 		if len(groups) > 1 {
 			found = append(found, Problem{KindFunctions, fmt.Sprintf(
-				"function library %q differs between primaries: %s; run FUNCTION LOAD REPLACE or FUNCTION DELETE on every primary",
-				name, strings.Join(groups, ", "))})
+				"function library %q differs between primaries: %s; %s", name, strings.Join(groups, ", "), advice)})
 		}
 	}
 	return found
@@ -105,8 +112,12 @@ func DescribeVersions(nodes []*Node, versionOn func(*Node) (version string, exis
 	return groups
 }
 
-// CopyFunctions gives a new primary the libraries of the primary that has the most.
+// CopyFunctions gives a new primary the libraries of the primary that has the most. Shared libraries reach it when
+// it joins.
 func (s *Access) CopyFunctions(v *View, to *Node) error {
+	if v.Shared().Libraries > 0 {
+		return nil
+	}
 	sets, err := v.Libraries()
 	if err != nil {
 		s.notef("Function libraries cannot be copied from some primaries: %v", err)

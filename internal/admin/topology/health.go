@@ -23,7 +23,7 @@ const (
 // Momentary reports whether a problem also appears for a moment in a healthy cluster, as during a slot migration or
 // a manual failover, or because the nodes are not asked at the same instant.
 func Momentary(kind health.Kind) bool {
-	return OfSlots(kind) || slices.Contains([]health.Kind{health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering}, kind)
+	return OfSlots(kind) || slices.Contains([]health.Kind{health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering, health.SharedLagging}, kind)
 }
 
 func OfSlots(kind health.Kind) bool {
@@ -100,12 +100,22 @@ type nodeHealth struct {
 type SlotDoubts struct {
 	looked bool
 	slots  slots.Set
+	shared int64 // the newest version of the shared state at that look
+}
+
+// sharedDue returns the version of the shared state that all nodes should have applied by now. Counting from the last
+// look keeps a series of changes from appearing as a lag.
+func (d *SlotDoubts) sharedDue(v *View) int64 {
+	if d.looked {
+		return min(d.shared, v.Shared().Version)
+	}
+	return v.Shared().Version
 }
 
 // update records the present look, and reports whether every doubt is known to be new.
 func (d *SlotDoubts) update(v *View) (fresh bool) {
 	before := *d
-	*d, fresh = SlotDoubts{looked: true}, before.looked
+	*d, fresh = SlotDoubts{looked: true, shared: v.Shared().Version}, before.looked
 	for slot, owners := range v.claims() {
 		if len(owners) != 1 {
 			d.slots.Add(slots.Slot(slot))
@@ -132,6 +142,7 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 			problems = append(problems, p)
 		}
 	}
+	lag := v.sharedLag(doubts.sharedDue(v), reports)
 	fresh := doubts.update(v)
 	passing := func(p Problem) bool {
 		return p.Kind == health.OpenSlots || p.Kind == health.Disagreement || OfSlots(p.Kind) && fresh
@@ -149,7 +160,7 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 		return kind == health.ClusterDown && uncovered ||
 			kind == health.LinkDown && slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return p.ID == n.Primary })
 	})
-	return slices.Concat(problems, own, v.busProblems()), slices.Concat(warnings, risks, v.replicaWarnings(), v.settingWarnings(reports), v.AutopilotWarnings())
+	return slices.Concat(problems, own, lag, v.busProblems()), slices.Concat(warnings, risks, v.replicaWarnings(), v.settingWarnings(reports), v.AutopilotWarnings())
 }
 
 // healthOf asks a node for its own findings. For one that has no INFO health, it derives them from INFO and the topology.

@@ -68,8 +68,11 @@ func (v *View) busProblems() []Problem {
 // settingWarnings reports the directives that differ within the cluster or within a shard. reports are those of v.nodes.
 func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 	settings := map[*Node]map[string]string{}
+	shared := v.Shared()
 	for i, n := range v.Nodes {
-		settings[n] = reports[i].settings
+		if !n.behind(shared.Version) { // that is reported if it lasts
+			settings[n] = reports[i].settings
+		}
 	}
 	compare := func(name string, model *Node, nodes []*Node, effect string) {
 		want, known := settings[model][name]
@@ -83,6 +86,9 @@ func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 		text := fmt.Sprintf("%s is %q on %s, but not on %s. %s To make it equal, change the configuration file and run:", name, want, model.Addr, names(others), effect)
 		for _, n := range others[:min(len(others), commandsShown)] {
 			text += v.nodeCommand(n, "CONFIG", "SET", name, want)
+		}
+		if shared.Settings > 0 {
+			text += "\nOr give all nodes of all shards that value, which overrides their files:" + v.SettingCommand(name, want)
 		}
 		out = append(out, Problem{health.SettingsDiffer, text})
 	}

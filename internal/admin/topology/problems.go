@@ -157,6 +157,10 @@ func (n *Node) opinion() string {
 // SettingProblems asks the nodes for their function libraries, databases, users and bus authentication.
 func (s *Access) SettingProblems(v *View) (problems, warnings []Problem) {
 	problems = append(s.libraryProblems(v), v.databaseProblems()...)
-	users := s.listUsers(v)
-	return append(problems, v.userProblems(users)...), s.busWarnings(v, users)
+	var users map[*Node]userSet
+	comparable := atOneSharedVersion(v, func() map[*Node]userSet {
+		users = s.listUsers(v)
+		return maps.Clone(users)
+	})
+	return append(problems, v.userProblems(comparable)...), s.busWarnings(v, users)
 }

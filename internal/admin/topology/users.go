@@ -10,7 +10,7 @@ import (
 	"clusternode/internal/admin/client"
 )
 
-// ACL users are not replicated, so every node needs its own copy. Rules contain password hashes and are never printed.
+// Every node needs its own copy of an ACL user that is not shared. Rules contain password hashes and are never printed.
 
 // The parts of a user that are compared and reported by name.
 const (
@@ -151,6 +151,11 @@ func (v *View) userProblems(sets map[*Node]userSet) []Problem {
 		maps.Copy(all, set)
 	}
 	listed := v.Filter(func(n *Node) bool { return sets[n] != nil })
+	advice := "Users are not replicated: run ACL SETUSER, ACL DELUSER or ACL LOAD on every node."
+	if v.Shared().Users > 0 {
+		advice = "The default user, masteruser and users from files are not shared. Make such a user equal on every node, " +
+			"or share one from a file with CLUSTER SHARED ADOPT."
+	}
 	var found []Problem
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		groups := DescribeVersions(listed, func(n *Node) (string, bool) {
@@ -171,8 +176,7 @@ func (v *View) userProblems(sets map[*Node]userSet) []Problem {
 			what = " in its " + strings.Join(parts, ", ")
 		}
 		found = append(found, Problem{KindUsers, fmt.Sprintf(
-			"ACL user %q differs between nodes%s: %s. Users are not replicated: run ACL SETUSER, ACL DELUSER or ACL LOAD on every node.",
-			name, what, strings.Join(groups, ", "))})
+			"ACL user %q differs between nodes%s: %s. %s", name, what, strings.Join(groups, ", "), advice)})
 	}
 	return found
 }

@@ -34,6 +34,7 @@ type Node struct {
 	Voters      Voters // as this node knows them; State is "" if it does not tell
 
 	Autopilot Autopilot // likewise
+	Shared    Shared
 
 	// The monitor sets these from its last poll, in place of an open connection and of peers.
 	Info        *string
@@ -108,6 +109,7 @@ func (n *Node) ReadInfo(info string) {
 	}
 	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
 	n.Autopilot = autopilotOfInfo(info)
+	n.Shared = sharedOfInfo(info)
 }
 
 // infoSection is a section of INFO, or "" if the node does not answer or the user lacks the permission.

@@ -1,0 +1,191 @@
+package backup
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/sharedstate"
+)
+
+// A backup's shared state is merged into that of the target, as its keys are: nothing is deleted, and a different value
+// is overwritten only with Replace. It happens in three steps:
+//
+//  1. The switches are turned on with CLUSTER CONFIG SET, which keeps the users and libraries that the target has.
+//  2. Libraries are loaded like those of the RDB files.
+//  3. Settings and users follow the keys, because they can take permissions from this tool or limit its commands.
+
+// sharedRestore restores the shared state of a backup through one node.
+type sharedRestore struct {
+	*restoreRun
+	backup *sharedstate.State
+	v      *topology.View
+	node   *topology.Node
+}
+
+// withoutShared ends an error that --no-shared avoids.
+func withoutShared(err error) error {
+	return fmt.Errorf("cannot restore the shared state: %w\nNothing was changed. To restore only keys and function libraries, use --no-shared", err)
+}
+
+func isOn(s *sharedstate.State, name string) bool {
+	value, _ := s.Get(sharedstate.Setting, name)
+	return value == "yes"
+}
+
+// check fails if the target cannot take the state. It changes nothing.
+func (r *sharedRestore) check() error {
+	if err := r.v.CheckSharing(); err != nil {
+		return withoutShared(err)
+	}
+	current, err := dumpShared(r.node)
+	if err != nil {
+		return withoutShared(err)
+	}
+	if err := r.checkPermissions(current); err != nil {
+		return withoutShared(err)
+	}
+	if r.Replace {
+		return nil
+	}
+	users, err := r.users()
+	if err != nil {
+		return withoutShared(err)
+	}
+	var conflicts []string
+	for _, c := range r.changes(current) {
+		_, exists := current.Get(c.Kind, c.Name)
+		if exists || c.Kind == sharedstate.User && slices.ContainsFunc(users[c.Name], func(line string) bool { return line != c.Value }) {
+			conflicts = append(conflicts, label(c))
+		}
+	}
+	if len(conflicts) > 0 {
+		return fmt.Errorf("the cluster has other values than the backup for %s. Use --replace to overwrite them, or --no-shared to restore "+
+			"only keys and function libraries; nothing was changed", SomeOf(conflicts))
+	}
+	return nil
+}
+
+// checkPermissions sends RESTORE with a setting that does not exist. A node checks that only after the permissions,
+// which depend on the switches of the payload.
+func (r *sharedRestore) checkPermissions(current *sharedstate.State) error {
+	changes := []sharedstate.Change{{Kind: sharedstate.Setting, Name: "no-such-directive"}}
+	for _, name := range r.switches() {
+		changes = append(changes, sharedstate.Change{Kind: sharedstate.Setting, Name: name, Value: "yes"})
+	}
+	probe, err := current.With(changes...)
+	if err != nil {
+		return err
+	}
+	if _, err = r.node.Conn.Do("CLUSTER", "SHARED", "RESTORE", string(probe.Encode())); strings.Contains(client.ErrorReply(err), changes[0].Name) {
+		return nil
+	}
+	return err
+}
+
+// switches returns those that are on in the backup.
+func (r *sharedRestore) switches() []string {
+	return slices.DeleteFunc([]string{topology.UsersSwitch, topology.FunctionsSwitch}, func(name string) bool { return !isOn(r.backup, name) })
+}
+
+func label(c sharedstate.Change) string {
+	if c.Kind == sharedstate.User {
+		return "user " + c.Name
+	}
+	return "setting " + c.Name
+}
+
+// changes returns the settings and users of the backup that current lacks. No switch is turned off, because that would
+// stop sharing what the target has.
+func (r *sharedRestore) changes(current *sharedstate.State) []sharedstate.Change {
+	return slices.DeleteFunc(sharedstate.Diff(current, r.backup), func(c sharedstate.Change) bool {
+		isSwitch := c.Kind == sharedstate.Setting && (c.Name == topology.UsersSwitch || c.Name == topology.FunctionsSwitch)
+		return c.Delete || c.Kind == sharedstate.Library || isSwitch && c.Value != "yes"
+	})
+}
+
+// users returns the different lines of ACL LIST that the nodes have for each user. It asks only if the backup has users.
+func (r *sharedRestore) users() (map[string][]string, error) {
+	lines := map[string][]string{}
+	if r.backup.Len(sharedstate.User) == 0 {
+		return lines, nil
+	}
+	for _, n := range r.v.Alive() {
+		list, err := n.Conn.Do("ACL", "LIST")
+		if err != nil {
+			return nil, err
+		}
+		for _, line := range client.ElementTexts(list) {
+			if name, _, _ := strings.Cut(strings.TrimPrefix(line, "user "), " "); !slices.Contains(lines[name], line) {
+				lines[name] = append(lines[name], line)
+			}
+		}
+	}
+	return lines, nil
+}
+
+// libraries returns the code of the backup's shared libraries. They are exact, while the RDB files of the shards may
+// have been written during a change.
+func (r *sharedRestore) libraries() (codes []string) {
+	for _, code := range r.backup.All(sharedstate.Library) {
+		codes = append(codes, code)
+	}
+	return codes
+}
+
+// turnOn turns on the switches that are on in the backup.
+func (r *sharedRestore) turnOn() error {
+	command := []string{"CLUSTER", "CONFIG", "SET"}
+	for _, name := range r.switches() {
+		command = append(command, name, "yes")
+	}
+	if len(command) == 3 {
+		return nil
+	}
+	if _, err := r.node.Conn.Do(command...); err != nil {
+		return fmt.Errorf("cannot turn sharing on: %w\nNo key was restored. To restore only keys and function libraries, use --no-shared", err)
+	}
+	return nil
+}
+
+// finish restores the settings and users, and returns those that it has left out.
+func (r *sharedRestore) finish() (leftOut []string, err error) {
+	users, err := r.users()
+	if err != nil {
+		return nil, err
+	}
+	// The dump comes last, to keep short the time in which RESTORE would undo another client's change.
+	current, err := dumpShared(r.node)
+	if err != nil {
+		return nil, err
+	}
+	changes := slices.DeleteFunc(r.changes(current), func(c sharedstate.Change) bool {
+		_, shared := current.Get(c.Kind, c.Name)
+		local := c.Kind == sharedstate.User && !shared && users[c.Name] != nil
+		skip := local || shared && !r.Replace
+		if skip && (!local || !slices.Equal(users[c.Name], []string{c.Value})) {
+			leftOut = append(leftOut, label(c))
+		}
+		return skip
+	})
+	if len(changes) == 0 {
+		return leftOut, nil
+	}
+	merged, err := current.With(changes...)
+	if err == nil {
+		_, err = r.node.Conn.Do("CLUSTER", "SHARED", "RESTORE", string(merged.Encode()))
+	}
+	return leftOut, err
+}
+
+// describe tells what will be restored. It names the settings, since they may not suit a cluster of another size.
+func (r *sharedRestore) describe() {
+	counts := topology.Shared{Settings: r.backup.Len(sharedstate.Setting), Users: r.backup.Len(sharedstate.User), Libraries: r.backup.Len(sharedstate.Library)}
+	r.Note("The backup has a shared state with %s.", counts.Contents())
+	if names := slices.Sorted(maps.Keys(maps.Collect(r.backup.All(sharedstate.Setting)))); len(names) > 0 {
+		r.Note("These settings will apply to every node: %s.", strings.Join(names, " "))
+	}
+}

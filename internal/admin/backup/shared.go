@@ -1,0 +1,106 @@
+package backup
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/sharedstate"
+	"clusternode/internal/vfs"
+)
+
+// sharedName is the file with the reply of CLUSTER SHARED DUMP. Releases without a shared state ignore it.
+const sharedName = "shared.state"
+
+// maxSharedFile bounds that file. It is well above the limit of a state.
+const maxSharedFile = 128 << 20
+
+// SharedFile is the file of the shared settings, users and function libraries.
+type SharedFile struct {
+	Name      string `json:"file"`
+	Settings  int    `json:"settings"`
+	Users     int    `json:"users"`
+	Libraries int    `json:"libraries"`
+	Bytes     int64  `json:"bytes"`
+	SHA256    string `json:"sha256"`
+}
+
+// Contents counts what the file has, as part of a sentence.
+func (f *SharedFile) Contents() string {
+	return topology.Shared{Settings: f.Settings, Users: f.Users, Libraries: f.Libraries}.Contents()
+}
+
+// dumpShared returns the committed shared state.
+func dumpShared(n *topology.Node) (*sharedstate.State, error) {
+	payload, err := n.Conn.Text("CLUSTER", "SHARED", "DUMP")
+	if err != nil {
+		return nil, err
+	}
+	return sharedstate.Decode([]byte(payload))
+}
+
+// backupShared writes the shared state, and adds it to the index. It does nothing if nothing is shared.
+func (s *backupRun) backupShared(v *topology.View, index *Index) error {
+	if s.NoShared || !v.Voters().Fixed() || v.TellsShared() && v.Shared().Version == 0 {
+		return nil
+	}
+	state, err := dumpShared(v.SharingNode())
+	switch {
+	case !v.TellsShared() && client.IsForbidden(client.ErrorReply(err)):
+		s.Note("A shared state, if the cluster has one, is not backed up: %v", err)
+		return nil
+	case err != nil:
+		return fmt.Errorf("cannot read the shared state: %w\nTo back up only keys and function libraries, use --no-shared", err)
+	case state.Len(sharedstate.Setting)+state.Len(sharedstate.User)+state.Len(sharedstate.Library) == 0:
+		return nil
+	}
+	payload := state.Encode()
+	// The file has password hashes.
+	file, err := os.OpenFile(filepath.Join(s.Dir, sharedName), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	index.Shared = &SharedFile{
+		Name: sharedName, Bytes: int64(len(payload)), SHA256: fmt.Sprintf("%x", sha256.Sum256(payload)),
+		Settings: state.Len(sharedstate.Setting), Users: state.Len(sharedstate.User), Libraries: state.Len(sharedstate.Library),
+	}
+	_, err = file.Write(payload)
+	return errors.Join(err, file.Sync(), file.Close())
+}
+
+// readShared returns the verified shared state of a backup directory, or nil if it has none.
+func readShared(dir string) (*sharedstate.State, error) {
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return nil, err
+	}
+	name := filepath.Join(dir, sharedName)
+	index, err := readIndex(dir)
+	switch {
+	case err != nil && !errors.Is(err, os.ErrNotExist):
+		return nil, err
+	case err != nil || index.Shared == nil:
+		if _, err := os.Stat(name); err == nil {
+			return nil, fmt.Errorf("%s cannot be verified, because no %s lists it", name, IndexName)
+		}
+		return nil, nil
+	case index.Shared.Name != sharedName:
+		return nil, fmt.Errorf("%s lists the shared state as %q instead of %q", IndexName, index.Shared.Name, sharedName)
+	}
+	payload, err := vfs.ReadFile(vfs.OS, name, maxSharedFile)
+	if err != nil {
+		return nil, err
+	}
+	if sum := fmt.Sprintf("%x", sha256.Sum256(payload)); !strings.EqualFold(sum, index.Shared.SHA256) {
+		return nil, fmt.Errorf("%s has the SHA-256 checksum %s, but %s records %s: %s", name, sum, IndexName, index.Shared.SHA256, damageAdvice)
+	}
+	state, err := sharedstate.Decode(payload)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return state, nil
+}

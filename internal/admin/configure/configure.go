@@ -1,0 +1,128 @@
+package configure
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"clusternode/config"
+	"clusternode/internal/admin/topology"
+)
+
+// Parse reads lines of a configuration file, and returns the values as CONFIG SET takes them. Its errors never repeat
+// the value of a directive that cannot be shared, which may be a password.
+func Parse(lines []string) (map[string]string, error) {
+	var names []string
+	for i, line := range lines {
+		words := strings.Fields(line)
+		if len(words) < 2 || strings.ContainsAny(line, "\r\n") {
+			return nil, fmt.Errorf("directive %d must be one line with a name and a value, such as 'maxmemory 1gb'", i+1)
+		}
+		d := config.Lookup(words[0])
+		if d == nil || !d.Shareable() {
+			return nil, fmt.Errorf("%q is not a directive that can be shared (see docs/shared.md)", words[0])
+		}
+		names = append(names, d.Name)
+	}
+	cfg := config.New()
+	// Some directives are valid only in such a cluster.
+	text := "cluster-enabled yes\ncluster-voters 3\n" + strings.Join(lines, "\n")
+	if _, err := cfg.Load([]string{"-"}, strings.NewReader(text)); err != nil {
+		if bad, ok := errors.AsType[*config.FileError](err); ok {
+			return nil, fmt.Errorf("invalid directive %q: %s", bad.Text, bad.Reason)
+		}
+		return nil, err
+	}
+	values := map[string]string{}
+	for _, name := range names {
+		values[name] = cfg.Get(name)[0].Value
+	}
+	return values, nil
+}
+
+// Connect returns a view of a cluster that can share settings. It waits up to limit for the nodes to start and for their
+// voters to be chosen.
+func Connect(a *topology.Access, addr string, limit time.Duration) (v *topology.View, err error) {
+	if _, err := topology.ParseTarget(addr); err != nil {
+		return nil, err
+	}
+	var final error
+	err = a.Await(limit, func() error {
+		if v, err = a.Look(addr); err != nil {
+			return err
+		}
+		final = v.CheckSharing()
+		if voters := v.Voters(); !voters.Fixed() && (voters.Wanted > 0 || v.Autopilot().Enabled()) || voters.State == "starting" {
+			v.Close()
+			return errors.New("sharing needs fixed voters, and those of this cluster have not started yet")
+		}
+		if final != nil {
+			v.Close()
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if final != nil {
+		return nil, final
+	}
+	return v, nil
+}
+
+// Plan is what makes the shared settings equal to the wanted ones.
+type Plan struct {
+	Set   map[string]string `json:"set"`
+	Unset []string          `json:"unset"`
+	// Removes means that a value is lost whose directive was not named.
+	Removes bool `json:"-"`
+
+	node *topology.Node
+}
+
+// NewPlan compares the wanted settings with the shared ones. A switch is never unset, because leaving it out of a list
+// must not end the sharing of users or libraries. With reset, the other settings get their default values and stay shared.
+func NewPlan(v *topology.View, wanted map[string]string, reset bool) (*Plan, error) {
+	p := &Plan{Set: maps.Clone(wanted), Unset: []string{}, node: v.SharingNode()}
+	current, err := p.node.SharedSettings()
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(current)) {
+		_, named := wanted[name]
+		switch d := config.Lookup(name); {
+		case named, name == topology.UsersSwitch, name == topology.FunctionsSwitch:
+		case reset && d != nil && d.Shareable():
+			p.Set[name] = d.Default()
+			p.Removes = p.Removes || d.Default() != current[name]
+		default:
+			p.Unset, p.Removes = append(p.Unset, name), true
+		}
+		if value, ok := p.Set[name]; ok && value == current[name] {
+			delete(p.Set, name)
+		}
+	}
+	return p, nil
+}
+
+// Apply sets all values at once, and then unsets the others. If a value is refused, nothing changes.
+func (p *Plan) Apply() error {
+	if len(p.Set) > 0 {
+		command := []string{"CLUSTER", "CONFIG", "SET"}
+		for _, name := range slices.Sorted(maps.Keys(p.Set)) {
+			command = append(command, name, p.Set[name])
+		}
+		if _, err := p.node.Conn.Do(command...); err != nil {
+			return err
+		}
+	}
+	if len(p.Unset) > 0 {
+		if _, err := p.node.Conn.Do(append([]string{"CLUSTER", "CONFIG", "UNSET"}, p.Unset...)...); err != nil {
+			return fmt.Errorf("the new values are set, but %s could not be unset: %w", strings.Join(p.Unset, " "), err)
+		}
+	}
+	return nil
+}
