@@ -13,11 +13,14 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Directives. A list repeats the directive. A change restarts the pods one at a time.
+# Directives. A list repeats the directive. A change of a shareable directive reaches all pods at once.
+# Any other change restarts the pods one at a time.
 config:
   cluster-autopilot: "yes"
   cluster-node-timeout: 5000
   appendonly: "yes"
+  cluster-shared-users: "yes"
+  cluster-shared-functions: "yes"
 
 auth:
   # A Secret with the keys `password` and `secrets.conf`. If empty, the chart generates one.

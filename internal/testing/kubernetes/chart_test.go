@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/admin/configure"
 )
 
 // run returns the output of a command that must succeed.
@@ -83,7 +84,7 @@ func TestChartLint(t *testing.T) {
 
 func TestChartDefaults(t *testing.T) {
 	m := render(t)
-	require.ElementsMatch(t, []string{"ConfigMap", "Job-scale", "PodDisruptionBudget", "Secret-auth", "Service", "Service-nodes", "StatefulSet"},
+	require.ElementsMatch(t, []string{"ConfigMap", "Job-configure", "Job-scale", "PodDisruptionBudget", "Secret-auth", "Service", "Service-nodes", "StatefulSet"},
 		slices.Collect(maps.Keys(m)))
 	require.Equal(t, 6, at(m["StatefulSet"], "spec", "replicas"))
 
@@ -95,8 +96,10 @@ func TestChartDefaults(t *testing.T) {
 	require.Len(t, cfg.String("cluster-secret"), 64)
 	require.Equal(t, "db-clusternode-nodes.apps.svc.cluster.local:6379", cfg.String("cluster-seeds"))
 	require.True(t, cfg.Bool("appendonly"))
+	require.True(t, cfg.Bool("cluster-shared-users"))
+	require.True(t, cfg.Bool("cluster-shared-functions"))
 
-	for _, owner := range []string{"StatefulSet", "Job-scale"} {
+	for _, owner := range []string{"StatefulSet", "Job-scale", "Job-configure"} {
 		require.Equal(t, true, at(m.pod(owner), "spec", "securityContext", "runAsNonRoot"), owner)
 		require.Equal(t, true, at(m.pod(owner), "spec", "containers", 0, "securityContext", "readOnlyRootFilesystem"), owner)
 	}
@@ -104,6 +107,7 @@ func TestChartDefaults(t *testing.T) {
 	selector := at(m["Service-nodes"], "spec", "selector")
 	require.Subset(t, at(m.pod("StatefulSet"), "metadata", "labels"), selector)
 	require.NotSubset(t, at(m.pod("Job-scale"), "metadata", "labels"), selector)
+	require.NotSubset(t, at(m.pod("Job-configure"), "metadata", "labels"), selector)
 }
 
 // Every rendering generates other secrets, so equal pods also show that they contain none.
@@ -112,12 +116,54 @@ func TestChartRestartsPodsOnlyForDirectives(t *testing.T) {
 	require.Equal(t, 12, at(after["StatefulSet"], "spec", "replicas"))
 	require.Subset(t, at(after.pod("Job-scale"), "spec", "containers", 0, "args"), []any{"--shards=4", "--replicas=2", "--balance=memory"})
 	require.Equal(t, before.pod("StatefulSet"), after.pod("StatefulSet"))
-	require.NotEqual(t, before.pod("StatefulSet"), render(t, "--set", "config.maxmemory=1gb").pod("StatefulSet"))
+	require.NotEqual(t, before.pod("StatefulSet"), render(t, "--set", "config.tcp-backlog=1024").pod("StatefulSet"))
+}
+
+// shared returns the settings that the Job shares, parsed as it does.
+func (m manifests) shared(t *testing.T) map[string]string {
+	var lines []string
+	for _, arg := range at(m.pod("Job-configure"), "spec", "containers", 0, "args").([]any)[3:] {
+		if line := arg.(string); !strings.HasPrefix(line, "--") {
+			lines = append(lines, line)
+		}
+	}
+	values, err := configure.Parse(lines)
+	require.NoError(t, err)
+	return values
+}
+
+func TestChartSharesSettings(t *testing.T) {
+	const values = "config.maxmemory=1gb,config.save={900 1,60 5},config.databases=4,config.min-slaves-to-write=1"
+	m := render(t, "--set", values)
+	shared, cfg := m.shared(t), m.load(t, "")
+	require.Subset(t, shared, map[string]string{"maxmemory": "1073741824", "save": "900 1 60 5", "cluster-shared-users": "yes", "cluster-shared-functions": "yes"})
+	require.Contains(t, shared, "min-replicas-to-write")
+	require.NotContains(t, shared, "databases")
+	for name, value := range shared {
+		require.Equal(t, cfg.Get(name)[0].Value, value, "the file and the Job must agree on %s", name)
+	}
+
+	changed := render(t, "--set", values+",config.maxmemory=2gb,config.save={10 1}")
+	require.Subset(t, changed.shared(t), map[string]string{"maxmemory": "2147483648", "save": "10 1"})
+	require.Equal(t, m.pod("StatefulSet"), changed.pod("StatefulSet"))
+	require.NotEqual(t, m.pod("StatefulSet"), render(t, "--set", values+",config.databases=5").pod("StatefulSet"))
+
+	removed := render(t, "--set", values+",config.maxmemory=null")
+	require.NotContains(t, removed.shared(t), "maxmemory")
+	require.Contains(t, at(removed.pod("Job-configure"), "spec", "containers", 0, "args"), "--reset")
+	require.Equal(t, m.pod("StatefulSet"), removed.pod("StatefulSet"))
+}
+
+func TestChartWithoutConfigCommand(t *testing.T) {
+	const values = `config.rename-command={config ""},config.maxmemory=`
+	m := render(t, "--set", values+"1gb")
+	require.NotContains(t, m, "Job-configure")
+	require.NotEqual(t, m.pod("StatefulSet"), render(t, "--set", values+"2gb").pod("StatefulSet"))
 }
 
 func TestChartOptions(t *testing.T) {
 	m := render(t, "--values", "testdata/values.yaml")
-	require.ElementsMatch(t, []string{"ConfigMap", "Job-scale", "PrometheusRule", "Service", "Service-nodes", "ServiceMonitor", "StatefulSet"},
+	require.ElementsMatch(t, []string{"ConfigMap", "Job-configure", "Job-scale", "PrometheusRule", "Service", "Service-nodes", "ServiceMonitor", "StatefulSet"},
 		slices.Collect(maps.Keys(m)))
 	cfg := m.load(t, "")
 	require.EqualValues(t, 4000000000, cfg.Int("maxmemory"))
@@ -126,7 +172,7 @@ func TestChartOptions(t *testing.T) {
 	require.True(t, cfg.Bool("tls-cluster"))
 	require.Contains(t, at(m["ConfigMap"], "data", "clusternode.conf"), "\nrename-command KEYS \"\"\nrename-command FLUSHALL \"\"\nsave \"\"\n")
 
-	for _, owner := range []string{"StatefulSet", "Job-scale"} {
+	for _, owner := range []string{"StatefulSet", "Job-scale", "Job-configure"} {
 		pod := at(m.pod(owner), "spec")
 		require.Equal(t, "example/clusternode:20260101", at(pod, "containers", 0, "image"), owner)
 		require.Equal(t, "pull", at(pod, "imagePullSecrets", 0, "name"), owner)
@@ -165,6 +211,7 @@ func TestChartRefusals(t *testing.T) {
 		"config.save={60 1\nrequirepass x,9 9}": "/config/save",
 		"config.cluster-shards=4":               "Use the value shards",
 		"config.tls-port=6380":                  "Use the values under tls",
+		"config.cluster-node-timeout=499":       "at least 500",
 		"config.port=7000":                      "config.port cannot be set",
 	} {
 		t.Run(values, func(t *testing.T) {

@@ -40,6 +40,24 @@ func TestPodsLifeCycle(t *testing.T) {
 		require.Empty(t, w.check(t))
 		require.Equal(t, []string{"never written"}, w.missing(t, append(w.keys(), "never written")))
 	})
+	step("share users and a library", func(t *testing.T) {
+		r.ask(t, 0, "ACL", "SETUSER", "app", "on", ">app-password", "+ping")
+		r.ask(t, 1, "ACL", "SETUSER", "former", "on", ">former-password", "+ping")
+		r.ask(t, 2, "ACL", "DELUSER", "former")
+		r.ask(t, r.primary(t), "FUNCTION", "LOAD", "#!lua name=library\nredis.register_function('one', function() return 1 end)")
+	})
+	requireShared := func(t *testing.T, pods int) {
+		for i := range pods {
+			require.Equal(t, "OK", r.ask(t, i, "AUTH", "app", "app-password"), r.pod(i))
+			require.ElementsMatch(t, []any{"app", "default"}, r.ask(t, i, "ACL", "USERS"), r.pod(i))
+			require.Len(t, r.ask(t, i, "FUNCTION", "LIST"), 1, r.pod(i))
+		}
+	}
+	requireMaxmemory := func(t *testing.T, pods int, bytes string) {
+		for i := range pods {
+			require.Contains(t, r.ask(t, i, "INFO", "memory"), "\nmaxmemory:"+bytes+"\r", r.pod(i))
+		}
+	}
 	step("delete all pods", func(t *testing.T) {
 		id, addresses := r.ask(t, 0, "CLUSTER", "MYID"), r.pods(t, "{.status.podIP}")
 		kubectl(t, "delete", "pods", "-l", r.selector())
@@ -49,10 +67,7 @@ func TestPodsLifeCycle(t *testing.T) {
 		requireDisjoint(t, addresses, r.pods(t, "{.status.podIP}"))
 	})
 	step("lose the volume of a primary", func(t *testing.T) {
-		primary := 0
-		for !strings.Contains(r.ask(t, primary, "INFO", "replication").(string), "role:master") {
-			primary++
-		}
+		primary := r.primary(t)
 		pod, id := r.pod(primary), r.ask(t, primary, "CLUSTER", "MYID")
 		container := kubectl(t, "get", "pod", pod, "-o", "jsonpath={.status.containerStatuses[0].containerID}")
 		kubectl(t, "delete", "--wait=false", "pvc/data-"+pod, "pod/"+pod)
@@ -61,21 +76,24 @@ func TestPodsLifeCycle(t *testing.T) {
 		r.settle(t, 3, 1)
 		w.check(t)
 		require.NotEqual(t, id, r.ask(t, primary, "CLUSTER", "MYID"))
+		requireShared(t, 6)
 	})
 	step("upgrade", func(t *testing.T) {
 		before := r.incarnations(t)
-		r.upgrade(t, "config.maxmemory=200mb")
+		r.upgrade(t, "config.maxmemory=200mb,config.tcp-backlog=512")
 		r.settle(t, 3, 1)
 		w.check(t)
 		requireDisjoint(t, before, r.incarnations(t))
 		require.Contains(t, r.ask(t, 0, "INFO", "memory"), "maxmemory:209715200\r")
 	})
-	step("scale to 4 shards", func(t *testing.T) {
+	step("scale to 4 shards and change a shared setting", func(t *testing.T) {
 		before := r.incarnations(t)
-		r.upgrade(t, "shards=4")
+		r.upgrade(t, "shards=4,config.maxmemory=300mb")
 		r.settle(t, 4, 1)
 		require.Empty(t, w.check(t))
 		require.Subset(t, r.incarnations(t), before)
+		requireShared(t, 8)
+		requireMaxmemory(t, 8, "314572800")
 	})
 	step("scale to 2 shards", func(t *testing.T) {
 		before := r.incarnations(t)
@@ -89,6 +107,8 @@ func TestPodsLifeCycle(t *testing.T) {
 		r.helm(t, "rollback", "2", "--wait")
 		r.settle(t, 3, 1)
 		require.Empty(t, w.check(t))
+		requireShared(t, 6)
+		requireMaxmemory(t, 6, "209715200")
 	})
 
 	w.stop()
@@ -112,14 +132,24 @@ func TestPodsWithExistingSecrets(t *testing.T) {
 		"--from-file", "ca.crt="+files.CAFile, "--from-file", "tls.crt="+files.CertFile, "--from-file", "tls.key="+files.KeyFile)
 
 	r.helm(t, "install", r.chart, "--wait", "--set",
-		"shards=2,persistence.enabled=false,auth.existingSecret=passwords,tls.existingSecret=certificate,config.cluster-durability=sync")
+		"shards=2,persistence.enabled=false,auth.existingSecret=passwords,tls.existingSecret=certificate,config.cluster-durability=sync,config.maxmemory=1gb")
 	r.settle(t, 2, 1)
 	require.Contains(t, r.ask(t, 0, "CLUSTER", "INFO"), "cluster_bus_authentication:secret+tls")
 	w := startWriters(t, r.clientOptions())
 	require.Empty(t, w.check(t))
-	r.upgrade(t, "shards=1,replicas=2")
+	r.upgrade(t, "shards=1,replicas=2,config.maxmemory=null")
 	r.settle(t, 1, 2)
 	require.Empty(t, w.check(t))
+	// Neither the shared value nor that of the file that the pod has read stays in effect.
+	require.Contains(t, r.ask(t, 0, "INFO", "memory"), "\nmaxmemory:0\r")
+}
+
+// primary returns the ordinal of a primary.
+func (r *release) primary(t *testing.T) (ordinal int) {
+	for !strings.Contains(r.ask(t, ordinal, "INFO", "replication").(string), "role:master") {
+		ordinal++
+	}
+	return ordinal
 }
 
 func requireDisjoint(t *testing.T, before, after []string) {

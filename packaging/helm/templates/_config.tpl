@@ -1,4 +1,4 @@
-{{/* The directives whose change needs a restart. */}}
+{{/* The pods' directives. */}}
 {{- define "clusternode.config" -}}
 dir /data
 metrics-port 9121
@@ -28,6 +28,35 @@ cluster-preferred-endpoint-type hostname
 {{- end }}
 {{- end }}
 include /etc/clusternode/auth/secrets.conf
+{{- end }}
+
+{{/* Empty if CONFIG is renamed, because that also disables CLUSTER CONFIG. */}}
+{{- define "clusternode.sharesSettings" -}}
+{{- if not (regexMatch `(?im)^rename-command\s+["']?config["']?\s` (include "clusternode.config" .)) }}true{{ end -}}
+{{- end }}
+
+{{/* The lines of clusternode.config that the Job shares, as a JSON array. */}}
+{{- define "clusternode.sharedLines" -}}
+{{- $lines := list -}}
+{{- if include "clusternode.sharesSettings" . -}}
+{{- $shareable := .Files.Get "files/shareable-directives.txt" | splitList "\n" -}}
+{{- range include "clusternode.config" . | splitList "\n" -}}
+{{- if regexMatch "^cluster-node-timeout [0-4]?[0-9]{1,2}$" . -}}
+{{- fail "config.cluster-node-timeout must be at least 500, because the nodes do not share a shorter one" -}}
+{{- else if has (splitList " " . | first) $shareable -}}
+{{- $lines = append $lines . -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $lines -}}
+{{- end }}
+
+{{/* The other lines, whose change needs a restart. */}}
+{{- define "clusternode.restartsFor" -}}
+{{- $shared := include "clusternode.sharedLines" . | fromJsonArray -}}
+{{- range include "clusternode.config" . | splitList "\n" -}}
+{{- if not (has . $shared) }}{{ println . }}{{ end -}}
+{{- end -}}
 {{- end }}
 
 {{/* Refuses a directive that would put a secret in the ConfigMap, or that conflicts with the chart. */}}

@@ -19,7 +19,7 @@ spec:
       labels:
         {{- merge (include "clusternode.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
-        {{- merge (dict "checksum/config" (include "clusternode.config" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- merge (dict "checksum/config" (include "clusternode.restartsFor" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       {{- include "clusternode.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
