@@ -45,10 +45,11 @@ diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 mixed: ## run random commands of all kinds together for MIXEDTIME (5m); accepts SEED
 	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) go test -count=1 -timeout 24h -v ./internal/testing/mixed
 
-chaos: ## inject faults, restart whole shards, then test fixed voters, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
+chaos: ## inject faults, restart whole shards, then test fixed voters and the shared state, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
 	$(if $(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRestarts)
 	$(if $(SHAPE)$(if $(SERVER),,ours),SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestVoters)
+	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestSharedState)
 
 failover: ## time TRIALS (10) failovers of each kind; accepts SERVER=redis, DURABILITY=sync and AGAINST
 	TRIALS=$(TRIALS) .ci/chaos -run TestFailoverTimes -v
@@ -77,7 +78,7 @@ compat: ## test the Go API, files and rolling upgrade against the supported rele
 bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BENCHFLAGS
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench $(BENCHFLAGS)
 
-docs: ## regenerate docs/directives.md and docs/cli.md
+docs: ## regenerate docs/directives.md, docs/cli.md and the Helm chart's list of directives
 	go test -count=1 ./config ./cmd/clusternode -run TestReferenceIsCurrent -update
 
 lint: ## run gofmt, go vet and staticcheck

@@ -33,6 +33,8 @@
 // A Plan with Voters has fixed voters (voters.go), and more scenes: changes of the voters, faults of a witness, and the loss of a zone
 // (voter_scenes.go).
 //
+// Sharing (shared.go) changes shared users, settings and libraries during faults, and logs in to nodes while they start.
+//
 // A Fleet (fleet.go) runs the autopilot as Kubernetes would: all nodes have one file, and each start gets a new address.
 //
 // Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),
