@@ -84,3 +84,18 @@ func TestNodeThatCannotApplyAValue(t *testing.T) {
 	await(t, "the node to try again", func() bool { return b.problems() == "" })
 	require.Equal(t, "yes", b.setting("appendonly"))
 }
+
+func TestSharedDurabilityHoldsFromTheStart(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, "", "", "")
+	primary, replica := nodes[0], nodes[1]
+	replica.replicate(primary)
+	nodes[2].do("CLUSTER CONFIG SET cluster-durability sync cluster-node-timeout 1500")
+	await(t, "the replica to be in sync", func() bool { return primary.info("in_sync_replicas") == "1" })
+	primary.do("SET k v")
+
+	primary.restart() // without any data file
+	require.Equal(t, "sync", primary.setting("cluster-durability"))
+	require.Equal(t, "1500", primary.setting("cluster-node-timeout"))
+	replica.awaitValue("k", "v")
+}
