@@ -55,10 +55,14 @@ func (h functionsHost) Hold() sharing.Hold {
 }
 
 func (h functionsHost) Gate(f func(*command.Effects)) {
-	h.s.ks.Gate(func() {
+	w := h.s.pool.get()
+	defer h.s.pool.put(w)
+	w.x.Exclusive(func() {
 		var e command.Effects
-		if f(&e); e.Any() && h.s.feedsReplicas() {
-			h.s.appendAlone(&e)
+		if f(&e); e.Any() {
+			if w.keyStats.Dirty++; h.s.feedsReplicas() { // save rules count it
+				h.s.appendAlone(&e)
+			}
 		}
 	})
 }

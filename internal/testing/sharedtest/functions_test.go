@@ -55,6 +55,7 @@ func TestFunctionCommands(t *testing.T) {
 		require.Equal(t, "two", n.reply("FUNCTION LOAD", library("two", "2")))
 	}
 	require.Equal(t, "2", b.reply("FCALL two 0"))
+	require.Equal(t, "2", a.info("rdb_changes_since_last_save"))
 	require.Equal(t, []string{"three", "three", "three"}, inParallel(primaries, "FUNCTION LOAD", library("three", "3")))
 	require.Equal(t, "ERR Library 'two' already exists", a.reply("FUNCTION LOAD", library("two", "changed")))
 	require.Equal(t, "ERR Function two already exists", witness.reply("FUNCTION LOAD", strings.Replace(library("two", "2"), "name=two", "name=twin", 1)))
@@ -146,4 +147,27 @@ func TestLaterNodeAndFailover(t *testing.T) {
 	await(t, "the reset", func() bool { return later.status("state") == "off" })
 	require.Equal(t, "OK", admin("ACL SETUSER own on"))
 	require.Equal(t, "app default", b.users())
+}
+
+func TestPromotedReplicaKeepsNewerLibraries(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, "", "", "")
+	a, replica := nodes[0], start(t, sharable+"--enable-debug-command yes")
+	a.do("CLUSTER DELSLOTSRANGE 0 16383") // without slots, no lease holds the new primary back
+	change(nodes, 0, shareFunctions)
+	a.meet(replica)
+	replica.replicate(a)
+	change(append(nodes, replica), 0, "FUNCTION LOAD", library("one", "old"))
+
+	replica.do("DEBUG DROP-CLUSTER-PACKET-FILTER -2")
+	a.do("FUNCTION LOAD REPLACE", library("one", "new"))
+	awaitLibraries(t, "one=new", replica)
+	replica.do("CLUSTER FAILOVER TAKEOVER")
+	await(t, "the new primary to hesitate", func() bool {
+		require.Equal(t, "one=new", replica.libraries())
+		return strings.Contains(replica.problems(), "a majority of the voters")
+	})
+	replica.do("DEBUG DROP-CLUSTER-PACKET-FILTER -1")
+	await(t, "the confirmation", func() bool { return replica.problems() == "" })
+	require.Equal(t, "one=new", replica.libraries())
 }

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -242,14 +241,18 @@ func TestUserDeletedWhileNodeIsDown(t *testing.T) {
 func TestTurningOffKeepsNoDeletedUser(t *testing.T) {
 	t.Parallel()
 	nodes := form(t, "", "", "")
-	a, c := nodes[0], nodes[2]
+	a, c := nodes[0], start(t, sharable+"--enable-debug-command yes")
+	a.meet(c)
+	nodes = append(nodes, c)
+	require.NoError(t, testserver.AwaitCluster([]*testserver.Server{a.Server, nodes[1].Server, nodes[2].Server, c.Server}, 4))
 	change(nodes, 0, shareUsers)
 	change(nodes, 0, "ACL SETUSER gone on >pw")
 	change(nodes, 0, "ACL SETUSER kept on >pw")
-	require.NoError(t, c.Signal(syscall.SIGSTOP))
+	c.do("DEBUG DROP-CLUSTER-PACKET-FILTER -2")
 	a.do("ACL DELUSER gone")
 	a.do("CLUSTER CONFIG SET cluster-shared-users no")
-	require.NoError(t, c.Signal(syscall.SIGCONT))
+	c.login("gone", "pw") // a node that is cut off keeps its users
+	c.do("DEBUG DROP-CLUSTER-PACKET-FILTER -1")
 	awaitCurrent(t, nodes...)
 	require.Equal(t, "default kept", a.users())
 	require.Equal(t, wrongPass, c.reply("AUTH gone pw"))
