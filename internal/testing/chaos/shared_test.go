@@ -4,6 +4,8 @@ package chaos
 
 import (
 	"math/rand/v2"
+	"os/exec"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -39,6 +41,10 @@ var sharedScenes = []struct {
 		leader := c.voterNodes()[0]
 		c.Isolate(leader)
 		s.Revoke(c.others(leader)[0], user)
+		out, _ := exec.Command(c.Server.Path, "cluster", "check", "--json", leader.Addr).Output() // it exits with 1
+		if !regexp.MustCompile(`"shared-state-lagging",\s*"text": ?"` + regexp.QuoteMeta(leader.Addr) + ` (has applied|may have)`).Match(out) {
+			c.t.Fatalf("check does not report that %s lags: %s", leader, out)
+		}
 		c.Heal()
 		c.AwaitWhole()
 	}},

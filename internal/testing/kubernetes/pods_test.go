@@ -137,7 +137,7 @@ func TestPodsWithExistingSecrets(t *testing.T) {
 	require.Contains(t, r.ask(t, 0, "CLUSTER", "INFO"), "cluster_bus_authentication:secret+tls")
 	w := startWriters(t, r.clientOptions())
 	require.Empty(t, w.check(t))
-	r.upgrade(t, "shards=1,replicas=2,config.maxmemory=null")
+	r.helm(t, "upgrade", r.chart, "--reset-then-reuse-values", "--wait", "--set", "shards=1,replicas=2,config.maxmemory=null")
 	r.settle(t, 1, 2)
 	require.Empty(t, w.check(t))
 	// Neither the shared value nor that of the file that the pod has read stays in effect.
