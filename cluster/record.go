@@ -58,6 +58,7 @@ type Record struct {
 	voters   int  // cluster-voters
 	witness  bool // cluster-witness
 	abstains bool // it is in the Raft group, but has lost its state
+	shares   bool // its document has a shared state
 	pilot    pilotRecord
 }
 
@@ -110,6 +111,7 @@ const (
 	tagWitness
 	tagAbstains
 	tagAutopilot
+	tagShares
 )
 
 // Append encodes the record:
@@ -196,6 +198,9 @@ func (r *Record) Append(b []byte) []byte {
 		field(tagAbstains, []byte{1})
 	}
 	field(tagAutopilot, r.pilot.encode())
+	if r.shares {
+		field(tagShares, []byte{1})
+	}
 	return b
 }
 
@@ -347,6 +352,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.pilot = f.pilotRecord()
 	case tagWitness:
 		r.witness = f.byte() != 0
+	case tagShares:
+		r.shares = f.byte() != 0
 	case tagAbstains:
 		r.abstains = f.byte() != 0
 	case tagDiverged:

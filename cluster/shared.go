@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"clusternode/internal/sharedstate"
@@ -152,8 +153,19 @@ func (m *Machine) showShared() {
 // awaitsShared reports whether this node must not serve yet, because it lacks settings, users or libraries.
 func (m *Machine) awaitsShared() bool {
 	s := &m.sharing
-	s.serves = s.serves || m.doc.active() && m.doc.shared.version == 0
-	return !s.serves && m.sharedRef().version != 0
+	if s.serves || m.doc.exists() && !m.doc.active() {
+		return false
+	}
+	// The records can arrive before the document.
+	waits := m.doc.shared.version != 0 || slices.ContainsFunc(m.order, func(n *node) bool { return n.rec.shares && !n.fail })
+	s.serves = !waits && m.doc.active()
+	return waits
+}
+
+func (m *Machine) announceSharing() {
+	if shares := m.sharedRef().version != 0; shares != m.self.rec.shares {
+		m.self.rec.shares, m.dirtyRecord = shares, true
+	}
 }
 
 // SharedApplied reports that the server has applied the state of a view, as far as it can.
@@ -210,10 +222,12 @@ func (m *Machine) sharedAdopted(old *document) {
 	if m.doc.gen != old.gen {
 		s.appliedBy, s.candidate, s.delayed = nil, candidate{}, delayedRaft{}
 	}
+	m.announceSharing()
 	m.takeCommitted()
 }
 
 func (m *Machine) resetShared() {
+	m.self.rec.shares = false
 	old := &m.sharing
 	store := sharedStore{writing: old.store.writing, busy: old.store.busy, dirty: old.store.dirty || len(old.store.list()) > 0}
 	m.sharing = sharing{store: store, openBus: old.openBus, survey: survey{asked: old.survey.asked}, shown: old.shown}

@@ -174,7 +174,7 @@ func (s *Saved) LoadShared(content []byte) error {
 
 func (m *Machine) restoreShared(saved *savedVoting) {
 	s := &m.sharing.store
-	if saved.sharedCorrupt {
+	if m.announceSharing(); saved.sharedCorrupt {
 		m.logf(LogWarning, "The file of the shared state is truncated or corrupt. Other nodes will supply what is missing.")
 	}
 	for _, h := range saved.shared {

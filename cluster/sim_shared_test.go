@@ -142,7 +142,7 @@ func (s *sim) checkShared(n *simNode, shown Shared) {
 			}
 		}
 	}
-	if own.knew && n.view.OK() && s.leased(n) && n.m.self.owner() && own.applied.StateVersion < own.floor {
+	if own.knew && n.view.OK() && s.leased(n) && own.applied.StateVersion < own.floor {
 		s.sharingFails("node %d serves with version %d, but %d was committed before it started", n.i, own.applied.StateVersion, own.floor)
 	}
 }

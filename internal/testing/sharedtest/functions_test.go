@@ -120,7 +120,7 @@ func TestLaterNodeAndFailover(t *testing.T) {
 	later.do("FUNCTION LOAD", library("stray", "1"))
 	a.meet(later)
 	await(t, "the node to serve", func() bool {
-		return later.status("state") != "off" && strings.Contains(later.do("CLUSTER INFO").Str, "cluster_state:ok")
+		return strings.Contains(later.do("CLUSTER INFO").Str, "cluster_state:ok")
 	})
 	require.Equal(t, "app default", later.users())
 	later.login("app", "pw")

@@ -61,7 +61,7 @@ func TestSettings(t *testing.T) {
 	a.meet(late)
 	for _, n := range []*node{d, late} {
 		await(t, "the node to serve", func() bool {
-			return n.info("cluster_voters_state") == "on" && client.InfoField(n.do("CLUSTER INFO").Str, "cluster_state") == "ok"
+			return client.InfoField(n.do("CLUSTER INFO").Str, "cluster_state") == "ok"
 		})
 		require.Equal(t, "700", n.setting("timeout"))
 	}
