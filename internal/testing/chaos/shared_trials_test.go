@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/sharedstate"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -27,15 +29,24 @@ func sharedTrials(t *testing.T) int {
 	return trials
 }
 
-// fillShared creates the large state, and waits until all nodes have it.
+// fillShared creates the large state in one change, and waits until all nodes have it.
 func (c *Cluster) fillShared() {
 	n := c.Shards[0].Primary()
+	n.insist(setUser("model")...)
+	state, err := sharedstate.Decode([]byte(n.Do("CLUSTER", "SHARED", "DUMP").Str))
+	c.must(err)
+	model, _ := state.Get(sharedstate.User, "model")
+	var changes []sharedstate.Change
 	for i := range manyUsers {
-		n.insist(setUser(fmt.Sprint("many", i))...)
+		name := fmt.Sprint("many", i)
+		changes = append(changes, sharedstate.Change{Kind: sharedstate.User, Name: name, Value: strings.ReplaceAll(model, "model", name)})
+		if i < manyLibraries {
+			changes = append(changes, sharedstate.Change{Kind: sharedstate.Library, Name: name, Value: libraryCode(name, libraryBytes)})
+		}
 	}
-	for i := range manyLibraries {
-		n.insist("FUNCTION", "LOAD", "REPLACE", libraryCode(fmt.Sprint("many", i), libraryBytes))
-	}
+	state, err = state.With(changes...)
+	c.must(err)
+	n.Do("CLUSTER", "SHARED", "RESTORE", string(state.Encode()))
 	c.until("equal shared state", c.sharedPending)
 	c.AwaitWhole()
 }
