@@ -101,11 +101,11 @@ func TestToolsWithSharing(t *testing.T) {
 
 func TestBackupCarriesSharedState(t *testing.T) {
 	t.Parallel()
-	source, dir := threeVoters(t, bothSharing...), t.TempDir()
+	source, dir := threeVoters(t, append([]string{"--user", "local", "on", ">old-password", "+ping"}, bothSharing...)...), t.TempDir()
 	for _, command := range [][]string{
 		{"ACL", "SETUSER", "app", "on", ">app-password", "+ping"},
 		{"ACL", "SETUSER", "admin", "on", ">old-password", "+ping"},
-		{"ACL", "SETUSER", "local", "on", ">old-password", "+ping"},
+		{"CLUSTER", "SHARED", "ADOPT", "local"},
 		{"CLUSTER", "CONFIG", "SET", "slowlog-max-len", "7"},
 		{"FUNCTION", "LOAD", libraryNamed("one")},
 	} {

@@ -92,10 +92,10 @@ func (r *sharedRestore) switches() []string {
 }
 
 func label(c sharedstate.Change) string {
-	if c.Kind == sharedstate.User {
-		return "user " + c.Name
+	if c.Kind == sharedstate.Setting {
+		return "setting " + c.Name
 	}
-	return "setting " + c.Name
+	return "user " + c.Name
 }
 
 // changes returns the settings and users of the backup that current lacks. No switch is turned off, because that would
@@ -110,7 +110,7 @@ func (r *sharedRestore) changes(current *sharedstate.State) []sharedstate.Change
 // users returns the different lines of ACL LIST that the nodes have for each user. It asks only if the backup has users.
 func (r *sharedRestore) users() (map[string][]string, error) {
 	lines := map[string][]string{}
-	if r.backup.Len(sharedstate.User) == 0 {
+	if r.backup.Len(sharedstate.User)+r.backup.Len(sharedstate.Adopted) == 0 {
 		return lines, nil
 	}
 	for _, n := range r.v.Alive() {
@@ -164,9 +164,12 @@ func (r *sharedRestore) finish() (leftOut []string, err error) {
 	}
 	changes := slices.DeleteFunc(r.changes(current), func(c sharedstate.Change) bool {
 		_, shared := current.Get(c.Kind, c.Name)
-		local := c.Kind == sharedstate.User && !shared && users[c.Name] != nil
+		_, sharedUser := current.Get(sharedstate.User, c.Name)
+		// The entry of an adopted name counts too, because it would disable a local user.
+		local := c.Kind != sharedstate.Setting && !sharedUser && users[c.Name] != nil
 		skip := local || shared && !r.Replace
-		if skip && (!local || !slices.Equal(users[c.Name], []string{c.Value})) {
+		line, _ := r.backup.Get(sharedstate.User, c.Name)
+		if skip && (!local || !slices.Equal(users[c.Name], []string{line})) && !slices.Contains(leftOut, label(c)) {
 			leftOut = append(leftOut, label(c))
 		}
 		return skip
