@@ -114,8 +114,8 @@ func (m *Machine) requestShared(id uint64, state *sharedstate.State) error {
 	return &SharedPending{"a majority of the voters to save the change"}
 }
 
-// RecoverShared is CLUSTER SHARED RECOVER. If no reachable node has the committed state, it commits this node's last one.
-func (m *Machine) RecoverShared(now time.Duration) error {
+// RecoverShared is CLUSTER SHARED RECOVER. If no reachable node has the committed state, it commits another one.
+func (m *Machine) RecoverShared(now time.Duration, state *sharedstate.State) error {
 	m.at(now)
 	s := &m.sharing
 	switch err := m.checkSharing(); {
@@ -135,7 +135,7 @@ func (m *Machine) RecoverShared(now time.Duration) error {
 		m.logf(LogWarning, "CLUSTER SHARED RECOVER replaces version %d of the shared state with version %d. Changes in between are lost, "+
 			"so deleted users and passwords may return.", m.doc.shared.version, s.store.current.Version)
 	}
-	return m.requestShared(id, s.store.current.State)
+	return m.requestShared(id, state)
 }
 
 // takeSharedRequest accepts one request at a time, and only for the next version, so a late one cannot undo its successor.

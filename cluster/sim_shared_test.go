@@ -473,7 +473,7 @@ func TestSimulationSharedFilesLost(t *testing.T) {
 		restartWithout(s.anyNode())
 		s.awaitShared(3 * time.Second)
 		n := s.anyNode()
-		recoverShared := func(m *Machine, _ time.Duration) error { return m.RecoverShared(0) }
+		recoverShared := func(m *Machine, _ time.Duration) error { return m.RecoverShared(0, nil) }
 		require.ErrorIs(t, s.repeatShared(n, time.Second, recoverShared), errSharedPresent)
 
 		restartWithout(nil)

@@ -39,6 +39,7 @@ type Registry struct {
 	catalog     *Catalog
 	allChannels atomic.Bool
 	unconfirmed atomic.Bool
+	doubted     atomic.Pointer[func(string) bool]
 	def         Account
 
 	changing sync.Mutex   // held for a whole change, so that logins do not wait while rules are applied

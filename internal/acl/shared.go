@@ -84,13 +84,30 @@ func (r *Registry) Reserve(reserved func(name string) bool) {
 // SetUnconfirmed says whether the shared users may be out of date. None of them logs in while they may be.
 func (r *Registry) SetUnconfirmed(on bool) { r.unconfirmed.Store(on) }
 
+// Doubt makes Unconfirmed hold for more names: those that the cluster may have taken over from a file. nil ends that.
+func (r *Registry) Doubt(names func(string) bool) {
+	if names == nil {
+		r.doubted.Store(nil)
+	} else {
+		r.doubted.Store(&names)
+	}
+}
+
+func (r *Registry) doubts(name string) bool {
+	names := r.doubted.Load()
+	return names != nil && (*names)(name)
+}
+
 // Unconfirmed reports whether it is too early to say if this user may log in: it is shared, or may turn out to be.
 func (r *Registry) Unconfirmed(name string) bool {
-	return r.unconfirmed.Load() && !r.Origin(name).Local()
+	return r.unconfirmed.Load() && !r.Origin(name).Local() || r.doubts(name)
 }
 
 // FindActive returns the account of a user who may log in now, or nil.
 func (r *Registry) FindActive(name string) *Account {
+	if r.doubts(name) {
+		return nil
+	}
 	unconfirmed := r.unconfirmed.Load() // first: it ends only after the accounts are up to date
 	a := r.Find(name)
 	if a == nil || !a.User().Enabled() || unconfirmed && a.shared.Load() {

@@ -51,7 +51,7 @@ func (a *AOF) SetStaleAside() error {
 	if err != nil {
 		return fmt.Errorf("cannot move the outdated AOF files to %s: %w", to, err)
 	}
-	a.log.Notice("The outdated AOF files have been moved to %s. They can be deleted.", to)
+	a.log.Notice("The files of an earlier AOF have been moved to %s. Delete them if this node has all its keys.", to)
 	return nil
 }
 

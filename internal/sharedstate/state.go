@@ -17,7 +17,8 @@ const (
 	Setting Kind = iota + 1
 	User
 	Library
-	Adopted // the name of a user that came from files, without a value; it outlasts the user
+	Adopted  // the name of a user that came from files, without a value; it outlasts the user
+	Reserved // the same for a shared user whose name some node also has in a file
 )
 
 // The limits of a state.

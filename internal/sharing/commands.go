@@ -9,6 +9,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/resp"
@@ -114,8 +115,15 @@ func (s *Service) recoverState(x *command.Ctx) error {
 	if err := s.denial(x, toWrite.of(s.Shared().State)...); err != nil {
 		return err
 	}
+	// The settings in effect may be newer than the node's state, and the data files depend on them. A switch belongs to
+	// the users or libraries of its state, which it would otherwise delete.
+	inEffect := slices.DeleteFunc(s.o.Config.Overrides(), func(p config.Pair) bool { return s.switchOf(p.Name) != nil })
+	state, err := s.Shared().State.With(settingChanges(inEffect)...)
+	if err != nil {
+		return err
+	}
 	end := time.Now().Add(patience)
-	err := s.ask(end, func(m *cluster.Machine, now, _ time.Duration) error { return m.RecoverShared(now) })
+	err = s.ask(end, func(m *cluster.Machine, now, _ time.Duration) error { return m.RecoverShared(now, state) })
 	if late, ok := err.(*timeoutError); ok {
 		late.proposed = true
 	}

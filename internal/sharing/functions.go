@@ -91,7 +91,7 @@ func (f *Functions) Apply(s cluster.Shared) (problems []string) {
 		patience = holdPoll
 	}
 	if hold := f.await(patience); hold != Free && hold != HoldLoading {
-		return []string{"the shared function libraries yet: it is waiting for " + string(hold)}
+		return []string{"the shared function libraries, because it is waiting for " + string(hold)}
 	}
 	var broken []string
 	for _, l := range f.libraries.Load().Libraries() {

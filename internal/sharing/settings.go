@@ -39,7 +39,7 @@ func (s *Service) RestoreSettings() error {
 	p.path = c.Path("cluster-config-file") + settingsSuffix
 	content, err := vfs.ReadFile(s.o.FS, p.path, maxSettingsFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return p.checkMissing()
 	}
 	var state *sharedstate.State
 	if err == nil {
@@ -51,6 +51,22 @@ func (s *Service) RestoreSettings() error {
 	}
 	p.saved = settingsOf(state)
 	c.Override(p.saved, nil) // what fails is reported when the shared state is applied
+	return nil
+}
+
+// checkMissing refuses to start without the file if it is then unknown which data file is current.
+func (p *settings) checkMissing() error {
+	c := p.o.Config
+	content, _ := vfs.ReadFile(p.o.FS, c.Path("cluster-config-file")+".shared", sharedstate.MaxFile) // the bus reports errors
+	list, _ := sharedstate.ParseFile(content)
+	manifest := filepath.Join(c.Path("appenddirname"), c.String("appendfilename")+".manifest")
+	for _, h := range list {
+		value, ok := h.State.Get(sharedstate.Setting, "appendonly")
+		if _, err := p.o.FS.Size(manifest); h.Committed && ok && (value == "yes") != c.Bool("appendonly") && err == nil {
+			return fmt.Errorf("%s is missing, and the cluster's appendonly differs from this node's, so an outdated data file could be loaded. "+
+				"Restore that file, or start once with --appendonly %s", p.path, value)
+		}
+	}
 	return nil
 }
 

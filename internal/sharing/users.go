@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"clusternode/cluster"
 	"clusternode/command"
@@ -30,6 +32,8 @@ type Users struct {
 	host    UsersHost
 	removed removals // by passwordKey
 
+	reserving atomic.Bool
+
 	// Owned by Apply.
 	applied  cluster.Shared    // its State is nil while the switch is off
 	problems map[string]string // by name: why an entry is not in effect
@@ -47,14 +51,16 @@ func NewUsers(service *Service, store *acl.Store, host UsersHost) *Users {
 
 func (u *Users) masteruser() string { return u.service.o.Config.String("masteruser") }
 
+func (u *Users) isMasteruser(name string) bool { return name != "" && name == u.masteruser() }
+
 // staysLocal reports whether the node's own user wins over a shared one, so that replication cannot be locked out.
 func (u *Users) staysLocal(name string) bool {
-	return name == command.DefaultUser || name == u.masteruser() && u.store.Users.Origin(name).Local()
+	return name == command.DefaultUser || u.isMasteruser(name) && u.store.Users.Origin(name).Local()
 }
 
 // reserves reports whether a name cannot be that of a local user.
 func reserves(s *sharedstate.State, name string) bool {
-	return has(s, sharedstate.User, name) || has(s, sharedstate.Adopted, name)
+	return has(s, sharedstate.User, name) || has(s, sharedstate.Adopted, name) || has(s, sharedstate.Reserved, name)
 }
 
 // Apply implements Part.
@@ -62,6 +68,11 @@ func (u *Users) Apply(s cluster.Shared) (problems []string) {
 	registry := u.store.Users
 	if !s.Confirmed {
 		registry.SetUnconfirmed(true)
+	}
+	if !s.Confirmed && !s.Current { // its file is lost or outdated, so it does not know which names are reserved
+		registry.Doubt(func(name string) bool { return !u.staysLocal(name) })
+	} else {
+		defer registry.Doubt(nil)
 	}
 	if !inEffect(s, UsersSwitch) {
 		s.State = nil
@@ -97,7 +108,7 @@ func (u *Users) follow(s cluster.Shared) (changed bool) {
 	names := slices.Collect(maps.Keys(u.problems))
 	clear(u.problems)
 	for _, c := range sharedstate.Diff(u.applied.State, s.State) {
-		if c.Kind == sharedstate.User || c.Kind == sharedstate.Adopted {
+		if c.Kind == sharedstate.User || c.Kind == sharedstate.Adopted || c.Kind == sharedstate.Reserved {
 			names = append(names, c.Name)
 		}
 	}
@@ -190,6 +201,7 @@ func (u *Users) checkFiles(s cluster.Shared) (problems []string) {
 		}
 	}
 	if len(ignored) > 0 {
+		u.reserve(s, ignored)
 		rewrite := "CONFIG REWRITE"
 		if u.store.ACLFile() != "" {
 			rewrite = "ACL SAVE"
@@ -197,6 +209,29 @@ func (u *Users) checkFiles(s cluster.Shared) (problems []string) {
 		problems = append(problems, "the users "+quoteAll(ignored)+" of its files: their names are shared. Remove them with "+rewrite+", or edit the files and restart")
 	}
 	return problems
+}
+
+// reserve asks the cluster to keep names reserved that this node's files define too. Otherwise the file's user would
+// return at the first start after ACL DELUSER. A failure is retried, because the clash is reported as a problem.
+func (u *Users) reserve(s cluster.Shared, names []string) {
+	var changes []sharedstate.Change
+	for _, name := range names {
+		if !has(s.State, sharedstate.Adopted, name) && !has(s.State, sharedstate.Reserved, name) {
+			changes = append(changes, sharedstate.Change{Kind: sharedstate.Reserved, Name: name})
+		}
+	}
+	if len(changes) == 0 || !s.Confirmed || !u.reserving.CompareAndSwap(false, true) {
+		return
+	}
+	go func() { // ends with the node, as every update does
+		defer u.reserving.Store(false)
+		_, _ = u.service.commit(time.Now().Add(patience), func(current *sharedstate.State) ([]sharedstate.Change, error) {
+			if !IsOn(current, UsersSwitch) {
+				return nil, nil
+			}
+			return changes, nil
+		})
+	}()
 }
 
 // passwordKey identifies a user's password in removals.
@@ -254,7 +289,7 @@ func agreedUsers(nodes []cluster.Inventory, kind sharedstate.Kind, names []strin
 
 // Switch implements Part.
 func (u *Users) Switch(on bool, current *sharedstate.State, nodes []cluster.Inventory) ([]sharedstate.Change, error) {
-	changes := deleteAll(current, sharedstate.User, sharedstate.Adopted)
+	changes := deleteAll(current, sharedstate.User, sharedstate.Adopted, sharedstate.Reserved)
 	if !on {
 		return changes, nil
 	}
@@ -267,7 +302,7 @@ func (u *Users) Switch(on bool, current *sharedstate.State, nodes []cluster.Inve
 
 // Check implements Part.
 func (u *Users) Check(s *sharedstate.State) error {
-	if !IsOn(s, UsersSwitch) && s.Len(sharedstate.User)+s.Len(sharedstate.Adopted) > 0 {
+	if !IsOn(s, UsersSwitch) && s.Len(sharedstate.User)+s.Len(sharedstate.Adopted)+s.Len(sharedstate.Reserved) > 0 {
 		return errors.New("ERR The state has users, but " + UsersSwitch + " is not set")
 	}
 	if reserves(s, command.DefaultUser) {

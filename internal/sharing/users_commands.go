@@ -17,7 +17,7 @@ func (u *Users) isLocal(name string) bool {
 	if origin != acl.Absent {
 		return origin.Local()
 	}
-	return (name == u.masteruser() || u.store.Users.InFile(name)) && !reserves(u.service.Shared().State, name)
+	return (u.isMasteruser(name) || u.store.Users.InFile(name)) && !reserves(u.service.Shared().State, name)
 }
 
 // concerns reports whether an ACL SETUSER or DELUSER changes the shared users. It does not wait.

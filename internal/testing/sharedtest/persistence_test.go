@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/sharedstate"
 )
 
 // awaitValue waits until the node serves a key, and checks its value.
@@ -98,4 +100,32 @@ func TestSharedDurabilityHoldsFromTheStart(t *testing.T) {
 	require.Equal(t, "sync", primary.setting("cluster-durability"))
 	require.Equal(t, "1500", primary.setting("cluster-node-timeout"))
 	replica.awaitValue("k", "v")
+}
+
+func TestLostFilesKeepTheAOF(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, "--appendonly no", "", "")
+	a := nodes[0]
+	a.do("CLUSTER CONFIG SET appendonly yes appendfsync always")
+	a.awaitAOF()
+	a.do("SET k aof")
+	for _, n := range nodes {
+		n.Crash()
+		require.NoError(t, os.Remove(filepath.Join(n.Dir, "nodes.conf.shared")))
+	}
+	for _, n := range nodes {
+		n.restart()
+	}
+	await(t, "the recovery", func() bool { return a.reply("CLUSTER SHARED RECOVER") == "OK" || a.status("state") == "current" })
+	a.restart()
+	a.awaitValue("k", "aof")
+
+	await(t, "the committed state in the file", func() bool {
+		content, _ := os.ReadFile(filepath.Join(a.Dir, "nodes.conf.shared"))
+		list, _ := sharedstate.ParseFile(content)
+		return len(list) > 0 && list[0].Committed && list[0].State != nil
+	})
+	a.Crash()
+	require.NoError(t, os.Remove(filepath.Join(a.Dir, "nodes.conf.settings")))
+	require.ErrorContains(t, a.Restart(), "--appendonly yes")
 }

@@ -307,3 +307,36 @@ func TestAdopt(t *testing.T) {
 	d.login("repl", "own")
 	require.Contains(t, d.problems(), "shared user 'repl'")
 }
+
+func TestFileCannotBringBackADeletedUser(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, "", "", "--user clash on nopass +@all --user own on nopass +@all")
+	a, b, c := nodes[0], nodes[1], nodes[2]
+	change(nodes, 0, shareUsers)
+	change(nodes, 0, "ACL SETUSER", "", "on", ">pw")
+	b.login("", "pw")
+
+	before := a.status("version")
+	a.do("ACL SETUSER clash on >pw")
+	await(t, "the name to be reserved", func() bool {
+		n, _ := strconv.Atoi(before)
+		return c.status("applied-version") == strconv.Itoa(n+2)
+	})
+	change(nodes, 0, "ACL DELUSER clash")
+	c.restart()
+	awaitCurrent(t, c, a)
+	require.Equal(t, wrongPass, c.reply("AUTH clash any"))
+
+	// Without its file, the node cannot tell reserved names from others.
+	for _, n := range nodes {
+		n.Crash()
+	}
+	require.NoError(t, os.Remove(filepath.Join(c.Dir, "nodes.conf.shared")))
+	c.restart()
+	require.Contains(t, c.reply("AUTH clash any"), "LOADING")
+	a.restart()
+	b.restart()
+	awaitCurrent(t, a, c)
+	require.Equal(t, wrongPass, c.reply("AUTH clash any"))
+	c.login("own", "any")
+}
