@@ -33,6 +33,8 @@ type Env struct {
 	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
 	ClusterDatabases int
 	Replicas         StreamReplicas // nil where a test needs none
+	// Pinning is cluster-pinned-from in cluster mode, and otherwise 0. It is constant after the start.
+	Pinning slots.Pinning
 }
 
 // onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.

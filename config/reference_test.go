@@ -47,6 +47,7 @@ var descriptions = map[string]string{
 	"cluster-secret":                   "Authenticates and encrypts the cluster bus. All nodes of a cluster need the same value.",
 	"cluster-secret-alternate":         "A second secret that is accepted from other nodes while `cluster-secret` is rotated.",
 	"cluster-secret-optional":          "Also accepts nodes without a secret, while a running cluster adopts or drops `cluster-secret`.",
+	"cluster-pinned-from":              "The first pinned database. All keys of a pinned database belong to one slot. It must be below `cluster-databases` and equal on every node, and cannot change later. 0 pins none.",
 	"cluster-databases":                "The number of databases in cluster mode, as in Valkey 9. Use the same value on every node.",
 	"cluster-seeds":                    "Nodes to meet, as one string of `host:port[@busport]` entries. Used by a node that has no `nodes.conf` or has lost contact with its cluster.",
 	"cluster-shard-name":               "The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard that it was in before it lost its `nodes.conf`, or else the one with the fewest working replicas.",

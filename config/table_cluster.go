@@ -5,6 +5,7 @@ var clusterTable = []row{
 	yesNo("cluster-enabled", false).fixed(),
 	text("cluster-config-file", "nodes.conf").fixed(),
 	integer("cluster-databases", 1, 1, maxInt32).fixed(),
+	integer("cluster-pinned-from", 0, 0, maxInt32).fixed(),
 	integer("cluster-node-timeout", 15000, 0, maxInt64).shared(), // milliseconds
 	integer("cluster-ping-interval", 0, 0, maxInt64).flag(hidden).without("the heartbeat interval is derived from cluster-node-timeout").shared(),
 	integer("cluster-port", 0, 0, 65535).fixed(),

@@ -12,6 +12,7 @@ import (
 func (s *Server) initDatabases() int {
 	if s.cfg.Bool("cluster-enabled") {
 		s.env.ClusterDatabases = int(s.cfg.Int("cluster-databases"))
+		s.env.Pinning = slots.Pinning(s.cfg.Int("cluster-pinned-from"))
 	}
 	if s.env.ClusterDatabases > 1 {
 		return s.env.ClusterDatabases
