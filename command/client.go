@@ -70,6 +70,10 @@ const (
 	ClientRedirects
 	// ClientImportSource: CLIENT IMPORT-SOURCE is on; see import_mode.go.
 	ClientImportSource
+	// ClientProxied: carries the commands of a proxy client, to which the node looks standalone. It is never cleared.
+	ClientProxied
+	// ClientSkipping: a proxied connection has got a frame, and nothing is executed until the proxy resumes it.
+	ClientSkipping
 )
 
 // Has reports whether any of the flags is set.

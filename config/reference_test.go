@@ -63,6 +63,8 @@ var descriptions = map[string]string{
 	"log-format":                       "The format of log lines.",
 	"dashboard-bind":                   "The addresses of the dashboard. If empty, those of `bind`.",
 	"dashboard-hosts":                  "Further host names by which browsers may reach the dashboard.",
+	"proxy-port":                       "The port on which the cluster looks like one standalone server; 0 disables it. It requires `cluster-enabled` and `port`.",
+	"proxy-tls-port":                   "The same for TLS clients. It requires `tls-port`.",
 	"dashboard-port":                   "The HTTP port of the [dashboard](dashboard.md); 0 disables it.",
 	"metrics-bind":                     "The addresses of the metrics listener. If empty, those of `bind`.",
 	"metrics-port":                     "The HTTP port for `/metrics`, `/healthz`, `/livez` and `/readyz`; 0 disables it. See [Monitoring](monitoring.md).",

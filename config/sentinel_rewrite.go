@@ -19,7 +19,7 @@ var notInRedis = []string{
 	"metrics-tls", "rdb-version", "stream-idmp-duration", "stream-idmp-maxsize", "tls-auth-clients-user",
 	"availability-zone", "import-mode", "dashboard-bind", "dashboard-hosts", "dashboard-port", "cluster-durability", "cluster-min-in-sync-replicas",
 	"cluster-voters", "cluster-witness", "cluster-autopilot", "cluster-shards", "cluster-replicas", "cluster-balance", "cluster-accept-data-loss",
-	"cluster-shared-users", "cluster-shared-functions", "cluster-pinned-from",
+	"cluster-shared-users", "cluster-shared-functions", "cluster-pinned-from", "proxy-port", "proxy-tls-port",
 	"aof-rewrite-cpulist", "bgsave-cpulist", "bio-cpulist", "server-cpulist", // Redis 7.2 spells these with underscores
 }
 

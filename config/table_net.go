@@ -37,6 +37,8 @@ var netTable = []row{
 	special("io-threads", intCodec{min: 1, max: 128}, Value{num: defaultIOThreads()}).fixed(),
 	yesNo("io-threads-do-reads", false).fixed().without("every I/O thread always reads and parses its own connections"),
 	optional("requirepass").flag(sensitive).local(),
+	integer("proxy-port", 0, 0, 65535).fixed(),
+	integer("proxy-tls-port", 0, 0, 65535).fixed(),
 	integer("dashboard-port", 0, 0, 65535).local(),
 	special("dashboard-bind", addressCodec{}, Value{}).flag(manyWords).local(), // empty: as bind
 	special("dashboard-hosts", addressCodec{}, Value{}).flag(manyWords).local(),

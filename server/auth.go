@@ -68,7 +68,7 @@ func (s *Server) protectedAllowed(c *conn, spec *command.Spec) bool {
 // local reports whether the client is on this machine, as "local" in
 // enable-debug-command means it.
 func (c *conn) local() bool {
-	return c.Has(command.ClientUnixSocket) || isLoopback(c.addr)
+	return !c.Has(command.ClientProxied) && (c.Has(command.ClientUnixSocket) || isLoopback(c.addr))
 }
 
 // SetActiveExpire implements command.Node.

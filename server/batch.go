@@ -67,7 +67,7 @@ func (w *worker) batchable(args [][]byte) (*command.Spec, []byte) {
 
 // plainFlags are the modes in which a batch runs; in all others commands run
 // one by one.
-const plainFlags = command.ClientAuthenticated | command.ClientRedirects | command.ClientNoTouch | command.ClientNoEvict | command.ClientUnixSocket | command.ClientTLS | command.ClientReadOnly | command.ClientTracks | command.ClientPrimary | command.ClientImports | command.ClientImportSource
+const plainFlags = command.ClientAuthenticated | command.ClientRedirects | command.ClientNoTouch | command.ClientNoEvict | command.ClientUnixSocket | command.ClientTLS | command.ClientReadOnly | command.ClientTracks | command.ClientPrimary | command.ClientImports | command.ClientImportSource | command.ClientProxied
 
 // collect fills the batch with the command that was parsed, whose input ends
 // at end, and those behind it. It reports whether there are at least two.
@@ -135,7 +135,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	each := w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
 	ran := 0
 	w.beginRun(0)
-	for i := range steps {
+	for i := 0; i < b.n; i++ { // a frame ends the batch: see framed
 		st := &steps[i]
 		w.bindStep(c, st)
 		if !st.locked || w.stepIsLong(st) || w.tight() {

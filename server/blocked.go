@@ -36,11 +36,8 @@ type blocking struct {
 
 	// Copies of the client's state. The connection moves on as soon as the wait is over, so
 	// code that has not claimed the wait must not read the originals.
-	proto     int
-	readOnly  bool
-	asking    bool
-	tls       bool
-	redirects bool // CLIENT CAPA redirect
+	proto int
+	flags command.ClientFlags
 
 	state  atomic.Uint32
 	closes bool       // close the connection after the reply; set by whoever claimed the wait
@@ -70,8 +67,7 @@ func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 // wait lets the client wait as its handler asked; the slots are locked.
 func (w *worker) wait(c *conn, spec *command.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
-	b.proto, b.readOnly, b.tls = c.Proto, c.Has(command.ClientReadOnly), c.Has(command.ClientTLS)
-	b.asking, b.redirects = c.Has(command.ClientAsking), c.Has(command.ClientRedirects)
+	b.proto, b.flags = c.Proto, c.Flags
 	for i := range b.want.Keys {
 		k := &b.want.Keys[i]
 		b.keys = append(b.keys, waitedKey{name: slices.Clone(k.Bytes), slot: k.Slot, hash: k.Hash})
@@ -90,7 +86,7 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	if b.want.Until > 0 {
 		// It is set going last: it may end the wait at once.
 		b.timer = time.AfterFunc(time.Hour, func() { w.s.endWait(b, w.s.lateReply(b)) })
-		w.s.blockedFor.Add(1)
+		w.s.counters.blockedFor.Add(1)
 	}
 	if c.parked == parkOffload {
 		w.waits = b // the loop will be told
@@ -184,7 +180,7 @@ func (s *Server) answer(b *blocking, reply []byte) {
 func (s *Server) waitEnds(b *blocking) {
 	if b.timer != nil {
 		b.timer.Stop()
-		s.blockedFor.Add(-1)
+		s.counters.blockedFor.Add(-1)
 	}
 	if b.retry != nil {
 		b.retry.Stop()
@@ -227,12 +223,13 @@ func (w *worker) served(c *conn, m letter) {
 		w.perCmd[m.wait.spec.ID()].calls++
 		w.chargeWait(m.wait, len(m.data))
 	}
-	if text := m.wait.failed; text != "" {
-		w.perCmd[m.wait.spec.ID()].failed++
-		w.countError(text)
-	}
 	mark := len(w.w.Buf)
-	w.w.Buf = append(w.w.Buf, m.data...)
+	if text := m.wait.failed; text == "" || !w.framed(c, m.wait.spec, text) {
+		if w.w.Buf = append(w.w.Buf, m.data...); text != "" {
+			w.perCmd[m.wait.spec.ID()].failed++
+			w.countError(text)
+		}
+	}
 	w.afterReply(c, mark)
 	c.closing = c.closing || m.wait.closes || c.Has(command.ClientCloseAfterReply)
 	w.takeLater(c)

@@ -10,13 +10,13 @@ import (
 // the client waits for, and is no reason for ASK while the slot is migrating.
 func (w *worker) routeWaiting(b *blocking, slot slots.Slot) string {
 	r := slots.Request{
-		Slot: slot, Write: b.spec.Is(command.Write), Asking: b.asking,
-		ReadOnly: b.readOnly, Fenced: !w.leases(),
+		Slot: slot, Write: b.spec.Is(command.Write), Asking: b.flags&command.ClientAsking != 0,
+		ReadOnly: b.flags&command.ClientReadOnly != 0, Fenced: !w.leases(),
 	}
 	t, keys := w.s.table.Load(), func() (existing, missing int) { return 1, 0 }
 	if v, to := t.Route(r, keys); v == slots.Moved || v == slots.Ask {
 		// The wait is not claimed, so the client's flags must not be read.
-		return redirectText(v, slot, t.Node(to), b.c.Listener, b.tls)
+		return redirectText(v, slot, t.Node(to), b.c.Listener, b.flags)
 	}
 	return w.verdict(b.c, t, r, keys)
 }

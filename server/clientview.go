@@ -92,6 +92,7 @@ func (c *conn) flagLetters(to []byte) []byte {
 		{c.Has(command.ClientNoEvict), 'e'},
 		{c.Has(command.ClientNoTouch), 'T'},
 		{c.Has(command.ClientImportSource), 'I'},
+		{c.Has(command.ClientProxied), 'p'},
 	} {
 		if f.on {
 			to = append(to, f.letter)

@@ -407,7 +407,7 @@ func (w *worker) review(c *conn) bool {
 	if c.parked != notParked || c.held.n > 0 {
 		return false
 	}
-	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports) && w.last-c.active > limit*int64(time.Second) {
+	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports|command.ClientProxied) && w.last-c.active > limit*int64(time.Second) {
 		w.s.log.Verbose("Closing idle client")
 		w.hangUp(c)
 		return true

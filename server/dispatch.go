@@ -38,7 +38,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 		spec = w.s.env.Table.LookupReplicated(&c.Client, args)
 	}
 	if spec == nil {
-		if !w.dropHTTP(c, args[0]) {
+		if !w.control(c, args) && !w.dropHTTP(c, args[0]) {
 			w.reject(c, nil, resp.UnknownCommand(args))
 		}
 		return finished
@@ -77,8 +77,11 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 // whatever its keys are, "" if nothing does.
 func (w *worker) refusal(c *conn, spec *command.Spec) string {
 	const special = command.Protected | command.NoMulti
-	if spec.Flags&special == 0 && c.Has(command.ClientAuthenticated) {
+	if spec.Flags&special == 0 && c.Flags&(command.ClientAuthenticated|command.ClientProxied) == command.ClientAuthenticated {
 		return ""
+	}
+	if c.Has(command.ClientSkipping) {
+		return "skipped" // reject sends a frame instead
 	}
 	if spec.Is(command.Protected) && !w.s.protectedAllowed(c, spec) {
 		return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), "enable-"+rootName(spec)+"-command")
@@ -108,6 +111,9 @@ func rootName(spec *command.Spec) string {
 // reject replies an error to a command that did not run. It spoils an open
 // transaction; EXEC itself ends it.
 func (w *worker) reject(c *conn, spec *command.Spec, text string) {
+	if w.framed(c, spec, text) {
+		return
+	}
 	if spec != nil {
 		w.perCmd[spec.ID()].rejected++
 	}

@@ -118,6 +118,11 @@ func remoteIP(nc net.Conn) (ip netip.Addr) {
 }
 
 func (s *Server) serveStream(nc net.Conn, from *listener) {
+	if from.Proxy {
+		netx.KeepAlive(nc, s.lim.keepAlive.Load())
+		s.serveProxy(nc, from)
+		return
+	}
 	k := s.newStream(nc)
 	addr, laddr := nc.RemoteAddr().String(), nc.LocalAddr().String()
 	if from.Network == "unix" {
@@ -133,12 +138,7 @@ func (s *Server) newStream(nc net.Conn) *stream {
 	k.room = sync.NewCond(&k.mu)
 	k.box.ring = func() { s.tasks.Go(k.readLetters) }
 	k.tls, _ = nc.(*netx.TLSConn)
-	if t := netx.TCP(nc); t != nil {
-		if idle := s.lim.keepAlive.Load(); idle > 0 {
-			_ = t.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: time.Duration(idle) * time.Second,
-				Interval: time.Duration(max(idle/3, 1)) * time.Second, Count: 3})
-		}
-	}
+	netx.KeepAlive(nc, s.lim.keepAlive.Load())
 	return k
 }
 
@@ -245,7 +245,7 @@ func (k *stream) drive(f func(w *worker)) {
 		k.finish() // whoever waits for the client need not
 	}
 	if k.parked != parkOffload { // else the command that runs may change it
-		k.listens.Store(k.Has(command.ClientPubSub | command.ClientMonitor | command.ClientReplica | command.ClientImports))
+		k.listens.Store(k.Has(command.ClientPubSub | command.ClientMonitor | command.ClientReplica | command.ClientImports | command.ClientProxied))
 		k.class = k.outputClass()
 		k.show()
 	}

@@ -110,7 +110,7 @@ var clientsSection = section{Title: "Clients", Items: []item{
 	level("tracking_clients", func(r *reading) int64 { return r.s.tracking.on.Load() }).As("tracking_clients"),
 	level("pubsub_clients", func(r *reading) int64 { return r.s.subscribers.Load() }).As("pubsub_clients"),
 	level("watching_clients", func(r *reading) int64 { return r.s.watching.Load() }).As("watching_clients"),
-	level("clients_in_timeout_table", func(r *reading) int64 { return r.s.blockedFor.Load() }).As("clients_in_timeout_table"),
+	level("clients_in_timeout_table", func(r *reading) int64 { return r.s.counters.blockedFor.Load() }).As("clients_in_timeout_table"),
 	level("total_blocking_keys", func(r *reading) int64 { return r.s.ks.WaitedKeys() }).As("total_blocking_keys"),
 	level("total_blocking_keys_on_nokey", func(r *reading) int64 { return r.s.ks.RemovalKeys() }).As("total_blocking_keys_on_nokey"),
 	label("paused_reason", func(r *reading) string {

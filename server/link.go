@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/command"
 	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/replication"
@@ -143,7 +144,9 @@ func (s *Server) unblockAll(redirect string) {
 	for db := range s.ks.Databases() {
 		for _, slot := range s.ks.WaitedSlots(db) {
 			for _, o := range s.ks.BlockedIn(db, slot, nil) {
-				if b := o.(*blocking); b.redirects && s.bus == nil {
+				if b := o.(*blocking); b.flags&command.ClientProxied != 0 {
+					s.endWait(b, errorReply("TRYAGAIN The node has become a replica"))
+				} else if b.flags&command.ClientRedirects != 0 && s.bus == nil {
 					s.endWaitAndClose(b, errorReply(redirect))
 				} else {
 					s.endWaitAndClose(b, reply)

@@ -82,6 +82,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	w.cx.Bind(b.spec, b.args, b.db)
 	if text := w.routeBlocked(b); text != "" {
 		w.w.Error(text)
+		b.failed, w.w.LastError = text, "" // served counts it
 	} else {
 		w.cx.BindParts()
 		w.runHandler(b.c, b.spec, b.args)

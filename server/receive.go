@@ -20,7 +20,7 @@ const longPayload = 1 << 20
 // receives reports whether what comes is such a payload.
 func (c *conn) receives() bool {
 	before, _, from, to := c.parser.Open()
-	if to-from < longPayload || before != 3 || c.parked != notParked || c.closing || c.Has(command.ClientMulti|command.ClientImports) {
+	if to-from < longPayload || before != 3 || c.parked != notParked || c.closing || c.Has(command.ClientMulti|command.ClientImports|command.ClientProxied) {
 		return false
 	}
 	spec := c.s.env.Table.Lookup(c.parser.Arg(c.in, 0))

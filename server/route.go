@@ -123,12 +123,15 @@ func accessesKeys(spec *command.Spec) bool {
 
 // redirectError is the text of MOVED or ASK, with the node's endpoint for this kind of client.
 func (c *conn) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node) string {
-	return redirectText(v, slot, to, c.Listener, c.Has(command.ClientTLS))
+	return redirectText(v, slot, to, c.Listener, c.Flags)
 }
 
-func redirectText(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, tls bool) string {
+func redirectText(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, flags command.ClientFlags) string {
+	if flags&command.ClientProxied != 0 {
+		return command.ProxyRedirect(v, slot, to)
+	}
 	var buf [64]byte
-	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, tls)))
+	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, flags&command.ClientTLS != 0)))
 }
 
 // verdict is the error reply for a request, "" if it is served here.
@@ -155,6 +158,12 @@ func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Mi
 // redirect replies what route said. Unlike other refusals it ends a
 // transaction at EXEC without saying EXECABORT.
 func (w *worker) redirect(c *conn, spec *command.Spec, text string) {
+	if w.framed(c, spec, text) {
+		return
+	}
+	if text == resp.ErrCrossSlot && c.Has(command.ClientProxied) {
+		text = resp.ErrProxyCrossSlot
+	}
 	w.perCmd[spec.ID()].rejected++
 	c.lastCmd = spec
 	switch {

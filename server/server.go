@@ -106,15 +106,14 @@ type Server struct {
 
 	// table is the slot table that commands are routed by; nil without
 	// cluster support.
-	table      atomic.Pointer[slots.Table]
-	clock      wallclock.Clock
-	outBytes   busyCounter // unread replies of all clients
-	nextID     atomic.Int64
-	byID       clientIDs
-	blocked    atomic.Int64 // clients that wait for keys
-	blockedFor atomic.Int64 // of them, those that do not wait for ever
-	tracking   trackings
-	counters   counters
+	table    atomic.Pointer[slots.Table]
+	clock    wallclock.Clock
+	outBytes busyCounter // unread replies of all clients
+	nextID   atomic.Int64
+	byID     clientIDs
+	blocked  atomic.Int64 // clients that wait for keys
+	tracking trackings
+	counters counters
 	// subscribers are the connections that listen to channels.
 	subscribers atomic.Int64
 
@@ -138,6 +137,7 @@ type Server struct {
 // counters are the node's own; what is counted per command is in the workers.
 type counters struct {
 	clients           atomic.Int64 // connected now
+	blockedFor        atomic.Int64 // blocked clients that have a timeout
 	accepted          atomic.Int64
 	rejected          atomic.Int64
 	outputDisconnects atomic.Int64
@@ -247,7 +247,7 @@ func (s *Server) makeLoops() error {
 		s.loops = append(s.loops, l)
 	}
 	for _, ln := range s.listeners.All() {
-		if ln.TLS {
+		if ln.NeedsGoroutine() {
 			continue
 		}
 		if err := s.loops[0].listenOn(ln); err != nil {
@@ -265,7 +265,7 @@ func (s *Server) Start() {
 		s.startData()
 	}
 	for _, ln := range s.listeners.All() { // the first client may replace them
-		if s.goroutines || ln.TLS {
+		if s.goroutines || ln.NeedsGoroutine() {
 			s.tasks.Go(func() { s.acceptStreams(ln) })
 		}
 	}

@@ -56,7 +56,7 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 			secure.Close()
 			return
 		}
-		if s.goroutines {
+		if s.goroutines || from.Proxy {
 			s.tasks.Go(func() { s.serveStream(secure, from) })
 		} else {
 			s.serveOnLoop(secure, from)

@@ -19,7 +19,7 @@ func (s *Server) applyPort() {
 		}
 		return s.onAcceptor(func(l *loop) error {
 			return s.listeners.Move(changed, func(ln *listener) {
-				if ln.TLS {
+				if ln.NeedsGoroutine() {
 					s.tasks.Go(func() { s.acceptStreams(ln) })
 				} else if err := l.listenOn(ln); err != nil {
 					s.log.Warning("Error registering the listening socket: %v", err)

@@ -53,6 +53,12 @@ func (b Budget) reserved() uint64 {
 	if c.Int("tls-port") != 0 {
 		n += HandshakeFiles + 2*addresses // each listener, and its connection that waits for a handshake
 	}
+	if c.Int("proxy-port") != 0 {
+		n += addresses
+	}
+	if c.Int("proxy-tls-port") != 0 {
+		n += 2 * addresses
+	}
 	if c.Int("metrics-port") != 0 {
 		n += (1 + web.MaxConns) * cmp.Or(len(c.Strings("metrics-bind")), addresses)
 	}

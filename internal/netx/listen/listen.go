@@ -29,6 +29,7 @@ type Listener struct {
 	port    int
 	Number  int // of its cluster-listener, 0: port, or a unix socket
 	TLS     bool
+	Proxy   bool // of proxy-port or proxy-tls-port
 	// Of the loop that accepts.
 	FD       int  // -1: closed, or not on a loop
 	Deaf     bool // out of the epoll set until the loop's next tick
@@ -44,6 +45,9 @@ func (l *Listener) Kind() string {
 	}
 	return l.Network
 }
+
+// NeedsGoroutine reports whether an event loop cannot accept its connections.
+func (l *Listener) NeedsGoroutine() bool { return l.TLS || l.Proxy }
 
 // Set is the listeners of one node.
 type Set struct {
@@ -86,7 +90,7 @@ func (s *Set) Open() error {
 	return nil
 }
 
-// listenPorts opens the sockets of port, tls-port and, in a cluster, cluster-listener; all
+// listenPorts opens the sockets of port, tls-port and, in a cluster, cluster-listener and the proxy; all
 // or none, and then it describes the one that cannot be had.
 func (s *Set) listenPorts() (out []*Listener, failed *Listener, err error) {
 	port, tlsPort := int(s.cfg.Int("port")), int(s.cfg.Int("tls-port"))
@@ -99,11 +103,18 @@ func (s *Set) listenPorts() (out []*Listener, failed *Listener, err error) {
 			wanted = append(wanted, &Listener{Network: "tcp", port: l.Port, Number: i + 1, TLS: secure})
 		}
 	}
+	wanted = append(wanted, &Listener{Network: "tcp", port: int(s.cfg.Int("proxy-port")), Proxy: true},
+		&Listener{Network: "tcp", port: int(s.cfg.Int("proxy-tls-port")), Proxy: true, TLS: true})
 	for _, want := range wanted {
 		if want.port == 0 {
 			continue
 		}
-		lns, err := BindAll(s.cfg, s.log, s.cfg.Strings("bind"), want.port)
+		var lns []*Listener
+		if err = s.checkProxy(want); err == nil {
+			lns, err = BindAll(s.cfg, s.log, s.cfg.Strings("bind"), want.port)
+		} else {
+			s.log.Warning("%v.", err)
+		}
 		if err != nil {
 			for _, o := range out {
 				o.Close()
@@ -111,11 +122,27 @@ func (s *Set) listenPorts() (out []*Listener, failed *Listener, err error) {
 			return nil, want, err
 		}
 		for _, ln := range lns {
-			ln.Number, ln.TLS = want.Number, want.TLS
+			ln.Number, ln.TLS, ln.Proxy = want.Number, want.TLS, want.Proxy
 		}
 		out = append(out, lns...)
 	}
 	return out, nil, nil
+}
+
+// checkProxy refuses a proxy port whose clients could not be forwarded to other nodes.
+func (s *Set) checkProxy(l *Listener) error {
+	port := "port"
+	if l.TLS {
+		port = "tls-port"
+	}
+	switch {
+	case !l.Proxy:
+	case !s.cfg.Bool("cluster-enabled"):
+		return fmt.Errorf("proxy-%s requires cluster-enabled yes", port)
+	case s.cfg.Int(port) == 0:
+		return fmt.Errorf("proxy-%s requires %[1]s, because the nodes forward commands to each other's %[1]s", port)
+	}
+	return nil
 }
 
 // BindAll opens a listener for every address. One that begins with '-' may be

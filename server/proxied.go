@@ -1,0 +1,74 @@
+package server
+
+import (
+	"strconv"
+
+	"clusternode/command"
+)
+
+// A proxied connection carries the commands of one proxy client. When the node refuses one that the proxy will repeat,
+// it skips all later ones until the proxy resumes it. Otherwise a command could run after its successor.
+
+// control executes the proxy's control command, and reports whether args are one. It is not in the command table, so
+// that no permission, transaction or state of the node applies to it.
+func (w *worker) control(c *conn, args [][]byte) bool {
+	const otherRoles = command.ClientPrimary | command.ClientReplica | command.ClientImports | command.ClientMonitor
+	name, weight := command.ProxyControl(args), ""
+	switch {
+	case name == "begin" && w.s.bus != nil && !c.Has(otherRoles):
+		if !c.Has(command.ClientProxied) {
+			c.Flags |= command.ClientProxied
+			w.s.logOut(c) // the certificate is that of the proxy's node
+		}
+	case !c.Has(command.ClientProxied):
+		return false
+	case name == "resume":
+		c.Flags &^= command.ClientSkipping | command.ClientAsking
+		w.s.abandonWatches(c)
+	case name == "asking":
+		c.Flags, c.lastCmd = c.Flags|command.ClientAsking, w.s.env.Table.Original("asking") // see afterReply
+	case name == "slots":
+		weight = " " + strconv.FormatUint(w.servedWeight(), 10)
+	case name != "mark":
+		return false
+	}
+	subscriptions := 0
+	if c.subs != nil {
+		subscriptions = c.subs.Total()
+	}
+	command.WriteFrame(&w.w, "="+strconv.Itoa(subscriptions)+weight)
+	return true
+}
+
+// servedWeight is slots.Table.ServedWeight, or 0 if the node cannot serve all of its slots now.
+func (w *worker) servedWeight() uint64 {
+	const noData = denyLoading | denyAsyncLoading | denyRecovering | denyInSync
+	w.tick()
+	if !w.leases() || w.s.Replica() || denial(w.s.denials.Load())&noData != 0 || w.s.slotMoves.holds.all.Load() != nil {
+		return 0
+	}
+	return w.s.table.Load().ServedWeight()
+}
+
+// framed answers a proxied connection's refused command with a frame if it has to, and reports whether it did.
+func (w *worker) framed(c *conn, spec *command.Spec, text string) bool {
+	switch {
+	case c.Has(command.ClientSkipping):
+		command.WriteFrame(&w.w, "")
+	case c.Has(command.ClientProxied) && command.ProxyRepeats(spec, text):
+		w.perCmd[spec.ID()].rejected++
+		c.lastCmd, w.batch.n = spec, 0 // the rest of a batch is parsed again
+		w.beginSkipping(c, text)
+	default:
+		return false
+	}
+	w.tick()
+	return true
+}
+
+func (w *worker) beginSkipping(c *conn, text string) {
+	w.discard(c)
+	c.Flags |= command.ClientSkipping
+	command.WriteFrame(&w.w, text)
+	w.countError(text)
+}
