@@ -10,6 +10,7 @@
 //	go run ./bench -sections sweep  nearly every data command
 //	go run ./bench -sections acl -against redis72
 //	go run ./bench -sections bullmq needs Node.js and npm
+//	go run ./bench -sections proxy -against redis88  needs twemproxy
 //
 // Words:
 //

@@ -60,6 +60,7 @@ var sections = []section{
 	{"scripts", (*config).scripts},
 	{"acl", (*config).acl},
 	{"bullmq", (*config).bullmq},
+	{"proxy", (*config).proxy},
 	{"sync", (*config).sync},
 	{"snapshot", (*config).snapshot},
 	{"load", (*config).load},

@@ -263,6 +263,18 @@ func (v *View) Connected(host string, port int) bool {
 	return false
 }
 
+// Failed reports whether a node is marked PFAIL or FAIL, or is not a member.
+func (v *View) Failed(id string) bool {
+	i := v.find(id)
+	return i < 0 || v.nodes[i].pfail || v.nodes[i].fail
+}
+
+// IsPrimary reports whether a node is a member and no replica.
+func (v *View) IsPrimary(id string) bool {
+	i := v.find(id)
+	return i >= 0 && v.nodes[i].primary == ""
+}
+
 // KnownNodes counts the nodes in the view, handshakes included.
 func (v *View) KnownNodes() int { return len(v.nodes) + len(v.meets) }
 

@@ -14,8 +14,13 @@ import (
 // Dialer returns a dialer for connections to other nodes, with the current configuration.
 // It uses TLS if the directive tlsSwitch is on.
 func (s *State) Dialer(timeout time.Duration, tlsSwitch string, control func(network, address string, c syscall.RawConn) error) netx.Dialer {
+	return s.DialerWith(timeout, s.cfg.Bool(tlsSwitch), control)
+}
+
+// DialerWith is Dialer for a caller that decides itself whether to use TLS.
+func (s *State) DialerWith(timeout time.Duration, useTLS bool, control func(network, address string, c syscall.RawConn) error) netx.Dialer {
 	d := netx.Dialer{Timeout: timeout, Control: control}
-	if s.cfg.Bool(tlsSwitch) {
+	if useTLS {
 		// Until CONFIG SET has loaded the certificates, fail the handshake instead of sending plain text.
 		d.TLS = cmp.Or(s.ClientConfig(), &tls.Config{})
 	}
