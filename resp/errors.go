@@ -104,3 +104,8 @@ func ProtectedCommand(name, directive string) string {
 
 // MisconfAOF refuses a write because the append-only file cannot be written.
 func MisconfAOF(reason string) string { return errMisconfAOF + reason }
+
+// SubscriberMode is the reply to a command that a RESP2 subscriber may not send.
+func SubscriberMode(fullName string) string {
+	return "ERR Can't execute '" + fullName + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
+}

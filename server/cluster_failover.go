@@ -61,6 +61,9 @@ func (b *bus) published(v *cluster.View) {
 	b.topologyChanged()
 	b.s.slotMoves.FollowAutopilot(v)
 	b.s.shared.Wake()
+	if b.s.proxy != nil {
+		b.s.proxy.SetView(v)
+	}
 }
 
 // apply puts the latest table into effect. A table that promotes the node waits until followTopology has changed its

@@ -309,7 +309,7 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 		}
 	}
 	if c.Has(command.ClientPubSub) && c.Proto == 2 && !c.subscriberMay(spec) {
-		w.reject(c, spec, errSubscriber(spec))
+		w.reject(c, spec, resp.SubscriberMode(spec.FullName()))
 		return finished, true
 	}
 	if denied != 0 {

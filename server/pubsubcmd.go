@@ -177,12 +177,6 @@ func (c *conn) subscriberMay(spec *command.Spec) bool {
 	return false
 }
 
-// errSubscriber is the reply to other commands.
-func errSubscriber(spec *command.Spec) string {
-	return "ERR Can't execute '" + spec.FullName() +
-		"': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
-}
-
 func (s *Server) handlePublish(x *command.Ctx) {
 	s.propagateMessage(x)
 	n := s.publish(workerOf(x), x.Args[1], x.Args[2])

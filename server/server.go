@@ -15,6 +15,7 @@ import (
 	"clusternode/internal/netx/tlsstate"
 	"clusternode/internal/observe/watchdog"
 	"clusternode/internal/observe/web"
+	"clusternode/internal/proxy"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
@@ -99,6 +100,7 @@ type Server struct {
 
 	scripts   script.Cache
 	functions *store.Libraries
+	proxy     *proxy.Proxy // nil without a proxy port
 
 	memory  memoryLimit
 	clients clientLimit
@@ -228,6 +230,7 @@ func (s *Server) build() error {
 		return err
 	}
 	s.applyPort()
+	s.openProxy()
 	if err := s.openBus(); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ var layers = [][]string{
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "gossip", "internal/sentinel/monitor", "internal/script", "internal/observe/watchdog", "internal/admin/dumpconv"},
 	{"command", "internal/admin/topology", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
-	{"internal/admin/monitor", "internal/admin/scale", "internal/admin/configure", "internal/admin/rolling", "internal/admin/compare", "internal/datatype/", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot", "internal/admin/backup", "internal/admin/datasync"},
+	{"internal/proxy", "internal/admin/monitor", "internal/admin/scale", "internal/admin/configure", "internal/admin/rolling", "internal/admin/compare", "internal/datatype/", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot", "internal/admin/backup", "internal/admin/datasync"},
 	{"internal/datatype/all", "internal/appendonly", "internal/sharing", "internal/openfiles", "replication/failover"},
 	{"migration/transfer", "replication/primary", "replication/replica"},
 	{"server"},

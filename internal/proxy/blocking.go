@@ -1,0 +1,192 @@
+package proxy
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"time"
+
+	"clusternode/resp"
+)
+
+// timeoutOf returns the position and the unit of a blocking command's timeout, or 0 if this call does not block.
+func timeoutOf(c call) (at int, unit time.Duration) {
+	switch c.spec.Name {
+	case "blmpop", "bzmpop":
+		return 1, time.Second
+	case "xread", "xreadgroup":
+		for i := 1; i+1 < len(c.args) && !bytes.EqualFold(c.args[i], []byte("streams")); i++ {
+			if bytes.EqualFold(c.args[i], []byte("group")) {
+				i += 2
+			} else if bytes.EqualFold(c.args[i], []byte("block")) {
+				at = i + 1
+			}
+		}
+		return at, time.Millisecond
+	}
+	return len(c.args) - 1, time.Second
+}
+
+// withTimeLeft returns a blocking command with the part of its timeout that has not passed.
+func withTimeLeft(c call, passed time.Duration) []byte {
+	at, unit := timeoutOf(c)
+	timeout, err := strconv.ParseFloat(string(c.args[at]), 64)
+	if err != nil || !(timeout > 0) || timeout > 1e12 || passed < time.Millisecond {
+		return c.raw
+	}
+	perMilli := float64(time.Millisecond) / float64(unit)
+	left := max(timeout-float64(passed.Milliseconds())*perMilli, perMilli) // 0 would block for ever
+	args := slices.Clone(c.args)
+	if args[at] = strconv.AppendFloat(nil, left, 'f', 3, 64); unit == time.Millisecond {
+		args[at] = strconv.AppendInt(nil, int64(left), 10)
+	}
+	return encode(args...)
+}
+
+// block executes a command that may wait for keys.
+func (s *session) block(c call) error {
+	r, crosses := s.requestFor(c)
+	if crosses {
+		return s.refuse(c, resp.ErrProxyCrossSlot)
+	}
+	if at, _ := timeoutOf(c); at == 0 {
+		return s.forward(r)
+	}
+	if err := s.flush(); err != nil {
+		return err
+	}
+	began, attempts := time.Now(), 0
+	_, err := s.runWith(&r, func(b *backend, asking bool) (refusal string, refused bool, err error) {
+		raw := c.raw
+		if attempts++; attempts > 1 || time.Since(began) > maxPause {
+			if s.in.release() { // nothing may be popped for a client that has gone meanwhile
+				return "", false, errEnd
+			}
+			raw = withTimeLeft(c, time.Since(began))
+		}
+		if err := s.sendAlone(b, asking, raw); err != nil {
+			return "", false, err
+		}
+		defer s.watchClient(b)()
+		s.batch.giveUp = time.Time{} // the time for which it blocks is no outage
+		return s.receive(b, &s.w.Buf)
+	})
+	return err
+}
+
+// watchClient passes the end of the client's input on to the backends on which it may be blocked, until done is called.
+// They still reply if they can do so at once, as Redis does for a client that has only closed its side.
+func (s *session) watchClient(backends ...*backend) (done func()) {
+	s.batch.onEnd = func() {
+		for _, b := range backends {
+			_ = b.link.CloseWrite() // if that fails, so does the read
+		}
+	}
+	s.startPump(s.batch.onEnd)
+	return func() {
+		s.batch.onEnd = nil
+		ended := s.in.release()
+		for _, b := range backends {
+			b.ended = ended && !b.local
+		}
+	}
+}
+
+// wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
+func (s *session) wait(c call) error {
+	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
+		return s.fail(denial)
+	}
+	backends, err := s.writtenTo()
+	if err == nil {
+		err = s.flush()
+	}
+	for _, b := range backends {
+		if err == nil {
+			err = s.sendAlone(b, false, c.raw)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if len(backends) == 0 && !s.lostWrites {
+		_, err := s.runWith(&request{slot: s.defaultSlot()}, func(b *backend, _ bool) (string, bool, error) {
+			if err := s.sendAlone(b, false, c.raw); err != nil {
+				return "", false, err
+			}
+			defer s.watchClient(b)()
+			return s.receive(b, &s.w.Buf)
+		})
+		return err
+	}
+	defer s.watchClient(backends...)()
+	return s.mergeWaits(c, backends)
+}
+
+// writtenTo returns the open backends that have executed writes, and are still primaries.
+func (s *session) writtenTo() (backends []*backend, err error) {
+	s.useRoutes()
+	for _, b := range append([]*backend{s.local}, s.remotes...) {
+		node := b.node
+		if b.local {
+			node = s.routes.view.MyID()
+		}
+		switch {
+		case !b.wrote:
+		case !s.routes.view.IsPrimary(node) || !b.local && !b.usable(s.now):
+			b.wrote, s.lostWrites = false, true
+		default:
+			if !b.local {
+				if err := s.replay(b); err != nil {
+					return nil, &brokenError{err.Error()}
+				}
+			}
+			backends = append(backends, b)
+		}
+	}
+	return backends, nil
+}
+
+func (s *session) mergeWaits(c call, backends []*backend) error {
+	least, problem := []int64{0, 0}, ""
+	for i, b := range backends {
+		var reply []byte
+		_, refused, err := s.receive(b, &reply)
+		if err == nil {
+			err = s.resume(b)
+		}
+		switch text := errorText(reply); {
+		case err != nil:
+			return err
+		case refused:
+			b.wrote, s.lostWrites = false, true
+			continue
+		case text != "":
+			problem = text
+			continue
+		}
+		counts := [][]byte{reply}
+		if reply[0] == '*' {
+			counts = elementsOf(reply)
+		}
+		for j, count := range counts[:min(len(counts), len(least))] {
+			if n, _ := cutHeader(count); i == 0 || n < least[j] {
+				least[j] = n
+			}
+		}
+	}
+	if s.lostWrites {
+		clear(least)
+	}
+	switch s.lostWrites = false; {
+	case problem != "":
+		s.w.Error(problem)
+	case c.spec.Name == "wait":
+		s.w.Int(least[0])
+	default:
+		s.w.Array(2)
+		s.w.Int(least[0])
+		s.w.Int(least[1])
+	}
+	return nil
+}

@@ -1,0 +1,204 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// unusableError says that a node cannot be sent a request now. Nothing was executed.
+type unusableError struct {
+	reply string
+	final bool // waiting does not help
+}
+
+func (e *unusableError) Error() string { return e.reply }
+
+// failedDial keeps each request of a pipeline from waiting for the same unreachable node.
+type failedDial struct {
+	node  string
+	err   error
+	until time.Time
+}
+
+// checkAfter is the time without use after which a backend is checked before the next request. If it has been closed,
+// that request is then known not to be executed.
+const checkAfter = 2 * time.Millisecond
+
+// connected returns the backend for a request if it is ready for use, and else nil.
+func (s *session) connected(r *request) *backend {
+	owner := s.routes.view.Table.Owner(r.slot)
+	switch {
+	case r.target == toLocal:
+		return s.local
+	case s.moved.node != "" && s.moved.slot == r.slot, owner == slots.NoNode:
+		return nil
+	case int(owner) >= len(s.byNode):
+		s.byNode = append(s.byNode, make([]*backend, int(owner)+1-len(s.byNode))...)
+	}
+	b := s.byNode[owner]
+	if b == nil {
+		b = s.find(s.routes.view.Table.Node(owner).ID)
+		s.byNode[owner] = b
+	}
+	if b == nil || !b.inBatch && !b.local && (b.serial != s.state.serial || !b.usable(s.now)) || s.home.excludes(b, r) {
+		return nil
+	}
+	return b
+}
+
+func (s *session) find(node string) *backend {
+	if node == s.routes.view.MyID() {
+		return s.local
+	}
+	if at := slices.IndexFunc(s.remotes, func(b *backend) bool { return b.node == node }); at >= 0 {
+		return s.remotes[at]
+	}
+	return nil
+}
+
+// connect returns a backend that has the client's state. It must have nothing in flight.
+func (s *session) connect(node string) (b *backend, err error) {
+	if node == "" {
+		return nil, &unusableError{reply: resp.ErrDownUnbound}
+	}
+	if b = s.find(node); b == s.local {
+		return b, nil
+	}
+	if s.now = time.Now(); b != nil && !b.usable(s.now) {
+		if b == s.home.backend {
+			return nil, &brokenError{"node " + node + " has closed the connection with its subscriptions"}
+		}
+		s.drop(b)
+		b = nil
+	}
+	if f := &s.failed; b == nil && f.node == node && s.now.Before(f.until) {
+		return nil, f.err
+	}
+	if b == nil {
+		b, err = s.dial(node)
+	}
+	if err == nil {
+		err = s.replay(b)
+	}
+	if err == nil {
+		return b, nil
+	}
+	if b != nil && b == s.home.backend {
+		return nil, &brokenError{err.Error()}
+	}
+	if b != nil {
+		s.drop(b)
+	}
+	if _, broken := errors.AsType[*brokenError](err); broken {
+		err = &unusableError{reply: "CLUSTERDOWN The proxy cannot reach the owner of the slot: " + err.Error()}
+	}
+	s.failed = failedDial{node, err, time.Now().Add(max(time.Since(s.now), minPause/2))}
+	return nil, err
+}
+
+func (s *session) dial(node string) (*backend, error) {
+	host, port := s.routes.view.ClientAddress(node, s.tls)
+	switch {
+	case host == "":
+		return nil, &brokenError{"the address of node " + node + " is not known"}
+	case port == 0 && s.tls:
+		return nil, &unusableError{"ERR Node " + node + " has no tls-port, which clients of proxy-tls-port need", true}
+	case port == 0:
+		return nil, &unusableError{"ERR Node " + node + " has no plain port, which clients of proxy-port need", true}
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, max(s.limits.NodeTimeout/2, time.Second))
+	defer cancel()
+	go func(r *routes) { // a failover need not wait for the timeout
+		for !r.view.Failed(node) {
+			select {
+			case <-r.replaced:
+				r = s.p.routes.Load()
+			case <-ctx.Done():
+				return
+			}
+		}
+		time.AfterFunc(failedGrace, cancel)
+	}(s.routes)
+	nc, err := s.p.o.Host.Dial(ctx, net.JoinHostPort(host, strconv.Itoa(port)), s.tls)
+	if err != nil {
+		return nil, &brokenError{errtext.Cause(err)}
+	}
+	b := &backend{node: node, link: socket{nc, netx.TCP(nc)}}
+	s.mu.Lock()
+	s.remotes = append(s.remotes, b)
+	s.mu.Unlock()
+	if s.p.Stats.Backends.Add(1); s.ctx.Err() != nil { // abort may have missed it
+		return b, errEnd
+	}
+	return b, s.begin(b)
+}
+
+// failedGrace is how long a dial may take if its node is marked as failed, which may be outdated.
+const failedGrace = 100 * time.Millisecond
+
+// begin declares a new backend as the proxy's.
+func (s *session) begin(b *backend) error {
+	if err := s.sendAlone(b, false, controlBegin); err != nil {
+		return err
+	}
+	var reply []byte
+	frame, isFrame, err := s.receive(b, &reply)
+	switch text := errorText(reply); {
+	case err != nil || isFrame && strings.HasPrefix(frame, "="):
+		return err
+	case strings.HasPrefix(text, "ERR unknown command"):
+		return &unusableError{"ERR Node " + b.node + " runs a release without the proxy. Upgrade it", true}
+	default:
+		return &unusableError{"ERR Node " + b.node + " has refused the proxy's connection: " + text, true}
+	}
+}
+
+// drop closes a remote backend, and with it what the client had there.
+func (s *session) drop(b *backend) {
+	s.mu.Lock()
+	s.remotes = slices.DeleteFunc(s.remotes, func(o *backend) bool { return o == b })
+	s.mu.Unlock()
+	b.close()
+	clear(s.byNode)
+	s.p.Stats.Backends.Add(-1)
+	s.lostWrites = s.lostWrites || b.wrote
+	s.tx.loseWatches(b)
+}
+
+func (s *session) dropRemotes() {
+	for len(s.remotes) > 0 {
+		s.drop(s.remotes[0])
+	}
+}
+
+// socket is the Link to another node.
+type socket struct {
+	net.Conn
+	tcp *net.TCPConn
+}
+
+func (c socket) CloseWrite() error { return c.tcp.CloseWrite() }
+
+// Close does not wait to send the closing alert of TLS.
+func (c socket) Close() error { return c.tcp.Close() }
+
+// quiet reports whether the node has neither sent anything nor closed the connection.
+func (c socket) quiet() (quiet bool) {
+	raw, err := c.tcp.SyscallConn()
+	return err == nil && raw.Control(func(fd uintptr) {
+		var b [1]byte
+		_, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
+		quiet = errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EINTR)
+	}) == nil && quiet
+}

@@ -1,0 +1,155 @@
+package proxy
+
+import (
+	"bytes"
+	"time"
+
+	"clusternode/slots"
+)
+
+// home is the backend that may send messages at any time. In a sharded database that is the local one, because PUBLISH
+// reaches all nodes. In a pinned one it is the owner, which also has the keyspace notifications and invalidations.
+type home struct {
+	backend       *backend // nil: the client neither subscribes nor tracks
+	subscriptions int
+	tracks        bool
+
+	pinned bool
+	slot   slots.Slot // of the database, if it is pinned
+}
+
+var errHomeMoved = &brokenError{"its database has moved to another node, which lacks its subscriptions and tracked keys"}
+
+// excludes reports whether a request would go to the new owner of the home's database.
+func (h *home) excludes(b *backend, r *request) bool {
+	return h.pinned && r.target == toOwner && r.slot == h.slot && b != h.backend
+}
+
+// settle records the state after a command that b has executed.
+func (s *session) settle(b *backend, subscriptions int, tracks bool) {
+	h := &s.home
+	switch {
+	case subscriptions == 0 && !tracks:
+		*h = home{}
+		return
+	case h.backend == nil:
+		h.backend, h.pinned, h.slot = b, s.pinned(s.state.db), s.defaultSlot()
+		b.startPump()
+	}
+	h.subscriptions, h.tracks = subscriptions, tracks
+}
+
+// atHome makes an attempt on the home, or on the backend that would become it.
+func (s *session) atHome(try attempt) error {
+	if s.home.backend == nil {
+		r := request{target: toLocal}
+		if s.pinned(s.state.db) {
+			r = request{slot: s.defaultSlot()}
+		}
+		_, err := s.runWith(&r, try)
+		return err
+	}
+	b := s.home.backend
+	if !b.local {
+		if err := s.replay(b); err != nil {
+			return &brokenError{err.Error()}
+		}
+	}
+	refusal, refused, err := try(b, false)
+	if refused {
+		return &brokenError{"the node with its subscriptions has replied " + refusal}
+	}
+	return err
+}
+
+// subscribe executes a command whose replies cannot be counted, or told from messages.
+func (s *session) subscribe(c call) error {
+	return s.atHome(func(b *backend, _ bool) (string, bool, error) {
+		if err := s.send(b, c.raw); err != nil {
+			return "", false, err
+		}
+		m, err := s.control(b, controlMark)
+		if err == nil && !m.refused {
+			s.settle(b, m.subscriptions, s.home.tracks)
+		}
+		return m.refusal, m.refused, err
+	})
+}
+
+// track is CLIENT TRACKING.
+func (s *session) track(c call) error {
+	if h := &s.home; h.backend != nil && turnsOn(c.args) && s.pinned(s.state.db) && (!h.pinned || h.slot != s.defaultSlot()) {
+		return s.refuse(c, "ERR A proxy client cannot track keys while it has subscriptions from another database")
+	}
+	return s.atHome(func(b *backend, _ bool) (refusal string, refused bool, err error) {
+		var reply []byte
+		if err = s.sendAlone(b, false, c.raw); err == nil {
+			refusal, refused, err = s.receive(b, &reply)
+		}
+		if s.w.Raw(reply); bytes.HasPrefix(reply, []byte("+")) {
+			s.settle(b, s.home.subscriptions, turnsOn(c.args))
+		}
+		return refusal, refused, err
+	})
+}
+
+func turnsOn(tracking [][]byte) bool { return bytes.EqualFold(tracking[2], []byte("on")) }
+
+// awaitPump waits for the client's pump, and passes messages on meanwhile.
+func (s *session) awaitPump(wait time.Duration) error {
+	h := &s.home
+	var chunks <-chan []byte
+	var replaced <-chan struct{}
+	if h.backend != nil {
+		if chunks = h.backend.chunks; h.pinned {
+			replaced = s.routes.replaced
+		}
+		if err := s.relayWaiting(); err != nil {
+			return err
+		}
+	}
+	select {
+	case <-s.in.ready:
+	case chunk, open := <-chunks:
+		s.now = time.Now()
+		if err := h.backend.takeChunk(chunk, open); err != nil {
+			return err
+		}
+		return s.relayWaiting()
+	case <-replaced:
+		s.useRoutes()
+		return s.checkHome()
+	case <-time.After(wait):
+		if err := s.checkHome(); err != nil {
+			return err
+		}
+		return errTimeout
+	case <-s.ctx.Done():
+		return errEnd
+	}
+	return nil
+}
+
+// checkHome ends the session if the home's database has another owner.
+func (s *session) checkHome() error {
+	if h := &s.home; h.pinned {
+		if owner := s.locate(&request{slot: h.slot}); owner != "" && s.find(owner) != h.backend {
+			return errHomeMoved
+		}
+	}
+	return nil
+}
+
+// relayWaiting passes on the messages that have arrived. The home must have no request in flight.
+func (s *session) relayWaiting() error {
+	b := s.home.backend
+	if b == nil {
+		return nil
+	}
+	for b.replies.buffered() > 0 {
+		if err := s.copyReply(b, &s.out.Buf); err != nil {
+			return err
+		}
+	}
+	return s.flush()
+}

@@ -1,0 +1,140 @@
+package proxy
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+	"time"
+
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// redirect is the latest MOVED, which holds until the view changes.
+type redirect struct {
+	slot slots.Slot
+	node string // "": there is none
+}
+
+// locate returns the ID of the node for a request, or "" if its slot has no owner.
+func (s *session) locate(r *request) string {
+	switch {
+	case r.target == toLocal:
+		return s.routes.view.MyID()
+	case s.moved.node != "" && s.moved.slot == r.slot:
+		return s.moved.node
+	}
+	return s.routes.owner(r.slot)
+}
+
+// attempt sends a request to a backend and takes the reply. It reports a refusal as receive does.
+type attempt func(b *backend, asking bool) (refusal string, refused bool, err error)
+
+// run executes a request alone.
+func (s *session) run(r *request) error {
+	_, err := s.runWith(r, func(b *backend, asking bool) (string, bool, error) {
+		if err := s.sendAlone(b, asking, r.raw); err != nil {
+			return "", false, err
+		}
+		return s.receive(b, s.sinkOf(r))
+	})
+	return err
+}
+
+// sendAlone sends the only request in flight.
+func (s *session) sendAlone(b *backend, asking bool, raw []byte) error {
+	if asking {
+		if _, err := s.control(b, controlAsking); err != nil {
+			return err
+		}
+	}
+	if !b.local {
+		s.p.Stats.Forwarded.Add(1)
+	}
+	if err := s.send(b, raw); err != nil {
+		return err
+	}
+	return s.transmit(b)
+}
+
+const minPause, maxPause = time.Millisecond, 100 * time.Millisecond
+
+// runWith repeats an attempt until a node executes it, and returns that backend. It follows redirects, and waits for an
+// owner for twice cluster-node-timeout. After that it replies an error and returns nil.
+func (s *session) runWith(r *request, try attempt) (*backend, error) {
+	s.useRoutes()
+	for n, refusal, again := 0, r.refusal, r.refused; ; n, again = n+1, true {
+		asked := s.follow(r, refusal)
+		if again {
+			s.p.Stats.Retries.Add(1)
+		}
+		b, err := s.connect(cmp.Or(asked, s.locate(r)))
+		if unusable, ok := errors.AsType[*unusableError](err); ok {
+			if refusal, s.moved = unusable.reply, (redirect{}); unusable.final {
+				return nil, s.giveUp(r, refusal)
+			}
+		} else if err != nil {
+			return nil, err
+		} else {
+			var refused bool
+			if refusal, refused, err = try(b, asked != ""); err != nil || !refused {
+				b.wrote, s.batch.giveUp = b.wrote || r.writes, time.Time{}
+				return b, err
+			}
+			if err := s.resume(b); err != nil {
+				return nil, err
+			}
+		}
+		if n < 2 && isRedirect(refusal) {
+			continue
+		}
+		if waited, err := s.pause(n); err != nil {
+			return nil, err
+		} else if !waited {
+			return nil, s.giveUp(r, refusal)
+		}
+	}
+}
+
+// pause waits before the next attempt. It reports false if the client has waited long enough since its last success.
+func (s *session) pause(attempts int) (waited bool, err error) {
+	t := &s.batch
+	if s.now = time.Now(); t.giveUp.IsZero() {
+		t.giveUp = s.now.Add(2 * s.limits.NodeTimeout)
+	}
+	if s.now.After(t.giveUp) {
+		return false, nil
+	}
+	return true, s.sleep(min(minPause<<min(attempts, 10), maxPause))
+}
+
+// follow takes in a refusal. For ASK it returns the ID of the node to ask.
+func (s *session) follow(r *request, refusal string) (asked string) {
+	words := strings.Fields(refusal)
+	switch {
+	case refusal == "":
+	case r.target == toLocal:
+		r.target, r.slot = toOwner, s.defaultSlot()
+	case len(words) == 3 && words[0] == "ASK":
+		return words[2]
+	case len(words) == 3 && words[0] == "MOVED":
+		s.moved = redirect{r.slot, words[2]}
+	}
+	return ""
+}
+
+func isRedirect(refusal string) bool {
+	return strings.HasPrefix(refusal, "MOVED ") || strings.HasPrefix(refusal, "ASK ")
+}
+
+// giveUp replies why a request was not executed.
+func (s *session) giveUp(r *request, refusal string) error {
+	if s.p.Stats.Failed.Add(1); refusal == "" || isRedirect(refusal) {
+		refusal = "CLUSTERDOWN The nodes do not agree on the owner of the slot"
+	}
+	sink := s.sinkOf(r)
+	w := resp.Writer{Buf: *sink}
+	w.Error(refusal)
+	*sink = w.Buf
+	return nil
+}

@@ -1,0 +1,164 @@
+package proxy
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+
+	"clusternode/resp"
+)
+
+// A command that changes the connection runs on the local backend. If it succeeds, the session keeps it, and replays it
+// on each other backend before the next request.
+
+// setting is a part of a connection's state. They are replayed in this order.
+type setting int
+
+const (
+	setLogin setting = iota
+	setName
+	setProtocol // after those two, because HELLO may carry them
+	setDatabase
+	setLibName
+	setLibVersion
+	setNoEvict
+	setNoTouch
+	settings
+)
+
+// state is what the client has set.
+type state struct {
+	db       int
+	serial   int // counts the changes
+	commands [settings]struct {
+		raw    []byte
+		serial int
+	}
+}
+
+func (t *state) set(which setting, args ...[]byte) {
+	t.serial++
+	t.commands[which].raw, t.commands[which].serial = encode(args...), t.serial
+}
+
+// setState executes a command of the kind setsState.
+func (s *session) setState(c call) error {
+	if c.spec.Name == "select" && s.home.tracks && string(c.args[1]) != strconv.Itoa(s.state.db) {
+		return s.refuse(c, "ERR A proxy client cannot change its database while CLIENT TRACKING is on")
+	}
+	reply, err := s.changeState(c)
+	s.w.Raw(reply)
+	return err
+}
+
+func (s *session) changeState(c call) (reply []byte, err error) {
+	if err := s.sendAlone(s.local, false, c.raw); err != nil {
+		return nil, err
+	}
+	refusal, refused, err := s.receive(s.local, &reply)
+	switch {
+	case err != nil:
+		return nil, err
+	case refused:
+		return []byte("-" + refusal + "\r\n"), s.resume(s.local)
+	case errorText(reply) == "":
+		s.remember(c)
+	}
+	return reply, nil
+}
+
+func (s *session) remember(c call) {
+	t := &s.state
+	switch c.spec.Name {
+	case "auth":
+		t.set(setLogin, c.args...)
+	case "hello":
+		s.rememberHello(c.args)
+	case "select":
+		db, _ := resp.ParseInt(c.args[1])
+		if int(db) != t.db {
+			t.db = int(db)
+			t.set(setDatabase, c.args...)
+		}
+	case "setname":
+		t.set(setName, c.args...)
+	case "setinfo":
+		if bytes.EqualFold(c.args[2], []byte("lib-name")) {
+			t.set(setLibName, c.args...)
+		} else {
+			t.set(setLibVersion, c.args...)
+		}
+	case "no-evict":
+		t.set(setNoEvict, c.args...)
+	case "no-touch":
+		t.set(setNoTouch, c.args...)
+	}
+}
+
+// rememberHello takes a valid HELLO apart, so that a later AUTH replaces its password.
+func (s *session) rememberHello(args [][]byte) {
+	if len(args) == 1 {
+		return
+	}
+	t, hello, version := &s.state, args[0], args[1]
+	for options := args[2:]; len(options) >= 2; {
+		if len(options) >= 3 && bytes.EqualFold(options[0], []byte("auth")) {
+			t.set(setLogin, hello, version, options[0], options[1], options[2])
+			options = options[3:]
+		} else {
+			t.set(setName, hello, version, options[0], options[1])
+			options = options[2:]
+		}
+	}
+	t.set(setProtocol, hello, version)
+	s.setProtocol(int(version[0] - '0'))
+}
+
+func (s *session) setProtocol(version int) { s.out.Proto, s.muted.Proto = version, version }
+
+// replay gives a remote backend the client's state. No request is sent before the node has accepted it.
+func (s *session) replay(b *backend) error {
+	t := &s.state
+	var sent []setting
+	for which := range settings {
+		if c := &t.commands[which]; c.serial > b.serial || which == setProtocol && c.serial > 0 && len(sent) > 0 {
+			b.unsent, sent = append(b.unsent, c.raw...), append(sent, which)
+		}
+	}
+	if err := s.transmit(b); err != nil {
+		return err
+	}
+	for _, which := range sent {
+		var reply []byte
+		refusal, refused, err := s.receive(b, &reply)
+		switch text := errorText(reply); {
+		case err != nil:
+			return err
+		case refused:
+			return &unusableError{reply: refusal}
+		case text == "" || which != setLogin && which != setProtocol && which != setDatabase:
+		case strings.HasPrefix(text, "LOADING"):
+			return &unusableError{reply: text}
+		case which == setLogin:
+			s.p.Stats.Closed.Add(1)
+			s.w.Error(text + " (node " + b.node + " has refused the login; users must be the same on all nodes)")
+			return errEnd
+		default:
+			return &unusableError{text, true}
+		}
+	}
+	b.serial = t.serial
+	return nil
+}
+
+// reset is RESET.
+func (s *session) reset(c call) error {
+	s.repliesOff, s.skips = false, false
+	s.applyReplyMode()
+	s.dropRemotes()
+	s.local.unsent, s.local.wrote = append(s.local.unsent, c.raw...), false
+	s.state, s.tx, s.home, s.lostWrites, s.authenticated = state{}, transaction{}, home{}, false, false
+	s.setProtocol(2)
+	_, err := s.control(s.local, controlMark)
+	return err
+}

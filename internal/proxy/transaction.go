@@ -1,0 +1,283 @@
+package proxy
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"clusternode/command"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// transaction is queued by the proxy, and sent whole at EXEC to one node.
+type transaction struct {
+	open, dirty bool
+	queued      []byte // from MULTI on
+	count       int    // of the commands between MULTI and EXEC
+	db          int    // after the queued commands
+	slot        slots.Slot
+	hasSlot     bool
+	writes      bool
+	followUps   []followUp
+	listens     bool // it changes subscriptions or tracking
+
+	watches watches
+}
+
+// followUp is a queued command that changes the state of the connection.
+type followUp struct {
+	call
+	kind kind
+}
+
+// watches are the client's watched keys, which are all on one backend.
+type watches struct {
+	backend *backend // nil: there are none
+	slot    slots.Slot
+	asking  bool // the keys were found after an ASK
+	lost    bool // EXEC fails, as if a key had changed
+}
+
+func (t *transaction) loseWatches(b *backend) {
+	if t.watches.backend == b {
+		t.watches.lost = true
+	}
+}
+
+// reject replies an error to a command that did not run, which spoils an open transaction.
+func (s *session) reject(spec *command.Spec, text string) error {
+	if spec == nil || s.p.kinds[spec.ID()] != exec {
+		s.tx.dirty = s.tx.open
+		return s.fail(text)
+	}
+	if err := s.fail("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")); err != nil {
+		return err
+	}
+	return s.endTransaction()
+}
+
+func (s *session) endTransaction() error {
+	s.tx = transaction{watches: s.tx.watches}
+	return s.unwatch()
+}
+
+func (s *session) multi(c call) {
+	if s.tx.open {
+		s.w.Error(resp.ErrNestedMulti)
+		return
+	}
+	w := s.tx.watches
+	s.tx = transaction{open: true, queued: slices.Clone(c.raw), db: s.state.db, slot: w.slot, hasSlot: w.backend != nil, watches: w}
+	s.w.OK()
+}
+
+func (s *session) discard() error {
+	if !s.tx.open {
+		s.w.Error(resp.ErrDiscardNoMulti)
+		return nil
+	}
+	s.w.OK()
+	return s.endTransaction()
+}
+
+// queue makes the checks that need no data. The owner makes them again, with the others, at EXEC.
+func (s *session) queue(c call, k kind) error {
+	t := &s.tx
+	if c.spec.Is(command.NoMulti) || k == replyMode {
+		return s.reject(c.spec, resp.ErrNotInMulti)
+	}
+	if problem := s.bindSlot(c, k); problem != "" {
+		return s.refuse(c, problem)
+	}
+	if denial := s.login.Denial(c.spec, c.args, true); denial != "" {
+		return s.reject(c.spec, denial)
+	}
+	if k == setsState || k == tracking {
+		t.followUps = append(t.followUps, followUp{cloneCall(c), k})
+	}
+	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, c.spec.DBAfter(s.p.o.Env, c.args, t.db)
+	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
+	t.listens = t.listens || k == subscription || k == tracking
+	s.w.SimpleString("QUEUED")
+	return nil
+}
+
+func cloneCall(c call) call {
+	args := make([][]byte, len(c.args))
+	for i, arg := range c.args {
+		args[i] = slices.Clone(arg)
+	}
+	return call{c.spec, args, slices.Clone(c.raw)}
+}
+
+// bindSlot ties the transaction to the slot of a command, or returns why that is not possible.
+func (s *session) bindSlot(c call, k kind) (problem string) {
+	t, pinned := &s.tx, s.pinned(s.tx.db)
+	listens := k == subscription || k == tracking
+	switch {
+	case k == everyShardAll:
+		return "ERR " + strings.ToUpper(c.spec.FullName()) + " involves all shards, so the proxy cannot run it in a transaction"
+	case !pinned && (k == scan || listens || k == everyShard && c.spec.Parent() == nil):
+		return "ERR " + strings.ToUpper(c.spec.FullName()) + " is not allowed in a transaction in a sharded database. " + resp.PinAdvice
+	case listens && (t.db != s.state.db || s.home.backend != nil && s.home.slot != s.defaultSlot()), c.spec.Name == "select" && (s.home.tracks || t.listens):
+		return "ERR The proxy cannot combine subscriptions or tracking with another database in a transaction"
+	case k == nodeLocal || k == setsState || k == unwatch || k == waits:
+		return ""
+	}
+	slot, found, crosses := s.slotOf(c, t.db)
+	if crosses || found && t.hasSlot && slot != t.slot {
+		return resp.ErrProxyCrossSlot
+	}
+	if found {
+		t.slot, t.hasSlot = slot, true
+	}
+	return ""
+}
+
+func (s *session) exec(c call) error {
+	t := s.tx
+	switch {
+	case !t.open:
+		s.w.Error(resp.ErrExecNoMulti)
+		return nil
+	case t.dirty:
+		s.w.Error(resp.ErrExecAbort)
+		return s.endTransaction()
+	}
+	s.tx, t.queued = transaction{}, append(t.queued, c.raw...)
+	r := request{slot: t.slot, writes: t.writes}
+	if !t.hasSlot {
+		r.slot = s.defaultSlot()
+	}
+	if t.watches.backend == nil {
+		_, err := s.runWith(&r, func(b *backend, asking bool) (string, bool, error) { return s.commit(&t, b, asking) })
+		return err
+	}
+	// Only the node with the watches can tell whether their keys have changed.
+	s.tx.watches = t.watches
+	if b := t.watches.backend; !t.watches.lost && (b.local || b.usable(s.now) && s.replay(b) == nil) {
+		s.tx.watches = watches{}
+		_, refused, err := s.commit(&t, b, t.watches.asking)
+		if b.wrote = b.wrote || t.writes && !refused; err != nil || !refused {
+			return err
+		}
+		s.w.NullArray()
+		return s.resume(b)
+	}
+	s.w.NullArray()
+	return s.unwatch()
+}
+
+// commit sends a transaction to a backend. The client has had its replies up to that of EXEC.
+func (s *session) commit(t *transaction, b *backend, asking bool) (refusal string, refused bool, err error) {
+	if err := s.sendAlone(b, asking, t.queued); err != nil {
+		return "", false, err
+	}
+	var reply []byte
+	var problem string
+	for range 1 + t.count {
+		reply, s.batch.captured = reply[:0], 0
+		frame, isFrame, err := s.receive(b, &reply)
+		if err != nil {
+			return "", false, err
+		}
+		if isFrame && !refused {
+			refusal, refused = frame, true
+		}
+		if problem == "" {
+			problem = errorText(reply)
+		}
+	}
+	if !refused && problem == "" {
+		return s.relayExec(t, b)
+	}
+	reply = reply[:0]
+	if _, isFrame, err := s.receive(b, &reply); err != nil || refused || isFrame {
+		return refusal, true, err
+	}
+	if errorText(reply) == resp.ErrExecNoMulti { // the user differs on that node, which has run the commands one by one
+		return "", false, &brokenError{"node " + b.node + " has refused MULTI: " + problem}
+	}
+	s.w.Error("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(problem, "ERR "))
+	return "", false, nil
+}
+
+// relayExec passes the reply of EXEC on, and then follows what the transaction has changed about the connection.
+func (s *session) relayExec(t *transaction, b *backend) (refusal string, refused bool, err error) {
+	if len(t.followUps) == 0 && !t.listens {
+		return s.receive(b, &s.w.Buf)
+	}
+	var reply []byte
+	if refusal, refused, err = s.receive(b, &reply); err != nil || refused {
+		return refusal, refused, err
+	}
+	s.w.Raw(reply)
+	if n, _ := cutHeader(reply); reply[0] != '*' || n < 0 {
+		return "", false, nil
+	}
+	m, err := s.control(b, controlMark) // SUBSCRIBE has a reply for each channel
+	tracks := s.home.tracks
+	for _, f := range t.followUps {
+		if f.kind == tracking {
+			tracks = turnsOn(f.args)
+		} else if err == nil {
+			_, err = s.changeState(f.call)
+		}
+	}
+	if t.listens {
+		s.settle(b, m.subscriptions, tracks)
+	}
+	return "", false, err
+}
+
+func (s *session) watch(c call) error {
+	w := &s.tx.watches
+	r, crosses := s.requestFor(c)
+	switch {
+	case s.tx.open:
+		if denial := s.login.Denial(c.spec, c.args, true); denial != "" {
+			return s.reject(c.spec, denial)
+		}
+		return s.fail(resp.ErrWatchInMulti)
+	case crosses || w.backend != nil && w.slot != r.slot:
+		return s.refuse(c, resp.ErrProxyCrossSlot)
+	}
+	var reply []byte
+	var asked bool
+	r.result, r.writes = &reply, false
+	b, err := s.runWith(&r, func(b *backend, asking bool) (string, bool, error) {
+		if err := s.sendAlone(b, asking, c.raw); err != nil {
+			return "", false, err
+		}
+		asked = asking
+		return s.receive(b, &reply)
+	})
+	if s.w.Raw(reply); err != nil || !bytes.HasPrefix(reply, []byte("+")) {
+		return err
+	}
+	if w.backend == nil {
+		*w = watches{backend: b, slot: r.slot, asking: asked}
+	} else if w.backend != b {
+		w.lost = true
+		return s.forgetWatches(b)
+	}
+	return nil
+}
+
+func (s *session) unwatch() error {
+	b := s.tx.watches.backend
+	if s.tx.watches = (watches{}); b == nil {
+		return nil
+	}
+	return s.forgetWatches(b)
+}
+
+// forgetWatches uses a control command, because the user may lack the permission for UNWATCH.
+func (s *session) forgetWatches(b *backend) error {
+	if !b.local && (!slices.Contains(s.remotes, b) || !b.usable(s.now)) {
+		return nil
+	}
+	_, err := s.control(b, controlResume)
+	return err
+}
