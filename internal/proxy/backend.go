@@ -194,7 +194,7 @@ func (s *session) endure(b *backend, q *silence, err error) error {
 		return err
 	}
 	if b != s.home.backend && !b.replies.inReply {
-		return s.relayWaiting()
+		return s.relayPushes()
 	}
 	return nil
 }

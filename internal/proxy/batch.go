@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"errors"
 	"time"
 
 	"clusternode/slots"
@@ -54,9 +55,13 @@ func (s *session) forward(r request) error {
 		if err := s.drain(); err != nil {
 			return err
 		}
-		if r.to, _ = s.connect(s.locate(&r)); r.to == nil { // run reports why
-			return s.run(&r)
+		b, err := s.connect(s.locate(&r))
+		if _, unusable := errors.AsType[*unusableError](err); unusable || err == nil && s.home.excludes(b, &r) {
+			return s.run(new(r))
+		} else if err != nil {
+			return err
 		}
+		r.to = b
 	}
 	if !r.to.inBatch {
 		r.to.inBatch, t.backends = true, append(t.backends, r.to)

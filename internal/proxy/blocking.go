@@ -55,6 +55,7 @@ func (s *session) block(c call) error {
 	if err := s.flush(); err != nil {
 		return err
 	}
+	s.startPump(nil)
 	began, attempts := time.Now(), 0
 	_, err := s.runWith(&r, func(b *backend, asking bool) (refusal string, refused bool, err error) {
 		raw := c.raw
@@ -68,8 +69,11 @@ func (s *session) block(c call) error {
 			return "", false, err
 		}
 		defer s.watchClient(b)()
-		s.batch.giveUp = time.Time{} // the time for which it blocks is no outage
-		return s.receive(b, &s.w.Buf)
+		sent := time.Now()
+		if refusal, refused, err = s.receive(b, &s.w.Buf); time.Since(sent) > maxPause { // it has blocked, so the outage is new
+			s.batch.giveUp = time.Time{}
+		}
+		return refusal, refused, err
 	})
 	return err
 }

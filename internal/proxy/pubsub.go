@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"bytes"
+	"errors"
 	"time"
 
 	"clusternode/slots"
@@ -49,13 +50,10 @@ func (s *session) atHome(try attempt) error {
 		_, err := s.runWith(&r, try)
 		return err
 	}
-	b := s.home.backend
-	if !b.local {
-		if err := s.replay(b); err != nil {
-			return &brokenError{err.Error()}
-		}
+	if err := s.updateHome(); err != nil {
+		return err
 	}
-	refusal, refused, err := try(b, false)
+	refusal, refused, err := try(s.home.backend, false)
 	if refused {
 		return &brokenError{"the node with its subscriptions has replied " + refusal}
 	}
@@ -104,7 +102,7 @@ func (s *session) awaitPump(wait time.Duration) error {
 		if chunks = h.backend.chunks; h.pinned {
 			replaced = s.routes.replaced
 		}
-		if err := s.relayWaiting(); err != nil {
+		if err := errors.Join(s.relayWaiting(), s.checkHome()); err != nil {
 			return err
 		}
 	}
@@ -118,11 +116,7 @@ func (s *session) awaitPump(wait time.Duration) error {
 		return s.relayWaiting()
 	case <-replaced:
 		s.useRoutes()
-		return s.checkHome()
 	case <-time.After(wait):
-		if err := s.checkHome(); err != nil {
-			return err
-		}
 		return errTimeout
 	case <-s.ctx.Done():
 		return errEnd
@@ -152,4 +146,33 @@ func (s *session) relayWaiting() error {
 		}
 	}
 	return s.flush()
+}
+
+// relayPushes passes on RESP3 messages while the session waits for another backend. The home may have requests in flight.
+func (s *session) relayPushes() error {
+	b := s.home.backend
+	if b == nil {
+		return nil
+	}
+	for r := &b.replies; ; {
+		if r.buffered() == 0 {
+			b.usable(s.now) // takes what the pump has; the next read finds a closed link
+		}
+		if r.buffered() == 0 || r.buf[r.at] != '>' {
+			return s.flush()
+		}
+		if err := s.copyReply(b, &s.out.Buf); err != nil {
+			return err
+		}
+	}
+}
+
+// updateHome gives a remote home the client's state at once, because the format of its messages depends on that.
+func (s *session) updateHome() error {
+	if b := s.home.backend; b != nil && !b.local {
+		if err := s.replay(b); err != nil {
+			return &brokenError{err.Error()}
+		}
+	}
+	return nil
 }

@@ -3,6 +3,7 @@ package proxy
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -64,6 +65,9 @@ const minPause, maxPause = time.Millisecond, 100 * time.Millisecond
 func (s *session) runWith(r *request, try attempt) (*backend, error) {
 	s.useRoutes()
 	for n, refusal, again := 0, r.refusal, r.refused; ; n, again = n+1, true {
+		if !passes(refusal) {
+			return nil, s.giveUp(r, refusal)
+		}
 		asked := s.follow(r, refusal)
 		if again {
 			s.p.Stats.Retries.Add(1)
@@ -75,6 +79,8 @@ func (s *session) runWith(r *request, try attempt) (*backend, error) {
 			}
 		} else if err != nil {
 			return nil, err
+		} else if s.home.excludes(b, r) {
+			return nil, errHomeMoved
 		} else {
 			var refused bool
 			if refusal, refused, err = try(b, asked != ""); err != nil || !refused {
@@ -85,7 +91,7 @@ func (s *session) runWith(r *request, try attempt) (*backend, error) {
 				return nil, err
 			}
 		}
-		if n < 2 && isRedirect(refusal) {
+		if n < 2 && isRedirect(refusal) || !passes(refusal) {
 			continue
 		}
 		if waited, err := s.pause(n); err != nil {
@@ -113,7 +119,7 @@ func (s *session) follow(r *request, refusal string) (asked string) {
 	words := strings.Fields(refusal)
 	switch {
 	case refusal == "":
-	case r.target == toLocal:
+	case r.target == toLocal && s.authenticated:
 		r.target, r.slot = toOwner, s.defaultSlot()
 	case len(words) == 3 && words[0] == "ASK":
 		return words[2]
@@ -121,6 +127,13 @@ func (s *session) follow(r *request, refusal string) (asked string) {
 		s.moved = redirect{r.slot, words[2]}
 	}
 	return ""
+}
+
+// passes reports whether another node or a later time may resolve a refusal. A node also refuses a whole transaction if
+// it cannot start it, as for a missing permission.
+func passes(refusal string) bool {
+	code, _, _ := strings.Cut(refusal, " ")
+	return slices.Contains([]string{"", "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "READONLY"}, code)
 }
 
 func isRedirect(refusal string) bool {

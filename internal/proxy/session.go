@@ -111,6 +111,7 @@ func (s *session) serve() {
 // process executes the complete commands in unparsed.
 func (s *session) process() error {
 	s.useRoutes()
+	s.batch.captured = 0
 	rest, commands := s.unparsed, int64(0)
 	defer func() { s.p.Stats.Commands.Add(commands) }()
 	for len(rest) > 0 {
@@ -199,7 +200,7 @@ func (s *session) read() error {
 
 func (s *session) readWithin(room []byte, wait time.Duration) (int, error) {
 	if s.home.backend != nil {
-		s.in.startPump(s.limits.QueryBuffer, nil)
+		s.startPump(nil)
 	}
 	for {
 		n, pumping, err := s.in.take(room, s.home.backend != nil)
@@ -209,7 +210,6 @@ func (s *session) readWithin(room []byte, wait time.Duration) (int, error) {
 		if !pumping {
 			break
 		}
-		s.readBy = deadline{} // the pump has cleared it
 		if err := s.awaitPump(wait); err != nil {
 			return 0, err
 		}
@@ -222,7 +222,7 @@ func (s *session) readWithin(room []byte, wait time.Duration) (int, error) {
 
 // startPump has the client read in the background; see input.startPump.
 func (s *session) startPump(onEnd func()) {
-	s.readBy = deadline{}
+	s.readBy = deadline{} // the pump clears it
 	s.in.startPump(s.limits.QueryBuffer, onEnd)
 }
 
@@ -261,15 +261,20 @@ func (s *session) flush() error {
 	return nil
 }
 
-// sleep waits, but not beyond the end of the session or a change of the view.
+// sleep waits, but not beyond a change of the view. As with CLIENT PAUSE, the commands of a client that gives up
+// meanwhile are dropped, because it may have sent newer ones on another connection.
 func (s *session) sleep(d time.Duration) error {
 	if err := s.flush(); err != nil {
 		return err
 	}
+	s.startPump(nil)
 	select {
 	case <-time.After(d):
 	case <-s.routes.replaced:
 	case <-s.ctx.Done():
+		return errEnd
+	}
+	if s.in.release() {
 		return errEnd
 	}
 	s.useRoutes()

@@ -47,8 +47,10 @@ func (s *session) setState(c call) error {
 		return s.refuse(c, "ERR A proxy client cannot change its database while CLIENT TRACKING is on")
 	}
 	reply, err := s.changeState(c)
-	s.w.Raw(reply)
-	return err
+	if s.w.Raw(reply); err != nil {
+		return err
+	}
+	return s.updateHome()
 }
 
 func (s *session) changeState(c call) (reply []byte, err error) {

@@ -2,6 +2,8 @@ package proxy
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -154,19 +156,30 @@ func (s *session) exec(c call) error {
 		_, err := s.runWith(&r, func(b *backend, asking bool) (string, bool, error) { return s.commit(&t, b, asking) })
 		return err
 	}
-	// Only the node with the watches can tell whether their keys have changed.
 	s.tx.watches = t.watches
-	if b := t.watches.backend; !t.watches.lost && (b.local || b.usable(s.now) && s.replay(b) == nil) {
-		s.tx.watches = watches{}
-		_, refused, err := s.commit(&t, b, t.watches.asking)
-		if b.wrote = b.wrote || t.writes && !refused; err != nil || !refused {
+	return s.execWatched(&t)
+}
+
+// execWatched is never repeated elsewhere, because only the node with the watches knows whether their keys have changed.
+func (s *session) execWatched(t *transaction) error {
+	b := t.watches.backend
+	if !b.local && !t.watches.lost {
+		_, err := s.connect(b.node) // loses the watches if the backend has been closed
+		if _, unusable := errors.AsType[*unusableError](err); err != nil && !unusable {
 			return err
 		}
+	}
+	if s.tx.watches.lost {
 		s.w.NullArray()
-		return s.resume(b)
+		return s.unwatch()
+	}
+	s.tx.watches = watches{}
+	_, refused, err := s.commit(t, b, t.watches.asking)
+	if b.wrote = b.wrote || t.writes && !refused; err != nil || !refused {
+		return err
 	}
 	s.w.NullArray()
-	return s.unwatch()
+	return s.resume(b)
 }
 
 // commit sends a transaction to a backend. The client has had its replies up to that of EXEC.
@@ -193,14 +206,11 @@ func (s *session) commit(t *transaction, b *backend, asking bool) (refusal strin
 		return s.relayExec(t, b)
 	}
 	reply = reply[:0]
-	if _, isFrame, err := s.receive(b, &reply); err != nil || refused || isFrame {
+	if _, isFrame, err := s.receive(b, &reply); err != nil || (refused || isFrame) && passes(refusal) {
 		return refusal, true, err
 	}
-	if errorText(reply) == resp.ErrExecNoMulti { // the user differs on that node, which has run the commands one by one
-		return "", false, &brokenError{"node " + b.node + " has refused MULTI: " + problem}
-	}
-	s.w.Error("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(problem, "ERR "))
-	return "", false, nil
+	s.w.Error("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(cmp.Or(refusal, problem), "ERR "))
+	return "", false, s.resume(b)
 }
 
 // relayExec passes the reply of EXEC on, and then follows what the transaction has changed about the connection.
