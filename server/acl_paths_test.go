@@ -248,7 +248,7 @@ func TestACLAndSlotMigration(t *testing.T) {
 		require.Contains(t, c.do("CLUSTER", "SYNCSLOTS", "FINISH", "1"), transfer.ImportEnded)
 		c.nc.Close()
 		eventually(t, func() bool {
-			return target.s.slotMoves.Stats().Imports == 0 && target.s.slotMoves.holds.all.Load() == nil
+			return target.s.slotMoves.Stats().Imports == 0 && target.s.slotMoves.holds.All.Load() == nil
 		})
 
 		require.Equal(t, "success", migrationState(migrate("+@all ~*")))

@@ -14,6 +14,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx/listen"
 	"clusternode/internal/redislog"
 )
 
@@ -224,7 +225,7 @@ func TestACLAndProtectedMode(t *testing.T) {
 		if refusal == "" {
 			n.s.counters.clients.Add(-1)
 		}
-		require.Equal(t, protected, refusal == protectedText, rules)
+		require.Equal(t, protected, refusal == listen.ProtectedReply, rules)
 		reply := httptest.NewRecorder()
 		req := httptest.NewRequest("GET", "/healthz", nil)
 		req.RemoteAddr = remote.String()

@@ -158,7 +158,7 @@ func (s *Server) newFileApplier() *applier {
 	other.Close()
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
-	k.box.ring = func() {}
+	k.box.Ring = func() {}
 	s.initConn(&k.conn, k, &listener{Network: "tcp"}, "", "")
 	s.byID.remove(&k.conn)
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary

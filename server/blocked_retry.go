@@ -34,10 +34,10 @@ func (s *Server) retryBlocked(b *blocking) {
 	defer s.pool.put(w)
 	k := &b.keys[0]
 	w.x.LockSlots(b.slots)
-	all, writes := s.slotMoves.holds.all.Load(), s.slotMoves.holds.writes.Load()
+	all, writes := s.slotMoves.holds.All.Load(), s.slotMoves.holds.Writes.Load()
 	switch {
 	case b.Over():
-	case s.pause.until.Load() != 0, s.denials.Load() != 0, all != nil && all.Has(k.slot), writes != nil && writes.Has(k.slot):
+	case s.pause.Until.Load() != 0, s.denials.Load() != 0, all != nil && all.Has(k.slot), writes != nil && writes.Has(k.slot):
 		b.retry.Reset(retryWhileHeld)
 	default:
 		w.serveOne(deferredWait{b: b, key: command.ReadyKey{DB: b.db, Slot: k.slot, Hash: k.hash, Key: string(k.name)}})

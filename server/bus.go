@@ -9,6 +9,7 @@ import (
 	"clusternode/gossip"
 	"clusternode/gossip/member"
 	"clusternode/internal/netx/listen"
+	"clusternode/internal/pausing"
 	"clusternode/slots"
 )
 
@@ -70,9 +71,9 @@ func (h memberHost) AwaitCommit(end time.Time) bool { return h.s.awaitCommit(end
 
 func (h memberHost) PauseWrites(on bool) {
 	if on {
-		h.s.pause.hold(pauseFailover)
+		h.s.pause.Hold(pausing.ForFailover)
 	} else {
-		h.s.pause.release(pauseFailover)
+		h.s.pause.Release(pausing.ForFailover)
 	}
 }
 

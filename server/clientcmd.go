@@ -26,12 +26,12 @@ func (s *Server) handleClientPause(x *command.Ctx) {
 		x.W.Error(problem)
 		return
 	}
-	s.pause.begin(x.Now, p.Until, !p.WritesOnly)
+	s.pause.Begin(x.Now, p.Until, !p.WritesOnly)
 	x.W.OK()
 }
 
 func (s *Server) handleClientUnpause(x *command.Ctx) {
-	s.pause.end()
+	s.pause.End()
 	x.W.OK()
 }
 

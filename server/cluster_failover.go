@@ -48,10 +48,10 @@ func (b *bus) published(v *cluster.View) {
 	if was == nil {
 		was = v
 	}
-	b.s.slotMoves.holds.between(was.Held, v.Held)
+	b.s.slotMoves.holds.Between(was.Held, v.Held)
 	b.s.ks.Hide(v.Hidden)
 	b.s.slotMoves.EndOrphanedImports(v)
-	defer b.s.slotMoves.holds.between(nil, v.Held)
+	defer b.s.slotMoves.holds.Between(nil, v.Held)
 	// Keys are never served without the rule of a primary: it begins before the table, and ends after it.
 	if !v.IsReplica() {
 		b.applyCommitRule(v)
@@ -76,7 +76,7 @@ func (b *bus) apply() {
 	if !promoting {
 		b.s.tableChanged(v.Table)
 	}
-	b.s.slotMoves.holds.setPromoting(promoting)
+	b.s.slotMoves.holds.SetPromoting(promoting)
 }
 
 // clusterData is what the node tells the cluster of its data.

@@ -29,8 +29,7 @@ func TestElectedReplicaDoesNotRedirectBack(t *testing.T) {
 	until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
 
 	// followTopology, which changes the role, stops at this mutex.
-	r.s.pause.mu.Lock()
-	changeRole := sync.OnceFunc(r.s.pause.mu.Unlock)
+	changeRole := lockPause(r.s)
 	defer changeRole()
 	r.s.bus.topology <- struct{}{}
 	r.s.bus.topology <- struct{}{} // the first has been received
@@ -97,4 +96,12 @@ func TestEndlessLeaseOfALonePrimaryIsNotKept(t *testing.T) {
 	until(t, "the lease expires", func() bool { return s.bus.node.Leased() <= 0 })
 	w.tick()
 	require.False(t, w.leases())
+}
+
+// lockPause holds the mutex of the node's pause until the result is called.
+func lockPause(s *Server) (unlock func()) {
+	locked, done := make(chan struct{}), make(chan struct{})
+	go s.pause.Locked(func(bool) { close(locked); <-done })
+	<-locked
+	return sync.OnceFunc(func() { close(done) })
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/pausing"
 	"clusternode/keyspace"
 )
 
@@ -37,7 +38,7 @@ func (s *Server) followTopology() {
 					s.follow(host, port, "cluster topology change")
 					s.bus.HistoryBegins() // a demoted primary may be asked to take over again at once
 				}
-				s.pause.release(pauseFailover) // it was for the one that is primary now
+				s.pause.Release(pausing.ForFailover) // it was for the one that is primary now
 			} else if s.repl.Replica.Load() {
 				s.followNobody("promoted to primary in the cluster")
 			}

@@ -146,8 +146,7 @@ func TestCleanupWaitsForPromotion(t *testing.T) {
 	p.eventually(t, "+OK", "SET", "b", "v")
 	r.eventually(t, ":1", "DBSIZE")
 	p.s.Close()
-	r.s.pause.mu.Lock() // followTopology, which changes the role, stops at this mutex
-	changeRole := sync.OnceFunc(r.s.pause.mu.Unlock)
+	changeRole := lockPause(r.s) // followTopology, which changes the role, stops at this mutex
 	defer changeRole()
 	r.s.bus.topology <- struct{}{}
 	r.s.bus.topology <- struct{}{}

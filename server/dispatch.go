@@ -285,7 +285,7 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 	if t := w.s.table.Load(); t != nil {
 		w.routed = t
 		if text := w.route(c, spec, t); text != "" {
-			if w.s.slotMoves.holds.promoting.Load() || w.s.table.Load() != t { // in this order: see bus.apply
+			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // in this order: see bus.apply
 				return w.awaitHolds(c, spec)
 			}
 			w.redirect(c, spec, text)

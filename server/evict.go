@@ -171,7 +171,7 @@ func (w *worker) evictFor(limit, need int64) {
 // it to its primary, paused clients shall find what was there, and what is loaded from
 // a file may yet be deleted by it. Restart recovery must not change the data.
 func (s *Server) mayEvict(now int64) bool {
-	if until := s.pause.until.Load(); until > now {
+	if until := s.pause.Until.Load(); until > now {
 		return false
 	}
 	return !s.leavesEviction() && denial(s.denials.Load())&denyLoading == 0 && !s.recovering()

@@ -14,7 +14,7 @@ func lagging(t *testing.T) (a, b *testNode, bPort string) {
 	b.dial().do("REPLICAOF", "127.0.0.1", aPort)
 	until(t, "b is up", func() bool { return b.s.link.Up() && a.s.failoverTargets()[0].Online })
 	synced(t, a, b)
-	b.s.pause.begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
+	b.s.pause.Begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
 	a.dial().do("SET", "late", "1")
 	return a, b, bPort
 }
@@ -24,7 +24,7 @@ func TestForcedFailover(t *testing.T) {
 	ac := a.dial()
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "50"))
 	until(t, "b took over", func() bool { return !b.s.repl.Replica.Load() })
-	b.s.pause.end()
+	b.s.pause.End()
 	until(t, "a follows", func() bool { return a.s.link.Up() && a.s.failover.State().String() == "no-failover" })
 	synced(t, b, a)
 	require.Equal(t, "(null $)", ac.do("GET", "late"), "that was the price")

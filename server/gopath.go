@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/sendq"
+	"clusternode/internal/sys/mailbox"
 )
 
 // stream is the transport of a connection that has goroutines of its own:
@@ -26,7 +27,7 @@ import (
 type stream struct {
 	conn
 	nc  net.Conn
-	box mailbox
+	box mailbox.Box[letter]
 
 	bell chan struct{} // there is something to write, or the end; capacity 1
 	done chan struct{} // closed when the writer has ended
@@ -50,9 +51,9 @@ func (k *stream) send([]byte) (int, error) { return 0, nil }
 
 func (k *stream) owner() outlet               { return k }
 func (k *stream) fd() int                     { return -1 }
-func (k *stream) post(m letter)               { k.box.post(m) }
-func (k *stream) leave(m letter) (knock bool) { return k.box.leave(m) }
-func (k *stream) knock()                      { k.box.knock() }
+func (k *stream) post(m letter)               { k.box.Post(m) }
+func (k *stream) leave(m letter) (knock bool) { return k.box.Leave(m) }
+func (k *stream) knock()                      { k.box.Knock() }
 
 // peek calls f with the connection if nobody drives it; else, as that may take
 // long, busy with a view of how it was before.
@@ -136,7 +137,7 @@ func (s *Server) serveStream(nc net.Conn, from *listener) {
 func (s *Server) newStream(nc net.Conn) *stream {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
-	k.box.ring = func() { s.tasks.Go(k.readLetters) }
+	k.box.Ring = func() { s.tasks.Go(k.readLetters) }
 	k.tls, _ = nc.(*netx.TLSConn)
 	netx.KeepAlive(nc, s.lim.keepAlive.Load())
 	return k
@@ -157,7 +158,7 @@ func (k *stream) serve() {
 	k.read()
 	<-k.done
 	s.streams.remove(k)
-	k.box.close()
+	k.box.Close()
 	k.mu.Lock()
 	k.finish()
 	k.mu.Unlock()
@@ -271,7 +272,7 @@ func (k *stream) finish() {
 // readLetters delivers what is in the mailbox.
 func (k *stream) readLetters() {
 	k.drive(func(w *worker) {
-		taken := k.box.take()
+		taken := k.box.Take()
 		letters := slices.Clone(taken) // a command may release k.mu, and another goroutine then takes again
 		clear(taken)
 		for _, m := range letters {

@@ -105,7 +105,7 @@ var clientsSection = section{Title: "Clients", Items: []item{
 	level("client_recent_max_input_buffer", func(r *reading) int64 { return int64(r.clients().maxIn) }).In(metrics.Bytes).As("client_recent_max_input_buffer_bytes"),
 	level("client_recent_max_output_buffer", func(r *reading) int64 { return int64(r.clients().maxOut) }).In(metrics.Bytes).As("client_recent_max_output_buffer_bytes"),
 	level("blocked_clients", func(r *reading) int64 {
-		return r.s.pause.blocked.Load() + r.s.blocked.Load() + r.s.leaving.clients.Load()
+		return r.s.pause.Blocked.Load() + r.s.blocked.Load() + r.s.leaving.clients.Load()
 	}).As("blocked_clients"),
 	level("tracking_clients", func(r *reading) int64 { return r.s.tracking.on.Load() }).As("tracking_clients"),
 	level("pubsub_clients", func(r *reading) int64 { return r.s.subscribers.Load() }).As("pubsub_clients"),
@@ -114,11 +114,11 @@ var clientsSection = section{Title: "Clients", Items: []item{
 	level("total_blocking_keys", func(r *reading) int64 { return r.s.ks.WaitedKeys() }).As("total_blocking_keys"),
 	level("total_blocking_keys_on_nokey", func(r *reading) int64 { return r.s.ks.RemovalKeys() }).As("total_blocking_keys_on_nokey"),
 	label("paused_reason", func(r *reading) string {
-		if action, _ := r.s.pause.state(r.now); action == "none" {
+		if action, _ := r.s.pause.State(r.now); action == "none" {
 			return action
 		}
 		return "client_pause"
 	}),
-	label("paused_actions", func(r *reading) string { action, _ := r.s.pause.state(r.now); return action }),
-	level("paused_timeout_milliseconds", func(r *reading) int64 { _, left := r.s.pause.state(r.now); return left }),
+	label("paused_actions", func(r *reading) string { action, _ := r.s.pause.State(r.now); return action }),
+	level("paused_timeout_milliseconds", func(r *reading) int64 { _, left := r.s.pause.State(r.now); return left }),
 }}

@@ -16,7 +16,7 @@ func (l *loop) ringBell() {
 // for all letters.
 func (l *loop) readLetters() {
 	if len(l.unread) == 0 {
-		l.unread = l.box.take()
+		l.unread = l.box.Take()
 	} else { // left by handOff
 		l.mail = true
 	}
@@ -77,6 +77,6 @@ func (l *loop) pushed(c *conn, data []byte) bool {
 	return true
 }
 
-func (l *loop) post(m letter)               { l.box.post(m) }
-func (l *loop) leave(m letter) (knock bool) { return l.box.leave(m) }
-func (l *loop) knock()                      { l.box.knock() }
+func (l *loop) post(m letter)               { l.box.Post(m) }
+func (l *loop) leave(m letter) (knock bool) { return l.box.Leave(m) }
+func (l *loop) knock()                      { l.box.Knock() }

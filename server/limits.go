@@ -80,10 +80,10 @@ func (s *Server) bindLimits(c *config.Config) {
 		return nil
 	}, "availability-zone")
 	s.apply(func() error {
-		s.pause.mu.Lock() // so that a pause that begins or ends does not undo it
-		defer s.pause.mu.Unlock()
-		s.env.Settings.ImportMode.Store(c.Bool("import-mode"))
-		s.judgeExpiry()
+		s.pause.Locked(func(bool) { // so that a pause that begins or ends does not undo it
+			s.env.Settings.ImportMode.Store(c.Bool("import-mode"))
+			s.judgeExpiry()
+		})
 		return nil
 	}, "import-mode")
 	s.apply(func() error {

@@ -40,7 +40,7 @@ var primaryLimits = resp.AuthenticatedLimits(math.MaxInt / 2) // an offset plus 
 func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
-	k.box.ring = func() { s.tasks.Go(k.readLetters) }
+	k.box.Ring = func() { s.tasks.Go(k.readLetters) }
 	s.initConn(&k.conn, k, &listener{Network: "tcp"}, nc.RemoteAddr().String(), nc.LocalAddr().String())
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
@@ -57,7 +57,7 @@ func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
 // Close ends the connection.
 func (a *applier) Close() {
 	a.s.streams.remove(a.k)
-	a.k.box.close()
+	a.k.box.Close()
 	a.k.mu.Lock()
 	a.k.finish()
 	a.k.mu.Unlock()
@@ -67,18 +67,6 @@ func (a *applier) Close() {
 
 // Need is how many more bytes the incomplete command needs.
 func (a *applier) Need() int { return a.k.parser.Need() }
-
-// ends returns a channel that is closed when there is no pause any more.
-func (p *pause) ends() <-chan struct{} {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.over != nil {
-		return p.over
-	}
-	none := make(chan struct{})
-	close(none)
-	return none
-}
 
 // Apply runs the commands that are complete; n bytes are new. again: clients are
 // paused now.
@@ -99,7 +87,7 @@ func (a *applier) Apply(n int) (again bool, err error) {
 		}
 		w.w.Buf = w.w.Buf[:0]
 		w.x.Yield()
-		again = a.FromPrimary() && a.s.pause.until.Load() != 0 && !k.Has(command.ClientMulti)
+		again = a.FromPrimary() && a.s.pause.Until.Load() != 0 && !k.Has(command.ClientMulti)
 	}
 	if k.closed && err == nil {
 		err = replica.ErrHalted

@@ -80,7 +80,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	require.Equal(t, "-ERR No failover in progress.", ac.do("FAILOVER", "ABORT"))
 	require.Equal(t, "-ERR FAILOVER with force option requires both a timeout and target HOST and IP.", ac.do("FAILOVER", "FORCE"))
 	b.s.ks.Gate(func() {}) // b works until here
-	b.s.pause.begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
+	b.s.pause.Begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
 	ac.do("SET", "a", "1") // b will not get that
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort))
 	require.Equal(t, "waiting-for-sync", a.s.failover.State().String())
@@ -94,7 +94,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "1"))
 	until(t, "the time is up", func() bool { return a.s.failover.State().String() == "no-failover" })
 	require.False(t, a.s.repl.Replica.Load())
-	b.s.pause.end()
+	b.s.pause.End()
 	synced(t, a, b)
 }
 

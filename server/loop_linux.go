@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/sendq"
+	"clusternode/internal/sys/mailbox"
 	"clusternode/internal/sys/osproc"
 )
 
@@ -35,7 +36,7 @@ type loop struct {
 	w    *worker
 	ep   int // epoll instance
 	bell int // eventfd that the mailbox rings
-	box  mailbox
+	box  mailbox.Box[letter]
 	mail bool    // there are letters in the box that nobody rings for
 	wet  []*sock // connections that have something to send at the end of the round
 	late int64   // replies wait for that end until then, ns since s.start; see sendsLater
@@ -96,7 +97,7 @@ func newLoop(s *Server, id int) (*loop, error) {
 		return nil, err
 	}
 	l := &loop{s: s, id: id, ep: ep, bell: bell, exited: make(chan struct{})}
-	l.box.ring = l.ringBell
+	l.box.Ring = l.ringBell
 	l.buf = make([]byte, readChunk) // sockets share it: input is consumed or copied at once
 	l.idle.Store(true)
 	if err := l.watch(bell, indexBell, 0, unix.EPOLLIN); err != nil {
@@ -412,7 +413,7 @@ func (l *loop) forget() {
 // shutdown closes what the loop holds, after it has stopped.
 func (l *loop) shutdown() {
 	l.w.x.Enter()
-	for _, m := range append(l.unread, l.box.close()...) {
+	for _, m := range append(l.unread, l.box.Close()...) {
 		switch m.kind {
 		case letterAdopt:
 			unix.Close(m.fd)

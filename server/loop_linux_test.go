@@ -37,13 +37,13 @@ func TestGoneWhileItsCommandRuns(t *testing.T) {
 			n := startNode(t, false, "--io-threads", "1")
 			c := n.dial()
 			require.Equal(t, "+PONG", c.do("PING"))
-			n.s.pause.begin(time.Now().UnixMilli(), math.MaxInt64, true)
+			n.s.pause.Begin(time.Now().UnixMilli(), math.MaxInt64, true)
 			c.send("MEMORY", "DOCTOR") // offloaded, then held back by the pause
-			eventually(t, func() bool { return n.s.pause.blocked.Load() == 1 })
+			eventually(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 			leave(c)
 			eventually(t, n.s.loops[0].quiet)
 			require.EqualValues(t, 1, n.s.counters.clients.Load())
-			n.s.pause.end()
+			n.s.pause.End()
 			eventually(t, func() bool { return n.s.counters.clients.Load() == 0 })
 		})
 	}

@@ -176,7 +176,7 @@ func TestMigrateOfLongKeys(t *testing.T) {
 	require.NoError(t, err)
 	late := n.dial()
 	late.send("HSET", "long", "late", "1")
-	require.Eventually(t, func() bool { return n.s.slotMoves.holds.lot.blocked.Load() == 1 }, waitLong, waitStep)
+	require.Eventually(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 1 }, waitLong, waitStep)
 	require.Equal(t, ":402", other.do("HLEN", "long"), "reads go on")
 	long := to.expect("RESTORE", "long", "0")
 	to.answer()

@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/observe/hotkeys"
 	"clusternode/internal/observe/latency"
+	"clusternode/resp"
 )
 
 // observation is what operators watch the node with: SLOWLOG, LATENCY and
@@ -41,7 +42,7 @@ func (w *worker) noteKeyUsage(spec *command.Spec, args [][]byte, nanos int64, re
 	if spec.Is(command.PubSub) {
 		keys = nil
 	}
-	w.s.obs.hotkeys.Record(keys, nanos, respSize(args)+int64(max(replyBytes, 0)))
+	w.s.obs.hotkeys.Record(keys, nanos, resp.RequestSize(args)+int64(max(replyBytes, 0)))
 }
 
 // hotkeysSection is INFO hotkeys; it is empty without a session.

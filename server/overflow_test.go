@@ -214,7 +214,7 @@ func TestPushesToTheOwnClientAreBounded(t *testing.T) {
 	n := startNode(t, false, "--client-output-buffer-limit", "normal 2mb 0 0")
 	w, c := n.s.newWorker("test", nil), &conn{s: n.s, outlet: new(stream)}
 	defer w.x.Close()
-	c.outlet.(*stream).box.ring = func() {}
+	c.outlet.(*stream).box.Ring = func() {}
 	w.current = c
 	for range 100 {
 		w.push(c, []byte(mebibyte))
@@ -244,11 +244,4 @@ func TestIdleWorkerKeepsNoLargeRequest(t *testing.T) {
 	require.Nil(t, w.cx.Args)
 	require.Zero(t, cap(w.cx.Keys))
 	require.Empty(t, w.w.LastError)
-
-	var box mailbox
-	for range 2 * keptPostings {
-		box.leave(letter{})
-	}
-	require.Len(t, box.take(), 2*keptPostings)
-	require.Zero(t, cap(box.spare)+cap(box.letters))
 }

@@ -84,7 +84,7 @@ func TestPausedOffloadedCommandsKeepNoPlaceInThePool(t *testing.T) {
 		paused = append(paused, n.dial())
 		paused[len(paused)-1].send("MIGRATE", "127.0.0.1", "1", "missing", "0", "1000")
 	}
-	eventually(t, func() bool { return n.s.pause.blocked.Load() == maxWaiting+1 })
+	eventually(t, func() bool { return n.s.pause.Blocked.Load() == maxWaiting+1 })
 	assert.Equal(t, "+OK", c.do("CONFIG", "SET", "hz", "20"))
 	require.Equal(t, "+OK", c.do("CLIENT", "UNPAUSE"))
 	for _, p := range paused {

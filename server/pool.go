@@ -138,8 +138,8 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 		if limit != nil {
 			<-limit
 		}
-		p.s.pause.await()
-		p.s.slotMoves.holds.lot.await()
+		p.s.pause.Await()
+		p.s.slotMoves.holds.Lot.Await()
 		if limit != nil {
 			limit <- struct{}{}
 		}

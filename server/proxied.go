@@ -44,7 +44,7 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 func (w *worker) servedWeight() uint64 {
 	const noData = denyLoading | denyAsyncLoading | denyRecovering | denyInSync
 	w.tick()
-	if !w.leases() || w.s.Replica() || denial(w.s.denials.Load())&noData != 0 || w.s.slotMoves.holds.all.Load() != nil {
+	if !w.leases() || w.s.Replica() || denial(w.s.denials.Load())&noData != 0 || w.s.slotMoves.holds.All.Load() != nil {
 		return 0
 	}
 	return w.s.table.Load().ServedWeight()

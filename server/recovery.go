@@ -30,10 +30,10 @@ func (s *Server) beginRecovery() {
 
 // setRecovering switches the freeze on or off, and keeps that of a client pause.
 func (s *Server) setRecovering(on bool) {
-	s.pause.mu.Lock()
-	defer s.pause.mu.Unlock()
-	s.deny(denyRecovering, on)
-	s.holdExpiry(s.pause.over != nil)
+	s.pause.Locked(func(paused bool) {
+		s.deny(denyRecovering, on)
+		s.holdExpiry(paused)
+	})
 }
 
 // recovering reports whether restart recovery is in progress. If a replica takes over, it

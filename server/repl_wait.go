@@ -97,7 +97,7 @@ func (w *worker) askAcks() {
 		return
 	}
 	w.asksFrom = 0
-	if w.s.pause.until.Load() == 0 && w.s.primary.AskAcks(from) {
+	if w.s.pause.Until.Load() == 0 && w.s.primary.AskAcks(from) {
 		w.wakes = true
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/script"
+	"clusternode/internal/script/locks"
 )
 
 var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KILL...")
@@ -18,7 +19,7 @@ var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KIL
 type scripting struct {
 	specs     map[scriptSpecKey]*command.Spec // constant
 	threshold config.Var                      // busy-reply-threshold, ms; 0: never busy
-	waits     lockWaits
+	waits     locks.Waits
 
 	busy      atomic.Pointer[chan struct{}] // closed while the node answers BUSY
 	busyReply atomic.Pointer[string]        // of the last busy script

@@ -131,7 +131,7 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 	}
 	if len(x.Keys) > 0 {
 		r.slot, r.hasSlot = x.Keys[0].Slot, true
-		if r.prefetching = w.locks.has(r.slot); r.prefetching {
+		if r.prefetching = w.locks.Has(r.slot); r.prefetching {
 			x.Keys[0].Part.WarmTable(x.Keys[0].Hash)
 		}
 	}

@@ -3,49 +3,20 @@ package server
 import (
 	"errors"
 	"runtime"
-	"slices"
-	"sync"
 
 	"clusternode/command"
-	"clusternode/keyspace"
+	"clusternode/internal/script/locks"
 	"clusternode/slots"
 )
 
 var errScriptDeadlock = errors.New("ERR Script deadlocked with another script over keys outside its declared slot. Run it again, or set the allow-cross-slot-keys flag")
 
-// lockSet is the set of locks that a script unit holds.
-type lockSet struct {
-	list []slots.Slot
-	bits [(slots.Count + keyspace.ExtraLocks) / 64]uint64
-}
-
-func (l *lockSet) has(s slots.Slot) bool { return l.bits[s/64]>>(s%64)&1 != 0 }
-
-func (l *lockSet) add(s slots.Slot) {
-	l.bits[s/64] |= 1 << (s % 64)
-	l.list = append(l.list, s)
-}
-
-func (l *lockSet) begin(held []slots.Slot) {
-	for _, s := range held {
-		l.add(s)
-	}
-}
-
-func (l *lockSet) release(ks *keyspace.Keyspace) {
-	for _, s := range l.list {
-		l.bits[s/64] = 0
-		ks.Unlock(s)
-	}
-	l.list = l.list[:0]
-}
-
 // acquire adds a lock to those of the unit. It fails only to break a deadlock, or at shutdown.
 func (w *worker) acquire(s slots.Slot) error {
-	if w.locks.has(s) {
+	if w.locks.Has(s) {
 		return nil
 	}
-	if p := w.script.program; p != nil && !p.CrossesSlots.Load() && !w.locks.has(crossSlotLock) {
+	if p := w.script.program; p != nil && !p.CrossesSlots.Load() && !w.locks.Has(crossSlotLock) {
 		p.CrossesSlots.Store(true)
 	}
 	for !w.s.ks.TryLock(s) {
@@ -58,7 +29,7 @@ func (w *worker) acquire(s slots.Slot) error {
 		}
 		break
 	}
-	w.locks.add(s)
+	w.locks.Add(s)
 	if w.s.scripting.abandoned.Load() {
 		return w.abandonUnit()
 	}
@@ -67,11 +38,11 @@ func (w *worker) acquire(s slots.Slot) error {
 
 func (w *worker) waitForLock(s slots.Slot) bool {
 	w.becomeLong()
-	wait := &lockWait{holds: &w.locks, wants: s, restartable: w.script.restartable(), cancel: make(chan struct{})}
+	wait := &locks.Wait{Holds: &w.locks, Wants: s, Restartable: w.script.restartable(), Cancel: make(chan struct{})}
 	waits := &w.s.scripting.waits
-	waits.add(wait)
-	defer waits.remove(wait)
-	return w.x.LockSlotsUnless([]slots.Slot{s}, wait.cancel)
+	waits.Add(wait)
+	defer waits.Remove(wait)
+	return w.x.LockSlotsUnless([]slots.Slot{s}, wait.Cancel)
 }
 
 // acquireAll locks every slot, for a command that may use any key.
@@ -151,68 +122,4 @@ func (w *worker) stopWorldInUnit(f func()) {
 			}
 		}
 	})
-}
-
-// lockWait is a unit that sleeps for a lock while it holds others. Nothing else does
-// that, so every deadlock is a cycle of these.
-type lockWait struct {
-	holds       *lockSet
-	wants       slots.Slot
-	restartable bool
-	cancel      chan struct{} // closed for the victim of a deadlock
-}
-
-// cost ranks the members of a deadlock; the lowest is the victim.
-func (l *lockWait) cost() int {
-	switch {
-	case l.restartable:
-		return 0
-	case !l.holds.has(crossSlotLock):
-		return 1
-	}
-	return 2
-}
-
-// lockWaits detects deadlocks. The list never contains a cycle.
-type lockWaits struct {
-	mu   sync.Mutex
-	list []*lockWait
-}
-
-// add lists a wait, and cancels one if that closes a cycle.
-func (t *lockWaits) add(wait *lockWait) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.list = append(t.list, wait)
-	victim := wait
-	for at := t.holder(wait.wants); at != wait; at = t.holder(at.wants) {
-		if at == nil {
-			return
-		}
-		if at.cost() < victim.cost() {
-			victim = at
-		}
-	}
-	t.removeLocked(victim)
-	close(victim.cancel)
-}
-
-// holder is the waiting unit that holds a lock, or nil.
-func (t *lockWaits) holder(s slots.Slot) *lockWait {
-	for _, wait := range t.list {
-		if wait.holds.has(s) {
-			return wait
-		}
-	}
-	return nil
-}
-
-func (t *lockWaits) remove(wait *lockWait) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.removeLocked(wait)
-}
-
-func (t *lockWaits) removeLocked(wait *lockWait) {
-	t.list = slices.DeleteFunc(t.list, func(o *lockWait) bool { return o == wait })
 }

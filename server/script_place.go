@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/script"
+	"clusternode/internal/script/locks"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -16,7 +17,7 @@ import (
 const (
 	// crossSlotLock serializes the scripts that are expected to lock slots on demand, so
 	// that they cannot deadlock each other. Outside cluster mode these are all scripts.
-	crossSlotLock = slots.Slot(slots.Count)
+	crossSlotLock = locks.CrossSlot
 	// inlineCompileLimit is the longest script that an event loop compiles, in bytes.
 	inlineCompileLimit = 4 << 10
 	// slowAfter is the number of long runs in a row after which a script starts on a pooled
@@ -97,7 +98,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	offload := w.l != nil && (long || w.s.ks.GateWanted())
 	// A paused unit waits on its loop, where it takes no place in the pool and ends with its
 	// client. That needs its flags, which a script that is not compiled yet does not have.
-	if offload && (w.s.pause.until.Load() == 0 || program == nil && spec != w.s.execSpec) {
+	if offload && (w.s.pause.Until.Load() == 0 || program == nil && spec != w.s.execSpec) {
 		return tooLong
 	}
 	spec = w.s.scripting.specFor(spec, program)
@@ -105,7 +106,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 		return v
 	}
 	w.unit = scriptUnit{c: c, args: args, program: program, began: w.last}
-	w.locks.begin(w.slots)
+	w.locks.Begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
 	if w.l == nil && program != nil && program.Library != nil && w.s.functions.Find(args[1]) != program {
@@ -122,7 +123,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 		w.stopWorldInUnit(w.saveIfFlushed)
 	}
 	w.appendEffects()
-	w.locks.release(w.s.ks)
+	w.locks.Release(w.s.ks)
 	return v
 }
 

@@ -17,12 +17,7 @@ func (n *testNode) awaitExit() {
 // awaitLockWait waits until a script, or a transaction with scripts, sleeps for a further lock.
 func (n *testNode) awaitLockWait() {
 	n.t.Helper()
-	eventually(n.t, func() bool {
-		waits := &n.s.scripting.waits
-		waits.mu.Lock()
-		defer waits.mu.Unlock()
-		return len(waits.list) == 1
-	})
+	eventually(n.t, func() bool { return n.s.scripting.waits.Len() == 1 })
 }
 
 func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
@@ -88,10 +83,10 @@ func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
 func TestCloseWhileScriptWaitsForSlotMigration(t *testing.T) {
 	n := startNode(t, false)
 	holds := &n.s.slotMoves.holds
-	holds.between(nil, slots.Full())
-	defer holds.between(nil, nil)
+	holds.Between(nil, slots.Full())
+	defer holds.Between(nil, nil)
 	n.dial().send("EVAL", "return 1"+strings.Repeat(" ", inlineCompileLimit), "0")
-	eventually(t, func() bool { return holds.lot.blocked.Load() == 1 })
+	eventually(t, func() bool { return holds.Lot.Blocked.Load() == 1 })
 	go n.s.Close()
 	n.awaitExit()
 }

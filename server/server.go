@@ -164,9 +164,8 @@ func New(o Options) (*Server, error) {
 	s.loaded = make(chan struct{})
 	s.functions = store.NewLibraries(s.log)
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
-	s.pause.freeze = s.holdExpiry
+	s.pause.Freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
-	s.slotMoves.holds.lot.freeze = func(bool) {}
 	ks, err := keyspace.New(keyspace.Options{Databases: s.initDatabases()})
 	if err != nil {
 		return nil, fmt.Errorf("reserving memory: %w", err)
@@ -317,8 +316,8 @@ func (s *Server) teardown() {
 		l.stop()
 	}
 	s.streams.close()
-	s.pause.close()
-	s.slotMoves.holds.lot.close()
+	s.pause.Close()
+	s.slotMoves.holds.Lot.Close()
 	s.tasks.Wait()
 	s.aof.Close()
 	s.keyMoves.Close()
@@ -380,7 +379,7 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 	c.Listener = from.Number
 	c.created = time.Now()
 	c.active = s.sinceStart()
-	c.waiter.Wake = func() { c.outlet.post(letter{kind: letterResume, c: c}) }
+	c.waiter.Wake = c.Resume
 	s.logOut(c)
 	if from.Network == "unix" {
 		c.Flags |= command.ClientUnixSocket
@@ -399,8 +398,8 @@ func (s *Server) release(c *conn) {
 	s.ks.CancelWait(&c.waiter)
 	s.unweigh(c)
 	if c.parked == parkPause {
-		s.pause.forget(c)
-		s.slotMoves.holds.lot.forget(c)
+		s.pause.Forget(c)
+		s.slotMoves.holds.Lot.Forget(c)
 	}
 	if c.imports != nil {
 		s.slotMoves.EndImport(c.imports, "the connection to the source was lost")

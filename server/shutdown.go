@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/pausing"
 	"clusternode/resp"
 )
 
@@ -126,7 +127,7 @@ func (run *shutdownRun) carry() {
 	}
 	s.leaving.deadline.Store(nil)
 	if run.err != nil {
-		s.pause.release(pauseShutdown)
+		s.pause.Release(pausing.ForShutdown)
 		switch run.err {
 		case errShutdownAborted:
 			s.log.Notice("Shutdown manually aborted.")
@@ -150,7 +151,7 @@ func (run *shutdownRun) prepare() error {
 	if err := run.leaveSlots(); err != nil {
 		return err
 	}
-	s.pause.hold(pauseShutdown)
+	s.pause.Hold(pausing.ForShutdown)
 	s.ks.Gate(func() {}) // what was under way is in the stream now, and nothing follows
 	if s.scripting.abandoned.Load() {
 		return nil // the node is closing already

@@ -27,7 +27,7 @@ func TestShutdownWaits(t *testing.T) {
 		}
 		waiting, second := n.dial(), n.dial()
 		waiting.send("SHUTDOWN")
-		eventually(t, func() bool { return n.s.pause.until.Load() > time.Now().UnixMilli() })
+		eventually(t, func() bool { return n.s.pause.Until.Load() > time.Now().UnixMilli() })
 		second.send("SHUTDOWN", "NOSAVE")
 		writer.send("SET", "b", "1")
 		require.Equal(t, `$"1"`, c.do("GET", "a"))

@@ -3,6 +3,7 @@ package server
 import (
 	"clusternode/command"
 	"clusternode/internal/script"
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -57,7 +58,7 @@ func (s *Server) forgetUsage(was, now *slots.Table) {
 func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
 	if len(w.cx.Keys) > 0 && !w.script.running() { // a script is charged as a whole
 		o := &u[w.cx.Keys[0].Slot]
-		o.NetIn += respSize(args)
+		o.NetIn += resp.RequestSize(args)
 		o.NetOut += int64(w.replyBytes() - before)
 	}
 }
@@ -73,13 +74,13 @@ func (w *worker) chargeTime(u *command.SlotUsages, nanos int64) {
 // the replies to them, and QUEUED for each command.
 func (w *worker) chargeExec(u *command.SlotUsages, s slots.Slot, queued int) {
 	u[s].NetIn += int64(len("*1\r\n$5\r\nmulti\r\n*1\r\n$4\r\nexec\r\n"))
-	u[s].NetOut += int64(len("+OK\r\n*\r\n") + digits(queued) + queued*len("+QUEUED\r\n"))
+	u[s].NetOut += int64(len("+OK\r\n*\r\n") + resp.Digits(queued) + queued*len("+QUEUED\r\n"))
 }
 
 // chargeWait counts a blocking command when its wait has ended, with a reply of that many bytes.
 func (w *worker) chargeWait(b *blocking, reply int) {
 	if len(b.keys) > 0 && w.s.env.Usage.Load() != nil {
-		w.s.env.ChargeSlot(b.keys[0].slot, command.SlotUsage{CPU: b.nanos, NetIn: respSize(b.args), NetOut: int64(reply)})
+		w.s.env.ChargeSlot(b.keys[0].slot, command.SlotUsage{CPU: b.nanos, NetIn: resp.RequestSize(b.args), NetOut: int64(reply)})
 	}
 }
 
@@ -88,7 +89,7 @@ func (w *worker) chargeWait(b *blocking, reply int) {
 func (w *worker) chargeScript(r *scriptRun, reply, effects int) {
 	if len(r.keys) == 0 && r.hasSlot && !w.unit.restart && r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) == script.Declared {
 		out := reply + effects*w.s.primary.ReplicaCount()
-		w.s.env.ChargeSlot(r.slot, command.SlotUsage{CPU: w.tick() - r.began, NetIn: respSize(r.args), NetOut: int64(out)})
+		w.s.env.ChargeSlot(r.slot, command.SlotUsage{CPU: w.tick() - r.began, NetIn: resp.RequestSize(r.args), NetOut: int64(out)})
 	}
 }
 
@@ -107,25 +108,7 @@ func (w *worker) chargeEffects(spec *command.Spec, n int) {
 // chargeMessage counts a shard message for its receivers on this node.
 func (s *Server) chargeMessage(channel, text []byte, receivers int) {
 	if s.env.Usage.Load() != nil {
-		size := respSize([][]byte{[]byte("smessage"), channel, text})
+		size := resp.RequestSize([][]byte{[]byte("smessage"), channel, text})
 		s.env.ChargeSlot(slots.Of(channel), command.SlotUsage{NetOut: size * int64(receivers)})
 	}
-}
-
-// respSize is the length of a request in RESP.
-func respSize(args [][]byte) int64 {
-	n := len("*\r\n") + digits(len(args))
-	for _, a := range args {
-		n += len("$\r\n\r\n") + digits(len(a)) + len(a)
-	}
-	return int64(n)
-}
-
-// digits is the length of a number that is not negative.
-func digits(n int) int {
-	d := 1
-	for ; n >= 10; n /= 10 {
-		d++
-	}
-	return d
 }

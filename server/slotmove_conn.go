@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/pausing"
 	"clusternode/migration/transfer"
 	"clusternode/resp"
 )
@@ -14,7 +15,7 @@ import (
 // slotMoves are the node's slot migrations and the commands that wait for them.
 type slotMoves struct {
 	transfer.Slots
-	holds holds
+	holds pausing.Holds
 }
 
 func (s *Server) slotMoveHandlers() map[string]command.Handler {

@@ -14,7 +14,7 @@ func TestHolds(t *testing.T) {
 	n := startNode(t, false)
 	var set slots.Set
 	set.Add(slots.Of([]byte("held")))
-	release := n.s.slotMoves.holds.hold(&set)
+	release := n.s.slotMoves.holds.Hold(&set)
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("SET", "free", "1"))
 	require.Equal(t, "(null $)", c.do("GET", "held"))
@@ -26,15 +26,15 @@ func TestHolds(t *testing.T) {
 	}
 	flush := n.dial()
 	flush.send("FLUSHALL")
-	require.Eventually(t, func() bool { return n.s.slotMoves.holds.lot.blocked.Load() == 2 }, waitLong, waitStep)
+	require.Eventually(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 2 }, waitLong, waitStep)
 	require.Equal(t, `$"1"`, c.do("GET", "free"))
 	release()
 	require.Equal(t, "+OK", late.read())
 	require.Equal(t, "+OK", flush.read())
 
-	n.s.slotMoves.holds.between(nil, &set)
+	n.s.slotMoves.holds.Between(nil, &set)
 	late.send("GET", "held")
-	require.Eventually(t, func() bool { return n.s.slotMoves.holds.lot.blocked.Load() == 1 }, waitLong, waitStep)
-	n.s.slotMoves.holds.between(nil, nil)
+	require.Eventually(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 1 }, waitLong, waitStep)
+	n.s.slotMoves.holds.Between(nil, nil)
 	require.Equal(t, "(null $)", late.read())
 }

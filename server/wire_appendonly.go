@@ -6,6 +6,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/pausing"
 	"clusternode/resp"
 )
 
@@ -49,9 +50,9 @@ func (h aofHost) RefuseWrites(why error) {
 func (s *Server) throttleForAOF() {
 	s.aof.Throttle(func(on bool) {
 		if on {
-			s.pause.hold(pauseDisk)
+			s.pause.Hold(pausing.ForDisk)
 		} else {
-			s.pause.release(pauseDisk)
+			s.pause.Release(pausing.ForDisk)
 		}
 	})
 }

@@ -1,6 +1,9 @@
 package server
 
-import "clusternode/replication/failover"
+import (
+	"clusternode/internal/pausing"
+	"clusternode/replication/failover"
+)
 
 func (s *Server) newFailover() *failover.Failover {
 	return failover.New(failover.Options{
@@ -12,7 +15,7 @@ func (s *Server) newFailover() *failover.Failover {
 type failoverHost struct{ s *Server }
 
 func (h failoverHost) Targets() []failover.Target   { return h.s.failoverTargets() }
-func (h failoverHost) PauseWrites()                 { h.s.pause.hold(pauseFailover) }
-func (h failoverHost) ResumeWrites()                { h.s.pause.release(pauseFailover) }
+func (h failoverHost) PauseWrites()                 { h.s.pause.Hold(pausing.ForFailover) }
+func (h failoverHost) ResumeWrites()                { h.s.pause.Release(pausing.ForFailover) }
 func (h failoverHost) Demote(host string, port int) { h.s.followLocked(host, port) }
 func (h failoverHost) Promote()                     { h.s.followNobodyLocked() }

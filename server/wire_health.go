@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/pausing"
 	"clusternode/metrics"
 )
 
@@ -18,7 +19,7 @@ func (r *reading) health() *health.Report {
 	s, d := r.s, denial(r.s.denials.Load())
 	f := health.Facts{
 		Stall: s.stall(), Loading: d&denyLoading != 0, Recovering: s.recovering(), ScriptBusy: s.scriptBusy(),
-		Paused: s.pause.wanted(pauseClient), ShuttingDown: s.leaving.underWay(), AOFBehind: s.pause.wanted(pauseDisk),
+		Paused: s.pause.Wanted(pausing.ForClient), ShuttingDown: s.leaving.underWay(), AOFBehind: s.pause.Wanted(pausing.ForDisk),
 		Clients: s.counters.clients.Load() + int64(s.busStats().Links), MaxClients: s.lim.maxClients.Load(),
 		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0,
 		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),

@@ -60,17 +60,6 @@ func (s *Server) onAcceptor(f func(l *loop) error) error {
 	}
 }
 
-// protectedText is what a stranger reads when protected mode turns him away.
-const protectedText = "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the default user. " +
-	"In this mode connections are only accepted from the loopback interface. " +
-	"If you want to connect from external computers to Redis you may adopt one of the following solutions: " +
-	"1) Just disable protected mode sending the command 'CONFIG SET protected-mode no' from the loopback interface by connecting to Redis from the same host the server is running, " +
-	"however MAKE SURE Redis is not publicly accessible from internet if you do so. Use CONFIG REWRITE to make this change permanent. " +
-	"2) Alternatively you can just disable the protected mode by editing the Redis configuration file, and setting the protected mode option to 'no', and then restarting the server. " +
-	"3) If you started the server manually just for testing, restart it with the '--protected-mode no' option. " +
-	"4) Set up an authentication password for the default user. " +
-	"NOTE: You only need to do one of the above things in order for the server to start accepting connections from the outside.\r\n"
-
 // turnAway returns what a new connection reads before it is closed, "" if it
 // is welcome.
 func (s *Server) turnAway(from *listener, ip netip.Addr) string {
@@ -86,7 +75,7 @@ func (s *Server) turnAway(from *listener, ip netip.Addr) string {
 	if s.lim.protected.True() && s.DefaultUserHasNoPass() && from.Network == "tcp" && !ip.IsLoopback() {
 		s.counters.clients.Add(-1)
 		s.counters.rejected.Add(1)
-		return protectedText
+		return listen.ProtectedReply
 	}
 	return ""
 }

@@ -4,6 +4,7 @@ import (
 	"net"
 
 	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/pausing"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
 )
@@ -35,7 +36,7 @@ func (h primaryHost) InKeyspace(f func()) {
 }
 
 func (h primaryHost) Draining() bool {
-	return h.s.failover.State() != failover.None || h.s.leaving.underWay() || h.s.pause.wanted(pauseFailover)
+	return h.s.failover.State() != failover.None || h.s.leaving.underWay() || h.s.pause.Wanted(pausing.ForFailover)
 }
 
 func (h primaryHost) IDChanged(id string, offset int64) {

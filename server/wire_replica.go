@@ -55,10 +55,10 @@ func (h linkHost) MemberName() string {
 }
 
 func (h linkHost) PauseEnds() <-chan struct{} {
-	if h.s.pause.until.Load() == 0 {
+	if h.s.pause.Until.Load() == 0 {
 		return nil
 	}
-	return h.s.pause.ends()
+	return h.s.pause.Ends()
 }
 
 func (h linkHost) NewApplier(in *replica.Input, nc net.Conn) replica.Applier {

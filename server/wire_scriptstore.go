@@ -46,7 +46,7 @@ func (h functionsHost) Hold() sharing.Hold {
 		return sharing.HoldLoading
 	case s.repl.Replica.Load():
 		return sharing.HoldRole
-	case s.pause.until.Load() != 0:
+	case s.pause.Until.Load() != 0:
 		return sharing.HoldPause
 	case s.bus.node.Leased() <= 0 || s.repl.Commits.Rule().Unconfirmed: // it may have a successor
 		return sharing.HoldVoters

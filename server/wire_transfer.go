@@ -23,7 +23,7 @@ func (h transferHost) Dialer(timeout time.Duration, tlsSwitch string) netx.Diale
 func (h transferHost) LogHandshakeFailure(what string, err error) {
 	h.s.tls.LogHandshakeFailure(what, err)
 }
-func (h transferHost) HoldWrites(set *slots.Set) func() { return h.s.slotMoves.holds.hold(set) }
+func (h transferHost) HoldWrites(set *slots.Set) func() { return h.s.slotMoves.holds.Hold(set) }
 
 func (h transferHost) SlotTable() *slots.Table                     { return h.s.table.Load() }
 func (h transferHost) PublishedView() *cluster.View                { return h.s.bus.latest.Load() }

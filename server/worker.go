@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/acl"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/observe/latency"
+	"clusternode/internal/script/locks"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/metrics"
@@ -98,7 +99,7 @@ type worker struct {
 
 	unit   scriptUnit
 	script scriptRun
-	locks  lockSet // of unit
+	locks  locks.Set // of unit
 }
 
 // workerStats are counters of one worker.

@@ -1,0 +1,85 @@
+package pausing
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"clusternode/slots"
+)
+
+// While slots change their owner, their commands wait. First writes do, on the source, so that
+// the target can get the last ones. From when the source has given the slots away until the
+// target has them for certain, reads do as well, on both.
+
+// Holds are the slots whose commands wait. Clients stand in Lot meanwhile.
+type Holds struct {
+	Writes atomic.Pointer[slots.Set] // nil: none
+	All    atomic.Pointer[slots.Set]
+	// Promoting is set while the table that makes this replica a primary waits to take effect.
+	Promoting atomic.Bool
+
+	mu    sync.Mutex
+	wants map[*slots.Set]bool // guarded by mu: what Writes is the union of
+	Lot   Pause
+}
+
+// Hold lets writes to some slots wait until release.
+func (h *Holds) Hold(set *slots.Set) (release func()) {
+	own := *set
+	h.change(func() { h.wants[&own] = true })
+	return func() { h.change(func() { delete(h.wants, &own) }) }
+}
+
+func (h *Holds) change(f func()) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.wants == nil {
+		h.wants = make(map[*slots.Set]bool)
+	}
+	f()
+	var sum *slots.Set
+	for set := range h.wants {
+		if sum == nil {
+			sum = new(slots.Set)
+		}
+		sum.Union(set)
+	}
+	h.Writes.Store(sum)
+	h.callLocked()
+}
+
+// callLocked lets those who stand in the lot look again.
+func (h *Holds) callLocked() {
+	h.Lot.Release(ForFailover)
+	if h.Writes.Load() != nil || h.All.Load() != nil || h.Promoting.Load() {
+		h.Lot.Hold(ForFailover)
+	}
+}
+
+// Between is called with each view before and after its table takes effect: what waits in
+// either of them does so all the time.
+func (h *Holds) Between(now, next *slots.Set) {
+	if now == nil && next == nil && h.All.Load() == nil {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if now != nil && next != nil {
+		both := *now
+		both.Union(next)
+		next = &both
+	} else if next == nil {
+		next = now
+	}
+	h.All.Store(next)
+	h.callLocked()
+}
+
+// SetPromoting starts or ends the wait of commands that the old table would redirect.
+func (h *Holds) SetPromoting(on bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.Promoting.Swap(on) != on {
+		h.callLocked()
+	}
+}
