@@ -105,7 +105,7 @@ func (l *localConn) Close() error {
 	k := l.k
 	k.drive(func(w *worker) { w.hangUp(&k.conn) })
 	k.s.streams.remove(k)
-	k.box.close()
+	k.box.Close()
 	k.s.counters.clients.Add(-1)
 	return nil
 }
