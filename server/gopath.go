@@ -26,8 +26,9 @@ import (
 // client. Letters are delivered by a goroutine that the first of them starts.
 type stream struct {
 	conn
-	nc  net.Conn
-	box mailbox.Box[letter]
+	nc    net.Conn
+	local *localConn // nil unless it is a proxy client's
+	box   mailbox.Box[letter]
 
 	bell chan struct{} // there is something to write, or the end; capacity 1
 	done chan struct{} // closed when the writer has ended
@@ -46,8 +47,13 @@ type stream struct {
 	seen   clientView // guarded by seenMu: how it was when it was driven last
 }
 
-// send implements transport: replies are written by write.
-func (k *stream) send([]byte) (int, error) { return 0, nil }
+// send implements transport: replies are written by write, unless the proxy takes them.
+func (k *stream) send(b []byte) (int, error) {
+	if k.local != nil {
+		return k.local.take(b), nil
+	}
+	return 0, nil
+}
 
 func (k *stream) owner() outlet               { return k }
 func (k *stream) fd() int                     { return -1 }

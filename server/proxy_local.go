@@ -1,9 +1,11 @@
 package server
 
 import (
+	"bytes"
 	"io"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +19,21 @@ type localConn struct {
 	k      *stream
 	readBy atomic.Int64 // Unix ns; 0: no deadline
 	timer  *time.Timer  // of Read
+
+	socket *bytes.Buffer // replies that precede those in k.out; nil if there are none. Guarded by k.mu.
+}
+
+// localSocket is the capacity of localConn.socket. As in a real one, its bytes do not count toward the output limits.
+const localSocket = 64 << 10
+
+var localSockets = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+func (l *localConn) take(b []byte) int {
+	if l.socket == nil {
+		l.socket = localSockets.Get().(*bytes.Buffer)
+	}
+	n, _ := l.socket.Write(b[:min(len(b), localSocket-l.socket.Len())]) // never fails
+	return n
 }
 
 // proxyClient stands for the client's socket, which the proxy closes after it has written the last replies.
@@ -32,10 +49,11 @@ func (s *Server) newLocalConn(client net.Conn, from *listener, closed func()) *l
 	k.nc, k.tls = proxyClient{client, closed}, nil // a certificate logs nobody in, because other nodes cannot check it
 	k.Flags |= command.ClientProxied
 	s.initConn(&k.conn, k, from, client.RemoteAddr().String(), client.LocalAddr().String())
+	k.local = &localConn{k: k}
 	if k.show(); !s.streams.add(k) {
 		closed()
 	}
-	return &localConn{k: k}
+	return k.local
 }
 
 func (l *localConn) Write(b []byte) (int, error) {
@@ -46,15 +64,16 @@ func (l *localConn) Write(b []byte) (int, error) {
 func (l *localConn) Read(b []byte) (n int, err error) {
 	for k := l.k; ; {
 		k.mu.Lock()
-		for n < len(b) && k.out.Len() > 0 {
-			taken := copy(b[n:], k.out.First())
-			k.out.Drop(taken)
-			n += taken
+		if l.socket != nil {
+			if n, _ = l.socket.Read(b); l.socket.Len() == 0 { // n is 0 at its end
+				localSockets.Put(l.socket)
+				l.socket = nil
+			}
 		}
-		closed, review := k.closed, k.closing || k.softSince != 0
+		closed, more := k.closed, k.out.Len() > 0 && l.socket == nil
 		k.mu.Unlock()
-		if k.s.outBytes.Add(-int64(n)); n > 0 && (review || n == len(b)) { // also updates its memory accounting
-			k.drive(func(w *worker) { w.drained(&k.conn) })
+		if more {
+			k.drive(func(w *worker) { w.drain(&k.conn) })
 		}
 		switch {
 		case n > 0:

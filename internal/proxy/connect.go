@@ -33,7 +33,7 @@ type failedDial struct {
 
 // checkAfter is the time without use after which a backend is checked before the next request. If it has been closed,
 // that request is then known not to be executed.
-const checkAfter = 2 * time.Millisecond
+const checkAfter = 10 * time.Millisecond
 
 // connected returns the backend for a request if it is ready for use, and else nil.
 func (s *session) connected(r *request) *backend {
