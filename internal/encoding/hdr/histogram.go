@@ -16,6 +16,7 @@ const (
 // Histogram counts values. Its zero value is empty and ready.
 type Histogram struct {
 	total   uint64
+	used    uint32                      // a bit for each octave that has counted something since Reset
 	octaves [octaves]*[perOctave]uint64 // nil: nothing fell into it
 }
 
@@ -44,7 +45,7 @@ func (h *Histogram) Record(v int64, n uint64) {
 		h.octaves[octave] = counts
 	}
 	counts[bucket] += n
-	h.total += n
+	h.total, h.used = h.total+n, h.used|1<<octave
 }
 
 // Total is how many values were counted.
@@ -53,7 +54,7 @@ func (h *Histogram) Total() uint64 { return h.total }
 // Add counts everything that o has counted.
 func (h *Histogram) Add(o *Histogram) {
 	for i, counts := range o.octaves {
-		if counts == nil {
+		if o.used&(1<<i) == 0 {
 			continue
 		}
 		if h.octaves[i] == nil {
@@ -64,7 +65,7 @@ func (h *Histogram) Add(o *Histogram) {
 			sums[j] += n
 		}
 	}
-	h.total += o.total
+	h.total, h.used = h.total+o.total, h.used|o.used
 }
 
 // each visits the buckets of the octaves that have counters, in order, until
@@ -153,10 +154,10 @@ func width(octave int) int64 { return 1 << max(octave-1, 0) }
 
 // Reset empties the histogram and keeps its counters' memory.
 func (h *Histogram) Reset() {
-	for _, counts := range h.octaves {
-		if counts != nil {
+	for i, counts := range h.octaves {
+		if h.used&(1<<i) != 0 {
 			clear(counts[:])
 		}
 	}
-	h.total = 0
+	h.total, h.used = 0, 0
 }
