@@ -115,6 +115,7 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 // reset is Reset without its checks.
 func (m *Machine) reset(hard bool) {
 	m.resetVoting()
+	m.resetPinning()
 	if !m.self.primary() {
 		m.out.Emptied = true
 		m.self.rec.Primary = ""

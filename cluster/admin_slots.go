@@ -118,6 +118,9 @@ func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) e
 	if m.bound[s] != m.self {
 		return Error(fmt.Sprintf("ERR I'm not the owner of hash slot %d", s))
 	}
+	if err := m.checkUnpinned(s); err != nil {
+		return err
+	}
 	n, err := m.slotTarget(id, dontKnowNode(id))
 	if err == nil {
 		err = m.movesAtOnce(s)
@@ -145,6 +148,9 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	m.at(now)
 	if m.bound[s] == m.self {
 		return Error(fmt.Sprintf("ERR I'm already the owner of hash slot %d", s))
+	}
+	if err := m.checkUnpinned(s); err != nil {
+		return err
 	}
 	n, err := m.slotTarget(id, dontKnowNode(id))
 	if err == nil {

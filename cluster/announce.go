@@ -28,7 +28,7 @@ func (m *Machine) announce() {
 		r.pilot = pilotRecord{}
 	}
 	r.Capabilities = ownCapabilities
-	r.ExtraDatabases = max(c.Databases-1, 0)
+	r.ExtraDatabases, r.pinning = max(c.Databases-1, 0), m.announcedPinning()
 	if r != m.self.rec {
 		m.self.rec = r
 		m.dirtyRecord = true

@@ -42,6 +42,7 @@ import (
 //	node-proposal  hex: the generation and the node whose proposal of a first document this node has accepted
 //	node-copied    1: this node has copied the old voters' state in the document's round: see voters_copy.go
 //	node-raft      serial:id of the Raft file, and this node's Raft ID or 0: see voters_file.go
+//	node-pinned    cluster-pinned-from:state, where the state is open or closed: see pinning.go
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
 	varFormat  = "node-format"
@@ -55,6 +56,7 @@ const (
 	varForeign = "node-foreign"
 	varUnsaved = "node-unsaved"
 	varStale   = "node-stale"
+	varPinned  = "node-pinned"
 
 	varIncoming = "node-incoming"
 	varTrial    = "node-trial"
@@ -80,6 +82,9 @@ func (m *Machine) conf() []byte {
 	b := make([]byte, 0, usualPerNode*len(m.order))
 	if m.needsNewFormat() {
 		b = append(b, formatGuard+"\n"...)
+	}
+	if m.pinned.from > 0 {
+		b = append(b, pinningGuard+"\n"...)
 	}
 	m.findRanges()
 	for _, n := range m.order {
@@ -113,6 +118,7 @@ func (m *Machine) conf() []byte {
 	b = m.appendConfSync(b)
 	b = m.appendConfVoting(b)
 	b = m.appendConfAliases(b)
+	b = m.pinned.appendConf(b)
 	b = m.slotRepl.copy.appendConf(b)
 	b = append(b, " "+varMembers+" "...)
 	for i, id := range m.sortedMembers() {
@@ -250,6 +256,7 @@ type Saved struct {
 	open    openSlots             // of the node's primary
 	files   provenance
 	voting  savedVoting
+	pinning pinning
 }
 
 // SavedNode is one node's line.
@@ -362,7 +369,7 @@ func (m *Machine) restore(s *Saved) {
 	m.orderBoot()
 	m.cluster, m.foreign, m.stale = s.Cluster, s.Foreign, s.Stale
 	m.honours = max(m.honours, m.now+outlast(s.Lease))
-	m.past, m.files = s.Past, s.files
+	m.past, m.files, m.pinned = s.Past, s.files, s.pinning
 	for _, v := range s.Votes {
 		m.noteVote(openVote{place: v.Place, by: v.By, epoch: v.Epoch, at: m.now})
 	}

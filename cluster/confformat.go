@@ -9,15 +9,21 @@ import (
 // confFormat is the newest version of nodes.conf that this release reads and
 // writes. Raise it only for a change that older releases must not
 // ignore: they skip unknown variables and address fields.
-const confFormat = 2
+const confFormat = 3
 
 // formatGuard is the first line in format 2. Redis and the first release skip node-format, but cannot parse this line.
 const formatGuard = "needs-fixed-voters"
 
-// confFormat is 2 only with fixed voters, so that a cluster without them can be downgraded.
+// pinningGuard does the same in format 3.
+const pinningGuard = "needs-pinned-databases"
+
+// confFormat is 2 only with fixed voters and 3 only with pinned databases, so that other clusters can be downgraded.
 func (m *Machine) confFormat() int {
-	if m.needsNewFormat() {
+	switch {
+	case m.pinned.from > 0:
 		return confFormat
+	case m.needsNewFormat():
+		return 2
 	}
 	return 1
 }

@@ -51,6 +51,8 @@ type Config struct {
 
 	// Databases is cluster-databases; 0 means 1.
 	Databases int
+	// Pinning is cluster-pinned-from: see pinning.go.
+	Pinning slots.Pinning
 	// Keyspace is needed only with several databases: see leftovers.go.
 	Keyspace Keyspace
 

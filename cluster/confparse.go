@@ -28,7 +28,7 @@ func ParseConf(text []byte) (*Saved, error) {
 	for line := range strings.Lines(string(text)) {
 		number++
 		words := strings.Fields(line)
-		if len(words) == 0 || len(words) == 1 && words[0] == formatGuard {
+		if len(words) == 0 || len(words) == 1 && (words[0] == formatGuard || words[0] == pinningGuard) {
 			continue
 		}
 		var err error
@@ -125,6 +125,8 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.parseOpenSlots(value)
 		case name == varDocument || name == varProposal || name == varCopied || name == varRaft:
 			err = s.voting.parseVar(name, value)
+		case name == varPinned:
+			s.pinning, err = parseConfPinning(value)
 		case name == varGift:
 			err = s.parseGift(value)
 		case name == varVotes:

@@ -6,16 +6,17 @@ import "fmt"
 // cluster-databases announces nothing, which means one. Keys must never go to a node
 // with fewer databases, neither by replication nor by slot migration.
 
-// checkDatabases returns an error if to is known to have fewer databases than from.
+// checkDatabases returns an error if to is known to have fewer databases than from, or to pin others.
 // A node that is known only from a nodes.conf passes: it is checked when the data is sent.
 func (m *Machine) checkDatabases(from, to *node) error {
-	known := to == m.self || to.raw != nil && !to.rec.Recalled
-	if !known || to.rec.ExtraDatabases >= from.rec.ExtraDatabases {
-		return nil
+	if !m.knowsDatabases(to) || to.rec.ExtraDatabases >= from.rec.ExtraDatabases {
+		return m.checkPinning(from, to)
 	}
 	return Error(fmt.Sprintf("ERR Node %s has fewer databases than node %s. Restart it with cluster-databases %d, after an upgrade if necessary.",
 		to.id, from.id, from.rec.ExtraDatabases+1))
 }
+
+func (m *Machine) knowsDatabases(n *node) bool { return n == m.self || n.raw != nil && !n.rec.Recalled }
 
 // NodeWithFewerDatabases returns the ID of a member that is not known to have as many
 // databases as this node, or "".

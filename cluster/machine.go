@@ -62,6 +62,7 @@ type Machine struct {
 	voting  votingState
 	pilot   pilotState
 	sharing sharing
+	pinned  pinning // as in nodes.conf
 
 	skipCopy, skipSharedSync, skipConfirmation bool // only for the tests that the simulation notices
 
@@ -420,6 +421,7 @@ func (m *Machine) Ready() Ready {
 		m.updateOpenSlots()
 		m.confirmLosses()
 	}
+	m.openPinned()
 	m.advanceShared()
 	m.advanceRaft() // the planner needs the slots that go with the records
 	if m.dirtyRecord {

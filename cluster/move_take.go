@@ -40,6 +40,9 @@ func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 	if err := m.checkSyncTarget(n, m.self); err != nil {
 		return err
 	}
+	if err := m.checkPinning(n, m.self); err != nil {
+		return err
+	}
 	for s := range set.All() {
 		if m.bound[s] != n || n == m.self {
 			return slotError(int(s), "is not served by the source node")

@@ -60,6 +60,7 @@ type Record struct {
 	abstains bool // it is in the Raft group, but has lost its state
 	shares   bool // its document has a shared state
 	pilot    pilotRecord
+	pinning  pinning
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -112,6 +113,7 @@ const (
 	tagAbstains
 	tagAutopilot
 	tagShares
+	tagPinning // uvarint, state
 )
 
 // Append encodes the record:
@@ -201,6 +203,7 @@ func (r *Record) Append(b []byte) []byte {
 	if r.shares {
 		field(tagShares, []byte{1})
 	}
+	field(tagPinning, r.pinning.encode())
 	return b
 }
 
@@ -350,6 +353,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.voters = int(f.uvarint(maxVoters))
 	case tagAutopilot:
 		r.pilot = f.pilotRecord()
+	case tagPinning:
+		r.pinning = f.pinning()
 	case tagWitness:
 		r.witness = f.byte() != 0
 	case tagShares:

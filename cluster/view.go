@@ -54,6 +54,7 @@ type viewNode struct {
 	recalled               bool // see Record.Recalled
 	capabilities           Capabilities
 	extraDatabases         int
+	pinning                slots.Pinning
 	ranges                 []slots.Range // bound slots
 	pulse                  *pulse
 }
@@ -96,7 +97,7 @@ func (m *Machine) view() *View {
 			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1,
 			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover, ranges: n.ranges, pulse: n.pulse,
-			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, zone: r.Zone, diverged: r.Diverged,
+			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, pinning: r.pinning.from, zone: r.Zone, diverged: r.Diverged,
 		}
 		if n == m.self {
 			v.self = i
@@ -107,6 +108,9 @@ func (m *Machine) view() *View {
 	m.viewRoles(v, b)
 	b.SetMyself(slots.NodeIndex(v.self + 1))
 	b.SetState(!m.ok, m.cfg.AllowReadsWhenDown)
+	if p := m.self.rec.pinning; p.state != pinningOpen {
+		b.SetClosed(p.from)
+	}
 	m.viewSlots(v, b)
 	for _, h := range m.sortedMeets() {
 		if !h.joins { // tools take a node that lists a handshake for a member of a cluster

@@ -45,6 +45,10 @@ func (v *View) AppendInfo(b []byte, links LinkStats) []byte {
 	number("cluster_size", int64(v.size))
 	number("cluster_current_epoch", int64(v.currentEpoch))
 	number("cluster_my_epoch", int64(v.nodes[v.self].epoch))
+	if self := &v.nodes[v.self]; self.pinning > 0 {
+		number("cluster_pinned_from", int64(self.pinning))
+		number("cluster_pinned_databases", int64(self.extraDatabases+1-int(self.pinning)))
+	}
 	for _, way := range []struct {
 		name           string
 		count          *[kinds]atomic.Int64

@@ -60,6 +60,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("extended-names", Record{Host: "192.0.2.1", HostAlias: "node_a", HumanName: "pod/a", ShardName: "zone/b"})
 	check("capabilities", Record{Capabilities: CapFlags | 1<<40})
 	check("databases", Record{ExtraDatabases: 15})
+	check("pinning", Record{ExtraDatabases: 15, pinning: pinning{8, pinningOpen}})
 	check("diverged", Record{Diverged: true})
 	check("forced", Record{Forced: true})
 	check("zone", Record{Zone: "eu-1a"})

@@ -95,9 +95,6 @@ func parseClusterScan(args [][]byte) (o clusterScanOptions, problem string) {
 			return o, "ERR Cursor slot mismatch with SLOT argument"
 		}
 	}
-	if s, ok := patternSlot(o.pattern); ok && o.pattern != nil {
-		o.first, o.last = max(o.first, s), min(o.last, s)
-	}
 	return o, ""
 }
 
@@ -111,6 +108,9 @@ func clusterScan(c *Ctx) {
 	if problem != "" {
 		c.W.Error(problem)
 		return
+	}
+	if s, ok := c.patternSlot(o.pattern); ok && (o.pattern != nil || c.Env.Pinning.Pins(c.C.DB)) {
+		o.first, o.last = max(o.first, s), min(o.last, s)
 	}
 	list, next := newBulkList(c.W), "0"
 	switch t := c.Env.Cluster.View().Table; {

@@ -124,9 +124,11 @@ type Stats struct {
 type Key struct {
 	Bytes []byte
 	Slot  slots.Slot
-	Hash  uint64
-	DB    int
-	Part  *keyspace.Part
+	// WholeDB marks the Key without a name that stands for a pinned database.
+	WholeDB bool
+	Hash    uint64
+	DB      int
+	Part    *keyspace.Part
 }
 
 // Ctx is one command being executed.
@@ -192,6 +194,7 @@ func (c *Ctx) Bind(s *Spec, args [][]byte, db int) bool {
 		return true
 	}
 	if s.Keys == nil && s.FindKeys == nil {
+		c.bindDatabase(db)
 		return true
 	}
 	var ok bool
@@ -201,11 +204,12 @@ func (c *Ctx) Bind(s *Spec, args [][]byte, db int) bool {
 			c.addKey(args[p.Arg], db)
 		}
 	}
+	c.bindDatabase(db)
 	return ok
 }
 
 func (c *Ctx) addKey(key []byte, db int) {
-	slot := slots.Of(key)
+	slot := c.Env.pinningFor(c.Spec).Of(db, key)
 	c.KS.WarmSlot(db, slot)
 	c.Keys = append(c.Keys, Key{})
 	k := &c.Keys[len(c.Keys)-1] // filled in place: a struct that was just made is slow to copy

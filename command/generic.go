@@ -200,6 +200,8 @@ func copyKey(c *Ctx) {
 	case from.DB == to.DB && string(from.Bytes) == string(to.Bytes):
 		c.W.Error(resp.ErrSameObject)
 		return
+	case !c.staysInSlot(&to):
+		return
 	}
 	if !c.Read(from).Exists() || c.live(&to).Exists() && !replace {
 		c.W.Int(0)
@@ -231,6 +233,9 @@ func move(c *Ctx) {
 		return
 	}
 	to := c.In(from, db)
+	if !c.staysInSlot(&to) {
+		return
+	}
 	if !c.Write(from).Exists() || c.live(&to).Exists() {
 		c.W.Int(0)
 		return

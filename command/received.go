@@ -7,7 +7,6 @@ import (
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
-	"clusternode/slots"
 )
 
 // Received is the value of a RESTORE whose payload is so long that it was read as it came,
@@ -26,7 +25,7 @@ type Received struct {
 // Receive reads the payload of size bytes for a key that is to be restored. The executor has
 // entered; in may leave the keyspace while it waits. An error says that in has ended.
 func (e *Env) Receive(ks *keyspace.Keyspace, db int, key []byte, in io.Reader, size int64) (*Received, error) {
-	r := &Received{size: int(size), guest: ks.Invite(db, slots.Of(key))}
+	r := &Received{size: int(size), guest: ks.Invite(db, e.Pinning.Of(db, key))}
 	r.value, r.version, r.err = rdb.ReadPayloadAndVersion(in, size, r.guest.Space(), e.rdbLimits(), e.Debug.AnySum.Load())
 	if errors.Is(r.err, rdb.ErrPayloadEnds) {
 		r.guest.Go()

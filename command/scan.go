@@ -23,7 +23,7 @@ const scanStep = 256
 
 // keysCost estimates KEYS by the number of keys that it visits.
 func keysCost(c *Ctx) int64 {
-	if s, ok := patternSlot(c.Args[1]); ok {
+	if s, ok := c.patternSlot(c.Args[1]); ok {
 		return int64(c.KS.CountShownIn(c.C.DB, s)) * 200
 	}
 	return int64(c.KS.DBSize(c.C.DB)) * 200
@@ -105,7 +105,7 @@ func keys(c *Ctx) {
 			list.add(key)
 		}
 	}
-	if s, ok := patternSlot(pattern); !ok {
+	if s, ok := c.patternSlot(pattern); !ok {
 		c.scanSome(0, math.MaxInt, visit)
 	} else if c.KS.CountShownIn(c.C.DB, s) > 0 { // a slot that is being imported is hidden
 		c.scanSlot(s, func(e keyspace.Entry) { visit(s, e) })
@@ -314,7 +314,7 @@ func (c *Ctx) removeScanned(key []byte) {
 // withKey runs f with a key that the dispatcher does not know of, its slot
 // locked. For LockScan commands. On an event loop it does nothing if the slot is busy.
 func (c *Ctx) withKey(key []byte, f func(*Key)) {
-	k := Key{Bytes: key, Slot: slots.Of(key), Hash: c.KS.Hash(key), DB: c.C.DB}
+	k := Key{Bytes: key, Slot: c.Env.Pinning.Of(c.C.DB, key), Hash: c.KS.Hash(key), DB: c.C.DB}
 	if !c.lockSlot(k.Slot) {
 		return
 	}

@@ -179,7 +179,7 @@ func (c *Ctx) patternIsNear(pattern []byte) bool {
 	if c.Env.Cluster == nil {
 		return true
 	}
-	s, ok := patternSlot(pattern)
+	s, ok := c.patternSlot(pattern)
 	return ok && s == c.Keys[0].Slot
 }
 

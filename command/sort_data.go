@@ -11,7 +11,6 @@ import (
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
-	"clusternode/slots"
 )
 
 // collection is a value that SORT takes.
@@ -272,7 +271,8 @@ func (s *sorter) lookup(pattern, elem []byte) (v []byte, ok bool) {
 		tail, field = tail[:i], tail[i+2:]
 	}
 	s.key = append(append(append(s.key[:0], pattern[:star]...), elem...), tail...)
-	k := Key{Bytes: s.key, Slot: slots.Of(s.key), Hash: s.c.KS.Hash(s.key), DB: s.c.Keys[0].DB}
+	db := s.c.Keys[0].DB
+	k := Key{Bytes: s.key, Slot: s.c.Env.Pinning.Of(db, s.key), Hash: s.c.KS.Hash(s.key), DB: db}
 	k.Part = s.c.KS.Part(k.DB, k.Slot)
 	e := s.c.Read(&k)
 	switch {

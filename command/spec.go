@@ -65,6 +65,9 @@ type Spec struct {
 	first, last, step int
 	// access gives the flags of a key whose spec says KeyVariable.
 	access func(args [][]byte) KeyFlags
+
+	wholeDB bool  // without keys it uses the selected database: see pinned.go
+	pinned  *Spec // see In
 }
 
 // LockFor is Lock for a call with these arguments.

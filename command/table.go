@@ -86,6 +86,7 @@ func (s *Spec) copyFor(parent *Spec) *Spec {
 func (t *Table) register(s *Spec) {
 	s.id = len(t.all)
 	t.all = append(t.all, s)
+	s.preparePinned()
 }
 
 // Len is the number of commands and subcommands; IDs are below it.

@@ -91,6 +91,9 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	if err != nil {
 		return nil, err
 	}
+	if err := cfg.Cluster.CheckPinning(saved); err != nil {
+		return nil, err
+	}
 	now := clock()
 	cfg.Cluster.Wall = time.Now().UnixMilli() - now.Milliseconds()
 	d := &driver{

@@ -29,6 +29,8 @@ type Options struct {
 	Limit int64
 	// Poison makes use of freed memory visible: for tests.
 	Poison bool
+	// Pinning makes it a fatal error to store a key outside the slot of its pinned database.
+	Pinning slots.Pinning
 }
 
 // Keyspace is all the data of a node. See the package comment for its locks.
@@ -50,6 +52,7 @@ type Keyspace struct {
 	snapshot    atomic.Pointer[Snapshot]  // the one that is open; changed under the gate
 	hidden      atomic.Pointer[slots.Set] // see Hide; constant, nil: none
 	expected    atomic.Pointer[slotSizes] // see ExpectKeys; nil until first used
+	pinning     slots.Pinning
 }
 
 // shards is the number of arenas of a database; slots share them.
@@ -88,9 +91,10 @@ func New(o Options) (*Keyspace, error) {
 		o.Databases = DefaultDatabases
 	}
 	ks := &Keyspace{
-		poison: o.Poison,
-		dbs:    make([]atomic.Pointer[database], o.Databases),
-		pool:   arena.NewPool(arena.PoolOptions{Limit: o.Limit, Poison: o.Poison}),
+		poison:  o.Poison,
+		pinning: o.Pinning,
+		dbs:     make([]atomic.Pointer[database], o.Databases),
+		pool:    arena.NewPool(arena.PoolOptions{Limit: o.Limit, Poison: o.Poison}),
 	}
 	ks.gate.init()
 	ks.house.init(ks)
@@ -110,6 +114,9 @@ func (ks *Keyspace) Close() {
 
 // Databases is the number of databases.
 func (ks *Keyspace) Databases() int { return len(ks.dbs) }
+
+// Pinning is Options.Pinning.
+func (ks *Keyspace) Pinning() slots.Pinning { return ks.pinning }
 
 // hashSeed is per process: nobody outside can choose keys that collide.
 var hashSeed = maphash.MakeSeed()

@@ -218,6 +218,10 @@ func (p *Part) addKeys(n int) {
 	p.db.shard(p.slot).keys.Add(int64(n))
 	switch {
 	case was == 0 && n > 0:
+		// Checking the first key covers all: no other partition of a pinned database ever has one.
+		if db := p.db.index; p.db.ks.pinning.Pins(db) && p.slot != slots.OfDatabase(db) {
+			panic("keyspace: a key is outside the slot of its pinned database")
+		}
 		p.db.nonEmpty.set(p.slot)
 	case was > 0 && was+n == 0:
 		p.db.nonEmpty.clear(p.slot)

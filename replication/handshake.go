@@ -20,6 +20,8 @@ type HandshakeOptions struct {
 	Member string
 	// ClusterDatabases is the replica's cluster-databases; 0 outside a cluster.
 	ClusterDatabases int
+	// PinnedFrom is the replica's cluster-pinned-from; 0 outside a cluster.
+	PinnedFrom int
 }
 
 // AnswerKind is how a primary answers a request for data.
@@ -141,6 +143,10 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 	steps = append(steps, "capa")
 	if o.ClusterDatabases > 0 {
 		out = appendCommand(out, "REPLCONF", "capa", capaDatabases+strconv.Itoa(o.ClusterDatabases))
+		steps = append(steps, "capa")
+	}
+	if o.PinnedFrom > 0 {
+		out = appendCommand(out, "REPLCONF", "capa", capaPinned+strconv.Itoa(o.PinnedFrom))
 		steps = append(steps, "capa")
 	}
 	if o.Member != "" && o.NodeID != "" {

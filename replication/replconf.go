@@ -17,6 +17,7 @@ type Replconf struct {
 	PSYNC2 bool // capa psync2: understands +CONTINUE with an ID
 
 	ClusterDatabases int // capa cluster-databases=N; 0: not announced
+	PinnedFrom       int // capa cluster-pinned-from=N; 0: not announced
 
 	// From capa member=NAME@ID: the replica's name for synchronous replication, and the node ID that it expects here.
 	Member, PrimaryID string
@@ -47,6 +48,9 @@ const (
 
 // capaDatabases precedes the number of databases of a cluster replica. Other servers ignore it.
 const capaDatabases = "cluster-databases="
+
+// capaPinned precedes the first pinned database of a cluster replica. Other servers ignore it.
+const capaPinned = "cluster-pinned-from="
 
 // capaMember precedes Replconf.Member and PrimaryID. Other servers ignore it.
 const capaMember = "member="
@@ -84,6 +88,13 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 					return ReplconfReply, resp.ErrNotInteger
 				}
 				r.ClusterDatabases = int(n)
+			}
+			if text, ok := strings.CutPrefix(string(value), capaPinned); ok {
+				n, ok := resp.ParseInt([]byte(text))
+				if !ok || n < 1 || n > math.MaxInt32 {
+					return ReplconfReply, resp.ErrNotInteger
+				}
+				r.PinnedFrom = int(n)
 			}
 			if text, ok := strings.CutPrefix(string(value), capaMember); ok {
 				member, primary, _ := strings.Cut(text, "@")

@@ -143,6 +143,9 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 		if a.unknown != "" {
 			return errtext.Phrase("Unknown command '%s' reading the append only file %s%s", a.unknown, f.Name, a.unknownType)
 		}
+		if a.otherSlot {
+			return errtext.Phrase("The append only file %s was written with another cluster-pinned-from: restore the previous value", f.Name)
+		}
 		if a.noDB {
 			return errtext.Phrase("The append only file %s uses more than %d databases: raise cluster-databases", f.Name, l.s.env.ClusterDatabases)
 		}
@@ -178,6 +181,7 @@ func (a *applier) failedInFile(name, text string) {
 		return
 	}
 	if a.s.bus != nil && (name == "select" || name == "move" || name == "copy") {
+		a.otherSlot = a.otherSlot || text == command.ErrOtherSlot
 		a.noDB = a.noDB || text == resp.ErrDBIndex || strings.HasSuffix(text, "not allowed in cluster mode")
 	}
 	a.s.log.Warning("== CRITICAL == This server is sending an error to its AOF-loading-client: '%s' after processing the command '%s'", redislog.UserData(text[:min(len(text), 4096)]), name)

@@ -2,7 +2,6 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/slots"
 )
 
 // A pipeline of commands on random keys spends most of its time waiting for
@@ -88,7 +87,7 @@ func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
 		if st.again = b.n > 0 && string(key) == string(b.steps[b.n-1].key.Bytes); st.again {
 			st.key.Slot, st.key.Hash = b.steps[b.n-1].key.Slot, b.steps[b.n-1].key.Hash
 		} else {
-			st.key.Slot, st.key.Hash = slots.Of(key), w.s.ks.Hash(key)
+			st.key.Slot, st.key.Hash = w.s.env.Pinning.Of(c.DB, key), w.s.ks.Hash(key)
 			w.s.ks.WarmSlot(c.DB, st.key.Slot)
 		}
 		st.key.Bytes, st.key.DB = key, c.DB

@@ -4,20 +4,21 @@ import (
 	"fmt"
 
 	"clusternode/internal/errtext"
+	"clusternode/keyspace"
 	"clusternode/replication"
 	"clusternode/slots"
 )
 
-// initDatabases reads cluster-databases and returns the number of databases of the keyspace.
-func (s *Server) initDatabases() int {
+// initDatabases reads cluster-databases and cluster-pinned-from, and returns the options of the keyspace.
+func (s *Server) initDatabases() keyspace.Options {
 	if s.cfg.Bool("cluster-enabled") {
 		s.env.ClusterDatabases = int(s.cfg.Int("cluster-databases"))
 		s.env.Pinning = slots.Pinning(s.cfg.Int("cluster-pinned-from"))
 	}
 	if s.env.ClusterDatabases > 1 {
-		return s.env.ClusterDatabases
+		return keyspace.Options{Databases: s.env.ClusterDatabases, Pinning: s.env.Pinning}
 	}
-	return int(s.cfg.Int("databases")) // a cluster node uses only the first
+	return keyspace.Options{Databases: int(s.cfg.Int("databases"))} // a cluster node uses only the first
 }
 
 // checkLoadedDatabases refuses loaded keys that no client could select.
@@ -25,6 +26,8 @@ func (s *Server) checkLoadedDatabases() error {
 	if last := s.ks.LastUsedDB(); s.env.ClusterDatabases == 1 && last > 0 {
 		s.log.Warning("Database %d has keys: set cluster-databases to at least %d to load them", last, last+1)
 		return errtext.Wording("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.")
+	} else if s.bus != nil {
+		return s.bus.CheckPinnedData(last)
 	}
 	return nil
 }
@@ -33,6 +36,8 @@ func (s *Server) checkLoadedDatabases() error {
 func (s *Server) refuseFewerDatabases(r *replication.Replconf) string {
 	n := s.env.ClusterDatabases
 	switch {
+	case n > 1 && r != nil && r.ClusterDatabases >= n && slots.Pinning(r.PinnedFrom).Among(n) != s.env.Pinning:
+		return fmt.Sprintf("ERR The replica has cluster-pinned-from %d, but its master has %d. Restart them with the same value.", r.PinnedFrom, s.env.Pinning)
 	case n <= 1 || r == nil || r.ClusterDatabases >= n:
 	case r.ClusterDatabases > 0:
 		return fmt.Sprintf("ERR The replica has fewer databases than its master. Restart it with cluster-databases %d.", n)

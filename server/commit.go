@@ -100,13 +100,13 @@ func (w *worker) noteAppended(offset int64) {
 }
 
 // noteAlone is noteAppended for effects that belong to no command. key is nil unless they concern just that key.
-func (s *Server) noteAlone(key []byte, offset int64) {
+func (s *Server) noteAlone(db int, key []byte, offset int64) {
 	switch t := s.repl.Commits; {
 	case !t.Synchronous():
 	case key == nil:
 		t.WroteAll(offset)
 	default:
-		t.Wrote(uint16(slots.Of(key)), offset)
+		t.Wrote(uint16(s.env.Pinning.Of(db, key)), offset)
 	}
 }
 

@@ -90,6 +90,7 @@ type conn struct {
 
 	multi   []queued
 	multiSz int          // bytes of the queued commands
+	queueDB int          // the database that is selected after them
 	queue   *queueBuffer // holds the first of them; nil while there are none
 	watch   watchState
 	subs    *pubsub.Member[*conn, *desk] // nil until it subscribes first, as is desk

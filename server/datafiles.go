@@ -28,7 +28,7 @@ func (s *Server) filledSlots() *slots.Set {
 // discardForeignData empties the node if what it has loaded from file belongs to a shard that it has left, and reports
 // whether it did. The caller holds the gate.
 func (s *Server) discardForeignData(file, replID string) (foreign bool) {
-	if s.bus == nil {
+	if s.bus == nil || s.bus.CheckPinnedData(s.ks.LastUsedDB()) != nil { // then the slots of its keys mean nothing
 		return false
 	}
 	filled := s.filledSlots()

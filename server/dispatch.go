@@ -62,12 +62,16 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	if u := c.restricted(); u != nil && w.forbids(c, u, spec, args) {
 		return finished
 	}
+	db := c.DB
 	if c.Has(command.ClientMulti) && spec.Is(command.Immediate) {
 		w.tick() // queuing does not read the clock, and is not this command's time
+	} else if c.Has(command.ClientMulti) {
+		db = c.queueDB
 	}
+	spec = spec.In(&w.s.env, db)
 	w.cx.C = &c.Client
 	w.cx.Now = w.unixMillis()
-	if !w.cx.Bind(spec, args, c.DB) {
+	if !w.cx.Bind(spec, args, db) {
 		w.cx.Keys = w.cx.Keys[:0] // the handler finds what is wrong, as in Redis
 	}
 	return w.place(c, spec, args)
@@ -230,7 +234,7 @@ func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 		set = append(set, s)
 	}
 	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(command.Immediate) || spec == w.s.unwatchSpec) {
-		set = c.appendTransactionSlots(set, spec == w.s.execSpec)
+		set = c.appendTransactionSlots(w.cx.Env, set, spec == w.s.execSpec)
 	}
 	if len(set) > 1 {
 		set = slots.Sorted(set)

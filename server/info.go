@@ -31,6 +31,7 @@ var figures = metrics.New("redis",
 	metrics.Section[*reading]{Title: "Cluster", Items: []metrics.Item[*reading]{
 		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.s.bus != nil) }).As("cluster_enabled"),
 		level("cluster_pinned_from", func(r *reading) int64 { return int64(r.s.env.Pinning) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 }),
+		level("cluster_pinned_databases", func(r *reading) int64 { return int64(r.s.env.ClusterDatabases - int(r.s.env.Pinning)) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 }),
 		metrics.From((*reading).voting, append(member.VotingMetrics(), member.AutopilotMetrics()...)...),
 		metrics.From(func(r *reading) *sharing.Status { return r.s.shared.Status() }, sharing.Metrics()...),
 	}},

@@ -22,7 +22,9 @@ func (e keyEvents) Changed(x *command.Ctx, k *command.Key) {
 // Flushed implements command.Events.
 func (e keyEvents) Flushed(x *command.Ctx) {
 	e.s.trackingFlushed(workerOf(x), connOf(x))
-	e.s.slotMoves.Flushed()
+	if len(x.Keys) == 0 { // a pinned database affects only its own slot
+		e.s.slotMoves.Flushed()
+	}
 	if x.Spec.Name == "flushall" {
 		if !e.s.aof.replays.Load() { // the RDB file may be newer than a FLUSHALL in the AOF
 			e.s.snaps.FlushedAll()

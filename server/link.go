@@ -99,7 +99,7 @@ func (s *Server) followNobodyLocked() bool {
 	}
 	s.link.Leave()
 	s.link.Forget()
-	s.noteAlone(nil, s.repl.Stream.Offset()) // other replicas may lack what it has applied
+	s.noteAlone(0, nil, s.repl.Stream.Offset()) // other replicas may lack what it has applied
 	s.noteFollowed("no", "one")
 	s.primary.ShiftID("the node is no longer a replica")
 	s.link.AcceptDivergedData()

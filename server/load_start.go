@@ -102,7 +102,7 @@ func (s *Server) afterLoad(r *snapshot.LoadResult) error {
 	if s.snaps.ResumeReplication(r) {
 		s.link.AllowResume()
 	}
-	s.noteAlone(nil, s.repl.Stream.Offset()) // replicas may lack what was loaded
+	s.noteAlone(0, nil, s.repl.Stream.Offset()) // replicas may lack what was loaded
 	if err := s.checkLoadedDatabases(); err != nil {
 		return err
 	}
@@ -117,6 +117,9 @@ func (s *Server) propagateExpired(db int, key []byte) {
 
 // startServing tells that the node serves, and begins what needs data.
 func (s *Server) startServing() {
+	if s.bus != nil {
+		s.bus.AcceptPinning()
+	}
 	s.listeners.AnnounceReady()
 	close(s.loaded)
 	s.link.Start()

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"iter"
 	"slices"
 
 	"clusternode/command"
@@ -29,7 +30,7 @@ func (s *Server) handleMulti(x *command.Ctx) {
 		x.W.Error(resp.ErrNestedMulti)
 		return
 	}
-	c.Flags |= command.ClientMulti
+	c.Flags, c.queueDB = c.Flags|command.ClientMulti, c.DB
 	x.W.OK()
 }
 
@@ -170,7 +171,14 @@ func (w *worker) exec(c *conn) {
 	c.Flags |= command.ClientInExec
 	w.execSetsReplyMode = slices.ContainsFunc(cmds, isClientReply)
 	w.w.Array(len(cmds))
-	for i := range cmds {
+	for i, db := 0, c.DB; i < len(cmds); i++ {
+		if w.s.env.Pinning > 0 {
+			planned := db // the slots were locked for this database
+			if db = cmds[i].spec.DBAfter(w.cx.Env, cmds[i].args, db); planned != c.DB {
+				w.w.Error(command.ErrSelectFailed)
+				continue
+			}
+		}
 		if u := c.restricted(); u != nil && w.forbidsQueued(c, u, &cmds[i]) {
 			continue
 		}
@@ -197,7 +205,7 @@ func callsBus(spec *command.Spec) bool { return spec.Blocks && rootName(spec) ==
 
 // appendTransactionSlots adds the slots of the watched keys and, if queued is
 // set, of the queued commands.
-func (c *conn) appendTransactionSlots(set []slots.Slot, queuedToo bool) []slots.Slot {
+func (c *conn) appendTransactionSlots(env *command.Env, set []slots.Slot, queuedToo bool) []slots.Slot {
 	for i := range c.watch.keys {
 		set = append(set, c.watch.keys[i].slot)
 	}
@@ -210,28 +218,20 @@ func (c *conn) appendTransactionSlots(set []slots.Slot, queuedToo bool) []slots.
 		}
 		return set
 	}
-	for key := range c.queuedKeys {
-		set = append(set, slots.Of(key))
-	}
-	return set
+	return slices.AppendSeq(set, c.queuedSlots(env))
 }
 
-// queuedKeys yields the keys, and shard channels, of all queued commands.
-func (c *conn) queuedKeys(yield func([]byte) bool) {
-	var pos []command.KeyPos
-	for i := range c.multi {
-		q := &c.multi[i]
-		if key, ok := q.spec.OneKey(q.args); ok { // KeyPositions would allocate
-			if !yield(key) {
-				return
+// queuedSlots yields the slots of the keys, shard channels and pinned databases of all queued commands.
+func (c *conn) queuedSlots(env *command.Env) iter.Seq[slots.Slot] {
+	return func(yield func(slots.Slot) bool) {
+		db := c.DB
+		for _, q := range c.multi {
+			for s := range q.spec.Slots(env, q.args, db) {
+				if !yield(s) {
+					return
+				}
 			}
-			continue
-		}
-		pos, _ = q.spec.KeyPositions(q.args, pos[:0])
-		for _, p := range pos {
-			if !yield(q.args[p.Arg]) {
-				return
-			}
+			db = q.spec.DBAfter(env, q.args, db)
 		}
 	}
 }
@@ -262,10 +262,10 @@ func (c *conn) queuedDenyOOM() bool {
 func (w *worker) queuedCost(c *conn) (sum int64) {
 	const perCommand = 500 // also for those without a Cost
 	sum = perCommand * int64(len(c.multi))
-	args := w.cx.Args
-	for i := range c.multi {
-		if q := &c.multi[i]; q.spec.Cost != nil {
-			w.cx.Bind(q.spec, q.args, c.DB)
+	args, db := w.cx.Args, c.DB
+	for _, q := range c.multi {
+		if db = q.spec.DBAfter(w.cx.Env, q.args, db); q.spec.Cost != nil {
+			w.cx.Bind(q.spec, q.args, db)
 			w.cx.BindParts()
 			sum += q.spec.Cost(&w.cx)
 		}

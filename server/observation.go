@@ -38,7 +38,7 @@ func (w *worker) noteKeyUsage(spec *command.Spec, args [][]byte, nanos int64, re
 	if spec == w.s.execSpec || w.script.running() {
 		return
 	}
-	keys := w.cx.Keys
+	keys := w.cx.NamedKeys()
 	if spec.Is(command.PubSub) {
 		keys = nil
 	}

@@ -109,7 +109,7 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 	}
 	var e command.Effects
 	e.Add(db, word, key)
-	s.appendAloneFor(key, &e)
+	s.appendAloneFor(db, key, &e)
 }
 
 // feedsReplicas reports whether somebody wants to know what this node does to its data.
@@ -127,18 +127,18 @@ func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 	for _, field := range fields {
 		e.Add(db, hdelWord, key, field)
 	}
-	s.appendAloneFor(key, &e)
+	s.appendAloneFor(db, key, &e)
 }
 
 // appendAlone appends effects that belong to no command.
-func (s *Server) appendAlone(e *command.Effects) { s.appendAloneFor(nil, e) }
+func (s *Server) appendAlone(e *command.Effects) { s.appendAloneFor(0, nil, e) }
 
 // appendAloneFor is appendAlone for effects on one key, whose slot is locked.
-func (s *Server) appendAloneFor(key []byte, e *command.Effects) {
+func (s *Server) appendAloneFor(db int, key []byte, e *command.Effects) {
 	if s.scripting.abandoned.Load() { // a key may expire or be evicted because of discarded writes
 		return
 	}
 	e.EndUnit()
-	s.noteAlone(key, s.repl.Stream.Append(e.Take()))
+	s.noteAlone(db, key, s.repl.Stream.Append(e.Take()))
 	s.repl.Stream.Wake()
 }

@@ -25,6 +25,9 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	if spec.Is(command.PubSub) {
 		return w.routeChannels(c, t)
 	}
+	if t.Closed(keys[0].DB) {
+		return command.ErrPinnedClosed
+	}
 	r := slots.Request{
 		Slot: keys[0].Slot, Several: len(keys) > 1, Write: spec.Is(command.Write),
 		Asking:   c.Has(command.ClientAsking) || spec.Is(command.AskingFlag),
@@ -73,8 +76,7 @@ func (w *worker) countKeys() (existing, missing int) {
 func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	r := slots.Request{Asking: c.Has(command.ClientAsking), ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.fenced}
 	n := 0
-	for key := range c.queuedKeys {
-		s := slots.Of(key)
+	for s := range c.queuedSlots(w.cx.Env) {
 		if n == 0 {
 			r.Slot = s
 		}

@@ -70,7 +70,7 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.reject(spec, r.refusal(spec, args)) {
 		return nil
 	}
-	if !w.cx.Bind(spec, args, c.DB) {
+	if spec = spec.In(w.cx.Env, c.DB); !w.cx.Bind(spec, args, c.DB) {
 		w.cx.Keys = w.cx.Keys[:0] // the handler reports what is wrong
 	}
 	if r.reject(spec, r.checkSlot()) {

@@ -58,7 +58,7 @@ func (w *worker) acquireAll() error {
 
 // acquireFor locks what the bound command needs.
 func (w *worker) acquireFor(spec *command.Spec) error {
-	if spec.Blocks || spec.LockFor(w.cx.Env, w.cx.Args) != command.LockKeys || spec.Name == "dbsize" {
+	if spec.Blocks || spec.LockFor(w.cx.Env, w.cx.Args) != command.LockKeys || spec.Name == "dbsize" && len(w.cx.Keys) == 0 {
 		w.becomeLong()
 		return w.acquireAll()
 	}

@@ -1,9 +1,6 @@
 package server
 
-import (
-	"clusternode/command"
-	"clusternode/slots"
-)
+import "clusternode/command"
 
 // prefetchScripts requests the memory of the first keys of the bound script command and
 // of the same commands that follow it in a pipeline. Scripts are not run as a batch,
@@ -28,7 +25,7 @@ func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
 	for {
 		// Without keys, the argument is not a key. Prefetching it does no harm.
 		if len(args) > 3 {
-			ks, slot := w.s.ks, slots.Of(args[3])
+			ks, slot := w.s.ks, w.s.env.Pinning.Of(c.DB, args[3])
 			ks.WarmSlot(c.DB, slot)
 			key := command.Key{Slot: slot, Hash: ks.Hash(args[3]), Part: ks.Part(c.DB, slot)}
 			steps = append(steps, step{spec: spec, key: key, locked: ks.TryLock(slot)})

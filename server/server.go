@@ -166,7 +166,7 @@ func New(o Options) (*Server, error) {
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
 	s.pause.Freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
-	ks, err := keyspace.New(keyspace.Options{Databases: s.initDatabases()})
+	ks, err := keyspace.New(s.initDatabases())
 	if err != nil {
 		return nil, fmt.Errorf("reserving memory: %w", err)
 	}

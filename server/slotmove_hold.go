@@ -42,8 +42,8 @@ func (w *worker) holdsSlot(c *conn, spec *command.Spec) bool {
 			return true
 		}
 	}
-	for key := range c.queuedKeys {
-		if touches(slots.Of(key)) {
+	for s := range c.queuedSlots(w.cx.Env) {
+		if touches(s) {
 			return true
 		}
 	}

@@ -73,8 +73,7 @@ func (w *worker) trackReads(c *conn, spec *command.Spec) {
 		return
 	}
 	t := &w.s.tracking
-	for i := range w.cx.Keys {
-		k := &w.cx.Keys[i]
+	for _, k := range w.cx.NamedKeys() {
 		t.table.Add(k.Hash, k.Bytes, c.track.id)
 	}
 	if w.s.overTracked() {

@@ -9,7 +9,6 @@ import (
 	"clusternode/keyspace"
 	"clusternode/replication"
 	"clusternode/replication/replica"
-	"clusternode/slots"
 )
 
 func (s *Server) initLink() {
@@ -87,7 +86,7 @@ func (h linkHost) Expire(keys []replica.ExpiringKey) {
 // expireOne removes a key if its time has passed, and forgets it if it has none.
 func (w *worker) expireOne(k replica.ExpiringKey) {
 	s, key := w.s, []byte(k.Key)
-	slot, hash := slots.Of(key), s.ks.Hash(key)
+	slot, hash := s.env.Pinning.Of(k.DB, key), s.ks.Hash(key)
 	w.x.LockSlot(slot)
 	defer s.ks.Unlock(slot)
 	p := s.ks.Part(k.DB, slot)

@@ -29,3 +29,11 @@ func (p Pinning) DatabaseIn(s Slot, count int) (db int, ok bool) {
 	db = int(p) + int((uint(s)*inverse-uint(p))%Count)
 	return db, p > 0 && db < count
 }
+
+// Among returns the pinning of the first count databases, which is 0 if none of them is pinned.
+func (p Pinning) Among(count int) Pinning {
+	if int(p) >= count {
+		return 0
+	}
+	return p
+}

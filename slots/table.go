@@ -54,7 +54,12 @@ type Table struct {
 
 	down        bool // cluster_state is fail
 	readsInDown bool // cluster-allow-reads-when-down
+
+	closed Pinning // pinned databases that are not open yet
 }
+
+// Closed reports whether a database is pinned and not open yet.
+func (t *Table) Closed(db int) bool { return t.closed.Pins(db) }
 
 // Owner returns the index of the slot's owner, or NoNode.
 func (t *Table) Owner(s Slot) NodeIndex { return t.owner.of(s) }
@@ -151,6 +156,9 @@ func (b *Builder) SetMigrating(s Slot, to NodeIndex) {
 func (b *Builder) SetState(down, readsWhenDown bool) {
 	b.t.down, b.t.readsInDown = down, readsWhenDown
 }
+
+// SetClosed records that the pinned databases are not open yet.
+func (b *Builder) SetClosed(p Pinning) { b.t.closed = p }
 
 // Build returns the table. The builder is not used again.
 func (b *Builder) Build() *Table {

@@ -34,7 +34,7 @@ func (b *Member) config() cluster.Config {
 		AnnounceIP: c.String("cluster-announce-ip"), AnnouncePort: int(c.Int("cluster-announce-port")),
 		AnnounceBusPort: int(c.Int("cluster-announce-bus-port")), AnnounceHostname: c.String("cluster-announce-hostname"),
 		AnnounceHumanNodename: b.nodeName(), PreferredEndpoint: endpoint,
-		Databases: int(c.Int("cluster-databases")), Keyspace: b.keyspace,
+		Databases: int(c.Int("cluster-databases")), Pinning: slots.Pinning(c.Int("cluster-pinned-from")), Keyspace: b.keyspace,
 		ShardName: c.String("cluster-shard-name"), Outer: outer, Zone: c.String("availability-zone"),
 		RequireFullCoverage: c.Bool("cluster-require-full-coverage"), AllowReadsWhenDown: c.Bool("cluster-allow-reads-when-down"),
 		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),

@@ -15,6 +15,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	f.Synchronous, f.InSync, f.InSyncReplicas, f.WaitsFor = !d.Async(), d.Member, len(d.Replicas), d.WaitsFor
 	f.Down, f.Unlinked, f.OpenSlots = c.Down, c.Unlinked, c.OpenSlots
 	f.Voters, f.FixedVoters, f.Witness, f.Layout = len(voting.IDs), voting.layout.Fixed && voting.State != "stopping", b.witness, voting.layout
+	f.OtherPinning = v.OtherPinning()
 	a := v.Autopilot()
 	f.Autopilot = health.Autopilot{State: a.State, WaitsFor: a.WaitsFor, Paused: a.Paused}
 	f.Spare = a.State != "off" && !f.Replica && !slices.ContainsFunc(f.Layout.Members, func(m health.Member) bool { return m.ID == v.MyID() && m.OwnsSlots })

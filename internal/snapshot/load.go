@@ -261,7 +261,7 @@ func (l *loader) take(it *rdb.Item) error {
 		}
 		return nil // Next passes over the value
 	}
-	l.item = loadItem{db: int32(it.DB), slot: slots.Of(it.Name), typ: it.Type, expireAt: it.ExpireAt, hasExpire: it.HasExpire, lru: l.stamp(it)}
+	l.item = loadItem{db: int32(it.DB), slot: l.s.ks.Pinning().Of(it.DB, it.Name), typ: it.Type, expireAt: it.ExpireAt, hasExpire: it.HasExpire, lru: l.stamp(it)}
 	err := l.value()
 	if errors.Is(err, rdb.ErrEmpty) {
 		if l.res.empty++; l.res.empty <= emptyLogged {

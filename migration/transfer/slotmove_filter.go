@@ -17,6 +17,7 @@ var streamLimits = resp.AuthenticatedLimits(math.MaxInt)
 type slotFilter struct {
 	table  *command.Table
 	slots  *slots.Set
+	pinned slots.Pinning
 	parser resp.Parser
 	in     []byte // the beginning of a command
 	out    []byte
@@ -85,6 +86,11 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 		db, err := strconv.Atoi(string(args[1]))
 		f.db = db
 		return err
+	case spec.Name == "flushdb" && f.pinned.Pins(f.db):
+		if f.slots.Has(slots.OfDatabase(f.db)) {
+			f.forward(raw)
+		}
+		return nil
 	case spec.Name == "flushall" || spec.Name == "flushdb":
 		return errMoveFlushed
 	case !spec.Is(command.Write):
@@ -92,13 +98,18 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 	}
 	f.keys, _ = spec.KeyPositions(args, f.keys[:0])
 	for _, k := range f.keys {
-		if k.Flags&command.KeyNotKey == 0 && f.slots.Has(slots.Of(args[k.Arg])) {
-			if f.targetDB != f.db {
-				f.out, f.targetDB = replication.AppendSelect(f.out, f.db), f.db
-			}
-			f.out, f.some = append(f.out, raw...), true
+		if k.Flags&command.KeyNotKey == 0 && f.slots.Has(f.pinned.Of(f.db, args[k.Arg])) {
+			f.forward(raw)
 			return nil
 		}
 	}
 	return nil
+}
+
+// forward passes a command on, in the database that the stream has selected.
+func (f *slotFilter) forward(raw []byte) {
+	if f.targetDB != f.db {
+		f.out, f.targetDB = replication.AppendSelect(f.out, f.db), f.db
+	}
+	f.out, f.some = append(f.out, raw...), true
 }

@@ -126,7 +126,7 @@ func (s *Slots) sendMove(m *SlotMigration) error {
 		return snapshot.ErrCanceled
 	}
 	x := &slotSender{s: s, m: m, nc: nc, in: bufio.NewReaderSize(nc, 64<<10), synced: make(chan string, maxUnconfirmed)}
-	x.changes.stream, x.changes.filter = s.repl.Stream, slotFilter{table: s.commands, slots: &m.slots}
+	x.changes.stream, x.changes.filter = s.repl.Stream, slotFilter{table: s.commands, slots: &m.slots, pinned: s.ks.Pinning()}
 	err = x.run()
 	if why := x.reason(); why != nil && err != nil {
 		err = why

@@ -162,7 +162,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 	}
 	o.NodeID, o.Member = l.node.PrimaryID(), l.node.MemberName()
 	if c.Bool("cluster-enabled") {
-		o.ClusterDatabases = int(c.Int("cluster-databases"))
+		o.ClusterDatabases, o.PinnedFrom = int(c.Int("cluster-databases")), int(c.Int("cluster-pinned-from"))
 	}
 	if o.Port == 0 && c.Bool("tls-replication") {
 		o.Port = int(c.Int("tls-port"))

@@ -30,6 +30,7 @@ const (
 	SingleCopy       Kind = "single-copy"
 	NoFailover       Kind = "no-automatic-failover"
 	Credentials      Kind = "replication-credentials"
+	PinningDiffers   Kind = "pinning-differs"
 )
 
 // The states that are found by comparing nodes.
@@ -155,6 +156,7 @@ var Catalog = []State{
 	{Kind: UsersDiffer, Compared: true, Alert: "ClusternodeNodesDiffer"},
 	{Kind: FunctionsDiffer, Compared: true, Alert: "ClusternodeNodesDiffer"},
 	{Kind: DatabasesDiffer, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	{Kind: PinningDiffers, Alert: ProblemAlert},
 	{Kind: OpenBus, Warning: true, Compared: true, Alert: WarningAlert},
 }
 

@@ -40,6 +40,7 @@ type Facts struct {
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
 	MovingKeys, BusExposed bool    // a MIGRATE is running; only the bus lacks authentication
+	OtherPinning           string  // a member that has another cluster-pinned-from
 }
 
 // Link is a replica's connection to its primary.

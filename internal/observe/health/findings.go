@@ -183,6 +183,9 @@ func (f *Facts) judgeCluster(l *findings) {
 		l.add(ClusterDown, "CLUSTER NODES", "replies CLUSTERDOWN because %s. Check its cluster bus connections, and that all nodes have the same cluster-secret. "+
 			"To see which nodes it reaches, run:", f.Down)
 	}
+	if f.OtherPinning != "" {
+		l.add(PinningDiffers, "", "has another cluster-pinned-from than node %s. Restart the node whose value is wrong or missing.", f.OtherPinning)
+	}
 	if f.Unlinked > 0 {
 		l.add(BusLinkDown, "CLUSTER NODES", "gets no reply from %d of the nodes on the cluster bus. To see which, run:", f.Unlinked)
 	}

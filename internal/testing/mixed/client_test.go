@@ -50,6 +50,9 @@ func (c *client) send(b batch) (err error) {
 		}
 	}
 	time.Sleep(b.pause)
+	if c.gen.pinned && !c.gen.oneIn(4) { // most templates would stay in database 0
+		b.commands = append([][]string{{"SELECT", "1"}}, b.commands...)
+	}
 	var request []byte
 	for _, args := range b.commands {
 		request = testserver.AppendCommand(request, args...)

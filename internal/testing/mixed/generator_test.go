@@ -70,6 +70,7 @@ var keyed = sync.OnceValue(func() map[string]bool {
 // target is what commands need to know about the nodes.
 type target struct {
 	cluster  bool
+	pinned   bool   // all databases but 0
 	id       string // of the primary
 	sinkPort int    // of the server that MIGRATE sends keys to
 }
@@ -259,7 +260,7 @@ func (g *generator) key(kind string) string {
 		kind = g.pick(kinds...)
 	}
 	tag := g.tag
-	if !g.cluster && g.style != contended {
+	if (!g.cluster || g.pinned) && g.style != contended {
 		tag = g.pick(tags...)
 	}
 	if g.latest = kind; kind == "large" {

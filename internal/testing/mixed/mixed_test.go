@@ -27,8 +27,9 @@ const (
 var setups = []struct {
 	name    string
 	cluster bool
+	pinned  bool
 	loops   int
-}{{"standalone-1", false, 1}, {"cluster-3", true, 3}, {"standalone-3", false, 3}, {"cluster-1", true, 1}}
+}{{"standalone-1", false, false, 1}, {"cluster-3", true, false, 3}, {"standalone-3", false, false, 3}, {"cluster-1", true, false, 1}, {"pinned-3", true, true, 3}}
 
 func TestMain(m *testing.M) { testrun.Main(m, 1) }
 
@@ -55,7 +56,7 @@ func TestMixedCommands(t *testing.T) {
 		for i, setup := range setups {
 			ok := t.Run(fmt.Sprintf("%s/seed-%d", setup.name, seed+pass), func(t *testing.T) {
 				end := time.Now().Add(perSetup / passes)
-				run(startNodes(t, setup.cluster, setup.loops), (seed+pass)*uint64(len(setups))+uint64(i), end)
+				run(startNodes(t, setup.cluster, setup.pinned, setup.loops), (seed+pass)*uint64(len(setups))+uint64(i), end)
 			})
 			if !ok {
 				return

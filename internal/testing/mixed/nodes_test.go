@@ -30,13 +30,16 @@ type nodes struct {
 	primary, replica *testserver.Server
 }
 
-func startNodes(t *testing.T, cluster bool, loops int) *nodes {
+func startNodes(t *testing.T, cluster, pinned bool, loops int) *nodes {
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
-	n := &nodes{t: t, bin: bin, target: target{cluster: cluster, id: strings.Repeat("0", 40)}}
+	n := &nodes{t: t, bin: bin, target: target{cluster: cluster, pinned: pinned, id: strings.Repeat("0", 40)}}
 	args := append(slices.Clone(commonArgs), "--io-threads", strconv.Itoa(loops))
 	if cluster {
 		args = append(args, "--cluster-enabled", "yes", "--cluster-databases", "16", "--cluster-node-timeout", "60000")
+	}
+	if pinned {
+		args = append(args, "--cluster-pinned-from", "1")
 	}
 	n.primary = testserver.Start(t, bin, testserver.Options{Args: append(slices.Clone(args), "--appendonly", "yes")})
 	n.replica = testserver.Start(t, bin, testserver.Options{Args: args})

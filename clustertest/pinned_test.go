@@ -1,0 +1,42 @@
+package clustertest_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/clustertest"
+	"clusternode/internal/testing/testserver"
+)
+
+func TestPinnedDatabaseLosesNoWriteInAFailover(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{
+		Primaries: 1, Replicas: 1, Voters: 3, Witnesses: 1, Synchronous: true,
+		Directives: []string{"--cluster-databases", "2", "--cluster-pinned-from", "1"},
+	})
+	const script = "redis.call('set', 'job:' .. redis.call('incr', 'id'), 1) return redis.call('dbsize')"
+	write := func(n *clustertest.Node, times int) (keys string) {
+		conn, err := testserver.DialWithin(n.Addr(), time.Minute)
+		require.NoError(t, err)
+		defer conn.Close()
+		_, err = conn.Do("SELECT", "1")
+		require.NoError(t, err)
+		for deadline := time.Now().Add(time.Minute); times > 0; {
+			v, err := conn.Do("EVAL", script, "0")
+			require.NoError(t, err)
+			if v.IsError() { // refused, until the shard accepts writes
+				require.True(t, time.Now().Before(deadline), v.Str)
+				time.Sleep(5 * time.Millisecond)
+				continue
+			}
+			keys, times = v.Str, times-1
+		}
+		return keys
+	}
+	primary := c.Owner("k")
+	require.Equal(t, "101", write(primary, 100))
+	primary.Kill()
+	require.Equal(t, "102", write(c.AwaitFailover(primary), 1))
+}

@@ -1,0 +1,107 @@
+package command
+
+import (
+	"iter"
+
+	"clusternode/keyspace"
+	"clusternode/slots"
+)
+
+// A pinned database has all its keys in one slot. A command that uses it without naming a key is bound to a Key with
+// WholeDB set, so that it is locked, routed and held like a command with a key of that slot.
+
+// Errors about pinned databases.
+const (
+	ErrPinnedClosed = "TRYAGAIN The pinned databases open when all slots are assigned and all nodes have the same cluster-pinned-from"
+	ErrOtherSlot    = "ERR The key would have another slot in the target database, because one of the databases is pinned. Use DUMP and RESTORE."
+	ErrSelectFailed = "ERR The command was not executed, because an earlier SELECT in the transaction failed"
+)
+
+// preparePinned completes a spec that has its ID.
+func (s *Spec) preparePinned() {
+	switch s.full {
+	case "dbsize", "flushdb", "eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro":
+		s.wholeDB = true
+	case "keys", "scan", "randomkey":
+		s.wholeDB = true
+		locked := *s
+		locked.Lock, locked.Tries = LockKeys, false
+		locked.Handler = func(c *Ctx) {
+			outer := c.Locker
+			c.Locker = keyspace.NoLock
+			s.Handler(c)
+			c.Locker = outer
+		}
+		s.pinned = &locked
+	}
+}
+
+// In returns the spec that runs a command in a database. A scan of a pinned database holds
+// the slot's lock from routing to the reply, so that the slot cannot migrate meanwhile.
+func (s *Spec) In(env *Env, db int) *Spec {
+	if s.pinned != nil && env.Pinning.Pins(db) {
+		return s.pinned
+	}
+	return s
+}
+
+// pinningFor is the pinning of a command's keys. Shard channels belong to no database.
+func (e *Env) pinningFor(s *Spec) slots.Pinning {
+	if e.Pinning == 0 || s.Is(PubSub) {
+		return 0
+	}
+	return e.Pinning
+}
+
+// bindDatabase adds the Key that stands for a pinned database, if the bound command needs it.
+func (c *Ctx) bindDatabase(db int) {
+	if c.Spec.wholeDB && len(c.Keys) == 0 && c.Env.Pinning.Pins(db) {
+		c.Keys = append(c.Keys, Key{Slot: slots.OfDatabase(db), DB: db, WholeDB: true})
+	}
+}
+
+// NamedKeys is Keys without the one that stands for a pinned database.
+func (c *Ctx) NamedKeys() []Key {
+	if len(c.Keys) == 1 && c.Keys[0].WholeDB {
+		return nil
+	}
+	return c.Keys
+}
+
+// Slots yields the slot of each key or shard channel of a call in database db, as Bind finds them.
+func (s *Spec) Slots(env *Env, args [][]byte, db int) iter.Seq[slots.Slot] {
+	return func(yield func(slots.Slot) bool) {
+		pinning := env.pinningFor(s)
+		if s.wholeDB && pinning.Pins(db) {
+			yield(slots.OfDatabase(db))
+			return
+		}
+		if key, ok := s.OneKey(args); ok { // KeyPositions would allocate
+			yield(pinning.Of(db, key))
+			return
+		}
+		positions, _ := s.KeyPositions(args, nil)
+		for _, p := range positions {
+			if !yield(pinning.Of(db, args[p.Arg])) {
+				return
+			}
+		}
+	}
+}
+
+// patternSlot returns the slot of all keys of the client's database that a pattern can match, if there is one.
+func (c *Ctx) patternSlot(pattern []byte) (slots.Slot, bool) {
+	if c.Env.Pinning.Pins(c.C.DB) {
+		return slots.OfDatabase(c.C.DB), true
+	}
+	return patternSlot(pattern)
+}
+
+// staysInSlot replies with an error unless a key that In has put into another database belongs to its slot there too.
+func (c *Ctx) staysInSlot(k *Key) bool {
+	if p := c.Env.Pinning; p > 0 && p.Of(k.DB, k.Bytes) != k.Slot {
+		c.W.Error(ErrOtherSlot)
+		return false
+	}
+	return true
+}

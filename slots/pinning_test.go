@@ -1,0 +1,32 @@
+package slots
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestPinning(t *testing.T) {
+	// Existing clusters depend on these.
+	require.Equal(t, []Slot{10125, 3866, 13991, 4419}, []Slot{OfDatabase(1), OfDatabase(2), OfDatabase(3), OfDatabase(15)})
+	key := []byte("{b}k")
+	require.Equal(t, []Slot{3300, 3300, 3866}, []Slot{Pinning(0).Of(2, key), Pinning(2).Of(1, key), Pinning(2).Of(2, key)})
+
+	for db := 5; db < 5+Count; db++ {
+		found, ok := Pinning(5).DatabaseIn(OfDatabase(db), 1000)
+		require.True(t, found == db && ok == (db < 1000), "database %d", db)
+	}
+	_, ok := Pinning(0).DatabaseIn(OfDatabase(1), 16)
+	require.False(t, ok)
+}
+
+func TestPinnedDatabasesSpreadEvenly(t *testing.T) {
+	for shards := 2; shards <= 32; shards++ {
+		counts := make([]int, shards)
+		for db := 1; db <= 64; db++ {
+			counts[int(OfDatabase(db))*shards/Count]++
+		}
+		require.LessOrEqual(t, slices.Max(counts)-slices.Min(counts), 3, "%d shards", shards)
+	}
+}
