@@ -90,7 +90,7 @@ var ClusterSpecs = []*Spec{
 // inCluster is a handler that wants cluster support.
 func inCluster(h Handler) Handler {
 	return func(c *Ctx) {
-		if c.Env.Cluster == nil {
+		if c.Env.Cluster == nil || c.C.Has(ClientProxied) {
 			c.W.Error(resp.ErrNoCluster)
 			return
 		}

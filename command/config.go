@@ -1,6 +1,9 @@
 package command
 
 import (
+	"strconv"
+	"strings"
+
 	"clusternode/config"
 	"clusternode/resp"
 )
@@ -46,9 +49,25 @@ func configGet(c *Ctx) {
 	pairs := c.Env.Config.Get(patterns...)
 	c.W.Map(len(pairs))
 	for _, p := range pairs {
+		if c.C.Has(ClientProxied) {
+			p.Value = c.Env.standaloneValue(p)
+		}
 		c.W.BulkString(p.Name)
 		c.W.BulkString(p.Value)
 	}
+}
+
+// standaloneValue is the value of a directive that a proxy client sees.
+func (e *Env) standaloneValue(p config.Pair) string {
+	switch strings.ToLower(p.Name) {
+	case "databases":
+		return strconv.Itoa(e.ClusterDatabases)
+	case "cluster-enabled":
+		return "no"
+	case "replicaof", "slaveof":
+		return ""
+	}
+	return p.Value
 }
 
 func configSet(c *Ctx) {

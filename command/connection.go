@@ -162,10 +162,10 @@ func hello(c *Ctx) {
 		c.C.Proto, c.W.Proto = h.proto, h.proto
 	}
 	mode, role := "standalone", "master"
-	if c.Env.Cluster != nil {
+	if c.Env.Cluster != nil && !c.C.Has(ClientProxied) {
 		mode = "cluster"
 	}
-	if c.Env.Node.Replica() {
+	if c.Env.Node.Replica() && !c.C.Has(ClientProxied) {
 		role = "replica"
 	}
 	w := c.W

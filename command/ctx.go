@@ -209,7 +209,7 @@ func (c *Ctx) Bind(s *Spec, args [][]byte, db int) bool {
 }
 
 func (c *Ctx) addKey(key []byte, db int) {
-	slot := c.Env.pinningFor(c.Spec).Of(db, key)
+	slot := c.Env.pinningFor(c.Spec, c.C).Of(db, key)
 	c.KS.WarmSlot(db, slot)
 	c.Keys = append(c.Keys, Key{})
 	k := &c.Keys[len(c.Keys)-1] // filled in place: a struct that was just made is slow to copy

@@ -45,9 +45,9 @@ func (s *Spec) In(env *Env, db int) *Spec {
 	return s
 }
 
-// pinningFor is the pinning of a command's keys. Shard channels belong to no database.
-func (e *Env) pinningFor(s *Spec) slots.Pinning {
-	if e.Pinning == 0 || s.Is(PubSub) {
+// pinningFor is the pinning of a command's keys. Shard channels belong to no database, except for proxy clients.
+func (e *Env) pinningFor(s *Spec, c *Client) slots.Pinning {
+	if e.Pinning == 0 || s.Is(PubSub) && !c.Has(ClientProxied) {
 		return 0
 	}
 	return e.Pinning
@@ -69,9 +69,9 @@ func (c *Ctx) NamedKeys() []Key {
 }
 
 // Slots yields the slot of each key or shard channel of a call in database db, as Bind finds them.
-func (s *Spec) Slots(env *Env, args [][]byte, db int) iter.Seq[slots.Slot] {
+func (s *Spec) Slots(env *Env, c *Client, args [][]byte, db int) iter.Seq[slots.Slot] {
 	return func(yield func(slots.Slot) bool) {
-		pinning := env.pinningFor(s)
+		pinning := env.pinningFor(s, c)
 		if s.wholeDB && pinning.Pins(db) {
 			yield(slots.OfDatabase(db))
 			return

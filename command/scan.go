@@ -261,6 +261,10 @@ func scan(c *Ctx) {
 		c.W.Error(err.Error())
 		return
 	}
+	if c.C.Has(ClientProxied) && !c.Env.Pinning.Pins(c.C.DB) {
+		scanSharded(c, o)
+		return
+	}
 	list := newBulkList(c.W)
 	var gone [][]byte
 	budget := c.scanBudget(o.pattern)

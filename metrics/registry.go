@@ -11,9 +11,10 @@ import (
 type Shown uint8
 
 const (
-	Usually Shown = iota // without arguments, by "default", "all" and "everything"
-	ByAll                // by "all" and "everything"
-	ByName               // only by its title
+	Usually  Shown = iota // without arguments, by "default", "all" and "everything"
+	ByAll                 // by "all" and "everything"
+	ByName                // only by its title
+	IfFilled              // as Usually, but without its heading if it has no lines
 )
 
 // Section is a part of INFO.
@@ -98,17 +99,22 @@ func (r *Registry[S]) Info(b []byte, src S, names ...string) []byte {
 	all := asked("all") || asked("everything")
 	start := len(b)
 	for _, sec := range r.sections {
-		if sec.Title == "" || !(all && sec.Shown != ByName || usual && sec.Shown == Usually || asked(sec.Title)) {
+		if sec.Title == "" || !(all && sec.Shown != ByName || usual && (sec.Shown == Usually || sec.Shown == IfFilled) || asked(sec.Title)) {
 			continue
 		}
+		before := len(b)
 		if len(b) > start {
 			b = append(b, "\r\n"...)
 		}
 		b = append(b, "# "...)
 		b = append(b, sec.Title...)
 		b = append(b, "\r\n"...)
+		empty := len(b)
 		for _, item := range sec.Items {
 			b = item.info(b, src)
+		}
+		if len(b) == empty && sec.Shown == IfFilled {
+			b = b[:before]
 		}
 	}
 	return b

@@ -58,7 +58,7 @@ func (w *worker) batchable(args [][]byte) (*command.Spec, []byte) {
 		return nil, nil
 	}
 	key, ok := spec.OneKey(args)
-	if !ok {
+	if !ok || w.s.env.Pinning > 0 && spec.Is(command.PubSub) { // a shard channel may not have its database's slot
 		return nil, nil
 	}
 	return spec, key

@@ -58,6 +58,7 @@ type conn struct {
 	tls *netx.TLSConn // nil without TLS; only tr reads and writes it
 
 	certificateWaits bool        // see applyCertificate
+	pinsChannels     atomic.Bool // its shard channels belong to a pinned database, not to their own slots
 	changesUsers     atomic.Bool // its command waits for a change of the shared users, and gets the reply in any case
 
 	addr, laddr string

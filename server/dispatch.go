@@ -55,7 +55,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 		w.reject(c, spec, resp.WrongArity(spec.FullName()))
 		return finished
 	}
-	if text := w.refusal(c, spec); text != "" {
+	if text := w.refusal(c, spec, args); text != "" {
 		w.reject(c, spec, text)
 		return finished
 	}
@@ -79,7 +79,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 
 // refusal returns the error that keeps a well-formed command from running
 // whatever its keys are, "" if nothing does.
-func (w *worker) refusal(c *conn, spec *command.Spec) string {
+func (w *worker) refusal(c *conn, spec *command.Spec, args [][]byte) string {
 	const special = command.Protected | command.NoMulti
 	if spec.Flags&special == 0 && c.Flags&(command.ClientAuthenticated|command.ClientProxied) == command.ClientAuthenticated {
 		return ""
@@ -87,7 +87,7 @@ func (w *worker) refusal(c *conn, spec *command.Spec) string {
 	if c.Has(command.ClientSkipping) {
 		return "skipped" // reject sends a frame instead
 	}
-	if spec.Is(command.Protected) && !w.s.protectedAllowed(c, spec) {
+	if spec.Is(command.Protected) && !c.Has(command.ClientProxied) && !w.s.protectedAllowed(c, spec) {
 		return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), "enable-"+rootName(spec)+"-command")
 	}
 	if c.certificateWaits && !spec.Is(command.NoAuth) && !w.s.applyCertificate(c) {
@@ -102,7 +102,7 @@ func (w *worker) refusal(c *conn, spec *command.Spec) string {
 	if spec.Is(command.NoMulti) && c.Has(command.ClientMulti) {
 		return resp.ErrNotInMulti
 	}
-	return ""
+	return w.proxyRefusal(c, spec, args)
 }
 
 func rootName(spec *command.Spec) string {

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/gossip/member"
+	"clusternode/internal/proxy"
 	"clusternode/internal/sharing"
 	"clusternode/metrics"
 )
@@ -29,12 +30,13 @@ var figures = metrics.New("redis",
 	metrics.Section[*reading]{Title: "Errorstats", Items: []metrics.Item[*reading]{errorFamily}},
 	metrics.Section[*reading]{Title: "Latencystats", Shown: metrics.ByAll, Items: []metrics.Item[*reading]{latencyFamily}},
 	metrics.Section[*reading]{Title: "Cluster", Items: []metrics.Item[*reading]{
-		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.s.bus != nil) }).As("cluster_enabled"),
-		level("cluster_pinned_from", func(r *reading) int64 { return int64(r.s.env.Pinning) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 }),
+		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.clustered()) }).As("cluster_enabled"),
+		level("cluster_pinned_from", func(r *reading) int64 { return int64(r.s.env.Pinning) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 && !r.proxied() }),
 		level("cluster_pinned_databases", func(r *reading) int64 { return int64(r.s.env.ClusterDatabases - int(r.s.env.Pinning)) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 }),
 		metrics.From((*reading).voting, append(member.VotingMetrics(), member.AutopilotMetrics()...)...),
 		metrics.From(func(r *reading) *sharing.Status { return r.s.shared.Status() }, sharing.Metrics()...),
 	}},
+	section{Title: "Proxy", Shown: metrics.IfFilled, Items: []item{metrics.From(func(r *reading) *proxy.Proxy { return r.s.proxy }, proxy.Metrics()...)}},
 	metrics.Section[*reading]{Title: "Keyspace", Items: []metrics.Item[*reading]{keyspaceFamily}},
 	healthSection,
 	healthSeries,
@@ -43,7 +45,7 @@ var figures = metrics.New("redis",
 
 // voting is nil outside cluster mode.
 func (r *reading) voting() *member.Voting {
-	if r.s.bus == nil {
+	if !r.clustered() {
 		return nil
 	}
 	return r.s.bus.Voting()

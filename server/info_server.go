@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
@@ -62,11 +63,15 @@ func (r *reading) mode() string {
 	if r.s.sentinel != nil {
 		return "sentinel"
 	}
-	if r.s.bus != nil {
+	if r.clustered() {
 		return "cluster"
 	}
 	return "standalone"
 }
+
+// proxied reports whether a proxy client asks, to which the node looks like a standalone primary.
+func (r *reading) proxied() bool   { return r.self != nil && r.self.Has(command.ClientProxied) }
+func (r *reading) clustered() bool { return r.s.bus != nil && !r.proxied() }
 
 // threaded tells whether connections are spread over several threads.
 func (r *reading) threaded() bool { return len(r.s.loops) > 1 }

@@ -226,7 +226,7 @@ func (c *conn) queuedSlots(env *command.Env) iter.Seq[slots.Slot] {
 	return func(yield func(slots.Slot) bool) {
 		db := c.DB
 		for _, q := range c.multi {
-			for s := range q.spec.Slots(env, q.args, db) {
+			for s := range q.spec.Slots(env, &c.Client, q.args, db) {
 				if !yield(s) {
 					return
 				}

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"clusternode/command"
+	"clusternode/slots"
 )
 
 // A proxied connection carries the commands of one proxy client. When the node refuses one that the proxy will repeat,
@@ -48,6 +49,34 @@ func (w *worker) servedWeight() uint64 {
 		return 0
 	}
 	return w.s.table.Load().ServedWeight()
+}
+
+// proxyRefusal returns the error for a command that is not available to a proxied connection, or "".
+func (w *worker) proxyRefusal(c *conn, spec *command.Spec, args [][]byte) string {
+	db := c.DB
+	switch name := spec.FullName(); {
+	case !c.Has(command.ClientProxied):
+		return ""
+	case (name == "acl|setuser" || name == "acl|deluser") && w.s.routes.Shared(&c.Client, spec, args) == nil:
+		return command.NeedsNodePort(spec)
+	case c.Has(command.ClientMulti):
+		db = c.queueDB
+	}
+	return w.s.env.ProxyRefusal(spec, args, db, c.Has(command.ClientMulti|command.ClientInExec))
+}
+
+// routeScan routes SCAN in a sharded database by its cursor.
+func (w *worker) routeScan(c *conn, t *slots.Table) string {
+	slot, ok := command.ProxyScanSlot(w.cx.Args[1])
+	if !ok {
+		return "" // the handler reports it
+	}
+	return w.verdict(c, t, slots.Request{Slot: slot, Asking: c.Has(command.ClientAsking), Fenced: w.fenced}, func() (existing, missing int) {
+		if command.ProxyScanLeaves(w.cx.Args[1], t) {
+			return 0, 1
+		}
+		return 1, 0
+	})
 }
 
 // framed answers a proxied connection's refused command with a frame if it has to, and reports whether it did.

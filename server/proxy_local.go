@@ -150,8 +150,8 @@ func (l *localConn) Denial(spec *command.Spec, args [][]byte, inMulti bool) (tex
 	}
 	l.k.drive(func(w *worker) {
 		c.s.logDenial(c, denialEvent(v, u, where, spec, args), args)
-		w.reject(c, spec, text)
-		w.w.Buf = w.w.Buf[:0] // the proxy replies
+		w.perCmd[spec.ID()].rejected++
+		w.countError(text)
 	})
 	return text
 }

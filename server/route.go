@@ -20,6 +20,9 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	}
 	keys := w.cx.Keys
 	if len(keys) == 0 {
+		if c.Has(command.ClientProxied) && spec.Name == "scan" {
+			return w.routeScan(c, t)
+		}
 		return ""
 	}
 	if spec.Is(command.PubSub) {

@@ -124,6 +124,11 @@ func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
 	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote && !w.applies:
 		return "ERR Can not execute the command on a stale replica"
 	}
+	if w.unit.c.Has(command.ClientProxied) {
+		if text := w.proxyRefusal(w.unit.c, spec, args); text != "" {
+			return text
+		}
+	}
 	if u := w.unit.c.restricted(); u != nil {
 		if text := w.forbidsInScript(w.unit.c, u, spec, args); text != "" {
 			return text
@@ -158,6 +163,10 @@ func (r *scriptRun) checkSlot() string {
 	}
 	keys := r.w.cx.Keys
 	for i := range keys {
+		// Whether this node has other slots must not decide what a proxy client gets.
+		if r.w.unit.c.Has(command.ClientProxied) && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
+			return command.ErrProxyScriptSlot
+		}
 		if keys[i].Slot != keys[0].Slot {
 			return errNonLocalKey
 		}

@@ -104,7 +104,7 @@ func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
 	switch {
 	case w.applies:
 		return ""
-	case p.Flags&script.NoCluster != 0 && w.s.bus != nil:
+	case p.Flags&script.NoCluster != 0 && w.s.bus != nil && !(w.cx.C.Has(command.ClientProxied) && w.s.env.Pinning.Pins(w.cx.C.DB)):
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	case denied&denyStale != 0 && p.Flags&script.AllowStale == 0:
 		return resp.ErrMasterDown

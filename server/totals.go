@@ -121,6 +121,7 @@ func (s *Server) resetStat() {
 	s.counters.queryDisconnects.Store(0)
 	s.counters.unexpectedErrors.Store(0)
 	s.primary.ResetStats()
+	s.proxy.ResetStats()
 	s.clients.evicted.Store(0)
 	s.memory.resetStat()
 	s.memory.evictedScriptsBase.Store(s.scripts.Stats().Evicted)

@@ -111,6 +111,13 @@ type Metrics struct {
 	MaxMemory int64   `json:"maxmemory"` // 0: no limit
 	Clients   int64   `json:"clients"`
 	Commands  float64 `json:"commands_per_second"`
+	Proxy     *Proxy  `json:"proxy,omitempty"` // nil: the node has no proxy port
+}
+
+// Proxy is the traffic on a node's proxy ports.
+type Proxy struct {
+	Clients  int64   `json:"clients"`
+	Commands float64 `json:"commands_per_second"`
 }
 
 // Replication is the state of a replica's link.

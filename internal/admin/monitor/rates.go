@@ -13,10 +13,10 @@ import (
 const historyLength = 300
 
 // counters are totals from INFO, or their growth per second.
-type counters struct{ calls, microseconds, hits, misses float64 }
+type counters struct{ calls, microseconds, hits, misses, proxied float64 }
 
 func (c *counters) add(o counters) {
-	*c = counters{c.calls + o.calls, c.microseconds + o.microseconds, c.hits + o.hits, c.misses + o.misses}
+	*c = counters{c.calls + o.calls, c.microseconds + o.microseconds, c.hits + o.hits, c.misses + o.misses, c.proxied + o.proxied}
 }
 
 // unmeasured are the commands of monitoring and replication. They would dominate the charts of an idle cluster.
@@ -24,6 +24,7 @@ var unmeasured = []string{"info", "cluster", "slowlog", "acl", "config", "functi
 
 func parseCounters(info string) counters {
 	c := counters{hits: float64(client.InfoNumber(info, "keyspace_hits")), misses: float64(client.InfoNumber(info, "keyspace_misses"))}
+	c.proxied = float64(client.InfoNumber(info, "proxy_commands"))
 	for row := range strings.Lines(info) {
 		stats, ok := strings.CutPrefix(row, "cmdstat_")
 		if !ok {
@@ -52,9 +53,9 @@ func (r *rates) add(info string, at time.Time) {
 	grew := func(now, before float64) float64 { return (now - before) / seconds }
 	c := counters{
 		grew(r.totals.calls, was.totals.calls), grew(r.totals.microseconds, was.totals.microseconds),
-		grew(r.totals.hits, was.totals.hits), grew(r.totals.misses, was.totals.misses),
+		grew(r.totals.hits, was.totals.hits), grew(r.totals.misses, was.totals.misses), grew(r.totals.proxied, was.totals.proxied),
 	}
-	if r.run == "" || r.run != was.run || seconds <= 0 || min(c.calls, c.microseconds, c.hits, c.misses) < 0 { // restarted, or CONFIG RESETSTAT
+	if r.run == "" || r.run != was.run || seconds <= 0 || min(c.calls, c.microseconds, c.hits, c.misses, c.proxied) < 0 { // restarted, or CONFIG RESETSTAT
 		c = counters{calls: float64(client.InfoNumber(info, "instantaneous_ops_per_sec"))}
 	}
 	r.perSecond = c

@@ -122,6 +122,9 @@ func describeNode(n *topology.Node, p, primary *polled) overview.Node {
 		Memory: client.InfoNumber(info, "used_memory"), MaxMemory: client.InfoNumber(info, "maxmemory"),
 		Clients: client.InfoNumber(info, "connected_clients"), Commands: p.rates.perSecond.calls,
 	}
+	if client.InfoField(info, "proxy_clients") != "" {
+		out.Metrics.Proxy = &overview.Proxy{Clients: client.InfoNumber(info, "proxy_clients"), Commands: p.rates.perSecond.proxied}
+	}
 	if n.Conn == nil { // links and sets have changed since
 		return out
 	}

@@ -76,8 +76,8 @@ const columns = [
   {title: 'Slots', class: 'number slots', cell: (node, shard) => node.role === 'primary' && [integer(shard.slots), small(slotRanges(node.slots, 1))]},
   metric('Keys', metrics => integer(metrics.keys)),
   metric('Memory', memoryCell),
-  metric('Commands/s', metrics => integer(metrics.commands_per_second)),
-  metric('Clients', metrics => integer(metrics.clients)),
+  metric('Commands/s', ({commands_per_second, proxy}) => [integer(commands_per_second), proxy && small(`proxy ${integer(proxy.commands_per_second)}`)]),
+  metric('Clients', ({clients, proxy}) => [integer(clients), proxy && small(`proxy ${integer(proxy.clients)}`)]),
 ];
 
 const shardRows = shard => h('tbody', {key: shard.id, class: `severity-${shard.severity}${shard === keyOwner() ? ' selected' : ''}`},

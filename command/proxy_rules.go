@@ -1,0 +1,83 @@
+package command
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+
+	"clusternode/resp"
+)
+
+// ErrProxyScriptSlot is for a script of a proxy client that leaves the slot of its declared keys.
+const ErrProxyScriptSlot = "ERR Script attempted to access a key outside the slot of its declared keys. " + resp.PinAdvice
+
+// ProxyRefusal returns the error for a command that a proxied connection may not run in database db, or "". nested says
+// that it is part of a transaction or script. The arity is valid.
+func (e *Env) ProxyRefusal(spec *Spec, args [][]byte, db int, nested bool) string {
+	root, _, _ := strings.Cut(spec.full, "|")
+	switch root {
+	case "cluster", "clusterscan", "asking", "readonly", "readwrite":
+		return resp.ErrNoCluster
+	case "migrate", "trimslots":
+		return NeedsNodePort(spec)
+	case "subscribe", "psubscribe":
+		return e.refuseKeyspaceChannels(args[1:], db, root == "psubscribe")
+	}
+	switch {
+	case spec.Is(Admin|Protected) && !adminThroughProxy(spec), spec.full == "client|import-source":
+		return NeedsNodePort(spec)
+	case nested && (root == "flushall" || root == "function" && spec.Is(Write)):
+		return "ERR " + spokenName(spec) + " involves all shards, so a proxy client cannot run it in a transaction or script"
+	case e.Pinning.Pins(db):
+		return ""
+	case root == "ssubscribe", spec.full == "client|tracking" && equalFold(args[2], "on"):
+		return "ERR " + spokenName(spec) + " is not available in a sharded database. " + resp.PinAdvice
+	case nested && spec.Is(Write|ReadOnly) && spec.Keys == nil && spec.FindKeys == nil:
+		return "ERR " + spokenName(spec) + " is not allowed in a transaction or script in a sharded database. " + resp.PinAdvice
+	}
+	return ""
+}
+
+// NeedsNodePort is the error for a proxy client's command that would administer only one node.
+func NeedsNodePort(spec *Spec) string {
+	return "ERR " + spokenName(spec) + " would affect only one node, so it is not available on the proxy port. Connect to the node's own port"
+}
+
+func spokenName(spec *Spec) string { return strings.ToUpper(strings.ReplaceAll(spec.full, "|", " ")) }
+
+// adminThroughProxy lists the administrative commands that only inspect a node or concern single clients. The server
+// decides about changes of users, which may be shared.
+func adminThroughProxy(spec *Spec) bool {
+	switch spec.full {
+	case "config|get", "role", "lastsave", "module|list", "pfdebug", "pfselftest",
+		"client|list", "client|kill", "client|unblock", "client|no-evict",
+		"acl|dryrun", "acl|getuser", "acl|list", "acl|log", "acl|users", "acl|setuser", "acl|deluser",
+		"slowlog|get", "slowlog|len", "commandlog|get", "commandlog|len",
+		"latency|latest", "latency|history", "latency|graph", "latency|doctor", "latency|histogram":
+		return true
+	}
+	return false
+}
+
+// refuseKeyspaceChannels refuses subscriptions that would miss keyspace notifications, which stay on the node of their key.
+func (e *Env) refuseKeyspaceChannels(names [][]byte, db int, patterns bool) string {
+	for _, name := range names {
+		kind, rest, _ := bytes.Cut(name, []byte("@"))
+		if wildcard := bytes.IndexAny(kind, "*?["); patterns && wildcard >= len("__key") {
+			kind = kind[:wildcard]
+		} else if len(kind) != len("__keyspace") || len(rest) == 0 {
+			continue
+		}
+		if !strings.HasPrefix("__keyspace", string(kind)) && !strings.HasPrefix("__keyevent", string(kind)) {
+			continue
+		}
+		if !e.Pinning.Pins(db) {
+			return "ERR Keyspace notifications are not available in a sharded database. " + resp.PinAdvice
+		}
+		number, _, _ := bytes.Cut(rest, []byte("__"))
+		if n, err := strconv.Atoi(string(number)); err == nil && n != db {
+			return "ERR A proxy client gets keyspace notifications only for its selected database, which must be pinned. Select database " + strconv.Itoa(n) + " first"
+		}
+	}
+	return ""
+}
