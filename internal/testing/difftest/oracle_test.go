@@ -99,7 +99,7 @@ func replaySaved(t *testing.T, dir string, s *Servers) {
 func playRandom(t *testing.T, dir string, s *Servers, seed uint64, commands int, change func(History) History) {
 	failures := int(envInt(t, "FAILURES", 1))
 	g := NewGenerator(s.name, seed)
-	g.noCluster = !withCluster()
+	g.noCluster = s.cluster == Pair{}
 	started := time.Now()
 	played := 0
 	ignore := os.Getenv("IGNORE") // a pattern of steps whose differences are known, to look past them
@@ -134,7 +134,7 @@ func report(t *testing.T, dir string, s *Servers, seed uint64, h History, first 
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	name := fmt.Sprintf("%s%s-%d-%d.txt", failingPrefix, s.name, seed, time.Now().UnixNano()%1e6)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(small.Format()), 0o644))
-	t.Errorf("saved as %s/%s\n%s", histories, name, small.Format())
+	t.Errorf("saved as %s\n%s", filepath.Join(dir, name), small.Format())
 }
 
 // TestPlantedBugAgainstOracle: a real server with one reply altered on the way is told from itself.

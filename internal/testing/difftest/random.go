@@ -110,16 +110,20 @@ func (r *run) evenOut(st Step, ours, oracle testserver.Value) error {
 		return nil
 	}
 	conn := r.ours.conns[st.Conn]
-	limits, err := conn.Do("CONFIG", "GET", "set-max-*")
+	admin := conn.Do
+	if r.pair.Owner != "" {
+		admin = func(args ...string) (testserver.Value, error) { return once(r.pair.Owner, args...) }
+	}
+	limits, err := admin("CONFIG", "GET", "set-max-*")
 	if err != nil {
 		return err
 	}
 	// What comes back must not find limits that were lowered since it came first.
 	const plenty = "1000000"
-	if _, err := conn.Do("CONFIG", "SET", "set-max-intset-entries", plenty, "set-max-listpack-entries", plenty, "set-max-listpack-value", plenty); err != nil {
+	if _, err := admin("CONFIG", "SET", "set-max-intset-entries", plenty, "set-max-listpack-entries", plenty, "set-max-listpack-value", plenty); err != nil {
 		return err
 	}
-	defer func() { _, _ = conn.Do(append([]string{"CONFIG", "SET"}, flatten(limits)...)...) }() // what fails shows in the next replies
+	defer func() { _, _ = admin(append([]string{"CONFIG", "SET"}, flatten(limits)...)...) }() // what fails shows in the next replies
 	for _, do := range [][]string{append([]string{"SADD", st.Args[1]}, lost...), append([]string{"SREM", st.Args[1]}, extra...)} {
 		v, err := conn.Do(do...)
 		if err != nil {

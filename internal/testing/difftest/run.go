@@ -13,6 +13,7 @@ import (
 type Pair struct {
 	Ours, Oracle string // addresses
 	Name         string // of the oracle, a key of the table in oracles.go
+	Owner        string // if Ours is a proxy port: the node that has the data; see pinned.go
 }
 
 // Divergence is the first step whose replies break their rule. Steps past the end of the history belong to the reading of
@@ -57,14 +58,15 @@ type run struct {
 func Run(p Pair, h History) (*Divergence, error) {
 	r := &run{pair: p}
 	var err error
-	if r.ours, err = newSession(p.Ours, h.Proto); err != nil {
+	if r.ours, err = newSession(p.Ours, p.adminAddr(), h.Proto); err != nil {
 		return nil, err
 	}
 	defer r.ours.close()
-	if r.oracle, err = newSession(p.Oracle, h.Proto); err != nil {
+	if r.oracle, err = newSession(p.Oracle, p.Oracle, h.Proto); err != nil {
 		return nil, err
 	}
 	defer r.oracle.close()
+	r.ours.pinned, r.oracle.pinned = p.Owner != "", p.Owner != ""
 	if h.Events {
 		defer r.events.close()
 		if err := r.events.start(p); err != nil {
@@ -88,6 +90,9 @@ func Run(p Pair, h History) (*Divergence, error) {
 func (r *run) step(st Step) (testserver.Value, *Divergence, error) {
 	index := r.index
 	r.index++
+	if how := routeOf(st.Args, r.oracle.multi[st.Conn]); r.pair.Owner != "" && how != toProxy {
+		return r.stepBesideProxy(index, st, how)
+	}
 	var ours, oracle testserver.Value
 	err := r.ours.send(st)
 	if err == nil {
@@ -176,7 +181,7 @@ func (r *run) finalState(cluster bool) (*Divergence, error) {
 	r.ours.multi, r.oracle.multi = [conns]bool{}, [conns]bool{}
 	r.queued = [conns][]rule{}
 	dbs := databases
-	if cluster {
+	if cluster || r.pair.Owner != "" {
 		dbs = 1
 	}
 	for db := range dbs {

@@ -27,11 +27,12 @@ const maxScan = 100_000
 
 // session is one server's side of a run: its connections and what they have queued.
 type session struct {
-	addr  string
-	proto int
-	conns [conns]*testserver.Conn // nil until used and after the server closed it
-	multi [conns]bool             // between MULTI and EXEC
-	push  testserver.Value        // the push that came before the last reply, zero if none did
+	addr   string
+	proto  int
+	pinned bool                    // connections use pinnedDB
+	conns  [conns]*testserver.Conn // nil until used and after the server closed it
+	multi  [conns]bool             // between MULTI and EXEC
+	push   testserver.Value        // the push that came before the last reply, zero if none did
 }
 
 // configDefaults undoes what histories set.
@@ -48,9 +49,9 @@ var packedLimits = [][2]string{
 }
 
 // newSession empties the server. Histories end with the databases swapped and filled; nothing else outlives a connection.
-func newSession(addr string, proto int) (*session, error) {
+func newSession(addr, admin string, proto int) (*session, error) {
 	s := &session{addr: addr, proto: proto}
-	c, err := testserver.Dial(addr)
+	c, err := testserver.Dial(admin)
 	if err != nil {
 		return nil, err
 	}
@@ -97,6 +98,9 @@ func (s *session) conn(i int) (*testserver.Conn, error) {
 		}
 	}
 	s.conns[i] = c
+	if s.pinned {
+		return c, selectPinned(c)
+	}
 	return c, nil
 }
 
@@ -140,6 +144,9 @@ func (s *session) receive(st Step) (testserver.Value, error) {
 		return s.scanWhole(st, v)
 	}
 	s.track(st, v)
+	if s.pinned && v.Type == '+' && v.Str == "RESET" {
+		return v, selectPinned(s.conns[st.Conn])
+	}
 	return v, nil
 }
 
