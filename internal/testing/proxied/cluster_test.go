@@ -1,0 +1,174 @@
+package proxied
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
+	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
+)
+
+func TestMain(m *testing.M) { testrun.Main(m, 4) }
+
+type node struct {
+	*testserver.Server
+	t     *testing.T
+	id    string
+	proxy string
+}
+
+func start(t *testing.T, directives ...string) *node {
+	bin, err := testserver.Ours()
+	require.NoError(t, err)
+	port, err := testserver.FreePort()
+	require.NoError(t, err)
+	args := strings.Fields("--repl-diskless-sync-delay 0 --cluster-databases 16 --cluster-pinned-from 1 --proxy-port " + strconv.Itoa(port))
+	n := &node{Server: testserver.StartNodes(t, bin, 1, append(args, directives...)...)[0], t: t, proxy: "127.0.0.1:" + strconv.Itoa(port)}
+	n.id = n.do("CLUSTER MYID").Str
+	return n
+}
+
+// cluster is three primaries with a third of the slots each, and then further nodes. The keys b, c and a are on the
+// first, second and third.
+type cluster []*node
+
+func form(t *testing.T, size int, directives ...string) (c cluster) {
+	for i := range size {
+		n := start(t, directives...)
+		if c = append(c, n); i < 3 {
+			n.do("CLUSTER ADDSLOTSRANGE " + strconv.Itoa(i*slots.Count/3) + " " + strconv.Itoa((i+1)*slots.Count/3-1))
+		}
+		n.do("CLUSTER SET-CONFIG-EPOCH " + strconv.Itoa(i+1))
+	}
+	for _, n := range c[1:] {
+		c[0].do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa(n.Port))
+	}
+	for _, n := range c {
+		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.Server}, size))
+	}
+	for _, n := range c {
+		await(t, "the pinned databases", func() bool { return n.client(c.databaseOn(0)).reply("DBSIZE") == ":0" })
+	}
+	return c
+}
+
+// databaseOn returns a pinned database that a primary has at first.
+func (cluster) databaseOn(primary int) int {
+	for db := 1; ; db++ {
+		if int(slots.OfDatabase(db))*3/slots.Count == primary {
+			return db
+		}
+	}
+}
+
+func (c cluster) all(command string) {
+	for _, n := range c {
+		n.do(command)
+	}
+}
+
+func (n *node) do(command string) testserver.Value {
+	n.t.Helper()
+	v, err := n.Do(strings.Fields(command)...)
+	require.NoError(n.t, err)
+	return v
+}
+
+func (n *node) info(field string) string { return client.InfoField(n.do("INFO everything").Str, field) }
+
+func (n *node) awaitInfo(field, want string) {
+	n.t.Helper()
+	await(n.t, field+" "+want, func() bool { return n.info(field) == want })
+}
+
+func (n *node) replicate(primary *node) {
+	n.do("CLUSTER REPLICATE " + primary.id)
+	n.awaitInfo("master_link_status", "up")
+}
+
+// move migrates a slot atomically, and waits until all nodes know.
+func (c cluster) move(slot slots.Slot, from, to *node) {
+	number := strconv.Itoa(int(slot))
+	from.do("CLUSTER MIGRATESLOTS SLOTSRANGE " + number + " " + number + " NODE " + to.id)
+	for _, n := range c {
+		await(n.t, "the new owner", func() bool {
+			return slices.ContainsFunc(n.do("CLUSTER SLOTS").Elems, func(r testserver.Value) bool {
+				first, _ := strconv.Atoi(r.Elems[0].Str)
+				last, _ := strconv.Atoi(r.Elems[1].Str)
+				return first <= int(slot) && int(slot) <= last && r.Elems[2].Elems[2].Str == to.id
+			})
+		})
+	}
+}
+
+func await(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for began := time.Now(); !done(); time.Sleep(5 * time.Millisecond) {
+		require.Less(t, time.Since(began), time.Minute, "timed out waiting for %s", what)
+	}
+}
+
+// conn is a client of the proxy.
+type conn struct {
+	*testserver.Conn
+	t *testing.T
+}
+
+func (n *node) client(db int) *conn {
+	c, err := testserver.Dial(n.proxy)
+	require.NoError(n.t, err)
+	n.t.Cleanup(func() { c.Close() })
+	if db > 0 {
+		_, _ = c.Do("SELECT", strconv.Itoa(db)) // if it fails, so do the test's commands
+	}
+	return &conn{c, n.t}
+}
+
+// send sends commands in one write. They are separated by semicolons.
+func (c *conn) send(commands string) {
+	var b []byte
+	for command := range strings.SplitSeq(commands, ";") {
+		b = testserver.AppendCommand(b, strings.Fields(command)...)
+	}
+	require.NoError(c.t, c.SendRaw(b))
+}
+
+// next returns the next reply as Value.String prints it, or "closed".
+func (c *conn) next() string {
+	v, err := c.Receive()
+	if err != nil {
+		require.NotContains(c.t, err.Error(), "timeout")
+		return "closed"
+	}
+	return v.String()
+}
+
+func (c *conn) reply(command string) string {
+	c.send(command)
+	return c.next()
+}
+
+// expect sends a pipeline and checks the replies. A trailing "..." matches any rest.
+func (c *conn) expect(commands string, replies ...string) {
+	c.t.Helper()
+	c.send(commands)
+	c.receives(replies...)
+}
+
+func (c *conn) receives(replies ...string) {
+	c.t.Helper()
+	for i, want := range replies {
+		got := c.next()
+		if prefix, ok := strings.CutSuffix(want, "..."); ok && strings.HasPrefix(got, prefix) {
+			continue
+		}
+		require.Equal(c.t, want, got, "reply %d", i)
+	}
+}
