@@ -139,13 +139,18 @@ func appoint(r *topology.Repair) error {
 			"Set cluster-durability async on all nodes, run fix again, and then restore the setting", &r.Slots)
 	}
 	for _, loser := range r.Losers {
+		if err := requireNoPinnedKeys(loser, &r.Slots); err != nil {
+			return err
+		}
+	}
+	for _, loser := range r.Losers {
 		for slot := range r.Slots.All() {
 			word := strconv.Itoa(int(slot))
-			err := loser.Conn.RetryLost(func() error {
-				return transaction(loser, []string{"CLUSTER", "DELSLOTS", word}, []string{"CLUSTER", "SETSLOT", word, "NODE", r.Owner.ID},
-					[]string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.Owner.ID})
-			})
-			if err != nil {
+			commands := [][]string{{"CLUSTER", "DELSLOTS", word}, {"CLUSTER", "SETSLOT", word, "NODE", r.Owner.ID}}
+			if !loser.HoldsPinned(slot) {
+				commands = append(commands, []string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.Owner.ID})
+			}
+			if err := loser.Conn.RetryLost(func() error { return transaction(loser, commands...) }); err != nil {
 				return err
 			}
 		}
@@ -155,6 +160,25 @@ func appoint(r *topology.Repair) error {
 		return err
 	}
 	return r.Owner.Conn.RetryLost(func() error { return claimSlots(r.Owner, &r.Slots) })
+}
+
+// requireNoPinnedKeys fails if a node would lose keys with one of the slots, because they cannot migrate key by key.
+func requireNoPinnedKeys(n *topology.Node, set *slots.Set) error {
+	var pinned slots.Set
+	for slot := range set.All() {
+		if n.HoldsPinned(slot) {
+			pinned.Add(slot)
+		}
+	}
+	if pinned.Empty() {
+		return nil
+	}
+	counts, err := n.KeysBySlot(&pinned)
+	if err == nil && len(counts) > 0 {
+		err = fmt.Errorf("%s has keys in slots with pinned databases (%s), which cannot be merged with the owner's. "+
+			"Save the keys that you need, delete them on that node with CLUSTER FLUSHSLOT, and run fix again", n.Addr, &pinned)
+	}
+	return err
 }
 
 // claimSlots makes a node the owner of slots. It may believe that a node has them which is gone: then they are busy until it deletes them, and would

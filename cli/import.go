@@ -48,6 +48,8 @@ type importer struct {
 	keys   map[*topology.Node][]resp.Value // that wait to be sent together
 	copied map[[2]uint64]struct{}          // hashes of keys, as SCAN may name one twice; nil: that does no harm
 	seeds  [2]maphash.Seed
+
+	pinning slots.Pinning
 }
 
 // scanCount is how many keys of the source are looked at in one step.
@@ -67,6 +69,10 @@ func runImport(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
+	pinning, err := v.Pinning()
+	if err != nil {
+		return nil, err
+	}
 	dbs, left := []int{0}, 0
 	for _, db := range slices.Sorted(maps.Keys(sizes)) {
 		switch has, err := v.HasDatabase(db); {
@@ -84,7 +90,7 @@ func runImport(s *session) (any, error) {
 	if err := s.confirmFor(v, fmt.Sprintf("Import %s from %s?", errtext.Count(source.Keys, "key"), source.Addr)); err != nil {
 		return nil, err
 	}
-	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, keys: map[*topology.Node][]resp.Value{}}
+	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, pinning: pinning, keys: map[*topology.Node][]resp.Value{}}
 	if s.o.copy && !s.o.replace {
 		im.copied, im.seeds = map[[2]uint64]struct{}{}, [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
 	}
@@ -177,7 +183,7 @@ func (im *importer) found(keys []resp.Value) error {
 			}
 			im.copied[sum] = struct{}{}
 		}
-		to := im.owners[slots.Of([]byte(k.Str))]
+		to := im.owners[im.pinning.Of(im.db, []byte(k.Str))]
 		im.keys[to] = append(im.keys[to], k)
 		if len(im.keys[to]) >= im.s.o.pipeline {
 			if err := im.send(to); err != nil {

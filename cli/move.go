@@ -101,11 +101,18 @@ func (m *mover) all(nodes []*topology.Node, moves []migration.Move) error {
 		if err != nil {
 			return err
 		}
-		size, move := groupSize, m.group
+		size, move, list := groupSize, m.group, slices.Collect(moves[i].Slots.All())
 		if gives && takes && !m.s.o.keyByKey {
 			size, move = groupAtOnce, m.atOnce
+		} else if gives && takes && slices.ContainsFunc(list, from.HoldsPinned) {
+			pinned := slices.DeleteFunc(slices.Clone(list), func(s slots.Slot) bool { return !from.HoldsPinned(s) })
+			m.s.out.sayf("Migrating %s with pinned databases atomically.", errtext.Count(len(pinned), "slot"))
+			if err := m.atOnce(from, to, pinned); err != nil {
+				return err
+			}
+			list = slices.DeleteFunc(list, from.HoldsPinned)
 		}
-		for group := range slices.Chunk(slices.Collect(moves[i].Slots.All()), size) {
+		for group := range slices.Chunk(list, size) {
 			if m.s.Ctx.Err() != nil {
 				return fmt.Errorf("interrupted after %s; no slot is left open", errtext.Count(m.moved, "slot"))
 			}
@@ -119,11 +126,14 @@ func (m *mover) all(nodes []*topology.Node, moves []migration.Move) error {
 
 // group moves some slots. If a key cannot be moved its slot stays open, those before it are finished and those behind it stay where they are.
 func (m *mover) group(from, to *topology.Node, group []slots.Slot) error {
+	if at := slices.IndexFunc(group, from.HoldsPinned); at >= 0 {
+		return fmt.Errorf("slot %d holds a pinned database and can only migrate atomically: all nodes need the same cluster-pinned-from, and masterauth if they require a password", group[at])
+	}
 	if err := m.beginImport(from, to, group); err != nil {
 		return err
 	}
 	if _, err := from.Conn.All(setSlots(group, "MIGRATING", to.ID)...); err != nil {
-		if strings.Contains(client.ErrorReply(err), "has fewer databases") { // no key has moved
+		if text := client.ErrorReply(err); strings.Contains(text, "has fewer databases") || strings.Contains(text, "cluster-pinned-from") { // no key has moved
 			_, undo := to.Conn.All(setSlots(group, "STABLE")...)
 			return errors.Join(err, undo)
 		}

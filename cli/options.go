@@ -46,6 +46,7 @@ type options struct {
 	noShared  bool
 
 	ttlTolerance time.Duration // of compare
+	databases    topology.DatabaseMap
 
 	count int // refreshes; 0: until somebody interrupts
 
@@ -180,6 +181,7 @@ var optionTable = []option{
 	{[]string{"takeover"}, "", "fail over without an election, for when most primaries are down", flagTo(func(o *options) *bool { return &o.takeover })},
 	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
 	{[]string{"ttl-tolerance"}, "MILLISECONDS", "accepted difference between the TTLs of a key (default: none)", millisecondsTo(func(o *options) *time.Duration { return &o.ttlTolerance })},
+	{[]string{"map-db"}, "SOURCE=TARGET", "use only this database, which has another number on the target; may be repeated", func(o *options, v string) error { return o.databases.Add(v) }},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
 	{[]string{"shards"}, "N", "number of shards", numberTo(1, func(o *options) *int { return &o.shards })},
 	{[]string{"balance"}, "METRIC", "what to balance: slots, memory or load", setBalance},

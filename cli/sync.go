@@ -24,13 +24,16 @@ With --cutover it asks again when the target has caught up. Then it pauses
 writes on the source, applies the last ones, and says when to switch clients.
 --yes answers both questions, so the pause starts without further notice.
 
+--map-db 0=1 copies only database 0, into database 1 of the target, which may
+be pinned. The target keeps its other databases and function libraries.
+
 Before it copies, it checks the target's memory and the commands that the
 cutover needs. If it is killed, the next sync restores the target's settings.
 
 The source's data is buffered in $TMPDIR. The --from-* options apply to the
 source, and the other connection options to the target.`,
 	example: "clusternode cluster sync 10.0.0.4:7000 --from old.example:6379 --cutover",
-	options: slices.Concat([]string{"from", "cutover", "pause", "replace", "yes"}, sourceOptions),
+	options: slices.Concat([]string{"from", "cutover", "pause", "map-db", "replace", "yes"}, sourceOptions),
 	means: map[string][2]string{
 		"from":    {"HOST:PORT", "any node of the source cluster, or a standalone primary"},
 		"replace": {"", "delete the keys and function libraries that the target has"},
@@ -52,7 +55,7 @@ func runSync(s *session) (any, error) {
 	}
 	report := &syncReport{out: s.out, readLine: s.readLine}
 	y := datasync.New(&s.Access, datasync.Options{
-		Source: s.o.from, Target: s.args[0], SourceWho: sourceWho, Replace: s.o.replace,
+		Source: s.o.from, Target: s.args[0], SourceWho: sourceWho, Replace: s.o.replace, Databases: s.o.databases,
 		Cutover: s.o.cutover, Confirmed: s.o.yes, Pause: cmp.Or(s.o.pause, time.Minute),
 		Retries: s.retries, Settings: s.settings, ExplainSource: explainSourceSide, ExplainSourceReply: explainSource,
 	}, report)

@@ -1,8 +1,6 @@
 package command
 
 import (
-	"iter"
-
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -68,25 +66,20 @@ func (c *Ctx) NamedKeys() []Key {
 	return c.Keys
 }
 
-// Slots yields the slot of each key or shard channel of a call in database db, as Bind finds them.
-func (s *Spec) Slots(env *Env, c *Client, args [][]byte, db int) iter.Seq[slots.Slot] {
-	return func(yield func(slots.Slot) bool) {
-		pinning := env.pinningFor(s, c)
-		if s.wholeDB && pinning.Pins(db) {
-			yield(slots.OfDatabase(db))
-			return
-		}
-		if key, ok := s.OneKey(args); ok { // KeyPositions would allocate
-			yield(pinning.Of(db, key))
-			return
-		}
-		positions, _ := s.KeyPositions(args, nil)
-		for _, p := range positions {
-			if !yield(pinning.Of(db, args[p.Arg])) {
-				return
-			}
-		}
+// AppendSlots appends the slots of the keys or shard channels of a call in database db, as Bind finds them.
+func (s *Spec) AppendSlots(list []slots.Slot, env *Env, c *Client, args [][]byte, db int) []slots.Slot {
+	pinning := env.pinningFor(s, c)
+	if s.wholeDB && pinning.Pins(db) {
+		return append(list, slots.OfDatabase(db))
 	}
+	if key, ok := s.OneKey(args); ok { // KeyPositions would allocate
+		return append(list, pinning.Of(db, key))
+	}
+	positions, _ := s.KeyPositions(args, nil)
+	for _, p := range positions {
+		list = append(list, pinning.Of(db, args[p.Arg]))
+	}
+	return list
 }
 
 // patternSlot returns the slot of all keys of the client's database that a pattern can match, if there is one.

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"iter"
 	"slices"
 
 	"clusternode/command"
@@ -218,22 +217,16 @@ func (c *conn) appendTransactionSlots(env *command.Env, set []slots.Slot, queued
 		}
 		return set
 	}
-	return slices.AppendSeq(set, c.queuedSlots(env))
+	return c.appendQueuedSlots(env, set)
 }
 
-// queuedSlots yields the slots of the keys, shard channels and pinned databases of all queued commands.
-func (c *conn) queuedSlots(env *command.Env) iter.Seq[slots.Slot] {
-	return func(yield func(slots.Slot) bool) {
-		db := c.DB
-		for _, q := range c.multi {
-			for s := range q.spec.Slots(env, &c.Client, q.args, db) {
-				if !yield(s) {
-					return
-				}
-			}
-			db = q.spec.DBAfter(env, q.args, db)
-		}
+// appendQueuedSlots adds the slots of the keys, shard channels and pinned databases of all queued commands.
+func (c *conn) appendQueuedSlots(env *command.Env, set []slots.Slot) []slots.Slot {
+	db := c.DB
+	for _, q := range c.multi {
+		set, db = q.spec.AppendSlots(set, env, &c.Client, q.args, db), q.spec.DBAfter(env, q.args, db)
 	}
+	return set
 }
 
 // queuedNeedsGate reports whether the transaction has a command that visits

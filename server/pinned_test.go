@@ -153,7 +153,7 @@ func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
 	nodes := startPinnedCluster(t, 1, 1, 2)
 	a, b, other := nodes[0], nodes[1], nodes[2]
 	a.expect("SET b v", "+OK", "SELECT 1", "+OK", "SET k v", "-TRYAGAIN", "DBSIZE", "-TRYAGAIN")
-	eventually(t, func() bool { return strings.Contains(a.c.do("INFO", "health"), "pinning-differs") })
+	eventually(t, func() bool { return strings.Contains(a.c.do("INFO", "health"), "pinning_differs") })
 	a.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 1 1 NODE "+other.id, "cluster-pinned-from", "CLUSTER SETSLOT 1 MIGRATING "+other.id, "cluster-pinned-from")
 	other.expect("CLUSTER REPLICATE "+a.id, "cluster-pinned-from")
 	dbNode{testNode: a.testNode, c: a.dial()}.expect("REPLCONF capa cluster-databases=4", "+OK", "PSYNC ? -1", "cluster-pinned-from")

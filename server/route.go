@@ -79,7 +79,7 @@ func (w *worker) countKeys() (existing, missing int) {
 func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	r := slots.Request{Asking: c.Has(command.ClientAsking), ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.fenced}
 	n := 0
-	for s := range c.queuedSlots(w.cx.Env) {
+	for _, s := range c.appendQueuedSlots(w.cx.Env, make([]slots.Slot, 0, 32)) {
 		if n == 0 {
 			r.Slot = s
 		}

@@ -42,7 +42,7 @@ func (w *worker) holdsSlot(c *conn, spec *command.Spec) bool {
 			return true
 		}
 	}
-	for s := range c.queuedSlots(w.cx.Env) {
+	for _, s := range c.appendQueuedSlots(w.cx.Env, make([]slots.Slot, 0, 32)) {
 		if touches(s) {
 			return true
 		}

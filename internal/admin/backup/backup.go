@@ -76,7 +76,14 @@ func makeEmptyFolder(f vfs.FS, dir string) error {
 
 // backup writes the files of all shards at once, so that they are of nearly the same moment.
 func (s *backupRun) backup(v *topology.View) (*Index, error) {
-	index := &Index{Version: indexVersion, Time: time.Now().UTC().Truncate(time.Second), Nodes: v.Reports()}
+	index := &Index{Version: 1, Time: time.Now().UTC().Truncate(time.Second), Nodes: v.Reports()}
+	pinning, err := v.Pinning()
+	if err != nil {
+		return index, err
+	}
+	if pinning > 0 {
+		index.Version, index.PinnedFrom = indexVersion, int(pinning)
+	}
 	if err := s.backupShared(v, index); err != nil {
 		return index, err
 	}

@@ -16,7 +16,8 @@ import (
 const IndexName = "backup.json"
 
 // indexVersion is the format version of backup.json. Raise it when an older restore would misread the backup.
-const indexVersion = 1
+// Version 2 is written only with PinnedFrom, without which a restore would take pinned keys for those of other shards.
+const indexVersion = 2
 
 // Index is what backup.json has, and what backup prints as JSON.
 type Index struct {
@@ -26,6 +27,8 @@ type Index struct {
 	Files   []File                `json:"files"`
 	Nodes   []topology.NodeReport `json:"nodes"`
 	Shared  *SharedFile           `json:"shared,omitempty"`
+
+	PinnedFrom int `json:"pinned_from,omitempty"` // cluster-pinned-from
 }
 
 // File is the file of one shard.

@@ -65,6 +65,9 @@ func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 		return nil, err
 	}
 	defer v.Close()
+	if found.pinning, err = v.Pinning(); err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed", err)
+	}
 	if err := found.fitDatabases(v); err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}

@@ -51,7 +51,7 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 	}
 	for _, d := range dumps {
 		err := s.read(d, false, func(_ *rdb.FileReader, it rdb.Item) error {
-			at := place{owners[slots.Of(it.Name)], it.DB}
+			at := place{owners[found.pinning.Of(it.DB, it.Name)], it.DB}
 			if it.Kind != rdb.ItemKey || at.n == nil || found.lacking[it.DB] || d.judge(it, found.now) != keyWanted {
 				return nil
 			}

@@ -23,6 +23,8 @@ type dump struct {
 	name  string
 	slots *slots.Set // those of its shard, if an index says so
 	entry *File      // what backup.json records about it, or nil
+
+	pinning slots.Pinning // of the cluster that wrote it; known if slots is
 }
 
 // findDumps are the files of a folder, or one by its name.
@@ -63,7 +65,7 @@ const (
 
 func (d *dump) judge(it rdb.Item, now time.Time) int {
 	switch {
-	case d.slots != nil && !d.slots.Has(slots.Of(it.Name)):
+	case d.slots != nil && !d.slots.Has(d.pinning.Of(it.DB, it.Name)):
 		return keyStray
 	case it.HasExpire && it.ExpireAt <= now.UnixMilli():
 		return keyExpired
@@ -80,6 +82,7 @@ type surveyed struct {
 	keys        [keyFates]int
 	byDB        map[int][keyFates]int // what fitDatabases adds up
 	lacking     map[int]bool          // databases that some primary does not have
+	pinning     slots.Pinning         // of the cluster that is restored to
 	modules     []string
 	libraries   []string          // the code of functions, each once: every shard has the same
 	unsupported map[string]string // the types of the first keys that are arrays or values of modules

@@ -140,7 +140,7 @@ func (r *restorer) refuse(key string) {
 
 // add puts a key into the batch of its owner.
 func (r *restorer) add(it rdb.Item, payload []byte) error {
-	to := r.owners[slots.Of(it.Name)]
+	to := r.owners[r.found.pinning.Of(it.DB, it.Name)]
 	payload, reduced := r.converter.Fit(payload, to.versions)
 	if payload == nil {
 		r.refuse(string(it.Name))

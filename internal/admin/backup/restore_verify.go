@@ -37,7 +37,7 @@ func (index *Index) match(dir string, dumps []dump) (err error) {
 		case dumps[at].entry != nil:
 			return fmt.Errorf("%s is listed twice", f.Name)
 		}
-		dumps[at].entry = &f
+		dumps[at].entry, dumps[at].pinning = &f, slots.Pinning(index.PinnedFrom)
 		if dumps[at].slots, err = slots.ParseSet(f.Slots); err != nil {
 			return fmt.Errorf("slots of %s: %w", f.Name, err)
 		}

@@ -68,6 +68,8 @@ type Options struct {
 	// ExplainSource adapts the advice in an error of the source.
 	ExplainSource func(error) error
 	TTLTolerance  time.Duration
+	// Databases, unless it is empty, limits the comparison to these databases and to the source's function libraries.
+	Databases topology.DatabaseMap
 
 	Began    func(keys int)     // with the keys of both sides
 	Progress func(keys, db int) // with the keys that were read since the last call
@@ -99,9 +101,13 @@ func Run(a topology.Access, o Options) (*Result, error) {
 
 func (c *comparison) run() error {
 	dbs := slices.Concat(c.source.dbs, c.target.dbs)
+	if len(c.o.Databases) > 0 {
+		dbs = slices.Collect(maps.Keys(c.o.Databases))
+	}
 	slices.Sort(dbs)
 	for _, c.db = range slices.Compact(dbs) {
-		if err := errors.Join(c.source.selectDB(c.db), c.target.selectDB(c.db)); err != nil {
+		target, _ := c.o.Databases.Target(c.db)
+		if err := errors.Join(c.source.selectDB(c.db), c.target.selectDB(target)); err != nil {
 			return err
 		}
 		if err := c.source.scan(c.compareKeys); err != nil {
@@ -266,9 +272,11 @@ func (c *comparison) libraryDifferences() (found []Difference, err error) {
 			return nil, side.explain(err)
 		}
 		maps.Copy(sets, more)
-	}
-	for _, set := range sets {
-		maps.Copy(all, set)
+		for _, set := range more {
+			if side == c.source || len(c.o.Databases) == 0 {
+				maps.Copy(all, set)
+			}
+		}
 	}
 	primaries := slices.Concat(c.source.v.Filter(ownsSlots), c.target.v.Filter(ownsSlots))
 	for _, name := range slices.Sorted(maps.Keys(all)) {

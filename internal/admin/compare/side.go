@@ -24,6 +24,8 @@ type compareSide struct {
 	owners     [slots.Count]*compareShard
 	dbs        []int // that have keys; may repeat
 	keys       int
+	pinning    slots.Pinning
+	db         int // selected
 }
 
 // compareShard is a primary that owns slots.
@@ -43,6 +45,10 @@ func openCompareSide(s topology.Access, addr string, who client.Credentials) (*c
 		return nil, err
 	}
 	side := &compareSide{ctx: s.Ctx, v: v, standalone: standalone, explain: func(err error) error { return err }}
+	if side.pinning, err = v.Pinning(); err != nil {
+		v.Close()
+		return nil, err
+	}
 	for _, n := range v.Filter(ownsSlots) {
 		if err := side.addShard(n); err != nil {
 			v.Close()
@@ -90,6 +96,7 @@ func (side *compareSide) overlaps(other *compareSide) bool {
 
 // selectDB switches to a database. One that a server does not have counts as empty.
 func (side *compareSide) selectDB(db int) error {
+	side.db = db
 	for _, shard := range side.shards {
 		if shard.db == db {
 			continue
@@ -109,6 +116,9 @@ const scanBatch = "1000"
 // scan passes all keys of the selected database to visit, some at a time.
 func (side *compareSide) scan(visit func(keys []string) error) error {
 	for _, shard := range side.shards {
+		if side.pinning.Pins(side.db) && side.owners[slots.OfDatabase(side.db)] != shard {
+			continue
+		}
 		for cursor, more := "0", !shard.lacksDB; more; more = cursor != "0" {
 			if side.ctx.Err() != nil {
 				return errors.New("interrupted")
@@ -135,7 +145,9 @@ func (side *compareSide) scan(visit func(keys []string) error) error {
 	return nil
 }
 
-func (side *compareSide) owner(key string) *compareShard { return side.owners[slots.Of([]byte(key))] }
+func (side *compareSide) owner(key string) *compareShard {
+	return side.owners[side.pinning.Of(side.db, []byte(key))]
+}
 
 // summarize reads each key from its owner, on all shards at the same time.
 func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]keySummary, error) {
@@ -176,6 +188,9 @@ func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]key
 func (side *compareSide) requireSameOwners() error {
 	if side.standalone {
 		return nil
+	}
+	if err := side.selectDB(0); err != nil { // Only its owner answers DBSIZE in a pinned database.
+		return err
 	}
 	for _, shard := range side.shards {
 		before := shard.Slots

@@ -66,7 +66,7 @@ func (a *applier) applySnapshot(from *spool) error {
 			return ErrResharded
 		case it.Kind == rdb.ItemModuleAux:
 			a.host.Notice(fmt.Sprintf("the auxiliary data of module %q is not copied", it.Name))
-		case it.Kind == rdb.ItemKey && a.out.owns(it.Name): // Clients of the source cannot reach other keys either.
+		case it.Kind == rdb.ItemKey && a.out.owns(int64(it.DB), it.Name): // Clients of the source cannot reach other keys either.
 			if err := a.applyKey(in, it); err != nil {
 				return keyError(it.Name, err)
 			}

@@ -3,6 +3,7 @@ package datasync
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,8 @@ type syncNode struct {
 	*topology.Node
 	info string
 	keys int64
+
+	otherKeys int64 // in databases that are left out
 }
 
 // Prepare checks both sides and sets up the shards. It changes nothing but the settings that a killed run has left.
@@ -41,24 +44,35 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 		return 0, 0, err
 	}
 
-	sources, err := syncNodes(sourceView)
+	layout := &y.target.accepts.Layout
+	if layout.Source, err = sourceView.Pinning(); err != nil {
+		return 0, 0, err
+	}
+	if layout.Target, err = targetView.Pinning(); err != nil {
+		return 0, 0, err
+	}
+	layout.Databases, y.target.shifted.pinning = y.o.Databases, layout.Target
+	sources, err := syncNodes(sourceView, y.o.Databases.Target)
 	if err != nil {
 		return 0, 0, y.o.ExplainSource(err)
 	}
-	targets, err := syncNodes(targetView)
+	targets, err := syncNodes(targetView, y.o.Databases.Source)
 	if err != nil {
 		return 0, 0, err
 	}
 	s.Note("Source: %s.", describeSide(sources))
 	s.Note("Target: %s.", describeSide(targets))
 	for _, check := range []func(sources, targets []syncNode) error{
-		checkDistinct, checkVersions, y.checkEmpty, checkDatabases, y.checkMemory, y.learnTarget, y.checkTargetCommands, y.checkCutover,
+		checkDistinct, checkVersions, y.checkEmpty, y.checkDatabases, y.checkMemory, y.learnTarget, y.checkTargetCommands, y.checkCutover,
 	} {
 		if err := y.retry(func() error { return check(sources, targets) }); err != nil {
 			return 0, 0, fmt.Errorf("%w; nothing was changed", err)
 		}
 	}
 	for _, n := range sources {
+		if n.otherKeys > 0 {
+			y.report.Warning(fmt.Sprintf("%s has %s in databases that --map-db does not name. They are not copied.", n.Addr, errtext.Count(int(n.otherKeys), "key")))
+		}
 		if client.InfoField(n.info, "min_slaves_good_slaves") != "" {
 			y.report.Warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.Addr))
 		}
@@ -79,7 +93,7 @@ func (y *Syncer) Recheck() error {
 		return err
 	}
 	defer v.Close()
-	targets, err := syncNodes(v)
+	targets, err := syncNodes(v, y.o.Databases.Source)
 	if err == nil {
 		err = y.retry(func() error { return y.checkEmpty(nil, targets) })
 	}
@@ -89,8 +103,9 @@ func (y *Syncer) Recheck() error {
 	return nil
 }
 
-// syncNodes returns the primaries that own slots, in the order of their slots.
-func syncNodes(v *topology.View) (nodes []syncNode, err error) {
+// syncNodes returns the primaries that own slots, in the order of their slots. It counts the keys of the databases
+// for which mapped reports true.
+func syncNodes(v *topology.View, mapped func(db int) (int, bool)) (nodes []syncNode, err error) {
 	for _, n := range v.Primaries() {
 		if len(n.Migrating)+len(n.Importing) > 0 {
 			return nil, fmt.Errorf("%s has an importing or migrating slot: finish the resharding first, or run clusternode cluster fix", n.Addr)
@@ -103,7 +118,11 @@ func syncNodes(v *topology.View) (nodes []syncNode, err error) {
 			return nil, err
 		}
 		for _, db := range databasesIn(found.info) {
-			found.keys += db.keys
+			if _, ok := mapped(int(db.index)); ok {
+				found.keys += db.keys
+			} else {
+				found.otherKeys += db.keys
+			}
 		}
 		nodes = append(nodes, found)
 	}
@@ -139,7 +158,7 @@ func (n syncNode) dataSize() int64 {
 	if n.keys == 0 {
 		return 0
 	}
-	return client.InfoNumber(n.info, "used_memory_dataset")
+	return int64(float64(client.InfoNumber(n.info, "used_memory_dataset")) * (float64(n.keys) / float64(n.keys+n.otherKeys)))
 }
 
 func describeSide(nodes []syncNode) string {
@@ -186,7 +205,7 @@ func (y *Syncer) checkEmpty(_, targets []syncNode) error {
 			return err
 		}
 		for name, code := range libraries {
-			if wanted[name] != code {
+			if y.replaces(wanted, name, code) {
 				return fmt.Errorf("the target is not empty: %s has function library %q. Use --replace to delete the target's data", n.Addr, name)
 			}
 		}
@@ -194,16 +213,20 @@ func (y *Syncer) checkEmpty(_, targets []syncNode) error {
 	return nil
 }
 
-func checkDatabases(sources, targets []syncNode) error {
+func (y *Syncer) checkDatabases(sources, targets []syncNode) error {
 	var highest int64
+	need := "the source has keys in"
 	for _, n := range sources {
 		for _, db := range databasesIn(n.info) {
 			highest = max(highest, db.index)
 		}
 	}
+	if len(y.o.Databases) > 0 {
+		highest, need = int64(slices.Max(slices.Collect(maps.Values(y.o.Databases)))), "--map-db names"
+	}
 	for _, n := range targets {
 		if _, err := n.Conn.All([]string{"SELECT", strconv.FormatInt(highest, 10)}, []string{"SELECT", "0"}); err != nil {
-			return fmt.Errorf("the source has keys in database %d, which the target lacks (set cluster-databases, or databases outside a cluster, to at least %d): %w", highest, highest+1, err)
+			return fmt.Errorf("%s database %d, which the target lacks (set cluster-databases, or databases outside a cluster, to at least %d): %w", need, highest, highest+1, err)
 		}
 	}
 	return nil

@@ -47,7 +47,8 @@ const (
 // noteExpiry tells the host about a key that may get a shifted expiration time.
 func (a *applier) noteExpiry(key []byte, kind TTLKind) {
 	if !a.target.ImportMode {
-		a.host.Shifted(a.out.db, key, kind)
+		db, _ := a.target.Layout.target(a.out.db)
+		a.host.Shifted(db, key, kind)
 	}
 }
 

@@ -35,7 +35,7 @@ func (y *Syncer) syncFunctions(final bool) (err error) {
 	if err != nil {
 		return err
 	}
-	return retryable(y.target.each(y.ctx, primaryAddrs(targets), func(c *client.Conn) error { return setLibraries(c, wanted) }))
+	return retryable(y.target.each(y.ctx, primaryAddrs(targets), func(c *client.Conn) error { return y.setLibraries(c, wanted) }))
 }
 
 // sourceLibraries returns the libraries that any shard of the source has.
@@ -62,14 +62,20 @@ func (y *Syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error
 	return all, conflict, retryable(err)
 }
 
+// replaces reports whether a library of the target must go. With a database map, the target keeps those that the
+// source lacks, because they may belong to its other databases.
+func (y *Syncer) replaces(wanted topology.LibrarySet, name, code string) bool {
+	return wanted[name] != code && (wanted[name] != "" || len(y.o.Databases) == 0)
+}
+
 // setLibraries deletes before it loads, because a function may have moved to another library.
-func setLibraries(c *client.Conn, wanted topology.LibrarySet) error {
+func (y *Syncer) setLibraries(c *client.Conn, wanted topology.LibrarySet) error {
 	existing, err := (&topology.Node{Conn: c}).Libraries()
 	if err != nil {
 		return err
 	}
 	for name, code := range existing {
-		if wanted[name] != code {
+		if y.replaces(wanted, name, code) {
 			// If the target shares its libraries, the call for another primary may have deleted it.
 			if _, err := c.Do("FUNCTION", "DELETE", name); err != nil && client.ErrorReply(err) != "ERR Library not found" {
 				return fmt.Errorf("cannot delete function library %q on the target: %w", name, err)

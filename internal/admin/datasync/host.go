@@ -140,7 +140,7 @@ func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out [
 	if err != nil {
 		return nil, err
 	}
-	targets = slices.DeleteFunc(targets, func(p primary) bool { return commonSlots(&p.slots, &sh.slots) == 0 })
+	targets = slices.DeleteFunc(targets, func(p primary) bool { return !sh.y.target.accepts.Layout.overlaps(&p, &sh.slots) })
 	for i := range targets {
 		c, err := sh.dialPrimary(ctx, &targets[i])
 		if err != nil {
@@ -195,7 +195,7 @@ func (sh *syncShard) killClients(c *client.Conn, p *primary) error {
 
 func (sh *syncShard) Clear(ctx context.Context, db int64, only *slots.Set) error {
 	for _, p := range sh.connections().targets {
-		if commonSlots(&p.slots, only) == 0 {
+		if !sh.y.target.accepts.Layout.overlaps(&p, only) {
 			continue
 		}
 		c, client, err := sh.y.target.connect(ctx, &p)
@@ -216,27 +216,34 @@ func (sh *syncShard) Clear(ctx context.Context, db int64, only *slots.Set) error
 }
 
 func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *slots.Set) error {
-	unlink := func(keys []string) error {
-		var deletions [][]string
-		for _, key := range keys {
-			if only.Has(slots.Of([]byte(key))) {
-				deletions = append(deletions, []string{"UNLINK", key})
-			}
-		}
-		_, err := c.All(deletions...)
-		return err
-	}
+	layout := &sh.y.target.accepts.Layout
 	return eachDatabase(c, func(db database) error {
+		source, copied := layout.Databases.Source(int(db.index))
+		unlink := func(keys []string) error {
+			var deletions [][]string
+			for _, key := range keys {
+				if only.Has(layout.Source.Of(source, []byte(key))) {
+					deletions = append(deletions, []string{"UNLINK", key})
+				}
+			}
+			_, err := c.All(deletions...)
+			return err
+		}
+		sourcePinned, targetPinned := layout.Source.Pins(source), layout.Target.Pins(int(db.index))
+		whole := sourcePinned || only.Len() == slots.Count // No other shard writes to this database.
 		switch {
-		case index != AllDatabases && index != db.index:
+		case !copied, index != AllDatabases && index != int64(source),
+			sourcePinned && !only.Has(slots.OfDatabase(source)), targetPinned && !p.slots.Has(slots.OfDatabase(int(db.index))):
 			return nil
-		case commonSlots(&p.slots, only) == p.slots.Len():
+		case whole, layout.keepsSlots() && commonSlots(&p.slots, only) == p.slots.Len():
 			_, err := c.DoWithin(flushLimit, "FLUSHDB", "ASYNC")
 			if !client.IsForbidden(client.ErrorReply(err)) { // FLUSHDB is often disabled.
-				sh.abandonOthers(p)
+				if !whole {
+					sh.abandonOthers(p)
+				}
 				return err
 			}
-		case only.Len() == 1 && !sh.y.target.standalone:
+		case only.Len() == 1 && !sh.y.target.standalone && !targetPinned:
 			return emptySlot(c, only.String(), unlink)
 		}
 		return scanAll(c, []string{"SCAN"}, nil, unlink)

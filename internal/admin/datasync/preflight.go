@@ -103,7 +103,7 @@ func (n syncNode) keyMemory() int64 {
 	for _, other := range []string{"used_memory_startup", "mem_clients_normal", "mem_total_replication_buffers", "mem_aof_buffer", "mem_cluster_links", "used_memory_scripts"} {
 		size -= client.InfoNumber(n.info, other)
 	}
-	return max(size, n.dataSize())
+	return max(int64(float64(size)*(float64(n.keys)/float64(n.keys+n.otherKeys))), n.dataSize())
 }
 
 // checkMemory assumes that a shard's data is spread evenly over its slots, and takes up to a tenth more memory on the
@@ -112,7 +112,7 @@ func (y *Syncer) checkMemory(sources, targets []syncNode) error {
 	for _, target := range targets {
 		var need int64
 		for _, source := range sources {
-			need += source.keyMemory() * int64(commonSlots(&source.Slots, &target.Slots)) / int64(source.Slots.Len())
+			need += int64(float64(source.keyMemory()) * y.target.accepts.Layout.share(source, &target.Slots))
 		}
 		need += need/10 + max(0, client.InfoNumber(target.info, "used_memory")-client.InfoNumber(target.info, "mem_not_counted_for_evict")-target.keyMemory())
 		if limit := client.InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {

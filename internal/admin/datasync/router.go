@@ -25,7 +25,8 @@ type router struct {
 	readers sync.WaitGroup
 	pings   *time.Ticker
 
-	db int64 // of the following commands
+	layout Layout
+	db     int64 // of the following commands, on the source
 
 	// A transaction of the source becomes one transaction for each run of commands on the same slot.
 	inTransaction bool
@@ -58,22 +59,30 @@ func (r *router) close() {
 	r.readers.Wait()
 }
 
-func (r *router) owns(key []byte) bool { return r.slots.Has(slots.Of(key)) }
+// owns reports whether a key of the source is one that the shard copies.
+func (r *router) owns(db int64, key []byte) bool {
+	_, copied := r.layout.target(db)
+	return copied && r.slots.Has(r.layout.Source.Of(int(db), key))
+}
 
 // command starts a command on the owner of key. The caller writes the arguments, including the key.
 func (r *router) command(name string, key []byte, args int64) (*link, error) {
-	slot := slots.Of(key)
+	slot := r.layout.Source.Of(int(r.db), key)
 	if !r.slots.Has(slot) {
 		return nil, fmt.Errorf("%w: the shard wrote to key %q in slot %d, which it did not own", ErrResharded, shown(key), slot)
 	}
+	db, _ := r.layout.target(r.db)
+	if !r.layout.keepsSlots() {
+		slot = r.layout.Target.Of(int(db), key)
+	}
 	l := r.links[r.owners[slot]]
-	if slot != r.openSlot || l.db != r.db {
+	if slot != r.openSlot || l.db != db {
 		r.exec()
 	}
-	if l.db != r.db {
+	if l.db != db {
 		l.command("select", nil, 1)
-		l.number(r.db)
-		l.db = r.db
+		l.number(db)
+		l.db = db
 	}
 	if r.inTransaction && r.open == nil {
 		l.command("multi", nil, 0)

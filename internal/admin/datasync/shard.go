@@ -32,7 +32,7 @@ type Host interface {
 	// DialTarget connects to the target's primaries that own the shard's slots, and ensures that no command sent on
 	// earlier connections can still run. The host calls abandon if one of them is replaced.
 	DialTarget(ctx context.Context, abandon func(error)) ([]Primary, error)
-	// Clear deletes the keys of some of the shard's slots from a database of the target.
+	// Clear deletes the keys of some of the shard's slots from the target. db is a database of the source.
 	Clear(ctx context.Context, db int64, only *slots.Set) error
 	// Shifted names a key that may get a shifted expiration time. Keys that get one by COPY, MOVE or SWAPDB are not named.
 	Shifted(db int64, key []byte, kind TTLKind)
@@ -65,6 +65,8 @@ type Target struct {
 	Versions []int
 	// Converter encodes other payloads in one of the Versions. It is used with converting held.
 	Converter *dumpconv.Converter
+	// Layout says where the keys go.
+	Layout Layout
 
 	converting sync.Mutex // also bounds the memory of conversions
 	fieldTTLs  atomic.Bool
@@ -184,6 +186,7 @@ func (s *Shard) copy(ctx context.Context) error {
 	}
 	out := newRouter(ctx, abandon, s.host.Differs, s.slots, primaries)
 	defer out.close()
+	out.layout = s.target.Layout
 	in := &receiver{Shard: s, snapshot: newSpool(ctx), stream: newSpool(ctx)}
 	defer in.snapshot.close()
 	defer in.stream.close()

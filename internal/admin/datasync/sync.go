@@ -19,6 +19,8 @@ type Options struct {
 	Source, Target string // the address of any node of each side
 	SourceWho      client.Credentials
 	Replace        bool // delete the target's data
+	// Databases, unless it is empty, limits the sync to these databases. The target keeps its other data.
+	Databases topology.DatabaseMap
 
 	Cutover   bool
 	Confirmed bool          // cut over without Reporter.AskCutover

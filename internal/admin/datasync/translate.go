@@ -44,6 +44,11 @@ func (a *applier) applyCommand(in *commandReader) error {
 
 // applyWrite may leave arguments unread that the target does not need.
 func (a *applier) applyWrite(name string, in *commandReader) error {
+	if len(a.target.Layout.Databases) > 0 {
+		if done, err := a.applyMapped(name, in); done {
+			return err
+		}
+	}
 	switch name {
 	case "function":
 		a.host.FunctionsChanged()
@@ -207,7 +212,7 @@ func (a *applier) swapDatabases(in *commandReader) error {
 // delete deletes the next n keys. Keys outside the shard's slots were never copied.
 func (a *applier) delete(name string, in *commandReader, n int64) (err error) {
 	for ; n > 0 && err == nil; n-- {
-		if a.key, err = in.word(a.key); err == nil && a.out.owns(a.key) {
+		if a.key, err = in.word(a.key); err == nil && a.out.owns(a.out.db, a.key) {
 			_, err = a.out.keyCommand(name, a.key, 0)
 		}
 	}

@@ -19,6 +19,8 @@ import (
 
 // shiftedKeys lists the target's keys that have shifted TTLs. It is safe for concurrent use.
 type shiftedKeys struct {
+	pinning slots.Pinning // of the target; constant
+
 	mu     sync.Mutex // guards what follows
 	owners []primary  // nil: nothing is listed
 	lists  map[shiftedListID]*KeyList
@@ -43,7 +45,7 @@ func (s *shiftedKeys) reset(owners []primary) {
 func (s *shiftedKeys) add(db int64, key []byte, kind TTLKind) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	slot := slots.Of(key)
+	slot := s.pinning.Of(int(db), key)
 	for i := range s.owners {
 		if !s.owners[i].slots.Has(slot) {
 			continue

@@ -36,6 +36,9 @@ type Node struct {
 	Autopilot Autopilot // likewise
 	Shared    Shared
 
+	Pinning     slots.Pinning // cluster-pinned-from
+	pinnedCount int
+
 	// The monitor sets these from its last poll, in place of an open connection and of peers.
 	Info        *string
 	Fingerprint string
@@ -110,6 +113,7 @@ func (n *Node) ReadInfo(info string) {
 	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)
+	n.readPinning(info)
 }
 
 // infoSection is a section of INFO, or "" if the node does not answer or the user lacks the permission.
@@ -163,6 +167,10 @@ func (n *Node) Refresh() error {
 	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
 	if n.ReadInfo(info); n.Synchronous || n.Dataless { // a shard that waits refuses DBSIZE, or holds its reply
 		commands = commands[:1]
+	}
+	if withoutInfo {
+		state, _ := n.Conn.Text("CLUSTER", "INFO") // a broken connection fails the next commands too
+		n.readPinning(state)
 	}
 	replies, err := n.Conn.All(commands...)
 	if err != nil {
