@@ -102,8 +102,8 @@ func clientTimeCondition(name string, value []byte) (holds clientCondition, prob
 	return func(c ClientInfo) bool { return c.Age >= seconds }, ""
 }
 
-// clientFlagLetters are the flags of CLIENT LIST in Valkey. Some never occur here.
-const clientFlagLetters = "AbBcdeEiIMNOPrRStTuUx"
+// clientFlagLetters are the flags of CLIENT LIST in Valkey, and p for proxied connections. Some never occur here.
+const clientFlagLetters = "AbBcdeEiIMNOpPrRStTuUx"
 
 func clientValueCondition(name string, value []byte) (holds clientCondition, problem string) {
 	text := string(value)

@@ -60,6 +60,8 @@ func selectDB(c *Ctx) {
 	db, ok := c.intBetween(c.Args[1], math.MinInt32, math.MaxInt32, "")
 	switch {
 	case !ok:
+	case c.Env.onlyDB0() && db != 0 && c.C.Has(ClientProxied):
+		c.W.Error(resp.ErrDBIndex)
 	case c.Env.onlyDB0() && db != 0:
 		c.W.Error("ERR SELECT is not allowed in cluster mode")
 	case db < 0 || int(db) >= c.KS.Databases():

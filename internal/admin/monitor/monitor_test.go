@@ -226,6 +226,9 @@ func TestRates(t *testing.T) {
 	require.Equal(t, counters{calls: 50, microseconds: 150, hits: 50}, add(3, "a", 200))
 	require.Equal(t, counters{calls: 9}, add(5, "a", 10), "CONFIG RESETSTAT")
 	require.Equal(t, counters{calls: 9}, add(7, "b", 1000), "a restart")
+	r.add("run_id:b\r\nproxy_commands:0\r\n", time.Unix(8, 0))
+	r.add("run_id:b\r\nproxy_commands:60\r\n", time.Unix(10, 0))
+	require.Equal(t, counters{proxied: 30}, r.perSecond)
 }
 
 func TestProblemCommands(t *testing.T) {

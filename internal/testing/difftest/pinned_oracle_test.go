@@ -16,6 +16,7 @@ func TestDiffThroughProxy(t *testing.T) {
 	if !slices.Contains(OraclesWanted(), "redis72") {
 		t.Skip("needs the oracle redis72")
 	}
+	t.Parallel()
 	seed := envInt(t, "SEED", uint64(time.Now().UnixNano()))
 	fmt.Printf("SEED=%d through the proxy\n", seed)
 	ours, oracle := binaries(t, "redis72")
