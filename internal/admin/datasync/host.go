@@ -238,7 +238,7 @@ func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *sl
 		case whole, layout.keepsSlots() && commonSlots(&p.slots, only) == p.slots.Len():
 			_, err := c.DoWithin(flushLimit, "FLUSHDB", "ASYNC")
 			if !client.IsForbidden(client.ErrorReply(err)) { // FLUSHDB is often disabled.
-				if !whole {
+				if layout.keepsSlots() && !sourcePinned {
 					sh.abandonOthers(p)
 				}
 				return err

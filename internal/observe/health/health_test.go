@@ -43,6 +43,7 @@ var examples = map[Kind]Facts{
 	OpenSlots:        {OpenSlots: 1},
 	Resharding:       {OpenSlots: 1, MovingKeys: true},
 	OpenBus:          {BusExposed: true},
+	PinningDiffers:   {OtherPinning: "id"},
 	VoterUnreachable: {Layout: layoutOf("p* r*:p w*-")},
 	VoterAbstains:    {Layout: layoutOf("p* r*:p w*!")},
 	VotersWaiting:    {Layout: &Layout{Members: []Member{{OwnsSlots: true}}, Wanted: 3, WaitsFor: "3 nodes"}},
