@@ -40,6 +40,9 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 		return s.forward(request{raw: raw, target: toLocal})
 	}
 	c, k := call{spec, args, raw}, s.p.kinds[spec.ID()]
+	if s.authenticated {
+		s.noteScript(c)
+	}
 	switch {
 	case !s.authenticated && !spec.Is(command.NoAuth):
 		return s.forward(request{raw: raw, target: toLocal})

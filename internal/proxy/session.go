@@ -48,6 +48,7 @@ type session struct {
 	state         state
 	tx            transaction
 	home          home
+	scripts       scripts
 	lostWrites    bool // a backend that has executed writes is gone
 }
 

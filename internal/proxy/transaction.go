@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"unique"
 
 	"clusternode/command"
 	"clusternode/resp"
@@ -22,7 +23,8 @@ type transaction struct {
 	hasSlot     bool
 	writes      bool
 	followUps   []followUp
-	listens     bool // it changes subscriptions or tracking
+	scripts     []unique.Handle[string] // whose bodies the proxy has added
+	listens     bool                    // it changes subscriptions or tracking
 
 	watches watches
 }
@@ -98,7 +100,7 @@ func (s *session) queue(c call, k kind) error {
 	if k == setsState || k == tracking {
 		t.followUps = append(t.followUps, followUp{cloneCall(c), k})
 	}
-	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, c.spec.DBAfter(s.p.o.Env, c.args, t.db)
+	t.queued, t.count, t.db = append(t.queued, s.withScriptBody(c)...), t.count+1, c.spec.DBAfter(s.p.o.Env, c.args, t.db)
 	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
 	t.listens = t.listens || k == subscription || k == tracking
 	s.w.SimpleString("QUEUED")
