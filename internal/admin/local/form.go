@@ -178,6 +178,7 @@ func (c *localCluster) describe(w io.Writer, took time.Duration) {
 		what += " and " + plural(len(c.nodes)-n, "replica", "replicas")
 	}
 	fmt.Fprintf(w, "A Redis Cluster of %s is ready (%d ms):\n%s", what, took.Milliseconds(), &shards)
+	c.describeProxy(w)
 	c.describeDashboard(w)
 	fmt.Fprintf(w, "\nTry:  %s set greeting hello\n\n", c.o.clientCommand(c.o.port, c.o.user))
 	if c.voters != 0 {

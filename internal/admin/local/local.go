@@ -78,6 +78,7 @@ func serveLocal(o localOptions, stdout, stderr io.Writer) error {
 		case i := <-ended:
 			fmt.Fprintf(stdout, "Node %s has stopped; %s still running.\n", o.address(i), plural(running-1, "node is", "nodes are"))
 			c.moveDashboard(i, stdout, stderr)
+			c.describeProxyLoss(i, stdout)
 			if err := c.nodes[i].Err(); err != nil {
 				failures = errors.Join(failures, fmt.Errorf("node %s: %w", o.address(i), err))
 			}
@@ -239,7 +240,7 @@ func fitsFolder(o localOptions) error {
 	return nil
 }
 
-// portsFree checks the client, cluster bus and sentinel ports.
+// portsFree checks the client, cluster bus, sentinel and proxy ports.
 func portsFree(o localOptions) error {
 	for i := range o.nodes() + o.sentinels() {
 		ports, option := []int{o.portOf(i)}, "--port"
@@ -255,7 +256,7 @@ func portsFree(o localOptions) error {
 			}
 		}
 	}
-	return nil
+	return o.proxyPortsFree()
 }
 
 // portFree tries to listen on the port, so that one in use is named before

@@ -31,6 +31,9 @@ type localOptions struct {
 	sentinel     bool
 	sentinelPort int // of the first sentinel
 
+	proxy     bool
+	proxyPort int // of the first node
+
 	// Derived from the directives by applyDirectives.
 	host        string // IP address at which the nodes reach each other
 	user        string // that creates the cluster and replicates; empty for the default user
@@ -65,6 +68,11 @@ Its port is --port + 20000, or --port - 20000 if that would exceed 65535.
 --dashboard-port chooses another, and 0 turns the dashboard off. If the port is
 in use, a free one is taken. When the node stops, another serves the same URL.
 
+With --proxy, non-cluster clients connect to port 6379 of the first node, or to
+the following ports of the others. Database 0 is sharded, and 1 to 15 are
+pinned, unless --cluster-databases or --cluster-pinned-from is given. A --dir
+with pinned databases needs the same options at every start.
+
 With --cluster-voters 3, three fixed nodes vote instead of the primaries, so
 that even one shard with two replicas fails over.
 
@@ -78,7 +86,7 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster and dashboard directives are
 refused. With --dir, the last primary is the primary again after a restart.`,
-		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --sentinel",
+		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --proxy\nclusternode local --sentinel",
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
 	return c
@@ -94,6 +102,8 @@ func localFlags(o *localOptions) *flag.FlagSet {
 	f.BoolVar(&o.tls, "tls", false, "use only TLS, with a throwaway CA and certificate that are created at each start")
 	f.BoolVar(&o.sentinel, "sentinel", false, "run one primary, its replicas (2 unless --replicas is given) and three sentinels")
 	f.IntVar(&o.sentinelPort, "sentinel-port", 26379, "`PORT` of the first sentinel")
+	f.BoolVar(&o.proxy, "proxy", false, "also serve non-cluster clients, with one sharded and 15 pinned databases")
+	f.IntVar(&o.proxyPort, "proxy-port", 6379, "proxy `PORT` of the first node; implies --proxy")
 	f.StringVar(&o.logLevel, "loglevel", "warning", "log `LEVEL`: debug, verbose, notice, warning or nothing")
 	return f
 }
@@ -123,6 +133,9 @@ func parseLocal(args []string) (o localOptions, err error) {
 		err = fmt.Errorf("--replicas must be between 0 and %d", maxReplicas)
 	case o.port < 1 || o.port > 65536-busOffset-o.nodes():
 		err = fmt.Errorf("--port must be between 1 and %d, to leave room for all client and cluster bus ports", 65536-busOffset-o.nodes())
+	}
+	if o.proxy = o.proxy || given["proxy-port"]; err == nil {
+		err = o.checkProxyOptions()
 	}
 	return o, err
 }
@@ -163,7 +176,7 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 		name, value, joined := strings.Cut(word, "=")
 		if args = args[1:]; word == "--" || isOwn(word) || !strings.HasPrefix(word, "--") {
 			own = append(own, word)
-			if option := strings.TrimLeft(name, "-"); !joined && len(args) > 0 && f.Lookup(option) != nil && option != "tls" && option != "sentinel" {
+			if option := strings.TrimLeft(name, "-"); !joined && len(args) > 0 && f.Lookup(option) != nil && !slices.Contains([]string{"tls", "sentinel", "proxy"}, option) {
 				own, args = append(own, args[0]), args[1:]
 			}
 			continue
@@ -236,7 +249,7 @@ func (o *localOptions) nodeConfig(port int, dir string, extra ...string) (cfg *c
 	if o.password != "" && !o.sentinel { // A password alone would leave the cluster bus open.
 		args = append(args, "--cluster-secret", o.password)
 	}
-	args = slices.Concat(args, o.tlsDirectives(port), o.directives, extra)
+	args = slices.Concat(args, o.tlsDirectives(port), o.proxyDefaults(), o.proxyDirectives(port), o.directives, extra)
 	if o.password != "" {
 		args = append(args, "--masterauth", o.password)
 	}
@@ -263,6 +276,7 @@ var refusedWithSentinel = []refusal{
 var refusedLocally = []refusal{
 	{"use the options --port and --dir", "port dir"},
 	{"use the option --tls", "tls-port tls-cluster tls-replication"},
+	{"use the option --proxy-port, with --tls for TLS", "proxy-port proxy-tls-port"},
 	{"local creates the cluster itself", "cluster-enabled cluster-config-file cluster-seeds cluster-shard-name"},
 	{"it would apply to every node, and leave none for the data", "cluster-witness"},
 	{"each node needs its own value", "unixsocket cluster-port cluster-listener cluster-announce-port cluster-announce-tls-port cluster-announce-bus-port replica-announce-port"},
