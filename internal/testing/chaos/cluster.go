@@ -31,6 +31,7 @@ type Plan struct {
 	Inside      []string      // a command that runs the server, see testserver.Options; not with Apart
 	Voters      int           // cluster-voters
 	Witnesses   int           // nodes with cluster-witness yes, after all others
+	Proxy       bool          // each node has a proxy port; database 0 is sharded, and 1 to 15 are pinned
 	Zones       bool          // the first nodes of all shards share an availability zone, the second ones another, and so on
 }
 
@@ -123,7 +124,15 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		opts.Host, opts.Inside = h.addr, h.inside()
 		c.hosts = append(c.hosts, h)
 	}
-	return &Node{Server: testserver.Start(c.t, c.Server, opts), Name: name, c: c}
+	n := &Node{Name: name, c: c}
+	if c.Proxy {
+		var err error
+		n.proxyPort, err = testserver.FreePort()
+		c.must(err)
+		opts.Args = append(opts.Args, "--proxy-port", strconv.Itoa(n.proxyPort), "--cluster-databases", "16", "--cluster-pinned-from", "1")
+	}
+	n.Server = testserver.Start(c.t, c.Server, opts)
+	return n
 }
 
 // form introduces the nodes to each other and gives out slots and roles.

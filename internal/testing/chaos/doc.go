@@ -35,6 +35,9 @@
 //
 // Sharing (shared.go) changes shared users, settings and libraries during faults, and logs in to nodes while they start.
 //
+// A Plan with Proxy has non-cluster clients (proxy_load.go), whose writes must not be lost, repeated or reordered (proxy_judge.go), and
+// scenes with slot migrations (proxy_scenes.go).
+//
 // A Fleet (fleet.go) runs the autopilot as Kubernetes would: all nodes have one file, and each start gets a new address.
 //
 // Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),

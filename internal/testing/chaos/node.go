@@ -25,6 +25,8 @@ type Node struct {
 	silent bool // killed or stopped: not worth a question
 	pause  pause
 	forced []int64 // epochs that it got by FORCE or TAKEOVER
+
+	proxyPort int
 }
 
 func (n *Node) String() string { return n.Name }
@@ -34,6 +36,12 @@ func (n *Node) endpoint() (host, port string) {
 	host, port, err := net.SplitHostPort(n.Addr)
 	n.c.must(err)
 	return host, port
+}
+
+// ProxyAddr is the address of the node's proxy port, see Plan.
+func (n *Node) ProxyAddr() string {
+	host, _ := n.endpoint()
+	return net.JoinHostPort(host, strconv.Itoa(n.proxyPort))
 }
 
 // ask sends one command on a connection of its own; an error reply is an error.

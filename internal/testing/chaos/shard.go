@@ -162,9 +162,14 @@ func (s *Shard) lacks() string {
 // Owner waits until a node says that it is the primary of the key's slot, and returns the one with the newest claim.
 func (c *Cluster) Owner(key string) *Node {
 	c.t.Helper()
-	slot := slots.Of([]byte(key))
+	return c.SlotOwner(slots.Of([]byte(key)))
+}
+
+// SlotOwner is Owner for a slot.
+func (c *Cluster) SlotOwner(slot slots.Slot) *Node {
+	c.t.Helper()
 	var found *Node
-	c.until("primary of "+strconv.Quote(key), func() string {
+	c.until(fmt.Sprint("primary of slot ", slot), func() string {
 		var newest int64
 		for _, n := range c.Nodes {
 			if n.silent {

@@ -1,0 +1,74 @@
+//go:build oracle
+
+package chaos
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"clusternode/slots"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestProxyPlanned checks that manual failovers and slot migrations cause no error and no disconnect. It takes a third of $CHAOSTIME.
+func TestProxyPlanned(t *testing.T) {
+	// The node timeout is long, so that a busy machine causes no automatic failover.
+	c := Start(t, Plan{Server: server(t), Primaries: 3, Replicas: 1, Timeout: 10 * time.Second, Synchronous: true, Proxy: true})
+	for began := time.Now(); c.loads == 0 || time.Since(began) < chaosTime(t, 0)/3; {
+		l := c.startProxyLoad()
+		l.play(c.loads%len(c.Shards), l.plannedScenes()...)
+		require.Empty(t, l.problems)
+		require.Empty(t, l.disruptions)
+	}
+}
+
+// TestProxyKeyByKey does the same for a migration with ASK and TRYAGAIN, which only an asynchronous cluster allows.
+func TestProxyKeyByKey(t *testing.T) {
+	c := Start(t, Plan{Server: server(t), Primaries: 3, Timeout: 10 * time.Second, Proxy: true})
+	l := c.startProxyLoad()
+	slot := l.keys[0].slot
+	l.play(0, Scene{"a slot migrates key by key", func(c *Cluster, _ *Shard) { c.migrateKeys(slot, c.after(slot).Primary()) }})
+	require.Empty(t, l.problems)
+	require.Empty(t, l.disruptions)
+}
+
+// TestProxyFaults kills, isolates and pauses the owner of a pinned database. Then it plays the scenes of $SEED for $CHAOSTIME.
+func TestProxyFaults(t *testing.T) {
+	seed := fromEnv(t, "SEED", 72)
+	t.Logf("SEED=%d", seed)
+	c := Start(t, Plan{
+		Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true,
+		Args: []string{"--appendonly", "yes"}, Synchronous: true, Proxy: true,
+	})
+	play := func(scene Scene, shard int) {
+		l := c.startProxyLoad()
+		l.play(shard, scene)
+		require.Empty(t, l.problems)
+	}
+	migrations := []Scene{crashDuringMigration("source"), crashDuringMigration("target")}
+	began := time.Now()
+	for _, name := range []string{"the primary crashes and comes back empty", "the primary is cut off", "the primary stops and goes on after its successor began"} {
+		play(Scenes[slices.IndexFunc(Scenes, func(s Scene) bool { return s.Name == name })], c.SlotOwner(slots.OfDatabase(1)).Shard.index)
+	}
+	play(migrations[0], 0)
+	for script := NewScript(seed, slices.Repeat(migrations, 3)...); time.Since(began) < chaosTime(t, 0); {
+		if scene, shard := script.Next(len(c.Shards)); scene.Name != takeover {
+			play(scene, shard)
+		}
+	}
+}
+
+// play plays scenes and ends the load. The clients must make progress before and after each scene.
+func (l *proxyLoad) play(shard int, scenes ...Scene) {
+	defer l.stop()
+	l.awaitProgress()
+	for _, scene := range scenes {
+		l.c.AwaitWhole() // scenes count on a replica that can be elected
+		l.c.Play(scene, shard)
+		l.awaitProgress()
+	}
+	l.end()
+	l.c.tell("%d commands acknowledged, %d errors and lost connections", l.acknowledged.Load(), len(l.disruptions))
+}
