@@ -67,8 +67,9 @@ func (a app) prepare(t *testing.T) string {
 // appProcess is a running app.
 type appProcess struct {
 	name   string
-	stdin  io.Closer
+	stdin  io.WriteCloser
 	rounds atomic.Int64
+	stored atomic.Int64 // see proxyApps
 	exited atomic.Bool
 	err    error // valid once exited is set
 }
@@ -89,8 +90,11 @@ func (a app) start(t *testing.T, deps string, addrs ...string) *appProcess {
 	p := &appProcess{name: a.name, stdin: stdin}
 	go func() {
 		for lines := bufio.NewScanner(stdout); lines.Scan(); {
-			if lines.Text() == "round" {
+			switch lines.Text() {
+			case "round":
 				p.rounds.Add(1)
+			case "stored":
+				p.stored.Add(1)
 			}
 		}
 		p.err = cmd.Wait()
@@ -114,13 +118,18 @@ func awaitRounds(t *testing.T, after string, all ...*appProcess) {
 		want[i] = p.rounds.Load() + 2
 	}
 	for i, p := range all {
-		await(t, p.name+" to make progress after "+after, func() bool {
-			if p.exited.Load() {
-				t.Fatalf("%s exited after %s: %v", p.name, after, p.err)
-			}
-			return p.rounds.Load() >= want[i]
-		})
+		p.awaitCount(t, after, &p.rounds, want[i])
 	}
+}
+
+func (p *appProcess) awaitCount(t *testing.T, after string, count *atomic.Int64, want int64) {
+	t.Helper()
+	await(t, p.name+" to make progress after "+after, func() bool {
+		if p.exited.Load() {
+			t.Fatalf("%s exited after %s: %v", p.name, after, p.err)
+		}
+		return count.Load() >= want
+	})
 }
 
 // finish makes the application run its final checks and exit.

@@ -24,7 +24,7 @@ var apps = []app{
 	{name: "Celery", folder: "python", pins: "requirements.txt", install: pipInstall, run: `"$DEPS/bin/python" -B tasks.py`},
 	{
 		name: "BullMQ", folder: "bullmq", pins: "package-lock.json", cluster: true,
-		install: `cp package*.json "$DEPS" && npm ci --no-audit --ignore-scripts --prefix "$DEPS"`,
+		install: npmInstall,
 		run:     `env NODE_PATH="$DEPS/node_modules" node jobs.js`,
 	},
 	{name: "asynq", folder: "asynq", pins: "go.sum", build: `go build -buildvcs=false -o "$DEPS/asynq" .`, run: `"$DEPS/asynq"`, cluster: true},
@@ -34,6 +34,8 @@ var apps = []app{
 		run:     `java -XX:TieredStopAtLevel=1 -cp "$DEPS/*" RedissonRounds.java`,
 	},
 }
+
+const npmInstall = `cp package*.json "$DEPS" && npm ci --no-audit --ignore-scripts --prefix "$DEPS"`
 
 const pipInstall = `python3 -m venv "$DEPS" && "$DEPS/bin/pip" install --quiet -r requirements.txt`
 

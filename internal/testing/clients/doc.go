@@ -23,6 +23,9 @@
 // Their pinned dependencies are installed into the user's cache directory. To tell a library's fault from the server's, set
 // $CLUSTERNODE_BIN to the valkey-server of Valkey 9.
 //
+// Celery, Sidekiq, RQ, BullMQ and Django's cache also run through the proxy, with only a URL, while their databases migrate and
+// their owner is killed (proxy_test.go).
+//
 // The secured cluster (secured_test.go) has only TLS ports and the least-privilege users of docs/acl.md. Every subcommand of
 // `clusternode cluster` runs on it, and redis-py, Jedis and go-redis write to it through failovers and slot migrations.
 //

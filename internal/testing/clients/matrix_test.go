@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -72,7 +73,7 @@ func prepareMatrix(t *testing.T) []string {
 // TestClientsBuild installs and builds every client and application. .ci/run runs it early, which fills the caches for the other tests.
 func TestClientsBuild(t *testing.T) {
 	prepareMatrix(t)
-	for _, a := range apps {
+	for _, a := range slices.Concat(apps, proxyApps) {
 		a.prepare(t)
 	}
 }
