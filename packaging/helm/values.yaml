@@ -22,6 +22,14 @@ config:
   cluster-shared-users: "yes"
   cluster-shared-functions: "yes"
 
+# The Service NAME-proxy for non-cluster clients. Database 0 is sharded and 1 to 15 are pinned, unless config has
+# cluster-databases or cluster-pinned-from. Once a database exists, it cannot be pinned or unpinned.
+proxy:
+  enabled: false
+  serviceType: ClusterIP
+  # Of the Service, for example for a load balancer.
+  annotations: {}
+
 auth:
   # A Secret with the keys `password` and `secrets.conf`. If empty, the chart generates one.
   existingSecret: ""

@@ -4,19 +4,25 @@ package containers
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
 )
 
 const autopilotProject = "clusternode-autopilot-test"
 
-// TestAutopilotExample: examples/autopilot forms a cluster. With SOAK, it also grows and shrinks as docs/docker.md shows.
+// TestAutopilotExample: examples/autopilot forms a cluster, with a proxy. With SOAK, it also grows and shrinks as docs/docker.md shows.
 func TestAutopilotExample(t *testing.T) {
+	root, err := testserver.ModuleRoot()
+	require.NoError(t, err)
+	proxyFile := filepath.Join(root, "examples/autopilot/proxy.yml")
 	compose := func(args ...string) string {
-		return composeFile(t, autopilotProject, "examples/autopilot/docker-compose.yml", args...)
+		return composeFile(t, autopilotProject, "examples/autopilot/docker-compose.yml", append([]string{"--file", proxyFile}, args...)...)
 	}
 	cluster := func(args ...string) string {
 		return compose(append([]string{"exec", "-T", "node", "/clusternode", "cluster"}, args...)...)
@@ -26,7 +32,8 @@ func TestAutopilotExample(t *testing.T) {
 	began := time.Now()
 	serves := func(round, shards string) {
 		docker(t, "run", "--rm", "--network", autopilotProject+"_default", "--volume", self+":/visitor:ro", "--user", "0", "--no-healthcheck",
-			"--env", passwordVariable, "--env", "VISIT=node:6379", "--env", "ROUND="+round, "--entrypoint", "/visitor", "clusternode", "-test.run", "^TestVisitor$", "-test.v")
+			"--env", passwordVariable, "--env", "VISIT=node:6379", "--env", "VISIT_PROXY=node:6380", "--env", "ROUND="+round,
+			"--entrypoint", "/visitor", "clusternode", "-test.run", "^Test(Proxy)?Visitor$", "-test.v")
 		require.Contains(t, cluster("call", "node:6379", "CLUSTER", "INFO"), "cluster_size:"+shards)
 		t.Logf("%s after %s", round, time.Since(began))
 	}

@@ -212,6 +212,8 @@ func TestChartRefusals(t *testing.T) {
 		"config.cluster-shards=4":               "Use the value shards",
 		"config.tls-port=6380":                  "Use the values under tls",
 		"config.cluster-node-timeout=499":       "at least 500",
+		"config.proxy-port=6380":                "Use the value proxy.enabled",
+		"proxy.serviceType=None":                "/proxy/serviceType",
 		"config.port=7000":                      "config.port cannot be set",
 	} {
 		t.Run(values, func(t *testing.T) {

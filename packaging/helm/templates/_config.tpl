@@ -15,6 +15,9 @@ tls-replication yes
 tls-cluster yes
 cluster-preferred-endpoint-type hostname
 {{- end }}
+{{- if (.Values.proxy).enabled }}
+{{ include "clusternode.proxyConfig" . }}
+{{- end }}
 {{- range $name, $value := .Values.config }}
 {{- include "clusternode.checkDirective" $name }}
 {{- if kindIs "slice" $value }}
@@ -67,6 +70,8 @@ include /etc/clusternode/auth/secrets.conf
 {{- fail (printf "config.%s is set by the chart. Use the value %s" . (trimPrefix "cluster-" .)) -}}
 {{- else if regexMatch "^tls-(port|cert-file|key-file|ca-cert-file|auth-clients|replication|cluster)$" . -}}
 {{- fail (printf "config.%s is set by the chart. Use the values under tls" .) -}}
+{{- else if regexMatch "^proxy-(tls-)?port$" . -}}
+{{- fail (printf "config.%s is set by the chart. Use the value proxy.enabled" .) -}}
 {{- else if regexMatch "^(dir|port|daemonize|availability-zone|metrics-(port|tls)|cluster-(enabled|port|seeds|witness|announce-(ip|hostname|human-nodename)))$" . -}}
 {{- fail (printf "config.%s cannot be set, because the chart depends on its value. Remove it" .) -}}
 {{- end -}}

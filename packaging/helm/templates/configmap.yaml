@@ -1,3 +1,6 @@
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (include "clusternode.name" .)).data }}
+{{- include "clusternode.checkPinning" (list (get . "clusternode.conf") (include "clusternode.config" $)) }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

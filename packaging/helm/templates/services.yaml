@@ -27,3 +27,20 @@ spec:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: bus, port: 16379, targetPort: bus}
     - {name: metrics, port: 9121, targetPort: metrics}
+{{- if (.Values.proxy).enabled }}
+---
+# The one address of non-cluster clients. Any pod that is ready serves all databases.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "clusternode.name" . }}-proxy
+  labels:
+    {{- include "clusternode.labels" . | nindent 4 }}
+  annotations: {{ toJson (.Values.proxy.annotations | default dict) }}
+spec:
+  type: {{ .Values.proxy.serviceType | default "ClusterIP" }}
+  selector:
+    {{- include "clusternode.selector" . | nindent 4 }}
+  ports:
+    - {name: redis, port: 6379, targetPort: proxy}
+{{- end }}

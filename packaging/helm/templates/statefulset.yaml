@@ -72,6 +72,9 @@ spec:
             - {name: redis, containerPort: 6379}
             - {name: bus, containerPort: 16379}
             - {name: metrics, containerPort: 9121}
+            {{- if (.Values.proxy).enabled }}
+            - {name: proxy, containerPort: 6380}
+            {{- end }}
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 2
