@@ -79,7 +79,7 @@ func TestMigrationsAndManualFailoverAreADelay(t *testing.T) {
 
 func TestFailedShard(t *testing.T) {
 	t.Parallel()
-	nodes := form(t, 4, "--cluster-require-full-coverage", "no")
+	nodes := form(t, 4, "--cluster-require-full-coverage", "no", "--cluster-node-timeout", "2000")
 	nodes[3].replicate(nodes[1])
 	idle, waiting, other := nodes[0].client(0), nodes[0].client(0), nodes[0].client(0)
 	idle.expect("SET c 1;WAIT 1 0", "+OK", ":1")

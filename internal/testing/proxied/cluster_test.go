@@ -29,7 +29,7 @@ func start(t *testing.T, directives ...string) *node {
 	require.NoError(t, err)
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
-	args := strings.Fields("--repl-diskless-sync-delay 0 --cluster-databases 16 --cluster-pinned-from 1 --proxy-port " + strconv.Itoa(port))
+	args := strings.Fields("--cluster-node-timeout 10000 --repl-diskless-sync-delay 0 --cluster-databases 16 --cluster-pinned-from 1 --proxy-port " + strconv.Itoa(port))
 	n := &node{Server: testserver.StartNodes(t, bin, 1, append(args, directives...)...)[0], t: t, proxy: "127.0.0.1:" + strconv.Itoa(port)}
 	n.id = n.do("CLUSTER MYID").Str
 	return n
