@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 
@@ -40,4 +41,14 @@ func ProxyRedirect(v slots.Verdict, slot slots.Slot, to *slots.Node) string {
 		return "MOVED " + strconv.Itoa(int(slot)) + " " + to.ID
 	}
 	return "ASK " + strconv.Itoa(int(slot)) + " " + to.ID
+}
+
+// ProxyStreamIDs returns the end of the frame for a blocked XREAD: a tab and its IDs, in which "$" has been resolved.
+// The proxy repeats the command with them, or it would miss entries. For other commands it returns "".
+func ProxyStreamIDs(spec *Spec, args [][]byte) string {
+	if spec.Name != "xread" {
+		return ""
+	}
+	keys, _ := spec.KeyPositions(args, nil) // it has been executed
+	return "\t" + string(bytes.Join(args[len(args)-len(keys):], []byte(" ")))
 }

@@ -224,7 +224,7 @@ func (w *worker) served(c *conn, m letter) {
 		w.chargeWait(m.wait, len(m.data))
 	}
 	mark := len(w.w.Buf)
-	if text := m.wait.failed; text == "" || !w.framed(c, m.wait.spec, text) {
+	if text := m.wait.failed; text == "" || !w.framed(c, m.wait.spec, text+command.ProxyStreamIDs(m.wait.spec, m.wait.args)) {
 		if w.w.Buf = append(w.w.Buf, m.data...); text != "" {
 			w.perCmd[m.wait.spec.ID()].failed++
 			w.countError(text)

@@ -14,7 +14,7 @@ import (
 // that no permission, transaction or state of the node applies to it.
 func (w *worker) control(c *conn, args [][]byte) bool {
 	const otherRoles = command.ClientPrimary | command.ClientReplica | command.ClientImports | command.ClientMonitor
-	name, weight := command.ProxyControl(args), ""
+	name, number := command.ProxyControl(args), ""
 	switch {
 	case name == "begin" && w.s.bus != nil && !c.Has(otherRoles):
 		if !c.Has(command.ClientProxied) {
@@ -29,7 +29,9 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 	case name == "asking":
 		c.Flags, c.lastCmd = c.Flags|command.ClientAsking, w.s.env.Table.Original("asking") // see afterReply
 	case name == "slots":
-		weight = " " + strconv.FormatUint(w.servedWeight(), 10)
+		number = " " + strconv.FormatUint(w.servedWeight(), 10)
+	case name == "boot":
+		number = " " + strconv.FormatInt(w.s.start.UnixNano(), 10)
 	case name != "mark":
 		return false
 	}
@@ -37,7 +39,7 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 	if c.subs != nil {
 		subscriptions = c.subs.Total()
 	}
-	command.WriteFrame(&w.w, "="+strconv.Itoa(subscriptions)+weight)
+	command.WriteFrame(&w.w, "="+strconv.Itoa(subscriptions)+number)
 	return true
 }
 

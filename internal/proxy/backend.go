@@ -22,7 +22,9 @@ type backend struct {
 	chunks chan []byte // closed when the link ends
 	done   chan struct{}
 
-	serial   int // of the client's state that it has
+	boot     uint64 // identifies the node's process
+	opening  bool   // only the proxy's own commands are in flight
+	serial   int    // of the client's state that it has
 	inBatch  bool
 	skipping bool // it has refused a request
 	wrote    bool
@@ -185,6 +187,8 @@ func (s *session) endure(b *backend, q *silence, err error) error {
 	case s.ctx.Err() != nil:
 		return errEnd
 	case b.local:
+	case b.opening && r.view.Failed(b.node):
+		return &brokenError{"node " + b.node + " is unreachable"}
 	case lasts(&q.deposedAt, deposed, min(deposedGrace, s.limits.NodeTimeout)):
 		return &brokenError{"node " + b.node + " has been replaced, and has not answered"}
 	case lasts(&q.unreachableFrom, r.view.Failed(b.node), 2*s.limits.NodeTimeout):

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"clusternode/resp"
@@ -72,6 +73,11 @@ func (s *session) block(c call) error {
 		sent := time.Now()
 		if refusal, refused, err = s.receive(b, &s.w.Buf); time.Since(sent) > maxPause { // it has blocked, so the outage is new
 			s.batch.giveUp = time.Time{}
+		}
+		refusal, ids, resolved := strings.Cut(refusal, "\t") // see command.ProxyStreamIDs
+		if list := bytes.Fields([]byte(ids)); resolved && len(list) < len(c.args) {
+			c.args = slices.Concat(c.args[:len(c.args)-len(list)], list)
+			c.raw = encode(c.args...)
 		}
 		return refusal, refused, err
 	})

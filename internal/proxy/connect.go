@@ -75,7 +75,11 @@ func (s *session) connect(node string) (b *backend, err error) {
 	if b = s.find(node); b == s.local {
 		return b, nil
 	}
-	if s.now = time.Now(); b != nil && !b.usable(s.now) {
+	began, closedBoot := time.Now(), uint64(0)
+	if s.now = began; b != nil && !b.usable(s.now) {
+		if !b.ended {
+			closedBoot = b.boot
+		}
 		if b == s.home.backend {
 			return nil, &brokenError{"node " + node + " has closed the connection with its subscriptions"}
 		}
@@ -88,10 +92,15 @@ func (s *session) connect(node string) (b *backend, err error) {
 	if b == nil {
 		b, err = s.dial(node)
 	}
+	if err == nil && b.boot == closedBoot { // not a crash, but CLIENT KILL or a change of the user
+		return nil, &brokenError{"node " + node + " has closed the connection"}
+	}
 	if err == nil {
+		b.opening = true
 		err = s.replay(b)
 	}
 	if err == nil {
+		b.opening = false
 		return b, nil
 	}
 	if b != nil && b == s.home.backend {
@@ -103,7 +112,10 @@ func (s *session) connect(node string) (b *backend, err error) {
 	if _, broken := errors.AsType[*brokenError](err); broken {
 		err = &unusableError{reply: "CLUSTERDOWN The proxy cannot reach the owner of the slot: " + err.Error()}
 	}
-	s.failed = failedDial{node, err, time.Now().Add(max(time.Since(s.now), minPause/2))}
+	s.failed = failedDial{node, err, time.Now().Add(max(time.Since(began), minPause/2))}
+	if s.batch.giveUp.IsZero() {
+		s.batch.giveUp = began.Add(2 * s.limits.NodeTimeout)
+	}
 	return nil, err
 }
 
@@ -134,7 +146,7 @@ func (s *session) dial(node string) (*backend, error) {
 	if err != nil {
 		return nil, &brokenError{errtext.Cause(err)}
 	}
-	b := &backend{node: node, link: socket{nc, netx.TCP(nc)}}
+	b := &backend{node: node, link: socket{nc, netx.TCP(nc)}, opening: true}
 	s.mu.Lock()
 	s.remotes = append(s.remotes, b)
 	s.mu.Unlock()
@@ -149,13 +161,17 @@ const failedGrace = 100 * time.Millisecond
 
 // begin declares a new backend as the proxy's.
 func (s *session) begin(b *backend) error {
-	if err := s.sendAlone(b, false, controlBegin); err != nil {
+	if err := s.write(b, slices.Concat(controlBegin, controlBoot)); err != nil {
 		return err
 	}
 	var reply []byte
 	frame, isFrame, err := s.receive(b, &reply)
 	switch text := errorText(reply); {
-	case err != nil || isFrame && strings.HasPrefix(frame, "="):
+	case err != nil:
+		return err
+	case isFrame && strings.HasPrefix(frame, "="):
+		m, err := s.untilMark(b)
+		b.boot = m.number
 		return err
 	case strings.HasPrefix(text, "ERR unknown command"):
 		return &unusableError{"ERR Node " + b.node + " runs a release without the proxy. Upgrade it", true}

@@ -72,7 +72,7 @@ func (s *session) connectAll(check bool) (backends []*backend, problem string, e
 		if err != nil {
 			return nil, "", err
 		}
-		backends, sum = append(backends, b), sum+m.slots
+		backends, sum = append(backends, b), sum+m.number
 	}
 	if check && sum != allSlots {
 		return nil, errNotAllShards, nil
@@ -108,7 +108,7 @@ func (s *session) askAll(backends []*backend, raw []byte, writes bool) (replies 
 			return nil, err
 		}
 		b.wrote = b.wrote || writes && !refused
-		replies, valid, sum = append(replies, reply), valid && !refused && before.slots == after.slots, sum+after.slots
+		replies, valid, sum = append(replies, reply), valid && !refused && before.number == after.number, sum+after.number
 	}
 	if !valid || sum != allSlots {
 		return nil, nil

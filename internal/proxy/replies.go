@@ -174,13 +174,14 @@ var (
 	controlResume = []byte("@proxy resume\r\n")
 	controlAsking = []byte("@proxy asking\r\n")
 	controlMark   = []byte("@proxy mark\r\n")
+	controlBoot   = []byte("@proxy boot\r\n")
 	controlSlots  = []byte("@proxy slots\r\n")
 )
 
 // mark is a node's reply to a control command.
 type mark struct {
 	subscriptions int
-	slots         uint64 // the sum of slots.Weight for what it serves
+	number        uint64 // the sum of slots.Weight for what it serves, or when it started
 
 	// Of the output before it.
 	refusal string
@@ -216,7 +217,7 @@ func (s *session) untilMark(b *backend) (m mark, err error) {
 		if numbers, ok := strings.CutPrefix(frame, "="); ok || err != nil {
 			subscriptions, sum, _ := strings.Cut(numbers, " ")
 			m.subscriptions, _ = strconv.Atoi(subscriptions)
-			m.slots, _ = strconv.ParseUint(sum, 10, 64) // 0 unless it was asked for
+			m.number, _ = strconv.ParseUint(sum, 10, 64) // 0 unless it was asked for
 			return m, err
 		}
 		if !m.refused {

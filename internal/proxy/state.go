@@ -143,7 +143,7 @@ func (s *session) replay(b *backend) error {
 			return &unusableError{reply: text}
 		case which == setLogin:
 			s.p.Stats.Closed.Add(1)
-			s.w.Error(text + " (node " + b.node + " has refused the login; users must be the same on all nodes)")
+			s.w.Error(text + " (node " + b.node + " has refused this connection's login: the password has changed, or the users differ between nodes)")
 			return errEnd
 		default:
 			return &unusableError{text, true}

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/encoding/glob"
+	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 	"clusternode/resp"
@@ -199,7 +200,7 @@ func parseRestore(x *command.Ctx) (c Change, err error) {
 	case isOption(x.Args[3], "flush"):
 		c.Flush = true
 	default:
-		return c, errors.New("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")
+		return c, errtext.Wording("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")
 	}
 	if c.Sources, err = rdb.ReadFunctions(x.Args[2], x.Env.Debug.AnySum.Load()); err != nil {
 		return c, errors.New(functionPayloadError(err))

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"io"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,6 +41,12 @@ func TestOwnerEnforcesTheUser(t *testing.T) {
 	c.expect("AUTH app pw;GET a", "+OK", `$"1"`)
 	admin.expect("CLIENT KILL USER app", ":1")
 	c.receives("closed")
+
+	c = nodes[0].client(0)
+	c.expect("AUTH app pw;GET a", "+OK", `$"1"`)
+	nodes[2].do("CLIENT KILL USER app")
+	await(t, "the node to close it", func() bool { return !strings.Contains(nodes[2].do("CLIENT LIST").Str, "user=app") })
+	c.expect("SET a 2", "closed")
 }
 
 func TestTLS(t *testing.T) {

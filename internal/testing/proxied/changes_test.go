@@ -102,3 +102,18 @@ func TestFailedShard(t *testing.T) {
 	nodes[2].Crash()
 	idle.expect("GET a;GET a;DBSIZE;GET b", "-CLUSTERDOWN...", "-CLUSTERDOWN...", "-CLUSTERDOWN...", `$"1"`)
 }
+
+func TestBlockedStreamReaderMissesNothing(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 3)
+	nodes[1].do("XADD c 1-1 f old")
+	reader := nodes[0].client(0)
+	reader.send("XREAD BLOCK 0 STREAMS c $")
+	nodes[1].awaitInfo("blocked_clients", "1")
+	// The proxy cannot repeat the command before the entry has been added.
+	require.NoError(t, nodes[0].Signal(syscall.SIGSTOP))
+	cluster{nodes[1], nodes[2]}.move(slots.Of([]byte("c")), nodes[1], nodes[2])
+	id := nodes[2].do("XADD c * f new").Str
+	require.NoError(t, nodes[0].Signal(syscall.SIGCONT))
+	require.Contains(t, reader.next(), id)
+}
