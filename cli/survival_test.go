@@ -35,7 +35,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 			t.Parallel()
 			bin, err := testserver.Ours()
 			require.NoError(t, err)
-			nodes := testserver.StartNodes(t, bin, 4, "--repl-diskless-sync-delay", "0")
+			nodes := testserver.StartNodes(t, bin, 4, "--repl-diskless-sync-delay", "0", "--cluster-secret", "0123456789abcdef0123456789abcdef")
 			single := startSyncSide(t, 0, 0)
 			server, cluster := single.servers[0], &syncSide{t: t, servers: nodes[:3]}
 			single.do(server, "FUNCTION", "LOAD", syncTestLibrary)
@@ -90,6 +90,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{nil, "failover $3", "is now the primary"},
 				{nil, "restart $0 --exec {port} --force --dry-run", "(primary)"},
 				{nil, "voters $0 set 3", "Fixed voters are on"},
+				{nil, "configure $0 SETTING", "hz"},
 				{nil, "autopilot status $0", "is off"},
 				{nil, "del-node $0 $2", "was removed"},
 				{nil, "compare $single $0", fmt.Sprint("No differences in ", keys, " keys")},
@@ -98,6 +99,9 @@ func TestSubcommandsSurvive(t *testing.T) {
 					step.before()
 				}
 				args := strings.Fields(expand.Replace(step.line))
+				if at := slices.Index(args, "SETTING"); at >= 0 {
+					args[at] = "hz 11"
+				}
 				covered[args[0]] = true
 				if event.slow {
 					std.In = slowAnswer(sync.OnceFunc(killClients))
