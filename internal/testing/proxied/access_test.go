@@ -20,6 +20,7 @@ func TestOwnerEnforcesTheUser(t *testing.T) {
 	nodes[0].do("ACL SETUSER lonely on >pw ~* +@all")
 	nodes[2].do("ACL SETUSER app -incr")
 	admin := nodes[0].client(0)
+	admin.expect("PING", "+PONG") // accepted before there is a password
 	nodes[0].do("ACL SETUSER default >secret")
 
 	c := nodes[0].client(0)
