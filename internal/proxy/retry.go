@@ -3,10 +3,10 @@ package proxy
 import (
 	"cmp"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
+	"clusternode/command"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -131,10 +131,7 @@ func (s *session) follow(r *request, refusal string) (asked string) {
 
 // passes reports whether another node or a later time may resolve a refusal. A node also refuses a whole transaction if
 // it cannot start it, as for a missing permission.
-func passes(refusal string) bool {
-	code, _, _ := strings.Cut(refusal, " ")
-	return slices.Contains([]string{"", "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "READONLY"}, code)
-}
+func passes(refusal string) bool { return refusal == "" || command.ProxyRepeats(nil, refusal) }
 
 func isRedirect(refusal string) bool {
 	return strings.HasPrefix(refusal, "MOVED ") || strings.HasPrefix(refusal, "ASK ")
