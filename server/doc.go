@@ -42,6 +42,8 @@
 //   - move: slots on their way to another primary in one step (package migration/transfer). The source
 //     is a client of the target; commands wait in the moment in which the slots change
 //     their owner (slotmove_hold.go).
+//   - proxied connection: carries the commands of one client of package internal/proxy
+//     (proxied.go). That of the proxy's own node has no socket (proxy_local.go).
 //   - follower: the goroutine that follows the node's primary: it connects, gets
 //     what it lacks (package replica) and runs the stream (link_apply.go).
 //     link.go says whom to follow; that, the identity of the history and the data as
