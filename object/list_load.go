@@ -16,22 +16,53 @@ func (lim ListLimits) Packs(size, n int) bool {
 	return n <= max(lim.Fill, 1)
 }
 
+// LoadPrefix validates and loads the short strings that a node begins with. lp is untrusted, but has passed
+// listpack.Valid without deep. The n entries before pos are canonical. LoadNode must load the rest.
+func (b *ListBuilder) LoadPrefix(lp []byte) (pos, n int, err error) {
+	pos = listpack.HeaderSize
+	if b.leaves == nil && b.Len() > 0 {
+		return pos, 0, nil
+	}
+	if err := b.beginLeaves(); err != nil {
+		return pos, 0, err
+	}
+	f, t := b.leaves, b.list.tree()
+	for {
+		before := f.n
+		pos = f.addShort(lp, pos, false)
+		n += f.n - before
+		length, short := listpack.ShortString(lp[pos])
+		if !short || length > shortElement || f.fits(length) {
+			return pos, n, nil
+		}
+		if err := f.flush(&t); err != nil {
+			return pos, n, err
+		}
+	}
+}
+
+func (b *ListBuilder) beginLeaves() error {
+	err := b.Unpack()
+	if err == nil && b.leaves == nil {
+		b.leaves = spareLeaves.Get().(*listLeaves)
+		b.leaves.full, b.leaves.count, b.leaves.n, b.leaves.size = b.leaves.full[:0], 0, 0, 0
+	}
+	return err
+}
+
 // LoadNode is AppendNode for a series of valid listpacks at the start of a list, and several times faster.
-// EndNodes must follow, also after an error, before any other method is called.
-func (b *ListBuilder) LoadNode(lp []byte) error {
+// pos is listpack.HeaderSize, or what LoadPrefix returned. EndNodes must follow, also after an error,
+// before any other method is called.
+func (b *ListBuilder) LoadNode(lp []byte, pos int) error {
 	n := listpack.Len(lp)
 	if n == 0 || b.leaves == nil && b.Len() > 0 {
 		return b.AppendNode(lp)
 	}
-	if err := b.Unpack(); err != nil {
+	if err := b.beginLeaves(); err != nil {
 		return err
 	}
-	if b.leaves == nil {
-		b.leaves = spareLeaves.Get().(*listLeaves)
-		b.leaves.full, b.leaves.count, b.leaves.n, b.leaves.size = b.leaves.full[:0], 0, 0, 0
-	}
 	t := b.list.tree()
-	pos, err := b.leaves.add(&t, lp)
+	pos, err := b.leaves.add(&t, lp, pos)
 	if err == nil && pos >= 0 {
 		err = b.EndNodes()
 	}
@@ -80,11 +111,16 @@ var spareLeaves = sync.Pool{New: func() any { return new(listLeaves) }}
 // shortElement is the length up to which a copy of fixed size is faster than an exact one.
 const shortElement = 32
 
-// add takes the elements of a listpack up to the first that needs a blob, and returns its position, or -1.
-func (f *listLeaves) add(t *tree, lp []byte) (pos int, err error) {
+// fits reports whether the next leaf has room for an element of the given length.
+func (f *listLeaves) fits(length int) bool {
+	return leafHeadSize+(f.n+1)*offsetSize+f.size+length <= leafMax
+}
+
+// add takes the elements of a listpack from pos up to the first that needs a blob, and returns its position, or -1.
+func (f *listLeaves) add(t *tree, lp []byte, pos int) (int, error) {
 	var buf ElementBuf
-	for pos = listpack.HeaderSize; pos < len(lp)-1; {
-		if pos = f.addShort(lp, pos); pos == len(lp)-1 {
+	for pos < len(lp)-1 {
+		if pos = f.addShort(lp, pos, true); pos == len(lp)-1 {
 			break
 		}
 		var e []byte
@@ -94,7 +130,7 @@ func (f *listLeaves) add(t *tree, lp []byte) (pos int, err error) {
 		} else if e, next = packedElement(lp, pos, &buf), pos+listpack.Size(lp, pos); len(e) > maxInline {
 			return pos, nil
 		}
-		if leafHeadSize+(f.n+1)*offsetSize+f.size+len(e) > leafMax {
+		if !f.fits(len(e)) {
 			if err := f.flush(t); err != nil {
 				return pos, err
 			}
@@ -107,12 +143,17 @@ func (f *listLeaves) add(t *tree, lp []byte) (pos int, err error) {
 }
 
 // addShort takes short strings from pos on while they fit into the next leaf, and returns where it stopped.
-func (f *listLeaves) addShort(lp []byte, pos int) int {
+// If lp is not trusted, it also stops at an entry that may be invalid or a number.
+func (f *listLeaves) addShort(lp []byte, pos int, trusted bool) int {
+	const longest = 1 + shortElement + 1
 	n, size := f.n, f.size
-	for pos+1+shortElement <= len(lp) {
-		entry := lp[pos : pos+1+shortElement : pos+1+shortElement]
-		length, ok := listpack.ShortString(entry[0])
-		if !ok || length > shortElement || leafHeadSize+(n+1)*offsetSize+size+length > leafMax {
+	for last := len(lp) - longest; pos < last; {
+		entry := (*[longest]byte)(lp[pos : pos+longest : pos+longest])
+		length, _ := listpack.ShortString(entry[0])
+		if uint(length) > shortElement || leafHeadSize+(n+1)*offsetSize+size+length > leafMax {
+			break
+		}
+		if (int(entry[1+length]) != 1+length || !listpack.PlainText(length, entry[1])) && !trusted {
 			break
 		}
 		copyShort(f.cells[size:size+shortElement:size+shortElement], entry[1:])

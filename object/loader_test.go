@@ -101,7 +101,14 @@ func TestLoadNodeEqualsAppendNode(t *testing.T) {
 			}
 			lp = slices.Clip(append(lp, 0xFF))
 			listpack.FixHeader(lp, n)
-			require.NoError(t, got.LoadNode(lp))
+			pos, loaded := listpack.HeaderSize, 0
+			if r.IntN(2) == 0 {
+				var err error
+				pos, loaded, err = got.LoadPrefix(lp)
+				require.NoError(t, err)
+			}
+			require.Equal(t, listpack.Seek(lp, loaded), pos)
+			require.NoError(t, got.LoadNode(lp, pos))
 			require.NoError(t, want.AppendNode(lp))
 		}
 		require.NoError(t, got.EndNodes())
@@ -135,7 +142,7 @@ func TestLoadersWithoutMemory(t *testing.T) {
 	lp := append(listpack.AppendEntry(listpack.AppendEmpty(nil)[:listpack.HeaderSize], []byte(names[0])), 0xFF)
 	listpack.FixHeader(lp, 1)
 	b := NewListBuilder(sp, ListLimits{Fill: -2}, nil)
-	for b.LoadNode(lp) == nil {
+	for b.LoadNode(lp, listpack.HeaderSize) == nil {
 	}
 	_ = b.EndNodes() // it may find room for the rest
 	b.Discard()

@@ -3,6 +3,7 @@ package rdb
 import (
 	"cmp"
 
+	"clusternode/internal/listpack"
 	"clusternode/object"
 )
 
@@ -113,18 +114,24 @@ func (l *listReader) listpack() error {
 	if err != nil {
 		return err
 	}
-	n, same, err := l.canonical(lp)
+	pos, loaded := listpack.HeaderSize, 0
+	if !l.single && len(lp) > listpack.EmptySize && listpack.Valid(lp, false, nil) {
+		if pos, loaded, err = l.builder().LoadPrefix(lp); err != nil {
+			return err
+		}
+	}
+	n, same, err := l.canonicalFrom(lp, pos, loaded)
 	if err != nil || n == 0 {
 		return err
 	}
 	if !same {
-		lp = l.pack.again(lp)
+		lp = l.pack.again(lp) // the prefix is canonical, so pos stays right
 	}
 	if l.single && l.lim.Packs(len(lp), n) {
 		l.packed = l.kept(lp)
 		return nil
 	}
-	return l.builder().LoadNode(lp)
+	return l.builder().LoadNode(lp, pos)
 }
 
 // ziplist reads a node of old.
@@ -137,5 +144,5 @@ func (l *listReader) ziplist() error {
 	for e := range elements {
 		l.pack.add(e)
 	}
-	return l.builder().LoadNode(l.pack.finish())
+	return l.builder().LoadNode(l.pack.finish(), listpack.HeaderSize)
 }

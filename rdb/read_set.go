@@ -1,13 +1,10 @@
 package rdb
 
 import (
-	"hash/maphash"
 	"iter"
-	"math/bits"
 	"strconv"
 
 	"clusternode/internal/encoding/intset"
-	"clusternode/internal/listpack"
 	"clusternode/object"
 )
 
@@ -80,42 +77,6 @@ func (d *decoder) packedValue(t object.Type, elements iter.Seq[[]byte], step int
 	}
 	return Value{Type: t, Enc: object.EncListpack, Bytes: b}, nil
 }
-
-// distinct reports whether the first entry of every step of a listpack that a
-// packer made, with n entries, occurs once: equal elements are equal bytes.
-func distinct(b []byte, n, step int) bool {
-	var seen []uint32                             // the positions of entries, by their hash; 0: none
-	switch size := 2 << bits.Len(uint(n/step)); { // constant sizes are on the stack
-	case size <= 2*fewNames:
-		seen = make([]uint32, 2*fewNames)
-	case size <= 32*fewNames:
-		seen = make([]uint32, 32*fewNames)
-	default:
-		seen = make([]uint32, size)
-	}
-	mask := uint64(len(seen) - 1)
-	for at := listpack.HeaderSize; at < len(b)-1; {
-		entry := b[at : at+listpack.Size(b, at)]
-		slot := maphash.Bytes(entrySeed, entry) & mask
-		for ; seen[slot] != 0; slot = (slot + 1) & mask {
-			// An entry begins with its length, and an earlier one has at least as many bytes behind it.
-			if string(b[seen[slot]:][:len(entry)]) == string(entry) {
-				return false
-			}
-		}
-		seen[slot] = uint32(at)
-		at += len(entry)
-		for i := 1; i < step && at < len(b)-1; i++ {
-			at += listpack.Size(b, at)
-		}
-	}
-	return true
-}
-
-// fewNames are as many as packed values mostly have.
-const fewNames = 128
-
-var entrySeed = maphash.MakeSeed()
 
 // cut shortens an element for an error.
 func cut(b []byte) []byte { return b[:min(len(b), 40)] }

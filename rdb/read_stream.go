@@ -3,6 +3,7 @@ package rdb
 import (
 	"slices"
 
+	"clusternode/internal/listpack"
 	"clusternode/object"
 )
 
@@ -62,15 +63,18 @@ func (d *decoder) packs(s *object.Stream) error {
 		if err != nil {
 			return err
 		}
-		_, same, err := d.canonical(lp)
-		if err != nil || len(name) != idSize {
+		if len(name) != idSize {
 			return d.corrupt("invalid stream listpack")
-		}
-		if !same {
-			lp = d.pack.again(lp)
 		}
 		id := readID(name)
 		f, ok := checkPack(id, lp)
+		if !ok { // it may be valid without being canonical
+			if !listpack.Valid(lp, true, nil) {
+				return d.corrupt("invalid stream listpack")
+			}
+			lp = d.pack.again(lp)
+			f, ok = checkPack(id, lp)
+		}
 		if !ok || i > 0 && !s.LastID().Less(id) {
 			return d.corrupt("invalid stream listpack at ID %s", id)
 		}

@@ -17,7 +17,12 @@ import (
 // canonical checks a listpack from end to end and reports whether all in it has
 // the form that we would write.
 func (r *Reader) canonical(lp []byte) (n int, same bool, err error) {
-	n, same, ok := listpack.Canonical(lp)
+	return r.canonicalFrom(lp, listpack.HeaderSize, 0)
+}
+
+// canonicalFrom is canonical if some entries before pos have been checked.
+func (r *Reader) canonicalFrom(lp []byte, pos, checked int) (n int, same bool, err error) {
+	n, same, ok := listpack.Canonical(lp, pos, checked)
 	if !ok {
 		return n, false, r.corrupt("invalid listpack of %d bytes at entry %d", len(lp), n)
 	}
@@ -63,15 +68,27 @@ func (d *decoder) packedAsIs(t object.Type, step, limit int) (v Value, n int, el
 func ordered(lp []byte) bool {
 	last, lastAt := math.Inf(-1), -1
 	for at := listpack.HeaderSize; at < len(lp)-1; {
-		scoreAt := at + listpack.Size(lp, at)
+		size, short := listpack.ShortString(lp[at])
+		scoreAt := at + size + 2
+		if !short {
+			scoreAt = at + listpack.Size(lp, at)
+		}
 		if scoreAt == len(lp)-1 {
 			return false
 		}
-		score, ok := writtenScore(listpack.Get(lp, scoreAt))
+		score, ok, next := 0.0, false, 0
+		if size, short := listpack.ShortString(lp[scoreAt]); short {
+			score, ok = shortDecimal(lp[scoreAt+1 : scoreAt+1+size])
+			next = scoreAt + size + 2
+		}
+		if !ok {
+			score, ok = writtenScore(listpack.Get(lp, scoreAt))
+			next = scoreAt + listpack.Size(lp, scoreAt)
+		}
 		if !ok || score < last || score == last && lastAt >= 0 && !before(listpack.Get(lp, lastAt), listpack.Get(lp, at)) {
 			return false
 		}
-		last, lastAt, at = score, at, scoreAt+listpack.Size(lp, scoreAt)
+		last, lastAt, at = score, at, next
 	}
 	return true
 }
@@ -81,9 +98,6 @@ func writtenScore(v listpack.Value) (f float64, ok bool) {
 	if v.IsInt {
 		f = float64(v.N)
 		return f, math.Abs(f) <= math.MaxInt64/2 && int64(f) == v.N
-	}
-	if f, ok = shortDecimal(v.S); ok {
-		return f, true
 	}
 	if f, ok = parseScore(v.S); !ok || f == 0 {
 		return f, false
@@ -113,8 +127,13 @@ func shortDecimal(text []byte) (f float64, ok bool) {
 			return 0, false
 		}
 	}
-	return sign * float64(digits) / math.Pow10(decimals), decimals >= 1 && decimals <= 6
+	if decimals < 1 || decimals >= len(powersOfTen) {
+		return 0, false
+	}
+	return sign * float64(digits) / powersOfTen[decimals], true
 }
+
+var powersOfTen = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6}
 
 // before reports whether a member comes before another one of the same score.
 func before(a, b listpack.Value) bool {

@@ -27,54 +27,6 @@ func readID(b []byte) object.StreamID {
 	return object.StreamID{MS: binary.BigEndian.Uint64(b), Seq: binary.BigEndian.Uint64(b[8:])}
 }
 
-// packReader walks through a pack.
-type packReader struct {
-	lp []byte
-	at int // position of the next element, -1 at the end
-	ok bool
-}
-
-// number takes an element that is a number.
-func (n *packReader) number() int64 {
-	if n.at < 0 {
-		n.ok = false
-		return 0
-	}
-	if b := n.lp[n.at]; b <= math.MaxInt8 && n.at+3 < len(n.lp) { // a small number that is not the last element
-		n.at += 2
-		return int64(b)
-	}
-	v := listpack.Get(n.lp, n.at)
-	n.at = listpack.Next(n.lp, n.at)
-	if !v.IsInt {
-		n.ok = false
-	}
-	return v.N
-}
-
-// count takes a number of elements.
-func (n *packReader) count() int64 {
-	x := n.number()
-	if x < 0 || x > math.MaxInt32 {
-		n.ok = false
-		return 0
-	}
-	return x
-}
-
-// skip takes some elements.
-func (n *packReader) skip(count int64) {
-	lp, at := n.lp, n.at
-	for ; count > 0 && at >= 0; count-- {
-		if size, ok := listpack.ShortString(lp[at]); ok && at+size+3 < len(lp) {
-			at += size + 2
-		} else {
-			at = listpack.Next(lp, at)
-		}
-	}
-	n.at, n.ok = at, n.ok && count == 0
-}
-
 // packFacts is what a pack says of its entries.
 type packFacts struct {
 	live  uint64
@@ -82,50 +34,76 @@ type packFacts struct {
 	end   object.StreamID // of the last one, live or not
 }
 
-// checkPack reads a whole pack of a stream, whose listpack has been checked, and
-// reports whether all in it fits together: IDs ascend from the pack's own, and
-// the counts are right. All of its entries may be deleted: XTRIM MINID leaves such packs.
+// checkPack validates an untrusted pack of a stream in one pass: its listpack is canonical, IDs ascend from
+// the pack's own, and the counts are right. All of its entries may be deleted: XTRIM MINID leaves such packs.
 func checkPack(id object.StreamID, lp []byte) (f packFacts, ok bool) {
-	n := packReader{lp: lp, at: listpack.First(lp), ok: true}
-	live, deleted, fields := n.count(), n.count(), n.count()
-	n.skip(fields)
-	if n.number() != 0 || !n.ok {
+	if !listpack.Valid(lp, false, nil) {
 		return f, false
 	}
-	var seenLive, seenDeleted int64
-	for first := true; n.at >= 0 && n.ok; first = false {
-		at, gone, entryOK := n.entry(id, fields)
-		if !entryOK || first && at.Less(id) || !first && !f.end.Less(at) {
+	live, pos, liveOK := packCount(lp, listpack.HeaderSize)
+	deleted, pos, deletedOK := packCount(lp, pos)
+	fields, pos, fieldsOK := packCount(lp, pos)
+	pos, missing := listpack.SkipCanonical(lp, pos, fields)
+	zero, pos, zeroOK := packCount(lp, pos)
+	if !liveOK || !deletedOK || !fieldsOK || missing > 0 || !zeroOK || zero != 0 || live+deleted == 0 {
+		return f, false
+	}
+	elements := 4 + fields
+	for i := range live + deleted {
+		flags, ms, seq, next, ok := entryHead(lp, pos)
+		back, count := 3+fields, fields
+		if ok && flags&flagSameFields == 0 {
+			count, next, ok = packCount(lp, next)
+			back, count = 4+2*count, 2*count
+		}
+		at := object.StreamID{MS: id.MS + uint64(ms), Seq: id.Seq + uint64(seq)}
+		if !ok || i == 0 && at.Less(id) || i > 0 && !f.end.Less(at) {
 			return f, false
 		}
-		f.end = at
-		if gone {
-			seenDeleted++
-			continue
+		if f.end = at; flags&flagDeleted == 0 {
+			if f.live++; f.live == 1 {
+				f.first = at
+			}
 		}
-		if seenLive++; seenLive == 1 {
-			f.first = at
+		if next, missing = listpack.SkipCommon(lp, next, count); missing > 0 {
+			next, missing = listpack.SkipCanonical(lp, next, missing)
 		}
+		said, ok := listpack.SmallInt(lp, next)
+		if pos = next + listpack.SmallIntSize; !ok {
+			said, pos, ok = listpack.CanonicalInt(lp, next)
+		}
+		if missing > 0 || !ok || said != int64(back) {
+			return f, false
+		}
+		elements += back + 1
 	}
-	f.live = uint64(live)
-	return f, n.ok && live+deleted > 0 && seenLive == live && seenDeleted == deleted
+	return f, f.live == uint64(live) && listpack.Complete(lp, pos, elements)
 }
 
-// entry takes one entry.
-func (n *packReader) entry(id object.StreamID, fields int64) (at object.StreamID, deleted, ok bool) {
-	flags := n.number()
-	ms, seq := n.number(), n.number()
-	back := int64(3)
-	if flags&flagSameFields != 0 {
-		n.skip(fields)
-		back += fields
-	} else {
-		m := n.count()
-		n.skip(2 * m)
-		back += 1 + 2*m
+// packCount reads a number of elements.
+func packCount(lp []byte, pos int) (n, next int, ok bool) {
+	x, next, ok := listpack.CanonicalInt(lp, pos)
+	if !ok || x < 0 || x > math.MaxInt32 {
+		return 0, next, false
 	}
-	if n.number() != back || flags&^(flagDeleted|flagSameFields) != 0 {
-		n.ok = false
+	return int(x), next, true
+}
+
+// entryHead reads the flags of an entry and the differences of its ID.
+func entryHead(lp []byte, pos int) (flags, ms, seq int64, next int, ok bool) {
+	const small = listpack.SmallIntSize
+	if flags, ok = listpack.SmallInt(lp, pos); !ok || flags > flagDeleted|flagSameFields {
+		return 0, 0, 0, pos, false
 	}
-	return object.StreamID{MS: id.MS + uint64(ms), Seq: id.Seq + uint64(seq)}, flags&flagDeleted != 0, n.ok
+	pos += small
+	if ms, ok = listpack.SmallInt(lp, pos); ok {
+		pos += small
+	} else if ms, pos, ok = listpack.CanonicalInt(lp, pos); !ok {
+		return 0, 0, 0, pos, false
+	}
+	if seq, ok = listpack.SmallInt(lp, pos); ok {
+		return flags, ms, seq, pos + small, true
+	}
+	seq, pos, ok = listpack.CanonicalInt(lp, pos)
+	return flags, ms, seq, pos, ok
 }

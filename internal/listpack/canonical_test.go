@@ -10,11 +10,11 @@ import (
 
 func TestCanonicalEqualsValid(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	const letters = "-019az"
+	const letters = "-0199999az"
 	for range 20000 {
 		lp, count := AppendEmpty(nil)[:HeaderSize], r.IntN(12)
 		for range count {
-			text := make([]byte, r.IntN([]int{4, 70}[r.IntN(2)]))
+			text := make([]byte, r.IntN([]int{4, 7, 70}[r.IntN(3)]))
 			for i := range text {
 				text[i] = letters[r.IntN(len(letters))]
 			}
@@ -23,9 +23,9 @@ func TestCanonicalEqualsValid(t *testing.T) {
 		lp = append(lp, end)
 		FixHeader(lp, count)
 		for range r.IntN(3) {
-			lp[r.IntN(len(lp))] = []byte{byte(r.Uint32()), '1', '-', str6 | byte(r.IntN(64))}[r.IntN(4)]
+			lp[r.IntN(len(lp))] = []byte{byte(r.Uint32()), '1', '-', str6 | byte(r.IntN(64)), int13, 0}[r.IntN(6)]
 		}
-		n, same, ok := Canonical(lp)
+		n, same, ok := Canonical(lp, HeaderSize, 0)
 		require.Equal(t, Valid(lp, true, nil), ok)
 		if ok {
 			elements := read(lp)

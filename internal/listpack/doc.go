@@ -27,8 +27,8 @@
 //
 // Functions work on the caller's bytes, in place, and keep nothing; a Value's
 // string aliases them. A position is the offset of an entry, or of the end mark;
-// -1 is none. Bytes from outside go through Valid first: the other functions
-// trust what they read.
+// -1 is none. Bytes from outside go through Valid or the functions of canonical.go
+// first: the other functions trust what they read.
 //
 // Start reading at entry.go (the encodings), then listpack.go (walking) and
 // valid.go.

@@ -139,7 +139,7 @@ func FuzzValid(f *testing.F) {
 	f.Add(build(nil))
 	f.Add([]byte("\x0b\x00\x00\x00\x01\x00\xf0\xff\xff\xff\xff\xff\xff"))
 	f.Fuzz(func(t *testing.T, lp []byte) {
-		n, same, ok := Canonical(lp)
+		n, same, ok := Canonical(lp, HeaderSize, 0)
 		require.Equal(t, Valid(lp, true, nil), ok)
 		if !ok {
 			return

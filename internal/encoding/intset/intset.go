@@ -138,14 +138,48 @@ func Valid(is []byte, deep bool) bool {
 	if !deep {
 		return true
 	}
-	members := is[HeaderSize:]
-	last := at(members, int(width), 0)
-	for i := 1; i < int(count); i++ {
-		n := at(members, int(width), i)
-		if n <= last {
+	switch members := is[HeaderSize:]; width {
+	case 2:
+		return ascending16(members)
+	case 4:
+		return ascending32(members)
+	default:
+		return ascending64(members)
+	}
+}
+
+// ascending16 compares four members with their predecessors in each step.
+func ascending16(b []byte) bool {
+	const signs = 0x8000_8000_8000_8000
+	for ; len(b) >= 10; b = b[8:] {
+		x, y := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[2:])
+		low := (x | signs) - y&^signs // has a sign bit where the other 15 bits of x are at least those of y
+		if (y&^x|low&^(x^y))&signs != 0 {
 			return false
 		}
-		last = n
+	}
+	for ; len(b) >= 4; b = b[2:] {
+		if at(b, 2, 0) >= at(b, 2, 1) {
+			return false
+		}
+	}
+	return true
+}
+
+func ascending32(b []byte) bool {
+	for i := 0; i+8 <= len(b); i += 4 {
+		if pair := binary.LittleEndian.Uint64(b[i : i+8 : i+8]); int32(pair) >= int32(pair>>32) {
+			return false
+		}
+	}
+	return true
+}
+
+func ascending64(b []byte) bool {
+	for i := 0; i+16 <= len(b); i += 8 {
+		if pair := b[i : i+16 : i+16]; at(pair, 8, 0) >= at(pair, 8, 1) {
+			return false
+		}
 	}
 	return true
 }

@@ -70,3 +70,26 @@ func FuzzValid(f *testing.F) {
 		}
 	})
 }
+
+func TestValidChecksOrder(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	for range 20000 {
+		width := 2 << r.IntN(3)
+		members := make([]int64, 1+r.IntN(14))
+		for i := range members {
+			members[i] = int64(r.Uint64()) >> (64 - 8*width + r.IntN(2)*r.IntN(8*width))
+		}
+		slices.Sort(members)
+		if r.IntN(2) == 0 {
+			i, j := r.IntN(len(members)), r.IntN(len(members))
+			members[i], members[j] = members[j], members[i]
+		}
+		is := make([]byte, Room(len(members), width))
+		is[0], is[4] = byte(width), byte(len(members))
+		for i, n := range members {
+			put(is[HeaderSize:], width, i, n)
+		}
+		want := slices.IsSorted(members) && len(slices.Compact(slices.Clone(members))) == len(members)
+		require.Equal(t, want, Valid(is, true), members)
+	}
+}

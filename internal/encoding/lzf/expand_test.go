@@ -60,5 +60,12 @@ func TestDecompressAgainstBytewise(t *testing.T) {
 		require.True(t, !ok || bytes.Equal(want, got))
 		_, err = Decompress(nil, src, len(want)+1+r.IntN(1000))
 		require.Error(t, err)
+
+		// Nothing is written outside the output, even if it is too short.
+		const margin = 2 * maxRepeat
+		size := len(want) - r.IntN(2)*r.IntN(len(want)+1)
+		guarded := bytes.Repeat([]byte{0xA5}, margin+size+margin)
+		require.Equal(t, ok && size == len(want), expand(guarded[margin:margin+size], src))
+		require.Equal(t, 2*margin, bytes.Count(guarded[:margin], []byte{0xA5})+bytes.Count(guarded[margin+size:], []byte{0xA5}))
 	}
 }
