@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"strings"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -52,20 +53,42 @@ func (f *Family[S]) register(b *book) {
 var rowName = strings.NewReplacer("#", "_", ":", "_", "\r", "_", "\n", "_")
 
 func (f *Family[S]) info(b []byte, src S) []byte {
-	f.Rows(src, func(r *Row) {
-		if r.Name == "" {
-			return
-		}
-		b = append(b, safetext.Line(rowName.Replace(r.Name))...)
-		for i := range r.Fields {
-			b = append(b, ":,"[min(i, 1)])
-			b = append(b, r.Fields[i].Name...)
-			b = append(b, '=')
-			b = r.Fields[i].Value.appendField(b)
-		}
-		b = append(b, "\r\n"...)
-	})
+	p := rowPrinters.Get().(*rowPrinter)
+	p.b = b
+	f.Rows(src, p.yield)
+	b, p.b = p.b, nil
+	rowPrinters.Put(p)
 	return b
+}
+
+// rowPrinter appends rows to b. It is reused, because a closure for Rows would be allocated.
+type rowPrinter struct {
+	b     []byte
+	yield func(*Row)
+}
+
+var rowPrinters = sync.Pool{New: func() any {
+	p := new(rowPrinter)
+	p.yield = p.print
+	return p
+}}
+
+func (p *rowPrinter) print(r *Row) {
+	name := r.Name
+	if name == "" {
+		return
+	}
+	if !plain(name) {
+		name = safetext.Line(rowName.Replace(name))
+	}
+	b := append(p.b, name...)
+	for i := range r.Fields {
+		b = append(b, ":,"[min(i, 1)])
+		b = append(b, r.Fields[i].Name...)
+		b = append(b, '=')
+		b = r.Fields[i].Value.appendField(b)
+	}
+	p.b = append(b, "\r\n"...)
 }
 
 func (f *Family[S]) collect(src S, out chan<- prometheus.Metric) {

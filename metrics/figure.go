@@ -1,8 +1,6 @@
 package metrics
 
 import (
-	"strconv"
-
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -45,14 +43,16 @@ type Item[S any] interface {
 // Figure is one line of INFO and at most one series. Make it with Gauge,
 // Counter, Label or Of, and say the rest by its methods.
 type Figure[S any] struct {
-	name  string
-	kind  Kind
-	unit  Unit
-	read  func(S) Value
-	whole func(S) int64 // read without a Value, if the figure is an integer
+	// What INFO needs comes first, in as few cache lines as possible.
 	when  func(S) bool  // nil: always
+	whole func(S) int64 // read without a Value, if the figure is an integer
+	read  func(S) Value
 	human bool
+	key   key
 
+	name   string
+	kind   Kind
+	unit   Unit
 	series Series
 	desc   *prometheus.Desc
 }
@@ -69,7 +69,7 @@ type Series struct {
 
 // Of is a figure of any form.
 func Of[S any](name string, kind Kind, read func(S) Value) *Figure[S] {
-	return &Figure[S]{name: name, kind: kind, read: read}
+	return &Figure[S]{key: keyOf(name), name: name, kind: kind, read: read}
 }
 
 // Gauge is a whole number that goes up and down.
@@ -97,7 +97,7 @@ func Label[S any](name string, read func(S) string) *Figure[S] {
 func Zeros[S any](kind Kind, names ...string) []Item[S] {
 	out := make([]Item[S], len(names))
 	for i, name := range names {
-		out[i] = Of(name, kind, func(S) Value { return Int(0) })
+		out[i] = integer(name, kind, func(S) int64 { return 0 })
 	}
 	return out
 }
@@ -156,8 +156,11 @@ func (f *Figure[S]) info(b []byte, src S) []byte {
 	if f.when != nil && !f.when(src) {
 		return b
 	}
-	b = append(b, f.name...)
-	b = append(b, ':')
+	if f.key.size > 0 {
+		b = f.key.append(b)
+	} else {
+		b = append(append(b, f.name...), ':')
+	}
 	var n int64
 	if f.whole == nil {
 		v := f.read(src)
@@ -165,7 +168,7 @@ func (f *Figure[S]) info(b []byte, src S) []byte {
 	} else if n = f.whole(src); uint64(n) < 10 {
 		b = append(b, '0'+byte(n))
 	} else {
-		b = strconv.AppendInt(b, n, 10)
+		b = appendInt(b, n)
 	}
 	b = append(b, "\r\n"...)
 	if f.human {
@@ -173,6 +176,18 @@ func (f *Figure[S]) info(b []byte, src S) []byte {
 		b = append(b, "_human:"...)
 		b = appendHuman(b, n)
 		b = append(b, "\r\n"...)
+	}
+	return b
+}
+
+// appendItems appends the lines of items. Most are figures, which it calls directly.
+func appendItems[S any](b []byte, items []Item[S], src S) []byte {
+	for _, item := range items {
+		if f, ok := item.(*Figure[S]); ok {
+			b = f.info(b, src)
+		} else {
+			b = item.info(b, src)
+		}
 	}
 	return b
 }

@@ -19,11 +19,7 @@ func (n *nested[S, T]) register(b *book) {
 }
 
 func (n *nested[S, T]) info(b []byte, src S) []byte {
-	part := n.part(src)
-	for _, item := range n.items {
-		b = item.info(b, part)
-	}
-	return b
+	return appendItems(b, n.items, n.part(src))
 }
 
 func (n *nested[S, T]) collect(src S, out chan<- prometheus.Metric) {

@@ -110,9 +110,7 @@ func (r *Registry[S]) Info(b []byte, src S, names ...string) []byte {
 		b = append(b, sec.Title...)
 		b = append(b, "\r\n"...)
 		empty := len(b)
-		for _, item := range sec.Items {
-			b = item.info(b, src)
-		}
+		b = appendItems(b, sec.Items, src)
 		if len(b) == empty && sec.Shown == IfFilled {
 			b = b[:before]
 		}

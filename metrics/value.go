@@ -63,11 +63,14 @@ func Status(ok bool) Value {
 func (v Value) Append(b []byte) []byte {
 	switch v.form {
 	case whole:
-		return strconv.AppendInt(b, v.n, 10)
+		return appendInt(b, v.n)
 	case fraction:
 		return appendFixed(b, v.f, int(v.decimals))
 	case percent:
 		return append(appendFixed(b, v.f, 2), '%')
+	}
+	if plain(v.s) {
+		return append(b, v.s...)
 	}
 	// Clients parse a value that has both separators as a list of fields.
 	if strings.Contains(v.s, ",") && strings.Contains(v.s, "=") {
@@ -77,9 +80,12 @@ func (v Value) Append(b []byte) []byte {
 }
 
 // appendField appends the value as one field of a row.
-func (v Value) appendField(b []byte) []byte {
+func (v *Value) appendField(b []byte) []byte {
 	if v.s != "" {
-		v.s = safetext.Field(v.s)
+		if plain(v.s) {
+			return append(b, v.s...)
+		}
+		return Text(safetext.Field(v.s)).Append(b)
 	}
 	return v.Append(b)
 }
@@ -104,7 +110,7 @@ func appendHuman(b []byte, n int64) []byte {
 			return append(appendFixed(b, float64(n)/float64(size), 2), letter)
 		}
 	}
-	return append(strconv.AppendInt(b, n, 10), 'B')
+	return append(appendInt(b, n), 'B')
 }
 
 // appendFixed is strconv.AppendFloat with the format 'f', and faster for common values.
@@ -119,9 +125,9 @@ func appendFixed(b []byte, f float64, decimals int) []byte {
 		return strconv.AppendFloat(b, f, 'f', decimals, 64)
 	}
 	n, unit := int64(rounded), int64(scale)
-	b = strconv.AppendInt(b, n/unit, 10)
+	b = appendInt(b, n/unit)
 	point := len(b)
-	b = strconv.AppendInt(b, unit+n%unit, 10) // the leading 1 keeps the zeros, and becomes the point
+	b = appendInt(b, unit+n%unit) // the leading 1 keeps the zeros, and becomes the point
 	b[point] = '.'
 	return b
 }

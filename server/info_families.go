@@ -78,13 +78,13 @@ func (r *reading) databases(yield func(*metrics.Row)) {
 			continue
 		}
 		name := "db" + strconv.Itoa(db)
-		row := metrics.Row{Labels: []string{name}, Fields: []metrics.Field{
+		row := metrics.Row{Name: name, Labels: []string{name}, Fields: []metrics.Field{
 			{Name: "keys", Value: metrics.Int(int64(n))},
 			{Name: "expires", Value: metrics.Int(int64(expires))},
+			{Name: "avg_ttl", Value: metrics.Int(r.s.ks.AvgTTL(db))},
 		}}
-		if n > 0 {
-			row.Name = name
-			row.Fields = append(row.Fields, metrics.Field{Name: "avg_ttl", Value: metrics.Int(r.s.ks.AvgTTL(db))})
+		if n == 0 {
+			row.Name, row.Fields = "", row.Fields[:2]
 		}
 		yield(&row)
 	}

@@ -87,8 +87,9 @@ func (r *reading) listeners(yield func(*metrics.Row)) {
 		if port == 0 {
 			return
 		}
-		fields := []metrics.Field{{Name: "name", Value: metrics.Text(name)}}
-		for _, a := range r.s.cfg.Strings("bind") {
+		binds := r.s.cfg.Strings("bind")
+		fields := append(make([]metrics.Field, 0, len(binds)+2), metrics.Field{Name: "name", Value: metrics.Text(name)})
+		for _, a := range binds {
 			fields = append(fields, metrics.Field{Name: "bind", Value: metrics.Text(a)})
 		}
 		line(append(fields, metrics.Field{Name: "port", Value: metrics.Int(port)}))

@@ -14,7 +14,8 @@ var memorySection = section{Title: "Memory", Items: []item{metrics.From((*readin
 
 func (r *reading) memory() *meminfo.Usage {
 	if r.mem == nil {
-		m := &meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: osproc.ResidentBytes()}
+		process := osproc.RecentMemory()
+		m := &meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: process.Resident, System: process.System}
 		if w := r.w; w != nil && w.l != nil && !w.inGate { // an offloaded command's arguments count, too
 			m.Clients += int64(lengthOf(w.cx.Args))
 		}
@@ -22,7 +23,7 @@ func (r *reading) memory() *meminfo.Usage {
 		m.Total = m.Used() + m.Clients + r.s.notesMemory()
 		r.s.counters.peak.Raise(m.Total)
 		m.Peak = r.s.counters.peak.Load()
-		m.GoObjects, m.GoMapped = osproc.GoHeap()
+		m.GoObjects, m.GoMapped = process.GoObjects, process.GoMapped
 		m.Startup = r.s.startMemory
 		m.NotCounted = r.s.uncountedMemory()
 		m.Backlog = r.s.primary.BacklogBytes()
@@ -65,5 +66,6 @@ func (s *Server) handleMemoryPurge(x *command.Ctx) {
 	}
 	s.ks.GiveBack()
 	debug.FreeOSMemory()
+	osproc.SampleMemory()
 	x.W.OK()
 }

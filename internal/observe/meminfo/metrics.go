@@ -1,7 +1,6 @@
 package meminfo
 
 import (
-	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
 
@@ -21,7 +20,7 @@ var Metrics = []metrics.Item[*Usage]{
 	memoryBytes("allocator_allocated", (*Usage).blocks).As("allocator_allocated_bytes"),
 	memoryBytes("allocator_active", (*Usage).pages).As("allocator_active_bytes"),
 	memoryBytes("allocator_resident", (*Usage).held).As("allocator_resident_bytes"),
-	metrics.Gauge("total_system_memory", func(*Usage) int64 { return osproc.SystemMemory() }).ForPeople().As("total_system_memory_bytes"),
+	metrics.Gauge("total_system_memory", func(m *Usage) int64 { return m.System }).ForPeople().As("total_system_memory_bytes"),
 	metrics.Gauge("used_memory_lua", func(m *Usage) int64 { return m.Scripts.VMBytes }).In(metrics.Bytes).As("memory_used_lua_bytes"),
 	metrics.Gauge("used_memory_vm_eval", func(m *Usage) int64 { return m.Scripts.VMBytes }).In(metrics.Bytes).As("memory_used_vm_eval_bytes"),
 	metrics.Label("used_memory_lua_human", func(m *Usage) string { return metrics.Human(m.Scripts.VMBytes) }),

@@ -10,6 +10,7 @@ import (
 type Usage struct {
 	keyspace.MemoryStats
 	Total, Peak, RSS    int64
+	System              int64 // the memory of the machine
 	Clients             int64
 	Replicas            int64 // what the stream keeps for replicas, beyond the backlog
 	GoObjects, GoMapped int64
