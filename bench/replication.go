@@ -43,7 +43,10 @@ func (c *config) sync() error {
 		}
 		c.report.add(Row{Section: section, Case: fmt.Sprintf("SET at %d/s: %s", syncRate, figure), Unit: unit, Values: s.medians(figure), Less: true})
 	}
-	return c.stalled()
+	if err := c.stalled(diskless); err != nil {
+		return err
+	}
+	return c.stalled(diskBased)
 }
 
 func (c *config) syncOf(s samples, ct contender) error {
@@ -220,17 +223,25 @@ func (c *config) measureWithReplica(s samples, ct contender, primary *running, p
 // stallLimit is the output buffer that a replica may have, which does not read.
 const stallLimit = "64mb"
 
+// syncMode is how a primary sends its snapshot. It is diskless if the replica announces that it can read that format.
+type syncMode string
+
+const (
+	diskless  syncMode = "diskless"
+	diskBased syncMode = "disk-based"
+)
+
 // stalled measures what a replica costs that asks for everything and then reads nothing for a long time.
-func (c *config) stalled() error {
+func (c *config) stalled(mode syncMode) error {
 	s := samples{}
 	for range c.rounds {
 		for _, ct := range c.contenders {
-			if err := c.stalledOf(s, ct); err != nil {
+			if err := c.stalledOf(s, ct, mode); err != nil {
 				return fmt.Errorf("%s: %w", ct.bin.Name, err)
 			}
 		}
 	}
-	section := fmt.Sprintf("sync: a replica that reads nothing for %s, limit %s, %s", c.stall, stallLimit, count(c.keys))
+	section := fmt.Sprintf("sync: a %s replica that reads nothing for %s, limit %s, %s", mode, c.stall, stallLimit, count(c.keys))
 	for _, figure := range []string{"p99 before", "p99 during", "max during"} {
 		c.report.add(Row{Section: section, Case: fmt.Sprintf("SET at %d/s: %s", syncRate, figure), Unit: "us", Values: s.medians(figure), Less: true})
 	}
@@ -238,7 +249,7 @@ func (c *config) stalled() error {
 	return nil
 }
 
-func (c *config) stalledOf(s samples, ct contender) error {
+func (c *config) stalledOf(s samples, ct contender, mode syncMode) error {
 	r, err := ct.start("--repl-diskless-sync-delay", "0", "--client-output-buffer-limit", "replica "+stallLimit+" 0 0")
 	if err != nil {
 		return err
@@ -262,6 +273,15 @@ func (c *config) stalledOf(s samples, ct contender) error {
 		return err
 	}
 	defer sink.Close()
+	if mode == diskless {
+		v, err := sink.Do("REPLCONF", "capa", "eof", "capa", "psync2")
+		if err != nil {
+			return err
+		}
+		if v.IsError() {
+			return fmt.Errorf("REPLCONF: %s", v.Str)
+		}
+	}
 	high := watchPeak(r.PID())
 	err = sink.Send("PSYNC", "?", "-1")
 	plan.For = c.stall

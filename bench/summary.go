@@ -40,7 +40,8 @@ var summaryGroups = []struct {
 		{"paced", `(p99|p99\.9), (.*)`, "Cache with TTLs, $2, $1", ""},
 		{"slow", `p99 beside it`, "GET during a 2-second transaction on another slot, p99", ""},
 		{`sync: \d`, `SET at .*: p99 during`, "SET during a full resynchronization, p99", ""},
-		{"sync: a replica", `SET at .*: p99 during`, "SET while a replica reads nothing, p99", ""},
+		{"sync: a diskless replica", `SET at .*: p99 during`, "SET while a replica reads nothing, diskless, p99", ""},
+		{"sync: a disk-based replica", `SET at .*: p99 during`, "SET while a replica reads nothing, disk-based, p99", ""},
 	}},
 	{"Memory", []summaryRow{
 		{"paced", `resident per key, (.*)`, "String with a TTL, $1", ""},
