@@ -197,6 +197,9 @@ func (c *Ctx) Bind(s *Spec, args [][]byte, db int) bool {
 		if last < 0 {
 			last += len(args)
 		}
+		if last-s.first > cap(c.Keys) { // append would copy a long list many times
+			c.Keys = slices.Grow(c.Keys, max(0, min(last, len(args))-s.first)/s.step+1)
+		}
 		for i := s.first; i <= last && i < len(args); i += s.step {
 			c.addKey(args[i], db)
 		}

@@ -26,6 +26,13 @@ func (ks *Keyspace) WarmSlot(db int, s slots.Slot) {
 // WarmPart fetches what WarmTable needs.
 func (p *Part) WarmPart() { prefetch.Line(unsafe.Pointer(p)) }
 
+// WarmWatches fetches the partition's first watches. The slot is locked.
+func (p *Part) WarmWatches() {
+	if l := p.watched; l != nil {
+		prefetch.Lines(unsafe.Pointer(l), unsafe.Pointer(&l.keys.first[1]))
+	}
+}
+
 // WarmTable fetches the bucket in which Find begins.
 func (p *Part) WarmTable(hash uint64) {
 	if v := p.view(hash); v.base != nil {

@@ -2,6 +2,7 @@ package keyspace
 
 import (
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -73,15 +74,19 @@ func (ks *Keyspace) Unwatch(db int, s slots.Slot, hash uint64, key []byte, w *Wa
 // forgetEmpty gives up the lists when nobody is in them.
 func (p *Part) forgetEmpty() {
 	if p.watched.keys.empty() && len(p.watched.waiting) == 0 {
+		*p.watched = watchList{}
+		spareWatchLists.Put(p.watched)
 		p.watched = nil
 		p.db.watched.clear(p.slot)
 	}
 }
 
+var spareWatchLists = sync.Pool{New: func() any { return new(watchList) }}
+
 // lists returns the lists of the partition, made if need be.
 func (p *Part) lists() *watchList {
 	if p.watched == nil {
-		p.watched = new(watchList)
+		p.watched = spareWatchLists.Get().(*watchList)
 		p.db.watched.set(p.slot)
 	}
 	return p.watched

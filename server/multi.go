@@ -24,6 +24,19 @@ type watchedKey struct {
 	hash uint64
 }
 
+// watchAhead is how many keys ahead a loop over watched keys prefetches.
+const watchAhead = 8
+
+// key returns a key for a loop that holds the locks of all keys' slots.
+func (ws *watchState) key(ks *keyspace.Keyspace, i int) *watchedKey {
+	if i+2*watchAhead < len(ws.keys) {
+		far, near := &ws.keys[i+2*watchAhead], &ws.keys[i+watchAhead]
+		ks.WarmSlot(far.db, far.slot)
+		ks.Part(near.db, near.slot).WarmWatches()
+	}
+	return &ws.keys[i]
+}
+
 func (s *Server) handleMulti(x *command.Ctx) {
 	c := connOf(x)
 	if c.Has(command.ClientMulti) {
@@ -72,6 +85,9 @@ func (s *Server) handleWatch(x *command.Ctx) {
 	}
 	c.watch.keys = slices.Grow(c.watch.keys, len(x.Keys))
 	for i := range x.Keys {
+		if i+watchAhead < len(x.Keys) {
+			x.Keys[i+watchAhead].Part.WarmPart()
+		}
 		k := &x.Keys[i]
 		e := k.Part.Find(k.Hash, k.Bytes)
 		if name, added := k.Part.WatchOnce(k.Bytes, c.watch.w, e.Exists() && e.HasExpire() && e.ExpireAt() < x.Now); added {
@@ -85,7 +101,7 @@ func (s *Server) handleWatch(x *command.Ctx) {
 // unwatch forgets the watched keys; their slots are locked.
 func (s *Server) unwatch(c *conn) {
 	for i := range c.watch.keys {
-		k := &c.watch.keys[i]
+		k := c.watch.key(s.ks, i)
 		s.ks.Unwatch(k.db, k.slot, k.hash, k.name, c.watch.w)
 	}
 	s.forgetWatch(c)
@@ -118,7 +134,7 @@ func (s *Server) touched(c *conn, now int64) bool {
 		return true
 	}
 	for i := range c.watch.keys {
-		k := &c.watch.keys[i]
+		k := c.watch.key(s.ks, i)
 		p := s.ks.Part(k.db, k.slot)
 		if e := p.Find(k.hash, k.name); e.Exists() && e.HasExpire() && e.ExpireAt() < now && !p.WatchedExpired(k.name, c.watch.w) {
 			return true
