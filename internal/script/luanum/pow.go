@@ -4,66 +4,10 @@ import "math"
 
 // Go's powers and logarithms are less exact than C's, and scripts notice when
 // they round: math.floor(math.log10(1000)) would be 2. The functions in this
-// file compute with extra precision and round once.
-
-// wide is the unevaluated sum of a float64 and its rounding error.
-type wide struct{ high, low float64 }
-
-var (
-	wideLn2    = wide{math.Ln2, 2.3190468138462996e-17}
-	wideLog10E = wide{math.Log10E, 1.098319650216765e-17}
-)
-
-func exactSum(a, b float64) wide {
-	sum := a + b
-	partOfB := sum - a
-	return wide{sum, (a - (sum - partOfB)) + (b - partOfB)}
-}
-
-func (a wide) add(b wide) wide {
-	sum := exactSum(a.high, b.high)
-	return exactSum(sum.high, sum.low+a.low+b.low)
-}
-
-func (a wide) mul(b wide) wide {
-	product := float64(a.high * b.high) // The conversion keeps the compiler from fusing it.
-	return exactSum(product, math.FMA(a.high, b.high, -product)+a.high*b.low+a.low*b.high)
-}
-
-// expm1 returns e^a - 1 for |a| up to about ln(2)/2. It evaluates the Taylor
-// series at a small fraction of a, then doubles the argument repeatedly.
-func (a wide) expm1() wide {
-	const halvings = 6
-	a = wide{a.high / (1 << halvings), a.low / (1 << halvings)}
-	x := a.high
-	tail := x * (1.0/6 + x*(1.0/24+x*(1.0/120+x*(1.0/720+x*(1.0/5040+x/40320)))))
-	result := a.add(a.mul(a).mul(exactSum(0.5, tail)))
-	for range halvings {
-		result = result.mul(result.add(wide{high: 2}))
-	}
-	return result
-}
-
-// exp returns e^a for |a| below maxExponent.
-func (a wide) exp() float64 {
-	twos := math.Round(a.high / math.Ln2)
-	rest := a.add(wideLn2.mul(wide{high: -twos}))
-	return math.Ldexp(rest.expm1().add(wide{high: 1}).high, int(twos))
-}
+// file compute with the extra precision of wide.go and round once.
 
 // maxExponent is an x for which e^x overflows and e^-x underflows.
 const maxExponent = 750
-
-// wideLog refines math.Log with one Newton step. x must be positive and finite.
-func wideLog(x float64) wide {
-	m, twos := math.Frexp(x)
-	if m < math.Sqrt2/2 {
-		m, twos = m*2, twos-1
-	}
-	estimate := math.Log(m)
-	correction := wide{high: -estimate}.expm1().mul(wide{high: m}).add(wide{high: m - 1})
-	return exactSum(estimate, correction.high).add(wideLn2.mul(wide{high: float64(twos)}))
-}
 
 func isPositiveFinite(x float64) bool { return x > 0 && x <= math.MaxFloat64 }
 
@@ -95,6 +39,11 @@ func Log10(x float64) float64 {
 func Pow(x, y float64) float64 {
 	if y == 2 {
 		return x * x
+	}
+	if isPositiveFinite(x) && y != 0.5 && (y != math.Trunc(y) || x != math.Trunc(x)) { // needs no estimate
+		if exponent := wideLog(x).mul(wide{high: y}); math.Abs(exponent.high) < 700 {
+			return exponent.exp()
+		}
 	}
 	estimate := math.Pow(x, y)
 	size := math.Abs(estimate)
