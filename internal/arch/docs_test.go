@@ -146,7 +146,7 @@ func missingPaths(root fs.FS, pages map[string]page) []string {
 			if !relativePath.MatchString(code) || top == "dist" || top == "bin" { // both hold build output
 				continue
 			}
-			if _, err := fs.Stat(root, top); err != nil && path.Ext(code) != ".go" {
+			if info, err := fs.Stat(root, top); (err != nil || !info.IsDir()) && path.Ext(code) != ".go" {
 				continue
 			}
 			matches, _ := fs.Glob(root, code) // relativePath admits no malformed pattern
@@ -196,9 +196,10 @@ func TestDocsSourcePathsExist(t *testing.T) {
 
 func TestDocsPathCheckFindsFaults(t *testing.T) {
 	root := fstest.MapFS{
-		"README.md":   {Data: []byte("`a/b.go` `a/b*.go` `a/c_test.go` `crypto/tls` `dist/x` `doc.go` `a/gone` `gone/b.go` `a/c*.go`\n")},
+		"README.md":   {Data: []byte("`a/b.go` `a/b*.go` `a/c_test.go` `crypto/tls` `dist/x` `doc.go` `a/gone` `gone/b.go` `a/c*.go` `binary/pkg`\n")},
 		"a/b.go":      {},
 		"a/c_test.go": {},
+		"binary":      {}, // go build names its output like the module
 		"dist/y":      {},
 	}
 	require.Equal(t, []string{"README.md: a/gone", "README.md: gone/b.go", "README.md: a/c*.go"}, missingPaths(root, readPages(t, root)))
