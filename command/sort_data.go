@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"unsafe"
 
+	"clusternode/internal/script/luanum"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -296,6 +297,9 @@ func (s *sorter) lookup(pattern, elem []byte) (v []byte, ok bool) {
 func parseScore(text []byte) (f float64, ok bool) {
 	if n, ok := resp.ParseInt(text); ok {
 		return float64(n), true
+	}
+	if f, ok := luanum.ParseShortDecimal(unsafe.String(unsafe.SliceData(text), len(text))); ok {
+		return f, true
 	}
 	text = cString(text)
 	if len(text) == 0 {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"unsafe"
 
+	"clusternode/internal/script/luanum"
 	"clusternode/object"
 	"clusternode/resp"
 )
@@ -28,10 +29,13 @@ func parseDouble(b []byte) (f float64, ok bool) {
 
 // readDouble is strconv.ParseFloat with the syntax of strtod, and no NaN.
 func readDouble(b []byte) (float64, error) {
+	s := unsafe.String(unsafe.SliceData(b), len(b))
+	if f, ok := luanum.ParseShortDecimal(s); ok {
+		return f, nil
+	}
 	if bytes.ContainsAny(b, "_nN") && !bytes.ContainsAny(b, "iI") || bytes.IndexByte(b, '_') >= 0 {
 		return 0, strconv.ErrSyntax
 	}
-	s := unsafe.String(unsafe.SliceData(b), len(b))
 	if i := bytes.IndexAny(b, "xX"); i >= 0 && !bytes.ContainsAny(b[i:], "pP") {
 		s = string(b) + "p0" // Go wants an exponent of a hexadecimal number
 	}

@@ -32,7 +32,7 @@ func Append(dst []byte, f float64) []byte {
 // Parse converts s to a number as Lua does. It accepts the syntax of C's
 // strtod with white space around it, and ignores everything from a NUL byte on.
 func Parse(s string) (float64, bool) {
-	if f, ok := parseShortDecimal(s); ok {
+	if f, ok := ParseShortDecimal(s); ok {
 		return f, true
 	}
 	s, negative := cutSign(trimSpace(BeforeNUL(s)))
@@ -43,9 +43,9 @@ func Parse(s string) (float64, bool) {
 	return f, ok
 }
 
-// parseShortDecimal is the fast path for counters, timestamps and scores. With a fraction, the digits and the power of
-// ten must both be exact, so that the division rounds correctly.
-func parseShortDecimal(s string) (float64, bool) {
+// ParseShortDecimal is the fast path of strtod for counters, timestamps and scores. With a fraction, the digits and
+// the power of ten must both be exact, so that the division rounds correctly.
+func ParseShortDecimal(s string) (float64, bool) {
 	if s == "" || len(s) > 18 {
 		return 0, false
 	}
