@@ -167,10 +167,12 @@ func offset(n *chaos.Node) int {
 	return number
 }
 
-// AwaitFailover waits until another node than this one serves what it served.
+// AwaitFailover waits until another node serves the slots of old, and all nodes that can reach that node know it.
 func (c *Cluster) AwaitFailover(old *Node) *Node {
 	c.t.Helper()
-	return c.node(old.shard().AwaitFailover(old.n))
+	successor := c.node(old.shard().AwaitFailover(old.n))
+	c.awaitAgreement(successor)
+	return successor
 }
 
 // MoveSlots moves so many slots with their keys from one primary to another, while clients are served. A primary keeps one slot at least.
@@ -182,4 +184,5 @@ func (c *Cluster) MoveSlots(from, to *Node, slots int) {
 	if status != 0 {
 		c.t.Fatalf("moving %d slots from %s to %s:\n%s", slots, from.Addr(), to.Addr(), out.String())
 	}
+	c.awaitAgreement(to)
 }

@@ -36,4 +36,5 @@ func (n *Node) Failover() {
 	n.cluster.t.Helper()
 	n.shard()
 	n.n.TakeOver("")
+	n.cluster.awaitAgreement(n)
 }
