@@ -11,7 +11,7 @@ import (
 )
 
 // Version is the release of this project.
-const Version = "0.3.0"
+const Version = "0.4.0"
 
 // figures is the table of everything that this server tells about itself, in
 // the order in which INFO prints it. INFO and the Prometheus page (see
