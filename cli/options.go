@@ -33,7 +33,7 @@ type options struct {
 	unreachableToo  bool // slots of primaries that do not answer may be given away
 
 	from, to  string
-	slots     int
+	slots     string   // a number for reshard, ranges for restore
 	by        string   // what is shared out, see measures
 	weights   []string // NODE=WEIGHT
 	useEmpty  bool
@@ -44,6 +44,8 @@ type options struct {
 	replace   bool
 	reset     bool
 	noShared  bool
+
+	missingOnly bool
 
 	ttlTolerance time.Duration // of compare
 	databases    topology.DatabaseMap
@@ -149,7 +151,8 @@ var optionTable = []option{
 	{[]string{"only-primaries", "only-masters"}, "", "run on primaries only", flagTo(func(o *options) *bool { return &o.onlyPrimaries })},
 	{[]string{"from"}, "NODE,...", "source primaries, or \"all\"", textTo(func(o *options) *string { return &o.from })},
 	{[]string{"to"}, "NODE", "target primary", textTo(func(o *options) *string { return &o.to })},
-	{[]string{"slots"}, "N", "number of slots to migrate", numberTo(1, func(o *options) *int { return &o.slots })},
+	{[]string{"slots"}, "N", "number of slots to migrate", textTo(func(o *options) *string { return &o.slots })},
+	{[]string{"missing-only"}, "", "restore only the keys that do not exist", flagTo(func(o *options) *bool { return &o.missingOnly })},
 	{[]string{"by"}, "METRIC", "what to balance: slots (default), keys, memory or load", setMeasure},
 	{[]string{"weight"}, "NODE=WEIGHT ...", "relative share of a primary (default 1)", func(o *options, v string) error {
 		o.weights = append(o.weights, strings.Split(v, ",")...)

@@ -24,6 +24,9 @@ missing.`,
 }
 
 func runReshard(s *session) (any, error) {
+	if _, err := parseSlotCount(s.o.slots); err != nil && s.given("slots") {
+		return nil, err
+	}
 	v, err := s.lookServed()
 	if err != nil {
 		return nil, err
@@ -33,7 +36,7 @@ func runReshard(s *session) (any, error) {
 		return nil, err
 	}
 	nodes := v.Primaries()
-	if s.o.from == "" || s.o.to == "" || s.o.slots == 0 {
+	if s.o.from == "" || s.o.to == "" || s.o.slots == "" {
 		s.printNodes(v)
 	}
 	n, err := s.wantedSlots()
@@ -81,13 +84,14 @@ func (s *session) answer(given, question string) (string, error) {
 }
 
 func (s *session) wantedSlots() (int, error) {
-	if s.o.slots > 0 {
-		return s.o.slots, nil
-	}
-	text, err := s.answer("", "Number of slots to migrate (--slots):")
+	text, err := s.answer(s.o.slots, "Number of slots to migrate (--slots):")
 	if err != nil {
 		return 0, err
 	}
+	return parseSlotCount(text)
+}
+
+func parseSlotCount(text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
 		return 0, topology.Usagef("invalid number of slots %q: must be an integer of at least 1", text)

@@ -14,6 +14,7 @@ var layers = [][]string{
 	{"internal/datatype/all", "internal/appendonly", "internal/sharing", "internal/openfiles", "replication/failover"},
 	{"migration/transfer", "replication/primary", "replication/replica"},
 	{"server"},
+	{"internal/admin/replay"},
 	{"cli", "internal/admin/local"},
 	{"clustertest"},
 	{"cmd/", "bench/load"},

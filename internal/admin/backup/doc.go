@@ -7,6 +7,9 @@
 // before it writes (restore_conflicts.go). Its RESTORE payloads have the bytes of the file. A value is decoded only if
 // a node does not read its encoding; package dumpconv then converts it.
 //
+// restore_source.go decides which files of a directory count. An AOF is first replayed into a temporary RDB file
+// (restore_aof.go).
+//
 // A cluster's shared settings, users and libraries have a file of their own (shared.go, restore_shared.go).
 //
 // Start reading at backup.go and restore.go.

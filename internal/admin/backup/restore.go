@@ -2,22 +2,32 @@ package backup
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/slots"
 )
 
 // RestoreOptions are those of [Restore].
 type RestoreOptions struct {
-	From     string // a directory of RDB files, or one file
+	From     string // a backup, a node's directory, an AOF directory, or one RDB or AOF file
 	Replace  bool   // overwrite existing keys, function libraries, and shared settings and users
 	NoShared bool   // leave out the backup's shared state
+	// Slots, unless it is nil, selects the keys by their slot in the target cluster.
+	Slots *slots.Set
+	// MissingOnly skips the keys that exist. It excludes Replace.
+	MissingOnly bool
+	Loader      Loader
 	// NewView returns a view in which every slot is served. It is called after the files have been verified.
 	NewView func() (*topology.View, error)
 	// Confirm is called before anything changes. An error ends the restore.
 	Confirm  func(v *topology.View, keys, files int) error
 	Progress Progress
 }
+
+// partial reports whether only some keys are restored. Libraries, users and settings then stay as they are.
+func (o RestoreOptions) partial() bool { return o.Slots != nil || o.MissingOnly }
 
 // RestoreResult is what restore prints as JSON.
 type RestoreResult struct {
@@ -28,6 +38,10 @@ type RestoreResult struct {
 	Refused   []string `json:"keys_left_out"`
 	Reduced   []string `json:"streams_reduced,omitempty"`
 	Libraries []string `json:"functions_left_out"`
+
+	Existing   int   `json:"keys_existing,omitempty"`
+	Unselected int   `json:"keys_in_other_slots,omitempty"`
+	TornBytes  int64 `json:"aof_bytes_incomplete,omitempty"`
 
 	SharedRestored bool     `json:"shared_restored,omitempty"`
 	SharedLeftOut  []string `json:"shared_left_out,omitempty"`
@@ -42,17 +56,41 @@ type restoreRun struct {
 	RestoreOptions
 }
 
-// Restore loads RDB files into a cluster, and tells a.Note, which must be set, about its steps. The result is nil if
+// Restore loads RDB files or an AOF into a cluster, and tells a.Note, which must be set, about its steps. The result is nil if
 // it fails before it begins to write. After a later error, the result counts the keys restored until then.
 func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 	s := &restoreRun{a, o}
-	dumps, err := findDumps(o.From)
+	src, err := findSource(o.From)
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
+	for _, dir := range src.others {
+		s.Note("%s has older data, which is not read. To restore that, specify it with --from.", dir)
+	}
+	if len(src.aofs) == 0 {
+		return s.restore(src.dumps, len(src.dumps))
+	}
+	work, err := os.MkdirTemp("", "clusternode-restore-")
+	if err != nil {
+		return nil, fmt.Errorf("cannot replay the AOF: %w. Set TMPDIR to a writable directory; nothing was changed", err)
+	}
+	defer os.RemoveAll(work)
+	replayed, torn, err := s.replay(src, work)
+	if err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed", err)
+	}
+	result, err := s.restore([]dump{replayed}, len(src.aofs[0].manifest.Files()))
+	if result != nil {
+		result.TornBytes = torn
+	}
+	return result, err
+}
+
+// restore loads RDB files. files is the number of the user's files that they stand for.
+func (s *restoreRun) restore(dumps []dump, files int) (_ *RestoreResult, err error) {
 	shared := &sharedRestore{restoreRun: s}
-	if !s.NoShared {
-		if shared.backup, err = readShared(o.From); err != nil {
+	if !s.NoShared && !s.partial() {
+		if shared.backup, err = readShared(s.From); err != nil {
 			return nil, withoutShared(err)
 		}
 	}
@@ -60,7 +98,7 @@ func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	v, err := o.NewView()
+	v, err := s.NewView()
 	if err != nil {
 		return nil, err
 	}
@@ -80,10 +118,14 @@ func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 			found.libraries = shared.libraries()
 		}
 	}
-	if err := o.Confirm(v, found.keys[keyWanted], len(dumps)); err != nil {
+	if s.partial() {
+		found.libraries = nil
+		s.Note("Only keys are restored. Function libraries, users and settings stay as they are.")
+	}
+	if err := s.Confirm(v, found.keys[keyWanted], files); err != nil {
 		return nil, err
 	}
-	if !s.Replace {
+	if !s.Replace && !s.MissingOnly {
 		if err := s.requireNoConflicts(v, dumps, found); err != nil {
 			return nil, fmt.Errorf("%w; nothing was changed", err)
 		}

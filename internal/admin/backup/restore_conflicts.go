@@ -11,6 +11,10 @@ import (
 	"clusternode/slots"
 )
 
+// partialAdvice comes first in a refusal, because --replace would revert the newer data of the whole cluster.
+const partialAdvice = "Use --missing-only to keep what the cluster has and add only the keys that it lacks. " +
+	"That also brings back deleted keys, so limit it to the lost slots with --slots RANGES."
+
 // requireNoConflicts fails if the cluster has one of the keys, or one of the function libraries with different code.
 func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *surveyed) error {
 	if err := libraryConflict(v, found.libraries); err != nil {
@@ -52,7 +56,7 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 	for _, d := range dumps {
 		err := s.read(d, false, func(_ *rdb.FileReader, it rdb.Item) error {
 			at := place{owners[found.pinning.Of(it.DB, it.Name)], it.DB}
-			if it.Kind != rdb.ItemKey || at.n == nil || found.lacking[it.DB] || d.judge(it, found.now) != keyWanted {
+			if at.n == nil || !found.wants(&d, it) {
 				return nil
 			}
 			if pending[at] = append(pending[at], string(it.Name)); len(pending[at]) < client.AtOnce {
@@ -70,7 +74,8 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 		}
 	}
 	if total > 0 {
-		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. Use --replace to overwrite existing keys", errtext.Count(total, "key"), SomeOf(examples))
+		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. %s Use --replace to overwrite existing keys",
+			errtext.Count(total, "key"), SomeOf(examples), partialAdvice)
 	}
 	return nil
 }
@@ -89,7 +94,7 @@ func libraryConflict(v *topology.View, codes []string) error {
 		name := script.LibraryName([]byte(code))
 		for _, n := range v.Primaries() {
 			if old, ok := existing[n][name]; ok && old != code && !seen[name] {
-				return fmt.Errorf("%s: function library %q already exists with different code. Use --replace to overwrite it", n.Addr, name)
+				return fmt.Errorf("%s: function library %q already exists with different code. %s Use --replace to overwrite libraries and keys", n.Addr, name, partialAdvice)
 			}
 		}
 		seen[name] = true

@@ -6,14 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/script"
-	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/slots"
 )
@@ -24,42 +21,17 @@ type dump struct {
 	slots *slots.Set // those of its shard, if an index says so
 	entry *File      // what backup.json records about it, or nil
 
-	pinning slots.Pinning // of the cluster that wrote it; known if slots is
-}
-
-// findDumps are the files of a folder, or one by its name.
-func findDumps(from string) (out []dump, err error) {
-	st, err := os.Stat(from)
-	if err != nil {
-		return nil, err
-	}
-	if !st.IsDir() {
-		return []dump{{name: from, entry: entryOf(from)}}, nil
-	}
-	names, err := vfs.OS.List(from)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		if strings.HasSuffix(name, dumpSuffix) {
-			out = append(out, dump{name: filepath.Join(from, name)})
-		}
-	}
-	if err := useIndex(from, out); err != nil {
-		return nil, err
-	}
-	if len(out) == 0 {
-		return nil, fmt.Errorf("%s contains no *%s files", from, dumpSuffix)
-	}
-	return out, nil
+	pinning  slots.Pinning // of the cluster that wrote it; known if slots is
+	replayed bool          // it is a temporary file with the data of an AOF
 }
 
 // What becomes of a key in a file.
 const (
 	keyWanted = iota
 	keyExpired
-	keyElsewhere // in a database that the cluster lacks
-	keyStray     // its slot belongs to another shard: a move that was broken off has left it
+	keyElsewhere  // in a database that the cluster lacks
+	keyStray      // its slot belongs to another shard: a move that was broken off has left it
+	keyUnselected // outside RestoreOptions.Slots
 	keyFates
 )
 
@@ -80,20 +52,41 @@ const maxTypesKept = 10000
 type surveyed struct {
 	now         time.Time // for which it holds
 	keys        [keyFates]int
-	byDB        map[int][keyFates]int // what fitDatabases adds up
-	lacking     map[int]bool          // databases that some primary does not have
-	pinning     slots.Pinning         // of the cluster that is restored to
+	selected    *slots.Set       // nil: all
+	groups      map[keyGroup]int // what fitDatabases adds up
+	lacking     map[int]bool     // databases that some primary does not have
+	pinning     slots.Pinning    // of the cluster that is restored to
 	modules     []string
 	libraries   []string          // the code of functions, each once: every shard has the same
 	unsupported map[string]string // the types of the first keys that this binary cannot decode
 }
 
+// keyGroup stands for keys that are treated alike in any target. Their slots are not known before its pinning is.
+type keyGroup struct {
+	db, fate          int
+	selectedIfSharded bool
+}
+
+func (found *surveyed) selects(slot slots.Slot) bool {
+	return found.selected == nil || found.selected.Has(slot)
+}
+
+// wants reports whether an item is a key to restore. Call fitDatabases first.
+func (found *surveyed) wants(d *dump, it rdb.Item) bool {
+	if it.Kind != rdb.ItemKey || found.lacking[it.DB] {
+		return false
+	}
+	return d.judge(it, found.now) == keyWanted && found.selects(found.pinning.Of(it.DB, it.Name))
+}
+
 // survey reads files to their ends. One that is damaged is an error.
 func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
-	found := &surveyed{now: time.Now(), byDB: map[int][keyFates]int{}, lacking: map[int]bool{}, unsupported: map[string]string{}}
+	found := &surveyed{now: time.Now(), selected: s.Slots, groups: map[keyGroup]int{}, lacking: map[int]bool{}, unsupported: map[string]string{}}
 	for _, d := range dumps {
-		s.Note("Reading %s ...", d.name)
-		if !d.hasChecksum() {
+		if !d.replayed {
+			s.Note("Reading %s ...", d.name)
+		}
+		if !d.replayed && !d.hasChecksum() {
 			s.Note("%s is not verified against a %s: no checksum is recorded for it.", d.name, IndexName)
 		}
 		var libraries []script.StoredLibrary
@@ -106,9 +99,7 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 			case it.Kind == rdb.ItemSlotImport && d.slots == nil: // an index tells which keys are of other shards
 				return fmt.Errorf("%s: %w", d.name, rdb.ErrSlotImport)
 			case it.Kind == rdb.ItemKey:
-				keys := found.byDB[it.DB]
-				keys[d.judge(it, found.now)]++
-				found.byDB[it.DB] = keys
+				found.groups[keyGroup{it.DB, d.judge(it, found.now), found.selects(slots.Of(it.Name))}]++
 				if it.Unsupported != nil && len(found.unsupported) < maxTypesKept {
 					found.unsupported[it.Unsupported.Key] = it.Unsupported.Type
 				}
@@ -125,17 +116,25 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 
 // fitDatabases counts the keys by what becomes of them in this cluster.
 func (found *surveyed) fitDatabases(v *topology.View) error {
-	for db, keys := range found.byDB {
-		has, err := v.HasDatabase(db)
-		if err != nil {
-			return err
-		}
-		found.lacking[db] = !has
-		for fate, n := range keys {
-			if found.lacking[db] {
-				fate = keyElsewhere
+	for g, n := range found.groups {
+		if _, asked := found.lacking[g.db]; !asked {
+			has, err := v.HasDatabase(g.db)
+			if err != nil {
+				return err
 			}
-			found.keys[fate] += n
+			found.lacking[g.db] = !has
+		}
+		selected := g.selectedIfSharded
+		if found.pinning.Pins(g.db) {
+			selected = found.selects(found.pinning.Of(g.db, nil))
+		}
+		switch {
+		case !selected:
+			found.keys[keyUnselected] += n
+		case found.lacking[g.db]:
+			found.keys[keyElsewhere] += n
+		default:
+			found.keys[g.fate] += n
 		}
 	}
 	return nil
@@ -173,6 +172,9 @@ func (s *restoreRun) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Ite
 				return err
 			}
 			return d.verifyChecksum(sum.Sum(nil))
+		}
+		if err == io.EOF && hasCommandAt(file, r.Offset()) {
+			return fmt.Errorf("%s is an AOF, because commands follow its RDB data: give it a name that ends in %s", d.name, aofSuffix)
 		}
 		if err == io.EOF {
 			return nil

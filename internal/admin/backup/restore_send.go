@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -34,6 +35,7 @@ type restorer struct {
 	converter *dumpconv.Converter
 	senders   []*sender
 	owners    [slots.Count]*sender
+	existing  atomic.Int64 // keys that MissingOnly has skipped; the progress includes them
 
 	mu        sync.Mutex // guards what follows
 	refused   []string   // keys
@@ -112,7 +114,7 @@ func (r *restorer) read(dumps []dump) error {
 	var payload []byte
 	for _, d := range dumps {
 		err := r.s.read(d, false, func(in *rdb.FileReader, it rdb.Item) (err error) {
-			if it.Kind != rdb.ItemKey || r.found.lacking[it.DB] || d.judge(it, r.found.now) != keyWanted {
+			if !r.found.wants(&d, it) {
 				return nil
 			}
 			payload, err = in.Payload(payload[:0], dumpconv.DefaultMaxPayload)
@@ -207,12 +209,13 @@ func (r *restorer) send(to *sender) {
 }
 
 // sendBatch sends again the commands that got a temporary error or no reply. The keys did not exist before the
-// restore, so BUSYKEY for a command whose first reply was lost means that it has run.
+// restore, so BUSYKEY for a command whose first reply was lost means that it has run. With MissingOnly, such a key counts
+// as existing.
 func (r *restorer) sendBatch(to *topology.Node, b *batch) error {
 	unsure := map[string]bool{}
 	return to.Conn.Retry(func() error {
 		replies, err := to.Conn.Send(restoreLimit, b.w.Buf, len(b.keys))
-		rest, restored, start := new(batch), 0, 0
+		rest, done, start := new(batch), 0, 0
 		var failed error
 		for i, key := range b.keys {
 			command := b.w.Buf[start:b.ends[i]]
@@ -223,8 +226,11 @@ func (r *restorer) sendBatch(to *topology.Node, b *batch) error {
 				continue
 			}
 			switch v := replies[i]; {
+			case r.s.MissingOnly && strings.HasPrefix(v.Str, "BUSYKEY"):
+				r.existing.Add(1)
+				done++
 			case !v.IsError(), unsure[key] && strings.HasPrefix(v.Str, "BUSYKEY"):
-				restored++
+				done++
 			case strings.HasPrefix(v.Str, "ERR Bad data format"), dumpconv.IsVersionRefused(v):
 				r.refuse(key)
 			case client.IsTemporaryReply(v.Str):
@@ -235,7 +241,7 @@ func (r *restorer) sendBatch(to *topology.Node, b *batch) error {
 			}
 		}
 		b = rest
-		r.progress.add(restored, "to "+to.Addr)
+		r.progress.add(done, "to "+to.Addr)
 		return cmp.Or(failed, err)
 	})
 }
@@ -248,7 +254,8 @@ func (b *batch) add(key string, command []byte) {
 // report may be asked for when nobody sends.
 func (r *restorer) report() *RestoreResult {
 	return &RestoreResult{
-		Keys: int(r.progress.done.Load()), Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray],
+		Keys: int(r.progress.done.Load() - r.existing.Load()), Existing: int(r.existing.Load()), Unselected: r.found.keys[keyUnselected],
+		Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray],
 		Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
 	}
 }

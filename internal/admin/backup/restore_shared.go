@@ -63,8 +63,8 @@ func (r *sharedRestore) check() error {
 		}
 	}
 	if len(conflicts) > 0 {
-		return fmt.Errorf("the cluster has other values than the backup for %s. Use --replace to overwrite them, or --no-shared to restore "+
-			"only keys and function libraries; nothing was changed", SomeOf(conflicts))
+		return fmt.Errorf("the cluster has other values than the backup for %s. %s Use --no-shared to restore "+
+			"only keys and function libraries, or --replace to overwrite these values and existing keys; nothing was changed", SomeOf(conflicts), partialAdvice)
 	}
 	return nil
 }

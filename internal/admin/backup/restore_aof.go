@@ -1,0 +1,59 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"clusternode/aof"
+	"clusternode/internal/errtext"
+)
+
+// Loader loads files as a server does. Package replay implements it.
+type Loader interface {
+	// Convert writes the data of the AOF in dir to the RDB file out. torn is the size of an incomplete last write.
+	Convert(ctx context.Context, dir string, m *aof.Manifest, out string) (torn int64, err error)
+	// Digest returns a text that is equal for RDB files with the same keys and values.
+	Digest(ctx context.Context, file string) (string, error)
+}
+
+// replay turns the AOF of a source into an RDB file in the directory work.
+func (s *restoreRun) replay(src source, work string) (d dump, torn int64, err error) {
+	a := src.aofs[0]
+	d = dump{name: filepath.Join(work, "replayed.rdb"), replayed: true}
+	s.Note("Replaying %s ...", a.path)
+	if torn, err = s.Loader.Convert(s.Ctx, filepath.Dir(a.path), a.manifest, d.name); err != nil {
+		return d, 0, fmt.Errorf("cannot replay %s: %w", a.path, err)
+	}
+	if torn > 0 {
+		s.Note("The AOF ends with an incomplete command or transaction, as after a crash. Skipping its last %s.", errtext.Count(int(torn), "byte"))
+	}
+	for _, other := range src.dumps {
+		// An AOF that was turned off stays in the directory, and lacks the later writes.
+		if a.endsBefore(other.name) && !s.sameData(d.name, other.name) {
+			return d, 0, fmt.Errorf("%s was saved after the last write to the AOF, and its data differs. "+
+				"Specify that file with --from if the node ran with appendonly no, and otherwise %s", other.name, a.path)
+		}
+		s.Note("%s is not restored, because the AOF takes precedence.", other.name)
+	}
+	return d, torn, nil
+}
+
+// endsBefore reports whether the snapshot in an RDB file began after the last write to the AOF.
+func (a aofFiles) endsBefore(file string) bool {
+	files := a.manifest.Files()
+	last, err := os.Stat(filepath.Join(filepath.Dir(a.path), files[len(files)-1].Name))
+	began, _ := strconv.ParseInt(auxFields(file)["ctime"], 10, 64) // 0 if the file does not say
+	return err == nil && last.ModTime().Unix() < began
+}
+
+func (s *restoreRun) sameData(a, b string) bool {
+	first, err := s.Loader.Digest(s.Ctx, a)
+	if err != nil {
+		return false
+	}
+	second, err := s.Loader.Digest(s.Ctx, b)
+	return err == nil && first == second
+}
