@@ -212,10 +212,12 @@ func (m *Machine) keepTaken() {
 	m.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
 }
 
-// beingReplaced reports whether this node has just heard that a replica was elected for its slots.
+// beingReplaced reports whether this node has just heard that a replica was elected for its slots. A node names
+// the primary that it replaced long after that failover, so the source and the primaries of other shards do not count.
 func (m *Machine) beingReplaced() bool {
 	return slices.ContainsFunc(m.order, func(n *node) bool {
-		return n.rec.fence.replaced == m.self.id && n.claimEpoch() > m.self.claimEpoch() && claimsAny(n, &m.self.slots)
+		successor := n.rec.fence.replaced == m.self.id && n.rec.Shard == m.self.rec.Shard && n.id != m.take.from
+		return successor && n.claimEpoch() > m.self.claimEpoch() && claimsAny(n, &m.self.slots)
 	})
 }
 

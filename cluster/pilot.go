@@ -111,6 +111,9 @@ func (m *Machine) pilotAdopted(old *document) {
 		s.goalAt = m.now
 		m.logf(LogNotice, "The autopilot keeps %s; retiring nodes: %q", g.Size(), g.Retiring)
 	}
+	if p.goal.Shards != old.pilot.goal.Shards { // a new shard may need slots that have just moved
+		s.moved = nil
+	}
 	if p.waitsFor != "" && p.waitsFor != old.pilot.waitsFor {
 		m.logf(LogNotice, "The autopilot is waiting for %s", p.waitsFor)
 	}

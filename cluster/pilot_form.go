@@ -61,12 +61,17 @@ func (m *Machine) founder() *node {
 	return nil
 }
 
+// lostInFormation reports whether a node was replaced before any slot was assigned. It had no data, and gave no vote or lease.
+func (m *Machine) lostInFormation(n *node) bool {
+	return m.cfg.Autopilot.Mode != AutopilotOff && m.assigned == 0 && !n.reachable() && m.replacement(n) != nil
+}
+
 func (m *Machine) tickFormation() {
 	if m.doc.active() || m.assigned > 0 {
 		return
 	}
-	for _, n := range slices.Clone(m.order) { // a node that lost its disk before there was any data
-		if n.pfail && m.replacement(n) != nil && m.Forget(m.now, n.id) == nil {
+	for _, n := range slices.Clone(m.order) {
+		if m.lostInFormation(n) && m.Forget(m.now, n.id) == nil {
 			m.logf(LogNotice, "Forgetting node %s: another node has its name", n.label())
 		}
 	}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/internal/autopilot"
@@ -71,6 +72,7 @@ func (m *Machine) firstPilot() pilotDocument {
 
 func (m *Machine) advancePilot(p *pilotDocument) {
 	p.formed = p.formed || m.assigned == slots.Count
+	p.filling = p.filling || p.formed && m.size < p.goal.Shards
 	if p.step.Kind != autopilot.None && !p.observing && !m.endStep(p) {
 		return
 	}
@@ -95,6 +97,7 @@ func (m *Machine) advancePilot(p *pilotDocument) {
 		p.waitsFor = plan.WaitsFor
 	}
 	p.settled = plan == autopilot.Plan{} && p.paused == ""
+	p.filling = p.filling && !p.settled
 }
 
 // endStep reports whether the current step is over, and counts it if it has failed.
@@ -117,7 +120,7 @@ func (m *Machine) endStep(p *pilotDocument) bool {
 	case p.failures+1 < maxFailures:
 		p.failures++
 	default:
-		p.failures, p.paused = 0, fmt.Sprintf("%d steps failed in a row. The last was: %s The cause: %s", maxFailures, m.describeStep(step), s.failure)
+		p.failures, p.paused = 0, fmt.Sprintf("%d steps failed in a row. The last was: %s The cause: %s.", maxFailures, m.describeStep(step), strings.TrimRight(s.failure, "."))
 	}
 	return true
 }
@@ -201,7 +204,7 @@ func (m *Machine) AutopilotState(now time.Duration) autopilot.State {
 }
 
 func (m *Machine) autopilotState(p *pilotDocument) autopilot.State {
-	s := autopilot.State{Goal: p.goal, Formed: p.formed, AcceptDataLoss: m.acceptsLoss(), Costs: m.currentCosts(), Nodes: make([]autopilot.Node, len(m.order))}
+	s := autopilot.State{Goal: p.goal, Formed: p.formed, Filling: p.filling, AcceptDataLoss: m.acceptsLoss(), Costs: m.currentCosts(), Nodes: make([]autopilot.Node, len(m.order))}
 	group := m.doc.group()
 	for i, n := range m.order {
 		r, set := &n.rec, &n.rec.sync

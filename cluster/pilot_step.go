@@ -72,7 +72,7 @@ func (m *Machine) takeStep(step *autopilot.Step) error {
 		}
 		return m.Replicate(m.now, target.id, m.pilot.usage.Empty)
 	case autopilot.Release:
-		if !m.canLeaveRole() || !m.mayLeave() {
+		if !m.importAbandoned() && (!m.canLeaveRole() || !m.mayLeave()) {
 			return errNotYet
 		}
 		m.release()
@@ -107,6 +107,26 @@ func (m *Machine) canLeaveRole() bool {
 		return n != m.self && n.rec.Primary == p.id && n.answered > m.pilot.began && n.rec.pilot.synced && m.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving
 	}
 	return p.answered > m.pilot.began && p.serving > m.pilot.began && (m.doc.pilot.goal.Replicas == 0 || slices.ContainsFunc(m.order, stays))
+}
+
+// importAbandoned reports whether this replica's primary has failed before it got its first slots. It cannot release its
+// replicas, and they have nothing to take over. Had the migration succeeded, a majority of the voters would know, and
+// while it can still succeed, the source is migrating.
+func (m *Machine) importAbandoned() bool {
+	p := m.nodes[m.self.rec.Primary]
+	agrees := func(n *node) bool { return n == m.self || n.answered > m.pilot.began && n.mismatch == 0 }
+	if p == nil || !p.primary() || !p.fail || p.owned > 0 || !m.listsAgree(agrees) {
+		return false
+	}
+	wanted := p.rec.Incoming
+	wanted.Union(&p.rec.Claims)
+	for s := range wanted.All() {
+		o := m.bound[s]
+		if o == nil || o.rec.Shard == p.rec.Shard || !agrees(o) || !o.claims(s) || o.rec.pilot.migrating {
+			return false
+		}
+	}
+	return true
 }
 
 // release makes this replica a spare, without data.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/autopilot"
+	"clusternode/migration"
 )
 
 // simPilots plays what the servers do for the autopilot.
@@ -48,6 +49,7 @@ func (s *sim) runPilots() {
 			continue
 		}
 		n.m.SetUsage(Usage{Empty: n.server.filled().Empty()})
+		s.reportCosts(n)
 		switch a := n.view.Autopilot(); {
 		case a.Forgotten:
 			s.loseDisk(n)
@@ -59,6 +61,13 @@ func (s *sim) runPilots() {
 		}
 	}
 	s.after(100*time.Millisecond, s.runPilots)
+}
+
+// reportCosts reports once per second that all slots cost the same.
+func (s *sim) reportCosts(n *simNode) {
+	if by := n.view.Autopilot().Goal.Balance; by != autopilot.BySlots && s.now%time.Second < 100*time.Millisecond {
+		s.call(n, func(m *Machine) { m.SetSlotCosts(s.now, by, migration.EvenCosts()) })
+	}
 }
 
 func (s *sim) meetSeeds(n *simNode) {

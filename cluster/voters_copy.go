@@ -110,7 +110,8 @@ func (m *Machine) mergeState(s *votersState) bool {
 
 func (m *Machine) finishCopy() {
 	c := &m.voting.copy
-	if old := m.oldVoters(); c.done || !m.listAgrees(old, m.copiedFrom) || old == nil && !m.allMembers(m.copiedFrom) {
+	covered := func(n *node) bool { return m.copiedFrom(n) || m.lostInFormation(n) }
+	if old := m.oldVoters(); c.done || !m.listAgrees(old, m.copiedFrom) || old == nil && !m.allMembers(covered) {
 		return
 	}
 	c.done, m.voting.replan, m.out.Rewrite = true, true, true

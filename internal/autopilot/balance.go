@@ -44,7 +44,7 @@ func (l *layout) balance(fresh []*shard) Step {
 	case l.Costs == nil && len(all) > 1:
 		return l.wait("all primaries to report the memory or load of their slots")
 	case l.Costs != nil:
-		m = l.byCost()
+		m = l.byCost(l.shards)
 	}
 	if m.slots.Empty() {
 		return Step{}
@@ -80,9 +80,9 @@ func byCount(all []*shard, reason string) move {
 func (s *State) cost(slot slots.Slot) int { return s.Costs[slot] + baseCost[s.Goal.Balance] }
 
 // extremes returns the shards with the highest and the lowest cost, how far each is from the mean, and the mean.
-func (l *layout) extremes() (heavy, light *shard, above, below, mean int) {
+func (l *layout) extremes(shards []*shard) (heavy, light *shard, above, below, mean int) {
 	most, least, total := 0, 0, 0
-	for _, h := range l.shards {
+	for _, h := range shards {
 		sum := 0
 		for s := range h.primary.Slots.All() {
 			sum += l.cost(s)
@@ -94,23 +94,23 @@ func (l *layout) extremes() (heavy, light *shard, above, below, mean int) {
 			light, least = h, sum
 		}
 	}
-	mean = total / max(len(l.shards), 1)
+	mean = total / max(len(shards), 1)
 	return heavy, light, most - mean, mean - least, mean
 }
 
 // Uneven reports whether a shard's memory or load is more than 20% off the mean. Costs must not be nil.
 func Uneven(s *State) bool {
-	_, _, above, below, mean := newLayout(s).extremes()
+	l := newLayout(s)
+	_, _, above, below, mean := l.extremes(l.shards)
 	return max(above, below) > mean/100*tolerance
 }
 
 // byCost moves slots from the heaviest shard to the lightest. Neither passes the mean, so no move undoes another.
-func (l *layout) byCost() move {
-	heavy, light, above, below, mean := l.extremes()
+func (l *layout) byCost(shards []*shard) move {
+	heavy, light, above, below, mean := l.extremes(shards)
 	m := move{from: heavy, to: light, reason: "The shards have differed in memory or load by more than 20% for ten minutes."}
-	settled := light.primary.Slots
-	switch settled.Subtract(&l.Moved); {
-	case settled.Empty() && below > mean/100*(tolerance/4): // all its slots are recent
+	switch {
+	case l.Filling && below > mean/100*(tolerance/4):
 		m.reason = "The shard is new."
 	case l.UnevenFor < unevenAfter || max(above, below) <= mean/100*tolerance:
 		return move{}
@@ -121,6 +121,9 @@ func (l *layout) byCost() move {
 			m.slots.Add(s)
 			room, count = room-cost, count+1
 		}
+	}
+	if count == 0 && l.Filling { // the heaviest shard has only slots that are too large or too recent
+		return l.byCost(filter(shards, func(h *shard) bool { return h != heavy }))
 	}
 	return m
 }
@@ -138,8 +141,8 @@ func (l *layout) moveObstacle(m *move) string {
 		}
 	}
 	from, to := m.from.primary, m.to.primary
-	if behind := filter(m.to.replicas, func(n *Node) bool { return !n.Synced }); len(behind) > 0 && len(behind) == len(m.to.replicas) {
-		return "replica " + label(behind[0]) + " to synchronize"
+	if m.to.unprotected() {
+		return "replica " + label(m.to.replicas[0]) + " to synchronize"
 	}
 	if from.Synchronous && !to.Synchronous {
 		return "cluster-durability sync to take effect on " + label(to)

@@ -16,6 +16,11 @@ type shard struct {
 
 func (h *shard) serving() bool { return h.primary.Reachable }
 
+// unprotected reports whether the shard has replicas, but none that could take over yet.
+func (h *shard) unprotected() bool {
+	return len(h.replicas) > 0 && !slices.ContainsFunc(h.replicas, synced)
+}
+
 func (h *shard) members() []*Node { return append([]*Node{h.primary}, h.replicas...) }
 
 // layout is a State sorted into shards and spares.

@@ -1,6 +1,9 @@
 package autopilot
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// A failed node may be restarting, so a spare takes its place only after replaceAfter, or after orphanAfter if the
@@ -39,9 +42,15 @@ func (l *layout) lastChecks() Step {
 		}
 	}
 	for i := range l.Nodes {
-		if n := &l.Nodes[i]; n.Voter && l.retiring(n) {
+		switch n := &l.Nodes[i]; {
+		case n.Voter && l.retiring(n):
 			return l.wait("another node to take the vote of " + label(n))
+		case l.retiring(n) && (n.Primary != "" || !n.Slots.Empty() || n.Migrating):
+			return l.wait("the retiring node " + label(n) + " to give up its role")
 		}
+	}
+	if len(l.shards) != l.Goal.Shards || slices.ContainsFunc(l.shards, func(h *shard) bool { return len(h.replicas) != l.Goal.Replicas }) {
+		return l.wait("the cluster to have " + l.Goal.Size())
 	}
 	return Step{}
 }

@@ -233,7 +233,7 @@ func TestBalanceByMemory(t *testing.T) {
 	s.UnevenFor, s.Moved = 0, slots.Set{}
 	s.scale(t, 4, 0)
 	s.reachGoal(t)
-	_, _, _, below, mean := newLayout(s).extremes()
+	_, _, _, below, mean := newLayout(s).extremes(newLayout(s).shards)
 	require.Less(t, below, mean/4, "a new shard is filled at once")
 
 	s.UnevenFor, s.Moved, s.Costs = unevenAfter, slots.Set{}, &[slots.Count]int{5: 1 << 40}

@@ -17,6 +17,7 @@ func Preview(from *State) (steps []Step, waitsFor string) {
 		n := &s.Nodes[i]
 		n.Voter, n.Empty, n.Migrating = n.Voter && !s.retiring(n), n.Empty || n.Migrating && n.Slots.Empty(), false
 	}
+	s.Filling = s.Filling || s.Formed && len(newLayout(&s).shards) < s.Goal.Shards
 	for range maxPreview {
 		plan := Next(&s)
 		if plan.Step.Kind == None {

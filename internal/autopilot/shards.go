@@ -13,7 +13,8 @@ func (l *layout) resize() Step {
 	var fresh []*shard
 	for _, h := range l.empty {
 		switch {
-		case h.primary.Migrating:
+		case h.primary.Migrating && h.primary.FailedFor == 0:
+			l.wait("the slot migration of " + label(h.primary) + " to end")
 		case len(fresh) < missing && l.usable(h.primary):
 			fresh = append(fresh, h)
 		case h.primary.Reachable || h.primary.FailedFor > 0:
@@ -74,6 +75,8 @@ func (l *layout) assign(free *slots.Set, fresh []*shard, missing int) Step {
 	switch at := slices.IndexFunc(l.shards, (*shard).serving); {
 	case l.Formed:
 		return l.wait("all slots to be assigned: check the cluster, and assign them with 'clusternode cluster fix'")
+	case len(fresh) > 0 && fresh[0].unprotected():
+		return l.wait("replica " + label(fresh[0].replicas[0]) + " to synchronize")
 	case len(fresh) > 0:
 		return Step{Kind: Assign, Node: fresh[0].primary.ID, Slots: firstSlots(free, max(free.Len()/missing, 1)), Reason: reason}
 	case missing == 0 && at >= 0: // the goal has shrunk meanwhile

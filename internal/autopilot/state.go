@@ -54,6 +54,8 @@ type State struct {
 	Nodes []Node // by ascending ID
 	// Formed is set once every slot has had an owner. Unassigned slots then wait for an operator, because their data is lost.
 	Formed bool
+	// Filling is set from the start of a scale-out until the goal is reached. Balancing by memory or load then acts at once.
+	Filling bool
 	// AcceptDataLoss is cluster-accept-data-loss.
 	AcceptDataLoss bool
 
