@@ -60,6 +60,7 @@ var descriptions = map[string]string{
 	"slowlog-entry-max-string-len":     "The number of bytes that such an entry keeps of each argument.",
 	"stream-idmp-duration":             "For how many seconds a [stream](streams.md) keeps the record of an idempotent XADD, as in Redis 8.8.",
 	"stream-idmp-maxsize":              "How many such records a stream keeps for each producer.",
+	"retain-replaced-files":            "Keeps [replaced data files](persistence.md#retained-files) for a day if they may be the last copy.",
 	"repl-foreign-types":               "The [data types](upgrading.md#new-data-types) that Redis and Valkey replicas have.",
 	"bf-error-rate":                    "The error rate of a [Bloom filter](bloom.md) that is created without one, above 0 and below 1.",
 	"bf-expansion-factor":              "Its expansion rate; 0 makes it non-scaling.",

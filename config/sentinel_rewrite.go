@@ -20,7 +20,7 @@ var notInRedis = []string{
 	"availability-zone", "import-mode", "dashboard-bind", "dashboard-hosts", "dashboard-port", "cluster-durability", "cluster-min-in-sync-replicas",
 	"cluster-voters", "cluster-witness", "cluster-autopilot", "cluster-shards", "cluster-replicas", "cluster-balance", "cluster-accept-data-loss",
 	"cluster-shared-users", "cluster-shared-functions", "cluster-pinned-from", "proxy-port", "proxy-tls-port",
-	"bf-error-rate", "bf-expansion-factor", "bf-initial-size", "repl-foreign-types",
+	"bf-error-rate", "bf-expansion-factor", "bf-initial-size", "repl-foreign-types", "retain-replaced-files",
 	"aof-rewrite-cpulist", "bgsave-cpulist", "bio-cpulist", "server-cpulist", // Redis 7.2 spells these with underscores
 }
 

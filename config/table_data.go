@@ -10,6 +10,7 @@ var persistenceTable = []row{
 	// 80 is that of Valkey 9.
 	integer("rdb-version", 11, 10, 80).checked(writableRDBVersion).shared(),
 	yesNo("rdb-del-sync-files", false).shared(),
+	yesNo("retain-replaced-files", true).local(),
 	yesNo("rdb-save-incremental-fsync", true).shared(),
 	yesNo("stop-writes-on-bgsave-error", true).shared(),
 	choice("sanitize-dump-payload", "no", "no", "yes", "clients").without("every payload is fully validated").shared(),

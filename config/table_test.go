@@ -15,7 +15,7 @@ var ours = map[string]bool{
 	"commandlog-large-reply-max-len": true, "slowlog-entry-max-argc": true, "slowlog-entry-max-string-len": true,
 	"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true,
 	"array-slice-size": true, "array-sparse-kmax": true,
-	"repl-foreign-types": true, "bf-error-rate": true, "bf-expansion-factor": true, "bf-initial-size": true,
+	"retain-replaced-files": true, "repl-foreign-types": true, "bf-error-rate": true, "bf-expansion-factor": true, "bf-initial-size": true,
 	"cluster-voters": true, "cluster-witness": true, "cluster-shared-users": true, "cluster-shared-functions": true,
 	"cluster-autopilot": true, "cluster-shards": true, "cluster-replicas": true, "cluster-balance": true, "cluster-accept-data-loss": true,
 	"metrics-tls": true, "proxy-port": true, "proxy-tls-port": true, "dashboard-port": true, "dashboard-bind": true, "dashboard-hosts": true, "cluster-durability": true, "cluster-min-in-sync-replicas": true, "cluster-databases": true, "cluster-pinned-from": true, "availability-zone": true, "import-mode": true, "tls-auth-clients-user": true, "stream-idmp-duration": true, "stream-idmp-maxsize": true}

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/appendonly"
 	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
+	"clusternode/internal/retained"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/resp"
@@ -78,10 +79,11 @@ func (l *aofLoad) files() error {
 func (l *aofLoad) serve() error {
 	s := l.s
 	place, foreign := l.load.Place(), false
-	if s.ks.Gate(func() { foreign = s.discardForeignData("the AOF", place.ID) }); foreign {
+	if s.ks.Gate(func() { foreign = s.discardForeignData(retained.AOF, "the AOF", place.ID) }); foreign {
 		s.replayed()
 		return l.load.CreateBase()
 	}
+	s.link.Retained().KeepUnloaded(retained.RDB, s.ks.LastUsedDB() < 0)
 	err := l.load.Continue()
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/retained"
 	"clusternode/slots"
 )
 
@@ -27,7 +28,7 @@ func (s *Server) filledSlots() *slots.Set {
 
 // discardForeignData empties the node if what it has loaded from file belongs to a shard that it has left, and reports
 // whether it did. The caller holds the gate.
-func (s *Server) discardForeignData(file, replID string) (foreign bool) {
+func (s *Server) discardForeignData(format retained.Format, file, replID string) (foreign bool) {
 	if s.bus == nil || s.bus.CheckPinnedData(s.ks.LastUsedDB()) != nil { // then the slots of its keys mean nothing
 		return false
 	}
@@ -38,10 +39,25 @@ func (s *Server) discardForeignData(file, replID string) (foreign bool) {
 	}) // fails when the node ends
 	if foreign {
 		s.log.Warning("Starting without the data of %s: it was written when this node was in another shard", file)
+		s.link.Retained().Keep(retained.Data{Format: format, Reason: "the node started without the data of its former shard"})
 		s.ks.Install(s.ks.Stage())
 		s.functions.Set(nil)
 	}
 	return foreign
+}
+
+// servedElsewhere reports whether other shards own the slots of all keys that the node has.
+func (s *Server) servedElsewhere() bool {
+	if s.bus == nil {
+		return false
+	}
+	own, table := s.shardSlots(), s.bus.node.View().Table
+	for slot := range slots.Slot(slots.Count) {
+		if s.ks.SlotSize(slot) > 0 && (own.Has(slot) || table.Owner(slot) == 0) {
+			return false
+		}
+	}
+	return true
 }
 
 // reconcileLoaded deals with loaded keys of slots that the node does not own. The caller holds the gate.

@@ -68,6 +68,8 @@ func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
 				conf, err := os.ReadFile(r.dir() + "/nodes.conf")
 				return err == nil && strings.Contains(string(conf), "node-former-ids") && !strings.Contains(string(conf), "node-foreign")
 			})
+			require.Zero(t, r.s.link.Retained().Current().Rank, "the former shard has these keys")
+			require.NoError(t, os.RemoveAll(r.dir()+"/retained"))
 			b.s.Close()
 			for range 2 {
 				r.s.Close()
@@ -76,6 +78,7 @@ func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
 				require.Equal(t, "*[]", r.do("FUNCTION", "LIST"))
 				require.False(t, r.s.clusterData().Synced)
 			}
+			require.Equal(t, ":2", r.retainedKeys(t, appendOnly))
 		})
 	}
 }

@@ -1,7 +1,10 @@
 package server
 
 import (
+	"cmp"
+
 	"clusternode/internal/appendonly"
+	"clusternode/internal/retained"
 	"clusternode/internal/snapshot"
 	"clusternode/metrics"
 )
@@ -46,6 +49,9 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 	level("aof_buffer_length", func(r *reading) int64 { return r.s.aof.Lag() }).In(metrics.Bytes).When((*reading).appends).As("aof_buffer_length"),
 	yes("aof_pending_bio_fsync", func(r *reading) bool { return r.append().Syncing }).When((*reading).appends).As("aof_pending_bio_fsync"),
 	count("aof_delayed_fsync", func(r *reading) int64 { return r.append().Delayed }).When((*reading).appends).AsGauge("aof_delayed_fsync"),
+	level("retained_files_size", func(r *reading) int64 { return r.retained().Bytes }).In(metrics.Bytes).When((*reading).retains).As("retained_files_size_bytes"),
+	level("retained_files_expire_time", func(r *reading) int64 { return r.retained().Expires.Unix() }).In(metrics.UnixSeconds).When((*reading).retains),
+	label("retained_files_reason", func(r *reading) string { return r.retained().Reason }).When((*reading).retains),
 	level("loading_start_time", func(r *reading) int64 { return r.load().Began.Unix() }).In(metrics.UnixSeconds).When((*reading).loads),
 	level("loading_total_bytes", func(r *reading) int64 { return max(r.load().Size, 0) }).In(metrics.Bytes).When((*reading).loads),
 	level("loading_rdb_used_mem", func(r *reading) int64 { return r.load().UsedMemory() }).In(metrics.Bytes).When((*reading).loads),
@@ -60,6 +66,13 @@ func (r *reading) append() *appendonly.Stats {
 		r.aofStats = &stats
 	}
 	return r.aofStats
+}
+
+func (r *reading) retains() bool { return r.s.link.Retained().Current() != nil }
+
+// retained is never nil, although the set may have been deleted since retains was called.
+func (r *reading) retained() *retained.Set {
+	return cmp.Or(r.s.link.Retained().Current(), new(retained.Set))
 }
 
 // appends reports whether there is an append-only file.

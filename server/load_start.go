@@ -8,6 +8,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/retained"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
@@ -22,6 +23,7 @@ import (
 func (s *Server) loadAtStart() {
 	s.beginRecovery()
 	s.snaps.SweepTemps()
+	s.tasks.Go(func() { s.link.Retained().Run(s.life.stopping) })
 	defer s.snaps.AwaitSmallLoad(s.loaded, s.Err)
 	if s.cfg.Bool("appendonly") {
 		s.loadAOFAtStart()
@@ -37,6 +39,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 	f, size, err := s.snaps.OpenFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && before == nil:
+		s.link.Retained().KeepUnloaded(retained.AOF, true)
 		s.startServing()
 	case errors.Is(err, fs.ErrNotExist):
 		l := s.snaps.StartLoading(false, 0)
@@ -46,7 +49,11 @@ func (s *Server) loadDumpAtStart(before func() error) {
 	default:
 		if before == nil {
 			s.aof.BeginLoad()
-			before = func() error { s.aof.EndLoad(); return nil }
+			before = func() error {
+				s.link.Retained().KeepUnloaded(retained.AOF, s.ks.LastUsedDB() < 0)
+				s.aof.EndLoad()
+				return nil
+			}
 		}
 		l := s.snaps.StartLoading(false, size)
 		s.tasks.Go(func() {
@@ -89,7 +96,7 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 	s.ks.Gate(func() {
 		s.ks.Install(st)
 		s.functions.Set(result.Libraries)
-		if s.discardForeignData(s.cfg.String("dbfilename"), result.ReplID) {
+		if s.discardForeignData(retained.RDB, s.cfg.String("dbfilename"), result.ReplID) {
 			result = snapshot.LoadResult{}
 		}
 		err = s.afterLoad(&result)

@@ -15,6 +15,7 @@ func (s *Server) initLink() {
 	s.link.Init(replica.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Failover: s.failover,
 		AOF: &s.aof.AOF, AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+		ServedElsewhere: s.servedElsewhere,
 	})
 }
 

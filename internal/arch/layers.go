@@ -9,7 +9,7 @@ var layers = [][]string{
 	{"internal/autopilot", "internal/pausing", "internal/datatype", "internal/observe/health", "internal/netx/listen", "internal/netx/outlimit", "internal/netx/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb", "internal/datatype/json/document"},
 	{"aof", "replication", "gossip", "internal/sentinel/monitor", "internal/script", "internal/script/locks", "internal/observe/watchdog", "internal/admin/dumpconv", "internal/datatype/json/jsonpath"},
-	{"command", "internal/admin/topology", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
+	{"command", "internal/retained", "internal/admin/topology", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
 	{"internal/proxy", "internal/admin/monitor", "internal/admin/scale", "internal/admin/configure", "internal/admin/rolling", "internal/admin/compare", "internal/datatype/", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot", "internal/admin/backup", "internal/admin/datasync"},
 	{"internal/datatype/all", "internal/appendonly", "internal/sharing", "internal/openfiles", "replication/failover"},
 	{"migration/transfer", "replication/primary", "replication/replica"},

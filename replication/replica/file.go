@@ -21,6 +21,7 @@ type receivedFile struct {
 	f    vfs.File
 	temp string
 	size int64
+	keys int // counted by receive
 	sync osproc.RangeSync
 }
 
@@ -118,6 +119,10 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 		return err
 	}
 	osproc.Aside(func() { err = file.receive(in) })
+	if err == nil {
+		defer f.keepAwake(wire)()
+		err = f.beforeReplace(a, file.keys)
+	}
 	var written vfs.File
 	if err == nil {
 		written, err = l.fs.Open(file.temp) // its name may stand for a later one soon
@@ -132,7 +137,6 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	}
 	_ = file.f.Close() // it is on the disk
 	defer l.dropReceived()
-	defer f.keepAwake(wire)()
 	l.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
 	return f.load(written, l.snaps.StartLoading(false, in.p.Offset()), a, "disk", nil)
 }
@@ -149,6 +153,9 @@ func (r *receivedFile) receive(in *payloadReader) (err error) {
 		var it rdb.Item
 		if it, err = file.Next(); err == nil && it.Kind == rdb.ItemDB {
 			err = r.link.snaps.CheckDB(it.DB)
+		}
+		if it.Kind == rdb.ItemKey {
+			r.keys++
 		}
 	}
 	if err == io.EOF {

@@ -19,7 +19,7 @@ import (
 	"clusternode/replication/replstate"
 )
 
-// Options are the parts of the node that a Link uses. All but AOF are required.
+// Options are the parts of the node that a Link uses. They are required unless they may be nil.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -35,6 +35,9 @@ type Options struct {
 	Tasks     *sync.WaitGroup // counts the link's goroutines; wait for it after Stop
 	Stopping  <-chan struct{} // closed when shutdown begins
 	Started   time.Time       // when the node started
+
+	// ServedElsewhere reports whether other shards own the slots of all keys that the node has. It may be nil.
+	ServedElsewhere func() bool
 }
 
 // Host is what a Link needs from the server to connect and to report its progress.

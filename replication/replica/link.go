@@ -9,6 +9,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/appendonly"
 	"clusternode/internal/redislog"
+	"clusternode/internal/retained"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
@@ -62,6 +63,10 @@ type Link struct {
 	// replica-ignore-disk-write-errors and propagation-error-behavior; constant.
 	ignoresDisk, minds config.Var
 
+	// For retain.go; constant after Init.
+	retained        *retained.Store
+	servedElsewhere func() bool
+
 	// resumes: data, identity and the stream's offset fit together, so that a
 	// primary may be asked to go on from there. Changed under the gate.
 	resumes atomic.Bool
@@ -105,6 +110,8 @@ func (l *Link) Init(o Options) {
 	l.snaps, l.failover, l.node, l.data = o.Snapshots, o.Failover, o.Host, o.Dataset
 	l.tasks, l.stopping, l.start = o.Tasks, o.Stopping, o.Started
 	l.aof, l.aofStats = o.AOF, o.AOFStats
+	l.retained = retained.Open(o.Config, o.Log)
+	l.servedElsewhere = o.ServedElsewhere
 	l.loadMarker()
 	l.RetryEvery = time.Second // as Redis
 	l.ignoresDisk, l.minds = l.cfg.Var("replica-ignore-disk-write-errors"), l.cfg.Var("propagation-error-behavior")

@@ -167,6 +167,12 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 		st.Discard()
 		return syncFailed(from, err)
 	}
+	if from == "socket" {
+		if err := f.beforeReplace(a, result.Keys); err != nil {
+			st.Discard()
+			return err
+		}
+	}
 	if from == "socket" && l.cfg.String("repl-diskless-load") == "swapdb" {
 		l.log.Notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB")
 	}
