@@ -44,22 +44,26 @@ func awaitReplication(t *testing.T, a, b *testserver.Server, synchronous bool) (
 
 var ownAddress = regexp.MustCompile(`(:\d+@\d+),\S* myself`)
 
-// loadCluster restarts a whole cluster from the directories of its nodes, on new ports.
-func loadCluster(t *testing.T, bin testserver.Binary, dir, want string) {
-	var ports []int
+// assignPorts gives the recorded nodes new ports in all their nodes.conf files.
+func assignPorts(t *testing.T, dir string, names []string) []int {
+	ports := freePorts(t, len(names))
 	var addresses []string
-	for _, name := range clusterNodes {
-		port, err := testserver.FreePort()
-		require.NoError(t, err)
-		ports = append(ports, port)
+	for i, name := range names {
 		old := ownAddress.FindStringSubmatch(readFile(t, filepath.Join(dir, name, "nodes.conf")))[1]
-		addresses = append(addresses, old, fmt.Sprintf(":%d@%d", port, port+10000))
+		addresses = append(addresses, old, fmt.Sprintf(":%d@%d", ports[i], ports[i]+10000))
 	}
-	var nodes []*testserver.Server
-	for i, name := range clusterNodes {
+	for _, name := range names {
 		conf := filepath.Join(dir, name, "nodes.conf")
 		writeFile(t, conf, strings.NewReplacer(addresses...).Replace(readFile(t, conf)))
-		nodes = append(nodes, testserver.Start(t, bin, testserver.Options{Dir: filepath.Dir(conf), Port: ports[i], Args: clusterArgs(dir)}))
+	}
+	return ports
+}
+
+// loadCluster restarts a whole cluster from the directories of its nodes, on new ports.
+func loadCluster(t *testing.T, bin testserver.Binary, dir, want string) {
+	var nodes []*testserver.Server
+	for i, port := range assignPorts(t, dir, clusterNodes) {
+		nodes = append(nodes, testserver.Start(t, bin, testserver.Options{Dir: filepath.Join(dir, clusterNodes[i]), Port: port, Args: clusterArgs(dir)}))
 	}
 	require.NoError(t, testserver.AwaitCluster(nodes, len(nodes)))
 	primary, replica := awaitReplication(t, nodes[0], nodes[1], isSynchronous(dir))

@@ -67,6 +67,18 @@ func (c client) value(typ, key string) string {
 		return fmt.Sprintf("%+q %s %s", fields, render(values), render(expiries))
 	case "stream":
 		return render(c.do("XINFO", "STREAM", key, "FULL", "COUNT", "0"))
+	case "ReJSON-RL":
+		return render(c.do("JSON.GET", key))
+	case "MBbloom--":
+		return render(c.do("BF.INFO", key)) + render(c.do("BF.MEXISTS", key, "item0", "item29", "absent"))
+	case "array":
+		return render(c.do("ARSCAN", key, "0", "9999999"))
+	case "vectorset":
+		var value string
+		for _, element := range texts(c.do("VRANGE", key, "-", "+")) {
+			value += element + render(c.do("VEMB", key, element)) + render(c.do("VGETATTR", key, element))
+		}
+		return value
 	default:
 		return render(c.do("GET", key))
 	}

@@ -77,6 +77,25 @@ func (c client) fillExtendedStream(prefix string) {
 	}
 }
 
+// fillNewTypes writes JSON documents, Bloom filters, vector sets and arrays.
+func (c client) fillNewTypes(prefix string) {
+	commands := []string{
+		`JSON.SET @json $ {"text":"é","list":[1,-2.5,null,true],"object":{}}`, `JSON.ARRAPPEND @json $.list "end"`,
+		"JSON.SET @json:big $ [" + strings.ReplaceAll(series(`{"n":%d},`, 400), " ", "") + "0]",
+		"BF.ADD @bloom item0", "BF.RESERVE @bloom:scaled 0.001 10", "BF.MADD @bloom:scaled " + series("item%d", 30),
+		"ARSET @array 0 a 7 1.5", "ARSET @array:sparse 5 near", "ARSET @array:sparse 1000000 " + series("far%d", 200),
+		"PEXPIREAT @json " + farFuture,
+	}
+	for _, quantization := range []string{"NOQUANT", "Q8", "BIN"} {
+		for i, vector := range []string{"1 0 0", "0 -2 0", "0 0 4"} {
+			commands = append(commands, fmt.Sprintf(`VADD @vectors:%s VALUES 3 %s e%d %[1]s SETATTR {"n":%[3]d}`, quantization, vector, i))
+		}
+	}
+	for _, command := range commands {
+		c.do(strings.Fields(strings.ReplaceAll(command, "@", prefix))...)
+	}
+}
+
 // loadLibrary loads a function library with one function of the same name.
 func (c client) loadLibrary(name string) {
 	c.do("FUNCTION", "LOAD", fmt.Sprintf("#!lua name=%s\nredis.register_function{function_name='%[1]s', callback=function() return 1 end, flags={'no-writes'}}", name))

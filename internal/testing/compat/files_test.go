@@ -29,6 +29,7 @@ func TestReleasedFilesLoad(t *testing.T) {
 // loaders has a function for each kind of recorded directory. The kind is the letters at the start of the directory's name.
 var loaders = map[string]func(t *testing.T, bin testserver.Binary, dir, want string){
 	"rdb": loadRDB, "aof": loadAOF, "backup": loadBackup, "cluster": loadCluster, "config": loadConfig, "sentinel": loadSentinel,
+	"piloted": loadPiloted, "sharedbackup": loadSharedBackup,
 }
 
 var leadingLetters = regexp.MustCompile(`^[a-z]+`)

@@ -25,8 +25,12 @@ func TestRecord(t *testing.T) {
 			require.NoError(t, os.Mkdir(root, 0o755))
 			recordNodesConf(t, r.binary(t), root)
 			recordBus(t, r, root)
+			if r.piloted() {
+				recordJournal(t, r.binary(t), filepath.Join(root, "nodes-journal"))
+				recordJournal(t, r.binary(t), filepath.Join(root, "nodes-journal-pinned"))
+			}
 		}
-		recordDataFiles(t, r.binary(t), root, r.extended())
+		recordDataFiles(t, r.binary(t), root, r)
 		loadDataFiles(t, current(t), root)
 	})
 }
@@ -34,22 +38,26 @@ func TestRecord(t *testing.T) {
 func TestReleaseLoadsCurrentFiles(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r release) {
 		root := t.TempDir()
-		recordDataFiles(t, current(t), root, r.extended())
+		recordDataFiles(t, current(t), root, r)
 		loadDataFiles(t, r.binary(t), root)
 	})
 }
 
-// recordDataFiles writes one directory of each kind. Unless extended is set, it uses only the features of the first release.
-func recordDataFiles(t *testing.T, bin testserver.Binary, root string, extended bool) {
-	recordRDBs(t, bin, root, extended)
-	recordAOF(t, bin, filepath.Join(root, "aof"), "yes", extended)
-	recordAOF(t, bin, filepath.Join(root, "aof-no-preamble"), "no", extended)
-	recordBackup(t, bin, filepath.Join(root, "backup"), extended)
-	if extended {
+// recordDataFiles writes one directory of each kind. It uses only the features of r.
+func recordDataFiles(t *testing.T, bin testserver.Binary, root string, r release) {
+	recordRDBs(t, bin, root, r)
+	recordAOF(t, bin, filepath.Join(root, "aof"), "yes", r)
+	recordAOF(t, bin, filepath.Join(root, "aof-no-preamble"), "no", r)
+	recordBackup(t, bin, filepath.Join(root, "backup"), r)
+	if r.extended() {
 		recordCluster(t, bin, filepath.Join(root, "cluster-async-rdb"))
 		recordCluster(t, bin, filepath.Join(root, "cluster-sync-aof"))
 		recordConfig(t, bin, filepath.Join(root, "config"))
 		recordSentinel(t, bin, filepath.Join(root, "sentinel"))
+	}
+	if r.piloted() {
+		recordPiloted(t, bin, filepath.Join(root, "piloted"))
+		recordPiloted(t, bin, filepath.Join(root, "piloted-pinned"))
 	}
 }
 
@@ -70,7 +78,7 @@ func copyFile(t *testing.T, s *testserver.Server, name, dir string) string {
 	return string(data)
 }
 
-func recordRDBs(t *testing.T, bin testserver.Binary, root string, extended bool) {
+func recordRDBs(t *testing.T, bin testserver.Binary, root string, r release) {
 	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--rdb-version", "10", "--enable-debug-command", "yes"}})
 	c := dial(t, s)
 	save := func(version string) {
@@ -83,7 +91,7 @@ func recordRDBs(t *testing.T, bin testserver.Binary, root string, extended bool)
 	c.do("SELECT", "15")
 	c.do("PFADD", "hll:dense", "a", "b")
 	c.do("PFDEBUG", "TODENSE", "hll:dense")
-	if extended {
+	if r.extended() {
 		c.loadLibrary("saved")
 	}
 	save("10")
@@ -93,17 +101,20 @@ func recordRDBs(t *testing.T, bin testserver.Binary, root string, extended bool)
 	c.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu")
 	c.fillFieldTTLs("")
 	save("12")
-	if extended {
+	if r.extended() {
 		c.do("CONFIG", "SET", "rdb-version", "80")
 		save("80")
 		c.do("CONFIG", "SET", "rdb-version", "11")
 		c.fillExtendedStream("")
+		if r.piloted() {
+			c.fillNewTypes("")
+		}
 		save("14")
 	}
 }
 
 // recordAOF writes the data set into both the base file and the incremental file.
-func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, extended bool) {
+func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, r release) {
 	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--appendonly", "yes", "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes"}})
 	c := dial(t, s)
 	idle := func() bool {
@@ -111,10 +122,13 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, extend
 	}
 	c.fill("base:")
 	c.fillFieldTTLs("base:")
-	if extended {
+	if r.extended() {
 		c.fillExtendedStream("base:")
 		c.loadLibrary("base")
 		c.loadLibrary("deleted")
+	}
+	if r.piloted() {
+		c.fillNewTypes("base:")
 	}
 	await(t, "the first base file", idle)
 	c.do("BGREWRITEAOF")
@@ -124,10 +138,13 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, extend
 	c.do("SELECT", "3")
 	c.fill("incr:")
 	c.fillFieldTTLs("incr:")
-	if extended {
+	if r.extended() {
 		c.fillExtendedStream("incr:")
 		c.loadLibrary("incr")
 		c.do("FUNCTION", "DELETE", "deleted")
+	}
+	if r.piloted() {
+		c.fillNewTypes("incr:")
 	}
 	writeFile(t, dir+".txt", content(t, s))
 	require.NoError(t, s.Stop(deadline))
@@ -135,13 +152,13 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, extend
 }
 
 // recordBackup backs up three shards, of which the second is empty.
-func recordBackup(t *testing.T, bin testserver.Binary, dir string, extended bool) {
+func recordBackup(t *testing.T, bin testserver.Binary, dir string, r release) {
 	args := []string{"--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0"}
-	if extended {
+	if r.extended() {
 		args = append(args, "--cluster-databases", "4")
 	}
 	nodes := testserver.StartCluster(t, bin, 3, args...)
-	if extended {
+	if r.extended() {
 		for _, s := range nodes {
 			dial(t, s).loadLibrary("everywhere")
 		}

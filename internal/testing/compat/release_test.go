@@ -5,6 +5,7 @@ package compat
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,13 +19,18 @@ type release string
 const (
 	firstRelease  release = "55b95d2"
 	secondRelease release = "659f774"
+	thirdRelease  release = "9836570"
 )
 
-var releases = []release{firstRelease, secondRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease}
 
 // extended reports whether the release has functions, extended streams, numbered databases in a cluster, synchronous
 // replication, ACL files and Sentinel.
 func (r release) extended() bool { return r != firstRelease }
+
+// piloted reports whether the release has the autopilot, fixed voters, the shared state, pinned databases, the journal of
+// nodes.conf, and the data types of fillNewTypes.
+func (r release) piloted() bool { return r.extended() && r != secondRelease }
 
 func (r release) binary(t *testing.T) testserver.Binary {
 	dir := os.Getenv("RELEASES")
@@ -33,9 +39,16 @@ func (r release) binary(t *testing.T) testserver.Binary {
 }
 
 // forEachRelease runs a parallel subtest for each release.
-func forEachRelease(t *testing.T, test func(*testing.T, release)) {
+func forEachRelease(t *testing.T, test func(*testing.T, release)) { forEach(t, releases, test) }
+
+// forEachReleaseBefore is forEachRelease for the releases that lack what limit has added.
+func forEachReleaseBefore(t *testing.T, limit release, test func(*testing.T, release)) {
+	forEach(t, releases[:slices.Index(releases, limit)], test)
+}
+
+func forEach(t *testing.T, list []release, test func(*testing.T, release)) {
 	t.Parallel()
-	for _, r := range releases {
+	for _, r := range list {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
 			test(t, r)

@@ -22,7 +22,7 @@ func requireError(t *testing.T, s *testserver.Server, want string, args ...strin
 }
 
 func TestReleaseGetsNoNewTypes(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release) {
+	forEachReleaseBefore(t, thirdRelease, func(t *testing.T, r release) {
 		primary := testserver.Start(t, current(t), testserver.Options{Args: []string{"--repl-diskless-sync-delay", "0"}})
 		do(t, primary, "BF.ADD", "bf", "x")
 		payload := do(t, primary, "DUMP", "bf").Str
@@ -48,7 +48,7 @@ func TestReleaseGetsNoNewTypes(t *testing.T) {
 
 // Neither the release nor a node that it replicates takes such a value, and the source keeps it.
 func TestNewTypesDoNotMigrateToRelease(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release) {
+	forEachReleaseBefore(t, thirdRelease, func(t *testing.T, r release) {
 		args := []string{"--cluster-allow-replica-migration", "no", "--repl-diskless-sync-delay", "0"}
 		home := testserver.StartCluster(t, current(t), 1, args...)[0]
 		away := testserver.StartNodes(t, current(t), 1, args...)[0]

@@ -139,10 +139,14 @@ func startUpgrade(t *testing.T, r release, synchronous bool) *upgrade {
 
 // staticContent lists the keys of all types that were written before the upgrade.
 func (u *upgrade) staticContent() []string {
-	all := content(u.t, u.shards[0].primary, u.shards[1].primary, u.shards[2].primary)
+	return staticContent(u.t, u.shards[0].primary, u.shards[1].primary, u.shards[2].primary)
+}
+
+func staticContent(t *testing.T, primaries ...*testserver.Server) []string {
+	all := content(t, primaries...)
 	lines := strings.Split(nearFarFuture.ReplaceAllString(all, farFuture), "\n")
 	lines = slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, "static") })
-	require.NotEmpty(u.t, lines)
+	require.NotEmpty(t, lines)
 	return lines
 }
 
@@ -179,9 +183,7 @@ func (u *upgrade) check() {
 func (u *upgrade) restart(s *testserver.Server, bin testserver.Binary) {
 	u.t.Logf("restart %s as %s", s.Addr, bin.Name)
 	// The node refuses to stop while it writes its first AOF after a full resynchronization.
-	await(u.t, "the AOF rewrite", func() bool {
-		return info(u.t, s, "aof_rewrite_scheduled") == "0" && info(u.t, s, "aof_rewrite_in_progress") == "0"
-	})
+	awaitAOF(u.t, s)
 	require.NoError(u.t, s.Stop(deadline))
 	require.NoError(u.t, s.RestartAs(bin))
 	if bin == current(u.t) { // old nodes must tolerate the zone in the node's record

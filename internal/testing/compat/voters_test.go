@@ -15,7 +15,7 @@ import (
 )
 
 func TestFixedVotersNeedTheUpgradeOfEveryNode(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release) {
+	forEachReleaseBefore(t, thirdRelease, func(t *testing.T, r release) {
 		old := testserver.StartNodes(t, r.binary(t), 1)[0]
 		nodes := append(testserver.StartNodes(t, current(t), 2, "--cluster-voters", "3"), old)
 		first, oldID := nodes[0], nodeID(t, old)
