@@ -45,11 +45,12 @@ diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 mixed: ## run random commands of all kinds together for MIXEDTIME (5m); accepts SEED
 	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) go test -count=1 -timeout 24h -v ./internal/testing/mixed
 
-chaos: ## inject faults, restart whole shards, then test fixed voters, the shared state and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
+chaos: ## inject faults, restart whole shards, then test fixed voters, the shared state, volume faults and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
 	$(if $(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRestarts)
 	$(if $(SHAPE)$(if $(SERVER),,ours),SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestVoters)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestSharedState)
+	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestVolumes)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestProxy)
 
 failover: ## time TRIALS (10) failovers of each kind; accepts SERVER=redis, DURABILITY=sync and AGAINST

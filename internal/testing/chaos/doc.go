@@ -38,7 +38,9 @@
 // A Plan with Proxy has non-cluster clients (proxy_load.go), whose writes must not be lost, repeated or reordered (proxy_judge.go), and
 // scenes with slot migrations (proxy_scenes.go).
 //
-// A Fleet (fleet.go) runs the autopilot as Kubernetes would: all nodes have one file, and each start gets a new address.
+// A Fleet (fleet.go) runs the autopilot as Kubernetes would: all nodes have one file, and each start gets a new address. Volume rounds
+// (volume_rounds.go) lose, restore, clone and fill its volumes (fleet_volumes.go), and run the commands that the autopilot then names
+// (fleet_recovery.go).
 //
 // Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),
 // optionally with mock DNS servers (resolver.go) or a virtual IP that a client-reconfig-script moves (virtualip.go).

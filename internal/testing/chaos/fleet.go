@@ -46,10 +46,10 @@ type Fleet struct {
 	hosts map[int]string // the addresses in DNS
 }
 
-// NewFleet returns a fleet without nodes.
-func NewFleet(t testserver.TB, bin testserver.Binary) *Fleet {
+// NewFleet returns a fleet without nodes. args are more directives.
+func NewFleet(t testserver.TB, bin testserver.Binary, args ...string) *Fleet {
 	t.Helper()
-	f := &Fleet{c: newCluster(t, Plan{Server: bin}), pods: map[int]*testserver.Server{}, hosts: map[int]string{}}
+	f := &Fleet{c: newCluster(t, Plan{Server: bin, Args: args}), pods: map[int]*testserver.Server{}, hosts: map[int]string{}}
 	h, err := newHost()
 	f.c.must(err)
 	f.dns = f.c.startResolver(h.neighbor(1))
@@ -85,17 +85,23 @@ func (f *Fleet) Start(pods ...int) {
 	for _, pod := range pods {
 		h, err := newHost()
 		f.c.must(err)
-		f.c.must(os.MkdirAll(f.dir(pod), 0o755))
+		f.c.must(os.MkdirAll(f.volume(pod), 0o755))
 		f.publish(pod, h.addr)
-		f.pods[pod] = testserver.Start(f.c.t, f.c.Server, testserver.Options{
-			Host: h.addr, Port: nodePort, Dir: f.dir(pod), Inside: append(h.inside(), f.dns.inside()...),
-			Args: []string{
-				"--include", filepath.Join(f.c.dir, "fleet.conf"), "--cluster-announce-human-nodename", filepath.Base(f.dir(pod)),
-				"--cluster-durability", "sync", "--cluster-node-timeout", "2000", "--metrics-port", probePort,
-			},
-		})
+		f.pods[pod] = f.launch(pod, f.dir(pod), h)
 		f.c.tell("pod-%d starts at %s", pod, h.addr)
 	}
+}
+
+// launch starts a process with a node's name. dir has its log and its volume.
+func (f *Fleet) launch(pod int, dir string, h host) *testserver.Server {
+	f.c.t.Helper()
+	return testserver.Start(f.c.t, f.c.Server, testserver.Options{
+		Host: h.addr, Port: nodePort, Dir: dir, Inside: append(h.inside(), f.dns.inside()...),
+		Args: append([]string{
+			"--include", filepath.Join(f.c.dir, "fleet.conf"), "--cluster-announce-human-nodename", filepath.Base(f.dir(pod)),
+			"--cluster-durability", "sync", "--cluster-node-timeout", "2000", "--metrics-port", probePort, "--dir", volumeIn(dir),
+		}, f.c.Args...),
+	})
 }
 
 // Stop sends SIGTERM to nodes, one after the other.
@@ -120,9 +126,6 @@ func (f *Fleet) remove(pod int) {
 	f.publish(pod, "")
 	f.c.tell("pod-%d is gone", pod)
 }
-
-// LoseVolume moves the directory of a stopped node away.
-func (f *Fleet) LoseVolume(pod int) { f.c.must(os.Rename(f.dir(pod), f.dir(pod)+".lost")) }
 
 func dialFleet(addr string, timeout time.Duration) (*testserver.Conn, error) {
 	conn, err := testserver.DialWithin(addr, timeout)

@@ -23,9 +23,11 @@ type FleetWriters struct {
 	f       *Fleet
 	over    atomic.Bool
 	writers sync.WaitGroup
-	acked   [fleetLists][]string // each belongs to its writer
 	counts  [fleetLists]atomic.Int64
 	last    atomic.Value // the last error
+
+	mu    sync.Mutex
+	acked [fleetLists][]string
 }
 
 // fleetClient follows redirects, and finds another node through DNS after an error.
@@ -36,7 +38,7 @@ type fleetClient struct {
 }
 
 func (c *fleetClient) do(args ...string) (v reply, err error) {
-	for addr := ""; ; {
+	for addr, began := "", time.Now(); ; {
 		if all := c.f.addresses(); c.conn == nil {
 			if c.turn++; addr == "" && len(all) > 0 {
 				addr = net.JoinHostPort(all[c.turn%len(all)], strconv.Itoa(nodePort))
@@ -50,7 +52,7 @@ func (c *fleetClient) do(args ...string) (v reply, err error) {
 		}
 		c.close()
 		words := strings.Fields(v.Str)
-		if err != nil || len(words) != 3 || words[0] != "MOVED" {
+		if err != nil || len(words) != 3 || words[0] != "MOVED" || time.Since(began) > Patience {
 			return v, fmt.Errorf("%q: %s (%v)", args, v.Str, err)
 		}
 		addr = words[2]
@@ -79,7 +81,9 @@ func (f *Fleet) Write() *FleetWriters {
 					w.last.Store(err.Error())
 					w.Errors.Add(1)
 				} else {
+					w.mu.Lock()
 					w.acked[list] = append(w.acked[list], strconv.Itoa(number))
+					w.mu.Unlock()
 					w.counts[list].Add(1)
 				}
 				time.Sleep(20 * time.Millisecond)
@@ -119,9 +123,18 @@ func (w *FleetWriters) AwaitWrites() {
 func (w *FleetWriters) Check() (acknowledged int) {
 	w.f.c.t.Helper()
 	w.stop()
+	return w.Verify()
+}
+
+// Verify is Check while the writers continue.
+func (w *FleetWriters) Verify() (acknowledged int) {
+	w.f.c.t.Helper()
+	w.mu.Lock()
+	lists := w.acked
+	w.mu.Unlock()
 	c := &fleetClient{f: w.f}
 	defer c.close()
-	for list, acked := range w.acked {
+	for list, acked := range lists {
 		v, err := c.do("LRANGE", fleetKey(list), "0", "-1")
 		w.f.c.must(err)
 		var stored []string
