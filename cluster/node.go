@@ -51,7 +51,7 @@ type node struct {
 
 	copied uint64 // the stamp of the last round in which it has copied the old voters' state, see voters_copy.go
 
-	usage    Usage         // as it told the voters last
+	usage    usageReport   // as it told the voters last
 	costsAt  time.Duration // when it told them the costs of its slots; 0: never
 	barredIn uint64        // the last Forget step that this voter has agreed to
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/autopilot"
+	"clusternode/slots"
 )
 
 // With cluster-autopilot, the Raft leader plans one step at a time and commits it to the cluster document
@@ -37,15 +38,20 @@ type AutopilotConfig struct {
 type Usage struct {
 	Empty                 bool // it has loaded its data, and has no keys
 	UsedMemory, MaxMemory int64
+	// Cache means that it has a maxmemory, and may evict nearly all of its keys.
+	Cache bool
 }
 
 // pilotState is a node's state for the autopilot, besides the document.
 type pilotState struct {
-	usage     Usage
-	reportAt  time.Duration
-	seeds     seedState
-	dismissed bool          // an operator has removed this node since it started: see pilot_rejoin.go
-	goalAt    time.Duration // when the goal last changed, or this node started
+	usage      Usage
+	reportAt   time.Duration
+	usageSlots int // how many slots it had when usage was measured
+	seeds      seedState
+	dismissed  bool          // an operator has removed this node since it started: see pilot_rejoin.go
+	suspended  bool          // the server has stopped accepting the shared users
+	wasReady   bool          // it has been ready since it started or joined
+	goalAt     time.Duration // when the goal last changed, or this node started
 
 	// About the document's step.
 	began    time.Duration
@@ -57,15 +63,23 @@ type pilotState struct {
 	obstacle   string // what the leader's last plan waited for
 	obstacleAt time.Duration
 
-	costs    *slotCosts // nil until a primary has reported some
-	unevenAt time.Duration
-	moved    []movedSlots
+	costs      *slotCosts        // nil until a primary has reported some
+	sizes      *[slots.Count]int // likewise, in bytes
+	measuredAt time.Duration     // when this node last reported the sizes of its slots
+	unevenAt   time.Duration
+	moved      []movedSlots
 
 	waitsFor, notReady string // as the view has them
 }
 
 // SetUsage tells the machine what the server holds. Call it several times per second.
-func (m *Machine) SetUsage(u Usage) { m.pilot.usage = u }
+func (m *Machine) SetUsage(u Usage) {
+	s := &m.pilot
+	if s.usageSlots != m.self.owned { // the next migration waits for this report
+		s.reportAt = 0
+	}
+	s.usage, s.usageSlots = u, m.self.owned
+}
 
 // piloted reports whether the autopilot places the replicas, in place of replica migration.
 func (m *Machine) piloted() bool {
@@ -84,6 +98,7 @@ func (m *Machine) tickPilot() {
 	m.tickStep()
 	m.reportUsage()
 	m.describePilot(m.pilotWaitsFor(), m.whyNotReady())
+	m.pilot.wasReady = m.pilot.wasReady || m.pilot.notReady == ""
 }
 
 // announceCondition keeps the facts in this node's record that the planner needs and that rarely change.
@@ -95,6 +110,8 @@ func (m *Machine) announceCondition() {
 	r.empty = m.self.primary() && m.self.owned == 0 && m.pilot.usage.Empty && m.doomed.Empty() && !m.data.Loading
 	r.synced = !m.self.primary() && m.data.Synced && m.data.FromPrimary && !m.data.Loading && !m.data.Diverged && !m.data.Unsaved && !m.foreign
 	r.migrating = len(m.importing)+len(m.migrating) > 0 || m.moving()
+	r.limited = m.pilot.usage.MaxMemory > 0
+	r.cache = m.pilot.usage.Cache
 	if r != m.self.rec.pilot {
 		m.self.rec.pilot, m.dirtyRecord, m.shout = r, true, true
 	}
@@ -148,6 +165,25 @@ func (m *Machine) replacement(n *node) (next *node) {
 	return next
 }
 
+func (m *Machine) retires(n *node) bool {
+	retiring := m.doc.pilot.goal.Retiring
+	return slices.Contains(retiring, n.id) || slices.Contains(retiring, n.rec.HumanName)
+}
+
+// synced is autopilot.Node.Synced.
+func (m *Machine) synced(n *node) bool {
+	set := m.setOf(n)
+	return n.rec.pilot.synced && (!set.on() || !set.pending && set.members.has(n.incarnation()))
+}
+
+// setOf is the record with the in-sync set of a node's shard.
+func (m *Machine) setOf(n *node) *syncRecord {
+	if p := m.nodes[n.rec.Primary]; p != nil {
+		return &p.rec.sync
+	}
+	return &n.rec.sync
+}
+
 // unwantedVoters are the nodes that get a vote only if there is no other.
 func (m *Machine) unwantedVoters() []string {
 	ids := slices.Clone(m.doc.excluded)
@@ -155,8 +191,7 @@ func (m *Machine) unwantedVoters() []string {
 		return ids
 	}
 	for _, n := range m.order {
-		retiring := m.doc.pilot.goal.Retiring
-		if slices.Contains(retiring, n.id) || slices.Contains(retiring, n.rec.HumanName) || n.fail && m.doc.votes(n.id) && m.replacement(n) != nil {
+		if m.retires(n) || n.fail && m.doc.votes(n.id) && m.replacement(n) != nil {
 			ids = append(ids, n.id)
 		}
 	}

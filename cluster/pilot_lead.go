@@ -205,19 +205,18 @@ func (m *Machine) AutopilotState(now time.Duration) autopilot.State {
 
 func (m *Machine) autopilotState(p *pilotDocument) autopilot.State {
 	s := autopilot.State{Goal: p.goal, Formed: p.formed, Filling: p.filling, AcceptDataLoss: m.acceptsLoss(), Costs: m.currentCosts(), Nodes: make([]autopilot.Node, len(m.order))}
+	s.Voters = m.doc.wanted
+	s.Sizes = m.pilot.sizes
 	group := m.doc.group()
 	for i, n := range m.order {
-		r, set := &n.rec, &n.rec.sync
-		if p := m.nodes[r.Primary]; p != nil {
-			set = &p.rec.sync
-		}
+		r, set := &n.rec, m.setOf(n)
 		s.Nodes[i] = autopilot.Node{
 			ID: n.id, Name: r.HumanName, Zone: r.Zone, Host: r.Host, Shard: r.Shard, Primary: r.Primary, Slots: n.slots,
 			Witness: r.witness, Voter: group.has(n.id), Needed: n.fail && m.needed(n), Reachable: m.connected(n) && r.pilot.Mode != AutopilotOff,
-			Synced:      r.pilot.synced && (!set.on() || !set.pending && set.members.has(n.incarnation())),
+			Synced: m.synced(n), Recovering: n.owner() && set.on() && !set.members.has(n.incarnation()),
 			Synchronous: set.on(), Empty: r.pilot.empty, Migrating: r.pilot.migrating || !r.Incoming.Empty(),
-			UsedMemory: n.usage.UsedMemory, MaxMemory: n.usage.MaxMemory,
 		}
+		m.describeMemory(n, &s.Nodes[i])
 		if n.fail {
 			s.Nodes[i].FailedFor = max(m.now-n.failAt, 1)
 		}

@@ -23,9 +23,18 @@ func (m *Machine) endDismissal() {
 	}
 }
 
+// startsOver reports whether this node was forgotten in its absence. It may have missed changes of the shared state.
+func (m *Machine) startsOver() bool {
+	return m.cfg.Autopilot.Mode != AutopilotOff && m.members[m.self.id].Forgotten && !m.pilot.dismissed
+}
+
 // ForgottenConf returns the content of nodes.conf if this node was forgotten and is to start over, and else nil.
+// The server first has to stop accepting the shared users, or it would keep them as its own.
 func (m *Machine) ForgottenConf() []byte {
 	if !m.members[m.self.id].Forgotten || m.pilot.dismissed {
+		return nil
+	}
+	if !m.describeShared().Confirmed && !m.pilot.suspended {
 		return nil
 	}
 	return m.conf()

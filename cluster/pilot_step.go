@@ -67,6 +67,13 @@ func (m *Machine) takeStep(step *autopilot.Step) error {
 	}
 	switch step.Kind {
 	case autopilot.Replicate:
+		if m.deposedInShard(target) { // this node may already follow the successor
+			return errNotYet
+		}
+		if m.missedFailover(target) {
+			m.becomeReplica(target)
+			return nil
+		}
 		if m.announceCondition(); !m.canLeaveRole() {
 			return errNotYet
 		}
@@ -89,6 +96,17 @@ func (m *Machine) takeStep(step *autopilot.Step) error {
 		return m.AddSlots(m.now, slices.Collect(step.Slots.Ranges()))
 	}
 	return nil
+}
+
+// deposedInShard reports whether a failed primary has no slots, and another node of its shard has.
+func (m *Machine) deposedInShard(p *node) bool {
+	return p.owned == 0 && p.fail && slices.ContainsFunc(m.order, func(n *node) bool { return n.owner() && n.rec.Shard == p.rec.Shard })
+}
+
+// missedFailover reports whether this replica still follows the failed primary whose place the target has taken.
+func (m *Machine) missedFailover(target *node) bool {
+	p := m.nodes[m.self.rec.Primary]
+	return p != nil && m.deposedInShard(p) && target.rec.Shard == p.rec.Shard && target.serving > m.pilot.began
 }
 
 // canLeaveRole reports whether this node's data is dispensable. Its primary and a remaining replica must have answered

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"clusternode/internal/autopilot"
@@ -21,18 +22,78 @@ type slotCosts struct {
 	cost [slots.Count]int
 }
 
+// usageReport is what a voter knows about the memory of a primary.
+type usageReport struct {
+	received  bool
+	used, max int64
+	// stamp is one more than the number of slots that it had. It is 0 from release 0.3.0, which reports the sizes of its
+	// slots only when they are balanced by memory.
+	stamp   uint64
+	sizesAt time.Duration // when it reported those sizes; 0: never
+}
+
 func (m *Machine) reportUsage() {
 	if s := &m.pilot; m.doc.pilot.on && m.self.primary() && m.now >= s.reportAt {
 		s.reportAt = m.now + usageEvery
-		m.tellLeader(&pilotMessage{step: pilotUsage, used: s.usage.UsedMemory, max: s.usage.MaxMemory})
+		m.tellLeader(&pilotMessage{step: pilotUsage, number: uint64(s.usageSlots) + 1, used: s.usage.UsedMemory, max: s.usage.MaxMemory})
 	}
 }
 
-// SetSlotCosts reports the bytes or the recent load of this primary's slots, as the goal's Balance asks.
+// describeMemory fills in what the planner needs to keep a target below its maxmemory. A report from before the target's
+// last import does not count, and neither do sizes from before the goal was set.
+func (m *Machine) describeMemory(n *node, to *autopilot.Node) {
+	u := &n.usage
+	oldRelease := u.received && u.stamp == 0
+	to.UsedMemory, to.MaxMemory, to.Cache = u.used, u.max, n.rec.pilot.cache
+	to.UsagePending = n.rec.pilot.limited && (u.max == 0 || u.stamp != uint64(n.owned)+1)
+	to.Measured = u.sizesAt > m.pilot.goalAt && m.now-u.sizesAt <= 3*CostsEvery && m.pilot.sizes != nil
+	to.SizesPending = n.owner() && !to.Measured && !oldRelease && m.anyMemoryLimit()
+}
+
+func (m *Machine) anyMemoryLimit() bool {
+	return slices.ContainsFunc(m.order, func(n *node) bool { return n.rec.pilot.limited })
+}
+
+// SlotSizesDue reports whether the server must now call SetSlotCosts with the memory of its slots, whatever the goal's
+// Balance is. That is so only while slots may have to move to a node with a maxmemory.
+func (m *Machine) SlotSizesDue(now time.Duration) bool {
+	m.at(now)
+	p, s := &m.doc.pilot, &m.pilot
+	hasWork := p.on && !p.settled && p.paused == ""
+	outdated := s.measuredAt <= s.goalAt || m.now-s.measuredAt >= CostsEvery
+	return hasWork && outdated && m.self.owner() && m.anyMemoryLimit()
+}
+
+// takeSizes replaces the table, because a preview may be reading it on another goroutine.
+func (m *Machine) takeSizes(from *node, o *pilotMessage) {
+	if o.number != uint64(autopilot.ByMemory) {
+		return
+	}
+	sizes := new([slots.Count]int)
+	if m.pilot.sizes != nil {
+		*sizes = *m.pilot.sizes
+	}
+	o.copyCosts(sizes)
+	m.pilot.sizes = sizes
+	from.usage.sizesAt = m.now
+}
+
+func (o *pilotMessage) copyCosts(to *[slots.Count]int) {
+	i := 0
+	for s := range o.slots.All() {
+		to[s] = o.costs[i]
+		i++
+	}
+}
+
+// SetSlotCosts reports the bytes or the recent load of this primary's slots, as the goal's Balance or SlotSizesDue asks.
 func (m *Machine) SetSlotCosts(now time.Duration, by autopilot.Balance, costs *[slots.Count]int) {
 	m.at(now)
 	if !m.doc.pilot.on || !m.self.owner() {
 		return
+	}
+	if by == autopilot.ByMemory {
+		m.pilot.measuredAt = m.now
 	}
 	o := &pilotMessage{step: pilotCosts, number: uint64(by), slots: m.self.slots}
 	for s := range o.slots.All() {
@@ -52,11 +113,7 @@ func (m *Machine) takeCosts(from *node, o *pilotMessage) {
 			n.costsAt = 0
 		}
 	}
-	i := 0
-	for s := range o.slots.All() {
-		m.pilot.costs.cost[s] = o.costs[i]
-		i++
-	}
+	o.copyCosts(&m.pilot.costs.cost)
 	from.costsAt = m.now
 }
 

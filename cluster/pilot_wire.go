@@ -126,6 +126,7 @@ func (r *reader) pilotDocument() (p pilotDocument) {
 type pilotRecord struct {
 	AutopilotConfig
 	empty, synced, migrating bool // see announceCondition
+	limited, cache           bool // it has a maxmemory; Usage.Cache. Release 0.3.0 sets neither.
 }
 
 // encode returns the value of tagAutopilot, or nil if the autopilot is off.
@@ -133,13 +134,13 @@ func (p *pilotRecord) encode() []byte {
 	if p.Mode == AutopilotOff {
 		return nil
 	}
-	b := appendFlags([]byte{byte(p.Mode)}, p.AcceptDataLoss, p.OpenBus, p.empty, p.synced, p.migrating)
+	b := appendFlags([]byte{byte(p.Mode)}, p.AcceptDataLoss, p.OpenBus, p.empty, p.synced, p.migrating, p.limited, p.cache)
 	return appendGoal(b, &autopilot.Goal{Shards: p.Shards, Replicas: p.Replicas, Balance: p.Balance})
 }
 
 func (r *reader) pilotRecord() (p pilotRecord) {
 	p.Mode = AutopilotMode(r.uvarint(uint64(AutopilotObserve)))
-	r.flags(&p.AcceptDataLoss, &p.OpenBus, &p.empty, &p.synced, &p.migrating)
+	r.flags(&p.AcceptDataLoss, &p.OpenBus, &p.empty, &p.synced, &p.migrating, &p.limited, &p.cache)
 	g := r.goal()
 	p.Shards, p.Replicas, p.Balance = g.Shards, g.Replicas, g.Balance
 	r.bad = r.bad || p.Mode == AutopilotOff
@@ -150,7 +151,7 @@ func (r *reader) pilotRecord() (p pilotRecord) {
 type pilotStep byte
 
 const (
-	pilotUsage  pilotStep = iota + 1 // used, max
+	pilotUsage  pilotStep = iota + 1 // used, max; number is usageReport.stamp
 	pilotCosts                       // slots, costs
 	pilotFailed                      // the step with this serial has failed: text
 	pilotBarred                      // this voter agrees that the step with this serial can forget its node
@@ -240,8 +241,9 @@ func (m *Machine) stepPilot(from *node, body []byte) error {
 func (m *Machine) takePilotMessage(from *node, o *pilotMessage) {
 	switch p := &m.doc.pilot; o.step {
 	case pilotUsage:
-		from.usage = Usage{UsedMemory: o.used, MaxMemory: o.max}
+		from.usage = usageReport{received: true, used: o.used, max: o.max, stamp: o.number, sizesAt: from.usage.sizesAt}
 	case pilotCosts:
+		m.takeSizes(from, o)
 		m.takeCosts(from, o)
 	case pilotFailed:
 		if o.number == p.serial && m.pilot.failure == "" {

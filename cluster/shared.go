@@ -120,6 +120,8 @@ func (m *Machine) describeShared() Shared {
 		v.State, v.StateVersion, v.Current = nil, 0, false
 	}
 	switch {
+	case m.startsOver():
+		v.Confirmed, v.WaitsFor = false, "this node to join the cluster again"
 	case !m.sharedCurrent() && s.openBus:
 		v.WaitsFor = "cluster-secret or tls-cluster, because the shared state is not fetched over an unauthenticated bus"
 	case !m.sharedCurrent():
@@ -172,6 +174,7 @@ func (m *Machine) announceSharing() {
 func (m *Machine) SharedApplied(now time.Duration, applied Shared) {
 	m.at(now)
 	s := &m.sharing
+	m.pilot.suspended = !applied.Confirmed
 	if !applied.Confirmed || applied.Version == 0 && m.sharedRef().version != 0 {
 		return
 	}

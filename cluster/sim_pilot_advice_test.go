@@ -3,6 +3,9 @@ package cluster
 import (
 	"errors"
 	"regexp"
+	"slices"
+	"strings"
+	"testing"
 	"time"
 
 	"clusternode/internal/autopilot"
@@ -38,4 +41,62 @@ func (s *sim) followAdvice(n *simNode) bool {
 		return true
 	}
 	return false
+}
+
+func (s *sim) awaitAdvice(text string) {
+	s.until(time.Minute, text, func() bool { return strings.Contains(s.running()[0].view.Autopilot().WaitsFor, text) })
+}
+
+// TestPilotAdviceWorks brings about each state in which the status names a command, and runs that command.
+// internal/testing/piloted does so for the commands that need real servers.
+func TestPilotAdviceWorks(t *testing.T) {
+	for _, c := range []struct {
+		name, zones string
+		size        pilotSize
+		fault       func(s *sim, primary, replica *simNode)
+	}{
+		{"a replica is gone", "abcd", pilotSize{1, 1}, func(s *sim, _, r *simNode) {
+			s.crash(r.i)
+			s.awaitAdvice("--remove")
+		}},
+		{"a node is gone in a scale-out", "abcab", pilotSize{2, 1}, func(s *sim, _, r *simNode) {
+			s.crash(r.i)
+			s.scale(2, 1)
+			s.awaitAdvice("--remove")
+		}},
+		{"one of three nodes is gone", "abc", pilotSize{1, 1}, func(s *sim, _, r *simNode) {
+			s.crash(r.i)
+			s.awaitAdvice("start a new node")
+			s.addPods("d")
+			s.awaitAdvice("--remove")
+		}},
+		{"a shard stops and its replica loses its disk", "abc", pilotSize{1, 1}, func(s *sim, p, r *simNode) {
+			s.crash(p.i)
+			s.loseDisk(r)
+			s.endTrouble()
+			s.awaitAdvice("CLUSTER FORGET")
+		}},
+		{"a shard stops and its replica is gone", "abcd", pilotSize{1, 1}, func(s *sim, p, r *simNode) {
+			s.crash(p.i)
+			s.crash(r.i)
+			s.start(p.i)
+			s.awaitAdvice("CLUSTER FORGET")
+		}},
+		{"two voters lose their disks", "abc", pilotSize{1, 1}, func(s *sim, p, _ *simNode) {
+			for _, n := range slices.DeleteFunc(s.running(), func(n *simNode) bool { return n == p }) {
+				s.loseDisk(n)
+			}
+			s.endTrouble()
+			s.awaitAdvice("CLUSTER VOTERS FORCE")
+		}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			eachSeed(t, func(t *testing.T, seed uint64) {
+				s := newPilotSim(t, seed, 1, 1, c.zones)
+				s.awaitGoal(pilotSize{1, 1}, false)
+				c.fault(s, s.primaryOf(0), s.replicasOf(s.primaryOf(0))[0])
+				s.awaitGoal(c.size, true)
+			})
+		})
+	}
 }

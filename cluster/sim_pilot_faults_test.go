@@ -62,10 +62,11 @@ var pilotOperations = []pilotOperation{
 	{"scale in", "abcabc", pilotSize{3, 1}, pilotSize{2, 1}, func(s *sim) { s.scale(2, 1) }},
 }
 
-// setUp returns the cluster before the operation. The seed selects the balance, and every fourth is asynchronous.
+// setUp returns the cluster before the operation. The seed selects the balance and maxmemory, and every fourth is asynchronous.
 func (o *pilotOperation) setUp(t *testing.T, seed uint64) *sim {
 	s := newPilotSim(t, seed, o.from.shards, o.from.replicas, "")
 	s.pilots.config.Balance = autopilot.Balance(seed % 3)
+	s.pilots.maxMemory = int64(seed%2) << 20
 	s.synchronous = seed%4 != 0
 	s.clients.unchecked = !s.synchronous
 	s.addPods(o.zones)
@@ -264,4 +265,58 @@ func TestSimulationPilotRestartsWhileFilling(t *testing.T) {
 		s.endTrouble()
 		s.awaitGoal(pilotSize{3, 0}, false)
 	})
+}
+
+// A replica that follows a failed and replaced primary is moved to the successor.
+func TestPilotMovesReplicaOfReplacedPrimary(t *testing.T) {
+	s := (&pilotOperation{zones: "abc", from: pilotSize{1, 2}}).setUp(t, 4)
+	s.awaitGoal(pilotSize{1, 2}, false)
+	p := s.primaryOf(0)
+	id := p.id()
+	s.loseDisk(p)
+	s.run(4 * time.Second)
+	s.call(s.replicasOf(s.primaryOf(0))[0], func(m *Machine) { s.must(m.Replicate(s.now, id, false)) })
+	s.endTrouble()
+	s.awaitGoal(pilotSize{1, 2}, false)
+}
+
+// Each node loses its disk while the voters start, which waits for every member.
+func TestPilotFormsWithoutLostVoter(t *testing.T) {
+	for i := range 4 {
+		s := pilotOperations[0].setUp(t, 3)
+		s.runUntil(5*time.Second, "the voters", func() bool {
+			return slices.ContainsFunc(s.nodes, func(n *simNode) bool { return n.m.doc.active() })
+		})
+		s.loseDisk(s.nodes[i])
+		s.endTrouble()
+		s.awaitGoal(pilotOperations[0].to, false)
+	}
+}
+
+// An empty node is not ready while a shard lacks a replica, even if it finds no predecessor.
+func TestPilotSpareIsNotReadyEarly(t *testing.T) {
+	s := pilotOperations[0].setUp(t, 1)
+	s.awaitGoal(pilotOperations[0].to, false)
+	s.crash(s.replicasOf(s.primaryOf(0))[0].i)
+	s.addPods("b")
+	n := s.nodes[len(s.nodes)-1]
+	s.runUntil(20*time.Second, "readiness", func() bool { return n.view.Autopilot().NotReady == "" })
+	if !n.view.IsReplica() {
+		s.fatalf("the new node is ready without a role")
+	}
+}
+
+// The primary of a new shard stops at 80% of its maxmemory, and continues when that is raised.
+func TestPilotWaitsForMemory(t *testing.T) {
+	s := (&pilotOperation{zones: "abc", from: pilotSize{1, 0}}).setUp(t, 3)
+	s.awaitGoal(pilotSize{1, 0}, false)
+	s.pilots.maxMemory = 1000
+	s.run(2 * time.Second)
+	s.scale(2, 0)
+	s.awaitAdvice("Raise maxmemory")
+	if owned := s.primaryOf(0).m.self.owned; owned != 800 {
+		s.fatalf("the new shard has %d bytes", owned)
+	}
+	s.pilots.maxMemory = 1 << 20
+	s.awaitGoal(pilotSize{2, 0}, false)
 }

@@ -16,10 +16,11 @@ import (
 
 // simPilots plays what the servers do for the autopilot.
 type simPilots struct {
-	config   AutopilotConfig
-	resolves func(n, seed *simNode) bool // whether a node's DNS answer has a seed; nil: it has all
-	started  map[*Machine]uint64         // the last migration step of each
-	retired  map[*simNode]bool           // stopped for good
+	config    AutopilotConfig
+	resolves  func(n, seed *simNode) bool // whether a node's DNS answer has a seed; nil: it has all
+	started   map[*Machine]uint64         // the last migration step of each
+	maxMemory int64                       // of each node; a slot has one byte
+	retired   map[*simNode]bool           // stopped for good
 }
 
 // newPilotSim starts nodes that all have the same file.
@@ -48,7 +49,7 @@ func (s *sim) runPilots() {
 		if n.m == nil || s.now < n.paused {
 			continue
 		}
-		n.m.SetUsage(Usage{Empty: n.server.filled().Empty()})
+		n.m.SetUsage(Usage{Empty: n.server.filled().Empty(), UsedMemory: int64(n.m.self.owned), MaxMemory: s.pilots.maxMemory})
 		s.reportCosts(n)
 		switch a := n.view.Autopilot(); {
 		case a.Forgotten:
@@ -65,6 +66,9 @@ func (s *sim) runPilots() {
 
 // reportCosts reports once per second that all slots cost the same.
 func (s *sim) reportCosts(n *simNode) {
+	if s.pilots.maxMemory > 0 && n.m.SlotSizesDue(s.now) {
+		s.call(n, func(m *Machine) { m.SetSlotCosts(s.now, autopilot.ByMemory, migration.EvenCosts()) })
+	}
 	if by := n.view.Autopilot().Goal.Balance; by != autopilot.BySlots && s.now%time.Second < 100*time.Millisecond {
 		s.call(n, func(m *Machine) { m.SetSlotCosts(s.now, by, migration.EvenCosts()) })
 	}
@@ -254,7 +258,10 @@ func TestSimulationPilotRollingLoss(t *testing.T) {
 			s.loseDisk(n)
 			s.runUpTo(2 * time.Second)
 			s.start(i)
-			s.until(20*time.Second, "the replacement", func() bool {
+			s.runUntil(20*time.Second, "the replacement", func() bool {
+				if n.view.Autopilot().NotReady == "" && !n.view.IsReplica() {
+					s.fatalf("node %d is ready before it has a role", i)
+				}
 				return n.view.Autopilot().NotReady == "" && n.view.IsReplica() && n.view.Durability().Member && !n.m.shardSync().pending
 			})
 		}

@@ -35,6 +35,8 @@ type Autopilot struct {
 	Forgotten bool
 	// Dismissed reports whether an operator has removed or reset this node since it started. It then does not rejoin by itself.
 	Dismissed bool
+	// EvictsForStep reports whether this node is a cache, and the target of a migration in Step.
+	EvictsForStep bool
 }
 
 // Autopilot describes the autopilot.
@@ -44,13 +46,15 @@ func (m *Machine) viewAutopilot() Autopilot {
 	p, c := &m.doc.pilot, &m.cfg.Autopilot
 	a := Autopilot{
 		Goal: p.goal, Step: p.step, StepText: m.describeStep(&p.step), Serial: p.serial, WaitsFor: m.pilot.waitsFor, Paused: p.paused,
-		NotReady: m.pilot.notReady, Forgotten: m.members[m.self.id].Forgotten, Dismissed: m.pilot.dismissed,
+		NotReady: m.whyNotReady(), Forgotten: m.members[m.self.id].Forgotten, Dismissed: m.pilot.dismissed,
+		EvictsForStep: m.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == m.self.id && !p.observing,
 	}
+	m.pilot.notReady = a.NotReady
 	switch {
 	case !p.on && c.Mode == AutopilotOff:
 		a.State = "off"
 	case !p.on:
-		a.State, a.Goal, a.NotReady = "starting", autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas, Balance: c.Balance}, m.whyNotReady()
+		a.State, a.Goal = "starting", autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas, Balance: c.Balance}
 		if m.unformed() {
 			a.State = "forming"
 		}
@@ -83,6 +87,8 @@ func (m *Machine) pilotWaitsFor() string {
 	switch {
 	case m.pilot.dismissed:
 		return waitsForReadmission
+	case m.startsOver():
+		return "this node to join again with a new ID, as the cluster has forgotten it"
 	case m.unformed():
 		return cmp.Or(m.formationObstacle(), "node "+m.describe(cmp.Or(m.founder(), m.self).id)+" to found the cluster")
 	case !p.on:
@@ -91,34 +97,10 @@ func (m *Machine) pilotWaitsFor() string {
 		return m.voting.waitsFor
 	case p.step.Kind == autopilot.Assign:
 		return m.absentMember(func(n *node) bool { return n.id == p.step.Node })
+	case p.settled: // the document says so until a leader has noticed, and the missing voter may have been the leader
+		return m.absentMember(func(n *node) bool { return m.doc.votes(n.id) })
 	}
 	return p.waitsFor
-}
-
-// whyNotReady covers what only the autopilot knows. The server checks the data and the replication link.
-func (m *Machine) whyNotReady() string {
-	switch p := &m.doc.pilot; {
-	case m.cfg.Autopilot.Mode == AutopilotOff:
-		return ""
-	case m.members[m.self.id].Forgotten || m.pilot.dismissed:
-		return "this node was removed from the cluster"
-	case m.assigned == 0 || p.on && !p.formed:
-		return "the cluster has not formed yet"
-	case !p.on:
-		return ""
-	case !m.listsAgree(func(n *node) bool { return n == m.self || n.answered != 0 && n.reachable() }):
-		return "a majority of the voters has not answered"
-	}
-	for _, n := range m.order {
-		switch {
-		case n.rec.HumanName != m.self.rec.HumanName || m.replacement(n) != m.self:
-		case m.doc.group().has(n.id):
-			return "its predecessor " + n.id + " is still a voter"
-		case m.self.primary() && m.self.owned == 0 && !m.self.rec.witness:
-			return "it has not taken the place of its predecessor " + n.id
-		}
-	}
-	return ""
 }
 
 // describeStep returns a sentence, or "" if there is no step.

@@ -64,7 +64,11 @@ func (m *Machine) outdatedMember() string {
 // absentMember describes the first unreachable node among those that are needed, or returns "".
 func (m *Machine) absentMember(needed func(*node) bool) string {
 	for _, n := range m.order {
-		if needed(n) && !m.connected(n) {
+		switch {
+		case !needed(n) || m.connected(n):
+		case m.doc.votes(n.id): // CLUSTER FORGET refuses a voter
+			return fmt.Sprintf("node %s to respond: start it", m.describe(n.id))
+		default:
 			return fmt.Sprintf("node %s to respond: start it, or remove it with CLUSTER FORGET once it has no slots", m.describe(n.id))
 		}
 	}

@@ -66,7 +66,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("zone", Record{Zone: "eu-1a"})
 	check("voters", Record{voters: 5, witness: true, abstains: true})
 	check("shares", Record{shares: true})
-	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true}})
+	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true, false, false}})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,
 		members: listOf([]incarnation{{goldenA, goldenVersion.Boot}, {goldenB, Boot{Counter: 5, Nonce: 6}}}),

@@ -201,3 +201,17 @@ func (v *Evictor) remove(d *database, p *Part, t view, hash uint64, e Entry, at 
 // EntryBytes is what an entry with n bytes of key and value costs, about, so that
 // room can be made before it is written.
 func EntryBytes(n int) int { return arena.BlockSize(headerSize + n) }
+
+// MostlyEvictable reports whether a policy may evict at least nine of ten keys. Under a volatile policy, that is not
+// assumed of an empty keyspace. It takes no lock.
+func (ks *Keyspace) MostlyEvictable(p Policy) bool {
+	if !p.volatile() {
+		return p != NoEviction
+	}
+	keys, expires := 0, 0
+	for db := range ks.dbs {
+		keys += ks.DBSize(db)
+		expires += ks.Expires(db)
+	}
+	return keys > 0 && expires >= keys-keys/10
+}

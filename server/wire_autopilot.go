@@ -8,7 +8,9 @@ import (
 
 // clusterUsage runs on the driver's goroutine, and takes no lock that a command may hold for long.
 func (s *Server) clusterUsage() cluster.Usage {
-	return cluster.Usage{Empty: s.isLoaded() && s.ks.LastUsedDB() < 0, UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
+	u := cluster.Usage{Empty: s.isLoaded() && s.ks.LastUsedDB() < 0, UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
+	u.Cache = u.MaxMemory > 0 && !s.env.Settings.ImportMode.Load() && s.ks.MostlyEvictable(s.memory.rules.Load().Policy)
+	return u
 }
 
 // pilotHost implements member.AutopilotHost.

@@ -45,6 +45,7 @@ type AutopilotHost interface {
 func (b *Member) ServeAutopilot(h AutopilotHost, files vfs.FS) {
 	if b.piloted() {
 		b.tasks.Go(func() { b.reportCosts(h) })
+		b.tasks.Go(func() { b.reportSizes(h) })
 		b.tasks.Go(func() { b.rejoinWhenForgotten(h, files) })
 	}
 }

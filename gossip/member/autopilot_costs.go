@@ -1,6 +1,7 @@
 package member
 
 import (
+	"sync/atomic"
 	"time"
 
 	"clusternode/cluster"
@@ -26,20 +27,50 @@ func (b *Member) reportCosts(h AutopilotHost) {
 		costs := new([slots.Count]int)
 		switch {
 		case by == autopilot.ByMemory:
-			for slot, bytes := range measured {
-				costs[slot] = int(bytes)
-			}
+			costs = asCosts(measured)
 		case load == nil:
 			load = &loadMeter{at: time.Now(), total: measured}
 			continue
 		default:
 			load.update(time.Now(), measured, costs)
 		}
-		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			m.SetSlotCosts(now, by, costs)
-			return nil
-		}) // fails when the node ends
+		b.setCosts(by, costs)
 	}
+}
+
+// sizesPoll is how often a primary checks whether the autopilot needs the sizes of its slots.
+const sizesPoll = 200 * time.Millisecond
+
+// reportSizes measures this primary's slots while they may have to fit into another node's maxmemory.
+func (b *Member) reportSizes(h AutopilotHost) {
+	for b.sleep(sizesPoll) {
+		if b.node.View().Autopilot().State == "idle" || !b.OwnsSlots() || !h.Active() {
+			continue
+		}
+		var due atomic.Bool // Do returns early when the node stops
+		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			due.Store(m.SlotSizesDue(now))
+			return nil
+		})
+		if due.Load() {
+			b.setCosts(autopilot.ByMemory, asCosts(b.measure(h, autopilot.ByMemory)))
+		}
+	}
+}
+
+func asCosts(bytes *[slots.Count]int64) *[slots.Count]int {
+	costs := new([slots.Count]int)
+	for slot, n := range bytes {
+		costs[slot] = int(n)
+	}
+	return costs
+}
+
+func (b *Member) setCosts(by autopilot.Balance, costs *[slots.Count]int) {
+	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		m.SetSlotCosts(now, by, costs)
+		return nil
+	}) // fails when the node ends
 }
 
 // countLoad turns cluster-slot-stats-enabled on while it is needed, and off again unless the operator had set it. counting and

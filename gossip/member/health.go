@@ -40,6 +40,9 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 func (b *Member) NotReady(f *health.Facts) string {
 	v := b.node.View()
 	d := v.Durability()
+	if v.IsReplica() && !f.Replica { // the facts are older than the view
+		f.Replica, f.Link.Up = true, false
+	}
 	f.Synchronous, f.InSync = d.Mode == "sync" || d.Mode == "starting", d.Member
 	if why := v.Autopilot().NotReady; why != "" {
 		return cmp.Or(f.NotReady(), "cluster: "+why)

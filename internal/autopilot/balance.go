@@ -14,8 +14,6 @@ const (
 	// Balancing by memory or load acts on a shard that is this many percent off the mean, for unevenAfter.
 	tolerance   = 20
 	unevenAfter = 10 * time.Minute
-	// memoryLimit is the percentage of maxmemory that a target stays below, because an import does not evict.
-	memoryLimit = 80
 )
 
 // baseCost is added to every slot, so that a nearly empty or idle cluster is balanced by count. Memory is in bytes, and
@@ -27,6 +25,7 @@ type move struct {
 	from, to *shard
 	slots    slots.Set
 	reason   string
+	anySlots bool // only their number matters
 }
 
 // balance drains surplus shards, fills the fresh ones, and evens out the rest.
@@ -36,6 +35,9 @@ func (l *layout) balance(fresh []*shard) Step {
 	switch {
 	case slices.ContainsFunc(all, func(h *shard) bool { return h.draining }):
 		m = byCount(all, "The cluster has more shards than it needs.")
+		if l.Costs != nil {
+			_, m.to, _, _, _ = l.extremes(filter(all, func(h *shard) bool { return !h.draining }))
+		}
 	case l.Goal.Balance == BySlots:
 		m = byCount(all, "The shards have different numbers of slots.")
 	case len(fresh) > 0:
@@ -74,7 +76,7 @@ func byCount(all []*shard, reason string) move {
 		return move{}
 	}
 	m := moves[max(slices.IndexFunc(moves, func(m migration.Move) bool { return all[m.From].draining }), 0)]
-	return move{all[m.From], all[m.To], firstSlots(&m.Slots, maxMove), reason}
+	return move{all[m.From], all[m.To], firstSlots(&m.Slots, maxMove), reason, true}
 }
 
 func (s *State) cost(slot slots.Slot) int { return s.Costs[slot] + baseCost[s.Goal.Balance] }
@@ -133,9 +135,10 @@ func (l *layout) moveObstacle(m *move) string {
 	for i := range l.Nodes {
 		switch n := &l.Nodes[i]; {
 		case n.FailedFor > 0 && n.Slots.Empty() && l.retiring(n): // it may be forgotten only after its shard is drained
+		case n.Needed:
+			return l.neededAdvice(n)
 		case !n.Reachable:
-			return "node " + label(n) + " to return or be replaced, as no slot moves while a node is unreachable. " +
-				"If it is gone for good, run 'clusternode cluster scale' with --remove " + n.ID
+			return "node " + label(n) + " to return or be replaced, as no slot moves while a node is unreachable" + l.removalAdvice(n)
 		case n.Migrating:
 			return "the slot migration of " + label(n) + " to end"
 		}
@@ -147,24 +150,5 @@ func (l *layout) moveObstacle(m *move) string {
 	if from.Synchronous && !to.Synchronous {
 		return "cluster-durability sync to take effect on " + label(to)
 	}
-	if to.MaxMemory > 0 {
-		room := to.MaxMemory/100*memoryLimit - to.UsedMemory
-		for s := range m.slots.All() {
-			if room -= l.bytes(from, s); room < 0 {
-				m.slots.Remove(s)
-			}
-		}
-	}
-	if m.slots.Empty() {
-		return "more memory on " + label(to) + ", which would pass 80% of its maxmemory with more slots"
-	}
-	return ""
-}
-
-// bytes estimates the memory of a slot.
-func (s *State) bytes(owner *Node, slot slots.Slot) int64 {
-	if s.Goal.Balance == ByMemory && s.Costs != nil {
-		return int64(s.Costs[slot])
-	}
-	return owner.UsedMemory / int64(owner.Slots.Len())
+	return l.fitMemory(m)
 }

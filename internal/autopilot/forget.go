@@ -15,11 +15,11 @@ func (l *layout) forget() Step {
 		}
 		switch {
 		case reason == "":
-			l.wait("node " + label(n) + " to return or be replaced. If it is gone for good, run 'clusternode cluster scale' with --remove " + n.ID)
+			l.wait("node " + label(n) + " to return or be replaced" + l.removalAdvice(n))
 		case n.Voter:
 			l.wait("another node to take the vote of " + label(n))
 		case n.Needed:
-			l.wait("node " + label(n) + " to return, as it may have the only copy of acknowledged writes. To accept their loss, run CLUSTER FORGET " + n.ID)
+			l.wait(l.neededAdvice(n))
 		default:
 			l.wait("the shard of " + label(n) + " to recover, so that this node can be forgotten")
 		}

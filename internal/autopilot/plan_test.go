@@ -260,3 +260,74 @@ func TestNamesSortByNumber(t *testing.T) {
 	names := []string{"a", "pod-2", "pod-9", "pod-10", "pod-10:7000", "pod-10:10000", "poe-1"}
 	require.True(t, slices.IsSortedFunc(names, compareNames))
 }
+
+// limitMemory gives each node a maxmemory of 100 MiB, and the slots their sizes.
+func (s *State) limitMemory(cache bool, sizes *[slots.Count]int) {
+	s.Sizes = sizes
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		n.MaxMemory, n.Cache, n.Measured = 100<<20, cache, true
+		for slot := range n.Slots.All() {
+			n.UsedMemory += int64(sizes[slot])
+		}
+	}
+}
+
+func TestSlotThatDoesNotFitStays(t *testing.T) {
+	s := formed(t, 2, 0, "abc")
+	s.limitMemory(false, &[slots.Count]int{1: 45 << 20, 8193: 45 << 20})
+	s.scale(t, 3, 0)
+	s.reachGoal(t)
+	for _, n := range s.Nodes {
+		require.False(t, n.Slots.Has(1) && n.Slots.Has(8193))
+	}
+}
+
+func TestOnlyCachesMergeBeyondMaxmemory(t *testing.T) {
+	for _, cache := range []bool{false, true} {
+		s := formed(t, 2, 0, "ab")
+		s.limitMemory(cache, &[slots.Count]int{1: 60 << 20, 2: 20 << 20, 3: 20 << 20, 8193: 60 << 20, 8194: 20 << 20, 8195: 20 << 20})
+		s.scale(t, 1, 0)
+		if !cache {
+			require.Contains(t, Next(s).WaitsFor, "Raise maxmemory")
+			continue
+		}
+		for _, step := range s.reachGoal(t) {
+			large := filter(slices.Collect(step.Slots.All()), func(slot slots.Slot) bool { return s.Sizes[slot] > 0 })
+			require.LessOrEqual(t, len(large), 1)
+		}
+	}
+}
+
+func TestNewShardIsFilledBesideOneHugeSlot(t *testing.T) {
+	s := formed(t, 2, 0, "abc")
+	s.Goal.Balance, s.Costs, s.UnevenFor = ByLoad, &[slots.Count]int{5: 1 << 30}, unevenAfter
+	s.reachGoal(t)
+	s.UnevenFor, s.Moved = 0, slots.Set{}
+	spare := newLayout(s).spares[0]
+	s.scale(t, 3, 0)
+	s.reachGoal(t)
+	require.Greater(t, spare.Slots.Len(), slots.Count/3)
+}
+
+func TestNoLossIsAdvisedWhileTheShardHasItsData(t *testing.T) {
+	s := formed(t, 1, 1, "abc")
+	l := newLayout(s)
+	primary, gone := l.shards[0].primary, l.shards[0].replicas[0]
+	primary.Synchronous, gone.Needed, l.spares[0].Name = true, true, gone.Name
+	s.fail(gone.ID, time.Minute)
+	_, waitsFor := s.run(t)
+	require.Contains(t, waitsFor, "from its in-sync set")
+	primary.Recovering = true
+	require.Contains(t, Next(s).WaitsFor, "CLUSTER FORGET "+gone.ID)
+}
+
+func TestRestoreAdviceIsNeverTruncated(t *testing.T) {
+	lost := firstSlots(slots.Full(), 5461)
+	lost.Add(6000)
+	require.Regexp(t, "--slots 0-5460,6000$", restoreAdvice(&lost))
+	for slot := slots.Slot(7000); slot < 8000; slot += 2 {
+		lost.Add(slot)
+	}
+	require.Contains(t, restoreAdvice(&lost), "the ranges that fix prints")
+}

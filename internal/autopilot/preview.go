@@ -16,6 +16,7 @@ func Preview(from *State) (steps []Step, waitsFor string) {
 	for i := range s.Nodes { // votes move, and migrations end, by themselves
 		n := &s.Nodes[i]
 		n.Voter, n.Empty, n.Migrating = n.Voter && !s.retiring(n), n.Empty || n.Migrating && n.Slots.Empty(), false
+		n.UsagePending, n.SizesPending = false, false
 	}
 	s.Filling = s.Filling || s.Formed && len(newLayout(&s).shards) < s.Goal.Shards
 	for range maxPreview {

@@ -11,9 +11,12 @@ func replicate(n *Node, h *shard, reason string) Step {
 
 func release(n *Node, reason string) Step { return Step{Kind: Release, Node: n.ID, Reason: reason} }
 
-// recoverShards looks at the shards whose primary is unreachable. Only AcceptDataLoss lets it do more than wait.
+// recoverShards looks at the shards whose primary is unreachable or has restarted. Only AcceptDataLoss lets it do more than wait.
 func (l *layout) recoverShards() Step {
 	for _, h := range l.shards {
+		if at := slices.IndexFunc(h.absent, func(n *Node) bool { return n.Needed }); at >= 0 && h.serving() && h.primary.Recovering {
+			l.wait(l.neededAdvice(h.absent[at]))
+		}
 		if h.serving() {
 			continue
 		}
@@ -32,7 +35,7 @@ func (l *layout) recoverShards() Step {
 			l.wait("an operator: the shard of " + label(p) + " is down, and a node that has replaced one of its nodes has keys, which may be the only copy")
 		case !l.AcceptDataLoss || p.Synchronous || slices.Contains(heirs, nil):
 			l.wait("a node of the shard of " + label(p) + " to return, as no copy of its data is reachable. If all are lost, " +
-				"assign its slots with 'clusternode cluster fix' and restore a backup")
+				"run 'clusternode cluster fix' with --fix-with-unreachable-primaries to assign its slots. Then " + restoreAdvice(&p.Slots))
 		case len(h.replicas) > 0:
 			return Step{Kind: Revive, Node: h.replicas[0].ID, Target: p.ID, Reason: "Every node of the shard was replaced, and cluster-accept-data-loss is set."}
 		case at >= 0:

@@ -74,7 +74,7 @@ func (l *layout) assign(free *slots.Set, fresh []*shard, missing int) Step {
 	const reason = "The cluster is new."
 	switch at := slices.IndexFunc(l.shards, (*shard).serving); {
 	case l.Formed:
-		return l.wait("all slots to be assigned: check the cluster, and assign them with 'clusternode cluster fix'")
+		return l.wait("all slots to be assigned: check the cluster, and assign them with 'clusternode cluster fix'. If their keys are lost, " + restoreAdvice(free))
 	case len(fresh) > 0 && fresh[0].unprotected():
 		return l.wait("replica " + label(fresh[0].replicas[0]) + " to synchronize")
 	case len(fresh) > 0:

@@ -41,17 +41,23 @@ type Node struct {
 
 	Synced      bool // a replica with a complete copy; in a synchronous shard, a member of the in-sync set
 	Synchronous bool // its shard has cluster-durability sync in effect
+	Recovering  bool // the primary of a synchronous shard has restarted, and waits for its in-sync set
 	Empty       bool // it has no keys
 	Migrating   bool // it has a migrating or importing slot, or an atomic migration under way
 
 	// UsedMemory and MaxMemory are in bytes. MaxMemory is 0 if there is no limit.
 	UsedMemory, MaxMemory int64
+	Cache                 bool // it evicts keys to make room for an import
+	Measured              bool // State.Sizes has its slots
+	// UsagePending and SizesPending mean that it has yet to report a current UsedMemory, or the sizes of its slots.
+	UsagePending, SizesPending bool
 }
 
 // State is all that a plan depends on.
 type State struct {
-	Goal  Goal
-	Nodes []Node // by ascending ID
+	Goal   Goal
+	Nodes  []Node // by ascending ID
+	Voters int    // how many the cluster keeps
 	// Formed is set once every slot has had an owner. Unassigned slots then wait for an operator, because their data is lost.
 	Formed bool
 	// Filling is set from the start of a scale-out until the goal is reached. Balancing by memory or load then acts at once.
@@ -61,6 +67,8 @@ type State struct {
 
 	// Costs has the bytes or the load of each slot, by Goal.Balance. It is nil for BySlots, and until every primary has reported.
 	Costs *[slots.Count]int
+	// Sizes has the bytes of the slots of each node that is Measured. It must not be modified.
+	Sizes *[slots.Count]int
 	// UnevenFor is how long Uneven has held without a pause.
 	UnevenFor time.Duration
 	// Moved has the slots that have migrated within the last hour. Balancing by memory or load leaves them where they are.

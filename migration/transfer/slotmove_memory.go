@@ -10,6 +10,8 @@ import (
 // An atomic slot migration may still fail, so its target must not evict its own
 // keys for it. When maxmemory is reached, by the import or by any other client,
 // the import is aborted instead. Eviction resumes once its memory is free.
+//
+// The autopilot's migrations into a cache are the exception, because a cache is always full.
 
 // importMemory lists the imports that may hold memory.
 type importMemory struct {
@@ -52,12 +54,18 @@ const (
 // imports hold memory, in which case nothing may be evicted.
 func (s *Slots) AbortImportsForMemory() (found bool) {
 	for _, imp := range s.imports.all() {
-		if imp.hasKeys.Load() || imp.conn.Buffering() {
+		if (imp.hasKeys.Load() || imp.conn.Buffering()) && !s.evictsFor(imp) {
 			s.EndImport(imp, importTooLarge)
 			found = true
 		}
 	}
 	return found
+}
+
+// evictsFor reports whether an import is a running step of the autopilot, and this node a cache.
+func (s *Slots) evictsFor(imp *Import) bool {
+	a := s.node.View().Autopilot()
+	return a.EvictsForStep && a.Step.Node == imp.m.source && a.Step.Slots.Has(firstSlot(&imp.m.slots)) && imp.ended.Load() == nil
 }
 
 // releaseImport frees what an import has left behind and resumes eviction.

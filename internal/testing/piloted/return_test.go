@@ -15,6 +15,13 @@ import (
 
 const oneShard = "--cluster-shards 1 --cluster-replicas 2 "
 
+func (n *node) loseDisk() {
+	n.Crash()
+	require.NoError(n.t, os.RemoveAll(n.Dir))
+	require.NoError(n.t, os.Mkdir(n.Dir, 0o755))
+	require.NoError(n.t, n.Restart())
+}
+
 func TestEmptiedNodeTakesItsPlace(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, oneShard+"--cluster-durability sync").add(3)
@@ -22,10 +29,9 @@ func TestEmptiedNodeTakesItsPlace(t *testing.T) {
 	g.nodes[0].fill()
 	n := g.withRole("master")
 	old := n.id()
-	n.Crash()
-	require.NoError(t, os.RemoveAll(n.Dir))
-	require.NoError(t, os.Mkdir(n.Dir, 0o755))
-	require.NoError(t, n.Restart())
+	n.loseDisk()
+	awaitText(t, "200 ok", func() string { return n.probe("/readyz") })
+	require.Equal(t, strconv.Itoa(keys), n.do("DBSIZE").Str, "it is ready only with the data")
 	settle(t, 1, g.nodes...)
 	require.NotEqual(t, old, n.id())
 	require.Equal(t, strconv.Itoa(keys), n.do("DBSIZE").Str)
@@ -121,4 +127,30 @@ func TestRemovedNodeStaysOutUntilItRestarts(t *testing.T) {
 	reset.Crash()
 	require.NoError(t, reset.Restart())
 	settle(t, 1, g.nodes...)
+}
+
+func TestForgottenNodeDropsSharedUsers(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, oneShard+"--cluster-shared-users yes --cluster-secret a-secret-of-some-length").add(3)
+	settle(t, 1, g.nodes...)
+	settle(t, 1, g.add(1).nodes...)
+	first, n := g.nodes[0], g.nodes[3]
+	awaitText(t, "current", func() string { return first.info("cluster_shared_state") })
+	for _, user := range []string{"deleted", "kept"} {
+		first.do("ACL SETUSER " + user + " on >secret")
+		awaitText(t, "OK", func() string { return n.reply("AUTH " + user + " secret") })
+	}
+	old := n.id()
+	require.NoError(t, n.Signal(syscall.SIGSTOP))
+	g.forget(n, old)
+	first.do("ACL DELUSER deleted")
+	require.NoError(t, n.Signal(syscall.SIGCONT))
+	await(t, "the node to rejoin", func() string {
+		if n.id() == old {
+			return "it has its old ID"
+		}
+		require.NotEqual(t, "OK", n.reply("AUTH deleted secret"))
+		return strings.TrimPrefix(n.probe("/readyz"), "200 ok")
+	})
+	awaitText(t, "OK", func() string { return n.reply("AUTH kept secret") })
 }
