@@ -50,10 +50,9 @@ type VolumeRound struct {
 	NewAddress bool          // the victim restarts as a pod does, not as a virtual machine
 }
 
-// RandomVolumeRounds returns the life of one cluster.
-func RandomVolumeRounds(seed uint64) (rounds []VolumeRound) {
+// RandomVolumeRounds returns the life of one cluster. Each round has one of the faults.
+func RandomVolumeRounds(seed uint64, faults []VolumeFault) (rounds []VolumeRound) {
 	r := rand.New(rand.NewPCG(seed, 0))
-	faults := []VolumeFault{"", LostDisk, OldDirectory, OldDirectory, CloneOfOne, CloneOfAll, FullDisk}
 	scale, onlyAtRest := []Operation{ScaleToTwo, ScaleToOne}, r.IntN(3) == 0
 	r.Shuffle(len(scale), func(i, j int) { scale[i], scale[j] = scale[j], scale[i] })
 	for operation := Forming; len(rounds) < 6; {

@@ -4,8 +4,11 @@ package chaos
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // volumeStories are the short form of TestVolumes.
@@ -40,12 +43,17 @@ var volumeStories = map[string][]VolumeRound{
 }
 
 // TestVolumes loses, restores, clones and fills the volumes of clusters with the autopilot. With $CHAOSTIME, it runs random
-// clusters for that long, with seeds from $SEED upwards.
+// clusters for that long, with seeds from $SEED upwards. $FAULT limits them to one kind of fault.
 func TestVolumes(t *testing.T) {
 	seed, length := fromEnv(t, "SEED", 1), chaosTime(t, 0)
+	faults := []VolumeFault{"", LostDisk, OldDirectory, OldDirectory, CloneOfOne, CloneOfAll, FullDisk}
+	if only := VolumeFault(os.Getenv("FAULT")); only != "" {
+		require.Contains(t, faults, only, "FAULT")
+		faults = []VolumeFault{only}
+	}
 	t.Parallel()
 	for end := time.Now().Add(length); time.Now().Before(end); seed++ {
-		t.Run(fmt.Sprint("SEED=", seed), func(t *testing.T) { PlayVolumeRounds(t, server(t), seed, RandomVolumeRounds(seed)) })
+		t.Run(fmt.Sprint("SEED=", seed), func(t *testing.T) { PlayVolumeRounds(t, server(t), seed, RandomVolumeRounds(seed, faults)) })
 	}
 	for name, rounds := range volumeStories {
 		t.Run(name, func(t *testing.T) {
