@@ -69,6 +69,8 @@ func (m *Machine) Replicate(now time.Duration, id string, empty bool) error {
 		m.emitFollow(n, causeReplicate)
 	}
 	m.becomeReplica(n)
+	m.setRefusal(false)
+	m.files.directory.ordered = true
 	return nil
 }
 
@@ -114,6 +116,8 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 
 // reset is Reset without its checks.
 func (m *Machine) reset(hard bool) {
+	m.setRollback(rollbackNone)
+	m.setRefusal(false)
 	m.resetVoting()
 	m.resetPinning()
 	if !m.self.primary() {
@@ -165,6 +169,8 @@ func (m *Machine) resetHard() {
 	m.currentEpoch, m.firstEpoch, m.lastVoteEpoch = 0, 0, 0
 	m.boot = Boot{Counter: 1, Nonce: m.rand.Uint64()}
 	m.seq, m.mustKnow = 0, 1
+	m.files.directory = directoryState{}
+	m.setVerified()
 	clear(m.ends)
 	m.out.Renamed = true
 	m.logf(LogNotice, "configEpoch set to 0 via CLUSTER RESET HARD")

@@ -145,12 +145,19 @@ const forceWait = 500 * time.Millisecond
 // wanted size. Like CLUSTER FAILOVER TAKEOVER, it gives up the guarantees of the leases and of synchronous replication.
 func (m *Machine) ForceVoters(now time.Duration) error {
 	m.at(now)
+	return m.forceVoters("CLUSTER VOTERS FORCE may have lost changes of the goal. Check it, then resume.")
+}
+
+// forceVoters is ForceVoters. pause is why the autopilot is paused afterwards, or "".
+func (m *Machine) forceVoters(pause string) error {
 	f, d := &m.voting.forcing, &m.doc
 	switch {
 	case !d.active():
 		return errVotersOff
 	case m.members[m.self.id].Forgotten:
 		return errVotersLeft
+	case m.self.rolledBack():
+		return errRolledBack
 	case m.now < f.until && f.gen != d.gen: // another node was first
 		return nil
 	case m.listsAgree((*node).reachable):
@@ -167,7 +174,7 @@ func (m *Machine) ForceVoters(now time.Duration) error {
 		"Acknowledged writes and recent changes of the cluster document may be lost.")
 	next := document{gen: generation{min(d.gen.counter+1, maxCount), m.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, shared: d.shared, unknown: d.unknown}
 	if p := &next.pilot; p.on {
-		p.step, p.paused = autopilot.Step{}, "CLUSTER VOTERS FORCE may have lost changes of the goal. Check it, then resume."
+		p.step, p.paused = autopilot.Step{}, pause
 	}
 	m.voting.start.accepted = proposal{next.gen, m.self.id}
 	m.honours = m.leaseGiven(m.now)

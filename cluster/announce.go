@@ -20,7 +20,7 @@ func (m *Machine) announce() {
 		r.BusPort = or(c.Port, c.TLSPort) + BusPortOffset
 	}
 	r.Hostname, r.HumanName = c.AnnounceHostname, c.AnnounceHumanNodename
-	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover || m.data.Diverged, c.ShardName, c.Outer
+	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover || m.data.Diverged || m.self.rolledBack(), c.ShardName, c.Outer
 	r.Zone, r.Diverged = c.Zone, m.data.Diverged
 	r.sync.wanted = c.Synchronous
 	r.voters, r.witness = c.Voters, c.Witness

@@ -259,8 +259,14 @@ func (m *Machine) sendWinners(n *node) {
 
 // lost goes on after slots of this node, or of its primary, went to others.
 func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
+	if mine != m.self && m.catchingUp() {
+		return
+	}
 	gone := *taken
 	gone.Subtract(kept)
+	if successor := m.nodes[m.ownerOfShard(mine.rec.Shard)]; mine.owned == 0 && successor != nil && successor != m.self {
+		taker = successor // the news of a migration may arrive after that of the failover
+	}
 	if mine.owned == 0 && (m.followsTaker(mine, taker) || taken.Len() == taker.rec.Claims.Len() || m.superseded()) && !m.keepsShard(mine, &gone) {
 		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", taker.label())
 		m.emitFollow(taker, causeLastSlots)
@@ -305,7 +311,7 @@ func (m *Machine) loseKeys(taken *slots.Set) {
 // deleteLost is called by Ready when the own record is up to date.
 func (m *Machine) deleteLost() {
 	l := &m.loss
-	if !l.open {
+	if !l.open || m.lacksHistories() {
 		return
 	}
 	if l.slots.Empty() {
@@ -336,6 +342,7 @@ func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
 	gone.Subtract(&m.loss.slots) // these came, and were lost, once more since
 	gone.Subtract(&m.loss.next)
 	m.doomed.Subtract(&gone)
+	m.files.directory.oldKeys = m.files.directory.oldKeys && !m.doomed.Empty()
 	m.dirtyRecord, m.dirtyView, m.shoutPrimaries = true, true, m.shoutPrimaries || m.piloted()
 	m.save(false)
 }
@@ -354,6 +361,8 @@ func (m *Machine) becomeReplica(of *node) {
 	m.forgetMoves()
 	m.followOpenSlots(of)
 	m.stayInSet()
+	m.setRefusal(false)
+	m.files.directory.ordered = false
 	m.sync = inSync{}
 	r.Primary, r.WantsReplica = of.id, false
 	m.joinShard(of.rec.Shard)
@@ -367,6 +376,7 @@ func (m *Machine) becomeReplica(of *node) {
 // becomePrimary turns a replica into a primary without slots, in a shard of its
 // own.
 func (m *Machine) becomePrimary() {
+	m.setRefusal(false)
 	m.self.rec.Primary, m.slotRepl.copy = "", nil
 	m.self.rec.Shard = randomID(m.rand)
 	m.self.rec.sync.forgetSet()
@@ -381,7 +391,7 @@ func (m *Machine) becomePrimary() {
 // before may be of another shard. It also keeps the shard id of its primary.
 func (m *Machine) foldChain() {
 	p := m.nodes[m.self.rec.Primary]
-	if p == nil {
+	if p == nil || m.self.rec.directory.refuses || m.catchingUp() {
 		return
 	}
 	if pp := m.nodes[p.rec.Primary]; pp != nil && pp != m.self && pp.primary() {

@@ -43,6 +43,7 @@ import (
 //	node-copied    1: this node has copied the old voters' state in the document's round: see voters_copy.go
 //	node-raft      serial:id of the Raft file, and this node's Raft ID or 0: see voters_file.go
 //	node-pinned    cluster-pinned-from:state, where the state is open or closed: see pinning.go
+//	node-saves     id:counter:rollback:refuses,... see directoryRecord
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
 	varFormat  = "node-format"
@@ -56,6 +57,7 @@ const (
 	varForeign = "node-foreign"
 	varUnsaved = "node-unsaved"
 	varStale   = "node-stale"
+	varSaves   = "node-saves"
 	varPinned  = "node-pinned"
 
 	varIncoming = "node-incoming"
@@ -116,6 +118,7 @@ func (m *Machine) conf() []byte {
 	b = m.appendConfMoves(b)
 	b = m.appendConfFences(b)
 	b = m.appendConfSync(b)
+	b = m.appendConfDirectories(b)
 	b = m.appendConfVoting(b)
 	b = m.appendConfAliases(b)
 	b = m.pinned.appendConf(b)
@@ -257,6 +260,8 @@ type Saved struct {
 	files   provenance
 	voting  savedVoting
 	pinning pinning
+
+	directories map[string]directoryRecord // by node
 }
 
 // SavedNode is one node's line.
@@ -395,6 +400,7 @@ func (m *Machine) restore(s *Saved) {
 			m.restoreMoves(sn)
 		}
 	}
+	m.restoreDirectory(s)
 	m.restoreGifts(s)
 	m.restoreVoting(&s.voting)
 	m.slotRepl.copy, m.pendingEpoch = s.open, pendingEpoch{m.self.epoch(), 1}
@@ -404,7 +410,7 @@ func (m *Machine) restore(s *Saved) {
 	if m.self.rec.Shard == "" {
 		m.self.rec.Shard = randomID(m.rand)
 	}
-	m.comeback.on = m.self.owner() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved)
+	m.comeback.on = m.self.owner() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved || m.lacksHistories())
 	m.logf(LogNotice, "Node configuration loaded, I'm %s", m.self.id)
 }
 
@@ -419,6 +425,7 @@ func (m *Machine) restoreNode(s *Saved, sn *SavedNode) {
 	n := newNode(sn.ID)
 	n.rec = sn.Record
 	n.rec.Version, n.rec.fence, n.rec.sync = s.Versions[sn.ID], s.fences[sn.ID], s.sync[sn.ID]
+	n.rec.directory = s.directories[sn.ID]
 	if alias, ok := s.aliases[sn.ID]; ok {
 		n.rec.HostAlias = alias
 	}

@@ -119,6 +119,8 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.parseAliases(value)
 		case name == varSync:
 			err = s.parseSync(value)
+		case name == varSaves:
+			err = s.parseDirectories(value)
 		case name == varFences:
 			err = s.parseFences(value)
 		case name == varOpenSlots:

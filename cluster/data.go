@@ -51,7 +51,7 @@ func (m *Machine) SetData(d Data) {
 	m.dataKnown = true
 	if m.foreign {
 		p := m.nodes[m.self.rec.Primary]
-		if !d.Loading && (m.self.primary() || d.FromPrimary || p != nil && p.history == d.History) {
+		if !d.Loading && (m.self.primary() && !(m.comeback.on && m.lacksHistories()) || d.FromPrimary || p != nil && p.history == d.History) {
 			m.adoptShardData(&d)
 		} else {
 			d.Offset, d.Synced = 0, false

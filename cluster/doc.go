@@ -53,6 +53,8 @@
 //     write. Only they can be elected (insync*.go).
 //   - Step: what the autopilot does next, as the cluster document says (pilot.go).
 //   - Shared state: the settings, users and libraries of the whole cluster. The document names its version (shared.go).
+//   - Rolled back: a node that was started from an old copy of its directory (savecount.go, rollback.go).
+//     Independently of that, a replica checks its primary before it takes a snapshot (resync.go).
 //   - Orphan: a primary that has lost its replicas; a spare one of another shard
 //     moves to it (migrate.go).
 //

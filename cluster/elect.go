@@ -110,6 +110,9 @@ func (m *Machine) tickOwnPlace() {
 
 // hindrance says why this replica may not take the place of its primary, "" if it may.
 func (m *Machine) hindrance(p *node) string {
+	if m.self.rolledBack() {
+		return "This replica was started from an old copy of its directory."
+	}
 	if !m.electable(p) {
 		return "This replica is not in the in-sync set of its master, so it may lack acknowledged writes."
 	}
@@ -253,6 +256,18 @@ func (e *election) refused() (n int) {
 	return n
 }
 
+// earlierShards counts the primaries with a lower ID for whose places the voters have open votes. While the primaries
+// vote, such a primary's own vote does not count, so simultaneous elections can block each other. They take turns.
+func (e *election) earlierShards() int {
+	places := map[string]bool{}
+	for _, o := range e.open {
+		if o.place < e.wants {
+			places[o.place] = true
+		}
+	}
+	return len(places)
+}
+
 // hasVotes reports whether the votes that are there make this node the primary in place of its own.
 func (m *Machine) hasVotes() bool {
 	return m.counting() && m.election.wants == m.self.rec.Primary && m.hasMajority(m.nodes[m.election.wants])
@@ -271,6 +286,9 @@ func (m *Machine) retry() {
 	pause += time.Duration(m.rand.Int64N(int64(pause) + 1))
 	if p != nil {
 		pause += time.Duration(m.rankFor(p)) * m.cfg.NodeTimeout / electionTimeout
+	}
+	if m.primariesVote() && (p == nil || !p.fail) {
+		pause += time.Duration(m.election.earlierShards()) * m.cfg.NodeTimeout
 	}
 	m.election = election{start: m.now + pause, wants: m.election.wants}
 }
@@ -362,6 +380,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	if !stray.Empty() {
 		m.loseKeys(&stray)
 	}
+	m.endRefusal()
 	m.succeedInVotes(p, epoch)
 	if m.primariesVote() { // it inherits the old primary's vote
 		m.honours = max(m.honours, m.now+outlast(max(m.cfg.lease(), p.promise)))

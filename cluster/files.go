@@ -36,6 +36,8 @@ type provenance struct {
 	unsaved bool            // this primary was promoted with Data.Unsaved, and its AOF is not complete yet
 
 	replicated bool // the stream of a primary has reached this incarnation; not saved
+
+	directory directoryState
 }
 
 // formerHistory is a history of a shard that the node has left.

@@ -111,6 +111,8 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		return errFailoverDown
 	case mode == FailoverAgreed && m.data.Diverged:
 		return errFailoverDiverged
+	case mode != FailoverTakeover && m.self.rolledBack():
+		return errRolledBack
 	case mode != FailoverTakeover && !m.electable(p):
 		return errNotInSync
 	}
@@ -118,6 +120,9 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 	switch mode {
 	case FailoverTakeover:
 		m.logf(LogNotice, "Taking over the master (user request).")
+		if m.self.rolledBack() {
+			m.endRollback(rollbackNone)
+		}
 		m.elected, m.mandate = m.now, m.cfg.lease() // the command stands in for the votes
 		m.emitPromotion(m.self, p, min(m.currentEpoch+1, maxEpoch), m.rankAbout(m.self), causeTakeover)
 		m.takeOver(p, min(m.currentEpoch+1, maxEpoch), true)

@@ -79,6 +79,7 @@ func (m *Machine) ping(n *node) {
 	if !n.link {
 		return // LinkUp sends it
 	}
+	m.showOwnRecord(n)
 	h := m.heartbeat()
 	h.token, h.clear, h.voted = n.token, m.self.owner() && m.leased(), m.hasOpenVote(n)
 	m.send(n.id, kindPing, h.append(nil, kindPing))
@@ -96,6 +97,7 @@ func (m *Machine) heartbeat() heartbeat {
 	return heartbeat{
 		knowledge: m.knowledge(), epoch: m.told().epoch, record: m.self.rec.Version, promise: m.told().promise,
 		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading || !m.dataKnown && m.shardSync().on(),
+		diskFailing: m.self.diskFailedAt != 0,
 	}
 }
 
@@ -104,6 +106,7 @@ func (m *Machine) stepHeartbeat(n *node, k kind, h heartbeat) {
 	m.sawEpoch(h.epoch)
 	n.pulse.offset.Store(h.offset)
 	n.history, n.loading, n.dataBoot = h.history, h.loading, m.ends[n.id].boot
+	m.noteDisk(n, h.diskFailing)
 	if k == kindPing {
 		if h.clear && n.owner() {
 			m.serves(n)
@@ -146,7 +149,7 @@ func (m *Machine) pong(n *node, h heartbeat) {
 	if h.voted {
 		m.electionsOver(n, h.won, sent)
 	}
-	n.answered = m.now
+	n.answered, n.knowsBoot = m.now, h.record.Boot
 	n.pulse.pingSent.Store(0)
 	n.pulse.pongReceived.Store(m.wall(m.now))
 	m.alive(n)
@@ -182,6 +185,9 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 		m.sendWinners(n)
 	}
 	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.abstains(n) || m.self.rec.abstains || m.barred(n) || !m.sameVoters(its) {
+		return false
+	}
+	if n.owner() && m.refused(n) {
 		return false
 	}
 	if p := m.nodes[n.heirOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.heirTold) {

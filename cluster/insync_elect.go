@@ -29,6 +29,9 @@ func (m *Machine) mayReplace(candidate incarnation, p *node) bool {
 
 // electable is mayReplace for this node, which also knows the state of its data.
 func (m *Machine) electable(p *node) bool {
+	if m.self.rolledBack() {
+		return false
+	}
 	holdsData := p == m.self || m.data.Synced && !m.data.Diverged && !m.foreign
 	return !p.rec.sync.on() || holdsData && m.mayReplace(m.incarnation(), p)
 }

@@ -148,6 +148,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 		m.self.rec.Shard = randomID(m.rand)
 		m.addNode(m.self)
 		m.members[m.self.id] = Membership{Version: 1}
+		m.setVerified()
 		m.logf(LogNotice, "No cluster configuration found, I'm %s", m.self.id)
 	}
 	m.firstEpoch = m.currentEpoch
@@ -218,7 +219,9 @@ func (m *Machine) Step(now time.Duration, from string, body []byte) error {
 	}
 	n := m.nodes[from]
 	if n == nil {
-		m.stranger(from)
+		if m.stranger(from); k == kindDelta {
+			return m.mergeIfRolledBack(body)
+		}
 		return nil
 	}
 	return m.stepMember(n, k, body)
@@ -298,6 +301,8 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 		return m.stepShared(n, body)
 	case kindVoters:
 		return m.stepVoters(n, body)
+	case kindRollback:
+		return m.stepRollback(body)
 	case kindMove:
 		o, err := parseMove(body)
 		if err == nil {
@@ -350,9 +355,7 @@ func (m *Machine) rawRecord(id string) []byte {
 		return nil
 	}
 	if n.raw == nil && n.fail && n.rec.Version != (Version{}) {
-		known := n.rec
-		known.Recalled = true
-		return known.Append(nil)
+		return n.recalledRecord()
 	}
 	return n.raw
 }
@@ -365,6 +368,8 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickHeartbeats()
 	m.tickFailures()
 	m.observeMajority()
+	m.tickSaveCounter()
+	m.tickRollback()
 	m.tickComeback()
 	m.tickInSync()
 	m.tickHandover()
@@ -454,6 +459,7 @@ func (m *Machine) Ready() Ready {
 	}
 	if m.dirtySave {
 		m.trackSlots()
+		m.files.directory.saves = m.nextCount()
 		raft := m.nextRaftFile()
 		m.out.Save = &Save{Text: m.conf(), Raft: raft, Sync: m.dirtySync, state: m.stateToSave()}
 		if role := (savedRole{m.self.rec.Primary, m.lastVoteEpoch}); role != m.savedRole && m.dirtySync {
@@ -510,6 +516,7 @@ func (m *Machine) writeRecord() {
 	r := &m.self.rec
 	r.Version = Version{m.boot, m.seq}
 	r.Cluster = m.cluster
+	r.directory.saves = m.nextCount()
 	r.Claims = slots.Set{}
 	if m.self.primary() {
 		r.Claims = m.self.slots

@@ -162,10 +162,13 @@ func TestOldConf(t *testing.T) {
 	}
 	id, boot := s.nodes[1].m.ID(), s.nodes[1].m.Boot()
 	s.crash(1)
-	s.nodes[1].disk = old
+	s.nodes[1].disk, s.nodes[1].copied = old, true
 	s.nodes[1].boots = map[string]Boot{}
 	clear(s.contents) // versions of the lost lives come again, which is the point
 	s.start(1)
+	s.until(10*time.Second, "a request for an operator", func() bool { return s.nodes[1].view.RollbackBlocked() })
+	require.False(t, s.leased(s.nodes[1]))
+	s.must(s.complete(s.nodes[0], func(m *Machine) error { return m.AcceptRollback(s.now) }))
 	s.until(10*time.Second, "later life", func() bool { return boot.Less(s.nodes[1].m.Boot()) && s.converged() && s.allOK() })
 	require.Equal(t, id, s.nodes[1].m.ID())
 }

@@ -307,6 +307,7 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	n.pulse.link.Store(true)
 	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
+	m.showOwnRecord(n)
 	if m.voting.raft != nil {
 		m.sendDocument(n)
 	}

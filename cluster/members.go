@@ -106,7 +106,7 @@ func (m *Machine) setMember(id string, e Membership) {
 // mergeRecord takes a decoded record and reports whether it was new.
 func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	if rec.ID == m.self.id {
-		m.outlived(rec.Version)
+		m.mergeOwnRecord(rec)
 		return false
 	}
 	if e, ok := m.members[rec.ID]; !ok || e.Forgotten {
@@ -122,7 +122,12 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 		n.pulse.link.Store(n.link)
 		m.logf(LogVerbose, "Discovered node %s (%s) at %s:%d", rec.ID, rec.HumanName, rec.Host, rec.Port)
 	case rec.Version == n.rec.Version && !rec.Recalled && (n.raw == nil || n.rec.Recalled): // there is more to it now
-	case !n.rec.Version.Less(rec.Version):
+	case !rec.supersedes(&n.rec):
+		if n.rec.Version.Less(rec.Version) { // it is from an old directory, which nodes without the later record cannot tell
+			m.tell(n.id)
+		}
+		return false
+	case m.isDuplicate(n, rec):
 		return false
 	}
 	rec, raw = m.filterRecord(n, rec, raw)
@@ -137,6 +142,12 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	}
 	m.recordChanged(n, &old)
 	return raw != nil // a filtered record is not passed on
+}
+
+// isDuplicate reports whether a record is that of a second process, while the member itself is connected and answers.
+func (m *Machine) isDuplicate(n *node, rec *Record) bool {
+	boot := n.rec.Version.Boot
+	return boot.Less(rec.Version.Boot) && n.link && m.ends[n.id].boot == boot && !m.silent(n)
 }
 
 // recordChanged draws the consequences of another node's new record.
@@ -160,6 +171,9 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	if n.rec.Primary == m.self.id && old.Primary != m.self.id {
 		m.logf(LogNotice, "Node %s is now a replica of this node", n.label())
 		m.save(true) // after a start this node asks its replicas first, see return.go
+	}
+	if n.id == m.self.rec.Primary {
+		m.watchPrimary(n, old)
 	}
 	m.noteReleasedImports(n, old)
 	m.observeRecord(n, old)

@@ -33,6 +33,7 @@ const (
 	kindVoters                       // see voters_wire.go
 	kindAutopilot                    // see pilot_wire.go
 	kindShared                       // see shared_wire.go
+	kindRollback                     // see rollback.go
 	kinds
 )
 
@@ -43,6 +44,7 @@ var kindNames = [kinds]string{
 	kindAsk: "auth-req", kindVote: "auth-ack", kindHandover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
 	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot", kindShared: "shared",
+	kindRollback: "rollback",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.
@@ -71,6 +73,8 @@ type heartbeat struct {
 	clear   bool    // pong: nobody has a better claim to the slots in that record; ping: a majority says so
 	saved   bool    // pong: the in-sync set of that record is on the sender's disk
 
+	diskFailing bool // the sender cannot write nodes.conf
+
 	// While it is not known how elections ended, see openVote.
 	voted     bool     // ping: the sender has voted for the receiver, which shall say what it won; pong: it does
 	won       uint64   // pong, if voted: of the epochs that the sender has stood for, it has not won later ones, and never will
@@ -82,6 +86,7 @@ const (
 	heartbeatVoted
 	heartbeatLoading
 	heartbeatSaved
+	heartbeatDiskFailing
 )
 
 // heartbeatFlagsAt is the position of the flags in a heartbeat with its kind.
@@ -110,6 +115,9 @@ func (h *heartbeat) append(b []byte, k kind) []byte {
 	if h.saved {
 		flags |= heartbeatSaved
 	}
+	if h.diskFailing {
+		flags |= heartbeatDiskFailing
+	}
 	b = append(b, flags)
 	if h.voted {
 		b = binary.BigEndian.AppendUint64(b, h.won)
@@ -127,6 +135,7 @@ func parseHeartbeat(body []byte) (h heartbeat, err error) {
 	flags := r.byte()
 	h.clear, h.voted, h.loading = flags&heartbeatClear != 0, flags&heartbeatVoted != 0, flags&heartbeatLoading != 0
 	h.saved = flags&heartbeatSaved != 0
+	h.diskFailing = flags&heartbeatDiskFailing != 0
 	if h.voted {
 		h.won = r.u64()
 	}

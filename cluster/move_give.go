@@ -45,6 +45,8 @@ func (m *Machine) CanGive(now time.Duration, to string, set *slots.Set) error {
 func (m *Machine) canGive(to string, set *slots.Set) error {
 	n := m.nodes[to]
 	switch {
+	case m.self.rolledBack():
+		return errRolledBack
 	case !m.self.primary():
 		return errMoveReplica
 	case n == nil || m.barred(n):

@@ -32,6 +32,8 @@ func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 	switch {
 	case !m.self.primary():
 		return errMoveReplica
+	case m.self.rolledBack():
+		return errRolledBack
 	case n == nil:
 		return unknownNode(from)
 	case m.self.rec.witness:

@@ -49,6 +49,9 @@ type node struct {
 	dataBoot Boot          // the incarnation that history, loading and its offset describe
 	rejoinAt time.Duration // when it may join this node's in-sync set again
 
+	knowsBoot    Boot          // this node's incarnation, as its last answer knew it
+	diskFailedAt time.Duration // since when it cannot write nodes.conf; 0: it can
+
 	copied uint64 // the stamp of the last round in which it has copied the old voters' state, see voters_copy.go
 
 	usage    usageReport   // as it told the voters last
@@ -101,3 +104,10 @@ func (n *node) wants() iter.Seq[slots.Slot] { return n.rec.Claims.Without(&n.slo
 
 // index is the node's index in the slots.Table of the view being built.
 func (n *node) index() slots.NodeIndex { return slots.NodeIndex(n.place + 1) }
+
+// recalledRecord encodes what nodes.conf says about the node.
+func (n *node) recalledRecord() []byte {
+	known := n.rec
+	known.Recalled = true
+	return known.Append(nil)
+}

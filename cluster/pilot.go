@@ -112,6 +112,9 @@ func (m *Machine) announceCondition() {
 	r.migrating = len(m.importing)+len(m.migrating) > 0 || m.moving()
 	r.limited = m.pilot.usage.MaxMemory > 0
 	r.cache = m.pilot.usage.Cache
+	if m.self.rolledBack() { // it can take no role
+		r.empty, r.synced, r.migrating = false, false, true
+	}
 	if r != m.self.rec.pilot {
 		m.self.rec.pilot, m.dirtyRecord, m.shout = r, true, true
 	}

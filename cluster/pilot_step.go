@@ -38,6 +38,9 @@ func (m *Machine) tickStep() {
 // mayAct reports whether a majority of the voters has answered since this node started, and has the same round. A node
 // that returns with an old step first learns whether it still holds.
 func (m *Machine) mayAct() bool {
+	if m.self.rolledBack() || m.self.rec.directory.refuses {
+		return false
+	}
 	current := func(n *node) bool {
 		return n == m.self || n.answered > m.confirm && m.now-n.answered < m.cfg.NodeTimeout && n.mismatch == 0
 	}

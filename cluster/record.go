@@ -37,6 +37,8 @@ type Record struct {
 	fence epochFence
 	sync  syncRecord
 
+	directory directoryRecord
+
 	// Recalled: who tells of the node knows it from its own nodes.conf, which does not hold everything.
 	Recalled bool
 
@@ -57,7 +59,7 @@ type Record struct {
 
 	voters   int  // cluster-voters
 	witness  bool // cluster-witness
-	abstains bool // it is in the Raft group, but has lost its state
+	abstains bool // it is in the Raft group, but has lost its state; or it was rolled back
 	shares   bool // its document has a shared state
 	pilot    pilotRecord
 	pinning  pinning
@@ -114,6 +116,7 @@ const (
 	tagAutopilot
 	tagShares
 	tagPinning // uvarint, state
+	tagDirectory
 )
 
 // Append encodes the record:
@@ -204,6 +207,7 @@ func (r *Record) Append(b []byte) []byte {
 		field(tagShares, []byte{1})
 	}
 	field(tagPinning, r.pinning.encode())
+	field(tagDirectory, r.directory.encode())
 	return b
 }
 
@@ -355,6 +359,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.pilot = f.pilotRecord()
 	case tagPinning:
 		r.pinning = f.pinning()
+	case tagDirectory:
+		r.directory = f.directoryRecord()
 	case tagWitness:
 		r.witness = f.byte() != 0
 	case tagShares:

@@ -37,6 +37,11 @@ func (m *Machine) tickComeback() {
 		return
 	case m.data.Loading || m.awaitsMembers():
 		return
+	case m.self.rolledBack():
+		if n := m.currentCopy(); n != nil {
+			m.askHeir(n)
+		}
+		return
 	}
 	best, unknown, loading := m.richest()
 	if m.self.rec.sync.on() {
@@ -109,7 +114,7 @@ func (m *Machine) hasMore(n *node) bool {
 	switch {
 	case d.Offset == 0:
 		return true
-	case n.history != d.History && (m.stage(n.history) == 0 || m.stage(d.History) == 0):
+	case n.history != d.History && !m.lacksHistories() && (m.stage(n.history) == 0 || m.stage(d.History) == 0):
 		return false
 	}
 	return m.laterData(n.history, n.pulse.offset.Load(), d.History, d.Offset)
@@ -118,7 +123,7 @@ func (m *Machine) hasMore(n *node) bool {
 // laterData compares two sets of data of this shard. A history that this node does not remember may be very old, or so
 // new that it was not saved. A synchronous shard must find it in the second case, and offsets grow across histories.
 func (m *Machine) laterData(history uint32, offset int64, than uint32, thanOffset int64) bool {
-	if history == than || m.self.rec.sync.on() && (m.stage(history) == 0 || m.stage(than) == 0) {
+	if history == than || m.lacksHistories() || m.self.rec.sync.on() && (m.stage(history) == 0 || m.stage(than) == 0) {
 		return offset > thanOffset
 	}
 	return m.stage(history) > m.stage(than)

@@ -20,6 +20,7 @@ var pilotAdvice = []struct {
 	{regexp.MustCompile(`CLUSTER FORGET (\w{40})`), func(m *Machine, id string) error { return m.Forget(m.now, id) }},
 	{regexp.MustCompile(`node (\w{40}) .* remove it with CLUSTER FORGET`), func(m *Machine, id string) error { return m.Forget(m.now, id) }},
 	{regexp.MustCompile(`with CLUSTER VOTERS FORCE`), func(m *Machine, _ string) error { return m.ForceVoters(m.now) }},
+	{regexp.MustCompile(`CLUSTER ACCEPTROLLBACK`), func(m *Machine, _ string) error { return m.AcceptRollback(m.now) }},
 	{regexp.MustCompile(`^paused`), func(m *Machine, _ string) error { return m.PauseAutopilot(m.now, false) }},
 }
 

@@ -33,6 +33,9 @@ var pilotFaults = []pilotFault{
 	{name: "lost disk", prepare: func(s *sim, n *simNode) func() {
 		return func() { s.loseDisk(n); s.downtime() }
 	}},
+	{name: "old directory", prepare: oldDirectoryFault, needsOperator: true},
+	{name: "clone", prepare: cloneFault, needsOperator: true},
+	{name: "full disk", prepare: fullDiskFault},
 }
 
 // downtime lets either much less than the node timeout pass, or up to three times as much.

@@ -21,6 +21,9 @@ type simServer struct {
 	link    *simLink
 	commits *commit.Tracker
 	held    []simReply
+
+	offered   *simServer // the last primary to offer a snapshot
+	offeredAt time.Duration
 }
 
 // simEntry is one command of a stream.
@@ -34,6 +37,7 @@ type simEntry struct {
 type simLink struct {
 	to       *simServer
 	id       uint32 // the primary's replication ID
+	member   string // the replica's name
 	acks     *commit.Link
 	snapshot []simEntry
 	loadedAt time.Duration // when the full resynchronization ends; 0: there is none
@@ -180,7 +184,7 @@ func (s *sim) replicate(v *simServer) {
 	case v.follows == "":
 	case l == nil:
 		s.connect(v)
-	case l.to.n.m == nil || l.to != l.to.n.server || l.to.id != l.id || l.to.follows != "":
+	case l.to.n.m == nil || l.to != l.to.n.server || l.to.id != l.id || l.to.follows != "" || l.member != v.n.view.Durability().Name:
 		v.disconnect()
 	case s.apart(v.n, l.to.n) || s.now < l.to.n.paused || v.n.lagging:
 		if s.rand.IntN(200) == 0 {
@@ -193,13 +197,21 @@ func (s *sim) replicate(v *simServer) {
 }
 
 func (s *sim) connect(v *simServer) {
-	p := s.byID(v.follows)
+	p := s.peerOf(v.n, v.follows)
 	if p == nil || s.apart(v.n, p) || s.now < p.paused || v.n.lagging || p.server.follows != "" || p.m.comeback.on || p.server.commits.Rule().Unconfirmed {
 		return
 	}
 	to := p.server
-	v.link = &simLink{to: to, id: to.id, acks: to.commits.Connect(v.n.view.Durability().Name)}
-	if h := v.lastHistory(); len(v.log) > 0 && (h == to.id || h == to.id2 && len(v.log) <= to.second) && len(v.log) <= len(to.log) {
+	if p.view.RolledBack() || v.n.isolated == v.n.m || s.peerOf(p, v.n.id()) != v.n {
+		return
+	}
+	h, member := v.lastHistory(), v.n.view.Durability().Name
+	partial := len(v.log) > 0 && (h == to.id || h == to.id2 && len(v.log) <= to.second) && len(v.log) <= len(to.log)
+	if (!partial || v.n.view.RefusesPrimary()) && !s.admitsSnapshot(v, to) {
+		return
+	}
+	v.link = &simLink{to: to, id: to.id, member: member, acks: to.commits.Connect(member)}
+	if partial {
 		v.id = to.id
 	} else {
 		v.link.snapshot, v.link.loadedAt = slices.Clip(to.log), s.now+1+time.Duration(s.rand.IntN(2)*s.rand.IntN(800))*time.Millisecond

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -92,6 +93,10 @@ type simNode struct {
 	server  *simServer // of the last start; nil without clients
 	files   *simFiles  // nil: a crash keeps what crashWith says
 	lagging bool       // as a replica it receives nothing
+
+	copied   bool     // it was started from a copy of a directory
+	cloneOf  *simNode // whose name it has; nil: its own
+	isolated *Machine // the last one that was refused as a duplicate
 }
 
 // simPlace is what stays the same when a node restarts.
@@ -210,7 +215,7 @@ func (s *sim) start(i int) {
 		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,
 	}
 	if s.pilots != nil {
-		n.cfg.Autopilot, n.cfg.AnnounceHumanNodename = s.pilots.config, fmt.Sprint("pod-", i)
+		n.cfg.Autopilot, n.cfg.AnnounceHumanNodename = s.pilots.config, fmt.Sprint("pod-", cmp.Or(n.cloneOf, n).i)
 	}
 	n.m = New(n.cfg, saved, s.clock(n), s.rand.Uint64())
 	if s.placeOf(n).old {
@@ -268,6 +273,7 @@ func (s *sim) tickNow(n *simNode, life int) {
 		n.disk, n.unsaved, n.unsafe = n.unsaved, nil, false
 	}
 	n.m.SetSaveFailing(n.unsafe || s.slow.busy(n))
+	n.m.SetDiskFailing(n.full && n.unsaved != nil)
 	s.refresh(n)
 	n.m.Tick(s.clock(n))
 	s.ready(n)
@@ -440,6 +446,12 @@ func (s *sim) checkRecord(n *simNode) {
 		s.fatalf("node %d: version %v of its record has two contents", n.i, rec.Version)
 	}
 	s.contents[key] = h
+	if slices.ContainsFunc(s.nodes, func(o *simNode) bool { return o == n && o.copied || o.cloneOf == n }) {
+		return
+	}
+	if n.m.self.rolledBack() {
+		s.fatalf("node %d takes its own directory for an old copy", n.i)
+	}
 	if rec.ConfigEpoch < s.epochs[rec.ID] {
 		s.fatalf("node %d: configEpoch %d after %d", n.i, rec.ConfigEpoch, s.epochs[rec.ID])
 	}
@@ -585,6 +597,9 @@ func (s *sim) dialMeet(n *simNode, d MeetDial) {
 }
 
 func (s *sim) linkUp(a, b *simNode) {
+	if !s.admits(b, a) || !s.admits(a, b) {
+		return
+	}
 	s.links[pair(a.i, b.i)] = true
 	for _, x := range [][2]*simNode{{a, b}, {b, a}} {
 		if x[1].m != nil {
@@ -647,7 +662,7 @@ func (s *sim) dialPeers() {
 
 // deliver carries one message; the network may lose, repeat and reorder it.
 func (s *sim) deliver(from *simNode, out Send) {
-	to := s.byID(out.To)
+	to := s.peerOf(from, out.To)
 	if len(out.Body) == 0 || len(out.Body) > MaxMessage {
 		s.fatalf("message of %d bytes", len(out.Body))
 	}

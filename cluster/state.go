@@ -30,6 +30,10 @@ func (m *Machine) updateState() {
 		m.setState(false, "some slots are not covered")
 		return
 	}
+	if m.self.rolledBack() {
+		m.setState(false, "this node was started from an old copy of its directory")
+		return
+	}
 	if !m.leased() && !m.inGrace() {
 		m.setState(false, "a majority of the "+m.votersNoun()+" has not answered in time")
 		return

@@ -29,6 +29,9 @@ type View struct {
 	autopilot Autopilot
 	shared    Shared
 
+	directory directoryRecord
+	oldKeys   bool
+
 	ok           bool
 	whyDown      string
 	size         int
@@ -81,6 +84,7 @@ func (m *Machine) view() *View {
 	}
 	m.viewDurability(v)
 	v.voters, v.autopilot, v.shared = m.viewVoters(), m.viewAutopilot(), m.sharing.shown
+	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
 	v.Held = m.heldSlots()
 	in := m.incoming()
 	if !in.Empty() {

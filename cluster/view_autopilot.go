@@ -83,6 +83,9 @@ func (m *Machine) describePilot(waitsFor, notReady string) {
 }
 
 func (m *Machine) pilotWaitsFor() string {
+	if why := cmp.Or(m.rollbackWaitsFor(), m.refusalWaitsFor()); why != "" {
+		return why
+	}
 	p := &m.doc.pilot
 	switch {
 	case m.pilot.dismissed:

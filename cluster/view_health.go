@@ -42,3 +42,15 @@ func (v *View) TopologyDigest() string {
 	}
 	return fmt.Sprintf("%08x", sum.Sum32())
 }
+
+// RolledBack reports whether the node was started from an old copy of its directory, and has not recovered.
+func (v *View) RolledBack() bool { return v.directory.rolledBack() }
+
+// RollbackBlocked reports whether that recovery needs an operator.
+func (v *View) RollbackBlocked() bool { return v.directory.rollback == rollbackBlocked }
+
+// RefusesPrimary reports whether this replica keeps its data because its primary has restarted with an older state.
+func (v *View) RefusesPrimary() bool { return v.directory.refuses }
+
+// HasOldKeys reports whether the keys that the node is about to delete come from an old copy of its directory.
+func (v *View) HasOldKeys() bool { return v.oldKeys }

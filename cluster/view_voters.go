@@ -23,7 +23,7 @@ type Voters struct {
 	WaitsFor string
 	// IDs are the voters. Former are the previous ones during a change, of whom a majority is needed too.
 	IDs, Former []string
-	// Abstaining are the voters that have lost their Raft state and do not vote.
+	// Abstaining are the voters that cannot vote: they have lost their state, or cannot write to their disks.
 	Abstaining []string
 	// Witnesses are the members with cluster-witness yes.
 	Witnesses []string
@@ -45,7 +45,7 @@ func (m *Machine) viewVoters() Voters {
 		if n.owner() && m.primariesVote() {
 			primaries = append(primaries, n.id)
 		}
-		if n.rec.abstains && d.votes(n.id) {
+		if !n.canVote() && m.votes(n) {
 			v.Abstaining = append(v.Abstaining, n.id)
 		}
 		if n.rec.witness {
@@ -61,7 +61,7 @@ func (m *Machine) viewVoters() Voters {
 		v.IDs, v.Former = primaries, v.IDs
 	}
 	for _, id := range v.IDs {
-		if n := m.nodes[id]; n != nil && n.reachable() && !n.rec.abstains {
+		if n := m.nodes[id]; n != nil && n.reachable() && n.canVote() {
 			v.Reachable++
 		}
 	}
@@ -98,6 +98,8 @@ func (m *Machine) votersWaitFor(wanted int) (why string) {
 		return m.absentMember(func(n *node) bool { return n.id == m.voting.start.accepted.by })
 	case m.members[m.self.id].Forgotten:
 		return "this node to rejoin with CLUSTER MEET, or to be reset: it was removed from the cluster"
+	case !m.listsAgree(anyNode):
+		return "a decision about the voters, of which a majority has lost its state. To choose new ones, run CLUSTER ACCEPTROLLBACK"
 	case !m.listsAgree((*node).reachable):
 		return "a majority of the voters to respond: start them, or give them up with CLUSTER VOTERS FORCE"
 	case wanted == 0:

@@ -38,6 +38,7 @@ func (m *Machine) tickVoters() {
 	m.tickCopy()
 	m.tickRaft()
 	m.tickRaftFile()
+	m.tickDiskProbe()
 	m.describeVoting()
 }
 

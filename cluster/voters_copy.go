@@ -61,7 +61,7 @@ func (m *Machine) tickCopy() {
 func (m *Machine) giveCopy(to *node, stamp uint64) {
 	if stamp != m.doc.stamp() {
 		m.sendDocument(to) // whichever is older gets the newer one
-	} else if !m.self.rec.abstains {
+	} else if !m.self.rec.abstains || m.doc.phase == phaseStarting && !m.self.rolledBack() { // the start needs every member
 		state := votersState{m.knowledge(), m.currentEpoch, m.lastVoteEpoch, m.leaseGiven(m.now) - m.now, m.open}
 		m.tellVoters(to, votersMessage{step: votersCopy, number: stamp, state: state})
 	}

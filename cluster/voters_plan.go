@@ -49,7 +49,7 @@ func (m *Machine) stopObstacle() string {
 // nextVoters is the next step towards the best list: one learner more or less, or the joint round.
 func (m *Machine) nextVoters() *document {
 	d := &m.doc
-	best, next := m.chooseVoters(d.wanted, m.unwantedVoters()), d.next()
+	best, next := m.renewSeat(m.chooseVoters(d.wanted, m.unwantedVoters())), d.next()
 	if at := slices.IndexFunc(d.learners, func(s seat) bool { return !slices.Contains(best, s.node) }); at >= 0 {
 		next.learners = slices.Delete(slices.Clone(d.learners), at, at+1)
 		return next
@@ -74,9 +74,26 @@ func (m *Machine) nextVoters() *document {
 	return next
 }
 
+// renewSeat takes a voter that has lost its Raft state off the best list, so that it can return as a learner. The list
+// has an even length meanwhile, and needs the same majority as before.
+func (m *Machine) renewSeat(best []string) []string {
+	current := m.doc.voters.nodes()
+	if len(current)%2 == 0 && len(best) < len(current) && len(current) < m.doc.wanted {
+		best = current
+	}
+	at := slices.IndexFunc(best, func(id string) bool {
+		n := m.nodes[id]
+		return n != nil && n.rec.abstains && !n.rolledBack() && m.connected(n)
+	})
+	if at < 0 || len(best) < 3 {
+		return best
+	}
+	return slices.Delete(best, at, at+1)
+}
+
 // fit reports whether a node can be given a vote.
 func (m *Machine) fit(n *node) bool {
-	return n != nil && m.connected(n) && !n.rec.abstains && m.Supports(n.id, CapVoters) && !m.members[n.id].Forgotten
+	return n != nil && m.connected(n) && n.canVote() && m.Supports(n.id, CapVoters) && !m.members[n.id].Forgotten
 }
 
 // spent reports whether a voter is to be replaced.
@@ -85,7 +102,8 @@ func (m *Machine) spent(id string, excluded []string) bool {
 	if n == nil {
 		return m.members[id].Forgotten
 	}
-	return n.rec.abstains || n.fail && m.now-n.failAt >= m.cfg.replaceAfter() || slices.Contains(excluded, id)
+	diskFailed := n.diskFailedAt != 0 && m.now-n.diskFailedAt >= m.cfg.patience()
+	return n.rec.abstains || diskFailed || n.fail && m.now-n.failAt >= m.cfg.replaceAfter() || slices.Contains(excluded, id)
 }
 
 // chooseVoters returns the best list that the present one can become. Its length is odd, and at most wanted.

@@ -26,6 +26,7 @@ func (m *Machine) takeSeat(old *document) {
 	switch {
 	case v.raft != nil:
 		v.raft.Install(d.raftVersion())
+	case m.self.rolledBack(): // it may have used this Raft ID before
 	case id != 0 && isNew && (d.learners.has(m.self.id) || v.start.accepted.gen == d.gen):
 		v.raft, v.raftID = raftdoc.Start(id, d.raftVersion()), id
 		if m.awaitLeader(); d.version == 1 { // there is no leader yet
@@ -42,14 +43,14 @@ func (m *Machine) dropRaft() {
 
 // checkSeat announces whether this node is in the group without a state. It may then have lost its failover votes too.
 func (m *Machine) checkSeat() {
-	abstains := m.voting.raft == nil && m.doc.group().has(m.self.id)
+	abstains := m.voting.raft == nil && m.doc.group().has(m.self.id) || m.self.rolledBack()
 	if abstains == m.self.rec.abstains {
 		return
 	}
 	m.self.rec.abstains, m.dirtyRecord, m.dirtyState, m.shout = abstains, true, true, true
-	if abstains {
+	if abstains && !m.self.rolledBack() {
 		m.logf(LogWarning, "This node is listed as a voter but has no valid Raft state, so it does not vote. "+
-			"Another node takes its vote if there is one. Otherwise remove its cluster configuration and let it rejoin with a new ID.")
+			"The other voters give its vote to another node, or add it again.")
 	}
 }
 

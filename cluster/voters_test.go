@@ -111,7 +111,7 @@ func TestRestoredVoterAbstains(t *testing.T) {
 		s.settle()
 	}
 	s.crash(n.i)
-	n.disk, n.raft = conf, raft
+	n.disk, n.raft, n.copied = conf, raft, true
 	clear(n.boots)
 	seat := s.raftLeader().m.doc.voters.raftID(n.id())
 	s.start(n.i)

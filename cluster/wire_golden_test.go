@@ -65,6 +65,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("forced", Record{Forced: true})
 	check("zone", Record{Zone: "eu-1a"})
 	check("voters", Record{voters: 5, witness: true, abstains: true})
+	check("directory", Record{directory: directoryRecord{3<<32 | 300, rollbackBlocked, true}})
 	check("shares", Record{shares: true})
 	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true, false, false}})
 	check("in-sync", Record{sync: syncRecord{
@@ -108,6 +109,12 @@ func TestGoldenMessages(t *testing.T) {
 	checkMessage(g, "pong/loading", h.append(nil, kindPong), h, parseHeartbeat)
 	h.loading, h.voted, h.won, h.contested = false, true, 0x5152, []string{goldenA, goldenB}
 	checkMessage(g, "pong/voted", h.append(nil, kindPong), h, parseHeartbeat)
+	h = heartbeat{diskFailing: true}
+	checkMessage(g, "ping/disk-failing", h.append(nil, kindPing), h, parseHeartbeat)
+	checkMessage(g, "rollback", appendVersion([]byte{byte(kindRollback)}, goldenVersion), goldenVersion, func(b []byte) (Version, error) {
+		r := reader{b: b}
+		return r.version(), r.end()
+	})
 
 	member, forgotten := Membership{Version: 300}, Membership{Version: 2, Forgotten: true}
 	record := (&Record{ID: goldenA, Version: goldenVersion, Port: 7000}).Append(nil)

@@ -44,6 +44,7 @@ var changesWithTime = []string{"nondeterministic_output"}
 // What changes the configuration waits for the disk, so it blocks.
 var ClusterSpecs = []*Spec{
 	{Name: "cluster", Arity: -2, Subs: append(clusterMoveSpecs, []*Spec{
+		{Name: "acceptrollback", Arity: 2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAcceptRollback)},
 		{Name: "addslots", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlots)},
 		{Name: "addslotsrange", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlotsRange)},
 		{Name: "autopilot", Arity: -2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterAutopilot)},

@@ -180,6 +180,8 @@ func clusterGetKeys(c *Ctx) {
 
 func clusterHelp(c *Ctx) {
 	c.W.Help("CLUSTER", []string{
+		"ACCEPTROLLBACK",
+		"    Let all nodes that were started from old copies of their directories continue.",
 		"ADDSLOTS <slot> [<slot> ...]",
 		"    Assign slots to current node.",
 		"ADDSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]",

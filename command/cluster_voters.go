@@ -33,6 +33,8 @@ func clusterVoters(c *Ctx) {
 	}
 }
 
+func clusterAcceptRollback(c *Ctx) { c.changeVoters((*cluster.Machine).AcceptRollback) }
+
 // changeVoters is changeCluster for a change that other nodes must agree to. A transaction holds back their answers,
 // so it does not wait.
 func (c *Ctx) changeVoters(f func(m *cluster.Machine, now time.Duration) error) {

@@ -102,6 +102,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|config":               "only in clusternode",
 	"7 cluster|shared":               "only in clusternode",
 	"8 cluster|shared":               "only in clusternode",
+	"7 cluster|acceptrollback":       "only in clusternode",
+	"8 cluster|acceptrollback":       "only in clusternode",
 	"7 cluster|autopilot":            "only in clusternode",
 	"8 cluster|autopilot":            "only in clusternode",
 	"7 cluster|voters":               "only in clusternode",

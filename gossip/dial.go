@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"context"
 	"errors"
 	"math/rand/v2"
 	"net"
@@ -58,8 +59,13 @@ func (m *mesh) startDials(now time.Time) (wait time.Duration, ok bool) {
 
 // connect dials and shakes hands, with TLS if either side requires it.
 func (m *mesh) connect(addr string, kind linkKind, expect string) (net.Conn, *session, error) {
+	return m.connectUntil(m.ctx, addr, kind, expect)
+}
+
+// connectUntil is connect, but gives up when ctx ends.
+func (m *mesh) connectUntil(ctx context.Context, addr string, kind linkKind, expect string) (net.Conn, *session, error) {
 	if !m.tlsRequired.Load() {
-		conn, s, err := m.connectOnce(addr, kind, expect, false)
+		conn, s, err := m.connectOnce(ctx, addr, kind, expect, false)
 		if r := (*refusal)(nil); !errors.As(err, &r) || r.status != helloNeedsTLS {
 			return conn, s, err
 		}
@@ -67,17 +73,18 @@ func (m *mesh) connect(addr string, kind linkKind, expect string) (net.Conn, *se
 			return nil, nil, errTLSPeer
 		}
 	}
-	return m.connectOnce(addr, kind, expect, true)
+	return m.connectOnce(ctx, addr, kind, expect, true)
 }
 
-func (m *mesh) connectOnce(addr string, kind linkKind, expect string, withTLS bool) (net.Conn, *session, error) {
-	raw, err := m.dial(addr)
+func (m *mesh) connectOnce(ctx context.Context, addr string, kind linkKind, expect string, withTLS bool) (net.Conn, *session, error) {
+	raw, err := m.dial(ctx, addr)
 	if err != nil {
 		return nil, nil, err
 	}
 	// Close tears handshakes down too, without waiting for their timeout.
 	m.pending.add(raw, false)
 	defer m.pending.remove(raw)
+	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	m.tune(raw)
 	conn := raw
 	if withTLS {
@@ -96,9 +103,9 @@ func (m *mesh) connectOnce(addr string, kind linkKind, expect string, withTLS bo
 
 // dial connects from bind-source-addr. If this machine does not have that address
 // (now), or it is of another family, the system chooses one, as in Redis.
-func (m *mesh) dial(addr string) (net.Conn, error) {
+func (m *mesh) dial(ctx context.Context, addr string) (net.Conn, error) {
 	d := netx.Dialer{Timeout: dialTimeout, KeepAlive: keepAlive, Control: m.dialControl, Source: m.source.Load()}
-	return d.Dial(m.ctx, addr)
+	return d.Dial(ctx, addr)
 }
 
 // dialMember makes one attempt and, if it succeeds, serves the link until it is over.
@@ -135,6 +142,9 @@ func (m *mesh) reportDial(id, addr string, err error) {
 	var r *refusal
 	if errors.As(err, &r) && (r.status == helloTwin || r.status == helloOutdated) {
 		m.events.twin(m.identity().self, nil)
+		if r.status == helloTwin {
+			m.events.duplicate()
+		}
 		return
 	}
 	if r != nil && (r.status == helloWrongNode || r.status == helloSelf) {
@@ -158,6 +168,10 @@ func (m *mesh) meet(addr string, token uint64) error {
 	m.dials++
 	m.tasks.Go(func() {
 		conn, s, err := m.connect(addr, controlLink, "")
+		if err == nil && m.judgeIncarnation(s.peer) != helloOK {
+			_ = conn.Close() // it was not a link
+			err = errDuplicate
+		}
 		m.mu.Lock()
 		m.dials--
 		m.mu.Unlock()
@@ -246,7 +260,7 @@ func (m *mesh) install(l *link) (*link, error) {
 	if !p.member {
 		m.makeRoomLocked(p)
 	}
-	end.link = l
+	end.link, p.boot = l, l.peer.boot
 	end.backOff, p.guess = 0, ""
 	if end.ready != nil {
 		close(end.ready)

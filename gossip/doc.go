@@ -58,5 +58,5 @@
 // node.go for the API, driver.go and execute.go for the loop, events.go for what feeds it; mesh.go, dial.go, listen.go and link.go
 // for the links; transport.go and members.go for memberlist; store.go, save.go, backlog.go, journal.go and unsaved.go for nodes.conf,
 // store_raft.go for the Raft file, store_shared.go for that of the shared state. bind.go opens the listeners,
-// relocate.go finds members at new addresses, timeline.go keeps recent events, and debug.go injects faults.
+// duplicate.go keeps out copies of running nodes, relocate.go finds members at new addresses, timeline.go keeps recent events, and debug.go injects faults.
 package gossip

@@ -53,6 +53,8 @@ type driver struct {
 
 	saveError   atomic.Pointer[error] // of the last write of nodes.conf, or nil
 	lastTwinLog atomic.Int64          // clock of the last log line about a twin
+	refusedAt   atomic.Int64          // clock of the last refusal as a duplicate
+	isolated    atomic.Bool           // see duplicate.go
 
 	// Owned by the driver goroutine.
 	cfg       Config

@@ -101,7 +101,7 @@ func dialHandshake(conn net.Conn, id identity, kind linkKind, expect string) (*s
 	return s, conn.SetDeadline(time.Time{})
 }
 
-// acceptHandshake is the other side. admit judges the hello of a client that holds the secret; it must not block.
+// acceptHandshake is the other side. admit judges the hello of a client that holds the secret, within handshakeTimeout.
 func acceptHandshake(conn net.Conn, id identity, admit func(*clientHello) helloStatus) (*session, error) {
 	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, err

@@ -89,6 +89,9 @@ func (m *mesh) accept(raw net.Conn) (net.Conn, *session, error) {
 
 // admit decides about the hello of another node.
 func (m *mesh) admit(h *clientHello) helloStatus {
+	if status := m.judgeIncarnation(h.from); status != helloOK {
+		return status
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closing {

@@ -43,6 +43,8 @@ type meshEvents interface {
 	dialled(token uint64, l *link, err error)
 	// twin reports that two live processes carry the id of who. where is one of them, nil if it is ourselves.
 	twin(who peerName, where net.Addr)
+	// duplicate reports that a member has refused this process, because it reaches another one with the same ID.
+	duplicate()
 	// addressTaken reports that a dial for the member id reached another node at addr.
 	addressTaken(id, addr string)
 }
@@ -90,6 +92,7 @@ type peer struct {
 	addr   string // where to dial, "" if unknown
 	member bool   // dialled for ever; otherwise a stranger
 	ends   [linkKinds]linkEnd
+	boot   bootID // of its last link
 
 	guess       string    // another address to try, see relocate.go
 	guessed     bool      // the last dial of the control link went to a guess

@@ -79,6 +79,8 @@ func (r *recorder) ended(token uint64) bool {
 	return ok
 }
 
+func (r *recorder) duplicate() {}
+
 func (r *recorder) twin(who peerName, _ net.Addr) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -248,6 +250,10 @@ func TestOlderBootIsRefused(t *testing.T) {
 	_, _, err := old.connect(a.addr, controlLink, a.name.id)
 	var r *refusal
 	require.ErrorAs(t, err, &r)
+	require.Equal(t, helloTwin, r.status)
+	a.setMembers(map[string]string{b.name.id: ""}) // without an address, only the links tell
+	_, _, err = old.connect(a.addr, controlLink, a.name.id)
+	require.ErrorAs(t, err, &r)
 	require.Equal(t, helloOutdated, r.status)
 	eventually(t, "the link of the newer boot", func() bool { return linked(a, b) })
 }
@@ -261,6 +267,7 @@ func TestNewBootReplacesAllLinks(t *testing.T) {
 	again := testName(2)
 	again.boot.counter++
 	b2 := startMesh(t, again, "k") // the old process did not close its links
+	a.setMembers(map[string]string{again.id: b2.addr})
 	b2.setMembers(map[string]string{a.name.id: a.addr})
 	eventually(t, "the new life", func() bool { return linked(a, b2) })
 	for _, l := range a.allLinks() {

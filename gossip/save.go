@@ -156,7 +156,10 @@ func (d *driver) wrote() (err error) {
 // unsynced reports whether the disk lacks something that others would rely on.
 func (d *driver) unsynced() bool { return d.unsafe || d.due.sync || d.writing != nil && d.writing.sync }
 
-func (d *driver) tellUnsynced() { d.machine.SetSaveFailing(d.unsynced()) }
+func (d *driver) tellUnsynced() {
+	d.machine.SetSaveFailing(d.unsynced())
+	d.machine.SetDiskFailing(d.retrySave != 0)
+}
 
 // saved follows a replacement of nodes.conf.
 func (d *driver) saved(s *cluster.Save) {

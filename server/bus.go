@@ -8,6 +8,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/gossip"
 	"clusternode/gossip/member"
+	"clusternode/internal/discard"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/pausing"
 	"clusternode/slots"
@@ -44,6 +45,7 @@ func (s *Server) openBus() (err error) {
 	b.node = b.Node()
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
+	s.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})
 	s.initSlotMigrations(s.connectSharing())
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is
 		s.becomeReplica()
@@ -137,6 +139,9 @@ func (b *bus) dropNow(set *slots.Set) bool {
 	if b.s.AwaitPromotion(); b.s.ending() { // as a replica it would delete nothing
 		return false
 	}
+	if b.s.judgeSlot(false).Action == discard.Retain {
+		b.s.link.RetainSlots(set)
+	}
 	b.s.clearSlots(set, b.isLost)
 	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 		m.Deleted(now, set)
@@ -157,13 +162,23 @@ func (b *bus) isLost(s slots.Slot) bool {
 	return t.Owner(s) != t.Myself() && t.Importing(s) == slots.NoNode && !b.s.repl.Replica.Load() && !needed
 }
 
+// judgeSlot decides about the keys of a slot.
+func (s *Server) judgeSlot(needed bool) discard.Verdict {
+	e := discard.Evidence{Path: discard.Slot, Needed: needed}
+	if s.bus != nil {
+		v := s.bus.latest.Load()
+		e.RolledBack, e.OldKeys = v.RolledBack(), v.HasOldKeys()
+	}
+	return discard.Decide(e)
+}
+
 // clearSlots deletes the keys of slots if that is right when the slot is locked.
 func (s *Server) clearSlots(set *slots.Set, right func(slots.Slot) bool) {
 	w := s.pool.get()
 	defer s.pool.put(w)
 	for slot := range set.All() {
 		w.locker.Lock(slot)
-		if right(slot) {
+		if s.judgeSlot(!right(slot)).Allows() {
 			for db, p := range s.ks.SlotParts(slot) {
 				s.slotLost(p)
 				s.propagateCleared(db, p)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/discard"
 	"clusternode/internal/retained"
 	"clusternode/slots"
 )
@@ -15,7 +16,7 @@ import (
 // historyOf is the cluster's name for a replication ID; 0 for "".
 func historyOf(id string) uint32 { return crc32.ChecksumIEEE([]byte(id)) }
 
-// filledSlots are the slots that have keys. The caller holds the gate.
+// filledSlots are the slots that have keys. The result is exact while nothing writes.
 func (s *Server) filledSlots() *slots.Set {
 	filled := new(slots.Set)
 	for slot := range slots.Slot(slots.Count) {
@@ -37,13 +38,16 @@ func (s *Server) discardForeignData(format retained.Format, file, replID string)
 		foreign = !m.AcceptsFile(historyOf(replID), filled)
 		return nil
 	}) // fails when the node ends
-	if foreign {
+	verdict := discard.Decide(discard.Evidence{Path: discard.IgnoredFile, Needed: !foreign, Empty: filled.Empty()})
+	if verdict.Allows() {
 		s.log.Warning("Starting without the data of %s: it was written when this node was in another shard", file)
-		s.link.Retained().Keep(retained.Data{Format: format, Reason: "the node started without the data of its former shard"})
+		if verdict.Action == discard.Retain {
+			s.link.Retained().Keep(retained.Data{Format: format, Reason: "the node started without the data of its former shard"})
+		}
 		s.ks.Install(s.ks.Stage())
 		s.functions.Set(nil)
 	}
-	return foreign
+	return verdict.Allows()
 }
 
 // servedElsewhere reports whether other shards own the slots of all keys that the node has.

@@ -66,7 +66,10 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	case about != nil && about.Filtered() && !about.EOF:
 		return "ERR Filtered replica requires EOF capability"
 	}
-	return cmp.Or(s.refuseMember(about), s.refuseFewerDatabases(about))
+	if s.bus == nil {
+		return ""
+	}
+	return cmp.Or(s.bus.RefuseReplica(about), s.refuseMember(about), s.refuseFewerDatabases(about))
 }
 
 // takeOver makes this node, a replica, the primary, because its primary hands over

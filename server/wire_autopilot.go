@@ -1,8 +1,11 @@
 package server
 
 import (
+	"errors"
+
 	"clusternode/cluster"
 	"clusternode/internal/autopilot"
+	"clusternode/internal/discard"
 	"clusternode/slots"
 )
 
@@ -31,6 +34,9 @@ func (h pilotHost) MeasureSlot(slot slots.Slot, by autopilot.Balance) int64 {
 
 func (h pilotHost) SetDataAside(dir string) error {
 	s := h.s
+	if v := discard.Decide(discard.Evidence{Path: discard.StartOver, Needed: !s.bus.node.View().Autopilot().Forgotten}); !v.Allows() {
+		return errors.New(v.Reason)
+	}
 	s.followNobodyLocked()
 	return s.aof.MoveFiles(dir, func() error {
 		if err := s.snaps.MoveFile(dir); err != nil {

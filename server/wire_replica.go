@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"net"
 
 	"clusternode/command"
@@ -33,6 +34,9 @@ func (h linkHost) SetLibraries(list []script.StoredLibrary)   { h.s.functions.Se
 func (h linkHost) InvalidateTracking()                        { h.s.trackingFlushed(nil, nil) }
 
 func (h linkHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if h.s.bus != nil && h.s.bus.node.Duplicate() {
+		return nil, errors.New("another running process has this node's ID")
+	}
 	return h.s.repl.Timeout.Dial(ctx, h.s.dialer(0, "tls-replication"), addr)
 }
 

@@ -37,7 +37,8 @@ func (h transferHost) AwaitCommit(end time.Time) bool {
 }
 
 func (h transferHost) ClearSlots(set *slots.Set) {
-	h.s.clearSlots(set, func(slots.Slot) bool { return true })
+	t := h.PublishedView().Table
+	h.s.clearSlots(set, func(s slots.Slot) bool { return t.Owner(s) != t.Myself() })
 }
 
 func (h transferHost) MaxLag() int64 {

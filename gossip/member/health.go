@@ -15,6 +15,8 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	f.Synchronous, f.InSync, f.InSyncReplicas, f.WaitsFor = !d.Async(), d.Member, len(d.Replicas), d.WaitsFor
 	f.Down, f.Unlinked, f.OpenSlots = c.Down, c.Unlinked, c.OpenSlots
 	f.Voters, f.FixedVoters, f.Witness, f.Layout = len(voting.IDs), voting.layout.Fixed && voting.State != "stopping", b.witness, voting.layout
+	f.Directory, f.PrimaryWentBack = b.directory(), v.RefusesPrimary()
+	f.Recovering = f.Recovering && !f.Directory.RolledBack
 	f.OtherPinning = v.OtherPinning()
 	a := v.Autopilot()
 	f.Autopilot = health.Autopilot{State: a.State, WaitsFor: a.WaitsFor, Paused: a.Paused}
@@ -44,8 +46,14 @@ func (b *Member) NotReady(f *health.Facts) string {
 		f.Replica, f.Link.Up = true, false
 	}
 	f.Synchronous, f.InSync = d.Mode == "sync" || d.Mode == "starting", d.Member
+	f.Directory, f.CannotVote = b.directory(), slices.Contains(v.Voters().Abstaining, v.MyID())
 	if why := v.Autopilot().NotReady; why != "" {
 		return cmp.Or(f.NotReady(), "cluster: "+why)
 	}
 	return f.NotReady()
+}
+
+func (b *Member) directory() health.Directory {
+	v := b.node.View()
+	return health.Directory{RolledBack: v.RolledBack(), Blocked: v.RollbackBlocked(), Duplicate: b.node.Duplicate()}
 }

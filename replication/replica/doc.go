@@ -17,6 +17,7 @@
 //
 // link.go has the state, and follow.go the life of a connection. sync.go and file.go perform a full
 // resynchronization, input.go reads the stream, and read_ahead.go buffers it during a client pause.
+// guard.go asks whether data may be replaced, and
 // retain.go keeps the files of replaced data. expiry.go expires the keys that clients write to a writable
 // replica. stats.go and data_age.go report to INFO and to the cluster.
 //

@@ -121,7 +121,7 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	osproc.Aside(func() { err = file.receive(in) })
 	if err == nil {
 		defer f.keepAwake(wire)()
-		err = f.beforeReplace(a, file.keys)
+		err = f.beforeReplace(file.keys)
 	}
 	var written vfs.File
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/discard"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/replication"
@@ -33,6 +34,9 @@ type follower struct {
 	retryFactor int    // see backoff.go; only run uses it
 	failures    int    // attempts since the stream last flowed; likewise
 	lastLine    string // of the handshake, which says why it failed; likewise
+
+	verdict discard.Verdict // on the current full resynchronization; likewise
+	member  string          // the name under which it has connected; likewise
 }
 
 func newFollower(link *Link, host string, port int) *follower {
@@ -53,7 +57,7 @@ func (f *follower) run() {
 		f.link.log.Notice("%s MASTER %s:%d", how, f.host, f.port)
 		how = "Connecting to"
 		began := time.Now()
-		flowed := f.session()
+		flowed := !f.refuses() && f.session()
 		if f.failures++; flowed && time.Since(began) >= f.link.RetryEvery {
 			f.failures = 0
 			how = "Reconnecting to" // at once: the backlog over there moves on
@@ -161,6 +165,7 @@ func (f *follower) introduction() replication.HandshakeOptions {
 		Ask: replication.AskAll, Failover: l.failover.HandsOver(f.host, f.port),
 	}
 	o.NodeID, o.Member = l.node.PrimaryID(), l.node.MemberName()
+	f.member = o.Member
 	if c.Bool("cluster-enabled") {
 		o.ClusterDatabases, o.PinnedFrom = int(c.Int("cluster-databases")), int(c.Int("cluster-pinned-from"))
 	}
@@ -236,7 +241,8 @@ func (f *follower) apply(wire *replication.Wire, acks bool) {
 	if acks {
 		ended := make(chan struct{})
 		defer close(ended)
-		f.link.tasks.Go(func() { in.acknowledge(ended) })
+		member := f.member
+		f.link.tasks.Go(func() { in.acknowledge(member, ended) })
 	}
 	err := in.run(a)
 	a.Close()
@@ -257,11 +263,14 @@ func (f *follower) apply(wire *replication.Wire, acks bool) {
 }
 
 // acknowledge tells the primary each second how far the node is, and at once when
-// it begins.
-func (in *Input) acknowledge(ended <-chan struct{}) {
+// it begins. It reconnects when the node is no longer the incarnation named by member, whose acknowledgements do not count.
+func (in *Input) acknowledge(member string, ended <-chan struct{}) {
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
 	for {
+		if in.link.node.MemberName() != member {
+			_ = in.wire.Conn().Close() // the reader reports it
+		}
 		if in.ack() != nil {
 			return
 		}

@@ -30,6 +30,9 @@ func (l *Link) Health() health.Link {
 	if last := l.failure.Load(); last != nil && state < last.passes {
 		h.Syncing, h.Failure = false, last.cause
 	}
+	if why := l.refusal.Load(); why != nil {
+		h.Syncing, h.Refusal, h.Failure = false, *why, *why
+	}
 	if state == None {
 		h.Failure = "the address of its primary is unknown, or the primary has no port for its tls-replication setting"
 	}

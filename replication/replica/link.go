@@ -86,6 +86,9 @@ type Link struct {
 	sync      syncProgress
 	failure   atomic.Pointer[failure] // nil since the link was up, or since the primary changed
 
+	cluster Cluster                // nil outside a cluster; constant after Start
+	refusal atomic.Pointer[string] // why the node keeps its data, see guard.go
+
 	diverged divergence
 	aofStats func() appendonly.Stats // constant after Init
 
@@ -196,6 +199,7 @@ func (l *Link) ResumeFromOwnData() {
 func (l *Link) Follow(host string, port int) {
 	l.downSince.Store(0)
 	l.failure.Store(nil)
+	l.refusal.Store(nil)
 	l.newFollower(host, port)
 }
 

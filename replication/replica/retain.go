@@ -3,19 +3,14 @@ package replica
 import (
 	"fmt"
 
+	"clusternode/internal/discard"
 	"clusternode/internal/retained"
-	"clusternode/replication"
+	"clusternode/slots"
 )
 
-// mayHoldLastCopy reports whether the node has keys that the snapshot announced in a does not continue.
-func (l *Link) mayHoldLastCopy(a replication.Answer) bool {
-	continues := a.ID == l.repl.Identity().ID && a.Offset >= l.repl.Stream.Offset()
-	return !continues && !l.holdsNothing()
-}
-
 // beforeReplace is called when a valid snapshot with newKeys keys has arrived, before it replaces any file or key.
-func (f *follower) beforeReplace(a replication.Answer, newKeys int) error {
-	if f.link.mayHoldLastCopy(a) {
+func (f *follower) beforeReplace(newKeys int) error {
+	if f.verdict.Action == discard.Retain {
 		f.link.retainFiles(newKeys)
 	}
 	if f.over.Load() { // the node may have been promoted during a save
@@ -52,3 +47,16 @@ func (l *Link) retainFiles(newKeys int) {
 
 // Retained returns the store of the node's retained files. The owner of the link runs it.
 func (l *Link) Retained() *retained.Store { return l.retained }
+
+// RetainSlots saves and retains the data set if it has keys in these slots, which are about to be deleted. It uses an
+// RDB file, because the deletions will be appended to the AOF.
+func (l *Link) RetainSlots(set *slots.Set) {
+	keys := 0
+	for slot := range set.All() {
+		keys += int(l.ks.SlotSize(slot))
+	}
+	if keys > 0 {
+		reason := fmt.Sprintf("the old copy of the directory had %d keys in slots that have since moved to other nodes", keys)
+		l.retained.Keep(retained.Data{Format: retained.RDB, Rank: retained.Replaced(keys, 0), Reason: reason, Save: l.snaps.Save, MustSave: true})
+	}
+}

@@ -34,6 +34,9 @@ var ErrHalted = errors.New("the node no longer replicates this primary")
 // sync does a full resynchronization.
 func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 	l := f.link
+	if err := f.admitSnapshot(a); err != nil {
+		return err
+	}
 	p, err := wire.Payload()
 	if err != nil {
 		return err
@@ -168,7 +171,7 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 		return syncFailed(from, err)
 	}
 	if from == "socket" {
-		if err := f.beforeReplace(a, result.Keys); err != nil {
+		if err := f.beforeReplace(result.Keys); err != nil {
 			st.Discard()
 			return err
 		}

@@ -32,6 +32,9 @@ const (
 	NoFailover       Kind = "no-automatic-failover"
 	Credentials      Kind = "replication-credentials"
 	PinningDiffers   Kind = "pinning-differs"
+	RolledBack       Kind = "rolled-back"
+	DuplicateID      Kind = "duplicate-node-id"
+	KeepsData        Kind = "replica-keeps-data"
 )
 
 // The states that are found by comparing nodes.
@@ -118,6 +121,7 @@ var Catalog = []State{
 	{Kind: Syncing, Warning: true, Alert: "ClusternodeReplicaLinkDown"},
 	{Kind: Lagging, Alert: "ClusternodeReplicationLag"},
 	{Kind: Diverged, Alert: "ClusternodeReplicaDiverged"},
+	{Kind: KeepsData, Alert: ProblemAlert},
 	{Kind: LacksType, Alert: ProblemAlert},
 	{Kind: NotInSync, Warning: true, Alert: "ClusternodeReplicaNotInSync"},
 	{Kind: BusLinkDown, Compared: true, Alert: ProblemAlert},
@@ -147,6 +151,8 @@ var Catalog = []State{
 	{Kind: AOFRewriteFailed, Alert: "ClusternodeAOFRewriteFailed"},
 	{Kind: AOFBehind, Alert: ProblemAlert},
 	{Kind: NodesConfFailed, Alert: ProblemAlert},
+	{Kind: RolledBack, Alert: ProblemAlert},
+	{Kind: DuplicateID, Alert: ProblemAlert},
 
 	{Kind: Disagreement, Compared: true, Alert: "ClusternodeNodesDiffer"},
 	{Kind: SeveralOwners, Compared: true, Alert: "ClusternodeNodesDiffer"},

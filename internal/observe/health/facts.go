@@ -42,6 +42,9 @@ type Facts struct {
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
 	MovingKeys, BusExposed bool    // a MIGRATE is running; only the bus lacks authentication
 	OtherPinning           string  // a member that has another cluster-pinned-from
+	Directory              Directory
+	PrimaryWentBack        bool // its primary has restarted with an older state
+	CannotVote             bool // it is a voter that has lost its state or cannot write to its disk
 }
 
 // Link is a replica's connection to its primary.
@@ -50,6 +53,7 @@ type Link struct {
 	Syncing  bool   // it is connecting or resynchronizing, and has not failed at that
 	Failure  string // why the last attempt failed, if known
 	Diverged string // the command that it could not apply
+	Refusal  string // why it keeps its data instead of taking a snapshot
 }
 
 // Follower is a replica as its primary sees it.

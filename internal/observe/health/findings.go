@@ -31,6 +31,7 @@ func (l *findings) add(kind Kind, command, format string, args ...any) {
 // Findings judges the facts. Each kind occurs at most once.
 func (f *Facts) Findings() []Finding {
 	var l findings
+	f.Directory.judge(&l)
 	f.judgeService(&l)
 	f.judgeLimits(&l)
 	f.judgeDisk(&l)
@@ -138,6 +139,8 @@ func (f *Facts) judgePrimary(l *findings) {
 
 func (f *Facts) judgeReplica(l *findings) {
 	switch link := f.Link; {
+	case link.Refusal != "":
+		f.judgeRefusal(l)
 	case link.Diverged != "":
 		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted automatically. "+
 			"Remove the cause that its log names. Then start a full resynchronization:", link.Diverged)
@@ -182,7 +185,7 @@ func (f *Facts) judgeCluster(l *findings) {
 		l.add(Credentials, "CONFIG SET masterauth PASSWORD", "has a masteruser and masterauth that its own users do not accept. "+
 			"If the other nodes have the same users, it cannot replicate after the next failover or reconnection. To correct that, run:")
 	}
-	if f.Down != "" && !f.Recovering && !f.Loading {
+	if f.Down != "" && f.Directory == (Directory{}) && !f.Recovering && !f.Loading {
 		l.add(ClusterDown, "CLUSTER NODES", "replies CLUSTERDOWN because %s. Check its cluster bus connections, and that all nodes have the same cluster-secret. "+
 			"To see which nodes it reaches, run:", f.Down)
 	}

@@ -19,6 +19,10 @@ func (f *Facts) NotReady() string {
 		return "shutting_down: the node is about to stop"
 	case f.Loading:
 		return "loading: the node is loading its data"
+	case f.Directory.notReady() != "":
+		return f.Directory.notReady()
+	case f.CannotVote:
+		return "cannot_vote: this voter has lost its state, or cannot save its cluster configuration"
 	case f.Recovering:
 		return "recovering: the node has restarted, and a replica may have newer data"
 	case f.Shared.notReady() != "":

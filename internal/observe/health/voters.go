@@ -41,8 +41,8 @@ func (l *Layout) judgeVoters(found *findings) {
 			"Only if they are permanently lost, run CLUSTER VOTERS FORCE on one remaining node, which can lose writes.", down)
 	}
 	if names := l.names(func(m Member) bool { return slices.Contains(l.Abstaining, m.ID) }); names != "" {
-		found.add(VoterAbstains, "", "these voters have lost their Raft state and do not vote: %s. "+
-			"Let each rejoin with a new ID, as docs/voters.md describes, or add a node that can take over its vote.", names)
+		found.add(VoterAbstains, "", "these voters cannot vote, because they have lost their state or cannot write to their disks: %s. "+
+			"Free a full disk. The other voters move or renew such a vote, as long as they have a majority.", names)
 	}
 	votes := map[string]int{} // of every zone with a node that is up
 	for _, m := range l.Members {

@@ -1,0 +1,253 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// A node is rolled back if other nodes know a higher save counter than it has (savecount.go). It then takes its role and
+// its slots from their copy of its record, so the topology never goes back. Its data and its votes cannot be repaired
+// that way. Until another node serves its shard, it serves no key and no snapshot, deletes nothing, does not vote and
+// cannot be elected. A primary hands over to a replica as in restart recovery. Without one, it waits for an operator.
+
+// rollbackState is how far a node has recovered. The values are part of the bus protocol and of nodes.conf.
+type rollbackState byte
+
+const (
+	rollbackNone       rollbackState = iota
+	rollbackRecovering               // it expects to get current data from its shard
+	rollbackBlocked                  // it has found no node with current data
+	rollbackAccepted                 // after CLUSTER ACCEPTROLLBACK, until restart recovery has chosen the newest copy
+)
+
+const errRolledBack = Error("ERR This node was started from an old copy of its directory. " +
+	"Wait until it has recovered, or use CLUSTER ACCEPTROLLBACK to continue with the data that is left")
+
+func (d directoryRecord) rolledBack() bool {
+	return d.rollback == rollbackRecovering || d.rollback == rollbackBlocked
+}
+
+func (n *node) rolledBack() bool { return n.rec.directory.rolledBack() }
+
+// lacksHistories reports whether this node may have forgotten replication IDs, so that it can only compare offsets.
+func (m *Machine) lacksHistories() bool { return m.self.rec.directory.rollback != rollbackNone }
+
+// revealsRollback reports whether a record is this node's own, and from a later save than it knows.
+func (m *Machine) revealsRollback(rec *Record) bool {
+	return rec.ID == m.self.id && rec.directory.saves > m.nextCount()
+}
+
+// mergeOwnRecord looks at what other nodes know about this one.
+func (m *Machine) mergeOwnRecord(rec *Record) {
+	if m.revealsRollback(rec) {
+		m.rollBack(rec)
+	} else {
+		m.outlived(rec.Version)
+	}
+}
+
+// mergeIfRolledBack takes a delta of a non-member if it shows that this node's list of members is outdated.
+func (m *Machine) mergeIfRolledBack(body []byte) error {
+	d, err := parseDelta(body)
+	if err != nil {
+		return err
+	}
+	for _, raw := range d.records {
+		if rec, err := ParseRecord(raw); err == nil && (m.revealsRollback(rec) || rec.ID == m.self.id && m.self.rolledBack()) {
+			return m.merge(d)
+		}
+	}
+	return nil
+}
+
+// rollBack is called with the record that has revealed a rollback. Another node may know a still later one.
+func (m *Machine) rollBack(last *Record) {
+	if !m.self.rolledBack() {
+		m.logf(LogWarning, "The directory of this node is an old copy: other nodes know a later state of its cluster configuration. "+
+			"It keeps its data, but does not serve it or vote until it has recovered.")
+	}
+	m.files.directory = directoryState{saves: last.directory.saves, progressAt: m.now}
+	if !last.Version.Boot.Less(m.boot) {
+		m.newLife(last.Version.Boot)
+	}
+	if m.voting.raft != nil {
+		m.dropRaft()
+	}
+	m.self.rec.directory.refuses = false
+	m.setRollback(rollbackRecovering)
+	m.resumeRole(last)
+}
+
+// resumeRole replaces the role from the old nodes.conf with that of the node's last record.
+func (m *Machine) resumeRole(last *Record) {
+	m.endHandover()
+	m.trackSlots()
+	m.forgetMoves()
+	clear(m.importing)
+	clear(m.migrating)
+	m.election, m.sync, m.slotRepl.copy = election{}, inSync{}, nil
+	m.unbind(m.self)
+
+	r := &m.self.rec
+	r.Primary = last.Primary
+	m.comeback = comeback{on: true} // joinShard must not take the old data for that of the new shard
+	m.joinShard(last.Shard)
+	r.ConfigEpoch, r.fence, r.sync, r.WantsReplica = last.ConfigEpoch, last.fence, last.sync, last.WantsReplica
+	r.sync.wanted, r.sync.leaving = m.cfg.Synchronous, false
+	m.currentEpoch = max(m.currentEpoch, r.ConfigEpoch)
+	m.mustKnow, m.pendingEpoch = m.seq+1, pendingEpoch{r.ConfigEpoch, m.seq + 1}
+	for s := range last.Claims.Without(&last.Incoming) { // as in any restart, it gives up a provisional claim
+		m.bind(s, m.self)
+	}
+	m.comeback.on, m.dirtyClaims = m.self.owner(), true
+}
+
+func (m *Machine) setRollback(state rollbackState) {
+	if m.self.rec.directory.rollback == state {
+		return
+	}
+	m.self.rec.directory.rollback = state
+	m.announce()
+	m.checkSeat()
+	m.dirtyRecord, m.dirtyState, m.shout = true, true, true
+	m.save(true)
+}
+
+// catchingUp reports whether this node was rolled back and still has outdated records, which must not decide its role.
+func (m *Machine) catchingUp() bool {
+	return m.self.rolledBack() && !slices.ContainsFunc(m.order, func(n *node) bool {
+		return n != m.self && m.connected(n) && m.knowsIncarnation(n) && n.mismatch == 0
+	})
+}
+
+// tickRollback ends the state when nothing depends on the old data, and reports when only an operator can help.
+func (m *Machine) tickRollback() {
+	if m.self.rec.directory.rollback == rollbackAccepted && !m.comeback.on {
+		m.setRollback(rollbackNone)
+	}
+	if !m.self.rolledBack() {
+		return
+	}
+	d := &m.files.directory
+	if !m.catchingUp() {
+		if m.findPrimary(); m.acceptedByCluster() && m.oldDataReplaced() {
+			m.logf(LogNotice, "This node has recovered from the old copy of its directory")
+			m.endRollback(rollbackNone)
+			return
+		}
+	}
+	loading := slices.ContainsFunc(m.order, func(n *node) bool { return n.rec.Shard == m.self.rec.Shard && n.loading && m.connected(n) })
+	if m.data.Loading || loading || m.primaryServes() {
+		d.progressAt = m.now
+	}
+	if m.now-d.progressAt < handoverTimeout+2*m.cfg.NodeTimeout {
+		m.setRollback(rollbackRecovering)
+	} else if m.self.rec.directory.rollback != rollbackBlocked {
+		m.setRollback(rollbackBlocked)
+		m.logf(LogWarning, "This node is waiting for %s", m.rollbackWaitsFor())
+	}
+}
+
+// findPrimary makes a replica follow the changes of its shard that its old slot table could not show.
+func (m *Machine) findPrimary() {
+	if p := m.shardPrimary(); p == m.self || p != nil && p.owner() {
+		return
+	}
+	if owner := m.nodes[m.ownerOfShard(m.self.rec.Shard)]; owner != nil {
+		m.becomeReplica(owner)
+	} else if m.members[m.self.rec.Primary].Forgotten {
+		m.becomePrimary()
+	}
+	m.foldChain()
+}
+
+// primaryServes reports whether this replica's primary has recently said that it has a lease.
+func (m *Machine) primaryServes() bool {
+	p := m.nodes[m.self.rec.Primary]
+	return p != nil && p.owner() && !p.rolledBack() && p.serving != 0 && m.now-p.serving < m.cfg.NodeTimeout
+}
+
+// oldDataReplaced reports whether this node has the current data of its shard, or needs none.
+func (m *Machine) oldDataReplaced() bool {
+	if p := m.shardPrimary(); p != nil && p.primary() && p.owned == 0 {
+		return !slices.ContainsFunc(m.order, func(n *node) bool { return n.owner() && n.rolledBack() })
+	}
+	return m.primaryServes() && m.data.Synced && m.data.FromPrimary && !m.data.Loading
+}
+
+func (m *Machine) endRollback(next rollbackState) {
+	// It may have voted in any epoch up to now.
+	m.lastVoteEpoch, m.votedFor = max(m.lastVoteEpoch, m.currentEpoch), ""
+	m.setRollback(next)
+	moved := m.files.slots
+	moved.Subtract(&m.self.slots)
+	if m.self.primary() && !moved.Empty() {
+		m.files.directory.oldKeys = true
+		m.loseKeysIfClaimed(&moved)
+	}
+}
+
+// currentCopy is the replica that can replace this rolled-back primary without an operator, or nil.
+func (m *Machine) currentCopy() (best *node) {
+	set := &m.self.rec.sync
+	for _, n := range m.order {
+		complete := !n.rolledBack() && (!set.on() || set.members.hasID(n.id))
+		if complete && m.reportsData(n) && n.pulse.offset.Load() >= max(m.data.Offset, 1) && m.betterHeir(n, best) {
+			best = n
+		}
+	}
+	return best
+}
+
+// rollbackWaitsFor names a member that cannot recover by itself, and the remedy. It is "" if there is none.
+func (m *Machine) rollbackWaitsFor() string {
+	for _, n := range m.order {
+		if n.rec.directory.rollback == rollbackBlocked && m.connected(n) {
+			return "a decision about node " + m.describe(n.id) + ", which was started from an old copy of its directory. " +
+				"Start any node that is down. To continue with the newest data that is left, run CLUSTER ACCEPTROLLBACK"
+		}
+	}
+	return ""
+}
+
+// AcceptRollback is CLUSTER ACCEPTROLLBACK. It lets all connected nodes that were rolled back continue, and replaces
+// the voters if a majority of them has lost its state. It returns a *VotersPending until that is done.
+func (m *Machine) AcceptRollback(now time.Duration) error {
+	m.at(now)
+	m.acceptOwnRollback()
+	var pending error
+	for _, n := range m.order {
+		if n.rolledBack() && m.connected(n) {
+			m.send(n.id, kindRollback, appendVersion([]byte{byte(kindRollback)}, n.rec.Version))
+			pending = &VotersPending{"node " + m.describe(n.id) + " to accept its rollback"}
+		}
+	}
+	if pending != nil || m.listsAgree(anyNode) {
+		return pending
+	}
+	// Voters that are only unreachable could still form a majority of their own.
+	for _, list := range m.doc.lists() {
+		absent := slices.DeleteFunc(list.nodes(), func(id string) bool { return m.nodes[id] != nil && m.connected(m.nodes[id]) })
+		if len(absent) > len(list)/2 {
+			return Error("ERR A majority of the voters is unreachable. Start them, or give them up with CLUSTER VOTERS FORCE")
+		}
+	}
+	return m.forceVoters(m.doc.pilot.paused)
+}
+
+// stepRollback takes the body of kindRollback: the version of the record for which an operator has accepted the rollback.
+func (m *Machine) stepRollback(body []byte) error {
+	r := reader{b: body}
+	if v := r.version(); r.end() == nil && v == m.self.rec.Version {
+		m.acceptOwnRollback()
+	}
+	return r.end()
+}
+
+func (m *Machine) acceptOwnRollback() {
+	if m.self.rolledBack() {
+		m.logf(LogWarning, "CLUSTER ACCEPTROLLBACK: continuing with the newest data that is left. Later writes are lost.")
+		m.findPrimary()
+		m.endRollback(rollbackAccepted)
+	}
+}

@@ -1,0 +1,126 @@
+package voters
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/observe/health"
+)
+
+const durable = "--cluster-durability sync --appendonly yes"
+
+// snapshot copies the directory of a node, which is killed for that moment.
+func (n *node) snapshot() string {
+	dir := n.t.TempDir()
+	n.Crash()
+	require.NoError(n.t, os.CopyFS(dir, os.DirFS(n.Dir)))
+	require.NoError(n.t, n.Restart())
+	return dir
+}
+
+func (n *node) restartFrom(snapshot string) {
+	n.Crash()
+	require.NoError(n.t, os.RemoveAll(n.Dir))
+	require.NoError(n.t, os.CopyFS(n.Dir, os.DirFS(snapshot)))
+	require.NoError(n.t, n.Restart())
+}
+
+func (n *node) awaitReply(command, want string) {
+	n.t.Helper()
+	await(n.t, command+" to reply "+want, func() bool { return n.reply(command) == want })
+}
+
+func (n *node) awaitInSync() {
+	await(n.t, "an in-sync replica", func() bool { return n.info("master_link_status") == "up" && n.info("in_sync_member") == "1" })
+}
+
+// awaitAdvice waits until check reports a state with a command.
+func (n *node) awaitAdvice(kind health.Kind, command string) {
+	await(n.t, "the advice "+command, func() bool {
+		_, out := n.admin("check")
+		return strings.Contains(out, command) && slices.Contains(n.check().kinds(), kind)
+	})
+}
+
+// promotedSpare returns a shard whose primary has a snapshot from its time as a spare, and a key that the snapshot lacks.
+func promotedSpare(t *testing.T) (primary, replica, witness *node, snapshot string) {
+	const timeout = " --cluster-node-timeout 10000" // a restart must not cause a failover
+	nodes := shard(t, durable+timeout+" --cluster-voters 3", "--cluster-witness yes"+timeout)
+	replica, witness, primary = nodes[0], nodes[1], start(t, durable+timeout)
+	primary.do("CLUSTER MEET " + strings.Replace(replica.Addr, ":", " ", 1))
+	awaitVoters(t, append(nodes, primary), "on", 3)
+	snapshot = primary.snapshot()
+	primary.join(replica)
+	await(t, "the failover", func() bool { return primary.info("role") == "master" || primary.reply("CLUSTER FAILOVER") == "OK" })
+	primary.awaitReply("SET k v", "OK")
+	replica.awaitInSync()
+	return primary, replica, witness, snapshot
+}
+
+func TestPrimaryFromAnOldDirectoryHandsOver(t *testing.T) {
+	t.Parallel()
+	primary, replica, witness, snapshot := promotedSpare(t)
+	primary.restartFrom(snapshot)
+	replica.awaitReply("GET k", "v")
+	primary.awaitInSync()
+	awaitVoters(t, []*node{primary, replica, witness}, "on", 3)
+	require.Equal(t, primary.id, primary.reply("CLUSTER MYID"))
+}
+
+func TestReplicaKeepsItsDataWithoutTheSaveCounter(t *testing.T) {
+	t.Parallel()
+	primary, replica, _, snapshot := promotedSpare(t)
+	path := filepath.Join(snapshot, "nodes.conf")
+	conf, err := os.ReadFile(path)
+	require.NoError(t, err)
+	conf = regexp.MustCompile(primary.id+`:\d+:0:false`).ReplaceAll(conf, []byte(primary.id+":1000000000000:0:false"))
+	require.NoError(t, os.WriteFile(path, conf, 0o600))
+	primary.restartFrom(snapshot)
+	replica.awaitAdvice(health.KeepsData, "CLUSTER FAILOVER TAKEOVER")
+	replica.do("CLUSTER FAILOVER TAKEOVER")
+	replica.awaitReply("GET k", "v")
+}
+
+func TestOnlyCopyFromAnOldDirectoryWaitsForAnOperator(t *testing.T) {
+	t.Parallel()
+	nodes := shard(t, durable+" --cluster-voters 3", "--cluster-witness yes", "--cluster-witness yes")
+	awaitVoters(t, nodes, "on", 3)
+	primary := nodes[0]
+	primary.awaitReply("SET k old", "OK")
+	snapshot := primary.snapshot()
+	primary.awaitReply("SET k new", "OK")
+	await(t, "a witness to know the restart", func() bool {
+		counter := regexp.MustCompile(primary.id + `:(8\d{9}):`) // the second boot
+		return counter.Match(nodes[1].readFile("nodes.conf"))
+	})
+	primary.restartFrom(snapshot)
+	primary.awaitAdvice(health.RolledBack, "CLUSTER ACCEPTROLLBACK")
+	require.Contains(t, primary.reply("GET k"), "CLUSTERDOWN")
+	nodes[1].do("CLUSTER ACCEPTROLLBACK")
+	primary.awaitReply("GET k", "old")
+	awaitVoters(t, nodes, "on", 3)
+}
+
+func TestCloneStaysOutWhenTheOriginalRestarts(t *testing.T) {
+	t.Parallel()
+	nodes := shard(t, "", "")
+	primary, replica := nodes[0], nodes[1]
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), replica.readFile("nodes.conf"), 0o600))
+	clone := start(t, "")
+	clone.restartFrom(dir)
+	await(t, "the refusal", func() bool { return strings.Contains(clone.reply("INFO health"), string(health.DuplicateID)) })
+	require.Equal(t, "1", primary.info("connected_slaves"))
+
+	replica.Crash()
+	require.NoError(t, replica.Restart())
+	await(t, "the original", func() bool { return replica.info("master_link_status") == "up" })
+	require.NotContains(t, primary.reply("CLUSTER NODES"), clone.Addr)
+	require.Equal(t, "down", clone.info("master_link_status"))
+}
