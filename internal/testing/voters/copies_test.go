@@ -115,7 +115,7 @@ func TestCloneStaysOutWhenTheOriginalRestarts(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), replica.readFile("nodes.conf"), 0o600))
 	clone := start(t, "")
 	clone.restartFrom(dir)
-	await(t, "the refusal", func() bool { return strings.Contains(clone.reply("INFO health"), string(health.DuplicateID)) })
+	await(t, "the refusal", func() bool { return clone.info("problem_duplicate_node_id") != "" })
 	require.Equal(t, "1", primary.info("connected_slaves"))
 
 	replica.Crash()
