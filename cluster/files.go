@@ -237,6 +237,10 @@ func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
 // straySlots are those of filled for which this primary has no use, and whose keys nothing is going to delete.
 func (m *Machine) straySlots(filled *slots.Set) *slots.Set {
 	stray := new(slots.Set)
+	if m.self.rolledBack() { // endRollback decides
+		m.files.slots.Union(filled)
+		return stray
+	}
 	if !m.self.primary() {
 		return stray
 	}

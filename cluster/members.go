@@ -147,7 +147,9 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 // isDuplicate reports whether a record is that of a second process, while the member itself is connected and answers.
 func (m *Machine) isDuplicate(n *node, rec *Record) bool {
 	boot := n.rec.Version.Boot
-	return boot.Less(rec.Version.Boot) && n.link && m.ends[n.id].boot == boot && !m.silent(n)
+	// Until the member is verified, the record of an earlier incarnation may reveal its rollback.
+	rival := boot.Less(rec.Version.Boot) || boot != rec.Version.Boot && n.rec.directory.saves >= firstCount(boot.Counter)
+	return rival && n.link && m.ends[n.id].boot == boot && !m.silent(n)
 }
 
 // recordChanged draws the consequences of another node's new record.

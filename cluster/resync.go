@@ -14,14 +14,15 @@ import (
 // wentBack reports whether a primary's record is behind that of its previous incarnation. Epochs and in-sync sets are
 // synced before they are announced, so no crash causes that.
 func wentBack(old, next *Record) bool {
-	if old.Version.Boot == next.Version.Boot || old.Version == (Version{}) || !old.IsPrimary() || old.Claims.Empty() {
+	if old.Version.Boot == next.Version.Boot || old.Version == (Version{}) || old.Claims.Empty() || old.directory.rolledBack() {
 		return false
 	}
 	if next.ConfigEpoch != old.ConfigEpoch {
 		return next.ConfigEpoch < old.ConfigEpoch
 	}
 	sameTerm := next.IsPrimary() && next.Shard == old.Shard && next.sync.term == old.sync.term
-	return sameTerm && old.sync.on() && next.sync.counter < old.sync.counter
+	rewritten := next.sync.counter == old.sync.counter && next.sync.members != old.sync.members
+	return sameTerm && old.sync.on() && (next.sync.counter < old.sync.counter || rewritten)
 }
 
 // watchPrimary is called with each new record of this replica's primary.

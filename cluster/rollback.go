@@ -39,11 +39,36 @@ func (m *Machine) revealsRollback(rec *Record) bool {
 
 // mergeOwnRecord looks at what other nodes know about this one.
 func (m *Machine) mergeOwnRecord(rec *Record) {
-	if m.revealsRollback(rec) {
-		m.rollBack(rec)
-	} else {
+	switch {
+	case m.outcounts(rec):
+		if rec.supersedes(&m.self.rec) || m.boot.Less(rec.Version.Boot) {
+			m.dirtyRecord, m.shout = true, true
+		}
+	case !m.revealsRollback(rec):
 		m.outlived(rec.Version)
+	case rec.Version.Boot != m.boot && m.established():
+		m.logf(LogWarning, "Another copy of this node's directory has been in use. The cluster continues with this one.")
+		m.files.directory.saves = rec.directory.saves
+		m.dirtyRecord, m.shout = true, true
+		m.save(true)
+	default:
+		m.rollBack(rec)
 	}
+}
+
+// outcounts reports whether every member prefers this node's record to that of another copy, whatever their versions.
+func (m *Machine) outcounts(rec *Record) bool {
+	older := func(n *node) bool { return n.rec.directory.saves == 0 }
+	return rec.directory.saves != 0 && rec.directory.saves < m.nextCount() && m.Verified() && !slices.ContainsFunc(m.order, older)
+}
+
+// established reports whether a majority of the voters is working with this incarnation. Its recent writes would then
+// be lost if it took its role from another copy, such as one that ran in a restore test.
+func (m *Machine) established() bool {
+	inTouch := func(n *node) bool {
+		return n == m.self || n.link && m.knowsIncarnation(n) && m.now-n.answered < m.cfg.NodeTimeout
+	}
+	return m.Verified() && m.quorate(inTouch, nil)
 }
 
 // mergeIfRolledBack takes a delta of a non-member if it shows that this node's list of members is outdated.

@@ -56,12 +56,13 @@ func cloneFault(s *sim, n *simNode) func() {
 		clone := s.nodes[s.add()]
 		s.pilots.retired[clone] = true
 		s.putDirectory(clone, files)
-		clone.cloneOf = n
+		clone.cloneOf, n.displacedUntil = n, forever
 		s.start(clone.i)
 		s.runUpTo(4 * time.Second)
 		clear(s.cut)
 		s.runUpTo(2 * time.Second)
 		s.crash(clone.i)
+		n.displacedUntil = s.now + n.cfg.NodeTimeout
 	}
 }
 
@@ -271,4 +272,43 @@ func TestVoterWithFullDiskLosesItsVote(t *testing.T) {
 	s.until(diskProbeEvery+time.Second, "the report", func() bool { return others[0].view.Voters().Reachable == 2 })
 	s.until(20*time.Second, "the replacement", func() bool { return !others[0].m.doc.votes(leader.id()) })
 	require.Equal(t, 3, others[0].view.Voters().Reachable)
+}
+
+// The records of a restore test reach the original cluster through a third party.
+func TestRecordsOfAClonedClusterChangeNothing(t *testing.T) {
+	s := newPilotSim(t, 1, 2, 1, "abca")
+	s.awaitGoal(pilotSize{2, 1}, false)
+	primary, cloned := s.primaryOf(0), []byte{deltaFormat}
+	for _, n := range s.nodes {
+		rec := Record{ID: n.id(), Version: Version{Boot{Counter: 5}, 1}, directory: directoryRecord{saves: firstCount(5)}}
+		cloned = appendRecord(cloned, rec.Append(nil))
+	}
+	for _, n := range s.nodes {
+		s.call(n, func(m *Machine) { s.must(m.Merge(s.now, cloned)) })
+	}
+	s.run(3 * time.Second)
+	s.awaitGoal(pilotSize{2, 1}, false)
+	require.Equal(t, primary.i, s.primaryOf(0).i)
+}
+
+// A primary that has not noticed its rollback must not remove its replica from the in-sync set and serve on.
+func TestRefusedPrimaryGetsNoLease(t *testing.T) {
+	s := newSyncSim(t, 1, 0, threeShards(0)...)
+	p := s.nodes[0]
+	old := s.copyDirectory(p).undetectable(p.id())
+	replica := s.nodes[s.add()]
+	s.meet(replica.i, 0)
+	s.awaitInSync()
+	s.call(replica, func(m *Machine) { s.must(m.Replicate(s.now, p.id(), true)) })
+	s.awaitInSync()
+	s.putDirectory(p, old)
+	s.setCut(p.i, replica.i, true)
+	s.clients.unchecked = true // it may serve until the replica has heard of its restart
+	s.start(p.i)
+	s.run(5 * time.Second)
+	require.True(t, replica.view.RefusesPrimary())
+	require.False(t, s.leased(p))
+
+	s.call(replica, func(m *Machine) { s.must(m.Replicate(s.now, p.id(), false)) })
+	s.repair()
 }

@@ -94,9 +94,10 @@ type simNode struct {
 	files   *simFiles  // nil: a crash keeps what crashWith says
 	lagging bool       // as a replica it receives nothing
 
-	copied   bool     // it was started from a copy of a directory
-	cloneOf  *simNode // whose name it has; nil: its own
-	isolated *Machine // the last one that was refused as a duplicate
+	copied         bool          // it was started from a copy of a directory
+	cloneOf        *simNode      // whose name it has; nil: its own
+	displacedUntil time.Duration // a clone may have handed its slots over during its lease, so only its writes are checked
+	isolated       *Machine      // the last one that was refused as a duplicate
 }
 
 // simPlace is what stays the same when a node restarts.

@@ -66,6 +66,9 @@ func (v votersShape) build(t *testing.T, seed uint64, voters int, synchronous bo
 func (s *sim) watchServers() {
 	var serving [simKeys]*simNode
 	for _, n := range s.nodes {
+		if s.now < n.displacedUntil {
+			continue
+		}
 		if n.m == nil || s.now < max(n.paused, n.held) || !n.view.OK() || !s.leased(n) || s.slow.busy(n) {
 			continue
 		}
