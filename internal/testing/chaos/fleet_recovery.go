@@ -24,7 +24,7 @@ const (
 const adviceDelay = 5 * time.Second
 
 // advisedCommand matches the commands that the autopilot may name while a copy of every shard remains.
-var advisedCommand = regexp.MustCompile(`CLUSTER FORGET [0-9a-f]{40}|CLUSTER AUTOPILOT RESUME|FLUSHALL`)
+var advisedCommand = regexp.MustCompile(`CLUSTER FORGET [0-9a-f]{40}|CLUSTER AUTOPILOT RESUME|CLUSTER ACCEPTROLLBACK|FLUSHALL`)
 
 func (f *Fleet) running() []int { return slices.Sorted(maps.Keys(f.pods)) }
 
@@ -42,7 +42,7 @@ func (f *Fleet) role(pod int) Role {
 }
 
 // AwaitGoal waits until the autopilot is idle, all replicas are in sync and all nodes are ready. With followAdvice, it
-// runs each command that the autopilot names, once.
+// runs each command that the autopilot or a health check names, once.
 func (f *Fleet) AwaitGoal(shards, replicas int, followAdvice bool) {
 	f.c.t.Helper()
 	var advice string
@@ -89,7 +89,7 @@ func (f *Fleet) missingForGoal(shards, replicas int) (missing string) {
 func (f *Fleet) advice() (pod int, text string) {
 	for _, pod := range f.running() {
 		for line := range strings.Lines(f.Ask(pod, "INFO", "cluster", "health")) {
-			advises := strings.HasPrefix(line, "cluster_autopilot_waits_for:") || strings.HasPrefix(line, "command_autopilot_")
+			advises := strings.HasPrefix(line, "cluster_autopilot_waits_for:") || strings.HasPrefix(line, "command_")
 			if advises && advisedCommand.MatchString(line) {
 				return pod, strings.TrimSpace(line)
 			}
@@ -106,7 +106,7 @@ func (f *Fleet) follow(pod int, text string) {
 			pod = named
 		}
 	}
-	f.c.tell("pod-%d gets %s, because the autopilot reports: %s", pod, command, text)
+	f.c.tell("pod-%d gets %s, because of this status: %s", pod, command, text)
 	if reply := f.Ask(pod, strings.Fields(command)...); reply != "OK" {
 		f.c.t.Fatalf("the advised command %s failed on pod-%d: %s", command, pod, reply)
 	}
