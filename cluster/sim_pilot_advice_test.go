@@ -101,3 +101,13 @@ func TestPilotAdviceWorks(t *testing.T) {
 		})
 	}
 }
+
+func TestPilotAdviceWorksInFormation(t *testing.T) {
+	s := newPilotSim(t, 1, 2, 1, "abc")
+	s.run(time.Second)
+	s.crash(2)
+	s.pilots.retired[s.nodes[2]] = true
+	s.addPods("ab")
+	s.awaitAdvice("remove it with CLUSTER FORGET")
+	s.awaitGoal(pilotSize{2, 1}, true)
+}

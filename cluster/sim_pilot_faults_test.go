@@ -220,7 +220,11 @@ func TestSimulationPilotHistories(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := (&pilotOperation{zones: "aaaa", from: pilotSize{1, 3}}).setUp(t, seed)
 		s.awaitGoal(pilotSize{1, 3}, false)
-		for _, size := range []pilotSize{{2, 1}, {1, 3}, {4, 0}} {
+		sizes := []pilotSize{{4, 0}, {2, 1}} // a former primary imports from its successor
+		if seed%2 == 0 {
+			sizes = []pilotSize{{2, 1}, {1, 3}}
+		}
+		for _, size := range sizes {
 			for _, i := range s.rand.Perm(len(s.nodes)) {
 				if n := s.nodes[i]; !n.m.self.primary() {
 					s.must(s.failover(n, FailoverAgreed))

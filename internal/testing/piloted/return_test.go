@@ -127,6 +127,11 @@ func TestRemovedNodeStaysOutUntilItRestarts(t *testing.T) {
 	reset.Crash()
 	require.NoError(t, reset.Restart())
 	settle(t, 1, g.nodes...)
+
+	first.do("CLUSTER FORGET " + reset.id())
+	settle(t, 1, g.nodes[:4]...)
+	reset.do(strings.Join(reset.advised("(CLUSTER MEET)"), " ") + " 127.0.0.1 " + strconv.Itoa(first.Port))
+	settle(t, 1, g.nodes...)
 }
 
 func TestForgottenNodeDropsSharedUsers(t *testing.T) {
