@@ -52,6 +52,7 @@ func (m *Machine) Rescale(state *autopilot.State, r autopilot.Request) (autopilo
 	if err := m.checkPilot(); err != nil {
 		return autopilot.Goal{}, err
 	}
+	r.Forgotten = slices.DeleteFunc(slices.Clone(r.Remove), func(id string) bool { return !m.members[id].Forgotten })
 	goal, err := autopilot.Rescale(state, r, m.doc.wanted)
 	switch {
 	case err != nil:

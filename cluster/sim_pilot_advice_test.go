@@ -57,8 +57,11 @@ func TestPilotAdviceWorks(t *testing.T) {
 		fault       func(s *sim, primary, replica *simNode)
 	}{
 		{"a replica is gone", "abcd", pilotSize{1, 1}, func(s *sim, _, r *simNode) {
+			again := autopilot.Request{Remove: []string{r.id()}}
 			s.crash(r.i)
 			s.awaitAdvice("--remove")
+			s.awaitGoal(pilotSize{1, 1}, true)
+			s.call(s.running()[0], func(m *Machine) { s.must(m.Scale(s.now, again)) })
 		}},
 		{"a node is gone in a scale-out", "abcab", pilotSize{2, 1}, func(s *sim, _, r *simNode) {
 			s.crash(r.i)

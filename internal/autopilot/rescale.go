@@ -16,6 +16,8 @@ type Request struct {
 	Balance          *Balance
 	// Remove has the IDs or names of nodes to retire. Without any, a scale-in retires those with the last names.
 	Remove []string
+	// Forgotten has those of Remove that have left the cluster, as a failed node may before the request is repeated.
+	Forgotten []string
 }
 
 func (g *Goal) nodes() int { return g.Shards * (1 + g.Replicas) }
@@ -67,7 +69,7 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 		})
 	}
 	for _, name := range r.Remove {
-		if err := next.remove(name, s.Goal.Retiring); err != nil {
+		if err := next.remove(name, slices.Concat(s.Goal.Retiring, r.Forgotten)); err != nil {
 			return *g, err
 		}
 	}
@@ -89,7 +91,7 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 }
 
 // remove retires the node with an ID or a name.
-func (s *State) remove(name string, retiring []string) error {
+func (s *State) remove(name string, removed []string) error {
 	var found []*Node
 	for i := range s.Nodes {
 		if n := &s.Nodes[i]; n.ID == name || n.Name == name && name != "" {
@@ -97,7 +99,7 @@ func (s *State) remove(name string, retiring []string) error {
 		}
 	}
 	switch {
-	case len(found) == 0 && !slices.Contains(retiring, name):
+	case len(found) == 0 && !slices.Contains(removed, name):
 		return fmt.Errorf("no node has the ID or name %q", name)
 	case len(filter(found, func(n *Node) bool { return n.Reachable })) > 1:
 		return fmt.Errorf("several nodes have the name %q: use an ID", name)
