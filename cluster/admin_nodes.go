@@ -87,7 +87,7 @@ func (m *Machine) Forget(now time.Duration, id string) error {
 		return unknownNode(id)
 	case m.self.rec.Primary == id:
 		return errForgetPrimary
-	case m.doc.votes(id):
+	case m.doc.votes(id) && !m.blocksStart(id):
 		return errForgetVoter
 	}
 	m.setMember(id, Membership{Version: min(e.Version+1, maxMemberVersion), Forgotten: true})

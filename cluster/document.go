@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -161,6 +162,10 @@ func (d *document) raftVersion() raftdoc.Version {
 
 const documentFormat = 1
 
+// fillingMark encodes pilotDocument.filling. Release 0.3.0 keeps unknown bytes at the end but drops unknown flags, and a
+// leader proposes nothing while its encoding of the document differs from the Raft log.
+const fillingMark = "F"
+
 // append encodes the document for the bus and for nodes.conf:
 //
 //	index, term: uvarint | content
@@ -171,7 +176,7 @@ func (d *document) append(b []byte) []byte {
 // appendContent encodes what Raft replicates. Newer releases may add fields at the end.
 //
 //	format 1 | generation | version, round, phase, wanted, last Raft ID: uvarint |
-//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot | shared state
+//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot | shared state | [fillingMark]
 func (d *document) appendContent(b []byte) []byte {
 	b = d.gen.append(append(b, documentFormat))
 	for _, n := range [...]uint64{d.version, d.round, uint64(d.phase), uint64(d.wanted), d.lastRaftID} {
@@ -187,7 +192,10 @@ func (d *document) appendContent(b []byte) []byte {
 	for _, id := range d.excluded {
 		b = appendID(b, id)
 	}
-	return append(d.shared.append(d.pilot.append(b)), d.unknown...)
+	if b = d.shared.append(d.pilot.append(b)); d.pilot.filling {
+		b = append(b, fillingMark...)
+	}
+	return append(b, d.unknown...)
 }
 
 func parseDocument(b []byte) (document, error) {
@@ -214,6 +222,7 @@ func parseContent(b []byte, at raftdoc.Position) (document, error) {
 	if d.pilot, d.shared = r.pilotDocument(), r.sharedRef(); r.bad || !d.valid() {
 		return document{}, ErrWire
 	}
+	r.b, d.pilot.filling = bytes.CutPrefix(r.b, []byte(fillingMark))
 	d.unknown = append(d.unknown, r.b...)
 	return d, nil
 }

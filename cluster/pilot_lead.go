@@ -47,7 +47,7 @@ func (m *Machine) nextPilot() *document {
 	default:
 		m.advancePilot(p)
 	}
-	if slices.Equal(p.append(nil), m.doc.pilot.append(nil)) {
+	if slices.Equal(p.append(nil), m.doc.pilot.append(nil)) && p.filling == m.doc.pilot.filling {
 		return nil
 	}
 	return next

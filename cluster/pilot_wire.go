@@ -16,7 +16,7 @@ type pilotDocument struct {
 	formed    bool // every slot has had an owner
 	observing bool // the step is only reported
 	settled   bool // the leader has found nothing to do for this goal
-	filling   bool // see autopilot.State.Filling; release 0.3.0 drops it
+	filling   bool // see autopilot.State.Filling and fillingMark
 	goal      autopilot.Goal
 
 	serial   uint64 // counts the steps
@@ -103,7 +103,7 @@ func (r *reader) goal() autopilot.Goal {
 
 // append encodes the part. Only the flags are written while the autopilot is off.
 func (p *pilotDocument) append(b []byte) []byte {
-	if b = appendFlags(b, p.on, p.formed, p.observing, p.settled, p.filling); !p.on {
+	if b = appendFlags(b, p.on, p.formed, p.observing, p.settled); !p.on {
 		return b
 	}
 	b = binary.AppendUvarint(binary.AppendUvarint(appendGoal(b, &p.goal), p.serial), uint64(p.failures))
@@ -112,7 +112,7 @@ func (p *pilotDocument) append(b []byte) []byte {
 }
 
 func (r *reader) pilotDocument() (p pilotDocument) {
-	if r.flags(&p.on, &p.formed, &p.observing, &p.settled, &p.filling); !p.on {
+	if r.flags(&p.on, &p.formed, &p.observing, &p.settled); !p.on {
 		return p
 	}
 	p.goal, p.serial, p.failures = r.goal(), r.uvarint(maxCount), int(r.uvarint(maxFailures))

@@ -142,7 +142,10 @@ func TestSimulationPilotFaults(t *testing.T) {
 			t.Run(o.name, func(t *testing.T) {
 				moments, nodes := o.moments(t, seed), len(o.zones)
 				random := rand.New(rand.NewPCG(seed, uint64(i)))
-				for _, f := range pilotFaults {
+				for j, f := range pilotFaults {
+					if os.Getenv("MOMENTS") == "" && (seed+uint64(i+j))%3 != 0 { // three seeds cover every pair
+						continue
+					}
 					cases := random.Perm(len(moments) * nodes)
 					for _, c := range cases[:momentsPerSeed(t, len(cases))] {
 						victim, at := c%nodes, moments[c/nodes]

@@ -61,12 +61,18 @@ func (m *Machine) outdatedMember() string {
 	return ""
 }
 
+// blocksStart reports whether the start of fixed voters waits for a node that does not answer. No vote can move until
+// the start has ended, so even a voter may be forgotten then.
+func (m *Machine) blocksStart(id string) bool {
+	return m.doc.phase == phaseStarting && m.nodes[id] != nil && !m.nodes[id].reachable()
+}
+
 // absentMember describes the first unreachable node among those that are needed, or returns "".
 func (m *Machine) absentMember(needed func(*node) bool) string {
 	for _, n := range m.order {
 		switch {
 		case !needed(n) || m.connected(n):
-		case m.doc.votes(n.id): // CLUSTER FORGET refuses a voter
+		case m.doc.votes(n.id) && !m.blocksStart(n.id): // CLUSTER FORGET refuses a voter
 			return fmt.Sprintf("node %s to respond: start it", m.describe(n.id))
 		default:
 			return fmt.Sprintf("node %s to respond: start it, or remove it with CLUSTER FORGET once it has no slots", m.describe(n.id))

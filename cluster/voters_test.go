@@ -202,3 +202,32 @@ func TestHeartbeatTraffic(t *testing.T) {
 	require.Less(t, fixed, 5<<10)
 	require.Greater(t, primaries, 50<<10)
 }
+
+func TestVoterLostDuringTheStartCanBeForgotten(t *testing.T) {
+	s := newSyncSim(t, 1, 0, []int{0, 1, 2, 3})
+	first := s.nodes[0]
+	s.beginSet(first, 3)
+	s.runUntil(5*time.Second, "the start", first.m.doc.active)
+	voters, _ := s.fixedVoters()
+	lost := voters[len(voters)-1]
+	id := lost.id()
+	s.crash(lost.i)
+	s.run(3 * time.Second)
+	require.Contains(t, first.view.Voters().WaitsFor, "CLUSTER FORGET")
+	s.call(first, func(m *Machine) { s.must(m.Forget(s.now, id)) })
+	s.until(20*time.Second, "three voters", func() bool { return first.m.doc.phase == phaseOn && first.view.Voters().Reachable == 3 })
+}
+
+// Release 0.3.0 must encode a document to the bytes that it has read, so additions go at the end.
+func TestFillingOnlyExtendsTheDocument(t *testing.T) {
+	s := newPilotSim(t, 1, 1, 1, "abc")
+	s.awaitGoal(pilotSize{1, 1}, false)
+	d := s.nodes[0].m.doc
+	before := d.append(nil)
+	d.pilot.filling = true
+	require.Equal(t, append(before, fillingMark...), d.append(nil))
+	parsed, err := parseDocument(d.append(nil))
+	require.NoError(t, err)
+	require.True(t, parsed.pilot.filling)
+	require.Empty(t, parsed.unknown)
+}
