@@ -33,7 +33,7 @@ func freePorts(t *testing.T, count int) (ports []int) {
 	return ports
 }
 
-// startPiloted starts a synchronous cluster with the autopilot. Its first goal is one shard of all nodes.
+// startPiloted starts a synchronous cluster with the autopilot. By default, its goal is one shard of all nodes.
 // With an empty root, the nodes get new directories.
 func startPiloted(t *testing.T, bin testserver.Binary, root string, ports []int, args ...string) (nodes []*testserver.Server) {
 	var seeds []string

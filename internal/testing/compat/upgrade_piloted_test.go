@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,15 +22,14 @@ func TestRollingUpgradeWithAutopilot(t *testing.T) {
 	u := startPilotedUpgrade(t, oldBin)
 	before := staticContent(t, u.primaries...)
 
-	u.restart(u.nodes[3], newBin)
 	voter := u.replicaWithVote()
 	u.restart(voter, newBin)
-	u.scale(2) // both releases are members
+	u.promote(voter)
+	u.unbalance() // between a primary of each release
 	admin(t, oldBin, "check", voter.Addr)
 	admin(t, newBin, "check", voter.Addr)
 
 	// The old release drops what it does not know of nodes.conf. That must not look like a restored directory.
-	u.promote(voter)
 	u.restart(voter, oldBin)
 	u.promote(voter)
 	u.restart(voter, newBin)
@@ -56,28 +56,26 @@ func TestRollingUpgradeWithAutopilot(t *testing.T) {
 	admin(t, newBin, "check", voter.Addr)
 }
 
-// pilotedUpgrade is a cluster of four nodes whose roles the autopilot assigns.
+// pilotedUpgrade is a cluster of two shards with one replica each, whose roles the autopilot assigns.
 type pilotedUpgrade struct {
 	t         *testing.T
 	nodes     []*testserver.Server
 	ids       []string
-	shards    int
 	primaries []*testserver.Server // as of the last check
 	writers   []*writer
 	checks    int
 }
 
 func startPilotedUpgrade(t *testing.T, bin testserver.Binary) *pilotedUpgrade {
-	u := &pilotedUpgrade{t: t, nodes: startPiloted(t, bin, "", freePorts(t, 4)), shards: 1}
-	primary := awaitGoal(t, u.nodes, 1)[0]
-	share(t, primary)
+	u := &pilotedUpgrade{t: t, nodes: startPiloted(t, bin, "", freePorts(t, 4), "--cluster-shards", "2", "--cluster-replicas", "1")}
+	share(t, awaitGoal(t, u.nodes, 2)[0])
 	var addrs []string
 	for _, s := range u.nodes {
 		addrs = append(addrs, s.Addr)
 		u.ids = append(u.ids, nodeID(t, s))
 	}
 	for _, tag := range []string{"{b}", "{a}"} { // one hash tag in each half of the slots
-		c := dial(t, primary)
+		c := dial(t, u.owner(tag))
 		c.fill(tag + "static:")
 		c.fillNewTypes(tag + "static:")
 		u.writers = append(u.writers, startWriter(t, tag, addrs, true))
@@ -86,12 +84,12 @@ func startPilotedUpgrade(t *testing.T, bin testserver.Binary) *pilotedUpgrade {
 	return u
 }
 
-// replicaWithVote returns a replica of the old release that is a voter.
+// replicaWithVote returns a replica that is a voter.
 func (u *pilotedUpgrade) replicaWithVote() *testserver.Server {
 	v := do(u.t, u.nodes[0], "CLUSTER", "VOTERS")
 	voters := texts(v.Elems[slices.Index(texts(v), "voters")+1])
 	return u.nodes[slices.IndexFunc(u.nodes, func(s *testserver.Server) bool {
-		return s != u.primaries[0] && s.Binary != current(u.t) && slices.Contains(voters, nodeID(u.t, s))
+		return !slices.Contains(u.primaries, s) && slices.Contains(voters, nodeID(u.t, s))
 	})]
 }
 
@@ -101,14 +99,9 @@ func (u *pilotedUpgrade) check() {
 	for _, w := range u.writers {
 		w.awaitProgress(t)
 	}
-	u.primaries = awaitGoal(t, u.nodes, u.shards)
+	u.primaries = awaitGoal(t, u.nodes, 2)
 	for _, w := range u.writers {
-		var owner int
-		await(t, "the owner of "+w.tag, func() bool {
-			owner = slices.IndexFunc(u.nodes, func(s *testserver.Server) bool { _, err := s.Do("EXISTS", w.tag); return err == nil })
-			return owner >= 0
-		})
-		w.verify(t, u.nodes[owner])
+		w.verify(t, u.owner(w.tag))
 	}
 	u.checks++
 	value := strconv.Itoa(u.checks)
@@ -141,9 +134,19 @@ func (u *pilotedUpgrade) promote(s *testserver.Server) {
 	}
 }
 
-func (u *pilotedUpgrade) scale(shards int) {
-	u.t.Logf("scale to %d shards", shards)
-	u.shards = shards
-	do(u.t, u.nodes[0], "CLUSTER", "AUTOPILOT", "SCALE", "SHARDS", strconv.Itoa(shards), "REPLICAS", strconv.Itoa(len(u.nodes)/shards-1))
+// unbalance migrates 512 slots, including one that is written, and waits until the autopilot has moved as many back.
+func (u *pilotedUpgrade) unbalance() {
+	from, to := u.owner("{b}"), u.owner("{a}")
+	do(u.t, from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3072", "3583", "NODE", nodeID(u.t, to))
+	await(u.t, "the autopilot's migration", func() bool { return strings.Contains(to.Log(), "migrated to node "+nodeID(u.t, from)) })
 	u.check()
+}
+
+func (u *pilotedUpgrade) owner(tag string) *testserver.Server {
+	var i int
+	await(u.t, "the owner of "+tag, func() bool {
+		i = slices.IndexFunc(u.nodes, func(s *testserver.Server) bool { _, err := s.Do("EXISTS", tag); return err == nil })
+		return i >= 0
+	})
+	return u.nodes[i]
 }
