@@ -21,6 +21,9 @@ owner for slots that have several, and moves keys to the owner of their slot.
 If two nodes have different values for a key, both are kept and the key is
 reported.
 
+An uncovered slot goes to the node that has its keys. If that is a replica, it
+is promoted. For slots whose keys are lost, fix prints a restore command.
+
 --dry-run prints the repairs without applying them. Do not run fix during a
 slot migration.`,
 	example: "clusternode cluster fix 127.0.0.1:7000 --dry-run",
@@ -38,6 +41,7 @@ type repairReport struct {
 type fixResult struct {
 	Repairs  []repairReport     `json:"repairs"`
 	Problems []topology.Problem `json:"problems"` // that are left
+	Advice   string             `json:"advice,omitempty"`
 }
 
 func runFix(s *session) (any, error) {
@@ -63,6 +67,9 @@ func runFix(s *session) (any, error) {
 		result.Repairs = append(result.Repairs, repairReport{r.Slots.String(), r.Owner.Addr, r.Keys, r.String()})
 		total += r.Keys
 		s.out.sayf("%s", r)
+	}
+	if result.Advice = v.RestoreAdvice(keys); result.Advice != "" {
+		s.out.sayf("%s", result.Advice)
 	}
 	if s.o.dryRun {
 		if len(repairs) > 0 {
@@ -90,9 +97,6 @@ func runFix(s *session) (any, error) {
 
 // mayFix refuses to give away slots of a primary that may come back.
 func (s *session) mayFix(v *topology.View) error {
-	if len(v.Primaries()) == 0 {
-		return errors.New("cannot repair slots, because no primary is reachable. For details, run:" + v.Command("check"))
-	}
 	for _, n := range v.Nodes {
 		if n.Conn != nil || n.Replica() || n.Slots.Empty() {
 			continue
@@ -101,7 +105,7 @@ func (s *session) mayFix(v *topology.View) error {
 			return fmt.Errorf("%w\n%s", n.Err, v.RecoveryAdvice(n))
 		}
 	}
-	return nil
+	return v.CheckMajority()
 }
 
 // repair carries out what was decided. First every slot gets its one owner, as nodes move no keys while the cluster is down.
@@ -155,11 +159,28 @@ func appoint(r *topology.Repair) error {
 			}
 		}
 	}
+	if r.Owner.Replica() {
+		if err := promote(r.Owner); err != nil {
+			return err
+		}
+	}
 	// All others believe who has the greatest epoch. The owner itself needs it first: it would give the slots back to a node that is gone.
 	if _, err := r.Owner.Conn.Do("CLUSTER", "BUMPEPOCH"); err != nil || !r.Claims {
 		return err
 	}
 	return r.Owner.Conn.RetryLost(func() error { return claimSlots(r.Owner, &r.Slots) })
+}
+
+// promote makes a replica a primary. It cannot be elected, because its own primary has no slots.
+func promote(n *topology.Node) error {
+	err := n.Conn.Ensure([]string{"CLUSTER", "FAILOVER", "TAKEOVER"}, func() (bool, error) {
+		err := n.Refresh()
+		return !n.Replica(), err
+	})
+	if err != nil {
+		return err
+	}
+	return n.Refresh()
 }
 
 // requireNoPinnedKeys fails if a node would lose keys with one of the slots, because they cannot migrate key by key.

@@ -21,7 +21,7 @@ func (r *reading) health() *health.Report {
 		Stall: s.stall(), Loading: d&denyLoading != 0, Recovering: s.recovering(), ScriptBusy: s.scriptBusy(),
 		Paused: s.pause.Wanted(pausing.ForClient), ShuttingDown: s.leaving.underWay(), AOFBehind: s.pause.Wanted(pausing.ForDisk),
 		Clients: s.counters.clients.Load() + int64(s.busStats().Links), MaxClients: s.lim.maxClients.Load(),
-		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0,
+		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.primary.GoodReplicas(),
 		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
 		Replica: r.isReplica(), Link: s.link.Health(), Followers: s.primary.Followers(), RefusedReplica: s.primary.TypeRefusal(),
 	}

@@ -50,6 +50,9 @@ func (s *Service) Status() *Status {
 	}}
 	if shared.Version != 0 {
 		st.State = progress(shared, a)
+		for name := range shared.State.All(sharedstate.Setting) {
+			st.Settings = append(st.Settings, name)
+		}
 	}
 	if since := s.behind.Load(); since != nil && st.State != "current" {
 		st.Behind = time.Since(*since)

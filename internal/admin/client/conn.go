@@ -76,7 +76,8 @@ func Dial(ctx context.Context, addr string, who Credentials) (c *Conn, err error
 	_ = policy.Run(wait, func() error { // The outcome is in c and err.
 		if c, err = DialOnce(ctx, addr, who); err == nil {
 			err = c.identify(ctx)
-			if ErrorReply(err) != "" && (wait == 0 || !IsTemporary(err)) { // The caller's commands show whether it matters.
+			full := strings.Contains(ErrorReply(err), "max number of clients")      // The node has closed the connection.
+			if ErrorReply(err) != "" && !full && (wait == 0 || !IsTemporary(err)) { // The caller's commands show whether it matters.
 				err = nil
 			} else if err != nil {
 				c.Close()

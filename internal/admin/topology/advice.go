@@ -57,6 +57,9 @@ func (v *View) fixAdvice() string {
 	if len(v.LostPrimaries()) > 0 {
 		return "Recover the unreachable primaries first, then run:" + v.Command("fix")
 	}
+	if v.lacksFixedMajority() {
+		return "Restore a majority of the voters first, then run:" + v.Command("fix")
+	}
 	return "To review and apply a repair, run:" + v.Command("fix")
 }
 
@@ -81,13 +84,51 @@ func (v *View) LostPrimaries() []*Node {
 	return v.Filter(func(n *Node) bool { return n.Conn == nil && !n.Replica() && !v.lostSlots(n).Empty() })
 }
 
-// Successor returns the reachable replica of n with the highest replication offset, or nil.
+// Successor returns the reachable replica of n whose promotion loses the least, or nil. A replica without keys does not
+// count while another node may have them, because that node would delete them.
 func (v *View) Successor(n *Node) *Node {
-	replicas := v.Filter(func(r *Node) bool { return r.Primary == n.ID && r.Conn != nil })
+	replicas := v.liveReplicasOf(n)
 	if len(replicas) == 0 {
 		return nil
 	}
-	return slices.MaxFunc(replicas, func(a, b *Node) int { return cmp.Compare(a.Offset, b.Offset) })
+	rank := func(r *Node) int {
+		switch {
+		case r.Synchronous && !r.outOfSync && !r.diverged:
+			return 3
+		case r.Keys == 0 && r.Offset <= 1: // It has never synchronized.
+			return 0
+		case r.diverged:
+			return 1
+		}
+		return 2
+	}
+	best := slices.MaxFunc(replicas, func(a, b *Node) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Offset, b.Offset)) })
+	if rank(best) == 0 && (len(v.stranded()) > 0 || v.unexamined() != nil) {
+		return nil
+	}
+	return best
+}
+
+func (v *View) lacksFixedMajority() bool {
+	l := v.layout()
+	return l.Fixed && !l.HasMajority()
+}
+
+// forceAdvice recommends new voters. It names one node for all problems of a view: the one with the newest cluster document.
+func (v *View) forceAdvice() string {
+	n := slices.MaxFunc(v.Alive(), func(a, b *Node) int {
+		return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(a.Shared.Applied, b.Shared.Applied))
+	})
+	return "No majority of the voters is reachable. Restart the lost nodes or, if you are sure that they stay down, replace the voters. " +
+		"Replicas can then be elected, and writes that they have not received are lost:" + CommandLine(v.Flags, "voters", n.Addr, "force")
+}
+
+// CheckMajority returns an error if no primary can serve for lack of fixed voters.
+func (v *View) CheckMajority() error {
+	if v.lacksFixedMajority() {
+		return errors.New("nothing was changed. " + v.forceAdvice())
+	}
+	return nil
 }
 
 // readOffsets fetches the replication offsets that successor compares. A replica that gives none ranks last.
@@ -139,13 +180,14 @@ func (v *View) SeenAlive(n *Node) (known bool) {
 func (v *View) FailoverAdvice(replica *Node) string {
 	const loss = "Writes that it has not received are lost:"
 	voters := v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() })
-	l := v.layout()
-	if l.Fixed && l.HasMajority() || !l.Fixed && len(voters) > len(v.LostPrimaries()) {
+	switch {
+	case v.lacksFixedMajority():
+		return v.forceAdvice()
+	case replica.outOfSync, replica.Synchronous && replica.diverged:
+		return "Its replica is not in sync, so it cannot be elected. Restart the primary or, if it is permanently lost, promote the replica " +
+			"without an election. That can lose acknowledged writes:" + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
+	case v.Voters().Fixed(), len(voters) > len(v.LostPrimaries()):
 		return "Restart the primary, or promote its replica. " + loss + CommandLine(v.Flags, "failover", replica.Addr, "--force")
-	}
-	if l.Fixed {
-		return "No majority of the voters is reachable to elect a replica. Restart the lost nodes or, if you are sure that they stay down, " +
-			"make the replica the only voter, so that it can be elected. " + loss + CommandLine(v.Flags, "voters", replica.Addr, "force")
 	}
 	return "No majority of primaries is reachable to elect a replica. Restart the primary or, if you are sure that it is down, " +
 		"promote its replica without an election. " + loss + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
@@ -161,29 +203,78 @@ func (v *View) RecoveryAdvice(n *Node) string {
 	case v.SeenAlive(n):
 		return "Other nodes are still connected to it. Check that this machine can reach the address that it announces. " +
 			"After CLIENT PAUSE ALL, a node replies to nothing until the pause is over. If it has just failed, try again after cluster-node-timeout."
-	case v.Autopilot().Active() && (n.Replica() || lost.Empty()):
-		return "It serves no slots. Restart it or, if it is permanently lost, start an empty node. The autopilot then replaces it."
 	case n.Replica() || lost.Empty():
-		if len(v.LostPrimaries()) > 0 {
-			return "It serves no slots. Restart it, or remove it after the unreachable primaries are recovered."
-		}
-		if l := v.layout(); l.Fixed && !l.HasMajority() {
-			return "It serves no slots. Restart it, or remove it after a majority of the voters is restored."
-		}
-		if s := v.Voters(); s.Fixed() && s.Votes(n.ID) && !slices.ContainsFunc(v.Alive(), func(other *Node) bool { return !s.Votes(other.ID) }) {
-			return "It serves no slots. Restart it or, if it is permanently lost, add a node that can take its vote, and then remove it:" + v.Command("del-node", ShortID(n.ID))
-		}
-		return "It serves no slots. Restart it or, if it is permanently lost, remove it:" + v.Command("del-node", ShortID(n.ID))
+		return v.removalAdvice(n)
 	}
 	owns := fmt.Sprintf("It is the primary of %s", errtext.Count(lost.Len(), "slot"))
 	if r := v.Successor(n); r != nil {
 		return owns + ". " + v.FailoverAdvice(r)
 	}
-	if len(v.Primaries()) == 0 || slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return v.Successor(p) != nil }) {
-		return owns + " and has no reachable replica. Restart it." // fix would refuse to run.
+	if other := v.unexamined(); other != nil {
+		return fmt.Sprintf("%s. Restart it, or try again when %s answers, which may have their keys.", owns, other.Addr)
 	}
-	return owns + " and has no reachable replica. Restart it. If it is permanently lost, reassign its slots, which loses their keys:" +
-		v.Command("fix", "--fix-with-unreachable-primaries")
+	owns += " and has no reachable replica. "
+	if len(v.Primaries()) == 0 || slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return v.Successor(p) != nil }) {
+		return owns + "Restart it." // fix would refuse to run.
+	}
+	if v.lacksFixedMajority() {
+		return owns + v.forceAdvice()
+	}
+	fix := v.Command("fix", "--fix-with-unreachable-primaries")
+	if holders := v.stranded(); len(holders) > 0 {
+		return fmt.Sprintf("%sRestart it. If it is permanently lost, reassign its slots. Those that have keys on %s go there, and keep them:%s", owns, names(holders), fix)
+	}
+	return owns + "Restart it or one of its replicas. If all are permanently lost, reassign its slots, which loses their keys. " +
+		"fix then says how to restore them from a backup or from the node's data files:" + fix
+}
+
+// awaiting returns the restarted primary that does not serve until its in-sync replica n returns or is forgotten, or nil.
+func (v *View) awaiting(n *Node) *Node {
+	for _, p := range v.Primaries() {
+		if strings.Contains(p.waitsFor, "in-sync replica "+n.ID) && strings.Contains(p.waitsFor, "CLUSTER FORGET") {
+			return p
+		}
+	}
+	return nil
+}
+
+// removalAdvice is for an unreachable node without slots.
+func (v *View) removalAdvice(n *Node) string {
+	const restart = "It serves no slots. Restart it"
+	switch p := v.awaiting(n); {
+	case len(v.gaps()) > 0 && len(v.owners())+len(v.stranded()) > 0: // It or its replicas may have the keys.
+		return restart + ". Do not remove it before all slots have a reachable primary."
+	case v.lacksFixedMajority() && v.Votes(n):
+		return "It serves no slots. " + v.forceAdvice()
+	case v.lacksFixedMajority():
+		return restart + ", or remove it after a majority of the voters is restored."
+	case p != nil:
+		text := fmt.Sprintf("%s waits for it, because it may have the only copy of acknowledged writes. Restart it or, if it is permanently lost, ", p.Addr)
+		forget := v.nodeCommand(p, "CLUSTER", "FORGET", n.ID)
+		if v.Votes(n) {
+			forget = v.Command("voters", "remove", ShortID(n.ID)) + forget
+		}
+		if v.needsNewVoter(n) {
+			text += "let an empty node join to take its vote, and then "
+		}
+		return text + "accept their loss:" + forget
+	case v.Autopilot().Active():
+		return restart + " or, if it is permanently lost, start an empty node. The autopilot then replaces it."
+	case v.needsNewVoter(n):
+		add := []string{"NEW_HOST:PORT", v.Alive()[0].Addr}
+		if !n.Witness {
+			add = append(add, "--replica")
+		}
+		return restart + " or, if it is permanently lost, add a node that can take its vote, and then remove it:" +
+			CommandLine(v.Flags, "add-node", add...) + v.Command("del-node", ShortID(n.ID))
+	}
+	return restart + " or, if it is permanently lost, remove it:" + v.Command("del-node", ShortID(n.ID))
+}
+
+// needsNewVoter reports whether n is a fixed voter whose vote no reachable node can take.
+func (v *View) needsNewVoter(n *Node) bool {
+	s := v.Voters()
+	return s.Fixed() && s.Votes(n.ID) && !slices.ContainsFunc(v.Alive(), func(other *Node) bool { return !s.Votes(other.ID) })
 }
 
 // SameBus fails if clusternode nodes are mixed with Redis or Valkey nodes. Nodes that refuse INFO are not judged.

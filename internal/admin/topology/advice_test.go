@@ -60,3 +60,30 @@ func TestEntryOfAReplacedNode(t *testing.T) {
 	replica.Conn, replica.Err = nil, os.ErrNotExist
 	require.Len(t, v.Problems(), 2, "nothing has replaced it")
 }
+
+func TestReplicationCycleKeepsItsSlots(t *testing.T) {
+	a, r, s, gone := member(t, "a", "0-99"), member(t, "r", ""), member(t, "s", ""), member(t, "g", "")
+	r.Flags, r.Primary = []string{"slave"}, "s"
+	s.Flags, s.Primary, s.Keys = []string{"slave"}, "r", 1
+	gone.Conn, gone.Err = nil, net.ErrClosed
+	v, keys := agree(a, r, s, gone), keyCounts{s: {500: 1}}
+	require.Same(t, v.root(r), v.root(s))
+	require.Empty(t, recommended(v.RecoveryAdvice(gone)))
+	require.Contains(t, v.Problems()[1].Text, "keys may be on s:1")
+	require.True(t, v.canPromote(s, keys))
+	require.Empty(t, v.RestoreAdvice(keys))
+	repairs := v.Repairs(keys)
+	require.Len(t, repairs, 1)
+	require.Same(t, s, repairs[0].Owner)
+	require.Equal(t, "100-16383", repairs[0].Slots.String())
+}
+
+func TestEmptyReplicaIsNotPromotedOverANodeWithKeys(t *testing.T) {
+	lost, empty, holder := member(t, "a", "0-16383"), member(t, "r", ""), member(t, "h", "")
+	lost.Conn, lost.Err = nil, net.ErrClosed
+	empty.Flags, empty.Primary = []string{"slave"}, "a"
+	v := agree(lost, empty, holder)
+	require.Equal(t, []string{"failover r:1 --takeover"}, recommended(v.RecoveryAdvice(lost)))
+	holder.Keys = 1
+	require.Equal(t, []string{"fix r:1 --fix-with-unreachable-primaries"}, recommended(v.RecoveryAdvice(lost)))
+}

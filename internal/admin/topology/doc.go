@@ -9,8 +9,9 @@
 //   - Problem: something that is wrong, with a remedy. Package internal/observe/health defines the kinds.
 //
 // view.go reads a cluster, and side.go also accepts a standalone server. problems.go and health.go judge a view, and
-// repairs.go plans what fix does. voters.go reads who votes, and risks.go judges that. shared.go reads the
-// shared state. form.go creates a cluster, members.go changes its members, and settle.go waits until the nodes agree.
+// repairs.go plans what fix does. holders.go finds the keys of uncovered slots, and advice.go recommends commands.
+// voters.go reads who votes, and risks.go judges that. shared.go reads the shared state.
+// form.go creates a cluster, members.go changes its members, and settle.go waits until the nodes agree.
 //
 // Start reading at view.go.
 package topology

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"clusternode/internal/observe/health"
 )
@@ -19,7 +20,7 @@ func (v *View) liveReplicasOf(p *Node) []*Node {
 
 // replaced reports whether n is only an entry that is left over: another node has its address, and no shard misses it.
 func (v *View) replaced(n *Node) bool {
-	return n.Conn == nil && n.Has("noaddr") && n.Slots.Empty() &&
+	return n.Conn == nil && n.Has("noaddr") && n.Slots.Empty() && v.awaiting(n) == nil &&
 		!slices.ContainsFunc(v.owners(), func(p *Node) bool { return len(v.liveReplicasOf(p)) == 0 })
 }
 
@@ -42,8 +43,7 @@ func (v *View) replicaWarnings() (out []Problem) {
 		if v.Autopilot().Active() { // it forgets the node
 			break
 		}
-		out = append(out, Problem{health.ReplacedNode, fmt.Sprintf("node %s serves no slots, and another node has taken its address. "+
-			"Unless it will return at a new address, remove its entry:%s", n.ID, v.Command("del-node", ShortID(n.ID)))})
+		out = append(out, Problem{health.ReplacedNode, fmt.Sprintf("another node has taken the address of node %s. %s", n.ID, v.removalAdvice(n))})
 	}
 	return out
 }
@@ -75,6 +75,11 @@ func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 		}
 	}
 	compare := func(name string, model *Node, nodes []*Node, effect string) {
+		for _, n := range nodes {
+			if safer(name, settings[n][name], settings[model][name]) {
+				model = n
+			}
+		}
 		want, known := settings[model][name]
 		others := slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool {
 			value, has := settings[n][name]
@@ -87,7 +92,7 @@ func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 		for _, n := range others[:min(len(others), commandsShown)] {
 			text += v.nodeCommand(n, "CONFIG", "SET", name, want)
 		}
-		if shared.Settings > 0 {
+		if shared.Settings > 0 && !strings.HasPrefix(name, "maxmemory") { // Another shard might evict keys.
 			text += "\nOr give all nodes of all shards that value, which overrides their files:" + v.SettingCommand(name, want)
 		}
 		out = append(out, Problem{health.SettingsDiffer, text})
@@ -103,10 +108,26 @@ func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 		compare(name, usual, v.Nodes, "These nodes react differently to a failure.")
 	}
 	for _, p := range v.owners() {
-		replicas := v.ReplicasOf(p.ID)
+		shard := append(v.ReplicasOf(p.ID), p)
 		for _, name := range health.ShardSettings {
-			compare(name, p, replicas, "A failover would change it.")
+			compare(name, p, shard, "A failover would change it.")
 		}
 	}
 	return out
+}
+
+// safer reports whether value a of a directive is more durable than b. Advice never makes nodes equal by lowering that.
+func safer(name, a, b string) bool {
+	var order []string
+	switch name {
+	case "save":
+		return a != "" && b == ""
+	case "appendonly":
+		order = []string{"no", "yes"}
+	case "appendfsync":
+		order = []string{"no", "everysec", "always"}
+	case "cluster-durability":
+		order = []string{"async", "sync"}
+	}
+	return slices.Index(order, a) > slices.Index(order, b)
 }

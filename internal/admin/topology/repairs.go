@@ -15,7 +15,7 @@ import (
 type Repair struct {
 	Slots  slots.Set
 	why    string
-	Owner  *Node   // who has them in the end
+	Owner  *Node   // who has them in the end; a replica is promoted first
 	Source *Node   // finish the move from here to the owner
 	Claims bool    // nobody has them: the owner takes them
 	Losers []*Node // call them theirs, and have to let go
@@ -27,6 +27,7 @@ type Repair struct {
 // keyCounts are the keys of each node by slot.
 type keyCounts map[*Node]map[slots.Slot]int
 
+// KeyCounts counts the keys of the primaries, and of the replicas that have to take over uncovered slots.
 func (v *View) KeyCounts() (keyCounts, error) {
 	out := keyCounts{}
 	for _, n := range v.Primaries() {
@@ -36,7 +37,7 @@ func (v *View) KeyCounts() (keyCounts, error) {
 		}
 		out[n] = counts
 	}
-	return out, nil
+	return out, v.countReplicas(out)
 }
 
 // Repairs finds what is wrong with slots and decides who shall have them. It never gives up keys: whoever has some that are not the owner's hands
@@ -134,7 +135,7 @@ func mostKeys(nodes []*Node, slot slots.Slot, keys keyCounts) *Node {
 // heirs are the future owners of slots that nobody has: who has keys in them, otherwise those with the fewest slots.
 func (v *View) heirs(keys keyCounts) map[slots.Slot]*Node {
 	out := map[slots.Slot]*Node{}
-	nodes := v.Primaries()
+	nodes := append(v.Primaries(), v.Filter(func(n *Node) bool { return n.Replica() && keys[n] != nil })...)
 	var free slots.Set
 	for i, claimants := range v.claims() {
 		slot := slots.Slot(i)
@@ -146,6 +147,17 @@ func (v *View) heirs(keys keyCounts) map[slots.Slot]*Node {
 		} else {
 			free.Add(slot)
 		}
+	}
+	// A node that has the data of a lost shard also gets that shard's empty slots.
+	for _, gap := range v.gaps() {
+		n := slices.MaxFunc(nodes, func(a, b *Node) int { return cmp.Compare(keys.in(a, gap), keys.in(b, gap)) })
+		if !n.Slots.Empty() || keys.in(n, gap) == 0 {
+			continue
+		}
+		for slot := range gap.All() {
+			out[slot] = cmp.Or(out[slot], n)
+		}
+		free.Subtract(gap)
 	}
 	to := make([]int, len(nodes))
 	for i := range to {
@@ -171,6 +183,8 @@ func names(nodes []*Node) string {
 func (r *Repair) String() string {
 	text := fmt.Sprintf("%s %s: %s; %s ", errtext.Count(r.Slots.Len(), "slot"), Abridged(r.Slots.String()), r.why, r.Owner.Addr)
 	switch {
+	case r.Owner.Replica():
+		text += "has their keys, so it is promoted and becomes the owner"
 	case r.Claims:
 		text += "becomes the owner"
 	case r.Source != nil:

@@ -115,7 +115,7 @@ func (v *View) DescribeRisks(risks []health.Risk) (lines []string) {
 		lines = append(lines, fmt.Sprintf("The cluster could not lose %s: %s.", which, why))
 	}
 	switch l := v.layout(); {
-	case len(risks) > 0:
+	case len(risks) > 0, len(v.gaps()) > 0:
 	case !l.HasMajority() || slices.ContainsFunc(l.Members, func(m health.Member) bool { return m.OwnsSlots && !m.Up }):
 	case len(v.Zones) < len(v.Alive()):
 		lines = append(lines, "The cluster could lose any single node.")

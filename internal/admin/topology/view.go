@@ -33,6 +33,10 @@ type Node struct {
 	Witness     bool   // it has cluster-witness yes; Primaries leaves it out
 	Voters      Voters // as this node knows them; State is "" if it does not tell
 
+	outOfSync bool // its shard is synchronous, and it is not in the in-sync set
+	diverged  bool
+	waitsFor  string // in_sync_waiting_for
+
 	Autopilot Autopilot // likewise
 	Shared    Shared
 
@@ -111,6 +115,9 @@ func (n *Node) ReadInfo(info string) {
 		n.Keys, n.LastDB = n.Keys+keys, max(n.LastDB, db)
 	}
 	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
+	n.outOfSync = OutOfSync(info)
+	n.diverged = client.InfoField(info, "replica_diverged") == "1"
+	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)
 	n.readPinning(info)
@@ -165,7 +172,10 @@ func (n *Node) Refresh() error {
 	}
 	withoutInfo := err != nil
 	commands := [][]string{{"CLUSTER", "NODES"}, {"DBSIZE"}}
-	if n.ReadInfo(info); n.Synchronous || n.Dataless { // a shard that waits refuses DBSIZE, or holds its reply
+	// With replica-serve-stale-data no, such a replica refuses DBSIZE just when it has to be promoted.
+	unlinked := client.InfoField(info, "master_link_status") == "down" && client.InfoField(info, "master_sync_in_progress") == "0"
+	stale := unlinked && client.InfoField(n.infoSection("persistence"), "loading") == "0"
+	if n.ReadInfo(info); n.Synchronous || n.Dataless || stale { // a shard that waits refuses DBSIZE, or holds its reply
 		commands = commands[:1]
 	}
 	if withoutInfo {

@@ -11,11 +11,13 @@ type Facts struct {
 	Stall                  string // why it cannot execute commands
 	Loading, Recovering    bool
 	ScriptBusy             bool
+	FunctionBusy           bool // the busy script is known to be a function
 	Paused, ShuttingDown   bool
 	Clients, MaxClients    int64
 	Memory, MaxMemory      int64 // the bytes that count toward the limit, and the limit
 	CanEvict               bool  // the policy allows it, and there are such keys
 	TooFewReplicas         bool  // for min-replicas-to-write
+	GoodReplicas           int64 // those that count for it
 	RDBFailed              bool
 	AOFError               string
 	AOFRewriteFailed       bool
@@ -101,6 +103,7 @@ func FromInfo(info string) Facts {
 		Synchronous:      in["cluster_durability"] != "", InSync: in["in_sync_member"] == "1",
 		InSyncReplicas: int(in.number("in_sync_replicas")), WaitsFor: in["in_sync_waiting_for"],
 	}
+	f.GoodReplicas = in.number("min_slaves_good_slaves")
 	if in["aof_last_write_status"] == "err" {
 		f.AOFError = "see its log"
 	}
@@ -143,6 +146,7 @@ func FromReply(reply string) (f Facts, known bool) {
 		f.Loading = true
 	case code == "BUSY":
 		f.ScriptBusy = true
+		f.FunctionBusy = strings.Contains(reply, "FUNCTION KILL")
 	case code == "MASTERDOWN":
 		f.Replica = true
 	case strings.Contains(reply, "max number of clients"):

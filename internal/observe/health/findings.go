@@ -45,6 +45,7 @@ func (f *Facts) Findings() []Finding {
 	}
 	f.judgeCluster(&l)
 	f.Shared.judge(&l)
+	f.Shared.adaptCommands(l)
 	if f.Layout != nil {
 		l = append(l, f.Layout.Findings()...)
 	}
@@ -62,7 +63,10 @@ func (f *Facts) judgeService(l *findings) {
 		l.add(Recovering, "", "has restarted, and does not serve until it knows that no other node of its shard has newer data. If this lasts, "+
 			"its log names the node that it waits for. Start that node, or accept the loss of its data with CLUSTER FORGET.")
 	}
-	if f.ScriptBusy {
+	if f.FunctionBusy {
+		l.add(ScriptBusy, "FUNCTION KILL", "replies BUSY because a function has exceeded busy-reply-threshold. A function that has written must finish, "+
+			"or be ended with SHUTDOWN NOSAVE. To stop any other, run:")
+	} else if f.ScriptBusy {
 		l.add(ScriptBusy, "SCRIPT KILL", "replies BUSY because a script has exceeded busy-reply-threshold. A script that has written must finish, "+
 			"or be ended with SHUTDOWN NOSAVE. Stop any other with FUNCTION KILL or:")
 	}
@@ -76,7 +80,7 @@ func (f *Facts) judgeService(l *findings) {
 
 func (f *Facts) judgeLimits(l *findings) {
 	if f.MaxClients > 0 && f.Clients >= f.MaxClients {
-		l.add(MaxClients, "CONFIG SET maxclients NUMBER", "refuses connections because it has reached maxclients. Close some clients, and look for a leak with CLIENT LIST. To raise the limit, run:")
+		l.add(MaxClients, "CONFIG SET maxclients NUMBER", "refuses connections because it has reached maxclients. Close some clients, and look for a leak with CLIENT LIST. To raise the limit, run this on an open connection, or after closing one:")
 	}
 	if f.MaxMemory <= 0 || f.CanEvict {
 		return
@@ -115,8 +119,8 @@ func (f *Facts) judgeDisk(l *findings) {
 
 func (f *Facts) judgePrimary(l *findings) {
 	if f.TooFewReplicas {
-		l.add(TooFewReplicas, "CONFIG SET min-replicas-to-write 0", "refuses writes with NOREPLICAS: fewer replicas than min-replicas-to-write are connected and current. "+
-			"Restore its replicas. To accept writes without them, run:")
+		l.add(TooFewReplicas, fmt.Sprint("CONFIG SET min-replicas-to-write ", f.GoodReplicas), "refuses writes with NOREPLICAS: fewer replicas than min-replicas-to-write are connected and current. "+
+			"Restore its replicas. To accept writes with those that are left, run:")
 	}
 	switch {
 	case f.WaitsFor != "":

@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -16,6 +17,7 @@ type Shared struct {
 	WaitsFor         string
 	SaveError        string
 	Problems         []string // each completes "cannot apply"
+	Settings         []string // the names of the shared directives
 }
 
 // maxSharedLag is well above the time that a change takes to spread.
@@ -40,6 +42,17 @@ func (s *Shared) judge(l *findings) {
 	}
 	if s.SaveError != "" {
 		l.add(SharedSaveFailed, "", "cannot save the shared state: %s. As a voter it acknowledges no change of it. Free or repair its disk.", s.SaveError)
+	}
+}
+
+// adaptCommands replaces CONFIG SET for a shared directive, because the node would refuse it.
+func (s *Shared) adaptCommands(l findings) {
+	for i, f := range l {
+		args, isSet := strings.CutPrefix(f.Command, "CONFIG SET ")
+		if name, _, _ := strings.Cut(args, " "); isSet && slices.Contains(s.Settings, name) {
+			l[i].Command = "CLUSTER " + f.Command
+			l[i].Text = strings.TrimSuffix(f.Text, ":") + " (the setting is shared, so this changes all nodes):"
+		}
 	}
 }
 

@@ -1,0 +1,334 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/testserver"
+)
+
+const (
+	fixedVoters = " --cluster-voters 3"
+	synchronous = " --cluster-durability sync"
+	patientBus  = " --cluster-node-timeout 60000"
+	noFailover  = " --cluster-replica-no-failover yes"
+
+	reassign    = "fix * --fix-with-unreachable-primaries"
+	restoreLost = "restore * --from DIR --slots * --missing-only"
+	removeNode  = "del-node * *"
+)
+
+// crash ends nodes, and waits until the first other node, which check then asks, suspects them.
+func (p *patient) crash(nodes ...int) {
+	for slices.Contains(nodes, p.entry) {
+		p.entry++
+	}
+	var ids []string
+	for _, i := range nodes {
+		ids = append(ids, p.id(i))
+	}
+	for _, i := range nodes {
+		p.nodes[i].Crash()
+	}
+	for _, id := range ids {
+		p.await(p.entry, "CLUSTER NODES", id+` \S+ \S+,fail`)
+	}
+}
+
+// pilot lets the autopilot form a cluster with keys.
+func (p *patient) pilot(count int, directives string) {
+	for range count {
+		p.startPiloted(strings.Fields(directives)...)
+	}
+	p.awaitAutopilot("idle", p.nodes...)
+	p.fill()
+}
+
+// unlink keeps a replica from replicating.
+func (p *patient) unlink(node int) {
+	p.do(node, "CONFIG SET masterauth wrong; CLIENT KILL TYPE master")
+	p.await(node, "INFO replication", "master_link_status:down")
+}
+
+// unassign makes all nodes forget the owner of a range of slots of node 0.
+func (p *patient) unassign(bounds string) {
+	for _, n := range p.nodes {
+		_, _ = n.Do(strings.Fields("CLUSTER DELSLOTSRANGE " + bounds)...) // A node may have heard of it already.
+	}
+}
+
+// backUp makes a backup, and then deletes a key of slot 15495, which no restore of other slots may bring back.
+func (p *patient) backUp() {
+	p.route("SET", "a", "old")
+	p.fillIn["DIR"] = p.t.TempDir()
+	p.must("backup $0 --to " + p.fillIn["DIR"])
+	p.route("DEL", "a")
+}
+
+// obstruct puts a directory in the place of a file of node 0, and returns a function that removes it.
+func (p *patient) obstruct(name string) func() {
+	path := filepath.Join(p.nodes[0].Dir, name)
+	require.Eventually(p.t, func() bool { return os.RemoveAll(path) == nil && os.MkdirAll(filepath.Join(path, "x"), 0o700) == nil }, syncTestLimit, lookEvery)
+	return func() { require.NoError(p.t, os.RemoveAll(path)) }
+}
+
+// send starts a command that does not return.
+func (p *patient) send(node int, command ...string) {
+	c, err := p.nodes[node].Dial()
+	require.NoError(p.t, err)
+	p.t.Cleanup(func() { c.Close() })
+	require.NoError(p.t, c.Send(command...))
+}
+
+var adviceCases = []adviceCase{
+	{"lost primary", []string{"failover $3 --force", removeNode}, func(p *patient) {
+		p.form(3, 1, noFailover+" --replica-serve-stale-data no")
+		p.crash(0)
+		p.refused("fix $1 --fix-with-unreachable-primaries", "--force")
+		p.follow("unreachable")
+		p.follow("unreachable")
+	}},
+	{"lost primary without a majority", []string{"failover $1 --takeover", removeNode}, func(p *patient) {
+		p.form(1, 1, "")
+		p.crash(0)
+		p.follow("unreachable")
+		p.follow("unreachable")
+	}},
+	{"lost primary with one replica in sync", []string{"failover $2 --force", "add-node NEW_HOST:PORT * --replica", removeNode}, func(p *patient) {
+		p.form(1, 2, fixedVoters+synchronous+noFailover)
+		p.unlink(1)
+		p.await(1, "INFO replication", "in_sync_member:0")
+		p.crash(0)
+		p.follow("unreachable")
+		mustDo(p.t, p.nodes[1], "CONFIG", "SET", "masterauth", "")
+		p.add(1, fixedVoters+synchronous)
+		p.fillIn["NEW_HOST:PORT"] = p.nodes[3].Addr
+		p.follow("unreachable")
+	}},
+	{"lost primary with no replica in sync", []string{"failover $3 --takeover", removeNode}, func(p *patient) {
+		p.form(3, 1, fixedVoters+synchronous)
+		p.unlink(3)
+		p.await(3, "INFO replication", "in_sync_member:0")
+		p.crash(0)
+		p.follow("unreachable")
+		p.follow("unreachable")
+	}},
+	{"lost shard", []string{reassign, restoreLost, removeNode}, func(p *patient) {
+		p.form(3, 0, "")
+		p.backUp()
+		p.crash(0)
+		p.obey(p.follow("unreachable"))
+		p.follow("unreachable")
+		require.Empty(p.t, p.route("GET", "a"))
+	}},
+	{"lost only shard", []string{reassign, "restore * --from DIR", removeNode}, func(p *patient) {
+		p.form(1, 0, "")
+		p.add(1, "")
+		p.must("add-node $1 $0")
+		p.backUp()
+		p.crash(0)
+		p.obey(p.follow("unreachable"))
+		p.follow("unreachable")
+	}},
+	{"lost shards and voters", []string{"voters $2 force", reassign, restoreLost, removeNode, removeNode}, func(p *patient) {
+		p.form(3, 0, fixedVoters+synchronous)
+		p.backUp()
+		p.crash(0, 1)
+		p.refused("fix $2 --fix-with-unreachable-primaries", "No majority")
+		p.follow("unreachable")
+		p.obey(p.follow("unreachable"))
+		p.follow("unreachable")
+		p.follow("unreachable")
+		require.Empty(p.t, p.route("GET", "a"))
+	}},
+	{"lost voters", []string{"voters $0 force", removeNode, removeNode}, func(p *patient) {
+		p.form(1, 2, fixedVoters)
+		p.crash(1, 2)
+		for range 3 {
+			p.follow("unreachable")
+		}
+	}},
+	{"lost disk with the autopilot", []string{reassign, restoreLost}, func(p *patient) {
+		p.pilot(3, "--cluster-shards 3 --cluster-replicas 0 --appendonly yes"+synchronous)
+		p.crash(2)
+		p.fillIn["DIR"] = p.nodes[2].Dir
+		p.startPiloted("--cluster-announce-human-nodename", "n-2", "--cluster-durability", "sync")
+		p.await(0, "CLUSTER INFO", "cluster_known_nodes:4")
+		p.await(3, "CLUSTER INFO", "cluster_known_nodes:4")
+		advice := p.follow("unreachable")
+		p.obey(advice)
+	}},
+	{"lost nodes.conf with the autopilot", []string{reassign}, func(p *patient) {
+		p.pilot(3, "--cluster-shards 3 --cluster-replicas 0 --appendonly yes"+synchronous)
+		p.crash(2)
+		files, _ := filepath.Glob(filepath.Join(p.nodes[2].Dir, "nodes.conf*"))
+		for _, name := range files {
+			require.NoError(p.t, os.Remove(name))
+		}
+		require.NoError(p.t, p.nodes[2].Restart())
+		p.await(0, "CLUSTER NODES", p.id(2))
+		require.NotContains(p.t, p.advice("unreachable"), "loses")
+		p.follow("unreachable")
+	}},
+	{"lost in-sync replica of a restarted primary", []string{"voters * remove *", "$0 CLUSTER FORGET *"}, func(p *patient) {
+		p.form(2, 1, fixedVoters+synchronous+" --appendonly yes --cluster-min-in-sync-replicas 0")
+		p.do(0, "CONFIG SET cluster-min-in-sync-replicas 1") // Until the restart, the replica stays in the set.
+		p.crash(2, 0)
+		require.NoError(p.t, p.nodes[0].Restart())
+		p.await(0, "INFO replication", "CLUSTER FORGET")
+		p.await(1, "CLUSTER INFO", "cluster_voters_reachable:2")
+		advice := p.advice("unreachable")
+		require.Contains(p.t, advice, "let an empty node join")
+		p.add(1, fixedVoters+" --cluster-seeds "+p.nodes[1].Addr)
+		p.await(3, "CLUSTER INFO", "cluster_known_nodes:4")
+		p.obey(advice)
+	}},
+	{"only a busy replica has the keys", []string{"failover $3 --force", removeNode}, func(p *patient) {
+		p.form(3, 1, noFailover+" --busy-reply-threshold 1")
+		p.crash(0)
+		p.send(3, "EVAL", "while true do end", "0")
+		p.await(3, "DBSIZE", "BUSY")
+		require.NotContains(p.t, run(p.t, p.words("check $1")...).out, "cluster fix")
+		p.refused("fix $1 --fix-with-unreachable-primaries", "may have keys")
+		p.do(3, "SCRIPT KILL")
+		p.follow("unreachable")
+		p.follow("unreachable")
+	}},
+	{"only a replica has the keys of unassigned slots", []string{"fix *"}, func(p *patient) {
+		p.form(2, 1, patientBus)
+		p.unlink(2)
+		p.do(0, "FLUSHALL")
+		p.unassign("0 8191")
+		require.Contains(p.t, p.follow("uncovered-slots"), "is promoted")
+		p.await(2, "CLUSTER NODES", "myself,master .* 0-8191\n")
+	}},
+	{"a replica that cannot take over has the keys", []string{"$2 SAVE", "fix *", restoreLost, removeNode}, func(p *patient) {
+		p.form(2, 1, "")
+		p.unlink(2)
+		p.do(0, "FLUSHALL")
+		p.unassign("1 8191")
+		p.obey(run(p.t, p.words("fix $0 --yes")...).err)
+		p.crash(2)
+		p.fillIn["DIR"] = p.nodes[2].Dir
+		p.obey(p.follow("uncovered-slots"))
+		p.follow("unreachable")
+	}},
+	{"open slot and stray keys", []string{"fix *", "$0 SAVE", restoreLost}, func(p *patient) {
+		p.form(2, 0, patientBus)
+		importing := "CLUSTER SETSLOT 15495 IMPORTING " + p.id(1)
+		p.do(0, importing+"; ASKING; SET a stray")
+		p.cure("open-slots")
+		p.do(0, importing+"; ASKING; SET {a}2 stray; CLUSTER SETSLOT 15495 STABLE")
+		p.must("call $0 CONFIG SET cluster-durability sync")
+		p.await(0, "INFO replication", "cluster_durability:sync")
+		p.fillIn["DIR"] = p.nodes[0].Dir
+		p.obey(run(p.t, p.words("check $0 --search-multiple-owners")...).out)
+		p.do(0, "CLUSTER FLUSHSLOT 15495")
+		p.must("check $0 --search-multiple-owners")
+		require.Equal(p.t, "stray,stray", values(p.t, p.nodes[1], "a", "{a}2"))
+	}},
+	{"new nodes", []string{"create $0 HOST:PORT HOST:PORT", "add-node $3 HOST:PORT", "* CLUSTER VOTERS SET 3", "call * CONFIG SET cluster-durability sync", "del-node * * --drain"}, func(p *patient) {
+		p.add(3, "")
+		p.fillIn["HOST:PORT"] = p.nodes[1].Addr + "\n" + p.nodes[2].Addr
+		p.execute(commandsIn(p.advice("uncovered-slots"))[0])
+		p.fill()
+		p.add(1, "--cluster-witness yes")
+		p.fillIn["HOST:PORT"] = p.nodes[0].Addr
+		p.execute(commandsIn(run(p.t, "check", p.nodes[3].Addr).out)[1])
+		p.cure("witness-without-vote")
+		p.do(0, "CONFIG SET cluster-durability sync")
+		p.cure("durability")
+		p.obey(run(p.t, p.words("del-node $0 $2")...).err)
+	}},
+	{"autopilot", []string{"autopilot pause *", "autopilot resume *", "$0 CLUSTER AUTOPILOT RESUME", "scale * --replicas 1"}, func(p *patient) {
+		p.pilot(3, "--cluster-shards 3 --cluster-replicas 0")
+		p.execute(commandsIn(run(p.t, p.words("del-node $0 $2")...).err)[1])
+		p.cure("autopilot-paused")
+		p.must("autopilot pause $0")
+		p.await(0, "INFO health", "RESUME")
+		findings, _, _ := health.Parse(p.do(0, "INFO health"))
+		p.execute(p.nodes[0].Addr + " " + findings[len(findings)-1].Command)
+		p.startPiloted().startPiloted().startPiloted().awaitAutopilot("idle", p.nodes...)
+		p.cure("no-replica")
+	}},
+	{"replica", []string{
+		"add-node NEW_HOST:PORT $0 --replica", "$1 CONFIG SET cluster-replica-no-failover no", "$0 CONFIG SET appendonly yes",
+		"$0 CONFIG SET min-replicas-to-write 1", "$1 CONFIG SET masterauth PASSWORD", "$1 CLIENT KILL TYPE master", "$0 SHUTDOWN ABORT",
+	}, func(p *patient) {
+		p.form(1, 0, patientBus+" --shutdown-timeout 600")
+		p.add(1, patientBus+noFailover+" --appendonly yes --replica-read-only no")
+		p.fillIn = map[string]string{"NEW_HOST:PORT": p.nodes[1].Addr, "PASSWORD": ""}
+		p.cure("no-replica")
+		p.follow("no-automatic-failover")
+		p.cure("settings-differ")
+		p.do(0, "CONFIG SET min-replicas-to-write 2")
+		p.await(0, "INFO replication", "min_slaves_good_slaves:1")
+		p.cure("too-few-replicas")
+		p.do(1, "CONFIG SET masterauth wrong")
+		p.cure("replication-credentials")
+		p.do(1, "FLUSHALL")
+		p.do(0, "RENAME 0 {0}x; RENAME {0}x 0")
+		p.cure("replica-diverged")
+		p.await(1, "DBSIZE", strconv.Itoa(patientKeys))
+		p.await(0, "INFO replication", "min_slaves_good_slaves:1")
+		p.do(1, "CLIENT PAUSE 600000 WRITE")
+		p.do(0, "SET unreplicated 1")
+		p.send(0, "SHUTDOWN")
+		p.cure("shutting-down")
+		p.do(1, "CLIENT UNPAUSE")
+	}},
+	{"refused commands", []string{"$0 CLIENT UNPAUSE", "$0 CONFIG SET maxmemory BYTES", "$0 SCRIPT KILL", "$0 FUNCTION KILL", "$0 CONFIG SET maxclients NUMBER"}, func(p *patient) {
+		p.form(2, 0, patientBus+" --busy-reply-threshold 1")
+		p.entry, p.fillIn = 1, map[string]string{"BYTES": "1gb", "NUMBER": "100"}
+		p.do(0, "CLIENT PAUSE 600000 WRITE")
+		p.cure("paused")
+		p.do(0, "CONFIG SET maxmemory 1000")
+		p.cure("out-of-memory")
+		mustDo(p.t, p.nodes[0], "FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('spin', function() while true do end end)")
+		for _, command := range [][]string{{"EVAL", "while true do end", "0"}, {"FCALL", "spin", "0"}} {
+			p.send(0, command...)
+			p.await(0, "DBSIZE", "BUSY")
+			p.cure("script-busy")
+		}
+		p.do(0, "FUNCTION FLUSH; CONFIG SET maxclients 20")
+		var clients []*testserver.Conn
+		for range 20 {
+			c, err := p.nodes[0].Dial()
+			require.NoError(p.t, err)
+			clients = append(clients, c)
+		}
+		advice := p.advice("max-clients")
+		for _, c := range clients {
+			c.Close()
+		}
+		p.await(0, "INFO clients", `connected_clients:\d\r`)
+		p.obey(advice)
+	}},
+	{"shared settings", []string{"$0 CLUSTER CONFIG SET min-replicas-to-write 2"}, func(p *patient) {
+		p.form(1, 2, fixedVoters+patientBus+" "+strings.Join(busSecret, " "))
+		p.do(0, "CLUSTER CONFIG SET min-replicas-to-write 3")
+		p.await(0, "INFO replication", "min_slaves_good_slaves:2")
+		p.cure("too-few-replicas")
+	}},
+	{"disk", []string{"$0 BGSAVE", "$0 BGREWRITEAOF", "$0 CLUSTER SAVECONFIG"}, func(p *patient) {
+		p.form(1, 0, "--appendonly yes")
+		for _, c := range [][3]string{
+			{"dump.rdb", "BGSAVE", "rdb-save-failed"},
+			{"appendonlydir/appendonly.aof.2.base.rdb", "BGREWRITEAOF", "aof-rewrite-failed"},
+			{"nodes.conf", "CLUSTER SAVECONFIG", "nodes-conf-save-failed"},
+		} {
+			free := p.obstruct(c[0])
+			_, _ = p.nodes[0].Do(strings.Fields(c[1])...) // It fails now, or in the background.
+			advice := p.advice(c[2])
+			free()
+			p.obey(advice)
+			p.check(func(r checkResult) bool { return len(r.Problems) == 0 })
+		}
+	}},
+}
