@@ -161,8 +161,7 @@ var adviceCases = []adviceCase{
 		p.startPiloted("--cluster-announce-human-nodename", "n-2", "--cluster-durability", "sync")
 		p.await(0, "CLUSTER INFO", "cluster_known_nodes:4")
 		p.await(3, "CLUSTER INFO", "cluster_known_nodes:4")
-		advice := p.follow("unreachable")
-		p.obey(advice)
+		p.obey(p.follow("unreachable"))
 	}},
 	{"lost nodes.conf with the autopilot", []string{reassign}, func(p *patient) {
 		p.pilot(3, "--cluster-shards 3 --cluster-replicas 0 --appendonly yes"+synchronous)
@@ -226,11 +225,13 @@ var adviceCases = []adviceCase{
 		p.cure("open-slots")
 		p.do(0, importing+"; ASKING; SET {a}2 stray; CLUSTER SETSLOT 15495 STABLE")
 		p.must("call $0 CONFIG SET cluster-durability sync")
-		p.await(0, "INFO replication", "cluster_durability:sync")
+		for i := range p.nodes {
+			p.await(i, "INFO replication", "cluster_durability:sync")
+		}
 		p.fillIn["DIR"] = p.nodes[0].Dir
 		p.obey(run(p.t, p.words("check $0 --search-multiple-owners")...).out)
 		p.do(0, "CLUSTER FLUSHSLOT 15495")
-		p.must("check $0 --search-multiple-owners")
+		require.NotContains(p.t, run(p.t, p.words("check $0 --search-multiple-owners --json")...).out, "stray-keys")
 		require.Equal(p.t, "stray,stray", values(p.t, p.nodes[1], "a", "{a}2"))
 	}},
 	{"new nodes", []string{"create $0 HOST:PORT HOST:PORT", "add-node $3 HOST:PORT", "* CLUSTER VOTERS SET 3", "call * CONFIG SET cluster-durability sync", "del-node * * --drain"}, func(p *patient) {

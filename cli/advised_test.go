@@ -48,9 +48,7 @@ func TestAdvisedCommandsWork(t *testing.T) {
 			c.run(p)
 			require.Empty(t, p.pending)
 			p.check(func(r checkResult) bool { return len(r.Problems) == 0 })
-			for i := range patientKeys {
-				require.Equal(t, "v", p.route("GET", strconv.Itoa(i)), "key %d", i)
-			}
+			p.requireKeys()
 			p.route("SET", "probe", "1")
 		})
 	}
@@ -101,6 +99,12 @@ func (p *patient) fill() {
 		behind := slices.ContainsFunc(r.Nodes, func(n topology.NodeReport) bool { return n.Primary != "" && n.Keys != keys[n.Primary] })
 		return len(r.Problems) == 0 && !behind && !slices.Contains(kindsOf(r.Warnings), "replica-not-in-sync")
 	})
+}
+
+func (p *patient) requireKeys() {
+	for i := range patientKeys {
+		require.Equal(p.t, "v", p.route("GET", strconv.Itoa(i)), "key %d", i)
+	}
 }
 
 // route waits until the owner of a key has run a command.

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
@@ -64,9 +65,13 @@ func runRestore(s *session) (any, error) {
 	}
 	result, err := backup.Restore(&s.Access, backup.RestoreOptions{
 		Slots: selected, MissingOnly: s.o.missingOnly, Loader: replay.Loader{},
-		From: s.o.from, Replace: s.o.replace, NoShared: s.o.noShared, NewView: s.lookServed, Progress: s.startProgress,
+		From: s.o.from, Replace: s.o.replace, NoShared: s.o.noShared, NewView: s.lookBetweenSteps, Progress: s.startProgress,
 		Confirm: func(v *topology.View, keys, files int) error {
-			return s.confirmFor(v, fmt.Sprintf(question, errtext.Count(keys, "key"), errtext.Count(files, "file")))
+			text := fmt.Sprintf(question, errtext.Count(keys, "key"), errtext.Count(files, "file"))
+			if v.Autopilot().Active() { // It may move slots at any time, and the restore follows them.
+				return s.confirm(text)
+			}
+			return s.confirmFor(v, text)
 		},
 	})
 	if result == nil {
@@ -80,6 +85,28 @@ func runRestore(s *session) (any, error) {
 		s.out.okf("The shared state is restored.")
 	}
 	return result, s.leftOut(result)
+}
+
+// lookBetweenSteps is lookServed, but waits while a step of the autopilot may be why the nodes disagree.
+func (s *session) lookBetweenSteps() (v *topology.View, err error) {
+	const limit = 10 * time.Second
+	_ = s.Await(limit, func() error { // The outcome is in v and err.
+		if v != nil {
+			v.Close()
+		}
+		if v, err = s.Look(s.target()); err != nil || !v.Autopilot().Active() || len(v.LostPrimaries()) > 0 {
+			return nil
+		}
+		return v.Disagreement()
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.served(v); err != nil {
+		v.Close()
+		return nil, err
+	}
+	return v, nil
 }
 
 // selectedSlots returns the ranges of --slots, or nil without that option.

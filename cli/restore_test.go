@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/backup"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -88,6 +89,29 @@ func TestPartialRestore(t *testing.T) {
 		require.Len(t, doAll(t, n, "ACL USERS").Elems, 1)
 		require.Equal(t, "8", doAll(t, n, "CONFIG GET slowlog-max-len").Elems[1].Str)
 	}
+}
+
+func TestRestoreFollowsMigratedSlots(t *testing.T) {
+	t.Parallel()
+	p := &patient{votingNodes: &votingNodes{t: t}, fillIn: map[string]string{}}
+	p.form(2, 0, patientBus+" --cluster-databases 2")
+	p.do(0, "SELECT 1; SET b other")
+	p.backUp()
+	p.must("call $0 FLUSHALL")
+	access := &topology.Access{Ctx: t.Context(), Note: t.Logf}
+	result, err := backup.Restore(access, backup.RestoreOptions{
+		From: p.fillIn["DIR"], MissingOnly: true,
+		NewView:  func() (*topology.View, error) { return access.Look(p.nodes[0].Addr) },
+		Progress: func(int) (func(int, string), func()) { return func(int, string) {}, func() {} },
+		Confirm: func(*topology.View, int, int) error {
+			p.must("reshard $0 --from $0 --to $1 --slots 8000")
+			return nil
+		},
+	})
+	require.NoError(t, err)
+	require.Equal(t, patientKeys+2, result.Keys)
+	p.requireKeys()
+	require.Equal(t, "other", p.do(1, "SELECT 1; GET b"))
 }
 
 // testRestoreOfAOF restores the directory of a crashed server. Each command of more writes a key that begins with $.

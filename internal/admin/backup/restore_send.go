@@ -46,7 +46,8 @@ type restorer struct {
 // sender is the way to a primary.
 type sender struct {
 	to       *topology.Node
-	versions []int // of payloads that it takes
+	using    sync.Mutex // guards its connection, through which other senders forward
+	versions []int      // of payloads that it takes
 	next     *batch
 	queue    chan *batch
 }
@@ -65,19 +66,24 @@ func newBatch() *batch { return &batch{done: make(chan struct{})} }
 func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
 	r := &restorer{s: s, found: found, progress: s.Progress.start(found.keys[keyWanted]), converter: dumpconv.NewConverter(), refused: []string{}, libraries: []string{}}
 	r.ctx, r.fail = context.WithCancelCause(s.Ctx)
+	var some *sender // that has slots
 	for _, n := range v.Primaries() {
-		if n.Slots.Empty() {
-			continue
+		versions, err := acceptedVersions(n)
+		if err != nil {
+			return r, err
 		}
-		to := &sender{to: n, next: newBatch(), queue: make(chan *batch)}
+		to := &sender{to: n, versions: versions, next: newBatch(), queue: make(chan *batch)}
 		r.senders = append(r.senders, to)
 		for slot := range n.Slots.All() {
 			r.owners[slot] = to
+			some = to
 		}
-		var err error
-		if to.versions, err = dumpconv.Accepted(n.Conn, &n.Slots); err != nil {
-			return r, err
-		}
+	}
+	if some == nil {
+		return r, errors.New("the primaries have changed")
+	}
+	for slot, to := range &r.owners { // A slot that has just moved is found by redirection.
+		r.owners[slot] = cmp.Or(to, some)
 	}
 	return r, nil
 }
@@ -200,7 +206,7 @@ func (r *restorer) hand(to *sender) error {
 func (r *restorer) send(to *sender) {
 	for b := range to.queue {
 		if r.ctx.Err() == nil {
-			if err := to.to.InDatabase(b.db, func() error { return r.sendBatch(to.to, b) }); err != nil {
+			if err := r.deliver(to, b, map[string]bool{}, 0); err != nil {
 				r.fail(err)
 			}
 		}
@@ -210,9 +216,8 @@ func (r *restorer) send(to *sender) {
 
 // sendBatch sends again the commands that got a temporary error or no reply. The keys did not exist before the
 // restore, so BUSYKEY for a command whose first reply was lost means that it has run. With MissingOnly, such a key counts
-// as existing.
-func (r *restorer) sendBatch(to *topology.Node, b *batch) error {
-	unsure := map[string]bool{}
+// as existing. It adds the commands for other primaries to moved.
+func (r *restorer) sendBatch(to *topology.Node, b *batch, unsure map[string]bool, moved *batch) error {
 	return to.Conn.Retry(func() error {
 		replies, err := to.Conn.Send(restoreLimit, b.w.Buf, len(b.keys))
 		rest, done, start := new(batch), 0, 0
@@ -236,6 +241,8 @@ func (r *restorer) sendBatch(to *topology.Node, b *batch) error {
 			case client.IsTemporaryReply(v.Str):
 				rest.add(key, command)
 				err = cmp.Or(err, to.Conn.Refused(v.Str))
+			case strings.HasPrefix(v.Str, "MOVED "):
+				moved.add(key, command)
 			case failed == nil: // the others have been done, too
 				failed = fmt.Errorf("%q: %w", key, to.Conn.Refused(v.Str))
 			}
