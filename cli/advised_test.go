@@ -232,6 +232,8 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 	covered := []string{
 		// These change nothing.
 		"check", "autopilot status", "INFO persistence", "INFO replication", "CLUSTER NODES", "CLUSTER SHARED STATUS",
+		// internal/testing/voters/copies_test.go runs these.
+		"CLUSTER ACCEPTROLLBACK", "CLUSTER FAILOVER TAKEOVER",
 	}
 	for _, c := range adviceCases {
 		covered = append(covered, c.commands...)

@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )
 
@@ -93,6 +94,8 @@ func (v *View) Successor(n *Node) *Node {
 	}
 	rank := func(r *Node) int {
 		switch {
+		case r.rolledBack:
+			return 1
 		case r.Synchronous && !r.outOfSync && !r.diverged:
 			return 3
 		case r.Keys == 0 && r.Offset <= 1: // It has never synchronized.
@@ -116,6 +119,10 @@ func (v *View) lacksFixedMajority() bool {
 
 // forceAdvice recommends new voters. It names one node for all problems of a view: the one with the newest cluster document.
 func (v *View) forceAdvice() string {
+	l := v.layout()
+	if l.Abstaining = nil; l.HasMajority() {
+		return "A majority of the voters is reachable, but some of them cannot vote. Repair those first, as check describes."
+	}
 	n := slices.MaxFunc(v.Alive(), func(a, b *Node) int {
 		return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(a.Shared.Applied, b.Shared.Applied))
 	})
@@ -138,9 +145,15 @@ func (v *View) readOffsets() {
 			if r.Conn != nil {
 				info, _ := r.Conn.Text("INFO", "replication")
 				r.Offset = client.InfoNumber(info, "slave_repl_offset")
+				r.rolledBack = isRolledBack(r.infoSection("health"))
 			}
 		}
 	}
+}
+
+func isRolledBack(info string) bool {
+	found, _, _ := health.Parse(info)
+	return slices.ContainsFunc(found, func(f health.Finding) bool { return f.Kind == health.RolledBack })
 }
 
 // recheckLinks queries the nodes again while they claim a link to an unreachable node. Redis reports a link as
@@ -183,6 +196,8 @@ func (v *View) FailoverAdvice(replica *Node) string {
 	switch {
 	case v.lacksFixedMajority():
 		return v.forceAdvice()
+	case replica.rolledBack:
+		return "Restart the primary. Its replica was started from an old copy of its directory, and cannot be promoted until that problem is resolved."
 	case replica.outOfSync, replica.Synchronous && replica.diverged:
 		return "Its replica is not in sync, so it cannot be elected. Restart the primary or, if it is permanently lost, promote the replica " +
 			"without an election. That can lose acknowledged writes:" + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")

@@ -33,9 +33,10 @@ type Node struct {
 	Witness     bool   // it has cluster-witness yes; Primaries leaves it out
 	Voters      Voters // as this node knows them; State is "" if it does not tell
 
-	outOfSync bool // its shard is synchronous, and it is not in the in-sync set
-	diverged  bool
-	waitsFor  string // in_sync_waiting_for
+	outOfSync  bool // its shard is synchronous, and it is not in the in-sync set
+	diverged   bool
+	rolledBack bool   // known only where Offset is
+	waitsFor   string // in_sync_waiting_for
 
 	Autopilot Autopilot // likewise
 	Shared    Shared
@@ -117,6 +118,7 @@ func (n *Node) ReadInfo(info string) {
 	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
 	n.outOfSync = OutOfSync(info)
 	n.diverged = client.InfoField(info, "replica_diverged") == "1"
+	n.rolledBack = isRolledBack(info)
 	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)

@@ -65,6 +65,10 @@ func TestAdviceCountsFixedVoters(t *testing.T) {
 	require.Equal(t, []string{"failover r:1 --takeover"}, recommended(v.RecoveryAdvice(primary)))
 	replica.Voters = Voters{State: "on", Generation: 1, IDs: []string{"p", "r", "w"}}
 	require.Equal(t, []string{"failover r:1 --force"}, recommended(v.RecoveryAdvice(primary)))
+	replica.rolledBack = true
+	require.Empty(t, recommended(v.RecoveryAdvice(primary)))
+	replica.rolledBack, replica.Voters.Abstaining = false, []string{"w"}
+	require.Empty(t, recommended(v.RecoveryAdvice(primary)), "a voter that is running can be repaired")
 	witness.Conn = nil
 	require.Equal(t, []string{"voters r:1 force"}, recommended(v.RecoveryAdvice(primary)))
 	primary.Conn = replica.Conn
