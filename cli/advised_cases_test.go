@@ -41,6 +41,17 @@ func (p *patient) crash(nodes ...int) {
 	}
 }
 
+// awaitJoin waits until some nodes have answered each other on the cluster bus.
+func (p *patient) awaitJoin(nodes ...int) {
+	for _, i := range nodes {
+		for _, other := range nodes {
+			if i != other {
+				p.await(i, "CLUSTER NODES", p.id(other)+` \S+ master - 0 [1-9]\d+ \d+ connected`)
+			}
+		}
+	}
+}
+
 // pilot lets the autopilot form a cluster with keys.
 func (p *patient) pilot(count int, directives string) {
 	for range count {
@@ -159,8 +170,7 @@ var adviceCases = []adviceCase{
 		p.crash(2)
 		p.fillIn["DIR"] = p.nodes[2].Dir
 		p.startPiloted("--cluster-announce-human-nodename", "n-2", "--cluster-durability", "sync")
-		p.await(0, "CLUSTER INFO", "cluster_known_nodes:4")
-		p.await(3, "CLUSTER INFO", "cluster_known_nodes:4")
+		p.awaitJoin(0, 1, 3)
 		p.obey(p.follow("unreachable"))
 	}},
 	{"lost nodes.conf with the autopilot", []string{reassign}, func(p *patient) {
@@ -171,7 +181,7 @@ var adviceCases = []adviceCase{
 			require.NoError(p.t, os.Remove(name))
 		}
 		require.NoError(p.t, p.nodes[2].Restart())
-		p.await(0, "CLUSTER NODES", p.id(2))
+		p.awaitJoin(0, 1, 2)
 		require.NotContains(p.t, p.advice("unreachable"), "loses")
 		p.follow("unreachable")
 	}},
@@ -185,7 +195,7 @@ var adviceCases = []adviceCase{
 		advice := p.advice("unreachable")
 		require.Contains(p.t, advice, "let an empty node join")
 		p.add(1, fixedVoters+" --cluster-seeds "+p.nodes[1].Addr)
-		p.await(3, "CLUSTER INFO", "cluster_known_nodes:4")
+		p.awaitJoin(0, 1, 3)
 		p.obey(advice)
 	}},
 	{"only a busy replica has the keys", []string{"failover $3 --force", removeNode}, func(p *patient) {

@@ -105,7 +105,7 @@ func (s *session) mayFix(v *topology.View) error {
 			return fmt.Errorf("%w\n%s", n.Err, v.RecoveryAdvice(n))
 		}
 	}
-	return v.CheckMajority()
+	return v.CheckFixable()
 }
 
 // repair carries out what was decided. First every slot gets its one owner, as nodes move no keys while the cluster is down.

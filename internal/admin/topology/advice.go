@@ -48,13 +48,16 @@ func ShellCommand(words []string) string {
 func (v *View) Command(subcommand string, args ...string) string {
 	entry := v.Nodes[0]
 	if alive := v.Alive(); len(alive) > 0 {
-		entry = alive[0]
+		entry = slices.MaxFunc(alive, func(a, b *Node) int { return cmp.Compare(len(a.Peers), len(b.Peers)) }) // One that is joining knows too few.
 	}
 	return CommandLine(v.Flags, subcommand, append([]string{entry.Addr}, args...)...)
 }
 
 // fixAdvice recommends fix, which refuses to run while a primary with slots is unreachable.
 func (v *View) fixAdvice() string {
+	if v.takeoverFirst {
+		return "First promote the replica that keeps its data, as described below."
+	}
 	if len(v.LostPrimaries()) > 0 {
 		return "Recover the unreachable primaries first, then run:" + v.Command("fix")
 	}
@@ -119,6 +122,9 @@ func (v *View) lacksFixedMajority() bool {
 
 // forceAdvice recommends new voters. It names one node for all problems of a view: the one with the newest cluster document.
 func (v *View) forceAdvice() string {
+	if n := v.betterInformed(); n != nil {
+		return "The node that was asked does not know all members yet. Ask another one:" + CommandLine(v.Flags, "check", n.Addr)
+	}
 	l := v.layout()
 	if l.Abstaining = nil; l.HasMajority() {
 		return "A majority of the voters is reachable, but some of them cannot vote. Repair those first, as check describes."
@@ -130,13 +136,43 @@ func (v *View) forceAdvice() string {
 		"Replicas can then be elected, and writes that they have not received are lost:" + CommandLine(v.Flags, "voters", n.Addr, "force")
 }
 
-// CheckMajority returns an error if no primary can serve for lack of fixed voters.
-func (v *View) CheckMajority() error {
+// betterInformed returns a node that knows a voter or an owner of slots which the view lacks, or nil.
+func (v *View) betterInformed() *Node {
+	listed := map[string]bool{}
+	for _, n := range v.Nodes {
+		listed[n.ID] = true
+	}
+	for _, n := range v.Alive() {
+		for i := range n.Peers {
+			if l := &n.Peers[i]; !listed[l.ID] && (!l.Slots.Empty() || n.Voters.Votes(l.ID)) {
+				return n
+			}
+		}
+	}
+	return nil
+}
+
+// CheckFixable returns an error if something else has to be repaired before the slots.
+func (v *View) CheckFixable() error {
+	if len(v.gaps()) > 0 {
+		if n := v.betterInformed(); n != nil {
+			return errors.New("nothing was changed, because the node that was asked does not know all members. Ask another one:" + CommandLine(v.Flags, "check", n.Addr))
+		}
+		for _, n := range v.Alive() {
+			found, _, _ := health.Parse(n.infoSection("health"))
+			if at := slices.IndexFunc(found, awaitsTakeover); at >= 0 {
+				return errors.New("nothing was changed. " + v.describeFinding(found[at], n).Text)
+			}
+		}
+	}
 	if v.lacksFixedMajority() {
 		return errors.New("nothing was changed. " + v.forceAdvice())
 	}
 	return nil
 }
+
+// awaitsTakeover reports whether a replica refuses a primary that has lost data. Its promotion brings back the slots.
+func awaitsTakeover(f health.Finding) bool { return f.Kind == health.KeepsData && f.Command != "" }
 
 // readOffsets fetches the replication offsets that successor compares. A replica that gives none ranks last.
 func (v *View) readOffsets() {

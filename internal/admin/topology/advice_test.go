@@ -87,3 +87,12 @@ func TestEmptyReplicaIsNotPromotedOverANodeWithKeys(t *testing.T) {
 	holder.Keys = 1
 	require.Equal(t, []string{"fix r:1 --fix-with-unreachable-primaries"}, recommended(v.RecoveryAdvice(lost)))
 }
+
+func TestFixRefusesTheViewOfAJoiningNode(t *testing.T) {
+	joining, a, b := member(t, "j", ""), member(t, "a", "0-99"), member(t, "b", "100-16383")
+	v := agree(joining, a, b)
+	require.NoError(t, v.CheckFixable())
+	v.Nodes, joining.Peers = v.Nodes[:2], joining.Peers[:2]
+	require.ErrorContains(t, v.CheckFixable(), "check a:1")
+	require.Equal(t, []string{"fix a:1"}, recommended(v.fixAdvice()))
+}

@@ -73,7 +73,7 @@ func (v *View) Problems() []Problem {
 			unassigned.Subtract(&n.Slots)
 		}
 		if holders := v.stranded(); len(holders) > 0 && !unassigned.Empty() {
-			advice = fmt.Sprintf("Their keys may be on %s, so do not reset or flush those nodes. fix assigns each slot to the node that has its keys. %s", names(holders), v.fixAdvice())
+			advice = fmt.Sprintf("Their keys may be on %s, so do not reset or flush those nodes. %s", names(holders), v.fixAdvice())
 		} else if a := v.Autopilot(); a.Enabled() && len(v.owners()) == 0 && a.State != "waiting" {
 			advice = a.Activity()
 		} else if len(v.Nodes) == 1 && v.Nodes[0].Empty() == nil {

@@ -31,6 +31,10 @@ type keyCounts map[*Node]map[slots.Slot]int
 func (v *View) KeyCounts() (keyCounts, error) {
 	out := keyCounts{}
 	for _, n := range v.Primaries() {
+		if n.Synchronous && n.Keys == 0 { // A shard that waits would hold the replies.
+			out[n] = map[slots.Slot]int{}
+			continue
+		}
 		counts, err := n.KeysBySlot(slots.Full())
 		if err != nil {
 			return nil, err

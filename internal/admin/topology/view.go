@@ -57,6 +57,8 @@ type View struct {
 	Flags  []string         // connection options for recommended commands
 	Zones  map[*Node]string // of the nodes that have one; set by readZones
 	Builds map[*Node]Build  // set by readZones
+
+	takeoverFirst bool // Diagnose has found a replica that awaitsTakeover
 }
 
 // Look asks one node who belongs to the cluster, and then every node.

@@ -83,6 +83,8 @@ func TestReplicaKeepsItsDataWithoutTheSaveCounter(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, conf, 0o600))
 	primary.restartFrom(snapshot)
 	replica.awaitAdvice(health.KeepsData, "CLUSTER FAILOVER TAKEOVER")
+	_, refusal := replica.admin("fix", "--yes", "--json")
+	require.Contains(t, refusal, "CLUSTER FAILOVER TAKEOVER")
 	replica.do("CLUSTER FAILOVER TAKEOVER")
 	replica.awaitReply("GET k", "v")
 }
