@@ -26,7 +26,8 @@ func (s *sim) copyDirectory(n *simNode) simDirectory {
 func (s *sim) putDirectory(n *simNode, d simDirectory) {
 	s.crash(n.i)
 	s.logf("node %d gets a copy of a directory", n.i)
-	n.disk, n.raft, n.server = d.conf, d.raft, &simServer{log: slices.Clone(d.log)}
+	n.disk, n.raft, n.server = d.conf, d.raft, new(simServer)
+	n.server.load(d.log)
 	n.name++
 	n.copied = true
 	clear(n.boots)
@@ -116,6 +117,19 @@ func (s *sim) admitsSnapshot(v, from *simServer) bool {
 	e := discard.Evidence{Path: discard.Snapshot, Empty: v.filled().Empty()}
 	s.call(v.n, func(m *Machine) { e.Sender = new(m.JudgePrimary(s.now, v.offeredAt, v.filled())) })
 	return v.n.m != nil && from.n.m != nil && discard.Decide(e).Allows()
+}
+
+// checkLastCopies is called when a server has discarded data. Another node must have each acknowledged write that it had.
+func (s *sim) checkLastCopies(v *simServer, before [simKeys]*simWrite) {
+	if s.clients.unchecked || s.clients.expectsBug {
+		return
+	}
+	for key, latest := range s.clients.latest {
+		has := func(n *simNode) bool { return n.disk != nil && n.server.values[key].includes(latest) }
+		if latest != nil && before[key].includes(latest) && !slices.ContainsFunc(s.nodes, has) {
+			s.fatalf("node %d discards the last copy of key %d", v.n.i, key)
+		}
+	}
 }
 
 // earlierRoles return a cluster, the primary of one of its shards, and a copy of that node's directory from another role.

@@ -113,6 +113,7 @@ func (s *sim) emptyServer(v *simServer) {
 		s.after(5*time.Millisecond, func() { s.emptyServer(v) })
 		return
 	}
+	defer s.checkLastCopies(v, v.values)
 	for key := range simKeys {
 		v.write(key, nil)
 	}

@@ -138,6 +138,9 @@ func (s *sim) deleteKeys(n *simNode, life int, lost *slots.Set) {
 		return
 	}
 	v := n.server
+	if v != nil {
+		defer s.checkLastCopies(v, v.values)
+	}
 	if v != nil && n.m.self.primary() && (v.follows != "" || n.m.comeback.on) {
 		s.after(10*time.Millisecond, func() { s.deleteKeys(n, life, lost) })
 		return
@@ -221,7 +224,9 @@ func (s *sim) connect(v *simServer) {
 
 func (s *sim) receive(v *simServer, l *simLink) {
 	if l.loadedAt != 0 {
+		before := v.values
 		v.load(l.snapshot)
+		s.checkLastCopies(v, before)
 		v.id, l.loadedAt = l.id, 0
 		if f := v.n.files; f != nil {
 			f.baseAt = s.now + time.Duration(s.rand.IntN(4000))*time.Millisecond
