@@ -234,7 +234,7 @@ func TestReplicaOutputLimit(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64kb", "--client-output-buffer-limit", "replica 1mb 0 0")
 		lazy, other := n.attach(), n.attach()
-		go func() { _, _ = other.in.WriteTo(discard{}) }()
+		go func() { _, _ = other.in.WriteTo(discardWriter{}) }()
 		n.online(2)
 		c := n.dial()
 		value := strings.Repeat("x", 10_000)
@@ -249,9 +249,9 @@ func TestReplicaOutputLimit(t *testing.T) {
 	})
 }
 
-type discard struct{}
+type discardWriter struct{}
 
-func (discard) Write(b []byte) (int, error) { return len(b), nil }
+func (discardWriter) Write(b []byte) (int, error) { return len(b), nil }
 
 func TestPausedPrimary(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
