@@ -125,7 +125,7 @@ func (m *Machine) displaced() []string {
 // more, and would serve by the slot table of before.
 func (m *Machine) renewLease() {
 	m.lease = m.leaseEnds()
-	if m.now < m.stepsBack || m.self.owner() && m.refused(m.self) {
+	if m.now < m.stepsBack || m.whyDistrusted() != "" {
 		m.lease = 0
 	}
 	if m.comeback.on {

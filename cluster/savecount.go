@@ -31,6 +31,7 @@ type directoryState struct {
 	progressAt time.Duration // when the recovery from a rollback last had a prospect of success
 	ordered    bool          // CLUSTER REPLICATE has chosen the current incarnation of the primary
 	oldKeys    bool          // keys of an old directory are waiting for their deletion
+	duplicate  bool          // see SetDuplicate
 	probeAt    time.Duration // see tickDiskProbe
 }
 
@@ -57,6 +58,23 @@ func (m *Machine) nextCount() uint64 {
 
 // Verified reports whether the cluster has accepted this process as the current incarnation of its node.
 func (m *Machine) Verified() bool { return m.files.directory.verified }
+
+// SetDuplicate says whether other nodes refuse this process, because another one runs with its node ID.
+func (m *Machine) SetDuplicate(refused bool) {
+	m.files.directory.duplicate, m.dirtyState = refused, true
+}
+
+// whyDistrusted says why this primary must not serve even if it is the only voter, or returns "".
+func (m *Machine) whyDistrusted() string {
+	switch {
+	case !m.self.owner():
+	case m.files.directory.duplicate && m.soleVoter():
+		return "another running process has this node's ID"
+	case m.refused(m.self):
+		return "a replica has data that this node has lost: promote that replica, or remove it with CLUSTER FORGET"
+	}
+	return ""
+}
 
 func (m *Machine) setVerified() {
 	d := &m.files.directory

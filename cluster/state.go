@@ -34,8 +34,8 @@ func (m *Machine) updateState() {
 		m.setState(false, "this node was started from an old copy of its directory")
 		return
 	}
-	if m.self.owner() && m.refused(m.self) {
-		m.setState(false, "a replica has data that this node has lost: promote that replica, or remove it with CLUSTER FORGET")
+	if why := m.whyDistrusted(); why != "" {
+		m.setState(false, why)
 		return
 	}
 	if !m.leased() && !m.inGrace() {

@@ -59,13 +59,13 @@ func (m *mesh) startDials(now time.Time) (wait time.Duration, ok bool) {
 
 // connect dials and shakes hands, with TLS if either side requires it.
 func (m *mesh) connect(addr string, kind linkKind, expect string) (net.Conn, *session, error) {
-	return m.connectUntil(m.ctx, addr, kind, expect)
+	return m.connectAs(m.ctx, m.identity(), addr, kind, expect)
 }
 
-// connectUntil is connect, but gives up when ctx ends.
-func (m *mesh) connectUntil(ctx context.Context, addr string, kind linkKind, expect string) (net.Conn, *session, error) {
+// connectAs is connect with a given identity. It gives up when ctx ends.
+func (m *mesh) connectAs(ctx context.Context, as identity, addr string, kind linkKind, expect string) (net.Conn, *session, error) {
 	if !m.tlsRequired.Load() {
-		conn, s, err := m.connectOnce(ctx, addr, kind, expect, false)
+		conn, s, err := m.connectOnce(ctx, as, addr, kind, expect, false)
 		if r := (*refusal)(nil); !errors.As(err, &r) || r.status != helloNeedsTLS {
 			return conn, s, err
 		}
@@ -73,10 +73,10 @@ func (m *mesh) connectUntil(ctx context.Context, addr string, kind linkKind, exp
 			return nil, nil, errTLSPeer
 		}
 	}
-	return m.connectOnce(ctx, addr, kind, expect, true)
+	return m.connectOnce(ctx, as, addr, kind, expect, true)
 }
 
-func (m *mesh) connectOnce(ctx context.Context, addr string, kind linkKind, expect string, withTLS bool) (net.Conn, *session, error) {
+func (m *mesh) connectOnce(ctx context.Context, as identity, addr string, kind linkKind, expect string, withTLS bool) (net.Conn, *session, error) {
 	raw, err := m.dial(ctx, addr)
 	if err != nil {
 		return nil, nil, err
@@ -93,7 +93,7 @@ func (m *mesh) connectOnce(ctx context.Context, addr string, kind linkKind, expe
 			return nil, nil, err
 		}
 	}
-	s, err := dialHandshake(conn, m.identity(), kind, expect)
+	s, err := dialHandshake(conn, as, kind, expect)
 	if err != nil {
 		_ = raw.Close() // the handshake's error is the one to report
 		return nil, nil, explainAlert(err)
@@ -110,10 +110,13 @@ func (m *mesh) dial(ctx context.Context, addr string) (net.Conn, error) {
 
 // dialMember makes one attempt and, if it succeeds, serves the link until it is over.
 func (m *mesh) dialMember(id, addr string, kind linkKind) {
-	conn, s, err := m.connect(addr, kind, id)
+	as := m.identity()
+	conn, s, err := m.connectAs(m.ctx, as, addr, kind, id)
 	if err != nil {
 		m.dialEnded(id, kind, true)
-		m.reportDial(id, addr, err)
+		if as.self == m.identity().self { // otherwise the other process with this ID may be this one
+			m.reportDial(id, addr, err)
+		}
 		return
 	}
 	l := newLink(conn, s, true, m.sendLimit.Load(), m.stats)

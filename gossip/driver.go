@@ -248,6 +248,7 @@ func (d *driver) tick(now time.Duration) {
 	if d.cfg.Progress != nil {
 		d.machine.SetProgress(d.cfg.Progress(now))
 	}
+	d.machine.SetDuplicate(d.isDuplicate())
 	d.machine.Tick(now)
 	if now >= d.retrySave {
 		d.writeLate()

@@ -30,27 +30,26 @@ func (m *mesh) judgeIncarnation(who peerName) helloStatus {
 	if addr == "" || known == who.boot {
 		return helloOK
 	}
-	switch found := m.probe(addr, known != bootID{}); {
-	case found.id != who.id || found == who:
-		return helloOK
-	case found.boot == known:
+	if found := m.probe(addr, who.id, known != bootID{}); found.id == who.id && found != who {
 		return helloTwin
 	}
-	return helloUnavailable // the probe is not authenticated, so the verdict waits for a link with that process
+	return helloOK
 }
 
-// probe returns the name of the process at an address, or the zero value. Every release names itself when it refuses a
-// hello that is meant for another node. A member that had no link since this node started gets less time, because a
-// whole cluster may have restarted at new addresses.
-func (m *mesh) probe(addr string, wasLinked bool) peerName {
+// probe returns the name of the process with that ID at an address, or the zero value. It asks for a bulk link as a
+// non-member, which every release refuses after it has proved the secret. A member that had no link since this node
+// started gets less time, because a whole cluster may have restarted at new addresses.
+func (m *mesh) probe(addr, id string, wasLinked bool) peerName {
 	timeout := probeTimeout
 	if !wasLinked {
 		timeout /= 4
 	}
 	ctx, cancel := context.WithTimeout(m.ctx, timeout)
 	defer cancel()
-	conn, _, err := m.connectUntil(ctx, addr, controlLink, strings.Repeat("f", 2*idBytes))
-	if r, refused := errors.AsType[*refusal](err); refused {
+	as := m.identity()
+	as.self.id = strings.Repeat("f", 2*idBytes)
+	conn, _, err := m.connectAs(ctx, as, addr, bulkLink, id)
+	if r, refused := errors.AsType[*refusal](err); refused && r.status == helloUnavailable {
 		return r.by
 	}
 	if err == nil {
@@ -59,12 +58,13 @@ func (m *mesh) probe(addr string, wasLinked bool) peerName {
 	return peerName{}
 }
 
-// isolate closes all links, and makes no new ones.
+// isolate closes all links, makes no new ones, and answers no probe.
 func (m *mesh) isolate() {
 	m.mu.Lock()
 	m.closing = true
 	all := m.linksLocked()
 	m.mu.Unlock()
+	m.pending.closeAll()
 	for _, l := range all {
 		l.close(errDuplicate)
 	}
@@ -75,6 +75,7 @@ func (m *mesh) isolate() {
 func (d *driver) duplicate() {
 	d.refusedAt.Store(int64(clock()))
 	d.post(func() {
+		d.machine.SetDuplicate(true)
 		if !d.machine.Verified() && !d.isolated.Swap(true) {
 			d.log.warnf("This node was started from a copy of the directory of a running node, and stays out of the cluster until it restarts. " +
 				"To run a copy of a cluster, give it another cluster-secret and its own cluster-seeds.")
@@ -84,9 +85,11 @@ func (d *driver) duplicate() {
 }
 
 // Duplicate reports whether the other nodes refuse this process, because another one runs with its node ID.
-func (n *Node) Duplicate() bool {
-	at := time.Duration(n.d.refusedAt.Load())
-	return n.d.isolated.Load() || at != 0 && clock()-at < 2*maxBackOff
+func (n *Node) Duplicate() bool { return n.d.isDuplicate() }
+
+func (d *driver) isDuplicate() bool {
+	at := time.Duration(d.refusedAt.Load())
+	return d.isolated.Load() || at != 0 && clock()-at < 2*maxBackOff
 }
 
 // HasRival reports whether this node is connected to another process with the same node ID. name is a

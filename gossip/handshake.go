@@ -84,6 +84,9 @@ func dialHandshake(conn net.Conn, id identity, kind linkKind, expect string) (*s
 	if err != nil {
 		return nil, err
 	}
+	if answer.status == helloTwin || answer.status == helloUnavailable { // these count only in the authenticated verdict
+		return nil, errNotBus
+	}
 	if answer.status != helloOK {
 		return nil, &refusal{answer.status, answer.from}
 	}

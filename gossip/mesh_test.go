@@ -526,3 +526,14 @@ func TestStreams(t *testing.T) {
 		return err == nil && again != l
 	})
 }
+
+// In a restore test, the original runs at a member's address, but has another secret.
+func TestProcessWithAnotherSecretIsNoRival(t *testing.T) {
+	a, original := startMesh(t, testName(1), "test"), startMesh(t, testName(2), "production")
+	a.setMembers(map[string]string{original.name.id: original.addr})
+	name := testName(2)
+	name.boot.counter++
+	b := startMesh(t, name, "test")
+	b.setMembers(map[string]string{a.name.id: a.addr})
+	eventually(t, "a link", func() bool { return linked(a, b) })
+}

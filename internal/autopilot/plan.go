@@ -3,6 +3,8 @@ package autopilot
 import (
 	"slices"
 	"time"
+
+	"clusternode/slots"
 )
 
 const (
@@ -59,8 +61,21 @@ func (l *layout) lastChecks() Step {
 func (l *layout) findStrayKeys() Step {
 	for i := range l.Nodes {
 		if n := &l.Nodes[i]; n.Reachable && n.Primary == "" && n.Slots.Empty() && !n.Empty && !n.Migrating && !n.Witness {
+			if l.Formed && !l.allSlotsServed() {
+				return l.wait("all slots to be served. Node " + label(n) + " has keys that may be the only copy: run 'clusternode cluster check'")
+			}
 			return l.wait("node " + label(n) + " to be empty: it has keys but no slots. Save what you need, then run FLUSHALL on it")
 		}
 	}
 	return Step{}
+}
+
+func (l *layout) allSlotsServed() bool {
+	served := 0
+	for i := range l.Nodes {
+		if n := &l.Nodes[i]; n.Reachable {
+			served += n.Slots.Len()
+		}
+	}
+	return served == slots.Count
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -330,4 +331,9 @@ func TestRestoreAdviceIsNeverTruncated(t *testing.T) {
 		lost.Add(slot)
 	}
 	require.Contains(t, restoreAdvice(&lost), "the ranges that fix prints")
+}
+
+func TestNoFlushIsAdvisedWhileSlotsAreUnassigned(t *testing.T) {
+	s := &State{Formed: true, Goal: Goal{Shards: 1}, Nodes: []Node{{ID: strings.Repeat("a", 40), Reachable: true}}}
+	require.Contains(t, Next(s).WaitsFor, "may be the only copy")
 }

@@ -16,7 +16,7 @@ func (d Directory) judge(l *findings) {
 		l.add(RolledBack, "CLUSTER ACCEPTROLLBACK", "was started from an old copy of its directory, and cannot recover by itself. It keeps its data. "+
 			"Start any node that is down. To continue with the newest data that is left, run:")
 	case d.RolledBack:
-		l.add(RolledBack, "", "was started from an old copy of its directory, and is getting current data from its shard.")
+		l.add(RolledBack, "", "was started from an old copy of its directory, and does not serve or vote. It recovers by itself if another node has current data.")
 	}
 }
 

@@ -42,7 +42,7 @@ func (l *Layout) judgeVoters(found *findings) {
 	}
 	if names := l.names(func(m Member) bool { return slices.Contains(l.Abstaining, m.ID) }); names != "" {
 		found.add(VoterAbstains, "", "these voters cannot vote, because they have lost their state or cannot write to their disks: %s. "+
-			"Free a full disk. The other voters move or renew such a vote, as long as they have a majority.", names)
+			"If a disk is full, free it. The other voters move or renew such a vote, as long as they have a majority.", names)
 	}
 	votes := map[string]int{} // of every zone with a node that is up
 	for _, m := range l.Members {

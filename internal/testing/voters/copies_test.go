@@ -126,3 +126,16 @@ func TestCloneStaysOutWhenTheOriginalRestarts(t *testing.T) {
 	require.NotContains(t, primary.reply("CLUSTER NODES"), clone.Addr)
 	require.Equal(t, "down", clone.info("master_link_status"))
 }
+
+// The only primary needs no lease, so nothing else would keep its clone from acknowledging writes.
+func TestCloneOfTheOnlyPrimaryServesNothing(t *testing.T) {
+	t.Parallel()
+	primary := shard(t, "", "--cluster-witness yes")[0]
+	primary.do("CLUSTER SAVECONFIG")
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), primary.readFile("nodes.conf"), 0o600))
+	clone := start(t, "")
+	clone.restartFrom(dir)
+	await(t, "the refusal", func() bool { return strings.HasPrefix(clone.reply("SET k v"), "CLUSTERDOWN") })
+	primary.do("SET k v")
+}
