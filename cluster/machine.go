@@ -155,6 +155,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 	m.self.pulse.link.Store(true)
 	m.announce()
 	m.reviseAddress(&Config{})
+	m.describeVoting() // the first view precedes the first tick
 	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyDigest = true, true, true, true
 	m.dirtyPeers, m.dirtyView = true, true
 	m.save(true)
