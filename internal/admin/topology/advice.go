@@ -55,6 +55,9 @@ func (v *View) Command(subcommand string, args ...string) string {
 
 // fixAdvice recommends fix, which refuses to run while a primary with slots is unreachable.
 func (v *View) fixAdvice() string {
+	if v.copiedDirectory() != "" {
+		return "First resolve the problem with a copied directory that is described below."
+	}
 	if v.takeoverFirst {
 		return "First promote the replica that keeps its data, as described below."
 	}
@@ -154,6 +157,9 @@ func (v *View) betterInformed() *Node {
 
 // CheckFixable returns an error if something else has to be repaired before the slots.
 func (v *View) CheckFixable() error {
+	if text := v.copiedDirectory(); text != "" {
+		return errors.New("nothing was changed. " + text)
+	}
 	if len(v.gaps()) > 0 {
 		if n := v.betterInformed(); n != nil {
 			return errors.New("nothing was changed, because the node that was asked does not know all members. Ask another one:" + CommandLine(v.Flags, "check", n.Addr))
@@ -169,6 +175,20 @@ func (v *View) CheckFixable() error {
 		return errors.New("nothing was changed. " + v.forceAdvice())
 	}
 	return nil
+}
+
+// copiedDirectory describes a node that is a duplicate or was rolled back, or returns "". A repair must not rely on its
+// slots or its keys.
+func (v *View) copiedDirectory() string {
+	for _, n := range v.Alive() {
+		found, _, _ := health.Parse(n.infoSection("health"))
+		for _, f := range found {
+			if f.Kind == health.DuplicateID || f.Kind == health.RolledBack && (f.Command != "" || !n.Slots.Empty()) {
+				return v.describeFinding(f, n).Text
+			}
+		}
+	}
+	return ""
 }
 
 // awaitsTakeover reports whether a replica refuses a primary that has lost data. Its promotion brings back the slots.

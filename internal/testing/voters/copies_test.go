@@ -138,4 +138,6 @@ func TestCloneOfTheOnlyPrimaryServesNothing(t *testing.T) {
 	clone.restartFrom(dir)
 	await(t, "the refusal", func() bool { return strings.HasPrefix(clone.reply("SET k v"), "CLUSTERDOWN") })
 	primary.do("SET k v")
+	_, refusal := clone.admin("fix", "--yes", "--json")
+	require.Contains(t, refusal, "another running process has its node ID")
 }
