@@ -3,6 +3,7 @@ package transfer
 import (
 	"bufio"
 	"context"
+	"errors"
 	"math"
 	"net"
 	"strconv"
@@ -404,10 +405,16 @@ func (s *Slots) patience() time.Duration {
 	return time.Duration(s.cfg.Int("cluster-node-timeout")) * time.Millisecond / 2
 }
 
+// onlyUnsaved reports whether a call of the state machine has taken effect, although nodes.conf could not be written.
+func onlyUnsaved(err error) bool { return errors.As(err, new(*cluster.SaveError)) }
+
 // handOver lets the target have the slots. It has all changes, and writes wait.
 func (x *slotSender) handOver() error {
 	s, m := x.s, x.m
 	err := s.node.Do(func(mach *cluster.Machine, now time.Duration) error { return mach.Offer(now, m.target, &m.slots) })
+	if onlyUnsaved(err) {
+		return x.awaitOwner(err) // retracts the offer
+	}
 	if err != nil {
 		return err
 	}
@@ -439,7 +446,7 @@ func (x *slotSender) awaitOwner(why error) error {
 		}
 		if why != errMoveRefused || time.Since(began) > patience {
 			free := false
-			if err := s.node.Do(func(m *cluster.Machine, now time.Duration) error { free = m.Retract(now); return nil }); err != nil {
+			if err := s.node.Do(func(m *cluster.Machine, now time.Duration) error { free = m.Retract(now); return nil }); err != nil && !onlyUnsaved(err) {
 				return err
 			}
 			if t := s.host.SlotTable(); free && t.Owner(first) == t.Myself() {

@@ -56,6 +56,12 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	m.times.started = m.times.created
 	m.heard.Store(now)
 	err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &set) })
+	if onlyUnsaved(err) {
+		_ = s.node.Do(func(mach *cluster.Machine, at time.Duration) error {
+			mach.EndImport(at, &set)
+			return nil
+		}) // the first error is reported
+	}
 	if err != nil {
 		x.W.Error(err.Error())
 		return nil
