@@ -148,7 +148,7 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 func (m *Machine) isDuplicate(n *node, rec *Record) bool {
 	boot := n.rec.Version.Boot
 	// Until the member is verified, the record of an earlier incarnation may reveal its rollback.
-	rival := boot.Less(rec.Version.Boot) || boot != rec.Version.Boot && n.rec.directory.saves >= firstCount(boot.Counter)
+	rival := boot.Less(rec.Version.Boot) || boot != rec.Version.Boot && n.rec.verified()
 	return rival && n.link && m.ends[n.id].boot == boot && !m.silent(n)
 }
 

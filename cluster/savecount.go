@@ -47,6 +47,9 @@ func (r *Record) supersedes(o *Record) bool {
 	return o.Version.Less(r.Version)
 }
 
+// verified is Machine.Verified for the incarnation that wrote the record.
+func (r *Record) verified() bool { return r.directory.saves >= firstCount(r.Version.Boot.Counter) }
+
 // nextCount is the counter that the next Save will hold.
 func (m *Machine) nextCount() uint64 {
 	d := &m.files.directory

@@ -77,7 +77,21 @@ func (m *Machine) askVoters() bool {
 			m.tellShared(n, sharedMessage{step: sharedQuery, id: q.id, version: d.version})
 		}
 	}
-	return m.listsAgree(agrees) || m.skipConfirmation
+	return m.listsAgree(agrees) && !m.mayAllBeRolledBack(agrees) || m.skipConfirmation
+}
+
+// mayAllBeRolledBack reports whether the voters that agree have all just started, and another one may still contradict them.
+func (m *Machine) mayAllBeRolledBack(agrees func(*node) bool) (undecided bool) {
+	for _, id := range m.doc.voters.nodes() {
+		switch n := m.nodes[id]; {
+		case n == nil:
+		case !agrees(n):
+			undecided = undecided || n != m.self && !m.silent(n)
+		case n.rec.Version.Boot == m.bootOf(n) && (n.rec.verified() || n.rec.directory.saves == 0):
+			return false
+		}
+	}
+	return undecided
 }
 
 func (m *Machine) logEnd() logEnd {

@@ -326,3 +326,28 @@ func TestRefusedPrimaryGetsNoLease(t *testing.T) {
 	s.call(replica, func(m *Machine) { s.must(m.Replicate(s.now, p.id(), false)) })
 	s.repair()
 }
+
+// Two voters from old directories are a majority, but must not confirm their users to each other while the third may answer.
+func TestRolledBackVotersDoNotConfirmEachOther(t *testing.T) {
+	s := newSyncSim(t, 1, 0, []int{0, 1, 2})
+	s.must(s.complete(s.nodes[0], func(m *Machine) error { return m.SetVoters(s.now, 3) }))
+	s.share()
+	s.addUsers(s.nodes[0], 1)
+	s.run(time.Second)
+	copies, shared := s.copyDirectories(), slices.Clone(s.sharing.nodes[s.nodes[1]].file)
+	s.deleteUser(s.nodes[0])
+	s.run(3 * time.Second)
+	require.Len(t, s.sharing.deleted, 1)
+	s.sharing.acked = 0 // a majority of the disks loses the change
+	s.nodes[0].paused = s.now + 800*time.Millisecond
+	for _, n := range s.nodes[1:] {
+		s.putDirectory(n, copies[n.i])
+		s.sharing.nodes[n].file = slices.Clone(shared)
+	}
+	s.start(1)
+	s.start(2)
+	s.run(3 * time.Second)
+	require.True(t, s.nodes[1].view.RolledBack())
+	s.must(s.complete(s.nodes[1], func(m *Machine) error { return m.AcceptRollback(s.now) }))
+	s.awaitInSync()
+}
