@@ -55,7 +55,7 @@ func (v *View) Command(subcommand string, args ...string) string {
 
 // fixAdvice recommends fix, which refuses to run while a primary with slots is unreachable.
 func (v *View) fixAdvice() string {
-	if v.copiedDirectory() != "" {
+	if v.copyFirst {
 		return "First resolve the problem with a copied directory that is described below."
 	}
 	if v.takeoverFirst {
@@ -157,9 +157,6 @@ func (v *View) betterInformed() *Node {
 
 // CheckFixable returns an error if something else has to be repaired before the slots.
 func (v *View) CheckFixable() error {
-	if text := v.copiedDirectory(); text != "" {
-		return errors.New("nothing was changed. " + text)
-	}
 	if len(v.gaps()) > 0 {
 		if n := v.betterInformed(); n != nil {
 			return errors.New("nothing was changed, because the node that was asked does not know all members. Ask another one:" + CommandLine(v.Flags, "check", n.Addr))
@@ -170,6 +167,9 @@ func (v *View) CheckFixable() error {
 				return errors.New("nothing was changed. " + v.describeFinding(found[at], n).Text)
 			}
 		}
+	}
+	if text := v.copiedDirectory(); text != "" {
+		return errors.New("nothing was changed. " + text)
 	}
 	if v.lacksFixedMajority() {
 		return errors.New("nothing was changed. " + v.forceAdvice())
@@ -183,12 +183,16 @@ func (v *View) copiedDirectory() string {
 	for _, n := range v.Alive() {
 		found, _, _ := health.Parse(n.infoSection("health"))
 		for _, f := range found {
-			if f.Kind == health.DuplicateID || f.Kind == health.RolledBack && (f.Command != "" || !n.Slots.Empty()) {
+			if isCopy(f) {
 				return v.describeFinding(f, n).Text
 			}
 		}
 	}
 	return ""
+}
+
+func isCopy(f health.Finding) bool {
+	return f.Kind == health.DuplicateID || f.Kind == health.RolledBack
 }
 
 // awaitsTakeover reports whether a replica refuses a primary that has lost data. Its promotion brings back the slots.

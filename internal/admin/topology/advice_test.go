@@ -91,6 +91,9 @@ func TestEmptyReplicaIsNotPromotedOverANodeWithKeys(t *testing.T) {
 func TestFixRefusesTheViewOfAJoiningNode(t *testing.T) {
 	joining, a, b := member(t, "j", ""), member(t, "a", "0-99"), member(t, "b", "100-16383")
 	v := agree(joining, a, b)
+	for _, n := range v.Nodes {
+		n.Info = new("")
+	}
 	require.NoError(t, v.CheckFixable())
 	v.Nodes, joining.Peers = v.Nodes[:2], joining.Peers[:2]
 	require.ErrorContains(t, v.CheckFixable(), "check a:1")

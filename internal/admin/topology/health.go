@@ -137,6 +137,7 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 	for _, r := range reports {
 		moving = moving || slices.ContainsFunc(r.findings, func(f health.Finding) bool { return f.Kind == health.Resharding })
 	}
+	v.copyFirst = slices.ContainsFunc(reports, func(r nodeHealth) bool { return slices.ContainsFunc(r.findings, isCopy) })
 	v.takeoverFirst = slices.ContainsFunc(reports, func(r nodeHealth) bool { return slices.ContainsFunc(r.findings, awaitsTakeover) })
 	for _, p := range v.Problems() {
 		if !slices.Contains(problems, p) { // both sides of a migration report its open slots

@@ -59,6 +59,7 @@ type View struct {
 	Builds map[*Node]Build  // set by readZones
 
 	takeoverFirst bool // Diagnose has found a replica that awaitsTakeover
+	copyFirst     bool // or a node that isCopy
 }
 
 // Look asks one node who belongs to the cluster, and then every node.
