@@ -183,7 +183,7 @@ func (m *Machine) unbindReplicas() {
 func (m *Machine) findBest() *slots.Set {
 	claimed := &slots.Set{}
 	for _, n := range m.order { // ascending ids: of equal epochs the first one stays
-		if n == m.self || !n.primary() {
+		if n == m.self || !n.primary() || m.doubts(n) {
 			continue
 		}
 		if n.rec.Claims == n.slots { // often so

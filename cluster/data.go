@@ -49,6 +49,9 @@ func (d Data) Has(p Position) bool {
 // shard counts for nothing until it is its primary's: nobody must be elected with it.
 func (m *Machine) SetData(d Data) {
 	m.dataKnown = true
+	if dir := &m.files.directory; !dir.verified && dir.loadedEnd == 0 && !d.Loading {
+		dir.loadedEnd = d.Offset + 1
+	}
 	if m.foreign {
 		p := m.nodes[m.self.rec.Primary]
 		if !d.Loading && (m.self.primary() && !(m.comeback.on && m.lacksHistories()) || d.FromPrimary || p != nil && p.history == d.History) {

@@ -80,7 +80,7 @@ func (m *Machine) superseded() bool { return slices.ContainsFunc(m.order, m.supe
 
 func (m *Machine) supersedes(n *node) bool {
 	s := &m.self.rec.sync
-	return m.self.primary() && s.on() && n.primary() && n.rec.Shard == m.self.rec.Shard && n.rec.sync.term > s.term
+	return m.self.primary() && s.on() && n.primary() && n.rec.Shard == m.self.rec.Shard && n.rec.sync.term > s.term && !m.doubts(n)
 }
 
 // followSuccessor makes a replaced primary a replica if its successor's set includes it, and reports whether it did.

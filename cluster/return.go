@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A primary that starts again may have less than its replicas: what it had not written
 // when it was killed, or everything, if its disk is new. If it served at once, the replicas
@@ -16,8 +19,9 @@ type comeback struct {
 	heir  string        // the replica that was asked to take over; "": none was
 	asked time.Duration // when it was last
 
-	waitsFor string // see inSync
-	warned   bool   // see awaitsPredecessor
+	waitsFor string   // see inSync
+	warned   bool     // see awaitsPredecessor
+	stalled  []string // see SetStalled
 }
 
 // comebackWait bounds the wait for replicas that say nothing.
@@ -40,7 +44,12 @@ func (m *Machine) tickComeback() {
 	case m.self.rolledBack():
 		if n := m.currentCopy(); n != nil {
 			m.askHeir(n)
+		} else {
+			b.heir = ""
 		}
+		return
+	case m.lacksHistories() && m.reportsData(m.nodes[b.heir]): // the current copy only lacked the votes
+		m.askHeir(m.nodes[b.heir])
 		return
 	}
 	best, unknown, loading := m.richest()
@@ -96,7 +105,7 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			continue
 		}
 		switch offset, answers := n.pulse.offset.Load(), n.link && !m.silent(n); {
-		case n.loading && answers:
+		case n.loading && answers, m.isStalled(n):
 			unknown, loading = true, true
 		case offset == 0: // whoever had failed before this life may be starting, too
 			unknown = true
@@ -105,6 +114,14 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 		}
 	}
 	return best, unknown, loading
+}
+
+// SetStalled names the members whose bus port accepts connections, although they complete no handshake.
+func (m *Machine) SetStalled(ids []string) { m.comeback.stalled = ids }
+
+// isStalled reports whether a replica's process seems to run, and may still answer in time. Its memory may hold the only copy.
+func (m *Machine) isStalled(n *node) bool {
+	return n.answered == 0 && !m.silent(n) && (n.link || slices.Contains(m.comeback.stalled, n.id))
 }
 
 // hasMore reports whether a replica has newer data than this node. That of a history which this node does not remember is not

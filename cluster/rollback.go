@@ -91,7 +91,7 @@ func (m *Machine) rollBack(last *Record) {
 		m.logf(LogWarning, "The directory of this node is an old copy: other nodes know a later state of its cluster configuration. "+
 			"It keeps its data, but does not serve it or vote until it has recovered.")
 	}
-	m.files.directory = directoryState{saves: last.directory.saves, progressAt: m.now}
+	m.files.directory = directoryState{saves: last.directory.saves, progressAt: m.now, loadedEnd: m.files.directory.loadedEnd}
 	if !last.Version.Boot.Less(m.boot) {
 		m.newLife(last.Version.Boot)
 	}
@@ -145,6 +145,13 @@ func (m *Machine) catchingUp() bool {
 	})
 }
 
+// doubts reports whether this rolled-back node ignores the claims of another node of its shard, which may be about to
+// withdraw them for the same reason. The two would otherwise become replicas of each other.
+func (m *Machine) doubts(n *node) bool {
+	unchecked := n.rec.directory.saves != 0 && !n.rec.verified() && !n.rolledBack()
+	return m.self.rolledBack() && unchecked && n.rec.Shard == m.self.rec.Shard
+}
+
 // tickRollback ends the state when nothing depends on the old data, and reports when only an operator can help.
 func (m *Machine) tickRollback() {
 	if m.self.rec.directory.rollback == rollbackAccepted && !m.comeback.on {
@@ -178,7 +185,7 @@ func (m *Machine) findPrimary() {
 	if p := m.shardPrimary(); p == m.self || p != nil && p.owner() {
 		return
 	}
-	if owner := m.nodes[m.ownerOfShard(m.self.rec.Shard)]; owner != nil {
+	if owner := m.nodes[m.ownerOfShard(m.self.rec.Shard)]; owner != nil && !m.doubts(owner) {
 		m.becomeReplica(owner)
 	} else if m.members[m.self.rec.Primary].Forgotten {
 		m.becomePrimary()
@@ -215,9 +222,10 @@ func (m *Machine) endRollback(next rollbackState) {
 // currentCopy is the replica that can replace this rolled-back primary without an operator, or nil.
 func (m *Machine) currentCopy() (best *node) {
 	set := &m.self.rec.sync
+	own := min(m.data.Offset, m.files.directory.loadedEnd-1) // without what it wrote before it learned of the rollback
 	for _, n := range m.order {
-		complete := !n.rolledBack() && (!set.on() || set.members.hasID(n.id))
-		if complete && m.reportsData(n) && n.pulse.offset.Load() >= max(m.data.Offset, 1) && m.betterHeir(n, best) {
+		complete := n.rec.directory.rollback == rollbackNone && (!set.on() || set.members.hasID(n.id))
+		if complete && m.reportsData(n) && n.pulse.offset.Load() >= max(own, 1) && m.betterHeir(n, best) {
 			best = n
 		}
 	}

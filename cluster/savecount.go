@@ -32,6 +32,7 @@ type directoryState struct {
 	ordered    bool          // CLUSTER REPLICATE has chosen the current incarnation of the primary
 	oldKeys    bool          // keys of an old directory are waiting for their deletion
 	duplicate  bool          // see SetDuplicate
+	loadedEnd  int64         // one more than the offset of the data that this incarnation loaded; 0: unknown, or it is verified
 	probeAt    time.Duration // see tickDiskProbe
 }
 
@@ -82,6 +83,7 @@ func (m *Machine) whyDistrusted() string {
 func (m *Machine) setVerified() {
 	d := &m.files.directory
 	d.verified, d.saves = true, max(d.saves, firstCount(m.boot.Counter))
+	d.loadedEnd = 0
 	m.dirtyRecord = true
 	m.save(true)
 }

@@ -351,3 +351,46 @@ func TestRolledBackVotersDoNotConfirmEachOther(t *testing.T) {
 	s.must(s.complete(s.nodes[1], func(m *Machine) error { return m.AcceptRollback(s.now) }))
 	s.awaitInSync()
 }
+
+// In an asynchronous shard, the primary and a replica start from old directories while the only current copy is cut off.
+// They serve or fail over before they learn of it. That copy must win all the same.
+func TestSimulationOldMajority(t *testing.T) {
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		for _, failsOver := range []bool{false, true} {
+			s := newSyncSim(t, seed, 0, []int{0, 1, 2})
+			s.must(s.complete(s.nodes[0], func(m *Machine) error { return m.SetVoters(s.now, 3) }))
+			s.synchronous, s.clients.unchecked = false, true
+			s.setSynchronous(false, s.nodes...)
+			s.run(2 * time.Second)
+			primary, current, copies := s.nodes[0], s.nodes[2], s.copyDirectories()
+			if failsOver {
+				copies[0].log = copies[0].log[:10]
+			}
+			for _, n := range s.nodes {
+				s.call(n, (*Machine).RequestSave)
+			}
+			s.run(2 * time.Second)
+			s.isolate(current)
+			want := current.server.values
+			s.putDirectory(primary, copies[0])
+			s.putDirectory(s.nodes[1], copies[1])
+			s.start(0)
+			s.start(1)
+			s.run(750 * time.Millisecond)
+			for !failsOver && primary.server.end() <= current.server.end() {
+				primary.server.append(-1, nil)
+			}
+			clear(s.cut)
+			for _, n := range s.nodes[:2] {
+				s.linkUp(current, n)
+				s.run(50 * time.Millisecond)
+			}
+			s.run(3 * time.Second)
+			s.must(s.complete(s.anyNode(), func(m *Machine) error { return m.AcceptRollback(s.now) }))
+			s.awaitWrites(20 * time.Second)
+			for key, value := range want {
+				require.True(t, s.primaryOf(0).server.values[key].includes(value), "key %d", key)
+			}
+		}
+	})
+}

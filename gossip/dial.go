@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"os"
 	"time"
 
 	"clusternode/internal/netx"
@@ -78,6 +79,9 @@ func (m *mesh) connectAs(ctx context.Context, as identity, addr string, kind lin
 
 func (m *mesh) connectOnce(ctx context.Context, as identity, addr string, kind linkKind, expect string, withTLS bool) (net.Conn, *session, error) {
 	raw, err := m.dial(ctx, addr)
+	if kind == controlLink {
+		m.setStalled(expect, err == nil)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -112,6 +116,9 @@ func (m *mesh) dial(ctx context.Context, addr string) (net.Conn, error) {
 func (m *mesh) dialMember(id, addr string, kind linkKind) {
 	as := m.identity()
 	conn, s, err := m.connectAs(m.ctx, as, addr, kind, id)
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		m.setStalled(id, false)
+	}
 	if err != nil {
 		m.dialEnded(id, kind, true)
 		if as.self == m.identity().self { // otherwise the other process with this ID may be this one
@@ -123,6 +130,26 @@ func (m *mesh) dialMember(id, addr string, kind linkKind) {
 	kept, _ := m.install(l)
 	m.dialEnded(id, kind, false)
 	m.serve(l, s, kept, nil)
+}
+
+func (m *mesh) setStalled(id string, stalled bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p := m.peers[id]; p != nil {
+		p.stalled = stalled
+	}
+}
+
+// stalledPeers lists the nodes whose port accepts connections that nothing answers, as that of a stopped process does.
+func (m *mesh) stalledPeers() (ids []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for id, p := range m.peers {
+		if p.stalled {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func (m *mesh) dialEnded(id string, kind linkKind, failed bool) {

@@ -248,6 +248,9 @@ func (d *driver) tick(now time.Duration) {
 	if d.cfg.Progress != nil {
 		d.machine.SetProgress(d.cfg.Progress(now))
 	}
+	if d.lease.Load() < 0 { // restart recovery
+		d.machine.SetStalled(d.mesh.stalledPeers())
+	}
 	d.machine.SetDuplicate(d.isDuplicate())
 	d.machine.Tick(now)
 	if now >= d.retrySave {

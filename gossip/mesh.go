@@ -88,11 +88,12 @@ type mesh struct {
 
 // peer is what the mesh knows about one node. Guarded by mesh.mu.
 type peer struct {
-	id     string
-	addr   string // where to dial, "" if unknown
-	member bool   // dialled for ever; otherwise a stranger
-	ends   [linkKinds]linkEnd
-	boot   bootID // of its last link
+	id      string
+	addr    string // where to dial, "" if unknown
+	member  bool   // dialled for ever; otherwise a stranger
+	ends    [linkKinds]linkEnd
+	boot    bootID // of its last link
+	stalled bool   // the last dial was accepted, and has not been answered
 
 	guess       string    // another address to try, see relocate.go
 	guessed     bool      // the last dial of the control link went to a guess

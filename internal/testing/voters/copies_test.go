@@ -6,7 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -140,4 +142,22 @@ func TestCloneOfTheOnlyPrimaryServesNothing(t *testing.T) {
 	primary.do("SET k v")
 	_, refusal := clone.admin("fix", "--yes", "--json")
 	require.Contains(t, refusal, "another running process has its node ID")
+}
+
+// A stall of less than cluster-node-timeout must not cost an asynchronous replica the only copy.
+func TestRestartedPrimaryWaitsForAStalledReplica(t *testing.T) {
+	t.Parallel()
+	const timeout = "--cluster-node-timeout 30000"
+	nodes := shard(t, timeout, timeout)
+	primary, replica := nodes[0], nodes[1]
+	primary.awaitReply("SET k v", "OK")
+	await(t, "the key", func() bool {
+		return replica.info("db0") != "" && strings.Contains(primary.reply("CLUSTER NODES"), "slave")
+	})
+	require.NoError(t, replica.Signal(syscall.SIGSTOP))
+	primary.Crash()
+	require.NoError(t, primary.Restart())
+	time.Sleep(3 * time.Second) // longer than the wait for a replica that is down
+	require.NoError(t, replica.Signal(syscall.SIGCONT))
+	replica.awaitReply("GET k", "v")
 }
