@@ -33,10 +33,12 @@ func (n *Node) Libraries() (LibrarySet, error) {
 }
 
 // Libraries returns the function libraries of each primary that lists them, and the errors of the others.
-func (v *View) Libraries() (map[*Node]LibrarySet, error) {
+func (v *View) Libraries() (map[*Node]LibrarySet, error) { return v.librariesOf(v.Primaries()) }
+
+func (v *View) librariesOf(primaries []*Node) (map[*Node]LibrarySet, error) {
 	var mu sync.Mutex
 	sets := map[*Node]LibrarySet{}
-	err := v.Each(v.Primaries(), func(n *Node) error {
+	err := v.Each(primaries, func(n *Node) error {
 		set, err := n.Libraries()
 		if err == nil {
 			mu.Lock()
@@ -50,9 +52,14 @@ func (v *View) Libraries() (map[*Node]LibrarySet, error) {
 
 // libraryProblems reports each library that is not the same on all primaries.
 func (s *Access) libraryProblems(v *View) []Problem {
+	// A primary that cannot commit holds the reply, and then closes the connection.
+	committing := slices.DeleteFunc(v.Primaries(), func(n *Node) bool { return n.waitsFor != "" })
+	if len(committing) < len(v.Primaries()) {
+		s.notef("The function libraries of some primaries were not compared: their synchronous replication is waiting.")
+	}
 	var err error
 	sets := atOneSharedVersion(v, func() (sets map[*Node]LibrarySet) {
-		sets, err = v.Libraries()
+		sets, err = v.librariesOf(committing)
 		return sets
 	})
 	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
