@@ -80,7 +80,7 @@ func (s *Store) Current() *Set { return s.current.Load() }
 func (s *Store) announce() {
 	if set := s.Current(); set != nil {
 		s.log.Warning("Earlier data files are retained in %s until %s, because %s. If keys are missing, load them with "+
-			"'clusternode cluster restore HOST:PORT --from %[1]s'", set.Dir, set.Expires.Format(time.RFC3339), set.Reason)
+			"'clusternode cluster restore HOST:PORT --from %[1]s --missing-only'", set.Dir, set.Expires.Format(time.RFC3339), set.Reason)
 	}
 }
 
