@@ -84,7 +84,7 @@ func (m *Machine) advancePilot(p *pilotDocument) {
 	if plan.WaitsFor == "" && p.paused == "" {
 		state := m.autopilotState(p)
 		m.trackUneven(&state)
-		plan = autopilot.Next(&state)
+		plan = m.awaitDisks(autopilot.Next(&state))
 	}
 	observing := slices.ContainsFunc(m.order, func(n *node) bool { return n.rec.pilot.Mode == AutopilotObserve })
 	if plan.Step != p.step || observing != p.observing || plan.Step.Kind != autopilot.None && !observing {
@@ -98,6 +98,20 @@ func (m *Machine) advancePilot(p *pilotDocument) {
 	}
 	p.settled = plan == autopilot.Plan{} && p.paused == ""
 	p.filling = p.filling && !p.settled
+}
+
+// awaitDisks holds a step back while one of its nodes cannot save nodes.conf. It would fail until the autopilot pauses.
+func (m *Machine) awaitDisks(plan autopilot.Plan) autopilot.Plan {
+	needed := []string{plan.Step.Node}
+	if plan.Step.Kind == autopilot.Migrate { // other targets, such as a primary that gets a replica, need no disk
+		needed = append(needed, plan.Step.Target)
+	}
+	for _, id := range needed {
+		if n := m.nodes[id]; n != nil && n.diskFailedAt != 0 && m.connected(n) {
+			return autopilot.Plan{WaitsFor: "node " + m.describe(id) + " to save its cluster configuration: free or repair its disk"}
+		}
+	}
+	return plan
 }
 
 // endStep reports whether the current step is over, and counts it if it has failed.
