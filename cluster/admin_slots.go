@@ -38,10 +38,10 @@ func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 	return nil
 }
 
-// deadRival reports whether a node has failed whose claims are worth more than those of this one. The slots that an admin
+// deadRival reports whether a node has failed whose claims are worth at least as much as those of this one. The slots that an admin
 // adds may have been its own: it must not take them back when it returns, without what was written meanwhile. In Redis it does.
 func (m *Machine) deadRival() bool {
-	return slices.ContainsFunc(m.order, func(n *node) bool { return n.fail && n.epoch() > m.self.epoch() })
+	return slices.ContainsFunc(m.order, func(n *node) bool { return n.fail && (n.epoch() > m.self.epoch() || m.tiedWith(n)) })
 }
 
 // DelSlots unbinds slots, whoever owns them: CLUSTER DELSLOTS and

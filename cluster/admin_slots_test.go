@@ -314,3 +314,23 @@ func TestLostSlotIsAnnouncedAtOnce(t *testing.T) {
 	require.False(t, m.self.rec.Claims.Has(5))
 	require.Contains(t, sent, Send{To: voter.id, Body: m.appendNode([]byte{byte(kindDelta), deltaFormat}, m.ID())})
 }
+
+// A failed primary cannot resolve an epoch collision. The other nodes would keep its slots bound to it.
+func TestOutranksFailedPrimaryWithTheSameEpoch(t *testing.T) {
+	for name, command := range map[string]func(m *Machine) error{
+		"BUMPEPOCH": func(m *Machine) error { _, err := m.BumpEpoch(0); return err },
+		"ADDSLOTS":  func(m *Machine) error { return m.AddSlots(0, ranges(t, "3")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := lone(nil)
+			require.NoError(t, m.SetConfigEpoch(0, 7))
+			failed := withPeer(m, "0", func(r *Record) { r.ConfigEpoch = 7; r.Claims.Add(3) })
+			failed.fail = true
+			m.Ready()
+			require.NoError(t, m.DelSlots(0, ranges(t, "3")))
+			require.Equal(t, failed.epoch(), m.self.epoch())
+			require.NoError(t, command(m))
+			require.Greater(t, m.self.epoch(), failed.epoch())
+		})
+	}
+}

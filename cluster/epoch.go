@@ -50,19 +50,27 @@ func (m *Machine) newConfigEpoch() {
 }
 
 // bumpEpoch gives the node the greatest configEpoch of all, if it has not got
-// it already, and reports whether it had to change.
+// it already, and reports whether it had to change. A tie is not enough: if the
+// other primary has failed, it never resolves the collision.
 func (m *Machine) bumpEpoch() bool {
-	greatest := m.currentEpoch
+	greatest, tied := m.currentEpoch, false
 	for _, n := range m.order {
 		greatest = max(greatest, n.epoch())
+		tied = tied || m.tiedWith(n)
 	}
-	if m.self.epoch() != 0 && m.self.epoch() == greatest || m.moving() {
+	leads := m.self.epoch() != 0 && m.self.epoch() == greatest && !tied
+	if leads || m.moving() {
 		return false
 	}
 	m.currentEpoch = greatest
 	m.newConfigEpoch()
 	m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	return true
+}
+
+// tiedWith reports whether another primary has this node's configEpoch.
+func (m *Machine) tiedWith(n *node) bool {
+	return n != m.self && n.primary() && n.epoch() == m.self.epoch()
 }
 
 // canBump reports the error that keeps this node from a greater configEpoch now.
