@@ -41,6 +41,7 @@ const (
 	adds                        // repeated lines of a file add up
 	reloads                     // names a file that CONFIG SET reads again even if the name is unchanged
 	newer                       // a row of newerTable, which Redis 7.2 refuses
+	extension                   // built here, but unknown to Redis 7.2
 	shareable                   // CLUSTER CONFIG SET accepts it
 	perNode                     // mutable, but an address, a path, a secret or otherwise specific to one node
 )
@@ -56,6 +57,8 @@ type Directive struct {
 	codec  codec
 	check  func(v Value) error // what the codec cannot know; nil: nothing
 	index  int                 // place in Directives and in a Config's cells
+
+	description string // of an extension, in Markdown, for docs/directives.md
 }
 
 // Immutable reports that CONFIG SET refuses it.

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -25,60 +23,6 @@ This page lists every directive. [Configuration](configuration.md) explains how 
 
 Defaults are shown as CONFIG GET prints them. Sizes are in bytes, and accept the suffixes k, kb, m, mb, g and gb. In the CONFIG SET column, "protected" means that ` + "`enable-protected-configs`" + ` must allow the change. The Shareable column says whether CLUSTER CONFIG SET can change the directive on all nodes.
 `
-
-// descriptions explain the directives that Redis 7.2 does not have.
-var descriptions = map[string]string{
-	"auto-failover-on-shutdown":        "A cluster primary fails over to a replica before it shuts down. Valkey 9 has this directive too, but disables it by default.",
-	"availability-zone":                "The node's [availability zone](cluster.md#availability-zones), as in Valkey.",
-	"cluster-durability":               "With `sync`, a primary replies when its in-sync replicas have the write. See [Synchronous replication](durability.md).",
-	"cluster-min-in-sync-replicas":     "The number of replicas below which an in-sync set does not shrink. A shard with fewer replies NOREPLICAS.",
-	"cluster-voters":                   "With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it.",
-	"cluster-witness":                  "Makes the node a witness, which can vote but has no slots, replicas or keys.",
-	"cluster-autopilot":                "With `yes`, the nodes form, repair and resize their cluster. `join` never founds a cluster, and `observe` only reports what it would do.",
-	"cluster-shards":                   "The number of shards that the autopilot starts with. With 0, an existing cluster keeps its shards and replicas, and no new one is founded.",
-	"cluster-replicas":                 "The number of replicas per shard that the autopilot starts with, if `cluster-shards` is set. `clusternode cluster scale` changes both.",
-	"cluster-balance":                  "What the autopilot spreads evenly over the shards. `clusternode cluster scale --balance` changes it.",
-	"cluster-accept-data-loss":         "Lets the autopilot serve the slots of an asynchronous shard again, without keys, after it has lost every copy. All nodes must set it.",
-	"cluster-shared-users":             "With `yes`, ACL SETUSER and ACL DELUSER apply to the whole cluster. CONFIG SET changes it on all nodes. In a file, it turns sharing on unless the cluster has a value.",
-	"cluster-shared-functions":         "The same for FUNCTION LOAD, DELETE, FLUSH and RESTORE.",
-	"cluster-listener":                 "Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses).",
-	"hide-user-data-from-log":          "Removes key names, values, and the names of clients and users from the log. Valkey enables it by default.",
-	"import-mode":                      "Suspends expiration and eviction while a tool such as `cluster sync` writes to the node, as in Valkey. See [Import mode](migrating.md#import-mode).",
-	"cluster-secret":                   "Authenticates and encrypts the cluster bus. All nodes of a cluster need the same value.",
-	"cluster-secret-alternate":         "A second secret that is accepted from other nodes while `cluster-secret` is rotated.",
-	"cluster-secret-optional":          "Also accepts nodes without a secret, while a running cluster adopts or drops `cluster-secret`.",
-	"cluster-pinned-from":              "The first pinned database. All keys of a pinned database belong to one slot. It must be below `cluster-databases` and equal on every node, and cannot change later. 0 pins none.",
-	"cluster-databases":                "The number of databases in cluster mode, as in Valkey 9. Use the same value on every node.",
-	"cluster-seeds":                    "Nodes to meet, as one string of `host:port[@busport]` entries. Used by a node that has no `nodes.conf` or has lost contact with its cluster.",
-	"cluster-shard-name":               "The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard that it was in before it lost its `nodes.conf`, or else the one with the fewest working replicas.",
-	"cluster-slot-stats-enabled":       "Collects per-slot usage for CLUSTER SLOT-STATS, as in Redis 8.2 and Valkey 8.0.",
-	"commandlog-large-reply-max-len":   "The number of entries in COMMANDLOG's `large-reply` log, as in Valkey.",
-	"commandlog-large-request-max-len": "The number of entries in COMMANDLOG's `large-request` log, as in Valkey.",
-	"commandlog-reply-larger-than":     "The size in bytes from which a reply is logged; -1 disables the log.",
-	"commandlog-request-larger-than":   "The size in bytes from which a request is logged; -1 disables the log.",
-	"slowlog-entry-max-argc":           "The number of arguments that a SLOWLOG or COMMANDLOG entry keeps, as in Redis 8.8.",
-	"slowlog-entry-max-string-len":     "The number of bytes that such an entry keeps of each argument.",
-	"stream-idmp-duration":             "For how many seconds a [stream](streams.md) keeps the record of an idempotent XADD, as in Redis 8.8.",
-	"stream-idmp-maxsize":              "How many such records a stream keeps for each producer.",
-	"retain-replaced-files":            "Keeps [replaced data files](persistence.md#retained-files) for a day if they may be the last copy.",
-	"repl-foreign-types":               "The [data types](upgrading.md#new-data-types) that Redis and Valkey replicas have.",
-	"bf-error-rate":                    "The error rate of a [Bloom filter](bloom.md) that is created without one, above 0 and below 1.",
-	"bf-expansion-factor":              "Its expansion rate; 0 makes it non-scaling.",
-	"bf-initial-size":                  "Its capacity.",
-	"array-slice-size":                 "The number of indexes that [ARINFO](arrays.md#differences-from-redis) counts as one slice, a power of two. It does not change how arrays are stored.",
-	"array-sparse-kmax":                "The most elements in a slice that ARINFO counts as sparse.",
-	"log-format":                       "The format of log lines.",
-	"dashboard-bind":                   "The addresses of the dashboard. If empty, those of `bind`.",
-	"dashboard-hosts":                  "Further host names by which browsers may reach the dashboard.",
-	"proxy-port":                       "The port on which the cluster looks like one standalone server; 0 disables it. It requires `cluster-enabled` and `port`.",
-	"proxy-tls-port":                   "The same for TLS clients. It requires `tls-port`.",
-	"dashboard-port":                   "The HTTP port of the [dashboard](dashboard.md); 0 disables it.",
-	"metrics-bind":                     "The addresses of the metrics listener. If empty, those of `bind`.",
-	"metrics-port":                     "The HTTP port for `/metrics`, `/healthz`, `/livez` and `/readyz`; 0 disables it. See [Monitoring](monitoring.md).",
-	"metrics-tls":                      "Serves `metrics-port` with [TLS](tls.md#the-http-port).",
-	"tls-auth-clients-user":            "The field of a client certificate that names its ACL user, as in Redis 8.8 and Valkey 9.1. See [TLS](tls.md#client-certificates).",
-	"rdb-version":                      "The RDB version of files and full resynchronizations. Redis 7.0 needs 10, which omits hash field TTLs. With 11, version 12 is written while any hash field has a TTL, and version 14 while there is an [extended stream](streams.md#files-and-payloads); neither can be set. Valkey 9 needs 80 for hash field TTLs.",
-}
 
 // computedDefaults describe the defaults that depend on the machine.
 var computedDefaults = map[string]string{
@@ -112,7 +56,7 @@ var (
 		}
 		return "no"
 	}}
-	descriptionColumn = referenceColumn{"Description", func(d *Directive) string { return descriptions[d.Name] }}
+	descriptionColumn = referenceColumn{"Description", func(d *Directive) string { return d.description }}
 	reasonColumn      = referenceColumn{"Why it has no effect", func(d *Directive) string { return d.Part }}
 	featureColumn     = referenceColumn{"Missing feature", func(d *Directive) string { return d.Part }}
 )
@@ -121,7 +65,7 @@ var (
 var referenceSections = []struct {
 	title, intro string
 	status       Status
-	ours         bool
+	extension    bool
 	columns      []referenceColumn
 }{
 	{"Directives that Redis 7.2 does not have", "Remove these before you use a configuration file with Redis.",
@@ -202,7 +146,7 @@ func reference() string {
 	for _, section := range referenceSections {
 		var rows strings.Builder
 		for _, d := range Directives {
-			if d.Status != section.status || ours[d.Name] != section.ours {
+			if d.Status != section.status || d.is(extension) != section.extension {
 				continue
 			}
 			rows.WriteString("| " + codeSpan(d.Name))
@@ -233,11 +177,10 @@ func TestReferenceIsCurrent(t *testing.T) {
 }
 
 func TestReferenceIsComplete(t *testing.T) {
-	require.ElementsMatch(t, slices.Collect(maps.Keys(ours)), slices.Collect(maps.Keys(descriptions)),
-		"every directive that Redis 7.2 does not have needs a description")
 	page := reference()
 	for _, d := range Directives {
 		require.Equal(t, 1, strings.Count(page, "\n| `"+d.Name+"` |"), "rows for %s", d.Name)
 		require.Contains(t, page, codeSpan(d.Alias))
+		require.Equal(t, d.is(extension), d.description != "", "description of %s", d.Name)
 	}
 }

@@ -12,16 +12,10 @@ import (
 	"clusternode/resp"
 )
 
-// notInRedis are the directives that a Redis 7.2 sentinel refuses. RewriteSentinel never adds them.
-var notInRedis = []string{
-	"auto-failover-on-shutdown", "cluster-databases", "cluster-listener", "cluster-secret", "cluster-secret-alternate", "cluster-secret-optional",
-	"cluster-seeds", "cluster-shard-name", "cluster-slot-stats-enabled", "log-format", "metrics-bind", "metrics-port",
-	"metrics-tls", "rdb-version", "stream-idmp-duration", "stream-idmp-maxsize", "tls-auth-clients-user",
-	"availability-zone", "import-mode", "dashboard-bind", "dashboard-hosts", "dashboard-port", "cluster-durability", "cluster-min-in-sync-replicas",
-	"cluster-voters", "cluster-witness", "cluster-autopilot", "cluster-shards", "cluster-replicas", "cluster-balance", "cluster-accept-data-loss",
-	"cluster-shared-users", "cluster-shared-functions", "cluster-pinned-from", "proxy-port", "proxy-tls-port",
-	"bf-error-rate", "bf-expansion-factor", "bf-initial-size", "repl-foreign-types", "retain-replaced-files",
-	"aof-rewrite-cpulist", "bgsave-cpulist", "bio-cpulist", "server-cpulist", // Redis 7.2 spells these with underscores
+// notInRedis reports whether a Redis 7.2 sentinel refuses the directive. RewriteSentinel never adds such a directive.
+func notInRedis(d *Directive) bool {
+	// Redis 7.2 spells the CPU lists with underscores.
+	return d.is(extension|newer) || strings.HasSuffix(d.Name, "-cpulist")
 }
 
 // RewriteSentinel saves the state of a sentinel. It replaces the "sentinel" lines with the result
@@ -46,7 +40,7 @@ func (c *Config) RewriteSentinel(current func() []string) (notAtomic, err error)
 	c.sentinel.remember(c.file, string(old))
 	p := readPage(c.sentinel.text)
 	for _, d := range Directives {
-		if d.Name == "dir" || c.origins[d.index].transient() && !d.is(newer) && !slices.Contains(notInRedis, d.Name) {
+		if d.Name == "dir" || c.origins[d.index].transient() && !notInRedis(d) {
 			p.replace(d, d.codec.lines(d.Name, c.value(d), sentinelDefault(d)))
 		}
 	}

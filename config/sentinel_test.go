@@ -105,9 +105,10 @@ func TestRewriteSentinel(t *testing.T) {
 }
 
 func TestRewriteSentinelKnowsOurDirectives(t *testing.T) {
-	for name := range ours {
-		if !Lookup(name).is(newer) {
-			require.Contains(t, notInRedis, name)
+	golden := goldenNames(t)
+	for _, d := range Directives {
+		if _, known := golden[d.Name]; !known {
+			require.True(t, notInRedis(d), d.Name)
 		}
 	}
 }

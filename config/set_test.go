@@ -89,12 +89,12 @@ func TestGet(t *testing.T) {
 			shown++
 		}
 	}
-	for _, r := range newerTable {
-		if !r.Hidden() && !ours[r.Name] {
+	for _, d := range Directives {
+		if d.is(extension) || d.is(newer) && !d.Hidden() {
 			shown++
 		}
 	}
-	require.Len(t, c.Get("*"), shown+len(ours)+len(valkeyAliases))
+	require.Len(t, c.Get("*"), shown+len(valkeyAliases))
 }
 
 // Readers see old or new values while CONFIG SET runs; the race detector looks

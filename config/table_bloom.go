@@ -7,9 +7,12 @@ import (
 
 // bloomTable has the defaults of a Bloom filter, as in Redis 8.
 var bloomTable = []row{
-	special("bf-error-rate", rateCodec{}, Value{num: int64(math.Float64bits(0.01))}).shared(),
-	integer("bf-expansion-factor", 2, 0, 32768).shared(),
-	integer("bf-initial-size", 100, 1, 1<<30).shared(),
+	special("bf-error-rate", rateCodec{}, Value{num: int64(math.Float64bits(0.01))}).shared().
+		extension("The error rate of a [Bloom filter](bloom.md) that is created without one, above 0 and below 1."),
+	integer("bf-expansion-factor", 2, 0, 32768).shared().
+		extension("Its expansion rate; 0 makes it non-scaling."),
+	integer("bf-initial-size", 100, 1, 1<<30).shared().
+		extension("Its capacity."),
 }
 
 // rateCodec keeps the bits of a float64 between 0 and 1 in num.

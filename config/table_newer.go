@@ -15,16 +15,21 @@ const (
 // absence would change what clients see, or who may connect, accepts only its default.
 var newerTable = markNewer([]row{
 	// Both.
-	yesNo("hide-user-data-from-log", false).shared(),
+	yesNo("hide-user-data-from-log", false).shared().
+		extension("Removes key names, values, and the names of clients and users from the log. Valkey enables it by default."),
 	integer("max-new-connections-per-cycle", 10, 1, 1000).without(acceptsAtOnce).shared(),
 	integer("max-new-tls-connections-per-cycle", 1, 1, 1000).without(acceptsAtOnce).shared(),
 
 	// Redis 8.8.
-	integer("slowlog-entry-max-argc", 32, 2, maxInt32).shared(),
-	memory("slowlog-entry-max-string-len", 128, 1, maxInt64).shared(),
+	integer("slowlog-entry-max-argc", 32, 2, maxInt32).shared().
+		extension("The number of arguments that a SLOWLOG or COMMANDLOG entry keeps, as in Redis 8.8."),
+	memory("slowlog-entry-max-string-len", 128, 1, maxInt64).shared().
+		extension("The number of bytes that such an entry keeps of each argument."),
 	memory("aof-load-corrupt-tail-max-size", 0, 0, maxInt64).without("a corrupt AOF is never truncated automatically").shared(),
-	integer("array-slice-size", 4096, 256, 65536).checked(powerOfTwo("array-slice-size")).shared(),
-	integer("array-sparse-kmax", 10, 0, 256).shared(),
+	integer("array-slice-size", 4096, 256, 65536).checked(powerOfTwo("array-slice-size")).shared().
+		extension("The number of indexes that [ARINFO](arrays.md#differences-from-redis) counts as one slice, a power of two. It does not change how arrays are stored."),
+	integer("array-sparse-kmax", 10, 0, 256).shared().
+		extension("The most elements in a slice that ARINFO counts as sparse."),
 	integer("array-sparse-kmin", 5, 0, 256).without("arrays have no separate sparse encoding").shared(),
 	integer("cluster-compatibility-sample-ratio", 0, 0, 100).waiting("sampling commands for cluster compatibility").shared(),
 	memory("cluster-slot-migration-handoff-max-lag-bytes", mib, 0, maxInt64).without(ownMigration).shared(),
@@ -39,10 +44,14 @@ var newerTable = markNewer([]row{
 	yesNo("repl-rdb-channel", true).flag(hidden).without("a full resynchronization uses one connection").shared(),
 
 	// Valkey 9.1.
-	integer("commandlog-request-larger-than", mib, -1, maxInt64).shared(),
-	integer("commandlog-reply-larger-than", mib, -1, maxInt64).shared(),
-	integer("commandlog-large-request-max-len", 128, 0, maxInt64).shared(),
-	integer("commandlog-large-reply-max-len", 128, 0, maxInt64).shared(),
+	integer("commandlog-request-larger-than", mib, -1, maxInt64).shared().
+		extension("The size in bytes from which a request is logged; -1 disables the log."),
+	integer("commandlog-reply-larger-than", mib, -1, maxInt64).shared().
+		extension("The size in bytes from which a reply is logged; -1 disables the log."),
+	integer("commandlog-large-request-max-len", 128, 0, maxInt64).shared().
+		extension("The number of entries in COMMANDLOG's `large-request` log, as in Valkey."),
+	integer("commandlog-large-reply-max-len", 128, 0, maxInt64).shared().
+		extension("The number of entries in COMMANDLOG's `large-reply` log, as in Valkey."),
 	integer("active-defrag-cycle-us", 500, 0, 100000).without(alwaysEvacuat).shared(),
 	optional("cluster-announce-client-ipv4").notBuilt(clientEndpoints).local(),
 	optional("cluster-announce-client-ipv6").notBuilt(clientEndpoints).local(),

@@ -11,7 +11,8 @@ var processTable = []row{
 	integer("databases", 16, 1, maxInt32).fixed(),
 	choice("loglevel", "notice", "debug", "verbose", "notice", "warning", "nothing").shared(),
 	text("logfile", "").fixed(),
-	choice("log-format", "text", "text", "json").fixed(),
+	choice("log-format", "text", "text", "json").fixed().
+		extension("The format of log lines."),
 	yesNo("syslog-enabled", false).fixed(),
 	text("syslog-ident", "redis").fixed(),
 	choice("syslog-facility", "local0",

@@ -9,17 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ours are the directives that Redis does not have.
-var ours = map[string]bool{
-	"hide-user-data-from-log": true, "commandlog-request-larger-than": true, "commandlog-reply-larger-than": true, "commandlog-large-request-max-len": true,
-	"commandlog-large-reply-max-len": true, "slowlog-entry-max-argc": true, "slowlog-entry-max-string-len": true,
-	"cluster-slot-stats-enabled": true, "cluster-secret": true, "cluster-secret-alternate": true, "cluster-secret-optional": true, "auto-failover-on-shutdown": true, "cluster-seeds": true, "cluster-listener": true, "cluster-shard-name": true, "log-format": true, "metrics-port": true, "metrics-bind": true, "rdb-version": true,
-	"array-slice-size": true, "array-sparse-kmax": true,
-	"retain-replaced-files": true, "repl-foreign-types": true, "bf-error-rate": true, "bf-expansion-factor": true, "bf-initial-size": true,
-	"cluster-voters": true, "cluster-witness": true, "cluster-shared-users": true, "cluster-shared-functions": true,
-	"cluster-autopilot": true, "cluster-shards": true, "cluster-replicas": true, "cluster-balance": true, "cluster-accept-data-loss": true,
-	"metrics-tls": true, "proxy-port": true, "proxy-tls-port": true, "dashboard-port": true, "dashboard-bind": true, "dashboard-hosts": true, "cluster-durability": true, "cluster-min-in-sync-replicas": true, "cluster-databases": true, "cluster-pinned-from": true, "availability-zone": true, "import-mode": true, "tls-auth-clients-user": true, "stream-idmp-duration": true, "stream-idmp-maxsize": true}
-
 // valkeyAliases are Valkey's names for directives of Redis 7.2.
 var valkeyAliases = []string{"primaryauth", "primaryuser", "commandlog-execution-slower-than", "commandlog-slow-execution-max-len"}
 
@@ -42,10 +31,11 @@ func TestTableHasAllNames(t *testing.T) {
 		d := Lookup(name)
 		require.NotNil(t, d, name)
 		require.Equal(t, hidden, d.Hidden(), name)
+		require.False(t, d.is(extension), "Redis 7.2 has %s", name)
 	}
 	for _, name := range names {
-		if !ours[name] && !byName[name].is(newer) && !slices.Contains(valkeyAliases, name) {
-			require.Contains(t, golden, name)
+		if !byName[name].is(extension|newer) && !slices.Contains(valkeyAliases, name) {
+			require.Contains(t, golden, name, "a directive that Redis 7.2 does not have needs extension() on its row")
 		}
 	}
 }
