@@ -8,9 +8,9 @@ MIXEDTIME ?= 5m
 TRIALS ?= 10
 COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build image dist test race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench docs lint run
+.PHONY: help build image dist test integration race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench docs lint run
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-11s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the static binary bin/clusternode
 	CGO_ENABLED=0 go build -trimpath -ldflags='-X clusternode/internal/sys/osproc.commit=$(COMMIT)' -o bin/clusternode ./cmd/clusternode
@@ -26,6 +26,9 @@ run: ## start a local cluster on ports 7000-7005
 
 test: ## run the tests that need only Go
 	go test ./...
+
+integration: ## run the tests with the build tag integration
+	.ci/integration
 
 race: ## run the short tests with the race detector
 	go test -race -short ./...
@@ -43,7 +46,7 @@ diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/testing/difftest
 
 mixed: ## run random commands of all kinds together for MIXEDTIME (5m); accepts SEED
-	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) go test -count=1 -timeout 24h -v ./internal/testing/mixed
+	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) go test -tags integration -count=1 -timeout 24h -v ./internal/testing/mixed
 
 chaos: ## inject faults, restart whole shards, then test fixed voters, the shared state, volume faults and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
 	$(if $(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom)

@@ -6,10 +6,9 @@
 //   - local: `clusternode local`, the whole cluster in one process.
 //   - separate: three processes, each a node, introduced to each other by CLUSTER MEET or by redis-cli.
 //
-// go-redis needs nothing beside Go and runs in plain `go test`. redis-py, redis-cli and redis-benchmark run behind the build
-// tag `clients` (`make clients`); there a missing client fails, it does not skip. redis-py is installed into a virtual
-// environment in the user's cache folder; the command-line programs come from $ORACLES and PATH, all versions found. Behind
-// the same tag a real Prometheus watches a cluster, and redis_exporter's page of redis-server is compared with its page of a
+// The tests have the build tag clients (`make clients`), and fail if a client is missing. redis-py is installed into a virtual
+// environment in the user's cache folder; the command-line programs come from $ORACLES and PATH, all versions found.
+// A real Prometheus watches a cluster, and redis_exporter's page of redis-server is compared with its page of a
 // node and with the node's own.
 //
 // go-redis and redis-py go on while one primary after the other is killed (failover_test.go).

@@ -9,7 +9,7 @@
 //   - Bound: how much resident memory a test may cost, far above what is needed and far below what the guilty ask for.
 //
 // Every test starts a process of its own, reads VmRSS from /proc, and ends with the server as it was: same process, empty
-// of connections, answering. Nothing asserts a time.
+// of connections, answering. Nothing asserts a time. The tests have the build tag integration.
 //
 // Start reading at hostile_test.go.
 package hostile

@@ -1,6 +1,6 @@
 // Package mixed tests all features of a node together. Several connections send random
 // commands from all of COMMAND LIST to a few keys: pipelined, in transactions and in scripts.
-// The package has only tests, and they need only Go.
+// The package has only tests, with the build tag integration.
 //
 // A run has a primary with an AOF, and a replica. It consists of short rounds of load, because
 // later writes would hide a difference. After each round, the replica and two new processes that

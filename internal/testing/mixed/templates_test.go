@@ -1,3 +1,5 @@
+//go:build integration && !race
+
 package mixed
 
 // excluded are the commands that are never sent, by reason.
