@@ -163,15 +163,18 @@ func missingPaths(root fs.FS, pages map[string]page) []string {
 }
 
 // unlistedPages lists the pages under docs/ that their index does not link to. The index is
-// ARCHITECTURE.md for docs/internals/, and the README for all others.
+// ARCHITECTURE.md for docs/internals/, and docs/README.md for all others. The README links to that.
 func unlistedPages(pages map[string]page) []string {
 	var unlisted []string
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
-		index := "README.md"
-		if within(name, "docs/internals") {
-			index = "ARCHITECTURE.md"
+		index, link := "docs/README.md", strings.TrimPrefix(name, "docs/")
+		switch {
+		case name == index:
+			index, link = "README.md", name
+		case within(name, "docs/internals"):
+			index, link = "ARCHITECTURE.md", name
 		}
-		if within(name, "docs") && !slices.Contains(pages[index].links, name) {
+		if within(name, "docs") && !slices.Contains(pages[index].links, link) {
 			unlisted = append(unlisted, index+" does not list "+name)
 		}
 	}
@@ -220,11 +223,13 @@ func TestDocsChecksFindFaults(t *testing.T) {
 		"README.md": {Data: []byte("# Top\n[a](docs/a.md) [b](docs/a.md#the-dir-v12) [c](docs/a.md#twice-1) [d](#top) [e](https://example.com/x)\n" +
 			"`[code](no.md)` [f](docs/gone.md) [g](docs/a.md#comment) ![h](gone.svg) [i](#bottom)\n")},
 		"docs/a.md":           {Data: []byte("## The `dir`, v1.2\n## Twice\n## Twice\n```\n# comment\n```\n| x |\n| - |\n| [up](../README.md) [out](../../x) |\n")},
+		"docs/README.md":      {Data: []byte("[a](a.md)\n")},
 		"docs/b.md":           {},
 		"docs/internals/c.md": {},
 	}
 	pages := readPages(t, root)
 	require.Equal(t, []string{"README.md: docs/gone.md", "README.md: docs/a.md#comment", "README.md: gone.svg", "README.md: #bottom", "docs/a.md: ../../x"},
 		brokenLinks(root, pages))
-	require.Equal(t, []string{"README.md does not list docs/b.md", "ARCHITECTURE.md does not list docs/internals/c.md"}, unlistedPages(pages))
+	require.Equal(t, []string{"README.md does not list docs/README.md", "docs/README.md does not list docs/b.md",
+		"ARCHITECTURE.md does not list docs/internals/c.md"}, unlistedPages(pages))
 }
