@@ -7,10 +7,10 @@ import (
 	"clusternode/internal/admin/topology"
 )
 
-var addNodeVerb = verb{
+var addNodeSubcommand = subcommand{
 	name: "add-node", args: "NEW_HOST:PORT HOST:PORT", least: 2, most: 2,
 	summary: "Add an empty node as a primary or a replica",
-	story: `Adds the empty node NEW_HOST:PORT to the cluster that HOST:PORT belongs to,
+	description: `Adds the empty node NEW_HOST:PORT to the cluster that HOST:PORT belongs to,
 and waits until all nodes agree. By default it becomes a primary without slots
 and receives the cluster's function libraries. Use rebalance
 --use-empty-primaries to assign slots to it.

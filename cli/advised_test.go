@@ -198,7 +198,7 @@ func (p *patient) execute(command string) string {
 			words[i], p.fillIn[word], _ = strings.Cut(value, "\n")
 		}
 	}
-	if lookupVerb(words[0]) == nil {
+	if lookupSubcommand(words[0]) == nil {
 		reply, err := testserver.Do(words[0], words[1:]...)
 		require.NoError(p.t, err, command)
 		return reply.Str

@@ -7,10 +7,10 @@ import (
 
 const autopilotArgs = "status|pause|resume HOST:PORT"
 
-var autopilotVerb = verb{
+var autopilotSubcommand = subcommand{
 	name: "autopilot", args: autopilotArgs, least: 2, most: 2,
 	summary: "Show, pause or resume the autopilot",
-	story: `"status" shows the goal of the autopilot, what it is doing and why, and what it
+	description: `"status" shows the goal of the autopilot, what it is doing and why, and what it
 waits for, as HOST:PORT knows it.
 
 "pause" stops it from starting further steps, until "resume". Failovers

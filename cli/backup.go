@@ -8,10 +8,10 @@ import (
 	"clusternode/internal/errtext"
 )
 
-var backupVerb = verb{
+var backupSubcommand = subcommand{
 	name: "backup", args: "HOST:PORT", least: 1, most: 1,
 	summary: "Back up a cluster to a directory",
-	story: `Writes one RDB file per shard to a directory while clients are served. It
+	description: `Writes one RDB file per shard to a directory while clients are served. It
 reads from an up-to-date replica if there is one. backup.json lists the files
 and is written last, so a directory that has it holds a complete backup.
 

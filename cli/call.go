@@ -12,10 +12,10 @@ import (
 	"clusternode/resp"
 )
 
-var callVerb = verb{
+var callSubcommand = subcommand{
 	name: "call", args: "HOST:PORT COMMAND [ARGUMENT ...]", least: 2, most: -1,
 	summary: "Run a command on every node",
-	story: `Runs a command on every node, or only on primaries or replicas, and prints
+	description: `Runs a command on every node, or only on primaries or replicas, and prints
 each reply. A command with a key succeeds only on the primary that owns the
 key's slot; the other nodes reply with MOVED.
 

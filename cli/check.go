@@ -14,10 +14,10 @@ import (
 	"clusternode/slots"
 )
 
-var checkVerb = verb{
+var checkSubcommand = subcommand{
 	name: "check", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Check a cluster for problems",
-	story: `Queries every node, lists the nodes, and checks that every shard accepts reads
+	description: `Queries every node, lists the nodes, and checks that every shard accepts reads
 and writes, would survive the loss of its primary, and can save its data, and
 that the nodes agree on slots, users, functions and important settings. Each
 finding has its cause and a way to repair it. docs/monitoring.md lists them.
@@ -162,7 +162,7 @@ func (s *session) printDurability(v *topology.View, shards []topology.Durability
 	}
 }
 
-// lookServed is look for verbs that need the owner of every slot.
+// lookServed is look for subcommands that need the owner of every slot.
 func (s *session) lookServed() (*topology.View, error) {
 	v, err := s.Look(s.target())
 	if err != nil {

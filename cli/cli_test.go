@@ -64,7 +64,7 @@ func TestHelp(t *testing.T) {
 	all := run(t, "--help")
 	require.Zero(t, all.status)
 	require.Equal(t, all, run(t, "help"))
-	for _, v := range verbs {
+	for _, v := range subcommands {
 		require.Contains(t, all.out, "\n  "+v.name+" ")
 		one := run(t, v.name, "--help")
 		require.Zero(t, one.status)

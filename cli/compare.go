@@ -11,10 +11,10 @@ import (
 	"clusternode/internal/errtext"
 )
 
-var compareVerb = verb{
+var compareSubcommand = subcommand{
 	name: "compare", args: "SOURCE TARGET", least: 2, most: 2,
 	summary: "Compare the data of two clusters or servers",
-	story: `Compares keys, types, values and TTLs in all databases, and function libraries.
+	description: `Compares keys, types, values and TTLs in all databases, and function libraries.
 Values are compared by content, with hash field TTLs and the consumer groups of
 streams. Each side is a cluster or a standalone primary of clusternode, Redis
 7.0 or later, or Valkey. The --from-* options apply to SOURCE, and the other

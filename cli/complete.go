@@ -24,13 +24,13 @@ func completeAfterOptions(_ *cobra.Command, before []string, prefix string) (out
 
 // Complete are the words that may stand behind "cluster" and the words before. For values of options and for addresses there are none.
 func Complete(before []string) (out []Candidate) {
-	var v *verb
+	var v *subcommand
 	words := 0
 	for i := 0; i < len(before); i++ {
 		name, isOption := optionName(before[i])
 		if !isOption {
 			if words++; words == 1 {
-				if v = lookupVerb(before[i]); v == nil {
+				if v = lookupSubcommand(before[i]); v == nil {
 					return nil
 				}
 			}
@@ -44,14 +44,14 @@ func Complete(before []string) (out []Candidate) {
 	}
 	switch {
 	case v == nil:
-		v = &verb{}
-		for _, v := range verbs {
+		v = &subcommand{}
+		for _, v := range subcommands {
 			out = append(out, Candidate{v.name, v.summary})
 		}
-	case v == &callVerb && words > 2: // the command's own words
+	case v == &callSubcommand && words > 2: // the command's own words
 		return nil
 	}
-	for _, name := range slices.Concat(v.options, everyVerb) {
+	for _, name := range slices.Concat(v.options, everySubcommand) {
 		out = append(out, Candidate{"--" + name, v.option(name).help})
 	}
 	return out

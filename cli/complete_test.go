@@ -15,10 +15,10 @@ func TestComplete(t *testing.T) {
 		}
 		return out
 	}
-	for _, v := range verbs {
+	for _, v := range subcommands {
 		require.Contains(t, words(""), v.name)
 		require.Contains(t, words("-a secret"), v.name)
-		for _, name := range append(v.options, everyVerb...) {
+		for _, name := range append(v.options, everySubcommand...) {
 			require.Contains(t, words("--yes "+v.name+" 7000"), "--"+name)
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	"clusternode/internal/admin/topology"
 )
 
-var configureVerb = verb{
+var configureSubcommand = subcommand{
 	name: "configure", args: "HOST:PORT [DIRECTIVE ...]", least: 1, most: -1,
 	summary: "Make the shared settings equal to a list of directives",
-	story: `Shares the given directives with CLUSTER CONFIG SET, and unsets all other
+	description: `Shares the given directives with CLUSTER CONFIG SET, and unsets all other
 shared settings, for which each node then uses its own value again. With
 --reset, they get their default values instead. Both ask for confirmation. Each
 DIRECTIVE is one line of a configuration file.

@@ -13,10 +13,10 @@ import (
 	"clusternode/slots"
 )
 
-var createVerb = verb{
+var createSubcommand = subcommand{
 	name: "create", args: "HOST:PORT HOST:PORT HOST:PORT ...", least: 1, most: -1,
 	summary: "Create a cluster from empty nodes",
-	story: `Creates a cluster from empty nodes that were started with --cluster-enabled
+	description: `Creates a cluster from empty nodes that were started with --cluster-enabled
 yes. Slots are distributed evenly among the primaries. Where possible,
 replicas are placed on other hosts than their primaries, and in other zones
 if the nodes set availability-zone.

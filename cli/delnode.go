@@ -11,10 +11,10 @@ import (
 	"clusternode/migration"
 )
 
-var delNodeVerb = verb{
+var delNodeSubcommand = subcommand{
 	name: "del-node", args: "HOST:PORT NODE", least: 2, most: 2,
 	summary: "Remove a node from a cluster",
-	story: `Removes NODE, which is a node ID, an ID prefix or HOST:PORT. The other nodes
+	description: `Removes NODE, which is a node ID, an ID prefix or HOST:PORT. The other nodes
 forget it, its replicas are assigned to other primaries, and it is reset. An
 unreachable node can be removed if it owns no slots.
 

@@ -7,11 +7,11 @@
 //
 // # Words
 //
-//   - Verb: a subcommand, declared in its own file with its options, help and example.
-//   - Session: one run of a verb.
-//   - Result: what --json prints. Everything else that a verb prints is for people.
+//   - Subcommand: declared in its own file with its options, help and example.
+//   - Session: one run of a subcommand.
+//   - Result: what --json prints. Everything else that a subcommand prints is for people.
 //
-// A verb decides from a view of the cluster and then acts, so what it will change is known before the first change. An
+// A subcommand decides from a view of the cluster and then acts, so what it will change is known before the first change. An
 // interrupt ends it where the cluster is consistent. A directive that it changes temporarily is recorded first
 // (topology.SettingLog), so that the next run can restore it after a kill.
 //

@@ -15,10 +15,10 @@ import (
 	"clusternode/resp"
 )
 
-var eventsVerb = verb{
+var eventsSubcommand = subcommand{
 	name: "events", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Show recent failures, elections and migrations",
-	story: `Prints recent failures, recoveries, elections, replica migrations and slot
+	description: `Prints recent failures, recoveries, elections, replica migrations and slot
 migrations with their causes, the oldest first and in local time. It merges
 the events of all reachable nodes. A node forgets its events when it restarts.
 

@@ -15,10 +15,10 @@ import (
 // attemptLasts is a moment longer than a node tries to take over.
 const attemptLasts = 6 * time.Second
 
-var failoverVerb = verb{
+var failoverSubcommand = subcommand{
 	name: "failover", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Promote a replica to primary",
-	story: `Promotes a replica with a manual failover, and waits until all nodes agree. No
+	description: `Promotes a replica with a manual failover, and waits until all nodes agree. No
 writes are lost, because the primary pauses them until the replica has caught
 up. If HOST:PORT is a primary, one of its replicas is promoted.
 

@@ -13,10 +13,10 @@ import (
 	"clusternode/slots"
 )
 
-var fixVerb = verb{
+var fixSubcommand = subcommand{
 	name: "fix", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Repair uncovered, open and multiply owned slots",
-	story: `Completes interrupted slot migrations, assigns uncovered slots, picks one
+	description: `Completes interrupted slot migrations, assigns uncovered slots, picks one
 owner for slots that have several, and moves keys to the owner of their slot.
 If two nodes have different values for a key, both are kept and the key is
 reported.

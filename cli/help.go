@@ -5,7 +5,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-const description = `Administers a cluster of clusternode, Redis or Valkey nodes through their client
+const overallDescription = `Administers a cluster of clusternode, Redis or Valkey nodes through their client
 ports. HOST:PORT is any node of the cluster; PORT alone means 127.0.0.1:PORT.
 
 Options may appear anywhere and may be spelled as in redis-cli, for example
@@ -29,14 +29,14 @@ func Command(run func()) *cobra.Command {
 	cluster := define(&cobra.Command{
 		Use:               "cluster SUBCOMMAND [option ...] [argument ...]",
 		Short:             "create, inspect and change a cluster",
-		Long:              description,
+		Long:              overallDescription,
 		ValidArgsFunction: completeAfterOptions,
 	})
-	for _, name := range everyVerb {
+	for _, name := range everySubcommand {
 		findOption(name).describe(cluster.PersistentFlags())
 	}
-	for _, v := range verbs {
-		sub := define(&cobra.Command{Use: v.use(), Short: v.summary, Long: v.story, Example: v.example})
+	for _, v := range subcommands {
+		sub := define(&cobra.Command{Use: v.use(), Short: v.summary, Long: v.description, Example: v.example})
 		for _, name := range v.options {
 			p := v.option(name)
 			p.describe(sub.Flags())
@@ -46,7 +46,7 @@ func Command(run func()) *cobra.Command {
 	return cluster
 }
 
-func (v *verb) use() string { return v.name + " [option ...] " + v.args }
+func (v *subcommand) use() string { return v.name + " [option ...] " + v.args }
 
 // describe adds the option to a flag set that is used for help and completion only.
 func (p *option) describe(flags *pflag.FlagSet) {

@@ -16,10 +16,10 @@ import (
 	"clusternode/slots"
 )
 
-var importVerb = verb{
+var importSubcommand = subcommand{
 	name: "import", args: "HOST:PORT", least: 1, most: 1,
 	summary: "Import the keys of a standalone server",
-	story: `Moves the keys of a standalone server, with their TTLs, to the primaries that
+	description: `Moves the keys of a standalone server, with their TTLs, to the primaries that
 own their slots. The source sends them with MIGRATE, so it must be able to
 reach the nodes. To resume an interrupted import, run it again. Each key keeps
 its database number. Databases that the cluster lacks are skipped and reported.

@@ -8,10 +8,10 @@ import (
 	"clusternode/slots"
 )
 
-var infoVerb = verb{
+var infoSubcommand = subcommand{
 	name: "info", args: "HOST:PORT", least: 1, most: 2,
-	summary: "Show the keys, slots and replicas of each primary",
-	story:   `Prints the number of keys, slots and replicas of each primary.`,
+	summary:     "Show the keys, slots and replicas of each primary",
+	description: `Prints the number of keys, slots and replicas of each primary.`,
 	example: "clusternode cluster info 7000\n" +
 		"clusternode cluster info 7000 --json",
 	run: runInfo,

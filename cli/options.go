@@ -11,7 +11,7 @@ import (
 	"clusternode/internal/encoding/safetext"
 )
 
-// options are all that verbs take; each verb names those that it reads.
+// options are all that subcommands take; each subcommand names those that it reads.
 type options struct {
 	who                    client.Credentials
 	tls                    tlsOptions
@@ -124,11 +124,11 @@ func setThreshold(o *options, v string) (err error) {
 	return nil
 }
 
-// everyVerb are the options that all verbs take.
-var everyVerb = []string{"pass", "user", "askpass", "tls", "cacert", "cert", "key", "sni", "insecure", "quiet", "json", "help"}
+// everySubcommand are the options that all subcommands take.
+var everySubcommand = []string{"pass", "user", "askpass", "tls", "cacert", "cert", "key", "sni", "insecure", "quiet", "json", "help"}
 
-// anyVerb are options that verbs accept without listing them, as redis-cli does: there is nothing to ask, or it is done in any case.
-var anyVerb = []string{"yes", "search-multiple-owners"}
+// anySubcommand are options that subcommands accept without listing them, as redis-cli does: there is nothing to ask, or it is done in any case.
+var anySubcommand = []string{"yes", "search-multiple-owners"}
 
 var optionTable = []option{
 	{[]string{"pass", "a"}, "PASSWORD", "password; prefer the REDISCLI_AUTH environment variable", textTo(func(o *options) *string { return &o.who.Password })},
@@ -234,8 +234,8 @@ func optionName(word string) (name string, ok bool) {
 	return name, ok && len(name) == 1 && (name[0] < '0' || name[0] > '9')
 }
 
-// parseArgs sorts the command line into options and other words. Options may stand anywhere, before the verb, too, as they do with
-// redis-cli. The command of the verb call keeps its own: there only words with the prefix --cluster- are options.
+// parseArgs sorts the command line into options and other words. Options may stand anywhere, before the subcommand, too, as they do with
+// redis-cli. The command of the subcommand call keeps its own: there only words with the prefix --cluster- are options.
 func parseArgs(args []string, o *options) (words []string, used []*option, err error) {
 	for i := 0; i < len(args); i++ {
 		name, isOption := optionName(args[i])

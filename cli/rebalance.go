@@ -10,10 +10,10 @@ import (
 	"clusternode/migration"
 )
 
-var rebalanceVerb = verb{
+var rebalanceSubcommand = subcommand{
 	name: "rebalance", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Balance slots, keys, memory or load among primaries",
-	story: `Migrates slots until each primary has a share that matches its weight. The
+	description: `Migrates slots until each primary has a share that matches its weight. The
 default weight is 1, and a weight of 0 drains a primary. Primaries without
 slots take part only with --use-empty-primaries. Nothing is migrated if all
 primaries are within the threshold.

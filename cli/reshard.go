@@ -11,10 +11,10 @@ import (
 	"clusternode/migration"
 )
 
-var reshardVerb = verb{
+var reshardSubcommand = subcommand{
 	name: "reshard", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Migrate slots and their keys to a primary",
-	story: `Migrates slots and their keys to a primary while clients are served. Specify a
+	description: `Migrates slots and their keys to a primary while clients are served. Specify a
 node by its ID, an ID prefix or HOST:PORT. --from takes a comma-separated list
 of nodes, or "all". It prompts for --from, --to and --slots if they are
 missing.`,

@@ -10,10 +10,10 @@ import (
 	"clusternode/internal/errtext"
 )
 
-var restartVerb = verb{
+var restartSubcommand = subcommand{
 	name: "restart", args: "HOST:PORT --exec COMMAND", least: 1, most: 1,
 	summary: "Restart or upgrade all nodes, one at a time",
-	story: `Runs COMMAND with /bin/sh once for each node, replicas first. A primary first
+	description: `Runs COMMAND with /bin/sh once for each node, replicas first. A primary first
 hands over to a replica in a manual failover. COMMAND must restart the node and
 return. Its output goes to standard error.
 

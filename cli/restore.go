@@ -12,10 +12,10 @@ import (
 	"clusternode/slots"
 )
 
-var restoreVerb = verb{
+var restoreSubcommand = subcommand{
 	name: "restore", args: "HOST:PORT", least: 1, most: 1,
 	summary: "Restore a backup, RDB files or an AOF into a cluster",
-	story: `Reads a backup, RDB files, an AOF or a node's directory, and sends each key with
+	description: `Reads a backup, RDB files, an AOF or a node's directory, and sends each key with
 its TTL to the primary that owns its slot. The cluster may have any number of
 nodes and may already hold keys. Function libraries are loaded into every
 primary first. An AOF is replayed in memory, and needs space in TMPDIR.

@@ -25,22 +25,22 @@ const (
 	exitUsage    = 2
 )
 
-// verb is one thing to do, in a file of its own.
-type verb struct {
-	name    string
-	args    string
-	summary string
-	story   string // what it does, in some lines
-	example string
-	options []string             // beside those of everyVerb
-	means   map[string][2]string // argument and help of options that are something else here
-	least   int                  // number of words after the verb
-	most    int                  // -1 for any
-	run     func(*session) (result any, err error)
+// subcommand is one thing to do, in a file of its own.
+type subcommand struct {
+	name        string
+	args        string
+	summary     string
+	description string // what it does, in some lines
+	example     string
+	options     []string             // beside those of everySubcommand
+	means       map[string][2]string // argument and help of options that are something else here
+	least       int                  // number of words after the subcommand
+	most        int                  // -1 for any
+	run         func(*session) (result any, err error)
 }
 
-// option is one of the verb's, with the words that help has for it.
-func (v *verb) option(name string) option {
+// option is one of the subcommand's, with the words that help has for it.
+func (v *subcommand) option(name string) option {
 	p := *findOption(name)
 	if here, ok := v.means[name]; ok {
 		p.arg, p.help = here[0], here[1]
@@ -48,17 +48,17 @@ func (v *verb) option(name string) option {
 	return p
 }
 
-// verbs in the order of help.
-var verbs = []*verb{&createVerb, &checkVerb, &infoVerb, &watchVerb, &eventsVerb, &callVerb, &configureVerb, &addNodeVerb, &delNodeVerb, &reshardVerb, &rebalanceVerb, &fixVerb, &importVerb, &compareVerb, &syncVerb, &backupVerb, &restoreVerb, &failoverVerb, &votersVerb, &scaleVerb, &autopilotVerb, &restartVerb, &setTimeoutVerb}
+// subcommands in the order of help.
+var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &callSubcommand, &configureSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &importSubcommand, &compareSubcommand, &syncSubcommand, &backupSubcommand, &restoreSubcommand, &failoverSubcommand, &votersSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &setTimeoutSubcommand}
 
-// Streams are what a verb reads and prints to.
+// Streams are what a subcommand reads and prints to.
 type Streams struct {
 	In       io.Reader
 	Out, Err io.Writer
 	Getenv   func(string) string
 }
 
-// session is one run of a verb.
+// session is one run of a subcommand.
 type session struct {
 	topology.Access
 	o    options
@@ -80,13 +80,13 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	words, used, err := parseArgs(args, &o)
 	if len(words) > 0 && words[0] == "help" {
 		o.help, words, used = true, words[1:], nil
-		if len(words) > 0 && lookupVerb(words[0]) == nil {
+		if len(words) > 0 && lookupSubcommand(words[0]) == nil {
 			words = nil
 		}
 	}
-	var v *verb
+	var v *subcommand
 	if err == nil && len(words) > 0 {
-		v, err = findVerb(words[0], words[1:], used, o.help)
+		v, err = findSubcommand(words[0], words[1:], used, o.help)
 	}
 	switch {
 	case err != nil:
@@ -94,7 +94,7 @@ func Run(ctx context.Context, args []string, std Streams) int {
 			wrap("clusternode cluster: "+safetext.Line(safetext.HideCredentials(err.Error()))))
 		return exitUsage
 	case o.help:
-		topic, _, _ := Command(nil).Find(words[:min(1, len(words))]) // findVerb has checked the name
+		topic, _, _ := Command(nil).Find(words[:min(1, len(words))]) // findSubcommand has checked the name
 		fmt.Fprint(std.Out, cmdhelp.Text(topic))
 		return exitOK
 	case v == nil:
@@ -117,7 +117,7 @@ func (s *session) given(name string) bool { return slices.Contains(s.used, findO
 // reporting are the subcommands that show a temporary error reply, and do not wait for it to pass.
 var reporting = []string{"check", "info", "watch", "events", "call"}
 
-func (s *session) perform(v *verb, stdin io.Reader) int {
+func (s *session) perform(v *subcommand, stdin io.Reader) int {
 	var result any
 	secure, err := s.o.tls.config()
 	s.o.who.TLS, s.o.fromWho.TLS = secure, secure
@@ -139,17 +139,17 @@ func (s *session) perform(v *verb, stdin io.Reader) int {
 	return exitOK
 }
 
-// lookupVerb returns the subcommand with the given name, or nil.
-func lookupVerb(name string) *verb {
-	if at := slices.IndexFunc(verbs, func(v *verb) bool { return v.name == name }); at >= 0 {
-		return verbs[at]
+// lookupSubcommand returns the subcommand with the given name, or nil.
+func lookupSubcommand(name string) *subcommand {
+	if at := slices.IndexFunc(subcommands, func(v *subcommand) bool { return v.name == name }); at >= 0 {
+		return subcommands[at]
 	}
 	return nil
 }
 
-// findVerb also says whether the verb can do with these words and options.
-func findVerb(name string, args []string, used []*option, help bool) (*verb, error) {
-	v := lookupVerb(name)
+// findSubcommand also says whether the subcommand can do with these words and options.
+func findSubcommand(name string, args []string, used []*option, help bool) (*subcommand, error) {
+	v := lookupSubcommand(name)
 	if v == nil {
 		if similar := cmdhelp.Suggest(Command(nil), name); len(similar) > 0 {
 			return nil, topology.Usagef("unknown subcommand %q; did you mean %s?", name, strings.Join(similar, " or "))
@@ -157,7 +157,7 @@ func findVerb(name string, args []string, used []*option, help bool) (*verb, err
 		return nil, topology.Usagef("unknown subcommand %q", name)
 	}
 	for _, p := range used {
-		if !slices.Contains(slices.Concat(v.options, everyVerb, anyVerb), p.names[0]) {
+		if !slices.Contains(slices.Concat(v.options, everySubcommand, anySubcommand), p.names[0]) {
 			return nil, topology.Usagef("%s does not take --%s", name, p.names[0])
 		}
 	}

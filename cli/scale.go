@@ -12,10 +12,10 @@ import (
 	"clusternode/internal/admin/topology"
 )
 
-var scaleVerb = verb{
+var scaleSubcommand = subcommand{
 	name: "scale", args: "HOST:PORT", least: 1, most: 1,
 	summary: "Change the size of a cluster that has the autopilot",
-	story: `Changes the goal of the autopilot, and shows its steps until the cluster has
+	description: `Changes the goal of the autopilot, and shows its steps until the cluster has
 reached that goal. What no option names stays as it is. The nodes do the work,
 so it continues if this command is interrupted. Run the command without
 options to wait again.

@@ -38,7 +38,7 @@ func forServers(t *testing.T, f func(t *testing.T, bin testserver.Binary)) {
 	}
 }
 
-// create makes a cluster by the verb.
+// create makes a cluster by the subcommand.
 func create(t *testing.T, bin testserver.Binary, n int, replicas string, directives ...string) []*testserver.Server {
 	t.Helper()
 	servers := testserver.StartNodes(t, bin, n, directives...)

@@ -122,7 +122,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 					require.Contains(t, got.out, step.prints, step.line)
 				}
 			}
-			require.Len(t, covered, len(verbs))
+			require.Len(t, covered, len(subcommands))
 			for _, n := range nodes {
 				require.Equal(t, "no", cluster.do(n, "CONFIG", "GET", "import-mode").Elems[1].Str)
 			}

@@ -11,10 +11,10 @@ import (
 	"clusternode/internal/errtext"
 )
 
-var syncVerb = verb{
+var syncSubcommand = subcommand{
 	name: "sync", args: "HOST:PORT", least: 1, most: 1,
 	summary: "Copy a running cluster or server, and replicate its writes",
-	story: `Copies the keys, TTLs and function libraries of the source into the empty
+	description: `Copies the keys, TTLs and function libraries of the source into the empty
 cluster at HOST:PORT, and then replicates its writes until interrupted. Either
 side may be Redis 7.0 or later, Valkey or clusternode, with any number of
 shards. It continues after lost connections and failovers. Do not reshard the

@@ -11,10 +11,10 @@ import (
 	"clusternode/internal/errtext"
 )
 
-var setTimeoutVerb = verb{
+var setTimeoutSubcommand = subcommand{
 	name: "set-timeout", args: "HOST:PORT MILLISECONDS", least: 2, most: 2,
 	summary: "Set cluster-node-timeout on every node",
-	story: `Sets cluster-node-timeout, the time after which an unresponsive node is
+	description: `Sets cluster-node-timeout, the time after which an unresponsive node is
 considered failing, on every node, and saves it with CONFIG REWRITE. A node
 without a configuration file keeps the value until it restarts. If the
 directive is shared, it changes the shared value instead.`,

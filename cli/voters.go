@@ -13,10 +13,10 @@ import (
 
 const votersArgs = "HOST:PORT [set N|remove ID|force]"
 
-var votersVerb = verb{
+var votersSubcommand = subcommand{
 	name: "voters", args: votersArgs, least: 1, most: 3,
 	summary: "Show or change the nodes that vote in failovers",
-	story: `Lists the voters. By default they are the primaries with slots.
+	description: `Lists the voters. By default they are the primaries with slots.
 
 "set 3" or "set 5" lets that many fixed nodes vote, so that even one shard can
 fail over. "set 0" returns to voting primaries. "remove ID" moves the vote of a

@@ -10,10 +10,10 @@ import (
 	"clusternode/internal/admin/topology"
 )
 
-var watchVerb = verb{
+var watchSubcommand = subcommand{
 	name: "watch", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Show a live view of every node",
-	story: `Shows the slots, keys, commands per second, memory, clients and replication
+	description: `Shows the slots, keys, commands per second, memory, clients and replication
 lag of every node, and the running slot migrations. Replicas are listed below
 their primary. The view is refreshed every second. Press q or Ctrl-C to quit.
 

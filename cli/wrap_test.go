@@ -80,8 +80,8 @@ func TestCallDoesNotWrapData(t *testing.T) {
 }
 
 func TestDescriptionsFit(t *testing.T) {
-	for _, v := range verbs {
-		require.True(t, fits(v.story), v.name)
+	for _, v := range subcommands {
+		require.True(t, fits(v.description), v.name)
 		require.True(t, fits("  "+strings.ReplaceAll(v.example, "\n", "\n  ")), v.name)
 	}
 }

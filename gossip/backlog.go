@@ -46,7 +46,7 @@ func (d *driver) later(r *cluster.Ready, urgent bool) func() {
 func (d *driver) advance() {
 	ended := d.backlog.Advance(func(v *cluster.View) {
 		d.show(v)
-		d.talk.setTargets(d.peers, v)
+		d.pubsub.setTargets(d.peers, v)
 	})
 	if ended {
 		d.backlog = nil

@@ -38,7 +38,7 @@ func (n *Node) KillLinks(id string) {
 func (n *Node) SetPacketFilter(f cluster.PacketFilter) error {
 	return n.d.do(func(m *cluster.Machine, _ time.Duration) error {
 		m.SetPacketFilter(f)
-		n.d.talk.filter.Store(uint32(f))
+		n.d.pubsub.filter.Store(uint32(f))
 		return nil
 	})
 }

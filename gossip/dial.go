@@ -299,22 +299,22 @@ func (m *mesh) install(l *link) (*link, error) {
 	return l, nil
 }
 
-// makeRoomLocked closes the link of the oldest stranger when there are too many. Those that are closed count no more, though
+// makeRoomLocked closes the link of the oldest non-member when there are too many. Those that are closed count no more, though
 // their readers may not have noticed.
 func (m *mesh) makeRoomLocked(newcomer *peer) {
-	strangers := 0
+	nonMembers := 0
 	var oldest *link
 	for _, p := range m.peers {
 		l := p.ends[controlLink].link
 		if p.member || p == newcomer || l == nil || l.reason() != nil {
 			continue
 		}
-		strangers++
+		nonMembers++
 		if oldest == nil || l.created.Before(oldest.created) {
 			oldest = l
 		}
 	}
-	if strangers >= maxStrangers {
+	if nonMembers >= maxNonMembers {
 		oldest.close(errReplaced)
 	}
 }
@@ -331,7 +331,7 @@ func (m *mesh) uninstall(l *link) {
 			end.wanted = false
 		}
 		// Whoever dialled the link dials again; the other side gives it the time to. A node that was reset may close each new
-		// link, as it has too many of strangers.
+		// link, as it has too many of non-members.
 		end.nextTry = time.Now()
 		if end.nextTry.Sub(l.created) < steadyLink {
 			end.nextTry = end.nextTry.Add(rand.N(m.shortened(flapPause)))

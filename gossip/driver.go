@@ -37,7 +37,7 @@ type driver struct {
 	mesh    *mesh
 	store   *store
 	busPort int
-	talk    *talk
+	pubsub  *pubsubState
 	lease   *atomic.Int64 // see cluster.Machine.Lease
 	inbox   chan func()
 	calls   chan func() // of do: they come through while the machine is held
@@ -116,7 +116,7 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 			d.mesh.savedAddrs = append(d.mesh.savedAddrs, address(cluster.Address{Host: r.Host, Port: r.BusPort}))
 		}
 	}
-	d.talk = newTalk(d.mesh, cfg.Message)
+	d.pubsub = newPubsubState(d.mesh, cfg.Message)
 	d.mesh.sendLimit.Store(cfg.SendLimit)
 	d.mesh.setDeadAfter(cfg.Cluster.NodeTimeout)
 	d.tellAuthentication()

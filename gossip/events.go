@@ -19,7 +19,7 @@ var (
 // linkUp implements meshEvents.
 func (d *driver) linkUp(l *link) {
 	if l.kind != controlLink {
-		d.talk.linkUp(l)
+		d.pubsub.linkUp(l)
 		return
 	}
 	d.post(func() {
@@ -37,7 +37,7 @@ func (d *driver) linkUp(l *link) {
 func (d *driver) linkDown(l *link, err error) {
 	d.log.debugf("cluster bus: %s link with %.8s is closed: %v", l.kind, l.peer.id, err)
 	if l.kind != controlLink {
-		d.talk.linkDown(l)
+		d.pubsub.linkDown(l)
 		return
 	}
 	d.post(func() {
@@ -81,7 +81,7 @@ func (d *driver) frame(l *link, typ byte, body []byte) error {
 	case typ == frameStream && l.kind == bulkLink && fromMember():
 		return l.streams.frame(body, list.carry.deliverStream)
 	case typ == framePubSub && l.kind == bulkLink:
-		return d.talk.frame(l, body)
+		return d.pubsub.frame(l, body)
 	default:
 		d.stats.droppedUnknown.Add(1)
 		return nil

@@ -51,7 +51,7 @@ func (d *driver) act(r *cluster.Ready, newView bool) {
 		d.peers = r.Peers
 	}
 	if newView || r.PeersChanged {
-		d.talk.setTargets(d.peers, d.view.Load()) // before anybody of them may dial
+		d.pubsub.setTargets(d.peers, d.view.Load()) // before anybody of them may dial
 	}
 	if r.PeersChanged {
 		d.setPeers(r.Peers)

@@ -44,8 +44,8 @@ type link struct {
 	outbound bool
 	created  time.Time
 	stats    *linkStats
-	streams  *streamTable // of bulk links, as is talk
-	talk     *talkLink
+	streams  *streamTable // of bulk links, as is pubsub
+	pubsub   *pubsubLink
 	before   []<-chan struct{} // what must have ended before the first frame, see mesh.install
 	ended    chan struct{}     // closed after the last frame
 
@@ -71,7 +71,7 @@ func newLink(conn net.Conn, s *session, outbound bool, limit int64, stats *linkS
 		ended: make(chan struct{}), keys: keyState{read: s.secret, write: s.secret},
 	}
 	if l.kind == bulkLink {
-		l.streams, l.talk = newStreamTable(l), new(talkLink)
+		l.streams, l.pubsub = newStreamTable(l), new(pubsubLink)
 	}
 	return l
 }

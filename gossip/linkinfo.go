@@ -21,7 +21,7 @@ func (d *driver) links() []cluster.LinkInfo {
 		to := from
 		to.Outbound = true
 		to.CreateTime = max(to.CreateTime, d.mesh.lastOverflow(id).UnixMilli())
-		waiting := d.talk.waitingBytes(id)
+		waiting := d.pubsub.waitingBytes(id)
 		to.SendBufAllocated, to.SendBufUsed = waiting, waiting
 		for _, l := range []*link{control, d.mesh.bulkNow(id)} {
 			if l != nil {
@@ -50,7 +50,7 @@ func (m *mesh) lastOverflow(id string) time.Time {
 }
 
 // waitingBytes is the size of the published messages that wait for a bulk link to the node.
-func (t *talk) waitingBytes(id string) int64 {
+func (t *pubsubState) waitingBytes(id string) int64 {
 	t.mu.Lock()
 	p := t.peers[id]
 	t.mu.Unlock()

@@ -103,7 +103,7 @@ func (m *mesh) admit(h *clientHello) helloStatus {
 	p := m.peers[h.from.id]
 	if p == nil {
 		if h.kind != controlLink {
-			return helloUnavailable // strangers have one link, for MEET
+			return helloUnavailable // non-members have one link, for MEET
 		}
 		return helloOK
 	}

@@ -27,8 +27,8 @@ const (
 	dialTimeout = 2 * time.Second
 	// maxDials bounds the dials under way: many lost nodes behind a black hole must not take every descriptor.
 	maxDials = 64
-	// maxStrangers bounds the links of nodes that are not members. They exist for MEET; the oldest goes first.
-	maxStrangers = 64
+	// maxNonMembers bounds the links of nodes that are not members. They exist for MEET; the oldest goes first.
+	maxNonMembers = 64
 )
 
 var errNoLink = errors.New("gossip: no link to the node")
@@ -90,7 +90,7 @@ type mesh struct {
 type peer struct {
 	id      string
 	addr    string // where to dial, "" if unknown
-	member  bool   // dialled for ever; otherwise a stranger
+	member  bool   // dialled for ever; otherwise a non-member
 	ends    [linkKinds]linkEnd
 	boot    bootID // of its last link
 	stalled bool   // the last dial was accepted, and has not been answered
@@ -278,7 +278,7 @@ func (m *mesh) control(id string) *link {
 	return nil
 }
 
-// isMember says whether the node is one that we dial; strangers may not send memberlist packets.
+// isMember says whether the node is one that we dial; non-members may not send memberlist packets.
 func (m *mesh) isMember(id string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

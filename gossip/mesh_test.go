@@ -323,9 +323,9 @@ func TestForgottenMemberIsDropped(t *testing.T) {
 	require.False(t, a.isMember(b.name.id))
 }
 
-func TestStrangersAreBounded(t *testing.T) {
+func TestNonMembersAreBounded(t *testing.T) {
 	a := startMesh(t, testName(1), "")
-	for i := range maxStrangers + 10 {
+	for i := range maxNonMembers + 10 {
 		n := startMesh(t, testName(2+i), "")
 		require.NoError(t, n.meet(a.addr, 1))
 		eventually(t, "the dial", func() bool {
@@ -334,13 +334,13 @@ func TestStrangersAreBounded(t *testing.T) {
 			return len(n.results) == 1
 		})
 	}
-	eventually(t, "the bound", func() bool { return len(a.allLinks()) <= maxStrangers })
+	eventually(t, "the bound", func() bool { return len(a.allLinks()) <= maxNonMembers })
 }
 
-// TestClosedStrangersDoNotCount: a crowd that comes before the readers of the links that had to go have noticed is bounded, too.
-func TestClosedStrangersDoNotCount(t *testing.T) {
+// TestClosedNonMembersDoNotCount: a crowd that comes before the readers of the links that had to go have noticed is bounded, too.
+func TestClosedNonMembersDoNotCount(t *testing.T) {
 	a := startMesh(t, testName(1), "")
-	for i := range maxStrangers + 10 {
+	for i := range maxNonMembers + 10 {
 		conn, other := net.Pipe()
 		defer other.Close()
 		l := newLink(conn, &session{self: a.name, peer: testName(2 + i)}, false, 0, a.stats)
@@ -354,7 +354,7 @@ func TestClosedStrangersDoNotCount(t *testing.T) {
 			open++
 		}
 	}
-	require.Equal(t, maxStrangers, open)
+	require.Equal(t, maxNonMembers, open)
 }
 
 func TestSendBufferIsBounded(t *testing.T) {

@@ -192,7 +192,7 @@ func (n *Node) Links() []cluster.LinkInfo { return n.d.links() }
 
 // LinkStats is what the links count for CLUSTER INFO.
 func (n *Node) LinkStats() cluster.LinkStats {
-	t := n.d.talk
+	t := n.d.pubsub
 	return cluster.LinkStats{
 		Overflows:   int64(n.d.stats.overflows.Load()),
 		Foreign:     int64(n.d.stats.droppedForeign.Load()),

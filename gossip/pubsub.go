@@ -8,13 +8,13 @@ import (
 	"clusternode/cluster"
 )
 
-// talk is the part of pub/sub that crosses nodes. A publisher hands every message to the bulk links of all reachable nodes,
+// pubsubState is the part of pub/sub that crosses nodes. A publisher hands every message to the bulk links of all reachable nodes,
 // but for those that said on the same link that they have no subscribers. A link is used once the peer's hello has come on
 // it: then both sides have settled which of two crossing links stays, and nothing is lost with the other one. Until then
 // messages wait, bounded, the oldest go first.
 //
-// Lock order: talk.mu or talkPeer.mu, then the mesh's and the links'.
-type talk struct {
+// Lock order: pubsubState.mu or pubsubPeer.mu, then the mesh's and the links'.
+type pubsubState struct {
 	// Constant.
 	mesh    *mesh
 	deliver func(sharded bool, channel, message []byte) // nil: nobody listens here
@@ -26,18 +26,18 @@ type talk struct {
 	got     [2]atomic.Int64
 
 	mu     sync.Mutex
-	peers  map[string]*talkPeer // by id
-	links  map[*link]struct{}   // that said hello to the peer
-	own    Interest             // what the peers were told, or are being told
-	number uint64               // of the last question
+	peers  map[string]*pubsubPeer // by id
+	links  map[*link]struct{}     // that said hello to the peer
+	own    Interest               // what the peers were told, or are being told
+	number uint64                 // of the last question
 	asks   []*asking
 }
 
 // targets are the nodes that messages go to.
-type targets struct{ all, shard []*talkPeer }
+type targets struct{ all, shard []*pubsubPeer }
 
-// talkPeer is another node as publishers see it.
-type talkPeer struct {
+// pubsubPeer is another node as publishers see it.
+type pubsubPeer struct {
 	id string
 	// link said hello; nil: none. It is replaced with mu held.
 	link atomic.Pointer[link]
@@ -52,22 +52,22 @@ type waitingMessage struct {
 	bodies [][]byte
 }
 
-// talkLink is the pub/sub state of a bulk link.
-type talkLink struct {
+// pubsubLink is the pub/sub state of a bulk link.
+type pubsubLink struct {
 	wants atomic.Uint32 // an Interest, what the peer said last
 	hello atomic.Bool   // the peer said hello
 	in    assembler     // the reader's
-	told  Interest      // guarded by talk.mu
+	told  Interest      // guarded by pubsubState.mu
 }
 
-func newTalk(m *mesh, deliver func(sharded bool, channel, message []byte)) *talk {
-	t := &talk{mesh: m, deliver: deliver, peers: make(map[string]*talkPeer), links: make(map[*link]struct{})}
+func newPubsubState(m *mesh, deliver func(sharded bool, channel, message []byte)) *pubsubState {
+	t := &pubsubState{mesh: m, deliver: deliver, peers: make(map[string]*pubsubPeer), links: make(map[*link]struct{})}
 	t.targets.Store(&targets{})
 	return t
 }
 
 // setTargets follows the membership; the driver calls it.
-func (t *talk) setTargets(peers []cluster.Peer, v *cluster.View) {
+func (t *pubsubState) setTargets(peers []cluster.Peer, v *cluster.View) {
 	next := &targets{}
 	mates := make(map[string]bool)
 	for _, id := range v.ShardMates() {
@@ -75,11 +75,11 @@ func (t *talk) setTargets(peers []cluster.Peer, v *cluster.View) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	members := make(map[string]*talkPeer, len(peers))
+	members := make(map[string]*pubsubPeer, len(peers))
 	for _, p := range peers {
 		o := t.peers[p.ID]
 		if o == nil {
-			o = &talkPeer{id: p.ID}
+			o = &pubsubPeer{id: p.ID}
 		}
 		members[p.ID] = o
 		next.all = append(next.all, o)
@@ -92,7 +92,7 @@ func (t *talk) setTargets(peers []cluster.Peer, v *cluster.View) {
 }
 
 // publish sends a message to all nodes, or to those of this shard. It never waits. some: there are any that want it.
-func (t *talk) publish(kind Interest, channel, message []byte) (some bool) {
+func (t *pubsubState) publish(kind Interest, channel, message []byte) (some bool) {
 	to := t.targets.Load()
 	list, counter := to.all, &t.sent[0]
 	if kind == InShard {
@@ -100,7 +100,7 @@ func (t *talk) publish(kind Interest, channel, message []byte) (some bool) {
 	}
 	var bodies [][]byte
 	for _, p := range list {
-		if l := p.link.Load(); l != nil && Interest(l.talk.wants.Load())&kind == 0 {
+		if l := p.link.Load(); l != nil && Interest(l.pubsub.wants.Load())&kind == 0 {
 			continue
 		}
 		if bodies == nil {
@@ -115,7 +115,7 @@ func (t *talk) publish(kind Interest, channel, message []byte) (some bool) {
 }
 
 // send gives the message to the link, or keeps it for the next one. A node without a control link is not reachable.
-func (p *talkPeer) send(m *mesh, msg waitingMessage) bool {
+func (p *pubsubPeer) send(m *mesh, msg waitingMessage) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l := p.link.Load(); l != nil {
@@ -124,7 +124,7 @@ func (p *talkPeer) send(m *mesh, msg waitingMessage) bool {
 		}
 		p.link.Store(nil) // it is over
 	}
-	if l := m.bulkNow(p.id); l != nil && l.talk.hello.Load() {
+	if l := m.bulkNow(p.id); l != nil && l.pubsub.hello.Load() {
 		// Its hello came while the link before was in use.
 		if p.useLocked(l); l.sendAll(framePubSub, msg.bodies) == nil {
 			return true
@@ -152,7 +152,7 @@ func (p *talkPeer) send(m *mesh, msg waitingMessage) bool {
 }
 
 // reachableLocked reports whether there is a control link. If not, nothing waits any more.
-func (p *talkPeer) reachableLocked(m *mesh) bool {
+func (p *pubsubPeer) reachableLocked(m *mesh) bool {
 	if m.control(p.id) != nil {
 		return true
 	}
@@ -161,7 +161,7 @@ func (p *talkPeer) reachableLocked(m *mesh) bool {
 }
 
 // lost has another link dialled if messages wait for it.
-func (p *talkPeer) lost(m *mesh, l *link) {
+func (p *pubsubPeer) lost(m *mesh, l *link) {
 	p.link.CompareAndSwap(l, nil)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -171,14 +171,14 @@ func (p *talkPeer) lost(m *mesh, l *link) {
 }
 
 // use makes the link the one that messages go to, those that waited first.
-func (p *talkPeer) use(l *link) {
+func (p *pubsubPeer) use(l *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.useLocked(l)
 }
 
-func (p *talkPeer) useLocked(l *link) {
-	wants := Interest(l.talk.wants.Load())
+func (p *pubsubPeer) useLocked(l *link) {
+	wants := Interest(l.pubsub.wants.Load())
 	for _, msg := range p.waiting {
 		if wants&msg.kind != 0 {
 			_ = l.sendAll(framePubSub, msg.bodies) // if the link is over, so are they
@@ -190,16 +190,16 @@ func (p *talkPeer) useLocked(l *link) {
 }
 
 // linkUp greets the peer. It is called before the first frame of the link.
-func (t *talk) linkUp(l *link) {
+func (t *pubsubState) linkUp(l *link) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	l.talk.told = t.own
+	l.pubsub.told = t.own
 	t.links[l] = struct{}{}
 	_ = l.send(framePubSub, encodeWant(pubHello, t.own, 0), false) // linkDown follows an error
 }
 
 // linkDown forgets the link, and whatever it was asked.
-func (t *talk) linkDown(l *link) {
+func (t *pubsubState) linkDown(l *link) {
 	t.mu.Lock()
 	delete(t.links, l)
 	for _, a := range t.asks {
@@ -213,8 +213,8 @@ func (t *talk) linkDown(l *link) {
 }
 
 // frame handles a framePubSub body; the link's reader calls it.
-func (t *talk) frame(l *link, body []byte) error {
-	s := l.talk
+func (t *pubsubState) frame(l *link, body []byte) error {
+	s := l.pubsub
 	switch {
 	case len(body) == 2 && body[0] == pubHello && !s.hello.Load() && Interest(body[1]).valid():
 		s.wants.Store(uint32(body[1]))
@@ -251,7 +251,7 @@ func (t *talk) frame(l *link, body []byte) error {
 }
 
 // flush has the writers of all links send what was published.
-func (t *talk) flush() {
+func (t *pubsubState) flush() {
 	for _, p := range t.targets.Load().all {
 		if l := p.link.Load(); l != nil {
 			l.poke()
@@ -260,7 +260,7 @@ func (t *talk) flush() {
 }
 
 // Flush sends on what was published: one call for many messages saves the writers of the links wake-ups.
-func (n *Node) Flush() { n.d.talk.flush() }
+func (n *Node) Flush() { n.d.pubsub.flush() }
 
 // Publish sends a message to the subscribers of all other nodes, or, if it is for a shard channel, to those of this shard's
 // other nodes. Messages of one caller arrive in their order. It never waits; the message goes out at the next Flush. It
@@ -270,5 +270,5 @@ func (n *Node) Publish(sharded bool, channel, message []byte) bool {
 	if sharded {
 		kind = InShard
 	}
-	return n.d.talk.publish(kind, channel, message)
+	return n.d.pubsub.publish(kind, channel, message)
 }

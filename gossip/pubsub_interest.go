@@ -14,7 +14,7 @@ import (
 type asking struct {
 	want   Interest
 	number uint64
-	left   map[*link]struct{} // guarded by talk.mu
+	left   map[*link]struct{} // guarded by pubsubState.mu
 	done   chan struct{}      // closed when left is empty
 }
 
@@ -28,7 +28,7 @@ func (a *asking) answeredLocked(l *link) {
 }
 
 // acked is an answer of a peer; it covers earlier questions, too.
-func (t *talk) acked(l *link, number uint64) {
+func (t *pubsubState) acked(l *link, number uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, a := range t.asks {
@@ -45,7 +45,7 @@ const patience = time.Second
 var errNoAck = errors.New("gossip: a pub/sub subscription update was not acknowledged")
 
 // listen announces interest and waits until all peers know.
-func (t *talk) listen(want Interest) {
+func (t *pubsubState) listen(want Interest) {
 	t.mu.Lock()
 	t.announceLocked(want)
 	asks := slices.Clone(t.asks)
@@ -77,7 +77,7 @@ func (t *talk) listen(want Interest) {
 }
 
 // announceLocked tells the peers that do not know that this node wants what it is missing.
-func (t *talk) announceLocked(want Interest) {
+func (t *pubsubState) announceLocked(want Interest) {
 	if t.own&want == want {
 		return
 	}
@@ -85,10 +85,10 @@ func (t *talk) announceLocked(want Interest) {
 	t.number++
 	a := &asking{want: want, number: t.number, left: make(map[*link]struct{}), done: make(chan struct{})}
 	for l := range t.links {
-		if l.talk.told == t.own {
+		if l.pubsub.told == t.own {
 			continue
 		}
-		l.talk.told = t.own
+		l.pubsub.told = t.own
 		a.left[l] = struct{}{}
 	}
 	t.asks = append(t.asks, a)
@@ -101,7 +101,7 @@ func (t *talk) announceLocked(want Interest) {
 }
 
 // settle records what the peers know.
-func (t *talk) settle(asks []*asking) {
+func (t *pubsubState) settle(asks []*asking) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, a := range asks {
@@ -119,7 +119,7 @@ func (t *talk) settle(asks []*asking) {
 }
 
 // mute takes interest back, unless still reports that somebody listens after all.
-func (t *talk) mute(what Interest, still func() bool) {
+func (t *pubsubState) mute(what Interest, still func() bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.asks) > 0 || t.own&what == 0 {
@@ -133,20 +133,20 @@ func (t *talk) mute(what Interest, still func() bool) {
 	}
 	t.own &^= what
 	for l := range t.links {
-		if l.talk.told != t.own {
-			l.talk.told = t.own
+		if l.pubsub.told != t.own {
+			l.pubsub.told = t.own
 			_ = l.send(framePubSub, encodeWant(pubWant, t.own, 0), false) // linkDown follows an error
 		}
 	}
 }
 
 // Listening is the interest that all reachable nodes know of.
-func (n *Node) Listening() Interest { return Interest(n.d.talk.settled.Load()) }
+func (n *Node) Listening() Interest { return Interest(n.d.pubsub.settled.Load()) }
 
 // Listen tells the other nodes which messages this one wants, and returns when all that are reachable know: what they
 // publish from then on comes. It waits a second at most.
-func (n *Node) Listen(want Interest) { n.d.talk.listen(want) }
+func (n *Node) Listen(want Interest) { n.d.pubsub.listen(want) }
 
 // Mute tells the other nodes that this one has no subscribers of a kind. still is asked in between, after Listening has
 // ceased to show the interest: if it reports true, nothing changes.
-func (n *Node) Mute(what Interest, still func() bool) { n.d.talk.mute(what, still) }
+func (n *Node) Mute(what Interest, still func() bool) { n.d.pubsub.mute(what, still) }

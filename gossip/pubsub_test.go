@@ -51,7 +51,7 @@ func pubCluster(t *testing.T, n int, change ...func(*Config)) ([]*testNode, []*p
 	})
 	for _, n := range nodes {
 		eventually(t, "links to all", func() bool {
-			return len(n.d.talk.targets.Load().all) == len(nodes)-1 &&
+			return len(n.d.pubsub.targets.Load().all) == len(nodes)-1 &&
 				!slices.ContainsFunc(nodes, func(o *testNode) bool { return n != o && !sameLink(n.d.mesh, o.d.mesh) })
 		})
 	}
@@ -143,16 +143,16 @@ func TestLinkIsDialledAgainForWaitingMessages(t *testing.T) {
 	a.setMembers(map[string]string{b.name.id: b.addr})
 	b.setMembers(map[string]string{a.name.id: ""}) // it does not dial: no links cross
 	eventually(t, "the link", func() bool { return linked(a, b) })
-	talk := newTalk(a.mesh, nil)
-	p := &talkPeer{id: b.name.id}
-	talk.peers[p.id] = p
+	pubsub := newPubsubState(a.mesh, nil)
+	p := &pubsubPeer{id: b.name.id}
+	pubsub.peers[p.id] = p
 	l, err := a.bulk(t.Context(), b.name)
 	require.NoError(t, err)
 	p.send(a.mesh, waitingMessage{InChannels, [][]byte{[]byte("m")}})
 	l.close(errReplaced) // before the hello came
 	eventually(t, "the loss", func() bool { return a.bulkNow(p.id) == nil })
 	eventually(t, "another link", func() bool {
-		talk.linkDown(l)
+		pubsub.linkDown(l)
 		return a.bulkNow(p.id) != nil
 	})
 }
@@ -179,7 +179,7 @@ func TestNodesWithoutSubscribersAreSpared(t *testing.T) {
 	nodes, boxes := pubCluster(t, 3)
 	nodes[1].Listen(InChannels)
 	linked := func() bool {
-		for _, p := range nodes[0].d.talk.targets.Load().all {
+		for _, p := range nodes[0].d.pubsub.targets.Load().all {
 			if p.link.Load() == nil {
 				return false
 			}
@@ -192,10 +192,10 @@ func TestNodesWithoutSubscribersAreSpared(t *testing.T) {
 	eventually(t, "the message", func() bool { return len(boxes[1].all()) == 1 })
 	// A link that is being replaced is no link for a moment, and then nobody is spared.
 	eventually(t, "node 2 to be spared", func() bool {
-		before := nodes[0].d.talk.sent[0].Load()
+		before := nodes[0].d.pubsub.sent[0].Load()
 		nodes[0].Publish(false, []byte("c"), []byte("1"))
 		nodes[0].Flush()
-		return nodes[0].d.talk.sent[0].Load() == before+1
+		return nodes[0].d.pubsub.sent[0].Load() == before+1
 	})
 
 	// What is published after Listen has returned comes.
@@ -253,7 +253,7 @@ func TestWaitingMessagesAreBounded(t *testing.T) {
 	a, b := startMesh(t, testName(1), ""), startMesh(t, testName(2), "")
 	introduce(a, b)
 	eventually(t, "the link", func() bool { return linked(a, b) })
-	p := &talkPeer{id: b.name.id}
+	p := &pubsubPeer{id: b.name.id}
 	const maxWaiting = defaultBulkLimit / 2
 	for range 10 {
 		p.send(a.mesh, waitingMessage{InChannels, [][]byte{make([]byte, maxWaiting/4)}})

@@ -144,7 +144,7 @@ const (
 	// In its verdict:
 	helloTwin        // another live process carries the dialler's id
 	helloOutdated    // a newer boot of the dialler's id is connected
-	helloUnavailable // shutting down, or not a kind of link for strangers
+	helloUnavailable // shutting down, or not a kind of link for non-members
 	// In the server's hello:
 	helloNeedsTLS // the acceptor has tls-cluster, and the connection is plain
 )

@@ -8,7 +8,7 @@
 //     are a packed form of Redis, a listpack or an intset, byte for byte. Above
 //     Redis' thresholds they are a short struct with the roots of trees.
 //   - Host: the entry, as far as a value may change it: its length and encoding.
-//   - Space: the arena, hash seed and snapshot books of a shard of the keyspace.
+//   - Space: the arena, hash seed and snapshot accounting of a shard of the keyspace.
 //   - Tree: a B+tree whose branches count the cells below them, so that rank and
 //     index take as long as a search. One shape serves every type.
 //   - Cell: an element in a leaf, a string of bytes that the tree does not
@@ -48,7 +48,7 @@
 //
 // The entry owns the roots, a tree its nodes, a leaf its blobs. A node is
 // changed in place unless a snapshot needs it; then the path to it is copied
-// and the old nodes are kept in the space's books until the snapshot ends. What
+// and the old nodes are kept in the space's accounting until the snapshot ends. What
 // a reader gets, a cell or a packed element, lies in the arena and dies with
 // the next change.
 //

@@ -123,7 +123,7 @@ func (s *Space) FreeKept(kept []arena.Ref) {
 }
 
 // LeaveKept ends the counting of blocks that are kept: the arena as a whole is on
-// its way back, and is out of the other books.
+// its way back, and is out of the other accounting.
 func (s *Space) LeaveKept() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -86,7 +86,7 @@ func (l *List) splice(at, del, size int, front bool, elems [][]byte, delta int) 
 
 func (l *List) pushBig(front bool, elems [][]byte, lim ListLimits) error {
 	t := l.tree()
-	var b books // as of l.books, but filled in place: see Open
+	var b accounting // as of l.accounting, but filled in place: see Open
 	b.t, b.lim = l.nodes(), l.nodeLimits(lim)
 	for i, e := range elems {
 		if err := t.pushCell(front, e); err != nil {
@@ -116,7 +116,7 @@ func (l *List) Pop(front bool) error {
 	if err := t.removeAt(&p); err != nil {
 		return err
 	}
-	b := l.books(ListLimits{})
+	b := l.accounting(ListLimits{})
 	b.pop(front, size)
 	return nil
 }
@@ -159,7 +159,7 @@ func (l *List) Rotate(fromFront, toFront bool, elem []byte, lim ListLimits) erro
 		}
 	}
 	if l.big() {
-		t, b := l.tree(), l.books(lim)
+		t, b := l.tree(), l.accounting(lim)
 		if fromFront != toFront {
 			if err := t.pushCell(toFront, elem); err != nil {
 				return err
@@ -249,7 +249,7 @@ func (l *List) Remove(from, n int) error {
 		}
 		return l.splice(at, end-at, 0, false, nil, -n)
 	}
-	b := l.books(ListLimits{})
+	b := l.accounting(ListLimits{})
 	c, _ := b.cursor(from, l.Len())
 	l.noteRemove(&b, &c, from, n)
 	t := l.tree()
@@ -269,7 +269,7 @@ func (l *List) RemoveRuns(runs []ListRun) error {
 		}
 		return nil
 	}
-	b, t := l.books(ListLimits{}), l.tree()
+	b, t := l.accounting(ListLimits{}), l.tree()
 	var c nodeCursor
 	for i := len(runs) - 1; i >= 0; i-- {
 		r := runs[i]

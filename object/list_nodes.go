@@ -6,13 +6,13 @@ import (
 	"clusternode/internal/listpack"
 )
 
-// The books of a big list: which nodes Redis' quicklist would consist of. An
+// The accounting of a big list: which nodes Redis' quicklist would consist of. An
 // element is in the node that the rules of Redis 7.2 put it into; where the tree
-// has it is another matter. The books are short, a few bytes for each 8 KiB, and
-// decide when a list is packed again. If there is no memory for an entry they go
+// has it is another matter. The accounting is short, a few bytes for each 8 KiB, and
+// decides when a list is packed again. If there is no memory for an entry it goes
 // on without it, and the list stays big.
 
-// listNode is a node of the books.
+// listNode is a node of the accounting.
 type listNode struct {
 	n     int  // elements
 	size  int  // bytes of its listpack, or of its element if it is plain
@@ -59,16 +59,16 @@ func (d listNode) with(elem []byte) listNode {
 	return d
 }
 
-// books are the nodes of a list at hand.
-type books struct {
+// accounting gives access to the nodes of a list.
+type accounting struct {
 	t   tree
 	lim ListLimits
 }
 
-func (l *List) books(lim ListLimits) books { return books{l.nodes(), l.nodeLimits(lim)} }
+func (l *List) accounting(lim ListLimits) accounting { return accounting{l.nodes(), l.nodeLimits(lim)} }
 
 // at is node number i; one that does not exist has no elements.
-func (b *books) at(i int) (d listNode) {
+func (b *accounting) at(i int) (d listNode) {
 	if i >= 0 && i < b.t.len() {
 		p := b.t.at(i)
 		d = readNode(b.t.cell(&p))
@@ -76,28 +76,28 @@ func (b *books) at(i int) (d listNode) {
 	return d
 }
 
-func (b *books) set(i int, d listNode) {
+func (b *accounting) set(i int, d listNode) {
 	p := b.t.at(i)
 	b.write(&p, d)
 }
 
-func (b *books) write(p *position, d listNode) {
+func (b *accounting) write(p *position, d listNode) {
 	if p.valid() && b.t.own(p) == nil {
 		raw := d.bytes()
 		copy(b.t.cell(p), raw[:])
 	}
 }
 
-func (b *books) insert(i int, d listNode) {
+func (b *accounting) insert(i int, d listNode) {
 	p := b.t.at(i)
 	raw := d.bytes()
 	_ = b.t.insertAt(&p, key{}, raw[:])
 }
 
-func (b *books) remove(i, n int) { _ = b.t.removeRange(i, n) }
+func (b *accounting) remove(i, n int) { _ = b.t.removeRange(i, n) }
 
 // push notes a new first or last element.
-func (b *books) push(front bool, elem []byte) {
+func (b *accounting) push(front bool, elem []byte) {
 	var p position
 	b.t.toEnd(&p, front)
 	if p.valid() {
@@ -112,7 +112,7 @@ func (b *books) push(front bool, elem []byte) {
 
 // pop notes that the first or last element goes, which is size bytes in a
 // listpack.
-func (b *books) pop(front bool, size int) {
+func (b *accounting) pop(front bool, size int) {
 	var p position
 	b.t.toEnd(&p, front)
 	if !p.valid() {
@@ -128,14 +128,14 @@ func (b *books) pop(front bool, size int) {
 	b.write(&p, d)
 }
 
-// nodeCursor is a node of the books and its place in the list.
+// nodeCursor is a node of the accounting and its place in the list.
 type nodeCursor struct {
 	i     int // number of the node
 	start int // number of its first element
 }
 
 // seek moves a cursor to the node with element number elem.
-func (b *books) seek(c *nodeCursor, elem int) (d listNode) {
+func (b *accounting) seek(c *nodeCursor, elem int) (d listNode) {
 	p := b.t.at(c.i)
 	for p.valid() {
 		d = readNode(b.t.cell(&p))
@@ -158,7 +158,7 @@ func (b *books) seek(c *nodeCursor, elem int) (d listNode) {
 }
 
 // cursor is a cursor at the node with element number elem of n.
-func (b *books) cursor(elem, n int) (c nodeCursor, d listNode) {
+func (b *accounting) cursor(elem, n int) (c nodeCursor, d listNode) {
 	if last := b.t.len() - 1; elem > n/2 && last > 0 {
 		c = nodeCursor{last, n - b.at(last).n}
 	}
@@ -193,7 +193,7 @@ func (l *List) cutNode(d listNode, start, k int) (left, right listNode) {
 // noteInsert notes a new element before or behind number pivot, which is not in
 // the tree yet.
 func (l *List) noteInsert(pivot int, after bool, elem []byte, lim ListLimits) {
-	b := l.books(lim)
+	b := l.accounting(lim)
 	c, d := b.cursor(pivot, l.Len())
 	off := pivot - c.start
 	fresh := newNode(elem, b.lim)
@@ -216,7 +216,7 @@ func (l *List) noteInsert(pivot int, after bool, elem []byte, lim ListLimits) {
 
 // noteSplit divides a node that has no room: the new element joins the part that
 // is cut off or, if it is a node of its own, comes between.
-func (l *List) noteSplit(b *books, c nodeCursor, off int, after bool, elem []byte, fresh listNode) {
+func (l *List) noteSplit(b *accounting, c nodeCursor, off int, after bool, elem []byte, fresh listNode) {
 	k := off
 	if after {
 		k++
@@ -239,7 +239,7 @@ func (l *List) noteSplit(b *books, c nodeCursor, off int, after bool, elem []byt
 }
 
 // merge joins the nodes around number i that fit into one, in Redis' order.
-func (b *books) merge(i int) {
+func (b *accounting) merge(i int) {
 	if b.join(i - 2) {
 		i--
 	}
@@ -251,7 +251,7 @@ func (b *books) merge(i int) {
 }
 
 // join makes nodes i and i+1 one, if that is not too long.
-func (b *books) join(i int) bool {
+func (b *accounting) join(i int) bool {
 	d, e := b.at(i), b.at(i+1)
 	size, n := d.size+e.size-listpack.EmptySize, d.n+e.n
 	if d.n == 0 || e.n == 0 || d.plain || e.plain || b.lim.exceeds(size, n) {
@@ -264,7 +264,7 @@ func (b *books) join(i int) bool {
 
 // noteSet notes that element number i becomes another one, before it does.
 func (l *List) noteSet(i int, old, elem []byte, lim ListLimits) {
-	b := l.books(lim)
+	b := l.accounting(lim)
 	c, d := b.cursor(i, l.Len())
 	fresh := newNode(elem, b.lim)
 	switch {
@@ -285,7 +285,7 @@ func (l *List) noteSet(i int, old, elem []byte, lim ListLimits) {
 }
 
 // noteSetPlain puts a plain node in the place of element number off of a node.
-func (l *List) noteSetPlain(b *books, c nodeCursor, d listNode, off int, fresh listNode) {
+func (l *List) noteSetPlain(b *accounting, c nodeCursor, d listNode, off int, fresh listNode) {
 	if d.n == 1 {
 		b.set(c.i, fresh)
 		return
@@ -311,7 +311,7 @@ func (l *List) noteSetPlain(b *books, c nodeCursor, d listNode, off int, fresh l
 
 // noteRemove notes that n elements from number from on go, before they do. The
 // cursor stays for ranges further in front.
-func (l *List) noteRemove(b *books, c *nodeCursor, from, n int) {
+func (l *List) noteRemove(b *accounting, c *nodeCursor, from, n int) {
 	d := b.seek(c, from)
 	if d.n == 0 {
 		return

@@ -49,7 +49,7 @@ func TestListOutOfMemory(t *testing.T) {
 			w.elems = append(w.elems[:len(w.elems)/2-n/2], w.elems[len(w.elems)/2-n/2+n:]...)
 			require.Equal(t, len(w.elems), l.Len())
 		}
-		Detach(sp, TypeList, w.h.enc, w.h.v).Free(maxInt) // the books may have what failed
+		Detach(sp, TypeList, w.h.enc, w.h.v).Free(maxInt) // the accounting may have what failed
 		require.Zero(t, sp.Arena.Stats().Entries)
 	}
 }

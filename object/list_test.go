@@ -91,7 +91,7 @@ func (w *listTwin) pop(front bool) {
 	w.elems = slices.Delete(w.elems, i, i+1)
 }
 
-// check compares everything, and the books with the elements.
+// check compares everything, and the accounting with the elements.
 func (w *listTwin) check() {
 	l := ListOf(w.h.sp, w.h.enc, w.h.v)
 	require.Equal(w.t, len(w.elems), l.Len())

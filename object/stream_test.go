@@ -131,7 +131,7 @@ func dumpStream(s *Stream) string {
 	return b.String()
 }
 
-// checkStream compares a stream with its twin, and its blocks with their books.
+// checkStream compares a stream with its twin, and its blocks with their accounting.
 func checkStream(t *testing.T, s *Stream, w *streamTwin, value []byte) {
 	t.Helper()
 	require.Equal(t, w.String(), dumpStream(s))

@@ -176,7 +176,7 @@ func (t *tree) mergeBranch(p *position, level, at, width int, by []child) (done 
 	return false, nil
 }
 
-// The tree's own books: size is the bytes of its blocks, and blobs says that
+// The tree's own accounting: size is the bytes of its blocks, and blobs says that
 // it has had one.
 
 func (t *tree) newLeaf(size int) (arena.Ref, leaf, error) {

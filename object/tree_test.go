@@ -243,7 +243,7 @@ func twin(t *testing.T, sh *shape, size int, big bool, seed uint64) {
 	require.Zero(t, sp.Arena.Stats().Entries)
 }
 
-// compareCells is check for a snapshot, whose books of bytes no longer hold.
+// compareCells is check for a snapshot, whose byte counts no longer hold.
 func compareCells(t *testing.T, tr *tree, want []twinCell) {
 	i := 0
 	for p := tr.first(); p.valid(); tr.next(&p) {

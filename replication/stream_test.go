@@ -133,7 +133,7 @@ func TestHurryEndsRest(t *testing.T) {
 		s.Hurry()
 		<-c.Ready()
 		c.Rest(time.Hour) // somebody has hurried before
-		inHand.Store(parked)
+		rawWaiting.Store(parked)
 		rested := make(chan bool)
 		var hurried atomic.Bool
 		go func() {
@@ -151,7 +151,7 @@ func TestHurryEndsRest(t *testing.T) {
 		require.Equal(t, calm, c.pace.Load())
 		c.Close()
 		require.EqualValues(t, 0, s.sleepers.Load())
-		require.Equal(t, parked, inHand.Swap(false))
+		require.Equal(t, parked, rawWaiting.Swap(false))
 	}
 }
 

@@ -84,7 +84,7 @@ func (l *loop) accept(ln *listener) {
 		if to == l {
 			l.adopt(fd, ln, nil)
 		} else {
-			to.box.Post(letter{kind: letterAdopt, fd: fd, from: ln})
+			to.box.Post(message{kind: messageAdopt, fd: fd, from: ln})
 		}
 	}
 }

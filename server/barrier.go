@@ -28,8 +28,8 @@ type barrier struct {
 
 // barrierWaiter is a message to post when the barrier advances.
 type barrierWaiter struct {
-	to      outlet
-	message letter
+	to connOwner
+	m  message
 }
 
 // advanced tells all waiters to check their held replies again.
@@ -43,7 +43,7 @@ func (b *barrier) advanced() {
 	b.awaited.Store(false)
 	b.mu.Unlock()
 	for _, w := range list {
-		w.to.post(w.message)
+		w.to.post(w.m)
 	}
 }
 
@@ -74,10 +74,10 @@ func (s *Server) cleared() barrierMark {
 }
 
 // awaitBarrier posts a message once, when the barrier advances. The caller then checks whether it already has.
-func (s *Server) awaitBarrier(to outlet, message letter) {
+func (s *Server) awaitBarrier(to connOwner, m message) {
 	b := &s.barrier
 	b.mu.Lock()
-	b.waiting = append(b.waiting, barrierWaiter{to, message})
+	b.waiting = append(b.waiting, barrierWaiter{to, m})
 	b.awaited.Store(true)
 	b.mu.Unlock()
 }

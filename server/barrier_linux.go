@@ -47,7 +47,7 @@ func (l *loop) passBarrier() {
 	l.held.list = still
 	if len(still) > 0 && !l.held.awaiting {
 		l.held.awaiting = true
-		l.s.awaitBarrier(l, letter{kind: letterCall, call: func() { l.held.awaiting = false }})
+		l.s.awaitBarrier(l, message{kind: messageCall, call: func() { l.held.awaiting = false }})
 		if now := l.s.cleared(); slices.ContainsFunc(still, func(k *sock) bool { return now.covers(k.held.parts[0].until) }) {
 			l.s.barrier.advanced() // that happened before the loop was listed
 		}

@@ -159,21 +159,21 @@ func TestServedClientSeesItsEffects(t *testing.T) {
 	out := &offsetRecorder{s: w.s}
 	popper := new(conn)
 	w.s.initConn(popper, &out.memory, &listener{Network: "unix"}, "test:1", "test:0")
-	popper.outlet = out
+	popper.owner = out
 	w.feed(popper, []byte(encode("BLPOP", "list", "0")))
 	w.feed(pusher, []byte(encode("RPUSH", "list", "a")))
 	require.Positive(t, out.offset)
 	require.Equal(t, w.s.repl.Stream.Offset(), out.offset)
 }
 
-// offsetRecorder is an outlet that records the stream offset when a message arrives.
+// offsetRecorder is a connOwner that records the stream offset when a message arrives.
 type offsetRecorder struct {
 	memory
 	s      *Server
 	offset int64
 }
 
-func (o *offsetRecorder) leave(letter) bool {
+func (o *offsetRecorder) leave(message) bool {
 	o.offset = o.s.repl.Stream.Offset()
 	return false
 }

@@ -174,7 +174,7 @@ func (s *Server) answer(b *blocking, reply []byte) {
 		b.failed = string(reply[1 : len(reply)-len("\r\n")])
 	}
 	s.waitEnds(b)
-	b.c.outlet.post(letter{kind: letterServed, c: b.c, data: reply, wait: b})
+	b.c.owner.post(message{kind: messageServed, c: b.c, data: reply, wait: b})
 }
 
 func (s *Server) waitEnds(b *blocking) {
@@ -204,7 +204,7 @@ func (s *Server) stopWaiting(c *conn) {
 
 // served gives the client the reply it waited for, and goes on with what it
 // sent meanwhile.
-func (w *worker) served(c *conn, m letter) {
+func (w *worker) served(c *conn, m message) {
 	if c.block.Load() != m.wait {
 		return
 	}

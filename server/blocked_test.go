@@ -166,7 +166,7 @@ func TestPushedWhileAPooledWorkerBlocks(t *testing.T) {
 	require.Empty(t, m.sent)
 	b := &blocking{c: c}
 	c.block.Store(b)
-	w.deliver(letter{kind: letterBlocked, c: c, wait: b})
+	w.deliver(message{kind: messageBlocked, c: c, wait: b})
 	require.Equal(t, "+message\r\n", string(m.sent))
 	require.Zero(t, w.s.outBytes.Load())
 	require.Equal(t, parkBlocked, c.parked)

@@ -17,17 +17,17 @@ import (
 // find them without a look at all, they are kept in classes by size, as Redis
 // does.
 
-// clientBooks is the sum of one loop. Its owner adds, anybody reads.
-type clientBooks struct {
+// clientAccounting is the sum of one loop. Its owner adds, anybody reads.
+type clientAccounting struct {
 	bytes atomic.Int64
 	_     [56]byte
 }
 
-// weight is what a connection counts for in its books.
+// weight is what a connection counts for in its accounting.
 type weight struct {
-	books *clientBooks
-	bytes atomic.Int64 // its owner writes
-	class atomic.Int32 // size class it is in, 0 none; changed under clientLimit.mu
+	accounting *clientAccounting
+	bytes      atomic.Int64 // its owner writes
+	class      atomic.Int32 // size class it is in, 0 none; changed under clientLimit.mu
 	// leaving is what it weighed when it was evicted; 0: it was not. It is set
 	// under clientLimit.mu.
 	leaving  atomic.Int64
@@ -77,7 +77,7 @@ func (s *Server) bindClientLimit(c *config.Config) {
 // weighAll lets every owner look at its connections.
 func (s *Server) weighAll() {
 	for _, l := range s.loops {
-		l.post(letter{kind: letterCall, call: func() { l.each(func(c *conn) { l.worker().weigh(c) }) }})
+		l.post(message{kind: messageCall, call: func() { l.each(func(c *conn) { l.worker().weigh(c) }) }})
 	}
 	for _, k := range s.streams.list() {
 		s.tasks.Go(func() { k.drive(func(w *worker) { w.weigh(&k.conn) }) })
@@ -86,9 +86,9 @@ func (s *Server) weighAll() {
 
 // clientMemory is the bytes of all connections.
 func (s *Server) clientMemory() int64 {
-	n := s.books.bytes.Load()
+	n := s.accounting.bytes.Load()
 	for _, l := range s.loops {
-		n += l.books.bytes.Load()
+		n += l.accounting.bytes.Load()
 	}
 	return n
 }
@@ -124,7 +124,7 @@ func (c *conn) sparedEviction() bool {
 
 const sparedFlags = command.ClientNoEvict | command.ClientReplica | command.ClientPrimary | command.ClientImports
 
-// weigh brings the books up to date. The connection's owner calls it.
+// weigh brings the accounting up to date. The connection's owner calls it.
 func (w *worker) weigh(c *conn) {
 	if c.closed {
 		return
@@ -132,7 +132,7 @@ func (w *worker) weigh(c *conn) {
 	n := c.memory()
 	if d := n - c.weight.bytes.Load(); d != 0 {
 		c.weight.bytes.Store(n)
-		c.weight.books.bytes.Add(d)
+		c.weight.accounting.bytes.Add(d)
 	}
 	if limit := w.s.clients.bytes.Load(); limit > 0 || c.weight.class.Load() != 0 {
 		w.s.clients.rank(c, limit > 0 && !c.closing && !c.sparedEviction())
@@ -140,10 +140,10 @@ func (w *worker) weigh(c *conn) {
 	}
 }
 
-// unweigh takes a connection that is closed out of the books.
+// unweigh takes a connection that is closed out of the accounting.
 func (s *Server) unweigh(c *conn) {
 	s.clients.rank(c, false)
-	c.weight.books.bytes.Add(-c.weight.bytes.Swap(0))
+	c.weight.accounting.bytes.Add(-c.weight.bytes.Swap(0))
 	s.clients.leaving.Add(-c.weight.leaving.Swap(0))
 }
 
@@ -191,7 +191,7 @@ func (s *Server) evictClients(limit int64) {
 			c.weight.leaving.Store(n)
 			l.leaving.Add(n)
 			l.evicted.Add(1)
-			c.outlet.post(letter{kind: letterEvict, c: c})
+			c.owner.post(message{kind: messageEvict, c: c})
 			if s.clientMemory()-l.leaving.Load() <= limit {
 				return
 			}

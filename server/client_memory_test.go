@@ -81,8 +81,8 @@ func TestMaxMemoryClientsPercent(t *testing.T) {
 	})
 }
 
-// TestClientBooks: the sum is that of CLIENT LIST after any of what changes it.
-func TestClientBooks(t *testing.T) {
+// TestClientAccounting: the sum is that of CLIENT LIST after any of what changes it.
+func TestClientAccounting(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c, other := n.dial(), n.dial()

@@ -106,5 +106,5 @@ func (s *Server) kill(c *conn) {
 	}
 	s.obs.monitors.remove(c)
 	s.primary.CutOff(c.ID)
-	c.outlet.post(letter{kind: letterHangUp, c: c})
+	c.owner.post(message{kind: messageHangUp, c: c})
 }

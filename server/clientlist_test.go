@@ -48,7 +48,7 @@ func TestClientListFields(t *testing.T) {
 		b.do("WATCH", "w")
 		b.do("MULTI")
 		b.do("SET", "k", "12345")
-		// A reply may be read before its writer has taken it off the books.
+		// A reply may be read before its writer has taken it out of the accounting.
 		eventually(t, func() bool { return field(t, a.clientLine(id), "omem") == "0" })
 		line := a.clientLine(id)
 		for name, want := range map[string]string{

@@ -73,8 +73,8 @@ func lengthOf(args [][]byte) (n int) {
 func (c *conn) flagLetters(to []byte) []byte {
 	tracking := c.track.mode()
 	for _, f := range [...]struct {
-		on     bool
-		letter byte
+		on      bool
+		message byte
 	}{
 		{c.Has(command.ClientMonitor), 'O'},
 		{c.replica != nil, 'S'},
@@ -95,7 +95,7 @@ func (c *conn) flagLetters(to []byte) []byte {
 		{c.Has(command.ClientProxied), 'p'},
 	} {
 		if f.on {
-			to = append(to, f.letter)
+			to = append(to, f.message)
 		}
 	}
 	if len(to) == 0 {
@@ -153,7 +153,7 @@ func (s *Server) onLoop(w *worker, l *loop, f func()) {
 		return
 	}
 	done := make(chan struct{})
-	l.post(letter{kind: letterCall, call: func() { f(); close(done) }})
+	l.post(message{kind: messageCall, call: func() { f(); close(done) }})
 	select {
 	case <-done:
 	case <-l.exited:

@@ -37,8 +37,8 @@ func (w *worker) leases() bool {
 // outlived reports whether replies that are about to leave may have been another node's to
 // give when their commands ran. Their client hears nothing, as if the node had died.
 func (w *worker) outlived() bool {
-	owed := w.owes
-	w.owes = false
+	owed := w.needsLease
+	w.needsLease = false
 	return owed && w.last >= w.leased && (!w.leases() || w.s.busReplica())
 }
 

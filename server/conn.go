@@ -25,8 +25,8 @@ type transport interface {
 	// until drain. It must be the next to be sent: with TLS it may be encrypted
 	// already. An error means that the connection is gone.
 	send(b []byte) (int, error)
-	// owner is where letters for the connection go.
-	owner() outlet
+	// owner is where messages for the connection go.
+	owner() connOwner
 	fd() int
 }
 
@@ -47,13 +47,13 @@ const (
 // comment for who owns its fields.
 type conn struct {
 	command.Client
-	s      *Server
-	tr     transport
-	outlet outlet // tr's owner
+	s     *Server
+	tr    transport
+	owner connOwner // tr's owner
 
 	// Other goroutines read these when users change.
 	account atomic.Pointer[acl.Account]
-	member  atomic.Pointer[pubsub.Member[*conn, *desk]] // subs
+	member  atomic.Pointer[pubsub.Member[*conn, *deliveryQueue]] // subs
 
 	tls *netx.TLSConn // nil without TLS; only tr reads and writes it
 
@@ -72,7 +72,7 @@ type conn struct {
 	out    sendq.Queue  // replies not yet taken by the transport
 	held   held         // behind those: replies that wait at the barrier
 	later  []byte       // messages that wait for the reply of an offloaded command
-	weight weight       // what it counts for in the books of memory
+	weight weight       // what it counts for in the memory accounting
 
 	parked     parking
 	waiter     keyspace.Waiter          // while it waits for a slot lock
@@ -89,19 +89,19 @@ type conn struct {
 	commitTimer   atomic.Bool // see watchCommit
 	aofFailures   uint32      // aof.Failures() when its pending commands began
 
-	multi   []queued
-	multiSz int          // bytes of the queued commands
-	queueDB int          // the database that is selected after them
-	queue   *queueBuffer // holds the first of them; nil while there are none
-	watch   watchState
-	subs    *pubsub.Member[*conn, *desk] // nil until it subscribes first, as is desk
-	desk    *desk                        // where messages for it wait
-	pieces  int32                        // scratch of the desk: what it gets still
-	track   trackState
-	wrote   int64                 // the stream's offset behind its last write
-	talk    *replication.Replconf // what it said by REPLCONF; nil: nothing
-	replica *primary.Replica      // who follows the node on it; nil: nobody
-	imports *transfer.Import      // which slots come over it; nil: none
+	multi      []queued
+	multiSz    int          // bytes of the queued commands
+	queueDB    int          // the database that is selected after them
+	queue      *queueBuffer // holds the first of them; nil while there are none
+	watch      watchState
+	subs       *pubsub.Member[*conn, *deliveryQueue] // nil until it subscribes first, as is deliveries
+	deliveries *deliveryQueue                        // where messages for it wait
+	pieces     int32                                 // scratch of the delivery queue: what it gets still
+	track      trackState
+	wrote      int64                 // the stream's offset behind its last write
+	replconf   *replication.Replconf // what it said by REPLCONF; nil: nothing
+	replica    *primary.Replica      // who follows the node on it; nil: nobody
+	imports    *transfer.Import      // which slots come over it; nil: none
 
 	netIn, netOut, commands int64
 	frozen                  *clientView // while parkOffload: what CLIENT LIST shows
@@ -340,17 +340,17 @@ func (w *worker) protocolError(c *conn, err error) {
 	c.closing = true
 }
 
-// deliver hands a letter for one connection to it; its owner calls it.
-func (w *worker) deliver(m letter) {
+// deliver hands a message for one connection to it; its owner calls it.
+func (w *worker) deliver(m message) {
 	c := m.c
 	switch m.kind {
-	case letterResume:
+	case messageResume:
 		if c.parked == parkSlot || c.parked == parkPause || c.parked == parkCrowded {
 			w.resume(c)
 		}
-	case letterReplies:
+	case messageReplies:
 		w.replied(c, m.data)
-	case letterBlocked:
+	case messageBlocked:
 		if c.block.Load() == m.wait { // else it was served already
 			c.frozen, c.parked = nil, parkBlocked
 			w.takeLater(c)
@@ -359,13 +359,13 @@ func (w *worker) deliver(m letter) {
 				w.hangUp(c)
 			}
 		}
-	case letterServed:
+	case messageServed:
 		w.served(c, m)
-	case letterSynced:
+	case messageSynced:
 		w.synced(c)
-	case letterHangUp:
+	case messageHangUp:
 		w.hangUp(c)
-	case letterEvict:
+	case messageEvict:
 		w.evictClient(c)
 	}
 }

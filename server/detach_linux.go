@@ -49,13 +49,13 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c.Client = old.Client
 	c.Owner = c
 	c.account.Store(old.account.Load())
-	c.s, c.tr, c.outlet, c.addr, c.laddr = s, k, k, old.addr, old.laddr
+	c.s, c.tr, c.owner, c.addr, c.laddr = s, k, k, old.addr, old.laddr
 	c.created, c.active, c.lastCmd = old.created, old.active, old.lastCmd
 	c.netIn, c.netOut, c.commands = old.netIn, old.netOut, old.commands
 	c.in, old.in = old.in, nil
-	c.weight.books = &s.books
-	c.waiter.Wake = func() { c.outlet.post(letter{kind: letterResume, c: c}) }
-	c.talk, c.replica, c.wrote, c.losses = old.talk, old.replica, old.wrote, old.losses
+	c.weight.accounting = &s.accounting
+	c.waiter.Wake = func() { c.owner.post(message{kind: messageResume, c: c}) }
+	c.replconf, c.replica, c.wrote, c.losses = old.replconf, old.replica, old.wrote, old.losses
 	c.killed.Store(old.killed.Load())
 	c.closing, c.ended = old.closing, old.ended
 	s.byID.add(c)

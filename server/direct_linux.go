@@ -19,7 +19,7 @@ func (w *worker) SendBulk(header, value []byte) bool {
 		return false
 	}
 	k, ok := c.tr.(*sock)
-	if !ok || w.cx.Effects.Any() || w.s.repl.Commits.Synchronous() || w.holds(c) || c.losses != w.s.repl.Commits.Losses() || c.missedFsync() || w.owes && w.tick() >= w.leased {
+	if !ok || w.cx.Effects.Any() || w.s.repl.Commits.Synchronous() || w.holds(c) || c.losses != w.s.repl.Commits.Losses() || c.missedFsync() || w.needsLease && w.tick() >= w.leased {
 		return false
 	}
 	total := len(w.w.Buf) + len(header) + len(value) + len(crlf)

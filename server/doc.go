@@ -30,13 +30,13 @@
 //     it sends, its acknowledgements above all; package primary feeds it on the other.
 //   - arrival: the payload of a RESTORE that is too long for a buffer (receive.go). A
 //     connection that sends one leaves its loop, too.
-//   - desk: where published messages wait for the subscribers on one loop, in the
+//   - delivery queue: where published messages wait for the subscribers on one loop, in the
 //     order in which they came (pubsub.go); the hub is all of pub/sub.
 //   - figure: a number or text that the node tells about itself. All of them
 //     stand in one table (info.go), which INFO and the Prometheus page
 //     (wire_web.go) print; a reading is one look at what they are read from.
-//   - letter: a message to the owner of connections, its outlet. Whatever reaches
-//     a connection from another thread comes as a letter (outbox.go, mailbox.go).
+//   - message: a message to the owner of connections. Whatever reaches
+//     a connection from another thread comes as a message (outbox.go, mailbox.go).
 //   - denial: a state in which the node as a whole refuses commands: it loads, it
 //     cannot save, it is a replica ... (denials.go).
 //   - move: slots on their way to another primary in one step (package migration/transfer). The source

@@ -81,7 +81,7 @@ func evictionTime(tenacity int) time.Duration {
 	return math.MaxInt64
 }
 
-// usedMemory is INFO's used_memory: data, tables, books and client buffers.
+// usedMemory is INFO's used_memory: data, tables, metadata and client buffers.
 func (s *Server) usedMemory() int64 { return s.ks.UsedMemory() + s.clientMemory() + s.notesMemory() }
 
 // notesMemory is the bytes of what the node remembers beside data and clients:

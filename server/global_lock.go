@@ -27,7 +27,7 @@ func (w *worker) placeExclusive(c *conn, spec *command.Spec) (v verdict) {
 func (s *Server) resumeAfterPins(l *loop, c *conn) {
 	s.tasks.Go(func() {
 		s.ks.AfterPins(func() bool {
-			l.post(letter{kind: letterResume, c: c})
+			l.post(message{kind: messageResume, c: c})
 			s.onLoop(nil, l, func() {})
 			return true
 		})

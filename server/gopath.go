@@ -23,12 +23,12 @@ import (
 // where there are no event loops. One reads, lends itself a worker, runs what
 // came and gives the worker back; another writes, so that messages reach a
 // client that sends nothing. Neither holds anything while it waits for the
-// client. Letters are delivered by a goroutine that the first of them starts.
+// client. Messages are delivered by a goroutine that the first of them starts.
 type stream struct {
 	conn
 	nc    net.Conn
 	local *localConn // nil unless it is a proxy client's
-	box   mailbox.Box[letter]
+	box   mailbox.Box[message]
 
 	bell chan struct{} // there is something to write, or the end; capacity 1
 	done chan struct{} // closed when the writer has ended
@@ -55,11 +55,11 @@ func (k *stream) send(b []byte) (int, error) {
 	return 0, nil
 }
 
-func (k *stream) owner() outlet               { return k }
-func (k *stream) fd() int                     { return -1 }
-func (k *stream) post(m letter)               { k.box.Post(m) }
-func (k *stream) leave(m letter) (knock bool) { return k.box.Leave(m) }
-func (k *stream) knock()                      { k.box.Knock() }
+func (k *stream) owner() connOwner                { return k }
+func (k *stream) fd() int                         { return -1 }
+func (k *stream) post(m message)                  { k.box.Post(m) }
+func (k *stream) leave(m message) (mustWake bool) { return k.box.Leave(m) }
+func (k *stream) wake()                           { k.box.Wake() }
 
 // peek calls f with the connection if nobody drives it; else, as that may take
 // long, busy with a view of how it was before.
@@ -143,7 +143,7 @@ func (s *Server) serveStream(nc net.Conn, from *listener) {
 func (s *Server) newStream(nc net.Conn) *stream {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
-	k.box.Ring = func() { s.tasks.Go(k.readLetters) }
+	k.box.Ring = func() { s.tasks.Go(k.readMessages) }
 	k.tls, _ = nc.(*netx.TLSConn)
 	netx.KeepAlive(nc, s.lim.keepAlive.Load())
 	return k
@@ -275,17 +275,17 @@ func (k *stream) finish() {
 	_ = k.nc.Close()
 }
 
-// readLetters delivers what is in the mailbox.
-func (k *stream) readLetters() {
+// readMessages delivers what is in the mailbox.
+func (k *stream) readMessages() {
 	k.drive(func(w *worker) {
 		taken := k.box.Take()
-		letters := slices.Clone(taken) // a command may release k.mu, and another goroutine then takes again
+		messages := slices.Clone(taken) // a command may release k.mu, and another goroutine then takes again
 		clear(taken)
-		for _, m := range letters {
+		for _, m := range messages {
 			switch m.kind {
-			case letterPush:
+			case messagePush:
 				w.pushed(m.c, m.data)
-			case letterFan:
+			case messageFan:
 				m.fan(func(c *conn, data []byte) bool { w.pushed(c, data); return true })
 			default:
 				w.deliver(m)
@@ -399,6 +399,6 @@ func (t *streamSet) close() {
 	t.closed = true
 	t.mu.Unlock()
 	for _, k := range t.list() {
-		k.post(letter{kind: letterHangUp, c: &k.conn})
+		k.post(message{kind: messageHangUp, c: &k.conn})
 	}
 }

@@ -91,7 +91,7 @@ func (w *worker) releaseHeld(c *conn, cleared barrierMark) (waits bool) {
 		w.drain(c)
 	}
 	if stopped && c.held.size <= maxUncommitted && c.parked == parkCrowded {
-		c.outlet.post(letter{kind: letterResume, c: c})
+		c.owner.post(message{kind: messageResume, c: c})
 	}
 	return c.held.n > 0
 }
@@ -112,7 +112,7 @@ func (w *worker) synced(c *conn) {
 // awaitRelease has synced called when the first held part may leave.
 func (w *worker) awaitRelease(c *conn) {
 	w.watchCommit(c)
-	if w.s.awaitBarrier(c.outlet, letter{kind: letterSynced, c: c}); w.s.cleared().covers(c.held.parts[0].until) {
+	if w.s.awaitBarrier(c.owner, message{kind: messageSynced, c: c}); w.s.cleared().covers(c.held.parts[0].until) {
 		w.s.barrier.advanced() // that happened before the waiter was listed
 	}
 }

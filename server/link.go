@@ -45,7 +45,7 @@ func (s *Server) judgeData() {
 // link up for a moment, and would be content with that for ever.
 func (s *Server) followsClient(c *conn) bool {
 	ip, _, _ := net.SplitHostPort(c.addr)
-	return c.talk != nil && s.link.IsPrimary(ip, c.talk.IP, c.talk.Port)
+	return c.replconf != nil && s.link.IsPrimary(ip, c.replconf.IP, c.replconf.Port)
 }
 
 // follow makes the node a replica of a primary. If it is that already, nothing

@@ -40,7 +40,7 @@ var primaryLimits = resp.AuthenticatedLimits(math.MaxInt / 2) // an offset plus 
 func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
-	k.box.Ring = func() { s.tasks.Go(k.readLetters) }
+	k.box.Ring = func() { s.tasks.Go(k.readMessages) }
 	s.initConn(&k.conn, k, &listener{Network: "tcp"}, nc.RemoteAddr().String(), nc.LocalAddr().String())
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"

@@ -107,9 +107,9 @@ func driveLoop(l *loop, pipelines [][]byte, n int) {
 			close(done)
 			return
 		}
-		l.post(letter{kind: letterCall, call: round})
+		l.post(message{kind: messageCall, call: round})
 	}
-	l.post(letter{kind: letterCall, call: round})
+	l.post(message{kind: messageCall, call: round})
 	<-done
 }
 

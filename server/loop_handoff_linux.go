@@ -49,5 +49,5 @@ func (w *worker) takeLoopFrom(old *worker) {
 	w.changes, old.changes = old.changes, w.changes
 	w.sending, old.sending = old.sending, false
 	w.recent, w.thread = old.recent, old.threadBase.Plus(osproc.ThreadTimes())
-	w.last, w.leased, w.owes, w.wakes = old.last, old.leased, old.owes, old.wakes
+	w.last, w.leased, w.needsLease, w.wakes = old.last, old.leased, old.needsLease, old.wakes
 }

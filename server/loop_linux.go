@@ -28,7 +28,7 @@ const (
 // live on one loop for ever. Everything but the mailbox and the progress marks
 // belongs to the loop's thread, while it is entered into the keyspace.
 //
-// A round is: wait for events, enter, read the clock, serve letters and
+// A round is: wait for events, enter, read the clock, serve messages and
 // sockets, pass the reply barrier, leave. Between commands the executor yields to the gate.
 type loop struct {
 	s    *Server
@@ -36,8 +36,8 @@ type loop struct {
 	w    *worker
 	ep   int // epoll instance
 	bell int // eventfd that the mailbox rings
-	box  mailbox.Box[letter]
-	mail bool    // there are letters in the box that nobody rings for
+	box  mailbox.Box[message]
+	mail bool    // there are messages in the box that nobody rings for
 	wet  []*sock // connections that have something to send at the end of the round
 	late int64   // replies wait for that end until then, ns since s.start; see sendsLater
 	held heldSockets
@@ -46,7 +46,7 @@ type loop struct {
 	gens      []uint32
 	free      []int32
 	listeners []*listener
-	unread    []letter // taken from the box and not handled yet
+	unread    []message // taken from the box and not handled yet
 	nextTick  int64
 	unrung    bool    // the last wait ended with nothing
 	linger    uintptr // see lingerTime
@@ -60,8 +60,8 @@ type loop struct {
 	idle  atomic.Bool
 	since atomic.Int64 // when it turned to what it does now, ns since s.start
 
-	count atomic.Int32 // connections, for the choice of the least busy loop
-	books clientBooks
+	count      atomic.Int32 // connections, for the choice of the least busy loop
+	accounting clientAccounting
 
 	published published
 
@@ -135,11 +135,11 @@ func (l *loop) run() {
 		l.w.fence()
 		l.since.Store(began)
 		l.idle.Store(false)
-		l.readLetters()
+		l.readMessages()
 		l.serveAll(l.events[:n])
 		for l.mail {
 			l.mail = false
-			l.readLetters()
+			l.readMessages()
 		}
 		l.passBarrier()
 		l.w.flushBus()
@@ -221,7 +221,7 @@ func (l *loop) serve(ev *unix.EpollEvent) {
 	case ev.Fd == indexBell:
 		var b [8]byte
 		_, _ = unix.Read(l.bell, b[:])
-		l.readLetters()
+		l.readMessages()
 		return
 	case ev.Fd >= indexListener:
 		l.accept(l.listeners[ev.Fd-indexListener])
@@ -336,8 +336,8 @@ func (k *sock) write(b []byte) (int, error) {
 	return sent, nil
 }
 
-func (k *sock) owner() outlet { return k.l }
-func (k *sock) fd() int       { return k.sysfd }
+func (k *sock) owner() connOwner { return k.l }
+func (k *sock) fd() int          { return k.sysfd }
 
 // settle arms or disarms writing and reading as the connection's state asks,
 // and closes it when it is done.
@@ -392,7 +392,7 @@ func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
 	}
 	local, peer := osproc.SocketAddresses(fd)
 	l.s.initConn(&k.conn, k, from, sockaddrString(peer, from), sockaddrString(local, from))
-	k.weight.books = &l.books
+	k.weight.accounting = &l.accounting
 	l.w.weigh(&k.conn)
 	l.conns[index] = k
 }
@@ -421,10 +421,10 @@ func (l *loop) shutdown() {
 	l.w.x.Enter()
 	for _, m := range append(l.unread, l.box.Close()...) {
 		switch m.kind {
-		case letterAdopt:
+		case messageAdopt:
 			unix.Close(m.fd)
 			l.forget()
-		case letterCall:
+		case messageCall:
 			m.call()
 		}
 	}
@@ -453,7 +453,7 @@ func (l *loop) stop() {
 		l.shutdown()
 		return
 	}
-	l.post(letter{kind: letterCall, call: func() {}})
+	l.post(message{kind: messageCall, call: func() {}})
 	<-l.exited
 }
 
@@ -461,7 +461,7 @@ func (l *loop) stop() {
 func (l *loop) worker() *worker { return l.w }
 
 // busySince tells since when (ns since the server's start) the loop has been
-// at one connection or letter, 0 if it waits for work.
+// at one connection or message, 0 if it waits for work.
 func (l *loop) busySince() int64 {
 	if l.idle.Load() {
 		return 0

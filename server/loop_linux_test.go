@@ -75,7 +75,7 @@ func TestRepliesOfOneRound(t *testing.T) {
 	listener, setter, quitter, leaver, reader, publisher := clients[0], clients[1], clients[2], clients[3], clients[4], clients[5]
 	require.Equal(t, `*[$"subscribe" $"news" :1]`, listener.do("SUBSCRIBE", "news"))
 	busy, free := make(chan struct{}), make(chan struct{})
-	n.s.loops[0].post(letter{kind: letterCall, call: func() { close(busy); <-free }})
+	n.s.loops[0].post(message{kind: messageCall, call: func() { close(busy); <-free }})
 	<-busy
 	setter.raw(encode("SET", "k", "1") + encode("INCR", "k"))
 	quitter.send("QUIT")

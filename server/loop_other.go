@@ -17,9 +17,9 @@ const readChunk = 64 << 10
 
 // loop stands in for the type that Linux has. There is never one.
 type loop struct {
-	exited chan struct{}
-	mail   bool
-	books  clientBooks
+	exited     chan struct{}
+	mail       bool
+	accounting clientAccounting
 
 	published published
 }
@@ -31,9 +31,9 @@ func (s *Server) serveOnLoop(*netx.TLSConn, *listener) {}
 func (l *loop) listenOn(*listener) error { return nil }
 func (l *loop) run()                     {}
 func (l *loop) stop()                    {}
-func (l *loop) post(letter)              {}
-func (l *loop) leave(letter) bool        { return false }
-func (l *loop) knock()                   {}
+func (l *loop) post(message)             {}
+func (l *loop) leave(message) bool       { return false }
+func (l *loop) wake()                    {}
 func (l *loop) noteHeld(*conn)           {}
 func (l *loop) handOff(*conn, [][]byte)  {}
 func (l *loop) each(func(*conn))         {}

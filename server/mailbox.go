@@ -1,34 +1,34 @@
 package server
 
-// letterKind says what the owner of a connection shall do.
-type letterKind uint8
+// messageKind says what the owner of a connection shall do.
+type messageKind uint8
 
 const (
-	letterAdopt   letterKind = iota // take over a socket that was accepted
-	letterResume                    // the connection's reason to wait has gone
-	letterReplies                   // an offloaded command's replies, then resume
-	letterBlocked                   // the offloaded command waits for keys now
-	letterServed                    // the reply of a command that waited for keys
-	letterSynced                    // the reply barrier has advanced
-	letterPush                      // a message for the client
-	letterFan                       // messages for many clients of the owner
-	letterHangUp                    // close the connection
-	letterEvict                     // close it for its size
-	letterCall                      // run a function on the owner's thread
+	messageAdopt   messageKind = iota // take over a socket that was accepted
+	messageResume                     // the connection's reason to wait has gone
+	messageReplies                    // an offloaded command's replies, then resume
+	messageBlocked                    // the offloaded command waits for keys now
+	messageServed                     // the reply of a command that waited for keys
+	messageSynced                     // the reply barrier has advanced
+	messagePush                       // a message for the client
+	messageFan                        // messages for many clients of the owner
+	messageHangUp                     // close the connection
+	messageEvict                      // close it for its size
+	messageCall                       // run a function on the owner's thread
 )
 
-// letter is a message to the owner of a connection.
-type letter struct {
-	kind letterKind
+// message is a message to the owner of a connection.
+type message struct {
+	kind messageKind
 	c    *conn
-	fd   int       // letterAdopt
-	from *listener // letterAdopt
-	data []byte    // letterReplies, letterServed, letterPush
-	wait *blocking // letterBlocked, letterServed
-	call func()    // letterCall
-	fan  fan       // letterFan
+	fd   int       // messageAdopt
+	from *listener // messageAdopt
+	data []byte    // messageReplies, messageServed, messagePush
+	wait *blocking // messageBlocked, messageServed
+	call func()    // messageCall
+	fan  fan       // messageFan
 }
 
-// fan yields the messages of one letter with the clients they are for. It runs
+// fan yields the messages of one message with the clients they are for. It runs
 // on the thread of the clients' owner; clients that have gone are passed over.
 type fan func(yield func(c *conn, data []byte) bool)

@@ -104,7 +104,7 @@ func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 			if !w.admitsPush(m, len(line)) {
 				continue
 			}
-			w.broadcast(m.outlet, func(yield func(*conn, []byte) bool) {
+			w.broadcast(m.owner, func(yield func(*conn, []byte) bool) {
 				if m.s.obs.monitors.has(m) { // after RESET, the client would take the line for a reply
 					yield(m, line)
 				}

@@ -20,12 +20,12 @@ import (
 // until that reply is queued: an invalidation must not overtake the value that
 // it makes stale.
 
-// outlet is the owner of connections: an event loop, or the goroutine of one
+// connOwner is the owner of connections: an event loop, or the goroutine of one
 // connection.
-type outlet interface {
-	post(l letter)
-	leave(l letter) (knock bool)
-	knock()
+type connOwner interface {
+	post(l message)
+	leave(l message) (mustWake bool)
+	wake()
 }
 
 // push brings a message to a client. The worker may hold slot locks.
@@ -41,7 +41,7 @@ func (w *worker) push(c *conn, data []byte) {
 		w.under.own = bufpool.Append(w.under.own, data)
 		return
 	}
-	w.leave(c.outlet, letter{kind: letterPush, c: c, data: data})
+	w.leave(c.owner, message{kind: messagePush, c: c, data: data})
 }
 
 // admitsPush counts a message of n bytes against the client's limits, and reports whether it may be sent.
@@ -64,17 +64,17 @@ func (w *worker) selves() selves {
 
 func (s selves) has(c *conn) bool { return c == s[0] || c == s[1] }
 
-// broadcast brings messages to many clients of one owner with one letter.
-func (w *worker) broadcast(o outlet, f fan) { w.leave(o, letter{kind: letterFan, fan: f}) }
+// broadcast brings messages to many clients of one owner with one message.
+func (w *worker) broadcast(o connOwner, f fan) { w.leave(o, message{kind: messageFan, fan: f}) }
 
-// leave posts a letter that is announced when the worker's batch ends.
-func (w *worker) leave(o outlet, l letter) {
-	if n := len(w.knocks); o.leave(l) && (n == 0 || w.knocks[n-1] != o) { // twice does no harm
-		w.knocks = append(w.knocks, o)
+// leave posts a message that is announced when the worker's batch ends.
+func (w *worker) leave(o connOwner, l message) {
+	if n := len(w.pendingWakes); o.leave(l) && (n == 0 || w.pendingWakes[n-1] != o) { // twice does no harm
+		w.pendingWakes = append(w.pendingWakes, o)
 	}
 }
 
-// announce wakes those that the worker has left letters for.
+// announce wakes those that the worker has left messages for.
 func (w *worker) announce() {
 	w.sendPostponed()
 	w.pushing, w.excess = 0, nil
@@ -89,15 +89,15 @@ func (w *worker) announce() {
 		}
 		w.flushBus()
 	}
-	for i, o := range w.knocks {
-		if w.l != nil && o == outlet(w.l) {
+	for i, o := range w.pendingWakes {
+		if w.l != nil && o == connOwner(w.l) {
 			w.l.mail = true // it looks there before it waits
 		} else {
-			o.knock()
+			o.wake()
 		}
-		w.knocks[i] = nil
+		w.pendingWakes[i] = nil
 	}
-	w.knocks = w.knocks[:0]
+	w.pendingWakes = w.pendingWakes[:0]
 }
 
 // ownPushes appends what the running command pushed to its own client behind

@@ -56,7 +56,7 @@ func (w *worker) classOf(c *conn) outlimit.Class {
 // fits reports whether the client may get n bytes. If not, the caller drops them, and the client's owner closes it.
 func (c *conn) fits(n int, room outlimit.Room) bool {
 	if n > room.Bytes && c.weight.overflow.CompareAndSwap(0, room.Limit) {
-		c.outlet.post(letter{kind: letterEvict, c: c})
+		c.owner.post(message{kind: messageEvict, c: c})
 	}
 	return !c.overflowed()
 }

@@ -212,9 +212,9 @@ func TestMessagesForACutOffClientAreNotEncoded(t *testing.T) {
 
 func TestPushesToTheOwnClientAreBounded(t *testing.T) {
 	n := startNode(t, false, "--client-output-buffer-limit", "normal 2mb 0 0")
-	w, c := n.s.newWorker("test", nil), &conn{s: n.s, outlet: new(stream)}
+	w, c := n.s.newWorker("test", nil), &conn{s: n.s, owner: new(stream)}
 	defer w.x.Close()
-	c.outlet.(*stream).box.Ring = func() {}
+	c.owner.(*stream).box.Ring = func() {}
 	w.current = c
 	for range 100 {
 		w.push(c, []byte(mebibyte))

@@ -18,7 +18,7 @@ func (p *pause) add(c *conn) {
 }
 
 // Resume implements pausing.Conn.
-func (c *conn) Resume() { c.outlet.post(letter{kind: letterResume, c: c}) }
+func (c *conn) Resume() { c.owner.post(message{kind: messageResume, c: c}) }
 
 // holds reports whether the command has to wait. A command that MULTI would
 // queue waits too, as in Redis, and so does CLIENT UNPAUSE when all commands do.

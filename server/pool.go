@@ -68,7 +68,7 @@ func (p *pool) takeLocked() (w *worker) {
 func (p *pool) put(w *worker) {
 	w.announce()
 	w.needs.exactFor = nil
-	w.owes = false // set by routing a blocked client, whose reply this worker does not send
+	w.needsLease = false // set by routing a blocked client, whose reply this worker does not send
 	w.x.Leave()
 	p.mu.Lock()
 	p.counted.add(w)
@@ -112,7 +112,7 @@ func (p *pool) run(c *conn, args [][]byte) {
 	w.current = c
 	answer := p.complete(w, c, args, w.execute(c, args), limit)
 	<-limit
-	c.outlet.post(answer)
+	c.owner.post(answer)
 }
 
 // finishHandOff ends a command during which the loop moved to another goroutine. It does
@@ -122,7 +122,7 @@ func (w *worker) finishHandOff(c *conn, args [][]byte, v verdict) {
 	w.w.Buf, w.mark, w.handedOff = w.w.Buf[w.mark:], 0, false
 	buf := w.argsBuf
 	w.argsBuf = arena.Buffer{}
-	c.outlet.post(s.pool.complete(w, c, args, v, nil))
+	c.owner.post(s.pool.complete(w, c, args, v, nil))
 	s.ks.Pool().FreeBuffer(&buf)
 	s.tasks.Done()
 	runtime.Goexit()
@@ -131,7 +131,7 @@ func (w *worker) finishHandOff(c *conn, args [][]byte, v verdict) {
 // complete ends an offloaded command whose first attempt gave v. It gives the worker back
 // and returns the message for the connection's owner. The command has a place in limit,
 // unless that is nil, and gives it up during a pause, which another command may have to end.
-func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan struct{}) letter {
+func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan struct{}) message {
 	for ; v == setAside; v = w.execute(c, args) { // clients are paused
 		w.w.Buf = nil
 		w.x.Leave()
@@ -152,11 +152,11 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 	}
 	w.current = nil
 	late := w.outlived()
-	answer := letter{kind: letterBlocked, c: c, wait: w.waits}
+	answer := message{kind: messageBlocked, c: c, wait: w.waits}
 	if w.waits == nil {
 		w.afterReply(c, 0)
 		w.ownPushes()
-		answer = letter{kind: letterReplies, c: c, data: w.w.Buf}
+		answer = message{kind: messageReplies, c: c, data: w.w.Buf}
 		if late {
 			c.Flags |= command.ClientCloseAfterReply
 			answer.data = nil

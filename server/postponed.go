@@ -18,8 +18,8 @@ type postponedMessage struct {
 	except           selves
 	channelLen, size int // in buf
 
-	outlet outlet
-	fan    fan
+	owner connOwner
+	fan   fan
 }
 
 // postpones reports whether a message has to wait for the worker's effects. w may be nil.
@@ -46,7 +46,7 @@ func (w *worker) sendPostponed() {
 	rest := p.buf
 	for _, m := range p.messages {
 		if m.fan != nil {
-			w.s.leaveFanBehindMessages(w, m.outlet, m.fan)
+			w.s.leaveFanBehindMessages(w, m.owner, m.fan)
 			continue
 		}
 		if d := m.to.Outlet; d.put(m.to, rest[:m.channelLen], rest[m.channelLen:m.size], m.except) {

@@ -24,9 +24,9 @@ func TestMessagesFollowTheirWrites(t *testing.T) {
 			out := &offsetRecorder{s: w.s}
 			subscriber := new(conn)
 			w.s.initConn(subscriber, &out.memory, &listener{Network: "unix"}, "test:1", "test:0")
-			subscriber.outlet = out
+			subscriber.owner = out
 			w.feed(subscriber, []byte(encode("PSUBSCRIBE", "*")))
-			subscriber.desk.out = out
+			subscriber.deliveries.out = out
 			require.NoError(t, w.s.cfg.Set([]config.Pair{{Name: "notify-keyspace-events", Value: tc.events}}, true))
 			w.feed(writer, []byte(tc.commands))
 			require.Positive(t, out.offset)

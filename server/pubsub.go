@@ -11,28 +11,28 @@ import (
 	"clusternode/resp"
 )
 
-// A message goes from the publisher to the desk of each outlet that has
-// subscribers for it; the outlet hands it to its own clients. A desk is served
+// A message goes from the publisher to the delivery queue of each connOwner that has
+// subscribers for it; the connOwner hands it to its own clients. A delivery queue is served
 // in the order in which messages came, so that what one client publishes
-// arrives in order. Messages lie in the desk's buffer as clients of RESP2 read
-// them, one behind the other: those that an outlet finds together for one
+// arrives in order. Messages lie in the delivery queue's buffer as clients of RESP2 read
+// them, one behind the other: those that a connOwner finds together for one
 // channel are one piece, and most clients get it straight from there.
 
-// crowd are the subscribers of a channel or pattern on one outlet.
-type crowd = pubsub.Crowd[*conn, *desk]
+// crowd are the subscribers of a channel or pattern on one connOwner.
+type crowd = pubsub.Crowd[*conn, *deliveryQueue]
 
 // leaving is a subscription that ends because its slot has left.
-type leaving = pubsub.Leaving[*conn, *desk]
+type leaving = pubsub.Leaving[*conn, *deliveryQueue]
 
 // hub is the pub/sub of a node.
 type hub struct {
-	*pubsub.Registry[*conn, *desk]
+	*pubsub.Registry[*conn, *deliveryQueue]
 	interest interest
-	backlog  atomic.Int64 // bytes at all desks
+	backlog  atomic.Int64 // bytes in all delivery queues
 	crowded  atomic.Int64 // publishers in held
 	mu       sync.Mutex
-	desks    map[outlet]*desk // of the loops; guarded by mu
-	held     []*conn          // publishers that wait until less does; guarded by mu
+	queues   map[connOwner]*deliveryQueue // of the loops; guarded by mu
+	held     []*conn                      // publishers that wait until less does; guarded by mu
 }
 
 // posting is a message for a crowd, the end of a subscription, or messages of
@@ -45,11 +45,11 @@ type posting struct {
 	from   int    // where it begins in the buffer; it ends where the next begins
 }
 
-// desk is where messages for the subscribers on one outlet wait.
-type desk struct {
+// deliveryQueue is where messages for the subscribers on one connOwner wait.
+type deliveryQueue struct {
 	h    *hub
-	out  outlet
-	l    *loop // that the outlet is, nil for another
+	out  connOwner
+	l    *loop // that the connOwner is, nil for another
 	solo bool  // of one connection, and gone with it
 	fan  fan   // serve, ready to be sent
 
@@ -69,38 +69,38 @@ type desk struct {
 }
 
 func newHub() *hub {
-	return &hub{Registry: pubsub.New[*conn, *desk](), desks: make(map[outlet]*desk)}
+	return &hub{Registry: pubsub.New[*conn, *deliveryQueue](), queues: make(map[connOwner]*deliveryQueue)}
 }
 
-func newDesk(h *hub, o outlet) *desk {
-	d := &desk{h: h, out: o}
+func newDeliveryQueue(h *hub, o connOwner) *deliveryQueue {
+	d := &deliveryQueue{h: h, out: o}
 	d.l, _ = o.(*loop)
 	d.fan = d.serve
 	return d
 }
 
 // join makes the connection able to subscribe. Its owner calls it.
-func (h *hub) join(c *conn) *pubsub.Member[*conn, *desk] {
+func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 	if c.subs != nil {
 		return c.subs
 	}
-	if _, own := c.tr.(outlet); own { // a goroutine that serves nobody else
-		c.desk = newDesk(h, c.outlet)
-		c.desk.solo = true
+	if _, own := c.tr.(connOwner); own { // a goroutine that serves nobody else
+		c.deliveries = newDeliveryQueue(h, c.owner)
+		c.deliveries.solo = true
 	} else {
 		h.mu.Lock()
-		if h.desks[c.outlet] == nil {
-			h.desks[c.outlet] = newDesk(h, c.outlet)
+		if h.queues[c.owner] == nil {
+			h.queues[c.owner] = newDeliveryQueue(h, c.owner)
 		}
-		c.desk = h.desks[c.outlet]
+		c.deliveries = h.queues[c.owner]
 		h.mu.Unlock()
 	}
-	c.subs = h.Join(c, c.desk)
+	c.subs = h.Join(c, c.deliveries)
 	return c.subs
 }
 
-// put adds a message and reports whether the outlet has to be told.
-func (d *desk) put(to *crowd, channel, text []byte, except selves) (tell bool) {
+// put adds a message and reports whether the connOwner has to be told.
+func (d *deliveryQueue) put(to *crowd, channel, text []byte, except selves) (tell bool) {
 	if d.h.backlog.Load() > maxBacklog && !d.admits(to, except, len(to.Name)+len(channel)+len(text)) {
 		return false
 	}
@@ -117,7 +117,7 @@ func (d *desk) put(to *crowd, channel, text []byte, except selves) (tell bool) {
 }
 
 // admits counts a message of n bytes against the limits of a crowd's clients, and reports whether any is left to get it.
-func (d *desk) admits(to *crowd, except selves, n int) (some bool) {
+func (d *deliveryQueue) admits(to *crowd, except selves, n int) (some bool) {
 	clients := to.Clients(nil)
 	d.open.Lock()
 	defer d.open.Unlock()
@@ -128,7 +128,7 @@ func (d *desk) admits(to *crowd, except selves, n int) (some bool) {
 }
 
 // putLeave adds the end of a subscription.
-func (d *desk) putLeave(l *leaving) (tell bool) {
+func (d *deliveryQueue) putLeave(l *leaving) (tell bool) {
 	d.open.Lock()
 	defer d.open.Unlock()
 	if d.closed {
@@ -140,7 +140,7 @@ func (d *desk) putLeave(l *leaving) (tell bool) {
 
 // putBehind leaves other messages behind those that wait here, so that the
 // order stays. It reports false if none wait: they may go by themselves.
-func (d *desk) putBehind(f fan) bool {
+func (d *deliveryQueue) putBehind(f fan) bool {
 	d.open.Lock()
 	defer d.open.Unlock()
 	if d.closed || len(d.queue) == 0 {
@@ -150,40 +150,40 @@ func (d *desk) putBehind(f fan) bool {
 	return true
 }
 
-// deskOf is the desk of a loop, nil if nobody has listened there.
-func (h *hub) deskOf(o outlet) *desk {
+// queueOf is the delivery queue of a loop, nil if nobody has listened there.
+func (h *hub) queueOf(o connOwner) *deliveryQueue {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.desks[o]
+	return h.queues[o]
 }
 
 // close drops what waits, and what comes later.
-func (d *desk) close() {
+func (d *deliveryQueue) close() {
 	d.open.Lock()
 	defer d.open.Unlock()
 	d.h.backlog.Add(-int64(len(d.buf)))
 	d.closed, d.queue, d.buf = true, nil, nil
 }
 
-func (d *desk) empty() bool {
+func (d *deliveryQueue) empty() bool {
 	d.open.Lock()
 	defer d.open.Unlock()
 	return len(d.queue) == 0
 }
 
-// What a desk keeps room for.
+// What a delivery queue keeps room for.
 const (
 	keptPostings = 4096
 	keptMessages = 1 << 20 // bytes
 )
 
-// serve hands the messages that wait to the clients. It runs where the outlet's
-// letters are read.
-func (d *desk) serve(yield func(c *conn, data []byte) bool) { d.deliver(yield, d.l != nil) }
+// serve hands the messages that wait to the clients. It runs where the connOwner's
+// messages are read.
+func (d *deliveryQueue) serve(yield func(c *conn, data []byte) bool) { d.deliver(yield, d.l != nil) }
 
 // deliver is serve. With now a loop's clients that get one piece only are sent
 // it at once; others get theirs through yield, which copies up to sendq.MaxChunk bytes.
-func (d *desk) deliver(yield func(c *conn, data []byte) bool, now bool) {
+func (d *deliveryQueue) deliver(yield func(c *conn, data []byte) bool, now bool) {
 	d.open.Lock()
 	queue, buf := d.queue, d.buf
 	d.queue, d.buf = d.spare[:0], d.spareBuf[:0]
@@ -236,7 +236,7 @@ func alike(queue []posting) int {
 	return n
 }
 
-// handful is messages for the same clients: those from first to last in the desk's
+// handful is messages for the same clients: those from first to last in the delivery queue's
 // list.
 type handful struct {
 	postings    []posting
@@ -245,7 +245,7 @@ type handful struct {
 }
 
 // hand gives the clients what is in runs, in order.
-func (d *desk) hand(yield func(c *conn, data []byte) bool, now bool) {
+func (d *deliveryQueue) hand(yield func(c *conn, data []byte) bool, now bool) {
 	for _, c := range d.clients {
 		c.pieces++
 	}
@@ -276,7 +276,7 @@ func (d *desk) hand(yield func(c *conn, data []byte) bool, now bool) {
 
 // asPushes are the messages for RESP3: only the first byte tells a push from an
 // array.
-func (d *desk) asPushes(messages []posting, data []byte) []byte {
+func (d *deliveryQueue) asPushes(messages []posting, data []byte) []byte {
 	if len(d.pushes) > sendq.MaxChunk { // a client may have kept it
 		d.pushes = nil
 	}
@@ -288,18 +288,18 @@ func (d *desk) asPushes(messages []posting, data []byte) []byte {
 }
 
 // messageKinds are the first words of what subscribers get.
-var messageKinds = [...]string{pubsub.Channel: "message", pubsub.Pattern: "pmessage", pubsub.Shard: "smessage"}
+var pushKinds = [...]string{pubsub.Channel: "message", pubsub.Pattern: "pmessage", pubsub.Shard: "smessage"}
 
 // appendMessage appends a message as the subscribers of to read it in RESP2.
 func appendMessage(b []byte, to *crowd, channel, text []byte) []byte {
 	w := resp.Writer{Proto: 2, Buf: b}
 	if to.Kind == pubsub.Pattern {
 		w.Array(4)
-		w.BulkString(messageKinds[to.Kind])
+		w.BulkString(pushKinds[to.Kind])
 		w.BulkString(to.Name)
 	} else {
 		w.Array(3)
-		w.BulkString(messageKinds[to.Kind])
+		w.BulkString(pushKinds[to.Kind])
 	}
 	w.Bulk(channel)
 	w.Bulk(text)
@@ -328,7 +328,7 @@ func (s *Server) publishShard(w *worker, channel, text []byte) (receivers int) {
 	return n
 }
 
-// post leaves the message at the desks of the crowds. One that the running
+// post leaves the message in the delivery queues of the crowds. One that the running
 // command publishes to its own client follows its reply.
 func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 	for _, to := range crowds {
@@ -337,7 +337,7 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 			got = w.selves()
 		}
 		for i, self := range got {
-			if self == nil || self.desk != to.Outlet || !self.subs.Has(to.Kind, to.Name) {
+			if self == nil || self.deliveries != to.Outlet || !self.subs.Has(to.Kind, to.Name) {
 				got[i] = nil
 				continue
 			}
@@ -358,7 +358,7 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 		case w != nil:
 			w.broadcast(d.out, d.fan)
 		default:
-			d.out.post(letter{kind: letterFan, fan: d.fan})
+			d.out.post(message{kind: messageFan, fan: d.fan})
 		}
 	}
 	if w != nil {
@@ -371,8 +371,8 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 // command for a loop it cannot.
 func (w *worker) catchUp(c *conn) {
 	w.sendPostponed() // or the client would get what was published before it subscribed
-	d := c.desk
-	if _, own := c.tr.(outlet); d == nil || w.l == nil && !own || d.empty() {
+	d := c.deliveries
+	if _, own := c.tr.(connOwner); d == nil || w.l == nil && !own || d.empty() {
 		return
 	}
 	d.deliver(func(to *conn, data []byte) bool {

@@ -309,10 +309,10 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 	}
 	n := startNode(t, false, "--client-output-buffer-limit", "pubsub 0 0 0")
 	c := n.dial()
-	loopOf := func(c *testClient) outlet {
+	loopOf := func(c *testClient) connOwner {
 		id, err := strconv.ParseInt(c.do("CLIENT", "ID")[1:], 10, 64)
 		require.NoError(t, err)
-		return n.s.byID.find(id).outlet
+		return n.s.byID.find(id).owner
 	}
 	at := loopOf(c)
 	c.do("SUBSCRIBE", "c")
@@ -321,7 +321,7 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 		p = n.dial()
 	}
 	goOn := make(chan struct{})
-	at.post(letter{kind: letterCall, call: func() { <-goOn }})
+	at.post(message{kind: messageCall, call: func() { <-goOn }})
 	const count = 40
 	text := strings.Repeat("x", 1<<20)
 	go func() {

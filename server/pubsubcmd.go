@@ -160,8 +160,8 @@ func (c *conn) leaveHub() {
 	} else {
 		c.dropSubscriptions()
 	}
-	if c.desk != nil && c.desk.solo {
-		c.desk.close()
+	if c.deliveries != nil && c.deliveries.solo {
+		c.deliveries.close()
 	}
 }
 

@@ -5,7 +5,7 @@ package server
 // publish, so a publisher that is faster than they are is set aside until they
 // have caught up.
 
-// maxBacklog is how many bytes may wait at all desks before publishers do; they
+// maxBacklog is how many bytes may wait in all delivery queues before publishers do; they
 // go on when half of it has gone.
 const maxBacklog = 32 << 20
 
@@ -43,7 +43,7 @@ func (h *hub) relieve() {
 	h.crowded.Store(0)
 	h.mu.Unlock()
 	for _, c := range held {
-		c.outlet.post(letter{kind: letterResume, c: c})
+		c.owner.post(message{kind: messageResume, c: c})
 	}
 }
 

@@ -41,7 +41,7 @@ func keepsChannels(t *slots.Table, slot slots.Slot) bool {
 }
 
 // sweepShardChannels ends the subscriptions to shard channels whose slot has
-// left. Each client is told by its outlet, behind the messages that came
+// left. Each client is told by its connOwner, behind the messages that came
 // before. It does not wait.
 func (s *Server) sweepShardChannels() {
 	if s.hub.Topics(pubsub.Shard) == 0 {
@@ -53,7 +53,7 @@ func (s *Server) sweepShardChannels() {
 		for i := range lost {
 			d := lost[i].Member.Outlet()
 			if !lost[i].Member.Client().pinsChannels.Load() && d.putLeave(&lost[i]) {
-				d.out.post(letter{kind: letterFan, fan: d.fan})
+				d.out.post(message{kind: messageFan, fan: d.fan})
 			}
 		}
 	})
@@ -61,7 +61,7 @@ func (s *Server) sweepShardChannels() {
 
 // leave ends one subscription whose slot has left, on the thread of the
 // client's owner.
-func (d *desk) leave(l *leaving, yield func(c *conn, data []byte) bool) {
+func (d *deliveryQueue) leave(l *leaving, yield func(c *conn, data []byte) bool) {
 	left, was := l.Member.Drop(pubsub.Shard, []byte(l.Name))
 	if !was {
 		return

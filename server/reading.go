@@ -65,7 +65,7 @@ func (r *reading) readPublished() bool {
 }
 
 // askLoops brings the counters of all workers and the longest buffers: one
-// letter to each loop, to all of them at once. The buffers are those that the
+// message to each loop, to all of them at once. The buffers are those that the
 // loops noted lately and, so that a node with few clients knows at once, what
 // some connections hold now; a loop with thousands is not to stop for them.
 func (r *reading) askLoops() {
@@ -106,7 +106,7 @@ func (r *reading) onLoops(f func(l *loop)) {
 	done := make([]chan struct{}, len(r.s.loops))
 	for i, l := range r.s.loops {
 		done[i] = make(chan struct{})
-		l.post(letter{kind: letterCall, call: func() { f(l); close(done[i]) }})
+		l.post(message{kind: messageCall, call: func() { f(l); close(done[i]) }})
 	}
 	for i, l := range r.s.loops {
 		select {

@@ -121,7 +121,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	w.appendEffects()
 	b.state.Store(blockOver)
 	w.s.waitEnds(b)
-	w.leave(b.c.outlet, letter{kind: letterServed, c: b.c, data: reply, wait: b})
+	w.leave(b.c.owner, message{kind: messageServed, c: b.c, data: reply, wait: b})
 	return true
 }
 
@@ -220,7 +220,7 @@ func (w *worker) handOver(c *conn) {
 		o.deferred = work
 		o.serveDeferred(c)
 		w.s.pool.put(o)
-		c.outlet.post(letter{kind: letterReplies, c: c, data: reply})
+		c.owner.post(message{kind: messageReplies, c: c, data: reply})
 	})
 }
 

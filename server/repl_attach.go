@@ -29,7 +29,7 @@ func (s *Server) handleSync(x *command.Ctx) {
 		x.W.Error(text)
 		return
 	}
-	r := s.primary.NewReplica(c.talk, c.addr, !psync, func() { c.outlet.post(letter{kind: letterHangUp, c: c}) })
+	r := s.primary.NewReplica(c.replconf, c.addr, !psync, func() { c.owner.post(message{kind: messageHangUp, c: c}) })
 	r.ClientID = c.ID
 	if text := s.primary.RefuseForTypes(r); text != "" {
 		x.W.Error(text)
@@ -53,7 +53,7 @@ func (s *Server) handleSync(x *command.Ctx) {
 // refuseSync is why the client cannot become a replica now, "" if it can.
 func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	_, goroutines := c.tr.(*stream)
-	about := c.talk
+	about := c.replconf
 	switch {
 	case s.failover.State() == failover.InProgress:
 		return "NOMASTERLINK Can't SYNC while failing over"

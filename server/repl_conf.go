@@ -9,16 +9,16 @@ import (
 // before PSYNC, and how far it is afterwards.
 func (s *Server) handleReplconf(x *command.Ctx) {
 	c := connOf(x)
-	if c.talk == nil {
-		c.talk = new(replication.Replconf)
+	if c.replconf == nil {
+		c.replconf = new(replication.Replconf)
 	}
-	do, problem := c.talk.Parse(x.Args[1:], c.replica != nil)
+	do, problem := c.replconf.Parse(x.Args[1:], c.replica != nil)
 	switch {
 	case problem != "":
 		x.W.Error(problem)
 	case do == replication.ReplconfReply:
 		x.W.OK()
 	case do == replication.ReplconfAcked:
-		s.primary.Acknowledged(c.replica, c.talk.Ack, c.talk.FAck)
+		s.primary.Acknowledged(c.replica, c.replconf.Ack, c.replconf.FAck)
 	}
 }

@@ -144,7 +144,7 @@ func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Mi
 	v, to := t.Route(r, keys)
 	switch v {
 	case slots.Serve:
-		w.owes = w.owes || r.Write || !t.ReadsWhenDown() // such reads need no lease
+		w.needsLease = w.needsLease || r.Write || !t.ReadsWhenDown() // such reads need no lease
 		return ""
 	case slots.Moved, slots.Ask:
 		return c.redirectError(v, r.Slot, t.Node(to))

@@ -137,10 +137,10 @@ func (s *Server) markBusy(l *longScript) {
 	s.deny(denyBusy, true)
 	close(*t.busy.Load())
 	for _, loop := range s.loops {
-		loop.post(letter{kind: letterCall, call: func() {
+		loop.post(message{kind: messageCall, call: func() {
 			loop.each(func(c *conn) {
 				if c.parked == parkSlot {
-					loop.post(letter{kind: letterResume, c: c})
+					loop.post(message{kind: messageResume, c: c})
 				}
 			})
 		}})

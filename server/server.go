@@ -102,9 +102,9 @@ type Server struct {
 	functions *store.Libraries
 	proxy     *proxy.Proxy // nil without a proxy port
 
-	memory  memoryLimit
-	clients clientLimit
-	books   clientBooks // of goroutine connections
+	memory     memoryLimit
+	clients    clientLimit
+	accounting clientAccounting // of goroutine connections
 
 	// table is the slot table that commands are routed by; nil without
 	// cluster support.
@@ -371,8 +371,8 @@ func (s *Server) cron() {
 
 // initConn fills in a new connection.
 func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr string) {
-	c.s, c.tr, c.outlet, c.addr, c.laddr = s, tr, tr.owner(), addr, laddr
-	c.weight.books = &s.books
+	c.s, c.tr, c.owner, c.addr, c.laddr = s, tr, tr.owner(), addr, laddr
+	c.weight.accounting = &s.accounting
 	c.ID = s.nextID.Add(1)
 	c.Proto = 2
 	c.Owner = c

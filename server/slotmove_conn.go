@@ -100,5 +100,5 @@ func (i importConn) Buffering() bool {
 
 func (i importConn) Close() {
 	i.c.killed.Store(true)
-	i.c.outlet.post(letter{kind: letterHangUp, c: i.c})
+	i.c.owner.post(message{kind: messageHangUp, c: i.c})
 }

@@ -41,7 +41,7 @@ func (n *testNode) wedge(lock string) (release func()) {
 		release = func() { x.Unpin(); x.Close() }
 	case "loop":
 		end := make(chan struct{})
-		n.s.loops[1].post(letter{kind: letterCall, call: func() { <-end }})
+		n.s.loops[1].post(message{kind: messageCall, call: func() { <-end }})
 		release = func() { close(end) }
 	}
 	release = sync.OnceFunc(release)

@@ -22,7 +22,7 @@ func (s *Server) serveOnLoop(secure *netx.TLSConn, from *listener) {
 	s.tuneSocket(fd)
 	to := s.leastBusy()
 	to.count.Add(1)
-	to.post(letter{kind: letterCall, call: func() { to.adopt(fd, from, secure) }})
+	to.post(message{kind: messageCall, call: func() { to.adopt(fd, from, secure) }})
 }
 
 func duplicateSocket(secure *netx.TLSConn) (fd int, err error) {

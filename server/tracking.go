@@ -187,7 +187,7 @@ func (w *worker) collectChange(key []byte, by tracking.Client) {
 	if w.l != nil && !w.sending && w.changes.Any() {
 		w.sending = true
 		l := w.l // it may have another worker by then
-		w.leave(l, letter{kind: letterCall, call: func() { l.worker().sendChanges() }})
+		w.leave(l, message{kind: messageCall, call: func() { l.worker().sendChanges() }})
 	}
 }
 

@@ -61,7 +61,7 @@ func (t *trackers) add(c *conn) bool {
 	}
 	p := &(*t.pages.Load())[index/trackerPageSize][index%trackerPageSize]
 	c.track.id = tracking.Client(p.round<<trackerBits | index)
-	p.t.Store(&tracker{id: c.track.id, c: c, loop: slices.IndexFunc(c.s.loops, func(l *loop) bool { return c.outlet == outlet(l) })})
+	p.t.Store(&tracker{id: c.track.id, c: c, loop: slices.IndexFunc(c.s.loops, func(l *loop) bool { return c.owner == connOwner(l) })})
 	t.n.Add(1)
 	return true
 }

@@ -91,7 +91,7 @@ func (s *Server) invalidate(w *worker, m *invalidation) {
 		case t.loop >= 0:
 			loops.add(t.loop)
 		default:
-			s.leaveFan(w, t.c.outlet, m.kind, func(yield func(*conn, []byte) bool) { s.deliverInvalidation(t.c, m, yield) })
+			s.leaveFan(w, t.c.owner, m.kind, func(yield func(*conn, []byte) bool) { s.deliverInvalidation(t.c, m, yield) })
 		}
 	}
 	for i := range loops.each {
@@ -121,33 +121,33 @@ func (l *loopSet) each(yield func(int) bool) {
 // leaveFan brings messages to the owner of their clients, behind what was
 // published before. Those on prefixes come at the end of a round, behind all
 // that was left there.
-func (s *Server) leaveFan(w *worker, o outlet, kind invalidationKind, f fan) {
+func (s *Server) leaveFan(w *worker, o connOwner, kind invalidationKind, f fan) {
 	switch {
 	case kind == ofPrefix:
 		sendFan(w, o, f)
 	case w != nil && len(w.postponed.messages) > 0:
-		w.postponed.messages = append(w.postponed.messages, postponedMessage{outlet: o, fan: f})
+		w.postponed.messages = append(w.postponed.messages, postponedMessage{owner: o, fan: f})
 	default:
 		s.leaveFanBehindMessages(w, o, f)
 	}
 }
 
-// leaveFanBehindMessages queues f behind the pub/sub messages that wait for the outlet.
-func (s *Server) leaveFanBehindMessages(w *worker, o outlet, f fan) {
+// leaveFanBehindMessages queues f behind the pub/sub messages that wait for the connOwner.
+func (s *Server) leaveFanBehindMessages(w *worker, o connOwner, f fan) {
 	if s.subscribers.Load() > 0 {
-		if d := s.hub.deskOf(o); d != nil && d.putBehind(f) {
+		if d := s.hub.queueOf(o); d != nil && d.putBehind(f) {
 			return
 		}
 	}
 	sendFan(w, o, f)
 }
 
-// sendFan posts f to the outlet. w is nil for housekeeping.
-func sendFan(w *worker, o outlet, f fan) {
+// sendFan posts f to the connOwner. w is nil for housekeeping.
+func sendFan(w *worker, o connOwner, f fan) {
 	if w != nil {
 		w.broadcast(o, f)
 	} else {
-		o.post(letter{kind: letterFan, fan: f})
+		o.post(message{kind: messageFan, fan: f})
 	}
 }
 
@@ -159,7 +159,7 @@ func (s *Server) deliverOwn(w *worker, m *invalidation) {
 		return
 	}
 	s.deliver(c, c.Proto, m, func(to *conn, data []byte) bool { w.ownLast = append(w.ownLast, data...); return true },
-		func(to *conn, f fan) { s.leaveFan(w, to.outlet, m.kind, f) })
+		func(to *conn, f fan) { s.leaveFan(w, to.owner, m.kind, f) })
 }
 
 // deliverInvalidation gives a client its message; its owner calls it.
@@ -169,10 +169,10 @@ func (s *Server) deliverInvalidation(c *conn, m *invalidation, yield func(*conn,
 	}
 	proto, _ := c.speaks()
 	s.deliver(c, proto, m, yield, func(to *conn, f fan) {
-		if to.outlet == c.outlet {
+		if to.owner == c.owner {
 			f(yield)
 		} else {
-			to.outlet.post(letter{kind: letterFan, fan: f})
+			to.owner.post(message{kind: messageFan, fan: f})
 		}
 	})
 }

@@ -44,7 +44,7 @@ func (s *Server) onAcceptor(f func(l *loop) error) error {
 	}
 	result := make(chan error, 1)
 	var claimed atomic.Bool // by the loop, or by the one who gave up waiting
-	l.post(letter{kind: letterCall, call: func() {
+	l.post(message{kind: messageCall, call: func() {
 		if claimed.CompareAndSwap(false, true) {
 			result <- f(l)
 		}

@@ -40,19 +40,19 @@ type worker struct {
 
 	execSetsReplyMode bool // the running transaction contains CLIENT REPLY, so its reply may still be sent
 
-	current *conn                  // whose commands it runs
-	own     []byte                 // messages for that client, behind the reply under way
-	ownLast []byte                 // invalidations for it, behind those
-	pushing int                    // bytes that it has pushed since they were last passed on
-	excess  outlimit.Excess[*conn] // of those
-	knocks  []outlet               // whose mailboxes have letters that nobody was woken for
-	outer   underWay
-	under   *underWay // the command that made ready what it tries again now
-	mark    int       // where the reply of the command under way begins in w.Buf
-	waits   *blocking // of a pooled worker: its command waits for keys now
-	applies bool      // it runs what comes from the node's primary
-	primary *applier  // whose commands it runs then
-	wakes   bool      // forwardStream has work to do
+	current      *conn                  // whose commands it runs
+	own          []byte                 // messages for that client, behind the reply under way
+	ownLast      []byte                 // invalidations for it, behind those
+	pushing      int                    // bytes that it has pushed since they were last passed on
+	excess       outlimit.Excess[*conn] // of those
+	pendingWakes []connOwner            // whose mailboxes have messages that nobody was woken for
+	outer        underWay
+	under        *underWay // the command that made ready what it tries again now
+	mark         int       // where the reply of the command under way begins in w.Buf
+	waits        *blocking // of a pooled worker: its command waits for keys now
+	applies      bool      // it runs what comes from the node's primary
+	primary      *applier  // whose commands it runs then
+	wakes        bool      // forwardStream has work to do
 	// asksFrom: replicas have to be asked for acknowledgements, unless they were
 	// asked at that offset of the stream or behind. 0: they need not.
 	asksFrom int64
@@ -76,13 +76,13 @@ type worker struct {
 	// toldBus: something was published to other nodes since flushBus.
 	toldBus bool
 	// crowding: the command published more than subscribers take.
-	crowding bool
-	slots    []slots.Slot // scratch: the slots to lock, ascending
-	last     int64        // clock reading that ended the last command, ns since s.start
-	inGate   bool         // the world is stopped for this worker
-	leased   int64        // until then the node may serve its slots: see fence
-	fenced   bool         // it may not, for the command under way
-	owes     bool         // w.Buf has replies that it could give only as long as that
+	crowding   bool
+	slots      []slots.Slot // scratch: the slots to lock, ascending
+	last       int64        // clock reading that ended the last command, ns since s.start
+	inGate     bool         // the world is stopped for this worker
+	leased     int64        // until then the node may serve its slots: see fence
+	fenced     bool         // it may not, for the command under way
+	needsLease bool         // w.Buf has replies that it could give only as long as that
 	// Until then there is room under that limit: see makeRoom.
 	roomUntil, roomLimit int64
 	oom                  bool              // maxmemory was exceeded when the command began

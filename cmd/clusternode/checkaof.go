@@ -29,7 +29,7 @@ valid or were repaired, and 1 otherwise.`,
 	return c
 }
 
-// runCheckAOF is the verb check-aof; it returns the exit status.
+// runCheckAOF is the subcommand check-aof; it returns the exit status.
 func runCheckAOF(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	o := filecheck.AOFOptions{Confirm: func() bool {
 		fmt.Fprint(stdout, "Continue? [y/N]: ")

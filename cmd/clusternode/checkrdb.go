@@ -24,7 +24,7 @@ The exit status is 0 if the file is valid and has no such key, and 1 otherwise.`
 	}
 }
 
-// runCheckRDB is the verb check-rdb; it returns the exit status.
+// runCheckRDB is the subcommand check-rdb; it returns the exit status.
 func runCheckRDB(args []string, stdout, stderr io.Writer) int {
 	if len(args) != 1 {
 		fmt.Fprint(stderr, cmdhelp.Text(checkRDBCommand()))

@@ -12,7 +12,7 @@ import (
 	"clusternode/internal/sys/daemon"
 )
 
-// runCluster is the verb cluster; it returns the exit status. The first signal lets it bring what is under way to a good end, the second one
+// runCluster is the subcommand cluster; it returns the exit status. The first signal lets it bring what is under way to a good end, the second one
 // ends it at once.
 func runCluster(args []string) int {
 	hidePasswords()

@@ -73,7 +73,7 @@ func parseHealth(args []string) (o healthOptions, ok bool) {
 	return o, err == nil && f.NArg() == 0 && o.port != 0 && (o.cert == "") == (o.key == "")
 }
 
-// runHealth is the verb health, which an image without a shell needs; it returns the exit status.
+// runHealth is the subcommand health, which an image without a shell needs; it returns the exit status.
 func runHealth(args []string, stderr io.Writer) int {
 	o, ok := parseHealth(args)
 	if !ok {

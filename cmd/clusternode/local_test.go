@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// local starts the verb on free ports and returns when it says that it is
+// local starts the subcommand on free ports and returns when it says that it is
 // ready.
 func local(t *testing.T, primaries int, args ...string) (*process, int) {
 	port := freePorts(t, 2*primaries)

@@ -2,21 +2,21 @@ package mailbox
 
 import "sync"
 
-// keptLetters is how many letters a box keeps room for after a burst.
-const keptLetters = 4096
+// keptMessages is how many messages a box keeps room for after a burst.
+const keptMessages = 4096
 
-// Box is a queue of messages, called letters, for one reader. The bell is rung once
+// Box is a queue of messages for one reader. The bell is rung once
 // for all Ls that come until it is answered.
 type Box[L any] struct {
-	mu      sync.Mutex
-	letters []L    // guarded by mu
-	spare   []L    // guarded by mu
-	rung    bool   // guarded by mu
-	closed  bool   // guarded by mu: the bell is gone
-	Ring    func() // constant; called with mu held
+	mu       sync.Mutex
+	messages []L    // guarded by mu
+	spare    []L    // guarded by mu
+	rung     bool   // guarded by mu
+	closed   bool   // guarded by mu: the bell is gone
+	Ring     func() // constant; called with mu held
 }
 
-// Post puts a letter in and rings the bell.
+// Post puts a message in and rings the bell.
 func (m *Box[L]) Post(l L) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -26,19 +26,19 @@ func (m *Box[L]) Post(l L) {
 	}
 }
 
-// Leave puts a letter in without ringing. It reports whether the bell has to be
-// rung for it, with Knock.
+// Leave puts a message in without ringing. It reports whether the bell has to be
+// rung for it, with Wake.
 func (m *Box[L]) Leave(l L) (knock bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.put(l) && !m.rung // also if somebody else will ring, perhaps much later
 }
 
-// Knock rings the bell if there are letters that nobody rang it for.
-func (m *Box[L]) Knock() {
+// Wake rings the bell if there are messages that nobody rang it for.
+func (m *Box[L]) Wake() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.closed && !m.rung && len(m.letters) > 0 {
+	if !m.closed && !m.rung && len(m.messages) > 0 {
 		m.rung = true
 		m.Ring()
 	}
@@ -48,16 +48,16 @@ func (m *Box[L]) put(l L) bool {
 	if m.closed {
 		return false
 	}
-	m.letters = append(m.letters, l)
+	m.messages = append(m.messages, l)
 	return true
 }
 
-// Close empties the box for the last time; letters that come later are lost.
+// Close empties the box for the last time; messages that come later are lost.
 func (m *Box[L]) Close() []L {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.closed = true
-	return m.letters
+	return m.messages
 }
 
 // Take empties the box. The returned slice is valid until the next Take.
@@ -65,12 +65,12 @@ func (m *Box[L]) Take() []L {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.rung = false
-	if len(m.letters) == 0 {
+	if len(m.messages) == 0 {
 		return nil
 	}
 	clear(m.spare)
-	got := m.letters
-	if m.letters, m.spare = m.spare[:0], got; cap(got) > keptLetters {
+	got := m.messages
+	if m.messages, m.spare = m.spare[:0], got; cap(got) > keptMessages {
 		m.spare = nil
 	}
 	return got

@@ -8,9 +8,9 @@ import (
 
 func TestBurstLeavesNoMemory(t *testing.T) {
 	var box Box[int]
-	for i := range 2 * keptLetters {
+	for i := range 2 * keptMessages {
 		box.Leave(i)
 	}
-	require.Len(t, box.Take(), 2*keptLetters)
-	require.Zero(t, cap(box.spare)+cap(box.letters))
+	require.Len(t, box.Take(), 2*keptMessages)
+	require.Zero(t, cap(box.spare)+cap(box.messages))
 }

@@ -12,9 +12,9 @@ func (l *loop) ringBell() {
 	_, _ = unix.Write(l.bell, (*[8]byte)(unsafe.Pointer(&one))[:])
 }
 
-// readLetters serves the mailbox. What is to be sent to a client goes out once
-// for all letters.
-func (l *loop) readLetters() {
+// readMessages serves the mailbox. What is to be sent to a client goes out once
+// for all messages.
+func (l *loop) readMessages() {
 	if len(l.unread) == 0 {
 		l.unread = l.box.Take()
 	} else { // left by handOff
@@ -22,15 +22,15 @@ func (l *loop) readLetters() {
 	}
 	for len(l.unread) > 0 {
 		m := l.unread[0]
-		l.unread[0], l.unread = letter{}, l.unread[1:] // the mailbox must not keep a long reply alive
+		l.unread[0], l.unread = message{}, l.unread[1:] // the mailbox must not keep a long reply alive
 		switch m.kind {
-		case letterAdopt:
+		case messageAdopt:
 			l.adopt(m.fd, m.from, nil)
-		case letterCall:
+		case messageCall:
 			m.call()
-		case letterFan:
+		case messageFan:
 			m.fan(l.pushed)
-		case letterPush:
+		case messagePush:
 			l.pushed(m.c, m.data)
 		default:
 			k := m.c.tr.(*sock)
@@ -77,6 +77,6 @@ func (l *loop) pushed(c *conn, data []byte) bool {
 	return true
 }
 
-func (l *loop) post(m letter)               { l.box.Post(m) }
-func (l *loop) leave(m letter) (knock bool) { return l.box.Leave(m) }
-func (l *loop) knock()                      { l.box.Knock() }
+func (l *loop) post(m message)                  { l.box.Post(m) }
+func (l *loop) leave(m message) (mustWake bool) { return l.box.Leave(m) }
+func (l *loop) wake()                           { l.box.Wake() }

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// holds: a goroutine may wait in the kernel with its processor in hand.
-const holds = true
+// haveRawWait reports whether a goroutine can wait in the kernel without releasing its processor.
+const haveRawWait = true
 
 // pollIn waits until a descriptor can be read, for d at most.
 func pollIn(fd uintptr, d time.Duration) {

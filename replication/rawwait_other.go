@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-const holds = false
+const haveRawWait = false
 
 func pollIn(uintptr, time.Duration)                  {}
 func waitWord(*atomic.Uint32, uint32, time.Duration) {}
