@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"clusternode/internal/raftdoc"
+	"clusternode/internal/sharedstate/raftdoc"
 )
 
 // phase says whose majorities count.

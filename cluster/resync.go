@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/discard"
+	"clusternode/internal/datasafety/discard"
 	"clusternode/slots"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/raftdoc"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/sharedstate/raftdoc"
 )
 
 // Any node computes the next state and asks the leader to commit it as the successor of the version that it has read.

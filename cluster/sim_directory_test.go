@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/discard"
+	"clusternode/internal/datasafety/discard"
 )
 
 // simDirectory is a volume snapshot.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/internal/raftdoc"
+	"clusternode/internal/sharedstate/raftdoc"
 )
 
 // With fixed voters, a list in the cluster document says who votes. This file adopts and spreads the document.

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/autopilot"
-	"clusternode/internal/raftdoc"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/sharedstate/raftdoc"
 )
 
 var goldenDocument = document{

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/internal/raftdoc"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/sharedstate/raftdoc"
 )
 
 // A member of the Raft group has a second file, which is written before nodes.conf:

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/raftdoc"
+	"clusternode/internal/sharedstate/raftdoc"
 )
 
 // Raft orders the changes of the document and nothing else. Leases, failovers and commands never wait for its leader,

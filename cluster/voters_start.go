@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"clusternode/internal/raftdoc"
+	"clusternode/internal/sharedstate/raftdoc"
 )
 
 // No Raft group exists yet to agree on the first document, and the primaries change with each election. So every

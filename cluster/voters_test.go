@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/raftdoc"
+	"clusternode/internal/sharedstate/raftdoc"
 	"clusternode/slots"
 )
 

@@ -30,7 +30,7 @@ type Cluster interface {
 const (
 	clusterAdmin = Admin | Stale | NoAsyncLoading
 	clusterRead  = Stale
-	// clusterShared is for the subcommands of package internal/sharing, which wait for other nodes.
+	// clusterShared is for the subcommands of package internal/sharedstate/sharing, which wait for other nodes.
 	clusterShared = configFlags | NoMulti
 )
 

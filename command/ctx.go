@@ -244,6 +244,8 @@ func (s *Spec) OneKey(args [][]byte) (key []byte, ok bool) {
 }
 
 // BindKey is Bind for a command with one key that the caller has resolved.
+//
+// Deprecated: Use Bind.
 func (c *Ctx) BindKey(s *Spec, args [][]byte, k Key) {
 	c.Spec, c.Args = s, args
 	c.Keys = append(c.Keys[:0], k)

@@ -291,6 +291,8 @@ func (z *ZSet) Each(f func(member []byte, score float64) bool) {
 
 // RangeByScore calls f with the members between two scores, each of which is in
 // the range unless its ex is set, until f returns false.
+//
+// Deprecated: The server does not use it. It remains for compatibility.
 func (z *ZSet) RangeByScore(lo, hi float64, exLo, exHi bool, f func(member []byte, score float64) bool) {
 	it := z.At(z.RankOfScore(lo, exLo))
 	for ; it.Valid(); it.Next() {

@@ -8,9 +8,9 @@ import (
 	"clusternode/cluster"
 	"clusternode/gossip"
 	"clusternode/gossip/member"
-	"clusternode/internal/discard"
+	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/netx/listen"
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 	"clusternode/slots"
 )
 

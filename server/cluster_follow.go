@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 	"clusternode/keyspace"
 )
 

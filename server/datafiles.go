@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/internal/discard"
-	"clusternode/internal/retained"
+	"clusternode/internal/datasafety/discard"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/slots"
 )
 

@@ -6,7 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/gossip/member"
 	"clusternode/internal/proxy"
-	"clusternode/internal/sharing"
+	"clusternode/internal/sharedstate/sharing"
 	"clusternode/metrics"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"clusternode/internal/appendonly"
-	"clusternode/internal/retained"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/snapshot"
 	"clusternode/metrics"
 )

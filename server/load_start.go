@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"clusternode/config"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/errtext"
-	"clusternode/internal/retained"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"

@@ -3,7 +3,7 @@
 package server
 
 import (
-	"clusternode/internal/openfiles"
+	"clusternode/internal/netx/openfiles"
 	"clusternode/migration/transfer"
 )
 

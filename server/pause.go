@@ -2,7 +2,7 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 )
 
 // maxPause is the longest that a timer can wait, in milliseconds.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 )
 
 // Paused scripts must not fill the worker pool, nor run after their client has left.

@@ -20,7 +20,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
 	"clusternode/internal/sentinel"
-	"clusternode/internal/sharing"
+	"clusternode/internal/sharedstate/sharing"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/heaptrim"
 	"clusternode/internal/sys/wallclock"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 	"clusternode/resp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 	"clusternode/migration/transfer"
 	"clusternode/resp"
 )

@@ -9,7 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/acl"
 	"clusternode/internal/netx"
-	"clusternode/internal/openfiles"
+	"clusternode/internal/netx/openfiles"
 )
 
 // Limits of the TLS handshakes of clients, which do not count towards maxclients.

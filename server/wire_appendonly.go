@@ -6,7 +6,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/appendonly"
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 	"clusternode/resp"
 )
 

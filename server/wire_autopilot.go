@@ -5,7 +5,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/autopilot"
-	"clusternode/internal/discard"
+	"clusternode/internal/datasafety/discard"
 	"clusternode/slots"
 )
 

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 	"clusternode/replication/failover"
 )
 

@@ -3,8 +3,8 @@ package server
 import (
 	"strconv"
 
+	"clusternode/internal/netx/pausing"
 	"clusternode/internal/observe/health"
-	"clusternode/internal/pausing"
 	"clusternode/metrics"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net"
 
 	"clusternode/internal/netx/outlimit"
-	"clusternode/internal/pausing"
+	"clusternode/internal/netx/pausing"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
 )

@@ -4,7 +4,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/script"
-	"clusternode/internal/sharing"
+	"clusternode/internal/sharedstate/sharing"
 )
 
 // ifReplicasUpgraded refuses a library change during a rolling upgrade. An old replica would

@@ -3,7 +3,7 @@ package server
 import (
 	"clusternode/command"
 	"clusternode/internal/acl"
-	"clusternode/internal/sharing"
+	"clusternode/internal/sharedstate/sharing"
 )
 
 // sharingHost implements sharing.Host.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/internal/discard"
+	"clusternode/internal/datasafety/discard"
 	"clusternode/replication"
 	"clusternode/slots"
 )

@@ -6,12 +6,12 @@ var layers = [][]string{
 	{"internal/"},
 	{"slots", "resp", "arena"},
 	{"config", "migration", "object", "metrics", "internal/admin/client"},
-	{"internal/autopilot", "internal/pausing", "internal/datatype", "internal/observe/health", "internal/netx/listen", "internal/netx/outlimit", "internal/netx/tlsstate"},
+	{"internal/autopilot", "internal/netx/pausing", "internal/datatype", "internal/observe/health", "internal/netx/listen", "internal/netx/outlimit", "internal/netx/tlsstate"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb", "internal/datatype/json/document"},
 	{"aof", "replication", "gossip", "internal/sentinel/monitor", "internal/script", "internal/script/locks", "internal/observe/watchdog", "internal/admin/dumpconv", "internal/datatype/json/jsonpath"},
-	{"command", "internal/retained", "internal/admin/topology", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
+	{"command", "internal/datasafety/retained", "internal/admin/topology", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
 	{"internal/proxy", "internal/admin/monitor", "internal/admin/scale", "internal/admin/configure", "internal/admin/rolling", "internal/admin/compare", "internal/datatype/", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot", "internal/admin/backup", "internal/admin/datasync"},
-	{"internal/datatype/all", "internal/appendonly", "internal/sharing", "internal/openfiles", "replication/failover"},
+	{"internal/datatype/all", "internal/appendonly", "internal/sharedstate/sharing", "internal/netx/openfiles", "replication/failover"},
 	{"migration/transfer", "replication/primary", "replication/replica"},
 	{"server"},
 	{"internal/admin/replay"},
@@ -28,7 +28,7 @@ var tools = []string{"internal/testing", "internal/arch"}
 var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos"}
 
 // pure packages neither reach outside nor know the time.
-var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot", "internal/sharedstate", "internal/discard"}
+var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot", "internal/sharedstate", "internal/datasafety/discard"}
 
 // impureRoots are the packages that do I/O, including everything below them. Pure packages must not import them.
 var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/x/sys", "golang.org/x/net",
@@ -40,7 +40,7 @@ var badNames = []string{"util", "utils", "common", "helper", "helpers", "misc", 
 // soleImporters names the only package that, with its subpackages, may import a path or anything below it.
 var soleImporters = map[string]string{
 	"github.com/hashicorp/memberlist":   "gossip",
-	"go.etcd.io/raft/v3":                "internal/raftdoc",
+	"go.etcd.io/raft/v3":                "internal/sharedstate/raftdoc",
 	"github.com/prometheus":             "metrics",
 	"github.com/sigurn/crc16":           "slots",
 	"github.com/anishathalye/porcupine": "internal/testing/chaos",

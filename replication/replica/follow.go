@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/discard"
+	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/replication"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"clusternode/internal/discard"
+	"clusternode/internal/datasafety/discard"
 	"clusternode/replication"
 )
 

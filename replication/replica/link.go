@@ -8,8 +8,8 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/redislog"
-	"clusternode/internal/retained"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"

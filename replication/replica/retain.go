@@ -3,8 +3,8 @@ package replica
 import (
 	"fmt"
 
-	"clusternode/internal/discard"
-	"clusternode/internal/retained"
+	"clusternode/internal/datasafety/discard"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/slots"
 )
 
