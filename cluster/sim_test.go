@@ -49,6 +49,7 @@ type sim struct {
 	epochs       map[string]uint64                    // greatest configEpoch that each id announced
 	forced       []forcedPromotion
 	events       []simEvent
+	fingerprint  *fingerprint
 }
 
 // recordKey names what must have one content for ever.
@@ -133,6 +134,7 @@ func newSim(t *testing.T, seed uint64, n int) *sim {
 		t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 7)), now: time.Second,
 		links: map[[2]int]bool{}, cut: map[[2]int]bool{}, mute: map[[2]int]bool{}, contents: map[recordKey]uint64{}, epochs: map[string]uint64{}, owned: map[string]*[slotGroups]uint32{},
 	}
+	s.fingerprint = newFingerprint(t, seed)
 	for range n {
 		s.add()
 	}
@@ -297,6 +299,7 @@ func (s *sim) call(n *simNode, f func(m *Machine)) {
 func (s *sim) ready(n *simNode) {
 	s.noteForced(n)
 	r := n.m.Ready()
+	s.fingerprint.add(s.now, n.m, &r)
 	if s.breaks() {
 		if r.Save != nil && r.Save.Raft != nil && !n.full && !s.slow.busy(n) && s.rand.IntN(2) == 0 { // between the two files
 			n.raft, n.unsavedRaft = r.Save.Raft, nil
