@@ -244,11 +244,11 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 
 // movesAtOnce is the error for a slot that an admin moves while it goes by itself.
 func (m *Machine) movesAtOnce(s slots.Slot) error {
-	m.endGift() // the migration may have finished since the last tick
+	m.endOutgoing() // the migration may have finished since the last tick
 	switch {
 	case m.self.rec.Incoming.Has(s):
 		return errMoveComes
-	case m.gift.slots.Has(s):
+	case m.outgoing.slots.Has(s):
 		return errMoveGoes
 	}
 	return nil

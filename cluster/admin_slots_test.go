@@ -50,8 +50,8 @@ func TestNoEpochWhileSlotsMove(t *testing.T) {
 	p := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })
 	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
 	m.Ready()
-	m.gift = gift{to: p.id, token: 1}
-	m.gift.slots.Add(3)
+	m.outgoing = outgoingMigration{to: p.id, token: 1}
+	m.outgoing.slots.Add(3)
 	require.NoError(t, m.SetSlotImporting(0, 100, p.id, 0))
 	before := string(m.conf())
 	require.Equal(t, ErrMoveBusy, m.SetSlotNode(0, 100, m.ID(), 1))
@@ -60,7 +60,7 @@ func TestNoEpochWhileSlotsMove(t *testing.T) {
 	require.Equal(t, errMoveGoes, m.SetSlotStable(0, 3))
 	require.Equal(t, before, string(m.conf()))
 
-	m.gift = gift{}
+	m.outgoing = outgoingMigration{}
 	require.NoError(t, m.SetSlotNode(0, 100, m.ID(), 1))
 	require.Greater(t, m.self.epoch(), p.epoch())
 }
@@ -294,8 +294,8 @@ func TestAdminCommandsRightAfterAtomicMigration(t *testing.T) {
 		m := lone(nil)
 		p := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })
 		require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
-		m.gift = gift{to: p.id, token: 1}
-		m.gift.slots.Add(100)
+		m.outgoing = outgoingMigration{to: p.id, token: 1}
+		m.outgoing.slots.Add(100)
 		require.NoError(t, command(m, p.id), name)
 	}
 }

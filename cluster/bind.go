@@ -17,7 +17,7 @@ import (
 //	SETSLOT NODE brought it here -> stays as it is while its source claims it still: that is old news, and outbid
 //	this node has given it away  -> stays as it is while the claim is on trial
 //
-// The best claimant has the greatest configEpoch (more exactly, rank: see move.go);
+// The best claimant has the greatest configEpoch (more exactly, rank: see migration.go);
 // of equals (a collision that will be resolved), the smallest id. CLUSTER commands edit bindings directly;
 // for this node binding and claim are one.
 
@@ -82,8 +82,8 @@ func (m *Machine) claimsNow(n *node, s slots.Slot) bool { return n == m.self || 
 // bindClaims compares all claims with the table and binds by the rules above.
 func (m *Machine) bindClaims() {
 	m.findReplaced()
-	if m.take.from != "" && (m.superseded() || !m.take.back && m.beingReplaced()) {
-		m.giveUpTake("a replica has replaced this node")
+	if m.incoming.from != "" && (m.superseded() || !m.incoming.back && m.beingReplaced()) {
+		m.abortIncoming("a replica has replaced this node")
 	}
 	claimed := m.findBest()
 	mine := m.self // whose loss of all slots makes this node a replica
@@ -92,7 +92,7 @@ func (m *Machine) bindClaims() {
 	}
 	var taker *node           // the last one to take slots from mine
 	var taken, kept slots.Set // kept are those with leftovers
-	lostTrial, outbid := false, false
+	lostProvisional, outbid := false, false
 	for s := range claimed.All() {
 		n, o := m.best[s], m.bound[s]
 		if from := m.importing[s]; from != nil {
@@ -104,18 +104,18 @@ func (m *Machine) bindClaims() {
 		if o != nil && m.claimsNow(o, s) && n.rank(s) <= o.rank(s) {
 			continue
 		}
-		trial := n.onTrial(s)
-		if o == m.self && !trial && !o.fenced() && m.oldNews(n, s) {
+		provisional := n.claimsProvisionally(s)
+		if o == m.self && !provisional && !o.fenced() && m.oldNews(n, s) {
 			outbid = true
 			continue
 		}
-		if trial && o == m.self && m.gift.given() && m.gift.slots.Has(s) {
+		if provisional && o == m.self && m.outgoing.given() && m.outgoing.slots.Has(s) {
 			continue
 		}
 		switch {
-		case o == m.self && o.onTrial(s) && !m.take.back:
-			lostTrial = true
-		case o == mine && !trial:
+		case o == m.self && o.claimsProvisionally(s) && !m.incoming.back:
+			lostProvisional = true
+		case o == mine && !provisional:
 			taker = n
 			taken.Add(s)
 			if m.leavesKeysBehind(mine, s) {
@@ -135,8 +135,8 @@ func (m *Machine) bindClaims() {
 		m.shout = true
 	}
 	m.markBadClaims()
-	if lostTrial {
-		m.giveUpTake("another node owns them")
+	if lostProvisional {
+		m.abortIncoming("another node owns them")
 	}
 	if !m.followSuccessor() && taker != nil {
 		// Voters renew no lease while this node's record claims a slot of another. In a
@@ -159,7 +159,7 @@ func (m *Machine) oldNews(n *node, s slots.Slot) bool {
 	if !came || m.now >= a.until || !a.isOf(n) {
 		return false
 	}
-	g := &m.gift // who got the slot back claims it with a later epoch
+	g := &m.outgoing // who got the slot back claims it with a later epoch
 	return !(g.given() && g.slots.Has(s) && n.epoch() >= g.epoch)
 }
 
@@ -241,7 +241,7 @@ func (m *Machine) markBadClaims() {
 // Who has given it away may go on claiming it while the other one has it on trial.
 func (m *Machine) outranked(n *node, s slots.Slot) bool {
 	o := m.bound[s]
-	return o != nil && o.rank(s) > n.rank(s) && !o.onTrial(s)
+	return o != nil && o.rank(s) > n.rank(s) && !o.claimsProvisionally(s)
 }
 
 // sendWinners tells a primary with an outdated claim who owns its slots now.
@@ -356,7 +356,7 @@ func (m *Machine) becomeReplica(of *node) {
 	if !m.doc.votes(m.self.id) { // a fixed voter stays one
 		m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
 	}
-	m.endHandover()
+	m.endManualFailover()
 	m.election, m.yielding = election{}, yielding{} // for the place of another one
 	m.forgetMoves()
 	m.followOpenSlots(of)

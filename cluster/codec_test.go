@@ -181,7 +181,7 @@ func FuzzMachine(f *testing.F) {
 	f.Add((&failure{id40("3"), Boot{1, 1}}).append(nil))
 	f.Add(goodAsk().append(nil))
 	f.Add((&vote{epoch: 1, current: 1, granted: true}).append(nil))
-	f.Add((&handoverMessage{step: stepPause, attempt: 1}).append(nil))
+	f.Add((&manualFailoverMessage{step: stepPause, attempt: 1}).append(nil))
 	f.Add((&meeting{delta: d, cluster: id40("c")}).append(nil, kindMeet))
 	f.Add((&meeting{delta: d, member: true}).append(nil, kindMeetAck))
 	f.Fuzz(func(t *testing.T, raw []byte) {

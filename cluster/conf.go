@@ -23,7 +23,7 @@ import (
 //	node-cluster   id of the cluster
 //	node-votes     id:id:epoch,... a primary, who wants its place, and the epoch of an election of which this
 //	               node does not know how it ended: see openVote
-//	node-wants     1: this primary wants a replica, see migrate.go
+//	node-wants     1: this primary wants a replica, see replica_migration.go
 //	node-past      id,... of the histories that the data has gone through, the last one at the end: see noteHistory
 //	node-former-ids   shard:id,... of the histories of shards that the node has left: see files.go
 //	node-former-slots slots,... that the shard no longer owns, and of which a data file may have keys
@@ -31,7 +31,7 @@ import (
 //	node-foreign   1: this replica may still have the data of another shard
 //	node-unsaved   1: the AOF of this primary lacks data that it has taken over
 //	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
-//	node-incoming  slots,... that have keys which are not the node's: they come in (move.go) or are being deleted
+//	node-incoming  slots,... that have keys which are not the node's: they come in (migration.go) or are being deleted
 //	node-trial     id: this node claims slots of those on trial, which that one gave
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
 //	node-fences    id:provisional:replaced:epoch,... see epochFence
@@ -60,9 +60,9 @@ const (
 	varSaves   = "node-saves"
 	varPinned  = "node-pinned"
 
-	varIncoming = "node-incoming"
-	varTrial    = "node-trial"
-	varGift     = "node-gift"
+	varIncoming          = "node-incoming"
+	varProvisionalClaim  = "node-trial"
+	varOutgoingMigration = "node-gift"
 
 	varAliases   = "node-aliases"
 	varFences    = "node-fences"
@@ -146,16 +146,16 @@ func (m *Machine) appendVotes(b []byte) []byte {
 func (m *Machine) appendConfMoves(b []byte) []byte {
 	in := m.self.rec.Incoming
 	in.Union(&m.doomed)
-	if m.take.back { // they are the gift, still
-		in.Subtract(&m.take.slots)
-	} else if m.take.seq != 0 {
-		b = fmt.Appendf(b, " %s %s", varTrial, m.take.from)
+	if m.incoming.back { // they are the gift, still
+		in.Subtract(&m.incoming.slots)
+	} else if m.incoming.seq != 0 {
+		b = fmt.Appendf(b, " %s %s", varProvisionalClaim, m.incoming.from)
 	}
 	if !in.Empty() {
 		b = fmt.Appendf(b, " %s %s", varIncoming, confSlots(&in))
 	}
-	if g := &m.gift; g.given() {
-		b = fmt.Appendf(b, " %s %s:%d:%d:%s", varGift, g.to, g.epoch, g.token, confSlots(&g.slots))
+	if g := &m.outgoing; g.given() {
+		b = fmt.Appendf(b, " %s %s:%d:%d:%s", varOutgoingMigration, g.to, g.epoch, g.token, confSlots(&g.slots))
 	}
 	return b
 }
@@ -286,8 +286,8 @@ type SavedGift struct {
 	Slots        slots.Set
 }
 
-// parseGift reads the value of node-gift.
-func (s *Saved) parseGift(text string) (err error) {
+// parseOutgoingMigration reads the value of node-gift.
+func (s *Saved) parseOutgoingMigration(text string) (err error) {
 	f := strings.SplitN(text, ":", 4)
 	if len(f) != 4 || !ValidID(f[0]) {
 		return fmt.Errorf("bad value %.100q", text)
@@ -401,7 +401,7 @@ func (m *Machine) restore(s *Saved) {
 		}
 	}
 	m.restoreDirectory(s)
-	m.restoreGifts(s)
+	m.restoreMigrations(s)
 	m.restoreVoting(&s.voting)
 	m.slotRepl.copy, m.pendingEpoch = s.open, pendingEpoch{m.self.epoch(), 1}
 	if s.Boot != 0 { // Redis does not save it, and works it out from the slots
@@ -410,7 +410,7 @@ func (m *Machine) restore(s *Saved) {
 	if m.self.rec.Shard == "" {
 		m.self.rec.Shard = randomID(m.rand)
 	}
-	m.comeback.on = m.self.owner() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved || m.lacksHistories())
+	m.recovery.on = m.self.owner() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved || m.lacksHistories())
 	m.logf(LogNotice, "Node configuration loaded, I'm %s", m.self.id)
 }
 
@@ -449,9 +449,9 @@ func (m *Machine) restoreMoves(sn *SavedNode) {
 	}
 }
 
-// restoreGifts takes up what was between two nodes. What this one had on trial it gives up:
+// restoreMigrations takes up what was between two nodes. What this one had on trial it gives up:
 // its data may be gone.
-func (m *Machine) restoreGifts(s *Saved) {
+func (m *Machine) restoreMigrations(s *Saved) {
 	if s.Trial != "" {
 		for slot := range s.Incoming.All() {
 			if m.bound[slot] == m.self {
@@ -467,7 +467,7 @@ func (m *Machine) restoreGifts(s *Saved) {
 		m.loseKeysIfClaimed(&s.Incoming)
 	}
 	if g := s.Gift; g.To != "" {
-		m.gift = gift{to: g.To, slots: g.Slots, token: g.Token, epoch: g.Epoch, at: m.now, mine: map[string]bool{}}
+		m.outgoing = outgoingMigration{to: g.To, slots: g.Slots, token: g.Token, epoch: g.Epoch, at: m.now, mine: map[string]bool{}}
 	}
 }
 

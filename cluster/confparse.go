@@ -110,7 +110,7 @@ func (s *Saved) parseVars(words []string) error {
 			s.Stale = value == "1"
 		case name == varIncoming:
 			s.Incoming, err = parseConfSlots(value)
-		case name == varTrial:
+		case name == varProvisionalClaim:
 			s.Trial = value
 			if !ValidID(value) {
 				err = errors.New("not an id")
@@ -129,8 +129,8 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.voting.parseVar(name, value)
 		case name == varPinned:
 			s.pinning, err = parseConfPinning(value)
-		case name == varGift:
-			err = s.parseGift(value)
+		case name == varOutgoingMigration:
+			err = s.parseOutgoingMigration(value)
 		case name == varVotes:
 			err = s.parseVotes(value)
 		case name == varMembers:

@@ -54,7 +54,7 @@ func (m *Machine) SetData(d Data) {
 	}
 	if m.foreign {
 		p := m.nodes[m.self.rec.Primary]
-		if !d.Loading && (m.self.primary() && !(m.comeback.on && m.lacksHistories()) || d.FromPrimary || p != nil && p.history == d.History) {
+		if !d.Loading && (m.self.primary() && !(m.recovery.on && m.lacksHistories()) || d.FromPrimary || p != nil && p.history == d.History) {
 			m.adoptShardData(&d)
 		} else {
 			d.Offset, d.Synced = 0, false
@@ -71,7 +71,7 @@ func (m *Machine) SetData(d Data) {
 	}
 	if !m.self.primary() {
 		m.noteReplicaHistory(&d)
-	} else if !m.comeback.on { // in a crash loop, unused replication IDs would push out those that have data
+	} else if !m.recovery.on { // in a crash loop, unused replication IDs would push out those that have data
 		m.noteHistory(d.Next)
 	}
 	m.trackValidity()

@@ -14,7 +14,7 @@ func (m *Machine) divergenceChanged() {
 	m.announce()
 	m.shout = true
 	if m.data.Diverged && !m.self.primary() {
-		m.endHandover()
+		m.endManualFailover()
 		m.election = election{}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDivergenceEndsAManualFailover(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	h.has(h.primary, 7, 200)
 	h.failover()
 	h.awaitPause()

@@ -40,11 +40,11 @@
 //     the voters gives it their votes for an epoch (elect.go, vote.go).
 //   - Lease: until when a primary may serve, which a majority's answers renew
 //     (lease.go). "Clear" is the answer that does.
-//   - Handover: a failover that was asked for, without a loss (handover.go).
+//   - Handover: a failover that was asked for, without a loss (failover_manual.go).
 //   - Comeback: the moment after a primary's start in which it finds out whether a
-//     replica has more than it has (return.go).
+//     replica has more than it has (restart.go).
 //   - Gift, trial: slots that pass from one primary to another in one step are given
-//     away by the one, and claimed on trial by the other until a majority knows (move.go).
+//     away by the one, and claimed on trial by the other until a majority knows (migration.go).
 //   - Open slot: an importing or migrating slot. Replicas keep a copy of that state
 //     and inherit it in a failover (openslots.go).
 //   - Provisional epoch: a configEpoch that no majority has accepted yet. It cannot
@@ -56,7 +56,7 @@
 //   - Rolled back: a node that was started from an old copy of its directory (savecount.go, rollback.go).
 //     Independently of that, a replica checks its primary before it takes a snapshot (resync.go).
 //   - Orphan: a primary that has lost its replicas; a spare one of another shard
-//     moves to it (migrate.go).
+//     moves to it (replica_migration.go).
 //
 // # States of a peer
 //

@@ -99,7 +99,7 @@ func (m *Machine) tickOwnPlace() {
 		doubt = doubt || m.votes(n) && !m.silent(n) && slices.Contains(n.contested, m.self.id)
 	}
 	switch {
-	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.electable(m.self) || m.take.seq != 0 && !m.take.back:
+	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.electable(m.self) || m.incoming.seq != 0 && !m.incoming.back:
 		m.election = election{}
 	case m.election.start == 0:
 		m.election = election{start: m.now + m.cfg.NodeTimeout, wants: m.self.id}
@@ -273,7 +273,7 @@ func (m *Machine) hasVotes() bool {
 	return m.counting() && m.election.wants == m.self.rec.Primary && m.hasMajority(m.nodes[m.election.wants])
 }
 
-// retry plans another attempt, for another epoch. A handover goes on without votes for now. Who is not the best leaves out
+// retry plans another attempt, for another epoch. A manual failover goes on without votes for now. Who is not the best leaves out
 // as much as an attempt takes: those who have voted for it hear that it has not won, and are free to vote for a better one.
 func (m *Machine) retry() {
 	p := m.nodes[m.self.rec.Primary]
@@ -332,10 +332,10 @@ func (m *Machine) win() {
 // keepPlace ends the doubt whether this primary has lost its place. What it was about to get back it has.
 func (m *Machine) keepPlace(epoch uint64) {
 	m.election = election{}
-	if m.take.back {
-		m.keepTaken()
+	if m.incoming.back {
+		m.finishIncoming()
 	}
-	m.gift = gift{}
+	m.outgoing = outgoingMigration{}
 	if s := &m.self.rec.sync; s.on() {
 		m.beginTerm(epoch, s.members.all())
 	}
@@ -360,7 +360,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	if m.self.rec.Forced = forced; forced {
 		m.stepsBack = 0
 	}
-	m.election, m.manual, m.deposed, m.deposedBy = election{}, manual{}, p.id, epoch
+	m.election, m.manual, m.deposed, m.deposedBy = election{}, manualFailover{}, p.id, epoch
 	m.inheritOpenSlots(p)
 	m.self.rec.Primary = ""
 	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
@@ -373,7 +373,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 		if n == p {
 			stray.Remove(slotOf(s))
 			m.bind(slotOf(s), m.self)
-		} else if n != nil && n.onTrial(slotOf(s)) || m.importing[slotOf(s)] != nil { // or are not lost yet
+		} else if n != nil && n.claimsProvisionally(slotOf(s)) || m.importing[slotOf(s)] != nil { // or are not lost yet
 			stray.Remove(slotOf(s))
 		}
 	}

@@ -56,7 +56,7 @@ func TestElectionMessagesAreWhole(t *testing.T) {
 	for name, whole := range map[string][]byte{
 		"ask":      goodAsk().append(nil),
 		"vote":     (&vote{epoch: 105, current: 105, granted: true}).append(nil),
-		"handover": (&handoverMessage{step: stepPause, attempt: 77}).append(nil),
+		"handover": (&manualFailoverMessage{step: stepPause, attempt: 77}).append(nil),
 	} {
 		for _, m := range []*Machine{voting(), standing()} {
 			m.Ready()
@@ -81,7 +81,7 @@ func appendFrom(b []byte, sender byte, message []byte) []byte {
 	return append(b, message...)
 }
 
-// FuzzElection lets members send whatever asks, votes and handovers they like, each twice: an
+// FuzzElection lets members send whatever asks, votes and manual failovers they like, each twice: an
 // epoch's vote goes to one node, and nobody wins without a majority.
 func FuzzElection(f *testing.F) {
 	a := goodAsk()
@@ -91,13 +91,13 @@ func FuzzElection(f *testing.F) {
 	f.Add(appendFrom(appendFrom(appendFrom(nil, 3, v.append(nil)), 4, v.append(nil)), 5, v.append(nil)))
 	f.Add(appendFrom(appendFrom(nil, 3, v.append(nil)), 7, v.append(nil)))
 	a.epoch, a.forced = maxEpoch, true
-	f.Add(appendFrom(appendFrom(nil, 7, a.append(nil)), 2, (&handoverMessage{step: stepTake}).append(nil)))
-	f.Add(appendFrom(nil, 2, (&handoverMessage{stepPaused, 1, Position{7, 5}}).append(nil)))
+	f.Add(appendFrom(appendFrom(nil, 7, a.append(nil)), 2, (&manualFailoverMessage{step: stepTake}).append(nil)))
+	f.Add(appendFrom(nil, 2, (&manualFailoverMessage{stepPaused, 1, Position{7, 5}}).append(nil)))
 	f.Fuzz(func(t *testing.T, script []byte) {
 		voter, candidate := voting(), standing()
 		given, yes := map[uint64]string{}, map[string]bool{}
 		for messages := 0; len(script) >= 3 && messages < 20; messages++ {
-			from := id40(string('0' + script[0]%10)) // some are strangers
+			from := id40(string('0' + script[0]%10)) // some are non-members
 			n := min(int(binary.BigEndian.Uint16(script[1:])), len(script)-3)
 			body := append([]byte(nil), script[3:3+n]...)
 			script = script[3+n:]

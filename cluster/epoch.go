@@ -75,7 +75,7 @@ func (m *Machine) tiedWith(n *node) bool {
 
 // canBump reports the error that keeps this node from a greater configEpoch now.
 func (m *Machine) canBump() error {
-	m.endGift()
+	m.endOutgoing()
 	if m.moving() {
 		return ErrMoveBusy
 	}

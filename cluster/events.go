@@ -114,7 +114,7 @@ func (m *Machine) observeRecords() {
 // observeRecord compares the new record of another node with the previous one.
 func (m *Machine) observeRecord(n *node, old *Record) {
 	if n.rec.TrialOf != "" {
-		n.observed.claims.trialOf = n.rec.TrialOf
+		n.observed.claims.provisionalClaimOf = n.rec.TrialOf
 	}
 	if old.IsPrimary() || old.Primary == n.rec.Primary {
 		return

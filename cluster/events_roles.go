@@ -17,7 +17,7 @@ const (
 )
 
 // requestCause is why the primary p has sent stepTake.
-func requestCause(p *node, h handoverMessage) string {
+func requestCause(p *node, h manualFailoverMessage) string {
 	switch {
 	case h.attempt == takeOnShutdown:
 		return causeShutdown
@@ -58,7 +58,7 @@ func (m *Machine) observePromotion(n, p *node) {
 	case p.fail:
 		rank, cause = timeline.Involved, m.primaryFailed(p)
 	case p != m.self || m.yielding.to[n.id] == nil:
-	case m.comeback.heir == n.id:
+	case m.recovery.heir == n.id:
 		rank, cause = timeline.Involved, causeRestart
 	case m.successor == n.id:
 		rank, cause = timeline.Involved, "The primary had requested a failover in order to shut down."

@@ -26,9 +26,9 @@ type slotEvents struct {
 
 // observedClaims is what has been seen of the slots of one node.
 type observedClaims struct {
-	slots   slots.Set // its claims that have been accounted for
-	shard   string    // when it last was a primary: one that gives up all its slots joins the shard of the target
-	trialOf string    // the source of its last atomic slot migration, until that is accounted for
+	slots              slots.Set // its claims that have been accounted for
+	shard              string    // when it last was a primary: one that gives up all its slots joins the shard of the target
+	provisionalClaimOf string    // the source of its last atomic slot migration, until that is accounted for
 }
 
 // slotRun is consecutive moves between two nodes.
@@ -64,7 +64,7 @@ func (m *Machine) observeClaims() {
 	}
 	for _, n := range m.order {
 		c := &n.observed.claims
-		if c.trialOf = n.rec.TrialOf; n.primary() {
+		if c.provisionalClaimOf = n.rec.TrialOf; n.primary() {
 			c.shard = n.rec.Shard
 		}
 		if n.rec.Claims == c.slots {
@@ -91,7 +91,7 @@ func (m *Machine) observeGains(n *node) {
 	e, c := &m.events.slots, &n.observed.claims
 	var gained map[*node]*slots.Set
 	for s := range n.rec.Claims.Without(&c.slots) {
-		if m.bound[s] != n || n.onTrial(s) {
+		if m.bound[s] != n || n.claimsProvisionally(s) {
 			continue
 		}
 		c.slots.Add(s)
@@ -114,7 +114,7 @@ func (m *Machine) observeGains(n *node) {
 	slices.SortFunc(sources, func(a, b *node) int { return cmp.Compare(a.id, b.id) })
 	for _, from := range sources {
 		method := movedSomehow
-		if c.trialOf == from.id {
+		if c.provisionalClaimOf == from.id {
 			method = movedAtomically
 		} else if n == m.self && e.command != 0 {
 			method = e.command

@@ -102,7 +102,7 @@ func TestNoFailoverJustBeforeShutdown(t *testing.T) {
 }
 
 func TestNoFailoverEndsElection(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	h.crash(h.primary.i)
 	for end := h.now + time.Minute; len(h.replica.m.election.votes) == 0; h.run(10 * time.Microsecond) {
 		require.Less(t, h.now, end)
@@ -114,7 +114,7 @@ func TestNoFailoverEndsElection(t *testing.T) {
 
 // The alternative would be to overwrite the only copy of the data.
 func TestRecoveryOverridesNoFailover(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	h.configure(h.replica, func(c *Config) { c.ReplicaNoFailover = true })
 	h.restart(Data{})
 	h.expectServes(h.replica)
@@ -122,7 +122,7 @@ func TestRecoveryOverridesNoFailover(t *testing.T) {
 
 // Each start draws a replication ID. Unused ones must not push the data's ID out of nodes.conf.
 func TestRecoveryAfterCrashLoop(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	h.has(h.primary, 8, 200)
 	h.has(h.replica, 8, 200)
 	for i := range h.nodes {
@@ -152,7 +152,7 @@ func TestValidityLimit(t *testing.T) {
 }
 
 func TestStaleReplicaStaysStaleAfterRestart(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	h.configure(h.replica, func(c *Config) { c.ValidityFactor = 10 })
 	h.call(h.replica, func(m *Machine) {
 		m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, Silence: time.Hour})

@@ -108,7 +108,7 @@ func (m *Machine) adoptShardData(d *Data) {
 
 // trackUnsaved saves whether a restart would leave this primary without the data that it has taken over.
 func (m *Machine) trackUnsaved() {
-	if unsaved := m.self.primary() && m.data.Unsaved; unsaved != m.files.unsaved && !m.comeback.on {
+	if unsaved := m.self.primary() && m.data.Unsaved; unsaved != m.files.unsaved && !m.recovery.on {
 		m.files.unsaved = unsaved
 		m.save(true)
 	}
@@ -125,8 +125,8 @@ func (m *Machine) awaitsPredecessor(best *node) bool {
 	if best != nil && m.stage(best.history) >= max(len(m.past)-1, 1) { // that of this node, or of its predecessor
 		return false
 	}
-	if !m.comeback.warned {
-		m.comeback.warned = true
+	if !m.recovery.warned {
+		m.recovery.warned = true
 		m.logf(LogWarning, "This node restarted before its AOF had the data that it took over. Waiting for its former master %s: "+
 			"bring it back, or accept the loss with CLUSTER FORGET", m.describe(p.id))
 	}
@@ -245,7 +245,7 @@ func (m *Machine) straySlots(filled *slots.Set) *slots.Set {
 		return stray
 	}
 	for s := range filled.Without(&m.self.slots) {
-		undecided := m.bound[s] != nil && m.bound[s].onTrial(s) // see trialOver
+		undecided := m.bound[s] != nil && m.bound[s].claimsProvisionally(s) // see provisionalClaimEnded
 		if !undecided && m.importing[s] == nil && !m.self.rec.Incoming.Has(s) && !m.doomed.Has(s) {
 			stray.Add(s)
 		}

@@ -25,7 +25,7 @@ const (
 // discards the others.
 var filterOfKind = [kinds]PacketFilter{
 	kindPing: dropPing, kindPong: dropPong, kindMeet: dropMeet, kindMeetAck: dropPong, kindFail: dropFail,
-	kindAsk: dropAuthRequest, kindVote: dropAuthAck, kindDelta: dropUpdate, kindHandover: dropManualFailover,
+	kindAsk: dropAuthRequest, kindVote: dropAuthAck, kindDelta: dropUpdate, kindManualFailover: dropManualFailover,
 }
 
 // NewPacketFilter returns the filter for a Redis packet type. -2 matches all

@@ -17,7 +17,7 @@ func (s *sim) dropPackets(packetType int64, nodes ...int) {
 func TestPacketFilterTypes(t *testing.T) {
 	for packetType, want := range map[int64][]kind{
 		0: {kindPing}, 1: {kindPong, kindMeetAck}, 2: {kindMeet}, 3: {kindFail}, 5: {kindAsk}, 6: {kindVote},
-		7: {kindDelta}, 8: {kindHandover}, -1: nil, 4: nil, 9: nil, math.MaxInt64: nil, math.MinInt64: nil,
+		7: {kindDelta}, 8: {kindManualFailover}, -1: nil, 4: nil, 9: nil, math.MaxInt64: nil, math.MinInt64: nil,
 	} {
 		m := lone(nil)
 		m.SetPacketFilter(NewPacketFilter(packetType))

@@ -162,7 +162,7 @@ func (m *Machine) pong(n *node, h heartbeat) {
 		}
 	}
 	m.noteDeparture(n, &h)
-	m.trialKnown(n, sent)
+	m.noteClaimAnswer(n, sent)
 }
 
 // soon is the pause before a primary is asked again that has not given an answer yet, or whose last one is no good for a lease. Mostly one

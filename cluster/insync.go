@@ -64,14 +64,14 @@ func (m *Machine) tickInSync() {
 	switch {
 	case !m.self.primary():
 		m.sync = inSync{rule: m.sync.rule}
-	case m.comeback.on:
-		waitsFor = m.comeback.waitsFor
+	case m.recovery.on:
+		waitsFor = m.recovery.waitsFor
 	default:
 		m.confirmSet()
 		waitsFor = m.reviseSet()
 	}
 	if waitsFor != m.sync.waitsFor {
-		m.sync.warnAt = m.now + m.cfg.comebackWait() // most waits are short, as when a whole cluster starts
+		m.sync.warnAt = m.now + m.cfg.recoveryWait() // most waits are short, as when a whole cluster starts
 	} else if waitsFor != "" && m.now >= m.sync.warnAt {
 		m.sync.warnAt = forever
 		m.logf(LogWarning, "Synchronous replication is waiting for %s", waitsFor)
@@ -172,7 +172,7 @@ func (m *Machine) syncObstacle() string {
 			return fmt.Sprintf("node %s to support it: upgrade that node, start it, or remove it with CLUSTER FORGET", m.describe(id))
 		}
 	}
-	if len(m.importing)+len(m.migrating) > 0 || !m.self.rec.Incoming.Empty() || m.gift.to != "" {
+	if len(m.importing)+len(m.migrating) > 0 || !m.self.rec.Incoming.Empty() || m.outgoing.to != "" {
 		return "a slot migration to end"
 	}
 	return ""
@@ -327,7 +327,7 @@ func (m *Machine) probeVoters() {
 // confirmSet ends the wait for a version that a majority of the voters has saved, in answers that would give a lease.
 func (m *Machine) confirmSet() {
 	s := &m.self.rec.sync
-	if !s.pending || !m.self.primary() || m.comeback.on || m.seq < m.sync.seq || m.saveFailing || s.on() && !s.members.has(m.incarnation()) {
+	if !s.pending || !m.self.primary() || m.recovery.on || m.seq < m.sync.seq || m.saveFailing || s.on() && !s.members.has(m.incarnation()) {
 		return
 	}
 	// After a promotion, the new replication ID must be on the disk first. Restart recovery would otherwise compare
@@ -379,7 +379,7 @@ func (m *Machine) commitRule() commit.Rule {
 	}
 	restarted := s.on() && !s.members.has(m.incarnation())
 	r.Unconfirmed = m.sync.unconfirmed || restarted
-	r.Refuses = restarted && m.comeback.on || m.missingReplicas() != "" && (m.self.owned > 0 || !m.self.rec.Incoming.Empty())
+	r.Refuses = restarted && m.recovery.on || m.missingReplicas() != "" && (m.self.owned > 0 || !m.self.rec.Incoming.Empty())
 	for _, i := range withoutID(slices.Concat(s.members.all(), s.former.all(), m.sync.joining), m.self.id) {
 		r.Replicas = append(r.Replicas, i.name())
 	}

@@ -101,8 +101,8 @@ func (m *Machine) followSuccessor() bool {
 // abstains reports whether this node neither votes for n nor renews its lease, because a slot migration that adds it to
 // the voters, or removes it, is undecided. docs/internals/durability.md explains why that is enough.
 func (m *Machine) abstains(n *node) bool {
-	joins := m.take.seq != 0 && !slices.Contains(m.take.voters, m.self.id)
-	leaves := m.gift.given() && m.gift.slots.Len() >= m.self.owned && n.id != m.gift.to
+	joins := m.incoming.seq != 0 && !slices.Contains(m.incoming.voters, m.self.id)
+	leaves := m.outgoing.given() && m.outgoing.slots.Len() >= m.self.owned && n.id != m.outgoing.to
 	return (joins || leaves) && m.primariesVote() && slices.ContainsFunc(m.order, func(o *node) bool { return o.primary() && o.rec.sync.on() })
 }
 
@@ -146,7 +146,7 @@ func (m *Machine) mayLeave() bool {
 // leaveSet is the part of CLUSTER RESET about the set.
 func (m *Machine) leaveSet() error {
 	switch on := m.self.owner() && m.self.rec.sync.on(); {
-	case on && m.comeback.on:
+	case on && m.recovery.on:
 		return errResetRecovering
 	case !m.mayLeave():
 		return ErrInSync

@@ -55,14 +55,14 @@ func (c *Config) lease() time.Duration { return c.promise().lasts() }
 // outlast is how long this node waits for a time to pass on another node, whose clock may be up to 6% slower.
 func outlast(d time.Duration) time.Duration { return d + d/15 }
 
-// holds is until when the word counts that a voter gave at a time. What was said before a handover holds only while that keeps
+// holds is until when the word counts that a voter gave at a time. What was said before a manual failover holds only while that keeps
 // the writes back: the replica that asked for it may have won.
 func (m *Machine) holds(said, promised time.Duration) time.Duration {
 	end, until := said+min(promised, m.cfg.lease()), m.yielding.until
 	switch {
 	case said < m.void:
 		return 0
-	case said < until-handoverTimeout:
+	case said < until-manualFailoverTimeout:
 		return min(end, until)
 	}
 	return end
@@ -128,7 +128,7 @@ func (m *Machine) renewLease() {
 	if m.now < m.stepsBack || m.whyDistrusted() != "" {
 		m.lease = 0
 	}
-	if m.comeback.on {
+	if m.recovery.on {
 		m.lease = returning
 	}
 	if int64(m.lease) < m.until.Load() {

@@ -48,14 +48,14 @@ type Machine struct {
 	files    provenance
 	foreign  bool // the data is still that of another shard
 	election election
-	manual   manual
-	attempt  uint64    // numbers this replica's handovers, ascending also from life to life
-	yielding yielding  // to replicas that take over without a failure
-	take     take      // of slots that another primary gives, see move.go
-	gift     gift      // to another primary
-	doomed   slots.Set // slots whose keys are being deleted, or will be
-	loss     loss      // those whose time has not come yet
-	comeback comeback
+	manual   manualFailover
+	attempt  uint64            // numbers this replica's manual failovers, ascending also from life to life
+	yielding yielding          // to replicas that take over without a failure
+	incoming incomingMigration // of slots that another primary gives, see migration.go
+	outgoing outgoingMigration // to another primary
+	doomed   slots.Set         // slots whose keys are being deleted, or will be
+	loss     loss              // those whose time has not come yet
+	recovery restartRecovery
 	mayNot   string // why this replica cannot be elected, as the log heard last
 
 	doc     document
@@ -220,7 +220,7 @@ func (m *Machine) Step(now time.Duration, from string, body []byte) error {
 	}
 	n := m.nodes[from]
 	if n == nil {
-		if m.stranger(from); k == kindDelta {
+		if m.answerNonMember(from); k == kindDelta {
 			return m.mergeIfRolledBack(body)
 		}
 		return nil
@@ -280,10 +280,10 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 			m.stepVote(n, v)
 		}
 		return err
-	case kindHandover:
-		h, err := parseHandover(body)
+	case kindManualFailover:
+		h, err := parseManualFailover(body)
 		if err == nil {
-			m.stepHandover(n, h)
+			m.stepManualFailover(n, h)
 		}
 		return err
 	case kindOpenSlots:
@@ -314,8 +314,8 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 	return nil
 }
 
-// stranger answers a node that is no member: if it was forgotten, it is told.
-func (m *Machine) stranger(id string) {
+// non-member answers a node that is no member: if it was forgotten, it is told.
+func (m *Machine) answerNonMember(id string) {
 	if e, ok := m.members[id]; ok && e.Forgotten {
 		m.send(id, kindDelta, appendMember([]byte{byte(kindDelta), deltaFormat}, id, e))
 	}
@@ -371,9 +371,9 @@ func (m *Machine) Tick(now time.Duration) {
 	m.observeMajority()
 	m.tickSaveCounter()
 	m.tickRollback()
-	m.tickComeback()
+	m.tickRestartRecovery()
 	m.tickInSync()
-	m.tickHandover()
+	m.tickManualFailover()
 	m.tickMoves()
 	m.slotRepl.due = true
 	m.tickVotes()
@@ -390,9 +390,9 @@ func (m *Machine) Tick(now time.Duration) {
 		m.finishInheritedImports()
 		m.pruneReleasedImports()
 		m.sendAssignments()
-		m.tickMigration()
+		m.tickReplicaMigration()
 	} else if m.leaving != 0 { // who stays has answered by now, and may not live much longer
-		m.tickMigration()
+		m.tickReplicaMigration()
 	}
 	m.dirtyState = true
 }

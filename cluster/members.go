@@ -167,12 +167,12 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 		n.nextPing = m.now
 		if n.id == m.self.rec.Primary && m.manual.paused {
 			m.logf(LogWarning, "Manual failover aborted: the master has restarted.")
-			m.endHandover()
+			m.endManualFailover()
 		}
 	}
 	if n.rec.Primary == m.self.id && old.Primary != m.self.id {
 		m.logf(LogNotice, "Node %s is now a replica of this node", n.label())
-		m.save(true) // after a start this node asks its replicas first, see return.go
+		m.save(true) // after a start this node asks its replicas first, see restart.go
 	}
 	if n.id == m.self.rec.Primary {
 		m.watchPrimary(n, old)
@@ -194,7 +194,7 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 		}
 	}
 	m.sawEpoch(n.rec.ConfigEpoch)
-	m.trialOver(n, old)
+	m.provisionalClaimEnded(n, old)
 	m.adoptCluster(n.rec.Cluster)
 	m.resolveCollision(n)
 	m.foldChain()

@@ -12,28 +12,28 @@ const MaxMessage = 60 << 10
 type kind byte
 
 const (
-	kindPing         kind = iota + 1 // heartbeat
-	kindPong                         // answer of a heartbeat: same layout
-	kindMeet                         // introduction, see meet.go
-	kindMeetAck                      // its answer: same layout
-	kindDelta                        // memberships and records
-	kindSync                         // versions of everything in a range of ids, see sync.go
-	kindWant                         // ids whose records the sender lacks
-	kindReports                      // nodes that the sender cannot reach, see detect.go
-	kindFail                         // a node that a majority cannot reach
-	kindAsk                          // a replica wants votes, see elect.go
-	kindVote                         // the answer
-	kindHandover                     // see handover.go
-	kindMove                         // see move.go
-	kindOpenSlots                    // see openslots.go
-	kindOpenSlotsAck                 // its answer
-	kindAssigned                     // see openslots_released.go
-	kindDocument                     // the cluster document, see voters.go
-	kindRaft                         // see voters_raft.go
-	kindVoters                       // see voters_wire.go
-	kindAutopilot                    // see pilot_wire.go
-	kindShared                       // see shared_wire.go
-	kindRollback                     // see rollback.go
+	kindPing           kind = iota + 1 // heartbeat
+	kindPong                           // answer of a heartbeat: same layout
+	kindMeet                           // introduction, see meet.go
+	kindMeetAck                        // its answer: same layout
+	kindDelta                          // memberships and records
+	kindSync                           // versions of everything in a range of ids, see sync.go
+	kindWant                           // ids whose records the sender lacks
+	kindReports                        // nodes that the sender cannot reach, see detect.go
+	kindFail                           // a node that a majority cannot reach
+	kindAsk                            // a replica wants votes, see elect.go
+	kindVote                           // the answer
+	kindManualFailover                 // see failover_manual.go
+	kindMove                           // see migration.go
+	kindOpenSlots                      // see openslots.go
+	kindOpenSlotsAck                   // its answer
+	kindAssigned                       // see openslots_released.go
+	kindDocument                       // the cluster document, see voters.go
+	kindRaft                           // see voters_raft.go
+	kindVoters                         // see voters_wire.go
+	kindAutopilot                      // see pilot_wire.go
+	kindShared                         // see shared_wire.go
+	kindRollback                       // see rollback.go
 	kinds
 )
 
@@ -41,7 +41,7 @@ const (
 var kindNames = [kinds]string{
 	kindPing: "ping", kindPong: "pong", kindMeet: "meet", kindMeetAck: "meetack", kindDelta: "update",
 	kindSync: "sync", kindWant: "want", kindReports: "report", kindFail: "fail",
-	kindAsk: "auth-req", kindVote: "auth-ack", kindHandover: "mfstart", kindMove: "slotmove",
+	kindAsk: "auth-req", kindVote: "auth-ack", kindManualFailover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
 	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot", kindShared: "shared",
 	kindRollback: "rollback",

@@ -61,7 +61,7 @@ type node struct {
 	replacedAt uint64       // epoch of the last failover that replaced it, see epoch_fence.go
 	openSlots  replicaSlots // if it replicates this node
 
-	orphaned time.Duration // since when it lacks a replica, see migrate.go; 0: it does not
+	orphaned time.Duration // since when it lacks a replica, see replica_migration.go; 0: it does not
 
 	pfail, fail bool
 	failAt      time.Duration

@@ -154,7 +154,7 @@ func (m *Machine) stepDone(step *autopilot.Step) bool {
 		return true
 	case autopilot.Migrate:
 		for s := range step.Slots.All() {
-			if o := m.bound[s]; o == nil || target == nil || o.rec.Shard != target.rec.Shard || o.onTrial(s) {
+			if o := m.bound[s]; o == nil || target == nil || o.rec.Shard != target.rec.Shard || o.claimsProvisionally(s) {
 				return false
 			}
 		}

@@ -6,5 +6,5 @@ import "time"
 // first loads its data, and learns whether the step still holds.
 func (m *Machine) MayMigrate(now time.Duration, serial uint64) bool {
 	m.at(now)
-	return serial == m.doc.pilot.serial && m.mayAct() && !m.comeback.on
+	return serial == m.doc.pilot.serial && m.mayAct() && !m.recovery.on
 }

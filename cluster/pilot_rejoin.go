@@ -44,7 +44,7 @@ func (m *Machine) ForgottenConf() []byte {
 // Nothing depends on a forgotten node, so it needs no release from an in-sync set.
 func (m *Machine) StartOver(now time.Duration) {
 	m.at(now)
-	m.endHandover()
+	m.endManualFailover()
 	m.self.rec.sync.forgetSet()
 	m.election, m.sync, m.foreign = election{}, inSync{}, false
 	m.changeShardHistories("")

@@ -90,7 +90,7 @@ func (m *Machine) takeStep(step *autopilot.Step) error {
 		if m.self.rec.Primary != target.id || m.manual.stage != manualNone || !m.self.rec.pilot.synced || !m.connected(target) || !m.electable(target) {
 			return errNotYet
 		}
-		m.beginHandover(target, "The autopilot requested it.")
+		m.beginManualFailover(target, "The autopilot requested it.")
 	case autopilot.Assign:
 		if m.doc.pilot.formed || !m.self.primary() {
 			return errNotYet
@@ -152,7 +152,7 @@ func (m *Machine) importAbandoned() bool {
 
 // release makes this replica a spare, without data.
 func (m *Machine) release() {
-	m.endHandover()
+	m.endManualFailover()
 	m.stayInSet()
 	m.changeShardHistories("")
 	m.becomePrimary()

@@ -80,14 +80,14 @@ func (r *Ready) DropBinding() {
 				s.Body[heartbeatFlagsAt] &^= heartbeatSaved
 			}
 			return false
-		case kindPing, kindSync, kindWant, kindReports, kindFail, kindHandover, kindShared:
+		case kindPing, kindSync, kindWant, kindReports, kindFail, kindManualFailover, kindShared:
 			return false
 		}
 		return true
 	})
 }
 
-// Pause is a primary's part in a handover to a replica.
+// Pause is a primary's part in a manual failover to a replica.
 type Pause struct {
 	Replica string
 	For     time.Duration // at most

@@ -23,13 +23,13 @@ type Record struct {
 	ConfigEpoch            uint64
 	Claims                 slots.Set // of a primary
 	NoFailover             bool      // cluster-replica-no-failover
-	WantsReplica           bool      // of a primary: see migrate.go
+	WantsReplica           bool      // of a primary: see replica_migration.go
 	Forced                 bool      // its last promotion was a CLUSTER FAILOVER FORCE or TAKEOVER: see lease.go
 
 	// Outer is where clients of further listeners find the node; Port 0: there is none.
 	Outer [MaxListeners]slots.Endpoint
 
-	// Of a primary to which slots move, see move.go.
+	// Of a primary to which slots move, see migration.go.
 	Incoming  slots.Set // slots whose keys come in, or are being deleted; those that it claims are on trial
 	TrialOf   string    // who gave those; "": there are none
 	TrialOver uint64    // the configEpoch that they had there
@@ -97,7 +97,7 @@ const (
 	tagWantsReplica
 	tagOuter // per listener: port 2, length 1, host
 	tagIncoming
-	tagTrial // TrialOf as an id, TrialOver
+	tagProvisionalClaim // TrialOf as an id, TrialOver
 	tagRecalled
 	tagIncomingBitmap
 	tagCapabilities // uvarint
@@ -176,7 +176,7 @@ func (r *Record) Append(b []byte) []byte {
 	}
 	set(tagIncoming, tagIncomingBitmap, &r.Incoming)
 	if r.TrialOf != "" {
-		field(tagTrial, binary.AppendUvarint(appendID(nil, r.TrialOf), r.TrialOver))
+		field(tagProvisionalClaim, binary.AppendUvarint(appendID(nil, r.TrialOf), r.TrialOver))
 	}
 	field(tagFence, r.fence.encode())
 	if r.Recalled {
@@ -324,7 +324,7 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		return parseBitmap(value, &r.Incoming)
 	case tagIncoming:
 		return parseRanges(value, &r.Incoming)
-	case tagTrial:
+	case tagProvisionalClaim:
 		r.TrialOf, r.TrialOver = f.id(), f.uvarint(maxEpoch)
 	case tagShardName:
 		r.ShardName = string(value)

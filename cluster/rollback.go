@@ -105,7 +105,7 @@ func (m *Machine) rollBack(last *Record) {
 
 // resumeRole replaces the role from the old nodes.conf with that of the node's last record.
 func (m *Machine) resumeRole(last *Record) {
-	m.endHandover()
+	m.endManualFailover()
 	m.trackSlots()
 	m.forgetMoves()
 	clear(m.importing)
@@ -115,7 +115,7 @@ func (m *Machine) resumeRole(last *Record) {
 
 	r := &m.self.rec
 	r.Primary = last.Primary
-	m.comeback = comeback{on: true} // joinShard must not take the old data for that of the new shard
+	m.recovery = restartRecovery{on: true} // joinShard must not take the old data for that of the new shard
 	m.joinShard(last.Shard)
 	r.ConfigEpoch, r.fence, r.sync, r.WantsReplica = last.ConfigEpoch, last.fence, last.sync, last.WantsReplica
 	r.sync.wanted, r.sync.leaving = m.cfg.Synchronous, false
@@ -124,7 +124,7 @@ func (m *Machine) resumeRole(last *Record) {
 	for s := range last.Claims.Without(&last.Incoming) { // as in any restart, it gives up a provisional claim
 		m.bind(s, m.self)
 	}
-	m.comeback.on, m.dirtyClaims = m.self.owner(), true
+	m.recovery.on, m.dirtyClaims = m.self.owner(), true
 }
 
 func (m *Machine) setRollback(state rollbackState) {
@@ -154,7 +154,7 @@ func (m *Machine) doubts(n *node) bool {
 
 // tickRollback ends the state when nothing depends on the old data, and reports when only an operator can help.
 func (m *Machine) tickRollback() {
-	if m.self.rec.directory.rollback == rollbackAccepted && !m.comeback.on {
+	if m.self.rec.directory.rollback == rollbackAccepted && !m.recovery.on {
 		m.setRollback(rollbackNone)
 	}
 	if !m.self.rolledBack() {
@@ -172,7 +172,7 @@ func (m *Machine) tickRollback() {
 	if m.data.Loading || loading || m.primaryServes() {
 		d.progressAt = m.now
 	}
-	if m.now-d.progressAt < handoverTimeout+2*m.cfg.NodeTimeout {
+	if m.now-d.progressAt < manualFailoverTimeout+2*m.cfg.NodeTimeout {
 		m.setRollback(rollbackRecovering)
 	} else if m.self.rec.directory.rollback != rollbackBlocked {
 		m.setRollback(rollbackBlocked)

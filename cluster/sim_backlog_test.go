@@ -133,7 +133,7 @@ func (d *slowDisks) finish(n *simNode, m *Machine, r *Ready) {
 	for _, b := range r.Broadcast {
 		s.broadcast(n.i, b.Body)
 	}
-	s.handOver(n, r)
+	s.driveManualFailover(n, r)
 }
 
 // checkSaved: a request for votes and a vote leave only after their epoch is on the disk.

@@ -119,7 +119,7 @@ func (s *sim) command(v *simServer, key int) {
 	c, kind := s.clients, s.rand.IntN(8)
 	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked && (kind < 4 || s.now >= v.n.displacedUntil), needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
 	if r.write {
-		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.gift.slots.Has(slotOfKey(key)) {
+		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.outgoing.slots.Has(slotOfKey(key)) {
 			return
 		}
 		v.write(key, v.values[key].next())

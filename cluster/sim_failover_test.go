@@ -21,7 +21,7 @@ func (s *sim) write() {
 		}
 		d := n.m.data
 		if p := s.byID(n.m.self.rec.Primary); !n.m.self.primary() {
-			if p == nil || p.m.self.rec.Primary != "" || p.m.comeback.on || s.apart(n, p) || s.now < p.paused {
+			if p == nil || p.m.self.rec.Primary != "" || p.m.recovery.on || s.apart(n, p) || s.now < p.paused {
 				d.Silence += 10 * time.Millisecond
 			} else if s.rand.IntN(3) > 0 {
 				d = p.m.data
@@ -325,8 +325,8 @@ func TestSimulationBlackout(t *testing.T) {
 	})
 }
 
-// TestSimulationHandover: nothing is lost, and writes stop for a moment only.
-func TestSimulationHandover(t *testing.T) {
+// TestSimulationManualFailover: nothing is lost, and writes stop for a moment only.
+func TestSimulationManualFailover(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newSim(t, seed, 6)
 		s.create(3)
@@ -342,7 +342,7 @@ func TestSimulationHandover(t *testing.T) {
 				s.call(next, func(m *Machine) { s.must(m.Failover(s.now, FailoverAgreed)) })
 			}
 			began := s.now
-			for !next.m.self.primary() && s.now-began < handoverTimeout {
+			for !next.m.self.primary() && s.now-began < manualFailoverTimeout {
 				s.run(100 * time.Microsecond) // so the old one has no time to follow it
 			}
 			require.GreaterOrEqual(t, next.m.data.Offset, old.m.data.Offset, "writes are lost")

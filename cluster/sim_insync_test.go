@@ -126,11 +126,11 @@ var syncSchedules = []struct {
 	{"a primary restarts empty while its replica is paused", 1, func(s *sim, p, r *simNode) {
 		r.paused = s.now + 5*time.Second
 		s.crashWith(p, s.rand.Float64()*float64(s.rand.IntN(2)))
-		stranger := s.nodes[s.add()]
-		stranger.host = p.host
+		nonMember := s.nodes[s.add()]
+		nonMember.host = p.host
 		s.runUpTo(time.Second)
-		s.crash(stranger.i)
-		s.nodes = s.nodes[:stranger.i]
+		s.crash(nonMember.i)
+		s.nodes = s.nodes[:nonMember.i]
 		s.start(p.i)
 		s.run(3 * time.Second)
 		s.expectNoWrites(p)

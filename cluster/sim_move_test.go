@@ -40,7 +40,7 @@ func (s *sim) checkCopy(n *simNode, slot slots.Slot) {
 	if !s.copies.at(h).Has(slot) {
 		s.fatalf("node %d serves slot %d without all of its keys", n.i, slot)
 	}
-	if n.m.gift.to != "" && n.m.gift.slots.Has(slot) { // offered: writes wait
+	if n.m.outgoing.to != "" && n.m.outgoing.slots.Has(slot) { // offered: writes wait
 		return
 	}
 	for other, has := range s.copies.of {
@@ -82,7 +82,7 @@ func (s *sim) move(from, to *simNode, r slots.Range) {
 	same := func() bool {
 		return from.m != nil && to.m != nil && from.life == lives[0] && to.life == lives[1]
 	}
-	if from.m.gift.to != "" {
+	if from.m.outgoing.to != "" {
 		return // its server sends one move at a time
 	}
 	begun := false
@@ -309,9 +309,9 @@ func (s *sim) midst(from, to *simNode) {
 		case from.m == nil || to.m == nil || phase == 0:
 			return true
 		case phase == 1:
-			return from.m.gift.given()
+			return from.m.outgoing.given()
 		}
-		return to.m.take.seq != 0
+		return to.m.incoming.seq != 0
 	}
 	for range 100 {
 		if reached() {

@@ -144,7 +144,7 @@ func (s *sim) awaitPlan(shards, replicas int) {
 	s.until(30*time.Second, "an empty plan", idle)
 	m := s.running()[0].m
 	serial := m.doc.pilot.serial
-	s.awaitWrites(2*handoverTimeout + 2*time.Second) // a replica that crashes in a manual failover leaves writes paused
+	s.awaitWrites(2*manualFailoverTimeout + 2*time.Second) // a replica that crashes in a manual failover leaves writes paused
 	s.run(3 * time.Second)
 	if m.doc.pilot.serial != serial || m.size != shards || len(m.order) != len(s.running()) {
 		s.fatalf("%d shards and %d members after step %d, which was %d", m.size, len(m.order), m.doc.pilot.serial, serial)

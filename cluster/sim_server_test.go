@@ -141,7 +141,7 @@ func (s *sim) deleteKeys(n *simNode, life int, lost *slots.Set) {
 	if v != nil {
 		defer s.checkLastCopies(v, v.values)
 	}
-	if v != nil && n.m.self.primary() && (v.follows != "" || n.m.comeback.on) {
+	if v != nil && n.m.self.primary() && (v.follows != "" || n.m.recovery.on) {
 		s.after(10*time.Millisecond, func() { s.deleteKeys(n, life, lost) })
 		return
 	}
@@ -201,7 +201,7 @@ func (s *sim) replicate(v *simServer) {
 
 func (s *sim) connect(v *simServer) {
 	p := s.peerOf(v.n, v.follows)
-	if p == nil || s.apart(v.n, p) || s.now < p.paused || v.n.lagging || p.server.follows != "" || p.m.comeback.on || p.server.commits.Rule().Unconfirmed {
+	if p == nil || s.apart(v.n, p) || s.now < p.paused || v.n.lagging || p.server.follows != "" || p.m.recovery.on || p.server.commits.Rule().Unconfirmed {
 		return
 	}
 	to := p.server
@@ -254,8 +254,8 @@ func (s *sim) moveKeys(from, to *simNode, r slots.Range) {
 
 // moveSet reports whether the migration has begun.
 func (s *sim) moveSet(from, to *simNode, set slots.Set) bool {
-	if from.m == nil || to.m == nil || from.server.follows != "" || to.server.follows != "" || from.m.comeback.on || to.m.comeback.on || s.unsaved(to) ||
-		from.m.gift.to != "" || s.now < max(from.paused, to.paused) {
+	if from.m == nil || to.m == nil || from.server.follows != "" || to.server.follows != "" || from.m.recovery.on || to.m.recovery.on || s.unsaved(to) ||
+		from.m.outgoing.to != "" || s.now < max(from.paused, to.paused) {
 		return false
 	}
 	source, target, sender, receiver := from.m.ID(), to.m.ID(), from.server, to.server
@@ -274,7 +274,7 @@ func (s *sim) moveSet(from, to *simNode, set slots.Set) bool {
 		s.takeCommitted(receiver, source, &set, receiver.end(), receiver.commits.Losses(), s.now+500*time.Millisecond)
 	}
 	s.after(time.Second, func() {
-		if from.server == sender && from.m != nil && from.m.gift.slots == set {
+		if from.server == sender && from.m != nil && from.m.outgoing.slots == set {
 			s.call(from, func(m *Machine) { m.Retract(s.now) })
 		}
 		if to.server == receiver {

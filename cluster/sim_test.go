@@ -366,7 +366,7 @@ func (s *sim) ready(n *simNode) {
 	for _, b := range r.Broadcast {
 		s.broadcast(n.i, b.Body)
 	}
-	s.handOver(n, &r)
+	s.driveManualFailover(n, &r)
 	if s.writes && mayBegin {
 		s.checkLeases()
 	}
@@ -391,8 +391,8 @@ func (n *simNode) flushRaft() {
 	}
 }
 
-// handOver plays the server's part in a handover.
-func (s *sim) handOver(n *simNode, r *Ready) {
+// driveManualFailover plays the server's part in a manual failover.
+func (s *sim) driveManualFailover(n *simNode, r *Ready) {
 	life := n.life
 	later := func(f func(m *Machine)) {
 		s.after(s.delay(), func() {
@@ -632,7 +632,7 @@ func (s *sim) dropLinks(i int) {
 }
 
 // closeUnwanted closes links of nodes that left the list of peers, as long as
-// they are no strangers that just met.
+// they are no non-members that just met.
 func (s *sim) closeUnwanted(n *simNode) {
 	for _, o := range s.nodes {
 		if o.m == nil || n.m == nil || o == n {

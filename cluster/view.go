@@ -86,7 +86,7 @@ func (m *Machine) view() *View {
 	v.voters, v.autopilot, v.shared = m.viewVoters(), m.viewAutopilot(), m.sharing.shown
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
 	v.Held = m.heldSlots()
-	in := m.incoming()
+	in := m.incomingSlots()
 	if !in.Empty() {
 		v.Incoming = new(in)
 	}

@@ -141,7 +141,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "a slot migration that changes the voting masters is undecided", false
 	case !m.mayReplace(from.incarnation(), p):
 		return "it is not in the in-sync set", false
-	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // what it promised in a handover is forgotten
+	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // what it promised in a manual failover is forgotten
 		return "its master has restarted", false
 	case !a.forced && !p.fail:
 		return "its master is up", false
@@ -155,7 +155,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "too many elections are unresolved", false
 	}
 	for s := range a.slots.All() {
-		if o := m.bound[s]; o != nil && o.rank(s) > 2*a.claimed && !(o == p && o.onTrial(s)) { // the successor has those on trial, too
+		if o := m.bound[s]; o != nil && o.rank(s) > 2*a.claimed && !(o == p && o.claimsProvisionally(s)) { // the successor has those on trial, too
 			if from != m.self {
 				m.sendRecords(from.id, []string{o.id})
 			}

@@ -129,7 +129,7 @@ func (m *Machine) carriedLease() time.Duration {
 // beginRound discards the answers and votes of the previous round, including those that are on their way.
 func (m *Machine) beginRound() {
 	m.election = election{}
-	clear(m.gift.mine)
+	clear(m.outgoing.mine)
 	for _, n := range m.order {
 		n.cleared, n.unclear, n.knows, n.reached, n.saved = 0, 0, 0, 0, 0
 		n.token = uint32(m.rand.Uint64())

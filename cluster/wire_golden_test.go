@@ -146,9 +146,9 @@ func TestGoldenMessages(t *testing.T) {
 	v.over, v.open = true, []openVote{}
 	checkMessage(g, "auth-ack/lease-over", v.append(nil), v, parseVote)
 
-	failover := func(name string, step handoverStep) {
-		m := handoverMessage{step: step, attempt: 0x1112, end: Position{History: 0x21222324, Offset: 0x3132333435}}
-		checkMessage(g, "mfstart/"+name, m.append(nil), m, parseHandover)
+	failover := func(name string, step manualFailoverStep) {
+		m := manualFailoverMessage{step: step, attempt: 0x1112, end: Position{History: 0x21222324, Offset: 0x3132333435}}
+		checkMessage(g, "mfstart/"+name, m.append(nil), m, parseManualFailover)
 	}
 	failover("take", stepTake)
 	failover("pause", stepPause)

@@ -8,7 +8,7 @@ import (
 )
 
 // Restart recovery is the time in which a restarted primary finds out whether a replica has
-// newer data (cluster/return.go). They compare replication IDs and offsets, and a single byte
+// newer data (cluster/restart.go). They compare replication IDs and offsets, and a single byte
 // under the ID of this start would make the primary look newer. So until recovery ends it
 // expires, evicts and deletes nothing, and the files that it writes keep the ID that it loaded.
 

@@ -11,7 +11,7 @@
 //  4. It holds writes to the slots and sends the last ones. If the target confirms them in time, it sends CLUSTER SYNCSLOTS FINISH.
 //     Otherwise it returns to step 3.
 //  5. The target waits for its replicas and asks for the slots. The state machines of package cluster transfer
-//     ownership (cluster/move.go), and the held commands are redirected.
+//     ownership (cluster/migration.go), and the held commands are redirected.
 //
 // The target runs these commands like those of any client, so its replicas and its AOF get them too. Until it owns the slots,
 // their keys are hidden from its own clients (keyspace.Hide), which are redirected to the source. Any failure before that ends

@@ -400,7 +400,7 @@ func (x *slotSender) pauseWrites() (release func(), err error) {
 	return release, nil
 }
 
-// patience is how long the nodes may need to agree on the owner of the slots; see cluster/move.go.
+// patience is how long the nodes may need to agree on the owner of the slots; see cluster/migration.go.
 func (s *Slots) patience() time.Duration {
 	return time.Duration(s.cfg.Int("cluster-node-timeout")) * time.Millisecond / 2
 }

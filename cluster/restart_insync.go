@@ -7,7 +7,7 @@ import (
 
 // A restarted primary of a synchronous shard may have lost committed writes. It hands over to a member that has not
 // restarted. If there is none, any member may be the one that kept its data, so it waits for all of them, however long
-// that takes, and chooses the node with the most data. See return.go for the rest of restart recovery.
+// that takes, and chooses the node with the most data. See restart.go for the rest of restart recovery.
 
 // surveyMembers returns a member that still has its data, or else the ID of one that has not said what it has.
 func (m *Machine) surveyMembers() (intact *node, missing string) {
@@ -34,7 +34,7 @@ func (m *Machine) reportsData(n *node) bool {
 
 // awaitsMembers reports whether restart recovery has to go on because of the in-sync set.
 func (m *Machine) awaitsMembers() bool {
-	if m.comeback.waitsFor = ""; !m.self.rec.sync.on() {
+	if m.recovery.waitsFor = ""; !m.self.rec.sync.on() {
 		return false
 	}
 	intact, missing := m.surveyMembers()
@@ -42,7 +42,7 @@ func (m *Machine) awaitsMembers() bool {
 	case intact != nil:
 		m.askHeir(intact)
 	case missing != "":
-		m.comeback.waitsFor = fmt.Sprintf("in-sync replica %s, which may have the only copy of acknowledged writes: "+
+		m.recovery.waitsFor = fmt.Sprintf("in-sync replica %s, which may have the only copy of acknowledged writes: "+
 			"bring it back, or accept their loss with CLUSTER FORGET", m.describe(missing))
 	}
 	return intact != nil || missing != ""
@@ -75,9 +75,9 @@ func (m *Machine) nominate(n *node) {
 	if !s.on() {
 		return
 	}
-	m.comeback.waitsFor = fmt.Sprintf("replica %s to take over, as this node has restarted", m.describe(n.id))
+	m.recovery.waitsFor = fmt.Sprintf("replica %s to take over, as this node has restarted", m.describe(n.id))
 	if n.rec.Diverged || n.pulse.offset.Load() == 0 {
-		m.comeback.waitsFor = fmt.Sprintf("a decision about replica %s, which may have newer data but has diverged: "+
+		m.recovery.waitsFor = fmt.Sprintf("a decision about replica %s, which may have newer data but has diverged: "+
 			"keep its data with CLUSTER FAILOVER TAKEOVER, or discard it with CLUSTER FORGET", m.describe(n.id))
 	} else if members := withoutID(s.members.all(), n.id); !s.members.has(n.incarnation()) {
 		m.propose(append(members[:min(len(members), maxInSync-1)], n.incarnation()))

@@ -62,13 +62,13 @@ func TestReturnWithAFailedReplica(t *testing.T) {
 }
 
 // restart crashes the primary and starts it with other data.
-func (h handoverShard) restart(with Data) {
+func (h manualFailoverShard) restart(with Data) {
 	h.crash(h.primary.i)
 	h.primary.kept = with
 	h.start(h.primary.i)
 }
 
-func (h handoverShard) expectServes(n *simNode) {
+func (h manualFailoverShard) expectServes(n *simNode) {
 	h.t.Helper()
 	h.until(20*time.Second, "somebody serves", func() bool { return h.primaryOf(0) != nil })
 	require.Equal(h.t, n.i, h.primaryOf(0).i)
@@ -76,7 +76,7 @@ func (h handoverShard) expectServes(n *simNode) {
 
 // TestReturnFromOldFile: a primary starts from a file of an earlier history, with a greater offset than the newer data of its replica.
 func TestReturnFromOldFile(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	h.has(h.primary, 8, 200)
 	h.has(h.replica, 8, 200)
 	h.restart(Data{History: 7, Next: 9, Offset: 500})
@@ -85,7 +85,7 @@ func TestReturnFromOldFile(t *testing.T) {
 
 // TestReturnWhileReplicaLoads: both start again, and only the replica has a file, a long one.
 func TestReturnWhileReplicaLoads(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	h.replica.m.SetData(Data{Loading: true})
 	h.restart(Data{})
 	h.run(time.Minute)
@@ -95,12 +95,12 @@ func TestReturnWhileReplicaLoads(t *testing.T) {
 
 // TestReturnBeforeTheNetwork: that no replica answers says nothing while nobody does.
 func TestReturnBeforeTheNetwork(t *testing.T) {
-	h := newHandoverShard(t)
+	h := newManualFailoverShard(t)
 	for i := range h.nodes {
 		h.setCut(h.primary.i, i, true)
 	}
 	h.restart(Data{})
-	h.run(h.primary.cfg.comebackWait() + 100*time.Millisecond)
+	h.run(h.primary.cfg.recoveryWait() + 100*time.Millisecond)
 	clear(h.cut)
 	h.expectServes(h.replica)
 }
@@ -109,7 +109,7 @@ func TestReturnBeforeTheNetwork(t *testing.T) {
 func TestReturnReplicaGoes(t *testing.T) {
 	for _, data := range []Data{{Loading: true}, {History: 7, Offset: 100, Synced: true}} {
 		for _, crashes := range []bool{true, false} {
-			h := newHandoverShard(t)
+			h := newManualFailoverShard(t)
 			h.replica.m.SetData(data)
 			h.replica.full = true // so it cannot be elected
 			h.restart(Data{})
@@ -128,7 +128,7 @@ func TestReturnReplicaGoes(t *testing.T) {
 // A replica is elected while its AOF has no base, and restarts empty. Only the old primary has the data, however late it is.
 func TestReturnWithoutABaseWaitsForThePredecessor(t *testing.T) {
 	for _, returns := range []bool{true, false} {
-		h := newHandoverShard(t)
+		h := newManualFailoverShard(t)
 		old, heir := h.primary, h.replica
 		heir.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Unsaved: true})
 		h.crash(old.i)

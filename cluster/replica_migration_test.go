@@ -84,7 +84,7 @@ func TestMigrationIsAsked(t *testing.T) {
 					n.answered = m.now
 				}
 			}
-			m.tickMigration()
+			m.tickReplicaMigration()
 		}
 		require.Equal(t, c.moves, m.self.rec.Primary == id40("3"), name)
 	}

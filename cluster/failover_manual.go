@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A handover is a failover without a failure: CLUSTER FAILOVER, or a primary that is about
+// A manual failover is a failover without a failure: CLUSTER FAILOVER, or a primary that is about
 // to stop. The primary holds its writes back and says where its stream ends; the replica
 // applies everything up to there, takes its place, and nothing is lost. Votes take round trips
 // and disk syncs, so the replica gets them while the primary still serves.
@@ -21,44 +21,44 @@ import (
 //
 // Source: Redis' documentation of CLUSTER FAILOVER.
 
-// handoverStep is what one side tells the other.
-type handoverStep byte
+// manualFailoverStep is what one side tells the other.
+type manualFailoverStep byte
 
 const (
-	stepTake   handoverStep = iota + 1 // take my place
-	stepPause                          // hold your writes back
-	stepPaused                         // they are
-	stepResume                         // go on, I gave up
+	stepTake   manualFailoverStep = iota + 1 // take my place
+	stepPause                                // hold your writes back
+	stepPaused                               // they are
+	stepResume                               // go on, I gave up
 )
 
 // takeOnShutdown marks the stepTake of a primary that shuts down, which cluster-replica-no-failover declines. The request of
 // a restarted primary cannot be declined, because the replica would lose its newer data.
 const takeOnShutdown = 1
 
-type handoverMessage struct {
-	step    handoverStep
+type manualFailoverMessage struct {
+	step    manualFailoverStep
 	attempt uint64   // of the replica: writes go on between two attempts. With stepTake it is takeOnShutdown or 0
 	end     Position // with stepPaused: what the replica has to have
 }
 
-func (h *handoverMessage) append(b []byte) []byte {
-	b = append(b, byte(kindHandover), byte(h.step))
+func (h *manualFailoverMessage) append(b []byte) []byte {
+	b = append(b, byte(kindManualFailover), byte(h.step))
 	b = binary.BigEndian.AppendUint64(b, h.attempt)
 	b = binary.BigEndian.AppendUint32(b, h.end.History)
 	return binary.BigEndian.AppendUint64(b, uint64(h.end.Offset))
 }
 
-func parseHandover(body []byte) (h handoverMessage, err error) {
+func parseManualFailover(body []byte) (h manualFailoverMessage, err error) {
 	r := reader{b: body}
-	h.step, h.attempt, h.end = handoverStep(r.byte()), r.u64(), Position{r.u32(), int64(r.u64())}
+	h.step, h.attempt, h.end = manualFailoverStep(r.byte()), r.u64(), Position{r.u32(), int64(r.u64())}
 	if h.end.Offset < 0 {
 		return h, ErrWire
 	}
 	return h, r.end()
 }
 
-// manual is a handover on the replica's side. The zero value is none.
-type manual struct {
+// manual is a manual failover on the replica's side. The zero value is none.
+type manualFailover struct {
 	stage  manualStage
 	until  time.Duration // when the replica gives up
 	paused bool          // the primary holds its writes back
@@ -66,7 +66,7 @@ type manual struct {
 	cause  string        // for the event
 }
 
-// yielding is handovers on the primary's side. More than one replica may have been told to take over; writes are held back
+// yielding is manual failovers on the primary's side. More than one replica may have been told to take over; writes are held back
 // until all of them have given up, or one has won.
 type yielding struct {
 	to    map[string]*Pause // by replica; For is 0 while writes are not held back for it yet
@@ -83,7 +83,7 @@ const (
 )
 
 // elects reports whether votes are asked for though the primary has not failed.
-func (h *manual) elects() bool { return h.stage == manualVoting || h.stage == manualForced }
+func (h *manualFailover) elects() bool { return h.stage == manualVoting || h.stage == manualForced }
 
 // FailoverMode is the option of CLUSTER FAILOVER.
 type FailoverMode byte
@@ -94,9 +94,9 @@ const (
 	FailoverTakeover
 )
 
-// handoverTimeout is how long a replica tries. Its primary holds back for twice as long, so
+// manualFailoverTimeout is how long a replica tries. Its primary holds back for twice as long, so
 // that it does not go on while the replica may still win.
-const handoverTimeout = 5 * time.Second
+const manualFailoverTimeout = 5 * time.Second
 
 // Failover is CLUSTER FAILOVER.
 func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
@@ -116,7 +116,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 	case mode != FailoverTakeover && !m.electable(p):
 		return errNotInSync
 	}
-	m.endHandover()
+	m.endManualFailover()
 	switch mode {
 	case FailoverTakeover:
 		m.logf(LogNotice, "Taking over the master (user request).")
@@ -130,11 +130,11 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request accepted.")
-		m.manual = manual{stage: manualForced, until: m.now + handoverTimeout, cause: causeForce}
+		m.manual = manualFailover{stage: manualForced, until: m.now + manualFailoverTimeout, cause: causeForce}
 		m.tickElection()
 	default:
 		m.logf(LogNotice, "Manual failover user request accepted.")
-		m.beginHandover(p, causeManual)
+		m.beginManualFailover(p, causeManual)
 	}
 	return nil
 }
@@ -143,9 +143,9 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 // the votes are void. A voter gives the primary no lease any more.
 const catchUp = 16 << 20
 
-func (m *Machine) beginHandover(p *node, cause string) {
+func (m *Machine) beginManualFailover(p *node, cause string) {
 	m.attempt = max(m.attempt, m.boot.Counter<<32) + 1
-	m.manual, m.election = manual{stage: manualVoting, until: m.now + handoverTimeout, cause: cause}, election{}
+	m.manual, m.election = manualFailover{stage: manualVoting, until: m.now + manualFailoverTimeout, cause: cause}, election{}
 	if d := &m.data; d.Synced && d.History == p.history && p.pulse.offset.Load()-d.Offset < catchUp {
 		m.tickElection()
 	} else {
@@ -155,7 +155,7 @@ func (m *Machine) beginHandover(p *node, cause string) {
 
 func (m *Machine) askPause(p *node) {
 	m.manual.stage = manualWaiting
-	m.tellHandover(p, handoverMessage{step: stepPause, attempt: m.attempt})
+	m.tellManualFailover(p, manualFailoverMessage{step: stepPause, attempt: m.attempt})
 }
 
 // HandOver asks the best replica to take this primary's place, and reports whether there
@@ -177,7 +177,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	if best != nil {
 		m.logf(LogNotice, "Asking replica %s to take over", best.label())
 		m.successor = best.id
-		m.tellHandover(best, handoverMessage{step: stepTake, attempt: takeOnShutdown})
+		m.tellManualFailover(best, manualFailoverMessage{step: stepTake, attempt: takeOnShutdown})
 	}
 	return best != nil
 }
@@ -191,12 +191,12 @@ func (m *Machine) ContinueHandOver(now time.Duration) bool {
 	return m.HandOver(now)
 }
 
-func (m *Machine) tellHandover(to *node, h handoverMessage) {
-	m.send(to.id, kindHandover, h.append(nil))
+func (m *Machine) tellManualFailover(to *node, h manualFailoverMessage) {
+	m.send(to.id, kindManualFailover, h.append(nil))
 }
 
-// stepHandover takes what the other side says.
-func (m *Machine) stepHandover(from *node, h handoverMessage) {
+// stepManualFailover takes what the other side says.
+func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 	mine, its := from.id == m.self.rec.Primary, from.rec.Primary == m.self.id
 	switch held := m.yielding.to[from.id]; {
 	case its && held != nil && h.attempt < held.attempt: // it was overtaken
@@ -207,7 +207,7 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 	case h.step == stepTake && mine:
 		if m.manual.stage == manualNone && !from.fail && !m.data.Diverged && m.electable(from) {
 			m.logf(LogNotice, "Manual failover requested by the master.")
-			m.beginHandover(from, requestCause(from, h))
+			m.beginManualFailover(from, requestCause(from, h))
 		}
 	case h.step == stepPause && its && m.self.primary():
 		m.tickYielding()
@@ -233,11 +233,11 @@ func (m *Machine) stepHandover(from *node, h handoverMessage) {
 // Paused is called when this primary holds its writes back, as Ready.Pause asked for: end is that of its stream.
 func (m *Machine) Paused(now time.Duration, p *Pause, end Position) {
 	m.at(now)
-	if p.Replica == m.comeback.heir { // it has newer data, and gets none from here
+	if p.Replica == m.recovery.heir { // it has newer data, and gets none from here
 		end = Position{}
 	}
 	if n := m.nodes[p.Replica]; n != nil && m.yielding.to[p.Replica] == p { // else it has given up meanwhile
-		m.tellHandover(n, handoverMessage{stepPaused, p.attempt, end})
+		m.tellManualFailover(n, manualFailoverMessage{stepPaused, p.attempt, end})
 	}
 }
 
@@ -263,34 +263,34 @@ func (m *Machine) Reached(now time.Duration) {
 func (m *Machine) tickYielding() {
 	y := &m.yielding
 	if y.until != 0 && m.now >= y.until { // nobody who asked for it can win any more, but one may have won
-		m.void, m.yielding = y.until-handoverTimeout, yielding{}
+		m.void, m.yielding = y.until-manualFailoverTimeout, yielding{}
 	}
 	for _, p := range sortedValues(y.to) {
 		if p.For == 0 && m.now >= m.stepsBack && m.out.Pause == nil {
-			p.For = 2 * handoverTimeout
+			p.For = 2 * manualFailoverTimeout
 			m.out.Pause, y.until = p, m.now+p.For
 		}
 	}
 }
 
-// tickHandover gives up in time. Until then it repeats a request without an answer: the primary may not have known its replica yet.
-func (m *Machine) tickHandover() {
+// tickManualFailover gives up in time. Until then it repeats a request without an answer: the primary may not have known its replica yet.
+func (m *Machine) tickManualFailover() {
 	m.tickYielding()
 	if m.manual.stage != manualNone && m.now >= m.manual.until {
 		m.logf(LogWarning, "Manual failover timed out.")
 		m.emitFailoverTimeout()
-		m.endHandover()
+		m.endManualFailover()
 	}
 	if p := m.nodes[m.self.rec.Primary]; p != nil && m.manual.stage == manualWaiting && !m.manual.paused {
 		m.askPause(p)
 	}
 }
 
-// endHandover gives up a handover, if there is one.
-func (m *Machine) endHandover() {
+// endManualFailover gives up a manual failover, if there is one.
+func (m *Machine) endManualFailover() {
 	if p := m.nodes[m.self.rec.Primary]; p != nil && m.manual.stage != manualNone {
-		m.tellHandover(p, handoverMessage{step: stepResume, attempt: m.attempt})
+		m.tellManualFailover(p, manualFailoverMessage{step: stepResume, attempt: m.attempt})
 		m.election = election{}
 	}
-	m.manual = manual{}
+	m.manual = manualFailover{}
 }

@@ -7,39 +7,39 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// handoverShard is a primary and its replica in a cluster of three shards. Their data changes only when a test says so.
-type handoverShard struct {
+// manualFailoverShard is a primary and its replica in a cluster of three shards. Their data changes only when a test says so.
+type manualFailoverShard struct {
 	*sim
 	primary, replica *simNode
 }
 
-func newHandoverShard(t *testing.T) handoverShard {
+func newManualFailoverShard(t *testing.T) manualFailoverShard {
 	s := newSim(t, 1, 4)
 	s.create(3)
-	h := handoverShard{s, s.nodes[0], s.nodes[3]}
+	h := manualFailoverShard{s, s.nodes[0], s.nodes[3]}
 	h.has(h.primary, 7, 100)
 	h.has(h.replica, 7, 100)
 	s.until(10*time.Second, "ok", s.allOK)
 	return h
 }
 
-func (h handoverShard) has(n *simNode, history uint32, offset int64) {
+func (h manualFailoverShard) has(n *simNode, history uint32, offset int64) {
 	follows := n == h.replica
 	h.call(n, func(m *Machine) {
 		m.SetData(Data{History: history, Next: history, Offset: offset, Synced: follows, FromPrimary: follows})
 	})
 }
 
-func (h handoverShard) failover() {
+func (h manualFailoverShard) failover() {
 	h.call(h.replica, func(m *Machine) { h.must(m.Failover(h.now, FailoverAgreed)) })
 }
 
-func (h handoverShard) awaitPause() {
+func (h manualFailoverShard) awaitPause() {
 	h.until(time.Second, "the pause", func() bool { return h.replica.m.manual.paused })
 }
 
 // takesOverOnlyWith checks that the replica waits, and is the primary as soon as it has this data.
-func (h handoverShard) takesOverOnlyWith(history uint32, offset int64) {
+func (h manualFailoverShard) takesOverOnlyWith(history uint32, offset int64) {
 	h.t.Helper()
 	h.run(500 * time.Millisecond)
 	require.False(h.t, h.replica.m.self.primary(), "it took over without all writes")
@@ -47,12 +47,12 @@ func (h handoverShard) takesOverOnlyWith(history uint32, offset int64) {
 	h.until(time.Second, "the handover", func() bool { return h.primaryOf(0) == h.replica })
 }
 
-// TestHandoverRepeated: a replica is so far behind that CLUSTER FAILOVER times out. At the second attempt it passes the offset of the first.
-func TestHandoverRepeated(t *testing.T) {
-	h := newHandoverShard(t)
+// TestManualFailoverRepeated: a replica is so far behind that CLUSTER FAILOVER times out. At the second attempt it passes the offset of the first.
+func TestManualFailoverRepeated(t *testing.T) {
+	h := newManualFailoverShard(t)
 	h.has(h.primary, 7, 200)
 	h.failover()
-	h.run(handoverTimeout + time.Second)
+	h.run(manualFailoverTimeout + time.Second)
 	h.has(h.primary, 7, 300)
 	h.failover()
 	h.awaitPause()
@@ -60,9 +60,9 @@ func TestHandoverRepeated(t *testing.T) {
 	h.takesOverOnlyWith(7, 300)
 }
 
-// TestHandoverLateAnswer: what the primary said to the first attempt arrives during the second. It has taken writes between them.
-func TestHandoverLateAnswer(t *testing.T) {
-	h := newHandoverShard(t)
+// TestManualFailoverLateAnswer: what the primary said to the first attempt arrives during the second. It has taken writes between them.
+func TestManualFailoverLateAnswer(t *testing.T) {
+	h := newManualFailoverShard(t)
 	p, r := h.primary.m, h.replica.m
 	h.mute[[2]int{h.primary.i, h.replica.i}] = true
 	h.failover()
@@ -80,30 +80,30 @@ func TestHandoverLateAnswer(t *testing.T) {
 	h.takesOverOnlyWith(7, 200)
 }
 
-// TestHandoverOtherHistory: a former primary has a greater offset than its successor, by writes that reached nobody, and none of the
+// TestManualFailoverOtherHistory: a former primary has a greater offset than its successor, by writes that reached nobody, and none of the
 // successor's writes.
-func TestHandoverOtherHistory(t *testing.T) {
-	h := newHandoverShard(t)
+func TestManualFailoverOtherHistory(t *testing.T) {
+	h := newManualFailoverShard(t)
 	h.has(h.replica, 7, 500)
 	h.has(h.primary, 8, 200)
 	h.failover()
 	h.takesOverOnlyWith(8, 200)
 }
 
-// TestHandoverSleptThrough: a replica stands still until its primary takes writes again. It hears of its data before its next tick.
-func TestHandoverSleptThrough(t *testing.T) {
-	h := newHandoverShard(t)
+// TestManualFailoverSleptThrough: a replica stands still until its primary takes writes again. It hears of its data before its next tick.
+func TestManualFailoverSleptThrough(t *testing.T) {
+	h := newManualFailoverShard(t)
 	h.has(h.primary, 7, 200)
 	h.failover()
 	h.awaitPause()
 	h.has(h.replica, 7, 200)
-	h.replica.m.Reached(h.now + 3*handoverTimeout)
+	h.replica.m.Reached(h.now + 3*manualFailoverTimeout)
 	require.Empty(t, h.replica.m.Ready().Send, "it asks for votes")
 }
 
-// TestHandoverRequestLost: the primary does not get the request to hold its writes back.
-func TestHandoverRequestLost(t *testing.T) {
-	h := newHandoverShard(t)
+// TestManualFailoverRequestLost: the primary does not get the request to hold its writes back.
+func TestManualFailoverRequestLost(t *testing.T) {
+	h := newManualFailoverShard(t)
 	h.has(h.primary, 7, 200)
 	h.mute[[2]int{h.replica.i, h.primary.i}] = true
 	h.failover()

@@ -12,8 +12,8 @@ import (
 // take long, as when the voters are starting, too: only a replica that does not answer is
 // given up.
 
-// comeback is the time between a primary's start and its service. The zero value is none.
-type comeback struct {
+// restartRecovery is the time between a primary's start and its service. The zero value is none.
+type restartRecovery struct {
 	on    bool
 	until time.Duration // when the wait for replicas that say nothing ends; 0: it has not begun
 	heir  string        // the replica that was asked to take over; "": none was
@@ -24,20 +24,20 @@ type comeback struct {
 	stalled  []string // see SetStalled
 }
 
-// comebackWait bounds the wait for replicas that say nothing.
-func (c *Config) comebackWait() time.Duration { return min(c.patience()/2, 2*time.Second) }
+// recoveryWait bounds the wait for replicas that say nothing.
+func (c *Config) recoveryWait() time.Duration { return min(c.patience()/2, 2*time.Second) }
 
 // returning is the lease of a primary that does not know yet whether it may serve.
 const returning = -1
 
-// tickComeback ends the wait when nobody has more.
-func (m *Machine) tickComeback() {
-	b := &m.comeback
+// tickRestartRecovery ends the wait when nobody has more.
+func (m *Machine) tickRestartRecovery() {
+	b := &m.recovery
 	switch {
 	case !b.on:
 		return
 	case !m.self.owner():
-		m.comeback = comeback{}
+		m.recovery = restartRecovery{}
 		return
 	case m.data.Loading || m.awaitsMembers():
 		return
@@ -61,7 +61,7 @@ func (m *Machine) tickComeback() {
 		return
 	}
 	if b.until == 0 || loading || m.leaseEnds() <= m.now { // without a majority's answers it may be this node that is cut off
-		b.until = m.now + m.cfg.comebackWait()
+		b.until = m.now + m.cfg.recoveryWait()
 	}
 	switch {
 	case unknown && m.now < b.until:
@@ -69,19 +69,19 @@ func (m *Machine) tickComeback() {
 	case best != nil:
 		m.askHeir(best)
 		return
-	case b.heir != "" && m.now-b.asked < handoverTimeout:
+	case b.heir != "" && m.now-b.asked < manualFailoverTimeout:
 		return
 	case b.heir != "":
 		m.logf(LogWarning, "No replica was promoted: resuming as primary with the local dataset")
 	}
-	m.comeback = comeback{}
+	m.recovery = restartRecovery{}
 	m.noteHistory(m.data.Next)
 	m.dirtyState = true
 }
 
 // askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not disturbed.
 func (m *Machine) askHeir(n *node) {
-	b := &m.comeback
+	b := &m.recovery
 	m.nominate(n)
 	if b.heir != n.id && m.self.rec.sync.on() {
 		m.logf(LogWarning, "This node may have lost acknowledged writes in its restart: requesting a failover to replica %s", n.label())
@@ -94,7 +94,7 @@ func (m *Machine) askHeir(n *node) {
 		return
 	}
 	b.heir, b.asked = n.id, m.now
-	m.tellHandover(n, handoverMessage{step: stepTake})
+	m.tellManualFailover(n, manualFailoverMessage{step: stepTake})
 }
 
 // richest finds the replica with the newest data among those that answer, if that is newer than the own. unknown: there are some
@@ -117,11 +117,11 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 }
 
 // SetStalled names the members whose bus port accepts connections, although they complete no handshake.
-func (m *Machine) SetStalled(ids []string) { m.comeback.stalled = ids }
+func (m *Machine) SetStalled(ids []string) { m.recovery.stalled = ids }
 
 // isStalled reports whether a replica's process seems to run, and may still answer in time. Its memory may hold the only copy.
 func (m *Machine) isStalled(n *node) bool {
-	return n.answered == 0 && !m.silent(n) && (n.link || slices.Contains(m.comeback.stalled, n.id))
+	return n.answered == 0 && !m.silent(n) && (n.link || slices.Contains(m.recovery.stalled, n.id))
 }
 
 // hasMore reports whether a replica has newer data than this node. That of a history which this node does not remember is not

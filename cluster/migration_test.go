@@ -34,16 +34,16 @@ func TestMovesInConf(t *testing.T) {
 	p := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })
 	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
 
-	// The giver serves them no more, and asks whose they are.
+	// The source serves them no more, and asks whose they are.
 	require.NoError(t, m.Offer(0, p.id, set("3 5-7")))
-	m.gift.token, m.gift.epoch = 1<<63|5, 9
+	m.outgoing.token, m.outgoing.epoch = 1<<63|5, 9
 	again, r := restart(m)
-	require.Equal(t, gift{to: p.id, slots: *set("3 5-7"), token: 1<<63 | 5, epoch: 9, at: time.Second, mine: map[string]bool{}}, again.gift)
+	require.Equal(t, outgoingMigration{to: p.id, slots: *set("3 5-7"), token: 1<<63 | 5, epoch: 9, at: time.Second, mine: map[string]bool{}}, again.outgoing)
 	require.Equal(t, set("3 5-7"), r.View.Held)
 	require.Nil(t, r.Lost)
 
-	// What came in goes, and what the taker had on trial is the giver's again.
-	m.gift = gift{}
+	// What came in goes, and what the target had on trial is the source's again.
+	m.outgoing = outgoingMigration{}
 	require.NoError(t, m.Import(0, p.id, set("150-160 170")))
 	again, r = restart(m)
 	require.Equal(t, set("150-160 170"), r.Lost)
@@ -59,7 +59,7 @@ func TestMovesInConf(t *testing.T) {
 	again.Ready()
 	require.Equal(t, set("170"), told())
 	require.NoError(t, m.Take(0, p.id, set("170")))
-	m.claimOnTrial(p.epoch(), 200)
+	m.makeProvisionalClaim(p.epoch(), 200)
 	require.Equal(t, m.self, m.bound[170])
 	again, r = restart(m)
 	require.Equal(t, p.id, again.bound[170].id)
@@ -71,7 +71,7 @@ func TestMovesInConf(t *testing.T) {
 	require.Equal(t, set("170"), r.Lost)
 }
 
-// TestEpochOfMove: slots on trial do not make what else the taker has worth more, and voters
+// TestEpochOfMove: slots on trial do not make what else the target has worth more, and voters
 // have to know that the epoch is gone before it counts.
 func TestEpochOfMove(t *testing.T) {
 	m := lone(nil)
@@ -84,30 +84,30 @@ func TestEpochOfMove(t *testing.T) {
 	require.NoError(t, m.Import(0, giver.id, &set))
 	require.NoError(t, m.Take(0, giver.id, &set))
 	epoch := m.currentEpoch + 5
-	m.claimOnTrial(giver.epoch(), epoch)
+	m.makeProvisionalClaim(giver.epoch(), epoch)
 	m.Ready()
 	require.Equal(t, before, m.self.epoch())
 	require.Equal(t, epoch+1, m.currentEpoch, "of the next election")
 
 	voter.knows, voter.reached = m.seq, epoch
-	m.trialKnown(voter, 0)
-	require.NotZero(t, m.take.seq, "it may still vote for this epoch")
+	m.noteClaimAnswer(voter, 0)
+	require.NotZero(t, m.incoming.seq, "it may still vote for this epoch")
 	voter.reached = epoch + 1
-	m.trialKnown(voter, 0)
-	require.Zero(t, m.take.seq)
+	m.noteClaimAnswer(voter, 0)
+	require.Zero(t, m.incoming.seq)
 	require.Equal(t, epoch, m.self.epoch())
 	require.Equal(t, m.self, m.bound[100])
 }
 
 // A target that kept the slots would split its shard, and serve them without a replica.
-func TestReplacedTargetGivesUpItsTrial(t *testing.T) {
+func TestReplacedTargetGivesUpItsProvisionalClaim(t *testing.T) {
 	m := lone(func(c *Config) { c.AllowReplicaMigration = false })
 	giver := withPeer(m, "2", func(r *Record) { r.Claims.Add(100) })
 	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
 	m.Ready()
 	require.NoError(t, m.Import(0, giver.id, slotSet(100)))
 	require.NoError(t, m.Take(0, giver.id, slotSet(100)))
-	m.claimOnTrial(giver.epoch(), 200)
+	m.makeProvisionalClaim(giver.epoch(), 200)
 	m.Ready()
 
 	heir := withPeer(m, "3", func(r *Record) {
@@ -119,7 +119,7 @@ func TestReplacedTargetGivesUpItsTrial(t *testing.T) {
 	require.Equal(t, giver, m.bound[100])
 }
 
-// With two primaries the majority needs the giver, also when it gives its last slot.
+// With two primaries the majority needs the source, also when it gives its last slot.
 func TestTakerAsksAGiverThatHasNoSlotsLeft(t *testing.T) {
 	m := lone(nil)
 	giver := withPeer(m, "2", func(r *Record) { r.Claims.Add(100) })
@@ -128,10 +128,10 @@ func TestTakerAsksAGiverThatHasNoSlotsLeft(t *testing.T) {
 	require.NoError(t, m.Import(0, giver.id, slotSet(100)))
 	require.NoError(t, m.Take(0, giver.id, slotSet(100)))
 	giver.since = 0
-	m.claimOnTrial(giver.epoch(), 200)
+	m.makeProvisionalClaim(giver.epoch(), 200)
 	require.NotZero(t, giver.since, "a heartbeat is outstanding")
 
 	giver.nextPing = time.Hour
-	m.trialKnown(giver, m.now+1)
+	m.noteClaimAnswer(giver, m.now+1)
 	require.LessOrEqual(t, giver.nextPing, m.now+m.soon(giver))
 }

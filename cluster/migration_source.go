@@ -6,33 +6,33 @@ import (
 	"clusternode/slots"
 )
 
-// gift is the giver's part in a move, from the moment in which everything is sent. The zero
+// gift is the source's part in a move, from the moment in which everything is sent. The zero
 // value is none.
-type gift struct {
+type outgoingMigration struct {
 	to    string
 	slots slots.Set
 
 	// Since the slots are given away.
-	token uint64          // of the taker's Take; 0: they are only offered
-	epoch uint64          // that the taker got
+	token uint64          // of the target's Take; 0: they are only offered
+	epoch uint64          // that the target got
 	at    time.Duration   // when that was, or this life began
 	again time.Duration   // when the voters are asked next
 	mine  map[string]bool // voters for whom the slots are still this node's
 }
 
-func (g *gift) given() bool { return g.token != 0 }
+func (g *outgoingMigration) given() bool { return g.token != 0 }
 
 // Offer lets another primary take slots: it has all of their keys, and writes to them wait.
 func (m *Machine) Offer(now time.Duration, to string, set *slots.Set) error {
 	m.at(now)
-	m.endGift()
-	if m.gift.to != "" {
+	m.endOutgoing()
+	if m.outgoing.to != "" {
 		return ErrMoveBusy
 	}
 	if err := m.canGive(to, set); err != nil {
 		return err
 	}
-	m.gift = gift{to: to, slots: *set}
+	m.outgoing = outgoingMigration{to: to, slots: *set}
 	return nil
 }
 
@@ -81,35 +81,35 @@ func (m *Machine) canGive(to string, set *slots.Set) error {
 // shows in the slot table.
 func (m *Machine) Retract(now time.Duration) bool {
 	m.at(now)
-	m.endGift()
-	if m.gift.given() {
+	m.endOutgoing()
+	if m.outgoing.given() {
 		return false
 	}
-	m.gift = gift{}
+	m.outgoing = outgoingMigration{}
 	return true
 }
 
-// endGift forgets a gift of which nothing is this node's any more.
-func (m *Machine) endGift() {
-	if !m.gift.given() {
+// endOutgoing forgets a gift of which nothing is this node's any more.
+func (m *Machine) endOutgoing() {
+	if !m.outgoing.given() {
 		return
 	}
-	for s := range m.gift.slots.All() {
+	for s := range m.outgoing.slots.All() {
 		if m.bound[s] == m.self {
 			return
 		}
 	}
-	m.gift = gift{}
+	m.outgoing = outgoingMigration{}
 	m.dirtyView = true
 	m.save(true)
-	if m.take.from != "" && m.take.seq == 0 { // stepGiven waited for this
+	if m.incoming.from != "" && m.incoming.seq == 0 { // stepGiven waited for this
 		m.askForSlots()
 	}
 }
 
 // stepWant gives the slots away if they are on offer.
 func (m *Machine) stepWant(from *node, o *moveMessage) {
-	g := &m.gift
+	g := &m.outgoing
 	if g.to != from.id || g.slots != o.slots || g.given() && g.token != o.token || o.token == 0 {
 		m.tellMove(from.id, moveMessage{step: moveNo, token: o.token})
 		return
@@ -131,14 +131,14 @@ func (m *Machine) stepWant(from *node, o *moveMessage) {
 // takesFirst reports whether this node gives nothing before it has got slots itself. Who wants them from one with a smaller id gets
 // them first: so nodes that give each other slots in a circle do not wait for each other.
 func (m *Machine) takesFirst(from *node) bool {
-	return m.take.from != "" && (m.take.seq != 0 || m.self.id > from.id)
+	return m.incoming.from != "" && (m.incoming.seq != 0 || m.self.id > from.id)
 }
 
-// tickGift asks whose the slots are when that should be known.
-func (m *Machine) tickGift() {
-	m.endGift()
-	g := &m.gift
-	if !g.given() || m.take.back || m.now-g.at <= outlast(m.cfg.movePatience()) || m.now < g.again {
+// tickOutgoing asks whose the slots are when that should be known.
+func (m *Machine) tickOutgoing() {
+	m.endOutgoing()
+	g := &m.outgoing
+	if !g.given() || m.incoming.back || m.now-g.at <= outlast(m.cfg.movePatience()) || m.now < g.again {
 		return
 	}
 	g.again = m.now + m.cfg.NodeTimeout/askEvery
@@ -152,7 +152,7 @@ func (m *Machine) tickGift() {
 
 // stepYours takes a voter's word that the slots are still this node's.
 func (m *Machine) stepYours(from *node, o *moveMessage) {
-	if g := &m.gift; g.given() && g.token == o.token && o.epoch == m.doc.stamp() && m.now-g.at > outlast(m.cfg.movePatience()) {
+	if g := &m.outgoing; g.given() && g.token == o.token && o.epoch == m.doc.stamp() && m.now-g.at > outlast(m.cfg.movePatience()) {
 		g.mine[from.id] = true
 		m.takeBack()
 	}
@@ -160,15 +160,15 @@ func (m *Machine) stepYours(from *node, o *moveMessage) {
 
 // takeBack ends a gift that a majority knows nothing of.
 func (m *Machine) takeBack() {
-	g := &m.gift
+	g := &m.outgoing
 	mine := func(n *node) bool { return g.mine[n.id] || n == m.self && !claimsAny(m.nodes[g.to], &g.slots) }
-	if !m.quorate(mine, nil) || m.take.from != "" {
+	if !m.quorate(mine, nil) || m.incoming.from != "" {
 		return
 	}
 	m.logf(LogWarning, "Node %s did not take ownership of the migrated slots: this node keeps them", g.to)
-	m.take = take{from: g.to, slots: g.slots, token: g.token, began: m.now, back: true}
+	m.incoming = incomingMigration{from: g.to, slots: g.slots, token: g.token, began: m.now, back: true}
 	m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
-	m.claimOnTrial(g.epoch, m.currentEpoch)
+	m.makeProvisionalClaim(g.epoch, m.currentEpoch)
 }
 
 func claimsAny(n *node, set *slots.Set) bool {

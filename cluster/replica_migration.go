@@ -18,7 +18,7 @@ type ZoneMigration interface {
 	NextInZones(replicas map[string][]string, orphans map[string]time.Duration, zones map[string]string, barrier int, nodeTimeout time.Duration) (replica, to string)
 }
 
-func (m *Machine) nextMigration(replicas map[string][]string, orphans map[string]time.Duration) (replica, to string) {
+func (m *Machine) nextReplicaMigration(replicas map[string][]string, orphans map[string]time.Duration) (replica, to string) {
 	zoned, ok := m.cfg.Migration.(ZoneMigration)
 	if !ok {
 		return m.cfg.Migration.Next(replicas, orphans, m.cfg.MigrationBarrier, m.cfg.NodeTimeout)
@@ -32,9 +32,9 @@ func (m *Machine) nextMigration(replicas map[string][]string, orphans map[string
 	return zoned.NextInZones(replicas, orphans, zones, m.cfg.MigrationBarrier, m.cfg.NodeTimeout)
 }
 
-// tickMigration moves this replica to an orphan if it is the one that can be spared. Every
+// tickReplicaMigration moves this replica to an orphan if it is the one that can be spared. Every
 // replica asks for itself; what it does the others hear at once, so that only one goes.
-func (m *Machine) tickMigration() {
+func (m *Machine) tickReplicaMigration() {
 	p := m.nodes[m.self.rec.Primary]
 	if p == nil {
 		return
@@ -56,7 +56,7 @@ func (m *Machine) tickMigration() {
 	}
 	replica, to := "", ""
 	if len(orphans) > 0 && m.cfg.Migration != nil && m.cfg.AllowReplicaMigration && !m.piloted() {
-		replica, to = m.nextMigration(replicas, orphans)
+		replica, to = m.nextReplicaMigration(replicas, orphans)
 	}
 	switch {
 	case replica != m.self.id:

@@ -7,9 +7,9 @@ import (
 	"clusternode/slots"
 )
 
-// take is the taker's part in a move, from the moment in which it has all keys. The zero
+// take is the target's part in a move, from the moment in which it has all keys. The zero
 // value is none.
-type take struct {
+type incomingMigration struct {
 	from  string
 	slots slots.Set
 	token uint64
@@ -65,12 +65,12 @@ func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 // are claimed already: what becomes of them the machine says by itself.
 func (m *Machine) EndImport(now time.Duration, set *slots.Set) {
 	m.at(now)
-	if m.take.seq == 0 && overlap(&m.take.slots, set) {
-		m.take = take{}
+	if m.incoming.seq == 0 && overlap(&m.incoming.slots, set) {
+		m.incoming = incomingMigration{}
 	}
 	var gone slots.Set
 	for s := range set.All() {
-		if m.self.rec.Incoming.Has(s) && !(m.take.seq != 0 && m.take.slots.Has(s)) {
+		if m.self.rec.Incoming.Has(s) && !(m.incoming.seq != 0 && m.incoming.slots.Has(s)) {
 			gone.Add(s)
 		}
 	}
@@ -87,11 +87,11 @@ func (m *Machine) dropIncoming(set *slots.Set) {
 	m.save(true)
 }
 
-// Take asks the giver for slots whose keys are all here.
+// Take asks the source for slots whose keys are all here.
 func (m *Machine) Take(now time.Duration, from string, set *slots.Set) error {
 	m.at(now)
-	m.endGift()
-	if m.take.from != "" || m.gift.given() { // the epoch that comes would lift the claim to slots that are given away
+	m.endOutgoing()
+	if m.incoming.from != "" || m.outgoing.given() { // the epoch that comes would lift the claim to slots that are given away
 		return ErrMoveBusy
 	}
 	if n := m.nodes[from]; n != nil && m.checkSyncTarget(n, m.self) != nil {
@@ -102,25 +102,25 @@ func (m *Machine) Take(now time.Duration, from string, set *slots.Set) error {
 			return slotError(int(s), "is not being imported")
 		}
 	}
-	m.take = take{from: from, slots: *set, token: m.rand.Uint64() | 1, began: m.now}
+	m.incoming = incomingMigration{from: from, slots: *set, token: m.rand.Uint64() | 1, began: m.now}
 	m.askForSlots()
 	return nil
 }
 
 func (m *Machine) askForSlots() {
-	t := &m.take
+	t := &m.incoming
 	t.again = m.now + m.cfg.NodeTimeout/askEvery
 	m.tellMove(t.from, moveMessage{step: moveWant, token: t.token, epoch: m.currentEpoch, slots: t.slots})
 }
 
-func (m *Machine) tickTake() {
-	t := &m.take
+func (m *Machine) tickIncoming() {
+	t := &m.incoming
 	switch {
 	case t.from == "":
 	case t.seq != 0 && m.settled():
-		m.keepTaken()
+		m.finishIncoming()
 	case !t.back && m.now-t.began >= m.cfg.movePatience():
-		m.giveUpTake("timed out waiting for confirmation from a majority of the " + m.votersNoun())
+		m.abortIncoming("timed out waiting for confirmation from a majority of the " + m.votersNoun())
 	case t.seq == 0 && m.now >= t.again:
 		m.askForSlots()
 	}
@@ -128,23 +128,23 @@ func (m *Machine) tickTake() {
 
 // stepGiven claims the slots on trial.
 func (m *Machine) stepGiven(from *node, o *moveMessage) {
-	t := &m.take
+	t := &m.incoming
 	if t.from != from.id || t.token != o.token || t.seq != 0 || m.now-t.began >= m.cfg.movePatience() {
-		return // the giver finds out
+		return // the source finds out
 	}
-	if m.endGift(); m.gift.given() {
+	if m.endOutgoing(); m.outgoing.given() {
 		return // it says so again
 	}
 	if o.epoch <= m.self.epoch() || m.leaps(o.epoch) {
-		m.giveUpTake("the epoch of the request is stale")
+		m.abortIncoming("the epoch of the request is stale")
 		return
 	}
-	m.claimOnTrial(o.over, o.epoch)
+	m.makeProvisionalClaim(o.over, o.epoch)
 }
 
-// claimOnTrial claims the slots of the take on trial.
-func (m *Machine) claimOnTrial(over, epoch uint64) {
-	t := &m.take
+// makeProvisionalClaim claims the slots of the take on trial.
+func (m *Machine) makeProvisionalClaim(over, epoch uint64) {
+	t := &m.incoming
 	t.voters = t.voters[:0]
 	for _, n := range m.order { // as they are without this claim
 		if n.owner() {
@@ -157,59 +157,59 @@ func (m *Machine) claimOnTrial(over, epoch uint64) {
 	for s := range t.slots.All() {
 		m.bind(s, m.self)
 	}
-	t.epoch = epoch // not before the end, see move.go
+	t.epoch = epoch // not before the end, see migration.go
 	m.currentEpoch = min(max(m.currentEpoch, epoch+1), maxEpoch)
 	t.seq, t.at = m.seq+1, m.now // the record that Ready is about to write
 	m.dirtyRecord, m.dirtyClaims, m.dirtyView, m.dirtyState, m.shout = true, true, true, true, true
 	m.save(true)
 	for _, n := range m.order {
-		if n != m.self && (m.votes(n) || m.primariesVote() && slices.Contains(t.voters, n.id)) { // the giver may have no slots left
+		if n != m.self && (m.votes(n) || m.primariesVote() && slices.Contains(t.voters, n.id)) { // the source may have no slots left
 			m.ping(n)
 		}
 	}
 }
 
-// trialKnown is called when a voter has answered with "clear". The heartbeat may have been
+// noteClaimAnswer is called when a voter has answered with "clear". The heartbeat may have been
 // sent before the trial; then the next one goes at once.
-func (m *Machine) trialKnown(n *node, sent time.Duration) {
-	t := &m.take
+func (m *Machine) noteClaimAnswer(n *node, sent time.Duration) {
+	t := &m.incoming
 	switch {
 	case t.seq == 0 || !m.primariesVote() && !m.votes(n):
 	case !t.knownTo(n) && sent <= t.at:
 		m.ping(n)
 	case m.settled():
-		m.keepTaken()
+		m.finishIncoming()
 	case !t.knownTo(n) && !n.owner() && n.id == t.from: // its next heartbeat would be half a node timeout away
 		n.nextPing = min(n.nextPing, m.now+m.soon(n))
 	}
 }
 
 // knownTo reports whether a voter knows of the trial, and votes for later epochs only.
-func (t *take) knownTo(n *node) bool { return n.knows >= t.seq && n.reached > t.epoch }
+func (t *incomingMigration) knownTo(n *node) bool { return n.knows >= t.seq && n.reached > t.epoch }
 
 // settled reports whether a majority of those who voted before the trial knows of it.
 func (m *Machine) settled() bool {
 	knows := func(n *node) bool {
-		return n == m.self && !m.promised(n) && !(n.rec.sync.on() && m.contested(n.id)) || n != nil && n != m.self && m.take.knownTo(n)
+		return n == m.self && !m.promised(n) && !(n.rec.sync.on() && m.contested(n.id)) || n != nil && n != m.self && m.incoming.knownTo(n)
 	}
 	know := 0
-	for _, id := range m.take.voters {
+	for _, id := range m.incoming.voters {
 		if knows(m.nodes[id]) {
 			know++
 		}
 	}
-	late := !m.take.back && m.now-m.take.began >= m.cfg.movePatience()
-	return !late && (!m.primariesVote() || know > len(m.take.voters)/2) && m.listsAgree(knows)
+	late := !m.incoming.back && m.now-m.incoming.began >= m.cfg.movePatience()
+	return !late && (!m.primariesVote() || know > len(m.incoming.voters)/2) && m.listsAgree(knows)
 }
 
-// keepTaken ends the trial: the slots are this node's.
-func (m *Machine) keepTaken() {
-	t := m.take
-	m.endTrial()
+// finishIncoming ends the trial: the slots are this node's.
+func (m *Machine) finishIncoming() {
+	t := m.incoming
+	m.endProvisionalClaim()
 	m.setConfigEpoch(t.epoch)
 	m.self.rec.Incoming.Subtract(&t.slots)
 	if t.back {
-		m.gift = gift{}
+		m.outgoing = outgoingMigration{}
 	}
 	m.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
 }
@@ -218,14 +218,14 @@ func (m *Machine) keepTaken() {
 // the primary that it replaced long after that failover, so the source and the primaries of other shards do not count.
 func (m *Machine) beingReplaced() bool {
 	return slices.ContainsFunc(m.order, func(n *node) bool {
-		successor := n.rec.fence.replaced == m.self.id && n.rec.Shard == m.self.rec.Shard && n.id != m.take.from
+		successor := n.rec.fence.replaced == m.self.id && n.rec.Shard == m.self.rec.Shard && n.id != m.incoming.from
 		return successor && n.claimEpoch() > m.self.claimEpoch() && claimsAny(n, &m.self.slots)
 	})
 }
 
-// giveUpTake leaves the slots to who gave them.
-func (m *Machine) giveUpTake(why string) {
-	t := m.take
+// abortIncoming leaves the slots to who gave them.
+func (m *Machine) abortIncoming(why string) {
+	t := m.incoming
 	m.logf(LogWarning, "Failed to take ownership of %d slots from node %s: %s", t.slots.Len(), t.from, why)
 	giver := m.nodes[t.from]
 	for s := range t.slots.All() {
@@ -233,20 +233,20 @@ func (m *Machine) giveUpTake(why string) {
 			m.bind(s, giver)
 		}
 	}
-	m.endTrial()
+	m.endProvisionalClaim()
 	m.dropIncoming(&t.slots)
 }
 
-func (m *Machine) endTrial() {
-	m.take = take{}
+func (m *Machine) endProvisionalClaim() {
+	m.incoming = incomingMigration{}
 	m.self.rec.TrialOf, m.self.rec.TrialOver = "", 0
 	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyView, m.shout = true, true, true, true, true
 	m.save(true)
 }
 
-// trialOver draws the consequences of the end of another node's trial for the successor of
+// provisionalClaimEnded draws the consequences of the end of another node's trial for the successor of
 // who gave the slots.
-func (m *Machine) trialOver(n *node, old *Record) {
+func (m *Machine) provisionalClaimEnded(n *node, old *Record) {
 	heir := old.TrialOf != "" && old.TrialOf == m.deposed && old.TrialOver <= m.deposedBy && m.self.primary()
 	if !heir || n.rec.TrialOf == old.TrialOf {
 		return
@@ -281,7 +281,7 @@ func overlap(a, b *slots.Set) bool {
 
 // forgetMoves is for a node that becomes a replica.
 func (m *Machine) forgetMoves() {
-	m.take, m.gift = take{}, gift{}
+	m.incoming, m.outgoing = incomingMigration{}, outgoingMigration{}
 	r := &m.self.rec
 	r.Incoming, r.TrialOf, r.TrialOver = slots.Set{}, "", 0
 	m.doomed, m.loss = slots.Set{}, loss{} // its primary says what goes

@@ -7,11 +7,11 @@ import (
 	"clusternode/slots"
 )
 
-// Slots can move from one primary, the giver, to another, the taker, in one step. Their keys
-// and every change of them are sent by the server. When the taker has everything and writes
+// Slots can move from one primary, the source, to another, the target, in one step. Their keys
+// and every change of them are sent by the server. When the target has everything and writes
 // to the slots wait, they change hands here:
 //
-//	giver                                 taker                               voters
+//	source                                 target                               voters
 //	  | Offer                               |                                    |
 //	  |          <------- want -----------  | Take                               |
 //	  | notes the gift on its disk          |                                    |
@@ -27,39 +27,39 @@ import (
 // Whose they are in the end a majority of the voters decides, so that it is the same for
 // all who may come later, replicas that are elected included:
 //
-//   - A voter that knows of the trial votes for no replica of the giver that claims the
-//     slots. One that has voted for such a replica does not answer the taker with "clear"
+//   - A voter that knows of the trial votes for no replica of the source that claims the
+//     slots. One that has voted for such a replica does not answer the target with "clear"
 //     before that election is over (promised). So one of the two cannot win.
-//   - The taker gives up if no majority has answered half a node timeout after it asked for
+//   - The target gives up if no majority has answered half a node timeout after it asked for
 //     the gift, or when it starts again. It does so for good.
-//   - The configEpoch that comes with the slots is the taker's at the end of the trial only, and
+//   - The configEpoch that comes with the slots is the target's at the end of the trial only, and
 //     who has answered it with "clear" votes for later ones: a replica that is elected in the
-//     taker's place has the greater one, whether the trial succeeds or not.
-//   - The giver keeps the keys. If it has not heard after that time whose the slots are, it
+//     target's place has the greater one, whether the trial succeeds or not.
+//   - The source keeps the keys. If it has not heard after that time whose the slots are, it
 //     asks the voters. If they are still its own for a majority, the trial can not have
-//     succeeded, and it takes them back: again on trial, as a replica of the taker may know of
-//     the first one and want them. Else they are the taker's, or its successor's, also if that
+//     succeeded, and it takes them back: again on trial, as a replica of the target may know of
+//     the first one and want them. Else they are the target's, or its successor's, also if that
 //     one cannot be reached now.
 //
-// A claim on trial is worth more than that of the giver, and less than all that come after
+// A claim on trial is worth more than that of the source, and less than all that come after
 // it: see rank.
 
 // moveStep is what the nodes tell each other.
 type moveStep byte
 
 const (
-	moveWant  moveStep = iota + 1 // taker: I have everything
-	moveGiven                     // giver: the slots are yours
-	moveNo                        // giver: they are not
-	moveWhose                     // giver to a voter: are they still mine?
+	moveWant  moveStep = iota + 1 // target: I have everything
+	moveGiven                     // source: the slots are yours
+	moveNo                        // source: they are not
+	moveWhose                     // source to a voter: are they still mine?
 	moveYours                     // voter: yes
 )
 
 type moveMessage struct {
 	step  moveStep
-	token uint64 // of the taker's Take
-	epoch uint64 // want: the taker's currentEpoch; given: the configEpoch that it gets; whose, yours: document.stamp
-	over  uint64 // given: the configEpoch of the giver
+	token uint64 // of the target's Take
+	epoch uint64 // want: the target's currentEpoch; given: the configEpoch that it gets; whose, yours: document.stamp
+	over  uint64 // given: the configEpoch of the source
 	slots slots.Set
 }
 
@@ -91,8 +91,8 @@ func (m *Machine) stepMove(from *node, o moveMessage) {
 	case moveGiven:
 		m.stepGiven(from, &o)
 	case moveNo:
-		if t := &m.take; t.from == from.id && t.token == o.token && t.seq == 0 {
-			m.giveUpTake("the source node refused the transfer")
+		if t := &m.incoming; t.from == from.id && t.token == o.token && t.seq == 0 {
+			m.abortIncoming("the source node refused the transfer")
 		}
 	case moveWhose:
 		if o.epoch != m.doc.stamp() || m.self.rec.abstains {
@@ -110,13 +110,15 @@ func (m *Machine) stepMove(from *node, o moveMessage) {
 	}
 }
 
-// onTrial reports whether a claim of the node is one on trial.
-func (n *node) onTrial(s slots.Slot) bool { return n.rec.TrialOf != "" && n.rec.Incoming.Has(s) }
+// claimsProvisionally reports whether a claim of the node is one on trial.
+func (n *node) claimsProvisionally(s slots.Slot) bool {
+	return n.rec.TrialOf != "" && n.rec.Incoming.Has(s)
+}
 
 // rank orders the claims to a slot: by configEpoch, and one on trial comes right after the
 // configEpoch of who gave the slot.
 func (n *node) rank(s slots.Slot) uint64 {
-	if n.onTrial(s) {
+	if n.claimsProvisionally(s) {
 		return 2*n.rec.TrialOver + 1
 	}
 	return 2 * n.claimEpoch()
@@ -145,23 +147,23 @@ func (m *Machine) promised(n *node) bool {
 	return false
 }
 
-// movePatience is how long the taker tries, counted from its first "want"; the giver asks the
+// movePatience is how long the target tries, counted from its first "want"; the source asks the
 // voters when that is over for certain.
 func (c *Config) movePatience() time.Duration { return c.NodeTimeout / 2 }
 
 func (m *Machine) tickMoves() {
-	m.tickTake()
-	m.tickGift()
+	m.tickIncoming()
+	m.tickOutgoing()
 }
 
 // heldSlots are the slots bound to this node that it must not serve now; nil: none.
 func (m *Machine) heldSlots() *slots.Set {
 	var held slots.Set
-	if m.take.seq != 0 {
-		held.Union(&m.take.slots)
+	if m.incoming.seq != 0 {
+		held.Union(&m.incoming.slots)
 	}
-	if m.gift.given() {
-		held.Union(&m.gift.slots)
+	if m.outgoing.given() {
+		held.Union(&m.outgoing.slots)
 	}
 	if held.Empty() {
 		return nil
@@ -171,10 +173,10 @@ func (m *Machine) heldSlots() *slots.Set {
 
 // moving reports whether slots are between two nodes. What this node claims must not become
 // worth more meanwhile.
-func (m *Machine) moving() bool { return m.gift.given() || m.take.seq != 0 }
+func (m *Machine) moving() bool { return m.outgoing.given() || m.incoming.seq != 0 }
 
 // incoming are the slots whose keys come in here, or to the primary of this replica.
-func (m *Machine) incoming() slots.Set {
+func (m *Machine) incomingSlots() slots.Set {
 	if p := m.nodes[m.self.rec.Primary]; p != nil {
 		return p.rec.Incoming
 	}
