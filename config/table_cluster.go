@@ -52,7 +52,7 @@ var clusterTable = []row{
 	optional("cluster-shard-name").fixed().checked(nodeName).
 		extension("The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard that it was in before it lost its `nodes.conf`, or else the one with the fewest working replicas."),
 	optional("availability-zone").checked(zoneName).local().
-		extension("The node's [availability zone](cluster.md#availability-zones), as in Valkey."),
+		extension("The node's [availability zone](zones.md), as in Valkey."),
 	yesNo("auto-failover-on-shutdown", true).shared().
 		extension("A cluster primary fails over to a replica before it shuts down. Valkey 9 has this directive too, but disables it by default."),
 	yesNo("cluster-slot-stats-enabled", false).shared().

@@ -174,7 +174,7 @@ func TestAlertRulesCoverTheCatalog(t *testing.T) {
 }
 
 func TestDocsListTheCatalog(t *testing.T) {
-	_, docs, _ := strings.Cut(read(t, "docs/monitoring.md"), "\n## Unhealthy states\n")
+	docs := read(t, "docs/health.md")
 	for _, s := range Catalog {
 		row := regexp.MustCompile("(?m)^\\| `" + string(s.Kind) + "` .*").FindString(docs)
 		cells := strings.Split(row, " | ")
