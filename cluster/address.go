@@ -72,12 +72,12 @@ func (m *Machine) learnAddress(local string, met bool) {
 		if ip.IsLoopback() {
 			return
 		}
-	case !served, m.addressed && !met:
+	case !served, m.status.addressed && !met:
 		return
 	}
-	m.addressed = served
+	m.status.addressed = served
 	if ip != old {
-		m.self.rec.Host, m.dirtyRecord = ip.String(), true
+		m.self.rec.Host, m.dirty.record = ip.String(), true
 		m.logf(LogNotice, "IP address for this node updated to %s", ip)
 	}
 }
@@ -93,7 +93,7 @@ func (m *Machine) reviseAddress(before *Config) {
 	if !moved && !validHost(before.AnnounceIP) {
 		return
 	}
-	r.Host, m.addressed, m.dirtyRecord = "", false, true
+	r.Host, m.status.addressed, m.dirty.record = "", false, true
 	for _, n := range m.order {
 		m.learnAddress(m.ends[n.id].local, false)
 	}

@@ -62,7 +62,7 @@ func TestExtendedNames(t *testing.T) {
 	m.learnAddress("10.0.0.1", true)
 	require.Contains(t, string(m.Ready().View.AppendNodes(nil, Entrance{})), " node_1:7000@17000 ")
 	require.Contains(t, string(m.conf()), " 10.0.0.1:7000@17000,,shard-id=", "the first release can read this")
-	rec, err := ParseRecord(m.hello)
+	rec, err := ParseRecord(m.own.encoded)
 	require.NoError(t, err)
 	require.Equal(t, []string{"10.0.0.1", "node_1", "pod/é", "zone/a"}, []string{rec.Host, rec.HostAlias, rec.HumanName, rec.ShardName})
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"slices"
-	"time"
 
 	"clusternode/internal/autopilot"
 )
@@ -21,39 +20,39 @@ func (p *AutopilotPending) Error() string {
 }
 
 // checkPilot returns an error unless the autopilot runs.
-func (m *Machine) checkPilot() error {
+func (ap *pilot) checkPilot() error {
 	switch {
-	case m.doc.pilot.on:
+	case ap.doc.pilot.on:
 		return nil
-	case m.cfg.Autopilot.Mode != AutopilotOff && m.pilotWaitsFor() != "":
-		return Error("ERR The autopilot has not started. It is waiting for " + m.pilotWaitsFor())
+	case ap.cfg.Autopilot.Mode != AutopilotOff && ap.pilotWaitsFor() != "":
+		return Error("ERR The autopilot has not started. It is waiting for " + ap.pilotWaitsFor())
 	}
 	return errPilotOff
 }
 
-// Scale changes the goal of the autopilot. It returns nil when the document has it, before the cluster does.
-func (m *Machine) Scale(now time.Duration, r autopilot.Request) error {
-	state := m.AutopilotState(now)
-	if err := m.checkPilot(); err != nil {
+// scale implements Machine.Scale.
+func (ap *pilot) scale(r autopilot.Request) error {
+	state := ap.autopilotState(&ap.doc.pilot)
+	if err := ap.checkPilot(); err != nil {
 		return err
 	}
-	goal, err := m.Rescale(&state, r)
+	goal, err := ap.rescale(&state, r)
 	switch {
 	case err != nil:
 		return err
 	case slices.Equal(appendGoal(nil, &goal), appendGoal(nil, &state.Goal)):
 		return nil
 	}
-	return m.requestPilot(&pilotMessage{step: pilotScale, goal: goal})
+	return ap.requestPilot(&pilotMessage{step: pilotScale, goal: goal})
 }
 
-// Rescale returns the goal that Scale would commit, or the error that it would return.
-func (m *Machine) Rescale(state *autopilot.State, r autopilot.Request) (autopilot.Goal, error) {
-	if err := m.checkPilot(); err != nil {
+// rescale implements Machine.Rescale.
+func (ap *pilot) rescale(state *autopilot.State, r autopilot.Request) (autopilot.Goal, error) {
+	if err := ap.checkPilot(); err != nil {
 		return autopilot.Goal{}, err
 	}
-	r.Forgotten = slices.DeleteFunc(slices.Clone(r.Remove), func(id string) bool { return !m.members[id].Forgotten })
-	goal, err := autopilot.Rescale(state, r, m.doc.wanted)
+	r.Forgotten = slices.DeleteFunc(slices.Clone(r.Remove), func(id string) bool { return !ap.members[id].Forgotten })
+	goal, err := autopilot.Rescale(state, r, ap.doc.wanted)
 	switch {
 	case err != nil:
 		return goal, Error("ERR " + oneLine(err.Error()))
@@ -67,38 +66,37 @@ func fitsDocument(g *autopilot.Goal) bool {
 	return len(g.Retiring) <= maxRetiring && len(appendGoal(nil, g)) <= maxDocument*3/4
 }
 
-// PauseAutopilot pauses or resumes the autopilot. A step that is under way completes.
-func (m *Machine) PauseAutopilot(now time.Duration, pause bool) error {
-	m.at(now)
-	if err := m.checkPilot(); err != nil || pause == (m.doc.pilot.paused != "") {
+// pauseAutopilot implements Machine.PauseAutopilot.
+func (ap *pilot) pauseAutopilot(pause bool) error {
+	if err := ap.checkPilot(); err != nil || pause == (ap.doc.pilot.paused != "") {
 		return err
 	}
 	o := &pilotMessage{step: pilotPause}
 	if pause {
 		o.text = "An operator has paused it."
 	}
-	return m.requestPilot(o)
+	return ap.requestPilot(o)
 }
 
-func (m *Machine) requestPilot(o *pilotMessage) error {
-	o.number = m.doc.version
-	if m.tellLeader(o); !m.listsAgree((*node).reachable) {
+func (ap *pilot) requestPilot(o *pilotMessage) error {
+	o.number = ap.doc.version
+	if ap.tellLeader(o); !ap.listsAgree((*node).reachable) {
 		return &AutopilotPending{"a majority of the voters to respond"}
 	}
 	return &AutopilotPending{"the voters to commit it"}
 }
 
 // stepPilotRequest ignores a request for another version, as stepRequest does.
-func (m *Machine) stepPilotRequest(o *pilotMessage) {
-	if o.number != m.doc.version || !m.mayPropose() || !fitsDocument(&o.goal) {
+func (ap *pilot) stepPilotRequest(o *pilotMessage) {
+	if o.number != ap.doc.version || !ap.voters.mayPropose() || !fitsDocument(&o.goal) {
 		return
 	}
-	next := m.doc.next()
+	next := ap.doc.next()
 	p := &next.pilot
 	if p.settled, p.waitsFor = false, ""; o.step == pilotScale {
 		p.goal = o.goal
 	} else {
 		p.paused, p.failures = o.text, 0
 	}
-	m.proposeDocument(next)
+	ap.voters.proposeDocument(next)
 }

@@ -62,7 +62,7 @@ func (m *Machine) Replicate(now time.Duration, id string, empty bool) error {
 	if err := cmp.Or(checkNoWitness(n, m.self), m.checkDatabases(n, m.self)); err != nil {
 		return err
 	}
-	if id != m.self.rec.Primary && !m.mayLeave() {
+	if id != m.self.rec.Primary && !m.sync.mayLeave() {
 		return ErrInSync
 	}
 	if !m.self.primary() {
@@ -105,12 +105,14 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	if m.doc.group().has(m.self.id) && !m.members[m.self.id].Forgotten {
 		return errResetVoter
 	}
-	if err := m.leaveSet(); err != nil {
+	if err := m.sync.leaveSet(); err != nil {
 		return err
 	}
-	belonged := m.assigned > 0 || m.pilot.dismissed
+	belonged := m.assigned > 0 || m.pilot.isDismissed()
 	m.reset(hard)
-	m.pilot.dismissed = belonged && m.cfg.Autopilot.Mode != AutopilotOff
+	if belonged {
+		m.pilot.dismiss()
+	}
 	return nil
 }
 
@@ -118,7 +120,10 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 func (m *Machine) reset(hard bool) {
 	m.setRollback(rollbackNone)
 	m.setRefusal(false)
-	m.resetVoting()
+	m.voters.reset()
+	m.sharing.reset()
+	m.pilot.reset()
+	m.lease.carried, m.lease.carriedAt = 0, 0
 	m.resetPinning()
 	if !m.self.primary() {
 		m.out.Emptied = true
@@ -142,21 +147,21 @@ func (m *Machine) reset(hard bool) {
 	clear(m.members)
 	clear(m.nodes)
 	m.order = m.order[:0]
-	m.news, m.open = m.news[:0], nil
+	m.dirty.news, m.ballots.open = m.dirty.news[:0], nil
 	m.cluster = ""
 	if hard {
 		m.resetHard()
 	} else {
-		m.newLife(m.boot)
+		m.newLife(m.own.boot)
 	}
 	m.addNode(m.self)
 	m.members[m.self.id] = Membership{Version: 1}
-	if m.ok {
+	if m.status.ok {
 		m.logf(LogWarning, "Cluster state changed: fail")
 	}
-	m.ok = false
-	m.confirm, m.settling = m.now, m.now
-	m.dirtyRecord, m.dirtyState, m.dirtyDigest, m.dirtyPeers, m.dirtyView = true, true, true, true, true
+	m.status.ok = false
+	m.confirm, m.timers.settling = m.now, m.now
+	m.dirty.record, m.dirty.state, m.dirty.digest, m.dirty.peers, m.dirty.view = true, true, true, true, true
 	m.save(true)
 }
 
@@ -166,9 +171,9 @@ func (m *Machine) resetHard() {
 	m.self.rec.ID = m.self.id
 	m.self.rec.Shard = randomID(m.rand)
 	m.self.rec.ConfigEpoch = 0
-	m.currentEpoch, m.firstEpoch, m.lastVoteEpoch = 0, 0, 0
-	m.boot = Boot{Counter: 1, Nonce: m.rand.Uint64()}
-	m.seq, m.mustKnow = 0, 1
+	m.epochs.current, m.epochs.first, m.epochs.lastVote = 0, 0, 0
+	m.own.boot = Boot{Counter: 1, Nonce: m.rand.Uint64()}
+	m.own.seq, m.lease.mustKnow = 0, 1
 	m.files.directory = directoryState{}
 	m.setVerified()
 	clear(m.ends)
@@ -181,4 +186,28 @@ func (m *Machine) resetHard() {
 func (m *Machine) RequestSave() {
 	m.save(true)
 	m.out.Rewrite = true
+}
+
+// ForgottenConf returns the content of nodes.conf if this node was forgotten and is to start over, and else nil.
+// The server first has to stop accepting the shared users, or it would keep them as its own.
+func (m *Machine) ForgottenConf() []byte {
+	if !m.members[m.self.id].Forgotten || m.pilot.isDismissed() {
+		return nil
+	}
+	if m.sharing.mustSuspend() {
+		return nil
+	}
+	return m.conf()
+}
+
+// StartOver makes a forgotten node a new one, which looks for its cluster. The server has set its data aside.
+// Nothing depends on a forgotten node, so it needs no release from an in-sync set.
+func (m *Machine) StartOver(now time.Duration) {
+	m.at(now)
+	m.endManualFailover()
+	m.self.rec.sync.forgetSet()
+	m.election, m.dataset.foreign = election{}, false
+	m.sync.reset()
+	m.changeShardHistories("")
+	m.reset(true)
 }

@@ -97,7 +97,7 @@ func eachSlot(ranges []slots.Range, f func(slots.Slot)) {
 // slots than before; that is on disk before the admin is answered, since who had them
 // may forget them then. Claims of others are looked at again in the next second, not at once: an edit should be seen, as in Redis.
 func (m *Machine) slotsChanged(gained bool) {
-	m.dirtyState, m.dirtyView = true, true
+	m.dirty.state, m.dirty.view = true, true
 	m.save(gained)
 }
 
@@ -123,10 +123,10 @@ func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) e
 	}
 	n, err := m.slotTarget(id, dontKnowNode(id))
 	if err == nil {
-		err = m.movesAtOnce(s)
+		err = m.migration.movesAtOnce(s)
 	}
 	if err == nil {
-		err = m.checkKeyByKey(n)
+		err = m.sync.checkKeyByKey(n)
 	}
 	if err == nil && m.migrating[s] != n { // a migration that has begun may be resumed
 		err = m.checkDatabases(m.self, n)
@@ -154,10 +154,10 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	}
 	n, err := m.slotTarget(id, dontKnowNode(id))
 	if err == nil {
-		err = cmp.Or(checkNoWitness(m.self), m.movesAtOnce(s))
+		err = cmp.Or(checkNoWitness(m.self), m.migration.movesAtOnce(s))
 	}
 	if err == nil {
-		err = m.checkKeyByKey(n)
+		err = m.sync.checkKeyByKey(n)
 	}
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	}
 	if m.doomed.Has(s) { // the record says so to a replica that takes over
 		m.doomed.Remove(s)
-		m.dirtyRecord = true
+		m.dirty.record = true
 	}
 	m.importing[s] = n
 	delete(m.slotRepl.inherited, s) // the operator finishes this import
@@ -180,7 +180,7 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 // the slots is gone for good, CLUSTER FORGET of that node brings them back.
 func (m *Machine) SetSlotStable(now time.Duration, s slots.Slot) error {
 	m.at(now)
-	if err := m.movesAtOnce(s); err != nil {
+	if err := m.migration.movesAtOnce(s); err != nil {
 		return err
 	}
 	delete(m.importing, s)
@@ -195,11 +195,11 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 	m.at(now)
 	n, err := m.slotTarget(id, unknownNode(id))
 	if err == nil {
-		err = m.movesAtOnce(s)
+		err = m.migration.movesAtOnce(s)
 	}
 	// A migration that was open when the other shard became synchronous may be finished.
 	if owner := m.bound[s]; err == nil && owner != nil && owner != n && m.importing[s] == nil && m.migrating[s] == nil && (owner == m.self || n == m.self) {
-		err = cmp.Or(m.checkKeyByKey(owner), m.checkKeyByKey(n))
+		err = cmp.Or(m.sync.checkKeyByKey(owner), m.sync.checkKeyByKey(n))
 	}
 	if err != nil {
 		return err
@@ -237,20 +237,8 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 		m.newConfigEpoch() // though it may have the greatest that it knows: another one may be on its way
 		m.logf(LogNotice, "configEpoch updated after importing slot %d", s)
 	}
-	m.shout = m.shout || wasMine != (n == m.self) // the slot may go on in a moment
+	m.dirty.tellAll = m.dirty.tellAll || wasMine != (n == m.self) // the slot may go on in a moment
 	m.slotsChanged(n == m.self && !wasMine)
-	return nil
-}
-
-// movesAtOnce is the error for a slot that an admin moves while it goes by itself.
-func (m *Machine) movesAtOnce(s slots.Slot) error {
-	m.endOutgoing() // the migration may have finished since the last tick
-	switch {
-	case m.self.rec.Incoming.Has(s):
-		return errMoveComes
-	case m.outgoing.slots.Has(s):
-		return errMoveGoes
-	}
 	return nil
 }
 

@@ -50,8 +50,8 @@ func TestNoEpochWhileSlotsMove(t *testing.T) {
 	p := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })
 	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
 	m.Ready()
-	m.outgoing = outgoingMigration{to: p.id, token: 1}
-	m.outgoing.slots.Add(3)
+	m.migration.outgoing = outgoingMigration{to: p.id, token: 1}
+	m.migration.outgoing.slots.Add(3)
 	require.NoError(t, m.SetSlotImporting(0, 100, p.id, 0))
 	before := string(m.conf())
 	require.Equal(t, ErrMoveBusy, m.SetSlotNode(0, 100, m.ID(), 1))
@@ -60,7 +60,7 @@ func TestNoEpochWhileSlotsMove(t *testing.T) {
 	require.Equal(t, errMoveGoes, m.SetSlotStable(0, 3))
 	require.Equal(t, before, string(m.conf()))
 
-	m.outgoing = outgoingMigration{}
+	m.migration.outgoing = outgoingMigration{}
 	require.NoError(t, m.SetSlotNode(0, 100, m.ID(), 1))
 	require.Greater(t, m.self.epoch(), p.epoch())
 }
@@ -237,7 +237,7 @@ func TestThereAndBackAtOnce(t *testing.T) {
 		s.move(to, from, slots.Range{First: 5, Last: 5})
 		s.until(10*time.Second, "the way back", func() bool {
 			now := s.serving(5)
-			return len(now) == 1 && now[0] == from && s.allOK() && !to.m.moving()
+			return len(now) == 1 && now[0] == from && s.allOK() && !to.m.migration.moving()
 		})
 	}
 }
@@ -253,9 +253,9 @@ func TestImportedOnOneSide(t *testing.T) {
 	s.call(b, func(m *Machine) { s.must(m.SetSlotImporting(s.now, 5, a.m.ID(), 0)) })
 	s.call(b, func(m *Machine) { s.must(m.SetSlotNode(s.now, 5, b.m.ID(), 0)) })
 	s.run(5 * time.Second)
-	epoch := a.m.currentEpoch
+	epoch := a.m.epochs.current
 	s.run(5 * time.Second)
-	require.Equal(t, epoch, a.m.currentEpoch)
+	require.Equal(t, epoch, a.m.epochs.current)
 	require.True(t, s.converged())
 }
 
@@ -294,8 +294,8 @@ func TestAdminCommandsRightAfterAtomicMigration(t *testing.T) {
 		m := lone(nil)
 		p := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })
 		require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
-		m.outgoing = outgoingMigration{to: p.id, token: 1}
-		m.outgoing.slots.Add(100)
+		m.migration.outgoing = outgoingMigration{to: p.id, token: 1}
+		m.migration.outgoing.slots.Add(100)
 		require.NoError(t, command(m, p.id), name)
 	}
 }

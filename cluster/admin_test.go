@@ -116,7 +116,7 @@ func TestSetConfigEpoch(t *testing.T) {
 	m := lone(nil)
 	require.EqualError(t, m.SetConfigEpoch(0, 1<<63-1), "ERR Invalid config epoch specified: 9223372036854775807")
 	require.NoError(t, m.SetConfigEpoch(0, 7))
-	require.EqualValues(t, 7, m.currentEpoch)
+	require.EqualValues(t, 7, m.epochs.current)
 	require.EqualError(t, m.SetConfigEpoch(0, 8), "ERR Node config epoch is already non-zero")
 	reply, err := m.BumpEpoch(0)
 	require.NoError(t, err)

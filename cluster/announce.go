@@ -31,7 +31,7 @@ func (m *Machine) announce() {
 	r.ExtraDatabases, r.pinning = max(c.Databases-1, 0), m.announcedPinning()
 	if r != m.self.rec {
 		m.self.rec = r
-		m.dirtyRecord = true
+		m.dirty.record = true
 	}
 }
 

@@ -107,7 +107,7 @@ func (b *Backlog) Advance(publish func(*View)) (ended bool) {
 	}
 	ended = written == len(b.stages)
 	// The end of restart recovery rests on the replication ID that is being saved.
-	recovering := b.m.until.Load() == returning
+	recovering := b.m.lease.published.Load() == returning
 	// Only the newest view is ever published, because the lease belongs to it.
 	if v := b.withheld; v != nil && (ended || v.IsReplica() || !recovering && b.allows(v, written)) {
 		b.shown, b.withheld = v, nil
@@ -143,7 +143,7 @@ func (b *Backlog) allows(v *View, stages int) bool {
 	return within(b.shown) || slices.ContainsFunc(b.stages[:stages], func(s *stage) bool { return within(s.view) })
 }
 
-func (b *Backlog) tell(state *savedState) { b.m.beforeSave, b.m.dirtyDigest = state, true }
+func (b *Backlog) tell(state *savedState) { b.m.saving.before, b.m.dirty.digest = state, true }
 
 // servesWithin reports whether the node is a primary in both views, and serves no slot by v that it does not serve by o.
 func (v *View) servesWithin(o *View) bool {

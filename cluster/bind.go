@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -29,14 +30,14 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 	}
 	if old != nil {
 		old.owned--
-		m.dirtyDigest = m.dirtyDigest || old.owned == 0 // it votes no more
+		m.dirty.digest = m.dirty.digest || old.owned == 0 // it votes no more
 		old.slots.Remove(s)
 		old.ranges = nil
 		m.assigned--
 	}
 	if n != nil {
 		n.owned++
-		m.dirtyDigest = m.dirtyDigest || n.owned == 1
+		m.dirty.digest = m.dirty.digest || n.owned == 1
 		n.slots.Add(s)
 		n.ranges = nil
 		m.assigned++
@@ -53,9 +54,9 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 		delete(m.came, s)
 	}
 	if old == m.self || n == m.self {
-		m.dirtyRecord = true
+		m.dirty.record = true
 	}
-	m.dirtyState, m.dirtyView, m.out.Rebound = true, true, true
+	m.dirty.state, m.dirty.view, m.out.Rebound = true, true, true
 	m.save(false)
 }
 
@@ -79,71 +80,94 @@ func (m *Machine) findRanges() {
 // claimsNow reports whether a slot's owner says so itself.
 func (m *Machine) claimsNow(n *node, s slots.Slot) bool { return n == m.self || n.claims(s) }
 
-// bindClaims compares all claims with the table and binds by the rules above.
+// rebinding collects the consequences of one pass over the claims.
+type rebinding struct {
+	primary *node     // of this node's shard
+	winner  *node     // the last node that took slots from it
+	taken   slots.Set // all slots that it has lost
+	kept    slots.Set // those of taken that still have keys to migrate, see leftovers.go
+
+	lostProvisional bool // another claim has beaten a provisional one of this node
+	outbid          bool // this node needs a new configEpoch to beat an outdated claim
+}
+
+// bindClaims compares all claims with the slot table, and applies the rules above.
 func (m *Machine) bindClaims() {
 	m.findReplaced()
-	if m.incoming.from != "" && (m.superseded() || !m.incoming.back && m.beingReplaced()) {
-		m.abortIncoming("a replica has replaced this node")
-	}
+	m.migration.abortIfReplaced()
 	claimed := m.findBest()
-	mine := m.self // whose loss of all slots makes this node a replica
-	if p := m.nodes[m.self.rec.Primary]; p != nil {
-		mine = p
-	}
-	var taker *node           // the last one to take slots from mine
-	var taken, kept slots.Set // kept are those with leftovers
-	lostProvisional, outbid := false, false
+	r := rebinding{primary: cmp.Or(m.nodes[m.self.rec.Primary], m.self)}
 	for s := range claimed.All() {
-		n, o := m.best[s], m.bound[s]
-		if from := m.importing[s]; from != nil {
-			if o != from || !tookPlace(n, from) && (n.rec.Shard != from.rec.Shard || n.rank(s) <= from.rank(s)) {
-				continue
-			}
-			m.importing[s] = n
+		if n := m.best[s]; m.followImportSource(s, n) && m.acceptsClaim(&r, s, n) {
+			m.applyClaim(&r, s, n)
 		}
-		if o != nil && m.claimsNow(o, s) && n.rank(s) <= o.rank(s) {
-			continue
-		}
-		provisional := n.claimsProvisionally(s)
-		if o == m.self && !provisional && !o.fenced() && m.oldNews(n, s) {
-			outbid = true
-			continue
-		}
-		if provisional && o == m.self && m.outgoing.given() && m.outgoing.slots.Has(s) {
-			continue
-		}
-		switch {
-		case o == m.self && o.claimsProvisionally(s) && !m.incoming.back:
-			lostProvisional = true
-		case o == mine && !provisional:
-			taker = n
-			taken.Add(s)
-			if m.leavesKeysBehind(mine, s) {
-				kept.Add(s)
-			}
-		}
-		delete(m.migrating, s)
-		m.bind(s, n)
-		if mine == m.self && kept.Has(s) {
-			m.keepLeftovers(s)
-		}
-		// Others count on what a primary or a voter knows. Of another replica, only the slots that it would inherit must be on its disk.
-		m.dirtySync = m.dirtySync || m.self.primary() || m.votes(m.self) || n == mine || n.rec.Shard == m.self.rec.Shard
 	}
-	if outbid && !m.moving() {
+	if r.outbid && !m.migration.moving() {
 		m.newConfigEpoch()
-		m.shout = true
+		m.dirty.tellAll = true
 	}
 	m.markBadClaims()
-	if lostProvisional {
-		m.abortIncoming("another node owns them")
+	if r.lostProvisional {
+		m.migration.abortIncoming("another node owns them")
 	}
-	if !m.followSuccessor() && taker != nil {
+	if !m.followSuccessor() && r.winner != nil {
 		// Voters renew no lease while this node's record claims a slot of another. In a
 		// reshard, gossip alone would keep them behind until the lease expires.
-		m.shoutPrimaries = m.shoutPrimaries || mine == m.self
-		m.lost(mine, taker, &taken, &kept)
+		m.dirty.tellPrimaries = m.dirty.tellPrimaries || r.primary == m.self
+		m.lost(r.primary, r.winner, &r.taken, &r.kept)
 	}
+}
+
+// followImportSource makes n the source of an importing slot if it has replaced the source. It returns false if the slot
+// is being imported from another node, so that n's claim must be ignored.
+func (m *Machine) followImportSource(s slots.Slot, n *node) bool {
+	from := m.importing[s]
+	if from == nil {
+		return true
+	}
+	replaced := tookPlace(n, from) || n.rec.Shard == from.rec.Shard && n.rank(s) > from.rank(s)
+	if m.bound[s] != from || !replaced {
+		return false
+	}
+	m.importing[s] = n
+	return true
+}
+
+// acceptsClaim reports whether n takes a slot from its present owner.
+func (m *Machine) acceptsClaim(r *rebinding, s slots.Slot, n *node) bool {
+	switch owner := m.bound[s]; {
+	case owner != nil && m.claimsNow(owner, s) && n.rank(s) <= owner.rank(s):
+		return false
+	case owner != m.self:
+		return true
+	case n.claimsProvisionally(s):
+		return !m.migration.released(s)
+	case !owner.fenced() && m.oldNews(n, s):
+		r.outbid = true
+		return false
+	}
+	return true
+}
+
+// applyClaim binds a slot to n, and notes what this node's shard loses by that.
+func (m *Machine) applyClaim(r *rebinding, s slots.Slot, n *node) {
+	switch owner := m.bound[s]; {
+	case owner == m.self && owner.claimsProvisionally(s) && !m.migration.reclaiming():
+		r.lostProvisional = true
+	case owner == r.primary && !n.claimsProvisionally(s):
+		r.winner = n
+		r.taken.Add(s)
+		if m.leavesKeysBehind(r.primary, s) {
+			r.kept.Add(s)
+		}
+	}
+	delete(m.migrating, s)
+	m.bind(s, n)
+	if r.primary == m.self && r.kept.Has(s) {
+		m.keepLeftovers(s)
+	}
+	// Other nodes rely on what a primary or a voter knows. Any other replica only has to sync the slots that it would inherit.
+	m.dirty.sync = m.dirty.sync || m.self.primary() || m.votes(m.self) || n == r.primary || n.rec.Shard == m.self.rec.Shard
 }
 
 // arrival is a slot that SETSLOT NODE brought here a moment ago. Older news of its source may still be on their way, in which that claims
@@ -159,8 +183,7 @@ func (m *Machine) oldNews(n *node, s slots.Slot) bool {
 	if !came || m.now >= a.until || !a.isOf(n) {
 		return false
 	}
-	g := &m.outgoing // who got the slot back claims it with a later epoch
-	return !(g.given() && g.slots.Has(s) && n.epoch() >= g.epoch)
+	return !m.migration.claimsReleased(n, s) // the slot may have migrated back since
 }
 
 func (a arrival) isOf(n *node) bool { return n == a.from || tookPlace(n, a.from) }
@@ -255,164 +278,6 @@ func (m *Machine) sendWinners(n *node) {
 		}
 	}
 	m.sendRecords(n.id, ids)
-}
-
-// lost goes on after slots of this node, or of its primary, went to others.
-func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
-	if mine != m.self && m.catchingUp() {
-		return
-	}
-	gone := *taken
-	gone.Subtract(kept)
-	if successor := m.nodes[m.ownerOfShard(mine.rec.Shard)]; mine.owned == 0 && successor != nil && successor != m.self {
-		taker = successor // the news of a migration may arrive after that of the failover
-	}
-	if mine.owned == 0 && (m.followsTaker(mine, taker) || taken.Len() == taker.rec.Claims.Len() || m.superseded()) && !m.keepsShard(mine, &gone) {
-		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", taker.label())
-		m.emitFollow(taker, causeLastSlots)
-		m.becomeReplica(taker)
-		return
-	}
-	if mine == m.self && !gone.Empty() {
-		m.loseKeys(&gone)
-	}
-}
-
-// followsTaker reports whether a node follows the one that got its shard's last slots. The autopilot has its own plans
-// for a drained shard.
-func (m *Machine) followsTaker(mine, taker *node) bool {
-	if m.piloted() {
-		return taker.rec.Shard == mine.rec.Shard
-	}
-	return m.cfg.AllowReplicaMigration
-}
-
-// loss is slots whose keys are to be deleted, as they belong to another node now. That waits until a majority of the voters knows: before
-// that a replica of this node could be elected for them, and would have deleted the keys, too.
-type loss struct {
-	slots slots.Set
-	seq   uint64    // of the record that a majority has to know
-	next  slots.Set // for the next record
-	open  bool      // there are any in slots or next
-
-	unconfirmed unconfirmedLoss
-}
-
-// loseKeys has the keys of slots deleted. If the node ends before that is done, it goes on after its next start.
-func (m *Machine) loseKeys(taken *slots.Set) {
-	m.loss.next.Union(taken)
-	m.loss.open = true
-	m.doomed.Union(taken)
-	m.dirtyRecord, m.dirtyView = true, true
-	m.save(false)
-	m.logf(LogNotice, "%d slots are now owned by other nodes: deleting their keys from this node", taken.Len())
-}
-
-// deleteLost is called by Ready when the own record is up to date.
-func (m *Machine) deleteLost() {
-	l := &m.loss
-	if !l.open || m.lacksHistories() {
-		return
-	}
-	if l.slots.Empty() {
-		l.slots, l.seq, l.next = l.next, m.seq, slots.Set{}
-		if m.piloted() { // the next step waits for the deletion
-			m.shoutPrimaries, m.sync.probe = true, true
-		}
-	}
-	if !m.noVoters() && !m.quorate(func(n *node) bool { return n == m.self || n.knows >= l.seq }, nil) {
-		return
-	}
-	gone := l.slots
-	l.slots, l.open = slots.Set{}, !l.next.Empty()
-	for s := range gone.All() {
-		if !m.doomed.Has(s) { // it has come back meanwhile
-			gone.Remove(s)
-		}
-	}
-	if !gone.Empty() {
-		m.out.Lost = &gone
-	}
-}
-
-// Deleted is called when the keys of Ready.Lost are gone.
-func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
-	m.at(now)
-	gone := *set
-	gone.Subtract(&m.loss.slots) // these came, and were lost, once more since
-	gone.Subtract(&m.loss.next)
-	m.doomed.Subtract(&gone)
-	m.files.directory.oldKeys = m.files.directory.oldKeys && !m.doomed.Empty()
-	m.dirtyRecord, m.dirtyView, m.shoutPrimaries = true, true, m.shoutPrimaries || m.piloted()
-	m.save(false)
-}
-
-// becomeReplica gives this node its role in the topology.
-func (m *Machine) becomeReplica(of *node) {
-	r := &m.self.rec
-	if r.Primary == of.id {
-		return
-	}
-	if !m.doc.votes(m.self.id) { // a fixed voter stays one
-		m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
-	}
-	m.endManualFailover()
-	m.election, m.yielding = election{}, yielding{} // for the place of another one
-	m.forgetMoves()
-	m.followOpenSlots(of)
-	m.stayInSet()
-	m.setRefusal(false)
-	m.files.directory.ordered = false
-	m.sync = inSync{}
-	r.Primary, r.WantsReplica = of.id, false
-	m.joinShard(of.rec.Shard)
-	clear(m.importing)
-	clear(m.migrating)
-	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyView = true, true, true, true
-	m.shout = true // the primary may be asked to hand over in a moment
-	m.save(true)
-}
-
-// becomePrimary turns a replica into a primary without slots, in a shard of its
-// own.
-func (m *Machine) becomePrimary() {
-	m.setRefusal(false)
-	m.self.rec.Primary, m.slotRepl.copy = "", nil
-	m.self.rec.Shard = randomID(m.rand)
-	m.self.rec.sync.forgetSet()
-	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyView = true, true, true, true
-	m.save(true)
-	m.resolveCollisions()
-}
-
-// foldChain keeps replicas of replicas out of the topology: when this node's
-// primary became a replica, this node follows the same primary. A replica in its
-// place is one whose election this node has not heard of yet; whom it followed
-// before may be of another shard. It also keeps the shard id of its primary.
-func (m *Machine) foldChain() {
-	p := m.nodes[m.self.rec.Primary]
-	if p == nil || m.self.rec.directory.refuses || m.catchingUp() {
-		return
-	}
-	if pp := m.nodes[p.rec.Primary]; pp != nil && pp != m.self && pp.primary() {
-		m.logf(LogNotice, "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster %s", pp.label())
-		m.emitFollow(pp, causeChain)
-		m.becomeReplica(pp)
-		return
-	}
-	m.joinShard(p.rec.Shard)
-}
-
-// joinShard gives this replica the shard id of its primary, "" if that is not known.
-func (m *Machine) joinShard(id string) {
-	if id != "" && id != m.self.rec.Shard {
-		m.changeShardHistories(id)
-		m.self.rec.Shard = id
-		m.self.rec.sync.forgetSet()
-		m.foreign, m.dirtyRecord = true, true
-		m.data.FromPrimary = false
-		m.SetData(m.data)
-	}
 }
 
 func slotOf(i int) slots.Slot { return slots.Slot(i) }

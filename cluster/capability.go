@@ -37,12 +37,12 @@ func (c Capabilities) Has(want Capabilities) bool { return c&want == want }
 // want. It is false while the member is known only from a nodes.conf, and from
 // the moment it reconnects after a restart until its new record arrives. A
 // disconnected member keeps the capabilities that it announced last.
-func (m *Machine) Supports(id string, want Capabilities) bool {
-	n := m.nodes[id]
+func (c *core) Supports(id string, want Capabilities) bool {
+	n := c.nodes[id]
 	if n == nil {
 		return false
 	}
-	if link := m.ends[id]; link.up && link.boot != n.rec.Version.Boot {
+	if link := c.ends[id]; link.up && link.boot != n.rec.Version.Boot {
 		return false // the record describes another process, possibly another release
 	}
 	return n.rec.Capabilities.Has(want)
@@ -51,9 +51,9 @@ func (m *Machine) Supports(id string, want Capabilities) bool {
 // AllSupport reports whether Supports holds for every member, including failed
 // members and those whose record has not arrived. The result can become false
 // again when a node joins or restarts.
-func (m *Machine) AllSupport(want Capabilities) bool {
-	for id, e := range m.members {
-		if !e.Forgotten && !m.Supports(id, want) {
+func (c *core) AllSupport(want Capabilities) bool {
+	for id, e := range c.members {
+		if !e.Forgotten && !c.Supports(id, want) {
 			return false
 		}
 	}

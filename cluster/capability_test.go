@@ -11,7 +11,7 @@ import (
 func TestCapabilities(t *testing.T) {
 	const future Capabilities = 1 << 63
 	m := lone(nil)
-	own, err := ParseRecord(m.hello)
+	own, err := ParseRecord(m.own.encoded)
 	require.NoError(t, err)
 	require.Equal(t, ownCapabilities, own.Capabilities)
 	require.True(t, m.AllSupport(ownCapabilities))

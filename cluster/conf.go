@@ -82,7 +82,7 @@ const (
 func (m *Machine) conf() []byte {
 	const usualPerNode = 320 // bytes
 	b := make([]byte, 0, usualPerNode*len(m.order))
-	if m.needsNewFormat() {
+	if m.voters.needsNewFormat() {
 		b = append(b, formatGuard+"\n"...)
 	}
 	if m.pinned.from > 0 {
@@ -93,12 +93,12 @@ func (m *Machine) conf() []byte {
 		b = m.appendConfNode(b, n, n.ranges)
 	}
 	b = append(b, "vars currentEpoch "...)
-	b = strconv.AppendUint(b, m.currentEpoch, 10)
+	b = strconv.AppendUint(b, m.epochs.current, 10)
 	b = append(b, " lastVoteEpoch "...)
-	b = strconv.AppendUint(b, m.lastVoteEpoch, 10)
+	b = strconv.AppendUint(b, m.epochs.lastVote, 10)
 	b = fmt.Appendf(b, " %s %d", varFormat, m.confFormat())
 	b = append(b, " "+varBoot+" "...)
-	b = strconv.AppendUint(b, m.boot.Counter, 10)
+	b = strconv.AppendUint(b, m.own.boot.Counter, 10)
 	b = append(b, " "+varLease+" "...)
 	b = strconv.AppendInt(b, m.cfg.lease().Milliseconds(), 10)
 	if m.cluster != "" {
@@ -110,16 +110,16 @@ func (m *Machine) conf() []byte {
 	for _, flag := range []struct {
 		name string
 		on   bool
-	}{{varWants, m.self.rec.WantsReplica}, {varForeign, m.foreign}, {varStale, m.stale}, {varUnsaved, m.files.unsaved}} {
+	}{{varWants, m.self.rec.WantsReplica}, {varForeign, m.dataset.foreign}, {varStale, m.dataset.stale}, {varUnsaved, m.files.unsaved}} {
 		if flag.on {
 			b = fmt.Appendf(b, " %s 1", flag.name)
 		}
 	}
-	b = m.appendConfMoves(b)
+	b = m.migration.appendConf(b)
 	b = m.appendConfFences(b)
-	b = m.appendConfSync(b)
+	b = m.sync.appendConf(b)
 	b = m.appendConfDirectories(b)
-	b = m.appendConfVoting(b)
+	b = m.voters.appendConf(b)
 	b = m.appendConfAliases(b)
 	b = m.pinned.appendConf(b)
 	b = m.slotRepl.copy.appendConf(b)
@@ -135,27 +135,9 @@ func (m *Machine) conf() []byte {
 
 func (m *Machine) appendVotes(b []byte) []byte {
 	sep := " " + varVotes + " "
-	for _, o := range m.open {
+	for _, o := range m.ballots.open {
 		b = fmt.Appendf(b, "%s%s:%s:%d", sep, o.place, o.by, o.epoch)
 		sep = ","
-	}
-	return b
-}
-
-// appendConfMoves appends what moves of slots mean after a restart.
-func (m *Machine) appendConfMoves(b []byte) []byte {
-	in := m.self.rec.Incoming
-	in.Union(&m.doomed)
-	if m.incoming.back { // they are the gift, still
-		in.Subtract(&m.incoming.slots)
-	} else if m.incoming.seq != 0 {
-		b = fmt.Appendf(b, " %s %s", varProvisionalClaim, m.incoming.from)
-	}
-	if !in.Empty() {
-		b = fmt.Appendf(b, " %s %s", varIncoming, confSlots(&in))
-	}
-	if g := &m.outgoing; g.given() {
-		b = fmt.Appendf(b, " %s %s:%d:%d:%s", varOutgoingMigration, g.to, g.epoch, g.token, confSlots(&g.slots))
 	}
 	return b
 }
@@ -369,12 +351,12 @@ func parseVersion(text string) (v Version, err error) {
 
 // restore takes over what a former life saved.
 func (m *Machine) restore(s *Saved) {
-	m.currentEpoch, m.lastVoteEpoch = s.CurrentEpoch, s.LastVote
-	m.boot.Counter = min(s.Boot+1, maxCount)
+	m.epochs.current, m.epochs.lastVote = s.CurrentEpoch, s.LastVote
+	m.own.boot.Counter = min(s.Boot+1, maxCount)
 	m.orderBoot()
-	m.cluster, m.foreign, m.stale = s.Cluster, s.Foreign, s.Stale
-	m.honours = max(m.honours, m.now+outlast(s.Lease))
-	m.past, m.files, m.pinned = s.Past, s.files, s.pinning
+	m.cluster, m.dataset.foreign, m.dataset.stale = s.Cluster, s.Foreign, s.Stale
+	m.ballots.honorUntil = max(m.ballots.honorUntil, m.now+outlast(s.Lease))
+	m.dataset.histories, m.files, m.pinned = s.Past, s.files, s.pinning
 	for _, v := range s.Votes {
 		m.noteVote(openVote{place: v.Place, by: v.By, epoch: v.Epoch, at: m.now})
 	}
@@ -388,7 +370,7 @@ func (m *Machine) restore(s *Saved) {
 	m.self.rec.Claims = slots.Set{}
 	for i := range s.Nodes {
 		sn := &s.Nodes[i]
-		m.currentEpoch = max(m.currentEpoch, sn.Record.ConfigEpoch)
+		m.epochs.current = max(m.epochs.current, sn.Record.ConfigEpoch)
 		n := m.nodes[sn.ID]
 		if n == nil {
 			continue
@@ -402,8 +384,11 @@ func (m *Machine) restore(s *Saved) {
 	}
 	m.restoreDirectory(s)
 	m.restoreMigrations(s)
-	m.restoreVoting(&s.voting)
-	m.slotRepl.copy, m.pendingEpoch = s.open, pendingEpoch{m.self.epoch(), 1}
+	m.voters.restore(&s.voting)
+	m.pilot.restore()
+	m.sharing.restore(&s.voting)
+	m.voters.checkSeat()
+	m.slotRepl.copy, m.epochs.pending = s.open, pendingEpoch{m.self.epoch(), 1}
 	if s.Boot != 0 { // Redis does not save it, and works it out from the slots
 		m.self.rec.WantsReplica = s.Wants
 	}
@@ -466,9 +451,7 @@ func (m *Machine) restoreMigrations(s *Saved) {
 	default:
 		m.loseKeysIfClaimed(&s.Incoming)
 	}
-	if g := s.Gift; g.To != "" {
-		m.outgoing = outgoingMigration{to: g.To, slots: g.Slots, token: g.Token, epoch: g.Epoch, at: m.now, mine: map[string]bool{}}
-	}
+	m.migration.restoreOutgoing(&s.Gift)
 }
 
 // shardOf invents a shard id for a node whose file had none (Redis before 7.2):

@@ -30,14 +30,14 @@ func TestConfRoundTrip(t *testing.T) {
 	require.NoError(t, err, "%s", m.conf())
 	again := New(m.cfg, saved, time.Second, 2)
 	require.Equal(t, m.ID(), again.ID())
-	require.Equal(t, m.boot.Counter+1, again.boot.Counter)
+	require.Equal(t, m.own.boot.Counter+1, again.own.boot.Counter)
 	again.self.rec.Version, m.self.rec.Version = Version{}, Version{}
 	require.Equal(t, m.members, again.members)
 	require.Equal(t, string(m.view().AppendNodes(nil, Entrance{TLS: true})), string(again.view().AppendNodes(nil, Entrance{TLS: true})))
 	require.Equal(t, m.view().Slots(Entrance{}), again.view().Slots(Entrance{}))
 	require.Equal(t, m.view().Shards(Entrance{}), again.view().Shards(Entrance{}))
 	require.Equal(t, m.cluster, again.cluster)
-	require.Equal(t, m.currentEpoch, again.currentEpoch)
+	require.Equal(t, m.epochs.current, again.epochs.current)
 	for id, n := range m.nodes {
 		require.Equal(t, n.rec.Version, again.nodes[id].rec.Version)
 	}
@@ -147,7 +147,7 @@ func TestGreatestNumbers(t *testing.T) {
 	read := func(r Ready) *Saved {
 		saved, err := ParseConf(r.Save.Text)
 		require.NoError(t, err)
-		_, err = ParseRecord(m.hello)
+		_, err = ParseRecord(m.own.encoded)
 		require.NoError(t, err)
 		for _, b := range r.Broadcast {
 			_, err = parseDelta(b.Body)

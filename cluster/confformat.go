@@ -22,7 +22,7 @@ func (m *Machine) confFormat() int {
 	switch {
 	case m.pinned.from > 0:
 		return confFormat
-	case m.needsNewFormat():
+	case m.voters.needsNewFormat():
 		return 2
 	}
 	return 1

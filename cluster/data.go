@@ -45,14 +45,22 @@ func (d Data) Has(p Position) bool {
 	return p == Position{} || d.Next == p.History && d.Offset >= p.Offset
 }
 
+// datasetState is what the machine knows about the data set besides Data.
+type datasetState struct {
+	known     bool     // SetData was called
+	foreign   bool     // the data is still that of another shard
+	stale     bool     // it is too old for an automatic failover, see validity.go
+	histories []uint32 // its replication IDs, see noteHistory
+}
+
 // SetData tells the machine what data the node has. That of a replica that came from another
 // shard counts for nothing until it is its primary's: nobody must be elected with it.
 func (m *Machine) SetData(d Data) {
-	m.dataKnown = true
+	m.dataset.known = true
 	if dir := &m.files.directory; !dir.verified && dir.loadedEnd == 0 && !d.Loading {
 		dir.loadedEnd = d.Offset + 1
 	}
-	if m.foreign {
+	if m.dataset.foreign {
 		p := m.nodes[m.self.rec.Primary]
 		if !d.Loading && (m.self.primary() && !(m.recovery.on && m.lacksHistories()) || d.FromPrimary || p != nil && p.history == d.History) {
 			m.adoptShardData(&d)

@@ -14,20 +14,17 @@ func (m *Machine) tickFailures() {
 			continue
 		}
 		n.pfail, changed = true, true
-		m.dirtyState, m.dirtyView = true, true
+		m.dirty.state, m.dirty.view = true, true
 		m.logf(LogVerbose, "*** NODE %s possibly failing", n.label())
 	}
 	for _, n := range m.order {
 		m.judge(n)
 	}
-	if changed || m.now >= m.nextLists {
-		m.nextLists = m.now + m.cfg.NodeTimeout/2
+	if changed || m.now >= m.timers.nextReports {
+		m.timers.nextReports = m.now + m.cfg.NodeTimeout/2
 		m.sendReports()
 	}
 }
-
-// silent reports whether the node has not answered for T.
-func (m *Machine) silent(n *node) bool { return n.since != 0 && m.now-n.since > m.cfg.NodeTimeout }
 
 // sendReports sends a voter's list of unreachable nodes to everybody who can be
 // reached, also when it has just become empty: absence takes a report back.
@@ -109,7 +106,7 @@ func (m *Machine) FailureReports(now time.Duration, id string) (int, error) {
 // judge turns PFAIL into FAIL if a majority of the voters agrees. Not in the first T/2 after this node was in a minority: when
 // a network heals, the first two who meet agree that they have not heard of anybody else.
 func (m *Machine) judge(n *node) {
-	if !n.pfail || n.fail || m.now < m.healing {
+	if !n.pfail || n.fail || m.now < m.timers.healing {
 		return
 	}
 	m.freshReports(n)
@@ -135,7 +132,7 @@ func (m *Machine) markFailed(n *node) {
 		n.nextPing = m.now
 	}
 	n.pfail, n.fail, n.failAt = false, true, m.now
-	m.dirtyState, m.dirtyView = true, true
+	m.dirty.state, m.dirty.view = true, true
 	m.save(false)
 	if n.id == m.self.rec.Primary {
 		m.tickElection()
@@ -177,7 +174,7 @@ func (m *Machine) alive(n *node) {
 	default:
 		return
 	}
-	m.dirtyState, m.dirtyView = true, true
+	m.dirty.state, m.dirty.view = true, true
 	m.save(false)
 }
 
@@ -195,7 +192,7 @@ func (m *Machine) serves(n *node) {
 		m.save(false)
 	}
 	n.pfail = false
-	m.dirtyState, m.dirtyView = true, true
+	m.dirty.state, m.dirty.view = true, true
 }
 
 // recovered ends FAIL. All that the node claims counts again: see DelSlots.
@@ -204,15 +201,6 @@ func (m *Machine) recovered(n *node) {
 	n.fail = false
 	if rec, err := ParseRecord(n.raw); err == nil { // else it is known from nodes.conf only
 		n.rec.Claims = rec.Claims
-		m.dirtyClaims = true
+		m.dirty.claims = true
 	}
-}
-
-func (m *Machine) hasReplica(n *node) bool {
-	for _, o := range m.order {
-		if o.rec.Primary == n.id {
-			return true
-		}
-	}
-	return false
 }

@@ -12,7 +12,7 @@ const errFailoverDiverged = Error("ERR This replica could not apply a command of
 // divergenceChanged announces a change of Data.Diverged, and ends a failover that began before it.
 func (m *Machine) divergenceChanged() {
 	m.announce()
-	m.shout = true
+	m.dirty.tellAll = true
 	if m.data.Diverged && !m.self.primary() {
 		m.endManualFailover()
 		m.election = election{}

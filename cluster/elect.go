@@ -28,6 +28,21 @@ type election struct {
 	floor time.Duration // see electionLimit
 }
 
+// failoverState is what outlasts a single election.
+type failoverState struct {
+	// On a replica.
+	manual    manualFailover
+	attempt   uint64 // numbers its manual failovers, and also grows across restarts
+	hindrance string // why it cannot be elected, as last logged
+
+	// On a primary.
+	yielding  yielding
+	successor string // the replica that HandOver has asked
+	deposed   string // the primary that this node has replaced
+	deposedBy uint64 // the epoch of that failover; what that primary did later is unrelated
+	hasty     bool   // that primary was so new that its own predecessor may still serve
+}
+
 // What an election takes, as parts of T.
 const (
 	electionTimeout = 4  // an attempt without a majority is given up
@@ -44,23 +59,23 @@ func (m *Machine) tickElection() {
 	}
 	p := m.nodes[m.self.rec.Primary]
 	e := &m.election
-	if p == nil || !p.fail && m.manual.stage == manualNone || p.owned == 0 {
+	if p == nil || !p.fail && m.failover.manual.stage == manualNone || p.owned == 0 {
 		*e = election{}
-		m.mayNot, m.events.hindrance = "", ""
+		m.failover.hindrance, m.events.hindrance = "", ""
 		return
 	}
-	if !p.fail && m.manual.stage == manualWaiting {
+	if !p.fail && m.failover.manual.stage == manualWaiting {
 		return
 	}
 	if why := m.hindrance(p); why != "" {
-		if why != m.mayNot {
+		if why != m.failover.hindrance {
 			m.logf(LogWarning, "Currently unable to failover: %s", why)
 		}
 		m.emitHindrance(p, why)
-		m.mayNot, *e = why, election{}
+		m.failover.hindrance, *e = why, election{}
 		return
 	}
-	m.mayNot = ""
+	m.failover.hindrance = ""
 	if e.start == 0 {
 		m.plan(p)
 		return
@@ -99,7 +114,7 @@ func (m *Machine) tickOwnPlace() {
 		doubt = doubt || m.votes(n) && !m.silent(n) && slices.Contains(n.contested, m.self.id)
 	}
 	switch {
-	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.electable(m.self) || m.incoming.seq != 0 && !m.incoming.back:
+	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.sync.electable(m.self) || m.migration.claimsNewSlots():
 		m.election = election{}
 	case m.election.start == 0:
 		m.election = election{start: m.now + m.cfg.NodeTimeout, wants: m.self.id}
@@ -113,10 +128,10 @@ func (m *Machine) hindrance(p *node) string {
 	if m.self.rolledBack() {
 		return "This replica was started from an old copy of its directory."
 	}
-	if !m.electable(p) {
+	if !m.sync.electable(p) {
 		return "This replica is not in the in-sync set of its master, so it may lack acknowledged writes."
 	}
-	if m.manual.elects() && !m.foreign || m.revives(p) {
+	if m.failover.manual.elects() && !m.dataset.foreign || m.pilot.revives(p) {
 		return ""
 	}
 	d := &m.data
@@ -147,7 +162,7 @@ func (m *Machine) plan(p *node) {
 			others++
 		}
 	}
-	if m.manual.elects() {
+	if m.failover.manual.elects() {
 		others = 0
 	}
 	delay := time.Duration(rank)*m.cfg.NodeTimeout/rankDelay + time.Duration(others)*m.cfg.NodeTimeout/shardDelay
@@ -160,11 +175,11 @@ func (m *Machine) plan(p *node) {
 
 // rankFor counts the replicas that should take the place of p rather than this one, unless it was told to.
 func (m *Machine) rankFor(p *node) (rank int) {
-	if m.manual.elects() {
+	if m.failover.manual.elects() {
 		return 0
 	}
 	for _, n := range m.order {
-		if n.rec.Primary == p.id && n != m.self && !n.fail && !n.pfail && !n.rec.NoFailover && m.mayReplace(n.incarnation(), p) && m.better(n) {
+		if n.rec.Primary == p.id && n != m.self && !n.fail && !n.pfail && !n.rec.NoFailover && m.sync.mayReplace(n.incarnation(), p) && m.better(n) {
 			rank++
 		}
 	}
@@ -198,13 +213,13 @@ func (m *Machine) winsTie(n *node) bool {
 
 // stand begins to ask for votes. The epoch is on the disk before anybody hears of it.
 func (m *Machine) stand(p *node) {
-	m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
-	m.election.epoch, m.election.asked = m.currentEpoch, m.now
+	m.epochs.current = min(m.epochs.current+1, maxEpoch)
+	m.election.epoch, m.election.asked = m.epochs.current, m.now
 	m.election.votes, m.election.floor = make(map[string]bool), m.electionFloor()
 	m.election.least, m.election.most = m.cfg.lease(), m.cfg.lease()
-	m.dirtyView = true
+	m.dirty.view = true
 	m.save(true)
-	m.logf(LogNotice, "Starting a failover election for epoch %d.", m.currentEpoch)
+	m.logf(LogNotice, "Starting a failover election for epoch %d.", m.epochs.current)
 	m.ask(p)
 }
 
@@ -222,7 +237,7 @@ func (m *Machine) ask(p *node) {
 
 func (m *Machine) askFor(p *node) *ask {
 	return &ask{
-		epoch: m.election.epoch, of: failure{p.id, p.rec.Version.Boot}, claimed: p.epoch(), forced: m.manual.elects() || p == m.self,
+		epoch: m.election.epoch, of: failure{p.id, p.rec.Version.Boot}, claimed: p.epoch(), forced: m.failover.manual.elects() || p == m.self,
 		knowledge: m.knowledge(), slots: p.slots,
 	}
 }
@@ -277,7 +292,7 @@ func (m *Machine) hasVotes() bool {
 // as much as an attempt takes: those who have voted for it hear that it has not won, and are free to vote for a better one.
 func (m *Machine) retry() {
 	p := m.nodes[m.self.rec.Primary]
-	if p != nil && m.manual.stage == manualVoting {
+	if p != nil && m.failover.manual.stage == manualVoting {
 		m.election = election{}
 		m.askPause(p)
 		return
@@ -297,7 +312,7 @@ func (m *Machine) retry() {
 func (m *Machine) win() {
 	e := m.election
 	p := m.nodes[e.wants]
-	if !m.electable(p) || e.epoch < m.self.epoch() { // CLUSTER BUMPEPOCH has overtaken the election
+	if !m.sync.electable(p) || e.epoch < m.self.epoch() { // CLUSTER BUMPEPOCH has overtaken the election
 		m.election = election{}
 		return
 	}
@@ -308,13 +323,15 @@ func (m *Machine) win() {
 	m.logf(LogNotice, "Failover election won: I'm the new master.")
 	m.logf(LogNotice, "configEpoch set to %d after successful failover", e.epoch)
 	m.emitWin(p, e.epoch)
-	m.elected, m.mandate = e.asked, e.least
-	m.hasty = m.now < p.leads+outlast(m.cfg.lease())
-	if !over && !m.manual.paused { // the primary before may still serve
-		m.stepsBack = m.now + outlast(e.most)
+	m.lease.electedAt, m.lease.votesLast = e.asked, e.least
+	m.failover.hasty = m.now < p.leads+outlast(m.cfg.lease())
+	if !over && !m.failover.manual.paused { // the primary before may still serve
+		m.lease.notBefore = m.now + outlast(e.most)
 	}
-	if m.sync.keepUntil = 0; !over {
-		m.sync.keepUntil = m.now + outlast(e.most)
+	if over {
+		m.sync.keepFormerPrimary(0)
+	} else {
+		m.sync.keepFormerPrimary(m.now + outlast(e.most))
 	}
 	for _, o := range e.open { // what others have voted for binds this voter, too
 		if o.place != p.id && m.primariesVote() {
@@ -325,19 +342,16 @@ func (m *Machine) win() {
 	if p == m.self {
 		m.keepPlace(e.epoch)
 	} else {
-		m.takeOver(p, e.epoch, m.manual.stage == manualForced && !m.manual.paused && !p.rec.sync.on())
+		m.takeOver(p, e.epoch, m.failover.manual.stage == manualForced && !m.failover.manual.paused && !p.rec.sync.on())
 	}
 }
 
 // keepPlace ends the doubt whether this primary has lost its place. What it was about to get back it has.
 func (m *Machine) keepPlace(epoch uint64) {
 	m.election = election{}
-	if m.incoming.back {
-		m.finishIncoming()
-	}
-	m.outgoing = outgoingMigration{}
+	m.migration.keepReleased()
 	if s := &m.self.rec.sync; s.on() {
-		m.beginTerm(epoch, s.members.all())
+		m.sync.beginTerm(epoch, s.members.all())
 	}
 	m.begin(epoch)
 }
@@ -345,27 +359,27 @@ func (m *Machine) keepPlace(epoch uint64) {
 // begin is the start of this node as the primary of an epoch.
 func (m *Machine) begin(epoch uint64) {
 	m.endVotes(func(o *openVote) bool { return o.place == m.self.id && o.epoch <= epoch })
-	m.mustKnow = m.seq + 1 // the record that Ready is about to write
-	m.currentEpoch = max(m.currentEpoch, epoch)
-	if m.lastVoteEpoch < epoch { // as a voter it must not give away the epoch that it has
-		m.lastVoteEpoch, m.votedFor = epoch, m.self.id
+	m.lease.mustKnow = m.own.seq + 1 // the record that Ready is about to write
+	m.epochs.current = max(m.epochs.current, epoch)
+	if m.epochs.lastVote < epoch { // as a voter it must not give away the epoch that it has
+		m.epochs.lastVote, m.ballots.votedFor = epoch, m.self.id
 	}
 	m.setConfigEpoch(epoch)
-	m.dirtyState, m.shout = true, true
+	m.dirty.state, m.dirty.tellAll = true, true
 }
 
 // takeOver gives this replica the slots of its primary, and tells everybody. A forced promotion (FORCE or TAKEOVER)
 // does not wait for the lease of the old primary to expire.
 func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	if m.self.rec.Forced = forced; forced {
-		m.stepsBack = 0
+		m.lease.notBefore = 0
 	}
-	m.election, m.manual, m.deposed, m.deposedBy = election{}, manualFailover{}, p.id, epoch
+	m.election, m.failover.manual, m.failover.deposed, m.failover.deposedBy = election{}, manualFailover{}, p.id, epoch
 	m.inheritOpenSlots(p)
 	m.self.rec.Primary = ""
 	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
 	m.trackUnsaved()
-	m.inheritSet(p, epoch)
+	m.sync.inheritSet(p, epoch)
 	m.wantReplica(true)
 	stray := p.rec.Incoming // keys that came in for slots that are not the primary's,
 	stray.Union(&p.rec.Claims)
@@ -383,7 +397,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.endRefusal()
 	m.succeedInVotes(p, epoch)
 	if m.primariesVote() { // it inherits the old primary's vote
-		m.honours = max(m.honours, m.now+outlast(max(m.cfg.lease(), p.promise)))
+		m.ballots.honorUntil = max(m.ballots.honorUntil, m.now+outlast(max(m.cfg.lease(), p.promise)))
 	}
 	m.begin(epoch)
 }

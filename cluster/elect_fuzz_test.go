@@ -86,7 +86,7 @@ func appendFrom(b []byte, sender byte, message []byte) []byte {
 func FuzzElection(f *testing.F) {
 	a := goodAsk()
 	f.Add(appendFrom(appendFrom(nil, 7, a.append(nil)), 8, a.append(nil)))
-	wins := standing().currentEpoch
+	wins := standing().epochs.current
 	v := vote{epoch: wins, current: wins, granted: true}
 	f.Add(appendFrom(appendFrom(appendFrom(nil, 3, v.append(nil)), 4, v.append(nil)), 5, v.append(nil)))
 	f.Add(appendFrom(appendFrom(nil, 3, v.append(nil)), 7, v.append(nil)))
@@ -125,11 +125,11 @@ func FuzzElection(f *testing.F) {
 
 // checkVoter gives a message to a voter. given has whom it gave the vote of an epoch.
 func checkVoter(t *testing.T, m *Machine, from string, body []byte, given map[uint64]string) {
-	epoch, last := m.currentEpoch, m.lastVoteEpoch
+	epoch, last := m.epochs.current, m.epochs.lastVote
 	_ = m.Step(m.now+time.Millisecond, from, body)
-	require.GreaterOrEqual(t, m.currentEpoch, epoch)
-	require.GreaterOrEqual(t, m.lastVoteEpoch, last)
-	require.LessOrEqual(t, m.currentEpoch, epoch+maxLeap, "epochs are used up")
+	require.GreaterOrEqual(t, m.epochs.current, epoch)
+	require.GreaterOrEqual(t, m.epochs.lastVote, last)
+	require.LessOrEqual(t, m.epochs.current, epoch+maxLeap, "epochs are used up")
 	r := m.Ready()
 	for _, out := range r.Send {
 		if kind(out.Body[0]) != kindVote {

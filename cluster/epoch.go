@@ -8,8 +8,16 @@ const (
 	smallLeap = 1 << 16
 )
 
-func (m *Machine) leaps(epoch uint64) bool {
-	return epoch > m.currentEpoch+smallLeap && epoch > m.firstEpoch+maxLeap
+// epochs are this node's epochs besides its configEpoch, which is in its record.
+type epochs struct {
+	current  uint64 // currentEpoch
+	lastVote uint64 // lastVoteEpoch
+	first    uint64 // currentEpoch when this incarnation began
+	pending  pendingEpoch
+}
+
+func (c *core) leaps(epoch uint64) bool {
+	return epoch > c.epochs.current+smallLeap && epoch > c.epochs.first+maxLeap
 }
 
 // contain makes nothing of a configEpoch that cannot be. The log hears of it once: what the node
@@ -27,42 +35,42 @@ func (m *Machine) contain(n *node, rec *Record) {
 }
 
 // sawEpoch takes a currentEpoch or configEpoch of another node.
-func (m *Machine) sawEpoch(epoch uint64) {
-	if epoch > m.currentEpoch && !m.leaps(epoch) {
-		m.currentEpoch = epoch
-		m.dirtyView = true
-		m.save(false)
+func (c *core) sawEpoch(epoch uint64) {
+	if epoch > c.epochs.current && !c.leaps(epoch) {
+		c.epochs.current = epoch
+		c.dirty.view = true
+		c.save(false)
 	}
 }
 
 // setConfigEpoch gives this node a configEpoch. It is on disk before anybody
 // hears of it: the same epoch must never be used again after a crash.
-func (m *Machine) setConfigEpoch(epoch uint64) {
-	m.self.rec.ConfigEpoch, m.self.rec.fence.provisional = epoch, 0
-	m.dirtyRecord, m.dirtyClaims, m.dirtyView = true, true, true
-	m.save(true)
+func (c *core) setConfigEpoch(epoch uint64) {
+	c.self.rec.ConfigEpoch, c.self.rec.fence.provisional = epoch, 0
+	c.dirty.record, c.dirty.claims, c.dirty.view = true, true, true
+	c.save(true)
 }
 
 // newConfigEpoch takes the next free epoch for this node without a vote.
 func (m *Machine) newConfigEpoch() {
-	m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
-	m.setProvisionalEpoch(m.currentEpoch)
+	m.epochs.current = min(m.epochs.current+1, maxEpoch)
+	m.setProvisionalEpoch(m.epochs.current)
 }
 
 // bumpEpoch gives the node the greatest configEpoch of all, if it has not got
 // it already, and reports whether it had to change. A tie is not enough: if the
 // other primary has failed, it never resolves the collision.
 func (m *Machine) bumpEpoch() bool {
-	greatest, tied := m.currentEpoch, false
+	greatest, tied := m.epochs.current, false
 	for _, n := range m.order {
 		greatest = max(greatest, n.epoch())
 		tied = tied || m.tiedWith(n)
 	}
 	leads := m.self.epoch() != 0 && m.self.epoch() == greatest && !tied
-	if leads || m.moving() {
+	if leads || m.migration.moving() {
 		return false
 	}
-	m.currentEpoch = greatest
+	m.epochs.current = greatest
 	m.newConfigEpoch()
 	m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	return true
@@ -75,8 +83,8 @@ func (m *Machine) tiedWith(n *node) bool {
 
 // canBump reports the error that keeps this node from a greater configEpoch now.
 func (m *Machine) canBump() error {
-	m.endOutgoing()
-	if m.moving() {
+	m.migration.endOutgoing()
+	if m.migration.moving() {
 		return ErrMoveBusy
 	}
 	return nil
@@ -85,7 +93,7 @@ func (m *Machine) canBump() error {
 // resolveCollision: two primaries with one configEpoch could not settle who
 // owns a slot. The one with the smaller id takes a new epoch.
 func (m *Machine) resolveCollision(n *node) {
-	if !n.primary() || !m.self.primary() || n.epoch() != m.self.epoch() || n.id <= m.self.id || m.moving() {
+	if !n.primary() || !m.self.primary() || n.epoch() != m.self.epoch() || n.id <= m.self.id || m.migration.moving() {
 		return
 	}
 	m.newConfigEpoch()

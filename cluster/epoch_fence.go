@@ -59,33 +59,33 @@ func (m *Machine) findReplaced() {
 			}
 		}
 	}
-	m.fenceOlderTerms()
+	m.sync.fenceOlderTerms()
 }
 
 // setProvisionalEpoch gives this node a configEpoch that nobody has voted for.
 func (m *Machine) setProvisionalEpoch(epoch uint64) {
-	from, pending := m.self.rec.fence.provisional, m.pendingEpoch
+	from, pending := m.self.rec.fence.provisional, m.epochs.pending
 	if from == 0 && m.self.owner() {
 		// A failover that this node has already applied does not count against it.
 		from = min(max(m.self.epoch(), m.self.replacedAt)+1, maxEpoch)
-		pending = pendingEpoch{epoch, m.seq + 1}
+		pending = pendingEpoch{epoch, m.own.seq + 1}
 	}
 	m.setConfigEpoch(epoch)
-	m.self.rec.fence.provisional, m.pendingEpoch = from, pending
+	m.self.rec.fence.provisional, m.epochs.pending = from, pending
 }
 
 // confirmEpoch announces how far a majority has accepted this node's configEpoch.
 func (m *Machine) confirmEpoch() {
-	f, p := &m.self.rec.fence, m.pendingEpoch
+	f, p := &m.self.rec.fence, m.epochs.pending
 	if f.provisional == 0 || m.self.owner() && !m.majority(func(n *node) bool { return n.knows >= p.seq }) {
 		return
 	}
 	if m.self.owner() && p.epoch < m.self.epoch() { // it was raised again, perhaps since the last record
-		f.provisional, m.pendingEpoch = max(f.provisional, p.epoch+1), pendingEpoch{m.self.epoch(), m.seq + 1}
+		f.provisional, m.epochs.pending = max(f.provisional, p.epoch+1), pendingEpoch{m.self.epoch(), m.own.seq + 1}
 	} else {
 		f.provisional = 0
 	}
-	m.dirtyRecord, m.dirtyClaims = true, true
+	m.dirty.record, m.dirty.claims = true, true
 }
 
 // majority reports whether this node has a lease and forms a majority with the voters that agree.

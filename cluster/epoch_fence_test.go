@@ -49,12 +49,12 @@ func TestDeposedPrimaryCannotOutbid(t *testing.T) {
 		"SETSLOT":   imports(3),
 		"collision": imports(1),
 		"BUMPEPOCH": func(s *sim, m *Machine) {
-			m.sawEpoch(m.currentEpoch + 5)
+			m.sawEpoch(m.epochs.current + 5)
 			_, err := m.BumpEpoch(s.now)
 			s.must(err)
 		},
 		"ADDSLOTS": func(s *sim, m *Machine) {
-			m.sawEpoch(m.currentEpoch + 5)
+			m.sawEpoch(m.epochs.current + 5)
 			m.markFailed(m.bound[16000])
 			s.must(m.DelSlots(s.now, ranges(s.t, "16000")))
 			s.must(m.AddSlots(s.now, ranges(s.t, "16000")))
@@ -87,9 +87,9 @@ func TestDeposedPrimaryCannotOutbid(t *testing.T) {
 func TestEpochRaisedBeforeItsRecordStaysProvisional(t *testing.T) {
 	s := servingSim(t, 1, 6)
 	n := s.nodes[0]
-	raise := func(m *Machine) { m.setProvisionalEpoch(m.currentEpoch + 1); m.sawEpoch(m.self.epoch()) }
+	raise := func(m *Machine) { m.setProvisionalEpoch(m.epochs.current + 1); m.sawEpoch(m.self.epoch()) }
 	s.call(n, raise)
-	n.m.nextBind = s.now + time.Hour // the test confirms epochs itself
+	n.m.timers.nextBind = s.now + time.Hour // the test confirms epochs itself
 	s.run(time.Second)
 	s.cutFromAll(n)
 	s.call(n, func(m *Machine) { raise(m); m.confirmEpoch() })

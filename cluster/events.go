@@ -48,9 +48,9 @@ type observed struct {
 	claims observedClaims
 }
 
-func (m *Machine) emit(kind overview.EventKind, about *node, id string, rank timeline.Rank, text, cause string) {
+func (c *core) emit(kind overview.EventKind, about *node, id string, rank timeline.Rank, text, cause string) {
 	e := Event{ID: id, Rank: rank, Event: overview.Event{Kind: kind, Node: about.id, Text: text, Cause: cause}}
-	m.out.Events = append(m.out.Events, e)
+	c.out.Events = append(c.out.Events, e)
 }
 
 // nextEventID counts an event of the node's current incarnation.
@@ -68,9 +68,9 @@ func eventID(format string, facts ...any) string {
 	return fmt.Sprintf("%016x", hash64(fmt.Appendf(nil, format, facts...)))
 }
 
-func (m *Machine) bootOf(n *node) Boot {
-	if n == m.self {
-		return m.boot
+func (c *core) bootOf(n *node) Boot {
+	if n == c.self {
+		return c.own.boot
 	}
 	return n.rec.Version.Boot
 }
@@ -83,8 +83,8 @@ func (m *Machine) rankAbout(n *node) timeline.Rank {
 	return timeline.Observed
 }
 
-func (m *Machine) eventName(id string) string {
-	n := m.nodes[id]
+func (c *core) eventName(id string) string {
+	n := c.nodes[id]
 	if n == nil {
 		return id
 	}

@@ -57,7 +57,7 @@ func (m *Machine) observeMajority() {
 		}
 	}
 	e, me := &m.events, m.self.id
-	e.hadMajority = e.hadMajority || m.ok
+	e.hadMajority = e.hadMajority || m.status.ok
 	switch lost := len(missing) > 0 && !m.quorate((*node).reachable, nil); {
 	case lost && e.hadMajority && e.noMajority == "":
 		// All nodes on this side of a partition count the event for the same node.
@@ -119,7 +119,7 @@ func (m *Machine) removalCause(i incarnation) string {
 		return "It asked to leave the shard."
 	case n.fail:
 		return "It has failed."
-	case m.stalled(i):
+	case m.sync.stalled(i):
 		return "It did not acknowledge writes for half the node timeout."
 	case !n.link:
 		return "Its connections to the primary were closed."

@@ -38,10 +38,10 @@ func (m *Machine) emitWin(p *node, epoch uint64) {
 		m.emit(overview.EventElection, p, eventID("election %s %d", p.id, epoch), timeline.Acted,
 			fmt.Sprintf("%s was confirmed as primary in epoch %d.", m.eventName(p.id), epoch),
 			"Primaries had voted for a replica that did not complete its failover.")
-	case m.manual.stage == manualNone:
+	case m.failover.manual.stage == manualNone:
 		m.emitPromotion(m.self, p, epoch, timeline.Acted, m.primaryFailed(p))
 	default:
-		m.emitPromotion(m.self, p, epoch, timeline.Acted, m.manual.cause)
+		m.emitPromotion(m.self, p, epoch, timeline.Acted, m.failover.manual.cause)
 	}
 }
 
@@ -57,10 +57,10 @@ func (m *Machine) observePromotion(n, p *node) {
 		rank, cause = timeline.Involved, "CLUSTER FAILOVER FORCE or TAKEOVER was run on it."
 	case p.fail:
 		rank, cause = timeline.Involved, m.primaryFailed(p)
-	case p != m.self || m.yielding.to[n.id] == nil:
+	case p != m.self || m.failover.yielding.to[n.id] == nil:
 	case m.recovery.heir == n.id:
 		rank, cause = timeline.Involved, causeRestart
-	case m.successor == n.id:
+	case m.failover.successor == n.id:
 		rank, cause = timeline.Involved, "The primary had requested a failover in order to shut down."
 	default:
 		rank, cause = timeline.Involved, causeManual
@@ -80,7 +80,7 @@ const noMajorityYet = "Waiting for votes, but majority still not reached."
 // emitHindrance reports why this replica cannot replace p, once for each reason.
 func (m *Machine) emitHindrance(p *node, why string) {
 	// Right after a start, the failure may be an outdated flag from nodes.conf.
-	certain := m.manual.stage != manualNone || p.observed.failure != "" || m.silent(p)
+	certain := m.failover.manual.stage != manualNone || p.observed.failure != "" || m.silent(p)
 	if why == m.events.hindrance || !certain || m.data.Loading {
 		return
 	}
@@ -94,7 +94,7 @@ func (m *Machine) emitHindrance(p *node, why string) {
 // emitFailoverTimeout reports that this replica gives up a requested failover.
 func (m *Machine) emitFailoverTimeout() {
 	cause := "A majority of the " + m.votersNoun() + " did not vote for it in time."
-	if h := &m.manual; h.stage == manualWaiting && h.paused {
+	if h := &m.failover.manual; h.stage == manualWaiting && h.paused {
 		cause = "It did not catch up with its primary in time."
 	} else if h.stage == manualWaiting {
 		cause = "Its primary did not confirm in time that it had paused writes."

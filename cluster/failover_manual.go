@@ -113,7 +113,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		return errFailoverDiverged
 	case mode != FailoverTakeover && m.self.rolledBack():
 		return errRolledBack
-	case mode != FailoverTakeover && !m.electable(p):
+	case mode != FailoverTakeover && !m.sync.electable(p):
 		return errNotInSync
 	}
 	m.endManualFailover()
@@ -123,14 +123,14 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		if m.self.rolledBack() {
 			m.endRollback(rollbackNone)
 		}
-		m.elected, m.mandate = m.now, m.cfg.lease() // the command stands in for the votes
-		m.emitPromotion(m.self, p, min(m.currentEpoch+1, maxEpoch), m.rankAbout(m.self), causeTakeover)
-		m.takeOver(p, min(m.currentEpoch+1, maxEpoch), true)
-		m.abandonSet(m.self.epoch())
+		m.lease.electedAt, m.lease.votesLast = m.now, m.cfg.lease() // the command stands in for the votes
+		m.emitPromotion(m.self, p, min(m.epochs.current+1, maxEpoch), m.rankAbout(m.self), causeTakeover)
+		m.takeOver(p, min(m.epochs.current+1, maxEpoch), true)
+		m.sync.abandonSet(m.self.epoch())
 		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request accepted.")
-		m.manual = manualFailover{stage: manualForced, until: m.now + manualFailoverTimeout, cause: causeForce}
+		m.failover.manual = manualFailover{stage: manualForced, until: m.now + manualFailoverTimeout, cause: causeForce}
 		m.tickElection()
 	default:
 		m.logf(LogNotice, "Manual failover user request accepted.")
@@ -144,8 +144,8 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 const catchUp = 16 << 20
 
 func (m *Machine) beginManualFailover(p *node, cause string) {
-	m.attempt = max(m.attempt, m.boot.Counter<<32) + 1
-	m.manual, m.election = manualFailover{stage: manualVoting, until: m.now + manualFailoverTimeout, cause: cause}, election{}
+	m.failover.attempt = max(m.failover.attempt, m.own.boot.Counter<<32) + 1
+	m.failover.manual, m.election = manualFailover{stage: manualVoting, until: m.now + manualFailoverTimeout, cause: cause}, election{}
 	if d := &m.data; d.Synced && d.History == p.history && p.pulse.offset.Load()-d.Offset < catchUp {
 		m.tickElection()
 	} else {
@@ -154,8 +154,8 @@ func (m *Machine) beginManualFailover(p *node, cause string) {
 }
 
 func (m *Machine) askPause(p *node) {
-	m.manual.stage = manualWaiting
-	m.tellManualFailover(p, manualFailoverMessage{step: stepPause, attempt: m.attempt})
+	m.failover.manual.stage = manualWaiting
+	m.tellManualFailover(p, manualFailoverMessage{step: stepPause, attempt: m.failover.attempt})
 }
 
 // HandOver asks the best replica to take this primary's place, and reports whether there
@@ -167,7 +167,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	}
 	var best *node
 	for _, n := range m.order {
-		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 || !m.mayReplace(n.incarnation(), m.self) {
+		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 || !m.sync.mayReplace(n.incarnation(), m.self) {
 			continue
 		}
 		if best == nil || n.pulse.offset.Load() > best.pulse.offset.Load() {
@@ -176,7 +176,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	}
 	if best != nil {
 		m.logf(LogNotice, "Asking replica %s to take over", best.label())
-		m.successor = best.id
+		m.failover.successor = best.id
 		m.tellManualFailover(best, manualFailoverMessage{step: stepTake, attempt: takeOnShutdown})
 	}
 	return best != nil
@@ -185,7 +185,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 // ContinueHandOver asks another replica if the one that HandOver picked has set cluster-replica-no-failover. It reports
 // whether a replica has taken over or still may.
 func (m *Machine) ContinueHandOver(now time.Duration) bool {
-	if n := m.nodes[m.successor]; !m.self.primary() || n != nil && !n.rec.NoFailover {
+	if n := m.nodes[m.failover.successor]; !m.self.primary() || n != nil && !n.rec.NoFailover {
 		return true
 	}
 	return m.HandOver(now)
@@ -198,34 +198,34 @@ func (m *Machine) tellManualFailover(to *node, h manualFailoverMessage) {
 // stepManualFailover takes what the other side says.
 func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 	mine, its := from.id == m.self.rec.Primary, from.rec.Primary == m.self.id
-	switch held := m.yielding.to[from.id]; {
+	switch held := m.failover.yielding.to[from.id]; {
 	case its && held != nil && h.attempt < held.attempt: // it was overtaken
 	case h.step == stepPause && held != nil && h.attempt == held.attempt: // or repeated
 	case h.step == stepTake && mine && h.attempt == takeOnShutdown && m.cfg.ReplicaNoFailover:
 		m.logf(LogNotice, "Ignoring the failover request of the master that is shutting down: cluster-replica-no-failover is set.")
-		m.shout = true // the primary has an outdated record of this node
+		m.dirty.tellAll = true // the primary has an outdated record of this node
 	case h.step == stepTake && mine:
-		if m.manual.stage == manualNone && !from.fail && !m.data.Diverged && m.electable(from) {
+		if m.failover.manual.stage == manualNone && !from.fail && !m.data.Diverged && m.sync.electable(from) {
 			m.logf(LogNotice, "Manual failover requested by the master.")
 			m.beginManualFailover(from, requestCause(from, h))
 		}
 	case h.step == stepPause && its && m.self.primary():
 		m.tickYielding()
 		m.logf(LogNotice, "Manual failover requested by replica %s.", from.label())
-		if m.yielding.to == nil {
-			m.yielding.to = make(map[string]*Pause)
+		if m.failover.yielding.to == nil {
+			m.failover.yielding.to = make(map[string]*Pause)
 		}
-		m.yielding.to[from.id] = &Pause{Replica: from.id, attempt: h.attempt}
+		m.failover.yielding.to[from.id] = &Pause{Replica: from.id, attempt: h.attempt}
 		m.tickYielding()
-	case h.step == stepPaused && mine && m.manual.stage == manualWaiting && h.attempt == m.attempt:
+	case h.step == stepPaused && mine && m.failover.manual.stage == manualWaiting && h.attempt == m.failover.attempt:
 		m.logf(LogNotice, "Received replication offset for paused master manual failover: %d", h.end.Offset)
-		m.manual.paused, m.manual.end = true, h.end
+		m.failover.manual.paused, m.failover.manual.end = true, h.end
 		m.out.Await = &h.end
 	case h.step == stepResume && its:
 		m.tickYielding()
-		delete(m.yielding.to, from.id)
-		if len(m.yielding.to) == 0 {
-			m.out.Pause, m.out.Resume, m.yielding = nil, true, yielding{}
+		delete(m.failover.yielding.to, from.id)
+		if len(m.failover.yielding.to) == 0 {
+			m.out.Pause, m.out.Resume, m.failover.yielding = nil, true, yielding{}
 		}
 	}
 }
@@ -236,7 +236,7 @@ func (m *Machine) Paused(now time.Duration, p *Pause, end Position) {
 	if p.Replica == m.recovery.heir { // it has newer data, and gets none from here
 		end = Position{}
 	}
-	if n := m.nodes[p.Replica]; n != nil && m.yielding.to[p.Replica] == p { // else it has given up meanwhile
+	if n := m.nodes[p.Replica]; n != nil && m.failover.yielding.to[p.Replica] == p { // else it has given up meanwhile
 		m.tellManualFailover(n, manualFailoverMessage{stepPaused, p.attempt, end})
 	}
 }
@@ -245,11 +245,11 @@ func (m *Machine) Paused(now time.Duration, p *Pause, end Position) {
 // that is over, and the primary has taken writes since.
 func (m *Machine) Reached(now time.Duration) {
 	m.at(now)
-	if h := &m.manual; h.stage != manualWaiting || !h.paused || m.now >= h.until || !m.data.Has(h.end) || m.foreign {
+	if h := &m.failover.manual; h.stage != manualWaiting || !h.paused || m.now >= h.until || !m.data.Has(h.end) || m.dataset.foreign {
 		return
 	}
 	m.logf(LogNotice, "All master replication stream processed, manual failover can start.")
-	m.manual.stage = manualForced
+	m.failover.manual.stage = manualForced
 	if m.hasVotes() {
 		m.win()
 		return
@@ -261,12 +261,12 @@ func (m *Machine) Reached(now time.Duration) {
 // tickYielding holds writes back for the replicas that asked for it, one after the other, once nobody before this primary may
 // serve: the one that wins will serve at once.
 func (m *Machine) tickYielding() {
-	y := &m.yielding
+	y := &m.failover.yielding
 	if y.until != 0 && m.now >= y.until { // nobody who asked for it can win any more, but one may have won
-		m.void, m.yielding = y.until-manualFailoverTimeout, yielding{}
+		m.lease.voidBefore, m.failover.yielding = y.until-manualFailoverTimeout, yielding{}
 	}
 	for _, p := range sortedValues(y.to) {
-		if p.For == 0 && m.now >= m.stepsBack && m.out.Pause == nil {
+		if p.For == 0 && m.now >= m.lease.notBefore && m.out.Pause == nil {
 			p.For = 2 * manualFailoverTimeout
 			m.out.Pause, y.until = p, m.now+p.For
 		}
@@ -276,21 +276,24 @@ func (m *Machine) tickYielding() {
 // tickManualFailover gives up in time. Until then it repeats a request without an answer: the primary may not have known its replica yet.
 func (m *Machine) tickManualFailover() {
 	m.tickYielding()
-	if m.manual.stage != manualNone && m.now >= m.manual.until {
+	if m.failover.manual.stage != manualNone && m.now >= m.failover.manual.until {
 		m.logf(LogWarning, "Manual failover timed out.")
 		m.emitFailoverTimeout()
 		m.endManualFailover()
 	}
-	if p := m.nodes[m.self.rec.Primary]; p != nil && m.manual.stage == manualWaiting && !m.manual.paused {
+	if p := m.nodes[m.self.rec.Primary]; p != nil && m.failover.manual.stage == manualWaiting && !m.failover.manual.paused {
 		m.askPause(p)
 	}
 }
 
 // endManualFailover gives up a manual failover, if there is one.
 func (m *Machine) endManualFailover() {
-	if p := m.nodes[m.self.rec.Primary]; p != nil && m.manual.stage != manualNone {
-		m.tellManualFailover(p, manualFailoverMessage{step: stepResume, attempt: m.attempt})
+	if p := m.nodes[m.self.rec.Primary]; p != nil && m.failover.manual.stage != manualNone {
+		m.tellManualFailover(p, manualFailoverMessage{step: stepResume, attempt: m.failover.attempt})
 		m.election = election{}
 	}
-	m.manual = manualFailover{}
+	m.failover.manual = manualFailover{}
 }
+
+// failingOver reports whether this replica is in a manual failover.
+func (m *Machine) failingOver() bool { return m.failover.manual.stage != manualNone }

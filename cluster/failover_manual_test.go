@@ -35,7 +35,7 @@ func (h manualFailoverShard) failover() {
 }
 
 func (h manualFailoverShard) awaitPause() {
-	h.until(time.Second, "the pause", func() bool { return h.replica.m.manual.paused })
+	h.until(time.Second, "the pause", func() bool { return h.replica.m.failover.manual.paused })
 }
 
 // takesOverOnlyWith checks that the replica waits, and is the primary as soon as it has this data.
@@ -67,13 +67,13 @@ func TestManualFailoverLateAnswer(t *testing.T) {
 	h.mute[[2]int{h.primary.i, h.replica.i}] = true
 	h.failover()
 	h.until(time.Second, "the pause", func() bool { return h.primary.held != 0 })
-	p.Paused(h.now, p.yielding.to[r.ID()], p.data.End())
+	p.Paused(h.now, p.failover.yielding.to[r.ID()], p.data.End())
 	late := p.Ready().Send[0].Body
 
 	h.failover()
 	h.has(h.primary, 7, 200)
 	clear(h.mute)
-	for r.manual.stage != manualWaiting {
+	for r.failover.manual.stage != manualWaiting {
 		h.run(100 * time.Microsecond)
 	}
 	h.arrive(h.replica, h.replica.life, p.ID(), late)
@@ -107,7 +107,7 @@ func TestManualFailoverRequestLost(t *testing.T) {
 	h.has(h.primary, 7, 200)
 	h.mute[[2]int{h.replica.i, h.primary.i}] = true
 	h.failover()
-	h.until(time.Second, "the request", func() bool { return h.replica.m.manual.stage == manualWaiting })
+	h.until(time.Second, "the request", func() bool { return h.replica.m.failover.manual.stage == manualWaiting })
 	clear(h.mute)
 	h.takesOverOnlyWith(7, 200)
 }

@@ -31,7 +31,7 @@ func defaultTimeoutCluster(t *testing.T, nodes int) *sim {
 func (s *sim) requireKeepsServing(nodes ...*simNode) {
 	for end := s.now + 2*nodes[0].cfg.NodeTimeout; s.now < end; s.run(5 * time.Millisecond) {
 		for _, n := range nodes {
-			if !n.m.self.owner() || !n.m.ok || int64(s.now) >= n.m.until.Load() {
+			if !n.m.self.owner() || !n.m.status.ok || int64(s.now) >= n.m.lease.published.Load() {
 				s.fatalf("node %d does not serve", n.i)
 			}
 		}
@@ -89,7 +89,7 @@ func TestNoFailoverJustBeforeShutdown(t *testing.T) {
 		s := defaultTimeoutCluster(t, nodes)
 		old := s.primaryOf(0)
 		s.call(old, func(m *Machine) { require.True(t, m.HandOver(s.now)) })
-		picked := s.byID(old.m.successor)
+		picked := s.byID(old.m.failover.successor)
 		s.configure(picked, func(c *Config) { c.ReplicaNoFailover = true })
 		s.run(time.Second)
 		require.False(t, picked.m.self.primary())
@@ -164,7 +164,7 @@ func TestStaleReplicaStaysStaleAfterRestart(t *testing.T) {
 	h.start(h.replica.i)
 	h.configure(h.replica, func(c *Config) { c.ValidityFactor = 10 })
 	h.run(10 * time.Second)
-	require.Contains(t, h.replica.m.mayNot, "cluster-replica-validity-factor")
+	require.Contains(t, h.replica.m.failover.hindrance, "cluster-replica-validity-factor")
 	h.configure(h.replica, func(c *Config) { c.ValidityFactor = 0 })
 	h.expectServes(h.replica)
 }

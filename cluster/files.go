@@ -54,11 +54,11 @@ func (p *provenance) forget(id uint32) {
 // noteHistory remembers that this node's data has reached a replication ID. Each start of a primary and each failover
 // begins one. It is on disk before a write belongs to it after a start, or before one is committed after a failover.
 func (m *Machine) noteHistory(id uint32) {
-	if id == 0 || len(m.past) > 0 && m.past[len(m.past)-1] == id {
+	if id == 0 || len(m.dataset.histories) > 0 && m.dataset.histories[len(m.dataset.histories)-1] == id {
 		return
 	}
 	m.files.forget(id)
-	m.past = lastOf(append(slices.DeleteFunc(m.past, func(h uint32) bool { return h == id }), id), maxPast)
+	m.dataset.histories = lastOf(append(slices.DeleteFunc(m.dataset.histories, func(h uint32) bool { return h == id }), id), maxPast)
 	m.save(true)
 }
 
@@ -68,20 +68,20 @@ func lastOf[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }
 // the random ID of a replica without data must not push out one that a file has.
 func (m *Machine) noteReplicaHistory(d *Data) {
 	m.files.replicated = m.files.replicated || d.FromPrimary
-	if !m.foreign && d.Synced && !d.Loading && (d.FromPrimary || m.stage(d.Next) == 0) {
+	if !m.dataset.foreign && d.Synced && !d.Loading && (d.FromPrimary || m.stage(d.Next) == 0) {
 		m.noteHistory(d.Next)
 	}
 }
 
 // stage is how late in the life of this node's data a history came; 0: it is none of those that it remembers.
-func (m *Machine) stage(history uint32) int { return slices.Index(m.past, history) + 1 }
+func (m *Machine) stage(history uint32) int { return slices.Index(m.dataset.histories, history) + 1 }
 
 // changeShardHistories sets the histories of the node's shard aside, and takes up those that it remembers of the next.
 func (m *Machine) changeShardHistories(next string) {
-	for _, id := range m.past {
+	for _, id := range m.dataset.histories {
 		m.files.former = append(m.files.former, formerHistory{shardTag(m.self.rec.Shard), id})
 	}
-	m.past, m.files.former = nil, lastOf(m.files.former, maxFormerHistories)
+	m.dataset.histories, m.files.former = nil, lastOf(m.files.former, maxFormerHistories)
 	m.restoreHistories(shardTag(next))
 }
 
@@ -93,13 +93,13 @@ func (m *Machine) restoreHistories(shard uint32) {
 		}
 		return h.shard == shard
 	})
-	m.past = lastOf(append(restored, m.past...), maxPast)
+	m.dataset.histories = lastOf(append(restored, m.dataset.histories...), maxPast)
 }
 
 // adoptShardData is called when the data of a node that has changed its shard begins to count. If that data continues
 // what the node had last, as when only the shard ID has changed, its files are still good.
 func (m *Machine) adoptShardData(d *Data) {
-	m.foreign = false
+	m.dataset.foreign = false
 	m.save(true) // if the primary is gone after a restart, nobody else can say so
 	if last := lastOf(m.files.former, 1); len(last) == 1 && slices.Contains([]uint32{d.History, d.Next, d.Previous}, last[0].id) {
 		m.restoreHistories(last[0].shard)
@@ -122,7 +122,7 @@ func (m *Machine) awaitsPredecessor(best *node) bool {
 	if !m.files.unsaved || m.self.rec.sync.on() || p == nil || p.rec.Shard != m.self.rec.Shard || m.reportsData(p) {
 		return false
 	}
-	if best != nil && m.stage(best.history) >= max(len(m.past)-1, 1) { // that of this node, or of its predecessor
+	if best != nil && m.stage(best.history) >= max(len(m.dataset.histories)-1, 1) { // that of this node, or of its predecessor
 		return false
 	}
 	if !m.recovery.warned {
@@ -155,7 +155,7 @@ func (m *Machine) trackSlots() {
 // start without it. history is 0 if the file has no replication ID, and filled are the slots that have keys.
 func (m *Machine) AcceptsFile(history uint32, filled *slots.Set) bool {
 	switch {
-	case m.foreign: // the data counts for nothing, and may still be the only copy
+	case m.dataset.foreign: // the data counts for nothing, and may still be the only copy
 		return true
 	case len(m.order) == 1 && m.self.owned == 0: // as in Redis, a node that was reset takes any file
 		m.files.forget(history)
@@ -165,7 +165,7 @@ func (m *Machine) AcceptsFile(history uint32, filled *slots.Set) bool {
 	}
 	// The nodes.conf of an older release does not say which histories were another shard's. The keys do.
 	p := m.shardPrimary()
-	if m.self.primary() || p == nil || p.owned == 0 || filled.Empty() || history != 0 && m.stage(history) == len(m.past) {
+	if m.self.primary() || p == nil || p.owned == 0 || filled.Empty() || history != 0 && m.stage(history) == len(m.dataset.histories) {
 		return true
 	}
 	return overlap(filled, &p.slots)
@@ -212,7 +212,7 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 // come straight from a file that predates the loss of their slots.
 func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
 	m.at(now)
-	m.sync.probe = m.sync.probe || m.sync.unconfirmed // confirmSet has waited for the new replication ID
+	m.sync.historySaved()
 	stray := m.straySlots(filled)
 	for s := range stray.All() {
 		if m.bound[s] == nil {
@@ -256,7 +256,7 @@ func (m *Machine) straySlots(filled *slots.Set) *slots.Set {
 // appendConfProvenance appends the histories, and the slots that the shard no longer owns.
 func (m *Machine) appendConfProvenance(b []byte) []byte {
 	sep := " " + varPast + " "
-	for _, id := range m.past {
+	for _, id := range m.dataset.histories {
 		b, sep = fmt.Appendf(b, "%s%d", sep, id), ","
 	}
 	sep = " " + varFormerHistories + " "

@@ -74,7 +74,7 @@ func TestFilesAfterReturningToAShard(t *testing.T) {
 		m.SetData(replicated(step.history, 0))
 		m = restarted(t, m)
 	}
-	require.Equal(t, []uint32{20, 21}, m.past)
+	require.Equal(t, []uint32{20, 21}, m.dataset.histories)
 	require.True(t, m.AcceptsFile(20, slotSet(2)))
 	require.False(t, m.AcceptsFile(30, slotSet(2)))
 }
@@ -97,7 +97,7 @@ func TestFilesAfterResetAndReturn(t *testing.T) {
 func TestFilesOfAFormerShardWithReleasedConf(t *testing.T) {
 	m := twoShards()
 	require.NoError(t, m.Replicate(0, id40("3"), true))
-	m.foreign, m.past = false, []uint32{20, 30}
+	m.dataset.foreign, m.dataset.histories = false, []uint32{20, 30}
 	m = restarted(t, m)
 	require.False(t, m.AcceptsFile(20, slotSet(2)))
 	require.True(t, m.AcceptsFile(30, slotSet(3)))
@@ -122,13 +122,13 @@ func TestRestartsOfAReplicaKeepTheOrderOfHistories(t *testing.T) {
 		m.SetData(Data{History: 100 + random, Next: 100 + random, Loading: true})
 		m.SetData(Data{Offset: 50, History: 20, Next: 20, Synced: true})
 	}
-	require.Equal(t, []uint32{20, 21}, m.past)
+	require.Equal(t, []uint32{20, 21}, m.dataset.histories)
 }
 
 // A synchronous primary whose file is older than all that it remembers must not win against its members.
 func TestUnknownHistoriesCompareByOffset(t *testing.T) {
 	m := lone(nil)
-	m.past = []uint32{20, 21}
+	m.dataset.histories = []uint32{20, 21}
 	require.True(t, m.laterData(20, 10, 99, 500))
 	m.self.rec.sync.members = listOf([]incarnation{m.incarnation()})
 	require.True(t, m.laterData(21, 10, 20, 500))

@@ -26,7 +26,7 @@ func (m *Machine) loseKeysIfClaimed(set *slots.Set) {
 	u.slots.Union(set)
 	u.open, u.since = true, 0
 	m.doomed.Union(set)
-	m.dirtyRecord, m.dirtyClaims, m.dirtyView = true, true, true
+	m.dirty.record, m.dirty.claims, m.dirty.view = true, true, true
 	m.save(false)
 }
 
@@ -70,7 +70,7 @@ func (m *Machine) keepUnclaimed(set *slots.Set) {
 			_ = m.SetSlotImporting(m.now, s, owner.id, 0) // fails in a synchronous shard, where the keys stay all the same
 		}
 	}
-	m.dirtyRecord, m.dirtyView = true, true
+	m.dirty.record, m.dirty.view = true, true
 	m.save(true)
 	m.logf(LogWarning, "No node claims the slots %.200s, which the saved cluster configuration assigns to other nodes. "+
 		"It may be outdated. Keeping their keys: run 'clusternode cluster fix' to assign the slots.", set.String())

@@ -73,7 +73,7 @@ func TestRoleAndVoteAreSavedInNodesConfItself(t *testing.T) {
 	require.True(t, m.Ready().Rewrite)
 	require.NoError(t, m.AddSlots(0, ranges(t, "1")))
 	require.False(t, m.Ready().Rewrite)
-	m.lastVoteEpoch++
+	m.epochs.lastVote++
 	m.save(true)
 	require.True(t, m.Ready().Rewrite)
 }

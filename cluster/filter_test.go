@@ -42,7 +42,7 @@ func TestDroppingAllPacketsIsolates(t *testing.T) {
 		cfg.AnnounceHostname = "new.test"
 		m.Configure(s.now, cfg)
 	})
-	s.until(10*time.Second, "failed", func() bool { return a.nodes[deaf.ID()].fail && !deaf.ok })
+	s.until(10*time.Second, "failed", func() bool { return a.nodes[deaf.ID()].fail && !deaf.status.ok })
 	require.Empty(t, deaf.nodes[a.ID()].rec.Hostname)
 	s.dropPackets(-1, 2)
 	s.until(10*time.Second, "healed", func() bool { return s.converged() && s.allOK() })

@@ -28,15 +28,15 @@ func LeaseGrace(nodeTimeout time.Duration) time.Duration {
 // inGrace reports whether cluster_state stays ok although the voters are late. The lease alone stops the commands then.
 func (m *Machine) inGrace() bool {
 	grace := LeaseGrace(m.cfg.NodeTimeout)
-	return m.ok && grace > 0 && m.lease > 0 && m.lease != forever && m.now-m.lease < grace
+	return m.status.ok && grace > 0 && m.lease.end > 0 && m.lease.end != forever && m.now-m.lease.end < grace
 }
 
 // replicaLimit is how long a replica may keep writes waiting before it leaves the in-sync set.
-func (m *Machine) replicaLimit(id string) time.Duration {
-	if n := m.nodes[id]; n != nil && n.fail {
-		return m.cfg.NodeTimeout / 2
+func (c *core) replicaLimit(id string) time.Duration {
+	if n := c.nodes[id]; n != nil && n.fail {
+		return c.cfg.NodeTimeout / 2
 	}
-	return m.cfg.patience() / 2
+	return c.cfg.patience() / 2
 }
 
 // electionLimit is how long the votes of the current attempt count. The candidate and the voters each sync a file in that
@@ -54,7 +54,7 @@ func (m *Machine) electionLimit() time.Duration {
 // electionFloor is the floor of an attempt that begins now. The first votes of a manual failover have none, because the
 // primary still serves, and gets no lease from those who have voted.
 func (m *Machine) electionFloor() time.Duration {
-	if m.manual.stage == manualVoting {
+	if m.failover.manual.stage == manualVoting {
 		return 0
 	}
 	return slowest - m.cfg.NodeTimeout

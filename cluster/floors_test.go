@@ -63,7 +63,7 @@ func TestShortPauseKeepsLease(t *testing.T) {
 	}
 	m.Tick(m.now + shortTimeout*3/4)
 	m.Ready()
-	require.True(t, m.ok && m.leased())
+	require.True(t, m.status.ok && m.leased())
 	m.Tick(m.now + shortTimeout/4)
 	m.Ready()
 	require.False(t, m.leased())

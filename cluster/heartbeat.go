@@ -59,7 +59,7 @@ func (m *Machine) pingInterval(n *node) time.Duration {
 	if m.asksForLease(n) && (n.cleared == 0 || n.unclear != 0) {
 		every = min(every, m.soon(n))
 	}
-	if !m.ok {
+	if !m.status.ok {
 		// What the cluster waits for may come with an answer. The larger it
 		// is, the more answers there are.
 		every = min(every, urgentHeartbeat*time.Duration(1+len(m.order)/urgentNodes))
@@ -96,7 +96,7 @@ func (m *Machine) Suspect(now time.Duration, id string) {
 func (m *Machine) heartbeat() heartbeat {
 	return heartbeat{
 		knowledge: m.knowledge(), epoch: m.told().epoch, record: m.self.rec.Version, promise: m.told().promise,
-		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading || !m.dataKnown && m.shardSync().on(),
+		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading || !m.dataset.known && m.sync.shardSync().on(),
 		diskFailing: m.self.diskFailedAt != 0,
 	}
 }
@@ -139,7 +139,7 @@ func (m *Machine) answer(n *node, h heartbeat) {
 func (m *Machine) pong(n *node, h heartbeat) {
 	// Records change while slots move; what the other side has to know is that this node is
 	// a primary. If it does not, what it said before holds, for its time.
-	if h.clear && h.record.Boot == m.boot && h.record.Seq >= m.mustKnow {
+	if h.clear && h.record.Boot == m.own.boot && h.record.Seq >= m.lease.mustKnow {
 		n.cleared, n.clearFor, n.unclear = n.since, h.promise.lasts(), 0
 	} else if m.asksForLease(n) {
 		n.nextPing = min(n.nextPing, m.now+m.soon(n))
@@ -153,26 +153,26 @@ func (m *Machine) pong(n *node, h heartbeat) {
 	n.pulse.pingSent.Store(0)
 	n.pulse.pongReceived.Store(m.wall(m.now))
 	m.alive(n)
-	m.dirtyState = true
-	if h.clear && h.record.Boot == m.boot {
+	m.dirty.state = true
+	if h.clear && h.record.Boot == m.own.boot {
 		n.knows, n.reached = h.record.Seq, h.epoch
 		if h.saved {
 			n.saved = h.record.Seq
-			m.confirmSet()
+			m.sync.confirmSet()
 		}
 	}
-	m.noteDeparture(n, &h)
-	m.noteClaimAnswer(n, sent)
+	m.sync.noteDeparture(n, &h)
+	m.migration.noteClaimAnswer(n, sent)
 }
 
 // soon is the pause before a primary is asked again that has not given an answer yet, or whose last one is no good for a lease. Mostly one
 // of both has news that the other will have in a moment, and then it must not take until the next regular heartbeat: the first slots of a
 // node make it a voter, and a lease of the answers that were enough before may end with that. While nothing changes the pauses grow.
-func (m *Machine) soon(n *node) time.Duration {
+func (c *core) soon(n *node) time.Duration {
 	if n.unclear == 0 {
-		n.unclear = m.now
+		n.unclear = c.now
 	}
-	return max(m.now-n.unclear, minHeartbeat) * time.Duration(1+len(m.order)/urgentNodes)
+	return max(c.now-n.unclear, minHeartbeat) * time.Duration(1+len(c.order)/urgentNodes)
 }
 
 // clear reports whether this node knows of nobody with a better claim to the slots
@@ -184,7 +184,7 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if n.badClaim {
 		m.sendWinners(n)
 	}
-	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.abstains(n) || m.self.rec.abstains || m.barred(n) || !m.sameVoters(its) {
+	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.migration.abstains(n) || m.self.rec.abstains || m.barred(n) || !m.sameVoters(its) {
 		return false
 	}
 	if n.owner() && m.refused(n) {

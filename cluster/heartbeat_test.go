@@ -20,7 +20,7 @@ func TestSlotsForANewcomer(t *testing.T) {
 		}
 		s.dialPeers()
 		s.createShards([][]int{{0}, {1}, {2}})
-		s.until(10*time.Second, "ok", func() bool { return s.nodes[0].m.ok && s.nodes[1].m.ok && s.nodes[2].m.ok })
+		s.until(10*time.Second, "ok", func() bool { return s.nodes[0].m.status.ok && s.nodes[1].m.status.ok && s.nodes[2].m.status.ok })
 		s.meet(3, 0)
 		s.until(10*time.Second, "join", s.converged)
 		s.run(200 * time.Millisecond)
@@ -29,7 +29,7 @@ func TestSlotsForANewcomer(t *testing.T) {
 			for range 100 {
 				s.run(time.Millisecond)
 				for _, n := range s.nodes {
-					require.True(t, n.m.ok, "seed %d: node %d after move %d", seed, n.i, i)
+					require.True(t, n.m.status.ok, "seed %d: node %d after move %d", seed, n.i, i)
 				}
 			}
 		}

@@ -14,6 +14,26 @@ import (
 // it, and only members can be elected. This file is the primary's part: it changes the set, one version at a time, and
 // has the voters confirm each. docs/internals/durability.md explains why that is safe.
 
+// inSyncSet is the part of Machine for synchronous replication.
+type inSyncSet struct {
+	*core
+	inSync
+	departure departure
+
+	host interface {
+		ping(n *node)
+		hasSaved(n *node, seq uint64) bool
+		displaced() []string
+		recovering() bool
+		recoveryWaitsFor() string
+		noteRemoval(id, cause string)
+		noteRemovals(next []incarnation)
+	}
+	migration interface{ offering() bool }
+
+	ignoreMembership bool // only for the test that the simulation detects it
+}
+
 // inSync is what a primary knows about its set besides its record. It is not saved.
 type inSync struct {
 	progress []commit.Progress
@@ -33,51 +53,48 @@ type inSync struct {
 	rule     commit.Rule   // as it was published
 }
 
-// SetProgress tells a primary how far its replicas are. Call it right before Tick, after the last view has taken effect.
-func (m *Machine) SetProgress(list []commit.Progress) { m.sync.progress = list }
-
-// SetSaveFailing says whether nodes.conf lacks something that had to be synced.
-func (m *Machine) SetSaveFailing(failing bool) { m.saveFailing = failing }
+// setProgress implements Machine.SetProgress.
+func (is *inSyncSet) setProgress(list []commit.Progress) { is.progress = list }
 
 // shardSync is the record with the set of this node's shard.
-func (m *Machine) shardSync() *syncRecord {
-	if p := m.nodes[m.self.rec.Primary]; p != nil {
+func (is *inSyncSet) shardSync() *syncRecord {
+	if p := is.nodes[is.self.rec.Primary]; p != nil {
 		return &p.rec.sync
 	}
-	return &m.self.rec.sync
+	return &is.self.rec.sync
 }
 
 // wantsSync returns a node of this shard that has cluster-durability sync, or nil. Failed nodes count, so that a
 // successor with another configuration does not end the mode.
-func (m *Machine) wantsSync() *node {
-	for _, n := range m.order {
-		if n.rec.sync.wanted && n.rec.Shard == m.self.rec.Shard {
+func (is *inSyncSet) wantsSync() *node {
+	for _, n := range is.order {
+		if n.rec.sync.wanted && n.rec.Shard == is.self.rec.Shard {
 			return n
 		}
 	}
 	return nil
 }
 
-func (m *Machine) tickInSync() {
-	m.tickLeaving()
+func (is *inSyncSet) tick() {
+	is.tickLeaving()
 	waitsFor := ""
 	switch {
-	case !m.self.primary():
-		m.sync = inSync{rule: m.sync.rule}
-	case m.recovery.on:
-		waitsFor = m.recovery.waitsFor
+	case !is.self.primary():
+		is.inSync = inSync{rule: is.rule}
+	case is.host.recovering():
+		waitsFor = is.host.recoveryWaitsFor()
 	default:
-		m.confirmSet()
-		waitsFor = m.reviseSet()
+		is.confirmSet()
+		waitsFor = is.reviseSet()
 	}
-	if waitsFor != m.sync.waitsFor {
-		m.sync.warnAt = m.now + m.cfg.recoveryWait() // most waits are short, as when a whole cluster starts
-	} else if waitsFor != "" && m.now >= m.sync.warnAt {
-		m.sync.warnAt = forever
-		m.logf(LogWarning, "Synchronous replication is waiting for %s", waitsFor)
+	if waitsFor != is.waitsFor {
+		is.warnAt = is.now + is.cfg.recoveryWait() // most waits are short, as when a whole cluster starts
+	} else if waitsFor != "" && is.now >= is.warnAt {
+		is.warnAt = forever
+		is.logf(LogWarning, "Synchronous replication is waiting for %s", waitsFor)
 	}
-	if waitsFor != m.sync.waitsFor || !m.commitRule().Equal(m.sync.rule) {
-		m.sync.waitsFor, m.dirtyView = waitsFor, true
+	if waitsFor != is.waitsFor || !is.commitRule().Equal(is.rule) {
+		is.waitsFor, is.dirty.view = waitsFor, true
 	}
 }
 
@@ -86,78 +103,78 @@ const (
 	waitsForAOF  = "this node to write its AOF, so that an unresponsive replica can leave the in-sync set"
 )
 
-func (m *Machine) waitsForVoters() string {
-	return "a majority of the " + m.votersNoun() + " to confirm the in-sync set"
+func (is *inSyncSet) waitsForVoters() string {
+	return "a majority of the " + is.votersNoun() + " to confirm the in-sync set"
 }
 
 // reviseSet proposes the next version of the set if one is due. It returns what the shard waits for, if anything.
-func (m *Machine) reviseSet() (waitsFor string) {
-	s, wanted := &m.self.rec.sync, m.wantsSync() != nil
+func (is *inSyncSet) reviseSet() (waitsFor string) {
+	s, wanted := &is.self.rec.sync, is.wantsSync() != nil
 	switch {
-	case s.on() && !s.members.has(m.incarnation()): // restart recovery has chosen this node
-		m.beginTerm(s.term, s.members.all())
+	case s.on() && !s.members.has(is.incarnation()): // restart recovery has chosen this node
+		is.beginTerm(s.term, s.members.all())
 	case s.pending:
 	case !s.on():
-		return m.startSync(wanted)
+		return is.startSync(wanted)
 	case !wanted:
-		m.logf(LogWarning, "No node of this shard has cluster-durability sync: replication becomes asynchronous")
-		m.sync.joining = nil
-		m.propose(nil)
+		is.logf(LogWarning, "No node of this shard has cluster-durability sync: replication becomes asynchronous")
+		is.joining = nil
+		is.propose(nil)
 	default:
-		m.reviseJoining()
-		next := m.nextMembers(s.members.all())
+		is.reviseJoining()
+		next := is.nextMembers(s.members.all())
 		if listOf(next) == s.members {
-			m.sync.due = 0
-		} else if m.canConfirm() {
-			m.propose(next)
+			is.due = 0
+		} else if is.canConfirm() {
+			is.propose(next)
 		}
 	}
-	switch changing := s.pending || m.sync.due != 0; {
-	case changing && m.saveFailing:
+	switch changing := s.pending || is.due != 0; {
+	case changing && is.saving.failing:
 		return waitsForDisk
 	case changing:
-		return m.waitsForVoters()
-	case m.data.Unsaved && slices.ContainsFunc(withoutID(s.members.all(), m.self.id), m.unresponsive):
+		return is.waitsForVoters()
+	case is.data.Unsaved && slices.ContainsFunc(withoutID(s.members.all(), is.self.id), is.unresponsive):
 		return waitsForAOF
 	}
-	return m.missingReplicas()
+	return is.missingReplicas()
 }
 
 // canConfirm reports whether the disk has worked, and a majority of the voters has answered, since a change became due.
 // A version that spreads without being confirmed would bar the replicas that it removes from an election.
-func (m *Machine) canConfirm() bool {
-	if m.sync.due == 0 {
-		m.sync.due = m.now
-		m.save(true)
+func (is *inSyncSet) canConfirm() bool {
+	if is.due == 0 {
+		is.due = is.now
+		is.save(true)
 	}
 	answered := func(n *node) bool {
-		return n == m.self || n.cleared >= m.sync.due && m.now-n.cleared < m.cfg.NodeTimeout/4
+		return n == is.self || n.cleared >= is.due && is.now-n.cleared < is.cfg.NodeTimeout/4
 	}
-	for _, n := range m.order {
-		if m.votes(n) && !answered(n) && n.since == 0 {
-			m.ping(n)
+	for _, n := range is.order {
+		if is.votes(n) && !answered(n) && n.since == 0 {
+			is.host.ping(n)
 		}
 	}
-	return m.now > m.sync.due && !m.saveFailing && (m.noVoters() || m.quorate(answered, nil))
+	return is.now > is.due && !is.saving.failing && (is.noVoters() || is.quorate(answered, nil))
 }
 
 // startSync makes the first set. It includes the replicas that are current, so that the shard can fail over at all times.
-func (m *Machine) startSync(wanted bool) (waitsFor string) {
+func (is *inSyncSet) startSync(wanted bool) (waitsFor string) {
 	if wanted {
-		waitsFor = m.syncObstacle()
+		waitsFor = is.syncObstacle()
 	}
 	if !wanted || waitsFor != "" {
-		m.sync.starting, m.sync.joining = 0, nil
+		is.starting, is.joining = 0, nil
 		return waitsFor
 	}
-	m.sync.starting = cmp.Or(m.sync.starting, m.now)
-	m.reviseJoining()
+	is.starting = cmp.Or(is.starting, is.now)
+	is.reviseJoining()
 	behind := func(n *node) bool {
-		return n.rec.Primary == m.self.id && n.link && !m.progressOf(n.incarnation()).CaughtUp
+		return n.rec.Primary == is.self.id && n.link && !is.progressOf(n.incarnation()).CaughtUp
 	}
-	if !slices.ContainsFunc(m.order, behind) || m.now-m.sync.starting >= startPatience {
-		m.self.rec.sync.term, m.sync.starting = max(m.self.rec.sync.term, m.self.rec.fence.replacedAt, m.self.replacedAt), 0
-		m.propose(m.nextMembers(nil))
+	if !slices.ContainsFunc(is.order, behind) || is.now-is.starting >= startPatience {
+		is.self.rec.sync.term, is.starting = max(is.self.rec.sync.term, is.self.rec.fence.replacedAt, is.self.replacedAt), 0
+		is.propose(is.nextMembers(nil))
 	}
 	return ""
 }
@@ -166,92 +183,84 @@ func (m *Machine) startSync(wanted bool) (waitsFor string) {
 const startPatience = 3 * time.Second
 
 // syncObstacle is what keeps the mode from starting, or "".
-func (m *Machine) syncObstacle() string {
-	for _, id := range m.sortedMembers() {
-		if !m.members[id].Forgotten && !m.Supports(id, CapSyncReplication) {
-			return fmt.Sprintf("node %s to support it: upgrade that node, start it, or remove it with CLUSTER FORGET", m.describe(id))
+func (is *inSyncSet) syncObstacle() string {
+	for _, id := range is.sortedMembers() {
+		if !is.members[id].Forgotten && !is.Supports(id, CapSyncReplication) {
+			return fmt.Sprintf("node %s to support it: upgrade that node, start it, or remove it with CLUSTER FORGET", is.describe(id))
 		}
 	}
-	if len(m.importing)+len(m.migrating) > 0 || !m.self.rec.Incoming.Empty() || m.outgoing.to != "" {
+	if len(is.importing)+len(is.migrating) > 0 || !is.self.rec.Incoming.Empty() || is.migration.offering() {
 		return "a slot migration to end"
 	}
 	return ""
 }
 
-// describe names a node for an operator.
-func (m *Machine) describe(id string) string {
-	if n := m.nodes[id]; n != nil && n.rec.Host != "" {
-		return fmt.Sprintf("%s (%s:%d)", id, n.rec.Host, or(n.rec.Port, n.rec.TLSPort))
-	}
-	return id
-}
-
-func (m *Machine) progressOf(i incarnation) commit.Progress {
+func (is *inSyncSet) progressOf(i incarnation) commit.Progress {
 	name := i.name()
-	if at := slices.IndexFunc(m.sync.progress, func(p commit.Progress) bool { return p.Name == name }); at >= 0 {
-		return m.sync.progress[at]
+	if at := slices.IndexFunc(is.progress, func(p commit.Progress) bool { return p.Name == name }); at >= 0 {
+		return is.progress[at]
 	}
 	return commit.Progress{}
 }
 
 // stalled reports whether a replica has kept writes waiting for too long. The time in which this node was itself stopped,
 // cut off or unconfirmed does not count.
-func (m *Machine) stalled(i incarnation) bool {
-	return !m.sync.unconfirmed && min(m.progressOf(i).Stalled, m.now-max(m.confirm, m.sync.fedSince)) >= m.replicaLimit(i.id)
+func (is *inSyncSet) stalled(i incarnation) bool {
+	return !is.unconfirmed && min(is.progressOf(i).Stalled, is.now-max(is.confirm, is.fedSince)) >= is.replicaLimit(i.id)
 }
 
 // unresponsive reports whether writes cannot expect an acknowledgement from a replica.
-func (m *Machine) unresponsive(i incarnation) bool {
-	n := m.nodes[i.id]
-	if n == nil || m.stalled(i) || i.boot.Less(n.rec.Version.Boot) || n.rec.Diverged {
+func (is *inSyncSet) unresponsive(i incarnation) bool {
+	n := is.nodes[i.id]
+	if n == nil || is.stalled(i) || i.boot.Less(n.rec.Version.Boot) || n.rec.Diverged {
 		return true
 	}
-	return !m.progressOf(i).Online && (n.fail || !n.link) // a process that ends closes both connections
+	return !is.progressOf(i).Online && (n.fail || !n.link) // a process that ends closes both connections
 }
 
 // reviseJoining lets writes wait for the replicas that are nearly current, and no longer for those that have fallen behind.
-func (m *Machine) reviseJoining() {
-	members := m.self.rec.sync.members.all()
+func (is *inSyncSet) reviseJoining() {
+	members := is.self.rec.sync.members.all()
 	eligible := func(n *node) bool {
-		return n != nil && n.rec.Primary == m.self.id && !n.rec.sync.leaving && !m.barred(n) && m.progressOf(n.incarnation()).Online && !m.unresponsive(n.incarnation())
+		return n != nil && n.rec.Primary == is.self.id && !n.rec.sync.leaving && !is.barred(n) && is.progressOf(n.incarnation()).Online && !is.unresponsive(n.incarnation())
 	}
-	m.sync.joining = slices.DeleteFunc(m.sync.joining, func(i incarnation) bool {
-		m.delayRejoin(i)
-		return !eligible(m.nodes[i.id]) || m.unresponsive(i)
+	is.joining = slices.DeleteFunc(is.joining, func(i incarnation) bool {
+		is.delayRejoin(i)
+		return !eligible(is.nodes[i.id]) || is.unresponsive(i)
 	})
-	for _, n := range m.order {
+	for _, n := range is.order {
 		i := n.incarnation()
-		room := len(members)+len(m.sync.joining) < maxInSync || hasID(members, n.id)
-		if room && eligible(n) && m.now >= n.rejoinAt && m.progressOf(i).Stalled <= m.cfg.patience()/10 &&
-			!slices.Contains(members, i) && !hasID(m.sync.joining, n.id) {
-			m.sync.joining = append(m.sync.joining, i)
+		room := len(members)+len(is.joining) < maxInSync || hasID(members, n.id)
+		if room && eligible(n) && is.now >= n.rejoinAt && is.progressOf(i).Stalled <= is.cfg.patience()/10 &&
+			!slices.Contains(members, i) && !hasID(is.joining, n.id) {
+			is.joining = append(is.joining, i)
 		}
 	}
 }
 
 // delayRejoin keeps a replica that stalls from holding up writes again at once.
-func (m *Machine) delayRejoin(i incarnation) {
-	if n := m.nodes[i.id]; n != nil && n.incarnation() == i && m.stalled(i) {
-		n.rejoinAt = m.now + m.cfg.patience()
+func (is *inSyncSet) delayRejoin(i incarnation) {
+	if n := is.nodes[i.id]; n != nil && n.incarnation() == i && is.stalled(i) {
+		n.rejoinAt = is.now + is.cfg.patience()
 	}
 }
 
 // nextMembers is the set that should follow one with these members.
-func (m *Machine) nextMembers(members []incarnation) []incarnation {
-	next := []incarnation{m.incarnation()}
-	for _, i := range m.sync.joining {
-		if m.progressOf(i).CaughtUp {
+func (is *inSyncSet) nextMembers(members []incarnation) []incarnation {
+	next := []incarnation{is.incarnation()}
+	for _, i := range is.joining {
+		if is.progressOf(i).CaughtUp {
 			next = append(next, i)
 		}
 	}
 	var leaving, unresponsive []incarnation
 	for _, i := range members {
-		switch n := m.nodes[i.id]; {
+		switch n := is.nodes[i.id]; {
 		case hasID(next, i.id): // a later incarnation has taken its place
-		case m.members[i.id].Forgotten:
-		case n != nil && n.primary() && n.incarnation() == i && m.now < m.sync.keepUntil:
+		case is.members[i.id].Forgotten:
+		case n != nil && n.primary() && n.incarnation() == i && is.now < is.keepUntil:
 			next = append(next, i)
-		case m.unresponsive(i):
+		case is.unresponsive(i):
 			unresponsive = append(unresponsive, i)
 		case n.rec.sync.leaving:
 			leaving = append(leaving, i)
@@ -260,30 +269,30 @@ func (m *Machine) nextMembers(members []incarnation) []incarnation {
 		}
 	}
 	for _, i := range slices.Concat(leaving, unresponsive) {
-		if len(next)-1 < m.cfg.MinInSyncReplicas || m.data.Unsaved { // its files may be the only copy on a disk
+		if len(next)-1 < is.cfg.MinInSyncReplicas || is.data.Unsaved { // its files may be the only copy on a disk
 			next = append(next, i)
 		} else {
-			m.delayRejoin(i)
+			is.delayRejoin(i)
 		}
 	}
 	return next
 }
 
 // missingReplicas describes the replicas that cluster-min-in-sync-replicas waits for, or is "".
-func (m *Machine) missingReplicas() string {
-	missing := m.cfg.MinInSyncReplicas
+func (is *inSyncSet) missingReplicas() string {
+	missing := is.cfg.MinInSyncReplicas
 	var names []string
-	for _, i := range withoutID(m.self.rec.sync.members.all(), m.self.id) {
-		if m.unresponsive(i) {
-			names = append(names, m.describe(i.id))
+	for _, i := range withoutID(is.self.rec.sync.members.all(), is.self.id) {
+		if is.unresponsive(i) {
+			names = append(names, is.describe(i.id))
 		} else {
 			missing--
 		}
 	}
-	if missing <= 0 || !m.self.rec.sync.on() {
+	if missing <= 0 || !is.self.rec.sync.on() {
 		return ""
 	}
-	text := fmt.Sprintf("%d more in-sync replicas, as cluster-min-in-sync-replicas is %d", missing, m.cfg.MinInSyncReplicas)
+	text := fmt.Sprintf("%d more in-sync replicas, as cluster-min-in-sync-replicas is %d", missing, is.cfg.MinInSyncReplicas)
 	if missing == 1 {
 		text = strings.Replace(text, "replicas,", "replica,", 1)
 	}
@@ -294,96 +303,111 @@ func (m *Machine) missingReplicas() string {
 }
 
 // beginTerm takes over a set after an election or a restart. Nothing is committed until the voters have confirmed it.
-func (m *Machine) beginTerm(term uint64, members []incarnation) {
-	m.sync.progress, m.sync.joining, m.sync.starting = nil, nil, 0
-	m.self.rec.sync.term, m.self.rec.sync.leaving, m.sync.unconfirmed = term, false, true
-	m.propose(m.nextMembers(members))
+func (is *inSyncSet) beginTerm(term uint64, members []incarnation) {
+	is.progress, is.joining, is.starting = nil, nil, 0
+	is.self.rec.sync.term, is.self.rec.sync.leaving, is.unconfirmed = term, false, true
+	is.propose(is.nextMembers(members))
 }
 
 // propose announces a new version of the set. Until it is confirmed, writes wait for the members that it removes too.
-func (m *Machine) propose(members []incarnation) {
-	m.noteRemovals(members)
-	s := &m.self.rec.sync
+func (is *inSyncSet) propose(members []incarnation) {
+	is.host.noteRemovals(members)
+	s := &is.self.rec.sync
 	former := slices.DeleteFunc(slices.Concat(s.members.all(), s.former.all()), func(i incarnation) bool {
-		return i.id == m.self.id || slices.Contains(members, i)
+		return i.id == is.self.id || slices.Contains(members, i)
 	})
 	s.counter, s.members, s.former, s.pending = s.counter+1, listOf(members), listOf(former[:min(len(former), maxInSync)]), true
-	m.sync.joining = slices.DeleteFunc(m.sync.joining, func(i incarnation) bool { return slices.Contains(members, i) })
-	m.sync.seq, m.sync.probe, m.sync.due = m.seq+1, true, 0
-	m.dirtyRecord, m.dirtyDigest, m.dirtyView, m.shout = true, true, true, true
-	m.save(true)
+	is.joining = slices.DeleteFunc(is.joining, func(i incarnation) bool { return slices.Contains(members, i) })
+	is.seq, is.probe, is.due = is.own.seq+1, true, 0
+	is.dirty.record, is.dirty.digest, is.dirty.view, is.dirty.tellAll = true, true, true, true
+	is.save(true)
 }
 
-// probeVoters asks the voters about a version that Ready has just sent to them.
-func (m *Machine) probeVoters() {
-	m.sync.probe = false
-	for _, n := range m.order {
-		if n != m.self && m.votes(n) {
-			m.ping(n)
+// probeVoters asks the voters about a version that Ready has just sent to them, if that is due.
+func (is *inSyncSet) probeVoters() {
+	if !is.probe {
+		return
+	}
+	is.probe = false
+	for _, n := range is.order {
+		if n != is.self && is.votes(n) {
+			is.host.ping(n)
 		}
 	}
 }
 
 // confirmSet ends the wait for a version that a majority of the voters has saved, in answers that would give a lease.
-func (m *Machine) confirmSet() {
-	s := &m.self.rec.sync
-	if !s.pending || !m.self.primary() || m.recovery.on || m.seq < m.sync.seq || m.saveFailing || s.on() && !s.members.has(m.incarnation()) {
+func (is *inSyncSet) confirmSet() {
+	s := &is.self.rec.sync
+	if !s.pending || !is.self.primary() || is.host.recovering() || is.own.seq < is.seq || is.saving.failing || s.on() && !s.members.has(is.incarnation()) {
 		return
 	}
 	// After a promotion, the new replication ID must be on the disk first. Restart recovery would otherwise compare
 	// offsets, and prefer a former member's uncommitted writes.
-	if m.sync.unconfirmed && (m.data.Synced || m.dirtySync) {
+	if is.unconfirmed && (is.data.Synced || is.dirty.sync) {
 		return
 	}
 	saved := func(n *node) bool {
-		return n == m.self || n.saved >= max(m.sync.seq, m.mustKnow) && m.answered(n) && m.now < m.holds(n.cleared, n.clearFor)
+		return n == is.self || is.host.hasSaved(n, is.seq)
 	}
-	if !m.noVoters() && !m.quorate(saved, m.displaced()) {
+	if !is.noVoters() && !is.quorate(saved, is.host.displaced()) {
 		return
 	}
-	if m.sync.unconfirmed {
-		m.sync.fedSince = m.now
+	if is.unconfirmed {
+		is.fedSince = is.now
 	}
 	s.pending, s.former = false, ""
-	m.sync.unconfirmed, m.sync.promised = false, s.on()
-	if m.sync.waitsFor == m.waitsForVoters() {
-		m.sync.waitsFor = ""
+	is.unconfirmed, is.promised = false, s.on()
+	if is.waitsFor == is.waitsForVoters() {
+		is.waitsFor = ""
 	}
-	m.dirtyRecord, m.dirtyView, m.shout = true, true, true
-	m.save(false)
-	m.logSet()
+	is.dirty.record, is.dirty.view, is.dirty.tellAll = true, true, true
+	is.save(false)
+	is.logSet()
 }
 
-func (m *Machine) logSet() {
+func (is *inSyncSet) logSet() {
 	var replicas []string
-	for _, i := range withoutID(m.self.rec.sync.members.all(), m.self.id) {
-		replicas = append(replicas, m.describe(i.id))
+	for _, i := range withoutID(is.self.rec.sync.members.all(), is.self.id) {
+		replicas = append(replicas, is.describe(i.id))
 	}
 	switch {
-	case !m.self.rec.sync.on():
-		m.logf(LogNotice, "Replication is asynchronous now")
-	case m.self.rec.witness:
+	case !is.self.rec.sync.on():
+		is.logf(LogNotice, "Replication is asynchronous now")
+	case is.self.rec.witness:
 	case len(replicas) == 0:
-		m.logf(LogNotice, "The in-sync set has no replica: acknowledged writes have one copy")
+		is.logf(LogNotice, "The in-sync set has no replica: acknowledged writes have one copy")
 	default:
-		m.logf(LogNotice, "In-sync replicas: %s", strings.Join(replicas, ", "))
+		is.logf(LogNotice, "In-sync replicas: %s", strings.Join(replicas, ", "))
 	}
 }
 
 // commitRule is what a write to this node needs now.
-func (m *Machine) commitRule() commit.Rule {
-	s := &m.self.rec.sync
-	r := commit.Rule{Primary: m.self.primary()}
-	if r.Synchronous = r.Primary && (s.binds() || m.sync.starting != 0); !r.Synchronous {
+func (is *inSyncSet) commitRule() commit.Rule {
+	s := &is.self.rec.sync
+	r := commit.Rule{Primary: is.self.primary()}
+	if r.Synchronous = r.Primary && (s.binds() || is.starting != 0); !r.Synchronous {
 		return r
 	}
-	restarted := s.on() && !s.members.has(m.incarnation())
-	r.Unconfirmed = m.sync.unconfirmed || restarted
-	r.Refuses = restarted && m.recovery.on || m.missingReplicas() != "" && (m.self.owned > 0 || !m.self.rec.Incoming.Empty())
-	for _, i := range withoutID(slices.Concat(s.members.all(), s.former.all(), m.sync.joining), m.self.id) {
+	restarted := s.on() && !s.members.has(is.incarnation())
+	r.Unconfirmed = is.unconfirmed || restarted
+	r.Refuses = restarted && is.host.recovering() || is.missingReplicas() != "" && (is.self.owned > 0 || !is.self.rec.Incoming.Empty())
+	for _, i := range withoutID(slices.Concat(s.members.all(), s.former.all(), is.joining), is.self.id) {
 		r.Replicas = append(r.Replicas, i.name())
 	}
 	slices.Sort(r.Replicas)
 	r.Replicas = slices.Compact(r.Replicas)
 	return r
 }
+
+// probeSoon makes the next Ready send heartbeats to the voters.
+func (is *inSyncSet) probeSoon() { is.probe = true }
+
+// historySaved ends confirmSet's wait for the new replication ID.
+func (is *inSyncSet) historySaved() { is.probe = is.probe || is.unconfirmed }
+
+// keepFormerPrimary keeps the replaced primary in the set while it may serve reads.
+func (is *inSyncSet) keepFormerPrimary(until time.Duration) { is.keepUntil = until }
+
+// reset is called when this node changes its role.
+func (is *inSyncSet) reset() { is.inSync = inSync{} }

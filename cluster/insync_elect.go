@@ -23,44 +23,44 @@ const (
 )
 
 // mayReplace reports whether a node has every write that p has committed, as far as records tell.
-func (m *Machine) mayReplace(candidate incarnation, p *node) bool {
-	return !p.rec.sync.on() || p.rec.sync.members.has(candidate) || m.ignoreMembership
+func (is *inSyncSet) mayReplace(candidate incarnation, p *node) bool {
+	return !p.rec.sync.on() || p.rec.sync.members.has(candidate) || is.ignoreMembership
 }
 
 // electable is mayReplace for this node, which also knows the state of its data.
-func (m *Machine) electable(p *node) bool {
-	if m.self.rolledBack() {
+func (is *inSyncSet) electable(p *node) bool {
+	if is.self.rolledBack() {
 		return false
 	}
-	holdsData := p == m.self || m.data.Synced && !m.data.Diverged && !m.foreign
-	return !p.rec.sync.on() || holdsData && m.mayReplace(m.incarnation(), p)
+	holdsData := p == is.self || is.data.Synced && !is.data.Diverged && !is.dataset.foreign
+	return !p.rec.sync.on() || holdsData && is.mayReplace(is.incarnation(), p)
 }
 
 // inheritSet gives a replica that was elected the set of its primary.
-func (m *Machine) inheritSet(p *node, epoch uint64) {
-	m.self.rec.sync.forgetSet()
+func (is *inSyncSet) inheritSet(p *node, epoch uint64) {
+	is.self.rec.sync.forgetSet()
 	if p.rec.sync.on() {
-		m.self.rec.sync.members = p.rec.sync.members // those that the first version drops become former members
-		m.beginTerm(epoch, p.rec.sync.members.all())
+		is.self.rec.sync.members = p.rec.sync.members // those that the first version drops become former members
+		is.beginTerm(epoch, p.rec.sync.members.all())
 	}
 }
 
 // abandonSet is inheritSet for CLUSTER FAILOVER TAKEOVER.
-func (m *Machine) abandonSet(epoch uint64) {
-	if m.self.rec.sync.on() {
-		m.logf(LogWarning, "CLUSTER FAILOVER TAKEOVER gives up the guarantee of synchronous replication: acknowledged writes may be lost")
-		for _, i := range m.self.rec.sync.members.all() {
-			m.noteRemoval(i.id, "CLUSTER FAILOVER TAKEOVER began a new set.")
+func (is *inSyncSet) abandonSet(epoch uint64) {
+	if is.self.rec.sync.on() {
+		is.logf(LogWarning, "CLUSTER FAILOVER TAKEOVER gives up the guarantee of synchronous replication: acknowledged writes may be lost")
+		for _, i := range is.self.rec.sync.members.all() {
+			is.host.noteRemoval(i.id, "CLUSTER FAILOVER TAKEOVER began a new set.")
 		}
-		m.self.rec.sync.members, m.self.rec.sync.former = "", ""
-		m.beginTerm(epoch, nil)
+		is.self.rec.sync.members, is.self.rec.sync.former = "", ""
+		is.beginTerm(epoch, nil)
 	}
 }
 
 // fenceOlderTerms ranks a primary's provisional epoch below every later term of its shard, however many failovers it has missed.
-func (m *Machine) fenceOlderTerms() {
+func (is *inSyncSet) fenceOlderTerms() {
 	var terms map[string]uint64
-	for _, n := range m.order {
+	for _, n := range is.order {
 		if term := n.rec.sync.term; term != 0 && term <= n.epoch() {
 			if terms == nil {
 				terms = map[string]uint64{}
@@ -68,7 +68,7 @@ func (m *Machine) fenceOlderTerms() {
 			terms[n.rec.Shard] = max(terms[n.rec.Shard], term)
 		}
 	}
-	for _, n := range m.order {
+	for _, n := range is.order {
 		if term := terms[n.rec.Shard]; term > n.rec.sync.term {
 			n.replacedAt = max(n.replacedAt, term)
 		}
@@ -76,47 +76,24 @@ func (m *Machine) fenceOlderTerms() {
 }
 
 // superseded reports whether this synchronous primary has been replaced.
-func (m *Machine) superseded() bool { return slices.ContainsFunc(m.order, m.supersedes) }
+func (is *inSyncSet) superseded() bool { return slices.ContainsFunc(is.order, is.supersedes) }
 
-func (m *Machine) supersedes(n *node) bool {
-	s := &m.self.rec.sync
-	return m.self.primary() && s.on() && n.primary() && n.rec.Shard == m.self.rec.Shard && n.rec.sync.term > s.term && !m.doubts(n)
-}
-
-// followSuccessor makes a replaced primary a replica if its successor's set includes it, and reports whether it did.
-// It must keep its data and its shard, also if some of its slots have moved on to other nodes.
-func (m *Machine) followSuccessor() bool {
-	at := slices.IndexFunc(m.order, func(n *node) bool {
-		return m.supersedes(n) && (n.rec.sync.members.hasID(m.self.id) || n.rec.sync.former.hasID(m.self.id))
-	})
-	if at < 0 {
-		return false
-	}
-	m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", m.order[at].label())
-	m.unbind(m.self)
-	m.becomeReplica(m.order[at])
-	return true
-}
-
-// abstains reports whether this node neither votes for n nor renews its lease, because a slot migration that adds it to
-// the voters, or removes it, is undecided. docs/internals/durability.md explains why that is enough.
-func (m *Machine) abstains(n *node) bool {
-	joins := m.incoming.seq != 0 && !slices.Contains(m.incoming.voters, m.self.id)
-	leaves := m.outgoing.given() && m.outgoing.slots.Len() >= m.self.owned && n.id != m.outgoing.to
-	return (joins || leaves) && m.primariesVote() && slices.ContainsFunc(m.order, func(o *node) bool { return o.primary() && o.rec.sync.on() })
+func (is *inSyncSet) supersedes(n *node) bool {
+	s := &is.self.rec.sync
+	return is.self.primary() && s.on() && n.primary() && n.rec.Shard == is.self.rec.Shard && n.rec.sync.term > s.term && !is.doubts(n)
 }
 
 // checkKeyByKey refuses a key-by-key migration of a synchronous shard: a failover can undo its SETSLOT NODE.
-func (m *Machine) checkKeyByKey(other *node) error {
-	if m.self.rec.sync.binds() || m.sync.starting != 0 || other.rec.sync.binds() {
+func (is *inSyncSet) checkKeyByKey(other *node) error {
+	if is.self.rec.sync.binds() || is.starting != 0 || other.rec.sync.binds() {
 		return errKeyByKey
 	}
 	return nil
 }
 
 // checkSyncTarget refuses to move slots from a synchronous shard to one that does not give the same guarantee.
-func (m *Machine) checkSyncTarget(source, target *node) error {
-	if source.rec.sync.on() && (!target.rec.sync.on() || target == m.self && (!m.sync.promised || m.sync.unconfirmed)) {
+func (is *inSyncSet) checkSyncTarget(source, target *node) error {
+	if source.rec.sync.on() && (!target.rec.sync.on() || target == is.self && (!is.promised || is.unconfirmed)) {
 		return errTargetAsync
 	}
 	return nil
@@ -129,59 +106,59 @@ type departure struct {
 }
 
 // mayLeave reports whether this node can give up its data. If not, it asks its primary to remove it from the set.
-func (m *Machine) mayLeave() bool {
-	p := m.nodes[m.self.rec.Primary]
-	if p == nil || !p.rec.sync.binds() || m.members[m.self.id].Forgotten || p.primary() && p.owned == 0 && p.rec.Incoming.Empty() {
+func (is *inSyncSet) mayLeave() bool {
+	p := is.nodes[is.self.rec.Primary]
+	if p == nil || !p.rec.sync.binds() || is.members[is.self.id].Forgotten || p.primary() && p.owned == 0 && p.rec.Incoming.Empty() {
 		return true
 	}
-	if !m.self.rec.sync.leaving {
-		m.self.rec.sync.leaving, m.departure = true, departure{}
-		m.dirtyRecord, m.shout = true, true
+	if !is.self.rec.sync.leaving {
+		is.self.rec.sync.leaving, is.departure = true, departure{}
+		is.dirty.record, is.dirty.tellAll = true, true
 	}
-	m.departure.until, p.nextPing = m.now+max(m.cfg.NodeTimeout, 2*time.Second), m.now
+	is.departure.until, p.nextPing = is.now+max(is.cfg.NodeTimeout, 2*time.Second), is.now
 	s := &p.rec.sync
-	return !s.members.hasID(m.self.id) && !s.former.hasID(m.self.id) && m.departure.known
+	return !s.members.hasID(is.self.id) && !s.former.hasID(is.self.id) && is.departure.known
 }
 
 // leaveSet is the part of CLUSTER RESET about the set.
-func (m *Machine) leaveSet() error {
-	switch on := m.self.owner() && m.self.rec.sync.on(); {
-	case on && m.recovery.on:
+func (is *inSyncSet) leaveSet() error {
+	switch on := is.self.owner() && is.self.rec.sync.on(); {
+	case on && is.host.recovering():
 		return errResetRecovering
-	case !m.mayLeave():
+	case !is.mayLeave():
 		return ErrInSync
 	case on:
-		m.logf(LogWarning, "CLUSTER RESET of a master with slots ends synchronous replication for them")
+		is.logf(LogWarning, "CLUSTER RESET of a master with slots ends synchronous replication for them")
 	}
-	if m.self.rec.sync.counter != 0 { // later terms of its old shard must not replace it
-		m.self.rec.Shard = randomID(m.rand)
+	if is.self.rec.sync.counter != 0 { // later terms of its old shard must not replace it
+		is.self.rec.Shard = randomID(is.rand)
 	}
-	m.self.rec.sync.forgetSet()
-	m.sync = inSync{}
+	is.self.rec.sync.forgetSet()
+	is.reset()
 	return nil
 }
 
 // noteDeparture takes an answer to a heartbeat.
-func (m *Machine) noteDeparture(n *node, h *heartbeat) {
-	if m.self.rec.sync.leaving && n.id == m.self.rec.Primary && !m.dirtyRecord && h.digest == m.digest() {
-		m.departure.known = true
+func (is *inSyncSet) noteDeparture(n *node, h *heartbeat) {
+	if is.self.rec.sync.leaving && n.id == is.self.rec.Primary && !is.dirty.record && h.digest == is.digest() {
+		is.departure.known = true
 	}
 }
 
-func (m *Machine) tickLeaving() {
-	if m.self.rec.sync.leaving && m.now >= m.departure.until {
-		m.stayInSet()
+func (is *inSyncSet) tickLeaving() {
+	if is.self.rec.sync.leaving && is.now >= is.departure.until {
+		is.stayInSet()
 	}
 }
 
-func (m *Machine) stayInSet() {
-	m.self.rec.sync.leaving, m.departure = false, departure{}
-	m.dirtyRecord = true
+func (is *inSyncSet) stayInSet() {
+	is.self.rec.sync.leaving, is.departure = false, departure{}
+	is.dirty.record = true
 }
 
 // warnForgotten logs that CLUSTER FORGET removes a node that the guarantee rests on.
-func (m *Machine) warnForgotten(n *node) {
-	if s := m.shardSync(); s.on() && (n.owner() || s.members.hasID(n.id)) {
-		m.logf(LogWarning, "CLUSTER FORGET of %s gives up the guarantee of synchronous replication: acknowledged writes that depend on that node may be lost", n.label())
+func (is *inSyncSet) warnForgotten(n *node) {
+	if s := is.shardSync(); s.on() && (n.owner() || s.members.hasID(n.id)) {
+		is.logf(LogWarning, "CLUSTER FORGET of %s gives up the guarantee of synchronous replication: acknowledged writes that depend on that node may be lost", n.label())
 	}
 }

@@ -21,8 +21,6 @@ func (i incarnation) name() string {
 
 func (n *node) incarnation() incarnation { return incarnation{n.id, n.rec.Version.Boot} }
 
-func (m *Machine) incarnation() incarnation { return incarnation{m.self.id, m.boot} }
-
 // memberList is incarnations in their wire format, ordered by ID. It is a string to keep Record comparable.
 type memberList string
 
@@ -122,9 +120,9 @@ func (r *reader) memberList() memberList {
 	return memberList(r.take(int(r.uvarint(maxInSync)) * memberBytes))
 }
 
-func (m *Machine) appendConfSync(b []byte) []byte {
+func (is *inSyncSet) appendConf(b []byte) []byte {
 	sep := " " + varSync + " "
-	for _, n := range m.order {
+	for _, n := range is.order {
 		if value := n.rec.sync.encode(); value != nil {
 			b = fmt.Appendf(b, "%s%s:%x", sep, n.id, value)
 			sep = ","

@@ -82,7 +82,7 @@ func (m *Machine) ForgetFormerSelf(now time.Duration) (done bool) {
 			_ = m.RemoveVoter(now, n.id) // Forget is refused until that has worked
 		}
 		hasData := m.self.owner() || m.self.rec.witness || m.data.Synced && m.data.FromPrimary
-		if !n.fail || n.owned > 0 || !hasData || m.shardSync().members.hasID(n.id) || m.Forget(now, n.id) != nil {
+		if !n.fail || n.owned > 0 || !hasData || m.sync.shardSync().members.hasID(n.id) || m.Forget(now, n.id) != nil {
 			done = false
 			continue
 		}

@@ -35,6 +35,23 @@ import (
 // the old one may serve too until it learns of the failover or its lease expires. In a synchronous
 // shard, only TAKEOVER does.
 
+// leaseState is a primary's lease, and its inputs besides the voters' replies.
+type leaseState struct {
+	end       time.Duration // this node may serve its slots until then
+	published *atomic.Int64 // end, for the goroutines that serve clients
+
+	electedAt time.Duration // when it requested the votes that made it a primary, or 0
+	votesLast time.Duration // how long those votes count as replies
+	carried   time.Duration // the end of the lease from the previous round of the fixed voters
+	carriedAt time.Duration // when that round ended
+
+	notBefore  time.Duration // the previous primary may serve until then
+	voidBefore time.Duration // replies to earlier heartbeats give no lease, see holds
+	mustKnow   uint64        // a reply counts only if the voter has this version of the record
+
+	scratch []time.Duration // of majorityUntil
+}
+
 // leaseShare is the part of T for which a majority's answers hold.
 const leaseShare = 0.9
 
@@ -58,9 +75,9 @@ func outlast(d time.Duration) time.Duration { return d + d/15 }
 // holds is until when the word counts that a voter gave at a time. What was said before a manual failover holds only while that keeps
 // the writes back: the replica that asked for it may have won.
 func (m *Machine) holds(said, promised time.Duration) time.Duration {
-	end, until := said+min(promised, m.cfg.lease()), m.yielding.until
+	end, until := said+min(promised, m.cfg.lease()), m.failover.yielding.until
 	switch {
-	case said < m.void:
+	case said < m.lease.voidBefore:
 		return 0
 	case said < until-manualFailoverTimeout:
 		return min(end, until)
@@ -87,8 +104,8 @@ func (m *Machine) leaseEnds() time.Duration {
 		return 0
 	})
 	end = max(end, m.carriedLease())
-	if m.elected != 0 { // the votes are as good as answers
-		end = max(end, m.holds(m.elected, m.mandate))
+	if m.lease.electedAt != 0 { // the votes are as good as answers
+		end = max(end, m.holds(m.lease.electedAt, m.lease.votesLast))
 	}
 	return max(end, 0)
 }
@@ -101,8 +118,8 @@ func (m *Machine) answered(n *node) bool {
 // ownAnswer is when this voter can have said "clear" to itself last: before it voted for another node.
 func (m *Machine) ownAnswer() time.Duration {
 	at := m.now
-	for i := range m.open {
-		if o := &m.open[i]; o.place == m.self.id {
+	for i := range m.ballots.open {
+		if o := &m.ballots.open[i]; o.place == m.self.id {
 			at = min(at, o.at)
 		}
 	}
@@ -124,24 +141,29 @@ func (m *Machine) displaced() []string {
 // the view that goes with it: a primary that learns of its successor needs no lease any
 // more, and would serve by the slot table of before.
 func (m *Machine) renewLease() {
-	m.lease = m.leaseEnds()
-	if m.now < m.stepsBack || m.whyDistrusted() != "" {
-		m.lease = 0
+	m.lease.end = m.leaseEnds()
+	if m.now < m.lease.notBefore || m.whyDistrusted() != "" {
+		m.lease.end = 0
 	}
 	if m.recovery.on {
-		m.lease = returning
+		m.lease.end = returning
 	}
-	if int64(m.lease) < m.until.Load() {
-		m.until.Store(int64(m.lease))
+	if int64(m.lease.end) < m.lease.published.Load() {
+		m.lease.published.Store(int64(m.lease.end))
 	}
 }
 
 // Published is called when the view of the last Ready is in effect, or there was none.
-func (m *Machine) Published() { m.until.Store(int64(m.lease)) }
+func (m *Machine) Published() { m.lease.published.Store(int64(m.lease.end)) }
 
 // Lease is until when this node may serve the slots that it owns, on the machine's clock.
 // Others read it while the machine works.
-func (m *Machine) Lease() *atomic.Int64 { return m.until }
+func (m *Machine) Lease() *atomic.Int64 { return m.lease.published }
 
 // leased reports whether the node may serve now.
-func (m *Machine) leased() bool { return m.now < m.lease }
+func (m *Machine) leased() bool { return m.now < m.lease.end }
+
+// hasSaved reports whether a voter has synced this node's record seq or a later one, and said so in a reply that still counts for the lease.
+func (m *Machine) hasSaved(n *node, seq uint64) bool {
+	return n.saved >= max(seq, m.lease.mustKnow) && m.answered(n) && m.now < m.holds(n.cleared, n.clearFor)
+}

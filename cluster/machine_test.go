@@ -21,7 +21,7 @@ func (s *sim) found(members ...int) {
 	}
 	s.until(20*time.Second, "found", func() bool {
 		for _, i := range members {
-			if m := s.nodes[i].m; !m.ok || len(m.nodes) != len(members) || m.cluster == "" || m.cluster != s.nodes[members[0]].m.cluster {
+			if m := s.nodes[i].m; !m.status.ok || len(m.nodes) != len(members) || m.cluster == "" || m.cluster != s.nodes[members[0]].m.cluster {
 				return false
 			}
 		}
@@ -43,7 +43,7 @@ func TestMeetOfTwoClusters(t *testing.T) {
 	for _, n := range s.nodes {
 		require.Len(t, n.m.nodes, 3)
 		require.Empty(t, n.m.meets)
-		require.True(t, n.m.ok)
+		require.True(t, n.m.status.ok)
 	}
 }
 
@@ -198,9 +198,9 @@ func TestWakeUp(t *testing.T) {
 	s.nodes[0].paused = s.now + 5*time.Second
 	s.run(5*time.Second - time.Millisecond)
 	m := s.nodes[0].m
-	require.True(t, m.ok)
+	require.True(t, m.status.ok)
 	m.Tick(s.now)
-	require.False(t, m.ok)
+	require.False(t, m.status.ok)
 	for _, n := range m.order {
 		require.False(t, n.pfail || n.fail)
 	}
@@ -226,7 +226,7 @@ func TestStaleClaim(t *testing.T) {
 	s.start(0)
 	s.until(20*time.Second, "settled", func() bool {
 		m := s.nodes[0].m
-		if m.ok && m.self.owned > 0 {
+		if m.status.ok && m.self.owned > 0 {
 			t.Fatal("served slots that another owns")
 		}
 		return s.converged() && s.allOK()
@@ -249,7 +249,7 @@ func TestLost(t *testing.T) {
 // heard lets all others know the own record, and is what follows.
 func heard(m *Machine) Ready {
 	for _, n := range m.order {
-		n.knows = m.seq
+		n.knows = m.own.seq
 	}
 	return m.Ready()
 }

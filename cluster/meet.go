@@ -71,7 +71,7 @@ func (m *Machine) startMeet(ip string, port, busPort int, joins bool) error {
 	}
 	h := &meet{token: m.rand.Uint64(), place: randomID(m.rand), addr: to, port: port, started: m.now, next: m.now, joins: joins}
 	m.meets[h.token] = h
-	m.dirtyView = true
+	m.dirty.view = true
 	m.dialMeet(h)
 	return nil
 }
@@ -87,7 +87,7 @@ func (m *Machine) dialMeet(h *meet) {
 
 func (m *Machine) endMeet(h *meet) {
 	delete(m.meets, h.token)
-	m.dirtyView = true
+	m.dirty.view = true
 }
 
 // MeetLink reports that the dial of Ready.Meet found node id; LinkUp of the
@@ -103,7 +103,7 @@ func (m *Machine) MeetLink(now time.Duration, token uint64, id string) {
 		if !h.joins { // meeting itself is how a single node is told its address
 			m.learnAddress(h.addr.Host, true)
 		}
-		m.seedAnswered(h, id)
+		m.pilot.seedAnswered(h, id)
 		m.endMeet(h)
 		return
 	}
@@ -152,8 +152,8 @@ func (m *Machine) sendMeet(h *meet) {
 
 // sendMeeting completes and sends a Meet or its answer.
 func (m *Machine) sendMeeting(to string, k kind, msg meeting) {
-	if m.dirtyRecord { // what is learnt of the own address belongs into the introduction
-		m.dirtyRecord = false
+	if m.dirty.record { // what is learnt of the own address belongs into the introduction
+		m.dirty.record = false
 		m.writeRecord()
 	}
 	e, known := m.members[to]
@@ -161,7 +161,7 @@ func (m *Machine) sendMeeting(to string, k kind, msg meeting) {
 	msg.big = m.big()
 	msg.cluster = m.cluster
 	msg.delta = appendMember([]byte{deltaFormat}, m.self.id, m.members[m.self.id])
-	msg.delta = appendRecord(msg.delta, m.hello) // even if forgotten: that may be about to change
+	msg.delta = appendRecord(msg.delta, m.own.encoded) // even if forgotten: that may be about to change
 	if known {
 		msg.delta = appendMember(msg.delta, to, e)
 	}
@@ -189,7 +189,7 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 	if k == kindMeetAck && h == nil {
 		return nil // given up meanwhile
 	}
-	if k == kindMeet && msg.joins && !m.big() && !m.gathers(d) {
+	if k == kindMeet && msg.joins && !m.big() && !m.pilot.gathers(d) {
 		m.sendMeeting(from, kindMeetAck, meeting{refused: true})
 		return nil
 	}
@@ -249,7 +249,7 @@ func (m *Machine) leave(id string) {
 // refusesMeeting says why a meeting is refused, or returns "".
 func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
 	switch {
-	case m.tooOld(d):
+	case m.voters.tooOld(d):
 		return "this cluster has fixed voters, and the node at " + m.ends[from].remote + " runs a release without them"
 	case msg.refused || m.refuses(from, msg):
 		return "the nodes belong to different clusters, and both clusters have assigned slots"
@@ -275,7 +275,7 @@ func (m *Machine) acknowledged(h *meet, from string, member, raised bool) {
 		return
 	}
 	m.endMeet(h)
-	m.seedAnswered(h, from)
+	m.pilot.seedAnswered(h, from)
 	m.logf(m.meetLevel(h), "CLUSTER MEET: node %s has joined", from)
 	m.sendSummary(from, false)
 }
@@ -308,14 +308,14 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
 	m.showOwnRecord(n)
-	if m.voting.raft != nil {
-		m.sendDocument(n)
+	if m.voters.hasRaft() {
+		m.voters.sendDocument(n)
 	}
 	m.ping(n) // what was lost with the old link may have been the answer
 	if n.rec.Version.Boot.Less(boot) {
 		m.want(id)
 		if id == m.self.rec.Primary {
-			m.manual.paused = false // that was in its last life
+			m.failover.manual.paused = false // that was in its last life
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (m *Machine) place(id string) (int, bool) {
 	return slices.BinarySearchFunc(m.order, id, func(n *node, id string) int { return strings.Compare(n.id, id) })
 }
 
-func (m *Machine) sortedMembers() []string { return sortedKeys(m.members) }
+func (c *core) sortedMembers() []string { return sortedKeys(c.members) }
 
 // retellLimit: a merge that brings more news than this is a comparison of whole
 // states; passing all of it on would only repeat it.
@@ -70,7 +70,7 @@ func (m *Machine) mergeMember(e memberEntry) bool {
 	}
 	m.setMember(e.id, e.Membership)
 	if e.id == m.self.id && e.Forgotten {
-		if m.noteForgotten(); m.cfg.Autopilot.Mode == AutopilotOff {
+		if m.pilot.noteForgotten(); m.cfg.Autopilot.Mode == AutopilotOff {
 			m.logf(LogWarning, "This node was removed from the cluster with CLUSTER FORGET. Use CLUSTER MEET to rejoin, or CLUSTER RESET to reset it.")
 		}
 		m.dropUnshared()
@@ -88,14 +88,14 @@ func (m *Machine) dropUnshared() {
 		}
 	}
 	m.cluster = ""
-	m.dirtyRecord = true
+	m.dirty.record = true
 }
 
 // setMember stores an entry and, if the node is out now, what follows.
 func (m *Machine) setMember(id string, e Membership) {
 	m.members[id] = e
-	m.dirtyDigest = true
-	m.settling = m.now
+	m.dirty.digest = true
+	m.timers.settling = m.now
 	m.save(true)
 	if n := m.nodes[id]; n != nil && e.Forgotten && n != m.self {
 		m.logf(LogNotice, "Node %s removed from the cluster (CLUSTER FORGET)", n.label())
@@ -154,18 +154,18 @@ func (m *Machine) isDuplicate(n *node, rec *Record) bool {
 
 // recordChanged draws the consequences of another node's new record.
 func (m *Machine) recordChanged(n *node, old *Record) {
-	m.dirtyDigest, m.dirtyClaims, m.dirtyState, m.dirtyView = true, true, true, true
+	m.dirty.digest, m.dirty.claims, m.dirty.state, m.dirty.view = true, true, true, true
 	m.save(false)
 	if !old.sync.sameVersion(&n.rec.sync) {
 		m.save(true) // before this node confirms the set, or votes by it
 	}
 	if old.busAddress() != n.rec.busAddress() {
 		n.pulse.displaced.Store(false)
-		m.dirtyPeers = true
+		m.dirty.peers = true
 	}
 	if old.Version.Boot != n.rec.Version.Boot {
 		n.nextPing = m.now
-		if n.id == m.self.rec.Primary && m.manual.paused {
+		if n.id == m.self.rec.Primary && m.failover.manual.paused {
 			m.logf(LogWarning, "Manual failover aborted: the master has restarted.")
 			m.endManualFailover()
 		}
@@ -185,8 +185,8 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	}
 	m.placesTaken(n, old)
 	m.replicaMoved(n, old.Primary)
-	if n.id == m.deposed && !n.primary() && !m.hasty { // it knows, and serves no more
-		m.stepsBack = 0
+	if n.id == m.failover.deposed && !n.primary() && !m.failover.hasty { // it knows, and serves no more
+		m.lease.notBefore = 0
 	}
 	for s, a := range m.came {
 		if a.from == n && !n.claims(s) {
@@ -198,7 +198,9 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	m.adoptCluster(n.rec.Cluster)
 	m.resolveCollision(n)
 	m.foldChain()
-	m.voting.replan = m.voting.replan || m.doc.pilot.on
+	if m.doc.pilot.on {
+		m.voters.planAgain()
+	}
 }
 
 // roleKnown notes since when a node leads.
@@ -215,7 +217,7 @@ func (m *Machine) roleKnown(n *node) {
 func (m *Machine) adoptCluster(id string) {
 	if id != "" && (m.cluster == "" || id < m.cluster) {
 		m.cluster = id
-		m.dirtyRecord = true
+		m.dirty.record = true
 	}
 }
 
@@ -225,30 +227,30 @@ func (m *Machine) outlived(v Version) {
 	if !m.self.rec.Version.Less(v) {
 		return
 	}
-	if v.Boot == m.boot && v.Seq < maxCount/2 {
-		m.seq = v.Seq
-		m.dirtyRecord = true
+	if v.Boot == m.own.boot && v.Seq < maxCount/2 {
+		m.own.seq = v.Seq
+		m.dirty.record = true
 		return
 	}
 	m.logf(LogWarning, "Other nodes know a newer incarnation of this node: nodes.conf is an outdated copy")
-	if v.Boot.Counter > m.boot.Counter && m.voting.raft != nil { // both files are, and may lack votes
-		m.dropRaft()
-		m.checkSeat()
+	if v.Boot.Counter > m.own.boot.Counter && m.voters.hasRaft() { // both files are, and may lack votes
+		m.voters.dropRaft()
+		m.voters.checkSeat()
 	}
 	m.newLife(v.Boot)
 }
 
 // newLife goes on with a boot that is later than the given one.
 func (m *Machine) newLife(after Boot) {
-	m.boot = Boot{Counter: min(after.Counter+1, maxCount), Nonce: m.rand.Uint64()}
-	m.seq, m.mustKnow = 0, 1
-	m.out.Renamed, m.dirtyRecord = true, true
+	m.own.boot = Boot{Counter: min(after.Counter+1, maxCount), Nonce: m.rand.Uint64()}
+	m.own.seq, m.lease.mustKnow = 0, 1
+	m.out.Renamed, m.dirty.record = true, true
 	m.save(true)
 }
 
 // drop takes a node that was forgotten out of everything.
 func (m *Machine) drop(n *node) {
-	m.warnForgotten(n)
+	m.sync.warnForgotten(n)
 	m.unbind(n)
 	for s, from := range m.importing {
 		if from == n {
@@ -276,5 +278,5 @@ func (m *Machine) drop(n *node) {
 		m.logf(LogWarning, "The primary of this node was removed from the cluster. This node is now a primary without slots.")
 		m.becomePrimary()
 	}
-	m.dirtyClaims, m.dirtyState, m.dirtyDigest, m.dirtyPeers, m.dirtyView = true, true, true, true, true
+	m.dirty.claims, m.dirty.state, m.dirty.digest, m.dirty.peers, m.dirty.view = true, true, true, true, true
 }

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"encoding/binary"
+	"fmt"
+	"slices"
 	"time"
 
 	"clusternode/slots"
@@ -44,6 +46,26 @@ import (
 // A claim on trial is worth more than that of the source, and less than all that come after
 // it: see rank.
 
+// migrator is the part of Machine that transfers the ownership of slots in an atomic migration.
+type migrator struct {
+	*core
+	incoming incomingMigration
+	outgoing outgoingMigration
+
+	host interface {
+		bind(s slots.Slot, n *node)
+		loseKeys(taken *slots.Set)
+		ping(n *node)
+		leased() bool
+		contested(id string) bool
+		promised(n *node) bool
+	}
+	sync interface {
+		checkSyncTarget(source, target *node) error
+		superseded() bool
+	}
+}
+
 // moveStep is what the nodes tell each other.
 type moveStep byte
 
@@ -82,31 +104,31 @@ func parseMove(body []byte) (o moveMessage, err error) {
 	return o, nil
 }
 
-func (m *Machine) tellMove(to string, o moveMessage) { m.send(to, kindMove, o.append(nil)) }
+func (mg *migrator) tellMove(to string, o moveMessage) { mg.send(to, kindMove, o.append(nil)) }
 
-func (m *Machine) stepMove(from *node, o moveMessage) {
+func (mg *migrator) step(from *node, o moveMessage) {
 	switch o.step {
 	case moveWant:
-		m.stepWant(from, &o)
+		mg.stepWant(from, &o)
 	case moveGiven:
-		m.stepGiven(from, &o)
+		mg.stepGiven(from, &o)
 	case moveNo:
-		if t := &m.incoming; t.from == from.id && t.token == o.token && t.seq == 0 {
-			m.abortIncoming("the source node refused the transfer")
+		if t := &mg.incoming; t.from == from.id && t.token == o.token && t.seq == 0 {
+			mg.abortIncoming("the source node refused the transfer")
 		}
 	case moveWhose:
-		if o.epoch != m.doc.stamp() || m.self.rec.abstains {
+		if o.epoch != mg.doc.stamp() || mg.self.rec.abstains {
 			return
 		}
 		for s := range o.slots.All() {
-			if m.bound[s] != from {
+			if mg.bound[s] != from {
 				return
 			}
 		}
 		o.step = moveYours
-		m.tellMove(from.id, o)
+		mg.tellMove(from.id, o)
 	case moveYours:
-		m.stepYours(from, &o)
+		mg.stepYours(from, &o)
 	}
 }
 
@@ -124,46 +146,23 @@ func (n *node) rank(s slots.Slot) uint64 {
 	return 2 * n.claimEpoch()
 }
 
-// promised reports whether this node has voted for a replica that wants slots which the node n
-// has on trial, and may have been elected.
-func (m *Machine) promised(n *node) bool {
-	if n.rec.TrialOf == "" {
-		return false
-	}
-	for i := range m.open {
-		o := &m.open[i]
-		if o.by == n.id {
-			continue
-		}
-		if o.slots == nil {
-			return true
-		}
-		for s := range n.rec.Incoming.All() {
-			if o.slots.Has(s) && n.claims(s) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // movePatience is how long the target tries, counted from its first "want"; the source asks the
 // voters when that is over for certain.
 func (c *Config) movePatience() time.Duration { return c.NodeTimeout / 2 }
 
-func (m *Machine) tickMoves() {
-	m.tickIncoming()
-	m.tickOutgoing()
+func (mg *migrator) tick() {
+	mg.tickIncoming()
+	mg.tickOutgoing()
 }
 
 // heldSlots are the slots bound to this node that it must not serve now; nil: none.
-func (m *Machine) heldSlots() *slots.Set {
+func (mg *migrator) heldSlots() *slots.Set {
 	var held slots.Set
-	if m.incoming.seq != 0 {
-		held.Union(&m.incoming.slots)
+	if mg.incoming.seq != 0 {
+		held.Union(&mg.incoming.slots)
 	}
-	if m.outgoing.given() {
-		held.Union(&m.outgoing.slots)
+	if mg.outgoing.given() {
+		held.Union(&mg.outgoing.slots)
 	}
 	if held.Empty() {
 		return nil
@@ -173,12 +172,50 @@ func (m *Machine) heldSlots() *slots.Set {
 
 // moving reports whether slots are between two nodes. What this node claims must not become
 // worth more meanwhile.
-func (m *Machine) moving() bool { return m.outgoing.given() || m.incoming.seq != 0 }
+func (mg *migrator) moving() bool { return mg.outgoing.given() || mg.incoming.seq != 0 }
 
 // incoming are the slots whose keys come in here, or to the primary of this replica.
-func (m *Machine) incomingSlots() slots.Set {
-	if p := m.nodes[m.self.rec.Primary]; p != nil {
+func (mg *migrator) incomingSlots() slots.Set {
+	if p := mg.nodes[mg.self.rec.Primary]; p != nil {
 		return p.rec.Incoming
 	}
-	return m.self.rec.Incoming
+	return mg.self.rec.Incoming
+}
+
+// abstains reports whether this node neither votes for n nor renews its lease, because a slot migration that adds it to
+// the voters, or removes it, is undecided. docs/internals/durability.md explains why that is enough.
+func (mg *migrator) abstains(n *node) bool {
+	joins := mg.incoming.seq != 0 && !slices.Contains(mg.incoming.voters, mg.self.id)
+	leaves := mg.outgoing.given() && mg.outgoing.slots.Len() >= mg.self.owned && n.id != mg.outgoing.to
+	return (joins || leaves) && mg.primariesVote() && slices.ContainsFunc(mg.order, func(o *node) bool { return o.primary() && o.rec.sync.on() })
+}
+
+// appendConf appends what moves of slots mean after a restart.
+func (mg *migrator) appendConf(b []byte) []byte {
+	in := mg.self.rec.Incoming
+	in.Union(&mg.doomed)
+	if mg.incoming.back { // they are the gift, still
+		in.Subtract(&mg.incoming.slots)
+	} else if mg.incoming.seq != 0 {
+		b = fmt.Appendf(b, " %s %s", varProvisionalClaim, mg.incoming.from)
+	}
+	if !in.Empty() {
+		b = fmt.Appendf(b, " %s %s", varIncoming, confSlots(&in))
+	}
+	if g := &mg.outgoing; g.given() {
+		b = fmt.Appendf(b, " %s %s:%d:%d:%s", varOutgoingMigration, g.to, g.epoch, g.token, confSlots(&g.slots))
+	}
+	return b
+}
+
+// movesAtOnce is the error for a slot that an admin moves while it goes by itself.
+func (mg *migrator) movesAtOnce(s slots.Slot) error {
+	mg.endOutgoing() // the migration may have finished since the last tick
+	switch {
+	case mg.self.rec.Incoming.Has(s):
+		return errMoveComes
+	case mg.outgoing.slots.Has(s):
+		return errMoveGoes
+	}
+	return nil
 }

@@ -22,155 +22,176 @@ type outgoingMigration struct {
 
 func (g *outgoingMigration) given() bool { return g.token != 0 }
 
-// Offer lets another primary take slots: it has all of their keys, and writes to them wait.
-func (m *Machine) Offer(now time.Duration, to string, set *slots.Set) error {
-	m.at(now)
-	m.endOutgoing()
-	if m.outgoing.to != "" {
+// offer implements Machine.Offer.
+func (mg *migrator) offer(to string, set *slots.Set) error {
+	mg.endOutgoing()
+	if mg.outgoing.to != "" {
 		return ErrMoveBusy
 	}
-	if err := m.canGive(to, set); err != nil {
+	if err := mg.canGive(to, set); err != nil {
 		return err
 	}
-	m.outgoing = outgoingMigration{to: to, slots: *set}
+	mg.outgoing = outgoingMigration{to: to, slots: *set}
 	return nil
 }
 
-// CanGive reports the error that keeps slots of this node from being moved to another one.
-func (m *Machine) CanGive(now time.Duration, to string, set *slots.Set) error {
-	m.at(now)
-	return m.canGive(to, set)
-}
-
-func (m *Machine) canGive(to string, set *slots.Set) error {
-	n := m.nodes[to]
+func (mg *migrator) canGive(to string, set *slots.Set) error {
+	n := mg.nodes[to]
 	switch {
-	case m.self.rolledBack():
+	case mg.self.rolledBack():
 		return errRolledBack
-	case !m.self.primary():
+	case !mg.self.primary():
 		return errMoveReplica
-	case n == nil || m.barred(n):
+	case n == nil || mg.barred(n):
 		return errMoveUnknown
-	case n == m.self:
+	case n == mg.self:
 		return errMoveSelf
 	case !n.primary():
 		return errTargetReplica
 	case n.rec.witness:
 		return errWitness
-	case len(m.migrating) > 0:
+	case len(mg.migrating) > 0:
 		return errMoveMigrating
-	case len(m.importing) > 0:
+	case len(mg.importing) > 0:
 		return errMoveImporting
 	}
 	for s := range set.All() {
-		switch m.bound[s] {
-		case m.self:
+		switch mg.bound[s] {
+		case mg.self:
 		case nil:
 			return slotError(int(s), "has no node served")
 		default:
 			return errMoveNotMine
 		}
 	}
-	if err := m.checkSyncTarget(m.self, n); err != nil {
+	if err := mg.sync.checkSyncTarget(mg.self, n); err != nil {
 		return err
 	}
-	return m.checkDatabases(m.self, n)
+	return mg.checkDatabases(mg.self, n)
 }
 
-// Retract takes an offer back. It reports false if it is too late: then the end of the move
-// shows in the slot table.
-func (m *Machine) Retract(now time.Duration) bool {
-	m.at(now)
-	m.endOutgoing()
-	if m.outgoing.given() {
+// retract implements Machine.Retract.
+func (mg *migrator) retract() bool {
+	mg.endOutgoing()
+	if mg.outgoing.given() {
 		return false
 	}
-	m.outgoing = outgoingMigration{}
+	mg.outgoing = outgoingMigration{}
 	return true
 }
 
 // endOutgoing forgets a gift of which nothing is this node's any more.
-func (m *Machine) endOutgoing() {
-	if !m.outgoing.given() {
+func (mg *migrator) endOutgoing() {
+	if !mg.outgoing.given() {
 		return
 	}
-	for s := range m.outgoing.slots.All() {
-		if m.bound[s] == m.self {
+	for s := range mg.outgoing.slots.All() {
+		if mg.bound[s] == mg.self {
 			return
 		}
 	}
-	m.outgoing = outgoingMigration{}
-	m.dirtyView = true
-	m.save(true)
-	if m.incoming.from != "" && m.incoming.seq == 0 { // stepGiven waited for this
-		m.askForSlots()
+	mg.outgoing = outgoingMigration{}
+	mg.dirty.view = true
+	mg.save(true)
+	if mg.incoming.from != "" && mg.incoming.seq == 0 { // stepGiven waited for this
+		mg.askForSlots()
 	}
 }
 
 // stepWant gives the slots away if they are on offer.
-func (m *Machine) stepWant(from *node, o *moveMessage) {
-	g := &m.outgoing
+func (mg *migrator) stepWant(from *node, o *moveMessage) {
+	g := &mg.outgoing
 	if g.to != from.id || g.slots != o.slots || g.given() && g.token != o.token || o.token == 0 {
-		m.tellMove(from.id, moveMessage{step: moveNo, token: o.token})
+		mg.tellMove(from.id, moveMessage{step: moveNo, token: o.token})
 		return
 	}
 	if !g.given() {
-		if m.takesFirst(from) || !m.leased() || m.canGive(g.to, &g.slots) != nil {
+		if mg.takesFirst(from) || !mg.host.leased() || mg.canGive(g.to, &g.slots) != nil {
 			return // it asks again
 		}
-		m.sawEpoch(o.epoch)
-		m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
-		g.token, g.epoch, g.at, g.mine = o.token, m.currentEpoch, m.now, map[string]bool{}
-		m.dirtyView = true
-		m.save(true)
-		m.logf(LogNotice, "Transferring ownership of %d slots to node %s", g.slots.Len(), from.label())
+		mg.sawEpoch(o.epoch)
+		mg.epochs.current = min(mg.epochs.current+1, maxEpoch)
+		g.token, g.epoch, g.at, g.mine = o.token, mg.epochs.current, mg.now, map[string]bool{}
+		mg.dirty.view = true
+		mg.save(true)
+		mg.logf(LogNotice, "Transferring ownership of %d slots to node %s", g.slots.Len(), from.label())
 	}
-	m.tellMove(from.id, moveMessage{step: moveGiven, token: g.token, epoch: g.epoch, over: m.self.epoch()})
+	mg.tellMove(from.id, moveMessage{step: moveGiven, token: g.token, epoch: g.epoch, over: mg.self.epoch()})
 }
 
 // takesFirst reports whether this node gives nothing before it has got slots itself. Who wants them from one with a smaller id gets
 // them first: so nodes that give each other slots in a circle do not wait for each other.
-func (m *Machine) takesFirst(from *node) bool {
-	return m.incoming.from != "" && (m.incoming.seq != 0 || m.self.id > from.id)
+func (mg *migrator) takesFirst(from *node) bool {
+	return mg.incoming.from != "" && (mg.incoming.seq != 0 || mg.self.id > from.id)
 }
 
 // tickOutgoing asks whose the slots are when that should be known.
-func (m *Machine) tickOutgoing() {
-	m.endOutgoing()
-	g := &m.outgoing
-	if !g.given() || m.incoming.back || m.now-g.at <= outlast(m.cfg.movePatience()) || m.now < g.again {
+func (mg *migrator) tickOutgoing() {
+	mg.endOutgoing()
+	g := &mg.outgoing
+	if !g.given() || mg.incoming.back || mg.now-g.at <= outlast(mg.cfg.movePatience()) || mg.now < g.again {
 		return
 	}
-	g.again = m.now + m.cfg.NodeTimeout/askEvery
-	for _, n := range m.order {
-		if n != m.self && m.votes(n) && !g.mine[n.id] {
-			m.tellMove(n.id, moveMessage{step: moveWhose, token: g.token, epoch: m.doc.stamp(), slots: g.slots})
+	g.again = mg.now + mg.cfg.NodeTimeout/askEvery
+	for _, n := range mg.order {
+		if n != mg.self && mg.votes(n) && !g.mine[n.id] {
+			mg.tellMove(n.id, moveMessage{step: moveWhose, token: g.token, epoch: mg.doc.stamp(), slots: g.slots})
 		}
 	}
-	m.takeBack()
+	mg.takeBack()
 }
 
 // stepYours takes a voter's word that the slots are still this node's.
-func (m *Machine) stepYours(from *node, o *moveMessage) {
-	if g := &m.outgoing; g.given() && g.token == o.token && o.epoch == m.doc.stamp() && m.now-g.at > outlast(m.cfg.movePatience()) {
+func (mg *migrator) stepYours(from *node, o *moveMessage) {
+	if g := &mg.outgoing; g.given() && g.token == o.token && o.epoch == mg.doc.stamp() && mg.now-g.at > outlast(mg.cfg.movePatience()) {
 		g.mine[from.id] = true
-		m.takeBack()
+		mg.takeBack()
 	}
 }
 
 // takeBack ends a gift that a majority knows nothing of.
-func (m *Machine) takeBack() {
-	g := &m.outgoing
-	mine := func(n *node) bool { return g.mine[n.id] || n == m.self && !claimsAny(m.nodes[g.to], &g.slots) }
-	if !m.quorate(mine, nil) || m.incoming.from != "" {
+func (mg *migrator) takeBack() {
+	g := &mg.outgoing
+	mine := func(n *node) bool { return g.mine[n.id] || n == mg.self && !claimsAny(mg.nodes[g.to], &g.slots) }
+	if !mg.quorate(mine, nil) || mg.incoming.from != "" {
 		return
 	}
-	m.logf(LogWarning, "Node %s did not take ownership of the migrated slots: this node keeps them", g.to)
-	m.incoming = incomingMigration{from: g.to, slots: g.slots, token: g.token, began: m.now, back: true}
-	m.currentEpoch = min(m.currentEpoch+1, maxEpoch)
-	m.makeProvisionalClaim(g.epoch, m.currentEpoch)
+	mg.logf(LogWarning, "Node %s did not take ownership of the migrated slots: this node keeps them", g.to)
+	mg.incoming = incomingMigration{from: g.to, slots: g.slots, token: g.token, began: mg.now, back: true}
+	mg.epochs.current = min(mg.epochs.current+1, maxEpoch)
+	mg.makeProvisionalClaim(g.epoch, mg.epochs.current)
 }
 
 func claimsAny(n *node, set *slots.Set) bool {
 	return n != nil && n.primary() && overlap(set, &n.rec.Claims)
 }
+
+func (mg *migrator) restoreOutgoing(g *SavedGift) {
+	if g.To != "" {
+		mg.outgoing = outgoingMigration{to: g.To, slots: g.Slots, token: g.Token, epoch: g.Epoch, at: mg.now, mine: map[string]bool{}}
+	}
+}
+
+// offering reports whether this node has offered or released slots.
+func (mg *migrator) offering() bool { return mg.outgoing.to != "" }
+
+// released reports whether this node has released a slot to a target.
+func (mg *migrator) released(s slots.Slot) bool {
+	return mg.outgoing.given() && mg.outgoing.slots.Has(s)
+}
+
+// claimsReleased reports whether a node's claim to a slot is at least as new as this node's release of it.
+func (mg *migrator) claimsReleased(n *node, s slots.Slot) bool {
+	return mg.released(s) && n.epoch() >= mg.outgoing.epoch
+}
+
+// keepReleased ends an outgoing migration after this node was re-elected with all its slots.
+func (mg *migrator) keepReleased() {
+	if mg.incoming.back {
+		mg.finishIncoming()
+	}
+	mg.outgoing = outgoingMigration{}
+}
+
+// discardAnswers forgets which voters have said that the released slots are still this node's.
+func (mg *migrator) discardAnswers() { clear(mg.outgoing.mine) }

@@ -24,163 +24,158 @@ type incomingMigration struct {
 	back   bool          // they were this node's before: see takeBack
 }
 
-// Import lets keys of slots of another primary come in. Clients do not see them before the
-// slots are this node's. The caller deletes what is there of an earlier time.
-func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
-	m.at(now)
-	n := m.nodes[from]
+// beginImport implements Machine.Import.
+func (mg *migrator) beginImport(from string, set *slots.Set) error {
+	n := mg.nodes[from]
 	switch {
-	case !m.self.primary():
+	case !mg.self.primary():
 		return errMoveReplica
-	case m.self.rolledBack():
+	case mg.self.rolledBack():
 		return errRolledBack
 	case n == nil:
 		return unknownNode(from)
-	case m.self.rec.witness:
+	case mg.self.rec.witness:
 		return errWitness
 	}
-	if err := m.checkSyncTarget(n, m.self); err != nil {
+	if err := mg.sync.checkSyncTarget(n, mg.self); err != nil {
 		return err
 	}
-	if err := m.checkPinning(n, m.self); err != nil {
+	if err := mg.checkPinning(n, mg.self); err != nil {
 		return err
 	}
 	for s := range set.All() {
-		if m.bound[s] != n || n == m.self {
+		if mg.bound[s] != n || n == mg.self {
 			return slotError(int(s), "is not served by the source node")
 		}
-		if m.importing[s] != nil || m.self.rec.Incoming.Has(s) {
+		if mg.importing[s] != nil || mg.self.rec.Incoming.Has(s) {
 			return slotError(int(s), "is being imported already")
 		}
 	}
-	m.self.rec.Incoming.Union(set)
-	m.doomed.Subtract(set)
-	m.dirtyRecord, m.dirtyView = true, true
-	m.shout = true // a replica that takes over must know what the keys in its stream are
-	m.save(true)   // keys that are found after a restart are known for what they are
+	mg.self.rec.Incoming.Union(set)
+	mg.doomed.Subtract(set)
+	mg.dirty.record, mg.dirty.view = true, true
+	mg.dirty.tellAll = true // a replica that takes over must know what the keys in its stream are
+	mg.save(true)           // keys that are found after a restart are known for what they are
 	return nil
 }
 
-// EndImport gives up slots that come in: their keys are deleted. Too late for those that
-// are claimed already: what becomes of them the machine says by itself.
-func (m *Machine) EndImport(now time.Duration, set *slots.Set) {
-	m.at(now)
-	if m.incoming.seq == 0 && overlap(&m.incoming.slots, set) {
-		m.incoming = incomingMigration{}
+// endImport implements Machine.EndImport.
+func (mg *migrator) endImport(set *slots.Set) {
+	if mg.incoming.seq == 0 && overlap(&mg.incoming.slots, set) {
+		mg.incoming = incomingMigration{}
 	}
 	var gone slots.Set
 	for s := range set.All() {
-		if m.self.rec.Incoming.Has(s) && !(m.incoming.seq != 0 && m.incoming.slots.Has(s)) {
+		if mg.self.rec.Incoming.Has(s) && !(mg.incoming.seq != 0 && mg.incoming.slots.Has(s)) {
 			gone.Add(s)
 		}
 	}
-	m.dropIncoming(&gone)
+	mg.dropIncoming(&gone)
 }
 
-func (m *Machine) dropIncoming(set *slots.Set) {
+func (mg *migrator) dropIncoming(set *slots.Set) {
 	if set.Empty() {
 		return
 	}
-	m.self.rec.Incoming.Subtract(set)
-	m.dirtyRecord, m.dirtyView = true, true
-	m.loseKeys(set)
-	m.save(true)
+	mg.self.rec.Incoming.Subtract(set)
+	mg.dirty.record, mg.dirty.view = true, true
+	mg.host.loseKeys(set)
+	mg.save(true)
 }
 
-// Take asks the source for slots whose keys are all here.
-func (m *Machine) Take(now time.Duration, from string, set *slots.Set) error {
-	m.at(now)
-	m.endOutgoing()
-	if m.incoming.from != "" || m.outgoing.given() { // the epoch that comes would lift the claim to slots that are given away
+// take implements Machine.Take.
+func (mg *migrator) take(from string, set *slots.Set) error {
+	mg.endOutgoing()
+	if mg.incoming.from != "" || mg.outgoing.given() { // the epoch that comes would lift the claim to slots that are given away
 		return ErrMoveBusy
 	}
-	if n := m.nodes[from]; n != nil && m.checkSyncTarget(n, m.self) != nil {
+	if n := mg.nodes[from]; n != nil && mg.sync.checkSyncTarget(n, mg.self) != nil {
 		return errTargetAsync
 	}
 	for s := range set.All() {
-		if !m.self.rec.Incoming.Has(s) {
+		if !mg.self.rec.Incoming.Has(s) {
 			return slotError(int(s), "is not being imported")
 		}
 	}
-	m.incoming = incomingMigration{from: from, slots: *set, token: m.rand.Uint64() | 1, began: m.now}
-	m.askForSlots()
+	mg.incoming = incomingMigration{from: from, slots: *set, token: mg.rand.Uint64() | 1, began: mg.now}
+	mg.askForSlots()
 	return nil
 }
 
-func (m *Machine) askForSlots() {
-	t := &m.incoming
-	t.again = m.now + m.cfg.NodeTimeout/askEvery
-	m.tellMove(t.from, moveMessage{step: moveWant, token: t.token, epoch: m.currentEpoch, slots: t.slots})
+func (mg *migrator) askForSlots() {
+	t := &mg.incoming
+	t.again = mg.now + mg.cfg.NodeTimeout/askEvery
+	mg.tellMove(t.from, moveMessage{step: moveWant, token: t.token, epoch: mg.epochs.current, slots: t.slots})
 }
 
-func (m *Machine) tickIncoming() {
-	t := &m.incoming
+func (mg *migrator) tickIncoming() {
+	t := &mg.incoming
 	switch {
 	case t.from == "":
-	case t.seq != 0 && m.settled():
-		m.finishIncoming()
-	case !t.back && m.now-t.began >= m.cfg.movePatience():
-		m.abortIncoming("timed out waiting for confirmation from a majority of the " + m.votersNoun())
-	case t.seq == 0 && m.now >= t.again:
-		m.askForSlots()
+	case t.seq != 0 && mg.settled():
+		mg.finishIncoming()
+	case !t.back && mg.now-t.began >= mg.cfg.movePatience():
+		mg.abortIncoming("timed out waiting for confirmation from a majority of the " + mg.votersNoun())
+	case t.seq == 0 && mg.now >= t.again:
+		mg.askForSlots()
 	}
 }
 
 // stepGiven claims the slots on trial.
-func (m *Machine) stepGiven(from *node, o *moveMessage) {
-	t := &m.incoming
-	if t.from != from.id || t.token != o.token || t.seq != 0 || m.now-t.began >= m.cfg.movePatience() {
+func (mg *migrator) stepGiven(from *node, o *moveMessage) {
+	t := &mg.incoming
+	if t.from != from.id || t.token != o.token || t.seq != 0 || mg.now-t.began >= mg.cfg.movePatience() {
 		return // the source finds out
 	}
-	if m.endOutgoing(); m.outgoing.given() {
+	if mg.endOutgoing(); mg.outgoing.given() {
 		return // it says so again
 	}
-	if o.epoch <= m.self.epoch() || m.leaps(o.epoch) {
-		m.abortIncoming("the epoch of the request is stale")
+	if o.epoch <= mg.self.epoch() || mg.leaps(o.epoch) {
+		mg.abortIncoming("the epoch of the request is stale")
 		return
 	}
-	m.makeProvisionalClaim(o.over, o.epoch)
+	mg.makeProvisionalClaim(o.over, o.epoch)
 }
 
 // makeProvisionalClaim claims the slots of the take on trial.
-func (m *Machine) makeProvisionalClaim(over, epoch uint64) {
-	t := &m.incoming
+func (mg *migrator) makeProvisionalClaim(over, epoch uint64) {
+	t := &mg.incoming
 	t.voters = t.voters[:0]
-	for _, n := range m.order { // as they are without this claim
+	for _, n := range mg.order { // as they are without this claim
 		if n.owner() {
 			t.voters = append(t.voters, n.id)
 		}
 	}
-	r := &m.self.rec
+	r := &mg.self.rec
 	r.Incoming.Union(&t.slots)
 	r.TrialOf, r.TrialOver = t.from, over
 	for s := range t.slots.All() {
-		m.bind(s, m.self)
+		mg.host.bind(s, mg.self)
 	}
 	t.epoch = epoch // not before the end, see migration.go
-	m.currentEpoch = min(max(m.currentEpoch, epoch+1), maxEpoch)
-	t.seq, t.at = m.seq+1, m.now // the record that Ready is about to write
-	m.dirtyRecord, m.dirtyClaims, m.dirtyView, m.dirtyState, m.shout = true, true, true, true, true
-	m.save(true)
-	for _, n := range m.order {
-		if n != m.self && (m.votes(n) || m.primariesVote() && slices.Contains(t.voters, n.id)) { // the source may have no slots left
-			m.ping(n)
+	mg.epochs.current = min(max(mg.epochs.current, epoch+1), maxEpoch)
+	t.seq, t.at = mg.own.seq+1, mg.now // the record that Ready is about to write
+	mg.dirty.record, mg.dirty.claims, mg.dirty.view, mg.dirty.state, mg.dirty.tellAll = true, true, true, true, true
+	mg.save(true)
+	for _, n := range mg.order {
+		if n != mg.self && (mg.votes(n) || mg.primariesVote() && slices.Contains(t.voters, n.id)) { // the source may have no slots left
+			mg.host.ping(n)
 		}
 	}
 }
 
 // noteClaimAnswer is called when a voter has answered with "clear". The heartbeat may have been
 // sent before the trial; then the next one goes at once.
-func (m *Machine) noteClaimAnswer(n *node, sent time.Duration) {
-	t := &m.incoming
+func (mg *migrator) noteClaimAnswer(n *node, sent time.Duration) {
+	t := &mg.incoming
 	switch {
-	case t.seq == 0 || !m.primariesVote() && !m.votes(n):
+	case t.seq == 0 || !mg.primariesVote() && !mg.votes(n):
 	case !t.knownTo(n) && sent <= t.at:
-		m.ping(n)
-	case m.settled():
-		m.finishIncoming()
+		mg.host.ping(n)
+	case mg.settled():
+		mg.finishIncoming()
 	case !t.knownTo(n) && !n.owner() && n.id == t.from: // its next heartbeat would be half a node timeout away
-		n.nextPing = min(n.nextPing, m.now+m.soon(n))
+		n.nextPing = min(n.nextPing, mg.now+mg.soon(n))
 	}
 }
 
@@ -188,86 +183,60 @@ func (m *Machine) noteClaimAnswer(n *node, sent time.Duration) {
 func (t *incomingMigration) knownTo(n *node) bool { return n.knows >= t.seq && n.reached > t.epoch }
 
 // settled reports whether a majority of those who voted before the trial knows of it.
-func (m *Machine) settled() bool {
+func (mg *migrator) settled() bool {
 	knows := func(n *node) bool {
-		return n == m.self && !m.promised(n) && !(n.rec.sync.on() && m.contested(n.id)) || n != nil && n != m.self && m.incoming.knownTo(n)
+		return n == mg.self && !mg.host.promised(n) && !(n.rec.sync.on() && mg.host.contested(n.id)) || n != nil && n != mg.self && mg.incoming.knownTo(n)
 	}
 	know := 0
-	for _, id := range m.incoming.voters {
-		if knows(m.nodes[id]) {
+	for _, id := range mg.incoming.voters {
+		if knows(mg.nodes[id]) {
 			know++
 		}
 	}
-	late := !m.incoming.back && m.now-m.incoming.began >= m.cfg.movePatience()
-	return !late && (!m.primariesVote() || know > len(m.incoming.voters)/2) && m.listsAgree(knows)
+	late := !mg.incoming.back && mg.now-mg.incoming.began >= mg.cfg.movePatience()
+	return !late && (!mg.primariesVote() || know > len(mg.incoming.voters)/2) && mg.listsAgree(knows)
 }
 
 // finishIncoming ends the trial: the slots are this node's.
-func (m *Machine) finishIncoming() {
-	t := m.incoming
-	m.endProvisionalClaim()
-	m.setConfigEpoch(t.epoch)
-	m.self.rec.Incoming.Subtract(&t.slots)
+func (mg *migrator) finishIncoming() {
+	t := mg.incoming
+	mg.endProvisionalClaim()
+	mg.setConfigEpoch(t.epoch)
+	mg.self.rec.Incoming.Subtract(&t.slots)
 	if t.back {
-		m.outgoing = outgoingMigration{}
+		mg.outgoing = outgoingMigration{}
 	}
-	m.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
+	mg.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
 }
 
 // beingReplaced reports whether this node has just heard that a replica was elected for its slots. A node names
 // the primary that it replaced long after that failover, so the source and the primaries of other shards do not count.
-func (m *Machine) beingReplaced() bool {
-	return slices.ContainsFunc(m.order, func(n *node) bool {
-		successor := n.rec.fence.replaced == m.self.id && n.rec.Shard == m.self.rec.Shard && n.id != m.incoming.from
-		return successor && n.claimEpoch() > m.self.claimEpoch() && claimsAny(n, &m.self.slots)
+func (mg *migrator) beingReplaced() bool {
+	return slices.ContainsFunc(mg.order, func(n *node) bool {
+		successor := n.rec.fence.replaced == mg.self.id && n.rec.Shard == mg.self.rec.Shard && n.id != mg.incoming.from
+		return successor && n.claimEpoch() > mg.self.claimEpoch() && claimsAny(n, &mg.self.slots)
 	})
 }
 
 // abortIncoming leaves the slots to who gave them.
-func (m *Machine) abortIncoming(why string) {
-	t := m.incoming
-	m.logf(LogWarning, "Failed to take ownership of %d slots from node %s: %s", t.slots.Len(), t.from, why)
-	giver := m.nodes[t.from]
+func (mg *migrator) abortIncoming(why string) {
+	t := mg.incoming
+	mg.logf(LogWarning, "Failed to take ownership of %d slots from node %s: %s", t.slots.Len(), t.from, why)
+	giver := mg.nodes[t.from]
 	for s := range t.slots.All() {
-		if m.bound[s] == m.self {
-			m.bind(s, giver)
+		if mg.bound[s] == mg.self {
+			mg.host.bind(s, giver)
 		}
 	}
-	m.endProvisionalClaim()
-	m.dropIncoming(&t.slots)
+	mg.endProvisionalClaim()
+	mg.dropIncoming(&t.slots)
 }
 
-func (m *Machine) endProvisionalClaim() {
-	m.incoming = incomingMigration{}
-	m.self.rec.TrialOf, m.self.rec.TrialOver = "", 0
-	m.dirtyRecord, m.dirtyClaims, m.dirtyState, m.dirtyView, m.shout = true, true, true, true, true
-	m.save(true)
-}
-
-// provisionalClaimEnded draws the consequences of the end of another node's trial for the successor of
-// who gave the slots.
-func (m *Machine) provisionalClaimEnded(n *node, old *Record) {
-	heir := old.TrialOf != "" && old.TrialOf == m.deposed && old.TrialOver <= m.deposedBy && m.self.primary()
-	if !heir || n.rec.TrialOf == old.TrialOf {
-		return
-	}
-	var theirs, back slots.Set
-	for s := range old.Incoming.All() {
-		switch {
-		case !old.Claims.Has(s) || m.bound[s] != n:
-		case n.claims(s):
-			theirs.Add(s)
-		default:
-			back.Add(s)
-			m.bind(s, m.self)
-		}
-	}
-	if !theirs.Empty() {
-		m.loseKeys(&theirs)
-	}
-	if !back.Empty() {
-		m.bumpEpoch()
-	}
+func (mg *migrator) endProvisionalClaim() {
+	mg.incoming = incomingMigration{}
+	mg.self.rec.TrialOf, mg.self.rec.TrialOver = "", 0
+	mg.dirty.record, mg.dirty.claims, mg.dirty.state, mg.dirty.view, mg.dirty.tellAll = true, true, true, true, true
+	mg.save(true)
 }
 
 func overlap(a, b *slots.Set) bool {
@@ -279,10 +248,21 @@ func overlap(a, b *slots.Set) bool {
 	return false
 }
 
-// forgetMoves is for a node that becomes a replica.
-func (m *Machine) forgetMoves() {
-	m.incoming, m.outgoing = incomingMigration{}, outgoingMigration{}
-	r := &m.self.rec
+func (mg *migrator) reset() {
+	mg.incoming, mg.outgoing = incomingMigration{}, outgoingMigration{}
+	r := &mg.self.rec
 	r.Incoming, r.TrialOf, r.TrialOver = slots.Set{}, "", 0
-	m.doomed, m.loss = slots.Set{}, loss{} // its primary says what goes
+}
+
+// claimsNewSlots reports whether this node has a provisional claim to slots of another node.
+func (mg *migrator) claimsNewSlots() bool { return mg.incoming.seq != 0 && !mg.incoming.back }
+
+// reclaiming reports whether this node is taking back slots that it has released.
+func (mg *migrator) reclaiming() bool { return mg.incoming.back }
+
+// abortIfReplaced ends an incoming migration if a replica has been elected in place of this node.
+func (mg *migrator) abortIfReplaced() {
+	if mg.incoming.from != "" && (mg.sync.superseded() || !mg.incoming.back && mg.beingReplaced()) {
+		mg.abortIncoming("a replica has replaced this node")
+	}
 }

@@ -36,21 +36,21 @@ func TestMovesInConf(t *testing.T) {
 
 	// The source serves them no more, and asks whose they are.
 	require.NoError(t, m.Offer(0, p.id, set("3 5-7")))
-	m.outgoing.token, m.outgoing.epoch = 1<<63|5, 9
+	m.migration.outgoing.token, m.migration.outgoing.epoch = 1<<63|5, 9
 	again, r := restart(m)
-	require.Equal(t, outgoingMigration{to: p.id, slots: *set("3 5-7"), token: 1<<63 | 5, epoch: 9, at: time.Second, mine: map[string]bool{}}, again.outgoing)
+	require.Equal(t, outgoingMigration{to: p.id, slots: *set("3 5-7"), token: 1<<63 | 5, epoch: 9, at: time.Second, mine: map[string]bool{}}, again.migration.outgoing)
 	require.Equal(t, set("3 5-7"), r.View.Held)
 	require.Nil(t, r.Lost)
 
 	// What came in goes, and what the target had on trial is the source's again.
-	m.outgoing = outgoingMigration{}
+	m.migration.outgoing = outgoingMigration{}
 	require.NoError(t, m.Import(0, p.id, set("150-160 170")))
 	again, r = restart(m)
 	require.Equal(t, set("150-160 170"), r.Lost)
 	require.Equal(t, set("150-160 170"), r.View.Hidden)
 	require.True(t, again.self.rec.Incoming.Empty())
 	told := func() *slots.Set { // what a replica that takes over deletes, too
-		rec, err := ParseRecord(again.hello)
+		rec, err := ParseRecord(again.own.encoded)
 		require.NoError(t, err)
 		return &rec.Incoming
 	}
@@ -59,7 +59,7 @@ func TestMovesInConf(t *testing.T) {
 	again.Ready()
 	require.Equal(t, set("170"), told())
 	require.NoError(t, m.Take(0, p.id, set("170")))
-	m.makeProvisionalClaim(p.epoch(), 200)
+	m.migration.makeProvisionalClaim(p.epoch(), 200)
 	require.Equal(t, m.self, m.bound[170])
 	again, r = restart(m)
 	require.Equal(t, p.id, again.bound[170].id)
@@ -83,18 +83,18 @@ func TestEpochOfMove(t *testing.T) {
 	set.AddRange(slots.Range{First: 100, Last: 110})
 	require.NoError(t, m.Import(0, giver.id, &set))
 	require.NoError(t, m.Take(0, giver.id, &set))
-	epoch := m.currentEpoch + 5
-	m.makeProvisionalClaim(giver.epoch(), epoch)
+	epoch := m.epochs.current + 5
+	m.migration.makeProvisionalClaim(giver.epoch(), epoch)
 	m.Ready()
 	require.Equal(t, before, m.self.epoch())
-	require.Equal(t, epoch+1, m.currentEpoch, "of the next election")
+	require.Equal(t, epoch+1, m.epochs.current, "of the next election")
 
-	voter.knows, voter.reached = m.seq, epoch
-	m.noteClaimAnswer(voter, 0)
-	require.NotZero(t, m.incoming.seq, "it may still vote for this epoch")
+	voter.knows, voter.reached = m.own.seq, epoch
+	m.migration.noteClaimAnswer(voter, 0)
+	require.NotZero(t, m.migration.incoming.seq, "it may still vote for this epoch")
 	voter.reached = epoch + 1
-	m.noteClaimAnswer(voter, 0)
-	require.Zero(t, m.incoming.seq)
+	m.migration.noteClaimAnswer(voter, 0)
+	require.Zero(t, m.migration.incoming.seq)
 	require.Equal(t, epoch, m.self.epoch())
 	require.Equal(t, m.self, m.bound[100])
 }
@@ -107,7 +107,7 @@ func TestReplacedTargetGivesUpItsProvisionalClaim(t *testing.T) {
 	m.Ready()
 	require.NoError(t, m.Import(0, giver.id, slotSet(100)))
 	require.NoError(t, m.Take(0, giver.id, slotSet(100)))
-	m.makeProvisionalClaim(giver.epoch(), 200)
+	m.migration.makeProvisionalClaim(giver.epoch(), 200)
 	m.Ready()
 
 	heir := withPeer(m, "3", func(r *Record) {
@@ -128,10 +128,10 @@ func TestTakerAsksAGiverThatHasNoSlotsLeft(t *testing.T) {
 	require.NoError(t, m.Import(0, giver.id, slotSet(100)))
 	require.NoError(t, m.Take(0, giver.id, slotSet(100)))
 	giver.since = 0
-	m.makeProvisionalClaim(giver.epoch(), 200)
+	m.migration.makeProvisionalClaim(giver.epoch(), 200)
 	require.NotZero(t, giver.since, "a heartbeat is outstanding")
 
 	giver.nextPing = time.Hour
-	m.noteClaimAnswer(giver, m.now+1)
+	m.migration.noteClaimAnswer(giver, m.now+1)
 	require.LessOrEqual(t, giver.nextPing, m.now+m.soon(giver))
 }

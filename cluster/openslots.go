@@ -69,16 +69,16 @@ func (m *Machine) lacksOpenSlots(n *node, seq uint64) bool {
 		return false
 	}
 	ack := n.openSlots.ack
-	return ack.version.Boot != m.boot || ack.version.Seq < seq || ack.replica.Less(n.rec.Version)
+	return ack.version.Boot != m.own.boot || ack.version.Seq < seq || ack.replica.Less(n.rec.Version)
 }
 
 // replicateOpenSlots sends the state to the replicas that lack it. The own record must be up to date.
 func (m *Machine) replicateOpenSlots() {
 	r, changed := &m.slotRepl, false
-	if !m.self.primary() || !r.due && !m.dirtyView {
+	if !m.self.primary() || !r.due && !m.dirty.view {
 		return
 	}
-	if m.dirtyView || len(m.came) > 0 || r.postponed {
+	if m.dirty.view || len(m.came) > 0 || r.postponed {
 		open := m.ownOpenSlots()
 		changed = r.claims != m.self.slots || !maps.Equal(open, r.sent)
 		r.postponed = changed && !r.due && r.claims == m.self.slots && m.onlyArrivalsEnded(open)
@@ -93,7 +93,7 @@ func (m *Machine) replicateOpenSlots() {
 			continue
 		}
 		n.openSlots.resend = m.now + m.cfg.NodeTimeout/askEvery
-		o := openSlotsMessage{Version{m.boot, r.seq}, m.hello, r.sent}
+		o := openSlotsMessage{Version{m.own.boot, r.seq}, m.own.encoded, r.sent}
 		if body := o.append(nil); len(body) <= MaxMessage {
 			m.send(n.id, kindOpenSlots, body)
 		} else if changed {
@@ -166,7 +166,7 @@ func (m *Machine) stepOpenSlots(from *node, body []byte) error {
 
 func (m *Machine) stepOpenSlotsAck(from *node, body []byte) error {
 	a, err := parseOpenSlotsAck(body)
-	if err == nil && a.version.Boot == m.boot && !a.version.Less(from.openSlots.ack.version) {
+	if err == nil && a.version.Boot == m.own.boot && !a.version.Less(from.openSlots.ack.version) {
 		from.openSlots.ack = a
 		if r := &m.slotRepl; r.acked != nil {
 			close(r.acked)
@@ -178,7 +178,7 @@ func (m *Machine) stepOpenSlotsAck(from *node, body []byte) error {
 
 func (m *Machine) setOpenSlotsCopy(open openSlots) {
 	if !maps.Equal(open, m.slotRepl.copy) {
-		m.slotRepl.copy, m.dirtyView = open, true
+		m.slotRepl.copy, m.dirty.view = open, true
 		m.save(false)
 	}
 }

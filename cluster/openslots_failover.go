@@ -91,7 +91,7 @@ func (m *Machine) finishInheritedImports() {
 
 // claimedElsewhere reports whether a node has a better claim to the slot than the primary that this one replaced.
 func (m *Machine) claimedElsewhere(s slots.Slot) bool {
-	old := m.nodes[m.deposed]
+	old := m.nodes[m.failover.deposed]
 	oldClaims := old != nil && old.rec.Shard == m.self.rec.Shard && old.claims(s)
 	for _, n := range m.order {
 		if n.claims(s) && !(oldClaims && (n == old || n.rank(s) < old.rank(s))) {

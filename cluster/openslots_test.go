@@ -132,7 +132,7 @@ func TestReplicaDropsOpenSlots(t *testing.T) {
 			s.call(r, func(m *Machine) { s.must(m.Replicate(s.now, s.nodes[2].m.ID(), true)) })
 		},
 		"downgraded primary": func(s *sim, p, _ *simNode) {
-			s.call(p, func(m *Machine) { m.self.rec.Capabilities, m.dirtyRecord = 0, true })
+			s.call(p, func(m *Machine) { m.self.rec.Capabilities, m.dirty.record = 0, true })
 		},
 	} {
 		s := servingSim(t, 1, 6)

@@ -24,16 +24,16 @@ const maxOpenVotes = 1000
 
 // noteVote keeps an open vote. Who stands for a place again has not got it before.
 func (m *Machine) noteVote(v openVote) {
-	for i := range m.open {
-		if o := &m.open[i]; o.place == v.place && o.by == v.by {
+	for i := range m.ballots.open {
+		if o := &m.ballots.open[i]; o.place == v.place && o.by == v.by {
 			if o.epoch <= v.epoch {
 				*o = v
 			}
 			return
 		}
 	}
-	if len(m.open) < maxOpenVotes { // a voter that has so many gives no more
-		m.open = append(m.open, v)
+	if len(m.ballots.open) < maxOpenVotes { // a voter that has so many gives no more
+		m.ballots.open = append(m.ballots.open, v)
 	}
 }
 
@@ -47,8 +47,8 @@ func (m *Machine) inheritVote(o openVote) {
 
 // succeedInVotes is placesTaken for this node's own promotion. Only a fixed voter can have voted in a later epoch.
 func (m *Machine) succeedInVotes(p *node, epoch uint64) {
-	for i := range m.open {
-		if o := &m.open[i]; o.place == p.id && o.epoch > epoch && m.doc.exists() {
+	for i := range m.ballots.open {
+		if o := &m.ballots.open[i]; o.place == p.id && o.epoch > epoch && m.doc.exists() {
 			o.place = m.self.id
 		}
 	}
@@ -57,13 +57,13 @@ func (m *Machine) succeedInVotes(p *node, epoch uint64) {
 
 // contested reports whether a primary may have lost its place by a vote that this node knows of.
 func (m *Machine) contested(id string) bool {
-	return slices.ContainsFunc(m.open, func(o openVote) bool { return o.place == id })
+	return slices.ContainsFunc(m.ballots.open, func(o openVote) bool { return o.place == id })
 }
 
 // contestedVoters are the ids of the voters that may have lost their places.
 func (m *Machine) contestedVoters() (ids []string) {
-	for i := range m.open {
-		id := m.open[i].place
+	for i := range m.ballots.open {
+		id := m.ballots.open[i].place
 		if n := m.nodes[id]; n != nil && n.owner() && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
@@ -73,17 +73,17 @@ func (m *Machine) contestedVoters() (ids []string) {
 
 // endVotes forgets open votes whose end is known.
 func (m *Machine) endVotes(ended func(*openVote) bool) {
-	before := len(m.open)
-	m.open = slices.DeleteFunc(m.open, func(o openVote) bool { return ended(&o) })
-	if len(m.open) != before {
-		m.dirtyState = true
+	before := len(m.ballots.open)
+	m.ballots.open = slices.DeleteFunc(m.ballots.open, func(o openVote) bool { return ended(&o) })
+	if len(m.ballots.open) != before {
+		m.dirty.state = true
 		m.save(false)
 	}
 }
 
 // hasOpenVote reports whether the node may have been elected by a vote that this node knows of.
 func (m *Machine) hasOpenVote(n *node) bool {
-	return slices.ContainsFunc(m.open, func(o openVote) bool { return o.by == n.id })
+	return slices.ContainsFunc(m.ballots.open, func(o openVote) bool { return o.by == n.id })
 }
 
 // lastWon is the epoch of the last election that this node has won, or may win. A configEpoch that it got otherwise is as good:
@@ -104,21 +104,21 @@ func (m *Machine) electionsOver(n *node, last uint64, sent time.Duration) {
 // placesTaken is called when another node's record is new. A primary that was a replica has
 // the place of the one that it followed; of later votes for that place it is the one concerned.
 func (m *Machine) placesTaken(n *node, old *Record) {
-	if len(m.open) == 0 || !n.primary() || n.rec.Claims.Empty() {
+	if len(m.ballots.open) == 0 || !n.primary() || n.rec.Claims.Empty() {
 		return
 	}
 	var places []string
 	if old.Primary != "" {
 		places = append(places, old.Primary)
 	}
-	for i := range m.open {
-		if o := &m.open[i]; o.by == n.id && o.epoch <= n.epoch() {
+	for i := range m.ballots.open {
+		if o := &m.ballots.open[i]; o.by == n.id && o.epoch <= n.epoch() {
 			places = append(places, o.place)
 		}
 	}
 	m.endVotes(func(o *openVote) bool { return o.epoch <= n.epoch() && slices.Contains(places, o.place) })
-	for i := range m.open {
-		if o := &m.open[i]; slices.Contains(places, o.place) {
+	for i := range m.ballots.open {
+		if o := &m.ballots.open[i]; slices.Contains(places, o.place) {
 			o.place = n.id
 		}
 	}
@@ -127,7 +127,7 @@ func (m *Machine) placesTaken(n *node, old *Record) {
 // tickVotes ends votes about a primary that has its place by a later election, once who was
 // voted for can serve by them no more, and those for nodes that are forgotten.
 func (m *Machine) tickVotes() {
-	if len(m.open) == 0 {
+	if len(m.ballots.open) == 0 {
 		return
 	}
 	m.endVotes(func(o *openVote) bool {
@@ -162,4 +162,27 @@ func (r *reader) openVotes() []openVote {
 		votes = append(votes, o)
 	}
 	return votes
+}
+
+// promised reports whether this node has voted for a replica that wants slots which the node n
+// has on trial, and may have been elected.
+func (m *Machine) promised(n *node) bool {
+	if n.rec.TrialOf == "" {
+		return false
+	}
+	for i := range m.ballots.open {
+		o := &m.ballots.open[i]
+		if o.by == n.id {
+			continue
+		}
+		if o.slots == nil {
+			return true
+		}
+		for s := range n.rec.Incoming.All() {
+			if o.slots.Has(s) && n.claims(s) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -90,6 +90,6 @@ func TestVotesOfDisplacedVoters(t *testing.T) {
 			require.NoError(t, m.Step(m.now, id40(from), v.append(nil)))
 		}
 		require.Equal(t, lost != "4", m.self.primary())
-		require.Equal(t, lost == "9", len(m.open) == 1, "a new primary keeps the others' votes")
+		require.Equal(t, lost == "9", len(m.ballots.open) == 1, "a new primary keeps the others' votes")
 	}
 }

@@ -42,6 +42,37 @@ type Usage struct {
 	Cache bool
 }
 
+// pilot is the part of Machine that runs the autopilot. Package autopilot plans its steps.
+type pilot struct {
+	*core
+	pilotState
+
+	host interface {
+		AddSlots(now time.Duration, ranges []slots.Range) error
+		Forget(now time.Duration, id string) error
+		Replicate(now time.Duration, id string, empty bool) error
+		becomeReplica(of *node)
+		release()
+		beginManualFailover(p *node, cause string)
+		failingOver() bool
+		hasOpenVote(n *node) bool
+		dataWaitsFor() string
+	}
+	voters interface {
+		mayPropose() bool
+		proposeDocument(next *document)
+		planAgain()
+		startSoon()
+		obstacle() string
+	}
+	sync interface {
+		electable(p *node) bool
+		mayReplace(candidate incarnation, p *node) bool
+		mayLeave() bool
+	}
+	migration interface{ moving() bool }
+}
+
 // pilotState is a node's state for the autopilot, besides the document.
 type pilotState struct {
 	usage      Usage
@@ -49,7 +80,6 @@ type pilotState struct {
 	usageSlots int // how many slots it had when usage was measured
 	seeds      seedState
 	dismissed  bool          // an operator has removed this node since it started: see pilot_rejoin.go
-	suspended  bool          // the server has stopped accepting the shared users
 	wasReady   bool          // it has been ready since it started or joined
 	goalAt     time.Duration // when the goal last changed, or this node started
 
@@ -72,93 +102,86 @@ type pilotState struct {
 	waitsFor, notReady string // as the view has them
 }
 
-// SetUsage tells the machine what the server holds. Call it several times per second.
-func (m *Machine) SetUsage(u Usage) {
-	s := &m.pilot
-	if s.usageSlots != m.self.owned { // the next migration waits for this report
-		s.reportAt = 0
+// setUsage implements Machine.SetUsage.
+func (ap *pilot) setUsage(u Usage) {
+	if ap.usageSlots != ap.self.owned { // the next migration waits for this report
+		ap.reportAt = 0
 	}
-	s.usage, s.usageSlots = u, m.self.owned
+	ap.usage, ap.usageSlots = u, ap.self.owned
 }
 
-// piloted reports whether the autopilot places the replicas, in place of replica migration.
-func (m *Machine) piloted() bool {
-	p := &m.doc.pilot
-	return p.on && p.paused == "" && !p.observing
-}
-
-func (m *Machine) tickPilot() {
-	if m.cfg.Autopilot.Mode == AutopilotOff && !m.doc.pilot.on {
-		m.describePilot("", "")
+func (ap *pilot) tick() {
+	if ap.cfg.Autopilot.Mode == AutopilotOff && !ap.doc.pilot.on {
+		ap.describePilot("", "")
 		return
 	}
-	m.announceCondition()
-	m.endDismissal()
-	m.tickFormation()
-	m.tickStep()
-	m.reportUsage()
-	m.describePilot(m.pilotWaitsFor(), m.whyNotReady())
-	m.pilot.wasReady = m.pilot.wasReady || m.pilot.notReady == ""
+	ap.announceCondition()
+	ap.endDismissal()
+	ap.tickFormation()
+	ap.tickStep()
+	ap.reportUsage()
+	ap.describePilot(ap.pilotWaitsFor(), ap.whyNotReady())
+	ap.wasReady = ap.wasReady || ap.notReady == ""
 }
 
 // announceCondition keeps the facts in this node's record that the planner needs and that rarely change.
-func (m *Machine) announceCondition() {
-	r := m.self.rec.pilot
-	if m.cfg.Autopilot.Mode == AutopilotOff {
+func (ap *pilot) announceCondition() {
+	r := ap.self.rec.pilot
+	if ap.cfg.Autopilot.Mode == AutopilotOff {
 		return
 	}
-	r.empty = m.self.primary() && m.self.owned == 0 && m.pilot.usage.Empty && m.doomed.Empty() && !m.data.Loading
-	r.synced = !m.self.primary() && m.data.Synced && m.data.FromPrimary && !m.data.Loading && !m.data.Diverged && !m.data.Unsaved && !m.foreign
-	r.migrating = len(m.importing)+len(m.migrating) > 0 || m.moving()
-	r.limited = m.pilot.usage.MaxMemory > 0
-	r.cache = m.pilot.usage.Cache
-	if m.self.rolledBack() { // it can take no role
+	r.empty = ap.self.primary() && ap.self.owned == 0 && ap.usage.Empty && ap.doomed.Empty() && !ap.data.Loading
+	r.synced = !ap.self.primary() && ap.data.Synced && ap.data.FromPrimary && !ap.data.Loading && !ap.data.Diverged && !ap.data.Unsaved && !ap.dataset.foreign
+	r.migrating = len(ap.importing)+len(ap.migrating) > 0 || ap.migration.moving()
+	r.limited = ap.usage.MaxMemory > 0
+	r.cache = ap.usage.Cache
+	if ap.self.rolledBack() { // it can take no role
 		r.empty, r.synced, r.migrating = false, false, true
 	}
-	if r != m.self.rec.pilot {
-		m.self.rec.pilot, m.dirtyRecord, m.shout = r, true, true
+	if r != ap.self.rec.pilot {
+		ap.self.rec.pilot, ap.dirty.record, ap.dirty.tellAll = r, true, true
 	}
 }
 
-// pilotAdopted is called when the document has changed.
-func (m *Machine) pilotAdopted(old *document) {
-	p, s := &m.doc.pilot, &m.pilot
+// documentChanged is called when the document has changed.
+func (ap *pilot) documentChanged(old *document) {
+	p := &ap.doc.pilot
 	if p.paused != "" && old.pilot.paused == "" {
-		m.logf(LogWarning, "The autopilot is paused: %s", p.paused)
-		m.emitPilot("The autopilot is paused.", p.paused)
+		ap.logf(LogWarning, "The autopilot is paused: %s", p.paused)
+		ap.emitPilot("The autopilot is paused.", p.paused)
 	}
 	if g := &p.goal; p.on && !slices.Equal(appendGoal(nil, g), appendGoal(nil, &old.pilot.goal)) {
-		s.goalAt = m.now
-		m.logf(LogNotice, "The autopilot keeps %s; retiring nodes: %q", g.Size(), g.Retiring)
+		ap.goalAt = ap.now
+		ap.logf(LogNotice, "The autopilot keeps %s; retiring nodes: %q", g.Size(), g.Retiring)
 	}
 	if p.goal.Shards != old.pilot.goal.Shards { // a new shard may need slots that have just moved
-		s.moved = nil
+		ap.moved = nil
 	}
 	if p.waitsFor != "" && p.waitsFor != old.pilot.waitsFor {
-		m.logf(LogNotice, "The autopilot is waiting for %s", p.waitsFor)
+		ap.logf(LogNotice, "The autopilot is waiting for %s", p.waitsFor)
 	}
-	if p.serial == old.pilot.serial && m.doc.gen == old.gen {
+	if p.serial == old.pilot.serial && ap.doc.gen == old.gen {
 		return
 	}
-	s.began, s.actAt, s.reportAt, s.failure, s.boots = m.now, 0, 0, "", m.stepBoots()
+	ap.began, ap.actAt, ap.reportAt, ap.failure, ap.boots = ap.now, 0, 0, "", ap.stepBoots()
 	if p.step.Kind == autopilot.None || p.observing {
 		return
 	}
-	m.logf(LogNotice, "Autopilot: %s %s", m.describeStep(&p.step), p.step.Reason)
-	m.emitPilot(m.describeStep(&p.step), p.step.Reason)
+	ap.logf(LogNotice, "Autopilot: %s %s", ap.describeStep(&p.step), p.step.Reason)
+	ap.emitPilot(ap.describeStep(&p.step), p.step.Reason)
 	if p.step.Kind == autopilot.Migrate {
-		s.moved = append(slices.DeleteFunc(s.moved, func(o movedSlots) bool { return m.now-o.at > movePause }), movedSlots{p.step.Slots, m.now})
+		ap.moved = append(slices.DeleteFunc(ap.moved, func(o movedSlots) bool { return ap.now-o.at > movePause }), movedSlots{p.step.Slots, ap.now})
 	}
-	m.tickStep()
+	ap.tickStep()
 }
 
 // replacement returns the node that has replaced an unreachable one: the only connected member with its name.
-func (m *Machine) replacement(n *node) (next *node) {
-	if n.rec.HumanName == "" || m.connected(n) {
+func (ap *pilot) replacement(n *node) (next *node) {
+	if n.rec.HumanName == "" || ap.connected(n) {
 		return nil
 	}
-	for _, o := range m.order {
-		if o.rec.HumanName == n.rec.HumanName && m.connected(o) {
+	for _, o := range ap.order {
+		if o.rec.HumanName == n.rec.HumanName && ap.connected(o) {
 			if next != nil {
 				return nil
 			}
@@ -168,35 +191,40 @@ func (m *Machine) replacement(n *node) (next *node) {
 	return next
 }
 
-func (m *Machine) retires(n *node) bool {
-	retiring := m.doc.pilot.goal.Retiring
+func (ap *pilot) retires(n *node) bool {
+	retiring := ap.doc.pilot.goal.Retiring
 	return slices.Contains(retiring, n.id) || slices.Contains(retiring, n.rec.HumanName)
 }
 
 // synced is autopilot.Node.Synced.
-func (m *Machine) synced(n *node) bool {
-	set := m.setOf(n)
+func (ap *pilot) synced(n *node) bool {
+	set := ap.setOf(n)
 	return n.rec.pilot.synced && (!set.on() || !set.pending && set.members.has(n.incarnation()))
 }
 
 // setOf is the record with the in-sync set of a node's shard.
-func (m *Machine) setOf(n *node) *syncRecord {
-	if p := m.nodes[n.rec.Primary]; p != nil {
+func (ap *pilot) setOf(n *node) *syncRecord {
+	if p := ap.nodes[n.rec.Primary]; p != nil {
 		return &p.rec.sync
 	}
 	return &n.rec.sync
 }
 
 // unwantedVoters are the nodes that get a vote only if there is no other.
-func (m *Machine) unwantedVoters() []string {
-	ids := slices.Clone(m.doc.excluded)
-	if !m.piloted() {
+func (ap *pilot) unwantedVoters() []string {
+	ids := slices.Clone(ap.doc.excluded)
+	if !ap.piloted() {
 		return ids
 	}
-	for _, n := range m.order {
-		if m.retires(n) || n.fail && m.doc.votes(n.id) && m.replacement(n) != nil {
+	for _, n := range ap.order {
+		if ap.retires(n) || n.fail && ap.doc.votes(n.id) && ap.replacement(n) != nil {
 			ids = append(ids, n.id)
 		}
 	}
 	return ids
 }
+
+// restore restarts the timers of the saved step and goal.
+func (ap *pilot) restore() { ap.began, ap.goalAt = ap.now, ap.now }
+
+func (ap *pilot) reset() { ap.pilotState = pilotState{usage: ap.usage} }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"clusternode/internal/autopilot"
 )
@@ -14,135 +13,134 @@ import (
 // errNotYet makes a node try its step again.
 const errNotYet = Error("not yet")
 
-func (m *Machine) tickStep() {
-	p, s := &m.doc.pilot, &m.pilot
-	if p.step.Kind == autopilot.None || p.observing || m.now < s.actAt {
+func (ap *pilot) tickStep() {
+	p := &ap.doc.pilot
+	if p.step.Kind == autopilot.None || p.observing || ap.now < ap.actAt {
 		return
 	}
-	s.actAt = m.now + repeatVoters
-	switch n := m.nodes[p.step.Node]; {
+	ap.actAt = ap.now + repeatVoters
+	switch n := ap.nodes[p.step.Node]; {
 	case p.step.Kind == autopilot.Forget:
-		if n != nil && m.doc.votes(m.self.id) && n.fail && m.dispensable(n) {
-			m.tellLeader(&pilotMessage{step: pilotBarred, number: p.serial})
+		if n != nil && ap.doc.votes(ap.self.id) && n.fail && ap.dispensable(n) {
+			ap.tellLeader(&pilotMessage{step: pilotBarred, number: p.serial})
 		}
-	case n != m.self || !m.mayAct():
-	case s.failure != "":
-		m.tellLeader(&pilotMessage{step: pilotFailed, number: p.serial, text: s.failure})
+	case n != ap.self || !ap.mayAct():
+	case ap.failure != "":
+		ap.tellLeader(&pilotMessage{step: pilotFailed, number: p.serial, text: ap.failure})
 	default:
-		if err := m.takeStep(&p.step); err != nil && !errors.Is(err, errNotYet) && !errors.Is(err, ErrInSync) {
-			m.failStep(err.Error())
+		if err := ap.takeStep(&p.step); err != nil && !errors.Is(err, errNotYet) && !errors.Is(err, ErrInSync) {
+			ap.failStep(err.Error())
 		}
 	}
 }
 
 // mayAct reports whether a majority of the voters has answered since this node started, and has the same round. A node
 // that returns with an old step first learns whether it still holds.
-func (m *Machine) mayAct() bool {
-	if m.self.rolledBack() || m.self.rec.directory.refuses {
+func (ap *pilot) mayAct() bool {
+	if ap.self.rolledBack() || ap.self.rec.directory.refuses {
 		return false
 	}
 	current := func(n *node) bool {
-		return n == m.self || n.answered > m.confirm && m.now-n.answered < m.cfg.NodeTimeout && n.mismatch == 0
+		return n == ap.self || n.answered > ap.confirm && ap.now-n.answered < ap.cfg.NodeTimeout && n.mismatch == 0
 	}
-	return m.cfg.Autopilot.Mode != AutopilotOff && m.dataKnown && !m.data.Loading && !m.members[m.self.id].Forgotten && m.listsAgree(current)
+	return ap.cfg.Autopilot.Mode != AutopilotOff && ap.dataset.known && !ap.data.Loading && !ap.members[ap.self.id].Forgotten && ap.listsAgree(current)
 }
 
-func (m *Machine) failStep(why string) {
-	if s := &m.pilot; s.failure == "" {
-		m.logf(LogWarning, "An autopilot step failed: %s", oneLine(why))
-		s.failure, s.failedAt, s.actAt = oneLine(why), m.now, 0
+func (ap *pilot) failStep(why string) {
+	if ap.failure == "" {
+		ap.logf(LogWarning, "An autopilot step failed: %s", oneLine(why))
+		ap.failure, ap.failedAt, ap.actAt = oneLine(why), ap.now, 0
 	}
 }
 
-// StepFailed reports that the server could not carry out the migration of Autopilot.Step.
-func (m *Machine) StepFailed(now time.Duration, serial uint64, why string) {
-	m.at(now)
-	if serial == m.doc.pilot.serial {
-		m.failStep(why)
+// stepFailed implements Machine.StepFailed.
+func (ap *pilot) stepFailed(serial uint64, why string) {
+	if serial == ap.doc.pilot.serial {
+		ap.failStep(why)
 	}
 }
 
 // takeStep carries out a step of this node. The server starts migrations.
-func (m *Machine) takeStep(step *autopilot.Step) error {
-	target := m.nodes[step.Target]
-	if m.stepDone(step) || step.Target != "" && (target == nil || !target.primary()) {
+func (ap *pilot) takeStep(step *autopilot.Step) error {
+	target := ap.nodes[step.Target]
+	if ap.stepDone(step) || step.Target != "" && (target == nil || !target.primary()) {
 		return nil
 	}
 	switch step.Kind {
 	case autopilot.Replicate:
-		if m.deposedInShard(target) { // this node may already follow the successor
+		if ap.deposedInShard(target) { // this node may already follow the successor
 			return errNotYet
 		}
-		if m.missedFailover(target) {
-			m.becomeReplica(target)
+		if ap.missedFailover(target) {
+			ap.host.becomeReplica(target)
 			return nil
 		}
-		if m.announceCondition(); !m.canLeaveRole() {
+		if ap.announceCondition(); !ap.canLeaveRole() {
 			return errNotYet
 		}
-		return m.Replicate(m.now, target.id, m.pilot.usage.Empty)
+		return ap.host.Replicate(ap.now, target.id, ap.usage.Empty)
 	case autopilot.Release:
-		if !m.importAbandoned() && (!m.canLeaveRole() || !m.mayLeave()) {
+		if !ap.importAbandoned() && (!ap.canLeaveRole() || !ap.sync.mayLeave()) {
 			return errNotYet
 		}
-		m.release()
+		ap.host.release()
 	case autopilot.Failover:
-		if m.self.rec.Primary != target.id || m.manual.stage != manualNone || !m.self.rec.pilot.synced || !m.connected(target) || !m.electable(target) {
+		if ap.self.rec.Primary != target.id || ap.host.failingOver() || !ap.self.rec.pilot.synced || !ap.connected(target) || !ap.sync.electable(target) {
 			return errNotYet
 		}
-		m.beginManualFailover(target, "The autopilot requested it.")
+		ap.host.beginManualFailover(target, "The autopilot requested it.")
 	case autopilot.Assign:
-		if m.doc.pilot.formed || !m.self.primary() {
+		if ap.doc.pilot.formed || !ap.self.primary() {
 			return errNotYet
 		}
-		m.shout = true
-		return m.AddSlots(m.now, slices.Collect(step.Slots.Ranges()))
+		ap.dirty.tellAll = true
+		return ap.host.AddSlots(ap.now, slices.Collect(step.Slots.Ranges()))
 	}
 	return nil
 }
 
 // deposedInShard reports whether a failed primary has no slots, and another node of its shard has.
-func (m *Machine) deposedInShard(p *node) bool {
-	return p.owned == 0 && p.fail && slices.ContainsFunc(m.order, func(n *node) bool { return n.owner() && n.rec.Shard == p.rec.Shard })
+func (ap *pilot) deposedInShard(p *node) bool {
+	return p.owned == 0 && p.fail && slices.ContainsFunc(ap.order, func(n *node) bool { return n.owner() && n.rec.Shard == p.rec.Shard })
 }
 
 // missedFailover reports whether this replica still follows the failed primary whose place the target has taken.
-func (m *Machine) missedFailover(target *node) bool {
-	p := m.nodes[m.self.rec.Primary]
-	return p != nil && m.deposedInShard(p) && target.rec.Shard == p.rec.Shard && target.serving > m.pilot.began
+func (ap *pilot) missedFailover(target *node) bool {
+	p := ap.nodes[ap.self.rec.Primary]
+	return p != nil && ap.deposedInShard(p) && target.rec.Shard == p.rec.Shard && target.serving > ap.began
 }
 
 // canLeaveRole reports whether this node's data is dispensable. Its primary and a remaining replica must have answered
 // since the step began, because a node that died a moment ago still counts as working.
-func (m *Machine) canLeaveRole() bool {
-	p := m.nodes[m.self.rec.Primary]
+func (ap *pilot) canLeaveRole() bool {
+	p := ap.nodes[ap.self.rec.Primary]
 	switch {
-	case m.self.primary():
-		return m.self.rec.pilot.empty && m.self.rec.Incoming.Empty() && !m.hasReplica(m.self)
+	case ap.self.primary():
+		return ap.self.rec.pilot.empty && ap.self.rec.Incoming.Empty() && !ap.hasReplica(ap.self)
 	case p == nil || !p.primary(): // it is about to follow another node
 		return false
 	case p.owned == 0 && p.rec.Claims.Empty() && p.rec.Incoming.Empty():
 		return true
 	}
 	stays := func(n *node) bool {
-		return n != m.self && n.rec.Primary == p.id && n.answered > m.pilot.began && n.rec.pilot.synced && m.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving
+		return n != ap.self && n.rec.Primary == p.id && n.answered > ap.began && n.rec.pilot.synced && ap.sync.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving
 	}
-	return p.answered > m.pilot.began && p.serving > m.pilot.began && (m.doc.pilot.goal.Replicas == 0 || slices.ContainsFunc(m.order, stays))
+	return p.answered > ap.began && p.serving > ap.began && (ap.doc.pilot.goal.Replicas == 0 || slices.ContainsFunc(ap.order, stays))
 }
 
 // importAbandoned reports whether this replica's primary has failed before it got its first slots. It cannot release its
 // replicas, and they have nothing to take over. Had the migration succeeded, a majority of the voters would know, and
 // while it can still succeed, the source is migrating.
-func (m *Machine) importAbandoned() bool {
-	p := m.nodes[m.self.rec.Primary]
-	agrees := func(n *node) bool { return n == m.self || n.answered > m.pilot.began && n.mismatch == 0 }
-	if p == nil || !p.primary() || !p.fail || p.owned > 0 || !m.listsAgree(agrees) {
+func (ap *pilot) importAbandoned() bool {
+	p := ap.nodes[ap.self.rec.Primary]
+	agrees := func(n *node) bool { return n == ap.self || n.answered > ap.began && n.mismatch == 0 }
+	if p == nil || !p.primary() || !p.fail || p.owned > 0 || !ap.listsAgree(agrees) {
 		return false
 	}
 	wanted := p.rec.Incoming
 	wanted.Union(&p.rec.Claims)
 	for s := range wanted.All() {
-		o := m.bound[s]
+		o := ap.bound[s]
 		if o == nil || o.rec.Shard == p.rec.Shard || !agrees(o) || !o.claims(s) || o.rec.pilot.migrating {
 			return false
 		}
@@ -150,36 +148,20 @@ func (m *Machine) importAbandoned() bool {
 	return true
 }
 
-// release makes this replica a spare, without data.
-func (m *Machine) release() {
-	m.endManualFailover()
-	m.stayInSet()
-	m.changeShardHistories("")
-	m.becomePrimary()
-	m.election, m.sync, m.foreign = election{}, inSync{}, false
-	m.out.Emptied, m.shout = true, true
-}
-
 // revives reports whether this replica may stand for election without data.
-func (m *Machine) revives(p *node) bool {
-	step := &m.doc.pilot.step
-	return step.Kind == autopilot.Revive && step.Node == m.self.id && step.Target == p.id && m.piloted() && m.cfg.Autopilot.AcceptDataLoss && m.mayAct()
-}
-
-// barred reports whether a node is about to be forgotten. It gets no vote, lease, slots or place in an in-sync set.
-func (m *Machine) barred(n *node) bool {
-	p := &m.doc.pilot
-	return p.step.Kind == autopilot.Forget && p.step.Node == n.id && !p.observing
+func (ap *pilot) revives(p *node) bool {
+	step := &ap.doc.pilot.step
+	return step.Kind == autopilot.Revive && step.Node == ap.self.id && step.Target == p.id && ap.piloted() && ap.cfg.Autopilot.AcceptDataLoss && ap.mayAct()
 }
 
 // dispensable reports whether this node knows of nothing that depends on another.
-func (m *Machine) dispensable(n *node) bool {
-	return n.owned == 0 && !m.doc.group().has(n.id) && !m.needed(n)
+func (ap *pilot) dispensable(n *node) bool {
+	return n.owned == 0 && !ap.doc.group().has(n.id) && !ap.needed(n)
 }
 
 // needed reports whether a node may have been elected, or is in the in-sync set of a shard with slots.
-func (m *Machine) needed(n *node) bool {
-	return m.hasOpenVote(n) || slices.ContainsFunc(m.order, func(o *node) bool {
+func (ap *pilot) needed(n *node) bool {
+	return ap.host.hasOpenVote(n) || slices.ContainsFunc(ap.order, func(o *node) bool {
 		return o.owner() && (o.rec.sync.members.hasID(n.id) || o.rec.sync.former.hasID(n.id))
 	})
 }

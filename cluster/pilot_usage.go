@@ -32,50 +32,48 @@ type usageReport struct {
 	sizesAt time.Duration // when it reported those sizes; 0: never
 }
 
-func (m *Machine) reportUsage() {
-	if s := &m.pilot; m.doc.pilot.on && m.self.primary() && m.now >= s.reportAt {
-		s.reportAt = m.now + usageEvery
-		m.tellLeader(&pilotMessage{step: pilotUsage, number: uint64(s.usageSlots) + 1, used: s.usage.UsedMemory, max: s.usage.MaxMemory})
+func (ap *pilot) reportUsage() {
+	if ap.doc.pilot.on && ap.self.primary() && ap.now >= ap.reportAt {
+		ap.reportAt = ap.now + usageEvery
+		ap.tellLeader(&pilotMessage{step: pilotUsage, number: uint64(ap.usageSlots) + 1, used: ap.usage.UsedMemory, max: ap.usage.MaxMemory})
 	}
 }
 
 // describeMemory fills in what the planner needs to keep a target below its maxmemory. A report from before the target's
 // last import does not count, and neither do sizes from before the goal was set.
-func (m *Machine) describeMemory(n *node, to *autopilot.Node) {
+func (ap *pilot) describeMemory(n *node, to *autopilot.Node) {
 	u := &n.usage
 	oldRelease := u.received && u.stamp == 0
 	to.UsedMemory, to.MaxMemory, to.Cache = u.used, u.max, n.rec.pilot.cache
 	to.UsagePending = n.rec.pilot.limited && (u.max == 0 || u.stamp != uint64(n.owned)+1)
-	to.Measured = u.sizesAt > m.pilot.goalAt && m.now-u.sizesAt <= 3*CostsEvery && m.pilot.sizes != nil
-	to.SizesPending = n.owner() && !to.Measured && !oldRelease && m.anyMemoryLimit()
+	to.Measured = u.sizesAt > ap.goalAt && ap.now-u.sizesAt <= 3*CostsEvery && ap.sizes != nil
+	to.SizesPending = n.owner() && !to.Measured && !oldRelease && ap.anyMemoryLimit()
 }
 
-func (m *Machine) anyMemoryLimit() bool {
-	return slices.ContainsFunc(m.order, func(n *node) bool { return n.rec.pilot.limited })
+func (ap *pilot) anyMemoryLimit() bool {
+	return slices.ContainsFunc(ap.order, func(n *node) bool { return n.rec.pilot.limited })
 }
 
-// SlotSizesDue reports whether the server must now call SetSlotCosts with the memory of its slots, whatever the goal's
-// Balance is. That is so only while slots may have to move to a node with a maxmemory.
-func (m *Machine) SlotSizesDue(now time.Duration) bool {
-	m.at(now)
-	p, s := &m.doc.pilot, &m.pilot
+// slotSizesDue implements Machine.SlotSizesDue.
+func (ap *pilot) slotSizesDue() bool {
+	p := &ap.doc.pilot
 	hasWork := p.on && !p.settled && p.paused == ""
-	outdated := s.measuredAt <= s.goalAt || m.now-s.measuredAt >= CostsEvery
-	return hasWork && outdated && m.self.owner() && m.anyMemoryLimit()
+	outdated := ap.measuredAt <= ap.goalAt || ap.now-ap.measuredAt >= CostsEvery
+	return hasWork && outdated && ap.self.owner() && ap.anyMemoryLimit()
 }
 
 // takeSizes replaces the table, because a preview may be reading it on another goroutine.
-func (m *Machine) takeSizes(from *node, o *pilotMessage) {
+func (ap *pilot) takeSizes(from *node, o *pilotMessage) {
 	if o.number != uint64(autopilot.ByMemory) {
 		return
 	}
 	sizes := new([slots.Count]int)
-	if m.pilot.sizes != nil {
-		*sizes = *m.pilot.sizes
+	if ap.sizes != nil {
+		*sizes = *ap.sizes
 	}
 	o.copyCosts(sizes)
-	m.pilot.sizes = sizes
-	from.usage.sizesAt = m.now
+	ap.sizes = sizes
+	from.usage.sizesAt = ap.now
 }
 
 func (o *pilotMessage) copyCosts(to *[slots.Count]int) {
@@ -86,45 +84,44 @@ func (o *pilotMessage) copyCosts(to *[slots.Count]int) {
 	}
 }
 
-// SetSlotCosts reports the bytes or the recent load of this primary's slots, as the goal's Balance or SlotSizesDue asks.
-func (m *Machine) SetSlotCosts(now time.Duration, by autopilot.Balance, costs *[slots.Count]int) {
-	m.at(now)
-	if !m.doc.pilot.on || !m.self.owner() {
+// setSlotCosts implements Machine.SetSlotCosts.
+func (ap *pilot) setSlotCosts(by autopilot.Balance, costs *[slots.Count]int) {
+	if !ap.doc.pilot.on || !ap.self.owner() {
 		return
 	}
 	if by == autopilot.ByMemory {
-		m.pilot.measuredAt = m.now
+		ap.measuredAt = ap.now
 	}
-	o := &pilotMessage{step: pilotCosts, number: uint64(by), slots: m.self.slots}
+	o := &pilotMessage{step: pilotCosts, number: uint64(by), slots: ap.self.slots}
 	for s := range o.slots.All() {
 		o.costs = append(o.costs, min(costs[s], maxCost))
 	}
-	m.tellLeader(o)
+	ap.tellLeader(o)
 }
 
-func (m *Machine) takeCosts(from *node, o *pilotMessage) {
-	by := m.doc.pilot.goal.Balance
+func (ap *pilot) takeCosts(from *node, o *pilotMessage) {
+	by := ap.doc.pilot.goal.Balance
 	if o.number != uint64(by) {
 		return
 	}
-	if m.pilot.costs == nil || m.pilot.costs.by != by {
-		m.pilot.costs, m.pilot.unevenAt = &slotCosts{by: by}, 0
-		for _, n := range m.order {
+	if ap.costs == nil || ap.costs.by != by {
+		ap.costs, ap.unevenAt = &slotCosts{by: by}, 0
+		for _, n := range ap.order {
 			n.costsAt = 0
 		}
 	}
-	o.copyCosts(&m.pilot.costs.cost)
-	from.costsAt = m.now
+	o.copyCosts(&ap.costs.cost)
+	from.costsAt = ap.now
 }
 
 // currentCosts returns a copy of the costs if every primary has reported lately, and else nil.
-func (m *Machine) currentCosts() *[slots.Count]int {
-	c := m.pilot.costs
-	if c == nil || c.by != m.doc.pilot.goal.Balance || c.by == autopilot.BySlots {
+func (ap *pilot) currentCosts() *[slots.Count]int {
+	c := ap.costs
+	if c == nil || c.by != ap.doc.pilot.goal.Balance || c.by == autopilot.BySlots {
 		return nil
 	}
-	for _, n := range m.order {
-		if n.owner() && (n.costsAt == 0 || m.now-n.costsAt > 3*CostsEvery) {
+	for _, n := range ap.order {
+		if n.owner() && (n.costsAt == 0 || ap.now-n.costsAt > 3*CostsEvery) {
 			return nil
 		}
 	}
@@ -132,13 +129,13 @@ func (m *Machine) currentCosts() *[slots.Count]int {
 }
 
 // trackUneven fills in for how long this leader has seen an imbalance.
-func (m *Machine) trackUneven(s *autopilot.State) {
-	switch p := &m.pilot; {
+func (ap *pilot) trackUneven(s *autopilot.State) {
+	switch {
 	case s.Costs == nil || !autopilot.Uneven(s):
-		p.unevenAt = 0
-	case p.unevenAt == 0:
-		p.unevenAt = m.now
+		ap.unevenAt = 0
+	case ap.unevenAt == 0:
+		ap.unevenAt = ap.now
 	default:
-		s.UnevenFor = m.now - p.unevenAt
+		s.UnevenFor = ap.now - ap.unevenAt
 	}
 }

@@ -218,42 +218,43 @@ func parsePilotMessage(body []byte) (pilotMessage, error) {
 }
 
 // tellLeader sends a message to the Raft group, of which this node may be a member.
-func (m *Machine) tellLeader(o *pilotMessage) {
-	o.gen = m.doc.gen
+func (ap *pilot) tellLeader(o *pilotMessage) {
+	o.gen = ap.doc.gen
 	body := o.append(nil)
-	for _, s := range m.doc.voters {
-		if n := m.nodes[s.node]; n == m.self {
-			m.takePilotMessage(n, o)
+	for _, s := range ap.doc.voters {
+		if n := ap.nodes[s.node]; n == ap.self {
+			ap.takePilotMessage(n, o)
 		} else if n != nil && n.link {
-			m.send(n.id, kindAutopilot, body)
+			ap.send(n.id, kindAutopilot, body)
 		}
 	}
 }
 
-func (m *Machine) stepPilot(from *node, body []byte) error {
+func (ap *pilot) step(from *node, body []byte) error {
 	o, err := parsePilotMessage(body)
-	if err == nil && o.gen == m.doc.gen && m.doc.pilot.on {
-		m.takePilotMessage(from, &o)
+	if err == nil && o.gen == ap.doc.gen && ap.doc.pilot.on {
+		ap.takePilotMessage(from, &o)
 	}
 	return err
 }
 
-func (m *Machine) takePilotMessage(from *node, o *pilotMessage) {
-	switch p := &m.doc.pilot; o.step {
+func (ap *pilot) takePilotMessage(from *node, o *pilotMessage) {
+	switch p := &ap.doc.pilot; o.step {
 	case pilotUsage:
 		from.usage = usageReport{received: true, used: o.used, max: o.max, stamp: o.number, sizesAt: from.usage.sizesAt}
 	case pilotCosts:
-		m.takeSizes(from, o)
-		m.takeCosts(from, o)
+		ap.takeSizes(from, o)
+		ap.takeCosts(from, o)
 	case pilotFailed:
-		if o.number == p.serial && m.pilot.failure == "" {
-			m.pilot.failure, m.pilot.failedAt = o.text, m.now
+		if o.number == p.serial && ap.failure == "" {
+			ap.failure, ap.failedAt = o.text, ap.now
 		}
 	case pilotBarred:
 		if o.number == p.serial {
-			from.barredIn, m.voting.replan = m.doc.gen.id+p.serial, true
+			from.barredIn = ap.doc.gen.id + p.serial
+			ap.voters.planAgain()
 		}
 	case pilotScale, pilotPause:
-		m.stepPilotRequest(o)
+		ap.stepPilotRequest(o)
 	}
 }

@@ -107,7 +107,7 @@ func (m *Machine) setPinning(state pinningState) {
 		m.pinned = pinning{}
 	}
 	m.self.rec.pinning = m.pinned
-	m.dirtyRecord, m.dirtyView, m.shout = true, true, true
+	m.dirty.record, m.dirty.view, m.dirty.tellAll = true, true, true
 	m.save(true)
 }
 
@@ -150,9 +150,9 @@ func (m *Machine) resetPinning() {
 }
 
 // checkPinning returns an error if to is known to keep a database of from in other slots.
-func (m *Machine) checkPinning(from, to *node) error {
+func (c *core) checkPinning(from, to *node) error {
 	want := from.rec.pinning.from
-	if !m.knowsDatabases(from) || !m.knowsDatabases(to) || to.rec.pinning.from.Among(from.rec.ExtraDatabases+1) == want {
+	if !c.knowsDatabases(from) || !c.knowsDatabases(to) || to.rec.pinning.from.Among(from.rec.ExtraDatabases+1) == want {
 		return nil
 	}
 	return Error(fmt.Sprintf("ERR Node %s has cluster-pinned-from %d, but node %s has %d. Restart them with the same value.", to.id, to.rec.pinning.from, from.id, want))

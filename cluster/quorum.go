@@ -9,35 +9,35 @@ import (
 // are: the primaries with slots, a fixed list, or two such groups during a change, each of which needs a majority.
 
 // primariesVote reports whether a majority of the primaries with slots is needed.
-func (m *Machine) primariesVote() bool {
-	return m.doc.phase != phaseOn && m.doc.phase != phaseChanging
+func (c *core) primariesVote() bool {
+	return c.doc.phase != phaseOn && c.doc.phase != phaseChanging
 }
 
 // votes reports whether a node counts for a majority.
-func (m *Machine) votes(n *node) bool { return m.primariesVote() && n.owner() || m.doc.votes(n.id) }
+func (c *core) votes(n *node) bool { return c.primariesVote() && n.owner() || c.doc.votes(n.id) }
 
 // noVoters reports whether the cluster has no voters, because no slot is assigned yet.
-func (m *Machine) noVoters() bool { return m.size == 0 && !m.doc.active() }
+func (c *core) noVoters() bool { return c.size == 0 && !c.doc.active() }
 
 // soleVoter reports whether a primary with slots would be the only voter.
-func (m *Machine) soleVoter() bool { return m.size <= 1 && !m.doc.active() }
+func (c *core) soleVoter() bool { return c.size <= 1 && !c.doc.active() }
 
 // quorum is a majority of the primaries with slots.
-func (m *Machine) quorum() int { return m.size/2 + 1 }
+func (c *core) quorum() int { return c.size/2 + 1 }
 
 // quorate reports whether the nodes that agree are a majority of the voters. The displaced primaries do not count as
 // primaries. A fixed voter counts whatever has become of its slots, but does not agree with itself while its
 // own place is contested.
-func (m *Machine) quorate(agrees func(*node) bool, displaced []string) bool {
-	contested := slices.Contains(displaced, m.self.id)
-	return m.primariesAgree(agrees, displaced, m.quorum()) && m.listsAgree(func(n *node) bool { return agrees(n) && !(contested && n == m.self) })
+func (c *core) quorate(agrees func(*node) bool, displaced []string) bool {
+	contested := slices.Contains(displaced, c.self.id)
+	return c.primariesAgree(agrees, displaced, c.quorum()) && c.listsAgree(func(n *node) bool { return agrees(n) && !(contested && n == c.self) })
 }
 
-func (m *Machine) primariesAgree(agrees func(*node) bool, displaced []string, need int) bool {
-	if !m.primariesVote() || m.size == 0 && m.doc.active() {
+func (c *core) primariesAgree(agrees func(*node) bool, displaced []string, need int) bool {
+	if !c.primariesVote() || c.size == 0 && c.doc.active() {
 		return true
 	}
-	for _, n := range m.order {
+	for _, n := range c.order {
 		if n.owner() && agrees(n) && !slices.Contains(displaced, n.id) {
 			need--
 		}
@@ -45,15 +45,15 @@ func (m *Machine) primariesAgree(agrees func(*node) bool, displaced []string, ne
 	return need <= 0
 }
 
-func (m *Machine) listsAgree(agrees func(*node) bool) bool {
-	lists := m.doc.lists()
-	return m.listAgrees(lists[0], agrees) && m.listAgrees(lists[1], agrees)
+func (c *core) listsAgree(agrees func(*node) bool) bool {
+	lists := c.doc.lists()
+	return c.listAgrees(lists[0], agrees) && c.listAgrees(lists[1], agrees)
 }
 
-func (m *Machine) listAgrees(list seats, agrees func(*node) bool) bool {
+func (c *core) listAgrees(list seats, agrees func(*node) bool) bool {
 	count := 0
 	for _, s := range list {
-		if n := m.nodes[s.node]; n != nil && !n.rec.abstains && agrees(n) {
+		if n := c.nodes[s.node]; n != nil && !n.rec.abstains && agrees(n) {
 			count++
 		}
 	}
@@ -64,27 +64,27 @@ func (m *Machine) listAgrees(list seats, agrees func(*node) bool) bool {
 func (m *Machine) majorityUntil(promised func(*node) time.Duration) time.Duration {
 	end := forever
 	shorten := func(need int) {
-		if slices.Sort(m.answers); len(m.answers) < need {
+		if slices.Sort(m.lease.scratch); len(m.lease.scratch) < need {
 			end = 0
 		} else {
-			end = min(end, m.answers[len(m.answers)-need])
+			end = min(end, m.lease.scratch[len(m.lease.scratch)-need])
 		}
 	}
 	if m.primariesVote() {
 		displaced := m.displaced()
-		m.answers = m.answers[:0]
+		m.lease.scratch = m.lease.scratch[:0]
 		for _, n := range m.order {
 			if n.owner() && (n == m.self || !slices.Contains(displaced, n.id)) {
-				m.answers = append(m.answers, promised(n))
+				m.lease.scratch = append(m.lease.scratch, promised(n))
 			}
 		}
 		shorten(m.quorum())
 	}
 	for _, list := range m.doc.lists() {
-		m.answers = m.answers[:0]
+		m.lease.scratch = m.lease.scratch[:0]
 		for _, s := range list {
 			if n := m.nodes[s.node]; n != nil && !n.rec.abstains {
-				m.answers = append(m.answers, promised(n))
+				m.lease.scratch = append(m.lease.scratch, promised(n))
 			}
 		}
 		if len(list) > 0 {
@@ -95,9 +95,9 @@ func (m *Machine) majorityUntil(promised func(*node) time.Duration) time.Duratio
 }
 
 // countVoters returns how many voters agree, and how many there are.
-func (m *Machine) countVoters(agrees func(*node) bool) (count, all int) {
-	for _, n := range m.order {
-		if m.votes(n) {
+func (c *core) countVoters(agrees func(*node) bool) (count, all int) {
+	for _, n := range c.order {
+		if c.votes(n) {
 			if all++; agrees(n) {
 				count++
 			}
@@ -107,8 +107,8 @@ func (m *Machine) countVoters(agrees func(*node) bool) (count, all int) {
 }
 
 // votersNoun is what messages call the voters.
-func (m *Machine) votersNoun() string {
-	if m.doc.active() {
+func (c *core) votersNoun() string {
+	if c.doc.active() {
 		return "voters"
 	}
 	return "primaries"

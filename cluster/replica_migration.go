@@ -41,7 +41,7 @@ func (m *Machine) tickReplicaMigration() {
 	}
 	// While something is wrong nobody moves, and afterwards those who were away have time
 	// to come back.
-	calm := m.ok && !p.fail && !p.pfail && m.manual.stage == manualNone
+	calm := m.status.ok && !p.fail && !p.pfail && m.failover.manual.stage == manualNone
 	replicas := m.workingReplicas()
 	orphans := make(map[string]time.Duration)
 	for _, n := range m.order {
@@ -60,15 +60,15 @@ func (m *Machine) tickReplicaMigration() {
 	}
 	switch {
 	case replica != m.self.id:
-		m.leaving = 0
-	case m.leaving == 0:
-		m.leaving = m.now
-	case m.spared(p, replicas[p.id]) && m.mayLeave():
-		m.leaving = 0
+		m.timers.leaving = 0
+	case m.timers.leaving == 0:
+		m.timers.leaving = m.now
+	case m.spared(p, replicas[p.id]) && m.sync.mayLeave():
+		m.timers.leaving = 0
 		m.logf(LogNotice, "Migrating to orphaned master %s", m.nodes[to].label())
 		m.emitFollow(m.nodes[to], causeOrphan)
 		m.becomeReplica(m.nodes[to])
-		m.shout = true
+		m.dirty.tellAll = true
 	}
 }
 
@@ -77,11 +77,11 @@ func (m *Machine) tickReplicaMigration() {
 func (m *Machine) spared(p *node, replicas []string) bool {
 	stay := 0
 	for _, id := range replicas {
-		if n := m.nodes[id]; n != m.self && n.answered > m.leaving && m.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving {
+		if n := m.nodes[id]; n != m.self && n.answered > m.timers.leaving && m.sync.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving {
 			stay++
 		}
 	}
-	return p.answered > m.leaving && stay >= max(m.cfg.MigrationBarrier, 1)
+	return p.answered > m.timers.leaving && stay >= max(m.cfg.MigrationBarrier, 1)
 }
 
 // workingReplicas lists by primary who could take its place.
@@ -130,6 +130,6 @@ func (m *Machine) firstSlot() {
 func (m *Machine) wantReplica(yes bool) {
 	if m.self.rec.WantsReplica != yes {
 		m.self.rec.WantsReplica = yes
-		m.dirtyRecord = true
+		m.dirty.record = true
 	}
 }

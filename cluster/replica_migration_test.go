@@ -63,7 +63,7 @@ func TestMigrationIsAsked(t *testing.T) {
 			withPeer(m, "5", func(r *Record) { r.Primary, r.NoFailover = id40("3"), true })
 		}, true},
 		"its primary is silent":     {func(m *Machine) { m.nodes[id40("2")].pfail = true }, false},
-		"a handover is under way":   {func(m *Machine) { m.manual.stage = manualWaiting }, false},
+		"a handover is under way":   {func(m *Machine) { m.failover.manual.stage = manualWaiting }, false},
 		"its sibling has failed":    {func(m *Machine) { m.nodes[id40("f")].fail = true }, false},
 		"its primary has just died": {func(m *Machine) { m.nodes[id40("2")].since = m.now }, false},
 		"its sibling has just died": {func(m *Machine) { m.nodes[id40("f")].since = m.now }, false},

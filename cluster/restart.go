@@ -76,7 +76,7 @@ func (m *Machine) tickRestartRecovery() {
 	}
 	m.recovery = restartRecovery{}
 	m.noteHistory(m.data.Next)
-	m.dirtyState = true
+	m.dirty.state = true
 }
 
 // askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not disturbed.
@@ -145,3 +145,7 @@ func (m *Machine) laterData(history uint32, offset int64, than uint32, thanOffse
 	}
 	return m.stage(history) > m.stage(than)
 }
+
+func (m *Machine) recovering() bool { return m.recovery.on }
+
+func (m *Machine) recoveryWaitsFor() string { return m.recovery.waitsFor }

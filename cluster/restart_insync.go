@@ -80,6 +80,6 @@ func (m *Machine) nominate(n *node) {
 		m.recovery.waitsFor = fmt.Sprintf("a decision about replica %s, which may have newer data but has diverged: "+
 			"keep its data with CLUSTER FAILOVER TAKEOVER, or discard it with CLUSTER FORGET", m.describe(n.id))
 	} else if members := withoutID(s.members.all(), n.id); !s.members.has(n.incarnation()) {
-		m.propose(append(members[:min(len(members), maxInSync-1)], n.incarnation()))
+		m.sync.propose(append(members[:min(len(members), maxInSync-1)], n.incarnation()))
 	}
 }

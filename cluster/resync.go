@@ -33,7 +33,7 @@ func (m *Machine) watchPrimary(p *node, old *Record) {
 	switch {
 	case p.rolledBack(): // it knows, and has resumed its last role
 		m.setRefusal(false)
-	case wentBack(old, &p.rec) && !m.foreign && !p.leaps:
+	case wentBack(old, &p.rec) && !m.dataset.foreign && !p.leaps:
 		m.logf(LogWarning, "Master %s has restarted with an older state than it had before. This replica keeps its data.", p.label())
 		m.trackSlots()
 		m.setRefusal(true)
@@ -43,7 +43,7 @@ func (m *Machine) watchPrimary(p *node, old *Record) {
 // setRefusal announces whether this replica refuses its primary, which then gets no lease.
 func (m *Machine) setRefusal(on bool) {
 	if d := &m.self.rec.directory; d.refuses != on {
-		d.refuses, m.dirtyRecord, m.shout = on, true, true
+		d.refuses, m.dirty.record, m.dirty.tellAll = on, true, true
 		m.save(true)
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -41,15 +42,15 @@ func (m *Machine) revealsRollback(rec *Record) bool {
 func (m *Machine) mergeOwnRecord(rec *Record) {
 	switch {
 	case m.outcounts(rec):
-		if rec.supersedes(&m.self.rec) || m.boot.Less(rec.Version.Boot) {
-			m.dirtyRecord, m.shout = true, true
+		if rec.supersedes(&m.self.rec) || m.own.boot.Less(rec.Version.Boot) {
+			m.dirty.record, m.dirty.tellAll = true, true
 		}
 	case !m.revealsRollback(rec):
 		m.outlived(rec.Version)
-	case rec.Version.Boot != m.boot && m.established():
+	case rec.Version.Boot != m.own.boot && m.established():
 		m.logf(LogWarning, "Another copy of this node's directory has been in use. The cluster continues with this one.")
 		m.files.directory.saves = rec.directory.saves
-		m.dirtyRecord, m.shout = true, true
+		m.dirty.record, m.dirty.tellAll = true, true
 		m.save(true)
 	default:
 		m.rollBack(rec)
@@ -92,11 +93,11 @@ func (m *Machine) rollBack(last *Record) {
 			"It keeps its data, but does not serve it or vote until it has recovered.")
 	}
 	m.files.directory = directoryState{saves: last.directory.saves, progressAt: m.now, loadedEnd: m.files.directory.loadedEnd}
-	if !last.Version.Boot.Less(m.boot) {
+	if !last.Version.Boot.Less(m.own.boot) {
 		m.newLife(last.Version.Boot)
 	}
-	if m.voting.raft != nil {
-		m.dropRaft()
+	if m.voters.hasRaft() {
+		m.voters.dropRaft()
 	}
 	m.self.rec.directory.refuses = false
 	m.setRollback(rollbackRecovering)
@@ -110,7 +111,8 @@ func (m *Machine) resumeRole(last *Record) {
 	m.forgetMoves()
 	clear(m.importing)
 	clear(m.migrating)
-	m.election, m.sync, m.slotRepl.copy = election{}, inSync{}, nil
+	m.election, m.slotRepl.copy = election{}, nil
+	m.sync.reset()
 	m.unbind(m.self)
 
 	r := &m.self.rec
@@ -119,12 +121,12 @@ func (m *Machine) resumeRole(last *Record) {
 	m.joinShard(last.Shard)
 	r.ConfigEpoch, r.fence, r.sync, r.WantsReplica = last.ConfigEpoch, last.fence, last.sync, last.WantsReplica
 	r.sync.wanted, r.sync.leaving = m.cfg.Synchronous, false
-	m.currentEpoch = max(m.currentEpoch, r.ConfigEpoch)
-	m.mustKnow, m.pendingEpoch = m.seq+1, pendingEpoch{r.ConfigEpoch, m.seq + 1}
+	m.epochs.current = max(m.epochs.current, r.ConfigEpoch)
+	m.lease.mustKnow, m.epochs.pending = m.own.seq+1, pendingEpoch{r.ConfigEpoch, m.own.seq + 1}
 	for s := range last.Claims.Without(&last.Incoming) { // as in any restart, it gives up a provisional claim
 		m.bind(s, m.self)
 	}
-	m.recovery.on, m.dirtyClaims = m.self.owner(), true
+	m.recovery.on, m.dirty.claims = m.self.owner(), true
 }
 
 func (m *Machine) setRollback(state rollbackState) {
@@ -133,8 +135,8 @@ func (m *Machine) setRollback(state rollbackState) {
 	}
 	m.self.rec.directory.rollback = state
 	m.announce()
-	m.checkSeat()
-	m.dirtyRecord, m.dirtyState, m.shout = true, true, true
+	m.voters.checkSeat()
+	m.dirty.record, m.dirty.state, m.dirty.tellAll = true, true, true
 	m.save(true)
 }
 
@@ -147,9 +149,9 @@ func (m *Machine) catchingUp() bool {
 
 // doubts reports whether this rolled-back node ignores the claims of another node of its shard, which may be about to
 // withdraw them for the same reason. The two would otherwise become replicas of each other.
-func (m *Machine) doubts(n *node) bool {
+func (c *core) doubts(n *node) bool {
 	unchecked := n.rec.directory.saves != 0 && !n.rec.verified() && !n.rolledBack()
-	return m.self.rolledBack() && unchecked && n.rec.Shard == m.self.rec.Shard
+	return c.self.rolledBack() && unchecked && n.rec.Shard == c.self.rec.Shard
 }
 
 // tickRollback ends the state when nothing depends on the old data, and reports when only an operator can help.
@@ -209,7 +211,7 @@ func (m *Machine) oldDataReplaced() bool {
 
 func (m *Machine) endRollback(next rollbackState) {
 	// It may have voted in any epoch up to now.
-	m.lastVoteEpoch, m.votedFor = max(m.lastVoteEpoch, m.currentEpoch), ""
+	m.epochs.lastVote, m.ballots.votedFor = max(m.epochs.lastVote, m.epochs.current), ""
 	m.setRollback(next)
 	moved := m.files.slots
 	moved.Subtract(&m.self.slots)
@@ -265,7 +267,7 @@ func (m *Machine) AcceptRollback(now time.Duration) error {
 			return Error("ERR A majority of the voters is unreachable. Start them, or give them up with CLUSTER VOTERS FORCE")
 		}
 	}
-	return m.forceVoters(m.doc.pilot.paused)
+	return m.voters.forceVoters(m.doc.pilot.paused)
 }
 
 // stepRollback takes the body of kindRollback: the version of the record for which an operator has accepted the rollback.
@@ -284,3 +286,6 @@ func (m *Machine) acceptOwnRollback() {
 		m.endRollback(rollbackAccepted)
 	}
 }
+
+// dataWaitsFor says what a rollback or a refused resynchronization waits for, or returns "".
+func (m *Machine) dataWaitsFor() string { return cmp.Or(m.rollbackWaitsFor(), m.refusalWaitsFor()) }

@@ -54,7 +54,7 @@ func (r *Record) verified() bool { return r.directory.saves >= firstCount(r.Vers
 // nextCount is the counter that the next Save will hold.
 func (m *Machine) nextCount() uint64 {
 	d := &m.files.directory
-	if m.dirtySync && d.verified {
+	if m.dirty.sync && d.verified {
 		return min(d.saves+1, maxCount)
 	}
 	return d.saves
@@ -65,7 +65,7 @@ func (m *Machine) Verified() bool { return m.files.directory.verified }
 
 // SetDuplicate says whether other nodes refuse this process, because another one runs with its node ID.
 func (m *Machine) SetDuplicate(refused bool) {
-	m.files.directory.duplicate, m.dirtyState = refused, true
+	m.files.directory.duplicate, m.dirty.state = refused, true
 }
 
 // whyDistrusted says why this primary must not serve even if it is the only voter, or returns "".
@@ -82,14 +82,14 @@ func (m *Machine) whyDistrusted() string {
 
 func (m *Machine) setVerified() {
 	d := &m.files.directory
-	d.verified, d.saves = true, max(d.saves, firstCount(m.boot.Counter))
+	d.verified, d.saves = true, max(d.saves, firstCount(m.own.boot.Counter))
 	d.loadedEnd = 0
-	m.dirtyRecord = true
+	m.dirty.record = true
 	m.save(true)
 }
 
 // knowsIncarnation reports whether a node has accepted a record of this incarnation.
-func (m *Machine) knowsIncarnation(n *node) bool { return n == m.self || n.knowsBoot == m.boot }
+func (m *Machine) knowsIncarnation(n *node) bool { return n == m.self || n.knowsBoot == m.own.boot }
 
 // acceptedByCluster reports whether a majority of the voters has accepted this incarnation, and every other member
 // has too or is silent. An old nodes.conf may list this node as the only voter, so its own opinion is never enough.
@@ -103,7 +103,7 @@ func (m *Machine) acceptedByCluster() bool {
 // record. The delay keeps that out of a failover, and limits the gossip in a large cluster.
 func (m *Machine) tickSaveCounter() {
 	switch d := &m.files.directory; {
-	case m.saveFailing || m.self.rolledBack():
+	case m.saving.failing || m.self.rolledBack():
 	case !d.verified:
 		if m.acceptedByCluster() {
 			m.setVerified()
@@ -113,7 +113,7 @@ func (m *Machine) tickSaveCounter() {
 	case d.announceAt == 0:
 		d.announceAt = m.now + time.Second*time.Duration(1+len(m.order)/urgentNodes)
 	case m.now >= d.announceAt:
-		d.announceAt, m.dirtyRecord = 0, true
+		d.announceAt, m.dirty.record = 0, true
 	}
 }
 

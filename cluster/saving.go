@@ -5,6 +5,13 @@ import "time"
 // SaveWait is how long a driver may wait for a Save before it begins a Backlog: one interval between heartbeats.
 func (m *Machine) SaveWait() time.Duration { return m.cfg.heartbeatEvery() }
 
+// savingState is what the machine knows about the writes of nodes.conf.
+type savingState struct {
+	failing bool        // see SetSaveFailing
+	role    savedRole   // as of the last rewrite
+	before  *savedState // nil unless a save is slow, see told
+}
+
 // savedState is the part of a Save that heartbeats tell.
 type savedState struct {
 	serial uint64 // the place of the Save in a Backlog
@@ -20,22 +27,25 @@ type savedState struct {
 //   - Voters give no lease for an in-sync set that they do not know, and they learn it after the save.
 func (m *Machine) told() savedState {
 	now := m.stateToSave()
-	if m.beforeSave == nil {
+	if m.saving.before == nil {
 		return now
 	}
-	before := *m.beforeSave
+	before := *m.saving.before
 	before.promise = min(before.promise, now.promise)
 	return before
 }
 
 func (m *Machine) stateToSave() savedState {
-	return savedState{epoch: m.currentEpoch, promise: m.cfg.promise(), term: m.self.rec.sync.term, counter: m.self.rec.sync.counter}
+	return savedState{epoch: m.epochs.current, promise: m.cfg.promise(), term: m.self.rec.sync.term, counter: m.self.rec.sync.counter}
 }
 
 // toldSet is the version of a node's in-sync set that the hash of the voters covers.
-func (m *Machine) toldSet(n *node) (term, counter uint64) {
-	if n == m.self && m.beforeSave != nil {
-		return m.beforeSave.term, m.beforeSave.counter
+func (c *core) toldSet(n *node) (term, counter uint64) {
+	if n == c.self && c.saving.before != nil {
+		return c.saving.before.term, c.saving.before.counter
 	}
 	return n.rec.sync.term, n.rec.sync.counter
 }
+
+// SetSaveFailing says whether nodes.conf lacks something that had to be synced.
+func (m *Machine) SetSaveFailing(failing bool) { m.saving.failing = failing }

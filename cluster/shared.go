@@ -47,8 +47,27 @@ func (r *reader) sharedRef() (s sharedRef) {
 	return s
 }
 
-// sharing is a node's state for this feature, besides the document.
+// sharing is the part of Machine that replicates the shared settings, users and libraries.
 type sharing struct {
+	*core
+	sharingState
+
+	voters interface {
+		hasRaft() bool
+		leads() bool
+		loggedDocuments() []document
+		planAgain()
+		sendDocument(to *node)
+		stepRaft(from *node, body []byte) error
+		dropRaft()
+	}
+	pilot interface{ startsOver() bool }
+
+	skipSharedSync, skipConfirmation bool // only for the tests that the simulation detects them
+}
+
+// sharingState is a node's state for this feature, besides the document.
+type sharingState struct {
 	store   sharedStore
 	fetches [fetchPurposes]fetch
 	query   query
@@ -61,7 +80,8 @@ type sharing struct {
 	openBus   bool
 	confirmed bool // see Shared.Confirmed
 	// serves is false until the server has applied a confirmed state, or has served while nothing was shared.
-	serves bool
+	serves    bool
+	suspended bool // the server has stopped accepting the shared users
 
 	applied   Shared
 	appliedBy map[string]uint64 // what other nodes have answered
@@ -95,143 +115,138 @@ type Shared struct {
 func (v *View) Shared() Shared { return v.shared }
 
 // sharedRef returns the document's part. Without fixed voters nothing is shared.
-func (m *Machine) sharedRef() sharedRef {
-	if !m.doc.active() {
+func (sh *sharing) sharedRef() sharedRef {
+	if !sh.doc.active() {
 		return sharedRef{}
 	}
-	return m.doc.shared
+	return sh.doc.shared
 }
 
-func (m *Machine) sharedCurrent() bool {
-	return m.sharing.store.current.State.Sum() == m.sharedRef().sum
+func (sh *sharing) sharedCurrent() bool {
+	return sh.store.current.State.Sum() == sh.sharedRef().sum
 }
 
-func (m *Machine) describeShared() Shared {
-	s := &m.sharing
+func (sh *sharing) describeShared() Shared {
 	v := Shared{
-		Version: m.sharedRef().version, State: s.store.current.State, StateVersion: s.store.current.Version, Current: m.sharedCurrent(),
-		Surveys: s.survey.asked, SaveError: s.store.failure, gen: m.doc.gen,
+		Version: sh.sharedRef().version, State: sh.store.current.State, StateVersion: sh.store.current.Version, Current: sh.sharedCurrent(),
+		Surveys: sh.survey.asked, SaveError: sh.store.failure, gen: sh.doc.gen,
 	}
 	if v.Version == 0 {
 		v.Confirmed = true
 		return v
 	}
-	if v.Confirmed = s.confirmed || s.serves; s.serves && !s.confirmed { // it goes on as before until it can trust the state
+	if v.Confirmed = sh.confirmed || sh.serves; sh.serves && !sh.confirmed { // it goes on as before until it can trust the state
 		v.State, v.StateVersion, v.Current = nil, 0, false
 	}
 	switch {
-	case m.startsOver():
+	case sh.pilot.startsOver():
 		v.Confirmed, v.WaitsFor = false, "this node to join the cluster again"
-	case !m.sharedCurrent() && s.openBus:
+	case !sh.sharedCurrent() && sh.openBus:
 		v.WaitsFor = "cluster-secret or tls-cluster, because the shared state is not fetched over an unauthenticated bus"
-	case !m.sharedCurrent():
+	case !sh.sharedCurrent():
 		v.WaitsFor = "another node to send the shared state. If no node has it any more, use CLUSTER SHARED RECOVER"
-	case !s.confirmed:
+	case !sh.confirmed:
 		v.WaitsFor = "a majority of the voters to confirm the shared state"
 	}
 	return v
 }
 
-// SetBusOpen tells whether the bus accepts peers without a secret or a certificate. Nothing is shared over such a bus.
-func (m *Machine) SetBusOpen(open bool) { m.sharing.openBus = open }
+// setBusOpen implements Machine.SetBusOpen.
+func (sh *sharing) setBusOpen(open bool) { sh.openBus = open }
 
-// advanceShared does what must precede Raft's part of Ready.
-func (m *Machine) advanceShared() {
-	m.takeCommitted()
-	m.advanceCandidate()
-	m.advanceDelayed()
-	m.forgetRecent()
+// advance does what must precede Raft's part of Ready.
+func (sh *sharing) advance() {
+	sh.takeCommitted()
+	sh.advanceCandidate()
+	sh.advanceDelayed()
+	sh.forgetRecent()
 }
 
-// showShared follows it, because the document may have changed.
-func (m *Machine) showShared() {
-	s := &m.sharing
-	m.advanceQuery()
-	if shown := m.describeShared(); shown != s.shown {
-		s.shown, m.dirtyView = shown, true
+// show follows it, because the document may have changed.
+func (sh *sharing) show() {
+	sh.advanceQuery()
+	if shown := sh.describeShared(); shown != sh.shown {
+		sh.shown, sh.dirty.view = shown, true
 	}
 }
 
 // awaitsShared reports whether this node must not serve yet, because it lacks settings, users or libraries.
-func (m *Machine) awaitsShared() bool {
-	s := &m.sharing
-	if s.serves || m.doc.exists() && !m.doc.active() {
+func (sh *sharing) awaitsShared() bool {
+	if sh.serves || sh.doc.exists() && !sh.doc.active() {
 		return false
 	}
 	// The records can arrive before the document.
-	waits := m.doc.shared.version != 0 || slices.ContainsFunc(m.order, func(n *node) bool { return n.rec.shares && !n.fail })
-	s.serves = !waits && m.doc.active()
+	waits := sh.doc.shared.version != 0 || slices.ContainsFunc(sh.order, func(n *node) bool { return n.rec.shares && !n.fail })
+	sh.serves = !waits && sh.doc.active()
 	return waits
 }
 
-func (m *Machine) announceSharing() {
-	if shares := m.sharedRef().version != 0; shares != m.self.rec.shares {
-		m.self.rec.shares, m.dirtyRecord = shares, true
+func (sh *sharing) announceSharing() {
+	if shares := sh.sharedRef().version != 0; shares != sh.self.rec.shares {
+		sh.self.rec.shares, sh.dirty.record = shares, true
 	}
 }
 
-// SharedApplied reports that the server has applied the state of a view, as far as it can.
-func (m *Machine) SharedApplied(now time.Duration, applied Shared) {
-	m.at(now)
-	s := &m.sharing
-	m.pilot.suspended = !applied.Confirmed
-	if !applied.Confirmed || applied.Version == 0 && m.sharedRef().version != 0 {
+// sharedApplied implements Machine.SharedApplied.
+func (sh *sharing) sharedApplied(applied Shared) {
+	sh.suspended = !applied.Confirmed
+	if !applied.Confirmed || applied.Version == 0 && sh.sharedRef().version != 0 {
 		return
 	}
-	if s.applied = applied; !s.serves && s.confirmed && applied.Version != 0 {
-		s.serves, m.dirtyState = true, true
+	if sh.applied = applied; !sh.serves && sh.confirmed && applied.Version != 0 {
+		sh.serves, sh.dirty.state = true, true
 	}
 }
 
-func (m *Machine) appliedVersion() uint64 {
-	s, ref := &m.sharing, m.sharedRef()
-	if s.serves && s.applied.State.Sum() == ref.sum {
+func (sh *sharing) appliedVersion() uint64 {
+	ref := sh.sharedRef()
+	if sh.serves && sh.applied.State.Sum() == ref.sum {
 		return ref.version
 	}
-	return s.applied.StateVersion
+	return sh.applied.StateVersion
 }
 
 // askAppliedEvery is how often SharedLagging repeats its question.
 const askAppliedEvery = 5 * time.Millisecond
 
-// SharedLagging returns the IDs of the other reachable nodes that are not known to have applied a version, and asks them.
-func (m *Machine) SharedLagging(now time.Duration, version uint64) (ids []string) {
-	m.at(now)
-	s := &m.sharing
-	asks := m.now-s.askedAt >= askAppliedEvery
-	for _, n := range m.order {
-		if n == m.self || !m.connected(n) || s.appliedBy[n.id] >= version {
+// sharedLagging implements Machine.SharedLagging.
+func (sh *sharing) sharedLagging(version uint64) (ids []string) {
+	asks := sh.now-sh.askedAt >= askAppliedEvery
+	for _, n := range sh.order {
+		if n == sh.self || !sh.connected(n) || sh.appliedBy[n.id] >= version {
 			continue
 		}
 		if ids = append(ids, n.id); asks {
-			s.askedAt = m.now
-			m.tellShared(n, sharedMessage{step: sharedAskApplied})
+			sh.askedAt = sh.now
+			sh.tellShared(n, sharedMessage{step: sharedAskApplied})
 		}
 	}
 	return ids
 }
 
-func (m *Machine) takeApplied(from *node, version uint64) {
-	s := &m.sharing
-	if s.appliedBy == nil || len(s.appliedBy) > len(m.order) {
-		s.appliedBy = map[string]uint64{}
+func (sh *sharing) takeApplied(from *node, version uint64) {
+	if sh.appliedBy == nil || len(sh.appliedBy) > len(sh.order) {
+		sh.appliedBy = map[string]uint64{}
 	}
-	s.appliedBy[from.id] = version
+	sh.appliedBy[from.id] = version
 }
 
-// sharedAdopted is called when the document has changed.
-func (m *Machine) sharedAdopted(old *document) {
-	s := &m.sharing
-	if m.doc.gen != old.gen {
-		s.appliedBy, s.candidate, s.delayed = nil, candidate{}, delayedRaft{}
+// documentChanged is called when the document has changed.
+func (sh *sharing) documentChanged(old *document) {
+	if sh.doc.gen != old.gen {
+		sh.appliedBy, sh.candidate, sh.delayed = nil, candidate{}, delayedRaft{}
 	}
-	m.announceSharing()
-	m.takeCommitted()
+	sh.announceSharing()
+	sh.takeCommitted()
 }
 
-func (m *Machine) resetShared() {
-	m.self.rec.shares = false
-	old := &m.sharing
-	store := sharedStore{writing: old.store.writing, busy: old.store.busy, dirty: old.store.dirty || len(old.store.list()) > 0}
-	m.sharing = sharing{store: store, openBus: old.openBus, survey: survey{asked: old.survey.asked}, shown: old.shown}
+func (sh *sharing) reset() {
+	sh.self.rec.shares = false
+	store := sharedStore{writing: sh.store.writing, busy: sh.store.busy, dirty: sh.store.dirty || len(sh.store.list()) > 0}
+	sh.sharingState = sharingState{store: store, openBus: sh.openBus, survey: survey{asked: sh.survey.asked}, shown: sh.shown}
 }
+
+// mustSuspend reports whether the server still accepts shared users that are not confirmed.
+func (sh *sharing) mustSuspend() bool { return !sh.describeShared().Confirmed && !sh.suspended }
+
+func (sh *sharing) view() Shared { return sh.shown }

@@ -66,29 +66,28 @@ type delayedRaft struct {
 }
 
 // checkSharing returns an error if nothing can be shared.
-func (m *Machine) checkSharing() error {
+func (sh *sharing) checkSharing() error {
 	switch {
-	case m.members[m.self.id].Forgotten:
+	case sh.members[sh.self.id].Forgotten:
 		return errVotersLeft
-	case !m.doc.active() || m.doc.wanted == 0:
+	case !sh.doc.active() || sh.doc.wanted == 0:
 		return errSharedNoVoters
-	case m.sharing.openBus:
+	case sh.openBus:
 		return errSharedOpenBus
 	}
 	return nil
 }
 
-// ChangeShared commits a change, and returns its version.
-func (m *Machine) ChangeShared(now time.Duration, c SharedChange) (version uint64, err error) {
-	m.at(now)
-	ref, version := m.sharedRef(), c.Base.StateVersion+1
+// changeShared implements Machine.ChangeShared.
+func (sh *sharing) changeShared(c SharedChange) (version uint64, err error) {
+	ref, version := sh.sharedRef(), c.Base.StateVersion+1
 	switch {
-	case c.Base.gen != m.doc.gen || !m.doc.active():
+	case c.Base.gen != sh.doc.gen || !sh.doc.active():
 		return 0, errSharedUnknown
 	case c.State.Sum() == c.Base.State.Sum():
 		return c.Base.StateVersion, nil
 	case ref.version < version:
-		return 0, m.requestShared(c.ID, c.State)
+		return 0, sh.requestShared(c.ID, c.State)
 	case ref.version-version >= uint64(len(ref.requests)):
 		return 0, errSharedUnknown
 	case ref.requests[uint64(len(ref.requests))-1-(ref.version-version)] != c.ID:
@@ -98,79 +97,77 @@ func (m *Machine) ChangeShared(now time.Duration, c SharedChange) (version uint6
 }
 
 // requestShared asks the leader to make a state the next version.
-func (m *Machine) requestShared(id uint64, state *sharedstate.State) error {
-	if own := &m.sharing.offer; own.id != id || m.now >= own.again {
-		own.id, own.again = id, m.now+repeatShared
-		m.remember(state)
-		o := sharedMessage{step: sharedRequest, id: id, version: m.doc.shared.version + 1, sum: state.Sum()}
-		for _, s := range m.doc.group() {
-			m.tellShared(m.nodes[s.node], o)
+func (sh *sharing) requestShared(id uint64, state *sharedstate.State) error {
+	if own := &sh.offer; own.id != id || sh.now >= own.again {
+		own.id, own.again = id, sh.now+repeatShared
+		sh.remember(state)
+		o := sharedMessage{step: sharedRequest, id: id, version: sh.doc.shared.version + 1, sum: state.Sum()}
+		for _, s := range sh.doc.group() {
+			sh.tellShared(sh.nodes[s.node], o)
 		}
-		m.takeSharedRequest(m.self, &o)
+		sh.takeSharedRequest(sh.self, &o)
 	}
-	if !m.listsAgree((*node).reachable) {
+	if !sh.listsAgree((*node).reachable) {
 		return &SharedPending{"a majority of the voters to respond"}
 	}
 	return &SharedPending{"a majority of the voters to save the change"}
 }
 
-// RecoverShared is CLUSTER SHARED RECOVER. If no reachable node has the committed state, it commits another one.
-func (m *Machine) RecoverShared(now time.Duration, state *sharedstate.State) error {
-	m.at(now)
-	s := &m.sharing
-	switch err := m.checkSharing(); {
+// recoverShared implements Machine.RecoverShared.
+func (sh *sharing) recoverShared(state *sharedstate.State) error {
+	switch err := sh.checkSharing(); {
 	case err != nil:
 		return err
-	case m.sharedCurrent() && m.now >= s.offer.recoverUntil:
+	case sh.sharedCurrent() && sh.now >= sh.offer.recoverUntil:
 		return errSharedPresent
-	case m.sharedCurrent():
+	case sh.sharedCurrent():
 		return nil
 	}
-	m.takeCommitted()
-	if s.offer.recoverUntil = m.now + requestLapse; m.now-s.fetches[forDocument].progressAt < recoverAfter {
+	sh.takeCommitted()
+	if sh.offer.recoverUntil = sh.now + requestLapse; sh.now-sh.fetches[forDocument].progressAt < recoverAfter {
 		return &SharedPending{"the other nodes to send the committed state"}
 	}
-	id := hash64([]byte(m.self.id)) + m.doc.shared.version
-	if s.offer.id != id {
-		m.logf(LogWarning, "CLUSTER SHARED RECOVER replaces version %d of the shared state with version %d. Changes in between are lost, "+
-			"so deleted users and passwords may return.", m.doc.shared.version, s.store.current.Version)
+	id := hash64([]byte(sh.self.id)) + sh.doc.shared.version
+	if sh.offer.id != id {
+		sh.logf(LogWarning, "CLUSTER SHARED RECOVER replaces version %d of the shared state with version %d. Changes in between are lost, "+
+			"so deleted users and passwords may return.", sh.doc.shared.version, sh.store.current.Version)
 	}
-	return m.requestShared(id, state)
+	return sh.requestShared(id, state)
 }
 
 // takeSharedRequest accepts one request at a time, and only for the next version, so a late one cannot undo its successor.
-func (m *Machine) takeSharedRequest(from *node, o *sharedMessage) {
-	c := &m.sharing.candidate
-	if !m.leads() || m.checkSharing() != nil || o.version != m.doc.shared.version+1 {
+func (sh *sharing) takeSharedRequest(from *node, o *sharedMessage) {
+	c := &sh.candidate
+	if !sh.voters.leads() || sh.checkSharing() != nil || o.version != sh.doc.shared.version+1 {
 		return
 	}
 	if c.version != o.version {
 		*c = candidate{id: o.id, version: o.version, sum: o.sum, from: from.id}
 	}
 	if c.id == o.id {
-		c.until = m.now + requestLapse
+		c.until = sh.now + requestLapse
 	}
 }
 
 // advanceCandidate fetches and syncs the state of the accepted request.
-func (m *Machine) advanceCandidate() {
-	c := &m.sharing.candidate
+func (sh *sharing) advanceCandidate() {
+	c := &sh.candidate
 	if c.version == 0 {
 		return
 	}
-	if m.now >= c.until || c.version != m.doc.shared.version+1 || !m.leads() {
-		*c, m.sharing.fetches[forRaft] = candidate{}, fetch{}
+	if sh.now >= c.until || c.version != sh.doc.shared.version+1 || !sh.voters.leads() {
+		*c, sh.fetches[forRaft] = candidate{}, fetch{}
 		return
 	}
-	state, ok := m.obtain(forRaft, c.sum, c.version, c.from)
-	if c.synced = ok && m.stageState(state, c.version); c.synced {
-		m.voting.replan = true
+	state, ok := sh.obtain(forRaft, c.sum, c.version, c.from)
+	if c.synced = ok && sh.stageState(state, c.version); c.synced {
+		sh.voters.planAgain()
 	}
 }
 
-// nextShared is the leader's proposal for the accepted request, or nil.
-func (m *Machine) nextShared() *document {
-	c, d := &m.sharing.candidate, &m.doc
+// nextDocument is the leader's proposal for the accepted request, or nil.
+func (sh *sharing) nextDocument() *document {
+	c, d := &sh.candidate, &sh.doc
 	if !c.synced || c.version != d.shared.version+1 {
 		return nil
 	}
@@ -181,39 +178,38 @@ func (m *Machine) nextShared() *document {
 
 // lacksState reports whether this voter must sync the state of a document before it adds that to its log. That is so
 // for a new state, and for a new round, which is how new voters get it.
-func (m *Machine) lacksState(d *document) bool {
-	decides := d.version > m.doc.version && (d.shared.version != m.doc.shared.version || d.round != m.doc.round)
-	if !decides || d.shared.empty() || m.skipSharedSync {
+func (sh *sharing) lacksState(d *document) bool {
+	decides := d.version > sh.doc.version && (d.shared.version != sh.doc.shared.version || d.round != sh.doc.round)
+	if !decides || d.shared.empty() || sh.skipSharedSync {
 		return false
 	}
-	state, ok := m.sharing.store.find(d.shared.sum)
-	return !ok || !m.stageState(state, d.shared.version)
+	state, ok := sh.store.find(d.shared.sum)
+	return !ok || !sh.stageState(state, d.shared.version)
 }
 
 // delayRaft keeps a Raft message until lacksState no longer holds for its entry, and reports whether it does so.
-func (m *Machine) delayRaft(from *node, body, message []byte) bool {
+func (sh *sharing) delayRaft(from *node, body, message []byte) bool {
 	for _, data := range raftdoc.Proposals(message) {
-		if d, err := parseContent(data, m.doc.at); err == nil && m.lacksState(&d) {
-			m.sharing.delayed = delayedRaft{from.id, slices.Clone(body), d, m.now + 2*raftTimeout}
+		if d, err := parseContent(data, sh.doc.at); err == nil && sh.lacksState(&d) {
+			sh.delayed = delayedRaft{from.id, slices.Clone(body), d, sh.now + 2*raftTimeout}
 			return true
 		}
 	}
 	return false
 }
 
-func (m *Machine) advanceDelayed() {
-	s := &m.sharing
-	held := &s.delayed
+func (sh *sharing) advanceDelayed() {
+	held := &sh.delayed
 	if held.body == nil {
 		return
 	}
-	from, body := m.nodes[held.from], held.body
-	wanted := from != nil && m.now < held.until && !m.leads()
-	if wanted && m.lacksState(&held.doc) {
-		m.obtain(forRaft, held.doc.shared.sum, held.doc.shared.version, held.from)
+	from, body := sh.nodes[held.from], held.body
+	wanted := from != nil && sh.now < held.until && !sh.voters.leads()
+	if wanted && sh.lacksState(&held.doc) {
+		sh.obtain(forRaft, held.doc.shared.sum, held.doc.shared.version, held.from)
 		return
 	}
-	if *held, s.fetches[forRaft] = (delayedRaft{}), (fetch{}); wanted {
-		_ = m.stepRaft(from, body) // it was parsed before
+	if *held, sh.fetches[forRaft] = (delayedRaft{}), (fetch{}); wanted {
+		_ = sh.voters.stepRaft(from, body) // it was parsed before
 	}
 }

@@ -24,98 +24,96 @@ type query struct {
 	floor uint64        // the version that it confirmed
 }
 
-// ReadShared returns a state with all changes that were committed before since, the time of the first call.
-func (m *Machine) ReadShared(now, since time.Duration) (Shared, error) {
-	m.at(now)
-	if err := m.checkSharing(); err != nil {
+// readShared implements Machine.ReadShared.
+func (sh *sharing) readShared(since time.Duration) (Shared, error) {
+	if err := sh.checkSharing(); err != nil {
 		return Shared{}, err
 	}
-	q := &m.sharing.query
+	q := &sh.query
 	if q.asOf == 0 || q.asOf < since {
-		q.until = m.now + requestLapse
-		m.advanceQuery()
+		q.until = sh.now + requestLapse
+		sh.advanceQuery()
 		return Shared{}, &SharedPending{"a majority of the voters to respond"}
 	}
-	m.advanceQuery()
-	s := m.describeShared()
+	sh.advanceQuery()
+	s := sh.describeShared()
 	if !s.Current {
 		return Shared{}, &SharedPending{s.WaitsFor}
 	}
 	return s, nil
 }
 
-func (m *Machine) advanceQuery() {
-	s := &m.sharing
-	q := &s.query
-	switch wanted := m.doc.active() && (m.now < q.until || q.asOf == 0 && m.doc.shared.version != 0); {
+func (sh *sharing) advanceQuery() {
+	q := &sh.query
+	switch wanted := sh.doc.active() && (sh.now < q.until || q.asOf == 0 && sh.doc.shared.version != 0); {
 	case !wanted:
 		q.id = 0
 	case q.id == 0:
-		q.id, q.began, q.answers, q.askedAt = m.rand.Uint64()|1, m.now, map[string]logEnd{}, map[string]time.Duration{}
+		q.id, q.began, q.answers, q.askedAt = sh.rand.Uint64()|1, sh.now, map[string]logEnd{}, map[string]time.Duration{}
 	}
-	if q.id != 0 && m.askVoters() {
-		q.id, q.until, q.asOf, q.floor = 0, 0, q.began, m.doc.shared.version
+	if q.id != 0 && sh.askVoters() {
+		q.id, q.until, q.asOf, q.floor = 0, 0, q.began, sh.doc.shared.version
 	}
-	s.confirmed = s.confirmed || q.asOf != 0 && (m.sharedCurrent() || s.store.current.Version >= q.floor)
+	sh.confirmed = sh.confirmed || q.asOf != 0 && (sh.sharedCurrent() || sh.store.current.Version >= q.floor)
 }
 
 // askVoters asks the voters whose answers are missing, and reports whether a majority has confirmed the document.
-func (m *Machine) askVoters() bool {
-	q, d := &m.sharing.query, &m.doc
+func (sh *sharing) askVoters() bool {
+	q, d := &sh.query, &sh.doc
 	agrees := func(n *node) bool {
 		end, ok := q.answers[n.id]
 		return ok && end.gen == d.gen && end.round <= d.round && end.version <= d.shared.version
 	}
 	for _, s := range d.group() {
-		n := m.nodes[s.node]
+		n := sh.nodes[s.node]
 		switch at, asked := q.askedAt[s.node]; {
 		case n == nil || agrees(n):
-		case n == m.self && m.voting.raft != nil:
-			m.takeLogEnd(n, q.id, m.logEnd())
-		case n != m.self && n.link && (!asked || m.now-at >= repeatVoters):
-			q.askedAt[n.id] = m.now
-			m.tellShared(n, sharedMessage{step: sharedQuery, id: q.id, version: d.version})
+		case n == sh.self && sh.voters.hasRaft():
+			sh.takeLogEnd(n, q.id, sh.logEnd())
+		case n != sh.self && n.link && (!asked || sh.now-at >= repeatVoters):
+			q.askedAt[n.id] = sh.now
+			sh.tellShared(n, sharedMessage{step: sharedQuery, id: q.id, version: d.version})
 		}
 	}
-	return m.listsAgree(agrees) && !m.mayAllBeRolledBack(agrees) || m.skipConfirmation
+	return sh.listsAgree(agrees) && !sh.mayAllBeRolledBack(agrees) || sh.skipConfirmation
 }
 
 // mayAllBeRolledBack reports whether the voters that agree have all just started, and another one may still contradict them.
-func (m *Machine) mayAllBeRolledBack(agrees func(*node) bool) (undecided bool) {
-	for _, id := range m.doc.voters.nodes() {
-		switch n := m.nodes[id]; {
+func (sh *sharing) mayAllBeRolledBack(agrees func(*node) bool) (undecided bool) {
+	for _, id := range sh.doc.voters.nodes() {
+		switch n := sh.nodes[id]; {
 		case n == nil:
 		case !agrees(n):
-			undecided = undecided || n != m.self && !m.silent(n)
-		case n.rec.Version.Boot == m.bootOf(n) && (n.rec.verified() || n.rec.directory.saves == 0):
+			undecided = undecided || n != sh.self && !sh.silent(n)
+		case n.rec.Version.Boot == sh.bootOf(n) && (n.rec.verified() || n.rec.directory.saves == 0):
 			return false
 		}
 	}
 	return undecided
 }
 
-func (m *Machine) logEnd() logEnd {
-	end := logEnd{m.doc.gen, m.doc.round, m.doc.shared.version}
-	for _, d := range m.loggedDocuments() {
+func (sh *sharing) logEnd() logEnd {
+	end := logEnd{sh.doc.gen, sh.doc.round, sh.doc.shared.version}
+	for _, d := range sh.voters.loggedDocuments() {
 		end.round, end.version = max(end.round, d.round), max(end.version, d.shared.version)
 	}
 	return end
 }
 
-func (m *Machine) answerQuery(from *node, o *sharedMessage) {
-	if o.gen != m.doc.gen || o.version < m.doc.version {
-		m.sendDocument(from)
+func (sh *sharing) answerQuery(from *node, o *sharedMessage) {
+	if o.gen != sh.doc.gen || o.version < sh.doc.version {
+		sh.voters.sendDocument(from)
 	}
-	if m.voting.raft != nil {
-		end := m.logEnd()
-		m.tellShared(from, sharedMessage{step: sharedLogEnd, id: o.id, round: end.round, version: end.version})
+	if sh.voters.hasRaft() {
+		end := sh.logEnd()
+		sh.tellShared(from, sharedMessage{step: sharedLogEnd, id: o.id, round: end.round, version: end.version})
 	}
 }
 
 // takeLogEnd keeps the earliest end of each voter. Any answer since the query began is valid, and while changes follow
 // each other, the latest one could always be ahead.
-func (m *Machine) takeLogEnd(from *node, id uint64, end logEnd) {
-	q := &m.sharing.query
+func (sh *sharing) takeLogEnd(from *node, id uint64, end logEnd) {
+	q := &sh.query
 	if q.id == 0 || id != q.id {
 		return
 	}

@@ -43,98 +43,95 @@ type fetch struct {
 }
 
 // obtain returns a state if this node has it, and otherwise fetches it, from the holder first.
-func (m *Machine) obtain(purpose fetchPurpose, sum sharedstate.Sum, version uint64, holder string) (*sharedstate.State, bool) {
-	s := &m.sharing
-	f := &s.fetches[purpose]
-	if state, ok := s.store.find(sum); ok {
+func (sh *sharing) obtain(purpose fetchPurpose, sum sharedstate.Sum, version uint64, holder string) (*sharedstate.State, bool) {
+	f := &sh.fetches[purpose]
+	if state, ok := sh.store.find(sum); ok {
 		*f = fetch{}
 		return state, true
 	}
 	// A transfer of an earlier committed state goes on, or frequent changes would keep a large one from ever arriving.
 	if f.sum != sum && (purpose != forDocument || f.decoder.Offset() == 0 || f.attempts > 0) {
-		*f = fetch{sum: sum, version: version, own: s.store.current.State, progressAt: m.now}
+		*f = fetch{sum: sum, version: version, own: sh.store.current.State, progressAt: sh.now}
 	}
-	if m.now >= f.again && !s.openBus {
+	if sh.now >= f.again && !sh.openBus {
 		if f.source != "" {
 			f.attempts++
 		}
 		if f.source = holder; holder == "" || f.attempts%2 == 1 {
-			f.source = m.nextSource(f.attempts)
+			f.source = sh.nextSource(f.attempts)
 		}
-		m.askPiece(f)
+		sh.askPiece(f)
 	}
 	return nil, false
 }
 
 // nextSource returns the connected nodes in turn, or "". It begins with the voters, most of which have a committed
 // state, at a place that spreads the load.
-func (m *Machine) nextSource(attempt int) string {
+func (sh *sharing) nextSource(attempt int) string {
 	var voters, others []string
-	for _, n := range m.order {
+	for _, n := range sh.order {
 		switch {
-		case n == m.self || !m.connected(n):
-		case m.doc.votes(n.id):
+		case n == sh.self || !sh.connected(n):
+		case sh.doc.votes(n.id):
 			voters = append(voters, n.id)
 		default:
 			others = append(others, n.id)
 		}
 	}
-	first := int(hash64([]byte(m.self.id)) % uint64(max(len(voters), 1)))
+	first := int(hash64([]byte(sh.self.id)) % uint64(max(len(voters), 1)))
 	if all := slices.Concat(voters[first:], voters[:first], others); len(all) > 0 {
 		return all[attempt%len(all)]
 	}
 	return ""
 }
 
-func (m *Machine) askPiece(f *fetch) {
-	n := m.nodes[f.source]
-	if f.again = m.now + pieceTimeout; n == nil || !n.link {
-		f.again = m.now + missingPause
+func (sh *sharing) askPiece(f *fetch) {
+	n := sh.nodes[f.source]
+	if f.again = sh.now + pieceTimeout; n == nil || !n.link {
+		f.again = sh.now + missingPause
 		return
 	}
 	o := sharedMessage{step: sharedWant, sum: f.sum, base: f.own.Sum(), offset: uint64(f.decoder.Offset())}
 	if o.offset > 0 {
 		o.base = f.base.Sum()
 	}
-	m.tellShared(n, o)
+	sh.tellShared(n, o)
 }
 
 // givePiece sends a piece of the patch from the other node's base, or else the start of the whole state.
-func (m *Machine) givePiece(to *node, want *sharedMessage) {
-	s := &m.sharing
-	state, ok := s.store.find(want.sum)
-	if !ok || s.openBus {
-		m.tellShared(to, sharedMessage{step: sharedMissing, sum: want.sum})
+func (sh *sharing) givePiece(to *node, want *sharedMessage) {
+	state, ok := sh.store.find(want.sum)
+	if !ok || sh.openBus {
+		sh.tellShared(to, sharedMessage{step: sharedMissing, sum: want.sum})
 		return
 	}
-	base, ok := s.store.find(want.base)
+	base, ok := sh.store.find(want.base)
 	if !ok {
 		want.offset = 0
 	}
 	patch := sharedstate.NewPatch(base, state)
-	m.tellShared(to, sharedMessage{
+	sh.tellShared(to, sharedMessage{
 		step: sharedGive, sum: want.sum, base: base.Sum(), offset: want.offset, size: uint64(patch.Size()),
 		piece: patch.Append(nil, int(want.offset), sharedPiece),
 	})
 }
 
 // takePiece takes an answer of the node that a transfer has asked.
-func (m *Machine) takePiece(from *node, o *sharedMessage) {
-	s := &m.sharing
-	for purpose := range s.fetches {
-		f := &s.fetches[purpose]
+func (sh *sharing) takePiece(from *node, o *sharedMessage) {
+	for purpose := range sh.fetches {
+		f := &sh.fetches[purpose]
 		switch {
-		case f.sum != o.sum || f.source != from.id || s.openBus:
+		case f.sum != o.sum || f.source != from.id || sh.openBus:
 		case o.step == sharedMissing:
-			f.again = min(f.again, m.now+missingPause*time.Duration(min(1+f.attempts, 30)))
+			f.again = min(f.again, sh.now+missingPause*time.Duration(min(1+f.attempts, 30)))
 		case !f.expects(o):
 		case f.decoder.Add(o.piece) != nil || len(o.piece) == 0:
 			f.decoder = sharedstate.Decoder{}
 		case uint64(f.decoder.Offset()) < o.size:
-			f.progressAt, f.attempts = m.now, 0
-			m.askPiece(f)
+			f.progressAt, f.attempts = sh.now, 0
+			sh.askPiece(f)
 		default:
-			m.finishFetch(fetchPurpose(purpose))
+			sh.finishFetch(fetchPurpose(purpose))
 		}
 	}
 }
@@ -149,17 +146,16 @@ func (f *fetch) expects(o *sharedMessage) bool {
 	return o.base == f.base.Sum() && o.offset == uint64(f.decoder.Offset())
 }
 
-func (m *Machine) finishFetch(purpose fetchPurpose) {
-	s := &m.sharing
-	f := &s.fetches[purpose]
+func (sh *sharing) finishFetch(purpose fetchPurpose) {
+	f := &sh.fetches[purpose]
 	state, err := f.decoder.Apply(f.base, f.sum)
 	if err != nil {
-		m.logf(LogWarning, "Discarding what node %s has sent: %v", m.describe(f.source), err)
+		sh.logf(LogWarning, "Discarding what node %s has sent: %v", sh.describe(f.source), err)
 		f.decoder = sharedstate.Decoder{}
 		return
 	}
-	if m.remember(state); purpose == forDocument && f.version > s.store.current.Version && f.version <= m.sharedRef().version {
-		m.setCurrent(state, f.version)
+	if sh.remember(state); purpose == forDocument && f.version > sh.store.current.Version && f.version <= sh.sharedRef().version {
+		sh.setCurrent(state, f.version)
 	}
 	*f = fetch{}
 }

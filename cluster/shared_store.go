@@ -64,53 +64,53 @@ func (s *sharedStore) durable(sum sharedstate.Sum) bool {
 	return has(s.saved) && (!s.busy || has(s.writing)) && has(s.list())
 }
 
-func (m *Machine) remember(state *sharedstate.State) {
-	s := &m.sharing.store
+func (sh *sharing) remember(state *sharedstate.State) {
+	s := &sh.store
 	s.recent = slices.DeleteFunc(s.recent, func(r recentState) bool { return r.state.Sum() == state.Sum() })
 	if len(s.recent) == maxRecent {
 		s.recent = slices.Delete(s.recent, 0, 1)
 	}
-	s.recent = append(s.recent, recentState{state, m.now})
+	s.recent = append(s.recent, recentState{state, sh.now})
 }
 
-func (m *Machine) forgetRecent() {
-	s := &m.sharing.store
-	s.recent = slices.DeleteFunc(s.recent, func(r recentState) bool { return m.now-r.at > recentFor })
+func (sh *sharing) forgetRecent() {
+	s := &sh.store
+	s.recent = slices.DeleteFunc(s.recent, func(r recentState) bool { return sh.now-r.at > recentFor })
 }
 
 // takeCommitted makes the document's state the current one, or fetches it.
-func (m *Machine) takeCommitted() {
-	s, ref := &m.sharing.store, m.sharedRef()
+func (sh *sharing) takeCommitted() {
+	s, ref := &sh.store, sh.sharedRef()
 	if s.current.Version == ref.version && s.current.State.Sum() == ref.sum {
-		m.sharing.fetches[forDocument] = fetch{}
+		sh.fetches[forDocument] = fetch{}
 		return
 	}
-	if state, ok := m.obtain(forDocument, ref.sum, ref.version, ""); ok {
-		m.setCurrent(state, ref.version)
+	if state, ok := sh.obtain(forDocument, ref.sum, ref.version, ""); ok {
+		sh.setCurrent(state, ref.version)
 	}
 }
 
 // setCurrent takes a committed state. Earlier proposals are then lost or superseded.
-func (m *Machine) setCurrent(state *sharedstate.State, version uint64) {
-	s := &m.sharing.store
+func (sh *sharing) setCurrent(state *sharedstate.State, version uint64) {
+	s := &sh.store
 	old := s.current
-	m.remember(old.State)
+	sh.remember(old.State)
 	s.current, s.dirty = sharedstate.Held{State: state, Version: version, Committed: true}, true
 	s.staged = slices.DeleteFunc(s.staged, func(h sharedstate.Held) bool { return h.Version <= version })
-	if old.Version > version && m.doc.active() { // nodes.conf was older than the file
-		m.stageState(old.State, old.Version)
+	if old.Version > version && sh.doc.active() { // nodes.conf was older than the file
+		sh.stageState(old.State, old.Version)
 	}
 }
 
 // stageState adds a proposed state to the file, and reports whether it is durable.
-func (m *Machine) stageState(state *sharedstate.State, version uint64) bool {
-	s := &m.sharing.store
+func (sh *sharing) stageState(state *sharedstate.State, version uint64) bool {
+	s := &sh.store
 	same := func(h sharedstate.Held) bool { return h.State.Sum() == state.Sum() && h.Version == version }
 	if same(s.current) || slices.ContainsFunc(s.staged, same) {
 		return s.durable(state.Sum())
 	}
 	if len(s.staged) >= maxStaged {
-		logged := m.loggedDocuments()
+		logged := sh.voters.loggedDocuments()
 		unused := slices.IndexFunc(s.staged, func(h sharedstate.Held) bool {
 			return !slices.ContainsFunc(logged, func(d document) bool { return d.shared.sum == h.State.Sum() })
 		})
@@ -122,43 +122,28 @@ func (m *Machine) stageState(state *sharedstate.State, version uint64) bool {
 	return s.durable(state.Sum())
 }
 
-// loggedDocuments returns the documents in this node's Raft log, committed or not.
-func (m *Machine) loggedDocuments() (list []document) {
-	if m.voting.raft == nil {
-		return nil
-	}
-	for _, data := range m.voting.raft.Log() {
-		if d, err := parseContent(data, m.doc.at); err == nil {
-			list = append(list, d)
-		}
-	}
-	return list
-}
-
-// NextSharedFile returns what the file of the shared state must hold, if that has changed. The driver calls it after
-// Ready, syncs the file in the background, and then calls SharedFileSaved.
-func (m *Machine) NextSharedFile() (list []sharedstate.Held, due bool) {
-	s := &m.sharing.store
-	if !s.dirty || s.busy || m.now < s.retryAt {
+// nextSharedFile implements Machine.NextSharedFile.
+func (sh *sharing) nextSharedFile() (list []sharedstate.Held, due bool) {
+	s := &sh.store
+	if !s.dirty || s.busy || sh.now < s.retryAt {
 		return nil, false
 	}
 	s.writing, s.busy, s.dirty = s.list(), true, false
 	return s.writing, true
 }
 
-// SharedFileSaved ends the write of NextSharedFile. A failed one is repeated.
-func (m *Machine) SharedFileSaved(now time.Duration, err error) {
-	m.at(now)
-	s := &m.sharing.store
+// sharedFileSaved implements Machine.SharedFileSaved.
+func (sh *sharing) sharedFileSaved(err error) {
+	s := &sh.store
 	before := s.failure
 	if s.saved, s.writing, s.busy, s.failure = s.writing, nil, false, ""; err != nil {
-		s.saved, s.dirty, s.retryAt, s.failure = nil, true, m.now+retrySharedSave, oneLine(err.Error())
+		s.saved, s.dirty, s.retryAt, s.failure = nil, true, sh.now+retrySharedSave, oneLine(err.Error())
 	}
 	switch {
 	case before == "" && s.failure != "":
-		m.logf(LogWarning, "Could not save the shared state, retrying: %s", s.failure)
+		sh.logf(LogWarning, "Could not save the shared state, retrying: %s", s.failure)
 	case before != "" && s.failure == "":
-		m.logf(LogNotice, "The shared state was saved successfully after earlier failures")
+		sh.logf(LogNotice, "The shared state was saved successfully after earlier failures")
 	}
 }
 
@@ -172,10 +157,10 @@ func (s *Saved) LoadShared(content []byte) error {
 	return nil
 }
 
-func (m *Machine) restoreShared(saved *savedVoting) {
-	s := &m.sharing.store
-	if m.announceSharing(); saved.sharedCorrupt {
-		m.logf(LogWarning, "The file of the shared state is truncated or corrupt. Other nodes will supply what is missing.")
+func (sh *sharing) restore(saved *savedVoting) {
+	s := &sh.store
+	if sh.announceSharing(); saved.sharedCorrupt {
+		sh.logf(LogWarning, "The file of the shared state is truncated or corrupt. Other nodes will supply what is missing.")
 	}
 	for _, h := range saved.shared {
 		if s.dirty = true; h.Committed { // rewritten, because it may not have been synced
@@ -185,10 +170,10 @@ func (m *Machine) restoreShared(saved *savedVoting) {
 		}
 	}
 	// As a leader, this node could not supply the state, and nobody could acknowledge its log.
-	for _, d := range m.loggedDocuments() {
-		if _, ok := s.find(d.shared.sum); !ok && d.shared.version > max(m.doc.shared.version, s.current.Version) {
-			m.logf(LogWarning, "The file of the shared state lacks a change that this voter has acknowledged")
-			m.dropRaft()
+	for _, d := range sh.voters.loggedDocuments() {
+		if _, ok := s.find(d.shared.sum); !ok && d.shared.version > max(sh.doc.shared.version, s.current.Version) {
+			sh.logf(LogWarning, "The file of the shared state lacks a change that this voter has acknowledged")
+			sh.voters.dropRaft()
 			break
 		}
 	}

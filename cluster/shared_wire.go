@@ -56,44 +56,44 @@ func parseSharedMessage(body []byte) (sharedMessage, error) {
 	return o, r.end()
 }
 
-func (m *Machine) tellShared(to *node, o sharedMessage) {
-	if to != nil && to != m.self && to.link {
-		o.gen = m.doc.gen
-		m.send(to.id, kindShared, o.append(nil))
+func (sh *sharing) tellShared(to *node, o sharedMessage) {
+	if to != nil && to != sh.self && to.link {
+		o.gen = sh.doc.gen
+		sh.send(to.id, kindShared, o.append(nil))
 	}
 }
 
-// stepShared leaves unknown steps to newer releases.
-func (m *Machine) stepShared(from *node, body []byte) error {
+// step leaves unknown steps to newer releases.
+func (sh *sharing) step(from *node, body []byte) error {
 	o, err := parseSharedMessage(body)
 	if err != nil {
 		return err
 	}
 	switch o.step {
 	case sharedRequest:
-		if o.gen != m.doc.gen || o.version <= m.doc.shared.version {
-			m.sendDocument(from)
+		if o.gen != sh.doc.gen || o.version <= sh.doc.shared.version {
+			sh.voters.sendDocument(from)
 		} else {
-			m.takeSharedRequest(from, &o)
+			sh.takeSharedRequest(from, &o)
 		}
 	case sharedWant:
-		m.givePiece(from, &o)
+		sh.givePiece(from, &o)
 	case sharedGive, sharedMissing:
-		m.takePiece(from, &o)
+		sh.takePiece(from, &o)
 	case sharedQuery:
-		m.answerQuery(from, &o)
+		sh.answerQuery(from, &o)
 	case sharedLogEnd:
-		m.takeLogEnd(from, o.id, logEnd{o.gen, o.round, o.version})
+		sh.takeLogEnd(from, o.id, logEnd{o.gen, o.round, o.version})
 	case sharedAskApplied:
-		m.tellShared(from, sharedMessage{step: sharedIsApplied, version: m.appliedVersion()})
+		sh.tellShared(from, sharedMessage{step: sharedIsApplied, version: sh.appliedVersion()})
 	case sharedIsApplied:
-		if o.gen == m.doc.gen {
-			m.takeApplied(from, o.version)
+		if o.gen == sh.doc.gen {
+			sh.takeApplied(from, o.version)
 		}
 	case sharedSurvey:
-		m.takeSurvey(from, o.id)
+		sh.takeSurvey(from, o.id)
 	case sharedInventory:
-		m.takeInventory(from, &o)
+		sh.takeInventory(from, &o)
 	}
 	return nil
 }

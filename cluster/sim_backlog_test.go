@@ -145,10 +145,10 @@ func (d *slowDisks) checkSaved(n *simNode, m *Machine, out Send) {
 	saved, err := ParseConf(n.disk)
 	d.s.must(err)
 	disk := New(m.cfg, saved, 1, 1)
-	if a, _ := parseAsk(out.Body[1:]); k == kindAsk && a.epoch > disk.currentEpoch {
+	if a, _ := parseAsk(out.Body[1:]); k == kindAsk && a.epoch > disk.epochs.current {
 		d.s.fatalf("node %d stands for epoch %d before it is saved", n.i, a.epoch)
 	}
-	if v, _ := parseVote(out.Body[1:]); k == kindVote && v.granted && v.epoch > disk.lastVoteEpoch {
+	if v, _ := parseVote(out.Body[1:]); k == kindVote && v.granted && v.epoch > disk.epochs.lastVote {
 		d.s.fatalf("node %d votes for epoch %d before that is saved", n.i, v.epoch)
 	}
 }
@@ -181,7 +181,7 @@ func TestSlowSavesKeepLeases(t *testing.T) {
 	for _, r.lagging = range []bool{true, false} {
 		s.runUntil(20*time.Second, "the next set", func() bool {
 			for _, n := range s.nodes[:3] {
-				if !n.view.OK() || n.m.until.Load() <= int64(s.now) {
+				if !n.view.OK() || n.m.lease.published.Load() <= int64(s.now) {
 					s.fatalf("node %d does not serve", n.i)
 				}
 			}
@@ -217,18 +217,18 @@ func slowPrimary(t *testing.T) (*sim, *simNode) {
 func TestBacklogWithholdsNewSlots(t *testing.T) {
 	s, p := slowPrimary(t)
 	shown := p.view
-	s.call(p, func(m *Machine) { m.bind(slots.Count-1, m.self); m.dirtyView = true })
+	s.call(p, func(m *Machine) { m.bind(slots.Count-1, m.self); m.dirty.view = true })
 	require.Same(t, shown, p.view)
-	p.m.lease += time.Second
+	p.m.lease.end += time.Second
 	s.slow.advance(p, s.slow.nodes[p.m])
-	require.EqualValues(t, p.m.lease, p.m.until.Load(), "the slots that it serves are still its own")
+	require.EqualValues(t, p.m.lease.end, p.m.lease.published.Load(), "the slots that it serves are still its own")
 
-	s.call(p, func(m *Machine) { m.bind(0, m.nodes[s.nodes[1].id()]); m.dirtyView = true })
+	s.call(p, func(m *Machine) { m.bind(0, m.nodes[s.nodes[1].id()]); m.dirty.view = true })
 	require.Same(t, shown, p.view)
-	until := p.m.until.Load()
-	p.m.lease += time.Hour
+	until := p.m.lease.published.Load()
+	p.m.lease.end += time.Hour
 	s.slow.advance(p, s.slow.nodes[p.m])
-	require.Equal(t, until, p.m.until.Load(), "the view in effect has a slot that is lost")
+	require.Equal(t, until, p.m.lease.published.Load(), "the view in effect has a slot that is lost")
 }
 
 func TestBacklogWithholdsLongerPromise(t *testing.T) {

@@ -107,7 +107,7 @@ func (s *sim) serve() {
 
 func (s *sim) serves(v *simServer, key int) bool {
 	m, slot := v.n.m, slotOfKey(key)
-	return v.follows == "" && m.bound[slot] == m.self && m.ok && s.leased(v.n) && !v.commits.Rule().Refuses &&
+	return v.follows == "" && m.bound[slot] == m.self && m.status.ok && s.leased(v.n) && !v.commits.Rule().Refuses &&
 		(v.n.view.Held == nil || !v.n.view.Held.Has(slot))
 }
 
@@ -119,7 +119,7 @@ func (s *sim) command(v *simServer, key int) {
 	c, kind := s.clients, s.rand.IntN(8)
 	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked && (kind < 4 || s.now >= v.n.displacedUntil), needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
 	if r.write {
-		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.outgoing.slots.Has(slotOfKey(key)) {
+		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.migration.outgoing.slots.Has(slotOfKey(key)) {
 			return
 		}
 		v.write(key, v.values[key].next())
@@ -211,7 +211,7 @@ func (s *sim) awaitWrites(within time.Duration) {
 func (s *sim) awaitInSync() {
 	s.until(40*time.Second, "all nodes in sync", func() bool {
 		for _, n := range s.nodes {
-			if n.m != nil && !n.cfg.Witness && (!n.view.Durability().Member || n.view.Durability().Mode != "sync" || n.m.shardSync().pending || n.m.moving()) {
+			if n.m != nil && !n.cfg.Witness && (!n.view.Durability().Member || n.view.Durability().Mode != "sync" || n.m.sync.shardSync().pending || n.m.migration.moving()) {
 				return false
 			}
 		}

@@ -163,8 +163,8 @@ func compare(a, b *Machine) string {
 			return fmt.Sprintf("records of %.6s and %.6s", n.id, o.id)
 		}
 	}
-	if a.currentEpoch != b.currentEpoch {
-		return fmt.Sprintf("currentEpoch %d and %d", a.currentEpoch, b.currentEpoch)
+	if a.epochs.current != b.epochs.current {
+		return fmt.Sprintf("currentEpoch %d and %d", a.epochs.current, b.epochs.current)
 	}
 	var lastN, lastO *node
 	for i, n := range &a.bound {
@@ -177,15 +177,15 @@ func compare(a, b *Machine) string {
 			return fmt.Sprintf("slot %d", i)
 		}
 	}
-	if a.ok != b.ok {
-		return fmt.Sprintf("cluster_state %v and %v", a.ok, b.ok)
+	if a.status.ok != b.status.ok {
+		return fmt.Sprintf("cluster_state %v and %v", a.status.ok, b.status.ok)
 	}
 	return ""
 }
 
 func (s *sim) allOK() bool {
 	for _, n := range s.nodes {
-		if n.m != nil && !n.m.ok {
+		if n.m != nil && !n.m.status.ok {
 			return false
 		}
 	}
@@ -266,7 +266,7 @@ func TestSimulationFailure(t *testing.T) {
 		id := s.nodes[victim].m.ID()
 		s.until(5*time.Second, "FAIL", func() bool {
 			for i, n := range s.nodes {
-				if i != victim && (!n.m.nodes[id].fail || n.m.ok) || i == victim && n.m.ok {
+				if i != victim && (!n.m.nodes[id].fail || n.m.status.ok) || i == victim && n.m.status.ok {
 					return false
 				}
 			}

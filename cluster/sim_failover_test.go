@@ -27,7 +27,7 @@ func (s *sim) write() {
 				d = p.m.data
 				d.Silence, d.FromPrimary = 0, true
 			}
-		} else if n.m.ok && n.m.leased() && s.now >= n.held {
+		} else if n.m.status.ok && n.m.leased() && s.now >= n.held {
 			d.Offset += int64(s.rand.IntN(100))
 			d.Silence = 0
 		}
@@ -61,8 +61,8 @@ func (s *sim) checkLeases() {
 			s.owned[n.m.cluster] = owned
 		}
 		var held *slots.Set
-		if n.m.moving() {
-			held = n.m.heldSlots()
+		if n.m.migration.moving() {
+			held = n.m.migration.heldSlots()
 		}
 		for g := range slotGroups {
 			first := slots.Slot(g * slots.Count / slotGroups)
@@ -104,7 +104,7 @@ func (s *sim) checkEpochs() {
 // primaryOf is the running node that owns a slot by its own word and serves.
 func (s *sim) primaryOf(slot int) *simNode {
 	for _, n := range s.nodes {
-		if n.m != nil && s.now >= n.paused && n.m.bound[slot] == n.m.self && n.m.ok && n.m.leased() {
+		if n.m != nil && s.now >= n.paused && n.m.bound[slot] == n.m.self && n.m.status.ok && n.m.leased() {
 			return n
 		}
 	}
@@ -389,13 +389,13 @@ func TestOnePrimaryHandsOver(t *testing.T) {
 		s.run(time.Second)
 		old, next := s.nodes[0], s.nodes[1]
 		s.call(next, func(m *Machine) { s.must(m.Failover(s.now, mode)) })
-		for len(old.m.open) == 0 || mode == FailoverAgreed && (!next.m.manual.paused || next.m.data.Offset < old.m.data.Offset) {
+		for len(old.m.ballots.open) == 0 || mode == FailoverAgreed && (!next.m.failover.manual.paused || next.m.data.Offset < old.m.data.Offset) {
 			s.run(10 * time.Microsecond)
 		}
 		require.False(t, next.m.self.primary())
 		s.mute[[2]int{next.i, old.i}] = true
 		serves := func(n *simNode) bool {
-			return n.m.self.owner() && s.now >= n.held && int64(s.now) < n.m.until.Load()
+			return n.m.self.owner() && s.now >= n.held && int64(s.now) < n.m.lease.published.Load()
 		}
 		s.until(10*time.Second, "the failover", func() bool { return serves(next) })
 		for range 2000 {

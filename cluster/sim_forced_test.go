@@ -19,14 +19,14 @@ type forcedPromotion struct {
 // noteForced records a node's forced promotion once.
 func (s *sim) noteForced(n *simNode) {
 	m := n.m
-	if !m.self.rec.Forced || slices.ContainsFunc(s.forced, func(f forcedPromotion) bool { return f.node == n && f.epoch == m.deposedBy }) {
+	if !m.self.rec.Forced || slices.ContainsFunc(s.forced, func(f forcedPromotion) bool { return f.node == n && f.epoch == m.failover.deposedBy }) {
 		return
 	}
 	var lease time.Duration
 	for _, o := range s.nodes {
 		lease = max(lease, o.cfg.lease())
 	}
-	s.forced = append(s.forced, forcedPromotion{n, m.deposedBy, m.self.slots, s.now + lease})
+	s.forced = append(s.forced, forcedPromotion{n, m.failover.deposedBy, m.self.slots, s.now + lease})
 }
 
 // leaseOverridden reports whether a recent forced promotion covers the slot.

@@ -90,7 +90,7 @@ var syncSchedules = []struct {
 	}},
 	{"an isolated primary raises its epoch", 2, func(s *sim, p, _ *simNode) {
 		s.isolate(p)
-		s.call(p, func(m *Machine) { m.currentEpoch += 20; m.newConfigEpoch() })
+		s.call(p, func(m *Machine) { m.epochs.current += 20; m.newConfigEpoch() })
 		s.awaitWrites(5 * time.Second)
 		for range s.rand.IntN(4) { // the successors' records no longer name it
 			next := s.nodes[3]
@@ -243,7 +243,10 @@ var syncSchedules = []struct {
 		s.run(2 * time.Second)
 
 		old := s.nodes[5]
-		s.call(old, func(m *Machine) { m.self.rec.Capabilities &^= CapSyncReplication; m.dirtyRecord, m.shout = true, true })
+		s.call(old, func(m *Machine) {
+			m.self.rec.Capabilities &^= CapSyncReplication
+			m.dirty.record, m.dirty.tellAll = true, true
+		})
 		s.run(200 * time.Millisecond)
 		s.setSynchronous(true, s.nodes[:5]...)
 		s.run(time.Second)
@@ -313,14 +316,14 @@ var syncSchedules = []struct {
 	}},
 	{"a replica that has not heard of its membership is reset", 1, func(s *sim, p, r *simNode) {
 		r.lagging = true
-		s.until(2*time.Second, "shrink", func() bool { return !r.m.shardSync().members.hasID(r.id()) && !r.m.shardSync().pending })
+		s.until(2*time.Second, "shrink", func() bool { return !r.m.sync.shardSync().members.hasID(r.id()) && !r.m.sync.shardSync().pending })
 		s.crashWith(p, 1)
 		s.until(3*time.Second, "failure", func() bool { return r.m.nodes[r.m.self.rec.Primary].fail })
 		require.Equal(s.t, ErrInSync, r.m.Reset(s.now, false, true))
 	}},
 	{"an older release recalls a failed primary", 1, func(s *sim, p, r *simNode) {
 		r.lagging = true
-		s.until(2*time.Second, "shrink", func() bool { return !r.m.shardSync().members.hasID(r.id()) && !r.m.shardSync().pending })
+		s.until(2*time.Second, "shrink", func() bool { return !r.m.sync.shardSync().members.hasID(r.id()) && !r.m.sync.shardSync().pending })
 		s.run(200 * time.Millisecond)
 		recalled := p.m.self.rec
 		recalled.Version.Seq++
@@ -342,10 +345,10 @@ var syncSchedules = []struct {
 	{"a replica's raised epoch keeps a vote for it open", 1, func(s *sim, p, r *simNode) {
 		for _, voter := range s.nodes[1:3] {
 			s.call(voter, func(m *Machine) {
-				m.noteVote(openVote{place: p.id(), by: r.id(), epoch: m.currentEpoch + 1, at: s.now, slots: new(slots.Set)})
+				m.noteVote(openVote{place: p.id(), by: r.id(), epoch: m.epochs.current + 1, at: s.now, slots: new(slots.Set)})
 			})
 		}
-		s.call(r, func(m *Machine) { m.currentEpoch++; m.newConfigEpoch() })
+		s.call(r, func(m *Machine) { m.epochs.current++; m.newConfigEpoch() })
 		s.run(2 * time.Second)
 		s.awaitWrites(5 * time.Second)
 	}},
@@ -491,7 +494,7 @@ func TestSimulationNoticesBrokenRules(t *testing.T) {
 	for name, fault := range map[string]func(s *sim){
 		"voting ignores the set": func(s *sim) {
 			for _, n := range s.nodes {
-				n.m.ignoreMembership = true
+				n.m.sync.ignoreMembership = true
 			}
 		},
 		"replies are not held":        func(s *sim) { s.clients.holdsNone = true },

@@ -40,7 +40,7 @@ func (s *sim) checkCopy(n *simNode, slot slots.Slot) {
 	if !s.copies.at(h).Has(slot) {
 		s.fatalf("node %d serves slot %d without all of its keys", n.i, slot)
 	}
-	if n.m.outgoing.to != "" && n.m.outgoing.slots.Has(slot) { // offered: writes wait
+	if n.m.migration.outgoing.to != "" && n.m.migration.outgoing.slots.Has(slot) { // offered: writes wait
 		return
 	}
 	for other, has := range s.copies.of {
@@ -82,7 +82,7 @@ func (s *sim) move(from, to *simNode, r slots.Range) {
 	same := func() bool {
 		return from.m != nil && to.m != nil && from.life == lives[0] && to.life == lives[1]
 	}
-	if from.m.outgoing.to != "" {
+	if from.m.migration.outgoing.to != "" {
 		return // its server sends one move at a time
 	}
 	begun := false
@@ -139,7 +139,7 @@ func (s *sim) take(to *simNode, source string, set *slots.Set, end time.Duration
 // ownerOf is the running node whose own slots a slot is among, whoever else may think so.
 func (s *sim) serving(slot slots.Slot) (all []*simNode) {
 	for _, n := range s.nodes {
-		if n.m != nil && n.m.bound[slot] == n.m.self && n.m.ok && n.m.leased() && (n.m.heldSlots() == nil || !n.m.heldSlots().Has(slot)) {
+		if n.m != nil && n.m.bound[slot] == n.m.self && n.m.status.ok && n.m.leased() && (n.m.migration.heldSlots() == nil || !n.m.migration.heldSlots().Has(slot)) {
 			all = append(all, n)
 		}
 	}
@@ -169,7 +169,7 @@ func TestSimulationMove(t *testing.T) {
 		})
 		require.Less(t, s.now-began, 400*time.Millisecond, "seed %d", seed)
 		s.until(10*time.Second, "all agree, and nothing is left of the move", func() bool {
-			return s.converged() && s.allOK() && !s.nodes[0].m.moving() && !to.m.moving() && to.m.self.rec.Incoming.Empty() &&
+			return s.converged() && s.allOK() && !s.nodes[0].m.migration.moving() && !to.m.migration.moving() && to.m.self.rec.Incoming.Empty() &&
 				!s.copies.at(1).Has(r.First) // deleted
 		})
 	})
@@ -204,7 +204,7 @@ func TestSimulationMoveBroken(t *testing.T) {
 				}
 			}
 			for _, n := range s.nodes {
-				if n.m.moving() || !n.m.self.rec.Incoming.Empty() || !n.m.doomed.Empty() {
+				if n.m.migration.moving() || !n.m.self.rec.Incoming.Empty() || !n.m.doomed.Empty() {
 					s.fatalf("node %d has not ended the move", n.i)
 				}
 			}
@@ -288,7 +288,7 @@ func TestSimulationMovesMeet(t *testing.T) {
 		}
 		s.until(40*time.Second, "all agree, and nothing is left of the moves", func() bool {
 			for _, n := range s.nodes {
-				if n.m.moving() || !n.m.self.rec.Incoming.Empty() || !n.m.doomed.Empty() {
+				if n.m.migration.moving() || !n.m.self.rec.Incoming.Empty() || !n.m.doomed.Empty() {
 					return false
 				}
 			}
@@ -309,9 +309,9 @@ func (s *sim) midst(from, to *simNode) {
 		case from.m == nil || to.m == nil || phase == 0:
 			return true
 		case phase == 1:
-			return from.m.outgoing.given()
+			return from.m.migration.outgoing.given()
 		}
-		return to.m.incoming.seq != 0
+		return to.m.migration.incoming.seq != 0
 	}
 	for range 100 {
 		if reached() {

@@ -83,8 +83,8 @@ func (o *pilotOperation) setUp(t *testing.T, seed uint64) *sim {
 // pilotPhase describes a node's part in the operation.
 func pilotPhase(m *Machine) string {
 	r := &m.self.rec
-	return fmt.Sprint(m.cluster != "", m.voting.start.accepted.by, m.doc.phase, m.doc.pilot.serial, r.Primary, m.self.owned, r.pilot.synced,
-		r.sync.counter, r.sync.pending, r.sync.leaving, m.manual.stage, m.lastVoteEpoch, r.Incoming.Empty(), m.incoming.from, m.incoming.seq, m.outgoing.given())
+	return fmt.Sprint(m.cluster != "", m.voters.start.accepted.by, m.doc.phase, m.doc.pilot.serial, r.Primary, m.self.owned, r.pilot.synced,
+		r.sync.counter, r.sync.pending, r.sync.leaving, m.failover.manual.stage, m.epochs.lastVote, r.Incoming.Empty(), m.migration.incoming.from, m.migration.incoming.seq, m.migration.outgoing.given())
 }
 
 // moments runs the operation without a fault. Of its migrations, which are alike, only the first and the last count.
@@ -246,8 +246,8 @@ func TestSimulationPilotHistories(t *testing.T) {
 func TestSimulationPilotFirstImport(t *testing.T) {
 	stages := []func(n *simNode) bool{
 		func(n *simNode) bool { return !n.m.self.rec.Incoming.Empty() },
-		func(n *simNode) bool { return n.m.incoming.from != "" },
-		func(n *simNode) bool { return n.m.incoming.seq != 0 },
+		func(n *simNode) bool { return n.m.migration.incoming.from != "" },
+		func(n *simNode) bool { return n.m.migration.incoming.seq != 0 },
 	}
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := (&pilotOperation{zones: "abca", from: pilotSize{1, 1}}).setUp(t, seed/3)

@@ -236,7 +236,7 @@ func TestSimulationPilotFormsOnce(t *testing.T) {
 		// The two halves know each other only through one node, and each is large enough.
 		s.pilots.resolves = func(n, o *simNode) bool { return n.i/4 == o.i/4 || o.i == 3 }
 		s.runUpTo(time.Second)
-		if seed%2 == 0 && !slices.ContainsFunc(s.nodes, func(n *simNode) bool { return n.m.needsNewFormat() }) {
+		if seed%2 == 0 && !slices.ContainsFunc(s.nodes, func(n *simNode) bool { return n.m.voters.needsNewFormat() }) {
 			s.loseDisk(s.anyNode())
 		}
 		s.pilotTrouble(10, 300*time.Millisecond)
@@ -263,7 +263,7 @@ func TestSimulationPilotRollingLoss(t *testing.T) {
 				if n.view.Autopilot().NotReady == "" && !n.view.IsReplica() {
 					s.fatalf("node %d is ready before it has a role", i)
 				}
-				return n.view.Autopilot().NotReady == "" && n.view.IsReplica() && n.view.Durability().Member && !n.m.shardSync().pending
+				return n.view.Autopilot().NotReady == "" && n.view.IsReplica() && n.view.Durability().Member && !n.m.sync.shardSync().pending
 			})
 		}
 		s.awaitPlan(shards, replicas)
@@ -340,7 +340,7 @@ func TestSimulationPilotLostShard(t *testing.T) {
 		}
 		s.run(20 * time.Second)
 		require.Contains(t, lost[0].view.Autopilot().WaitsFor, "no copy of its data")
-		require.False(t, lost[0].m.ok)
+		require.False(t, lost[0].m.status.ok)
 	})
 }
 

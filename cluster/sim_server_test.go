@@ -255,7 +255,7 @@ func (s *sim) moveKeys(from, to *simNode, r slots.Range) {
 // moveSet reports whether the migration has begun.
 func (s *sim) moveSet(from, to *simNode, set slots.Set) bool {
 	if from.m == nil || to.m == nil || from.server.follows != "" || to.server.follows != "" || from.m.recovery.on || to.m.recovery.on || s.unsaved(to) ||
-		from.m.outgoing.to != "" || s.now < max(from.paused, to.paused) {
+		from.m.migration.outgoing.to != "" || s.now < max(from.paused, to.paused) {
 		return false
 	}
 	source, target, sender, receiver := from.m.ID(), to.m.ID(), from.server, to.server
@@ -274,7 +274,7 @@ func (s *sim) moveSet(from, to *simNode, set slots.Set) bool {
 		s.takeCommitted(receiver, source, &set, receiver.end(), receiver.commits.Losses(), s.now+500*time.Millisecond)
 	}
 	s.after(time.Second, func() {
-		if from.server == sender && from.m != nil && from.m.outgoing.slots == set {
+		if from.server == sender && from.m != nil && from.m.migration.outgoing.slots == set {
 			s.call(from, func(m *Machine) { m.Retract(s.now) })
 		}
 		if to.server == receiver {

@@ -307,7 +307,7 @@ func TestSimulationSharedChaos(t *testing.T) {
 				s.beginRemove(s.anyNode(), s.anyNode())
 			case 1:
 				for _, n := range s.running() {
-					if n.m.leads() || s.rand.IntN(4) == 0 {
+					if n.m.voters.leads() || s.rand.IntN(4) == 0 {
 						s.crash(n.i)
 						s.after(s.delay(), func() {
 							if n.m == nil && !n.full {
@@ -379,14 +379,14 @@ func TestSimulationNoticesUnsafeSharing(t *testing.T) {
 		s := oneShard.build(t, 1, 3, true)
 		s.share()
 		s.sharing.expectsBug = true
-		s.missDeletion(s.nodes[2], func(m *Machine) { m.skipConfirmation = skips })
+		s.missDeletion(s.nodes[2], func(m *Machine) { m.sharing.skipConfirmation = skips })
 		require.Equal(t, skips, strings.Contains(s.sharing.violation, "can log in"), s.sharing.violation)
 
 		s = oneShard.build(t, 1, 3, true)
 		s.share()
 		s.sharing.expectsBug, s.sharing.diskTime = true, time.Second
 		for _, n := range s.nodes {
-			n.m.skipSharedSync = skips
+			n.m.sharing.skipSharedSync = skips
 		}
 		s.addUsers(s.nodes[0], 2)
 		require.Equal(t, skips, strings.Contains(s.sharing.violation, "have saved"), s.sharing.violation)

@@ -122,7 +122,7 @@ func (s *sim) clock(n *simNode) time.Duration {
 }
 
 // leased reports whether the published lease lets the node serve.
-func (s *sim) leased(n *simNode) bool { return int64(s.clock(n)) < n.m.until.Load() }
+func (s *sim) leased(n *simNode) bool { return int64(s.clock(n)) < n.m.lease.published.Load() }
 
 type event struct {
 	at time.Duration
@@ -192,8 +192,8 @@ func (s *sim) fatalf(format string, args ...any) {
 	}
 	for _, n := range s.nodes {
 		if n.m != nil {
-			n.m.dirtyView = true
-			s.t.Logf("node %d epoch %d cluster %.6s ok %v open votes %v voters %+v\n%s", n.i, n.m.currentEpoch, n.m.cluster, n.m.ok, n.m.open, n.m.viewVoters(), n.m.view().AppendNodes(nil, Entrance{}))
+			n.m.dirty.view = true
+			s.t.Logf("node %d epoch %d cluster %.6s ok %v open votes %v voters %+v\n%s", n.i, n.m.epochs.current, n.m.cluster, n.m.status.ok, n.m.ballots.open, n.m.voters.view(), n.m.view().AppendNodes(nil, Entrance{}))
 		}
 	}
 	s.t.Fatalf("seed %d: "+format, append([]any{s.seed}, args...)...)
@@ -437,15 +437,15 @@ func (s *sim) breaks() bool { return s.fragile > 0 && s.rand.Float64() < s.fragi
 // never go back.
 func (s *sim) checkRecord(n *simNode) {
 	rec := &n.m.self.rec
-	if &n.m.hello[0] == n.hello { // it was looked at
+	if &n.m.own.encoded[0] == n.hello { // it was looked at
 		return
 	}
-	n.hello = &n.m.hello[0]
+	n.hello = &n.m.own.encoded[0]
 	key := recordKey{rec.ID, rec.Version}
-	if len(n.m.hello) > maxRecord || len(n.m.hello) == 0 {
-		s.fatalf("record of %d bytes", len(n.m.hello))
+	if len(n.m.own.encoded) > maxRecord || len(n.m.own.encoded) == 0 {
+		s.fatalf("record of %d bytes", len(n.m.own.encoded))
 	}
-	h := hash64(n.m.hello)
+	h := hash64(n.m.own.encoded)
 	if old, ok := s.contents[key]; ok && old != h {
 		s.fatalf("node %d: version %v of its record has two contents", n.i, rec.Version)
 	}
@@ -546,7 +546,7 @@ func broken(m *Machine, v *View, k *slotLook) string {
 			}
 		}
 	}
-	if m.ok != v.ok || m.ID() != v.MyID() {
+	if m.status.ok != v.ok || m.ID() != v.MyID() {
 		return "state"
 	}
 	return ""

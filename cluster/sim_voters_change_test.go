@@ -24,7 +24,7 @@ var votersChanges = []struct {
 
 func (s *sim) raftLeader() *simNode {
 	for _, n := range s.nodes {
-		if n.m != nil && n.m.leads() {
+		if n.m != nil && n.m.voters.leads() {
 			return n
 		}
 	}
@@ -139,14 +139,14 @@ func TestSimulationNoticesMissingCopy(t *testing.T) {
 			s := votersShape{nodes: 8, shards: [][]int{{0, 1}}}.build(t, 1, 3, true)
 			s.clients.expectsBug = true
 			for _, n := range s.nodes {
-				n.m.skipCopy = skipsCopy
+				n.m.voters.skipCopy = skipsCopy
 			}
 			old, others := s.fixedVoters()
 			schedule(s, old, others, func() {
 				s.call(s.raftLeader(), func(m *Machine) {
 					next := m.doc.next()
 					next.excluded = m.doc.voters.nodes()
-					m.proposeDocument(next)
+					m.voters.proposeDocument(next)
 				})
 				s.run(1500 * time.Millisecond)
 			})

@@ -96,7 +96,7 @@ func (s *sim) awaitVoters(count int) {
 
 func (m *Machine) hasVoters(count int) bool {
 	if count == 0 {
-		return !m.needsNewFormat()
+		return !m.voters.needsNewFormat()
 	}
 	return m.doc.phase == phaseOn && m.doc.wanted == count && len(m.doc.voters) == count && len(m.doc.learners) == 0
 }

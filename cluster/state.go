@@ -19,7 +19,7 @@ func (m *Machine) updateState() {
 	}
 	m.renewLease()
 	if !m.noVoters() && !m.quorate((*node).reachable, nil) {
-		if m.healing = m.now + m.cfg.NodeTimeout/2; m.inGrace() {
+		if m.timers.healing = m.now + m.cfg.NodeTimeout/2; m.inGrace() {
 			return
 		}
 		m.confirm = m.now
@@ -42,7 +42,7 @@ func (m *Machine) updateState() {
 		m.setState(false, "a majority of the "+m.votersNoun()+" has not answered in time")
 		return
 	}
-	if m.awaitsShared() {
+	if m.sharing.awaitsShared() {
 		m.setState(false, "this node has not applied the shared settings, users and libraries yet")
 		return
 	}
@@ -63,14 +63,14 @@ func (m *Machine) covered() bool {
 }
 
 func (m *Machine) setState(ok bool, why string) {
-	if m.whyDown != why {
-		m.whyDown, m.dirtyView = why, true
+	if m.status.whyDown != why {
+		m.status.whyDown, m.dirty.view = why, true
 	}
-	if m.ok == ok {
+	if m.status.ok == ok {
 		return
 	}
-	m.ok = ok
-	m.dirtyView = true
+	m.status.ok = ok
+	m.dirty.view = true
 	if ok {
 		m.logf(LogNotice, "Cluster state changed: ok")
 	} else {
@@ -92,9 +92,9 @@ func (m *Machine) tickCluster() {
 	if m.cluster != "" || !m.big() || !m.heard() || m.members[m.self.id].Forgotten {
 		return
 	}
-	if m.assigned == len(m.bound) && m.order[0] == m.self || m.now-m.settling > settleAfter {
+	if m.assigned == len(m.bound) && m.order[0] == m.self || m.now-m.timers.settling > settleAfter {
 		m.cluster = randomID(m.rand)
-		m.dirtyRecord = true
+		m.dirty.record = true
 	}
 }
 

@@ -55,7 +55,7 @@ func (st *story) opinion(n *simNode, verb string, rest []string) func() bool {
 		primary := st.node(rest[0])
 		return func() bool { return n.m != nil && n.m.self.rec.Primary == primary.id() }
 	case "says":
-		return func() bool { return n.m != nil && n.m.ok == (rest[0] == "ok") }
+		return func() bool { return n.m != nil && n.m.status.ok == (rest[0] == "ok") }
 	default:
 		count, err := strconv.Atoi(rest[0])
 		st.must(err)

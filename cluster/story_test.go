@@ -273,7 +273,7 @@ func (m *Machine) claimAll(epoch uint64) {
 	for s := range slots.Count {
 		m.bind(slotOf(s), m.self)
 	}
-	m.currentEpoch = epoch
+	m.epochs.current = epoch
 	m.setConfigEpoch(epoch)
 }
 

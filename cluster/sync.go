@@ -24,18 +24,18 @@ func (m *Machine) compareDigest(n *node, digest uint64) {
 		n.mismatch = m.now
 		return
 	}
-	if m.now-n.mismatch < syncPatience || m.now < m.nextSync {
+	if m.now-n.mismatch < syncPatience || m.now < m.timers.nextSync {
 		return
 	}
 	n.mismatch = m.now
-	m.nextSync = m.now + syncGap
+	m.timers.nextSync = m.now + syncGap
 	m.sendSummary(n.id, false)
 }
 
 // compareVersions starts a comparison with a node, unless one was started a moment ago.
 func (m *Machine) compareVersions(n *node) {
-	if m.now >= m.nextSync {
-		m.nextSync = m.now + syncGap
+	if m.now >= m.timers.nextSync {
+		m.timers.nextSync = m.now + syncGap
 		m.sendSummary(n.id, false)
 	}
 }
@@ -60,7 +60,7 @@ func (m *Machine) sendSummary(to string, answer bool) {
 	}
 	m.send(to, kindSync, s.append(nil))
 	if n := m.nodes[to]; n != nil {
-		m.sendDocument(n)
+		m.voters.sendDocument(n)
 	}
 }
 
@@ -98,7 +98,7 @@ func (m *Machine) stepSummary(from *node, s summary) {
 	if behind && !s.answer {
 		m.sendSummary(from.id, true)
 	} else {
-		m.sendDocument(from)
+		m.voters.sendDocument(from)
 	}
 }
 

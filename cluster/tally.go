@@ -13,9 +13,9 @@ func (m *Machine) tally() {
 		return
 	}
 	switch won := m.hasMajority(p); {
-	case won && !p.fail && m.manual.stage == manualVoting:
+	case won && !p.fail && m.failover.manual.stage == manualVoting:
 		m.askPause(p)
-	case won && !p.fail && m.manual.stage == manualWaiting: // for the data
+	case won && !p.fail && m.failover.manual.stage == manualWaiting: // for the data
 	case won:
 		m.win()
 	case m.defeated(p):
@@ -68,7 +68,7 @@ func (m *Machine) defeated(p *node) bool {
 
 // ownVote reports whether this candidate may vote for itself now, by the rules for any vote, and if not, whether that is final.
 func (m *Machine) ownVote(p *node) (granted, final bool) {
-	if p == nil || !m.doc.votes(m.self.id) || m.self.rec.abstains || m.saveFailing && m.beforeSave == nil {
+	if p == nil || !m.doc.votes(m.self.id) || m.self.rec.abstains || m.saving.failing && m.saving.before == nil {
 		return false, false
 	}
 	why, final := m.refusal(m.self, p, m.askFor(p))
@@ -80,7 +80,7 @@ func (m *Machine) castOwnVote(p *node) (over bool) {
 	if granted, _ := m.ownVote(p); !granted {
 		return false
 	}
-	m.lastVoteEpoch, m.votedFor = m.election.epoch, m.self.id
+	m.epochs.lastVote, m.ballots.votedFor = m.election.epoch, m.self.id
 	return p == m.self || m.clearOver(p)
 }
 
@@ -105,7 +105,7 @@ func (m *Machine) standBack(p *node) {
 
 // awaitsRival reports whether a replica that this one has voted for may be saving its promotion.
 func (m *Machine) awaitsRival(p *node) bool {
-	return p != m.self && m.manual.stage == manualNone && m.doc.votes(m.self.id) && slices.ContainsFunc(m.open, func(o openVote) bool {
+	return p != m.self && m.failover.manual.stage == manualNone && m.doc.votes(m.self.id) && slices.ContainsFunc(m.ballots.open, func(o openVote) bool {
 		by := m.nodes[o.by]
 		return o.place == p.id && by != nil && by != p && m.connected(by) && m.now-o.at < m.cfg.patience()
 	})

@@ -10,7 +10,7 @@ func (m *Machine) exceedsValidity() bool {
 
 // trackValidity records in nodes.conf that the replica's data is too old, so that a restart does not make it electable.
 func (m *Machine) trackValidity() {
-	stale := m.stale
+	stale := m.dataset.stale
 	switch {
 	case m.self.primary():
 		stale = false
@@ -19,13 +19,13 @@ func (m *Machine) trackValidity() {
 	case m.data.FromPrimary:
 		stale = false
 	}
-	if stale != m.stale {
-		m.stale = stale
+	if stale != m.dataset.stale {
+		m.dataset.stale = stale
 		m.save(false)
 	}
 }
 
 // tooStale reports whether the age of this replica's data rules out an automatic failover.
 func (m *Machine) tooStale() bool {
-	return m.exceedsValidity() || m.stale && m.cfg.ValidityFactor > 0
+	return m.exceedsValidity() || m.dataset.stale && m.cfg.ValidityFactor > 0
 }

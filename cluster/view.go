@@ -79,14 +79,14 @@ type move struct {
 // view builds the current view.
 func (m *Machine) view() *View {
 	v := &View{
-		preferred: m.cfg.PreferredEndpoint, ok: m.ok, whyDown: m.whyDown, size: m.size, currentEpoch: m.currentEpoch,
+		preferred: m.cfg.PreferredEndpoint, ok: m.status.ok, whyDown: m.status.whyDown, size: m.size, currentEpoch: m.epochs.current,
 		counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
 	}
-	m.viewDurability(v)
-	v.voters, v.autopilot, v.shared = m.viewVoters(), m.viewAutopilot(), m.sharing.shown
+	m.sync.viewDurability(v)
+	v.voters, v.autopilot, v.shared = m.voters.view(), m.pilot.view(), m.sharing.view()
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
-	v.Held = m.heldSlots()
-	in := m.incomingSlots()
+	v.Held = m.migration.heldSlots()
+	in := m.migration.incomingSlots()
 	if !in.Empty() {
 		v.Incoming = new(in)
 	}
@@ -111,7 +111,7 @@ func (m *Machine) view() *View {
 	}
 	m.viewRoles(v, b)
 	b.SetMyself(slots.NodeIndex(v.self + 1))
-	b.SetState(!m.ok, m.cfg.AllowReadsWhenDown)
+	b.SetState(!m.status.ok, m.cfg.AllowReadsWhenDown)
 	if p := m.self.rec.pinning; p.state != pinningOpen {
 		b.SetClosed(p.from)
 	}

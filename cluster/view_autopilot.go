@@ -42,20 +42,20 @@ type Autopilot struct {
 // Autopilot describes the autopilot.
 func (v *View) Autopilot() *Autopilot { return &v.autopilot }
 
-func (m *Machine) viewAutopilot() Autopilot {
-	p, c := &m.doc.pilot, &m.cfg.Autopilot
+func (ap *pilot) view() Autopilot {
+	p, c := &ap.doc.pilot, &ap.cfg.Autopilot
 	a := Autopilot{
-		Goal: p.goal, Step: p.step, StepText: m.describeStep(&p.step), Serial: p.serial, WaitsFor: m.pilot.waitsFor, Paused: p.paused,
-		NotReady: m.whyNotReady(), Forgotten: m.members[m.self.id].Forgotten, Dismissed: m.pilot.dismissed,
-		EvictsForStep: m.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == m.self.id && !p.observing,
+		Goal: p.goal, Step: p.step, StepText: ap.describeStep(&p.step), Serial: p.serial, WaitsFor: ap.waitsFor, Paused: p.paused,
+		NotReady: ap.whyNotReady(), Forgotten: ap.members[ap.self.id].Forgotten, Dismissed: ap.dismissed,
+		EvictsForStep: ap.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == ap.self.id && !p.observing,
 	}
-	m.pilot.notReady = a.NotReady
+	ap.notReady = a.NotReady
 	switch {
 	case !p.on && c.Mode == AutopilotOff:
 		a.State = "off"
 	case !p.on:
 		a.State, a.Goal = "starting", autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas, Balance: c.Balance}
-		if m.unformed() {
+		if ap.unformed() {
 			a.State = "forming"
 		}
 	case p.paused != "":
@@ -72,43 +72,42 @@ func (m *Machine) viewAutopilot() Autopilot {
 	return a
 }
 
-func (m *Machine) describePilot(waitsFor, notReady string) {
-	s := &m.pilot
-	if waitsFor != s.waitsFor && waitsFor != "" && !m.doc.pilot.on {
-		m.logf(LogNotice, "The autopilot is waiting for %s", waitsFor)
+func (ap *pilot) describePilot(waitsFor, notReady string) {
+	if waitsFor != ap.waitsFor && waitsFor != "" && !ap.doc.pilot.on {
+		ap.logf(LogNotice, "The autopilot is waiting for %s", waitsFor)
 	}
-	if waitsFor != s.waitsFor || notReady != s.notReady {
-		s.waitsFor, s.notReady, m.dirtyView = waitsFor, notReady, true
+	if waitsFor != ap.waitsFor || notReady != ap.notReady {
+		ap.waitsFor, ap.notReady, ap.dirty.view = waitsFor, notReady, true
 	}
 }
 
-func (m *Machine) pilotWaitsFor() string {
-	if why := cmp.Or(m.rollbackWaitsFor(), m.refusalWaitsFor()); why != "" {
+func (ap *pilot) pilotWaitsFor() string {
+	if why := ap.host.dataWaitsFor(); why != "" {
 		return why
 	}
-	p := &m.doc.pilot
+	p := &ap.doc.pilot
 	switch {
-	case m.pilot.dismissed:
+	case ap.dismissed:
 		return waitsForReadmission
-	case m.startsOver():
+	case ap.startsOver():
 		return "this node to join again with a new ID, as the cluster has forgotten it"
-	case m.unformed():
-		return cmp.Or(m.formationObstacle(), "node "+m.describe(cmp.Or(m.founder(), m.self).id)+" to found the cluster")
+	case ap.unformed():
+		return cmp.Or(ap.formationObstacle(), "node "+ap.describe(cmp.Or(ap.founder(), ap.self).id)+" to found the cluster")
 	case !p.on:
-		return cmp.Or(m.settingsObstacle(), m.voting.waitsFor, "the voters to start")
-	case !m.listsAgree((*node).reachable) || m.doc.joint() || m.members[m.self.id].Forgotten:
-		return m.voting.waitsFor
+		return cmp.Or(ap.settingsObstacle(), ap.voters.obstacle(), "the voters to start")
+	case !ap.listsAgree((*node).reachable) || ap.doc.joint() || ap.members[ap.self.id].Forgotten:
+		return ap.voters.obstacle()
 	case p.step.Kind == autopilot.Assign:
-		return m.absentMember(func(n *node) bool { return n.id == p.step.Node })
+		return ap.absentMember(func(n *node) bool { return n.id == p.step.Node })
 	case p.settled: // the document says so until a leader has noticed, and the missing voter may have been the leader
-		return m.absentMember(func(n *node) bool { return m.doc.votes(n.id) })
+		return ap.absentMember(func(n *node) bool { return ap.doc.votes(n.id) })
 	}
 	return p.waitsFor
 }
 
 // describeStep returns a sentence, or "" if there is no step.
-func (m *Machine) describeStep(step *autopilot.Step) string {
-	n, target := m.eventName(step.Node), m.eventName(step.Target)
+func (ap *pilot) describeStep(step *autopilot.Step) string {
+	n, target := ap.eventName(step.Node), ap.eventName(step.Target)
 	switch step.Kind {
 	case autopilot.None:
 		return ""
@@ -130,8 +129,8 @@ func (m *Machine) describeStep(step *autopilot.Step) string {
 	return fmt.Sprintf("Step %d of a newer release.", step.Kind)
 }
 
-func (m *Machine) emitPilot(text, cause string) {
-	d := &m.doc
-	about := cmp.Or(m.nodes[d.pilot.step.Node], m.nodes[d.voters[0].node], m.self)
-	m.emit(overview.EventAutopilot, about, eventID("autopilot %x %d %t", d.gen, d.pilot.serial, d.pilot.paused != ""), timeline.Observed, text, cause)
+func (ap *pilot) emitPilot(text, cause string) {
+	d := &ap.doc
+	about := cmp.Or(ap.nodes[d.pilot.step.Node], ap.nodes[d.voters[0].node], ap.self)
+	ap.emit(overview.EventAutopilot, about, eventID("autopilot %x %d %t", d.gen, d.pilot.serial, d.pilot.paused != ""), timeline.Observed, text, cause)
 }

@@ -25,23 +25,23 @@ func (v *View) Durability() *Durability { return &v.durability }
 // CommitRule returns what a write to this node needs to be committed.
 func (v *View) CommitRule() commit.Rule { return v.rule }
 
-func (m *Machine) viewDurability(v *View) {
-	m.sync.rule = m.commitRule()
-	s, primary := m.shardSync(), m.self.rec.Primary
-	d := Durability{Mode: "async", Member: s.members.has(m.incarnation()), Name: m.incarnation().name()}
-	if m.self.primary() {
-		primary, d.WaitsFor = m.self.id, m.sync.waitsFor
+func (is *inSyncSet) viewDurability(v *View) {
+	is.rule = is.commitRule()
+	s, primary := is.shardSync(), is.self.rec.Primary
+	d := Durability{Mode: "async", Member: s.members.has(is.incarnation()), Name: is.incarnation().name()}
+	if is.self.primary() {
+		primary, d.WaitsFor = is.self.id, is.waitsFor
 	}
 	switch {
-	case s.on() && (!m.self.primary() || m.sync.promised || m.sync.rule.Unconfirmed):
+	case s.on() && (!is.self.primary() || is.promised || is.rule.Unconfirmed):
 		d.Mode = "sync"
 	case s.pending && !s.on():
 		d.Mode = "stopping"
-	case s.on() || m.wantsSync() != nil:
+	case s.on() || is.wantsSync() != nil:
 		d.Mode = "starting"
 	}
 	for _, i := range withoutID(s.members.all(), primary) {
 		d.Replicas = append(d.Replicas, i.id)
 	}
-	v.durability, v.rule = d, m.sync.rule
+	v.durability, v.rule = d, is.rule
 }

@@ -34,18 +34,18 @@ type Voters struct {
 // Voters describes the voters.
 func (v *View) Voters() Voters { return v.voters }
 
-func (m *Machine) viewVoters() Voters {
-	d := &m.doc
+func (fv *fixedVoters) view() Voters {
+	d := &fv.doc
 	v := Voters{
-		State: phaseNames[d.phase], Wanted: m.voting.wanted, Generation: d.gen.counter, Version: d.version,
-		Leader: m.voting.leader, WaitsFor: m.voting.waitsFor, IDs: d.voters.nodes(), Former: d.outgoing.nodes(),
+		State: phaseNames[d.phase], Wanted: fv.wanted, Generation: d.gen.counter, Version: d.version,
+		Leader: fv.leader, WaitsFor: fv.waitsFor, IDs: d.voters.nodes(), Former: d.outgoing.nodes(),
 	}
 	var primaries []string
-	for _, n := range m.order {
-		if n.owner() && m.primariesVote() {
+	for _, n := range fv.order {
+		if n.owner() && fv.primariesVote() {
 			primaries = append(primaries, n.id)
 		}
-		if !n.canVote() && m.votes(n) {
+		if !n.canVote() && fv.votes(n) {
 			v.Abstaining = append(v.Abstaining, n.id)
 		}
 		if n.rec.witness {
@@ -61,7 +61,7 @@ func (m *Machine) viewVoters() Voters {
 		v.IDs, v.Former = primaries, v.IDs
 	}
 	for _, id := range v.IDs {
-		if n := m.nodes[id]; n != nil && n.reachable() && n.canVote() {
+		if n := fv.nodes[id]; n != nil && n.reachable() && n.canVote() {
 			v.Reachable++
 		}
 	}
@@ -70,51 +70,51 @@ func (m *Machine) viewVoters() Voters {
 }
 
 // describeVoting updates the parts of Voters that depend on time and on Raft.
-func (m *Machine) describeVoting() {
-	v, wanted, leader := &m.voting, m.doc.wanted, ""
-	if !m.doc.active() {
-		wanted, _ = m.wantedStart()
+func (fv *fixedVoters) describeVoting() {
+	wanted, leader := fv.doc.wanted, ""
+	if !fv.doc.active() {
+		wanted, _ = fv.wantedStart()
 	}
-	for _, s := range m.doc.group() {
-		if v.raft != nil && s.raftID == v.raft.Leader() {
+	for _, s := range fv.doc.group() {
+		if fv.raft != nil && s.raftID == fv.raft.Leader() {
 			leader = s.node
 		}
 	}
-	waitsFor := m.votersWaitFor(wanted)
-	if waitsFor != v.waitsFor && !m.doc.active() && wanted > 0 && slices.ContainsFunc(m.order, m.olderRelease) {
-		m.logf(LogWarning, "Fixed voters cannot start: waiting for %s", waitsFor)
+	waitsFor := fv.votersWaitFor(wanted)
+	if waitsFor != fv.waitsFor && !fv.doc.active() && wanted > 0 && slices.ContainsFunc(fv.order, fv.olderRelease) {
+		fv.logf(LogWarning, "Fixed voters cannot start: waiting for %s", waitsFor)
 	}
-	if wanted != v.wanted || leader != v.leader || waitsFor != v.waitsFor {
-		v.wanted, v.leader, v.waitsFor, m.dirtyView = wanted, leader, waitsFor, true
+	if wanted != fv.wanted || leader != fv.leader || waitsFor != fv.waitsFor {
+		fv.wanted, fv.leader, fv.waitsFor, fv.dirty.view = wanted, leader, waitsFor, true
 	}
 }
 
-func (m *Machine) votersWaitFor(wanted int) (why string) {
-	d := &m.doc
+func (fv *fixedVoters) votersWaitFor(wanted int) (why string) {
+	d := &fv.doc
 	switch {
 	case !d.active() && wanted > 0:
-		return m.startObstacle(wanted)
+		return fv.startObstacle(wanted)
 	case !d.active():
-		return m.absentMember(func(n *node) bool { return n.id == m.voting.start.accepted.by })
-	case m.members[m.self.id].Forgotten:
+		return fv.absentMember(func(n *node) bool { return n.id == fv.start.accepted.by })
+	case fv.members[fv.self.id].Forgotten:
 		return "this node to rejoin with CLUSTER MEET, or to be reset: it was removed from the cluster"
-	case !m.listsAgree(anyNode):
+	case !fv.listsAgree(anyNode):
 		return "a decision about the voters, of which a majority has lost its state. To choose new ones, run CLUSTER ACCEPTROLLBACK"
-	case !m.listsAgree((*node).reachable):
+	case !fv.listsAgree((*node).reachable):
 		return "a majority of the voters to respond: start them, or give them up with CLUSTER VOTERS FORCE"
 	case wanted == 0:
-		return m.stopObstacle()
+		return fv.stopObstacle()
 	case d.phase == phaseStarting:
-		return m.absentMember(anyNode)
-	case len(d.voters) < wanted && len(m.chooseVoters(wanted, d.excluded)) < wanted:
+		return fv.absentMember(anyNode)
+	case len(d.voters) < wanted && len(fv.chooseVoters(wanted, d.excluded)) < wanted:
 		return fmt.Sprintf("%d reachable nodes", wanted)
 	}
 	return ""
 }
 
 // emitVoters reports the end of a change in CLUSTER EVENTS.
-func (m *Machine) emitVoters(old *document) {
-	d := &m.doc
+func (fv *fixedVoters) emitVoters(old *document) {
+	d := &fv.doc
 	if d.joint() || !old.active() && !d.active() {
 		return
 	}
@@ -122,7 +122,7 @@ func (m *Machine) emitVoters(old *document) {
 	if d.active() {
 		var names []string
 		for _, id := range d.voters.nodes() {
-			names = append(names, m.eventName(id))
+			names = append(names, fv.eventName(id))
 		}
 		slices.Sort(names)
 		text, cause = "The voters are now "+strings.Join(names, ", ")+".", fmt.Sprintf("The cluster keeps %d fixed voters.", d.wanted)
@@ -130,7 +130,10 @@ func (m *Machine) emitVoters(old *document) {
 			cause = "CLUSTER VOTERS FORCE gave up the previous voters."
 		}
 	}
-	if n := m.nodes[d.voters[0].node]; n != nil {
-		m.emit(overview.EventElection, n, eventID("voters %x %d", d.gen, d.round), timeline.Observed, text, cause)
+	if n := fv.nodes[d.voters[0].node]; n != nil {
+		fv.emit(overview.EventElection, n, eventID("voters %x %d", d.gen, d.round), timeline.Observed, text, cause)
 	}
 }
+
+// obstacle is Voters.WaitsFor.
+func (fv *fixedVoters) obstacle() string { return fv.waitsFor }

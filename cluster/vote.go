@@ -8,6 +8,13 @@ import (
 	"clusternode/slots"
 )
 
+// ballots is what a voter has promised.
+type ballots struct {
+	votedFor   string        // the node that got the vote for lastVoteEpoch, or "" if that is unknown
+	open       []openVote    // votes in elections whose results it does not know
+	honorUntil time.Duration // leases that it does not know of may last until then, see leaseGiven
+}
+
 // ask is the body of kindAsk: a replica wants the place of its primary, or a primary its own
 // that others may have got.
 type ask struct {
@@ -105,10 +112,10 @@ func (m *Machine) stepAsk(from *node, a ask) {
 	}
 	from.refused = why
 	if why == "" || final {
-		v := vote{epoch: a.epoch, current: m.currentEpoch, granted: why == "", promise: m.cfg.promise()}
+		v := vote{epoch: a.epoch, current: m.epochs.current, granted: why == "", promise: m.cfg.promise()}
 		if v.granted {
 			v.over = from == p || m.clearOver(p)
-			v.open = slices.DeleteFunc(slices.Clone(m.open), func(o openVote) bool { return o.by == from.id })
+			v.open = slices.DeleteFunc(slices.Clone(m.ballots.open), func(o openVote) bool { return o.by == from.id })
 		}
 		m.send(from.id, kindVote, v.append(nil))
 	}
@@ -120,11 +127,11 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 	switch {
 	case m.leaps(a.epoch):
 		return "its epoch is implausibly high", true
-	case a.epoch < m.currentEpoch:
+	case a.epoch < m.epochs.current:
 		return "the epoch of the request is stale", true
-	case m.lastVoteEpoch == a.epoch && m.votedFor == from.id:
+	case m.epochs.lastVote == a.epoch && m.ballots.votedFor == from.id:
 		return "", false // the answer was lost
-	case m.lastVoteEpoch >= a.epoch:
+	case m.epochs.lastVote >= a.epoch:
 		return "already voted for its epoch", true
 	case m.silent(from): // it may hear nobody: the vote would only keep others from it
 		return "it is not responding", false
@@ -137,9 +144,9 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "it has a different view of the voting masters", false
 	case m.barred(from):
 		return "it is being forgotten", false
-	case m.abstains(from):
+	case m.migration.abstains(from):
 		return "a slot migration that changes the voting masters is undecided", false
-	case !m.mayReplace(from.incarnation(), p):
+	case !m.sync.mayReplace(from.incarnation(), p):
 		return "it is not in the in-sync set", false
 	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // what it promised in a manual failover is forgotten
 		return "its master has restarted", false
@@ -151,7 +158,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "another node may have been elected and may still be serving", false
 	case m.keepsVote(from, p, a.epoch):
 		return "this node is a candidate in that epoch", true
-	case len(m.open) >= maxOpenVotes:
+	case len(m.ballots.open) >= maxOpenVotes:
 		return "too many elections are unresolved", false
 	}
 	for s := range a.slots.All() {
@@ -167,8 +174,8 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 
 // othersMayServe reports whether somebody else may have got the place of a primary by a vote of this node, and serve by it.
 func (m *Machine) othersMayServe(from, p *node) bool {
-	for i := range m.open {
-		o := &m.open[i]
+	for i := range m.ballots.open {
+		o := &m.ballots.open[i]
 		if by := m.nodes[o.by]; o.place == p.id && by != nil && by != from && by != p && m.now < m.leaseGiven(by.toldClear) {
 			return true
 		}
@@ -183,15 +190,15 @@ func (m *Machine) clearOver(p *node) bool { return p != m.self && m.now >= m.lea
 // leaseGiven is until when a primary that was told "clear" at that time may count on it. What this node said in an earlier
 // life, with another cluster-node-timeout, and what the voter said whose place it took, may have been up to the last moment.
 func (m *Machine) leaseGiven(told time.Duration) time.Duration {
-	return max(told+outlast(m.cfg.lease()), m.honours)
+	return max(told+outlast(m.cfg.lease()), m.ballots.honorUntil)
 }
 
 // grant gives the vote; it is on the disk before the replica hears of it.
 func (m *Machine) grant(from, p *node, a *ask) {
-	if m.lastVoteEpoch == a.epoch {
+	if m.epochs.lastVote == a.epoch {
 		return
 	}
-	m.lastVoteEpoch, m.votedFor = a.epoch, from.id
+	m.epochs.lastVote, m.ballots.votedFor = a.epoch, from.id
 	m.noteVote(openVote{place: p.id, by: from.id, epoch: a.epoch, at: m.now, slots: &a.slots})
 	from.toldClear = m.now // the vote counts as an answer
 	m.save(true)

@@ -12,6 +12,41 @@ import (
 // voters_start.go makes the first one, voters_raft.go commits changes, voters_plan.go decides on them, and
 // voters_copy.go makes them safe. docs/internals/voters.md has the reasoning.
 
+// fixedVoters is the part of Machine that maintains the cluster document, and the list of voters in it.
+type fixedVoters struct {
+	*core
+	votingState
+
+	host interface {
+		promises() votersState
+		mergeState(s *votersState) bool
+		honorUnknownLeases()
+		carryLease()
+		discardVotes()
+		compareVersions(n *node)
+	}
+	pilot interface {
+		documentSection
+		wantsVoters() bool
+		unwantedVoters() []string
+		lostInFormation(n *node) bool
+	}
+	sharing interface {
+		documentSection
+		lacksState(d *document) bool
+		delayRaft(from *node, body, message []byte) bool
+	}
+
+	skipCopy bool // only for the test that the simulation detects it
+}
+
+// documentSection is a part of Machine that keeps state in the cluster document.
+type documentSection interface {
+	// nextDocument returns the change that the leader should propose, or nil.
+	nextDocument() *document
+	documentChanged(old *document)
+}
+
 // votingState is a node's state for fixed voters, besides the document.
 type votingState struct {
 	start activation
@@ -25,151 +60,123 @@ type votingState struct {
 	campaigns  int  // since a leader was heard
 	replan     bool // the leader looks for the next change
 
-	carried   time.Duration // the end of the lease from the previous round
-	carriedAt time.Duration // when that round ended
-	forcing   forcing
+	forcing forcing
 
 	leader, waitsFor string // as the view has them
 	wanted           int
 }
 
-func (m *Machine) tickVoters() {
-	m.tickActivation()
-	m.tickCopy()
-	m.tickRaft()
-	m.tickRaftFile()
-	m.tickDiskProbe()
-	m.describeVoting()
-}
-
-// documentHash is the document's part of the digest, and its stamp is its part of the hash of the voters.
-func (m *Machine) documentHash() uint64 {
-	if !m.doc.active() {
-		return 0
-	}
-	return m.doc.stamp() + m.doc.version
+func (fv *fixedVoters) tick() {
+	fv.tickActivation()
+	fv.tickCopy()
+	fv.tickRaft()
+	fv.tickRaftFile()
+	fv.describeVoting()
 }
 
 // sendDocument sends the document, if there is one, with the hashes of the records that this node knows.
-func (m *Machine) sendDocument(to *node) {
-	if !m.doc.exists() || !to.link || !m.doc.active() && !m.Supports(to.id, CapVoters) {
+func (fv *fixedVoters) sendDocument(to *node) {
+	if !fv.doc.exists() || !to.link || !fv.doc.active() && !fv.Supports(to.id, CapVoters) {
 		return
 	}
-	k := m.recordKnowledge()
+	k := fv.recordKnowledge()
 	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32([]byte{byte(kindDocument)}, k.voters), k.digest)
-	m.send(to.id, kindDocument, m.doc.append(b))
+	fv.send(to.id, kindDocument, fv.doc.append(b))
 }
 
-func (m *Machine) spreadDocument() {
-	for _, n := range m.order {
-		if n != m.self {
-			m.sendDocument(n)
+func (fv *fixedVoters) spreadDocument() {
+	for _, n := range fv.order {
+		if n != fv.self {
+			fv.sendDocument(n)
 		}
 	}
 }
 
-func (m *Machine) stepDocument(from *node, body []byte) error {
+func (fv *fixedVoters) stepDocument(from *node, body []byte) error {
 	r := reader{b: body}
 	its := knowledge{r.u32(), r.u64()}
 	d, err := parseDocument(r.b)
 	switch {
 	case r.bad || err != nil:
 		return ErrWire
-	case m.doc.newer(&d):
-		m.sendDocument(from)
-	case !d.newer(&m.doc):
-	case m.mayAdopt(&d) || m.recordKnowledge().matches(its):
-		m.adopt(d)
+	case fv.doc.newer(&d):
+		fv.sendDocument(from)
+	case !d.newer(&fv.doc):
+	case fv.mayAdopt(&d) || fv.recordKnowledge().matches(its):
+		fv.adopt(d)
 	default:
-		m.compareVersions(from)
+		fv.host.compareVersions(from)
 	}
 	return nil
 }
 
 // mayAdopt reports whether a newer document is safe whatever records this node has missed. The end of the mode is not:
 // a replaced primary could take itself for the only voter, which needs no lease.
-func (m *Machine) mayAdopt(d *document) bool {
-	return d.active() || !m.doc.active() || d.gen == m.doc.gen && d.round == m.doc.round+1 && m.hasCopied()
+func (fv *fixedVoters) mayAdopt(d *document) bool {
+	return d.active() || !fv.doc.active() || d.gen == fv.doc.gen && d.round == fv.doc.round+1 && fv.hasCopied()
 }
 
 // adopt makes a newer document, or the zero value, this node's own.
-func (m *Machine) adopt(d document) {
-	old := m.doc
+func (fv *fixedVoters) adopt(d document) {
+	old := fv.doc
 	if d.stamp() != old.stamp() {
-		m.carryLease()
+		fv.host.carryLease()
 	}
-	m.doc = d
-	m.dirtyDigest, m.dirtyState, m.dirtyView, m.out.Rewrite = true, true, true, true
-	m.save(true)
-	m.takeSeat(&old)
-	m.voting.start = activation{}
+	fv.doc = d
+	fv.dirty.digest, fv.dirty.state, fv.dirty.view, fv.out.Rewrite = true, true, true, true
+	fv.save(true)
+	fv.takeSeat(&old)
+	fv.start = activation{}
 	if d.stamp() != old.stamp() {
-		m.beginRound()
-		m.logVoters(&old)
+		fv.beginRound()
+		fv.logVoters(&old)
 	}
-	m.pilotAdopted(&old)
-	m.sharedAdopted(&old)
-}
-
-// carryLease keeps what the voters of the round that ends have promised. The next voters honour it: see takeCopy.
-func (m *Machine) carryLease() {
-	if m.self.owner() {
-		m.voting.carried, m.voting.carriedAt = min(m.leaseEnds(), m.now+m.cfg.lease()), m.now
-	}
-}
-
-// carriedLease is the end of that lease, by the rules for answers.
-func (m *Machine) carriedLease() time.Duration {
-	if v := &m.voting; v.carriedAt >= m.confirm {
-		return m.holds(v.carried-m.cfg.lease(), m.cfg.lease())
-	}
-	return 0
+	fv.pilot.documentChanged(&old)
+	fv.sharing.documentChanged(&old)
 }
 
 // beginRound discards the answers and votes of the previous round, including those that are on their way.
-func (m *Machine) beginRound() {
-	m.election = election{}
-	clear(m.outgoing.mine)
-	for _, n := range m.order {
+func (fv *fixedVoters) beginRound() {
+	fv.host.discardVotes()
+	for _, n := range fv.order {
 		n.cleared, n.unclear, n.knows, n.reached, n.saved = 0, 0, 0, 0, 0
-		n.token = uint32(m.rand.Uint64())
-		if m.votes(n) || m.votes(m.self) {
-			n.nextPing = m.now
+		n.token = uint32(fv.rand.Uint64())
+		if fv.votes(n) || fv.votes(fv.self) {
+			n.nextPing = fv.now
 		}
 	}
-	m.sync.probe = true
-	m.voting.copy = copying{}
-	m.tickCopy()
+	fv.copy = copying{}
+	fv.tickCopy()
 }
 
-func (m *Machine) logVoters(old *document) {
-	d := &m.doc
+func (fv *fixedVoters) logVoters(old *document) {
+	d := &fv.doc
 	var names []string
 	for _, id := range d.voters.nodes() {
-		names = append(names, m.describe(id))
+		names = append(names, fv.describe(id))
 	}
 	list := strings.Join(names, ", ")
 	switch {
 	case d.gen != old.gen && old.active() && d.active():
-		m.logf(LogWarning, "CLUSTER VOTERS FORCE has replaced the voters with %s", list)
+		fv.logf(LogWarning, "CLUSTER VOTERS FORCE has replaced the voters with %s", list)
 	case d.phase == phaseOn:
-		m.logf(LogNotice, "The voters are now %s", list)
+		fv.logf(LogNotice, "The voters are now %s", list)
 	case d.phase == phaseOff:
-		m.logf(LogNotice, "Fixed voters are off: the primaries vote")
+		fv.logf(LogNotice, "Fixed voters are off: the primaries vote")
 	case d.phase == phaseStopping:
-		m.logf(LogNotice, "Turning fixed voters off")
+		fv.logf(LogNotice, "Turning fixed voters off")
 	default:
-		m.logf(LogNotice, "Changing the voters to %s", list)
+		fv.logf(LogNotice, "Changing the voters to %s", list)
 	}
-	m.emitVoters(old)
+	fv.emitVoters(old)
 }
 
 // needsNewFormat reports whether older releases must neither read this node's nodes.conf nor join its cluster.
-func (m *Machine) needsNewFormat() bool { return m.doc.active() || m.voting.start.accepted.by != "" }
+func (fv *fixedVoters) needsNewFormat() bool { return fv.doc.active() || fv.start.accepted.by != "" }
 
 // tooOld reports whether a meeting comes from a release that cannot join this cluster.
-func (m *Machine) tooOld(d delta) bool {
-	if !m.needsNewFormat() || len(d.records) == 0 {
+func (fv *fixedVoters) tooOld(d delta) bool {
+	if !fv.needsNewFormat() || len(d.records) == 0 {
 		return false
 	}
 	rec, err := ParseRecord(d.records[0])

@@ -26,9 +26,9 @@ var goldenDocument = document{
 func checkVotersMessages(g *goldenMessages) {
 	m := lone(nil)
 	peer := withPeer(m, "2", func(*Record) {})
-	m.doc, peer.link, m.dirtyDigest = goldenDocument, true, false
-	m.votersAre, m.digestIs, m.out = goldenKnowledge.voters, goldenKnowledge.digest, Ready{}
-	m.sendDocument(peer)
+	m.doc, peer.link, m.dirty.digest = goldenDocument, true, false
+	m.hashes.voters, m.hashes.digest, m.out = goldenKnowledge.voters, goldenKnowledge.digest, Ready{}
+	m.voters.sendDocument(peer)
 	checkMessage(g, "document", m.out.Send[0].Body, goldenDocument, func(b []byte) (document, error) { return parseDocument(b[12:]) })
 	k := m.knowledge()
 	checkMessage(g, "hash/document", (&votersMessage{version: uint64(k.voters), number: k.digest}).append(nil),
@@ -111,8 +111,8 @@ func FuzzDocument(f *testing.F) {
 func soleFixedVoter() (m *Machine, conf, raft []byte) {
 	m = lone(nil)
 	d := document{gen: generation{1, 1}, phase: phaseOn, wanted: 3}
-	m.voting.start.accepted = proposal{d.gen, m.ID()}
-	m.found(d, []string{m.ID()})
+	m.voters.start.accepted = proposal{d.gen, m.ID()}
+	m.voters.found(d, []string{m.ID()})
 	save := m.Ready().Save
 	return m, save.Text, save.Raft
 }

@@ -20,108 +20,87 @@ type copying struct {
 	again   time.Duration
 }
 
-func (m *Machine) hasCopied() bool { return m.doc.joint() && m.voting.copy.done }
+func (fv *fixedVoters) hasCopied() bool { return fv.doc.joint() && fv.copy.done }
 
-func (m *Machine) mustCopy() bool {
-	return m.doc.phase == phaseStopping || m.doc.joint() && m.doc.voters.has(m.self.id) && !m.self.rec.abstains
+func (fv *fixedVoters) mustCopy() bool {
+	return fv.doc.phase == phaseStopping || fv.doc.joint() && fv.doc.voters.has(fv.self.id) && !fv.self.rec.abstains
 }
 
 // oldVoters is the list to copy from, or nil if that is all members.
-func (m *Machine) oldVoters() seats {
-	if m.doc.phase == phaseStopping {
-		return m.doc.voters
+func (fv *fixedVoters) oldVoters() seats {
+	if fv.doc.phase == phaseStopping {
+		return fv.doc.voters
 	}
-	return m.doc.outgoing
+	return fv.doc.outgoing
 }
 
-func (m *Machine) copiedFrom(n *node) bool {
-	return n == m.self || slices.Contains(m.voting.copy.sources, n.id)
+func (fv *fixedVoters) copiedFrom(n *node) bool {
+	return n == fv.self || slices.Contains(fv.copy.sources, n.id)
 }
 
-func (m *Machine) tickCopy() {
-	c := &m.voting.copy
-	if !m.mustCopy() || m.now < c.again {
+func (fv *fixedVoters) tickCopy() {
+	c := &fv.copy
+	if !fv.mustCopy() || fv.now < c.again {
 		return
 	}
-	c.again = m.now + repeatVoters
-	if m.finishCopy(); c.done {
-		for _, s := range m.doc.group() { // whichever of them is the leader
-			m.tellVoters(m.nodes[s.node], votersMessage{step: votersCopied, number: m.doc.stamp()})
+	c.again = fv.now + repeatVoters
+	if fv.finishCopy(); c.done {
+		for _, s := range fv.doc.group() { // whichever of them is the leader
+			fv.tellVoters(fv.nodes[s.node], votersMessage{step: votersCopied, number: fv.doc.stamp()})
 		}
 		return
 	}
-	for _, n := range m.order {
-		if old := m.oldVoters(); (old == nil || old.has(n.id)) && !m.copiedFrom(n) {
-			m.tellVoters(n, votersMessage{step: votersWantCopy, number: m.doc.stamp()})
+	for _, n := range fv.order {
+		if old := fv.oldVoters(); (old == nil || old.has(n.id)) && !fv.copiedFrom(n) {
+			fv.tellVoters(n, votersMessage{step: votersWantCopy, number: fv.doc.stamp()})
 		}
 	}
 }
 
 // giveCopy answers a new voter. Like a vote, the answer leaves only after the document is on the disk.
-func (m *Machine) giveCopy(to *node, stamp uint64) {
-	if stamp != m.doc.stamp() {
-		m.sendDocument(to) // whichever is older gets the newer one
-	} else if !m.self.rec.abstains || m.doc.phase == phaseStarting && !m.self.rolledBack() { // the start needs every member
-		state := votersState{m.knowledge(), m.currentEpoch, m.lastVoteEpoch, m.leaseGiven(m.now) - m.now, m.open}
-		m.tellVoters(to, votersMessage{step: votersCopy, number: stamp, state: state})
+func (fv *fixedVoters) giveCopy(to *node, stamp uint64) {
+	if stamp != fv.doc.stamp() {
+		fv.sendDocument(to) // whichever is older gets the newer one
+	} else if !fv.self.rec.abstains || fv.doc.phase == phaseStarting && !fv.self.rolledBack() { // the start needs every member
+		fv.tellVoters(to, votersMessage{step: votersCopy, number: stamp, state: fv.host.promises()})
 	}
 }
 
-func (m *Machine) takeCopy(from *node, stamp uint64, s *votersState) {
-	c := &m.voting.copy
-	if stamp != m.doc.stamp() || !m.mustCopy() || c.done || m.copiedFrom(from) {
+func (fv *fixedVoters) takeCopy(from *node, stamp uint64, s *votersState) {
+	c := &fv.copy
+	if stamp != fv.doc.stamp() || !fv.mustCopy() || c.done || fv.copiedFrom(from) {
 		return
 	}
-	if !m.skipCopy {
-		if !m.sameVoters(s.knowledge) {
-			m.compareVersions(from)
+	if !fv.skipCopy {
+		if !fv.sameVoters(s.knowledge) {
+			fv.host.compareVersions(from)
 			return
 		}
-		if !m.mergeState(s) {
+		if !fv.host.mergeState(s) {
 			return
 		}
 	}
 	c.sources = append(c.sources, from.id)
-	if m.finishCopy(); c.done {
+	if fv.finishCopy(); c.done {
 		c.again = 0
-		m.tickCopy()
+		fv.tickCopy()
 	}
 }
 
-// mergeState binds this node by the promises of another one, and reports whether it could.
-func (m *Machine) mergeState(s *votersState) bool {
-	if m.leaps(s.currentEpoch) || m.leaps(s.lastVoteEpoch) || len(m.open)+len(s.open) > maxOpenVotes {
-		return false
-	}
-	m.sawEpoch(s.currentEpoch)
-	if s.lastVoteEpoch > m.lastVoteEpoch {
-		m.lastVoteEpoch, m.votedFor = s.lastVoteEpoch, ""
-	}
-	m.honours = max(m.honours, m.now+outlast(s.leases))
-	for _, o := range s.open {
-		known := slices.ContainsFunc(m.open, func(own openVote) bool { return own.place == o.place && own.by == o.by && own.epoch >= o.epoch })
-		if !known && o.by != m.self.id { // this node knows how its own elections ended
-			m.inheritVote(o)
-		}
-	}
-	m.dirtyState = true
-	return true
-}
-
-func (m *Machine) finishCopy() {
-	c := &m.voting.copy
-	covered := func(n *node) bool { return m.copiedFrom(n) || m.lostInFormation(n) }
-	if old := m.oldVoters(); c.done || !m.listAgrees(old, m.copiedFrom) || old == nil && !m.allMembers(covered) {
+func (fv *fixedVoters) finishCopy() {
+	c := &fv.copy
+	covered := func(n *node) bool { return fv.copiedFrom(n) || fv.pilot.lostInFormation(n) }
+	if old := fv.oldVoters(); c.done || !fv.listAgrees(old, fv.copiedFrom) || old == nil && !fv.allMembers(covered) {
 		return
 	}
-	c.done, m.voting.replan, m.out.Rewrite = true, true, true
-	m.save(true)
+	c.done, fv.replan, fv.out.Rewrite = true, true, true
+	fv.save(true)
 }
 
 // allMembers reports whether something holds for every member. It does not for one whose record is missing.
-func (m *Machine) allMembers(holds func(*node) bool) bool {
-	for id, e := range m.members {
-		if n := m.nodes[id]; !e.Forgotten && (n == nil || !holds(n)) {
+func (fv *fixedVoters) allMembers(holds func(*node) bool) bool {
+	for id, e := range fv.members {
+		if n := fv.nodes[id]; !e.Forgotten && (n == nil || !holds(n)) {
 			return false
 		}
 	}
@@ -129,11 +108,11 @@ func (m *Machine) allMembers(holds func(*node) bool) bool {
 }
 
 // copyComplete tells the leader whether the joint round can end.
-func (m *Machine) copyComplete() bool {
-	stamp := m.doc.stamp()
-	copied := func(n *node) bool { return n.copied == stamp || n == m.self && m.hasCopied() }
-	if m.doc.phase != phaseStopping {
-		return m.listAgrees(m.doc.voters, copied)
+func (fv *fixedVoters) copyComplete() bool {
+	stamp := fv.doc.stamp()
+	copied := func(n *node) bool { return n.copied == stamp || n == fv.self && fv.hasCopied() }
+	if fv.doc.phase != phaseStopping {
+		return fv.listAgrees(fv.doc.voters, copied)
 	}
-	return !slices.ContainsFunc(m.order, func(n *node) bool { return !copied(n) && (n.owner() || !n.fail) })
+	return !slices.ContainsFunc(fv.order, func(n *node) bool { return !copied(n) && (n.owner() || !n.fail) })
 }

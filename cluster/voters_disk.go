@@ -14,7 +14,7 @@ func (m *Machine) noteDisk(n *node, failing bool) {
 	if failing == (n.diskFailedAt != 0) {
 		return
 	}
-	if n.diskFailedAt, m.dirtyView = 0, true; failing {
+	if n.diskFailedAt, m.dirty.view = 0, true; failing {
 		n.diskFailedAt = m.now
 	}
 }

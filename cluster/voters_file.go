@@ -55,44 +55,43 @@ type savedVoting struct {
 	sharedCorrupt bool
 }
 
-func (m *Machine) saveRaft() {
-	m.voting.file.dirty, m.out.Rewrite = true, true
-	m.save(true)
+func (fv *fixedVoters) saveRaft() {
+	fv.file.dirty, fv.out.Rewrite = true, true
+	fv.save(true)
 }
 
-func (m *Machine) tickRaftFile() {
-	f := &m.voting.file
-	if !m.dirtySave && !m.saveFailing && m.beforeSave == nil {
-		f.synced = fileMarks{f.serial, m.lastVoteEpoch}
+func (fv *fixedVoters) tickRaftFile() {
+	f := &fv.file
+	if !fv.dirty.save && !fv.saving.failing && fv.saving.before == nil {
+		f.synced = fileMarks{f.serial, fv.epochs.lastVote}
 	}
 	switch {
-	case m.voting.raft == nil || f.synced.voteEpoch <= f.floor.voteEpoch:
+	case fv.raft == nil || f.synced.voteEpoch <= f.floor.voteEpoch:
 		f.raiseAt = 0
 	case f.raiseAt == 0:
-		f.raiseAt = m.now + floorDelay
-	case m.now >= f.raiseAt:
-		m.saveRaft()
+		f.raiseAt = fv.now + floorDelay
+	case fv.now >= f.raiseAt:
+		fv.saveRaft()
 	}
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // nextRaftFile returns the new content of the Raft file, or nil if it has not changed. Call it before conf.
-func (m *Machine) nextRaftFile() []byte {
-	v := &m.voting
-	f := &v.file
+func (fv *fixedVoters) nextRaftFile() []byte {
+	f := &fv.file
 	if !f.dirty {
 		return nil
 	}
 	var state []byte
-	if f.dirty, f.serial, f.floor = false, f.serial+1, (fileMarks{}); v.raft != nil {
-		f.floor, state = f.synced, v.raft.Encode()
+	if f.dirty, f.serial, f.floor = false, f.serial+1, (fileMarks{}); fv.raft != nil {
+		f.floor, state = f.synced, fv.raft.Encode()
 	}
-	b := appendID(append([]byte(raftMagic), raftFormat), m.self.id)
+	b := appendID(append([]byte(raftMagic), raftFormat), fv.self.id)
 	for _, n := range [...]uint64{f.serial, f.floor.serial, f.floor.voteEpoch} {
 		b = binary.AppendUvarint(b, n)
 	}
-	return withChecksum(append(binary.AppendUvarint(m.doc.gen.append(b), v.raftID), state...))
+	return withChecksum(append(binary.AppendUvarint(fv.doc.gen.append(b), fv.raftID), state...))
 }
 
 func withChecksum(b []byte) []byte {
@@ -150,36 +149,31 @@ func (s *Saved) loadRaft(content []byte, exists bool) error {
 	return nil
 }
 
-func (m *Machine) restoreVoting(s *savedVoting) {
-	v := &m.voting
-	m.doc, v.copy.done, v.file.serial = s.doc, s.copied, s.serial
-	if s.accepted.by != m.self.id { // a restart ends this node's own proposal
-		v.start.accepted = s.accepted
+func (fv *fixedVoters) restore(s *savedVoting) {
+	fv.doc, fv.copy.done, fv.file.serial = s.doc, s.copied, s.serial
+	if s.accepted.by != fv.self.id { // a restart ends this node's own proposal
+		fv.start.accepted = s.accepted
 	}
 	if s.state != nil {
-		v.raft, _ = raftdoc.Load(s.raftID, s.state) // checked by LoadRaft
-		v.raftID = s.raftID
-		v.raft.Install(m.doc.raftVersion())
-		m.awaitLeader()
+		fv.raft, _ = raftdoc.Load(s.raftID, s.state) // checked by LoadRaft
+		fv.raftID = s.raftID
+		fv.raft.Install(fv.doc.raftVersion())
+		fv.awaitLeader()
 	}
-	m.pilot.began, m.pilot.goalAt = m.now, m.now
-	m.restoreShared(s)
-	m.checkSeat()
 }
 
-func (m *Machine) appendConfVoting(b []byte) []byte {
-	v := &m.voting
-	if m.doc.exists() {
-		b = fmt.Appendf(b, " %s %x", varDocument, m.doc.append(nil))
+func (fv *fixedVoters) appendConf(b []byte) []byte {
+	if fv.doc.exists() {
+		b = fmt.Appendf(b, " %s %x", varDocument, fv.doc.append(nil))
 	}
-	if p := v.start.accepted; p.by != "" {
+	if p := fv.start.accepted; p.by != "" {
 		b = fmt.Appendf(b, " %s %x", varProposal, appendID(p.gen.append(nil), p.by))
 	}
-	if m.hasCopied() {
+	if fv.hasCopied() {
 		b = fmt.Appendf(b, " %s 1", varCopied)
 	}
-	if v.file.serial != 0 {
-		b = fmt.Appendf(b, " %s %d:%d", varRaft, v.file.serial, v.raftID)
+	if fv.file.serial != 0 {
+		b = fmt.Appendf(b, " %s %d:%d", varRaft, fv.file.serial, fv.raftID)
 	}
 	return b
 }

@@ -9,22 +9,22 @@ import (
 func (c *Config) replaceAfter() time.Duration { return max(4*c.NodeTimeout, 30*time.Second) }
 
 // nextDocument is the change that the leader proposes next, or nil.
-func (m *Machine) nextDocument() *document {
-	d := &m.doc
+func (fv *fixedVoters) nextDocument() *document {
+	d := &fv.doc
 	switch {
 	case d.wanted == 0 && (d.phase == phaseOn || d.phase == phaseStarting):
-		if m.stopObstacle() == "" {
+		if fv.stopObstacle() == "" {
 			return d.enter(phaseStopping)
 		}
 	case d.phase == phaseOn:
-		if next := m.nextShared(); next != nil {
+		if next := fv.sharing.nextDocument(); next != nil {
 			return next
 		}
-		if next := m.nextVoters(); next != nil {
+		if next := fv.nextVoters(); next != nil {
 			return next
 		}
-		return m.nextPilot()
-	case !m.copyComplete():
+		return fv.pilot.nextDocument()
+	case !fv.copyComplete():
 	case d.phase == phaseStopping:
 		return d.enter(phaseOff)
 	default:
@@ -37,19 +37,19 @@ func (m *Machine) nextDocument() *document {
 
 // stopObstacle is what the return to voting primaries waits for, or "". Without one of them, the joint round could leave
 // the cluster without a majority.
-func (m *Machine) stopObstacle() string {
-	for _, n := range m.order {
+func (fv *fixedVoters) stopObstacle() string {
+	for _, n := range fv.order {
 		if n.owner() && n.rec.abstains {
-			return "node " + m.describe(n.id) + " to rejoin with a new ID, as it has lost its Raft state"
+			return "node " + fv.describe(n.id) + " to rejoin with a new ID, as it has lost its Raft state"
 		}
 	}
-	return m.absentMember((*node).owner)
+	return fv.absentMember((*node).owner)
 }
 
 // nextVoters is the next step towards the best list: one learner more or less, or the joint round.
-func (m *Machine) nextVoters() *document {
-	d := &m.doc
-	best, next := m.renewSeat(m.chooseVoters(d.wanted, m.unwantedVoters())), d.next()
+func (fv *fixedVoters) nextVoters() *document {
+	d := &fv.doc
+	best, next := fv.renewSeat(fv.chooseVoters(d.wanted, fv.pilot.unwantedVoters())), d.next()
 	if at := slices.IndexFunc(d.learners, func(s seat) bool { return !slices.Contains(best, s.node) }); at >= 0 {
 		next.learners = slices.Delete(slices.Clone(d.learners), at, at+1)
 		return next
@@ -65,7 +65,7 @@ func (m *Machine) nextVoters() *document {
 		}
 		voters = append(voters, seat{raftID, id})
 	}
-	behind := func(s seat) bool { return !m.voting.raft.Current(s.raftID) }
+	behind := func(s seat) bool { return !fv.raft.Current(s.raftID) }
 	if len(d.learners) == 0 && len(voters) == len(d.voters) || slices.ContainsFunc(d.learners, behind) {
 		return nil
 	}
@@ -76,14 +76,14 @@ func (m *Machine) nextVoters() *document {
 
 // renewSeat takes a voter that has lost its Raft state off the best list, so that it can return as a learner. The list
 // has an even length meanwhile, and needs the same majority as before.
-func (m *Machine) renewSeat(best []string) []string {
-	current := m.doc.voters.nodes()
-	if len(current)%2 == 0 && len(best) < len(current) && len(current) < m.doc.wanted {
+func (fv *fixedVoters) renewSeat(best []string) []string {
+	current := fv.doc.voters.nodes()
+	if len(current)%2 == 0 && len(best) < len(current) && len(current) < fv.doc.wanted {
 		best = current
 	}
 	at := slices.IndexFunc(best, func(id string) bool {
-		n := m.nodes[id]
-		return n != nil && n.rec.abstains && !n.rolledBack() && m.connected(n)
+		n := fv.nodes[id]
+		return n != nil && n.rec.abstains && !n.rolledBack() && fv.connected(n)
 	})
 	if at < 0 || len(best) < 3 {
 		return best
@@ -92,37 +92,37 @@ func (m *Machine) renewSeat(best []string) []string {
 }
 
 // fit reports whether a node can be given a vote.
-func (m *Machine) fit(n *node) bool {
-	return n != nil && m.connected(n) && n.canVote() && m.Supports(n.id, CapVoters) && !m.members[n.id].Forgotten
+func (fv *fixedVoters) fit(n *node) bool {
+	return n != nil && fv.connected(n) && n.canVote() && fv.Supports(n.id, CapVoters) && !fv.members[n.id].Forgotten
 }
 
 // spent reports whether a voter is to be replaced.
-func (m *Machine) spent(id string, excluded []string) bool {
-	n := m.nodes[id]
+func (fv *fixedVoters) spent(id string, excluded []string) bool {
+	n := fv.nodes[id]
 	if n == nil {
-		return m.members[id].Forgotten
+		return fv.members[id].Forgotten
 	}
-	diskFailed := n.diskFailedAt != 0 && m.now-n.diskFailedAt >= m.cfg.patience()
-	return n.rec.abstains || diskFailed || n.fail && m.now-n.failAt >= m.cfg.replaceAfter() || slices.Contains(excluded, id)
+	diskFailed := n.diskFailedAt != 0 && fv.now-n.diskFailedAt >= fv.cfg.patience()
+	return n.rec.abstains || diskFailed || n.fail && fv.now-n.failAt >= fv.cfg.replaceAfter() || slices.Contains(excluded, id)
 }
 
 // chooseVoters returns the best list that the present one can become. Its length is odd, and at most wanted.
-func (m *Machine) chooseVoters(wanted int, excluded []string) []string {
+func (fv *fixedVoters) chooseVoters(wanted int, excluded []string) []string {
 	var list, spent, free []string
-	current := m.doc.lists()[0]
+	current := fv.doc.lists()[0]
 	for _, id := range current.nodes() {
-		if m.spent(id, excluded) {
+		if fv.spent(id, excluded) {
 			spent = append(spent, id)
 		} else {
 			list = append(list, id)
 		}
 	}
-	for _, n := range m.order {
-		if m.fit(n) && !current.has(n.id) {
+	for _, n := range fv.order {
+		if fv.fit(n) && !current.has(n.id) {
 			free = append(free, n.id)
 		}
 	}
-	cost := func(ids []string) listCost { return m.costOf(ids, excluded) }
+	cost := func(ids []string) listCost { return fv.costOf(ids, excluded) }
 	for len(list) < wanted && len(free) > 0 {
 		list, free = addBest(list, free, cost)
 	}
@@ -132,15 +132,15 @@ func (m *Machine) chooseVoters(wanted int, excluded []string) []string {
 	for len(list) > wanted || len(list)%2 == 0 {
 		list = dropWorst(list, cost)
 	}
-	settled := len(list) == len(current) && !slices.ContainsFunc(list, func(id string) bool { return !current.has(id) || !m.fit(m.nodes[id]) })
+	settled := len(list) == len(current) && !slices.ContainsFunc(list, func(id string) bool { return !current.has(id) || !fv.fit(fv.nodes[id]) })
 	if settled && len(free) > 0 {
-		return m.spreadVoters(list, free, cost)
+		return fv.spreadVoters(list, free, cost)
 	}
 	return list
 }
 
 // spreadVoters replaces one voter if that improves the spread.
-func (m *Machine) spreadVoters(list, free []string, cost func([]string) listCost) []string {
+func (fv *fixedVoters) spreadVoters(list, free []string, cost func([]string) listCost) []string {
 	best := list
 	for i := range list {
 		swapped, _ := addBest(slices.Delete(slices.Clone(list), i, i+1), free, cost)
@@ -168,23 +168,23 @@ const (
 
 func (c listCost) compare(o listCost) int { return slices.Compare(c[:], o[:]) }
 
-func (m *Machine) costOf(ids, excluded []string) (c listCost) {
+func (fv *fixedVoters) costOf(ids, excluded []string) (c listCost) {
 	count := func(which int, holds bool) {
 		if holds {
 			c[which]++
 		}
 	}
 	for i, id := range ids {
-		n := m.nodes[id]
-		count(costUnfit, !m.fit(n))
+		n := fv.nodes[id]
+		count(costUnfit, !fv.fit(n))
 		count(costExcluded, slices.Contains(excluded, id))
-		count(costNewcomers, !m.doc.votes(id) && !m.doc.learners.has(id))
+		count(costNewcomers, !fv.doc.votes(id) && !fv.doc.learners.has(id))
 		if n == nil {
 			continue
 		}
 		count(costData, !n.rec.witness)
 		for _, other := range ids[:i] {
-			if o := m.nodes[other]; o != nil {
+			if o := fv.nodes[other]; o != nil {
 				count(costZones, o.rec.Zone == n.rec.Zone)
 				count(costHosts, o.rec.Host == n.rec.Host)
 			}

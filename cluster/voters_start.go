@@ -31,117 +31,95 @@ type activation struct {
 const repeatVoters = 100 * time.Millisecond
 
 // wantedStart returns the number of voters that the mode should start with, or 0, and the node that proposes it.
-func (m *Machine) wantedStart() (int, *node) {
-	if s := &m.voting.start; m.now < s.until {
-		return s.requested, m.self
+func (fv *fixedVoters) wantedStart() (int, *node) {
+	if s := &fv.start; fv.now < s.until {
+		return s.requested, fv.self
 	}
-	if !m.doc.exists() { // the directive starts the mode only once
-		for _, n := range m.order {
+	if !fv.doc.exists() { // the directive starts the mode only once
+		for _, n := range fv.order {
 			if n.rec.voters > 0 {
 				return n.rec.voters, n
 			}
 		}
 	}
-	if m.pilotWantsVoters() {
-		return 3, m.order[0]
+	if fv.pilot.wantsVoters() {
+		return 3, fv.order[0]
 	}
 	return 0, nil
 }
 
 // outdatedMember describes a member that cannot be seen to support fixed voters, or returns "".
-func (m *Machine) outdatedMember() string {
-	if m.AllSupport(CapVoters) {
+func (fv *fixedVoters) outdatedMember() string {
+	if fv.AllSupport(CapVoters) {
 		return ""
 	}
-	for _, id := range m.sortedMembers() {
-		if !m.members[id].Forgotten && !m.Supports(id, CapVoters) {
-			return fmt.Sprintf("node %s to support fixed voters: upgrade that node, start it, or remove it with CLUSTER FORGET", m.describe(id))
+	for _, id := range fv.sortedMembers() {
+		if !fv.members[id].Forgotten && !fv.Supports(id, CapVoters) {
+			return fmt.Sprintf("node %s to support fixed voters: upgrade that node, start it, or remove it with CLUSTER FORGET", fv.describe(id))
 		}
 	}
 	return ""
 }
-
-// blocksStart reports whether the start of fixed voters waits for a node that does not answer. No vote can move until
-// the start has ended, so even a voter may be forgotten then.
-func (m *Machine) blocksStart(id string) bool {
-	return m.doc.phase == phaseStarting && m.nodes[id] != nil && !m.nodes[id].reachable()
-}
-
-// absentMember describes the first unreachable node among those that are needed, or returns "".
-func (m *Machine) absentMember(needed func(*node) bool) string {
-	for _, n := range m.order {
-		switch {
-		case !needed(n) || m.connected(n):
-		case m.doc.votes(n.id) && !m.blocksStart(n.id): // CLUSTER FORGET refuses a voter
-			return fmt.Sprintf("node %s to respond: start it", m.describe(n.id))
-		default:
-			return fmt.Sprintf("node %s to respond: start it, or remove it with CLUSTER FORGET once it has no slots", m.describe(n.id))
-		}
-	}
-	return ""
-}
-
-func (m *Machine) connected(n *node) bool { return n == m.self || n.link && n.reachable() }
 
 func anyNode(*node) bool { return true }
 
 // startObstacle is what the start of the mode waits for, or "".
-func (m *Machine) startObstacle(wanted int) string {
-	if why := m.outdatedMember(); why != "" {
+func (fv *fixedVoters) startObstacle(wanted int) string {
+	if why := fv.outdatedMember(); why != "" {
 		return why
 	}
-	if why := m.absentMember(anyNode); why != "" {
+	if why := fv.absentMember(anyNode); why != "" {
 		return why
 	}
 	switch {
-	case len(m.order) < wanted:
-		return fmt.Sprintf("%d nodes: the cluster has %d", wanted, len(m.order))
-	case m.cluster == "": // two groups of nodes that meet later must not each have a document
+	case len(fv.order) < wanted:
+		return fmt.Sprintf("%d nodes: the cluster has %d", wanted, len(fv.order))
+	case fv.cluster == "": // two groups of nodes that meet later must not each have a document
 		return "the slots to be assigned"
-	case m.members[m.self.id].Forgotten:
+	case fv.members[fv.self.id].Forgotten:
 		return "this node to rejoin the cluster"
 	}
 	return ""
 }
 
-func (m *Machine) tickActivation() {
-	s := &m.voting.start
-	if m.doc.active() || m.now < s.again {
+func (fv *fixedVoters) tickActivation() {
+	s := &fv.start
+	if fv.doc.active() || fv.now < s.again {
 		return
 	}
-	s.again = m.now + repeatVoters
-	wanted, proposer := m.wantedStart()
-	proposes := proposer == m.self && m.startObstacle(wanted) == ""
+	s.again = fv.now + repeatVoters
+	wanted, proposer := fv.wantedStart()
+	proposes := proposer == fv.self && fv.startObstacle(wanted) == ""
 	switch by := s.accepted.by; {
-	case by == m.self.id && !proposes || m.members[by].Forgotten:
-		m.releaseProposal()
-	case by != "" && by != m.self.id:
-		m.sendAcceptance()
+	case by == fv.self.id && !proposes || fv.members[by].Forgotten:
+		fv.releaseProposal()
+	case by != "" && by != fv.self.id:
+		fv.sendAcceptance()
 	case proposes:
 		if by == "" {
-			m.acceptProposal(proposal{generation{min(m.doc.gen.counter+1, maxCount), m.rand.Uint64()}, m.self.id})
+			fv.acceptProposal(proposal{generation{min(fv.doc.gen.counter+1, maxCount), fv.rand.Uint64()}, fv.self.id})
 			s.accepts = map[string]uint64{}
 		}
-		for _, n := range m.undecided() {
-			m.tellVoters(n, votersMessage{step: votersPropose, gen: s.accepted.gen})
+		for _, n := range fv.undecided() {
+			fv.tellVoters(n, votersMessage{step: votersPropose, gen: s.accepted.gen})
 		}
 	}
 }
 
 // undecided lists the nodes that have not accepted this node's proposal. An acceptance counts only if that node knows the
 // same members, because it may have admitted an older release just before.
-func (m *Machine) undecided() (nodes []*node) {
-	members := m.membersHash()
-	for _, n := range m.order {
-		if n != m.self && m.voting.start.accepts[n.id] != members {
+func (fv *fixedVoters) undecided() (nodes []*node) {
+	members := fv.membersHash()
+	for _, n := range fv.order {
+		if n != fv.self && fv.start.accepts[n.id] != members {
 			nodes = append(nodes, n)
 		}
 	}
 	return nodes
 }
 
-func (m *Machine) membersHash() (sum uint64) {
-	for id, e := range m.members {
+func (fv *fixedVoters) membersHash() (sum uint64) {
+	for id, e := range fv.members {
 		if !e.Forgotten {
 			sum += hash64([]byte(id))
 		}
@@ -149,58 +127,61 @@ func (m *Machine) membersHash() (sum uint64) {
 	return sum
 }
 
-func (m *Machine) acceptProposal(p proposal) {
-	m.voting.start.accepted, m.out.Rewrite = p, true
-	m.save(true)
+func (fv *fixedVoters) acceptProposal(p proposal) {
+	fv.start.accepted, fv.out.Rewrite = p, true
+	fv.save(true)
 }
 
-func (m *Machine) releaseProposal() {
-	m.voting.start.accepts = nil
-	m.acceptProposal(proposal{})
+func (fv *fixedVoters) releaseProposal() {
+	fv.start.accepts = nil
+	fv.acceptProposal(proposal{})
 }
 
 // sendAcceptance also asks the proposer whether it has given up.
-func (m *Machine) sendAcceptance() {
-	p := m.voting.start.accepted
-	m.tellVoters(m.nodes[p.by], votersMessage{step: votersAccept, gen: p.gen, number: m.membersHash()})
+func (fv *fixedVoters) sendAcceptance() {
+	p := fv.start.accepted
+	fv.tellVoters(fv.nodes[p.by], votersMessage{step: votersAccept, gen: p.gen, number: fv.membersHash()})
 }
 
-func (m *Machine) stepPropose(from *node, gen generation) {
-	s := &m.voting.start
-	if m.doc.active() || gen.counter <= m.doc.gen.counter {
-		m.sendDocument(from)
+func (fv *fixedVoters) stepPropose(from *node, gen generation) {
+	s := &fv.start
+	if fv.doc.active() || gen.counter <= fv.doc.gen.counter {
+		fv.sendDocument(from)
 		return
 	}
-	if s.accepted.by == "" || s.accepted.by == m.self.id && from.id < m.self.id {
-		m.acceptProposal(proposal{gen, from.id})
+	if s.accepted.by == "" || s.accepted.by == fv.self.id && from.id < fv.self.id {
+		fv.acceptProposal(proposal{gen, from.id})
 	}
-	m.sendAcceptance()
+	fv.sendAcceptance()
 }
 
-func (m *Machine) stepAccept(from *node, gen generation, members uint64) {
-	s := &m.voting.start
-	if s.accepted != (proposal{gen, m.self.id}) {
-		if m.sendDocument(from); gen != m.doc.gen {
-			m.tellVoters(from, votersMessage{step: votersAbort, gen: gen})
+func (fv *fixedVoters) stepAccept(from *node, gen generation, members uint64) {
+	s := &fv.start
+	if s.accepted != (proposal{gen, fv.self.id}) {
+		if fv.sendDocument(from); gen != fv.doc.gen {
+			fv.tellVoters(from, votersMessage{step: votersAbort, gen: gen})
 		}
 		return
 	}
 	s.accepts[from.id] = members
-	if len(s.accepts) < len(m.order)-1 || len(m.undecided()) > 0 {
+	if len(s.accepts) < len(fv.order)-1 || len(fv.undecided()) > 0 {
 		return
 	}
-	if wanted, proposer := m.wantedStart(); proposer == m.self && m.startObstacle(wanted) == "" {
-		m.found(document{gen: gen, phase: phaseStarting, wanted: wanted}, m.chooseVoters(wanted, nil))
+	if wanted, proposer := fv.wantedStart(); proposer == fv.self && fv.startObstacle(wanted) == "" {
+		fv.found(document{gen: gen, phase: phaseStarting, wanted: wanted}, fv.chooseVoters(wanted, nil))
 	}
 }
 
 // found begins a generation with these voters. This node must have accepted it.
-func (m *Machine) found(d document, voters []string) {
+func (fv *fixedVoters) found(d document, voters []string) {
 	d.version, d.round, d.at = 1, 1, raftdoc.Position{Index: 1, Term: 1}
 	for _, id := range voters {
 		d.lastRaftID++
 		d.voters = append(d.voters, seat{d.lastRaftID, id})
 	}
-	m.adopt(d)
-	m.spreadDocument()
+	fv.adopt(d)
+	fv.spreadDocument()
 }
+
+// startSoon makes the next tick check whether fixed voters can start.
+func (fv *fixedVoters) startSoon() { fv.start.again = 0 }

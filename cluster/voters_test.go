@@ -103,7 +103,7 @@ func TestRaftFileErrors(t *testing.T) {
 func TestRestoredVoterAbstains(t *testing.T) {
 	s := largeShard.build(t, 1, 3, false)
 	voters, _ := s.fixedVoters()
-	n := voters[slices.IndexFunc(voters, func(n *simNode) bool { return n.cfg.Witness && !n.m.leads() })]
+	n := voters[slices.IndexFunc(voters, func(n *simNode) bool { return n.cfg.Witness && !n.m.voters.leads() })]
 	conf, raft := n.disk, n.raft
 	for range 2 {
 		s.crash(n.i)
@@ -142,7 +142,7 @@ func TestChooseVoters(t *testing.T) {
 		for _, digit := range c.want {
 			want = append(want, id(digit))
 		}
-		require.ElementsMatch(t, want, m.chooseVoters(3, nil), "%+v", c)
+		require.ElementsMatch(t, want, m.voters.chooseVoters(3, nil), "%+v", c)
 	}
 }
 
@@ -170,7 +170,7 @@ func heartbeatBytes(t *testing.T, fixedVoters bool) int {
 		for i, n := range m.order[:3] {
 			d.voters = append(d.voters, seat{uint64(i + 1), n.id})
 		}
-		m.adopt(d)
+		m.voters.adopt(d)
 	}
 	bytes, duration := 0, 3*time.Second
 	if fixedVoters {

@@ -70,38 +70,38 @@ func parseVotersMessage(body []byte) (votersMessage, error) {
 	return o, r.end()
 }
 
-func (m *Machine) tellVoters(to *node, o votersMessage) {
-	if to != nil && to != m.self && to.link {
-		m.send(to.id, kindVoters, o.append(nil))
+func (fv *fixedVoters) tellVoters(to *node, o votersMessage) {
+	if to != nil && to != fv.self && to.link {
+		fv.send(to.id, kindVoters, o.append(nil))
 	}
 }
 
-func (m *Machine) stepVoters(from *node, body []byte) error {
+func (fv *fixedVoters) step(from *node, body []byte) error {
 	o, err := parseVotersMessage(body)
 	if err != nil {
 		return err
 	}
 	switch o.step {
 	case votersPropose:
-		m.stepPropose(from, o.gen)
+		fv.stepPropose(from, o.gen)
 	case votersAccept:
-		m.stepAccept(from, o.gen, o.number)
+		fv.stepAccept(from, o.gen, o.number)
 	case votersAbort:
-		if m.voting.start.accepted == (proposal{o.gen, from.id}) {
-			m.releaseProposal()
+		if fv.start.accepted == (proposal{o.gen, from.id}) {
+			fv.releaseProposal()
 		}
 	case votersWantCopy:
-		m.giveCopy(from, o.number)
+		fv.giveCopy(from, o.number)
 	case votersCopy:
-		m.takeCopy(from, o.number, &o.state)
+		fv.takeCopy(from, o.number, &o.state)
 	case votersCopied:
-		if o.number != m.doc.stamp() {
-			m.sendDocument(from)
+		if o.number != fv.doc.stamp() {
+			fv.sendDocument(from)
 		} else {
-			from.copied, m.voting.replan = o.number, true
+			from.copied, fv.replan = o.number, true
 		}
 	case votersSet, votersRemove:
-		m.stepRequest(&o)
+		fv.stepRequest(&o)
 	}
 	return nil
 }

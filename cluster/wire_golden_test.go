@@ -190,7 +190,7 @@ func TestGoldenHashes(t *testing.T) {
 	})
 	m.mergeMember(memberEntry{goldenA, Membership{Version: 2, Forgotten: true}})
 	delete(m.members, m.ID()) // its ID and version are random
-	m.dirtyDigest = true
+	m.dirty.digest = true
 	k := m.knowledge()
 	goldenWire.Check(t, "hash/voters", binary.BigEndian.AppendUint32(nil, k.voters))
 	goldenWire.Check(t, "hash/digest", binary.BigEndian.AppendUint64(nil, k.digest))

@@ -1,0 +1,100 @@
+package cluster
+
+import (
+	"time"
+
+	"clusternode/slots"
+)
+
+// loss is slots whose keys are to be deleted, as they belong to another node now. That waits until a majority of the voters knows: before
+// that a replica of this node could be elected for them, and would have deleted the keys, too.
+type loss struct {
+	slots slots.Set
+	seq   uint64    // of the record that a majority has to know
+	next  slots.Set // for the next record
+	open  bool      // there are any in slots or next
+
+	unconfirmed unconfirmedLoss
+}
+
+// loseKeys has the keys of slots deleted. If the node ends before that is done, it goes on after its next start.
+func (m *Machine) loseKeys(taken *slots.Set) {
+	m.loss.next.Union(taken)
+	m.loss.open = true
+	m.doomed.Union(taken)
+	m.dirty.record, m.dirty.view = true, true
+	m.save(false)
+	m.logf(LogNotice, "%d slots are now owned by other nodes: deleting their keys from this node", taken.Len())
+}
+
+// deleteLost is called by Ready when the own record is up to date.
+func (m *Machine) deleteLost() {
+	l := &m.loss
+	if !l.open || m.lacksHistories() {
+		return
+	}
+	if l.slots.Empty() {
+		l.slots, l.seq, l.next = l.next, m.own.seq, slots.Set{}
+		if m.piloted() { // the next step waits for the deletion
+			m.dirty.tellPrimaries = true
+			m.sync.probeSoon()
+		}
+	}
+	if !m.noVoters() && !m.quorate(func(n *node) bool { return n == m.self || n.knows >= l.seq }, nil) {
+		return
+	}
+	gone := l.slots
+	l.slots, l.open = slots.Set{}, !l.next.Empty()
+	for s := range gone.All() {
+		if !m.doomed.Has(s) { // it has come back meanwhile
+			gone.Remove(s)
+		}
+	}
+	if !gone.Empty() {
+		m.out.Lost = &gone
+	}
+}
+
+// Deleted is called when the keys of Ready.Lost are gone.
+func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
+	m.at(now)
+	gone := *set
+	gone.Subtract(&m.loss.slots) // these came, and were lost, once more since
+	gone.Subtract(&m.loss.next)
+	m.doomed.Subtract(&gone)
+	m.files.directory.oldKeys = m.files.directory.oldKeys && !m.doomed.Empty()
+	m.dirty.record, m.dirty.view, m.dirty.tellPrimaries = true, true, m.dirty.tellPrimaries || m.piloted()
+	m.save(false)
+}
+
+// forgetMoves drops all migrations and pending deletions. On a replica, the primary decides which keys are deleted.
+func (m *Machine) forgetMoves() {
+	m.migration.reset()
+	m.doomed, m.loss = slots.Set{}, loss{}
+}
+
+// provisionalClaimEnded draws the consequences of the end of another node's trial for the successor of
+// who gave the slots.
+func (m *Machine) provisionalClaimEnded(n *node, old *Record) {
+	heir := old.TrialOf != "" && old.TrialOf == m.failover.deposed && old.TrialOver <= m.failover.deposedBy && m.self.primary()
+	if !heir || n.rec.TrialOf == old.TrialOf {
+		return
+	}
+	var theirs, back slots.Set
+	for s := range old.Incoming.All() {
+		switch {
+		case !old.Claims.Has(s) || m.bound[s] != n:
+		case n.claims(s):
+			theirs.Add(s)
+		default:
+			back.Add(s)
+			m.bind(s, m.self)
+		}
+	}
+	if !theirs.Empty() {
+		m.loseKeys(&theirs)
+	}
+	if !back.Empty() {
+		m.bumpEpoch()
+	}
+}

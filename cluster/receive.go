@@ -1,0 +1,141 @@
+package cluster
+
+import "time"
+
+// Step takes one message that came over a control link of node from. An error
+// means malformed bytes; the link is not worth keeping.
+func (m *Machine) Step(now time.Duration, from string, body []byte) error {
+	m.at(now)
+	if len(body) == 0 || len(body) > MaxMessage || from == m.self.id {
+		return ErrWire
+	}
+	k, body := kind(body[0]), body[1:]
+	if k < kinds {
+		m.counters.received[k].Add(1)
+		if m.filtered(k) {
+			return nil
+		}
+	}
+	if k == kindMeet || k == kindMeetAck {
+		msg, err := parseMeeting(body)
+		if err != nil {
+			return err
+		}
+		return m.stepMeeting(from, k, msg)
+	}
+	n := m.nodes[from]
+	if n == nil {
+		if m.answerNonMember(from); k == kindDelta {
+			return m.mergeIfRolledBack(body)
+		}
+		return nil
+	}
+	return m.stepMember(n, k, body)
+}
+
+// stepMember takes a message of a member. Kinds that are not known are left to
+// newer releases.
+func (m *Machine) stepMember(n *node, k kind, body []byte) error {
+	switch k {
+	case kindPing, kindPong:
+		h, err := parseHeartbeat(body)
+		if err == nil {
+			m.stepHeartbeat(n, k, h)
+		}
+		return err
+	case kindDelta:
+		d, err := parseDelta(body)
+		if err != nil {
+			return err
+		}
+		return m.merge(d)
+	case kindSync:
+		s, err := parseSummary(body)
+		if err == nil {
+			m.stepSummary(n, s)
+		}
+		return err
+	case kindWant:
+		ids, err := parseIDs(body)
+		if err == nil {
+			m.sendRecords(n.id, ids)
+		}
+		return err
+	case kindReports:
+		ids, err := parseIDs(body)
+		if err == nil {
+			m.stepReports(n, ids)
+		}
+		return err
+	case kindFail:
+		f, err := parseFailure(body)
+		if err == nil {
+			m.stepFail(n, f)
+		}
+		return err
+	case kindAsk:
+		a, err := parseAsk(body)
+		if err == nil {
+			m.stepAsk(n, a)
+		}
+		return err
+	case kindVote:
+		v, err := parseVote(body)
+		if err == nil {
+			m.stepVote(n, v)
+		}
+		return err
+	case kindManualFailover:
+		h, err := parseManualFailover(body)
+		if err == nil {
+			m.stepManualFailover(n, h)
+		}
+		return err
+	case kindOpenSlots:
+		return m.stepOpenSlots(n, body)
+	case kindOpenSlotsAck:
+		return m.stepOpenSlotsAck(n, body)
+	case kindAssigned:
+		return m.stepAssigned(n, body)
+	case kindDocument:
+		return m.voters.stepDocument(n, body)
+	case kindRaft:
+		return m.voters.stepRaft(n, body)
+	case kindAutopilot:
+		return m.pilot.step(n, body)
+	case kindShared:
+		return m.sharing.step(n, body)
+	case kindVoters:
+		return m.voters.step(n, body)
+	case kindRollback:
+		return m.stepRollback(body)
+	case kindMove:
+		o, err := parseMove(body)
+		if err == nil {
+			m.migration.step(n, o)
+		}
+		return err
+	}
+	return nil
+}
+
+// non-member answers a node that is no member: if it was forgotten, it is told.
+func (m *Machine) answerNonMember(id string) {
+	if e, ok := m.members[id]; ok && e.Forgotten {
+		m.send(id, kindDelta, appendMember([]byte{byte(kindDelta), deltaFormat}, id, e))
+	}
+}
+
+// Merge takes a Delta that came through memberlist, as a broadcast or as the
+// state of a push/pull. The driver takes packets from members only.
+func (m *Machine) Merge(now time.Duration, body []byte) error {
+	m.at(now)
+	if m.filter == dropAll {
+		return nil
+	}
+	d, err := parseDelta(body)
+	if err != nil {
+		return err
+	}
+	return m.merge(d)
+}

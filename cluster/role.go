@@ -1,0 +1,131 @@
+package cluster
+
+import (
+	"slices"
+
+	"clusternode/slots"
+)
+
+// lost goes on after slots of this node, or of its primary, went to others.
+func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
+	if mine != m.self && m.catchingUp() {
+		return
+	}
+	gone := *taken
+	gone.Subtract(kept)
+	if successor := m.nodes[m.ownerOfShard(mine.rec.Shard)]; mine.owned == 0 && successor != nil && successor != m.self {
+		taker = successor // the news of a migration may arrive after that of the failover
+	}
+	if mine.owned == 0 && (m.followsTaker(mine, taker) || taken.Len() == taker.rec.Claims.Len() || m.sync.superseded()) && !m.keepsShard(mine, &gone) {
+		m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", taker.label())
+		m.emitFollow(taker, causeLastSlots)
+		m.becomeReplica(taker)
+		return
+	}
+	if mine == m.self && !gone.Empty() {
+		m.loseKeys(&gone)
+	}
+}
+
+// followsTaker reports whether a node follows the one that got its shard's last slots. The autopilot has its own plans
+// for a drained shard.
+func (m *Machine) followsTaker(mine, taker *node) bool {
+	if m.piloted() {
+		return taker.rec.Shard == mine.rec.Shard
+	}
+	return m.cfg.AllowReplicaMigration
+}
+
+// followSuccessor makes a replaced primary a replica if its successor's set includes it, and reports whether it did.
+// It must keep its data and its shard, also if some of its slots have moved on to other nodes.
+func (m *Machine) followSuccessor() bool {
+	at := slices.IndexFunc(m.order, func(n *node) bool {
+		return m.sync.supersedes(n) && (n.rec.sync.members.hasID(m.self.id) || n.rec.sync.former.hasID(m.self.id))
+	})
+	if at < 0 {
+		return false
+	}
+	m.logf(LogNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", m.order[at].label())
+	m.unbind(m.self)
+	m.becomeReplica(m.order[at])
+	return true
+}
+
+// becomeReplica gives this node its role in the topology.
+func (m *Machine) becomeReplica(of *node) {
+	r := &m.self.rec
+	if r.Primary == of.id {
+		return
+	}
+	if !m.doc.votes(m.self.id) { // a fixed voter stays one
+		m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
+	}
+	m.endManualFailover()
+	m.election, m.failover.yielding = election{}, yielding{} // for the place of another one
+	m.forgetMoves()
+	m.followOpenSlots(of)
+	m.sync.stayInSet()
+	m.setRefusal(false)
+	m.files.directory.ordered = false
+	m.sync.reset()
+	r.Primary, r.WantsReplica = of.id, false
+	m.joinShard(of.rec.Shard)
+	clear(m.importing)
+	clear(m.migrating)
+	m.dirty.record, m.dirty.claims, m.dirty.state, m.dirty.view = true, true, true, true
+	m.dirty.tellAll = true // the primary may be asked to hand over in a moment
+	m.save(true)
+}
+
+// becomePrimary turns a replica into a primary without slots, in a shard of its
+// own.
+func (m *Machine) becomePrimary() {
+	m.setRefusal(false)
+	m.self.rec.Primary, m.slotRepl.copy = "", nil
+	m.self.rec.Shard = randomID(m.rand)
+	m.self.rec.sync.forgetSet()
+	m.dirty.record, m.dirty.claims, m.dirty.state, m.dirty.view = true, true, true, true
+	m.save(true)
+	m.resolveCollisions()
+}
+
+// release makes this replica a spare, without data.
+func (m *Machine) release() {
+	m.endManualFailover()
+	m.sync.stayInSet()
+	m.changeShardHistories("")
+	m.becomePrimary()
+	m.election, m.dataset.foreign = election{}, false
+	m.sync.reset()
+	m.out.Emptied, m.dirty.tellAll = true, true
+}
+
+// foldChain keeps replicas of replicas out of the topology: when this node's
+// primary became a replica, this node follows the same primary. A replica in its
+// place is one whose election this node has not heard of yet; whom it followed
+// before may be of another shard. It also keeps the shard id of its primary.
+func (m *Machine) foldChain() {
+	p := m.nodes[m.self.rec.Primary]
+	if p == nil || m.self.rec.directory.refuses || m.catchingUp() {
+		return
+	}
+	if pp := m.nodes[p.rec.Primary]; pp != nil && pp != m.self && pp.primary() {
+		m.logf(LogNotice, "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster %s", pp.label())
+		m.emitFollow(pp, causeChain)
+		m.becomeReplica(pp)
+		return
+	}
+	m.joinShard(p.rec.Shard)
+}
+
+// joinShard gives this replica the shard id of its primary, "" if that is not known.
+func (m *Machine) joinShard(id string) {
+	if id != "" && id != m.self.rec.Shard {
+		m.changeShardHistories(id)
+		m.self.rec.Shard = id
+		m.self.rec.sync.forgetSet()
+		m.dataset.foreign, m.dirty.record = true, true
+		m.data.FromPrimary = false
+		m.SetData(m.data)
+	}
+}
