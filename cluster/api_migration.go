@@ -6,40 +6,40 @@ import (
 	"clusternode/slots"
 )
 
-// CanGive reports the error that keeps slots of this node from being moved to another one.
+// CanGive returns an error if this node cannot migrate the slots to another one.
 func (m *Machine) CanGive(now time.Duration, to string, set *slots.Set) error {
 	m.at(now)
 	return m.migration.canGive(to, set)
 }
 
-// Import lets keys of slots of another primary come in. Clients do not see them before the
-// slots are this node's. The caller deletes what is there of an earlier time.
+// Import allows keys of another primary's slots to be imported. Clients do not see them until this node owns the slots.
+// The caller deletes older keys of these slots.
 func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 	m.at(now)
 	return m.migration.beginImport(from, set)
 }
 
-// EndImport gives up slots that come in: their keys are deleted. Too late for those that
-// are claimed already: what becomes of them the machine says by itself.
+// EndImport cancels an import, and has its keys deleted. It does not affect slots that are already claimed: the machine
+// decides on those.
 func (m *Machine) EndImport(now time.Duration, set *slots.Set) {
 	m.at(now)
 	m.migration.endImport(set)
 }
 
-// Take asks the source for slots whose keys are all here.
+// Take asks the source to release slots whose keys have all been imported.
 func (m *Machine) Take(now time.Duration, from string, set *slots.Set) error {
 	m.at(now)
 	return m.migration.take(from, set)
 }
 
-// Offer lets another primary take slots: it has all of their keys, and writes to them wait.
+// Offer allows the target to take slots. It must have all their keys, and writes to them must be paused.
 func (m *Machine) Offer(now time.Duration, to string, set *slots.Set) error {
 	m.at(now)
 	return m.migration.offer(to, set)
 }
 
-// Retract takes an offer back. It reports false if it is too late: then the end of the move
-// shows in the slot table.
+// Retract withdraws an offer. It returns false if the slots are already released. The slot table then shows how the
+// migration ends.
 func (m *Machine) Retract(now time.Duration) bool {
 	m.at(now)
 	return m.migration.retract()

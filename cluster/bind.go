@@ -8,21 +8,20 @@ import (
 	"clusternode/slots"
 )
 
-// The slot table is state of its own, not a function of the records:
+// The slot table is separate state, not a function of the records. Claims change a slot's binding as follows:
 //
-//	bound to nobody              -> the best claimant
-//	owner claims it              -> a claimant with a strictly greater configEpoch
-//	owner does not claim it      -> the best claimant
-//	nobody claims it             -> stays as it is
-//	this node is importing it    -> stays as it is, SETSLOT decides; but the source's place may go to a replica
-//	SETSLOT NODE brought it here -> stays as it is while its source claims it still: that is old news, and outbid
-//	this node has given it away  -> stays as it is while the claim is on trial
+//   - If it has no owner, or the owner does not claim it, it goes to the best claimant.
+//   - If the owner claims it, it goes only to a claimant with a greater configEpoch.
+//   - If no node claims it, it is unchanged.
+//   - If this node is importing it, only SETSLOT or a failover of the source changes it.
+//   - If SETSLOT NODE has just assigned it to this node, the source's claim is outdated. This
+//     node keeps the slot, and takes a greater configEpoch.
+//   - If this node has released it in a migration, it is unchanged while the target's claim is provisional.
 //
-// The best claimant has the greatest configEpoch (more exactly, rank: see migration.go);
-// of equals (a collision that will be resolved), the smallest id. CLUSTER commands edit bindings directly;
-// for this node binding and claim are one.
+// The best claimant has the greatest configEpoch or, more exactly, node.rank. Until an epoch collision is resolved, the
+// smallest ID wins. CLUSTER commands edit bindings directly. This node claims exactly the slots that are bound to it.
 
-// bind gives a slot to a node, or to nobody.
+// bind sets the owner of a slot. n may be nil.
 func (m *Machine) bind(s slots.Slot, n *node) {
 	old := m.bound[s]
 	if old == n {
@@ -30,7 +29,7 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 	}
 	if old != nil {
 		old.owned--
-		m.dirty.digest = m.dirty.digest || old.owned == 0 // it votes no more
+		m.dirty.digest = m.dirty.digest || old.owned == 0 // it is no longer a voter
 		old.slots.Remove(s)
 		old.ranges = nil
 		m.assigned--
@@ -60,14 +59,14 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 	m.save(false)
 }
 
-// unbind leaves all slots of a node without owner.
+// unbind leaves all slots of a node without an owner.
 func (m *Machine) unbind(n *node) {
 	for s := range n.slots.All() {
 		m.bind(s, nil)
 	}
 }
 
-// findRanges brings place and ranges of all nodes up to date.
+// findRanges updates node.place and node.ranges of all nodes.
 func (m *Machine) findRanges() {
 	for i, n := range m.order {
 		n.place = i
@@ -77,7 +76,7 @@ func (m *Machine) findRanges() {
 	}
 }
 
-// claimsNow reports whether a slot's owner says so itself.
+// claimsNow reports whether the owner of a slot also claims it.
 func (m *Machine) claimsNow(n *node, s slots.Slot) bool { return n == m.self || n.claims(s) }
 
 // rebinding collects the consequences of one pass over the claims.
@@ -170,11 +169,11 @@ func (m *Machine) applyClaim(r *rebinding, s slots.Slot, n *node) {
 	m.dirty.sync = m.dirty.sync || m.self.primary() || m.votes(m.self) || n == r.primary || n.rec.Shard == m.self.rec.Shard
 }
 
-// arrival is a slot that SETSLOT NODE brought here a moment ago. Older news of its source may still be on their way, in which that claims
-// it, perhaps with a greater configEpoch than this node knew of.
+// arrival describes a slot that SETSLOT NODE has just assigned to this node. Older records in which the source claims
+// it may still arrive, perhaps with a greater configEpoch than this node knew of.
 type arrival struct {
 	from  *node
-	until time.Duration // then there are no more such news
+	until time.Duration // no such record is expected afterwards
 }
 
 // oldNews reports whether another node's claim to a slot of this one is from before the slot came here.
@@ -191,8 +190,8 @@ func (a arrival) isOf(n *node) bool { return n == a.from || tookPlace(n, a.from)
 // tookPlace reports whether a primary was elected in the place of another one.
 func tookPlace(n, of *node) bool { return n.heirOf == of.id || of.rec.Primary == n.id }
 
-// unbindReplicas takes slots off nodes that became replicas, if nobody claimed
-// them within the second or so since.
+// unbindReplicas unbinds the slots of nodes that have become replicas. It runs once per second, so a new owner usually
+// claims them first.
 func (m *Machine) unbindReplicas() {
 	for _, n := range m.order {
 		if n.owned > 0 && !n.primary() {
@@ -201,15 +200,14 @@ func (m *Machine) unbindReplicas() {
 	}
 }
 
-// findBest finds the best claimant of each slot that is claimed by others than its owner, and
-// returns those slots.
+// findBest returns the slots that a node other than the owner claims, and stores the best claimant of each in m.best.
 func (m *Machine) findBest() *slots.Set {
 	claimed := &slots.Set{}
-	for _, n := range m.order { // ascending ids: of equal epochs the first one stays
+	for _, n := range m.order { // by ascending ID, so the smallest wins a tie
 		if n == m.self || !n.primary() || m.doubts(n) {
 			continue
 		}
-		if n.rec.Claims == n.slots { // often so
+		if n.rec.Claims == n.slots { // the usual case
 			continue
 		}
 		chances := m.chances(n)
@@ -223,8 +221,8 @@ func (m *Machine) findBest() *slots.Set {
 	return claimed
 }
 
-// chances are slots that a node wants, without most of those that it cannot get: somebody has and claims them with a
-// configEpoch that is not smaller. A primary that has missed an election wants thousands of them.
+// chances returns the slots that a node claims but does not own. It leaves out most of those whose owner claims them
+// with at least the same configEpoch, because a primary that has missed an election has thousands of these.
 func (m *Machine) chances(n *node) slots.Set {
 	chances := n.rec.Claims
 	chances.Subtract(&n.slots)
@@ -243,8 +241,7 @@ func (m *Machine) chances(n *node) slots.Set {
 	return chances
 }
 
-// markBadClaims finds the primaries whose claims are outdated: they do not know
-// yet that somebody took a slot over.
+// markBadClaims marks the primaries that still claim a slot that another node has taken over.
 func (m *Machine) markBadClaims() {
 	for _, n := range m.order {
 		n.badClaim = false
@@ -260,8 +257,8 @@ func (m *Machine) markBadClaims() {
 	}
 }
 
-// outranked reports whether a slot that a node wants belongs to one with a better claim.
-// Who has given it away may go on claiming it while the other one has it on trial.
+// outranked reports whether a slot that a node claims has an owner with a better claim. The source of a migration may
+// keep claiming it while the target's claim is provisional.
 func (m *Machine) outranked(n *node, s slots.Slot) bool {
 	o := m.bound[s]
 	return o != nil && o.rank(s) > n.rank(s) && !o.claimsProvisionally(s)

@@ -32,7 +32,7 @@ import (
 //	node-unsaved   1: the AOF of this primary lacks data that it has taken over
 //	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
 //	node-incoming  slots,... that have keys which are not the node's: they come in (migration.go) or are being deleted
-//	node-trial     id: this node claims slots of those on trial, which that one gave
+//	node-trial     id: this node has a provisional claim to some of those, which that node has released
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
 //	node-fences    id:provisional:replaced:epoch,... see epochFence
 //	node-sync      id:hex,... in-sync sets and cluster-durability: see syncRecord.encode
@@ -434,7 +434,7 @@ func (m *Machine) restoreMoves(sn *SavedNode) {
 	}
 }
 
-// restoreMigrations takes up what was between two nodes. What this one had on trial it gives up:
+// restoreMigrations takes up what was between two nodes. What this one had claimed provisionally it gives up:
 // its data may be gone.
 func (m *Machine) restoreMigrations(s *Saved) {
 	if s.Trial != "" {

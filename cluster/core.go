@@ -73,7 +73,7 @@ type pendingWork struct {
 	news          []string // the IDs of the nodes whose state is broadcast
 }
 
-// at takes the time of a call. Time that goes back stands still.
+// at advances the clock to the time of a call. It ignores an earlier time.
 func (c *core) at(now time.Duration) { c.now = max(c.now, now) }
 
 // save asks for nodes.conf to be written; see Save.Sync.
@@ -92,7 +92,7 @@ func (c *core) send(to string, k kind, body []byte) {
 	c.out.Send = append(c.out.Send, Send{To: to, Body: body})
 }
 
-// tell has news about the node broadcast.
+// tell queues a broadcast of a node's membership and record.
 func (c *core) tell(id string) {
 	if !slices.Contains(c.dirty.news, id) {
 		c.dirty.news = append(c.dirty.news, id)
@@ -109,7 +109,7 @@ func (c *core) describe(id string) string {
 
 func (c *core) connected(n *node) bool { return n == c.self || n.link && n.reachable() }
 
-// silent reports whether the node has not answered for T.
+// silent reports whether the node has not answered for cluster-node-timeout.
 func (c *core) silent(n *node) bool { return n.since != 0 && c.now-n.since > c.cfg.NodeTimeout }
 
 func (c *core) hasReplica(n *node) bool {

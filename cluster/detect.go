@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// tickFailures marks who did not answer for T (PFAIL), tells everybody, and
-// turns it into FAIL where a majority of voters agrees.
+// tickFailures marks nodes PFAIL that have not answered for T, which is cluster-node-timeout, and reports them to the
+// other nodes. PFAIL becomes FAIL when a majority of the voters agrees.
 func (m *Machine) tickFailures() {
 	changed := false
 	for _, n := range m.order {
@@ -26,8 +26,8 @@ func (m *Machine) tickFailures() {
 	}
 }
 
-// sendReports sends a voter's list of unreachable nodes to everybody who can be
-// reached, also when it has just become empty: absence takes a report back.
+// sendReports sends this voter's list of unreachable nodes to all connected nodes. It also sends a list that has just
+// become empty, because omitting a node withdraws the report.
 func (m *Machine) sendReports() {
 	if !m.votes(m.self) {
 		return
@@ -47,7 +47,7 @@ func (m *Machine) sendReports() {
 	}
 }
 
-// stepReports takes a node's whole list of nodes that it cannot reach.
+// stepReports handles another node's complete list of unreachable nodes.
 func (m *Machine) stepReports(from *node, ids []string) {
 	if !from.primary() && !m.votes(from) {
 		return
@@ -75,8 +75,8 @@ func (m *Machine) stepReports(from *node, ids []string) {
 	}
 }
 
-// freshReports counts the reports about n that still hold, and how many of them
-// come from voters; old ones go.
+// freshReports deletes the expired failure reports about n. It counts the rest, and those of them that come from
+// voters.
 func (m *Machine) freshReports(n *node) (all, voters int) {
 	for id, at := range n.reports {
 		by := m.nodes[id]
@@ -103,8 +103,8 @@ func (m *Machine) FailureReports(now time.Duration, id string) (int, error) {
 	return all, nil
 }
 
-// judge turns PFAIL into FAIL if a majority of the voters agrees. Not in the first T/2 after this node was in a minority: when
-// a network heals, the first two who meet agree that they have not heard of anybody else.
+// judge turns PFAIL into FAIL if a majority of the voters agrees. It waits for T/2 after this node was in a minority:
+// when a partition heals, the first nodes to reconnect would agree that all others have failed.
 func (m *Machine) judge(n *node) {
 	if !n.pfail || n.fail || m.now < m.timers.healing {
 		return
@@ -139,7 +139,7 @@ func (m *Machine) markFailed(n *node) {
 	}
 }
 
-// stepFail takes another node's finding that a majority agrees.
+// stepFail handles a FAIL message, which says that a majority agrees.
 func (m *Machine) stepFail(from *node, f failure) {
 	n := m.nodes[f.id]
 	if n == nil || n == m.self || n.fail || n.rec.Version.Boot != f.boot {
@@ -150,10 +150,8 @@ func (m *Machine) stepFail(from *node, f failure) {
 	m.markFailed(n)
 }
 
-// alive is called when a node has answered. PFAIL ends at once. FAIL ends at
-// once for a node without slots; a primary with slots stays FAIL for 2T, in
-// which a replica of it could be elected. Redis waits for that even if the
-// primary has no replicas; here it is back at once then.
+// alive is called when a node has answered. It clears PFAIL, and FAIL of a node without slots. A primary with slots
+// stays FAIL for 2T, so that a replica can be elected. Unlike in Redis, one without replicas is cleared at once.
 func (m *Machine) alive(n *node) {
 	switch {
 	case n.pfail:
@@ -178,9 +176,8 @@ func (m *Machine) alive(n *node) {
 	m.save(false)
 }
 
-// serves is called when a primary says that it has a lease. Then no replica of it can have
-// been elected, or be while that lasts: it has not failed, even if its answers are missing
-// still, as they may be for a while after a path was cut.
+// serves is called when a primary reports that it has a lease. No replica can have replaced it, or can until the lease
+// expires. So it has not failed, even if its replies are still missing after a partition.
 func (m *Machine) serves(n *node) {
 	n.serving = m.now
 	if !n.pfail && !n.fail {
@@ -195,11 +192,11 @@ func (m *Machine) serves(n *node) {
 	m.dirty.state, m.dirty.view = true, true
 }
 
-// recovered ends FAIL. All that the node claims counts again: see DelSlots.
+// recovered clears FAIL, and restores the claims that DelSlots has removed meanwhile.
 func (m *Machine) recovered(n *node) {
 	m.emitRecovery(n)
 	n.fail = false
-	if rec, err := ParseRecord(n.raw); err == nil { // else it is known from nodes.conf only
+	if rec, err := ParseRecord(n.raw); err == nil { // a node that is known only from nodes.conf has no raw record
 		n.rec.Claims = rec.Claims
 		m.dirty.claims = true
 	}

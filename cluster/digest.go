@@ -44,8 +44,8 @@ func (c *core) documentHash() uint64 {
 	return c.doc.stamp() + c.doc.version
 }
 
-// sameVoters reports whether another node means the same nodes when it speaks of a majority, see lease.go. If it knows the
-// same records the difference is one of the slot tables, which may last: CLUSTER DELSLOTS changes that of one node.
+// sameVoters reports whether another node agrees on who the voters are; lease.go says why that matters. Equal records
+// are enough, because slot tables can differ permanently: CLUSTER DELSLOTS changes only one node's table.
 func (c *core) sameVoters(its knowledge) bool { return c.knowledge().matches(its) }
 
 // hash64 is FNV-1a with a final mix, so that sums of hashes spread.

@@ -1,9 +1,7 @@
-// Package cluster is the cluster's brain as a pure state machine: what a node
-// knows about the others, who owns which slot, who has failed, and what the
-// CLUSTER commands answer. It has no sockets, files, goroutines or clock. Time
-// is an argument, randomness a seed; what must happen outside comes back as a
-// Ready that the driver (package gossip) executes. The same machine therefore
-// runs under a simulated network with thousands of seeds.
+// Package cluster is the state machine of the cluster protocol. It decides who is a member, who owns each slot and who
+// has failed, and what the CLUSTER commands reply. It has no sockets, files, goroutines or clock. The time is an
+// argument, randomness comes from a seed, and all I/O is returned as a Ready, which the driver (package gossip)
+// executes. So the same code runs in a deterministic simulation.
 //
 //	   links, memberlist, timers, CLUSTER commands
 //	     |  Step  Merge  Tick  LinkUp  Meet  AddSlots ...
@@ -14,49 +12,59 @@
 //	     |
 //	     +--> *View, immutable: slots.Table, NODES, SLOTS, SHARDS, INFO
 //
-// # Words
+// # Where to start
 //
-//   - Record: what a node says about itself: addresses, shard, role,
-//     configEpoch, claimed slots. Only its owner writes it; its Version is
-//     (boot counter, sequence), and the newest wins. Records travel as opaque
-//     bytes, so that fields of a newer release survive an older relay.
-//   - Capabilities: flags in a record for the optional bus features that its
-//     node supports (capability.go).
-//   - Boot: one life of a node's process; its counter is persisted.
-//   - Membership: last-writer-wins map id -> (version, member or forgotten).
-//     Records of those who are not members are ignored. FORGET raises the
-//     version; only MEET turns forgotten back into member.
-//   - Claim: a slot in a primary's record. Binding: an entry in this node's own
-//     slot table. They differ: see bind.go for when a claim changes a binding.
-//   - Delta: membership entries and records, the unit of gossip.
-//   - Digest: a hash over all versions that a node knows. Heartbeats carry it;
-//     two nodes whose digests stay different compare versions (sync.go). So
-//     everything converges even if every broadcast is lost.
-//   - Owner: a primary that owns slots.
-//   - Voter: a node that counts for majorities (quorum.go): an owner or, with fixed
-//     voters, a node on the list in the cluster document (voters.go).
-//   - Shard: a primary and its replicas; they share a shard id.
-//   - Election: a replica whose primary has failed gets the place if a majority of
-//     the voters gives it their votes for an epoch (elect.go, vote.go).
-//   - Lease: until when a primary may serve, which a majority's answers renew
-//     (lease.go). "Clear" is the answer that does.
-//   - Handover: a failover that was asked for, without a loss (failover_manual.go).
-//   - Comeback: the moment after a primary's start in which it finds out whether a
-//     replica has more than it has (restart.go).
-//   - Gift, trial: slots that pass from one primary to another in one step are given
-//     away by the one, and claimed on trial by the other until a majority knows (migration.go).
-//   - Open slot: an importing or migrating slot. Replicas keep a copy of that state
-//     and inherit it in a failover (openslots.go).
-//   - Provisional epoch: a configEpoch that no majority has accepted yet. It cannot
-//     outrank the replica that has replaced its owner (epoch_fence.go).
-//   - In-sync set: with cluster-durability sync, the nodes of a shard that have every acknowledged
-//     write. Only they can be elected (insync*.go).
-//   - Step: what the autopilot does next, as the cluster document says (pilot.go).
-//   - Shared state: the settings, users and libraries of the whole cluster. The document names its version (shared.go).
-//   - Rolled back: a node that was started from an old copy of its directory (savecount.go, rollback.go).
-//     Independently of that, a replica checks its primary before it takes a snapshot (resync.go).
-//   - Orphan: a primary that has lost its replicas; a spare one of another shard
-//     moves to it (replica_migration.go).
+// Read ready.go for the contract with the driver, then core.go and machine.go. The type core holds the topology and
+// the output. Machine adds membership, slot ownership and failover:
+//
+//	receive.go, message.go    dispatch and kinds of bus messages
+//	record.go, capability.go  what a node announces about itself; optional bus features
+//	meet.go, members.go       handshakes; merging memberships and records
+//	heartbeat.go, sync.go     heartbeats; repair after lost broadcasts
+//	detect.go                 PFAIL and FAIL
+//	quorum.go, lease.go       what a majority is; when a primary may serve
+//	state.go                  cluster_state
+//	elect.go, vote.go         the candidate's and the voter's side of an election
+//	failover_manual.go        CLUSTER FAILOVER, and the failover before a shutdown
+//	bind.go, epoch*.go        which claim wins a slot; provisional epochs cannot undo a failover
+//	role.go, loss.go          becoming a replica; deleting the keys of lost slots
+//	openslots*.go             importing and migrating slots, which replicas inherit
+//	replica_migration.go      moving a spare replica to a primary that has lost its own
+//	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts
+//	savecount.go, rollback.go a start from an old copy of the node's directory
+//	resync.go                 a replica's check of its primary before a full resynchronization
+//	conf*.go                  nodes.conf
+//	admin_*.go, view*.go      CLUSTER commands that change state, and those that read it
+//	events*.go                CLUSTER EVENTS
+//
+// Five parts have types of their own. A part sees the core, and declares each other method that it needs. Its exported
+// entry points are in api_*.go. Give a new concern such a type.
+//
+//	fixedVoters  voters*.go     the cluster document, its Raft group and the choice of voters
+//	inSyncSet    insync*.go     which replicas have every acknowledged write, and can be elected
+//	migrator     migration*.go  the transfer of ownership in an atomic slot migration
+//	pilot        pilot*.go      commits and executes the steps that package autopilot plans
+//	sharing      shared*.go     replicates the shared settings, users and libraries
+//
+// sim_test.go is the simulation. To test a new situation, add a script to testdata/cluster (see story_test.go).
+//
+// # Terms
+//
+//   - Record: a node's addresses, shard, role, configEpoch and claimed slots. Only that node writes it, and the newest
+//     Version wins. Records are forwarded as opaque bytes, so an older release keeps the fields of a newer one.
+//   - Boot, or life: an incarnation of a node's process. Its counter is saved.
+//   - Membership: whether a node ID is a member or forgotten. The highest version wins. FORGET raises the version, and
+//     only MEET readmits a node. Records of non-members are ignored.
+//   - Claim: a slot in a primary's record. Binding: an entry in this node's slot table.
+//   - Delta: memberships and records, the unit of gossip.
+//   - Digest: a hash of all versions that a node knows, sent in heartbeats. Nodes whose digests stay different compare
+//     their versions, so they converge even if every broadcast is lost.
+//   - Owner: a primary with slots.
+//   - Voter: a node that counts for a majority: an owner or, with fixed voters, a node that the cluster document lists.
+//   - Clear: the flag in a voter's reply that renews a lease.
+//   - History: a hash of a replication ID.
+//   - Move: an atomic slot migration. The source releases the slots (SavedGift). The target's claim is provisional
+//     (Record.TrialOf) until a majority knows it.
 //
 // # States of a peer
 //
@@ -64,38 +72,26 @@
 //	(address) ------> handshake -------------------> member --- FORGET ---> forgotten
 //	                      |                         /   ^  \                 |
 //	                 timeout: dropped      no answer|   |   |                +-- MEET --> member
-//	                                        for T   v   |answer
+//	                                        in time v   |answer
 //	                                              PFAIL-+
 //	                                                |  majority of voters reports it
 //	                                                v
-//	                                              FAIL  (cleared by Redis' rules, or a lease: detect.go)
+//	                                              FAIL  (cleared by Redis' rules, or by a lease)
 //
 // # Memory and concurrency
 //
-// A Machine belongs to one goroutine, the driver. A View is immutable but for
-// the heartbeat times, which are atomics shared with the machine, so that a
-// heartbeat does not rebuild the view. Byte slices handed in are not kept; byte
-// slices handed out are not touched again.
+// A Machine belongs to one goroutine. A View is immutable except for the heartbeat times, which are atomics, so that a
+// heartbeat does not rebuild it. The machine keeps no byte slice that it is given, and changes none that it has returned.
 //
 // # Trust
 //
-// Members believe each other, as in Redis. What one says is bounded and checked
-// before it counts, and an epoch far beyond all others counts for nothing (epoch.go).
-// So a member with a damaged nodes.conf, or a hostile one, can neither crash the
-// others nor use up the epochs, nor take every slot with the greatest of them.
+// Members trust each other, as in Redis. Their messages are bounded and validated, and an implausibly high epoch is
+// ignored (epoch.go). So a damaged or hostile member cannot crash the others or exhaust the epochs.
 //
-// That is where it ends. With the next epoch a member gets the slots that it claims,
-// which is how SETSLOT and CLUSTER FAILOVER TAKEOVER work; it can say that others have
-// failed or are forgotten; its own clients hear from it what it likes. FORGET puts a
-// damaged node out. Against a hostile one only cluster-secret helps, see package gossip.
+// A member can still take any slot with the next epoch, as SETSLOT and CLUSTER FAILOVER TAKEOVER do. It can report
+// others as failed or forgotten, and tell its own clients anything. CLUSTER FORGET removes a damaged node. Only an
+// authenticated bus keeps a hostile one out: see package gossip.
 //
-// # Where to start
-//
-// ready.go for the contract, machine.go for the entry points, then bind.go
-// (slots), detect.go (failure), lease.go and elect.go (failover), members.go
-// (membership), meet.go and files.go (data files). events.go reports what happened. What clusters go through is told by the stories in
-// testdata/cluster, which run on the simulation (story_test.go).
-//
-// Sources: the Redis Cluster specification (https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/)
-// for epochs, failure detection and slot rules.
+// The rules for epochs, failure detection and slots follow the Redis Cluster specification:
+// https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/
 package cluster

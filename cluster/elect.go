@@ -5,25 +5,25 @@ import (
 	"time"
 )
 
-// A replica whose primary has failed asks the voters for its place: for the next epoch,
-// which a voter gives away once. The best replica asks at once, others after it, so that
-// they rarely take votes from each other; one that cannot win any more asks again for a
-// later epoch. Source: the Redis Cluster specification, "Replica election and promotion";
-// the delays there are fixed, here they follow cluster-node-timeout.
+// A replica whose primary has failed requests votes for the next epoch. Each voter votes once per epoch. The best
+// replica starts at once and the others later, so that they rarely split the vote. A replica that can no longer win
+// retries with a later epoch.
+//
+// This follows "Replica election and promotion" in the Redis Cluster specification. Its delays are fixed, while ours
+// scale with cluster-node-timeout (T).
 
-// election is a replica's attempt to become the primary of its shard. The zero value is
-// none.
+// election is a node's attempt to become the primary of its shard. The zero value means that there is none.
 type election struct {
-	start time.Duration   // when it asks for votes; 0: that is not planned
-	epoch uint64          // that it asks for; 0: it has not asked yet
-	asked time.Duration   // when it did so first
-	again time.Duration   // when those who have not answered are asked once more
-	votes map[string]bool // who has answered, and whether with a vote
-	over  []string        // those who have voted, and of whom the primary has no lease any more
-	least time.Duration   // for how long the votes hold
-	most  time.Duration   // and the lease that the primary may have of those who voted
-	open  []openVote      // what those who voted have voted for, too
-	wants string          // the primary's id
+	start time.Duration   // when it will request votes, or 0 if that is not planned
+	epoch uint64          // 0 until it has requested votes
+	asked time.Duration   // the time of the first request
+	again time.Duration   // when the request is repeated to voters that have not replied
+	votes map[string]bool // by voter: whether it has granted its vote
+	over  []string        // the voters whose renewals of the old primary's lease have expired
+	least time.Duration   // how long the votes count as a lease
+	most  time.Duration   // the longest lease that these voters may have given the old primary
+	open  []openVote      // their other open votes
+	wants string          // the ID of the primary to replace
 
 	floor time.Duration // see electionLimit
 }
@@ -43,15 +43,15 @@ type failoverState struct {
 	hasty     bool   // that primary was so new that its own predecessor may still serve
 }
 
-// What an election takes, as parts of T.
+// The durations of an election, as divisors of T.
 const (
-	electionTimeout = 4  // an attempt without a majority is given up
-	rankDelay       = 8  // a replica waits so long for each better one
-	shardDelay      = 20 // and for each other shard that has failed, too
+	electionTimeout = 4  // until an attempt without a majority is abandoned
+	rankDelay       = 8  // the delay for each better replica
+	shardDelay      = 20 // the delay for each other failed shard
 	askEvery        = 20
 )
 
-// tickElection does what is due; called when the own primary fails, and at each tick.
+// tickElection starts or advances an election. It runs at each tick, and when this node's primary fails.
 func (m *Machine) tickElection() {
 	if m.self.owner() {
 		m.tickOwnPlace()
@@ -83,7 +83,7 @@ func (m *Machine) tickElection() {
 	m.goOn(p)
 }
 
-// goOn does what is due in an election that is planned.
+// goOn advances a planned election.
 func (m *Machine) goOn(p *node) {
 	e := &m.election
 	switch {
@@ -100,14 +100,14 @@ func (m *Machine) goOn(p *node) {
 	}
 }
 
-// counting reports whether votes count that arrive now.
+// counting reports whether a vote that arrives now still counts.
 func (m *Machine) counting() bool {
 	e := &m.election
 	return e.epoch != 0 && m.now-e.asked <= m.electionLimit()
 }
 
-// tickOwnPlace has a primary elected for its own place if others may have lost it to a replica
-// that does not say so: it gets no lease of those who voted for that one.
+// tickOwnPlace has a primary re-elected if voters have voted for one of its replicas and never learned the result.
+// Until then they do not renew its lease.
 func (m *Machine) tickOwnPlace() {
 	doubt := m.contested(m.self.id)
 	for _, n := range m.order {
@@ -123,7 +123,7 @@ func (m *Machine) tickOwnPlace() {
 	}
 }
 
-// hindrance says why this replica may not take the place of its primary, "" if it may.
+// hindrance says why this replica may not replace its primary, or returns "".
 func (m *Machine) hindrance(p *node) string {
 	if m.self.rolledBack() {
 		return "This replica was started from an old copy of its directory."
@@ -154,7 +154,7 @@ func (m *Machine) hindrance(p *node) string {
 	return ""
 }
 
-// plan lets better replicas, and other shards, go first.
+// plan schedules an election after those of better replicas and of other shards.
 func (m *Machine) plan(p *node) {
 	rank, others := m.rankFor(p), 0
 	for _, n := range m.order {
@@ -173,7 +173,7 @@ func (m *Machine) plan(p *node) {
 	}
 }
 
-// rankFor counts the replicas that should take the place of p rather than this one, unless it was told to.
+// rankFor counts the replicas that are better candidates to replace p. It is 0 in a manual failover.
 func (m *Machine) rankFor(p *node) (rank int) {
 	if m.failover.manual.elects() {
 		return 0
@@ -186,11 +186,10 @@ func (m *Machine) rankFor(p *node) (rank int) {
 	return rank
 }
 
-// better reports whether another replica of the own shard should go first: it has more,
-// or the same and wins the tie.
+// better reports whether another replica of this shard has more data, or the same data and wins the tie.
 func (m *Machine) better(n *node) bool {
 	offset := n.pulse.offset.Load()
-	if n.history != m.data.History { // nobody can say who has more
+	if n.history != m.data.History { // offsets of different replication IDs cannot be compared
 		return offset != 0 && m.winsTie(n)
 	}
 	return offset > m.data.Offset || offset == m.data.Offset && m.winsTie(n)
@@ -211,7 +210,7 @@ func (m *Machine) winsTie(n *node) bool {
 	return more < 0 || more == 0 && n.id < m.self.id
 }
 
-// stand begins to ask for votes. The epoch is on the disk before anybody hears of it.
+// stand starts the election. The new epoch is synced before the requests are sent.
 func (m *Machine) stand(p *node) {
 	m.epochs.current = min(m.epochs.current+1, maxEpoch)
 	m.election.epoch, m.election.asked = m.epochs.current, m.now
@@ -223,7 +222,7 @@ func (m *Machine) stand(p *node) {
 	m.ask(p)
 }
 
-// ask asks the voters that have not answered.
+// ask requests the votes that are missing.
 func (m *Machine) ask(p *node) {
 	e := &m.election
 	e.again = m.now + m.cfg.NodeTimeout/askEvery
@@ -242,7 +241,7 @@ func (m *Machine) askFor(p *node) *ask {
 	}
 }
 
-// stepVote takes a voter's answer.
+// stepVote handles a voter's reply.
 func (m *Machine) stepVote(from *node, v vote) {
 	e := &m.election
 	m.sawEpoch(v.current)
@@ -283,13 +282,13 @@ func (e *election) earlierShards() int {
 	return len(places)
 }
 
-// hasVotes reports whether the votes that are there make this node the primary in place of its own.
+// hasVotes reports whether this replica has enough votes to replace its primary.
 func (m *Machine) hasVotes() bool {
 	return m.counting() && m.election.wants == m.self.rec.Primary && m.hasMajority(m.nodes[m.election.wants])
 }
 
-// retry plans another attempt, for another epoch. A manual failover goes on without votes for now. Who is not the best leaves out
-// as much as an attempt takes: those who have voted for it hear that it has not won, and are free to vote for a better one.
+// retry plans another attempt with a new epoch. A manual failover pauses the primary first. A replica waits one
+// election timeout for each better one, so that its voters learn that it has lost and can vote for those.
 func (m *Machine) retry() {
 	p := m.nodes[m.self.rec.Primary]
 	if p != nil && m.failover.manual.stage == manualVoting {
@@ -325,7 +324,7 @@ func (m *Machine) win() {
 	m.emitWin(p, e.epoch)
 	m.lease.electedAt, m.lease.votesLast = e.asked, e.least
 	m.failover.hasty = m.now < p.leads+outlast(m.cfg.lease())
-	if !over && !m.failover.manual.paused { // the primary before may still serve
+	if !over && !m.failover.manual.paused { // the old primary may still serve
 		m.lease.notBefore = m.now + outlast(e.most)
 	}
 	if over {
@@ -333,7 +332,7 @@ func (m *Machine) win() {
 	} else {
 		m.sync.keepFormerPrimary(m.now + outlast(e.most))
 	}
-	for _, o := range e.open { // what others have voted for binds this voter, too
+	for _, o := range e.open { // as a new voter, it is bound by the open votes of its voters
 		if o.place != p.id && m.primariesVote() {
 			m.inheritVote(o)
 		}
@@ -346,7 +345,8 @@ func (m *Machine) win() {
 	}
 }
 
-// keepPlace ends the doubt whether this primary has lost its place. What it was about to get back it has.
+// keepPlace completes the re-election of this primary. It also keeps the slots that it was taking back from a
+// migration.
 func (m *Machine) keepPlace(epoch uint64) {
 	m.election = election{}
 	m.migration.keepReleased()
@@ -356,20 +356,20 @@ func (m *Machine) keepPlace(epoch uint64) {
 	m.begin(epoch)
 }
 
-// begin is the start of this node as the primary of an epoch.
+// begin makes an epoch this primary's configEpoch, after an election or a takeover.
 func (m *Machine) begin(epoch uint64) {
 	m.endVotes(func(o *openVote) bool { return o.place == m.self.id && o.epoch <= epoch })
 	m.lease.mustKnow = m.own.seq + 1 // the record that Ready is about to write
 	m.epochs.current = max(m.epochs.current, epoch)
-	if m.epochs.lastVote < epoch { // as a voter it must not give away the epoch that it has
+	if m.epochs.lastVote < epoch { // it must not vote for another node in its own epoch
 		m.epochs.lastVote, m.ballots.votedFor = epoch, m.self.id
 	}
 	m.setConfigEpoch(epoch)
 	m.dirty.state, m.dirty.tellAll = true, true
 }
 
-// takeOver gives this replica the slots of its primary, and tells everybody. A forced promotion (FORCE or TAKEOVER)
-// does not wait for the lease of the old primary to expire.
+// takeOver gives this replica the slots of its primary, and announces that. A forced promotion (FORCE or TAKEOVER) does
+// not wait for the lease of the old primary to expire.
 func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	if m.self.rec.Forced = forced; forced {
 		m.lease.notBefore = 0
@@ -381,13 +381,13 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.trackUnsaved()
 	m.sync.inheritSet(p, epoch)
 	m.wantReplica(true)
-	stray := p.rec.Incoming // keys that came in for slots that are not the primary's,
+	stray := p.rec.Incoming // slots that may have keys here, although the primary did not own them
 	stray.Union(&p.rec.Claims)
 	for s, n := range &m.bound {
 		if n == p {
 			stray.Remove(slotOf(s))
 			m.bind(slotOf(s), m.self)
-		} else if n != nil && n.claimsProvisionally(slotOf(s)) || m.importing[slotOf(s)] != nil { // or are not lost yet
+		} else if n != nil && n.claimsProvisionally(slotOf(s)) || m.importing[slotOf(s)] != nil { // not decided yet
 			stray.Remove(slotOf(s))
 		}
 	}
@@ -402,8 +402,8 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.begin(epoch)
 }
 
-// tellAll sends the own record to everybody who can be reached: what changed cannot wait
-// for gossip. Without otherReplicas, it leaves out the replicas of other shards.
+// tellAll sends this node's record to all connected nodes, for changes that cannot wait for gossip. Without
+// otherReplicas, it leaves out the replicas of other shards.
 func (m *Machine) tellAll(otherReplicas bool) {
 	body := m.appendNode([]byte{byte(kindDelta), deltaFormat}, m.self.id)
 	for _, n := range m.order {

@@ -12,7 +12,7 @@ import (
 	"clusternode/slots"
 )
 
-// A slot has moved when a node of another shard newly claims it, the claim is not on trial, and the slot table agrees.
+// A slot has moved when a node of another shard newly claims it, the claim is not provisional, and the slot table agrees.
 // The table alone would not do: it changes back and forth while SETSLOT commands and records overtake each other.
 
 // slotRunGap is the longest pause between two moves that are reported as one event.

@@ -6,34 +6,32 @@ import (
 	"time"
 )
 
-// The lease keeps two primaries of one slot from serving at once, as long as the rates of
-// their clocks differ by no more than 6%. A primary serves for leaseShare of T after the moment at which it
-// sent the last heartbeats that a majority of the voters answered with "clear". A voter
-// votes for a replica only when what it said to the primary last is over. After that it says
-// "clear" to that primary no more before it knows how the election ended: its vote is open
-// (openVote). So of the majority that a new primary needs and the one that the old one needs,
-// somebody refuses one of the two.
+// The lease keeps two primaries from serving one slot at the same time, provided that their clock rates differ by at
+// most 6%. T is cluster-node-timeout. A primary's "place" is its role as the primary of its shard.
 //
-// While the primaries vote, an election also changes who the voters are: the new primary is one in the place of the
-// old. Those who have not heard of it must not make a majority with the old one, as the new
-// one and the others may be another. So
-//   - a voter says with every answer and vote whose places are contested by its open votes. Who
-//     counts its answer does not count those voters (displaced, granted): each majority of before
-//     has somebody who voted, so it is none without them;
-//   - a new primary takes over the open votes of those who voted for it. It gives nobody a lease,
-//     and no vote, before what the old one may have said is over (leaseGiven);
-//   - a voter votes and says "clear" only for nodes that know the same voters, with the same
+// A voter renews a lease by setting the "clear" flag in its reply to a heartbeat. A primary serves for leaseShare of T
+// from the time at which it sent the last heartbeats that a majority of the voters cleared. A voter votes for a replica
+// only after its last renewal for the primary has expired. The vote is then open (openVote): the voter does not renew
+// that primary's lease until it knows the result. The majorities of the old and the new primary overlap, so at least
+// one voter refuses one of them.
+//
+// While the primaries vote, an election also replaces a voter. Nodes that have missed it must not form a majority with
+// the old primary, because the new primary may form another with the rest. Three rules prevent that:
+//   - Each reply and vote names the voters whose places the sender's open votes contest. A node
+//     that counts the reply must exclude those voters from its quorum (displaced, granted).
+//     Every old majority includes a node that has voted, so it learns whom to exclude.
+//   - A new primary inherits the open votes of its voters. It gives no lease and no vote until
+//     any lease that the old primary may have renewed has expired (leaseGiven).
+//   - A voter gives votes and leases only to nodes that know the same voters, with the same
 //     configEpochs (sameVoters).
 //
-// A vote stays open until the candidate says that it has not won (electionsOver), or is known
-// as the primary, or the place has gone to somebody by a later election. If the candidate is
-// gone, another replica can be elected, or the primary itself, which then stands for its own
-// place (tickOwnPlace). This is how Paxos chooses one value after another: a vote accepts the
-// holder of a place, the epoch is the ballot (L. Lamport, "Paxos Made Simple", 2001).
+// A vote stays open until the candidate reports that it has lost (electionsOver), is known as the primary, or a later
+// election has filled the place. If the candidate is gone, another replica can be elected, or the primary can be
+// re-elected (tickOwnPlace). This is a sequence of Paxos decisions, in which the value is the holder of a place and the
+// ballot is the epoch (L. Lamport, "Paxos Made Simple", 2001).
 //
-// CLUSTER FAILOVER FORCE and TAKEOVER override the lease. The new primary serves at once, and
-// the old one may serve too until it learns of the failover or its lease expires. In a synchronous
-// shard, only TAKEOVER does.
+// CLUSTER FAILOVER FORCE and TAKEOVER override the lease. The new primary serves at once, and the old one may serve too
+// until it learns of the failover or its lease expires. In a synchronous shard, only TAKEOVER does.
 
 // leaseState is a primary's lease, and its inputs besides the voters' replies.
 type leaseState struct {
@@ -52,11 +50,11 @@ type leaseState struct {
 	scratch []time.Duration // of majorityUntil
 }
 
-// leaseShare is the part of T for which a majority's answers hold.
+// leaseShare is the length of a lease, as a fraction of T.
 const leaseShare = 0.9
 
-// promise is for how long a voter's "clear" or vote holds, in units of promiseUnit. cluster-node-timeout may differ from node
-// to node, as while it is being changed: who counts on a promise goes by the shorter time of both.
+// promise is how long a voter's renewal or vote is valid, in units of promiseUnit. Nodes can have different timeouts,
+// for example during a change. The primary then uses the shorter time.
 type promise uint16
 
 const promiseUnit = 10 * time.Millisecond
@@ -72,8 +70,8 @@ func (c *Config) lease() time.Duration { return c.promise().lasts() }
 // outlast is how long this node waits for a time to pass on another node, whose clock may be up to 6% slower.
 func outlast(d time.Duration) time.Duration { return d + d/15 }
 
-// holds is until when the word counts that a voter gave at a time. What was said before a manual failover holds only while that keeps
-// the writes back: the replica that asked for it may have won.
+// holds returns when a voter's renewal expires. One from before a manual failover expires with the pause of writes at
+// the latest, because the replica may have won.
 func (m *Machine) holds(said, promised time.Duration) time.Duration {
 	end, until := said+min(promised, m.cfg.lease()), m.failover.yielding.until
 	switch {
@@ -85,11 +83,11 @@ func (m *Machine) holds(said, promised time.Duration) time.Duration {
 	return end
 }
 
-// forever is a lease that nothing ends: of nodes that need none.
+// forever is the lease of a node that needs none.
 const forever = time.Duration(math.MaxInt64)
 
-// leaseEnds works out until when this node may serve the slots that it owns, 0 if no
-// majority has answered. An answer counts if it knows this node as a primary.
+// leaseEnds computes until when this node may serve its slots. It returns 0 if no majority has replied. A reply counts
+// only if the voter knows this node as a primary.
 func (m *Machine) leaseEnds() time.Duration {
 	if !m.self.owner() || m.soleVoter() && !m.contested(m.self.id) {
 		return forever
@@ -104,18 +102,19 @@ func (m *Machine) leaseEnds() time.Duration {
 		return 0
 	})
 	end = max(end, m.carriedLease())
-	if m.lease.electedAt != 0 { // the votes are as good as answers
+	if m.lease.electedAt != 0 { // the votes count as renewals
 		end = max(end, m.holds(m.lease.electedAt, m.lease.votesLast))
 	}
 	return max(end, 0)
 }
 
-// answered reports whether a voter has said "clear", in this node's present role.
+// answered reports whether a voter has renewed the lease since this node got its present role.
 func (m *Machine) answered(n *node) bool {
 	return m.votes(n) && n.cleared != 0 && n.cleared >= m.confirm
 }
 
-// ownAnswer is when this voter can have said "clear" to itself last: before it voted for another node.
+// ownAnswer returns the time of this voter's last renewal of its own lease: now, or when it voted for a node to replace
+// it.
 func (m *Machine) ownAnswer() time.Duration {
 	at := m.now
 	for i := range m.ballots.open {
@@ -126,7 +125,8 @@ func (m *Machine) ownAnswer() time.Duration {
 	return at
 }
 
-// displaced are the ids of the voters that may have lost their places by a vote of this node, or of one whose answer counts.
+// displaced returns the IDs of the voters that may have been replaced, according to the open votes of this node and of
+// the voters whose replies count.
 func (m *Machine) displaced() []string {
 	ids := m.contestedVoters()
 	for _, n := range m.order {
@@ -137,9 +137,8 @@ func (m *Machine) displaced() []string {
 	return ids
 }
 
-// renewLease works the lease out. What is taken away is so at once. What is given waits for
-// the view that goes with it: a primary that learns of its successor needs no lease any
-// more, and would serve by the slot table of before.
+// renewLease computes the lease. A shorter lease is published at once, but a longer one only with the next view.
+// Otherwise a replaced primary, which needs no lease, would serve with its old slot table.
 func (m *Machine) renewLease() {
 	m.lease.end = m.leaseEnds()
 	if m.now < m.lease.notBefore || m.whyDistrusted() != "" {
@@ -153,11 +152,11 @@ func (m *Machine) renewLease() {
 	}
 }
 
-// Published is called when the view of the last Ready is in effect, or there was none.
+// Published must be called once the view of the last Ready is in effect, also if it had none.
 func (m *Machine) Published() { m.lease.published.Store(int64(m.lease.end)) }
 
-// Lease is until when this node may serve the slots that it owns, on the machine's clock.
-// Others read it while the machine works.
+// Lease holds the time, on the machine's clock, until which this node may serve its slots. Other goroutines may read
+// it.
 func (m *Machine) Lease() *atomic.Int64 { return m.lease.published }
 
 // leased reports whether the node may serve now.

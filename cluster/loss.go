@@ -6,18 +6,19 @@ import (
 	"clusternode/slots"
 )
 
-// loss is slots whose keys are to be deleted, as they belong to another node now. That waits until a majority of the voters knows: before
-// that a replica of this node could be elected for them, and would have deleted the keys, too.
+// loss holds the slots whose keys must be deleted because another node owns them now. The deletion waits until a
+// majority of the voters knows that. Before, a replica of this node could be elected for these slots after it has
+// replicated the deletion.
 type loss struct {
 	slots slots.Set
 	seq   uint64    // of the record that a majority has to know
 	next  slots.Set // for the next record
-	open  bool      // there are any in slots or next
+	open  bool      // slots or next is not empty
 
 	unconfirmed unconfirmedLoss
 }
 
-// loseKeys has the keys of slots deleted. If the node ends before that is done, it goes on after its next start.
+// loseKeys schedules the deletion of the keys of slots. It continues after a restart.
 func (m *Machine) loseKeys(taken *slots.Set) {
 	m.loss.next.Union(taken)
 	m.loss.open = true
@@ -27,7 +28,7 @@ func (m *Machine) loseKeys(taken *slots.Set) {
 	m.logf(LogNotice, "%d slots are now owned by other nodes: deleting their keys from this node", taken.Len())
 }
 
-// deleteLost is called by Ready when the own record is up to date.
+// deleteLost sets Ready.Lost once that is safe. This node's record must be up to date.
 func (m *Machine) deleteLost() {
 	l := &m.loss
 	if !l.open || m.lacksHistories() {
@@ -59,7 +60,7 @@ func (m *Machine) deleteLost() {
 func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
 	m.at(now)
 	gone := *set
-	gone.Subtract(&m.loss.slots) // these came, and were lost, once more since
+	gone.Subtract(&m.loss.slots) // these were regained and lost again meanwhile
 	gone.Subtract(&m.loss.next)
 	m.doomed.Subtract(&gone)
 	m.files.directory.oldKeys = m.files.directory.oldKeys && !m.doomed.Empty()
@@ -73,8 +74,8 @@ func (m *Machine) forgetMoves() {
 	m.doomed, m.loss = slots.Set{}, loss{}
 }
 
-// provisionalClaimEnded draws the consequences of the end of another node's trial for the successor of
-// who gave the slots.
+// provisionalClaimEnded completes a migration whose source this node has replaced. It deletes the keys if the target
+// has kept the slots, and otherwise takes the slots back.
 func (m *Machine) provisionalClaimEnded(n *node, old *Record) {
 	heir := old.TrialOf != "" && old.TrialOf == m.failover.deposed && old.TrialOver <= m.failover.deposedBy && m.self.primary()
 	if !heir || n.rec.TrialOf == old.TrialOf {

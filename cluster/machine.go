@@ -108,11 +108,11 @@ func (m *Machine) connectParts() {
 	m.sharing = sharing{core: c, voters: &m.voters, pilot: &m.pilot}
 }
 
-// Configure takes a changed configuration.
+// Configure applies a changed configuration.
 func (m *Machine) Configure(now time.Duration, cfg Config) {
 	m.at(now)
 	if cfg.NodeTimeout < m.cfg.NodeTimeout {
-		for _, n := range m.order { // what is due by then may be late by now
+		for _, n := range m.order { // heartbeats that were planned with the old timeout would be late
 			n.nextPing = m.now
 		}
 	}
@@ -131,17 +131,16 @@ func (m *Machine) Configure(now time.Duration, cfg Config) {
 	m.dirty.state, m.dirty.view = true, true
 }
 
-// ID is the node's id.
+// ID returns the node ID.
 func (m *Machine) ID() string { return m.self.id }
 
-// Boot is the life of the node that the machine speaks for.
+// Boot identifies the node's current incarnation.
 func (m *Machine) Boot() Boot { return m.own.boot }
 
-// TickEvery is how often Tick wants to be called; it follows cluster-node-timeout.
+// TickEvery returns the interval between calls of Tick. It depends on cluster-node-timeout.
 func (m *Machine) TickEvery() time.Duration { return m.cfg.tickEvery() }
 
-// State is everything that the node would tell others, as one Delta for
-// push/pull. It may be longer than MaxMessage.
+// State encodes all memberships and records as one delta, for memberlist's push/pull. It may be longer than MaxMessage.
 func (m *Machine) State() []byte {
 	b := []byte{deltaFormat}
 	for _, id := range m.sortedMembers() {
@@ -150,8 +149,8 @@ func (m *Machine) State() []byte {
 	return b
 }
 
-// rawRecord is the encoded record of a member, nil if there is none to pass on. What is known from nodes.conf only is left
-// to the node itself, unless that has failed: then it may never come.
+// rawRecord returns the encoded record of a member, or nil if there is none to forward. A record from nodes.conf is
+// forwarded only if its node has failed, because that node may never send it again.
 func (m *Machine) rawRecord(id string) []byte {
 	if id == m.self.id {
 		return m.own.encoded
@@ -166,7 +165,7 @@ func (m *Machine) rawRecord(id string) []byte {
 	return n.raw
 }
 
-// Tick does what is due. See TickEvery.
+// Tick runs the timers. See TickEvery.
 func (m *Machine) Tick(now time.Duration) {
 	m.at(now)
 	m.wakeUp()
@@ -197,15 +196,14 @@ func (m *Machine) Tick(now time.Duration) {
 		m.pruneReleasedImports()
 		m.sendAssignments()
 		m.tickReplicaMigration()
-	} else if m.timers.leaving != 0 { // who stays has answered by now, and may not live much longer
+	} else if m.timers.leaving != 0 { // the replica that stays may have answered, and that answer ages quickly
 		m.tickReplicaMigration()
 	}
 	m.dirty.state = true
 }
 
-// wakeUp notices that the machine did not run for a while (stopped process,
-// suspended computer): silence that it slept through says nothing about the
-// others, and it must learn what it missed before it serves again.
+// wakeUp detects that the process or the host was suspended. Silence during that time says nothing about the other
+// nodes, and this node must learn what it has missed before it serves again.
 func (m *Machine) wakeUp() {
 	slept := m.now - m.timers.lastTick
 	m.timers.lastTick = m.now
@@ -213,7 +211,7 @@ func (m *Machine) wakeUp() {
 		return
 	}
 	for _, n := range m.order {
-		n.since = 0 // what answers arrive now were given before
+		n.since = 0 // replies that arrive now were sent before the pause ended
 		n.nextPing = m.now
 	}
 	if slept > m.cfg.patience()/2 { // a shorter pause leaves the rest of the lease
@@ -224,7 +222,7 @@ func (m *Machine) wakeUp() {
 	}
 }
 
-// Ready returns what the calls since the last Ready led to.
+// Ready returns the work that has resulted from the calls since the last Ready.
 func (m *Machine) Ready() Ready {
 	observe := m.dirty.claims || m.dirty.record
 	if m.dirty.claims {
@@ -281,7 +279,7 @@ func (m *Machine) Ready() Ready {
 	return out
 }
 
-// appendNode appends what there is to tell about a node to a delta.
+// appendNode appends a node's membership and record to a delta.
 func (m *Machine) appendNode(b []byte, id string) []byte {
 	e := m.members[id]
 	b = appendMember(b, id, e)
@@ -291,8 +289,7 @@ func (m *Machine) appendNode(b []byte, id string) []byte {
 	return b
 }
 
-// writeRecord makes the next version of the own record from the table and the
-// rest of the machine.
+// writeRecord encodes the next version of this node's record.
 func (m *Machine) writeRecord() {
 	m.own.seq++
 	r := &m.self.rec
@@ -311,7 +308,7 @@ func (m *Machine) writeRecord() {
 	m.save(false)
 }
 
-// peers lists whom links are kept to.
+// peers lists the nodes to keep a link to.
 func (m *Machine) peers() []Peer {
 	list := make([]Peer, 0, len(m.order)-1)
 	for _, n := range m.order {

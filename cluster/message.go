@@ -49,7 +49,7 @@ var kindNames = [kinds]string{
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.
 type knowledge struct {
-	voters uint32 // the voters, their configEpochs and in-sync sets, and the epochs of slots that they have on trial
+	voters uint32 // the voters, their configEpochs and in-sync sets, and the epochs of slots that they have claimed provisionally
 	digest uint64 // the versions of all records and memberships
 }
 

@@ -9,42 +9,39 @@ import (
 	"clusternode/slots"
 )
 
-// Slots can move from one primary, the source, to another, the target, in one step. Their keys
-// and every change of them are sent by the server. When the target has everything and writes
-// to the slots wait, they change hands here:
+// In an atomic migration, the server sends the keys of some slots, and all changes of them, from the source to the
+// target. When the target has everything and writes to the slots are paused, the ownership is transferred here:
 //
-//	source                                 target                               voters
+//	source                                target                              voters
 //	  | Offer                               |                                    |
 //	  |          <------- want -----------  | Take                               |
-//	  | notes the gift on its disk          |                                    |
-//	  |          ------- given ---------->  | claims the slots on trial          |
+//	  | syncs that it has released them     |                                    |
+//	  |          ------- given ---------->  | claims the slots provisionally     |
 //	  |                                     |  ---- record, heartbeat -------->  |
 //	  |                                     |  <------------- clear -----------  |
 //	  |                                     | a majority knows: serves them      |
-//	  |          <- record, no trial -----  |                                    |
+//	  |          <--- final claim --------  |                                    |
 //	  | deletes the keys                    |                                    |
 //
-// Between "given" and the end of the trial nobody serves the slots: some milliseconds.
+// No node serves the slots between "given" and the final claim, which takes a few milliseconds.
 //
-// Whose they are in the end a majority of the voters decides, so that it is the same for
-// all who may come later, replicas that are elected included:
+// A majority of the voters decides who owns them, so that the result also binds replicas that are elected later:
 //
-//   - A voter that knows of the trial votes for no replica of the source that claims the
-//     slots. One that has voted for such a replica does not answer the target with "clear"
-//     before that election is over (promised). So one of the two cannot win.
-//   - The target gives up if no majority has answered half a node timeout after it asked for
-//     the gift, or when it starts again. It does so for good.
-//   - The configEpoch that comes with the slots is the target's at the end of the trial only, and
-//     who has answered it with "clear" votes for later ones: a replica that is elected in the
-//     target's place has the greater one, whether the trial succeeds or not.
-//   - The source keeps the keys. If it has not heard after that time whose the slots are, it
-//     asks the voters. If they are still its own for a majority, the trial can not have
-//     succeeded, and it takes them back: again on trial, as a replica of the target may know of
-//     the first one and want them. Else they are the target's, or its successor's, also if that
-//     one cannot be reached now.
+//   - A voter that knows the provisional claim votes for no replica of the source that claims
+//     the slots. One that has voted for such a replica does not reply "clear" to the target
+//     until that election is over (promised). So at most one of the two wins.
+//   - The target gives up permanently if no majority has replied half a node timeout after its
+//     request, or if it restarts.
+//   - The target gets its new configEpoch only with the final claim, and a voter that has replied
+//     "clear" votes only for later epochs. So a replica that replaces the target has a greater
+//     one, whether the claim succeeds or not.
+//   - The source keeps the keys. If it does not know the result after that time, it asks the
+//     voters. If a majority still regards it as the owner, the claim cannot have succeeded, and
+//     it takes the slots back. That claim is provisional too, because a replica of the target
+//     may know the first one. Otherwise the target or its successor owns them, even if it is
+//     unreachable.
 //
-// A claim on trial is worth more than that of the source, and less than all that come after
-// it: see rank.
+// A provisional claim beats that of the source, and loses to all later ones: see rank.
 
 // migrator is the part of Machine that transfers the ownership of slots in an atomic migration.
 type migrator struct {
@@ -132,13 +129,12 @@ func (mg *migrator) step(from *node, o moveMessage) {
 	}
 }
 
-// claimsProvisionally reports whether a claim of the node is one on trial.
+// claimsProvisionally reports whether the node's claim to a slot still needs the confirmation of a majority.
 func (n *node) claimsProvisionally(s slots.Slot) bool {
 	return n.rec.TrialOf != "" && n.rec.Incoming.Has(s)
 }
 
-// rank orders the claims to a slot: by configEpoch, and one on trial comes right after the
-// configEpoch of who gave the slot.
+// rank orders the claims to a slot by configEpoch. A provisional claim ranks just above the configEpoch of the source.
 func (n *node) rank(s slots.Slot) uint64 {
 	if n.claimsProvisionally(s) {
 		return 2*n.rec.TrialOver + 1
@@ -174,7 +170,7 @@ func (mg *migrator) heldSlots() *slots.Set {
 // worth more meanwhile.
 func (mg *migrator) moving() bool { return mg.outgoing.given() || mg.incoming.seq != 0 }
 
-// incoming are the slots whose keys come in here, or to the primary of this replica.
+// incomingSlots are the slots that this node, or its primary, is importing.
 func (mg *migrator) incomingSlots() slots.Set {
 	if p := mg.nodes[mg.self.rec.Primary]; p != nil {
 		return p.rec.Incoming
@@ -194,7 +190,7 @@ func (mg *migrator) abstains(n *node) bool {
 func (mg *migrator) appendConf(b []byte) []byte {
 	in := mg.self.rec.Incoming
 	in.Union(&mg.doomed)
-	if mg.incoming.back { // they are the gift, still
+	if mg.incoming.back { // they are saved as the outgoing migration
 		in.Subtract(&mg.incoming.slots)
 	} else if mg.incoming.seq != 0 {
 		b = fmt.Appendf(b, " %s %s", varProvisionalClaim, mg.incoming.from)

@@ -6,16 +6,15 @@ import (
 	"clusternode/slots"
 )
 
-// gift is the source's part in a move, from the moment in which everything is sent. The zero
-// value is none.
+// outgoingMigration is the source's state once it has sent all keys. The zero value means that there is none.
 type outgoingMigration struct {
 	to    string
 	slots slots.Set
 
-	// Since the slots are given away.
+	// Set when the slots are released.
 	token uint64          // of the target's Take; 0: they are only offered
 	epoch uint64          // that the target got
-	at    time.Duration   // when that was, or this life began
+	at    time.Duration   // the time of the release, or of the last restart
 	again time.Duration   // when the voters are asked next
 	mine  map[string]bool // voters for whom the slots are still this node's
 }
@@ -80,7 +79,7 @@ func (mg *migrator) retract() bool {
 	return true
 }
 
-// endOutgoing forgets a gift of which nothing is this node's any more.
+// endOutgoing ends the outgoing migration once none of its slots is bound to this node.
 func (mg *migrator) endOutgoing() {
 	if !mg.outgoing.given() {
 		return
@@ -149,7 +148,7 @@ func (mg *migrator) stepYours(from *node, o *moveMessage) {
 	}
 }
 
-// takeBack ends a gift that a majority knows nothing of.
+// takeBack reclaims released slots if a majority does not know the target's claim.
 func (mg *migrator) takeBack() {
 	g := &mg.outgoing
 	mine := func(n *node) bool { return g.mine[n.id] || n == mg.self && !claimsAny(mg.nodes[g.to], &g.slots) }

@@ -7,8 +7,7 @@ import (
 	"clusternode/slots"
 )
 
-// take is the target's part in a move, from the moment in which it has all keys. The zero
-// value is none.
+// incomingMigration is the target's state once it has all keys. The zero value means that there is none.
 type incomingMigration struct {
 	from  string
 	slots slots.Set
@@ -16,7 +15,7 @@ type incomingMigration struct {
 	began time.Duration // when it asked for the slots first
 	again time.Duration // when it asks once more
 
-	// Since the slots are claimed on trial.
+	// Set when the slots are claimed provisionally.
 	seq    uint64        // of the record that says so; 0: they are not
 	epoch  uint64        // the configEpoch that this node gets at the end
 	at     time.Duration // when it was written
@@ -121,7 +120,7 @@ func (mg *migrator) tickIncoming() {
 	}
 }
 
-// stepGiven claims the slots on trial.
+// stepGiven handles the source's release of the slots.
 func (mg *migrator) stepGiven(from *node, o *moveMessage) {
 	t := &mg.incoming
 	if t.from != from.id || t.token != o.token || t.seq != 0 || mg.now-t.began >= mg.cfg.movePatience() {
@@ -137,7 +136,7 @@ func (mg *migrator) stepGiven(from *node, o *moveMessage) {
 	mg.makeProvisionalClaim(o.over, o.epoch)
 }
 
-// makeProvisionalClaim claims the slots of the take on trial.
+// makeProvisionalClaim claims the incoming slots, and asks the voters to confirm that.
 func (mg *migrator) makeProvisionalClaim(over, epoch uint64) {
 	t := &mg.incoming
 	t.voters = t.voters[:0]
@@ -164,8 +163,8 @@ func (mg *migrator) makeProvisionalClaim(over, epoch uint64) {
 	}
 }
 
-// noteClaimAnswer is called when a voter has answered with "clear". The heartbeat may have been
-// sent before the trial; then the next one goes at once.
+// noteClaimAnswer is called when a voter has replied "clear". If the heartbeat was sent before the provisional claim,
+// it sends another at once.
 func (mg *migrator) noteClaimAnswer(n *node, sent time.Duration) {
 	t := &mg.incoming
 	switch {
@@ -179,10 +178,10 @@ func (mg *migrator) noteClaimAnswer(n *node, sent time.Duration) {
 	}
 }
 
-// knownTo reports whether a voter knows of the trial, and votes for later epochs only.
+// knownTo reports whether a voter knows the provisional claim, and votes only for later epochs.
 func (t *incomingMigration) knownTo(n *node) bool { return n.knows >= t.seq && n.reached > t.epoch }
 
-// settled reports whether a majority of those who voted before the trial knows of it.
+// settled reports whether a majority of the voters from before the provisional claim knows it.
 func (mg *migrator) settled() bool {
 	knows := func(n *node) bool {
 		return n == mg.self && !mg.host.promised(n) && !(n.rec.sync.on() && mg.host.contested(n.id)) || n != nil && n != mg.self && mg.incoming.knownTo(n)
@@ -197,7 +196,7 @@ func (mg *migrator) settled() bool {
 	return !late && (!mg.primariesVote() || know > len(mg.incoming.voters)/2) && mg.listsAgree(knows)
 }
 
-// finishIncoming ends the trial: the slots are this node's.
+// finishIncoming makes the provisional claim final.
 func (mg *migrator) finishIncoming() {
 	t := mg.incoming
 	mg.endProvisionalClaim()
@@ -218,7 +217,7 @@ func (mg *migrator) beingReplaced() bool {
 	})
 }
 
-// abortIncoming leaves the slots to who gave them.
+// abortIncoming leaves the slots to the source.
 func (mg *migrator) abortIncoming(why string) {
 	t := mg.incoming
 	mg.logf(LogWarning, "Failed to take ownership of %d slots from node %s: %s", t.slots.Len(), t.from, why)

@@ -42,7 +42,7 @@ func TestMovesInConf(t *testing.T) {
 	require.Equal(t, set("3 5-7"), r.View.Held)
 	require.Nil(t, r.Lost)
 
-	// What came in goes, and what the target had on trial is the source's again.
+	// What came in goes, and what the target had claimed provisionally is the source's again.
 	m.migration.outgoing = outgoingMigration{}
 	require.NoError(t, m.Import(0, p.id, set("150-160 170")))
 	again, r = restart(m)
@@ -71,7 +71,7 @@ func TestMovesInConf(t *testing.T) {
 	require.Equal(t, set("170"), r.Lost)
 }
 
-// TestEpochOfMove: slots on trial do not make what else the target has worth more, and voters
+// TestEpochOfMove: provisional claims do not make what else the target has worth more, and voters
 // have to know that the epoch is gone before it counts.
 func TestEpochOfMove(t *testing.T) {
 	m := lone(nil)

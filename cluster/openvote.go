@@ -165,7 +165,7 @@ func (r *reader) openVotes() []openVote {
 }
 
 // promised reports whether this node has voted for a replica that wants slots which the node n
-// has on trial, and may have been elected.
+// has claimed provisionally, and may have been elected.
 func (m *Machine) promised(n *node) bool {
 	if n.rec.TrialOf == "" {
 		return false

@@ -7,54 +7,49 @@ import (
 	"clusternode/slots"
 )
 
-// Ready is what the driver has to do after a call of the machine, in this
-// order:
+// Ready is the work that the driver must do after a call of the machine, in this order:
 //
-//  1. Save, if not nil: write nodes.conf. If it is to be synced, nothing below
-//     may happen before it is. An admin call that led to it is answered then.
-//  2. Publish View, if not nil, for the readers; then call Machine.Published. The
-//     view of a replica, which serves nobody by it, may be published before 1.
-//  3. Everything else, in any order. Messages to nodes without a link are
-//     dropped: the machine repeats what still matters.
+//  1. If Save is not nil, write nodes.conf. If Save.Sync is set, do nothing below
+//     until the file is synced. Then reply to the command that caused the save.
+//  2. If View is not nil, publish it. Then call Machine.Published. A replica serves
+//     no slots of its own, so it may publish its view before step 1.
+//  3. Do the rest in any order. Drop messages to nodes without a link: the machine
+//     repeats those that still matter.
 //
-// A driver calls Ready after each call (or short batch of calls) and executes
-// it whole before the next one, unless a slow Save makes it begin a Backlog.
+// A driver calls Ready after each call, or short batch of calls. It completes one Ready before the next, unless a slow
+// Save makes it begin a Backlog.
 type Ready struct {
 	Save *Save
-	// Rebound: a slot has a new owner. A driver can recognize a reshard by it, and keep Save in
-	// another file for a while. Rewrite forbids that: an admin has asked for nodes.conf itself,
-	// or the node's role or vote has changed.
+	// Rebound means that a slot has a new owner. A driver can recognize a reshard by it, and keep Save in a journal for a
+	// while. Rewrite forbids that, because a command has asked for nodes.conf itself, or the node's role or vote has
+	// changed.
 	Rebound, Rewrite bool
 
 	View *View
 
 	Send []Send
-	// Broadcast is news for memberlist's broadcast queue. What does not fit a
-	// packet can be dropped: nodes also pull what they lack.
+	// Broadcast goes to memberlist's broadcast queue. An item that does not fit into a packet may be dropped, because nodes
+	// also pull what they lack.
 	Broadcast []Broadcast
-	// Peers, when PeersChanged, is the whole list of nodes to keep a control
-	// link to (in either direction), with the address to dial; links of nodes
-	// that left the list are closed.
+	// If PeersChanged is set, Peers lists all nodes to keep a control link to, in either direction. Close the links of all
+	// other nodes.
 	Peers        []Peer
 	PeersChanged bool
-	// Meet lists addresses to dial once without knowing who is there; each
-	// ends in MeetLink or MeetFailed with its token. The machine repeats
-	// dials by itself.
+	// Meet lists addresses of unknown nodes. Dial each once, and pass its token to MeetLink or MeetFailed. The machine
+	// requests retries itself.
 	Meet []MeetDial
-	// Renamed: the node has a new id (RESET HARD) or a new boot (RESET SOFT): links and
-	// the memberlist instance made under the old one are replaced, with what they had to
-	// tell. In another cluster that would join the two.
+	// Renamed means that the node has a new ID (RESET HARD) or incarnation (RESET SOFT). Replace the links and the
+	// memberlist instance, and drop their queued messages, which could merge the node's old and new clusters.
 	Renamed bool
-	// Lost are slots whose keys must be deleted: another node owns them now. Then call
-	// Machine.Deleted.
+	// Lost lists slots that another node owns now. Delete their keys, and then call Machine.Deleted.
 	Lost *slots.Set
-	// Resume: let clients' writes go on; so does a node that becomes a replica. Pause, if
-	// not nil, comes after that: hold them back, then call Machine.Paused.
+	// Resume ends the pause of client writes, as does becoming a replica. After that, if Pause is not nil, pause the writes
+	// and call Machine.Paused.
 	Pause  *Pause
 	Resume bool
-	// Await, if not nil: call Machine.Reached when the node's data has everything up to there.
+	// If Await is not nil, call Machine.Reached once the node has applied the replication stream up to that position.
 	Await *Position
-	// Emptied: the node was a replica and was reset; its data set goes.
+	// Emptied means that the node is no longer a replica, and its data set must be deleted.
 	Emptied bool
 	// Log lines, in order.
 	Log []LogLine
@@ -69,8 +64,8 @@ func (r *Ready) Empty() bool {
 		r.Pause == nil && !r.Resume && r.Await == nil && len(r.Events) == 0
 }
 
-// DropBinding drops what binds this node, or others, to something that has to be in nodes.conf first: votes, claims, memberships.
-// What is left are heartbeats and questions.
+// DropBinding drops the messages that must not be sent before nodes.conf is synced, such as votes, claims and
+// memberships. Heartbeats and queries remain.
 func (r *Ready) DropBinding() {
 	r.Broadcast = nil
 	r.Send = slices.DeleteFunc(r.Send, func(s Send) bool {
@@ -87,7 +82,7 @@ func (r *Ready) DropBinding() {
 	})
 }
 
-// Pause is a primary's part in a manual failover to a replica.
+// Pause asks a primary to pause client writes for a manual failover to a replica.
 type Pause struct {
 	Replica string
 	For     time.Duration // at most
@@ -100,9 +95,9 @@ type Save struct {
 	// Raft, if not nil, is the new content of the Raft file, and Sync is set. It must be synced before Text is written,
 	// and before the Text of any later Save.
 	Raft []byte
-	// Sync: other nodes will rely on it (epochs, membership, votes), so it must
-	// be synced to the disk first. Otherwise it is enough that a kill after an
-	// admin's answer leaves it there, and it can wait if no admin does.
+	// Sync means that other nodes will rely on the content (epochs, membership, votes), so it must be synced first.
+	// Otherwise it only has to survive a crash of the process once a command is answered, and can be delayed if no command
+	// waits.
 	Sync bool
 
 	state savedState
@@ -121,10 +116,10 @@ type Send struct {
 	Body []byte // at most MaxMessage bytes
 }
 
-// Broadcast is news about one node; it replaces queued news about the same.
+// Broadcast is the state of one node. It replaces a queued broadcast about the same node.
 type Broadcast struct {
 	ID   string
-	Body []byte // a Delta: Machine.Merge of the others takes it
+	Body []byte // a delta for Machine.Merge
 }
 
 // Peer is a node that a link is kept to.
@@ -139,7 +134,7 @@ type MeetDial struct {
 	Addr  Address
 }
 
-// Address is where a bus is reached.
+// Address is the address of a node's cluster bus.
 type Address struct {
 	Host string // IP address
 	Port int    // bus port
@@ -166,8 +161,7 @@ type Error string
 
 func (e Error) Error() string { return string(e) }
 
-// SaveError wraps what made saving nodes.conf fail; drivers return it from
-// admin calls.
+// SaveError wraps the error of a failed write of nodes.conf. Drivers return it to CLUSTER commands.
 type SaveError struct{ Err error }
 
 func (e *SaveError) Error() string {

@@ -2,8 +2,8 @@ package cluster
 
 import "time"
 
-// Step takes one message that came over a control link of node from. An error
-// means malformed bytes; the link is not worth keeping.
+// Step handles one message from the control link of a node. An error means that the message is malformed, and the
+// caller should close the link.
 func (m *Machine) Step(now time.Duration, from string, body []byte) error {
 	m.at(now)
 	if len(body) == 0 || len(body) > MaxMessage || from == m.self.id {
@@ -33,8 +33,7 @@ func (m *Machine) Step(now time.Duration, from string, body []byte) error {
 	return m.stepMember(n, k, body)
 }
 
-// stepMember takes a message of a member. Kinds that are not known are left to
-// newer releases.
+// stepMember handles a message from a member. It ignores unknown kinds, which newer releases may send.
 func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 	switch k {
 	case kindPing, kindPong:
@@ -119,15 +118,14 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 	return nil
 }
 
-// non-member answers a node that is no member: if it was forgotten, it is told.
+// answerNonMember tells a node that it was forgotten, if it was.
 func (m *Machine) answerNonMember(id string) {
 	if e, ok := m.members[id]; ok && e.Forgotten {
 		m.send(id, kindDelta, appendMember([]byte{byte(kindDelta), deltaFormat}, id, e))
 	}
 }
 
-// Merge takes a Delta that came through memberlist, as a broadcast or as the
-// state of a push/pull. The driver takes packets from members only.
+// Merge handles a delta from a memberlist broadcast or push/pull. The driver must pass only packets from members.
 func (m *Machine) Merge(now time.Duration, body []byte) error {
 	m.at(now)
 	if m.filter == dropAll {

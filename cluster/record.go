@@ -30,7 +30,7 @@ type Record struct {
 	Outer [MaxListeners]slots.Endpoint
 
 	// Of a primary to which slots move, see migration.go.
-	Incoming  slots.Set // slots whose keys come in, or are being deleted; those that it claims are on trial
+	Incoming  slots.Set // slots whose keys come in, or are being deleted; those that it claims are provisional
 	TrialOf   string    // who gave those; "": there are none
 	TrialOver uint64    // the configEpoch that they had there
 

@@ -6,7 +6,8 @@ import (
 	"clusternode/slots"
 )
 
-// lost goes on after slots of this node, or of its primary, went to others.
+// lost is called when mine, the primary of this node's shard, has lost slots. This node either becomes a replica of the
+// new owner, or deletes their keys.
 func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
 	if mine != m.self && m.catchingUp() {
 		return
@@ -51,7 +52,7 @@ func (m *Machine) followSuccessor() bool {
 	return true
 }
 
-// becomeReplica gives this node its role in the topology.
+// becomeReplica makes this node a replica in the topology. The server then starts to replicate.
 func (m *Machine) becomeReplica(of *node) {
 	r := &m.self.rec
 	if r.Primary == of.id {
@@ -61,7 +62,7 @@ func (m *Machine) becomeReplica(of *node) {
 		m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
 	}
 	m.endManualFailover()
-	m.election, m.failover.yielding = election{}, yielding{} // for the place of another one
+	m.election, m.failover.yielding = election{}, yielding{} // they concerned the previous primary
 	m.forgetMoves()
 	m.followOpenSlots(of)
 	m.sync.stayInSet()
@@ -73,7 +74,7 @@ func (m *Machine) becomeReplica(of *node) {
 	clear(m.importing)
 	clear(m.migrating)
 	m.dirty.record, m.dirty.claims, m.dirty.state, m.dirty.view = true, true, true, true
-	m.dirty.tellAll = true // the primary may be asked to hand over in a moment
+	m.dirty.tellAll = true // a manual failover may follow at once
 	m.save(true)
 }
 
@@ -100,10 +101,9 @@ func (m *Machine) release() {
 	m.out.Emptied, m.dirty.tellAll = true, true
 }
 
-// foldChain keeps replicas of replicas out of the topology: when this node's
-// primary became a replica, this node follows the same primary. A replica in its
-// place is one whose election this node has not heard of yet; whom it followed
-// before may be of another shard. It also keeps the shard id of its primary.
+// foldChain prevents replicas of replicas: if this node's primary has become a replica, this node replicates the same
+// primary. It does not follow a longer chain, which means that it has missed an election and could end in another
+// shard. It also adopts its primary's shard ID.
 func (m *Machine) foldChain() {
 	p := m.nodes[m.self.rec.Primary]
 	if p == nil || m.self.rec.directory.refuses || m.catchingUp() {
@@ -118,7 +118,7 @@ func (m *Machine) foldChain() {
 	m.joinShard(p.rec.Shard)
 }
 
-// joinShard gives this replica the shard id of its primary, "" if that is not known.
+// joinShard gives this replica the shard ID of its primary, unless that is unknown ("").
 func (m *Machine) joinShard(id string) {
 	if id != "" && id != m.self.rec.Shard {
 		m.changeShardHistories(id)

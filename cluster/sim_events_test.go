@@ -224,7 +224,7 @@ func TestEventsOfMigrations(t *testing.T) {
 			"slot-migration: 10 slots (300-309) moved from N1 to N2. Moved by atomic slot migration.",
 		}
 		requireTimeline(t, s.timeline(), want...)
-		for i := range want { // an observer may miss the record of a trial
+		for i := range want { // an observer may miss the record with a provisional claim
 			want[i] = strings.Replace(want[i], "Moved by atomic slot migration.", "*", 1)
 		}
 		requireTimeline(t, s.timeline(0, 1), want...)

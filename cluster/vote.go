@@ -15,13 +15,13 @@ type ballots struct {
 	honorUntil time.Duration // leases that it does not know of may last until then, see leaseGiven
 }
 
-// ask is the body of kindAsk: a replica wants the place of its primary, or a primary its own
-// that others may have got.
+// ask is the body of kindAsk, a request for a vote. It comes from a replica that wants to replace its primary, or from
+// a primary that wants to be re-elected.
 type ask struct {
-	epoch   uint64  // that it would get
-	of      failure // the primary, and its life that has failed
+	epoch   uint64  // the candidate's configEpoch if it wins
+	of      failure // the primary and its failed incarnation
 	claimed uint64  // the configEpoch of the primary's claims
-	forced  bool    // it has not failed: CLUSTER FAILOVER
+	forced  bool    // the primary need not have failed, as in CLUSTER FAILOVER
 	knowledge
 	slots slots.Set
 }
@@ -54,14 +54,14 @@ func parseAsk(body []byte) (a ask, err error) {
 	return a, nil
 }
 
-// vote is the body of kindVote: the answer to an ask.
+// vote is the body of kindVote, the reply to an ask.
 type vote struct {
 	epoch   uint64 // of the ask
 	current uint64 // the voter's currentEpoch
 	granted bool
-	over    bool       // the primary has no lease of this voter any more
-	promise promise    // for how long the vote counts as an answer
-	open    []openVote // with a vote: what else the voter has voted for and knows no end of
+	over    bool       // this voter's last renewal of the primary's lease has expired
+	promise promise    // how long the vote counts as a renewal for the winner
+	open    []openVote // if granted: the voter's other open votes
 }
 
 func (v *vote) append(b []byte) []byte {
@@ -91,8 +91,8 @@ func parseVote(body []byte) (v vote, err error) {
 	return v, r.end()
 }
 
-// stepAsk answers a replica that wants the place of its primary. A refusal that may
-// become a vote in a moment is not sent: the replica asks again.
+// stepAsk handles a request for a vote. A refusal that may soon become a vote is not sent, because the candidate
+// repeats its request.
 func (m *Machine) stepAsk(from *node, a ask) {
 	if !m.votes(m.self) || m.self.rec.abstains {
 		return
@@ -100,7 +100,7 @@ func (m *Machine) stepAsk(from *node, a ask) {
 	m.sawEpoch(a.epoch)
 	p := m.nodes[a.of.id]
 	if p != nil && !a.forced {
-		m.stepFail(from, a.of) // it says that a majority agrees, as a FAIL message does
+		m.stepFail(from, a.of) // the request implies a FAIL message
 	}
 	why, final := m.refusal(from, p, &a)
 	switch {
@@ -121,8 +121,8 @@ func (m *Machine) stepAsk(from *node, a ask) {
 	}
 }
 
-// refusal says why the vote is not given, "" if it is. final: no later ask for this epoch
-// will get it.
+// refusal says why the vote is refused, or returns "". If final is true, later requests for this epoch will be refused
+// too.
 func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 	switch {
 	case m.leaps(a.epoch):
@@ -133,7 +133,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "", false // the answer was lost
 	case m.epochs.lastVote >= a.epoch:
 		return "already voted for its epoch", true
-	case m.silent(from): // it may hear nobody: the vote would only keep others from it
+	case m.silent(from): // it may receive nothing, so the vote would only block other candidates
 		return "it is not responding", false
 	case p == nil || from != p && from.rec.Primary != p.id:
 		return "it is not a replica of that primary", false // its record may be on its way
@@ -148,7 +148,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "a slot migration that changes the voting masters is undecided", false
 	case !m.sync.mayReplace(from.incarnation(), p):
 		return "it is not in the in-sync set", false
-	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // what it promised in a manual failover is forgotten
+	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // the primary has forgotten that it paused writes
 		return "its master has restarted", false
 	case !a.forced && !p.fail:
 		return "its master is up", false
@@ -162,7 +162,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "too many elections are unresolved", false
 	}
 	for s := range a.slots.All() {
-		if o := m.bound[s]; o != nil && o.rank(s) > 2*a.claimed && !(o == p && o.claimsProvisionally(s)) { // the successor has those on trial, too
+		if o := m.bound[s]; o != nil && o.rank(s) > 2*a.claimed && !(o == p && o.claimsProvisionally(s)) { // the successor inherits provisional claims
 			if from != m.self {
 				m.sendRecords(from.id, []string{o.id})
 			}
@@ -172,7 +172,8 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 	return "", false
 }
 
-// othersMayServe reports whether somebody else may have got the place of a primary by a vote of this node, and serve by it.
+// othersMayServe reports whether another candidate may have replaced p with this node's vote, and may still have a
+// lease.
 func (m *Machine) othersMayServe(from, p *node) bool {
 	for i := range m.ballots.open {
 		o := &m.ballots.open[i]
@@ -183,24 +184,25 @@ func (m *Machine) othersMayServe(from, p *node) bool {
 	return false
 }
 
-// clearOver reports whether what this voter said to a primary last gives it no lease any
-// more. Of itself it cannot say so: the next answers may give it one.
+// clearOver reports whether this voter's last renewal of a primary's lease has expired. It is false for this node
+// itself, whose lease the next replies may renew.
 func (m *Machine) clearOver(p *node) bool { return p != m.self && m.now >= m.leaseGiven(p.toldClear) }
 
-// leaseGiven is until when a primary that was told "clear" at that time may count on it. What this node said in an earlier
-// life, with another cluster-node-timeout, and what the voter said whose place it took, may have been up to the last moment.
+// leaseGiven returns until when a primary may rely on a renewal that this voter gave at a time. It allows for renewals
+// that this node does not remember: those from before a restart or a change of cluster-node-timeout, and those of the
+// voter that it has replaced.
 func (m *Machine) leaseGiven(told time.Duration) time.Duration {
 	return max(told+outlast(m.cfg.lease()), m.ballots.honorUntil)
 }
 
-// grant gives the vote; it is on the disk before the replica hears of it.
+// grant gives the vote. It is synced before the reply is sent.
 func (m *Machine) grant(from, p *node, a *ask) {
 	if m.epochs.lastVote == a.epoch {
 		return
 	}
 	m.epochs.lastVote, m.ballots.votedFor = a.epoch, from.id
 	m.noteVote(openVote{place: p.id, by: from.id, epoch: a.epoch, at: m.now, slots: &a.slots})
-	from.toldClear = m.now // the vote counts as an answer
+	from.toldClear = m.now // the vote counts as a renewal
 	m.save(true)
 	m.logf(LogNotice, "Failover auth granted to %s for epoch %d", from.label(), a.epoch)
 }

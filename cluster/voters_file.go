@@ -178,7 +178,7 @@ func (fv *fixedVoters) appendConf(b []byte) []byte {
 	return b
 }
 
-// parseVar reads one of the variables of appendConfVoting.
+// parseVar reads one of the variables of fixedVoters.appendConf.
 func (s *savedVoting) parseVar(name, value string) (err error) {
 	if name == varCopied {
 		s.copied = value == "1"
