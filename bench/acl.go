@@ -38,29 +38,21 @@ func (c *config) acl() error {
 	return nil
 }
 
-// aclCase alternates users and servers within each round, so that drift affects all alike.
+// aclCase measures one command as each user.
 func (c *config) aclCase(rs []*running, call []string, pipeline int) error {
-	results := make([]samples, len(aclUsers))
-	for u := range results {
-		results[u] = samples{}
-	}
-	for round := range c.rounds {
-		for u, user := range aclUsers {
-			for i := range rs {
-				r := rs[(i+round)%len(rs)]
-				if _, err := r.do(strings.Fields("ACL SETUSER default reset on nopass " + user.rules)...); err != nil {
-					return err
-				}
-				plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: pipeline, For: c.each, Fill: load.NewCommand(c.keys, false, call...)}
-				if err := measure(results[u], r, plan); err != nil {
-					return err
-				}
+	plan := load.Plan{Conns: c.conns, Pipeline: pipeline, Fill: load.NewCommand(c.keys, false, call...)}
+	for _, user := range balanced(aclUsers, c.round) {
+		for _, r := range rs {
+			if _, err := r.do(strings.Fields("ACL SETUSER default reset on nopass " + user.rules)...); err != nil {
+				return err
 			}
 		}
-	}
-	for u, user := range aclUsers {
+		s, err := c.alternate(sidesOf(rs, plan), c.each, 0)
+		if err != nil {
+			return err
+		}
 		name := fmt.Sprintf("%s, pipeline %d, %s: server CPU", call[0], pipeline, user.name)
-		c.report.add(Row{Section: "acl", Case: name, Unit: "us/request", Values: results[u].medians("server CPU"), Less: true})
+		c.report.add(Row{Section: "acl", Case: name, Unit: "us/request", Values: s["server CPU"], Less: true})
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -48,12 +49,9 @@ func (c *config) aofEverysec() error {
 	}
 	s := samples{}
 	plan := load.Plan{Conns: c.conns, Pipeline: 16, Fill: load.NewCommand(c.keys, false, "SET", "KEY", storedValue), For: c.each}
-	for round := range c.rounds {
-		for i := range c.contenders {
-			at := (i + round) % len(c.contenders)
-			if err := compareLogged(s, without[at], with[at], plan); err != nil {
-				return err
-			}
+	for _, r := range balanced(with, c.round) {
+		if err := compareLogged(s, without[slices.Index(with, r)], r, plan); err != nil {
+			return err
 		}
 	}
 	section := fmt.Sprintf("aof: SET, pipeline 16, 64 B, %s, appendfsync everysec", count(c.keys))
@@ -62,7 +60,7 @@ func (c *config) aofEverysec() error {
 		less         bool
 	}{{"requests/s without", "1/s", false}, {"requests/s with", "1/s", false}, {"rate kept", "ratio", false},
 		{"server CPU without", "us", true}, {"server CPU with", "us", true}, {"p99 with", "us", true}} {
-		c.report.add(Row{Section: section, Case: f.figure, Unit: f.unit, Values: s.medians(f.figure), Less: f.less})
+		c.report.add(Row{Section: section, Case: f.figure, Unit: f.unit, Values: s[f.figure], Less: f.less})
 	}
 	return nil
 }
@@ -81,10 +79,10 @@ func compareLogged(s samples, without, with *running, plan load.Plan) error {
 		return err
 	}
 	for _, figure := range []string{"requests/s", "server CPU", "p99"} {
-		s.add(figure+" without", name, one.medians(figure)[name])
-		s.add(figure+" with", name, other.medians(figure)[name])
+		s.add(figure+" without", name, one[figure][name])
+		s.add(figure+" with", name, other[figure][name])
 	}
-	s.add("rate kept", name, other.medians("requests/s")[name]/one.medians("requests/s")[name])
+	s.add("rate kept", name, other["requests/s"][name]/one["requests/s"][name])
 	return nil
 }
 
@@ -96,20 +94,14 @@ func (c *config) aofAlways() error {
 		return err
 	}
 	for _, conns := range []int{1, 10, 50, 200} {
-		s := samples{}
-		plan := load.Plan{Conns: conns, Pipeline: 1, Fill: load.NewCommand(c.keys, false, "SET", "KEY", storedValue), For: c.each}
-		for round := range c.rounds {
-			for i := range rs {
-				r := rs[(i+round)%len(rs)]
-				plan.Addr = r.Addr
-				if err := measure(s, r, plan); err != nil {
-					return err
-				}
-			}
+		plan := load.Plan{Conns: conns, Pipeline: 1, Fill: load.NewCommand(c.keys, false, "SET", "KEY", storedValue)}
+		s, err := c.alternate(sidesOf(rs, plan), c.each, 0)
+		if err != nil {
+			return err
 		}
 		section := "aof: SET, pipeline 1, 64 B, appendfsync always"
-		c.report.add(Row{Section: section, Case: fmt.Sprintf("requests/s, %d connections", conns), Unit: "1/s", Values: s.medians("requests/s")})
-		c.report.add(Row{Section: section, Case: fmt.Sprintf("p99, %d connections", conns), Unit: "us", Values: s.medians("p99"), Less: true})
+		c.report.add(Row{Section: section, Case: fmt.Sprintf("requests/s, %d connections", conns), Unit: "1/s", Values: s["requests/s"]})
+		c.report.add(Row{Section: section, Case: fmt.Sprintf("p99, %d connections", conns), Unit: "us", Values: s["p99"], Less: true})
 	}
 	return nil
 }
@@ -118,11 +110,9 @@ func (c *config) aofAlways() error {
 // each of them feels.
 func (c *config) aofRewrite() error {
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := c.aofRewriteOf(s, ct); err != nil {
-				return fmt.Errorf("%s: %w", ct.bin.Name, err)
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := c.aofRewriteOf(s, ct); err != nil {
+			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	section := fmt.Sprintf("aof: BGREWRITEAOF with %s of 16+64 B", count(c.keys))
@@ -136,7 +126,7 @@ func (c *config) aofRewrite() error {
 		{paced + "p99 before", "p99 before", "us", true}, {paced + "p99 during", "p99 during", "us", true},
 		{paced + "p99 during / before", "p99 ratio", "ratio", true}, {paced + "max during", "max during", "us", true},
 	} {
-		c.report.add(Row{Section: section, Case: f.title, Unit: f.unit, Values: s.medians(f.figure), Less: f.less})
+		c.report.add(Row{Section: section, Case: f.title, Unit: f.unit, Values: s[f.figure], Less: f.less})
 	}
 	return nil
 }
@@ -223,17 +213,15 @@ func (c *config) aofLoad() error {
 		return err
 	}
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := aofLoadOf(s, ct, r.Dir, v.Str); err != nil {
-				return fmt.Errorf("%s: %w", ct.bin.Name, err)
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := aofLoadOf(s, ct, r.Dir, v.Str); err != nil {
+			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	section := fmt.Sprintf("aof: start with %.1fM commands about %s", float64(commands)/1e6, count(c.keys))
-	c.report.add(Row{Section: section, Case: "until it serves", Unit: "s", Values: s.medians("time"), Less: true})
-	c.report.add(Row{Section: section, Case: "server CPU", Unit: "s", Values: s.medians("cpu"), Less: true})
-	c.report.add(Row{Section: section, Case: "peak resident", Unit: "MiB", Values: s.medians("peak"), Less: true})
+	c.report.add(Row{Section: section, Case: "until it serves", Unit: "s", Values: s["time"], Less: true})
+	c.report.add(Row{Section: section, Case: "server CPU", Unit: "s", Values: s["cpu"], Less: true})
+	c.report.add(Row{Section: section, Case: "peak resident", Unit: "MiB", Values: s["peak"], Less: true})
 	return nil
 }
 
@@ -270,7 +258,7 @@ func aofLoadOf(s samples, ct contender, from, keys string) error {
 	unix.Sync() // the copy stays in the page cache, so that the disk is not measured
 	args := append(append(append([]string{}, directives...), ct.args...), logged("everysec")...)
 	begun := time.Now()
-	srv, err := testserver.Launch(ct.bin, testserver.Options{Dir: dir, Args: args, Ready: longest})
+	srv, err := ct.launch(testserver.Options{Dir: dir, Args: args, Ready: longest})
 	if err != nil {
 		return err
 	}

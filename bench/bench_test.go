@@ -23,14 +23,16 @@ func TestReportKeepsRatiosAndDraws(t *testing.T) {
 	var out bytes.Buffer
 	r := &Report{Order: []string{"clusternode", "redis"}, Processor: "b<c", out: &out}
 	s := samples{}
-	for _, v := range []float64{1, 3, 2} {
+	for _, v := range []float64{1, 3, 2, 1, 3, 2} {
 		s.add("server CPU", "clusternode", v)
 		s.add("server CPU", "redis", 2*v)
 		s.add("requests/s", "clusternode", 10*v)
 		s.add("requests/s", "redis", 10*v)
+		r.addOps("GET hit, pipeline 16", s)
 	}
-	r.addOps("GET hit, pipeline 16", s)
 	r.add(Row{Section: limitSection, Case: "8 MiB values", Unit: "MiB", Values: map[string]float64{"clusternode": 100, "redis": 80}, Less: true})
+	r.finishSection()
+	require.Contains(t, out.String(), "0.500 (0.500-0.500) win")
 	require.Equal(t, 0.5, r.Rows[1].Ratio)
 	require.Equal(t, 1.25, r.Rows[len(r.Rows)-1].Ratio)
 	require.Contains(t, out.String(), "GET hit, pipeline 16")
@@ -38,8 +40,8 @@ func TestReportKeepsRatiosAndDraws(t *testing.T) {
 	require.Contains(t, chart, "Peak with maxmemory 100mb, 8 MiB values")
 	require.Contains(t, chart, "b&lt;c")
 	require.Equal(t, 2, strings.Count(chart, "<text x=\"420\""), chart)
-	require.Contains(t, r.table(), "| GET hit, pipeline 16 | µs | 2.00 | 4.00 | 0.50 | 1.00 |\n")
-	require.Contains(t, r.table(), "| MiB | 100 | 80.0 | **1.25** |  |\n")
+	require.Contains(t, r.table(), "| GET hit, pipeline 16 | µs | 2.00 | 4.00 | *0.50* (0.50–0.50) | 1.00 (1.00–1.00) |\n")
+	require.Contains(t, r.table(), "| MiB | 100 | 80.0 | 1.25 |  |\n")
 
 	path := t.TempDir() + "/r.json"
 	require.NoError(t, r.writeJSON(path))
@@ -69,13 +71,43 @@ func TestProcessFigures(t *testing.T) {
 }
 
 func TestRatioIsToTheBestVariantOfTheBestServer(t *testing.T) {
-	s := samples{}
-	for name, v := range map[string]float64{"ours": 6, "a": 4, "a@2": 12, "b": 8, "b@2": 3} {
-		s.add("figure", name, v)
+	row := Row{Rounds: map[string][]float64{"ours": {6}, "a": {4}, "a@2": {12}, "b": {8}, "b@2": {3}}}
+	row.estimate("ours")
+	require.Equal(t, 0.5, row.Ratio)
+	row.Less = true
+	row.estimate("ours")
+	require.Equal(t, 2.0, row.Ratio)
+	require.Equal(t, map[string]float64{"ours": 6, "a": 4, "b": 3}, row.Values)
+}
+
+func TestBalancedOrder(t *testing.T) {
+	var orders []string
+	for n := range 6 {
+		orders = append(orders, string(balanced([]byte("abc"), n)))
 	}
-	r := &Report{Order: []string{"ours", "a", "b"}}
-	require.Equal(t, 2.0, r.keep(Row{Values: s.best("figure", true), Less: true}).Ratio)
-	require.Equal(t, 0.5, r.keep(Row{Values: s.best("figure", false)}).Ratio)
+	require.ElementsMatch(t, []string{"abc", "acb", "bac", "bca", "cab", "cba"}, orders)
+}
+
+func TestSelfComparisonNeedsNineOfTenCPURows(t *testing.T) {
+	var out bytes.Buffer
+	r := &Report{out: &out, Rows: []Row{{Section: "ops: p99", Less: true, Ratio: 3}}}
+	for _, ratio := range []float64{0.95, 1.05, 1, 1, 1, 1, 1, 1, 1, 1.06} {
+		r.Rows = append(r.Rows, Row{Section: "ops: server CPU", Less: true, Ratio: ratio})
+	}
+	require.NoError(t, r.checkNoise())
+	require.Contains(t, out.String(), "9 of 10 CPU rows")
+	r.Rows[1].Ratio = 0.94
+	require.Error(t, r.checkNoise())
+}
+
+func TestUpdateKeepsOtherRows(t *testing.T) {
+	day := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	r := &Report{When: day, Rows: []Row{{Case: "a", Ratio: 1}, {Case: "b", Ratio: 1}}}
+	require.Error(t, r.update(&Report{Order: []string{"other"}}))
+	require.NoError(t, r.update(&Report{When: day.AddDate(0, 0, 1), Rows: []Row{{Case: "c", Ratio: 3}, {Case: "a", Ratio: 2}}}))
+	require.Equal(t, []Row{{Case: "a", Ratio: 2}, {Case: "b", Ratio: 1}, {Case: "c", Ratio: 3}}, r.Rows)
+	require.Contains(t, r.provenance(), "from 2026-01-01 to 2026-01-02")
+	require.Contains(t, r.provenance(), "less precise method")
 }
 
 func TestThreeDigits(t *testing.T) {
@@ -98,9 +130,12 @@ func TestWorkloadsHaveDifferentTitles(t *testing.T) {
 func TestSweepLinesFitThePipeline(t *testing.T) {
 	families := sweepFamilies()
 	require.Greater(t, len(families), 5)
+	seen := map[string]bool{}
 	for _, family := range families {
 		require.NotEmpty(t, family.setup)
 		for _, line := range family.commands {
+			require.False(t, seen[line], "two rows would have the name %q", line)
+			seen[line] = true
 			require.Zero(t, sweepPipeline%(1+strings.Count(line, ";")), line)
 			require.NotContains(t, sweepShapes[0].expand(line, false), "$")
 		}

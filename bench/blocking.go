@@ -20,17 +20,15 @@ func (c *config) handover() error {
 	const section = "handover: BLPOP workers, one pusher"
 	for _, q := range queues {
 		s := samples{}
-		for range c.rounds {
-			for _, ct := range c.contenders {
-				if err := c.handoverOf(s, ct, q.waiters, q.batch); err != nil {
-					return err
-				}
+		for _, ct := range balanced(c.contenders, c.round) {
+			if err := c.handoverOf(s, ct, q.waiters, q.batch); err != nil {
+				return err
 			}
 		}
 		name := fmt.Sprintf("%d waiting, %d pushes in a write", q.waiters, q.batch)
-		share := largest(s.medians("load"))
-		c.report.add(Row{Section: section, Case: name, Unit: "1/s", Values: s.medians("rate"), Load: share})
-		c.report.add(Row{Section: section, Case: name + ": server CPU", Unit: "us", Values: s.medians("cpu"), Less: true, Load: share})
+		share := largest(s["load"])
+		c.report.add(Row{Section: section, Case: name, Unit: "1/s", Values: s["rate"], Load: share})
+		c.report.add(Row{Section: section, Case: name + ": server CPU", Unit: "us", Values: s["cpu"], Less: true, Load: share})
 	}
 	return c.blockedConns()
 }
@@ -41,7 +39,7 @@ func (c *config) handoverOf(s samples, ct contender, waiters, batch int) error {
 		return err
 	}
 	defer r.Kill()
-	before, err := processCPU(r.PID())
+	before, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
@@ -49,7 +47,7 @@ func (c *config) handoverOf(s samples, ct contender, waiters, batch int) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", ct.bin.Name, err)
 	}
-	after, err := processCPU(r.PID())
+	after, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
@@ -66,16 +64,16 @@ func (c *config) blockedConns() error {
 		return err
 	}
 	s := samples{}
-	for _, ct := range c.contenders {
+	for _, ct := range balanced(c.contenders, c.round) {
 		if err := c.blockedOf(s, ct); err != nil {
 			return err
 		}
 	}
 	section := fmt.Sprintf("%d clients that wait in BLPOP", c.idle)
-	c.report.add(Row{Section: section, Case: "threads", Unit: "", Values: s.medians("threads"), Less: true, Single: true})
-	c.report.add(Row{Section: section, Case: "per client", Unit: "B", Values: s.medians("each"), Less: true})
-	c.report.add(Row{Section: section, Case: "server CPU of one idle second", Unit: "ms", Values: s.medians("cpu"), Less: true})
-	c.report.add(Row{Section: section, Case: "all served by one push", Unit: "ms", Values: s.medians("served"), Less: true})
+	c.report.add(Row{Section: section, Case: "threads", Unit: "", Values: s["threads"], Less: true, Single: true})
+	c.report.add(Row{Section: section, Case: "per client", Unit: "B", Values: s["each"], Less: true})
+	c.report.add(Row{Section: section, Case: "server CPU of one idle second", Unit: "ms", Values: s["cpu"], Less: true})
+	c.report.add(Row{Section: section, Case: "all served by one push", Unit: "ms", Values: s["served"], Less: true})
 	return nil
 }
 
@@ -103,12 +101,12 @@ func (c *config) blockedOf(s samples, ct contender) error {
 	if err != nil {
 		return err
 	}
-	before, err := processCPU(r.PID())
+	before, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
 	time.Sleep(time.Second)
-	after, err := processCPU(r.PID())
+	after, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}

@@ -38,18 +38,15 @@ func (c *config) bullmq() error {
 	}
 	defer killAll(rs)
 	s := samples{}
-	for round := range c.rounds {
-		for i := range rs {
-			r := rs[(i+round)%len(rs)]
-			if err := measureBullMQ(s, r, dir, int(c.each/typicalJob)+1); err != nil {
-				return fmt.Errorf("%s: %w", r.Binary.Name, err)
-			}
+	for _, r := range balanced(rs, c.round) {
+		if err := measureBullMQ(s, r, dir, int(c.each/typicalJob)+1); err != nil {
+			return fmt.Errorf("%s: %w", r.Binary.Name, err)
 		}
 	}
-	c.report.add(Row{Section: "bullmq", Case: "jobs added and completed", Unit: "1/s", Values: s.medians("total")})
-	c.report.add(Row{Section: "bullmq", Case: "jobs added", Unit: "1/s", Values: s.medians("added")})
-	c.report.add(Row{Section: "bullmq", Case: "jobs completed", Unit: "1/s", Values: s.medians("completed")})
-	c.report.add(Row{Section: "bullmq", Case: "server CPU", Unit: "us/job", Values: s.medians("server CPU"), Less: true})
+	c.report.add(Row{Section: "bullmq", Case: "jobs added and completed", Unit: "1/s", Values: s["total"]})
+	c.report.add(Row{Section: "bullmq", Case: "jobs added", Unit: "1/s", Values: s["added"]})
+	c.report.add(Row{Section: "bullmq", Case: "jobs completed", Unit: "1/s", Values: s["completed"]})
+	c.report.add(Row{Section: "bullmq", Case: "server CPU", Unit: "us/job", Values: s["server CPU"], Less: true})
 	return nil
 }
 

@@ -41,7 +41,7 @@ func (r *Report) chart() string {
 		others = append(others, displayName(name))
 	}
 	fmt.Fprintf(&b, `<text x="12" y="24" class="t">%s divided by the best of %s</text>`+"\n", html.EscapeString(r.Order[0]), html.EscapeString(strings.Join(others, " and ")))
-	fmt.Fprintf(&b, `<text x="12" y="44" class="s">Left of the line is better. %d CPUs (%s), shared with the load.</text>`+"\n", r.CPUs, html.EscapeString(r.Processor))
+	fmt.Fprintf(&b, `<text x="12" y="44" class="s">Left of the line is better. A bar is gray unless its 95%% interval shows a win or a loss. %d CPUs (%s).</text>`+"\n", r.CPUs, html.EscapeString(r.Processor))
 	one := axis(1)
 	fmt.Fprintf(&b, `<line x1="%.1f" y1="52" x2="%.1f" y2="%d" stroke="#444" stroke-dasharray="3 3"/>`+"\n", one, one, y)
 	b.WriteString(body.String())
@@ -51,14 +51,16 @@ func (r *Report) chart() string {
 
 func drawBar(b *strings.Builder, y int, row Row) int {
 	from, to := axis(1), axis(row.Ratio)
-	color := "#2a7f3f"
-	if row.loses() {
-		color = "#b5452c"
-	}
+	color := map[string]string{win: "#2a7f3f", loss: "#b5452c", "": "#999"}[row.verdict()]
 	fmt.Fprintf(b, `<text x="%d" y="%d" text-anchor="end">%s</text>`, labelWidth-10, y+13, html.EscapeString(row.Case))
 	fmt.Fprintf(b, `<rect x="%.1f" y="%d" width="%.1f" height="%d" fill="%s"/>`, min(from, to), y+3, max(math.Abs(to-from), 1), barHeight-6, color)
 	anchor, at := "start", max(from, to)+5
-	fmt.Fprintf(b, `<text x="%.1f" y="%d" text-anchor="%s">%s</text>`+"\n", at, y+13, anchor, html.EscapeString(strings.Trim(ratioText(row), "*")))
+	if row.Interval != nil {
+		low, high := axis(row.Interval.Low), axis(row.Interval.High)
+		fmt.Fprintf(b, `<path d="M%.1f %dH%.1f" stroke="#222"/>`, low, y+barHeight/2, high)
+		at = max(at, high+5)
+	}
+	fmt.Fprintf(b, `<text x="%.1f" y="%d" text-anchor="%s">%s</text>`+"\n", at, y+13, anchor, html.EscapeString(twoDecimals(row.Ratio)))
 	return y + barHeight
 }
 

@@ -97,22 +97,20 @@ func (c *config) collectionCase(rs []*running, cc collectionCase) error {
 	if cc.drains {
 		plan.Count = roundUp(int64(c.keys)/2, int64(pipeline))
 	}
-	for round := range c.rounds + 1 { // the first warms up
-		for i := range rs {
-			r := rs[(i+round)%len(rs)]
-			if round == 0 || cc.drains {
-				if err := r.store(cc.setup); err != nil {
-					return err
-				}
-			}
-			figures := s
-			if plan.For = c.each; round == 0 {
-				plan.For, figures = c.each/4, samples{}
-			}
-			plan.Addr, plan.Seed = r.Addr, uint64(round)
-			if err := measure(figures, r, plan); err != nil {
-				return err
-			}
+	for _, r := range balanced(rs, c.round) {
+		err := r.store(cc.setup)
+		if err == nil && cc.drains {
+			plan.Addr = r.Addr
+			err = measure(s, r, plan)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !cc.drains {
+		var err error
+		if s, err = c.alternate(sidesOf(rs, plan), c.each, 0); err != nil {
+			return err
 		}
 	}
 	c.report.addOps(cc.name+", pipeline "+strconv.Itoa(pipeline), s)

@@ -51,7 +51,7 @@ func footprints(keys uint64) []footprint {
 func (c *config) collectionMemory() error {
 	for _, f := range footprints(c.keys) {
 		values := map[string]float64{}
-		for _, ct := range c.contenders {
+		for _, ct := range balanced(c.contenders, c.round) {
 			v, err := footprintOf(ct, f)
 			if err != nil {
 				return fmt.Errorf("%s: %w", f.name, err)

@@ -42,7 +42,7 @@ func (c *config) waits() error {
 			}
 		}
 		for _, figure := range []string{"the command itself", "longest wait", "p99.9", "longest wait without it"} {
-			c.report.add(Row{Section: "waits: GET at 2000/s beside it", Case: lc.name + ": " + figure, Unit: "us", Values: s.medians(figure), Less: true, Single: figure == "longest wait without it"})
+			c.report.add(Row{Section: "waits: GET at 2000/s beside it", Case: lc.name + ": " + figure, Unit: "us", Values: s[figure], Less: true, Single: figure == "longest wait without it"})
 		}
 	}
 	return nil

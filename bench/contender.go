@@ -14,8 +14,22 @@ import (
 
 // contender is a server to measure.
 type contender struct {
-	bin  testserver.Binary
-	args []string
+	bin         testserver.Binary
+	args        []string
+	clusternode bool      // a build of this project, not a reference server
+	cpus        placement // of the current section
+}
+
+// launch starts a process on the servers' CPUs.
+func (c contender) launch(opts testserver.Options) (s *testserver.Server, err error) {
+	err = c.cpus.spawn(func() error {
+		s, err = testserver.Launch(c.bin, opts)
+		return err
+	})
+	if err != nil && s != nil {
+		s.Kill()
+	}
+	return s, err
 }
 
 // directives are given to every contender.
@@ -32,7 +46,7 @@ const settle = 300 * time.Millisecond
 
 func (c contender) start(more ...string) (*running, error) {
 	args := append(append(append([]string{}, directives...), c.args...), more...)
-	s, err := testserver.Launch(c.bin, testserver.Options{Args: args})
+	s, err := c.launch(testserver.Options{Args: args})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.bin.Name, err)
 	}

@@ -42,7 +42,7 @@ func (c *config) dashboard() error {
 	add := func(name, unit string, value float64) {
 		c.report.add(Row{Section: "dashboard", Case: name, Unit: unit, Values: map[string]float64{ours.Name: value}, Single: true})
 	}
-	api, window := fmt.Sprintf("http://127.0.0.1:%d/api/v1/", port), 15*time.Duration(c.rounds)*c.each
+	api, window := fmt.Sprintf("http://127.0.0.1:%d/api/v1/", port), 25*time.Duration(c.rounds)*c.each/2
 	time.Sleep(window / 3) // the gossip about the new cluster ends
 	for _, v := range []struct {
 		name    string

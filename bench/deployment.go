@@ -98,7 +98,7 @@ func (t *target) prepareTLS(args []string) (_ []string, err error) {
 		"--tls-ciphersuites", "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"}), nil
 }
 
-// drain waits for the replica and the disk, so that their remaining work does not slow the next server.
+// drain waits for the replica and the disk, so that their remaining work does not slow the next workload.
 func (t *target) drain() error {
 	if t.aof {
 		unix.Sync()

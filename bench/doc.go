@@ -1,32 +1,42 @@
 //go:build linux
 
-// Command bench measures this project's server, Redis and Valkey side by side and prints ratios; only ratios hold from one
-// run or machine to the next. It finds the other servers as the tests do, through $ORACLES.
+// Command bench compares clusternode with Redis, Valkey, another clusternode binary or itself, and prints each ratio with
+// a 95% confidence interval. It runs only on Linux. It finds the reference servers in $ORACLES, and builds clusternode
+// unless $CLUSTERNODE_BIN names a binary.
 //
-//	go run ./bench                  the sections of the summary in docs/benchmarks.md, about 30 minutes
-//	go run ./bench -record          the same, and replace the results in the documentation
-//	go run ./bench -quick           small and short, as a smoke test
-//	go run ./bench -sections ops -only "MGET|MSET"
-//	go run ./bench -sections sweep  nearly every data command
+//	go run ./bench                                   the sections of the summary in docs/benchmarks.md
+//	go run ./bench -record                           the same, and replace the results in the documentation
+//	go run ./bench -sections ops -update             replace only the results of one section
+//	go run ./bench -quick                            a smoke test
+//	go run ./bench -sections ops -against self       check that the machine is quiet enough
+//	go run ./bench -sections ops -against ./old -only "MGET|MSET"
+//	go run ./bench -sections sweep                   nearly every data command
 //	go run ./bench -sections acl -against redis72
-//	go run ./bench -sections bullmq needs Node.js and npm
+//	go run ./bench -sections bullmq                  needs Node.js and npm
 //	go run ./bench -sections proxy -against redis88  needs twemproxy
 //
-// Words:
+// # How a run works
 //
-//   - Section: one kind of measurement (see sections in main.go); each is a file.
-//   - Contender: a server executable with the directives it is started with. All get the same ones.
-//   - Variant: another server with its I/O threads on. The sections ops and paced report the better setting.
-//   - Round: every contender is measured once, turn by turn, so that a change of the machine hits all; a figure is the
-//     median of its rounds.
-//   - Case: what is measured, such as "cluster: GET 64 B, pipeline 16".
+// A section is one kind of measurement, and a case is one of its workloads, such as "GET 64 B, pipeline 16". A contender
+// is a server binary; all get the same directives. If the servers have several CPUs, the ops and paced sections also run
+// a variant of each reference server with I/O threads, and report the better setting.
 //
-// The servers run on the machine of the load. The load comes from package load, one thread, whose share of a processor is
-// printed beside the figures: above 95 % the load was the bottleneck. Server CPU is the kernel's CPU clock of the whole
-// process, with collector, background threads and threads that have ended; resident memory is VmRSS minus that of the
-// same server when empty.
+// Each section runs for several rounds (main.go). Every round starts new processes, because memory layout and hash seeds
+// make one process faster than another for as long as it lives. Within a round, most closed loops alternate between the
+// servers in short turns (turns.go). A round yields one value per case and contender. The ratio and its interval come
+// from those paired values (stats.go), and a row is a win or a loss only if the interval excludes 1 (row.go).
 //
-// The results go to stdout as tables, to -json as data and to -svg as a chart of the summary (summary.go).
+// The servers and the load generator run on the same machine, on separate CPUs where the section allows it
+// (placement.go). The generator is one thread of package load. If the "load" column is above 95%, the generator limited
+// the throughput. Server CPU time is the kernel's CPU clock of the process, which includes garbage collection, background
+// threads and threads that have ended. Memory per key is VmRSS minus that of the empty server.
 //
-// Start reading at main.go, then contender.go.
+// The results go to standard output as tables, to -json with the value of every round, and to -svg as a chart.
+// summary.go selects the rows for the chart and the documentation. docs/benchmarks.md describes the method's limits.
+//
+// # Adding a measurement
+//
+// Add a workload to workloads.go, or a function to the sections table in main.go. The function measures one round: it
+// starts the contenders, measures them with config.alternate or in balanced order, and calls Report.add. Each row needs
+// a name that is unique and the same in every round.
 package main

@@ -37,7 +37,7 @@ func (c *config) eviction() error {
 // hitRates plays one zipfian trace on a cache: GET, and SET after a miss. The first half warms it.
 func (c *config) hitRates(policy string) error {
 	rates, keys := map[string]float64{}, map[string]float64{}
-	for _, ct := range c.contenders {
+	for _, ct := range balanced(c.contenders, c.round) {
 		var err error
 		if rates[ct.bin.Name], keys[ct.bin.Name], err = c.hitRateOf(ct, policy, evictionMemory); err != nil {
 			return err
@@ -58,7 +58,8 @@ func (c *config) hitRates(policy string) error {
 		return err
 	}
 	same := map[string]float64{ours: rate, other: rates[other]}
-	c.report.add(Row{Section: section, Case: fmt.Sprintf("%s: hit rate, ours with %.0f keys", policy, n), Unit: "%", Values: same})
+	c.report.add(Row{Section: section, Case: policy + ": hit rate with as many keys", Unit: "%", Values: same})
+	c.report.add(Row{Section: section, Case: policy + ": keys in that comparison", Unit: "keys", Values: map[string]float64{ours: n, other: keys[other]}, Single: true})
 	return nil
 }
 
@@ -157,16 +158,14 @@ func missesOf(c *testserver.Conn, text []byte, keys []string) (misses []string, 
 // of another, and how far used_memory is from maxmemory meanwhile.
 func (c *config) evictingRates(pipeline int) error {
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := c.evictingRate(s, ct, pipeline); err != nil {
-				return err
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := c.evictingRate(s, ct, pipeline); err != nil {
+			return err
 		}
 	}
 	section := fmt.Sprintf("eviction: SET of new keys, 64 B, pipeline %d", pipeline)
 	add := func(name, unit string, less, single bool) {
-		c.report.add(Row{Section: section, Case: name, Unit: unit, Values: s.medians(name), Less: less, Single: single})
+		c.report.add(Row{Section: section, Case: name, Unit: unit, Values: s[name], Less: less, Single: single})
 	}
 	for _, policy := range evictingPolicies {
 		add(policy+": SETs", "1/s", false, false)

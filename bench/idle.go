@@ -13,20 +13,18 @@ import (
 // empty measures a server that holds nothing.
 func (c *config) empty() error {
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			begun := time.Now()
-			r, err := ct.start()
-			if err != nil {
-				return err
-			}
-			s.add("start", ct.bin.Name, float64(time.Since(begun)-settle)/1e6)
-			s.add("resident", ct.bin.Name, float64(r.empty)/mib)
-			r.Kill()
+	for _, ct := range balanced(c.contenders, c.round) {
+		begun := time.Now()
+		r, err := ct.start()
+		if err != nil {
+			return err
 		}
+		s.add("start", ct.bin.Name, float64(time.Since(begun)-settle)/1e6)
+		s.add("resident", ct.bin.Name, float64(r.empty)/mib)
+		r.Kill()
 	}
-	c.report.add(Row{Section: "empty node", Case: "resident", Unit: "MiB", Values: s.medians("resident"), Less: true})
-	c.report.add(Row{Section: "empty node", Case: "start to first PONG", Unit: "ms", Values: s.medians("start"), Less: true})
+	c.report.add(Row{Section: "empty node", Case: "resident", Unit: "MiB", Values: s["resident"], Less: true})
+	c.report.add(Row{Section: "empty node", Case: "start to first PONG", Unit: "ms", Values: s["start"], Less: true})
 	return nil
 }
 
@@ -36,15 +34,15 @@ func (c *config) idleConns() error {
 		return err
 	}
 	s := samples{}
-	for _, ct := range c.contenders {
+	for _, ct := range balanced(c.contenders, c.round) {
 		if err := c.idleOf(s, ct); err != nil {
 			return err
 		}
 	}
 	section := fmt.Sprintf("%d idle connections", c.idle)
-	c.report.add(Row{Section: section, Case: "resident, all of the process", Unit: "MiB", Values: s.medians("resident"), Less: true})
-	c.report.add(Row{Section: section, Case: "per connection", Unit: "B", Values: s.medians("each"), Less: true})
-	c.report.add(Row{Section: section, Case: "server CPU of one idle second", Unit: "ms", Values: s.medians("cpu"), Less: true})
+	c.report.add(Row{Section: section, Case: "resident, all of the process", Unit: "MiB", Values: s["resident"], Less: true})
+	c.report.add(Row{Section: section, Case: "per connection", Unit: "B", Values: s["each"], Less: true})
+	c.report.add(Row{Section: section, Case: "server CPU of one idle second", Unit: "ms", Values: s["cpu"], Less: true})
 	return nil
 }
 

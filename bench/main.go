@@ -4,9 +4,12 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"slices"
@@ -17,11 +20,12 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// config is the flags.
+// config holds the flags and the state of the run.
 type config struct {
 	contenders []contender
 	rounds     int
 	each       time.Duration // length of one measurement
+	turn       time.Duration // length of one turn within a measurement
 	conns      int
 	keys       uint64   // keys of the random cases
 	sizes      []uint64 // numbers of keys of the memory section
@@ -31,49 +35,62 @@ type config struct {
 	rest       time.Duration  // pause after half of the keys were overwritten
 	stall      time.Duration  // how long a replica reads nothing
 	only       *regexp.Regexp // names of the cases to run
-	report     *Report
+
+	report *Report
+	cpus   placement // of the current section
+	round  int       // of the current section, from 0
+	seed   uint64    // of the latest load
 }
 
 // section is one kind of measurement.
 type section struct {
 	name string
-	run  func(*config) error
+	run  func(*config) error // measures one round, on processes that it starts
+	mode sectionMode
 }
 
+type sectionMode int
+
+const (
+	bound    sectionMode = iota // the servers and the load have separate CPUs
+	unbound                     // all CPUs are shared: the section measures memory, parallel work or several nodes
+	oneRound                    // unbound, and too slow for more than one round
+)
+
 var sections = []section{
-	{"empty", (*config).empty},
-	{"ops", (*config).ops},
-	{"sweep", (*config).sweep},
-	{"occasional", (*config).occasional},
-	{"slow", (*config).slow},
-	{"idle", (*config).idleConns},
-	{"memory", (*config).memory},
-	{"memory-limit", (*config).memoryLimit},
-	{"paced", (*config).paced},
-	{"collections", (*config).collections},
-	{"collection-memory", (*config).collectionMemory},
-	{"waits", (*config).waits},
-	{"handover", (*config).handover},
-	{"eviction", (*config).eviction},
-	{"tracking", (*config).tracking},
-	{"publish", (*config).publish},
-	{"pubsub", (*config).pubsub},
-	{"scripts", (*config).scripts},
-	{"acl", (*config).acl},
-	{"bullmq", (*config).bullmq},
-	{"proxy", (*config).proxy},
-	{"sync", (*config).sync},
-	{"snapshot", (*config).snapshot},
-	{"load", (*config).load},
-	{"replica", (*config).replica},
-	{"synchronous", (*config).synchronous},
-	{"dashboard", (*config).dashboard},
-	{"move", (*config).move},
-	{"move-idle", (*config).moveIdle},
-	{"rebalance", (*config).rebalance},
-	{"aof", (*config).aof},
-	{"aof-rewrite", (*config).aofRewrite},
-	{"aof-load", (*config).aofLoad},
+	{"empty", (*config).empty, unbound},
+	{"ops", (*config).ops, bound},
+	{"sweep", (*config).sweep, bound},
+	{"occasional", (*config).occasional, bound},
+	{"slow", (*config).slow, unbound},
+	{"idle", (*config).idleConns, unbound},
+	{"memory", (*config).memory, oneRound},
+	{"memory-limit", (*config).memoryLimit, unbound},
+	{"paced", (*config).paced, bound},
+	{"collections", (*config).collections, bound},
+	{"collection-memory", (*config).collectionMemory, unbound},
+	{"waits", (*config).waits, unbound},
+	{"handover", (*config).handover, bound},
+	{"eviction", (*config).eviction, bound},
+	{"tracking", (*config).tracking, unbound}, // its load has many goroutines,
+	{"publish", (*config).publish, bound},
+	{"pubsub", (*config).pubsub, bound},
+	{"scripts", (*config).scripts, bound},
+	{"acl", (*config).acl, bound},
+	{"bullmq", (*config).bullmq, bound},
+	{"proxy", (*config).proxy, unbound},
+	{"sync", (*config).sync, unbound},
+	{"snapshot", (*config).snapshot, unbound},
+	{"load", (*config).load, unbound},
+	{"replica", (*config).replica, unbound},
+	{"synchronous", (*config).synchronous, unbound},
+	{"dashboard", (*config).dashboard, oneRound},
+	{"move", (*config).move, unbound},
+	{"move-idle", (*config).moveIdle, unbound},
+	{"rebalance", (*config).rebalance, unbound},
+	{"aof", (*config).aof, bound},
+	{"aof-rewrite", (*config).aofRewrite, unbound},
+	{"aof-load", (*config).aofLoad, unbound},
 }
 
 func main() {
@@ -86,11 +103,13 @@ func main() {
 func run() error {
 	var (
 		names     = flag.String("sections", summarySections, "which sections, with commas, or all: "+sectionNames())
-		against   = flag.String("against", "redis88,valkey91", "servers to compare with, with commas: redis72, redis88, valkey91, "+strings.Join(testserver.OracleNames, ", "))
-		ours      = flag.String("ours", "clusternode", "our server, or one of the others to try the measurement itself")
+		against   = flag.String("against", "redis88,valkey91", "servers to compare with, with commas: self, the path of a clusternode binary, redis72, redis88, valkey91, "+strings.Join(testserver.OracleNames, ", "))
+		ours      = flag.String("ours", "clusternode", "the server to measure: clusternode, the path of a clusternode binary, or a reference server")
 		quick     = flag.Bool("quick", false, "small and short: a smoke test, not a measurement")
-		rounds    = flag.Int("rounds", 5, "rounds per case")
-		each      = flag.Duration("each", 400*time.Millisecond, "length of one measurement")
+		rounds    = flag.Int("rounds", minRounds, "rounds per case, each with new server processes; fewer than the default give no confidence interval")
+		turn      = flag.Duration("turn", 25*time.Millisecond, "how long a server is loaded before the next one has its turn")
+		bind      = flag.Bool("bind", true, "bind the servers and the load to separate CPUs")
+		each      = flag.Duration("each", 400*time.Millisecond, "length of one measurement in a round; sections scale it, and ops uses half")
 		conns     = flag.Int("conns", 50, "connections")
 		keys      = flag.Uint64("keys", 1_000_000, "keys of the random cases")
 		sizes     = flag.String("sizes", "500000,1000000,1900000,10000000", "numbers of keys of the memory section")
@@ -101,11 +120,12 @@ func run() error {
 		stall     = flag.Duration("stall", 5*time.Second, "how long a replica reads nothing in the sync section")
 		only      = flag.String("only", "", "cases of the ops, sweep, occasional, collections, pubsub and scripts sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
-		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg and -record")
+		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
 		jsonPath  = flag.String("json", "", "write the results as JSON")
 		svgPath   = flag.String("svg", "", "write a chart")
 		record    = flag.Bool("record", false, "replace the results in bench/, docs/benchmarks.md and README.md")
+		update    = flag.Bool("update", false, "like -record, but keep the recorded rows that this run does not measure")
 	)
 	flag.Parse()
 	if *draw != "" {
@@ -113,7 +133,7 @@ func run() error {
 		if err != nil {
 			return err
 		}
-		return r.write("", *svgPath, *record)
+		return r.write("", *svgPath, *record, *update)
 	}
 	if *quick {
 		if err := quicken(); err != nil {
@@ -129,7 +149,10 @@ func run() error {
 			return fmt.Errorf("-sections: unknown section %q; the sections are %s", name, sectionNames())
 		}
 	}
-	c := &config{rounds: *rounds, each: *each, conns: *conns, keys: *keys, paceKeys: *paceKeys, idle: *idle, flushWait: *flushWait, rest: *rest, stall: *stall}
+	if *rounds < 1 || *each <= 0 || *turn <= 0 {
+		return errors.New("-rounds, -each and -turn must be positive")
+	}
+	c := &config{rounds: *rounds, turn: *turn, each: *each, conns: *conns, keys: *keys, paceKeys: *paceKeys, idle: *idle, flushWait: *flushWait, rest: *rest, stall: *stall}
 	var err error
 	if c.only, err = regexp.Compile(*only); err != nil {
 		return fmt.Errorf("-only: %w", err)
@@ -151,11 +174,24 @@ func run() error {
 	if err := c.find(*ours, *against, extra); err != nil {
 		return err
 	}
-	if err := c.introduce(); err != nil {
+	var cpus placement
+	if *bind {
+		ioThreads, _ := strconv.Atoi(*threads) // the servers reject an invalid value
+		if cpus, err = findPlacement(ioThreads); err != nil {
+			fmt.Println("cannot bind to CPUs:", err)
+		}
+	}
+	if err := c.placed(cpus, c.introduce); err != nil {
 		return err
 	}
-	c.play(wanted)
-	return c.report.write(*jsonPath, *svgPath, *record)
+	c.play(wanted, cpus)
+	if len(c.contenders) == 2 && c.contenders[0].bin.Path == c.contenders[1].bin.Path {
+		// Noise fails only a run that asks for this check, and never a smoke test.
+		if noise := c.report.checkNoise(); *against == "self" && !*quick {
+			err = noise
+		}
+	}
+	return errors.Join(err, c.report.write(*jsonPath, *svgPath, *record, *update))
 }
 
 func readReport(path string) (*Report, error) {
@@ -172,7 +208,7 @@ func readReport(path string) (*Report, error) {
 
 // quicken gives small values to the flags that were not given.
 func quicken() error {
-	small := map[string]string{"rounds": "3", "each": "300ms", "keys": "100000", "sizes": "100000,500000", "pace-keys": "500000", "idle": "1000", "flush-wait": "5s", "rest": "2s", "stall": "3s"}
+	small := map[string]string{"rounds": "1", "each": "300ms", "keys": "100000", "sizes": "100000,500000", "pace-keys": "500000", "idle": "1000", "flush-wait": "5s", "rest": "2s", "stall": "3s"}
 	flag.Visit(func(f *flag.Flag) { delete(small, f.Name) })
 	for name, value := range small {
 		if err := flag.Set(name, value); err != nil {
@@ -193,25 +229,44 @@ func sectionNames() string {
 // find finds the executables.
 func (c *config) find(ours, against string, extra []string) error {
 	for _, name := range append([]string{ours}, strings.Split(against, ",")...) {
-		bin, err := testserver.Oracle(name)
-		if name == "clusternode" {
-			bin, err = testserver.Ours()
+		if name == "self" {
+			name = ours
 		}
+		ct, err := findContender(name)
 		if err != nil {
 			return err
 		}
-		if len(c.contenders) > 0 && bin.Name == c.contenders[0].bin.Name {
-			bin.Name += "'" // a server against itself shows the noise
+		for slices.ContainsFunc(c.contenders, func(other contender) bool { return other.bin.Name == ct.bin.Name }) {
+			ct.bin.Name += "'"
 		}
-		c.contenders = append(c.contenders, contender{bin: bin, args: extra})
+		ct.args = extra
+		c.contenders = append(c.contenders, ct)
 	}
 	return nil
 }
 
+// findContender resolves the name of a server, or the path of a clusternode binary.
+func findContender(name string) (contender, error) {
+	if name == "clusternode" {
+		bin, err := testserver.Ours()
+		return contender{bin: bin, clusternode: true}, err
+	}
+	if !strings.Contains(name, "/") {
+		bin, err := testserver.Oracle(name)
+		return contender{bin: bin}, err
+	}
+	path, err := filepath.Abs(name) // a server starts in its own directory
+	if err == nil {
+		_, err = exec.LookPath(path)
+	}
+	name = strings.ReplaceAll(filepath.Base(path), variantMark, "-")
+	return contender{bin: testserver.Binary{Name: name, Path: path}, clusternode: true}, err
+}
+
 // introduce starts the report with what is compared.
 func (c *config) introduce() error {
-	c.report = &Report{When: time.Now().UTC().Truncate(time.Second), CPUs: runtime.NumCPU(), Processor: processorName(), Servers: map[string]string{}, out: os.Stdout}
-	fmt.Printf("%d processors, shared by servers and load; %d rounds of %s; closed loops of %d connections\n", runtime.NumCPU(), c.rounds, c.each, c.conns)
+	c.report = &Report{When: time.Now().UTC().Truncate(time.Second), CPUs: runtime.NumCPU(), Processor: processorName(), Servers: map[string]string{}, Placement: map[string]string{}, out: os.Stdout}
+	fmt.Printf("%d CPUs; -each %s, -turn %s; closed loops of %d connections\n", runtime.NumCPU(), c.each, c.turn, c.conns)
 	for _, ct := range c.contenders {
 		r, err := ct.start()
 		if err != nil {
@@ -227,18 +282,60 @@ func (c *config) introduce() error {
 }
 
 // play runs the wanted sections; one that fails does not stop the others.
-func (c *config) play(wanted []string) {
+func (c *config) play(wanted []string, cpus placement) {
 	for _, s := range sections {
 		if !slices.Contains(wanted, s.name) {
 			continue
 		}
-		if err := s.run(c); err != nil {
+		if err := c.playSection(s, cpus); err != nil {
 			c.report.fail(s.name, err)
 		}
 	}
 }
 
-func (r *Report) write(jsonPath, svgPath string, record bool) error {
+// playSection runs the rounds of a section and prints its results, including those before an error.
+func (c *config) playSection(s section, cpus placement) error {
+	rounds := c.rounds
+	if s.mode == oneRound {
+		rounds = 1
+	}
+	if s.mode != bound {
+		cpus = placement{}
+	}
+	c.report.Placement[s.name] = cpus.String()
+	fmt.Fprintf(c.report.out, "\n%s: %s\n", s.name, cpus)
+	defer c.report.finishSection()
+	return c.placed(cpus, func() error {
+		for c.round = range rounds {
+			begun := time.Now()
+			if err := s.run(c); err != nil {
+				return err
+			}
+			fmt.Fprintf(c.report.out, "round %d of %d took %.1f s\n", c.round+1, rounds, time.Since(begun).Seconds())
+		}
+		return nil
+	})
+}
+
+// placed calls f with a placement for this process and for the servers that f starts, and then restores the previous one.
+func (c *config) placed(cpus placement, f func() error) error {
+	apply := func(p placement) error {
+		err := errors.Join(c.cpus.release(), p.bind())
+		c.cpus = p
+		for i := range c.contenders {
+			c.contenders[i].cpus = p
+		}
+		return err
+	}
+	previous := c.cpus
+	err := apply(cpus)
+	if err == nil {
+		err = f()
+	}
+	return errors.Join(err, apply(previous))
+}
+
+func (r *Report) write(jsonPath, svgPath string, record, update bool) error {
 	if jsonPath != "" {
 		if err := r.writeJSON(jsonPath); err != nil {
 			return err
@@ -252,12 +349,22 @@ func (r *Report) write(jsonPath, svgPath string, record bool) error {
 	if n := len(r.Failures); n > 0 {
 		return fmt.Errorf("%d sections failed", n)
 	}
-	if !record {
+	if !record && !update {
 		return nil
 	}
 	root, err := testserver.ModuleRoot()
 	if err != nil {
 		return err
 	}
-	return r.record(root)
+	if !update {
+		return r.record(root)
+	}
+	recorded, err := readReport(filepath.Join(root, resultsJSON))
+	if err != nil {
+		return err
+	}
+	if err := recorded.update(r); err != nil {
+		return err
+	}
+	return recorded.record(root)
 }

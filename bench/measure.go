@@ -3,11 +3,11 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"clusternode/bench/load"
@@ -16,15 +16,16 @@ import (
 // variantMark separates a contender's name from its value of io-threads.
 const variantMark = "@"
 
-// variants returns our server with its default io-threads, and each other server both without and with I/O threads.
-// With -io-threads, it returns the contenders as they are.
+// variants returns the contenders, and each reference server a second time with I/O threads. It adds none if -io-threads
+// is given or the servers have only one CPU.
 func (c *config) variants() []contender {
 	out := slices.Clone(c.contenders)
 	for _, ct := range c.contenders[1:] {
-		if slices.Contains(ct.args, "--io-threads") {
+		cpus := cmp.Or(len(ct.cpus.server), runtime.NumCPU())
+		if ct.clusternode || cpus == 1 || slices.Contains(ct.args, "--io-threads") {
 			continue
 		}
-		threads := strconv.Itoa(max(2, runtime.NumCPU()/2))
+		threads := strconv.Itoa(max(2, cpus/2))
 		ct.bin.Name += variantMark + threads
 		ct.args = append(slices.Clone(ct.args), "--io-threads", threads)
 		out = append(out, ct)
@@ -32,21 +33,9 @@ func (c *config) variants() []contender {
 	return out
 }
 
-// best returns the figure's median per contender, from the variant that did best.
-func (s samples) best(figure string, less bool) map[string]float64 {
-	out := map[string]float64{}
-	for variant, v := range s.medians(figure) {
-		name, _, _ := strings.Cut(variant, variantMark)
-		if other, ok := out[name]; !ok || v < other == less {
-			out[name] = v
-		}
-	}
-	return out
-}
-
-// measure runs a plan once and keeps its figures.
+// measure runs a plan in a single turn. It is for loads that alternate cannot divide, such as an open loop.
 func measure(s samples, r *running, plan load.Plan) error {
-	before, err := processCPU(r.PID())
+	before, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
@@ -54,18 +43,22 @@ func measure(s samples, r *running, plan load.Plan) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", r.Binary.Name, err)
 	}
-	after, err := processCPU(r.PID())
+	after, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
-	name := r.Binary.Name
+	s.addLoad(r.Binary.Name, &res, after-before)
+	return nil
+}
+
+// addLoad records the metrics of a load that cost the server the given CPU time.
+func (s samples) addLoad(name string, res *load.Result, cpu time.Duration) {
 	s.add("requests/s", name, float64(res.Requests)/res.Elapsed.Seconds())
-	s.add("server CPU", name, micros(after-before)/float64(res.Requests))
+	s.add("server CPU", name, micros(cpu)/float64(res.Requests))
 	s.add("p50", name, micros(res.Latency.Quantile(0.5)))
 	s.add("p99", name, micros(res.Latency.Quantile(0.99)))
 	s.add("p99.9", name, micros(res.Latency.Quantile(0.999)))
 	s.add("load", name, res.CPU.Seconds()/res.Elapsed.Seconds())
-	return nil
 }
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }

@@ -35,7 +35,7 @@ func (c *config) memory() error {
 
 func (c *config) memoryCase(n uint64, ttl bool) error {
 	s := samples{}
-	for _, ct := range c.contenders {
+	for _, ct := range balanced(c.contenders, c.round) {
 		if err := c.memoryOf(s, ct, n, ttl); err != nil {
 			return err
 		}
@@ -52,12 +52,12 @@ func (c *config) memoryCase(n uint64, ttl bool) error {
 		{"half", "half overwritten with 1..200 B", "B/key"},
 		{"payload", "the same / (keys + values + 24 B per key)", "ratio"},
 		{"half rested", "half overwritten, some seconds later", "B/key"},
-		{"payload rested", "the same / (keys + values + 24 B per key)", "ratio"},
+		{"payload rested", "the same, later / (keys + values + 24 B per key)", "ratio"},
 		{"flushed", "above empty after FLUSHALL", "MiB"},
 		{"flush time", "until empty + 20 MiB (or given up)", "s"},
 	} {
 		if s[f.figure] != nil {
-			c.report.add(Row{Section: "memory: 16 B keys, 64 B values, " + name, Case: f.text, Unit: f.unit, Values: s.medians(f.figure), Less: f.figure != "rate",
+			c.report.add(Row{Section: "memory: 16 B keys, 64 B values, " + name, Case: f.text, Unit: f.unit, Values: s[f.figure], Less: f.figure != "rate",
 				Single: f.figure == "flushed" || f.figure == "flush time"})
 		}
 	}

@@ -19,7 +19,7 @@ const (
 func (c *config) memoryLimit() error {
 	for _, size := range []int{16, 4 << 10, 100 << 10, mib, 8 * mib} {
 		values := map[string]float64{}
-		for _, ct := range c.contenders {
+		for _, ct := range balanced(c.contenders, c.round) {
 			peak, err := limitedPeak(ct, size)
 			if err != nil {
 				return fmt.Errorf("%s, %s: %w", ct.bin.Name, byteSize(size), err)

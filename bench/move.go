@@ -28,12 +28,10 @@ const (
 // knows, and by `redis-cli --cluster reshard`.
 func (c *config) move() error {
 	s := samples{}
-	for range max(c.rounds/2, 1) {
-		for _, ct := range c.contenders {
-			for _, way := range []string{"", "redis-cli"} {
-				if err := c.moveOf(s, ct, way); err != nil {
-					return fmt.Errorf("%s: %w", ct.bin.Name, err)
-				}
+	for _, ct := range balanced(c.contenders, c.round) {
+		for _, way := range []string{"", "redis-cli"} {
+			if err := c.moveOf(s, ct, way); err != nil {
+				return fmt.Errorf("%s: %w", ct.bin.Name, err)
 			}
 		}
 	}
@@ -44,7 +42,7 @@ func (c *config) move() error {
 			title = "redis-cli --cluster reshard: "
 		}
 		for _, f := range []struct{ name, unit string }{{"time", "s"}, {"longest wait", "us"}, {"p99 before", "us"}, {"p99 during", "us"}, {"p99 during / before", "ratio"}} {
-			c.report.add(Row{Section: section, Case: title + f.name, Unit: f.unit, Values: s.medians(way + f.name), Less: true})
+			c.report.add(Row{Section: section, Case: title + f.name, Unit: f.unit, Values: s[way+f.name], Less: true})
 		}
 	}
 	return nil
@@ -61,7 +59,7 @@ func startPair(ct contender) (*pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	to, err := testserver.Launch(ct.bin, testserver.Options{Args: slices.Concat([]string{"--cluster-enabled", "yes"}, directives, ct.args)})
+	to, err := ct.launch(testserver.Options{Args: slices.Concat([]string{"--cluster-enabled", "yes"}, directives, ct.args)})
 	if err != nil {
 		from.Kill()
 		return nil, err

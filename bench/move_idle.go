@@ -11,15 +11,13 @@ import (
 // moveIdle measures an atomic slot migration between two nodes without clients. It skips servers that have none.
 func (c *config) moveIdle() error {
 	s, keys := samples{}, keysOfSlots(movedSlots, c.keys)
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := moveIdleOf(s, ct, keys); err != nil {
-				return fmt.Errorf("%s: %w", ct.bin.Name, err)
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := moveIdleOf(s, ct, keys); err != nil {
+			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	name := fmt.Sprintf("atomic migration of %d slots with %s of 16+64 B", movedSlots, count(c.keys))
-	c.report.add(Row{Section: "move-idle", Case: name, Unit: "s", Values: s.medians("time"), Less: true})
+	c.report.add(Row{Section: "move-idle", Case: name, Unit: "s", Values: s["time"], Less: true})
 	return nil
 }
 

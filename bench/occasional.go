@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"clusternode/bench/load"
 )
@@ -46,7 +45,14 @@ func (c *config) occasional() error {
 	if err := c.occasionalWith(compactLimits, compact...); err != nil {
 		return err
 	}
-	return c.occasionalWith([]string{"--io-threads", "4"}, info)
+	cpus := c.cpus
+	if cpus.all != nil && len(cpus.server) < 4 && c.only.MatchString(info.name) {
+		cpus = placement{}
+		if c.round == 0 {
+			fmt.Printf("%s: %s\n", info.name, cpus)
+		}
+	}
+	return c.placed(cpus, func() error { return c.occasionalWith([]string{"--io-threads", "4"}, info) })
 }
 
 // restoreOf replaces keys with a value that a line of sweep.txt builds. All servers get the same payload.
@@ -107,21 +113,11 @@ func (c *config) occasionalCase(rs []*running, oc occasionalCase) error {
 	if err != nil {
 		return err
 	}
-	plan.For = c.each / 4
-	s := samples{}
-	for round := range c.rounds {
-		for i := range rs {
-			r := rs[(i+round)%len(rs)]
-			if s.medians("server CPU")[r.Binary.Name]*float64(oc.unit) > micros(time.Second) {
-				continue // one round is enough for a server that needs seconds
-			}
-			plan.Addr = r.Addr
-			if err := measure(s, r, plan); err != nil {
-				return err
-			}
-		}
+	s, err := c.alternate(sidesOf(rs, plan), c.each/4, 0)
+	if err != nil {
+		return err
 	}
-	values := s.medians("server CPU")
+	values := s["server CPU"]
 	for name := range values {
 		values[name] *= float64(oc.unit)
 	}

@@ -4,9 +4,11 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"clusternode/bench/load"
 )
@@ -27,28 +29,28 @@ func (c *config) ops() error {
 
 // opsOf starts all variants in one kind of deployment and runs its workloads.
 func (c *config) opsOf(d deployment) error {
-	var targets []*target
+	variants := c.variants()
+	targets := make([]*target, len(variants))
 	defer func() {
 		for _, t := range targets {
-			t.close()
-		}
-	}()
-	for _, ct := range c.variants() {
-		t, err := d.start(ct)
-		if err != nil {
-			return err
-		}
-		targets = append(targets, t)
-	}
-	for i, w := range d.workloads {
-		if i == 0 || w.data != d.workloads[i-1].data {
-			for _, t := range targets {
-				if err := t.hold(w.data); err != nil {
-					return err
-				}
+			if t != nil {
+				t.close()
 			}
 		}
-		s, err := c.opsRounds(targets, w)
+	}()
+	err := inParallel(len(targets), func(i int) (err error) {
+		targets[i], err = d.start(variants[i])
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for i, w := range d.workloads {
+		sides, err := c.prepare(targets, w, i == 0 || w.data != d.workloads[i-1].data)
+		if err != nil {
+			return fmt.Errorf("%s: %w", w.name, err)
+		}
+		s, err := c.alternate(sides, c.each/2, w.warmUp)
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
@@ -57,43 +59,54 @@ func (c *config) opsOf(d deployment) error {
 	return nil
 }
 
-// opsRounds measures one workload. A short first round warms each server up.
-func (c *config) opsRounds(targets []*target, w workload) (samples, error) {
-	plans := make([]load.Plan, len(targets))
-	for i, t := range targets {
-		fill, err := w.requests(t.running)
-		if err != nil {
-			return nil, err
+// prepare makes the targets ready for a workload. Storing the data takes much of a round, so it uses all CPUs.
+func (c *config) prepare(targets []*target, w workload, newData bool) ([]*side, error) {
+	var sides []*side
+	var pids []int
+	for _, t := range targets {
+		sd := t.side(load.Plan{TLS: t.tls, Conns: cmp.Or(w.conns, c.conns), Pipeline: w.pipeline})
+		sd.plan.Addr = t.addr
+		if t.replica != nil {
+			sd.replicas = []int{t.replica.PID()}
 		}
-		plans[i] = load.Plan{Addr: t.addr, TLS: t.tls, Conns: cmp.Or(w.conns, c.conns), Pipeline: w.pipeline, Fill: fill}
+		sides = append(sides, sd)
+		pids = slices.Concat(pids, sd.pids, sd.replicas)
 	}
-	s := samples{}
-	for round := range c.rounds + 1 {
-		for i := range targets {
-			at := (i + round) % len(targets) // the order changes from round to round
-			plan, into := plans[at], s
-			plan.For, plan.Seed = c.each, uint64(round)
-			if round == 0 {
-				plan.For, into = c.each/4, samples{}
-			}
-			if err := measure(into, targets[at].running, plan); err != nil {
-				return nil, err
-			}
-			if err := targets[at].drain(); err != nil {
-				return nil, err
+	if err := c.cpus.release(pids...); err != nil {
+		return nil, err
+	}
+	err := inParallel(len(targets), func(i int) (err error) {
+		if newData {
+			if err := targets[i].hold(w.data); err != nil {
+				return err
 			}
 		}
+		if sides[i].plan.Fill, err = w.requests(targets[i].running); err != nil {
+			return err
+		}
+		return targets[i].drain()
+	})
+	return sides, errors.Join(err, c.cpus.bind(pids...))
+}
+
+func inParallel(n int, f func(i int) error) error {
+	errs := make([]error, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { errs[i] = f(i) })
 	}
-	return s, nil
+	wg.Wait()
+	return errors.Join(errs...)
 }
 
 // dataset is what a server holds when a workload starts.
 type dataset struct {
-	keys   uint64
-	size   int    // bytes per value
-	tagged bool   // each keysPerCommand keys share a hash tag
-	ttl    bool   // the keys expire in an hour
-	owner  string // a workload that changes the data set names itself here, so that the next one starts afresh
+	keys     uint64
+	size     int    // bytes per value
+	tagged   bool   // each keysPerCommand keys share a hash tag
+	ttl      bool   // the keys expire in an hour
+	owner    string // a workload that changes the data set names itself here, so that the next one starts afresh
+	commands string // if set, ten of these per key create the data; see sequenceOf
 }
 
 // hold replaces the server's data.
@@ -104,6 +117,8 @@ func (t *target) hold(d dataset) error {
 	var err error
 	switch {
 	case d.keys == 0:
+	case d.commands != "":
+		_, err = load.Run(load.Plan{Addr: t.Addr, Conns: 8, Pipeline: 64, Count: int64(10 * d.keys), Fill: sequenceOf(d.commands)})
 	case d.tagged:
 		groups := d.keys / keysPerCommand
 		_, err = load.Run(load.Plan{Addr: t.Addr, Conns: 1, Pipeline: 16, Count: roundUp(int64(groups), 16),
@@ -113,8 +128,5 @@ func (t *target) hold(d dataset) error {
 	default:
 		err = t.fill(d.keys, d.size)
 	}
-	if err != nil {
-		return err
-	}
-	return t.drain()
+	return err
 }

@@ -45,19 +45,16 @@ func (c *config) pacedOver(keys uint64) error {
 		s.add("resident", r.Binary.Name, float64(rss-r.empty)/float64(keys))
 	}
 	section := fmt.Sprintf("paced: cache at %d/s", pacedRate)
-	c.report.add(Row{Section: section, Case: "resident per key, " + count(keys), Unit: "B", Values: s.best("resident", true), Less: true})
+	c.report.add(Row{Section: section, Case: "resident per key, " + count(keys), Unit: "B", Values: s["resident"], Less: true})
 	plan := load.Plan{Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: cacheTraffic(keys), For: 3 * c.each}
-	for round := range c.rounds {
-		for i := range rs {
-			r := rs[(i+round)%len(rs)]
-			plan.Addr, plan.Seed = r.Addr, uint64(round)
-			if err := measure(s, r, plan); err != nil {
-				return err
-			}
+	for _, r := range balanced(rs, c.round) {
+		plan.Addr, plan.Seed = r.Addr, uint64(c.round)
+		if err := measure(s, r, plan); err != nil {
+			return err
 		}
 	}
 	for _, f := range opsFigures[1:] {
-		c.report.add(Row{Section: section, Case: f.name + ", " + count(keys), Unit: f.unit, Values: s.best(f.name, true), Less: true, Load: largest(s.medians("load"))})
+		c.report.add(Row{Section: section, Case: f.name + ", " + count(keys), Unit: f.unit, Values: s[f.name], Less: true, Load: largest(s["load"])})
 	}
 	return nil
 }
@@ -65,7 +62,7 @@ func (c *config) pacedOver(keys uint64) error {
 // slow measures GETs on other slots while one connection runs a transaction of about two seconds on one slot.
 func (c *config) slow() error {
 	s := samples{}
-	for _, ct := range c.contenders {
+	for _, ct := range balanced(c.contenders, c.round) {
 		if err := c.slowOf(s, ct); err != nil {
 			return err
 		}
@@ -75,7 +72,7 @@ func (c *config) slow() error {
 		if figure == "EXEC" {
 			unit = "s"
 		}
-		c.report.add(Row{Section: "slow: GET at 2000/s on other slots beside a long EXEC", Case: figure, Unit: unit, Values: s.medians(figure), Less: true, Single: figure == "EXEC"})
+		c.report.add(Row{Section: "slow: GET at 2000/s on other slots beside a long EXEC", Case: figure, Unit: unit, Values: s[figure], Less: true, Single: figure == "EXEC"})
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,6 +23,58 @@ func processCPU(pid int) (time.Duration, error) {
 		return 0, fmt.Errorf("CPU clock of process %d: %w", pid, err)
 	}
 	return time.Duration(ts.Nano()), nil
+}
+
+// settledCPU returns the total CPU time of the processes once they are idle. The clock of another process is exact to
+// the nanosecond only then: while a thread runs, it lags by up to a scheduler tick.
+func settledCPU(pids ...int) (time.Duration, error) {
+	if err := awaitIdle(pids...); err != nil {
+		return 0, err
+	}
+	var total time.Duration
+	for _, pid := range pids {
+		cpu, err := processCPU(pid)
+		if err != nil {
+			return 0, err
+		}
+		total += cpu
+	}
+	return total, nil
+}
+
+// idleLimit bounds awaitIdle, because I/O threads that spin may never sleep.
+const idleLimit = 50 * time.Millisecond
+
+// awaitIdle waits until no thread of the processes is runnable, or for idleLimit.
+func awaitIdle(pids ...int) error {
+	for deadline := time.Now().Add(idleLimit); time.Now().Before(deadline); time.Sleep(100 * time.Microsecond) {
+		tids, err := threadIDs(pids...)
+		if err != nil || !slices.ContainsFunc(tids, runnable) {
+			return err
+		}
+	}
+	return nil
+}
+
+func runnable(tid int) bool {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/stat", tid)) // the thread may have ended
+	return strings.Contains(string(text), ") R ")
+}
+
+func threadIDs(pids ...int) ([]int, error) {
+	var tids []int
+	for _, pid := range pids {
+		entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+		if err != nil {
+			return nil, err
+		}
+		for _, entry := range entries {
+			if tid, err := strconv.Atoi(entry.Name()); err == nil {
+				tids = append(tids, tid)
+			}
+		}
+	}
+	return tids, nil
 }
 
 // resident is VmRSS of the process in bytes.

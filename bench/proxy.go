@@ -32,12 +32,12 @@ type proxied struct {
 	stop func()
 }
 
-// proxy compares proxy-port on one of three nodes with twemproxy in front of three servers of each other contender.
+// proxy compares proxy-port on one of three nodes with twemproxy in front of three servers of each reference server.
 func (c *config) proxy() error {
 	var all []*proxied
-	for i, ct := range c.contenders {
+	for _, ct := range c.contenders {
 		start := startTwemproxy
-		if i == 0 {
+		if ct.clusternode {
 			start = startOwnProxy
 		}
 		p, err := start(ct)
@@ -53,19 +53,16 @@ func (c *config) proxy() error {
 	const section = "proxy: CPU of the proxy and three servers per request"
 	for _, pipeline := range []int{16, 64, 1} {
 		for _, args := range [][]string{{"GET", "KEY"}, {"SET", "KEY", strings.Repeat("x", 64)}} {
-			name, s := fmt.Sprintf("%s 64 B, pipeline %d", args[0], pipeline), samples{}
+			name := fmt.Sprintf("%s 64 B, pipeline %d", args[0], pipeline)
 			if !c.only.MatchString(name) {
 				continue
 			}
-			for range c.rounds {
-				for _, p := range all {
-					if err := p.measure(s, load.Plan{Addr: p.addr, Conns: c.conns, Pipeline: pipeline, For: c.each, Fill: load.NewCommand(proxyKeys, false, args...)}); err != nil {
-						return fmt.Errorf("%s: %w", p.name, err)
-					}
-				}
+			s, err := c.proxyCase(all, load.Plan{Conns: c.conns, Pipeline: pipeline, Fill: load.NewCommand(proxyKeys, false, args...)})
+			if err != nil {
+				return err
 			}
-			c.report.add(Row{Section: section, Case: name, Unit: "us", Values: s.medians("cpu"), Less: true})
-			c.report.add(Row{Section: section, Case: name + ": requests/s", Unit: "1/s", Values: s.medians("rate")})
+			c.report.add(Row{Section: section, Case: name, Unit: "us", Values: s["server CPU"], Less: true})
+			c.report.add(Row{Section: section, Case: name + ": requests/s", Unit: "1/s", Values: s["requests/s"]})
 		}
 	}
 	return c.idleProxyClients(all)
@@ -79,23 +76,19 @@ func (p *proxied) sum(of func(pid int) (int64, error)) (total int64, err error) 
 	return total, err
 }
 
-func (p *proxied) measure(s samples, plan load.Plan) error {
-	cpu := func(pid int) (int64, error) {
-		d, err := processCPU(pid)
-		return int64(d), err
+func (c *config) proxyCase(all []*proxied, plan load.Plan) (samples, error) {
+	var sides []*side
+	for _, p := range all {
+		plan.Addr = p.addr
+		sides = append(sides, &side{name: p.name, pids: p.pids, plan: plan})
 	}
-	before, err1 := p.sum(cpu)
-	result, err2 := load.Run(plan)
-	after, err3 := p.sum(cpu)
-	if err := errors.Join(err1, err2, err3); err != nil {
-		return err
+	s, err := c.alternate(sides, c.each, 0)
+	for _, sd := range sides {
+		if sd.result.Nulls > 0 {
+			err = errors.Join(err, fmt.Errorf("%s: %d misses", sd.name, sd.result.Nulls))
+		}
 	}
-	if result.Errors+result.Nulls > 0 {
-		return fmt.Errorf("%d errors and %d misses: %s", result.Errors, result.Nulls, result.FirstError)
-	}
-	s.add("cpu", p.name, micros(time.Duration(after-before))/float64(result.Requests))
-	s.add("rate", p.name, float64(result.Requests)/result.Elapsed.Seconds())
-	return nil
+	return s, err
 }
 
 // idleProxyClients measures clients that have used all shards, and then send nothing.
@@ -117,7 +110,7 @@ func (c *config) idleProxyClients(all []*proxied) error {
 		}
 		s.add("idle", p.name, float64(after-before)/1024/proxyIdleClients)
 	}
-	c.report.add(Row{Section: "proxy: resident memory of all processes", Case: "per idle client", Unit: "KiB", Values: s.medians("idle"), Less: true, Single: true})
+	c.report.add(Row{Section: "proxy: resident memory of all processes", Case: "per idle client", Unit: "KiB", Values: s["idle"], Less: true, Single: true})
 	return nil
 }
 
@@ -130,7 +123,7 @@ func startShards(ct contender, args []string, first ...string) (*proxied, []*tes
 		}
 	}}
 	for range proxyShards {
-		s, err := testserver.Launch(ct.bin, testserver.Options{Args: slices.Concat(directives, ct.args, args, first)})
+		s, err := ct.launch(testserver.Options{Args: slices.Concat(directives, ct.args, args, first)})
 		if err != nil {
 			return p, nil, err
 		}

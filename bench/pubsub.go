@@ -62,18 +62,16 @@ func (c *config) talks(cases []talkCase) error {
 			continue
 		}
 		s := samples{}
-		for range c.rounds {
-			for _, ct := range c.contenders {
-				if err := c.talk(s, ct, tc); err != nil {
-					return fmt.Errorf("%s: %w", tc.name, err)
-				}
+		for _, ct := range balanced(c.contenders, c.round) {
+			if err := c.talk(s, ct, tc); err != nil {
+				return fmt.Errorf("%s: %w", tc.name, err)
 			}
 		}
-		c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": PUBLISH", Unit: "req/s", Values: s.medians("requests")})
-		c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": CPU per PUBLISH", Unit: "us", Values: s.medians("CPU"), Less: true})
+		c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": PUBLISH", Unit: "req/s", Values: s["requests"]})
+		c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": CPU per PUBLISH", Unit: "us", Values: s["CPU"], Less: true})
 		if tc.subscribers > 0 {
-			c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": messages that arrive", Unit: "msg/s", Values: s.medians("messages")})
-			c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": CPU per message", Unit: "us", Values: s.medians("CPU per message"), Less: true})
+			c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": messages that arrive", Unit: "msg/s", Values: s["messages"]})
+			c.report.add(Row{Section: "pubsub: messages of 64 B", Case: tc.name + ": CPU per message", Unit: "us", Values: s["CPU per message"], Less: true})
 		}
 	}
 	return nil
@@ -106,7 +104,7 @@ func (c *config) talk(s samples, ct contender, tc talkCase) error {
 	if err := a.await(expected); err != nil {
 		return err
 	}
-	cpu, err := processCPU(r.PID())
+	cpu, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
@@ -120,7 +118,7 @@ func (c *config) talk(s samples, ct contender, tc talkCase) error {
 		return err
 	}
 	elapsed := time.Since(begun)
-	after, err := processCPU(r.PID())
+	after, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
@@ -149,7 +147,7 @@ func (c contender) startPair(more ...string) (a, b *running, err error) {
 	args := append(append(append([]string{}, directives...), "--cluster-enabled", "yes", "--cluster-node-timeout", "2000"), more...)
 	var pair [2]*running
 	for i := range pair {
-		s, err := testserver.Launch(c.bin, testserver.Options{Args: args})
+		s, err := c.launch(testserver.Options{Args: args})
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", c.bin.Name, err)
 		}

@@ -18,17 +18,15 @@ import (
 func (c *config) rebalance() error {
 	for replicas, title := range []string{"3 primaries", "3 primaries and 3 replicas"} {
 		s := samples{}
-		for range c.rounds {
-			for _, ct := range c.contenders {
-				perSlot, err := rebalanceOf(ct, replicas)
-				if err != nil {
-					return fmt.Errorf("%s: %w", ct.bin.Name, err)
-				}
-				s.add("time", ct.bin.Name, micros(perSlot))
+		for _, ct := range balanced(c.contenders, c.round) {
+			perSlot, err := rebalanceOf(ct, replicas)
+			if err != nil {
+				return fmt.Errorf("%s: %w", ct.bin.Name, err)
 			}
+			s.add("time", ct.bin.Name, micros(perSlot))
 		}
 		name := "redis-cli --cluster rebalance, " + title + ": time per empty slot"
-		c.report.add(Row{Section: "rebalance", Case: name, Unit: "us", Values: s.medians("time"), Less: true})
+		c.report.add(Row{Section: "rebalance", Case: name, Unit: "us", Values: s["time"], Less: true})
 	}
 	return nil
 }
@@ -40,7 +38,7 @@ func rebalanceOf(ct contender, replicas int) (perSlot time.Duration, err error) 
 	var addrs []string
 	for range 3 * (1 + replicas) {
 		args := slices.Concat([]string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}, directives, ct.args)
-		node, err := testserver.Launch(ct.bin, testserver.Options{Args: args})
+		node, err := ct.launch(testserver.Options{Args: args})
 		if err != nil {
 			return 0, err
 		}

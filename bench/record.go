@@ -3,9 +3,12 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -52,6 +55,29 @@ func (r *Report) record(root string) error {
 	for path, text := range files {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// update replaces the rows that a newer run has measured again, and adds its new rows.
+func (r *Report) update(newer *Report) error {
+	if !slices.Equal(r.Order, newer.Order) || r.CPUs != newer.CPUs || r.Processor != newer.Processor {
+		return fmt.Errorf("-update: the recorded run compares %s on %d CPUs (%s); use the same, or replace all results with -record",
+			strings.Join(r.Order, ", "), r.CPUs, r.Processor)
+	}
+	r.Since = cmp.Or(r.Since, r.When)
+	r.When = newer.When
+	r.Servers = newer.Servers
+	if r.Placement == nil {
+		r.Placement = map[string]string{}
+	}
+	maps.Copy(r.Placement, newer.Placement)
+	for _, row := range newer.Rows {
+		if at := slices.IndexFunc(r.Rows, row.sameMetric); at >= 0 {
+			r.Rows[at] = row
+		} else {
+			r.Rows = append(r.Rows, row)
 		}
 	}
 	return nil

@@ -26,22 +26,20 @@ const longest = 10 * time.Minute
 // feel of it.
 func (c *config) sync() error {
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := c.syncOf(s, ct); err != nil {
-				return fmt.Errorf("%s: %w", ct.bin.Name, err)
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := c.syncOf(s, ct); err != nil {
+			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	section := fmt.Sprintf("sync: %s of 16+64 B to a replica of the same kind", count(c.keys))
-	c.report.add(Row{Section: section, Case: "from REPLICAOF until the link is up", Unit: "s", Values: s.medians("time"), Less: true})
-	c.report.add(Row{Section: section, Case: "the same beside SETs", Unit: "s", Values: s.medians("time beside"), Less: true})
+	c.report.add(Row{Section: section, Case: "from REPLICAOF until the link is up", Unit: "s", Values: s["time"], Less: true})
+	c.report.add(Row{Section: section, Case: "the same beside SETs", Unit: "s", Values: s["time beside"], Less: true})
 	for _, figure := range []string{"p99 before", "p99 during", "p99 during / before", "max during"} {
 		unit := "us"
 		if strings.Contains(figure, "/") {
 			unit = "ratio"
 		}
-		c.report.add(Row{Section: section, Case: fmt.Sprintf("SET at %d/s: %s", syncRate, figure), Unit: unit, Values: s.medians(figure), Less: true})
+		c.report.add(Row{Section: section, Case: fmt.Sprintf("SET at %d/s: %s", syncRate, figure), Unit: unit, Values: s[figure], Less: true})
 	}
 	if err := c.stalled(diskless); err != nil {
 		return err
@@ -147,7 +145,7 @@ func (r *running) awaitInfo(section, line string) error {
 func (c *config) replica() error {
 	for _, pipeline := range []int{16, 1} {
 		s := samples{}
-		for _, ct := range c.contenders {
+		for _, ct := range balanced(c.contenders, c.round) {
 			if err := c.replicaOf(s, ct, pipeline); err != nil {
 				return fmt.Errorf("%s: %w", ct.bin.Name, err)
 			}
@@ -158,7 +156,7 @@ func (c *config) replica() error {
 			less         bool
 		}{{"requests/s alone", "1/s", false}, {"requests/s with a replica", "1/s", false}, {"rate kept", "ratio", false},
 			{"server CPU alone", "us", true}, {"server CPU with a replica", "us", true}, {"CPU alone / with", "ratio", false}} {
-			c.report.add(Row{Section: section, Case: f.figure, Unit: f.unit, Values: s.medians(f.figure), Less: f.less})
+			c.report.add(Row{Section: section, Case: f.figure, Unit: f.unit, Values: s[f.figure], Less: f.less})
 		}
 	}
 	return nil
@@ -180,27 +178,24 @@ func (c *config) replicaOf(s samples, ct contender, pipeline int) error {
 	if err := measure(before, primary, plan); err != nil {
 		return err
 	}
-	for range c.rounds {
-		with, after := samples{}, samples{}
-		if err := c.measureWithReplica(with, ct, primary, plan); err != nil {
-			return err
-		}
-		if err := primary.awaitInfo("replication", "repl_backlog_active:0"); err != nil {
-			return err
-		}
-		if err := measure(after, primary, plan); err != nil {
-			return err
-		}
-		name := ct.bin.Name
-		mean := func(figure string) float64 { return (before.medians(figure)[name] + after.medians(figure)[name]) / 2 }
-		for _, figure := range []string{"requests/s", "server CPU"} {
-			s.add(figure+" alone", name, mean(figure))
-			s.add(figure+" with a replica", name, with.medians(figure)[name])
-		}
-		s.add("rate kept", name, with.medians("requests/s")[name]/mean("requests/s"))
-		s.add("CPU alone / with", name, mean("server CPU")/with.medians("server CPU")[name])
-		before = after
+	with, after := samples{}, samples{}
+	if err := c.measureWithReplica(with, ct, primary, plan); err != nil {
+		return err
 	}
+	if err := primary.awaitInfo("replication", "repl_backlog_active:0"); err != nil {
+		return err
+	}
+	if err := measure(after, primary, plan); err != nil {
+		return err
+	}
+	name := ct.bin.Name
+	mean := func(figure string) float64 { return (before[figure][name] + after[figure][name]) / 2 }
+	for _, figure := range []string{"requests/s", "server CPU"} {
+		s.add(figure+" alone", name, mean(figure))
+		s.add(figure+" with a replica", name, with[figure][name])
+	}
+	s.add("rate kept", name, with["requests/s"][name]/mean("requests/s"))
+	s.add("CPU alone / with", name, mean("server CPU")/with["server CPU"][name])
 	return nil
 }
 
@@ -234,18 +229,16 @@ const (
 // stalled measures what a replica costs that asks for everything and then reads nothing for a long time.
 func (c *config) stalled(mode syncMode) error {
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := c.stalledOf(s, ct, mode); err != nil {
-				return fmt.Errorf("%s: %w", ct.bin.Name, err)
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := c.stalledOf(s, ct, mode); err != nil {
+			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	section := fmt.Sprintf("sync: a %s replica that reads nothing for %s, limit %s, %s", mode, c.stall, stallLimit, count(c.keys))
 	for _, figure := range []string{"p99 before", "p99 during", "max during"} {
-		c.report.add(Row{Section: section, Case: fmt.Sprintf("SET at %d/s: %s", syncRate, figure), Unit: "us", Values: s.medians(figure), Less: true})
+		c.report.add(Row{Section: section, Case: fmt.Sprintf("SET at %d/s: %s", syncRate, figure), Unit: "us", Values: s[figure], Less: true})
 	}
-	c.report.add(Row{Section: section, Case: "rise of resident memory", Unit: "MiB", Values: s.medians("rise"), Less: true})
+	c.report.add(Row{Section: section, Case: "rise of resident memory", Unit: "MiB", Values: s["rise"], Less: true})
 	return nil
 }
 

@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -11,21 +12,6 @@ import (
 	"strings"
 	"time"
 )
-
-// Row is the figures of one case, per contender.
-type Row struct {
-	Section string             `json:"section"`
-	Case    string             `json:"case"`
-	Unit    string             `json:"unit"`
-	Values  map[string]float64 `json:"values"` // by contender, medians of the rounds
-	Ratio   float64            `json:"ratio"`  // ours divided by the best other one
-	// Less says that smaller is better.
-	Less bool `json:"smaller_is_better"`
-	// Single figures have no ratio: how long something took that was made to take so long, or what may be near zero.
-	Single bool `json:"single,omitempty"`
-	// Load is the share of one processor that the load used, in the worse of the contenders; 0 where it does not matter.
-	Load float64 `json:"load_share,omitempty"`
-}
 
 // Report is all of a run.
 type Report struct {
@@ -37,45 +23,88 @@ type Report struct {
 	Rows      []Row             `json:"rows"`
 	Failures  []string          `json:"failures,omitempty"`
 
+	// Placement says, by section, what was bound to which CPUs.
+	Placement map[string]string `json:"placement,omitempty"`
+	// Since is the time of the oldest run, if -update has combined several.
+	Since time.Time `json:"since,omitzero"`
+
 	out     io.Writer
-	section string // whose heading was printed last
+	pending []Row // of the current section
 }
 
-// keep completes a row and keeps it.
-func (r *Report) keep(row Row) Row {
-	var best float64
-	for _, name := range r.Order[1:] {
-		if v := row.Values[name]; v != 0 && (best == 0 || v < best == row.Less) {
-			best = v
-		}
-	}
-	if !row.Single && best != 0 {
-		row.Ratio = row.Values[r.Order[0]] / best
-	}
-	r.Rows = append(r.Rows, row)
-	return row
-}
-
-// add keeps a row and prints it on a line of its own.
+// add records the values of one round.
 func (r *Report) add(row Row) {
-	row = r.keep(row)
-	if row.Section != r.section {
-		r.section = row.Section
-		fmt.Fprintf(r.out, "\n%-62s %-9s", row.Section, "unit")
-		for _, name := range r.Order {
-			fmt.Fprintf(r.out, " %14s", name)
+	at := slices.IndexFunc(r.pending, row.sameMetric)
+	if at < 0 {
+		at = len(r.pending)
+		row.Rounds = map[string][]float64{}
+		r.pending = append(r.pending, row)
+	}
+	kept := &r.pending[at]
+	kept.Load = max(kept.Load, row.Load)
+	for name, v := range row.Values {
+		kept.Rounds[name] = append(kept.Rounds[name], v)
+	}
+}
+
+// finishSection combines the rounds of the current section, and prints a table for each Row.Section.
+func (r *Report) finishSection() {
+	var titles []string
+	tables := map[string][]Row{}
+	for _, row := range r.pending {
+		row.estimate(r.Order[0])
+		r.Rows = append(r.Rows, row)
+		if tables[row.Section] == nil {
+			titles = append(titles, row.Section)
 		}
-		fmt.Fprintf(r.out, " %8s\n", "ratio")
+		tables[row.Section] = append(tables[row.Section], row)
 	}
-	fmt.Fprintf(r.out, "  %-60s %-9s", row.Case, row.Unit)
+	r.pending = nil
+	for _, title := range titles {
+		r.print(title, tables[title])
+	}
+}
+
+func (r *Report) print(title string, rows []Row) {
+	fmt.Fprintf(r.out, "\n%-62s %-10s", title, "unit")
 	for _, name := range r.Order {
-		fmt.Fprintf(r.out, " %14s", number(row.Values[name]))
+		fmt.Fprintf(r.out, " %12s", name)
 	}
-	if row.Single {
-		fmt.Fprintf(r.out, " %8s\n", "-")
-		return
+	fmt.Fprintln(r.out, "  load  ratio (95% interval)")
+	for _, row := range rows {
+		fmt.Fprintf(r.out, "  %-60s %-10s", row.Case, row.Unit)
+		for _, name := range r.Order {
+			fmt.Fprintf(r.out, " %12s", number(row.Values[name]))
+		}
+		share := ""
+		if row.Load > 0 {
+			share = fmt.Sprintf("%.0f%%", row.Load*100)
+		}
+		fmt.Fprintf(r.out, " %5s  %s\n", share, row.comparison())
 	}
-	fmt.Fprintf(r.out, " %8.3f\n", row.Ratio)
+}
+
+// checkNoise judges the comparison of a binary with itself, in which every true ratio is 1.
+func (r *Report) checkNoise() error {
+	var total, near, marked int
+	for _, row := range r.Rows {
+		// A section's title may mention CPU time although some of its rows are rates.
+		if row.Single || !row.Less || !strings.Contains(row.Section+row.Case, "CPU") {
+			continue
+		}
+		total++
+		if row.Ratio >= 0.95 && row.Ratio <= 1.05 {
+			near++
+		}
+		if row.verdict() != "" {
+			marked++
+		}
+	}
+	fmt.Fprintf(r.out, "\nself-comparison: %d of %d CPU rows are within 0.95 to 1.05 (nine of ten must be); %d marked as a win or loss\n", near, total, marked)
+	if 10*near < 9*total {
+		return errors.New("the results are too noisy; stop other programs, or raise -rounds or -each")
+	}
+	return nil
 }
 
 // opsFigures are the figures of a closed loop, in the order of the table.
@@ -90,28 +119,12 @@ var opsFigures = []struct {
 	{"p99.9", "us", true},
 }
 
-// addOps keeps the figures of a closed loop and prints one line: per figure the values of all contenders and the ratio.
+// addOps records the metrics of one round of a closed loop.
 func (r *Report) addOps(name string, s samples) {
-	const section = "ops"
-	if r.section != section {
-		r.section = section
-		fmt.Fprintf(r.out, "\n%-46s", fmt.Sprintf("ops (%s, ratio)", strings.Join(r.Order, ", ")))
-		for _, f := range opsFigures {
-			fmt.Fprintf(r.out, " %*s", 15+7*(len(r.Order)-1), fmt.Sprintf("%s [%s]", f.name, f.unit))
-		}
-		fmt.Fprintf(r.out, " %5s\n", "load")
-	}
-	share := largest(s.medians("load"))
-	fmt.Fprintf(r.out, "  %-44s", name)
+	share := largest(s["load"])
 	for _, f := range opsFigures {
-		row := r.keep(Row{Section: section + ": " + f.name, Case: name, Unit: f.unit, Values: s.best(f.name, f.less), Less: f.less, Load: share})
-		fmt.Fprint(r.out, " ")
-		for _, contender := range r.Order {
-			fmt.Fprintf(r.out, " %7s", number(row.Values[contender]))
-		}
-		fmt.Fprintf(r.out, " %5.2f", row.Ratio)
+		r.add(Row{Section: "ops: " + f.name, Case: name, Unit: f.unit, Values: s[f.name], Less: f.less, Load: share})
 	}
-	fmt.Fprintf(r.out, " %4.0f%%\n", share*100)
 }
 
 // number prints with four digits or all of a large whole number.
@@ -140,35 +153,14 @@ func (r *Report) writeJSON(path string) error {
 	return os.WriteFile(path, append(data, '\n'), 0o644)
 }
 
-// samples collects the rounds of several figures of one case: figure -> contender -> values.
-type samples map[string]map[string][]float64
+// samples holds the results of one case in one round, by metric and contender.
+type samples map[string]map[string]float64
 
-func (s samples) add(figure, contender string, v float64) {
-	if s[figure] == nil {
-		s[figure] = map[string][]float64{}
+func (s samples) add(metric, contender string, v float64) {
+	if s[metric] == nil {
+		s[metric] = map[string]float64{}
 	}
-	s[figure][contender] = append(s[figure][contender], v)
-}
-
-// medians returns the figure's median per contender.
-func (s samples) medians(figure string) map[string]float64 {
-	out := map[string]float64{}
-	for name, vs := range s[figure] {
-		out[name] = median(vs)
-	}
-	return out
-}
-
-func median(vs []float64) float64 {
-	vs = slices.Sorted(slices.Values(vs))
-	if len(vs) == 0 {
-		return 0
-	}
-	mid := len(vs) / 2
-	if len(vs)%2 == 1 {
-		return vs[mid]
-	}
-	return (vs[mid-1] + vs[mid]) / 2
+	s[metric][contender] = v
 }
 
 // largest is the greatest value of a map.

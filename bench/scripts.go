@@ -91,40 +91,46 @@ func (c *config) scripts() error {
 			if !c.only.MatchString(name) {
 				continue
 			}
-			s := samples{}
-			for round := range c.rounds {
-				for i := range rs {
-					if err := c.scriptRound(s, rs[(i+round)%len(rs)], sc, pipeline); err != nil {
-						return fmt.Errorf("%s: %w", name, err)
-					}
-				}
+			s, err := c.scriptRound(rs, sc, pipeline)
+			if err != nil {
+				return fmt.Errorf("%s: %w", name, err)
 			}
-			c.report.add(Row{Section: "scripts", Case: name + ": server CPU", Unit: "us/call", Values: s.medians("server CPU"), Less: true})
-			c.report.add(Row{Section: "scripts", Case: name + ": calls", Unit: "1/s", Values: s.medians("requests/s"), Load: largest(s.medians("load"))})
+			c.report.add(Row{Section: "scripts", Case: name + ": server CPU", Unit: "us/call", Values: s["server CPU"], Less: true})
+			c.report.add(Row{Section: "scripts", Case: name + ": calls", Unit: "1/s", Values: s["requests/s"], Load: largest(s["load"])})
 		}
 	}
 	return nil
 }
 
-func (c *config) scriptRound(s samples, r *running, sc scriptCase, pipeline int) error {
-	call, err := r.loadScript(sc)
-	if err != nil {
-		return err
+func (c *config) scriptRound(rs []*running, sc scriptCase, pipeline int) (samples, error) {
+	var call []string
+	for _, r := range rs {
+		var err error
+		if call, err = r.loadScript(sc); err != nil {
+			return nil, err
+		}
 	}
-	plan := load.Plan{Addr: r.Addr, Conns: cmp.Or(sc.conns, c.conns), Pipeline: pipeline}
+	plan := load.Plan{Conns: cmp.Or(sc.conns, c.conns), Pipeline: pipeline}
 	if sc.held == "" {
-		plan.For, plan.Fill = c.each, load.NewCommand(scriptKeys, false, call...)
-		return measure(s, r, plan)
+		plan.Fill = load.NewCommand(scriptKeys, false, call...)
+		return c.alternate(sidesOf(rs, plan), c.each, 0)
 	}
+	// Each call deletes a key, so the load is a fixed number of calls in one turn.
 	plan.Count = roundUp(int64(c.each/typicalRelease)+1, int64(pipeline))
-	plan.Fill = load.NewCommand(uint64(plan.Count), true, call...)
-	if err := r.fillWith(uint64(plan.Count), sc.held, "EX", "3600"); err != nil {
-		return err
+	s := samples{}
+	for _, r := range balanced(rs, c.round) {
+		plan.Addr, plan.Fill = r.Addr, load.NewCommand(uint64(plan.Count), true, call...)
+		if err := r.fillWith(uint64(plan.Count), sc.held, "EX", "3600"); err != nil {
+			return nil, err
+		}
+		if err := measure(s, r, plan); err != nil {
+			return nil, err
+		}
+		if err := r.expectReply("0", "DBSIZE"); err != nil {
+			return nil, err
+		}
 	}
-	if err := measure(s, r, plan); err != nil {
-		return err
-	}
-	return r.expectReply("0", "DBSIZE")
+	return s, nil
 }
 
 // loadScript empties the server, loads the script and checks its reply. It returns the command that calls the script on "KEY".

@@ -20,11 +20,9 @@ const chunk = 100 * time.Millisecond
 // what the SETs keep of their rate.
 func (c *config) snapshot() error {
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := c.snapshotOf(s, ct); err != nil {
-				return fmt.Errorf("%s: %w", ct.bin.Name, err)
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := c.snapshotOf(s, ct); err != nil {
+			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	section := fmt.Sprintf("snapshot: BGSAVE of %s of 16+64 B", count(c.keys))
@@ -37,7 +35,7 @@ func (c *config) snapshot() error {
 		{"SETs/s before", "1/s", false}, {"SETs/s during", "1/s", false}, {"rate kept", "ratio", false},
 		{"p99 before", "us", true}, {"p99 during", "us", true}, {"max during", "us", true},
 	} {
-		c.report.add(Row{Section: section, Case: f.figure, Unit: f.unit, Values: s.medians(f.figure), Less: f.less})
+		c.report.add(Row{Section: section, Case: f.figure, Unit: f.unit, Values: s[f.figure], Less: f.less})
 	}
 	return nil
 }
@@ -151,7 +149,7 @@ func (r *running) loadUntil(plan load.Plan, line string) (load.Result, error) {
 func (c *config) load() error {
 	writer := c.contenders[0]
 	var args []string
-	if writer.bin.Name == "clusternode" {
+	if writer.clusternode {
 		args = []string{"--rdb-version", "10"} // so that redis-server 7.0 reads it
 	}
 	data, err := c.writtenBy(writer, args...)
@@ -159,16 +157,14 @@ func (c *config) load() error {
 		return fmt.Errorf("%s: %w", writer.bin.Name, err)
 	}
 	s := samples{}
-	for range c.rounds {
-		for _, ct := range c.contenders {
-			if err := c.loadOf(s, ct, data); err != nil {
-				return fmt.Errorf("%s: %w", ct.bin.Name, err)
-			}
+	for _, ct := range balanced(c.contenders, c.round) {
+		if err := c.loadOf(s, ct, data); err != nil {
+			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	section := fmt.Sprintf("load: dump.rdb of %s of 16+64 B", count(c.keys))
-	c.report.add(Row{Section: section, Case: "start until it serves", Unit: "s", Values: s.medians("time"), Less: true})
-	c.report.add(Row{Section: section, Case: "peak resident", Unit: "MiB", Values: s.medians("peak"), Less: true})
+	c.report.add(Row{Section: section, Case: "start until it serves", Unit: "s", Values: s["time"], Less: true})
+	c.report.add(Row{Section: section, Case: "peak resident", Unit: "MiB", Values: s["peak"], Less: true})
 	return nil
 }
 
@@ -198,7 +194,7 @@ func (c *config) loadOf(s samples, ct contender, data []byte) error {
 		return err
 	}
 	begun := time.Now()
-	srv, err := testserver.Launch(ct.bin, testserver.Options{Dir: dir, Args: append(append([]string{}, directives...), ct.args...), Ready: longest})
+	srv, err := ct.launch(testserver.Options{Dir: dir, Args: append(append([]string{}, directives...), ct.args...), Ready: longest})
 	if err != nil {
 		return err
 	}

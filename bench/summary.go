@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // summarySections are the sections that the summary needs, and that run by default.
@@ -99,10 +100,10 @@ func (r *Report) summary() []summaryGroup {
 	return out
 }
 
-// table renders the summary in Markdown. Ratios that favour another server are bold.
+// table renders the summary in Markdown.
 func (r *Report) table() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Measured on %s, on %d CPUs (%s).\n\n", r.When.Format("2006-01-02"), r.CPUs, r.Processor)
+	b.WriteString(r.provenance() + "\n\n")
 	r.tableHead(&b, "Ratio", "Throughput ratio")
 	for _, group := range r.summary() {
 		fmt.Fprintf(&b, "| *%s* |%s\n", group.title, strings.Repeat(" |", len(r.Order)+3))
@@ -116,6 +117,20 @@ func (r *Report) table() string {
 		}
 	}
 	return b.String()
+}
+
+// provenance says when, where and by which method the rows were measured.
+func (r *Report) provenance() string {
+	first, last := cmp.Or(r.Since, r.When).Format(time.DateOnly), r.When.Format(time.DateOnly)
+	when := "on " + last
+	if first != last {
+		when = "from " + first + " to " + last
+	}
+	text := fmt.Sprintf("Measured %s, on %d CPUs (%s).", when, r.CPUs, r.Processor)
+	if slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Rounds == nil }) {
+		text += " Rows without an interval come from a [less precise method](#results-without-an-interval)."
+	}
+	return text
 }
 
 // headline renders the README's part of the summary.
@@ -156,21 +171,21 @@ func displayName(contender string) string {
 	return cmp.Or(map[string]string{"redis72": "Redis 7.2", "redis88": "Redis 8.8", "valkey91": "Valkey 9.1"}[contender], contender)
 }
 
-// loses reports whether another server did better.
-func (row Row) loses() bool {
-	rounded := math.Round(row.Ratio * 100)
-	return rounded != 100 && rounded > 100 == row.Less
-}
-
+// ratioText formats a ratio and its interval in Markdown. A win is italic and a loss is bold.
 func ratioText(row Row) string {
-	text := fmt.Sprintf("%.2f", row.Ratio)
-	switch {
-	case row.Ratio < 0.005:
-		return "< 0.01"
-	case row.loses():
-		return "**" + text + "**"
+	mark := map[string]string{win: "*", loss: "**"}[row.verdict()]
+	text := mark + twoDecimals(row.Ratio) + mark
+	if row.Interval != nil {
+		text += fmt.Sprintf(" (%.2f–%.2f)", row.Interval.Low, row.Interval.High)
 	}
 	return text
+}
+
+func twoDecimals(ratio float64) string {
+	if ratio < 0.005 {
+		return "< 0.01"
+	}
+	return fmt.Sprintf("%.2f", ratio)
 }
 
 // threeDigits rounds to three significant digits and separates thousands.

@@ -84,8 +84,7 @@ func (c *config) sweepFamily(rs []*running, family sweepFamily, shape sweepShape
 		if !c.only.MatchString(name) {
 			continue
 		}
-		s := samples{}
-		plan := load.Plan{Conns: 4, Pipeline: sweepPipeline, For: c.each / 8, Fill: sequenceOf(shape.expand(line, false))}
+		plan := load.Plan{Conns: 4, Pipeline: sweepPipeline, Fill: sequenceOf(shape.expand(line, false))}
 		for _, r := range rs {
 			if !stored {
 				if err := r.store(fillings); err != nil {
@@ -94,16 +93,11 @@ func (c *config) sweepFamily(rs []*running, family sweepFamily, shape sweepShape
 			}
 		}
 		stored = true
-		for round := range c.rounds {
-			for i := range rs {
-				r := rs[(i+round)%len(rs)]
-				plan.Addr = r.Addr
-				if err := measure(s, r, plan); err != nil {
-					return fmt.Errorf("%s: %w", name, err)
-				}
-			}
+		s, err := c.alternate(sidesOf(rs, plan), c.each/8, 0)
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
 		}
-		c.report.add(Row{Section: "sweep: server CPU", Case: name, Unit: "us", Values: s.medians("server CPU"), Less: true})
+		c.report.add(Row{Section: "sweep: server CPU", Case: name, Unit: "us", Values: s["server CPU"], Less: true})
 	}
 	return nil
 }

@@ -22,30 +22,30 @@ func (c *config) synchronous() error {
 			killAll(shard)
 		}
 	}()
-	for _, ct := range append([]contender{async}, c.contenders...) {
-		shard, err := startShard(ct, ct.bin.Name == ours.bin.Name)
+	contenders := balanced(append([]contender{async}, c.contenders...), c.round)
+	for _, ct := range contenders {
+		shard, err := startShard(ct, ct.clusternode && ct.bin.Name != async.bin.Name)
 		if shards = append(shards, shard); err != nil {
 			return fmt.Errorf("%s: %w", ct.bin.Name, err)
 		}
 	}
 	s, set := samples{}, load.NewCommand(c.keys/10, false, "SET", "KEY", storedValue)
-	for round := range c.rounds {
-		for i := range shards {
-			at := (i + round) % len(shards)
-			primary, one := shards[at][0], samples{}
-			plan := load.Plan{Addr: primary.Addr, Conns: c.conns, Pipeline: 1, Fill: set, For: 2 * c.each}
-			if at > 1 {
-				plan.Pipeline, plan.Fill = 2, load.Sequence(set, load.NewPattern("WAIT", "1", "0"))
-			}
-			if err := measure(one, primary, plan); err != nil {
-				return err
-			}
-			s.add("writes", primary.Binary.Name, one.medians("requests/s")[primary.Binary.Name]/float64(plan.Pipeline))
+	for i := range shards {
+		primary, one := shards[i][0], samples{}
+		plan := load.Plan{Addr: primary.Addr, Conns: c.conns, Pipeline: 1, Fill: set, For: 2 * c.each}
+		if !contenders[i].clusternode {
+			plan.Pipeline, plan.Fill = 2, load.Sequence(set, load.NewPattern("WAIT", "1", "0"))
 		}
+		if err := measure(one, primary, plan); err != nil {
+			return err
+		}
+		s.add("writes", primary.Binary.Name, one["requests/s"][primary.Binary.Name]/float64(plan.Pipeline))
 	}
-	rates := s.medians("writes")
+	rates := s["writes"]
+	asyncRate := rates[async.bin.Name]
+	delete(rates, async.bin.Name)
 	c.report.add(Row{Section: "synchronous", Case: "SET with cluster-durability sync; theirs with WAIT 1", Unit: "1/s", Values: rates})
-	c.report.add(Row{Section: "synchronous", Case: "SET with cluster-durability async", Unit: "1/s", Values: map[string]float64{ours.bin.Name: rates[async.bin.Name]}, Single: true})
+	c.report.add(Row{Section: "synchronous", Case: "SET with cluster-durability async", Unit: "1/s", Values: map[string]float64{ours.bin.Name: asyncRate}, Single: true})
 	return nil
 }
 
@@ -59,7 +59,7 @@ func startShard(ct contender, synchronous bool) (shard []*running, err error) {
 	if err != nil {
 		return nil, err
 	}
-	server, err := testserver.Launch(ct.bin, testserver.Options{Args: append(args, ct.args...)})
+	server, err := ct.launch(testserver.Options{Args: append(args, ct.args...)})
 	if err != nil {
 		return []*running{primary}, err
 	}

@@ -50,11 +50,9 @@ var trackingCases = []trackingCase{
 func (c *config) tracking() error {
 	for _, pipeline := range []int{1, 16} {
 		once, steady := samples{}, samples{}
-		for range c.rounds {
-			for _, ct := range c.contenders {
-				if err := c.trackingRound(once, steady, ct, pipeline); err != nil {
-					return fmt.Errorf("%s: %w", ct.bin.Name, err)
-				}
+		for _, ct := range balanced(c.contenders, c.round) {
+			if err := c.trackingRound(once, steady, ct, pipeline); err != nil {
+				return fmt.Errorf("%s: %w", ct.bin.Name, err)
 			}
 		}
 		c.reportTracking(once, steady, pipeline)
@@ -65,14 +63,14 @@ func (c *config) tracking() error {
 func (c *config) reportTracking(once, steady samples, pipeline int) {
 	section := fmt.Sprintf("tracking: each of %d keys is SET once, %d clients, pipeline %d", trackedKeys, trackers, pipeline)
 	for _, tc := range trackingCases {
-		c.report.add(Row{Section: section, Case: tc.name + ": requests/s", Unit: "1/s", Values: once.medians(tc.name + " rate")})
-		c.report.add(Row{Section: section, Case: tc.name + ": server CPU", Unit: "us", Values: once.medians(tc.name + " cpu"), Less: true})
+		c.report.add(Row{Section: section, Case: tc.name + ": requests/s", Unit: "1/s", Values: once[tc.name+" rate"]})
+		c.report.add(Row{Section: section, Case: tc.name + ": server CPU", Unit: "us", Values: once[tc.name+" cpu"], Less: true})
 	}
 	section = fmt.Sprintf("tracking: random SETs, %d clients GET %d/s together, pipeline %d", trackers, readAgainRate, pipeline)
 	for _, mode := range readAgainModes {
-		c.report.add(Row{Section: section, Case: mode + ": requests/s", Unit: "1/s", Values: steady.medians(mode)})
+		c.report.add(Row{Section: section, Case: mode + ": requests/s", Unit: "1/s", Values: steady[mode]})
 	}
-	c.report.add(Row{Section: section, Case: "cost to the writer", Unit: "times", Values: steady.medians("cost"), Less: true})
+	c.report.add(Row{Section: section, Case: "cost to the writer", Unit: "times", Values: steady["cost"], Less: true})
 }
 
 // trackingRound measures every case once on a fresh server.
@@ -132,7 +130,7 @@ func (r *running) track(tc trackingCase, pipeline int) (rate, cpu float64, err e
 	if tc.aside {
 		pushes = 0
 	}
-	before, err := processCPU(r.PID())
+	before, err := settledCPU(r.PID())
 	if err != nil {
 		return 0, 0, err
 	}
@@ -143,7 +141,7 @@ func (r *running) track(tc trackingCase, pipeline int) (rate, cpu float64, err e
 	if err := a.await(int64(pushes * trackedPush)); err != nil {
 		return 0, 0, err
 	}
-	after, err := processCPU(r.PID())
+	after, err := settledCPU(r.PID())
 	if err != nil {
 		return 0, 0, err
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"clusternode/bench/load"
 	"clusternode/internal/testing/testserver"
@@ -25,6 +26,7 @@ type workload struct {
 	pipeline int
 	conns    int // 0: the value of -conns
 	data     dataset
+	warmUp   time.Duration // the least time until the server is in a steady state
 	requests func(*running) (load.Filler, error)
 }
 
@@ -77,6 +79,7 @@ func smallValues(d dataset) []workload {
 	transaction := load.Sequence(load.NewPattern("MULTI"), load.NewPattern("GET", key), load.NewPattern("SET", key, value), load.NewPattern("EXEC"))
 	cached := dataset{keys: d.keys, size: d.size, ttl: true}
 	cache := fixed("Cache with TTLs", cached, cacheTraffic(d.keys))
+	cache.warmUp = 500 * time.Millisecond // until the first keys expire
 	return []workload{
 		setOf(d).pipelined(), getOf(d).pipelined(), setOf(d), getOf(d),
 		fixed("MSET of 10", d, load.NewPattern(mset...)).pipelined(),
@@ -111,9 +114,10 @@ func otherSizes(keys uint64) []workload {
 	return out
 }
 
-// otherTypes spread their commands over a tenth of the keys, with up to 20 elements each.
+// otherTypes spread their commands over a hundredth of the keys, with up to 20 elements each. A round is too short to
+// fill more collections.
 func otherTypes(keys uint64) []workload {
-	n, value := max(keys/10, 1), strings.Repeat("v", 20)
+	n, value := max(keys/100, 1), strings.Repeat("v", 20)
 	var out []workload
 	for _, w := range []struct{ name, commands string }{
 		{"INCR", "INCR key:{%[1]d}"},
@@ -123,7 +127,8 @@ func otherTypes(keys uint64) []workload {
 		{"ZADD", "ZADD key:{%[1]d} {1000000} member:{20}"},
 		{"XADD", "XADD key:{%[1]d} MAXLEN 20 * field %[2]s"},
 	} {
-		out = append(out, fixed(w.name, dataset{owner: w.name}, sequenceOf(fmt.Sprintf(w.commands, n, value))).pipelined())
+		d := dataset{keys: n, commands: fmt.Sprintf(w.commands, n, value)}
+		out = append(out, fixed(w.name, d, sequenceOf(d.commands)).pipelined())
 	}
 	return out
 }

@@ -13,5 +13,5 @@
 // advance and patched in place, replies counted by a scanner that skips bulks without looking at them. Result.CPU says
 // what that thread used; when it comes near Elapsed, the load was the bottleneck and the figures are worth nothing.
 //
-// Start reading at run.go.
+// Start reading at run_linux.go.
 package load

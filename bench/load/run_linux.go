@@ -1,12 +1,10 @@
 package load
 
 import (
-	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"runtime"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -76,33 +74,12 @@ type batch struct {
 
 // Run plays the plan.
 func Run(p Plan) (Result, error) {
-	p.Stall = cmp.Or(p.Stall, defaultStall)
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	if p.Rate > 0 {
-		defer prefer()()
+	s, err := Open(p)
+	if err != nil {
+		return Result{}, err
 	}
-	r := &runner{plan: p, rng: rand.New(rand.NewPCG(p.Seed, 1)), buf: make([]byte, 256<<10)}
-	defer r.close()
-	if err := r.connect(); err != nil {
-		return r.res, err
-	}
-	cpu := threadCPU()
-	r.begun = time.Now()
-	err := r.loop()
-	r.res.Elapsed = time.Since(r.begun)
-	r.res.CPU = threadCPU() - cpu
-	for _, c := range r.conns {
-		r.res.Errors += c.scan.errors
-		r.res.Nulls += c.scan.nulls
-		if r.res.FirstError == "" {
-			r.res.FirstError = c.scan.first
-		}
-	}
-	if err == nil && r.res.Errors > 0 {
-		err = fmt.Errorf("%d of %d replies are errors, the first %q", r.res.Errors, r.res.Requests, r.res.FirstError)
-	}
-	return r.res, err
+	defer s.Close()
+	return s.Run(p.For)
 }
 
 // eager is the priority of an open loop's thread, as a nice value, and briefly its slice in ns: Linux (since 6.12) gives a thread that wakes

@@ -78,3 +78,22 @@ func TestLargeBatchesAreWrittenInPieces(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 400_000, res.Requests)
 }
+
+func TestSessionSumsItsRunsUntilReset(t *testing.T) {
+	var seen atomic.Int64
+	s, err := Open(Plan{Addr: answer(t, "$-1\r\n", &seen), Conns: 1, Pipeline: 5, Fill: NewCommand(100, false, "GET", "KEY"), Count: 10})
+	require.NoError(t, err)
+	defer s.Close()
+	for range 2 {
+		for _, want := range []int64{10, 20} {
+			require.NoError(t, s.Warm(0))
+			res, err := s.Run(0)
+			require.NoError(t, err)
+			require.Equal(t, want, res.Requests)
+			require.Equal(t, want, res.Nulls)
+			require.EqualValues(t, want, res.Latency.Count())
+		}
+		s.Reset()
+	}
+	require.EqualValues(t, 80, seen.Load())
+}

@@ -1,0 +1,92 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Row is one metric of one case. A section reports the Values of one round, and estimate combines the rounds.
+type Row struct {
+	Section string             `json:"section"`
+	Case    string             `json:"case"`
+	Unit    string             `json:"unit"`
+	Values  map[string]float64 `json:"values"` // by contender, medians of the rounds
+	Ratio   float64            `json:"ratio"`  // ours divided by the best other one
+	// Interval is nil if the rounds do not allow one; see pairedRatio.
+	Interval *Interval `json:"interval,omitempty"`
+	// Less says that smaller is better.
+	Less bool `json:"smaller_is_better"`
+	// Single rows have no ratio, because the benchmark chose the value or it may be near zero.
+	Single bool `json:"single,omitempty"`
+	// Load is the largest share of a CPU that the load generator used for any contender; 0 where it does not matter.
+	Load float64 `json:"load_share,omitempty"`
+	// Rounds has the value of each round, by contender or variant. Reports of versions up to 0.3.0 lack it.
+	Rounds map[string][]float64 `json:"rounds,omitempty"`
+}
+
+func (row Row) sameMetric(other Row) bool {
+	return row.Section == other.Section && row.Case == other.Case && row.Unit == other.Unit
+}
+
+// estimate computes Values, Ratio and Interval from Rounds. The ratio and each end of the interval are the least
+// favorable among all other contenders and their variants, so a win is a win against each of them.
+func (row *Row) estimate(ours string) {
+	worse := func(a, b float64) float64 {
+		if row.Less {
+			return max(a, b)
+		}
+		return min(a, b)
+	}
+	row.Values = map[string]float64{}
+	first := true
+	for variant, rounds := range row.Rounds {
+		name, _, _ := strings.Cut(variant, variantMark)
+		value := median(rounds)
+		if old, ok := row.Values[name]; !ok || worse(old, value) == old {
+			row.Values[name] = value
+		}
+		if row.Single || name == ours || value == 0 {
+			continue
+		}
+		ratio, interval := pairedRatio(row.Rounds[ours], rounds)
+		if first {
+			row.Ratio, row.Interval = ratio, interval
+			first = false
+		}
+		row.Ratio = worse(row.Ratio, ratio)
+		if row.Interval == nil || interval == nil {
+			row.Interval = nil
+			continue
+		}
+		row.Interval = &Interval{Low: worse(row.Interval.Low, interval.Low), High: worse(row.Interval.High, interval.High)}
+	}
+}
+
+const (
+	win  = "win"
+	loss = "loss"
+)
+
+// verdict returns win or loss if the interval excludes 1, and otherwise "".
+func (row Row) verdict() string {
+	if row.Interval == nil || row.Interval.Low <= 1 && row.Interval.High >= 1 {
+		return ""
+	}
+	if smaller := row.Interval.High < 1; smaller == row.Less {
+		return win
+	}
+	return loss
+}
+
+// comparison formats the ratio, the interval and the verdict for the terminal.
+func (row Row) comparison() string {
+	switch {
+	case row.Single:
+		return "-"
+	case row.Interval == nil:
+		return fmt.Sprintf("%.3f", row.Ratio)
+	}
+	return strings.TrimSpace(fmt.Sprintf("%.3f (%.3f-%.3f) %s", row.Ratio, row.Interval.Low, row.Interval.High, row.verdict()))
+}
