@@ -54,6 +54,7 @@ func (c *config) allowFiles() error {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &have); err != nil {
 		return err
 	}
+	limit.Cur = max(limit.Cur, have.Cur) // later sections may need more
 	limit.Max = max(limit.Max, have.Max)
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		return fmt.Errorf("%d open files: %w", limit.Cur, err)
