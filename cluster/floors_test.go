@@ -95,7 +95,7 @@ func TestShortTimeoutWaitsForSlowVotes(t *testing.T) {
 	require.Equal(t, epoch, r.m.self.epoch(), "the first attempt has won")
 }
 
-func TestShortTimeoutFailsOverQuickly(t *testing.T) {
+func TestSimulationShortTimeoutFailsOverQuickly(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newShortSim(t, seed, 1)
 		s.crashWith(s.nodes[0], 0)

@@ -191,7 +191,7 @@ func TestSlowSavesKeepLeases(t *testing.T) {
 }
 
 // Rivals do not keep each other from winning, and the winner serves only after it has saved its promotion.
-func TestFailoverOnSlowDisks(t *testing.T) {
+func TestSimulationFailoverOnSlowDisks(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newShortSim(t, seed, 2)
 		s.slowDown(everyWriteTakes(shortTimeout))

@@ -12,12 +12,12 @@ import (
 	"clusternode/slots"
 )
 
-// seeds is how many seeds a simulation runs: SEEDS, or a few.
+// seeds is how many seeds a simulation runs: SEEDS, or one. CI runs ten, because some simulations choose their scenario by seed.
 func seeds() uint64 {
 	if n, err := strconv.ParseUint(os.Getenv("SEEDS"), 10, 32); err == nil {
 		return n
 	}
-	return 3
+	return 1
 }
 
 // firstSeed is SEED, to repeat that one, or with SEEDS to begin there; else 1.
@@ -35,7 +35,10 @@ func eachSeed(t *testing.T, f func(t *testing.T, seed uint64)) {
 	first, only := firstSeed()
 	all := []uint64{first}
 	if !only {
-		all = keptSeeds(t)
+		all = nil
+		if first == 1 { // a run that begins later continues one that has had them
+			all = keptSeeds(t)
+		}
 		for i := range seeds() {
 			all = append(all, first+i)
 		}

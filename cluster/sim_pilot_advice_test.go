@@ -48,9 +48,9 @@ func (s *sim) awaitAdvice(text string) {
 	s.until(time.Minute, text, func() bool { return strings.Contains(s.running()[0].view.Autopilot().WaitsFor, text) })
 }
 
-// TestPilotAdviceWorks brings about each state in which the status names a command, and runs that command.
+// TestSimulationPilotAdviceWorks brings about each state in which the status names a command, and runs that command.
 // internal/testing/piloted does so for the commands that need real servers.
-func TestPilotAdviceWorks(t *testing.T) {
+func TestSimulationPilotAdviceWorks(t *testing.T) {
 	for _, c := range []struct {
 		name, zones string
 		size        pilotSize
@@ -105,7 +105,7 @@ func TestPilotAdviceWorks(t *testing.T) {
 	}
 }
 
-func TestPilotAdviceWorksInFormation(t *testing.T) {
+func TestSimulationPilotAdviceWorksInFormation(t *testing.T) {
 	s := newPilotSim(t, 1, 2, 1, "abc")
 	s.run(time.Second)
 	s.crash(2)

@@ -52,7 +52,7 @@ func TestStories(t *testing.T) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".story"), func(t *testing.T) {
 			t.Parallel()
 			seed, only := firstSeed()
-			for last := seed + seeds()/3; seed <= last; seed++ { // there are many stories
+			for last := seed + max(seeds()/3, 1); seed <= last; seed++ { // there are many stories
 				tell(t, seed, string(text))
 				if only {
 					return
