@@ -1,0 +1,150 @@
+//go:build integration && !race
+
+package tutorial
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"clusternode/internal/testing/testserver"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	firstPort, nodes = 7000, 6
+	directory        = "clusternode-tutorial"
+	build            = "go build -o ~/" + directory + "/clusternode ./cmd/clusternode"
+	endOfStep        = "=== end of step ==="
+)
+
+var (
+	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	pagePort  = regexp.MustCompile(`\b700\d\b`)
+	variable  = regexp.MustCompile(`127\.0\.0\.1:\d+|\b[0-9a-f]{8}\b|epoch \d+`)
+	omission  = regexp.MustCompile(`(?m)^\.\.\.$`)
+)
+
+// step is a block of commands and the output that the page shows for it.
+type step struct{ commands, output string }
+
+func TestTutorial(t *testing.T) {
+	steps := readSteps(t)
+	binary, err := testserver.Ours()
+	require.NoError(t, err)
+	_, err = exec.LookPath("redis-cli")
+	require.NoError(t, err)
+	home := t.TempDir()
+	dir := filepath.Join(home, directory)
+	t.Cleanup(func() { cleanUp(t, dir) })
+
+	// The page's loops wait without a limit.
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	defer cancel()
+	shell := exec.CommandContext(ctx, "bash", "--norc", "-ec", script(t, steps))
+	shell.Dir = home
+	shell.Env = []string{"HOME=" + home, "PATH=" + os.Getenv("PATH"), "BINARY=" + binary.Path}
+	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	shell.Cancel = func() error { return syscall.Kill(-shell.Process.Pid, syscall.SIGKILL) }
+	transcript, err := shell.CombinedOutput()
+	t.Logf("output:\n%s", transcript)
+
+	outputs := strings.Split(string(transcript), endOfStep)
+	finished := len(outputs) - 1
+	for i, s := range steps {
+		require.Less(t, i, finished, "these commands did not finish (%v):\n%s", err, s.commands)
+		require.Regexp(t, pattern(s.output), normalize(outputs[i]), "the output of:\n%s", s.commands)
+	}
+	require.NoError(t, err)
+	require.Eventually(t, func() bool { return len(nodeFiles(dir, "node.pid")) == 0 }, time.Minute, 20*time.Millisecond,
+		"the tutorial leaves a node running")
+}
+
+func readSteps(t *testing.T) []step {
+	page, err := os.ReadFile("../../../docs/tutorial.md")
+	require.NoError(t, err)
+	var steps []step
+	previous := ""
+	for _, block := range codeBlock.FindAllStringSubmatch(string(page), -1) {
+		language, text := block[1], block[2]
+		switch {
+		case language == "sh":
+			steps = append(steps, step{commands: text})
+		case language == "text" && previous == "sh":
+			steps[len(steps)-1].output = text
+		default:
+			t.Fatalf("this block is neither commands nor their output:\n%s", block[0])
+		}
+		previous = language
+	}
+	return steps
+}
+
+// script joins the steps, and replaces the build and the ports.
+func script(t *testing.T, steps []step) string {
+	var all strings.Builder
+	for _, s := range steps {
+		fmt.Fprintf(&all, "%secho '%s'\n", s.commands, endOfStep)
+	}
+	require.Contains(t, all.String(), build)
+	text := strings.Replace(all.String(), build, `ln -s "$BINARY" ~/`+directory+"/clusternode", 1)
+	free, err := testserver.FreePorts(nodes)
+	require.NoError(t, err)
+	return pagePort.ReplaceAllStringFunc(text, func(digits string) string {
+		port, _ := strconv.Atoi(digits)
+		require.Less(t, port, firstPort+nodes, "the test reserves too few ports")
+		return strconv.Itoa(free + port - firstPort)
+	})
+}
+
+// normalize removes what differs between runs. Longer ports also change where lines are wrapped.
+func normalize(output string) string {
+	return variable.ReplaceAllString(strings.Join(strings.Fields(output), " "), "_")
+}
+
+// pattern returns a regular expression for the normalized output that a text block stands for.
+func pattern(shown string) string {
+	parts := omission.Split(shown, -1)
+	for i, part := range parts {
+		parts[i] = regexp.QuoteMeta(normalize(part))
+	}
+	return "^" + strings.Join(parts, ".*") + "$"
+}
+
+// nodeFiles finds a file in the nodes' directories, which are named after their ports.
+func nodeFiles(dir, name string) []string {
+	files, _ := filepath.Glob(filepath.Join(dir, "*", name))
+	return files
+}
+
+// cleanUp kills the nodes that a failed run has left, and prints their logs. As daemons, they outlive the shell.
+func cleanUp(t *testing.T, dir string) {
+	if !t.Failed() {
+		return
+	}
+	for _, file := range nodeFiles(dir, "node.pid") {
+		conn, err := net.Dial("tcp", "127.0.0.1:"+filepath.Base(filepath.Dir(file)))
+		if err != nil {
+			continue // The node was killed, and another process may have its PID.
+		}
+		conn.Close()
+		text, _ := os.ReadFile(file)
+		if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil {
+			syscall.Kill(pid, syscall.SIGKILL)
+		}
+	}
+	for _, file := range nodeFiles(dir, "node.log") {
+		text, _ := os.ReadFile(file)
+		t.Logf("%s:\n%s", file, text[max(0, len(text)-4000):])
+	}
+}
