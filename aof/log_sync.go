@@ -1,5 +1,7 @@
 package aof
 
+import "clusternode/internal/observe/activity"
+
 // backgroundSync is an fsync that runs while the log is written.
 type backgroundSync struct {
 	size int64         // bytes of the increment that it covers
@@ -20,7 +22,7 @@ func (l *Log) StartSync(notify func()) error {
 	b, f := &backgroundSync{size: l.size, done: make(chan struct{})}, l.f
 	l.syncing = b
 	go func() {
-		b.err = f.Sync()
+		b.err = activity.FileErr(f.Sync)
 		close(b.done)
 		notify()
 	}()

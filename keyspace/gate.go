@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"clusternode/internal/observe/activity"
 )
 
 // gate stops the world. Executors announce themselves in cells of their own,
@@ -196,6 +198,6 @@ func (g *gate) try(f func(), despitePins bool) bool {
 	if blocked() { // a pinned executor may have left with its slots
 		return false
 	}
-	f()
+	activity.Gate(f)
 	return true
 }

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/observe/activity"
 	"clusternode/slots"
 )
 
@@ -91,7 +92,7 @@ func (ks *Keyspace) Start(o HousekeepingOptions) {
 	h.told, h.fields, h.named, h.quit = o.Expired, o.FieldsExpired, o.NameFields, make(chan struct{})
 	h.hold.told = o.Held
 	h.started.Store(true)
-	h.done.Go(h.run)
+	h.done.Go(func() { activity.Command(h.run) })
 }
 
 // SetPace changes what HousekeepingOptions said: the runs a second (1 to 500)

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/observe/activity"
 	"clusternode/slots"
 )
 
@@ -153,7 +154,7 @@ func (s *Snapshot) Close() {
 	}
 	s.mu.Unlock()
 	if first {
-		go s.windUp()
+		go activity.File(s.windUp)
 	}
 }
 

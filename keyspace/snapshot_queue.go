@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
+	"clusternode/internal/observe/activity"
 	"clusternode/slots"
 )
 
@@ -72,7 +73,7 @@ func (q *preimages) init(s *Snapshot, o SnapshotOptions) {
 	q.data = s.ks.Memory().Used()
 	q.file.dir = tempDir(o.Dir)
 	q.kick, q.quit = make(chan struct{}, 1), make(chan struct{})
-	q.over.Go(q.spill)
+	q.over.Go(func() { activity.File(q.spill) })
 }
 
 // save appends the record of an entry. The slot is locked.

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/appendonly"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
@@ -46,7 +47,7 @@ func (s *Server) loadAOFAtStart() {
 	}
 	l := &aofLoad{s: s, load: load, view: s.snaps.StartLoading(false, load.Size())}
 	s.tasks.Go(func() {
-		err := l.run()
+		err := activity.FileErr(l.run)
 		switch {
 		case errors.Is(err, errtext.ErrStopping):
 		case err != nil:

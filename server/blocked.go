@@ -290,9 +290,7 @@ func (s *Server) redirectBlocked() {
 	if s.blocked.Load() == 0 {
 		return
 	}
-	s.tasks.Go(func() {
-		w := s.pool.get()
-		defer s.pool.put(w)
+	s.pool.goUse(func(w *worker) {
 		for db := range s.ks.Databases() {
 			for _, slot := range s.ks.WaitedSlots(db) {
 				w.locker.Lock(slot)

@@ -30,19 +30,19 @@ func (w *worker) scheduleRetry(b *blocking, at int64) {
 // retryBlocked runs a blocked command whose retry time has come. Unlike a client's
 // command, the timer has not passed the checks that hold writes back.
 func (s *Server) retryBlocked(b *blocking) {
-	w := s.pool.get()
-	defer s.pool.put(w)
-	k := &b.keys[0]
-	w.x.LockSlots(b.slots)
-	all, writes := s.slotMoves.holds.All.Load(), s.slotMoves.holds.Writes.Load()
-	switch {
-	case b.Over():
-	case s.pause.Until.Load() != 0, s.denials.Load() != 0, all != nil && all.Has(k.slot), writes != nil && writes.Has(k.slot):
-		b.retry.Reset(retryWhileHeld)
-	default:
-		w.serveOne(deferredWait{b: b, key: command.ReadyKey{DB: b.db, Slot: k.slot, Hash: k.hash, Key: string(k.name)}})
-		w.appendEffects()
-	}
-	s.ks.UnlockMany(b.slots)
-	w.serveDeferred(nil)
+	s.pool.use(func(w *worker) {
+		k := &b.keys[0]
+		w.x.LockSlots(b.slots)
+		all, writes := s.slotMoves.holds.All.Load(), s.slotMoves.holds.Writes.Load()
+		switch {
+		case b.Over():
+		case s.pause.Until.Load() != 0, s.denials.Load() != 0, all != nil && all.Has(k.slot), writes != nil && writes.Has(k.slot):
+			b.retry.Reset(retryWhileHeld)
+		default:
+			w.serveOne(deferredWait{b: b, key: command.ReadyKey{DB: b.db, Slot: k.slot, Hash: k.hash, Key: string(k.name)}})
+			w.appendEffects()
+		}
+		s.ks.UnlockMany(b.slots)
+		w.serveDeferred(nil)
+	})
 }

@@ -174,19 +174,19 @@ func (s *Server) judgeSlot(needed bool) discard.Verdict {
 
 // clearSlots deletes the keys of slots if that is right when the slot is locked.
 func (s *Server) clearSlots(set *slots.Set, right func(slots.Slot) bool) {
-	w := s.pool.get()
-	defer s.pool.put(w)
-	for slot := range set.All() {
-		w.locker.Lock(slot)
-		if s.judgeSlot(!right(slot)).Allows() {
-			for db, p := range s.ks.SlotParts(slot) {
-				s.slotLost(p)
-				s.propagateCleared(db, p)
-				p.Clear()
+	s.pool.use(func(w *worker) {
+		for slot := range set.All() {
+			w.locker.Lock(slot)
+			if s.judgeSlot(!right(slot)).Allows() {
+				for db, p := range s.ks.SlotParts(slot) {
+					s.slotLost(p)
+					s.propagateCleared(db, p)
+					p.Clear()
+				}
 			}
+			w.locker.Unlock(slot)
 		}
-		w.locker.Unlock(slot)
-	}
+	})
 }
 
 // tableChanged publishes a new slot table.

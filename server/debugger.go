@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 )
 
 // DebugLog implements command.Debugger.
@@ -38,7 +39,7 @@ func (s *Server) ChangeReplicationID() {
 
 // LoadAOF implements command.Files.
 func (d dumpFiles) LoadAOF() error {
-	if err := d.s.reloadAOF(); err != nil {
+	if err := activity.FileErr(d.s.reloadAOF); err != nil {
 		d.s.log.Warning("DEBUG LOADAOF failed: %v", err)
 		return errtext.Wording("Error trying to load the AOF files, check server logs.")
 	}

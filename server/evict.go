@@ -274,15 +274,13 @@ func (m *memoryLimit) resetStat() {
 // evictOn makes sure that the goroutine evicts until the limit is met.
 func (s *Server) evictOn() {
 	if s.memory.working.CompareAndSwap(false, true) {
-		s.tasks.Go(s.evictAway)
+		s.pool.goUse(s.evictAway)
 	}
 }
 
 // evictAway evicts until the limit is met, or nothing is left to be evicted. It
 // may sleep for a slot.
-func (s *Server) evictAway() {
-	w := s.pool.get()
-	defer s.pool.put(w)
+func (s *Server) evictAway(w *worker) {
 	defer s.memory.working.Store(false)
 	for !s.ending() {
 		limit := s.lim.maxMemory.Load()

@@ -243,22 +243,22 @@ func (k *stream) drive(f func(w *worker)) {
 	// In this order: who has entered the keyspace may not wait for somebody
 	// who waits for the world, or for a slot.
 	k.mu.Lock()
-	w := k.s.pool.get()
-	if !k.closed {
-		f(w)
-		w.weigh(&k.conn)
-	}
-	if k.closing && k.unread() == 0 {
-		k.finish() // whoever waits for the client need not
-	}
-	if k.parked != parkOffload { // else the command that runs may change it
-		k.listens.Store(k.Has(command.ClientPubSub | command.ClientMonitor | command.ClientReplica | command.ClientImports | command.ClientProxied))
-		k.class = k.outputClass()
-		k.show()
-	}
-	k.room.Broadcast()
-	k.mu.Unlock()
-	k.s.pool.put(w)
+	k.s.pool.use(func(w *worker) {
+		if !k.closed {
+			f(w)
+			w.weigh(&k.conn)
+		}
+		if k.closing && k.unread() == 0 {
+			k.finish() // whoever waits for the client need not
+		}
+		if k.parked != parkOffload { // else the command that runs may change it
+			k.listens.Store(k.Has(command.ClientPubSub | command.ClientMonitor | command.ClientReplica | command.ClientImports | command.ClientProxied))
+			k.class = k.outputClass()
+			k.show()
+		}
+		k.room.Broadcast()
+		k.mu.Unlock()
+	})
 	select {
 	case k.bell <- struct{}{}:
 	default: // it has been told already

@@ -3,6 +3,7 @@ package server
 import (
 	"sync"
 
+	"clusternode/internal/observe/activity"
 	"clusternode/keyspace"
 )
 
@@ -24,7 +25,7 @@ type chore struct {
 
 func newJanitor(ks *keyspace.Keyspace) *janitor {
 	j := &janitor{ks: ks, wake: make(chan struct{}, 1), done: make(chan struct{})}
-	go j.run()
+	go activity.Command(j.run)
 	return j
 }
 

@@ -74,28 +74,28 @@ func (a *applier) Apply(n int) (again bool, err error) {
 	k := a.k
 	k.mu.Lock() // before the keyspace is entered, as in stream.drive
 	defer k.mu.Unlock()
-	w := a.s.pool.get()
-	a.worker, w.primary, w.applies, w.current = w, a, true, &k.conn
-	k.active = w.last
-	if n > 0 {
-		w.countInput(&k.conn, n)
-	}
-	for a.Parsed < len(a.Buf) && !again && !k.closed {
-		more := false
-		if more, err = a.step(); !more {
-			break
+	a.s.pool.use(func(w *worker) {
+		a.worker, w.primary, w.applies, w.current = w, a, true, &k.conn
+		k.active = w.last
+		if n > 0 {
+			w.countInput(&k.conn, n)
 		}
-		w.w.Buf = w.w.Buf[:0]
-		w.x.Yield()
-		again = a.FromPrimary() && a.s.pause.Until.Load() != 0 && !k.Has(command.ClientMulti)
-	}
-	if k.closed && err == nil {
-		err = replica.ErrHalted
-	}
-	a.PublishUnapplied()
-	k.show()
-	a.worker, w.primary, w.applies, w.current = nil, nil, false, nil
-	a.s.pool.put(w)
+		for a.Parsed < len(a.Buf) && !again && !k.closed {
+			more := false
+			if more, err = a.step(); !more {
+				break
+			}
+			w.w.Buf = w.w.Buf[:0]
+			w.x.Yield()
+			again = a.FromPrimary() && a.s.pause.Until.Load() != 0 && !k.Has(command.ClientMulti)
+		}
+		if k.closed && err == nil {
+			err = replica.ErrHalted
+		}
+		a.PublishUnapplied()
+		k.show()
+		a.worker, w.primary, w.applies, w.current = nil, nil, false, nil
+	})
 	return again && err == nil, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
@@ -59,7 +60,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		s.tasks.Go(func() {
 			defer f.Close()
 			s.link.NoteFileAge(f)
-			err := s.loadDump(l, f)
+			err := activity.FileErr(func() error { return s.loadDump(l, f) })
 			if errors.Is(err, errtext.ErrStopping) {
 				return
 			}
@@ -77,7 +78,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 // loadedAtStart lets clients in when the data is there.
 func (s *Server) loadedAtStart(l *snapshot.Loading, before func() error) {
 	if before != nil {
-		if err := before(); err != nil {
+		if err := activity.FileErr(before); err != nil {
 			s.fail(err)
 			return
 		}

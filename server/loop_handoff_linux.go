@@ -3,6 +3,7 @@ package server
 import (
 	"slices"
 
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/sys/osproc"
 )
 
@@ -29,11 +30,13 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 	l.s.tasks.Add(1)
 	// Events that the round has not handled yet are reported again by epoll.
 	go func() {
-		next.x.Enter()
-		next.flush(c)
-		l.settle(c.tr.(*sock))
-		l.passBarrier()
-		next.x.Leave()
+		activity.Command(func() {
+			next.x.Enter()
+			next.flush(c)
+			l.settle(c.tr.(*sock))
+			l.passBarrier()
+			next.x.Leave()
+		})
 		l.run()
 	}()
 }

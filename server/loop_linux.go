@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/sendq"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/sys/mailbox"
 	"clusternode/internal/sys/osproc"
 )
@@ -129,33 +130,38 @@ func (l *loop) run() {
 		if !l.mail {
 			n = l.wait()
 		}
-		l.mail = false
-		l.w.x.Enter()
-		began := l.w.tick()
-		l.w.fence()
-		l.since.Store(began)
-		l.idle.Store(false)
-		l.readMessages()
-		l.serveAll(l.events[:n])
-		for l.mail {
-			l.mail = false
-			l.readMessages()
-		}
-		l.passBarrier()
-		l.w.flushBus()
-		if n > 0 {
-			l.nextTick = min(l.nextTick, l.w.last+int64(tickEvery))
-		}
-		if l.w.last >= l.nextTick {
-			l.cron(n > 0)
-		}
-		l.w.stats.cycles++
-		l.w.stats.cycleNanos += l.w.tick() - began
-		l.w.publish()
-		l.w.x.Leave()
+		activity.Command(func() { l.round(n) })
 	}
 	l.shutdown()
 	close(l.exited) // not deferred: after handOff this goroutine ends, but the loop does not
+}
+
+// round handles the mailbox and the first n events.
+func (l *loop) round(n int) {
+	l.mail = false
+	l.w.x.Enter()
+	began := l.w.tick()
+	l.w.fence()
+	l.since.Store(began)
+	l.idle.Store(false)
+	l.readMessages()
+	l.serveAll(l.events[:n])
+	for l.mail {
+		l.mail = false
+		l.readMessages()
+	}
+	l.passBarrier()
+	l.w.flushBus()
+	if n > 0 {
+		l.nextTick = min(l.nextTick, l.w.last+int64(tickEvery))
+	}
+	if l.w.last >= l.nextTick {
+		l.cron(n > 0)
+	}
+	l.w.stats.cycles++
+	l.w.stats.cycleNanos += l.w.tick() - began
+	l.w.publish()
+	l.w.x.Leave()
 }
 
 // wait sleeps until something is ready: for a moment with its processor in

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/command"
+	"clusternode/internal/observe/activity"
 )
 
 // pool hands out workers to goroutines: for offloaded commands and for
@@ -34,7 +35,19 @@ func newPool(s *Server) *pool {
 	return &pool{s: s, counted: newTotals(s), long: make(chan struct{}, maxLong), waiting: make(chan struct{}, maxWaiting)}
 }
 
-// get borrows a worker and enters its executor.
+// use lends f a worker that has entered the keyspace.
+func (p *pool) use(f func(w *worker)) {
+	activity.Command(func() {
+		w := p.get()
+		f(w)
+		p.put(w)
+	})
+}
+
+// goUse is use on a new goroutine.
+func (p *pool) goUse(f func(w *worker)) { p.s.tasks.Go(func() { p.use(f) }) }
+
+// get borrows a worker and enters its executor. Prefer use: the caller must run under activity.Command.
 func (p *pool) get() *worker {
 	p.mu.Lock()
 	w := p.takeLocked()
@@ -97,7 +110,9 @@ func (w *worker) offload(c *conn, args [][]byte) {
 	c.lastCmd, _ = w.s.env.Table.Resolve(args)
 	c.frozen = c.viewRunning(w.s, own)
 	c.parked = parkOffload
-	w.s.tasks.Go(func() { w.s.pool.run(c, own) })
+	w.s.tasks.Go(func() {
+		activity.Command(func() { w.s.pool.run(c, own) })
+	})
 }
 
 // run executes one offloaded command and sends its owner the reply.

@@ -216,10 +216,10 @@ func (w *worker) handOver(c *conn) {
 	c.frozen = c.view(w.s)
 	c.parked = parkOffload
 	w.s.tasks.Go(func() {
-		o := w.s.pool.get()
-		o.deferred = work
-		o.serveDeferred(c)
-		w.s.pool.put(o)
+		w.s.pool.use(func(o *worker) {
+			o.deferred = work
+			o.serveDeferred(c)
+		})
 		c.owner.post(message{kind: messageReplies, c: c, data: reply})
 	})
 }
@@ -250,10 +250,8 @@ func (s *Server) keyRemoved(db int, slot slots.Slot, key []byte) {
 		return
 	}
 	r := command.ReadyKey{DB: db, Slot: slot, Hash: s.ks.Hash(key), Key: string(key)}
-	s.tasks.Go(func() {
-		w := s.pool.get()
+	s.pool.goUse(func(w *worker) {
 		w.cx.Ready = append(w.cx.Ready, r)
 		w.serveUnlocked(nil)
-		s.pool.put(w)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"clusternode/command"
+	"clusternode/internal/observe/activity"
 	"clusternode/keyspace"
 	"clusternode/replication"
 )
@@ -76,7 +77,9 @@ func (k *stream) receive() {
 	}
 
 	a.x.Enter()
-	value, err := k.s.env.Receive(k.s.ks, db, key, a, int64(to-from))
+	var value *command.Received
+	var err error
+	activity.File(func() { value, err = k.s.env.Receive(k.s.ks, db, key, a, int64(to-from)) })
 	a.x.Leave()
 	a.x.Close()
 	if a.copy != nil {
@@ -108,11 +111,11 @@ func (k *stream) dropReceived() {
 }
 
 func (k *stream) dropReceivedLocked() {
-	w := k.s.pool.get()
-	if run, ok := k.Received.Copy.(*replication.Run); ok {
-		run.Close()
-	}
-	k.Received.Drop()
-	k.Received = nil
-	k.s.pool.put(w)
+	k.s.pool.use(func(*worker) {
+		if run, ok := k.Received.Copy.(*replication.Run); ok {
+			run.Close()
+		}
+		k.Received.Drop()
+		k.Received = nil
+	})
 }

@@ -42,9 +42,7 @@ func (s *Server) forgetUsage(was, now *slots.Table) {
 	if len(lost) == 0 {
 		return
 	}
-	s.tasks.Go(func() {
-		w := s.pool.get()
-		defer s.pool.put(w)
+	s.pool.goUse(func(w *worker) {
 		for _, i := range lost {
 			w.locker.Lock(i)
 			s.env.ResetSlotUsage(i)

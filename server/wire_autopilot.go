@@ -21,15 +21,17 @@ type pilotHost struct{ s *Server }
 
 func (h pilotHost) Active() bool { return h.s.isLoaded() && !h.s.leaving.underWay() }
 
-func (h pilotHost) MeasureSlot(slot slots.Slot, by autopilot.Balance) int64 {
-	w := h.s.pool.get()
-	defer h.s.pool.put(w)
-	w.locker.Lock(slot)
-	defer w.locker.Unlock(slot)
-	if by == autopilot.ByLoad {
-		return h.s.env.SlotCPU(slot)
-	}
-	return h.s.env.SlotBytes(slot)
+func (h pilotHost) MeasureSlot(slot slots.Slot, by autopilot.Balance) (cost int64) {
+	h.s.pool.use(func(w *worker) {
+		w.locker.Lock(slot)
+		defer w.locker.Unlock(slot)
+		if by == autopilot.ByLoad {
+			cost = h.s.env.SlotCPU(slot)
+		} else {
+			cost = h.s.env.SlotBytes(slot)
+		}
+	})
+	return cost
 }
 
 func (h pilotHost) SetDataAside(dir string) error {

@@ -30,9 +30,7 @@ func (h primaryHost) AOFSynced() int64     { return h.s.aof.Synced() }
 func (h primaryHost) BarrierAdvanced()     { h.s.barrier.advanced() }
 
 func (h primaryHost) InKeyspace(f func()) {
-	w := h.s.pool.get()
-	defer h.s.pool.put(w)
-	f()
+	h.s.pool.use(func(*worker) { f() })
 }
 
 func (h primaryHost) Draining() bool {

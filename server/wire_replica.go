@@ -73,19 +73,19 @@ func (h linkHost) ServeWaiting(keys []command.ReadyKey) {
 	if len(keys) == 0 {
 		return
 	}
-	w := h.s.pool.get()
-	w.cx.Ready = append(w.cx.Ready, keys...)
-	w.serveUnlocked(nil)
-	h.s.pool.put(w)
+	h.s.pool.use(func(w *worker) {
+		w.cx.Ready = append(w.cx.Ready, keys...)
+		w.serveUnlocked(nil)
+	})
 }
 
 func (h linkHost) Expire(keys []replica.ExpiringKey) {
-	w := h.s.pool.get()
-	for _, k := range keys {
-		w.expireOne(k)
-		w.x.Yield()
-	}
-	h.s.pool.put(w)
+	h.s.pool.use(func(w *worker) {
+		for _, k := range keys {
+			w.expireOne(k)
+			w.x.Yield()
+		}
+	})
 }
 
 // expireOne removes a key if its time has passed, and forgets it if it has none.

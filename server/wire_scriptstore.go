@@ -3,6 +3,7 @@ package server
 import (
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/script"
 	"clusternode/internal/sharedstate/sharing"
 )
@@ -37,7 +38,7 @@ func (s *Server) dropLibraries(old *script.Registry) {
 // functionsHost implements sharing.FunctionsHost.
 type functionsHost struct{ s *Server }
 
-func (h functionsHost) Go(f func())          { h.s.tasks.Go(f) }
+func (h functionsHost) Go(f func())          { h.s.tasks.Go(func() { activity.Command(f) }) }
 func (h functionsHost) Wrote(x *command.Ctx) { connOf(x).wrote = h.s.repl.Stream.Offset() }
 
 func (h functionsHost) Hold() sharing.Hold {
@@ -55,15 +56,15 @@ func (h functionsHost) Hold() sharing.Hold {
 }
 
 func (h functionsHost) Gate(f func(*command.Effects)) {
-	w := h.s.pool.get()
-	defer h.s.pool.put(w)
-	w.x.Exclusive(func() {
-		var e command.Effects
-		if f(&e); e.Any() {
-			if w.keyStats.Dirty++; h.s.feedsReplicas() { // save rules count it
-				h.s.appendAlone(&e)
+	h.s.pool.use(func(w *worker) {
+		w.x.Exclusive(func() {
+			var e command.Effects
+			if f(&e); e.Any() {
+				if w.keyStats.Dirty++; h.s.feedsReplicas() { // save rules count it
+					h.s.appendAlone(&e)
+				}
 			}
-		}
+		})
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
@@ -244,7 +245,7 @@ func (a *AOF) applyAppendOnly() error {
 		a.stopAOF()
 		return nil
 	}
-	return a.startAOF()
+	return activity.FileErr(a.startAOF)
 }
 
 // startAOF switches the file on while the node serves: it begins with a base, as a
@@ -276,7 +277,7 @@ func (a *AOF) runAOF(w *Writer) {
 	a.writer = w
 	a.mu.Unlock()
 	a.unlockExcept(w.l.Dir())
-	go w.run()
+	go activity.File(w.run)
 }
 
 // BeginLoad postpones changes of appendonly until EndLoad. Call it before the dataset is loaded at the start.

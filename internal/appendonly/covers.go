@@ -1,6 +1,10 @@
 package appendonly
 
-import "time"
+import (
+	"time"
+
+	"clusternode/internal/observe/activity"
+)
 
 // Other nodes give up their copies of data when this node has taken it over: after a failover and after a slot
 // migration. These methods tell whether its AOF has that data.
@@ -34,7 +38,7 @@ func (a *AOF) AwaitSync(end time.Time) bool {
 		if time.Now().After(end) {
 			return false
 		}
-		time.Sleep(200 * time.Microsecond)
+		activity.File(func() { time.Sleep(200 * time.Microsecond) })
 	}
 	return true
 }

@@ -10,6 +10,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/replication"
 )
@@ -72,7 +73,8 @@ func (a *AOF) rewriteAOF(w *Writer, fresh bool, end func(error)) bool {
 		r.log = w.l
 	} else {
 		var err error
-		if r.log, err = a.openAOF(); err != nil {
+		activity.File(func() { r.log, err = a.openAOF() })
+		if err != nil {
 			a.log.Warning("%v", err)
 			return false
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/sys/osproc"
@@ -58,9 +59,9 @@ func (s *Service) Load(r io.Reader, size int64, o LoadOptions) (*keyspace.Staged
 	l := newLoader(s, r, size, o)
 	var err error
 	if o.LowPriority {
-		osproc.Aside(func() { err = l.run() })
+		osproc.Aside(func() { err = activity.FileErr(l.run) })
 	} else {
-		err = l.run()
+		err = activity.FileErr(l.run)
 	}
 	if err != nil {
 		if st != nil {

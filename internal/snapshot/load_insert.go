@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/cpus"
 	"clusternode/internal/sys/osproc"
@@ -90,13 +91,15 @@ func newInserters(s *Service, o LoadOptions) *inserters {
 			if o.LowPriority {
 				osproc.StepAside()
 			}
-			for b := range n.full {
-				n.store(b)
-				if o.LowPriority {
-					osproc.Yield()
+			activity.File(func() {
+				for b := range n.full {
+					n.store(b)
+					if o.LowPriority {
+						osproc.Yield()
+					}
+					n.release(b)
 				}
-				n.release(b)
-			}
+			})
 		})
 	}
 	return n

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -148,13 +149,13 @@ func (s *Service) wish(w *wish) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stopped {
-		go w.fail(errtext.ErrStopping)
+		go activity.File(func() { w.fail(errtext.ErrStopping) })
 		return
 	}
 	t.queue = append(t.queue, w)
 	if !t.working {
 		t.working = true
-		s.tasks.Go(s.takeSnapshots)
+		s.tasks.Go(func() { activity.File(s.takeSnapshots) })
 	}
 }
 
@@ -167,7 +168,7 @@ func (s *Service) Cancel(r *Request) {
 	at := slices.IndexFunc(t.queue, func(w *wish) bool { return w.sink == r })
 	if at >= 0 {
 		t.queue = slices.Delete(t.queue, at, at+1)
-		go r.Done(ErrCanceled)
+		go activity.File(func() { r.Done(ErrCanceled) })
 	}
 	run := t.run
 	t.mu.Unlock()
@@ -219,9 +220,9 @@ func (s *Service) saveNowUnderGate(r *FileRequest) {
 	run := s.beginSnapshot()
 	s.tasks.Go(func() {
 		if run != nil {
-			osproc.Aside(run.take)
+			osproc.Aside(func() { activity.File(run.take) })
 		}
-		s.takeSnapshots()
+		activity.File(s.takeSnapshots)
 	})
 }
 
@@ -261,7 +262,7 @@ func (s *Service) takeSnapshots() {
 			time.Sleep(snapshotRetry)
 			continue
 		}
-		osproc.Aside(run.take)
+		osproc.Aside(func() { activity.File(run.take) })
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"clusternode/internal/observe/activity"
 )
 
 // FS is what files are made and replaced with. Errors are those of package os:
@@ -49,11 +51,18 @@ type File interface {
 // OS is the machine's own file system.
 var OS FS = osFS{}
 
+// osFS marks its calls for the watchdog, because the holder of a lock may be waiting for one.
 type osFS struct{}
+
+// marked is activity.File for a function with a result.
+func marked[T any](f func() (T, error)) (v T, err error) {
+	activity.File(func() { v, err = f() })
+	return v, err
+}
 
 // open keeps a nil *os.File out of the interface.
 func open(name string, flag int) (File, error) {
-	f, err := os.OpenFile(name, flag, 0o644)
+	f, err := marked(func() (*os.File, error) { return os.OpenFile(name, flag, 0o644) })
 	if err != nil {
 		return nil, err
 	}
@@ -67,12 +76,18 @@ func (osFS) Create(name string) (File, error) {
 func (osFS) Append(name string) (File, error) {
 	return open(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY)
 }
-func (osFS) Rename(from, to string) error { return os.Rename(from, to) }
-func (osFS) Remove(name string) error     { return os.Remove(name) }
-func (osFS) Mkdir(name string) error      { return os.Mkdir(name, 0o755) }
+func (osFS) Rename(from, to string) error {
+	return activity.FileErr(func() error { return os.Rename(from, to) })
+}
+func (osFS) Remove(name string) error {
+	return activity.FileErr(func() error { return os.Remove(name) })
+}
+func (osFS) Mkdir(name string) error {
+	return activity.FileErr(func() error { return os.Mkdir(name, 0o755) })
+}
 
 func (osFS) List(name string) ([]string, error) {
-	entries, err := os.ReadDir(name)
+	entries, err := marked(func() ([]os.DirEntry, error) { return os.ReadDir(name) })
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +99,7 @@ func (osFS) List(name string) ([]string, error) {
 }
 
 func (osFS) Size(name string) (int64, error) {
-	info, err := os.Stat(name)
+	info, err := marked(func() (fs.FileInfo, error) { return os.Stat(name) })
 	switch {
 	case err != nil:
 		return 0, err
@@ -96,11 +111,11 @@ func (osFS) Size(name string) (int64, error) {
 
 // SyncDir implements FS. Some file systems have no such call for folders.
 func (osFS) SyncDir(name string) error {
-	d, err := os.Open(name)
+	d, err := open(name, os.O_RDONLY)
 	if err != nil {
 		return err
 	}
-	err = d.Sync()
+	err = activity.FileErr(d.Sync)
 	if errors.Is(err, syscall.EINVAL) {
 		err = nil
 	}
@@ -142,7 +157,7 @@ func ReplaceUnsynced(f FS, temp, name string, text []byte) error {
 func replace(f FS, temp, name string, write func(File) error) error {
 	file, err := f.Create(temp)
 	if err == nil {
-		err = errors.Join(write(file), file.Close())
+		err = activity.FileErr(func() error { return errors.Join(write(file), file.Close()) })
 	}
 	if err == nil {
 		err = f.Rename(temp, name)
@@ -160,7 +175,7 @@ func ReadFile(fs FS, name string, most int64) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, most+1))
+	text, err := marked(func() ([]byte, error) { return io.ReadAll(io.LimitReader(f, most+1)) })
 	if err == nil && int64(len(text)) > most {
 		err = fmt.Errorf("%s: more than %d bytes", name, most)
 	}

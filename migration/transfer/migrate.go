@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/observe/activity"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -345,7 +346,7 @@ func (m *migration) talk(c *moveConn) (text string, err error) {
 	sent := make(chan error, 1)
 	go func() { // the other side may answer before it has read everything
 		if m.piece != nil {
-			sent <- m.sendPieces(c, head)
+			sent <- activity.FileErr(func() error { return m.sendPieces(c, head) })
 			return
 		}
 		bufs := net.Buffers{head, m.out}

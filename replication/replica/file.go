@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/vfs"
@@ -118,7 +119,9 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	if err != nil {
 		return err
 	}
-	osproc.Aside(func() { err = file.receive(in) })
+	osproc.Aside(func() {
+		activity.File(func() { err = file.receive(in) })
+	})
 	if err == nil {
 		defer f.keepAwake(wire)()
 		err = f.beforeReplace(file.keys)

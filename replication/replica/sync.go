@@ -10,6 +10,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/appendonly"
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
 	"clusternode/rdb"
@@ -150,8 +151,9 @@ func (f *follower) syncDirectly(wire *replication.Wire, in *payloadReader, a rep
 // tells at the end whether it is all.
 func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.Answer, from string, whole func() error) error {
 	l := f.link
-	base := l.aof.Receive(f.ctx)
-	defer base.End() // before the first acknowledgement, but clients need not wait for it
+	var base *appendonly.Received
+	activity.File(func() { base = l.aof.Receive(f.ctx) })
+	defer activity.File(base.End) // before the first acknowledgement, but clients need not wait for it
 	defer loading.End()
 	defer context.AfterFunc(f.ctx, func() { loading.Cancel(ErrHalted) })()
 	if from == "disk" && !f.giveUpData() {
@@ -179,7 +181,7 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 	if from == "socket" && l.cfg.String("repl-diskless-load") == "swapdb" {
 		l.log.Notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB")
 	}
-	base.Sync()
+	activity.File(base.Sync)
 	return f.adopt(st, &result, a, base)
 }
 

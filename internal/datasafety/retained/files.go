@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/aof"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 )
@@ -65,7 +66,11 @@ func (f files) path(name string) string { return filepath.Join(f.dir, name) }
 
 // empty reports whether the files certainly have no key and no command.
 func (f files) empty() bool {
-	return !slices.ContainsFunc(f.names, func(name string) bool { return !emptyFile(f.path(name)) })
+	var empty bool
+	activity.File(func() {
+		empty = !slices.ContainsFunc(f.names, func(name string) bool { return !emptyFile(f.path(name)) })
+	})
+	return empty
 }
 
 func emptyFile(path string) bool {

@@ -1,42 +1,107 @@
 package watchdog
 
 import (
-	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/observe/activity"
 )
 
+// states return a function that keeps a goroutine in a scheduler state, and one that releases it.
+var states = map[string]func(t *testing.T) (stay, release func()){
+	"computing": func(*testing.T) (stay, release func()) { return repeat(runtime.Gosched) },
+	"sleep":     func(*testing.T) (stay, release func()) { return repeat(func() { time.Sleep(time.Millisecond) }) },
+	"read": func(t *testing.T) (stay, release func()) {
+		r, w, err := os.Pipe()
+		require.NoError(t, err)
+		return func() { _, _ = io.ReadAll(r); r.Close() }, func() { w.Close() }
+	},
+	"mutex": func(*testing.T) (stay, release func()) {
+		mu := new(sync.Mutex)
+		mu.Lock()
+		return mu.Lock, mu.Unlock
+	},
+	"condition": func(*testing.T) (stay, release func()) {
+		c := sync.NewCond(new(sync.Mutex))
+		c.L.Lock()
+		return c.Wait, func() { c.L.Lock(); c.Signal(); c.L.Unlock() }
+	},
+	"channel": func(*testing.T) (stay, release func()) {
+		end := make(chan struct{})
+		return func() { <-end }, func() { close(end) }
+	},
+	"select": func(*testing.T) (stay, release func()) {
+		end := make(chan struct{})
+		return func() {
+			select {
+			case <-end:
+			case <-time.After(time.Hour):
+			}
+		}, func() { close(end) }
+	},
+}
+
+func repeat(step func()) (stay, release func()) {
+	var over atomic.Bool
+	return func() {
+		for !over.Load() {
+			step()
+		}
+	}, func() { over.Store(true) }
+}
+
+func nest(depth int, f func()) {
+	if depth == 0 {
+		f()
+		return
+	}
+	nest(depth-1, f)
+}
+
+// The cases are not parallel, because a sample sees the whole process.
 func TestWhatCountsAsWork(t *testing.T) {
-	const (
-		gate    = "clusternode/keyspace.(*gate).try(0x1, 0x2, 0x0)"
-		command = "clusternode/server.(*worker).call(0x1)"
-		save    = "clusternode/internal/snapshot.(*pacer).wait(0x1)"
-		loop    = "clusternode/server.(*loop).run(0x1)"
-	)
-	for _, tc := range []struct {
-		state, frame   string
-		commands, want bool
+	const active = "computing sleep read"
+	for name, tc := range map[string]struct {
+		mark func(func())
+		// The states that count as work, with and without signs of a long command.
+		long, short string
 	}{
-		{"runnable", command, true, true},
-		{"GC assist wait", command, true, true},
-		{"sleep, 90 minutes", gate, true, true},
-		{"IO wait", gate, true, true},
-		{"select", gate, true, true},
-		{"sleep, locked to thread", save, false, true},
-		{"syscall", save, false, true},
-		{"runnable", command, false, false},
-		{"select", command, true, false},
-		{"sync.Mutex.Lock, 2 minutes", gate, true, false},
-		{"sync.Cond.Wait", command, true, false},
-		{"chan receive", gate, true, false},
-		{"chan receive", save, true, false},
-		{"syscall", loop, true, false},
-		{"IO wait", "created by " + command, true, false},
+		"unmarked":          {func(f func()) { f() }, "", ""},
+		"command":           {activity.Command, active, ""},
+		"deep stack":        {func(f func()) { activity.Command(func() { nest(500, f) }) }, active, ""},
+		"file":              {activity.File, active, active},
+		"file in a command": {func(f func()) { activity.Command(func() { activity.File(f) }) }, active, active},
+		"gate":              {activity.Gate, active + " select", "select"},
+		"started by a command": {func(f func()) {
+			var child sync.WaitGroup
+			activity.Command(func() { child.Go(f) })
+			child.Wait()
+		}, "", ""},
 	} {
-		stacks := fmt.Sprintf("goroutine 1 [running]:\nmain.main()\n\tmain.go:1\n\ngoroutine 7 [%s]:\n%s\n\tfile.go:1\n", tc.state, tc.frame)
-		assert.Equal(t, tc.want, anyWork(stacks, tc.commands), "%+v", tc)
+		for state, prepare := range states {
+			t.Run(name+"/"+state, func(t *testing.T) {
+				stay, release := prepare(t)
+				begun := make(chan struct{})
+				var running sync.WaitGroup
+				running.Go(func() { tc.mark(func() { close(begun); stay() }) })
+				defer running.Wait()
+				defer release()
+				<-begun
+				long, short := sample{script: true}, sample{}
+				require.Eventually(t, func() bool { // the goroutine has to reach its state
+					return long.working() == strings.Contains(tc.long, state) && short.working() == strings.Contains(tc.short, state)
+				}, time.Minute, time.Millisecond)
+			})
+		}
 	}
 }
 
