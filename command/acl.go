@@ -51,44 +51,6 @@ var aclHelp = []string{
 	"    Return the current connection username.",
 }
 
-// AccessControl is implemented by a Node that has ACL users.
-type AccessControl interface {
-	// Login is Node.Authenticate for the client of c, which gets the user's permissions.
-	Login(c *Ctx, user, password []byte) bool
-	// DefaultUserHasNoPass reports whether the default user has the nopass flag.
-	DefaultUserHasNoPass() bool
-	// ReadsAllKeys reports whether the running command may read keys that it does not name.
-	ReadsAllKeys(c *Ctx) bool
-}
-
-// sharedUsers is implemented by a Node whose users may come from its cluster.
-type sharedUsers interface {
-	// UserUnconfirmed reports whether the node cannot tell yet if the user may log in.
-	UserUnconfirmed(user []byte) bool
-}
-
-// ErrUsersUnconfirmed is the reply to a login that the client should repeat later.
-const ErrUsersUnconfirmed = "LOADING This node has not yet confirmed the shared users with a majority of the voters"
-
-func (c *Ctx) login(user, password []byte) bool {
-	if a, ok := c.Env.Node.(AccessControl); ok {
-		return a.Login(c, user, password)
-	}
-	return c.Env.Node.Authenticate(user, password)
-}
-
-func (c *Ctx) defaultUserHasNoPass() bool {
-	if a, ok := c.Env.Node.(AccessControl); ok {
-		return a.DefaultUserHasNoPass()
-	}
-	return !c.Env.Node.PasswordRequired()
-}
-
-func (c *Ctx) readsAllKeys() bool {
-	a, ok := c.Env.Node.(AccessControl)
-	return !ok || a.ReadsAllKeys(c)
-}
-
 // AccessedKeys appends the keys that Ctx.Bind gives the handler, with the flags that apply to
 // these arguments. Shard channels are left out. A malformed command has no keys.
 func (s *Spec) AccessedKeys(args [][]byte, out []KeyPos) []KeyPos {

@@ -83,7 +83,7 @@ func auth(c *Ctx) {
 		return
 	case len(c.Args) == 3:
 		user, password = c.Args[1], c.Args[2]
-	case c.defaultUserHasNoPass():
+	case c.Env.access().DefaultUserHasNoPass():
 		c.W.Error("ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?")
 		return
 	}
@@ -94,11 +94,12 @@ func auth(c *Ctx) {
 
 // authenticate makes user the client's user; it replies the error otherwise.
 func (c *Ctx) authenticate(user, password []byte) bool {
-	if n, ok := c.Env.Node.(sharedUsers); ok && n.UserUnconfirmed(user) {
+	access := c.Env.access()
+	if access.UserUnconfirmed(user) {
 		c.W.Error(ErrUsersUnconfirmed)
 		return false
 	}
-	if !c.login(user, password) {
+	if !access.Login(c, user, password) {
 		c.W.Error(resp.ErrWrongPass)
 		return false
 	}

@@ -36,6 +36,10 @@ type Env struct {
 	Replicas         StreamReplicas // nil where a test needs none
 	// Pinning is cluster-pinned-from in cluster mode, and otherwise 0. It is constant after the start.
 	Pinning slots.Pinning
+	// Access decides logins and permissions. Every server must set it. For programs written before
+	// version 0.4.0, Node takes its place if it implements AccessControl or has no ACL methods at all.
+	// In any other case, logins and reads of undeclared keys are denied.
+	Access Access
 }
 
 // onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.

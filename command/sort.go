@@ -150,7 +150,7 @@ func (c *Ctx) sortArgs(readOnly bool) (o sortOptions, ok bool) {
 				c.W.Error("ERR BY option of SORT denied in Cluster mode.")
 				return o, false
 			}
-			if cIndex(args[i], '*') >= 0 && !c.readsAllKeys() {
+			if cIndex(args[i], '*') >= 0 && !c.Env.access().ReadsAllKeys(c) {
 				c.W.Error("ERR BY option of SORT denied due to insufficient ACL permissions.")
 				return o, false
 			}
@@ -161,7 +161,7 @@ func (c *Ctx) sortArgs(readOnly bool) (o sortOptions, ok bool) {
 				c.W.Error("ERR GET option of SORT denied in Cluster mode.")
 				return o, false
 			}
-			if !c.readsAllKeys() {
+			if !c.Env.access().ReadsAllKeys(c) {
 				c.W.Error("ERR GET option of SORT denied due to insufficient ACL permissions.")
 				return o, false
 			}

@@ -24,7 +24,7 @@ func (s *Server) Authenticate(user, password []byte) bool {
 	return false
 }
 
-// UserUnconfirmed makes AUTH and HELLO reply LOADING while a user may be shared and out of date.
+// UserUnconfirmed implements command.Access. It makes AUTH and HELLO reply LOADING while a user may be shared and out of date.
 func (s *Server) UserUnconfirmed(user []byte) bool { return s.access.Users.Unconfirmed(string(user)) }
 
 // Login implements command.AccessControl.

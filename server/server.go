@@ -191,6 +191,7 @@ func (s *Server) build() error {
 	if err := s.access.Open(s.cfg, s.log, table); err != nil {
 		return err
 	}
+	s.env.Access = s
 	s.env.Config = configStore{s.cfg, s}
 	s.hub = newHub()
 	s.env.Topics = topicCosts{s.hub}
