@@ -1,51 +1,61 @@
-// Package aof holds the append-only file in the form of Redis 7: a folder with a
-// base, which is the data of one moment, and increments, which are the commands
-// since then. It knows bytes, names and the order in which files are made, synced
-// and removed; what the commands do is the server's affair.
+// Package aof reads and writes the append-only file (AOF) in the multi-part format of Redis 7. It
+// defines the files and the order in which they are created, synced and removed. It executes no
+// commands, and internal/appendonly decides when to write, sync and rewrite.
 //
 //	appendonlydir/
-//	  appendonly.aof.manifest        which files there are, and in which order
-//	  appendonly.aof.3.base.rdb      the data when increment 5 began
-//	  appendonly.aof.5.incr.aof      every change since
-//	  appendonly.aof.6.incr.aof      a rewrite is under way: the next base is the
-//	                                 data when this one began
-//	  appendonly.aof.seal-<secret>   empty; listed while no other server has written (marker.go)
+//	  appendonly.aof.manifest        lists the files in load order
+//	  appendonly.aof.3.base.rdb      the data set at the start of increment 5
+//	  appendonly.aof.5.incr.aof      the writes since then
+//	  appendonly.aof.6.incr.aof      opened by a rewrite that is in progress; the next
+//	                                 base is the data set at the start of this file
+//	  appendonly.aof.seal-<secret>   the marker
 //
-// # Words
+// The format follows Redis' persistence documentation and files written by Redis 7.0, 7.2 and 8.0.
 //
-//   - Manifest: a text file with one line for each file, written aside and renamed.
-//     A file that it does not name does not count.
-//   - Base: an RDB, or with aof-use-rdb-preamble no, commands that make the data.
-//   - Increment: commands as replicas get them, in RESP.
-//   - Annotation: a line between commands that begins with '#'. Loaders skip those
-//     that they do not know. "#TS:" is a time in unix seconds (aof-timestamp-enabled);
-//     "#REPL:" the place in the history of replication from which on the commands are; a node
-//     that ends in good order ends with one; "#CRC:" a seal.
-//   - Seal: stands in front of every sync, and now and then between, and has the checksum
-//     of what came since the seal before. With it, and with the manifest, which says where
-//     the node began to write, a loader can tell after a loss of power what was on the
-//     disk from what was on its way (tail.go).
-//   - Rewrite: to write a new base, so that the older files can go.
+// # Terms
 //
-// # What is on the disk when
+//   - Manifest: a text file with one line for each file, replaced by an atomic rename. Files that
+//     it does not list are not loaded. Strays are AOF files in a directory that has no manifest.
+//   - Base: a point-in-time snapshot, in RDB format or, with aof-use-rdb-preamble no, as commands.
+//   - Increment: a file of commands in RESP, as replicas receive them.
+//   - Rewrite: writing a new base, so that the older files can be removed. Until then, the manifest
+//     lists those as history.
+//   - Annotation: a line between commands that starts with '#'. Loaders skip unknown annotations.
+//     "#TS:" holds a Unix time in seconds (aof-timestamp-enabled), "#REPL:" a place, and "#CRC:" a
+//     seal.
+//   - Place: the replication ID and offset at which the following commands start. A clean shutdown
+//     ends the file with one.
+//   - Seal: a checksum of the bytes since the previous seal, written before every sync and
+//     periodically in between. The manifest records where the node began to write seals. After a
+//     power failure, a loader uses both to distinguish synced data from torn writes.
+//   - Marker: an empty file that stays in the manifest until another server, which writes no seals,
+//     uses the directory.
 //
-// Log (log.go) owns the folder while the node writes. Every step that another one
-// needs is synced before it: an increment is in the manifest before the first
-// command is in it, a base is whole before the manifest names it, files go after the
-// manifest has forgotten them. So a loss of power leaves, at every moment, files from
-// which everything that was synced can be loaded; log_crash_test.go tries every moment.
+// # Invariants
 //
-// # A base of commands
+// A [Log] owns the directory while the node writes. Each step is synced before any step that
+// depends on it:
 //
-// CommandWriter (commands.go) takes keys as rdb.FileWriter does, and writes the
-// commands that make them, those of Redis word by word: testdata/aof has what real
-// servers make of the files in testdata/rdb.
+//   - The manifest lists an increment before the first command is written to it.
+//   - A base is complete before the manifest lists it.
+//   - A file is removed only after the manifest has stopped listing it as data.
 //
-// # Reading
+// Everything that was synced can therefore be loaded after a power failure at any point.
+// log_crash_test.go tests every such point.
 //
-// Reader (reader.go) takes files apart into whole commands, without running them, and
-// says up to where a file is good: a loader and check-aof use it. Whatever is in a
-// file, it takes no more memory than the file is long.
+// A [Reader] never uses more memory than the length of its file, whatever the file contains.
 //
-// Source: Redis' documentation of persistence, and files of Redis 7.0, 7.2 and 8.0.
+// # Where to start
+//
+// Start with log.go, which opens, appends and syncs.
+//
+//   - log_sync.go syncs in the background. base.go installs a new base and removes old files.
+//   - manifest.go, marker.go and annotation.go define those formats. upgrade.go converts the
+//     single-file AOF of Redis 6.
+//   - reader.go splits a file into commands and reports how much of it is valid, for the loader and
+//     check-aof. tail.go detects torn writes. errors.go has Redis' log messages for bad files.
+//   - commands.go and commands_*.go write a base as commands. [CommandWriter] accepts keys as
+//     rdb.FileWriter does and emits the same commands as Redis. The repository's testdata/aof has
+//     the output of real servers for the files in testdata/rdb. slot_commands.go writes a more
+//     compact form for slot migration.
 package aof

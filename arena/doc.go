@@ -1,28 +1,30 @@
-// Package arena is memory outside the Go heap: blocks of any size that the
-// garbage collector does not see, named by 32-bit references.
+// Package arena allocates memory outside the Go heap. Blocks can have any size, are invisible to
+// the garbage collector, and are identified by 32-bit references. With the race detector, and on
+// systems other than Unix, the memory comes from the Go heap instead.
 //
-// # Words
+// # Terms
 //
-//   - Granule: 4 KiB, the unit of the pool.
-//   - Chunk: 4 MiB of granules with a bitmap. Chunks lie in zones, pieces of
-//     reserved address space that is opened chunk by chunk, so that an empty
-//     pool costs nothing and limits on address space or commit charge are met
-//     where memory is asked for: as an error.
-//   - Run: neighbouring granules of one chunk.
-//   - Page: a run of 64 KiB that is cut into blocks of one size class.
-//   - Large block: above 16 KiB; a run of its own, or above 2 MiB a mapping of
-//     its own.
-//   - Arena: the pages of some owner under one lock. It has a table of pages;
-//     a reference is an index into it (19 bits) and a place in the page (13
-//     bits, units of 8 bytes). Reference 0 is nil. A large block takes an
-//     index for itself.
-//   - Lender: the arena from which nearly empty arenas borrow small blocks (borrow.go).
-//   - Buffer: a run or a mapping outside any arena, for a request that is arriving.
-//   - Spare: granules that are free but still backed by memory. Only whole
-//     system pages (4, 16 or 64 KiB) count, because the kernel releases nothing
-//     smaller. Free granules in a partly used system page can still be reused.
+//   - Pool: the source of memory that arenas share.
+//   - Granule, or grain: 4 KiB, the pool's unit of allocation.
+//   - Chunk: 4 MiB of granules with an allocation bitmap.
+//   - Zone: reserved address space that is made accessible one chunk at a time. An empty pool
+//     therefore costs nothing, and a limit on address space or committed memory causes an
+//     allocation error.
+//   - Run: consecutive granules of one chunk.
+//   - Page: a run of 64 KiB that is divided into blocks of one size class.
+//   - Large block: a block above 16 KiB. It has its own run or, above 2 MiB, its own mapping.
+//   - Arena: a table of pages with one owner and one lock. A reference consists of an index into
+//     the table (19 bits) and an offset in the page (13 bits, in units of 8 bytes). Reference 0 is
+//     nil. Each large block has its own index.
+//   - Lender: a shared arena from which nearly empty arenas borrow small blocks.
+//   - Buffer: a run or a mapping outside any arena, which holds an incoming request.
+//   - Spare: granules that are free but still backed by memory. Only whole system pages (4, 16 or
+//     64 KiB) count, because the kernel releases nothing smaller. Free granules in a partly used
+//     system page can still be reused.
+//   - Dead, or buried: a mapping that is free but not yet unmapped.
+//   - Evacuation: defragmentation, which moves the blocks out of sparsely used pages.
 //
-// # Picture
+// # Layout
 //
 //	Pool   zone [chunk|chunk|....reserved....]  zone [...]   mapping
 //	        |      \                                           |
@@ -32,24 +34,34 @@
 //	              |
 //	              [block|block|free|block|.. never used yet ..]
 //
-// Because pages are found through the table, every page can serve every arena,
-// an arena needs no address space in advance, and one slot may fill the node.
-// The price is one load per access, of a line that is hot.
+// Because references go through the table, any page can serve any arena, an arena reserves no
+// address space, and one hash slot can use all of the node's memory. The cost is one load per
+// access, usually from the CPU cache.
 //
-// # Who owns what
+// # Invariants
 //
-// A block belongs to who allocated it. An arena's lock guards its books, not
-// the blocks: At reads the table without it, which is right for whoever holds
-// a reference that is alive. The pool has a lock of its own, taken under an
-// arena's for a page or a large block at a time. Lock order: arena, lender, pool.
+// A block belongs to the caller that allocated it. An arena's lock guards the allocator's metadata,
+// not the contents of blocks. [Arena.At] reads the table without the lock, which is safe for any
+// live reference.
 //
-// Blocks move only through Move, which the owner of the references calls
-// (evacuate.go). Extend changes a block's address, but not its reference. The owner
-// calls Decay or Trim to give spare memory back. The pool starts a goroutine only
-// to unmap free mappings beyond deadLimit.
+// The lock order is arena, lender, pool. An arena takes the pool's lock for one page or large block
+// at a time.
 //
-// With the race detector, and on systems that are not unix, the memory comes
-// from the Go heap.
+// A block's reference changes only when its owner calls [Arena.Move]. [Arena.Extend] may change a
+// block's address, but not its reference. The owner calls [Pool.Decay] or [Pool.Trim] to return
+// spare memory to the system. The pool starts a goroutine only to unmap dead mappings beyond
+// deadLimit.
 //
-// Start reading at arena.go, then pool.go.
+// # Where to start
+//
+// Start with arena.go, which allocates and frees blocks, and then pool.go.
+//
+//   - class.go defines the size classes. large.go, borrow.go and buffer.go allocate large blocks,
+//     borrowed blocks and buffers.
+//   - chunk.go and zone.go manage address space. system.go is the interface to the kernel, which
+//     mem_*.go, purge_*.go and remap_*.go implement.
+//   - reuse.go reuses mappings and decides how much spare memory to keep. trim.go releases the
+//     rest.
+//   - evacuate.go chooses the pages to defragment. counting.go totals the live bytes, and poison.go
+//     detects use after free in tests.
 package arena

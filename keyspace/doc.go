@@ -1,32 +1,35 @@
-// Package keyspace holds the data of a node: 16384 partitions of keys, their
-// locks, the gate that stops the world, expiry, scanning, watching and the
-// housekeeping that nobody waits for.
+// Package keyspace stores a node's keys. It provides the hash tables, the slot locks and the gate,
+// expiration, eviction, SCAN, WATCH and snapshots. Package object implements the collections, and
+// package arena allocates the memory.
 //
-// # Words
+// # Terms
 //
-//   - Partition (Part): the keys of one slot in one database.
+//   - Partition ([Part]): the keys of one of the 16384 slots in one database.
 //   - Shard: the slots that are equal modulo 64. They share an arena.
-//   - Sparse: a database that creates its shards and partitions on first use (database_parts.go).
-//   - Entry: a key and its value, one block of the arena with an 8-byte header.
-//   - Segment: a table of up to 2,040 places; a partition has one until that
-//     is full, and then a directory of several.
-//   - Bucket: twelve places of a segment, one cache line.
-//   - Prefix: the first 39 bits of a key's hash. They decide its place, and
-//     with the slot they are the cursor of SCAN.
-//   - Volatile: with a time to live.
-//   - Executor: somebody who executes against the keyspace; it enters, works,
-//     and leaves before it waits for anything.
-//   - Gate: stops all executors, for work on the whole keyspace.
-//   - Waiter: a place in the queue for a slot's lock.
-//   - Victim: a key that is evicted to make room.
-//   - Unsaved: an entry that the open snapshot still needs. Its parity bit is
-//     not that of its partition, and the partition is open.
-//   - Pre-image: an entry as a writer saved it before its change.
-//   - Staged: being loaded, beside what is served.
-//   - Guest: somebody who makes a long value where its key will be (guest.go).
-//   - Hidden: of a slot that comes from another node and is not served yet.
+//   - Sparse database: one that creates its shards and partitions on first use.
+//   - Entry: a key and its value, stored in one arena block with an 8-byte header. A [Cell] is an
+//     entry that is open for modification.
+//   - Bucket: one cache line of a hash table, with twelve places for references to entries. A key's
+//     home is the bucket in which its lookup starts.
+//   - Segment: a hash table of up to 2,040 places. A partition that outgrows one segment has a
+//     directory of them.
+//   - Prefix: the first 39 bits of a key's hash, which determine its home. A SCAN cursor is a slot
+//     and a prefix.
+//   - Volatile: having a TTL. A victim is a key that is chosen for eviction.
+//   - Gate: the global lock. It stops all executors ("the world") for an operation on the whole
+//     keyspace.
+//   - Executor: a goroutine's registration with the gate. Call Enter before using keys, and Leave
+//     before blocking. A pinned executor is running a long command; a request for the gate waits
+//     for it without stopping the others.
+//   - Waiter: an element of the queue for a slot lock.
+//   - Housekeeping: the background work of active expiration, evacuation (defragmentation) and
+//     collection (freeing the remains of flushed or deleted data).
+//   - Staged: data that is being loaded and is not served yet.
+//   - Guest: a handle for building a large value in its key's arena before the key exists.
+//   - Hidden: a slot that is being imported from another node and is not served yet.
+//   - Coded value: a value of a registered data type that has its own RDB type code.
 //
-// # Picture
+// # Layout
 //
 //	Part (64 bytes, Go heap)       segment (arena)            entry (arena)
 //	+--------------------+         +-----------------+        +---------------+
@@ -37,32 +40,28 @@
 //	                               | bucket 1 ...    |        +---------------+
 //	                               +-----------------+
 //
-// A bucket says in its meta word which of its entries have been displaced from
-// another bucket, which are volatile, and how many passed it because it was
-// full. Homes are in the order of the prefixes, whatever the number of buckets,
-// so a prefix is a cursor that survives growing, shrinking and splitting: all
-// keys before it have been seen.
+// A bucket's meta word records which of its entries were displaced from another bucket, which are
+// volatile, and how many entries overflowed past it. Home buckets are in prefix order, whatever the
+// table size. A prefix therefore stays valid as a cursor when a table grows, shrinks or splits: all
+// keys before it have been visited.
 //
-// A segment grows and shrinks by quarters and is split at its largest size, so
-// that no write does more than about two thousand moves of a reference, however
-// many keys the slot has.
+// A segment grows and shrinks by quarters and splits at its maximum size, so no write moves more
+// than about 2,000 references, however many keys the slot has.
 //
-// # Who owns the memory
+// # Memory
 //
-// Entries, segments and directories are blocks of the shard's arena; the Part
-// owns them and is guarded by its slot's lock. An Entry is a pointer into the
-// arena: it, and the slices it gives, die at the next write to the partition
-// and with the lock, because blocks are freed, reused and moved. A database
-// that is flushed is replaced under the gate, unless it is small (flush.go), and
-// all its arenas are given back page by page afterwards, by housekeeping. Staged
-// data has databases of its own, which take the place of the served ones in the
-// same way.
+// Entries, segments and directories are blocks in the shard's arena. The Part owns them, and the
+// slot lock guards the Part. Blocks are freed, reused and moved, so an [Entry] and the slices that
+// it returns are invalid after the next write to the partition, and after the slot is unlocked.
+//
+// A flush runs under the gate. It empties a small database in place and replaces a larger one,
+// whose arenas housekeeping then frees page by page. Staged data has its own databases, which
+// replace the served ones in the same way.
 //
 // # Snapshots
 //
-// A snapshot is the data at one moment, read while others go on changing it:
-// for files and for replicas. It begins under the gate, which takes about as
-// long as a look at every partition, and copies nothing then.
+// A snapshot is a point-in-time view of the data for files and replicas. It is read while writes
+// continue. It starts under the gate, where it visits each partition once and copies no data.
 //
 //	           walker --- a few buckets per lock hold ---> batch ---+
 //	tables <                                                        +--> emit
@@ -70,39 +69,54 @@
 //	                                                        |       |
 //	                                                     spiller-> file
 //
-// Each entry comes to emit by one of two ways, and the parity bit decides which
-// (snapshot_save.go). Long strings come by reference, and those of many megabytes
-// that change in place go to the file piece by piece (snapshot_big.go). Trees come
-// by their roots: their nodes are stamped (object.Space.Freeze), and a writer
-// copies those that are older than the snapshot. Databases that are flushed, and tables of
-// slots that are cleared, go to the walker first and then to housekeeping.
+// An entry is unsaved while the snapshot still needs it: its partition is marked open, and their
+// parity bits differ. Each entry reaches the emit callback once. Either the walker copies it, or a
+// writer queues a copy, the pre-image, before it changes the entry. Call [Part.Own] before changing
+// an entry in place.
 //
-// emit holds no lock, and no writer waits for it: what writers save goes to a
-// file when it gets long. What cannot be kept, for want of memory or of disk,
-// ends the snapshot and nothing else. Afterwards all entries have the parity of
-// their partitions again, which also a snapshot that was given up walks for;
-// then, under the gate, the trees are let go, and housekeeping frees the blocks
-// that only the snapshot had. Until then they count as pending.
+//   - Long strings are passed by reference. One of many megabytes that changes in place is copied
+//     to the spill file in pieces.
+//   - Trees are passed by their roots. A writer copies the tree nodes that are older than the
+//     snapshot (object.Space.Freeze).
+//   - Flushed databases, and the tables of cleared slots (orphans), go to the walker before
+//     housekeeping frees them.
+//
+// emit runs without locks, and no writer waits for it: a long queue spills to a file. If memory or
+// disk space runs out, only the snapshot fails. Even an abandoned snapshot finishes its walk, so
+// that all entries have their partition's parity again. The trees are then unfrozen under the gate,
+// and housekeeping frees the blocks that only the snapshot needed. Until then they count as
+// pending.
 //
 // # Locks
 //
-// Order: gate, then slots in ascending order, then an arena, then the pool. A
-// slot's lock covers its partitions in all databases. Under the gate no slot
-// lock is needed. The mutexes of a snapshot are taken under a slot's lock: a
-// stripe's, then the queue's or the snapshot's own. A goroutine that sleeps for a
-// slot (Executor.LockSlot) leaves the keyspace meanwhile; an event loop never
-// sleeps, it queues (LockOrWait).
-// Housekeeping is an executor like others and holds one slot for a few buckets
-// at a time. ExpireNow, Evacuate and Collect do its work at once: they wait for
-// it, so they may not be called by one who has entered, nor under the gate.
+// The lock order is the gate, slots in ascending order, an arena, and the pool. A slot lock covers
+// the slot's partitions in all databases. Code that holds the gate needs no slot lock. A snapshot's
+// mutexes come after the slot lock: first that of a stripe of the queue, then that of the queue or
+// of the snapshot.
 //
-// # Files
+// A goroutine that sleeps for a slot ([Executor.LockSlot]) leaves the keyspace while it sleeps. An
+// event loop never sleeps for a slot; it queues a Waiter ([Keyspace.LockOrWait]).
 //
-// Start reading at entry.go (the bytes of an entry), then part.go, bucket.go,
-// segment.go, grow.go and directory.go (the table), scan.go and walk.go
-// (iteration). staged.go and snapshot.go, snapshot_save.go first, are on top of
-// those. evict.go and evict_*.go choose and remove victims. gate.go, lock.go
-// and lockqueue.go are the locks, watch.go and flush.go what crosses partitions.
-// housekeeping.go with expire.go, evacuate.go and collect.go is the background,
-// rest.go what it does when there is nothing to do.
+// Housekeeping is an ordinary executor, and locks one slot for a few buckets at a time. ExpireNow,
+// Evacuate and Collect do its work synchronously and may wait for it, so their caller must neither
+// have entered the keyspace nor hold the gate.
+//
+// # Where to start
+//
+// Start with entry.go for the format of an entry, and part.go for the operations on keys.
+//
+//   - Hash tables: bucket.go, segment.go, grow.go (resizing) and directory.go.
+//   - Changing a value in place: cell.go and room.go.
+//   - Databases: keyspace.go, database_parts.go, flush.go (flush and swap), staged.go and hide.go.
+//   - Locks: gate.go, pin.go, lock.go and lockqueue.go. probe.go detects locks that make no
+//     progress.
+//   - SCAN and RANDOMKEY: scan.go for a partition, walk.go for a database.
+//   - WATCH: watch.go. Clients that are blocked on keys: queue.go.
+//   - Eviction: evict.go for the policies, evict_sweep.go for sampling and scoring, evict_random.go
+//     for the random policies, and access.go for the LRU and LFU data.
+//   - Housekeeping: housekeeping.go schedules expire.go, fields.go (hash field TTLs), evacuate.go
+//     and collect.go. rest.go slows it down on an idle node.
+//   - Snapshots: snapshot_save.go first, then snapshot.go, snapshot_walk.go, snapshot_queue.go,
+//     snapshot_spill.go and snapshot_big.go (large strings).
+//   - Memory statistics: memory.go and slot_bytes.go.
 package keyspace

@@ -7,25 +7,26 @@ import (
 	"clusternode/object"
 )
 
-// Entry is a key with its value, as a pointer to its block. The zero Entry is
-// a missing key. An Entry, and every slice taken from it, dies at the next
-// write to its partition and when the slot's lock is given back.
+// Entry points to the arena block that holds a key and its value. The zero Entry represents a
+// missing key. An Entry, and every slice taken from it, is invalid after the next write to its
+// partition and after the slot is unlocked.
 //
-// A block is
+// The block has these fields, with sizes in bytes:
 //
 //	header 8 | expiry 8, if any | key length 8, if extended | value length 8, if extended | key | value
 //
-// and the header, from the lowest bit up,
+// The header has these fields, with sizes in bits, starting at the lowest bit:
 //
 //	type 3 | encoding 3 | has expiry 1 | snapshot parity 1 | access 24 | key length 8 | value length 24
 //
-// A key length of 255 and a value length of 2^24-1 say "extended". The parity
-// bit is for snapshots.
+// A key length of 255 or a value length of 2^24-1 means that the real length is in the extended
+// field. The parity bit shows whether a snapshot still needs the entry (snapshot_save.go). The
+// access bits hold the LRU or LFU data (access.go).
 type Entry struct{ p unsafe.Pointer }
 
 const (
 	headerSize = 8
-	extraSize  = 8 // of each optional field
+	extraSize  = 8 // size of each optional field
 
 	encShift   = 3
 	expireBit  = 1 << 6
@@ -37,13 +38,13 @@ const (
 	valueExt   = 1<<24 - 1
 )
 
-// MaxKey and MaxValue are the longest key and value an entry can hold, bytes.
+// MaxKey and MaxValue are the maximum lengths of a key and a value, in bytes.
 const (
 	MaxKey   = 1<<32 - 1
 	MaxValue = 1<<32 - 1
 )
 
-// entrySize is the length of an entry's block, bytes.
+// entrySize returns the number of bytes that an entry needs.
 func entrySize(keyLen, valueLen int, hasExpire bool) int {
 	size := headerSize + keyLen + valueLen
 	if hasExpire {
@@ -89,23 +90,23 @@ func (e Entry) layoutExtended(at, keyLen, valueLen int) (int, int, int, int) {
 	return at, keyLen, at + keyLen, valueLen
 }
 
-// Exists reports whether there is an entry at all.
+// Exists reports whether e refers to an entry.
 func (e Entry) Exists() bool { return e.p != nil }
 
-// Key is the entry's key, in place: read only.
+// Key returns the key without copying it. The caller must not modify it.
 func (e Entry) Key() []byte {
 	at, n, _, _ := e.layout()
 	return unsafe.Slice((*byte)(unsafe.Add(e.p, at)), n)
 }
 
-// Value is the entry's value, in place. It may be changed in place, with the
-// slot locked, as long as its length stays: in the entry that Part.Own returned.
+// Value returns the value without copying it. The caller may modify the bytes, but not the length,
+// if it holds the slot lock and got e from Part.Own.
 func (e Entry) Value() []byte {
 	_, _, at, n := e.layout()
 	return unsafe.Slice((*byte)(unsafe.Add(e.p, at)), n)
 }
 
-// hasKey compares the entry's key.
+// hasKey reports whether the entry's key equals key.
 func (e Entry) hasKey(key []byte) bool {
 	at, n, _, _ := e.layout()
 	return n == len(key) && string(unsafe.Slice((*byte)(unsafe.Add(e.p, at)), n)) == string(key)
@@ -120,7 +121,7 @@ func (e Entry) Encoding() Encoding {
 	return object.EncodingOf(Type(h&7), h>>encShift&7)
 }
 
-// SetEncoding changes the representation; the bytes are the caller's affair.
+// SetEncoding sets the encoding in the header. The caller must convert the value.
 func (e Entry) SetEncoding(enc Encoding) {
 	e.setHeader(e.header()&^(7<<encShift) | enc.Bits()<<encShift)
 }
@@ -128,26 +129,26 @@ func (e Entry) SetEncoding(enc Encoding) {
 // HasExpire reports whether the key has a time to live.
 func (e Entry) HasExpire() bool { return e.header()&expireBit != 0 }
 
-// ExpireAt is when the key expires, unix milliseconds; only with HasExpire.
+// ExpireAt returns the expiration time in Unix milliseconds. It is valid only if HasExpire is true.
 func (e Entry) ExpireAt() int64 { return int64(*e.word(headerSize)) }
 
 func (e Entry) setExpireAt(at int64) { *e.word(headerSize) = uint64(at) }
 
-// blockLen is the length of the entry's block as far as it is used, bytes.
+// blockLen returns the number of bytes that the entry uses in its block.
 func (e Entry) blockLen() int {
 	_, _, at, n := e.layout()
 	return at + n
 }
 
-// write fills a block of entrySize bytes or more. Value may alias the block
-// (it is copied first, and before anything else), key may not.
+// write stores an entry in a block of at least entrySize bytes. The value is copied first, so it
+// may alias the block. The key must not.
 func (e Entry) write(p *Part, key []byte, t Type, enc Encoding, value []byte, expireAt int64, hasExpire bool, lru uint32) {
 	at := entrySize(len(key), len(value), hasExpire) - len(value)
 	coldcopy.Copy(unsafe.Slice((*byte)(unsafe.Add(e.p, at)), len(value)), value)
 	e.writeHead(p, key, t, enc, len(value), expireAt, hasExpire, lru)
 }
 
-// writeHead writes all but the value.
+// writeHead writes everything except the value.
 func (e Entry) writeHead(p *Part, key []byte, t Type, enc Encoding, valueLen int, expireAt int64, hasExpire bool, lru uint32) {
 	h := uint64(t&7) | enc.Bits()<<encShift | uint64(lru&lruMask)<<lruShift | p.parity()
 	at := headerSize

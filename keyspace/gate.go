@@ -9,30 +9,31 @@ import (
 	"clusternode/internal/observe/activity"
 )
 
-// gate stops the world. Executors announce themselves in cells of their own,
-// so that entering costs no shared cache line; whoever wants the world for
-// itself raises pending and waits until every cell is out.
+// gate is the global lock, which gives one goroutine exclusive access to the keyspace. Each
+// executor records in its own atomic word, its cell, whether it is using the keyspace, so entering
+// writes to no shared cache line. To acquire the gate, a goroutine sets pending and waits until
+// every cell is cellOut.
 //
-// The two sides cannot miss each other: an executor stores its cell and then
-// reads pending, the gate stores pending and then reads the cells, and Go's
-// atomics are sequentially consistent.
+// At least one side always sees the other: an executor stores its cell and then reads pending, the
+// gate stores pending and then reads the cells, and Go's atomics are sequentially consistent.
 type gate struct {
 	pending atomic.Bool
 	_       [63]byte
 
-	world sync.Mutex    // held by the one who has, or is waiting for, the world
-	left  chan struct{} // an executor left while pending; capacity 1
+	world sync.Mutex    // held by the goroutine that holds or is acquiring the gate
+	left  chan struct{} // signals that an executor has left or pinned itself; capacity 1
 
-	attempts atomic.Uint64 // how often pending was raised, for the Probe
+	attempts atomic.Uint64 // number of times that pending was set, for the Probe
 
-	mu    sync.Mutex // guards what follows, and the lowering of pending
+	mu    sync.Mutex // guards the fields below, and is held to clear pending
 	open  *sync.Cond
 	cells []*Executor // replaced, never changed in place
 
-	// See pin.go.
+	// An executor pins itself during a long command. Requests for the gate then wait without
+	// stopping the other executors. See pin.go.
 	pins     atomic.Int32
-	requests int                           // that wait for pins; guarded by mu
-	served   atomic.Pointer[chan struct{}] // closed when those are served; nil: there are none
+	requests int                           // requests that wait for pinned executors; guarded by mu
+	served   atomic.Pointer[chan struct{}] // closed when those requests are done; nil if there are none
 }
 
 func (g *gate) init() {
@@ -44,13 +45,14 @@ func (g *gate) init() {
 const (
 	cellOut = iota
 	cellIn
-	cellMarked // in, and seen by the Probe
+	cellMarked // like cellIn, but the Probe, which detects stalls, has seen it
 )
 
-// Executor is somebody who executes against the keyspace: an event loop, a
-// worker, housekeeping. Its methods belong to one goroutine at a time.
+// Executor is a goroutine's registration with the gate, the global lock. Event loops, workers and
+// housekeeping each have one. Call Enter before using keys, and Leave before blocking. An Executor
+// is not safe for concurrent use.
 type Executor struct {
-	in atomic.Uint32 // the gate cell
+	in atomic.Uint32 // the cell: cellOut, cellIn or cellMarked
 	_  [60]byte
 	g  *gate
 	ks *Keyspace
@@ -59,20 +61,20 @@ type Executor struct {
 	AfterWait func()
 
 	name string
-	// How it sleeps for a slot, see LockSlot.
+	// LockSlot queues waiter and sleeps on turn.
 	waiter Waiter
 	turn   chan struct{}
 	pinned bool
 	_      [31]byte
 }
 
-// NewExecutor registers an executor; Close takes it out again.
+// NewExecutor registers an executor. Call Close to unregister it.
 func (ks *Keyspace) NewExecutor(name string) *Executor {
 	x := &Executor{g: &ks.gate, ks: ks, name: name, turn: make(chan struct{}, 1)}
 	x.waiter.Wake = func() {
 		select {
 		case x.turn <- struct{}{}:
-		default: // it knows already
+		default: // a wake-up is already pending
 		}
 	}
 	g := x.g
@@ -82,10 +84,10 @@ func (ks *Keyspace) NewExecutor(name string) *Executor {
 	return x
 }
 
-// Name is what the executor was registered as.
+// Name returns the name that was passed to NewExecutor.
 func (x *Executor) Name() string { return x.name }
 
-// Close takes the executor out. It must have left.
+// Close unregisters the executor, which must have left the keyspace.
 func (x *Executor) Close() {
 	g := x.g
 	g.mu.Lock()
@@ -96,7 +98,8 @@ func (x *Executor) Close() {
 	}
 }
 
-// Enter begins work on the keyspace; it waits while the gate is raised.
+// Enter marks the executor as using the keyspace. It blocks while another goroutine holds or is
+// acquiring the gate.
 func (x *Executor) Enter() {
 	x.in.Store(cellIn)
 	if x.g.pending.Load() {
@@ -119,7 +122,8 @@ func (x *Executor) enterSlow() {
 	}
 }
 
-// Leave ends what Enter began. No slot may be locked, unless the executor is pinned.
+// Leave marks the executor as no longer using the keyspace. It must hold no slot lock, unless it is
+// pinned.
 func (x *Executor) Leave() {
 	x.in.Store(cellOut)
 	if x.g.pending.Load() {
@@ -130,8 +134,8 @@ func (x *Executor) Leave() {
 	}
 }
 
-// Yield lets a pending gate through; called entered, between two commands. It
-// costs a load when nobody waits.
+// Yield leaves and reenters the keyspace if another goroutine is acquiring the gate. Otherwise it
+// costs one atomic load. Call it between commands, after Enter.
 func (x *Executor) Yield() {
 	if x.g.pending.Load() {
 		x.Leave()
@@ -142,8 +146,8 @@ func (x *Executor) Yield() {
 //go:noinline
 func (x *Executor) enterSlowly() { x.Enter() }
 
-// Exclusive runs f with the world stopped. The executor may be entered or not,
-// and is so again afterwards; it must hold no slot lock. f needs none.
+// Exclusive runs f while holding the gate, so f needs no slot locks. The executor must hold none.
+// If it has entered the keyspace, it leaves first and reenters afterwards.
 func (x *Executor) Exclusive(f func()) {
 	if x.in.Load() != cellOut {
 		x.Leave()
@@ -152,10 +156,10 @@ func (x *Executor) Exclusive(f func()) {
 	x.g.run(f)
 }
 
-// Gate is Exclusive for a goroutine that is no executor.
+// Gate is like Executor.Exclusive, for a goroutine that has no executor.
 func (ks *Keyspace) Gate(f func()) { ks.gate.run(f) }
 
-// GatePending reports whether somebody waits for, or has, the world.
+// GatePending reports whether a goroutine holds the gate or is stopping executors to acquire it.
 func (ks *Keyspace) GatePending() bool { return ks.gate.pending.Load() }
 
 func (g *gate) run(f func()) {
@@ -164,7 +168,8 @@ func (g *gate) run(f func()) {
 	}
 }
 
-// try stops the world for f. Unless despitePins is set, it gives up when it finds a pin.
+// try acquires the gate, runs f and returns true. Unless despitePins is set, it returns false
+// without running f if an executor is pinned.
 func (g *gate) try(f func(), despitePins bool) bool {
 	blocked := func() bool { return !despitePins && g.pins.Load() > 0 }
 	if blocked() {
@@ -181,7 +186,7 @@ func (g *gate) try(f func(), despitePins bool) bool {
 		g.open.Broadcast()
 	}()
 	g.mu.Lock()
-	cells := g.cells // one that comes later sees pending in Enter
+	cells := g.cells // an executor that registers later sees pending in Enter
 	g.mu.Unlock()
 	for _, x := range cells {
 		for spin := 0; x.in.Load() != cellOut; spin++ {
@@ -192,10 +197,10 @@ func (g *gate) try(f func(), despitePins bool) bool {
 				runtime.Gosched()
 				continue
 			}
-			<-g.left // every leaver signals while pending is set
+			<-g.left // Leave always signals while pending is set
 		}
 	}
-	if blocked() { // a pinned executor may have left with its slots
+	if blocked() { // a pinned executor may have left while it holds slot locks
 		return false
 	}
 	activity.Gate(f)

@@ -5,10 +5,10 @@ import (
 	"clusternode/slots"
 )
 
-// Guest is somebody who makes a long value where its key will be, before there is one: the
-// key then gets the roots of its trees, in no time. He works with the keyspace entered, and
-// needs no lock; between steps he may leave it. If the database is flushed meanwhile its
-// memory is kept until he has gone.
+// Guest is a handle for building a large value in its key's arena before the key exists. Storing
+// the value then copies only the roots of its trees. The builder needs no slot lock. It must have
+// entered the keyspace (Executor.Enter) for each step, and may leave between steps. If the database
+// is flushed meanwhile, its memory is kept until every Guest has been released with Go.
 type Guest struct{ p *Part }
 
 // Invite lets somebody make a value for a key of slot s. The caller has entered.

@@ -8,24 +8,23 @@ import (
 	"clusternode/slots"
 )
 
-// Slot locks. One word per slot says whether it is held and whether somebody
-// is queued; the queues themselves are guarded by a few mutexes that are only
-// taken when there is contention.
+// A slot lock is one atomic word with the bits below. The wait queues are guarded by a few mutexes,
+// which are taken only under contention.
 //
-// Being woken gives a turn, not the lock: somebody who comes by may be faster,
-// which keeps a contended slot busy while the woken loop gets going. A waiter
-// that lost its turn goes to the front of the queue again, and after lostTurns
-// of them the slot is reserved: then everybody else but TryLock queues instead
-// of taking the free lock, so nobody starves.
+// Unlock does not transfer the lock. It wakes the first waiter, which gets a turn: one more
+// attempt. Another goroutine may take the lock first, which keeps a contended slot busy while the
+// waiter's event loop wakes up. A waiter that loses its turn returns to the front of the queue. To
+// prevent starvation, the slot is reserved for it after lostTurns losses. Other callers then cannot
+// take the free lock, except with TryLock.
 //
-// Whoever sleeps for a slot must have left the keyspace. The lock may be free
-// and the turn belong to a connection whose loop stands at the gate; the gate
-// would wait for the sleeper, and the sleeper for that loop.
+// A goroutine must call Executor.Leave before it sleeps for a slot. Otherwise it can deadlock with
+// the gate (the global lock): the turn may belong to a connection whose event loop waits for the
+// gate, while the gate waits for the sleeper.
 const (
-	lockHeld     = 1 << iota // somebody has the slot
+	lockHeld     = 1 << iota // the slot is locked
 	lockQueued               // its queue is not empty
-	lockReserved             // the next turn belongs to one woken waiter
-	lockMarked               // the Probe has seen it taken, and there was no progress since
+	lockReserved             // the lock is reserved for a waiter that has been woken
+	lockMarked               // the Probe, which detects stalls, saw it locked and no progress since
 )
 
 const (
@@ -34,33 +33,34 @@ const (
 	queueShards = 64
 )
 
-// Waiter is a place in the queue of one slot. It is embedded in what waits and
-// must not be copied. It belongs to one owner, who makes one attempt at a time.
+// Waiter is an element of a slot's wait queue. It is embedded in its owner, such as a connection,
+// and must not be copied. The owner makes one locking attempt at a time.
 type Waiter struct {
-	// Wake tells the owner that it is its turn to call LockOrWait again, within
-	// Resume. The unlocker calls it, from any goroutine, holding no lock. It may
-	// come once more after CancelWait, or after the lock was got otherwise.
+	// Wake tells the owner to call LockOrWait again, inside Resume. The unlocking goroutine calls
+	// it after releasing the slot and the queue's mutex. One spurious call is possible after
+	// CancelWait, or after the owner has acquired the lock in another way.
 	Wake func()
 
-	slot  slots.Slot    // owner's, while state is waitIdle
-	state atomic.Uint32 // a waitState; changed under the mutex of slot's shard
+	slot  slots.Slot    // the owner may change it while state is waitIdle
+	state atomic.Uint32 // waitIdle, waitQueued or waitTurn; written under lockShard.mu
 
-	requeued bool // owner's: it was queued since Resume began
+	requeued bool // queued since Resume began; used only by the owner
 
-	// Guarded by that mutex; reserved may be read by the owner in waitTurn.
+	// Guarded by the slot's lockShard.mu. In state waitTurn, the owner may read reserved without
+	// it.
 	reserved   bool
-	turns      int // lost so far
+	turns      int // number of turns lost
 	prev, next *Waiter
 }
 
 const (
 	waitIdle   uint32 = iota
 	waitQueued        // in the queue of slot
-	waitTurn          // taken out and woken, has not tried again yet
+	waitTurn          // dequeued and woken, but has not retried yet
 )
 
-// ExtraLocks is the number of locks from slots.Count on. They guard no keys, but work
-// like slot locks and can be taken together with them.
+// ExtraLocks is the number of additional locks, which are numbered from slots.Count. They guard no
+// keys, but work like slot locks and can be taken together with them.
 const ExtraLocks = 1024
 
 type lockTable struct {
@@ -68,7 +68,7 @@ type lockTable struct {
 	shards [queueShards]lockShard
 }
 
-// lockShard holds the queues of the slots that are congruent to it.
+// lockShard holds the wait queues of the slots that are equal modulo queueShards.
 type lockShard struct {
 	mu     sync.Mutex
 	queues map[slots.Slot]*waitQueue
@@ -82,13 +82,13 @@ func (ks *Keyspace) TryLock(s slots.Slot) bool {
 	return ks.locks.take(s, lockHeld)
 }
 
-// Locked reports whether somebody holds the slot's lock.
+// Locked reports whether the slot is locked.
 func (ks *Keyspace) Locked(s slots.Slot) bool {
 	return ks.locks.words[s].Load()&lockHeld != 0
 }
 
-// LockOrWait takes the slot's lock, or queues w and reports false. It spins
-// for a moment and never sleeps. After Wake the owner calls it again.
+// LockOrWait locks the slot, or queues w and returns false. It spins briefly and never sleeps. The
+// owner of w calls it again after Wake.
 func (ks *Keyspace) LockOrWait(s slots.Slot, w *Waiter) bool {
 	if w.state.Load() == waitIdle && ks.locks.words[s].CompareAndSwap(0, lockHeld) {
 		return true
@@ -101,8 +101,8 @@ func (ks *Keyspace) LockOrWait(s slots.Slot, w *Waiter) bool {
 	return t.queue(s, w, t.refused(s, w))
 }
 
-// LockManyOrWait takes the locks of all slots of set (ascending, unique), or
-// none: then w is queued at one that was not free, and it reports false.
+// LockManyOrWait locks all slots in set, which must be ascending and unique. If one is unavailable,
+// it releases the others, queues w for that slot and returns false.
 func (ks *Keyspace) LockManyOrWait(set []slots.Slot, w *Waiter) bool {
 	t := &ks.locks
 	for have := -1; ; {
@@ -126,14 +126,14 @@ func (ks *Keyspace) LockManyOrWait(set []slots.Slot, w *Waiter) bool {
 		if !t.queue(set[missing], w, t.refused(set[missing], w)) {
 			return false
 		}
-		have, w.turns = missing, turns // it was given back just now
+		have, w.turns = missing, turns // the slot became free, and queue locked it
 	}
 }
 
-// LockSlot takes the slot's lock and sleeps until it has it. The executor has
-// entered and holds no slot; while it sleeps it has left. It reports whether it
-// stayed all along: if not, databases may have been flushed or swapped
-// meanwhile, and nothing found before may be used. Event loops use LockOrWait.
+// LockSlot locks the slot, sleeping if necessary. The executor must have entered the keyspace and
+// hold no slot lock. It leaves the keyspace while it sleeps, and LockSlot then returns false:
+// databases may have been flushed or swapped, so all earlier lookups are invalid. Event loops must
+// use LockOrWait instead.
 func (x *Executor) LockSlot(s slots.Slot) (stayed bool) {
 	stayed = true
 	for !x.ks.LockOrWait(s, &x.waiter) {
@@ -143,7 +143,7 @@ func (x *Executor) LockSlot(s slots.Slot) (stayed bool) {
 	return stayed
 }
 
-// LockSlots is LockSlot for several slots, ascending and once each.
+// LockSlots is like LockSlot for several slots, which must be ascending and unique.
 func (x *Executor) LockSlots(set []slots.Slot) (stayed bool) {
 	stayed = true
 	for len(set) > 0 && !x.ks.LockManyOrWait(set, &x.waiter) {
@@ -153,8 +153,8 @@ func (x *Executor) LockSlots(set []slots.Slot) (stayed bool) {
 	return stayed
 }
 
-// LockSlotsUnless is LockSlots that gives up when cancel is closed. It reports whether it
-// has the locks.
+// LockSlotsUnless is like LockSlots, but gives up when cancel is closed. It reports whether it
+// acquired the locks.
 func (x *Executor) LockSlotsUnless(set []slots.Slot, cancel <-chan struct{}) bool {
 	for len(set) > 0 && !x.ks.LockManyOrWait(set, &x.waiter) {
 		if !x.await(x.turn, cancel) {
@@ -182,27 +182,27 @@ func (ks *Keyspace) Resume(w *Waiter, work func()) {
 	}
 }
 
-// CancelWait takes w out of its queue, or gives its turn to the next one: its
-// owner does not want the lock any more.
+// CancelWait abandons a locking attempt. It removes w from its queue, or passes its turn to the
+// next waiter.
 func (ks *Keyspace) CancelWait(w *Waiter) { ks.locks.settle(w) }
 
-// Unlock gives the slot's lock back and wakes the first in the queue.
+// Unlock releases the slot's lock and wakes the first waiter.
 func (ks *Keyspace) Unlock(s slots.Slot) {
 	if !ks.locks.words[s].CompareAndSwap(lockHeld, 0) {
 		ks.locks.unlockSlow(s)
 	}
 }
 
-// UnlockMany gives back the locks of all slots of set.
+// UnlockMany unlocks all slots in set.
 func (ks *Keyspace) UnlockMany(set []slots.Slot) {
 	for _, s := range set {
 		ks.Unlock(s)
 	}
 }
 
-// Locker is how a command that walks over many slots locks them, one at a
-// time. Its executor has entered and holds no slot. Lock may leave the keyspace
-// for a while: what was found before, a database included, may be gone.
+// Locker locks slots one at a time, for a command that iterates over many. The executor must have
+// entered the keyspace and hold no slot lock. Lock may leave the keyspace temporarily, which
+// invalidates all earlier lookups, including those of databases.
 type Locker interface {
 	Lock(s slots.Slot)
 	Unlock(s slots.Slot)
@@ -210,7 +210,7 @@ type Locker interface {
 
 type slotLocker struct{ x *Executor }
 
-// Lock also lets a pending gate through, so that a long walk holds nobody up.
+// Lock first yields to a pending gate request, so that a long iteration does not stall the node.
 func (l slotLocker) Lock(s slots.Slot)   { l.x.Yield(); l.x.LockSlot(s) }
 func (l slotLocker) Unlock(s slots.Slot) { l.x.ks.Unlock(s) }
 
@@ -219,19 +219,19 @@ type noLock struct{}
 func (noLock) Lock(slots.Slot)   {}
 func (noLock) Unlock(slots.Slot) {}
 
-// NoLock is the Locker under the gate.
+// NoLock is the Locker for code that holds the gate. It does nothing.
 var NoLock Locker = noLock{}
 
-// SlotLocker is the Locker of a goroutine's executor; event loops have none,
-// since it sleeps.
+// SlotLocker returns a Locker that uses x. It may sleep, so event loops must not use it.
 func (x *Executor) SlotLocker() Locker { return slotLocker{x} }
 
-// TryLockBriefly is TryLock that spins for a moment, and leaves a reserved slot to its waiter.
+// TryLockBriefly is like TryLock, but spins briefly and fails if the slot is reserved for a waiter.
 func (ks *Keyspace) TryLockBriefly(s slots.Slot) bool {
 	return ks.locks.words[s].CompareAndSwap(0, lockHeld) || ks.locks.spin(s, lockHeld|lockReserved)
 }
 
-// lockWith locks a slot with l. A nil l never sleeps, and reports false if the slot is busy.
+// lockWith locks a slot with l. If l is nil, it never sleeps, and returns false if the slot is
+// busy.
 func (ks *Keyspace) lockWith(l Locker, s slots.Slot) bool {
 	if l == nil {
 		return ks.TryLockBriefly(s)

@@ -9,20 +9,20 @@ import (
 	"clusternode/slots"
 )
 
-// Part is a partition: the keys of one slot in one database. Its methods want
-// the slot's lock, or the gate. It fits a cache line.
+// Part is a partition: the keys of one slot in one database. Callers of its methods must hold the
+// slot lock or the gate (the global lock). A Part fits in one cache line.
 type Part struct {
 	db      *database      // constant
 	arena   *arena.Arena   // constant, shared with the other slots of the shard
-	watched *watchList     // nil while nobody watches
-	base    unsafe.Pointer // the buckets; with multi, the directory
-	seg     segment        // the only one; with multi, what the directory is
-	keys    atomic.Uint32  // written under the lock, read by anybody
-	expires atomic.Uint32  // keys with a time to live; as keys
+	watched *watchList     // nil unless clients watch or are blocked on its keys
+	base    unsafe.Pointer // the buckets, or the directory if multi is set
+	seg     segment        // describes the only segment, or the directory if multi is set
+	keys    atomic.Uint32  // number of keys; written under the slot lock, read without it
+	expires atomic.Uint32  // number of keys with a TTL; accessed like keys
 	slot    slots.Slot     // constant
-	multi   bool           // there is a directory, see directory.go
-	snap    uint8          // see snapshot_save.go
-	space   *object.Space  // constant, of the arena
+	multi   bool           // the table has a directory of segments; see directory.go
+	snap    uint8          // snapshot state; see snapshot_save.go
+	space   *object.Space  // constant; allocates the trees of collections in the arena
 }
 
 func (p *Part) init(d *database, s slots.Slot) {
@@ -39,7 +39,7 @@ func (p *Part) Expires() int { return int(p.expires.Load()) }
 // Slot is the slot the partition belongs to.
 func (p *Part) Slot() slots.Slot { return p.slot }
 
-// Find looks a key up. It does not look at its expiry.
+// Find returns the entry of a key, even if it has expired, or the zero Entry.
 func (p *Part) Find(hash uint64, key []byte) Entry {
 	e, _ := p.view(hash).find(p.arena, hash, key)
 	return e
@@ -47,9 +47,9 @@ func (p *Part) Find(hash uint64, key []byte) Entry {
 
 func (p *Part) findString(hash uint64, key string) Entry { return p.Find(hash, bytesOf(key)) }
 
-// Put creates or replaces the entry of a key; of what was there the trees are
-// freed. Value may be the bytes of that, if it has none; key may not lie in the
-// partition. After an error nothing is changed.
+// Put creates or replaces the entry of a key, and frees the trees of the old value. The value may
+// alias the old value if that has no trees. The key must not alias the partition's memory. If Put
+// fails, nothing has changed.
 func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, expireAt int64, hasExpire bool, lru uint32) (Entry, error) {
 	if len(key) > MaxKey || len(value) > MaxValue {
 		return Entry{}, ErrTooLong
@@ -76,8 +76,8 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 	return p.replace(e, at, key, t, enc, value, expireAt, hasExpire, lru)
 }
 
-// replace is Put of a key that exists. The trees of the old value are the
-// caller's affair.
+// replace overwrites the existing entry e. The caller is responsible for the trees of the old
+// value.
 func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, value []byte, expireAt int64, hasExpire bool, lru uint32) (Entry, error) {
 	size := entrySize(len(key), len(value), hasExpire)
 	p.retime(at, e.HasExpire(), hasExpire)
@@ -106,8 +106,8 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 	return e, nil
 }
 
-// create makes room for a new key: a block of size bytes and a place in the
-// table. The caller writes the entry. With fresh, arena.Zeroed applies to the block.
+// create allocates a block of size bytes for a new key and inserts it into the table. The caller
+// writes the entry. If fresh is set, arena.Zeroed applies to the block.
 func (p *Part) create(hash uint64, size int, hasExpire, fresh bool) (Entry, place, error) {
 	v, err := p.makeRoom(hash)
 	if err != nil {
@@ -131,14 +131,14 @@ func (p *Part) create(hash uint64, size int, hasExpire, fresh bool) (Entry, plac
 	return Entry{to}, at, nil
 }
 
-// move lets a place refer to another block and frees the one before.
+// move points a table position at block r and frees the previous block.
 func (p *Part) move(at place, r arena.Ref) {
 	old := at.b.refs[at.i]
 	at.b.refs[at.i] = r
 	p.free(old)
 }
 
-// retime keeps the books when a key gets or loses a time to live.
+// retime updates the TTL counters and the bucket's volatile bit when a key gains or loses a TTL.
 func (p *Part) retime(at place, had, has bool) {
 	switch {
 	case has && !had:
@@ -163,7 +163,7 @@ func (p *Part) Remove(hash uint64, key []byte) bool {
 	return true
 }
 
-// removeAt takes an entry out and leaves the table's size as it is.
+// removeAt removes an entry without shrinking the table.
 func (p *Part) removeAt(v view, hash uint64, e Entry, at place) {
 	r, hadExpire := at.b.refs[at.i], e.HasExpire()
 	if e.hasTrees() {
@@ -179,15 +179,15 @@ func (p *Part) removeAt(v view, hash uint64, e Entry, at place) {
 	}
 }
 
-// RemoveExpired is Remove of a key whose time has passed: watchers that came
-// before that are told, and nobody else.
+// RemoveExpired removes an expired key. It marks as dirty only the watchers that began to watch
+// before the key expired.
 func (p *Part) RemoveExpired(hash uint64, key []byte) bool {
 	p.expiredWatch(key)
 	return p.Remove(hash, key)
 }
 
-// SetExpire gives a key a time to live: unix milliseconds. A missing key is
-// reported as the zero Entry.
+// SetExpire sets a key's expiration time, in Unix milliseconds. It returns the zero Entry if the
+// key does not exist.
 func (p *Part) SetExpire(hash uint64, key []byte, at int64) (Entry, error) {
 	e, where := p.view(hash).find(p.arena, hash, key)
 	switch {
@@ -201,14 +201,14 @@ func (p *Part) SetExpire(hash uint64, key []byte, at int64) (Entry, error) {
 	return p.replace(e, where, key, e.Type(), e.Encoding(), e.Value(), at, true, e.LRU())
 }
 
-// Persist takes the time to live away and reports whether there was one.
+// Persist removes a key's TTL and reports whether it had one.
 func (p *Part) Persist(hash uint64, key []byte) bool {
 	e, at := p.view(hash).find(p.arena, hash, key)
 	if !e.Exists() || !e.HasExpire() {
 		return false
 	}
 	_, err := p.replace(e, at, key, e.Type(), e.Encoding(), e.Value(), 0, false, e.LRU())
-	if err != nil { // no smaller block to be had: it fits the one it is in
+	if err != nil { // no memory for a smaller block, so reuse the current one
 		p.retime(at, true, false)
 		e = p.own(e, at)
 		e.write(p, key, e.Type(), e.Encoding(), e.Value(), 0, false, e.LRU())
@@ -217,14 +217,16 @@ func (p *Part) Persist(hash uint64, key []byte) bool {
 	return true
 }
 
-// addKeys keeps the counts of the partition, the shard and the database.
+// addKeys adds n to the key counts of the partition and its shard, and updates the database's set
+// of non-empty slots.
 func (p *Part) addKeys(n int) {
 	was := int(p.keys.Load())
 	p.keys.Store(uint32(was + n))
 	p.db.shard(p.slot).keys.Add(int64(n))
 	switch {
 	case was == 0 && n > 0:
-		// Checking the first key covers all: no other partition of a pinned database ever has one.
+		// A pinned database keeps all its keys in one slot. Its other partitions are always empty,
+		// so it is enough to check a partition's first key.
 		if db := p.db.index; p.db.ks.pinning.Pins(db) && p.slot != slots.OfDatabase(db) {
 			panic("keyspace: a key is outside the slot of its pinned database")
 		}
@@ -247,8 +249,8 @@ func (p *Part) addExpires(n int) {
 	}
 }
 
-// Clear removes all keys; their watchers are told. The memory is given back in
-// slices, in the background.
+// Clear removes all keys and marks their watchers as dirty. The memory is freed incrementally in
+// the background.
 func (p *Part) Clear() {
 	if p.Len() == 0 {
 		return
@@ -260,7 +262,8 @@ func (p *Part) Clear() {
 	}
 }
 
-// detachTable empties the partition and tells its watchers. rest gets the table with the entries.
+// detachTable moves the table and its entries to rest, which leaves p empty. It marks the watchers
+// of those keys as dirty.
 func (p *Part) detachTable(rest *Part) {
 	if p.watched != nil {
 		p.replaced(nil, unixMillis())

@@ -1,42 +1,46 @@
-// Package metrics is the registry of a server's figures: each figure stands in
-// it once, with its name in INFO, its kind and unit, how it is read, and the
-// name of its Prometheus series. INFO and the Prometheus page are two ways to
-// print the same table.
+// Package metrics is the registry behind INFO and the Prometheus endpoint. Each metric is declared
+// once, with its INFO name, kind, unit, read function and Prometheus name, and both outputs are
+// generated from that declaration.
 //
-// # Words
+// The declarations are not in this package. To add a metric, see server/info*.go, or the table of
+// the component that it describes, such as internal/proxy/metrics.go.
 //
-//   - Source: whatever the figures are read from, one look at a server. The
-//     package knows nothing of it: it is the type parameter S.
-//   - Figure: one number or text, one line of INFO, at most one series.
-//   - Family: figures that exist once per something (command, database,
-//     error): a Row for each of them.
-//   - Section: figures under one heading of INFO, in INFO's order. A section
-//     without a title has figures that Prometheus alone shows.
-//   - Series: a name of the Prometheus page, without the namespace.
+// # Terms
 //
-// # How a figure travels
+//   - Source, or look: the sample of a server's state from which the metrics are read. It is the
+//     type parameter S.
+//   - Figure: one metric. It is a number or a string, with one INFO line and at most one series.
+//   - Family: metrics that have one [Row] for each command, database, error or similar. A [Spread]
+//     is a distribution of values.
+//   - Section: the metrics under one INFO heading, in output order. A section without a title
+//     appears only in Prometheus.
+//   - Series: a Prometheus metric name, without the namespace.
 //
-//	Section{figures} -> New -> Registry -> Info(names)   -> "# Clients\r\nconnected_clients:1\r\n..."
-//	                              |    ^
-//	                              |    +--- S, one look at the server, read by both
+// # Output
+//
+//	Section{figures} -> New -> Registry -> Info(names) -> "# Clients\r\nconnected_clients:1\r\n..."
+//	                              |
 //	                              +-----> Handler -> GET /metrics -> "redis_connected_clients 1"
 //
-// The names of the series are those of redis_exporter (a program that reads
-// INFO and prints it for Prometheus), so that dashboards and alerts made for it
-// work unchanged. Where its types or units differ from INFO's, the row says so:
-// AsGauge for a counter that it calls a gauge, Times for seconds that INFO has
-// in microseconds.
+// Series have the names that redis_exporter uses, so dashboards and alerts written for it work
+// unchanged. Where its type or unit differs from INFO's, the declaration says so: [Figure.AsGauge]
+// exports a counter as a gauge, and [Figure.Times] scales a value, for example from microseconds to
+// seconds.
 //
-// Text values, row names and labels may come from clients and are escaped on
-// output. If several rows have the same labels, Prometheus gets the first.
+// # Invariants
 //
-// # Who owns what
+// Text values, row names and labels may come from clients and are escaped on output. If several
+// rows have the same labels, Prometheus gets the first.
 //
-// A Registry is constant. A source belongs to the one call that made it; the
-// functions of figures are called in the order of the table, on one goroutine.
+// A [Registry] is immutable, and [New] panics on a duplicate name. Each source belongs to the call
+// that created it. Read functions are called in declaration order, on one goroutine.
 //
-// Meter, Peak and RecentPeaks compute rates and maxima from samples. The first two
-// are safe for concurrent use.
+// # Where to start
 //
-// Start reading at figure.go, then registry.go.
+// Start with figure.go, then registry.go, which selects and prints the INFO sections.
+//
+//   - family.go has families, value.go formats values, and page.go serves Prometheus.
+//   - from.go embeds a component's metrics in a larger table.
+//   - meter.go, peak.go and recent.go compute rates and maxima from samples. [Meter] and [Peak] are
+//     safe for concurrent use, but [RecentPeaks] is not.
 package metrics

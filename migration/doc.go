@@ -1,19 +1,27 @@
-// Package migration plans who holds what in a cluster. It is pure: what the cluster looks like comes in, a plan goes out, and the same
-// input gives the same plan.
+// Package migration plans the placement of nodes, slots and replicas in a cluster. Its functions
+// are pure: they take a description of the cluster and return a plan, and the same input gives the
+// same plan.
 //
-// The code that runs a migration on a node, MIGRATE and CLUSTER MIGRATESLOTS, is in the subpackage [clusternode/migration/transfer].
-// Its documentation follows a slot migration step by step.
+// The code that runs a migration on a node, MIGRATE and CLUSTER MIGRATESLOTS, is in the subpackage
+// [clusternode/migration/transfer]. Its documentation follows a slot migration step by step.
 //
-// # Words
+// # Terms
 //
-//   - Placement: which nodes of a new cluster become primaries, and whose replicas the others are (plan_placement.go).
-//   - Move: slots that one primary gives to another (plan_slots.go).
-//   - Share: how many slots a primary has when all have as much as their weight says.
-//   - Orphan: a primary that has lost its replicas, and would take its slots with it if it failed next. A replica of another
-//     primary moves to it (replicas.go). Package cluster asks on every replica which one that is; each does what concerns itself.
-//   - Barrier: cluster-migration-barrier, how many working replicas a primary keeps at least.
+//   - Placement: which nodes of a new cluster become primaries, and which primary each other node
+//     replicates.
+//   - Move: a set of slots to migrate from one primary to another.
+//   - Cost: the load of a slot, such as its keys, bytes or CPU time.
+//   - Share: the part of the total cost that a primary should have, according to its weight.
+//   - Orphan: a primary that has lost its replicas, so that its slots would become unavailable if
+//     it failed.
+//   - Barrier: cluster-migration-barrier, the minimum number of working replicas that a primary
+//     keeps.
 //
 // # Where to start
 //
-// plan_slots.go, then plan_placement.go and replicas.go.
+//   - plan_slots.go plans resharding, rebalancing and draining. Start there.
+//   - plan_placement.go spreads a new cluster over hosts, and plan_zones.go over availability
+//     zones.
+//   - replicas.go chooses the replica that migrates to an orphan, and the delay (patience) before
+//     it does. Package cluster runs this on every replica, and only the chosen one acts.
 package migration

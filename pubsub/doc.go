@@ -1,32 +1,40 @@
-// Package pubsub remembers who listens to which channels, patterns and shard channels of a node. It delivers nothing: it
-// answers whom a message is for, grouped by the thread that reaches them.
+// Package pubsub records which clients of a node subscribe to which channels, patterns and shard
+// channels. It finds the recipients of a message, grouped by the owner of their connections. It
+// delivers nothing: server/pubsub*.go does that, and package gossip carries messages between nodes.
 //
-// # Words
+// # Terms
 //
-//   - Topic: a channel, a pattern or a shard channel with at least one subscriber.
-//   - Outlet: who writes to clients, as an event loop does. The package only compares outlets.
-//   - Crowd: the subscribers of one topic at one outlet. A publisher leaves one message for each crowd; the outlet hands it
-//     to the clients that are in the crowd at that moment.
-//   - Member: one client with its subscriptions, in the order in which they were made.
-//   - Bucket: the patterns that begin with the same literal bytes. A message looks only at the buckets that its channel's
-//     name begins with, so that 100,000 patterns cost a publisher only those that could match.
+//   - Topic: a channel, pattern or shard channel that has at least one subscriber.
+//   - Outlet: the owner of some connections, such as an event loop. This package only compares
+//     outlets for equality.
+//   - Crowd: the subscribers of one topic that have the same outlet. A publisher queues one message
+//     for each crowd, and the outlet delivers it to the clients that are in the crowd at that time.
+//   - Member: one client and its subscriptions, in the order in which it made them.
+//   - Bucket: the patterns that have the same literal prefix. A message is matched only against the
+//     buckets whose prefix starts its channel name, so its cost does not depend on the total number
+//     of patterns.
 //
-// # Who guards what
+// # Locks
+//
+// The lock order is:
 //
 //	Member.mu  ->  tableShard.mu  ->  bucketShard.mu
 //	                              ->  Crowd.mu
 //
-// A member's mutex guards its set of subscriptions; it is taken by the client's owner, and by whoever takes a shard channel
-// away because its slot left. The tables are cut into shards by the hash of the name, each with a short mutex over its map
-// and the topics in it: publishers and subscribers of different topics do not meet. A crowd has a mutex of its own, since its
-// outlet reads it while others subscribe. No lock is held while anything is sent.
+// Member.mu guards a client's subscriptions. The client's owner takes it, and so does the goroutine
+// that drops a shard channel when the node loses its slot. The tables are sharded by the hash of
+// the name. Each shard's mutex guards its map and topics, so operations on different topics rarely
+// contend. A crowd has its own mutex because its outlet reads it while other clients subscribe. No
+// lock is held while a message is sent.
 //
 // # Memory
 //
-// The strings of a topic are shared by the tables and all members. A topic with one subscriber is one block, besides its
-// name, its place in the table and the subscription. A topic without subscribers does not exist.
+// The tables and all members share a topic's strings. A topic with one subscriber takes one
+// allocation in addition to its name, its map entry and the subscription. A topic is removed with
+// its last subscriber.
 //
 // # Where to start
 //
-// registry.go for the tables and whom a message is for, member.go for subscribing, prefix.go for the buckets.
+// Start with registry.go, which has the tables and finds recipients. member.go subscribes,
+// unsubscribes and accounts for a client's memory. prefix.go indexes the patterns.
 package pubsub

@@ -1,24 +1,35 @@
-// Package rdb is the serialization of values and of whole data sets: what DUMP
-// replies, what RESTORE takes, and RDB files, as they lie on disks and go from a
-// primary to its replicas.
+// Package rdb reads and writes Redis' serialization format: the payloads of DUMP and RESTORE, and
+// the RDB files used for persistence and full resynchronization. internal/snapshot decides when to
+// save and load them.
 //
-// # Words
+// # Terms
 //
-//   - Value: what an entry of the keyspace holds, its type, encoding and bytes.
-//   - Kind: the byte in front of a serialized value, its type and form.
-//   - Payload: a kind, a value, the version of the format and a CRC.
-//   - Packed form: a string that holds a whole small collection: listpack and
-//     intset, and before Redis 7.0 ziplist and zipmap.
-//   - File: a signature with a version, then items to the end and a checksum;
-//     file.go has its picture.
-//   - Item: a part of a file: a key, a fact about the file, a database...
-//   - Window: the part of a file that is in memory while it is read.
-//   - Version: of the format. 11 (Redis 7.2) is written, and 12 (Redis 7.4 and
-//     8.0) for hashes whose fields have times to live, or 10 (Redis 7.0) if that
-//     is asked for; 1 to 14 can be read, and 80, which is Valkey's
-//     and is written on request.
+//   - Value: the type, encoding and bytes of a keyspace entry.
+//   - Kind: the RDB type byte, which gives the type and encoding of the value that follows.
+//   - Payload: a kind, a value, the RDB version and a CRC.
+//   - Packed form: a string that holds a whole small collection. It is a listpack or an intset or,
+//     before Redis 7.0, a ziplist or a zipmap.
+//   - File: a signature with the version, a sequence of items, and a checksum.
+//   - Item: one element of a file, such as a key, an auxiliary field or a database selector.
+//   - Window: a buffer that holds the part of a file that is being read.
+//   - Shell: a buffer on the Go heap in which a value is built before it has an entry.
 //
-// # Picture
+// # Versions
+//
+// The package reads Redis' versions up to 17 and Valkey's versions 80 and 81. docs/migrating.md
+// lists the values in them that cannot be loaded. It writes these versions:
+//
+//	11  Redis 7.2  by default, because more servers can read it than the later ones
+//	12  Redis 7.4  for hash field TTLs
+//	14  Redis 8.8  for streams with idempotency state or NACKed entries, and for arrays
+//	10  Redis 7.0  on request
+//	80  Valkey 9   on request
+//
+// A file's version precedes its first key, so the caller must declare in [FileOptions] which of
+// these values may occur. A hash with field TTLs is an error in version 11. Version 10 omits such
+// TTLs, and [FileWriter.LostTTLs] counts them.
+//
+// # Encoding
 //
 //	length   00LLLLLL | 01LLLLLL LLLLLLLL | 10000000 and 4 bytes | 10000001 and 8 bytes
 //	string   length, bytes
@@ -34,55 +45,50 @@
 //	         (expiry, field, value)                    fields, values, expiries
 //	15 19 21 stream, see read_stream.go       22 23    older 24 and 25, see hash_ttl.go
 //	26 27    stream, see stream_extended.go
+//	28       array, see unsupported.go        29-32    hash, see hash_template.go
 //
-// Lengths have the highest byte first, all other numbers the lowest.
+// Lengths and stream IDs are big-endian. Other numbers are little-endian.
 //
 // # Files
 //
-// A file is read and written as a stream, in bounded memory: a value is passed on
-// while it is read, element by element or in a batch of at most 1 MiB, so a large
-// collection never lies in memory a second time. A FileReader has two windows of 128 KiB; the string that is being
-// read and what is made of it come on top.
+// Files are read and written as streams, in bounded memory. A value is processed element by
+// element, or in batches of at most 1 MiB, so a large collection is never in memory twice. A
+// [FileReader] uses two windows of 128 KiB, plus the current string and the value that it builds.
 //
-// The version of a file stands before its first key. So who writes it has to say
-// whether hashes with times to live of fields may come (FileOptions.FieldTTLs):
-// then it is 12, otherwise 11, which more servers can read, and such a hash is an
-// error. Files of version 10 say nothing of these times; LostTTLs counts them.
+// The caller decides what to do with a key that is expired, duplicated or empty ([ErrEmpty]). A
+// value that the caller does not request is skipped without being decoded. Arrays and module values
+// need a format that is registered in package datatype. Otherwise they are refused with their key
+// and type.
 //
-// A reader decides nothing about the data: that a key has expired, is there
-// twice or has no elements (ErrEmpty) is for the caller to judge. A value that is
-// not asked for is passed over without being looked at. Arrays and the
-// values of modules are refused with their key and type (unsupported.go), unless
-// package datatype has their format (registered.go).
+// # Untrusted input
 //
-// # Hostile input
+// A [Reader] validates everything. It checks counts against the remaining bytes and traverses
+// packed forms completely. Members and fields must be unique, scores must be numbers, and streams
+// must be consistent. The rest of the node relies on these checks, so sanitize-dump-payload cannot
+// disable them. Memory is allocated as elements arrive: if the length of the input is unknown, a
+// count cannot be checked and must not determine an allocation.
 //
-// A Reader believes nothing: counts are measured against the bytes that are
-// left, packed forms are walked from end to end, members and fields may occur
-// once, scores are numbers, streams fit together. There is no trusting mode: a
-// value that was accepted is one that the rest of the node can rely on, so
-// sanitize-dump-payload makes no difference here. Memory for a value is taken as
-// its elements are read; where it is not known how many bytes are left, in a
-// stream, counts are no measure for anything.
+// Errors give the byte offset and the problem. All errors about invalid input wrap [ErrCorrupt],
+// and those about truncated input also wrap io.ErrUnexpectedEOF.
 //
-// Errors name the byte where they were found, and what kind of error it is: all
-// about wrong bytes have ErrCorrupt in their chain, those about missing ones also
-// io.ErrUnexpectedEOF.
+// # Memory
 //
-// # Who owns what
-//
-// A Reader returns parts of its input and of two buffers of its own. What it
-// builds has its trees in the space it is given; until somebody stores a Value
-// they have to be freed with it. A FileReader uses its windows again: the bytes of
-// an item and of a value are alive until the next item. A Writer only reads the
-// values that it is given.
+// A Reader returns slices of its input and of its own two buffers. It builds trees in the
+// object.Space that it is given, so the caller must either store a [Value] or free it. A FileReader
+// reuses its windows, so the bytes of an item or a value are valid only until the next item. A
+// [Writer] never modifies a value.
 //
 // # Where to start
 //
-// format.go lists the kinds, reader.go and writer.go have the parts, read.go and
-// write.go the values; same.go is the short way for listpacks of today, ziplist.go
-// and zipmap.go are the forms of old. payload.go is the frame of DUMP, payload_read.go
-// how it is read as it comes, functions.go the payload of FUNCTION DUMP; file.go,
-// file_reader.go and file_writer.go that of files, source.go the windows, skip.go
-// and module.go what is passed over, copy.go the way from a file to RESTORE.
+// Start with format.go, which lists the versions and kinds.
+//
+//   - Lengths and strings: reader.go and writer.go.
+//   - Values: read.go and write.go, with read_*.go and write_*.go for each type. same.go is the
+//     fast path for listpacks that need no conversion. ziplist.go and zipmap.go read the old packed
+//     forms.
+//   - Payloads: payload.go, payload_read.go (streaming) and functions.go (FUNCTION DUMP). copy.go
+//     turns a value in a file into a payload.
+//   - Files: file.go (layout and opcodes), file_reader.go, file_writer.go and source.go (windows).
+//   - Other types: registered.go calls the formats of package datatype. unsupported.go and newer.go
+//     refuse values, and skip.go and module.go skip them.
 package rdb

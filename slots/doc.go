@@ -1,23 +1,26 @@
-// Package slots knows the 16384 hash slots of a Redis Cluster: which slot a
-// key belongs to, sets and ranges of slots, who owns each slot, and what a
-// node does with a command for a slot. Everything here is a pure function or
-// an immutable value.
+// Package slots implements the 16384 hash slots of Redis Cluster: the slot of a key, sets and
+// ranges of slots, the table of their owners, and the routing of commands. It does no I/O and takes
+// no locks. Package cluster decides which node owns a slot.
 //
-// # Words
+// It follows the Redis Cluster specification on key distribution and on MOVED and ASK redirection.
 //
-//   - Slot: CRC16/XMODEM of the key's hash part, modulo 16384. The hash part
-//     is the text between the first '{' and the first '}' after it, if it is
-//     not empty; otherwise the whole key.
-//   - Range: slots First to Last, both included, printed "0-5460" or "7".
-//   - Set: any set of slots, a bitmap of 2 KiB.
-//   - Table: owner, importing source and migrating target of every slot, and
-//     where nodes are reached. Published whole and never changed, so readers
-//     need no lock.
-//   - Verdict: what Route says about a command: serve it, or which redirect
-//     or error to answer.
+// # Terms
 //
-// Source: the Redis Cluster specification, "Key distribution model" and
-// "MOVED and ASK redirection".
+//   - Slot: the CRC16/XMODEM of a key's hash part, modulo 16384. The hash part is the text between
+//     the first '{' and the next '}'. If that is missing or empty, it is the whole key.
+//   - Range: the slots from First to Last inclusive, printed as "0-5460" or "7".
+//   - Set: a bitmap of slots, 2 KiB in size.
+//   - Table: each slot's owner, importing source and migrating target, and the addresses of those
+//     nodes. A table is immutable, so readers need no lock. A [Builder] creates a new one.
+//   - Verdict: the result of routing a command, which is to serve it, redirect it or reply with an
+//     error.
+//   - Pinned database: one whose keys all belong to one slot, whatever their names.
+//   - Weight: a checksum of a range. The sum over several ranges shows whether they cover each slot
+//     exactly once.
 //
-// Start reading at slot.go; route.go holds the order of checks.
+// # Where to start
+//
+// Start with slot.go, which hashes keys. route.go has the routing checks, in Redis' order, and
+// formats redirects. table.go and owners.go implement the table, set.go sets and ranges, pinning.go
+// pinned databases, and weight.go the checksum.
 package slots

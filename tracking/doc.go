@@ -1,19 +1,20 @@
-// Package tracking remembers which client may have a copy of which key, for
-// CLIENT TRACKING. It knows clients as numbers and sends nothing: who changes a
-// key takes those that have to be told out of the table, and tells them.
+// Package tracking records which clients may have cached which keys, for CLIENT TRACKING. It sends
+// nothing. After a write, server/tracking*.go removes the key's clients from the table and sends
+// them invalidation messages.
 //
-// # Words
+// # Terms
 //
-//   - Client: the number of a connection that has tracked. Its owner never gives
-//     it to another one while that matters, so nobody looks for the entries of
-//     a client that has gone: they are dropped with their key.
-//   - Table: the clients by key, for the default mode. As in Redis a key is its
-//     name, whatever the database.
+//   - Client: a number that identifies a tracking connection. The server does not reuse a number
+//     while that could matter, so the items of a closed connection need no cleanup. They are
+//     removed with their key.
+//   - Table: the clients of each key, for the default mode. As in Redis, keys are tracked by name,
+//     regardless of the database.
 //   - Item: one client of one key.
-//   - Prefixes: the clients by prefix, for the broadcasting mode (BCAST).
-//   - Changes: the changed keys of one round of an executor, by prefix.
+//   - Prefixes: the clients of each prefix, for broadcasting mode (BCAST).
+//   - Changes: the keys that an executor has changed in one batch of commands (a round), grouped by
+//     prefix.
 //
-// # Picture
+// # Layout
 //
 //	shard      index                      log
 //	           +------------------+      +-----------------------------------+
@@ -22,22 +23,23 @@
 //	           | tag    | place   |      +-----------------------------------+
 //	           +------------------+      | ... dead block ...                |
 //
-// A table has 256 shards with a mutex each. A shard keeps its blocks in one
-// piece of memory without pointers, so that a million tracked keys cost the
-// garbage collector nothing: a block that grows out of its place or is taken
-// away leaves a hole, and when there is no room at the end, or too many holes,
-// what is alive is copied together. An item is four bytes, in the order of the
-// numbers.
+// A table has 256 shards, each with a mutex. A shard stores one block for each key in a byte slice,
+// the log, and a place is an offset in it. The log has no pointers, so tracked keys add no work for
+// the garbage collector. A block that is removed or outgrows its space leaves a hole. The log is
+// compacted when it is full or has too many holes. Items take four bytes each and are sorted by
+// client number.
 //
-// # Who owns what
+// # Invariants
 //
-// All methods of Table and Prefixes may be called from any goroutine; their
-// mutexes are short and nothing is taken under them. Changes belongs to its
-// executor.
+// [Table] and [Prefixes] are safe for concurrent use. Their mutexes are held briefly, and no other
+// lock is taken under them. A [Changes] belongs to one executor.
 //
-// For the cache of a client to be right, a read adds to the table before it
-// gives the slot's lock back, and a write takes from the table after the
-// change, under the same lock.
+// A read must add its client to the table before it releases the slot lock. A write must take the
+// clients from the table after the change, under the same lock. Otherwise a client could keep a
+// stale value.
 //
-// Start reading at table.go, then shard.go.
+// # Where to start
+//
+// Start with table.go for the default mode, then shard.go for its storage. prefix.go and changes.go
+// implement broadcasting mode.
 package tracking
