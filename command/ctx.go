@@ -11,29 +11,29 @@ import (
 	"clusternode/slots"
 )
 
-// Env is what the commands of one node share. It is constant once the node
-// serves.
+// Env holds the state and services that all commands of a node share. Its fields are not reassigned
+// once the node serves clients.
 type Env struct {
 	KS       *keyspace.Keyspace
 	Table    *Table
 	Node     Node
-	Config   ConfigStore // nil where a test needs none
+	Config   ConfigStore // may be nil in tests
 	Cluster  Cluster     // nil: cluster support is disabled
-	Events   Events      // nil where a test needs none
-	Topics   Topics      // nil where a test needs none
-	Files    Files       // nil where a test needs none
+	Events   Events      // may be nil in tests
+	Topics   Topics      // may be nil in tests
+	Files    Files       // may be nil in tests
 	Sentinel bool        // the server is in sentinel mode
 	Settings Settings
-	// Attention is what somebody listens for, see Events.
+	// Attention has a bit for each kind of event that has listeners. See Events.
 	Attention atomic.Uint32
-	// Usage is what commands cost, by slot; nil while nobody counts.
+	// Usage holds the resource usage of commands by slot. It is nil while slot statistics are off.
 	Usage   atomic.Pointer[SlotUsages]
 	charges atomic.Pointer[slotCharges]
 	Debug   DebugState
 	calls   slotCalls
 	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
 	ClusterDatabases int
-	Replicas         StreamReplicas // nil where a test needs none
+	Replicas         StreamReplicas // may be nil in tests
 	// Pinning is cluster-pinned-from in cluster mode, and otherwise 0. It is constant after the start.
 	Pinning slots.Pinning
 	// Access decides logins and permissions. Every server must set it. For programs written before
@@ -45,8 +45,8 @@ type Env struct {
 // onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.
 func (e *Env) onlyDB0() bool { return e.Cluster != nil && e.ClusterDatabases <= 1 }
 
-// Node is what commands ask of the server they run in. All methods may be
-// called from any executor and return at once.
+// Node is the interface from commands to their server. Its methods are safe for concurrent use and
+// do not block.
 type Node interface {
 	// PasswordRequired reports whether clients have to authenticate.
 	PasswordRequired() bool
@@ -59,39 +59,40 @@ type Node interface {
 	Replica() bool
 }
 
-// Settings are the configuration values that handlers read on their way; the
-// server stores into them when CONFIG SET changes one.
+// Settings holds the configuration values that handlers read. The server updates them on CONFIG
+// SET.
 type Settings struct {
 	Notify       atomic.Int64 // notify-keyspace-events, a NotifyClass
 	MaxBulk      atomic.Int64 // proto-max-bulk-len, bytes
-	LFU          atomic.Bool  // maxmemory-policy counts accesses, not times
+	LFU          atomic.Bool  // maxmemory-policy is an LFU policy
 	LFULogFactor atomic.Int32
 	LFUDecay     atomic.Int32 // minutes
-	// LazyUserFlush: FLUSHALL and FLUSHDB are ASYNC unless they say SYNC.
+	// LazyUserFlush makes ASYNC the default for FLUSHALL and FLUSHDB.
 	LazyUserFlush atomic.Bool
-	// LazyExpire and LazyServerDel: what expires, and what commands delete that
-	// were not asked to, is unlinked on replicas (lazyfree-lazy-expire,
-	// lazyfree-lazy-server-del).
+	// LazyExpire and LazyServerDel replicate expirations and implicit deletions, respectively, as
+	// UNLINK instead of DEL (lazyfree-lazy-expire, lazyfree-lazy-server-del).
 	LazyExpire, LazyServerDel atomic.Bool
-	// RawStrings: DUMP does not compress (rdbcompression no).
+	// RawStrings disables compression in DUMP (rdbcompression no).
 	RawStrings atomic.Bool
-	// OldPayloads: DUMP and MIGRATE write what Redis 7.0 reads (rdb-version 10).
+	// OldPayloads makes DUMP and MIGRATE use the format of Redis 7.0 (rdb-version 10).
 	OldPayloads atomic.Bool
-	// ValkeyPayloads: they write hash field TTLs as Valkey 9 does (rdb-version 80).
+	// ValkeyPayloads makes DUMP and MIGRATE encode hash field TTLs as Valkey 9 does (rdb-version
+	// 80).
 	ValkeyPayloads atomic.Bool
 	// Zone is availability-zone, or nil if that is empty.
 	Zone atomic.Pointer[string]
-	// OwnInts: OBJECT REFCOUNT shows no shared integers, since eviction by LRU
-	// or LFU is on.
+	// OwnInts stops OBJECT REFCOUNT from reporting integers as shared. It is set while LRU or LFU
+	// eviction is on.
 	OwnInts atomic.Bool
-	// KeepExpired: reads do not remove keys whose time has passed (CLIENT PAUSE).
+	// KeepExpired stops reads from deleting expired keys, during CLIENT PAUSE and restart recovery.
 	KeepExpired atomic.Bool
-	// ImportMode: keys and hash fields neither expire nor are evicted (import-mode).
+	// ImportMode disables the expiration and eviction of keys and hash fields (import-mode).
 	ImportMode atomic.Bool
 	PackedLimits
 }
 
-// PackedLimits are the directives that say how long collections stay packed.
+// PackedLimits holds the size limits of compact encodings, and other numeric directives that data
+// types read.
 type PackedLimits struct {
 	HashMaxListpackEntries, HashMaxListpackValue atomic.Int64 // hash-max-listpack-entries, -value
 	ListMaxListpackSize                          atomic.Int64 // list-max-listpack-size
@@ -107,7 +108,7 @@ type PackedLimits struct {
 	MaxMemory                                    atomic.Int64 // maxmemory, for commands that allocate much more than their arguments
 }
 
-// Limits lists the settings by directive.
+// Limits maps each directive's name to its field.
 func (p *PackedLimits) Limits() map[string]*atomic.Int64 {
 	return map[string]*atomic.Int64{
 		"hash-max-listpack-entries": &p.HashMaxListpackEntries, "hash-max-listpack-value": &p.HashMaxListpackValue,
@@ -123,8 +124,8 @@ func (p *PackedLimits) Limits() map[string]*atomic.Int64 {
 	}
 }
 
-// Stats are the keyspace counters of one executor. Only that executor writes
-// them, while entered; INFO sums them under the gate.
+// Stats holds the keyspace counters of one worker. Only that worker writes them, while it has
+// entered the keyspace. Another goroutine must hold the gate, the global lock, to read them.
 type Stats struct {
 	Hits, Misses int64
 	Expired      int64 // keys deleted because they were found expired
@@ -137,14 +138,15 @@ type Stats struct {
 type Key struct {
 	Bytes []byte
 	Slot  slots.Slot
-	// WholeDB marks the Key without a name that stands for a pinned database.
+	// WholeDB marks a Key that has no name and represents a whole pinned database. Such a database
+	// keeps all its keys in one slot.
 	WholeDB bool
 	Hash    uint64
 	DB      int
 	Part    *keyspace.Part
 }
 
-// Ctx is one command being executed.
+// Ctx is the context of a running command. Each of the server's workers owns one and reuses it.
 type Ctx struct {
 	Args   [][]byte
 	W      *resp.Writer
@@ -155,45 +157,44 @@ type Ctx struct {
 	Stats  *Stats
 	Locker keyspace.Locker
 	Rand   *rand.Rand
-	Owner  any   // the executor, for the server
+	Owner  any   // the worker that owns this Ctx
 	Now    int64 // unix milliseconds, one reading per command, EXEC or script
 
-	// Keys are the command's keys in argument order, resolved by the
-	// dispatcher with Bind; valid for the call.
+	// Keys are the command's keys in argument order. The dispatcher resolves them with Bind, and
+	// they are valid until the handler returns.
 	Keys []Key
 	pos  []KeyPos
 
-	// Ready are keys that clients wait for and that the command changed; the
-	// executor serves them and empties it.
+	// Ready lists the changed keys on which clients are blocked. The worker serves those clients
+	// and clears the list.
 	Ready    []ReadyKey
 	readySet map[ReadyKey]bool // see addReady
-	// Wait is what the handler asked for with Block; the executor looks at it
-	// after the handler.
+	// Wait is set by Block. The worker checks it when the handler returns.
 	Wait Wait
-	// GaveUp is set by GiveUp; the executor clears it.
+	// GaveUp is set by GiveUp and cleared by the worker.
 	GaveUp bool
 
-	// Effects are what the command does, for replicas.
+	// Effects collects the commands that represent this command's writes in the replication stream.
 	Effects Effects
 
-	num [32]byte // where handlers print a number
+	num [32]byte // buffer for formatting a number
 
 	cells    [maxCells]keyspace.Cell // see collection.go
 	opened   int
 	scratch  []byte
-	setMaker object.SetBuilder // for the set that SADD makes, so that none is left to the collector
+	setMaker object.SetBuilder // reused by SADD, so that creating a set produces no garbage
 }
 
-// OnLoop reports whether the handler of a Spec with Tries runs where it must not wait.
+// OnLoop reports whether a handler with Spec.Tries is running on an event loop, where it must not
+// wait.
 func (c *Ctx) OnLoop() bool { return c.Locker == nil }
 
-// GiveUp discards the reply of a handler that runs OnLoop and has changed nothing.
-// The command then runs again on a worker goroutine.
+// GiveUp discards the handler's reply and makes the command run again on a worker goroutine. Call
+// it only if OnLoop is true and the handler has changed nothing.
 func (c *Ctx) GiveUp() { c.GaveUp = true }
 
-// Bind resolves the keys that args name in database db into c.Keys. It reports
-// false for arguments whose keys cannot be known. Partitions are not resolved:
-// see BindParts.
+// Bind sets the current command and fills c.Keys with its keys in database db. It returns false if
+// the keys cannot be determined from args. Call BindParts to resolve their partitions.
 func (c *Ctx) Bind(s *Spec, args [][]byte, db int) bool {
 	c.Spec, c.Args, c.Keys = s, args, c.Keys[:0]
 	if s.step > 0 { // the common case: one range of keys
@@ -230,12 +231,12 @@ func (c *Ctx) addKey(key []byte, db int) {
 	slot := c.Env.pinningFor(c.Spec, c.C).Of(db, key)
 	c.KS.WarmSlot(db, slot)
 	c.Keys = append(c.Keys, Key{})
-	k := &c.Keys[len(c.Keys)-1] // filled in place: a struct that was just made is slow to copy
+	k := &c.Keys[len(c.Keys)-1] // fill in place: copying a struct that was just written is slow
 	k.Bytes, k.Slot, k.Hash, k.DB = key, slot, c.KS.Hash(key), db
 }
 
-// OneKey returns the argument that is the key of a command with exactly one,
-// ok is false for others.
+// OneKey returns the key of a call whose keys are a range of exactly one argument. For any other
+// call, ok is false.
 func (s *Spec) OneKey(args [][]byte) (key []byte, ok bool) {
 	if s.step == 0 || s.first >= len(args) {
 		return nil, false
@@ -255,8 +256,8 @@ func (c *Ctx) BindKey(s *Spec, args [][]byte, k Key) {
 	c.Keys = append(c.Keys[:0], k)
 }
 
-// BindParts resolves the partitions of c.Keys; the executor has entered the
-// keyspace, so that no SWAPDB comes between.
+// BindParts resolves the partitions of c.Keys. The worker must have entered the keyspace, which
+// prevents a concurrent SWAPDB.
 func (c *Ctx) BindParts() {
 	for i := range c.Keys {
 		k := &c.Keys[i]
@@ -264,15 +265,16 @@ func (c *Ctx) BindParts() {
 	}
 }
 
-// In is the same key in another database. The slot's lock covers all of them.
+// In returns the same key in another database. It needs no further lock, because a slot lock covers
+// all databases.
 func (c *Ctx) In(k *Key, db int) Key {
 	o := *k
 	o.DB, o.Part = db, c.KS.Part(db, k.Slot)
 	return o
 }
 
-// Read looks a key up for reading: an expired one is missing, hits and misses
-// are counted, and the access is recorded for LRU or LFU.
+// Read looks up a key for reading, and treats an expired key as missing. It counts a hit or a miss,
+// and records the access for LRU or LFU.
 func (c *Ctx) Read(k *Key) keyspace.Entry {
 	e := c.Peek(k)
 	if e.Exists() {
@@ -281,7 +283,7 @@ func (c *Ctx) Read(k *Key) keyspace.Entry {
 	return e
 }
 
-// Peek is Read that does not record the access: for TTL, TYPE, OBJECT, ...
+// Peek is like Read, but does not record the access. Commands such as TTL, TYPE and OBJECT use it.
 func (c *Ctx) Peek(k *Key) keyspace.Entry {
 	e := c.peekQuietly(k)
 	if !e.Exists() {
@@ -290,7 +292,7 @@ func (c *Ctx) Peek(k *Key) keyspace.Entry {
 	return e
 }
 
-// peekQuietly is Peek that does not report a missing key as an event.
+// peekQuietly is like Peek, but sends no keymiss notification.
 func (c *Ctx) peekQuietly(k *Key) keyspace.Entry {
 	e := c.live(k)
 	if e.Exists() {
@@ -301,8 +303,8 @@ func (c *Ctx) peekQuietly(k *Key) keyspace.Entry {
 	return e
 }
 
-// Write looks a key up in order to change it, also in place: like Read, but not
-// counted as a hit or miss.
+// Write looks up a key for modification. The entry may be changed in place, even during a snapshot.
+// Like Read, it handles expiration and records the access, but it counts no hit or miss.
 func (c *Ctx) Write(k *Key) keyspace.Entry {
 	e := c.live(k)
 	if e.Exists() {
@@ -312,7 +314,8 @@ func (c *Ctx) Write(k *Key) keyspace.Entry {
 	return e
 }
 
-// live finds a key and deletes it if its time has passed.
+// live returns a key's entry, or the zero Entry if the key is missing or expired. It deletes an
+// expired key where removeExpired allows that.
 func (c *Ctx) live(k *Key) keyspace.Entry {
 	e := k.Part.Find(k.Hash, k.Bytes)
 	if e.Exists() && c.expired(e) {
@@ -322,14 +325,14 @@ func (c *Ctx) live(k *Key) keyspace.Entry {
 	return e
 }
 
-// expired reports whether the time of an entry has passed. For the node's primary
-// it is there until the primary deletes it.
+// expired reports whether an entry has expired from this client's point of view. For the node's
+// primary and for the source of an import, a key exists until they delete it.
 func (c *Ctx) expired(e keyspace.Entry) bool {
 	return e.HasExpire() && e.ExpireAt() < c.Now && !c.seesExpired()
 }
 
-// fromPrimary reports whether the command is the primary's, whose word is law, or that of
-// the primary from which a slot comes.
+// fromPrimary reports whether the command comes from the node's primary or from the source of a
+// slot migration. Such a command has already run there, and must have the same result here.
 func (c *Ctx) fromPrimary() bool { return c.C.Flags&(ClientPrimary|ClientImports) != 0 }
 
 func (c *Ctx) touch(e keyspace.Entry) {
@@ -347,11 +350,11 @@ func (c *Ctx) stamp(e keyspace.Entry) {
 	e.TouchLRU(c.LRUClock())
 }
 
-// LRUClock is the 24-bit clock of seconds that entries are stamped with.
+// LRUClock returns the current time in seconds, truncated to the 24 bits that an entry stores.
 func (c *Ctx) LRUClock() uint32 { return uint32(c.Now/1000) & (1<<24 - 1) }
 
-// Remove deletes a key and reports whether it was there. The caller has looked
-// it up, so an expired one is gone already.
+// Remove deletes a key, calls Changed if it existed, and reports whether it did. The caller must
+// have looked the key up first, which deletes it if it has expired.
 func (c *Ctx) Remove(k *Key) bool {
 	if !k.Part.Remove(k.Hash, k.Bytes) {
 		return false
@@ -360,12 +363,12 @@ func (c *Ctx) Remove(k *Key) bool {
 	return true
 }
 
-// touchLFU records an access in the Morris counter of the entry.
+// touchLFU records an access in the entry's logarithmic (Morris) counter.
 func (c *Ctx) touchLFU(e keyspace.Entry) {
 	e.TouchLFU(uint32(c.Now/60000), c.Rand.Float64(), int(c.Env.Settings.LFULogFactor.Load()), int(c.Env.Settings.LFUDecay.Load()))
 }
 
-// NewLRU is the access stamp of a key that is written now.
+// NewLRU returns the LRU or LFU bits for a new key.
 func (c *Ctx) NewLRU() uint32 {
 	if c.Env.Settings.LFU.Load() {
 		return keyspace.NewLFU(uint32(c.Now / 60000))
@@ -373,8 +376,8 @@ func (c *Ctx) NewLRU() uint32 {
 	return c.LRUClock()
 }
 
-// stampOf is the access stamp of a value that replaces what is at k. The LFU
-// counter belongs to the key and outlives the value.
+// stampOf returns the LRU or LFU bits for a value that overwrites k. The LFU counter belongs to the
+// key, so it is kept.
 func (c *Ctx) stampOf(k *Key) uint32 {
 	if !c.Env.Settings.LFU.Load() {
 		return c.LRUClock()
@@ -386,9 +389,8 @@ func (c *Ctx) stampOf(k *Key) uint32 {
 	return c.NewLRU()
 }
 
-// PutString stores a string value under k, with the encoding that Redis would
-// report for it. hasExpire false clears any expiry. It replies the out of
-// memory error and reports false if there is no room.
+// PutString stores a string at k, with the encoding that Redis would report. If hasExpire is false,
+// it removes any TTL. If memory runs out, it replies with the OOM error and returns false.
 func (c *Ctx) PutString(k *Key, value []byte, expireAt int64, hasExpire bool) bool {
 	old := c.beforeOverwrite(k)
 	if c.put(k, keyspace.TypeString, StringEncoding(value), value, expireAt, hasExpire, c.stampOf(k)) != nil {
@@ -399,8 +401,7 @@ func (c *Ctx) PutString(k *Key, value []byte, expireAt int64, hasExpire bool) bo
 	return true
 }
 
-// StringAt looks a key up for reading and wants a string: ok is false after
-// the WRONGTYPE error was replied. A missing key is not an error.
+// StringAt reports whether e is a string or a missing key. Otherwise it replies with WRONGTYPE.
 func (c *Ctx) StringAt(e keyspace.Entry) (ok bool) {
 	if e.Exists() && e.Type() != keyspace.TypeString {
 		c.W.Error(resp.ErrWrongType)
@@ -409,11 +410,11 @@ func (c *Ctx) StringAt(e keyspace.Entry) (ok bool) {
 	return true
 }
 
-// keptKeys is how many keys of one command a Ctx keeps room for.
+// keptKeys is the largest capacity of Ctx.Keys and Ctx.pos that Forget keeps for reuse.
 const keptKeys = 4096
 
-// Forget drops the references to the last command, so that an idle executor does not keep a
-// large request or error text alive.
+// Forget drops the references to the last command, so that an idle worker does not keep a large
+// request or error text alive.
 func (c *Ctx) Forget() {
 	clear(c.Keys)
 	c.Args, c.Keys, c.W.LastError = nil, c.Keys[:0], ""

@@ -1,76 +1,75 @@
 package command
 
-// Handler executes one command whose locks are held and writes its reply.
+// Handler executes a command and writes its reply. The caller holds the locks that Spec.Lock
+// requests.
 type Handler func(c *Ctx)
 
-// Lock says what the dispatcher holds while the handler runs.
+// Lock specifies which locks the dispatcher holds while a handler runs.
 type Lock uint8
 
 const (
-	// LockKeys: the slots of the command's keys, ascending (none if it
-	// names no key).
+	// LockKeys locks the slots of the command's keys, if it has any, in ascending order.
 	LockKeys Lock = iota
-	// LockScan: nothing; the handler visits slots one at a time through
-	// Ctx.Locker. Inside EXEC it runs under the gate.
+	// LockScan leaves locking to the handler, which visits one slot at a time with Ctx.Locker.
+	// Inside EXEC, it is treated like LockGate.
 	LockScan
-	// LockGate: the world is stopped.
+	// LockGate takes the gate, the global lock that stops all other commands.
 	LockGate
 )
 
-// Spec is one command, or one subcommand when it sits in another Spec's Subs.
-// Everything but the unexported fields is a constant of the source.
+// Spec declares a command or, in another Spec's Subs, a subcommand. Its exported fields do not
+// change at run time.
 type Spec struct {
-	Name  string // lower case; a subcommand's own word, without its parent
-	Arity int    // exact count of arguments, name(s) included; negative: at least
+	Name  string // lower case; for a subcommand, without the parent's name
+	Arity int    // number of arguments, including the names; -n means at least n
 	Flags Flags
 	Cats  Categories // explicit ACL categories; Flags imply more, see AllCategories
 	Keys  []KeySpec
 	Tips  []string // COMMAND INFO tips
 	Lock  Lock
-	// FindKeys overrides Keys where a key spec cannot say it: it appends the
-	// key positions in args, or reports false for a malformed command.
+	// FindKeys overrides Keys for commands that key specifications cannot describe. It appends the
+	// positions of the keys in args to out, or returns false for a malformed command.
 	FindKeys func(args [][]byte, out []KeyPos) ([]KeyPos, bool)
-	// Cost estimates this call in nanoseconds, cheaply, with the locks held:
-	// what takes longer than a loop should be away (a millisecond) runs on a
-	// worker goroutine instead. nil: always short.
+	// Cost estimates the duration of a call in nanoseconds. It runs with the locks held and must be
+	// cheap. A call that would occupy an event loop for more than a millisecond runs on a worker
+	// goroutine instead. If Cost is nil, all calls are assumed to be short.
 	Cost func(c *Ctx) int64
-	// Element is the argument that the call looks up in a hash, set or sorted set, so
-	// that a pipeline can fetch ahead what lookups in a big one need. 0: none. It may be
-	// wrong at times: ZADD's options come before the member.
+	// Element is the index of the argument that the command looks up in a hash, set or sorted set,
+	// or 0. Pipelines use it to prefetch from large collections. It is only a hint: options of
+	// ZADD, for example, shift the member.
 	Element int
-	// Roams reports whether this call reads keys that only its data name. Outside
-	// cluster mode, where they may be in any slot, it runs under the gate. nil:
-	// never.
+	// Roams, if not nil, reports whether a call reads keys whose names depend on stored data, as
+	// SORT with BY or GET does. Outside cluster mode those keys may be in any slot, so the call
+	// runs with LockGate.
 	Roams func(args [][]byte) bool
-	// Blocks: the handler may wait for a disk or another goroutine, so it
-	// always runs on a worker goroutine, outside the gate and with no slot
-	// locked.
+	// Blocks means that the handler may wait for the disk or another goroutine. It runs on a worker
+	// goroutine, outside the keyspace and with no slot locked. Inside EXEC, it is treated like
+	// LockGate.
 	Blocks bool
-	// Tries: an event loop first runs this LockScan or Blocks handler itself, with a
-	// nil Ctx.Locker. If it would have to wait, it calls Ctx.GiveUp.
+	// Tries means that an event loop first runs this LockScan or Blocks handler itself, with a nil
+	// Ctx.Locker. If the handler would have to wait, it calls Ctx.GiveUp.
 	Tries   bool
-	Handler Handler // nil for a container, and for what NewTable is given by name
+	Handler Handler // nil for a container of subcommands, or if NewTable gets the handler by name
 	Subs    []*Spec
-	// InnerSubs: the subcommands choose handler and lock within this command;
-	// for clients, permissions and statistics there is only the command. A
-	// subcommand that is not among them goes to the command's own handler.
+	// InnerSubs means that Subs only select the handler and the lock. Clients, permissions and
+	// statistics see a single command. An unknown subcommand goes to the command's own handler.
 	InnerSubs bool
 
 	alias  string // a second name of a subcommand, which COMMAND does not list
 	parent *Spec
 	id     int    // index into per-command statistics
 	full   string // "config|get"
-	// The one range key spec of most commands, unpacked: positions first,
-	// first+step ... last; last < 0 counts from the end. step 0: see Keys.
+	// Most commands have a single range of keys, cached here: the positions are first, first+step
+	// and so on up to last. A negative last counts from the end. If step is 0, use Keys.
 	first, last, step int
-	// access gives the flags of a key whose spec says KeyVariable.
+	// access returns the flags of a key whose specification has KeyVariable.
 	access func(args [][]byte) KeyFlags
 
-	wholeDB bool  // without keys it uses the selected database: see pinned.go
-	pinned  *Spec // see In
+	wholeDB bool  // uses the selected database even if it names no key; see pinned.go
+	pinned  *Spec // the variant for a pinned (single-slot) database; see In
 }
 
-// LockFor is Lock for a call with these arguments.
+// LockFor returns the Lock that a call with these arguments needs.
 func (s *Spec) LockFor(env *Env, args [][]byte) Lock {
 	if s.Roams != nil && env.Cluster == nil && s.Roams(args) {
 		return LockGate
@@ -90,7 +89,7 @@ func (s *Spec) Alias() string { return s.alias }
 // Parent is the container command of a subcommand, else nil.
 func (s *Spec) Parent() *Spec { return s.parent }
 
-// ArityOK reports whether argc arguments (names included) fit.
+// ArityOK reports whether argc is a valid number of arguments, including the names.
 func (s *Spec) ArityOK(argc int) bool {
 	return argc == s.Arity || s.Arity < 0 && argc >= -s.Arity
 }
@@ -116,14 +115,14 @@ const (
 	AskingFlag
 	Fast
 	NoAuth
-	MayReplicate // may be sent to replicas though it is no write; not printed
+	MayReplicate // may be replicated although it is not a write; not in COMMAND INFO
 	NoMandatoryKeys
 	NoAsyncLoading
 	NoMulti
 	AllowBusy
 	MovableKeys
-	Protected // refused unless enable-*-command allows it; not a wire flag
-	Immediate // acts at once between MULTI and EXEC; not a wire flag
+	Protected // refused unless enable-*-command allows it; not in COMMAND INFO
+	Immediate // runs immediately inside MULTI instead of being queued; not in COMMAND INFO
 )
 
 // flagNames are the wire names in the order in which COMMAND INFO prints them.
@@ -195,7 +194,7 @@ func (c Categories) Names() []string {
 	return out
 }
 
-// AllCategories is Cats plus what the flags imply.
+// AllCategories returns Cats and the categories that the flags imply.
 func (s *Spec) AllCategories() Categories {
 	c := s.Cats
 	if s.Is(Write) {

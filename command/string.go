@@ -7,7 +7,7 @@ import (
 	"clusternode/resp"
 )
 
-// StringSpecs are the commands on strings as a whole, as text and as numbers.
+// StringSpecs declares the string commands, including those for substrings and counters.
 var StringSpecs = []*Spec{
 	{Name: "get", Arity: 2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Handler: get},
 	{Name: "set", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{{Index: 1, Step: 1, Flags: KeyRW | KeyAccess | KeyUpdate | KeyVariable, Notes: "RW and ACCESS due to the optional `GET` argument"}}, Handler: set},
@@ -41,8 +41,8 @@ var StringSpecs = []*Spec{
 	{Name: "lcs", Arity: -3, Flags: ReadOnly, Cats: CatString, Keys: []KeySpec{Range(1, 1, 1, KeyRO|KeyAccess)}, Cost: costOfLCS, Handler: lcs},
 }
 
-// What lookups and copies cost, for Spec.Cost; a table line and an entry that
-// are not in the cache, and memory that is written for the first time.
+// Estimates for Spec.Cost. They assume that a lookup misses the CPU cache for both the bucket and
+// the entry, and that a copy writes to untouched memory.
 const (
 	nanosPerKey  = 300
 	bytesPerNano = 4
@@ -66,8 +66,8 @@ func get(c *Ctx) {
 	}
 }
 
-// replyString replies a string value, the null of a missing key, or the error
-// of another type, and reports whether it was no error.
+// replyString replies with a string value, or with null for a missing key. For another type, it
+// replies with WRONGTYPE and returns false.
 func (c *Ctx) replyString(e keyspace.Entry) (ok bool) {
 	switch {
 	case !e.Exists():
@@ -126,8 +126,8 @@ func set(c *Ctx) {
 	c.setWith(k, c.Args[2], o)
 }
 
-// setWith is SET with options: what was checked decides, then the key changes,
-// then the reply is "OK" or, with GET, the old value.
+// setWith implements SET with options. It stores the value if the conditions hold. The reply is OK,
+// or null if they do not hold. With GET, it is the old value in either case.
 func (c *Ctx) setWith(k *Key, value []byte, o setOptions) {
 	at, ok := c.expireTime(o)
 	if !ok {
@@ -136,7 +136,7 @@ func (c *Ctx) setWith(k *Key, value []byte, o setOptions) {
 	var e keyspace.Entry
 	mark := len(c.W.Buf)
 	if o.flags&optGet != 0 {
-		// The old value is replied first: it is gone after the change.
+		// Reply with the old value now, because storing the new one invalidates it.
 		e = c.Read(k)
 		if !c.replyString(e) {
 			return
@@ -169,8 +169,8 @@ func (c *Ctx) setWith(k *Key, value []byte, o setOptions) {
 	}
 }
 
-// rewriteSet makes the effect of a SET: a time is absolute, and nobody is asked for
-// the old value.
+// rewriteSet chooses how a SET is replicated. It converts expiration times to PXAT, and drops
+// comparisons and GET. A SET that already has PXAT and no comparison is replicated unchanged.
 func (c *Ctx) rewriteSet(k *Key, value []byte, o setOptions, at int64) {
 	switch {
 	case !c.Propagates():
@@ -202,9 +202,9 @@ func (c *Ctx) rewriteSet(k *Key, value []byte, o setOptions, at int64) {
 	}
 }
 
-// store puts value where e is (or nothing is yet), with the expiry at that o
-// asks for, which may have passed: then the key goes when it is looked at. It
-// reports false after an error was replied.
+// store sets k to value. e is the current entry, if any, and at is the expiration time if o has
+// one. If that time has passed, the key is still stored, and expires when it is next accessed.
+// store returns false if it has replied with an error.
 func (c *Ctx) store(k *Key, e keyspace.Entry, value []byte, o setOptions, at int64) bool {
 	expires := o.flags&optExpiry != 0
 	if o.flags&optKeepTTL != 0 && e.Exists() && e.HasExpire() {
@@ -221,8 +221,7 @@ func (c *Ctx) store(k *Key, e keyspace.Entry, value []byte, o setOptions, at int
 	return true
 }
 
-// dropReply takes back what was written since mark, up to the error reply that
-// was written last.
+// dropReply discards the replies written since offset mark, except for the last error.
 func (c *Ctx) dropReply(mark int) {
 	c.W.Buf = c.W.Buf[:mark]
 	c.W.Error(c.W.LastError)
@@ -265,7 +264,7 @@ func getex(c *Ctx) {
 	k := &c.Keys[0]
 	e := c.Read(k)
 	if !e.Exists() || e.Type() != keyspace.TypeString {
-		c.replyString(e) // whatever the options say
+		c.replyString(e) // null or WRONGTYPE takes precedence over an invalid expiration time
 		return
 	}
 	at, ok := c.expireTime(o)
@@ -327,8 +326,8 @@ func msetnx(c *Ctx) {
 	}
 }
 
-// setAll sets every key to the argument behind it; of a key that is named
-// twice the last value stays. It reports false after an error was replied.
+// setAll sets each key to the argument that follows it. If a key is repeated, its last value wins.
+// setAll returns false if it has replied with an error.
 func (c *Ctx) setAll() bool {
 	for i := range c.Keys {
 		k := &c.Keys[i]

@@ -17,19 +17,23 @@ import (
 )
 
 const (
-	// inboxSize bounds what waits for the driver. Readers of links wait for room, so a flood on one link holds up that link.
+	// inboxSize limits the events that are queued for the driver. A link's reader blocks while the
+	// inbox is full, which slows down a peer that floods it.
 	inboxSize = 128
-	// batchSize bounds the calls of the machine between two executions of Ready, which saves disk syncs.
+	// batchSize limits the queued events that are handled before the state machine's output is
+	// executed. Batching saves disk syncs.
 	batchSize = 64
-	// stateEvery bounds how often the state for push/pull is built.
+	// stateEvery is the minimum interval between rebuilds of the state for memberlist's push/pull
+	// exchange.
 	stateEvery = 500 * time.Millisecond
-	// saveRetry is the pause after nodes.conf could not be written.
+	// saveRetry is the delay before a failed write of nodes.conf is retried.
 	saveRetry = time.Second
-	// twinLogEvery keeps a twin loud without flooding the log.
+	// twinLogEvery is the minimum interval between warnings that two processes use one node ID.
 	twinLogEvery = 10 * time.Second
 )
 
-// driver owns the machine: one goroutine calls it and executes what it asks for.
+// driver owns the cluster state machine. A single goroutine passes events to the machine and
+// performs the I/O that it requests.
 type driver struct {
 	// Constant.
 	log     logger
@@ -40,7 +44,7 @@ type driver struct {
 	pubsub  *pubsubState
 	lease   *atomic.Int64 // see cluster.Machine.Lease
 	inbox   chan func()
-	calls   chan func() // of do: they come through while the machine is held
+	calls   chan func() // calls from do, which run even during a hold
 	ctx     context.Context
 	cancel  context.CancelFunc
 	loop    sync.WaitGroup
@@ -51,38 +55,38 @@ type driver struct {
 
 	timeline timeline.Log
 
-	saveError   atomic.Pointer[error] // of the last write of nodes.conf, or nil
-	lastTwinLog atomic.Int64          // clock of the last log line about a twin
-	refusedAt   atomic.Int64          // clock of the last refusal as a duplicate
-	isolated    atomic.Bool           // see duplicate.go
+	saveError   atomic.Pointer[error] // error of the last write of nodes.conf, or nil
+	lastTwinLog atomic.Int64          // time of the last warning that two processes use one node ID
+	refusedAt   atomic.Int64          // time when a peer last refused this process as a duplicate
+	isolated    atomic.Bool           // this process is a duplicate and has closed its bus; see duplicate.go
 
 	// Owned by the driver goroutine.
 	cfg       Config
 	machine   *cluster.Machine
 	listeners []net.Listener
 	self      peerName
-	peers     []cluster.Peer // as the machine named them last
+	peers     []cluster.Peer // the machine's latest list of peers
 	waiting   []waiter
-	held      <-chan struct{}  // closed when who holds the machine lets go; nil: nobody does
-	unwritten *cluster.Save    // the newest content of nodes.conf, if it is not in the file
-	lastSave  *cluster.Save    // the newest content
-	raft      []byte           // a content of the Raft file that no write has taken yet
-	due       urgency          // of what has come since the last write began
-	writing   *write           // under way beside the driver; nil: none is
-	lastErr   error            // of the last urgent write
-	backlog   *cluster.Backlog // what waits for a slow write; nil: nothing does
-	unsafe    bool             // what others would rely on is not in the file: see save.go
-	retrySave time.Duration    // when a failed save is repeated; 0: none failed
+	held      <-chan struct{}  // closed when the current hold is released; nil if there is none
+	unwritten *cluster.Save    // the latest content for nodes.conf, or nil if the file has it
+	lastSave  *cluster.Save    // the latest content, whether written or not
+	raft      []byte           // content for the Raft file that waits for the next write
+	due       urgency          // combined urgency of the changes since the last write began
+	writing   *write           // the background write in progress, or nil
+	lastErr   error            // result of the last urgent write
+	backlog   *cluster.Backlog // the machine's output that waits for a slow write, or nil
+	unsafe    bool             // state that peers would rely on could not be saved; see save.go
+	retrySave time.Duration    // time at which to retry a failed save, or 0
 	unsaved   *unsavedBoot     // nil once this process has written nodes.conf
-	stale     bool             // the state for push/pull is older than what the machine knows
+	stale     bool             // memberlist's push/pull state is older than the machine's
 	nextState time.Duration
 	ticker    *time.Ticker
 	tickEvery time.Duration
 
-	sharedDone <-chan error // ends the write of the shared state; nil: none is under way
+	sharedDone <-chan error // receives the result of writing the shared state; nil if no write is in progress
 }
 
-// waiter is an admin call whose effects are being executed.
+// waiter is a call of do that waits until its changes are saved and published.
 type waiter struct {
 	done chan error
 	err  error
@@ -122,7 +126,8 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	d.tellAuthentication()
 	err = d.renew()
 	if err == nil {
-		// The life that begins is on disk before anybody hears of it, unless the disk has no room: see unsaved.go.
+		// Save the new incarnation (this run of the process) before any peer learns of it. If the
+		// disk is full, an existing node starts anyway; see unsaved.go.
 		if err = d.execute(); saved != nil && vfs.NoRoom(err) {
 			d.startUnsaved(err)
 			err = nil
@@ -144,7 +149,7 @@ func (d *driver) name() peerName {
 	return peerName{id: d.machine.ID(), boot: bootID{counter: b.Counter, nonce: b.Nonce}}
 }
 
-// renew starts a memberlist under the current name, in place of the one before.
+// renew starts a memberlist instance under the current peer name, and closes the previous one.
 func (d *driver) renew() error {
 	next, err := newMembers(d.mesh, d.self, d)
 	if err != nil {
@@ -193,7 +198,7 @@ func (d *driver) run() {
 		case <-d.held:
 			d.held = nil
 		case <-d.writeDone():
-			_ = d.wrote() // logged and repeated there
+			_ = d.wrote() // wrote logs the error and schedules a retry
 		case err := <-d.sharedDone:
 			d.sharedSaved(err)
 		case <-ticks:
@@ -211,7 +216,7 @@ func (d *driver) run() {
 	}
 }
 
-// answer ends admin calls. err is that of their save.
+// answer completes calls of do. Each gets its own error, or else err, the result of the save.
 func answer(waiting []waiter, err error) {
 	for _, w := range waiting {
 		if w.err == nil {
@@ -221,8 +226,9 @@ func answer(waiting []waiter, err error) {
 	}
 }
 
-// drain runs what else is in the inbox. Behind a RESET HARD there may be something for the old
-// name, which is told apart when execute has made the new one known.
+// drain handles up to batchSize more events from the inbox. It stops at a hold, and after CLUSTER
+// RESET HARD: queued events may be meant for the old node ID, and can be recognized only after
+// execute has installed the new one.
 func (d *driver) drain() {
 	for range batchSize {
 		if d.machine.ID() != d.self.id || d.held != nil {
@@ -262,7 +268,7 @@ func (d *driver) tick(now time.Duration) {
 	}
 }
 
-// do is Node.Do.
+// do runs f on the driver goroutine, and waits until its changes are saved and published.
 func (d *driver) do(f func(m *cluster.Machine, now time.Duration) error) error {
 	done := make(chan error, 1)
 	select {
@@ -281,7 +287,8 @@ func (d *driver) do(f func(m *cluster.Machine, now time.Duration) error) error {
 	}
 }
 
-// hold is Node.Hold. Who comes second waits in the inbox.
+// hold suspends the inbox and the ticks until release is called, so that several calls of do form
+// one step. A second hold waits in the inbox until the first is released.
 func (d *driver) hold() (release func()) {
 	holding, free := make(chan struct{}), make(chan struct{})
 	if d.post(func() { d.held = free; close(holding) }) {
@@ -293,7 +300,8 @@ func (d *driver) hold() (release func()) {
 	return func() { close(free) }
 }
 
-// post hands f to the driver goroutine, waiting for room; false when the node is closed.
+// post queues f for the driver goroutine, and blocks while the inbox is full. It returns false if
+// it gives up because the node is closed.
 func (d *driver) post(f func()) bool {
 	select {
 	case d.inbox <- f:
@@ -303,7 +311,7 @@ func (d *driver) post(f func()) bool {
 	}
 }
 
-// offer is post for those who must not wait.
+// offer is like post, but never blocks. If the inbox is full, it drops f and counts that.
 func (d *driver) offer(f func()) {
 	select {
 	case d.inbox <- f:
@@ -325,7 +333,8 @@ func (d *driver) configure(c cluster.Config, now time.Duration) {
 
 func (d *driver) stuck() bool { return d.cfg.Stuck != nil && d.cfg.Stuck() || d.unannounced() }
 
-// sourceAddr is the local end of outgoing connections; "" leaves it to the system.
+// sourceAddr returns the local address for outgoing connections. If ip is empty, it returns nil,
+// which lets the system choose.
 func sourceAddr(ip string) (*net.TCPAddr, error) {
 	if ip == "" {
 		return nil, nil
@@ -337,7 +346,7 @@ func sourceAddr(ip string) (*net.TCPAddr, error) {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0)), nil
 }
 
-// address is where the machine says that a node is, "" if it does not know.
+// address formats a as host:port. It returns "" if either part is unknown.
 func address(a cluster.Address) string {
 	if a.Host == "" || a.Port == 0 {
 		return ""

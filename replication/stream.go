@@ -8,63 +8,62 @@ import (
 	"time"
 )
 
-// Stream is the ordered stream of changes, with the backlog and the cursors of
-// those who read it. All its methods may be called by every goroutine.
+// Stream is the replication stream: all writes in order, as commands in RESP. It keeps the bytes
+// that the backlog or a reader's Cursor still needs. It is safe for concurrent use.
 type Stream struct {
 	active   atomic.Bool
-	_        [60]byte     // every command reads active, and every append writes what follows
-	offset   atomic.Int64 // of the last byte
+	_        [60]byte     // separates active, which every command reads, from the fields that appends write
+	offset   atomic.Int64 // offset of the last byte
 	bytes    atomic.Int64
 	sleepers atomic.Int32 // cursors that wait for bytes
 
 	mu      sync.Mutex
-	db      int  // database that the stream has selected, -1 unknown
-	selects bool // the next command selects its database anyway
+	db      int  // the selected database, or -1 if unknown
+	selects bool // the next command needs a SELECT even if db matches
 	blocks  ring
 	base    int64 // offset before the first byte of the first block
 	spare   []*block
-	unused  int // the fewest spare blocks since checked
+	unused  int // minimum of len(spare) since the time in checked
 	checked time.Time
-	dead    []*block // memory to give back
+	dead    []*block // blocks whose memory unlock releases
 	cursors []*Cursor
-	on      bool  // the backlog is kept
-	size    int64 // its wanted length
-	first   int64 // offset of its first byte, if it is kept
+	on      bool  // there is a backlog
+	size    int64 // configured size of the backlog
+	first   int64 // offset of the backlog's first byte, if there is a backlog
 	words   [64]byte
 }
 
-// defaultBacklog is repl-backlog-size if nothing else is said.
+// defaultBacklog is the default of repl-backlog-size.
 const defaultBacklog = 1 << 20
 
-// NewStream returns a stream at offset 0 that nobody reads and that keeps
-// nothing.
+// NewStream returns a stream at offset 0, with no backlog and no cursors.
 func NewStream() *Stream { return &Stream{db: -1, size: defaultBacklog} }
 
-// Active reports whether somebody wants what is appended: there is a backlog or
-// a cursor.
+// Active reports whether the stream has a backlog or a cursor. Otherwise it stores nothing.
 func (s *Stream) Active() bool { return s.active.Load() }
 
-// Offset is how many bytes the history has so far (master_repl_offset).
+// Offset returns the offset of the last byte (master_repl_offset).
 func (s *Stream) Offset() int64 { return s.offset.Load() }
 
-// Boundary is the offset of the last byte, too, and no command or unit of commands is
-// half before it. Offset may be within what is being appended.
+// Boundary is like Offset, but waits for an append that is in progress. Unlike Offset, it never
+// falls inside the commands that were passed to one call of Append.
 func (s *Stream) Boundary() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.offset.Load()
 }
 
-// Bytes is the memory that all blocks take.
+// Bytes returns the memory that the stream's blocks use.
 func (s *Stream) Bytes() int64 { return s.bytes.Load() }
 
 var multi = []byte("*1\r\n$5\r\nMULTI\r\n")
 
-// Append adds commands in RESP, of which the first wants to run in database
-// firstDB and the last leaves the stream in lastDB; SELECT goes in front if the
-// stream is elsewhere. Negative: any database will do, and none is selected. It
-// copies b and returns the offset behind it. If nobody wants the bytes, nothing
-// happens. Readers are told by Wake.
+// Append copies the RESP commands in b to the stream and returns the new offset. It appends nothing
+// if the stream is not Active. Call Wake afterwards to notify the readers.
+//
+// firstDB is the database of the first command, and Append inserts a SELECT if necessary. lastDB is
+// the database that is selected after the last command. Negative values mean that the commands need
+// no particular database and select none.
 func (s *Stream) Append(firstDB, lastDB int, b []byte) int64 {
 	s.mu.Lock()
 	if s.active.Load() && len(b) > 0 {
@@ -80,22 +79,23 @@ func (s *Stream) Append(firstDB, lastDB int, b []byte) int64 {
 	return offset
 }
 
-// enter makes a database the stream's own for what is appended next: that is start and then rest.
+// enter selects db for the commands in b. The caller, which holds mu, must write start and then
+// rest. start contains the SELECT, if one is needed.
 func (s *Stream) enter(db int, b []byte) (start, rest []byte) {
 	if db < 0 || !s.selects && db == s.db {
 		return nil, b
 	}
 	start = s.words[:0]
-	if rest, ok := bytes.CutPrefix(b, multi); ok { // behind MULTI, as Redis 7.2 has it
+	if rest, ok := bytes.CutPrefix(b, multi); ok { // SELECT follows MULTI, as in Redis 7.2
 		start, b = append(start, multi...), rest
 	}
 	s.db, s.selects = db, false
 	return AppendSelect(start, db), b
 }
 
-// AppendRaw adds bytes that came from a primary, wherever they begin and end. The
-// offset counts them even if nobody wants them. The stream's database is unknown
-// then; see SetDB. It returns the offset behind them.
+// AppendRaw appends bytes received from a primary and returns the new offset. They need not be
+// complete commands. The offset advances even if the stream is not Active. Afterwards the selected
+// database is unknown; see SetDB.
 func (s *Stream) AppendRaw(b []byte) int64 {
 	s.mu.Lock()
 	s.db = -1
@@ -110,24 +110,24 @@ func (s *Stream) AppendRaw(b []byte) int64 {
 	return offset
 }
 
-// DB is the database that the stream has selected, -1 if it is unknown.
+// DB returns the selected database, or -1 if it is unknown.
 func (s *Stream) DB() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.db
 }
 
-// SetDB says which database the stream has selected.
+// SetDB records which database is selected. It appends nothing.
 func (s *Stream) SetDB(db int) {
 	s.mu.Lock()
 	s.db = db
 	s.mu.Unlock()
 }
 
-// MarkSelect makes the next command of Append select its database, even if the
-// stream is there already: for a replica that joins the stream here and may have
-// seen no SELECT. What a primary sent is passed on as it is, so the database that
-// a replica's stream is at stays what it is.
+// MarkSelect makes Append insert a SELECT before the next command, even if its database is already
+// selected. A replica that starts reading here may not have seen an earlier SELECT. DB does not
+// change, because a replica forwards its primary's stream verbatim and must still know the selected
+// database.
 func (s *Stream) MarkSelect() {
 	s.mu.Lock()
 	s.selects = true
@@ -173,8 +173,8 @@ func (s *Stream) extend() *block {
 	return b
 }
 
-// trim frees the oldest blocks as long as no cursor stands in them and the backlog
-// keeps its size, and not more than most of them. The caller holds mu.
+// trim frees the oldest blocks, up to the number in most. It stops at a block that a cursor uses or
+// that the backlog needs to keep its size. The caller holds mu.
 func (s *Stream) trim(most int) {
 	for ; most > 0 && s.blocks.n > 1 && s.blocks.at(0).refs == 0; most-- {
 		end := s.base + blockSize
