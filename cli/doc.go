@@ -1,26 +1,38 @@
-// Package cli is `clusternode cluster`: its subcommands, options, questions and output. It speaks only RESP to the client
-// ports, so it works with Redis and Valkey too.
+// Package cli implements `clusternode cluster`: its subcommands, options, prompts and output. It
+// uses only RESP on the client ports, so it also works with Redis and Valkey.
 //
-// The work is done in internal/admin. Package client connects to a node and survives lost connections, topology reads,
-// judges and forms a cluster, and backup, compare, datasync and monitor are the engines of the long-running subcommands.
-// Moving slots and importing keys are here, in move*.go, fix.go and import*.go.
+// Most of the work is in the packages under internal/admin. There, client connects to a node and
+// recovers from lost connections, and topology reads, checks and forms a cluster. backup, compare,
+// configure, datasync, monitor, rolling and scale implement the long-running subcommands.
 //
-// # Words
+// # Terms
 //
-//   - Subcommand: declared in its own file with its options, help and example.
 //   - Session: one run of a subcommand.
-//   - Result: what --json prints. Everything else that a subcommand prints is for people.
+//   - Result: the value that --json prints. All other output is for people.
+//   - View, or look: the topology that the nodes report at one time.
+//   - Twins: keys that exist on both the source and the target of a slot migration.
 //
-// A subcommand decides from a view of the cluster and then acts, so what it will change is known before the first change. An
-// interrupt ends it where the cluster is consistent. A directive that it changes temporarily is recorded first
-// (topology.SettingLog), so that the next run can restore it after a kill.
+// # Invariants
 //
-// # Exit statuses
+// A subcommand plans from a view and then acts, so its changes are known before it makes the first
+// one. An interrupt stops it at a point where the cluster is consistent. Before it changes a
+// directive temporarily, it records the old value (topology.SettingLog), so that the next run can
+// restore it if this one is killed.
 //
-// 0: all is fine. 1: problems were found, or something was not done. 2: the command line is wrong.
+// The exit status is 0 for success, 1 if problems were found or the operation did not complete, and
+// 2 for an invalid command line.
 //
-// help.go describes the subcommands to cobra. options.go parses the command line, because it has the syntax of
-// redis-cli, and explain.go adds advice on options to errors.
+// # Where to start
 //
-// Start reading at run.go, then check.go.
+// Start with run.go, which lists and dispatches the subcommands, and then check.go. Each subcommand
+// is declared with its options, help and example in a file named after it.
+// docs/internals/extending.md shows how to add one.
+//
+//   - options.go defines and parses all options, because they have the syntax of redis-cli. help.go
+//     describes the subcommands to cobra for help and completion.
+//   - move.go migrates slots key by key, moveatonce.go migrates them atomically, and twins.go
+//     resolves duplicate keys. fix.go repairs slots, and import*.go import keys. Package migration
+//     plans which slots move.
+//   - print.go, progress.go and wrap.go format the output. explain.go adds advice about options to
+//     errors.
 package cli

@@ -1,5 +1,6 @@
-// Package gossip connects a node with its cluster: the links of the bus, memberlist on top of them, nodes.conf, and the driver
-// goroutine that owns the machine of package cluster and does what it asks for. It decides nothing about the cluster itself.
+// Package gossip implements the cluster bus and stores nodes.conf. Its driver goroutine owns the
+// state machine of package cluster, passes it events, and performs the I/O that it requests.
+// Decisions about membership, slots and failover belong in package cluster.
 //
 //	     CLUSTER commands          readers of the slot table
 //	           | Do                        ^ View
@@ -15,48 +16,84 @@
 //	      | TCP        streams
 //	   other nodes
 //
-// # Words
+// # Terms
 //
-//   - Link: one TCP connection between two lives of two nodes, with a bounded send buffer; frames arrive in the order in which
-//     they were queued. Each pair has a control link (messages of the machine, memberlist packets) and, once somebody needs
-//     it, a bulk link (memberlist streams, published messages).
-//   - Peer name: node id and boot. A process that restarted is somebody new, to memberlist too.
-//   - Member: a node that the machine wants a link to. It is dialled for ever, with back-off.
-//   - Non-member: a node with a link that is no member, as at the begin of a MEET. There may be few.
-//   - Interest: what a node has subscribers for. Published messages go over the bulk links to all nodes but those that said on
-//     the same link that they have none; one that gets its first subscriber hears their acks before it answers it (pubsub.go).
-//   - Frame: length 3 | type 1 | body. With a cluster-secret the body is sealed, and its header authenticated.
+//   - Peer name: a node ID and a boot ID, which together identify one incarnation. A restarted
+//     process is a new peer, also for memberlist.
+//   - Link: a TCP connection between two peers. It has a bounded send buffer and delivers frames in
+//     order. Each pair has a control link for state machine messages and memberlist packets and, on
+//     demand, a bulk link for memberlist streams and pub/sub messages. The mesh is the set of a
+//     node's links.
+//   - Frame: a 3-byte length, a type byte and a body. With cluster-secret, the body is encrypted
+//     (sealed) and the header is authenticated.
+//   - Member: a node to which the state machine wants a link. It is redialed indefinitely, with
+//     backoff.
+//   - Non-member: any other node that has a link, for example at the start of a MEET. Their number
+//     is limited.
+//   - Carrier: the instance of hashicorp/memberlist, which spreads records over the links and
+//     reports silent nodes.
+//   - Interest: the kinds of pub/sub messages for which a node has subscribers. A message goes to
+//     every node, except those that have announced on the same bulk link that they have none. A
+//     node that gets its first subscriber announces that, and waits for its peers' acknowledgments
+//     before it replies to the client.
+//   - Twin, duplicate or rival: another process with the same node ID, started from a copied
+//     directory.
+//   - Note: an unsynced copy of the latest nodes.conf, which survives a crash of the process. The
+//     journal is a file to which new contents are appended during a burst of changes.
+//   - Backlog: the state machine's output that waits for a slow write of nodes.conf.
 //
-// # The life of a link
+// # Links
 //
-//	dial or accept -> handshake (bounded in number, time and bytes) -> installed as the current one -> frames -> closed
+//	dial or accept -> handshake -> installed as the current link -> frames -> closed
 //
-// The newest link of a kind is the current one, and those of another boot of the peer close. Links that cross are settled by
-// the ids, alike on both sides (dial.go). Whatever closes a link, members are dialled again.
+// Handshakes are limited in number, duration and size. The newest link of each kind is the current
+// one, and links to another incarnation of the peer are closed. If two nodes dial each other at
+// once, both choose the same link by comparing their IDs. A member is redialed whenever its link
+// closes.
 //
 // # Trust
 //
-// With a cluster-secret, nobody who does not hold it gets past the handshake: X25519 keys of each link, mixed with the stretched
-// secret, confirmed by both sides, dialler first (handshake.go). A node may accept a second secret (secrets.go), and
-// established links change theirs in place (rekey.go). With tls-cluster, all of this runs inside TLS with certificates on both
-// sides (tls.go). Without either, as in Redis, whoever reaches the port is believed to be who they say.
-// Either way every length is bounded here before memberlist or the machine sees it (frame.go, stream.go,
-// guard.go); what is malformed closes its link and is counted.
+// With cluster-secret, only a peer that has the secret can complete the handshake. Each link
+// derives its keys from an X25519 exchange and the stretched secret. Both sides confirm the keys,
+// the dialer first. With tls-cluster, all of this runs inside mutual TLS. With neither, any peer
+// that can reach the port is trusted, as in Redis.
+//
+// In every mode, lengths are checked before memberlist or the state machine sees them (frame.go,
+// stream.go, guard.go). Malformed input closes its link and is counted.
 //
 // # Goroutines and locks
 //
-// One driver per node, and one for the write of nodes.conf that is under way; per link a reader and a writer; one per listener, dial and handshake; the dial loop; the joiner of
-// memberlist, and one per join; memberlist's own.
-// Readers wait when the driver's inbox is full; the driver never waits for them, or for any link.
-// Callbacks of memberlist hold its locks: they never wait and never call it.
+// A node has one driver, one dial loop, one joiner that adds members to memberlist, and
+// memberlist's own goroutines. Each link has a reader and a writer. Each listener, dial, handshake,
+// join and file write has its own goroutine.
 //
-// Lock order: pubsubState.mu, pubsubPeer.mu or keyState.mu, then mesh.mu, then link.mu or pendingSet.mu, then streamTable.mu, then stream.mu.
-// members.mu is taken alone. No lock is held during I/O or a call of the driver.
+// Readers block while the driver's inbox is full. The driver never waits for a reader or a link.
+// Callbacks from memberlist run under its locks, so they must not block or call it.
+//
+// The lock order is:
+//
+//	pubsubState.mu, pubsubPeer.mu or keyState.mu
+//	mesh.mu
+//	link.mu or pendingSet.mu
+//	streamTable.mu
+//	stream.mu
+//
+// members.mu is never held with another lock. No lock is held during I/O or a call to the driver.
 //
 // # Where to start
 //
-// node.go for the API, driver.go and execute.go for the loop, events.go for what feeds it; mesh.go, dial.go, listen.go and link.go
-// for the links; transport.go and members.go for memberlist; store.go, save.go, backlog.go, journal.go and unsaved.go for nodes.conf,
-// store_raft.go for the Raft file, store_shared.go for that of the shared state. bind.go opens the listeners,
-// duplicate.go keeps out copies of running nodes, relocate.go finds members at new addresses, timeline.go keeps recent events, and debug.go injects faults.
+// Start with node.go for the API. driver.go has the main loop, events.go its inputs, and execute.go
+// its outputs.
+//
+//   - Links: mesh.go, link.go, dial.go and listen.go. bind.go opens the listeners, and tune.go sets
+//     socket options and dial delays.
+//   - Authentication: handshake.go, wire.go (its messages), secret.go (encryption), secrets.go
+//     (accepting a second secret), rekey.go (changing the secret of an open link) and tls.go.
+//   - memberlist: members.go, transport.go and joiner.go.
+//   - Pub/sub: pubsub.go, pubsub_interest.go and pubsub_frame.go.
+//   - nodes.conf: save.go decides when to write it, and store.go and journal.go write it.
+//     backlog.go handles a slow disk, and unsaved.go a start on a full disk. store_raft.go and
+//     store_shared.go write the files for Raft and the shared state.
+//   - duplicate.go rejects copies of running nodes, relocate.go finds members at new addresses,
+//     timeline.go records events, and debug.go injects faults.
 package gossip

@@ -1,24 +1,25 @@
-// Package object holds the value types beyond strings: hashes, lists, sets,
-// sorted sets and streams, as bytes in the arena. It knows neither keys nor
-// locks: whoever calls holds the lock of the slot.
+// Package object implements hashes, lists, sets, sorted sets and streams in arena memory. It does
+// not deal with keys or locks: the caller must hold the slot lock.
 //
-// # Words
+// # Terms
 //
-//   - Value: the bytes of a keyspace entry. While a collection is small they
-//     are a packed form of Redis, a listpack or an intset, byte for byte. Above
-//     Redis' thresholds they are a short struct with the roots of trees.
-//   - Host: the entry, as far as a value may change it: its length and encoding.
-//   - Space: the arena, hash seed and snapshot accounting of a shard of the keyspace.
-//   - Tree: a B+tree whose branches count the cells below them, so that rank and
-//     index take as long as a search. One shape serves every type.
-//   - Cell: an element in a leaf, a string of bytes that the tree does not
-//     look into, with a key of fixed size for its order.
-//   - Name: the part of a cell that orders cells of equal keys.
-//   - Blob: a block of its own for a cell above 512 bytes.
-//   - Epoch: the stamp on a node. A node older than the snapshot that is open
-//     is copied before it is changed.
+//   - Value: the bytes of a keyspace entry. A small collection is packed: it is a listpack or an
+//     intset in exactly Redis' format. Above Redis' thresholds it is big, and its value is a short
+//     struct with the roots of trees.
+//   - Host: the interface through which a value changes the length and encoding of its entry.
+//   - Space: the arena, hash seed and snapshot state of one keyspace shard.
+//   - Tree: a B+tree whose branches count the cells below them, so access by rank or index costs
+//     the same as a search. All types use the same implementation.
+//   - Cell: an element in a leaf. It is an opaque byte string, ordered by a fixed-size key. A
+//     tree's shape describes its keys and cells.
+//   - Name: the part of a cell that orders cells with equal keys.
+//   - Blob: a separate block for a cell above 512 bytes.
+//   - Epoch: a node's generation number, which shows whether the node is older than the open
+//     snapshot.
+//   - Remains: the blocks of a deleted value, which are freed incrementally.
+//   - Evacuation: defragmentation, which moves blocks out of sparsely used arena pages.
 //
-// # Picture
+// # Layout
 //
 //	entry          branch, at most 4 KiB           leaf, at most 2 KiB
 //	+-------+     +--------------------------+    +---------------------------------+
@@ -29,9 +30,8 @@
 //	              +--------------------------+
 //
 //	type        tree                key                        cell
-//	list        by place            -                          element
-//	            nodes of Redis      -                          elements, bytes
-//	            nodes of Redis      -                          elements, bytes
+//	list        by position         -                          element
+//	            quicklist nodes     -                          elements, bytes
 //	set         by member           hash, 4                    member
 //	hash        by field            hash, 4                    field, value, expiry
 //	            by expiry           expiry and hash, 16        -
@@ -40,27 +40,33 @@
 //	stream      by ID               ID, 16                     listpack of entries
 //	            PELs, groups ...    ID or name                 see stream.go
 //
-// Nodes have the size of what is in them, within a sixteenth, so that it does
-// not matter for memory how trees were filled. Cells lie in the order of their
-// keys; the gap beside them makes room at the end that grows.
+// A node's size is within a sixteenth of its contents, so memory use does not depend on the order
+// of insertion. Cells are stored in key order, and the gap leaves room at the end that is growing.
 //
-// # Who owns what
+// # Invariants
 //
-// The entry owns the roots, a tree its nodes, a leaf its blobs. A node is
-// changed in place unless a snapshot needs it; then the path to it is copied
-// and the old nodes are kept in the space's accounting until the snapshot ends. What
-// a reader gets, a cell or a packed element, lies in the arena and dies with
-// the next change.
+// An entry owns its roots, a tree its nodes, and a leaf its blobs. A node is modified in place
+// unless a snapshot needs it. In that case the path to it is copied, and the Space keeps the old
+// nodes until the snapshot ends.
 //
-// An operation that fails for want of memory has changed nothing: new nodes are
-// made from the leaf upwards and linked in last.
+// The cells and packed elements that a read returns alias the arena. They are invalid after the
+// next change.
+//
+// A tree operation that runs out of memory changes nothing, because new nodes are built from the
+// leaf upwards and linked in last.
 //
 // # Where to start
 //
-// host.go, then tree.go (roots, positions, search), leaf.go and branch.go (the
-// bytes), tree_edit.go, tree_split.go and tree_link.go (changes), value.go
-// (freeing, copying and moving whole values). hash.go, list.go, set.go, zset.go
-// and stream.go are the types. registered.go and registered_tree.go let other
-// packages define further types on the same trees, and table.go on arrays of
-// records.
+// Start with host.go, then tree.go for roots, positions and searches.
+//
+//   - leaf.go and branch.go define the node formats. tree_edit.go, tree_split.go and tree_link.go
+//     modify trees. loader.go and tree_load.go build them in bulk.
+//   - hash.go, list.go, set.go and zset.go define and read those types, and the matching *_edit.go
+//     files modify them and change their encoding. Lists are converted in list_convert.go, and
+//     list_nodes.go tracks the quicklist nodes that Redis would have.
+//   - stream.go defines streams. stream_*.go cover consumer groups, pending entries, trimming and
+//     so on.
+//   - value.go frees, copies and defragments whole values. warm.go prefetches elements.
+//   - registered.go and registered_tree.go let other packages define types on the same trees, and
+//     table.go on arrays of fixed-size records.
 package object

@@ -36,6 +36,7 @@
 //	         11000000 int8 | 11000001 int16 | 11000010 int32
 //	         11000011 length packed, length, LZF
 //
+//	kind     contents                         kind     contents
 //	0        string                           14       count, ziplists
 //	1        count, elements                  18       count, (1, element | 2, listpack)
 //	2        count, members                   11 20    intset; listpack

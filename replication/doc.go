@@ -1,45 +1,47 @@
-// Package replication holds what primaries and replicas need to follow each
-// other as Redis does (PSYNC2), without the server around it: the stream of
-// changes, the identity of a history, the decision between partial and full
-// resynchronization, and both ends of the conversation.
+// Package replication implements Redis' replication protocol (PSYNC2) independently of the server:
+// the replication stream, replication IDs, the choice between partial and full resynchronization,
+// and both sides of the handshake. It follows Redis' documentation and the observed behavior of
+// Redis 7.2.
 //
-// # Words
+// A running node uses it through subpackages, whose APIs are unstable. replication/primary feeds
+// replicas, and replication/replica replicates a primary. They share the stream and the IDs in
+// replication/replstate. replication/failover implements FAILOVER.
 //
-//   - Stream: every change as a command in RESP, one after the other. Offset n
-//     is the n-th byte since the history began; a node that has offset n asks
-//     for n+1.
-//   - Block: 64 KiB of the stream. The backlog and every replica that lags share
-//     them; a block is freed when the backlog and all cursors are past it.
-//   - Run: blocks that were filled before they became part of the stream (run.go).
-//   - Backlog: the last part of the stream, kept for replicas that come back.
-//   - Cursor: a position in the stream from which one replica is fed.
-//   - Replid: 40 hex digits that name a history. A promoted replica begins a new
-//     one and keeps the old name (replid2) for what it had received under it.
+// # Terms
+//
+//   - Stream: all writes in order, as commands in RESP. Offset n is its n-th byte, and a replica at
+//     offset n requests n+1.
+//   - History: a stream as identified by its replication ID (replid) of 40 hex digits. A promoted
+//     replica takes a new ID, and keeps the old one (replid2) for the bytes that it had received.
+//     An [Identity] holds both.
+//   - Backlog: the most recent part of the stream, kept for replicas that reconnect.
+//   - Cursor: the position of one reader of the stream, such as a replica.
+//   - Block: 64 KiB of the stream, shared by the backlog and all cursors. It is freed when all have
+//     passed it.
+//   - Run: blocks that are filled first and then linked into the stream, so that copying a large
+//     command delays no other writer.
 //   - Wire: the replica's end of the connection to its primary.
-//   - Payload: the RDB of a full resynchronization, of known length or ended by a
-//     mark.
+//   - Payload: the RDB data of a full resynchronization, delimited by a length or an EOF mark.
 //
-// # The way of a change
+// # Invariants
 //
-// The server appends the bytes under its slot locks (Append), gives the locks
-// back, and calls Wake. A goroutine for each replica writes from its cursor's
-// block to the connection. A replica applies what it reads and appends
-// the same bytes to its own stream (AppendRaw), so that offsets are equal
-// everywhere in a chain.
+// The server calls [Stream.Append] while it holds the slot locks, releases them, and then calls
+// [Stream.Wake]. Each replica is sent the bytes at its cursor. It applies them and appends the same
+// bytes to its own stream with [Stream.AppendRaw], so offsets are equal throughout a chain of
+// replicas.
 //
-// # Purity
+// This package does not log or access the keyspace. It returns Redis' log messages as [Line]
+// values. Only the Wire reads the clock, to set deadlines; other code takes the time as an
+// argument.
 //
-// Nothing here logs or knows the keyspace, and only the wire, which sets
-// deadlines, reads a clock. Other times come as arguments, and what Redis would
-// log comes back as Lines.
+// # Where to start
 //
-// Source: Redis' documentation of replication ("Redis replication", "PSYNC"),
-// and what Redis 7.2 does on the wire.
+// Start with stream.go, which appends, and cursor.go, which reads.
 //
-// A running node does the I/O in two subpackages, whose APIs are unstable:
-// replication/primary serves replicas, and replication/replica replicates a
-// primary. They share the stream and the IDs in replication/replstate.
-//
-// Start reading at stream.go and cursor.go, then decide.go; handshake.go and
-// payload.go for the replica's side, replconf.go and acks.go for the primary's.
+//   - Memory: backlog.go, block.go and run.go.
+//   - The primary's side: decide.go (partial or full resynchronization), replconf.go (REPLCONF and
+//     PSYNC arguments) and acks.go (acknowledgments and WAIT). types.go and version.go determine
+//     which data a replica can load.
+//   - The replica's side: handshake.go, verify.go (the primary's node ID), payload.go and wire.go.
+//   - identity.go changes the replication IDs. rawwait.go waits briefly without the Go scheduler.
 package replication
