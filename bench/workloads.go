@@ -56,6 +56,9 @@ func deployments(keys uint64) []deployment {
 	small := dataset{keys: keys, size: valueSize}
 	tagged := dataset{keys: keys, size: valueSize, tagged: true}
 	set, get := setOf(small), getOf(small)
+	// Every round stores the data again, which is slow with a replica or an AOF. Their cost and that of TLS is per request.
+	few := dataset{keys: max(keys/10, 1), size: valueSize}
+	fewSet, fewGet := setOf(few), getOf(few)
 	large := setOf(dataset{keys: min(keys, largeData/(100<<10)), size: 100 << 10})
 	groups, value := max(keys/keysPerCommand, 1), strings.Repeat("x", valueSize)
 	return []deployment{
@@ -65,10 +68,10 @@ func deployments(keys uint64) []deployment {
 			fixed("MSET of 10", tagged, sameSlot("MSET", groups, false, value)).pipelined(),
 			fixed("MGET of 10", tagged, sameSlot("MGET", groups, false, "")).pipelined(),
 		}},
-		{name: "replica", replica: true, workloads: []workload{set.pipelined(), set, large}},
-		{name: "AOF everysec", args: logged("everysec"), workloads: []workload{set.pipelined(), set}},
-		{name: "AOF always", args: logged("always"), workloads: []workload{set}},
-		{name: "TLS", tls: true, workloads: []workload{set.pipelined(), get.pipelined(), get, large}},
+		{name: "replica", replica: true, workloads: []workload{fewSet.pipelined(), fewSet, large}},
+		{name: "AOF everysec", args: logged("everysec"), workloads: []workload{fewSet.pipelined(), fewSet}},
+		{name: "AOF always", args: logged("always"), workloads: []workload{fewSet}},
+		{name: "TLS", tls: true, workloads: []workload{fewSet.pipelined(), fewGet.pipelined(), fewGet, large}},
 	}
 }
 
