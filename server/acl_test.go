@@ -229,7 +229,7 @@ func TestACLAndProtectedMode(t *testing.T) {
 		reply := httptest.NewRecorder()
 		req := httptest.NewRequest("GET", "/healthz", nil)
 		req.RemoteAddr = remote.String()
-		n.s.page.ServeHTTP(reply, req)
+		n.s.net.page.ServeHTTP(reply, req)
 		require.Equal(t, protected, reply.Code == http.StatusForbidden, rules)
 	}
 }

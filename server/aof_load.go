@@ -84,7 +84,7 @@ func (l *aofLoad) serve() error {
 		s.replayed()
 		return l.load.CreateBase()
 	}
-	s.link.Retained().KeepUnloaded(retained.RDB, s.ks.LastUsedDB() < 0)
+	s.repl.link.Retained().KeepUnloaded(retained.RDB, s.ks.LastUsedDB() < 0)
 	err := l.load.Continue()
 	if err != nil {
 		return err
@@ -111,8 +111,8 @@ func (s *Server) replayed() {
 
 // Opened implements appendonly.Dataset.
 func (l *aofLoad) Opened(f vfs.File) {
-	if !l.s.isLoaded() {
-		l.s.link.NoteFileAge(f)
+	if !l.s.life.isLoaded() {
+		l.s.repl.link.NoteFileAge(f)
 	}
 }
 
@@ -124,7 +124,7 @@ func (l *aofLoad) LoadRDB(in io.Reader, size int64) (rest []byte, err error) {
 	}
 	l.s.ks.Gate(func() {
 		l.s.ks.Install(st)
-		l.s.functions.Set(result.Libraries)
+		l.s.scripting.functions.Set(result.Libraries)
 	})
 	return result.Rest, nil
 }
@@ -166,12 +166,12 @@ func (s *Server) newFileApplier() *applier {
 	k.room = sync.NewCond(&k.mu)
 	k.box.Ring = func() {}
 	s.initConn(&k.conn, k, &listener{Network: "tcp"}, "", "")
-	s.byID.remove(&k.conn)
+	s.clients.byID.remove(&k.conn)
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
 	k.account.Store(&superuser)
 	s.counters.clients.Add(1)
-	return &applier{Input: s.link.NewFileInput(), s: s, k: k}
+	return &applier{Input: s.repl.link.NewFileInput(), s: s, k: k}
 }
 
 // failedInFile is told of every error that a command out of a file had.

@@ -80,7 +80,7 @@ func TestAOFRestarts(t *testing.T) {
 				n.s.Close()
 
 				for range 2 {
-					n = n.again(t, n.s.goroutines, on...)
+					n = n.again(t, n.s.net.goroutines, on...)
 					require.Equal(t, digest, n.dial().do("DEBUG", "DIGEST"))
 					require.Equal(t, "0", n.info("persistence", "rdb_changes_since_last_save"))
 					n.s.Close()

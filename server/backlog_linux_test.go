@@ -13,7 +13,7 @@ func TestBacklog(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start("--tcp-backlog", "7", "--bind", "127.0.0.1")
 		require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "port", freePort(t)))
-		for _, ln := range n.s.listeners.All() {
+		for _, ln := range n.s.net.listeners.All() {
 			if ln.Network != "tcp" {
 				continue
 			}

@@ -52,7 +52,7 @@ func (b *barrier) advanced() {
 func (s *Server) clearedOffset() int64 {
 	end := s.repl.Stream.Offset()
 	cleared := s.aof.ClearedOffset()
-	for _, r := range s.primary.Senders() {
+	for _, r := range s.repl.primary.Senders() {
 		cleared = min(cleared, r.ClearedOffset())
 	}
 	if cleared >= end {
@@ -73,9 +73,8 @@ func (s *Server) cleared() barrierMark {
 	return barrierMark{s.clearedOffset(), s.repl.Commits.Offset()}
 }
 
-// awaitBarrier posts a message once, when the barrier advances. The caller then checks whether it already has.
-func (s *Server) awaitBarrier(to connOwner, m message) {
-	b := &s.barrier
+// await posts a message once, when the barrier advances. The caller then checks whether it already has.
+func (b *barrier) await(to connOwner, m message) {
 	b.mu.Lock()
 	b.waiting = append(b.waiting, barrierWaiter{to, m})
 	b.awaited.Store(true)
@@ -85,12 +84,12 @@ func (s *Server) awaitBarrier(to connOwner, m message) {
 // forwardStream writes the new part of the stream to the replicas and the AOF, and wakes
 // their writers for whatever is left. The worker holds no slot lock.
 func (w *worker) forwardStream() {
-	if !w.wakes {
+	if !w.repl.wakes {
 		return
 	}
-	w.wakes = false
+	w.repl.wakes = false
 	s := w.s
-	for _, r := range s.primary.Senders() {
+	for _, r := range s.repl.primary.Senders() {
 		r.TrySend()
 	}
 	// Only a loop has a whole round of clients to share an fsync.

@@ -18,12 +18,12 @@ func (l *loop) noteHeld(c *conn) { l.held.list = append(l.held.list, c.tr.(*sock
 const forwardAt = 256 << 10
 
 func (l *loop) hasMuchToForward() bool {
-	return l.w.wakes && l.s.repl.Stream.Offset()-l.held.forwarded >= forwardAt
+	return l.w.repl.wakes && l.s.repl.Stream.Offset()-l.held.forwarded >= forwardAt
 }
 
 // passBarrier forwards the writes of the round and sends the replies that may leave.
 func (l *loop) passBarrier() {
-	if l.w.wakes {
+	if l.w.repl.wakes {
 		l.held.forwarded = l.s.repl.Stream.Offset()
 		l.w.x.Leave() // the global lock must not wait for the disk
 		l.w.forwardStream()
@@ -47,7 +47,7 @@ func (l *loop) passBarrier() {
 	l.held.list = still
 	if len(still) > 0 && !l.held.awaiting {
 		l.held.awaiting = true
-		l.s.awaitBarrier(l, message{kind: messageCall, call: func() { l.held.awaiting = false }})
+		l.s.barrier.await(l, message{kind: messageCall, call: func() { l.held.awaiting = false }})
 		if now := l.s.cleared(); slices.ContainsFunc(still, func(k *sock) bool { return now.covers(k.held.parts[0].until) }) {
 			l.s.barrier.advanced() // that happened before the loop was listed
 		}

@@ -39,7 +39,7 @@ func TestRepliesWaitForTheAOFWrite(t *testing.T) {
 		withStallFS(t, policy, func(t *testing.T, n *testNode, fs *stallfs.FS) {
 			pusher, popper, reader := n.dial(), n.dial(), n.dial()
 			popper.send("BLPOP", "list", "0")
-			eventually(t, func() bool { return n.s.blocked.Load() == 1 })
+			eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 			resume := fs.Writes.Stall(t)
 			pusher.send("RPUSH", "list", "a", "b")
 			eventually(t, fs.Writes.Reached)
@@ -182,7 +182,7 @@ func TestBlockedClientIsNotServedFromExpiredKey(t *testing.T) {
 	n := startNode(t, false)
 	c, popper := n.dial(), n.dial()
 	popper.send("BLPOP", "list", "0")
-	eventually(t, func() bool { return n.s.blocked.Load() == 1 })
+	eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 	for _, line := range []string{"MULTI", "RPUSH list old", "PEXPIRE list 1", "DEBUG SLEEP 0.02", "EXEC", "RPUSH list new"} {
 		c.do(strings.Fields(line)...)
 	}
@@ -197,7 +197,7 @@ func TestWaitAOFEndsWhenAOFIsDisabled(t *testing.T) {
 		c.do("INCR", "n")
 		c.send("WAITAOF", "1", fmt.Sprint(replicas), "0")
 	}
-	eventually(t, func() bool { return n.s.blocked.Load() == 2 })
+	eventually(t, func() bool { return n.s.clients.blocked.Load() == 2 })
 	require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "appendonly", "no"))
 	for _, c := range clients {
 		require.Equal(t, "-ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.", c.read())

@@ -153,7 +153,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 		if !st.locked { // it was timed alone
 			w.beginRun(ran)
 		}
-		if len(w.deferred) > 0 {
+		if len(w.blocked.deferred) > 0 {
 			w.unlockSteps(steps)
 			w.serveDeferred(c)
 		}
@@ -174,7 +174,7 @@ func (w *worker) beginRun(from int) {
 	b := &w.batch
 	b.run = run{from: from, began: w.last}
 	if from < b.n {
-		b.run.calls = w.perCmd[b.steps[from].spec.ID()].calls
+		b.run.calls = w.meter.perCmd[b.steps[from].spec.ID()].calls
 	}
 }
 
@@ -186,10 +186,10 @@ func (w *worker) endRun(c *conn, upTo int) {
 		return
 	}
 	steps := w.batch.steps[r.from:upTo]
-	st := &w.perCmd[steps[0].spec.ID()]
+	st := &w.meter.perCmd[steps[0].spec.ID()]
 	nanos := w.tick() - r.began
 	st.nanos += nanos
-	w.stats.commandNanos += nanos
+	w.meter.stats.commandNanos += nanos
 	if u := w.s.env.Usage.Load(); u != nil && len(steps) == 1 && steps[0].locked {
 		u[steps[0].key.Slot].CPU += nanos
 	}

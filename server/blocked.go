@@ -89,14 +89,14 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 		w.s.counters.blockedFor.Add(1)
 	}
 	if c.parked == parkOffload {
-		w.waits = b // the loop will be told
+		w.blocked.waits = b // the loop will be told
 		w.releaseClient(c)
 	} else {
 		c.parked = parkBlocked
 	}
 	c.lastCmd = spec
 	c.block.Store(b)
-	w.s.blocked.Add(1)
+	w.s.clients.blocked.Add(1)
 	for i := range b.keys {
 		w.s.ks.Block(b.db, b.keys[i].slot, b.keys[i].name, b)
 	}
@@ -104,7 +104,7 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 		w.s.redirectBlocked()
 	}
 	if acks, ok := b.want.For.(*primary.AckWait); ok {
-		if !w.s.primary.AddWait(acks, b) { // it came meanwhile
+		if !w.s.repl.primary.AddWait(acks, b) { // it came meanwhile
 			defer w.s.endWait(b, w.s.ackReply(b))
 		}
 	}
@@ -117,8 +117,8 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 // end, and the loop resume the client, before the worker has finished.
 func (w *worker) releaseClient(c *conn) {
 	w.appendEffects()
-	messages := slices.Concat(w.own, w.ownLast)
-	w.current, w.own, w.ownLast = nil, nil, nil
+	messages := slices.Concat(w.outbox.own, w.outbox.ownLast)
+	w.current, w.outbox.own, w.outbox.ownLast = nil, nil, nil
 	if len(messages) > 0 {
 		w.push(c, messages)
 	}
@@ -185,9 +185,9 @@ func (s *Server) waitEnds(b *blocking) {
 	if b.retry != nil {
 		b.retry.Stop()
 	}
-	s.blocked.Add(-1)
+	s.clients.blocked.Add(-1)
 	if acks, ok := b.want.For.(*primary.AckWait); ok {
-		s.primary.CancelWait(acks)
+		s.repl.primary.CancelWait(acks)
 	}
 }
 
@@ -215,18 +215,18 @@ func (w *worker) served(c *conn, m message) {
 	w.unqueue(m.wait)
 	c.frozen = nil
 	if e := m.wait.denied; e != nil {
-		w.perCmd[m.wait.spec.ID()].rejected++
+		w.meter.perCmd[m.wait.spec.ID()].rejected++
 		w.s.logDenial(c, *e, m.wait.args)
 	} else {
 		c.commands++
-		w.stats.commands++
-		w.perCmd[m.wait.spec.ID()].calls++
+		w.meter.stats.commands++
+		w.meter.perCmd[m.wait.spec.ID()].calls++
 		w.chargeWait(m.wait, len(m.data))
 	}
 	mark := len(w.w.Buf)
 	if text := m.wait.failed; text == "" || !w.framed(c, m.wait.spec, text+command.ProxyStreamIDs(m.wait.spec, m.wait.args)) {
 		if w.w.Buf = append(w.w.Buf, m.data...); text != "" {
-			w.perCmd[m.wait.spec.ID()].failed++
+			w.meter.perCmd[m.wait.spec.ID()].failed++
 			w.countError(text)
 		}
 	}
@@ -270,7 +270,7 @@ func (s *Server) handleClientUnblock(x *command.Ctx) {
 		return
 	}
 	ended := int64(0)
-	if c := s.byID.find(id); c != nil {
+	if c := s.clients.byID.find(id); c != nil {
 		if b := c.block.Load(); b != nil {
 			reply := s.lateReply(b)
 			if withError {
@@ -287,7 +287,7 @@ func (s *Server) handleClientUnblock(x *command.Ctx) {
 // redirectBlocked ends the waits for keys of slots that this node does not
 // serve any more. The slot table has changed.
 func (s *Server) redirectBlocked() {
-	if s.blocked.Load() == 0 {
+	if s.clients.blocked.Load() == 0 {
 		return
 	}
 	s.pool.goUse(func(w *worker) {
@@ -309,7 +309,7 @@ func (s *Server) redirectBlocked() {
 // routeBlocked is the redirect that a waiting client gets, "" while its keys
 // are served here. Its slots are locked.
 func (w *worker) routeBlocked(b *blocking) string {
-	w.fenced = !w.leases() // as in refused
+	w.lease.fenced = !w.leases() // as in refused
 	t := w.s.table.Load()
 	if t == nil {
 		return ""

@@ -16,12 +16,12 @@ func TestBlockedClientsDuringSlotMigration(t *testing.T) {
 		sourceID, targetID := source.s.bus.node.View().MyID(), target.s.bus.node.View().MyID()
 		port := fmt.Sprint(target.s.cfg.Int("port"))
 		block := func(n *testNode, command string) *testClient {
-			c, before := n.dial(), n.s.blocked.Load()
+			c, before := n.dial(), n.s.clients.blocked.Load()
 			if n == target {
 				require.Equal(t, "+OK", c.do("ASKING"))
 			}
 			c.send(strings.Fields(command)...)
-			eventually(t, func() bool { return n.s.blocked.Load() > before })
+			eventually(t, func() bool { return n.s.clients.blocked.Load() > before })
 			return c
 		}
 		require.Equal(t, "+OK", a.do("XGROUP", "CREATE", "{b}s", "g", "$", "MKSTREAM"))

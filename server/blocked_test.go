@@ -13,9 +13,9 @@ import (
 // blocks sends a command that has to wait, and returns when it does.
 func (n *testNode) blocks(c *testClient, args ...string) {
 	n.t.Helper()
-	before := n.s.blocked.Load()
+	before := n.s.clients.blocked.Load()
 	c.send(args...)
-	eventually(n.t, func() bool { return n.s.blocked.Load() == before+1 })
+	eventually(n.t, func() bool { return n.s.clients.blocked.Load() == before+1 })
 }
 
 func TestBlockedClients(t *testing.T) {
@@ -46,7 +46,7 @@ func TestBlockedClients(t *testing.T) {
 			for range 3 {
 				require.Equal(t, "(null *)", a.read())
 			}
-			require.EqualValues(t, 0, n.s.blocked.Load())
+			require.EqualValues(t, 0, n.s.clients.blocked.Load())
 		})
 		t.Run("a chain of moves", func(t *testing.T) {
 			n.blocks(a, "BLMOVE", "x", "y", "LEFT", "LEFT", "0")
@@ -102,7 +102,7 @@ func TestBlockedClients(t *testing.T) {
 			d := n.dial()
 			n.blocks(d, "BLPOP", "k", "k2", "0")
 			require.NoError(t, d.nc.Close())
-			eventually(t, func() bool { return n.s.blocked.Load() == 0 && n.s.ks.WaitedKeys() == 0 })
+			eventually(t, func() bool { return n.s.clients.blocked.Load() == 0 && n.s.ks.WaitedKeys() == 0 })
 		})
 	})
 }
@@ -168,7 +168,7 @@ func TestPushedWhileAPooledWorkerBlocks(t *testing.T) {
 	c.block.Store(b)
 	w.deliver(message{kind: messageBlocked, c: c, wait: b})
 	require.Equal(t, "+message\r\n", string(m.sent))
-	require.Zero(t, w.s.outBytes.Load())
+	require.Zero(t, w.s.clients.outBytes.Load())
 	require.Equal(t, parkBlocked, c.parked)
 	c.block.Store(nil)
 }

@@ -34,7 +34,7 @@ func (s *Server) openBus() (err error) {
 	b.Member, err = member.Start(member.Options{
 		Config: s.cfg, Log: s.log, Host: memberHost{s}, Keyspace: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
 		Bus: gossip.Config{
-			FS: s.fs, DialControl: s.dialControl, TLS: gossip.TLS{Server: s.tls.PeerConfig, Client: s.tls.ClientConfig},
+			FS: s.fs, DialControl: s.net.dialControl, TLS: gossip.TLS{Server: s.net.tls.PeerConfig, Client: s.net.tls.ClientConfig},
 			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
@@ -45,7 +45,7 @@ func (s *Server) openBus() (err error) {
 	b.node = b.Node()
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
-	s.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})
+	s.repl.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})
 	s.initSlotMigrations(s.connectSharing())
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is
 		s.becomeReplica()
@@ -66,7 +66,7 @@ type memberHost struct{ s *Server }
 
 func (h memberHost) Data() cluster.Data     { return h.s.clusterData() }
 func (h memberHost) Gate(f func())          { h.s.ks.Gate(f) }
-func (h memberHost) Replicas() int          { return h.s.primary.ReplicaCount() }
+func (h memberHost) Replicas() int          { return h.s.repl.primary.ReplicaCount() }
 func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
 
 func (h memberHost) AwaitCommit(end time.Time) bool { return h.s.awaitCommit(end) }
@@ -113,7 +113,7 @@ func (b *bus) silent() bool { return b.s.life.watchdog.Blocked() || b.stuck() }
 // empty deletes everything: the node was a replica and is a primary without slots
 // now.
 func (b *bus) empty() {
-	replicated := b.s.functions.Load()
+	replicated := b.s.scripting.functions.Load()
 	b.s.tasks.Go(func() {
 		b.s.followNobody("the node was reset")
 		b.s.ks.Gate(func() { b.s.dropLibraries(replicated) })
@@ -140,7 +140,7 @@ func (b *bus) dropNow(set *slots.Set) bool {
 		return false
 	}
 	if b.s.judgeSlot(false).Action == discard.Retain {
-		b.s.link.RetainSlots(set)
+		b.s.repl.link.RetainSlots(set)
 	}
 	b.s.clearSlots(set, b.isLost)
 	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {

@@ -124,5 +124,5 @@ func TestReplicaWithRenamedClusterCommand(t *testing.T) {
 	require.Equal(t, "+OK", rc.do("CLUSTER", "MEET", "127.0.0.1", port))
 	rc.awaitNodesText(id)
 	require.Equal(t, "+OK", rc.do("CLUSTER", "REPLICATE", id))
-	until(t, "the replication link", replica.s.link.Up)
+	until(t, "the replication link", replica.s.repl.link.Up)
 }

@@ -66,7 +66,7 @@ func (s *Server) bindClientLimit(c *config.Config) {
 		if limit > 0 {
 			limit = max(limit, leastClientsMax)
 		}
-		was := s.clients.bytes.Swap(limit)
+		was := s.clients.limit.bytes.Swap(limit)
 		if limit != was && s.life.started.Load() {
 			s.weighAll()
 		}
@@ -79,14 +79,14 @@ func (s *Server) weighAll() {
 	for _, l := range s.loops {
 		l.post(message{kind: messageCall, call: func() { l.each(func(c *conn) { l.worker().weigh(c) }) }})
 	}
-	for _, k := range s.streams.list() {
+	for _, k := range s.net.streams.list() {
 		s.tasks.Go(func() { k.drive(func(w *worker) { w.weigh(&k.conn) }) })
 	}
 }
 
 // clientMemory is the bytes of all connections.
 func (s *Server) clientMemory() int64 {
-	n := s.accounting.bytes.Load()
+	n := s.clients.accounting.bytes.Load()
 	for _, l := range s.loops {
 		n += l.accounting.bytes.Load()
 	}
@@ -134,17 +134,17 @@ func (w *worker) weigh(c *conn) {
 		c.weight.bytes.Store(n)
 		c.weight.accounting.bytes.Add(d)
 	}
-	if limit := w.s.clients.bytes.Load(); limit > 0 || c.weight.class.Load() != 0 {
-		w.s.clients.rank(c, limit > 0 && !c.closing && !c.sparedEviction())
+	if limit := w.s.clients.limit.bytes.Load(); limit > 0 || c.weight.class.Load() != 0 {
+		w.s.clients.limit.rank(c, limit > 0 && !c.closing && !c.sparedEviction())
 		w.s.evictClients(limit)
 	}
 }
 
 // unweigh takes a connection that is closed out of the accounting.
-func (s *Server) unweigh(c *conn) {
-	s.clients.rank(c, false)
+func (cs *clientSet) unweigh(c *conn) {
+	cs.limit.rank(c, false)
 	c.weight.accounting.bytes.Add(-c.weight.bytes.Swap(0))
-	s.clients.leaving.Add(-c.weight.leaving.Swap(0))
+	cs.limit.leaving.Add(-c.weight.leaving.Swap(0))
 }
 
 // rank moves the connection to the class of its size, or out of all.
@@ -178,7 +178,7 @@ func (l *clientLimit) moveLocked(c *conn, class int32) {
 // evictClients closes connections, the largest first, until the rest is within
 // the limit.
 func (s *Server) evictClients(limit int64) {
-	l := &s.clients
+	l := &s.clients.limit
 	if limit <= 0 || s.clientMemory()-l.leaving.Load() <= limit {
 		return
 	}
@@ -208,7 +208,7 @@ func (w *worker) evictClient(c *conn) {
 		w.closeForOutput(c)
 		return
 	case c.weight.leaving.Load() == 0: // else evictClients has counted it
-		w.s.clients.evicted.Add(1)
+		w.s.clients.limit.evicted.Add(1)
 	}
 	w.s.log.Notice("Evicting client: %s", c.describe())
 	w.hangUp(c)

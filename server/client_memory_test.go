@@ -39,7 +39,7 @@ func TestMaxMemoryClients(t *testing.T) {
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-clients", "4mb"))
 		eventually(t, func() bool { return n.s.counters.clients.Load() <= 6 })
 		eventually(t, func() bool { return c.field("memory", "mem_clients_normal") <= 4<<20 })
-		eventually(t, func() bool { return n.s.clients.leaving.Load() == 0 })
+		eventually(t, func() bool { return n.s.clients.limit.leaving.Load() == 0 })
 		gone := c.field("stats", "evicted_clients")
 		require.Contains(t, []int64{1, 2, 3}, gone)
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-clients", "1"), "as little as 128 KiB")
@@ -69,15 +69,15 @@ func TestMaxMemoryClientsPercent(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-clients", "10%")
 		c := n.dial()
-		require.Zero(t, n.s.clients.bytes.Load())
+		require.Zero(t, n.s.clients.limit.bytes.Load())
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", "50mb"))
-		require.EqualValues(t, 5<<20, n.s.clients.bytes.Load())
+		require.EqualValues(t, 5<<20, n.s.clients.limit.bytes.Load())
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 1<<20)))
 		reader := n.dial()
 		reader.raw(strings.Repeat(encode("GET", "k"), 30))
 		eventually(t, func() bool { return c.field("stats", "evicted_clients") == 1 })
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", "0"))
-		require.Zero(t, n.s.clients.bytes.Load())
+		require.Zero(t, n.s.clients.limit.bytes.Load())
 	})
 }
 

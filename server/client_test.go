@@ -117,7 +117,7 @@ func TestPauseAll(t *testing.T) {
 		eventually(t, func() bool { return n.s.pause.Blocked.Load() == 4 })
 		b.raw(encode("ECHO", "more"))
 		require.NoError(t, leaver.nc.Close())
-		if !n.s.goroutines { // there the goroutine sees it afterwards
+		if !n.s.net.goroutines { // there the goroutine sees it afterwards
 			eventually(t, func() bool { return n.s.pause.Blocked.Load() == 3 })
 		}
 		n.s.pause.End()
@@ -209,7 +209,7 @@ func TestLeavingTransactions(t *testing.T) {
 		require.Equal(t, "+QUEUED", c.do("SET", "a", "1"))
 		require.Equal(t, "+RESET", c.do("RESET"))
 		require.Equal(t, "-ERR EXEC without MULTI", c.do("EXEC"))
-		require.Zero(t, n.s.watching.Load())
+		require.Zero(t, n.s.clients.watching.Load())
 		require.Equal(t, "+OK", c.do("MULTI"))
 		require.Equal(t, "+QUEUED", c.do("HELLO", "3"))
 		require.Equal(t, "+QUEUED", c.do("GET", "a"))
@@ -306,7 +306,7 @@ func TestSoftOutputLimit(t *testing.T) {
 		eventually(t, func() bool {
 			return strings.Contains(other.do("INFO", "stats"), "client_output_buffer_limit_disconnections:1\\r")
 		})
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 && n.s.outBytes.Load() == 0 })
+		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 && n.s.clients.outBytes.Load() == 0 })
 	})
 }
 

@@ -59,7 +59,7 @@ func (s *Server) handleClientList(x *command.Ctx) {
 			v.ArgvMem = lengthOf(x.Args)
 		}
 	}
-	list.Reply(x.W, shown, s.start)
+	list.Reply(x.W, shown, s.start.time)
 }
 
 func (s *Server) knowsUser(name []byte) bool { return s.access.Users.Find(string(name)) != nil }
@@ -73,7 +73,7 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 	}
 	killed := int64(0)
 	for _, v := range s.views(workerOf(x), self) {
-		if !kill.Matches(v.InfoSince(s.start), self.ID) {
+		if !kill.Matches(v.InfoSince(s.start.time), self.ID) {
 			continue
 		}
 		killed++
@@ -105,6 +105,6 @@ func (s *Server) kill(c *conn) {
 		m.Close()
 	}
 	s.obs.monitors.remove(c)
-	s.primary.CutOff(c.ID)
+	s.repl.primary.CutOff(c.ID)
 	c.owner.post(message{kind: messageHangUp, c: c})
 }

@@ -15,7 +15,7 @@ type clientView struct {
 }
 
 // String is the connection's line of CLIENT LIST, without line end.
-func (v *clientView) String() string { return v.Line(v.c.s.start) }
+func (v *clientView) String() string { return v.Line(v.c.s.start.time) }
 
 // view describes the connection; its owner calls it.
 func (c *conn) view(s *Server) *clientView {
@@ -134,7 +134,7 @@ func (s *Server) views(w *worker, self *conn) []*clientView {
 			at = next
 		}
 	}
-	for _, k := range s.streams.list() {
+	for _, k := range s.net.streams.list() {
 		if &k.conn == self {
 			collect(self)
 			continue

@@ -52,7 +52,7 @@ func (s *Server) refuseFewerDatabases(r *replication.Replconf) string {
 
 // HasKeysOutsideDB0 implements cluster.Keyspace. Any slot may have such keys while data is being loaded.
 func (h memberHost) HasKeysOutsideDB0(slot slots.Slot) bool {
-	if !h.s.isLoaded() {
+	if !h.s.life.isLoaded() {
 		return true
 	}
 	for db, p := range h.s.ks.SlotParts(slot) {

@@ -67,7 +67,7 @@ func TestClusterDatabasesKeyByKey(t *testing.T) {
 	waiting := a.dial()
 	require.Equal(t, "+OK", waiting.do("SELECT", "3"))
 	waiting.send("BLPOP", "{b}list", "0")
-	eventually(t, func() bool { return a.s.blocked.Load() == 1 })
+	eventually(t, func() bool { return a.s.clients.blocked.Load() == 1 })
 
 	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK")
 	a.expect("CLUSTER SETSLOT 3300 MIGRATING "+b.id, "+OK", "GET {b}1", "-ASK", "SELECT 1", "+OK", "GET {b}1", `"x"`, "GET {b}2", "-ASK",
@@ -93,7 +93,7 @@ func TestClusterDatabasesAtomicMigration(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	for i, primary := range []dbNode{a, b} {
 		nodes[2+i].expect("CLUSTER REPLICATE "+primary.id, "+OK")
-		eventually(t, nodes[2+i].s.link.Up)
+		eventually(t, nodes[2+i].s.repl.link.Up)
 	}
 	// Each counter is incremented before, during and after the migration.
 	var rounds atomic.Int64
@@ -187,7 +187,7 @@ func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
 	a.expect("REPLCONF capa cluster-databases=0", "not an integer")
 	standalone := startNode(t, false)
 	require.Equal(t, "+OK", standalone.dial().do("REPLICAOF", "127.0.0.1", a.port))
-	eventually(t, standalone.s.link.Up)
+	eventually(t, standalone.s.repl.link.Up)
 
 	// The key must not arrive in database 0 instead.
 	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK", "ASKING", "+OK", "SET {b}k old", "+OK")

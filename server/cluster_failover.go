@@ -14,9 +14,9 @@ import (
 // fence reads until when the node may serve its slots, on the clock of w.last. It is asked
 // after every wait.
 func (w *worker) fence() {
-	w.leased = math.MaxInt64
+	w.lease.until = math.MaxInt64
 	if w.s.bus != nil {
-		w.leased = w.last + int64(w.s.bus.Leased())
+		w.lease.until = w.last + int64(w.s.bus.Leased())
 	}
 }
 
@@ -24,22 +24,22 @@ func (w *worker) fence() {
 // may have lost them meanwhile, wherever it was: so commands look after their input was
 // read, and replies before they leave.
 func (w *worker) leases() bool {
-	if w.last >= w.leased {
+	if w.last >= w.lease.until {
 		w.fence() // there may be news
-		if w.last >= w.leased && w.s.bus.node.AwaitLease() {
+		if w.last >= w.lease.until && w.s.bus.node.AwaitLease() {
 			w.tick() // waiting is not the command's time
 			w.fence()
 		}
 	}
-	return w.last < w.leased
+	return w.last < w.lease.until
 }
 
 // outlived reports whether replies that are about to leave may have been another node's to
 // give when their commands ran. Their client hears nothing, as if the node had died.
 func (w *worker) outlived() bool {
-	owed := w.needsLease
-	w.needsLease = false
-	return owed && w.last >= w.leased && (!w.leases() || w.s.busReplica())
+	owed := w.lease.needed
+	w.lease.needed = false
+	return owed && w.last >= w.lease.until && (!w.leases() || w.s.busReplica())
 }
 
 // published is told of each view by the driver of the bus.
@@ -61,8 +61,8 @@ func (b *bus) published(v *cluster.View) {
 	b.topologyChanged()
 	b.s.slotMoves.FollowAutopilot(v)
 	b.s.shared.Wake()
-	if b.s.proxy != nil {
-		b.s.proxy.SetView(v)
+	if b.s.net.proxy != nil {
+		b.s.net.proxy.SetView(v)
 	}
 }
 
@@ -81,7 +81,7 @@ func (b *bus) apply() {
 
 // clusterData is what the node tells the cluster of its data.
 func (s *Server) clusterData() cluster.Data {
-	loading := !s.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
+	loading := !s.life.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
 	id := s.repl.Identity()
 	d := cluster.Data{Offset: s.repl.Stream.Offset(), Loading: loading}
 	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
@@ -90,23 +90,23 @@ func (s *Server) clusterData() cluster.Data {
 		return d
 	}
 	d.Unsaved = !s.aof.Covers(d.Offset)
-	joined := s.link.Joined()
-	d.Diverged = s.link.Diverged() != ""
-	d.Synced = s.link.Resumes() && (d.Offset > 0 || joined)
-	if host, port, ok := s.link.Primary(); ok && joined {
+	joined := s.repl.link.Joined()
+	d.Diverged = s.repl.link.Diverged() != ""
+	d.Synced = s.repl.link.Resumes() && (d.Offset > 0 || joined)
+	if host, port, ok := s.repl.link.Primary(); ok && joined {
 		d.FromPrimary = s.bus != nil && s.bus.IsPrimaryAddress(host, port)
 	}
 	if !d.Synced {
 		d.Offset = 0
 	}
-	d.Silence = s.link.DataAge()
+	d.Silence = s.repl.link.DataAge()
 	return d
 }
 
 // AwaitPromotion waits until a node that has become a primary in its cluster accepts writes.
 // CLUSTER FAILOVER TAKEOVER calls it before it replies. The world must not be stopped.
 func (s *Server) AwaitPromotion() {
-	for s.isLoaded() && !s.ending() && !s.busReplica() {
+	for s.life.isLoaded() && !s.ending() && !s.busReplica() {
 		if !s.repl.Replica.Load() {
 			s.bus.apply()
 			return

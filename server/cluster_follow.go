@@ -16,7 +16,7 @@ import (
 // ends, from when its data is there.
 func (s *Server) followTopology() {
 	select {
-	case <-s.loaded:
+	case <-s.life.loaded:
 	case <-s.life.stopping:
 		return
 	}
@@ -25,7 +25,7 @@ func (s *Server) followTopology() {
 	owned := s.shardSlots()
 	for {
 		if now := time.Now(); s.bus.node.Leased() > 0 && !s.busReplica() {
-			s.link.NoteServing(now)
+			s.repl.link.NoteServing(now)
 		}
 		select {
 		case <-second.C:
@@ -33,7 +33,7 @@ func (s *Server) followTopology() {
 		case <-s.bus.topology:
 			s.noteGainedSlots(owned)
 			if s.busReplica() {
-				_, _, follows := s.link.Primary()
+				_, _, follows := s.repl.link.Primary()
 				if host, port := s.bus.PrimaryAddress(follows); port != 0 {
 					s.follow(host, port, "cluster topology change")
 					s.bus.HistoryBegins() // a demoted primary may be asked to take over again at once

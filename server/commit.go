@@ -39,31 +39,31 @@ func (b *bus) applyCommitRule(v *cluster.View) {
 }
 
 // concernsData reports whether a command's reply may depend on the data set.
-func (s *Server) concernsData(spec *command.Spec) bool {
-	return accessesKeys(spec) || spec == s.execSpec || spec.Cats&command.CatScripting != 0 && !spec.Is(command.AllowBusy) ||
+func (k *knownSpecs) concernsData(spec *command.Spec) bool {
+	return accessesKeys(spec) || spec == k.exec || spec.Cats&command.CatScripting != 0 && !spec.Is(command.AllowBusy) ||
 		spec.Name == "getkeysinslot" || spec.Name == "countkeysinslot"
 }
 
 // beginReplies starts to follow what the replies to a client's commands need. The buffer is empty.
 func (w *worker) beginReplies(c *conn) {
 	c.losses = w.s.repl.Commits.Losses()
-	if w.needs.exactFor, w.needs.offset = nil, commit.Unknown; len(w.w.Buf) == 0 {
-		w.needs.exactFor = c
+	if w.repl.needs.exactFor, w.repl.needs.offset = nil, commit.Unknown; len(w.w.Buf) == 0 {
+		w.repl.needs.exactFor = c
 	}
 }
 
 // noteCommand records a command that has just run, with its slots still locked. wrote says that it had effects.
 func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
-	n, t := &w.needs, w.s.repl.Commits
+	n, t := &w.repl.needs, w.s.repl.Commits
 	if !t.Synchronous() {
 		n.wroteAll = n.wroteAll || wrote // the mode may begin before the effects are appended
-		if n.exactFor != nil && (wrote || w.s.concernsData(spec)) {
+		if n.exactFor != nil && (wrote || w.s.specs.concernsData(spec)) {
 			n.exactFor = nil
 		}
 		return
 	}
 	// The commands of a transaction or a script are noted one by one.
-	wraps := spec == w.s.execSpec || runsScript(spec)
+	wraps := spec == w.s.specs.exec || runsScript(spec)
 	keyed := !wraps && len(w.cx.Keys) > 0 && !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate && spec.Roams == nil
 	switch {
 	case wrote && keyed:
@@ -73,7 +73,7 @@ func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
 		}
 	case wrote:
 		n.exactFor, n.wroteAll = nil, n.wroteAll || !wraps
-	case !w.s.concernsData(spec):
+	case !w.s.specs.concernsData(spec):
 	case keyed:
 		for i := range w.cx.Keys {
 			n.offset = max(n.offset, t.LastWrite(uint16(w.cx.Keys[i].Slot)))
@@ -85,7 +85,7 @@ func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
 
 // noteAppended records the offset of the worker's effects for readers of their slots, which are still locked.
 func (w *worker) noteAppended(offset int64) {
-	n, t := &w.needs, w.s.repl.Commits
+	n, t := &w.repl.needs, w.s.repl.Commits
 	if t.Synchronous() {
 		for _, slot := range n.wrote {
 			t.Wrote(uint16(slot), offset)
@@ -116,8 +116,8 @@ func (w *worker) commitNeeded(c *conn) int64 {
 	switch {
 	case !w.s.repl.Commits.Synchronous():
 		return commit.Unknown
-	case c != nil && w.needs.exactFor == c:
-		return min(w.needs.offset, w.s.repl.Stream.Offset())
+	case c != nil && w.repl.needs.exactFor == c:
+		return min(w.repl.needs.offset, w.s.repl.Stream.Offset())
 	}
 	return w.s.repl.Stream.Offset()
 }
@@ -125,7 +125,7 @@ func (w *worker) commitNeeded(c *conn) int64 {
 // lostWrites reports whether the node was demoted after the client's commands began, so that their replies may describe
 // writes that the new primary lacks. The client must then get no reply. Call it after holds.
 func (w *worker) lostWrites(c *conn) bool {
-	return c.losses != w.s.repl.Commits.Losses() && (w.needs.exactFor != c || w.needs.offset != commit.Unknown)
+	return c.losses != w.s.repl.Commits.Losses() && (w.repl.needs.exactFor != c || w.repl.needs.offset != commit.Unknown)
 }
 
 // closeIfUncommitted closes a client whose oldest held reply has waited two node timeouts, and at least two seconds,

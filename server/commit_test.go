@@ -83,7 +83,7 @@ func TestBlockedClientsAndFlushesWaitForTheirCommit(t *testing.T) {
 	p, r := startSyncPair(t)
 	blocked, reader := p.dial(), p.dial()
 	blocked.send("BLPOP", "queue", "0")
-	until(t, "the client blocks", func() bool { return p.s.blocked.Load() == 1 })
+	until(t, "the client blocks", func() bool { return p.s.clients.blocked.Load() == 1 })
 	resume := stall(t, r)
 	pusher := sendHeld(t, p, []string{"RPUSH", "queue", "job"})
 	flusher := sendHeld(t, p, []string{"FLUSHALL"})
@@ -132,9 +132,9 @@ func TestHeldRepliesAreBounded(t *testing.T) {
 	const reads = 3 * maxUncommitted >> 20
 	c := sendHeld(t, p, []string{"SET", "{a}", "1"})
 	c.raw(strings.Repeat(encode("GET", "b"), reads))
-	until(t, "the limit", func() bool { return p.s.outBytes.Load() > maxUncommitted })
+	until(t, "the limit", func() bool { return p.s.clients.outBytes.Load() > maxUncommitted })
 	require.True(t, c.quiet())
-	require.Less(t, p.s.outBytes.Load(), int64(maxUncommitted+18<<20), "the limit and one batch")
+	require.Less(t, p.s.clients.outBytes.Load(), int64(maxUncommitted+18<<20), "the limit and one batch")
 	resume()
 	require.Equal(t, "+OK", c.read())
 	for range reads {

@@ -80,7 +80,7 @@ func (n *testNode) keepAlive(t *testing.T, peer string) (on, idle int, ok bool) 
 			})
 		})
 	}
-	for _, k := range n.s.streams.list() {
+	for _, k := range n.s.net.streams.list() {
 		if tcp, isTCP := k.nc.(*net.TCPConn); isTCP && k.addr == peer {
 			raw, err := tcp.SyscallConn()
 			require.NoError(t, err)

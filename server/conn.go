@@ -130,7 +130,7 @@ func (c *conn) reads() bool {
 // data may be the loop's read buffer: what cannot run yet is copied.
 func (w *worker) feed(c *conn, data []byte) {
 	c.active = w.tick() // reading is not the next command's time
-	w.countInput(c, len(data))
+	w.meter.countInput(c, len(data))
 	if c.closing { // the client may not read its last replies before it has written everything
 		return
 	}
@@ -154,15 +154,9 @@ func (w *worker) feed(c *conn, data []byte) {
 // fed is feed for n bytes that were read straight into c.in.
 func (w *worker) fed(c *conn, n int) {
 	c.active = w.tick()
-	w.countInput(c, n)
+	w.meter.countInput(c, n)
 	w.pump(c)
 	w.checkQuery(c)
-}
-
-func (w *worker) countInput(c *conn, n int) {
-	c.netIn += int64(n)
-	w.stats.netIn += int64(n)
-	w.stats.reads++
 }
 
 // checkQuery closes a client whose unfinished command and queued transaction
@@ -253,7 +247,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		if len(args) == 0 {
 			consumed += n
 			if c.replica != nil {
-				w.s.primary.Heard(c.replica)
+				w.s.repl.primary.Heard(c.replica)
 			}
 			continue
 		}
@@ -271,10 +265,10 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			continue
 		}
 		w.mark = len(w.w.Buf) // eviction may advance it
-		w.unparsed = data[consumed+n:]
+		w.handOff.unparsed = data[consumed+n:]
 		v := w.execute(c, args)
-		w.unparsed = nil
-		if w.handedOff {
+		w.handOff.unparsed = nil
+		if w.handOff.done {
 			w.finishHandOff(c, args, v)
 		}
 		if v == setAside {
@@ -302,7 +296,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.current = nil
 	w.announce()
 	w.flush(c)
-	w.needs.exactFor = nil
+	w.repl.needs.exactFor = nil
 	if cap(w.args)+cap(w.batch.args) > keptArgs {
 		w.args, w.batch.args = nil, nil
 	}
@@ -379,19 +373,19 @@ func (w *worker) replied(c *conn, reply []byte) {
 	} else {
 		w.w.Buf = append(w.w.Buf, reply...)
 	}
-	if len(c.later) == 0 && c.lastCmd != nil && !w.s.concernsData(c.lastCmd) {
-		w.needs.exactFor, w.needs.offset = c, commit.Unknown
+	if len(c.later) == 0 && c.lastCmd != nil && !w.s.specs.concernsData(c.lastCmd) {
+		w.repl.needs.exactFor, w.repl.needs.offset = c, commit.Unknown
 	}
 	w.takeLater(c)
 	w.flush(c)
-	w.needs.exactFor = nil
+	w.repl.needs.exactFor = nil
 	w.resume(c)
 }
 
 // hangUp closes the connection without sending what is left.
 func (w *worker) hangUp(c *conn) {
 	c.closing = true
-	w.s.dropOut(c)
+	w.s.clients.dropOut(c)
 }
 
 // review looks after a connection that may be idle. It reports whether
@@ -409,7 +403,7 @@ func (w *worker) review(c *conn) bool {
 	if c.parked != notParked || c.held.n > 0 {
 		return false
 	}
-	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports|command.ClientProxied) && w.last-c.active > limit*int64(time.Second) {
+	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.life.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports|command.ClientProxied) && w.last-c.active > limit*int64(time.Second) {
 		w.s.log.Verbose("Closing idle client")
 		w.hangUp(c)
 		return true

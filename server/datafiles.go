@@ -42,10 +42,10 @@ func (s *Server) discardForeignData(format retained.Format, file, replID string)
 	if verdict.Allows() {
 		s.log.Warning("Starting without the data of %s: it was written when this node was in another shard", file)
 		if verdict.Action == discard.Retain {
-			s.link.Retained().Keep(retained.Data{Format: format, Reason: "the node started without the data of its former shard"})
+			s.repl.link.Retained().Keep(retained.Data{Format: format, Reason: "the node started without the data of its former shard"})
 		}
 		s.ks.Install(s.ks.Stage())
-		s.functions.Set(nil)
+		s.scripting.functions.Set(nil)
 	}
 	return verdict.Allows()
 }

@@ -68,7 +68,7 @@ func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
 				conf, err := os.ReadFile(r.dir() + "/nodes.conf")
 				return err == nil && strings.Contains(string(conf), "node-former-ids") && !strings.Contains(string(conf), "node-foreign")
 			})
-			require.Zero(t, r.s.link.Retained().Current().Rank, "the former shard has these keys")
+			require.Zero(t, r.s.repl.link.Retained().Current().Rank, "the former shard has these keys")
 			require.NoError(t, os.RemoveAll(r.dir()+"/retained"))
 			b.s.Close()
 			for range 2 {
@@ -214,7 +214,7 @@ func startUnbasedReplica(t *testing.T, fs *stallfs.FS) (r *testNode, resume func
 	<-r.s.Loaded()
 	resume = fs.Bases.Stall(t)
 	require.Equal(t, "+OK", r.dial().do("REPLICAOF", "127.0.0.1", port))
-	until(t, "the rewrite stalls", func() bool { return r.s.link.Up() && fs.Bases.Reached() })
+	until(t, "the rewrite stalls", func() bool { return r.s.repl.link.Up() && fs.Bases.Reached() })
 	require.False(t, r.s.aof.Covers(0))
 	return r, resume
 }
@@ -255,7 +255,7 @@ func TestFailoverBackAtOnce(t *testing.T) {
 	for range 4 {
 		require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
 		until(t, "the roles change", func() bool {
-			return p.s.link.Up() && p.s.busReplica() && p.s.bus.node.View().Durability().Member && !r.s.repl.Replica.Load()
+			return p.s.repl.link.Up() && p.s.busReplica() && p.s.bus.node.View().Durability().Member && !r.s.repl.Replica.Load()
 		})
 		p, r = r, p
 	}

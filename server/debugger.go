@@ -14,7 +14,7 @@ func (s *Server) DebugLog(message string) { s.log.Warning("DEBUG LOG: %s", messa
 // rewrites, client timeouts, and the pings and timeouts of replicas. The cluster bus keeps running,
 // because a primary without heartbeats would lose its lease and stop serving.
 func (s *Server) PauseCron(paused bool) {
-	s.cronPaused.Store(paused)
+	s.life.cronPaused.Store(paused)
 	s.judgeExpiry()
 }
 
@@ -24,7 +24,7 @@ func (s *Server) FeedReplicas(command []byte) error {
 		// The AOF is written from the replication stream, and would not load with an unknown command.
 		return errors.New("DEBUG REPLICATE requires appendonly no, because the command would also be written to the AOF")
 	}
-	if s.feedsReplicas() {
+	if s.repl.feedsReplicas() {
 		s.repl.Stream.Append(-1, -1, command)
 		s.repl.Stream.Wake()
 	}
@@ -34,7 +34,7 @@ func (s *Server) FeedReplicas(command []byte) error {
 // ChangeReplicationID implements command.Debugger.
 func (s *Server) ChangeReplicationID() {
 	s.log.Notice("Changing replication IDs after receiving DEBUG change-repl-id")
-	s.primary.NewID()
+	s.repl.primary.NewID()
 }
 
 // LoadAOF implements command.Files.
@@ -59,7 +59,7 @@ func (s *Server) reloadAOF() error {
 	defer s.replayed()
 	s.ks.Gate(func() {
 		s.ks.Install(s.ks.Stage())
-		s.functions.Set(nil)
+		s.scripting.functions.Set(nil)
 		s.trackingFlushed(nil, nil)
 	})
 	if err = l.files(); err == nil {

@@ -38,10 +38,10 @@ func (s *Server) deny(d denial, on bool) {
 // deniesWrites returns the error for a command that changes data, or for PING,
 // "" if there is none. What comes from the node's primary is never denied.
 func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
-	if w.applies {
+	if w.repl.applies {
 		return ""
 	}
-	write := spec.Is(command.Write) || spec == w.s.execSpec && c.queuedAny(func(q *command.Spec) bool { return q.Is(command.Write) })
+	write := spec.Is(command.Write) || spec == w.s.specs.exec && c.queuedAny(func(q *command.Spec) bool { return q.Is(command.Write) })
 	switch {
 	case d&denyStalled != 0 && spec.Name == "ping":
 		return errStalled
@@ -64,12 +64,12 @@ func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
 // not have, or not all of it, "" if there is none.
 func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 	lacks := func(f command.Flags) bool {
-		return !spec.Is(f) || spec == w.s.execSpec && c.queuedAny(func(q *command.Spec) bool { return !q.Is(f) })
+		return !spec.Is(f) || spec == w.s.specs.exec && c.queuedAny(func(q *command.Spec) bool { return !q.Is(f) })
 	}
 	switch {
-	case w.applies:
+	case w.repl.applies:
 		return ""
-	case spec.Is(command.AllowBusy) && spec.Cats&command.CatScripting != 0 && w.s.hasLongScript():
+	case spec.Is(command.AllowBusy) && spec.Cats&command.CatScripting != 0 && w.s.scripting.hasLongScript():
 		return "" // loading waits for the script, so SCRIPT KILL has to get through
 	case d&denyStale != 0 && lacks(command.Stale):
 		return resp.ErrMasterDown
@@ -77,7 +77,7 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 		return resp.ErrLoading
 	case d&denyRecovering != 0 && disturbsRecovery(spec) && w.s.recovering():
 		return resp.ErrLoading
-	case d&denyInSync != 0 && w.s.concernsData(spec):
+	case d&denyInSync != 0 && w.s.specs.concernsData(spec):
 		return errNoInSyncReplicas
 	case d&denyAsyncLoading != 0 && spec.Is(command.NoAsyncLoading):
 		return resp.ErrLoading

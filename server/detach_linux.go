@@ -17,7 +17,7 @@ func (l *loop) detach(k *sock) {
 	l.s.forgetTracking(old)
 	old.leaveHub()
 	l.s.ks.CancelWait(&old.waiter)
-	l.s.unweigh(old)
+	l.s.clients.unweigh(old)
 	in := l.s.takeInput(old, old.in)
 	defer l.s.ks.Pool().FreeBuffer(&in)
 	k.closed = true
@@ -26,7 +26,7 @@ func (l *loop) detach(k *sock) {
 	l.count.Add(-1)
 	if err != nil {
 		l.s.log.Warning("Error detaching a connection: %v", err)
-		l.s.byID.remove(old)
+		l.s.clients.byID.remove(old)
 		if old.replica != nil {
 			old.replica.End()
 		}
@@ -53,16 +53,16 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c.created, c.active, c.lastCmd = old.created, old.active, old.lastCmd
 	c.netIn, c.netOut, c.commands = old.netIn, old.netOut, old.commands
 	c.in, old.in = old.in, nil
-	c.weight.accounting = &s.accounting
+	c.weight.accounting = &s.clients.accounting
 	c.waiter.Wake = func() { c.owner.post(message{kind: messageResume, c: c}) }
 	c.replconf, c.replica, c.wrote, c.losses = old.replconf, old.replica, old.wrote, old.losses
 	c.killed.Store(old.killed.Load())
 	c.closing, c.ended = old.closing, old.ended
-	s.byID.add(c)
+	s.clients.byID.add(c)
 	c.closing = c.closing || c.revoked() // its user may have been deleted during the move
 	if c.replica != nil {
 		k.listens.Store(true)
-		s.primary.Tune(k.nc)
+		s.repl.primary.Tune(k.nc)
 	}
 	select {
 	case k.bell <- struct{}{}: // its writer has something to do

@@ -14,12 +14,12 @@ import (
 // It declines whenever flush might do anything but send.
 func (w *worker) SendBulk(header, value []byte) bool {
 	c := w.current
-	if w.l == nil || c == nil || w.cx.C != &c.Client || w.cx.W != &w.w || w.script.running() || w.inGate ||
+	if w.l == nil || c == nil || w.cx.C != &c.Client || w.cx.W != &w.w || w.scripts.run.running() || w.inGate ||
 		c.Flags&^plainFlags != 0 || c.tls != nil || c.closing || c.unread() > 0 {
 		return false
 	}
 	k, ok := c.tr.(*sock)
-	if !ok || w.cx.Effects.Any() || w.s.repl.Commits.Synchronous() || w.holds(c) || c.losses != w.s.repl.Commits.Losses() || c.missedFsync() || w.needsLease && w.tick() >= w.leased {
+	if !ok || w.cx.Effects.Any() || w.s.repl.Commits.Synchronous() || w.holds(c) || c.losses != w.s.repl.Commits.Losses() || c.missedFsync() || w.lease.needed && w.tick() >= w.lease.until {
 		return false
 	}
 	total := len(w.w.Buf) + len(header) + len(value) + len(crlf)
@@ -36,11 +36,11 @@ func (w *worker) SendBulk(header, value []byte) bool {
 			c.out.AddCopy(rest)
 		}
 	}
-	w.s.outBytes.Add(int64(c.out.Len()))
+	w.s.clients.outBytes.Add(int64(c.out.Len()))
 	w.sentDirectly += total
 	c.netOut += int64(total)
-	w.stats.netOut += int64(total)
-	w.stats.writes++
+	w.meter.stats.netOut += int64(total)
+	w.meter.stats.writes++
 	c.active = w.last
 	w.w.Buf, w.mark = w.w.Buf[:0], 0
 	w.checkOutput(c)

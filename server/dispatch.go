@@ -119,11 +119,11 @@ func (w *worker) reject(c *conn, spec *command.Spec, text string) {
 		return
 	}
 	if spec != nil {
-		w.perCmd[spec.ID()].rejected++
+		w.meter.perCmd[spec.ID()].rejected++
 	}
 	c.lastCmd = spec
 	switch {
-	case spec != nil && spec == w.s.execSpec:
+	case spec != nil && spec == w.s.specs.exec:
 		w.discard(c)
 		text = "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")
 	case c.Has(command.ClientMulti):
@@ -144,38 +144,15 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		return finished
 	}
 	w.makeRoom(0)
-	queueing := c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
-	if spec.Blocks || spec.Lock == command.LockGate {
-		if shared := w.s.routes.Shared(&c.Client, spec, args); shared != nil && queueing {
-			w.reject(c, spec, resp.ErrNotInMulti)
-			return finished
-		} else if shared != nil {
-			spec = shared
+	// This must cover every case of placeSpecial. Most commands avoid that call.
+	mayWait := spec.Blocks || spec.Lock == command.LockScan || spec.Is(command.PubSub)
+	runsOthers := spec == w.s.specs.exec || runsScript(spec)
+	mayNeedGate := spec.Lock == command.LockGate || spec.Roams != nil
+	if mayWait || runsOthers || mayNeedGate {
+		var v verdict
+		if spec, v = w.placeSpecial(c, spec, args); spec == nil {
+			return v
 		}
-	}
-	if !queueing {
-		if w.s.bus != nil && !w.interested && (spec.Is(command.PubSub) || spec == w.s.execSpec) {
-			if want := c.wants(spec); want != 0 {
-				return w.placeSubscriber(c, spec, args, want)
-			}
-		}
-		if runsScript(spec) || spec == w.s.execSpec && c.queuedAny(runsScript) {
-			return w.placeScripts(c, spec, args)
-		}
-		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.execSpec && c.queuedNeedsGate(w.cx.Env) {
-			return w.placeExclusive(c, spec)
-		}
-		// What visits many slots may have to sleep for one.
-		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {
-			w.offload(c, args)
-			return finished
-		}
-	} else if runsScript(spec) {
-		if w.compilesSlowly(spec, args) {
-			return w.placeLong(c, spec, args)
-		}
-		program, _ := w.s.findProgram(spec, args[1]) // EXEC reports errors
-		spec = w.s.scripting.specFor(spec, program)
 	}
 	w.collectSlots(c, spec)
 	if v, locked := w.lockFor(c, spec); !locked {
@@ -186,10 +163,49 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if v == tooLong {
 		return w.placeLong(c, spec, args)
 	}
-	if len(w.deferred) > 0 {
+	if len(w.blocked.deferred) > 0 {
 		w.serveDeferred(c)
 	}
 	return v
+}
+
+// placeSpecial handles the commands that may need more than the locks of their keys. It returns
+// the command that place should run or queue, or nil and a verdict if it has dealt with it.
+func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*command.Spec, verdict) {
+	queueing := c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
+	if spec.Blocks || spec.Lock == command.LockGate {
+		if shared := w.s.routes.Shared(&c.Client, spec, args); shared != nil && queueing {
+			w.reject(c, spec, resp.ErrNotInMulti)
+			return nil, finished
+		} else if shared != nil {
+			spec = shared
+		}
+	}
+	if !queueing {
+		if w.s.bus != nil && !w.pubsub.interested && (spec.Is(command.PubSub) || spec == w.s.specs.exec) {
+			if want := c.wants(spec); want != 0 {
+				return nil, w.placeSubscriber(c, spec, args, want)
+			}
+		}
+		if runsScript(spec) || spec == w.s.specs.exec && c.queuedAny(runsScript) {
+			return nil, w.placeScripts(c, spec, args)
+		}
+		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.specs.exec && c.queuedNeedsGate(w.cx.Env) {
+			return nil, w.placeExclusive(c, spec)
+		}
+		// What visits many slots may have to sleep for one.
+		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {
+			w.offload(c, args)
+			return nil, finished
+		}
+	} else if runsScript(spec) {
+		if w.compilesSlowly(spec, args) {
+			return nil, w.placeLong(c, spec, args)
+		}
+		program, _ := w.s.scripting.findProgram(spec, args[1]) // EXEC reports errors
+		spec = w.s.scripting.specFor(spec, program)
+	}
+	return spec, finished
 }
 
 // lockFor takes the locks of w.slots for a client's command. If it fails, the connection is
@@ -202,7 +218,7 @@ func (w *worker) lockFor(c *conn, spec *command.Spec) (v verdict, locked bool) {
 		w.tick() // it may have slept for them
 		w.cx.Now = w.unixMillis()
 	} else if !w.lock(c) {
-		w.stats.parked++
+		w.meter.stats.parked++
 		c.parked = parkSlot
 		return setAside, false
 	}
@@ -233,8 +249,8 @@ func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 		}
 		set = append(set, s)
 	}
-	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(command.Immediate) && spec.Name != "watch" && spec.Name != "multi" || spec == w.s.unwatchSpec) {
-		set = c.appendTransactionSlots(w.cx.Env, set, spec == w.s.execSpec)
+	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(command.Immediate) && spec.Name != "watch" && spec.Name != "multi" || spec == w.s.specs.unwatch) {
+		set = c.appendTransactionSlots(w.cx.Env, set, spec == w.s.specs.exec)
 	}
 	if len(set) > 1 {
 		set = slots.Sorted(set)
@@ -277,15 +293,15 @@ func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 // refused makes the checks that depend on the keys. decided: the command does
 // not run now.
 func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) {
-	if w.applies {
+	if w.repl.applies {
 		c.lastCmd = spec
-		if w.primary.Over() { // since it slept for a slot
-			w.primary.Ran = w.primary.Done
+		if w.repl.primary.Over() { // since it slept for a slot
+			w.repl.primary.Ran = w.repl.primary.Done
 			return setAside, true
 		}
 		return finished, false
 	}
-	w.fenced = !w.leases() // first: a lease goes with the table that was there before it
+	w.lease.fenced = !w.leases() // first: a lease goes with the table that was there before it
 	if t := w.s.table.Load(); t != nil {
 		w.routed = t
 		if text := w.route(c, spec, t); text != "" {
@@ -301,23 +317,8 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 			return finished, true
 		}
 	}
-	if w.oom && w.growsMemory(c, spec) {
-		w.reject(c, spec, resp.ErrOOM)
-		return finished, true
-	}
-	denied := denial(w.s.denials.Load())
-	if denied != 0 {
-		if text := w.deniesWrites(c, spec, denied); text != "" {
-			w.reject(c, spec, text)
-			return finished, true
-		}
-	}
-	if c.Has(command.ClientPubSub) && c.Proto == 2 && !c.subscriberMay(spec) {
-		w.reject(c, spec, resp.SubscriberMode(spec.FullName()))
-		return finished, true
-	}
-	if denied != 0 {
-		if text := w.deniesData(c, spec, denied); text != "" {
+	if denied := denial(w.s.denials.Load()); denied != 0 || w.memory.oom || c.Has(command.ClientPubSub) {
+		if text := w.stateRefusal(c, spec, denied); text != "" {
 			w.reject(c, spec, text)
 			return finished, true
 		}
@@ -340,9 +341,29 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 	return finished, false
 }
 
+// stateRefusal returns the error for a command that maxmemory, the node's state or subscriber
+// mode forbids, or "". The order of the checks is that of Redis.
+func (w *worker) stateRefusal(c *conn, spec *command.Spec, denied denial) string {
+	if w.memory.oom && w.growsMemory(c, spec) {
+		return resp.ErrOOM
+	}
+	if denied != 0 {
+		if text := w.deniesWrites(c, spec, denied); text != "" {
+			return text
+		}
+	}
+	if c.Has(command.ClientPubSub) && c.Proto == 2 && !c.subscriberMay(spec) {
+		return resp.SubscriberMode(spec.FullName())
+	}
+	if denied != 0 {
+		return w.deniesData(c, spec, denied)
+	}
+	return ""
+}
+
 // isLong estimates whether the command would keep the loop for too long.
 func (w *worker) isLong(c *conn, spec *command.Spec) bool {
-	if spec == w.s.execSpec {
+	if spec == w.s.specs.exec {
 		return w.queuedCost(c) > longCommand
 	}
 	if spec.Cost == nil {
@@ -357,9 +378,9 @@ func (w *worker) call(c *conn, spec *command.Spec) {
 	began, args, before := w.last, w.cx.Args, w.replyBytes() // EXEC binds others
 	over := w.invoke(c, spec, args)
 	nanos := w.tick() - began
-	w.perCmd[spec.ID()].nanos += nanos
-	w.stats.commandNanos += nanos
-	if u := w.s.env.Usage.Load(); u != nil && spec != w.s.execSpec && over {
+	w.meter.perCmd[spec.ID()].nanos += nanos
+	w.meter.stats.commandNanos += nanos
+	if u := w.s.env.Usage.Load(); u != nil && spec != w.s.specs.exec && over {
 		w.chargeTime(u, nanos)
 	}
 	if w.s.obs.hotkeys.Active() {
@@ -380,12 +401,12 @@ func (w *worker) invoke(c *conn, spec *command.Spec, args [][]byte) (over bool) 
 // invokeBound is invoke for keys whose partitions are known: see runBatch.
 func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over bool) {
 	w.cx.Locker = w.locker
-	if w.inGate || w.unit.allSlots {
+	if w.inGate || w.scripts.unit.allSlots {
 		w.cx.Locker = keyspace.NoLock
 	}
 	w.w.LastError = ""
 	usage, before := w.s.env.Usage.Load(), w.replyBytes()
-	if usage != nil && spec == w.s.execSpec && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
+	if usage != nil && spec == w.s.specs.exec && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
 		w.chargeExec(usage, w.slots[0], len(c.multi))
 	}
 	if w.s.obs.monitors.any() {
@@ -400,7 +421,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if w.cx.GaveUp {
 		return false
 	}
-	if usage != nil && spec != w.s.execSpec && !w.cx.Wait.On() {
+	if usage != nil && spec != w.s.specs.exec && !w.cx.Wait.On() {
 		w.chargeBytes(usage, args, before)
 	}
 	if n := w.replyBytes() - before; w.s.obs.latency.IsLargeReply(n) {
@@ -413,10 +434,10 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 		w.wait(c, spec)
 		return false
 	}
-	st := &w.perCmd[spec.ID()]
+	st := &w.meter.perCmd[spec.ID()]
 	st.calls++
-	w.stats.commands++
-	w.cx.CountCall(w.stats.commands)
+	w.meter.stats.commands++
+	w.cx.CountCall(w.meter.stats.commands)
 	c.commands++
 	if w.w.LastError != "" {
 		st.failed++

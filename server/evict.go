@@ -86,7 +86,7 @@ func (s *Server) usedMemory() int64 { return s.ks.UsedMemory() + s.clientMemory(
 
 // notesMemory is the bytes of what the node remembers beside data and clients:
 // who has a copy of which key, scripts, and the usage of slots.
-func (s *Server) notesMemory() int64 { return s.bookkeepingMemory() + s.primary.BufferBytes() }
+func (s *Server) notesMemory() int64 { return s.bookkeepingMemory() + s.repl.primary.BufferBytes() }
 
 // bookkeepingMemory is notesMemory without the replication buffers.
 func (s *Server) bookkeepingMemory() int64 {
@@ -96,7 +96,7 @@ func (s *Server) bookkeepingMemory() int64 {
 // uncountedMemory is what of usedMemory does not count for maxmemory: values
 // that are deleted already and will be freed in a moment.
 func (s *Server) uncountedMemory() int64 {
-	return s.ks.PendingFree() + s.primary.BufferBytes() - s.primary.BacklogBytes()
+	return s.ks.PendingFree() + s.repl.primary.BufferBytes() - s.repl.primary.BacklogBytes()
 }
 
 // overBy is how many bytes are used beyond the limit; negative is room.
@@ -105,15 +105,15 @@ func (s *Server) uncountedMemory() int64 {
 // an eviction. Hence it reads the pending bytes first, and never adds the buffers of replicas.
 func (s *Server) overBy(limit int64) int64 {
 	pending := s.ks.PendingFree()
-	return s.ks.UsedMemory() - pending + s.clientMemory() + s.bookkeepingMemory() + s.primary.BacklogBytes() - limit
+	return s.ks.UsedMemory() - pending + s.clientMemory() + s.bookkeepingMemory() + s.repl.primary.BacklogBytes() - limit
 }
 
 // makeRoom evicts until need bytes more are within maxmemory. The worker holds
 // no slot. w.oom tells whether the limit is exceeded all the same.
 func (w *worker) makeRoom(need int64) {
-	w.oom = false
+	w.memory.oom = false
 	limit := w.s.lim.maxMemory.Load()
-	if limit <= 0 || w.roomLimit == limit && w.last < w.roomUntil {
+	if w.memory.hasRoom(limit, w.last) {
 		return
 	}
 	over := w.s.overBy(limit)
@@ -121,9 +121,9 @@ func (w *worker) makeRoom(need int64) {
 		w.evictFor(limit, need)
 		return
 	}
-	w.roomLimit, w.roomUntil = limit, 0
+	w.memory.roomLimit, w.memory.roomUntil = limit, 0
 	if over+need < -plentyOfRoom {
-		w.roomUntil = w.last + roomLasts
+		w.memory.roomUntil = w.last + roomLasts
 	}
 	w.s.memory.met(w.last)
 }
@@ -133,16 +133,16 @@ func (w *worker) evictFor(limit, need int64) {
 	m := &w.s.memory
 	if !w.s.mayEvict(w.unixMillis()) {
 		if w.s.leavesEviction() { // batches need not look before every step
-			w.roomLimit, w.roomUntil = limit, w.last+roomLasts
+			w.memory.roomLimit, w.memory.roomUntil = limit, w.last+roomLasts
 		}
 		return
 	}
 	if w.s.slotMoves.AbortImportsForMemory() {
-		w.oom = m.rules.Load().Policy == keyspace.NoEviction && w.s.overBy(limit) > 0
+		w.memory.oom = m.rules.Load().Policy == keyspace.NoEviction && w.s.overBy(limit) > 0
 		return
 	}
 	if w.s.env.Settings.ImportMode.Load() {
-		if w.oom = w.s.overBy(limit) > 0; w.oom {
+		if w.memory.oom = w.s.overBy(limit) > 0; w.memory.oom {
 			m.exceed(w.tick())
 		}
 		return
@@ -161,7 +161,7 @@ func (w *worker) evictFor(limit, need int64) {
 		m.exceed(w.tick())
 		w.s.evictOn()
 	case keyspace.EvictedNone:
-		if w.oom = w.s.overBy(limit) > 0; w.oom {
+		if w.memory.oom = w.s.overBy(limit) > 0; w.memory.oom {
 			m.exceed(w.tick())
 		}
 	}
@@ -200,7 +200,7 @@ func (w *worker) evict(rules *keyspace.EvictRules, limit, need int64, spend time
 			}
 		default:
 			fruitless = 0
-			w.stats.evicted++
+			w.meter.stats.evicted++
 			w.freeVictim(v, rules.Lazy, start.Add(spend))
 		}
 		if n%16 == 0 && time.Since(start) > spend {
@@ -233,10 +233,10 @@ const maxFruitless = 64
 
 // victims is the worker's evictor.
 func (w *worker) victims() *keyspace.Evictor {
-	if w.evictor == nil {
-		w.evictor = w.s.ks.NewEvictor(w.cx.Rand, w.evicted)
+	if w.memory.evictor == nil {
+		w.memory.evictor = w.s.ks.NewEvictor(w.cx.Rand, w.evicted)
 	}
-	return w.evictor
+	return w.memory.evictor
 }
 
 // evicted is told of a victim just before it is removed, with its slot locked.
@@ -261,7 +261,7 @@ func (m *memoryLimit) met(now int64) {
 // timeOverLimit is for how long memory was used up in all, and is now.
 func (s *Server) timeOverLimit() (all, now time.Duration) {
 	if since := s.memory.exceeded.Load(); since != 0 {
-		now = max(time.Since(s.start)-time.Duration(since), 0)
+		now = max(time.Since(s.start.time)-time.Duration(since), 0)
 	}
 	return time.Duration(s.memory.total.Load()) + now, now
 }
@@ -328,7 +328,7 @@ func (w *worker) growsMemory(c *conn, spec *command.Spec) bool {
 	if !c.Has(command.ClientMulti) {
 		return false
 	}
-	if spec == w.s.execSpec {
+	if spec == w.s.specs.exec {
 		return c.queuedDenyOOM()
 	}
 	return !spec.Is(command.Immediate) || spec.Name == "multi" || spec.Name == "watch"
@@ -357,12 +357,12 @@ func (w *worker) growth(steps []step) (n int64) {
 // brought up to date instead.
 func (w *worker) tight() bool {
 	limit := w.s.lim.maxMemory.Load()
-	if limit <= 0 || w.roomLimit == limit && w.last < w.roomUntil {
+	if w.memory.hasRoom(limit, w.last) {
 		return false
 	}
 	over := w.s.overBy(limit) > 0
-	if w.oom {
-		w.oom = over
+	if w.memory.oom {
+		w.memory.oom = over
 		return false
 	}
 	return over

@@ -305,7 +305,7 @@ func TestReplicaKeepsKeys(t *testing.T) {
 	primary := nodes[0].dial()
 	r := startNode(t, !haveLoops, "--port", freePort(t), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000", "--maxmemory-policy", "allkeys-lru")
 	c := r.dial()
-	require.Equal(t, "+OK", primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(r.s.listeners.Port())))
+	require.Equal(t, "+OK", primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(r.s.net.listeners.Port())))
 	id := strings.Trim(primary.do("CLUSTER", "MYID"), `$"`)
 	eventually(t, func() bool { return c.do("CLUSTER", "REPLICATE", id) == "+OK" })
 	eventually(t, func() bool { return r.s.Replica() && c.infoField("master_link_status") == "up" })

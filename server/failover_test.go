@@ -12,7 +12,7 @@ func lagging(t *testing.T) (a, b *testNode, bPort string) {
 	a, aPort := startPort(t, false)
 	b, bPort = startPort(t, false)
 	b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "b is up", func() bool { return b.s.link.Up() && a.s.failoverTargets()[0].Online })
+	until(t, "b is up", func() bool { return b.s.repl.link.Up() && a.s.failoverTargets()[0].Online })
 	synced(t, a, b)
 	b.s.pause.Begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
 	a.dial().do("SET", "late", "1")
@@ -25,7 +25,7 @@ func TestForcedFailover(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "50"))
 	until(t, "b took over", func() bool { return !b.s.repl.Replica.Load() })
 	b.s.pause.End()
-	until(t, "a follows", func() bool { return a.s.link.Up() && a.s.failover.State().String() == "no-failover" })
+	until(t, "a follows", func() bool { return a.s.repl.link.Up() && a.s.repl.failover.State().String() == "no-failover" })
 	synced(t, b, a)
 	require.Equal(t, "(null $)", ac.do("GET", "late"), "that was the price")
 }
@@ -34,7 +34,7 @@ func TestFailoverIsRefused(t *testing.T) {
 	a, b, bPort := lagging(t)
 	require.Equal(t, "+OK", a.dial().do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "300"))
 	require.Equal(t, "+OK", b.dial().do("REPLICAOF", "NO", "ONE")) // it does not wait for being asked
-	until(t, "a is told", func() bool { return a.s.failover.State().String() == "no-failover" })
+	until(t, "a is told", func() bool { return a.s.repl.failover.State().String() == "no-failover" })
 	require.False(t, a.s.repl.Replica.Load())
 	require.Equal(t, "+OK", a.dial().do("SET", "a", "1"))
 }
@@ -47,7 +47,7 @@ func TestFailoverWithoutTarget(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "200"))
 	b.s.Close()
 	until(t, "it is a replica", a.s.repl.Replica.Load)
-	require.Equal(t, "failover-in-progress", a.s.failover.State().String())
+	require.Equal(t, "failover-in-progress", a.s.repl.failover.State().String())
 	id := a.s.repl.Identity().ID
 	require.Equal(t, "+OK", ac.do("FAILOVER", "ABORT"))
 	require.False(t, a.s.repl.Replica.Load())

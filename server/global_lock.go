@@ -38,7 +38,7 @@ func (s *Server) resumeAfterPins(l *loop, c *conn) {
 // offload it, and a pooled worker has to pin itself first. Commands that scan or block
 // let the global lock through by themselves.
 func (w *worker) mustPrepareLong(spec *command.Spec) bool {
-	return !w.inGate && (w.l != nil || !w.applies && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
+	return !w.inGate && (w.l != nil || !w.repl.applies && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
 }
 
 // placeLong runs a command that checked has found too long.

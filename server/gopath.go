@@ -153,8 +153,8 @@ func (s *Server) newStream(nc net.Conn) *stream {
 func (k *stream) serve() {
 	s := k.s
 	k.show()
-	begun := len(k.in) > 0 // it was another's and has sent something
-	if !s.streams.add(k) { // from here on others may drive it
+	begun := len(k.in) > 0     // it was another's and has sent something
+	if !s.net.streams.add(k) { // from here on others may drive it
 		k.nc.Close()
 	}
 	s.tasks.Go(k.write)
@@ -163,7 +163,7 @@ func (k *stream) serve() {
 	}
 	k.read()
 	<-k.done
-	s.streams.remove(k)
+	s.net.streams.remove(k)
 	k.box.Close()
 	k.mu.Lock()
 	k.finish()
@@ -338,12 +338,12 @@ func (k *stream) writeOne(b []byte, end time.Time) {
 	_ = k.nc.SetWriteDeadline(end)                        // fails on a closed connection: so will the write
 	n, err := k.nc.Write(b[:min(len(b), sendq.MaxChunk)]) // in pieces, so that timeout sees progress
 	k.drive(func(w *worker) {
-		w.s.outBytes.Add(-int64(min(n, k.out.Len())))
+		w.s.clients.outBytes.Add(-int64(min(n, k.out.Len())))
 		k.out.Drop(n)
 		if n > 0 {
 			k.active = w.last
 		}
-		w.stats.writes++
+		w.meter.stats.writes++
 		switch {
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			if k.parked != parkOffload { // else the next write looks again

@@ -34,7 +34,7 @@ func (h *held) add(w *worker, b []byte, until barrierMark, losses uint32) (kept 
 	}
 	p := &h.parts[h.n-1]
 	p.until = barrierMark{max(p.until.written, until.written), max(p.until.committed, until.committed)}
-	w.lendChunk(&p.out, len(b))
+	w.spare.lendChunk(&p.out, len(b))
 	h.size += len(b)
 	return p.out.Add(b)
 }
@@ -67,9 +67,9 @@ func (w *worker) holdsFor(c *conn, committed int64) bool {
 // offset. It reports true if it kept b itself instead of a copy.
 func (w *worker) hold(c *conn, b []byte, committed int64) (kept bool) {
 	first, until := c.held.n == 0, barrierMark{w.s.repl.Stream.Offset(), committed}
-	w.s.outBytes.Add(int64(len(b)))
+	w.s.clients.outBytes.Add(int64(len(b)))
 	kept = c.held.add(w, b, until, c.losses)
-	w.wakes = true // the worker that appended may be busy for a long time
+	w.repl.wakes = true // the worker that appended may be busy for a long time
 	switch {
 	case !first:
 	case w.l != nil:
@@ -112,7 +112,7 @@ func (w *worker) synced(c *conn) {
 // awaitRelease has synced called when the first held part may leave.
 func (w *worker) awaitRelease(c *conn) {
 	w.watchCommit(c)
-	if w.s.awaitBarrier(c.owner, message{kind: messageSynced, c: c}); w.s.cleared().covers(c.held.parts[0].until) {
+	if w.s.barrier.await(c.owner, message{kind: messageSynced, c: c}); w.s.cleared().covers(c.held.parts[0].until) {
 		w.s.barrier.advanced() // that happened before the waiter was listed
 	}
 }

@@ -25,7 +25,7 @@ func BenchmarkInfo(b *testing.B) {
 		for b.Loop() {
 			req := httptest.NewRequest("GET", "/metrics", nil)
 			req.RemoteAddr = "127.0.0.1:1"
-			n.s.page.ServeHTTP(httptest.NewRecorder(), req)
+			n.s.net.page.ServeHTTP(httptest.NewRecorder(), req)
 		}
 	})
 }

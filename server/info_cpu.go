@@ -28,8 +28,8 @@ func (r *reading) processor() *cpuReading {
 	if r.cpu == nil {
 		t := &cpuReading{}
 		if w := r.w; w != nil && w.l != nil && !w.stopped() && !r.published && !r.givesUp() { // the only loop
-			w.thread = w.threadBase.Plus(osproc.ThreadTimes())
-			t.loops = w.thread
+			w.meter.thread = w.meter.threadBase.Plus(osproc.ThreadTimes())
+			t.loops = w.meter.thread
 		} else {
 			t.loops = r.totals().thread
 		}

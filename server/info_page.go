@@ -14,7 +14,7 @@ import (
 // takes them from other commands, or adds them itself.
 var pageSection = section{Items: append([]item{
 	none("", 1).As("up").Saying("Whether the node is up."),
-	level("", func(r *reading) int64 { return r.s.start.Unix() }).As("start_time_seconds").Saying("Start time of the node, as a Unix timestamp in seconds."),
+	level("", func(r *reading) int64 { return r.s.start.time.Unix() }).As("start_time_seconds").Saying("Start time of the node, as a Unix timestamp in seconds."),
 	yes("", (*reading).stalled).As("execution_stalled").Saying("Whether the node cannot execute commands."),
 	setting("", "maxclients").As("config_maxclients").Saying("Configured value of maxclients."),
 	setting("", "maxmemory").As("config_maxmemory").Saying("Configured value of maxmemory, in bytes."),
@@ -37,7 +37,7 @@ var primaryLabels = []string{"master_host", "master_port"}
 func (r *reading) instance(yield func(*metrics.Row)) {
 	yield(&metrics.Row{
 		Labels: []string{r.role(), config.Version, osproc.BuildID(), r.mode(), osproc.OSName(), r.s.cfg.String("maxmemory-policy"),
-			strconv.Itoa(r.s.listeners.ServicePort()), r.s.runID, strconv.Itoa(os.Getpid()), Version},
+			strconv.Itoa(r.s.net.listeners.ServicePort()), r.s.start.runID, strconv.Itoa(os.Getpid()), Version},
 		Fields: []metrics.Field{{Name: "one", Value: metrics.Int(1)}},
 	})
 }

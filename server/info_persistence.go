@@ -68,11 +68,11 @@ func (r *reading) append() *appendonly.Stats {
 	return r.aofStats
 }
 
-func (r *reading) retains() bool { return r.s.link.Retained().Current() != nil }
+func (r *reading) retains() bool { return r.s.repl.link.Retained().Current() != nil }
 
 // retained is never nil, although the set may have been deleted since retains was called.
 func (r *reading) retained() *retained.Set {
-	return cmp.Or(r.s.link.Retained().Current(), new(retained.Set))
+	return cmp.Or(r.s.repl.link.Retained().Current(), new(retained.Set))
 }
 
 // appends reports whether there is an append-only file.

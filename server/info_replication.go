@@ -32,11 +32,11 @@ var replicationSection = section{Title: "Replication", Items: slices.Concat([]it
 	yes("slave_read_only", func(r *reading) bool { return r.s.cfg.Bool("replica-read-only") }).When((*reading).isReplica),
 	yes("replica_announced", func(r *reading) bool { return r.s.cfg.Bool("replica-announced") }).When((*reading).isReplica),
 	yes("replica_diverged", (*reading).hasDiverged).When((*reading).hasDiverged).As("replica_diverged"),
-	label("replica_diverged_command", func(r *reading) string { return r.s.link.Diverged() }).When((*reading).hasDiverged),
+	label("replica_diverged_command", func(r *reading) string { return r.s.repl.link.Diverged() }).When((*reading).hasDiverged),
 	level("connected_slaves", func(r *reading) int64 { return int64(len(r.replicas())) }).As("connected_slaves"),
-	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.primary.GoodReplicas() }).When((*reading).wantsReplicas),
+	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.repl.primary.GoodReplicas() }).When((*reading).wantsReplicas),
 	replicaFamily,
-	label("master_failover_state", func(r *reading) string { return r.s.failover.State().String() }),
+	label("master_failover_state", func(r *reading) string { return r.s.repl.failover.State().String() }),
 	label("master_replid", func(r *reading) string { return r.identity().ID }),
 	label("master_replid2", func(r *reading) string { return r.identity().ID2 }),
 	level("master_repl_offset", func(r *reading) int64 { return r.s.repl.Stream.Offset() }).As("master_repl_offset"),
@@ -75,7 +75,7 @@ func (r *reading) replicaRows(yield func(*metrics.Row)) {
 // replicas are those of the moment in which somebody asked for them first.
 func (r *reading) replicas() []*primary.Replica {
 	if r.followers == nil {
-		r.followers = append([]*primary.Replica{}, r.s.primary.Replicas()...)
+		r.followers = append([]*primary.Replica{}, r.s.repl.primary.Replicas()...)
 	}
 	return r.followers
 }
@@ -83,7 +83,7 @@ func (r *reading) replicas() []*primary.Replica {
 func (r *reading) identity() replication.Identity { return r.s.repl.Identity() }
 
 func (r *reading) wantsReplicas() bool {
-	return r.s.primary.RequiresReplicas()
+	return r.s.repl.primary.RequiresReplicas()
 }
 
 func (r *reading) primary() *replica.Stats {
@@ -96,7 +96,7 @@ func (r *reading) primary() *replica.Stats {
 // primaryView is whom the node follows. In a cluster that may not have been tried
 // yet.
 func (s *Server) primaryView() *replica.Stats {
-	v := s.link.Stats()
+	v := s.repl.link.Stats()
 	if !v.Follows {
 		v = replica.Stats{State: replica.Connect, LastIO: -1, DownSince: -1}
 		v.Host, v.Port, v.Follows = s.busPrimary()
@@ -112,7 +112,7 @@ func (r *reading) isReplica() bool {
 func (r *reading) isSyncing() bool { return r.isReplica() && r.primary().Syncing }
 func (r *reading) isCutOff() bool  { return r.isReplica() && !r.primary().Up }
 
-func (r *reading) hasDiverged() bool { return r.s.link.Diverged() != "" }
+func (r *reading) hasDiverged() bool { return r.s.repl.link.Diverged() != "" }
 
 // replicaPriority is 0 while the data has diverged, so that no sentinel promotes the node.
 func (r *reading) replicaPriority() int64 {

@@ -30,7 +30,7 @@ var serverSection = section{Title: "Server", Items: []item{
 	none("arch_bits", 32<<(^uint(0)>>63)),
 	label("monotonic_clock", func(*reading) string { return "Go runtime" }),
 	label("multiplexing_api", func(r *reading) string {
-		if r.s.goroutines {
+		if r.s.net.goroutines {
 			return "goroutines"
 		}
 		return "epoll"
@@ -40,11 +40,11 @@ var serverSection = section{Title: "Server", Items: []item{
 	label("go_version", func(*reading) string { return runtime.Version() }),
 	level("process_id", func(*reading) int64 { return int64(processID) }).As("process_id"),
 	label("process_supervised", func(r *reading) string { return r.s.cfg.String("supervised") }),
-	label("run_id", func(r *reading) string { return r.s.runID }),
-	level("tcp_port", func(r *reading) int64 { return int64(r.s.listeners.ServicePort()) }),
+	label("run_id", func(r *reading) string { return r.s.start.runID }),
+	level("tcp_port", func(r *reading) int64 { return int64(r.s.net.listeners.ServicePort()) }),
 	level("server_time_usec", func(*reading) int64 { return time.Now().UnixMicro() }),
-	level("uptime_in_seconds", func(r *reading) int64 { return int64(time.Since(r.s.start) / time.Second) }).In(metrics.Seconds).As("uptime_in_seconds"),
-	level("uptime_in_days", func(r *reading) int64 { return int64(time.Since(r.s.start) / (24 * time.Hour)) }),
+	level("uptime_in_seconds", func(r *reading) int64 { return int64(time.Since(r.s.start.time) / time.Second) }).In(metrics.Seconds).As("uptime_in_seconds"),
+	level("uptime_in_days", func(r *reading) int64 { return int64(time.Since(r.s.start.time) / (24 * time.Hour)) }),
 	setting("hz", "hz"),
 	setting("configured_hz", "hz"),
 	level("lru_clock", func(r *reading) int64 { return r.now / 1000 & (1<<24 - 1) }),
@@ -52,7 +52,7 @@ var serverSection = section{Title: "Server", Items: []item{
 	label("config_file", func(r *reading) string { return r.s.cfg.ConfigFile() }),
 	yes("io_threads_active", (*reading).threaded).As("io_threads_active"),
 	label("availability_zone", func(r *reading) string { return r.s.cfg.String("availability-zone") }),
-	level("shutdown_in_milliseconds", func(r *reading) int64 { return r.s.leaving.millisLeft() }).When(func(r *reading) bool { return r.s.leaving.underWay() }),
+	level("shutdown_in_milliseconds", func(r *reading) int64 { return r.s.life.leaving.millisLeft() }).When(func(r *reading) bool { return r.s.life.leaving.underWay() }),
 	yes("execution_stalled", (*reading).stalled).When((*reading).stalled),
 	label("execution_stalled_reason", func(r *reading) string { return r.s.stall() }).When((*reading).stalled),
 	&family{Rows: (*reading).listeners},
@@ -94,7 +94,7 @@ func (r *reading) listeners(yield func(*metrics.Row)) {
 		}
 		line(append(fields, metrics.Field{Name: "port", Value: metrics.Int(port)}))
 	}
-	network("tcp", int64(r.s.listeners.Port()))
+	network("tcp", int64(r.s.net.listeners.Port()))
 	if path := r.s.cfg.String("unixsocket"); path != "" {
 		line([]metrics.Field{{Name: "name", Value: metrics.Text("unix")}, {Name: "bind", Value: metrics.Text(path)}})
 	}
@@ -105,17 +105,17 @@ func (r *reading) listeners(yield func(*metrics.Row)) {
 // clientsSection is INFO clients. pubsub_clients and watching_clients are fields
 // of Redis 7.4, the last three of Valkey 8.
 var clientsSection = section{Title: "Clients", Items: []item{
-	level("connected_clients", func(r *reading) int64 { return r.s.counters.clients.Load() - int64(r.s.primary.ReplicaCount()) }).As("connected_clients"),
+	level("connected_clients", func(r *reading) int64 { return r.s.counters.clients.Load() - int64(r.s.repl.primary.ReplicaCount()) }).As("connected_clients"),
 	level("cluster_connections", func(r *reading) int64 { return int64(r.s.busStats().Links) }).As("cluster_connections"),
 	setting("maxclients", "maxclients").As("max_clients"),
 	level("client_recent_max_input_buffer", func(r *reading) int64 { return int64(r.clients().maxIn) }).In(metrics.Bytes).As("client_recent_max_input_buffer_bytes"),
 	level("client_recent_max_output_buffer", func(r *reading) int64 { return int64(r.clients().maxOut) }).In(metrics.Bytes).As("client_recent_max_output_buffer_bytes"),
 	level("blocked_clients", func(r *reading) int64 {
-		return r.s.pause.Blocked.Load() + r.s.blocked.Load() + r.s.leaving.clients.Load()
+		return r.s.pause.Blocked.Load() + r.s.clients.blocked.Load() + r.s.life.leaving.clients.Load()
 	}).As("blocked_clients"),
 	level("tracking_clients", func(r *reading) int64 { return r.s.tracking.on.Load() }).As("tracking_clients"),
-	level("pubsub_clients", func(r *reading) int64 { return r.s.subscribers.Load() }).As("pubsub_clients"),
-	level("watching_clients", func(r *reading) int64 { return r.s.watching.Load() }).As("watching_clients"),
+	level("pubsub_clients", func(r *reading) int64 { return r.s.clients.subscribers.Load() }).As("pubsub_clients"),
+	level("watching_clients", func(r *reading) int64 { return r.s.clients.watching.Load() }).As("watching_clients"),
 	level("clients_in_timeout_table", func(r *reading) int64 { return r.s.counters.blockedFor.Load() }).As("clients_in_timeout_table"),
 	level("total_blocking_keys", func(r *reading) int64 { return r.s.ks.WaitedKeys() }).As("total_blocking_keys"),
 	level("total_blocking_keys_on_nokey", func(r *reading) int64 { return r.s.ks.RemovalKeys() }).As("total_blocking_keys_on_nokey"),

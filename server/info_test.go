@@ -118,7 +118,7 @@ func TestInfoTellsTheTruth(t *testing.T) {
 		require.Equal(t, 1.0, infoNumber(t, text, "client_query_buffer_limit_disconnections"))
 		require.Equal(t, 2.0, infoNumber(t, text, "total_connections_received"))
 		require.Greater(t, infoNumber(t, text, "eventloop_duration_cmd_sum"), 0.0)
-		if !n.s.goroutines {
+		if !n.s.net.goroutines {
 			require.Greater(t, infoNumber(t, text, "eventloop_cycles"), 300.0)
 			require.Greater(t, infoNumber(t, text, "eventloop_duration_sum"), 0.0)
 			main := infoNumber(t, text, "used_cpu_user_main_thread") + infoNumber(t, text, "used_cpu_sys_main_thread")
@@ -178,7 +178,7 @@ func TestErrorStatsAreBounded(t *testing.T) {
 	for i := range 2 * maxErrorPrefixes {
 		w.countError("E" + strconv.Itoa(i) + " text")
 	}
-	require.Len(t, w.stats.errors, maxErrorPrefixes)
+	require.Len(t, w.meter.stats.errors, maxErrorPrefixes)
 	sum = newTotals(n.s)
 	sum.add(w)
 	require.Equal(t, map[string]int64{"ERRORSTATS_DISABLED": 1}, sum.errorCounts())

@@ -61,7 +61,7 @@ func (w *worker) inputSize(c *conn, n int) int {
 	case need < n || need/trustFactor > n:
 	case from <= smallInput || missing == 1:
 		size = need + inputSlack
-	case w.s.lim.maxMemory.Load() > 0 || w.s.clients.bytes.Load() > 0:
+	case w.s.lim.maxMemory.Load() > 0 || w.s.clients.limit.bytes.Load() > 0:
 		size = max(need+inputSlack, n+n/4)
 	default: // the missing arguments are likely as long as the others
 		expected := need + (need/max(before, 1)+1)*min(missing-1, 8*before)

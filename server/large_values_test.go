@@ -223,7 +223,7 @@ func TestLargeGetIsIsolatedFromLaterWrites(t *testing.T) {
 			require.Equal(t, ":"+strconv.Itoa(i+1), c.read())
 		}
 		require.Contains(t, writer.do("COMMANDLOG", "GET", "1", "LARGE-REPLY"), `"GET"`)
-		waitUntil(t, "no output is left", func() bool { return n.s.outBytes.Load() == 0 })
+		waitUntil(t, "no output is left", func() bool { return n.s.clients.outBytes.Load() == 0 })
 	})
 }
 
@@ -265,7 +265,7 @@ func TestGrowingLargeString(t *testing.T) {
 	require.Equal(t, ":99999999999999", c.do("PEXPIRETIME", "k"))
 
 	offloaded := func() (sum int64) {
-		n.s.look().onLoops(func(l *loop) { atomic.AddInt64(&sum, l.worker().stats.offloaded) })
+		n.s.look().onLoops(func(l *loop) { atomic.AddInt64(&sum, l.worker().meter.stats.offloaded) })
 		return sum
 	}
 	before := offloaded()

@@ -101,7 +101,7 @@ func (s *Server) bindLimits(c *config.Config) {
 		s.apply(func() error { limit.Store(c.Int(name)); return nil }, name)
 	}
 	s.apply(func() error {
-		for _, k := range s.streams.list() {
+		for _, k := range s.net.streams.list() {
 			k.expectInput()
 		}
 		return nil

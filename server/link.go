@@ -18,7 +18,7 @@ import (
 func (s *Server) bindLink() {
 	s.initLink()
 	s.apply(func() error { s.judgeData(); return nil }, "replica-read-only", "replica-serve-stale-data")
-	if _, _, ok := s.link.Primary(); ok {
+	if _, _, ok := s.repl.link.Primary(); ok {
 		s.becomeReplica()
 		s.judgeData()
 	}
@@ -29,15 +29,15 @@ func (s *Server) becomeReplica() {
 	s.repl.Replica.Store(true)
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Replica)
-	s.reportRole()
+	s.repl.reportRole()
 }
 
 // judgeData decides what the node refuses for being a replica.
 func (s *Server) judgeData() {
 	replica := s.repl.Replica.Load()
 	s.deny(denyWrites, replica && s.cfg.Bool("replica-read-only"))
-	s.deny(denyStale, replica && !s.link.Up() && !s.cfg.Bool("replica-serve-stale-data"))
-	s.primary.CountGoodReplicas()
+	s.deny(denyStale, replica && !s.repl.link.Up() && !s.cfg.Bool("replica-serve-stale-data"))
+	s.repl.primary.CountGoodReplicas()
 }
 
 // followsClient reports whether a client that wants to become a replica is the node's
@@ -45,7 +45,7 @@ func (s *Server) judgeData() {
 // link up for a moment, and would be content with that for ever.
 func (s *Server) followsClient(c *conn) bool {
 	ip, _, _ := net.SplitHostPort(c.addr)
-	return c.replconf != nil && s.link.IsPrimary(ip, c.replconf.IP, c.replconf.Port)
+	return c.replconf != nil && s.repl.link.IsPrimary(ip, c.replconf.IP, c.replconf.Port)
 }
 
 // follow makes the node a replica of a primary. If it is that already, nothing
@@ -61,19 +61,19 @@ func (s *Server) follow(host string, port int, why string) {
 // followLocked is follow for a caller that has stopped the world. It reports
 // whether something changed.
 func (s *Server) followLocked(host string, port int) bool {
-	if h, p, ok := s.link.Primary(); ok && p == port && strings.EqualFold(h, host) {
+	if h, p, ok := s.repl.link.Primary(); ok && p == port && strings.EqualFold(h, host) {
 		return false
 	}
 	was := s.repl.Replica.Load()
-	s.link.Leave()
+	s.repl.link.Leave()
 	s.unblockAll(redirectTo(host, port))
 	s.becomeReplica()
 	s.throttleForAOF() // a pause for the disk would hold back the primary's stream
 	if !was {
-		s.link.ResumeFromOwnData()
+		s.repl.link.ResumeFromOwnData()
 	}
 	s.noteFollowed(host, strconv.Itoa(port))
-	s.link.Follow(host, port)
+	s.repl.link.Follow(host, port)
 	s.judgeData()
 	return true
 }
@@ -97,16 +97,16 @@ func (s *Server) followNobodyLocked() bool {
 	if !s.repl.Replica.Load() {
 		return false
 	}
-	s.link.Leave()
-	s.link.Forget()
+	s.repl.link.Leave()
+	s.repl.link.Forget()
 	s.noteAlone(0, nil, s.repl.Stream.Offset()) // other replicas may lack what it has applied
 	s.noteFollowed("no", "one")
-	s.primary.ShiftID("the node is no longer a replica")
-	s.link.AcceptDivergedData()
+	s.repl.primary.ShiftID("the node is no longer a replica")
+	s.repl.link.AcceptDivergedData()
 	if s.repl.Strayed.Swap(false) {
 		s.aof.RewriteStrayed()
 	}
-	s.primary.DisconnectReplicas("the node became a primary")
+	s.repl.primary.DisconnectReplicas("the node became a primary")
 	s.repl.Replica.Store(false)
 	s.aof.SetHollow(false)
 	s.throttleForAOF()
@@ -115,7 +115,7 @@ func (s *Server) followNobodyLocked() bool {
 	}
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Primary)
-	s.reportRole()
+	s.repl.reportRole()
 	s.judgeData()
 	return true
 }

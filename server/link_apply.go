@@ -48,7 +48,7 @@ func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
 	k.DB = max(s.repl.Stream.DB(), 0)
 	k.show()
 	s.counters.clients.Add(1)
-	if !s.streams.add(k) {
+	if !s.net.streams.add(k) {
 		nc.Close()
 	}
 	return &applier{Input: in, s: s, k: k}
@@ -56,7 +56,7 @@ func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
 
 // Close ends the connection.
 func (a *applier) Close() {
-	a.s.streams.remove(a.k)
+	a.s.net.streams.remove(a.k)
 	a.k.box.Close()
 	a.k.mu.Lock()
 	a.k.finish()
@@ -75,10 +75,10 @@ func (a *applier) Apply(n int) (again bool, err error) {
 	k.mu.Lock() // before the keyspace is entered, as in stream.drive
 	defer k.mu.Unlock()
 	a.s.pool.use(func(w *worker) {
-		a.worker, w.primary, w.applies, w.current = w, a, true, &k.conn
+		a.worker, w.repl.primary, w.repl.applies, w.current = w, a, true, &k.conn
 		k.active = w.last
 		if n > 0 {
-			w.countInput(&k.conn, n)
+			w.meter.countInput(&k.conn, n)
 		}
 		for a.Parsed < len(a.Buf) && !again && !k.closed {
 			more := false
@@ -94,7 +94,7 @@ func (a *applier) Apply(n int) (again bool, err error) {
 		}
 		a.PublishUnapplied()
 		k.show()
-		a.worker, w.primary, w.applies, w.current = nil, nil, false, nil
+		a.worker, w.repl.primary, w.repl.applies, w.current = nil, nil, false, nil
 	})
 	return again && err == nil, err
 }
@@ -151,7 +151,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 			return a.runBlock(spec, exec)
 		}
 	}
-	if spec == w.s.execSpec {
+	if spec == w.s.specs.exec {
 		a.Ran = end // with the whole block it enters the stream while its slots are locked
 	} else if !c.Has(command.ClientMulti) && !isMulti {
 		a.Ran = end
@@ -178,7 +178,7 @@ func (a *applier) endCommand() {
 // worker has not left the keyspace since.
 func (a *applier) passOn() {
 	if a.PassOn(a.k.DB) {
-		a.worker.wakes = true
+		a.worker.repl.wakes = true
 	}
 }
 
@@ -218,7 +218,7 @@ func (a *applier) runBatch() error {
 	}
 	w.endRun(c, len(steps))
 	w.unlockSteps(steps)
-	if len(w.deferred) > 0 {
+	if len(w.blocked.deferred) > 0 {
 		w.serveDeferred(c)
 	}
 	return nil
@@ -250,7 +250,7 @@ func (a *applier) lockSteps(steps []step) (n int) {
 // diskFailed looks whether the node may apply a command though it could not save
 // its data. It reports false if the node ends for that.
 func (a *applier) diskFailed(spec *command.Spec) (end bool) {
-	if denial(a.s.denials.Load())&denyDisk == 0 || spec == nil || !spec.Is(command.Write) && spec != a.s.execSpec {
+	if denial(a.s.denials.Load())&denyDisk == 0 || spec == nil || !spec.Is(command.Write) && spec != a.s.specs.exec {
 		return false
 	}
 	err := a.DiskFailed()

@@ -48,7 +48,7 @@ func (a *applier) readBlock(from int) (end int) {
 		switch {
 		case spec == nil:
 			return 0
-		case spec == w.s.execSpec:
+		case spec == w.s.specs.exec:
 			return at
 		case !spec.ArityOK(len(args)) || spec.Blocks || runsScript(spec) || spec.Is(command.Protected|command.NoMulti|command.Immediate) ||
 			spec.LockFor(w.cx.Env, args) != command.LockKeys:
@@ -87,7 +87,7 @@ func (a *applier) runBlock(multi *command.Spec, end int) error {
 	a.accountBlock(multi, w.tick()-began)
 	a.Parsed, a.Ran = end, end
 	w.unlock()
-	if len(w.deferred) > 0 {
+	if len(w.blocked.deferred) > 0 {
 		w.serveDeferred(c)
 	}
 	return nil
@@ -113,20 +113,20 @@ func (a *applier) lockBlock(cmds []blockCommand) {
 // counts MULTI and EXEC.
 func (a *applier) accountBlock(multi *command.Spec, nanos int64) {
 	w, c := a.worker, &a.k.conn
-	for _, frame := range [...]*command.Spec{multi, w.s.execSpec} {
-		w.perCmd[frame.ID()].calls++
-		w.stats.commands++
+	for _, frame := range [...]*command.Spec{multi, w.s.specs.exec} {
+		w.meter.perCmd[frame.ID()].calls++
+		w.meter.stats.commands++
 		c.commands++
 	}
 	if n := int64(len(a.block.cmds)); n > 0 {
 		for i := range a.block.cmds {
 			o := &a.block.cmds[i]
-			w.perCmd[o.spec.ID()].nanos += nanos / n
-			w.stats.commandNanos += nanos / n
+			w.meter.perCmd[o.spec.ID()].nanos += nanos / n
+			w.meter.stats.commandNanos += nanos / n
 			w.observe(c, o.spec, o.args, nanos/n)
 		}
 	}
-	c.lastCmd = w.s.execSpec
+	c.lastCmd = w.s.specs.exec
 	if cap(a.block.args) > keptArgs {
 		a.block = block{}
 	}

@@ -124,8 +124,8 @@ func dumpOf(t testing.TB, pairs ...string) []byte {
 
 // hurry lets the node try again soon.
 func (n *testNode) hurry() {
-	if n.s.link.RetryEvery == time.Second {
-		n.s.link.RetryEvery = 10 * time.Millisecond
+	if n.s.repl.link.RetryEvery == time.Second {
+		n.s.repl.link.RetryEvery = 10 * time.Millisecond
 	}
 }
 

@@ -40,7 +40,7 @@ func TestWhatIsServedMeanwhile(t *testing.T) {
 			l.handshake()
 			file := dumpOf(t, "a", "2", "b", strings.Repeat("x", 100))
 			l.send(fmt.Sprintf("+FULLRESYNC %s 20\r\n$%d\r\n%s", c.id, len(file), file[:len(file)-30]))
-			until(t, "half of it is there", func() bool { return n.s.link.Stats().SyncRead == int64(len(file)-30) })
+			until(t, "half of it is there", func() bool { return n.s.repl.link.Stats().SyncRead == int64(len(file)-30) })
 			info := client.do("INFO", "everything")
 			for _, line := range c.info {
 				require.Contains(t, info, line+`\r\n`)
@@ -68,7 +68,7 @@ func TestFirstData(t *testing.T) {
 		l := p.accept()
 		l.handshake()
 		l.send(fmt.Sprintf("+FULLRESYNC %s 20\r\n$%d\r\n%s", fakeID, len(file), file[:len(file)-30]))
-		until(t, "half of it is there", func() bool { return n.s.link.Stats().SyncRead == int64(len(file)-30) })
+		until(t, "half of it is there", func() bool { return n.s.repl.link.Stats().SyncRead == int64(len(file)-30) })
 		info := client.do("INFO", "everything")
 		for _, line := range []string{"loading:0", "master_sync_in_progress:1"} {
 			require.Contains(t, info, line+`\r\n`)

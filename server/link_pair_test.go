@@ -29,7 +29,7 @@ func synced(t testing.TB, primary *testNode, replicas ...*testNode) {
 	t.Helper()
 	for _, r := range replicas {
 		until(t, "the replica has everything", func() bool {
-			return r.s.link.Up() && r.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() &&
+			return r.s.repl.link.Up() && r.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() &&
 				r.s.repl.Identity().ID == primary.s.repl.Identity().ID
 		})
 		require.Equal(t, primary.dial().do("DEBUG", "DIGEST"), r.dial().do("DEBUG", "DIGEST"))
@@ -48,9 +48,9 @@ func TestChainAndFailover(t *testing.T) {
 			ac.do("SET", fmt.Sprint("k", i), "v")
 		}
 		b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-		until(t, "b is up", b.s.link.Up)
+		until(t, "b is up", b.s.repl.link.Up)
 		c.dial().do("REPLICAOF", "127.0.0.1", bPort)
-		until(t, "c is up", c.s.link.Up)
+		until(t, "c is up", c.s.repl.link.Up)
 		ac.do("SELECT", "4")
 		ac.do("RPUSH", "l", "1", "2")
 		synced(t, a, b, c)
@@ -59,15 +59,15 @@ func TestChainAndFailover(t *testing.T) {
 		require.Equal(t, "-ERR FAILOVER target HOST and PORT is not a replica.", ac.do("FAILOVER", "TO", "127.0.0.1", "1"))
 		require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "20000"))
 		until(t, "a follows b", func() bool {
-			return !b.s.repl.Replica.Load() && a.s.link.Up() && a.s.failover.State().String() == "no-failover"
+			return !b.s.repl.Replica.Load() && a.s.repl.link.Up() && a.s.repl.failover.State().String() == "no-failover"
 		})
 		require.Equal(t, "+OK", b.dial().do("SET", "after", "1"))
 		synced(t, b, a, c)
 		require.Equal(t, "-READONLY You can't write against a read only replica.", ac.do("SET", "x", "1"))
-		require.Equal(t, int64(0), b.s.primary.Stats().SyncFull-1, "a and c go on where they were")
+		require.Equal(t, int64(0), b.s.repl.primary.Stats().SyncFull-1, "a and c go on where they were")
 
 		require.Equal(t, "+OK", b.dial().do("FAILOVER"))
-		until(t, "one of them took over", func() bool { return b.s.repl.Replica.Load() && b.s.link.Up() })
+		until(t, "one of them took over", func() bool { return b.s.repl.Replica.Load() && b.s.repl.link.Up() })
 	})
 }
 
@@ -75,7 +75,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	a, aPort := startPort(t, false)
 	b, bPort := startPort(t, false)
 	b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "b is up", b.s.link.Up)
+	until(t, "b is up", b.s.repl.link.Up)
 	ac, other := a.dial(), a.dial()
 	require.Equal(t, "-ERR No failover in progress.", ac.do("FAILOVER", "ABORT"))
 	require.Equal(t, "-ERR FAILOVER with force option requires both a timeout and target HOST and IP.", ac.do("FAILOVER", "FORCE"))
@@ -83,7 +83,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	b.s.pause.Begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
 	ac.do("SET", "a", "1") // b will not get that
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort))
-	require.Equal(t, "waiting-for-sync", a.s.failover.State().String())
+	require.Equal(t, "waiting-for-sync", a.s.repl.failover.State().String())
 	require.Equal(t, "-ERR FAILOVER already in progress.", ac.do("FAILOVER"))
 	require.Equal(t, "-ERR REPLICAOF not allowed while failing over.", ac.do("REPLICAOF", "127.0.0.1", bPort))
 	other.send("SET", "b", "1")
@@ -92,7 +92,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("FAILOVER", "ABORT"))
 	require.Equal(t, "+OK", other.read())
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "1"))
-	until(t, "the time is up", func() bool { return a.s.failover.State().String() == "no-failover" })
+	until(t, "the time is up", func() bool { return a.s.repl.failover.State().String() == "no-failover" })
 	require.False(t, a.s.repl.Replica.Load())
 	b.s.pause.End()
 	synced(t, a, b)
@@ -107,16 +107,16 @@ func TestFollowEachOtherAndItself(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "127.0.0.1", bPort))
 	require.Equal(t, "+OK", bc.do("REPLICAOF", "127.0.0.1", aPort))
 	for range 20 { // a may have b's data already; then b tries in vain
-		require.False(t, a.s.link.Up() && b.s.link.Up(), "they are content with each other")
+		require.False(t, a.s.repl.link.Up() && b.s.repl.link.Up(), "they are content with each other")
 		time.Sleep(5 * time.Millisecond)
 	}
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "no", "one"))
-	until(t, "b follows", b.s.link.Up)
+	until(t, "b follows", b.s.repl.link.Up)
 	synced(t, a, b)
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "127.0.0.1", aPort))
 	require.Equal(t, "+OK Already connected to specified master", ac.do("REPLICAOF", "127.0.0.1", aPort))
 	time.Sleep(50 * time.Millisecond)
-	require.False(t, a.s.link.Up())
+	require.False(t, a.s.repl.link.Up())
 	require.Equal(t, `$"1"`, ac.do("GET", "a"))
 }
 
@@ -125,11 +125,11 @@ func TestPasswordOfThePrimary(t *testing.T) {
 	b, _ := startPort(t, false)
 	bc := b.dial()
 	bc.do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "it is refused", func() bool { return b.s.link.State() == replica.Connect })
-	require.False(t, b.s.link.Up())
+	until(t, "it is refused", func() bool { return b.s.repl.link.State() == replica.Connect })
+	require.False(t, b.s.repl.link.Up())
 	bc.do("CONFIG", "SET", "masterauth", "secret")
-	until(t, "it is let in", b.s.link.Up)
-	require.Equal(t, 1, a.s.primary.ReplicaCount())
+	until(t, "it is let in", b.s.repl.link.Up)
+	require.Equal(t, 1, a.s.repl.primary.ReplicaCount())
 }
 
 func TestReplicaRestarts(t *testing.T) {
@@ -140,18 +140,18 @@ func TestReplicaRestarts(t *testing.T) {
 	ac.do("SET", "a", "1")
 	b := startNode(t, false, "--dir", dir, "--replicaof", "127.0.0.1 "+aPort)
 	b.hurry()
-	until(t, "b is up", b.s.link.Up)
+	until(t, "b is up", b.s.repl.link.Up)
 	ac.do("SET", "b", "1")
 	synced(t, a, b)
 	require.Equal(t, "+OK", b.dial().do("SAVE"))
 	b.s.Close()
 	ac.do("SET", "c", "1")
-	full := a.s.primary.Stats().SyncFull
+	full := a.s.repl.primary.Stats().SyncFull
 	b = startNode(t, false, "--dir", dir, "--replicaof", "127.0.0.1 "+aPort)
 	b.hurry()
-	until(t, "b is up again", b.s.link.Up)
+	until(t, "b is up again", b.s.repl.link.Up)
 	synced(t, a, b)
-	require.Equal(t, full, a.s.primary.Stats().SyncFull)
+	require.Equal(t, full, a.s.repl.primary.Stats().SyncFull)
 	require.Equal(t, `$"1"`, b.inDB(3).do("GET", "c"))
 }
 
@@ -160,7 +160,7 @@ func TestDemotionEndsWaits(t *testing.T) {
 	p := newFakePrimary(t)
 	waiting := n.dial()
 	waiting.send("BLPOP", "l", "0")
-	until(t, "it waits", func() bool { return n.s.blocked.Load() == 1 })
+	until(t, "it waits", func() bool { return n.s.clients.blocked.Load() == 1 })
 	n.follow(p)
 	require.Equal(t, "-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)", waiting.read())
 	require.True(t, waiting.closed())
@@ -223,7 +223,7 @@ func TestCommandsThatComeTooLate(t *testing.T) {
 		x.LockSlot(slot)
 		l.send(late)
 		time.Sleep(20 * time.Millisecond) // most times it waits for the slot by now,
-		done := n.s.link.Done()
+		done := n.s.repl.link.Done()
 		c := n.dial()
 		c.send("REPLICAOF", "NO", "ONE")
 		time.Sleep(20 * time.Millisecond) // and this for the world
@@ -251,7 +251,7 @@ func TestWaitingReaderIsServed(t *testing.T) {
 		l.ack(0)
 		reader := n.dial()
 		reader.send("XREAD", "BLOCK", "0", "STREAMS", "s", "$")
-		until(t, "it waits", func() bool { return n.s.blocked.Load() == 1 })
+		until(t, "it waits", func() bool { return n.s.clients.blocked.Load() == 1 })
 		l.send(encode("XADD", "s", "1-1", "f", "v"))
 		require.Contains(t, reader.read(), "1-1")
 	})

@@ -24,8 +24,8 @@ import (
 func (s *Server) loadAtStart() {
 	s.beginRecovery()
 	s.snaps.SweepTemps()
-	s.tasks.Go(func() { s.link.Retained().Run(s.life.stopping) })
-	defer s.snaps.AwaitSmallLoad(s.loaded, s.Err)
+	s.tasks.Go(func() { s.repl.link.Retained().Run(s.life.stopping) })
+	defer s.snaps.AwaitSmallLoad(s.life.loaded, s.Err)
 	if s.cfg.Bool("appendonly") {
 		s.loadAOFAtStart()
 		return
@@ -40,7 +40,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 	f, size, err := s.snaps.OpenFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && before == nil:
-		s.link.Retained().KeepUnloaded(retained.AOF, true)
+		s.repl.link.Retained().KeepUnloaded(retained.AOF, true)
 		s.startServing()
 	case errors.Is(err, fs.ErrNotExist):
 		l := s.snaps.StartLoading(false, 0)
@@ -51,7 +51,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		if before == nil {
 			s.aof.BeginLoad()
 			before = func() error {
-				s.link.Retained().KeepUnloaded(retained.AOF, s.ks.LastUsedDB() < 0)
+				s.repl.link.Retained().KeepUnloaded(retained.AOF, s.ks.LastUsedDB() < 0)
 				s.aof.EndLoad()
 				return nil
 			}
@@ -59,7 +59,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		l := s.snaps.StartLoading(false, size)
 		s.tasks.Go(func() {
 			defer f.Close()
-			s.link.NoteFileAge(f)
+			s.repl.link.NoteFileAge(f)
 			err := activity.FileErr(func() error { return s.loadDump(l, f) })
 			if errors.Is(err, errtext.ErrStopping) {
 				return
@@ -96,7 +96,7 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 	}
 	s.ks.Gate(func() {
 		s.ks.Install(st)
-		s.functions.Set(result.Libraries)
+		s.scripting.functions.Set(result.Libraries)
 		if s.discardForeignData(retained.RDB, s.cfg.String("dbfilename"), result.ReplID) {
 			result = snapshot.LoadResult{}
 		}
@@ -108,7 +108,7 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 // afterLoad continues replication where the loaded data ends, and checks that data. The caller holds the gate.
 func (s *Server) afterLoad(r *snapshot.LoadResult) error {
 	if s.snaps.ResumeReplication(r) {
-		s.link.AllowResume()
+		s.repl.link.AllowResume()
 	}
 	s.noteAlone(0, nil, s.repl.Stream.Offset()) // replicas may lack what was loaded
 	if err := s.checkLoadedDatabases(); err != nil {
@@ -128,13 +128,13 @@ func (s *Server) startServing() {
 	if s.bus != nil {
 		s.bus.AcceptPinning()
 	}
-	s.listeners.AnnounceReady()
-	close(s.loaded)
-	s.link.Start()
+	s.net.listeners.AnnounceReady()
+	close(s.life.loaded)
+	s.repl.link.Start()
 }
 
 // Loaded is closed when the start's load is over and the node serves.
-func (s *Server) Loaded() <-chan struct{} { return s.loaded }
+func (s *Server) Loaded() <-chan struct{} { return s.life.loaded }
 
 // fail ends the node with an error. Until then clients get LOADING, and do not take it
 // for one without data.

@@ -34,7 +34,7 @@ func TestLoadFacts(t *testing.T) {
 	require.NoError(t, err)
 	st.Discard()
 	require.Equal(t, snapshot.LoadResult{ReplID: id, ReplOffset: 77, StreamDB: 3, Libraries: []script.StoredLibrary{{Code: []byte("#!lua name=lib")}}, Rest: []byte{}}, result)
-	n.s.ks.Gate(func() { n.s.functions.Set(result.Libraries) })
+	n.s.ks.Gate(func() { n.s.scripting.functions.Set(result.Libraries) })
 	require.Contains(t, string(n.hereAlone(t)), "#!lua name=lib")
 	st, result, err = n.s.snaps.Load(bytes.NewReader(append(file, "more"...)), -1, snapshot.LoadOptions{})
 	require.NoError(t, err)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"clusternode/internal/observe/activity"
-	"clusternode/internal/sys/osproc"
 )
 
 // The duration of a script is unknown when it starts, and moving each one to another
@@ -18,9 +17,9 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 	w := l.w
 	w.announce()
 	w.flushBus()
-	w.stats.offloaded++
+	w.meter.stats.offloaded++
 	c.frozen, c.parked = c.viewRunning(l.s, args), parkOffload
-	w.argsBuf = l.s.takeInput(c, w.unparsed)
+	w.handOff.argsBuf = l.s.takeInput(c, w.handOff.unparsed)
 	l.buf = make([]byte, readChunk) // the arguments may be in the old one
 
 	next := l.s.pool.exchange(w)
@@ -44,13 +43,9 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 // takeLoopFrom makes a pooled worker the worker of old's loop, and old a pooled one.
 func (w *worker) takeLoopFrom(old *worker) {
 	w.l, w.locker = old.l, nil
-	old.l, old.locker, old.handedOff, old.crowding = nil, old.x.SlotLocker(), true, false
-	w.stats, old.stats = old.stats, w.stats
-	w.keyStats, old.keyStats = old.keyStats, w.keyStats
-	w.perCmd, old.perCmd = old.perCmd, w.perCmd
-	w.times, old.times = old.times, w.times
-	w.changes, old.changes = old.changes, w.changes
-	w.sending, old.sending = old.sending, false
-	w.recent, w.thread = old.recent, old.threadBase.Plus(osproc.ThreadTimes())
-	w.last, w.leased, w.needsLease, w.wakes = old.last, old.leased, old.needsLease, old.wakes
+	old.l, old.locker, old.handOff.done, old.pubsub.crowding = nil, old.x.SlotLocker(), true, false
+	w.meter.takeOver(&old.meter)
+	w.prefixes.changes, old.prefixes.changes = old.prefixes.changes, w.prefixes.changes
+	w.prefixes.sending, old.prefixes.sending = old.prefixes.sending, false
+	w.last, w.lease.until, w.lease.needed, w.repl.wakes = old.last, old.lease.until, old.lease.needed, old.repl.wakes
 }

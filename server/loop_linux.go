@@ -124,7 +124,7 @@ func (l *loop) run() {
 	runtime.LockOSThread()
 	osproc.StepForward()
 	l.pin()
-	l.w.threadBase = l.w.thread.Minus(osproc.ThreadTimes())
+	l.w.meter.threadBase = l.w.meter.thread.Minus(osproc.ThreadTimes())
 	for !l.stopping.Load() {
 		n := 0
 		if !l.mail {
@@ -158,8 +158,8 @@ func (l *loop) round(n int) {
 	if l.w.last >= l.nextTick {
 		l.cron(n > 0)
 	}
-	l.w.stats.cycles++
-	l.w.stats.cycleNanos += l.w.tick() - began
+	l.w.meter.stats.cycles++
+	l.w.meter.stats.cycleNanos += l.w.tick() - began
 	l.w.publish()
 	l.w.x.Leave()
 }
@@ -480,7 +480,7 @@ func (l *loop) busySince() int64 {
 func (l *loop) cron(busy bool) {
 	l.nextTick = l.w.last + int64(tickEvery)
 	share := len(l.conns)/reviewShare + 1
-	if !busy && l.s.outBytes.Load() == 0 {
+	if !busy && l.s.clients.outBytes.Load() == 0 {
 		l.nextTick = l.w.last + int64(idleTick)
 		share = len(l.conns)
 	}
@@ -496,7 +496,7 @@ func (l *loop) cron(busy bool) {
 		if k == nil {
 			continue
 		}
-		l.w.recent.Note(l.w.last, len(k.in), k.out.Len())
+		l.w.meter.recent.Note(l.w.last, len(k.in), k.out.Len())
 		if l.w.review(&k.conn) {
 			l.settle(k)
 		}

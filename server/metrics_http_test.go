@@ -142,7 +142,7 @@ func TestMetricsProtectedMode(t *testing.T) {
 		req := httptest.NewRequest("GET", "/healthz", nil)
 		req.RemoteAddr = addr
 		w := httptest.NewRecorder()
-		n.s.page.ServeHTTP(w, req)
+		n.s.net.page.ServeHTTP(w, req)
 		return w.Code
 	}
 	require.Equal(t, 200, from("127.0.0.1:1"))

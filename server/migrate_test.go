@@ -20,7 +20,7 @@ import (
 func TestMigrate(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
-		to, port := startPort(t, n.s.goroutines)
+		to, port := startPort(t, n.s.net.goroutines)
 		c, d := n.dial(), to.dial()
 		c.fill()
 		size := to.dial().do("DBSIZE")

@@ -104,7 +104,7 @@ func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 			if !w.admitsPush(m, len(line)) {
 				continue
 			}
-			w.broadcast(m.owner, func(yield func(*conn, []byte) bool) {
+			w.outbox.broadcast(m.owner, func(yield func(*conn, []byte) bool) {
 				if m.s.obs.monitors.has(m) { // after RESET, the client would take the line for a reply
 					yield(m, line)
 				}
@@ -118,7 +118,7 @@ func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 // monitorLine describes a command of c, with the database that is selected now.
 func (w *worker) monitorLine(c *conn, args [][]byte) []byte {
 	client := c.addr
-	if w.script.running() {
+	if w.scripts.run.running() {
 		client = "lua"
 	} else if c.Has(command.ClientUnixSocket) {
 		client = "unix:" + w.s.cfg.String("unixsocket")

@@ -213,10 +213,10 @@ func TestMonitorGetsNoLineAfterReset(t *testing.T) {
 	id, err := strconv.ParseInt(c.id(), 10, 64)
 	require.NoError(t, err)
 	require.Equal(t, "+OK", c.do("MONITOR"))
-	l, monitor := n.s.loops[0], n.s.byID.find(id)
+	l, monitor := n.s.loops[0], n.s.clients.byID.find(id)
 	n.s.onLoop(nil, l, func() {
 		w := l.worker()
-		w.feedMonitors(new(conn), n.s.execSpec, [][]byte{[]byte("EXEC")})
+		w.feedMonitors(new(conn), n.s.specs.exec, [][]byte{[]byte("EXEC")})
 		w.feed(monitor, []byte(encode("RESET")))
 	})
 	require.Equal(t, "+RESET", c.read())

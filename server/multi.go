@@ -81,7 +81,7 @@ func (s *Server) handleWatch(x *command.Ctx) {
 	}
 	if c.watch.w == nil {
 		c.watch.w = new(keyspace.Watcher)
-		s.watching.Add(1)
+		s.clients.watching.Add(1)
 	}
 	c.watch.keys = slices.Grow(c.watch.keys, len(x.Keys))
 	for i := range x.Keys {
@@ -110,7 +110,7 @@ func (s *Server) unwatch(c *conn) {
 // forgetWatch ends the watching of a connection, registered or not.
 func (s *Server) forgetWatch(c *conn) {
 	if c.watch.w != nil {
-		s.watching.Add(-1)
+		s.clients.watching.Add(-1)
 	}
 	c.watch = watchState{}
 }
@@ -161,11 +161,11 @@ func (w *worker) exec(c *conn) {
 	}
 	cmds, buffer := c.multi, c.queue
 	w.s.resetTransaction(c)
-	if buffer != nil && w.unit.c == nil { // a script unit locks its slots in its own way
+	if buffer != nil && w.scripts.unit.c == nil { // a script unit locks its slots in its own way
 		w.prefetchQueued(buffer)
-		defer w.reuseQueueBuffer(buffer)
+		defer w.spare.reuseQueueBuffer(buffer)
 	}
-	if w.unit.c != nil {
+	if w.scripts.unit.c != nil {
 		defer w.releaseBus()
 	} else if w.s.changesCluster(cmds) {
 		defer w.s.env.Cluster.Hold()()
@@ -185,7 +185,7 @@ func (w *worker) exec(c *conn) {
 			continue
 		}
 		w.bindQueued(c, &cmds[i])
-		if w.unit.c != nil {
+		if w.scripts.unit.c != nil {
 			w.execInUnit(c, cmds[i].spec)
 		} else {
 			w.call(c, cmds[i].spec)
@@ -194,7 +194,7 @@ func (w *worker) exec(c *conn) {
 	}
 	c.Flags &^= command.ClientInExec
 	w.w.LastError, w.execSetsReplyMode = "", false
-	c.lastCmd = w.s.execSpec
+	c.lastCmd = w.s.specs.exec
 }
 
 // changesCluster reports whether a transaction has commands for the machine of
@@ -266,6 +266,6 @@ func (w *worker) queuedCost(c *conn) (sum int64) {
 			sum += q.spec.Cost(&w.cx)
 		}
 	}
-	w.cx.Bind(w.s.execSpec, args, c.DB)
+	w.cx.Bind(w.s.specs.exec, args, c.DB)
 	return sum
 }

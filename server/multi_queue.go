@@ -53,7 +53,7 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 	// What cannot run any more is not kept, as in Redis.
 	if !c.Has(command.ClientDirtyExec) && (c.watch.w == nil || !c.watch.w.Dirty()) {
 		if c.queue == nil {
-			c.queue = w.takeQueueBuffer()
+			c.queue = w.spare.takeQueueBuffer()
 			c.multi = c.queue.commands[:0]
 		}
 		b := c.queue
@@ -97,19 +97,19 @@ func (w *worker) prefetchQueued(b *queueBuffer) {
 	command.PrefetchKeys(keys)
 }
 
-func (w *worker) takeQueueBuffer() *queueBuffer {
-	n := len(w.queueBuffers)
+func (s *spares) takeQueueBuffer() *queueBuffer {
+	n := len(s.queueBuffers)
 	if n == 0 {
 		return new(queueBuffer)
 	}
-	b := w.queueBuffers[n-1]
-	w.queueBuffers[n-1], w.queueBuffers = nil, w.queueBuffers[:n-1]
+	b := s.queueBuffers[n-1]
+	s.queueBuffers[n-1], s.queueBuffers = nil, s.queueBuffers[:n-1]
 	return b
 }
 
 // reuseQueueBuffer keeps the buffer of a transaction that has ended.
-func (w *worker) reuseQueueBuffer(b *queueBuffer) {
-	if len(w.queueBuffers) == keptQueueBuffers {
+func (s *spares) reuseQueueBuffer(b *queueBuffer) {
+	if len(s.queueBuffers) == keptQueueBuffers {
 		return
 	}
 	// These may refer to long arguments and to flushed databases.
@@ -117,5 +117,5 @@ func (w *worker) reuseQueueBuffer(b *queueBuffer) {
 	clear(b.args[:b.usedArgs])
 	clear(b.keys[:b.usedKeys])
 	b.usedArgs, b.usedBytes, b.usedKeys = 0, 0, 0
-	w.queueBuffers = append(w.queueBuffers, b)
+	s.queueBuffers = append(s.queueBuffers, b)
 }

@@ -7,7 +7,7 @@ import "clusternode/command"
 func (w *worker) observe(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
 	o := &w.s.obs.latency
 	if o.Tracking() {
-		w.times.Record(spec.ID(), nanos, 1)
+		w.meter.times.Record(spec.ID(), nanos, 1)
 	}
 	if o.IsSlow(nanos) {
 		w.noteSlow(c, spec, args, nanos)
@@ -19,7 +19,7 @@ func (w *worker) observe(c *conn, spec *command.Spec, args [][]byte, nanos int64
 func (w *worker) observeRun(c *conn, steps []step, nanos int64, n uint64) {
 	o := &w.s.obs.latency
 	if o.Tracking() {
-		w.times.Record(steps[0].spec.ID(), nanos, n)
+		w.meter.times.Record(steps[0].spec.ID(), nanos, n)
 	}
 	if o.IsSlow(nanos) {
 		for i := range steps {

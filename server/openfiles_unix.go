@@ -8,7 +8,7 @@ import (
 )
 
 func (s *Server) files() openfiles.Budget {
-	return openfiles.Budget{Config: s.cfg, Loops: !s.goroutines}
+	return openfiles.Budget{Config: s.cfg, Loops: !s.net.goroutines}
 }
 
 // budgetFiles divides the open files limit among clients and the MIGRATE connection cache.

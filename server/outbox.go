@@ -1,8 +1,6 @@
 package server
 
 import (
-	"sync"
-
 	"clusternode/command"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/sendq"
@@ -28,6 +26,15 @@ type connOwner interface {
 	wake()
 }
 
+// outbox holds the pushes of a worker's current batch.
+type outbox struct {
+	own          []byte                 // pushes for the current client, which follow the reply in progress
+	ownLast      []byte                 // invalidations for that client, which follow own
+	pushing      int                    // bytes pushed since the last announce
+	excess       outlimit.Excess[*conn] // those beyond outlimit.SocketBytes, by client
+	pendingWakes []connOwner            // owners that have queued messages and have not been woken
+}
+
 // push brings a message to a client. The worker may hold slot locks.
 func (w *worker) push(c *conn, data []byte) {
 	if !w.admitsPush(c, len(data)) {
@@ -35,19 +42,19 @@ func (w *worker) push(c *conn, data []byte) {
 	}
 	switch {
 	case c == w.current:
-		w.own = bufpool.Append(w.own, data)
+		w.outbox.own = bufpool.Append(w.outbox.own, data)
 		return
-	case w.under != nil && c == w.under.current:
-		w.under.own = bufpool.Append(w.under.own, data)
+	case w.blocked.under != nil && c == w.blocked.under.current:
+		w.blocked.under.own = bufpool.Append(w.blocked.under.own, data)
 		return
 	}
-	w.leave(c.owner, message{kind: messagePush, c: c, data: data})
+	w.outbox.leave(c.owner, message{kind: messagePush, c: c, data: data})
 }
 
 // admitsPush counts a message of n bytes against the client's limits, and reports whether it may be sent.
 func (w *worker) admitsPush(c *conn, n int) bool {
-	w.pushing += n
-	return w.pushing <= outlimit.SocketBytes || c.fitsMessages(w.excess.Add(c, n), w.classOf(c))
+	w.outbox.pushing += n
+	return w.outbox.pushing <= outlimit.SocketBytes || c.fitsMessages(w.outbox.excess.Add(c, n), w.classOf(c))
 }
 
 // selves are the clients that get messages with their replies: the one whose
@@ -56,8 +63,8 @@ func (w *worker) admitsPush(c *conn, n int) bool {
 type selves [2]*conn
 
 func (w *worker) selves() selves {
-	if w.under != nil {
-		return selves{w.current, w.under.current}
+	if w.blocked.under != nil {
+		return selves{w.current, w.blocked.under.current}
 	}
 	return selves{w.current}
 }
@@ -65,52 +72,52 @@ func (w *worker) selves() selves {
 func (s selves) has(c *conn) bool { return c == s[0] || c == s[1] }
 
 // broadcast brings messages to many clients of one owner with one message.
-func (w *worker) broadcast(o connOwner, f fan) { w.leave(o, message{kind: messageFan, fan: f}) }
+func (b *outbox) broadcast(o connOwner, f fan) { b.leave(o, message{kind: messageFan, fan: f}) }
 
 // leave posts a message that is announced when the worker's batch ends.
-func (w *worker) leave(o connOwner, l message) {
-	if n := len(w.pendingWakes); o.leave(l) && (n == 0 || w.pendingWakes[n-1] != o) { // twice does no harm
-		w.pendingWakes = append(w.pendingWakes, o)
+func (b *outbox) leave(o connOwner, l message) {
+	if n := len(b.pendingWakes); o.leave(l) && (n == 0 || b.pendingWakes[n-1] != o) { // twice does no harm
+		b.pendingWakes = append(b.pendingWakes, o)
 	}
 }
 
 // announce wakes those that the worker has left messages for.
 func (w *worker) announce() {
 	w.sendPostponed()
-	w.pushing, w.excess = 0, nil
+	w.outbox.pushing, w.outbox.excess = 0, nil
 	if w.current == nil { // between batches
 		w.cx.Forget()
 	}
 	w.askAcks()
 	if w.l == nil {
 		w.forwardStream() // a loop does so once per round
-		if w.changes.Any() {
+		if w.prefixes.changes.Any() {
 			w.sendChanges()
 		}
 		w.flushBus()
 	}
-	for i, o := range w.pendingWakes {
+	for i, o := range w.outbox.pendingWakes {
 		if w.l != nil && o == connOwner(w.l) {
 			w.l.mail = true // it looks there before it waits
 		} else {
 			o.wake()
 		}
-		w.pendingWakes[i] = nil
+		w.outbox.pendingWakes[i] = nil
 	}
-	w.pendingWakes = w.pendingWakes[:0]
+	w.outbox.pendingWakes = w.outbox.pendingWakes[:0]
 }
 
 // ownPushes appends what the running command pushed to its own client behind
 // its reply.
 func (w *worker) ownPushes() {
-	if len(w.own)+len(w.ownLast) > 0 {
+	if len(w.outbox.own)+len(w.outbox.ownLast) > 0 {
 		w.appendOwnPushes()
 	}
 }
 
 func (w *worker) appendOwnPushes() {
-	delete(w.excess, w.current) // flush applies the limits from here on
-	for _, own := range [...]*[]byte{&w.own, &w.ownLast} {
+	delete(w.outbox.excess, w.current) // flush applies the limits from here on
+	for _, own := range [...]*[]byte{&w.outbox.own, &w.outbox.ownLast} {
 		if len(*own) == 0 {
 			continue
 		}
@@ -128,7 +135,7 @@ func (w *worker) pushed(c *conn, data []byte) {
 	case c.closed || c.closing || c.overflowed():
 	case c.parked == parkOffload:
 		c.later = bufpool.Append(c.later, data)
-		w.s.outBytes.Add(int64(len(data)))
+		w.s.clients.outBytes.Add(int64(len(data)))
 		w.checkOutput(c)
 	case c.Has(command.ClientMonitor) && c.Has(command.ClientReplyOff) && data[0] == '+':
 		// What it monitors is held back like its replies.
@@ -144,7 +151,7 @@ const keptChunks = 256
 // not copied if it is longer than sendq.MaxChunk, and must not change then.
 func (w *worker) queueOut(c *conn, data []byte) {
 	c.netOut += int64(len(data))
-	w.stats.netOut += int64(len(data))
+	w.meter.stats.netOut += int64(len(data))
 	if committed := w.commitNeeded(nil); w.holdsFor(c, committed) {
 		if c.held.n == 0 && c.parked == notParked { // no command is pending
 			c.aofFailures, c.losses = w.s.aof.Failures(), w.s.repl.Commits.Losses()
@@ -152,17 +159,17 @@ func (w *worker) queueOut(c *conn, data []byte) {
 		w.hold(c, data[:len(data):len(data)], committed)
 		return
 	}
-	w.s.outBytes.Add(int64(len(data)))
-	w.lendChunk(&c.out, len(data))
+	w.s.clients.outBytes.Add(int64(len(data)))
+	w.spare.lendChunk(&c.out, len(data))
 	c.out.Add(data[:len(data):len(data)])
 	w.checkOutput(c)
 }
 
 // lendChunk gives an empty queue a chunk that another client has read, if n bytes fit.
-func (w *worker) lendChunk(u *sendq.Queue, n int) {
-	if last := len(w.chunks) - 1; last >= 0 && u.Len() == 0 && n <= sendq.MinChunk {
-		u.Start(w.chunks[last])
-		w.chunks = w.chunks[:last]
+func (s *spares) lendChunk(u *sendq.Queue, n int) {
+	if last := len(s.chunks) - 1; last >= 0 && u.Len() == 0 && n <= sendq.MinChunk {
+		u.Start(s.chunks[last])
+		s.chunks = s.chunks[:last]
 	}
 }
 
@@ -170,35 +177,7 @@ func (w *worker) lendChunk(u *sendq.Queue, n int) {
 func (w *worker) takeLater(c *conn) {
 	if later := c.later; later != nil {
 		c.later = nil
-		w.s.outBytes.Add(-int64(len(later)))
+		w.s.clients.outBytes.Add(-int64(len(later)))
 		w.w.Buf = append(w.w.Buf, later...)
 	}
-}
-
-// clientIDs finds connections by their id.
-type clientIDs struct {
-	mu sync.RWMutex
-	m  map[int64]*conn // guarded by mu
-}
-
-func (t *clientIDs) add(c *conn) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.m == nil {
-		t.m = make(map[int64]*conn)
-	}
-	t.m[c.ID] = c
-}
-
-func (t *clientIDs) remove(c *conn) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.m, c.ID)
-}
-
-// find returns the connection with that id, nil if there is none any more.
-func (t *clientIDs) find(id int64) *conn {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	return t.m[id]
 }

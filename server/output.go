@@ -15,7 +15,7 @@ const (
 // full sends a long batch of replies. It reports whether the client's commands must
 // stop. Unread replies are no reason: many clients write a whole pipeline before they read.
 func (w *worker) full(c *conn) bool {
-	if w.crowding && w.holdBack(c) {
+	if w.pubsub.crowding && w.holdBack(c) {
 		return true
 	}
 	if c.held.size > maxUncommitted && c.parked == notParked && w.s.repl.Commits.Synchronous() {
@@ -53,7 +53,7 @@ func (w *worker) flush(c *conn) {
 		return
 	}
 	c.netOut += int64(len(b))
-	w.stats.netOut += int64(len(b))
+	w.meter.stats.netOut += int64(len(b))
 	w.publish()
 	switch {
 	case holds:
@@ -65,9 +65,9 @@ func (w *worker) flush(c *conn) {
 		}
 		b = nil
 	case c.out.Len() == 0 && w.l.sendsLater(c, len(b)):
-		w.lendChunk(&c.out, len(b))
+		w.spare.lendChunk(&c.out, len(b))
 	case c.out.Len() == 0:
-		w.stats.writes++
+		w.meter.stats.writes++
 		n, err := c.tr.send(b)
 		if err != nil {
 			c.closing = true
@@ -79,7 +79,7 @@ func (w *worker) flush(c *conn) {
 		b = b[n:]
 	}
 	if len(b) > 0 {
-		w.s.outBytes.Add(int64(len(b)))
+		w.s.clients.outBytes.Add(int64(len(b)))
 		if c.out.Add(b) {
 			c.out.Own(w.w.Buf)
 			w.w.Buf = nil
@@ -102,24 +102,24 @@ func (w *worker) resetReplies() {
 }
 
 // dropOut forgets the unsent replies.
-func (s *Server) dropOut(c *conn) {
-	s.outBytes.Add(-int64(c.unread() + len(c.later)))
+func (cs *clientSet) dropOut(c *conn) {
+	cs.outBytes.Add(-int64(c.unread() + len(c.later)))
 	c.out, c.held, c.later = sendq.Queue{}, held{}, nil
 	c.outputDropped = true
 }
 
 // drain sends what waited in c.out, when the transport is writable again.
 func (w *worker) drain(c *conn) {
-	w.stats.writes++
+	w.meter.stats.writes++
 	before := c.out.Len()
 	spare, err := c.out.SendTo(c.tr.send)
-	if spare != nil && len(w.chunks) < keptChunks {
-		w.chunks = append(w.chunks, spare)
+	if spare != nil && len(w.spare.chunks) < keptChunks {
+		w.spare.chunks = append(w.spare.chunks, spare)
 	}
-	w.s.outBytes.Add(int64(c.out.Len() - before))
+	w.s.clients.outBytes.Add(int64(c.out.Len() - before))
 	if err != nil {
 		c.closing = true
-		w.s.dropOut(c)
+		w.s.clients.dropOut(c)
 		return
 	}
 	if c.out.Len() < before {

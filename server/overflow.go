@@ -11,22 +11,22 @@ import (
 // outputRoom returns how much output a running command may produce for a client.
 func (s *Server) outputRoom(class outlimit.Class, evictable bool) outlimit.Room {
 	hard, _, _ := s.lim.output(class)
-	return outlimit.RoomFor(hard, s.clients.bytes.Load(), evictable)
+	return outlimit.RoomFor(hard, s.clients.limit.bytes.Load(), evictable)
 }
 
 // MaxOutput implements resp.Limiter for the worker's reply buffer.
 func (w *worker) MaxOutput(need int) int {
 	c := w.current
 	switch {
-	case w.script.calling: // the reply is for the script, not for the client
-		return w.script.replyAt + script.MaxCallReply()
+	case w.scripts.run.calling: // the reply is for the script, not for the client
+		return w.scripts.run.replyAt + script.MaxCallReply()
 	case c == nil:
 		return math.MaxInt
 	case c.overflowed(), w.discardsReply(c):
 		return 0
 	}
 	room := w.s.outputRoom(w.classOf(c), !c.Has(sparedFlags))
-	if !c.fits(need, room) && w.under == nil && c.parked == notParked { // this worker owns the connection
+	if !c.fits(need, room) && w.blocked.under == nil && c.parked == notParked { // this worker owns the connection
 		c.closing = true
 	}
 	return room.Bytes
@@ -35,7 +35,7 @@ func (w *worker) MaxOutput(need int) int {
 // discardsReply reports whether it is certain that the reply being built for c will not be sent.
 // Only then may a part of it be dropped without closing the connection.
 func (w *worker) discardsReply(c *conn) bool {
-	if w.applies && w.under == nil { // with under, c is a blocked client that a replicated write serves
+	if w.repl.applies && w.blocked.under == nil { // with under, c is a blocked client that a replicated write serves
 		return true
 	}
 	confirms := w.cx.Spec != nil && w.cx.Spec.Is(command.PubSub) // subscriptions are confirmed in any mode

@@ -219,7 +219,7 @@ func TestPushesToTheOwnClientAreBounded(t *testing.T) {
 	for range 100 {
 		w.push(c, []byte(mebibyte))
 	}
-	require.Len(t, w.own, outlimit.SocketBytes+2<<20)
+	require.Len(t, w.outbox.own, outlimit.SocketBytes+2<<20)
 	require.True(t, c.overflowed())
 }
 

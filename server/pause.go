@@ -33,7 +33,7 @@ func (p *pause) holds(now int64, spec *command.Spec, c *conn) bool {
 	if spec.Is(effects) {
 		return true
 	}
-	if spec != c.s.execSpec {
+	if spec != c.s.specs.exec {
 		return false
 	}
 	for i := range c.multi {
@@ -54,5 +54,5 @@ func (s *Server) holdExpiry(on bool) {
 // judgeExpiry decides whether keys expire by themselves: not while clients are
 // paused, in import mode or while commands come out of a file, and never on a replica, whose primary deletes them.
 func (s *Server) judgeExpiry() {
-	s.ks.HoldExpiry(s.env.Settings.KeepExpired.Load() || s.env.Settings.ImportMode.Load() || s.aof.replays.Load() || s.cronPaused.Load() || s.repl.Replica.Load())
+	s.ks.HoldExpiry(s.env.Settings.KeepExpired.Load() || s.env.Settings.ImportMode.Load() || s.aof.replays.Load() || s.life.cronPaused.Load() || s.repl.Replica.Load())
 }

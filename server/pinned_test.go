@@ -59,7 +59,7 @@ func TestPinnedDatabaseIsStandalone(t *testing.T) {
 	a, b, replica := nodes[0], nodes[1], nodes[2]
 	awaitOpen(t, nodes...)
 	replica.expect("CLUSTER REPLICATE "+a.id, "+OK")
-	eventually(t, replica.s.link.Up)
+	eventually(t, replica.s.repl.link.Up)
 
 	a.expect("MSET a 1 b 2", "-CROSSSLOT", "SELECT 1", "+OK", "MSET a 1 b 2 w_x 2 w_y 1 {t}k v", "+OK", "RPUSH l x y", ":2", "RENAME b c", "+OK",
 		"SORT l BY w_* GET w_* GET #", `*[$"1" $"y" $"2" $"x"]`, "KEYS c", `*[$"c"]`, "KEYS {t}*", `*[$"{t}k"]`, "SCAN 0 MATCH c COUNT 99", `*[$"0" *[$"c"]]`,
@@ -86,7 +86,7 @@ func TestPinnedDatabaseIsStandalone(t *testing.T) {
 	waiting := a.dial()
 	require.Equal(t, "+OK", waiting.do("SELECT", "2"))
 	waiting.send("BRPOP", "q1", "q2", "0")
-	eventually(t, func() bool { return a.s.blocked.Load() == 1 })
+	eventually(t, func() bool { return a.s.clients.blocked.Load() == 1 })
 	a.expect("LPUSH q2 job", ":1")
 	require.Equal(t, `*[$"q2" $"job"]`, waiting.read())
 	eventually(t, func() bool { return replica.c.do("DEBUG", "DIGEST") == a.c.do("DEBUG", "DIGEST") })

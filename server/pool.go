@@ -80,14 +80,14 @@ func (p *pool) takeLocked() (w *worker) {
 // put leaves and gives the worker back; what it counted becomes the pool's.
 func (p *pool) put(w *worker) {
 	w.announce()
-	w.needs.exactFor = nil
-	w.needsLease = false // set by routing a blocked client, whose reply this worker does not send
+	w.repl.needs.exactFor = nil
+	w.lease.needed = false // set by routing a blocked client, whose reply this worker does not send
 	w.x.Leave()
 	p.mu.Lock()
 	p.counted.add(w)
 	p.published.store(&p.counted.workerStats, &p.counted.keys)
-	w.resetCounters()
-	p.s.obs.latency.MoveToPool(&w.times)
+	w.meter.reset()
+	p.s.obs.latency.MoveToPool(&w.meter.times)
 	p.free = append(p.free, w)
 	p.mu.Unlock()
 }
@@ -106,7 +106,7 @@ func (p *pool) close() {
 // loop gets the reply.
 func (w *worker) offload(c *conn, args [][]byte) {
 	own := copyArgs(args)
-	w.stats.offloaded++
+	w.meter.stats.offloaded++
 	c.lastCmd, _ = w.s.env.Table.Resolve(args)
 	c.frozen = c.viewRunning(w.s, own)
 	c.parked = parkOffload
@@ -134,9 +134,9 @@ func (p *pool) run(c *conn, args [][]byte) {
 // not return, because its callers are that loop's old stack.
 func (w *worker) finishHandOff(c *conn, args [][]byte, v verdict) {
 	s := w.s
-	w.w.Buf, w.mark, w.handedOff = w.w.Buf[w.mark:], 0, false
-	buf := w.argsBuf
-	w.argsBuf = arena.Buffer{}
+	w.w.Buf, w.mark, w.handOff.done = w.w.Buf[w.mark:], 0, false
+	buf := w.handOff.argsBuf
+	w.handOff.argsBuf = arena.Buffer{}
 	c.owner.post(s.pool.complete(w, c, args, v, nil))
 	s.ks.Pool().FreeBuffer(&buf)
 	s.tasks.Done()
@@ -167,8 +167,8 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 	}
 	w.current = nil
 	late := w.outlived()
-	answer := message{kind: messageBlocked, c: c, wait: w.waits}
-	if w.waits == nil {
+	answer := message{kind: messageBlocked, c: c, wait: w.blocked.waits}
+	if w.blocked.waits == nil {
 		w.afterReply(c, 0)
 		w.ownPushes()
 		answer = message{kind: messageReplies, c: c, data: w.w.Buf}
@@ -177,7 +177,7 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 			answer.data = nil
 		}
 	} // else c is whoever's ends the wait
-	w.w.Buf, w.waits = nil, nil
+	w.w.Buf, w.blocked.waits = nil, nil
 	p.put(w)
 	return answer
 }

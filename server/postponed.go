@@ -50,7 +50,7 @@ func (w *worker) sendPostponed() {
 			continue
 		}
 		if d := m.to.Outlet; d.put(m.to, rest[:m.channelLen], rest[m.channelLen:m.size], m.except) {
-			w.broadcast(d.out, d.fan)
+			w.outbox.broadcast(d.out, d.fan)
 		}
 		rest = rest[m.size:]
 	}

@@ -16,17 +16,17 @@ import (
 func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 	e := &w.cx.Effects
 	e.Begin(w.propagates())
-	before := w.keyStats.Dirty
+	before := w.meter.keys.Dirty
 	if !e.Wanted() {
-		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !w.applies && !runsScript(spec) {
-			w.s.link.RunWrite(&w.cx, spec)
+		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !w.repl.applies && !runsScript(spec) {
+			w.s.repl.link.RunWrite(&w.cx, spec)
 		} else {
 			spec.Handler(&w.cx)
 		}
-		if w.keyStats.Dirty != before && !w.applies && w.s.repl.Replica.Load() && denial(w.s.denials.Load())&denyWrites == 0 {
+		if w.meter.keys.Dirty != before && !w.repl.applies && w.s.repl.Replica.Load() && denial(w.s.denials.Load())&denyWrites == 0 {
 			w.s.repl.Strayed.Store(true)
 		}
-		if !w.applies {
+		if !w.repl.applies {
 			w.noteCommand(spec, false)
 		}
 		return
@@ -35,8 +35,8 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 	w.postponed.writing = spec.Is(command.Write)
 	spec.Handler(&w.cx)
 	w.postponed.writing = outer
-	if spec != w.s.execSpec {
-		e.End(c.DB, args, w.keyStats.Dirty != before)
+	if spec != w.s.specs.exec {
+		e.End(c.DB, args, w.meter.keys.Dirty != before)
 	}
 	w.noteCommand(spec, e.Size() != size)
 	if !c.Has(command.ClientInExec) {
@@ -50,14 +50,14 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 // propagates reports whether somebody wants the effects of what the worker runs:
 // not of what came from a primary, whose stream is passed on as it is.
 func (w *worker) propagates() bool {
-	return w.s.repl.Stream.Active() && !w.applies && !w.s.repl.Replica.Load() && !w.script.unreplicated
+	return w.s.repl.Stream.Active() && !w.repl.applies && !w.s.repl.Replica.Load() && !w.scripts.run.unreplicated
 }
 
 // appendEffects appends what the worker collected to the stream. The slots of the
 // keys are still locked, or the world is stopped.
 func (w *worker) appendEffects() {
-	if w.applies {
-		w.primary.passOn()
+	if w.repl.applies {
+		w.repl.primary.passOn()
 		return
 	}
 	if w.cx.Effects.Any() {
@@ -80,7 +80,7 @@ func (w *worker) appendUnits() {
 	if w.current != nil {
 		w.current.wrote = offset
 	}
-	w.wakes = true
+	w.repl.wakes = true
 }
 
 var (
@@ -92,7 +92,7 @@ var (
 // propagateRemoval is for a key that goes by itself, with its slot locked: its
 // removal is an effect. w is nil for housekeeping.
 func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Cause) {
-	if !s.feedsReplicas() {
+	if !s.repl.feedsReplicas() {
 		return
 	}
 	word := delWord
@@ -101,7 +101,7 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 	}
 	if w != nil && why == keyspace.CauseExpired && w.cx.Effects.Wanted() {
 		w.cx.Propagate(db, word, key)
-		if w.cx.Spec.Lock == command.LockScan && !w.inGate && !w.unit.allSlots { // the slot is locked for this key only
+		if w.cx.Spec.Lock == command.LockScan && !w.inGate && !w.scripts.unit.allSlots { // the slot is locked for this key only
 			w.cx.Effects.EndUnit()
 			w.appendEffects()
 		}
@@ -113,14 +113,14 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 }
 
 // feedsReplicas reports whether somebody wants to know what this node does to its data.
-func (s *Server) feedsReplicas() bool {
-	return s.repl.Stream.Active() && !s.repl.Replica.Load()
+func (r *replicationState) feedsReplicas() bool {
+	return r.Stream.Active() && !r.Replica.Load()
 }
 
 // propagateFields is for fields of a hash that have expired by themselves, with its
 // slot locked.
 func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
-	if len(fields) == 0 || !s.feedsReplicas() {
+	if len(fields) == 0 || !s.repl.feedsReplicas() {
 		return
 	}
 	var e command.Effects

@@ -182,7 +182,7 @@ func TestStreamOfServedClients(t *testing.T) {
 		} {
 			w := n.dial()
 			w.raw(encode(strings.Fields(step.waits)...))
-			require.Eventually(t, func() bool { return n.s.blocked.Load() == 1 }, waitLong, waitStep)
+			require.Eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 }, waitLong, waitStep)
 			for _, command := range step.does {
 				c.do(strings.Fields(command)...)
 			}

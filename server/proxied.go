@@ -31,7 +31,7 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 	case name == "slots":
 		number = " " + strconv.FormatUint(w.servedWeight(), 10)
 	case name == "boot":
-		number = " " + strconv.FormatInt(w.s.start.UnixNano(), 10)
+		number = " " + strconv.FormatInt(w.s.start.time.UnixNano(), 10)
 	case name != "mark":
 		return false
 	}
@@ -73,7 +73,7 @@ func (w *worker) routeScan(c *conn, t *slots.Table) string {
 	if !ok {
 		return "" // the handler reports it
 	}
-	return w.verdict(c, t, slots.Request{Slot: slot, Asking: c.Has(command.ClientAsking), Fenced: w.fenced}, func() (existing, missing int) {
+	return w.verdict(c, t, slots.Request{Slot: slot, Asking: c.Has(command.ClientAsking), Fenced: w.lease.fenced}, func() (existing, missing int) {
 		if command.ProxyScanLeaves(w.cx.Args[1], t) {
 			return 0, 1
 		}
@@ -87,7 +87,7 @@ func (w *worker) framed(c *conn, spec *command.Spec, text string) bool {
 	case c.Has(command.ClientSkipping):
 		command.WriteFrame(&w.w, "")
 	case c.Has(command.ClientProxied) && command.ProxyRepeats(spec, text):
-		w.perCmd[spec.ID()].rejected++
+		w.meter.perCmd[spec.ID()].rejected++
 		c.lastCmd, w.batch.n = spec, 0 // the rest of a batch is parsed again
 		w.beginSkipping(c, text)
 	default:

@@ -61,7 +61,7 @@ func TestProxiedConnectionSkipsAfterRefusal(t *testing.T) {
 			"+OK", ":1", moved, "@", "@", "@", "@", "@", "@", "@", "@=0", "@", "@=0", ":2")
 	}
 	c.talk("WATCH b;MULTI;INCR b;GET {hia};INCR b;EXEC;@proxy resume;EXEC;GET b", "+OK", "+OK", "+QUEUED", moved, "@", "@", "@=0", "without MULTI", `"2"`)
-	require.Zero(t, a.s.watching.Load())
+	require.Zero(t, a.s.clients.watching.Load())
 	c.talk("MGET a b;SELECT 1;PING", "-"+resp.ErrProxyCrossSlot, resp.ErrDBIndex, "+PONG")
 	c.talk(`EVAL "redis.call('incr', KEYS[1]) return redis.error_reply('MOVED 1 a:1')" 1 b;GET b`, "-MOVED 1 a:1", `"3"`)
 	c.talk("SUBSCRIBE x y;@proxy mark;RESET;CLIENT INFO", "x", "y", "@=2", "+RESET", "flags=Up ")
@@ -96,7 +96,7 @@ func TestProxiedClientDuringMigration(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	source, target := a.dial().proxied(), b.dial().proxied()
 	source.talk("BLPOP {b}list 0;SET a 1")
-	eventually(t, func() bool { return a.s.blocked.Load() == 1 })
+	eventually(t, func() bool { return a.s.clients.blocked.Load() == 1 })
 	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK")
 	a.expect("CLUSTER SETSLOT 3300 MIGRATING "+b.id, "+OK")
 	a.dial().proxied().talk("GET b", "@ASK 3300 "+b.id)
@@ -113,7 +113,7 @@ func TestProxiedClientDuringFailover(t *testing.T) {
 	until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
 	c := p.dial().proxied()
 	c.talk("BLPOP list 0;PING")
-	eventually(t, func() bool { return p.s.blocked.Load() == 1 })
+	eventually(t, func() bool { return p.s.clients.blocked.Load() == 1 })
 	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
 	require.Regexp(t, "^@(MOVED|TRYAGAIN|CLUSTERDOWN) ", c.readFramed())
 	until(t, "it is a replica", func() bool { return p.s.repl.Replica.Load() && strings.Contains(p.do("ROLE"), `"connected"`) })

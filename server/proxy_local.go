@@ -50,7 +50,7 @@ func (s *Server) newLocalConn(client net.Conn, from *listener, closed func()) *l
 	k.Flags |= command.ClientProxied
 	s.initConn(&k.conn, k, from, client.RemoteAddr().String(), client.LocalAddr().String())
 	k.local = &localConn{k: k}
-	if k.show(); !s.streams.add(k) {
+	if k.show(); !s.net.streams.add(k) {
 		closed()
 	}
 	return k.local
@@ -123,7 +123,7 @@ func (l *localConn) CloseWrite() error {
 func (l *localConn) Close() error {
 	k := l.k
 	k.drive(func(w *worker) { w.hangUp(&k.conn) })
-	k.s.streams.remove(k)
+	k.s.net.streams.remove(k)
 	k.box.Close()
 	k.s.counters.clients.Add(-1)
 	return nil
@@ -150,7 +150,7 @@ func (l *localConn) Denial(spec *command.Spec, args [][]byte, inMulti bool) (tex
 	}
 	l.k.drive(func(w *worker) {
 		c.s.logDenial(c, denialEvent(v, u, where, spec, args), args)
-		w.perCmd[spec.ID()].rejected++
+		w.meter.perCmd[spec.ID()].rejected++
 		w.countError(text)
 	})
 	return text

@@ -356,7 +356,7 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 			w.postpone(to, channel, text, got)
 		case !d.put(to, channel, text, got):
 		case w != nil:
-			w.broadcast(d.out, d.fan)
+			w.outbox.broadcast(d.out, d.fan)
 		default:
 			d.out.post(message{kind: messageFan, fan: d.fan})
 		}

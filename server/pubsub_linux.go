@@ -11,7 +11,7 @@ func (l *loop) sendNow(c *conn, data []byte) {
 		l.wets(c.tr.(*sock)) // the end of the round closes it
 		return
 	}
-	l.w.stats.writes++
+	l.w.meter.stats.writes++
 	n, err := c.tr.send(data)
 	if err != nil {
 		c.closing = true
@@ -19,7 +19,7 @@ func (l *loop) sendNow(c *conn, data []byte) {
 	}
 	c.active = l.w.last
 	c.netOut += int64(n)
-	l.w.stats.netOut += int64(n)
+	l.w.meter.stats.netOut += int64(n)
 	if n < len(data) || err != nil {
 		l.pushed(c, data[n:]) // the end of the round looks after it
 	}

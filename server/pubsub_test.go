@@ -197,7 +197,7 @@ func TestSubscribersComeAndGo(t *testing.T) {
 		}
 		wg.Wait()
 		require.Eventually(t, func() bool {
-			return n.s.hub.Topics(pubsub.Channel)+n.s.hub.Topics(pubsub.Pattern)+n.s.hub.Topics(pubsub.Shard) == 0 && n.s.subscribers.Load() == 0
+			return n.s.hub.Topics(pubsub.Channel)+n.s.hub.Topics(pubsub.Pattern)+n.s.hub.Topics(pubsub.Shard) == 0 && n.s.clients.subscribers.Load() == 0
 		}, 10*time.Second, 5*time.Millisecond)
 		require.Eventually(t, func() bool { return n.s.hub.backlog.Load() == 0 }, 10*time.Second, 5*time.Millisecond)
 	})
@@ -270,7 +270,7 @@ func TestManyChannelsAndPatterns(t *testing.T) {
 		require.Equal(t, ":0", p.do("PUBLISH", "7", "x"))
 		require.Equal(t, "+PONG", d.do("PING"))
 		c.nc.Close()
-		require.Eventually(t, func() bool { return n.s.hub.Topics(pubsub.Shard) == 0 && n.s.subscribers.Load() == 0 }, 20*time.Second, 10*time.Millisecond)
+		require.Eventually(t, func() bool { return n.s.hub.Topics(pubsub.Shard) == 0 && n.s.clients.subscribers.Load() == 0 }, 20*time.Second, 10*time.Millisecond)
 		require.Contains(t, p.do("INFO", "stats"), "pubsub_channels:0")
 	})
 }
@@ -312,7 +312,7 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 	loopOf := func(c *testClient) connOwner {
 		id, err := strconv.ParseInt(c.do("CLIENT", "ID")[1:], 10, 64)
 		require.NoError(t, err)
-		return n.s.byID.find(id).owner
+		return n.s.clients.byID.find(id).owner
 	}
 	at := loopOf(c)
 	c.do("SUBSCRIBE", "c")

@@ -42,7 +42,7 @@ const muteAfter = int64(10 * time.Second)
 
 // wants is the interest that a command needs the other nodes to know of.
 func (c *conn) wants(spec *command.Spec) (want gossip.Interest) {
-	if spec == c.s.execSpec {
+	if spec == c.s.specs.exec {
 		for i := range c.multi {
 			want |= subscribes(c.multi[i].spec)
 		}
@@ -78,8 +78,8 @@ func (w *worker) placeSubscriber(c *conn, spec *command.Spec, args [][]byte, wan
 		node.Listen(want)
 		w.x.Enter()
 	}
-	w.interested = true
-	defer func() { w.interested = false }()
+	w.pubsub.interested = true
+	defer func() { w.pubsub.interested = false }()
 	return w.place(c, spec, args)
 }
 
@@ -113,8 +113,8 @@ func (s *Server) listens(kind gossip.Interest) bool {
 // flushBus has the links send what the worker has published: once for a round
 // of a loop, or for what a pooled worker did.
 func (w *worker) flushBus() {
-	if w.toldBus {
-		w.toldBus = false
+	if w.pubsub.toldBus {
+		w.pubsub.toldBus = false
 		w.s.bus.node.Flush()
 	}
 }

@@ -122,7 +122,7 @@ func (w *worker) speakUp(c *conn, begin int) {
 func (c *conn) enterPubSub() {
 	if !c.Has(command.ClientPubSub) {
 		c.Flags |= command.ClientPubSub
-		c.s.subscribers.Add(1)
+		c.s.clients.subscribers.Add(1)
 	}
 }
 
@@ -131,7 +131,7 @@ func (c *conn) enterPubSub() {
 func (c *conn) leavePubSub() {
 	if c.Has(command.ClientPubSub) && c.subs.Total() == 0 {
 		c.Flags &^= command.ClientPubSub
-		c.s.subscribers.Add(-1)
+		c.s.clients.subscribers.Add(-1)
 	}
 }
 
@@ -155,7 +155,7 @@ func (c *conn) leaveHub() {
 		c.s.tasks.Go(m.Close)
 		if c.Has(command.ClientPubSub) {
 			c.Flags &^= command.ClientPubSub
-			c.s.subscribers.Add(-1)
+			c.s.clients.subscribers.Add(-1)
 		}
 	} else {
 		c.dropSubscriptions()
@@ -182,7 +182,7 @@ func (s *Server) handlePublish(x *command.Ctx) {
 	s.propagateMessage(x)
 	n := s.publish(workerOf(x), x.Args[1], x.Args[2])
 	if s.bus != nil && s.bus.node.Publish(false, x.Args[1], x.Args[2]) {
-		workerOf(x).toldBus = true
+		workerOf(x).pubsub.toldBus = true
 	}
 	x.W.Int(int64(n))
 }
@@ -199,7 +199,7 @@ func (s *Server) handleSPublish(x *command.Ctx) {
 	s.propagateMessage(x)
 	n := s.publishShard(workerOf(x), x.Args[1], x.Args[2])
 	if s.bus != nil && s.bus.node.Publish(true, x.Args[1], x.Args[2]) {
-		workerOf(x).toldBus = true
+		workerOf(x).pubsub.toldBus = true
 	}
 	x.W.Int(int64(n))
 }

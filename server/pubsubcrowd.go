@@ -13,13 +13,13 @@ const maxBacklog = 32 << 20
 // or for what it did to a key.
 func (w *worker) watchBacklog() {
 	if w.s.hub.backlog.Load() > maxBacklog && w.current != nil && w.current.parked == notParked {
-		w.crowding = true // see worker.full
+		w.pubsub.crowding = true // see worker.full
 	}
 }
 
 // holdBack sets the publisher aside, after its reply.
 func (w *worker) holdBack(c *conn) bool {
-	w.crowding = false
+	w.pubsub.crowding = false
 	h := w.s.hub
 	if c.parked != notParked || h.backlog.Load() <= maxBacklog {
 		return false

@@ -58,17 +58,17 @@ func (p *published) store(st *workerStats, keys *command.Stats) {
 // publish lets INFO on other loops see the counters. It precedes each reply and ends each round.
 func (w *worker) publish() {
 	if w.l != nil && len(w.s.loops) > 1 {
-		w.l.published.store(&w.stats, &w.keyStats)
+		w.l.published.store(&w.meter.stats, &w.meter.keys)
 	}
 }
 
 // publishAll also publishes what is too costly for each round. It runs on the loop's thread.
 func (w *worker) publishAll() {
 	p := &w.l.published
-	p.store(&w.stats, &w.keyStats)
-	w.thread = w.threadBase.Plus(osproc.ThreadTimes())
+	p.store(&w.meter.stats, &w.meter.keys)
+	w.meter.thread = w.meter.threadBase.Plus(osproc.ThreadTimes())
 	p.mu.Lock()
-	p.thread, p.recent = w.thread, w.recent
+	p.thread, p.recent = w.meter.thread, w.meter.recent
 	p.mu.Unlock()
 }
 

@@ -79,9 +79,9 @@ func (r *reading) askLoops() {
 		if !r.w.stopped() && w != r.w { // this is the loop's thread; see processor for the asking one
 			w.publishAll()
 		}
-		t.thread.Sys += w.thread.Sys
-		t.thread.User += w.thread.User
-		in, out := w.recent.Longest(w.last)
+		t.thread.Sys += w.meter.thread.Sys
+		t.thread.User += w.meter.thread.User
+		in, out := w.meter.recent.Longest(w.last)
 		u.maxIn, u.maxOut = max(u.maxIn, in), max(u.maxOut, out)
 		l.some(usageSlice, u.add)
 	})
@@ -133,7 +133,7 @@ func (r *reading) clients() *clientUsage {
 	if u.complete {
 		return u
 	}
-	for _, k := range r.s.streams.list() {
+	for _, k := range r.s.net.streams.list() {
 		if &k.conn == r.self {
 			u.add(r.self)
 			continue

@@ -54,7 +54,7 @@ func (w *worker) serveKey(r command.ReadyKey, i int) {
 		case !b.want.Gone && !(w.alive(e) && object.Type(e.Type()) == b.want.Type):
 			i++
 		case len(b.slots) > 1 && !w.inGate:
-			w.deferred = append(w.deferred, deferredWait{b, r, i})
+			w.blocked.deferred = append(w.blocked.deferred, deferredWait{b, r, i})
 			return
 		case w.tryAgain(b):
 			ks.Unblock(r.DB, r.Slot, []byte(r.Key), b)
@@ -77,7 +77,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	outer := w.setAsideCommand()
 	began := w.last
 	w.w.Buf, w.w.Proto, w.w.LastError = outer.served[:0], b.c.Proto, ""
-	w.own, w.ownLast, w.current = nil, nil, b.c
+	w.outbox.own, w.outbox.ownLast, w.current = nil, nil, b.c
 	w.cx.C = &b.c.Client
 	w.cx.Bind(b.spec, b.args, b.db)
 	if text := w.routeBlocked(b); text != "" {
@@ -97,7 +97,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 		outer.restore(w)
 		return false
 	}
-	st := &w.perCmd[b.spec.ID()]
+	st := &w.meter.perCmd[b.spec.ID()]
 	if w.w.LastError != "" {
 		st.failed++
 		w.countError(w.w.LastError)
@@ -112,7 +112,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	}
 	nanos := w.tick() - began
 	st.nanos += nanos
-	w.stats.commandNanos += nanos
+	w.meter.stats.commandNanos += nanos
 	b.nanos += nanos
 	w.observe(b.c, b.spec, b.args, nanos)
 	outer.restore(w)
@@ -121,7 +121,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	w.appendEffects()
 	b.state.Store(blockOver)
 	w.s.waitEnds(b)
-	w.leave(b.c.owner, message{kind: messageServed, c: b.c, data: reply, wait: b})
+	w.outbox.leave(b.c.owner, message{kind: messageServed, c: b.c, data: reply, wait: b})
 	return true
 }
 
@@ -144,21 +144,21 @@ type underWay struct {
 // setAsideCommand fills w.under; messages for the client come behind its reply
 // from now on.
 func (w *worker) setAsideCommand() *underWay {
-	u := &w.outer
-	u.buf, u.own, u.proto, u.lastError, u.current = w.w.Buf, append(w.own, w.ownLast...), w.w.Proto, w.w.LastError, w.current
+	u := &w.blocked.outer
+	u.buf, u.own, u.proto, u.lastError, u.current = w.w.Buf, append(w.outbox.own, w.outbox.ownLast...), w.w.Proto, w.w.LastError, w.current
 	u.client, u.spec, u.args, u.now = w.cx.C, w.cx.Spec, w.cx.Args, w.cx.Now
 	u.keys = append(u.keys[:0], w.cx.Keys...)
-	w.under = u
+	w.blocked.under = u
 	return u
 }
 
 func (u *underWay) restore(w *worker) {
-	w.under = nil
+	w.blocked.under = nil
 	u.served = nil
 	if cap(w.w.Buf) <= flushAt {
 		u.served = w.w.Buf
 	}
-	w.w.Buf, w.own, w.ownLast, w.w.Proto, w.w.LastError, w.current = u.buf, u.own, nil, u.proto, u.lastError, u.current
+	w.w.Buf, w.outbox.own, w.outbox.ownLast, w.w.Proto, w.w.LastError, w.current = u.buf, u.own, nil, u.proto, u.lastError, u.current
 	w.cx.C, w.cx.Spec, w.cx.Args, w.cx.Now = u.client, u.spec, u.args, u.now
 	w.cx.Keys = append(w.cx.Keys[:0], u.keys...)
 	u.buf, u.own, u.args = nil, nil, nil
@@ -168,15 +168,15 @@ func (u *underWay) restore(w *worker) {
 // worker had. It holds none now. On a loop, which cannot sleep for them, c has
 // to wait for its reply until a pooled worker has done it.
 func (w *worker) serveDeferred(c *conn) {
-	for len(w.deferred) > 0 {
-		d := w.deferred[0]
+	for len(w.blocked.deferred) > 0 {
+		d := w.blocked.deferred[0]
 		if w.l == nil {
 			w.x.LockSlots(d.b.slots)
 		} else if !w.tryLockAll(d.b.slots) {
 			w.handOver(c)
 			return
 		}
-		w.deferred = slices.Delete(w.deferred, 0, 1)
+		w.blocked.deferred = slices.Delete(w.blocked.deferred, 0, 1)
 		w.serveOne(d)
 		w.appendEffects()
 		w.s.ks.UnlockMany(d.b.slots)
@@ -211,13 +211,13 @@ func (w *worker) handOver(c *conn) {
 	w.ownPushes()
 	reply := slices.Clone(w.w.Buf[w.mark:])
 	w.w.Buf = w.w.Buf[:w.mark]
-	work := w.deferred
-	w.deferred = nil
+	work := w.blocked.deferred
+	w.blocked.deferred = nil
 	c.frozen = c.view(w.s)
 	c.parked = parkOffload
 	w.s.tasks.Go(func() {
 		w.s.pool.use(func(o *worker) {
-			o.deferred = work
+			o.blocked.deferred = work
 			o.serveDeferred(c)
 		})
 		c.owner.post(message{kind: messageReplies, c: c, data: reply})

@@ -72,7 +72,7 @@ func (k *stream) receive() {
 	k.in = append(bytes.Clone(k.in[:line]), "$0\r\n"...)
 	k.parser.Reset()
 	k.mu.Unlock()
-	if k.s.feedsReplicas() {
+	if k.s.repl.feedsReplicas() {
 		a.copy = k.s.repl.Stream.NewRun()
 	}
 
@@ -93,7 +93,7 @@ func (k *stream) receive() {
 	k.Received = value
 	k.mu.Unlock()
 	k.drive(func(w *worker) {
-		w.countInput(&k.conn, a.n)
+		w.meter.countInput(&k.conn, a.n)
 		k.active = w.last
 		if err != nil {
 			w.inputEnds(&k.conn)

@@ -45,7 +45,7 @@ func (s *Server) recovering() bool {
 // awaitRecovery waits until the data is loaded and may change. It reports false if the node stops first.
 func (s *Server) awaitRecovery() bool {
 	select {
-	case <-s.loaded:
+	case <-s.life.loaded:
 	case <-s.life.stopping:
 		return false
 	}
@@ -60,9 +60,9 @@ func (s *Server) awaitRecovery() bool {
 }
 
 // isLoaded reports whether the load at startup has finished.
-func (s *Server) isLoaded() bool {
+func (l *life) isLoaded() bool {
 	select {
-	case <-s.loaded:
+	case <-l.loaded:
 		return true
 	default:
 		return false

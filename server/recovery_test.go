@@ -118,7 +118,7 @@ func TestRecoveryPostponesDeletions(t *testing.T) {
 	require.Equal(t, ":2", p.do("DBSIZE"))
 	end()
 	until(t, "both keys are deleted", func() bool { return p.do("DBSIZE") == ":0" && r.do("DBSIZE") == ":0" })
-	require.Equal(t, int64(1), p.s.primary.Stats().SyncPartialOK)
+	require.Equal(t, int64(1), p.s.repl.primary.Stats().SyncPartialOK)
 }
 
 // Without its position, a primary that is killed after a rewrite would yield to any replica, however old.
@@ -152,7 +152,7 @@ func TestFailedHandshakesDoNotRenewData(t *testing.T) {
 	p, r := startShardPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "requirepass", "changed"))
 	require.Equal(t, ":1", p.do("CLIENT", "KILL", "TYPE", "replica"))
-	until(t, "the link is down", func() bool { return !r.s.link.Up() })
+	until(t, "the link is down", func() bool { return !r.s.repl.link.Up() })
 	cut, accepted := time.Now(), p.s.counters.accepted.Load()
 	until(t, "a handshake fails", func() bool { return p.s.counters.accepted.Load() >= accepted+2 })
 	require.LessOrEqual(t, time.Since(cut), r.s.clusterData().Silence)

@@ -20,10 +20,10 @@ func (w *worker) primaryRedirect(c *conn, spec *command.Spec) string {
 		flags |= command.ReadOnly
 	}
 	belongsThere := func(s *command.Spec) bool { return s.Is(flags) }
-	if !belongsThere(spec) && !(spec == w.s.execSpec && c.queuedAny(belongsThere)) {
+	if !belongsThere(spec) && !(spec == w.s.specs.exec && c.queuedAny(belongsThere)) {
 		return ""
 	}
-	if host, port, ok := w.s.link.Primary(); ok {
+	if host, port, ok := w.s.repl.link.Primary(); ok {
 		return redirectTo(host, port)
 	}
 	return ""

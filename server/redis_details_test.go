@@ -52,7 +52,7 @@ func TestShutdownCallerIsBlocked(t *testing.T) {
 		c.do("SET", "unacknowledged", "1")
 		id := waiting.do("CLIENT", "ID")[1:]
 		waiting.send("SHUTDOWN")
-		eventually(t, n.s.leaving.underWay)
+		eventually(t, n.s.life.leaving.underWay)
 		require.Equal(t, "1", c.infoField("blocked_clients"))
 		eventually(t, func() bool { return strings.Contains(c.do("CLIENT", "LIST", "ID", id), " flags=bU ") })
 		require.Equal(t, "+OK", c.do("SHUTDOWN", "ABORT"))

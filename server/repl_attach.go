@@ -29,9 +29,9 @@ func (s *Server) handleSync(x *command.Ctx) {
 		x.W.Error(text)
 		return
 	}
-	r := s.primary.NewReplica(c.replconf, c.addr, !psync, func() { c.owner.post(message{kind: messageHangUp, c: c}) })
+	r := s.repl.primary.NewReplica(c.replconf, c.addr, !psync, func() { c.owner.post(message{kind: messageHangUp, c: c}) })
 	r.ClientID = c.ID
-	if text := s.primary.RefuseForTypes(r); text != "" {
+	if text := s.repl.primary.RefuseForTypes(r); text != "" {
 		x.W.Error(text)
 		return
 	}
@@ -47,7 +47,7 @@ func (s *Server) handleSync(x *command.Ctx) {
 		want = &request
 	}
 	s.attach(c, r)
-	s.primary.Sync(r, want)
+	s.repl.primary.Sync(r, want)
 }
 
 // refuseSync is why the client cannot become a replica now, "" if it can.
@@ -55,11 +55,11 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	_, goroutines := c.tr.(*stream)
 	about := c.replconf
 	switch {
-	case s.failover.State() == failover.InProgress:
+	case s.repl.failover.State() == failover.InProgress:
 		return "NOMASTERLINK Can't SYNC while failing over"
 	case s.recovering(): // it may have less than the replica
 		return resp.ErrLoading
-	case s.repl.Replica.Load() && (!s.link.Up() || s.followsClient(c)):
+	case s.repl.Replica.Load() && (!s.repl.link.Up() || s.followsClient(c)):
 		return "NOMASTERLINK Can't SYNC while not connected with my master"
 	case len(x.W.Buf) > 0 || c.held.n > 0 || !goroutines && c.out.Len() > 0: // what a goroutine still writes comes first anyway
 		return "ERR SYNC and PSYNC are invalid with pending output"
@@ -81,7 +81,7 @@ func (s *Server) takeOver(c *conn, id []byte) string {
 		return "ERR PSYNC FAILOVER can't be sent to a master."
 	case !strings.EqualFold(string(id), s.replicationID()):
 		return "ERR PSYNC FAILOVER replid must match my replid."
-	case s.link.Diverged() != "":
+	case s.repl.link.Diverged() != "":
 		return "ERR PSYNC FAILOVER can't be sent to a replica that has diverged from its master."
 	}
 	s.promote("failover request from '" + c.view(s).String() + "'")
@@ -95,7 +95,7 @@ func (s *Server) attach(c *conn, r *primary.Replica) {
 	c.Flags |= command.ClientReplica
 	c.replica = r
 	if k, ok := c.tr.(*stream); ok {
-		s.primary.Tune(k.nc)
+		s.repl.primary.Tune(k.nc)
 		return
 	}
 	c.parked = parkDetach

@@ -19,6 +19,6 @@ func (s *Server) handleReplconf(x *command.Ctx) {
 	case do == replication.ReplconfReply:
 		x.W.OK()
 	case do == replication.ReplconfAcked:
-		s.primary.Acknowledged(c.replica, c.replconf.Ack, c.replconf.FAck)
+		s.repl.primary.Acknowledged(c.replica, c.replconf.Ack, c.replconf.FAck)
 	}
 }

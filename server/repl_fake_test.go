@@ -138,7 +138,7 @@ func (n *testNode) online(count int) {
 	n.t.Helper()
 	until(n.t, "replicas are online", func() bool {
 		online := 0
-		for _, r := range n.s.primary.Replicas() {
+		for _, r := range n.s.repl.primary.Replicas() {
 			if r.Status().Online {
 				online++
 			}

@@ -12,13 +12,13 @@ import (
 // starts to replicate a primary. Call it before Start. All commands wait while f runs, so f must be
 // quick and must not call the server.
 func (s *Server) WatchRole(f func(replica bool)) {
-	s.roleWatchers = append(s.roleWatchers, f)
+	s.repl.roleWatchers = append(s.repl.roleWatchers, f)
 	f(s.repl.Replica.Load())
 }
 
-func (s *Server) reportRole() {
-	for _, f := range s.roleWatchers {
-		f(s.repl.Replica.Load())
+func (r *replicationState) reportRole() {
+	for _, f := range r.roleWatchers {
+		f(r.Replica.Load())
 	}
 }
 
@@ -38,7 +38,7 @@ func (s *Server) handleRole(x *command.Ctx) {
 		return
 	}
 	var online []primary.ReplicaStatus
-	for _, r := range s.primary.Replicas() {
+	for _, r := range s.repl.primary.Replicas() {
 		if st := r.Status(); st.Online {
 			online = append(online, st)
 		}

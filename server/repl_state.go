@@ -5,6 +5,9 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/replication/failover"
+	"clusternode/replication/primary"
+	"clusternode/replication/replica"
 	"clusternode/replication/replstate"
 )
 
@@ -12,6 +15,11 @@ import (
 type replicationState struct {
 	replstate.State
 	Timeout replstate.Timeout
+
+	primary      *primary.Primary
+	link         replica.Link
+	failover     *failover.Failover
+	roleWatchers []func(replica bool) // constant after Start
 }
 
 // initReplication makes the node a primary with a history of its own.
@@ -32,4 +40,4 @@ func (s *Server) primaryHandlers() map[string]command.Handler {
 }
 
 // sinceStart is the monotonic time, ns since s.start.
-func (s *Server) sinceStart() int64 { return int64(time.Since(s.start)) }
+func (s *Server) sinceStart() int64 { return int64(time.Since(s.start.time)) }

@@ -20,9 +20,9 @@ func TestFullResync(t *testing.T) {
 		require.Equal(t, `*[$"master" :0 *[]]`, c.do("ROLE"))
 		c.do("SET", "waiting", "1")
 
-		asked := n.s.primary.Replicas()[0].Status().AckedAt
+		asked := n.s.repl.primary.Replicas()[0].Status().AckedAt
 		a.send("REPLCONF", "ACK", "0") // too early: it does not let the stream begin
-		until(t, "it is taken", func() bool { return n.s.primary.Replicas()[0].Status().AckedAt > asked })
+		until(t, "it is taken", func() bool { return n.s.repl.primary.Replicas()[0].Status().AckedAt > asked })
 		n.s.ks.Gate(func() {})              // the command has ended
 		b := n.asks("?", -1, "capa", "eof") // now there are two
 		a.full()
@@ -33,9 +33,9 @@ func TestFullResync(t *testing.T) {
 		require.Equal(t, n.s.replicationID(), a.id)
 
 		n.online(2)
-		heard := n.s.primary.Replicas()[0].Status().AckedAt
+		heard := n.s.repl.primary.Replicas()[0].Status().AckedAt
 		a.raw("\r\n\n") // it loads what it got
-		until(t, "it was heard", func() bool { return n.s.primary.Replicas()[0].Status().AckedAt > heard })
+		until(t, "it was heard", func() bool { return n.s.repl.primary.Replicas()[0].Status().AckedAt > heard })
 		c.do("SELECT", "3")
 		c.do("SET", "after", "1")
 		require.True(t, a.quiet(), "nothing comes before the acknowledgement")
@@ -125,7 +125,7 @@ func TestPartialResync(t *testing.T) {
 		require.Equal(t, "SELECT 0", a.next())
 		require.Equal(t, "SET k 1", a.next())
 		a.nc.Close()
-		until(t, "it is gone", func() bool { return n.s.primary.ReplicaCount() == 0 })
+		until(t, "it is gone", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
 		c.do("SET", "k", "2")
 
 		back := n.asks(a.id, a.offset+1, "capa", "psync2")
@@ -182,7 +182,7 @@ func TestSyncRefusals(t *testing.T) {
 		require.Equal(t, "-ERR syntax error", c.do("REPLCONF", "foo"))
 		c.send("REPLCONF", "ACK", "5") // no reply
 		require.Equal(t, "+OK", c.do("REPLCONF"))
-		require.Equal(t, 0, n.s.primary.ReplicaCount())
+		require.Equal(t, 0, n.s.repl.primary.ReplicaCount())
 
 		f := n.asks("?", -1, "capa", "eof", "rdb-filter-only", "functions")
 		n.s.ks.Gate(func() {}) // it has been taken in
@@ -209,7 +209,7 @@ func TestReplicaCommands(t *testing.T) {
 			r.ack()
 			r.send(cmd...)
 			require.True(t, r.closed())
-			until(t, "it is gone", func() bool { return n.s.primary.ReplicaCount() == 0 })
+			until(t, "it is gone", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
 		}
 		require.Equal(t, "(null $)", c.do("GET", "k"))
 
@@ -238,12 +238,12 @@ func TestReplicaOutputLimit(t *testing.T) {
 		n.online(2)
 		c := n.dial()
 		value := strings.Repeat("x", 10_000)
-		reads := n.s.primary.Replicas()[1]
+		reads := n.s.repl.primary.Replicas()[1]
 		for range 1000 {
 			require.Equal(t, "+OK", c.do("SET", "k", value))
 			until(t, "the other one has it", func() bool { lag, _ := reads.Pending(); return lag < 500_000 })
 		}
-		until(t, "it is let go", func() bool { return n.s.primary.ReplicaCount() == 1 })
+		until(t, "it is let go", func() bool { return n.s.repl.primary.ReplicaCount() == 1 })
 		require.Equal(t, "1", n.info("stats", "client_output_buffer_limit_disconnections"))
 		lazy.nc.Close()
 	})
@@ -265,8 +265,8 @@ func TestPausedPrimary(t *testing.T) {
 		require.Equal(t, "SET k v", r.next())
 		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "60000", "ALL"))
 		r.ack()
-		until(t, "its acknowledgement is taken", func() bool { return n.s.primary.Replicas()[0].Status().Acked == r.offset })
-		behind, all := n.s.primary.ReplicasBehind()
+		until(t, "its acknowledgement is taken", func() bool { return n.s.repl.primary.Replicas()[0].Status().Acked == r.offset })
+		behind, all := n.s.repl.primary.ReplicasBehind()
 		require.Equal(t, [2]int{0, 1}, [2]int{behind, all})
 	})
 }

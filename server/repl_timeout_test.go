@@ -27,7 +27,7 @@ func TestLoweredReplTimeoutReachesReplica(t *testing.T) {
 				l.handshake()
 				l.full(0, dumpOf(t))
 			}
-			until(t, "the replica waits", func() bool { return n.s.link.State() == state })
+			until(t, "the replica waits", func() bool { return n.s.repl.link.State() == state })
 			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
 			p.accept() // fails unless the replica reconnects
 		})
@@ -44,9 +44,9 @@ func TestLoweredReplTimeoutReachesPrimary(t *testing.T) {
 			n.attach() // online, and silent from now on
 			require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("x", 4<<20)))
 			n.asks("?", -1, "capa", "eof") // never reads its snapshot
-			until(t, "two replicas", func() bool { return n.s.primary.ReplicaCount() == 2 })
+			until(t, "two replicas", func() bool { return n.s.repl.primary.ReplicaCount() == 2 })
 			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
-			until(t, "both time out", func() bool { return n.s.primary.ReplicaCount() == 0 })
+			until(t, "both time out", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
 		})
 	}
 }

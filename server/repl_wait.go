@@ -17,21 +17,21 @@ import (
 // ackReply is the reply to a client whose wait is over, whatever came of it.
 func (s *Server) ackReply(b *blocking) []byte {
 	w := resp.Writer{Proto: b.proto}
-	s.primary.WriteAcks(&w, b.want.For.(*primary.AckWait))
+	s.repl.primary.WriteAcks(&w, b.want.For.(*primary.AckWait))
 	return w.Buf
 }
 
 // endAckWaits ends the waits of all clients for acknowledgements, and closes their
 // connections behind the reply. The world is stopped.
 func (s *Server) endAckWaits(reply []byte) {
-	for _, w := range s.primary.Waits() {
+	for _, w := range s.repl.primary.Waits() {
 		s.endWaitAndClose(w.Owner.(*blocking), reply)
 	}
 }
 
 // failLocalAOFWaits ends each WAITAOF that needs the local AOF, which is being turned off.
 func (s *Server) failLocalAOFWaits() {
-	for _, w := range s.primary.Waits() {
+	for _, w := range s.repl.primary.Waits() {
 		if w.Local {
 			s.endWait(w.Owner.(*blocking), errorReply(primary.ErrWaitAOFDisabled))
 		}
@@ -80,24 +80,24 @@ func (s *Server) handleWaitAOF(x *command.Ctx) {
 func (s *Server) waitForAcks(x *command.Ctx, call *command.WaitFor, w *primary.AckWait) {
 	w.Offset = connOf(x).wrote
 	w.Want = int(min(call.Replicas, math.MaxInt32))
-	if s.primary.Satisfied(w) || !x.CanWait() {
-		s.primary.WriteAcks(x.W, w)
+	if s.repl.primary.Satisfied(w) || !x.CanWait() {
+		s.repl.primary.WriteAcks(x.W, w)
 		return
 	}
 	x.Block(command.Wait{Until: call.Until, For: w})
 	wk := workerOf(x)
-	wk.asksFrom = max(wk.asksFrom, w.Offset+1)
+	wk.repl.asksFrom = max(wk.repl.asksFrom, w.Offset+1)
 }
 
 // askAcks asks all replicas to acknowledge what they have, unless that was done
 // since what the worker's clients wait for was written.
 func (w *worker) askAcks() {
-	from := w.asksFrom
+	from := w.repl.asksFrom
 	if from == 0 {
 		return
 	}
-	w.asksFrom = 0
-	if w.s.pause.Until.Load() == 0 && w.s.primary.AskAcks(from) {
-		w.wakes = true
+	w.repl.asksFrom = 0
+	if w.s.pause.Until.Load() == 0 && w.s.repl.primary.AskAcks(from) {
+		w.repl.wakes = true
 	}
 }

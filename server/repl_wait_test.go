@@ -55,7 +55,7 @@ func TestWait(t *testing.T) {
 		require.Equal(t, "*[:0 :0]", c.read())
 		n.blocks(c, "WAIT", "1", "0")
 		c.nc.Close()
-		until(t, "nobody waits", func() bool { return n.s.blocked.Load() == 0 && len(n.s.primary.Waits()) == 0 })
+		until(t, "nobody waits", func() bool { return n.s.clients.blocked.Load() == 0 && len(n.s.repl.primary.Waits()) == 0 })
 	})
 }
 
@@ -72,7 +72,7 @@ func TestManyWait(t *testing.T) {
 			c.send("WAIT", "1", "0")
 			all = append(all, c)
 		}
-		until(t, "they wait", func() bool { return n.s.blocked.Load() == 200 })
+		until(t, "they wait", func() bool { return n.s.clients.blocked.Load() == 200 })
 		require.Equal(t, "SELECT 0", r.next())
 		r.offset = n.s.repl.Stream.Offset()
 		r.ack()

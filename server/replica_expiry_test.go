@@ -25,7 +25,7 @@ func TestOwnExpiries(t *testing.T) {
 		require.Eventually(t, func() bool { return n.s.ks.DBSize(3) == 2 }, waitLong, waitStep)
 		c.do("SELECT", "0")
 		require.Eventually(t, func() bool { return n.s.ks.DBSize(0) == 1 }, waitLong, waitStep)
-		require.Eventually(t, func() bool { return !n.s.link.Expiring() }, waitLong, waitStep)
+		require.Eventually(t, func() bool { return !n.s.repl.link.Expiring() }, waitLong, waitStep)
 		require.Equal(t, ":1", c.do("EXISTS", "primary's"))
 	})
 }

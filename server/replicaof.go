@@ -23,7 +23,7 @@ func (s *Server) handleReplicaOf(x *command.Ctx) {
 	case s.env.Cluster != nil:
 		x.W.Error("ERR REPLICAOF not allowed in cluster mode.")
 		return
-	case s.failover.State() != failover.None:
+	case s.repl.failover.State() != failover.None:
 		x.W.Error("ERR REPLICAOF not allowed while failing over.")
 		return
 	}
@@ -43,7 +43,7 @@ func (s *Server) handleReplicaOf(x *command.Ctx) {
 		x.W.Error(problem)
 		return
 	}
-	if h, p, ok := s.link.Primary(); ok && p == port && strings.EqualFold(h, host) {
+	if h, p, ok := s.repl.link.Primary(); ok && p == port && strings.EqualFold(h, host) {
 		s.log.Notice("REPLICAOF would result into synchronization with the master we are already connected with. No operation performed.")
 		x.W.SimpleString("OK Already connected to specified master")
 		return
@@ -70,21 +70,21 @@ func (s *Server) handleFailover(x *command.Ctx) {
 	}
 	call, problem := command.ParseFailover(x.Args)
 	if call.Abort {
-		if s.failover.State() == failover.None {
+		if s.repl.failover.State() == failover.None {
 			x.W.Error("ERR No failover in progress.")
 			return
 		}
-		s.failover.Abort("Failover manually aborted")
+		s.repl.failover.Abort("Failover manually aborted")
 		x.W.OK()
 		return
 	}
 	if problem == "" {
-		problem = s.failover.Refusal(&call)
+		problem = s.repl.failover.Refusal(&call)
 	}
 	if problem != "" {
 		x.W.Error(problem)
 		return
 	}
-	s.failover.Begin(&call)
+	s.repl.failover.Begin(&call)
 	x.W.OK()
 }

@@ -12,10 +12,10 @@ import (
 // answer still holds when the handler runs.
 func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	if c.imports != nil {
-		w.stats.imported++
+		w.meter.stats.imported++
 		return w.s.slotMoves.Admit(c.imports, w.cx.Keys)
 	}
-	if spec == w.s.execSpec {
+	if spec == w.s.specs.exec {
 		return w.routeQueued(c, t)
 	}
 	keys := w.cx.Keys
@@ -34,7 +34,7 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	r := slots.Request{
 		Slot: keys[0].Slot, Several: len(keys) > 1, Write: spec.Is(command.Write),
 		Asking:   c.Has(command.ClientAsking) || spec.Is(command.AskingFlag),
-		ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.fenced, Migrate: spec == w.s.migrateSpec,
+		ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.lease.fenced, Migrate: spec == w.s.specs.migrate,
 	}
 	for i := range keys {
 		r.Cross = r.Cross || keys[i].Slot != r.Slot
@@ -77,7 +77,7 @@ func (w *worker) countKeys() (existing, missing int) {
 
 // routeQueued is route for EXEC: all queued commands together.
 func (w *worker) routeQueued(c *conn, t *slots.Table) string {
-	r := slots.Request{Asking: c.Has(command.ClientAsking), ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.fenced}
+	r := slots.Request{Asking: c.Has(command.ClientAsking), ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.lease.fenced}
 	n := 0
 	for _, s := range c.appendQueuedSlots(w.cx.Env, make([]slots.Slot, 0, 32)) {
 		if n == 0 {
@@ -144,7 +144,7 @@ func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Mi
 	v, to := t.Route(r, keys)
 	switch v {
 	case slots.Serve:
-		w.needsLease = w.needsLease || r.Write || !t.ReadsWhenDown() // such reads need no lease
+		w.lease.needed = w.lease.needed || r.Write || !t.ReadsWhenDown() // such reads need no lease
 		return ""
 	case slots.Moved, slots.Ask:
 		return c.redirectError(v, r.Slot, t.Node(to))
@@ -169,10 +169,10 @@ func (w *worker) redirect(c *conn, spec *command.Spec, text string) {
 	if text == resp.ErrCrossSlot && c.Has(command.ClientProxied) {
 		text = resp.ErrProxyCrossSlot
 	}
-	w.perCmd[spec.ID()].rejected++
+	w.meter.perCmd[spec.ID()].rejected++
 	c.lastCmd = spec
 	switch {
-	case spec == w.s.execSpec:
+	case spec == w.s.specs.exec:
 		w.discard(c)
 	case c.Has(command.ClientMulti):
 		c.Flags |= command.ClientDirtyExec

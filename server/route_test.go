@@ -119,7 +119,7 @@ func TestExecAfterTheSlotMoved(t *testing.T) {
 		n.route(func(b *slots.Builder) { b.SetOwner(slots.One(slots.Of([]byte("a"))), peerNode) })
 		require.Equal(t, moved("a"), c.do("EXEC"))
 		require.Equal(t, "-ERR EXEC without MULTI", c.do("EXEC"))
-		require.Zero(t, n.s.watching.Load())
+		require.Zero(t, n.s.clients.watching.Load())
 
 		n.route(nil)
 		require.Equal(t, "+OK", d.do("SET", "a", "other"))

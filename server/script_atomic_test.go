@@ -70,7 +70,7 @@ func TestScriptEffectsAreOneUnit(t *testing.T) {
 		n := start("--repl-diskless-sync-delay", "0")
 		r, c, popper := n.attach(), n.dial(), n.dial()
 		popper.send("BLPOP", "list", "0")
-		eventually(t, func() bool { return n.s.blocked.Load() == 1 })
+		eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 		require.Contains(t, c.do("EVAL", luaSpin+`redis.call('FLUSHDB') redis.call('RPUSH', 'list', 'a', 'b') spin(3)
 			redis.call('BLPOP', 'list', 0)
 			redis.set_repl(redis.REPL_NONE) redis.call('SET', 'local', 1) redis.set_repl(redis.REPL_ALL)
@@ -94,7 +94,7 @@ func TestWaitingFunctionCallSeesReplacedLibrary(t *testing.T) {
 		c.do("FUNCTION", "LOAD", "REPLACE", constantLibrary("l", "f", 2))
 		c.send("EXEC")
 		n.awaitLongScripts(1)
-		n.s.functions.Find([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
+		n.s.scripting.functions.Find([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
 		caller.raw(encode("SET", "sent", "1") + encode("FCALL", "f", "0"))
 		until(t, "the call has arrived", func() bool { return admin.do("EXISTS", "sent") == ":1" })
 		admin.do("SUBSCRIBE", "go")

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
+	"clusternode/internal/script/store"
 )
 
 var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KILL...")
@@ -27,6 +28,9 @@ type scripting struct {
 
 	mu   sync.Mutex
 	long []*longScript // the oldest first
+
+	cache     script.Cache
+	functions *store.Libraries
 }
 
 // longScript is a script that has run long enough for other clients to see and kill it.
@@ -71,7 +75,7 @@ func (r *scriptRun) pollAt(now int64) error {
 	w := r.w
 	if r.long == nil {
 		switch {
-		case !w.unit.runsLong(now):
+		case !w.scripts.unit.runsLong(now):
 		case now-r.began > longCommand:
 			w.becomeLong()
 		default: // a transaction of many short scripts
@@ -96,18 +100,18 @@ func (r *scriptRun) pollAt(now int64) error {
 func (w *worker) leaveLoop() {
 	if w.l != nil {
 		w.x.Pin()
-		w.l.handOff(w.unit.c, w.unit.args)
+		w.l.handOff(w.scripts.unit.c, w.scripts.unit.args)
 	}
 }
 
 // becomeLong is leaveLoop, and makes the running script subject to BUSY and SCRIPT KILL.
 func (w *worker) becomeLong() {
 	defer w.leaveLoop() // last: the loop's next command may be SCRIPT KILL
-	r, s, t := &w.script, w.s, &w.s.scripting
+	r, s, t := &w.scripts.run, w.s, &w.s.scripting
 	if !r.running() || r.long != nil {
 		return
 	}
-	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.applies}
+	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.repl.applies}
 	if r.long = l; r.wrote {
 		l.state.Store(scriptUnkillable)
 	}
@@ -167,10 +171,10 @@ func (s *Server) endLongScriptLocked(l *longScript) {
 	}
 }
 
-func (s *Server) hasLongScript() bool {
-	s.scripting.mu.Lock()
-	defer s.scripting.mu.Unlock()
-	return len(s.scripting.long) > 0
+func (t *scripting) hasLongScript() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.long) > 0
 }
 
 // scriptBusy reports whether a script has exceeded busy-reply-threshold.
@@ -178,7 +182,7 @@ func (s *Server) scriptBusy() bool { return denial(s.denials.Load())&denyBusy !=
 
 // busySignal is closed when the command must stop waiting and get BUSY.
 func (w *worker) busySignal(spec *command.Spec) <-chan struct{} {
-	if w.applies || spec.Is(command.AllowBusy) {
+	if w.repl.applies || spec.Is(command.AllowBusy) {
 		return nil
 	}
 	return *w.s.scripting.busy.Load()
@@ -266,7 +270,7 @@ func (s *Server) handleFunctionStats(x *command.Ctx) {
 		out.BulkString("duration_ms")
 		out.Int(time.Duration(s.sinceStart() - l.began).Milliseconds())
 	}
-	libraries, functions := s.functions.Counts()
+	libraries, functions := s.scripting.functions.Counts()
 	out.BulkString("engines")
 	out.Map(1)
 	out.BulkString("LUA")

@@ -39,7 +39,7 @@ func (r *scriptRun) running() bool { return r.program != nil }
 // restartable reports whether running the unit again would go unnoticed. A function may
 // have changed its library's variables.
 func (r *scriptRun) restartable() bool {
-	return r.running() && r.program == r.w.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.applies
+	return r.running() && r.program == r.w.scripts.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.repl.applies
 }
 
 // Call implements script.Host.
@@ -65,7 +65,7 @@ func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
 
 // call checks and runs one command, and appends its reply to the worker's buffer.
 func (r *scriptRun) call(args [][]byte) (abort error) {
-	w, c := r.w, r.w.unit.c
+	w, c := r.w, r.w.scripts.unit.c
 	spec := w.s.resolve(args)
 	if r.reject(spec, r.refusal(spec, args)) {
 		return nil
@@ -77,7 +77,7 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 		return nil
 	}
 	if err := w.acquireFor(spec); err != nil {
-		w.unit.restart = r.restartable()
+		w.scripts.unit.restart = r.restartable()
 		return err
 	}
 	if r.reject(spec, r.route(spec)) {
@@ -103,7 +103,7 @@ func (r *scriptRun) reject(spec *command.Spec, text string) bool {
 		return false
 	}
 	if spec != nil {
-		r.w.perCmd[spec.ID()].rejected++
+		r.w.meter.perCmd[spec.ID()].rejected++
 	}
 	r.w.w.Error(text)
 	r.w.countError(text)
@@ -121,31 +121,31 @@ func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
 		return "ERR Wrong number of args calling Redis command from script"
 	case spec.Is(command.NoScript) && !w.s.env.Debug.AllowsInScript(spec):
 		return "ERR This Redis command is not allowed from script"
-	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote && !w.applies:
+	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote && !w.repl.applies:
 		return "ERR Can not execute the command on a stale replica"
 	}
-	if w.unit.c.Has(command.ClientProxied) {
-		if text := w.proxyRefusal(w.unit.c, spec, args); text != "" {
+	if w.scripts.unit.c.Has(command.ClientProxied) {
+		if text := w.proxyRefusal(w.scripts.unit.c, spec, args); text != "" {
 			return text
 		}
 	}
-	if u := w.unit.c.restricted(); u != nil {
-		if text := w.forbidsInScript(w.unit.c, u, spec, args); text != "" {
+	if u := w.scripts.unit.c.restricted(); u != nil {
+		if text := w.forbidsInScript(w.scripts.unit.c, u, spec, args); text != "" {
 			return text
 		}
 	}
 	switch {
 	case r.readOnly && spec.Is(command.Write|command.MayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
-	case r.wrote || w.applies: // stopping a script after a write would break its atomicity
+	case r.wrote || w.repl.applies: // stopping a script after a write would break its atomicity
 		return ""
 	}
 	if denied != 0 && spec.Is(command.Write) {
-		if text := w.deniesWrites(w.unit.c, spec, denied); text != "" {
+		if text := w.deniesWrites(w.scripts.unit.c, spec, denied); text != "" {
 			return text
 		}
 	}
-	if w.oom && spec.Is(command.DenyOOM) && r.program.Flags&script.Declared == 0 {
+	if w.memory.oom && spec.Is(command.DenyOOM) && r.program.Flags&script.Declared == 0 {
 		return resp.ErrOOM
 	}
 	return ""
@@ -154,7 +154,9 @@ func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
 const errNonLocalKey = "ERR Script attempted to access a non local key in a cluster node"
 
 // routed reports whether the bound command is subject to the cluster's rules.
-func (r *scriptRun) routed() bool { return r.w.s.bus != nil && !r.w.applies && len(r.w.cx.Keys) > 0 }
+func (r *scriptRun) routed() bool {
+	return r.w.s.bus != nil && !r.w.repl.applies && len(r.w.cx.Keys) > 0
+}
 
 // checkSlot refuses keys outside the slots that the script may use, before they are locked.
 func (r *scriptRun) checkSlot() string {
@@ -164,7 +166,7 @@ func (r *scriptRun) checkSlot() string {
 	keys := r.w.cx.Keys
 	for i := range keys {
 		// Whether this node has other slots must not decide what a proxy client gets.
-		if r.w.unit.c.Has(command.ClientProxied) && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
+		if r.w.scripts.unit.c.Has(command.ClientProxied) && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
 			return command.ErrProxyScriptSlot
 		}
 		if keys[i].Slot != keys[0].Slot {
@@ -177,7 +179,7 @@ func (r *scriptRun) checkSlot() string {
 	if keys[0].Slot == r.slot || r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) != script.Declared {
 		return ""
 	}
-	request := slots.Request{Slot: keys[0].Slot, ReadOnly: r.w.unit.c.Has(command.ClientReadOnly)}
+	request := slots.Request{Slot: keys[0].Slot, ReadOnly: r.w.scripts.unit.c.Has(command.ClientReadOnly)}
 	if v, _ := r.w.routed.Route(request, func() (existing, missing int) { return 1, 0 }); v != slots.Serve {
 		return errNonLocalKey
 	}
@@ -200,7 +202,7 @@ func (r *scriptRun) route(spec *command.Spec) string {
 			table = now
 		}
 	}
-	switch w.route(w.unit.c, spec, table) {
+	switch w.route(w.scripts.unit.c, spec, table) {
 	case "":
 		return ""
 	case resp.ErrDownReadOnly:
@@ -216,7 +218,9 @@ func ownsStableSlot(t *slots.Table, s slots.Slot) bool {
 }
 
 // Log implements script.Host.
-func (r *scriptRun) Log(level int, message string) { r.w.s.functions.LogFromLua(level, message) }
+func (r *scriptRun) Log(level int, message string) {
+	r.w.s.scripting.functions.LogFromLua(level, message)
+}
 
 // SetRepl implements script.Host.
 func (r *scriptRun) SetRepl(mask int) error {
@@ -234,6 +238,6 @@ func (r *scriptRun) CheckCommand(args [][]byte) (allowed bool, err error) {
 	if spec == nil {
 		return false, errors.New("ERR Invalid command passed to redis.acl_check_cmd()")
 	}
-	u := r.w.unit.c.restricted()
+	u := r.w.scripts.unit.c.restricted()
 	return u == nil || r.w.checker.Check(u, spec, args).Reason == acl.Allowed, nil
 }

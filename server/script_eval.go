@@ -30,20 +30,20 @@ func sendsBody(spec *command.Spec) bool     { return spec.Name == "eval" || spec
 func callsFunction(spec *command.Spec) bool { return spec.Name == "fcall" || spec.Name == "fcall_ro" }
 
 // findProgram resolves the first argument of a script command.
-func (s *Server) findProgram(spec *command.Spec, arg []byte) (*script.Program, error) {
+func (t *scripting) findProgram(spec *command.Spec, arg []byte) (*script.Program, error) {
 	switch {
 	case sendsBody(spec):
-		if p := s.scripts.ByBody(arg); p != nil {
+		if p := t.cache.ByBody(arg); p != nil {
 			return p, nil
 		}
-		return s.scripts.Load(arg, false)
+		return t.cache.Load(arg, false)
 	case callsFunction(spec):
-		if p := s.functions.Find(arg); p != nil {
+		if p := t.functions.Find(arg); p != nil {
 			return p, nil
 		}
 		return nil, errNoFunction
 	}
-	if p := s.scripts.BySHA(arg); p != nil {
+	if p := t.cache.BySHA(arg); p != nil {
 		return p, nil
 	}
 	return nil, errNoScript
@@ -76,8 +76,8 @@ func (s *Server) handleEval(x *command.Ctx) {
 func (w *worker) parseEval(spec *command.Spec, args [][]byte) (p *script.Program, numKeys int, problem string) {
 	const shaLength = 40
 	var err error
-	if p = w.unit.program; p == nil {
-		p, err = w.s.findProgram(spec, args[1])
+	if p = w.scripts.unit.program; p == nil {
+		p, err = w.s.scripting.findProgram(spec, args[1])
 	}
 	switch n, ok := resp.ParseInt(args[2]); {
 	case err == errNoFunction || err == errNoScript && len(args[1]) != shaLength:
@@ -102,7 +102,7 @@ func (w *worker) parseEval(spec *command.Spec, args [][]byte) (p *script.Program
 func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
 	denied := denial(w.s.denials.Load())
 	switch {
-	case w.applies:
+	case w.repl.applies:
 		return ""
 	case p.Flags&script.NoCluster != 0 && w.s.bus != nil && !(w.cx.C.Has(command.ClientProxied) && w.s.env.Pinning.Pins(w.cx.C.DB)):
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
@@ -114,7 +114,7 @@ func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
 		return "READONLY Can not run script with write flag on readonly replica"
 	case spec.Is(command.ReadOnly):
 		return "ERR Can not execute a script with write flag using *_ro command."
-	case w.oom && p.Flags&script.AllowOOM == 0:
+	case w.memory.oom && p.Flags&script.AllowOOM == 0:
 		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
 	}
 	return ""
@@ -123,7 +123,7 @@ func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
 // runScript runs the script of the bound command. The commands that it calls run as the
 // client's own, as if in EXEC: they do not block, and their effects form one unit.
 func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
-	x, r := &w.cx, &w.script
+	x, r := &w.cx, &w.scripts.run
 	spec, args, db, flags, mark := x.Spec, x.Args, c.DB, c.Flags, len(w.w.Buf)
 	*r = scriptRun{
 		w: w, program: p, args: args, began: w.last, keys: append(r.keys[:0], x.Keys...),
@@ -131,7 +131,7 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 	}
 	if len(x.Keys) > 0 {
 		r.slot, r.hasSlot = x.Keys[0].Slot, true
-		if r.prefetching = w.locks.Has(r.slot); r.prefetching {
+		if r.prefetching = w.scripts.locks.Has(r.slot); r.prefetching {
 			x.Keys[0].Part.WarmTable(x.Keys[0].Hash)
 		}
 	}
@@ -152,10 +152,10 @@ func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
 		p.LongRuns.Store(0)
 	}
 	switch {
-	case w.unit.abandoned || w.unit.restart:
+	case w.scripts.unit.abandoned || w.scripts.unit.restart:
 		w.w.Buf, w.w.LastError = w.w.Buf[:mark], ""
 	case r.lastError != "" && (w.w.LastError == r.lastError || strings.HasPrefix(w.w.LastError, r.lastError+" script: ")):
-		w.perCmd[spec.ID()].failed++
+		w.meter.perCmd[spec.ID()].failed++
 		w.w.LastError = "" // errorstats has counted it for the command that failed
 	}
 	x.PropagateNothing() // only the commands that it called are replicated

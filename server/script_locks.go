@@ -13,15 +13,15 @@ var errScriptDeadlock = errors.New("ERR Script deadlocked with another script ov
 
 // acquire adds a lock to those of the unit. It fails only to break a deadlock, or at shutdown.
 func (w *worker) acquire(s slots.Slot) error {
-	if w.locks.Has(s) {
+	if w.scripts.locks.Has(s) {
 		return nil
 	}
-	if p := w.script.program; p != nil && !p.CrossesSlots.Load() && !w.locks.Has(crossSlotLock) {
+	if p := w.scripts.run.program; p != nil && !p.CrossesSlots.Load() && !w.scripts.locks.Has(crossSlotLock) {
 		p.CrossesSlots.Store(true)
 	}
 	for !w.s.ks.TryLock(s) {
 		// Most locks are free again within microseconds, sooner than a loop can be moved.
-		if w.l != nil && w.tick()-w.unit.began < longCommand {
+		if w.l != nil && w.tick()-w.scripts.unit.began < longCommand {
 			continue
 		}
 		if !w.waitForLock(s) {
@@ -29,7 +29,7 @@ func (w *worker) acquire(s slots.Slot) error {
 		}
 		break
 	}
-	w.locks.Add(s)
+	w.scripts.locks.Add(s)
 	if w.s.scripting.abandoned.Load() {
 		return w.abandonUnit()
 	}
@@ -38,7 +38,7 @@ func (w *worker) acquire(s slots.Slot) error {
 
 func (w *worker) waitForLock(s slots.Slot) bool {
 	w.becomeLong()
-	wait := &locks.Wait{Holds: &w.locks, Wants: s, Restartable: w.script.restartable(), Cancel: make(chan struct{})}
+	wait := &locks.Wait{Holds: &w.scripts.locks, Wants: s, Restartable: w.scripts.run.restartable(), Cancel: make(chan struct{})}
 	waits := &w.s.scripting.waits
 	waits.Add(wait)
 	defer waits.Remove(wait)
@@ -47,12 +47,12 @@ func (w *worker) waitForLock(s slots.Slot) bool {
 
 // acquireAll locks every slot, for a command that may use any key.
 func (w *worker) acquireAll() error {
-	for s := slots.Slot(0); !w.unit.allSlots && s < slots.Count; s++ {
+	for s := slots.Slot(0); !w.scripts.unit.allSlots && s < slots.Count; s++ {
 		if err := w.acquire(s); err != nil {
 			return err
 		}
 	}
-	w.unit.allSlots = true
+	w.scripts.unit.allSlots = true
 	return nil
 }
 
@@ -82,7 +82,7 @@ func (w *worker) callInUnit(c *conn, spec *command.Spec) {
 
 // execInUnit runs a bound command of a transaction that contains scripts.
 func (w *worker) execInUnit(c *conn, spec *command.Spec) {
-	if w.unit.abandoned {
+	if w.scripts.unit.abandoned {
 		return
 	}
 	if err := w.acquireFor(spec); err != nil {
@@ -93,22 +93,22 @@ func (w *worker) execInUnit(c *conn, spec *command.Spec) {
 	// next script: heartbeats must not stop while a script runs or a slot is awaited.
 	if runsScript(spec) {
 		w.releaseBus()
-	} else if w.s.bus != nil && callsBus(spec) && w.unit.releaseBus == nil {
-		w.unit.releaseBus = w.s.env.Cluster.Hold()
+	} else if w.s.bus != nil && callsBus(spec) && w.scripts.unit.releaseBus == nil {
+		w.scripts.unit.releaseBus = w.s.env.Cluster.Hold()
 	}
 	w.callInUnit(c, spec)
 }
 
 func (w *worker) releaseBus() {
-	if release := w.unit.releaseBus; release != nil {
-		w.unit.releaseBus = nil
+	if release := w.scripts.unit.releaseBus; release != nil {
+		w.scripts.unit.releaseBus = nil
 		release()
 	}
 }
 
 // stopWorldInUnit runs f under the global lock. The unit holds every slot.
 func (w *worker) stopWorldInUnit(f func()) {
-	w.unit.usedGate = true
+	w.scripts.unit.usedGate = true
 	ks := w.s.ks
 	w.x.ExclusivePinned(func() {
 		// Code under the global lock expects all slots to be free.

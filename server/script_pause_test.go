@@ -14,7 +14,7 @@ func TestPausedSlowScriptsWaitLikeOtherCommands(t *testing.T) {
 	n := startNode(t, false)
 	admin := n.dial()
 	require.Equal(t, ":1", admin.do("EVAL", slow, "0"))
-	n.s.scripts.ByBody([]byte(slow)).LongRuns.Store(slowAfter)
+	n.s.scripting.cache.ByBody([]byte(slow)).LongRuns.Store(slowAfter)
 	admin.do("CLIENT", "PAUSE", "1000000", "WRITE")
 	var clients []*testClient
 	for range maxLong + 1 {

@@ -69,7 +69,7 @@ func runsScript(spec *command.Spec) bool {
 
 // placeScripts is place for a script unit.
 func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
-	if spec != w.s.execSpec {
+	if spec != w.s.specs.exec {
 		w.prefetchScripts(c, spec, args)
 	}
 	for {
@@ -78,8 +78,8 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 		}
 		v := w.runUnit(c, spec, args)
 		w.x.Unpin()
-		restart := w.unit.restart
-		w.unit = scriptUnit{}
+		restart := w.scripts.unit.restart
+		w.scripts.unit = scriptUnit{}
 		if v == tooLong {
 			w.offload(c, args)
 			return finished
@@ -98,45 +98,45 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	offload := w.l != nil && (long || w.s.ks.GateWanted())
 	// A paused unit waits on its loop, where it takes no place in the pool and ends with its
 	// client. That needs its flags, which a script that is not compiled yet does not have.
-	if offload && (w.s.pause.Until.Load() == 0 || program == nil && spec != w.s.execSpec) {
+	if offload && (w.s.pause.Until.Load() == 0 || program == nil && spec != w.s.specs.exec) {
 		return tooLong
 	}
 	spec = w.s.scripting.specFor(spec, program)
 	if v, locked := w.lockFor(c, spec); !locked {
 		return v
 	}
-	w.unit = scriptUnit{c: c, args: args, program: program, began: w.last}
-	w.locks.Begin(w.slots)
+	w.scripts.unit = scriptUnit{c: c, args: args, program: program, began: w.last}
+	w.scripts.locks.Begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
-	if w.l == nil && program != nil && program.Library != nil && w.s.functions.Find(args[1]) != program {
-		v, w.unit.restart = finished, true // a transaction that it waited for has replaced it
+	if w.l == nil && program != nil && program.Library != nil && w.s.scripting.functions.Find(args[1]) != program {
+		v, w.scripts.unit.restart = finished, true // a transaction that it waited for has replaced it
 	} else if !offload {
 		v = w.checked(c, spec)
 	} else if refusal, decided := w.refused(c, spec); decided {
 		v = refusal
 	}
-	if w.unit.abandoned {
-		w.w.Buf, w.unit.restart = w.w.Buf[:mark], false
+	if w.scripts.unit.abandoned {
+		w.w.Buf, w.scripts.unit.restart = w.w.Buf[:mark], false
 		c.Flags |= command.ClientCloseAfterReply
-	} else if w.unit.usedGate {
+	} else if w.scripts.unit.usedGate {
 		w.stopWorldInUnit(w.saveIfFlushed)
 	}
 	w.appendEffects()
-	w.locks.Release(w.s.ks)
+	w.scripts.locks.Release(w.s.ks)
 	return v
 }
 
 // planUnit lists the unit's first locks in w.slots, and predicts whether it is long.
 func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *script.Program, long bool) {
 	w.collectSlots(c, spec)
-	crosses := w.s.bus == nil || w.applies || len(w.slots) == 0
+	crosses := w.s.bus == nil || w.repl.applies || len(w.slots) == 0
 	plan := func(spec *command.Spec, args [][]byte) *script.Program {
 		if w.compilesSlowly(spec, args) {
 			long = true
 			return nil
 		}
-		p, _ := w.s.findProgram(spec, args[1]) // the handler reports errors
+		p, _ := w.s.scripting.findProgram(spec, args[1]) // the handler reports errors
 		if p != nil {
 			long = long || p.LongRuns.Load() >= slowAfter
 			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
@@ -146,7 +146,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 		}
 		return p
 	}
-	if spec != w.s.execSpec {
+	if spec != w.s.specs.exec {
 		program = plan(spec, args)
 	} else {
 		long = c.queuedNeedsGate(w.cx.Env)
@@ -172,7 +172,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 // compilesSlowly reports whether the command brings a script that is too long to be
 // compiled on the worker's event loop.
 func (w *worker) compilesSlowly(spec *command.Spec, args [][]byte) bool {
-	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && w.s.scripts.ByBody(args[1]) == nil
+	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && w.s.scripting.cache.ByBody(args[1]) == nil
 }
 
 // scriptSpecKey selects a script command's variant for a script with declared flags.

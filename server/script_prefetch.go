@@ -9,15 +9,15 @@ import "clusternode/command"
 // Without a pipeline, the three steps of a lookup overlap with the start of the script
 // instead: the first is taken here, the second in runScript and the third in Call.
 func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
-	rest := w.unparsed
+	rest := w.handOff.unparsed
 	if len(rest) == 0 {
-		if w.prefetched = 0; len(w.cx.Keys) > 0 {
+		if w.scripts.prefetched = 0; len(w.cx.Keys) > 0 {
 			w.s.ks.Part(c.DB, w.cx.Keys[0].Slot).WarmPart()
 		}
 		return
 	}
-	if w.prefetched > 0 {
-		w.prefetched--
+	if w.scripts.prefetched > 0 {
+		w.scripts.prefetched--
 		return
 	}
 	b := &w.batch
@@ -30,7 +30,7 @@ func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
 			key := command.Key{Slot: slot, Hash: ks.Hash(args[3]), Part: ks.Part(c.DB, slot)}
 			steps = append(steps, step{spec: spec, key: key, locked: ks.TryLock(slot)})
 		}
-		if w.prefetched == maxBatch-1 || len(rest) == 0 {
+		if w.scripts.prefetched == maxBatch-1 || len(rest) == 0 {
 			break
 		}
 		next, n, err := c.parser.Next(rest, b.args[:0], c.limits())
@@ -39,7 +39,7 @@ func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
 			break
 		}
 		b.args, args, rest = next, next, rest[n:]
-		w.prefetched++
+		w.scripts.prefetched++
 	}
 	readAhead(steps)
 	for i := range steps {

@@ -46,7 +46,7 @@ func (run *shutdownRun) blockedByScript(now bool) bool {
 // abandonUnit discards the effects of the worker's unit, and returns the error that ends it.
 func (w *worker) abandonUnit() error {
 	w.s.scripting.abandoned.Store(true)
-	w.unit.abandoned = true
+	w.scripts.unit.abandoned = true
 	w.cx.Effects, w.cx.Ready = command.Effects{}, nil
 	return errtext.ErrStopping
 }

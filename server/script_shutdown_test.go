@@ -43,7 +43,7 @@ func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
 			}
 			n.dial().send(strings.Fields(tc.command)...)
 			n.awaitExit()
-			eventually(t, func() bool { return n.s.leaving.deadline.Load() == nil })
+			eventually(t, func() bool { return n.s.life.leaving.deadline.Load() == nil })
 			require.Equal(t, `$"whole"`, n.again(t, false).dial().do("GET", "k"))
 		})
 	}

@@ -17,7 +17,6 @@ import (
 	"clusternode/internal/observe/web"
 	"clusternode/internal/proxy"
 	"clusternode/internal/redislog"
-	"clusternode/internal/script"
 	"clusternode/internal/script/store"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/sharedstate/sharing"
@@ -28,9 +27,6 @@ import (
 	"clusternode/keyspace"
 	"clusternode/metrics"
 	"clusternode/migration/transfer"
-	"clusternode/replication/failover"
-	"clusternode/replication/primary"
-	"clusternode/replication/replica"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -52,42 +48,33 @@ type Options struct {
 
 // Server is one node.
 type Server struct {
-	// Constant after New.
-	cfg         *config.Config
-	log         *redislog.Logger
-	fs          vfs.FS
-	ks          *keyspace.Keyspace
-	env         command.Env
-	execSpec    *command.Spec
-	unwatchSpec *command.Spec
-	migrateSpec *command.Spec
-	loops       []*loop
-	pool        *pool
-	janitor     *janitor
-	bus         *bus               // nil without cluster support
-	sentinel    *sentinel.Sentinel // nil outside sentinel mode
-	hub         *hub
-	start       time.Time
-	startMemory int64 // used_memory of the empty node
-	runID       string
-	goroutines  bool
-	dialControl func(network, address string, c syscall.RawConn) error
+	// These fields are constant after New.
+	cfg      *config.Config
+	log      *redislog.Logger
+	fs       vfs.FS
+	ks       *keyspace.Keyspace
+	env      command.Env
+	specs    knownSpecs
+	loops    []*loop
+	pool     *pool
+	janitor  *janitor
+	bus      *bus               // nil without cluster support
+	sentinel *sentinel.Sentinel // nil outside sentinel mode
+	hub      *hub
+	start    startup
 
-	access acl.Store
-	shared *sharing.Service
-	routes sharing.Routes
-	lim    limits
-	obs    observation
-	pause  pause
+	// Commands read these fields all the time, and they rarely change. Keep counters out of their cache lines.
+	table atomic.Pointer[slots.Table] // routes commands; nil without cluster support
+	clock wallclock.Clock
 
-	repl     replicationState
-	primary  *primary.Primary
-	link     replica.Link
-	failover *failover.Failover
-	// roleWatchers are constant after Start.
-	roleWatchers []func(replica bool)
-	// denials are the denial bits: what the node refuses as a whole now.
-	denials atomic.Uint32
+	access  acl.Store
+	shared  *sharing.Service
+	routes  sharing.Routes
+	lim     limits
+	obs     observation
+	pause   pause
+	repl    replicationState
+	denials atomic.Uint32 // the denial bits: the states in which the node refuses commands
 
 	aof       appendOnly
 	barrier   barrier
@@ -95,45 +82,40 @@ type Server struct {
 	keyMoves  transfer.Keys
 	snaps     *snapshot.Service
 	slotMoves slotMoves
-	leaving   shutdown
-	loaded    chan struct{} // closed when the start's load is over
 
-	scripts   script.Cache
-	functions *store.Libraries
-	proxy     *proxy.Proxy // nil without a proxy port
-
-	memory     memoryLimit
-	clients    clientLimit
-	accounting clientAccounting // of goroutine connections
-
-	// table is the slot table that commands are routed by; nil without
-	// cluster support.
-	table    atomic.Pointer[slots.Table]
-	clock    wallclock.Clock
-	outBytes busyCounter // unread replies of all clients
-	nextID   atomic.Int64
-	byID     clientIDs
-	blocked  atomic.Int64 // clients that wait for keys
+	memory   memoryLimit
+	clients  clientSet
 	tracking trackings
 	counters counters
-	// subscribers are the connections that listen to channels.
-	subscribers atomic.Int64
-
-	page     web.Server
 	rates    rates
-	watching atomic.Int64 // connections with watched keys
 
-	cronPaused atomic.Bool // DEBUG PAUSE-CRON
-	stoppedSet atomic.Bool // CONFIG SET runs with the world stopped
+	stoppedSet atomic.Bool // a CONFIG SET is running under the global lock
 
-	tls        *tlsstate.State
-	handshakes *netx.Handshakes
+	net   network
+	tasks sync.WaitGroup // goroutines that end by themselves; teardown waits for them
+	life  life
+}
 
-	listeners *listen.Set
+// knownSpecs are the commands that dispatch recognizes by pointer, even if they are renamed.
+type knownSpecs struct{ exec, unwatch, migrate *command.Spec }
 
-	streams streamSet
-	tasks   sync.WaitGroup // goroutines that end by themselves
-	life    life
+// startup holds the values that New records.
+type startup struct {
+	time   time.Time
+	memory int64 // used_memory of the empty node
+	runID  string
+}
+
+// network holds the node's ports and the means to accept and open connections.
+type network struct {
+	goroutines  bool // connections are served by goroutines instead of event loops
+	dialControl func(network, address string, c syscall.RawConn) error
+	proxy       *proxy.Proxy // nil without a proxy port
+	page        web.Server   // serves the metrics and the dashboard
+	tls         *tlsstate.State
+	handshakes  *netx.Handshakes
+	listeners   *listen.Set
+	streams     streamSet
 }
 
 // counters are the node's own; what is counted per command is in the workers.
@@ -152,17 +134,17 @@ type counters struct {
 
 // New builds a node and opens its sockets. Nothing is served before Start.
 func New(o Options) (*Server, error) {
-	s := &Server{cfg: o.Config, log: o.Log, fs: o.FS, start: time.Now(), goroutines: o.Goroutines || !haveLoops, dialControl: o.DialControl}
+	s := &Server{cfg: o.Config, log: o.Log, fs: o.FS, start: startup{time: time.Now()}}
+	s.net.goroutines, s.net.dialControl = o.Goroutines || !haveLoops, o.DialControl
 	if s.fs == nil {
 		s.fs = vfs.OS
 	}
-	s.runID = replstate.RandomID()
+	s.start.runID = replstate.RandomID()
 	s.clock.Init(s.sinceStart)
 	s.life.init()
-	s.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
-	s.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.tls.ServerConfig() != nil })
-	s.loaded = make(chan struct{})
-	s.functions = store.NewLibraries(s.log)
+	s.net.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
+	s.net.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.net.tls.ServerConfig() != nil })
+	s.scripting.functions = store.NewLibraries(s.log)
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
 	s.pause.Freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
@@ -171,7 +153,7 @@ func New(o Options) (*Server, error) {
 		return nil, fmt.Errorf("reserving memory: %w", err)
 	}
 	s.ks = ks
-	s.startMemory = ks.Memory().Used()
+	s.start.memory = ks.Memory().Used()
 	s.snaps = s.newSnapshots()
 	s.bindPrimary()
 	if err := s.build(); err != nil {
@@ -183,6 +165,17 @@ func New(o Options) (*Server, error) {
 
 // build makes what New can still take back.
 func (s *Server) build() error {
+	if err := s.buildCommands(); err != nil {
+		return err
+	}
+	if err := s.buildServices(); err != nil {
+		return err
+	}
+	return s.openNetwork()
+}
+
+// buildCommands creates the command table, the users and the environment of the handlers.
+func (s *Server) buildCommands() error {
 	table, err := s.commandTable()
 	if err != nil {
 		return err
@@ -198,13 +191,16 @@ func (s *Server) build() error {
 	s.env.Files = dumpFiles{s}
 	s.env.Replicas = streamReplicas{s}
 	s.env.Events = keyEvents{s}
+	s.specs = knownSpecs{exec: table.Original("exec"), unwatch: table.Original("unwatch"), migrate: table.Original("migrate")}
+	return nil
+}
+
+// buildServices creates the services and binds them to their directives. It needs the command table.
+func (s *Server) buildServices() error {
 	if err := s.files().Fit(s.log); err != nil {
 		return err
 	}
-	s.initScripting(table)
-	s.execSpec = table.Original("exec")
-	s.unwatchSpec = table.Original("unwatch")
-	s.migrateSpec = table.Original("migrate")
+	s.initScripting(s.env.Table)
 	s.initReplication(s.cfg)
 	s.bindLimits(s.cfg)
 	s.obs.latency.Bind(s.cfg, s.env.Table)
@@ -213,17 +209,20 @@ func (s *Server) build() error {
 		return err
 	}
 	s.bindAOF()
-	s.failover = s.newFailover()
+	s.repl.failover = s.newFailover()
 	s.bindLink()
 	s.pool = newPool(s)
 	s.janitor = newJanitor(s.ks)
-	if err := s.openSentinel(); err != nil {
-		return err
-	}
+	return s.openSentinel()
+}
+
+// openNetwork opens the ports. TLS precedes the listeners, which precede the loops.
+// The proxy precedes the cluster bus, whose views it receives.
+func (s *Server) openNetwork() error {
 	if err := s.openTLS(); err != nil {
 		return err
 	}
-	if err := s.listeners.Open(); err != nil {
+	if err := s.net.listeners.Open(); err != nil {
 		return err
 	}
 	if err := s.makeLoops(); err != nil {
@@ -239,7 +238,7 @@ func (s *Server) build() error {
 
 // makeLoops makes the event loops and gives them the listeners.
 func (s *Server) makeLoops() error {
-	if s.goroutines {
+	if s.net.goroutines {
 		return nil
 	}
 	for i := range int(s.cfg.Int("io-threads")) {
@@ -249,7 +248,7 @@ func (s *Server) makeLoops() error {
 		}
 		s.loops = append(s.loops, l)
 	}
-	for _, ln := range s.listeners.All() {
+	for _, ln := range s.net.listeners.All() {
 		if ln.NeedsGoroutine() {
 			continue
 		}
@@ -267,8 +266,8 @@ func (s *Server) Start() {
 	} else {
 		s.startData()
 	}
-	for _, ln := range s.listeners.All() { // the first client may replace them
-		if s.goroutines || ln.NeedsGoroutine() {
+	for _, ln := range s.net.listeners.All() { // the first client may replace them
+		if s.net.goroutines || ln.NeedsGoroutine() {
 			s.tasks.Go(func() { s.acceptStreams(ln) })
 		}
 	}
@@ -282,7 +281,7 @@ func (s *Server) Start() {
 		s.tasks.Go(s.bus.FollowSeeds)
 		s.bus.ServeAutopilot(pilotHost{s}, s.fs)
 	}
-	s.page.Serve()
+	s.net.page.Serve()
 	s.tasks.Go(s.cron)
 	go s.life.watchdog.Run(watchdogHost{s}, s.ks, s.cfg, s.log, s.life.done) // it also watches the teardown
 	close(s.life.begun)
@@ -291,7 +290,7 @@ func (s *Server) Start() {
 // startData starts the keyspace and loads the dataset.
 func (s *Server) startData() {
 	s.log.Notice("Server initialized")
-	s.ks.Start(keyspace.HousekeepingOptions{Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.feedsReplicas, Held: s.slotHeld})
+	s.ks.Start(keyspace.HousekeepingOptions{Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.repl.feedsReplicas, Held: s.slotHeld})
 	s.apply(func() error {
 		s.ks.SetPace(int(s.cfg.Int("hz")), int(s.cfg.Int("active-expire-effort")))
 		return nil
@@ -305,18 +304,18 @@ func (s *Server) teardown() {
 	if s.sentinel != nil {
 		s.sentinel.Close()
 	}
-	s.link.Stop()
+	s.repl.link.Stop()
 	s.snaps.Stop()
-	s.page.Close()
+	s.net.page.Close()
 	s.closeBus()
-	s.listeners.Close()
-	if s.handshakes != nil {
-		s.handshakes.Close() // before the loops, to which they hand connections
+	s.net.listeners.Close()
+	if s.net.handshakes != nil {
+		s.net.handshakes.Close() // before the loops, to which they hand connections
 	}
 	for _, l := range s.loops {
 		l.stop()
 	}
-	s.streams.close()
+	s.net.streams.close()
 	s.pause.Close()
 	s.slotMoves.holds.Lot.Close()
 	s.tasks.Wait()
@@ -349,7 +348,7 @@ func (s *Server) cron() {
 		case <-next.C:
 			s.counters.peak.Raise(s.usedMemory())
 			s.muteBus()
-			if !s.cronPaused.Load() {
+			if !s.life.cronPaused.Load() {
 				s.snaps.SaveIfDue()
 				s.aof.RewriteIfDue()
 			}
@@ -370,49 +369,6 @@ func (s *Server) cron() {
 	}
 }
 
-// initConn fills in a new connection.
-func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr string) {
-	c.s, c.tr, c.owner, c.addr, c.laddr = s, tr, tr.owner(), addr, laddr
-	c.weight.accounting = &s.accounting
-	c.ID = s.nextID.Add(1)
-	c.Proto = 2
-	c.Owner = c
-	c.Listener = from.Number
-	c.created = time.Now()
-	c.active = s.sinceStart()
-	c.waiter.Wake = c.Resume
-	s.logOut(c)
-	if from.Network == "unix" {
-		c.Flags |= command.ClientUnixSocket
-	}
-	if c.tls != nil {
-		s.initTLS(c)
-	}
-	s.byID.add(c)
-}
-
-// release forgets a connection that is closed; its owner calls it.
-func (s *Server) release(c *conn) {
-	s.stopWaiting(c) // first: a worker that retries its command reads its state
-	s.byID.remove(c)
-	s.forgetTracking(c)
-	s.ks.CancelWait(&c.waiter)
-	s.unweigh(c)
-	if c.parked == parkPause {
-		s.pause.Forget(c)
-		s.slotMoves.holds.Lot.Forget(c)
-	}
-	if c.imports != nil {
-		s.slotMoves.EndImport(c.imports, "the connection to the source was lost")
-	}
-	s.dropOut(c)
-	c.leaveHub()
-	c.in, c.multi, c.queue = nil, nil, nil
-	s.ks.Pool().FreeBuffer(&c.inBuf)
-	s.abandonWatches(c)
-	s.endMonitor(c)
-}
-
 // connOf is the connection that a command came from.
 func connOf(x *command.Ctx) *conn { return x.C.Owner.(*conn) }
 
@@ -421,19 +377,22 @@ func workerOf(x *command.Ctx) *worker { return x.Owner.(*worker) }
 
 // life is the state of the process' end.
 type life struct {
-	started  atomic.Bool
-	begun    chan struct{}         // closed when Start is done
-	failure  atomic.Pointer[error] // why it came, nil if somebody wanted it
-	stopping chan struct{}         // closed when the end begins
-	once     sync.Once
-	done     chan struct{} // closed when everything is released, or the watchdog has given up on that
-	end      func()        // closes done, once
-	watchdog watchdog.Watchdog
+	started    atomic.Bool
+	cronPaused atomic.Bool   // DEBUG PAUSE-CRON
+	begun      chan struct{} // closed when Start returns
+	loaded     chan struct{} // closed when the initial load has finished
+	leaving    shutdown
+	failure    atomic.Pointer[error] // why the node stopped; nil if it was asked to
+	stopping   chan struct{}         // closed when Close begins
+	once       sync.Once
+	done       chan struct{} // closed when everything is released, or the watchdog has given up on that
+	end        func()        // closes done, once
+	watchdog   watchdog.Watchdog
 }
 
 func (l *life) init() {
 	l.begun, l.stopping = make(chan struct{}), make(chan struct{})
-	l.done = make(chan struct{})
+	l.loaded, l.done = make(chan struct{}), make(chan struct{})
 	l.end = sync.OnceFunc(func() { close(l.done) })
 }
 
@@ -452,11 +411,3 @@ func (s *Server) Close() {
 
 // Done is closed when the node has ended, by Close or SHUTDOWN.
 func (s *Server) Done() <-chan struct{} { return s.life.done }
-
-// busyCounter is a counter that all loops change for every reply. The padding keeps it
-// out of the cache lines of fields that they read for every command.
-type busyCounter struct {
-	_ [56]byte
-	atomic.Int64
-	_ [56]byte
-}

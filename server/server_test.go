@@ -205,7 +205,7 @@ func TestUnreadRepliesAreBounded(t *testing.T) {
 		}
 		other := n.dial()
 		require.Equal(t, "+PONG", other.do("PING"))
-		if n.s.goroutines {
+		if n.s.net.goroutines {
 			return // there it stops executing at once, since it writes before it goes on
 		}
 		require.True(t, c.closed())

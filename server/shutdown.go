@@ -73,7 +73,7 @@ type shutdownRun struct {
 // close, see Done, or with an error if it goes on. Who comes second takes part in
 // what is under way.
 func (s *Server) Shutdown(f ShutdownFlags) error {
-	t := &s.leaving
+	t := &s.life.leaving
 	t.mu.Lock()
 	run := t.run
 	if run == nil {
@@ -99,7 +99,7 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 
 // abortShutdown calls it off. It reports whether one was under way.
 func (s *Server) abortShutdown() bool {
-	t := &s.leaving
+	t := &s.life.leaving
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.run == nil {
@@ -125,7 +125,7 @@ func (run *shutdownRun) carry() {
 		case <-time.After(tickEvery):
 		}
 	}
-	s.leaving.deadline.Store(nil)
+	s.life.leaving.deadline.Store(nil)
 	if run.err != nil {
 		s.pause.Release(pausing.ForShutdown)
 		switch run.err {
@@ -134,9 +134,9 @@ func (run *shutdownRun) carry() {
 		default:
 			s.log.Warning("Errors trying to shut down the server. Check the logs for more information.")
 		}
-		s.leaving.mu.Lock()
-		s.leaving.run = nil
-		s.leaving.mu.Unlock()
+		s.life.leaving.mu.Lock()
+		s.life.leaving.run = nil
+		s.life.leaving.mu.Unlock()
 		close(run.decided)
 		return
 	}
@@ -147,7 +147,7 @@ func (run *shutdownRun) carry() {
 // prepare does what has to be done before the node can close.
 func (run *shutdownRun) prepare() error {
 	s := run.s
-	s.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
+	s.life.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
 	if err := run.leaveSlots(); err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (run *shutdownRun) prepare() error {
 			return err
 		}
 	}
-	if behind, all := s.primary.ReplicasBehind(); all > 0 {
+	if behind, all := s.repl.primary.ReplicasBehind(); all > 0 {
 		s.log.Notice("%d of %d replicas are in sync when shutting down.", all-behind, all)
 	}
 	if err := run.settleAOF(); err != nil {
@@ -217,7 +217,7 @@ func (run *shutdownRun) settleAOF() error {
 	if run.flags.Now {
 		limit = 10 * time.Millisecond
 	}
-	s.leaving.waitsFor(limit)
+	s.life.leaving.waitsFor(limit)
 	timeout := time.NewTimer(limit)
 	defer timeout.Stop()
 	select {
@@ -248,11 +248,11 @@ const replicaPoll = 10 * time.Millisecond
 func (run *shutdownRun) awaitReplicas() error {
 	s := run.s
 	limit := time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second
-	if behind, _ := s.primary.ReplicasBehind(); behind == 0 || limit == 0 {
+	if behind, _ := s.repl.primary.ReplicasBehind(); behind == 0 || limit == 0 {
 		return nil
 	}
 	s.log.Notice("Waiting for replicas before shutting down.")
-	s.leaving.waitsFor(limit)
+	s.life.leaving.waitsFor(limit)
 	end := time.NewTimer(limit)
 	defer end.Stop()
 	look := time.NewTicker(replicaPoll)
@@ -266,7 +266,7 @@ func (run *shutdownRun) awaitReplicas() error {
 		case <-end.C:
 			return nil
 		case <-look.C:
-			if behind, _ := s.primary.ReplicasBehind(); behind == 0 {
+			if behind, _ := s.repl.primary.ReplicasBehind(); behind == 0 {
 				return nil
 			}
 		}
@@ -278,8 +278,8 @@ func (run *shutdownRun) awaitReplicas() error {
 func (s *Server) handleShutdown(x *command.Ctx) {
 	f, abort, ok := parseShutdown(x.Args[1:])
 	if ok && !abort {
-		s.leaving.clients.Add(1)
-		defer s.leaving.clients.Add(-1)
+		s.life.leaving.clients.Add(1)
+		defer s.life.leaving.clients.Add(-1)
 	}
 	switch {
 	case !ok:

@@ -54,7 +54,7 @@ func (s *Server) forgetUsage(was, now *slots.Table) {
 // chargeBytes counts the request and the reply, of which there was so much
 // before, of the command that ran.
 func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
-	if len(w.cx.Keys) > 0 && !w.script.running() { // a script is charged as a whole
+	if len(w.cx.Keys) > 0 && !w.scripts.run.running() { // a script is charged as a whole
 		o := &u[w.cx.Keys[0].Slot]
 		o.NetIn += resp.RequestSize(args)
 		o.NetOut += int64(w.replyBytes() - before)
@@ -63,7 +63,7 @@ func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
 
 // chargeTime counts the time of the command that ran.
 func (w *worker) chargeTime(u *command.SlotUsages, nanos int64) {
-	if len(w.cx.Keys) > 0 && !w.script.running() {
+	if len(w.cx.Keys) > 0 && !w.scripts.run.running() {
 		u[w.cx.Keys[0].Slot].CPU += nanos
 	}
 }
@@ -85,20 +85,20 @@ func (w *worker) chargeWait(b *blocking, reply int) {
 // chargeScript counts a script without declared keys for the slot that it used, if it may use only one. reply and
 // effects are the bytes that it produced.
 func (w *worker) chargeScript(r *scriptRun, reply, effects int) {
-	if len(r.keys) == 0 && r.hasSlot && !w.unit.restart && r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) == script.Declared {
-		out := reply + effects*w.s.primary.ReplicaCount()
+	if len(r.keys) == 0 && r.hasSlot && !w.scripts.unit.restart && r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) == script.Declared {
+		out := reply + effects*w.s.repl.primary.ReplicaCount()
 		w.s.env.ChargeSlot(r.slot, command.SlotUsage{CPU: w.tick() - r.began, NetIn: resp.RequestSize(r.args), NetOut: int64(out)})
 	}
 }
 
 // chargeEffects counts the bytes that the command or transaction that ran sends to each replica.
 func (w *worker) chargeEffects(spec *command.Spec, n int) {
-	u := command.SlotUsage{NetOut: int64(n * w.s.primary.ReplicaCount())}
+	u := command.SlotUsage{NetOut: int64(n * w.s.repl.primary.ReplicaCount())}
 	switch {
 	case u.NetOut <= 0:
-	case spec != w.s.execSpec && len(w.cx.Keys) > 0:
+	case spec != w.s.specs.exec && len(w.cx.Keys) > 0:
 		w.s.env.ChargeSlot(w.cx.Keys[0].Slot, u)
-	case spec == w.s.execSpec && len(w.slots) > 0 && w.slots[0] < crossSlotLock:
+	case spec == w.s.specs.exec && len(w.slots) > 0 && w.slots[0] < crossSlotLock:
 		w.s.env.ChargeSlot(w.slots[0], u)
 	}
 }

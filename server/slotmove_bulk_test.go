@@ -14,7 +14,7 @@ func TestBulkSlotMigration(t *testing.T) {
 	nodes := startDBCluster(t, 2, 2, 2)
 	a, b, replica := nodes[0], nodes[1], nodes[2]
 	replica.expect("CLUSTER REPLICATE "+b.id, "+OK")
-	eventually(t, replica.s.link.Up)
+	eventually(t, replica.s.repl.link.Up)
 	b.expect("CONFIG SET appendonly yes", "+OK")
 	eventually(t, func() bool {
 		return b.info("persistence", "aof_rewrite_scheduled")+b.info("persistence", "aof_rewrite_in_progress") == "00"

@@ -79,9 +79,9 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 // this node. The AOF is fsynced meanwhile, so that little is left at the end of the import.
 func (s *Server) awaitCopies(w *worker, end time.Time) {
 	have := s.aof.RequestSync()
-	w.asksFrom = max(w.asksFrom, have+1)
+	w.repl.asksFrom = max(w.repl.asksFrom, have+1)
 	w.askAcks()
-	for !s.primary.AllAcked(have) && time.Now().Before(end) {
+	for !s.repl.primary.AllAcked(have) && time.Now().Before(end) {
 		time.Sleep(time.Millisecond)
 	}
 }

@@ -23,12 +23,12 @@ func (w *worker) holdsSlot(c *conn, spec *command.Spec) bool {
 	if all == nil && writes == nil || c.Has(command.ClientImports) {
 		return false
 	}
-	if w.unit.c != nil { // a script may use any slot, whatever it declares
-		return all != nil || spec == w.s.execSpec || spec.Is(command.Write|command.MayReplicate)
+	if w.scripts.unit.c != nil { // a script may use any slot, whatever it declares
+		return all != nil || spec == w.s.specs.exec || spec.Is(command.Write|command.MayReplicate)
 	}
 	write := spec.Is(command.Write)
 	touches := func(s slots.Slot) bool { return all != nil && all.Has(s) || write && writes != nil && writes.Has(s) }
-	if spec != w.s.execSpec {
+	if spec != w.s.specs.exec {
 		for i := range w.cx.Keys {
 			if touches(w.cx.Keys[i].Slot) {
 				return true

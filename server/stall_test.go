@@ -191,9 +191,9 @@ func TestShutdownThatFailsDuringAStallEndsWithIt(t *testing.T) {
 	eventually(t, func() bool { return n.s.stall() != "" })
 	result := make(chan error, 1)
 	go func() { result <- n.s.Shutdown(ShutdownFlags{Safe: true, Now: true}) }()
-	eventually(t, func() bool { return n.s.leaving.deadline.Load() != nil })
+	eventually(t, func() bool { return n.s.life.leaving.deadline.Load() != nil })
 	release()
-	eventually(t, func() bool { return !n.s.leaving.underWay() })
+	eventually(t, func() bool { return !n.s.life.leaving.underWay() })
 	assert.Equal(t, errShutdownFailed, <-result)
 }
 
@@ -215,7 +215,7 @@ func TestStalledPrimaryLosesItsSlots(t *testing.T) {
 			replica := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000")
 			p, r := nodes[0].dial(), replica.dial()
 			require.Equal(t, "+OK", p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))
-			require.Equal(t, "+OK", r.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(nodes[0].s.listeners.Port())))
+			require.Equal(t, "+OK", r.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(nodes[0].s.net.listeners.Port())))
 			until(t, "the nodes meet", func() bool { return r.do("CLUSTER", "REPLICATE", nodes[0].s.bus.node.View().MyID()) == "+OK" })
 			for _, n := range nodes {
 				n.dial().awaitNodesText("slave")

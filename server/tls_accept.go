@@ -25,11 +25,11 @@ const sessionBytes = 24 << 10
 
 // openTLS prepares for handshakes and loads the certificates.
 func (s *Server) openTLS() error {
-	s.handshakes = netx.NewHandshakes(netx.HandshakeLimits{
+	s.net.handshakes = netx.NewHandshakes(netx.HandshakeLimits{
 		Count: s.handshakeLimit, Timeout: handshakeTimeout, Grace: handshakeGrace,
 		Processors: runtime.GOMAXPROCS(0) - int(s.cfg.Int("io-threads")) - 1, // the event loops and the bus keep theirs
 	})
-	return s.tls.Open()
+	return s.net.tls.Open()
 }
 
 // handshakeLimit is how many handshakes may be in progress: they can use the descriptors that clients leave free.
@@ -40,14 +40,14 @@ func (s *Server) handshakeLimit() int {
 
 // acceptTLS starts the handshake of a new connection, and serves the client afterwards.
 func (s *Server) acceptTLS(nc net.Conn, from *listener) {
-	cfg, peer := s.tls.ServerConfig(), nc.RemoteAddr()
+	cfg, peer := s.net.tls.ServerConfig(), nc.RemoteAddr()
 	if cfg == nil { // a CONFIG SET of several directives has opened the port first
 		nc.Close()
 		return
 	}
-	s.handshakes.Start(nc, cfg, func(secure *netx.TLSConn, err error) {
+	s.net.handshakes.Start(nc, cfg, func(secure *netx.TLSConn, err error) {
 		if err != nil {
-			s.tls.LogHandshakeFailure("Error accepting a client connection from "+peer.String(), err)
+			s.net.tls.LogHandshakeFailure("Error accepting a client connection from "+peer.String(), err)
 			return
 		}
 		if text := s.turnAway(from, remoteIP(secure)); text != "" {
@@ -56,7 +56,7 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 			secure.Close()
 			return
 		}
-		if s.goroutines || from.Proxy {
+		if s.net.goroutines || from.Proxy {
 			s.tasks.Go(func() { s.serveStream(secure, from) })
 		} else {
 			s.serveOnLoop(secure, from)
@@ -75,7 +75,7 @@ func (s *Server) initTLS(c *conn) {
 // then nobody, and its next command tries again. An unknown name does not keep it from a default user without a password.
 func (s *Server) applyCertificate(c *conn) bool {
 	s.logOut(c)
-	names := s.tls.CertificateUsers(c.tls.State())
+	names := s.net.tls.CertificateUsers(c.tls.State())
 	for _, name := range names {
 		if s.access.Users.Unconfirmed(name) && (s.PasswordRequired() || s.access.Users.Find(name) != nil) {
 			c.setUser(s.access.Users.Default(), false)
@@ -102,5 +102,5 @@ func (c *conn) tlsMemory() int {
 
 // dialer returns a dialer for connections to other nodes. It uses TLS if the directive tlsSwitch is on.
 func (s *Server) dialer(timeout time.Duration, tlsSwitch string) netx.Dialer {
-	return s.tls.Dialer(timeout, tlsSwitch, s.dialControl)
+	return s.net.tls.Dialer(timeout, tlsSwitch, s.net.dialControl)
 }

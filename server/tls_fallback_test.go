@@ -42,7 +42,7 @@ func TestClosingTLSPortOpensNoPlainListener(t *testing.T) {
 	n := tc.start(own, "--cluster-listener", outer.secure, "announce", net.JoinHostPort("127.0.0.1", outer.secure))
 	c := tc.dial(outer, true)
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "tls-port", "0"))
-	plain := slices.ContainsFunc(n.s.listeners.All(), func(ln *listener) bool { return ln.Kind() == "tcp" })
+	plain := slices.ContainsFunc(n.s.net.listeners.All(), func(ln *listener) bool { return ln.Kind() == "tcp" })
 	require.False(t, plain)
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "tls-port", own.secure))
 	require.True(t, tc.dial(outer, true).answers())

@@ -169,7 +169,7 @@ func TestTLSRefusals(t *testing.T) {
 				require.False(t, dial().answers(), want)
 			}
 			waitUntil(t, want, func() bool {
-				for _, reason := range n.s.tls.FailureReasons() {
+				for _, reason := range n.s.net.tls.FailureReasons() {
 					if strings.Contains(reason, want) {
 						return true
 					}
@@ -212,8 +212,8 @@ func TestTLSReload(t *testing.T) {
 		install(bad[0], bad[1])
 		require.Contains(t, old.do("CONFIG", "SET", "tls-cert-file", n.CertFile), tlsstate.ErrConfig.Error())
 		var w tlsstate.Watch
-		n.s.tls.CheckCertificates(&w)
-		n.s.tls.CheckCertificates(&w)
+		n.s.net.tls.CheckCertificates(&w)
+		n.s.net.tls.CheckCertificates(&w)
 		require.NotEmpty(t, w.Failure)
 		require.Equal(t, "second", served())
 	}

@@ -39,7 +39,7 @@ func borrowTotals(s *Server) *totals {
 
 // add counts a worker in; its owner calls it, or the world is stopped.
 func (t *totals) add(w *worker) {
-	t.addStats(&w.stats, &w.keyStats, w.perCmd)
+	t.addStats(&w.meter.stats, &w.meter.keys, w.meter.perCmd)
 }
 
 func (t *totals) addTotals(o *totals) { t.addStats(&o.workerStats, &o.keys, o.perCmd) }
@@ -92,24 +92,15 @@ func (t *totals) errorCounts() map[string]int64 {
 	return maps.Clone(t.errors)
 }
 
-// resetCounters starts the worker's counters anew; its owner calls it.
-func (w *worker) resetCounters() {
-	errors := w.stats.errors
-	clear(errors)
-	w.stats = workerStats{errors: errors}
-	w.keyStats = command.Stats{}
-	clear(w.perCmd)
-}
-
 // resetStat starts all statistics anew, but not the count of changes since the
 // last save, which is none; the world is stopped.
 func (s *Server) resetStat() {
 	for _, l := range s.loops {
 		w := l.worker()
-		dirty := w.keyStats.Dirty
-		w.resetCounters()
-		w.keyStats.Dirty = dirty
-		l.published.store(&w.stats, &w.keyStats)
+		dirty := w.meter.keys.Dirty
+		w.meter.reset()
+		w.meter.keys.Dirty = dirty
+		l.published.store(&w.meter.stats, &w.meter.keys)
 	}
 	s.rates.reset()
 	s.resetCommandTimes()
@@ -124,11 +115,11 @@ func (s *Server) resetStat() {
 	s.counters.outputDisconnects.Store(0)
 	s.counters.queryDisconnects.Store(0)
 	s.counters.unexpectedErrors.Store(0)
-	s.primary.ResetStats()
-	s.proxy.ResetStats()
-	s.clients.evicted.Store(0)
+	s.repl.primary.ResetStats()
+	s.net.proxy.ResetStats()
+	s.clients.limit.evicted.Store(0)
 	s.memory.resetStat()
-	s.memory.evictedScriptsBase.Store(s.scripts.Stats().Evicted)
+	s.memory.evictedScriptsBase.Store(s.scripting.cache.Stats().Evicted)
 	s.resetSlotUsage()
 	house := s.ks.HouseStats()
 	s.counters.houseBase.Store(&house)

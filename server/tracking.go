@@ -183,19 +183,19 @@ func (s *Server) trimSome(w *worker) {
 // collectChange remembers a change for the prefixes until the worker's round
 // ends; by is 0 if no client made it.
 func (w *worker) collectChange(key []byte, by tracking.Client) {
-	w.changes.Add(&w.s.tracking.prefixes, key, by)
-	if w.l != nil && !w.sending && w.changes.Any() {
-		w.sending = true
+	w.prefixes.changes.Add(&w.s.tracking.prefixes, key, by)
+	if w.l != nil && !w.prefixes.sending && w.prefixes.changes.Any() {
+		w.prefixes.sending = true
 		l := w.l // it may have another worker by then
-		w.leave(l, message{kind: messageCall, call: func() { l.worker().sendChanges() }})
+		w.outbox.leave(l, message{kind: messageCall, call: func() { l.worker().sendChanges() }})
 	}
 }
 
 // sendChanges sends what collectChange collected: a loop at the end of its
 // round, a pooled worker when its turn ends.
 func (w *worker) sendChanges() {
-	w.sending = false
-	w.changes.Take(func(p *tracking.Prefix, keys []tracking.Key) { w.s.sendPrefix(w, p, keys) })
+	w.prefixes.sending = false
+	w.prefixes.changes.Take(func(p *tracking.Prefix, keys []tracking.Key) { w.s.sendPrefix(w, p, keys) })
 	if w.l != nil {
 		w.announce()
 	}

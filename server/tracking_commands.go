@@ -6,7 +6,7 @@ import (
 
 func (s *Server) handleClientTracking(x *command.Ctx) {
 	c := connOf(x)
-	t, problem := command.ParseClientTracking(x.Args, c.track.mode(), c.track.prefixes, func(id int64) bool { return s.byID.find(id) != nil })
+	t, problem := command.ParseClientTracking(x.Args, c.track.mode(), c.track.prefixes, func(id int64) bool { return s.clients.byID.find(id) != nil })
 	switch {
 	case problem != "":
 		x.W.Error(problem)

@@ -134,7 +134,7 @@ func (s *Server) leaveFan(w *worker, o connOwner, kind invalidationKind, f fan) 
 
 // leaveFanBehindMessages queues f behind the pub/sub messages that wait for the connOwner.
 func (s *Server) leaveFanBehindMessages(w *worker, o connOwner, f fan) {
-	if s.subscribers.Load() > 0 {
+	if s.clients.subscribers.Load() > 0 {
 		if d := s.hub.queueOf(o); d != nil && d.putBehind(f) {
 			return
 		}
@@ -145,7 +145,7 @@ func (s *Server) leaveFanBehindMessages(w *worker, o connOwner, f fan) {
 // sendFan posts f to the connOwner. w is nil for housekeeping.
 func sendFan(w *worker, o connOwner, f fan) {
 	if w != nil {
-		w.broadcast(o, f)
+		w.outbox.broadcast(o, f)
 	} else {
 		o.post(message{kind: messageFan, fan: f})
 	}
@@ -158,7 +158,7 @@ func (s *Server) deliverOwn(w *worker, m *invalidation) {
 	if c == m.by && c.track.mode()&command.TrackingNoLoop != 0 {
 		return
 	}
-	s.deliver(c, c.Proto, m, func(to *conn, data []byte) bool { w.ownLast = append(w.ownLast, data...); return true },
+	s.deliver(c, c.Proto, m, func(to *conn, data []byte) bool { w.outbox.ownLast = append(w.outbox.ownLast, data...); return true },
 		func(to *conn, f fan) { s.leaveFan(w, to.owner, m.kind, f) })
 }
 
@@ -192,7 +192,7 @@ func (s *Server) deliver(c *conn, proto int, m *invalidation, yield func(*conn, 
 		}
 		return
 	}
-	target := s.byID.find(redirect)
+	target := s.clients.byID.find(redirect)
 	if target == nil {
 		c.track.setBroken()
 		if proto > 2 {

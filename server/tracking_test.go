@@ -309,9 +309,9 @@ func TestTrackingRedirectUnderLoad(t *testing.T) {
 				w.read()
 			}
 			require.Eventually(t, func() bool {
-				n.s.byID.mu.RLock()
-				defer n.s.byID.mu.RUnlock()
-				for _, c := range n.s.byID.m {
+				n.s.clients.byID.mu.RLock()
+				defer n.s.clients.byID.mu.RUnlock()
+				for _, c := range n.s.clients.byID.m {
 					if fmt.Sprint(c.ID) == id {
 						return false
 					}

@@ -24,7 +24,7 @@ func (h aclHost) Spare(x *command.Ctx, on bool) { connOf(x).changesUsers.Store(o
 // disconnectRevoked closes the connections of deleted users, and those with a subscription that
 // their user may not have any more. self, which changed the users, gets its reply first.
 func (s *Server) disconnectRevoked(self *conn) {
-	for _, c := range s.byID.all() {
+	for _, c := range s.clients.byID.all() {
 		switch {
 		case !c.revoked() || c.changesUsers.Load():
 		case c == self:

@@ -33,7 +33,7 @@ func (s *Server) bindAOF() {
 type aofHost struct{ snapshotHost }
 
 func (h aofHost) Advanced()       { h.s.barrier.advanced() }
-func (h aofHost) Synced()         { h.s.primary.AOFAdvanced() }
+func (h aofHost) Synced()         { h.s.repl.primary.AOFAdvanced() }
 func (h aofHost) Disabled()       { h.s.failLocalAOFWaits() }
 func (h aofHost) Clustered() bool { return h.s.bus != nil }
 
@@ -41,7 +41,7 @@ func (h aofHost) RefuseWrites(why error) {
 	if why != nil {
 		text := resp.MisconfAOF(why.Error())
 		h.s.aof.refusal.Store(&text)
-		h.s.aof.untried.Store(!h.s.isLoaded())
+		h.s.aof.untried.Store(!h.s.life.isLoaded())
 	}
 	h.s.deny(denyAppend, why != nil)
 }

@@ -11,7 +11,7 @@ import (
 
 // clusterUsage runs on the driver's goroutine, and takes no lock that a command may hold for long.
 func (s *Server) clusterUsage() cluster.Usage {
-	u := cluster.Usage{Empty: s.isLoaded() && s.ks.LastUsedDB() < 0, UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
+	u := cluster.Usage{Empty: s.life.isLoaded() && s.ks.LastUsedDB() < 0, UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
 	u.Cache = u.MaxMemory > 0 && !s.env.Settings.ImportMode.Load() && s.ks.MostlyEvictable(s.memory.rules.Load().Policy)
 	return u
 }
@@ -19,7 +19,7 @@ func (s *Server) clusterUsage() cluster.Usage {
 // pilotHost implements member.AutopilotHost.
 type pilotHost struct{ s *Server }
 
-func (h pilotHost) Active() bool { return h.s.isLoaded() && !h.s.leaving.underWay() }
+func (h pilotHost) Active() bool { return h.s.life.isLoaded() && !h.s.life.leaving.underWay() }
 
 func (h pilotHost) MeasureSlot(slot slots.Slot, by autopilot.Balance) (cost int64) {
 	h.s.pool.use(func(w *worker) {
@@ -45,10 +45,10 @@ func (h pilotHost) SetDataAside(dir string) error {
 			return err
 		}
 		s.ks.FlushAll(true)
-		s.functions.Set(nil)
+		s.scripting.functions.Set(nil)
 		s.trackingFlushed(nil, nil)
-		s.primary.NewID() // with the old one, it could continue its successor's stream without the keys
-		s.primary.DisconnectReplicas("the node was removed from its cluster")
+		s.repl.primary.NewID() // with the old one, it could continue its successor's stream without the keys
+		s.repl.primary.DisconnectReplicas("the node was removed from its cluster")
 		return nil
 	})
 }

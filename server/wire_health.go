@@ -19,11 +19,11 @@ func (r *reading) health() *health.Report {
 	s, d := r.s, denial(r.s.denials.Load())
 	f := health.Facts{
 		Stall: s.stall(), Loading: d&denyLoading != 0, Recovering: s.recovering(), ScriptBusy: s.scriptBusy(),
-		Paused: s.pause.Wanted(pausing.ForClient), ShuttingDown: s.leaving.underWay(), AOFBehind: s.pause.Wanted(pausing.ForDisk),
+		Paused: s.pause.Wanted(pausing.ForClient), ShuttingDown: s.life.leaving.underWay(), AOFBehind: s.pause.Wanted(pausing.ForDisk),
 		Clients: s.counters.clients.Load() + int64(s.busStats().Links), MaxClients: s.lim.maxClients.Load(),
-		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.primary.GoodReplicas(),
+		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.repl.primary.GoodReplicas(),
 		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
-		Replica: r.isReplica(), Link: s.link.Health(), Followers: s.primary.Followers(), RefusedReplica: s.primary.TypeRefusal(),
+		Replica: r.isReplica(), Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(), RefusedReplica: s.repl.primary.TypeRefusal(),
 	}
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()
@@ -40,6 +40,6 @@ func (r *reading) health() *health.Report {
 	}
 	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared
 	return s.bus.Health(&f, func() map[string]string {
-		return map[string]string{"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.functions.Load().CodeBytes(), 10)}
+		return map[string]string{"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10)}
 	})
 }

@@ -22,11 +22,11 @@ func (s *Server) slotHeld(work string, longest time.Duration) {
 func (s *Server) commandTimes(w *worker) *latency.Histograms {
 	sum := latency.BorrowHistograms(s.env.Table)
 	for _, l := range s.loops {
-		s.onLoop(w, l, func() { sum.Add(&l.worker().times) })
+		s.onLoop(w, l, func() { sum.Add(&l.worker().meter.times) })
 	}
 	s.obs.latency.AddPooled(sum)
 	if w != nil && w.l == nil {
-		sum.Add(&w.times)
+		sum.Add(&w.meter.times)
 	}
 	return sum
 }
@@ -34,7 +34,7 @@ func (s *Server) commandTimes(w *worker) *latency.Histograms {
 // resetCommandTimes starts all histograms anew; the world is stopped.
 func (s *Server) resetCommandTimes() {
 	for _, l := range s.loops {
-		l.worker().times = latency.NewHistograms(s.env.Table)
+		l.worker().meter.times = latency.NewHistograms(s.env.Table)
 	}
 	s.obs.latency.ResetPooled()
 }

@@ -15,10 +15,10 @@ type listener = listen.Listener
 func (s *Server) applyPort() {
 	s.cfg.HookNamed(func(changed string) error {
 		if len(s.loops) == 0 {
-			return s.listeners.Move(changed, func(l *listener) { s.tasks.Go(func() { s.acceptStreams(l) }) })
+			return s.net.listeners.Move(changed, func(l *listener) { s.tasks.Go(func() { s.acceptStreams(l) }) })
 		}
 		return s.onAcceptor(func(l *loop) error {
-			return s.listeners.Move(changed, func(ln *listener) {
+			return s.net.listeners.Move(changed, func(ln *listener) {
 				if ln.NeedsGoroutine() {
 					s.tasks.Go(func() { s.acceptStreams(ln) })
 				} else if err := l.listenOn(ln); err != nil {

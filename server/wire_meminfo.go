@@ -19,23 +19,23 @@ func (r *reading) memory() *meminfo.Usage {
 		if w := r.w; w != nil && w.l != nil && !w.inGate { // an offloaded command's arguments count, too
 			m.Clients += int64(lengthOf(w.cx.Args))
 		}
-		m.Replicas = r.s.primary.BufferBytes() - r.s.primary.BacklogBytes()
+		m.Replicas = r.s.repl.primary.BufferBytes() - r.s.repl.primary.BacklogBytes()
 		m.Total = m.Used() + m.Clients + r.s.notesMemory()
 		r.s.counters.peak.Raise(m.Total)
 		m.Peak = r.s.counters.peak.Load()
 		m.GoObjects, m.GoMapped = process.GoObjects, process.GoMapped
-		m.Startup = r.s.startMemory
+		m.Startup = r.s.start.memory
 		m.NotCounted = r.s.uncountedMemory()
-		m.Backlog = r.s.primary.BacklogBytes()
-		m.ReplBuffers = r.s.primary.BufferBytes()
+		m.Backlog = r.s.repl.primary.BacklogBytes()
+		m.ReplBuffers = r.s.repl.primary.BufferBytes()
 		m.ClusterLinks = int64(r.s.busStats().LinkBytes)
 		m.AOFBuffer = r.s.aof.Lag()
-		m.FunctionVM = r.s.functions.VMMemory()
-		m.FunctionCode = r.s.functions.Load().CodeBytes()
+		m.FunctionVM = r.s.scripting.functions.VMMemory()
+		m.FunctionCode = r.s.scripting.functions.Load().CodeBytes()
 		m.ScriptTotal = r.s.scriptMemory()
 		m.Limit, m.Policy = r.s.cfg.Int("maxmemory"), r.s.cfg.String("maxmemory-policy")
-		m.Connections, m.Scripts, m.House = r.s.counters.clients.Load(), r.s.scripts.Stats(), r.housekeeping()
-		libraries, functions := r.s.functions.Counts()
+		m.Connections, m.Scripts, m.House = r.s.counters.clients.Load(), r.s.scripting.cache.Stats(), r.housekeeping()
+		libraries, functions := r.s.scripting.functions.Counts()
 		m.Libraries, m.Functions = int64(libraries), int64(functions)
 		r.mem = m
 	}

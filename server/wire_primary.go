@@ -11,18 +11,18 @@ import (
 
 // bindPrimary creates the part of the node that serves replicas.
 func (s *Server) bindPrimary() {
-	s.primary = primary.New(primary.Options{
+	s.repl.primary = primary.New(primary.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Host: primaryHost{s},
-		BarrierAwaited: &s.barrier.awaited, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+		BarrierAwaited: &s.barrier.awaited, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
 	})
-	s.apply(func() error { s.primary.CountGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
+	s.apply(func() error { s.repl.primary.CountGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
 }
 
 // primaryHost implements primary.Host.
 type primaryHost struct{ s *Server }
 
 func (h primaryHost) Started() bool        { return h.s.life.started.Load() }
-func (h primaryHost) CronPaused() bool     { return h.s.cronPaused.Load() }
+func (h primaryHost) CronPaused() bool     { return h.s.life.cronPaused.Load() }
 func (h primaryHost) RefuseWrites(on bool) { h.s.deny(denyReplicas, on) }
 func (h primaryHost) RefusesWrites() bool  { return denial(h.s.denials.Load())&denyReplicas != 0 }
 func (h primaryHost) AOFEnabled() bool     { return h.s.aof.Current() != nil }
@@ -34,7 +34,7 @@ func (h primaryHost) InKeyspace(f func()) {
 }
 
 func (h primaryHost) Draining() bool {
-	return h.s.failover.State() != failover.None || h.s.leaving.underWay() || h.s.pause.Wanted(pausing.ForFailover)
+	return h.s.repl.failover.State() != failover.None || h.s.life.leaving.underWay() || h.s.pause.Wanted(pausing.ForFailover)
 }
 
 func (h primaryHost) IDChanged(id string, offset int64) {
@@ -96,7 +96,7 @@ func (k *stream) endReplica() {
 
 // failoverTargets are the replicas that may take over.
 func (s *Server) failoverTargets() (out []failover.Target) {
-	for _, r := range s.primary.Replicas() {
+	for _, r := range s.repl.primary.Replicas() {
 		st := r.Status()
 		out = append(out, failover.Target{Host: st.IP, Port: st.Port, Online: st.Online, Acked: st.Acked})
 	}

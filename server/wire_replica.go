@@ -13,9 +13,9 @@ import (
 )
 
 func (s *Server) initLink() {
-	s.link.Init(replica.Options{
-		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Failover: s.failover,
-		AOF: &s.aof.AOF, AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+	s.repl.link.Init(replica.Options{
+		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Failover: s.repl.failover,
+		AOF: &s.aof.AOF, AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
 		ServedElsewhere: s.servedElsewhere,
 	})
 }
@@ -23,15 +23,17 @@ func (s *Server) initLink() {
 // linkHost implements replica.Host and replica.Dataset.
 type linkHost struct{ s *Server }
 
-func (h linkHost) LinkChanged()                               { h.s.judgeData() }
-func (h linkHost) SetIdentity(id replication.Identity)        { h.s.setIdentity(id) }
-func (h linkHost) DisconnectReplicas(why string)              { h.s.primary.DisconnectReplicas(why) }
-func (h linkHost) LogHandshakeFailure(what string, err error) { h.s.tls.LogHandshakeFailure(what, err) }
-func (h linkHost) Port() int                                  { return h.s.listeners.Port() }
-func (h linkHost) SyncedOffset() int64                        { return h.s.aof.OnDisk() }
-func (h linkHost) SetHollow(on bool)                          { h.s.aof.SetHollow(on) }
-func (h linkHost) SetLibraries(list []script.StoredLibrary)   { h.s.functions.Set(list) }
-func (h linkHost) InvalidateTracking()                        { h.s.trackingFlushed(nil, nil) }
+func (h linkHost) LinkChanged()                        { h.s.judgeData() }
+func (h linkHost) SetIdentity(id replication.Identity) { h.s.setIdentity(id) }
+func (h linkHost) DisconnectReplicas(why string)       { h.s.repl.primary.DisconnectReplicas(why) }
+func (h linkHost) LogHandshakeFailure(what string, err error) {
+	h.s.net.tls.LogHandshakeFailure(what, err)
+}
+func (h linkHost) Port() int                                { return h.s.net.listeners.Port() }
+func (h linkHost) SyncedOffset() int64                      { return h.s.aof.OnDisk() }
+func (h linkHost) SetHollow(on bool)                        { h.s.aof.SetHollow(on) }
+func (h linkHost) SetLibraries(list []script.StoredLibrary) { h.s.scripting.functions.Set(list) }
+func (h linkHost) InvalidateTracking()                      { h.s.trackingFlushed(nil, nil) }
 
 func (h linkHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if h.s.bus != nil && h.s.bus.node.Duplicate() {
@@ -102,8 +104,8 @@ func (w *worker) expireOne(k replica.ExpiringKey) {
 	default:
 		s.keyGone(w, k.DB, key, keyspace.CauseExpired)
 		p.RemoveExpired(hash, key)
-		w.keyStats.Expired++
+		w.meter.keys.Expired++
 		s.keyRemoved(k.DB, slot, key)
 	}
-	s.link.ForgetExpiry(k)
+	s.repl.link.ForgetExpiry(k)
 }

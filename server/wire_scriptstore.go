@@ -29,8 +29,8 @@ func (s *Server) dropLibraries(old *script.Registry) {
 		return
 	}
 	var e command.Effects
-	s.functions.Drop(old, &e)
-	if e.Any() && s.feedsReplicas() {
+	s.scripting.functions.Drop(old, &e)
+	if e.Any() && s.repl.feedsReplicas() {
 		s.appendAlone(&e)
 	}
 }
@@ -60,7 +60,7 @@ func (h functionsHost) Gate(f func(*command.Effects)) {
 		w.x.Exclusive(func() {
 			var e command.Effects
 			if f(&e); e.Any() {
-				if w.keyStats.Dirty++; h.s.feedsReplicas() { // save rules count it
+				if w.meter.keys.Dirty++; h.s.repl.feedsReplicas() { // save rules count it
 					h.s.appendAlone(&e)
 				}
 			}
@@ -70,7 +70,7 @@ func (h functionsHost) Gate(f func(*command.Effects)) {
 
 // cacheStoredScript caches a script from a "lua" field, which RDB files had before Redis 7.
 func (s *Server) cacheStoredScript(body []byte) {
-	if _, err := s.scripts.Load(body, true); err != nil {
+	if _, err := s.scripting.cache.Load(body, true); err != nil {
 		s.log.Warning("Skipping a cached script of the RDB: %v", err)
 	}
 }
@@ -78,5 +78,5 @@ func (s *Server) cacheStoredScript(body []byte) {
 // scriptMemory is the size of the cached scripts and of the libraries' code. As in Redis, it
 // counts toward used_memory, and the Lua states do not.
 func (s *Server) scriptMemory() int64 {
-	return s.scripts.Stats().Bytes + s.functions.Load().CodeBytes()
+	return s.scripting.cache.Stats().Bytes + s.scripting.functions.Load().CodeBytes()
 }

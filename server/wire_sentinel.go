@@ -63,7 +63,7 @@ func (s *Server) sentinelPort() int {
 	if port := s.cfg.Int("tls-port"); port != 0 && s.cfg.Bool("tls-replication") {
 		return int(port)
 	}
-	return s.listeners.Port()
+	return s.net.listeners.Port()
 }
 
 // startSentinel takes the place of loading data.
@@ -72,7 +72,7 @@ func (s *Server) startSentinel() {
 		s.fail(err)
 		return
 	}
-	close(s.loaded)
+	close(s.life.loaded)
 }
 
 // sentinelTable builds the command table of a sentinel from the handlers of a node.

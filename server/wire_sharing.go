@@ -10,7 +10,7 @@ import (
 type sharingHost struct{ s *Server }
 
 func (h sharingHost) Loading() bool {
-	return !h.s.isLoaded() || denial(h.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0
+	return !h.s.life.isLoaded() || denial(h.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0
 }
 
 func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) string {
@@ -28,7 +28,7 @@ func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) s
 func (s *Server) connectSharing() *sharing.Functions {
 	s.shared.Connect(s.bus.node)
 	s.WatchRole(func(bool) { s.shared.Reapply() })
-	functions := sharing.NewFunctions(s.shared, s.functions, functionsHost{s})
+	functions := sharing.NewFunctions(s.shared, s.scripting.functions, functionsHost{s})
 	s.routes = sharing.NewRoutes(s.env.Table, sharing.NewUsers(s.shared, &s.access, aclHost{s}), functions)
 	return functions
 }

@@ -9,7 +9,7 @@ import (
 func (s *Server) newSnapshots() *snapshot.Service {
 	return snapshot.New(snapshot.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Settings: &s.env.Settings, Debug: &s.env.Debug,
-		Host: snapshotHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start,
+		Host: snapshotHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
 	})
 }
 
@@ -22,8 +22,8 @@ func (h snapshotHost) PersistedReplicationID() string  { return h.s.persistedRep
 func (h snapshotHost) Recovering() bool                { return h.s.recovering() }
 func (h snapshotHost) UsedMemory() int64               { return h.s.usedMemory() }
 func (h snapshotHost) EventLoops() int                 { return len(h.s.loops) }
-func (h snapshotHost) Functions() *script.Registry     { return h.s.functions.Load() }
-func (h snapshotHost) SetFunctions(r *script.Registry) { h.s.functions.Store(r) }
+func (h snapshotHost) Functions() *script.Registry     { return h.s.scripting.functions.Load() }
+func (h snapshotHost) SetFunctions(r *script.Registry) { h.s.scripting.functions.Store(r) }
 func (h snapshotHost) CacheScript(body []byte)         { h.s.cacheStoredScript(body) }
 func (h snapshotHost) RefuseWrites(on bool)            { h.s.deny(denyDisk, on) }
 
@@ -32,7 +32,7 @@ func (h snapshotHost) Load() snapshot.ClientLoad {
 }
 
 func (h snapshotHost) LoadLibrary(code []byte) script.StoredLibrary {
-	return h.s.functions.LoadStored(code)
+	return h.s.scripting.functions.LoadStored(code)
 }
 
 func (h snapshotHost) RefuseLoading(async, on bool) {
@@ -70,13 +70,13 @@ func (s *Server) changesNow() int64 {
 // changesUnderGate is how many changes there were; the world is stopped.
 func (s *Server) changesUnderGate() (n int64) {
 	for _, l := range s.loops {
-		n += l.worker().keyStats.Dirty
+		n += l.worker().meter.keys.Dirty
 	}
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	n += s.pool.counted.keys.Dirty
 	for _, w := range s.pool.all {
-		n += w.keyStats.Dirty // not yet given back
+		n += w.meter.keys.Dirty // not yet given back
 	}
 	return n
 }

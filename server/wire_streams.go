@@ -16,11 +16,11 @@ func (r streamReplicas) AdmitExtendedStream(replayed bool) (oldReplica string) {
 			oldReplica = s.bus.node.View().ReplicaWithout(cluster.CapExtendedStreams)
 		}
 		if oldReplica == "" {
-			oldReplica = s.primary.ReplicaWithoutExtendedStreams()
+			oldReplica = s.repl.primary.ReplicaWithoutExtendedStreams()
 		}
 	}
 	if oldReplica == "" {
-		s.primary.NoteExtendedStreamCommand()
+		s.repl.primary.NoteExtendedStreamCommand()
 	}
 	return oldReplica
 }
@@ -32,5 +32,5 @@ func (r streamReplicas) AdmitType(t *datatype.Type, replayed bool) (oldReplica s
 			return id
 		}
 	}
-	return r.s.primary.AdmitType(t, replayed)
+	return r.s.repl.primary.AdmitType(t, replayed)
 }

@@ -21,7 +21,7 @@ func (h transferHost) Dialer(timeout time.Duration, tlsSwitch string) netx.Diale
 }
 
 func (h transferHost) LogHandshakeFailure(what string, err error) {
-	h.s.tls.LogHandshakeFailure(what, err)
+	h.s.net.tls.LogHandshakeFailure(what, err)
 }
 func (h transferHost) HoldWrites(set *slots.Set) func() { return h.s.slotMoves.holds.Hold(set) }
 
@@ -43,7 +43,7 @@ func (h transferHost) ClearSlots(set *slots.Set) {
 
 func (h transferHost) MaxLag() int64 {
 	if hard, _, _ := h.s.lim.output(outlimit.Replica); hard > 0 {
-		return max(hard, h.s.primary.BacklogSize())
+		return max(hard, h.s.repl.primary.BacklogSize())
 	}
 	return 0
 }

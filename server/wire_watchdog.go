@@ -3,9 +3,9 @@ package server
 // watchdogHost implements watchdog.Host.
 type watchdogHost struct{ s *Server }
 
-func (h watchdogHost) LongScript() bool   { return h.s.hasLongScript() }
+func (h watchdogHost) LongScript() bool   { return h.s.scripting.hasLongScript() }
 func (h watchdogHost) RefusePing(on bool) { h.s.deny(denyStalled, on) }
-func (h watchdogHost) Ending() bool       { return h.s.leaving.underWay() || ended(h.s.life.stopping) }
+func (h watchdogHost) Ending() bool       { return h.s.life.leaving.underWay() || ended(h.s.life.stopping) }
 
 func (h watchdogHost) LoopSteps() (steps []int64) {
 	for _, l := range h.s.loops {
@@ -16,7 +16,7 @@ func (h watchdogHost) LoopSteps() (steps []int64) {
 
 // SaveDue includes the AOF, whose first rewrite may be unfinished, and SAFE, which may refuse to exit.
 func (h watchdogHost) SaveDue() bool {
-	run := h.s.leaving.current()
+	run := h.s.life.leaving.current()
 	return run != nil && !ended(h.s.life.stopping) && (run.saves() || run.flags.Safe || h.s.cfg.Bool("appendonly"))
 }
 

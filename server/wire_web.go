@@ -14,11 +14,11 @@ import (
 
 // openHTTP opens the sockets of metrics-port and dashboard-port; Start serves them.
 func (s *Server) openHTTP() error {
-	if err := s.page.Open(s.cfg, s.log, webHost{s}, metrics.Handler(s.figures(), s.look)); err != nil {
+	if err := s.net.page.Open(s.cfg, s.log, webHost{s}, metrics.Handler(s.figures(), s.look)); err != nil {
 		return err
 	}
-	s.page.AddProbes(func() string { return (&health.Facts{Stall: s.stall()}).NotLive() }, s.notReady)
-	return s.page.OpenDashboard(webHost{s}, monitor.Run)
+	s.net.page.AddProbes(func() string { return (&health.Facts{Stall: s.stall()}).NotLive() }, s.notReady)
+	return s.net.page.OpenDashboard(webHost{s}, monitor.Run)
 }
 
 // webHost implements web.Host and web.DashboardHost.
@@ -32,11 +32,11 @@ func (h webHost) Listen(addresses []string, port int) (out []net.Listener, err e
 	return out, err
 }
 
-func (h webHost) TLSConfig() *tls.Config { return h.s.tls.ServerConfig() }
+func (h webHost) TLSConfig() *tls.Config { return h.s.net.tls.ServerConfig() }
 func (h webHost) Protected() bool        { return h.s.lim.protected.True() && h.s.DefaultUserHasNoPass() }
 func (h webHost) Health() string         { return h.s.ailment() }
 
-func (h webHost) ShouldWarnOfHandshake(port string) bool { return h.s.tls.AdmitWarning(port) }
+func (h webHost) ShouldWarnOfHandshake(port string) bool { return h.s.net.tls.AdmitWarning(port) }
 func (h webHost) PasswordRequired() bool                 { return h.s.PasswordRequired() }
 
 func (h webHost) Authenticate(user, password string) bool {
@@ -46,7 +46,7 @@ func (h webHost) Authenticate(user, password string) bool {
 func (h webHost) Entry() (string, *tls.Config) {
 	c := h.s.cfg
 	if c.Int("tls-port") != 0 && (c.Int("port") == 0 || c.Bool("tls-cluster") || c.Bool("tls-replication")) {
-		return listen.OwnAddress(c.Strings("bind"), int(c.Int("tls-port"))), cmp.Or(h.s.tls.ClientConfig(), &tls.Config{})
+		return listen.OwnAddress(c.Strings("bind"), int(c.Int("tls-port"))), cmp.Or(h.s.net.tls.ClientConfig(), &tls.Config{})
 	}
 	return listen.OwnAddress(c.Strings("bind"), int(c.Int("port"))), nil
 }
@@ -58,8 +58,8 @@ func (s *Server) ailment() string {
 		return "execution_stalled: " + why
 	case s.sentinel != nil:
 		return sentinel.Health(s.sentinel.Status())
-	case s.link.Diverged() != "":
-		return "replica_diverged: could not apply '" + s.link.Diverged() + "' and needs a full resynchronization"
+	case s.repl.link.Diverged() != "":
+		return "replica_diverged: could not apply '" + s.repl.link.Diverged() + "' and needs a full resynchronization"
 	case s.bus == nil:
 		return ""
 	case !s.bus.node.View().OK():
@@ -72,9 +72,9 @@ func (s *Server) ailment() string {
 
 // notReady says why /readyz fails, or returns "".
 func (s *Server) notReady() string {
-	f := health.Facts{Stall: s.stall(), ShuttingDown: s.leaving.underWay(), Replica: s.repl.Replica.Load() || s.busReplica()}
+	f := health.Facts{Stall: s.stall(), ShuttingDown: s.life.leaving.underWay(), Replica: s.repl.Replica.Load() || s.busReplica()}
 	if s.sentinel == nil {
-		f.Loading, f.Recovering, f.Link = !s.isLoaded() || denial(s.denials.Load())&denyLoading != 0, s.recovering(), s.link.Health()
+		f.Loading, f.Recovering, f.Link = !s.life.isLoaded() || denial(s.denials.Load())&denyLoading != 0, s.recovering(), s.repl.link.Health()
 	}
 	if s.bus == nil {
 		return f.NotReady()

@@ -2,17 +2,12 @@ package server
 
 import (
 	"math/rand/v2"
-	"strings"
 
 	"clusternode/arena"
 	"clusternode/command"
 	"clusternode/internal/acl"
-	"clusternode/internal/netx/outlimit"
-	"clusternode/internal/observe/latency"
 	"clusternode/internal/script/locks"
-	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
-	"clusternode/metrics"
 	"clusternode/resp"
 	"clusternode/slots"
 	"clusternode/tracking"
@@ -22,125 +17,117 @@ import (
 type worker struct {
 	s  *Server
 	x  *keyspace.Executor
-	l  *loop // the loop that owns it, nil for a pooled one
+	l  *loop // the loop that owns it; nil for a pooled worker
 	w  resp.Writer
 	cx command.Ctx
 
-	checker acl.Checker
-
-	keyStats command.Stats
-	stats    workerStats
-	thread   osproc.ThreadTime // of its loop, when somebody asked last
-	recent   metrics.RecentPeaks
-	perCmd   []cmdStats // by Spec.ID
-	times    latency.Histograms
-
-	changes tracking.Changes // for clients that hear about prefixes, see tracking.go
-	sending bool             // sendChanges will be called
+	checker  acl.Checker
+	meter    meter
+	prefixes prefixChanges
 
 	execSetsReplyMode bool // the running transaction contains CLIENT REPLY, so its reply may still be sent
 
-	current      *conn                  // whose commands it runs
-	own          []byte                 // messages for that client, behind the reply under way
-	ownLast      []byte                 // invalidations for it, behind those
-	pushing      int                    // bytes that it has pushed since they were last passed on
-	excess       outlimit.Excess[*conn] // of those
-	pendingWakes []connOwner            // whose mailboxes have messages that nobody was woken for
-	outer        underWay
-	under        *underWay // the command that made ready what it tries again now
-	mark         int       // where the reply of the command under way begins in w.Buf
-	waits        *blocking // of a pooled worker: its command waits for keys now
-	applies      bool      // it runs what comes from the node's primary
-	primary      *applier  // whose commands it runs then
-	wakes        bool      // forwardStream has work to do
-	// asksFrom: replicas have to be asked for acknowledgements, unless they were
-	// asked at that offset of the stream or behind. 0: they need not.
-	asksFrom int64
-	routed   *slots.Table // by which the last command was
-	// deferred are waiting clients to serve once the locks were given back.
-	deferred []deferredWait
-
-	needs     commitNeeds // what its replies wait for with synchronous replication
-	postponed postponed   // messages that wait for its effects
+	current   *conn // the client whose commands it is running
+	outbox    outbox
+	blocked   blockedWork
+	mark      int // where the reply of the current command begins in w.Buf
+	repl      workerReplication
+	routed    *slots.Table // the table that routed the last command
+	postponed postponed    // messages that wait for its effects
 
 	sentDirectly int // bytes that SendBulk has taken; only differences are used
+	spare        spares
 
-	chunks [][][]byte // of clients that have read all, for what the next get
+	args   [][]byte // scratch space of the parser
+	batch  batch    // scratch space of process
+	pubsub workerPubsub
+	slots  []slots.Slot // the slots to lock, in ascending order
+	last   int64        // when the last command ended, in ns since the start
+	inGate bool         // it holds the global lock
+	lease  workerLease
+	memory workerMemory
+	locker keyspace.Locker // only in a pooled worker, which may sleep on a slot lock
 
-	queueBuffers []*queueBuffer // for the next transactions
+	handOff handOffState
+	scripts workerScripts
+}
 
-	args  [][]byte // scratch of the parser
-	batch batch    // scratch of process
-	// interested: other nodes know what the command under way will listen to.
-	interested bool
-	// toldBus: something was published to other nodes since flushBus.
-	toldBus bool
-	// crowding: the command published more than subscribers take.
-	crowding   bool
-	slots      []slots.Slot // scratch: the slots to lock, ascending
-	last       int64        // clock reading that ended the last command, ns since s.start
-	inGate     bool         // the world is stopped for this worker
-	leased     int64        // until then the node may serve its slots: see fence
-	fenced     bool         // it may not, for the command under way
-	needsLease bool         // w.Buf has replies that it could give only as long as that
-	// Until then there is room under that limit: see makeRoom.
-	roomUntil, roomLimit int64
+// prefixChanges collects changed keys for the clients that track prefixes (tracking.go).
+type prefixChanges struct {
+	changes tracking.Changes
+	sending bool // a call of sendChanges is scheduled
+}
+
+// blockedWork is a worker's state for blocking commands (blocked.go, ready.go).
+type blockedWork struct {
+	outer    underWay       // the storage for under
+	under    *underWay      // while a blocked command is retried, the command that made its key ready
+	waits    *blocking      // set when the command of a pooled worker has blocked
+	deferred []deferredWait // blocked clients to serve after the locks are released
+}
+
+// workerReplication is a worker's state for the replication stream (propagate.go, link_apply.go).
+type workerReplication struct {
+	applies bool     // it is running commands from the primary or the AOF
+	wakes   bool     // forwardStream has work to do
+	primary *applier // the source of the commands while applies is set
+	// asksFrom is nonzero if replicas must be asked for acknowledgements. A request
+	// at this stream offset or a later one is sufficient.
+	asksFrom int64
+	needs    commitNeeds // what its replies wait for with synchronous replication
+}
+
+// spares are buffers that a worker keeps for reuse.
+type spares struct {
+	chunks       [][][]byte     // from clients that have read all their output
+	queueBuffers []*queueBuffer // from finished transactions
+}
+
+// workerPubsub is a worker's state for pub/sub (pubsubbus.go, pubsubcrowd.go).
+type workerPubsub struct {
+	interested bool // the other nodes know what the current command will subscribe to
+	toldBus    bool // it has published to other nodes since flushBus
+	crowding   bool // the command has published faster than subscribers receive
+}
+
+// workerLease is a worker's copy of the node's lease (cluster_failover.go).
+type workerLease struct {
+	until  int64 // the node may serve its slots until this time; see fence
+	fenced bool  // the node has no lease for the current command
+	needed bool  // the buffered replies are valid only while the lease holds
+}
+
+// workerMemory is a worker's state for maxmemory (evict.go).
+type workerMemory struct {
+	roomUntil, roomLimit int64             // see hasRoom
 	oom                  bool              // maxmemory was exceeded when the command began
 	evictor              *keyspace.Evictor // nil until first needed
-	locker               keyspace.Locker   // of a pooled worker, which may sleep for a slot
+}
 
+// hasRoom reports whether there is no limit, or a recent makeRoom has made another check unnecessary.
+func (m *workerMemory) hasRoom(limit, now int64) bool {
+	return limit <= 0 || m.roomLimit == limit && now < m.roomUntil
+}
+
+// handOffState lets a loop move away from a long script; see loop.handOff.
+type handOffState struct {
+	unparsed []byte       // the client's input after the current command
+	argsBuf  arena.Buffer // holds the command's arguments after the move
+	done     bool         // the loop has moved during this command
+}
+
+// workerScripts is a worker's state for Lua scripts (script_*.go).
+type workerScripts struct {
 	prefetched int // script commands ahead in the pipeline; see prefetchScripts
-
-	// Moving a loop away from a long script; see loop.handOff.
-	unparsed   []byte            // the client's input behind the command under way
-	argsBuf    arena.Buffer      // holds the arguments of a command after the move
-	handedOff  bool              // the loop has moved during that command
-	threadBase osproc.ThreadTime // the loop's CPU time minus that of its current thread
-
-	unit   scriptUnit
-	script scriptRun
-	locks  locks.Set // of unit
+	unit       scriptUnit
+	run        scriptRun
+	locks      locks.Set // held by unit
 }
-
-// workerStats are counters of one worker.
-type workerStats struct {
-	commands     int64
-	imported     int64 // commands from the source of a slot migration
-	netIn        int64 // bytes read from clients
-	netOut       int64 // bytes queued to clients
-	reads        int64 // pieces of input that came
-	writes       int64 // attempts to send
-	errors       map[string]int64
-	errorsTotal  int64
-	parked       int64 // commands set aside because their slot was locked
-	offloaded    int64 // commands that ran away from their loop
-	evicted      int64 // keys
-	cycles       int64 // rounds of a loop
-	cycleNanos   int64 // what they took, without the waits between them
-	commandNanos int64 // the sum of nanos over perCmd
-	errorsOver   bool  // there were more prefixes than maxErrorPrefixes
-}
-
-// cmdStats is one line of INFO commandstats.
-type cmdStats struct {
-	calls, nanos     int64
-	rejected, failed int64
-}
-
-// maxErrorPrefixes bounds errorstats: nobody may grow it without limit by
-// making up error names.
-const maxErrorPrefixes = 128
-
-// maxErrorCode is the longest first word that errorstats lists. Other errors count as ERR, as in Redis.
-const maxErrorCode = 30
 
 func (s *Server) newWorker(name string, l *loop) *worker {
-	w := &worker{s: s, x: s.ks.NewExecutor(name), l: l}
-	w.perCmd = make([]cmdStats, s.env.Table.Len())
-	w.times = latency.NewHistograms(s.env.Table)
-	w.stats.errors = make(map[string]int64)
+	w := &worker{s: s, x: s.ks.NewExecutor(name), l: l, meter: newMeter(s.env.Table)}
 	w.cx = command.Ctx{
-		W: &w.w, Env: &s.env, KS: s.ks, Stats: &w.keyStats,
+		W: &w.w, Env: &s.env, KS: s.ks, Stats: &w.meter.keys,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	}
 	w.cx.Owner, w.w.Limit = w, w
@@ -164,19 +151,10 @@ func (w *worker) unixMillis() int64 {
 
 // countError adds an error reply to errorstats by its first word.
 func (w *worker) countError(text string) {
-	if w.applies && w.current == &w.primary.k.conn && !w.script.running() {
-		w.primary.failed(text)
+	if w.repl.applies && w.current == &w.repl.primary.k.conn && !w.scripts.run.running() {
+		w.repl.primary.failed(text)
 	}
-	w.stats.errorsTotal++
-	prefix := "ERR"
-	if i := strings.IndexByte(text[:min(len(text), maxErrorCode+1)], ' '); i >= 0 {
-		prefix = strings.Clone(text[:i]) // the map must not keep the whole text
-	}
-	if _, known := w.stats.errors[prefix]; !known && len(w.stats.errors) >= maxErrorPrefixes {
-		w.stats.errorsOver = true
-		return
-	}
-	w.stats.errors[prefix]++
+	w.meter.countError(text)
 }
 
 // stopped reports whether the world is stopped for this worker; there may be

@@ -1,0 +1,100 @@
+package server
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/command"
+)
+
+// clientSet registers the node's connections and counts what they use.
+type clientSet struct {
+	limit       clientLimit
+	accounting  clientAccounting // of connections with goroutines; each loop has its own
+	outBytes    busyCounter      // unread replies of all clients
+	nextID      atomic.Int64
+	subscribers atomic.Int64 // connections with subscriptions
+	watching    atomic.Int64 // connections with watched keys
+	byID        clientIDs
+	blocked     atomic.Int64 // connections in a blocking command
+}
+
+// busyCounter is a counter that all loops change for every reply. The padding keeps it
+// out of the cache lines of fields that they read for every command.
+type busyCounter struct {
+	_ [56]byte
+	atomic.Int64
+	_ [56]byte
+}
+
+// initConn fills in a new connection.
+func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr string) {
+	c.s, c.tr, c.owner, c.addr, c.laddr = s, tr, tr.owner(), addr, laddr
+	c.weight.accounting = &s.clients.accounting
+	c.ID = s.clients.nextID.Add(1)
+	c.Proto = 2
+	c.Owner = c
+	c.Listener = from.Number
+	c.created = time.Now()
+	c.active = s.sinceStart()
+	c.waiter.Wake = c.Resume
+	s.logOut(c)
+	if from.Network == "unix" {
+		c.Flags |= command.ClientUnixSocket
+	}
+	if c.tls != nil {
+		s.initTLS(c)
+	}
+	s.clients.byID.add(c)
+}
+
+// release forgets a connection that is closed; its owner calls it.
+func (s *Server) release(c *conn) {
+	s.stopWaiting(c) // first: a worker that retries its command reads its state
+	s.clients.byID.remove(c)
+	s.forgetTracking(c)
+	s.ks.CancelWait(&c.waiter)
+	s.clients.unweigh(c)
+	if c.parked == parkPause {
+		s.pause.Forget(c)
+		s.slotMoves.holds.Lot.Forget(c)
+	}
+	if c.imports != nil {
+		s.slotMoves.EndImport(c.imports, "the connection to the source was lost")
+	}
+	s.clients.dropOut(c)
+	c.leaveHub()
+	c.in, c.multi, c.queue = nil, nil, nil
+	s.ks.Pool().FreeBuffer(&c.inBuf)
+	s.abandonWatches(c)
+	s.endMonitor(c)
+}
+
+// clientIDs finds connections by their id.
+type clientIDs struct {
+	mu sync.RWMutex
+	m  map[int64]*conn // guarded by mu
+}
+
+func (t *clientIDs) add(c *conn) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.m == nil {
+		t.m = make(map[int64]*conn)
+	}
+	t.m[c.ID] = c
+}
+
+func (t *clientIDs) remove(c *conn) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.m, c.ID)
+}
+
+// find returns the connection with that id, nil if there is none any more.
+func (t *clientIDs) find(id int64) *conn {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return t.m[id]
+}

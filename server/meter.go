@@ -1,0 +1,99 @@
+package server
+
+import (
+	"strings"
+
+	"clusternode/command"
+	"clusternode/internal/observe/latency"
+	"clusternode/internal/sys/osproc"
+	"clusternode/metrics"
+)
+
+// meter holds the statistics of one worker. totals.go adds them up.
+type meter struct {
+	keys       command.Stats
+	stats      workerStats
+	thread     osproc.ThreadTime // the CPU time of its loop at the last reading
+	threadBase osproc.ThreadTime // the loop's CPU time minus that of its current thread
+	recent     metrics.RecentPeaks
+	perCmd     []cmdStats // by Spec.ID
+	times      latency.Histograms
+}
+
+// workerStats are counters of one worker.
+type workerStats struct {
+	commands     int64
+	imported     int64 // commands from the source of a slot migration
+	netIn        int64 // bytes read from clients
+	netOut       int64 // bytes queued to clients
+	reads        int64 // pieces of input that came
+	writes       int64 // attempts to send
+	errors       map[string]int64
+	errorsTotal  int64
+	parked       int64 // commands set aside because their slot was locked
+	offloaded    int64 // commands that ran away from their loop
+	evicted      int64 // keys
+	cycles       int64 // rounds of a loop
+	cycleNanos   int64 // what they took, without the waits between them
+	commandNanos int64 // the sum of nanos over perCmd
+	errorsOver   bool  // there were more prefixes than maxErrorPrefixes
+}
+
+// cmdStats is one line of INFO commandstats.
+type cmdStats struct {
+	calls, nanos     int64
+	rejected, failed int64
+}
+
+// maxErrorPrefixes bounds errorstats: nobody may grow it without limit by
+// making up error names.
+const maxErrorPrefixes = 128
+
+// maxErrorCode is the longest first word that errorstats lists. Other errors count as ERR, as in Redis.
+const maxErrorCode = 30
+
+func newMeter(table *command.Table) meter {
+	return meter{
+		stats:  workerStats{errors: make(map[string]int64)},
+		perCmd: make([]cmdStats, table.Len()),
+		times:  latency.NewHistograms(table),
+	}
+}
+
+func (m *meter) countInput(c *conn, n int) {
+	c.netIn += int64(n)
+	m.stats.netIn += int64(n)
+	m.stats.reads++
+}
+
+// countError adds an error reply to errorstats by its first word.
+func (m *meter) countError(text string) {
+	m.stats.errorsTotal++
+	prefix := "ERR"
+	if i := strings.IndexByte(text[:min(len(text), maxErrorCode+1)], ' '); i >= 0 {
+		prefix = strings.Clone(text[:i]) // the map must not keep the whole text
+	}
+	if _, known := m.stats.errors[prefix]; !known && len(m.stats.errors) >= maxErrorPrefixes {
+		m.stats.errorsOver = true
+		return
+	}
+	m.stats.errors[prefix]++
+}
+
+// reset starts the worker's counters anew; its owner calls it.
+func (m *meter) reset() {
+	errors := m.stats.errors
+	clear(errors)
+	m.stats = workerStats{errors: errors}
+	m.keys = command.Stats{}
+	clear(m.perCmd)
+}
+
+// takeOver moves a loop's statistics from old to m, and gives old those of m. It runs on the loop's old thread.
+func (m *meter) takeOver(old *meter) {
+	m.stats, old.stats = old.stats, m.stats
+	m.keys, old.keys = old.keys, m.keys
+	m.perCmd, old.perCmd = old.perCmd, m.perCmd
+	m.times, old.times = old.times, m.times
+	m.recent, m.thread = old.recent, old.threadBase.Plus(osproc.ThreadTimes())
+}
