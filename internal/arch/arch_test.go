@@ -11,14 +11,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
-
-	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
 )
 
-const module = "clusternode"
+const (
+	module     = "clusternode"
+	moduleRoot = "../.."
+)
 
 // leastStory is how many bytes a package comment has at least; a title alone tells nobody where to start.
 const leastStory = 300
@@ -30,13 +32,22 @@ type pkg struct {
 	names []string // of the files, in the same order
 }
 
-// packages reads every package of the module, tests left out.
+// packages returns every package of the module, without its tests. Callers must not change them.
 func packages(t *testing.T) []*pkg {
-	root, err := testserver.ModuleRoot()
+	all, err := parseOnce()
 	require.NoError(t, err)
+	require.Greater(t, len(all), 5)
+	return all
+}
+
+var (
+	fset      = token.NewFileSet()
+	parseOnce = sync.OnceValues(func() ([]*pkg, error) { return parseTree(moduleRoot) })
+)
+
+func parseTree(root string) ([]*pkg, error) {
 	byPath := map[string]*pkg{}
-	fset := token.NewFileSet()
-	err = filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -65,14 +76,12 @@ func packages(t *testing.T) []*pkg {
 		byPath[dir].names = append(byPath[dir].names, path.Base(rel))
 		return nil
 	})
-	require.NoError(t, err)
 	var out []*pkg
 	for _, p := range byPath {
 		out = append(out, p)
 	}
 	slices.SortFunc(out, func(a, b *pkg) int { return strings.Compare(a.path, b.path) })
-	require.Greater(t, len(out), 5)
-	return out
+	return out, err
 }
 
 // imports lists what the package imports: paths below the module as they are, others with their full name.
@@ -87,19 +96,51 @@ func (p *pkg) imports() []string {
 	return slices.Compact(out)
 }
 
-// layer is the row of the package, -1 if it has none.
-func layer(pkgPath string) int {
-	if i := slices.IndexFunc(layers, func(row []string) bool { return slices.Contains(row, pkgPath) }); i >= 0 {
-		return i
+// ownImports lists the imports from this module, by their path below it.
+func (p *pkg) ownImports() (own []string) {
+	for _, im := range p.imports() {
+		if below, ours := strings.CutPrefix(im, module+"/"); ours {
+			own = append(own, below)
+		}
 	}
-	for i, row := range slices.Backward(layers) { // "internal/" last
-		for _, name := range row {
-			if strings.HasSuffix(name, "/") && strings.HasPrefix(pkgPath, name) {
-				return i
-			}
+	return own
+}
+
+// layer is the row of a top-level package, and -1 for any other.
+func layer(pkgPath string) int {
+	return slices.IndexFunc(layers, func(row []string) bool { return slices.Contains(row, pkgPath) })
+}
+
+// ceiling is the lowest layer that a package must not depend on, or -1 if no rule covers it.
+func ceiling(pkgPath string) int {
+	for dir := pkgPath; dir != "."; dir = path.Dir(dir) {
+		if above, ok := staysBelow[dir]; ok && layer(pkgPath) < 0 {
+			return layer(above)
+		}
+		if own := layer(dir); own >= 0 {
+			return own
 		}
 	}
 	return -1
+}
+
+// upwardChain returns a chain of imports that leads from a package to its ceiling or above, or nil.
+func upwardChain(graph map[string][]string, from string) []string {
+	limit, seen := ceiling(from), map[string]bool{}
+	for queue := [][]string{{from}}; len(queue) > 0; queue = queue[1:] {
+		for _, im := range graph[queue[0][len(queue[0])-1]] {
+			if seen[im] || isTool(im) {
+				continue
+			}
+			seen[im] = true
+			chain := append(slices.Clone(queue[0]), im)
+			if layer(im) >= limit {
+				return chain
+			}
+			queue = append(queue, chain)
+		}
+	}
+	return nil
 }
 
 // within reports whether a package path is root or lies below it.
@@ -123,21 +164,21 @@ func importBan(pkgPath, im string) string {
 	if isTool(below) && !slices.Contains(toolUsers, pkgPath) {
 		return "it is for tests and measurements"
 	}
-	if isTool(below) || isTool(pkgPath) {
-		return ""
-	}
-	// Within internal the compiler's ban on cycles is enough.
-	if own, other := layer(pkgPath), layer(below); other > own || other == own && own != 0 {
-		return "imports go down only, see layers.go"
-	}
 	return ""
 }
 
 func TestImportsGoDown(t *testing.T) {
+	graph := map[string][]string{}
 	for _, p := range packages(t) {
-		if layer(p.path) < 0 {
+		graph[p.path] = p.ownImports()
+	}
+	for _, p := range packages(t) {
+		if ceiling(p.path) < 0 {
 			t.Errorf("%s has no place in layers.go", p.path)
 			continue
+		}
+		if chain := upwardChain(graph, p.path); chain != nil && !isTool(p.path) {
+			t.Errorf("%s: imports go down only, see layers.go", strings.Join(chain, " imports "))
 		}
 		for _, im := range p.imports() {
 			if ban := importBan(p.path, im); ban != "" {
@@ -153,8 +194,8 @@ func TestEveryRuleCanFire(t *testing.T) {
 	for _, p := range packages(t) {
 		imports[p.path] = p.imports()
 	}
-	for _, tool := range tools {
-		require.True(t, slices.ContainsFunc(slices.Collect(maps.Keys(imports)), func(p string) bool { return within(p, tool) }), tool)
+	for _, dir := range slices.Concat(tools, slices.Concat(layers...), slices.Collect(maps.Keys(staysBelow))) {
+		require.True(t, slices.ContainsFunc(slices.Collect(maps.Keys(imports)), func(p string) bool { return within(p, dir) }), dir)
 	}
 	for _, name := range slices.Concat(toolUsers, pure) {
 		require.Contains(t, imports, name, "layers.go names a package that does not exist")
@@ -168,12 +209,30 @@ func TestEveryRuleCanFire(t *testing.T) {
 		{"server", "github.com/prometheus/common/expfmt"},
 		{"server", "clusternode/internal/testing/chaos"},
 		{"server", "clusternode/internal/testing/chaos/sub"},
-		{"keyspace", "clusternode/server"},
-		{"keyspace", "clusternode/cluster"},
-		{"internal/encoding/glob", "clusternode/resp"},
 	} {
 		require.NotEmpty(t, importBan(c[0], c[1]), "%s imports %s", c[0], c[1])
 	}
+}
+
+func TestUpwardImportsAreFound(t *testing.T) {
+	for _, chain := range [][]string{
+		{"keyspace", "server"},
+		{"keyspace", "cluster"},
+		{"keyspace", "internal/new", "cluster"},
+		{"cluster", "gossip"},
+		{"gossip", "command"},
+		{"internal/encoding/glob", "resp"},
+		{"internal/new", "server"},
+		{"replication/new", "server"},
+		{"internal/admin/new", "internal/admin/replay", "server"},
+	} {
+		graph := map[string][]string{}
+		for i, im := range chain[1:] {
+			graph[chain[i]] = []string{im}
+		}
+		require.Equal(t, chain, upwardChain(graph, chain[0]))
+	}
+	require.Equal(t, -1, ceiling("utils"))
 }
 
 func TestPurePackagesDoNotAct(t *testing.T) {
@@ -291,12 +350,4 @@ func g(time struct{ Now int }) int { return time.Now }
 	for _, im := range []string{"net/netip", "math/rand/v2", "time", "errors", "clusternode/slots"} {
 		require.False(t, impure(im), im)
 	}
-	require.Less(t, layer("slots"), layer("keyspace"))
-	require.Less(t, layer("cluster"), layer("gossip"))
-	require.Less(t, layer("gossip"), layer("command"))
-	require.Less(t, layer("command"), layer("server"))
-	require.Less(t, layer("server"), layer("cmd/clusternode"))
-	require.Less(t, layer("command"), layer("internal/datatype/json"))
-	require.Less(t, layer("internal/datatype/json"), layer("internal/datatype/all"))
-	require.Equal(t, -1, layer("utils"))
 }

@@ -1,15 +1,13 @@
-// Package arch holds the test that keeps the shape of the project: which package may import which, which ones stay free of
-// clocks, sockets and files, and that each opens with its story.
+// Package arch tests the structure of the project. The tests read source files and need no build.
 //
-// Words:
+// layers.go has the rules for imports. It orders the top-level packages in layers, and limits
+// what each folder may depend on, so a new package in an existing folder needs no entry. It also
+// lists the pure packages. They do no I/O and receive time and random seeds as arguments, so that
+// they can be simulated.
 //
-//   - Layer: a row of layers.go; imports go from later rows to earlier ones only, never sideways or up. A new package gets
-//     its place there before it compiles in CI.
-//   - Pure: a package that decides and does not act. Time and seeds come in as arguments, so that a simulation can play
-//     thousands of histories.
-//   - Story: the package comment in doc.go, which says what the package is, its words, who owns what, where to start.
+// coupling.go limits the central types, the host interfaces and the number of imports.
 //
+// Every package needs a doc.go that says what it does, defines its terms, and names the file to read first.
+// discard_test.go checks that code calls discard.Decide before it removes data.
 // docs_test.go checks the Markdown files: their links, the lists of pages and the size of the README.
-//
-// The test reads source with go/parser and needs no build. Start reading at layers.go.
 package arch

@@ -1,24 +1,34 @@
 package arch
 
-// layers lists the packages by their path below the module, the ones that import nothing first. A name with a slash at its
-// end stands for everything below it that is not listed itself.
+// layers orders the top-level packages, from the lowest. Each may depend only on earlier rows, whether
+// directly or through other packages. That also constrains every package that it imports.
 var layers = [][]string{
-	{"internal/"},
 	{"slots", "resp", "arena"},
-	{"config", "migration", "object", "metrics", "internal/admin/client"},
-	{"internal/autopilot", "internal/netx/pausing", "internal/datatype", "internal/observe/health", "internal/netx/listen", "internal/netx/outlimit", "internal/netx/tlsstate"},
-	{"keyspace", "pubsub", "tracking", "cluster", "rdb", "internal/datatype/json/document"},
-	{"aof", "replication", "gossip", "internal/sentinel/monitor", "internal/script", "internal/script/locks", "internal/observe/watchdog", "internal/admin/dumpconv", "internal/datatype/json/jsonpath"},
-	{"command", "internal/datasafety/retained", "internal/admin/topology", "internal/sentinel", "replication/replstate", "gossip/member", "internal/admin/filecheck"},
-	{"internal/proxy", "internal/admin/monitor", "internal/admin/scale", "internal/admin/configure", "internal/admin/rolling", "internal/admin/compare", "internal/datatype/", "internal/acl", "internal/script/store", "internal/observe/latency", "internal/observe/hotkeys", "internal/observe/meminfo", "internal/observe/web", "internal/snapshot", "internal/admin/backup", "internal/admin/datasync"},
-	{"internal/datatype/all", "internal/appendonly", "internal/sharedstate/sharing", "internal/netx/openfiles", "replication/failover"},
-	{"migration/transfer", "replication/primary", "replication/replica"},
+	{"config", "migration", "object", "metrics"},
+	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
+	{"aof", "replication", "gossip"},
+	{"command"},
 	{"server"},
-	{"internal/admin/replay"},
-	{"cli", "internal/admin/local"},
+	{"cli"},
 	{"clustertest"},
-	{"cmd/", "bench/load"},
-	{"bench"},
+	{"cmd", "bench"},
+}
+
+// staysBelow applies to all other packages. It maps a folder to the lowest layer that its packages must not
+// depend on. The innermost folder decides.
+var staysBelow = map[string]string{
+	"internal":              "server",
+	"internal/sys":          "slots",
+	"internal/encoding":     "slots",
+	"internal/netx":         "keyspace",
+	"internal/admin":        "command",
+	"internal/admin/local":  "cli", // runs servers
+	"internal/admin/replay": "cli", // runs a server
+	"gossip":                "command",
+	"replication":           "server",
+	"migration":             "server",
+	"cmd":                   "cmd",
+	"bench":                 "bench",
 }
 
 // tools are parts of internal that run servers, or tests of them, and that nothing of the server imports.
