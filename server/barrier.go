@@ -7,12 +7,12 @@ import (
 	"clusternode/internal/appendonly"
 )
 
-// The reply barrier keeps output from leaving the process before the writes that it may
-// reveal. Output that is produced at stream offset n is held (held.go) until the stream
-// up to n is written to the AOF (internal/appendonly) and to the socket of every replica
-// that keeps up (replication/primary/sender.go). The kernel then has the data, so it survives kill -9.
+// The reply barrier keeps output from leaving the process before the writes that it may reveal. Output
+// produced at stream offset n is held (held.go) until the stream up to n is written to the AOF
+// (internal/appendonly) and to the socket of every replica that keeps up
+// (replication/primary/sender.go). The kernel then has the data, so it survives kill -9.
 //
-// The AOF writer and each replica's writer guarantee progress. A worker does their
+// The AOF and each replica have a writer goroutine, which guarantees progress. A worker does their
 // work itself when it can, which saves two thread switches per round.
 
 // noBarrier is the offset reported by a destination that replies do not wait for.
@@ -47,8 +47,8 @@ func (b *barrier) advanced() {
 	}
 }
 
-// clearedOffset is the stream offset up to which replies may leave. It is noBarrier if
-// all may, which also releases replies held before a full resync lowered the offset.
+// clearedOffset returns the stream offset up to which replies may be sent, or noBarrier if all may.
+// noBarrier also releases replies that were held before a full resynchronization lowered the offset.
 func (s *Server) clearedOffset() int64 {
 	end := s.repl.Stream.Offset()
 	cleared := s.aof.ClearedOffset()
@@ -61,19 +61,20 @@ func (s *Server) clearedOffset() int64 {
 	return cleared
 }
 
-// barrierMark is a pair of stream offsets: written to the AOF and to the replicas' sockets, and committed (commit.go).
+// barrierMark is a pair of stream offsets. written covers the AOF and the replicas' sockets. committed
+// is for synchronous replication (commit.go).
 type barrierMark struct{ written, committed int64 }
 
 func (m barrierMark) covers(o barrierMark) bool {
 	return m.written >= o.written && m.committed >= o.committed
 }
 
-// cleared is the mark up to which replies may leave.
+// cleared returns the mark up to which replies may be sent.
 func (s *Server) cleared() barrierMark {
 	return barrierMark{s.clearedOffset(), s.repl.Commits.Offset()}
 }
 
-// await posts a message once, when the barrier advances. The caller then checks whether it already has.
+// await posts m once, when the barrier next advances. The caller must then check whether it has already advanced.
 func (b *barrier) await(to connOwner, m message) {
 	b.mu.Lock()
 	b.waiting = append(b.waiting, barrierWaiter{to, m})
@@ -92,7 +93,7 @@ func (w *worker) forwardStream() {
 	for _, r := range s.repl.primary.Senders() {
 		r.TrySend()
 	}
-	// Only a loop has a whole round of clients to share an fsync.
+	// Only a loop syncs the file itself, because all clients of its round share that fsync.
 	if s.aof.HoldsReplies() && (w.l != nil || !s.aof.Strict()) {
 		if file := s.aof.Current(); file != nil {
 			file.WriteHere()

@@ -28,7 +28,7 @@ type busyCounter struct {
 	_ [56]byte
 }
 
-// initConn fills in a new connection.
+// initConn initializes and registers a new connection.
 func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr string) {
 	c.s, c.tr, c.owner, c.addr, c.laddr = s, tr, tr.owner(), addr, laddr
 	c.weight.accounting = &s.clients.accounting
@@ -49,9 +49,9 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 	s.clients.byID.add(c)
 }
 
-// release forgets a connection that is closed; its owner calls it.
+// release unregisters a closed connection and frees its resources. The connection's owner calls it.
 func (s *Server) release(c *conn) {
-	s.stopWaiting(c) // first: a worker that retries its command reads its state
+	s.stopWaiting(c) // this comes first, because a worker that retries its command reads its state
 	s.clients.byID.remove(c)
 	s.forgetTracking(c)
 	s.ks.CancelWait(&c.waiter)
@@ -71,7 +71,7 @@ func (s *Server) release(c *conn) {
 	s.endMonitor(c)
 }
 
-// clientIDs finds connections by their id.
+// clientIDs finds connections by their client ID.
 type clientIDs struct {
 	mu sync.RWMutex
 	m  map[int64]*conn // guarded by mu
@@ -92,7 +92,7 @@ func (t *clientIDs) remove(c *conn) {
 	delete(t.m, c.ID)
 }
 
-// find returns the connection with that id, nil if there is none any more.
+// find returns the connection with an ID, or nil if it has been closed.
 func (t *clientIDs) find(id int64) *conn {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

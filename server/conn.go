@@ -18,19 +18,19 @@ import (
 	"clusternode/resp"
 )
 
-// transport is what a connection needs from whatever carries its bytes. The
-// loop and the goroutine path implement it; tests drive a conn with a fake.
+// transport does the I/O of a connection. sock implements it for event loops, and stream for
+// goroutines. Tests use a fake.
 type transport interface {
-	// send takes what it can of b now; what is left the connection keeps
-	// until drain. It must be the next to be sent: with TLS it may be encrypted
-	// already. An error means that the connection is gone.
+	// send writes as much of b as it can without blocking. The connection keeps the rest until drain, and
+	// must send it next, because TLS may have encrypted it already. An error means that the connection is
+	// lost.
 	send(b []byte) (int, error)
-	// owner is where messages for the connection go.
+	// owner returns the receiver of messages for the connection.
 	owner() connOwner
 	fd() int
 }
 
-// parking says why a connection's input waits.
+// parking is the reason why a connection's next command cannot run yet.
 type parking uint8
 
 const (
@@ -38,13 +38,13 @@ const (
 	parkSlot            // it waits for a slot lock or the global lock
 	parkPause           // CLIENT PAUSE
 	parkOffload         // its command runs on a pooled worker
-	parkBlocked         // its command waits for keys
-	parkCrowded         // subscribers have to get what it published first
-	parkDetach          // it is a replica's now and leaves its loop
+	parkBlocked         // it is in a blocking command
+	parkCrowded         // subscribers must first receive what it has published
+	parkDetach          // it has become a replica's connection and is leaving its loop
 )
 
-// conn is one client connection. It does no I/O itself. See the package
-// comment for who owns its fields.
+// conn is one client connection. It does no I/O itself. Only its owner may use its fields; see
+// Ownership in the package comment.
 type conn struct {
 	command.Client
 	s     *Server
@@ -53,7 +53,7 @@ type conn struct {
 
 	// Other goroutines read these when users change.
 	account atomic.Pointer[acl.Account]
-	member  atomic.Pointer[pubsub.Member[*conn, *deliveryQueue]] // subs
+	member  atomic.Pointer[pubsub.Member[*conn, *deliveryQueue]] // a copy of subs
 
 	tls *netx.TLSConn // nil without TLS; only tr reads and writes it
 
@@ -63,26 +63,26 @@ type conn struct {
 
 	addr, laddr string
 	created     time.Time
-	active      int64 // last input, or output taken late, ns since s.start
+	active      int64 // the time of the last input or delayed write, in ns since the start
 	lastCmd     *command.Spec
 
 	parser resp.Parser
 	in     []byte       // input not yet executed; nil when there is none
 	inBuf  arena.Buffer // the memory of in, unless that is on the Go heap; see input.go
 	out    sendq.Queue  // replies not yet taken by the transport
-	held   held         // behind those: replies that wait at the barrier
-	later  []byte       // messages that wait for the reply of an offloaded command
-	weight weight       // what it counts for in the memory accounting
+	held   held         // replies that follow out and wait at the reply barrier
+	later  []byte       // pushes that wait for the reply of an offloaded command
+	weight weight       // its share of the client memory accounting
 
 	parked     parking
-	waiter     keyspace.Waiter          // while it waits for a slot lock
-	block      atomic.Pointer[blocking] // while its command waits for keys
+	waiter     keyspace.Waiter          // registered while it waits for a slot lock
+	block      atomic.Pointer[blocking] // set while it is in a blocking command
 	closing    bool                     // no more commands; the transport closes it
-	ended      bool                     // the client sends no more; it may still read
+	ended      bool                     // the client has closed its side, but may still read
 	closed     bool
-	killed     atomic.Bool // CLIENT KILL hung up
+	killed     atomic.Bool // set by CLIENT KILL
 	readPaused bool
-	softSince  int64 // when out first exceeded the soft limit, ns; 0: it does not
+	softSince  int64 // when out first exceeded the soft limit, in ns; 0 while it is within the limit
 
 	outputDropped bool        // replies were discarded, so no later one may be sent
 	losses        uint32      // commit.Tracker.Losses() when its last commands began
@@ -94,28 +94,28 @@ type conn struct {
 	queueDB    int          // the database that is selected after them
 	queue      *queueBuffer // holds the first of them; nil while there are none
 	watch      watchState
-	subs       *pubsub.Member[*conn, *deliveryQueue] // nil until it subscribes first, as is deliveries
-	deliveries *deliveryQueue                        // where messages for it wait
-	pieces     int32                                 // scratch of the delivery queue: what it gets still
+	subs       *pubsub.Member[*conn, *deliveryQueue] // nil until its first subscription
+	deliveries *deliveryQueue                        // where its pub/sub messages wait; set together with subs
+	pieces     int32                                 // used by deliveries to count what it has yet to receive
 	track      trackState
-	wrote      int64                 // the stream's offset behind its last write
-	replconf   *replication.Replconf // what it said by REPLCONF; nil: nothing
-	replica    *primary.Replica      // who follows the node on it; nil: nobody
-	imports    *transfer.Import      // which slots come over it; nil: none
+	wrote      int64                 // the replication offset after its last write
+	replconf   *replication.Replconf // the options it sent with REPLCONF, or nil
+	replica    *primary.Replica      // the replica on this connection, or nil
+	imports    *transfer.Import      // the slot import on this connection, or nil
 
 	netIn, netOut, commands int64
-	frozen                  *clientView // while parkOffload: what CLIENT LIST shows
+	frozen                  *clientView // what CLIENT LIST shows during parkOffload
 }
 
-// parkedInput is the input, in bytes, with which a set-aside connection is not read any
-// more; waitingInput while it is paused. A blocked client is always read: its disconnect
-// shows only behind all that it has sent, and it must not be served after that.
+// A parked connection is no longer read once it has parkedInput bytes of input, or waitingInput during
+// a pause. A blocked client is always read: its disconnect is visible only after all its input, and it
+// must not be served after that.
 const (
 	parkedInput  = 64 << 10
 	waitingInput = 1 << 20
 )
 
-// reads reports whether the connection may get more input.
+// reads reports whether more input may be read from the connection.
 func (c *conn) reads() bool {
 	switch c.parked {
 	case notParked, parkBlocked:
@@ -126,12 +126,12 @@ func (c *conn) reads() bool {
 	return len(c.in) < parkedInput
 }
 
-// feed hands newly read bytes to the connection and runs what is complete.
-// data may be the loop's read buffer: what cannot run yet is copied.
+// feed passes newly read bytes to the connection and runs the complete commands. data may be the
+// loop's read buffer, so feed copies what cannot run yet.
 func (w *worker) feed(c *conn, data []byte) {
-	c.active = w.tick() // reading is not the next command's time
+	c.active = w.tick() // the read does not count toward the next command's duration
 	w.meter.countInput(c, len(data))
-	if c.closing { // the client may not read its last replies before it has written everything
+	if c.closing { // discard the input: the client may finish writing before it reads its last replies
 		return
 	}
 	if c.parked != notParked {
@@ -162,7 +162,7 @@ func (w *worker) fed(c *conn, n int) {
 // checkQuery closes a client whose unfinished command and queued transaction
 // together exceed the query buffer limit, as Redis does.
 func (w *worker) checkQuery(c *conn) {
-	// A connection that is set aside may belong to a pooled worker.
+	// A parked connection may belong to a pooled worker.
 	if c.parked != notParked && c.parked != parkBlocked || c.closing || c.Has(command.ClientImports) || int64(len(c.in)+c.multiSz) <= w.s.lim.queryBuffer.Load() {
 		return
 	}
@@ -171,9 +171,8 @@ func (w *worker) checkQuery(c *conn) {
 	w.hangUp(c)
 }
 
-// inputEnds is for a client that closed its side: what it has sent is still
-// executed and answered. One that CLIENT PAUSE holds back, or that waits for
-// keys, is let go.
+// inputEnds handles a client that has closed its side. The commands it has sent are still executed and
+// answered, but a paused or blocked client is disconnected.
 func (w *worker) inputEnds(c *conn) {
 	c.ended = true
 	if c.parked == parkPause || c.parked == parkBlocked {
@@ -181,20 +180,20 @@ func (w *worker) inputEnds(c *conn) {
 	}
 }
 
-// over reports that nothing is left to do but to close.
+// over reports whether the connection is ready to be closed.
 func (c *conn) over() bool {
 	return c.unread() == 0 && c.parked != parkOffload && (c.closing || c.ended && c.parked == notParked)
 }
 
-// unread is how many bytes of replies the client has not got yet.
+// unread returns the number of reply bytes that have not been sent yet.
 func (c *conn) unread() int { return c.out.Len() + c.held.size }
 
-// pump runs what c.in holds and moves the rest to its front.
+// pump runs the commands in c.in and moves the remaining input to its front.
 func (w *worker) pump(c *conn) {
 	for {
 		had := len(c.in)
 		n := w.process(c, c.in)
-		more := len(c.in) > had // it came during a command that callOutside ran
+		more := len(c.in) > had // input arrived during callOutside
 		switch {
 		case n >= len(c.in):
 			w.moveInput(c, nil, 0)
@@ -211,7 +210,7 @@ func (w *worker) pump(c *conn) {
 	}
 }
 
-// resume continues a connection whose reason to wait has gone.
+// resume continues a parked connection.
 func (w *worker) resume(c *conn) {
 	if c.closed {
 		return
@@ -224,9 +223,9 @@ func (w *worker) resume(c *conn) {
 	})
 }
 
-// process runs the commands in data until it is used up, the connection is
-// set aside, or it closes. It returns how many bytes were consumed; a command
-// that was set aside is not: it is parsed again when the connection resumes.
+// process runs the commands in data until none is left, or the connection is parked or closed. It
+// returns the number of bytes consumed. That excludes a command that could not start, which is parsed
+// again when the connection resumes.
 func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.current = c
 	w.beginReplies(c)
@@ -279,7 +278,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			logRequest()
 		}
 		consumed += n
-		if c.parked != notParked { // offloaded, or waiting for keys: the reply comes later
+		if c.parked != notParked { // offloaded or blocked; the reply comes later
 			break
 		}
 		if c.Flags&(command.ClientReplyOff|command.ClientReplySkip|command.ClientReplySkipNext|command.ClientAsking|command.ClientCaching|command.ClientCloseAfterReply) != 0 {
@@ -292,7 +291,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		}
 		w.x.Yield()
 	}
-	w.ownPushes() // of a command that has no reply yet; the worker's next client must not get them
+	w.ownPushes() // a command without a reply may have left pushes, which the next client must not get
 	w.current = nil
 	w.announce()
 	w.flush(c)
@@ -303,11 +302,10 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	return consumed
 }
 
-// keptArgs is how many arguments of one command a worker keeps room for.
+// keptArgs is the largest capacity for arguments that a worker keeps between reads.
 const keptArgs = 4096
 
-// afterReply applies CLIENT REPLY to what the last command wrote from mark on,
-// and lets ASKING and CLIENT CACHING lapse.
+// afterReply applies CLIENT REPLY to the reply that begins at mark, and ends the effect of ASKING and CLIENT CACHING.
 func (w *worker) afterReply(c *conn, mark int) {
 	if c.Flags&(command.ClientReplyOff|command.ClientReplySkip) != 0 {
 		w.w.Buf = w.w.Buf[:mark]
@@ -324,7 +322,7 @@ func (w *worker) afterReply(c *conn, mark int) {
 	}
 }
 
-// protocolError replies and closes: nothing after garbage can be understood.
+// protocolError sends an error and closes the connection, because the input that follows cannot be parsed.
 func (w *worker) protocolError(c *conn, err error) {
 	w.s.log.Verbose("%v from client: %s", err, c.view(w.s).String())
 	if !c.Has(command.ClientReplyOff | command.ClientReplySkip) {
@@ -334,7 +332,7 @@ func (w *worker) protocolError(c *conn, err error) {
 	c.closing = true
 }
 
-// deliver hands a message for one connection to it; its owner calls it.
+// deliver handles a message for one connection. The connection's owner calls it.
 func (w *worker) deliver(m message) {
 	c := m.c
 	switch m.kind {
@@ -345,7 +343,7 @@ func (w *worker) deliver(m message) {
 	case messageReplies:
 		w.replied(c, m.data)
 	case messageBlocked:
-		if c.block.Load() == m.wait { // else it was served already
+		if c.block.Load() == m.wait { // otherwise it has been served already
 			c.frozen, c.parked = nil, parkBlocked
 			w.takeLater(c)
 			w.flush(c)
@@ -364,7 +362,7 @@ func (w *worker) deliver(m message) {
 	}
 }
 
-// replied takes the replies of an offloaded command and goes on.
+// replied queues the reply of an offloaded command and resumes the connection.
 func (w *worker) replied(c *conn, reply []byte) {
 	c.frozen = nil
 	c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
@@ -382,14 +380,14 @@ func (w *worker) replied(c *conn, reply []byte) {
 	w.resume(c)
 }
 
-// hangUp closes the connection without sending what is left.
+// hangUp closes the connection and discards its pending output.
 func (w *worker) hangUp(c *conn) {
 	c.closing = true
 	w.s.clients.dropOut(c)
 }
 
-// review looks after a connection that may be idle. It reports whether
-// something changed.
+// review periodically applies the output limit and the timeouts to a connection, and shrinks its idle
+// input buffer. It reports whether the connection must be closed.
 func (w *worker) review(c *conn) bool {
 	if c.softSince > 0 {
 		if w.checkOutput(c); c.outputDropped {
@@ -411,7 +409,8 @@ func (w *worker) review(c *conn) bool {
 	return false
 }
 
-// limits are the parser's limits: tight ones before authentication, and none for writes that a primary has accepted.
+// limits returns the parser's limits. They are tight before authentication, and lifted for writes that
+// a primary has accepted.
 func (c *conn) limits() *resp.Limits {
 	if c.Has(command.ClientPrimary | command.ClientImports) {
 		return &primaryLimits

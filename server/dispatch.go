@@ -11,27 +11,25 @@ import (
 	"clusternode/slots"
 )
 
-// verdict is what became of a command.
+// verdict is the outcome of an attempt to run a command.
 type verdict uint8
 
 const (
-	// finished: replied, or queued, or handed to a pooled worker.
+	// finished means that the command was answered, queued, or passed to a pooled worker.
 	finished verdict = iota
-	// setAside: nothing happened yet; run it again when the connection resumes.
+	// setAside means that the command has not started. It runs again when the connection resumes.
 	setAside
-	// tooLong: nothing happened yet; it should not run on a loop.
+	// tooLong means that the command has not started, and is too slow for an event loop.
 	tooLong
 )
 
-// longCommand is the estimated cost above which a command leaves its loop.
+// longCommand is the estimated duration, in ns, above which a command is offloaded.
 const longCommand = int64(time.Millisecond)
 
-// manyArgs is the number of arguments above which a command that does not say
-// what it costs does so, too.
+// manyArgs is the number of arguments above which a command without Spec.Cost is offloaded.
 const manyArgs = 5000
 
-// execute runs one command from its arguments to its reply, in the order of
-// checks of Redis' processCommand.
+// execute looks up, checks and runs one command. The checks have the same order as in Redis' processCommand.
 func (w *worker) execute(c *conn, args [][]byte) verdict {
 	spec := w.s.env.Table.Lookup(args[0])
 	if spec == nil {
@@ -64,7 +62,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	}
 	db := c.DB
 	if c.Has(command.ClientMulti) && spec.Is(command.Immediate) {
-		w.tick() // queuing does not read the clock, and is not this command's time
+		w.tick() // queuing does not read the clock, and must not count toward this command's duration
 	} else if c.Has(command.ClientMulti) {
 		db = c.queueDB
 	}
@@ -72,13 +70,13 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	w.cx.C = &c.Client
 	w.cx.Now = w.unixMillis()
 	if !w.cx.Bind(spec, args, db) {
-		w.cx.Keys = w.cx.Keys[:0] // the handler finds what is wrong, as in Redis
+		w.cx.Keys = w.cx.Keys[:0] // the handler reports the error, as in Redis
 	}
 	return w.place(c, spec, args)
 }
 
-// refusal returns the error that keeps a well-formed command from running
-// whatever its keys are, "" if nothing does.
+// refusal makes the checks that do not depend on keys. It returns the error for a well-formed command
+// that may not run, or "".
 func (w *worker) refusal(c *conn, spec *command.Spec, args [][]byte) string {
 	const special = command.Protected | command.NoMulti
 	if spec.Flags&special == 0 && c.Flags&(command.ClientAuthenticated|command.ClientProxied) == command.ClientAuthenticated {
@@ -112,8 +110,8 @@ func rootName(spec *command.Spec) string {
 	return spec.Name
 }
 
-// reject replies an error to a command that did not run. It spoils an open
-// transaction; EXEC itself ends it.
+// reject sends an error for a command that did not run. An open transaction will then fail at EXEC.
+// Rejecting EXEC itself discards the transaction.
 func (w *worker) reject(c *conn, spec *command.Spec, text string) {
 	if w.framed(c, spec, text) {
 		return
@@ -134,8 +132,8 @@ func (w *worker) reject(c *conn, spec *command.Spec, text string) {
 	w.tick()
 }
 
-// place finds where the command runs: here with its slots locked, here under
-// the gate, or on a pooled worker.
+// place decides where the command runs, and runs it: on this worker with its slots locked, on this
+// worker under the global lock, or on a pooled worker.
 func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if w.inGate {
 		return w.checked(c, spec)
@@ -193,7 +191,7 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.specs.exec && c.queuedNeedsGate(w.cx.Env) {
 			return nil, w.placeExclusive(c, spec)
 		}
-		// What visits many slots may have to sleep for one.
+		// A command that visits many slots may have to sleep on a lock.
 		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {
 			w.offload(c, args)
 			return nil, finished
@@ -208,14 +206,14 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 	return spec, finished
 }
 
-// lockFor takes the locks of w.slots for a client's command. If it fails, the connection is
-// parked or has got BUSY.
+// lockFor takes the locks of w.slots for a client's command. If it fails, it has parked the connection
+// or replied BUSY.
 func (w *worker) lockFor(c *conn, spec *command.Spec) (v verdict, locked bool) {
 	if w.l == nil {
 		if !w.x.LockSlotsUnless(w.slots, w.busySignal(spec)) {
 			return w.rejectBusy(c, spec), false
 		}
-		w.tick() // it may have slept for them
+		w.tick() // it may have waited for the locks
 		w.cx.Now = w.unixMillis()
 	} else if !w.lock(c) {
 		w.meter.stats.parked++
@@ -225,11 +223,11 @@ func (w *worker) lockFor(c *conn, spec *command.Spec) (v verdict, locked bool) {
 	return finished, true
 }
 
-// collectSlots lists in w.slots the slots to lock, ascending and once each. A
-// command that the route refuses for its many slots needs none.
+// collectSlots sets w.slots to the slots to lock, sorted and without duplicates. A command that will
+// fail with CROSSSLOT needs none.
 func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 	set := w.slots[:0]
-	if spec.Blocks { // its handler locks them, when it does not wait
+	if spec.Blocks { // its handler takes the locks, and releases them while it waits
 		w.slots = set
 		return
 	}
@@ -258,8 +256,8 @@ func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 	w.slots = set
 }
 
-// checked makes the checks that depend on the keys, with their slots locked
-// (or the world stopped), and runs or queues the command.
+// checked runs or queues the command, unless refused stops it. The worker holds the command's slot
+// locks or the global lock.
 func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 	if v, decided := w.refused(c, spec); decided {
 		return v
@@ -290,22 +288,22 @@ func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 	return finished
 }
 
-// refused makes the checks that depend on the keys. decided: the command does
-// not run now.
+// refused makes the checks that need the locks: routing, the node's state, and pauses. If decided is
+// true, the command does not run now.
 func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) {
 	if w.repl.applies {
 		c.lastCmd = spec
-		if w.repl.primary.Over() { // since it slept for a slot
+		if w.repl.primary.Over() { // replication stopped while the worker waited for a slot
 			w.repl.primary.Ran = w.repl.primary.Done
 			return setAside, true
 		}
 		return finished, false
 	}
-	w.lease.fenced = !w.leases() // first: a lease goes with the table that was there before it
+	w.lease.fenced = !w.leases() // read the lease first, because its table is published before it
 	if t := w.s.table.Load(); t != nil {
 		w.routed = t
 		if text := w.route(c, spec, t); text != "" {
-			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // in this order: see bus.apply
+			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // the order matters; see bus.apply
 				return w.awaitHolds(c, spec)
 			}
 			w.redirect(c, spec, text)
@@ -330,7 +328,7 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 		}
 	} else if w.s.pause.holds(w.cx.Now, spec, c) {
 		c.lastCmd = spec
-		if c.parked != parkOffload { // else the pooled worker waits for the end
+		if c.parked != parkOffload { // a pooled worker waits for the end of the pause itself
 			w.s.pause.add(c)
 		}
 		return setAside, true
@@ -361,7 +359,7 @@ func (w *worker) stateRefusal(c *conn, spec *command.Spec, denied denial) string
 	return ""
 }
 
-// isLong estimates whether the command would keep the loop for too long.
+// isLong estimates whether the command would occupy an event loop for too long.
 func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 	if spec == w.s.specs.exec {
 		return w.queuedCost(c) > longCommand
@@ -373,9 +371,9 @@ func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 	return spec.Cost(&w.cx) > longCommand
 }
 
-// call runs the handler, with everything locked, and accounts for it.
+// call runs the handler and records its duration. The worker holds the locks that the command needs.
 func (w *worker) call(c *conn, spec *command.Spec) {
-	began, args, before := w.last, w.cx.Args, w.replyBytes() // EXEC binds others
+	began, args, before := w.last, w.cx.Args, w.replyBytes() // EXEC replaces w.cx.Args
 	over := w.invoke(c, spec, args)
 	nanos := w.tick() - began
 	w.meter.perCmd[spec.ID()].nanos += nanos
@@ -391,14 +389,14 @@ func (w *worker) call(c *conn, spec *command.Spec) {
 	}
 }
 
-// invoke is call without the clock. It reports false if the command waits for
-// keys now, or has given up.
+// invoke is call without the timing. It returns false if the command has blocked, or has given up in
+// order to be offloaded.
 func (w *worker) invoke(c *conn, spec *command.Spec, args [][]byte) (over bool) {
 	w.cx.BindParts()
 	return w.invokeBound(c, spec, args)
 }
 
-// invokeBound is invoke for keys whose partitions are known: see runBatch.
+// invokeBound is invoke for keys whose partitions are already resolved; see runBatch.
 func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over bool) {
 	w.cx.Locker = w.locker
 	if w.inGate || w.scripts.unit.allSlots {
@@ -410,7 +408,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 		w.chargeExec(usage, w.slots[0], len(c.multi))
 	}
 	if w.s.obs.monitors.any() {
-		given := slices.Clone(args) // the handler may replace some
+		given := slices.Clone(args) // the handler may replace arguments
 		w.runHandler(c, spec, args)
 		if !w.cx.GaveUp {
 			w.tellMonitors(c, spec, given)
@@ -446,9 +444,9 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	return true
 }
 
-// callOutside is call for a handler that may wait: neither the gate nor those
-// who look at the connection shall wait for it. A connection with a goroutine
-// of its own counts as offloaded meanwhile.
+// callOutside is call for a handler that may wait. It leaves the keyspace and unlocks the connection,
+// so that it delays neither the global lock nor commands such as CLIENT LIST. A connection with its
+// own goroutines counts as offloaded meanwhile.
 func (w *worker) callOutside(c *conn, spec *command.Spec) {
 	w.x.Leave()
 	if k, ok := c.tr.(*stream); ok {
@@ -456,7 +454,7 @@ func (w *worker) callOutside(c *conn, spec *command.Spec) {
 		w.weigh(c)
 		k.mu.Unlock()
 		w.call(c, spec)
-		k.mu.Lock() // before the keyspace, as in stream.drive
+		k.mu.Lock() // lock before entering the keyspace, as in stream.drive
 		w.x.Enter()
 		c.frozen, c.parked = nil, notParked
 		w.takeLater(c)

@@ -1,80 +1,112 @@
-// Package server is the node: it owns sockets, event loops, the order of
-// checks for a command, transactions, and the life of the process. Server.New
-// is the only place that ties the other packages together. Background work is in
-// packages that do not know Server, such as internal/snapshot, internal/appendonly,
-// replication/primary, replication/replica and migration/transfer. The files wire_*.go
-// implement their host interfaces.
+// Package server runs a node. It owns the sockets, the event loops, the checks before each
+// command, transactions, startup and shutdown. New is the only place that connects the other packages.
 //
-// # Words
+// Handlers that need only keys are in package command. Background work is in packages that do not
+// know Server, such as internal/snapshot, internal/appendonly, replication/primary,
+// replication/replica and migration/transfer. The files wire_*.go implement their host interfaces.
+// In sentinel mode, the server has no data and few commands, and hosts internal/sentinel.
 //
-//   - loop: a locked thread with an epoll set (Linux); a connection lives on
-//     one loop for ever. Elsewhere each connection has goroutines (gopath.go).
-//   - conn: a client connection; it does no I/O and is driven with bytes.
-//   - worker: an executor of commands: the keyspace cell, reply buffer, scratch
-//     memory and statistics that running a command needs. Each loop owns one,
-//     goroutines borrow one from the pool.
-//   - set aside (parked): a connection whose next command cannot run now
-//     because its slot is locked, clients are paused, its last command still
-//     runs on a pooled worker or waits for keys.
-//     Its input stays where it is and is parsed again when it resumes.
-//   - wait: a client's waiting for keys, from the command that found nothing to
-//     the reply (blocked.go); who changes a key serves those who wait for it
-//     (ready.go). WAIT waits in the same way for acknowledgements (repl_wait.go).
-//   - ended: a connection whose client closed its side; it goes on until what
-//     was sent is executed and answered (conn.over).
-//   - offload: to run one command on a pooled worker, because it takes longer
-//     than a loop should be away, or because it may wait for something.
-//   - script unit: an EVAL or FCALL, or an EXEC that contains some (script_place.go).
-//   - replica: a connection on which somebody follows this node (repl_*.go). It
-//     leaves its loop (detach_linux.go) and goes on with goroutines: one runs what
-//     it sends, its acknowledgements above all; package primary feeds it on the other.
-//   - arrival: the payload of a RESTORE that is too long for a buffer (receive.go). A
-//     connection that sends one leaves its loop, too.
-//   - delivery queue: where published messages wait for the subscribers on one loop, in the
-//     order in which they came (pubsub.go); the hub is all of pub/sub.
-//   - figure: a number or text that the node tells about itself. All of them
-//     stand in one table (info.go), which INFO and the Prometheus page
-//     (wire_web.go) print; a reading is one look at what they are read from.
-//   - message: a message to the owner of connections. Whatever reaches
-//     a connection from another thread comes as a message (outbox.go, mailbox.go).
-//   - denial: a state in which the node as a whole refuses commands: it loads, it
-//     cannot save, it is a replica ... (denials.go).
-//   - move: slots on their way to another primary in one step (package migration/transfer). The source
-//     is a client of the target; commands wait in the moment in which the slots change
-//     their owner (slotmove_hold.go).
-//   - proxied connection: carries the commands of one client of package internal/proxy
-//     (proxied.go). That of the proxy's own node has no socket (proxy_local.go).
-//   - follower: the goroutine that follows the node's primary: it connects, gets
-//     what it lacks (package replica) and runs the stream (link_apply.go).
-//     link.go says whom to follow; that, the identity of the history and the data as
-//     a whole change under the gate only.
+// Start reading at conn.go, then dispatch.go. loop_linux.go does the I/O.
 //
-// In sentinel mode the server has no data and few commands, and hosts package
-// internal/sentinel (wire_sentinel.go).
+// # The path of a command
 //
-// # The life of a command
+//	loop.read        reads from the socket
+//	worker.process   parses each command
+//	worker.execute   looks it up, checks arity and permissions, and finds its keys
+//	worker.place     evicts if necessary, and takes the locks or offloads the command
+//	worker.checked   checks routing, memory and pauses, then queues it in MULTI or calls the handler
+//	worker.unlock    appends its effects to the replication stream and releases the locks
+//	worker.flush     sends the replies of the whole batch with one write
 //
-//	socket -> loop.read -> worker.feed -> Parser.Next -> worker.execute
-//	  execute: table, arity, permission -> keys -> slot locks -> route ->
-//	           memory -> pause -> queue in MULTI, or the handler
-//	-> the reply in worker.w -> flush: one write for the whole batch, on a loop at
-//	   the end of the round, once the reply barrier (barrier.go) lets it pass
+// An event loop sends replies at the end of its round, once they have passed the reply barrier.
 //
-// # Who owns what
+// # Terms
 //
-// All fields of a conn belong to its loop, or to the pooled worker that runs
-// its offloaded command meanwhile (conn.parked is parkOffload: then the loop
-// only appends input). A worker's fields belong to whoever has entered its
-// executor. The counters that INFO reads are copied out by the owner (totals.go).
+//   - A loop is a locked thread with an epoll set, on Linux only. On other systems, each connection
+//     has its own goroutines (type stream). A connection never moves to another loop, but it moves
+//     to goroutines when it becomes a replica's or sends a very large RESTORE payload.
+//   - A conn is a client connection. It does no I/O itself. If the client closes its side, the
+//     conn remains until its commands are executed and answered.
+//   - A worker holds what running a command needs: a keyspace executor, a reply buffer, scratch
+//     memory and statistics. Each loop owns one, and other goroutines borrow one from the pool.
+//   - To offload a command is to run it on a pooled worker, because it is slow or may wait.
+//   - A connection is parked, or set aside, while its next command cannot run: a slot is locked,
+//     clients are paused, or its last command is offloaded or blocked. Its input is parsed again
+//     when it resumes.
+//   - The gate is the global lock of package keyspace. Taking it "stops the world".
+//   - A denial is a state in which the whole node refuses some commands, such as loading.
+//   - A script unit is an EVAL, an FCALL, or an EXEC that contains one.
 //
-// Lock order: gate, slot locks ascending, then the short mutexes (mailbox,
-// pause, janitor, registry), none of which is held while another is taken, but
-// that of a snapshot run, under which a replica may look for its place in the
-// stream.
+// # Where to make a change
 //
-// A connection with goroutines is driven under its mutex, which is taken before
-// the keyspace is entered: who has entered may not wait for somebody who waits
-// for the world, or for a slot.
+// Startup and configuration:
 //
-// Start reading at conn.go, then dispatch.go; loop_linux.go is the I/O.
+//	server.go        the fields of Server, the order of startup and teardown, periodic tasks
+//	commands.go      the table of handlers that need a connection or a service
+//	limits.go        directives that are read for every command or connection
+//	load_start.go    loading at startup; also aof_load.go, datafiles.go and recovery.go
+//	save.go          SAVE and BGSAVE
+//	shutdown.go      SHUTDOWN and the final save
+//
+// Connections:
+//
+//	accept_linux.go  accepting; also tls_accept.go
+//	loop_linux.go    the event loop; gopath.go has the goroutines, detach_linux.go the move to them
+//	conn.go          the state of a connection, parsing, the query buffer limit, the idle timeout
+//	clients.go       registering and releasing connections
+//	input.go         query buffers; receive.go streams large RESTORE payloads
+//	output.go        sending replies, and output buffer limits; also overflow.go
+//	outbox.go        pushes to other clients; mailbox.go lists the messages between goroutines
+//	clientcmd.go     RESET and CLIENT; also clientview.go (CLIENT LIST) and pause.go
+//	client_memory.go maxmemory-clients
+//	proxied.go       connections from internal/proxy; those in proxy_local.go have no socket
+//
+// Execution:
+//
+//	dispatch.go      the order of checks, locking, and the decision to offload
+//	batch.go         the fast path for pipelines, which bypasses execute and usually place
+//	worker.go        the fields of worker; pool.go runs offloaded commands
+//	auth.go          logins; acl_check.go checks permissions
+//	denials.go       errors such as LOADING, READONLY and MISCONF
+//	evict.go         maxmemory
+//	multi.go         MULTI, EXEC and WATCH
+//	blocked.go       blocking commands; in ready.go, the writer of a key serves its blocked clients
+//	script_*.go      running Lua scripts, their locks, and BUSY
+//	pubsub*.go       pub/sub (type hub), with an ordered delivery queue per loop
+//	keyevents.go     keyspace notifications
+//	tracking*.go     client-side caching
+//
+// Replication and cluster:
+//
+//	propagate.go     appending writes to the replication stream
+//	barrier.go       holding replies for the AOF and replicas; also held.go and commit.go
+//	repl_*.go        PSYNC, REPLCONF and WAIT; one goroutine reads from a replica, another feeds it
+//	link.go          role changes; link_apply.go runs the primary's commands on a replica
+//	route.go         MOVED, ASK, CROSSSLOT and CLUSTERDOWN
+//	bus.go           the cluster bus; cluster_*.go apply its leases, slot tables and roles
+//	slotmove_*.go    atomic slot migration: the source's connection, and commands that wait for the switch
+//
+// Monitoring:
+//
+//	info*.go         the one table of metrics for INFO and Prometheus; reading.go samples their sources
+//	meter.go         the counters of a worker; totals.go sums and resets them
+//	observe.go       the hook for the slow log and latency tracking; monitor.go has MONITOR
+//
+// # Ownership
+//
+// A conn belongs to its owner (connOwner): its loop or its goroutines. Others reach it by posting
+// a message to that owner. During parkOffload, it belongs to the pooled worker that runs its command,
+// and the loop only appends input. A worker belongs to the goroutine that has entered its executor,
+// which also copies its counters for INFO.
+//
+// The node's primary, its replication ID and the dataset as a whole change only under the gate.
+//
+// # Lock order
+//
+//  1. The mutex of a connection with goroutines. Its holder may wait for the gate or a slot, so a
+//     goroutine that has entered the keyspace must not wait for it.
+//  2. The gate.
+//  3. Slot locks, in ascending order.
+//  4. Short mutexes: mailbox, pause, janitor and registries. They do not nest, except that a replica
+//     may look up its position in the stream under the mutex of a running snapshot.
 package server

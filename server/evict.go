@@ -24,7 +24,7 @@ type memoryLimit struct {
 	ignore config.Var   // replica-ignore-maxmemory
 	spend  atomic.Int64 // how long a command may evict for, ns
 
-	// exceeded is since when memory is used up, ns since s.start; 0: it is not.
+	// exceeded is since when memory is used up, ns since the start; 0: it is not.
 	exceeded atomic.Int64
 	total    atomic.Int64 // ns, of the times before
 	working  atomic.Bool  // the goroutine runs

@@ -21,47 +21,48 @@ const (
 	loopEvents  = 256
 	readChunk   = 64 << 10  // the loop's read buffer
 	maxRawIO    = 256 << 10 // bounds a raw call, which cannot be preempted; but see maxDirectWrite
-	acceptBatch = 1000      // connections taken per readiness of a listener
+	acceptBatch = 1000      // connections accepted per event of a listener
 	reviewShare = 10
 )
 
-// loop is one event loop: a locked thread with its own epoll set. Connections
-// live on one loop for ever. Everything but the mailbox and the progress marks
-// belongs to the loop's thread, while it is entered into the keyspace.
+// loop is an event loop: a locked thread with its own epoll set. A connection never moves to another
+// loop. Except for the mailbox and the atomic fields, only the loop's thread uses its state, and only
+// while it has entered the keyspace.
 //
-// A round is: wait for events, enter, read the clock, serve messages and
-// sockets, pass the reply barrier, leave. Between commands the executor yields to the gate.
+// After each wait for events, the loop runs a round: it enters the keyspace, reads the clock, handles
+// messages and sockets, passes the reply barrier, and leaves. It yields to the global lock between
+// commands.
 type loop struct {
 	s    *Server
 	id   int
 	w    *worker
 	ep   int // epoll instance
-	bell int // eventfd that the mailbox rings
+	bell int // the eventfd with which the mailbox wakes the loop
 	box  mailbox.Box[message]
-	mail bool    // there are messages in the box that nobody rings for
-	wet  []*sock // connections that have something to send at the end of the round
-	late int64   // replies wait for that end until then, ns since s.start; see sendsLater
+	mail bool    // box has messages for which no wake-up was sent
+	wet  []*sock // connections with output to send at the end of the round
+	late int64   // the deadline for that output, in ns since the start; see sendsLater
 	held heldSockets
 
-	conns     []*sock // by index in epoll data; nil: free
+	conns     []*sock // by the index in the epoll event; nil entries are free
 	gens      []uint32
 	free      []int32
 	listeners []*listener
 	unread    []message // taken from the box and not handled yet
 	nextTick  int64
-	unrung    bool    // the last wait ended with nothing
+	unrung    bool    // the last wait returned no events
 	linger    uintptr // see lingerTime
-	reviewed  int     // index of the connection that cron looked at last
+	reviewed  int     // the index of the connection that cron reviewed last
 	buf       []byte
 	events    [loopEvents]unix.EpollEvent
 	stopping  atomic.Bool
 	exited    chan struct{}
 
-	// Progress marks, for whoever asks whether the loop is stuck.
+	// Other goroutines read these to detect that the loop is stuck.
 	idle  atomic.Bool
-	since atomic.Int64 // when it turned to what it does now, ns since s.start
+	since atomic.Int64 // when its current step began, in ns since the start
 
-	count      atomic.Int32 // connections, for the choice of the least busy loop
+	count      atomic.Int32 // the number of connections, for choosing the least busy loop
 	accounting clientAccounting
 
 	published published
@@ -69,7 +70,7 @@ type loop struct {
 	ciphertext []byte // read buffer of TLS connections; nil until there is one
 }
 
-// Indices above every connection's: the bell and the listeners.
+// The epoll indexes of the eventfd and the listeners are above those of all connections.
 const (
 	indexBell     = 1<<31 - 1
 	indexListener = 1<<30 - 1
@@ -85,7 +86,7 @@ type sock struct {
 	writable bool    // EPOLLOUT is armed
 	wet      bool    // in l.wet
 	long     bool    // the next read is probably the start of a long request
-	moved    *stream // where the connection goes on; nil: here
+	moved    *stream // its new transport after it has left the loop, or nil
 }
 
 func newLoop(s *Server, id int) (*loop, error) {
@@ -100,7 +101,7 @@ func newLoop(s *Server, id int) (*loop, error) {
 	}
 	l := &loop{s: s, id: id, ep: ep, bell: bell, exited: make(chan struct{})}
 	l.box.Ring = l.ringBell
-	l.buf = make([]byte, readChunk) // sockets share it: input is consumed or copied at once
+	l.buf = make([]byte, readChunk) // all sockets share it, because input is consumed or copied at once
 	l.idle.Store(true)
 	if err := l.watch(bell, indexBell, 0, unix.EPOLLIN); err != nil {
 		unix.Close(bell)
@@ -119,7 +120,7 @@ func (l *loop) watch(fd int, index int32, gen uint32, events uint32) error {
 	return unix.EpollCtl(l.ep, unix.EPOLL_CTL_ADD, fd, &ev)
 }
 
-// run serves until stop.
+// run runs the loop until stop is called.
 func (l *loop) run() {
 	runtime.LockOSThread()
 	osproc.StepForward()
@@ -164,9 +165,9 @@ func (l *loop) round(n int) {
 	l.w.x.Leave()
 }
 
-// wait sleeps until something is ready: for a moment with its processor in
-// hand, then without. After a round of nothing but a tick it does not linger:
-// the Go scheduler watches a processor that is in hand, fifty times.
+// wait waits for events and returns their number. It first lingers, which means that it waits briefly
+// without releasing its Go processor. It skips that after a round without events, because a held
+// processor wakes the runtime's monitor thread up to fifty times.
 func (l *loop) wait() int {
 	l.idle.Store(true)
 	if !l.unrung {
@@ -188,13 +189,13 @@ func (l *loop) wait() int {
 	return got
 }
 
-// replyWithin is how long replies may wait for those of other clients, ns: no longer
-// than for a command that may keep the loop. A fifth of that costs 3 to 5 % more.
+// replyWithin is how long replies may wait for those of other clients, in ns. It equals the longest
+// time that one command may occupy the loop. A fifth of this value costs 3 to 5% more CPU time.
 const replyWithin = longCommand
 
-// serveAll handles the events of a round. Their replies go out together, as in Redis:
-// a write may wake the client, which costs as much as some commands, and one that has
-// many connections is woken once and finds more to do.
+// serveAll handles the events of a round. It sends their replies together, as Redis does. A write may
+// wake the client, which costs as much as several commands. This way, a client with many connections
+// is woken once for many replies.
 func (l *loop) serveAll(events []unix.EpollEvent) {
 	for i := range events {
 		ends := i+1 == len(events)
@@ -211,8 +212,8 @@ func (l *loop) serveAll(events []unix.EpollEvent) {
 	}
 }
 
-// sendsLater reports whether replies of n bytes wait for the end of the round. Long
-// ones do not: they would have to be copied.
+// sendsLater reports whether n bytes of replies should wait for the end of the round, and if so
+// schedules them. Long replies do not wait, because they would have to be copied.
 func (l *loop) sendsLater(c *conn, n int) bool {
 	if l == nil || l.late == 0 || n > sendq.MinChunk {
 		return false
@@ -246,7 +247,7 @@ func (l *loop) serve(ev *unix.EpollEvent) {
 		l.read(k)
 	}
 	if gone && (k.closing || k.ended) {
-		l.w.hangUp(&k.conn) // nobody reads any more
+		l.w.hangUp(&k.conn) // the client can no longer read
 		if k.parked == parkOffload {
 			l.unwatch(k)
 		}
@@ -254,25 +255,25 @@ func (l *loop) serve(ev *unix.EpollEvent) {
 	l.settle(k)
 }
 
-// unwatch takes a dead socket out of the epoll set, which would report it for
-// ever: it is closed when its command has ended.
+// unwatch removes a dead socket from the epoll set, which would otherwise report it in every round.
+// The socket is closed when its offloaded command has finished.
 func (l *loop) unwatch(k *sock) {
-	_ = unix.EpollCtl(l.ep, unix.EPOLL_CTL_DEL, k.sysfd, nil) // it was taken out before
+	_ = unix.EpollCtl(l.ep, unix.EPOLL_CTL_DEL, k.sysfd, nil) // fails only if it was already removed
 }
 
 // longReads is how many more reads a long request gets in one round. Finishing it at once
 // keeps its buffer in the cache, and frees the buffer for the next client.
 const longReads = 8
 
-// read takes what the socket has: once, or a few times within a long request.
+// read reads from the socket once, or several times during a long request.
 func (l *loop) read(k *sock) {
 	c := &k.conn
 	for i := 0; l.readOnce(k) && i < longReads && c.inLongRequest() && !c.receives(); i++ {
 	}
 }
 
-// readOnce reports whether the socket may have more. A long request is read straight
-// into its buffer.
+// readOnce reads and processes input, and reports whether the socket may have more. A long request is
+// read directly into its query buffer.
 func (l *loop) readOnce(k *sock) (more bool) {
 	c := &k.conn
 	if c.tls != nil {
@@ -290,7 +291,7 @@ func (l *loop) readOnce(k *sock) (more bool) {
 		return n == len(dst)
 	}
 	buf := l.buf
-	if k.long { // what is read here has to be copied to the query buffer
+	if k.long { // read little, because it has to be copied to the query buffer
 		buf, k.long = buf[:smallInput+inputSlack], false
 	}
 	n := l.rawRead(k, buf)
@@ -300,9 +301,9 @@ func (l *loop) readOnce(k *sock) (more bool) {
 	return n == len(buf)
 }
 
-// rawRead reads without telling the scheduler: the socket is ready, so the
-// call does not block. It returns 0 if there is nothing, and at the end.
-// recvfrom and sendto skip the kernel's file layer, which read and write pass through.
+// rawRead reads without notifying the Go scheduler. The socket is ready, so the call does not block.
+// It returns 0 if there is no input or the connection has ended. recvfrom and sendto skip the kernel's
+// file layer, which read and write pass through.
 func (l *loop) rawRead(k *sock, dst []byte) int {
 	n, _, errno := syscall.RawSyscall6(unix.SYS_RECVFROM, uintptr(k.sysfd), uintptr(unsafe.Pointer(unsafe.SliceData(dst))), uintptr(len(dst)), 0, 0, 0)
 	switch {
@@ -345,11 +346,11 @@ func (k *sock) write(b []byte) (int, error) {
 func (k *sock) owner() connOwner { return k.l }
 func (k *sock) fd() int          { return k.sysfd }
 
-// settle arms or disarms writing and reading as the connection's state asks,
-// and closes it when it is done.
+// settle updates the connection's epoll events to match its state. It also detaches or closes the
+// connection when that is due.
 func (l *loop) settle(k *sock) {
 	if k.wet {
-		return // sendWet looks after it
+		return // sendWet calls settle again
 	}
 	c := &k.conn
 	if c.parked == parkDetach || c.receives() && c.mayLeave() {
@@ -362,7 +363,7 @@ func (l *loop) settle(k *sock) {
 		return
 	}
 	want := c.out.Len() > 0
-	// A client that is set aside and goes on sending is held back by TCP.
+	// TCP flow control slows a parked client that keeps sending.
 	pauseRead := c.ended || !c.closing && !c.reads()
 	if want != k.writable || pauseRead != c.readPaused {
 		k.writable, c.readPaused = want, pauseRead
@@ -403,10 +404,10 @@ func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
 	l.conns[index] = k
 }
 
-// drop closes a connection and forgets it.
+// drop closes a connection and removes it from the loop.
 func (l *loop) drop(k *sock) {
 	k.closed = true
-	l.s.release(&k.conn) // first: who sees the end knows that it listens no more
+	l.s.release(&k.conn) // this comes first, so that its subscriptions are gone when the client sees the close
 	if k.tls != nil {
 		k.tls.End(k.write)
 	}
@@ -416,13 +417,13 @@ func (l *loop) drop(k *sock) {
 	l.forget()
 }
 
-// forget counts a connection out.
+// forget subtracts a connection from the counters.
 func (l *loop) forget() {
 	l.count.Add(-1)
 	l.s.counters.clients.Add(-1)
 }
 
-// shutdown closes what the loop holds, after it has stopped.
+// shutdown closes the connections and descriptors of a loop that has stopped.
 func (l *loop) shutdown() {
 	l.w.x.Enter()
 	for _, m := range append(l.unread, l.box.Close()...) {
@@ -452,7 +453,7 @@ func (l *loop) shutdown() {
 	unix.Close(l.ep)
 }
 
-// stop ends the loop and waits for it. One that never ran is shut down here.
+// stop stops the loop and waits for it. If the loop never ran, stop shuts it down directly.
 func (l *loop) stop() {
 	l.stopping.Store(true)
 	if !l.s.life.started.Load() {
@@ -463,11 +464,11 @@ func (l *loop) stop() {
 	<-l.exited
 }
 
-// worker is the loop's own; others look at it on its thread only.
+// worker returns the loop's worker. Use it only on the loop's thread or under the global lock.
 func (l *loop) worker() *worker { return l.w }
 
-// busySince tells since when (ns since the server's start) the loop has been
-// at one connection or message, 0 if it waits for work.
+// busySince returns when the loop began to handle its current connection or message, in ns since the
+// start. It returns 0 if the loop is idle.
 func (l *loop) busySince() int64 {
 	if l.idle.Load() {
 		return 0
@@ -475,8 +476,7 @@ func (l *loop) busySince() int64 {
 	return l.since.Load()
 }
 
-// cron looks after a tenth of the connections at each tick. When nothing
-// happens the next tick has time, and this one looks after all of them.
+// cron reviews a tenth of the connections at each tick. An idle loop ticks less often and reviews all of them.
 func (l *loop) cron(busy bool) {
 	l.nextTick = l.w.last + int64(tickEvery)
 	share := len(l.conns)/reviewShare + 1
@@ -503,7 +503,7 @@ func (l *loop) cron(busy bool) {
 	}
 }
 
-// each visits the loop's connections, on the loop's thread or under the gate.
+// each calls f for every connection of the loop. Call it on the loop's thread or under the global lock.
 func (l *loop) each(f func(*conn)) {
 	for _, k := range l.conns {
 		if k != nil {
@@ -512,8 +512,7 @@ func (l *loop) each(f func(*conn)) {
 	}
 }
 
-// slice visits the connections in n places from at on, as each does, and returns
-// where the next slice begins, -1 at the end.
+// slice is each for n indexes, starting with at. It returns the next index, or -1 at the end.
 func (l *loop) slice(at, n int, f func(*conn)) (next int) {
 	if at >= len(l.conns) {
 		return -1
@@ -527,7 +526,7 @@ func (l *loop) slice(at, n int, f func(*conn)) (next int) {
 	return next
 }
 
-// some visits the connections in the first n places, as each does.
+// some is each for the first n indexes.
 func (l *loop) some(n int, f func(*conn)) {
 	for _, k := range l.conns[:min(n, len(l.conns))] {
 		if k != nil {

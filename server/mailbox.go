@@ -17,7 +17,7 @@ const (
 	messageCall                       // run a function on the owner's thread
 )
 
-// message is a message to the owner of a connection.
+// message is a request to the owner of a connection.
 type message struct {
 	kind messageKind
 	c    *conn
@@ -29,6 +29,6 @@ type message struct {
 	fan  fan       // messageFan
 }
 
-// fan yields the messages of one message with the clients they are for. It runs
+// fan yields the pushes of one message with the clients they are for. It runs
 // on the thread of the clients' owner; clients that have gone are passed over.
 type fan func(yield func(c *conn, data []byte) bool)

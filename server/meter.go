@@ -26,15 +26,15 @@ type workerStats struct {
 	imported     int64 // commands from the source of a slot migration
 	netIn        int64 // bytes read from clients
 	netOut       int64 // bytes queued to clients
-	reads        int64 // pieces of input that came
+	reads        int64 // reads that returned input
 	writes       int64 // attempts to send
 	errors       map[string]int64
 	errorsTotal  int64
-	parked       int64 // commands set aside because their slot was locked
-	offloaded    int64 // commands that ran away from their loop
+	parked       int64 // commands parked because their slot was locked
+	offloaded    int64 // commands that ran on a pooled worker instead of their loop
 	evicted      int64 // keys
 	cycles       int64 // rounds of a loop
-	cycleNanos   int64 // what they took, without the waits between them
+	cycleNanos   int64 // the duration of those rounds, without the waits between them
 	commandNanos int64 // the sum of nanos over perCmd
 	errorsOver   bool  // there were more prefixes than maxErrorPrefixes
 }
@@ -45,8 +45,7 @@ type cmdStats struct {
 	rejected, failed int64
 }
 
-// maxErrorPrefixes bounds errorstats: nobody may grow it without limit by
-// making up error names.
+// maxErrorPrefixes bounds errorstats, which a client could otherwise grow without limit by inventing error codes.
 const maxErrorPrefixes = 128
 
 // maxErrorCode is the longest first word that errorstats lists. Other errors count as ERR, as in Redis.
@@ -80,7 +79,7 @@ func (m *meter) countError(text string) {
 	m.stats.errors[prefix]++
 }
 
-// reset starts the worker's counters anew; its owner calls it.
+// reset clears the counters. The worker's owner calls it.
 func (m *meter) reset() {
 	errors := m.stats.errors
 	clear(errors)

@@ -7,19 +7,18 @@ import (
 	"clusternode/internal/sys/bufpool"
 )
 
-// Messages that no command of the client asked for: pub/sub, invalidations,
-// MONITOR. They may come from any thread, also under slot locks, and go to the
-// owner of the connection, which writes them in the order in which they came.
-// What an executor leaves in mailboxes is announced when its batch ends, so
-// that many messages cost one wake-up.
+// A push is output that no command of the client asked for: a pub/sub message, an invalidation or a
+// MONITOR line. Any goroutine may produce one, even under slot locks. It goes to the connection's
+// owner, which writes pushes in the order of their arrival. A worker wakes the owners only at the end
+// of its batch, so that many pushes cost one wake-up.
 //
-// A message of the client whose command runs goes out behind the reply of that
-// command, as in Redis 7.2. One for a client whose command runs elsewhere waits
-// until that reply is queued: an invalidation must not overtake the value that
-// it makes stale.
+// A push for the client whose command is running follows the reply of that command, as in Redis 7.2.
+// If the client's command is offloaded, the push waits until that reply is queued, because an
+// invalidation must not overtake the value that it invalidates.
 
-// connOwner is the owner of connections: an event loop, or the goroutine of one
-// connection.
+// connOwner is the owner of connections: an event loop, or the goroutines of one connection. post
+// queues a message and wakes the owner. leave only queues it, and reports whether the caller must call
+// wake.
 type connOwner interface {
 	post(l message)
 	leave(l message) (mustWake bool)
@@ -35,7 +34,7 @@ type outbox struct {
 	pendingWakes []connOwner            // owners that have queued messages and have not been woken
 }
 
-// push brings a message to a client. The worker may hold slot locks.
+// push sends a push to a client. The worker may hold slot locks.
 func (w *worker) push(c *conn, data []byte) {
 	if !w.admitsPush(c, len(data)) {
 		return
@@ -51,15 +50,15 @@ func (w *worker) push(c *conn, data []byte) {
 	w.outbox.leave(c.owner, message{kind: messagePush, c: c, data: data})
 }
 
-// admitsPush counts a message of n bytes against the client's limits, and reports whether it may be sent.
+// admitsPush counts a push of n bytes against the client's limits, and reports whether it may be sent.
 func (w *worker) admitsPush(c *conn, n int) bool {
 	w.outbox.pushing += n
 	return w.outbox.pushing <= outlimit.SocketBytes || c.fitsMessages(w.outbox.excess.Add(c, n), w.classOf(c))
 }
 
-// selves are the clients that get messages with their replies: the one whose
-// command runs and, while that is tried again, the one whose command made its
-// key ready.
+// selves are the clients that get pushes together with their replies. One is the client whose command
+// is running. If that is the retry of a blocked command, the other is the client that made its key
+// ready.
 type selves [2]*conn
 
 func (w *worker) selves() selves {
@@ -71,17 +70,17 @@ func (w *worker) selves() selves {
 
 func (s selves) has(c *conn) bool { return c == s[0] || c == s[1] }
 
-// broadcast brings messages to many clients of one owner with one message.
+// broadcast sends pushes to many clients of one owner in a single message.
 func (b *outbox) broadcast(o connOwner, f fan) { b.leave(o, message{kind: messageFan, fan: f}) }
 
-// leave posts a message that is announced when the worker's batch ends.
+// leave queues a message. announce wakes its receiver at the end of the worker's batch.
 func (b *outbox) leave(o connOwner, l message) {
-	if n := len(b.pendingWakes); o.leave(l) && (n == 0 || b.pendingWakes[n-1] != o) { // twice does no harm
+	if n := len(b.pendingWakes); o.leave(l) && (n == 0 || b.pendingWakes[n-1] != o) { // waking an owner twice is harmless
 		b.pendingWakes = append(b.pendingWakes, o)
 	}
 }
 
-// announce wakes those that the worker has left messages for.
+// announce ends a batch. It sends what the worker has postponed, and wakes the owners that have new messages.
 func (w *worker) announce() {
 	w.sendPostponed()
 	w.outbox.pushing, w.outbox.excess = 0, nil
@@ -98,7 +97,7 @@ func (w *worker) announce() {
 	}
 	for i, o := range w.outbox.pendingWakes {
 		if w.l != nil && o == connOwner(w.l) {
-			w.l.mail = true // it looks there before it waits
+			w.l.mail = true // the loop checks its own mailbox before it waits
 		} else {
 			o.wake()
 		}
@@ -107,8 +106,7 @@ func (w *worker) announce() {
 	w.outbox.pendingWakes = w.outbox.pendingWakes[:0]
 }
 
-// ownPushes appends what the running command pushed to its own client behind
-// its reply.
+// ownPushes appends the pushes for the current client after its reply.
 func (w *worker) ownPushes() {
 	if len(w.outbox.own)+len(w.outbox.ownLast) > 0 {
 		w.appendOwnPushes()
@@ -129,7 +127,7 @@ func (w *worker) appendOwnPushes() {
 	}
 }
 
-// pushed queues a message for the client; the owner of the connection calls it.
+// pushed adds a push to the client's output. The connection's owner calls it.
 func (w *worker) pushed(c *conn, data []byte) {
 	switch {
 	case c.closed || c.closing || c.overflowed():
@@ -138,17 +136,17 @@ func (w *worker) pushed(c *conn, data []byte) {
 		w.s.clients.outBytes.Add(int64(len(data)))
 		w.checkOutput(c)
 	case c.Has(command.ClientMonitor) && c.Has(command.ClientReplyOff) && data[0] == '+':
-		// What it monitors is held back like its replies.
+		// CLIENT REPLY OFF also suppresses MONITOR lines.
 	default:
 		w.queueOut(c, data)
 	}
 }
 
-// keptChunks is how many chunks that clients have taken are kept for others.
+// keptChunks is the number of sent output chunks that a worker keeps for reuse.
 const keptChunks = 256
 
-// queueOut adds to what waits for the client to read it. data may be shared. It is
-// not copied if it is longer than sendq.MaxChunk, and must not change then.
+// queueOut appends data to the client's output queue. data may be shared. If it is longer than
+// sendq.MaxChunk, it is not copied and must not change.
 func (w *worker) queueOut(c *conn, data []byte) {
 	c.netOut += int64(len(data))
 	w.meter.stats.netOut += int64(len(data))
@@ -165,7 +163,7 @@ func (w *worker) queueOut(c *conn, data []byte) {
 	w.checkOutput(c)
 }
 
-// lendChunk gives an empty queue a chunk that another client has read, if n bytes fit.
+// lendChunk gives an empty queue a spare chunk, if n bytes fit in one.
 func (s *spares) lendChunk(u *sendq.Queue, n int) {
 	if last := len(s.chunks) - 1; last >= 0 && u.Len() == 0 && n <= sendq.MinChunk {
 		u.Start(s.chunks[last])
@@ -173,7 +171,7 @@ func (s *spares) lendChunk(u *sendq.Queue, n int) {
 	}
 }
 
-// takeLater moves the messages that had to wait for a reply behind it.
+// takeLater appends the pushes that were waiting for the reply of an offloaded command.
 func (w *worker) takeLater(c *conn) {
 	if later := c.later; later != nil {
 		c.later = nil

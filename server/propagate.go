@@ -6,11 +6,10 @@ import (
 	"clusternode/replication"
 )
 
-// What commands do enters the replication stream here. A worker collects the
-// effects of the commands that it runs and appends them to the stream before it
-// gives their slots back, so that the stream has the changes of a key in their
-// order, and a batch takes the stream's lock once. It is forwarded to replicas and
-// the AOF at the reply barrier (barrier.go).
+// This file appends effects to the replication stream. An effect is the commands that represent a
+// write. A worker collects effects and appends them before it releases the slot locks. The stream
+// therefore has the changes of each key in order, and a batch takes the stream's lock only once. The
+// stream is forwarded to the replicas and the AOF at the reply barrier (barrier.go).
 
 // runHandler runs the bound command, which c sent, and collects its effects.
 func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
@@ -47,14 +46,14 @@ func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
 	}
 }
 
-// propagates reports whether somebody wants the effects of what the worker runs:
-// not of what came from a primary, whose stream is passed on as it is.
+// propagates reports whether the worker must collect effects. It collects none for commands from a
+// primary, whose stream is forwarded unchanged.
 func (w *worker) propagates() bool {
 	return w.s.repl.Stream.Active() && !w.repl.applies && !w.s.repl.Replica.Load() && !w.scripts.run.unreplicated
 }
 
-// appendEffects appends what the worker collected to the stream. The slots of the
-// keys are still locked, or the world is stopped.
+// appendEffects appends the collected effects to the stream. The worker still holds the slot locks of
+// their keys, or the global lock.
 func (w *worker) appendEffects() {
 	if w.repl.applies {
 		w.repl.primary.passOn()
@@ -89,8 +88,8 @@ var (
 	hdelWord   = []byte("HDEL")
 )
 
-// propagateRemoval is for a key that goes by itself, with its slot locked: its
-// removal is an effect. w is nil for housekeeping.
+// propagateRemoval replicates the expiration or eviction of a key, whose slot is locked. w is nil for
+// background housekeeping.
 func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Cause) {
 	if !s.repl.feedsReplicas() {
 		return
@@ -112,13 +111,12 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 	s.appendAloneFor(db, key, &e)
 }
 
-// feedsReplicas reports whether somebody wants to know what this node does to its data.
+// feedsReplicas reports whether the node is a primary with a backlog, a replica or an AOF that needs its writes.
 func (r *replicationState) feedsReplicas() bool {
 	return r.Stream.Active() && !r.Replica.Load()
 }
 
-// propagateFields is for fields of a hash that have expired by themselves, with its
-// slot locked.
+// propagateFields replicates the expiration of hash fields. The key's slot is locked.
 func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 	if len(fields) == 0 || !s.repl.feedsReplicas() {
 		return

@@ -141,7 +141,7 @@ type underWay struct {
 	served []byte // scratch: the reply of the other client
 }
 
-// setAsideCommand fills w.under; messages for the client come behind its reply
+// setAsideCommand fills w.blocked.under; messages for the client come behind its reply
 // from now on.
 func (w *worker) setAsideCommand() *underWay {
 	u := &w.blocked.outer

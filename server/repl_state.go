@@ -39,5 +39,5 @@ func (s *Server) primaryHandlers() map[string]command.Handler {
 	}
 }
 
-// sinceStart is the monotonic time, ns since s.start.
+// sinceStart is the monotonic time, ns since the start.
 func (s *Server) sinceStart() int64 { return int64(time.Since(s.start.time)) }

@@ -7,9 +7,8 @@ import (
 	"clusternode/slots"
 )
 
-// route returns the redirect or error that keeps the command from running on
-// this node, "" if it may run. The slots of its keys are locked, so that the
-// answer still holds when the handler runs.
+// route returns the redirection or error for a command that may not run on this node, or "". The slots
+// of its keys are locked, so the answer is still valid when the handler runs.
 func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	if c.imports != nil {
 		w.meter.stats.imported++
@@ -56,7 +55,7 @@ func (w *worker) alive(e keyspace.Entry) bool {
 	return e.Exists() && !(e.HasExpire() && e.ExpireAt() < w.cx.Now)
 }
 
-// countKeys tells how many of the command's keys exist, or are on their way still.
+// countKeys counts the command's existing and missing keys. A key that MIGRATE is still sending counts as existing.
 func (w *worker) countKeys() (existing, missing int) {
 	if w.cx.Spec.Name == "clusterscan" { // its cursor says which side of a migration it scans
 		if command.ScansImportingNode(w.cx.Args[1]) {
@@ -75,7 +74,7 @@ func (w *worker) countKeys() (existing, missing int) {
 	return existing, missing
 }
 
-// routeQueued is route for EXEC: all queued commands together.
+// routeQueued is route for EXEC. It routes all queued commands as one request.
 func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	r := slots.Request{Asking: c.Has(command.ClientAsking), ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.lease.fenced}
 	n := 0
@@ -117,7 +116,8 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	})
 }
 
-// Fixed answers for the routing of an open slot: TRYAGAIN, and no redirection.
+// These replace countKeys for a migrating or importing slot. The first forces TRYAGAIN, and the second
+// prevents a redirection.
 func someKeysMissing() (existing, missing int) { return 1, 1 }
 func noKeyMissing() (existing, missing int)    { return 1, 0 }
 
@@ -126,7 +126,7 @@ func accessesKeys(spec *command.Spec) bool {
 	return !spec.Is(command.PubSub) && (len(spec.Keys) > 0 || spec.Is(command.Write|command.ReadOnly))
 }
 
-// redirectError is the text of MOVED or ASK, with the node's endpoint for this kind of client.
+// redirectError returns a MOVED or ASK error with the target's endpoint for this kind of client.
 func (c *conn) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node) string {
 	return redirectText(v, slot, to, c.Listener, c.Flags)
 }
@@ -139,12 +139,12 @@ func redirectText(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int
 	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, flags&command.ClientTLS != 0)))
 }
 
-// verdict is the error reply for a request, "" if it is served here.
+// verdict looks a request up in the slot table. It returns the error reply, or "" if this node serves the request.
 func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Missing) string {
 	v, to := t.Route(r, keys)
 	switch v {
 	case slots.Serve:
-		w.lease.needed = w.lease.needed || r.Write || !t.ReadsWhenDown() // such reads need no lease
+		w.lease.needed = w.lease.needed || r.Write || !t.ReadsWhenDown() // with cluster-allow-reads-when-down, reads need no lease
 		return ""
 	case slots.Moved, slots.Ask:
 		return c.redirectError(v, r.Slot, t.Node(to))
@@ -160,8 +160,8 @@ func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Mi
 	return resp.ErrDownState
 }
 
-// redirect replies what route said. Unlike other refusals it ends a
-// transaction at EXEC without saying EXECABORT.
+// redirect sends the error that route returned. Unlike reject, it discards a transaction at EXEC
+// without replying EXECABORT.
 func (w *worker) redirect(c *conn, spec *command.Spec, text string) {
 	if w.framed(c, spec, text) {
 		return

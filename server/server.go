@@ -31,18 +31,17 @@ import (
 	"clusternode/slots"
 )
 
-// Options are what a server is made of.
+// Options configures a Server.
 type Options struct {
 	Config *config.Config
 	Log    *redislog.Logger
 	// Goroutines serves every connection with a goroutine, as on systems
 	// without event loops.
 	Goroutines bool
-	// FS is what the append-only file, the dump file and nodes.conf are written
-	// through; nil: the system's files.
+	// FS is the file system for the AOF, the RDB file and nodes.conf. If nil, that of the operating system is used.
 	FS vfs.FS
-	// DialControl is net.Dialer's Control for each connection to another node, which
-	// may be refused there; nil: none.
+	// DialControl, if not nil, is net.Dialer's Control function for each connection to another node. It
+	// may refuse the connection.
 	DialControl func(network, address string, c syscall.RawConn) error
 }
 
@@ -118,7 +117,7 @@ type network struct {
 	streams     streamSet
 }
 
-// counters are the node's own; what is counted per command is in the workers.
+// counters are the node-wide statistics. Each worker has its own statistics of commands (meter.go).
 type counters struct {
 	clients           atomic.Int64 // connected now
 	blockedFor        atomic.Int64 // blocked clients that have a timeout
@@ -126,10 +125,10 @@ type counters struct {
 	rejected          atomic.Int64
 	outputDisconnects atomic.Int64
 	queryDisconnects  atomic.Int64
-	unexpectedErrors  atomic.Int64 // of commands that the primary sent
+	unexpectedErrors  atomic.Int64 // errors of commands from the primary
 
-	peak      metrics.Peak                        // of used_memory, as INFO and cron saw it
-	houseBase atomic.Pointer[keyspace.HouseStats] // when statistics began anew; nil: never
+	peak      metrics.Peak                        // the highest used_memory that INFO or cron has seen
+	houseBase atomic.Pointer[keyspace.HouseStats] // the values at the last reset of the statistics; nil if there was none
 }
 
 // New builds a node and opens its sockets. Nothing is served before Start.
@@ -163,7 +162,7 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
-// build makes what New can still take back.
+// build runs the steps of New that can fail. Close undoes them after a failure at any point.
 func (s *Server) build() error {
 	if err := s.buildCommands(); err != nil {
 		return err
@@ -236,7 +235,7 @@ func (s *Server) openNetwork() error {
 	return s.openHTTP()
 }
 
-// makeLoops makes the event loops and gives them the listeners.
+// makeLoops creates the event loops and gives the listeners to the first one.
 func (s *Server) makeLoops() error {
 	if s.net.goroutines {
 		return nil
@@ -259,14 +258,14 @@ func (s *Server) makeLoops() error {
 	return nil
 }
 
-// Start serves. A small dataset is loaded first, a larger one in the background: see Loaded.
+// Start begins to serve clients. It loads a small dataset first, and a larger one in the background; see Loaded.
 func (s *Server) Start() {
 	if s.sentinel != nil {
 		s.startSentinel()
 	} else {
 		s.startData()
 	}
-	for _, ln := range s.net.listeners.All() { // the first client may replace them
+	for _, ln := range s.net.listeners.All() { // before the loops run, because a client's CONFIG SET may replace the listeners
 		if s.net.goroutines || ln.NeedsGoroutine() {
 			s.tasks.Go(func() { s.acceptStreams(ln) })
 		}
@@ -298,8 +297,7 @@ func (s *Server) startData() {
 	s.loadAtStart()
 }
 
-// teardown releases everything, in the order opposite to New. No command runs
-// any more.
+// teardown releases everything, in the reverse order of New. No command runs afterwards.
 func (s *Server) teardown() {
 	if s.sentinel != nil {
 		s.sentinel.Close()
@@ -330,15 +328,14 @@ func (s *Server) teardown() {
 	s.ks.Close()
 }
 
-// The rhythm of the node's and the loops' cron, and of a node without work:
-// each wake-up of an idle process costs far more than what it then does, since
-// the Go scheduler starts watching again.
+// The periods of the node's and the loops' cron, when busy and when idle. Waking an idle process costs
+// far more than the cron's work, because it restarts the Go scheduler's monitor.
 const (
 	tickEvery = 100 * time.Millisecond
 	idleTick  = time.Second
 )
 
-// cron does what has to be done now and then.
+// cron runs the node's periodic tasks until it stops.
 func (s *Server) cron() {
 	next := time.NewTimer(tickEvery)
 	defer next.Stop()
@@ -355,7 +352,7 @@ func (s *Server) cron() {
 			s.throttleForAOF()
 			s.keyMoves.CloseIdle()
 			s.repl.Stream.ReleaseSpare(time.Now())
-			if !s.snaps.Running() { // a collection would wait for its low-priority thread
+			if !s.snaps.Running() { // garbage collection would wait for the snapshot's low-priority thread
 				heap.Tick(s.clientMemory(), s.tasks.Go)
 			}
 			if s.sampleRates() && s.sentinel == nil { // the pings of other sentinels never stop
@@ -369,13 +366,13 @@ func (s *Server) cron() {
 	}
 }
 
-// connOf is the connection that a command came from.
+// connOf returns the connection that sent a command.
 func connOf(x *command.Ctx) *conn { return x.C.Owner.(*conn) }
 
-// workerOf is the worker that runs a command.
+// workerOf returns the worker that runs a command.
 func workerOf(x *command.Ctx) *worker { return x.Owner.(*worker) }
 
-// life is the state of the process' end.
+// life tracks the node's startup and shutdown.
 type life struct {
 	started    atomic.Bool
 	cronPaused atomic.Bool   // DEBUG PAUSE-CRON
@@ -396,8 +393,8 @@ func (l *life) init() {
 	l.end = sync.OnceFunc(func() { close(l.done) })
 }
 
-// Close ends the node in good order and returns when everything is released. If the node
-// cannot execute commands, it returns after shutdown-timeout without that; see Err.
+// Close stops the node and returns when everything is released. If the node cannot execute commands,
+// it gives up after shutdown-timeout; see Err.
 func (s *Server) Close() {
 	s.life.once.Do(func() {
 		close(s.life.stopping)
@@ -409,5 +406,5 @@ func (s *Server) Close() {
 	<-s.life.done
 }
 
-// Done is closed when the node has ended, by Close or SHUTDOWN.
+// Done returns a channel that is closed when the node has stopped, after Close or SHUTDOWN.
 func (s *Server) Done() <-chan struct{} { return s.life.done }

@@ -13,7 +13,8 @@ import (
 	"clusternode/tracking"
 )
 
-// worker runs commands. See the package comment for who owns it.
+// worker holds the state needed to execute commands. Only the goroutine that has entered its executor
+// may use it. Each event loop owns one, and other goroutines borrow one from the pool.
 type worker struct {
 	s  *Server
 	x  *keyspace.Executor
@@ -131,25 +132,25 @@ func (s *Server) newWorker(name string, l *loop) *worker {
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	}
 	w.cx.Owner, w.w.Limit = w, w
-	w.x.AfterWait = func() { w.tick() } // waiting is not the next command's time
+	w.x.AfterWait = func() { w.tick() } // the wait does not count toward the next command's duration
 	if l == nil {
 		w.locker = w.x.SlotLocker()
 	}
 	return w
 }
 
-// tick reads the clock: the end of one command is the start of the next.
+// tick reads the clock. One reading serves as the end of a command and the start of the next.
 func (w *worker) tick() int64 {
 	w.last = w.s.sinceStart()
 	return w.last
 }
 
-// unixMillis is the wall clock at the last tick.
+// unixMillis returns the wall-clock time of the last tick.
 func (w *worker) unixMillis() int64 {
 	return w.s.clock.UnixMillis(w.last)
 }
 
-// countError adds an error reply to errorstats by its first word.
+// countError counts an error reply. If the command came from the primary or the AOF, it also reports the failure.
 func (w *worker) countError(text string) {
 	if w.repl.applies && w.current == &w.repl.primary.k.conn && !w.scripts.run.running() {
 		w.repl.primary.failed(text)
@@ -157,11 +158,10 @@ func (w *worker) countError(text string) {
 	w.meter.countError(text)
 }
 
-// stopped reports whether the world is stopped for this worker; there may be
-// none.
+// stopped reports whether the worker holds the global lock. w may be nil.
 func (w *worker) stopped() bool { return w != nil && w.inGate }
 
-// exclusive runs f with the world stopped.
+// exclusive runs f under the global lock, which the worker may already hold.
 func (w *worker) exclusive(f func()) {
 	if w.inGate {
 		f()
@@ -173,17 +173,16 @@ func (w *worker) exclusive(f func()) {
 	})
 }
 
-// underGate runs f when the worker has just stopped the world.
+// underGate runs f. The worker has just taken the global lock.
 func (w *worker) underGate(f func()) {
 	w.inGate = true
-	w.tick() // the way into the gate is not the command's time
+	w.tick() // the wait for the lock does not count toward the command's duration
 	defer func() { w.inGate = false }()
 	f()
 }
 
-// lock takes the locks of w.slots. A loop never sleeps for one: it reports
-// false, and the waiter resumes the connection. A pooled worker leaves the
-// keyspace while it waits.
+// lock takes the locks of w.slots. An event loop never sleeps on one: lock returns false, and c.waiter
+// resumes the connection later. A pooled worker leaves the keyspace while it waits.
 func (w *worker) lock(c *conn) bool {
 	ks := w.s.ks
 	if w.l != nil {
@@ -199,7 +198,7 @@ func (w *worker) lock(c *conn) bool {
 	return true
 }
 
-// unlock gives back what lock took.
+// unlock appends the collected effects to the replication stream, and then releases the locks of w.slots.
 func (w *worker) unlock() {
 	w.appendEffects()
 	switch len(w.slots) {
