@@ -20,7 +20,7 @@ import (
 	"clusternode/resp"
 )
 
-func TestMain(m *testing.M) { testrun.Main(m, 6) }
+func TestMain(m *testing.M) { testrun.Main(testserver.RaceDetection{Tests: m}, 6) }
 
 type node struct {
 	*testserver.Server
@@ -89,7 +89,7 @@ func await(t *testing.T, what string, obstacle func() string) {
 	t.Helper()
 	for began, why := time.Now(), obstacle(); why != ""; why = obstacle() {
 		require.Less(t, time.Since(began), time.Minute, "timed out waiting for %s: %s", what, why)
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(min(time.Since(began)/4, 150*time.Millisecond)) // Polling is expensive under the race detector.
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 	"clusternode/slots"
 )
 
-func TestMain(m *testing.M) { testrun.Main(m, 4) }
+func TestMain(m *testing.M) { testrun.Main(testserver.RaceDetection{Tests: m}, 4) }
 
 type node struct {
 	*testserver.Server

@@ -16,7 +16,7 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-func TestMain(m *testing.M) { testrun.Main(m, 4) }
+func TestMain(m *testing.M) { testrun.Main(testserver.RaceDetection{Tests: m}, 4) }
 
 // sharable are the directives that sharing needs.
 const sharable = "--cluster-voters 3 --cluster-secret 0123456789abcdef0123456789abcdef "

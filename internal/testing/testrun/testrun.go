@@ -6,11 +6,10 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strconv"
-	"testing"
 )
 
 // Main runs the tests and exits. Unless -parallel is given, at least parallel tests may run at the same time.
-func Main(m *testing.M, parallel int) {
+func Main(m interface{ Run() int }, parallel int) {
 	flag.Parse()
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })

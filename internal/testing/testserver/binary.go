@@ -97,6 +97,9 @@ var buildOurs = sync.OnceValues(func() (string, error) {
 	}
 	// Each checkout has its own directory, or tests that run at the same time would start each other's binaries.
 	dir = filepath.Join(dir, "clusternode-test", fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(root))))
+	if raceServers {
+		dir += "-race"
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
@@ -117,8 +120,12 @@ func buildInto(root, dir string) (string, error) {
 	if os.Remove(tmp.Name()) == nil {
 		_ = os.Link(path, tmp.Name()) // there may be none
 	}
-	cmd := exec.Command("go", "build", "-o", tmp.Name(), "./cmd/clusternode")
+	cmd := exec.Command("go", "build", fmt.Sprint("-race=", raceServers), "-o", tmp.Name(), "./cmd/clusternode")
 	cmd.Dir = root
+	if raceEnabled && !raceServers {
+		// Only the race detector needs cgo. Without it, this is the binary that the other steps of CI have built.
+		cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")
+	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go build ./cmd/clusternode: %w\n%s", err, out)
 	}

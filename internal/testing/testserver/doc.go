@@ -17,5 +17,7 @@
 // that an outgoing connection never takes one between the choice and the bind; a loser of the race that is left, two test
 // processes choosing the same port, shows as a process that ends early, and Launch tries another port.
 //
+// Under `go test -race`, the server has the race detector only in packages that use RaceDetection (race.go).
+//
 // Start reading at server.go.
 package testserver
