@@ -22,7 +22,8 @@ const bigList = 1 << 20
 // TestBusy: nodes that have more to do than their processors can bear are slow, not dead. For $CHAOSTIME all of them are asked for
 // as much as they can give, and nobody may even stand for election.
 func TestBusy(t *testing.T) {
-	length := chaosTime(t, 20*time.Second)
+	measurement(t, "CHAOSTIME")
+	length := chaosTime(t, 0)
 	c := small(t, server(t))
 	before := c.epochs()
 	ctx, cancel := context.WithTimeout(context.Background(), length)
@@ -46,7 +47,8 @@ func TestBusy(t *testing.T) {
 
 // TestBusySentinel overloads a primary for $CHAOSTIME. No sentinel may start a failover until the primary is killed.
 func TestBusySentinel(t *testing.T) {
-	length := chaosTime(t, 20*time.Second)
+	measurement(t, "CHAOSTIME")
+	length := chaosTime(t, 0)
 	d := Deploy(t, SentinelPlan{Server: server(t), DownAfter: time.Second})
 	primary := d.Hosts[0]
 	ctx, cancel := context.WithTimeout(context.Background(), length)

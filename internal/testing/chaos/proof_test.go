@@ -3,7 +3,9 @@
 package chaos
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
 	"clusternode/internal/testing/testserver"
 
@@ -17,17 +19,44 @@ func redisServer(t *testing.T) testserver.Binary {
 	return bin
 }
 
+// awaitConfirmed waits until the replicas of every shard have confirmed some new operations on registers.
+func (l *Load) awaitConfirmed() {
+	since := l.registers[0].now()
+	for _, r := range l.registers {
+		l.c.until("confirmed operations in "+r.shard.String(), func() string {
+			if n := r.confirmedSince(since); n < 30 {
+				return fmt.Sprint("there are only ", n)
+			}
+			return ""
+		})
+	}
+}
+
+func (r *registers) confirmedSince(since int64) (count int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, h := range r.histories {
+		for _, op := range h.operations {
+			if op.Call > since && op.Output.(result).known {
+				count++
+			}
+		}
+	}
+	return count
+}
+
 // TestFindsALostDataSet: a primary of redis-server that comes back at once, and empty, makes its replica empty, too.
 func TestFindsALostDataSet(t *testing.T) {
-	c := small(t, redisServer(t))
+	c := small(t, redisServer(t), "--cluster-replica-no-failover", "yes") // also if the restart is slow
 	load := c.Load()
-	c.Wait(1)
-	for _, s := range c.Shards[:2] {
+	load.awaitConfirmed()
+	for _, s := range c.Shards {
 		primary := s.Primary()
 		primary.Kill()
 		primary.Restart()
 	}
 	c.AwaitWhole()
+	load.awaitConfirmed()
 	r := load.End()
 	require.NotEmpty(t, r.LostConfirmed)
 	require.NotEmpty(t, r.Illegal)
@@ -36,13 +65,20 @@ func TestFindsALostDataSet(t *testing.T) {
 
 // TestFindsTwoPrimaries: a replica that takes over without a vote does not wait until its primary, which is cut off, has given up.
 func TestFindsTwoPrimaries(t *testing.T) {
-	c := small(t, redisServer(t))
+	// A single primary is its own majority, so it still serves however late the takeover is.
+	c := Start(t, Plan{Server: redisServer(t), Primaries: 1, Replicas: 1, Timeout: time.Second, Apart: true})
 	load := c.Load()
+	load.awaitConfirmed()
 	old := c.Shards[0].Primary()
 	next := c.Shards[0].Replica()
 	c.Isolate(old)
 	next.TakeOver("TAKEOVER")
-	c.Wait(2)
+	c.until("writes on both primaries", func() string {
+		if found := load.watches[0].overlaps(); len(found) == 0 || found[0].writes < c.Timeout {
+			return fmt.Sprint("the overlaps are ", found)
+		}
+		return ""
+	})
 	c.Heal()
 	c.AwaitWhole()
 	r := load.End()

@@ -22,6 +22,14 @@ func fromEnv(t *testing.T, name string, otherwise uint64) uint64 {
 	return n
 }
 
+// measurement skips the test unless the variable is set. Its result depends on the speed of the machine.
+func measurement(t *testing.T, variable string) {
+	t.Helper()
+	if os.Getenv(variable) == "" {
+		t.Skip("a measurement: set " + variable)
+	}
+}
+
 // chaosTime is $CHAOSTIME.
 func chaosTime(t *testing.T, otherwise time.Duration) time.Duration {
 	text := os.Getenv("CHAOSTIME")

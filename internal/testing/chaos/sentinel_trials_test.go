@@ -40,6 +40,7 @@ func (tr *sentinelTrial) run(t *testing.T) {
 // TestFailoverTimesSentinel prints the time from kill -9 of a primary to the first write on its successor, for our sentinels and those of
 // $AGAINST. In each of $TRIALS rounds, one deployment of each kind runs at the same time.
 func TestFailoverTimesSentinel(t *testing.T) {
+	measurement(t, "TRIALS")
 	own, err := testserver.Ours()
 	require.NoError(t, err)
 	other, err := testserver.Oracle(cmp.Or(os.Getenv("AGAINST"), "redis"))

@@ -22,11 +22,8 @@ import (
 const manyUsers, manyLibraries, libraryBytes = 1000, 100, 10_000
 
 func sharedTrials(t *testing.T) int {
-	trials := int(fromEnv(t, "TRIALS", 0))
-	if trials == 0 {
-		t.Skip("a measurement: set TRIALS")
-	}
-	return trials
+	measurement(t, "TRIALS")
+	return int(fromEnv(t, "TRIALS", 0))
 }
 
 // fillShared creates the large state in one change, and waits until all nodes have it.

@@ -69,14 +69,11 @@ func handsOver(c *Cluster, l *Load, i int) time.Duration {
 }
 
 // TestFailoverTimes prints how long the slots of a primary had nobody who takes writes. $TRIALS is how often each way is tried with each
-// cluster-node-timeout; without it, each is tried once, with the shortest; CLUSTER FAILOVER ten
-// times as often.
+// cluster-node-timeout. CLUSTER FAILOVER is tried ten times as often.
 func TestFailoverTimes(t *testing.T) {
+	measurement(t, "TRIALS")
 	many := int(fromEnv(t, "TRIALS", 0))
 	timeouts := []time.Duration{time.Second, 2 * time.Second, 5 * time.Second}
-	if many == 0 {
-		many, timeouts = 1, timeouts[:1]
-	}
 	bin, synchronous := server(t), os.Getenv("DURABILITY") == "sync"
 	fmt.Printf("\n| %s | node timeout | times | median | worst | median / timeout | worst / timeout | acknowledged writes lost |\n| --- | --- | --- | --- | --- | --- | --- | --- |\n", bin.Name)
 	for _, tr := range trials {
