@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -30,9 +31,10 @@ func TestListNodesAgainstOracle(t *testing.T) {
 			require.NoError(t, err)
 			defer w.c.Close()
 			w.onlyOracle("FLUSHALL")
+			w.onlyOracle("CONFIG", "SET", "rdbcompression", "no") // DEBUG OBJECT would compress the whole list
 			w.onlyOracle("CONFIG", "SET", "list-max-listpack-size", strconv.Itoa(fill))
 			w.n.c.Env.Settings.ListMaxListpackSize.Store(int64(fill))
-			for step := range 1500 {
+			for step := range testrun.Count(600, 1500) {
 				w.do(w.command(step/200%2 == 0)...)
 				w.compare()
 			}

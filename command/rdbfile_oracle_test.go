@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/encoding/crc64"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/rdb"
 )
@@ -266,7 +267,7 @@ func TestRandomFilesAgainstOracles(t *testing.T) {
 				if kind == "hash with times" && oracle != "redis8" || kind == "zset" && oracle == "redis" { // 7.0 has another digest of scores
 					continue
 				}
-				for i := range 60 {
+				for i := range testrun.Count(20, 60) {
 					for _, c := range makers[kind](r) {
 						for j := range c {
 							if c[j] == "k" {

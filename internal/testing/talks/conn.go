@@ -30,6 +30,8 @@ type conn struct {
 	wait time.Duration // patience
 	gone bool          // the server closed it, and this was told
 	left bool          // the talk closed it
+
+	chunk [16 << 10]byte // the read buffer of fill
 }
 
 // errNothing says that no whole message is there.
@@ -108,13 +110,12 @@ func (c *conn) fill() (ended bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	chunk := make([]byte, 64<<10)
 	outer := raw.Read(func(fd uintptr) bool {
 		for {
-			n, e := syscall.Read(int(fd), chunk)
+			n, e := syscall.Read(int(fd), c.chunk[:])
 			switch {
 			case n > 0:
-				c.buf = append(c.buf, chunk[:n]...)
+				c.buf = append(c.buf, c.chunk[:n]...)
 				continue
 			case e == syscall.EINTR:
 				continue
@@ -131,6 +132,9 @@ func (c *conn) fill() (ended bool, err error) {
 
 // parse takes a message off the bytes that were read.
 func (c *conn) parse() (resp.Value, error) {
+	if len(c.buf) == 0 {
+		return resp.Value{}, errNothing
+	}
 	src := bytes.NewReader(c.buf)
 	r := bufio.NewReader(src)
 	v, err := resp.ReadValue(r, resp.DefaultReplyLimits)
