@@ -30,8 +30,8 @@ test: ## run the tests that need only Go
 integration: ## run the tests with the build tag integration
 	.ci/integration
 
-race: ## run the short tests with the race detector
-	go test -race -short ./...
+race: ## run the short tests of concurrent packages with the race detector
+	.ci/race
 
 soak: ## run all of .ci/run with more seeds, iterations and random commands
 	SOAK=1 .ci/run -k
@@ -48,7 +48,8 @@ diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 mixed: ## run random commands of all kinds together for MIXEDTIME (5m); accepts SEED
 	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) go test -tags integration -count=1 -timeout 24h -v ./internal/testing/mixed
 
-chaos: ## inject faults, restart whole shards, then test fixed voters, the shared state, volume faults and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
+chaos: ## test the checkers, inject faults, restart whole shards, then test fixed voters, the shared state, volume faults and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
+	.ci/chaos -v -run TestFinds
 	$(if $(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRestarts)
 	$(if $(SHAPE)$(if $(SERVER),,ours),SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestVoters)
