@@ -134,7 +134,7 @@ func (ap *pilot) endStep(p *pilotDocument) bool {
 	case p.failures+1 < maxFailures:
 		p.failures++
 	default:
-		p.failures, p.paused = 0, fmt.Sprintf("%d steps failed in a row. The last was: %s The cause: %ap.", maxFailures, ap.describeStep(step), strings.TrimRight(ap.failure, "."))
+		p.failures, p.paused = 0, fmt.Sprintf("%d steps failed in a row. The last was: %s The cause: %s.", maxFailures, ap.describeStep(step), strings.TrimRight(ap.failure, "."))
 	}
 	return true
 }
