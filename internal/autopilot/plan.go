@@ -64,7 +64,8 @@ func (l *layout) findStrayKeys() Step {
 			if l.Formed && !l.allSlotsServed() {
 				return l.wait("all slots to be served. Node " + label(n) + " has keys that may be the only copy: run 'clusternode cluster check'")
 			}
-			return l.wait("node " + label(n) + " to be empty: it has keys but no slots. Save what you need, then run FLUSHALL on it")
+			return l.wait("node " + label(n) + " to be empty: it is starting, or it has keys but no slots. " +
+				"If it still has no slots once it is up, save the keys that you need, then run FLUSHALL on it")
 		}
 	}
 	return Step{}

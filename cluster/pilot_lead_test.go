@@ -1,0 +1,25 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/autopilot"
+)
+
+func TestPilotPausesAfterRepeatedFailures(t *testing.T) {
+	m := lone(nil)
+	doc := pilotDocument{step: autopilot.Step{Kind: autopilot.Assign, Node: m.ID()}}
+	doc.step.Slots.Add(1)
+	m.pilot.failStep("the disk is full.")
+	require.False(t, m.pilot.endStep(&doc), "the failure may be the first sign of a crash")
+
+	m.at(time.Hour)
+	for range maxFailures {
+		require.Empty(t, doc.paused)
+		require.True(t, m.pilot.endStep(&doc))
+	}
+	require.Regexp(t, `^3 steps failed in a row\. The last was: Assigning .* The cause: the disk is full\.$`, doc.paused)
+}
