@@ -43,8 +43,10 @@ const pipInstall = `python3 -m venv "$DEPS" && "$DEPS/bin/pip" install --quiet -
 func TestAppsStandalone(t *testing.T) {
 	for _, a := range apps {
 		t.Run(a.name, func(t *testing.T) {
+			deps := a.prepare(t) // Applications share directories, so only one may install at a time.
+			t.Parallel()
 			node := testserver.Start(t, ours(t), testserver.Options{})
-			p := a.start(t, a.prepare(t), node.Addr)
+			p := a.start(t, deps, node.Addr)
 			awaitRounds(t, "startup", p)
 			p.finish(t)
 
