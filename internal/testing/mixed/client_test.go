@@ -5,8 +5,10 @@ package mixed
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"clusternode/internal/testing/testserver"
@@ -23,6 +25,9 @@ type client struct {
 	gen  *generator
 	addr string
 	conn *testserver.Conn // nil: not connected
+	// killable is set once the connection has subscribed or changed its user. CLIENT KILL selects connections first
+	// and closes them later, so it may close this one in a batch that follows its RESET.
+	killable bool
 
 	replies map[string]int // of the batches that are not modal, by error code; "ok" for the others
 }
@@ -41,6 +46,7 @@ func (c *client) disconnect() {
 	if c.conn != nil {
 		c.conn.Close()
 		c.conn = nil
+		c.killable = false
 	}
 }
 
@@ -58,6 +64,10 @@ func (c *client) send(b batch) (err error) {
 	var request []byte
 	for _, args := range b.commands {
 		request = testserver.AppendCommand(request, args...)
+		switch args[0] {
+		case "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "AUTH":
+			c.killable = true
+		}
 	}
 	if b.modal {
 		request = testserver.AppendCommand(request, "RESET")
@@ -66,13 +76,18 @@ func (c *client) send(b batch) (err error) {
 	if err = c.conn.SendRaw(testserver.AppendCommand(request, endMark)); err == nil && !abandon {
 		err = c.receive(b)
 	}
-	if err != nil && (!b.modal || errors.Is(err, os.ErrDeadlineExceeded)) {
+	killed := c.killable && closedByPeer(err)
+	if err != nil && !killed && (!b.modal || errors.Is(err, os.ErrDeadlineExceeded)) {
 		return fmt.Errorf("%w\nthe batch:\n%s", err, b)
 	}
 	if err != nil || abandon {
 		c.disconnect()
 	}
 	return nil
+}
+
+func closedByPeer(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 func (c *client) receive(b batch) error {
