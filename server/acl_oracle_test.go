@@ -147,7 +147,12 @@ func TestACLRepliesAgainstOracles(t *testing.T) {
 		}
 		counters := regexp.MustCompile(`acl_access_denied_\w+:\d+`)
 		admin := clients["admin"]
-		require.Equal(t, strings.TrimSuffix(admin.redis.do("ACL", "CAT"), "]")+` $"array" $"bloom" $"json"]`, admin.ours.do("ACL", "CAT"))
+		// Redis' categories come first, in its order. Those of the registered data types follow.
+		categories := strings.TrimSuffix(admin.redis.do("ACL", "CAT"), "]")
+		for _, name := range acl.Categories()[strings.Count(categories, "$"):] {
+			categories += ` $"` + name + `"`
+		}
+		require.Equal(t, categories+"]", admin.ours.do("ACL", "CAT"))
 		require.Equal(t, counters.FindAllString(admin.redis.do("INFO", "stats"), -1), counters.FindAllString(admin.ours.do("INFO", "stats"), -1))
 	}
 }

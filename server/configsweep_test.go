@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,13 +12,23 @@ import (
 	"clusternode/config"
 )
 
-// sweepValues are right for some directives and wrong for most.
-var sweepValues = []string{
-	"yes", "no", "0", "1", "2", "10", "77", "1000", "5mb", "2147483647", "9223372036854775807", "-1", "50%", "", "x", "a b", "1 2 3",
-	"allkeys-lru", "volatile-lfu", "KEA", "g$lshzxetdnKEm", "verbose", "normal 1gb 0 0", "pubsub 1mb 0 10", "50 99.9", "always",
-	"resetchannels", "no one", "127.0.0.1", "hostname", "{title}", "save", "absolute", "swapdb", "local", "panic", "CN",
-	"best-effort", "iso8601", "relaxed", "sync", "256", "0.1", "auto",
+// sweepProbes are numbers, lists and words of several shapes. Most directives refuse most of them.
+var sweepProbes = []string{
+	"yes", "no", "0", "1", "2", "10", "77", "256", "1000", "0.1", "5mb", "2147483647", "9223372036854775807", "-1", "50%", "", "x", "a b", "1 2 3",
+	"KEA", "g$lshzxetdnKEm", "normal 1gb 0 0", "pubsub 1mb 0 10", "50 99.9", "no one", "127.0.0.1", "{title}",
 }
+
+// sweepValues returns the probes, the directive's default, and the choices that its codec lists when it refuses a value.
+func sweepValues(d *config.Directive) []string {
+	values := append(slices.Clone(sweepProbes), d.Default())
+	if d.Kind() == "one of" {
+		_, err := config.New().Load([]string{"--" + d.Name, "?"}, nil)
+		values = append(values, strings.Split(listedChoices.FindStringSubmatch(err.Error())[1], ", ")...)
+	}
+	return values
+}
+
+var listedChoices = regexp.MustCompile(`must be one of the following: (.*)`)
 
 // sweepSpares are directives that would take the test's connection away, or open
 // ports.
@@ -40,7 +51,7 @@ func TestSetEveryDirective(t *testing.T) {
 			}
 			before := get(d.Name)
 			changes := 0
-			for _, value := range sweepValues {
+			for _, value := range sweepValues(d) {
 				shown := get(d.Name)
 				reply := c.do("CONFIG", "SET", d.Name, value)
 				if reply == "+OK" {

@@ -20,8 +20,6 @@ import (
 // directive that the table calls built and that nobody has read is one that
 // would be accepted and ignored.
 func TestEveryDirective(t *testing.T) {
-	list, err := filepath.Abs(directivesFile)
-	require.NoError(t, err)
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	dir := t.TempDir()
@@ -51,7 +49,7 @@ func TestEveryDirective(t *testing.T) {
 	require.Zero(t, <-status)
 	unasked := replica.Unasked()
 	require.Empty(t, slices.DeleteFunc(cfg.Unasked(), func(name string) bool { return !slices.Contains(unasked, name) }))
-	checkEffects(t, []*config.Config{cfg, replica}, list)
+	checkEffects(t, cfg, replica)
 	require.NoFileExists(t, "sock")
 }
 

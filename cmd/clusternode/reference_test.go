@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -11,6 +12,8 @@ import (
 
 	"clusternode/internal/admin/cmdhelp"
 )
+
+var update = flag.Bool("update", false, "rewrite docs/cli.md and the files in testdata")
 
 const referenceIntro = `# Command-line reference
 

@@ -130,6 +130,7 @@ func TestReleasedClusterCommandLines(t *testing.T) {
 }
 
 // Released completion scripts run "completion words" and read one candidate per line, up to a tab.
+// Later versions may offer more candidates.
 func TestReleasedCompletionScripts(t *testing.T) {
 	for line, want := range map[string]string{
 		"cl":                        "cluster",
@@ -149,8 +150,12 @@ func TestReleasedCompletionScripts(t *testing.T) {
 		var words []string
 		for candidate := range strings.Lines(out) {
 			word, _, _ := strings.Cut(strings.TrimSpace(candidate), "\t")
+			require.True(t, strings.HasPrefix(word, line[strings.LastIndexByte(line, ' ')+1:]), "%s: %s", line, word)
 			words = append(words, word)
 		}
-		require.ElementsMatch(t, strings.Fields(want), words, line)
+		require.Subset(t, words, strings.Fields(want), line)
+		if want == "" {
+			require.Empty(t, words, line)
+		}
 	}
 }

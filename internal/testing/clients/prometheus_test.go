@@ -168,11 +168,14 @@ func TestRedisExporter(t *testing.T) {
 					require.Equal(t, kind, direct[name], "%s of the node", name)
 				}
 			}
-			// These come from fields of CLUSTER INFO and INFO cluster that Redis does not have.
-			delete(through, "redis_cluster_bus_links_other_secret")
-			delete(through, "redis_cluster_bus_authentication")
-			for _, name := range strings.Fields("autopilot_state voter witness voters voters_reachable quorum voters_state voters_wanted voters_generation voters_version critical_node critical_nodes critical_node_ids") {
-				delete(through, "redis_cluster_"+name)
+			if mode == "yes" {
+				// The exporter also makes series of the cluster fields that Redis does not have.
+				inRedis := clusterFields(t, theirs)
+				for name := range clusterFields(t, node) {
+					if !inRedis[name] {
+						delete(through, "redis_"+name)
+					}
+				}
 			}
 			for name, kind := range through {
 				require.Equal(t, kind, want[name], "%s: the exporter does not know it of redis-server", name)
@@ -181,6 +184,21 @@ func TestRedisExporter(t *testing.T) {
 			t.Logf("%d series of redis-server, %d of the node by the exporter, %d of the node itself", len(want), len(through), len(direct))
 		})
 	}
+}
+
+// clusterFields returns the names of the fields of CLUSTER INFO and INFO cluster.
+func clusterFields(t *testing.T, s *testserver.Server) map[string]bool {
+	names := make(map[string]bool)
+	for _, args := range [][]string{{"CLUSTER", "INFO"}, {"INFO", "cluster"}} {
+		reply, err := s.Do(args...)
+		require.NoError(t, err)
+		for line := range strings.Lines(reply.Str) {
+			if name, _, ok := strings.Cut(line, ":"); ok {
+				names[name] = true
+			}
+		}
+	}
+	return names
 }
 
 // sameValues compares what the same commands must have brought about.
