@@ -3,6 +3,7 @@ package keyspace
 import (
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -38,34 +39,38 @@ func eventually(t *testing.T, f func() bool) {
 // TestRest: housekeeping rests until something has a time to live, and again
 // when it is gone.
 func TestRest(t *testing.T) {
-	ks := newTest(t, Options{})
-	told := ks.startCounting(t)
-	resting := ks.house.resting.Load
-	for n := range int64(3) {
-		eventually(t, resting)
-		ks.lockedSet(t, "for ever", 0)
-		require.True(t, resting())
-		ks.lockedSet(t, "gone", unixMillis()-1)
-		eventually(t, func() bool { return told.Load() == n+1 })
-	}
-	ks.lockedSet(t, "stays", unixMillis()+1_000_000)
-	eventually(t, func() bool { return !resting() })
-	require.Never(t, resting, 20*time.Millisecond, time.Millisecond)
+	synctest.Test(t, func(t *testing.T) {
+		ks := newTest(t, Options{})
+		told := ks.startCounting(t)
+		resting := ks.house.resting.Load
+		for n := range int64(3) {
+			eventually(t, resting)
+			ks.lockedSet(t, "for ever", 0)
+			require.True(t, resting())
+			ks.lockedSet(t, "gone", unixMillis()-1)
+			eventually(t, func() bool { return told.Load() == n+1 })
+		}
+		ks.lockedSet(t, "stays", unixMillis()+1_000_000)
+		eventually(t, func() bool { return !resting() })
+		require.Never(t, resting, 20*time.Millisecond, time.Millisecond)
+	})
 }
 
 // TestHoldExpiry: what SetActiveExpire says holds again afterwards.
 func TestHoldExpiry(t *testing.T) {
-	ks := newTest(t, Options{})
-	told := ks.startCounting(t)
-	ks.HoldExpiry(true)
-	ks.SetActiveExpire(true)
-	ks.lockedSet(t, "gone", unixMillis()-1)
-	require.Never(t, func() bool { return told.Load() > 0 }, 20*time.Millisecond, time.Millisecond)
-	ks.HoldExpiry(false)
-	eventually(t, func() bool { return told.Load() == 1 })
-	ks.SetActiveExpire(false)
-	ks.HoldExpiry(true)
-	ks.HoldExpiry(false)
-	ks.lockedSet(t, "gone", unixMillis()-1)
-	require.Never(t, func() bool { return told.Load() > 1 }, 20*time.Millisecond, time.Millisecond)
+	synctest.Test(t, func(t *testing.T) {
+		ks := newTest(t, Options{})
+		told := ks.startCounting(t)
+		ks.HoldExpiry(true)
+		ks.SetActiveExpire(true)
+		ks.lockedSet(t, "gone", unixMillis()-1)
+		require.Never(t, func() bool { return told.Load() > 0 }, 20*time.Millisecond, time.Millisecond)
+		ks.HoldExpiry(false)
+		eventually(t, func() bool { return told.Load() == 1 })
+		ks.SetActiveExpire(false)
+		ks.HoldExpiry(true)
+		ks.HoldExpiry(false)
+		ks.lockedSet(t, "gone", unixMillis()-1)
+		require.Never(t, func() bool { return told.Load() > 1 }, 20*time.Millisecond, time.Millisecond)
+	})
 }

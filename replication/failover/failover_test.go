@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -61,44 +62,52 @@ func (n *node) await(t *testing.T, want State) {
 }
 
 func TestWaitsForTheTarget(t *testing.T) {
-	n := newNode(t)
-	require.Contains(t, n.Refusal(&command.FailoverCall{Host: "other", Port: 7000}), "is not a replica")
-	n.acked.Store(99)
-	n.begin(t, command.FailoverCall{})
-	n.ks.Gate(n.step)
-	require.Equal(t, WaitingForSync, n.State())
-	require.True(t, n.paused.Load())
-	require.Contains(t, n.Refusal(&command.FailoverCall{}), "already in progress")
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		require.Contains(t, n.Refusal(&command.FailoverCall{Host: "other", Port: 7000}), "is not a replica")
+		n.acked.Store(99)
+		n.begin(t, command.FailoverCall{})
+		n.ks.Gate(n.step)
+		require.Equal(t, WaitingForSync, n.State())
+		require.True(t, n.paused.Load())
+		require.Contains(t, n.Refusal(&command.FailoverCall{}), "already in progress")
 
-	n.acked.Store(100)
-	n.await(t, InProgress)
-	require.True(t, n.HandsOver("replica", 7000))
-	agreed := replication.Answer{Kind: replication.AnswerContinue}
-	n.Answered("other", 7000, agreed, nil, n.gate)
-	n.Answered("replica", 7000, replication.Answer{}, io.EOF, n.gate)
-	require.True(t, n.paused.Load(), "neither another node nor a lost connection ends the failover")
+		n.acked.Store(100)
+		n.await(t, InProgress)
+		require.True(t, n.HandsOver("replica", 7000))
+		agreed := replication.Answer{Kind: replication.AnswerContinue}
+		n.Answered("other", 7000, agreed, nil, n.gate)
+		n.Answered("replica", 7000, replication.Answer{}, io.EOF, n.gate)
+		require.True(t, n.paused.Load(), "neither another node nor a lost connection ends the failover")
 
-	n.Answered("replica", 7000, agreed, nil, n.gate)
-	require.Equal(t, None, n.State())
-	require.False(t, n.paused.Load())
-	require.True(t, n.repl.Replica.Load())
+		n.Answered("replica", 7000, agreed, nil, n.gate)
+		require.Equal(t, None, n.State())
+		require.False(t, n.paused.Load())
+		require.True(t, n.repl.Replica.Load())
+	})
 }
 
 func TestTimeoutAborts(t *testing.T) {
-	n := newNode(t)
-	n.begin(t, command.FailoverCall{Timeout: 1})
-	n.await(t, None)
-	require.False(t, n.paused.Load())
-	require.False(t, n.repl.Replica.Load())
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.begin(t, command.FailoverCall{Timeout: 5000})
+		time.Sleep(4 * time.Second)
+		require.True(t, n.paused.Load(), "the timeout has not passed")
+		n.await(t, None)
+		require.False(t, n.paused.Load())
+		require.False(t, n.repl.Replica.Load())
+	})
 }
 
 func TestRejectedForcedFailoverRestoresThePrimary(t *testing.T) {
-	n := newNode(t)
-	n.begin(t, command.FailoverCall{Host: "replica", Port: 7000, Timeout: 1, Force: true})
-	n.await(t, InProgress)
-	require.True(t, n.repl.Replica.Load())
-	n.Answered("replica", 7000, replication.Answer{Kind: replication.AnswerLater}, nil, n.gate)
-	require.Equal(t, None, n.State())
-	require.False(t, n.paused.Load())
-	require.False(t, n.repl.Replica.Load())
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.begin(t, command.FailoverCall{Host: "replica", Port: 7000, Timeout: 1, Force: true})
+		n.await(t, InProgress)
+		require.True(t, n.repl.Replica.Load())
+		n.Answered("replica", 7000, replication.Answer{Kind: replication.AnswerLater}, nil, n.gate)
+		require.Equal(t, None, n.State())
+		require.False(t, n.paused.Load())
+		require.False(t, n.repl.Replica.Load())
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -43,13 +44,18 @@ func TestSlotsAndSampling(t *testing.T) {
 }
 
 func TestDurationEndsTheSession(t *testing.T) {
-	var tr Tracker
-	s := newSession(options{cpu: true, duration: time.Millisecond})
-	tr.active.Store(s)
-	require.Eventually(t, func() bool { return !s.running() }, time.Minute, time.Millisecond)
-	tr.Record(nil, 1, 1)
-	require.False(t, tr.Active())
-	require.Zero(t, s.all.nanos.Load())
+	synctest.Test(t, func(t *testing.T) {
+		var tr Tracker
+		s := newSession(options{cpu: true, duration: time.Minute})
+		tr.active.Store(s)
+		time.Sleep(59 * time.Second)
+		require.True(t, s.running())
+		time.Sleep(2 * time.Second)
+		require.False(t, s.running())
+		tr.Record(nil, 1, 1)
+		require.False(t, tr.Active())
+		require.Zero(t, s.all.nanos.Load())
+	})
 }
 
 func FuzzParseOptions(f *testing.F) {
