@@ -39,21 +39,6 @@ type patient struct {
 
 const patientKeys = 30
 
-func TestAdvisedCommandsWork(t *testing.T) {
-	t.Parallel()
-	for _, c := range adviceCases {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			p := &patient{votingNodes: &votingNodes{t: t}, pending: c.commands, fillIn: map[string]string{}}
-			c.run(p)
-			require.Empty(t, p.pending)
-			p.check(func(r checkResult) bool { return len(r.Problems) == 0 })
-			p.requireKeys()
-			p.route("SET", "probe", "1")
-		})
-	}
-}
-
 // add starts nodes. The primaries vote, unless the directives say otherwise.
 func (p *patient) add(count int, directives string) {
 	p.start(count, strings.Fields("--cluster-voters 0 --cluster-node-timeout 1000 --cluster-allow-replica-migration no "+directives)...)

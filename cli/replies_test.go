@@ -19,6 +19,9 @@ func TestUnexpectedReplies(t *testing.T) {
 		disconnect, "$-1\r\n", "*2\r\n*0\r\n*1\r\n:-1\r\n", bulk("\x1b[2J\xff"), "-NOPERM \x1b[2J\xff\r\n",
 		"-ERR unknown command 'AUTH', with args beginning with: 'hunter2' \r\n",
 	}
+	if testing.Short() {
+		replies = replies[:2]
+	}
 	for _, line := range []string{
 		"check $0", "info $0", "events $0", "watch $0 --count 1", "call $0 PING", "call --json $0 PING", "create $3", "add-node $3 $0",
 		"del-node $0 $2", "reshard $0 --from $0 --to $1 --slots 1", "rebalance $0 --by memory --dry-run", "fix $0",

@@ -16,6 +16,7 @@ import (
 // The tests in this file pin released command lines. Add cases, but do not change or remove them.
 
 func TestReleasedExitStatuses(t *testing.T) {
+	t.Parallel()
 	closed := strconv.Itoa(freePort(t))
 	aof := writeFile(t, "a.aof", "*1\r\n$4\r\nPING\r\n")
 	rdb, err := filepath.Abs("../../testdata/rdb/redis7.rdb")
@@ -94,6 +95,7 @@ func jsonFields(prefix string, value any) (paths []string) {
 }
 
 func TestReleasedClusterCommandLines(t *testing.T) {
+	t.Parallel()
 	port := freePorts(t, 4)
 	p := launch(t, nil, "local", "-port", strconv.Itoa(port), "-primaries=2", "--replicas=1", "-loglevel", "warning", "-dir", t.TempDir(), "--")
 	p.prints("Ctrl-C stops")
