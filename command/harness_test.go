@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -67,21 +68,21 @@ func (f *fakeNode) Replica() bool           { return f.replica }
 // raw runs one command as the dispatcher would and returns the reply's bytes.
 // The arguments are poisoned afterwards: a handler that kept one is found out.
 func (n *node) raw(args ...string) string {
-	n.t.Helper()
+	t := testrun.NoHelper(n.t)
 	argv := make([][]byte, len(args))
 	for i, a := range args {
 		argv[i] = []byte(a)
 	}
 	n.w.Buf = n.w.Buf[:0]
 	s, isSub := n.c.Env.Table.Resolve(argv)
-	require.NotNil(n.t, s, "unknown command %q", args)
+	require.NotNil(t, s, "unknown command %q", args)
 	if len(s.Subs) > 0 && !isSub && len(args) > 1 {
 		return "-" + resp.UnknownSubcommand(argv[1], s.Name) + "\r\n"
 	}
 	if !s.ArityOK(len(argv)) { // a container has no handler
 		return "-" + resp.WrongArity(s.FullName()) + "\r\n"
 	}
-	require.NotNil(n.t, s.Handler, "no handler for %q", args)
+	require.NotNil(t, s.Handler, "no handler for %q", args)
 	if !n.c.Bind(s, argv, n.c.C.DB) {
 		n.c.Keys = n.c.Keys[:0] // the handler finds what is wrong
 	}
@@ -130,11 +131,11 @@ func (n *node) run(s *Spec) {
 
 // do runs one command and decodes the reply.
 func (n *node) do(args ...string) resp.Value {
-	n.t.Helper()
+	t := testrun.NoHelper(n.t)
 	raw := n.raw(args...)
 	r := bufio.NewReader(bytes.NewReader([]byte(raw)))
 	v, err := resp.ReadValue(r, resp.DefaultReplyLimits)
-	require.NoError(n.t, err, "reply of %q: %q", args, raw)
-	require.Zero(n.t, r.Buffered(), "more than one reply to %q: %q", args, raw)
+	require.NoError(t, err, "reply of %q: %q", args, raw)
+	require.Zero(t, r.Buffered(), "more than one reply to %q: %q", args, raw)
 	return v
 }

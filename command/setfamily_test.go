@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -150,6 +151,7 @@ func TestPickIndexes(t *testing.T) {
 			picked := pickIndexes(r, n, count)
 			require.Len(t, picked, count)
 			require.True(t, slices.IsSorted(picked))
+			t := testrun.NoHelper(t)
 			for i, p := range picked {
 				require.Less(t, int(p), n)
 				require.True(t, i == 0 || picked[i-1] != p)

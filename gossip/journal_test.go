@@ -52,6 +52,7 @@ func TestJournalAndCut(t *testing.T) {
 }
 
 func TestJournalEndsAtADamagedRecord(t *testing.T) {
+	t.Parallel()
 	s, d, first, second := diskStore(t)
 	require.NoError(t, s.save(first))
 	require.NoError(t, s.appendJournal(second, true))
@@ -166,6 +167,7 @@ func TestBurstOfSlotChangesUsesTheJournal(t *testing.T) {
 }
 
 func TestJournalContinuesAfterADamagedRecord(t *testing.T) {
+	t.Parallel()
 	s, d, first, second := diskStore(t)
 	require.NoError(t, s.save(first))
 	require.NoError(t, s.appendJournal(second, true))

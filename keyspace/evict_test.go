@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -59,11 +60,12 @@ func (c *cache) get(key string) bool {
 
 // evict removes n keys and returns them.
 func (c *cache) evict(n int) []string {
+	t := testrun.NoHelper(c.t)
 	c.gone = nil
 	for tries := 0; len(c.gone) < n; tries++ {
-		require.Less(c.t, tries, 100*n+1000)
+		require.Less(t, tries, 100*n+1000)
 		got := c.v.Evict(&c.rules, c.now, false)
-		require.NotEqual(c.t, EvictedNone, got)
+		require.NotEqual(t, EvictedNone, got)
 	}
 	return c.gone
 }

@@ -7,6 +7,8 @@ import (
 	"unsafe"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // The twin of a partition: a Go map, as simple as can be.
@@ -38,8 +40,8 @@ func TestSizes(t *testing.T) {
 	require.Equal(t, 8+8+16+64, entrySize(16, 64, true))
 }
 
-func checkEntry(t *testing.T, key string, want twinEntry, e Entry) {
-	t.Helper()
+func checkEntry(t testing.TB, key string, want twinEntry, e Entry) {
+	t = testrun.NoHelper(t)
 	require.True(t, e.Exists(), "key %q is missing", key)
 	got := twinEntry{string(e.Value()), e.Type(), e.Encoding(), 0, e.HasExpire(), e.LRU()}
 	if e.HasExpire() {
@@ -90,8 +92,8 @@ func checkPart(t *testing.T, p *Part, want twin) {
 }
 
 // checkTable checks the invariants of the table.
-func checkTable(t *testing.T, p *Part) {
-	t.Helper()
+func checkTable(t testing.TB, p *Part) {
+	t = testrun.NoHelper(t)
 	if p.base == nil {
 		return
 	}

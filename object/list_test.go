@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/listpack"
+	"clusternode/internal/testing/testrun"
 )
 
 // listTwin is the naive list beside the one that is tested.
@@ -93,43 +94,44 @@ func (w *listTwin) pop(front bool) {
 
 // check compares everything, and the accounting with the elements.
 func (w *listTwin) check() {
+	t := testrun.NoHelper(w.t)
 	l := ListOf(w.h.sp, w.h.enc, w.h.v)
-	require.Equal(w.t, len(w.elems), l.Len())
+	require.Equal(t, len(w.elems), l.Len())
 	var got []string
 	l.Each(func(e []byte) bool { got = append(got, string(e)); return true })
-	require.True(w.t, slices.Equal(w.elems, got))
+	require.True(t, slices.Equal(w.elems, got))
 	if n := len(w.elems); n > 0 {
 		var buf ElementBuf
 		i := n * 2 / 3
-		require.Equal(w.t, w.elems[i], string(l.Index(i, &buf)))
+		require.Equal(t, w.elems[i], string(l.Index(i, &buf)))
 		back := []string(nil)
 		for it := l.Iter(i, true); it.Next(); {
 			back = append(back, string(it.Element()))
 		}
 		slices.Reverse(back)
-		require.True(w.t, slices.Equal(w.elems[:i+1], back))
+		require.True(t, slices.Equal(w.elems[:i+1], back))
 	}
 	if w.h.enc == EncListpack {
-		require.True(w.t, listpack.Valid(w.h.v, true, nil))
+		require.True(t, listpack.Valid(w.h.v, true, nil))
 		return
 	}
 	at := 0
 	nodes := l.nodes()
 	for p := nodes.first(); p.valid(); nodes.next(&p) {
 		d := readNode(nodes.cell(&p))
-		require.Positive(w.t, d.n)
+		require.Positive(t, d.n)
 		size := listpack.EmptySize
 		for _, e := range w.elems[at : at+d.n] {
 			size += listpack.EntrySize([]byte(e))
 		}
 		if d.plain {
-			require.Equal(w.t, 1, d.n)
+			require.Equal(t, 1, d.n)
 			size = len(w.elems[at])
 		}
-		require.Equal(w.t, size, d.size, "node from %d", at)
+		require.Equal(t, size, d.size, "node from %d", at)
 		at += d.n
 	}
-	require.Equal(w.t, len(w.elems), at)
+	require.Equal(t, len(w.elems), at)
 }
 
 func randomElement(r *rand.Rand, big int) string {

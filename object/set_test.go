@@ -14,6 +14,7 @@ import (
 	"clusternode/arena"
 	"clusternode/internal/encoding/intset"
 	"clusternode/internal/listpack"
+	"clusternode/internal/testing/testrun"
 )
 
 var defaultSetLimits = SetLimits{Intset: 512, Listpack: 128, Value: 64}
@@ -72,8 +73,8 @@ func sortedMembers(s *Set) []string {
 }
 
 // checkSet compares a set with its twin, and its bytes with their form.
-func checkSet(t *testing.T, s *Set, w *setTwin) {
-	t.Helper()
+func checkSet(t testing.TB, s *Set, w *setTwin) {
+	t = testrun.NoHelper(t)
 	require.Equal(t, w.enc, s.Encoding())
 	require.Equal(t, len(w.members), s.Len())
 	require.Equal(t, w.sorted(), append([]string{}, sortedMembers(s)...))

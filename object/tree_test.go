@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 )
 
 func newSpace(t testing.TB) *Space {
@@ -79,7 +80,8 @@ func (s *shape) randomCell(r *rand.Rand, spread int, big bool) twinCell {
 }
 
 // check compares the whole tree, and every node of it, with the twin.
-func check(t *testing.T, tr *tree, want []twinCell) {
+func check(t testing.TB, tr *tree, want []twinCell) {
+	t = testrun.NoHelper(t)
 	require.Equal(t, len(want), tr.len())
 	i := 0
 	for p := tr.first(); p.valid(); tr.next(&p) {
@@ -105,7 +107,8 @@ func check(t *testing.T, tr *tree, want []twinCell) {
 	}
 }
 
-func checkNode(t *testing.T, tr *tree, r arena.Ref, height int) (n, size int) {
+func checkNode(t testing.TB, tr *tree, r arena.Ref, height int) (n, size int) {
+	t = testrun.NoHelper(t)
 	if height == 0 {
 		l := leaf{tr.sp.Arena.At(r)}
 		h := l.head()

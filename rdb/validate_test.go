@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/listpack"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 )
 
@@ -126,14 +127,15 @@ func requireSamePackCheck(t *testing.T, lp []byte) bool {
 
 func TestCheckPackAgainstElements(t *testing.T) {
 	r, accepted := rand.New(rand.NewPCG(1, 2)), 0
-	for range 20000 {
+	packs := testrun.Count(5000, 20000)
+	for range packs {
 		lp := randomStreamPack(r)
 		damage(r, lp)
 		if requireSamePackCheck(t, lp) {
 			accepted++
 		}
 	}
-	require.InDelta(t, 11000, accepted, 5000)
+	require.InDelta(t, 0.55, float64(accepted)/float64(packs), 0.25)
 }
 
 func FuzzCheckPack(f *testing.F) {

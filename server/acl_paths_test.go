@@ -46,6 +46,7 @@ func namesKeys(spec *command.Spec) bool {
 
 // TestACLCoversEveryCommandOnEveryPath denies each command by its name, and then by its keys.
 func TestACLCoversEveryCommandOnEveryPath(t *testing.T) {
+	t.Parallel()
 	const relay = "return redis.pcall(unpack(ARGV))"
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--enable-module-command", "yes")
@@ -162,6 +163,7 @@ func TestACLSortPatterns(t *testing.T) {
 }
 
 func TestACLLongRestore(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--rdbcompression", "no")
 		admin, c := n.dial(), n.login("u", "+restore ~mine")
@@ -220,6 +222,7 @@ func TestACLAndMigrate(t *testing.T) {
 
 // TestACLAndSlotMigration: keys tagged {b} are in slot 3300 of the first node.
 func TestACLAndSlotMigration(t *testing.T) {
+	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]
 		a, b, targetID := source.dial(), target.dial(), target.s.bus.node.View().MyID()

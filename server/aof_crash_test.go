@@ -18,6 +18,7 @@ type promise struct{ operations, n int }
 // TestAOFAndCut: under appendfsync always, whatever a client got a reply for is there
 // when the power went behind that; and transactions are whole.
 func TestAOFAndCut(t *testing.T) {
+	t.Parallel()
 	on := []string{"--appendonly", "yes", "--appendfsync", "always"}
 	n, d := onDisk(t, on...)
 	<-n.s.Loaded()

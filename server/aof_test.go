@@ -93,6 +93,7 @@ func TestAOFRestarts(t *testing.T) {
 
 // The base can be commands, too.
 func TestAOFWithoutPreamble(t *testing.T) {
+	t.Parallel()
 	on := []string{"--appendonly", "yes", "--aof-use-rdb-preamble", "no", "--aof-timestamp-enabled", "yes"}
 	n := startNode(t, false, on...)
 	<-n.s.Loaded()
@@ -111,6 +112,7 @@ func TestAOFWithoutPreamble(t *testing.T) {
 
 // The file can be switched on and off while the node serves.
 func TestAOFSwitched(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	c := n.dial()
 	c.fill()
@@ -138,6 +140,7 @@ func TestAOFSwitched(t *testing.T) {
 
 // Without a file yet, a dump is not given up.
 func TestAOFBeginsWithDump(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	c := n.dial()
 	c.fill()
@@ -153,6 +156,7 @@ func TestAOFBeginsWithDump(t *testing.T) {
 
 // BGREWRITEAOF makes a base also while the file is off.
 func TestAOFRewriteWhileOff(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	c := n.dial()
 	c.fill()

@@ -136,6 +136,7 @@ func TestLargeHeldRepliesStayIntact(t *testing.T) {
 
 // A replica that stops reading delays no client, and gets the whole stream later.
 func TestStalledReplicaDoesNotHoldReplies(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0")
 		r, c := n.attach(), n.dial()

@@ -10,6 +10,7 @@ import (
 
 // Pipelines on one big collection read ahead in it, whatever the commands before do to it.
 func TestPipelineOnABigCollection(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		elements := times(40_000, 10_000)

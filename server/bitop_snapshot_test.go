@@ -15,6 +15,7 @@ import (
 // TestLongBitopDuringSnapshot: a result that is computed in the target's entry does not
 // change what a running snapshot saves.
 func TestLongBitopDuringSnapshot(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
 		c := n.dial()

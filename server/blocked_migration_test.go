@@ -10,6 +10,7 @@ import (
 
 // The replies are those of Redis 7.2. Keys tagged {b} are in slot 3300.
 func TestBlockedClientsDuringSlotMigration(t *testing.T) {
+	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]
 		a, b := source.dial(), target.dial()

@@ -110,6 +110,7 @@ func TestBlockedClients(t *testing.T) {
 // TestBlockedClientsManySlots lets clients wait for keys of several slots while
 // others push to all of them: every element arrives exactly once.
 func TestBlockedClientsManySlots(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
 		const pushers, takers, each = 4, 8, 200

@@ -43,6 +43,7 @@ func (c *testClient) makeLong() {
 // replies: those that wait for a long command, for a locked slot, and those
 // that do not fit the socket.
 func TestHalfClosed(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		setup := n.dial()
@@ -313,6 +314,7 @@ func TestSoftOutputLimit(t *testing.T) {
 // TestMaxMemory: writes that may grow the data are refused above the limit,
 // what frees memory is not, and the answer follows the data at once.
 func TestMaxMemory(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		const oom = "-OOM command not allowed when used memory > 'maxmemory'."
 		n := start()

@@ -154,6 +154,7 @@ func TestKillOneselfInTransaction(t *testing.T) {
 // TestOutputClasses: a subscriber has limits of its own, which CONFIG SET
 // changes while it is there.
 func TestOutputClasses(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, sub := n.dial(), n.dial()
@@ -179,6 +180,7 @@ func TestOutputClasses(t *testing.T) {
 
 // TestClientListOfMany: a loop describes its connections in slices.
 func TestClientListOfMany(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--io-threads", "1")
 		a := n.dial()

@@ -89,6 +89,7 @@ func TestClusterDatabasesKeyByKey(t *testing.T) {
 }
 
 func TestClusterDatabasesAtomicMigration(t *testing.T) {
+	t.Parallel()
 	nodes := startDBCluster(t, 4, 4, 4, 5)
 	a, b := nodes[0], nodes[1]
 	for i, primary := range []dbNode{a, b} {
@@ -134,6 +135,7 @@ func TestClusterDatabasesAtomicMigration(t *testing.T) {
 }
 
 func TestClusterDatabasesSlotCommands(t *testing.T) {
+	t.Parallel()
 	nodes := startDBCluster(t, 4, 4, 4)
 	a, b, replica := nodes[0], nodes[1], nodes[2]
 	replica.expect("CLUSTER REPLICATE "+b.id, "+OK")

@@ -47,6 +47,7 @@ func TestFlushSlot(t *testing.T) {
 
 // The commands are those that Redis 8.8 and Valkey 9.1 replicate in slot migrations.
 func TestSlotCommandsFromPrimary(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		p := newFakePrimary(t)
 		c := start().follow(p)

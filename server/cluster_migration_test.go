@@ -8,6 +8,7 @@ import (
 )
 
 func TestClusterMigration(t *testing.T) {
+	t.Parallel()
 	nodes := startCluster(t, 3, !haveLoops)
 	source, target := nodes[0].dial(), nodes[1].dial()
 	status := func(c *testClient, id string) string { return c.do("CLUSTER", "MIGRATION", "STATUS", "ID", id) }

@@ -29,6 +29,7 @@ func routed(t *testing.T, clients []*testClient, args ...string) resp.Value {
 }
 
 func TestClusterScan(t *testing.T) {
+	t.Parallel()
 	nodes := startCluster(t, 3, !haveLoops)
 	clients := []*testClient{nodes[0].dial(), nodes[1].dial(), nodes[2].dial()}
 	a, b := clients[0], clients[1]

@@ -20,7 +20,7 @@ var sweepProbes = []string{
 
 // sweepValues returns the probes, the directive's default, and the choices that its codec lists when it refuses a value.
 func sweepValues(d *config.Directive) []string {
-	values := append(slices.Clone(sweepProbes), d.Default())
+	values := append(slices.Clone(sweepProbes[:times(len(sweepProbes), 4)]), d.Default())
 	if d.Kind() == "one of" {
 		_, err := config.New().Load([]string{"--" + d.Name, "?"}, nil)
 		values = append(values, strings.Split(listedChoices.FindStringSubmatch(err.Error())[1], ", ")...)
@@ -50,14 +50,14 @@ func TestSetEveryDirective(t *testing.T) {
 				continue
 			}
 			before := get(d.Name)
-			changes := 0
+			shown, changes := before, 0
 			for _, value := range sweepValues(d) {
-				shown := get(d.Name)
 				reply := c.do("CONFIG", "SET", d.Name, value)
 				if reply == "+OK" {
 					changes++
 					require.False(t, d.Immutable(), d.Name)
 					require.Equal(t, "+PONG", c.do("PING"))
+					shown = get(d.Name)
 					continue
 				}
 				require.True(t, strings.HasPrefix(reply, "-ERR CONFIG SET failed (possibly related to argument '"+d.Name+"') - "), "%s %q: %s", d.Name, value, reply)

@@ -80,6 +80,7 @@ func TestEmptyPartitionsTakeNoRoomFromKeys(t *testing.T) {
 // TestPolicies: with each policy new keys take the place of those that it names;
 // when there are none, writes are refused, and reads and deletions are not.
 func TestPolicies(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		policies := []string{"allkeys-lru", "volatile-ttl", "noeviction", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random"}
 		for _, policy := range policies[:times(8, 2)] {
@@ -208,6 +209,7 @@ func TestEvictionInTransactions(t *testing.T) {
 // TestEvictionGoesOn: a limit that is lowered far below what is used is met in
 // the background, with nobody writing; CLIENT PAUSE holds eviction.
 func TestEvictionGoesOn(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-policy", "allkeys-random", "--maxmemory-eviction-tenacity", "0")
 		c := n.dial()

@@ -94,6 +94,7 @@ func TestFunctionsSurviveRDB(t *testing.T) {
 }
 
 func TestFunctionsSurviveAOF(t *testing.T) {
+	t.Parallel()
 	for _, preamble := range []string{"yes", "no"} {
 		t.Run("preamble="+preamble, func(t *testing.T) {
 			on := []string{"--appendonly", "yes", "--aof-use-rdb-preamble", preamble}

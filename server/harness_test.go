@@ -101,17 +101,29 @@ func encode(args ...string) string {
 
 func (c *testClient) raw(text string) {
 	_, err := io.WriteString(c.nc, text)
-	require.NoError(c.t, err)
+	require.NoError(testrun.NoHelper(c.t), err)
 }
 
 func (c *testClient) send(args ...string) { c.raw(encode(args...)) }
 
 func (c *testClient) read() string {
-	c.t.Helper()
 	v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
-	require.NoError(c.t, err)
-	if v.Type == '$' && !v.Null && !needsQuoting(v.Str) {
-		return `$"` + v.Str + `"` // the same as String, and much faster for the megabytes that some tests read
+	require.NoError(testrun.NoHelper(c.t), err)
+	return printReply(v)
+}
+
+// printReply returns v.String(). It is much faster for the megabytes that some tests read.
+func printReply(v resp.Value) string {
+	switch {
+	case v.Null:
+	case v.Type == '$' && !needsQuoting(v.Str):
+		return `$"` + v.Str + `"`
+	case v.Type == '*' || v.Type == '>':
+		parts := make([]string, len(v.Elems))
+		for i, e := range v.Elems {
+			parts[i] = printReply(e)
+		}
+		return string(v.Type) + "[" + strings.Join(parts, " ") + "]"
 	}
 	return v.String()
 }
@@ -127,7 +139,6 @@ func needsQuoting(s string) bool {
 
 // do sends a command and returns the printed reply.
 func (c *testClient) do(args ...string) string {
-	c.t.Helper()
 	c.send(args...)
 	return c.read()
 }

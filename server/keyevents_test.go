@@ -48,6 +48,7 @@ func TestKeyspaceEvents(t *testing.T) {
 // Clients of several loops change one key: its events come in the order of the
 // changes, none is lost, and none is heard twice.
 func TestEventsAreInOrder(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start("--notify-keyspace-events", "KAn")
 		sub := n.dial()

@@ -14,6 +14,7 @@ import (
 
 // TestWhatIsServedMeanwhile looks at a node that has half of a payload.
 func TestWhatIsServedMeanwhile(t *testing.T) {
+	t.Parallel()
 	const loading = "-LOADING Redis is loading the dataset in memory"
 	for _, c := range []struct {
 		mode, id string

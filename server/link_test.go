@@ -12,6 +12,7 @@ import (
 var loadModes = []string{"disabled", "on-empty-db", "swapdb"}
 
 func TestFollow(t *testing.T) {
+	t.Parallel()
 	for _, mode := range loadModes {
 		t.Run(mode, func(t *testing.T) {
 			onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
@@ -101,6 +102,7 @@ func TestNewNameOfTheHistory(t *testing.T) {
 }
 
 func TestBadPrimary(t *testing.T) {
+	t.Parallel()
 	whole := dumpOf(t, "new", "1", "more", strings.Repeat("x", 1000))
 	damaged := []byte(string(whole))
 	damaged[len(damaged)-20] ^= 1

@@ -118,6 +118,7 @@ func TestLoadCanceled(t *testing.T) {
 
 // TestLoadStops: a node that loads can be closed.
 func TestLoadStops(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 1e5, 0))

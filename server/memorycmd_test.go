@@ -42,6 +42,7 @@ func TestMemoryStats(t *testing.T) {
 }
 
 func TestMemoryReports(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c := n.dial()

@@ -18,6 +18,7 @@ import (
 )
 
 func TestMigrate(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
 		to, port := startPort(t, n.s.net.goroutines)
@@ -153,6 +154,7 @@ func TestMigrateAndDemotion(t *testing.T) {
 // TestMigrateOfLongKeys: a long value that changes while it is sent is sent again, at last while
 // writers wait.
 func TestMigrateOfLongKeys(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	to := newMoveTarget(t)
 	c, other := n.dial(), n.dial()

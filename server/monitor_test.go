@@ -89,6 +89,7 @@ func TestMonitorOfPipeline(t *testing.T) {
 // Whatever loops run them, a monitor sees the commands on a key in the order in
 // which they ran.
 func TestMonitorOrderIsThatOfExecution(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		const clients, each = 4, 200
 		n := start()

@@ -44,6 +44,7 @@ func TestQueueBuffersAreNotShared(t *testing.T) {
 // Multi-key commands and transactions stay atomic, and prefetch only under their locks,
 // while other clients create and free the same tables.
 func TestMultiKeyCommandsAreAtomic(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		keys := make([]string, 40)

@@ -20,6 +20,7 @@ func bulkSize(n int) int { return len(fmt.Sprintf("$%d\r\n\r\n", n)) + n }
 
 // Clients such as redis-py write a whole pipeline before they read.
 func TestPipelineWrittenBeforeReading(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		const gets, size = 10_000, 10_000
@@ -33,6 +34,7 @@ func TestPipelineWrittenBeforeReading(t *testing.T) {
 }
 
 func TestLargeRepliesHaveNoDefaultLimit(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	size := times(40<<20, 1<<20)
 	n.dial().do("SETRANGE", "k", fmt.Sprint(size-1), "x")
@@ -68,6 +70,7 @@ func TestHardOutputLimitStopsOneReply(t *testing.T) {
 }
 
 func TestBlockedClientIsReadUpToTheQueryLimit(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-query-buffer-limit", "4mb")
 		c, other := n.dial(), n.dial()
@@ -84,6 +87,7 @@ func TestBlockedClientIsReadUpToTheQueryLimit(t *testing.T) {
 
 // Large messages that wait for a slow subscriber must not be overwritten by later ones.
 func TestLargeMessagesToSlowSubscriberStayIntact(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		for _, proto := range []string{"2", "3"} {

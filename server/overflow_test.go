@@ -82,6 +82,7 @@ func TestLimitsBoundAReplyWhileItIsBuilt(t *testing.T) {
 }
 
 func TestCommandsCompleteAfterTheirReplyIsDropped(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal 1500kb 0 0")
 		c, other := n.dial(), n.dial()
@@ -146,6 +147,7 @@ func TestClientBlockedOnAReplicaHasItsOwnLimits(t *testing.T) {
 }
 
 func TestTransactionThatTurnsRepliesOnIsCompleteOrCutOff(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal 3mb 0 0")
 		n.dial().do("SET", "k", mebibyte+mebibyte)
@@ -194,14 +196,17 @@ func TestLimitsBoundTheMessagesOfOneCommand(t *testing.T) {
 // Each script produces 400 MiB of messages.
 func TestMessagesForACutOffClientAreNotEncoded(t *testing.T) {
 	onEachPath(t, func(t *testing.T, n *testNode) {
-		c, monitor := n.dial(), n.dial()
-		c.do("HELLO", "3")
-		c.do("SUBSCRIBE", "news")
-		require.Less(t, allocatedBy(func() {
-			c.send("EVAL", "for i = 1, 400 do redis.call('PUBLISH', 'news', ARGV[1]) end", "0", mebibyte)
+		publishToSelf := func(messages string) {
+			c := n.dial()
+			c.do("HELLO", "3")
+			c.do("SUBSCRIBE", "news"+messages)
+			c.send("EVAL", "for i = 1, ARGV[2] do redis.call('PUBLISH', 'news' .. ARGV[2], ARGV[1]) end", "0", mebibyte, messages)
 			c.requireCutOff("own subscription")
-		}), uint64(48))
+		}
+		publishToSelf("20") // Fills the buffer pools, so that the result does not depend on earlier tests.
+		require.Less(t, allocatedBy(func() { publishToSelf("400") }), uint64(48))
 
+		monitor := n.dial()
 		monitor.do("MONITOR")
 		require.Less(t, allocatedBy(func() {
 			n.dial().do("EVAL", "for i = 1, 400 do redis.call('EXISTS', ARGV[1]) end", "0", mebibyte)
@@ -211,6 +216,7 @@ func TestMessagesForACutOffClientAreNotEncoded(t *testing.T) {
 }
 
 func TestPushesToTheOwnClientAreBounded(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false, "--client-output-buffer-limit", "normal 2mb 0 0")
 	w, c := n.s.newWorker("test", nil), &conn{s: n.s, owner: new(stream)}
 	defer w.x.Close()

@@ -35,6 +35,7 @@ func (n *testNode) reserveSlot(c *testClient, slot slots.Slot, pipeline ...strin
 // A batch takes its slots without using the connection's turn. Whatever the connection
 // waits for next, the turn must not wait with it.
 func TestParkedConnectionKeepsNoTurn(t *testing.T) {
+	t.Parallel()
 	if !haveLoops {
 		t.Skip("only event loops park connections")
 	}

@@ -55,6 +55,7 @@ func awaitOpen(t *testing.T, nodes ...dbNode) {
 }
 
 func TestPinnedDatabaseIsStandalone(t *testing.T) {
+	t.Parallel()
 	nodes := startPinnedCluster(t, 1, 1, 1)
 	a, b, replica := nodes[0], nodes[1], nodes[2]
 	awaitOpen(t, nodes...)
@@ -150,6 +151,7 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 }
 
 func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
+	t.Parallel()
 	nodes := startPinnedCluster(t, 1, 1, 2)
 	a, b, other := nodes[0], nodes[1], nodes[2]
 	a.expect("SET b v", "+OK", "SELECT 1", "+OK", "SET k v", "-TRYAGAIN", "DBSIZE", "-TRYAGAIN")
@@ -170,6 +172,7 @@ func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
 }
 
 func TestPinningAtRestart(t *testing.T) {
+	t.Parallel()
 	for _, appendonly := range []string{"no", "yes"} {
 		dir := t.TempDir()
 		life := func(pinnedFrom int, f func(dbNode)) {

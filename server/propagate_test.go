@@ -122,6 +122,7 @@ func TestStreamOfKeysThatGo(t *testing.T) {
 
 // TestStreamFromManyClients: the changes of each key stand in their order.
 func TestStreamFromManyClients(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false, "--io-threads", "2")
 	stream := n.listenToStream()
 	const clients, rounds = 6, 200
@@ -252,6 +253,7 @@ func TestStreamUnderTheGate(t *testing.T) {
 // TestStreamOfEviction: who plays the stream has the keys that stayed, since each
 // victim's deletion stands where it happened; with many loops, too.
 func TestStreamOfEviction(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false, "--io-threads", "2", "--maxmemory-policy", "allkeys-random")
 	stream := n.listenToStream()
 	c := n.dial()

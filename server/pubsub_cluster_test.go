@@ -50,6 +50,7 @@ func onBothClusters(t *testing.T, f func(t *testing.T, nodes []*testNode)) {
 // TestPublishAcrossNodes: what is published on any node after SUBSCRIBE's reply
 // comes, also when the node has told the others before that it does not listen.
 func TestPublishAcrossNodes(t *testing.T) {
+	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		publishers := []*testClient{nodes[0].dial(), nodes[1].dial(), nodes[2].dial()}
 		for round := range repeats(8, 20) {
@@ -87,6 +88,7 @@ func TestPublishAcrossNodes(t *testing.T) {
 
 // TestPatternsAndLongMessagesAcrossNodes also publishes what no frame holds.
 func TestPatternsAndLongMessagesAcrossNodes(t *testing.T) {
+	t.Parallel()
 	nodes := startCluster(t, 2, false)
 	c, p := nodes[0].dial(), nodes[1].dial()
 	c.do("HELLO", "3")
@@ -110,6 +112,7 @@ func (n *testNode) withEmptyPattern(c *testClient) string {
 
 // TestShardChannelsLeaveWithTheirSlot: the client is told, and is then redirected.
 func TestShardChannelsLeaveWithTheirSlot(t *testing.T) {
+	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		slot := slots.Of([]byte("ch"))
 		owner := int(slot) * 3 / slots.Count

@@ -24,6 +24,7 @@ func (c *testClient) printed() (string, bool) {
 // TestMessagesOfOnePublisherStayInOrder lets many publishers write as fast as
 // they can to subscribers on all loops.
 func TestMessagesOfOnePublisherStayInOrder(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		const publishers, each = 4, 400
 		n := start()
@@ -139,6 +140,7 @@ func TestConfirmationComesBeforeMessages(t *testing.T) {
 // TestPublishedBeforeSubscribingDoesNotCome: who has read PUBLISH's reply may
 // subscribe and gets nothing of it; who was subscribed gets it before the end.
 func TestPublishedBeforeSubscribingDoesNotCome(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, b, keep := n.dial(), n.dial(), n.dial()
@@ -163,6 +165,7 @@ func TestPublishedBeforeSubscribingDoesNotCome(t *testing.T) {
 
 // TestSubscribersComeAndGo is for the race detector; at the end nothing is left.
 func TestSubscribersComeAndGo(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		var wg sync.WaitGroup
@@ -206,6 +209,7 @@ func TestSubscribersComeAndGo(t *testing.T) {
 // TestSlowSubscriberIsCut: one that never reads is closed at the limit of its
 // class; the others get everything.
 func TestSlowSubscriberIsCut(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "pubsub 1mb 0 0")
 		slow, fast, p := n.dial(), n.dial(), n.dial()
@@ -225,6 +229,7 @@ func TestSlowSubscriberIsCut(t *testing.T) {
 
 // TestManyChannelsAndPatterns subscribes to more than a loop would do at once.
 func TestManyChannelsAndPatterns(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		const count, each = 20_000, 10_000 // each is more than a loop takes
 		n := start()
@@ -349,6 +354,7 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 // TestPublishToManyPatternsLeavesTheLoop: a message that many patterns have to be
 // compared with keeps its place among those of its client.
 func TestPublishToManyPatternsLeavesTheLoop(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	c, p := n.dial(), n.dial()
 	for from := 0; from < 20_000; from += 4000 {

@@ -8,6 +8,7 @@ import (
 
 // Snapshots distinguish clients that use keys from those that only poll.
 func TestClientLoad(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	c, host := n.dial(), snapshotHost{n.s}
 	eventually(t, func() bool { c.do("PING"); return host.Load().Commands > 0 })

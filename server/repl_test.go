@@ -198,6 +198,7 @@ func TestSyncRefusals(t *testing.T) {
 // A replica does not get replies: one that wants some is let go. What it may send
 // without asking for any is run.
 func TestReplicaCommands(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0")
 		c := n.dial()
@@ -231,6 +232,7 @@ func TestReplicaCommands(t *testing.T) {
 
 // A replica that does not read is let go at its limit, and holds nobody up.
 func TestReplicaOutputLimit(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64kb", "--client-output-buffer-limit", "replica 1mb 0 0")
 		lazy, other := n.attach(), n.attach()

@@ -61,6 +61,7 @@ func TestWait(t *testing.T) {
 
 // Many clients wait, and are answered by one acknowledgement.
 func TestManyWait(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0")
 		r := n.attach()

@@ -10,6 +10,7 @@ import (
 
 // Backup scripts start a rewrite and wait until aof_rewrite_in_progress is 0.
 func TestStartedRewriteIsInProgressAtOnce(t *testing.T) {
+	t.Parallel()
 	const started = "+Background append only file rewriting started"
 	for _, tc := range []struct {
 		appendOnly, reply string

@@ -57,6 +57,7 @@ func (n *testNode) digestOn(t *testing.T, d vfs.FS) string {
 // TestBgsaveAndCut: whenever the power goes, dump.rdb is the one before or the new
 // one, and after the save it is the new one.
 func TestBgsaveAndCut(t *testing.T) {
+	t.Parallel()
 	n, d := onDisk(t)
 	c := n.dial()
 	c.fill()
@@ -101,6 +102,7 @@ func TestBgsaveOperations(t *testing.T) {
 // TestReceivedFileAndCut: a replica's dump.rdb is its own or the primary's, whole,
 // and the primary's when it has loaded that, which it does meanwhile if it has no data.
 func TestReceivedFileAndCut(t *testing.T) {
+	t.Parallel()
 	t.Run("beside data", func(t *testing.T) { receivedAndCut(t, "SET") })
 	t.Run("without data", func(t *testing.T) { receivedAndCut(t, "GET") })
 }
@@ -133,6 +135,7 @@ func receivedAndCut(t *testing.T, first string) {
 // TestSaveOnFailingDisk: SAVE and BGSAVE fail, the old file stays whole, clients are
 // served, and nothing of the failure is left when the disk works again.
 func TestSaveOnFailingDisk(t *testing.T) {
+	t.Parallel()
 	temp := filepath.Base(snapshot.TempName(os.Getpid()))
 	for line, fault := range map[string]error{
 		"": syscall.EROFS, "create": syscall.EMFILE, "write": syscall.ENOSPC, "sync " + temp: syscall.EIO, "rename": syscall.EIO, "syncdir": syscall.EIO,

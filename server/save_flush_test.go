@@ -20,6 +20,7 @@ func (n *testNode) keysAfterPowerLoss(t *testing.T, d *vfs.Disk) string {
 }
 
 func TestFlushAllIsDurableBeforeItsReply(t *testing.T) {
+	t.Parallel()
 	const slowSave = "DEBUG POPULATE 5000;CONFIG SET rdb-key-save-delay 20000;BGSAVE;"
 	for name, tc := range map[string]struct{ commands, keys string }{
 		"sync":                  {"WIPE", "*[]"},
@@ -48,6 +49,7 @@ func TestFlushAllIsDurableBeforeItsReply(t *testing.T) {
 }
 
 func TestFlushAllDoesNotFailSave(t *testing.T) {
+	t.Parallel()
 	n, d := onDisk(t, "--save", "3600 1", "--rdb-key-save-delay", "20000")
 	c, saver := n.dial(), n.dial()
 	c.do("DEBUG", "POPULATE", "5000")
@@ -80,6 +82,7 @@ func TestFlushAllIsDurableOnReplica(t *testing.T) {
 }
 
 func TestFlushAllInAOFLeavesDumpAlone(t *testing.T) {
+	t.Parallel()
 	on := []string{"--appendonly", "yes", "--save", "3600 1"}
 	n := startNode(t, !haveLoops, on...)
 	<-n.s.Loaded()
@@ -95,6 +98,7 @@ func TestFlushAllInAOFLeavesDumpAlone(t *testing.T) {
 }
 
 func TestClusterResetOfReplicaReplacesDump(t *testing.T) {
+	t.Parallel()
 	primary := startCluster(t, 1, !haveLoops)[0]
 	p := primary.dial()
 	p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0")

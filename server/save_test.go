@@ -55,6 +55,7 @@ func (c *testClient) fill() {
 
 // TestSaveAndLoad: what SAVE and BGSAVE write is what the next node has.
 func TestSaveAndLoad(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		dir := t.TempDir()
 		n := start("--dir", dir)
@@ -92,6 +93,7 @@ func TestSaveAndLoad(t *testing.T) {
 
 // TestSaveFails: the old file stays, and INFO and clients are told.
 func TestSaveFails(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()
 	c.do("SET", "a", "1")

@@ -53,6 +53,7 @@ func TestScriptsAreAtomicWithUndeclaredKeys(t *testing.T) {
 
 // Two scripts hold one slot each and then want the other's. The one without writes restarts.
 func TestDeadlockedScriptRestarts(t *testing.T) {
+	t.Parallel()
 	n := startCluster(t, 1, false)[0]
 	writer, reader, admin := n.dial(), n.dial(), n.dial()
 	admin.do("CONFIG", "SET", "busy-reply-threshold", "0")
@@ -66,6 +67,7 @@ func TestDeadlockedScriptRestarts(t *testing.T) {
 }
 
 func TestScriptEffectsAreOneUnit(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0")
 		r, c, popper := n.attach(), n.dial(), n.dial()
@@ -105,6 +107,7 @@ func TestWaitingFunctionCallSeesReplacedLibrary(t *testing.T) {
 
 // The target of a migration gets transactions that span several slots.
 func TestCrossSlotScriptThroughSlotMigration(t *testing.T) {
+	t.Parallel()
 	nodes := startCluster(t, 2, false)
 	source, target := nodes[0].dial(), nodes[1].dial()
 	// The slots of b and c move, and that of f stays.

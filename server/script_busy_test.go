@@ -28,6 +28,7 @@ func (n *testNode) awaitLongScripts(count int) {
 
 // A request for the global lock waits for a long transaction without stalling the node.
 func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--io-threads", "1")
 		c, saver, other := n.dial(), n.dial(), n.dial()
@@ -62,6 +63,7 @@ func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
 }
 
 func TestEndlessScriptIsBusyAndKillable(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--io-threads", "1", "--busy-reply-threshold", "50")
 		c, reader, scripter, admin := n.dial(), n.dial(), n.dial(), n.dial()
@@ -88,6 +90,7 @@ func TestEndlessScriptIsBusyAndKillable(t *testing.T) {
 }
 
 func TestFunctionInTransactionIsKillable(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--busy-reply-threshold", "0")
 		c, saver, admin := n.dial(), n.dial(), n.dial()
@@ -108,6 +111,7 @@ func TestFunctionInTransactionIsKillable(t *testing.T) {
 
 // Neither the AOF nor a snapshot that was waiting may get half of a script.
 func TestShutdownDiscardsUnkillableScript(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--appendonly", "yes", "--busy-reply-threshold", "10")
 		<-n.s.Loaded()
@@ -132,6 +136,7 @@ func TestShutdownDiscardsUnkillableScript(t *testing.T) {
 }
 
 func TestScriptsOnDifferentSlotsRunInParallel(t *testing.T) {
+	t.Parallel()
 	n := startCluster(t, 1, false)[0]
 	admin, clients := n.dial(), []*testClient{n.dial(), n.dial()}
 	admin.do("CONFIG", "SET", "busy-reply-threshold", "0")
@@ -150,6 +155,7 @@ func TestScriptsOnDifferentSlotsRunInParallel(t *testing.T) {
 
 // Loading new data waits for a running script, so SCRIPT KILL must not be refused with LOADING.
 func TestScriptIsKillableWhileLoadingWaits(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false, "--appendonly", "yes", "--busy-reply-threshold", "0")
 	<-n.s.Loaded()
 	c, loader, admin := n.dial(), n.dial(), n.dial()

@@ -88,6 +88,7 @@ func TestScriptsStayAtomicThroughSlotMigration(t *testing.T) {
 }
 
 func TestManualFailoverWaitsForScript(t *testing.T) {
+	t.Parallel()
 	p, r := startShardPair(t, "--busy-reply-threshold", "0")
 	until(t, "the first write", func() bool { return p.do("SET", "a", "0") == "+OK" })
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
@@ -103,6 +104,7 @@ func TestManualFailoverWaitsForScript(t *testing.T) {
 }
 
 func TestScriptFinishesWhenClusterGoesDown(t *testing.T) {
+	t.Parallel()
 	n := startCluster(t, 1, false)[0]
 	c, admin := n.dial(), n.dial()
 	admin.do("CONFIG", "SET", "busy-reply-threshold", "0")
@@ -115,6 +117,7 @@ func TestScriptFinishesWhenClusterGoesDown(t *testing.T) {
 }
 
 func TestLongScriptDoesNotDelayEarlierPublish(t *testing.T) {
+	t.Parallel()
 	if !haveLoops {
 		t.Skip("requires event loops")
 	}
@@ -127,6 +130,7 @@ func TestLongScriptDoesNotDelayEarlierPublish(t *testing.T) {
 
 // A transaction with CLUSTER commands suspends the bus, but not while it runs or waits for a script.
 func TestScriptInClusterTransactionKeepsBusRunning(t *testing.T) {
+	t.Parallel()
 	n := startCluster(t, 1, false)[0]
 	other, c, admin := n.dial(), n.dial(), n.dial()
 	admin.do("CONFIG", "SET", "busy-reply-threshold", "0")

@@ -63,6 +63,9 @@ func TestEveryCommandRunsWithScripts(t *testing.T) {
 		require.Equal(t, "+OK", admin.do("EVAL", "return redis.call('FLUSHALL')", "0"))
 		require.Equal(t, "+OK", admin.do("FLUSHALL"))
 	}
-	t.Run("cluster", func(t *testing.T) { run(t, startCluster(t, 1, false)[0]) })
+	t.Run("cluster", func(t *testing.T) {
+		t.Parallel()
+		run(t, startCluster(t, 1, false)[0])
+	})
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) { run(t, start()) })
 }

@@ -10,6 +10,7 @@ import (
 
 // Paused scripts must not fill the worker pool, nor run after their client has left.
 func TestPausedSlowScriptsWaitLikeOtherCommands(t *testing.T) {
+	t.Parallel()
 	const slow = luaSpin + "spin(5) return redis.call('INCR', 'k')"
 	n := startNode(t, false)
 	admin := n.dial()

@@ -10,6 +10,7 @@ import (
 
 // prefetchScripts parses ahead, which must not change what the commands do.
 func TestPipelinedScriptsRunOnceAndInOrder(t *testing.T) {
+	t.Parallel()
 	const body = `return redis.call('INCR','n')`
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c, n := start().dial(), 0

@@ -51,6 +51,7 @@ func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
 
 // FLUSHALL leaves the RDB file to be written at the end of a command under the global lock.
 func TestAbandonedFlushKeepsRDB(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, true, "--busy-reply-threshold", "0", "--save", "3600 1")
 	c := n.dial()
 	c.do("SET", "k", "whole")
@@ -64,6 +65,7 @@ func TestAbandonedFlushKeepsRDB(t *testing.T) {
 }
 
 func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
+	t.Parallel()
 	n := startCluster(t, 1, false)[0]
 	c := n.dial()
 	c.do("CONFIG", "SET", "appendonly", "yes", "busy-reply-threshold", "0")

@@ -34,6 +34,7 @@ func TestBasics(t *testing.T) {
 }
 
 func TestLongArgumentsInPieces(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		long := strings.Repeat("0123456789", 300_000)
@@ -63,6 +64,7 @@ func TestProtocolErrorCloses(t *testing.T) {
 }
 
 func TestTransactions(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c, d := n.dial(), n.dial()
@@ -101,6 +103,7 @@ func TestTransactions(t *testing.T) {
 // other slots are served meanwhile, the same slot waits, and the pipeline
 // behind the long command keeps its order.
 func TestLongCommandLeavesOthersAlone(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--proto-max-bulk-len", "1gb")
 		c, same, other := n.dial(), n.dial(), n.dial()
@@ -118,6 +121,7 @@ func TestLongCommandLeavesOthersAlone(t *testing.T) {
 }
 
 func TestClientCommands(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, b := n.dial(), n.dial()
@@ -193,6 +197,7 @@ func TestPassword(t *testing.T) {
 }
 
 func TestUnreadRepliesAreBounded(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal", "1mb", "0", "0")
 		c := n.dial()
@@ -215,6 +220,7 @@ func TestUnreadRepliesAreBounded(t *testing.T) {
 
 // TestHugePipeline sends more than the reply buffers hold before it reads.
 func TestHugePipeline(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 10_000)))

@@ -20,7 +20,7 @@ func TestSlotComesBackAtOnce(t *testing.T) {
 		from, to := nodes[owner], nodes[(owner+1)%3]
 		a, b := from.dial(), to.dial()
 		fromID, toID := from.s.bus.node.View().MyID(), to.s.bus.node.View().MyID()
-		for range 5 {
+		for range repeats(2, 5) {
 			for i := range 20 {
 				words := []string{"MSET"}
 				for j := range 1000 {

@@ -13,6 +13,7 @@ import (
 // TestShutdownWaits: the end waits until replicas have everything, with writes held
 // back; it can be called off, and begun again.
 func TestShutdownWaits(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0", "--shutdown-timeout", "1000")
 		c, writer := n.dial(), n.dial()
@@ -75,6 +76,7 @@ func TestShutdownTimesOut(t *testing.T) {
 
 // TestShutdownEndsSaving: a file that is being written is given up for the last one.
 func TestShutdownEndsSaving(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("DEBUG", "POPULATE", "3000", "key", "1000"))

@@ -9,6 +9,7 @@ import (
 
 // The numbers of bytes are those of Valkey 8.1.
 func TestSlotUsageBeyondReplies(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--cluster-enabled", "yes", "--cluster-slot-stats-enabled", "yes", "--port", freePort(t), "--repl-diskless-sync-delay", "0")
 		c, other := n.dial(), n.dial()

@@ -11,6 +11,7 @@ import (
 
 // A migration of several MiB reaches the target, its replica and its AOF unchanged.
 func TestBulkSlotMigration(t *testing.T) {
+	t.Parallel()
 	nodes := startDBCluster(t, 2, 2, 2)
 	a, b, replica := nodes[0], nodes[1], nodes[2]
 	replica.expect("CLUSTER REPLICATE "+b.id, "+OK")
@@ -48,6 +49,7 @@ func TestBulkSlotMigration(t *testing.T) {
 
 // The source may have extended the TTL since its snapshot, so the target keeps a string that arrives expired.
 func TestImportKeepsExpiredString(t *testing.T) {
+	t.Parallel()
 	nodes := startDBCluster(t, 1, 1)
 	nodes[1].expect("CLUSTER SYNCSLOTS ESTABLISH "+nodes[0].id+" job 3300 3300", "+OK", "SET {b} v PXAT 1", "+OK", "PERSIST {b}", ":1")
 }

@@ -11,6 +11,7 @@ import (
 
 // TestHolds: what waits for slots that change their owner, and what does not.
 func TestHolds(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	var set slots.Set
 	set.Add(slots.Of([]byte("held")))

@@ -144,6 +144,7 @@ func wanted(form snapshot.Form, write func(b []byte) error) *wanting {
 // TestSnapshotsAreShared: who waits for the same gets the same snapshot; an error of
 // one is no error of the others.
 func TestSnapshotsAreShared(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, !haveLoops)
 	n.dial().fill()
 	gate := make(chan struct{})
@@ -188,6 +189,7 @@ func TestSnapshotsAreShared(t *testing.T) {
 
 // TestSnapshotNobodyWants: it ends when the last one has gone, and the next begins.
 func TestSnapshotNobodyWants(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, !haveLoops)
 	n.dial().fill()
 	stuck := make(chan struct{})
@@ -221,6 +223,7 @@ func TestSnapshotsEndWithTheNode(t *testing.T) {
 
 // TestBgsaveInside: of a transaction, and twice.
 func TestBgsaveInside(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()
 	c.do("SET", "a", "1")
@@ -255,6 +258,7 @@ func TestSaveRules(t *testing.T) {
 
 // TestReload: DEBUG RELOAD with all its options.
 func TestReload(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
 		c := n.dial()

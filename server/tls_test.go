@@ -119,7 +119,7 @@ func TestTLSCommands(t *testing.T) {
 			require.Equal(t, "+OK", c.do("SET", "big", value))
 			c.raw(strings.Repeat(encode("GET", "big")+"PING\r\n", 4))
 			for range 4 {
-				require.True(t, c.read() == fmt.Sprintf("$%q", value))
+				require.True(t, c.readsValue(value))
 				require.Equal(t, "+PONG", c.read())
 			}
 

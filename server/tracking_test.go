@@ -108,6 +108,7 @@ func TestTrackingExpiredFields(t *testing.T) {
 // A command that runs away from its loop: what others change meanwhile comes
 // behind its reply.
 func TestTrackingOffloaded(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	a, w := n.resp3(), n.dial()
 	a.do("CLIENT", "TRACKING", "ON")
@@ -127,6 +128,7 @@ func TestTrackingOffloaded(t *testing.T) {
 }
 
 func TestTrackingLimit(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--tracking-table-max-keys", "100")
 		a, w := n.resp3(), n.dial()
@@ -165,6 +167,7 @@ func TestTrackingLimit(t *testing.T) {
 
 // Thousands of keys over a limit that was lowered go without a command.
 func TestTrackingLimitLowered(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, false)
 	a, w := n.resp3(), n.dial()
 	a.do("CLIENT", "TRACKING", "ON")
@@ -180,6 +183,7 @@ func TestTrackingLimitLowered(t *testing.T) {
 
 // When the last client that tracks has gone, nothing is left and nothing costs.
 func TestTrackingEnds(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		w := n.dial()
@@ -230,6 +234,7 @@ func TestTrackingSlowReader(t *testing.T) {
 // Who does not want to hear about its own changes hears which keys had to go
 // for them.
 func TestTrackingEviction(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-policy", "allkeys-random")
 		a, w := n.resp3(), n.dial()
@@ -263,6 +268,7 @@ func TestTrackingEviction(t *testing.T) {
 // A client with a hundred thousand prefixes hears what it should, costs what it
 // costs, and is forgotten.
 func TestTrackingManyPrefixes(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, w := n.resp3(), n.dial()
@@ -289,6 +295,7 @@ func TestTrackingManyPrefixes(t *testing.T) {
 
 // A changed protocol or a target that goes away while messages are under way.
 func TestTrackingRedirectUnderLoad(t *testing.T) {
+	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		w := n.dial()

@@ -84,6 +84,7 @@ func TestSentinelACL(t *testing.T) {
 
 // Saving reads the ACL users under the Config's lock, and CLIENT PAUSE takes the gate.
 func TestSentinelSavesConcurrently(t *testing.T) {
+	t.Parallel()
 	onSentinel(t, func(t *testing.T, n *testNode, _ string) {
 		var clients sync.WaitGroup
 		for _, args := range [][]string{

@@ -14,6 +14,7 @@ import (
 )
 
 func TestCopyAndRename(t *testing.T) {
+	t.Parallel()
 	n := start(t)
 	want := n.fill()
 	eachKey(func(typ, key string) {
@@ -32,6 +33,7 @@ func TestCopyAndRename(t *testing.T) {
 }
 
 func TestDumpAndRestore(t *testing.T) {
+	t.Parallel()
 	from, to := start(t), start(t)
 	want := from.fill()
 	eachKey(func(_, key string) {
@@ -42,6 +44,7 @@ func TestDumpAndRestore(t *testing.T) {
 }
 
 func TestSnapshotIsPointInTime(t *testing.T) {
+	t.Parallel()
 	n := start(t)
 	want := n.fill()
 	reached, resume := n.files.pause()
@@ -66,6 +69,7 @@ func TestSnapshotIsPointInTime(t *testing.T) {
 }
 
 func TestAOFRewrite(t *testing.T) {
+	t.Parallel()
 	for _, preamble := range []string{"yes", "no"} {
 		t.Run("preamble "+preamble, func(t *testing.T) {
 			n := start(t, "--aof-use-rdb-preamble", preamble, "--appendfsync", "no")
@@ -85,6 +89,7 @@ func TestAOFRewrite(t *testing.T) {
 }
 
 func TestReplication(t *testing.T) {
+	t.Parallel()
 	primary, replica := start(t), start(t)
 	want := primary.fill()
 	replica.do("REPLICAOF", "127.0.0.1", primary.port)
@@ -140,6 +145,7 @@ func awaitMigrated(from, to *node) {
 }
 
 func TestAtomicSlotMigration(t *testing.T) {
+	t.Parallel()
 	from, to, want := twoShards(t)
 	from.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.do("CLUSTER", "MYID").Str)
 	awaitMigrated(from, to)
@@ -147,6 +153,7 @@ func TestAtomicSlotMigration(t *testing.T) {
 }
 
 func TestKeyByKeySlotMigration(t *testing.T) {
+	t.Parallel()
 	from, to, want := twoShards(t)
 	toID := to.do("CLUSTER", "MYID").Str
 	to.do("CLUSTER", "SETSLOT", slot, "IMPORTING", from.do("CLUSTER", "MYID").Str)
@@ -172,14 +179,15 @@ func TestKeyByKeySlotMigration(t *testing.T) {
 }
 
 func TestEvictionFreesEverything(t *testing.T) {
+	t.Parallel()
 	n := start(t, "--maxmemory-policy", "volatile-random")
 	empty := n.info("used_memory_dataset")
 	n.fill()
-	eachKey(func(_, key string) {
+	eachKey(func(typ, key string) {
 		if strings.HasSuffix(key, "large") {
 			size, err := strconv.Atoi(n.do("MEMORY", "USAGE", key, "SAMPLES", "0").Str)
 			require.NoError(t, err)
-			require.Greater(t, size, longElement+largeElements*len(content(0)), key)
+			require.Greater(t, size, len(longOf(typ))+largeElements*len(content(0)), key)
 		}
 	})
 	n.change()
@@ -198,6 +206,7 @@ func TestEvictionFreesEverything(t *testing.T) {
 }
 
 func TestBackupRestoreAndCompare(t *testing.T) {
+	t.Parallel()
 	// The payloads of the two sides differ in their bytes.
 	from, to := singleShard(t), singleShard(t, "--rdbcompression", "no")
 	want, dir := from.fill(), t.TempDir()

@@ -102,6 +102,14 @@ var long = func() string {
 	return string(b)
 }()
 
+// longOf returns the longest element of a type's large key. With -short, only one registered type has a streamed payload.
+func longOf(typ string) string {
+	if testing.Short() && typ != rows.Module.Name {
+		return long[:20<<10]
+	}
+	return long
+}
+
 // The keys of each type. All have the same slot.
 var sizes = []string{"small", "volatile", "large"}
 
@@ -128,7 +136,7 @@ func (n *node) fill() state {
 		for i := range largeElements {
 			commands = append(commands, s.add(large, i, content(i)))
 		}
-		commands = append(commands, s.add(large, largeElements+1, long), words{"PEXPIREAT", volatile, expireAt}, words{"PEXPIREAT", large, expireAt})
+		commands = append(commands, s.add(large, largeElements+1, longOf(typ)), words{"PEXPIREAT", volatile, expireAt}, words{"PEXPIREAT", large, expireAt})
 	}
 	n.pipeline(commands)
 	filled := n.state()

@@ -3,4 +3,5 @@
 // A package whose tests mostly wait calls Main from its TestMain, so that a plain `go test` overlaps them even on two cores.
 // A test that repeats one check with more seeds or iterations takes the number from Count. `make soak` sets SOAK=1, which selects
 // the larger numbers. Distinct scenarios never depend on Count: they run every time.
+// NoHelper makes assertions cheap in a loop that runs many thousand times.
 package testrun

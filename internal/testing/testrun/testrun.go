@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strconv"
+	"testing"
 )
 
 // Main runs the tests and exits. Unless -parallel is given, at least parallel tests may run at the same time.
@@ -33,3 +34,16 @@ func Count(usual, soak int) int {
 	}
 	return usual
 }
+
+// NoHelper returns t with a Helper method that does nothing, for assertions in hot loops.
+// Each testify assertion calls Helper, which walks the stack. A failed assertion still prints all its callers.
+func NoHelper(t testing.TB) testing.TB {
+	if _, ok := t.(noHelper); ok {
+		return t
+	}
+	return noHelper{t}
+}
+
+type noHelper struct{ testing.TB }
+
+func (noHelper) Helper() {}
