@@ -25,6 +25,7 @@ func allocatedBy(f func()) uint64 {
 
 // onEachPath is onBothPaths for a test that measures allocations.
 func onEachPath(t *testing.T, f func(t *testing.T, n *testNode), directives ...string) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // Each processor has its own pooled buffers.
 	if haveLoops {
 		t.Run("loops", func(t *testing.T) { f(t, startNode(t, false, directives...)) })
 	}
