@@ -6,6 +6,7 @@ import (
 	"net"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -64,7 +65,8 @@ func startNodeOn(t testing.TB, files vfs.FS, goroutines bool, directives ...stri
 	s, err := New(Options{Config: cfg, Log: redislog.New(redislog.Options{Level: redislog.Warning, Out: testWriter{t}}), Goroutines: goroutines, FS: files})
 	require.NoError(t, err)
 	s.Start()
-	t.Cleanup(s.Close)
+	// A parallel test keeps its cleanup functions until all tests end. OnceFunc drops the server, which each collection would scan.
+	t.Cleanup(sync.OnceFunc(s.Close))
 	return &testNode{t: t, s: s, path: path}
 }
 
