@@ -25,7 +25,7 @@
 // # Where to start
 //
 // Start with run.go, which lists and dispatches the subcommands, and then check.go. Each subcommand
-// is declared with its options, help and example in a file named after it.
+// is declared with the names of its options, its help and an example in a file named after it.
 // docs/internals/extending.md shows how to add one.
 //
 //   - options.go defines and parses all options, because they have the syntax of redis-cli. help.go

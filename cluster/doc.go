@@ -8,7 +8,7 @@
 //	     v
 //	+---------+    Ready{Save, Send, Broadcast, Peers, Meet, View, Lost, Log, Events}
 //	| Machine | ------------------------------------------------------------> driver
-//	+---------+                      Save is on disk before anything else happens
+//	+---------+                      a Save with Sync comes before all else
 //	     |
 //	     +--> *View, immutable: slots.Table, NODES, SLOTS, SHARDS, INFO
 //
@@ -21,12 +21,13 @@
 //	record.go, capability.go  what a node announces about itself; optional bus features
 //	meet.go, members.go       handshakes; merging memberships and records
 //	heartbeat.go, sync.go     heartbeats; repair after lost broadcasts
+//	data.go, node.go          what the server reports about its data; what is known about a peer
 //	detect.go                 PFAIL and FAIL
 //	quorum.go, lease.go       what a majority is; when a primary may serve
 //	state.go                  cluster_state
 //	elect.go, vote.go         the candidate's and the voter's side of an election
 //	failover_manual.go        CLUSTER FAILOVER, and the failover before a shutdown
-//	bind.go, epoch*.go        which claim wins a slot; provisional epochs cannot undo a failover
+//	bind.go, epoch*.go        which claim wins a slot; why an epoch without a vote cannot undo a failover
 //	role.go, loss.go          becoming a replica; deleting the keys of lost slots
 //	openslots*.go             importing and migrating slots, which replicas inherit
 //	replica_migration.go      moving a spare replica to a primary that has lost its own
@@ -37,12 +38,13 @@
 //	admin_*.go, view*.go      CLUSTER commands that change state, and those that read it
 //	events*.go                CLUSTER EVENTS
 //
-// Five parts have types of their own. A part sees the core, and declares each other method that it needs. Its exported
-// entry points are in api_*.go. Give a new concern such a type.
+// Five parts have types of their own. A part embeds the core. It calls Machine and the other parts only through the
+// small interfaces among its fields. Its exported entry points are in api_*.go.
+// Give a new concern such a type.
 //
-//	fixedVoters  voters*.go     the cluster document, its Raft group and the choice of voters
+//	fixedVoters  voters*.go     the cluster document, its Raft group and the choice of voters (voters_plan.go)
 //	inSyncSet    insync*.go     which replicas have every acknowledged write, and can be elected
-//	migrator     migration*.go  the transfer of ownership in an atomic slot migration
+//	migrator     migration*.go  the transfer of ownership in an atomic slot migration; migration.go has the protocol
 //	pilot        pilot*.go      commits and executes the steps that package autopilot plans
 //	sharing      shared*.go     replicates the shared settings, users and libraries
 //
@@ -61,6 +63,7 @@
 //     their versions, so they converge even if every broadcast is lost.
 //   - Owner: a primary with slots.
 //   - Voter: a node that counts for a majority: an owner or, with fixed voters, a node that the cluster document lists.
+//   - Cluster document: what fixed voters agree on with Raft (document.go).
 //   - Clear: the flag in a voter's reply that renews a lease.
 //   - History: a hash of a replication ID.
 //   - Move: an atomic slot migration. The source releases the slots (SavedGift). The target's claim is provisional
@@ -76,7 +79,7 @@
 //	                                              PFAIL-+
 //	                                                |  majority of voters reports it
 //	                                                v
-//	                                              FAIL  (cleared by Redis' rules, or by a lease)
+//	                                              FAIL  (until it answers again, see detect.go)
 //
 // # Memory and concurrency
 //

@@ -69,6 +69,7 @@
 //	                                                        |       |
 //	                                                     spiller-> file
 //
+// Each entry and each partition has a parity bit.
 // An entry is unsaved while the snapshot still needs it: its partition is marked open, and their
 // parity bits differ. Each entry reaches the emit callback once. Either the walker copies it, or a
 // writer queues a copy, the pre-image, before it changes the entry. Call [Part.Own] before changing

@@ -64,7 +64,7 @@
 // Execution:
 //
 //	dispatch.go      the order of checks, locking, and the decision to offload
-//	batch.go         the fast path for pipelines, which bypasses execute and usually place
+//	batch.go         the fast path for pipelines, which bypasses worker.execute, and usually worker.place
 //	worker.go        the fields of worker; pool.go runs offloaded commands
 //	auth.go          logins; acl_check.go checks permissions
 //	denials.go       errors such as LOADING, READONLY and MISCONF
@@ -107,6 +107,7 @@
 //     goroutine that has entered the keyspace must not wait for it.
 //  2. The gate.
 //  3. Slot locks, in ascending order.
-//  4. Short mutexes: mailbox, pause, janitor and registries. They do not nest, except that a replica
+//  4. The locks of the replication stream, the AOF and the replicas' senders; see ARCHITECTURE.md.
+//  5. Short mutexes: mailbox, pause, janitor and registries. They do not nest, except that a replica
 //     may look up its position in the stream under the mutex of a running snapshot.
 package server

@@ -21,6 +21,8 @@ var centralTypes = []struct {
 	{"server", "worker", coupling{fields: 32, functions: 350, membersPerFile: 84}},
 	{"server", "conn", coupling{fields: 64, functions: 360, membersPerFile: 45}},
 	{"cli", "session", coupling{fields: 15, functions: 100, membersPerFile: 22}},
+	{"cluster", "Machine", coupling{fields: 50, functions: 460, membersPerFile: 80}},
+	{"cluster", "core", coupling{fields: 28, functions: 760, membersPerFile: 32}},
 }
 
 // maxHostMethods limits each interface whose name ends in Host, including embedded methods. Code that
