@@ -36,7 +36,7 @@ func eachSeed(t *testing.T, f func(t *testing.T, seed uint64)) {
 	all := []uint64{first}
 	if !only {
 		all = nil
-		if first == 1 { // a run that begins later continues one that has had them
+		if os.Getenv("SEEDS") != "" { // as in the simulation step of CI
 			all = keptSeeds(t)
 		}
 		for i := range seeds() {

@@ -39,7 +39,7 @@ import (
 //	never CONDITION           from here to the end
 //
 // A line "seed 17 of TestSimulationX" keeps a seed that has found something; the comment says
-// what. That test runs it first.
+// what. That test runs it first if SEEDS is set.
 const storyFiles = "../testdata/cluster/*.story"
 
 func TestStories(t *testing.T) {

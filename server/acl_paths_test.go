@@ -46,6 +46,7 @@ func namesKeys(spec *command.Spec) bool {
 
 // TestACLCoversEveryCommandOnEveryPath denies each command by its name, and then by its keys.
 func TestACLCoversEveryCommandOnEveryPath(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	const relay = "return redis.pcall(unpack(ARGV))"
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {

@@ -280,6 +280,7 @@ func TestCommandStatsOfRefusedCalls(t *testing.T) {
 // TestTimeoutAtRunTime: CONFIG SET timeout is for connections too that wait
 // already, and 0 takes it back.
 func TestTimeoutAtRunTime(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -398,6 +399,7 @@ func TestPauseEndsByItself(t *testing.T) {
 
 // TestRatesFollowTheLoad: they rise after an idle time, and fall to zero.
 func TestRatesFollowTheLoad(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

@@ -143,6 +143,7 @@ func TestHeldRepliesAreBounded(t *testing.T) {
 }
 
 func TestMinimumOfInSyncReplicas(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
@@ -179,6 +180,7 @@ func TestEndingTheModeReleasesReplies(t *testing.T) {
 }
 
 func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))

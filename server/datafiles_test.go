@@ -110,6 +110,7 @@ func TestRestartAfterReshard(t *testing.T) {
 }
 
 func TestTargetSavesAfterReshard(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 2, "--save", "3600 1")
 	a, b := nodes[0], nodes[1]
@@ -163,6 +164,7 @@ func TestCleanupWaitsForPromotion(t *testing.T) {
 
 // Without a backlog the position would be left out, and the restarted primary would yield to any replica.
 func TestFileKeepsPositionWithoutBacklog(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	p, r := startShardPair(t, "--repl-backlog-ttl", "1")
 	p.eventually(t, "+OK", "SET", "k", "old")

@@ -43,6 +43,7 @@ func TestEvictionTime(t *testing.T) {
 }
 
 func TestEmptyPartitionsTakeNoRoomFromKeys(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	c := startNode(t, false, "--maxmemory-policy", "allkeys-lru").dial()
 	inEachDatabase := func(name string, args ...string) {
@@ -126,6 +127,7 @@ func TestPolicies(t *testing.T) {
 // TestUsedMemoryUnderWriters: many writers, pipelined and not, keep used_memory
 // within a key for each executor.
 func TestUsedMemoryUnderWriters(t *testing.T) {
+	slow(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-policy", "allkeys-lru")
 		c := n.dial()
@@ -283,6 +285,7 @@ func TestBigVictim(t *testing.T) {
 // TestMemoryBeingFreedNeverCounts: a value that is freed while a command compares
 // the memory with maxmemory must not cause an eviction.
 func TestMemoryBeingFreedNeverCounts(t *testing.T) {
+	slow(t)
 	n := startNode(t, false, "--maxmemory", "1gb")
 	c := n.dial()
 	for range 3 {

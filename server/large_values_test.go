@@ -36,6 +36,7 @@ func (c *testClient) hasValue(key, want string) bool {
 // Four requests are partly sent at all times, far enough that their buffers never shrink. The pool's
 // used and spare bytes are its resident memory.
 func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	if !haveLoops {
 		t.Skip("only event loops take query buffers from the pool")
@@ -75,6 +76,7 @@ func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
 
 // A long argument says nothing about the length of the next ones, or of the next request.
 func TestQueryBufferEvictsNoMoreThanItNeeds(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	const size = 4 << 20
 	value := largeValue(1, size)
@@ -245,6 +247,7 @@ func TestLargeGetWaitsForTheAOFWrite(t *testing.T) {
 
 // The value passes 16 MiB, where its length moves out of the entry's header.
 func TestGrowingLargeString(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	n := startNode(t, false)
 	c := n.dial()

@@ -103,6 +103,7 @@ func TestLatencyHistogram(t *testing.T) {
 // Commands of a batch that leave it, since their slot is locked or they take
 // long, count once, like those before them.
 func TestLatencyHistogramOfBrokenBatches(t *testing.T) {
+	slow(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c := n.dial()

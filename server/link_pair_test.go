@@ -37,6 +37,7 @@ func synced(t testing.TB, primary *testNode, replicas ...*testNode) {
 }
 
 func TestChainAndFailover(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, _ func(...string) *testNode) {
 		goroutines := strings.HasSuffix(t.Name(), "goroutines")

@@ -158,6 +158,7 @@ func TestMetricsProtectedMode(t *testing.T) {
 // TestMetricsDuringWork: scrapes, INFO and commands at the same time, then the
 // end of the node while scrapes come in.
 func TestMetricsDuringWork(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		port := freePort(t)

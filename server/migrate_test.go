@@ -154,6 +154,7 @@ func TestMigrateAndDemotion(t *testing.T) {
 // TestMigrateOfLongKeys: a long value that changes while it is sent is sent again, at last while
 // writers wait.
 func TestMigrateOfLongKeys(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	n := startNode(t, false)
 	to := newMoveTarget(t)
@@ -221,6 +222,7 @@ func TestMigrateOfLongKeys(t *testing.T) {
 // TestMigrateAmidChanges: whatever becomes of a long key, or of its whole database, while it is
 // read in pieces, the other side gets a sound value or none.
 func TestMigrateAmidChanges(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	n := startNode(t, false)
 	to, port := startPort(t, false)

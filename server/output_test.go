@@ -20,6 +20,7 @@ func bulkSize(n int) int { return len(fmt.Sprintf("$%d\r\n\r\n", n)) + n }
 
 // Clients such as redis-py write a whole pipeline before they read.
 func TestPipelineWrittenBeforeReading(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()

@@ -44,6 +44,7 @@ func (c *testClient) requireCutOff(what string) {
 
 // Each request asks for at least 400 MiB.
 func TestLimitsBoundAReplyWhileItIsBuilt(t *testing.T) {
+	slow(t)
 	requests := map[string]string{
 		"MGET":           encode(append([]string{"MGET"}, repeated(400, "k")...)...),
 		"offloaded MGET": encode(append([]string{"MGET"}, repeated(manyArgs+1, "k")...)...),
@@ -111,6 +112,7 @@ func TestCommandsCompleteAfterTheirReplyIsDropped(t *testing.T) {
 }
 
 func TestOutputWithinTheLimitsIsComplete(t *testing.T) {
+	slow(t)
 	onEachPath(t, func(t *testing.T, n *testNode) {
 		c := n.dial()
 		c.do("SET", "k", mebibyte)
@@ -168,6 +170,7 @@ func TestTransactionThatTurnsRepliesOnIsCompleteOrCutOff(t *testing.T) {
 
 // Each request sends 1,000 MiB to one client.
 func TestLimitsBoundTheMessagesOfOneCommand(t *testing.T) {
+	slow(t)
 	script := func(call string) []string {
 		return []string{"EVAL", "for i = 1, 1000 do redis.call(" + call + ") end", "0", mebibyte}
 	}
@@ -196,6 +199,7 @@ func TestLimitsBoundTheMessagesOfOneCommand(t *testing.T) {
 
 // Each script produces 400 MiB of messages.
 func TestMessagesForACutOffClientAreNotEncoded(t *testing.T) {
+	slow(t)
 	onEachPath(t, func(t *testing.T, n *testNode) {
 		publishToSelf := func(messages string) {
 			c := n.dial()

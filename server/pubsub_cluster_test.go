@@ -50,6 +50,7 @@ func onBothClusters(t *testing.T, f func(t *testing.T, nodes []*testNode)) {
 // TestPublishAcrossNodes: what is published on any node after SUBSCRIBE's reply
 // comes, also when the node has told the others before that it does not listen.
 func TestPublishAcrossNodes(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		publishers := []*testClient{nodes[0].dial(), nodes[1].dial(), nodes[2].dial()}

@@ -140,6 +140,7 @@ func TestConfirmationComesBeforeMessages(t *testing.T) {
 // TestPublishedBeforeSubscribingDoesNotCome: who has read PUBLISH's reply may
 // subscribe and gets nothing of it; who was subscribed gets it before the end.
 func TestPublishedBeforeSubscribingDoesNotCome(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -165,6 +166,7 @@ func TestPublishedBeforeSubscribingDoesNotCome(t *testing.T) {
 
 // TestSubscribersComeAndGo is for the race detector; at the end nothing is left.
 func TestSubscribersComeAndGo(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -229,6 +231,7 @@ func TestSlowSubscriberIsCut(t *testing.T) {
 
 // TestManyChannelsAndPatterns subscribes to more than a loop would do at once.
 func TestManyChannelsAndPatterns(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		const count, each = 20_000, 10_000 // each is more than a loop takes
@@ -308,6 +311,7 @@ func TestKilledSubscriberIsGone(t *testing.T) {
 // TestPublisherWaitsForALoopThatLags: what waits for a loop that stands still is
 // bounded, and nothing of it is lost.
 func TestPublisherWaitsForALoopThatLags(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	if !haveLoops {
 		return // every connection is served by itself
@@ -354,6 +358,7 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 // TestPublishToManyPatternsLeavesTheLoop: a message that many patterns have to be
 // compared with keeps its place among those of its client.
 func TestPublishToManyPatternsLeavesTheLoop(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	n := startNode(t, false)
 	c, p := n.dial(), n.dial()

@@ -61,6 +61,7 @@ func prolongRecovery(t *testing.T, replica *restartable) (end func()) {
 
 // A primary restarts twice from an old file, with every reason to change its data.
 func TestRecoveryKeepsNewerReplica(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	for _, appendOnly := range []string{"no", "yes"} {
 		t.Run("appendonly="+appendOnly, func(t *testing.T) {

@@ -35,6 +35,7 @@ func TestLoweredReplTimeoutReachesReplica(t *testing.T) {
 }
 
 func TestLoweredReplTimeoutReachesPrimary(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {
 		t.Run("diskless="+diskless, func(t *testing.T) {

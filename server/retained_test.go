@@ -21,6 +21,7 @@ func (n *restartable) retainedKeys(t *testing.T, appendOnly string) string {
 }
 
 func TestReplicaRetainsFilesWhenItsPrimaryReturnsEmpty(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	for _, mode := range []string{"disabled no", "disabled yes", "swapdb no", "swapdb yes"} {
 		t.Run(mode, func(t *testing.T) {

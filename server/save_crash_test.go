@@ -57,6 +57,7 @@ func (n *testNode) digestOn(t *testing.T, d vfs.FS) string {
 // TestBgsaveAndCut: whenever the power goes, dump.rdb is the one before or the new
 // one, and after the save it is the new one.
 func TestBgsaveAndCut(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	n, d := onDisk(t)
 	c := n.dial()
@@ -135,6 +136,7 @@ func receivedAndCut(t *testing.T, first string) {
 // TestSaveOnFailingDisk: SAVE and BGSAVE fail, the old file stays whole, clients are
 // served, and nothing of the failure is left when the disk works again.
 func TestSaveOnFailingDisk(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	temp := filepath.Base(snapshot.TempName(os.Getpid()))
 	for line, fault := range map[string]error{

@@ -20,6 +20,7 @@ func (n *testNode) keysAfterPowerLoss(t *testing.T, d *vfs.Disk) string {
 }
 
 func TestFlushAllIsDurableBeforeItsReply(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	const slowSave = "DEBUG POPULATE 5000;CONFIG SET rdb-key-save-delay 20000;BGSAVE;"
 	for name, tc := range map[string]struct{ commands, keys string }{

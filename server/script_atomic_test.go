@@ -14,6 +14,7 @@ import (
 // Scripts move amounts between keys that they name themselves. Readers, snapshots and the
 // AOF must always see a sum of zero. Some scripts are new and slow, so that loops move.
 func TestScriptsAreAtomicWithUndeclaredKeys(t *testing.T) {
+	slow(t)
 	const (
 		transfer = luaSpin + `local to = 'account' .. ARGV[1]
 			redis.call('EXISTS', to) redis.call('DECR', KEYS[1]) spin(ARGV[2]) redis.call('INCR', to) return 0 --`

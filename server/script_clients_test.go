@@ -12,6 +12,7 @@ import (
 
 // Tracking clients leave in the middle of scripts that move their loop, while keys are evicted.
 func TestScriptsSurviveDisconnectsAndEviction(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	const body = luaSpin + `redis.call('GET', 'a') redis.call('INCR', 'a') redis.call('SETEX', KEYS[1], 1000, ('x'):rep(500000))
 		spin(2) redis.call('INCR', 'b') return 0 --`

@@ -29,6 +29,7 @@ func (n *testNode) awaitScriptWrite() {
 }
 
 func TestEndlessScriptCausesNoFailover(t *testing.T) {
+	slow(t)
 	const nodeTimeout = 3 * time.Second // as in startCluster
 	nodes := startCluster(t, 3, false)
 	p, c, admin := nodes[0], nodes[0].dial(), nodes[0].dial()
@@ -54,6 +55,7 @@ func TestEndlessScriptCausesNoFailover(t *testing.T) {
 }
 
 func TestScriptsStayAtomicThroughSlotMigration(t *testing.T) {
+	slow(t)
 	const transfer = luaSpin + `local from = redis.call('DECR', '{b}from') spin(ARGV[1]) return from + redis.call('INCR', '{b}to')`
 	nodes := startCluster(t, 2, false)
 	var acknowledged atomic.Int64

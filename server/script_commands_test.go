@@ -41,6 +41,7 @@ func sampleCalls(spec *command.Spec) (calls [][]string) {
 
 // No command may crash, block or keep a lock, in a script or next to one in a transaction.
 func TestEveryCommandRunsWithScripts(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	run := func(t *testing.T, n *testNode) {
 		admin := n.dial()

@@ -220,6 +220,7 @@ func TestUnreadRepliesAreBounded(t *testing.T) {
 
 // TestHugePipeline sends more than the reply buffers hold before it reads.
 func TestHugePipeline(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
@@ -235,6 +236,7 @@ func TestHugePipeline(t *testing.T) {
 
 // TestWorldStoppers runs what stops the world against everything else.
 func TestWorldStoppers(t *testing.T) {
+	slow(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		rounds := repeats(50, 200)

@@ -13,6 +13,7 @@ import (
 
 // TestSlotComesBackAtOnce: a slot goes to another node with its keys still here, and is to come back while they are deleted.
 func TestSlotComesBackAtOnce(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		slot := slots.Of([]byte("k"))

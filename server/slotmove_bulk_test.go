@@ -11,6 +11,7 @@ import (
 
 // A migration of several MiB reaches the target, its replica and its AOF unchanged.
 func TestBulkSlotMigration(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	nodes := startDBCluster(t, 2, 2, 2)
 	a, b, replica := nodes[0], nodes[1], nodes[2]

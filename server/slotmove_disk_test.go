@@ -10,6 +10,7 @@ import (
 
 // A call of the state machine takes effect even if nodes.conf cannot be saved, so a migration that fails must undo it.
 func TestMigrationWorksAfterTheTargetCouldNotSave(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]

@@ -12,6 +12,7 @@ import (
 
 // Keys tagged {b} are in slot 3300 of the first node; {c} is on the second.
 func TestImportEvictsNothing(t *testing.T) {
+	slow(t)
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]
 		a, b := source.dial(), target.dial()

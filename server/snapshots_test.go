@@ -94,6 +94,7 @@ func (n *testNode) disturb(ttl string, going func() bool) (stopped *sync.WaitGro
 
 // TestSnapshotIsOfItsStart: whatever happens meanwhile.
 func TestSnapshotIsOfItsStart(t *testing.T) {
+	slow(t)
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
 		n.dial().fill()
@@ -144,6 +145,7 @@ func wanted(form snapshot.Form, write func(b []byte) error) *wanting {
 // TestSnapshotsAreShared: who waits for the same gets the same snapshot; an error of
 // one is no error of the others.
 func TestSnapshotsAreShared(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	n := startNode(t, !haveLoops)
 	n.dial().fill()

@@ -50,6 +50,7 @@ func (n *testNode) wedge(lock string) (release func()) {
 }
 
 func TestStallIsReportedUntilItEnds(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	for lock, why := range map[string]string{
 		"slot": "the lock of slot 3300 is not released",
@@ -102,6 +103,7 @@ func (quietTB) Log(...any) {}
 
 // The test is not parallel, because the commands of other nodes in the process count as work.
 func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
+	slow(t)
 	for _, lock := range []string{"slot", "gate", "pin"} {
 		t.Run(lock, func(t *testing.T) {
 			t.Parallel()
@@ -138,6 +140,7 @@ func (n *testNode) outlast(t *testing.T) {
 
 // The cases are not parallel, because the work of one would hide a mistake in another.
 func TestShutdownWaitsForWork(t *testing.T) {
+	slow(t)
 	underGate := func(n *testNode, commands ...[]string) {
 		c := n.dial()
 		for _, args := range commands {
@@ -207,6 +210,7 @@ func TestCloseOfAStalledNodeReturns(t *testing.T) {
 }
 
 func TestStalledPrimaryLosesItsSlots(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	for _, lock := range []string{"slot", "gate"} {
 		t.Run(lock, func(t *testing.T) {
@@ -229,6 +233,7 @@ func TestStalledPrimaryLosesItsSlots(t *testing.T) {
 }
 
 func TestLongWorkIsNoStall(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	for name, begin := range map[string]func(t *testing.T, n *testNode){
 		"busy script": func(t *testing.T, n *testNode) {

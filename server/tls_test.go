@@ -104,6 +104,7 @@ func numberedText(n int) string {
 }
 
 func TestTLSCommands(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startTLS(start, newCertificates(t))
@@ -134,6 +135,7 @@ func TestTLSCommands(t *testing.T) {
 }
 
 func TestTLSSlowSubscribers(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startTLS(start, newCertificates(t))
@@ -249,6 +251,7 @@ func TestTLSCertificateNamesUser(t *testing.T) {
 }
 
 func TestTLSReplicationAndFailover(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		files := newCertificates(t)

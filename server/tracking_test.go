@@ -128,6 +128,7 @@ func TestTrackingOffloaded(t *testing.T) {
 }
 
 func TestTrackingLimit(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--tracking-table-max-keys", "100")
@@ -167,6 +168,7 @@ func TestTrackingLimit(t *testing.T) {
 
 // Thousands of keys over a limit that was lowered go without a command.
 func TestTrackingLimitLowered(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	n := startNode(t, false)
 	a, w := n.resp3(), n.dial()
@@ -268,6 +270,7 @@ func TestTrackingEviction(t *testing.T) {
 // A client with a hundred thousand prefixes hears what it should, costs what it
 // costs, and is forgotten.
 func TestTrackingManyPrefixes(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

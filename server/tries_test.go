@@ -88,6 +88,7 @@ func TestScanOnLoopReplicatesExpirations(t *testing.T) {
 }
 
 func TestScanSeesStableKeysOnceDuringWrites(t *testing.T) {
+	slow(t)
 	n := startLoops(t, "2")
 	c, writer := n.dial(), n.dial()
 	const each = 3000

@@ -1,0 +1,5 @@
+//go:build integration || race
+
+package server
+
+func init() { runsSlowTests = true }
