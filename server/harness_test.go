@@ -150,3 +150,6 @@ func (c *testClient) closed() bool {
 	_, err := io.Copy(io.Discard, c.in)
 	return err == nil || !strings.Contains(err.Error(), "timeout")
 }
+
+// serves reports whether a cluster node accepts commands for its slots. The lease is published just after the table.
+func (n *testNode) serves() bool { return !n.s.table.Load().Down() && n.s.bus.node.Leased() > 0 }

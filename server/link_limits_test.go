@@ -66,7 +66,7 @@ func TestClientLimitsSpareImport(t *testing.T) {
 	source, target := start(), start(tightLimits...)
 	source.expect("CLUSTER ADDSLOTSRANGE 0 16382", "+OK")
 	target.expect("CLUSTER ADDSLOTS 16383", "+OK", fmt.Sprint("CLUSTER MEET 127.0.0.1 ", source.port, " ", source.s.bus.node.BusPort()), "+OK")
-	eventually(t, func() bool { return !source.s.table.Load().Down() && !target.s.table.Load().Down() })
+	eventually(t, func() bool { return source.serves() && target.serves() })
 
 	// This connection plays the source, so that every command arrives as it was written.
 	link := target.dial()

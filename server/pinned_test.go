@@ -43,7 +43,7 @@ func startPinnedCluster(t *testing.T, pinnedFrom ...int) (nodes []dbNode) {
 	}
 	nodes[1].expect("CLUSTER ADDSLOTSRANGE 12001 16383", "+OK")
 	for _, n := range nodes {
-		eventually(t, func() bool { return !n.s.table.Load().Down() })
+		eventually(t, func() bool { return n.serves() })
 	}
 	return nodes
 }
@@ -186,7 +186,7 @@ func TestPinningAtRestart(t *testing.T) {
 				<-n.s.Loaded()
 				n.c = n.dial()
 				n.c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-				eventually(t, func() bool { return !n.s.table.Load().Down() })
+				eventually(t, func() bool { return n.serves() })
 				awaitOpen(t, n)
 				n.expect(append(pairs, "SAVE", "+OK")...)
 			})
