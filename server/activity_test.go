@@ -54,15 +54,17 @@ func (f stuckFile) Sync() error                 { sleepWhile(&f.disk.syncs); ret
 
 // expectWork checks that an idle node shows no work, and shows it steadily after begin.
 func expectWork(t *testing.T, begin func(), seen func(activity.Work) bool) {
-	eventually(t, func() bool { return activity.Sample() == activity.Work{} })
+	// A sample interrupts a polling loop, which then runs a round and polls again. It needs time to fall asleep.
+	const pause = 25 * time.Millisecond
+	require.Eventually(t, func() bool { return activity.Sample() == activity.Work{} }, time.Minute, pause)
 	begin()
 	streak := 0 // short background work can appear in a single sample
-	eventually(t, func() bool {
+	require.Eventually(t, func() bool {
 		if streak++; !seen(activity.Sample()) {
 			streak = 0
 		}
 		return streak == 10
-	})
+	}, time.Minute, pause)
 }
 
 // The test is not parallel, because a sample sees all nodes of the process.
