@@ -104,6 +104,15 @@ func (n *testNode) ok(known int) bool {
 	return v.OK() && v.KnownNodes() == known && v.Table.Assigned() == slots.Count
 }
 
+// ownerOf returns "" for an unassigned slot. A node may learn that the old owner has become a replica before it learns of the new one.
+func (n *testNode) ownerOf(s slots.Slot) string {
+	table := n.View().Table
+	if owner := table.Owner(s); owner != slots.NoNode {
+		return table.Node(owner).ID
+	}
+	return ""
+}
+
 func (n *testNode) id() string { return n.View().MyID() }
 
 // startCluster starts n primaries that share the slots.
@@ -278,10 +287,7 @@ func TestLostSlotsAreReported(t *testing.T) {
 	set := <-lost
 	require.True(t, set.Has(5))
 	require.Equal(t, 1, set.Len())
-	eventually(t, "the table", func() bool {
-		table := from.View().Table
-		return table.Node(table.Owner(5)).ID == toID
-	})
+	eventually(t, "the table", func() bool { return from.ownerOf(5) == toID })
 }
 
 func TestSourceAddress(t *testing.T) {
@@ -553,9 +559,6 @@ func TestHold(t *testing.T) {
 	}))
 	release()
 	for _, n := range []*testNode{a, b} {
-		eventually(t, "the new owner everywhere", func() bool {
-			table := n.View().Table
-			return table.Node(table.Owner(slots.Count-1)).ID == a.id()
-		})
+		eventually(t, "the new owner everywhere", func() bool { return n.ownerOf(slots.Count-1) == a.id() })
 	}
 }
