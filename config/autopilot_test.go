@@ -1,6 +1,7 @@
 package config
 
 import (
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -22,4 +23,37 @@ func TestAutopilotDirectives(t *testing.T) {
 	require.NoError(t, err)
 	_, err = c.mayChange([]Pair{{Name: "cluster-shards"}}, true)
 	require.ErrorContains(t, err, "use CLUSTER AUTOPILOT SCALE")
+}
+
+func TestRewriteKeepsEditsForTheNextStart(t *testing.T) {
+	included := writeFile(t, "common.conf", "cluster-seeds a:1\n")
+	head := "include " + Quote(included) + "\ncluster-enabled yes\n"
+	path := writeFile(t, "redis.conf", head+"cluster-autopilot yes\ncluster-shards 3\n")
+	c := New()
+	_, err := c.Load([]string{path, "--cluster-replicas", "2"}, nil)
+	require.NoError(t, err)
+	nextStart := func(names ...string) (values []string) {
+		require.NoError(t, c.Rewrite())
+		next := New()
+		_, err := next.Load([]string{path}, nil)
+		require.NoError(t, err)
+		for _, name := range names {
+			values = append(values, next.String(name))
+		}
+		return values
+	}
+	require.ErrorContains(t, c.Set([]Pair{{"cluster-autopilot", "no"}}, true), "needs a restart")
+	require.ErrorContains(t, New().Set([]Pair{{"cluster-autopilot", "join"}}, true), "needs a restart")
+	require.NoError(t, c.Set([]Pair{{"cluster-autopilot", "observe"}}, true))
+	require.Equal(t, []string{"observe"}, nextStart("cluster-autopilot"))
+
+	require.NoError(t, os.WriteFile(included, []byte("cluster-seeds b:1\n"), 0o600))
+	require.NoError(t, os.WriteFile(path, []byte(head+"cluster-autopilot join\ncluster-databases 16\n"), 0o600))
+	for range 2 {
+		require.Equal(t, []string{"join", "16", "0", "b:1", "2"},
+			nextStart("cluster-autopilot", "cluster-databases", "cluster-shards", "cluster-seeds", "cluster-replicas"))
+	}
+
+	require.NoError(t, os.Remove(path))
+	require.Equal(t, []string{"observe", "3"}, nextStart("cluster-autopilot", "cluster-shards"))
 }

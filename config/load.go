@@ -22,6 +22,9 @@ type origin struct {
 	text   string // the trimmed line
 }
 
+// inFile reports whether the line is in the configuration file or in an included one.
+func (o origin) inFile() bool { return filepath.IsAbs(o.source) }
+
 // FileError is a line of the configuration that does not do.
 type FileError struct {
 	Source    string // a path, "stdin" or "command line"
@@ -215,6 +218,9 @@ func (l *loader) set(d *Directive, words []string, o origin) error {
 	if d.is(adds) && !slices.Contains(l.begun, d) {
 		prev, l.begun = Value{}, append(l.begun, d)
 	}
+	if d.Name == "cluster-seeds" {
+		prev = l.earlierSeeds(d, o)
+	}
 	v, err := d.read(words, prev)
 	if err != nil {
 		return err
@@ -316,6 +322,9 @@ func (l *loader) finish() error {
 		if d := byName[name]; !c.value(d).equal(d.def) && c.String("cluster-autopilot") == "no" && !c.Sentinel() {
 			return l.fail(c.origins[d.index], d.Name, wording(d.Name+" requires cluster-autopilot"))
 		}
+	}
+	if err := l.checkSecrets(); err != nil {
+		return err
 	}
 	if len(c.users) > 0 && c.value(byName["aclfile"]).str != "" {
 		return c.users[0].Fault(wording(errUsersAndFile))

@@ -37,13 +37,33 @@ func (c *Config) Rewrite() error {
 	if err := replaceFile(c.file, c.rewritten(string(old))); err != nil {
 		return Reason(err)
 	}
+	for _, d := range Directives {
+		if d.editedInFile() && c.origins[d.index].source == setAtRunTime {
+			c.origins[d.index] = origin{source: c.file}
+		}
+	}
 	return nil
+}
+
+// editedInFile reports whether operators change a directive by editing the file while the node runs. Rewrite must not undo
+// such an edit before the restart. Redis' own directives are rewritten as in Redis.
+func (d *Directive) editedInFile() bool {
+	return d.is(extension) && d.Immutable() || d.Name == "cluster-autopilot"
+}
+
+// fromFiles reports whether a directive still has the value that the files gave it, or left at its default.
+func (c *Config) fromFiles(d *Directive) bool {
+	o := c.origins[d.index]
+	return o.source == "" || o.inFile()
 }
 
 // rewritten is the new content of a file.
 func (c *Config) rewritten(old string) string {
 	p := readPage(old)
 	for _, d := range Directives {
+		if old != "" && d.editedInFile() && c.fromFiles(d) {
+			continue
+		}
 		v := c.ownValue(d)
 		if d.Name == "replicaof" && c.Bool("cluster-enabled") {
 			v = d.def // whom it follows is the cluster's business

@@ -51,7 +51,7 @@ func (d *Directive) other(t *testing.T) string {
 		return c.format(Value{num: n})
 	case enumCodec:
 		return c.format(Value{num: (d.def.num + 1) % int64(len(c.names))})
-	case textCodec:
+	case textCodec, seedsCodec:
 		return "other"
 	}
 	require.Fail(t, "no other value", d.Name)

@@ -47,13 +47,28 @@ func (c *Config) Set(pairs []Pair, loopback bool) error {
 	if err := c.checkSparseLimits(ds, staged); err != nil {
 		return err
 	}
+	if err := c.checkNewSecrets(staged); err != nil {
+		return err
+	}
+	if err := c.checkAutopilotMode(staged); err != nil {
+		return err
+	}
 	if err := c.apply(ds, staged); err != nil {
 		return err
 	}
-	if c.Sentinel() {
-		for _, d := range ds {
+	for _, d := range ds {
+		if c.Sentinel() || d.editedInFile() {
 			c.origins[d.index] = origin{source: setAtRunTime}
 		}
+	}
+	return nil
+}
+
+// checkAutopilotMode allows only changes among yes, join and observe.
+func (c *Config) checkAutopilotMode(staged map[*Directive]Value) error {
+	d := byName["cluster-autopilot"]
+	if v, ok := staged[d]; ok && v.equal(d.def) != c.value(d).equal(d.def) {
+		return &SetError{Arg: d.Name, Reason: "turning the autopilot on or off needs a restart"}
 	}
 	return nil
 }

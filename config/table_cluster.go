@@ -23,8 +23,8 @@ var clusterTable = []row{
 		extension("With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it."),
 	yesNo("cluster-witness", false).fixed().
 		extension("Makes the node a witness, which can vote but has no slots, replicas or keys."),
-	choice("cluster-autopilot", "no", "no", "yes", "join", "observe").fixed().
-		extension("With `yes`, the nodes form, repair and resize their cluster. `join` never founds a cluster, and `observe` only reports what it would do."),
+	choice("cluster-autopilot", "no", "no", "yes", "join", "observe").local().
+		extension("With `yes`, the nodes form, repair and resize their cluster. `join` never founds a cluster, and `observe` only reports what it would do. A change from or to `no` needs a restart."),
 	integer("cluster-shards", 0, 0, 16384).fixed().
 		extension("The number of shards that the autopilot starts with. With 0, an existing cluster keeps its shards and replicas, and no new one is founded."),
 	integer("cluster-replicas", 1, 0, 31).fixed().
@@ -32,7 +32,7 @@ var clusterTable = []row{
 	choice("cluster-balance", "slots", "slots", "memory", "load").fixed().
 		extension("What the autopilot spreads evenly over the shards. `clusternode cluster scale --balance` changes it."),
 	yesNo("cluster-accept-data-loss", false).fixed().
-		extension("Lets the autopilot serve the slots of an asynchronous shard again, without keys, after it has lost every copy. All nodes must set it."),
+		extension("Lets the autopilot serve the slots of an asynchronous shard again, without keys, after it has lost every copy, and replace a lost majority of the voters. All nodes must set it."),
 	integer("cluster-migration-barrier", 1, 0, maxInt32).shared(),
 	yesNo("cluster-allow-replica-migration", true).shared(),
 	integer("cluster-replica-validity-factor", 10, 0, maxInt32).alias("cluster-slave-validity-factor").shared(),
@@ -47,8 +47,8 @@ var clusterTable = []row{
 	special("cluster-listener", listenerCodec{}, Value{}).flag(manyWords | adds).fixed().
 		extension("Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses)."),
 	// For a node without a nodes.conf: whom it meets, as host:port, and which shard it joins.
-	optional("cluster-seeds").fixed().
-		extension("Nodes to meet, as one string of `host:port[@busport]` entries. Used by a node that has no `nodes.conf` or has lost contact with its cluster."),
+	special("cluster-seeds", seedsCodec{textCodec{optional: true}}, Value{}).flag(manyWords).fixed().
+		extension("Nodes to meet, as `host:port[@busport]`, separated by spaces or commas. The lines of one file add up. Used by a node that has no `nodes.conf` or has lost contact with its cluster."),
 	optional("cluster-shard-name").fixed().checked(nodeName).
 		extension("The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard that it was in before it lost its `nodes.conf`, or else the one with the fewest working replicas."),
 	optional("availability-zone").checked(zoneName).local().

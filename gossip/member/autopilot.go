@@ -17,7 +17,7 @@ var autopilotModes = map[string]cluster.AutopilotMode{
 	"no": cluster.AutopilotOff, "yes": cluster.AutopilotOn, "join": cluster.AutopilotJoin, "observe": cluster.AutopilotObserve,
 }
 
-// readAutopilot reads the directives of the autopilot, which cannot change.
+// readAutopilot reads the directives of the autopilot. Only the mode can change later, but not from or to "no".
 func (b *Member) readAutopilot() {
 	c := b.cfg
 	balance, _ := autopilot.ParseBalance(c.String("cluster-balance")) // the directive has no other values
@@ -64,6 +64,7 @@ func (b *Member) piloted() bool { return b.autopilot.Mode != cluster.AutopilotOf
 
 func (b *Member) autopilotConfig() cluster.AutopilotConfig {
 	a, c := b.autopilot, b.cfg
+	a.Mode = autopilotModes[c.String("cluster-autopilot")]
 	secret := c.String("cluster-secret") != "" && !c.Bool("cluster-secret-optional")
 	a.OpenBus = b.piloted() && b.host.PasswordRequired() && !secret && !c.Bool("tls-cluster")
 	return a
