@@ -164,14 +164,21 @@ func (fv *fixedVoters) forceVoters(pause string) error {
 	*f = forcing{}
 	fv.logf(LogWarning, "CLUSTER VOTERS FORCE gives up the guarantees of the lost voters: if they are still running, two primaries may serve a slot. "+
 		"Acknowledged writes and recent changes of the cluster document may be lost.")
+	fv.becomeOnlyVoter(pause)
+	return nil
+}
+
+// becomeOnlyVoter begins a generation without the consent of the present voters.
+func (fv *fixedVoters) becomeOnlyVoter(pause string) {
+	d := &fv.doc
 	next := document{gen: generation{min(d.gen.counter+1, maxCount), fv.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, shared: d.shared, unknown: d.unknown}
 	if p := &next.pilot; p.on {
 		p.step, p.paused = autopilot.Step{}, pause
+		p.settled = false
 	}
 	fv.start.accepted = proposal{next.gen, fv.self.id}
 	fv.host.honorUnknownLeases()
 	fv.found(next, []string{fv.self.id})
-	return nil
 }
 
 // reset is the part of CLUSTER RESET about the voters.

@@ -159,7 +159,8 @@ func (m *Machine) rawRecord(id string) []byte {
 	if n == nil {
 		return nil
 	}
-	if n.raw == nil && n.fail && n.rec.Version != (Version{}) {
+	failed := n.fail || n.pfail && m.pilot.recovering() // without the voters, no node becomes FAIL
+	if n.raw == nil && failed && n.rec.Version != (Version{}) {
 		return n.recalledRecord()
 	}
 	return n.raw

@@ -63,6 +63,7 @@ type pilot struct {
 		proposeDocument(next *document)
 		planAgain()
 		startSoon()
+		becomeOnlyVoter(pause string)
 		obstacle() string
 	}
 	sync interface {
@@ -79,6 +80,7 @@ type pilotState struct {
 	reportAt   time.Duration
 	usageSlots int // how many slots it had when usage was measured
 	seeds      seedState
+	recovery   voterRecovery
 	dismissed  bool          // an operator has removed this node since it started: see pilot_rejoin.go
 	wasReady   bool          // it has been ready since it started or joined
 	goalAt     time.Duration // when the goal last changed, or this node started
@@ -118,6 +120,7 @@ func (ap *pilot) tick() {
 	ap.announceCondition()
 	ap.endDismissal()
 	ap.tickFormation()
+	ap.tickRecovery()
 	ap.tickStep()
 	ap.reportUsage()
 	ap.describePilot(ap.pilotWaitsFor(), ap.whyNotReady())

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"clusternode/internal/autopilot"
 )
@@ -15,6 +16,7 @@ import (
 // seedState is what this node knows about cluster-seeds.
 type seedState struct {
 	known      bool
+	at         time.Duration    // when they were last resolved
 	addresses  []netip.AddrPort // with client ports
 	unresolved string
 	met        map[netip.AddrPort]string // the node that answered there
@@ -24,6 +26,7 @@ type seedState struct {
 func (ap *pilot) setSeeds(addresses []netip.AddrPort, unresolved string) {
 	s := &ap.seeds
 	s.known, s.addresses, s.unresolved = true, slices.Clone(addresses), unresolved
+	s.at = ap.now
 }
 
 // seedAnswered is called when a join has found this node or a member.
@@ -105,7 +108,7 @@ func (ap *pilot) formationObstacle() string {
 		return ap.seedObstacle()
 	case data < need:
 		return fmt.Sprintf("%d nodes to form %s: %d are present", need, (&autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas}).Size(), data)
-	case len(ap.order) < 3:
+	case len(ap.order) < minVoters:
 		return fmt.Sprintf("3 nodes, of which one may be a witness, to vote: %d are present", len(ap.order))
 	}
 	if at := slices.IndexFunc(ap.order, func(n *node) bool { return !n.rec.pilot.empty }); at >= 0 {
@@ -123,14 +126,17 @@ func (ap *pilot) seedObstacle() string {
 		return "the seed name " + s.unresolved + " to resolve"
 	}
 	for _, seed := range s.addresses {
-		there := func(n *node) bool {
-			return n.id == s.met[seed] || n.rec.Host == seed.Addr().String() && slices.Contains([]int{n.rec.Port, n.rec.TLSPort}, int(seed.Port()))
-		}
+		there := func(n *node) bool { return n.id == s.met[seed] || n.listensAt(seed) }
 		if !slices.ContainsFunc(ap.order, there) {
 			return "the seed " + seed.String() + " to answer: start it with cluster-autopilot and the same cluster-secret, or remove it from cluster-seeds"
 		}
 	}
 	return ""
+}
+
+// listensAt reports whether the node announces this address for clients.
+func (n *node) listensAt(addr netip.AddrPort) bool {
+	return n.rec.Host == addr.Addr().String() && slices.Contains([]int{n.rec.Port, n.rec.TLSPort}, int(addr.Port()))
 }
 
 func (ap *pilot) openBusText(n *node) string {

@@ -147,7 +147,7 @@ func (r *reader) pilotRecord() (p pilotRecord) {
 	return p
 }
 
-// pilotStep is the type of a kindAutopilot message. All go to the Raft group.
+// pilotStep is the type of a kindAutopilot message. All but those of pilot_recover.go go to the Raft group.
 type pilotStep byte
 
 const (
@@ -157,6 +157,9 @@ const (
 	pilotBarred                      // this voter agrees that the step with this serial can forget its node
 	pilotScale                       // goal, if the document still has this version
 	pilotPause                       // likewise; text is the reason, or "" to resume
+
+	pilotAskRecovery   // may the sender give up the voters? number is its recoveryStamp
+	pilotAgreeRecovery // it may; likewise
 )
 
 // pilotMessage is the body of kindAutopilot.
@@ -210,7 +213,7 @@ func parsePilotMessage(body []byte) (pilotMessage, error) {
 	case pilotScale:
 		o.goal = r.goal()
 		r.bad = r.bad || o.goal.Shards == 0
-	case pilotBarred:
+	case pilotBarred, pilotAskRecovery, pilotAgreeRecovery:
 	default: // left to newer releases
 		return o, nil
 	}
@@ -256,5 +259,9 @@ func (ap *pilot) takePilotMessage(from *node, o *pilotMessage) {
 		}
 	case pilotScale, pilotPause:
 		ap.stepPilotRequest(o)
+	case pilotAskRecovery:
+		ap.answerRecovery(from, o.number)
+	case pilotAgreeRecovery:
+		ap.takeAgreement(from, o.number)
 	}
 }

@@ -55,7 +55,7 @@ func (s *sim) runPilots() {
 		case a.Forgotten:
 			s.loseDisk(n)
 			s.start(n.i)
-		case a.State == "forming" || n.view.Apart():
+		case a.State == "forming" || n.view.Apart() || a.RecoversVoters:
 			s.meetSeeds(n)
 		case a.State != "observing" && a.Step.Kind == autopilot.Migrate && a.Step.Node == n.m.ID() && s.pilots.started[n.m] != a.Serial:
 			s.migrateStep(n, a)

@@ -37,6 +37,8 @@ type Autopilot struct {
 	Dismissed bool
 	// EvictsForStep reports whether this node is a cache, and the target of a migration in Step.
 	EvictsForStep bool
+	// RecoversVoters reports whether the nodes may give up the unreachable voters by themselves. SetSeeds must be called regularly meanwhile.
+	RecoversVoters bool
 }
 
 // Autopilot describes the autopilot.
@@ -47,7 +49,8 @@ func (ap *pilot) view() Autopilot {
 	a := Autopilot{
 		Goal: p.goal, Step: p.step, StepText: ap.describeStep(&p.step), Serial: p.serial, WaitsFor: ap.waitsFor, Paused: p.paused,
 		NotReady: ap.whyNotReady(), Forgotten: ap.members[ap.self.id].Forgotten, Dismissed: ap.dismissed,
-		EvictsForStep: ap.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == ap.self.id && !p.observing,
+		EvictsForStep:  ap.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == ap.self.id && !p.observing,
+		RecoversVoters: ap.recovering(),
 	}
 	ap.notReady = a.NotReady
 	switch {
@@ -95,6 +98,8 @@ func (ap *pilot) pilotWaitsFor() string {
 		return cmp.Or(ap.formationObstacle(), "node "+ap.describe(cmp.Or(ap.founder(), ap.self).id)+" to found the cluster")
 	case !p.on:
 		return cmp.Or(ap.settingsObstacle(), ap.voters.obstacle(), "the voters to start")
+	case ap.recovering():
+		return ap.recoveryWaitsFor()
 	case !ap.listsAgree((*node).reachable) || ap.doc.joint() || ap.members[ap.self.id].Forgotten:
 		return ap.voters.obstacle()
 	case p.step.Kind == autopilot.Assign:

@@ -98,7 +98,7 @@ func (fv *fixedVoters) votersWaitFor(wanted int) (why string) {
 		return fv.absentMember(func(n *node) bool { return n.id == fv.start.accepted.by })
 	case fv.members[fv.self.id].Forgotten:
 		return "this node to rejoin with CLUSTER MEET, or to be reset: it was removed from the cluster"
-	case !fv.listsAgree(anyNode):
+	case !fv.listsAgree(anyNode) && slices.ContainsFunc(fv.order, func(n *node) bool { return n.rec.abstains }):
 		return "a decision about the voters, of which a majority has lost its state. To choose new ones, run CLUSTER ACCEPTROLLBACK"
 	case !fv.listsAgree((*node).reachable):
 		return "a majority of the voters to respond: start them, or give them up with CLUSTER VOTERS FORCE"
@@ -126,7 +126,9 @@ func (fv *fixedVoters) emitVoters(old *document) {
 		}
 		slices.Sort(names)
 		text, cause = "The voters are now "+strings.Join(names, ", ")+".", fmt.Sprintf("The cluster keeps %d fixed voters.", d.wanted)
-		if d.round == 1 {
+		if d.round == 1 && fv.piloted() { // FORCE would have paused the autopilot
+			cause = "A majority of the previous voters lost its state."
+		} else if d.round == 1 {
 			cause = "CLUSTER VOTERS FORCE gave up the previous voters."
 		}
 	}

@@ -157,6 +157,8 @@ func (fv *fixedVoters) logVoters(old *document) {
 	}
 	list := strings.Join(names, ", ")
 	switch {
+	case d.gen != old.gen && old.active() && fv.piloted():
+		fv.logf(LogWarning, "The lost voters have been replaced with %s", list)
 	case d.gen != old.gen && old.active() && d.active():
 		fv.logf(LogWarning, "CLUSTER VOTERS FORCE has replaced the voters with %s", list)
 	case d.phase == phaseOn:

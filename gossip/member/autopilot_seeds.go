@@ -28,7 +28,7 @@ type seedAddress struct {
 	busPorts []int
 }
 
-// gather meets every address of cluster-seeds while the node has no cluster or is apart from it.
+// gather meets every address of cluster-seeds while the node has no cluster, is apart from it, or recovers its voters.
 func (b *Member) gather() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -41,7 +41,7 @@ func (b *Member) gather() {
 		pause := joinEvery
 		v := b.node.View()
 		a := v.Autopilot()
-		if forming := a.State == "forming"; !a.Forgotten && !a.Dismissed && (forming || v.Apart()) {
+		if forming := a.State == "forming"; !a.Forgotten && !a.Dismissed && (forming || v.Apart() || a.RecoversVoters) {
 			b.meetSeeds(ctx, seeds, invalid)
 			if rounds++; forming || rounds < eagerRounds {
 				pause = gatherEvery
