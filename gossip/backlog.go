@@ -48,6 +48,7 @@ func (d *driver) advance() {
 		d.show(v)
 		d.pubsub.setTargets(d.peers, v)
 	})
+	d.opening.Store(0)
 	if ended {
 		d.backlog = nil
 	}

@@ -50,6 +50,7 @@ type driver struct {
 	loop    sync.WaitGroup
 	once    sync.Once
 
+	opening atomic.Int64 // when a view with cluster_state:ok was published whose lease is yet to follow, or 0
 	view    atomic.Pointer[cluster.View]
 	carrier atomic.Pointer[members] // the current memberlist
 

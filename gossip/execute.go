@@ -77,9 +77,13 @@ func (d *driver) publish(v *cluster.View) {
 		d.show(v)
 	}
 	d.machine.Published()
+	d.opening.Store(0)
 }
 
 func (d *driver) show(v *cluster.View) {
+	if was := d.view.Load(); was != nil && !was.OK() && v.OK() {
+		d.opening.Store(int64(clock()))
+	}
 	d.view.Store(v)
 	if d.cfg.Published != nil {
 		d.cfg.Published(v)

@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/cluster"
+	"clusternode/slots"
 )
 
 // A link that has closed is dialled again before the node timeout ends, by either side.
@@ -37,4 +40,29 @@ func TestAwaitLease(t *testing.T) {
 	n.d.mesh.setDeadAfter(time.Second)
 	n.d.lease.Store(int64(clock()))
 	require.False(t, n.AwaitLease())
+}
+
+// A view is published before its lease. A command that arrives in between must not get CLUSTERDOWN.
+func TestAwaitLeaseOfNewView(t *testing.T) {
+	t.Parallel()
+	var node atomic.Pointer[Node]
+	leased := make(chan bool, 1)
+	a := startNode(t, "a", func(c *Config) {
+		c.Published = func(v *cluster.View) {
+			if n := node.Load(); v.OK() && node.Swap(nil) != nil {
+				go func() {
+					n.AwaitLease()
+					leased <- n.Leased() > 0
+				}()
+				time.Sleep(20 * time.Millisecond)
+			}
+		}
+	})
+	node.Store(a.Node)
+	b := startNode(t, "b")
+	a.own(0, 0)
+	b.own(1, slots.Count-1)
+	b.meet(a)
+	allOK(t, []*testNode{a, b})
+	require.True(t, <-leased)
 }

@@ -25,11 +25,10 @@ func (w *worker) fence() {
 // read, and replies before they leave.
 func (w *worker) leases() bool {
 	if w.last >= w.lease.until {
-		w.fence() // there may be news
-		if w.last >= w.lease.until && w.s.bus.node.AwaitLease() {
+		if w.s.bus != nil && w.s.bus.node.AwaitLease() {
 			w.tick() // waiting is not the command's time
-			w.fence()
 		}
+		w.fence() // there may be news
 	}
 	return w.last < w.lease.until
 }
