@@ -3,7 +3,7 @@
 //
 // Most of the work is in the packages under internal/admin. There, client connects to a node and
 // recovers from lost connections, and topology reads, checks and forms a cluster. backup, compare,
-// configure, datasync, monitor, rolling and scale implement the long-running subcommands.
+// configure, datasync, monitor, rolling, rotate and scale implement the larger subcommands.
 //
 // # Terms
 //

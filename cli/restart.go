@@ -50,7 +50,7 @@ func runRestart(s *session) (any, error) {
 	if err != nil {
 		return nil, topology.Usagef("--exec: %v", err)
 	}
-	o := rolling.Options{Command: command, Timeout: 10 * time.Minute, Force: s.o.force, Output: s.stderr, Progress: func(text string) { s.out.sayf("%s", text) }}
+	o := rolling.Options{Command: command, Timeout: 10 * time.Minute, Force: s.o.force, Output: s.std.Err, Progress: func(text string) { s.out.sayf("%s", text) }}
 	if s.given("timeout") {
 		o.Timeout = s.o.timeout
 	}

@@ -49,7 +49,7 @@ func (v *subcommand) option(name string) option {
 }
 
 // subcommands in the order of help.
-var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &callSubcommand, &configureSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &importSubcommand, &compareSubcommand, &syncSubcommand, &backupSubcommand, &restoreSubcommand, &failoverSubcommand, &votersSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &setTimeoutSubcommand}
+var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &callSubcommand, &configureSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &importSubcommand, &compareSubcommand, &syncSubcommand, &backupSubcommand, &restoreSubcommand, &failoverSubcommand, &votersSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &rotatePasswordSubcommand, &rotateSecretSubcommand, &setTimeoutSubcommand}
 
 // Streams are what a subcommand reads and prints to.
 type Streams struct {
@@ -67,7 +67,7 @@ type session struct {
 	in   *bufio.Reader
 	out  *printer
 
-	stderr io.Writer // unfiltered, for a command of the user
+	std Streams // unfiltered; subcommands read from in and print to out
 
 	retries  *client.RetryPolicy
 	asked    bool                 // it has waited for an answer, so what it read before may be outdated
@@ -101,14 +101,14 @@ func Run(ctx context.Context, args []string, std Streams) int {
 		fmt.Fprint(std.Err, cmdhelp.Text(Command(nil)))
 		return exitUsage
 	}
-	s := &session{o: o, used: used, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), stderr: std.Err, settings: topology.NewSettingLog(std.Getenv)}
+	s := &session{o: o, used: used, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), std: std, settings: topology.NewSettingLog(std.Getenv)}
 	defer s.settings.Close()
 	s.retries = &client.RetryPolicy{}
 	if !slices.Contains(reporting, v.name) {
 		s.retries = &client.RetryPolicy{Wait: client.LongWait, Interrupt: ctx.Done(), Notify: s.out.waiting}
 	}
 	s.Ctx, s.Flags, s.Note = client.WithRetries(ctx, s.retries), connectionFlags(o, std.Getenv), s.out.sayf
-	return s.perform(v, std.In)
+	return s.perform(v)
 }
 
 // given reports whether the command line has an option.
@@ -117,12 +117,12 @@ func (s *session) given(name string) bool { return slices.Contains(s.used, findO
 // reporting are the subcommands that show a temporary error reply, and do not wait for it to pass.
 var reporting = []string{"check", "info", "watch", "events", "call"}
 
-func (s *session) perform(v *subcommand, stdin io.Reader) int {
+func (s *session) perform(v *subcommand) int {
 	var result any
 	secure, err := s.o.tls.config()
 	s.o.who.TLS, s.o.fromWho.TLS = secure, secure
 	if err == nil {
-		err = s.askPasswords(stdin)
+		err = s.askPasswords()
 	}
 	if err == nil {
 		s.Who = s.o.who
@@ -167,7 +167,7 @@ func findSubcommand(name string, args []string, used []*option, help bool) (*sub
 	return v, nil
 }
 
-func (s *session) askPasswords(stdin io.Reader) error {
+func (s *session) askPasswords() (err error) {
 	ofTarget := ""
 	if s.o.fromAskPass {
 		ofTarget = " of the target"
@@ -180,19 +180,26 @@ func (s *session) askPasswords(stdin io.Reader) error {
 		if !p.wanted {
 			continue
 		}
-		restore, err := hideInput(stdin)
-		if err != nil {
+		if p.who.Password, err = s.askHidden("Password" + p.of); err != nil {
 			return err
 		}
-		s.out.prompt("Password" + p.of + ": ")
-		text, err := s.readLine()
-		restore()
-		if err != nil && text == "" {
-			return topology.Usagef("cannot read the password%s from standard input", p.of)
-		}
-		p.who.Password = strings.TrimRight(text, "\r\n")
 	}
 	return nil
+}
+
+// askHidden reads a line without echo.
+func (s *session) askHidden(label string) (string, error) {
+	restore, err := hideInput(s.std.In)
+	if err != nil {
+		return "", err
+	}
+	defer restore()
+	s.out.prompt(label + ": ")
+	text, err := s.readLine()
+	if err != nil && text == "" {
+		return "", topology.Usagef("cannot read the %s from standard input", strings.ToLower(label[:1])+label[1:])
+	}
+	return strings.TrimRight(text, "\r\n"), nil
 }
 
 // readLine reads a line of the input, unless an interrupt comes first.

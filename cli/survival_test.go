@@ -4,6 +4,8 @@ package cli
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -66,8 +68,10 @@ func TestSubcommandsSurvive(t *testing.T) {
 				cluster.do(nodes[1], "CLUSTER", "SETSLOT", slot, "IMPORTING", n.ID)
 				cluster.do(nodes[0], "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
 			}
-			expand := strings.NewReplacer("$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
-			covered := map[string]bool{"scale": true} // TestScale has a cluster with the autopilot
+			secret := filepath.Join(t.TempDir(), "secret")
+			require.NoError(t, os.WriteFile(secret, []byte("fedcba9876543210fedcba9876543210"), 0o600))
+			expand := strings.NewReplacer("$secret", secret, "$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
+			covered := map[string]bool{"scale": true, "rotate-password": true} // Their own tests have the autopilot and a password.
 			for _, step := range []struct {
 				before func()
 				line   string
@@ -93,6 +97,8 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{nil, "restart $0 --exec {port} --force --dry-run", "(primary)"},
 				{nil, "voters $0 set 3", "Fixed voters are on"},
 				{nil, "configure $0 SETTING", "hz"},
+				{nil, "rotate-secret $0 --new-file $secret --no-save", "was added"},
+				{nil, "rotate-secret $0 --new-file $secret --no-save --finish", "has finished"},
 				{nil, "autopilot status $0", "is off"},
 				{nil, "del-node $0 $2", "was removed"},
 				{nil, "compare $single $0", fmt.Sprint("No differences in ", keys, " keys")},

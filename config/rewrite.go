@@ -68,6 +68,9 @@ func (c *Config) rewritten(old string) string {
 		if d.Name == "replicaof" && c.Bool("cluster-enabled") {
 			v = d.def // whom it follows is the cluster's business
 		}
+		if d.flags&sensitive != 0 { // An included file must not bring back a rotated secret.
+			p.dropBeforeInclude(d)
+		}
 		p.replace(d, d.codec.lines(d.Name, v, d.def))
 	}
 	c.rewriteUsers(p)
@@ -132,6 +135,15 @@ func (p *page) replace(d *Directive, lines []line) {
 	for _, i := range at {
 		p.gone[i] = true
 	}
+}
+
+// dropBeforeInclude removes the lines of a directive that an included file could override.
+func (p *page) dropBeforeInclude(d *Directive) {
+	at := p.at[d]
+	for ; len(at) > 0 && at[0] < p.lastInclude; at = at[1:] {
+		p.gone[at[0]] = true
+	}
+	p.at[d] = at
 }
 
 func (p *page) add(line string) {

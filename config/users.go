@@ -77,11 +77,7 @@ func (c *Config) rewriteUsers(p *page) {
 		}
 		lines = append(lines, line{strings.Join(words, " "), true})
 	}
-	at := p.at[userLines]
-	for ; len(at) > 0 && at[0] < p.lastInclude; at = at[1:] {
-		p.gone[at[0]] = true
-	}
-	p.at[userLines] = at
+	p.dropBeforeInclude(userLines)
 	p.replace(userLines, lines)
 }
 
