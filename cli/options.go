@@ -66,6 +66,7 @@ type options struct {
 	noWait, waitToShrink bool
 
 	exec string
+	skip []string
 
 	rotate rotateOptions
 }
@@ -199,6 +200,10 @@ var optionTable = []option{
 	{[]string{"no-shared"}, "", "leave out the shared settings and users", flagTo(func(o *options) *bool { return &o.noShared })},
 	{[]string{"reset"}, "", "give the other shared settings their default values", flagTo(func(o *options) *bool { return &o.reset })},
 	{[]string{"exec"}, "COMMAND", "shell command that restarts one node", textTo(func(o *options) *string { return &o.exec })},
+	{[]string{"skip"}, "NODE,...", "leave out these nodes, to continue a run that stopped", func(o *options, v string) error {
+		o.skip = append(o.skip, strings.Split(v, ",")...)
+		return nil
+	}},
 	{[]string{"new-file"}, "FILE", "read the new value from this file; - is standard input", textTo(func(o *options) *string { return &o.rotate.file })},
 	{[]string{"finish"}, "", "switch to the new value and remove the old one", flagTo(func(o *options) *bool { return &o.rotate.finish })},
 	{[]string{"no-save"}, "", "do not write the nodes' files; print what to save there", flagTo(func(o *options) *bool { return &o.rotate.noSave })},

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/rolling"
@@ -24,10 +25,11 @@ and _ : . -
 
 The next node follows when the node runs a new process and the cluster is
 healthy: all nodes agree, replicas are synchronized and in sync, and all voters
-are reachable. The first failure stops the run. The autopilot is not needed.`,
+are reachable. The autopilot is not needed. The first failure stops the run, and
+the error has the --skip option that continues it.`,
 	example: "clusternode cluster restart 10.0.0.1:7000 \\\n" +
 		"    --exec 'ssh {host} sudo systemctl restart clusternode'",
-	options: []string{"exec", "dry-run", "timeout", "force", "yes"},
+	options: []string{"exec", "skip", "dry-run", "timeout", "force", "yes"},
 	means: map[string][2]string{
 		"timeout": {"MILLISECONDS", "limit of each command and each wait (default 600000)"},
 		"force":   {"", "accept an outage, as for a primary without a replica"},
@@ -50,7 +52,7 @@ func runRestart(s *session) (any, error) {
 	if err != nil {
 		return nil, topology.Usagef("--exec: %v", err)
 	}
-	o := rolling.Options{Command: command, Timeout: 10 * time.Minute, Force: s.o.force, Output: s.std.Err, Progress: func(text string) { s.out.sayf("%s", text) }}
+	o := rolling.Options{Command: command, Timeout: 10 * time.Minute, Force: s.o.force, Skip: s.o.skip, Output: s.std.Err, Progress: func(text string) { s.out.sayf("%s", text) }}
 	if s.given("timeout") {
 		o.Timeout = s.o.timeout
 	}
@@ -58,28 +60,32 @@ func runRestart(s *session) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, n := range r.Nodes {
+	pending := r.Pending()
+	for _, n := range pending {
 		s.out.sayf("%s (%s):\n%s%s", n.Address, n.Role, topology.CommandIndent, n.Command)
 	}
 	result := restartResult{Nodes: r.Nodes, DryRun: s.o.dryRun}
 	if s.o.dryRun {
 		return result, nil
 	}
-	if err := s.confirm(fmt.Sprintf("Restart %s in this order?", errtext.Count(len(r.Nodes), "node"))); err != nil {
+	if err := s.confirm(fmt.Sprintf("Restart %s in this order?", errtext.Count(len(pending), "node"))); err != nil {
 		return nil, err
 	}
 	at, err := r.Run()
 	if err == nil {
-		s.out.okf("Restarted %s. The cluster is healthy.", errtext.Count(len(r.Nodes), "node"))
+		s.out.okf("Restarted %s. The cluster is healthy.", errtext.Count(len(pending), "node"))
 		return result, nil
 	}
-	done := 0
+	err = fmt.Errorf("stopped at %s, with %d of %d nodes restarted: %w", at.Address, len(pending)-len(r.Pending()), len(pending), err)
+	var done []string
 	for _, n := range r.Nodes {
-		if n.Restarted {
-			done++
+		if n.Skipped || n.Restarted && n != at { // The last restart may have caused the failure.
+			done = append(done, topology.ShortID(n.ID))
 		}
 	}
-	err = fmt.Errorf("stopped at %s, with %d of %d nodes restarted: %w", at.Address, done, len(r.Nodes), err)
+	if len(done) > 0 {
+		err = fmt.Errorf("%w\nTo continue, remove the cause and repeat the command with:\n%s--skip %s", err, topology.CommandIndent, strings.Join(done, ","))
+	}
 	result.StoppedAt, result.Error = at.ID, safetext.HideCredentials(err.Error())
 	return result, err
 }

@@ -20,6 +20,9 @@ const (
 // blocking are the warnings with which the cluster cannot spare a node.
 var blocking = []health.Kind{health.Syncing, health.NotInSync, health.Resharding, health.Unchecked}
 
+// ofReplication are the findings that a replica causes while its primary refuses it.
+var ofReplication = []health.Kind{health.LinkDown, health.Syncing, health.NotInSync, health.Lagging, health.TooFewReplicas, health.Durability}
+
 // finalError ends a wait at once.
 type finalError struct{ error }
 
@@ -68,12 +71,20 @@ func (r *Restart) look() (v *topology.View, err error) {
 	return nil, err
 }
 
-// healthy says why the cluster cannot spare a node now.
-func healthy(v *topology.View) error {
+// healthy says why the cluster cannot spare the next node now. next is nil after the last one.
+func healthy(v *topology.View, next *Node) error {
+	// Only its restart can repair such a replica, and its shard loses nothing by that.
+	refused := next != nil && slices.ContainsFunc(v.Nodes, func(n *topology.Node) bool { return n.ID == next.ID && lacksDatabases(v, n) })
+	expected := func(p topology.Problem) bool {
+		if p.Kind == health.PinningDiffers { // The pinned databases stay closed until all nodes agree.
+			return next != nil
+		}
+		return refused && slices.Contains(ofReplication, p.Kind)
+	}
 	problems, warnings := v.Diagnose(false, &topology.SlotDoubts{})
 	lost, _ := v.VoterProblems()
 	warnings = slices.DeleteFunc(warnings, func(p topology.Problem) bool { return !slices.Contains(blocking, p.Kind) })
-	if found := slices.Concat(problems, lost, warnings); len(found) > 0 {
+	if found := slices.DeleteFunc(slices.Concat(problems, lost, warnings), expected); len(found) > 0 {
 		return errors.New(found[0].Text)
 	}
 	if err := v.Unsettled(); err != nil {
@@ -86,7 +97,7 @@ func healthy(v *topology.View) error {
 		if s := n.Voters; s.Fixed() && (s.State != "on" || s.Reachable < len(s.IDs)) {
 			return fmt.Errorf("%s reaches %d of %d voters, whose state is %s", n.Addr, s.Reachable, len(s.IDs), s.State)
 		}
-		if err := replicated(v, n); err != nil {
+		if err := replicated(v, n); err != nil && !refused {
 			return err
 		}
 	}

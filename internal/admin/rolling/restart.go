@@ -33,6 +33,7 @@ type Options struct {
 	Command  Template
 	Timeout  time.Duration // for each command, failover and wait
 	Force    bool          // also restart nodes without which the cluster does not serve
+	Skip     []string      // IDs, ID prefixes or addresses of nodes that need no restart
 	Output   io.Writer     // gets what the command prints
 	Progress func(text string)
 }
@@ -45,10 +46,12 @@ type Node struct {
 	Role       string `json:"role"` // at the start: replica, witness, empty or primary
 	Command    string `json:"command"`
 	Restarted  bool   `json:"restarted"`
+	Skipped    bool   `json:"skipped,omitempty"`
 	FailedOver bool   `json:"failed_over"`
 	Version    string `json:"version,omitempty"` // after the restart
 
 	host, port, runID string
+	urgent            bool // it cannot replicate until it restarts
 }
 
 // Restart is a planned rolling restart.
@@ -57,6 +60,7 @@ type Restart struct {
 
 	access    topology.Access
 	o         Options
+	skipped   []string // node IDs
 	addresses []string // to read the cluster from
 }
 
@@ -72,11 +76,18 @@ func Plan(s *topology.Access, addr string, o Options) (*Restart, error) {
 		r.addresses, r.Nodes = append(r.addresses, n.Addr), append(r.Nodes, &Node{ID: n.ID})
 	}
 	first.Close()
+	for _, name := range o.Skip {
+		n, err := s.Find(first, name)
+		if err != nil {
+			return nil, err
+		}
+		r.skipped = append(r.skipped, n.ID)
+	}
 	v, err := r.await(min(firstLimit, o.Timeout), func(v *topology.View) error {
-		if err := healthy(v); err != nil {
+		if err := r.describe(v); err != nil {
 			return err
 		}
-		return r.describe(v)
+		return healthy(v, r.next())
 	})
 	if err != nil {
 		return nil, fmt.Errorf("nothing was restarted, because the cluster is not healthy: %w", err)
@@ -93,7 +104,7 @@ func Plan(s *topology.Access, addr string, o Options) (*Restart, error) {
 		commands[n.Command] = n
 	}
 	for _, n := range v.Alive() {
-		if err := r.checkSpared(v, n); err != nil {
+		if err := r.checkSpared(v, n); err != nil && !r.node(n.ID).Skipped {
 			return nil, err
 		}
 	}
@@ -111,6 +122,8 @@ func (r *Restart) describe(v *topology.View) error {
 		if node.runID == "" {
 			return finalError{fmt.Errorf("%s reports no run_id, so its restart could not be verified", n.Addr)}
 		}
+		node.Skipped = slices.Contains(r.skipped, n.ID)
+		node.urgent = lacksDatabases(v, n)
 		reached, _, _ := net.SplitHostPort(n.Addr)
 		node.host = cmp.Or(n.Host, reached)
 		if node.Name, err = n.Name(); err != nil {
@@ -118,13 +131,20 @@ func (r *Restart) describe(v *topology.View) error {
 		}
 		nodes = append(nodes, node)
 	}
-	slices.SortStableFunc(nodes, func(a, b *Node) int { return slices.Index(roles, a.Role) - slices.Index(roles, b.Role) })
+	slices.SortStableFunc(nodes, func(a, b *Node) int { return a.rank() - b.rank() })
 	r.Nodes = nodes
 	return nil
 }
 
 // roles are in the order of their restarts.
 var roles = []string{"replica", "witness", "empty", "primary"}
+
+func (n *Node) rank() int {
+	if n.urgent {
+		return -1
+	}
+	return slices.Index(roles, n.Role)
+}
 
 func roleOf(n *topology.Node) string {
 	switch {
@@ -170,10 +190,24 @@ func (r *Restart) node(id string) *Node {
 	return nil
 }
 
+// Pending returns the nodes that still have to restart, in their order.
+func (r *Restart) Pending() []*Node {
+	return slices.DeleteFunc(slices.Clone(r.Nodes), func(n *Node) bool { return n.Skipped || n.Restarted })
+}
+
+// next returns the first of them, or nil.
+func (r *Restart) next() *Node {
+	if pending := r.Pending(); len(pending) > 0 {
+		return pending[0]
+	}
+	return nil
+}
+
 // Run restarts the nodes. It stops at the first failure, and returns the node that it was working on.
 func (r *Restart) Run() (stoppedAt *Node, err error) {
-	for i, n := range r.Nodes {
-		r.o.Progress(fmt.Sprintf("[%d/%d] %s", i+1, len(r.Nodes), n.Address))
+	pending := r.Pending()
+	for i, n := range pending {
+		r.o.Progress(fmt.Sprintf("[%d/%d] %s", i+1, len(pending), n.Address))
 		if err := r.restart(n); err != nil {
 			return n, err
 		}
@@ -200,7 +234,10 @@ func (r *Restart) restart(n *Node) error {
 		if err := r.verify(v, n, time.Since(returned) > stopLimit); err != nil {
 			return err
 		}
-		return healthy(v)
+		if err := checkDatabases(v, n, r.next() == nil); err != nil {
+			return err
+		}
+		return healthy(v, r.next())
 	})
 	if err != nil {
 		return err
@@ -213,7 +250,7 @@ func (r *Restart) restart(n *Node) error {
 // demote returns when the cluster is healthy and does not depend on a node.
 func (r *Restart) demote(n *Node) error {
 	for failovers := 0; ; failovers++ {
-		v, err := r.await(r.o.Timeout, healthy)
+		v, err := r.await(r.o.Timeout, func(v *topology.View) error { return healthy(v, n) })
 		if err != nil {
 			return err
 		}
