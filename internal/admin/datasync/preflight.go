@@ -120,7 +120,7 @@ func (y *Syncer) checkMemory(sources, targets []syncNode) error {
 				"raise maxmemory until the sync has ended, or add shards", target.Addr, ByteSize(need), ByteSize(limit))
 		}
 		if memory := client.InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
-			y.report.Warning(fmt.Sprintf("%s needs about %s for its slots, but its host has %s.", target.Addr, ByteSize(need), ByteSize(memory)))
+			y.report.Warning(fmt.Sprintf("%s needs about %s for its slots, but its host or container has %s.", target.Addr, ByteSize(need), ByteSize(memory)))
 		}
 	}
 	return nil

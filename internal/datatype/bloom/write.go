@@ -2,7 +2,6 @@ package bloom
 
 import (
 	"errors"
-	"sync"
 
 	"clusternode/command"
 	"clusternode/internal/datatype"
@@ -25,8 +24,8 @@ var (
 	errSystemMemory error = errtext.Wording("OOM the Bloom filter would be larger than the system memory")
 )
 
-// systemMemory is 0 if it is unknown.
-var systemMemory = sync.OnceValue(osproc.SystemMemory)
+// smallFilter is the size up to which the system memory is not checked, which saves a system call.
+const smallFilter = 1 << 20
 
 // fail replies an error. One that has no wording of its own comes from the arena.
 func fail(c *command.Ctx, err error) {
@@ -44,7 +43,7 @@ func checkMemory(c *command.Ctx, size uint64) error {
 	case c.C.Has(command.ClientPrimary):
 	case exceeds(c.Env.Settings.MaxMemory.Load()):
 		return errMaxMemory
-	case exceeds(systemMemory()):
+	case size > smallFilter && exceeds(osproc.SystemMemory()):
 		return errSystemMemory
 	}
 	return nil

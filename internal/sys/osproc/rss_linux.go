@@ -9,13 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SystemMemory is the size of the machine's memory in bytes, 0 if unknown.
+// SystemMemory is the size of the machine's memory in bytes, or the cgroup's limit if that is lower. It is 0 if unknown.
 func SystemMemory() int64 {
 	var info unix.Sysinfo_t
 	if unix.Sysinfo(&info) != nil {
 		return 0
 	}
-	return int64(uint64(info.Totalram) * uint64(info.Unit))
+	return min(int64(uint64(info.Totalram)*uint64(info.Unit)), cgroupMemory())
 }
 
 // statm is /proc/self/statm once it has been opened, which costs several times more than reading it.

@@ -1,0 +1,46 @@
+package osproc
+
+import (
+	"math"
+	"testing"
+	"testing/fstest"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestCgroupMemoryLimit(t *testing.T) {
+	const (
+		none = math.MaxInt64
+		v2   = "30 20 0:26 / /v2 rw shared:4 - cgroup2 cgroup2 rw\n"
+		v1   = "31 20 0:27 / /cpu rw - cgroup cgroup rw,cpu\n32 20 0:28 / /v1 rw - cgroup cgroup rw,memory\n"
+		part = `32 20 0:28 /docker/a\134x2db /v1/a rw - cgroup cgroup rw,blkio,memory`
+	)
+	root := fstest.MapFS{}
+	write := func(name, text string) { root[name] = &fstest.MapFile{Data: []byte(text + "\n")} }
+	for name, text := range map[string]string{
+		"v2/a/memory.max": "2000", "v2/a/low/memory.max": "1000", "v2/a/free/memory.max": "max", "v2/free/memory.max": "max",
+		"v1/memory.limit_in_bytes": "9223372036854771712", "v1/a/memory.limit_in_bytes": "3000", "cpu/a/memory.limit_in_bytes": "1",
+	} {
+		write(name, text)
+	}
+	for _, c := range []struct {
+		name, cgroup, mounts string
+		want                 int64
+	}{
+		{"v2", "0::/a/low", v2, 1000},
+		{"limit of an ancestor", "0::/a/free", v2, 2000},
+		{"no limit", "0::/free", v2, none},
+		{"namespace", "0::/", "30 20 0:26 / /v2/a ro - cgroup2 cgroup rw", 2000},
+		{"outside the namespace", "0::/../a", v2, none},
+		{"v1 beside v2", "4:memory:/a\n1:cpu:/\n0::/a", v2 + v1, 3000},
+		{"subtree", `4:blkio,memory:/docker/a\x2db`, part, 3000},
+		{"other subtree", `4:blkio,memory:/docker/a\x2dbc`, part, none},
+		{"not mounted", "4:memory:/a", v2, none},
+		{"malformed", "0::/a\n:", " - cgroup2", none},
+		{"no cgroups", "", "", none},
+	} {
+		write("proc/self/cgroup", c.cgroup)
+		write("proc/self/mountinfo", c.mounts)
+		require.Equal(t, c.want, lowestLimit(root, memoryLimitFiles(root)), c.name)
+	}
+}
