@@ -23,13 +23,17 @@ given. If a directive is invalid or cannot be shared, nothing is changed.
 
 It needs fixed voters and an authenticated cluster bus. See docs/shared.md.`,
 	example: "clusternode cluster configure 10.0.0.1:7000 'maxmemory 4gb' 'save 900 1'",
-	options: []string{"reset", "dry-run", "timeout", "yes"},
+	options: []string{"reset", "unset", "installed-marker", "dry-run", "timeout", "yes"},
 	means:   map[string][2]string{"timeout": {"MILLISECONDS", "wait this long for a new cluster to form (default: no wait)"}},
 	run:     runConfigure,
 }
 
 func runConfigure(s *session) (any, error) {
 	wanted, err := configure.Parse(s.args[1:])
+	if err != nil {
+		return nil, topology.Usagef("%v", err)
+	}
+	unset, err := configure.ParseUnset(s.o.unset, wanted)
 	if err != nil {
 		return nil, topology.Usagef("%v", err)
 	}
@@ -42,7 +46,7 @@ func runConfigure(s *session) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
-	plan, err := configure.NewPlan(v, wanted, s.o.reset)
+	plan, err := configure.NewPlan(v, wanted, s.o.reset, unset)
 	if err != nil {
 		return nil, err
 	}

@@ -43,6 +43,7 @@ type options struct {
 	pipeline  int           // keys in one MIGRATE
 	replace   bool
 	reset     bool
+	unset     []string
 	noShared  bool
 
 	missingOnly bool
@@ -64,6 +65,8 @@ type options struct {
 	balance              string
 	remove               []string
 	noWait, waitToShrink bool
+	initial              bool
+	installedMarker      string
 
 	exec string
 	skip []string
@@ -197,6 +200,12 @@ var optionTable = []option{
 	}},
 	{[]string{"no-wait"}, "", "return when the goal is set", flagTo(func(o *options) *bool { return &o.noWait })},
 	{[]string{"wait-only-to-shrink"}, "", "as --no-wait, unless nodes retire", flagTo(func(o *options) *bool { return &o.waitToShrink })},
+	{[]string{"initial"}, "", "wait up to --timeout for the cluster to start, and refuse a size with fewer nodes", flagTo(func(o *options) *bool { return &o.initial })},
+	{[]string{"installed-marker"}, "FILE", "do nothing if this file is missing and HOST:PORT is unreachable", textTo(func(o *options) *string { return &o.installedMarker })},
+	{[]string{"unset"}, "NAME", "unset this setting even with --reset; may be repeated", func(o *options, v string) error {
+		o.unset = append(o.unset, v)
+		return nil
+	}},
 	{[]string{"no-shared"}, "", "leave out the shared settings and users", flagTo(func(o *options) *bool { return &o.noShared })},
 	{[]string{"reset"}, "", "give the other shared settings their default values", flagTo(func(o *options) *bool { return &o.reset })},
 	{[]string{"exec"}, "COMMAND", "shell command that restarts one node", textTo(func(o *options) *string { return &o.exec })},

@@ -118,6 +118,11 @@ func (s *session) given(name string) bool { return slices.Contains(s.used, findO
 var reporting = []string{"check", "info", "watch", "events", "call"}
 
 func (s *session) perform(v *subcommand) int {
+	if s.notInstalled() {
+		s.out.okf("The cluster is not installed yet, so nothing was changed.")
+		s.out.result(nil, nil)
+		return exitOK
+	}
 	var result any
 	secure, err := s.o.tls.config()
 	s.o.who.TLS, s.o.fromWho.TLS = secure, secure

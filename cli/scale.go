@@ -29,7 +29,7 @@ It fails if the autopilot is off, paused or observing. See docs/autopilot.md.`,
 	example: "clusternode cluster scale 10.0.0.1:7000 --shards 4 --replicas 1\n" +
 		"clusternode cluster scale 10.0.0.1:7000 --shards 2 --dry-run\n" +
 		"clusternode cluster scale 10.0.0.1:7000 --remove 10.0.0.5:7000",
-	options: []string{"shards", "replicas", "balance", "remove", "dry-run", "no-wait", "wait-only-to-shrink", "timeout", "yes"},
+	options: []string{"shards", "replicas", "balance", "remove", "dry-run", "no-wait", "wait-only-to-shrink", "initial", "installed-marker", "timeout", "yes"},
 	means: map[string][2]string{
 		"replicas": {"N", "replicas per shard"},
 		"timeout":  {"MILLISECONDS", "stop waiting and fail after this time (default: none)"},
@@ -67,6 +67,11 @@ func runScale(s *session) (any, error) {
 	var limit time.Duration
 	if s.given("timeout") {
 		limit = s.o.timeout
+	}
+	if s.o.initial {
+		if err := scale.CheckInitial(&s.Access, s.args[0], r, limit); err != nil {
+			return nil, err
+		}
 	}
 	c, err := scale.Connect(&s.Access, s.args[0])
 	if err != nil {

@@ -69,6 +69,7 @@ func TestToolsWithSharing(t *testing.T) {
 	require.Contains(t, configure("no\n", "maxmemory 2gb").err, "nothing was changed")
 	require.Regexp(t, `unset +save`, configure("", "maxmemory 2gb", "--dry-run").out)
 	awaitReply(t, g.nodes, "CONFIG GET maxmemory save", "maxmemory", "1073741824", "save", "900 1 60 5")
+	require.Regexp(t, `(?s)\bset +save.*unset +maxmemory`, configure("", "--reset", "--unset", "MAXMEMORY", "--dry-run").out)
 	require.Contains(t, configure("no\n", "cluster-node-timeout 3000", "--reset").err, "nothing was changed")
 	require.Zero(t, configure("yes\n", "cluster-node-timeout 3000", "--reset").status)
 	awaitReply(t, g.nodes, "CONFIG GET maxmemory save", "maxmemory", "0", "save", "3600 1 300 100 60 10000")

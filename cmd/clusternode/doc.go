@@ -15,5 +15,5 @@
 //     oom.go the OOM score.
 //   - health.go and completion.go implement those subcommands.
 //   - checkrdb.go and checkaof.go call internal/admin/filecheck, and cluster.go calls package cli.
-//     `clusternode local` is in internal/admin/local.
+//     `clusternode local` is in internal/admin/local, and kubehook.go calls internal/admin/kubehook.
 package main

@@ -63,7 +63,7 @@ func newConfig(program string) *config.Config {
 }
 
 // shadowedByFiles are the subcommands whose names the first release accepted as configuration files.
-var shadowedByFiles = []string{"help", "version", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}
+var shadowedByFiles = []string{"help", "version", "kube-hook", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}
 
 func isFile(path string) bool {
 	info, err := os.Stat(path)
@@ -118,6 +118,7 @@ clusternode cluster check 127.0.0.1:7000`,
 	add(healthCommand(), func(args []string) int { return runHealth(args, os.Stderr) })
 	add(checkRDBCommand(), func(args []string) int { return runCheckRDB(args, os.Stdout, os.Stderr) })
 	add(checkAOFCommand(), func(args []string) int { return runCheckAOF(args, os.Stdin, os.Stdout, os.Stderr) })
+	add(kubeHookCommand(), func(args []string) int { return runKubeHook(args, os.Stdout, os.Stderr) })
 	add(completionCommand(), func(args []string) int { return runCompletion(root, args) })
 	add(&cobra.Command{
 		Use: "version", Short: "print the version", ValidArgsFunction: cobra.NoFileCompletions,

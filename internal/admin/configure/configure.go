@@ -43,6 +43,21 @@ func Parse(lines []string) (map[string]string, error) {
 	return values, nil
 }
 
+// ParseUnset returns the canonical names of settings that are to be unset.
+func ParseUnset(names []string, wanted map[string]string) (unset []string, err error) {
+	for _, name := range names {
+		d := config.Lookup(name)
+		if d == nil || !d.Shareable() || d.Name == topology.UsersSwitch || d.Name == topology.FunctionsSwitch {
+			return nil, fmt.Errorf("%q is not a setting that this command can unset", name)
+		}
+		if _, set := wanted[d.Name]; set {
+			return nil, fmt.Errorf("%s cannot be both set and unset", d.Name)
+		}
+		unset = append(unset, d.Name)
+	}
+	return unset, nil
+}
+
 // Connect returns a view of a cluster that can share settings. It waits up to limit for the nodes to start and for their
 // voters to be chosen.
 func Connect(a *topology.Access, addr string, limit time.Duration) (v *topology.View, err error) {
@@ -84,8 +99,9 @@ type Plan struct {
 }
 
 // NewPlan compares the wanted settings with the shared ones. A switch is never unset, because leaving it out of a list
-// must not end the sharing of users or libraries. With reset, the other settings get their default values and stay shared.
-func NewPlan(v *topology.View, wanted map[string]string, reset bool) (*Plan, error) {
+// must not end the sharing of users or libraries. With reset, the other settings get their default values and stay shared,
+// except those in unset.
+func NewPlan(v *topology.View, wanted map[string]string, reset bool, unset []string) (*Plan, error) {
 	p := &Plan{Set: maps.Clone(wanted), Unset: []string{}, node: v.SharingNode()}
 	current, err := p.node.SharedSettings()
 	if err != nil {
@@ -95,7 +111,7 @@ func NewPlan(v *topology.View, wanted map[string]string, reset bool) (*Plan, err
 		_, named := wanted[name]
 		switch d := config.Lookup(name); {
 		case named, name == topology.UsersSwitch, name == topology.FunctionsSwitch:
-		case reset && d != nil && d.Shareable():
+		case reset && d != nil && d.Shareable() && !slices.Contains(unset, name):
 			p.Set[name] = d.Default()
 			p.Removes = p.Removes || d.Default() != current[name]
 		default:
