@@ -121,3 +121,23 @@ func TestAtomicMigrationIsRetried(t *testing.T) {
 	require.Contains(t, got.out, "Migrated 10 slots", got)
 	require.GreaterOrEqual(t, tries.Load(), int64(triesAtOnce))
 }
+
+// The source may not have heard yet that the target has turned synchronous replication on.
+func TestMigrationWaitsForSynchronousTarget(t *testing.T) {
+	t.Parallel()
+	d := startSyncSide(t, 3, 0)
+	const refusal = `return redis.error_reply("ERR The source replicates synchronously, but the target does not yet.")`
+	reshard := func() string {
+		var tries atomic.Int64
+		got := runFaulty(t, func(_ *faultyConn, batch [][]string) [][]string {
+			if slices.Contains(batch[0], "MIGRATESLOTS") && tries.Add(1) == 1 {
+				return [][]string{{"EVAL_RO", refusal, "0"}}
+			}
+			return batch
+		}, Streams{}, "reshard", d.addr(), "--from", d.servers[0].Addr, "--to", d.servers[1].Addr, "--slots", "10", "--yes")
+		return got.out + got.err
+	}
+	require.Contains(t, reshard(), "the target does not yet")
+	d.do(d.servers[1], "CONFIG", "SET", "cluster-durability", "sync")
+	require.Contains(t, reshard(), "Migrated 10 slots")
+}

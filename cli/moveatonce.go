@@ -57,7 +57,7 @@ func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 	}
 	words = append(words, "NODE", to.ID)
 	for try := 1; ; try++ {
-		err := m.once(from, words, group[0])
+		err := m.whenSynchronous(to, func() error { return m.once(from, words, group[0]) })
 		var failed errNotMoved
 		switch {
 		case err == nil:
@@ -81,6 +81,19 @@ func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 				to.Addr, errtext.Count(len(group), "slot"), from.Addr, errtext.Count(m.moved, "slot"))
 		case try == triesAtOnce || !m.pause(try):
 			return fmt.Errorf("failed to migrate %s from %s to %s: %w", errtext.Count(len(group), "slot"), from.Addr, to.Addr, err)
+		}
+	}
+}
+
+// whenSynchronous repeats a move while it is refused because the target is still starting synchronous replication, or the
+// source has not heard of that.
+func (m *mover) whenSynchronous(to *topology.Node, move func() error) error {
+	const waits = 8 // about 5 seconds
+	for refusals := 1; ; refusals++ {
+		err := move()
+		early := err != nil && strings.Contains(err.Error(), "but the target does not yet") && to.Setting("cluster-durability") == "sync"
+		if !early || refusals > waits || !m.pause(refusals) {
+			return err
 		}
 	}
 }
