@@ -138,5 +138,8 @@ func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, erro
 	if slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Conn != nil }) {
 		return nil, nil, errors.New("all reachable replicas of " + n.Addr + " have diverged. For details, run:" + v.Command("check"))
 	}
+	if v.Autopilot().Active() {
+		return nil, nil, errors.New(n.Addr + " is a primary without a reachable replica. To see how it gets one, run:" + v.Command("check"))
+	}
 	return nil, nil, errors.New(n.Addr + " is a primary without a reachable replica: start one, or add one with add-node --replica")
 }

@@ -128,7 +128,13 @@ func (s *session) forceVoters(v *topology.View, entry *topology.Node) error {
 	if err := s.confirm(fmt.Sprintf("Replace the voters, starting with %s?", entry.Addr)); err != nil {
 		return err
 	}
-	return v.ForceVoters(&s.Access, entry)
+	if err := v.ForceVoters(&s.Access, entry); err != nil {
+		return err
+	}
+	if a := v.Autopilot(); a.State == "paused" {
+		s.out.warning(fmt.Sprintf("The autopilot is now paused, and replaces no node. Its goal is %s. If that is current, run:%s", a.Goal, v.ResumeCommand()))
+	}
+	return nil
 }
 
 func (s *session) listVoters(v *topology.View) votersResult {

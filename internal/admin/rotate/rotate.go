@@ -76,7 +76,7 @@ func prepare(a *topology.Access, v *topology.View, o Options, plan func(*Rotatio
 func (r *Rotation) checkMembers() error {
 	v := r.view
 	if err := v.Each(v.Nodes, func(n *topology.Node) error { return n.Err }); err != nil {
-		return fmt.Errorf("%w\nA node that misses a step would be locked out. Make every node reachable, or remove a lost one from the cluster", err)
+		return fmt.Errorf("%w\nA node that misses a step would be locked out. Make every node reachable, or remove a lost one (see docs/runbooks.md)", err)
 	}
 	return v.Each(v.Nodes, func(n *topology.Node) error {
 		if err := n.Refresh(); err != nil {

@@ -135,7 +135,11 @@ func (v *View) forceAdvice() string {
 	n := slices.MaxFunc(v.Alive(), func(a, b *Node) int {
 		return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(a.Shared.Applied, b.Shared.Applied))
 	})
-	return "No majority of the voters is reachable. Restart the lost nodes or, if you are sure that they stay down, replace the voters. " +
+	pauses := ""
+	if v.Autopilot().Active() {
+		pauses = "That pauses the autopilot until you resume it. "
+	}
+	return "No majority of the voters is reachable. Restart the lost nodes or, if you are sure that they stay down, replace the voters. " + pauses +
 		"Replicas can then be elected, and writes that they have not received are lost:" + CommandLine(v.Flags, "voters", n.Addr, "force")
 }
 
@@ -335,6 +339,8 @@ func (v *View) removalAdvice(n *Node) string {
 		return text + "accept their loss:" + forget
 	case v.Autopilot().Active():
 		return restart + " or, if it is permanently lost, start an empty node. The autopilot then replaces it."
+	case v.Autopilot().State == "paused":
+		return restart + " or, if it is permanently lost, start an empty node, and resume the autopilot, which then replaces it:" + v.ResumeCommand()
 	case v.needsNewVoter(n):
 		add := []string{"NEW_HOST:PORT", v.Alive()[0].Addr}
 		if !n.Witness {

@@ -154,11 +154,16 @@ func (v *View) AutopilotWarnings() (warnings []Problem) {
 	a := v.Autopilot()
 	for _, f := range (health.Autopilot{State: a.State, WaitsFor: a.WaitsFor, Paused: a.Paused}).Findings() {
 		if f.Kind == health.AutopilotPaused {
-			f.Text += CommandLine(v.Flags, "autopilot", "resume", v.Alive()[0].Addr)
+			f.Text += v.ResumeCommand()
 		}
 		warnings = append(warnings, Problem{f.Kind, f.Text})
 	}
 	return warnings
+}
+
+// ResumeCommand formats the command that ends a pause of the autopilot.
+func (v *View) ResumeCommand() string {
+	return CommandLine(v.Flags, "autopilot", "resume", v.Alive()[0].Addr)
 }
 
 // CheckManual returns an error if the autopilot would undo a change by hand. instead says how to get it from the

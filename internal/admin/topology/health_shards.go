@@ -32,6 +32,8 @@ func (v *View) replicaWarnings() (out []Problem) {
 	case len(alone) == 0:
 	case a.Active() && a.Replicas > 0:
 		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. The autopilot adds one when it has a spare node.", names(alone))})
+	case a.State == "paused" && a.Replicas > 0:
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. The autopilot adds one when it is resumed and has a spare node.", names(alone))})
 	case a.Active():
 		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add replicas, start empty nodes and run:%s",
 			names(alone), v.Command("scale", "--replicas", "1"))})

@@ -38,7 +38,7 @@ func (l *Layout) judgeVoters(found *findings) {
 		found.add(VoterUnreachable, "", "these voters are unreachable: %s. A majority is left. Restart them, or add a node that can take over a vote.", down)
 	case down != "":
 		found.add(VoterUnreachable, "", "these voters are unreachable: %s. No majority is left, so no primary serves and no replica is elected. Restart them. "+
-			"Only if they are permanently lost, run CLUSTER VOTERS FORCE on one remaining node, which can lose writes.", down)
+			"Only if they are permanently lost, run CLUSTER VOTERS FORCE on one remaining node, which can lose writes and pauses the autopilot, if that is on.", down)
 	}
 	if names := l.names(func(m Member) bool { return slices.Contains(l.Abstaining, m.ID) }); names != "" {
 		found.add(VoterAbstains, "", "these voters cannot vote, because they have lost their state or cannot write to their disks: %s. "+

@@ -1,10 +1,13 @@
-// Package tutorial tests docs/tutorial.md. It needs Bash and redis-cli:
+// Package tutorial tests docs/tutorial.md and the runbooks. It needs Bash, OpenSSL and redis-cli:
 //
 //	go test -tags integration ./internal/testing/tutorial
 //
-// The page's sh blocks run in one shell, with free ports, a temporary home directory and a link to the test's binary in
+// The tutorial's sh blocks run in one shell, with free ports, a temporary home directory and a link to the test's binary in
 // place of the build. Each must succeed and print the text block that follows it, or nothing if there is none. In a text
 // block, a line with only "..." matches any output. Spacing, the ports of addresses, node IDs and epochs may differ.
 //
-// Start reading at tutorial_test.go.
+// The runbooks run on nodes with the configuration of docs/production.md. A test names each sh block by its page and
+// heading, and itself starts and stops nodes where the text says so.
+//
+// Start reading at tutorial_test.go or runbooks_linux_test.go.
 package tutorial

@@ -39,6 +39,7 @@ var (
 type step struct{ commands, output string }
 
 func TestTutorial(t *testing.T) {
+	t.Parallel()
 	steps := readSteps(t)
 	binary, err := testserver.Ours()
 	require.NoError(t, err)
