@@ -72,3 +72,17 @@ func TestRotateWithoutSaving(t *testing.T) {
 	require.NoError(t, err)
 	require.NotContains(t, string(main), "hunter")
 }
+
+// TestRotateAsAnotherUser has only the permissions that docs/rotation.md lists.
+func TestRotateAsAnotherUser(t *testing.T) {
+	t.Parallel()
+	g := startRotating(t, oldSecrets+"user admin on >hunter-admin +info +dbsize +cluster|nodes +cluster|info +config +acl|list +acl|setuser +acl|save\n", "")
+	const login = " --user admin --pass hunter-admin"
+	for _, line := range rotationRuns {
+		g.must(newValue, line+login)
+	}
+	g.restartReplica()
+	g.requireRotated()
+	g.ask(1, "ACL", "SETUSER", "default", "nopass")
+	g.refused(oldValue, "rotate-password"+login, "has no password on "+g.nodes[1].Addr)
+}

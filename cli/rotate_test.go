@@ -199,6 +199,7 @@ func TestRotateUsage(t *testing.T) {
 		{"hunter\ntwo", "rotate-password", "must be one line"},
 		{"", "rotate-password --new-file /dev/null", "must be one line"},
 		{"", "rotate-password --new-file hunter2", "cannot read the file"},
+		{"NEW", "rotate-password", "is a placeholder"},
 		{newValue, "rotate-password --force", "needs --finish"},
 	} {
 		got := g.rotate(nil, c[0], c[1])

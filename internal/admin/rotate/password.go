@@ -13,7 +13,7 @@ import (
 
 // Password prepares a run for the default user's password. It changes nothing.
 func Password(a *topology.Access, addr string, o Options) (*Rotation, error) {
-	if err := validate("requirepass", o.New); err != nil {
+	if err := validate(o.New); err != nil {
 		return nil, err
 	}
 	v, err := lookWithEither(*a, addr, o)

@@ -43,16 +43,15 @@ type step struct {
 	done     string
 }
 
-// validate refuses a value with which a node would not start.
-func validate(directive, value string) error {
+// validate refuses a value that a later step could not use.
+func validate(value string) error {
 	if value == "" || len(value) > MaxLength || strings.ContainsAny(value, "\r\n\x00") {
 		return topology.Usagef("the new value must be one line of 1 to %d bytes", MaxLength)
 	}
-	_, err := config.New().Load([]string{"-"}, strings.NewReader(directive+" "+config.Quote(value)))
-	if bad, ok := errors.AsType[*config.FileError](err); ok {
-		return topology.Usagef("the new value is not valid for %s: %s", directive, bad.Reason)
+	if err := config.CheckSecret(value); err != nil {
+		return topology.Usagef("%v", err)
 	}
-	return err
+	return nil
 }
 
 // prepare reads directives from all nodes, and calls plan. The result owns the view.

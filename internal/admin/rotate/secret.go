@@ -16,7 +16,7 @@ const (
 
 // Secret prepares a run for the cluster secret, which may be the cluster's first. It changes nothing.
 func Secret(a *topology.Access, addr string, o Options) (*Rotation, error) {
-	if err := validate(current, o.New); err != nil {
+	if err := validate(o.New); err != nil {
 		return nil, err
 	}
 	v, err := a.Look(addr)
