@@ -42,7 +42,7 @@ tls:
 
 # Kubernetes does not allow these to change after the installation.
 persistence:
-  # If false, a pod loses its data when it is deleted.
+  # If false, a pod loses its data when it is deleted. A cache should then set config.cluster-accept-data-loss.
   enabled: true
   size: 8Gi
   # If empty, the default storage class.
@@ -56,11 +56,26 @@ zones:
   # The pod label that sets availability-zone.
   podLabel: topology.kubernetes.io/zone
 
-# Set config.maxmemory well below any memory limit.
+# With limits.memory, config.maxmemory defaults to 60% of it, or to 35% if a replica may hold two data sets.
 resources:
   requests:
     cpu: 100m
     memory: 256Mi
+
+# WhenReady: a Job replaces a pod only while all others are ready. It needs the Kubernetes API.
+# RollingUpdate: Kubernetes replaces the pods, and may stop one while another is down.
+updateStrategy: WhenReady
+
+# The Jobs that run around an installation, upgrade or rollback.
+hooks:
+  # REPOSITORY:TAG, of version 0.4.0 or later. If empty, the nodes' image.
+  image: ""
+  resources:
+    requests:
+      cpu: 10m
+      memory: 64Mi
+  annotations: {}
+  podAnnotations: {}
 
 # This must cover a failover and the final save.
 terminationGracePeriodSeconds: 600
@@ -79,6 +94,7 @@ metrics:
     enabled: false
     labels: {}
 
+# Where the platform assigns the IDs, as OpenShift does, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

@@ -84,7 +84,8 @@ func TestChartLint(t *testing.T) {
 
 func TestChartDefaults(t *testing.T) {
 	m := render(t)
-	require.ElementsMatch(t, []string{"ConfigMap", "Job-configure", "Job-scale", "PodDisruptionBudget", "Secret-auth", "Service", "Service-nodes", "StatefulSet"},
+	require.ElementsMatch(t, []string{"ConfigMap", "Job-check", "Job-configure", "Job-install", "Job-scale", "Job-rollout", "Role-rollout", "RoleBinding-rollout",
+		"ServiceAccount-rollout", "PodDisruptionBudget", "Secret-auth", "Service", "Service-nodes", "StatefulSet"},
 		slices.Collect(maps.Keys(m)))
 	require.Equal(t, 6, at(m["StatefulSet"], "spec", "replicas"))
 
@@ -163,7 +164,7 @@ func TestChartWithoutConfigCommand(t *testing.T) {
 
 func TestChartOptions(t *testing.T) {
 	m := render(t, "--values", "testdata/values.yaml")
-	require.ElementsMatch(t, []string{"ConfigMap", "Job-configure", "Job-scale", "PrometheusRule", "Service", "Service-nodes", "ServiceMonitor", "StatefulSet"},
+	require.ElementsMatch(t, []string{"ConfigMap", "Job-check", "Job-configure", "Job-install", "Job-scale", "PrometheusRule", "Service", "Service-nodes", "ServiceMonitor", "StatefulSet"},
 		slices.Collect(maps.Keys(m)))
 	cfg := m.load(t, "")
 	require.EqualValues(t, 4000000000, cfg.Int("maxmemory"))
@@ -181,6 +182,7 @@ func TestChartOptions(t *testing.T) {
 		require.Equal(t, "high", at(pod, "priorityClassName"), owner)
 		require.Equal(t, "web", at(m.pod(owner), "metadata", "labels", "team"), owner)
 	}
+	require.Equal(t, "RollingUpdate", at(m["StatefulSet"], "spec", "updateStrategy", "type"))
 	require.Nil(t, at(m["StatefulSet"], "spec", "volumeClaimTemplates"))
 	require.Contains(t, at(m.pod("StatefulSet"), "spec", "volumes"), map[string]any{"name": "data", "emptyDir": map[string]any{}})
 
@@ -214,6 +216,10 @@ func TestChartRefusals(t *testing.T) {
 		"config.cluster-node-timeout=499":       "at least 500",
 		"config.proxy-port=6380":                "Use the value proxy.enabled",
 		"proxy.serviceType=None":                "/proxy/serviceType",
+		"config.tcp-backlgo=1":                  "config.tcp-backlgo is not a directive",
+		"resources.limits.memory=4GB":           "must be a quantity",
+		"updateStrategy=OnDelete":               "/updateStrategy",
+		`hooks.annotations.helm\.sh/hook=test`:  "helm.sh/hook",
 		"config.port=7000":                      "config.port cannot be set",
 	} {
 		t.Run(values, func(t *testing.T) {

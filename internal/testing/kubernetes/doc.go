@@ -1,8 +1,8 @@
 // Package kubernetes tests the Helm chart in packaging/helm.
 //
 //   - alerts_test.go checks the chart's copy of the alert rules. It needs only Go.
-//   - chart_test.go lints and renders the chart. It needs helm, and `.ci/helm` runs it.
-//   - pods_test.go runs the chart on real pods while writers_test.go checks that no write is lost. `.ci/kubernetes` starts a
+//   - chart*_test.go lint and render the chart. They need helm, and `.ci/helm` runs them.
+//   - pods*_test.go run the chart on real pods while writers_test.go checks that no write is lost. `.ci/kubernetes` starts a
 //     private Kubernetes and runs the tests on its only node, from which they reach the pods and the cluster's DNS.
 //
 // All but the first have the build tag helm.

@@ -16,31 +16,21 @@ import (
 // TestPodsLifeCycle follows one release from its installation through failures, an upgrade and scaling, under synchronous writes.
 func TestPodsLifeCycle(t *testing.T) {
 	r := newRelease(t, "clusternode")
-	secret := func(key string) string {
-		return decode(t, kubectl(t, "get", "secret", r.name+"-auth", "-o", "jsonpath={.data."+key+"}"))
-	}
-	step := func(name string, f func(t *testing.T)) {
-		if !t.Run(name, f) {
-			t.FailNow()
-		}
-	}
-
-	step("install", func(t *testing.T) {
-		r.helm(t, "install", r.chart, "--wait", "--set", "config.cluster-durability=sync")
-		r.password = secret("password")
+	step(t, "install", func(t *testing.T) {
+		r.install(t, "config.cluster-durability=sync")
 		r.settle(t, 3, 1)
 		require.Contains(t, r.ask(t, 0, "INFO", "server"), "availability_zone:zone-a\r")
 		require.Contains(t, kubectl(t, "exec", r.pod(0), "--", "/clusternode", "cluster", "autopilot", "status", r.domain()+":6379"), "idle")
 		require.NotContains(t, kubectl(t, "get", "pods,statefulsets,configmaps", "-o", "yaml"), r.password)
 	})
-	secrets := secret(`secrets\.conf`)
+	secrets := r.secret(t, "secrets.conf")
 	w := startWriters(t, r.clientOptions())
 
-	step("write", func(t *testing.T) {
+	step(t, "write", func(t *testing.T) {
 		require.Empty(t, w.check(t))
 		require.Equal(t, []string{"never written"}, w.missing(t, append(w.keys(), "never written")))
 	})
-	step("share users and a library", func(t *testing.T) {
+	step(t, "share users and a library", func(t *testing.T) {
 		r.ask(t, 0, "ACL", "SETUSER", "app", "on", ">app-password", "+ping")
 		r.ask(t, 1, "ACL", "SETUSER", "former", "on", ">former-password", "+ping")
 		r.ask(t, 2, "ACL", "DELUSER", "former")
@@ -58,7 +48,7 @@ func TestPodsLifeCycle(t *testing.T) {
 			require.Contains(t, r.ask(t, i, "INFO", "memory"), "\nmaxmemory:"+bytes+"\r", r.pod(i))
 		}
 	}
-	step("delete all pods", func(t *testing.T) {
+	step(t, "delete all pods", func(t *testing.T) {
 		id, addresses := r.ask(t, 0, "CLUSTER", "MYID"), r.pods(t, "{.status.podIP}")
 		kubectl(t, "delete", "pods", "-l", r.selector())
 		r.settle(t, 3, 1)
@@ -66,19 +56,18 @@ func TestPodsLifeCycle(t *testing.T) {
 		require.Equal(t, id, r.ask(t, 0, "CLUSTER", "MYID"))
 		requireDisjoint(t, addresses, r.pods(t, "{.status.podIP}"))
 	})
-	step("lose the volume of a primary", func(t *testing.T) {
+	step(t, "lose the volume of a primary", func(t *testing.T) {
 		primary := r.primary(t)
 		pod, id := r.pod(primary), r.ask(t, primary, "CLUSTER", "MYID")
-		container := kubectl(t, "get", "pod", pod, "-o", "jsonpath={.status.containerStatuses[0].containerID}")
 		kubectl(t, "delete", "--wait=false", "pvc/data-"+pod, "pod/"+pod)
 		// The preStop hook delays SIGTERM, so the primary dies without a manual failover.
-		run(t, "ctr", "--namespace", "k8s.io", "tasks", "kill", "--signal", "SIGKILL", strings.TrimPrefix(container, "containerd://"))
+		r.signal(t, primary, "SIGKILL")
 		r.settle(t, 3, 1)
 		w.check(t)
 		require.NotEqual(t, id, r.ask(t, primary, "CLUSTER", "MYID"))
 		requireShared(t, 6)
 	})
-	step("upgrade", func(t *testing.T) {
+	step(t, "upgrade", func(t *testing.T) {
 		before := r.incarnations(t)
 		r.upgrade(t, "config.maxmemory=200mb,config.tcp-backlog=512")
 		r.settle(t, 3, 1)
@@ -86,7 +75,7 @@ func TestPodsLifeCycle(t *testing.T) {
 		requireDisjoint(t, before, r.incarnations(t))
 		require.Contains(t, r.ask(t, 0, "INFO", "memory"), "maxmemory:209715200\r")
 	})
-	step("scale to 4 shards and change a shared setting", func(t *testing.T) {
+	step(t, "scale to 4 shards and change a shared setting", func(t *testing.T) {
 		before := r.incarnations(t)
 		r.upgrade(t, "shards=4,config.maxmemory=300mb")
 		r.settle(t, 4, 1)
@@ -95,7 +84,7 @@ func TestPodsLifeCycle(t *testing.T) {
 		requireShared(t, 8)
 		requireMaxmemory(t, 8, "314572800")
 	})
-	step("scale to 2 shards", func(t *testing.T) {
+	step(t, "scale to 2 shards", func(t *testing.T) {
 		before := r.incarnations(t)
 		r.upgrade(t, "shards=2")
 		r.settle(t, 2, 1)
@@ -103,7 +92,7 @@ func TestPodsLifeCycle(t *testing.T) {
 		require.Subset(t, before, r.incarnations(t))
 	})
 	// The new pods get the volumes of forgotten nodes.
-	step("roll back to 3 shards", func(t *testing.T) {
+	step(t, "roll back to 3 shards", func(t *testing.T) {
 		r.helm(t, "rollback", "2", "--wait")
 		r.settle(t, 3, 1)
 		require.Empty(t, w.check(t))
@@ -114,7 +103,7 @@ func TestPodsLifeCycle(t *testing.T) {
 	w.stop()
 	require.Empty(t, w.missing(t, w.keys()))
 	t.Logf("%d acknowledged writes, none lost", len(w.keys()))
-	require.Equal(t, secrets, secret(`secrets\.conf`))
+	require.Equal(t, secrets, r.secret(t, "secrets.conf"))
 	require.Equal(t, slices.Repeat([]string{"0"}, 6), r.pods(t, "{.status.containerStatuses[0].restartCount}"))
 }
 

@@ -42,9 +42,8 @@ func newRelease(t *testing.T, name string) *release {
 				out, _ := exec.Command("kubectl", args...).CombinedOutput()
 				t.Logf("%s", out)
 			}
-			return
 		}
-		r.helm(t, "uninstall")
+		r.uninstall(t)
 	})
 	return r
 }
@@ -62,6 +61,53 @@ func (r *release) helm(t *testing.T, subcommand string, args ...string) {
 func (r *release) upgrade(t *testing.T, values string) {
 	t.Helper()
 	r.helm(t, "upgrade", r.chart, "--reuse-values", "--wait", "--set", values)
+}
+
+// refused runs a helm command that must fail, and returns its output.
+func (r *release) refused(t *testing.T, subcommand string, args ...string) string {
+	t.Helper()
+	out, err := exec.Command("helm", append([]string{subcommand, r.name, "--timeout", patience.String()}, args...)...).CombinedOutput()
+	require.Error(t, err, "%s", out)
+	return string(out)
+}
+
+// uninstall keeps the volumes and the Secret, and waits until the pods are gone.
+func (r *release) uninstall(t *testing.T) {
+	r.helm(t, "uninstall", "--ignore-not-found")
+	kubectl(t, "delete", "statefulsets,configmaps,jobs,pods", "--ignore-not-found", "-l", "app.kubernetes.io/instance="+r.name)
+}
+
+// secret returns a value of the generated Secret.
+func (r *release) secret(t *testing.T, key string) string {
+	return decode(t, kubectl(t, "get", "secret", r.name+"-auth", "-o", "jsonpath={.data."+strings.ReplaceAll(key, ".", `\.`)+"}"))
+}
+
+func (r *release) install(t *testing.T, values string) {
+	t.Helper()
+	r.helm(t, "install", r.chart, "--wait", "--set", values)
+	r.password = r.secret(t, "password")
+}
+
+// awaitLog waits until a Job has printed a text.
+func (r *release) awaitLog(t *testing.T, job, text string) {
+	t.Helper()
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		out, _ := exec.Command("kubectl", "logs", "job/"+r.name+"-"+job).CombinedOutput()
+		require.Contains(t, strings.Join(strings.Fields(string(out)), " "), text)
+	}, patience, time.Second)
+}
+
+// signal sends a signal to the node in a pod.
+func (r *release) signal(t *testing.T, ordinal int, name string) {
+	container := kubectl(t, "get", "pod", r.pod(ordinal), "-o", "jsonpath={.status.containerStatuses[0].containerID}")
+	run(t, "ctr", "--namespace", "k8s.io", "tasks", "kill", "--signal", name, strings.TrimPrefix(container, "containerd://"))
+}
+
+// step runs a subtest on which the rest of the test depends.
+func step(t *testing.T, name string, f func(t *testing.T)) {
+	if !t.Run(name, f) {
+		t.FailNow()
+	}
 }
 
 func (r *release) domain() string { return r.name + "-nodes.default.svc.cluster.local" }

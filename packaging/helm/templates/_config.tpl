@@ -18,8 +18,16 @@ cluster-preferred-endpoint-type hostname
 {{- if (.Values.proxy).enabled }}
 {{ include "clusternode.proxyConfig" . }}
 {{- end }}
+{{- with include "clusternode.derivedMaxmemory" . }}
+maxmemory {{ . }}
+{{- end }}
+{{- $known := .Files.Get "files/directives.txt" | splitList "\n" }}
 {{- range $name, $value := .Values.config }}
 {{- include "clusternode.checkDirective" $name }}
+{{- /* The nodes accept the directives of Redis' modules, with a warning. */}}
+{{- if not (or (has $name $known) (kindIs "invalid" $value) (regexMatch "^(search|ts|bf|cf)-" $name)) }}
+{{- fail (printf "config.%s is not a directive. Check its spelling in docs/directives.md" $name) }}
+{{- end }}
 {{- if kindIs "slice" $value }}
 {{- range $value }}
 {{ $name }} {{ . | default `""` }}
@@ -43,6 +51,10 @@ include /etc/clusternode/auth/secrets.conf
 {{- $lines := list -}}
 {{- if include "clusternode.sharesSettings" . -}}
 {{- $shareable := .Files.Get "files/shareable-directives.txt" | splitList "\n" -}}
+{{- /* A derived value must not reach the pods that still have a lower limit. */ -}}
+{{- if include "clusternode.derivedMaxmemory" . -}}
+{{- $shareable = without $shareable "maxmemory" -}}
+{{- end -}}
 {{- range include "clusternode.config" . | splitList "\n" -}}
 {{- if regexMatch "^cluster-node-timeout [0-4]?[0-9]{1,2}$" . -}}
 {{- fail "config.cluster-node-timeout must be at least 500, because the nodes do not share a shorter one" -}}

@@ -41,9 +41,17 @@ app.kubernetes.io/component: node
 {{ if kindIs "float64" . }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
 {{- end }}
 
+{{- define "clusternode.image" -}}
+{{ .Values.image.repository }}:{{ include "clusternode.text" .Values.image.tag }}
+{{- end }}
+
+{{/* The strategy of the StatefulSet. The value is missing after --reuse-values from an older chart. */}}
+{{- define "clusternode.updateStrategy" -}}
+{{ if eq (toString .Values.updateStrategy) "RollingUpdate" }}RollingUpdate{{ else }}OnDelete{{ end }}
+{{- end }}
+
 {{/* The fields that the nodes' pods and the Job's pod share. */}}
 {{- define "clusternode.pod" -}}
-automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{ toJson .Values.podSecurityContext }}
 {{- range $field := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" }}
@@ -55,7 +63,6 @@ securityContext: {{ toJson .Values.podSecurityContext }}
 
 {{/* The fields that their containers share. */}}
 {{- define "clusternode.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (include "clusternode.text" .Values.image.tag) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:

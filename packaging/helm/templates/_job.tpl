@@ -1,30 +1,60 @@
-{{/* The spec of a Job that runs `clusternode cluster`. It takes a list of the root context, the subcommand and its arguments. */}}
+{{/*
+A hook Job. It takes a dict:
+  root, name, events, weight, args
+  connects   It is a `clusternode cluster` command, and gets the address and credentials of the nodes.
+  usesAPI    It has the service account of its name.
+  once       A failure is final.
+*/}}
 {{- define "clusternode.job" -}}
-{{- $subcommand := index . 1 -}}
-{{- $args := index . 2 -}}
-{{- with first . -}}
+{{- $job := . -}}
+{{- with .root -}}
+{{- $name := printf "%s-%s" (include "clusternode.name" .) $job.name -}}
+{{- $hooks := .Values.hooks | default dict -}}
+{{- $tls := and $job.connects .Values.tls.existingSecret -}}
+{{- /* Argo CD renders every revision as an installation, and runs pre-upgrade hooks before the first, when no object exists. */ -}}
+{{- $early := and .Release.IsInstall (contains "pre-upgrade" $job.events) -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "clusternode.labels" . | nindent 4 }}
+  annotations:
+    {{- $own := dict "helm.sh/hook" $job.events "helm.sh/hook-weight" (toString $job.weight) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+    {{- merge $own ($hooks.annotations | default dict) | toYaml | nindent 4 }}
 spec:
-  backoffLimit: 3
+  backoffLimit: {{ if $job.once }}0{{ else }}3{{ end }}
   template:
     metadata:
       labels:
-        {{- merge (dict "app.kubernetes.io/component" $subcommand) (include "clusternode.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+        {{- merge (dict "app.kubernetes.io/component" $job.name) (include "clusternode.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations: {{ toJson ($hooks.podAnnotations | default dict) }}
     spec:
       {{- include "clusternode.pod" . | nindent 6 }}
+      automountServiceAccountToken: {{ $job.usesAPI | default false }}
+      {{- if $job.usesAPI }}
+      serviceAccountName: {{ $name }}
+      {{- end }}
       restartPolicy: Never
       containers:
-        - name: {{ $subcommand }}
+        - name: {{ $job.name }}
+          image: {{ $hooks.image | default (include "clusternode.image" .) | quote }}
           {{- include "clusternode.container" . | nindent 10 }}
           args:
-            - cluster
-            - {{ $subcommand }}
-            - {{ include "clusternode.domain" . }}:6379
+            {{- $args := $job.args }}
+            {{- if $job.connects }}
+            {{- $args = concat (list "cluster" (first $args) (printf "%s:6379" (include "clusternode.domain" .))) (rest $args) }}
+            {{- end }}
             {{- range $args }}
             {{- /* Kubernetes would expand $(NAME). */}}
             - {{ replace "$" "$$" . | toJson }}
             {{- end }}
+          {{- if $job.connects }}
             - --yes
-            {{- if .Values.tls.existingSecret }}
+            {{- if $early }}
+            - --installed-marker=/etc/clusternode/config/clusternode.conf
+            {{- end }}
+            {{- if $tls }}
             - --tls
             - --sni={{ include "clusternode.domain" . }}
             - --cacert=/etc/clusternode/tls/ca.crt
@@ -34,17 +64,25 @@ spec:
           env:
             - name: REDISCLI_AUTH
               valueFrom:
-                secretKeyRef: {name: {{ include "clusternode.secret" . | quote }}, key: password}
-          resources:
-            requests: {cpu: 10m, memory: 64Mi}
-      {{- with .Values.tls.existingSecret }}
+                secretKeyRef: {name: {{ include "clusternode.secret" . | quote }}, key: password, optional: {{ $early }}}
+          {{- end }}
+          resources: {{ $hooks.resources | default (dict "requests" (dict "cpu" "10m" "memory" "64Mi")) | toJson }}
           volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /etc/clusternode/config, readOnly: true}
+            {{- if $tls }}
             - {name: tls, mountPath: /etc/clusternode/tls, readOnly: true}
+            {{- end }}
       volumes:
+        - {name: tmp, emptyDir: {}}
+        - name: config
+          configMap: {name: {{ include "clusternode.name" . }}, optional: true}
+        {{- if $tls }}
         - name: tls
           secret:
-            secretName: {{ quote . }}
+            secretName: {{ quote $tls }}
             defaultMode: 288 # 0440
-      {{- end }}
+            optional: {{ $early }}
+        {{- end }}
 {{- end }}
 {{- end }}

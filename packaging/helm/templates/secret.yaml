@@ -1,5 +1,8 @@
-{{- if not .Values.auth.existingSecret }}
 {{- $name := include "clusternode.secret" . }}
+{{- if not (or .Values.auth.existingSecret (lookup "v1" "Secret" .Release.Namespace $name)) }}
+# A rollback restores every object of a revision, which would undo a rotation. The installation therefore creates the
+# Secret in a hook, and later revisions leave it out. An upgrade that finds none cannot run hooks, because they need
+# the password, so it creates an ordinary object.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -7,14 +10,12 @@ metadata:
   labels:
     {{- include "clusternode.labels" . | nindent 4 }}
   annotations:
-    # The pods still need it if an upgrade names it in auth.existingSecret.
     helm.sh/resource-policy: keep
+    {{- if .Release.IsInstall }}
+    helm.sh/hook: pre-install
+    {{- end }}
 data:
-  {{- with (lookup "v1" "Secret" .Release.Namespace $name).data }}
-  {{- toYaml . | nindent 2 }}
-  {{- else }}
   {{- $password := randAlphaNum 40 }}
   password: {{ b64enc $password }}
   secrets.conf: {{ printf "requirepass %s\nmasterauth %s\ncluster-secret %s\n" $password $password (randAlphaNum 64) | b64enc }}
-  {{- end }}
 {{- end }}

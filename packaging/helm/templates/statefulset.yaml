@@ -1,3 +1,6 @@
+{{- if and .Release.IsInstall .Values.persistence.enabled }}
+{{- include "clusternode.checkVolumes" (list . (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items) }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -7,10 +10,11 @@ metadata:
 spec:
   replicas: {{ include "clusternode.pods" . }}
   serviceName: {{ include "clusternode.name" . }}-nodes
-  # No pod is ready before the others have started. Updates still replace one pod at a time.
+  # No pod is ready before the others have started. A RollingUpdate of parallel pods ignores unready ones with lower
+  # ordinals, so by default the Job in rollout-job.yaml replaces them.
   podManagementPolicy: Parallel
   updateStrategy:
-    type: RollingUpdate
+    type: {{ include "clusternode.updateStrategy" . }}
   selector:
     matchLabels:
       {{- include "clusternode.selector" . | nindent 6 }}
@@ -19,9 +23,11 @@ spec:
       labels:
         {{- merge (include "clusternode.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
-        {{- merge (dict "checksum/config" (include "clusternode.restartsFor" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- $evictable := dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp" }}
+        {{- merge (dict "checksum/config" (include "clusternode.restartsFor" . | sha256sum)) .Values.podAnnotations $evictable | toYaml | nindent 8 }}
     spec:
       {{- include "clusternode.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       {{- with .Values.affinity }}
       affinity: {{ toJson . }}
@@ -43,6 +49,7 @@ spec:
         {{- end }}
       containers:
         - name: clusternode
+          image: {{ include "clusternode.image" . | quote }}
           {{- include "clusternode.container" . | nindent 10 }}
           args:
             - /etc/clusternode/config/clusternode.conf
@@ -91,12 +98,14 @@ spec:
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/clusternode/config, readOnly: true}
             - {name: auth, mountPath: /etc/clusternode/auth, readOnly: true}
             {{- if .Values.tls.existingSecret }}
             - {name: tls, mountPath: /etc/clusternode/tls, readOnly: true}
             {{- end }}
       volumes:
+        - {name: tmp, emptyDir: {}}
         - name: config
           configMap:
             name: {{ include "clusternode.name" . }}

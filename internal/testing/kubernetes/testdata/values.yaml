@@ -13,6 +13,7 @@ auth: {existingSecret: passwords}
 tls: {existingSecret: certificate, authClients: false}
 persistence: {enabled: false}
 zones: {topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, podLabel: zone}
+updateStrategy: RollingUpdate
 podDisruptionBudget: {enabled: false}
 metrics:
   serviceMonitor: {enabled: true, labels: {release: prometheus}}

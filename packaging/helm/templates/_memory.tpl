@@ -1,0 +1,22 @@
+{{/* The maxmemory for resources.limits.memory. It is empty without that limit, or if config has a maxmemory. */}}
+{{- define "clusternode.derivedMaxmemory" -}}
+{{- $limit := ((.Values.resources).limits).memory -}}
+{{- if and $limit (kindIs "invalid" .Values.config.maxmemory) -}}
+{{- /* Such a replica holds two data sets during a full resynchronization. */ -}}
+{{- $sync := eq (get .Values.config "cluster-durability" | toString | lower) "sync" -}}
+{{- $swapdb := eq (get .Values.config "repl-diskless-load" | toString | lower) "swapdb" -}}
+{{- div (mul (include "clusternode.bytes" $limit) (ternary 35 60 (or $sync $swapdb))) 100 -}}
+{{- end -}}
+{{- end }}
+
+{{/* Converts a Kubernetes quantity, such as 1.5Gi or 2e9. */}}
+{{- define "clusternode.bytes" -}}
+{{- $text := toString . -}}
+{{- $number := regexFind `^\+?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?` $text -}}
+{{- $units := dict "m" 1e-3 "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 -}}
+{{- $unit := get $units (trimPrefix $number $text) -}}
+{{- if not (and $number $unit) -}}
+{{- fail (printf "resources.limits.memory is %q, but must be a quantity such as 4Gi" $text) -}}
+{{- end -}}
+{{- mulf $number $unit | int64 -}}
+{{- end }}
