@@ -1,4 +1,4 @@
-# The clusternode image: one static binary, a data directory and a non-root user.
+# The clusternode image: one static binary, directories for data and temporary files, and a non-root user.
 #
 #   docker build --build-arg COMMIT=$(packaging/commit) -t clusternode .
 #   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/clusternode --push .
@@ -6,8 +6,9 @@
 # The build is reproducible: the same source, COMMIT and Go version produce an identical binary.
 ARG GO=1.26
 FROM --platform=$BUILDPLATFORM golang:$GO AS build
-# Create an empty data directory to copy into the final image, which has no mkdir.
-WORKDIR /data
+# The final image has no mkdir. A random UID, as on OpenShift, is in group 0 and so can write to /data.
+RUN ["mkdir", "-p", "-m", "775", "/image/data"]
+RUN ["mkdir", "-m", "1777", "/image/tmp"]
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN ["go", "mod", "download"]
@@ -21,7 +22,7 @@ RUN ["go", "build", "-trimpath", "-buildvcs=false", "-o", "/clusternode", "./cmd
 
 FROM scratch
 COPY --from=build /clusternode /clusternode
-COPY --from=build --chown=65532:65532 /data /data
+COPY --from=build --chown=65532:0 /image /
 USER 65532:65532
 WORKDIR /data
 VOLUME /data
