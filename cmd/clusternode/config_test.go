@@ -116,4 +116,6 @@ func TestMaxClientsOfACluster(t *testing.T) {
 	more := dial(t, port)
 	require.Equal(t, "-ERR max number of clients + cluster connections reached", more.read())
 	more.closed()
+	status, out := run(t, "health", strconv.Itoa(port))
+	require.Zero(t, status, out)
 }

@@ -28,9 +28,9 @@ func healthCommand() *cobra.Command {
 		Use:   "health [PORT]",
 		Short: "check that a node on this machine responds",
 		Long: `Sends PING to 127.0.0.1:PORT (default 6379), for container health checks. A node
-that requires a password or a client certificate, or has lost its primary, is
-healthy; a node that is loading its data or cannot execute commands is not. For
-a sentinel, give its port, usually 26379.
+that requires a password or a client certificate, is at maxclients, or has lost
+its primary, is healthy; a node that is loading its data or cannot execute
+commands is not. For a sentinel, give its port, usually 26379.
 
 If the node closes the connection, the check is repeated with TLS. The node may
 log failed handshakes; --tls, with --cert and --key if it requires them, avoids
@@ -105,6 +105,9 @@ func ping(port int, secure *tls.Config) error {
 	}
 	defer c.Close()
 	reply, err := c.Do("PING")
+	if client.IsFull(err) { // A restart would disconnect the clients that it serves.
+		return nil
+	}
 	if !reply.IsError() {
 		return err
 	}

@@ -66,6 +66,9 @@ type ReplyError struct{ Addr, Text string }
 
 func (e *ReplyError) Error() string { return e.Addr + ": " + e.Text }
 
+// IsFull reports whether a node has refused the connection, and closed it, because it is at maxclients.
+func IsFull(err error) bool { return strings.Contains(ErrorReply(err), "max number of clients") }
+
 // Dial connects and authenticates. The connection has the retryPolicy of ctx.
 func Dial(ctx context.Context, addr string, who Credentials) (c *Conn, err error) {
 	policy, _ := ctx.Value(retryPolicyKey{}).(*RetryPolicy)
@@ -76,8 +79,7 @@ func Dial(ctx context.Context, addr string, who Credentials) (c *Conn, err error
 	_ = policy.Run(wait, func() error { // The outcome is in c and err.
 		if c, err = DialOnce(ctx, addr, who); err == nil {
 			err = c.identify(ctx)
-			full := strings.Contains(ErrorReply(err), "max number of clients")      // The node has closed the connection.
-			if ErrorReply(err) != "" && !full && (wait == 0 || !IsTemporary(err)) { // The caller's commands show whether it matters.
+			if ErrorReply(err) != "" && !IsFull(err) && (wait == 0 || !IsTemporary(err)) { // The caller's commands show whether it matters.
 				err = nil
 			} else if err != nil {
 				c.Close()

@@ -169,6 +169,9 @@ func Ask(ctx context.Context, addr string, who client.Credentials) (*Node, error
 // Refresh reads again what the node says of itself and of others.
 func (n *Node) Refresh() error {
 	info, err := n.Conn.Text("INFO", "keyspace", "replication", "cluster")
+	if client.IsFull(err) { // another command would only find the connection closed
+		return err
+	}
 	if client.ErrorReply(err) != "" { // before Redis 7, INFO takes one section
 		info, err = n.Conn.Text("INFO", "keyspace")
 	}
