@@ -139,7 +139,7 @@ func (s *session) forceVoters(v *topology.View, entry *topology.Node) error {
 
 func (s *session) listVoters(v *topology.View) votersResult {
 	v.ReadZones()
-	result := votersResult{Voters: v.Voters(), Nodes: []topology.NodeReport{}}
+	result := votersResult{Voters: v.ReportedVoters(), Nodes: []topology.NodeReport{}}
 	var rows [][]string
 	for i, r := range v.Reports() {
 		if !r.Votes && !v.Nodes[i].Witness {
@@ -157,6 +157,9 @@ func (s *session) listVoters(v *topology.View) votersResult {
 			vote = "leaving"
 		}
 		result.Nodes = append(result.Nodes, r)
+		if v.Spare(v.Nodes[i]) {
+			r.Role = "spare"
+		}
 		rows = append(rows, []string{r.Address, topology.ShortID(r.ID), r.Role, cmp.Or(r.Zone, "-"), vote})
 	}
 	s.out.table("NODE ID ROLE ZONE VOTES", rows)

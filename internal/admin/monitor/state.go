@@ -29,7 +29,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	if len(v.Nodes) == 0 {
 		st.Events, st.History = []overview.Event{}, []overview.Sample{}
 	}
-	voters := v.Voters()
+	voters := v.ReportedVoters()
 	st.Voters, st.Critical = describeVoters(v, voters)
 	pilot := v.Autopilot()
 	st.Autopilot = overview.Autopilot{State: pilot.State, Shards: pilot.Shards, Replicas: pilot.Replicas, Text: []string{}}

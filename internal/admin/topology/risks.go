@@ -79,7 +79,7 @@ func (n *Node) promotable() bool {
 
 // DescribeVoters says in one sentence who votes.
 func (v *View) DescribeVoters() string {
-	s := v.Voters()
+	s := v.ReportedVoters()
 	reach := fmt.Sprintf("%d of %d are reachable, and a majority is %d.", s.Reachable, len(s.IDs), s.Quorum)
 	switch {
 	case len(s.IDs) == 0:

@@ -111,6 +111,17 @@ func (v *View) Voters() Voters {
 	return newest
 }
 
+// ReportedVoters is Voters for display. The nodes count a dead voter as reachable until it times out, so Reachable is
+// limited to the voters that this view does not show as unreachable.
+func (v *View) ReportedVoters() Voters {
+	s := v.Voters()
+	silent := v.Filter(func(n *Node) bool {
+		return n.Err != nil && client.ErrorReply(n.Err) == "" && slices.Contains(s.IDs, n.ID)
+	})
+	s.Reachable = min(s.Reachable, len(s.IDs)-len(silent))
+	return s
+}
+
 // Votes reports whether a node is a voter. In state off, the primaries with slots are.
 func (v *View) Votes(n *Node) bool { return v.Voters().Votes(n.ID) }
 
