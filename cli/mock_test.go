@@ -61,8 +61,11 @@ func (m *mockCluster) serve(self int, nc net.Conn) {
 	in, out := bufio.NewReader(nc), bufio.NewWriter(nc)
 	for {
 		request, err := resp.ReadValue(in, resp.DefaultReplyLimits)
-		if err != nil || len(request.Elems) == 0 {
+		if err != nil {
 			return
+		}
+		if len(request.Elems) == 0 {
+			continue
 		}
 		command := request.Elems[0].Str
 		if command == "CLUSTER" || command == "INFO" && len(request.Elems) == 2 && request.Elems[1].Str == "server" {

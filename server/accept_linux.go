@@ -1,10 +1,13 @@
 package server
 
 import (
+	"net"
 	"net/netip"
+	"os"
 	"slices"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx/reserve"
 	"clusternode/internal/sys/osproc"
 
 	"golang.org/x/sys/unix"
@@ -71,9 +74,12 @@ func (l *loop) accept(ln *listener) {
 			l.refuseToListen(ln, err)
 			return
 		}
-		if text := l.s.turnAway(ln, peer.Addr()); text != "" {
-			_, _ = unix.Write(fd, []byte(text))
-			unix.Close(fd)
+		if text, mayReserve := l.s.turnAway(ln, peer.Addr()); text != "" {
+			if c := l.candidate(fd, ln, text); mayReserve {
+				l.s.net.reserve.Offer(c)
+			} else {
+				c.Refuse()
+			}
 			continue
 		}
 		if ln.Network != "unix" {
@@ -86,6 +92,45 @@ func (l *loop) accept(ln *listener) {
 		} else {
 			to.box.Post(message{kind: messageAdopt, fd: fd, from: ln})
 		}
+	}
+}
+
+// candidate describes a socket that was turned away. Its functions may run on any goroutine.
+func (l *loop) candidate(fd int, from *listener, refusal string) reserve.Candidate {
+	return reserve.Candidate{
+		Intent: func() reserve.Intent {
+			var first [len(reserve.Marker)]byte
+			n, _, err := unix.Recvfrom(fd, first[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
+			switch {
+			case n > 0:
+				return reserve.IntentOf(first[:n])
+			case err == unix.EAGAIN || err == unix.EINTR:
+				return reserve.Silent
+			}
+			return reserve.Ordinary
+		},
+		Refuse: func() {
+			l.s.counters.rejected.Add(1)
+			var unread [1024]byte // closing with unread input resets the connection, which can discard the reply
+			_, _, _ = unix.Recvfrom(fd, unread[:], unix.MSG_DONTWAIT)
+			_, _ = unix.Write(fd, []byte(refusal))
+			unix.Close(fd)
+		},
+		Admit: func(release func()) {
+			file := os.NewFile(uintptr(fd), "client")
+			defer file.Close()
+			nc, err := net.FileConn(file)
+			if err == nil && nc.RemoteAddr() == nil { // the client has reset the connection
+				nc.Close()
+				err = unix.ECONNRESET
+			}
+			if err != nil {
+				l.s.log.Verbose("Accepting client connection: %s", errtext.Cause(err))
+				release()
+				return
+			}
+			l.s.serveReserved(nc, from, release)
+		},
 	}
 }
 

@@ -221,7 +221,7 @@ func TestACLAndProtectedMode(t *testing.T) {
 	remote := netip.MustParseAddrPort("192.0.2.1:1234") // never dialed
 	for rules, protected := range map[string]bool{"on nopass": true, "off nopass": true, "off resetpass": false, "on >secret": false} {
 		c.setUser("default", rules)
-		refusal := n.s.turnAway(&listener{Network: "tcp"}, remote.Addr())
+		refusal, _ := n.s.turnAway(&listener{Network: "tcp"}, remote.Addr())
 		if refusal == "" {
 			n.s.counters.clients.Add(-1)
 		}

@@ -108,12 +108,9 @@ func (s *Server) acceptStreams(ln *listener) {
 			s.acceptTLS(nc, ln)
 			continue
 		}
-		if text := s.turnAway(ln, remoteIP(nc)); text != "" {
-			_, _ = io.WriteString(nc, text)
-			nc.Close()
-			continue
+		if s.admit(nc, ln) {
+			s.tasks.Go(func() { s.serveStream(nc, ln) })
 		}
-		s.tasks.Go(func() { s.serveStream(nc, ln) })
 	}
 }
 
@@ -130,13 +127,18 @@ func (s *Server) serveStream(nc net.Conn, from *listener) {
 		s.serveProxy(nc, from)
 		return
 	}
+	s.openStream(nc, from).serve()
+}
+
+// openStream registers a new client that goroutines will serve.
+func (s *Server) openStream(nc net.Conn, from *listener) *stream {
 	k := s.newStream(nc)
 	addr, laddr := nc.RemoteAddr().String(), nc.LocalAddr().String()
 	if from.Network == "unix" {
 		addr, laddr = from.Path+":0", from.Path+":0"
 	}
 	s.initConn(&k.conn, k, from, addr, laddr)
-	k.serve()
+	return k
 }
 
 // newStream makes the transport of a connection with goroutines.

@@ -82,6 +82,9 @@ func (m *moveTarget) accept() {
 func (m *moveTarget) expect(words ...string) (command []resp.Value) {
 	v, err := resp.ReadValue(m.in, resp.DefaultReplyLimits)
 	require.NoError(m.t, err)
+	if len(v.Elems) == 0 { // a cluster node asks for a reserved connection
+		return m.expect(words...)
+	}
 	for i, w := range words {
 		require.Equal(m.t, w, v.Elems[i].Str)
 	}

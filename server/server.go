@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/acl"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/listen"
+	"clusternode/internal/netx/reserve"
 	"clusternode/internal/netx/tlsstate"
 	"clusternode/internal/observe/watchdog"
 	"clusternode/internal/observe/web"
@@ -113,6 +114,7 @@ type network struct {
 	page        web.Server   // serves the metrics and the dashboard
 	tls         *tlsstate.State
 	handshakes  *netx.Handshakes
+	reserve     reserve.Pool
 	listeners   *listen.Set
 	streams     streamSet
 }
@@ -307,6 +309,7 @@ func (s *Server) teardown() {
 	s.net.page.Close()
 	s.closeBus()
 	s.net.listeners.Close()
+	s.net.reserve.Close()
 	if s.net.handshakes != nil {
 		s.net.handshakes.Close() // before the loops, to which they hand connections
 	}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"io"
 	"net"
 	"runtime"
 	"time"
@@ -50,10 +49,7 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 			s.net.tls.LogHandshakeFailure("Error accepting a client connection from "+peer.String(), err)
 			return
 		}
-		if text := s.turnAway(from, remoteIP(secure)); text != "" {
-			_ = secure.SetWriteDeadline(time.Now().Add(handshakeGrace))
-			_, _ = io.WriteString(secure, text)
-			secure.Close()
+		if !s.admit(secure, from) {
 			return
 		}
 		if s.net.goroutines || from.Proxy {

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -58,24 +57,4 @@ func (s *Server) onAcceptor(f func(l *loop) error) error {
 		}
 		return <-result
 	}
-}
-
-// turnAway returns what a new connection reads before it is closed, "" if it
-// is welcome.
-func (s *Server) turnAway(from *listener, ip netip.Addr) string {
-	if n, limit := s.counters.clients.Add(1), s.lim.maxClients.Load(); n+s.busLinksNear(n, limit) > limit || !s.hasFilesFor(n) {
-		s.counters.clients.Add(-1)
-		s.counters.rejected.Add(1)
-		if s.bus != nil {
-			return "-ERR max number of clients + cluster connections reached\r\n"
-		}
-		return "-ERR max number of clients reached\r\n"
-	}
-	s.counters.accepted.Add(1)
-	if s.lim.protected.True() && s.DefaultUserHasNoPass() && from.Network == "tcp" && !ip.IsLoopback() {
-		s.counters.clients.Add(-1)
-		s.counters.rejected.Add(1)
-		return listen.ProtectedReply
-	}
-	return ""
 }

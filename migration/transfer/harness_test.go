@@ -118,6 +118,9 @@ func (n *testNode) serve(nc net.Conn) {
 		if err != nil {
 			break
 		}
+		if len(v.Elems) == 0 {
+			continue
+		}
 		var args []string
 		for _, e := range v.Elems {
 			args = append(args, e.Str)

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/reserve"
 	"clusternode/internal/observe/activity"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -300,6 +301,9 @@ func (m *migration) send() string {
 		if err != nil {
 			m.s.host.LogHandshakeFailure("MIGRATE to "+net.JoinHostPort(m.call.Host, m.call.Port)+" failed", err)
 			return errMoveConnect
+		}
+		if fresh && m.s.host.ClusterEnabled() {
+			reserve.Request(c.nc)
 		}
 		text, err := m.talk(c)
 		switch {

@@ -15,6 +15,7 @@ import (
 	"clusternode/gossip/member"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx/reserve"
 	"clusternode/internal/snapshot"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -89,6 +90,7 @@ func (s *Slots) dial(ctx context.Context, id, side string) (net.Conn, error) {
 	if err != nil {
 		return nil, errtext.Phrase("Can't connect to the %s: %s", side, errtext.Cause(err))
 	}
+	reserve.Request(nc)
 	return nc, nil
 }
 

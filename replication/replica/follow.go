@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/reserve"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
 )
@@ -115,6 +116,9 @@ func (f *follower) session() (flowed bool) {
 	l.reached(nc)
 	l.log.Notice("Non blocking connect for SYNC fired the event.")
 	f.enter(Handshake)
+	if reserve.IsRefusal(f.lastLine) {
+		reserve.Request(nc)
+	}
 	wire := replication.NewWire(nc, replstate.NewTimeout(l.cfg).Duration, f.heard)
 	answer, err := wire.Handshake(f.introduction(), f.log)
 	l.failover.Answered(f.host, f.port, answer, err, f.during)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/netx/reserve"
 	"clusternode/resp"
 )
 
@@ -47,6 +48,9 @@ type Conn struct {
 	Secure bool // it uses TLS
 	who    Credentials
 
+	// reopen makes a socket on which to ask for a reserved connection. It is nil after the first command.
+	reopen func() (net.Conn, error)
+
 	Refusals *Refusals // nil: every command is sent
 
 	// See retry.go.
@@ -67,7 +71,7 @@ type ReplyError struct{ Addr, Text string }
 func (e *ReplyError) Error() string { return e.Addr + ": " + e.Text }
 
 // IsFull reports whether a node has refused the connection, and closed it, because it is at maxclients.
-func IsFull(err error) bool { return strings.Contains(ErrorReply(err), "max number of clients") }
+func IsFull(err error) bool { return reserve.IsRefusal(ErrorReply(err)) }
 
 // Dial connects and authenticates. The connection has the retryPolicy of ctx.
 func Dial(ctx context.Context, addr string, who Credentials) (c *Conn, err error) {
@@ -123,8 +127,7 @@ func (c *Conn) identify(ctx context.Context) error {
 // WrapSocketKey is the context key of a function through which tests inject faults.
 type WrapSocketKey struct{}
 
-// DialOnce is dial for a connection that never reconnects or waits.
-func DialOnce(ctx context.Context, addr string, who Credentials) (*Conn, error) {
+func openSocket(ctx context.Context, addr string, who Credentials) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: Timeout}
 	nc, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
@@ -138,7 +141,17 @@ func DialOnce(ctx context.Context, addr string, who Credentials) (*Conn, error) 
 			return nil, who.explain(err)
 		}
 	}
+	return nc, nil
+}
+
+// DialOnce is dial for a connection that never reconnects or waits.
+func DialOnce(ctx context.Context, addr string, who Credentials) (*Conn, error) {
+	nc, err := openSocket(ctx, addr, who)
+	if err != nil {
+		return nil, err
+	}
 	c := &Conn{Addr: addr, Socket: nc, In: bufio.NewReader(nc), Secure: who.TLS != nil, who: who}
+	c.reopen = func() (net.Conn, error) { return openSocket(ctx, addr, who) }
 	if who.Password != "" {
 		auth := []string{"AUTH", who.Password}
 		if who.User != "" {
@@ -240,7 +253,29 @@ func (c *Conn) Send(limit time.Duration, commands []byte, count int) ([]resp.Val
 	return c.transmit(limit, commands, count)
 }
 
-func (c *Conn) transmit(limit time.Duration, commands []byte, count int) (replies []resp.Value, err error) {
+// transmit repeats the first commands on a reserved connection if the node is at maxclients. It has executed none of them.
+func (c *Conn) transmit(limit time.Duration, commands []byte, count int) ([]resp.Value, error) {
+	reopen := c.reopen
+	c.reopen = nil
+	replies, err := c.roundTrip(limit, commands, count)
+	if reopen == nil || len(replies) == 0 || !replies[0].IsError() || !reserve.IsRefusal(replies[0].Str) {
+		return replies, err
+	}
+	nc, failure := reopen()
+	if failure != nil {
+		return replies, err
+	}
+	c.mu.Lock()
+	c.Socket.Close()
+	c.Socket, c.In, c.Failed = nc, bufio.NewReader(nc), false
+	if c.closed.Load() {
+		nc.Close()
+	}
+	c.mu.Unlock()
+	return c.roundTrip(limit, append([]byte(reserve.Marker), commands...), count)
+}
+
+func (c *Conn) roundTrip(limit time.Duration, commands []byte, count int) (replies []resp.Value, err error) {
 	if err := c.Socket.SetDeadline(time.Now().Add(limit)); err != nil {
 		return nil, c.Fail(err)
 	}

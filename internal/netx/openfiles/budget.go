@@ -7,6 +7,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx/reserve"
 	"clusternode/internal/observe/web"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/osproc"
@@ -43,7 +44,7 @@ type Budget struct {
 func (b Budget) reserved() uint64 {
 	c := b.Config
 	addresses := len(c.Strings("bind"))
-	n := baseFiles + MigrateFiles + addresses
+	n := baseFiles + MigrateFiles + reserve.Files + addresses
 	if b.Loops {
 		n += loopFiles * int(c.Int("io-threads"))
 	}
