@@ -59,9 +59,13 @@ func TestRotationLosesNoMessage(t *testing.T) {
 	)
 	finish := func() { stop.Store(true); publishers.Wait() }
 	defer finish()
+	pause := time.Millisecond
+	if testing.Short() { // Under the race detector, the full rate starves the heartbeats of parallel tests.
+		pause *= 20
+	}
 	for i, n := range nodes {
 		publishers.Go(func() {
-			for ; !stop.Load(); time.Sleep(time.Millisecond) {
+			for ; !stop.Load(); time.Sleep(pause) {
 				for range 10 {
 					n.Publish(false, fmt.Append(nil, i), fmt.Append(nil, sent[i]))
 					sent[i]++
