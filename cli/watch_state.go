@@ -25,6 +25,8 @@ type watchState struct {
 	Memory int64       `json:"used_memory"`
 	Nodes  []watchNode `json:"nodes"`
 	Moves  []watchMove `json:"slot_migrations"`
+
+	FailoverExpected bool `json:"failover_expected,omitempty"`
 }
 
 type watchNode struct {
@@ -61,6 +63,7 @@ func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 		st.Nodes = append(st.Nodes, n)
 	}
 	st.Served = served.Len()
+	st.FailoverExpected = monitor.FailoverExpected(members, func(m *monitor.Member) bool { return answersWatch(m, now) })
 	slices.SortFunc(st.Nodes, func(a, b watchNode) int { // replicas behind their primary
 		return cmp.Or(cmp.Compare(addressOf(members, a.shard()), addressOf(members, b.shard())), cmp.Compare(a.shard(), b.shard()),
 			cmp.Compare(a.Primary, b.Primary), cmp.Compare(a.Address, b.Address))
@@ -79,9 +82,13 @@ func addressOf(members map[string]*monitor.Member, id string) string {
 	return id
 }
 
+func answersWatch(m *monitor.Member, now time.Time) bool {
+	return m.Info != "" && now.Sub(m.Heard) < 2*watchEvery
+}
+
 // watched is a member as it is shown. Of one that does not answer others say what it was.
 func watched(members map[string]*monitor.Member, id string, m *monitor.Member, now time.Time) watchNode {
-	n := watchNode{NodeReport: topology.NodeReport{ID: id, Address: m.Addr, Role: "primary", Answers: m.Info != "" && now.Sub(m.Heard) < 2*watchEvery}, State: "ok"}
+	n := watchNode{NodeReport: topology.NodeReport{ID: id, Address: m.Addr, Role: "primary", Answers: answersWatch(m, now)}, State: "ok"}
 	l := &m.Listed
 	if n.Answers {
 		var counted topology.Node
@@ -152,6 +159,9 @@ func (st *watchState) summary() string {
 	}
 	if silent > 0 {
 		text += fmt.Sprintf(", %d of %s unreachable", silent, errtext.Count(len(st.Nodes), "node"))
+	}
+	if st.FailoverExpected {
+		text += ", failover expected"
 	}
 	if len(st.Moves) > 0 {
 		text += ", migrating slots"

@@ -48,6 +48,16 @@ a:1 -> b:1  7-8  key by key
 `, st.text())
 }
 
+func TestWatchExpectsFailover(t *testing.T) {
+	now := time.Now()
+	members := subjects(t, now)
+	members["d"].Own.Primary = "c"
+	members["d"].Info = "master_link_down_since_seconds:5\r\n"
+	require.Contains(t, stateOf(members, now).summary(), "failover expected")
+	members["d"].Info = "master_link_down_since_seconds:60\r\n"
+	require.NotContains(t, stateOf(members, now).summary(), "failover expected")
+}
+
 func TestScreen(t *testing.T) {
 	var out bytes.Buffer
 	s := openScreen(&out)

@@ -93,9 +93,10 @@ type Node struct {
 	Votes     bool      `json:"votes"`
 	Spare     bool      `json:"spare,omitempty"` // an empty primary that the autopilot keeps
 	State     NodeState `json:"state"`
-	Error     string    `json:"error,omitempty"` // why it is stale or denied
-	Failed    bool      `json:"failed"`          // the cluster has marked it as failed
-	LastReply int64     `json:"last_reply"`      // 0: never
+	Error     string    `json:"error,omitempty"`    // why it is stale or denied
+	Failed    bool      `json:"failed"`             // the cluster has marked it as failed
+	Unserved  bool      `json:"unserved,omitempty"` // it has slots that Health does not count as covered
+	LastReply int64     `json:"last_reply"`         // 0: never
 
 	Metrics     *Metrics     `json:"metrics,omitempty"`     // nil: INFO has not been read
 	Replication *Replication `json:"replication,omitempty"` // of a replica

@@ -53,6 +53,7 @@ func (m *dashboard) view(now time.Time) *polledView {
 		case m.current(p, now):
 			n.Line, n.Conn, n.Info, n.Fingerprint = p.last.own, &client.Conn{}, &p.last.info, p.last.fingerprint
 			n.ReadInfo(p.last.info)
+			n.PrimaryWait = p.last.primaryWait
 			n.Offset = client.InfoNumber(p.last.info, "slave_repl_offset")
 			for _, id := range p.last.doubted {
 				doubted[id] = true

@@ -294,3 +294,40 @@ func TestWatcherGoesOnWithoutItsFirstNode(t *testing.T) {
 		return err == nil && len(members) == 4 && members[polledID(0)].Info == "" && members[polledID(3)].Info != ""
 	}, 2*time.Minute, time.Millisecond)
 }
+
+// Only its replica has noticed that the last primary is frozen.
+func TestFrozenPrimaryBeforeTheElection(t *testing.T) {
+	const nodes = `a a:1@2 master - 0 9000 1 connected 0-99
+b b:1@2 master - 0 9000 2 connected 100-199
+c c:1@2 master - 0 6000 3 connected 200-16383
+r r:1@2 slave c 0 9000 3 connected`
+	m := newDashboard(t.Context(), overview.Source{Entry: func() (string, *tls.Config) { return "a:1", nil }}, &lastState{})
+	seenBy := func(id string) string {
+		return strings.Replace(nodes, id+":1@2 ", id+":1@2 myself,", 1)
+	}
+	now := time.Now()
+	answer := func(p *polled, text string) {
+		s, err := skimNodes(text)
+		require.NoError(t, err)
+		p.last = &reading{at: now, skimmed: s}
+	}
+	var err error
+	m.topology, err = topology.ParseNodes(seenBy("a"))
+	require.NoError(t, err)
+	answer(m.entry, seenBy("a"))
+	m.adopt()
+	answer(m.members["b"], seenBy("b"))
+	answer(m.members["r"], seenBy("r"))
+	m.members["c"].err = context.DeadlineExceeded
+	st := m.state(m.view(now), now)
+	require.Contains(t, st.Health.Text, "appear to be served")
+	require.False(t, st.Nodes[2].Unserved)
+
+	answer(m.members["r"], strings.Replace(seenBy("r"), "0 6000", "7000 6000", 1))
+	st = m.state(m.view(now), now)
+	require.Equal(t, "16,184 of 16,384 slots cannot be served. A failover is expected.", st.Health.Text)
+	for _, n := range st.Nodes {
+		require.Equal(t, n.ID == "c", n.Unserved, n.ID)
+	}
+	require.Empty(t, st.Problems[0].Commands)
+}

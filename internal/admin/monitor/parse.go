@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
@@ -21,14 +22,17 @@ import (
 type skimmed struct {
 	own         topology.Line
 	hostname    string
-	fingerprint string   // equal for nodes that agree on roles and slots, as node.opinion is
-	doubted     []string // IDs of the nodes that it has no link to, or suspects
+	fingerprint string        // equal for nodes that agree on roles and slots, as node.opinion is
+	doubted     []string      // IDs of the nodes that it has no link to, or suspects
+	primaryWait time.Duration // for the answer to a bus ping
 }
 
 var skimSeed = maphash.MakeSeed()
 
 func skimNodes(text string) (s skimmed, err error) {
 	var sum uint64
+	var latestPong int64
+	pingSent := map[string]int64{}
 	for row := range strings.Lines(text) {
 		var f [8]string
 		rest := strings.TrimSpace(row)
@@ -49,12 +53,18 @@ func skimNodes(text string) (s skimmed, err error) {
 		case f[7] != "connected" || hasAnyFlag(flags, "fail", "fail?", "noaddr"):
 			s.doubted = append(s.doubted, strings.Clone(id))
 		}
+		if sent, _ := strconv.ParseInt(f[4], 10, 64); sent != 0 {
+			pingSent[id] = sent
+		}
+		pong, _ := strconv.ParseInt(f[5], 10, 64) // 0 if it is invalid
+		latestPong = max(latestPong, pong)
 		owned, _, _ := strings.Cut(rest, "[") // open slots follow
 		sum += maphash.Comparable(skimSeed, [3]string{id, primary, strings.TrimSpace(owned)})
 	}
 	if s.own.ID == "" {
 		return s, errors.New("the CLUSTER NODES reply has no entry with the myself flag")
 	}
+	s.primaryWait = topology.PingWait(pingSent[s.own.Primary], latestPong)
 	s.fingerprint = strconv.FormatUint(sum, 16)
 	return s, nil
 }

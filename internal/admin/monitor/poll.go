@@ -21,6 +21,7 @@ type probe string
 const (
 	probeNodes      probe = "CLUSTER NODES"
 	probeInfo       probe = "INFO"
+	probeHealth     probe = "INFO health"
 	probeState      probe = "CLUSTER INFO"
 	probeMigrations probe = "CLUSTER GETSLOTMIGRATIONS"
 	probeSlowLog    probe = "SLOWLOG GET"
@@ -89,6 +90,9 @@ func (m *poller) question(p *polled, now time.Time) question {
 	add(probeNodes, "CLUSTER", "NODES")
 	if m.who != nil {
 		add(probeInfo, "INFO")
+		if p.listed.Replica() { // for its cluster-node-timeout
+			add(probeHealth, "INFO", "health")
+		}
 		add(probeMigrations, "CLUSTER", "GETSLOTMIGRATIONS")
 		return q
 	}
@@ -190,8 +194,8 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 			continue
 		}
 		switch q.probes[i] {
-		case probeInfo:
-			r.info = v.Str
+		case probeInfo, probeHealth:
+			r.info += v.Str
 		case probeState:
 			r.down = client.InfoField(v.Str, "cluster_state") == "fail"
 		case probeMigrations:

@@ -40,10 +40,14 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	for n, p := range v.polled {
 		byID[n.ID] = p
 	}
+	served, known := v.served(), len(v.Alive()) > 0
 	for _, n := range byShard(v.Nodes) {
 		p := v.polled[n]
 		node := describeNode(n, p, byID[n.Primary])
 		node.Votes, node.Spare = voters.Votes(n.ID), v.Spare(n)
+		unserved := n.Slots
+		unserved.Subtract(served)
+		node.Unserved = known && !unserved.Empty()
 		st.Nodes = append(st.Nodes, node)
 		if p == m.entry {
 			st.Self = n.ID
@@ -57,7 +61,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	}
 	slices.SortStableFunc(st.SlowLog, func(a, b overview.SlowEntry) int { return cmp.Compare(b.Time, a.Time) })
 	st.SlowLog = st.SlowLog[:min(len(st.SlowLog), slowLogShown)]
-	st.Health = m.health(v, st.Problems)
+	st.Health = m.health(v, served, st.Problems)
 	return st
 }
 
@@ -143,8 +147,27 @@ func describeNode(n *topology.Node, p, primary *polled) overview.Node {
 	return out
 }
 
-// health sums the cluster up. A primary that the monitor cannot read counts as serving while its peers are linked to it.
-func (m *dashboard) health(v *polledView, problems []overview.Problem) overview.Health {
+// served returns the slots that are served. A primary that the monitor cannot read counts while it answers its peers.
+func (v *polledView) served() *slots.Set {
+	var served slots.Set
+	for _, n := range v.Nodes {
+		if n.Replica() || n.Witness || v.Spare(n) {
+			continue
+		}
+		switch p, reply := v.polled[n], client.ErrorReply(n.Err); {
+		case strings.HasPrefix(reply, "LOADING"), strings.HasPrefix(reply, "BUSY"):
+		case n.Conn != nil && (p.last == nil || !p.last.down):
+			served.Union(&n.Slots)
+			served.Union(&p.listed.Slots) // a migration may have ended between two replies
+		case n.Conn == nil && v.AnswersBus(n):
+			served.Union(&n.Slots)
+		}
+	}
+	return &served
+}
+
+// health sums the cluster up.
+func (m *dashboard) health(v *polledView, served *slots.Set, problems []overview.Problem) overview.Health {
 	if len(v.Alive()) == 0 {
 		text := "Waiting for this node to reply."
 		if m.entry.err != nil {
@@ -152,7 +175,6 @@ func (m *dashboard) health(v *polledView, problems []overview.Problem) overview.
 		}
 		return overview.Health{Status: overview.Unknown, Text: text}
 	}
-	var served slots.Set
 	primaries, replicas := 0, 0
 	for _, n := range v.Nodes {
 		if n.Replica() {
@@ -163,16 +185,11 @@ func (m *dashboard) health(v *polledView, problems []overview.Problem) overview.
 			continue
 		}
 		primaries++
-		switch p, reply := v.polled[n], client.ErrorReply(n.Err); {
-		case strings.HasPrefix(reply, "LOADING"), strings.HasPrefix(reply, "BUSY"):
-		case n.Conn != nil && (p.last == nil || !p.last.down):
-			served.Union(&n.Slots)
-			served.Union(&p.listed.Slots) // a migration may have ended between two replies
-		case n.Conn == nil && v.SeenAlive(n):
-			served.Union(&n.Slots)
-		}
 	}
 	h := overview.Health{Status: overview.Healthy, CoveredSlots: served.Len(), Text: "All 16,384 slots are served"}
+	if slices.ContainsFunc(v.LostPrimaries(), func(n *topology.Node) bool { return n.Err != nil }) {
+		h.Text = "All 16,384 slots appear to be served"
+	}
 	warnings := 0
 	for _, p := range problems {
 		if p.Warning {
@@ -182,6 +199,9 @@ func (m *dashboard) health(v *polledView, problems []overview.Problem) overview.
 	switch missing := slots.Count - h.CoveredSlots; {
 	case missing > 0:
 		h.Status, h.Text = overview.Down, fmt.Sprintf("%s of 16,384 slots cannot be served.", grouped(missing))
+		if v.FailoversExpected() {
+			h.Text += " A failover is expected."
+		}
 	case len(problems) > warnings:
 		h.Status, h.Text = overview.Degraded, fmt.Sprintf("%s, but the cluster has %s.", h.Text, errtext.Count(len(problems)-warnings, "problem"))
 	case warnings > 0:

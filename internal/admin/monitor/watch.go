@@ -23,6 +23,8 @@ type Member struct {
 	// Info is "" unless its latest poll has succeeded.
 	Info    string
 	Exports []overview.Migration // atomic slot migrations
+
+	primaryWait time.Duration
 }
 
 // NewWatcher begins with the members that seed knows. It polls until ctx ends.
@@ -50,6 +52,7 @@ func (w *Watcher) Poll() (map[string]*Member, error) {
 		m := &Member{Listed: *p.listed, Addr: w.addressOf(p), Heard: p.since}
 		if r := p.last; r != nil {
 			m.Own, m.Heard, m.Exports = r.own, r.at, r.migrations
+			m.primaryWait = r.primaryWait
 			if p.err == nil {
 				m.Info = r.info
 			}
@@ -62,4 +65,25 @@ func (w *Watcher) Poll() (map[string]*Member, error) {
 		}
 	}
 	return members, context.Cause(w.ctx)
+}
+
+// FailoverExpected reports whether primaries are lost, and elections should soon replace them all. answers says which
+// members count as reachable.
+func FailoverExpected(members map[string]*Member, answers func(*Member) bool) bool {
+	var v topology.View
+	var listed []topology.Line
+	for _, m := range members {
+		n := &topology.Node{Line: m.Listed}
+		if answers(m) {
+			n.Line, n.Conn, n.Info = m.Own, &client.Conn{}, &m.Info
+			n.ReadInfo(m.Info)
+			n.PrimaryWait = m.primaryWait
+		}
+		v.Nodes = append(v.Nodes, n)
+		listed = append(listed, m.Listed)
+	}
+	if alive := v.Alive(); len(alive) > 0 { // one list stands for the opinions of all
+		alive[0].Peers = listed
+	}
+	return v.FailoversExpected()
 }

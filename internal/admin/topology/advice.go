@@ -279,6 +279,9 @@ func (v *View) RecoveryAdvice(n *Node) string {
 	switch {
 	case errors.As(n.Err, new(*client.ReplyError)):
 		return "The node is running. Resolve this error, then try again."
+	case v.FailoverExpected(n):
+		return fmt.Sprintf("It is the primary of %s. A failover is expected: the voters elect a replica when the primary has been silent for "+
+			"cluster-node-timeout. No action is needed yet.", errtext.Count(lost.Len(), "slot"))
 	case v.SeenAlive(n):
 		return "Other nodes are still connected to it. Check that this machine can reach the address that it announces. " +
 			"After CLIENT PAUSE ALL, a node replies to nothing until the pause is over. If it has just failed, try again after cluster-node-timeout."

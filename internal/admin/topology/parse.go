@@ -22,6 +22,8 @@ type Line struct {
 	Slots   slots.Set
 	// Slots on the move, only known of a node that speaks of itself, with the id of the other side.
 	Migrating, Importing map[slots.Slot]string
+
+	pingSent, pongReceived int64 // Unix milliseconds; pingSent is 0 unless a ping is unanswered
 }
 
 func (l *Line) Has(flag string) bool {
@@ -64,6 +66,8 @@ func ParseNode(row string) (l Line, err error) {
 	if f[3] != "-" {
 		l.Primary = f[3]
 	}
+	l.pingSent, _ = strconv.ParseInt(f[4], 10, 64) // 0 if it is invalid
+	l.pongReceived, _ = strconv.ParseInt(f[5], 10, 64)
 	if l.Epoch, err = strconv.ParseInt(f[6], 10, 64); err != nil {
 		return l, err
 	}

@@ -80,6 +80,8 @@ func (v *View) Problems() []Problem {
 			advice = v.createAdvice()
 		} else if !unassigned.Empty() {
 			advice = v.fixAdvice()
+		} else if v.FailoversExpected() {
+			advice = "Wait for the failover."
 		}
 		add(KindUncovered, "%s not covered by a reachable primary: %s. %s", errtext.Count(uncovered.Len(), "slot"), &uncovered, advice)
 	}

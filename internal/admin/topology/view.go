@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"clusternode/internal/admin/client"
 	"clusternode/slots"
@@ -38,6 +39,8 @@ type Node struct {
 	rolledBack bool   // known only where Offset is
 	waitsFor   string // in_sync_waiting_for
 
+	unlinkedFor *time.Duration // master_link_down_since_seconds, or nil
+
 	Autopilot Autopilot // likewise
 	Shared    Shared
 
@@ -47,6 +50,7 @@ type Node struct {
 	// The monitor sets these from its last poll, in place of an open connection and of peers.
 	Info        *string
 	Fingerprint string
+	PrimaryWait time.Duration // a replica's PingWait for its primary
 
 	migrateField, otherPort string // cached by migrateAddress
 }
@@ -120,6 +124,7 @@ func (n *Node) ReadInfo(info string) {
 	}
 	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
 	n.outOfSync = OutOfSync(info)
+	n.unlinkedFor = unlinkedFor(info)
 	n.diverged = client.InfoField(info, "replica_diverged") == "1"
 	n.rolledBack = isRolledBack(info)
 	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")

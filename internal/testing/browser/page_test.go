@@ -65,6 +65,11 @@ func TestFailureAndMigrationAreMarked(t *testing.T) {
 	at := value[[]float64](p, "(r => [r.left + r.width * 10.5 / 256, r.top + r.height * 33.5 / 64])($('#map').getBoundingClientRect())")
 	p.do(chromedp.MouseEvent("mouseMoved", at[0], at[1]))
 	p.see("#map-readout", "Slot 8458", "10.0.0.3:6379 (failed)")
+	m.change(func(s *overview.State) { s.Nodes[4].Failed, s.Nodes[4].Unserved = false, true })
+	p.see("#map-readout", "Slot 8458", "10.0.0.3:6379 (not serving)")
+	p.see("#shards .severity-2", "Not serving")
+	p.see("#map-legend", "Not served", "4,479 slots")
+	require.Greater(t, p.colorsIn(8800, 8900), 1, "not yet marked as failed")
 
 	p.focus(".plot")
 	p.keys(kb.Home)

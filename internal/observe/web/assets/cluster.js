@@ -11,9 +11,15 @@ let colors = new Map(); // by node ID
 
 export const countSlots = ranges => ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 
+export const isDown = node => Boolean(node.failed || node.unserved);
+
+// downNote follows the name of a primary whose slots are not served.
+export const downNote = node => node.failed ? ' (failed)' : node.unserved ? ' (not serving)' : '';
+
 // condition returns the level and the word for a node's state.
 export function condition(node) {
   if (node.failed) return {level: 'bad', text: node.state === 'stale' ? 'Failed, stale' : 'Failed'};
+  if (node.unserved) return {level: 'bad', text: 'Not serving'};
   switch (node.state) {
     case 'ok': return {level: 'ok', text: 'OK'};
     case 'stale': return {level: 'warning', text: 'Stale'};
@@ -23,9 +29,9 @@ export function condition(node) {
   }
 }
 
-// severity is 2 for a failed node, 1 for one that needs attention, and otherwise 0.
+// severity is 2 for a node that is down, 1 for one that needs attention, and otherwise 0.
 function severity(node) {
-  if (node.failed) return 2;
+  if (isDown(node)) return 2;
   const outOfSync = node.role === 'replica' && node.durability?.mode === 'sync' && !node.durability.in_sync;
   const troubled = condition(node).level === 'warning' || node.replication?.link_up === false || outOfSync || !node.spare && node.durability?.waiting_for;
   return troubled ? 1 : 0;

@@ -1,6 +1,6 @@
 // Paints the slots as a grid, row by row.
 
-import {mostColoredOwners} from './cluster.js';
+import {downNote, isDown, mostColoredOwners} from './cluster.js';
 import {slotCount} from './keyslot.js';
 import {themeValue} from './theme.js';
 
@@ -90,7 +90,7 @@ function paintLabels(context, grid, cluster, scale) {
     const box = grid.boxes(first, last).find(([, , , height]) => height >= 18 * scale);
     if (!box) continue;
     const primary = cluster.shards[owner]?.primary;
-    const text = primary ? primary.address + (primary.failed ? ' (failed)' : '') : 'No owner';
+    const text = primary ? primary.address + downNote(primary) : 'No owner';
     const [, y, width, height] = box;
     const middle = y + height / 2;
     const length = Math.min(context.measureText(text).width, width - 32 * scale);
@@ -135,7 +135,7 @@ export function paintSlots(canvas, cluster, heat, selected) {
   if (selected) fill(themeValue('map-fade'), where(slot => cluster.shardOf(slot) !== selected));
   if (!heat && ['even', 'odd'].includes(selected?.color)) fill(themeValue('accent'), selected.primary.slots);
 
-  const unserved = where(slot => cluster.shardOf(slot)?.primary.failed ?? true);
+  const unserved = where(slot => !cluster.shardOf(slot) || isDown(cluster.shardOf(slot).primary));
   fill(themeValue('bad-soft'), unserved);
   fill(pattern(context, 'cross', themeValue('bad'), scale), unserved);
   if (!heat || cluster.shards.length <= mostColoredOwners) paintBorders(context, grid, cluster.owners, Math.max(1, Math.round(scale)));

@@ -1,6 +1,6 @@
 // The legend of the slot map.
 
-import {mostColoredOwners} from './cluster.js';
+import {isDown, mostColoredOwners} from './cluster.js';
 import {h, icon} from './dom.js';
 import {count, integer, sentence} from './format.js';
 import {slotCount} from './keyslot.js';
@@ -12,7 +12,7 @@ const hint = (...text) => h('p', {class: 'hint muted'}, icon('info'), h('span', 
 
 function ownerItems(owners) {
   if (owners.length > mostColoredOwners) return h('li', {class: 'muted'}, `${integer(owners.length)} primaries in alternating tones`);
-  return owners.map(shard => item(shard.primary.failed ? 'cross' : `shard-${shard.color}`, shard.primary.address, count(shard.slots, 'slot')));
+  return owners.map(shard => item(isDown(shard.primary) ? 'cross' : `shard-${shard.color}`, shard.primary.address, count(shard.slots, 'slot')));
 }
 
 function heatItems({values, most, format}) {
@@ -35,12 +35,12 @@ function heatHints({metric, values, highest, format, estimated, error}) {
 
 export function legend(cluster, heat) {
   const owners = cluster.shards.filter(shard => shard.slots > 0);
-  const unserved = owners.reduce((n, shard) => shard.primary.failed ? n : n - shard.slots, slotCount);
+  const unserved = owners.reduce((n, shard) => isDown(shard.primary) ? n : n - shard.slots, slotCount);
   return [
     h('ul', {class: 'legend', 'aria-label': 'Legend'},
       heat ? heatItems(heat) : ownerItems(owners),
       cluster.state.migrations.length > 0 && item('stripes', 'Migrating'),
-      unserved > 0 && item('cross', 'No owner, or a failed one', count(unserved, 'slot'))),
+      unserved > 0 && item('cross', 'Not served', count(unserved, 'slot'))),
     heat && heatHints(heat),
   ];
 }

@@ -1,5 +1,6 @@
 // The slot map: its coloring, the key box, and inspection with a pointer or the keyboard.
 
+import {downNote} from './cluster.js';
 import {byId, h, render} from './dom.js';
 import {hashTag, keySlot, slotCount} from './keyslot.js';
 import {markOwner} from './shards.js';
@@ -27,7 +28,7 @@ function describeSlot(slot) {
   const migration = cluster.migrationOf(slot);
   const value = heat?.values[slot];
   return [
-    primary ? `owned by ${primary.address}${primary.failed ? ' (failed)' : ''}` : 'no owner',
+    primary ? `owned by ${primary.address}${downNote(primary)}` : 'no owner',
     migration && `migrating to ${cluster.nameOf(migration.target)}`,
     value >= 0 && (heat.estimated ? 'about ' : '') + heat.format(value),
   ].filter(Boolean).join(' · ');
@@ -65,7 +66,7 @@ function draw() {
   // Most updates change only metrics of nodes, which the map does not show.
   const layout = JSON.stringify([
     selected?.id,
-    cluster.shards.map(({primary, color}) => primary && [primary.address, primary.failed, primary.slots, color]),
+    cluster.shards.map(({primary, color}) => primary && [primary.address, downNote(primary), primary.slots, color]),
     cluster.state.migrations.map(migration => migration.slots),
   ]);
   if (painted.layout === layout && painted.heat === heat) return;
