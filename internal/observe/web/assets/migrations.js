@@ -8,8 +8,11 @@ import {pager} from './pager.js';
 const pages = pager('migrations-pager', 4, 'migrations', draw);
 let cluster;
 
+// The last states of an atomic migration are named after a failover, although no node has failed.
+const stateText = state => state.startsWith('failover-') ? 'transferring ownership' : state;
+
 function entry({source, target, slots, atomic, state, message, progress}) {
-  const details = [`${count(countSlots(slots), 'slot')}: ${slotRanges(slots)}`, atomic ? 'atomic' : 'key by key', state, message];
+  const details = [`${count(countSlots(slots), 'slot')}: ${slotRanges(slots)}`, atomic ? 'atomic' : 'key by key', stateText(state), message];
   return h('li', {key: `${source} ${target}`},
     h('div', null,
       h('p', null, `${cluster.nameOf(source)} → ${cluster.nameOf(target)}`),
