@@ -4,6 +4,7 @@ package clustertest_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -13,7 +14,7 @@ import (
 // A client loads its slot map from any node, so a method that changes an owner must wait for all nodes, not only for the new owner.
 func TestAllNodesKnowTheNewOwner(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Primaries: 3, Replicas: 1})
+	c := clustertest.Start(t, clustertest.Options{Primaries: 3, Replicas: 1, NodeTimeout: 2 * time.Second})
 	const key = "b" // slot 3300, in the first shard
 	requireRedirects := func(owner *clustertest.Node, nodes ...*clustertest.Node) {
 		t.Helper()
