@@ -1,5 +1,7 @@
 package cluster
 
+import "slices"
+
 // The autopilot forgets only nodes that have failed. One that returns starts over with a new ID. A node that is forgotten
 // while it is in touch with the voters, or is reset, was removed by an operator: it is dismissed, and stays out of the
 // cluster until it restarts or is met. That is not saved, because starting a node with the autopilot means that it shall join.
@@ -9,7 +11,9 @@ const waitsForReadmission = "a restart of this node or CLUSTER MEET, as an opera
 // noteForgotten is called when this node learns that it is no longer a member.
 func (ap *pilot) noteForgotten() {
 	inTouch := func(n *node) bool { return n == ap.self || n.answered != 0 && ap.now-n.answered < ap.cfg.NodeTimeout }
-	if ap.cfg.Autopilot.Mode != AutopilotOff && ap.doc.active() && !ap.barred(ap.self) && ap.listsAgree(inTouch) {
+	// In a cache, the other side of a partition may have given up this node together with the voters.
+	givenUp := ap.cfg.Autopilot.AcceptDataLoss && ap.piloted() && slices.ContainsFunc(ap.order, func(n *node) bool { return !n.reachable() })
+	if ap.cfg.Autopilot.Mode != AutopilotOff && ap.doc.active() && !ap.barred(ap.self) && !givenUp && ap.listsAgree(inTouch) {
 		ap.dismissed = true
 	}
 	ap.dirty.view = true

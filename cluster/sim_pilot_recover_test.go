@@ -114,3 +114,16 @@ func TestPilotKeepsLostVoters(t *testing.T) {
 		})
 	}
 }
+
+// Voters that were given up behind a partition are in touch with each other, but no operator has removed them.
+func TestPilotGivenUpVoterStartsOver(t *testing.T) {
+	s, voters, others := newCacheSim(t, 1, true, false)
+	s.isolate(others[0])
+	s.run(3 * time.Second)
+	m := voters[0].m
+	forgotten := m.members[m.ID()]
+	forgotten.Forgotten = true
+	m.members[m.ID()] = forgotten
+	m.pilot.noteForgotten()
+	require.True(t, m.pilot.startsOver())
+}

@@ -7,7 +7,7 @@ import (
 )
 
 // placeholders are the words that stand for secrets in the manual and in the packaged files.
-var placeholders = []string{"PASSWORD", "SECRET", "OLD", "NEW", "OLD_PASSWORD", "NEW_PASSWORD", "OLD_SECRET", "NEW_SECRET", "NODE_PASSWORD", "SENTINEL_PASSWORD"}
+var placeholders = []string{"...", "PASSWORD", "SECRET", "OLD", "NEW", "OLD_PASSWORD", "NEW_PASSWORD", "OLD_SECRET", "NEW_SECRET", "NODE_PASSWORD", "SENTINEL_PASSWORD"}
 
 // guardingSecrets admit others to this node. masterauth is not one of them: it must match whatever the primary has.
 var guardingSecrets = []string{"requirepass", "cluster-secret", "cluster-secret-alternate"}
