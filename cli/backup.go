@@ -42,7 +42,7 @@ func runBackup(s *session) (any, error) {
 	}
 	var rows [][]string
 	for _, f := range index.Files {
-		rows = append(rows, []string{f.Name, f.Source, fmt.Sprint(f.Keys), fmt.Sprint(f.Bytes)})
+		rows = append(rows, []string{f.Name, v.LabelOf(f.Source), fmt.Sprint(f.Keys), fmt.Sprint(f.Bytes)})
 	}
 	s.out.table("FILE SOURCE KEYS BYTES", rows)
 	if index.Shared != nil {

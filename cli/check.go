@@ -135,7 +135,7 @@ func (s *session) printNodes(v *topology.View) {
 		if !r.Answers {
 			keys = "?"
 		}
-		row := []string{r.Address, topology.ShortID(r.ID), r.Role}
+		row := []string{r.Label(), topology.ShortID(r.ID), r.Role}
 		if len(v.Zones) > 0 {
 			row = append(row, cmp.Or(r.Zone, "-"))
 		}
@@ -153,9 +153,9 @@ func (s *session) printDurability(v *topology.View, shards []topology.Durability
 	for _, shard := range shards {
 		var replicas []string
 		for _, id := range shard.InSyncReplicas {
-			replicas = append(replicas, v.NameOf(id))
+			replicas = append(replicas, v.LabelOf(id))
 		}
-		rows = append(rows, []string{v.NameOf(shard.Primary), shard.Mode, fmt.Sprint(shard.CommitLagBytes), cmp.Or(strings.Join(replicas, " "), "-")})
+		rows = append(rows, []string{v.LabelOf(shard.Primary), shard.Mode, fmt.Sprint(shard.CommitLagBytes), cmp.Or(strings.Join(replicas, " "), "-")})
 	}
 	if len(rows) > 0 {
 		s.out.table("PRIMARY DURABILITY LAG(BYTES) IN-SYNC-REPLICAS", rows)

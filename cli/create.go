@@ -195,9 +195,9 @@ func (s *session) printPlacement(v *topology.View, plan migration.Placement, hos
 	for i, p := range plan.Primaries {
 		var replicas []string
 		for _, r := range plan.Replicas[i] {
-			replicas = append(replicas, v.Nodes[r].Addr)
+			replicas = append(replicas, v.Nodes[r].Label())
 		}
-		rows = append(rows, []string{v.Nodes[p].Addr, topology.Share(i, len(plan.Primaries)).String(), cmp.Or(strings.Join(replicas, " "), "-")})
+		rows = append(rows, []string{v.Nodes[p].Label(), topology.Share(i, len(plan.Primaries)).String(), cmp.Or(strings.Join(replicas, " "), "-")})
 	}
 	s.out.table("PRIMARY SLOTS REPLICAS", rows)
 	if together := plan.Together(hosts); len(together) > 0 {

@@ -37,7 +37,7 @@ func runInfo(s *session) (any, error) {
 		}
 		result.Primaries = append(result.Primaries, r)
 		result.Keys += r.Keys
-		rows = append(rows, []string{r.Address, topology.ShortID(r.ID), strconv.Itoa(r.Keys), strconv.Itoa(r.SlotCount), strconv.Itoa(r.Replicas)})
+		rows = append(rows, []string{r.Label(), topology.ShortID(r.ID), strconv.Itoa(r.Keys), strconv.Itoa(r.SlotCount), strconv.Itoa(r.Replicas)})
 	}
 	result.KeysPerSlot = float64(result.Keys) / slots.Count
 	s.out.table("PRIMARY ID KEYS SLOTS REPLICAS", rows)

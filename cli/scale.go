@@ -139,7 +139,7 @@ func (s *session) printScalePlan(c *scale.Cluster, p *scale.Plan) {
 		if step.Slots > 0 {
 			count = strconv.Itoa(step.Slots)
 		}
-		rows = append(rows, []string{step.Kind, c.NameOf(step.Node), cmp.Or(c.NameOf(step.Target), "-"), count})
+		rows = append(rows, []string{step.Kind, c.LabelOf(step.Node), cmp.Or(c.LabelOf(step.Target), "-"), count})
 	}
 	if len(rows) > 0 {
 		s.out.table("STEP NODE TARGET SLOTS", rows)

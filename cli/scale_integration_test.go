@@ -47,6 +47,7 @@ func TestScale(t *testing.T) {
 	checked := g.must("check $0")
 	require.Contains(t, checked, "The autopilot is idle")
 	require.Contains(t, checked, " spare ")
+	require.Contains(t, checked, g.nodes[3].Addr+" (n-3)")
 	require.NotContains(t, checked, "[WARNING]")
 	require.Contains(t, g.must("restart $0 --exec {name} --dry-run"), "(empty):\n    n-3")
 	for _, line := range []string{"reshard $0", "rebalance $0", "del-node $0 $3", "add-node $3 $0"} {

@@ -160,7 +160,7 @@ func (s *session) listVoters(v *topology.View) votersResult {
 		if v.Spare(v.Nodes[i]) {
 			r.Role = "spare"
 		}
-		rows = append(rows, []string{r.Address, topology.ShortID(r.ID), r.Role, cmp.Or(r.Zone, "-"), vote})
+		rows = append(rows, []string{r.Label(), topology.ShortID(r.ID), r.Role, cmp.Or(r.Zone, "-"), vote})
 	}
 	s.out.table("NODE ID ROLE ZONE VOTES", rows)
 	who := "The primaries with slots vote"

@@ -51,8 +51,10 @@ type watchMove struct {
 func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 	st := &watchState{Time: now.UTC().Truncate(time.Millisecond), Nodes: []watchNode{}, Moves: []watchMove{}}
 	var served slots.Set
+	v := viewOf(members, now)
 	for id, m := range members {
 		n := watched(members, id, m, now)
+		n.Name = v.HumanName(&topology.Node{Line: m.Listed, Names: topology.NamesOfInfo(m.Info)})
 		if n.Answers && n.Role == "primary" {
 			served.Union(&m.Own.Slots)
 			st.Keys += n.Keys
@@ -70,6 +72,20 @@ func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 	})
 	slices.SortFunc(st.Moves, func(a, b watchMove) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Slots, b.Slots)) })
 	return st
+}
+
+// viewOf has the members that answer. Its connections are not open, and must not be used.
+func viewOf(members map[string]*monitor.Member, now time.Time) *topology.View {
+	v := &topology.View{}
+	for _, m := range members {
+		if answersWatch(m, now) {
+			n := &topology.Node{Line: m.Own, Conn: &client.Conn{}}
+			n.ReadInfo(m.Info)
+			v.Nodes = append(v.Nodes, n)
+		}
+	}
+	v.Sort()
+	return v
 }
 
 // shard is the id of the node's primary, or its own.
@@ -176,7 +192,7 @@ var stateWords = strings.NewReplacer("silent for", "no reply", "not connected to
 func (st *watchState) text() string {
 	var rows [][]string
 	for _, n := range st.Nodes {
-		row := []string{n.Address, n.Role, "-", "-", "-", "-", "-", stateWords.Replace(n.State)}
+		row := []string{n.Label(), n.Role, "-", "-", "-", "-", "-", stateWords.Replace(n.State)}
 		if n.Role == "replica" {
 			row[0] = "  " + row[0]
 		} else if n.Role == "primary" {

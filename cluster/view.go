@@ -222,6 +222,15 @@ func (v *View) MyID() string { return v.nodes[v.self].id }
 // MyName is the human-readable name that this node announces, or "".
 func (v *View) MyName() string { return v.nodes[v.self].humanName }
 
+// Names yields the ID and the human-readable name of each node that has one.
+func (v *View) Names(yield func(id, name string) bool) {
+	for i := range v.nodes {
+		if n := &v.nodes[i]; n.humanName != "" && !yield(n.id, n.humanName) {
+			return
+		}
+	}
+}
+
 // MyShardID is the shard id of the node.
 func (v *View) MyShardID() string { return v.nodes[v.self].shard }
 

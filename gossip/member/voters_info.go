@@ -10,8 +10,8 @@ import (
 // criticalShown limits cluster_critical_node_ids, because every primary without a replica is critical.
 const criticalShown = 16
 
-// VotingMetrics returns the fields of INFO cluster about the voters. A nil source, as outside a cluster, has none.
-// Package internal/admin/topology reads them.
+// VotingMetrics returns the fields of INFO cluster about the voters and the other members. A nil source, as outside a
+// cluster, has none. Package internal/admin/topology reads them.
 func VotingMetrics() []metrics.Item[*Voting] {
 	number := func(name string, read func(*Voting) int) *metrics.Figure[*Voting] {
 		return metrics.Gauge(name, func(s *Voting) int64 { return int64(read(s)) }).When(func(s *Voting) bool { return s != nil })
@@ -45,6 +45,7 @@ func VotingMetrics() []metrics.Item[*Voting] {
 		series("cluster_critical_nodes", "Number of single nodes that the cluster could not lose.", func(s *Voting) int { return len(s.criticalNodes) }),
 		list("cluster_critical_node_ids", func(s *Voting) []string { return s.criticalNodes[:min(len(s.criticalNodes), criticalShown)] }),
 		list("cluster_critical_zones", func(s *Voting) []string { return s.criticalZones }),
+		list("cluster_node_names", (*Voting).nodeNames),
 		labeled("cluster_voters_state", "State of the fixed voters, as a label.", "state", func(s *Voting) []string { return []string{s.State} }),
 		labeled("cluster_critical_zone", "An availability zone that the cluster could not lose.", "zone", func(s *Voting) []string { return s.criticalZones }),
 	}
@@ -79,4 +80,12 @@ func (s *Voting) fixedIDs() []string {
 		return nil
 	}
 	return s.IDs
+}
+
+// nodeNames abbreviates the IDs as tables do, to keep INFO short in a large cluster.
+func (s *Voting) nodeNames() (pairs []string) {
+	for id, name := range s.view.Names {
+		pairs = append(pairs, id[:8]+" "+name)
+	}
+	return pairs
 }

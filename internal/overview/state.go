@@ -85,6 +85,7 @@ const (
 type Node struct {
 	ID        string    `json:"id"`
 	Address   string    `json:"address"`
+	Name      string    `json:"name,omitempty"`
 	Hostname  string    `json:"hostname,omitempty"`
 	Zone      string    `json:"availability_zone,omitempty"`
 	Role      string    `json:"role"`              // primary, replica or witness

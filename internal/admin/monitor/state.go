@@ -48,6 +48,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 		unserved := n.Slots
 		unserved.Subtract(served)
 		node.Unserved = known && !unserved.Empty()
+		node.Name = v.HumanName(n)
 		st.Nodes = append(st.Nodes, node)
 		if p == m.entry {
 			st.Self = n.ID

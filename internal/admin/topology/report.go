@@ -4,6 +4,7 @@ package topology
 type NodeReport struct {
 	ID        string `json:"id"`
 	Address   string `json:"address"`
+	Name      string `json:"name,omitempty"`
 	Role      string `json:"role"`
 	Primary   string `json:"primary,omitempty"`
 	Slots     string `json:"slots,omitempty"`
@@ -22,7 +23,7 @@ func (v *View) Reports() []NodeReport {
 	voters := v.Voters()
 	for _, n := range v.Nodes {
 		r := NodeReport{
-			ID: n.ID, Address: n.Addr, Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.Keys,
+			ID: n.ID, Address: n.Addr, Name: v.HumanName(n), Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.Keys,
 			Replicas: len(v.ReplicasOf(n.ID)), Answers: n.Conn != nil, Zone: v.Zones[n], Build: v.Builds[n], Votes: voters.Votes(n.ID),
 		}
 		if n.Replica() {

@@ -43,6 +43,7 @@ type Node struct {
 
 	Autopilot Autopilot // likewise
 	Shared    Shared
+	Names     Names
 
 	Pinning     slots.Pinning // cluster-pinned-from
 	pinnedCount int
@@ -130,6 +131,7 @@ func (n *Node) ReadInfo(info string) {
 	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)
+	n.Names = NamesOfInfo(info)
 	n.readPinning(info)
 }
 

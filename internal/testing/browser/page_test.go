@@ -284,13 +284,13 @@ func TestVotersAndWitnessAreShown(t *testing.T) {
 func TestAutopilotAndSpareAreShown(t *testing.T) {
 	t.Parallel()
 	s := healthyState(1)
-	s.Nodes = append(s.Nodes, overview.Node{ID: strings.Repeat("f", 40), Address: "10.0.2.1:6379", Role: "primary", Spare: true, Slots: [][2]int{}, State: overview.NodeOK})
+	s.Nodes = append(s.Nodes, overview.Node{ID: strings.Repeat("f", 40), Address: "10.0.2.1:6379", Name: markup("n"), Role: "primary", Spare: true, Slots: [][2]int{}, State: overview.NodeOK})
 	s.Autopilot = overview.Autopilot{State: "waiting", Shards: 2, Replicas: 1, Text: []string{"The autopilot is waiting for node " + markup("a")}}
 	s.Events = []overview.Event{{Time: s.Time, Kind: overview.EventAutopilot, Node: s.Nodes[0].ID, Text: "Making a a replica of b.", Cause: "It has replaced c."}}
 	s.Events = append(s.Events, s.Events[0])
 	p := open(t, startMock(t, s).url)
 	p.see("#autopilot", s.Autopilot.Text[0])
-	p.see("#shards", "Spare")
+	p.see("#shards", "Spare", markup("n"), "10.0.2.1:6379")
 	p.see("#shards-count", "1 shard, 1 spare")
 	p.see("#timeline [data-kind=autopilot]", "Autopilot, 2 times", "It has replaced c.")
 	require.NotContains(t, value[string](p, "$('#shards-card').textContent"), "No replicas")

@@ -82,8 +82,13 @@ export function describeCluster(state) {
     state, shards, owners,
     shardOf: slot => shards[owners[slot]],
     migrationOf: slot => state.migrations.find(({slots}) => slots.some(([first, last]) => first <= slot && slot <= last)),
-    nameOf: id => nodes.get(id)?.address || id.slice(0, 8) || 'an unknown node',
+    nameOf: id => labelOf(nodes.get(id)) || id.slice(0, 8) || 'an unknown node',
   };
+}
+
+// labelOf is the address of a node, and its name if it has one.
+function labelOf(node) {
+  return node?.name ? `${node.address} (${node.name})` : node?.address;
 }
 
 // noCluster clears the views.

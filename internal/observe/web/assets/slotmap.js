@@ -28,7 +28,7 @@ function describeSlot(slot) {
   const migration = cluster.migrationOf(slot);
   const value = heat?.values[slot];
   return [
-    primary ? `owned by ${primary.address}${downNote(primary)}` : 'no owner',
+    primary ? `owned by ${cluster.nameOf(primary.id)}${downNote(primary)}` : 'no owner',
     migration && `migrating to ${cluster.nameOf(migration.target)}`,
     value >= 0 && (heat.estimated ? 'about ' : '') + heat.format(value),
   ].filter(Boolean).join(' · ');
@@ -66,7 +66,7 @@ function draw() {
   // Most updates change only metrics of nodes, which the map does not show.
   const layout = JSON.stringify([
     selected?.id,
-    cluster.shards.map(({primary, color}) => primary && [primary.address, downNote(primary), primary.slots, color]),
+    cluster.shards.map(({primary, color}) => primary && [primary.name, primary.address, downNote(primary), primary.slots, color]),
     cluster.state.migrations.map(migration => migration.slots),
   ]);
   if (painted.layout === layout && painted.heat === heat) return;
