@@ -55,6 +55,9 @@ func TestScale(t *testing.T) {
 	}
 
 	require.False(t, decoded[scaleResult](t, g.must("scale $0 --shards 2 --wait-only-to-shrink --json")).Reached)
+	require.Eventually(t, func() bool { // The new shard lacks nodes, so no slot moves.
+		return strings.Contains(g.must("autopilot status $0"), "Scaling to 2 shards: 0 of 8192 slots moved (0%).")
+	}, time.Minute, 10*time.Millisecond)
 	g.refused("scale $0 --timeout 1", "the timeout has passed")
 	plan := decoded[scaleResult](t, g.must("scale $0 --shards 2 --replicas 1 --dry-run --json"))
 	require.Equal(t, "migrate", plan.Steps[len(plan.Steps)-1].Kind)
@@ -66,6 +69,8 @@ func TestScale(t *testing.T) {
 	got := runFaulty(t, oncePerKind(loseReply), Streams{}, g.words("scale $0 --shards 1 --remove $3")...)
 	require.Zero(t, got.status, got)
 	require.Contains(t, got.out, "can be stopped now: "+g.nodes[3].Addr)
+	g.awaitAutopilot("idle", g.nodes[0])
+	require.NotContains(t, g.must("autopilot status $0"), "Scaling")
 }
 
 func TestScaleOutlivesItsNode(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/admin/monitor"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
+	"clusternode/internal/overview"
 	"clusternode/metrics"
 	"clusternode/slots"
 )
@@ -26,7 +27,8 @@ type watchState struct {
 	Nodes  []watchNode `json:"nodes"`
 	Moves  []watchMove `json:"slot_migrations"`
 
-	FailoverExpected bool `json:"failover_expected,omitempty"`
+	FailoverExpected bool             `json:"failover_expected,omitempty"`
+	Scaling          overview.Scaling `json:"scaling,omitzero"`
 }
 
 type watchNode struct {
@@ -64,8 +66,8 @@ func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 		}
 		st.Nodes = append(st.Nodes, n)
 	}
-	st.Served = served.Len()
 	st.FailoverExpected = monitor.FailoverExpected(members, func(m *monitor.Member) bool { return answersWatch(m, now) })
+	st.Served, st.Scaling = served.Len(), v.Autopilot().Scaling
 	slices.SortFunc(st.Nodes, func(a, b watchNode) int { // replicas behind their primary
 		return cmp.Or(cmp.Compare(addressOf(members, a.shard()), addressOf(members, b.shard())), cmp.Compare(a.shard(), b.shard()),
 			cmp.Compare(a.Primary, b.Primary), cmp.Compare(a.Address, b.Address))
@@ -179,7 +181,9 @@ func (st *watchState) summary() string {
 	if st.FailoverExpected {
 		text += ", failover expected"
 	}
-	if len(st.Moves) > 0 {
+	if s := st.Scaling; s.Total > 0 {
+		text += fmt.Sprintf(", scaling: %d of %d slots moved (%d%%)", s.Moved, s.Total, 100*s.Moved/s.Total)
+	} else if len(st.Moves) > 0 {
 		text += ", migrating slots"
 	}
 	return text

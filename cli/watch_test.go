@@ -58,6 +58,13 @@ func TestWatchExpectsFailover(t *testing.T) {
 	require.NotContains(t, stateOf(members, now).summary(), "failover expected")
 }
 
+func TestWatchShowsScaling(t *testing.T) {
+	now := time.Now()
+	members := subjects(t, now)
+	members["b"].Info += "# Cluster\r\ncluster_autopilot_state:working\r\ncluster_autopilot_slots_moved:1024\r\ncluster_autopilot_slots_total:4096\r\n"
+	require.Contains(t, stateOf(members, now).summary(), "scaling: 1024 of 4096 slots moved (25%)")
+}
+
 func TestScreen(t *testing.T) {
 	var out bytes.Buffer
 	s := openScreen(&out)

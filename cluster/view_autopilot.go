@@ -27,6 +27,8 @@ type Autopilot struct {
 	Step     autopilot.Step
 	StepText string
 	Serial   uint64
+	// SlotsMoved of SlotsTotal is the progress of a change of the number of shards. Both are 0 if there is none.
+	SlotsMoved, SlotsTotal int
 	// WaitsFor completes "waiting for", and Paused says why the autopilot is paused. Either may be "".
 	WaitsFor, Paused string
 	// NotReady says why this node must not count as a working copy in a rolling restart, or is "".
@@ -53,6 +55,12 @@ func (ap *pilot) view() Autopilot {
 		RecoversVoters: ap.recovering(),
 	}
 	ap.notReady = a.NotReady
+	if p.formed && !p.settled && !p.observing && (p.filling || ap.size != p.goal.Shards) {
+		ap.progress.Update(new(ap.autopilotState(p)))
+	} else {
+		ap.progress = autopilot.Progress{}
+	}
+	a.SlotsMoved, a.SlotsTotal = ap.progress.Moved, ap.progress.Total
 	switch {
 	case !p.on && c.Mode == AutopilotOff:
 		a.State = "off"

@@ -17,6 +17,7 @@ func AutopilotMetrics() []metrics.Item[*Voting] {
 	text := func(name string, read func(*cluster.Autopilot) string) metrics.Item[*Voting] {
 		return metrics.Label(name, func(s *Voting) string { return read(s.view.Autopilot()) }).When(on)
 	}
+	scaling := func(s *Voting) bool { return s != nil && s.view.Autopilot().SlotsTotal > 0 }
 	state := func(s *Voting) string { return s.view.Autopilot().State }
 	return []metrics.Item[*Voting]{
 		metrics.Label("cluster_autopilot_state", state).When(func(s *Voting) bool { return s != nil }),
@@ -29,6 +30,8 @@ func AutopilotMetrics() []metrics.Item[*Voting] {
 		text("cluster_autopilot_reason", func(a *cluster.Autopilot) string { return a.Step.Reason }),
 		text("cluster_autopilot_waits_for", func(a *cluster.Autopilot) string { return a.WaitsFor }),
 		text("cluster_autopilot_paused", func(a *cluster.Autopilot) string { return a.Paused }),
+		metrics.Gauge("cluster_autopilot_slots_moved", func(s *Voting) int64 { return int64(s.view.Autopilot().SlotsMoved) }).When(scaling),
+		metrics.Gauge("cluster_autopilot_slots_total", func(s *Voting) int64 { return int64(s.view.Autopilot().SlotsTotal) }).When(scaling),
 		metrics.Label("cluster_autopilot_node_name", func(s *Voting) string { return s.view.MyName() }).When(on),
 		labeled("cluster_autopilot_state", "State of the autopilot, as a label.", "state", func(s *Voting) []string { return []string{state(s)} }),
 	}

@@ -60,6 +60,14 @@ type Autopilot struct {
 	Shards   int      `json:"shards"` // of its goal
 	Replicas int      `json:"replicas"`
 	Text     []string `json:"text"` // sentences about its step, its reason, what it waits for, and its goal; none if it is off
+
+	Scaling Scaling `json:"scaling,omitzero"`
+}
+
+// Scaling is the progress of a change of the number of shards.
+type Scaling struct {
+	Moved int `json:"slots_moved"`
+	Total int `json:"slots_total"`
 }
 
 // Critical is a node or an availability zone that the cluster could not lose.

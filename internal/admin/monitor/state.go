@@ -32,7 +32,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	voters := v.ReportedVoters()
 	st.Voters, st.Critical = describeVoters(v, voters)
 	pilot := v.Autopilot()
-	st.Autopilot = overview.Autopilot{State: pilot.State, Shards: pilot.Shards, Replicas: pilot.Replicas, Text: []string{}}
+	st.Autopilot = overview.Autopilot{State: pilot.State, Shards: pilot.Shards, Replicas: pilot.Replicas, Scaling: pilot.Scaling, Text: []string{}}
 	if pilot.Enabled() {
 		st.Autopilot.Text = pilot.Describe()
 	}

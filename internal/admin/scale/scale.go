@@ -199,6 +199,8 @@ func (c *Cluster) activity() string {
 		return "Waiting for " + strings.TrimRight(a.WaitsFor, ".") + "."
 	case a.Step == "":
 		return ""
+	case a.Progress() != "" && strings.HasPrefix(a.Step, "Migrating"):
+		return a.Progress()
 	}
 	var owned []int
 	for _, l := range c.node.Peers {

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/errtext"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/overview"
 	"clusternode/resp"
 )
 
@@ -21,6 +22,8 @@ type Autopilot struct {
 	Reason   string `json:"reason,omitempty"`
 	WaitsFor string `json:"waits_for,omitempty"`
 	Paused   string `json:"paused,omitempty"` // why
+
+	Scaling overview.Scaling `json:"scaling,omitzero"` // only INFO has it
 }
 
 // Goal is the cluster that the autopilot works towards.
@@ -82,9 +85,24 @@ func (a Autopilot) Activity() string {
 	return strings.Join(slices.DeleteFunc(text, func(s string) bool { return s == "" }), " ")
 }
 
-// Describe returns the activity and the goal, as sentences.
+// Progress is a sentence about the whole change of the number of shards, or "" if there is none.
+func (a Autopilot) Progress() string {
+	s, about := a.Scaling, ""
+	if s.Total <= 0 {
+		return ""
+	}
+	if a.Balance != "slots" {
+		about = "about "
+	}
+	return fmt.Sprintf("Scaling to %s: %d of %s%d slots moved (%d%%).", errtext.Count(a.Shards, "shard"), s.Moved, about, s.Total, 100*s.Moved/s.Total)
+}
+
+// Describe returns the activity, the progress and the goal, as sentences.
 func (a Autopilot) Describe() []string {
 	lines := []string{a.Activity()}
+	if progress := a.Progress(); progress != "" {
+		lines = append(lines, progress)
+	}
 	if a.Enabled() && a.Shards > 0 {
 		lines = append(lines, fmt.Sprintf("Its goal is %s.", a.Goal))
 	}
@@ -102,7 +120,8 @@ func parseAutopilot(field func(name string) string) Autopilot {
 	}
 	return Autopilot{
 		State: field("state"), Step: field("step"), Reason: field("reason"), WaitsFor: field("waits-for"), Paused: field("paused"),
-		Goal: Goal{number("shards"), number("replicas"), field("balance"), strings.FieldsFunc(field("retiring"), func(r rune) bool { return r == ',' })},
+		Scaling: overview.Scaling{Moved: number("slots-moved"), Total: number("slots-total")},
+		Goal:    Goal{number("shards"), number("replicas"), field("balance"), strings.FieldsFunc(field("retiring"), func(r rune) bool { return r == ',' })},
 	}
 }
 

@@ -286,6 +286,8 @@ func TestAutopilotAndSpareAreShown(t *testing.T) {
 	s := healthyState(1)
 	s.Nodes = append(s.Nodes, overview.Node{ID: strings.Repeat("f", 40), Address: "10.0.2.1:6379", Name: markup("n"), Role: "primary", Spare: true, Slots: [][2]int{}, State: overview.NodeOK})
 	s.Autopilot = overview.Autopilot{State: "waiting", Shards: 2, Replicas: 1, Text: []string{"The autopilot is waiting for node " + markup("a")}}
+	s.Autopilot.Scaling = overview.Scaling{Moved: 2048, Total: 8192}
+	s.Migrations = []overview.Migration{{Source: s.Nodes[0].ID, Target: strings.Repeat("f", 40), Slots: [][2]int{{0, 255}}, Progress: new(0.5)}}
 	s.Events = []overview.Event{{Time: s.Time, Kind: overview.EventAutopilot, Node: s.Nodes[0].ID, Text: "Making a a replica of b.", Cause: "It has replaced c."}}
 	s.Events = append(s.Events, s.Events[0])
 	p := open(t, startMock(t, s).url)
@@ -293,6 +295,8 @@ func TestAutopilotAndSpareAreShown(t *testing.T) {
 	p.see("#shards", "Spare", markup("n"), "10.0.2.1:6379")
 	p.see("#shards-count", "1 shard, 1 spare")
 	p.see("#timeline [data-kind=autopilot]", "Autopilot, 2 times", "It has replaced c.")
+	p.see("#migrations", "Scaling to 2 shards", "25%", markup("n"))
+	require.NotContains(t, value[string](p, "$('#migrations').textContent"), "50%")
 	require.NotContains(t, value[string](p, "$('#shards-card').textContent"), "No replicas")
 	p.requireNoMarkup()
 	p.screenshot("mock-autopilot")
