@@ -68,7 +68,8 @@ func (s *session) announce(nodes []*topology.Node, moves []migration.Move) (resu
 		}
 		keys += r.Keys
 		result.Moves = append(result.Moves, r)
-		rows = append(rows, []string{nodes[m.From].Label(), nodes[m.To].Label(), strconv.Itoa(r.Count), strconv.Itoa(r.Keys), topology.Abridged(r.Slots)})
+		from, to := nodes[m.From], nodes[m.To]
+		rows = append(rows, []string{from.Names.Brief(from.ID, r.From), to.Names.Brief(to.ID, r.To), strconv.Itoa(r.Count), strconv.Itoa(r.Keys), topology.Abridged(r.Slots)})
 	}
 	s.out.table("FROM TO SLOTS KEYS RANGES", rows)
 	return result, keys, nil

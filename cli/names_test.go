@@ -36,7 +36,7 @@ func TestTablesShowNamesAndSpares(t *testing.T) {
 		require.Regexp(t, regexp.QuoteMeta(label(i))+` +\w{8} +`+role+" ", voters)
 	}
 	require.Eventually(t, func() bool { // The plan needs the news that the spares are empty.
-		return strings.Contains(g.must("scale $0 --shards 3 --dry-run"), label(spare))
+		return strings.Contains(g.must("scale $0 --shards 3 --dry-run"), fmt.Sprintf(" n-%d ", spare))
 	}, time.Minute, 10*time.Millisecond)
 
 	g.nodes[spare].Crash()

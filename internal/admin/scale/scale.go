@@ -151,8 +151,8 @@ func parseSteps(reply resp.Value) (steps []Step) {
 // NameOf returns the address of a member, or else its argument.
 func (c *Cluster) NameOf(id string) string { return cmp.Or(c.names[id], id) }
 
-// LabelOf is NameOf for tables, which also show the member's name.
-func (c *Cluster) LabelOf(id string) string { return topology.Label(c.NameOf(id), c.node.Names.Of(id)) }
+// LabelOf is NameOf for tables, which prefer the member's name.
+func (c *Cluster) LabelOf(id string) string { return c.node.Names.Brief(id, c.NameOf(id)) }
 
 // Commit makes the plan's goal that of the autopilot.
 func (c *Cluster) Commit(p *Plan) error { return c.commit(append([]string{"SCALE"}, p.args...)...) }

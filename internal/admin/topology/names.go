@@ -24,6 +24,16 @@ func (names Names) Of(id string) string {
 	return ""
 }
 
+// Brief is for tables with two nodes in a row. It is only the name, unless another member has it too, as a
+// replacement does.
+func (names Names) Brief(id, addr string) string {
+	name := names.Of(id)
+	if name == "" || strings.Count(string(names)+",", " "+name+",") > 1 {
+		return Label(addr, name)
+	}
+	return safetext.Line(name)
+}
+
 // HumanName returns the name of a node, or "". If the node does not tell, another one does.
 func (v *View) HumanName(n *Node) string {
 	names := n.Names
