@@ -53,7 +53,7 @@ type watchMove struct {
 func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 	st := &watchState{Time: now.UTC().Truncate(time.Millisecond), Nodes: []watchNode{}, Moves: []watchMove{}}
 	var served slots.Set
-	v := viewOf(members, now)
+	v := monitor.ViewOf(members, func(m *monitor.Member) bool { return answersWatch(m, now) })
 	for id, m := range members {
 		n := watched(members, id, m, now)
 		n.Name = v.HumanName(&topology.Node{Line: m.Listed, Names: topology.NamesOfInfo(m.Info)})
@@ -66,7 +66,7 @@ func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 		}
 		st.Nodes = append(st.Nodes, n)
 	}
-	st.FailoverExpected = monitor.FailoverExpected(members, func(m *monitor.Member) bool { return answersWatch(m, now) })
+	st.FailoverExpected = v.FailoversExpected()
 	st.Served, st.Scaling = served.Len(), v.Autopilot().Scaling
 	slices.SortFunc(st.Nodes, func(a, b watchNode) int { // replicas behind their primary
 		return cmp.Or(cmp.Compare(addressOf(members, a.shard()), addressOf(members, b.shard())), cmp.Compare(a.shard(), b.shard()),
@@ -74,20 +74,6 @@ func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 	})
 	slices.SortFunc(st.Moves, func(a, b watchMove) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Slots, b.Slots)) })
 	return st
-}
-
-// viewOf has the members that answer. Its connections are not open, and must not be used.
-func viewOf(members map[string]*monitor.Member, now time.Time) *topology.View {
-	v := &topology.View{}
-	for _, m := range members {
-		if answersWatch(m, now) {
-			n := &topology.Node{Line: m.Own, Conn: &client.Conn{}}
-			n.ReadInfo(m.Info)
-			v.Nodes = append(v.Nodes, n)
-		}
-	}
-	v.Sort()
-	return v
 }
 
 // shard is the id of the node's primary, or its own.

@@ -67,9 +67,9 @@ func (w *Watcher) Poll() (map[string]*Member, error) {
 	return members, context.Cause(w.ctx)
 }
 
-// FailoverExpected reports whether primaries are lost, and elections should soon replace them all. answers says which
-// members count as reachable.
-func FailoverExpected(members map[string]*Member, answers func(*Member) bool) bool {
+// ViewOf makes a view whose connections are not open, and must not be used. answers says which members count as
+// reachable.
+func ViewOf(members map[string]*Member, answers func(*Member) bool) *topology.View {
 	var v topology.View
 	var listed []topology.Line
 	for _, m := range members {
@@ -82,8 +82,9 @@ func FailoverExpected(members map[string]*Member, answers func(*Member) bool) bo
 		v.Nodes = append(v.Nodes, n)
 		listed = append(listed, m.Listed)
 	}
+	v.Sort()
 	if alive := v.Alive(); len(alive) > 0 { // one list stands for the opinions of all
 		alive[0].Peers = listed
 	}
-	return v.FailoversExpected()
+	return &v
 }
