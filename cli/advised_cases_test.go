@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
-	"clusternode/internal/testing/testserver"
 )
 
 const (
@@ -294,7 +293,7 @@ var adviceCases = []adviceCase{
 		p.cure("shutting-down")
 		p.do(1, "CLIENT UNPAUSE")
 	}},
-	{"refused commands", []string{"$0 CLIENT UNPAUSE", "$0 CONFIG SET maxmemory BYTES", "$0 SCRIPT KILL", "$0 FUNCTION KILL", "$0 CONFIG SET maxclients NUMBER"}, func(p *patient) {
+	{"refused commands", []string{"$0 CLIENT UNPAUSE", "$0 CONFIG SET maxmemory BYTES", "$0 SCRIPT KILL", "$0 FUNCTION KILL", "call * CONFIG SET maxclients NUMBER"}, func(p *patient) {
 		p.form(2, 0, patientBus+" --busy-reply-threshold 1")
 		p.entry, p.fillIn = 1, map[string]string{"BYTES": "1gb", "NUMBER": "100"}
 		p.do(0, "CLIENT PAUSE 600000 WRITE")
@@ -308,18 +307,12 @@ var adviceCases = []adviceCase{
 			p.cure("script-busy")
 		}
 		p.do(0, "FUNCTION FLUSH; CONFIG SET maxclients 20")
-		var clients []*testserver.Conn
 		for range 20 {
 			c, err := p.nodes[0].Dial()
 			require.NoError(p.t, err)
-			clients = append(clients, c)
+			defer c.Close()
 		}
-		advice := p.advice("max-clients")
-		for _, c := range clients {
-			c.Close()
-		}
-		p.await(0, "INFO clients", `connected_clients:\d\r`)
-		p.obey(advice)
+		p.cure("max-clients")
 	}},
 	{"shared settings", []string{"$0 CLUSTER CONFIG SET min-replicas-to-write 2"}, func(p *patient) {
 		p.form(1, 2, fixedVoters+patientBus+" "+strings.Join(busSecret, " "))

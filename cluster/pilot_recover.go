@@ -78,7 +78,7 @@ func (ap *pilot) unansweredSeed(n *node) bool {
 func (ap *pilot) recoveryWaitsFor() string {
 	why := ap.recoveryObstacle()
 	if why == "" {
-		why = "all nodes to agree that the lost voters have been replaced"
+		why = "all nodes to agree that the lost voters have been replaced, which a node of release 0.3.0 never does"
 	}
 	return why + ". A majority of the voters is unreachable. If they have stopped for good, CLUSTER VOTERS FORCE ends the wait"
 }

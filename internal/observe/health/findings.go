@@ -80,7 +80,7 @@ func (f *Facts) judgeService(l *findings) {
 
 func (f *Facts) judgeLimits(l *findings) {
 	if f.MaxClients > 0 && f.Clients >= f.MaxClients {
-		l.add(MaxClients, "CONFIG SET maxclients NUMBER", "refuses connections because it has reached maxclients. Close some clients, and look for a leak with CLIENT LIST. To raise the limit, run this on an open connection, or on all nodes with the subcommand call:")
+		l.add(MaxClients, "CONFIG SET maxclients NUMBER", "refuses connections because it has reached maxclients. Close some clients, and look for a leak with CLIENT LIST. To raise the limit, run this (redis-cli needs a free connection):")
 	}
 	if f.MaxMemory <= 0 || f.CanEvict {
 		return
