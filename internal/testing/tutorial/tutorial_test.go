@@ -31,7 +31,7 @@ const (
 var (
 	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 	pagePort  = regexp.MustCompile(`\b700\d\b`)
-	variable  = regexp.MustCompile(`127\.0\.0\.1:\d+|\b[0-9a-f]{8}\b|epoch \d+`)
+	variable  = regexp.MustCompile(`127\.0\.0\.1:\d+|\b[0-9a-f]{8}\b|epoch \d+|node-\d+`)
 	omission  = regexp.MustCompile(`(?m)^\.\.\.$`)
 )
 
