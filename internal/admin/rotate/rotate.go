@@ -77,10 +77,10 @@ func (r *Rotation) checkMembers() error {
 	if err := v.Each(v.Nodes, func(n *topology.Node) error { return n.Err }); err != nil {
 		return fmt.Errorf("%w\nA node that misses a step would be locked out. Make every node reachable, or remove a lost one (see docs/runbooks.md)", err)
 	}
+	if err := v.Each(v.Nodes, (*topology.Node).Refresh); err != nil {
+		return err
+	}
 	return v.Each(v.Nodes, func(n *topology.Node) error {
-		if err := n.Refresh(); err != nil {
-			return err
-		}
 		for _, peer := range n.Peers {
 			if !peer.Has("handshake") && !slices.ContainsFunc(v.Nodes, func(o *topology.Node) bool { return o.ID == peer.ID }) {
 				return fmt.Errorf("%s knows the node %s, which is joining or leaving: wait until all nodes agree", n.Addr, peer.Address(n))
