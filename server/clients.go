@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/proxy"
 )
 
 // clientSet registers the node's connections and counts what they use.
@@ -14,6 +15,7 @@ type clientSet struct {
 	accounting  clientAccounting // of connections with goroutines; each loop has its own
 	outBytes    busyCounter      // unread replies of all clients
 	nextID      atomic.Int64
+	proxyIDs    proxy.IDSource
 	subscribers atomic.Int64 // connections with subscriptions
 	watching    atomic.Int64 // connections with watched keys
 	byID        clientIDs
@@ -32,7 +34,11 @@ type busyCounter struct {
 func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr string) {
 	c.s, c.tr, c.owner, c.addr, c.laddr = s, tr, tr.owner(), addr, laddr
 	c.weight.accounting = &s.clients.accounting
-	c.ID = s.clients.nextID.Add(1)
+	if from.Proxy {
+		c.ID = s.clients.proxyIDs.Next(s.bus.node.View())
+	} else {
+		c.ID = s.clients.nextID.Add(1)
+	}
 	c.Proto = 2
 	c.Owner = c
 	c.Listener = from.Number

@@ -87,7 +87,7 @@ func (s *session) executeSpecial(c call, k kind) error {
 	switch pinned := s.pinned(s.state.db); {
 	case k == nodeLocal && s.home.subscriptions > 0 && s.w.Proto == 2: // PING, whose reply looks like a message
 		return s.subscribe(c)
-	case k == nodeLocal && !pinned:
+	case k == ownNode, k == nodeLocal && !pinned:
 		return s.forward(request{raw: c.raw, target: toLocal})
 	case k == nodeLocal || k == onPrimary || pinned && (k == scan || k == everyShard):
 		return s.forward(request{raw: c.raw, slot: s.defaultSlot(), writes: c.spec.Is(command.Write)})

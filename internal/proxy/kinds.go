@@ -26,6 +26,7 @@ const (
 	unwatch
 	reset
 	quit
+	ownNode // describes the client, so this node executes it in any database
 )
 
 var namedKinds = map[kind][]string{
@@ -46,6 +47,7 @@ var namedKinds = map[kind][]string{
 	unwatch:       {"unwatch"},
 	reset:         {"reset"},
 	quit:          {"quit"},
+	ownNode:       {"client|id"},
 }
 
 func classify(t *command.Table) []kind {

@@ -126,7 +126,7 @@ func (s *session) bindSlot(c call, k kind) (problem string) {
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " is not allowed in a transaction in a sharded database. " + resp.PinAdvice
 	case listens && (t.db != s.state.db || s.home.backend != nil && s.home.slot != s.defaultSlot()), c.spec.Name == "select" && (s.home.tracks || t.listens):
 		return "ERR The proxy cannot combine subscriptions or tracking with another database in a transaction"
-	case k == nodeLocal || k == setsState || k == unwatch || k == waits:
+	case k == nodeLocal || k == ownNode || k == setsState || k == unwatch || k == waits:
 		return ""
 	}
 	slot, found, crosses := s.slotOf(c, t.db)
