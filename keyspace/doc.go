@@ -13,7 +13,7 @@
 //     home is the bucket in which its lookup starts.
 //   - Segment: a hash table of up to 2,040 places. A partition that outgrows one segment has a
 //     directory of them.
-//   - Prefix: the first 39 bits of a key's hash, which determine its home. A SCAN cursor is a slot
+//   - Prefix: the first 32 bits of a key's hash, which determine its home. A SCAN cursor is a slot
 //     and a prefix.
 //   - Volatile: having a TTL. A victim is a key that is chosen for eviction.
 //   - Gate: the global lock. It stops all executors ("the world") for an operation on the whole

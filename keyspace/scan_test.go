@@ -110,7 +110,7 @@ func TestScanDB(t *testing.T) {
 			seen[string(e.Key())] = true
 			n++
 		})
-		require.Less(t, cursor, uint64(1)<<53)
+		require.Less(t, cursor, uint64(1e14), "Lua prints 14 digits")
 		require.Less(t, n, 60)
 	}
 	require.Equal(t, want, seen)

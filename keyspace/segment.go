@@ -21,9 +21,10 @@ type segment struct {
 const segmentBytes = 12
 
 // prefixBits is the length of the hash prefix that decides a key's place, and
-// of the one in a cursor: with the slot's 14 bits it makes 53.
+// of the one in a cursor: with the slot's 14 bits it makes 46, which fit
+// the 14 digits that Lua prints.
 const (
-	prefixBits = 39
+	prefixBits = 32
 	prefixEnd  = 1 << prefixBits
 	belowBits  = 64 - prefixBits
 )
