@@ -268,7 +268,7 @@ func scan(c *Ctx) {
 	list := newBulkList(c.W)
 	var gone [][]byte
 	budget := c.scanBudget(o.pattern)
-	next := c.scanSome(o.cursor, o.count, func(s slots.Slot, e keyspace.Entry) {
+	visit := func(s slots.Slot, e keyspace.Entry) {
 		key := e.Key()
 		switch {
 		case !budget.spend(c, key):
@@ -279,7 +279,13 @@ func scan(c *Ctx) {
 		default:
 			list.add(key)
 		}
-	})
+	}
+	var next uint64
+	if c.C.Has(ClientProxied) {
+		next = c.scanPinned(o.cursor, o.count, visit)
+	} else {
+		next = c.scanSome(o.cursor, o.count, visit)
+	}
 	if c.GaveUp {
 		return
 	}

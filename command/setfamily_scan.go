@@ -82,8 +82,13 @@ func (c *Ctx) scanValue(t object.Type, args [][]byte, visit func(e keyspace.Entr
 		return
 	}
 	list := newBulkList(c.W)
-	next := visit(e, cursor, &o, &list)
-	list.close(cursorHead(next))
+	if c.C.Has(ClientProxied) {
+		tag := c.orderTag()
+		cursor = tag.cursor(visit(e, tag.hash(cursor), &o, &list))
+	} else {
+		cursor = visit(e, cursor, &o, &list)
+	}
+	list.close(cursorHead(cursor))
 }
 
 func sscan(c *Ctx) {

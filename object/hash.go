@@ -270,7 +270,7 @@ func (h *Hash) Scan(cursor uint64, count int, f func(field, value []byte, expire
 	p, _ := t.find(key{hi: cursor}, nil)
 	for n := 0; p.valid(); t.next(&p) {
 		at := t.key(&p).hi
-		if n >= count && at != cursor {
+		if n >= count && !sameScanGroup(at, cursor) {
 			return at
 		}
 		c := splitCell(t.cell(&p))

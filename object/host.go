@@ -92,6 +92,12 @@ func (s *Space) CountKept(n *atomic.Int64) { s.kept = n }
 // cursor of a scan.
 func (s *Space) Hash(b []byte) uint32 { return uint32(maphash.Bytes(s.seed, b) >> 32) }
 
+// ScanGroupBits is the number of low bits that a caller of Scan may clear in a cursor. The members whose hashes
+// differ only in these bits form a group, which is visited in one step.
+const ScanGroupBits = 8
+
+func sameScanGroup(a, b uint64) bool { return a>>ScanGroupBits == b>>ScanGroupBits }
+
 // Freeze keeps all trees as they are for whoever copies their roots before the
 // next change. No other snapshot of the space is open. Under the gate.
 func (s *Space) Freeze() {

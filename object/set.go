@@ -100,8 +100,8 @@ func (s *Set) Scan(cursor uint64, count int, f func(m []byte)) (next uint64) {
 	last := uint64(0)
 	for ; p.valid(); t.next(&p) {
 		k := t.key(&p).hi
-		if count <= 0 && k != last {
-			return last + 1
+		if count <= 0 && !sameScanGroup(k, last) {
+			return k
 		}
 		f(t.cell(&p))
 		last = k

@@ -318,7 +318,7 @@ func (z *ZSet) Scan(cursor uint64, count int, f func(member []byte, score float6
 	p, _ := t.find(key{hi: cursor}, nil)
 	for n := 0; p.valid(); t.next(&p) {
 		h := t.key(&p).hi
-		if n >= count && h != cursor {
+		if n >= count && !sameScanGroup(h, cursor) {
 			return h
 		}
 		cell := t.cell(&p)
