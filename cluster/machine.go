@@ -215,6 +215,9 @@ func (m *Machine) wakeUp() {
 		n.since = 0 // replies that arrive now were sent before the pause ended
 		n.nextPing = m.now
 	}
+	for _, h := range m.meets {
+		h.delayed = true
+	}
 	if slept > m.cfg.patience()/2 { // a shorter pause leaves the rest of the lease
 		m.confirm = m.now
 	}

@@ -109,6 +109,15 @@ func TestMeetGivesUp(t *testing.T) {
 	require.Equal(t, 1, m.view().KnownNodes())
 }
 
+func TestDelayedMeetGivesUpLater(t *testing.T) {
+	m := lone(nil)
+	require.NoError(t, m.Meet(time.Second, "10.0.0.9", 7000, 0))
+	m.Tick(10 * time.Second)
+	require.Len(t, m.meets, 1, "the process was suspended")
+	m.Tick(2*time.Second + delayedMeetTimeout)
+	require.Empty(t, m.meets)
+}
+
 func TestMeetMyself(t *testing.T) {
 	m := lone(nil)
 	require.NoError(t, m.Meet(time.Second, "127.0.0.1", 7000, 0))

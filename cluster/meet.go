@@ -24,6 +24,18 @@ type meet struct {
 	peer    string        // who answers at addr, "" until dialled
 	dialing bool
 	joins   bool // see Join
+	delayed bool // since the last failed dial, the peer has answered or this node has stalled
+}
+
+// delayedMeetTimeout replaces a shorter handshake timeout if nothing suggests that the address is wrong. Both nodes
+// save nodes.conf before they send their next message, and nobody repeats a CLUSTER MEET that a slow disk has ended.
+const delayedMeetTimeout = 30 * time.Second
+
+func (h *meet) timeout(c *Config) time.Duration {
+	if h.delayed && !h.joins {
+		return max(c.handshakeTimeout(), delayedMeetTimeout)
+	}
+	return c.handshakeTimeout()
 }
 
 // meetPause is the gap between attempts.
@@ -108,6 +120,7 @@ func (m *Machine) MeetLink(now time.Duration, token uint64, id string) {
 		return
 	}
 	h.peer = id
+	h.delayed = true
 	m.learnAddress(m.ends[id].local, false)
 	m.sendMeet(h)
 }
@@ -117,6 +130,7 @@ func (m *Machine) MeetFailed(now time.Duration, token uint64, err error) {
 	m.at(now)
 	if h := m.meets[token]; h != nil {
 		h.dialing = false
+		h.delayed = false
 		h.next = m.now + meetPause
 		m.logf(LogDebug, "CLUSTER MEET %s: %v", netip.AddrPortFrom(netip.MustParseAddr(h.addr.Host), uint16(h.addr.Port)), err)
 	}
@@ -124,8 +138,11 @@ func (m *Machine) MeetFailed(now time.Duration, token uint64, err error) {
 
 func (m *Machine) tickMeets() {
 	for _, h := range m.sortedMeets() {
+		if m.saving.before != nil { // the dial may be waiting in the Backlog
+			h.delayed = true
+		}
 		switch {
-		case m.now-h.started > m.cfg.handshakeTimeout():
+		case m.now-h.started > h.timeout(&m.cfg):
 			m.logf(m.meetLevel(h), "CLUSTER MEET %s port %d: handshake timed out", h.addr.Host, h.port)
 			m.endMeet(h)
 		case h.dialing || m.now < h.next:

@@ -152,3 +152,23 @@ func TestResetWaitsForSlowSave(t *testing.T) {
 	require.NoError(t, <-reset)
 	require.NotEqual(t, old, replica.id())
 }
+
+// A node saves what it learns in a MEET before it sends its next message.
+func TestMeetOutlastsSlowSave(t *testing.T) {
+	t.Parallel()
+	for slow, name := range []string{"sender", "receiver"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			disk := func(c *Config) { c.FS = &hangingDisk{vfs.NewDisk(c.Dir), make(chan struct{}, 1)} }
+			nodes := []*testNode{startNode(t, "sender", disk), startNode(t, "receiver", disk)}
+			resume := nodes[slow].hang()
+			nodes[slow].begin(saveConfig)
+			nodes[0].begin(func(m *cluster.Machine, now time.Duration) error {
+				return m.Meet(now, "127.0.0.1", 6379, nodes[1].BusPort())
+			})
+			time.Sleep(testTimeout * 5 / 4)
+			resume()
+			eventually(t, "the handshake", func() bool { return nodes[0].log.contains("has joined") })
+		})
+	}
+}
