@@ -37,7 +37,7 @@ func serveNode(parent int, directives []string) error {
 	if _, err := cfg.Load(directives, strings.NewReader("")); err != nil {
 		return err
 	}
-	cpus.Reserve(int(cfg.Int("io-threads")))
+	cpus.Reserve(cfg.EventLoops())
 	level, _ := redislog.ParseLevel(cfg.String("loglevel")) // Load has checked it
 	c := &cuts{dir: cfg.String("dir"), conns: map[syscall.RawConn]int{}}
 	news, stop := make(chan os.Signal, 1), make(chan os.Signal, 1)

@@ -102,8 +102,8 @@ func clientTimeCondition(name string, value []byte) (holds clientCondition, prob
 	return func(c ClientInfo) bool { return c.Age >= seconds }, ""
 }
 
-// clientFlagLetters are the flags of CLIENT LIST in Valkey, and p for proxied connections. Some never occur here.
-const clientFlagLetters = "AbBcdeEiIMNOpPrRStTuUx"
+// clientFlagLetters are the flags of CLIENT LIST in Valkey, and p and L for the proxy. Some never occur here.
+const clientFlagLetters = "AbBcdeEiILMNOpPrRStTuUx"
 
 func clientValueCondition(name string, value []byte) (holds clientCondition, problem string) {
 	text := string(value)

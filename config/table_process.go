@@ -52,3 +52,12 @@ var shutdownFlags = enumCodec{names: []string{"default", "save", "nosave", "now"
 // rest is for the cluster bus, timers and the collector. It differs from
 // Redis, whose default is 1.
 func defaultIOThreads() int64 { return int64(max(1, min(8, cpus.Available()/2))) }
+
+// EventLoops returns the number of event loops on Linux: io-threads, and as many again for the proxy ports.
+func (c *Config) EventLoops() int {
+	n := int(c.Int("io-threads"))
+	if c.Int("proxy-port") != 0 || c.Int("proxy-tls-port") != 0 {
+		return 2 * n
+	}
+	return n
+}

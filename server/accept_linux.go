@@ -85,7 +85,7 @@ func (l *loop) accept(ln *listener) {
 		if ln.Network != "unix" {
 			l.s.tuneSocket(fd)
 		}
-		to := l.s.leastBusy()
+		to := l.s.leastBusy(ln)
 		to.count.Add(1)
 		if to == l {
 			l.adopt(fd, ln, nil)
@@ -154,11 +154,10 @@ func sockaddrString(a netip.AddrPort, from *listener) string {
 	return from.Path + ":0"
 }
 
-// leastBusy is the loop with the fewest connections.
-func (s *Server) leastBusy() *loop {
-	best := s.loops[0]
-	for _, l := range s.loops[1:] {
-		if l.count.Load() < best.count.Load() {
+// leastBusy is the loop with the fewest connections, among those that serve a listener's clients.
+func (s *Server) leastBusy(from *listener) (best *loop) {
+	for _, l := range s.loops {
+		if from.Proxy == (l.sessions != nil) && (best == nil || l.count.Load() < best.count.Load()) {
 			best = l
 		}
 	}

@@ -95,10 +95,11 @@ func (s *Server) clientMemory() int64 {
 
 // memory is what the connection costs, bytes.
 func (c *conn) memory() int64 {
+	session := c.proxy.usage()
 	if c.frozen != nil { // it belongs to a pooled worker
-		return int64(c.frozen.TotalMem() - c.frozen.OMem + c.unread() + len(c.later))
+		return int64(c.frozen.TotalMem() - c.frozen.OMem + c.unread() + len(c.later) + session.Output)
 	}
-	n := command.ConnBytes + max(cap(c.in), c.inBuf.Len()) + c.multiSz + c.unread() + len(c.later)
+	n := command.ConnBytes + max(cap(c.in), c.inBuf.Len()) + c.multiSz + c.unread() + len(c.later) + session.Input + session.Output
 	if b := c.block.Load(); b != nil {
 		n += lengthOf(b.args)
 	}

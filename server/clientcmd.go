@@ -1,6 +1,8 @@
 package server
 
 import (
+	"slices"
+
 	"clusternode/command"
 )
 
@@ -74,6 +76,9 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 	killed := int64(0)
 	for _, v := range s.views(workerOf(x), self) {
 		if !kill.Matches(v.InfoSince(s.start.time), self.ID) {
+			continue
+		}
+		if slices.Contains(v.Letters[:], 'L') && kill.ID == 0 && kill.Addr == nil { // a link carries other users' clients too
 			continue
 		}
 		killed++

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -75,6 +76,9 @@ func (s *Server) release(c *conn) {
 	s.ks.Pool().FreeBuffer(&c.inBuf)
 	s.abandonWatches(c)
 	s.endMonitor(c)
+	if c.proxy.link != nil {
+		c.proxy.link.Break(net.ErrClosed)
+	}
 }
 
 // clientIDs finds connections by their client ID.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/proxy"
 	"clusternode/pubsub"
 )
 
@@ -27,7 +28,7 @@ func (c *conn) view(s *Server) *clientView {
 // viewRunning is view of a connection whose command begins to run.
 func (c *conn) viewRunning(s *Server, args [][]byte) *clientView {
 	v := c.view(s)
-	v.ArgvMem = lengthOf(args)
+	v.LastCommand, v.ArgvMem = c.lastCmd, lengthOf(args)
 	return v
 }
 
@@ -44,6 +45,12 @@ func (c *conn) look(v *clientView) {
 		Reads: !c.readPaused, Writes: c.out.Len() > 0, Redirects: c.Has(command.ClientRedirects),
 	}
 	c.flagLetters(v.Letters[:0])
+	session := c.proxy.usage()
+	v.QBuf += session.Input
+	v.OMem += session.Output
+	if session.State != proxy.Busy { // another node may have executed it
+		v.LastCommand = session.Command
+	}
 	if c.replica != nil {
 		lag, buffers := c.replica.Pending()
 		v.NetOut += c.replica.Sent()
@@ -81,7 +88,7 @@ func (c *conn) flagLetters(to []byte) []byte {
 		{c.Has(command.ClientPrimary), 'M'},
 		{c.Has(command.ClientPubSub) && c.subs.Total() > 0, 'P'},
 		{c.Has(command.ClientMulti), 'x'},
-		{c.parked == parkPause || c.parked == parkBlocked, 'b'},
+		{c.parked == parkPause || c.parked == parkBlocked || c.proxy.usage().State == proxy.Blocked, 'b'},
 		{tracking&command.TrackingOn != 0, 't'},
 		{tracking&command.TrackingBroken != 0, 'R'},
 		{tracking&command.TrackingBcast != 0, 'B'},
@@ -92,7 +99,8 @@ func (c *conn) flagLetters(to []byte) []byte {
 		{c.Has(command.ClientNoEvict), 'e'},
 		{c.Has(command.ClientNoTouch), 'T'},
 		{c.Has(command.ClientImportSource), 'I'},
-		{c.Has(command.ClientProxied), 'p'},
+		{c.Has(command.ClientProxied) && c.proxy.link == nil, 'p'},
+		{c.proxy.link != nil, 'L'},
 	} {
 		if f.on {
 			to = append(to, f.message)

@@ -55,10 +55,10 @@ type conn struct {
 	account atomic.Pointer[acl.Account]
 	member  atomic.Pointer[pubsub.Member[*conn, *deliveryQueue]] // a copy of subs
 
-	tls *netx.TLSConn // nil without TLS; only tr reads and writes it
+	tls   *netx.TLSConn // nil without TLS; only tr reads and writes it
+	proxy proxyRole
 
 	certificateWaits bool        // see applyCertificate
-	pinsChannels     atomic.Bool // its shard channels belong to a pinned database, not to their own slots
 	changesUsers     atomic.Bool // its command waits for a change of the shared users, and gets the reply in any case
 
 	addr, laddr string
@@ -130,6 +130,10 @@ func (c *conn) reads() bool {
 // loop's read buffer, so feed copies what cannot run yet.
 func (w *worker) feed(c *conn, data []byte) {
 	c.active = w.tick() // the read does not count toward the next command's duration
+	if c.proxy.link != nil {
+		c.proxy.link.receive(w, data)
+		return
+	}
 	w.meter.countInput(c, len(data))
 	if c.closing { // discard the input: the client may finish writing before it reads its last replies
 		return
@@ -163,7 +167,10 @@ func (w *worker) fed(c *conn, n int) {
 // together exceed the query buffer limit, as Redis does.
 func (w *worker) checkQuery(c *conn) {
 	// A parked connection may belong to a pooled worker.
-	if c.parked != notParked && c.parked != parkBlocked || c.closing || c.Has(command.ClientImports) || int64(len(c.in)+c.multiSz) <= w.s.lim.queryBuffer.Load() {
+	if c.parked != notParked && c.parked != parkBlocked || c.closing || c.Has(command.ClientImports) {
+		return
+	}
+	if int64(max(len(c.in)+c.multiSz, c.proxy.usage().Input)) <= w.s.lim.queryBuffer.Load() {
 		return
 	}
 	w.s.log.Warning("Closing client that reached max query buffer length: %s", c.view(w.s).String())
@@ -357,6 +364,8 @@ func (w *worker) deliver(m message) {
 		w.synced(c)
 	case messageHangUp:
 		w.hangUp(c)
+	case messageFlushLink:
+		c.proxy.link.flush(w)
 	case messageEvict:
 		w.evictClient(c)
 	}
@@ -401,7 +410,10 @@ func (w *worker) review(c *conn) bool {
 	if c.parked != notParked || c.held.n > 0 {
 		return false
 	}
-	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.life.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports|command.ClientProxied) && w.last-c.active > limit*int64(time.Second) {
+	if c.Has(command.ClientProxied) && c.proxy.outlastsTimeout(c.Has(command.ClientAuthenticated)) {
+		return false
+	}
+	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.life.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports) && w.last-c.active > limit*int64(time.Second) {
 		w.s.log.Verbose("Closing idle client")
 		w.hangUp(c)
 		return true

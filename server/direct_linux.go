@@ -15,7 +15,7 @@ import (
 func (w *worker) SendBulk(header, value []byte) bool {
 	c := w.current
 	if w.l == nil || c == nil || w.cx.C != &c.Client || w.cx.W != &w.w || w.scripts.run.running() || w.inGate ||
-		c.Flags&^plainFlags != 0 || c.tls != nil || c.closing || c.unread() > 0 {
+		c.Flags&^plainFlags != 0 || c.tls != nil || c.proxy.pipe != nil || c.closing || c.unread() > 0 {
 		return false
 	}
 	k, ok := c.tr.(*sock)

@@ -26,9 +26,8 @@ import (
 // client. Messages are delivered by a goroutine that the first of them starts.
 type stream struct {
 	conn
-	nc    net.Conn
-	local *localConn // nil unless it is a proxy client's
-	box   mailbox.Box[message]
+	nc  net.Conn
+	box mailbox.Box[message]
 
 	bell chan struct{} // there is something to write, or the end; capacity 1
 	done chan struct{} // closed when the writer has ended
@@ -47,10 +46,10 @@ type stream struct {
 	seen   clientView // guarded by seenMu: how it was when it was driven last
 }
 
-// send implements transport: replies are written by write, unless the proxy takes them.
+// send implements transport: replies are written by write, unless there is a pipe.
 func (k *stream) send(b []byte) (int, error) {
-	if k.local != nil {
-		return k.local.take(b), nil
+	if p := k.proxy.pipe; p != nil {
+		return p.Write(b)
 	}
 	return 0, nil
 }
@@ -248,13 +247,19 @@ func (k *stream) drive(f func(w *worker)) {
 	k.s.pool.use(func(w *worker) {
 		if !k.closed {
 			f(w)
+			if k.proxy.pipe != nil && k.out.Len() > 0 { // it has no writer
+				w.drain(&k.conn)
+			}
+			if k.proxy.special() {
+				k.proxy.settle(w, &k.conn)
+			}
 			w.weigh(&k.conn)
 		}
 		if k.closing && k.unread() == 0 {
 			k.finish() // whoever waits for the client need not
 		}
 		if k.parked != parkOffload { // else the command that runs may change it
-			k.listens.Store(k.Has(command.ClientPubSub | command.ClientMonitor | command.ClientReplica | command.ClientImports | command.ClientProxied))
+			k.listens.Store(k.Has(command.ClientPubSub | command.ClientMonitor | command.ClientReplica | command.ClientImports))
 			k.class = k.outputClass()
 			k.show()
 		}

@@ -74,7 +74,7 @@ func (r *reading) proxied() bool   { return r.self != nil && r.self.Has(command.
 func (r *reading) clustered() bool { return r.s.bus != nil && !r.proxied() }
 
 // threaded tells whether connections are spread over several threads.
-func (r *reading) threaded() bool { return len(r.s.loops) > 1 }
+func (r *reading) threaded() bool { return r.hasLoops() && r.s.cfg.Int("io-threads") > 1 }
 
 // listeners are the lines listener0, listener1...
 func (r *reading) listeners(yield func(*metrics.Row)) {

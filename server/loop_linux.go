@@ -10,8 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/reactor"
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/proxy"
 	"clusternode/internal/sys/mailbox"
 	"clusternode/internal/sys/osproc"
 )
@@ -44,6 +46,9 @@ type loop struct {
 	late int64   // the deadline for that output, in ns since the start; see sendsLater
 	held heldSockets
 
+	tasks    *reactor.Poller
+	sessions *proxy.Group // nil unless it is one of the proxy's loops; see proxy_linux.go
+
 	conns     []*sock // by the index in the epoll event; nil entries are free
 	gens      []uint32
 	free      []int32
@@ -73,6 +78,7 @@ type loop struct {
 // The epoll indexes of the eventfd and the listeners are above those of all connections.
 const (
 	indexBell     = 1<<31 - 1
+	indexTasks    = 1<<31 - 2
 	indexListener = 1<<30 - 1
 )
 
@@ -80,7 +86,7 @@ const (
 type sock struct {
 	conn
 	l        *loop
-	sysfd    int
+	sysfd    int // -1 if the connection has a pipe
 	index    int32
 	gen      uint32
 	writable bool    // EPOLLOUT is armed
@@ -101,6 +107,7 @@ func newLoop(s *Server, id int) (*loop, error) {
 	}
 	l := &loop{s: s, id: id, ep: ep, bell: bell, exited: make(chan struct{})}
 	l.box.Ring = l.ringBell
+	l.tasks = reactor.NewPoller(ep, indexTasks, l.ringBell)
 	l.buf = make([]byte, readChunk) // all sockets share it, because input is consumed or copied at once
 	l.idle.Store(true)
 	if err := l.watch(bell, indexBell, 0, unix.EPOLLIN); err != nil {
@@ -122,9 +129,11 @@ func (l *loop) watch(fd int, index int32, gen uint32, events uint32) error {
 
 // run runs the loop until stop is called.
 func (l *loop) run() {
-	runtime.LockOSThread()
-	osproc.StepForward()
-	l.pin()
+	if l.sessions == nil {
+		runtime.LockOSThread()
+		osproc.StepForward()
+		l.pin()
+	}
 	l.w.meter.threadBase = l.w.meter.thread.Minus(osproc.ThreadTimes())
 	for !l.stopping.Load() {
 		n := 0
@@ -145,13 +154,19 @@ func (l *loop) round(n int) {
 	l.w.fence()
 	l.since.Store(began)
 	l.idle.Store(false)
+	l.tasks.Awake(l.events[:n])
 	l.readMessages()
 	l.serveAll(l.events[:n])
-	for l.mail {
-		l.mail = false
-		l.readMessages()
+	for _, passes := range [...]int{taskPasses, 1} { // messages and the barrier wake more tasks
+		l.tasks.Run(passes)
+		for l.mail {
+			l.mail = false
+			l.readMessages()
+		}
+		if l.passBarrier(); !l.tasks.Pending() {
+			break
+		}
 	}
-	l.passBarrier()
 	l.w.flushBus()
 	if n > 0 {
 		l.nextTick = min(l.nextTick, l.w.last+int64(tickEvery))
@@ -162,6 +177,7 @@ func (l *loop) round(n int) {
 	l.w.meter.stats.cycles++
 	l.w.meter.stats.cycleNanos += l.w.tick() - began
 	l.w.publish()
+	l.tasks.Sleep()
 	l.w.x.Leave()
 }
 
@@ -229,6 +245,8 @@ func (l *loop) serve(ev *unix.EpollEvent) {
 		var b [8]byte
 		_, _ = unix.Read(l.bell, b[:])
 		l.readMessages()
+		return
+	case ev.Fd == indexTasks:
 		return
 	case ev.Fd >= indexListener:
 		l.accept(l.listeners[ev.Fd-indexListener])
@@ -320,6 +338,9 @@ func (l *loop) rawRead(k *sock, dst []byte) int {
 
 // send implements transport.
 func (k *sock) send(b []byte) (int, error) {
+	if p := k.proxy.pipe; p != nil {
+		return p.Write(b)
+	}
 	if k.tls != nil {
 		return k.tls.Send(k.write, b)
 	}
@@ -357,9 +378,19 @@ func (l *loop) settle(k *sock) {
 		l.detach(k)
 		return
 	}
+	if c.proxy.special() {
+		c.proxy.settle(l.w, c)
+	}
 	l.w.weigh(c)
 	if c.over() {
 		l.drop(k)
+		return
+	}
+	if p := c.proxy.pipe; p != nil {
+		if c.out.Len() > 0 && !k.writable { // later, the pipe reports that it has room
+			p.wake()
+		}
+		k.writable = c.out.Len() > 0
 		return
 	}
 	want := c.out.Len() > 0
@@ -378,8 +409,8 @@ func (l *loop) settle(k *sock) {
 	}
 }
 
-// adopt takes over an accepted socket. secure is its TLS session, or nil.
-func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
+// newSock reserves a place in l.conns.
+func (l *loop) newSock(fd int) *sock {
 	var index int32
 	if n := len(l.free); n > 0 {
 		index, l.free = l.free[n-1], l.free[:n-1]
@@ -388,12 +419,21 @@ func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
 		l.conns, l.gens = append(l.conns, nil), append(l.gens, 0)
 	}
 	l.gens[index]++
-	k := &sock{l: l, sysfd: fd, index: index, gen: l.gens[index]}
+	return &sock{l: l, sysfd: fd, index: index, gen: l.gens[index]}
+}
+
+// adopt takes over an accepted socket. secure is its TLS session, or nil.
+func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
+	if from.Proxy {
+		l.adoptProxyClient(fd, from, secure)
+		return
+	}
+	k := l.newSock(fd)
 	k.tls = secure
-	if err := l.watch(fd, index, k.gen, unix.EPOLLIN); err != nil {
+	if err := l.watch(fd, k.index, k.gen, unix.EPOLLIN); err != nil {
 		l.s.log.Warning("Error registering fd event for the new client connection: %v", err)
 		unix.Close(fd)
-		l.free = append(l.free, index)
+		l.free = append(l.free, k.index)
 		l.forget()
 		return
 	}
@@ -401,19 +441,23 @@ func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
 	l.s.initConn(&k.conn, k, from, sockaddrString(peer, from), sockaddrString(local, from))
 	k.weight.accounting = &l.accounting
 	l.w.weigh(&k.conn)
-	l.conns[index] = k
+	l.conns[k.index] = k
 }
 
 // drop closes a connection and removes it from the loop.
 func (l *loop) drop(k *sock) {
 	k.closed = true
 	l.s.release(&k.conn) // this comes first, so that its subscriptions are gone when the client sees the close
+	l.conns[k.index] = nil
+	l.free = append(l.free, k.index)
+	if p := k.proxy.pipe; p != nil {
+		l.dropPipe(p)
+		return
+	}
 	if k.tls != nil {
 		k.tls.End(k.write)
 	}
 	osproc.CloseSocket(k.sysfd)
-	l.conns[k.index] = nil
-	l.free = append(l.free, k.index)
 	l.forget()
 }
 
@@ -439,6 +483,8 @@ func (l *loop) shutdown() {
 	for _, k := range l.conns {
 		switch {
 		case k == nil:
+		case k.parked == parkOffload && k.proxy.pipe != nil:
+			l.dropPipe(k.proxy.pipe)
 		case k.parked == parkOffload: // a pooled worker still uses it
 			unix.Close(k.sysfd)
 			l.forget()
@@ -447,6 +493,7 @@ func (l *loop) shutdown() {
 		}
 	}
 	l.w.x.Leave()
+	l.endSessions()
 	l.w.x.Close()
 	openLoops.Add(-1)
 	unix.Close(l.bell)
@@ -496,7 +543,8 @@ func (l *loop) cron(busy bool) {
 		if k == nil {
 			continue
 		}
-		l.w.meter.recent.Note(l.w.last, len(k.in), k.out.Len())
+		session := k.proxy.usage()
+		l.w.meter.recent.Note(l.w.last, len(k.in)+session.Input, k.out.Len()+session.Output)
 		if l.w.review(&k.conn) {
 			l.settle(k)
 		}

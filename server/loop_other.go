@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"clusternode/internal/netx"
+	"clusternode/internal/proxy"
 )
 
 // haveLoops: event loops exist on Linux only; elsewhere every connection has a
@@ -22,6 +23,7 @@ type loop struct {
 	accounting clientAccounting
 
 	published published
+	sessions  *proxy.Group
 }
 
 func newLoop(*Server, int) (*loop, error) { return nil, errors.New("no event loops on this system") }
@@ -41,6 +43,10 @@ func (l *loop) each(func(*conn))         {}
 func (l *loop) pushed(*conn, []byte) bool  { return false }
 func (l *loop) sendNow(*conn, []byte)      {}
 func (l *loop) sendsLater(*conn, int) bool { return false }
+
+func (l *loop) serveProxy(*proxy.Proxy)            {}
+func (l *loop) adoptPipe(*pipeEnd)                 {}
+func (l *loop) taskOf(*conn, func(*worker)) func() { return nil }
 
 func (l *loop) some(int, func(*conn)) {}
 

@@ -139,7 +139,7 @@ func (w *worker) drained(c *conn) {
 // client-output-buffer-limit, and reports whether it did. As in Redis, a reply counts
 // even if the socket could take it at once.
 func (w *worker) enforceHardLimit(c *conn, n int) bool {
-	if n += c.unread() + len(c.later); n <= freeOutput {
+	if n += c.unread() + len(c.later) + c.proxy.usage().Output; n <= freeOutput {
 		return false
 	}
 	if hard, _, _ := w.s.lim.output(c.outputClass()); hard == 0 || int64(n) < hard {
@@ -151,7 +151,7 @@ func (w *worker) enforceHardLimit(c *conn, n int) bool {
 
 // checkOutput applies client-output-buffer-limit to the bytes that wait.
 func (w *worker) checkOutput(c *conn) {
-	n := c.unread() + len(c.later)
+	n := c.unread() + len(c.later) + c.proxy.usage().Output
 	if n <= freeOutput || w.enforceHardLimit(c, 0) {
 		c.softSince = 0
 		return

@@ -14,6 +14,8 @@ func (l *limits) output(class outlimit.Class) (hard, soft, softFor int64) {
 // outputClass is the class of the connection.
 func (c *conn) outputClass() outlimit.Class {
 	switch {
+	case c.proxy.usage().Subscribed:
+		return outlimit.PubSub
 	case c.frozen != nil && c.frozen.Subscribed: // the client itself belongs to a pooled worker
 		return outlimit.PubSub
 	case c.frozen != nil:

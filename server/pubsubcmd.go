@@ -62,7 +62,7 @@ func subscriber(k pubsub.Kind, event string) command.Handler {
 		}
 		m := w.s.hub.join(c)
 		c.member.Store(m)
-		c.pinsChannels.Store(c.Has(command.ClientProxied))
+		c.proxy.pinsChannels.Store(c.Has(command.ClientProxied))
 		w.catchUp(c)
 		n, begin := c.subscriptions(k), len(x.W.Buf)
 		for _, name := range x.Args[1:] {

@@ -52,7 +52,7 @@ func (s *Server) sweepShardChannels() {
 		lost := s.hub.Select(pubsub.Shard, func(name string) bool { return !keepsChannels(t, slots.Of([]byte(name))) })
 		for i := range lost {
 			d := lost[i].Member.Outlet()
-			if !lost[i].Member.Client().pinsChannels.Load() && d.putLeave(&lost[i]) {
+			if !lost[i].Member.Client().proxy.pinsChannels.Load() && d.putLeave(&lost[i]) {
 				d.out.post(message{kind: messageFan, fan: d.fan})
 			}
 		}

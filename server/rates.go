@@ -66,7 +66,10 @@ func (w *worker) publish() {
 func (w *worker) publishAll() {
 	p := &w.l.published
 	p.store(&w.meter.stats, &w.meter.keys)
-	w.meter.thread = w.meter.threadBase.Plus(osproc.ThreadTimes())
+	w.meter.thread = osproc.ThreadTime{}
+	if w.l.sessions == nil { // the proxy's loops have no thread of their own
+		w.meter.thread = w.meter.threadBase.Plus(osproc.ThreadTimes())
+	}
 	p.mu.Lock()
 	p.thread, p.recent = w.meter.thread, w.meter.recent
 	p.mu.Unlock()

@@ -111,6 +111,7 @@ type network struct {
 	goroutines  bool // connections are served by goroutines instead of event loops
 	dialControl func(network, address string, c syscall.RawConn) error
 	proxy       *proxy.Proxy // nil without a proxy port
+	sessions    *proxy.Group // its clients, if goroutines serve them
 	page        web.Server   // serves the metrics and the dashboard
 	tls         *tlsstate.State
 	handshakes  *netx.Handshakes
@@ -122,6 +123,7 @@ type network struct {
 // counters are the node-wide statistics. Each worker has its own statistics of commands (meter.go).
 type counters struct {
 	clients           atomic.Int64 // connected now
+	linked            atomic.Int64 // connections on proxy links, which clients does not include
 	blockedFor        atomic.Int64 // blocked clients that have a timeout
 	accepted          atomic.Int64
 	rejected          atomic.Int64
@@ -242,7 +244,7 @@ func (s *Server) makeLoops() error {
 	if s.net.goroutines {
 		return nil
 	}
-	for i := range int(s.cfg.Int("io-threads")) {
+	for i := range s.cfg.EventLoops() {
 		l, err := newLoop(s, i)
 		if err != nil {
 			return err
@@ -317,6 +319,9 @@ func (s *Server) teardown() {
 		l.stop()
 	}
 	s.net.streams.close()
+	if s.net.sessions != nil {
+		s.net.sessions.Close()
+	}
 	s.pause.Close()
 	s.slotMoves.holds.Lot.Close()
 	s.tasks.Wait()

@@ -26,7 +26,7 @@ const sessionBytes = 24 << 10
 func (s *Server) openTLS() error {
 	s.net.handshakes = netx.NewHandshakes(netx.HandshakeLimits{
 		Count: s.handshakeLimit, Timeout: handshakeTimeout, Grace: handshakeGrace,
-		Processors: runtime.GOMAXPROCS(0) - int(s.cfg.Int("io-threads")) - 1, // the event loops and the bus keep theirs
+		Processors: runtime.GOMAXPROCS(0) - s.cfg.EventLoops() - 1, // the event loops and the bus keep theirs
 	})
 	return s.net.tls.Open()
 }
@@ -52,7 +52,7 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 		if !s.admit(secure, from) {
 			return
 		}
-		if s.net.goroutines || from.Proxy {
+		if s.net.goroutines {
 			s.tasks.Go(func() { s.serveStream(secure, from) })
 		} else {
 			s.serveOnLoop(secure, from)

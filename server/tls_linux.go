@@ -3,15 +3,14 @@ package server
 import (
 	"io"
 
-	"golang.org/x/sys/unix"
-
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/netx/reactor"
 )
 
 // serveOnLoop moves a connection from package net to an event loop after its handshake.
 func (s *Server) serveOnLoop(secure *netx.TLSConn, from *listener) {
-	fd, err := duplicateSocket(secure)
+	fd, err := reactor.Duplicate(secure)
 	if err != nil {
 		s.log.Warning("Accepting client connection: %s", errtext.Cause(err))
 		secure.Close()
@@ -20,20 +19,9 @@ func (s *Server) serveOnLoop(secure *netx.TLSConn, from *listener) {
 	}
 	secure.Release()
 	s.tuneSocket(fd)
-	to := s.leastBusy()
+	to := s.leastBusy(from)
 	to.count.Add(1)
 	to.post(message{kind: messageCall, call: func() { to.adopt(fd, from, secure) }})
-}
-
-func duplicateSocket(secure *netx.TLSConn) (fd int, err error) {
-	raw, err := netx.TCP(secure).SyscallConn()
-	if err != nil {
-		return -1, err
-	}
-	if closed := raw.Control(func(old uintptr) { fd, err = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0) }); closed != nil {
-		return -1, closed
-	}
-	return fd, err
 }
 
 // readTLS reads once and decrypts every complete record, so that nothing is left for which epoll

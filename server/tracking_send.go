@@ -106,7 +106,7 @@ func (s *Server) invalidate(w *worker, m *invalidation) {
 }
 
 // loopSet is a set of loops.
-type loopSet [2]uint64
+type loopSet [4]uint64
 
 func (l *loopSet) add(i int) { l[i/64] |= 1 << (i % 64) }
 

@@ -6,20 +6,31 @@ import (
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/netx/reactor"
 	"clusternode/internal/proxy"
 )
 
 // openProxy makes the proxy, if a port is set. It must precede the bus, whose views it gets.
 func (s *Server) openProxy() {
-	if s.cfg.Int("proxy-port") != 0 || s.cfg.Int("proxy-tls-port") != 0 {
-		s.net.proxy = proxy.New(proxy.Options{Env: &s.env, Log: s.log, Host: proxyHost{s, s.cfg.Var("cluster-node-timeout")}})
+	if s.cfg.Int("proxy-port") == 0 && s.cfg.Int("proxy-tls-port") == 0 {
+		return
+	}
+	s.net.proxy = proxy.New(proxy.Options{Env: &s.env, Log: s.log, Host: proxyHost{s, s.cfg.Var("cluster-node-timeout")}})
+	if s.net.goroutines {
+		s.net.sessions = s.net.proxy.NewGroup(reactor.Goroutines{})
+		return
+	}
+	for _, l := range s.loops[s.cfg.Int("io-threads"):] {
+		l.serveProxy(s.net.proxy)
 	}
 }
 
-// serveProxy serves a client of proxy-port or proxy-tls-port until it ends.
+// serveProxy starts the session of a client of proxy-port or proxy-tls-port, on a node without event loops.
 func (s *Server) serveProxy(nc net.Conn, from *listener) {
-	s.net.proxy.Serve(nc, from.TLS, func(closed func()) proxy.Local { return s.newLocalConn(nc, from, closed) })
+	login := newLocalConn(&s.counters.clients, from, nc.RemoteAddr().String(), nc.LocalAddr().String())
+	login.end.serveOnGoroutine(s)
+	s.tasks.Add(1)
+	s.net.sessions.Serve(proxy.Client{Pipe: reactor.Pump(nc), Addr: login.end.addr, TLS: from.TLS, Local: login, Ended: s.tasks.Done})
 }
 
 // proxyHost implements proxy.Host.
@@ -33,10 +44,5 @@ func (h proxyHost) Dial(ctx context.Context, addr string, tls bool) (net.Conn, e
 }
 
 func (h proxyHost) Limits() proxy.Limits {
-	l := &h.s.lim
-	output, _, _ := l.output(outlimit.Normal)
-	return proxy.Limits{
-		Parser: l.authenticated.Load(), QueryBuffer: int(l.queryBuffer.Load()), Output: int(output),
-		Idle: time.Duration(l.idle.Load()) * time.Second, NodeTimeout: time.Duration(h.timeout.Load()) * time.Millisecond,
-	}
+	return proxy.Limits{Parser: h.s.lim.authenticated.Load(), NodeTimeout: time.Duration(h.timeout.Load()) * time.Millisecond}
 }

@@ -143,11 +143,7 @@ func logo(mode string, port int64) string {
 
 // serve runs the server between its first and its last log line.
 func (n *node) serve() error {
-	busy := int(n.cfg.Int("io-threads"))
-	if n.cfg.Int("proxy-port") != 0 || n.cfg.Int("proxy-tls-port") != 0 { // its goroutines may use all CPUs, and must not delay the bus
-		busy = max(busy, cpus.Available())
-	}
-	if procs, raised := cpus.Reserve(busy); raised {
+	if procs, raised := cpus.Reserve(n.cfg.EventLoops()); raised {
 		n.log.Notice("GOMAXPROCS has been raised to %d, the minimum for io-threads %d.", procs, n.cfg.Int("io-threads"))
 	}
 	signals := make(chan os.Signal, 1)

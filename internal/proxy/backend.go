@@ -1,26 +1,23 @@
 package proxy
 
 import (
+	"io"
 	"slices"
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx/reactor"
 )
 
 // backend is a session's connection to one node.
 type backend struct {
-	node  string // its ID; "" for the local one
-	link  Link
-	local bool
+	node   string // its ID; "" for the local one
+	link   reactor.Pipe
+	local  bool
+	legacy bool // the node's release has no links, so this is a socket
 
-	unsent          []byte
-	replies         replyReader
-	readBy, writeBy deadline
-	usedAt          time.Time
-
-	// A pump reads a backend from the time that it becomes the home.
-	chunks chan []byte // closed when the link ends
-	done   chan struct{}
+	unsent  []byte
+	replies replyReader
 
 	boot     uint64 // identifies the node's process
 	opening  bool   // only the proxy's own commands are in flight
@@ -31,9 +28,11 @@ type backend struct {
 	ended    bool // it was told that the client has gone
 }
 
-func (b *backend) close() {
-	if b.link.Close(); b.done != nil {
-		close(b.done)
+// abandon tells the node that the client has gone. A legacy backend takes no request afterwards.
+func (b *backend) abandon() {
+	if !b.ended {
+		b.ended = true
+		b.link.Abandon()
 	}
 }
 
@@ -43,50 +42,39 @@ func (b *backend) shrink() {
 	}
 }
 
-// usable reports whether an idle remote backend is still open, as far as can be known.
-func (b *backend) usable(now time.Time) bool {
-	switch {
-	case b.ended:
-		return false
-	case b.chunks != nil:
-		select {
-		case chunk, open := <-b.chunks:
-			b.replies.add(chunk)
-			return open
-		default:
-			return true
-		}
-	case now.Sub(b.usedAt) < checkAfter:
-		return true
+// poll takes some of the output that has arrived, and reports whether there was any. There may be more without another
+// wake-up.
+func (b *backend) poll() (got bool, err error) {
+	n, err := b.replies.readFrom(b.link)
+	if err != nil {
+		return false, b.broke(err)
 	}
-	return b.link.(socket).quiet()
+	return n > 0, nil
 }
 
-func (b *backend) startPump() {
-	if b.chunks != nil {
-		return
+func (b *backend) broke(cause error) error {
+	return &brokenError{"the connection to node " + b.node + " broke: " + errtext.Cause(cause)}
+}
+
+// usable reports whether an idle backend is still open, as far as is known.
+func (b *backend) usable() bool {
+	return b.link.Err() == nil && !(b.legacy && (b.ended || b.link.Abandoned()))
+}
+
+// dismissed reports whether the node has closed this client, and not the link. A legacy backend cannot tell.
+func (b *backend) dismissed() bool { return b.link.Err() == io.EOF && !b.legacy }
+
+// reviewBackends ends an idle session if a node has closed its client, as after CLIENT KILL or a change of the user.
+func (s *session) reviewBackends() error {
+	if s.killed() {
+		return errEnd
 	}
-	b.chunks, b.done = make(chan []byte, 1), make(chan struct{})
-	_ = b.link.SetReadDeadline(time.Time{}) // fails on a closed link, and so will the read
-	go func() {
-		defer close(b.chunks)
-		for buf := make([]byte, smallBuffer); ; {
-			n, err := b.link.Read(buf)
-			if err != nil {
-				return
-			}
-			select {
-			case b.chunks <- slices.Clone(buf[:n]):
-			case <-b.done:
-				return
-			}
-			if n == len(buf) && n < largeBuffer {
-				buf = make([]byte, 4*n)
-			} else if n < smallBuffer && len(buf) > 16*smallBuffer {
-				buf = make([]byte, smallBuffer)
-			}
+	for _, b := range s.remotes {
+		if b.dismissed() {
+			return &brokenError{"node " + b.node + " has closed the connection"}
 		}
-	}()
+	}
+	return nil
 }
 
 // send adds a request to what transmit writes. A long one is not copied.
@@ -109,11 +97,15 @@ func (s *session) transmit(b *backend) error {
 
 func (s *session) write(b *backend, bytes []byte) error {
 	for silence := (silence{}); len(bytes) > 0; {
-		b.usedAt = s.now
-		b.writeBy.renew(s.now, silence.wait(), b.link.SetWriteDeadline)
+		if s.killed() {
+			return errEnd
+		}
 		n, err := b.link.Write(bytes)
-		if bytes = bytes[n:]; err != nil {
-			if err = s.endure(b, &silence, err); err != nil {
+		if err != nil {
+			return b.broke(err)
+		}
+		if bytes = bytes[n:]; len(bytes) > 0 {
+			if err := s.endure(b, &silence); err != nil {
 				return err
 			}
 		}
@@ -124,39 +116,23 @@ func (s *session) write(b *backend, bytes []byte) error {
 // fill waits for more of a backend's output.
 func (s *session) fill(b *backend) error {
 	for silence := (silence{}); ; {
-		err := s.fillWithin(b, silence.wait())
-		if err == nil {
-			return nil
+		if got, err := b.poll(); got || err != nil {
+			return err
 		}
-		if err = s.endure(b, &silence, err); err != nil {
+		if b.legacy && !b.opening && (s.doing == Blocked || silence.timeouts > 0) {
+			if s.readAhead(); s.in.ended { // not earlier, because the client may have only closed its side
+				b.abandon()
+			}
+		}
+		if err := s.endure(b, &silence); err != nil {
 			return err
 		}
 	}
 }
 
-func (s *session) fillWithin(b *backend, wait time.Duration) error {
-	if b.chunks == nil {
-		b.readBy.renew(s.now, wait, b.link.SetReadDeadline)
-		return b.replies.readFrom(b.link)
-	}
-	select {
-	case chunk, open := <-b.chunks:
-		return b.takeChunk(chunk, open)
-	case <-time.After(wait):
-		return errTimeout
-	}
-}
-
-func (b *backend) takeChunk(chunk []byte, open bool) error {
-	if !open {
-		return &brokenError{"the node has closed the connection"}
-	}
-	b.replies.add(chunk)
-	return nil
-}
-
 // silence is the state of one wait for a backend.
 type silence struct {
+	due                        time.Time // of the next timeout
 	timeouts                   int
 	deposedAt, unreachableFrom time.Time
 }
@@ -167,14 +143,30 @@ func (q *silence) wait() time.Duration { return 100 * time.Millisecond << min(q.
 // deposedGrace is how long a node that has no slots any more may take to answer.
 const deposedGrace = time.Second
 
-// endure takes an error of a backend, and returns nil if the session should go on waiting. That is as long as the node
-// is reachable and keeps its slots, because commands may block or be slow.
-func (s *session) endure(b *backend, q *silence, err error) error {
-	if !timedOut(err) {
-		return &brokenError{"the connection to node " + b.node + " broke: " + errtext.Cause(err)}
+// endure waits once for a backend, and returns nil if the session should try it again.
+func (s *session) endure(b *backend, q *silence) error {
+	if !s.now.Before(q.due) {
+		if !q.due.IsZero() {
+			q.timeouts++
+			if err := s.judgeSilence(b, q); err != nil {
+				return err
+			}
+		}
+		q.due = s.now.Add(q.wait())
 	}
-	q.timeouts++
-	s.now = time.Now()
+	if q.timeouts > 0 {
+		s.readAhead()
+	}
+	if s.home.backend != nil && b != s.home.backend && !b.replies.inReply {
+		if err := s.relayPushes(); err != nil {
+			return err
+		}
+	}
+	return s.await(max(q.due.Sub(s.now), alarmTick))
+}
+
+// judgeSilence returns nil as long as the node is reachable and keeps its slots, because commands may block or be slow.
+func (s *session) judgeSilence(b *backend, q *silence) error {
 	lasts := func(since *time.Time, holds bool, limit time.Duration) bool {
 		if !holds || since.IsZero() {
 			*since = s.now
@@ -184,8 +176,6 @@ func (s *session) endure(b *backend, q *silence, err error) error {
 	r := s.p.routes.Load().survey()
 	deposed := !slices.Contains(r.primaries, b.node) && r.view.Failed(b.node)
 	switch {
-	case s.ctx.Err() != nil:
-		return errEnd
 	case b.local:
 	case b.opening && r.view.Failed(b.node):
 		return &brokenError{"node " + b.node + " is unreachable"}
@@ -194,11 +184,5 @@ func (s *session) endure(b *backend, q *silence, err error) error {
 	case lasts(&q.unreachableFrom, r.view.Failed(b.node), 2*s.limits.NodeTimeout):
 		return &brokenError{"node " + b.node + " is unreachable"}
 	}
-	if err := s.flush(); err != nil { // earlier replies need not wait
-		return err
-	}
-	if b != s.home.backend && !b.replies.inReply {
-		return s.relayPushes()
-	}
-	return nil
+	return s.flush() // earlier replies need not wait
 }

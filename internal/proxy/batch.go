@@ -36,10 +36,9 @@ type batch struct {
 	routed   bool       // some go to the owners of slots
 	captured int        // bytes of replies that the client cannot have yet
 	giveUp   time.Time  // when requests are no longer repeated; zero until one is
-	onEnd    func()     // while a command blocks: see input.startPump
 }
 
-// maxBatch bounds the requests in flight, and so the replies that nodes hold for a client that does not read.
+// maxBatch bounds the requests in flight.
 const maxBatch = 1024
 
 // forward adds a request to the batch.
@@ -79,7 +78,7 @@ func (s *session) drain() error {
 	}
 	defer func() {
 		clear(requests)
-		t.requests, t.routed, t.captured = requests[:0], false, 0
+		t.requests, t.routed = requests[:0], false
 	}()
 	if err := s.transmitBatch(); err != nil {
 		return err
@@ -108,7 +107,7 @@ func (s *session) drain() error {
 	return s.repeat(requests[first:])
 }
 
-// transmitBatch writes to the local backend last, because that executes the commands while the others are on their way.
+// transmitBatch writes to the local backend last, so that it executes its commands while the others are on their way.
 func (s *session) transmitBatch() error {
 	t := &s.batch
 	for _, b := range t.backends {

@@ -56,12 +56,12 @@ func (s *session) block(c call) error {
 	if err := s.flush(); err != nil {
 		return err
 	}
-	s.startPump(nil)
+	defer s.blocks()()
 	began, attempts := time.Now(), 0
 	_, err := s.runWith(&r, func(b *backend, asking bool) (refusal string, refused bool, err error) {
 		raw := c.raw
 		if attempts++; attempts > 1 || time.Since(began) > maxPause {
-			if s.in.release() { // nothing may be popped for a client that has gone meanwhile
+			if s.readAhead(); s.in.ended { // nothing may be popped for a client that has gone meanwhile
 				return "", false, errEnd
 			}
 			raw = withTimeLeft(c, time.Since(began))
@@ -69,7 +69,6 @@ func (s *session) block(c call) error {
 		if err := s.sendAlone(b, asking, raw); err != nil {
 			return "", false, err
 		}
-		defer s.watchClient(b)()
 		sent := time.Now()
 		if refusal, refused, err = s.receive(b, &s.w.Buf); time.Since(sent) > maxPause { // it has blocked, so the outage is new
 			s.batch.giveUp = time.Time{}
@@ -84,22 +83,10 @@ func (s *session) block(c call) error {
 	return err
 }
 
-// watchClient passes the end of the client's input on to the backends on which it may be blocked, until done is called.
-// They still reply if they can do so at once, as Redis does for a client that has only closed its side.
-func (s *session) watchClient(backends ...*backend) (done func()) {
-	s.batch.onEnd = func() {
-		for _, b := range backends {
-			_ = b.link.CloseWrite() // if that fails, so does the read
-		}
-	}
-	s.startPump(s.batch.onEnd)
-	return func() {
-		s.batch.onEnd = nil
-		ended := s.in.release()
-		for _, b := range backends {
-			b.ended = ended && !b.local
-		}
-	}
+// blocks marks the session as being in a blocking command, until done is called.
+func (s *session) blocks() (done func()) {
+	s.doing = Blocked
+	return func() { s.doing = Busy }
 }
 
 // wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
@@ -107,6 +94,7 @@ func (s *session) wait(c call) error {
 	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
 		return s.fail(denial)
 	}
+	defer s.blocks()()
 	backends, err := s.writtenTo()
 	if err == nil {
 		err = s.flush()
@@ -124,12 +112,10 @@ func (s *session) wait(c call) error {
 			if err := s.sendAlone(b, false, c.raw); err != nil {
 				return "", false, err
 			}
-			defer s.watchClient(b)()
 			return s.receive(b, &s.w.Buf)
 		})
 		return err
 	}
-	defer s.watchClient(backends...)()
 	return s.mergeWaits(c, backends)
 }
 
@@ -143,7 +129,7 @@ func (s *session) writtenTo() (backends []*backend, err error) {
 		}
 		switch {
 		case !b.wrote:
-		case !s.routes.view.IsPrimary(node) || !b.local && !b.usable(s.now):
+		case !s.routes.view.IsPrimary(node) || !b.local && !b.usable():
 			b.wrote, s.lostWrites = false, true
 		default:
 			if !b.local {

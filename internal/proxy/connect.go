@@ -1,17 +1,15 @@
 package proxy
 
 import (
-	"context"
 	"errors"
 	"net"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"clusternode/internal/errtext"
-	"clusternode/internal/netx"
+	"clusternode/internal/netx/reactor"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -31,10 +29,6 @@ type failedDial struct {
 	until time.Time
 }
 
-// checkAfter is the time without use after which a backend is checked before the next request. If it has been closed,
-// that request is then known not to be executed.
-const checkAfter = 10 * time.Millisecond
-
 // connected returns the backend for a request if it is ready for use, and else nil.
 func (s *session) connected(r *request) *backend {
 	owner := s.routes.view.Table.Owner(r.slot)
@@ -51,7 +45,7 @@ func (s *session) connected(r *request) *backend {
 		b = s.find(s.routes.view.Table.Node(owner).ID)
 		s.byNode[owner] = b
 	}
-	if b == nil || !b.inBatch && !b.local && (b.serial != s.state.serial || !b.usable(s.now)) || s.home.excludes(b, r) {
+	if b == nil || !b.inBatch && !b.local && (b.serial != s.state.serial || !b.usable()) || s.home.excludes(b, r) {
 		return nil
 	}
 	return b
@@ -76,12 +70,12 @@ func (s *session) connect(node string) (b *backend, err error) {
 		return b, nil
 	}
 	began, closedBoot := time.Now(), uint64(0)
-	if s.now = began; b != nil && !b.usable(s.now) {
-		if !b.ended {
+	if s.now = began; b != nil && !b.usable() {
+		if b.legacy && !b.ended {
 			closedBoot = b.boot
 		}
-		if b == s.home.backend {
-			return nil, &brokenError{"node " + node + " has closed the connection with its subscriptions"}
+		if b == s.home.backend || b.dismissed() {
+			return nil, &brokenError{"node " + node + " has closed the connection"}
 		}
 		s.drop(b)
 		b = nil
@@ -129,37 +123,68 @@ func (s *session) dial(node string) (*backend, error) {
 	case port == 0:
 		return nil, &unusableError{"ERR Node " + node + " has no plain port, which clients of proxy-port need", true}
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, max(s.limits.NodeTimeout/2, time.Second))
-	defer cancel()
-	go func(r *routes) { // a failover need not wait for the timeout
-		for !r.view.Failed(node) {
-			select {
-			case <-r.replaced:
-				r = s.p.routes.Load()
-			case <-ctx.Done():
-				return
-			}
-		}
-		time.AfterFunc(failedGrace, cancel)
-	}(s.routes)
-	nc, err := s.p.o.Host.Dial(ctx, net.JoinHostPort(host, strconv.Itoa(port)), s.tls)
-	if err != nil {
+	l := s.g.linkTo(linkKey{node, net.JoinHostPort(host, strconv.Itoa(port)), s.tls})
+	pipe, err := s.openPipe(l)
+	if _, unusable := errors.AsType[*unusableError](err); unusable || errors.Is(err, errEnd) {
+		return nil, err
+	} else if err != nil {
 		return nil, &brokenError{errtext.Cause(err)}
 	}
-	b := &backend{node: node, link: socket{nc, netx.TCP(nc)}, opening: true}
-	s.mu.Lock()
+	pipe.Notify(s.wake)
+	b := &backend{node: node, link: pipe, legacy: l.mux == nil, opening: true}
 	s.remotes = append(s.remotes, b)
-	s.mu.Unlock()
-	if s.p.Stats.Backends.Add(1); s.ctx.Err() != nil { // abort may have missed it
-		return b, errEnd
+	s.p.Stats.Backends.Add(1)
+	if err = s.begin(b); !b.legacy {
+		return b, err
 	}
-	return b, s.begin(b)
+	if err == nil && !l.legacyBoot.CompareAndSwap(0, b.boot) && l.legacyBoot.Load() != b.boot {
+		err = &brokenError{"node " + node + " has restarted"} // perhaps with a release that has links
+	}
+	if err != nil {
+		l.forget()
+	}
+	return b, err
 }
 
-// failedGrace is how long a dial may take if its node is marked as failed, which may be outdated.
-const failedGrace = 100 * time.Millisecond
+// openPipe returns a channel of a link, or a socket if the node has no links.
+func (s *session) openPipe(l *link) (reactor.Pipe, error) {
+	select {
+	case <-l.opened:
+	default:
+		s.offload(func() {
+			select {
+			case <-l.opened:
+			case <-s.ctx.Done():
+			}
+		})
+	}
+	switch {
+	case s.killed():
+		return nil, errEnd
+	case l.err == nil:
+		return l.mux.Open()
+	case !errors.Is(l.err, errNoLinks):
+		return nil, l.err
+	}
+	var nc net.Conn
+	var err error
+	s.offload(func() {
+		ctx, cancel := s.p.dialContext(s.ctx, l.key.node)
+		defer cancel()
+		nc, err = s.p.o.Host.Dial(ctx, l.key.addr, l.key.tls)
+	})
+	if err != nil {
+		l.forget()
+		return nil, err
+	}
+	return s.g.reactor.Attach(nc)
+}
 
-// begin declares a new backend as the proxy's.
+func refusedBy(node, text string) error {
+	return &unusableError{"ERR Node " + node + " has refused the proxy's connection: " + text, true}
+}
+
+// begin declares a new backend as the proxy's. Its reply shows that the node is there, before a request is risked.
 func (s *session) begin(b *backend) error {
 	if err := s.write(b, slices.Concat(controlBegin, controlBoot)); err != nil {
 		return err
@@ -176,16 +201,14 @@ func (s *session) begin(b *backend) error {
 	case strings.HasPrefix(text, "ERR unknown command"):
 		return &unusableError{"ERR Node " + b.node + " runs a release without the proxy. Upgrade it", true}
 	default:
-		return &unusableError{"ERR Node " + b.node + " has refused the proxy's connection: " + text, true}
+		return refusedBy(b.node, text)
 	}
 }
 
 // drop closes a remote backend, and with it what the client had there.
 func (s *session) drop(b *backend) {
-	s.mu.Lock()
 	s.remotes = slices.DeleteFunc(s.remotes, func(o *backend) bool { return o == b })
-	s.mu.Unlock()
-	b.close()
+	b.link.Close()
 	clear(s.byNode)
 	s.p.Stats.Backends.Add(-1)
 	s.lostWrites = s.lostWrites || b.wrote
@@ -196,25 +219,4 @@ func (s *session) dropRemotes() {
 	for len(s.remotes) > 0 {
 		s.drop(s.remotes[0])
 	}
-}
-
-// socket is the Link to another node.
-type socket struct {
-	net.Conn
-	tcp *net.TCPConn
-}
-
-func (c socket) CloseWrite() error { return c.tcp.CloseWrite() }
-
-// Close does not wait to send the closing alert of TLS.
-func (c socket) Close() error { return c.tcp.Close() }
-
-// quiet reports whether the node has neither sent anything nor closed the connection.
-func (c socket) quiet() (quiet bool) {
-	raw, err := c.tcp.SyscallConn()
-	return err == nil && raw.Control(func(fd uintptr) {
-		var b [1]byte
-		_, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
-		quiet = errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EINTR)
-	}) == nil && quiet
 }

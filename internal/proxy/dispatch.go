@@ -32,6 +32,7 @@ func (s *session) execute(args [][]byte, raw []byte) error {
 
 func (s *session) dispatch(args [][]byte, raw []byte) error {
 	spec, problem := s.resolve(args)
+	s.lastCommand = spec
 	switch {
 	case problem == "":
 	case s.tx.open || bytes.HasPrefix(args[0], []byte("@")): // the control command is not for clients

@@ -19,6 +19,7 @@ var totals = []struct {
 	{"proxy_refused_commands", "Commands refused because they cannot be atomic in their database.", func(s *Stats) *atomic.Int64 { return &s.Refused }},
 	{"proxy_failed_commands", "Commands for which no owner was found in time.", func(s *Stats) *atomic.Int64 { return &s.Failed }},
 	{"proxy_closed_clients", "Clients closed because a backend connection broke or changed.", func(s *Stats) *atomic.Int64 { return &s.Closed }},
+	{"proxy_broken_links", "Links to other nodes that have ended.", func(s *Stats) *atomic.Int64 { return &s.BrokenLinks }},
 	{"proxy_net_input_bytes", "Bytes read from proxy clients.", func(s *Stats) *atomic.Int64 { return &s.BytesIn }},
 	{"proxy_net_output_bytes", "Bytes written to proxy clients.", func(s *Stats) *atomic.Int64 { return &s.BytesOut }},
 }
@@ -30,7 +31,9 @@ func Metrics() []metrics.Item[*Proxy] {
 		metrics.Gauge("proxy_clients", func(p *Proxy) int64 { return p.Stats.Clients.Load() }).
 			When(on).As("proxy_clients").Saying("Clients connected to the proxy ports."),
 		metrics.Gauge("proxy_backends", func(p *Proxy) int64 { return p.Stats.Backends.Load() }).
-			When(on).As("proxy_backends").Saying("Connections from the proxy to other nodes."),
+			When(on).As("proxy_backends").Saying("Connections of proxy clients on other nodes."),
+		metrics.Gauge("proxy_links", func(p *Proxy) int64 { return p.Stats.Links.Load() }).
+			When(on).As("proxy_links").Saying("Links that carry proxy clients to other nodes."),
 	}
 	for _, t := range totals {
 		items = append(items, metrics.Counter(t.name, func(p *Proxy) int64 { return t.of(&p.Stats).Load() }).When(on).As(t.name+"_total").Saying(t.help))

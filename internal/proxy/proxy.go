@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"context"
-	"io"
 	"net"
 	"slices"
 	"sync"
@@ -11,6 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/netx/reactor"
 	"clusternode/internal/redislog"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -27,24 +27,34 @@ type Host interface {
 // Limits are directives that can change.
 type Limits struct {
 	Parser      *resp.Limits // for authenticated clients
-	QueryBuffer int          // client-query-buffer-limit
-	Output      int          // the hard limit of client-output-buffer-limit for normal clients; 0: none
-	Idle        time.Duration
 	NodeTimeout time.Duration
 }
 
-// Link carries the bytes of a backend. Read may run beside the other methods.
-type Link interface {
-	io.ReadWriteCloser
-	SetReadDeadline(time.Time) error
-	SetWriteDeadline(time.Time) error
-	// CloseWrite tells the node that the client has gone, so that a blocked command pops nothing for it.
-	CloseWrite() error
+// State says what a session is doing.
+type State uint8
+
+const (
+	Busy    State = iota // it executes commands
+	Idle                 // it waits for input
+	Blocked              // it is in a blocking command
+)
+
+// Usage is what the node must know of a session to apply its limits and timeouts, and for CLIENT LIST.
+type Usage struct {
+	Input      int           // bytes of incomplete, queued and waiting commands
+	Output     int           // bytes of replies that the client has not taken
+	Command    *command.Spec // the last one
+	State      State
+	Subscribed bool
+	Active     bool // the client has sent or taken something since the last report
 }
 
-// Local is a client's connection to the proxy's own node. Write executes the commands.
+// Local is a client's connection to the proxy's own node.
 type Local interface {
-	Link
+	// Pipe returns the session's end. The node closes the other one to close the client.
+	Pipe() reactor.Pipe
+	// Report replaces the session's usage.
+	Report(Usage)
 	// Authenticated reports whether the client may run commands.
 	Authenticated() bool
 	// Denial returns the error reply if the client's user may not run a command, and else "".
@@ -60,7 +70,7 @@ type Options struct {
 
 // Stats are the proxy's metrics.
 type Stats struct {
-	Clients, Backends atomic.Int64 // now; backends are sockets to other nodes
+	Clients, Backends, Links atomic.Int64 // now; backends are those on other nodes
 
 	Accepted  atomic.Int64
 	Commands  atomic.Int64
@@ -71,7 +81,7 @@ type Stats struct {
 	Failed    atomic.Int64 // commands for which no owner was found in time
 	Closed    atomic.Int64 // clients that were closed because a backend broke or changed
 
-	BytesIn, BytesOut atomic.Int64
+	BrokenLinks, BytesIn, BytesOut atomic.Int64
 }
 
 // Proxy serves the clients of one node.
@@ -81,15 +91,18 @@ type Proxy struct {
 	o      Options
 	kinds  []kind // by Spec.ID
 	routes atomic.Pointer[routes]
+
+	linkFailures linkFailures
 }
 
-// New returns a proxy. The command table must be final. Call SetView before Serve.
+// New returns a proxy. The command table must be final. Call SetView before a client is served.
 func New(o Options) *Proxy { return &Proxy{o: o, kinds: classify(o.Env.Table)} }
 
 // routes is one view of the cluster.
 type routes struct {
-	view     *cluster.View
-	replaced chan struct{} // closed when there is a newer one
+	view    *cluster.View
+	current context.Context // ends when there is a newer one
+	replace context.CancelFunc
 
 	once      sync.Once
 	primaries []string   // the IDs of those with slots
@@ -98,8 +111,10 @@ type routes struct {
 
 // SetView gives the proxy the latest view. Calls must not overlap.
 func (p *Proxy) SetView(v *cluster.View) {
-	if old := p.routes.Swap(&routes{view: v, replaced: make(chan struct{})}); old != nil {
-		close(old.replaced)
+	r := &routes{view: v}
+	r.current, r.replace = context.WithCancel(context.Background())
+	if old := p.routes.Swap(r); old != nil {
+		old.replace()
 	}
 }
 
@@ -123,17 +138,4 @@ func (r *routes) owner(slot slots.Slot) string {
 		return r.view.Table.Node(owner).ID
 	}
 	return ""
-}
-
-// Serve serves a client until it ends, and closes it. connect makes its local connection, which must call closed when
-// the node closes it, as after CLIENT KILL or at shutdown.
-func (p *Proxy) Serve(client net.Conn, tls bool, connect func(closed func()) Local) {
-	p.Stats.Accepted.Add(1)
-	p.Stats.Clients.Add(1)
-	defer p.Stats.Clients.Add(-1)
-	s := newSession(p, client, tls)
-	s.login = connect(s.abort)
-	s.local = &backend{link: s.login, local: true}
-	defer s.close()
-	s.serve()
 }

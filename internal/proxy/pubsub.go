@@ -3,7 +3,6 @@ package proxy
 import (
 	"bytes"
 	"errors"
-	"time"
 
 	"clusternode/slots"
 )
@@ -35,7 +34,6 @@ func (s *session) settle(b *backend, subscriptions int, tracks bool) {
 		return
 	case h.backend == nil:
 		h.backend, h.pinned, h.slot = b, s.pinned(s.state.db), s.defaultSlot()
-		b.startPump()
 	}
 	h.subscriptions, h.tracks = subscriptions, tracks
 }
@@ -93,35 +91,13 @@ func (s *session) track(c call) error {
 
 func turnsOn(tracking [][]byte) bool { return bytes.EqualFold(tracking[2], []byte("on")) }
 
-// awaitPump waits for the client's pump, and passes messages on meanwhile.
-func (s *session) awaitPump(wait time.Duration) error {
-	h := &s.home
-	var chunks <-chan []byte
-	var replaced <-chan struct{}
-	if h.backend != nil {
-		if chunks = h.backend.chunks; h.pinned {
-			replaced = s.routes.replaced
-		}
-		if err := errors.Join(s.relayWaiting(), s.checkHome()); err != nil {
-			return err
-		}
+// relayMessages is called each time that an idle session is woken.
+func (s *session) relayMessages() error {
+	if s.home.backend == nil {
+		return nil
 	}
-	select {
-	case <-s.in.ready:
-	case chunk, open := <-chunks:
-		s.now = time.Now()
-		if err := h.backend.takeChunk(chunk, open); err != nil {
-			return err
-		}
-		return s.relayWaiting()
-	case <-replaced:
-		s.useRoutes()
-	case <-time.After(wait):
-		return errTimeout
-	case <-s.ctx.Done():
-		return errEnd
-	}
-	return nil
+	s.useRoutes()
+	return errors.Join(s.relayWaiting(), s.checkHome())
 }
 
 // checkHome ends the session if the home's database has another owner.
@@ -140,6 +116,11 @@ func (s *session) relayWaiting() error {
 	if b == nil {
 		return nil
 	}
+	if got, err := b.poll(); err != nil {
+		return err
+	} else if got {
+		s.wake() // there may be more, but the client's input comes first
+	}
 	for b.replies.buffered() > 0 {
 		if err := s.copyReply(b, &s.out.Buf); err != nil {
 			return err
@@ -156,7 +137,7 @@ func (s *session) relayPushes() error {
 	}
 	for r := &b.replies; ; {
 		if r.buffered() == 0 {
-			b.usable(s.now) // takes what the pump has; the next read finds a closed link
+			_, _ = b.poll() // the next read finds a closed link
 		}
 		if r.buffered() == 0 || r.buf[r.at] != '>' {
 			return s.flush()

@@ -4,18 +4,15 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 
+	"clusternode/internal/netx/reactor"
 	"clusternode/resp"
 )
 
-var (
-	errTimeout   = os.ErrDeadlineExceeded
-	errMalformed = errors.New("malformed reply")
-)
+var errMalformed = errors.New("malformed reply")
 
 // replyReader finds the ends of replies in a node's output, without decoding them.
 type replyReader struct {
@@ -34,21 +31,14 @@ func (r *replyReader) compact() {
 	r.buf, r.at = r.buf[:copy(r.buf, r.buf[r.at:])], 0
 }
 
-func (r *replyReader) add(b []byte) {
-	r.compact()
-	r.buf = append(r.buf, b...)
-}
-
-func (r *replyReader) readFrom(from io.Reader) error {
+func (r *replyReader) readFrom(from io.Reader) (int, error) {
 	if r.compact(); len(r.buf) == cap(r.buf) || r.filled && cap(r.buf) < largeBuffer {
 		r.buf = slices.Grow(r.buf, max(smallBuffer, 4*cap(r.buf)))
 	}
 	room := r.buf[len(r.buf):cap(r.buf)]
 	n, err := from.Read(room)
-	if r.buf, r.filled = r.buf[:len(r.buf)+n], n == len(room); n > 0 {
-		return nil
-	}
-	return err
+	r.buf, r.filled = r.buf[:len(r.buf)+n], n == len(room)
+	return n, err
 }
 
 // next returns as much of the current reply as has arrived, and whether that completes it. The bytes are valid until
@@ -123,10 +113,7 @@ func (s *session) copyReply(b *backend, sink *[]byte) error {
 			return &brokenError{"node " + b.node + " has sent a " + err.Error()}
 		}
 		if *sink = append(*sink, part...); sink != &s.out.Buf && sink != &s.muted.Buf {
-			if s.batch.captured += len(part); s.limits.Output > 0 && s.batch.captured > s.limits.Output {
-				s.p.o.Log.Warning("Proxy client %s closed for overcoming of output buffer limits.", s.client.RemoteAddr())
-				return errEnd
-			}
+			s.batch.captured += len(part)
 		} else if len(*sink) >= largeBuffer {
 			err = s.flush()
 		}
@@ -170,6 +157,7 @@ func (s *session) readFrame(b *backend) (string, error) {
 
 // The control commands; see server/proxied.go.
 var (
+	controlLink   = []byte("@proxy link\r\n")
 	controlBegin  = []byte("@proxy begin\r\n")
 	controlResume = []byte("@proxy resume\r\n")
 	controlAsking = []byte("@proxy asking\r\n")
@@ -217,7 +205,10 @@ func (s *session) untilMark(b *backend) (m mark, err error) {
 		if numbers, ok := strings.CutPrefix(frame, "="); ok || err != nil {
 			subscriptions, sum, _ := strings.Cut(numbers, " ")
 			m.subscriptions, _ = strconv.Atoi(subscriptions)
-			m.number, _ = strconv.ParseUint(sum, 10, 64) // 0 unless it was asked for
+			m.number, _ = strconv.ParseUint(sum, 10, 64)                         // 0 unless it was asked for
+			if pipe, ok := b.link.(reactor.Widener); ok && m.subscriptions > 0 { // publishers do not wait for a subscriber
+				pipe.Widen()
+			}
 			return m, err
 		}
 		if !m.refused {

@@ -27,7 +27,8 @@ func FuzzReplyReader(f *testing.F) {
 		var got []byte
 		complete := false
 		for piece := range slices.Chunk(output, int(size)+1) {
-			r.add(piece)
+			r.compact()
+			r.buf = append(r.buf, piece...)
 			part, ends, err := r.next()
 			if got, complete = append(got, part...), ends; ends || err != nil {
 				break

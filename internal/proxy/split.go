@@ -10,6 +10,7 @@ import (
 type part struct {
 	slot   slots.Slot
 	args   [][]byte
+	raw    []byte
 	reply  []byte
 	values [][]byte // of MGET, not yet taken
 }
@@ -31,10 +32,16 @@ func (s *session) split(c call) error {
 		return s.fail(resp.WrongArity(c.spec.Name))
 	}
 	s.p.Stats.Split.Add(1)
-	parts, order := partition(c.args, step)
+	var parts []part
+	var order []int32
+	if len(c.raw) < largeBuffer {
+		parts, order = partition(c.args, step)
+	} else {
+		s.offload(func() { parts, order = partition(c.args, step) })
+	}
 	for i := range parts {
 		p := &parts[i]
-		if err := s.forward(request{raw: encode(p.args...), slot: p.slot, writes: c.spec.Is(command.Write), result: &p.reply}); err != nil {
+		if err := s.forward(request{raw: p.raw, slot: p.slot, writes: c.spec.Is(command.Write), result: &p.reply}); err != nil {
 			return err
 		}
 	}
@@ -72,6 +79,9 @@ func partition(args [][]byte, step int) (parts []part, order []int32) {
 			bySlot[slot], parts = at, append(parts, part{slot: slot, args: append(make([][]byte, 0, 1+step), args[0])})
 		}
 		parts[at].args, order = append(parts[at].args, args[i:i+step]...), append(order, at)
+	}
+	for i := range parts {
+		parts[i].raw = encode(parts[i].args...)
 	}
 	return parts, order
 }

@@ -287,7 +287,7 @@ func (s *session) unwatch() error {
 
 // forgetWatches uses a control command, because the user may lack the permission for UNWATCH.
 func (s *session) forgetWatches(b *backend) error {
-	if !b.local && (!slices.Contains(s.remotes, b) || !b.usable(s.now)) {
+	if !b.local && (!slices.Contains(s.remotes, b) || !b.usable()) {
 		return nil
 	}
 	_, err := s.control(b, controlResume)

@@ -206,7 +206,7 @@ func startLocal(o localOptions, signals <-chan os.Signal, stderr io.Writer) (*lo
 		}
 		c.dir = dir
 	}
-	runtime.GOMAXPROCS(max(cpus.Available(), o.nodes()*o.ioThreads+o.sentinels()+2))
+	runtime.GOMAXPROCS(max(cpus.Available(), o.nodes()*o.loops+o.sentinels()+2))
 	if err := c.start(signals, stderr); err != nil {
 		c.close()
 		return nil, err

@@ -39,7 +39,7 @@ type localOptions struct {
 	user        string // that creates the cluster and replicates; empty for the default user
 	password    string
 	metricsPort int // of the first node; 0 if disabled
-	ioThreads   int
+	loops       int
 	persistent  bool
 	voters      int // cluster-voters
 
@@ -319,7 +319,7 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 	if err := errors.Join(o.deriveCredentials(cfg), o.refuseOwnCertificates(cfg)); err != nil {
 		return err
 	}
-	o.metricsPort, o.ioThreads = int(cfg.Int("metrics-port")), int(cfg.Int("io-threads"))
+	o.metricsPort, o.loops = int(cfg.Int("metrics-port")), cfg.EventLoops()
 	o.voters = int(cfg.Int("cluster-voters"))
 	o.persistent = cfg.Bool("appendonly") || cfg.Get("save")[0].Value != ""
 	ip, err := reachableIP("bind", cfg.Strings("bind"))

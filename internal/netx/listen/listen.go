@@ -47,7 +47,7 @@ func (l *Listener) Kind() string {
 }
 
 // NeedsGoroutine reports whether an event loop cannot accept its connections.
-func (l *Listener) NeedsGoroutine() bool { return l.TLS || l.Proxy }
+func (l *Listener) NeedsGoroutine() bool { return l.TLS }
 
 // Set is the listeners of one node.
 type Set struct {

@@ -46,7 +46,7 @@ func (b Budget) reserved() uint64 {
 	addresses := len(c.Strings("bind"))
 	n := baseFiles + MigrateFiles + reserve.Files + addresses
 	if b.Loops {
-		n += loopFiles * int(c.Int("io-threads"))
+		n += loopFiles * c.EventLoops()
 	}
 	if c.Bool("cluster-enabled") {
 		n += clusterFiles + addresses*(1+len(c.ClusterListeners()))

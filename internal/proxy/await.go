@@ -1,0 +1,131 @@
+package proxy
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+// forever is a wait without a timeout.
+const forever time.Duration = -1
+
+// turnBytes is how much a session reads and writes before it lets others run.
+const turnBytes = 256 << 10
+
+// await suspends the session until its client or a backend has news, someone calls wake, or about d has passed. It may
+// also return for no reason. Only news that arrives later ends it, so the caller must have tried its pipe first.
+// A session with a home is also woken by a new view.
+func (s *session) await(d time.Duration) error {
+	s.sendPending()
+	if s.doing != Idle {
+		s.watchInput()
+	}
+	if s.report(); s.killed() {
+		return errEnd
+	}
+	if s.home.backend != nil {
+		s.followView()
+	}
+	if d >= alarmTick {
+		s.g.alarms.set(&s.alarm, d)
+	} else if d != forever {
+		defer time.AfterFunc(d, s.wake).Stop()
+	}
+	s.suspend()
+	return nil
+}
+
+func (s *session) suspend() {
+	s.yield(struct{}{})
+	s.now, s.turn = time.Now(), 0
+}
+
+// spend counts n bytes of work, and lets other sessions run when the turn is over.
+func (s *session) spend(n int) {
+	if s.turn += n; s.turn >= turnBytes {
+		s.report()
+		s.wake()
+		s.suspend()
+		s.wake() // the caller has not seen the news that came meanwhile
+	}
+}
+
+// killed reports whether the node has closed the client, as after CLIENT KILL, at a limit, or at shutdown.
+func (s *session) killed() bool { return s.local.link.Err() != nil }
+
+// report has the node apply its limits to the session.
+func (s *session) report() {
+	u := Usage{
+		State: s.doing, Active: s.active, Subscribed: s.home.subscriptions > 0, Command: s.lastCommand,
+		Input: s.in.ahead.Len() + len(s.tx.queued), Output: max(s.pending.Len(), s.batch.captured),
+	}
+	if s.doing == Idle { // otherwise these are complete commands, which count on the nodes that execute them
+		u.Input += len(s.unparsed)
+	}
+	s.active = false
+	s.login.Report(u)
+}
+
+// viewWatch wakes a session when a view is replaced.
+type viewWatch struct {
+	routes *routes
+	stop   func() bool
+}
+
+func (w *viewWatch) end() {
+	if w.stop != nil {
+		w.stop()
+	}
+}
+
+// followView has the session woken once for each view that it has not seen yet.
+func (s *session) followView() {
+	r := s.p.routes.Load()
+	if r == s.viewWatch.routes {
+		return
+	}
+	s.viewWatch.end()
+	s.viewWatch = viewWatch{r, context.AfterFunc(r.current, s.wake)}
+	s.wake() // the caller may have looked at an older one
+}
+
+// offload runs f on a goroutine, and waits for it. f may use the session's memory, but not its pipes or its login.
+// If it can wait for long, it must end with s.ctx.
+func (s *session) offload(f func()) {
+	var done atomic.Bool
+	go func() {
+		f()
+		done.Store(true)
+		s.wake()
+	}()
+	for !done.Load() {
+		if s.killed() {
+			s.cancel()
+		}
+		s.suspend()
+	}
+	s.wake() // as in spend
+}
+
+// sleep waits, but not beyond a change of the view. As with CLIENT PAUSE, the commands of a client that gives up
+// meanwhile are dropped, because it may have sent newer ones on another connection.
+func (s *session) sleep(d time.Duration) error {
+	s.now = time.Now()
+	for end := s.now.Add(d); s.now.Before(end) && s.routes.current.Err() == nil; {
+		if err := s.flush(); err != nil {
+			return err
+		}
+		if s.readAhead(); s.in.ended {
+			return errEnd
+		}
+		s.followView()
+		if err := s.await(min(end.Sub(s.now), alarmTick-1)); err != nil {
+			return err
+		}
+	}
+	if s.readAhead(); s.in.ended {
+		return errEnd
+	}
+	s.useRoutes()
+	return nil
+}

@@ -1,0 +1,89 @@
+package server
+
+import (
+	"clusternode/command"
+	"clusternode/internal/netx/mux"
+	"clusternode/internal/netx/reactor"
+)
+
+// incomingLink carries the clients of another node's proxy. Each of its channels is a connection of its own, which
+// starts logged out. The link itself executes no command, and needs no login.
+type incomingLink struct {
+	*mux.Link
+	c       *conn
+	wake    func() // has the owner call flush
+	stalled bool   // frames wait until c.out is sent
+}
+
+// linkListener is where the connections on a link come from.
+var linkListener = &listener{Network: "tcp"}
+
+const errLinkedClients = "-ERR max number of clients on proxy links reached\r\n"
+
+// acceptLink makes a connection a link. Its owner calls it.
+func acceptLink(w *worker, c *conn) {
+	l := &incomingLink{c: c}
+	if k, ok := c.tr.(*stream); ok {
+		l.wake = func() { k.post(message{kind: messageFlushLink, c: c}) }
+	} else {
+		l.wake = w.l.taskOf(c, l.flush)
+	}
+	l.Link = mux.Accepted(l.wake)
+	c.proxy.link = l
+	c.Flags |= command.ClientProxied | command.ClientNoEvict
+	w.s.logOut(c)
+}
+
+// receive takes the link's input.
+func (l *incomingLink) receive(w *worker, data []byte) {
+	s := w.s
+	opened, err := l.Receive(data)
+	if err != nil {
+		s.log.Warning("Closing the proxy link from %s: %v", l.c.addr, err)
+		w.hangUp(l.c)
+		return
+	}
+	for _, channel := range opened {
+		p := &pipeEnd{Pipe: channel, from: linkListener, addr: l.c.addr, laddr: l.c.laddr, count: &s.counters.linked}
+		// The proxy of each node may bring all its clients.
+		switch limit := s.lim.maxClients.Load() * int64(s.bus.node.View().KnownNodes()); {
+		case p.count.Add(1) > limit:
+			p.count.Add(-1)
+			s.counters.rejected.Add(1)
+			refuseChannel(channel)
+		case w.l != nil:
+			w.l.adoptPipe(p)
+		default:
+			p.serveOnGoroutine(s)
+		}
+	}
+}
+
+func refuseChannel(channel reactor.Pipe) {
+	_, _ = channel.Write([]byte(errLinkedClients)) // on a full link, the proxy only sees the close
+	channel.Close()
+}
+
+// flush sends frames. Their replies have passed the barrier and the output limits of their own connections.
+func (l *incomingLink) flush(w *worker) {
+	c := l.c
+	if l.stalled = c.unread() > 0; l.stalled || c.closing {
+		return
+	}
+	err := l.Flush(func(frames []byte) (int, error) {
+		n, err := c.tr.send(frames)
+		if n < len(frames) {
+			c.out.AddCopy(frames[n:])
+			w.s.clients.outBytes.Add(int64(len(frames) - n))
+		}
+		return len(frames), err
+	})
+	if err != nil {
+		w.hangUp(c)
+	}
+}
+
+// linkedClients is a field of INFO proxy. A node needs no proxy port to have some.
+var linkedClients = level("proxy_linked_clients", func(r *reading) int64 { return r.s.counters.linked.Load() }).
+	When(func(r *reading) bool { return r.s.net.proxy != nil || r.s.counters.linked.Load() > 0 }).
+	As("proxy_linked_clients").Saying("Connections that the proxies of other nodes have on this one.")

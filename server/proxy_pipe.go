@@ -1,0 +1,158 @@
+package server
+
+import (
+	"net"
+	"sync/atomic"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/netx/reactor"
+	"clusternode/internal/proxy"
+)
+
+// proxyRole is what a connection has because of a proxy.
+type proxyRole struct {
+	pipe         *pipeEnd      // nil if it has a socket
+	link         *incomingLink // nil unless its socket carries the clients of another node's proxy
+	pinsChannels atomic.Bool   // its shard channels belong to a pinned database, not to their own slots
+}
+
+// pipeEnd replaces the socket of a proxy client's connection. The other end belongs to the client's session, which is
+// in this process or behind a link. The connection is still a sock or a stream, and has the same owner as any other.
+type pipeEnd struct {
+	reactor.Pipe
+	from        *listener
+	addr, laddr string
+	count       *atomic.Int64 // includes the connection until it is closed
+
+	c     *conn
+	wake  func()              // has the owner call exchange
+	with  func(func(*worker)) // runs a function as the owner; on a loop, only its tasks may call it
+	usage proxy.Usage         // zero behind a link
+}
+
+// noUsage is that of a connection with a socket.
+var noUsage proxy.Usage
+
+// usage returns what the client's session holds and does.
+func (r *proxyRole) usage() *proxy.Usage {
+	if r.pipe == nil {
+		return &noUsage
+	}
+	return &r.pipe.usage
+}
+
+// open registers the connection. It has no TLS session, because other nodes could not check a certificate.
+func (p *pipeEnd) open(s *Server, c *conn, tr transport) {
+	p.c, c.proxy.pipe = c, p
+	c.Flags |= command.ClientProxied
+	s.initConn(c, tr, p.from, p.addr, p.laddr)
+	p.Notify(p.wake)
+	p.wake()
+}
+
+// exchange sends the replies that wait, and executes one buffer of input.
+func (p *pipeEnd) exchange(w *worker, buf []byte) {
+	c := p.c
+	if p.Err() != nil { // the session has ended, so its remaining commands must not run
+		w.hangUp(c)
+		return
+	}
+	if c.out.Len() > 0 {
+		w.drain(c)
+	}
+	if c.readPaused = !c.closing && !c.reads(); c.readPaused {
+		return
+	}
+	n, _ := p.Read(buf) // an error comes with another wake-up
+	if n == len(buf) {
+		p.wake()
+	}
+	if n > 0 {
+		w.feed(c, buf[:n])
+	}
+}
+
+// settle follows each change of the connection's state.
+func (r *proxyRole) settle(w *worker, c *conn) {
+	switch p := r.pipe; {
+	case p == nil && c.ended: // a link is of no use in one direction
+		w.hangUp(c)
+	case p == nil:
+		if r.link.stalled && c.unread() == 0 {
+			r.link.wake()
+		}
+	case (c.parked == parkPause || c.parked == parkBlocked) && p.Abandoned():
+		w.hangUp(c)
+	case c.readPaused && c.reads():
+		p.wake()
+	}
+}
+
+// special reports whether the owner must call settle.
+func (r *proxyRole) special() bool { return r.pipe != nil || r.link != nil }
+
+// outlastsTimeout reports whether the timeout directive spares a proxied connection. Only the client's own node can
+// tell that it is idle.
+func (r *proxyRole) outlastsTimeout(authenticated bool) bool {
+	switch {
+	case r.link != nil:
+		return r.link.Channels() > 0
+	case r.pipe != nil && r.pipe.from.Proxy:
+		return r.pipe.usage.State != proxy.Idle || r.pipe.usage.Subscribed
+	}
+	return authenticated
+}
+
+// close tells the session that the node has closed its client. A node that stops only breaks its links, which idle
+// clients survive.
+func (p *pipeEnd) close() {
+	if p.from.Proxy || !p.c.s.stopping() {
+		p.Close()
+	}
+}
+
+// pipeSocket stands for the socket of a stream that has a pipe.
+type pipeSocket struct {
+	net.Conn
+	p *pipeEnd
+}
+
+func (s pipeSocket) Close() error                  { s.p.close(); return nil }
+func (pipeSocket) SetReadDeadline(time.Time) error { return nil }
+
+// serveOnGoroutine opens the connection as a stream.
+func (p *pipeEnd) serveOnGoroutine(s *Server) {
+	k, news := s.newStream(pipeSocket{p: p}), make(chan struct{}, 1)
+	p.with = k.drive
+	p.wake = func() {
+		select {
+		case news <- struct{}{}:
+		default:
+		}
+	}
+	k.mu.Lock()
+	p.open(s, &k.conn, k)
+	k.show()
+	k.closing = !s.net.streams.add(k)
+	k.mu.Unlock()
+	s.tasks.Go(func() {
+		buf, tick := make([]byte, streamBuffer), time.NewTicker(idleTick)
+		defer tick.Stop()
+		for closed := false; !closed; {
+			select {
+			case <-news:
+				k.drive(func(w *worker) { p.exchange(w, buf) })
+			case <-tick.C:
+				k.drive(func(w *worker) { w.review(p.c) })
+			case <-k.bell:
+			}
+			k.mu.Lock()
+			closed = k.closed
+			k.mu.Unlock()
+		}
+		s.net.streams.remove(k)
+		k.box.Close()
+		p.count.Add(-1)
+	})
+}
