@@ -8,3 +8,13 @@ func (v *View) MemberIDs() []string {
 	}
 	return ids
 }
+
+// Down reports whether the cluster agrees that a member has failed, and it has not returned.
+func (v *View) Down(id string) bool {
+	i := v.find(id)
+	if i < 0 || !v.nodes[i].fail {
+		return false
+	}
+	n := &v.nodes[i]
+	return len(n.ranges) == 0 || !n.pulse.link.Load() // an owner stays FAIL for a while after it returns
+}

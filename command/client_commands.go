@@ -6,7 +6,7 @@ import "clusternode/resp"
 // client_filter.go for the arguments.
 var clientSpec = &Spec{
 	Name: "client", Arity: -2, Subs: []*Spec{
-		{Name: "id", Arity: 2, Flags: clientFlags, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(c.C.ID) }},
+		{Name: "id", Arity: 2, Flags: clientFlags, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(c.C.shownID()) }},
 		{Name: "info", Arity: 2, Flags: clientFlags, Cats: CatConnection, Tips: changesByItself},
 		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Cats: CatConnection, Tips: changesByItself, Blocks: true, Tries: true},
 		{Name: "kill", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Blocks: true},

@@ -116,7 +116,7 @@ func (v *ClientView) Info() ClientInfo {
 	case 'S':
 		kind = ClientTypeReplica
 	}
-	if v.Sub != [3]int{} {
+	if v.Sub != [3]int{} || v.Letters[0] == 'P' { // a proxy client may subscribe on another node
 		kind = ClientTypePubSub
 	}
 	flags := v.Letters[:]

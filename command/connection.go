@@ -188,7 +188,7 @@ func hello(c *Ctx) {
 	w.BulkString("proto")
 	w.Int(int64(w.Proto))
 	w.BulkString("id")
-	w.Int(c.C.ID)
+	w.Int(c.C.shownID())
 	w.BulkString("mode")
 	w.BulkString(mode)
 	if !c.Env.Sentinel {

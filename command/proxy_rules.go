@@ -26,6 +26,8 @@ func (e *Env) ProxyRefusal(spec *Spec, args [][]byte, db int, nested bool) strin
 	switch {
 	case spec.Is(Admin|Protected) && !adminThroughProxy(spec), spec.full == "client|import-source":
 		return NeedsNodePort(spec)
+	case nested && ProxyAsksAllNodes(spec):
+		return NeedsAllNodes(spec)
 	case nested && (root == "flushall" || root == "function" && spec.Is(Write)):
 		return "ERR " + spokenName(spec) + " involves all shards, so a proxy client cannot run it in a transaction or script"
 	case e.Pinning.Pins(db):

@@ -270,7 +270,7 @@ func (s *Server) handleClientUnblock(x *command.Ctx) {
 		return
 	}
 	ended := int64(0)
-	if c := s.clients.byID.find(id); c != nil {
+	for _, c := range s.clients.byID.addressed(id, connOf(x)) {
 		if b := c.block.Load(); b != nil {
 			reply := s.lateReply(b)
 			if withError {

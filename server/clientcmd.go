@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/proxy"
 )
 
 // handleReset brings the connection back to how it was when it was accepted.
@@ -40,7 +41,11 @@ func (s *Server) handleClientUnpause(x *command.Ctx) {
 func (s *Server) handleClientInfo(x *command.Ctx) {
 	c := connOf(x)
 	c.lastCmd = x.Spec
-	x.W.Verbatim("txt", c.viewRunning(s, x.Args).String()+"\n")
+	v := c.viewRunning(s, x.Args)
+	if client := c.proxy.identity(); client != nil {
+		v.ID, v.Addr, v.LAddr = client.ID, client.Addr, client.LAddr
+	}
+	x.W.Verbatim("txt", v.String()+"\n")
 }
 
 func (s *Server) handleClientList(x *command.Ctx) {
@@ -54,6 +59,9 @@ func (s *Server) handleClientList(x *command.Ctx) {
 		return
 	}
 	views := s.views(workerOf(x), connOf(x))
+	if connOf(x).ProxyClientID() != 0 { // the proxy asks each node for the clients of its proxy port
+		views = slices.DeleteFunc(views, func(v *clientView) bool { return !proxy.IsClientID(v.ID) })
+	}
 	shown := make([]*command.ClientView, len(views))
 	for i, v := range views {
 		shown[i] = &v.ClientView
@@ -71,6 +79,10 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 	kill, problem := command.ParseClientKill(x.Args, s.knowsUser)
 	if problem != "" {
 		x.W.Error(problem)
+		return
+	}
+	if self.ProxyClientID() != 0 {
+		s.killProxyClients(x, kill)
 		return
 	}
 	killed := int64(0)

@@ -86,7 +86,7 @@ func (c *conn) flagLetters(to []byte) []byte {
 		{c.Has(command.ClientMonitor), 'O'},
 		{c.replica != nil, 'S'},
 		{c.Has(command.ClientPrimary), 'M'},
-		{c.Has(command.ClientPubSub) && c.subs.Total() > 0, 'P'},
+		{c.Has(command.ClientPubSub) && c.subs.Total() > 0 || c.proxy.usage().Subscribed, 'P'},
 		{c.Has(command.ClientMulti), 'x'},
 		{c.parked == parkPause || c.parked == parkBlocked || c.proxy.usage().State == proxy.Blocked, 'b'},
 		{tracking&command.TrackingOn != 0, 't'},

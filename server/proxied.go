@@ -34,6 +34,8 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		number = " " + strconv.FormatUint(w.servedWeight(), 10)
 	case name == "boot":
 		number = " " + strconv.FormatInt(w.s.start.time.UnixNano(), 10)
+	case c.proxy.declare(args):
+		return true
 	case name != "mark":
 		return false
 	}

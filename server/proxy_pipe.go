@@ -29,6 +29,8 @@ type pipeEnd struct {
 	wake  func()              // has the owner call exchange
 	with  func(func(*worker)) // runs a function as the owner; on a loop, only its tasks may call it
 	usage proxy.Usage         // zero behind a link
+
+	client atomic.Pointer[proxy.Identity] // behind a link, nil until the proxy declares it
 }
 
 // noUsage is that of a connection with a socket.
@@ -47,6 +49,9 @@ func (p *pipeEnd) open(s *Server, c *conn, tr transport) {
 	p.c, c.proxy.pipe = c, p
 	c.Flags |= command.ClientProxied
 	s.initConn(c, tr, p.from, p.addr, p.laddr)
+	if p.from.Proxy {
+		p.client.Store(&proxy.Identity{ID: c.ID, Addr: p.addr, LAddr: p.laddr})
+	}
 	p.Notify(p.wake)
 	p.wake()
 }

@@ -22,7 +22,7 @@ func (s *Server) pubsubHandlers() map[string]command.Handler {
 		"pubsub|shardchannels": s.topicLister(pubsub.Shard),
 		"pubsub|numsub":        s.topicCounter(pubsub.Channel),
 		"pubsub|shardnumsub":   s.topicCounter(pubsub.Shard),
-		"pubsub|numpat":        func(x *command.Ctx) { x.W.Int(int64(s.hub.Topics(pubsub.Pattern))) },
+		"pubsub|numpat":        func(x *command.Ctx) { s.hub.handleNumPat(x) },
 	}
 }
 

@@ -186,7 +186,11 @@ func refusedBy(node, text string) error {
 
 // begin declares a new backend as the proxy's. Its reply shows that the node is there, before a request is risked.
 func (s *session) begin(b *backend) error {
-	if err := s.write(b, slices.Concat(controlBegin, controlBoot)); err != nil {
+	var identity []byte
+	if !b.legacy {
+		identity = s.login.Identity().declaration()
+	}
+	if err := s.write(b, slices.Concat(controlBegin, identity, controlBoot)); err != nil {
 		return err
 	}
 	var reply []byte

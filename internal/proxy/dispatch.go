@@ -106,6 +106,8 @@ func (s *session) executeSpecial(c call, k kind) error {
 		return s.block(c)
 	case everyShard, everyShardAll:
 		return s.fanOut(c)
+	case everyNode:
+		return s.onAllMembers(c)
 	case setsState:
 		return s.setState(c)
 	case subscription:

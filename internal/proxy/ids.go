@@ -3,6 +3,7 @@ package proxy
 import (
 	"hash/crc32"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -73,4 +74,15 @@ func assignTags(nodes []string) map[int64]string {
 		byTag[tag] = node
 	}
 	return byTag
+}
+
+// Identity is how a proxy client appears to itself on every node.
+type Identity struct {
+	ID          int64
+	Addr, LAddr string
+}
+
+// declaration returns the control command that gives a backend the identity. It has no reply.
+func (c *Identity) declaration() []byte {
+	return encode([]byte("@proxy"), []byte("client"), strconv.AppendInt(nil, c.ID, 10), []byte(c.Addr), []byte(c.LAddr))
 }

@@ -26,7 +26,8 @@ const (
 	unwatch
 	reset
 	quit
-	ownNode // describes the client, so this node executes it in any database
+	ownNode   // describes the client, so this node executes it in any database
+	everyNode // goes to all members
 )
 
 var namedKinds = map[kind][]string{
@@ -63,6 +64,8 @@ func classify(t *command.Table) []kind {
 		k, ok := named[spec.FullName()]
 		switch hasKeys := len(spec.Keys) > 0 || spec.FindKeys != nil; {
 		case ok:
+		case command.ProxyAsksAllNodes(spec):
+			k = everyNode
 		case hasKeys && spec.Is(command.Blocking):
 			k = blocking
 		case hasKeys:

@@ -53,6 +53,8 @@ type Usage struct {
 type Local interface {
 	// Pipe returns the session's end. The node closes the other one to close the client.
 	Pipe() reactor.Pipe
+	// Identity returns the client's ID and addresses.
+	Identity() *Identity
 	// Report replaces the session's usage.
 	Report(Usage)
 	// Authenticated reports whether the client may run commands.

@@ -120,6 +120,8 @@ func (s *session) bindSlot(c call, k kind) (problem string) {
 	t, pinned := &s.tx, s.pinned(s.tx.db)
 	listens := k == subscription || k == tracking
 	switch {
+	case k == everyNode:
+		return command.NeedsAllNodes(c.spec)
 	case k == everyShardAll:
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " involves all shards, so the proxy cannot run it in a transaction"
 	case !pinned && (k == scan || listens || k == everyShard && c.spec.Parent() == nil):
