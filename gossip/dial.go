@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"syscall"
 	"time"
 
 	"clusternode/internal/netx"
@@ -169,6 +170,9 @@ func (m *mesh) dialEnded(id string, kind linkKind, failed bool) {
 }
 
 func (m *mesh) reportDial(id, addr string, err error) {
+	if m.refused != nil && errors.Is(err, syscall.ECONNREFUSED) {
+		m.refused(id)
+	}
 	var r *refusal
 	if errors.As(err, &r) && (r.status == helloTwin || r.status == helloOutdated) {
 		m.events.twin(m.identity().self, nil)

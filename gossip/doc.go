@@ -90,7 +90,8 @@
 //   - Authentication: handshake.go, wire.go (its messages), secret.go (encryption), secrets.go
 //     (accepting a second secret), rekey.go (changing the secret of an open link) and tls.go.
 //   - memberlist: members.go, transport.go and joiner.go.
-//   - Pub/sub: pubsub.go, pubsub_interest.go and pubsub_frame.go.
+//   - Pub/sub: pubsub.go, pubsub_interest.go and pubsub_frame.go. pubsub_loss.go detects lost
+//     messages, and pubsub_direct.go sends to one node.
 //   - nodes.conf: save.go decides when to write it, and store.go and journal.go write it.
 //     backlog.go handles a slow disk, and unsaved.go a start on a full disk. store_raft.go and
 //     store_shared.go write the files for Raft and the shared state.

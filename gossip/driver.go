@@ -122,6 +122,8 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 		}
 	}
 	d.pubsub = newPubsubState(d.mesh, cfg.Message)
+	d.pubsub.direct, d.pubsub.missed = cfg.Direct, cfg.Missed
+	d.mesh.refused = d.pubsub.refused
 	d.mesh.sendLimit.Store(cfg.SendLimit)
 	d.mesh.setDeadAfter(cfg.Cluster.NodeTimeout)
 	d.tellAuthentication()
@@ -177,6 +179,7 @@ func (d *driver) close() {
 	d.once.Do(func() {
 		d.cancel()
 		d.loop.Wait()
+		d.pubsub.sendFinalTallies()
 		d.mesh.close()
 		d.carrier.Load().close()
 		d.store.close()

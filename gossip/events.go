@@ -18,6 +18,7 @@ var (
 
 // linkUp implements meshEvents.
 func (d *driver) linkUp(l *link) {
+	d.pubsub.auditLinkUp(l)
 	if l.kind != controlLink {
 		d.pubsub.linkUp(l)
 		return
@@ -36,6 +37,7 @@ func (d *driver) linkUp(l *link) {
 // linkDown implements meshEvents.
 func (d *driver) linkDown(l *link, err error) {
 	d.log.debugf("cluster bus: %s link with %.8s is closed: %v", l.kind, l.peer.id, err)
+	d.pubsub.auditLinkDown(l)
 	if l.kind != controlLink {
 		d.pubsub.linkDown(l)
 		return
@@ -82,6 +84,10 @@ func (d *driver) frame(l *link, typ byte, body []byte) error {
 		return l.streams.frame(body, list.carry.deliverStream)
 	case typ == framePubSub && l.kind == bulkLink:
 		return d.pubsub.frame(l, body)
+	case typ == frameDirect && l.kind == bulkLink:
+		return d.pubsub.directFrame(l, body)
+	case typ == frameTally:
+		return d.pubsub.tallyFrame(l, body)
 	default:
 		d.stats.droppedUnknown.Add(1)
 		return nil

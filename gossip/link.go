@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -52,6 +53,8 @@ type link struct {
 	seal   *sealer      // the writer's; nil without a secret
 	frames *frameReader // the reader's
 	keys   keyState
+
+	tallies atomic.Bool // the peer has sent a frameTally
 
 	wake chan struct{} // one token: there is something in pending, or closed was set
 

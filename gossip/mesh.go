@@ -63,8 +63,9 @@ type mesh struct {
 	// dialControl is of each connection that is dialled, see Config.DialControl. Set before the first peer is.
 	dialControl func(network, address string, c syscall.RawConn) error
 	cancel      context.CancelFunc
-	wake        chan struct{} // one token: the dial loop should look again
-	savedAddrs  []string      // bus addresses in nodes.conf at the start. Set before the first peer is.
+	wake        chan struct{}   // one token: the dial loop should look again
+	savedAddrs  []string        // bus addresses in nodes.conf at the start. Set before the first peer is.
+	refused     func(id string) // called when a member's address refuses a connection; may be nil. Set before the first peer is.
 
 	serverTLS, clientTLS func() *tls.Config // see TLS. Set before the first peer is.
 	tlsRequired          atomic.Bool        // tls-cluster

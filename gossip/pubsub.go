@@ -18,6 +18,8 @@ type pubsubState struct {
 	// Constant.
 	mesh    *mesh
 	deliver func(sharded bool, channel, message []byte) // nil: nobody listens here
+	direct  func(subject, message []byte)               // Config.Direct
+	missed  func(Interest)                              // Config.Missed
 
 	targets atomic.Pointer[targets]
 	settled atomic.Uint32 // the interest that all peers know of, an Interest
@@ -41,10 +43,14 @@ type pubsubPeer struct {
 	id string
 	// link said hello; nil: none. It is replaced with mu held.
 	link atomic.Pointer[link]
+	// skipped is the kinds that were not sent because the peer did not want them, an Interest.
+	skipped  atomic.Uint32
+	received receipts
 
 	mu      sync.Mutex
 	waiting []waitingMessage // for the next link
 	size    int              // bytes in waiting
+	sent    sentCount
 }
 
 type waitingMessage struct {
@@ -57,6 +63,7 @@ type pubsubLink struct {
 	wants atomic.Uint32 // an Interest, what the peer said last
 	hello atomic.Bool   // the peer said hello
 	in    assembler     // the reader's
+	from  *pubsubPeer   // the reader's; nil until a member's first message
 	told  Interest      // guarded by pubsubState.mu
 }
 
@@ -68,6 +75,7 @@ func newPubsubState(m *mesh, deliver func(sharded bool, channel, message []byte)
 
 // setTargets follows the membership; the driver calls it.
 func (t *pubsubState) setTargets(peers []cluster.Peer, v *cluster.View) {
+	defer t.auditMembers(t.targets.Load().all, v)
 	next := &targets{}
 	mates := make(map[string]bool)
 	for _, id := range v.ShardMates() {
@@ -101,6 +109,9 @@ func (t *pubsubState) publish(kind Interest, channel, message []byte) (some bool
 	var bodies [][]byte
 	for _, p := range list {
 		if l := p.link.Load(); l != nil && Interest(l.pubsub.wants.Load())&kind == 0 {
+			if Interest(p.skipped.Load())&kind == 0 {
+				p.skipped.Or(uint32(kind))
+			}
 			continue
 		}
 		if bodies == nil {
@@ -119,18 +130,19 @@ func (p *pubsubPeer) send(m *mesh, msg waitingMessage) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l := p.link.Load(); l != nil {
-		if l.sendAll(framePubSub, msg.bodies) == nil {
+		if p.writeLocked(l, msg) {
 			return true
 		}
 		p.link.Store(nil) // it is over
 	}
 	if l := m.bulkNow(p.id); l != nil && l.pubsub.hello.Load() {
 		// Its hello came while the link before was in use.
-		if p.useLocked(l); l.sendAll(framePubSub, msg.bodies) == nil {
+		if p.useLocked(l); p.writeLocked(l, msg) {
 			return true
 		}
 	}
 	if !p.reachableLocked(m) {
+		p.sent.dropped |= msg.kind
 		return false
 	}
 	for _, b := range msg.bodies {
@@ -139,16 +151,37 @@ func (p *pubsubPeer) send(m *mesh, msg waitingMessage) bool {
 	p.waiting = append(p.waiting, msg)
 	// The last one waits whatever its length is, as a link takes it.
 	limit := int(sendLimit(m.sendLimit.Load(), bulkLink) / 2)
-	drop := 0
-	for ; p.size > limit && drop < len(p.waiting)-1; drop++ {
-		for _, b := range p.waiting[drop].bodies {
-			p.size -= len(b)
-		}
+	for p.size > limit && len(p.waiting) > 1 {
+		p.dropLocked(1)
 		m.stats.droppedLate.Add(1)
 	}
-	p.waiting = p.waiting[drop:]
 	m.wantBulk(p.id)
 	return true
+}
+
+// writeLocked gives a message to a link, and reports whether that took it.
+func (p *pubsubPeer) writeLocked(l *link, msg waitingMessage) bool {
+	typ := framePubSub
+	if msg.kind == Direct {
+		typ = frameDirect
+	}
+	if l.sendAll(typ, msg.bodies) != nil {
+		return false
+	}
+	p.sent.tally.add(msg.kind)
+	return true
+}
+
+// dropLocked drops the n oldest waiting messages.
+func (p *pubsubPeer) dropLocked(n int) {
+	for _, msg := range p.waiting[:n] {
+		p.sent.dropped |= msg.kind
+		for _, b := range msg.bodies {
+			p.size -= len(b)
+		}
+	}
+	clear(p.waiting[:n])
+	p.waiting = p.waiting[n:]
 }
 
 // reachableLocked reports whether there is a control link. If not, nothing waits any more.
@@ -156,7 +189,7 @@ func (p *pubsubPeer) reachableLocked(m *mesh) bool {
 	if m.control(p.id) != nil {
 		return true
 	}
-	p.waiting, p.size = nil, 0
+	p.dropLocked(len(p.waiting))
 	return false
 }
 
@@ -178,10 +211,12 @@ func (p *pubsubPeer) use(l *link) {
 }
 
 func (p *pubsubPeer) useLocked(l *link) {
-	wants := Interest(l.pubsub.wants.Load())
+	wants := Interest(l.pubsub.wants.Load()) | Direct
+	p.sent.dropped |= Interest(p.skipped.Swap(0))                               // the last link may have lost a change of interest
+	_ = l.send(frameTally, p.sent.tallyFor(l.peer.boot, wants).encode(), false) // the next link repeats it
 	for _, msg := range p.waiting {
-		if wants&msg.kind != 0 {
-			_ = l.sendAll(framePubSub, msg.bodies) // if the link is over, so are they
+		if wants&msg.kind != 0 && !p.writeLocked(l, msg) {
+			p.sent.dropped |= msg.kind
 		}
 	}
 	p.waiting, p.size = nil, 0
@@ -219,10 +254,7 @@ func (t *pubsubState) frame(l *link, body []byte) error {
 	case len(body) == 2 && body[0] == pubHello && !s.hello.Load() && Interest(body[1]).valid():
 		s.wants.Store(uint32(body[1]))
 		s.hello.Store(true)
-		t.mu.Lock()
-		p := t.peers[l.peer.id]
-		t.mu.Unlock()
-		if p != nil && t.mesh.bulkNow(p.id) == l {
+		if p := t.peer(l.peer.id); p != nil && t.mesh.bulkNow(p.id) == l {
 			p.use(l)
 		}
 		return nil
@@ -230,6 +262,9 @@ func (t *pubsubState) frame(l *link, body []byte) error {
 		return errMalformed
 	case len(body) == 10 && body[0] == pubWant && Interest(body[1]).valid():
 		s.wants.Store(uint32(body[1]))
+		if p := t.peer(l.peer.id); p != nil {
+			p.skipped.And(^uint32(body[1]))
+		}
 		if number := binary.BigEndian.Uint64(body[2:]); number != 0 {
 			return l.send(framePubSub, encodeAck(number), false)
 		}
@@ -244,6 +279,7 @@ func (t *pubsubState) frame(l *link, body []byte) error {
 	}
 	dropped := cluster.PacketFilter(t.filter.Load()).DropsPublish(m.kind == InShard)
 	t.got[m.kind-1].Add(1)
+	t.countMessage(l, m.kind, dropped)
 	if t.deliver != nil && !dropped {
 		t.deliver(m.kind == InShard, m.channel, m.message)
 	}

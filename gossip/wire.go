@@ -43,6 +43,8 @@ const (
 	frameStream                  // part of a memberlist stream, see stream.go
 	framePubSub                  // a message of clients to clients, see pubsub_frame.go
 	frameRekey                   // a step in changing the secret of the link, see rekey.go
+	frameTally                   // counts of pub/sub messages, see pubsub_loss.go
+	frameDirect                  // a message for one node, see pubsub_direct.go
 )
 
 // idBytes is a node id on the wire: the 40 hexadecimal digits packed.

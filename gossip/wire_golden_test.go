@@ -143,6 +143,7 @@ func TestGoldenPubSub(t *testing.T) {
 	goldenWire.Check(t, "pubsub/hello", encodeWant(pubHello, InChannels, 0))
 	goldenWire.Check(t, "pubsub/want", encodeWant(pubWant, InShard, 0x0102))
 	goldenWire.Check(t, "pubsub/ack", encodeAck(0x0102))
+	goldenWire.Check(t, "pubsub/tally", tally{1, 2, 0x0304}.encode())
 
 	want := published{kind: InShard, channel: []byte("news"), message: []byte("hello")}
 	got, done, err := new(assembler).add(goldenWire.Check(t, "pubsub/message", encodePublish(want.kind, want.channel, want.message)[0]))
