@@ -74,6 +74,10 @@ const (
 	ClientProxied
 	// ClientSkipping: a proxied connection has got a frame, and nothing is executed until the proxy resumes it.
 	ClientSkipping
+	// ClientRelayed: a proxied connection whose proxy merges the messages of several nodes, which 0.3.0 does not.
+	ClientRelayed
+	// ClientMirrors: a proxied connection's SUBSCRIBE and PSUBSCRIBE are for keyspace notifications only.
+	ClientMirrors
 )
 
 // Has reports whether any of the flags is set.

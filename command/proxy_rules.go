@@ -40,6 +40,16 @@ func (e *Env) ProxyRefusal(spec *Spec, args [][]byte, db int, nested bool) strin
 	return ""
 }
 
+// Listens reports whether a command subscribes or tracks. ProxyRefusal restricts these for a proxy that listens to only
+// one node, so it does not apply to them with ClientRelayed.
+func (s *Spec) Listens() bool {
+	switch s.full {
+	case "subscribe", "psubscribe", "ssubscribe", "client|tracking":
+		return true
+	}
+	return false
+}
+
 // NeedsNodePort is the error for a proxy client's command that would administer only one node.
 func NeedsNodePort(spec *Spec) string {
 	return "ERR " + spokenName(spec) + " would affect only one node, so it is not available on the proxy port. Connect to the node's own port"

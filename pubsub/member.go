@@ -149,8 +149,8 @@ func (r *Registry[C, O]) enter(m *Member[C, O], k Kind, name []byte) *subscripti
 		t = &topic[C, O]{name: string(name), shard: sh}
 		sh.topics[t.name] = t
 		r.tables[k].count.Add(1)
-		if k == Pattern {
-			r.prefix.add(t)
+		if k.IsPattern() {
+			r.indexOf(k).add(t)
 		}
 	}
 	t.n++
@@ -180,8 +180,8 @@ func (r *Registry[C, O]) exit(k Kind, s *subscription[C, O]) {
 	}
 	delete(t.shard.topics, t.name)
 	r.tables[k].count.Add(-1)
-	if k == Pattern {
-		r.prefix.remove(t)
+	if k.IsPattern() {
+		r.indexOf(k).remove(t)
 	}
 }
 

@@ -16,14 +16,29 @@ const (
 	Pattern
 	// Shard: SSUBSCRIBE and SPUBLISH; a namespace of its own.
 	Shard
+	// EventChannel and EventPattern are like Channel and Pattern, but get only keyspace notifications.
+	EventChannel
+	EventPattern
 	kinds
 )
+
+// IsPattern reports whether names of the kind are patterns.
+func (k Kind) IsPattern() bool { return k == Pattern || k == EventPattern }
 
 // Registry holds the subscriptions of one node. C is a client, O an outlet. Its methods may be called from any goroutine.
 type Registry[C any, O comparable] struct {
 	seed   maphash.Seed // constant
 	tables [kinds]table[C, O]
 	prefix prefixIndex[C, O]
+	events prefixIndex[C, O] // of EventPattern
+}
+
+// indexOf returns the index of a kind of patterns.
+func (r *Registry[C, O]) indexOf(k Kind) *prefixIndex[C, O] {
+	if k == EventPattern {
+		return &r.events
+	}
+	return &r.prefix
 }
 
 // tableShards is how many parts a table has, each with a mutex: enough for the loops of a node to pass each other.
@@ -82,6 +97,7 @@ func New[C any, O comparable]() *Registry[C, O] {
 		}
 	}
 	r.prefix.init(r.seed)
+	r.events.init(r.seed)
 	return r
 }
 
@@ -122,14 +138,30 @@ func (r *Registry[C, O]) Each(k Kind, f func(name string, subscribers int)) {
 // Receivers appends the crowds that a message to the channel is for: those of the channel itself first, then those of the
 // patterns that match. n is how many subscribers they have together; one that listens twice counts twice.
 func (r *Registry[C, O]) Receivers(channel []byte, to []*Crowd[C, O]) (crowds []*Crowd[C, O], n int) {
-	if r.Topics(Channel) > 0 {
-		to, n = r.crowdsOf(Channel, channel, to)
+	return r.receivers(Channel, Pattern, channel, to)
+}
+
+// EventReceivers is Receivers for a keyspace notification.
+func (r *Registry[C, O]) EventReceivers(channel []byte, to []*Crowd[C, O]) []*Crowd[C, O] {
+	to, _ = r.Receivers(channel, to)
+	to, _ = r.receivers(EventChannel, EventPattern, channel, to)
+	return to
+}
+
+// AnyEventReceivers reports whether EventReceivers can find anybody.
+func (r *Registry[C, O]) AnyEventReceivers() bool {
+	return r.Topics(Channel)+r.Topics(Pattern)+r.Topics(EventChannel)+r.Topics(EventPattern) > 0
+}
+
+func (r *Registry[C, O]) receivers(exact, pattern Kind, channel []byte, to []*Crowd[C, O]) (crowds []*Crowd[C, O], n int) {
+	if r.Topics(exact) > 0 {
+		to, n = r.crowdsOf(exact, channel, to)
 	}
-	if r.Topics(Pattern) == 0 {
+	if r.Topics(pattern) == 0 {
 		return to, n
 	}
 	var some [16]*topic[C, O]
-	for _, t := range r.prefix.matching(channel, some[:0]) {
+	for _, t := range r.indexOf(pattern).matching(channel, some[:0]) {
 		t.shard.mu.Lock()
 		to, n = append(to, t.crowds...), n+t.n
 		t.shard.mu.Unlock()

@@ -35,7 +35,8 @@ func (s *Server) openBus() (err error) {
 		Config: s.cfg, Log: s.log, Host: memberHost{s}, Keyspace: memberHost{s}, Stopping: s.life.stopping, Tasks: &s.tasks,
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.net.dialControl, TLS: gossip.TLS{Server: s.net.tls.PeerConfig, Client: s.net.tls.ClientConfig},
-			Published: b.published, Message: b.message, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
+			Published: b.published, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
+			Message: b.message, Direct: b.redirected, Missed: b.missed,
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})

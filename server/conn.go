@@ -323,6 +323,8 @@ func (w *worker) afterReply(c *conn, mark int) {
 	}
 	if c.Flags&command.ClientMulti == 0 && (c.lastCmd == nil || c.lastCmd.Name != "asking") {
 		c.Flags &^= command.ClientAsking
+	} else if c.Has(command.ClientRelayed) {
+		return // the proxy may put both before one command
 	}
 	if c.Flags&command.ClientMulti == 0 && (c.lastCmd == nil || rootName(c.lastCmd) != "client") {
 		c.Flags &^= command.ClientCaching

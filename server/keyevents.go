@@ -6,7 +6,6 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/keyspace"
-	"clusternode/pubsub"
 	"clusternode/slots"
 )
 
@@ -49,15 +48,15 @@ func (e keyEvents) Notify(x *command.Ctx, class command.NotifyClass, event strin
 // __keyevent@<db>__:<event> the key. w is nil for housekeeping.
 func (s *Server) notify(w *worker, class command.NotifyClass, event string, db int, key []byte) {
 	on := config.NotifyClass(s.env.Settings.Notify.Load())
-	if on&class == 0 || s.hub.Topics(pubsub.Channel) == 0 && s.hub.Topics(pubsub.Pattern) == 0 {
+	if on&class == 0 || !s.hub.AnyEventReceivers() {
 		return // nobody listens to anything
 	}
 	var name, text [128]byte
 	if on&config.NotifyKeyspace != 0 {
-		s.publish(w, append(eventChannel(name[:0], "__keyspace@", db), key...), append(text[:0], event...))
+		s.publishEvent(w, append(eventChannel(name[:0], "__keyspace@", db), key...), append(text[:0], event...))
 	}
 	if on&config.NotifyKeyevent != 0 {
-		s.publish(w, append(eventChannel(name[:0], "__keyevent@", db), event...), key)
+		s.publishEvent(w, append(eventChannel(name[:0], "__keyevent@", db), event...), key)
 	}
 }
 

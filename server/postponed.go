@@ -15,7 +15,7 @@ type postponed struct {
 // postponedMessage is a pub/sub message, or invalidations that must not overtake one.
 type postponedMessage struct {
 	to               *crowd
-	except           selves
+	except           exclusion
 	channelLen, size int // in buf
 
 	owner connOwner
@@ -28,7 +28,7 @@ func (w *worker) postpones() bool {
 }
 
 // postpone keeps a pub/sub message. Beyond maxBacklog, memory matters more than the order.
-func (w *worker) postpone(to *crowd, channel, text []byte, except selves) {
+func (w *worker) postpone(to *crowd, channel, text []byte, except exclusion) {
 	p := &w.postponed
 	p.messages = append(p.messages, postponedMessage{to: to, except: except, channelLen: len(channel), size: len(channel) + len(text)})
 	p.buf = append(append(p.buf, channel...), text...)

@@ -25,6 +25,8 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		acceptLink(w, c)
 	case !c.Has(command.ClientProxied):
 		return false
+	case c.listenControl(&w.w, args):
+		return true
 	case name == "resume":
 		c.Flags &^= command.ClientSkipping | command.ClientAsking
 		w.s.abandonWatches(c)
@@ -68,7 +70,11 @@ func (w *worker) proxyRefusal(c *conn, spec *command.Spec, args [][]byte) string
 	case c.Has(command.ClientMulti):
 		db = c.queueDB
 	}
-	return w.s.env.ProxyRefusal(spec, args, db, c.Has(command.ClientMulti|command.ClientInExec))
+	text := w.s.env.ProxyRefusal(spec, args, db, c.Has(command.ClientMulti|command.ClientInExec))
+	if text != "" && c.Has(command.ClientRelayed) && spec.Listens() {
+		return ""
+	}
+	return text
 }
 
 // routeScan routes SCAN in a sharded database by its cursor.

@@ -12,9 +12,9 @@ import (
 
 // proxyRole is what a connection has because of a proxy.
 type proxyRole struct {
-	pipe         *pipeEnd      // nil if it has a socket
-	link         *incomingLink // nil unless its socket carries the clients of another node's proxy
-	pinsChannels atomic.Bool   // its shard channels belong to a pinned database, not to their own slots
+	pipe       *pipeEnd      // nil if it has a socket
+	link       *incomingLink // nil unless its socket carries the clients of another node's proxy
+	subscriber atomic.Bool   // it has ClientProxied, and has subscribed
 }
 
 // pipeEnd replaces the socket of a proxy client's connection. The other end belongs to the client's session, which is

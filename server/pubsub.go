@@ -41,8 +41,18 @@ type posting struct {
 	leave  *leaving
 	fan    fan
 	to     *crowd
-	except selves // have got it already
-	from   int    // where it begins in the buffer; it ends where the next begins
+	except exclusion
+	from   int // where it begins in the buffer; it ends where the next begins
+}
+
+// exclusion is the clients of a crowd that do not get a message.
+type exclusion struct {
+	selves       // have got it already
+	proxied bool // the proxy's subscribers, who get the keyspace notifications of primaries only
+}
+
+func (e exclusion) has(c *conn) bool {
+	return e.selves.has(c) || e.proxied && c.proxy.subscriber.Load()
 }
 
 // deliveryQueue is where messages for the subscribers on one connOwner wait.
@@ -100,7 +110,7 @@ func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 }
 
 // put adds a message and reports whether the connOwner has to be told.
-func (d *deliveryQueue) put(to *crowd, channel, text []byte, except selves) (tell bool) {
+func (d *deliveryQueue) put(to *crowd, channel, text []byte, except exclusion) (tell bool) {
 	if d.h.backlog.Load() > maxBacklog && !d.admits(to, except, len(to.Name)+len(channel)+len(text)) {
 		return false
 	}
@@ -117,7 +127,7 @@ func (d *deliveryQueue) put(to *crowd, channel, text []byte, except selves) (tel
 }
 
 // admits counts a message of n bytes against the limits of a crowd's clients, and reports whether any is left to get it.
-func (d *deliveryQueue) admits(to *crowd, except selves, n int) (some bool) {
+func (d *deliveryQueue) admits(to *crowd, except exclusion, n int) (some bool) {
 	clients := to.Clients(nil)
 	d.open.Lock()
 	defer d.open.Unlock()
@@ -288,12 +298,15 @@ func (d *deliveryQueue) asPushes(messages []posting, data []byte) []byte {
 }
 
 // messageKinds are the first words of what subscribers get.
-var pushKinds = [...]string{pubsub.Channel: "message", pubsub.Pattern: "pmessage", pubsub.Shard: "smessage"}
+var pushKinds = [...]string{
+	pubsub.Channel: "message", pubsub.Pattern: "pmessage", pubsub.Shard: "smessage",
+	pubsub.EventChannel: "message", pubsub.EventPattern: "pmessage",
+}
 
 // appendMessage appends a message as the subscribers of to read it in RESP2.
 func appendMessage(b []byte, to *crowd, channel, text []byte) []byte {
 	w := resp.Writer{Proto: 2, Buf: b}
-	if to.Kind == pubsub.Pattern {
+	if to.Kind.IsPattern() {
 		w.Array(4)
 		w.BulkString(pushKinds[to.Kind])
 		w.BulkString(to.Name)
@@ -312,9 +325,17 @@ func (s *Server) publish(w *worker, channel, text []byte) (receivers int) {
 	var few [8]*crowd
 	crowds, n := s.hub.Receivers(channel, few[:0])
 	if n > 0 {
-		s.post(w, crowds, channel, text)
+		s.post(w, crowds, channel, text, false)
 	}
 	return n
+}
+
+// publishEvent is publish for a keyspace notification.
+func (s *Server) publishEvent(w *worker, channel, text []byte) {
+	var few [8]*crowd
+	if crowds := s.hub.EventReceivers(channel, few[:0]); len(crowds) > 0 {
+		s.post(w, crowds, channel, text, s.Replica())
+	}
 }
 
 // publishShard is publish for a shard channel.
@@ -323,22 +344,22 @@ func (s *Server) publishShard(w *worker, channel, text []byte) (receivers int) {
 	crowds, n := s.hub.ShardReceivers(channel, few[:0])
 	if n > 0 {
 		s.chargeMessage(channel, text, n)
-		s.post(w, crowds, channel, text)
+		s.post(w, crowds, channel, text, false)
 	}
 	return n
 }
 
 // post leaves the message in the delivery queues of the crowds. One that the running
 // command publishes to its own client follows its reply.
-func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
+func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte, exceptProxied bool) {
 	for _, to := range crowds {
-		var got selves
+		got := exclusion{proxied: exceptProxied}
 		if w != nil {
-			got = w.selves()
+			got.selves = w.selves()
 		}
-		for i, self := range got {
+		for i, self := range got.selves {
 			if self == nil || self.deliveries != to.Outlet || !self.subs.Has(to.Kind, to.Name) {
-				got[i] = nil
+				got.selves[i] = nil
 				continue
 			}
 			if self.overflowed() {
@@ -351,7 +372,7 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte) {
 			w.push(self, own)
 		}
 		switch d := to.Outlet; {
-		case got != selves{} && to.All(got.has): // nobody else is left to get it
+		case got != exclusion{} && to.All(got.has): // nobody else is left to get it
 		case w.postpones():
 			w.postpone(to, channel, text, got)
 		case !d.put(to, channel, text, got):

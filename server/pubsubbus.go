@@ -42,6 +42,9 @@ const muteAfter = int64(10 * time.Second)
 
 // wants is the interest that a command needs the other nodes to know of.
 func (c *conn) wants(spec *command.Spec) (want gossip.Interest) {
+	if c.Has(command.ClientMirrors) {
+		return 0
+	}
 	if spec == c.s.specs.exec {
 		for i := range c.multi {
 			want |= subscribes(c.multi[i].spec)

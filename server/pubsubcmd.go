@@ -56,13 +56,14 @@ const errShardInExec = "ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client"
 func subscriber(k pubsub.Kind, event string) command.Handler {
 	return func(x *command.Ctx) {
 		c, w := connOf(x), workerOf(x)
+		k := subscriptionKind(x.C, k)
 		if k == pubsub.Shard && c.Has(command.ClientInExec) {
 			x.W.Error(errShardInExec) // the others may, as in Redis
 			return
 		}
 		m := w.s.hub.join(c)
 		c.member.Store(m)
-		c.proxy.pinsChannels.Store(c.Has(command.ClientProxied))
+		c.proxy.subscriber.Store(c.Has(command.ClientProxied))
 		w.catchUp(c)
 		n, begin := c.subscriptions(k), len(x.W.Buf)
 		for _, name := range x.Args[1:] {
@@ -85,7 +86,7 @@ func subscriber(k pubsub.Kind, event string) command.Handler {
 func unsubscriber(k pubsub.Kind, event string) command.Handler {
 	return func(x *command.Ctx) {
 		c, w := connOf(x), workerOf(x)
-		names := x.Args[1:]
+		k, names := subscriptionKind(x.C, k), x.Args[1:]
 		if c.subs != nil {
 			w.catchUp(c)
 			if len(names) == 0 {

@@ -10,6 +10,9 @@ import (
 // routeChannels is route for shard channels. They are served by all nodes of
 // the slot's shard, and a slot on the move by its source until it is gone.
 func (w *worker) routeChannels(c *conn, t *slots.Table) string {
+	if c.Has(command.ClientRelayed) && w.cx.Spec.Name == "sunsubscribe" {
+		return "" // the proxy knows where it has subscribed, possibly in another database
+	}
 	keys := w.cx.Keys
 	slot := keys[0].Slot
 	for i := range keys {
@@ -52,7 +55,7 @@ func (s *Server) sweepShardChannels() {
 		lost := s.hub.Select(pubsub.Shard, func(name string) bool { return !keepsChannels(t, slots.Of([]byte(name))) })
 		for i := range lost {
 			d := lost[i].Member.Outlet()
-			if !lost[i].Member.Client().proxy.pinsChannels.Load() && d.putLeave(&lost[i]) {
+			if !lost[i].Member.Client().proxy.subscriber.Load() && d.putLeave(&lost[i]) {
 				d.out.post(message{kind: messageFan, fan: d.fan})
 			}
 		}

@@ -44,6 +44,8 @@ type trackState struct {
 	bytes    int             // of the prefixes
 	bits     atomic.Uint32   // a command.TrackingMode
 	redirect atomic.Int64    // id of the connection that gets its messages; 0: itself
+	relayed  atomic.Bool     // a copy of ClientRelayed
+	overBus  atomic.Bool     // a proxy client of another node has redirected to it
 }
 
 func (t *trackState) mode() command.TrackingMode { return command.TrackingMode(t.bits.Load()) }

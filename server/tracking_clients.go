@@ -139,6 +139,7 @@ func (s *Server) enableTracking(c *conn, want command.ClientTracking) bool {
 	if c.track.mode()&command.TrackingOn == 0 {
 		t.on.Add(1)
 	}
+	c.track.relayed.Store(c.Has(command.ClientRelayed))
 	c.track.redirect.Store(want.Redirect)
 	c.track.bits.Store(uint32(want.Mode))
 	c.Flags &^= command.ClientTracks

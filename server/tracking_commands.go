@@ -6,7 +6,9 @@ import (
 
 func (s *Server) handleClientTracking(x *command.Ctx) {
 	c := connOf(x)
-	t, problem := command.ParseClientTracking(x.Args, c.track.mode(), c.track.prefixes, func(id int64) bool { return s.clients.byID.find(id) != nil })
+	// The proxy checks and applies REDIRECT itself.
+	exists := func(id int64) bool { return c.Has(command.ClientRelayed) || s.clients.byID.find(id) != nil }
+	t, problem := command.ParseClientTracking(x.Args, c.track.mode(), c.track.prefixes, exists)
 	switch {
 	case problem != "":
 		x.W.Error(problem)

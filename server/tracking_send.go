@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/proxy"
 	"clusternode/resp"
 	"clusternode/tracking"
 )
@@ -185,6 +186,12 @@ func (s *Server) deliver(c *conn, proto int, m *invalidation, yield func(*conn, 
 	if mode&command.TrackingOn == 0 || m.kind == ofKey && mode&command.TrackingBcast != 0 {
 		return
 	}
+	if c.track.relayed.Load() {
+		if !s.Replica() { // the proxy hears of the change from the primary
+			yield(c, m.push)
+		}
+		return
+	}
 	redirect := c.track.redirect.Load()
 	if redirect == 0 {
 		if proto > 2 {
@@ -200,15 +207,21 @@ func (s *Server) deliver(c *conn, proto int, m *invalidation, yield func(*conn, 
 		}
 		return
 	}
-	body := m.body(proto)
-	forward(target, func(yield func(*conn, []byte) bool) {
+	forward(target, redirectFan(target, m.body(proto)))
+}
+
+// redirectFan gives target the body of another client's invalidation.
+func redirectFan(target *conn, body []byte) fan {
+	return func(yield func(*conn, []byte) bool) {
 		switch proto, subscribed := target.speaks(); {
+		case proxy.IsClientID(target.ID): // its subscriptions may be on another node
+			yield(target, append([]byte(command.ProxyRedirected), body...))
 		case proto > 2:
 			yield(target, append([]byte(invalidatePush), body...))
 		case subscribed:
 			yield(target, append([]byte(invalidateMessage), body...))
 		}
-	})
+	}
 }
 
 // redirectBroken is the message to a client whose messages went to another

@@ -41,9 +41,9 @@ func (c *conn) revoked() bool {
 	if u == nil || u.Deleted() || m == nil {
 		return u != nil && u.Deleted()
 	}
-	for _, kind := range []pubsub.Kind{pubsub.Channel, pubsub.Pattern, pubsub.Shard} {
+	for _, kind := range []pubsub.Kind{pubsub.Channel, pubsub.Pattern, pubsub.Shard, pubsub.EventChannel, pubsub.EventPattern} {
 		for _, name := range m.Names(kind) {
-			if !u.MayListen(name, kind == pubsub.Pattern) {
+			if !u.MayListen(name, kind.IsPattern()) {
 				return true
 			}
 		}
@@ -55,7 +55,7 @@ func (c *conn) revoked() bool {
 // the subscription: disconnectRevoked may have looked too early.
 func (c *conn) confirmSubscriptions(kind pubsub.Kind, names [][]byte) {
 	u := c.restricted()
-	if u != nil && slices.ContainsFunc(names, func(name []byte) bool { return !u.MayListen(string(name), kind == pubsub.Pattern) }) {
+	if u != nil && slices.ContainsFunc(names, func(name []byte) bool { return !u.MayListen(string(name), kind.IsPattern()) }) {
 		c.dropSubscriptions()
 		c.Flags |= command.ClientCloseAfterReply
 	}

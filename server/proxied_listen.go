@@ -1,0 +1,126 @@
+package server
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"clusternode/command"
+	"clusternode/gossip"
+	"clusternode/internal/acl"
+	"clusternode/internal/proxy"
+	"clusternode/pubsub"
+	"clusternode/resp"
+)
+
+// This file has the node's part in the subscriptions and the tracking of proxy clients. See docs/internals/proxy.md.
+
+// listenControl executes the control commands for subscriptions and tracking, and reports whether args are one.
+func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
+	if !c.Has(command.ClientRelayed) || len(args) != 3 || string(args[0]) != "@proxy" {
+		return false
+	}
+	var flag command.ClientFlags
+	switch table := c.s.env.Table; string(args[1]) {
+	case "caching":
+		flag, c.lastCmd = command.ClientCaching, table.Original("asking") // see afterReply
+	case "mirror":
+		flag = command.ClientMirrors
+	case "redirect": // tells no more than CLIENT TRACKING does, and needs the same permission
+		allowed := c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired()
+		if u := c.restricted(); allowed && u != nil {
+			tracking := [][]byte{[]byte("client"), []byte("tracking"), []byte("on")}
+			allowed = new(acl.Checker).Check(u, table.Original("client").Sub(tracking[1]), tracking).Reason == acl.Allowed
+		}
+		id, _ := resp.ParseInt(args[2])
+		target := c.s.clients.byID.find(id)
+		if !allowed || target == nil {
+			w.Int(0)
+			return true
+		}
+		if !proxy.IsClientID(c.ID) {
+			target.track.overBus.Store(true)
+		}
+		w.Int(1)
+	default:
+		return false
+	}
+	if c.Flags &^= flag; string(args[2]) == "on" {
+		c.Flags |= flag
+	}
+	return true
+}
+
+// subscriptionKind returns the kind of the subscriptions that a client's command for kind k makes or ends.
+func subscriptionKind(c *command.Client, k pubsub.Kind) pubsub.Kind {
+	switch {
+	case !c.Has(command.ClientMirrors) || k == pubsub.Shard:
+		return k
+	case k == pubsub.Pattern:
+		return pubsub.EventPattern
+	}
+	return pubsub.EventChannel
+}
+
+// redirect sends an invalidation of the proxy client tracker to a node. keys is a RESP3 array or null. If it is empty,
+// the message is the answer that target has gone.
+func (b *bus) redirect(node string, tracker, target int64, keys []byte) {
+	subject := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(tracker)), uint64(target))
+	if node == b.node.View().MyID() {
+		b.redirected(subject, keys)
+	} else {
+		b.node.Send(node, subject, keys)
+	}
+}
+
+// redirected implements gossip.Config.Direct.
+func (b *bus) redirected(subject, keys []byte) {
+	if len(subject) != 16 || b.started.Load() == nil {
+		return
+	}
+	tracker, target := int64(binary.BigEndian.Uint64(subject)), int64(binary.BigEndian.Uint64(subject[8:]))
+	if len(keys) > 0 {
+		if c := b.s.clients.byID.find(target); c != nil {
+			sendFan(nil, c.owner, redirectFan(c, slices.Clone(keys)))
+		} else {
+			b.redirect(proxy.NodeOfClient(b.node.View(), tracker), tracker, target, nil)
+		}
+	} else if c := b.s.clients.byID.find(tracker); c != nil {
+		sendFan(nil, c.owner, func(yield func(*conn, []byte) bool) {
+			if c.redirect() != target {
+				return
+			}
+			c.track.setBroken()
+			if proto, _ := c.speaks(); proto > 2 {
+				yield(c, redirectBroken(target))
+			}
+		})
+	}
+}
+
+// missed implements gossip.Config.Missed. It closes the proxy's subscribers that may have missed a message, and
+// invalidates everything for the clients that may have missed an invalidation.
+func (b *bus) missed(kinds gossip.Interest) {
+	for _, c := range b.s.clients.byID.all() {
+		if m := c.member.Load(); c.proxy.subscriber.Load() && m != nil && needsBus(m.Names)&kinds != 0 {
+			b.s.log.Verbose("Closing proxy subscriber %s: the cluster bus may have lost messages for it", c.addr)
+			b.s.kill(c)
+		} else if kinds&gossip.Direct != 0 && c.track.overBus.Load() {
+			sendFan(nil, c.owner, redirectFan(c, []byte(command.ProxyAllKeys)))
+		}
+	}
+}
+
+// needsBus returns the kinds of bus messages that a client's subscriptions depend on.
+func needsBus(names func(pubsub.Kind) []string) (kinds gossip.Interest) {
+	published := func(name string) bool {
+		return !command.NamesKeyspaceEvents(name) && !strings.HasPrefix(name, "__redis__:")
+	}
+	if slices.ContainsFunc(names(pubsub.Channel), published) || slices.ContainsFunc(names(pubsub.Pattern), published) {
+		kinds = gossip.InChannels
+	}
+	if len(names(pubsub.Shard)) > 0 {
+		kinds |= gossip.InShard
+	}
+	return kinds
+}
