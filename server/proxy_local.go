@@ -55,6 +55,12 @@ func (l *localConn) Authenticated() (yes bool) {
 	return yes
 }
 
+func (l *localConn) Redirect(node string, target int64, keys []byte) {
+	l.end.c.s.bus.redirect(node, l.end.c.ID, target, keys)
+}
+
+func (l *localConn) Redirected() bool { return l.end.c.track.isTarget.Load() }
+
 func (l *localConn) Denial(spec *command.Spec, args [][]byte, inMulti bool) (text string) {
 	c := l.end.c
 	u := c.restricted()

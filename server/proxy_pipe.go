@@ -47,7 +47,7 @@ func (r *proxyRole) usage() *proxy.Usage {
 // open registers the connection. It has no TLS session, because other nodes could not check a certificate.
 func (p *pipeEnd) open(s *Server, c *conn, tr transport) {
 	p.c, c.proxy.pipe = c, p
-	c.Flags |= command.ClientProxied
+	c.Flags |= command.ClientProxied | command.ClientRelayed
 	s.initConn(c, tr, p.from, p.addr, p.laddr)
 	if p.from.Proxy {
 		p.client.Store(&proxy.Identity{ID: c.ID, Addr: p.addr, LAddr: p.laddr})

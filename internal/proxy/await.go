@@ -14,7 +14,7 @@ const turnBytes = 256 << 10
 
 // await suspends the session until its client or a backend has news, someone calls wake, or about d has passed. It may
 // also return for no reason. Only news that arrives later ends it, so the caller must have tried its pipe first.
-// A session with a home is also woken by a new view.
+// A session that listens is also woken by a new view.
 func (s *session) await(d time.Duration) error {
 	s.sendPending()
 	if s.doing != Idle {
@@ -23,7 +23,7 @@ func (s *session) await(d time.Duration) error {
 	if s.report(); s.killed() {
 		return errEnd
 	}
-	if s.home.backend != nil {
+	if s.listens() {
 		s.followView()
 	}
 	if d >= alarmTick {
@@ -56,8 +56,8 @@ func (s *session) killed() bool { return s.local.link.Err() != nil }
 // report has the node apply its limits to the session.
 func (s *session) report() {
 	u := Usage{
-		State: s.doing, Active: s.active, Subscribed: s.home.subscriptions > 0, Command: s.lastCommand,
-		Input: s.in.ahead.Len() + len(s.tx.queued), Output: max(s.pending.Len(), s.batch.captured),
+		State: s.doing, Active: s.active, Subscribed: s.subs.any(), Command: s.lastCommand,
+		Input: s.in.ahead.Len() + len(s.tx.queued), Output: max(s.pending.Len()+len(s.subs.delayed), s.batch.captured),
 	}
 	if s.doing == Idle { // otherwise these are complete commands, which count on the nodes that execute them
 		u.Input += len(s.unparsed)
@@ -91,7 +91,18 @@ func (s *session) followView() {
 
 // offload runs f on a goroutine, and waits for it. f may use the session's memory, but not its pipes or its login.
 // If it can wait for long, it must end with s.ctx.
-func (s *session) offload(f func()) {
+func (s *session) offload(f func()) { s.offloadWhile(f, func() {}) }
+
+// offloadDial is offload for a function that does not use the session's memory, so that messages can flow meanwhile.
+func (s *session) offloadDial(f func()) {
+	s.offloadWhile(f, func() {
+		_ = s.relayDuring(nil, true) // the next call returns the same error
+		s.sendPending()
+		s.report()
+	})
+}
+
+func (s *session) offloadWhile(f, meanwhile func()) {
 	var done atomic.Bool
 	go func() {
 		f()
@@ -99,7 +110,7 @@ func (s *session) offload(f func()) {
 		s.wake()
 	}()
 	for !done.Load() {
-		if s.killed() {
+		if meanwhile(); s.killed() {
 			s.cancel()
 		}
 		s.suspend()
@@ -117,6 +128,9 @@ func (s *session) sleep(d time.Duration) error {
 		}
 		if s.readAhead(); s.in.ended {
 			return errEnd
+		}
+		if err := s.relayDuring(nil, true); err != nil {
+			return err
 		}
 		s.followView()
 		if err := s.await(min(end.Sub(s.now), alarmTick-1)); err != nil {

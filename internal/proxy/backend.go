@@ -18,6 +18,7 @@ type backend struct {
 
 	unsent  []byte
 	replies replyReader
+	listener
 
 	boot     uint64 // identifies the node's process
 	opening  bool   // only the proxy's own commands are in flight
@@ -79,6 +80,9 @@ func (s *session) reviewBackends() error {
 
 // send adds a request to what transmit writes. A long one is not copied.
 func (s *session) send(b *backend, raw []byte) error {
+	if s.tracker.caching || b.caching {
+		s.sendCaching(b)
+	}
 	if len(raw) < largeBuffer {
 		b.unsent = append(b.unsent, raw...)
 		return nil
@@ -157,10 +161,8 @@ func (s *session) endure(b *backend, q *silence) error {
 	if q.timeouts > 0 {
 		s.readAhead()
 	}
-	if s.home.backend != nil && b != s.home.backend && !b.replies.inReply {
-		if err := s.relayPushes(); err != nil {
-			return err
-		}
+	if err := s.relayDuring(b, q.timeouts > 0 || s.doing == Blocked); err != nil {
+		return err
 	}
 	return s.await(max(q.due.Sub(s.now), alarmTick))
 }

@@ -55,7 +55,7 @@ func (s *session) forward(r request) error {
 			return err
 		}
 		b, err := s.connect(s.locate(&r))
-		if _, unusable := errors.AsType[*unusableError](err); unusable || err == nil && s.home.excludes(b, &r) {
+		if _, unusable := errors.AsType[*unusableError](err); unusable {
 			return s.run(new(r))
 		} else if err != nil {
 			return err

@@ -45,7 +45,7 @@ func (s *session) connected(r *request) *backend {
 		b = s.find(s.routes.view.Table.Node(owner).ID)
 		s.byNode[owner] = b
 	}
-	if b == nil || !b.inBatch && !b.local && (b.serial != s.state.serial || !b.usable()) || s.home.excludes(b, r) {
+	if b == nil || !b.inBatch && !b.local && (b.serial != s.state.serial || !b.usable()) || s.batch.obstructs(b) {
 		return nil
 	}
 	return b
@@ -74,7 +74,7 @@ func (s *session) connect(node string) (b *backend, err error) {
 		if b.legacy && !b.ended {
 			closedBoot = b.boot
 		}
-		if b == s.home.backend || b.dismissed() {
+		if b.dismissed() {
 			return nil, &brokenError{"node " + node + " has closed the connection"}
 		}
 		s.drop(b)
@@ -96,9 +96,6 @@ func (s *session) connect(node string) (b *backend, err error) {
 	if err == nil {
 		b.opening = false
 		return b, nil
-	}
-	if b != nil && b == s.home.backend {
-		return nil, &brokenError{err.Error()}
 	}
 	if b != nil {
 		s.drop(b)
@@ -151,7 +148,7 @@ func (s *session) openPipe(l *link) (reactor.Pipe, error) {
 	select {
 	case <-l.opened:
 	default:
-		s.offload(func() {
+		s.offloadDial(func() {
 			select {
 			case <-l.opened:
 			case <-s.ctx.Done():
@@ -168,7 +165,7 @@ func (s *session) openPipe(l *link) (reactor.Pipe, error) {
 	}
 	var nc net.Conn
 	var err error
-	s.offload(func() {
+	s.offloadDial(func() {
 		ctx, cancel := s.p.dialContext(s.ctx, l.key.node)
 		defer cancel()
 		nc, err = s.p.o.Host.Dial(ctx, l.key.addr, l.key.tls)
@@ -217,6 +214,7 @@ func (s *session) drop(b *backend) {
 	s.p.Stats.Backends.Add(-1)
 	s.lostWrites = s.lostWrites || b.wrote
 	s.tx.loseWatches(b)
+	s.loseMessages(b)
 }
 
 func (s *session) dropRemotes() {

@@ -16,9 +16,12 @@ type call struct {
 	raw  []byte
 }
 
-// execute handles one command, with CLIENT REPLY applied to it.
+// execute handles one command, with CLIENT REPLY and CLIENT CACHING applied to it.
 func (s *session) execute(args [][]byte, raw []byte) error {
-	if !s.skips {
+	if s.tracker.on() && len(s.batch.requests) == 0 {
+		s.releaseInvalidations()
+	}
+	if !s.skips && !s.tracker.caching {
 		return s.dispatch(args, raw)
 	}
 	s.skips = false
@@ -26,6 +29,7 @@ func (s *session) execute(args [][]byte, raw []byte) error {
 	if err == nil {
 		err = s.drain()
 	}
+	s.endCaching(args[0])
 	s.applyReplyMode()
 	return err
 }
@@ -35,7 +39,7 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 	s.lastCommand = spec
 	switch {
 	case problem == "":
-	case s.tx.open || bytes.HasPrefix(args[0], []byte("@")): // the control command is not for clients
+	case s.tx.open || s.subs.any() || bytes.HasPrefix(args[0], []byte("@")): // the control command is not for clients
 		return s.reject(spec, problem)
 	default: // the node counts it, and closes a connection that speaks HTTP
 		return s.forward(request{raw: raw, target: toLocal})
@@ -47,7 +51,7 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 	switch {
 	case !s.authenticated && !spec.Is(command.NoAuth):
 		return s.forward(request{raw: raw, target: toLocal})
-	case s.home.subscriptions > 0 && s.w.Proto == 2 && !inSubscriberMode(spec, k):
+	case s.subs.any() && s.w.Proto == 2 && !inSubscriberMode(spec, k):
 		return s.fail(resp.SubscriberMode(spec.FullName()))
 	case s.tx.open && !spec.Is(command.Immediate):
 		return s.queue(c, k)
@@ -86,7 +90,7 @@ func (s *session) executeKeyed(c call, k kind) error {
 // executeSpecial handles the commands that depend on more than their keys.
 func (s *session) executeSpecial(c call, k kind) error {
 	switch pinned := s.pinned(s.state.db); {
-	case k == nodeLocal && s.home.subscriptions > 0 && s.w.Proto == 2: // PING, whose reply looks like a message
+	case k == nodeLocal && s.subs.any() && s.w.Proto == 2: // PING, whose reply looks like a message
 		return s.subscribe(c)
 	case k == ownNode, k == nodeLocal && !pinned:
 		return s.forward(request{raw: c.raw, target: toLocal})
@@ -101,6 +105,7 @@ func (s *session) executeSpecial(c call, k kind) error {
 	if err := s.drain(); err != nil {
 		return err
 	}
+	s.releaseInvalidations()
 	switch k {
 	case blocking:
 		return s.block(c)
@@ -130,6 +135,9 @@ func (s *session) executeSpecial(c call, k kind) error {
 	switch k {
 	case replyMode:
 		s.setReplyMode(c.args[2])
+		return nil
+	case caching:
+		s.setCaching(c)
 		return nil
 	case multi:
 		s.multi(c)

@@ -36,6 +36,9 @@ func (s *session) read() error {
 	s.doing = Idle
 	s.spend(0)
 	for idleSince, wait := s.now, shrinkAfter; ; {
+		if err := s.relayMessages(); err != nil {
+			return err
+		}
 		if err := s.reviewBackends(); err != nil {
 			return err
 		}
@@ -50,9 +53,6 @@ func (s *session) read() error {
 		if wait != forever && s.now.Sub(idleSince) >= shrinkAfter {
 			s.shrink()
 			wait = forever
-		}
-		if err := s.relayMessages(); err != nil {
-			return err
 		}
 		if err := s.await(wait); err != nil {
 			return err

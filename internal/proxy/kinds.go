@@ -17,6 +17,7 @@ const (
 	setsState     // is replayed on the other backends
 	subscription
 	tracking
+	caching
 	replyMode
 	waits
 	multi
@@ -39,6 +40,7 @@ var namedKinds = map[kind][]string{
 	setsState:     {"auth", "hello", "select", "client|setname", "client|setinfo", "client|no-evict", "client|no-touch"},
 	subscription:  {"subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe", "sunsubscribe"},
 	tracking:      {"client|tracking"},
+	caching:       {"client|caching"},
 	replyMode:     {"client|reply"},
 	waits:         {"wait", "waitaof"},
 	multi:         {"multi"},
@@ -48,7 +50,7 @@ var namedKinds = map[kind][]string{
 	unwatch:       {"unwatch"},
 	reset:         {"reset"},
 	quit:          {"quit"},
-	ownNode:       {"client|id"},
+	ownNode:       {"client|id", "client|getredir", "client|trackinginfo"},
 }
 
 func classify(t *command.Table) []kind {

@@ -61,6 +61,10 @@ type Local interface {
 	Authenticated() bool
 	// Denial returns the error reply if the client's user may not run a command, and else "".
 	Denial(spec *command.Spec, args [][]byte, inMulti bool) string
+	// Redirect sends an invalidation to a client of a node. keys is a RESP3 array or null.
+	Redirect(node string, target int64, keys []byte)
+	// Redirected reports whether an invalidation has ever been redirected to this client. It takes no lock.
+	Redirected() bool
 }
 
 // Options are what a proxy is made of.
@@ -103,6 +107,7 @@ func New(o Options) *Proxy { return &Proxy{o: o, kinds: classify(o.Env.Table)} }
 // routes is one view of the cluster.
 type routes struct {
 	view    *cluster.View
+	epoch   uint64          // counts the views in which a slot got a new owner, or its owner failed
 	current context.Context // ends when there is a newer one
 	replace context.CancelFunc
 
@@ -115,6 +120,9 @@ type routes struct {
 func (p *Proxy) SetView(v *cluster.View) {
 	r := &routes{view: v}
 	r.current, r.replace = context.WithCancel(context.Background())
+	if old := p.routes.Load(); old != nil {
+		r.epoch = old.nextEpoch(r)
+	}
 	if old := p.routes.Swap(r); old != nil {
 		old.replace()
 	}

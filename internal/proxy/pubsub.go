@@ -2,158 +2,212 @@ package proxy
 
 import (
 	"bytes"
-	"errors"
+	"slices"
 
 	"clusternode/slots"
 )
 
-// home is the backend that may send messages at any time. In a sharded database that is the local one, because PUBLISH
-// reaches all nodes. In a pinned one it is the owner, which also has the keyspace notifications and invalidations.
-type home struct {
-	backend       *backend // nil: the client neither subscribes nor tracks
-	subscriptions int
-	tracks        bool
-
+// subscriptions says where a client's subscriptions are.
+type subscriptions struct {
+	// home has all channels and patterns, and is nil if there are none. PUBLISH reaches every node, but counts only the
+	// subscribers of one. So the home is the owner in a pinned database, and otherwise the local backend.
+	home   *backend
 	pinned bool
 	slot   slots.Slot // of the database, if it is pinned
+
+	mirrors map[topic]*mirror // see notifications.go
+	shards  map[string]shardChannel
+
+	epoch  uint64 // of the routes that they were last checked against
+	missed error  // why the client must be disconnected
+	gap    bool   // it must be disconnected if keyspace notifications are turned on
+
+	// While a command changes them.
+	confirm    func(name []byte) // takes the confirmations; nil: the client does
+	delaysNext bool              // the next confirmation sets delays
+	delays     bool              // the client's output collects in delayed until all nodes have confirmed
+	delayed    []byte
 }
 
-var errHomeMoved = &brokenError{"its database has moved to another node, which lacks its subscriptions and tracked keys"}
+func (t *subscriptions) any() bool { return t.home != nil || len(t.shards) > 0 }
 
-// excludes reports whether a request would go to the new owner of the home's database.
-func (h *home) excludes(b *backend, r *request) bool {
-	return h.pinned && r.target == toOwner && r.slot == h.slot && b != h.backend
-}
+var errOwnerChanged = &brokenError{"it may have missed messages, because a slot has a new owner"}
 
-// settle records the state after a command that b has executed.
-func (s *session) settle(b *backend, subscriptions int, tracks bool) {
-	h := &s.home
-	switch {
-	case subscriptions == 0 && !tracks:
-		*h = home{}
-		return
-	case h.backend == nil:
-		h.backend, h.pinned, h.slot = b, s.pinned(s.state.db), s.defaultSlot()
+// subscribe executes a command of the kind subscription, or the PING of a RESP2 subscriber.
+func (s *session) subscribe(c call) error {
+	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
+		return s.fail(denial)
 	}
-	h.subscriptions, h.tracks = subscriptions, tracks
-}
-
-// atHome makes an attempt on the home, or on the backend that would become it.
-func (s *session) atHome(try attempt) error {
-	if s.home.backend == nil {
-		r := request{target: toLocal}
-		if s.pinned(s.state.db) {
-			r = request{slot: s.defaultSlot()}
+	if s.useRoutes(); !s.subs.any() {
+		s.subs = subscriptions{epoch: s.routes.epoch}
+	}
+	switch c.spec.Name {
+	case "ssubscribe":
+		return s.subscribeShards(c)
+	case "sunsubscribe":
+		return s.unsubscribeShards(c)
+	case "unsubscribe", "punsubscribe":
+		if err := s.removeMirrors(c); err != nil {
+			return err
 		}
-		_, err := s.runWith(&r, try)
+		return s.atHome(c)
+	case "ping":
+		if s.subs.home == nil {
+			for _, ch := range s.subs.shards {
+				return s.mustChange(ch.backend, c.raw, nil)
+			}
+		}
+		return s.atHome(c)
+	}
+	if ready, err := s.connectMirrors(c); !ready {
 		return err
 	}
-	if err := s.updateHome(); err != nil {
+	s.subs.delaysNext = true
+	err := s.atHome(c)
+	if err == nil && s.subs.delays {
+		err = s.addMirrors(c)
+	}
+	return s.endDelay(err)
+}
+
+// endDelay gives the client its confirmations, and the messages that followed them, unless there is an error.
+func (s *session) endDelay(err error) error {
+	if err == nil {
+		s.out.Raw(s.subs.delayed)
+	}
+	s.subs.delaysNext, s.subs.delays, s.subs.delayed = false, false, nil
+	return err
+}
+
+// atHome executes a command on the home, or on the backend that becomes it.
+func (s *session) atHome(c call) error {
+	t := &s.subs
+	if b := t.home; b != nil {
+		err := s.mustChange(b, c.raw, nil)
+		t.settleHome(b)
 		return err
 	}
-	refusal, refused, err := try(s.home.backend, false)
-	if refused {
-		return &brokenError{"the node with its subscriptions has replied " + refusal}
+	// A client that only receives invalidations need not depend on an owner.
+	t.pinned = s.pinned(s.state.db) && !(len(c.args) == 2 && string(c.args[1]) == invalidationChannel)
+	t.slot = s.defaultSlot()
+	r := request{target: toLocal}
+	if t.pinned {
+		r = request{slot: t.slot}
+	}
+	_, err := s.runWith(&r, func(b *backend, _ bool) (string, bool, error) {
+		m, err := s.change(b, c.raw, nil)
+		t.settleHome(b)
+		t.epoch = min(t.epoch, s.routes.epoch)
+		return m.refusal, m.refused, err
+	})
+	return err
+}
+
+// settleHome makes b the home if it has channels or patterns.
+func (t *subscriptions) settleHome(b *backend) {
+	if t.home = nil; b.subscriptions > b.shardChannels {
+		t.home = b
+	}
+}
+
+// change sends a backend a command whose replies cannot be counted, and takes them.
+func (s *session) change(b *backend, raw []byte, confirm func(name []byte)) (mark, error) {
+	if err := s.send(b, raw); err != nil {
+		return mark{}, err
+	}
+	s.subs.confirm = confirm
+	m, err := s.control(b, controlMark)
+	if s.subs.confirm = nil; err == nil {
+		b.subscriptions = m.subscriptions
+	}
+	return m, err
+}
+
+// mustChange is change for a command that no other backend can execute.
+func (s *session) mustChange(b *backend, raw []byte, confirm func(name []byte)) error {
+	m, err := s.change(b, raw, confirm)
+	if err == nil && m.refused {
+		return &brokenError{"a node with its subscriptions has replied " + m.refusal}
 	}
 	return err
 }
 
-// subscribe executes a command whose replies cannot be counted, or told from messages.
-func (s *session) subscribe(c call) error {
-	return s.atHome(func(b *backend, _ bool) (string, bool, error) {
-		if err := s.send(b, c.raw); err != nil {
-			return "", false, err
-		}
-		m, err := s.control(b, controlMark)
-		if err == nil && !m.refused {
-			s.settle(b, m.subscriptions, s.home.tracks)
-		}
-		return m.refusal, m.refused, err
-	})
-}
-
-// track is CLIENT TRACKING.
-func (s *session) track(c call) error {
-	if h := &s.home; h.backend != nil && turnsOn(c.args) && s.pinned(s.state.db) && (!h.pinned || h.slot != s.defaultSlot()) {
-		return s.refuse(c, "ERR A proxy client cannot track keys while it has subscriptions from another database")
+// takeConfirmation reports whether a message confirms a change of subscriptions, and is not for the client.
+func (t *subscriptions) takeConfirmation(message []byte) bool {
+	if t.confirm == nil && !t.delaysNext {
+		return false
 	}
-	return s.atHome(func(b *backend, _ bool) (refusal string, refused bool, err error) {
-		var reply []byte
-		if err = s.sendAlone(b, false, c.raw); err == nil {
-			refusal, refused, err = s.receive(b, &reply)
-		}
-		if s.w.Raw(reply); bytes.HasPrefix(reply, []byte("+")) {
-			s.settle(b, s.home.subscriptions, turnsOn(c.args))
-		}
-		return refusal, refused, err
-	})
-}
-
-func turnsOn(tracking [][]byte) bool { return bytes.EqualFold(tracking[2], []byte("on")) }
-
-// relayMessages is called each time that an idle session is woken.
-func (s *session) relayMessages() error {
-	if s.home.backend == nil {
-		return nil
+	elements := elementsOf(message)
+	if len(elements) != 3 || !bytes.HasSuffix(elements[0], []byte("subscribe\r\n")) {
+		return false
 	}
-	s.useRoutes()
-	return errors.Join(s.relayWaiting(), s.checkHome())
+	if t.confirm == nil {
+		t.delaysNext, t.delays = false, true
+		return false
+	}
+	_, name := cutHeader(elements[1])
+	t.confirm(bytes.TrimSuffix(name, []byte("\r\n")))
+	return true
 }
 
-// checkHome ends the session if the home's database has another owner.
-func (s *session) checkHome() error {
-	if h := &s.home; h.pinned {
-		if owner := s.locate(&request{slot: h.slot}); owner != "" && s.find(owner) != h.backend {
-			return errHomeMoved
+// updateSubscribed gives the backends with subscriptions the client's state at once, because the format of their
+// messages depends on it.
+func (s *session) updateSubscribed() error {
+	for _, b := range slices.Clone(s.remotes) {
+		if b.subscriptions > 0 {
+			if err := s.replay(b); err != nil {
+				return &brokenError{err.Error()}
+			}
 		}
 	}
 	return nil
 }
 
-// relayWaiting passes on the messages that have arrived. The home must have no request in flight.
-func (s *session) relayWaiting() error {
-	b := s.home.backend
-	if b == nil {
-		return nil
+// lose takes the loss of a backend's messages.
+func (t *subscriptions) lose(b *backend) {
+	why := &brokenError{"it may have missed messages, because the connection to node " + b.node + " is lost"}
+	if b == t.home || b.shardChannels > 0 {
+		t.missed = why
 	}
-	if got, err := b.poll(); err != nil {
-		return err
-	} else if got {
-		s.wake() // there may be more, but the client's input comes first
-	}
-	for b.replies.buffered() > 0 {
-		if err := s.copyReply(b, &s.out.Buf); err != nil {
-			return err
-		}
-	}
-	return s.flush()
-}
-
-// relayPushes passes on RESP3 messages while the session waits for another backend. The home may have requests in flight.
-func (s *session) relayPushes() error {
-	b := s.home.backend
-	if b == nil {
-		return nil
-	}
-	for r := &b.replies; ; {
-		if r.buffered() == 0 {
-			_, _ = b.poll() // the next read finds a closed link
-		}
-		if r.buffered() == 0 || r.buf[r.at] != '>' {
-			return s.flush()
-		}
-		if err := s.copyReply(b, &s.out.Buf); err != nil {
-			return err
+	for _, m := range t.mirrors {
+		if slices.Contains(m.nodes, b.node) {
+			t.missEvents(m, why)
 		}
 	}
 }
 
-// updateHome gives a remote home the client's state at once, because the format of its messages depends on that.
-func (s *session) updateHome() error {
-	if b := s.home.backend; b != nil && !b.local {
-		if err := s.replay(b); err != nil {
-			return &brokenError{err.Error()}
+// checkSubscriptions returns an error if the client may have missed a message.
+func (s *session) checkSubscriptions(r *routes) error {
+	t := &s.subs
+	if t.epoch != r.epoch {
+		t.epoch = r.epoch
+		s.checkOwners(r)
+	}
+	if t.gap && t.missed == nil && s.notifies() {
+		return &brokenError{"it may have missed keyspace notifications"}
+	}
+	return t.missed
+}
+
+func (s *session) checkOwners(r *routes) {
+	t := &s.subs
+	moved := func(slot slots.Slot, b *backend) bool { return r.owner(slot) != "" && s.find(r.owner(slot)) != b }
+	if t.home != nil && t.pinned && moved(t.slot, t.home) {
+		t.missed = errOwnerChanged
+	}
+	for _, ch := range t.shards {
+		if moved(ch.slot, ch.backend) {
+			t.missed = errOwnerChanged
 		}
 	}
-	return nil
+	for _, m := range t.mirrors {
+		if slices.ContainsFunc(m.sources(r), func(node string) bool { return !slices.Contains(m.nodes, node) && s.find(node) != t.home }) {
+			t.missEvents(m, errOwnerChanged)
+		}
+	}
+	for _, b := range s.remotes {
+		if b.subscriptions > 0 && r.view.Failed(b.node) {
+			t.lose(b)
+		}
+	}
 }

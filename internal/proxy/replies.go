@@ -137,9 +137,12 @@ func (s *session) receive(b *backend, sink *[]byte) (frame string, isFrame bool,
 			frame, err = s.readFrame(b)
 			return frame, true, err
 		case first != '>':
+			if b.tracks && sink != &s.out.Buf {
+				b.holds = true
+			}
 			return "", false, s.copyReply(b, sink)
 		}
-		if err := s.copyReply(b, &s.out.Buf); err != nil {
+		if err := s.receiveMessage(b); err != nil {
 			return "", false, err
 		}
 	}
@@ -190,11 +193,14 @@ func (s *session) untilMark(b *backend) (m mark, err error) {
 	for {
 		first, err := s.peek(b)
 		if err == nil && first != '@' {
-			sink := &s.w.Buf
-			if first == '>' || first == '*' { // a message
-				sink = &s.out.Buf
+			if first == '>' || first == '*' {
+				err = s.receiveMessage(b)
+			} else if s.subs.delays && s.w == &s.out {
+				err = s.copyReply(b, &s.subs.delayed)
+			} else {
+				err = s.copyReply(b, &s.w.Buf)
 			}
-			if err = s.copyReply(b, sink); err == nil {
+			if err == nil {
 				continue
 			}
 		}

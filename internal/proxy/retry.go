@@ -79,8 +79,6 @@ func (s *session) runWith(r *request, try attempt) (*backend, error) {
 			}
 		} else if err != nil {
 			return nil, err
-		} else if s.home.excludes(b, r) {
-			return nil, errHomeMoved
 		} else {
 			var refused bool
 			if refusal, refused, err = try(b, asked != ""); err != nil || !refused {

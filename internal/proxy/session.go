@@ -58,7 +58,8 @@ type session struct {
 	authenticated bool
 	state         state
 	tx            transaction
-	home          home
+	subs          subscriptions
+	tracker       tracker
 	scripts       scripts
 	lostWrites    bool // a backend that has executed writes is gone
 }

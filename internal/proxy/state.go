@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"bytes"
-	"strconv"
 	"strings"
 
 	"clusternode/resp"
@@ -43,14 +42,11 @@ func (t *state) set(which setting, args ...[]byte) {
 
 // setState executes a command of the kind setsState.
 func (s *session) setState(c call) error {
-	if c.spec.Name == "select" && s.home.tracks && string(c.args[1]) != strconv.Itoa(s.state.db) {
-		return s.refuse(c, "ERR A proxy client cannot change its database while CLIENT TRACKING is on")
-	}
 	reply, err := s.changeState(c)
 	if s.w.Raw(reply); err != nil {
 		return err
 	}
-	return s.updateHome()
+	return s.updateSubscribed()
 }
 
 func (s *session) changeState(c call) (reply []byte, err error) {
@@ -120,7 +116,7 @@ func (s *session) setProtocol(version int) { s.out.Proto, s.muted.Proto = versio
 
 // replay gives a remote backend the client's state. No request is sent before the node has accepted it.
 func (s *session) replay(b *backend) error {
-	t := &s.state
+	t, held := &s.state, b.holds
 	var sent []setting
 	for which := range settings {
 		if c := &t.commands[which]; c.serial > b.serial || which == setProtocol && c.serial > 0 && len(sent) > 0 {
@@ -149,7 +145,10 @@ func (s *session) replay(b *backend) error {
 			return &unusableError{text, true}
 		}
 	}
-	b.serial = t.serial
+	if err := s.replayTracking(b); err != nil {
+		return err
+	}
+	b.serial, b.holds = t.serial, held // these replies had no values
 	return nil
 }
 
@@ -159,7 +158,8 @@ func (s *session) reset(c call) error {
 	s.applyReplyMode()
 	s.dropRemotes()
 	s.local.unsent, s.local.wrote = append(s.local.unsent, c.raw...), false
-	s.state, s.tx, s.home, s.lostWrites, s.authenticated = state{}, transaction{}, home{}, false, false
+	s.state, s.tx, s.lostWrites, s.authenticated = state{}, transaction{}, false, false
+	s.subs, s.tracker, s.local.listener = subscriptions{}, tracker{}, listener{}
 	s.setProtocol(2)
 	_, err := s.control(s.local, controlMark)
 	return err

@@ -24,7 +24,10 @@ type transaction struct {
 	writes      bool
 	followUps   []followUp
 	scripts     []unique.Handle[string] // whose bodies the proxy has added
-	listens     bool                    // it changes subscriptions or tracking
+	listens     bool                    // it changes subscriptions
+	tracks      bool                    // it changes tracking
+	reads       []call                  // see cached_mget.go
+	splits      bool                    // they are in several slots
 
 	watches watches
 }
@@ -91,18 +94,30 @@ func (s *session) queue(c call, k kind) error {
 	if c.spec.Is(command.NoMulti) || k == replyMode {
 		return s.reject(c.spec, resp.ErrNotInMulti)
 	}
-	if problem := s.bindSlot(c, k); problem != "" {
-		return s.refuse(c, problem)
+	cachedMGet := s.continuesCachedMGet(c)
+	switch problem := s.bindSlot(c, k); {
+	case cachedMGet:
+		t.reads, t.splits = append(t.reads, cloneCall(c)), t.splits || problem != ""
+	case problem != "" || t.splits:
+		return s.refuse(c, cmp.Or(problem, resp.ErrProxyCrossSlot))
 	}
 	if denial := s.login.Denial(c.spec, c.args, true); denial != "" {
 		return s.reject(c.spec, denial)
 	}
-	if k == setsState || k == tracking {
+	if k == tracking {
+		if problem, err := s.checkRedirect(c); err != nil {
+			return err
+		} else if problem != "" {
+			return s.reject(c.spec, problem)
+		}
+	}
+	if k == setsState || k == tracking || k == subscription {
 		t.followUps = append(t.followUps, followUp{cloneCall(c), k})
 	}
 	t.queued, t.count, t.db = append(t.queued, s.withScriptBody(c)...), t.count+1, c.spec.DBAfter(s.p.o.Env, c.args, t.db)
 	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
-	t.listens = t.listens || k == subscription || k == tracking
+	t.listens = t.listens || k == subscription
+	t.tracks = t.tracks || k == tracking
 	s.w.SimpleString("QUEUED")
 	return nil
 }
@@ -118,7 +133,7 @@ func cloneCall(c call) call {
 // bindSlot ties the transaction to the slot of a command, or returns why that is not possible.
 func (s *session) bindSlot(c call, k kind) (problem string) {
 	t, pinned := &s.tx, s.pinned(s.tx.db)
-	listens := k == subscription || k == tracking
+	listens := k == subscription
 	switch {
 	case k == everyNode:
 		return command.NeedsAllNodes(c.spec)
@@ -126,8 +141,8 @@ func (s *session) bindSlot(c call, k kind) (problem string) {
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " involves all shards, so the proxy cannot run it in a transaction"
 	case !pinned && (k == scan || listens || k == everyShard && c.spec.Parent() == nil):
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " is not allowed in a transaction in a sharded database. " + resp.PinAdvice
-	case listens && (t.db != s.state.db || s.home.backend != nil && s.home.slot != s.defaultSlot()), c.spec.Name == "select" && (s.home.tracks || t.listens):
-		return "ERR The proxy cannot combine subscriptions or tracking with another database in a transaction"
+	case listens && (t.db != s.state.db || !s.subs.allIn(s.defaultSlot())), c.spec.Name == "select" && t.listens:
+		return "ERR The proxy cannot combine subscriptions with another database in a transaction"
 	case k == nodeLocal || k == ownNode || k == setsState || k == unwatch || k == waits:
 		return ""
 	}
@@ -150,6 +165,9 @@ func (s *session) exec(c call) error {
 	case t.dirty:
 		s.w.Error(resp.ErrExecAbort)
 		return s.endTransaction()
+	case t.splits:
+		s.tx = transaction{}
+		return s.execCachedMGet(t.reads)
 	}
 	s.tx, t.queued = transaction{}, append(t.queued, c.raw...)
 	r := request{slot: t.slot, writes: t.writes}
@@ -188,6 +206,13 @@ func (s *session) execWatched(t *transaction) error {
 
 // commit sends a transaction to a backend. The client has had its replies up to that of EXEC.
 func (s *session) commit(t *transaction, b *backend, asking bool) (refusal string, refused bool, err error) {
+	if t.listens && s.subs.home != nil && b != s.subs.home {
+		return "", false, errOwnerChanged
+	}
+	if t.tracks && b.legacy {
+		s.w.Error(needsUpgrade(b, "CLIENT TRACKING in a transaction").reply)
+		return "", false, s.forgetWatches(b)
+	}
 	if err := s.sendAlone(b, asking, t.queued); err != nil {
 		return "", false, err
 	}
@@ -199,6 +224,7 @@ func (s *session) commit(t *transaction, b *backend, asking bool) (refusal strin
 		if err != nil {
 			return "", false, err
 		}
+		b.holds = false // that reply had no value
 		if isFrame && !refused {
 			refusal, refused = frame, true
 		}
@@ -219,30 +245,76 @@ func (s *session) commit(t *transaction, b *backend, asking bool) (refusal strin
 
 // relayExec passes the reply of EXEC on, and then follows what the transaction has changed about the connection.
 func (s *session) relayExec(t *transaction, b *backend) (refusal string, refused bool, err error) {
-	if len(t.followUps) == 0 && !t.listens {
+	if len(t.followUps) == 0 {
 		return s.receive(b, &s.w.Buf)
 	}
 	var reply []byte
 	if refusal, refused, err = s.receive(b, &reply); err != nil || refused {
 		return refusal, refused, err
 	}
-	s.w.Raw(reply)
 	if n, _ := cutHeader(reply); reply[0] != '*' || n < 0 {
+		s.w.Raw(reply)
 		return "", false, nil
 	}
-	m, err := s.control(b, controlMark) // SUBSCRIBE has a reply for each channel
-	tracks := s.home.tracks
-	for _, f := range t.followUps {
-		if f.kind == tracking {
-			tracks = turnsOn(f.args)
-		} else if err == nil {
-			_, err = s.changeState(f.call)
+	s.subs.delays, b.holds = true, true
+	if s.w == &s.out {
+		s.subs.delayed = reply
+	}
+	err = s.endDelay(s.followExec(t, b))
+	s.releaseInvalidations()
+	return "", false, err
+}
+
+// followExec applies to the session and its other backends what b has executed in a transaction.
+func (s *session) followExec(t *transaction, b *backend) error {
+	if t.listens {
+		if err := s.followSubscriptions(t, b); err != nil {
+			return err
 		}
 	}
-	if t.listens {
-		s.settle(b, m.subscriptions, tracks)
+	for _, f := range t.followUps {
+		var err error
+		switch f.spec.Name {
+		case "subscribe", "psubscribe":
+			err = s.addMirrors(f.call)
+		case "unsubscribe", "punsubscribe":
+			err = s.removeMirrors(f.call)
+		case "tracking":
+			if want, problem := s.tracker.parse(f.call); problem == "" {
+				err = s.setTracking(f.call, want, b)
+			}
+		}
+		if f.kind == setsState {
+			_, err = s.changeState(f.call)
+		}
+		if err != nil {
+			return &brokenError{err.Error()}
+		}
 	}
-	return "", false, err
+	if s.out.Proto == 2 && t.listens { // its subscribed backends take no other commands
+		return nil
+	}
+	return s.updateSubscribed()
+}
+
+// followSubscriptions finds out what a transaction has left subscribed on b.
+func (s *session) followSubscriptions(t *transaction, b *backend) error {
+	subs := &s.subs
+	if !subs.any() {
+		subs.epoch, subs.missed = s.routes.epoch, nil
+	}
+	// SUBSCRIBE has a reply for each channel, so the rest of the replies may follow the array of EXEC.
+	m, err := s.control(b, controlMark)
+	for _, f := range t.followUps {
+		if f.spec.Name == "sunsubscribe" {
+			for _, name := range subs.shardsNamed(f.call) {
+				subs.removeShard(name)
+			}
+		}
+	}
+	b.subscriptions, subs.pinned, subs.slot = m.subscriptions, true, t.slot
+	subs.settleHome(b)
+	return err
 }
 
 func (s *session) watch(c call) error {

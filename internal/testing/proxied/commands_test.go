@@ -81,7 +81,7 @@ func TestPinnedDatabase(t *testing.T) {
 		c.expect("HELLO 3;CLIENT TRACKING ON;GET b", "%[...", "+OK", `$"3"`)
 		second.expect("INCR b", ":4")
 		c.receives(`>[$"invalidate" *[$"b"]]`)
-		c.expect("SUBSCRIBE one two;GET none;SELECT 0", `>[$"subscribe" $"one" :1]`, `>[$"subscribe" $"two" :2]`, "(null _)", "-ERR A proxy client cannot...")
+		c.expect("SUBSCRIBE one two;GET none;SELECT 0", `>[$"subscribe" $"one" :1]`, `>[$"subscribe" $"two" :2]`, "(null _)", "+OK")
 		second.expect("PUBLISH two hello", ":1")
 		c.receives(`>[$"message" $"two" $"hello"]`)
 		c.expect("RESET;GET none;DBSIZE", "+RESET", "(null $)", ":0")

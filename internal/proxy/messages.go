@@ -1,0 +1,199 @@
+package proxy
+
+import (
+	"bytes"
+	"slices"
+
+	"clusternode/command"
+)
+
+// listener is what makes a backend send messages at any time.
+type listener struct {
+	subscriptions int // of all kinds
+	shardChannels int
+	tracks        bool
+	caching       bool // CLIENT CACHING applied to its last request
+	holds         bool // its invalidations wait, because the client may not have one of its replies yet
+}
+
+// listens reports whether messages can arrive for the client.
+func (s *session) listens() bool { return s.subs.any() || s.tracker.on() || s.login.Redirected() }
+
+func needsUpgrade(b *backend, feature string) *unusableError {
+	return &unusableError{"ERR Node " + b.node + " runs a release that does not support " + feature + ". Upgrade it", true}
+}
+
+// messageSink is where the client's messages go. CLIENT REPLY does not suppress them.
+func (s *session) messageSink() *[]byte {
+	if s.subs.delays {
+		return &s.subs.delayed
+	}
+	return &s.out.Buf
+}
+
+// takeMessage handles the message at the start of a backend's output. It reports false and takes nothing if that is
+// incomplete, so that a node that stalls or fails never leaves the client with a part of one.
+func (s *session) takeMessage(b *backend) (bool, error) {
+	r := b.replies
+	message, complete, err := r.next()
+	if err != nil {
+		return false, b.broke(err)
+	}
+	if !complete {
+		return false, nil
+	}
+	b.replies = r
+	if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyInvalidation)); ok {
+		s.takeInvalidation(b, keys)
+	} else if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyRedirected)); ok {
+		s.writeInvalidation(keys)
+	} else if !s.subs.takeConfirmation(message) {
+		if s.out.Proto == 2 { // the node may not have had HELLO 2 yet
+			message[0] = '*'
+		}
+		sink := s.messageSink()
+		*sink = append(*sink, message...)
+	}
+	return true, nil
+}
+
+// receiveMessage waits for the message that a backend has begun, and handles it.
+func (s *session) receiveMessage(b *backend) error {
+	for {
+		switch taken, err := s.takeMessage(b); {
+		case err != nil:
+			return err
+		case taken && len(s.out.Buf) >= largeBuffer:
+			return s.flush()
+		case taken:
+			return nil
+		}
+		if err := s.fill(b); err != nil {
+			return err
+		}
+	}
+}
+
+// relayFrom handles the messages that a backend has sent before its next reply.
+func (s *session) relayFrom(b *backend) {
+	r := &b.replies
+	for polled := false; ; {
+		var taken bool
+		var err error
+		if r.buffered() > 0 {
+			// A RESP2 subscriber has no request in flight, except on the backend that the session waits for.
+			if first := r.buf[r.at]; first != '>' && (first != '*' || s.out.Proto > 2 || b.subscriptions == 0) {
+				return
+			}
+			if taken, err = s.takeMessage(b); taken {
+				continue
+			}
+		}
+		if polled {
+			s.wake() // there may be more, but the client's input comes first
+			return
+		}
+		if err == nil {
+			polled, err = b.poll()
+		}
+		if err != nil {
+			s.loseMessages(b)
+		}
+		if !polled {
+			return
+		}
+	}
+}
+
+// loseMessages takes the end of a backend.
+func (s *session) loseMessages(b *backend) {
+	if b.subscriptions > 0 {
+		s.subs.lose(b)
+	}
+	if b.tracks {
+		s.tracker.lose()
+		s.wake() // BCAST connects again
+	}
+	b.subscriptions, b.tracks = 0, false
+}
+
+// relay handles the messages of all backends but one, and the changes of the cluster. It returns an error if the client
+// has missed a message. The client must not have a part of a reply.
+func (s *session) relay(except *backend) error {
+	if s.local != except {
+		s.relayFrom(s.local)
+	}
+	for _, b := range s.remotes {
+		if b != except && (b.subscriptions > 0 || b.tracks) {
+			s.relayFrom(b)
+		}
+	}
+	r := s.p.routes.Load()
+	if t := &s.tracker; t.epoch != r.epoch {
+		t.epoch = r.epoch
+		t.lose()
+	}
+	if !s.subs.any() {
+		return nil
+	}
+	return s.checkSubscriptions(r)
+}
+
+// relayMessages is called between commands, and each time that an idle session is woken.
+func (s *session) relayMessages() error {
+	if !s.listens() {
+		return nil
+	}
+	if err := s.trackPrimaries(); err != nil {
+		return &brokenError{err.Error()}
+	}
+	if err := s.relay(nil); err != nil {
+		return err
+	}
+	s.releaseInvalidations()
+	return s.flush()
+}
+
+// relayDuring is called while a command waits for a backend, or for something else if b is nil. Unless the wait is
+// long, the command gets its reply before a loss takes effect.
+func (s *session) relayDuring(b *backend, long bool) error {
+	if !s.listens() || s.subs.delays || b != nil && b.replies.inReply {
+		return nil
+	}
+	before := len(s.out.Buf)
+	if err := s.relay(b); err != nil && long {
+		return err
+	}
+	if t := &s.tracker; long && t.stale && !t.flushed {
+		t.flushed = true
+		s.invalidateAll()
+	}
+	if !long && len(s.out.Buf) == before {
+		return nil
+	}
+	return s.flush()
+}
+
+// obstructs reports whether a reply of b would have to wait for another backend, with messages behind it.
+func (t *batch) obstructs(b *backend) bool {
+	return b.subscriptions > 0 && slices.ContainsFunc(t.backends, func(o *backend) bool { return o != b })
+}
+
+// nextEpoch returns the epoch of the routes that follow r.
+func (r *routes) nextEpoch(next *routes) uint64 {
+	for owned, owner := range next.view.Table.Owned() {
+		id := next.view.Table.Node(owner).ID
+		if next.view.Failed(id) && !r.view.Failed(id) {
+			return r.epoch + 1
+		}
+		if next.view.Table == r.view.Table {
+			continue
+		}
+		for slot := owned.First; slot <= owned.Last; slot++ {
+			if r.owner(slot) != id {
+				return r.epoch + 1
+			}
+		}
+	}
+	return r.epoch
+}

@@ -1,0 +1,203 @@
+package proxy
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/command"
+	"clusternode/slots"
+)
+
+// A keyspace notification stays on the node of its key. A subscription that can match one is therefore mirrored on the
+// primaries other than the home. There it gets no PUBLISH messages, and does not count as a subscriber.
+
+// topic is a channel or a pattern.
+type topic struct {
+	name    string
+	pattern bool
+}
+
+func topicOf(c call, name []byte) topic { return topic{string(name), c.spec.Name[0] == 'p'} }
+
+// mirror says where the notifications for a topic come from.
+type mirror struct {
+	oneSlot  bool // they are all in slot
+	slot     slots.Slot
+	explicit bool     // the topic is meant for notifications, unlike "*"
+	nodes    []string // on which it is mirrored
+}
+
+// mirrorFor returns nil if a topic cannot match a notification.
+func mirrorFor(t topic, pinning slots.Pinning) *mirror {
+	literal, exact := t.name, true
+	if at := strings.IndexAny(t.name, `*?[\`); t.pattern && at >= 0 {
+		literal, exact = t.name[:at], false
+	}
+	for _, prefix := range []string{"__keyspace@", "__keyevent@"} {
+		rest, ok := strings.CutPrefix(literal, prefix)
+		if !ok && (exact || !strings.HasPrefix(prefix, literal)) {
+			continue
+		}
+		m := &mirror{explicit: command.NamesKeyspaceEvents(t.name)}
+		number, key, complete := strings.Cut(rest, "__:")
+		db, err := strconv.Atoi(number)
+		if oneKey := exact && prefix == "__keyspace@"; complete && err == nil && (oneKey || pinning.Pins(db)) {
+			m.oneSlot, m.slot = true, pinning.Of(db, []byte(key))
+		}
+		return m
+	}
+	return nil
+}
+
+// sources returns the nodes that can have notifications for the topic.
+func (m *mirror) sources(r *routes) []string {
+	if !m.oneSlot {
+		return r.survey().primaries
+	}
+	if owner := r.owner(m.slot); owner != "" {
+		return []string{owner}
+	}
+	return nil
+}
+
+// notifies reports whether keyspace notifications are on. If not, a pattern such as "*" need not depend on all shards.
+func (s *session) notifies() bool { return s.p.o.Env.Settings.Notify.Load() != 0 }
+
+// missEvents takes the fact that a mirror lacks one of its sources.
+func (t *subscriptions) missEvents(m *mirror, why error) {
+	if t.gap = true; m.explicit {
+		t.missed = why
+	}
+}
+
+// connectSource returns the backend on which a topic can be mirrored.
+func (s *session) connectSource(m *mirror, node string) (*backend, error) {
+	if s.routes.view.Failed(node) {
+		return nil, &unusableError{reply: errNotAllShards}
+	}
+	b, err := s.connect(node)
+	if err != nil || !b.legacy {
+		return b, err
+	}
+	// Release 0.3.0 has only ordinary subscriptions, which also get PUBLISH messages, and only in a pinned database.
+	isHome := b == s.subs.home || s.subs.home == nil && node == s.routes.owner(s.defaultSlot())
+	if !s.pinned(s.state.db) || m.oneSlot && m.slot != s.defaultSlot() || !m.explicit && !isHome {
+		return nil, needsUpgrade(b, "these keyspace notifications")
+	}
+	return b, nil
+}
+
+// connectMirrors waits for the nodes that a SUBSCRIBE or PSUBSCRIBE needs. If they are not ready, it replies an error.
+func (s *session) connectMirrors(c call) (ready bool, err error) {
+	for attempts := 0; ; attempts++ {
+		err := s.connectSources(c)
+		unusable, ok := errors.AsType[*unusableError](err)
+		if !ok {
+			return err == nil, err
+		}
+		waited := false
+		if !unusable.final {
+			if waited, err = s.pause(attempts); err != nil {
+				return false, err
+			}
+		}
+		if !waited {
+			return false, s.giveUp(&request{}, unusable.reply)
+		}
+	}
+}
+
+func (s *session) connectSources(c call) error {
+	for _, name := range c.args[1:] {
+		m := mirrorFor(topicOf(c, name), s.p.o.Env.Pinning)
+		if m == nil || !m.explicit && !s.notifies() {
+			continue
+		}
+		for _, node := range m.sources(s.routes) {
+			if _, err := s.connectSource(m, node); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// addMirrors follows a SUBSCRIBE or PSUBSCRIBE that the home has executed.
+func (s *session) addMirrors(c call) error {
+	t := &s.subs
+	added, names := map[topic]*mirror{}, map[*backend][][]byte{}
+	for _, name := range c.args[1:] {
+		which := topicOf(c, name)
+		m := mirrorFor(which, s.p.o.Env.Pinning)
+		if m == nil || t.home == nil || t.mirrors[which] != nil {
+			continue
+		}
+		added[which] = m
+		for _, node := range m.sources(s.routes) {
+			if s.find(node) == t.home {
+				continue
+			}
+			b, err := s.connectSource(m, node)
+			if _, unusable := errors.AsType[*unusableError](err); unusable {
+				t.missEvents(m, &brokenError{err.Error()})
+				continue
+			} else if err != nil {
+				return err
+			}
+			m.nodes, names[b] = append(m.nodes, node), append(names[b], name)
+		}
+	}
+	if t.mirrors == nil {
+		t.mirrors = map[topic]*mirror{}
+	}
+	maps.Copy(t.mirrors, added)
+	t.epoch, s.batch.giveUp = min(t.epoch, s.routes.epoch), time.Time{}
+	return errors.Join(s.changeMirrors(c, names), t.missed)
+}
+
+// removeMirrors applies an UNSUBSCRIBE or PUNSUBSCRIBE to the mirrors.
+func (s *session) removeMirrors(c call) error {
+	t, names := &s.subs, map[*backend][][]byte{}
+	remove := func(name []byte) {
+		which := topicOf(c, name)
+		if m := t.mirrors[which]; m != nil {
+			delete(t.mirrors, which)
+			for _, node := range m.nodes {
+				if b := s.find(node); b != nil && b.subscriptions > 0 {
+					names[b] = append(names[b], name)
+				}
+			}
+		}
+	}
+	for _, name := range c.args[1:] {
+		remove(name)
+	}
+	if len(c.args) == 1 {
+		for which := range t.mirrors {
+			remove([]byte(which.name))
+		}
+	}
+	t.gap = t.gap && len(t.mirrors) > 0
+	return s.changeMirrors(c, names)
+}
+
+// changeMirrors executes a command for some names on each backend.
+func (s *session) changeMirrors(c call, names map[*backend][][]byte) error {
+	for b, list := range names {
+		raw, confirmed := encode(slices.Concat(c.args[:1], list)...), 0
+		if !b.legacy {
+			raw = slices.Concat([]byte("@proxy mirror on\r\n"), raw, []byte("@proxy mirror off\r\n"))
+		}
+		if err := s.mustChange(b, raw, func([]byte) { confirmed++ }); err != nil {
+			return err
+		}
+		if confirmed != len(list) {
+			return &brokenError{"node " + b.node + " has refused its subscription"}
+		}
+	}
+	return nil
+}
