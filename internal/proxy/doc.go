@@ -11,7 +11,8 @@
 //   - Refusal: a node's frame, beginning with '@', that says it has not executed a request. The node then skips all
 //     later requests until the session resumes it.
 //   - Mark: a node's reply to a control command, which shows that all earlier output has arrived.
-//   - Home: the backend that has the client's subscriptions or tracks its keys, and so sends output at any time.
+//   - Home: the backend that has the client's channels and patterns.
+//   - Mirror: a copy of such a subscription on another primary, which gets only keyspace notifications.
 //   - Pump: a goroutine that reads a connection while the session waits for another one.
 //
 // # Concurrency
