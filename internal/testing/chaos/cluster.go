@@ -33,6 +33,8 @@ type Plan struct {
 	Witnesses   int           // nodes with cluster-witness yes, after all others
 	Proxy       bool          // each node has a proxy port; database 0 is sharded, and 1 to 15 are pinned
 	Zones       bool          // the first nodes of all shards share an availability zone, the second ones another, and so on
+
+	Releases map[string]testserver.Binary // what some nodes run instead of Server, by their names
 }
 
 // Cluster is a running cluster and the story that is told of it.
@@ -131,7 +133,11 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		c.must(err)
 		opts.Args = append(opts.Args, "--proxy-port", strconv.Itoa(n.proxyPort), "--cluster-databases", "16", "--cluster-pinned-from", "1")
 	}
-	n.Server = testserver.Start(c.t, c.Server, opts)
+	server, ok := c.Releases[name]
+	if !ok {
+		server = c.Server
+	}
+	n.Server = testserver.Start(c.t, server, opts)
 	return n
 }
 

@@ -59,16 +59,3 @@ func TestProxyFaults(t *testing.T) {
 		}
 	}
 }
-
-// play plays scenes and ends the load. The clients must make progress before and after each scene.
-func (l *proxyLoad) play(shard int, scenes ...Scene) {
-	defer l.stop()
-	l.awaitProgress()
-	for _, scene := range scenes {
-		l.c.AwaitWhole() // scenes count on a replica that can be elected
-		l.c.Play(scene, shard)
-		l.awaitProgress()
-	}
-	l.end()
-	l.c.tell("%d commands acknowledged, %d errors and lost connections", l.acknowledged.Load(), len(l.disruptions))
-}
