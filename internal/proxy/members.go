@@ -128,7 +128,7 @@ func (s *session) askMembers(backends []*backend, raw []byte) (answers []answer,
 			err = s.resume(b)
 		}
 		if err != nil {
-			if _, broken := errors.AsType[*brokenError](err); !broken || b.local || b.dismissed() || b == s.home.backend {
+			if _, broken := errors.AsType[*brokenError](err); !broken || b.local || b.dismissed() {
 				return nil, err
 			}
 			s.drop(b)

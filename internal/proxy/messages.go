@@ -19,10 +19,6 @@ type listener struct {
 // listens reports whether messages can arrive for the client.
 func (s *session) listens() bool { return s.subs.any() || s.tracker.on() || s.login.Redirected() }
 
-func needsUpgrade(b *backend, feature string) *unusableError {
-	return &unusableError{"ERR Node " + b.node + " runs a release that does not support " + feature + ". Upgrade it", true}
-}
-
 // messageSink is where the client's messages go. CLIENT REPLY does not suppress them.
 func (s *session) messageSink() *[]byte {
 	if s.subs.delays {

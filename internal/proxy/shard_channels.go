@@ -43,7 +43,7 @@ func (s *session) subscribeShards(c call) error {
 		}
 		_, err := s.runWith(&request{slot: slot}, func(b *backend, _ bool) (string, bool, error) {
 			if b.legacy && !s.pinned(s.state.db) {
-				return needsUpgrade(b, "shard channels in a sharded database").reply, true, nil
+				return needsUpgrade(b, "shard channels in a sharded database").Error(), true, nil
 			}
 			m, err := s.change(b, encode(slices.Concat(c.args[:1], names[:n])...), func(name []byte) {
 				if !has(name) {

@@ -210,7 +210,7 @@ func (s *session) commit(t *transaction, b *backend, asking bool) (refusal strin
 		return "", false, errOwnerChanged
 	}
 	if t.tracks && b.legacy {
-		s.w.Error(needsUpgrade(b, "CLIENT TRACKING in a transaction").reply)
+		s.w.Error(needsUpgrade(b, "CLIENT TRACKING in a transaction").Error())
 		return "", false, s.forgetWatches(b)
 	}
 	if err := s.sendAlone(b, asking, t.queued); err != nil {
