@@ -63,9 +63,13 @@ func (c *config) proxy() error {
 			}
 			c.report.add(Row{Section: section, Case: name, Unit: "us", Values: s["server CPU"], Less: true})
 			c.report.add(Row{Section: section, Case: name + ": requests/s", Unit: "1/s", Values: s["requests/s"]})
+			c.report.add(Row{Section: section, Case: name + ": p99", Unit: "us", Values: s["p99"], Less: true})
 		}
 	}
-	return c.idleProxyClients(all)
+	if err := c.idleProxyClients(all); err != nil {
+		return err
+	}
+	return c.proxyLatency(all)
 }
 
 func (p *proxied) sum(of func(pid int) (int64, error)) (total int64, err error) {
@@ -93,6 +97,9 @@ func (c *config) proxyCase(all []*proxied, plan load.Plan) (samples, error) {
 
 // idleProxyClients measures clients that have used all shards, and then send nothing.
 func (c *config) idleProxyClients(all []*proxied) error {
+	if !c.only.MatchString("per idle client") {
+		return nil
+	}
 	s := samples{}
 	for _, p := range all {
 		before, err := p.sum(resident)

@@ -27,3 +27,16 @@ func (c *Ctx) sendLong(e keyspace.Entry) bool {
 	header := strconv.AppendInt(append(make([]byte, 0, 16), '$'), int64(len(e.Value())), 10)
 	return sender.SendBulk(append(header, '\r', '\n'), e.Value())
 }
+
+// CopyCost replaces a missing Spec.Cost for a proxy client. That has no socket here, so its value is always copied, which
+// must not delay the other clients of its link.
+func (c *Ctx) CopyCost() int64 {
+	switch c.Spec.Name {
+	case "get", "getex", "getdel", "getset":
+		if len(c.Keys) == 1 { // CONFIG GET has none
+			c.BindParts()
+			return costOfValue(c)
+		}
+	}
+	return 0
+}

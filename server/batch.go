@@ -248,7 +248,7 @@ func (w *worker) bindKey(spec *command.Spec, args [][]byte, key *command.Key) {
 // stepIsLong reports whether the command that is bound does not belong on a loop.
 func (w *worker) stepIsLong(st *step) bool {
 	if st.spec.Cost == nil {
-		return len(st.args) > manyArgs
+		return len(st.args) > manyArgs || w.cx.C.Has(command.ClientProxied) && w.cx.CopyCost() > longCommand
 	}
 	return st.spec.Cost(&w.cx) > longCommand
 }

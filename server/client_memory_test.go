@@ -21,9 +21,9 @@ func TestSizeClasses(t *testing.T) {
 // TestMaxMemoryClients: the largest clients go, until the rest is within the
 // limit; those with CLIENT NO-EVICT stay.
 func TestMaxMemoryClients(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
-		c := n.dial()
+		c := n.dialOwn()
 		require.Equal(t, "+OK", c.do("CLIENT", "NO-EVICT", "on"))
 		const unfinished = "*2\r\n$4\r\nECHO\r\n$900000\r\n"
 		var clients []*testClient
@@ -66,7 +66,7 @@ func TestMaxMemoryClients(t *testing.T) {
 // TestMaxMemoryClientsPercent: a share of maxmemory, nothing without that; an
 // output that is not read counts.
 func TestMaxMemoryClientsPercent(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-clients", "10%")
 		c := n.dial()
 		require.Zero(t, n.s.clients.limit.bytes.Load())
@@ -83,7 +83,7 @@ func TestMaxMemoryClientsPercent(t *testing.T) {
 
 // TestClientAccounting: the sum is that of CLIENT LIST after any of what changes it.
 func TestClientAccounting(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c, other := n.dial(), n.dial()
 		require.Equal(t, "+OK", other.do("MULTI"))

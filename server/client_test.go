@@ -12,7 +12,9 @@ import (
 )
 
 // endInput closes the client's side of the connection.
-func (c *testClient) endInput() { require.NoError(c.t, c.nc.Conn.(*net.UnixConn).CloseWrite()) }
+func (c *testClient) endInput() {
+	require.NoError(c.t, c.nc.Conn.(interface{ CloseWrite() error }).CloseWrite())
+}
 
 // rest reads until the server closes.
 func (c *testClient) rest() string {
@@ -44,7 +46,7 @@ func (c *testClient) makeLong() {
 // that do not fit the socket.
 func TestHalfClosed(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		setup := n.dial()
 		setup.makeLong()
@@ -163,7 +165,7 @@ func TestInputDuringLateCommand(t *testing.T) {
 
 // TestCloseDuringPause: the node ends although clients are held back for long.
 func TestCloseDuringPause(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, b, c := n.dial(), n.dial(), n.dial()
 		require.Equal(t, "+OK", a.do("CLIENT", "PAUSE", "100000000"))
@@ -199,7 +201,7 @@ func TestClientReply(t *testing.T) {
 
 // TestLeavingTransactions: QUIT, RESET and HELLO between MULTI and EXEC.
 func TestLeavingTransactions(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c := n.dial()
 		c.raw("MULTI\r\nSET a 1\r\nQUIT\r\nEXEC\r\n")
@@ -221,7 +223,7 @@ func TestLeavingTransactions(t *testing.T) {
 // TestQueuedCommandsAreBounded: what MULTI keeps counts against the query
 // buffer limit.
 func TestQueuedCommandsAreBounded(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-query-buffer-limit", "1mb")
 		c := n.dial()
 		require.Equal(t, "+OK", c.do("MULTI"))
@@ -282,7 +284,7 @@ func TestCommandStatsOfRefusedCalls(t *testing.T) {
 func TestTimeoutAtRunTime(t *testing.T) {
 	slow(t)
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		idle, busy := n.dial(), n.dial()
 		require.Equal(t, "+PONG", idle.do("PING"))
@@ -300,11 +302,11 @@ func TestTimeoutAtRunTime(t *testing.T) {
 // its seconds only.
 func TestSoftOutputLimit(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal", "0", "100kb", "1")
 		c, other := n.dial(), n.dial()
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 1_000_000)))
-		c.raw(strings.Repeat(encode("GET", "k"), 5))
+		c.raw(strings.Repeat(encode("GET", "k"), 20))
 		eventually(t, func() bool {
 			return strings.Contains(other.do("INFO", "stats"), "client_output_buffer_limit_disconnections:1\\r")
 		})
@@ -316,7 +318,7 @@ func TestSoftOutputLimit(t *testing.T) {
 // what frees memory is not, and the answer follows the data at once.
 func TestMaxMemory(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		const oom = "-OOM command not allowed when used memory > 'maxmemory'."
 		n := start()
 		c := n.dial()
@@ -338,8 +340,12 @@ func TestMaxMemory(t *testing.T) {
 		require.Equal(t, oom, c.do("SET", "one more", "v"))
 		require.Equal(t, `:1000000`, c.do("STRLEN", "first"))
 		require.Equal(t, "+OK", c.do("MULTI"))
-		require.Equal(t, oom, c.do("GET", "first"), "queueing takes memory")
-		require.Equal(t, "+OK", c.do("DISCARD"))
+		if n.proxy == "" {
+			require.Equal(t, oom, c.do("GET", "first"), "queueing takes memory")
+			require.Equal(t, "+OK", c.do("DISCARD"))
+		} else { // the owner gets the transaction at EXEC
+			c.talk("GET first;EXEC", "+QUEUED", "-EXECABORT Transaction discarded because of: OOM")
+		}
 		require.Equal(t, ":1", c.do("DEL", "first"))
 		require.Equal(t, ":1", c.do("DEL", "k0"))
 		require.Equal(t, "+OK", c.do("SET", "one more", "v"))
@@ -352,7 +358,7 @@ func TestMaxMemory(t *testing.T) {
 
 // TestKillDuringPause: CLIENT KILL reaches a connection that is held back.
 func TestKillDuringPause(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, b := n.dial(), n.dial()
 		id := strings.TrimPrefix(b.do("CLIENT", "ID"), ":")
@@ -370,7 +376,7 @@ func TestKillDuringPause(t *testing.T) {
 // TestCloseDuringLongCommands: the node ends in order while commands, watching
 // transactions among them, run on pooled workers.
 func TestCloseDuringLongCommands(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c := n.dial()
 		c.makeLong()
@@ -385,7 +391,7 @@ func TestCloseDuringLongCommands(t *testing.T) {
 
 // TestPauseEndsByItself after its time.
 func TestPauseEndsByItself(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, b := n.dial(), n.dial()
 		require.Equal(t, "+OK", a.do("CLIENT", "PAUSE", "1"))

@@ -155,7 +155,7 @@ func TestKillOneselfInTransaction(t *testing.T) {
 // changes while it is there.
 func TestOutputClasses(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, sub := n.dial(), n.dial()
 		sub.do("SUBSCRIBE", "ch")

@@ -13,7 +13,7 @@ import (
 // TestLimitsAtRunTime: what CONFIG SET says holds for the next command of
 // connections that are there.
 func TestLimitsAtRunTime(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a := n.dial()
 		long := n.dial()

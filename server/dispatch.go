@@ -365,7 +365,7 @@ func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 		return w.queuedCost(c) > longCommand
 	}
 	if spec.Cost == nil {
-		return len(w.cx.Args) > manyArgs
+		return len(w.cx.Args) > manyArgs || c.Has(command.ClientProxied) && w.cx.CopyCost() > longCommand
 	}
 	w.cx.BindParts()
 	return spec.Cost(&w.cx) > longCommand

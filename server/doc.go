@@ -59,7 +59,8 @@
 //	outbox.go        pushes to other clients; mailbox.go lists the messages between goroutines
 //	clientcmd.go     RESET and CLIENT; also clientview.go (CLIENT LIST) and pause.go
 //	client_memory.go maxmemory-clients
-//	proxied.go       connections from internal/proxy; those in proxy_local.go have no socket
+//	proxied.go       the control command and frames for internal/proxy
+//	proxy_*.go       connections without a socket, links from other proxies, and the proxy's loops
 //
 // Execution:
 //

@@ -47,9 +47,10 @@ var repeats = testrun.Count
 
 // testNode is a server on a unix socket.
 type testNode struct {
-	t    testing.TB
-	s    *Server
-	path string
+	t     testing.TB
+	s     *Server
+	path  string
+	proxy string // the address that dial uses instead, if any
 }
 
 func startNode(t testing.TB, goroutines bool, directives ...string) *testNode {
@@ -80,12 +81,16 @@ func (w testWriter) Write(b []byte) (int, error) {
 
 // testClient is one connection.
 type testClient struct {
-	t  testing.TB
-	nc *testserver.Patient
-	in *bufio.Reader
+	t    testing.TB
+	nc   *testserver.Patient
+	in   *bufio.Reader
+	node *testNode // of a proxy client
 }
 
 func (n *testNode) dial() *testClient {
+	if n.proxy != "" {
+		return n.dialProxy()
+	}
 	conn, err := net.Dial("unix", n.path)
 	require.NoError(n.t, err)
 	n.t.Cleanup(func() { conn.Close() })
@@ -141,6 +146,9 @@ func needsQuoting(s string) bool {
 
 // do sends a command and returns the printed reply.
 func (c *testClient) do(args ...string) string {
+	if c.node != nil && administers(args) {
+		return c.node.admin(args...)
+	}
 	c.send(args...)
 	return c.read()
 }

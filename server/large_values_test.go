@@ -125,7 +125,7 @@ func TestEvictionAfterLargeRequestInvalidates(t *testing.T) {
 
 func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory", "20mb", "--maxmemory-policy", "allkeys-lru")
 		admin := n.dial()
 		require.Equal(t, "+OK", admin.do("SET", "k", "v"))

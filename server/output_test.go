@@ -22,7 +22,7 @@ func bulkSize(n int) int { return len(fmt.Sprintf("$%d\r\n\r\n", n)) + n }
 func TestPipelineWrittenBeforeReading(t *testing.T) {
 	slow(t)
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		const gets, size = 10_000, 10_000
 		key := strings.Repeat("k", 500)
@@ -53,7 +53,7 @@ func TestLargeRepliesHaveNoDefaultLimit(t *testing.T) {
 
 // The hard limit applies even if the socket could take the output at once.
 func TestHardOutputLimitStopsOneReply(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal 30kb 0 0 pubsub 30kb 0 0")
 		c, subscriber := n.dial(), n.dial()
 		value := strings.Repeat("v", 60_000)
@@ -72,7 +72,7 @@ func TestHardOutputLimitStopsOneReply(t *testing.T) {
 
 func TestBlockedClientIsReadUpToTheQueryLimit(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-query-buffer-limit", "4mb")
 		c, other := n.dial(), n.dial()
 		pop, set := encode("BLPOP", "list", "0"), encode("SET", "k", strings.Repeat("v", 10_000))
@@ -89,7 +89,7 @@ func TestBlockedClientIsReadUpToTheQueryLimit(t *testing.T) {
 // Large messages that wait for a slow subscriber must not be overwritten by later ones.
 func TestLargeMessagesToSlowSubscriberStayIntact(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		for _, proto := range []string{"2", "3"} {
 			c, subscriber := n.dial(), n.dial()

@@ -85,7 +85,7 @@ func TestLimitsBoundAReplyWhileItIsBuilt(t *testing.T) {
 
 func TestCommandsCompleteAfterTheirReplyIsDropped(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal 1500kb 0 0")
 		c, other := n.dial(), n.dial()
 		other.do("SET", "k", mebibyte)

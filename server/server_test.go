@@ -35,7 +35,7 @@ func TestBasics(t *testing.T) {
 
 func TestLongArgumentsInPieces(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		long := strings.Repeat("0123456789", 300_000)
 		text := encode("SET", "long", long)
@@ -54,7 +54,7 @@ func TestLongArgumentsInPieces(t *testing.T) {
 }
 
 func TestProtocolErrorCloses(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		c.raw(encode("PING") + "*1\r\n:1\r\n" + encode("PING"))
 		require.Equal(t, "+PONG", c.read())
@@ -198,7 +198,7 @@ func TestPassword(t *testing.T) {
 
 func TestUnreadRepliesAreBounded(t *testing.T) {
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal", "1mb", "0", "0")
 		c := n.dial()
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 300_000)))
@@ -222,7 +222,7 @@ func TestUnreadRepliesAreBounded(t *testing.T) {
 func TestHugePipeline(t *testing.T) {
 	slow(t)
 	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 10_000)))
 		const n = 3000

@@ -38,6 +38,7 @@ func (r *reading) health() *health.Report {
 	if s.bus == nil {
 		return &health.Report{Findings: f.Findings()}
 	}
+	f.ProxyUnreachable = s.net.proxy.Unreachable()
 	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared
 	return s.bus.Health(&f, func() map[string]string {
 		return map[string]string{"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10)}

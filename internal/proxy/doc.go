@@ -1,24 +1,26 @@
 // Package proxy makes a cluster node look like one standalone server, for the clients of proxy-port.
 //
-// Each client has one goroutine, a session. It reads what the client has sent, writes each command to the backend that
+// Each client has one coroutine, a session. It reads what the client has sent, writes each command to the backend that
 // owns its slot, and copies the replies back in order. Backends are never shared between clients, so the owner of the
 // data enforces the client's own ACL. docs/internals/proxy.md explains why no command runs twice or out of order.
 //
 // # Terms
 //
 //   - Backend: a session's connection to one node. That to its own node is in the process, and holds the client's login.
+//   - Link: a connection to another node, whose channels are the backends of many sessions.
+//   - Group: the sessions and links of one event loop.
 //   - Batch: the requests that are in flight. It is routed by one slot table.
 //   - Refusal: a node's frame, beginning with '@', that says it has not executed a request. The node then skips all
 //     later requests until the session resumes it.
 //   - Mark: a node's reply to a control command, which shows that all earlier output has arrived.
 //   - Home: the backend that has the client's channels and patterns.
 //   - Mirror: a copy of such a subscription on another primary, which gets only keyspace notifications.
-//   - Pump: a goroutine that reads a connection while the session waits for another one.
 //
 // # Concurrency
 //
-// A session's fields belong to its goroutine. Other goroutines only call abort, and the pumps hand over bytes through
-// input and backend.chunks.
+// A session runs as a task of package reactor, usually on an event loop, so it must never block. It waits only through
+// the functions in await.go. Its fields belong to it, and other goroutines only call wake. Without event loops, the
+// sessions of a group run at the same time.
 //
 // Start reading at session.go, then dispatch.go, batch.go and retry.go.
 package proxy

@@ -1,44 +1,97 @@
 package proxy
 
 import (
+	"errors"
 	"maps"
+	"net"
+	"slices"
+	"strconv"
 	"sync"
 	"time"
 
 	"clusternode/internal/errtext"
 )
 
-// linkFailures remembers the nodes to which the last attempt to open a link has failed.
+// linkFailures has the nodes that answer on the cluster bus, but accept no link.
 type linkFailures struct {
 	mu     sync.Mutex
-	byNode map[string]linkFailure
+	causes map[linkKey]string // "" while the node may have crashed or be restarting
 }
 
-type linkFailure struct {
-	cause       string
-	first, last time.Time
-}
-
-// failureLife is how long a failure counts if no client needs the node again.
-const failureLife = time.Minute
-
-// note records the result of an attempt.
-func (t *linkFailures) note(node string, err error) {
+// Unreachable returns the address of such a node with the cause, or "". p may be nil.
+func (p *Proxy) Unreachable() string {
+	if p == nil {
+		return ""
+	}
+	t := &p.linkFailures
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now := time.Now()
-	maps.DeleteFunc(t.byNode, func(_ string, f linkFailure) bool { return now.Sub(f.last) > failureLife })
-	if err == nil {
-		delete(t.byNode, node)
+	return slices.Max(slices.AppendSeq([]string{""}, maps.Values(t.causes)))
+}
+
+// begin reports false if the node is already being probed.
+func (t *linkFailures) begin(key linkKey) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if _, probed := t.causes[key]; probed {
+		return false
+	}
+	if t.causes == nil {
+		t.causes = map[linkKey]string{}
+	}
+	t.causes[key] = ""
+	return true
+}
+
+func (t *linkFailures) set(key linkKey, cause error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.causes[key] = key.addr + " (" + errtext.Cause(cause) + ")"
+}
+
+func (t *linkFailures) end(key linkKey) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.causes, key)
+}
+
+const probeEvery = 500 * time.Millisecond
+
+// probe follows a failed dial. It keeps Unreachable true even if no client needs the node again.
+func (g *Group) probe(key linkKey) {
+	t := &g.p.linkFailures
+	if !t.begin(key) {
 		return
 	}
-	if t.byNode == nil {
-		t.byNode = map[string]linkFailure{}
+	defer t.end(key)
+	for began := time.Now(); ; {
+		select {
+		case <-time.After(probeEvery):
+		case <-g.ctx.Done():
+			return
+		}
+		view := g.p.routes.Load().view
+		host, port := view.ClientAddress(key.node, key.tls)
+		if view.Failed(key.node) || net.JoinHostPort(host, strconv.Itoa(port)) != key.addr {
+			return
+		}
+		err := g.tryLink(key)
+		if err == nil {
+			return
+		}
+		if _, refused := errors.AsType[*unusableError](err); refused || time.Since(began) > g.p.o.Host.Limits().NodeTimeout {
+			t.set(key, err)
+		}
 	}
-	f, known := t.byNode[node]
-	if !known {
-		f.first = now
+}
+
+// tryLink returns nil if the node would serve the proxy on a new connection.
+func (g *Group) tryLink(key linkKey) error {
+	nc, err := g.handshake(key)
+	if err == nil {
+		nc.Close()
+	} else if !errors.Is(err, errNoLinks) {
+		return err
 	}
-	f.cause, f.last = errtext.Cause(err), now
-	t.byNode[node] = f
+	return nil
 }

@@ -92,9 +92,7 @@ func (l *link) run() {
 	}
 	if l.err = err; err != nil && !errors.Is(err, errNoLinks) {
 		l.forget()
-		p.linkFailures.note(l.key.node, err)
-	} else {
-		p.linkFailures.note(l.key.node, nil)
+		defer g.probe(l.key)
 	}
 	if close(l.opened); err != nil {
 		return
@@ -184,12 +182,9 @@ func (l *link) watch() error {
 }
 
 func (g *Group) answers(key linkKey) bool {
-	nc, err := g.handshake(key)
-	if err == nil {
-		nc.Close()
-	}
+	err := g.tryLink(key)
 	_, refused := errors.AsType[*unusableError](err)
-	return err == nil || refused || errors.Is(err, errNoLinks)
+	return err == nil || refused
 }
 
 // handshake returns a connection that the node has accepted as a link.

@@ -42,6 +42,7 @@ const (
 	Unreachable     Kind = "unreachable"
 	Unchecked       Kind = "not-checked"
 	BusLinkDown     Kind = "bus-link-down"
+	ProxyLinkDown   Kind = "proxy-link-down"
 	Disagreement    Kind = "disagreement"
 	Uncovered       Kind = "uncovered-slots"
 	SeveralOwners   Kind = "several-owners"
@@ -125,6 +126,7 @@ var Catalog = []State{
 	{Kind: LacksType, Alert: ProblemAlert},
 	{Kind: NotInSync, Warning: true, Alert: "ClusternodeReplicaNotInSync"},
 	{Kind: BusLinkDown, Compared: true, Alert: ProblemAlert},
+	{Kind: ProxyLinkDown, Alert: ProblemAlert},
 	{Kind: NoReplica, Warning: true, Compared: true, Alert: "ClusternodePrimaryWithoutReplica"},
 	{Kind: SingleCopy, Warning: true, Alert: "ClusternodeSingleCopy"},
 	{Kind: NoFailover, Warning: true, Alert: WarningAlert},

@@ -32,6 +32,7 @@ type Facts struct {
 	InSyncReplicas         int
 	WaitsFor               string // what synchronous replication waits for
 	Down                   string // why cluster_state is fail
+	ProxyUnreachable       string // the node to which the proxy cannot open a link, and why
 	NodesConfError         string
 	NoFailover             bool // cluster-replica-no-failover
 	Voters                 int  // the fixed voters, or else the primaries with slots; 0 outside a cluster

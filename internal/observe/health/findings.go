@@ -196,6 +196,9 @@ func (f *Facts) judgeCluster(l *findings) {
 	if f.OtherPinning != "" {
 		l.add(PinningDiffers, "", "has another cluster-pinned-from than node %s. Restart the node whose value is wrong or missing.", f.OtherPinning)
 	}
+	if f.ProxyUnreachable != "" {
+		l.add(ProxyLinkDown, "", "cannot connect its proxy to %s. Check that node's maxclients, protected-mode and TLS settings, and the firewall for its client port.", f.ProxyUnreachable)
+	}
 	if f.Unlinked > 0 {
 		l.add(BusLinkDown, "CLUSTER NODES", "gets no reply from %d of the nodes on the cluster bus. To see which, run:", f.Unlinked)
 	}

@@ -43,6 +43,7 @@ var examples = map[Kind]Facts{
 	SingleCopy:       {Synchronous: true},
 	NoFailover:       {Replica: true, Voters: 2, Link: Link{Up: true}},
 	Credentials:      {RefusesOwnMasterauth: true},
+	ProxyLinkDown:    {ProxyUnreachable: "127.0.0.1:7000 (connection refused)"},
 	BusLinkDown:      {Unlinked: 1},
 	OpenSlots:        {OpenSlots: 1},
 	Resharding:       {OpenSlots: 1, MovingKeys: true},

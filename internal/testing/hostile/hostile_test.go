@@ -3,6 +3,7 @@
 package hostile
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -21,7 +22,10 @@ import (
 type target struct {
 	*testserver.Server
 	t      *testing.T
-	before int64 // resident bytes
+	entry  string             // the address for the guilty and the witness
+	front  *testserver.Server // the node with that address, unless it is the one with the data
+	full   string             // its error at maxclients
+	before int64              // resident bytes
 	stop   chan struct{}
 	done   chan error
 	served atomic.Int64
@@ -30,15 +34,48 @@ type target struct {
 func attack(t *testing.T, args ...string) *target {
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
-	x := &target{Server: testserver.Start(t, bin, testserver.Options{Args: args}), t: t, stop: make(chan struct{}), done: make(chan error, 1)}
+	s := testserver.Start(t, bin, testserver.Options{Args: args})
+	return (&target{Server: s, t: t, entry: s.Addr, full: "-ERR max number of clients reached\r\n"}).begin()
+}
+
+// onEachPort runs a test against the ordinary port, and against a proxy port whose data is behind a link.
+func onEachPort(t *testing.T, f func(t *testing.T, x *target), args ...string) {
+	t.Run("port", func(t *testing.T) { f(t, attack(t, args...)) })
+	t.Run("proxy-port", func(t *testing.T) {
+		bin, err := testserver.Ours()
+		require.NoError(t, err)
+		port, err := testserver.FreePort()
+		require.NoError(t, err)
+		x := &target{t: t, entry: "127.0.0.1:" + strconv.Itoa(port), full: "-ERR max number of clients + cluster connections reached\r\n"}
+		args := append([]string{"--cluster-node-timeout", "15000"}, args...)
+		x.Server = testserver.StartNodes(t, bin, 1, args...)[0]
+		x.front = testserver.StartNodes(t, bin, 1, append(args, "--proxy-port", strconv.Itoa(port))...)[0]
+		x.fine("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
+		x.fine("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(x.front.Port))
+		require.NoError(t, testserver.AwaitCluster(x.processes(), 2))
+		f(t, x.begin())
+	})
+}
+
+func (x *target) processes() []*testserver.Server {
+	if x.front == nil {
+		return []*testserver.Server{x.Server}
+	}
+	return []*testserver.Server{x.Server, x.front}
+}
+
+// begin starts the witness.
+func (x *target) begin() *target {
+	x.stop, x.done = make(chan struct{}), make(chan error, 1)
 	x.before = x.resident()
 	go func() { x.done <- x.witness() }()
+	require.Eventually(x.t, func() bool { return x.served.Load() > 0 }, 20*time.Second, time.Millisecond, "the witness is served")
 	return x
 }
 
 // witness counts up and reads back until stopped.
 func (x *target) witness() error {
-	c, err := testserver.Dial(x.Addr)
+	c, err := testserver.Dial(x.entry)
 	if err != nil {
 		return err
 	}
@@ -71,27 +108,45 @@ func (x *target) end(bound int64) {
 	close(x.stop)
 	require.NoError(x.t, <-x.done)
 	require.Less(x.t, x.resident()-x.before, bound, "resident memory grew")
-	select {
-	case <-x.Exited():
-		x.t.Fatal("the server ended")
-	default:
+	for _, s := range x.processes() {
+		select {
+		case <-s.Exited():
+			x.t.Fatal("the server ended")
+		default:
+		}
+		require.NotContains(x.t, s.Log(), "panic")
 	}
-	require.Eventually(x.t, func() bool { return x.info("connected_clients:") <= 1 }, 20*time.Second, 20*time.Millisecond, "guilty connections are gone")
-	require.NotContains(x.t, x.Log(), "panic")
+	require.Eventually(x.t, func() bool { return x.clients() <= 1 }, 20*time.Second, 20*time.Millisecond, "guilty connections are gone")
+	if x.front != nil {
+		require.Eventually(x.t, func() bool { return !strings.Contains(x.fine("INFO", "proxy").Str, "proxy_linked_clients") }, 20*time.Second, 20*time.Millisecond, "the link is empty")
+	}
 }
 
-func (x *target) resident() int64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", x.PID()))
-	require.NoError(x.t, err)
-	_, rest, _ := strings.Cut(string(text), "VmRSS:")
-	kb, err := strconv.ParseInt(strings.Fields(rest)[0], 10, 64)
-	require.NoError(x.t, err)
-	return kb << 10
+func (x *target) resident() (total int64) {
+	for _, s := range x.processes() {
+		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
+		require.NoError(x.t, err)
+		_, rest, _ := strings.Cut(string(text), "VmRSS:")
+		kb, err := strconv.ParseInt(strings.Fields(rest)[0], 10, 64)
+		require.NoError(x.t, err)
+		total += kb << 10
+	}
+	return total
 }
 
-// info reads a number of INFO.
-func (x *target) info(name string) int64 {
-	v, err := x.Do("INFO", "everything")
+// clients counts the connections of the node that the guilty use.
+func (x *target) clients() int64 { return x.infoOf(cmp.Or(x.front, x.Server), "connected_clients:") }
+
+// info sums a number of INFO over the processes.
+func (x *target) info(name string) (total int64) {
+	for _, s := range x.processes() {
+		total += x.infoOf(s, name)
+	}
+	return total
+}
+
+func (x *target) infoOf(s *testserver.Server, name string) int64 {
+	v, err := s.Do("INFO", "everything")
 	if err != nil {
 		return -1
 	}
@@ -104,7 +159,7 @@ func (x *target) info(name string) int64 {
 }
 
 func (x *target) dial() net.Conn {
-	nc, err := net.Dial("tcp", x.Addr)
+	nc, err := net.Dial("tcp", x.entry)
 	require.NoError(x.t, err)
 	return nc
 }
