@@ -34,7 +34,7 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 		}
 		id, _ := resp.ParseInt(args[2])
 		target := c.s.clients.byID.find(id)
-		if !allowed || target == nil {
+		if !allowed || target == nil || !proxy.IsClientID(id) {
 			w.Int(0)
 			return true
 		}

@@ -46,10 +46,13 @@ func (s *session) track(c call) error {
 	if problem = cmp.Or(problem, invalid); problem != "" {
 		return s.fail(problem)
 	}
+	wasOn := s.tracker.on()
 	err = s.setTracking(c, want, nil)
 	if unusable, ok := errors.AsType[*unusableError](err); ok {
 		s.w.Error(unusable.reply)
-		s.invalidateAll()
+		if wasOn {
+			s.invalidateAll()
+		}
 		return s.setTracking(c, command.ClientTracking{}, nil)
 	}
 	if err == nil {
@@ -58,18 +61,17 @@ func (s *session) track(c call) error {
 	return err
 }
 
-// nodeOfTarget returns the node of the client that REDIRECT names, which may be an ordinary client of this node.
-func (s *session) nodeOfTarget(id int64) string {
-	return cmp.Or(NodeOfClient(s.routes.view, id), s.routes.view.MyID())
-}
-
 // checkRedirect returns the error reply if CLIENT TRACKING names a client that cannot be found.
 func (s *session) checkRedirect(c call) (problem string, err error) {
 	missing := false
 	_, problem = command.ParseClientTracking(c.args, 0, nil, func(id int64) bool {
+		node := NodeOfClient(s.routes.view, id)
+		if missing = node == ""; missing { // the ID of an ordinary client means another client on each node
+			return false
+		}
 		var b *backend
 		var reply []byte
-		if b, err = s.connect(s.nodeOfTarget(id)); err == nil && !b.legacy {
+		if b, err = s.connect(node); err == nil && !b.legacy {
 			if err = s.sendAlone(b, false, []byte("@proxy redirect "+strconv.FormatInt(id, 10)+"\r\n")); err == nil {
 				_, _, err = s.receive(b, &reply)
 			}
@@ -98,7 +100,7 @@ func (s *session) setTracking(c call, want command.ClientTracking, done *backend
 	}
 	t.Prefixes = slices.Compact(slices.Sorted(slices.Values(append(t.Prefixes, want.Prefixes...))))
 	t.Mode, t.Redirect = want.Mode, want.Redirect
-	t.name, t.node = slices.Clone(c.args[0]), s.nodeOfTarget(want.Redirect)
+	t.name, t.node = slices.Clone(c.args[0]), NodeOfClient(s.routes.view, want.Redirect)
 	s.state.serial++ // the other backends begin to track before their next request
 	for _, b := range append([]*backend{s.local}, s.remotes...) {
 		if b == done {

@@ -21,6 +21,19 @@ func TestKeyspaceNotificationsArriveOnce(t *testing.T) {
 	nodes := formWithReplica(t, "--notify-keyspace-events", "E$")
 	db := nodes.databaseOn(1)
 	writer, pinnedWriter := nodes[2].client(0), nodes[2].client(db)
+	// A PUBLISH that is still on its way to a node would reach the subscriber of a later round.
+	awaitBus := func() {
+		var witnesses []*conn
+		for _, n := range []*node{nodes[0], nodes[2], nodes[3]} {
+			c := n.client(0)
+			c.expect("SUBSCRIBE fence", "*[...")
+			witnesses = append(witnesses, c)
+		}
+		nodes[1].do("PUBLISH fence now")
+		for _, c := range witnesses {
+			c.receives(`*[$"message" $"fence" $"now"]`)
+		}
+	}
 	for _, c := range []*conn{nodes[0].client(0), nodes[3].client(0), nodes[0].client(nodes.databaseOn(2))} {
 		for _, pattern := range []string{"*", "__key*@*__:*"} {
 			event := func(db int, text string) string {
@@ -38,6 +51,7 @@ func TestKeyspaceNotificationsArriveOnce(t *testing.T) {
 			pinnedWriter.expect("SET k 1", "+OK")
 			c.receives(event(db, "k"))
 			c.expect("PUNSUBSCRIBE;UNSUBSCRIBE;MSET a 1 b 1 c 1", confirms("punsubscribe", pattern, 1), confirms("unsubscribe", "x", 0), "+OK")
+			awaitBus()
 		}
 	}
 

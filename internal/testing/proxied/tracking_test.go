@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
 
@@ -160,6 +161,11 @@ func TestTrackingRedirect(t *testing.T) {
 		require.Contains(t, c.reply("CLIENT TRACKINGINFO"), "broken_redirect")
 		c.expect("CLIENT TRACKING ON REDIRECT "+id3+";RESET", "-ERR The client ID you want...", "+RESET")
 	}
+
+	ordinary, err := testserver.Dial(nodes[0].Addr)
+	require.NoError(t, err)
+	defer ordinary.Close()
+	nodes[0].client(0).expect("CLIENT TRACKING ON REDIRECT "+(&conn{ordinary, t}).reply("CLIENT ID")[1:], "-ERR The client ID you want...")
 
 	target := nodes[1].client(nodes.databaseOn(2))
 	nodes[3].tracker("REDIRECT " + target.reply("CLIENT ID")[1:])
