@@ -135,7 +135,7 @@ func (p *pubsubPeer) send(m *mesh, msg waitingMessage) bool {
 		}
 		p.link.Store(nil) // it is over
 	}
-	if l := m.bulkNow(p.id); l != nil && l.pubsub.hello.Load() {
+	if l := m.bulkNow(p.id); l != nil && l.pubsub.hello.Load() && l.reason() == nil {
 		// Its hello came while the link before was in use.
 		if p.useLocked(l); p.writeLocked(l, msg) {
 			return true
