@@ -25,10 +25,12 @@ const (
 	CapVoters
 	// CapDataTypes: the node applies JSON, Bloom filters, vector sets and arrays from its primary.
 	CapDataTypes
+	// CapScripts: the node answers calls on the bus, with which it replicates the scripts of proxy clients.
+	CapScripts
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }
@@ -69,4 +71,14 @@ func (v *View) ReplicaWithout(want Capabilities) string {
 		}
 	}
 	return ""
+}
+
+// WorkingPeers returns the IDs of the other members that have all of want and are not marked PFAIL or FAIL.
+func (v *View) WorkingPeers(want Capabilities) (ids []string) {
+	for i := range v.nodes {
+		if n := &v.nodes[i]; i != v.self && !n.pfail && !n.fail && n.capabilities.Has(want) {
+			ids = append(ids, n.id)
+		}
+	}
+	return ids
 }

@@ -22,7 +22,7 @@
 //     process is a new peer, also for memberlist.
 //   - Link: a TCP connection between two peers. It has a bounded send buffer and delivers frames in
 //     order. Each pair has a control link for state machine messages and memberlist packets and, on
-//     demand, a bulk link for memberlist streams and pub/sub messages. The mesh is the set of a
+//     demand, a bulk link for memberlist streams, calls and pub/sub. The mesh is the set of a
 //     node's links.
 //   - Frame: a 3-byte length, a type byte and a body. With cluster-secret, the body is encrypted
 //     (sealed) and the header is authenticated.
@@ -78,7 +78,8 @@
 //	streamTable.mu
 //	stream.mu
 //
-// members.mu is never held with another lock. No lock is held during I/O or a call to the driver.
+// members.mu and callTable.mu are never held with another lock.
+// No lock is held during I/O or a call to the driver.
 //
 // # Where to start
 //
@@ -92,6 +93,7 @@
 //   - memberlist: members.go, transport.go and joiner.go.
 //   - Pub/sub: pubsub.go, pubsub_interest.go and pubsub_frame.go. pubsub_loss.go detects lost
 //     messages, and pubsub_direct.go sends to one node.
+//   - Requests to members, which replicate cached scripts: call.go.
 //   - nodes.conf: save.go decides when to write it, and store.go and journal.go write it.
 //     backlog.go handles a slow disk, and unsaved.go a start on a full disk. store_raft.go and
 //     store_shared.go write the files for Raft and the shared state.

@@ -50,6 +50,8 @@ type driver struct {
 	loop    sync.WaitGroup
 	once    sync.Once
 
+	peerCalls *callTable // constant
+
 	opening atomic.Int64 // when a view with cluster_state:ok was published whose lease is yet to follow, or 0
 	view    atomic.Pointer[cluster.View]
 	carrier atomic.Pointer[members] // the current memberlist
@@ -124,6 +126,7 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	d.pubsub = newPubsubState(d.mesh, cfg.Message)
 	d.pubsub.direct, d.pubsub.missed = cfg.Direct, cfg.Missed
 	d.mesh.refused = d.pubsub.refused
+	d.peerCalls = newCallTable(d.mesh, cfg.Answer)
 	d.mesh.sendLimit.Store(cfg.SendLimit)
 	d.mesh.setDeadAfter(cfg.Cluster.NodeTimeout)
 	d.tellAuthentication()

@@ -82,6 +82,8 @@ func (d *driver) frame(l *link, typ byte, body []byte) error {
 		return nil
 	case typ == frameStream && l.kind == bulkLink && fromMember():
 		return l.streams.frame(body, list.carry.deliverStream)
+	case (typ == frameCall || typ == frameReply) && l.kind == bulkLink && fromMember():
+		return d.peerCalls.frame(l, typ, body)
 	case typ == framePubSub && l.kind == bulkLink:
 		return d.pubsub.frame(l, body)
 	case typ == frameDirect && l.kind == bulkLink:

@@ -50,6 +50,9 @@ type Config struct {
 	// It must not block, and may be nil.
 	Missed func(kinds Interest)
 
+	// Answer replies to a member's Peer.Call, on a goroutine of its own. If it is nil, replies are empty.
+	Answer func(from Peer, request []byte) []byte
+
 	// The callbacks come from the driver goroutine, which hands out nothing else until they return; they must not block or
 	// call the Node. Each may be nil.
 	//

@@ -45,6 +45,8 @@ const (
 	frameRekey                   // a step in changing the secret of the link, see rekey.go
 	frameTally                   // counts of pub/sub messages, see pubsub_loss.go
 	frameDirect                  // a message for one node, see pubsub_direct.go
+	frameCall                    // a request, see call.go
+	frameReply                   // its reply
 )
 
 // idBytes is a node id on the wire: the 40 hexadecimal digits packed.

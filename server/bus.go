@@ -36,7 +36,7 @@ func (s *Server) openBus() (err error) {
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.net.dialControl, TLS: gossip.TLS{Server: s.net.tls.PeerConfig, Client: s.net.tls.ClientConfig},
 			Published: b.published, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
-			Message: b.message, Direct: b.redirected, Missed: b.missed,
+			Message: b.message, Direct: b.redirected, Missed: b.missed, Answer: s.scripting.answerPeer,
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})

@@ -72,6 +72,9 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	if !w.cx.Bind(spec, args, db) {
 		w.cx.Keys = w.cx.Keys[:0] // the handler reports the error, as in Redis
 	}
+	if c.Has(command.ClientProxied) && (spec.Cats&command.CatScripting != 0 || spec == w.s.specs.exec) {
+		return w.placeProxiedScripts(c, spec, args)
+	}
 	return w.place(c, spec, args)
 }
 

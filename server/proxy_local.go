@@ -61,6 +61,11 @@ func (l *localConn) Redirect(node string, target int64, keys []byte) {
 
 func (l *localConn) Redirected() bool { return l.end.c.track.isTarget.Load() }
 
+func (l *localConn) Permits(spec *command.Spec, args [][]byte) bool {
+	u := l.end.c.restricted()
+	return u == nil || new(acl.Checker).Check(u, spec, args).Reason == acl.Allowed
+}
+
 func (l *localConn) Denial(spec *command.Spec, args [][]byte, inMulti bool) (text string) {
 	c := l.end.c
 	u := c.restricted()

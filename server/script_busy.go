@@ -29,8 +29,9 @@ type scripting struct {
 	mu   sync.Mutex
 	long []*longScript // the oldest first
 
-	cache     script.Cache
-	functions *store.Libraries
+	cache      script.Cache
+	replicator *store.Replicator
+	functions  *store.Libraries
 }
 
 // longScript is a script that has run long enough for other clients to see and kill it.

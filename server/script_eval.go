@@ -57,6 +57,9 @@ func (s *Server) handleEval(x *command.Ctx) {
 	}
 	p, numKeys, problem := w.parseEval(x.Spec, x.Args)
 	if problem == "" {
+		if c.Has(command.ClientProxied) && p.Library == nil {
+			s.scripting.replicator.Share(p, false)
+		}
 		problem = w.refuseScript(x.Spec, p)
 	}
 	if problem != "" {

@@ -148,6 +148,7 @@ func New(o Options) (*Server, error) {
 	s.net.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
 	s.net.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.net.tls.ServerConfig() != nil })
 	s.scripting.functions = store.NewLibraries(s.log)
+	s.scripting.replicator = store.NewReplicator(&s.scripting.cache, s.scriptPeers)
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
 	s.pause.Freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
@@ -281,6 +282,7 @@ func (s *Server) Start() {
 	if s.bus != nil {
 		s.tasks.Go(s.followTopology)
 		s.tasks.Go(s.shared.Run)
+		s.tasks.Go(func() { s.scripting.replicator.Run(s.life.stopping) })
 		s.tasks.Go(s.bus.FollowSeeds)
 		s.bus.ServeAutopilot(pilotHost{s}, s.fs)
 	}

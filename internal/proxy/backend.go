@@ -83,6 +83,9 @@ func (s *session) send(b *backend, raw []byte) error {
 	if s.tracker.caching || b.caching {
 		s.sendCaching(b)
 	}
+	if b.legacy {
+		raw = s.forLegacy(raw)
+	}
 	if len(raw) < largeBuffer {
 		b.unsent = append(b.unsent, raw...)
 		return nil

@@ -45,8 +45,10 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 		return s.forward(request{raw: raw, target: toLocal})
 	}
 	c, k := call{spec, args, raw}, s.p.kinds[spec.ID()]
-	if s.authenticated {
-		s.noteScript(c)
+	if spec.Cats&command.CatScripting != 0 {
+		if err := s.orderScript(c); err != nil {
+			return err
+		}
 	}
 	switch {
 	case !s.authenticated && !spec.Is(command.NoAuth):

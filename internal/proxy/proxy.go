@@ -12,6 +12,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/redislog"
+	"clusternode/internal/script/store"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -65,13 +66,16 @@ type Local interface {
 	Redirect(node string, target int64, keys []byte)
 	// Redirected reports whether an invalidation has ever been redirected to this client. It takes no lock.
 	Redirected() bool
+	// Permits reports whether the client's user may run a command. Unlike Denial, it records nothing.
+	Permits(spec *command.Spec, args [][]byte) bool
 }
 
 // Options are what a proxy is made of.
 type Options struct {
-	Env  *command.Env
-	Log  *redislog.Logger
-	Host Host
+	Env     *command.Env
+	Log     *redislog.Logger
+	Host    Host
+	Scripts *store.Replicator
 }
 
 // Stats are the proxy's metrics.

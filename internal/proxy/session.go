@@ -60,7 +60,7 @@ type session struct {
 	tx            transaction
 	subs          subscriptions
 	tracker       tracker
-	scripts       scripts
+	sentScript    bool // an EVAL may be in flight in a sharded database
 	lostWrites    bool // a backend that has executed writes is gone
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"unique"
 
 	"clusternode/command"
 	"clusternode/resp"
@@ -23,11 +22,10 @@ type transaction struct {
 	hasSlot     bool
 	writes      bool
 	followUps   []followUp
-	scripts     []unique.Handle[string] // whose bodies the proxy has added
-	listens     bool                    // it changes subscriptions
-	tracks      bool                    // it changes tracking
-	reads       []call                  // see cached_mget.go
-	splits      bool                    // they are in several slots
+	listens     bool   // it changes subscriptions
+	tracks      bool   // it changes tracking
+	reads       []call // see cached_mget.go
+	splits      bool   // they are in several slots
 
 	watches watches
 }
@@ -114,7 +112,7 @@ func (s *session) queue(c call, k kind) error {
 	if k == setsState || k == tracking || k == subscription {
 		t.followUps = append(t.followUps, followUp{cloneCall(c), k})
 	}
-	t.queued, t.count, t.db = append(t.queued, s.withScriptBody(c)...), t.count+1, c.spec.DBAfter(s.p.o.Env, c.args, t.db)
+	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, c.spec.DBAfter(s.p.o.Env, c.args, t.db)
 	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
 	t.listens = t.listens || k == subscription
 	t.tracks = t.tracks || k == tracking

@@ -140,7 +140,8 @@ func (c *Cache) insert(e *cacheEntry, keep bool) {
 	c.bySHA[e.program.Name], c.byBody[e.body] = e, e
 	c.scripts.Add(1)
 	c.bytes.Add(e.bytes)
-	e.element = nil // set if e was flushed while Load held no lock
+	e.element = nil             // set if e was flushed while Load held no lock
+	e.program.shared.Store(nil) // likewise
 	if !keep {
 		c.makeRoom(e.bytes)
 		e.element = c.evictable.PushBack(e)
@@ -157,13 +158,19 @@ func (c *Cache) makeRoom(bytes int64) {
 			c.evictable.MoveToBack(e.element)
 			continue
 		}
-		c.unlist(e)
-		delete(c.bySHA, e.program.Name)
-		delete(c.byBody, e.body)
-		c.scripts.Add(-1)
-		c.bytes.Add(-e.bytes)
+		c.remove(e)
 		c.evicted.Add(1)
 	}
+}
+
+func (c *Cache) remove(e *cacheEntry) {
+	if e.element != nil {
+		c.unlist(e)
+	}
+	delete(c.bySHA, e.program.Name)
+	delete(c.byBody, e.body)
+	c.scripts.Add(-1)
+	c.bytes.Add(-e.bytes)
 }
 
 func (c *Cache) unlist(e *cacheEntry) {

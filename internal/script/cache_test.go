@@ -8,6 +8,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func TestKeptCopiesAreBounded(t *testing.T) {
+	var c Cache
+	load := func(body string) {
+		require.NoError(t, c.LoadShared([]byte(body), Shared{Stamp: 1, Keep: true}, func() int64 { return 0 }))
+	}
+	load("return 1")
+	require.Zero(t, c.evictable.Len())
+	c.bytes.Add(maxKeptShared)
+	load("return 2")
+	require.Equal(t, 1, c.evictable.Len())
+}
+
 func TestCacheLookup(t *testing.T) {
 	var c Cache
 	body := []byte("#!lua flags=allow-stale,no-writes\nreturn 1")

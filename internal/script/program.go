@@ -37,7 +37,8 @@ type Program struct {
 	LongRuns     atomic.Int64 // consecutive runs that were too long for an event loop
 	CrossesSlots atomic.Bool
 
-	code executable
+	code   executable
+	shared atomic.Pointer[Shared]
 }
 
 // executable is what a Program needs from the interpreter.

@@ -14,12 +14,15 @@ import (
 )
 
 // cacheCommands are the handlers of SCRIPT.
-type cacheCommands struct{ scripts *script.Cache }
+type cacheCommands struct {
+	scripts    *script.Cache
+	replicator *Replicator
+}
 
 // Handlers returns the subcommands that manage the script cache and the function libraries.
 // guard wraps those that change libraries, and may refuse them. They run under the gate.
-func Handlers(scripts *script.Cache, s *Libraries, guard func(command.Handler) command.Handler) map[string]command.Handler {
-	cache := cacheCommands{scripts}
+func Handlers(scripts *Replicator, s *Libraries, guard func(command.Handler) command.Handler) map[string]command.Handler {
+	cache := cacheCommands{scripts.cache, scripts}
 	return map[string]command.Handler{
 		"script|debug":     handleScriptDebug,
 		"script|exists":    cache.handleScriptExists,
@@ -75,6 +78,9 @@ func (s cacheCommands) handleScriptFlush(x *command.Ctx) {
 		return
 	}
 	s.scripts.Flush()
+	if x.C.Has(command.ClientProxied) {
+		s.replicator.Flush()
+	}
 	x.W.OK()
 }
 
@@ -83,6 +89,9 @@ func (s cacheCommands) handleScriptLoad(x *command.Ctx) {
 	if err != nil {
 		x.W.Error(err.Error())
 		return
+	}
+	if x.C.Has(command.ClientProxied) {
+		s.replicator.Share(p, true)
 	}
 	x.W.BulkString(p.Name)
 }

@@ -2,9 +2,10 @@
 // and SCRIPT that load, list and delete libraries and cached scripts. Package script compiles and
 // runs them. The commands that run or stop a script need a worker, and are in package server.
 //
-// The package has no lock. The registry of libraries is immutable and may be read from any
+// Libraries have no lock. Their registry is immutable and may be read from any
 // goroutine. It is replaced only under the gate, because libraries are part of the dataset.
 //
 // Start with Libraries in libraries.go. commands.go has the subcommands, and change.go lets
-// package sharing apply them to the libraries of a whole cluster.
+// package sharing apply them to the libraries of a whole cluster. replicator.go copies the cached scripts of
+// proxy clients between nodes.
 package store

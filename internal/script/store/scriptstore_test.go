@@ -38,7 +38,7 @@ func (s *session) do(args ...string) string {
 	for _, a := range args {
 		x.Args = append(x.Args, []byte(a))
 	}
-	Handlers(&s.cache, s.Libraries, s.guard)[args[0]+"|"+args[1]](x)
+	Handlers(NewReplicator(&s.cache, nil), s.Libraries, s.guard)[args[0]+"|"+args[1]](x)
 	return string(x.W.Buf)
 }
 

@@ -26,8 +26,9 @@ func TestShardedDatabase(t *testing.T) {
 
 	sha := strings.Trim(c.reply("SCRIPT LOAD return(KEYS[1])"), `$"`)
 	c.expect("EVALSHA "+sha+" 1 a;EVALSHA "+sha+" 1 c;EVAL return(7) 0", `$"a"`, `$"c"`, ":7")
-	nodes[1].do("SCRIPT FLUSH")
-	c.expect("SCRIPT EXISTS "+sha+";SCRIPT KILL", "*[:0]", "-NOTBUSY...")
+	nodes[1].do("SCRIPT FLUSH") // it fetches the script again
+	c.expect("SCRIPT EXISTS "+sha+";SCRIPT KILL", "*[:1]", "-NOTBUSY...")
+	c.expect("SCRIPT EXISTS "+nodes[1].do("SCRIPT LOAD return(99)").Str, "*[:0]") // only one shard has it
 
 	c.expect("MULTI;INCR a;INCR {a}2;EXEC", "+OK", "+QUEUED", "+QUEUED", "*[:1 :1]")
 	c.expect("MULTI;INCR a;INCR b;DBSIZE;EXEC;GET a", "+OK", "+QUEUED", "-CROSSSLOT...", "-ERR DBSIZE is not allowed...", "-EXECABORT...", `$"1"`)

@@ -1,0 +1,55 @@
+package server
+
+import (
+	"clusternode/cluster"
+	"clusternode/command"
+	"clusternode/gossip"
+	"clusternode/internal/script/store"
+)
+
+// placeProxiedScripts is place for a proxy client's EXEC or scripting command. If that needs the script caches of
+// other nodes, it leaves the event loop and waits for them, without holding a slot.
+func (w *worker) placeProxiedScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
+	t := &w.s.scripting
+	var needs store.Needs
+	if spec == w.s.specs.exec {
+		for _, q := range c.multi {
+			needs.Add(&t.cache, q.spec, q.args)
+		}
+	} else if !c.Has(command.ClientMulti) {
+		needs.Add(&t.cache, spec, args)
+	}
+	// A paused command must wait on its loop, where it ends with its client. It comes here again after the pause.
+	paused := needs.Any() && len(needs.Fetch) == 0 && w.s.pause.holds(w.cx.Now, spec, c)
+	if !needs.Any() || paused || w.inGate || w.s.scriptBusy() {
+		return w.place(c, spec, args)
+	}
+	if w.l != nil {
+		w.offload(c, args)
+		return finished
+	}
+	if len(needs.Fetch) > 0 {
+		w.x.Leave()
+		t.replicator.Fetch(needs.Fetch)
+		w.x.Enter()
+	}
+	v := w.place(c, spec, args)
+	if needs.Wait && v == finished {
+		w.x.Leave()
+		t.replicator.Wait()
+		w.x.Enter()
+	}
+	return v
+}
+
+// scriptPeers lists the nodes that replicate the scripts of proxy clients.
+func (s *Server) scriptPeers() (peers []store.Peer) {
+	for _, p := range s.bus.node.Peers(cluster.CapScripts) {
+		peers = append(peers, p)
+	}
+	return peers
+}
+
+func (t *scripting) answerPeer(from gossip.Peer, request []byte) []byte {
+	return t.replicator.Answer(from, request)
+}
