@@ -25,7 +25,7 @@ func (w *worker) forbids(c *conn, u *acl.User, spec *command.Spec, args [][]byte
 	if c.parked != parkOffload {
 		c.lastCmd = spec
 	}
-	w.s.logDenial(c, denialEvent(v, u, c.aclContext(), spec, args), args)
+	w.s.logDenial(c, denialEvent(v, u, aclContext(&c.Client), spec, args), args)
 	w.reject(c, spec, "NOPERM "+v.Message(u, spec))
 	return true
 }
@@ -92,7 +92,7 @@ func (s *Server) ReadsAllKeys(x *command.Ctx) bool {
 	return u == nil || workerOf(x).checker.ReadsAllKeys(u, x.Spec, x.Args)
 }
 
-func (c *conn) aclContext() acl.Context {
+func aclContext(c *command.Client) acl.Context {
 	if c.Has(command.ClientMulti | command.ClientInExec) {
 		return acl.InMulti
 	}

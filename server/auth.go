@@ -31,7 +31,7 @@ func (s *Server) UserUnconfirmed(user []byte) bool { return s.access.Users.Uncon
 func (s *Server) Login(x *command.Ctx, user, password []byte) bool {
 	c, account := connOf(x), s.access.Users.Authenticate(string(user), password)
 	if account == nil {
-		s.logDenial(c, acl.Event{Reason: acl.DeniedAuth, Context: c.aclContext(), Object: string(x.Args[0]), User: string(user)}, nil)
+		s.logDenial(c, acl.Event{Reason: acl.DeniedAuth, Context: aclContext(&c.Client), Object: string(x.Args[0]), User: string(user)}, nil)
 		return false
 	}
 	c.setUser(account, true)

@@ -136,7 +136,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	w.beginRun(0)
 	for i := 0; i < b.n; i++ { // a frame ends the batch: see framed
 		st := &steps[i]
-		w.bindStep(c, st)
+		w.bindStep(&c.Client, st)
 		if !st.locked || w.stepIsLong(st) || w.tight() {
 			w.unlockSteps(steps) // whoever may wait holds nothing
 		}
@@ -232,8 +232,8 @@ func readElements(steps []step) {
 }
 
 // bindStep makes the command the one that the worker executes.
-func (w *worker) bindStep(c *conn, st *step) {
-	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
+func (w *worker) bindStep(c *command.Client, st *step) {
+	w.cx.C, w.cx.Now = c, w.unixMillis()
 	w.bindKey(st.spec, st.args, &st.key)
 }
 

@@ -412,12 +412,12 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	}
 	if w.s.obs.monitors.any() {
 		given := slices.Clone(args) // the handler may replace arguments
-		w.runHandler(c, spec, args)
+		w.runHandler(&c.Client, spec, args)
 		if !w.cx.GaveUp {
 			w.tellMonitors(c, spec, given)
 		}
 	} else {
-		w.runHandler(c, spec, args)
+		w.runHandler(&c.Client, spec, args)
 	}
 	if w.cx.GaveUp {
 		return false

@@ -203,7 +203,7 @@ func (a *applier) runBatch() error {
 	w.beginRun(0)
 	for i := range steps {
 		st := &steps[i]
-		w.bindStep(c, st)
+		w.bindStep(&c.Client, st)
 		if st.spec != steps[b.run.from].spec || each {
 			w.endRun(c, i)
 			w.beginRun(i)

@@ -184,7 +184,7 @@ func (w *worker) exec(c *conn) {
 		if u := c.restricted(); u != nil && w.forbidsQueued(c, u, &cmds[i]) {
 			continue
 		}
-		w.bindQueued(c, &cmds[i])
+		w.bindQueued(&c.Client, &cmds[i])
 		if w.scripts.unit.c != nil {
 			w.execInUnit(c, cmds[i].spec)
 		} else {

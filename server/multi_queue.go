@@ -76,7 +76,7 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 }
 
 // bindQueued makes a queued command the one that the worker executes.
-func (w *worker) bindQueued(c *conn, q *queued) {
+func (w *worker) bindQueued(c *command.Client, q *queued) {
 	if q.key != nil {
 		q.key.DB = c.DB // a queued SELECT may have changed it
 		w.bindKey(q.spec, q.args, q.key)

@@ -12,7 +12,7 @@ import (
 // stream is forwarded to the replicas and the AOF at the reply barrier (barrier.go).
 
 // runHandler runs the bound command, which c sent, and collects its effects.
-func (w *worker) runHandler(c *conn, spec *command.Spec, args [][]byte) {
+func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte) {
 	e := &w.cx.Effects
 	e.Begin(w.propagates())
 	before := w.meter.keys.Dirty

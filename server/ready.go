@@ -85,7 +85,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 		b.failed, w.w.LastError = text, "" // served counts it
 	} else {
 		w.cx.BindParts()
-		w.runHandler(b.c, b.spec, b.args)
+		w.runHandler(&b.c.Client, b.spec, b.args)
 		if b.c.Flags&command.ClientTracks != 0 {
 			w.trackReads(b.c, b.spec)
 		}

@@ -72,7 +72,7 @@ func (s *Server) handleEval(x *command.Ctx) {
 			return
 		}
 	}
-	w.runScript(c, p, numKeys)
+	w.runScript(&c.Client, p, numKeys)
 }
 
 // parseEval finds the program and the number of keys. Errors come in Redis' order.
@@ -125,7 +125,7 @@ func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
 
 // runScript runs the script of the bound command. The commands that it calls run as the
 // client's own, as if in EXEC: they do not block, and their effects form one unit.
-func (w *worker) runScript(c *conn, p *script.Program, numKeys int) {
+func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 	x, r := &w.cx, &w.scripts.run
 	spec, args, db, flags, mark := x.Spec, x.Args, c.DB, c.Flags, len(w.w.Buf)
 	*r = scriptRun{
