@@ -56,19 +56,25 @@ func (w *worker) admitsPush(c *conn, n int) bool {
 	return w.outbox.pushing <= outlimit.SocketBytes || c.fitsMessages(w.outbox.excess.Add(c, n), w.classOf(c))
 }
 
+// exclusion is the clients that do not get a message from a delivery queue.
+type exclusion struct {
+	selves  [2]*conn // see worker.selves
+	proxied bool     // the proxy's subscribers, who get the keyspace notifications of primaries only
+}
+
 // selves are the clients that get pushes together with their replies. One is the client whose command
 // is running. If that is the retry of a blocked command, the other is the client that made its key
 // ready.
-type selves [2]*conn
-
-func (w *worker) selves() selves {
+func (w *worker) selves() exclusion {
 	if w.blocked.under != nil {
-		return selves{w.current, w.blocked.under.current}
+		return exclusion{selves: [2]*conn{w.current, w.blocked.under.current}}
 	}
-	return selves{w.current}
+	return exclusion{selves: [2]*conn{w.current}}
 }
 
-func (s selves) has(c *conn) bool { return c == s[0] || c == s[1] }
+func (e exclusion) has(c *conn) bool {
+	return c == e.selves[0] || c == e.selves[1] || e.proxied && c.proxy.subscriber.Load()
+}
 
 // broadcast sends pushes to many clients of one owner in a single message.
 func (b *outbox) broadcast(o connOwner, f fan) { b.leave(o, message{kind: messageFan, fan: f}) }

@@ -55,11 +55,7 @@ func (l *localConn) Authenticated() (yes bool) {
 	return yes
 }
 
-func (l *localConn) Redirect(node string, target int64, keys []byte) {
-	l.end.c.s.bus.redirect(node, l.end.c.ID, target, keys)
-}
-
-func (l *localConn) Redirected() bool { return l.end.c.track.isTarget.Load() }
+func (l *localConn) Redirected() bool { return l.end.redirected.Load() }
 
 func (l *localConn) Permits(spec *command.Spec, args [][]byte) bool {
 	u := l.end.c.restricted()

@@ -24,6 +24,7 @@ type pipeEnd struct {
 	from        *listener
 	addr, laddr string
 	count       *atomic.Int64 // includes the connection until it is closed
+	redirected  atomic.Bool   // an invalidation has been redirected to the client
 
 	c     *conn
 	wake  func()              // has the owner call exchange

@@ -45,16 +45,6 @@ type posting struct {
 	from   int // where it begins in the buffer; it ends where the next begins
 }
 
-// exclusion is the clients of a crowd that do not get a message.
-type exclusion struct {
-	selves       // have got it already
-	proxied bool // the proxy's subscribers, who get the keyspace notifications of primaries only
-}
-
-func (e exclusion) has(c *conn) bool {
-	return e.selves.has(c) || e.proxied && c.proxy.subscriber.Load()
-}
-
 // deliveryQueue is where messages for the subscribers on one connOwner wait.
 type deliveryQueue struct {
 	h    *hub
@@ -353,10 +343,11 @@ func (s *Server) publishShard(w *worker, channel, text []byte) (receivers int) {
 // command publishes to its own client follows its reply.
 func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte, exceptProxied bool) {
 	for _, to := range crowds {
-		got := exclusion{proxied: exceptProxied}
+		var got exclusion
 		if w != nil {
-			got.selves = w.selves()
+			got = w.selves()
 		}
+		got.proxied = exceptProxied
 		for i, self := range got.selves {
 			if self == nil || self.deliveries != to.Outlet || !self.subs.Has(to.Kind, to.Name) {
 				got.selves[i] = nil

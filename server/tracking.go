@@ -45,7 +45,6 @@ type trackState struct {
 	bits     atomic.Uint32   // a command.TrackingMode
 	redirect atomic.Int64    // id of the connection that gets its messages; 0: itself
 	relayed  atomic.Bool     // a copy of ClientRelayed
-	isTarget atomic.Bool     // it is a proxy client, and has got a redirected invalidation
 	overBus  atomic.Bool     // a proxy client of another node has redirected to it
 }
 

@@ -215,7 +215,7 @@ func redirectFan(target *conn, body []byte) fan {
 	return func(yield func(*conn, []byte) bool) {
 		switch proto, subscribed := target.speaks(); {
 		case proxy.IsClientID(target.ID): // its subscriptions may be on another node
-			target.track.isTarget.Store(true)
+			target.proxy.pipe.redirected.Store(true)
 			yield(target, append([]byte(command.ProxyRedirected), body...))
 		case proto > 2:
 			yield(target, append([]byte(invalidatePush), body...))

@@ -43,6 +43,10 @@ func (h proxyHost) Dial(ctx context.Context, addr string, tls bool) (net.Conn, e
 	return h.s.net.tls.DialerWith(0, tls, h.s.net.dialControl).Dial(ctx, addr)
 }
 
+func (h proxyHost) Redirect(node string, tracker, target int64, keys []byte) {
+	h.s.bus.redirect(node, tracker, target, keys)
+}
+
 func (h proxyHost) Limits() proxy.Limits {
 	return proxy.Limits{Parser: h.s.lim.authenticated.Load(), NodeTimeout: time.Duration(h.timeout.Load()) * time.Millisecond}
 }

@@ -50,7 +50,7 @@ func (s *session) invalidateAll() { s.invalidate([]byte(command.ProxyAllKeys)) }
 
 func (s *session) invalidate(keys []byte) {
 	if t := &s.tracker; t.Redirect != 0 {
-		s.login.Redirect(t.node, t.Redirect, keys)
+		s.p.o.Host.Redirect(t.node, s.login.Identity().ID, t.Redirect, keys)
 	} else if s.out.Proto > 2 {
 		s.writeInvalidation(keys)
 	}

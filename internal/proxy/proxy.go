@@ -23,6 +23,8 @@ type Host interface {
 	Dial(ctx context.Context, addr string, tls bool) (net.Conn, error)
 	// Limits returns the current values of the directives.
 	Limits() Limits
+	// Redirect sends an invalidation of the client tracker to the client target of a node. keys is a RESP3 array or null.
+	Redirect(node string, tracker, target int64, keys []byte)
 }
 
 // Limits are directives that can change.
@@ -62,8 +64,6 @@ type Local interface {
 	Authenticated() bool
 	// Denial returns the error reply if the client's user may not run a command, and else "".
 	Denial(spec *command.Spec, args [][]byte, inMulti bool) string
-	// Redirect sends an invalidation to a client of a node. keys is a RESP3 array or null.
-	Redirect(node string, target int64, keys []byte)
 	// Redirected reports whether an invalidation has ever been redirected to this client. It takes no lock.
 	Redirected() bool
 	// Permits reports whether the client's user may run a command. Unlike Denial, it records nothing.
