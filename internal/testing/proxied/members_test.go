@@ -108,6 +108,13 @@ func TestPubSubOfAllNodes(t *testing.T) {
 		c.expect("EVAL return(redis.call('pubsub','numpat')) 0", "-ERR PUBSUB NUMPAT involves all nodes...")
 	}
 
+	// A subscriber of keyspace notifications listens on all primaries, and counts once.
+	nodes.all("CONFIG SET notify-keyspace-events EA")
+	for _, c := range []*conn{nodes[0].client(0), nodes[3].client(pinned)} {
+		c.expect("SUBSCRIBE __keyevent@0__:set;PSUBSCRIBE __keyevent@*", "*[...", "*[...")
+	}
+	nodes[1].client(0).expect("PUBSUB NUMSUB __keyevent@0__:set;PUBSUB NUMPAT", `*[$"__keyevent@0__:set" :2]`, ":7")
+
 	nodes.all("ACL SETUSER app on >pw +@all")
 	nodes[3].do("ACL SETUSER app -pubsub -client")
 	c, other := nodes[0].client(pinned), nodes[3].client(0)
