@@ -69,7 +69,7 @@ type appProcess struct {
 	name   string
 	stdin  io.WriteCloser
 	rounds atomic.Int64
-	stored atomic.Int64 // see proxyApps
+	stored atomic.Int64 // see proxyApp
 	exited atomic.Bool
 	err    error // valid once exited is set
 }

@@ -22,8 +22,8 @@
 // Their pinned dependencies are installed into the user's cache directory. To tell a library's fault from the server's, set
 // $CLUSTERNODE_BIN to the valkey-server of Valkey 9.
 //
-// Celery, Sidekiq, RQ, BullMQ and Django's cache also run through the proxy, with only a URL, while their databases migrate and
-// their owner is killed (proxy_test.go).
+// Celery, Sidekiq, RQ, BullMQ, bee-queue, Socket.IO, rueidis and Django's cache also run through the proxy, with only a URL,
+// while their databases migrate and their owner is killed (proxy_test.go).
 //
 // go-redis and redis-py fill JSON documents, Bloom filters, vector sets and arrays through a failover and slot
 // migrations, directly and through the proxy (catalog_test.go).

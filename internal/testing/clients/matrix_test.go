@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -73,7 +72,10 @@ func prepareMatrix(t *testing.T) []string {
 // TestClientsBuild installs and builds every client and application. .ci/run runs it early, which fills the caches for the other tests.
 func TestClientsBuild(t *testing.T) {
 	prepareMatrix(t)
-	for _, a := range slices.Concat(apps, proxyApps) {
+	for _, a := range apps {
+		a.prepare(t)
+	}
+	for _, a := range proxyApps {
 		a.prepare(t)
 	}
 }
