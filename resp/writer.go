@@ -100,6 +100,8 @@ func (w *Writer) Bulk(b []byte) {
 		w.Buf = append(append(append(w.Buf, '$', byte('0'+n), '\r', '\n'), b...), '\r', '\n')
 	case n < 100:
 		w.Buf = append(append(append(w.Buf, '$', byte('0'+n/10), byte('0'+n%10), '\r', '\n'), b...), '\r', '\n')
+	case n >= longBulk:
+		w.Buf = appendLongBulk(w.Buf, b)
 	default:
 		w.Buf = redcon.AppendBulk(w.Buf, b)
 	}

@@ -1,0 +1,31 @@
+package resp
+
+import (
+	"slices"
+	"strconv"
+
+	"clusternode/internal/sys/osproc"
+)
+
+const (
+	// longBulk is the length from which a string is copied in pieces.
+	longBulk  = 16 << 20
+	bulkPiece = 64 << 10
+)
+
+// appendLongBulk lets other threads run between the pieces. Go cannot interrupt one copy, so a garbage collection that
+// begins meanwhile would stop all clients until its end.
+func appendLongBulk(buf, b []byte) []byte {
+	buf = append(strconv.AppendInt(append(buf, '$'), int64(len(b)), 10), '\r', '\n')
+	buf = slices.Grow(buf, len(b)+2)
+	for piece := range slices.Chunk(b, bulkPiece) {
+		buf = appendPiece(buf, piece)
+	}
+	return append(buf, '\r', '\n')
+}
+
+//go:noinline
+func appendPiece(buf, piece []byte) []byte {
+	osproc.Yield()
+	return append(buf, piece...)
+}
