@@ -53,11 +53,13 @@ func (c *config) proxyLatency(all []*proxied) error {
 		}
 		s.add("speed", p.name, float64(values)*proxyLargeSize/1e6/time.Since(began).Seconds())
 		s.add("alone", p.name, micros(alone.Latency.Quantile(0.99)))
+		s.add("rise", p.name, micros(beside.Latency.Quantile(0.99))/micros(alone.Latency.Quantile(0.99)))
 		s.add("beside", p.name, micros(beside.Latency.Quantile(0.99)))
 	}
 	const section = "proxy: latency"
 	c.report.add(Row{Section: section, Case: name + ": p99", Unit: "us", Values: s["alone"], Less: true})
 	c.report.add(Row{Section: section, Case: name + ": p99 beside GET 100 MB", Unit: "us", Values: s["beside"], Less: true})
+	c.report.add(Row{Section: section, Case: name + ": p99 beside it / alone", Unit: "ratio", Values: s["rise"], Less: true})
 	c.report.add(Row{Section: section, Case: name + ": speed of GET 100 MB", Unit: "MB/s", Values: s["speed"]})
 	return nil
 }
