@@ -13,7 +13,7 @@ func ProxyAsksAllNodes(spec *Spec) bool {
 
 // NeedsAllNodes is the error for such a command in a transaction or script, which runs on one node.
 func NeedsAllNodes(spec *Spec) string {
-	return "ERR " + spokenName(spec) + " involves all nodes, so a proxy client cannot run it in a transaction or script"
+	return "ERR " + spokenName(spec) + " involves all nodes, so a proxy client cannot run it in a transaction or script in a sharded database"
 }
 
 // OnlyClientIDs returns the IDs of a CLIENT KILL or CLIENT LIST that has no other filter, and else nil.

@@ -26,12 +26,12 @@ func (e *Env) ProxyRefusal(spec *Spec, args [][]byte, db int, nested bool) strin
 	switch {
 	case spec.Is(Admin|Protected) && !adminThroughProxy(spec), spec.full == "client|import-source":
 		return NeedsNodePort(spec)
-	case nested && ProxyAsksAllNodes(spec):
-		return NeedsAllNodes(spec)
 	case nested && (root == "flushall" || root == "function" && spec.Is(Write)):
 		return "ERR " + spokenName(spec) + " involves all shards, so a proxy client cannot run it in a transaction or script"
 	case e.Pinning.Pins(db):
 		return ""
+	case nested && ProxyAsksAllNodes(spec):
+		return NeedsAllNodes(spec)
 	case root == "ssubscribe", spec.full == "client|tracking" && equalFold(args[2], "on"):
 		return "ERR " + spokenName(spec) + " is not available in a sharded database. " + resp.PinAdvice
 	case nested && spec.Is(Write|ReadOnly) && spec.Keys == nil && spec.FindKeys == nil:

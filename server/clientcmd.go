@@ -59,7 +59,9 @@ func (s *Server) handleClientList(x *command.Ctx) {
 		return
 	}
 	views := s.views(workerOf(x), connOf(x))
-	if connOf(x).ProxyClientID() != 0 { // the proxy asks each node for the clients of its proxy port
+	if proxied := connOf(x).ProxyClientID() != 0; proxied && x.C.Has(command.ClientInExec) {
+		views = asProxyClients(views)
+	} else if proxied { // the proxy asks each node for the clients of its proxy port
 		views = slices.DeleteFunc(views, func(v *clientView) bool { return !proxy.IsClientID(v.ID) })
 	}
 	shown := make([]*command.ClientView, len(views))
@@ -81,13 +83,17 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 		x.W.Error(problem)
 		return
 	}
-	if self.ProxyClientID() != 0 {
+	if self.ProxyClientID() != 0 && !self.Has(command.ClientInExec) {
 		s.killProxyClients(x, kill)
 		return
 	}
+	views, myID := s.views(workerOf(x), self), self.ID
+	if self.ProxyClientID() != 0 {
+		views, myID = asProxyClients(views), self.ProxyClientID()
+	}
 	killed := int64(0)
-	for _, v := range s.views(workerOf(x), self) {
-		if !kill.Matches(v.InfoSince(s.start.time), self.ID) {
+	for _, v := range views {
+		if !kill.Matches(v.InfoSince(s.start.time), myID) {
 			continue
 		}
 		if slices.Contains(v.Letters[:], 'L') && kill.ID == 0 && kill.Addr == nil { // a link carries other users' clients too

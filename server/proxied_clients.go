@@ -58,6 +58,19 @@ func (t *clientIDs) addressed(id int64, caller *conn) []*conn {
 	return nil
 }
 
+// asProxyClients keeps the views of connections that work for proxy clients, under those clients' identities. It is for a
+// transaction in a pinned database, which sees only its owner.
+func asProxyClients(views []*clientView) (clients []*clientView) {
+	for _, v := range views {
+		if client := v.c.proxy.identity(); client != nil {
+			named := *v
+			named.ID, named.Addr, named.LAddr = client.ID, client.Addr, client.LAddr
+			clients = append(clients, &named)
+		}
+	}
+	return clients
+}
+
 // killProxyClients is CLIENT KILL for a proxy, and replies the IDs of the clients. Only a client's own node can apply
 // filters to it. Its connections on other nodes match nothing but its ID.
 func (s *Server) killProxyClients(x *command.Ctx, kill command.ClientKill) {
@@ -84,7 +97,7 @@ func (s *Server) killProxyClients(x *command.Ctx, kill command.ClientKill) {
 // handleNumPat is PUBSUB NUMPAT. A proxy must count a pattern once, however many nodes have it. It gets digests, because
 // no command reveals the patterns of other clients.
 func (h *hub) handleNumPat(x *command.Ctx) {
-	if connOf(x).ProxyClientID() == 0 {
+	if connOf(x).ProxyClientID() == 0 || x.C.Has(command.ClientInExec) {
 		x.W.Int(int64(h.Topics(pubsub.Pattern)))
 		return
 	}

@@ -133,7 +133,7 @@ func (s *session) bindSlot(c call, k kind) (problem string) {
 	t, pinned := &s.tx, s.pinned(s.tx.db)
 	listens := k == subscription
 	switch {
-	case k == everyNode:
+	case k == everyNode && !pinned:
 		return command.NeedsAllNodes(c.spec)
 	case k == everyShardAll:
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " involves all shards, so the proxy cannot run it in a transaction"

@@ -91,7 +91,6 @@ func routeOf(args []string, inMulti bool) route {
 	case slices.Contains([]string{"debug", "move", "swapdb", "migrate"}, name),
 		slices.Contains([]string{"config resetstat", "slowlog reset", "latency reset", "client pause", "client unpause"}, full),
 		name == "copy" && slices.ContainsFunc(args, func(a string) bool { return strings.EqualFold(a, "db") }),
-		inMulti && (name == "pubsub" || slices.Contains([]string{"client list", "client kill", "client unblock"}, full)),
 		inMulti && (full == "client reply" || slices.Contains([]string{"flushall", "cluster", "asking", "readonly", "readwrite"}, name)):
 		return leftOut
 	}

@@ -105,8 +105,17 @@ func TestPubSubOfAllNodes(t *testing.T) {
 		c.expect("PUBSUB NUMSUB all none own3;PUBSUB NUMSUB;PUBSUB NUMPAT", `*[$"all" :10 $"none" :0 $"own3" :1]`, "*[]", ":6")
 		c.expect("PUBSUB CHANNELS a*;PUBSUB CHANNELS *4;PUBSUB CHANNELS a b", `*[$"all"]`, `*[$"own4"]`, "-ERR unknown subcommand...")
 		c.expect("PUBSUB SHARDCHANNELS;PUBSUB SHARDNUMSUB shard all", `*[$"shard"]`, `*[$"shard" :5 $"all" :0]`)
-		c.expect("EVAL return(redis.call('pubsub','numpat')) 0", "-ERR PUBSUB NUMPAT involves all nodes...")
 	}
+	nodes[0].client(0).expect("EVAL return(redis.call('pubsub','numpat')) 0", "-ERR PUBSUB NUMPAT involves all nodes...")
+
+	// Transactions and scripts in a pinned database see its clients, as in release 0.3.0.
+	app, subscriber := nodes[3].client(pinned), nodes[4].client(pinned)
+	id := subscriber.clientID()
+	subscriber.expect("SUBSCRIBE app", "*[...")
+	app.expect("EVAL return(redis.call('pubsub','numsub','app')) 0", `*[$"app" :1]`)
+	app.expect("MULTI;PUBSUB NUMPAT;CLIENT LIST ID "+id+";CLIENT KILL ID "+id, "+OK", "+QUEUED", "+QUEUED", "+QUEUED")
+	require.Regexp(t, `^\*\[:2 \$"id=`+id+` .*" :1\]$`, app.reply("EXEC"))
+	subscriber.receives("closed")
 
 	// A subscriber of keyspace notifications listens on all primaries, and counts once.
 	nodes.all("CONFIG SET notify-keyspace-events EA")
@@ -117,7 +126,7 @@ func TestPubSubOfAllNodes(t *testing.T) {
 
 	nodes.all("ACL SETUSER app on >pw +@all")
 	nodes[3].do("ACL SETUSER app -pubsub -client")
-	c, other := nodes[0].client(pinned), nodes[3].client(0)
+	c, other := nodes[0].client(0), nodes[3].client(0)
 	c.expect("AUTH app pw", "+OK")
 	for _, command := range []string{"PUBSUB NUMSUB all", "PUBSUB NUMPAT", "CLIENT LIST", "CLIENT UNBLOCK 1", "CLIENT KILL ID " + other.clientID()} {
 		c.expect(command+";MULTI", "-NOPERM...", "+OK")
