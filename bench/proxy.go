@@ -66,10 +66,10 @@ func (c *config) proxy() error {
 			c.report.add(Row{Section: section, Case: name + ": p99", Unit: "us", Values: s["p99"], Less: true})
 		}
 	}
-	if err := c.idleProxyClients(all); err != nil {
+	if err := c.proxyLatency(all); err != nil {
 		return err
 	}
-	return c.proxyLatency(all)
+	return c.idleProxyClients(all)
 }
 
 func (p *proxied) sum(of func(pid int) (int64, error)) (total int64, err error) {

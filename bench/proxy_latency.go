@@ -31,7 +31,10 @@ func (c *config) proxyLatency(all []*proxied) error {
 	s := samples{}
 	for _, p := range balanced(all, c.round) {
 		plan := load.Plan{Addr: p.addr, Conns: c.conns, Pipeline: 1, Rate: proxyRate, Fill: load.NewCommand(proxyKeys, false, "GET", "KEY"), For: 2 * time.Second}
-		alone, err := load.Run(plan)
+		alone, err := load.Run(plan) // a warm-up, during which the servers clean up after the previous load
+		if err == nil {
+			alone, err = load.Run(plan)
+		}
 		if err == nil {
 			_, err = testserver.Do(p.addr, "SETRANGE", proxyLargeKey, strconv.Itoa(proxyLargeSize-1), "x")
 		}
