@@ -19,7 +19,6 @@ type Channel struct {
 	in      reactor.Buffer
 	window  int  // limits in and owed together
 	owed    int  // bytes that were read, but not granted again
-	run     int  // bytes that have arrived since its last write
 	credit  int  // bytes that may be sent
 	starved bool // a write waits for credit
 	queued  bool // it is in link.waiting
@@ -31,11 +30,6 @@ func (c *Channel) deliver(b []byte) (fits bool) {
 		return false
 	}
 	c.in.Add(b)
-	if c.run += len(b); c.run > longRun {
-		c.link.undisturbed += len(b)
-	} else {
-		c.link.undisturbed = 0
-	}
 	c.wake()
 	return true
 }
@@ -79,28 +73,11 @@ func (c *Channel) Read(b []byte) (int, error) {
 	if n == 0 {
 		return 0, c.Err()
 	}
-	c.owed += n
-	c.grant()
+	if c.owed += n; c.owed >= reactor.Window/2 {
+		c.link.put(c.id, frameCredit, c.owed)
+		c.owed = 0
+	}
 	return n, nil
-}
-
-// A channel that has received longRun bytes without a write gets only narrowWindow while others are active, because their
-// bytes wait behind whatever it has in flight.
-const (
-	longRun      = 4 << 20
-	narrowWindow = 48 << 10
-)
-
-// grant lets the peer replace the bytes that have been read.
-func (c *Channel) grant() {
-	window := reactor.Window
-	if c.run > longRun && c.link.undisturbed < reactor.Window && c.window < reactor.WideWindow {
-		window = narrowWindow
-	}
-	if n := c.owed - (reactor.Window - window); n >= window/2 {
-		c.link.put(c.id, frameCredit, n)
-		c.owed -= n
-	}
 }
 
 // Write implements reactor.Pipe.
@@ -128,7 +105,6 @@ func (c *Channel) Write(b []byte) (int, error) {
 	l.put(c.id, frameData, n)
 	l.out.Add(b[:n])
 	c.credit -= n
-	c.run = 0
 	return n, nil
 }
 

@@ -53,8 +53,6 @@ type Link struct {
 	out      reactor.Buffer
 	waiting  []*Channel // for room in out, the longest first
 
-	undisturbed int // bytes of long runs since anything else has arrived
-
 	header  [headerSize]byte
 	filled  int    // bytes in header
 	payload int    // bytes that the current data frame still has

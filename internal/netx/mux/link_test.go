@@ -84,25 +84,6 @@ func TestChannelsAreIndependent(t *testing.T) {
 	}
 }
 
-func TestLongRunYieldsToOtherChannels(t *testing.T) {
-	a, b := newSides()
-	long, _ := a.Open()
-	short, _ := a.Open()
-	peers, buf := a.sendTo(t, b, 100), make([]byte, reactor.Window)
-	inFlight := func(other string) (n int) {
-		for range 2 * longRun / reactor.Window {
-			n, _ = long.Write(buf)
-			_, _ = short.Write([]byte(other))
-			a.sendTo(t, b, 2*len(buf))
-			_, _ = peers[0].Read(buf)
-			b.sendTo(t, a, 100)
-		}
-		return n
-	}
-	require.Equal(t, narrowWindow, inFlight("x"))
-	require.Equal(t, reactor.Window, inFlight(""))
-}
-
 func TestOnlyAClosedChannelEndsWithEOF(t *testing.T) {
 	a, b := newSides()
 	closed, _ := a.Open()
