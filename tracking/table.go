@@ -86,6 +86,7 @@ func (t *Table) Clear() {
 		s.mu.Lock()
 		keys, items, bytes := s.keys, s.items, s.bytes()
 		s.reset()
+		bytes -= s.bytes() // it keeps small buffers
 		s.mu.Unlock()
 		t.items.Add(-int64(items))
 		t.count(-keys, -bytes)

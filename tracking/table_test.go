@@ -84,6 +84,11 @@ func history(t *testing.T, r *rand.Rand, keys, clients int, hash func(string) ui
 	require.False(t, ok)
 	fast.Clear()
 	require.LessOrEqual(t, fast.Bytes(), int64(len(fast.shards)*(minLog+4096)))
+	held := 0
+	for i := range fast.shards {
+		held += fast.shards[i].bytes()
+	}
+	require.EqualValues(t, held, fast.Bytes())
 }
 
 func TestTableAgainstTwin(t *testing.T) {
