@@ -14,10 +14,10 @@ func (w *worker) placeProxiedScripts(c *conn, spec *command.Spec, args [][]byte)
 	var needs store.Needs
 	if spec == w.s.specs.exec {
 		for _, q := range c.multi {
-			needs.Add(&t.cache, q.spec, q.args)
+			needs.Add(t.replicator, q.spec, q.args)
 		}
 	} else if !c.Has(command.ClientMulti) {
-		needs.Add(&t.cache, spec, args)
+		needs.Add(t.replicator, spec, args)
 	}
 	// A paused command must wait on its loop, where it ends with its client. It comes here again after the pause.
 	paused := needs.Any() && len(needs.Fetch) == 0 && w.s.pause.holds(w.cx.Now, spec, c)

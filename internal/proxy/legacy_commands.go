@@ -93,7 +93,7 @@ func (r *legacyRequest) supply(c call, name string) bool {
 func (r *legacyRequest) replicate(c call) {
 	var needs store.Needs
 	scripts := r.s.p.o.Scripts
-	if needs.Add(scripts.Cache(), c.spec, c.args); needs.Wait && r.s.login.Permits(c.spec, c.args) {
+	if needs.Add(scripts, c.spec, c.args); (needs.Wait || needs.New) && r.s.login.Permits(c.spec, c.args) {
 		r.s.offload(func() { scripts.Apply(c.spec, c.args) })
 	}
 }

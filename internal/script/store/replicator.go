@@ -42,6 +42,7 @@ type Replicator struct {
 	clock    int64  // the highest stamp seen
 	version  uint64 // counts the changes that peers must acknowledge
 	peers    map[Peer]*peerState
+	drained  time.Time     // a leaky bucket: when the recent new scripts of EVAL no longer count
 	progress chan struct{} // closed and replaced when an offer ends
 }
 
@@ -102,6 +103,9 @@ func (r *Replicator) Share(p *script.Program, keep bool) {
 	defer r.mu.Unlock()
 	s := script.Shared{SHA: p.Name, Stamp: r.stampLocked(), Keep: keep}
 	r.cache.MarkShared(s)
+	if !keep {
+		r.drained = time.Now().Add(min(max(time.Until(r.drained), 0)+time.Second/floodRate, 2*time.Second))
+	}
 	for _, state := range r.peers {
 		if len(state.queue) < pageSize {
 			state.queue = append(state.queue, s)
@@ -111,6 +115,16 @@ func (r *Replicator) Share(p *script.Program, keep bool) {
 	}
 	r.changedLocked()
 	r.sendLocked()
+}
+
+// floodRate is the number of new scripts per second that suggests that clients generate one for each call.
+const floodRate = 100
+
+// flooded reports whether EVAL should not wait for the copies. Peers can still fetch a script from this node.
+func (r *Replicator) flooded() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return time.Until(r.drained) > time.Second
 }
 
 // Flush removes the shared scripts, and begins to remove them on all peers.

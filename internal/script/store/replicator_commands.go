@@ -5,12 +5,12 @@ import (
 	"encoding/hex"
 
 	"clusternode/command"
-	"clusternode/internal/script"
 )
 
 // Needs is what a proxy client's command or transaction needs from the Replicator.
 type Needs struct {
 	Fetch []string // the scripts to look for before it runs
+	New   bool     // an EVAL has a script that is not shared yet
 	Wait  bool     // it may share or flush scripts, which must be complete before its reply
 }
 
@@ -18,11 +18,13 @@ type Needs struct {
 func (n *Needs) Any() bool { return n.Wait || len(n.Fetch) > 0 }
 
 // Add adds the needs of a command whose arity is valid.
-func (n *Needs) Add(cache *script.Cache, spec *command.Spec, args [][]byte) {
+func (n *Needs) Add(r *Replicator, spec *command.Spec, args [][]byte) {
 	var shas [][]byte
+	cache := r.cache
 	switch spec.FullName() {
 	case "eval", "eval_ro":
-		n.Wait = n.Wait || !cache.ByBody(args[1]).IsShared()
+		n.New = n.New || !cache.ByBody(args[1]).IsShared()
+		n.Wait = n.Wait || n.New && !r.flooded()
 	case "script|load":
 		n.Wait = n.Wait || !cache.ByBody(args[2]).Shared().Keep
 	case "script|flush":
