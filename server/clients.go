@@ -1,7 +1,6 @@
 package server
 
 import (
-	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +18,7 @@ type clientSet struct {
 	proxyIDs    proxy.IDSource
 	subscribers atomic.Int64 // connections with subscriptions
 	watching    atomic.Int64 // connections with watched keys
+	links       linkSet
 	byID        clientIDs
 	blocked     atomic.Int64 // connections in a blocking command
 }
@@ -77,7 +77,7 @@ func (s *Server) release(c *conn) {
 	s.abandonWatches(c)
 	s.endMonitor(c)
 	if c.proxy.link != nil {
-		c.proxy.link.Break(net.ErrClosed)
+		s.clients.links.end(c.proxy.link)
 	}
 }
 

@@ -21,8 +21,8 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 			c.Flags |= command.ClientProxied
 			w.s.logOut(c) // the certificate is that of the proxy's node
 		}
-	case name == "link" && w.s.bus != nil && c.commands == 0 && !c.Has(command.ClientProxied|otherRoles) && len(w.handOff.unparsed) == 0:
-		acceptLink(w, c)
+	case asksForLink(args) && w.s.bus != nil && c.commands == 0 && !c.Has(command.ClientProxied|otherRoles) && len(w.handOff.unparsed) == 0:
+		acceptLink(w, c, string(args[2]), string(args[3]))
 	case !c.Has(command.ClientProxied):
 		return false
 	case c.listenControl(&w.w, args):

@@ -1,6 +1,9 @@
 package server
 
 import (
+	"net"
+	"sync"
+
 	"clusternode/command"
 	"clusternode/internal/netx/mux"
 	"clusternode/internal/netx/reactor"
@@ -12,6 +15,7 @@ type incomingLink struct {
 	*mux.Link
 	c       *conn
 	wake    func() // has the owner call flush
+	token   string // a secret of the proxy, with which it can break the link from another connection
 	stalled bool   // frames wait until c.out is sent
 }
 
@@ -20,9 +24,32 @@ var linkListener = &listener{Network: "tcp"}
 
 const errLinkedClients = "-ERR max number of clients on proxy links reached\r\n"
 
+// tokenSize is the least length of a token: 128 bits in base 32.
+const tokenSize = 26
+
+// asksForLink reports whether args are "@proxy link TOKEN REPLACES".
+func asksForLink(args [][]byte) bool {
+	return len(args) == 4 && command.ProxyControl(args[:2]) == "link" && len(args[2]) >= tokenSize && len(args[2]) <= 4*tokenSize
+}
+
+// linkSet finds the incoming links by their tokens.
+type linkSet struct{ byToken sync.Map }
+
+// end breaks a link, so that no further input of its clients is executed.
+func (t *linkSet) end(l *incomingLink) {
+	t.byToken.CompareAndDelete(l.token, l)
+	l.Break(net.ErrClosed)
+}
+
 // acceptLink makes a connection a link. Its owner calls it.
-func acceptLink(w *worker, c *conn) {
-	l := &incomingLink{c: c}
+func acceptLink(w *worker, c *conn, token, replaces string) {
+	links := &w.s.clients.links
+	if found, ok := links.byToken.Load(replaces); ok {
+		old := found.(*incomingLink)
+		links.end(old)
+		w.s.kill(old.c)
+	}
+	l := &incomingLink{c: c, token: token}
 	if k, ok := c.tr.(*stream); ok {
 		l.wake = func() { k.post(message{kind: messageFlushLink, c: c}) }
 	} else {
@@ -30,6 +57,7 @@ func acceptLink(w *worker, c *conn) {
 	}
 	l.Link = mux.Accepted(l.wake)
 	c.proxy.link = l
+	links.byToken.Store(token, l)
 	c.Flags |= command.ClientProxied | command.ClientNoEvict
 	w.s.logOut(c)
 }

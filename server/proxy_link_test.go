@@ -158,16 +158,16 @@ func TestLinkGrantsNothing(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startWithProxy(t, start, "--requirepass", "pw", "--enable-debug-command", "local", "--maxclients", "3")
 		n.proxy = ""
-		n.dial().talk("AUTH pw;@proxy link", "+OK", "unknown command")
+		n.dial().talk("AUTH pw;"+firstLink, "+OK", "unknown command")
 		l := rawLink{mux.Dialed(func() {}), n.dial()}
-		l.c.talk("@proxy link", "@=0")
+		l.c.talk(firstLink, "@=0")
 		open := func() *mux.Channel {
 			channel, err := l.Open()
 			require.NoError(t, err)
 			return channel
 		}
 		first := open()
-		require.Contains(t, l.ask(first, "@proxy link"), "unknown command")
+		require.Contains(t, l.ask(first, firstLink), "unknown command")
 		require.Equal(t, "+OK\r\n", l.ask(first, "AUTH pw"))
 		for _, command := range []string{"DEBUG SLEEP 0", "PSYNC ? -1", "SYNC", "MONITOR"} {
 			require.Contains(t, l.ask(first, command), "own port")
@@ -182,6 +182,27 @@ func TestLinkGrantsNothing(t *testing.T) {
 
 		_, _ = io.WriteString(l.c.nc, "FLUSHALL\r\n")
 		require.True(t, l.c.closed())
+		eventually(t, func() bool { return n.s.counters.linked.Load() == 0 })
+	})
+}
+
+const (
+	firstToken = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	firstLink  = "@proxy link " + firstToken + " -"
+)
+
+// The node cannot see that the proxy has given up a link whose packets are lost.
+func TestNewLinkReplacesALostLink(t *testing.T) {
+	t.Parallel()
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		n := startWithProxy(t, start)
+		lost := rawLink{mux.Dialed(func() {}), n.dialOwn()}
+		lost.c.talk(firstLink, "@=0")
+		channel, _ := lost.Open()
+		n.dialOwn().talk("@proxy link 2"+firstToken+" -", "@=0")
+		require.Equal(t, "+PONG\r\n", lost.ask(channel, "PING"))
+		n.dialOwn().talk("@proxy link 3"+firstToken+" "+firstToken, "@=0")
+		require.True(t, lost.c.closed())
 		eventually(t, func() bool { return n.s.counters.linked.Load() == 0 })
 	})
 }

@@ -27,13 +27,14 @@ type Group struct {
 	busy    atomic.Int64 // sessions and links
 	alarms  alarms
 
-	mu    sync.Mutex
-	links map[linkKey]*link
+	mu     sync.Mutex
+	links  map[linkKey]*link
+	tokens map[linkKey]string // of the last link that was open
 }
 
 // NewGroup returns a group whose sessions and links run on r.
 func (p *Proxy) NewGroup(r reactor.Reactor) *Group {
-	g := &Group{p: p, reactor: r, links: map[linkKey]*link{}}
+	g := &Group{p: p, reactor: r, links: map[linkKey]*link{}, tokens: map[linkKey]string{}}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	return g
 }

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"crypto/rand"
 	"errors"
 	"maps"
 	"net"
@@ -75,7 +76,7 @@ func (g *Group) probe(key linkKey) {
 		if view.Failed(key.node) || net.JoinHostPort(host, strconv.Itoa(port)) != key.addr {
 			return
 		}
-		err := g.tryLink(key)
+		err := g.tryLink(key, noToken)
 		if err == nil {
 			return
 		}
@@ -85,9 +86,9 @@ func (g *Group) probe(key linkKey) {
 	}
 }
 
-// tryLink returns nil if the node would serve the proxy on a new connection.
-func (g *Group) tryLink(key linkKey) error {
-	nc, err := g.handshake(key)
+// tryLink returns nil if the node would serve the proxy on a new connection. See handshake for replaces.
+func (g *Group) tryLink(key linkKey, replaces string) error {
+	nc, err := g.handshake(key, rand.Text(), replaces)
 	if err == nil {
 		nc.Close()
 	} else if !errors.Is(err, errNoLinks) {

@@ -2,7 +2,9 @@ package proxy
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"net"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 	"clusternode/internal/netx/mux"
 	"clusternode/internal/netx/reactor"
 )
@@ -23,8 +26,9 @@ type linkKey struct {
 
 // link is a group's connection to another node. Each backend there is one of its channels.
 type link struct {
-	g   *Group
-	key linkKey
+	g               *Group
+	key             linkKey
+	token, replaces string // see handshake
 
 	opened chan struct{} // closed when the dial has set one of the next two fields
 	mux    *mux.Link
@@ -48,7 +52,7 @@ func (g *Group) linkTo(key linkKey) *link {
 	defer g.mu.Unlock()
 	l := g.links[key]
 	if l == nil {
-		l = &link{g: g, key: key, opened: make(chan struct{})}
+		l = &link{g: g, key: key, token: rand.Text(), replaces: cmp.Or(g.tokens[key], noToken), opened: make(chan struct{})}
 		l.broken, l.end = context.WithCancelCause(g.ctx)
 		g.links[key] = l
 		g.busy.Add(1)
@@ -81,9 +85,13 @@ func (l *link) run() {
 	g, p := l.g, l.g.p
 	defer g.busy.Add(-1)
 	defer l.end(nil)
-	nc, err := g.handshake(l.key)
+	nc, err := g.handshake(l.key, l.token, l.replaces)
 	var socket reactor.Pipe
 	if err == nil {
+		g.mu.Lock()
+		g.tokens[l.key] = l.token
+		g.mu.Unlock()
+		_ = netx.TCP(nc).SetLinger(0) // the kernel must not go on sending the requests of clients that have been closed
 		g.inTask(func() {
 			if socket, err = g.reactor.Attach(nc); err == nil {
 				l.start(socket)
@@ -172,6 +180,7 @@ func (l *link) watch() error {
 		case l.heard.Swap(false):
 			silent, doomed = 0, false
 		case doomed:
+			_ = g.tryLink(l.key, l.token) // if that fails, the next link replaces this one
 			return errSilent
 		case silent <= pingsPerTimeout:
 			l.mux.Ping()
@@ -182,13 +191,16 @@ func (l *link) watch() error {
 }
 
 func (g *Group) answers(key linkKey) bool {
-	err := g.tryLink(key)
+	err := g.tryLink(key, noToken)
 	_, refused := errors.AsType[*unusableError](err)
 	return err == nil || refused
 }
 
-// handshake returns a connection that the node has accepted as a link.
-func (g *Group) handshake(key linkKey) (net.Conn, error) {
+const noToken = "-"
+
+// handshake returns a connection that the node has accepted as a link. The node first breaks the link whose token is
+// replaces. It may not have seen that one end, and would still execute late requests and serve blocked clients there.
+func (g *Group) handshake(key linkKey, token, replaces string) (net.Conn, error) {
 	ctx, cancel := g.p.dialContext(g.ctx, key.node)
 	defer cancel()
 	nc, err := g.p.o.Host.Dial(ctx, key.addr, key.tls)
@@ -196,7 +208,7 @@ func (g *Group) handshake(key linkKey) (net.Conn, error) {
 		return nil, err
 	}
 	keep := context.AfterFunc(ctx, func() { nc.Close() })
-	_, _ = nc.Write(controlLink) // if that fails, the node may have said why
+	_, _ = nc.Write([]byte("@proxy link " + token + " " + replaces + "\r\n")) // if that fails, the node may have said why
 	reply, err := bufio.NewReader(nc).ReadSlice('\n')
 	switch text := errorText(reply); {
 	case !keep():

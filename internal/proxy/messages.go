@@ -164,10 +164,22 @@ func (s *session) relayDuring(b *backend, long bool) error {
 		t.flushed = true
 		s.invalidateAll()
 	}
+	if s.doing == Blocked && s.tracker.stale && s.missesBroadcasts() { // it cannot connect before its command returns
+		return &brokenError{"it is blocked, and does not track a primary"}
+	}
 	if !long && len(s.out.Buf) == before {
 		return nil
 	}
 	return s.flush()
+}
+
+// missesBroadcasts reports whether a BCAST client does not track one of the running primaries.
+func (s *session) missesBroadcasts() bool {
+	r := s.p.routes.Load().survey()
+	return s.tracker.broadcasts() && slices.ContainsFunc(r.primaries, func(node string) bool {
+		b := s.find(node)
+		return (b == nil || !b.tracks) && !r.view.Failed(node)
+	})
 }
 
 // obstructs reports whether a reply of b would have to wait for another backend, with messages behind it.

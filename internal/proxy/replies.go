@@ -160,7 +160,6 @@ func (s *session) readFrame(b *backend) (string, error) {
 
 // The control commands; see server/proxied.go.
 var (
-	controlLink   = []byte("@proxy link\r\n")
 	controlBegin  = []byte("@proxy begin\r\n")
 	controlResume = []byte("@proxy resume\r\n")
 	controlAsking = []byte("@proxy asking\r\n")

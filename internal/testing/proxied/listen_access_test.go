@@ -21,7 +21,7 @@ func (n *node) ownBackend() func(commands string) string {
 	require.NoError(t, err)
 	t.Cleanup(func() { nc.Close() })
 	require.NoError(t, nc.SetDeadline(time.Now().Add(time.Minute)))
-	_, err = io.WriteString(nc, "@proxy link\r\n")
+	_, err = io.WriteString(nc, "@proxy link ABCDEFGHIJKLMNOPQRSTUVWXYZ -\r\n")
 	buf := make([]byte, 4096)
 	for err == nil && buf[0] != '\n' {
 		_, err = nc.Read(buf[:1])

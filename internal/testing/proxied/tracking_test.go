@@ -175,3 +175,15 @@ func TestTrackingRedirect(t *testing.T) {
 	nodes[3].Crash()
 	target.receives(message + "(null $)]")
 }
+
+func TestBlockedBroadcastClientIsClosedWithoutAPrimary(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 3)
+	c := nodes[0].tracker("BCAST")
+	c.send("BLPOP c 0")
+	nodes[1].awaitInfo("blocked_clients", "1")
+	nodes[2].killLinks()
+	for reply := c.next(); reply != "closed"; reply = c.next() {
+		require.Contains(t, reply, "invalidate")
+	}
+}
