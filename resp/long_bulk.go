@@ -18,8 +18,8 @@ const (
 func appendLongBulk(buf, b []byte) []byte {
 	buf = append(strconv.AppendInt(append(buf, '$'), int64(len(b)), 10), '\r', '\n')
 	buf = slices.Grow(buf, len(b)+2)
-	for piece := range slices.Chunk(b, bulkPiece) {
-		buf = appendPiece(buf, piece)
+	for at := 0; at < len(b); at += bulkPiece { // an iterator would make every argument of Bulk escape
+		buf = appendPiece(buf, b[at:min(at+bulkPiece, len(b))])
 	}
 	return append(buf, '\r', '\n')
 }
