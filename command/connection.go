@@ -184,7 +184,7 @@ func hello(c *Ctx) {
 	w.BulkString("server")
 	w.BulkString("redis")
 	w.BulkString("version")
-	w.BulkString(RedisVersion)
+	w.BulkString(c.Env.Settings.ReportedVersion())
 	w.BulkString("proto")
 	w.Int(int64(w.Proto))
 	w.BulkString("id")

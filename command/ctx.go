@@ -79,6 +79,8 @@ type Settings struct {
 	// ValkeyPayloads makes DUMP and MIGRATE encode hash field TTLs as Valkey 9 does (rdb-version
 	// 80).
 	ValkeyPayloads atomic.Bool
+	// Version is reported-redis-version, or nil for RedisVersion.
+	Version atomic.Pointer[string]
 	// Zone is availability-zone, or nil if that is empty.
 	Zone atomic.Pointer[string]
 	// OwnInts stops OBJECT REFCOUNT from reporting integers as shared. It is set while LRU or LFU

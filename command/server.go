@@ -11,6 +11,14 @@ import (
 // and INFO report it: the last one under a BSD licence.
 const RedisVersion = "7.2.4"
 
+// ReportedVersion returns the Redis version that clients see.
+func (s *Settings) ReportedVersion() string {
+	if v := s.Version.Load(); v != nil {
+		return *v
+	}
+	return RedisVersion
+}
+
 // ServerSpecs are the commands about the node as a whole.
 var ServerSpecs = []*Spec{
 	{Name: "dbsize", Arity: 1, Flags: ReadOnly | Fast, Cats: CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:agg_sum"}, Handler: func(c *Ctx) { keys, _ := c.KS.Visible(c.C.DB); c.W.Int(int64(keys)) }},

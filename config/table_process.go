@@ -13,6 +13,8 @@ var processTable = []row{
 	text("logfile", "").fixed(),
 	choice("log-format", "text", "text", "json").fixed().
 		extension("The format of log lines."),
+	choice("reported-redis-version", Version, Version, "8.8.0").shared().
+		extension("The [Redis version that clients see](compatibility.md#the-reported-version) in HELLO and INFO."),
 	yesNo("syslog-enabled", false).fixed(),
 	text("syslog-ident", "redis").fixed(),
 	choice("syslog-facility", "local0",

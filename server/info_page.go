@@ -4,7 +4,6 @@ import (
 	"os"
 	"strconv"
 
-	"clusternode/config"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
@@ -36,7 +35,7 @@ var primaryLabels = []string{"master_host", "master_port"}
 // instance is one sample whose labels say what the node is.
 func (r *reading) instance(yield func(*metrics.Row)) {
 	yield(&metrics.Row{
-		Labels: []string{r.role(), config.Version, osproc.BuildID(), r.mode(), osproc.OSName(), r.s.cfg.String("maxmemory-policy"),
+		Labels: []string{r.role(), r.s.env.Settings.ReportedVersion(), osproc.BuildID(), r.mode(), osproc.OSName(), r.s.cfg.String("maxmemory-policy"),
 			strconv.Itoa(r.s.net.listeners.ServicePort()), r.s.start.runID, strconv.Itoa(os.Getpid()), Version},
 		Fields: []metrics.Field{{Name: "one", Value: metrics.Int(1)}},
 	})

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/config"
 	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
@@ -19,7 +18,7 @@ var processID = os.Getpid()
 
 // serverSection is INFO server.
 var serverSection = section{Title: "Server", Items: []item{
-	label("redis_version", func(*reading) string { return config.Version }),
+	label("redis_version", func(r *reading) string { return r.s.env.Settings.ReportedVersion() }),
 	label("server_name", func(*reading) string { return "clusternode" }),
 	label("clusternode_version", func(*reading) string { return Version }),
 	label("redis_git_sha1", func(*reading) string { short, _ := osproc.BuildRevision(); return short }),

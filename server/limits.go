@@ -97,6 +97,10 @@ func (s *Server) bindLimits(c *config.Config) {
 		s.env.Settings.ValkeyPayloads.Store(c.Int("rdb-version") == 80)
 		return nil
 	}, "rdbcompression", "rdb-version")
+	s.apply(func() error {
+		s.env.Settings.Version.Store(new(c.String("reported-redis-version")))
+		return nil
+	}, "reported-redis-version")
 	for name, limit := range s.env.Settings.Limits() {
 		s.apply(func() error { limit.Store(c.Int(name)); return nil }, name)
 	}
