@@ -17,15 +17,20 @@ import (
 func onLinks(t *testing.T, f func(t *testing.T, front, owner *testNode)) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		front, owner := startWithProxy(t, start, "--io-threads", "1"), startWithProxy(t, start)
-		owner.proxy = ""
-		require.Equal(t, "+OK", owner.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-		require.Equal(t, "+OK", front.admin("CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(owner.s.cfg.Int("port"))))
-		eventually(t, func() bool {
-			return !front.s.table.Load().Down() && owner.serves() && !owner.s.table.Load().Closed(1) && len(owner.s.bus.node.View().MemberIDs()) == 2
-		})
+		front, owner := startLinked(t, start)
 		f(t, front, owner)
 	})
+}
+
+func startLinked(t *testing.T, start func(...string) *testNode) (front, owner *testNode) {
+	front, owner = startWithProxy(t, start, "--io-threads", "1"), startWithProxy(t, start)
+	owner.proxy = ""
+	require.Equal(t, "+OK", owner.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	require.Equal(t, "+OK", front.admin("CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(owner.s.cfg.Int("port"))))
+	eventually(t, func() bool {
+		return !front.s.table.Load().Down() && owner.serves() && !owner.s.table.Load().Closed(1) && len(owner.s.bus.node.View().MemberIDs()) == 2
+	})
+	return front, owner
 }
 
 func (n *testNode) breakLink() {
