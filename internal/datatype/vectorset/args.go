@@ -16,6 +16,10 @@ func errDimension(got int, s *set) string {
 	return fmt.Sprintf("ERR Vector dimension mismatch - got %d but set has %d", got, s.dim)
 }
 
+func errInputDimension(got int, s *set) string {
+	return fmt.Sprintf("ERR Input dimension mismatch for projection - got %d but projection expects %d", got, s.inputDim)
+}
+
 func is(arg []byte, word string) bool {
 	return len(arg) == len(word) && bytes.EqualFold(arg, []byte(word))
 }

@@ -137,12 +137,52 @@ const prefetched = 192
 
 // explore returns up to ef near elements of a layer, nearest first. They are valid until the next search.
 func (r *searcher) explore(start match, layer, ef int) []match {
-	r.best, r.open = r.best[:0], append(r.open[:0], ^start)
-	visited, size := r.visited, r.recordSize()
-	visited[start.element()/64] |= 1 << (start.element() % 64)
-	trail := append(r.trail[:0], start.element())
+	r.best, r.open, r.trail = r.best[:0], r.open[:0], r.trail[:0]
+	r.expand(layer, ef, r.startAt(start, ef))
+	skippedCopies := len(r.copies) > 0 && len(r.trail) > len(r.best)
+	if len(r.best) < ef && skippedCopies {
+		r.expand(layer, ef, r.leaveCopies(layer, ef))
+	}
+	for _, e := range r.trail {
+		r.visited[e/64] = 0
+	}
+	clear(r.copies)
+	slices.Sort(r.best)
+	return r.best
+}
+
+// startAt adds a starting point, and returns the bound as keep does.
+func (r *searcher) startAt(m match, ef int) match {
+	r.visited[m.element()/64] |= 1 << (m.element() % 64)
+	r.trail = append(r.trail, m.element())
+	r.open.push(^m)
+	return r.keep(m, ef)
+}
+
+// leaveCopies adds starting points from all over a layer, for a search that has ended among copies of one vector.
+// Those may be linked only to each other for many steps, and their equal distances show no way out.
+func (r *searcher) leaveCopies(layer, ef int) (bound match) {
+	lists := &r.base
+	if layer > 0 {
+		lists = &r.upper
+	}
+	bound = noMatch
+	for i := 0; i < lists.Len() && bound == noMatch; i += lists.Len()/ef + 1 {
+		l := (*links)(lists.At(uint32(i)))
+		if r.level(l.owner) < layer || r.visited[l.owner/64]>>(l.owner%64)&1 != 0 {
+			continue
+		}
+		if m := r.measure(l.owner); r.copies[m.distance()] == 0 {
+			bound = r.startAt(m, ef)
+		}
+	}
+	return bound
+}
+
+// expand visits the neighbors of the open matches, nearest first, until none is within the bound.
+func (r *searcher) expand(layer, ef int, bound match) {
+	visited, size, trail := r.visited, r.recordSize(), r.trail
 	r.pending = slices.Grow(r.pending[:0], r.capacity(0))
-	bound := r.keep(start, ef)
 	for ; len(r.open) > 0 && r.effort > 0; r.effort-- {
 		current := ^r.open.pop()
 		if current > bound {
@@ -176,13 +216,7 @@ func (r *searcher) explore(start match, layer, ef int) []match {
 			}
 		}
 	}
-	for _, e := range trail {
-		visited[e/64] = 0
-	}
 	r.trail = trail
-	clear(r.copies)
-	slices.Sort(r.best)
-	return r.best
 }
 
 // admitsTie reports whether a neighbor at the distance of the current element is worth a place among the

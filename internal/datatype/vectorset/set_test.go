@@ -201,6 +201,30 @@ func TestRecallSurvivesRemovalsAndDuplicates(t *testing.T) {
 	}
 }
 
+// After removals, a search can start far inside a region of copies. Here that is a chain.
+func TestSearchLeavesCopies(t *testing.T) {
+	const copies, size = 200, 400
+	for _, copied := range [][]float32{{0, 0}, {1, -1}} {
+		s, _ := newSet(t, parameters{dim: 2, m: defaultM}, 0)
+		for i := range size {
+			x := slices.Clone(copied)
+			if i >= copies {
+				x = []float32{100, float32(i - copies)}
+			}
+			e, err := s.appendElement(fmt.Append(nil, i), nil, s.quantize(x), 0)
+			require.NoError(t, err)
+			if i > 0 {
+				require.NoError(t, s.join(e-1, e, 0))
+			}
+		}
+		for e := element(copies); e < size; e++ {
+			r := s.newSearcher(s.vectors.At(e))
+			require.Equal(t, e, r.nearest(1, 20)[0].element())
+			r.release()
+		}
+	}
+}
+
 func TestSearchFindsElementsWithoutLinks(t *testing.T) {
 	s, _ := newSet(t, parameters{dim: 2, m: defaultM}, 0)
 	for i := range 200 {

@@ -102,6 +102,8 @@ func (s *set) cutTarget(args [][]byte) (v vector, rest [][]byte, problem string)
 		return nil, nil, errVector
 	case len(x) == int(s.inputDim):
 		x = project(s.matrix(), x)
+	case len(x) != int(s.dim) && s.inputDim > 0:
+		return nil, nil, errInputDimension(len(x), s)
 	case len(x) != int(s.dim):
 		return nil, nil, errDimension(len(x), s)
 	}

@@ -77,7 +77,7 @@ func (a *addition) mismatch(s *set) string {
 	case a.dim != s.dim || (a.inputDim > 0) != (s.inputDim > 0):
 		return errDimension(a.vector.dim, s)
 	case a.inputDim != s.inputDim:
-		return fmt.Sprintf("ERR Input dimension mismatch for projection - got %d but projection expects %d", a.inputDim, s.inputDim)
+		return errInputDimension(int(a.inputDim), s)
 	}
 	return ""
 }
