@@ -32,7 +32,7 @@ func raiseOn(L *lua.State, err error) {
 }
 
 // errorText returns the error reply for an error that nothing caught.
-func errorText(e *lua.Error) string {
+func (v *vm) errorText(e *lua.Error) string {
 	switch {
 	case errors.Is(e.Abort, lua.ErrMemoryLimit):
 		return MemoryError().Error()
@@ -41,7 +41,16 @@ func errorText(e *lua.Error) string {
 	case e.Value.Table() == nil:
 		return "ERR " + untilNUL(e.Value.String())
 	}
-	if text, ok := e.Value.Table().Get(keyErr).ToString(); ok {
+	// The field may come from an __index function, which runs under the script's limits.
+	var field lua.Value
+	failure := v.rt.Run(func(L *lua.State) {
+		L.Push(e.Value)
+		field = L.Index(e.Value, keyErr)
+	})
+	if failure != nil && failure.Abort != nil {
+		return v.errorText(failure)
+	}
+	if text, ok := field.ToString(); ok {
 		return untilNUL(text)
 	}
 	return "ERR unknown error"

@@ -72,8 +72,9 @@ func LoadLibrary(code []byte, timeout time.Duration, log func(level int, message
 		L.Call(0, 0)
 		L.EnforceLimit(0)
 	})
-	if v.release(); failure != nil {
-		return nil, replyError("ERR Error registering functions: " + errorText(failure))
+	defer v.release()
+	if failure != nil {
+		return nil, replyError("ERR Error registering functions: " + v.errorText(failure))
 	}
 	if len(library.Functions) == 0 {
 		return nil, replyError("ERR No functions registered")

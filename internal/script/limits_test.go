@@ -197,10 +197,29 @@ func TestScriptNearItsLimitMakesProgress(t *testing.T) {
 	h := &fakeHost{poll: func() error { polls++; return nil }}
 	assert.Equal(t, ":1\r\n", evalOn(h, 2, `
 		local t
-		repeat for i = 1, 500 do t = {t} end until collectgarbage('count') > 3900
+		repeat for i = 1, 500 do t = {t} end collectgarbage() until collectgarbage('count') > 3900
 		for i = 1, 1e5 do local garbage = {} end
 		return 1`))
 	assert.Less(t, polls, 2000)
+}
+
+// Polls count the work. Without shortcuts, each of these scripts would take thousands.
+func TestRepeatedOperationsAreCheap(t *testing.T) {
+	for _, body := range []string{
+		`local t = {} for i = 1, 1e4 do t[i] = {} collectgarbage('count') gcinfo() end return gcinfo() > 500`,
+		`local a, b = ('x'):rep(1e5), ('x'):rep(1e5) for i = 1, 1e4 do assert(a == b) end return 1`,
+	} {
+		assert.Equal(t, ":1\r\n", evalOn(killedAfter(200), 2, body), body)
+	}
+}
+
+func TestIndexOfAnErrorTableMayFail(t *testing.T) {
+	run := func(index string) string {
+		return evalOn(killedAfter(5), 2, `error(setmetatable({}, {__index = function(t) `+index+` end}))`)
+	}
+	assert.Contains(t, run(`error(t)`), "-ERR unknown error")
+	killed, _, _ := strings.Cut(evalOn(killedAfter(5), 2, `while true do end`), " script:")
+	assert.Contains(t, run(`while true do end`), killed)
 }
 
 func FuzzScript(f *testing.F) {

@@ -101,7 +101,7 @@ func (v *vm) execute(name string, w *resp.Writer, prepare func(L *lua.State)) {
 	if failure == nil {
 		return
 	}
-	text := errorText(failure) + " script: " + name
+	text := v.errorText(failure) + " script: " + name
 	if failure.Source != "" {
 		text += fmt.Sprintf(", on %s:%d.", failure.Source, failure.Line)
 	}

@@ -17,12 +17,15 @@ type Memory struct {
 
 	spent    int // Limit minus the credit that the last call left
 	measured atomic.Int64
+	// live is the result of the latest measurement, or 0 if that is obsolete. The charges since then are liveCredit
+	// minus the current credit.
+	live, liveCredit int
 }
 
 func (m *Memory) credit() int { return m.Limit - m.spent }
 
 // Reset records that the script holds no data.
-func (m *Memory) Reset() { m.spent = 0 }
+func (m *Memory) Reset() { m.spent, m.live = 0, 0 }
 
 // Measured returns the result of the latest measurement. Any goroutine may call it.
 func (m *Memory) Measured() int64 { return m.measured.Load() }
@@ -74,7 +77,21 @@ func (L *State) EnforceLimit(pending int) {
 	// Little data is cheap to measure, and measuring frees what stale slots of the stack refer to. Near the limit, the
 	// script must still get more work done than the measurements take.
 	rt.credit = min(limit/16+16*used, max(limit-used, limit/4))
+	rt.Memory.liveCredit = rt.credit + pending
 }
+
+// Usage estimates the bytes of the script's data in amortized constant time. As in Lua, that includes recent garbage: it
+// measures again only when the allocations since the last measurement exceed a quarter of its result.
+func (L *State) Usage() int {
+	m := L.rt.Memory
+	if charged := m.liveCredit - L.rt.credit; m.live > 0 && charged <= m.live/4 {
+		return m.live + charged
+	}
+	return L.Measure()
+}
+
+// ForgetGarbage makes the next call of Usage count only reachable data.
+func (L *State) ForgetGarbage() { L.rt.Memory.live = 0 }
 
 // marks numbers the measurements of the process, because data moves between runtimes.
 var marks atomic.Uint32
@@ -82,6 +99,7 @@ var marks atomic.Uint32
 // Measure estimates the bytes that the script can reach.
 func (L *State) Measure() int {
 	rt := L.rt
+	rt.compared = comparison{} // It would keep strings alive without being counted.
 	w := heapWalk{L: L, bytes: rt.held, shared: map[unsafe.Pointer]int{}}
 	for w.mark == 0 { // 0 is the mark of a new object
 		w.mark = marks.Add(1)
@@ -94,6 +112,7 @@ func (L *State) Measure() int {
 		w.visit(object)
 	}
 	rt.Memory.measured.Store(int64(w.bytes))
+	rt.Memory.live, rt.Memory.liveCredit = w.bytes, rt.credit
 	return w.bytes
 }
 

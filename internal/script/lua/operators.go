@@ -2,6 +2,7 @@ package lua
 
 import (
 	"math"
+	"unsafe"
 
 	"clusternode/internal/script/luanum"
 )
@@ -182,7 +183,10 @@ func (L *State) sharedMetamethod(a, b, event Value) Value {
 }
 
 func (L *State) equal(a, b Value) bool {
-	if L.WorkOn(a); RawEqual(a, b) {
+	if a.isString() && b.isString() {
+		return L.equalStrings(a, b)
+	}
+	if RawEqual(a, b) {
 		return true
 	}
 	if !a.isTable() || !b.isTable() {
@@ -190,6 +194,30 @@ func (L *State) equal(a, b Value) bool {
 	}
 	method := L.sharedMetamethod(a, b, eventEqual)
 	return !method.IsNil() && L.callMetamethod(method, a, b).IsTrue()
+}
+
+// comparison is the result of comparing two strings of one length. Its pointers keep their addresses from being reused.
+type comparison struct {
+	a, b   unsafe.Pointer
+	length int
+	equal  bool
+}
+
+// minRemembered is the length from which a comparison is remembered.
+const minRemembered = 256
+
+// equalStrings compares two strings. They are not interned, so it remembers the last result for long ones, which a loop
+// may compare again and again.
+func (L *State) equalStrings(a, b Value) bool {
+	if a.length() < minRemembered || a.length() != b.length() {
+		return a.text() == b.text()
+	}
+	last := &L.rt.compared
+	if last.a != a.p || last.b != b.p || last.length != a.length() {
+		L.WorkOn(a)
+		*last = comparison{a.p, b.p, a.length(), a.text() == b.text()}
+	}
+	return last.equal
 }
 
 // Less returns a < b.

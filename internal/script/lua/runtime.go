@@ -32,6 +32,8 @@ type Runtime struct {
 	nesting int // see maxNesting
 	text    []byte
 	scratch []byte
+
+	compared comparison // see State.equalStrings
 }
 
 // SetStringMeta sets the metatable of all strings, which must be frozen.
@@ -50,6 +52,7 @@ func (rt *Runtime) Run(f func(L *State)) *Error {
 	rt.budget, rt.checked, rt.credit, rt.held, rt.nesting = pollInterval, pollInterval, rt.Memory.credit(), 0, 0
 	failure := L.catch(func() { f(L) })
 	rt.Memory.spent = rt.Memory.Limit - rt.credit
+	rt.compared = comparison{}
 	L.closeUpvalues(0)
 	L.base, L.top, L.depth = 0, 0, 0
 	if len(L.stack) > 1<<14 || cap(L.frames) > 1<<11 {

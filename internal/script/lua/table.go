@@ -21,7 +21,7 @@ type Table struct {
 	frozen bool
 }
 
-// node is an entry of a table. Its key is normalized: a string has its hash, and 0 has no sign.
+// node is an entry of a table. Its key is normalized: a string has its hash.
 type node struct{ key, value Value }
 
 // maxUnindexed is the number of nodes up to which a linear search is faster than an index.
@@ -50,10 +50,7 @@ func (t *Table) CheckWritable(L *State) {
 }
 
 func normalize(key Value) Value {
-	switch {
-	case key.isNumber() && key.float() == 0:
-		return Number(0)
-	case key.isString():
+	if key.isString() {
 		return key.hashed()
 	}
 	return key
@@ -76,19 +73,25 @@ func (n *node) has(key Value) bool {
 
 // find returns the position of a normalized key in nodes, or -1.
 func (t *Table) find(key Value) int {
-	if t.index == nil {
-		for i := range t.nodes {
-			if n := &t.nodes[i]; n.key.n == key.n && n.has(key) {
-				return i
+	for flipped := false; ; flipped = true {
+		if t.index == nil {
+			for i := range t.nodes {
+				if n := &t.nodes[i]; n.key.n == key.n && n.has(key) {
+					return i
+				}
+			}
+		} else {
+			mask := uint32(len(t.index) - 1)
+			for h := hash(key); t.index[h&mask] != 0; h++ {
+				if i := int(t.index[h&mask]) - 1; t.nodes[i].key.n == key.n && t.nodes[i].has(key) {
+					return i
+				}
 			}
 		}
-		return -1
-	}
-	for h := hash(key); ; h++ {
-		i := int(t.index[h&uint32(len(t.index)-1)]) - 1
-		if i < 0 || t.nodes[i].key.n == key.n && t.nodes[i].has(key) {
-			return i
+		if flipped || !key.isNumber() || key.float() != 0 {
+			return -1
 		}
+		key = Number(-key.float()) // 0 and -0 are one key, which keeps the sign that it was added with
 	}
 }
 

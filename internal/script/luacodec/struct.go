@@ -74,6 +74,7 @@ func (c codec) unpackStruct() int {
 		lualib.ArgError(L, 3, "offset must be 1 or greater")
 	}
 	if f.rest != "" && (offset < 0 || offset > len(data)) {
+		f.next() // As in Redis, an invalid first field is reported before the offset.
 		lualib.ArgError(L, 2, "data string too short")
 	}
 	L.SetTop(0) // From here on, the stack holds only results.

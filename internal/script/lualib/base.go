@@ -16,7 +16,7 @@ func baseFunctions() []lua.Field {
 	return []lua.Field{
 		Function("assert", baseAssert),
 		Function("collectgarbage", baseCollectGarbage),
-		Function("gcinfo", func(L *lua.State) int { return L.Return(lua.Int(L.Measure() / 1024)) }),
+		Function("gcinfo", func(L *lua.State) int { return L.Return(lua.Int(L.Usage() / 1024)) }),
 		Function("getmetatable", baseGetMetatable),
 		Function("ipairs", iterator(lua.Iterator(nextElement, lua.Sequence), lua.Int(0))),
 		{Name: "next", Value: lua.Iterator(baseNext, lua.AllEntries)},
@@ -42,17 +42,19 @@ func baseAssert(L *lua.State) int {
 	return L.Top()
 }
 
-// baseCollectGarbage can report memory use. Its other options have no effect,
+// baseCollectGarbage can report memory use. Its other options free nothing,
 // because a script must not control the collector of the whole process.
 func baseCollectGarbage(L *lua.State) int {
 	switch option := OptString(L, 1, "collect"); option {
 	case "count":
-		return L.Return(lua.Number(float64(L.Measure()) / 1024))
+		return L.Return(lua.Number(float64(L.Usage()) / 1024))
 	case "step":
 		return L.Return(lua.True)
 	case "setpause", "setstepmul":
 		return L.Return(lua.Int(200)) // Lua's default for both
-	case "collect", "stop", "restart":
+	case "collect":
+		L.ForgetGarbage()
+	case "stop", "restart":
 	default:
 		ArgError(L, 1, "invalid option '"+option+"'")
 	}
