@@ -87,7 +87,12 @@ func swapDB(c *Ctx) {
 
 // clock replies seconds and microseconds of the wall clock.
 func clock(c *Ctx) {
-	now := time.Now()
+	var now time.Time
+	if owner, ok := c.Owner.(interface{ FrozenTime() time.Time }); ok && c.C.Has(ClientInExec) {
+		now = owner.FrozenTime()
+	} else {
+		now = time.Now()
+	}
 	c.W.Array(2)
 	c.W.BulkInt(now.Unix())
 	c.W.BulkInt(int64(now.Nanosecond() / 1000))

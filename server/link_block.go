@@ -71,7 +71,7 @@ func (a *applier) runBlock(multi *command.Spec, end int) error {
 		return replica.ErrHalted
 	}
 	began := w.tick()
-	c.Flags |= command.ClientInExec
+	w.enterExec(&c.Client)
 	for i := range cmds {
 		w.w.Buf, w.mark = w.w.Buf[:0], 0
 		c.lastCmd = cmds[i].spec

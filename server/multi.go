@@ -170,7 +170,7 @@ func (w *worker) exec(c *conn) {
 	} else if w.s.changesCluster(cmds) {
 		defer w.s.env.Cluster.Hold()()
 	}
-	c.Flags |= command.ClientInExec
+	w.enterExec(&c.Client)
 	w.execSetsReplyMode = slices.ContainsFunc(cmds, isClientReply)
 	w.w.Array(len(cmds))
 	for i, db := 0, c.DB; i < len(cmds); i++ {

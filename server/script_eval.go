@@ -138,7 +138,8 @@ func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 			x.Keys[0].Part.WarmTable(x.Keys[0].Hash)
 		}
 	}
-	c.Flags |= command.ClientInExec | command.ClientInScript
+	w.enterExec(c)
+	c.Flags |= command.ClientInScript
 	effects := x.Effects.Size()
 
 	p.Run(r, args[3:3+numKeys], args[3+numKeys:], &w.w)

@@ -2,6 +2,7 @@ package server
 
 import (
 	"math/rand/v2"
+	"time"
 
 	"clusternode/arena"
 	"clusternode/command"
@@ -123,6 +124,7 @@ type workerScripts struct {
 	unit       scriptUnit
 	run        scriptRun
 	locks      locks.Set // held by unit
+	time       time.Time // see FrozenTime; zero until the script or transaction asks
 }
 
 func (s *Server) newWorker(name string, l *loop) *worker {
@@ -148,6 +150,22 @@ func (w *worker) tick() int64 {
 // unixMillis returns the wall-clock time of the last tick.
 func (w *worker) unixMillis() int64 {
 	return w.s.clock.UnixMillis(w.last)
+}
+
+// FrozenTime is the reply of TIME in a script or transaction. As in Redis, it does not advance there.
+func (w *worker) FrozenTime() time.Time {
+	if w.scripts.time.IsZero() {
+		w.scripts.time = time.Now()
+	}
+	return w.scripts.time
+}
+
+// enterExec marks a client as running a transaction or a script, which may be part of a transaction.
+func (w *worker) enterExec(c *command.Client) {
+	if !c.Has(command.ClientInExec) {
+		w.scripts.time = time.Time{}
+	}
+	c.Flags |= command.ClientInExec
 }
 
 // countError counts an error reply. If the command came from the primary or the AOF, it also reports the failure.
