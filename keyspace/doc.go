@@ -113,8 +113,9 @@
 //     progress.
 //   - SCAN and RANDOMKEY: scan.go for a partition, walk.go for a database.
 //   - WATCH: watch.go. Clients that are blocked on keys: queue.go.
-//   - Eviction: evict.go for the policies, evict_sweep.go for sampling and scoring, evict_random.go
-//     for the random policies, and access.go for the LRU and LFU data.
+//   - Eviction: evict.go for the policies, evict_sample.go and evict_sweep.go for sampling,
+//     evict_best.go for scoring, evict_random.go for the random policies, and access.go for the LRU
+//     and LFU data.
 //   - Housekeeping: housekeeping.go schedules expire.go, fields.go (hash field TTLs), evacuate.go
 //     and collect.go. rest.go slows it down on an idle node.
 //   - Snapshots: snapshot_save.go first, then snapshot.go, snapshot_walk.go, snapshot_queue.go,

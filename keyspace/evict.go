@@ -13,12 +13,10 @@ import (
 //
 // LRU, LFU and TTL are approximated as in Redis: a few keys are looked at, the
 // best victims seen lately are kept in a pool, and the best of those goes. There
-// are two differences. Keys are not drawn at random; a sweep goes round all
-// tables in the order of the hashes, so that every key is looked at equally often
-// whatever slot and database it is in, without a look at how keys are spread. And
-// a victim is judged once more before it goes: one that was used since it came
-// into the pool goes back into it (evict_sweep.go). The policies that want a
-// random key draw slots by their number of keys (evict_random.go).
+// are two differences. Keys are not drawn at random, but by a sweep of each database
+// (evict_sample.go, evict_sweep.go). And a candidate is scored again before it is
+// evicted, so one that was used meanwhile stays (evict_best.go). The random
+// policies draw slots by their number of keys (evict_random.go).
 
 // Policy says which keys are evicted: maxmemory-policy.
 type Policy uint8
@@ -90,14 +88,12 @@ type Evictor struct {
 	// contended is a slot whose lock was not to be had in this attempt, -1: none.
 	contended int
 
-	pool    pool
-	at      sweepPoint
-	barren  bool // the sweep found no key since it last began anew
-	missed  bool // since then it passed over a locked slot
-	empty   bool // from one beginning to the next there was no key
-	seconds int64
-	warmed  uint64        // of what was read ahead, so that it is read
-	weights []slotWeights // by database, for random victims
+	pool     pool
+	sampler  sampler
+	deferred int // see lockPatience
+	seconds  int64
+	warmed   uint64        // of what was read ahead, so that it is read
+	weights  []slotWeights // by database, for random victims
 
 	dead deadTrees // what the last victim left to be freed; counted as pending
 }
@@ -105,10 +101,7 @@ type Evictor struct {
 // NewEvictor makes an evictor. told is called for every key just before it is
 // removed, under its slot's lock.
 func (ks *Keyspace) NewEvictor(r *rand.Rand, told func(db int, s slots.Slot, p *Part, hash uint64, key []byte)) *Evictor {
-	v := &Evictor{ks: ks, rand: r, told: told}
-	v.at.db = r.IntN(len(ks.dbs))
-	v.at.slot = r.IntN(slots.Count) // several evictors share the work
-	return v
+	return &Evictor{ks: ks, rand: r, told: told}
 }
 
 // Evict removes one key, if it finds one. alone: the world is stopped. now is the
@@ -116,6 +109,7 @@ func (ks *Keyspace) NewEvictor(r *rand.Rand, told func(db int, s slots.Slot, p *
 func (v *Evictor) Evict(rules *EvictRules, now int64, alone bool) EvictResult {
 	if v.rules.Policy != rules.Policy {
 		v.pool.n, v.weights = 0, nil
+		v.sampler = sampler{}
 	}
 	v.rules, v.alone, v.seconds, v.contended = *rules, alone, now/1000, -1
 	if rules.Policy == NoEviction {
@@ -154,7 +148,7 @@ func (v *Evictor) lock(s slots.Slot) bool {
 	if v.alone || v.ks.TryLock(s) {
 		return true
 	}
-	v.contended, v.missed = int(s), true
+	v.contended = int(s)
 	return false
 }
 
@@ -170,6 +164,17 @@ func (v *Evictor) members(d *database) *slotBits {
 		return &d.volatile
 	}
 	return &d.nonEmpty
+}
+
+// countIn is the number of keys that the policy may evict from a slot that is among the members.
+func (v *Evictor) countIn(d *database, slot int) int {
+	switch {
+	case v.ks.hides(slot):
+		return 0
+	case v.rules.Policy.volatile():
+		return d.part(slots.Slot(slot)).Expires()
+	}
+	return d.part(slots.Slot(slot)).Len()
 }
 
 // may are the places of a bucket in which the policy may find keys. Those with a

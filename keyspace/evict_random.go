@@ -123,11 +123,7 @@ func (v *Evictor) weigh(w *slotWeights, d *database) {
 	sum := uint64(0)
 	set := v.members(d)
 	for i := set.next(0); i < slots.Count; i = set.next(i + 1) {
-		n := d.part(slots.Slot(i)).Len()
-		if v.rules.Policy.volatile() {
-			n = d.part(slots.Slot(i)).Expires()
-		}
-		if n > 0 && !v.ks.hides(i) {
+		if n := v.countIn(d, i); n > 0 {
 			sum += uint64(n)
 			w.list, w.sums = append(w.list, slots.Slot(i)), append(w.sums, sum)
 		}

@@ -1,0 +1,97 @@
+package keyspace
+
+import (
+	"slices"
+	"sort"
+
+	"clusternode/slots"
+)
+
+const (
+	// sampledDBs is the most databases that one attempt samples. Redis samples all of them, which is
+	// slow if there are hundreds.
+	sampledDBs = 4
+	// countsLast is about the number of attempts for which the databases' key counts are reused.
+	countsLast = 64
+)
+
+// sampler chooses the databases that an attempt samples.
+type sampler struct {
+	dbs        []countedDB // those with evictable keys, in ascending order
+	left       int         // attempts until they are counted again
+	turn       int         // index in dbs
+	lastVictim int         // its database
+	sweeps     map[int]*sweep
+}
+
+type countedDB struct {
+	index int
+	keys  int
+	sum   int // of keys, up to and including this database
+	sweep *sweep
+}
+
+// sample offers some keys to the pool. It returns false if the policy may evict no key.
+//
+// It samples a database that is drawn by its number of keys, that of the last victim, and others in
+// turn. A database of unused keys is thus found whatever its size, and sampled while it has victims.
+func (v *Evictor) sample() bool {
+	s := &v.sampler
+	if s.left--; s.left < 0 {
+		v.countDBs()
+	}
+	n := len(s.dbs)
+	if n == 0 {
+		return false
+	}
+	chosen := make([]int, 1, sampledDBs)
+	if n > 1 {
+		// The drawn one is first, because the first sample is evicted if all scores are equal.
+		rank := v.rand.IntN(s.dbs[n-1].sum)
+		chosen[0] = sort.Search(n, func(i int) bool { return s.dbs[i].sum > rank })
+		next := sort.Search(n-1, func(i int) bool { return s.dbs[i].index >= s.lastVictim })
+		for len(chosen) < min(n, sampledDBs) {
+			for slices.Contains(chosen, next) {
+				s.turn = (s.turn + 1) % n
+				next = s.turn
+			}
+			chosen = append(chosen, next)
+		}
+	}
+	for _, i := range chosen {
+		db := &s.dbs[i]
+		if d := v.ks.dbs[db.index].Load(); d != nil {
+			v.sampleDB(db.sweep, d, db.keys)
+		}
+	}
+	return true
+}
+
+// countDBs lists the databases that have evictable keys.
+func (v *Evictor) countDBs() {
+	s := &v.sampler
+	if s.sweeps == nil {
+		s.sweeps = map[int]*sweep{}
+	}
+	s.dbs = s.dbs[:0]
+	sum := 0
+	for i := range v.ks.dbs {
+		if v.ks.dbs[i].Load() == nil {
+			continue
+		}
+		keys, expires := v.ks.Visible(i)
+		if v.rules.Policy.volatile() {
+			keys = expires
+		}
+		if keys <= 0 {
+			continue
+		}
+		if s.sweeps[i] == nil {
+			// Evictors start at different keys, so that they share the work.
+			s.sweeps[i] = &sweep{cursors: []sweepPoint{{slot: v.rand.IntN(slots.Count)}}}
+		}
+		sum += keys
+		s.dbs = append(s.dbs, countedDB{i, keys, sum, s.sweeps[i]})
+	}
+	s.left = min(countsLast+len(s.dbs), sum/16)
+}
