@@ -111,6 +111,15 @@ func (v view) findHash(a *arena.Arena, hash uint64) (Entry, place) {
 	}
 }
 
+// An LFU score consists of the key's counter, the minute of its last access, and the mean counter of
+// its database, which consider adds.
+const (
+	counterShift = 48
+	minuteShift  = 12
+	heatSteps    = 8   // the mean's resolution, per unit of the counter
+	heatSamples  = 256 // the length of its moving average
+)
+
 // score says how bad a victim the entry is.
 func (v *Evictor) score(e Entry) int64 {
 	switch {
@@ -121,14 +130,21 @@ func (v *Evictor) score(e Entry) int64 {
 		lru := e.LRU()
 		counter := int64(LFUCounter(lru, uint32(minutes), v.rules.LFUDecay))
 		// Of equally frequent ones, the one that was not used for longer.
-		return counter<<40 | (minutes - (minutes-int64(lru>>8))&0xffff)
+		return counter<<counterShift | max(minutes-(minutes-int64(lru>>8))&0xffff, 0)<<minuteShift
 	}
 	return v.seconds - int64(LRUIdle(e.LRU(), uint32(v.seconds)&lruMask))
 }
 
 // consider puts a key into the pool if it is good enough.
-func (v *Evictor) consider(p *Part, e Entry) {
-	if score := v.score(e); v.pool.wants(score) {
+func (v *Evictor) consider(w *sweep, p *Part, e Entry) {
+	score := v.score(e)
+	if v.rules.Policy.LFU() && len(v.sampler.dbs) > 1 {
+		// Many keys have the same counter and minute. Those of a database whose keys are rarely
+		// read are the least likely to be read again.
+		w.heat += score>>counterShift - w.heat/heatSamples
+		score |= w.heat * heatSteps / heatSamples
+	}
+	if v.pool.wants(score) {
 		v.pool.put(candidate{score: score, hash: hashKey(e.Key()), db: int32(p.db.index), slot: int32(p.slot)})
 	}
 }

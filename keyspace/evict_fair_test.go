@@ -67,3 +67,18 @@ func TestBestVictimIsLocked(t *testing.T) {
 		require.Contains(t, c.evict(1)[0], "{cold}")
 	}
 }
+
+// Of keys with equal LFU counters, those of the database that is read less are evicted first.
+func TestLFUTiesSpareTheBusierDatabase(t *testing.T) {
+	c := newCache(t, AllKeysLFU)
+	for i := range 1000 {
+		c.put(0, fmt.Sprint("read", i), 0)
+		c.get(fmt.Sprint("read", i))
+		c.put(0, fmt.Sprint("new", i), 0)
+		c.put(1, fmt.Sprint("cold", i), 0)
+	}
+	c.evict(200) // The means settle.
+	for _, key := range c.evict(300) {
+		require.Contains(t, key, "cold")
+	}
+}

@@ -88,7 +88,7 @@ func (v *Evictor) countDBs() {
 		}
 		if s.sweeps[i] == nil {
 			// Evictors start at different keys, so that they share the work.
-			s.sweeps[i] = &sweep{cursors: []sweepPoint{{slot: v.rand.IntN(slots.Count)}}}
+			s.sweeps[i] = &sweep{cursors: []sweepPoint{{slot: v.rand.IntN(slots.Count)}}, heat: lfuInit * heatSamples}
 		}
 		sum += keys
 		s.dbs = append(s.dbs, countedDB{i, keys, sum, s.sweeps[i]})

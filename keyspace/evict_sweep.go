@@ -30,8 +30,9 @@ type sweep struct {
 	// spare takes the turns of cursors that are in a locked slot. If those skipped the slot, they
 	// would all end up at the same key.
 	spare sweepPoint
-	keys  int // evictable keys when the cursors were spaced
-	left  int // samples until they are spaced again
+	keys  int   // evictable keys when the cursors were spaced
+	left  int   // samples until they are spaced again
+	heat  int64 // the mean LFU counter of recent samples, times heatSamples
 }
 
 // sweepPoint is a slot, a hash prefix that selects a bucket, and a place in that bucket.
@@ -52,7 +53,7 @@ func (v *Evictor) sampleDB(w *sweep, d *database, keys int) {
 	for n := min(v.rules.Samples, keys); n > 0 && buckets > 0; n-- {
 		w.left--
 		w.turn = (w.turn + cursorStride) % len(w.cursors)
-		if !v.sampleAt(&w.cursors[w.turn], d, &buckets) && !v.sampleAt(&w.spare, d, &buckets) {
+		if !v.sampleAt(w, &w.cursors[w.turn], d, &buckets) && !v.sampleAt(w, &w.spare, d, &buckets) {
 			w.spare = sweepPoint{slot: w.spare.slot + 1}
 		}
 	}
@@ -84,7 +85,7 @@ func (v *Evictor) spaceCursors(w *sweep, d *database, keys int) {
 
 // sampleAt advances a cursor until it has sampled one key or used up the buckets. It returns false if
 // it stopped at a locked slot.
-func (v *Evictor) sampleAt(at *sweepPoint, d *database, buckets *int) bool {
+func (v *Evictor) sampleAt(w *sweep, at *sweepPoint, d *database, buckets *int) bool {
 	members := v.members(d)
 	for found := false; !found && *buckets > 0; *buckets-- {
 		i := members.next(at.slot)
@@ -103,7 +104,7 @@ func (v *Evictor) sampleAt(at *sweepPoint, d *database, buckets *int) bool {
 		if !v.lock(slots.Slot(i)) {
 			return false
 		}
-		found = v.samplePart(at, d.part(slots.Slot(i)), buckets)
+		found = v.samplePart(w, at, d.part(slots.Slot(i)), buckets)
 		v.unlock(slots.Slot(i))
 		if at.prefix >= prefixEnd {
 			*at = sweepPoint{slot: i + 1}
@@ -113,7 +114,7 @@ func (v *Evictor) sampleAt(at *sweepPoint, d *database, buckets *int) bool {
 }
 
 // samplePart is sampleAt within a locked partition. It reports whether it sampled a key.
-func (v *Evictor) samplePart(at *sweepPoint, p *Part, buckets *int) (found bool) {
+func (v *Evictor) samplePart(w *sweep, at *sweepPoint, p *Part, buckets *int) (found bool) {
 	if p.base == nil {
 		at.prefix = prefixEnd
 	}
@@ -129,7 +130,7 @@ func (v *Evictor) samplePart(at *sweepPoint, p *Part, buckets *int) (found bool)
 			at.place = bits.TrailingZeros32(m) + 1
 			if e := (Entry{p.arena.At(b.refs[at.place-1])}); v.allows(e) {
 				found = true
-				v.consider(p, e)
+				v.consider(w, p, e)
 			}
 		}
 		if m == 0 {
