@@ -168,6 +168,7 @@ func (c *config) evictingRates(pipeline int) error {
 		c.report.add(Row{Section: section, Case: name, Unit: unit, Values: s[name], Less: less, Single: single})
 	}
 	for _, policy := range evictingPolicies {
+		add(policy+": CPU per SET", "us", true, false)
 		add(policy+": SETs", "1/s", false, false)
 		add(policy+": share of the rate without eviction", "%", false, false)
 		add(policy+": used_memory at most, beyond maxmemory", "B", true, true)
@@ -209,11 +210,20 @@ func (c *config) evictingRate(s samples, ct contender, pipeline int) error {
 			return err
 		}
 		plan.Seed = uint64(i) + 1
+		before, err := settledCPU(r.PID())
+		if err != nil {
+			return err
+		}
 		low, high, res, err := r.watchedRun(plan)
 		if err != nil {
 			return err
 		}
+		after, err := settledCPU(r.PID())
+		if err != nil {
+			return err
+		}
 		rate := float64(res.Requests) / res.Elapsed.Seconds()
+		s.add(policy+": CPU per SET", name, micros(after-before)/float64(res.Requests))
 		s.add(policy+": SETs", name, rate)
 		s.add(policy+": share of the rate without eviction", name, 100*rate/without)
 		s.add(policy+": used_memory at most, beyond maxmemory", name, high-evictionMemory)

@@ -72,6 +72,7 @@ var sections = []section{
 	{"waits", (*config).waits, unbound},
 	{"handover", (*config).handover, bound},
 	{"eviction", (*config).eviction, bound},
+	{"eviction-skew", (*config).evictionSkew, oneRound},
 	{"tracking", (*config).tracking, unbound}, // its load has many goroutines,
 	{"publish", (*config).publish, bound},
 	{"pubsub", (*config).pubsub, bound},
