@@ -27,10 +27,12 @@ const (
 	CapDataTypes
 	// CapScripts: the node answers calls on the bus, with which it replicates the scripts of proxy clients.
 	CapScripts
+	// CapSketches: the node applies cuckoo filters, count-min sketches, top-k and t-digests from its primary.
+	CapSketches
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

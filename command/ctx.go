@@ -107,6 +107,9 @@ type PackedLimits struct {
 	ArraySliceSize, ArraySparseKMax              atomic.Int64 // array-slice-size, array-sparse-kmax
 	BloomInitialSize, BloomExpansion             atomic.Int64 // bf-initial-size, bf-expansion-factor
 	BloomErrorRate                               atomic.Int64 // bf-error-rate, the bits of a float64
+	CuckooInitialSize, CuckooExpansion           atomic.Int64 // cf-initial-size, cf-expansion-factor
+	CuckooBucketSize, CuckooMaxIterations        atomic.Int64 // cf-bucket-size, cf-max-iterations
+	CuckooMaxExpansions                          atomic.Int64 // cf-max-expansions
 	MaxMemory                                    atomic.Int64 // maxmemory, for commands that allocate much more than their arguments
 }
 
@@ -122,6 +125,8 @@ func (p *PackedLimits) Limits() map[string]*atomic.Int64 {
 		"stream-idmp-duration":    &p.StreamIdmpDuration, "stream-idmp-maxsize": &p.StreamIdmpMaxSize,
 		"array-slice-size": &p.ArraySliceSize, "array-sparse-kmax": &p.ArraySparseKMax,
 		"bf-initial-size": &p.BloomInitialSize, "bf-expansion-factor": &p.BloomExpansion, "bf-error-rate": &p.BloomErrorRate,
+		"cf-initial-size": &p.CuckooInitialSize, "cf-expansion-factor": &p.CuckooExpansion, "cf-bucket-size": &p.CuckooBucketSize,
+		"cf-max-iterations": &p.CuckooMaxIterations, "cf-max-expansions": &p.CuckooMaxExpansions,
 		"maxmemory": &p.MaxMemory,
 	}
 }

@@ -14,7 +14,7 @@ type Family struct {
 	// new, and may be empty.
 	Category string
 	// Module is the Redis module that has these commands, or empty. Clients detect a type by this name and
-	// ModuleVersion, in MODULE LIST, HELLO and INFO.
+	// ModuleVersion, in MODULE LIST, HELLO and INFO. Only one family of a module sets the version.
 	Module        string
 	ModuleVersion int
 	Specs         []*Spec
@@ -40,7 +40,7 @@ func RegisterFamily(f *Family) {
 	specs := f.adopt(f.Specs, "", addCategory(f.Category), docs)
 	registeredSpecs = append(registeredSpecs, specs)
 	docTables = append(docTables, docTable{f.Group, docs})
-	if f.Module != "" {
+	if f.ModuleVersion != 0 {
 		modules = append(modules, newModule(f.Module, f.ModuleVersion))
 	}
 }

@@ -9,13 +9,13 @@ import (
 // builtInModules are the file names, without extensions, of the modules whose types are built in.
 var builtInModules = map[string]string{
 	"rejson": "JSON is", "librejson": "JSON is", "libjson": "JSON is",
-	"redisbloom":      "Bloom filters, but not its other types, are",
+	"redisbloom":      "Bloom filters and the other sketches are",
 	"libvalkey_bloom": "Bloom filters are",
 }
 
 // moduleSettings maps the arguments of those modules, and Valkey's directives for them, to directives.
 var moduleSettings = map[string]string{
-	"error_rate": "bf-error-rate", "initial_size": "bf-initial-size",
+	"error_rate": "bf-error-rate", "initial_size": "bf-initial-size", "cf_max_expansions": "cf-max-expansions",
 	"bf.bloom-fp-rate": "bf-error-rate", "bf.bloom-capacity": "bf-initial-size", "bf.bloom-expansion": "bf-expansion-factor",
 }
 

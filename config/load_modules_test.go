@@ -10,14 +10,15 @@ import (
 func TestBuiltInModules(t *testing.T) {
 	c := New()
 	warnings, err := c.Load([]string{"-"}, strings.NewReader(
-		"loadmodule /m/rejson.so\nloadmodule /m/redisbloom.so ERROR_RATE 0.001 CF_MAX_EXPANSIONS 3 INITIAL_SIZE 400\nbf.bloom-expansion 4\n"))
+		"loadmodule /m/rejson.so\nloadmodule /m/redisbloom.so ERROR_RATE 0.001 CF_MAX_EXPANSIONS 3 OTHER 1 INITIAL_SIZE 400\nbf.bloom-expansion 4\n"))
 	require.NoError(t, err)
 	require.Equal(t, []string{
 		"The module '/m/rejson.so' is not needed: JSON is built in",
-		"The module '/m/redisbloom.so' is not needed: Bloom filters, but not its other types, are built in",
-		"The argument 'CF_MAX_EXPANSIONS' of the module '/m/redisbloom.so' has no effect",
+		"The module '/m/redisbloom.so' is not needed: Bloom filters and the other sketches are built in",
+		"The argument 'OTHER' of the module '/m/redisbloom.so' has no effect",
 	}, warnings)
 	require.ElementsMatch(t, []Pair{{"bf-error-rate", "0.001"}, {"bf-expansion-factor", "4"}, {"bf-initial-size", "400"}}, c.Get("bf-*"))
+	require.EqualValues(t, 3, c.Int("cf-max-expansions"))
 
 	for _, line := range []string{"loadmodule redisbloom.so ERROR_RATE", "loadmodule redisbloom.so ERROR_RATE 2", "bf-error-rate nan"} {
 		_, err = New().Load([]string{"-"}, strings.NewReader(line))

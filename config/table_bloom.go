@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// bloomTable has the defaults of a Bloom filter, as in Redis 8.
+// bloomTable has the defaults of Bloom and cuckoo filters, as in Redis 8.
 var bloomTable = []row{
 	special("bf-error-rate", rateCodec{}, Value{num: int64(math.Float64bits(0.01))}).shared().
 		extension("The error rate of a [Bloom filter](bloom.md) that is created without one, above 0 and below 1."),
@@ -13,6 +13,16 @@ var bloomTable = []row{
 		extension("Its expansion rate; 0 makes it non-scaling."),
 	integer("bf-initial-size", 100, 1, 1<<30).shared().
 		extension("Its capacity."),
+	integer("cf-bucket-size", 2, 1, 255).shared().
+		extension("The bucket size of a [cuckoo filter](sketches.md#cuckoo-filters) that is created without one."),
+	integer("cf-expansion-factor", 1, 0, 32768).shared().
+		extension("Its expansion rate; 0 makes it non-scaling."),
+	integer("cf-initial-size", 1024, 2, 1<<30).shared().
+		extension("Its capacity. At least twice the bucket size is used."),
+	integer("cf-max-expansions", 32, 1, 65536).shared().
+		extension("The number of sub-filters at which a cuckoo filter refuses new items."),
+	integer("cf-max-iterations", 20, 1, 65535).shared().
+		extension("How many items a new cuckoo filter relocates for an insertion before it expands."),
 }
 
 // rateCodec keeps the bits of a float64 between 0 and 1 in num.

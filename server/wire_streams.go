@@ -25,10 +25,19 @@ func (r streamReplicas) AdmitExtendedStream(replayed bool) (oldReplica string) {
 	return oldReplica
 }
 
+// capabilityOf returns the capability with which a node announces a type on the cluster bus.
+func capabilityOf(t *datatype.Type) cluster.Capabilities {
+	switch t.Name {
+	case "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":
+		return cluster.CapSketches
+	}
+	return cluster.CapDataTypes
+}
+
 // AdmitType asks the cluster bus too.
 func (r streamReplicas) AdmitType(t *datatype.Type, replayed bool) (oldReplica string) {
 	if r.s.bus != nil && !replayed {
-		if id := r.s.bus.node.View().ReplicaWithout(cluster.CapDataTypes); id != "" {
+		if id := r.s.bus.node.View().ReplicaWithout(capabilityOf(t)); id != "" {
 			return id
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // Such a rule allows and denies nothing, and is kept so that saved users still suit those servers.
 
 // foreignNames are consulted only for names that the command table does not have. The table of a Sentinel
-// lacks the commands of arrays and vector sets, and earlier releases accepted rules for them there.
+// lacks the commands of arrays, vector sets and sketches, and earlier releases accepted rules for them there.
 var foreignNames = strings.Fields(`
 	@cms @cuckoo @search @tdigest @timeseries @topk
 	arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset

@@ -5,7 +5,11 @@ import (
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/array"
 	"clusternode/internal/datatype/bloom"
+	"clusternode/internal/datatype/cms"
+	"clusternode/internal/datatype/cuckoo"
 	"clusternode/internal/datatype/json"
+	"clusternode/internal/datatype/tdigest"
+	"clusternode/internal/datatype/topk"
 	"clusternode/internal/datatype/vectorset"
 )
 
@@ -21,6 +25,10 @@ var shipped = []Entry{
 	{bloom.Type, bloom.Family},
 	{json.Type, json.Family},
 	{vectorset.Type, vectorset.Family},
+	{cuckoo.Type, cuckoo.Family},
+	{cms.Type, cms.Family},
+	{topk.Type, topk.Family},
+	{tdigest.Type, tdigest.Family},
 }
 
 func init() { Register(shipped...) }

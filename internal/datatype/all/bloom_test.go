@@ -32,20 +32,20 @@ func TestBloomReplies(t *testing.T) {
 	for _, step := range [][2]string{
 		{"BF.ADD a x", ":1"}, {"BF.ADD a x", ":0"}, {"BF.MADD a x y", "*2 :0 :1"}, {"BF.MEXISTS a y z", "*2 :1 :0"},
 		{"BF.INFO a", "*10 +Capacity :100 +Size :240 +Number of filters :1 +Number of items inserted :2 +Expansion rate :2"},
-		{"BF.INFO a items", "*1 :2"}, {"BF.INFO a other", "-ERR invalid information value"}, {"BF.INFO none", "-ERR not found"},
+		{"BF.INFO a items", "*1 :2"}, {"BF.INFO a other", "-Invalid information value"}, {"BF.INFO none", "-ERR not found"},
 		{"BF.CARD a", ":2"}, {"BF.CARD none", ":0"}, {"BF.EXISTS none x", ":0"}, {"BF.RESERVE a 0.1 5", "-ERR item exists"},
 		{"BF.RESERVE b 0.001 2000", "+OK"}, {"BF.INFO b SIZE", "*1 :4056"},
 		{"BF.INSERT full CAPACITY 2 ERROR 1e-6 NONSCALING ITEMS a b a c d", "*4 :1 :1 :0 -ERR non scaling filter is full"},
 		{"BF.ADD full c", "-ERR non scaling filter is full"}, {"BF.INFO full EXPANSION", "*1 $-1"},
 		{"SET s v", "+OK"}, {"BF.EXISTS s x", ":0"},
 		{"BF.ADD s x", "-WRONGTYPE Operation against a key holding the wrong kind of value"},
-		{"BF.INSERT none NOCREATE ITEMS x", "-ERR not found"}, {"BF.INSERT none SIZE 1 ITEMS x", "-ERR syntax error"},
+		{"BF.INSERT none NOCREATE ITEMS x", "-ERR not found"}, {"BF.INSERT none SIZE 1 ITEMS x", "-Unknown argument received"},
 		{"BF.INSERT none NONSCALING ITEMS", "-ERR wrong number of arguments for 'bf.insert' command"},
 		{"BF.INSERT none TIGHTENING 0.5 ITEMS x", "-ERR TIGHTENING requires SEED"},
 		{"BF.RESERVE none nan 5", "-ERR error rate must be in the range (0.000000, 1.000000)"},
 		{"BF.RESERVE none 0.1 1073741825", "-ERR capacity must be in the range [1, 1073741824]"},
 		{"BF.RESERVE none 1e-300 1073741824", "-ERR the Bloom filter would exceed its size limit: 4096 sub-filters of 4 GiB each"},
-		{"BF.RESERVE none 0.1 5 EXPANSION 2 NONSCALING", "-ERR Nonscaling filters cannot expand"},
+		{"BF.RESERVE none 0.1 5 EXPANSION 2 NONSCALING", "-Nonscaling filters cannot expand"},
 		{"BF.LOADCHUNK none 1 x", "-ERR received bad data: invalid number of sub-filters"}, {"BF.LOADCHUNK none 2 x", "-ERR not found"},
 		{"BF.LOADCHUNK a 146 xy", "-ERR invalid chunk: it does not lie within a sub-filter"},
 		{"CONFIG SET maxmemory 100mb", "+OK"}, {"BF.RESERVE none 0.01 100000000", "-OOM the Bloom filter would be larger than 'maxmemory'"},
@@ -58,7 +58,7 @@ func TestBloomReplies(t *testing.T) {
 	require.Equal(t, "%1 +Capacity :100", n.wire("BF.INFO", "a", "CAPACITY"))
 	require.Contains(t, n.wire("MODULE", "LIST"), "%4 $4 name $2 bf $3 ver :80800 $4 path $0  $4 args *0")
 	require.Contains(t, n.do("INFO", "modules").Str, "module:name=bf,ver=80800,api=1,filters=0,usedby=[],using=[],options=[]\r\n")
-	require.Len(t, n.do("COMMAND", "LIST", "FILTERBY", "MODULE", "BF").Elems, 11)
+	require.Len(t, n.do("COMMAND", "LIST", "FILTERBY", "MODULE", "BF").Elems, 52)
 	require.Len(t, n.do("ACL", "CAT", "bloom").Elems, 11)
 }
 

@@ -29,16 +29,16 @@ const patience = 2 * time.Minute
 
 // node is a server in this process, which therefore has the types that the tests register.
 type node struct {
-	t               *testing.T
+	t               testing.TB
 	dir, port, addr string
 	conn            *testserver.Conn
 	files           *pausingFS
 	stop            func()
 }
 
-func start(t *testing.T, directives ...string) *node { return startIn(t, t.TempDir(), directives...) }
+func start(t testing.TB, directives ...string) *node { return startIn(t, t.TempDir(), directives...) }
 
-func startIn(t *testing.T, dir string, directives ...string) *node {
+func startIn(t testing.TB, dir string, directives ...string) *node {
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
 	n := &node{t: t, dir: dir, port: strconv.Itoa(port), files: &pausingFS{FS: vfs.OS}}
@@ -122,6 +122,9 @@ type keyState struct{ Type, ExpireAt, Digest, Content string }
 type state map[string]keyState
 
 func (n *node) keyState(typ, key string) keyState {
+	if n.do("TYPE", key).Str == "none" { // some types refuse to read a missing key
+		return keyState{Type: "none"}
+	}
 	return keyState{
 		Type:     n.do("TYPE", key).Str,
 		ExpireAt: n.do("PEXPIRETIME", key).Str,

@@ -1,6 +1,7 @@
 package all_test
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"testing"
@@ -187,7 +188,7 @@ func TestEvictionFreesEverything(t *testing.T) {
 		if strings.HasSuffix(key, "large") {
 			size, err := strconv.Atoi(n.do("MEMORY", "USAGE", key, "SAMPLES", "0").Str)
 			require.NoError(t, err)
-			require.Greater(t, size, len(longOf(typ))+largeElements*len(content(0)), key)
+			require.Greater(t, size, cmp.Or(samples[typ].memory, len(longOf(typ))+largeElements*len(content(0))), key)
 		}
 	})
 	n.change()

@@ -23,7 +23,11 @@ type words = []string
 
 // sample has the commands with which the tests use a type.
 type sample struct {
-	// add adds element i, with the content s, and creates the key if needed.
+	// create is nil if add creates the key.
+	create func(key string) words
+	// memory is a lower bound for the large key of a type that does not store its elements.
+	memory int
+	// add adds element i, with the content s.
 	add func(key string, i int, s string) words
 	// edit changes or removes what add has added, in a value of at least 100 elements.
 	edit func(key string) []words
@@ -64,6 +68,10 @@ var samples = map[string]sample{
 		read: func(k string) words { return words{"XRANGE", k, "-", "+", "COUNT", "10"} },
 	},
 	"MBbloom--":      bloomSample,
+	"MBbloomCF":      cuckooSample,
+	"CMSk-TYPE":      countMinSample,
+	"TopK-TYPE":      topKSample,
+	"TDIS-TYPE":      tDigestSample,
 	"vectorset":      vectorSetSample,
 	"ReJSON-RL":      jsonSample,
 	"array":          arraySample,
@@ -132,6 +140,9 @@ func (n *node) fill() state {
 	var commands []words
 	for typ, s := range samples {
 		small, volatile, large := keyOf(typ, "small"), keyOf(typ, "volatile"), keyOf(typ, "large")
+		if s.create != nil {
+			commands = append(commands, s.create(small), s.create(volatile), s.create(large))
+		}
 		commands = append(commands, s.add(small, 0, content(0)), s.add(volatile, 0, ""), s.add(volatile, 1, "12"))
 		for i := range largeElements {
 			commands = append(commands, s.add(large, i, content(i)))

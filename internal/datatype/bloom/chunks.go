@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/datatype"
+	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
@@ -63,16 +64,18 @@ func (f *filter) putChunk(iterator uint64, data []byte) error {
 	return nil
 }
 
-func parseIterator(c *command.Ctx) (iterator uint64, ok bool) {
+func parseIterator(c *command.Ctx, notNumeric string) (iterator uint64, ok bool) {
 	n, ok := resp.ParseInt(c.Args[2])
-	if !ok || n < 0 {
+	if !ok {
+		c.W.Error(notNumeric)
+	} else if n < 0 {
 		c.W.Error("ERR the iterator must be an integer of at least 0")
 	}
 	return uint64(n), ok && n >= 0
 }
 
 func scanDump(c *command.Ctx) {
-	iterator, ok := parseIterator(c)
+	iterator, ok := parseIterator(c, "Second argument must be numeric")
 	if !ok {
 		return
 	}
@@ -94,7 +97,7 @@ func scanDump(c *command.Ctx) {
 }
 
 func loadChunk(c *command.Ctx) {
-	iterator, ok := parseIterator(c)
+	iterator, ok := parseIterator(c, "ERR Second argument must be numeric")
 	if !ok {
 		return
 	}
@@ -123,7 +126,7 @@ func loadChunk(c *command.Ctx) {
 		err = errtext.Wording(errNotFound)
 	}
 	if err != nil {
-		fail(c, err)
+		sketch.Fail(c, err)
 		return
 	}
 	c.Changed(k)

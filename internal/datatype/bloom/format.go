@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"clusternode/internal/datatype"
+	"clusternode/internal/datatype/sketch"
 	"clusternode/object"
 )
 
@@ -64,51 +65,31 @@ func (f *filter) writeBitmap(w datatype.Writer, prefix []byte, first int, s sub)
 }
 
 // fields reads until the first error.
-type fields struct {
-	r   datatype.Reader
-	err error
-}
-
-func next[T any](f *fields, read func() (T, error)) (v T) {
-	if f.err == nil {
-		v, f.err = read()
-	}
-	return v
-}
-
-func (f *fields) uint() uint64    { return next(f, f.r.Uint) }
-func (f *fields) double() float64 { return next(f, f.r.Double) }
-func (f *fields) bytes() []byte   { return next(f, f.r.Bytes) }
+type fields struct{ sketch.Fields }
 
 // uint32 reads a number of at most 32 bits.
 func (f *fields) uint32() uint32 {
-	n := f.uint()
-	f.require(n <= math.MaxUint32, "a parameter is too large")
+	n := f.Uint()
+	f.Require(n <= math.MaxUint32, "a parameter is too large")
 	return uint32(n)
 }
 
 func (f *fields) count() int {
-	n := f.uint()
-	f.require(n >= 1 && n <= maxFilters, "invalid number of sub-filters")
+	n := f.Uint()
+	f.Require(n >= 1 && n <= maxFilters, "invalid number of sub-filters")
 	return int(min(n, maxFilters))
-}
-
-func (f *fields) require(ok bool, problem string) {
-	if !ok && f.err == nil {
-		f.err = f.r.Corrupt("Bloom filter: %s", problem)
-	}
 }
 
 func (f *fields) check(err error) {
 	if err != nil {
-		f.require(false, err.Error())
+		f.Require(false, err.Error())
 	}
 }
 
 // add validates a sub-filter and stores its bitmap.
 func (f *fields) add(n *builder, s sub, bitmap []byte) {
-	if f.check(s.check()); f.err == nil {
-		f.err = n.add(s, bitmap)
+	if f.check(s.check()); f.Err == nil {
+		f.Err = n.add(s, bitmap)
 	}
 }
 
@@ -133,25 +114,25 @@ func writeRedis(w datatype.Writer, v datatype.Value) {
 }
 
 func readRedis(r datatype.Reader, b datatype.Body) error {
-	in := &fields{r: r}
-	items := in.uint()
+	in := &fields{sketch.Fields{Reader: r, Name: "Bloom filter"}}
+	items := in.Uint()
 	n := builder{body: b, count: in.count()}
 	l := newLayout(in.uint32(), in.uint32(), nil)
-	if in.require(!l.isValkey(), "unsupported options"); in.err == nil {
+	if in.Require(!l.isValkey(), "unsupported options"); in.Err == nil {
 		in.check(l.checkParams())
 	}
-	for i := 0; i < n.count && in.err == nil; i++ {
-		s := sub{capacity: in.uint(), errorRate: in.double(), hashes: in.uint32(), bitsPerItem: in.double(), bits: in.uint()}
-		in.require(in.uint() == 0, errPowerOfTwo.Error())
-		bitmap := in.bytes()
+	for i := 0; i < n.count && in.Err == nil; i++ {
+		s := sub{capacity: in.Uint(), errorRate: in.Double(), hashes: in.uint32(), bitsPerItem: in.Double(), bits: in.Uint()}
+		in.Require(in.Uint() == 0, errPowerOfTwo.Error())
+		bitmap := in.Bytes()
 		s.bytes = uint64(len(bitmap))
 		in.add(&n, s, bitmap)
-		s.items = in.uint()
+		s.items = in.Uint()
 		in.check(s.check())
 		l = l.with(s)
 	}
-	in.require(items == l.items(), "the item counts of the sub-filters do not add up")
-	return n.finish(l, in.err)
+	in.Require(items == l.items(), "the item counts of the sub-filters do not add up")
+	return n.finish(l, in.Err)
 }
 
 // In Valkey's format, a bitmap has a head: version 1 | bytes 8 | hashes 4 | seed 32.
@@ -190,22 +171,22 @@ func writeValkey(w datatype.Writer, v datatype.Value) {
 }
 
 func readValkey(r datatype.Reader, b datatype.Body) error {
-	in := &fields{r: r}
+	in := &fields{sketch.Fields{Reader: r, Name: "Bloom filter"}}
 	n := builder{body: b, count: in.count()}
 	options, expansion := uint32(optionsRedis), in.uint32()
 	if expansion == 0 {
 		options |= optionNonScaling
 	}
-	p := valkeyParams{errorRate: in.double(), tightening: in.double(), randomSeed: in.uint() != 0}
+	p := valkeyParams{errorRate: in.Double(), tightening: in.Double(), randomSeed: in.Uint() != 0}
 	var l layout
-	for i := 0; i < n.count && in.err == nil; i++ {
-		s := sub{capacity: in.uint(), errorRate: p.rateOf(i)}
+	for i := 0; i < n.count && in.Err == nil; i++ {
+		s := sub{capacity: in.Uint(), errorRate: p.rateOf(i)}
 		if s.items = s.capacity; i == n.count-1 {
-			s.items = in.uint()
-			in.require(s.items <= s.capacity, "more items than the capacity")
+			s.items = in.Uint()
+			in.Require(s.items <= s.capacity, "more items than the capacity")
 		}
-		data := in.bytes()
-		if in.require(len(data) > bitmapHeadSize && data[0] == bitmapVersion, "invalid bitmap"); in.err != nil {
+		data := in.Bytes()
+		if in.Require(len(data) > bitmapHeadSize && data[0] == bitmapVersion, "invalid bitmap"); in.Err != nil {
 			break
 		}
 		seed, bitmap := [seedSize]byte(data[13:]), data[bitmapHeadSize:]
@@ -215,9 +196,9 @@ func readValkey(r datatype.Reader, b datatype.Body) error {
 			in.check(l.checkParams())
 		}
 		s.bytes, s.bits, s.hashes = uint64(len(bitmap)), 8*uint64(len(bitmap)), le.Uint32(data[9:])
-		in.require(le.Uint64(data[1:]) == s.bytes && seed == p.seed, "invalid bitmap")
+		in.Require(le.Uint64(data[1:]) == s.bytes && seed == p.seed, "invalid bitmap")
 		in.add(&n, s, bitmap)
 		l = l.with(s)
 	}
-	return n.finish(l, in.err)
+	return n.finish(l, in.Err)
 }

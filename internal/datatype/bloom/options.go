@@ -7,9 +7,12 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
+
+var errUnknownOption error = errtext.Wording("Unknown argument received")
 
 // request is a parsed command that creates a filter or adds items.
 type request struct {
@@ -28,6 +31,9 @@ func defaults(c *command.Ctx) params {
 }
 
 func parseReserve(c *command.Ctx) (r request, err error) {
+	if len(c.Args) > 7 {
+		return r, sketch.WrongArity(c)
+	}
 	r.params = defaults(c)
 	if r.errorRate, err = parseRate(c.Args[2], "error rate"); err != nil {
 		return r, err
@@ -63,12 +69,16 @@ func (r *request) parseOptions(args [][]byte, insert bool) error {
 		case insert && is("items"):
 			r.items, args = args[1:], nil
 		case len(args) > 1 && (insert || is("expansion")):
-			if err := o.parseValue(r, args[0], args[1]); err != nil {
+			if err := o.parseValue(r, args[0], args[1], insert); err != nil {
 				return err
 			}
 			args = args[2:]
-		default:
-			return errtext.Wording(resp.ErrSyntax)
+		case insert:
+			return errUnknownOption
+		case is("expansion"):
+			return errtext.Wording("ERR no expansion")
+		default: // Redis accepts and replicates BF.RESERVE with unknown options.
+			args = args[1:]
 		}
 	}
 	return o.apply(r, insert)
@@ -81,15 +91,19 @@ type options struct {
 	seed                     []byte
 }
 
-func (o *options) parseValue(r *request, name, value []byte) (err error) {
+func (o *options) parseValue(r *request, name, value []byte, insert bool) (err error) {
+	var short errtext.Wording // the error of BF.INSERT
 	switch strings.ToLower(string(name[:min(len(name), 16)])) {
 	case "expansion":
+		short = "Bad expansion"
 		var n uint64
 		n, err = parseInt(value, "expansion", 0, maxExpansion)
 		r.expansion, o.hasExpansion = uint32(n), true
 	case "capacity":
+		short = "Bad capacity"
 		r.capacity, err = parseInt(value, "capacity", 1, maxCapacity)
 	case "error":
+		short = "Bad error rate"
 		r.errorRate, err = parseRate(value, "error rate")
 	case "tightening":
 		o.tightening, err = parseRate(value, "tightening ratio")
@@ -98,7 +112,10 @@ func (o *options) parseValue(r *request, name, value []byte) (err error) {
 			err = errtext.Wording("ERR invalid seed: it must have 32 bytes")
 		}
 	default:
-		err = errtext.Wording(resp.ErrSyntax)
+		err = errUnknownOption
+	}
+	if err != nil && insert && short != "" {
+		return short
 	}
 	return err
 }
@@ -107,7 +124,7 @@ func (o *options) apply(r *request, insert bool) error {
 	if o.nonScaling {
 		// go-redis sends both options with BF.INSERT.
 		if o.hasExpansion && r.expansion > 0 && !insert {
-			return errtext.Wording("ERR Nonscaling filters cannot expand")
+			return errtext.Wording("Nonscaling filters cannot expand")
 		}
 		r.expansion = 0
 	}

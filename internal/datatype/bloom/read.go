@@ -80,7 +80,7 @@ func info(c *command.Ctx) {
 	if len(c.Args) == 3 {
 		i := slices.IndexFunc(fields, func(field infoField) bool { return bytes.EqualFold(c.Args[2], []byte(field.option)) })
 		if i < 0 {
-			c.W.Error("ERR invalid information value")
+			c.W.Error("Invalid information value")
 			return
 		}
 		fields = fields[i : i+1]

@@ -1,14 +1,10 @@
 package bloom
 
 import (
-	"errors"
-
 	"clusternode/command"
 	"clusternode/internal/datatype"
-	"clusternode/internal/errtext"
-	"clusternode/internal/sys/osproc"
+	"clusternode/internal/datatype/sketch"
 	"clusternode/object"
-	"clusternode/resp"
 )
 
 const errNotFound = "ERR not found"
@@ -19,34 +15,8 @@ const (
 	eventReserve = "bloom.reserve"
 )
 
-var (
-	errMaxMemory    error = errtext.Wording("OOM the Bloom filter would be larger than 'maxmemory'")
-	errSystemMemory error = errtext.Wording("OOM the Bloom filter would be larger than the system memory")
-)
-
-// smallFilter is the size up to which the system memory is not checked, which saves a system call.
-const smallFilter = 1 << 20
-
-// fail replies an error. One that has no wording of its own comes from the arena.
-func fail(c *command.Ctx, err error) {
-	if w := errtext.Wording(""); errors.As(err, &w) {
-		c.W.Error(string(w))
-	} else {
-		c.W.Error(resp.ErrOOM)
-	}
-}
-
-// checkMemory refuses a filter that could never fit, because allocating it would evict all other keys or end the process.
 func checkMemory(c *command.Ctx, size uint64) error {
-	exceeds := func(limit int64) bool { return limit != 0 && size > uint64(limit) }
-	switch {
-	case c.C.Has(command.ClientPrimary):
-	case exceeds(c.Env.Settings.MaxMemory.Load()):
-		return errMaxMemory
-	case size > smallFilter && exceeds(osproc.SystemMemory()):
-		return errSystemMemory
-	}
-	return nil
+	return sketch.CheckMemory(c, "Bloom filter", size)
 }
 
 // create creates the key of a command. After an error, which it replies, the key does not exist.
@@ -64,14 +34,14 @@ func create(c *command.Ctx, l layout, err error) (b datatype.Body, ok bool) {
 		}
 		k.Part.Remove(k.Hash, k.Bytes)
 	}
-	fail(c, err)
+	sketch.Fail(c, err)
 	return b, false
 }
 
 func reserve(c *command.Ctx) {
 	r, err := parseReserve(c)
 	if err != nil {
-		fail(c, err)
+		sketch.Fail(c, err)
 		return
 	}
 	k := &c.Keys[0]
@@ -95,7 +65,7 @@ func madd(c *command.Ctx) { addItems(c, request{params: defaults(c), items: c.Ar
 
 func insert(c *command.Ctx) {
 	if r, err := parseInsert(c); err != nil {
-		fail(c, err)
+		sketch.Fail(c, err)
 	} else {
 		addItems(c, r, true)
 	}
@@ -158,7 +128,7 @@ func replyAdded(c *command.Ctx, results []byte, err error, array bool) {
 		c.W.Bool(added != 0)
 	}
 	if err != nil {
-		fail(c, err)
+		sketch.Fail(c, err)
 	}
 }
 

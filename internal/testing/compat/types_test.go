@@ -79,3 +79,23 @@ func TestNewTypesDoNotMigrateToRelease(t *testing.T) {
 		require.Equal(t, "1", do(t, home, "BF.EXISTS", "{b}", "x").Str)
 	})
 }
+
+func TestReleaseGetsNoSketches(t *testing.T) {
+	forEach(t, []release{thirdRelease}, func(t *testing.T, r release) {
+		primary := testserver.StartCluster(t, current(t), 1, "--repl-diskless-sync-delay", "0")[0]
+		old := testserver.StartNodes(t, r.binary(t), 1)[0]
+		replicate(t, current(t), old, primary)
+		await(t, "the link", func() bool { return info(t, old, "master_link_status") == "up" })
+		// The error has the node's ID once the cluster bus knows the replica, which protects it while it is down.
+		id := nodeID(t, old)
+		await(t, "the replica's record", func() bool {
+			_, err := primary.Do("CF.ADD", "k", "x")
+			require.Error(t, err)
+			return strings.Contains(err.Error(), id)
+		})
+		for _, command := range []string{"CF.ADD k x", "CMS.INITBYDIM k 5 5", "TOPK.RESERVE k 5", "TDIGEST.CREATE k"} {
+			requireError(t, primary, "does not support the data type", strings.Fields(command)...)
+		}
+		do(t, primary, "BF.ADD", "k", "x")
+	})
+}

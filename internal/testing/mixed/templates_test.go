@@ -115,6 +115,24 @@ var families = []family{
 		"BF.INSERT key [CAPACITY count] [ERROR 0.001] [NOCREATE | NONSCALING] ITEMS member...", "BF.MEXISTS key member...", "BF.CARD key",
 		"BF.INFO key [CAPACITY | ITEMS]", "BF.DEBUG key", "BF.SCANDUMP key count", "BF.LOADCHUNK key offset member",
 	}},
+	{weight: 15, kind: "cuckoo", templates: []string{
+		"CF.RESERVE key 8 [BUCKETSIZE count] [EXPANSION 0]", "CF.ADD key value", "CF.ADDNX key member", "CF.DEL key member", "CF.COMPACT key",
+		"CF.INSERT key [CAPACITY 4] ITEMS member...", "CF.INSERTNX key [NOCREATE] ITEMS member...", "CF.EXISTS key member", "CF.COUNT key member",
+		"CF.MEXISTS key member...", "CF.INFO key", "CF.DEBUG key", "CF.SCANDUMP key count", "CF.LOADCHUNK key offset member",
+	}},
+	{weight: 10, kind: "cms", templates: []string{
+		"CMS.INITBYDIM key 20 2", "CMS.INITBYPROB key 0.1 0.25", "CMS.INCRBY key member count", "CMS.QUERY key member...", "CMS.INFO key",
+		"CMS.MERGE key 2 key twin [WEIGHTS 1 count]",
+	}},
+	{weight: 10, kind: "topk", templates: []string{
+		"TOPK.RESERVE key 3 [2 2 0.9]", "TOPK.ADD key value member...", "TOPK.INCRBY key member count member count", "TOPK.QUERY key member...",
+		"TOPK.COUNT key member...", "TOPK.LIST key [WITHCOUNT]", "TOPK.INFO key",
+	}},
+	{weight: 15, kind: "tdigest", templates: []string{
+		"TDIGEST.CREATE key [COMPRESSION count]", "TDIGEST.ADD key offset...", "TDIGEST.MERGE key 1 twin [OVERRIDE]", "TDIGEST.RESET key",
+		"TDIGEST.MIN key", "TDIGEST.MAX key", "TDIGEST.QUANTILE key 0.5", "TDIGEST.CDF key offset", "TDIGEST.RANK key offset", "TDIGEST.INFO key",
+		"TDIGEST.REVRANK key offset", "TDIGEST.BYRANK key count", "TDIGEST.BYREVRANK key count", "TDIGEST.TRIMMED_MEAN key 0.1 0.9",
+	}},
 	{weight: 60, templates: []string{
 		"DEL key", "UNLINK key", "EXISTS key...", "TOUCH key...", "TYPE key", "RENAME key twin", "RENAMENX key twin", "COPY key twin [DB db] [REPLACE]",
 		"MOVE key db", "EXPIRE key seconds [NX | XX | GT | LT]", "PEXPIRE key millis [NX | XX | GT | LT]", "EXPIREAT key at", "PEXPIREAT key atmillis",
