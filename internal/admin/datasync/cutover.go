@@ -132,6 +132,7 @@ func (y *Syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, e
 func (y *Syncer) finishCutover(p *sourcePause) (*Cutover, error) {
 	y.stopShards()
 	ctx := context.WithoutCancel(y.ctx)
+	y.recopyInexact(ctx, p)
 	err := y.target.release(ctx, y.shards, y.report.Notice)
 	if err == nil {
 		err = y.verifyDrained(ctx)

@@ -131,6 +131,7 @@ func (a *applier) copyMapped(in *commandReader) (err error) {
 	case !from:
 		return keyError(a.key, errFromOtherDatabase)
 	}
+	a.inexact.follow(a.key, destination)
 	l, err := a.out.textCommand("copy", a.key, 1, string(destination), "REPLACE", "DB")
 	if err == nil {
 		l.number(db)

@@ -167,8 +167,11 @@ func (l *link) refused(name string, key []byte, reply string) error {
 // and the target has not yet.
 const staleRecordReply = "ERR IID already exists for this producer with a different stream ID"
 
-// fullFilterReply is no refusal: a source may replicate the items that its own Bloom filter had no room for.
-const fullFilterReply = "ERR non scaling filter is full"
+// isItemError reports whether an error reply is no refusal. A source replicates commands on sketches even if it has
+// replied one of these for an item.
+func isItemError(reply string) bool {
+	return reply == "ERR non scaling filter is full" || reply == "CMS: INCRBY overflow" || strings.HasPrefix(reply, "TopK: increment must be")
+}
 
 // skipReply discards a RESP2 reply of any size. It returns the first error reply in it, as EXEC may have one, and
 // stops reading there. Only staleRecordReply gives way to a later one.
@@ -178,7 +181,7 @@ func skipReply(in *bufio.Reader, depth int) (refusal string, err error) {
 	case err != nil:
 	case depth > maxReplyDepth:
 		err = client.ErrMalformed
-	case e.Type == '-' && string(e.Text) != fullFilterReply:
+	case e.Type == '-' && !isItemError(string(e.Text)):
 		refusal = cmp.Or(string(e.Text), "ERR")
 	case e.Type == '$' && e.N >= 0:
 		err = client.ReadBulk(in, io.Discard, e.N)

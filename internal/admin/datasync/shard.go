@@ -123,6 +123,8 @@ type Shard struct {
 	caughtUp bool  // the copy has applied all that was received, at least once
 	granted  *feed // a full resynchronization that the previous copy was offered
 
+	inexact inexactKeys // used by the current copy, and by the cutover after Run has returned
+
 	mu     sync.Mutex // guards status
 	status Status
 }

@@ -128,6 +128,10 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		return a.xadd(in)
 	case "xtrim":
 		return a.xtrim(in)
+	case "copy":
+		return a.copyKey(in)
+	case "topk.add", "topk.incrby", "tdigest.add", "tdigest.merge":
+		a.inexact.add(a.key)
 	}
 	l, err := a.out.command(name, a.key, int64(len(before))+1+in.left)
 	if err != nil {
@@ -145,10 +149,25 @@ func (a *applier) rename(in *commandReader) error {
 	if err != nil {
 		return err
 	}
+	a.inexact.follow(a.key, to)
 	a.noteExpiry(to, KeyTTL)
 	a.noteExpiry(to, FieldTTL)
 	_, err = a.out.textCommand("rename", a.key, 0, string(to))
 	return err
+}
+
+func (a *applier) copyKey(in *commandReader) error {
+	to, err := in.word(nil)
+	if err != nil {
+		return err
+	}
+	a.inexact.follow(a.key, to)
+	l, err := a.out.keyCommand("copy", a.key, 1+in.left)
+	if err != nil {
+		return err
+	}
+	l.bytes(to)
+	return in.forward(l.encoder, in.left)
 }
 
 // setAside copies the next n arguments into a.value, in the encoding of RESP.
