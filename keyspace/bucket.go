@@ -115,3 +115,14 @@ func (b *bucket) unpass() {
 		b.meta--
 	}
 }
+
+// warm reads the headers of the entries in some places, so that the processor
+// fetches them at once. What it returns means nothing.
+//
+//go:noinline
+func (b *bucket) warm(a *arena.Arena, places uint32) (sum uint64) {
+	for m := places; m != 0; m &= m - 1 {
+		sum += *(*uint64)(a.At(b.refs[bits.TrailingZeros32(m)]))
+	}
+	return sum
+}

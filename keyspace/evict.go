@@ -92,7 +92,6 @@ type Evictor struct {
 	sampler  sampler
 	deferred int // see lockPatience
 	seconds  int64
-	warmed   uint64        // of what was read ahead, so that it is read
 	weights  []slotWeights // by database, for random victims
 
 	dead deadTrees // what the last victim left to be freed; counted as pending

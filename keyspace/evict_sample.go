@@ -1,19 +1,13 @@
 package keyspace
 
 import (
-	"slices"
 	"sort"
 
 	"clusternode/slots"
 )
 
-const (
-	// sampledDBs is the most databases that one attempt samples. Redis samples all of them, which is
-	// slow if there are hundreds.
-	sampledDBs = 4
-	// countsLast is about the number of attempts for which the databases' key counts are reused.
-	countsLast = 64
-)
+// countsLast is about the number of attempts for which the databases' key counts are reused.
+const countsLast = 256
 
 // sampler chooses the databases that an attempt samples.
 type sampler struct {
@@ -33,8 +27,10 @@ type countedDB struct {
 
 // sample offers some keys to the pool. It returns false if the policy may evict no key.
 //
-// It samples a database that is drawn by its number of keys, that of the last victim, and others in
-// turn. A database of unused keys is thus found whatever its size, and sampled while it has victims.
+// Redis takes maxmemory-samples keys from every database, which is slow if there are many. Here only
+// the database of the last victim supplies that many. One more key comes from a database that is drawn
+// by its size, and one from each in turn. A database of unused keys is thus found whatever its size,
+// and sampled while it has victims.
 func (v *Evictor) sample() bool {
 	s := &v.sampler
 	if s.left--; s.left < 0 {
@@ -44,26 +40,18 @@ func (v *Evictor) sample() bool {
 	if n == 0 {
 		return false
 	}
-	chosen := make([]int, 1, sampledDBs)
+	last := 0
 	if n > 1 {
 		// The drawn one is first, because the first sample is evicted if all scores are equal.
 		rank := v.rand.IntN(s.dbs[n-1].sum)
-		chosen[0] = sort.Search(n, func(i int) bool { return s.dbs[i].sum > rank })
-		next := sort.Search(n-1, func(i int) bool { return s.dbs[i].index >= s.lastVictim })
-		for len(chosen) < min(n, sampledDBs) {
-			for slices.Contains(chosen, next) {
-				s.turn = (s.turn + 1) % n
-				next = s.turn
-			}
-			chosen = append(chosen, next)
+		v.sampleDB(&s.dbs[sort.Search(n, func(i int) bool { return s.dbs[i].sum > rank })], 1)
+		last = sort.Search(n-1, func(i int) bool { return s.dbs[i].index >= s.lastVictim })
+		if s.turn = (s.turn + 1) % n; s.turn == last {
+			s.turn = (s.turn + 1) % n
 		}
+		v.sampleDB(&s.dbs[s.turn], 1)
 	}
-	for _, i := range chosen {
-		db := &s.dbs[i]
-		if d := v.ks.dbs[db.index].Load(); d != nil {
-			v.sampleDB(db.sweep, d, db.keys)
-		}
-	}
+	v.sampleDB(&s.dbs[last], v.rules.Samples)
 	return true
 }
 

@@ -2,8 +2,9 @@ package keyspace
 
 import (
 	"math/bits"
+	"unsafe"
 
-	"clusternode/arena"
+	"clusternode/internal/sys/prefetch"
 	"clusternode/slots"
 )
 
@@ -42,16 +43,23 @@ type sweepPoint struct {
 	place  int
 }
 
-// sampleDB offers the pool maxmemory-samples keys of a database. keys is a recent count of its
-// evictable keys.
-func (v *Evictor) sampleDB(w *sweep, d *database, keys int) {
+// sampleDB offers some keys of a database to the pool.
+func (v *Evictor) sampleDB(db *countedDB, samples int) {
+	w, keys := db.sweep, db.keys
+	d := v.ks.dbs[db.index].Load()
+	if d == nil {
+		return
+	}
 	resized := keys > w.keys+w.keys/4 || keys < w.keys-w.keys/4
 	if w.left <= 0 || resized {
 		v.spaceCursors(w, d, keys)
 	}
 	buckets := sweepBuckets
-	for n := min(v.rules.Samples, keys); n > 0 && buckets > 0; n-- {
+	for n := min(samples, keys); n > 0 && buckets > 0; n-- {
 		w.left--
+		if w.turn == 0 {
+			v.prefetchCursors(w, d)
+		}
 		w.turn = (w.turn + cursorStride) % len(w.cursors)
 		if !v.sampleAt(w, &w.cursors[w.turn], d, &buckets) && !v.sampleAt(w, &w.spare, d, &buckets) {
 			w.spare = sweepPoint{slot: w.spare.slot + 1}
@@ -62,7 +70,7 @@ func (v *Evictor) sampleDB(w *sweep, d *database, keys int) {
 // spaceCursors keeps the first cursor, and places the others after it at equal numbers of keys. It
 // takes no lock, so writers make the spacing inexact.
 func (v *Evictor) spaceCursors(w *sweep, d *database, keys int) {
-	w.keys, w.left = keys, keys/2
+	w.keys, w.left = keys, keys
 	w.cursors = w.cursors[:1]
 	want := min(keys/cursorKeys, sweepCursors)
 	first, members := w.cursors[0], v.members(d)
@@ -123,9 +131,6 @@ func (v *Evictor) samplePart(w *sweep, at *sweepPoint, p *Part, buckets *int) (f
 		home := t.s.home(at.prefix)
 		b := t.bucket(home)
 		m := v.may(b) >> at.place << at.place
-		if at.place == 0 {
-			v.warmed += b.warm(p.arena, m)
-		}
 		for ; m != 0 && !found; m &= m - 1 {
 			at.place = bits.TrailingZeros32(m) + 1
 			if e := (Entry{p.arena.At(b.refs[at.place-1])}); v.allows(e) {
@@ -140,13 +145,33 @@ func (v *Evictor) samplePart(w *sweep, at *sweepPoint, p *Part, buckets *int) (f
 	return found
 }
 
-// warm reads the headers of the entries in some places, so that the processor
-// fetches them at once. What it returns means nothing.
-//
-//go:noinline
-func (b *bucket) warm(a *arena.Arena, places uint32) (sum uint64) {
-	for m := places; m != 0; m &= m - 1 {
-		sum += *(*uint64)(a.At(b.refs[bits.TrailingZeros32(m)]))
+// prefetchCursors fetches the keys of each cursor that has come to a new bucket. It works in stages
+// over all cursors, so that their cache misses overlap.
+func (v *Evictor) prefetchCursors(w *sweep, d *database) {
+	var parts [sweepCursors]*Part
+	var buckets [sweepCursors]*bucket
+	for i, at := range w.cursors {
+		if s := v.members(d).next(at.slot); at.place == 0 && s < slots.Count {
+			parts[i] = d.part(slots.Slot(s))
+			parts[i].WarmPart()
+		}
 	}
-	return sum
+	for i, p := range parts {
+		// A slot that several cursors share is locked by the first, and the others do without.
+		if p == nil || v.alone || !v.ks.TryLock(p.slot) {
+			parts[i] = nil
+		} else if prefix := w.cursors[i].prefix; p.base != nil {
+			t := p.view(prefix << belowBits)
+			buckets[i] = t.bucket(t.s.home(prefix))
+			prefetch.Line(unsafe.Pointer(buckets[i]))
+		}
+	}
+	for i, p := range parts {
+		if buckets[i] != nil {
+			buckets[i].prefetchEntries(p.arena)
+		}
+		if p != nil {
+			v.ks.Unlock(p.slot)
+		}
+	}
 }
