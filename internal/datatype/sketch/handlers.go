@@ -142,12 +142,36 @@ func Is(arg []byte, keyword string) bool { return bytes.EqualFold(arg, []byte(ke
 
 // ParseFloat accepts infinities, but neither NaN nor a number that overflows.
 func ParseFloat(arg []byte) (float64, bool) {
+	if f, ok := parseShort(arg); ok {
+		return f, true
+	}
 	const longest = 5 << 10
 	if len(arg) > longest {
 		return 0, false
 	}
 	f, err := strconv.ParseFloat(string(arg), 64)
 	return f, err == nil && !math.IsNaN(f) && bytes.IndexByte(arg, '_') < 0
+}
+
+// parseShort reads up to 15 digits with an optional point. Both operands of its division are exact, so the result is
+// correctly rounded.
+func parseShort(arg []byte) (float64, bool) {
+	if len(arg) == 0 || len(arg) > 15 {
+		return 0, false
+	}
+	var digits, divisor int64 // the divisor is 0 before the point
+	for i, c := range arg {
+		switch {
+		case c >= '0' && c <= '9':
+			digits = 10*digits + int64(c-'0')
+			divisor *= 10
+		case c == '.' && i > 0 && divisor == 0:
+			divisor = 1
+		default:
+			return 0, false
+		}
+	}
+	return float64(digits) / float64(max(divisor, 1)), true
 }
 
 // Field replies one pair of an INFO command.

@@ -76,6 +76,9 @@ func (s *Store) At(offset int) []byte {
 	return s.inTable(offset)
 }
 
+// inTable is not inlined, so that At can be.
+//
+//go:noinline
 func (s *Store) inTable(offset int) []byte {
 	return (*[recordSize]byte)(s.table.At(uint32(uint(offset) / recordSize)))[uint(offset)%recordSize:]
 }

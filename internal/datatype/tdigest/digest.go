@@ -153,11 +153,17 @@ func (d *digest) flush() {
 func (d *digest) compress() {
 	total, all := d.weight, d.centroids
 	scale := float64(d.compression) * total / (2 * math.Pi * math.Log(total))
-	n, before, current := 0, 0.0, all[0]
-	for _, next := range all[1:] {
-		weight := current.weight + next.weight
-		after := before + weight
-		if z := weight * scale; z <= before*(total-before) && z <= after*(total-after) {
+	fits := func(before, weight float64) bool {
+		after, z := before+weight, weight*scale
+		return z <= before*(total-before) && z <= after*(total-after)
+	}
+	n, before := 0, 0.0
+	for ; n+1 < len(all) && !fits(before, all[n].weight+all[n+1].weight); n++ { // these stay in place
+		before += all[n].weight
+	}
+	current := all[n]
+	for _, next := range all[n+1:] {
+		if weight := current.weight + next.weight; fits(before, weight) {
 			mean := current.mean + (next.mean-current.mean)*next.weight/weight
 			if !isFinite(mean) {
 				mean = blend(current.mean, next.mean, next.weight/weight)

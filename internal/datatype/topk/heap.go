@@ -87,10 +87,13 @@ func (t *keeper) rank(body datatype.Body, item []byte, b bucket, buf []byte) (ex
 func (t *keeper) siftDown(i int, e entry) {
 	for start := i; 2*i+1 < t.k; {
 		child := 2*i + 1
-		if child+1 < t.k && t.countAt(child+1) < t.countAt(child) {
-			child++
+		n := t.countAt(child)
+		if child+1 < t.k {
+			if right := t.countAt(child + 1); right < n {
+				child, n = child+1, right
+			}
 		}
-		if n := t.countAt(child); n > e.count || n == e.count && i != start {
+		if n > e.count || n == e.count && i != start {
 			break
 		}
 		t.setEntry(i, t.entry(child))
