@@ -165,7 +165,9 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 		switch {
 		case err != nil:
 			return err
-		case !strings.HasPrefix(line, "-"), step == "version": // Redis does not have that option
+		case !strings.HasPrefix(line, "-"):
+		case step == "version": // Redis does not have that option
+			h.refusedVersion = strings.HasPrefix(line, "-ERR Unrecognized")
 		case step == "AUTH":
 			return h.fail("Unable to AUTH to MASTER: %s", line)
 		default:

@@ -25,6 +25,10 @@ func (r *Replconf) WantsValkeyRDB() bool { return r.valkeyMajor >= 9 && !r.redis
 // Redis does not announce its minor version.
 func (r *Replconf) MayHaveExtendedStreams() bool { return r.redisRDB || r.rdbChannel }
 
+// RefusedVersion reports whether the primary did not know REPLCONF version in the handshake. Valkey does, and so
+// does every release of this server that has JSON.
+func (w *Wire) RefusedVersion() bool { return w.refusedVersion }
+
 // version parses MAJOR.MINOR.PATCH.
 func (r *Replconf) version(value []byte) (errText string) {
 	parts := strings.SplitN(string(value), ".", 3)

@@ -36,6 +36,8 @@ type Wire struct {
 
 	buf  []byte
 	r, w int // what is read and not used: buf[r:w]
+
+	refusedVersion bool // see RefusedVersion
 }
 
 // NewWire returns the wire over a connection. timeout (repl-timeout) is how long a

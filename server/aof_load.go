@@ -30,6 +30,9 @@ type aofLoad struct {
 	load *appendonly.Load
 	view *snapshot.Loading
 	db   int // database at the end of the last file
+
+	foreign snapshot.LoadResult // of the base, if another server has written the files
+	marked  bool                // they have JSON commands of Redis or Valkey
 }
 
 // loadAOFAtStart loads the files, if there are any, and lets the node write on.
@@ -85,6 +88,9 @@ func (l *aofLoad) serve() error {
 		return l.load.CreateBase()
 	}
 	s.repl.link.Retained().KeepUnloaded(retained.RDB, s.ks.LastUsedDB() < 0)
+	if l.marked {
+		return l.serveRewritten()
+	}
 	err := l.load.Continue()
 	if err != nil {
 		return err
@@ -101,6 +107,22 @@ func (l *aofLoad) serve() error {
 	s.ks.Gate(s.resetStat)
 	l.load.Start()
 	return err
+}
+
+// serveRewritten replaces files that have the JSON commands of Redis or Valkey. If the node appended to them, the
+// next load would take those commands for its own.
+func (l *aofLoad) serveRewritten() (err error) {
+	s := l.s
+	s.ks.Gate(func() {
+		err = s.afterLoad(&snapshot.LoadResult{StreamDB: l.db})
+		s.snaps.MarkSaved()
+		s.resetStat()
+	})
+	if err != nil {
+		return err
+	}
+	s.replayed()
+	return l.load.CreateBase()
 }
 
 // replayed lets keys expire again.
@@ -126,6 +148,9 @@ func (l *aofLoad) LoadRDB(in io.Reader, size int64) (rest []byte, err error) {
 		l.s.ks.Install(st)
 		l.s.scripting.functions.Set(result.Libraries)
 	})
+	if !l.load.Sealed() {
+		l.foreign = result
+	}
 	return result.Rest, nil
 }
 
@@ -133,10 +158,12 @@ func (l *aofLoad) LoadRDB(in io.Reader, size int64) (rest []byte, err error) {
 func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 	a := l.s.newFileApplier()
 	defer a.Close()
+	a.SetDialect(l.foreign.Dialect)
 	for {
 		var err error
 		if a.Buf, err = r.Next(a.Buf[:0]); err != nil {
 			l.db = a.k.DB
+			l.marked = l.marked || a.Marked()
 			return err
 		}
 		a.Done, a.Ran, a.Parsed = 0, 0, 0
@@ -145,6 +172,9 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 		}
 		if a.unknown != "" {
 			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
+		}
+		if a.refused != "" {
+			return errtext.Phrase("A JSON command in the append only file %s failed: %s. Run BGREWRITEAOF on the server that wrote it", f.Name, a.refused)
 		}
 		if a.otherSlot {
 			return errtext.Phrase("The append only file %s was written with another cluster-pinned-from: restore the previous value", f.Name)
@@ -182,6 +212,9 @@ func (a *applier) failedInFile(name, text string) {
 			a.unknown, _, _ = strings.Cut(rest, "'")
 		}
 		return
+	}
+	if a.Marked() && strings.HasPrefix(name, "json.") {
+		a.refused = text
 	}
 	if a.s.bus != nil && (name == "select" || name == "move" || name == "copy") {
 		a.otherSlot = a.otherSlot || text == command.ErrOtherSlot

@@ -31,6 +31,7 @@ type applier struct {
 	unknown   string // the error of a command in a file that does not exist here
 	noDB      bool   // a command in a file needs a database that the cluster node does not have
 	otherSlot bool   // or moves a key to a database that was not pinned then
+	refused   string // the error of a JSON command in another server's file
 }
 
 // primaryLimits are the parser's limits for the primary, the AOF and the source of a slot migration.
@@ -121,12 +122,25 @@ func (a *applier) step() (more bool, err error) {
 		a.Parsed = end
 		a.endCommand()
 		return true, nil
+	case !a.Mark(args[0]):
+		return false, nil
 	}
 	w.w.Proto = c.Proto
-	if end < len(a.Buf) && w.collect(c, a.Buf, args, end) {
+	if end < len(a.Buf) && w.collect(c, a.Buf, args, end) && a.markBatch() {
 		return true, a.runBatch()
 	}
 	return true, a.runOne(args, end)
+}
+
+// markBatch calls Mark for the collected commands, and reports whether all can run.
+func (a *applier) markBatch() bool {
+	b := &a.worker.batch
+	for i := range b.n {
+		if !a.Mark(b.steps[i].args[0]) {
+			return false
+		}
+	}
+	return true
 }
 
 // runOne runs the command that ends at end of buf.

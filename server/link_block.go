@@ -46,7 +46,7 @@ func (a *applier) readBlock(from int) (end int) {
 		b.args = all
 		spec, _ := w.s.env.Table.Resolve(args)
 		switch {
-		case spec == nil:
+		case spec == nil || !a.Mark(args[0]):
 			return 0
 		case spec == w.s.specs.exec:
 			return at

@@ -53,6 +53,9 @@ func (a *AOF) Open() (*Load, error) {
 // Empty reports whether there are no files.
 func (l *Load) Empty() bool { return len(l.log.Files()) == 0 }
 
+// Sealed reports whether this server, and not Redis or Valkey, was the last to write the files.
+func (l *Load) Sealed() bool { return l.log.Seals().Secret != 0 }
+
 // Size is the number of bytes to read.
 func (l *Load) Size() int64 { return l.size }
 

@@ -154,7 +154,7 @@ func (m *image) writeLibraries(w *rdb.FileWriter) error {
 // facts are what an RDB says of itself, in Redis' order.
 func (m *image) facts() []rdb.Aux {
 	aux := []rdb.Aux{
-		{Name: "redis-ver", Value: config.Version},
+		{Name: "redis-ver", Value: config.Version}, // replicas take 8 or later for the JSON dialect of Redis
 		{Name: "redis-bits", Value: "64"},
 		{Name: "ctime", Value: strconv.FormatInt(m.began.Unix(), 10)},
 		{Name: "used-mem", Value: strconv.FormatInt(m.s.host.UsedMemory(), 10)},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
@@ -39,10 +40,11 @@ type LoadOptions struct {
 // LoadResult is what an RDB says, and had in it.
 type LoadResult struct {
 	Keys, Expired int
-	empty         int    // collections without elements, which are passed over
-	ReplID        string // "": none
-	ReplOffset    int64  // -1: none
-	StreamDB      int    // -1: none
+	empty         int             // collections without elements, which are passed over
+	ReplID        string          // "": none
+	ReplOffset    int64           // -1: none
+	StreamDB      int             // -1: none
+	Dialect       dialect.Dialect // of the JSON commands of the server that wrote it
 	Libraries     []script.StoredLibrary
 	Rest          []byte // was read behind the end
 }
@@ -213,6 +215,7 @@ const replicationIDLength = 40
 
 // fact takes what the file says of itself.
 func (l *loader) fact(name, text string) {
+	l.res.Dialect.NoteAux(name, text)
 	switch name {
 	case "repl-stream-db":
 		l.res.StreamDB = int(wholeNumber(text))

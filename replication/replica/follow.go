@@ -37,6 +37,7 @@ type follower struct {
 	lastLine    string // of the handshake, which says why it failed; likewise
 
 	verdict discard.Verdict // on the current full resynchronization; likewise
+	origin  origin          // of the current connection's commands; likewise
 	member  string          // the name under which it has connected; likewise
 }
 
@@ -131,6 +132,7 @@ func (f *follower) session() (flowed bool) {
 		f.fail(f.lastLine, Sync)
 		return false
 	case answer.Kind == replication.AnswerContinue:
+		f.origin.guessed = l.node.PrimaryID() == ""
 		if !f.goOn(answer) {
 			return false
 		}

@@ -28,7 +28,8 @@ type Input struct {
 	wire *replication.Wire // nil: a file is read
 	over *atomic.Bool      // nothing may be changed any more; see follower.over
 
-	ahead readAhead // what has arrived during a client pause
+	origin origin
+	ahead  readAhead // what has arrived during a client pause
 
 	ackDue     bool      // the primary wants to know how far the node is
 	toldOfDisk time.Time // when the log heard last that saving fails
@@ -47,7 +48,7 @@ const (
 var ErrProtocol = errors.New("the primary sent data that is not a command")
 
 func (f *follower) newInput(wire *replication.Wire) *Input {
-	return &Input{link: f.link, f: f, wire: wire, over: &f.over, Buf: make([]byte, 0, applyBuffer)}
+	return &Input{link: f.link, f: f, wire: wire, origin: f.origin, over: &f.over, Buf: make([]byte, 0, applyBuffer)}
 }
 
 // NewFileInput returns an Input that the caller fills from an append-only file.
@@ -86,6 +87,10 @@ func (in *Input) run(a Applier) error {
 			}
 			if again, err = a.Apply(n); err != nil {
 				return err
+			}
+			if in.origin.needed {
+				in.identify()
+				again = true
 			}
 			n = 0
 		}

@@ -182,6 +182,7 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 		l.log.Notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB")
 	}
 	activity.File(base.Sync)
+	f.origin = origin{dialect: result.Dialect}
 	return f.adopt(st, &result, a, base)
 }
 

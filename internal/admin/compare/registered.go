@@ -46,3 +46,6 @@ func (d *contentDigest) Mix(element []byte) {
 
 // Add includes the position, so that a pair cannot move past an ordered element, as in DEBUG DIGEST.
 func (d *contentDigest) Add(name, value []byte) { d.sum.add(d.position, string(name), string(value)) }
+
+// AcrossServers asks a type to leave out what differs between servers that ran the same commands.
+func (*contentDigest) AcrossServers() {}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/rdb"
 	"clusternode/resp"
 )
@@ -25,6 +26,8 @@ type applier struct {
 	key    []byte // of the current command
 	value  blob
 	writes int64
+
+	dialect dialect.Dialect // of the source's JSON commands
 }
 
 func (a *applier) run(in *receiver) error {
@@ -62,6 +65,8 @@ func (a *applier) applySnapshot(from *spool) error {
 		case it.Kind == rdb.ItemAux && string(it.Name) == "repl-stream-db":
 			db, _ := resp.ParseInt(it.Text)
 			streamDB = max(db, 0)
+		case it.Kind == rdb.ItemAux:
+			a.dialect.NoteAux(string(it.Name), string(it.Text))
 		case it.Kind == rdb.ItemSlotImport:
 			return ErrResharded
 		case it.Kind == rdb.ItemModuleAux:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/slots"
 )
 
@@ -132,6 +133,10 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		return a.copyKey(in)
 	case "topk.add", "topk.incrby", "tdigest.add", "tdigest.merge":
 		a.inexact.add(a.key)
+	}
+	if marked := []byte(name); dialect.Applies(marked) {
+		a.dialect.Mark(marked)
+		name = string(marked)
 	}
 	l, err := a.out.command(name, a.key, int64(len(before))+1+in.left)
 	if err != nil {

@@ -43,7 +43,7 @@ func TestJSONReplies(t *testing.T) {
 		JSON.GET k -> {"a":1,"s":"é\n","o":{"a":2.5,"t":true},"l":[1,2,3,4]}
 		JSON.GET k $..a o.t -> {"$..a":[1,2.5],"o.t":[true]}
 		JSON.GET k INDENT _ NEWLINE | SPACE ~ $.o -> [|_{|__"a":~2.5,|__"t":~true|_}|]
-		JSON.GET k none -> -ERR Path '$.none' does not exist
+		JSON.GET k none -> -ERR Path does not exist
 		JSON.GET k $.l[ -> -ERR invalid JSON path at position 5
 		JSON.GET k $.l[-1,0,1:3,::-2] -> [4,1,2,3,4,2]
 		JSON.GET k $.l[?(@>$.a&&!(@==3.0)||@<=1)] -> [1,2,4]
@@ -51,12 +51,13 @@ func TestJSONReplies(t *testing.T) {
 		JSON.GET k $[?(@.t)].a -> [2.5]
 		JSON.NUMINCRBY k $.* 2 -> [3,null,null,null]
 		JSON.NUMMULTBY k o.a 2 -> 5.0
-		JSON.NUMPOWBY k a 40 -> 12157665459056928801
+		JSON.NUMPOWBY k a 40 -> -ERR numeric overflow
+		JSON.NUMPOWBY k a 39 -> 4052555153018976267
 		JSON.NUMMULTBY k $..a 1e300 -> -ERR result is not a number
-		JSON.GET k $..a -> [12157665459056928801,5.0]
+		JSON.GET k $..a -> [4052555153018976267,5.0]
 		JSON.TOGGLE k o.t -> false
 		JSON.STRAPPEND k $.s "x" -> *1 :4
-		JSON.STRLEN k a -> -WRONGTYPE wrong type of path value - expected string but found integer
+		JSON.STRLEN k a -> -WRONGTYPE wrong type of path value - expected string
 		JSON.ARRINSERT k l -1 "x" [] -> :6
 		JSON.ARRINSERT k l 7 0 -> -ERR index out of bounds
 		JSON.ARRINDEX k l [] -> :4
@@ -69,14 +70,16 @@ func TestJSONReplies(t *testing.T) {
 		JSON.CLEAR k $..* -> :2
 		JSON.MSET {k}2 $ {} k $.b 1 {k}3 $.a 1 -> -ERR new objects
 		JSON.MGET k {k}2 $ -> *2 $29 [{"s":"é\nx","o":{},"l":[]}] $-1
-		JSON.MSET {k}2 $ {} k $.b 1 {k}2 b 2 -> +OK
+		JSON.MSET {k}2 $ {"b":2} k $.b 1 -> +OK
 		SET s v -> +OK
 		JSON.MGET k s {k}2 b -> *3 $1 1 $-1 $1 2
 		JSON.SET s $ 1 -> -WRONGTYPE
 		JSON.SET f $ [0.1,1] FPHA FP16 -> +OK
-		JSON.GET f -> [0.099975586,1.0]
+		JSON.GET f -> [0.1,1.0]
 		JSON.SET f $ [1e5] FPHA FP16 -> -ERR value out of range for FP16
-		JSON.DEL f -> :1
+		JSON.SET f $ {"a":{"b":1.5}} -> +OK
+		JSON.NUMPOWBY f a.b 1e2 -> 4.065611775352152e17
+		JSON.DEL f a -> :1
 		EXISTS f -> :0`)
 	n.do("HELLO", "3")
 	n.jsonDialogue(`
@@ -86,7 +89,7 @@ func TestJSONReplies(t *testing.T) {
 
 func TestJSONLimits(t *testing.T) {
 	n := start(t)
-	deep := strings.Repeat("[", 128) + strings.Repeat("]", 128)
+	deep := strings.Repeat("[", 127) + strings.Repeat("]", 127)
 	n.jsonDialogue(`
 		JSON.SET k $ [` + deep + `] -> -ERR recursion limit exceeded
 		JSON.SET k $ ` + deep + ` -> +OK
@@ -125,5 +128,20 @@ func TestJSONEvents(t *testing.T) {
 		v, err := listener.conn.Receive()
 		require.NoError(t, err)
 		require.Equal(t, want, v.Elems[2].Str)
+	}
+}
+
+func TestJSONCompareIgnoresOnlyMemberOrderAndPackedDigits(t *testing.T) {
+	t.Parallel()
+	a, b := start(t), start(t)
+	a.do("JSON.SET", "k", "$", `{"a":[1,"x"],"b":[0.1]}`)
+	for text, status := range map[string]int{
+		`{"b":[0.10000000149011612],"a":[1,"x"]}`: 0,
+		`{"a":["x",1],"b":[0.1]}`:                 1,
+		`{"b":[1,"x"],"a":[0.1]}`:                 1,
+		`{"a":[1,"x"],"b":[0.1000001]}`:           1,
+	} {
+		b.do("JSON.SET", "k", "$", text)
+		tool(t, status, "compare", a.addr, b.addr)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/datatype"
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/datatype/json/jsonpath"
 	"clusternode/object"
@@ -16,10 +17,11 @@ import (
 // Errors that several commands reply.
 const (
 	errNoKey      = "ERR could not perform this operation on a key that doesn't exist"
+	errNoPath     = "ERR Path does not exist"
 	errNotAtRoot  = "ERR new objects must be created at the root"
 	errSyntax     = "ERR syntax error"
 	errNotInteger = "ERR value is not an integer or out of range"
-	errTooDeep    = "ERR recursion limit exceeded: a document can have at most 128 levels"
+	errTooDeep    = "ERR recursion limit exceeded"
 )
 
 // failure is the panic that ends a command with an error reply. It is empty if the error has been replied.
@@ -31,15 +33,19 @@ type call struct {
 	args [][]byte
 	w    *resp.Writer
 	mode mode
+	// replays means that another server has accepted the command, or that it is in the AOF.
+	replays bool
 	// replyRoom is how many bytes the reply may still take.
 	replyRoom int
 
-	main     document.Doc
-	doc      *document.Doc // main, except in JSON.MSET
-	body     datatype.Body // of the key that open has found
-	path     jsonpath.Path
-	pathText []byte
-	finder   jsonpath.Finder
+	main   document.Doc
+	doc    *document.Doc // main, except in JSON.MSET
+	body   datatype.Body // of the key that open has found
+	path   jsonpath.Path
+	finder jsonpath.Finder
+
+	change  change
+	effects [][][]byte // the commands to replicate instead of this one
 
 	order   []int
 	results []result
@@ -64,6 +70,7 @@ func (def *definition) execute(c *command.Ctx, m mode) (affordable bool) {
 	r.c, r.args, r.w, r.mode, r.doc = c, c.Args, c.W, m, &r.main
 	r.finder.Locate = def.flags&command.Write != 0
 	r.setLimits()
+	r.setDialect()
 	if m == trial {
 		r.discard = resp.Writer{Buf: r.discard.Buf[:0], Proto: c.W.Proto}
 		r.w = &r.discard
@@ -90,7 +97,24 @@ func (def *definition) execute(c *command.Ctx, m mode) (affordable bool) {
 	return true
 }
 
+func (r *call) setDialect() {
+	unmarked := dialect.Client
+	if r.c.C.Has(command.ClientPrimary | command.ClientImports) {
+		unmarked = dialect.Original
+	}
+	r.main.Dialect = dialect.Of(r.args[0], unmarked)
+	r.main.Unportable = false
+	r.replays = r.main.Dialect != dialect.Client
+}
+
+func (r *call) likeRedis() bool  { return r.doc.Dialect.LikeRedis() }
+func (r *call) likeValkey() bool { return r.doc.Dialect == dialect.Valkey }
+
 func (r *call) release() {
+	r.change, r.effects = change{at: r.change.at[:0]}, nil
+	if cap(r.change.at) > 1024 {
+		r.change.at = nil
+	}
 	r.main.Recycle()
 	r.finder.Trim()
 	if cap(r.results) > 1024 || cap(r.order) > 1024 || cap(r.text) > 128<<10 {
@@ -105,6 +129,14 @@ func (r *call) atMost(n int) {
 	if len(r.args) > n {
 		r.wrongArity()
 	}
+}
+
+// ignoresAfter is atMost for a command whose extra arguments Redis ignores, and so replicates.
+func (r *call) ignoresAfter(n int) {
+	if len(r.args) > n && r.doc.Dialect == dialect.Redis {
+		r.args, r.doc.Unportable = r.args[:n], true
+	}
+	r.atMost(n)
 }
 
 func (r *call) wrongArity() {
@@ -149,23 +181,11 @@ func (r *call) pathAt(i int) {
 }
 
 func (r *call) setPath(text []byte) {
-	r.pathText = text
-	if err := r.path.Parse(r.doc, text); err != nil {
+	if err := r.path.Parse(r.doc, text); r.likeValkey() && (err != nil || !r.path.IsSimple()) {
+		panic(failure(dialect.ErrValkey))
+	} else if err != nil {
 		panic(failure("ERR " + err.Error()))
 	}
-}
-
-// failPath ends the command because a legacy path has no suitable match.
-func (r *call) failPath(suffix string) {
-	prefix, text := "$", r.pathText[:min(len(r.pathText), 256)]
-	switch {
-	case r.path.IsRoot():
-		text = nil
-	case text[0] != '.' && text[0] != '[':
-		prefix = "$."
-	}
-	text = bytes.Map(func(c rune) rune { return max(c, ' ') }, text) // an error is one line
-	panic(failure("ERR Path '" + prefix + string(text) + "' does not exist" + suffix))
 }
 
 func (r *call) find() []jsonpath.Match { return r.finder.Find(r.doc, &r.path) }
@@ -217,12 +237,16 @@ func (r *call) mustOpen() {
 
 // save commits the changes to the document that open has found. Its Values become invalid.
 func (r *call) save(event string) {
+	if r.doc.Unportable {
+		r.describe(&r.c.Keys[0])
+	}
 	if r.mode == trial {
 		return
 	}
 	if r.doc.Save(r.body) != nil {
 		panic(failure(resp.ErrOOM))
 	}
+	r.propagate()
 	r.changed(&r.c.Keys[0], event)
 }
 

@@ -3,33 +3,70 @@ package json
 import (
 	"slices"
 
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/datatype/json/document"
+	"clusternode/internal/datatype/json/jsonpath"
 )
 
 func del(r *call) {
-	r.atMost(3)
+	r.ignoresAfter(3)
 	r.pathAt(2)
 	if !r.open() {
 		r.w.Int(0)
 		return
 	}
 	if r.path.IsRoot() {
-		if k := &r.c.Keys[0]; r.mode != trial {
-			k.Part.Remove(k.Hash, k.Bytes)
-			r.changed(k, "json.del")
-		}
+		r.removeKey()
 		r.w.Int(1)
 		return
 	}
-	matches := outermost(r.find())
-	r.edit(matches, 0, func(_ int, old document.Value) document.Value {
-		r.doc.Free(old)
-		return nil
-	})
-	if len(matches) > 0 {
+	matches := r.deleteAll(r.find())
+	switch {
+	case len(matches) == 0:
+	case r.doc.Len(r.doc.Root) > 0:
+		r.save("json.del")
+	case r.likeRedis():
+		r.doc.Unportable = true
+		r.removeKey()
+	default:
+		r.doc.Unportable = true
+		r.change.replaceByRoot()
 		r.save("json.del")
 	}
 	r.w.Int(int64(len(matches)))
+}
+
+// deleteAll returns the matches that it has deleted.
+func (r *call) deleteAll(matches []jsonpath.Match) []jsonpath.Match {
+	remove := func(_ int, old document.Value) document.Value {
+		r.doc.Free(old)
+		return nil
+	}
+	if r.doc.Dialect == dialect.Redis && len(matches) > 1 {
+		// Redis deletes a repeated index again, which removes the next element.
+		if kept := r.distinct(slices.Clone(matches)); len(kept) < len(matches) {
+			slices.SortFunc(matches, func(a, b jsonpath.Match) int { return compareLocations(b.At, a.At) })
+			r.editInOrder(matches, 0, remove)
+			r.change.replaceByRoot()
+			return kept
+		}
+	}
+	matches = r.distinct(matches)
+	r.edit(matches, 0, remove)
+	r.change.deleted = true
+	return matches
+}
+
+func (r *call) removeKey() {
+	if r.mode == trial {
+		return
+	}
+	k := &r.c.Keys[0]
+	k.Part.Remove(k.Hash, k.Bytes)
+	if r.doc.Unportable {
+		r.c.Rewrite(delKeyWord, k.Bytes)
+	}
+	r.changed(k, "json.del")
 }
 
 func clearValues(r *call) {
@@ -37,15 +74,24 @@ func clearValues(r *call) {
 	r.pathAt(2)
 	r.mustOpen()
 	n := 0
-	r.edit(outermost(r.find()), 0, func(_ int, old document.Value) document.Value {
+	r.edit(r.distinct(r.find()), 0, func(_ int, old document.Value) document.Value {
 		cleared := old
 		switch {
 		case old.Kind() == document.Array:
 			cleared = document.EmptyArray
 		case old.Kind() == document.Object:
 			cleared = document.EmptyObject
-		case old.IsNumber() && old.Float() != 0:
-			cleared = document.Zero
+		case old.IsNumber():
+			r.doc.Unportable = true // Redis fails on an element of a packed array
+			if r.likeValkey() && !old.IsInt64() {
+				cleared = document.AppendFloat(nil, 0, 64)
+			} else if old.Float() != 0 {
+				cleared = document.Zero
+			}
+		case old.Kind() == document.Boolean && r.likeValkey():
+			cleared, r.doc.Unportable = document.False, true
+		case old.Kind() == document.String && r.likeValkey():
+			cleared, r.doc.Unportable = document.Append(nil, document.String, nil), true
 		}
 		if !slices.Equal(cleared, old) {
 			r.doc.Free(old)
@@ -60,6 +106,7 @@ func clearValues(r *call) {
 }
 
 func toggle(r *call) {
+	r.doc.Unportable = len(r.args) == 2 // Redis requires the path
 	r.atMost(3)
 	r.pathAt(2)
 	results := r.update(document.Boolean, 0, "json.toggle", func(_ *document.Location, old document.Value, res *result) (document.Value, bool) {
@@ -78,17 +125,17 @@ func toggle(r *call) {
 }
 
 func strAppend(r *call) {
-	r.atMost(4)
+	r.ignoresAfter(4)
 	if len(r.args) == 4 {
 		r.pathAt(2)
 	} else {
 		r.setPath(legacyRoot)
 	}
 	suffix, _ := r.parse(r.args[len(r.args)-1], nil)
-	if suffix.Kind() != document.String {
-		panic(wrongType(document.String, suffix))
-	}
 	r.replyCounts(r.update(document.String, len(suffix), "json.strappend", func(_ *document.Location, old document.Value, res *result) (document.Value, bool) {
+		if suffix.Kind() != document.String {
+			panic(wrongType(document.String))
+		}
 		res.n = r.doc.Len(old) + len(suffix.Content())
 		if r.mode == limited && int64(res.n) > r.c.Env.Settings.MaxBulk.Load() {
 			panic(failure("ERR string exceeds maximum allowed size (proto-max-bulk-len)"))
@@ -97,24 +144,45 @@ func strAppend(r *call) {
 	}))
 }
 
-func wrongType(want document.Kind, v document.Value) failure {
-	return failure("WRONGTYPE wrong type of path value - expected " + want.String() + " but found " + v.Kind().String())
+func wrongType(want document.Kind) failure {
+	return failure("WRONGTYPE wrong type of path value - expected " + want.String())
 }
 
 func arithmetic(op document.Operator, event string) func(*call) {
 	return func(r *call) {
 		r.pathAt(2)
-		operand, _ := r.parse(r.args[3], nil)
-		if !operand.IsNumber() {
-			panic(failure("ERR bad input number"))
+		if r.w.Proto >= 3 {
+			r.path.Legacy = false
 		}
-		r.replyNumbers(r.update(document.Float, 0, event, func(_ *document.Location, old document.Value, res *result) (document.Value, bool) {
-			if res.data = r.doc.Calculate(op, old, operand); res.data == nil {
-				panic(failure("ERR result is not a number"))
-			}
+		operand, _ := r.parse(r.args[3], nil)
+		r.replyNumbers(r.update(document.Float, 0, event, func(at *document.Location, old document.Value, res *result) (document.Value, bool) {
+			res.data = r.calculate(op, at, old, operand)
 			return res.data, true
 		}))
 	}
+}
+
+func (r *call) calculate(op document.Operator, at *document.Location, old, operand document.Value) document.Value {
+	if !operand.IsNumber() {
+		panic(failure("ERR bad input number"))
+	}
+	v := r.doc.Calculate(op, old, operand)
+	integers := old.IsInt64() && operand.IsInt64()
+	exact := integers && v != nil && v.IsInt64()
+	switch {
+	case integers && !exact && !r.replays:
+		panic(failure("ERR numeric overflow"))
+	case v == nil:
+		panic(failure("ERR result is not a number"))
+	case op == document.Power, r.likeValkey():
+		r.doc.Unportable = true
+	case exact:
+	case old.Kind() == document.Integer && operand.Kind() == document.Integer:
+		r.doc.Unportable = true
+	case isNumericElement(at, old): // Redis calculates with the precision of a packed array
+		r.doc.Unportable = true
+	}
+	return v
 }
 
 // replyNumbers replies an array in RESP3, and JSON text in RESP2.

@@ -8,11 +8,11 @@ import (
 // Family has the JSON commands.
 var Family = newFamily([]definition{
 	{name: "set", arity: -4, flags: grows, run: set, path: 2,
-		args: "key:key0 path value [condition(NX|XX)] [FPHA=type]", summary: "Sets or adds the values at a path."},
+		args: "key:key0 path value [condition(NX|XX)] [FORMAT=format] [FPHA=type]", summary: "Sets or adds the values at a path."},
 	{name: "mset", arity: -4, flags: grows, run: mset, keys: command.Range(1, -1, 3, command.KeyRW|command.KeyUpdate), since: "2.6.0",
 		args: "triplet{key:key0 path value}...", summary: "Sets values in one or more documents atomically."},
-	{name: "merge", arity: 4, flags: grows, run: merge, path: 2, since: "2.6.0",
-		args: "key:key0 path value", summary: "Applies a merge patch to the values at a path."},
+	{name: "merge", arity: -4, flags: grows, run: merge, path: 2, since: "2.6.0",
+		args: "key:key0 path value [FORMAT=format]", summary: "Applies a merge patch to the values at a path."},
 	{name: "del", arity: -2, flags: command.Write, run: del, path: 2,
 		args: "key:key0 [path]", summary: "Deletes the values at a path."},
 	{name: "forget", arity: -2, flags: command.Write, run: del, path: 2,
@@ -20,7 +20,7 @@ var Family = newFamily([]definition{
 	{name: "clear", arity: -2, flags: command.Write, run: clearValues, path: 2, since: "2.0.0",
 		args: "key:key0 [path]", summary: "Empties arrays and objects, and sets numbers to 0."},
 	{name: "get", arity: -2, flags: command.ReadOnly, run: get, path: 2,
-		args: "key:key0 [INDENT=indent] [NEWLINE=newline] [SPACE=space] [path...]", summary: "Returns the values at one or more paths as JSON text."},
+		args: "key:key0 [INDENT=indent] [NEWLINE=newline] [SPACE=space] [FORMAT=format] [path...]", summary: "Returns the values at one or more paths as JSON text."},
 	{name: "mget", arity: -3, flags: command.ReadOnly, run: mget, keys: command.Range(1, -2, 1, command.KeyRO|command.KeyAccess),
 		args: "key:key0... path", summary: "Returns the values at a path in several documents."},
 	{name: "type", arity: -2, flags: command.ReadOnly, run: typeOf, path: 2, shallow: true,
@@ -37,7 +37,7 @@ var Family = newFamily([]definition{
 		args: "key:key0 path value:dbl", summary: "Raises numbers to a power."},
 	{name: "strappend", arity: -3, flags: grows, run: strAppend, path: 2,
 		args: "key:key0 [path] value", summary: "Appends to strings."},
-	{name: "strlen", arity: -2, flags: command.ReadOnly, run: length(document.String), path: 2, shallow: true,
+	{name: "strlen", arity: -2, flags: command.ReadOnly, run: length(ofString), path: 2, shallow: true,
 		args: "key:key0 [path]", summary: "Returns the lengths of strings."},
 	{name: "arrappend", arity: -4, flags: grows, run: arrAppend, path: 2, shallow: true,
 		args: "key:key0 path value...", summary: "Appends values to arrays."},
@@ -45,15 +45,15 @@ var Family = newFamily([]definition{
 		args: "key:key0 path index:int value...", summary: "Inserts values into arrays before an index."},
 	{name: "arrindex", arity: -4, flags: command.ReadOnly, run: arrIndex, path: 2,
 		args: "key:key0 path value [range{start:int [stop:int]}]", summary: "Returns the first index of a value in arrays."},
-	{name: "arrlen", arity: -2, flags: command.ReadOnly, run: length(document.Array), path: 2, shallow: true,
+	{name: "arrlen", arity: -2, flags: command.ReadOnly, run: length(ofArray), path: 2, shallow: true,
 		args: "key:key0 [path]", summary: "Returns the lengths of arrays."},
 	{name: "arrpop", arity: -2, flags: command.Write, run: arrPop, path: 2,
-		args: "key:key0 [target{path [index:int]}]", summary: "Removes and returns one element of arrays."},
+		args: "key:key0 [FORMAT=format] [target{path [index:int]}]", summary: "Removes and returns one element of arrays."},
 	{name: "arrtrim", arity: 5, flags: command.Write, run: arrTrim, path: 2,
 		args: "key:key0 path start:int stop:int", summary: "Trims arrays to a range of indexes."},
 	{name: "objkeys", arity: -2, flags: command.ReadOnly, run: objKeys, path: 2,
 		args: "key:key0 [path]", summary: "Returns the member names of objects."},
-	{name: "objlen", arity: -2, flags: command.ReadOnly, run: length(document.Object), path: 2, shallow: true,
+	{name: "objlen", arity: -2, flags: command.ReadOnly, run: length(ofObject), path: 2, shallow: true,
 		args: "key:key0 [path]", summary: "Returns the number of members of objects."},
 })
 
@@ -99,7 +99,7 @@ func (def *definition) doc() command.Doc {
 func newFamily(definitions []definition) *command.Family {
 	f := &command.Family{
 		Group: "module", Category: "json", Module: "ReJSON", ModuleVersion: 80800,
-		Specs: []*command.Spec{{Name: "json.debug", Arity: -2, Subs: []*command.Spec{
+		Specs: []*command.Spec{{Name: "json.debug", Arity: -2, Flags: command.ReadOnly, Subs: []*command.Spec{
 			debugMemory.spec("memory"),
 			{Name: "help", Arity: 2, Flags: command.ReadOnly, Handler: debugHelp},
 		}}},

@@ -58,6 +58,7 @@ func (t *bulkText) matches(matches []jsonpath.Match, onlyFirst bool) {
 func get(r *call) {
 	t := r.beginText()
 	paths := make([][]byte, 0, 4)
+	format := asText
 	for i := 2; i < len(r.args); i++ {
 		var option *[]byte
 		switch arg := r.args[i]; {
@@ -67,6 +68,12 @@ func get(r *call) {
 			option = &t.Newline
 		case isWord(arg, "SPACE"):
 			option = &t.Space
+		case isWord(arg, "FORMAT"):
+			if i++; i == len(r.args) {
+				r.wrongArity()
+			}
+			format = r.parseFormat(r.args[i], "STRING")
+			continue
 		case isWord(arg, "NOESCAPE"): // asks for what is always done: text outside ASCII is not escaped
 			continue
 		default:
@@ -91,6 +98,10 @@ func get(r *call) {
 		r.w.Null()
 		return
 	}
+	if format != asText {
+		r.getExpanded(paths, format)
+		return
+	}
 	t.start = len(r.w.Buf)
 	if len(paths) == 1 {
 		t.path(legacy)
@@ -104,7 +115,7 @@ func get(r *call) {
 func (t *bulkText) path(legacy bool) {
 	matches := t.r.find()
 	if legacy && len(matches) == 0 {
-		t.r.failPath("")
+		panic(failure(errNoPath))
 	}
 	t.matches(matches, legacy)
 }

@@ -112,6 +112,8 @@ func (def *definition) isShort(c *command.Ctx) bool {
 		return false
 	case def.name == "get" && len(c.Args) > 3: // several paths, or options
 		return false
+	case def.name == "arrpop" && len(c.Args) > 4: // the path follows an option
+		return false
 	case def.shallow:
 		return true
 	}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/datatype/json/jsonpath"
 )
@@ -29,16 +30,29 @@ func depthOf(at *document.Location) int {
 	return at.Depth
 }
 
+// contains reports whether inner is outer or lies within it.
+func contains(outer, inner *document.Location) bool {
+	for depthOf(inner) > depthOf(outer) {
+		inner = inner.Parent
+	}
+	return compareLocations(inner, outer) == 0
+}
+
+// distinct returns the outermost matches. Redis edits the others too.
+func (r *call) distinct(matches []jsonpath.Match) []jsonpath.Match {
+	kept := outermost(matches)
+	if len(kept) < len(matches) {
+		r.doc.Unportable = true
+	}
+	return kept
+}
+
 // outermost drops the matches that repeat or lie within another one.
 func outermost(matches []jsonpath.Match) []jsonpath.Match {
 	slices.SortFunc(matches, func(a, b jsonpath.Match) int { return compareLocations(a.At, b.At) })
 	kept := matches[:min(1, len(matches))]
 	for _, m := range matches[len(kept):] {
-		last, at := kept[len(kept)-1].At, m.At
-		for depthOf(at) > depthOf(last) {
-			at = at.Parent
-		}
-		if compareLocations(at, last) != 0 {
+		if !contains(kept[len(kept)-1].At, m.At) {
 			kept = append(kept, m)
 		}
 	}
@@ -50,6 +64,7 @@ func outermost(matches []jsonpath.Match) []jsonpath.Match {
 // is still to come.
 func (r *call) edit(matches []jsonpath.Match, size int, f func(i int, old document.Value) document.Value) {
 	r.grantEdits(len(matches), size)
+	r.change.at = append(r.change.at, matches...)
 	if len(matches) == 1 {
 		r.doc.Replace(matches[0].At, matches[0].Value, f(0, matches[0].Value))
 		return
@@ -59,16 +74,36 @@ func (r *call) edit(matches []jsonpath.Match, size int, f func(i int, old docume
 		r.order = append(r.order, i)
 	}
 	slices.SortFunc(r.order, func(i, j int) int { return cmp.Or(compareLocations(matches[i].At, matches[j].At), j-i) })
-	for _, i := range slices.Backward(r.order) {
+	for n, i := range slices.Backward(r.order) {
+		if n > 0 && contains(matches[r.order[n-1]].At, matches[i].At) { // the result may depend on the order of the edits
+			r.doc.Unportable = true
+		}
 		r.doc.Edit(matches[i].At, func(old document.Value) document.Value { return f(i, old) })
 	}
 }
 
-// checkDepth checks that a value of some depth fits at a location.
-func checkDepth(at *document.Location, depth int) {
-	if depthOf(at)+depth > document.MaxDepth {
+// editInOrder is edit in the order of the matches. It skips those that an earlier edit has removed.
+func (r *call) editInOrder(matches []jsonpath.Match, size int, f func(i int, old document.Value) document.Value) {
+	r.grantEdits(len(matches), size)
+	r.change.at = append(r.change.at, r.distinct(slices.Clone(matches))...)
+	for i, m := range matches {
+		if r.doc.At(m.At) != nil {
+			r.doc.Edit(m.At, func(old document.Value) document.Value { return f(i, old) })
+		}
+	}
+}
+
+// fits reports whether a value of some depth may be stored at a location. If not, Redis skips the location, and
+// the other dialects fail.
+func (r *call) fits(at *document.Location, depth int) bool {
+	depth += depthOf(at)
+	if depth >= document.MaxDepth-1 {
+		r.doc.Unportable = true
+	}
+	if depth > r.doc.DepthLimit() && r.doc.Dialect != dialect.Redis {
 		panic(failure(errTooDeep))
 	}
+	return depth <= r.doc.DepthLimit()
 }
 
 // result is what a command has done at one match.
@@ -95,7 +130,7 @@ func (r *call) update(kind document.Kind, size int, event string, f func(at *doc
 		return v
 	})
 	if r.path.Legacy && last < 0 {
-		r.failPath(wrongKind[kind])
+		panic(noPathTo(kind))
 	}
 	if dirty {
 		r.save(event)
@@ -105,6 +140,8 @@ func (r *call) update(kind document.Kind, size int, event string, f func(at *doc
 	}
 	return r.results
 }
+
+func noPathTo(kind document.Kind) failure { return failure(errNoPath + wrongKind[kind]) }
 
 // wrongKind ends the error for a legacy path without a match of some kind.
 var wrongKind = map[document.Kind]string{

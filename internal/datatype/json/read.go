@@ -3,15 +3,15 @@ package json
 import "clusternode/internal/datatype/json/document"
 
 // replyEach calls reply with each match of a kind, and replies null for the others. For a legacy path it takes
-// the first match, which must have that kind.
-func (r *call) replyEach(kind document.Kind, reply func(document.Value)) {
+// the first match, which must have that kind, or else the error is mismatch.
+func (r *call) replyEach(kind document.Kind, mismatch failure, reply func(document.Value)) {
 	matches := r.find()
 	if r.path.Legacy {
 		if len(matches) == 0 {
-			r.failPath("")
+			panic(failure(errNoPath))
 		}
-		if v := matches[0].Value; v.Kind() != kind {
-			panic(wrongType(kind, v))
+		if matches[0].Value.Kind() != kind {
+			panic(mismatch)
 		}
 		reply(matches[0].Value)
 		return
@@ -26,28 +26,41 @@ func (r *call) replyEach(kind document.Kind, reply func(document.Value)) {
 	}
 }
 
-// inspect runs a command whose arguments are a key and an optional path. With a legacy path, a missing key
-// gives null, and so does a missing object.
-func (r *call) inspect(kind document.Kind, reply func(document.Value)) {
-	r.atMost(3)
-	r.pathAt(2)
-	if !r.path.Legacy {
-		r.mustOpen()
-	} else if !r.open() || kind == document.Object && len(r.find()) == 0 {
-		r.w.Null()
-		return
-	}
-	r.replyEach(kind, reply)
+// inspection describes a command whose arguments are a key and an optional path. The errors are those of Redis.
+type inspection struct {
+	kind            document.Kind
+	noKey, mismatch failure
 }
 
-func length(kind document.Kind) func(*call) {
+var (
+	ofString = inspection{document.String, errNoKey, wrongType(document.String)}
+	ofArray  = inspection{document.Array, errNoKey, noPathTo(document.Array)}
+	ofObject = inspection{document.Object, noPathTo(document.Object), wrongType(document.Object)}
+	ofNames  = inspection{document.Object, errNoKey, noPathTo(document.Object)}
+)
+
+// inspect runs such a command. With a legacy path, a missing key gives null, and so does a missing object.
+func (r *call) inspect(in inspection, reply func(document.Value)) {
+	r.atMost(3)
+	r.pathAt(2)
+	switch exists := r.open(); {
+	case !exists && !r.path.Legacy:
+		panic(in.noKey)
+	case !exists, r.path.Legacy && in.kind == document.Object && len(r.find()) == 0:
+		r.w.Null()
+	default:
+		r.replyEach(in.kind, in.mismatch, reply)
+	}
+}
+
+func length(in inspection) func(*call) {
 	return func(r *call) {
-		r.inspect(kind, func(v document.Value) { r.w.Int(int64(r.doc.Len(v))) })
+		r.inspect(in, func(v document.Value) { r.w.Int(int64(r.doc.Len(v))) })
 	}
 }
 
 func objKeys(r *call) {
-	r.inspect(document.Object, func(object document.Value) {
+	r.inspect(ofNames, func(object document.Value) {
 		r.w.Array(r.doc.Len(object))
 		r.doc.EachMember(object, func(name []byte, _ document.Value) bool {
 			r.replyString(name)
@@ -71,7 +84,7 @@ func (r *call) replyAll(reply func(document.Value)) {
 	case !r.path.Legacy:
 		r.w.Array(len(matches))
 	case len(matches) == 0:
-		r.failPath("")
+		panic(failure(errNoPath))
 	default:
 		matches = matches[:1]
 	}

@@ -54,8 +54,7 @@ func (r *rewriter) set(path []byte, v document.Value) {
 		// JSON.MERGE could add many members at once, but would drop nulls.
 		r.command("JSON.SET", path, []byte("{}"))
 		r.doc.EachMember(v, func(name []byte, m document.Value) bool {
-			quoted := r.doc.AppendJSON(append(path, '['), document.Append(nil, document.String, name))
-			r.set(append(quoted, ']'), m)
+			r.set(appendName(path, name), m)
 			return true
 		})
 	}

@@ -17,6 +17,7 @@ var Type = &datatype.Type{
 	Trees: []*object.Shape{document.Shape},
 	Formats: []datatype.Format{
 		{Module: typeName, Version: 3, Read: readText, Write: writeText},
+		{Module: typeName, Version: 4, Read: readCBOR},
 		{Module: typeName, Version: 0, Read: readTree},
 	},
 	Rewrite: rewrite,
@@ -44,11 +45,6 @@ func writeText(w datatype.Writer, v datatype.Value) {
 func printPieces(d *document.Doc, f func(text []byte) bool) bool {
 	p := document.Printer{Flush: f}
 	return p.Value(d, d.Root) && f(p.Buf)
-}
-
-func digest(out datatype.Digest, v datatype.Value) {
-	// Where the pieces end depends only on the text.
-	printPieces(document.Read(v), func(text []byte) bool { out.Mix(text); return true })
 }
 
 func readText(r datatype.Reader, b datatype.Body) error {

@@ -3,8 +3,10 @@ package json
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 
 	"clusternode/internal/datatype"
@@ -64,6 +66,47 @@ func FuzzVersion0(f *testing.F) {
 			if _, _, err := d.Parse(text, nil); err != nil {
 				require.ErrorContains(t, err, "unicode") // in a member's name
 			}
+		}
+	})
+}
+
+// version4 has CBOR and its text, which is empty if it is invalid. The valid ones are from Redis 8.8.
+var version4 = map[string]string{
+	"a26161d8484301020361736178":             `{"a":[1,2,3],"s":"x"}`,
+	"d8544acd34662ed163ff7b0200":             "[0.3,0.1,1000.5,65504.0,1e-7]",
+	"da000100004a9a3ecd3d7a444940ad60":       "[0.3,0.1,1000.0,3.14,9.972771014849226e19]",
+	"da000100004480494940":                   "[1048576.0,3.140625]",
+	"d855489a99993eead6fc3d":                 "[0.3,0.12345679]",
+	"d85650333333333333d33f9a9999999999b93f": "[0.3,0.1]",
+	"8201f94100":                             "[1,2.5]",
+
+	"": "", "0000": "", "9bffffffffffffffff": "", "9f": "", "a10101": "", "61ff": "", "f97c00": "", "f7": "",
+	"d8544100": "", "d85442007c": "", "c140": "", "3bffffffffffffffff": "", strings.Repeat("81", 129) + "00": "",
+}
+
+func TestVersion4(t *testing.T) {
+	for digits, want := range version4 {
+		input, _ := hex.DecodeString(digits)
+		text, err := textOfCBOR(input)
+		if want == "" {
+			require.Error(t, err, digits)
+			continue
+		}
+		require.NoError(t, err, digits)
+		require.Equal(t, want, string(text))
+	}
+}
+
+func FuzzVersion4(f *testing.F) {
+	for digits := range version4 {
+		input, _ := hex.DecodeString(digits)
+		f.Add(input)
+	}
+	f.Fuzz(func(t *testing.T, input []byte) {
+		if text, err := textOfCBOR(input); err == nil {
+			d := document.Doc{Budget: math.MaxInt64}
+			_, _, err := d.Parse(text, nil)
+			require.NoError(t, err)
 		}
 	})
 }

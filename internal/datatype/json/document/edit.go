@@ -203,6 +203,21 @@ type Location struct {
 	Depth  int    // the number of containers around the value
 }
 
+// At returns the value at a location, or nil.
+func (d *Doc) At(at *Location) (v Value) {
+	if at == nil {
+		return d.Root
+	}
+	switch parent := d.At(at.Parent); {
+	case parent == nil:
+	case at.Index < 0 && parent.Kind() == Object:
+		v = d.Member(parent, at.Name)
+	case at.Index >= 0 && parent.Kind() == Array:
+		v, _ = d.Element(parent, at.Index)
+	}
+	return v
+}
+
 // Edit replaces the value at a location by the stored value that f returns for it. Nil stands for no value. The
 // parent of the location must exist, and so must an element. It does not free the old value.
 func (d *Doc) Edit(at *Location, f func(old Value) Value) {
@@ -218,7 +233,7 @@ func (d *Doc) Edit(at *Location, f func(old Value) Value) {
 // length, the location is not looked up again.
 func (d *Doc) Replace(at *Location, old, v Value) {
 	start := cap(d.Root) - cap(old) // the offset of old, if it is a slice of Root
-	if len(v) == len(old) && start >= 0 && start < len(d.Root) && &d.Root[start] == &old[0] {
+	if old != nil && len(v) == len(old) && start >= 0 && start < len(d.Root) && &d.Root[start] == &old[0] {
 		d.Root = d.concat(d.Root[:start], v, d.Root[start+len(v):])
 		return
 	}

@@ -6,6 +6,8 @@ import (
 	"math"
 	"math/big"
 	"strconv"
+
+	"clusternode/internal/datatype/json/dialect"
 )
 
 // Int returns a number if it is an Integer that fits. Integers go up to the maximum of uint64.
@@ -15,6 +17,12 @@ func (v Value) Int() (n int64, ok bool) {
 	}
 	n, err := strconv.ParseInt(string(v.Content()), 10, 64)
 	return n, err == nil
+}
+
+// IsInt64 reports whether Int succeeds.
+func (v Value) IsInt64() bool {
+	_, ok := v.Int()
+	return ok
 }
 
 // Float returns the float that is nearest to a number.
@@ -77,8 +85,12 @@ const (
 // Integer if the operands are and it fits, and a Float otherwise.
 func (d *Doc) Calculate(op Operator, a, b Value) Value {
 	out := d.alloc(32)
-	if a.tag() == Integer && b.tag() == Integer {
-		if v := calculateIntegers(out, op, a, b); v != nil {
+	integers := a.tag() == Integer && b.tag() == Integer
+	if integers && d.Dialect != dialect.Original {
+		integers = a.IsInt64() && b.IsInt64()
+	}
+	if integers {
+		if v := calculateIntegers(out, op, a, b); v != nil && (d.Dialect != dialect.Valkey || v.IsInt64()) {
 			return v
 		}
 	}
@@ -89,10 +101,17 @@ func (d *Doc) Calculate(op Operator, a, b Value) Value {
 	case Multiply:
 		x *= y
 	case Power:
-		x = math.Pow(x, y)
+		if d.Dialect.LikeRedis() {
+			x = d.roundedPower(x, y)
+		} else {
+			x = math.Pow(x, y)
+		}
 	}
 	if math.IsInf(x, 0) || math.IsNaN(x) {
 		return nil
+	}
+	if d.Dialect == dialect.Valkey && x == math.Trunc(x) && math.Abs(x) < 1e17 { // Valkey prints no fraction then
+		return AppendInt(out, int64(x))
 	}
 	return AppendFloat(out, x, 64)
 }
@@ -122,34 +141,4 @@ func calculateIntegers(out []byte, op Operator, a, b Value) Value {
 		return nil
 	}
 	return Append(out, Integer, x.Append(nil, 10))
-}
-
-// Precision is a floating-point format to which Parse rounds arrays of floats.
-type Precision struct {
-	Name        string
-	digits      int // binary digits of the significand
-	minExponent int // of the smallest normal number, as math.Frexp returns it
-	max         float64
-}
-
-// Precisions are the formats of JSON.SET's FPHA option.
-var Precisions = []*Precision{
-	{"FP16", 11, -13, 65504},
-	{"BF16", 8, -125, 0x1.fep127},
-	{"FP32", 24, -125, math.MaxFloat32},
-	{"FP64", 53, -1021, math.MaxFloat64},
-}
-
-// appendRounded appends the nearest Float of the format, and reports whether f is within its range.
-func (p *Precision) appendRounded(b []byte, f float64) (Value, bool) {
-	_, exponent := math.Frexp(f)
-	shift := p.digits - max(exponent, p.minExponent)
-	f = math.Ldexp(math.RoundToEven(math.Ldexp(f, shift)), -shift)
-	switch {
-	case math.Abs(f) > p.max:
-		return b, false
-	case p.digits > 24:
-		return AppendFloat(b, f, 64), true
-	}
-	return AppendFloat(b, f, 32), true
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"clusternode/internal/datatype"
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/object"
 )
 
@@ -28,6 +29,10 @@ type Doc struct {
 	Root Value
 	// Budget is the work that may still be done, in units of about one visited value.
 	Budget int64
+	// Dialect has the rules for parsing, paths and arithmetic.
+	Dialect dialect.Dialect
+	// Unportable is set by an operation that may have another result in release 0.3.0 or in Redis.
+	Unportable bool
 
 	stored   object.Tree // the committed pages, if hasTree
 	hasTree  bool

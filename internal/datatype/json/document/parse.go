@@ -11,14 +11,16 @@ import (
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"clusternode/internal/datatype/json/dialect"
 )
 
 // Parse packs a JSON text, and returns how many containers enclose each other in it. Of members with the same
-// name, the first gives the position and the last the value. If round is not nil, it applies to each array that
-// has only numbers and at least one float. The result is inline however long it is; see Store.
+// name, the first gives the position and the last the value. If round is not nil, it applies to the numbers in
+// arrays. The result is inline however long it is; see Store.
 func (d *Doc) Parse(text []byte, round *Precision) (v Value, depth int, err error) {
 	d.Spend(len(text) / 4)
-	p := parser{text: text, out: d.alloc(len(text) + 16), round: round}
+	p := parser{doc: d, text: text, out: d.alloc(len(text) + 16), round: round}
 	if p.value(0) {
 		if p.peek(); p.at == len(text) {
 			return p.out, p.depth, nil
@@ -30,6 +32,7 @@ func (d *Doc) Parse(text []byte, round *Precision) (v Value, depth int, err erro
 
 // parser's methods return false after they have set err.
 type parser struct {
+	doc   *Doc
 	text  []byte
 	at    int
 	out   []byte
@@ -114,7 +117,7 @@ func (p *parser) end(k Kind, start int) {
 }
 
 func (p *parser) container(k Kind, closer byte, depth int) bool {
-	if p.depth = max(p.depth, depth); depth > MaxDepth {
+	if p.depth = max(p.depth, depth); depth > p.doc.DepthLimit() {
 		return p.fail("recursion limit exceeded")
 	}
 	p.at++
@@ -185,17 +188,32 @@ func uniqueMembers(members []byte) (unique []byte) {
 	return unique
 }
 
+// roundElements rounds the numbers at the start of an array. Release 0.3.0 did so only if the array had nothing
+// else, and at least one float.
 func (p *parser) roundElements(start int) bool {
-	elements := p.out[start:]
-	if !eachValue(elements, Value.IsNumber) || eachValue(elements, func(v Value) bool { return v.tag() == Integer }) {
+	elements, likeRedis := p.out[start:], p.doc.Dialect.LikeRedis()
+	onlyNumbers := eachValue(elements, Value.IsNumber)
+	if !likeRedis && (!onlyNumbers || eachValue(elements, func(v Value) bool { return v.tag() == Integer })) {
 		return true
 	}
 	p.out = p.out[:start]
-	return eachValue(slices.Clone(elements), func(v Value) (ok bool) {
-		if p.out, ok = p.round.appendRounded(p.out, v.Float()); !ok {
-			p.err = fmt.Errorf("value out of range for %s", p.round.Name)
+	leading := true
+	return eachValue(slices.Clone(elements), func(v Value) bool {
+		if leading = leading && v.IsNumber(); !leading {
+			p.out = append(p.out, v...)
+			return true
 		}
-		return ok
+		switch f := p.round.round(v.Float()); {
+		case math.Abs(f) > p.round.max:
+			p.err = fmt.Errorf("value out of range for %s", p.round.Name)
+		case !likeRedis:
+			p.out = p.round.appendOriginal(p.out, f)
+		case onlyNumbers:
+			p.out = AppendFloat(p.out, p.round.Shorten(f), 64)
+		default:
+			p.out = AppendFloat(p.out, f, 64)
+		}
+		return p.err == nil
 	})
 }
 
@@ -232,6 +250,11 @@ func (p *parser) number() bool {
 		p.out = Append(p.out, Float, text) // at most 15 digits, so it is canonical
 	default:
 		f, _ := strconv.ParseFloat(string(text), 64) // an error gives an infinity
+		if p.doc.Dialect == dialect.Redis {
+			if inexact := parseLikeRedis(text); inexact != f {
+				f, p.doc.Unportable = inexact, true
+			}
+		}
 		if math.IsInf(f, 0) {
 			p.at--
 			return p.fail("number out of range")

@@ -150,3 +150,11 @@ func cut(b []byte, width, maxGroups int) (end, groups int) {
 	}
 	return end, groups
 }
+
+// DepthLimit is the depth up to which a write may nest containers. Redis cannot load a document of MaxDepth.
+func (d *Doc) DepthLimit() int {
+	if d.Dialect.LikeRedis() {
+		return MaxDepth - 1
+	}
+	return MaxDepth
+}

@@ -3,6 +3,7 @@ package jsonpath
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"regexp"
 	"regexp/syntax"
 
@@ -12,14 +13,9 @@ import (
 // maxPattern is the length of the longest regular expression, in bytes.
 const maxPattern = 4096
 
-// probe takes the matches of a path in a filter, while its limit is above 0.
-type probe struct {
-	value        document.Value // the last match
-	count, limit int
-}
-
 func (f *Finder) test(e *expr, current document.Value) bool {
 	f.doc.Spend(1)
+	defer func(n int) { f.operands = f.operands[:n] }(len(f.operands))
 	switch e.op {
 	case opOr, opAnd:
 		decisive := e.op == opOr
@@ -33,47 +29,58 @@ func (f *Finder) test(e *expr, current document.Value) bool {
 		return !f.test(e.operands[0], current)
 	case opExists:
 		if v := e.left.literal; v != nil {
-			return !bytes.Equal(v, document.False)
+			f.doc.Unportable = true
+			return f.doc.Dialect.LikeRedis() || !bytes.Equal(v, document.False)
 		}
-		return f.search(&e.left, current, 1).count > 0
+		return len(f.search(&e.left, current, 1)) > 0
 	}
-	a, b := f.operand(&e.left, current), f.operand(&e.right, current)
-	if a == nil || b == nil {
-		return e.op == opNotEqual
+	limit := 2
+	if f.doc.Dialect.LikeRedis() {
+		limit = math.MaxInt
 	}
-	return f.compare(e, a, b)
+	left, right := f.search(&e.left, current, limit), f.search(&e.right, current, limit)
+	if len(left) > 1 || len(right) > 1 {
+		if f.doc.Unportable = true; !f.doc.Dialect.LikeRedis() {
+			return e.op == opNotEqual
+		}
+	}
+	return f.anyPair(e, left, right) != (e.op == opNotEqual)
 }
 
-// search looks for up to limit matches of a term's path.
-func (f *Finder) search(t *term, current document.Value, limit int) (result probe) {
-	if t.fromRoot {
+func (f *Finder) anyPair(e *expr, left, right []document.Value) bool {
+	for _, a := range left {
+		for _, b := range right {
+			if f.doc.Spend(1); f.compare(e, a, b) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// search pushes up to limit values of a term on f.operands, and returns them.
+func (f *Finder) search(t *term, current document.Value, limit int) []document.Value {
+	switch {
+	case t.literal != nil:
+		current = t.literal
+	case t.fromRoot:
 		current = f.doc.Root
 	}
-	outer := f.probe
-	f.probe = probe{limit: limit}
+	first, outer := len(f.operands), f.wanted
+	f.wanted = limit
 	f.walk(current, t.steps)
-	result, f.probe = f.probe, outer
-	return result
+	f.wanted = outer
+	return f.operands[first:]
 }
 
-// operand returns the value of a term, or nil unless it has exactly one.
-func (f *Finder) operand(t *term, current document.Value) document.Value {
-	if t.literal != nil {
-		return t.literal
-	}
-	if p := f.search(t, current, 2); p.count == 1 {
-		return p.value
-	}
-	return nil
-}
-
+// compare treats != as ==.
 func (f *Finder) compare(e *expr, a, b document.Value) bool {
 	d := f.doc
 	texts := a.Kind() == document.String && b.Kind() == document.String
 	var order int
 	switch {
 	case e.op == opEqual || e.op == opNotEqual:
-		return d.Equal(a, b, false) == (e.op == opEqual)
+		return d.Equal(a, b, false)
 	case e.op == opMatch:
 		return texts && e.pattern.match(d, d.Text(b), d.Text(a))
 	case texts:
@@ -82,8 +89,17 @@ func (f *Finder) compare(e *expr, a, b document.Value) bool {
 		order = bytes.Compare(x, y)
 	case a.IsNumber() && b.IsNumber():
 		order = document.CompareNumbers(a, b)
+	case a.Kind() != b.Kind():
+		return false
 	default:
-		return (e.op == opLessOrEqual || e.op == opGreaterOrEqual) && d.Equal(a, b, false)
+		d.Unportable = true
+		if !d.Dialect.LikeRedis() {
+			return (e.op == opLessOrEqual || e.op == opGreaterOrEqual) && d.Equal(a, b, false)
+		}
+		if a.Kind() == document.Array || a.Kind() == document.Object {
+			return false
+		}
+		order = bytes.Compare(a.Content(), b.Content()) // "false" is before "true"
 	}
 	switch e.op {
 	case opLess:

@@ -23,7 +23,9 @@ type Finder struct {
 	matches []Match
 	trail   []crumb             // from the root to the current value
 	slab    []document.Location // has room for the next locations
-	probe   probe
+
+	operands []document.Value // a stack of the matches of paths in filters
+	wanted   int              // how many more of them the innermost filter needs; 0 outside filters
 }
 
 // crumb is one step to the current value. Its Location is made only if there is a match at or below it.
@@ -36,15 +38,22 @@ type crumb struct {
 // Find returns the matches of a path in document order. With recursive descent, the matches among the
 // children of a value come before those among its other descendants.
 func (f *Finder) Find(d *document.Doc, p *Path) []Match {
-	f.doc, f.matches, f.trail, f.slab, f.probe = d, f.matches[:0], f.trail[:0], f.slab[:0], probe{}
+	f.doc, f.matches, f.trail, f.slab = d, f.matches[:0], f.trail[:0], f.slab[:0]
+	f.operands, f.wanted = f.operands[:0], 0
 	f.walk(d.Root, p.steps)
 	return f.matches
 }
 
+// Keep returns matches of the last search that stay valid during later ones.
+func (f *Finder) Keep(matches []Match) []Match {
+	f.slab = f.slab[len(f.slab):]
+	return slices.Clone(matches)
+}
+
 // Trim releases large buffers.
 func (f *Finder) Trim() {
-	if cap(f.matches) > 1024 {
-		f.matches, f.slab = nil, nil
+	if cap(f.matches) > 1024 || cap(f.operands) > 1024 {
+		f.matches, f.slab, f.operands = nil, nil, nil
 	}
 }
 
@@ -78,6 +87,11 @@ func (f *Finder) apply(v document.Value, kind document.Kind, s *selector, rest [
 		return f.enter(f.doc.Member(v, s.name), s.name, -1, rest)
 	case s.kind == byIndex && kind == document.Array:
 		element, i := f.doc.Element(v, s.index)
+		if element == nil && s.index < 0 { // Redis takes the first element for an index before the start
+			if f.doc.Unportable = true; f.doc.Dialect.LikeRedis() {
+				element, i = f.doc.Element(v, 0)
+			}
+		}
 		return f.enter(element, nil, i, rest)
 	case s.kind == bySlice && kind == document.Array:
 		return f.slice(v, *s.slice, rest)
@@ -154,13 +168,13 @@ func (f *Finder) slice(array document.Value, s slice, steps []step) bool {
 }
 
 func (f *Finder) found(v document.Value) bool {
-	if f.probe.limit > 0 {
-		f.probe.value = v
-		f.probe.count++
-		return f.probe.count < f.probe.limit
-	}
-	if len(f.matches) >= f.MaxMatches {
+	if max(len(f.matches), len(f.operands)) >= f.MaxMatches {
 		panic(document.TooExpensive{})
+	}
+	if f.wanted > 0 {
+		f.operands = append(f.operands, v)
+		f.wanted--
+		return f.wanted > 0
 	}
 	f.matches = append(f.matches, Match{v, f.location(len(f.trail))})
 	return true

@@ -65,7 +65,17 @@ func (p *Path) IsStatic() bool {
 	return true
 }
 
-// SplitName splits a static path, which must not be the root, before its last step if that is a name.
+// IsSimple reports whether each step is one name, index or wildcard.
+func (p *Path) IsSimple() bool {
+	for i := range p.steps {
+		if s := &p.steps[i]; s.descend || s.union != nil || s.kind == bySlice || s.kind == byFilter {
+			return false
+		}
+	}
+	return true
+}
+
+// SplitName splits a simple path, which must not be the root, before its last step if that is a name.
 func (p *Path) SplitName() (parent Path, name []byte, ok bool) {
 	last := &p.steps[len(p.steps)-1]
 	return Path{p.Legacy, p.steps[:len(p.steps)-1]}, last.name, last.kind == byName
@@ -127,6 +137,9 @@ func (p *parser) take(c byte) bool {
 
 func (p *parser) space() {
 	for p.take(' ') || p.take('\t') || p.take('\n') || p.take('\r') {
+		if p.text[p.at-1] != ' ' {
+			p.extension()
+		}
 	}
 }
 
@@ -145,20 +158,39 @@ func (p *parser) expect(s string) {
 	}
 }
 
+// extension notes syntax that Redis or release 0.3.0 refuses, or reads differently.
+func (p *parser) extension() { p.doc.Unportable = true }
+
+// gap skips the spaces that Redis allows around steps.
+func (p *parser) gap() {
+	if p.peek() != ' ' || !p.doc.Dialect.LikeRedis() {
+		return
+	}
+	afterDot := p.text[p.at-1] == '.'
+	for p.take(' ') {
+	}
+	if p.nesting == 0 || afterDot || p.peek() == '.' || p.peek() == '[' {
+		p.extension()
+	}
+}
+
 func (p *parser) steps(steps []step) []step {
-	for p.peek() == '.' || p.peek() == '[' {
+	for p.gap(); p.peek() == '.' || p.peek() == '['; p.gap() {
 		if p.count++; p.count > maxSteps {
 			p.fail(fmt.Sprintf("at most %d steps", maxSteps))
 		}
 		dot := p.take('.')
 		steps = append(steps, step{descend: dot && p.take('.')})
 		s := &steps[len(steps)-1]
-		if !p.take('[') {
+		if p.gap(); !p.take('[') {
 			s.selector = p.dotted()
 			continue
 		}
 		for s.selector = p.bracketed(); p.token(","); {
 			s.union = append(s.union, p.bracketed())
+			if s.kind > byIndex || s.kind != s.union[len(s.union)-1].kind {
+				p.extension()
+			}
 		}
 		p.expect("]")
 	}
@@ -186,13 +218,23 @@ func (p *parser) dotted() selector {
 		ends = 1
 	}
 	for p.at < len(p.text) && endsName[p.text[p.at]] < ends {
+		if !isPlain(p.text[p.at]) {
+			p.extension()
+		}
 		p.at++
 	}
 	if p.at == start {
 		p.fail("a name")
 	}
-	return selector{name: p.text[start:p.at]}
+	name := p.text[start:p.at]
+	if p.doc.Dialect.LikeRedis() {
+		name = bytes.Trim(name, " ")
+	}
+	return selector{name: name}
 }
+
+// isPlain reports whether all dialects allow a byte in a name without quotes.
+func isPlain(c byte) bool { return (c|0x20)-'a' < 26 || c-'0' <= 9 || c == '_' || c == '-' || c == ':' }
 
 // bracketed parses one selector between brackets.
 func (p *parser) bracketed() selector {
@@ -219,6 +261,9 @@ func (p *parser) bracketed() selector {
 		} else if stride != omitted {
 			s.stride = stride
 		}
+		if s.stride <= 1 {
+			p.extension()
+		}
 	}
 	return selector{kind: bySlice, slice: s}
 }
@@ -230,6 +275,9 @@ func (p *parser) integer() (n int) {
 	start := p.at
 	for ; p.peek()-'0' <= 9; p.at++ {
 		n = min(n*10+int(p.peek()-'0'), math.MaxInt/16)
+	}
+	if digits := p.at - start; digits > 15 || digits > 0 && p.text[start] == '0' && (digits > 1 || negative) {
+		p.extension()
 	}
 	switch {
 	case p.at == start && negative:
@@ -254,6 +302,9 @@ func (p *parser) quoted() (s []byte) {
 	for p.at < len(p.text) {
 		c := p.text[p.at]
 		p.at++
+		if c == '\\' && (p.nesting > 0 || p.peek() != quote && p.peek() != c) {
+			p.extension()
+		}
 		switch {
 		case c == quote:
 			return s

@@ -3,6 +3,7 @@ package jsonpath
 import (
 	"fmt"
 
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/datatype/json/document"
 )
 
@@ -61,6 +62,7 @@ func (p *parser) condition() *expr {
 		p.fail(fmt.Sprintf("at most %d levels of nesting", maxNesting))
 	}
 	if p.token("!") {
+		p.extension()
 		return &expr{op: opNot, operands: []*expr{p.condition()}}
 	}
 	if p.token("(") {
@@ -74,6 +76,9 @@ func (p *parser) condition() *expr {
 			e.op, e.right = opEqual+operator(i), p.term()
 			break
 		}
+	}
+	if e.op == opMatch { // the syntax of regular expressions differs in details
+		p.extension()
 	}
 	if v := e.right.literal; e.op == opMatch && v != nil && v.Kind() == document.String {
 		if err := e.pattern.compile(p.doc, v.Content()); err != nil {
@@ -97,10 +102,21 @@ func (p *parser) term() term {
 	for p.at < len(p.text) && (endsName[p.peek()] == 0 || p.peek() == '.') {
 		p.at++
 	}
-	v, _, err := p.doc.Parse(p.text[start:p.at], nil)
+	v, err := p.literal(p.text[start:p.at])
 	if err != nil {
 		p.at = start
 		p.fail("a path, a string, a number, true, false or null")
 	}
+	if err == nil && v.Kind() != document.Null && v.Kind() != document.Boolean && !v.IsInt64() { // Redis may read other digits
+		p.extension()
+	}
 	return term{literal: v}
+}
+
+// literal parses a literal without quotes. In a path, Redis too reads the nearest float.
+func (p *parser) literal(text []byte) (document.Value, error) {
+	defer func(d dialect.Dialect) { p.doc.Dialect = d }(p.doc.Dialect)
+	p.doc.Dialect = dialect.Original
+	v, _, err := p.doc.Parse(text, nil)
+	return v, err
 }
