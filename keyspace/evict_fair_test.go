@@ -82,3 +82,15 @@ func TestLFUTiesSpareTheBusierDatabase(t *testing.T) {
 		require.Contains(t, key, "cold")
 	}
 }
+
+// With as many samples as keys, the order of eviction is exact.
+func TestEnoughSamplesFindTheBestVictim(t *testing.T) {
+	c := newCache(t, VolatileTTL)
+	c.rules.Samples = 1000
+	for i := range 1000 {
+		c.put(0, fmt.Sprint(i), c.now+1+int64(i))
+	}
+	for i, key := range c.evict(50) {
+		require.Equal(t, fmt.Sprint(i), key)
+	}
+}

@@ -55,12 +55,15 @@ func (v *Evictor) sampleDB(db *countedDB, samples int) {
 		v.spaceCursors(w, d, keys)
 	}
 	buckets := sweepBuckets
-	for n := min(samples, keys); n > 0 && buckets > 0; n-- {
+	// The count may be a little out of date, so it does not limit the samples exactly.
+	for n := min(samples, 2*keys); n > 0 && buckets > 0; n-- {
 		w.left--
-		if w.turn == 0 {
-			v.prefetchCursors(w, d)
+		if samples < keys { // otherwise one cursor visits all keys
+			if w.turn == 0 {
+				v.prefetchCursors(w, d)
+			}
+			w.turn = (w.turn + cursorStride) % len(w.cursors)
 		}
-		w.turn = (w.turn + cursorStride) % len(w.cursors)
 		if !v.sampleAt(w, &w.cursors[w.turn], d, &buckets) && !v.sampleAt(w, &w.spare, d, &buckets) {
 			w.spare = sweepPoint{slot: w.spare.slot + 1}
 		}
@@ -71,7 +74,7 @@ func (v *Evictor) sampleDB(db *countedDB, samples int) {
 // takes no lock, so writers make the spacing inexact.
 func (v *Evictor) spaceCursors(w *sweep, d *database, keys int) {
 	w.keys, w.left = keys, keys
-	w.cursors = w.cursors[:1]
+	w.cursors, w.turn = w.cursors[:1], 0
 	want := min(keys/cursorKeys, sweepCursors)
 	first, members := w.cursors[0], v.members(d)
 	before := 0 // keys from the first cursor to the start of slot i
@@ -95,7 +98,7 @@ func (v *Evictor) spaceCursors(w *sweep, d *database, keys int) {
 // it stopped at a locked slot.
 func (v *Evictor) sampleAt(w *sweep, at *sweepPoint, d *database, buckets *int) bool {
 	members := v.members(d)
-	for found := false; !found && *buckets > 0; *buckets-- {
+	for ; *buckets > 0; *buckets-- {
 		i := members.next(at.slot)
 		if i == slots.Count {
 			if i = members.next(0); i == slots.Count {
@@ -112,10 +115,13 @@ func (v *Evictor) sampleAt(w *sweep, at *sweepPoint, d *database, buckets *int) 
 		if !v.lock(slots.Slot(i)) {
 			return false
 		}
-		found = v.samplePart(w, at, d.part(slots.Slot(i)), buckets)
+		found := v.samplePart(w, at, d.part(slots.Slot(i)), buckets)
 		v.unlock(slots.Slot(i))
 		if at.prefix >= prefixEnd {
 			*at = sweepPoint{slot: i + 1}
+		}
+		if found {
+			break
 		}
 	}
 	return true
@@ -126,7 +132,7 @@ func (v *Evictor) samplePart(w *sweep, at *sweepPoint, p *Part, buckets *int) (f
 	if p.base == nil {
 		at.prefix = prefixEnd
 	}
-	for ; !found && *buckets > 0 && at.prefix < prefixEnd; *buckets-- {
+	for !found && *buckets > 0 && at.prefix < prefixEnd {
 		t := p.view(at.prefix << belowBits)
 		home := t.s.home(at.prefix)
 		b := t.bucket(home)
@@ -140,6 +146,7 @@ func (v *Evictor) samplePart(w *sweep, at *sweepPoint, p *Part, buckets *int) (f
 		}
 		if m == 0 {
 			at.prefix, at.place = t.s.from(at.prefix, home+1), 0
+			*buckets--
 		}
 	}
 	return found
