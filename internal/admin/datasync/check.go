@@ -69,6 +69,7 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 			return 0, 0, fmt.Errorf("%w; nothing was changed", err)
 		}
 	}
+	y.warnOfFilterDefaults(sources, targets)
 	for _, n := range sources {
 		if n.otherKeys > 0 {
 			y.report.Warning(fmt.Sprintf("%s has %s in databases that --map-db does not name. They are not copied.", n.Addr, errtext.Count(int(n.otherKeys), "key")))
