@@ -1,6 +1,7 @@
 package topk
 
 import (
+	"math/bits"
 	"sync/atomic"
 )
 
@@ -41,7 +42,11 @@ func (d *decay) apply(b, other bucket, random *generator) bucket {
 		chance = power(d.base, b.count)
 	}
 	for ; other.count > 0 && chance > 0; other.count-- {
-		if random.next() >= chance {
+		if other.count > manyTrials {
+			if other.count -= failures(chance, other.count, random.next()); other.count == 0 {
+				break
+			}
+		} else if random.next() >= chance {
 			continue
 		}
 		if b.count--; b.count == 0 {
@@ -50,6 +55,25 @@ func (d *decay) apply(b, other bucket, random *generator) bucket {
 		chance /= d.base
 	}
 	return b
+}
+
+// manyTrials is the increment above which failures is faster than one random number for each occurrence.
+const manyTrials = 16
+
+// failures turns a uniform random number into the number of failed trials before the first success, up to most.
+func failures(chance float64, most uint32, uniform float64) (n uint32) {
+	var allFail [32]float64 // the probability for 2^i trials
+	size := bits.Len32(most)
+	for i, p := 0, 1-chance; i < size && p > uniform; i, p = i+1, p*p {
+		allFail[i] = p
+	}
+	for i, p := size-1, 1.0; i >= 0; i-- {
+		if p*allFail[i] > uniform {
+			p *= allFail[i]
+			n |= 1 << i
+		}
+	}
+	return min(n, most)
 }
 
 // power returns 0 for most results that are too small to matter. Unlike math.Pow, it is the same on all processors.
