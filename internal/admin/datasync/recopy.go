@@ -10,16 +10,22 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/datatype/json/dialect"
 )
 
 // Replaying the commands of Redis does not reproduce a top-k sketch, which uses random numbers, or a t-digest, which
-// reads change too. Such keys are copied again during the cutover.
+// reads change too. Nor does it reproduce the rounding in JSON arrays that Redis packs in 16 or 32 bits.
+// Such keys are copied again during the cutover.
+
+const jsonType = "ReJSON-RL"
 
 var inexactTypes = []string{"TopK-TYPE", "TDIS-TYPE"}
 
 const (
 	// maxInexactBytes bounds the memory for the names of one shard.
 	maxInexactBytes = 8 << 20
+	// maxDocumentBytes is the bound for adding JSON keys. Few of them really differ, so they must not prolong the pause much.
+	maxDocumentBytes = 1 << 20
 	// recopyBatch is the number of values that are in memory together.
 	recopyBatch = 32
 )
@@ -46,6 +52,17 @@ func (k *inexactKeys) add(key []byte) {
 	}
 }
 
+// notePackedFloats follows a JSON write that may change a packed array.
+func (a *applier) notePackedFloats() {
+	switch {
+	case a.dialect != dialect.Redis || a.inexact.names[string(a.key)]:
+	case a.inexact.bytes > maxDocumentBytes:
+		a.host.Differs(inexactFloats, a.key)
+	default:
+		a.inexact.add(a.key)
+	}
+}
+
 // follow notes that the value of a key gets another name.
 func (k *inexactKeys) follow(from, to []byte) {
 	if k.names[string(from)] {
@@ -55,8 +72,8 @@ func (k *inexactKeys) follow(from, to []byte) {
 
 // pages calls f with the candidates in the selected database.
 func (k *inexactKeys) pages(c *client.Conn, f func(keys []string) error) error {
-	if !k.scan {
-		return f(slices.Collect(maps.Keys(k.names)))
+	if err := f(slices.Collect(maps.Keys(k.names))); err != nil || !k.scan {
+		return err
 	}
 	for _, name := range inexactTypes {
 		if err := scanAll(c, []string{"SCAN"}, []string{"TYPE", name}, f); err != nil {
@@ -75,7 +92,7 @@ func (y *Syncer) recopyInexact(ctx context.Context, p *sourcePause) {
 		}
 		r := recopier{syncShard: sh, deadline: p.ends.Add(-y.o.Pause / 2), targets: map[string]*client.Conn{}}
 		if err := r.run(ctx); err != nil {
-			y.report.Notice(fmt.Sprintf("Cannot copy the top-k and t-digest keys of slots %s again: %v", shortSlots(&sh.slots), err))
+			y.report.Notice(fmt.Sprintf("Cannot copy the top-k, t-digest and JSON keys of slots %s again: %v", shortSlots(&sh.slots), err))
 			for name := range sh.engine.inexact.names {
 				sh.Differs(inexactSketch, []byte(name))
 			}
@@ -144,7 +161,7 @@ func (r *recopier) fetch(source *client.Conn, keys []string) (restores [][]strin
 	}
 	reads = nil
 	for i, key := range keys {
-		if slices.Contains(inexactTypes, types[i].Str) {
+		if slices.Contains(inexactTypes, types[i].Str) || types[i].Str == jsonType {
 			reads = append(reads, []string{"DUMP", key}, []string{"PEXPIRETIME", key})
 		}
 	}

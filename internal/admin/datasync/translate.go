@@ -133,6 +133,12 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		return a.copyKey(in)
 	case "topk.add", "topk.incrby", "tdigest.add", "tdigest.merge":
 		a.inexact.add(a.key)
+	case "json.arrappend", "json.arrinsert", "json.numincrby", "json.nummultby", "json.numpowby":
+		a.notePackedFloats()
+	case "json.set":
+		if in.left > 3 { // it may have FPHA
+			a.notePackedFloats()
+		}
 	}
 	if marked := []byte(name); dialect.Applies(marked) {
 		a.dialect.Mark(marked)
