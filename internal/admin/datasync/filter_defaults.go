@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"clusternode/internal/admin/client"
 )
@@ -26,7 +27,7 @@ func (n syncNode) filterDefaults() map[string]float64 {
 func (y *Syncer) warnOfFilterDefaults(sources, targets []syncNode) {
 	var from, to []map[string]float64
 	for _, n := range sources {
-		if client.InfoField(n.info, "clusternode_version") == "" {
+		if client.InfoField(n.info, "clusternode_version") == "" && strings.Contains(n.info, "module:name=bf,") {
 			from = append(from, n.filterDefaults())
 		}
 	}
