@@ -84,6 +84,16 @@ func TestClientsLeaveALink(t *testing.T) {
 	})
 }
 
+func TestOwnerClosesASlowReaderOnALink(t *testing.T) {
+	onLinks(t, func(t *testing.T, front, owner *testNode) {
+		c := front.dial()
+		c.talk("SETRANGE large 19999999 x;GET large", ":20000000")
+		eventually(t, func() bool { return front.s.clientMemory() > 1<<20 })
+		require.Equal(t, ":1", owner.admin("CLIENT", "KILL", "FLAGS", "p"))
+		eventually(t, func() bool { return front.s.net.proxy.Stats.Clients.Load() == 0 })
+	})
+}
+
 // A long script takes over the goroutine of its loop, in the middle of a task.
 func TestLongScriptOnAPipe(t *testing.T) {
 	onLinks(t, func(t *testing.T, front, owner *testNode) {

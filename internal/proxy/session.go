@@ -106,6 +106,7 @@ func (s *session) serve() {
 		}
 	}
 	if _, broken := errors.AsType[*brokenError](err); broken && !s.killed() {
+		s.pending = sendq.Queue{} // as on the ordinary port, a client that is cut off need not read first
 		s.p.Stats.Closed.Add(1)
 		s.p.o.Log.Verbose("Closing proxy client %s: %v", s.addr, err)
 	}
