@@ -167,6 +167,9 @@ func TestUnreadRepliesWithinMaxmemoryClients(t *testing.T) {
 			require.Less(t, x.resident()-x.before, int64(768*mib))
 			return x.served.Load() > at+200 && x.info("evicted_clients:") >= 16 && x.clients() <= 2
 		}, 30*time.Second, 5*time.Millisecond, "the witness is served")
+		if x.front == nil { // with a link, both nodes may evict the same client
+			require.EqualValues(t, 16, x.info("evicted_clients:"))
+		}
 	}, "--maxmemory-clients", "128mb")
 }
 
