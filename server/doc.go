@@ -22,7 +22,8 @@
 //
 // # Terms
 //
-//   - A loop is a locked thread with an epoll set, on Linux only. On other systems, each connection
+//   - A loop is a locked thread with an epoll set, on Linux only. The proxy's loops lock no thread.
+//     On other systems, each connection
 //     has its own goroutines (type stream). A connection never moves to another loop, but it moves
 //     to goroutines when it becomes a replica's or sends a very large RESTORE payload.
 //   - A conn is a client connection. It does no I/O itself. If the client closes its side, the
