@@ -20,7 +20,15 @@ type shardedScan struct {
 	seen   map[string]bool
 }
 
+// step advances the cursor. A node returns the same position if its slot table changes during the call, which gossip can
+// cause at any time. The first position is 0 in a request and 1 in a reply.
 func (s *shardedScan) step() {
+	for before := s.cursor; s.cursor == before || s.cursor == "1"; {
+		s.call()
+	}
+}
+
+func (s *shardedScan) call() {
 	for {
 		c := s.conns[s.at]
 		c.send("SCAN", s.cursor)
