@@ -52,7 +52,7 @@ func Redact(s *Spec, args [][]byte) [][]byte {
 	case "cluster|config":
 		// SET may be missing too, so whatever follows the name of a secret is hidden.
 		for i := 2; i+1 < len(args); i++ {
-			if namesSecret(args[i], true) {
+			if namesSecret(args[i], true) || misplacedSecret(args[i], args[i+1]) {
 				secret = append(secret, i+1)
 			}
 		}
@@ -60,7 +60,7 @@ func Redact(s *Spec, args [][]byte) [][]byte {
 		// If a value is missing, a name may be at any position.
 		step := 2 - len(args)%2
 		for i := 2; i+1 < len(args); i += step {
-			if namesSecret(args[i], i%2 == 0) {
+			if namesSecret(args[i], i%2 == 0) || misplacedSecret(args[i], args[i+1]) {
 				secret = append(secret, i+1)
 			}
 		}
@@ -82,6 +82,17 @@ func namesSecret(arg []byte, guess bool) bool {
 	name := strings.ToLower(string(arg))
 	d := config.Lookup(name)
 	return d != nil && d.Sensitive() || d == nil && guess && safetext.SuggestsSecret(name)
+}
+
+// misplacedSecret reports whether a value is an age private key, or is invalid for a directive of the archive, which may
+// be because it contains credentials.
+func misplacedSecret(name, value []byte) bool {
+	p := config.Pair{Name: strings.ToLower(string(name)), Value: string(value)}
+	if !strings.HasPrefix(p.Name, "archive") {
+		return strings.Contains(p.Value, "AGE-SECRET-KEY-")
+	}
+	_, err := config.Canonical([]config.Pair{p}, func(string) string { return "" })
+	return err != nil
 }
 
 // isHelloOption reports whether args start with an option of HELLO.

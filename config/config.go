@@ -111,7 +111,7 @@ func (c *Config) use(name string, how Use) *Directive {
 // Uses says how the program has used a directive so far.
 func (c *Config) Uses(d *Directive) Use { return Use(c.cells[d.index].uses.Load()) }
 
-// Int reads a number: plain, bytes, octal, or the place of an enum's name. A
+// Int reads a number: plain, bytes, octal, milliseconds of a duration, or the place of an enum's name. A
 // percentage is negative. An unsigned size above 63 bits reads as the largest
 // int64.
 func (c *Config) Int(name string) int64 {

@@ -119,7 +119,7 @@ func buildTable() ([]*Directive, map[string]*Directive) {
 	var all []*Directive
 	for _, group := range [][]row{
 		netTable, tlsTable, processTable, memoryTable, encodingTable,
-		persistenceTable, replicationTable, clusterTable, observeTable, bloomTable, newerTable,
+		persistenceTable, replicationTable, archiveTable, clusterTable, observeTable, bloomTable, newerTable,
 	} {
 		for _, r := range group {
 			all = append(all, r.Directive)

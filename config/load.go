@@ -309,6 +309,9 @@ func (l *loader) finish() error {
 		if d.Status == NotBuilt && !c.value(d).equal(d.def) {
 			return l.fail(c.origins[d.index], d.Name, notBuiltError(d.Part))
 		}
+		if d.isArchive() && c.Sentinel() && !c.value(d).equal(d.def) {
+			return l.fail(c.origins[d.index], d.Name, wording(errSentinelArchive))
+		}
 	}
 	if d := byName["replicaof"]; c.Bool("cluster-enabled") && len(c.value(d).list) > 0 {
 		return l.fail(c.origins[d.index], d.Name, wording("replicaof directive not allowed in cluster mode"))

@@ -13,10 +13,15 @@ var (
 	directiveName = regexp.MustCompile(`(?:^\W*|[\s"]--?)([\w.-]+)["']?`)
 	// passwordRule matches a user or sentinel line up to its first password or password hash.
 	passwordRule = regexp.MustCompile(`(?i)^\W*(?:user\b.*?[\s"'][<>#!]|sentinel\W+(?:\S*pass\S*|.*?-pass\W?)\s)`)
+	// archiveSecret matches a line up to an age private key, or up to a value that may hold credentials by mistake.
+	archiveSecret = regexp.MustCompile(`(?i)^.*?(?:archive.(?:url|endpoint|region|\S*key)\w*\W|AGE-SECRET-KEY-)`)
 )
 
 // redactLine cuts off a configuration line where a password may start. The line may be malformed in any way.
 func redactLine(line string) string {
+	if head := archiveSecret.FindString(line); head != "" {
+		line = head + safetext.Redacted
+	}
 	if head := passwordRule.FindString(line); head != "" {
 		return head + safetext.Redacted
 	}

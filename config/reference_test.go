@@ -21,7 +21,7 @@ const referenceIntro = `# Directive reference
 
 This page lists every directive. [Configuration](configuration.md) explains how to set them.
 
-Defaults are shown as CONFIG GET prints them. Sizes are in bytes, and accept the suffixes k, kb, m, mb, g and gb. In the CONFIG SET column, "protected" means that ` + "`enable-protected-configs`" + ` must allow the change. The Shareable column says whether CLUSTER CONFIG SET can change the directive on all nodes.
+Defaults are shown as CONFIG GET prints them. Sizes are in bytes, and accept the suffixes k, kb, m, mb, g and gb. A duration is an integer followed by ms, s, m, h or d. In the CONFIG SET column, "protected" means that ` + "`enable-protected-configs`" + ` must allow the change. The Shareable column says whether CLUSTER CONFIG SET can change the directive on all nodes.
 `
 
 // computedDefaults describe the defaults that depend on the machine.
@@ -102,6 +102,8 @@ func acceptedValues(d *Directive) string {
 		return list
 	case intCodec:
 		return acceptedNumbers(c)
+	case durationCodec:
+		return "duration, " + formatDuration(c.min) + " to " + formatDuration(c.max)
 	case notifyCodec:
 		return "any of the characters `A" + notifyLetters + "`"
 	case oomCodec:

@@ -11,6 +11,9 @@ import (
 // others are values that are not the default, of directives whose kind does not
 // say one.
 var others = map[string]string{
+	"archive-url":                       "s3://bucket/a b",
+	"archive-endpoint":                  "http://[::1]:9000",
+	"archive-encryption-key":            newAgeKey().Recipient().String() + " " + newAgeKey().Recipient().String(),
 	"array-slice-size":                  "512",
 	"bind":                              "127.0.0.1 -::1",
 	"bind-source-addr":                  "::1",
@@ -49,6 +52,8 @@ func (d *Directive) other(t *testing.T) string {
 			n = d.def.num - 1
 		}
 		return c.format(Value{num: n})
+	case durationCodec:
+		return c.format(Value{num: d.def.num + 1})
 	case enumCodec:
 		return c.format(Value{num: (d.def.num + 1) % int64(len(c.names))})
 	case textCodec, seedsCodec:

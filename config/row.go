@@ -1,5 +1,7 @@
 package config
 
+import "time"
+
 // A row is a directive while the table describes it: constructors give name,
 // kind, default and bounds, the methods below what else is special.
 type row struct{ *Directive }
@@ -30,6 +32,11 @@ func memory(name string, def, min, max int64) row {
 // memory64 is memory without an upper bound but that of 64 unsigned bits.
 func memory64(name string, def int64) row {
 	return newRow(name, intCodec{unit: unitBytes, unsigned: true}, Value{num: def})
+}
+
+// duration takes an integer with a unit of time. Config.Int returns milliseconds.
+func duration(name string, def, min, max time.Duration) row {
+	return newRow(name, durationCodec{min, max}, Value{num: def.Milliseconds()})
 }
 
 // choice takes one of the names.

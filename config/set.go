@@ -89,8 +89,8 @@ func (c *Config) CheckLoading(pairs []Pair, loopback bool) error {
 	return ErrLoading
 }
 
-// mayChange finds the directives and refuses what may not be set, whatever the
-// value.
+// mayChange finds the directives and refuses what may not be set, even if the
+// value is valid.
 func (c *Config) mayChange(pairs []Pair, loopback bool) ([]*Directive, error) {
 	ds := make([]*Directive, len(pairs))
 	for i, p := range pairs {
@@ -104,8 +104,11 @@ func (c *Config) mayChange(pairs []Pair, loopback bool) ([]*Directive, error) {
 			return nil, &SetError{Arg: p.Name, Reason: "can't set immutable config: use CLUSTER AUTOPILOT SCALE"}
 		case d.Immutable():
 			return nil, &SetError{Arg: p.Name, Reason: "can't set immutable config"}
-		case d.Protected() && !c.Allowed("enable-protected-configs", loopback):
-			return nil, &SetError{Arg: p.Name, Reason: "can't set protected config"}
+		case d.isArchive() && c.Sentinel():
+			return nil, &SetError{Arg: p.Name, Reason: errSentinelArchive}
+		}
+		if err := c.CheckProtected(p, loopback); err != nil {
+			return nil, err
 		}
 		for _, before := range pairs[:i] {
 			// By name: a directive and its alias in one command are two
@@ -117,6 +120,20 @@ func (c *Config) mayChange(pairs []Pair, loopback bool) ([]*Directive, error) {
 		ds[i] = d
 	}
 	return ds, nil
+}
+
+// CheckProtected returns a *SetError if enable-protected-configs does not let a client set the value. That concerns the
+// protected directives, and an archive-url that names a directory.
+func (c *Config) CheckProtected(p Pair, loopback bool) error {
+	d := Lookup(p.Name)
+	if d == nil {
+		return nil
+	}
+	namesDirectory := d.Name == "archive-url" && strings.HasPrefix(strings.ToLower(p.Value), "file:")
+	if (d.Protected() || namesDirectory) && !c.Allowed("enable-protected-configs", loopback) {
+		return &SetError{Arg: p.Name, Reason: "can't set protected config"}
+	}
+	return nil
 }
 
 // Allowed reads one of the enable-... directives (no, yes, local) for a client.

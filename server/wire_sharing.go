@@ -13,6 +13,8 @@ func (h sharingHost) Loading() bool {
 	return !h.s.life.isLoaded() || denial(h.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0
 }
 
+func (sharingHost) Local(x *command.Ctx) bool { return connOf(x).local() }
+
 func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) string {
 	c := connOf(x)
 	if u := c.restricted(); u != nil {

@@ -32,6 +32,9 @@ func Parse(lines []string) (map[string]string, error) {
 	text := "cluster-enabled yes\ncluster-voters 3\n" + strings.Join(lines, "\n")
 	if _, err := cfg.Load([]string{"-"}, strings.NewReader(text)); err != nil {
 		if bad, ok := errors.AsType[*config.FileError](err); ok {
+			if name := strings.Fields(bad.Text)[0]; strings.HasPrefix(strings.ToLower(name), "archive-") {
+				bad.Text = name // the value may hold credentials or a private key
+			}
 			return nil, fmt.Errorf("invalid directive %q: %s", bad.Text, bad.Reason)
 		}
 		return nil, err

@@ -89,6 +89,9 @@ func (s *Service) restore(x *command.Ctx, payload []byte) error {
 	}
 	end := time.Now().Add(patience)
 	return s.update(end, func(current *sharedstate.State) ([]sharedstate.Change, error) {
+		if err := s.checkProtected(x, settingsOf(state), current); err != nil {
+			return nil, errtext.Phrase("ERR The payload cannot be restored: %s", err)
+		}
 		err := s.denial(x, toWrite.of(current)...)
 		if err == nil && IsOn(state, FunctionsSwitch) && !IsOn(current, FunctionsSwitch) {
 			err = s.checkLocalLibraries(end, state)

@@ -26,7 +26,7 @@ func (s *Service) handleConfig(x *command.Ctx) {
 			pairs = append(pairs, config.Pair{Name: pair[0], Value: pair[1]})
 		}
 		if s.permits(x, "config|set") {
-			Reply(x, s.set(pairs))
+			Reply(x, s.set(x, pairs))
 		}
 	case verb == "unset" && len(words) > 0:
 		if s.permits(x, "config|set") {
@@ -62,14 +62,30 @@ func (s *Service) getSettings(x *command.Ctx, patterns []string) {
 	}
 }
 
-func (s *Service) set(pairs []config.Pair) error {
+func (s *Service) set(x *command.Ctx, pairs []config.Pair) error {
 	if _, err := s.canonical(pairs, nil); err != nil { // without waiting for the voters
 		return err
 	}
 	return s.changeSettings(func(current *sharedstate.State) ([]sharedstate.Change, error) {
 		pairs, err := s.canonical(pairs, current)
+		if err == nil {
+			err = s.checkProtected(x, pairs, current)
+		}
 		return settingChanges(pairs), err
 	})
+}
+
+// checkProtected applies this node's enable-protected-configs to the values that the cluster does not have yet.
+func (s *Service) checkProtected(x *command.Ctx, pairs []config.Pair, current *sharedstate.State) error {
+	for _, p := range pairs {
+		if value, ok := current.Get(sharedstate.Setting, p.Name); ok && value == p.Value {
+			continue
+		}
+		if err := s.o.Config.CheckProtected(p, s.o.Host.Local(x)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *Service) unset(names []string) error {
@@ -171,7 +187,7 @@ func (s *Service) SetSwitches(x *command.Ctx, pairs []config.Pair) (handled bool
 			}
 		}
 	default:
-		err = s.set(pairs)
+		err = s.set(x, pairs)
 	}
 	if err != nil {
 		return true, errtext.Wording(withoutCode(err))

@@ -31,6 +31,8 @@ type Part interface {
 type Host interface {
 	// Loading reports whether a dataset is being loaded.
 	Loading() bool
+	// Local reports whether the client of x is on this machine.
+	Local(x *command.Ctx) bool
 	// Denial returns the error reply if the client of x may not run another command, and else "".
 	Denial(x *command.Ctx, spec *command.Spec, args [][]byte) string
 }

@@ -1,7 +1,8 @@
-package format
+package agekey
 
 import (
 	"errors"
+	"io"
 	"strings"
 
 	"filippo.io/age"
@@ -18,7 +19,7 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 	if err != nil || len(recipients) != len(keys) {
 		return nil, errors.New("must be age public keys, which begin with age1")
 	}
-	if _, err := new(Builder).Finish("", nil, recipients); err != nil {
+	if _, err := age.Encrypt(io.Discard, recipients...); err != nil {
 		return nil, errors.New("post-quantum keys cannot be combined with other keys")
 	}
 	return recipients, nil
