@@ -41,3 +41,7 @@ type Location struct {
 
 // ErrTooLarge is the error for an object that exceeds the reader's limit.
 var ErrTooLarge = errors.New("the object is too large")
+
+// ErrNoDirectory is the error for reading a file:// store whose directory is missing, perhaps because a volume is not
+// mounted. It does not match fs.ErrNotExist, which would say that the store is there and lacks an object.
+var ErrNoDirectory = errors.New("the directory does not exist")

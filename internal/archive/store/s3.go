@@ -1,0 +1,177 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+)
+
+// attempts is how often a request is sent before a temporary error is returned.
+const attempts = 3
+
+// bucket is a Store in S3-compatible storage.
+type bucket struct {
+	name      string
+	prefix    string // empty, or ends with "/"
+	client    *minio.Core
+	transport *transport
+	chain     *credentialChain
+
+	readBack atomic.Bool // an upload was read back unchanged
+	needsMD5 atomic.Bool // the server rejects the CRC32C header
+}
+
+func openS3(u *url.URL, at Location) (Streaming, error) {
+	if s3utils.CheckValidBucketName(u.Host) != nil || strings.Contains(u.Host, ":") {
+		return nil, errors.New("the URL needs a valid bucket name, as in s3://bucket/prefix; a server's address belongs in the endpoint")
+	}
+	prefix := strings.Trim(u.Path, "/")
+	if prefix != "" {
+		prefix += "/"
+	}
+	if checkPrefix(prefix) != nil {
+		return nil, errors.New(`the URL's prefix must not have control characters, or an empty, "." or ".." element`)
+	}
+	region := cmp.Or(at.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	if strings.Trim(strings.ToLower(region), "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" {
+		return nil, errors.New("the region must be a name such as eu-west-1")
+	}
+	endpoint, err := parseEndpoint(cmp.Or(at.Endpoint, configuredEndpoint("S3"), amazonEndpoint(region)))
+	if err != nil {
+		return nil, err
+	}
+	b := &bucket{name: u.Host, prefix: prefix, transport: newTransport()}
+	b.chain = &credentialChain{region: region, transport: b.transport}
+	b.client, err = minio.NewCore(endpoint.Host, &minio.Options{
+		Creds: credentials.New(b.chain), Secure: endpoint.Scheme == "https", Region: region,
+		Transport: b.transport, MaxRetries: attempts,
+	})
+	if err != nil {
+		return nil, errEndpoint
+	}
+	b.client.SetS3EnableDualstack(false) // as in the AWS SDKs; the private DNS of a VPC endpoint may lack those names
+	return b, nil
+}
+
+var errEndpoint = errors.New("the endpoint must be http://host:port or https://host:port")
+
+func parseEndpoint(text string) (*url.URL, error) {
+	if !strings.HasPrefix(text, "http://") && !strings.HasPrefix(text, "https://") {
+		return nil, errEndpoint
+	}
+	u, err := parseURL("endpoint", text)
+	if err == nil && strings.Trim(u.Path, "/") != "" {
+		return nil, errEndpoint
+	}
+	return u, err
+}
+
+func configuredEndpoint(service string) string {
+	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_"+service), os.Getenv("AWS_ENDPOINT_URL"))
+}
+
+func amazonEndpoint(region string) string {
+	if strings.HasPrefix(region, "cn-") {
+		return "https://s3." + region + ".amazonaws.com.cn"
+	}
+	return "https://s3.amazonaws.com" // the client replaces it with the endpoint of the bucket's region
+}
+
+func (b *bucket) Close() { b.transport.http.CloseIdleConnections() }
+
+// call runs requests of the client and explains their error.
+func (b *bucket) call(ctx context.Context, requests func(context.Context) error) error {
+	ctx, cancel := abortOnStall(ctx)
+	defer cancel(nil)
+	return b.explain(ctx, requests(ctx))
+}
+
+func (b *bucket) List(ctx context.Context, prefix, after string) iter.Seq2[Object, error] {
+	return func(yield func(Object, error) bool) {
+		options := minio.ListObjectsOptions{Recursive: true}
+		if after != "" {
+			options.StartAfter = b.prefix + after
+		}
+		err := b.list(ctx, prefix, options, func(o Object) bool {
+			// Consoles create empty objects that end with "/" to stand for folders.
+			return !validName(o.Name) || o.Name <= after || yield(o, nil)
+		})
+		if err != nil {
+			yield(Object{}, err)
+		}
+	}
+}
+
+func (b *bucket) Folders(ctx context.Context, prefix string) ([]string, error) {
+	var folders []string
+	err := b.list(ctx, prefix, minio.ListObjectsOptions{}, func(o Object) bool {
+		if element, isFolder := strings.CutSuffix(o.Name[len(prefix):], "/"); isFolder && validName(element) {
+			folders = append(folders, element)
+		}
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(folders)
+	return slices.Compact(folders), nil
+}
+
+// list visits the entries of all pages of a listing.
+func (b *bucket) list(ctx context.Context, prefix string, options minio.ListObjectsOptions, visit func(Object) bool) error {
+	if err := checkPrefix(prefix); err != nil {
+		return err
+	}
+	options.Prefix = b.prefix + prefix
+	options.FetchOwner = new(false)
+	return b.call(ctx, func(ctx context.Context) error {
+		for entry := range b.client.ListObjectsIter(ctx, b.name, options) {
+			if entry.Err != nil {
+				return entry.Err
+			}
+			if !strings.HasPrefix(entry.Key, options.Prefix) {
+				continue
+			}
+			if !visit(Object{Name: entry.Key[len(b.prefix):], Size: entry.Size, Modified: entry.LastModified}) {
+				return nil
+			}
+		}
+		return ctx.Err() // the client ends a canceled listing as if it were complete
+	})
+}
+
+func (b *bucket) Delete(ctx context.Context, names ...string) error {
+	if err := checkNames(names...); err != nil || len(names) == 0 {
+		return err
+	}
+	objects := func(yield func(minio.ObjectInfo) bool) {
+		for _, name := range names {
+			if !yield(minio.ObjectInfo{Key: b.prefix + name}) {
+				return
+			}
+		}
+	}
+	return b.call(ctx, func(ctx context.Context) error {
+		// The client sends at most 1,000 names in a request. A reply with status 200 can list failures.
+		results, err := b.client.RemoveObjectsWithIter(ctx, b.name, objects, minio.RemoveObjectsOptions{})
+		if err != nil {
+			return err
+		}
+		for result := range results {
+			if result.Err != nil && minio.ToErrorResponse(result.Err).Code != minio.NoSuchKey {
+				return result.Err
+			}
+		}
+		return ctx.Err()
+	})
+}
