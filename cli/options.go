@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/archive/store"
 	"clusternode/internal/encoding/safetext"
 )
 
@@ -48,6 +49,8 @@ type options struct {
 
 	missingOnly bool
 
+	s3Endpoint, s3Region string
+
 	ttlTolerance time.Duration // of compare
 	databases    topology.DatabaseMap
 
@@ -76,6 +79,11 @@ type options struct {
 
 func defaults(getenv func(string) string) options {
 	return options{who: client.Credentials{Password: getenv("REDISCLI_AUTH"), Advise: explain}, fromWho: client.Credentials{Advise: explain}, timeout: time.Minute, pipeline: 100, threshold: 2, by: "slots"}
+}
+
+// location returns the store at url, with the S3 options.
+func (o *options) location(url string) store.Location {
+	return store.Location{URL: url, Endpoint: o.s3Endpoint, Region: o.s3Region}
 }
 
 // option is one word of the command line. Every name is accepted with the prefix --cluster-, too, as redis-cli has it.
@@ -159,6 +167,8 @@ var optionTable = []option{
 	{[]string{"to"}, "NODE", "target primary", textTo(func(o *options) *string { return &o.to })},
 	{[]string{"slots"}, "N", "number of slots to migrate", textTo(func(o *options) *string { return &o.slots })},
 	{[]string{"missing-only"}, "", "restore only the keys that do not exist", flagTo(func(o *options) *bool { return &o.missingOnly })},
+	{[]string{"s3-endpoint"}, "URL", "address of an S3-compatible server (default: AWS_ENDPOINT_URL, or AWS)", textTo(func(o *options) *string { return &o.s3Endpoint })},
+	{[]string{"s3-region"}, "NAME", "region of the bucket (default: AWS_REGION)", textTo(func(o *options) *string { return &o.s3Region })},
 	{[]string{"by"}, "METRIC", "what to balance: slots (default), keys, memory or load", setMeasure},
 	{[]string{"weight"}, "NODE=WEIGHT ...", "relative share of a primary (default 1)", func(o *options, v string) error {
 		o.weights = append(o.weights, strings.Split(v, ",")...)
