@@ -1,0 +1,204 @@
+package catalog
+
+import (
+	"context"
+	"io/fs"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"clusternode/internal/archive/format"
+	"clusternode/slots"
+)
+
+// Request says what to restore.
+type Request struct {
+	At    time.Time  // zero: each slot's latest point
+	Slots *slots.Set // as the archived cluster computed them; nil: all
+	// AcceptStale allows a latest point after which the archive has data that it cannot restore.
+	AcceptStale bool
+}
+
+// Plan lists the objects of a restore point. Each requested slot is in exactly one source.
+type Plan struct {
+	Sources []Source
+	Shared  string // the object with the shared state, which may be missing; "" if nothing was shared
+}
+
+// Source rebuilds the data of one shard at one offset. Only the keys of Slots count.
+type Source struct {
+	Slots   *slots.Set
+	Pinning slots.Pinning
+	Time    time.Time // at which the slots had this data
+	Base    []Piece   // an RDB file
+	DB      int       // selected where Stream begins
+	Stream  []Piece   // the replication stream after the base; it ends outside any transaction
+}
+
+// Piece is a range of the content of a data object.
+type Piece struct {
+	Name         string
+	Size         int64 // of the object
+	Skip, Length int64
+}
+
+// Pinnings returns each cluster-pinned-from that the lineage has had.
+func (l *Lineage) Pinnings() (all []slots.Pinning) {
+	for _, b := range l.branches {
+		for _, s := range b.spans {
+			if p := slots.Pinning(s.PinnedFrom); !slices.Contains(all, p) {
+				all = append(all, p)
+			}
+		}
+	}
+	return all
+}
+
+// Plan chooses the objects for a request. Its error may be a *GapError or an *ObjectError.
+func (l *Lineage) Plan(ctx context.Context, r Request) (*Plan, error) {
+	points, sets, err := l.choose(r)
+	if err != nil {
+		return nil, err
+	}
+	plan := &Plan{Sources: make([]Source, len(points))}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallel)
+	var newest *format.Layout
+	for i, p := range points {
+		layout := p.branch.layouts[p.run.layout]
+		if newest == nil || layout.Time > newest.Time {
+			newest = layout
+		}
+		plan.Sources[i] = Source{Slots: sets[p], Pinning: slots.Pinning(layout.PinnedFrom), Time: time.UnixMilli(p.time)}
+		group.Go(func() error { return l.catalog.fill(ctx, &plan.Sources[i], p) })
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	if newest != nil && newest.Shared != "" {
+		plan.Shared = l.findShared(newest)
+	}
+	return plan, nil
+}
+
+func (l *Lineage) choose(r Request) (points []point, sets map[point]*slots.Set, err error) {
+	sets = map[point]*slots.Set{}
+	gap := &GapError{At: r.At, Slots: new(slots.Set), Stale: r.At.IsZero()}
+	for _, class := range l.classes(r.Slots) {
+		h := l.history(class.First)
+		p, ok := h.at(r.At.UnixMilli())
+		if r.At.IsZero() {
+			latest, owner, stale := h.latest()
+			p = latest
+			ok = owner != nil && (r.AcceptStale || !stale && !l.lacksSuccessor(owner))
+			gap.Stale = gap.Stale && owner != nil
+		}
+		if !ok {
+			gap.Slots.AddRange(class)
+			continue
+		}
+		if sets[p] == nil {
+			points, sets[p] = append(points, p), new(slots.Set)
+		}
+		sets[p].AddRange(class)
+	}
+	if gap.Slots.Empty() {
+		return points, sets, nil
+	}
+	for _, period := range l.Periods(r.Slots) {
+		if !r.At.IsZero() && period.From.After(r.At) {
+			gap.After = period.From
+			break
+		}
+		gap.Before = period.To
+	}
+	return nil, nil, gap
+}
+
+// findShared looks in all branches, because every primary uploads the state.
+func (l *Lineage) findShared(layout *format.Layout) string {
+	name := format.Name{Folder: layout.Folder, Kind: format.SharedState, ID: layout.Shared}
+	for _, b := range l.branches {
+		if slices.Contains(b.shared, name.ID) {
+			name.Folder = b.Folder
+		}
+	}
+	return name.String()
+}
+
+func (c *Catalog) fill(ctx context.Context, s *Source, p point) error {
+	offset, err := c.offsetOf(ctx, p)
+	if err != nil {
+		return err
+	}
+	r := c.route(p.branch, offset) // the run is restorable
+	s.DB = int(r.base.DB)
+	for i, part := range r.base.parts {
+		s.Base = append(s.Base, Piece{Name: part.Name, Size: part.Size, Length: min(r.base.Size-int64(i)*format.PartSize, format.PartSize)})
+	}
+	for _, l := range r.legs {
+		if s.Stream, err = c.appendPieces(ctx, s.Stream, l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// offsetOf reads the marks of the segment that has a point.
+func (c *Catalog) offsetOf(ctx context.Context, p point) (int64, error) {
+	if p.time == p.run.end {
+		return p.run.to, nil
+	}
+	segments, err := c.segments(ctx, p.branch, p.run.from, p.run.to)
+	if err != nil {
+		return 0, err
+	}
+	i := slices.IndexFunc(segments, func(s *segment) bool { return s.End > p.time })
+	if i < 0 || segments[i].Offset < p.run.from {
+		return 0, &ObjectError{p.branch.StreamFrom(p.run.from) + "*", fs.ErrNotExist}
+	}
+	s := segments[i]
+	var data format.Data
+	object, err := c.store.Get(ctx, s.last.Name, format.MaxObject)
+	if err == nil {
+		data, err = format.Open(s.last.Name, object)
+	}
+	if isDamage(err) {
+		err = &ObjectError{s.last.Name, err}
+	}
+	offset := s.Offset
+	for _, m := range data.Marks {
+		if m.Time <= p.time && m.Offset <= min(s.To, p.run.to) {
+			offset = max(offset, m.Offset)
+		}
+	}
+	return offset, err
+}
+
+func (c *Catalog) appendPieces(ctx context.Context, pieces []Piece, l leg) ([]Piece, error) {
+	if l.from == l.to {
+		return pieces, nil
+	}
+	segments, err := c.segments(ctx, l.branch, l.from, l.to)
+	if err != nil {
+		return nil, err
+	}
+	at := l.from
+	for _, s := range segments {
+		if s.problem != nil {
+			return nil, s.problem
+		}
+		for i, o := range append(s.parts, s.last) {
+			from := s.Offset + int64(i)*format.PartSize
+			if to := min(from+format.PartSize, s.To, l.to); from <= at && at < to {
+				pieces = append(pieces, Piece{Name: o.Name, Size: o.Size, Skip: at - from, Length: to - at})
+				at = to
+			}
+		}
+	}
+	if at < l.to { // it was deleted after Load
+		return nil, &ObjectError{l.branch.StreamFrom(at) + "*", fs.ErrNotExist}
+	}
+	return pieces, nil
+}

@@ -1,0 +1,163 @@
+package catalog
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"clusternode/internal/archive/format"
+)
+
+// needs has the lowest offset of each branch that must stay.
+type needs map[*branch]int64
+
+func (n needs) keep(b *branch, offset int64) {
+	if old, ok := n[b]; !ok || offset < old {
+		n[b] = offset
+	}
+}
+
+func (n needs) keepRun(c *Catalog, b *branch, r *run) {
+	n.keep(b, r.from)
+	if route := c.route(b, r.from); route != nil {
+		for _, l := range route.legs {
+			n.keep(l.branch, l.from)
+		}
+	}
+}
+
+// Expire deletes the objects that no restore point within the retention period needs, and returns their number. A branch
+// that was written with a longer retention keeps that. The catalog must have all shards, and is outdated afterwards.
+func (c *Catalog) Expire(ctx context.Context, now time.Time, retention time.Duration) (deleted int, err error) {
+	present := int64(0)
+	for _, b := range c.branches {
+		present = max(present, b.lastUpload)
+	}
+	present = min(present, now.UnixMilli()) // one clock that runs ahead must not empty the archive
+	cutoff := func(b *branch) int64 {
+		if n := len(b.spans); n > 0 {
+			return present - max(retention.Milliseconds(), b.spans[n-1].Retention)
+		}
+		return present - retention.Milliseconds()
+	}
+	needed := needs{}
+	for _, b := range c.branches {
+		for i, r := range b.runs {
+			// A run that continues a kept one has the same route or a later base.
+			continues := i > 0 && b.runs[i-1].end >= cutoff(b)
+			if r.end >= cutoff(b) && !continues {
+				needed.keepRun(c, b, r)
+			}
+		}
+	}
+	for _, l := range c.Lineages {
+		if !l.Abandoned || !l.copied {
+			l.keepEdges(needed, present-retention.Milliseconds())
+		}
+	}
+	for _, b := range slices.Backward(c.branches) {
+		from, ok := needed[b]
+		if !ok && b.lastUpload >= cutoff(b) {
+			continue
+		} else if !ok {
+			from = math.MaxInt64
+		}
+		n, err := c.trim(ctx, b, from)
+		if deleted += n; err != nil {
+			return deleted, err
+		}
+	}
+	return deleted, nil
+}
+
+// keepEdges keeps the point at the start of the period, the newest complete point, each slot's latest point and the
+// end of each slot's last owner, however old they are.
+func (l *Lineage) keepEdges(needed needs, cutoff int64) {
+	times := []int64{cutoff}
+	if periods := l.Periods(nil); len(periods) > 0 {
+		times = append(times, periods[len(periods)-1].To.UnixMilli())
+	}
+	runs := map[*run]*branch{}
+	for _, class := range l.classes(nil) {
+		h := l.history(class.First)
+		for _, t := range times {
+			if p, ok := h.at(t); ok {
+				runs[p.run] = p.branch
+			}
+		}
+		if p, owner, _ := h.latest(); owner != nil {
+			runs[p.run] = p.branch
+		}
+		if len(h) == 0 {
+			continue
+		}
+		if last := h[len(h)-1]; len(last.runs) > 0 {
+			runs[last.runs[len(last.runs)-1]] = last.branch
+		} else {
+			needed.keep(last.branch, last.first.Offset)
+		}
+	}
+	for r, b := range runs {
+		needed.keepRun(l.catalog, b, r)
+	}
+}
+
+// trim deletes what lies before an offset. Base manifests go first and layouts last, so that an interruption leaves
+// nothing that claims to be complete.
+func (c *Catalog) trim(ctx context.Context, b *branch, from int64) (deleted int, err error) {
+	stream, layout := from, int64(math.MaxInt64) // the first that stay
+	for _, r := range slices.Backward(b.runs) {
+		if r.to < from {
+			break
+		}
+		if stream, layout = r.from, r.layout; r.lastFrom <= from {
+			stream = r.lastFrom
+		}
+	}
+	if from != math.MaxInt64 && layout == math.MaxInt64 {
+		return 0, nil
+	}
+	var names, last []string
+	flush := func() error {
+		deleted += len(names)
+		defer func() { names = names[:0] }()
+		return c.store.Delete(ctx, names...)
+	}
+	for o, err := range c.store.List(ctx, b.Prefix(), "") {
+		if err != nil {
+			return deleted, err
+		}
+		n, ok := format.ParseName(o.Name)
+		inStream := n.Kind == format.Segment || n.Kind == format.SegmentPart
+		if ok && inStream && n.Offset >= stream {
+			break
+		}
+		switch {
+		case !ok || o.Modified.UnixMilli() > b.lastUpload:
+		case inStream, (n.Kind == format.BaseManifest || n.Kind == format.BasePart) && n.Offset < from:
+			names = append(names, o.Name)
+		case from == math.MaxInt64, n.Kind == format.LayoutManifest && n.Number < layout, n.Kind == format.SharedState && b.sharedOnlyBefore(n.ID, layout):
+			last = append(last, o.Name)
+		}
+		if len(names) >= 1000 || len(names) > 0 && n.Kind == format.BaseManifest {
+			if err := flush(); err != nil {
+				return deleted, err
+			}
+		}
+	}
+	if err := flush(); err != nil {
+		return deleted, err
+	}
+	return deleted + len(last), c.store.Delete(ctx, last...)
+}
+
+// sharedOnlyBefore reports whether a shared state was last used by a layout before the given one.
+func (b *branch) sharedOnlyBefore(id string, layout int64) bool {
+	for _, s := range slices.Backward(b.spans) {
+		if s.Shared == id {
+			return s.Number < layout
+		}
+	}
+	return false
+}
