@@ -154,7 +154,8 @@ func appoint(r *topology.Repair) error {
 			if !loser.HoldsPinned(slot) {
 				commands = append(commands, []string{"CLUSTER", "SETSLOT", word, "IMPORTING", r.Owner.ID})
 			}
-			if err := loser.Conn.RetryLost(func() error { return transaction(loser, commands...) }); err != nil {
+			// With the archive on, IMPORTING is refused only if there are no keys to keep.
+			if err := loser.Conn.RetryLost(func() error { return transaction(loser, commands...) }); err != nil && !refusedForArchive(err) {
 				return err
 			}
 		}
@@ -256,7 +257,9 @@ func (m *mover) unite(r *topology.Repair, slot slots.Slot) error {
 		if _, err := n.Conn.All(setSlots(one, "NODE", r.Owner.ID)...); err != nil && !strings.Contains(client.ErrorReply(err), "still hold keys") {
 			return err
 		}
-		if _, err := n.Conn.All(setSlots(one, "IMPORTING", r.Owner.ID)...); err != nil {
+		if _, err := n.Conn.All(setSlots(one, "IMPORTING", r.Owner.ID)...); refusedForArchive(err) {
+			continue // its keys have expired
+		} else if err != nil {
 			return err
 		}
 		if err := m.keys(n, r.Owner, slot); err != nil {

@@ -130,13 +130,17 @@ func (m *mover) group(from, to *topology.Node, group []slots.Slot) error {
 	if at := slices.IndexFunc(group, from.HoldsPinned); at >= 0 {
 		return fmt.Errorf("slot %d holds a pinned database and can only migrate atomically: all nodes need the same cluster-pinned-from, and masterauth if they require a password", group[at])
 	}
-	if err := m.beginImport(from, to, group); err != nil {
+	if err := m.beginImport(from, to, group); refusedForArchive(err) {
+		return errors.Join(needsAtomicMigration(to), closeSlots(group, to))
+	} else if err != nil {
 		return err
 	}
 	if _, err := from.Conn.All(setSlots(group, "MIGRATING", to.ID)...); err != nil {
+		if refusedForArchive(err) {
+			return errors.Join(needsAtomicMigration(from), closeSlots(group, from, to))
+		}
 		if text := client.ErrorReply(err); strings.Contains(text, "has fewer databases") || strings.Contains(text, "cluster-pinned-from") { // no key has moved
-			_, undo := to.Conn.All(setSlots(group, "STABLE")...)
-			return errors.Join(err, undo)
+			return errors.Join(err, closeSlots(group, to))
 		}
 		return err
 	}
@@ -147,14 +151,30 @@ func (m *mover) group(from, to *topology.Node, group []slots.Slot) error {
 			failed = fmt.Errorf("slot %d from %s to %s: %w\nThe slot remains open, and clients are still served. Resolve the error, then complete the migration:%s",
 				slot, from.Addr, to.Addr, err, m.v.Command("fix"))
 			done = i
-			for _, n := range []*topology.Node{from, to} {
-				_, err := n.Conn.All(setSlots(group[i+1:], "STABLE")...)
-				failed = errors.Join(failed, err)
-			}
+			failed = errors.Join(failed, closeSlots(group[i+1:], from, to))
 			break
 		}
 	}
 	return errors.Join(failed, m.handOver(from, to, group[:done]))
+}
+
+// closeSlots ends the migrating or importing state of slots whose keys have not been moved.
+func closeSlots(group []slots.Slot, nodes ...*topology.Node) (failed error) {
+	for _, n := range nodes {
+		_, err := n.Conn.All(setSlots(group, "STABLE")...)
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
+
+// refusedForArchive reports whether a node has refused to open a slot because it archives.
+func refusedForArchive(err error) bool {
+	return strings.Contains(client.ErrorReply(err), "key by key while archive-url is set")
+}
+
+func needsAtomicMigration(n *topology.Node) error {
+	return fmt.Errorf("%s has archive-url, so its slots can only migrate atomically: do not use --key-by-key, "+
+		"and set masterauth on all nodes if they require a password", n.Addr)
 }
 
 // beginImport marks slots as importing. A target that has just given them away refuses until it has deleted their old keys,

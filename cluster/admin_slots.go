@@ -112,6 +112,15 @@ func (m *Machine) FlushSlots(now time.Duration, empty bool) error {
 	return nil
 }
 
+// checkNoArchive refuses to begin a key-by-key migration while the archive is on. A restore takes each slot from one shard,
+// but during such a migration neither shard has all of its keys.
+func (c *Config) checkNoArchive() error {
+	if c.Archive {
+		return Error("ERR Slots cannot be migrated key by key while archive-url is set. Use 'clusternode cluster reshard' or CLUSTER MIGRATESLOTS")
+	}
+	return nil
+}
+
 // SetSlotMigrating marks a slot of this node as going to another primary.
 func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) error {
 	m.at(now)
@@ -130,6 +139,9 @@ func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) e
 	}
 	if err == nil && m.migrating[s] != n { // a migration that has begun may be resumed
 		err = m.checkDatabases(m.self, n)
+	}
+	if err == nil && m.migrating[s] == nil {
+		err = m.cfg.checkNoArchive()
 	}
 	if err != nil {
 		return err
@@ -158,6 +170,10 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	}
 	if err == nil {
 		err = m.sync.checkKeyByKey(n)
+	}
+	// A node needs this state to send stray keys to their owner, for which they are ordinary writes.
+	if err == nil && m.importing[s] == nil && keys == 0 {
+		err = m.cfg.checkNoArchive()
 	}
 	if err != nil {
 		return err
@@ -197,9 +213,9 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 	if err == nil {
 		err = m.migration.movesAtOnce(s)
 	}
-	// A migration that was open when the other shard became synchronous may be finished.
+	// A migration that was open when the other shard became synchronous, or the archive was turned on, may be finished.
 	if owner := m.bound[s]; err == nil && owner != nil && owner != n && m.importing[s] == nil && m.migrating[s] == nil && (owner == m.self || n == m.self) {
-		err = cmp.Or(m.sync.checkKeyByKey(owner), m.sync.checkKeyByKey(n))
+		err = cmp.Or(m.sync.checkKeyByKey(owner), m.sync.checkKeyByKey(n), m.cfg.checkNoArchive())
 	}
 	if err != nil {
 		return err

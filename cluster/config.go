@@ -44,6 +44,8 @@ type Config struct {
 	Synchronous       bool // cluster-durability sync
 	MinInSyncReplicas int  // cluster-min-in-sync-replicas
 
+	Archive bool // archive-url is set
+
 	Voters  int  // cluster-voters
 	Witness bool // cluster-witness
 

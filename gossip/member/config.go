@@ -39,6 +39,7 @@ func (b *Member) config() cluster.Config {
 		RequireFullCoverage: c.Bool("cluster-require-full-coverage"), AllowReadsWhenDown: c.Bool("cluster-allow-reads-when-down"),
 		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),
 		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,
+		Archive:     c.String("archive-url") != "",
 		Synchronous: c.String("cluster-durability") == "sync", MinInSyncReplicas: int(c.Int("cluster-min-in-sync-replicas")),
 		Voters: b.voters, Witness: b.witness, Autopilot: b.autopilotConfig(),
 		Migration: migration.Replicas{}, MigrationBarrier: int(c.Int("cluster-migration-barrier")),
