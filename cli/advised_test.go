@@ -217,6 +217,7 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 	covered := []string{
 		// These change nothing.
 		"check", "autopilot status", "INFO persistence", "INFO replication", "CLUSTER NODES", "CLUSTER SHARED STATUS",
+		"INFO archive", "call CONFIG GET archive-",
 		// internal/testing/voters/copies_test.go runs these.
 		"CLUSTER ACCEPTROLLBACK", "CLUSTER FAILOVER TAKEOVER",
 	}

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/overview"
 	"clusternode/slots"
 )
 
@@ -32,7 +33,8 @@ lag. It also shows which version each node runs, to follow a rolling upgrade.
 It names the voters, and each single node or availability zone that the cluster
 could not lose. That alone is neither a problem nor a warning. It also says
 what the autopilot is doing, and what it waits for. If the nodes share settings,
-users or libraries, it names those that lag or cannot apply a value.
+users or libraries, it names those that lag or cannot apply a value. With
+archive-url, it shows the age of the latest restore point.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -50,6 +52,7 @@ type checkResult struct {
 	Critical   []health.Risk               `json:"critical,omitzero"`
 	Autopilot  *topology.Autopilot         `json:"autopilot,omitempty"` // unless it is off
 	Shared     *topology.Shared            `json:"shared,omitempty"`    // unless it is empty
+	Archive    *overview.Archive           `json:"archive,omitempty"`   // unless it is off
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.
@@ -89,9 +92,13 @@ func runCheck(s *session) (any, error) {
 		shared = &state
 		s.out.sayf("The nodes share %s (version %d).", state.Contents(), state.Version)
 	}
+	archive, archiveWarnings := v.Archive()
+	if archive != nil {
+		s.out.sayf("%s", archive.Text)
+	}
 	votersLost, votersWeak := v.VoterProblems()
 	found = slices.Concat(found, votersLost, differences)
-	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards))
+	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards), archiveWarnings)
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}
@@ -102,7 +109,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot, shared}
+	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot, shared, archive}
 	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == health.Resharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil

@@ -58,10 +58,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not rewrite its AOF, which keeps growing. Fix the cause in its log, then run BGREWRITEAOF."
 
+      - alert: ClusternodeArchiveBehind
+        expr: redis_archive_restore_point_age_seconds and ignoring (kind, level) redis_health_condition{kind="archive-behind"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The latest restore point of {{ $labels.instance }} is {{ $value | humanizeDuration }} old. Run INFO archive on it, and check the store."
+
+      # A gap may be over before the next scrape, but its period can never be restored.
+      - alert: ClusternodeArchiveGap
+        expr: increase(redis_archive_gaps_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has a new gap. The node's log has the cause, and `clusternode cluster archive URL list` shows the period."
+
       # These two report every state of INFO health that has no rule of its own, including those of later releases.
       - alert: ClusternodeProblem
         expr: |
-          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|voter-abstains|voter-unreachable"}
+          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|archive-behind|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|voter-abstains|voter-unreachable"}
         for: 2m
         labels: {severity: critical}
         annotations:

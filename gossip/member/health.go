@@ -35,6 +35,9 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 		if b.witness || f.Spare { // nobody loads libraries on it
 			delete(all, "functions")
 		}
+		if b.witness {
+			delete(all, "archive")
+		}
 		return all
 	}}
 }

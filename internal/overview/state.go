@@ -11,7 +11,8 @@ type State struct {
 	Nodes      []Node      `json:"nodes"` // primaries by their first slot, each followed by its replicas
 	Voters     Voters      `json:"voters"`
 	Autopilot  Autopilot   `json:"autopilot"`
-	Critical   []Critical  `json:"critical"` // the nodes, then the zones
+	Archive    *Archive    `json:"archive,omitempty"` // nil if no node has archive-url
+	Critical   []Critical  `json:"critical"`          // the nodes, then the zones
 	Migrations []Migration `json:"migrations"`
 	SlowLog    []SlowEntry `json:"slow_log"` // the newest first
 	Events     []Event     `json:"events"`   // the newest first
@@ -62,6 +63,15 @@ type Autopilot struct {
 	Text     []string `json:"text"` // sentences about its step, its reason, what it waits for, and its goal; none if it is off
 
 	Scaling Scaling `json:"scaling,omitzero"`
+}
+
+// Archive describes the continuous backup. The restore point is that of the shard which is furthest behind. It and its age
+// are omitted unless every shard reports one.
+type Archive struct {
+	URL          string `json:"url"`
+	RestorePoint int64  `json:"restore_point_ms,omitempty"`
+	Age          *int64 `json:"restore_point_age_ms,omitempty"`
+	Text         string `json:"text"`
 }
 
 // Scaling is the progress of a change of the number of shards.

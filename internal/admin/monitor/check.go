@@ -96,7 +96,8 @@ func (m *dashboard) problems(v *polledView, now time.Time) []overview.Problem {
 	for _, p := range slices.Concat(m.settled(v, found, now), m.settings.last.problems) {
 		out = append(out, overviewOf(p, false))
 	}
-	weak = append(weak, v.DurabilityWarnings(v.Durability())...)
+	_, archiveWarnings := v.Archive()
+	weak = slices.Concat(weak, v.DurabilityWarnings(v.Durability()), archiveWarnings)
 	if !slices.ContainsFunc(v.Alive(), func(n *topology.Node) bool { return *n.Info == "" }) { // else zones only seem to be missing
 		weak = append(v.ZoneWarnings(), weak...)
 	}

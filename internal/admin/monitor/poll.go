@@ -96,7 +96,7 @@ func (m *poller) question(p *polled, now time.Time) question {
 		add(probeMigrations, "CLUSTER", "GETSLOTMIGRATIONS")
 		return q
 	}
-	add(probeInfo, "INFO", "server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "cluster", "keyspace", "health", "proxy")
+	add(probeInfo, "INFO", "server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "cluster", "keyspace", "health", "proxy", "archive")
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
 	add(probeEvents, m.events.Command(p.id)...)
 	if p.last == nil || !p.last.own.Replica() {

@@ -36,6 +36,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	if pilot.Enabled() {
 		st.Autopilot.Text = pilot.Describe()
 	}
+	st.Archive, _ = v.Archive() // its warnings are among the problems
 	byID := map[string]*polled{}
 	for n, p := range v.polled {
 		byID[n.ID] = p

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -78,6 +79,12 @@ func healthy(v *topology.View, next *Node) error {
 	expected := func(p topology.Problem) bool {
 		if p.Kind == health.PinningDiffers { // The pinned databases stay closed until all nodes agree.
 			return next != nil
+		}
+		if p.Kind == health.SharedApplyFailed && strings.Contains(p.Text, "this release cannot share") { // Only an upgrade repairs that.
+			return next != nil
+		}
+		if p.Kind.OfArchive() { // A restart may be the repair, as for new credentials.
+			return true
 		}
 		return refused && slices.Contains(ofReplication, p.Kind)
 	}

@@ -83,6 +83,16 @@ const (
 	SharedSaveFailed  Kind = "shared-state-save-failed"
 )
 
+// The states of the archive. Only the last one is found by comparing nodes.
+const (
+	ArchiveStoreFailing      Kind = "archive-store-failing"
+	ArchiveBehind            Kind = "archive-behind"
+	ArchiveGap               Kind = "archive-gap"
+	ArchiveStarting          Kind = "archive-starting"
+	ArchiveMaintenanceFailed Kind = "archive-maintenance-failed"
+	ArchiveDiffers           Kind = "archive-differs"
+)
+
 // The alerts for the states that have no alert of their own.
 const (
 	ProblemAlert = "ClusternodeProblem"
@@ -155,6 +165,13 @@ var Catalog = []State{
 	{Kind: NodesConfFailed, Alert: ProblemAlert},
 	{Kind: RolledBack, Alert: ProblemAlert},
 	{Kind: DuplicateID, Alert: ProblemAlert},
+
+	{Kind: ArchiveStoreFailing, Alert: ProblemAlert},
+	{Kind: ArchiveBehind, Alert: "ClusternodeArchiveBehind"},
+	{Kind: ArchiveGap, Alert: ProblemAlert},
+	{Kind: ArchiveStarting, Warning: true, Alert: WarningAlert},
+	{Kind: ArchiveMaintenanceFailed, Warning: true, Alert: WarningAlert},
+	{Kind: ArchiveDiffers, Warning: true, Compared: true, Alert: "ClusternodeNodesDiffer"},
 
 	{Kind: Disagreement, Compared: true, Alert: "ClusternodeNodesDiffer"},
 	{Kind: SeveralOwners, Compared: true, Alert: "ClusternodeNodesDiffer"},

@@ -44,6 +44,7 @@ func (f *Facts) Findings() []Finding {
 		f.judgePrimary(&l)
 	}
 	f.judgeCluster(&l)
+	f.Archive.judge(&l)
 	f.Shared.judge(&l)
 	f.Shared.adaptCommands(l)
 	if f.Layout != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -58,6 +59,12 @@ var examples = map[Kind]Facts{
 	AutopilotWaiting: {Autopilot: Autopilot{State: "forming", WaitsFor: "6 nodes"}},
 	VotersInOneZone:  {Layout: layoutOf("p*@a r*:p@a s*:p@b t:p@c")},
 
+	ArchiveStoreFailing:      {Archive: Archive{Error: "Access Denied."}},
+	ArchiveBehind:            {Archive: Archive{Age: time.Minute, MaxDelay: time.Second}},
+	ArchiveGap:               {Archive: Archive{Gap: true, Age: time.Hour}},
+	ArchiveStarting:          {Archive: Archive{Starting: true, Age: time.Hour}},
+	ArchiveMaintenanceFailed: {Archive: Archive{MaintenanceError: "Access Denied."}},
+
 	SharedLagging:     {Shared: Shared{State: "fetching", Version: 2, Applied: 1, Behind: 2 * maxSharedLag}},
 	SharedWaiting:     {Shared: Shared{State: "starting", WaitsFor: "the fixed voters to start"}},
 	SharedApplyFailed: {Shared: Shared{State: "current", Behind: maxSharedLag, Problems: []string{"a setting", "a user"}}},
@@ -80,6 +87,9 @@ func TestEveryStateIsFoundAndPublished(t *testing.T) {
 			continue
 		}
 		require.Equal(t, []Kind{s.Kind}, kinds(f))
+		if s.Kind.OfArchive() {
+			require.Empty(t, f.NotReady(), s.Kind)
+		}
 		want := f.Findings()[0]
 		require.Equal(t, want.Command != "", strings.HasSuffix(want.Text, ":"), "%s: %s", s.Kind, want.Text)
 
@@ -104,6 +114,8 @@ func TestHealthyFacts(t *testing.T) {
 		{Layout: &Layout{Members: []Member{{Up: true, Witness: true}}, Wanted: 3, WaitsFor: "slots"}},
 		{Spare: true, Synchronous: true, TooFewReplicas: true, Autopilot: Autopilot{State: "idle"}},
 		{Autopilot: Autopilot{State: "observing", WaitsFor: "more nodes"}},
+		{Archive: Archive{Age: 70 * time.Second, MaxDelay: time.Minute}},
+		{Archive: Archive{Starting: true, Age: time.Second}},
 		{Memory: 2000, MaxMemory: 1000, CanEvict: true},
 		{Replica: true, Voters: 3, Link: Link{Up: true}, Memory: 950, MaxMemory: 1000},
 		{Replica: true, Synchronous: true, InSync: true, Link: Link{Up: true}},

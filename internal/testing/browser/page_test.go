@@ -281,6 +281,22 @@ func TestVotersAndWitnessAreShown(t *testing.T) {
 	p.requireFit("mock-voters")
 }
 
+func TestRestorePointIsShown(t *testing.T) {
+	t.Parallel()
+	s := healthyState(3)
+	s.Archive = &overview.Archive{URL: "s3://backups/" + markup("a"), RestorePoint: s.Time, Age: new(int64(185000))}
+	m := startMock(t, s)
+	p := open(t, m.url)
+	p.see("#totals", "Latest restore point", "3 min ago")
+	p.see("#archive", s.Archive.URL)
+	p.requireNoMarkup()
+	p.screenshot("mock-archive")
+	p.requireFit("mock-archive")
+	m.change(func(s *overview.State) { s.Archive = &overview.Archive{Text: "No restore point is known."} })
+	p.see("#totals", "Unknown")
+	p.see("#archive", "No restore point is known.")
+}
+
 func TestAutopilotAndSpareAreShown(t *testing.T) {
 	t.Parallel()
 	s := healthyState(1)

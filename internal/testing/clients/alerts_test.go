@@ -69,6 +69,7 @@ var (
 func TestAlertMetricsAreExported(t *testing.T) {
 	t.Parallel()
 	_, cluster := startLocalWithMetrics(t, "--primaries", "1", "--cluster-durability", "sync")
+	_, archiving := startLocalWithMetrics(t, "--primaries", "1", "--replicas", "0", "--archive-url", "file://"+t.TempDir())
 	port, group := startLocalWithMetrics(t, "--sentinel", "--replicas", "1", "--replica-read-only", "no")
 	// The replica diverges, because the primary's LPUSH finds a string there.
 	_, err := testserver.Do("127.0.0.1:"+strconv.Itoa(port+1), "SET", "k", "v")
@@ -88,7 +89,8 @@ func TestAlertMetricsAreExported(t *testing.T) {
 	samples := map[string][]*dto.Metric{}
 	for metricsPort, awaited := range map[int]string{
 		cluster: "redis_commit_offset", cluster + 1: "redis_in_sync_member", migrating: "redis_health_condition",
-		group: "redis_db_keys", group + 1: "redis_replica_diverged", group + 2: "redis_sentinel_master_status",
+		archiving: "redis_archive_restore_point_age_seconds",
+		group:     "redis_db_keys", group + 1: "redis_replica_diverged", group + 2: "redis_sentinel_master_status",
 	} {
 		for name, family := range scrapeUntil(t, strconv.Itoa(metricsPort), awaited) {
 			samples[name] = append(samples[name], family.Metric...)

@@ -1,7 +1,7 @@
 // The health line, the totals and the notes.
 
 import {byId, h, icon, render} from './dom.js';
-import {integer, missing} from './format.js';
+import {duration, integer, missing} from './format.js';
 import {slotCount} from './keyslot.js';
 
 const statuses = {
@@ -15,6 +15,8 @@ const statuses = {
 export const statusOf = state => statuses[state.health.status] ?? statuses.unknown;
 
 const total = (label, value, of) => h('div', null, h('dt', null, label), h('dd', null, value, of && h('small', null, ` / ${of}`)));
+
+const restorePoint = archive => archive.restore_point_ms ? `${duration(archive.restore_point_age_ms)} ago` : 'Unknown';
 
 export function showHealth({state, shards}) {
   const {level, word} = statusOf(state);
@@ -32,10 +34,12 @@ export function showHealth({state, shards}) {
     total('Nodes replying', integer(replying.length), integer(state.nodes.length)),
     total('Slots covered', integer(state.health.covered_slots), integer(slotCount)),
     state.voters.state !== 'off' && total('Voters reachable', integer(state.voters.reachable), integer(state.voters.ids.length)),
+    state.archive && total('Latest restore point', restorePoint(state.archive)),
     total('Keys', sum(owners, 'keys', integer)),
     total('Clients', sum(replying, 'clients', integer)));
 
   render(byId('autopilot'), state.autopilot.text.map(text => h('li', {key: text}, text)));
+  render(byId('archive'), state.archive && h('li', null, state.archive.restore_point_ms ? `The cluster is archived to ${state.archive.url}.` : state.archive.text));
   render(byId('voters'), state.voters.text.map(text => h('li', {key: text}, text)));
   render(byId('notes'), state.notes.map(note => h('li', {key: note}, icon('info'), h('span', null, note))));
 }

@@ -551,3 +551,32 @@ tests:
           - {labels: '{alertname="ClusternodeVotersMisplaced", job="bad", kind="too-few-voters"}', value: 1}
           - {labels: '{alertname="ClusternodeVotersMisplaced", job="bad", kind="voters-in-one-zone"}', value: 1}
           - {labels: '{alertname="ClusternodeVotersMisplaced", job="bad", kind="witness-without-vote"}', value: 1}
+
+  - name: ClusternodeArchiveBehind
+    interval: 1m
+    input_series:
+      - {series: 'redis_archive_restore_point_age_seconds{instance="bad"}', values: 40+60x5}
+      - {series: 'redis_health_condition{instance="bad", kind="archive-behind", level="problem"}', values: 1x5}
+      - {series: 'redis_archive_restore_point_age_seconds{instance="good"}', values: 1x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeArchiveBehind", instance="bad"}', value: 1}
+
+  - name: ClusternodeArchiveGap
+    interval: 1m
+    input_series:
+      - {series: 'redis_archive_gaps_total{instance="bad"}', values: 0 0 0 1 1 1}
+      - {series: 'redis_archive_gaps_total{instance="earlier"}', values: 1x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeArchiveGap", instance="bad"}', value: 1}

@@ -1,0 +1,103 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/observe/health"
+	"clusternode/internal/overview"
+	"clusternode/slots"
+)
+
+// nodeArchive is a node's INFO archive.
+type nodeArchive struct {
+	known           bool   // the node has answered
+	url, encryption string // "" if the archive is off
+	point, age      int64  // in milliseconds; point is 0 if there is none
+}
+
+func (n *Node) archive() nodeArchive {
+	info := n.infoSection("archive")
+	return nodeArchive{
+		known: info != "" || n.infoSection("cluster") != "",
+		url:   client.InfoField(info, "archive_url"), encryption: client.InfoField(info, "archive_encryption"),
+		point: client.InfoNumber(info, "archive_restore_point_ms"), age: client.InfoNumber(info, "archive_restore_point_age_ms"),
+	}
+}
+
+// Archive describes the continuous backup, and warns of nodes whose directives differ. It returns nil if no node archives.
+func (v *View) Archive() (*overview.Archive, []Problem) {
+	nodes := v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Witness })
+	replies := make([]nodeArchive, len(nodes))
+	_ = v.Each(nodes, func(n *Node) error { // a node that does not answer stays unknown
+		replies[slices.Index(nodes, n)] = n.archive()
+		return nil
+	})
+	archives, votes := map[*Node]nodeArchive{}, map[[2]string]int{}
+	var model *Node // has the most common directives
+	most := 0
+	for i, a := range replies {
+		archives[nodes[i]] = a
+		key := [2]string{a.url, a.encryption}
+		if votes[key]++; a.url != "" && votes[key] > most {
+			model, most = nodes[i], votes[key]
+		}
+	}
+	if model == nil {
+		return nil, nil
+	}
+	return v.restorePoint(archives[model].url, archives), v.archiveWarnings(model, archives)
+}
+
+// restorePoint finds the latest time that all shards can restore from url. The ages come from the nodes, so this machine's
+// clock does not matter.
+func (v *View) restorePoint(url string, archives map[*Node]nodeArchive) *overview.Archive {
+	var oldest nodeArchive
+	var without []*Node
+	var covered slots.Set
+	for _, n := range v.Filter(func(n *Node) bool { return !n.Replica() && !n.Slots.Empty() }) {
+		a := archives[n]
+		if a.url != url || a.point == 0 {
+			without = append(without, n)
+			continue
+		}
+		covered.Union(&n.Slots)
+		if a.age >= oldest.age {
+			oldest = a
+		}
+	}
+	out := &overview.Archive{URL: url}
+	switch {
+	case covered.Len() == slots.Count:
+		out.RestorePoint, out.Age = oldest.point, &oldest.age
+		out.Text = fmt.Sprintf("The latest restore point in %s is %v old (%s).", url,
+			(time.Duration(oldest.age) * time.Millisecond).Round(100*time.Millisecond), time.UnixMilli(oldest.point).UTC().Format(time.RFC3339))
+	case len(without) > 0:
+		out.Text = fmt.Sprintf("No restore point in %s is known for %s.", url, names(without))
+	default:
+		out.Text = fmt.Sprintf("No restore point in %s is known for the slots that have no owner.", url)
+	}
+	return out
+}
+
+// archiveWarnings advises no CONFIG SET, because a URL without the endpoint, credentials and key that belong to it could
+// send unencrypted data to the wrong store.
+func (v *View) archiveWarnings(model *Node, archives map[*Node]nodeArchive) (out []Problem) {
+	want, version := archives[model], v.Shared().Version
+	warn := func(format string, differs func(nodeArchive) bool) {
+		others := v.Filter(func(n *Node) bool { return archives[n].known && !n.behind(version) && differs(archives[n]) })
+		if len(others) > 0 {
+			out = append(out, Problem{health.ArchiveDiffers, fmt.Sprintf(format, model.Addr, names(others)) +
+				" Give all nodes the same archive directives. To compare them, run:" + v.Command("call", "CONFIG", "GET", "archive-*")})
+		}
+	}
+	warn("the archive is on for %s, but not for %s. A shard has no backup while such a node is its primary. Releases before 0.4.0 need an upgrade.",
+		func(a nodeArchive) bool { return a.url == "" })
+	warn("%s has another archive-url than %s. A restore needs all shards in one archive.",
+		func(a nodeArchive) bool { return a.url != "" && a.url != want.url })
+	warn("%s has another archive-encryption-key than %s. A restore needs a private key for each node, and a node without a key does not encrypt.",
+		func(a nodeArchive) bool { return a.url != "" && a.encryption != want.encryption })
+	return out
+}
