@@ -53,7 +53,6 @@ var soleImporters = map[string]string{
 	"go.etcd.io/raft/v3":                "internal/sharedstate/raftdoc",
 	"github.com/prometheus":             "metrics",
 	"github.com/sigurn/crc16":           "slots",
-	"github.com/minio":                  "internal/archive/store",
 	"github.com/anishathalye/porcupine": "internal/testing/chaos",
 }
 

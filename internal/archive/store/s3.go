@@ -7,9 +7,11 @@ import (
 	"iter"
 	"net/url"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
+	"unicode/utf8"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -23,6 +25,7 @@ const attempts = 3
 type bucket struct {
 	name      string
 	prefix    string // empty, or ends with "/"
+	pageSize  int    // of a listing
 	client    *minio.Core
 	transport *transport
 	chain     *credentialChain
@@ -50,7 +53,7 @@ func openS3(u *url.URL, at Location) (Streaming, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &bucket{name: u.Host, prefix: prefix, transport: newTransport()}
+	b := &bucket{name: u.Host, prefix: prefix, pageSize: 1000, transport: newTransport()}
 	b.chain = &credentialChain{region: region, transport: b.transport}
 	b.client, err = minio.NewCore(endpoint.Host, &minio.Options{
 		Creds: credentials.New(b.chain), Secure: endpoint.Scheme == "https", Region: region,
@@ -98,11 +101,16 @@ func (b *bucket) call(ctx context.Context, requests func(context.Context) error)
 
 func (b *bucket) List(ctx context.Context, prefix, after string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
+		// SeaweedFS leaves objects out if the prefix ends inside an element, so the request names only the folder.
+		folder, _ := path.Split(prefix)
 		options := minio.ListObjectsOptions{Recursive: true}
-		if after != "" {
-			options.StartAfter = b.prefix + after
+		if start := justBefore(max(after, prefix)); start > folder {
+			options.StartAfter = b.prefix + start
 		}
-		err := b.list(ctx, prefix, options, func(o Object) bool {
+		err := b.list(ctx, folder, options, func(o Object) bool {
+			if !strings.HasPrefix(o.Name, prefix) {
+				return o.Name < prefix
+			}
 			// Consoles create empty objects that end with "/" to stand for folders.
 			return !validName(o.Name) || o.Name <= after || yield(o, nil)
 		})
@@ -110,6 +118,19 @@ func (b *bucket) List(ctx context.Context, prefix, after string) iter.Seq2[Objec
 			yield(Object{}, err)
 		}
 	}
+}
+
+// justBefore returns a start for a listing that includes name. It avoids likely names of folders, whose objects
+// SeaweedFS would skip.
+func justBefore(name string) string {
+	last, size := utf8.DecodeLastRuneInString(name)
+	switch {
+	case name == "" || last == '/':
+		return name
+	case last <= '!':
+		return name[:len(name)-size]
+	}
+	return name[:len(name)-size] + "!"
 }
 
 func (b *bucket) Folders(ctx context.Context, prefix string) ([]string, error) {
@@ -134,20 +155,37 @@ func (b *bucket) list(ctx context.Context, prefix string, options minio.ListObje
 	}
 	options.Prefix = b.prefix + prefix
 	options.FetchOwner = new(false)
-	return b.call(ctx, func(ctx context.Context) error {
-		for entry := range b.client.ListObjectsIter(ctx, b.name, options) {
-			if entry.Err != nil {
-				return entry.Err
-			}
-			if !strings.HasPrefix(entry.Key, options.Prefix) {
-				continue
-			}
-			if !visit(Object{Name: entry.Key[len(b.prefix):], Size: entry.Size, Modified: entry.LastModified}) {
-				return nil
+	options.MaxKeys = b.pageSize
+	return b.call(ctx, func(ctx context.Context) (err error) {
+		for {
+			if options.StartAfter, err = b.listPage(ctx, options, visit); options.StartAfter == "" {
+				return err
 			}
 		}
-		return ctx.Err() // the client ends a canceled listing as if it were complete
 	})
+}
+
+// listPage returns the key after which the listing continues, or "" at its end. The client follows the continuation
+// tokens of short pages. After a full page of a recursive listing it must not: some versions of SeaweedFS then lose
+// the rest, if the page ends in a nested folder.
+func (b *bucket) listPage(ctx context.Context, options minio.ListObjectsOptions, visit func(Object) bool) (string, error) {
+	count := 0
+	for entry := range b.client.ListObjectsIter(ctx, b.name, options) {
+		switch {
+		case entry.Err != nil:
+			return "", entry.Err
+		case !strings.HasPrefix(entry.Key, options.Prefix):
+			continue
+		case entry.Key == options.StartAfter && count > 0:
+			return "", errors.New("the store ignores the start-after parameter of a listing")
+		case !visit(Object{Name: entry.Key[len(b.prefix):], Size: entry.Size, Modified: entry.LastModified}):
+			return "", nil
+		}
+		if count++; count == options.MaxKeys && options.Recursive {
+			return entry.Key, nil
+		}
+	}
+	return "", ctx.Err() // the client ends a canceled listing as if it were complete
 }
 
 func (b *bucket) Delete(ctx context.Context, names ...string) error {

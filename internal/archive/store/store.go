@@ -18,6 +18,7 @@ type Store interface {
 	// An error is the last element.
 	List(ctx context.Context, prefix, after string) iter.Seq2[Object, error]
 	// Folders returns the sorted elements that follow prefix and have objects below them. prefix is "" or ends with "/".
+	// Some servers keep a folder for a while after its last object was deleted.
 	Folders(ctx context.Context, prefix string) ([]string, error)
 	// Delete removes any number of objects. A missing one is no error.
 	Delete(ctx context.Context, names ...string) error

@@ -37,6 +37,8 @@ var oracleSources = map[string]oracleSource{
 	"redis88":  {env: "REDIS88_SERVER", file: "redis88-server"},
 	"valkey91": {env: "VALKEY91_SERVER", file: "valkey91-server"},
 	"valkey":   {env: "VALKEY_SERVER", file: "valkey-server", path: "valkey-server"},
+
+	"seaweedfs": {env: "SEAWEEDFS_SERVER", file: "weed", path: "weed"},
 }
 
 // Oracle finds the executable of a server to compare with.
