@@ -2,6 +2,7 @@ package s3server
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -29,19 +30,42 @@ const (
 type Server struct {
 	Endpoint string // http://127.0.0.1:PORT
 	Bucket   string
+	log      string
 }
 
 // Start starts a server on loopback, and returns when it has stored an object. It ends with the test, which fails if
 // SeaweedFS is not installed.
 func Start(t testing.TB) *Server {
 	t.Helper()
+	s, stop, err := Launch()
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the end of SeaweedFS' log:\n%s", s.logTail())
+		}
+		stop()
+	})
+	return s
+}
+
+// Launch is Start outside a test. stop ends the server and deletes its data.
+func Launch() (s *Server, stop func(), err error) {
 	weed, err := testserver.Oracle("seaweedfs")
-	require.NoError(t, err)
+	if err != nil {
+		return nil, nil, err
+	}
 	port, err := testserver.FreePorts(4) // each gRPC port is 10000 higher, like a bus port
-	require.NoError(t, err)
-	dir := t.TempDir()
+	if err != nil {
+		return nil, nil, err
+	}
+	dir, err := os.MkdirTemp("", "s3server-*")
+	if err != nil {
+		return nil, nil, err
+	}
 	log, err := os.Create(filepath.Join(dir, "log"))
-	require.NoError(t, err)
+	if err != nil {
+		return nil, nil, errors.Join(err, os.RemoveAll(dir))
+	}
 	defer log.Close()
 
 	cmd := exec.Command(weed.Path, "-logtostderr", "server", "-s3", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
@@ -52,25 +76,31 @@ func Start(t testing.TB) *Server {
 		"-volume.max=100", "-volume.minFreeSpace=0")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
 	cmd.Env = append(Credentials(), "HOME="+dir, "TMPDIR="+dir, "WEED_MASTER_VOLUME_GROWTH_COPY_1=1")
-	require.NoError(t, cmd.Start())
-	t.Cleanup(func() {
+	if err := cmd.Start(); err != nil {
+		return nil, nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	stop = func() {
 		cmd.Process.Kill()
 		cmd.Wait()
-		if t.Failed() {
-			text, _ := os.ReadFile(log.Name())
-			t.Logf("the end of SeaweedFS' log:\n%s", text[max(0, len(text)-4000):])
-		}
-	})
+		os.RemoveAll(dir)
+	}
 
-	s := &Server{Endpoint: fmt.Sprint("http://127.0.0.1:", port), Bucket: "archive"}
+	s = &Server{Endpoint: fmt.Sprint("http://127.0.0.1:", port), Bucket: "archive", log: log.Name()}
 	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		if err = s.prepare(); err == nil {
-			return s
+			return s, stop, nil
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("SeaweedFS did not start: %v", err)
+			err = fmt.Errorf("the S3 server did not start: %w\n%s", err, s.logTail())
+			stop()
+			return nil, nil, err
 		}
 	}
+}
+
+func (s *Server) logTail() []byte {
+	text, _ := os.ReadFile(s.log)
+	return text[max(0, len(text)-4000):]
 }
 
 func (s *Server) prepare() error {
