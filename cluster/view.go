@@ -32,6 +32,7 @@ type View struct {
 	directory directoryRecord
 	oldKeys   bool
 
+	cluster      string
 	ok           bool
 	whyDown      string
 	size         int
@@ -80,7 +81,7 @@ type move struct {
 func (m *Machine) view() *View {
 	v := &View{
 		preferred: m.cfg.PreferredEndpoint, ok: m.status.ok, whyDown: m.status.whyDown, size: m.size, currentEpoch: m.epochs.current,
-		counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
+		cluster: m.cluster, counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
 	}
 	m.sync.viewDurability(v)
 	v.voters, v.autopilot, v.shared = m.voters.view(), m.pilot.view(), m.sharing.view()

@@ -179,6 +179,7 @@ func (s *Server) clearSlots(set *slots.Set, right func(slots.Slot) bool) {
 		for slot := range set.All() {
 			w.locker.Lock(slot)
 			if s.judgeSlot(!right(slot)).Allows() {
+				s.repl.archive.SlotLost(slot)
 				for db, p := range s.ks.SlotParts(slot) {
 					s.slotLost(p)
 					s.propagateCleared(db, p)

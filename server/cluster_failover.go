@@ -61,6 +61,7 @@ func (b *bus) published(v *cluster.View) {
 	b.topologyChanged()
 	b.s.slotMoves.FollowAutopilot(v)
 	b.s.shared.Wake()
+	b.s.repl.archive.Wake()
 	if b.s.net.proxy != nil {
 		b.s.net.proxy.SetView(v)
 	}

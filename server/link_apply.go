@@ -152,6 +152,13 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		a.endCommand()
 		return nil
 	}
+	if replica.IsPingWithText(args) && !c.Has(command.ClientMulti) {
+		if a.FromPrimary() {
+			a.s.repl.archive.Pinged(args[1])
+		}
+		a.endCommand()
+		return nil
+	}
 	spec := w.s.env.Table.Lookup(args[0])
 	if spec == nil {
 		spec = w.s.env.Table.LookupReplicated(&c.Client, args)

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/archive"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
 	"clusternode/replication/replica"
@@ -19,6 +20,7 @@ type replicationState struct {
 	primary      *primary.Primary
 	link         replica.Link
 	failover     *failover.Failover
+	archive      *archive.Service
 	roleWatchers []func(replica bool) // constant after Start
 }
 

@@ -62,6 +62,7 @@ type Tracker struct {
 	mu        sync.Mutex
 	rule      Rule
 	committed int64 // the commit offset, unless the rule is open
+	final     int64 // the commit offset at the last demotion
 	replicas  map[string]*replica
 }
 
@@ -77,7 +78,7 @@ type replica struct {
 
 // NewTracker returns the tracker of a node without synchronous replication. end returns the offset of its stream.
 func NewTracker(end func() int64) *Tracker {
-	t := &Tracker{end: end, committed: Unknown, replicas: map[string]*replica{}}
+	t := &Tracker{end: end, committed: Unknown, final: All, replicas: map[string]*replica{}}
 	t.offset.Store(All)
 	return t
 }
@@ -87,6 +88,16 @@ func (t *Tracker) Synchronous() bool { return t.synchronous.Load() }
 
 // Offset is the commit offset. Read it after the stream offset that is compared with it, and before Losses.
 func (t *Tracker) Offset() int64 { return t.offset.Load() }
+
+// Committed is like Offset, but after a demotion it stays where the node's time as a primary ended.
+func (t *Tracker) Committed() int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.rule.Primary {
+		return t.Offset()
+	}
+	return t.final
+}
 
 // Losses counts the demotions that may have discarded writes. A reply that needs a commit must be dropped if the
 // count has changed since its command began.
@@ -111,7 +122,7 @@ func (t *Tracker) Apply(r Rule, paused bool) bool {
 		if was.Synchronous && !(paused && t.Offset() >= t.end()) {
 			t.losses.Add(1)
 		}
-		t.committed = Unknown
+		t.final, t.committed = t.Offset(), Unknown
 		clear(t.replicas)
 	}
 	t.rule = r

@@ -61,7 +61,7 @@ func (m *image) write(out io.Writer) error {
 	w := rdb.NewFileWriter(out, rdb.FileOptions{
 		Version: version, FieldTTLs: m.fieldTTLs,
 		ExtendedStreams: m.extended, CodedValues: m.coded && !m.form.NoKeys,
-		Compress: s.saves.compress.True(), Checksum: s.saves.checksum.True(),
+		Compress: s.saves.compress.True() && m.form.Base != BaseArchive, Checksum: s.saves.checksum.True(),
 	})
 	if err := w.Header(m.facts()); err != nil {
 		return err
@@ -159,7 +159,7 @@ func (m *image) facts() []rdb.Aux {
 		{Name: "ctime", Value: strconv.FormatInt(m.began.Unix(), 10)},
 		{Name: "used-mem", Value: strconv.FormatInt(m.s.host.UsedMemory(), 10)},
 	}
-	if m.form.Base != NoBase {
+	if m.form.Base == BaseRDB {
 		return append(aux, rdb.Aux{Name: "aof-base", Value: "1"})
 	}
 	if m.known {

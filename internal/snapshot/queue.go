@@ -39,6 +39,7 @@ const (
 	BaseRDB
 	BaseCommands
 	SlotCommands // not for a file: the commands that make the keys of slots that move
+	BaseArchive  // an RDB for the archive, which compresses it
 )
 
 // Start is the moment of a snapshot.
@@ -200,6 +201,19 @@ func (s *Service) SavingRDB() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.run != nil && t.run.form.Base == NoBase || slices.ContainsFunc(t.queue, func(w *wish) bool { return w.form().Base == NoBase })
+}
+
+// TransferWaits reports whether a replica or a slot migration waits for the next snapshot.
+func (s *Service) TransferWaits() bool {
+	t := &s.snaps
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(t.queue, func(w *wish) bool {
+		if w.file != nil {
+			return !w.file.save
+		}
+		return w.form().Base == NoBase || w.form().Base == SlotCommands
+	})
 }
 
 // saveNowUnderGate begins a snapshot for a file at this very moment, if none is

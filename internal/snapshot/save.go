@@ -148,6 +148,9 @@ func (s *Service) BgsaveCommand(schedule, inExec bool) (started bool, err error)
 	if s.SavingRDB() {
 		return false, ErrSaving
 	}
+	if run := s.snaps.current(); run != nil && run.form.Base == BaseArchive { // the client cannot foresee this one
+		schedule = true
+	}
 	if busy && !schedule && !inExec {
 		return false, ErrRewrite
 	}

@@ -100,8 +100,10 @@ func (p *Primary) dropOldBacklog() {
 	t.mu.Lock()
 	since := p.sinceStart() - t.leftAt
 	t.mu.Unlock()
-	// Without a backlog, writes would not advance the offset that synchronous replication waits for.
-	if ttl == 0 || p.repl.Commits.Synchronous() || since <= ttl*int64(time.Second) {
+	// Without a backlog, writes would not advance the offset that synchronous replication waits for. A new ID would
+	// cost the archive a base snapshot.
+	needed := p.repl.Commits.Synchronous() || p.cfg.String("archive-url") != ""
+	if ttl == 0 || needed || since <= ttl*int64(time.Second) {
 		return
 	}
 	p.ks.Gate(func() {

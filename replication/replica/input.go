@@ -3,7 +3,7 @@ package replica
 import (
 	"bytes"
 	"errors"
-	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -150,14 +150,33 @@ func (in *Input) awaitPause() error {
 // onlyPings reports whether the bytes are PINGs, of which the last may be incomplete. They change no data. A paused
 // replica applies them, so that it stays in the in-sync set of a primary that is paused too.
 func onlyPings(b []byte) bool {
-	const ping = "*1\r\n$4\r\nping\r\n"
-	for part := range slices.Chunk(b, len(ping)) {
-		if !bytes.EqualFold(part, []byte(ping[:len(part)])) {
+	skip := func(prefix string) bool {
+		n := min(len(b), len(prefix))
+		if !bytes.EqualFold(b[:n], []byte(prefix[:n])) {
 			return false
 		}
+		b = b[n:]
+		return true
+	}
+	for len(b) > 0 {
+		if skip("*1\r\n$4\r\nping\r\n") {
+			continue
+		}
+		if !skip("*2\r\n$4\r\nping\r\n$") {
+			return false
+		}
+		digits, text, complete := bytes.Cut(b, []byte("\r\n"))
+		size, err := strconv.ParseUint(string(digits), 10, 30)
+		if complete && err != nil {
+			return false
+		}
+		b = text[min(len(text), int(size)+2):]
 	}
 	return true
 }
+
+// IsPingWithText reports whether a command may be a mark of the archive.
+func IsPingWithText(args [][]byte) bool { return len(args) == 2 && string(args[0]) == "PING" }
 
 // PassOn appends the commands that have run to the node's own stream, as they came, and reports
 // whether the stream grew. db is the database selected after them. The caller has not left the

@@ -24,6 +24,9 @@ type State struct {
 	// Strayed: clients have changed the data of this writable replica, which is in no stream.
 	Strayed atomic.Bool
 
+	// IdentityChanged, if it is set, is called under the gate after the IDs may have changed; constant after the start.
+	IdentityChanged func()
+
 	mu       sync.Mutex
 	identity replication.Identity // guarded by mu; changed under the gate
 }
@@ -61,8 +64,11 @@ func (s *State) SetIdentity(id replication.Identity) {
 // ChangeIdentity edits the replication IDs; Identity waits until change returns. The caller holds the gate.
 func (s *State) ChangeIdentity(change func(*replication.Identity)) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	change(&s.identity)
+	s.mu.Unlock()
+	if s.IdentityChanged != nil {
+		s.IdentityChanged()
+	}
 }
 
 // RandomID returns 40 random hexadecimal digits, for a replication ID or a run ID.

@@ -121,7 +121,9 @@ func (l *Lineage) findShared(layout *format.Layout) string {
 	name := format.Name{Folder: layout.Folder, Kind: format.SharedState, ID: layout.Shared}
 	for _, b := range l.branches {
 		if slices.Contains(b.shared, name.ID) {
-			name.Folder = b.Folder
+			if name.Folder = b.Folder; b.Folder == layout.Folder {
+				break
+			}
 		}
 	}
 	return name.String()

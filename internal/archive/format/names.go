@@ -55,7 +55,7 @@ func (f Folder) valid() bool { return ValidID(f.Lineage) && ValidID(f.Shard) && 
 type Name struct {
 	Folder
 	Kind Kind
-	// ID tells apart the writers of a base or a segment. For a shared state, it is a digest of the content.
+	// ID tells apart the writers of a base or a segment. A shared state has the same one on all nodes.
 	ID     string
 	Offset int64 // of a base, or the one before a segment's first byte
 	Number int64 // of a part or a layout; for a segment, that of its layout

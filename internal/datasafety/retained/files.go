@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"clusternode/aof"
@@ -122,13 +121,4 @@ func (s *Store) nextSnapshotSize() (size int64) {
 		}
 	}
 	return size
-}
-
-// diskSpace returns the available and the total bytes of a file system, or zeros if they are unknown.
-func diskSpace(dir string) (free, total int64) {
-	var st syscall.Statfs_t
-	if syscall.Statfs(dir, &st) != nil {
-		return 0, 0
-	}
-	return int64(st.Bavail) * int64(st.Bsize), int64(st.Blocks) * int64(st.Bsize)
 }

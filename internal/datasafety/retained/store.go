@@ -11,6 +11,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/vfs"
 )
 
 const (
@@ -59,7 +60,7 @@ type Store struct {
 
 // Open finds the set that an earlier process has left, and deletes it if that is due.
 func Open(cfg *config.Config, log *redislog.Logger) *Store {
-	s := &Store{cfg: cfg, log: log, enabled: cfg.Var("retain-replaced-files"), now: time.Now, space: diskSpace}
+	s := &Store{cfg: cfg, log: log, enabled: cfg.Var("retain-replaced-files"), now: time.Now, space: vfs.DiskSpace}
 	if cfg.Sentinel() {
 		return s
 	}

@@ -1,0 +1,41 @@
+package cluster
+
+import (
+	"fmt"
+	"strconv"
+
+	"clusternode/slots"
+)
+
+// ClusterID is the ID of the cluster, or "" until its nodes have drawn one. A single node draws none.
+func (v *View) ClusterID() string { return v.cluster }
+
+// Epochs returns the node's configEpoch and currentEpoch.
+func (v *View) Epochs() (config, current uint64) { return v.nodes[v.self].epoch, v.currentEpoch }
+
+// WholeSlots returns the slots that this node owns and is not migrating key by key, so that it has all of their keys.
+func (v *View) WholeSlots() (set slots.Set) {
+	for _, r := range v.nodes[v.self].ranges {
+		set.AddRange(r)
+	}
+	for _, m := range v.migrating {
+		set.Remove(m.slot)
+	}
+	return set
+}
+
+// ReplaceClusterID gives a copy of a cluster its own ID, if it still goes by old. That is the node's ID if it has
+// drawn none. The new ID is slightly smaller, so all members adopt it.
+func (m *Machine) ReplaceClusterID(old string) {
+	const head = 16
+	id := randomID(m.rand)
+	switch {
+	case m.cluster == "" && old == m.self.id:
+	case m.cluster == old && old != "":
+		n, _ := strconv.ParseUint(old[:head], 16, 64) // IDs are hexadecimal
+		id = fmt.Sprintf("%016x%s", n-min(n, 1+m.rand.Uint64N(n/16+1)), id[head:])
+	default:
+		return
+	}
+	m.adoptCluster(id)
+}

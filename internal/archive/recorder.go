@@ -1,0 +1,322 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"math"
+	"sync"
+	"time"
+
+	"filippo.io/age"
+
+	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/spool"
+	"clusternode/replication"
+)
+
+const (
+	// busyPause is the time between two reads of a fast stream, whose blocks are then reused while they are in the cache.
+	busyPause = 4 * time.Millisecond
+	// A stream is fast from this many bytes per segment on. It is then compressed with S2, which takes less CPU time.
+	fastSegment = 1 << 20
+	// A recorder gives up if it is behind by more than both of these, because its cursor keeps the stream in memory.
+	maxLag     = 32 << 20
+	maxLagTime = 5 * time.Second
+)
+
+var (
+	errBehind   = errors.New("writes arrive faster than they can be compressed and stored")
+	errReplaced = errors.New("the dataset was replaced")
+)
+
+// event is a mark for a recorder.
+type event struct {
+	format.Mark
+	layout *format.Layout // a segment with this layout begins
+	shared []byte         // the layout's shared state, if that is new
+	last   bool
+	end    *format.End // of a primary's last event
+	// What the primary has told a replica.
+	uploaded, committed int64
+}
+
+// recorder cuts one branch into segments, on its own goroutine. The first event must have a layout.
+type recorder struct {
+	// Constant after start.
+	stream     *replication.Stream
+	cursor     *replication.Cursor
+	queue      *spool.Queue
+	recipients []age.Recipient
+	held       bool // a replica uploads nothing yet
+	continues  bool // it begins where the previous recorder has ended
+	committed  func() int64
+	uploaded   func(segment format.Name) // nil if held
+	ctx        context.Context
+	cancel     context.CancelCauseFunc
+	wake, done chan struct{}
+
+	mu      sync.Mutex
+	events  []event
+	behind  time.Time // since when the lag exceeds maxLag without shrinking below lagThen, or zero
+	lagThen int64
+
+	// Owned by the goroutine.
+	builder format.Builder
+	layout  *format.Layout
+	segment format.Name
+	parts   int64
+	marks   []format.Mark
+	fast    bool
+	safe    int64 // held objects up to this offset are known to be committed
+}
+
+func (r *recorder) start(previous *recorder) {
+	r.ctx, r.cancel = context.WithCancelCause(context.Background())
+	r.wake, r.done = make(chan struct{}, 1), make(chan struct{})
+	go func() {
+		defer close(r.done)
+		defer r.cursor.Close()
+		err := r.takeOver(previous)
+		if previous = nil; err == nil {
+			err = r.run()
+		}
+		if r.builder = (format.Builder{}); err != nil {
+			r.cancel(err)
+		}
+	}()
+}
+
+// takeOver deals with the objects that the previous recorder has left held.
+func (r *recorder) takeOver(previous *recorder) error {
+	if previous == nil {
+		return nil
+	}
+	err := previous.await(r.ctx)
+	switch {
+	case errors.Is(err, spool.ErrFull) || errors.Is(err, errBehind): // its primary has them too
+		r.queue.Discard(math.MaxInt64)
+	case err != nil || !r.continues: // they may be the only copy of an abandoned branch
+		r.queue.Release(previous.safe)
+	default:
+		r.safe = previous.safe
+	}
+	if r.continues {
+		return err
+	}
+	return nil
+}
+
+// await waits for the end of the recorder, which it cancels when ctx ends, and returns its error.
+func (r *recorder) await(ctx context.Context) error {
+	select {
+	case <-r.done:
+	case <-ctx.Done():
+		r.cancel(errBehind)
+		<-r.done
+	}
+	return context.Cause(r.ctx)
+}
+
+// failure returns why the recording is incomplete, or nil. Call it regularly, because it also applies maxLag.
+func (r *recorder) failure() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	select {
+	case <-r.done:
+		return context.Cause(r.ctx)
+	default:
+	}
+	switch lag := r.limit() - r.cursor.Offset(); {
+	case lag <= maxLag:
+		r.behind = time.Time{}
+	case r.behind.IsZero() || lag < r.lagThen:
+		r.behind, r.lagThen = time.Now(), lag
+	case time.Since(r.behind) > maxLagTime:
+		r.cancel(errBehind)
+	}
+	return context.Cause(r.ctx)
+}
+
+// add queues the event that f returns. The recorder reads nothing new meanwhile, so it cannot pass the event's offset.
+func (r *recorder) add(f func() event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.events = append(r.events, f())
+	notify(r.wake)
+}
+
+// finish is like add for the last event. It drops the events behind that one, which are not committed.
+func (r *recorder) finish(f func() event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e := f()
+	for n := len(r.events); n > 0 && r.events[n-1].Offset > e.Offset; n-- {
+		e.Time = min(e.Time, r.events[n-1].Time)
+		r.events = r.events[:n-1]
+		if e.end != nil {
+			e.end.ReleaseEpoch = 0
+		}
+	}
+	e.last = true
+	r.events = append(r.events, e)
+	notify(r.wake)
+}
+
+// limit is the offset up to which the recorder may read. The caller holds mu.
+func (r *recorder) limit() int64 {
+	if n := len(r.events); n > 0 && r.events[n-1].last {
+		return r.events[n-1].Offset
+	}
+	return min(r.stream.Offset(), r.committed())
+}
+
+// next takes the first event if it is committed. Otherwise it returns the limit, and whether an event waits.
+func (r *recorder) next() (e *event, limit int64, waits bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	limit = r.limit()
+	if len(r.events) == 0 || r.events[0].Offset > limit {
+		return nil, limit, len(r.events) > 0
+	}
+	e, r.events = new(r.events[0]), r.events[1:]
+	return e, limit, false
+}
+
+func (r *recorder) run() error {
+	timer := time.NewTimer(busyPause)
+	defer timer.Stop()
+	for r.ctx.Err() == nil {
+		e, limit, waits := r.next()
+		if e != nil {
+			if err := r.handle(e); err != nil || e.last {
+				return err
+			}
+			continue
+		}
+		if r.layout != nil {
+			if err := r.read(limit, false); err != nil {
+				return err
+			}
+		}
+		var poll <-chan time.Time
+		if waits || r.fast {
+			timer.Reset(busyPause)
+			poll = timer.C
+		}
+		select {
+		case <-poll:
+		case <-r.wake:
+		case <-r.ctx.Done():
+		}
+	}
+	return context.Cause(r.ctx)
+}
+
+func (r *recorder) handle(e *event) error {
+	r.safe = max(r.safe, e.committed)
+	if r.layout == nil {
+		if e.last {
+			return nil
+		}
+		if !r.held { // the predecessor's last writes are committed now
+			r.queue.Release(math.MaxInt64)
+		}
+		r.segment = format.Name{Folder: e.layout.Folder, Kind: format.Segment, ID: randomID()}
+		return r.beginSegment(e)
+	}
+	r.queue.Discard(e.uploaded)
+	r.marks = append(r.marks, format.Mark{Offset: e.Offset, Time: max(e.Time, r.marks[len(r.marks)-1].Time)})
+	if e.layout == nil && !e.last {
+		return nil
+	}
+	if err := r.endSegment(e.Offset); err != nil {
+		return err
+	}
+	if e.end != nil {
+		return r.putManifest(format.Name{Folder: r.layout.Folder, Kind: format.EndManifest}, e.end)
+	} else if e.last {
+		return nil
+	}
+	return r.beginSegment(e)
+}
+
+// read compresses the stream up to an offset. Unless exact is set, it leaves the last block for later.
+func (r *recorder) read(to int64, exact bool) error {
+	for r.ctx.Err() == nil {
+		left := to - r.cursor.Offset()
+		if r.cursor.Lost() {
+			return errReplaced
+		}
+		if left <= 0 || !exact && left < format.FrameSize {
+			break
+		}
+		if r.builder.Len() == format.PartSize {
+			if err := r.putData(r.segment.Part(r.parts), nil, nil); err != nil {
+				return err
+			}
+			r.parts++
+		}
+		codec := format.Zstd
+		if r.fast = r.fast || to-r.segment.Offset >= fastSegment; r.fast {
+			codec = format.S2
+		}
+		b := r.cursor.Peek()
+		b = b[:min(int64(len(b)), left, int64(format.PartSize-r.builder.Len()))]
+		r.builder.Add(b, codec)
+		r.cursor.Advance(len(b))
+	}
+	return context.Cause(r.ctx)
+}
+
+func (r *recorder) beginSegment(e *event) error {
+	r.segment.Offset, r.segment.Number, r.segment.Start = r.cursor.Offset(), e.layout.Number, e.Time
+	r.parts, r.marks = 0, append(r.marks[:0], e.Mark)
+	if r.layout = e.layout; e.layout.Offset != e.Offset {
+		return nil
+	}
+	if e.shared != nil {
+		r.builder.Add(e.shared, format.Zstd)
+		if err := r.putData(format.Name{Folder: e.layout.Folder, Kind: format.SharedState, ID: e.layout.Shared}, nil, nil); err != nil {
+			return err
+		}
+	}
+	return r.putManifest(e.layout.Name(), e.layout)
+}
+
+func (r *recorder) endSegment(offset int64) error {
+	if err := r.read(offset, true); err != nil {
+		return err
+	}
+	if r.cursor.Offset() != offset {
+		return errReplaced
+	}
+	name := r.segment
+	name.To, name.End = offset, r.marks[len(r.marks)-1].Time
+	if r.fast = name.To-name.Offset >= fastSegment; name.To == name.Offset {
+		return nil
+	}
+	if r.held {
+		return r.putData(name, r.marks, nil)
+	}
+	return r.putData(name, r.marks, func() { r.uploaded(name) })
+}
+
+func (r *recorder) putData(name format.Name, marks []format.Mark, uploaded func()) error {
+	data, err := r.builder.Finish(name.String(), marks, r.recipients)
+	if err != nil {
+		return err
+	}
+	return r.put(spool.Object{Name: name.String(), Data: data, Part: name.Kind == format.SegmentPart, Offset: r.cursor.Offset(), Uploaded: uploaded})
+}
+
+// putManifest queues an object that counts as uploaded once the following segment is.
+func (r *recorder) putManifest(name format.Name, m format.Manifest) error {
+	return r.put(spool.Object{Name: name.String(), Data: format.EncodeManifest(name, m), Offset: r.cursor.Offset() + 1})
+}
+
+func (r *recorder) put(o spool.Object) error {
+	ctx, cancel := context.WithTimeout(r.ctx, maxLagTime)
+	defer cancel()
+	o.Held = r.held
+	return r.queue.Add(ctx, o)
+}

@@ -1,0 +1,57 @@
+package server
+
+import (
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/internal/archive"
+	"clusternode/slots"
+)
+
+// bindArchive creates the service for continuous backup.
+func (s *Server) bindArchive() {
+	a := archive.New(archive.Options{Config: s.cfg, Log: s.log, Repl: &s.repl.State, Snapshots: s.snaps, Host: archiveHost{primaryHost{s}}})
+	s.repl.archive, s.repl.IdentityChanged = a, a.HistoryChanged
+	s.WatchRole(func(bool) { a.HistoryChanged() })
+}
+
+// archiveHost implements archive.Host.
+type archiveHost struct{ primaryHost }
+
+func (h archiveHost) BeginBacklog() { h.s.ks.Gate(h.s.repl.primary.BeginBacklog) }
+
+func (h archiveHost) ReplaceClusterID(old string) {
+	_ = h.s.bus.node.Do(func(m *cluster.Machine, _ time.Duration) error {
+		m.ReplaceClusterID(old)
+		return nil
+	}) // the next audit asks again
+}
+
+func (h archiveHost) Node() archive.Node {
+	s := h.s
+	n := archive.Node{
+		Serving: !s.repl.Replica.Load(), Draining: h.Draining() || s.ending(), Stopping: s.life.leaving.underWay(),
+		Diverged: s.repl.link.Diverged() != "", Replicas: len(s.repl.primary.Followers()),
+	}
+	if s.bus == nil {
+		n.Slots = *slots.Full()
+		return n
+	}
+	leased := s.bus.node.Leased() > 0 // first: a node that has lost its slots needs no lease
+	v := s.bus.latest.Load()
+	// A mark after a demotion would cost the node a full resynchronization.
+	n.Draining = n.Draining || v.IsReplica() && n.Serving
+	n.Serving = n.Serving && leased && !v.IsReplica() && !s.recovering() && !v.CommitRule().Unconfirmed
+	n.Slots, n.Changing, n.Importing, n.Pinning = v.WholeSlots(), v.Held, v.Incoming != nil, s.env.Pinning
+	n.ID, n.Shard, n.Cluster = v.MyID(), v.MyShardID(), v.ClusterID()
+	if n.Alone = v.KnownNodes() == 1; n.Cluster == "" && n.Alone && v.OK() {
+		n.Cluster = n.ID
+	}
+	n.Epoch, n.CurrentEpoch = v.Epochs()
+	n.Shared, n.SharedVersion = v.Shared().State, v.Shared().StateVersion
+	for _, owner := range v.Table.Owned() {
+		n.Janitor = owner == v.Table.Myself()
+		break
+	}
+	return n
+}
