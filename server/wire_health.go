@@ -3,6 +3,7 @@ package server
 import (
 	"strconv"
 
+	"clusternode/internal/archive"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/observe/health"
 	"clusternode/metrics"
@@ -14,6 +15,12 @@ var (
 	healthSeries  = section{Items: []item{metrics.From((*reading).health, health.Series()...)}}
 )
 
+var archiveSection = section{Title: "Archive", Shown: metrics.IfFilled, Items: []item{metrics.From((*reading).archive, archive.Metrics()...)}}
+
+func (r *reading) archive() *archive.Info {
+	return &archive.Info{Status: r.s.repl.archive.Status(), Config: r.s.cfg}
+}
+
 // health judges the node. It takes no slot lock and asks no event loop, so that it works during a stall.
 func (r *reading) health() *health.Report {
 	s, d := r.s, denial(r.s.denials.Load())
@@ -24,6 +31,7 @@ func (r *reading) health() *health.Report {
 		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.repl.primary.GoodReplicas(),
 		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
 		Replica: r.isReplica(), Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(), RefusedReplica: s.repl.primary.TypeRefusal(),
+		Archive: r.archive().Health(),
 	}
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()
@@ -41,6 +49,9 @@ func (r *reading) health() *health.Report {
 	f.ProxyUnreachable = s.net.proxy.Unreachable()
 	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared
 	return s.bus.Health(&f, func() map[string]string {
-		return map[string]string{"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10)}
+		return map[string]string{
+			"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10),
+			"archive": r.archive().Digest(),
+		}
 	})
 }
