@@ -74,7 +74,8 @@ type options struct {
 	exec string
 	skip []string
 
-	rotate rotateOptions
+	rotate  rotateOptions
+	restore restoreOptions
 }
 
 func defaults(getenv func(string) string) options {
@@ -169,6 +170,17 @@ var optionTable = []option{
 	{[]string{"missing-only"}, "", "restore only the keys that do not exist", flagTo(func(o *options) *bool { return &o.missingOnly })},
 	{[]string{"s3-endpoint"}, "URL", "address of an S3-compatible server (default: AWS_ENDPOINT_URL, or AWS)", textTo(func(o *options) *string { return &o.s3Endpoint })},
 	{[]string{"s3-region"}, "NAME", "region of the bucket (default: AWS_REGION)", textTo(func(o *options) *string { return &o.s3Region })},
+	{[]string{"at"}, "TIME", "point of the archive: RFC 3339, Unix seconds, an age such as -10m, or latest", setAt},
+	{[]string{"since"}, "TIME", "where flushes begins to search (default -1h)", setSince},
+	{[]string{"lineage"}, "ID", "which cluster's archive to use, if the URL has several", textTo(func(o *options) *string { return &o.restore.lineage })},
+	{[]string{"identity"}, "FILE", "private keys of an encrypted archive; may be repeated", addIdentity},
+	{[]string{"rename-command"}, "OLD=NEW", "a rename-command directive of the archive's nodes; may be repeated", addRename},
+	{[]string{"max-memory"}, "SIZE", "bound on this tool's memory, such as 256mb", setMaxMemory},
+	{[]string{"db"}, "N,...", "restore only these databases", addDatabases},
+	{[]string{"match", "pattern"}, "PATTERN", "restore only the keys that match; may be repeated", addPattern},
+	{[]string{"delete-extra"}, "", "delete the selected keys that did not exist at the restore point", flagTo(func(o *options) *bool { return &o.restore.deleteExtra })},
+	{[]string{"shift-ttls"}, "", "give keys and hash fields the TTLs that they had at the restore point", flagTo(func(o *options) *bool { return &o.restore.shiftTTLs })},
+	{[]string{"shared"}, "", "restore an archive's settings and users even if the target is in use", flagTo(func(o *options) *bool { return &o.restore.shared })},
 	{[]string{"by"}, "METRIC", "what to balance: slots (default), keys, memory or load", setMeasure},
 	{[]string{"weight"}, "NODE=WEIGHT ...", "relative share of a primary (default 1)", func(o *options, v string) error {
 		o.weights = append(o.weights, strings.Split(v, ",")...)

@@ -116,6 +116,13 @@ func (p *printer) warning(text string) {
 	}
 }
 
+// warnAlways prints a warning, with --json and --quiet to standard error.
+func (p *printer) warnAlways(text string) {
+	if p.warning(text); p.quiet {
+		p.prompt("Warning: " + text + "\n")
+	}
+}
+
 // prompt asks on standard error, so that standard output can go to a file.
 func (p *printer) prompt(text string) { fmt.Fprint(p.err, wrap(text)) }
 

@@ -41,6 +41,33 @@ func (p *progress) add(keys int, doing string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.done += keys
+	p.show(doing, func(elapsed time.Duration) string { return progressText(p.done, p.total, elapsed) })
+}
+
+// startStep is a backup.Archive's Step.
+func (p *printer) startStep(name string) (add func(done, found int64), end func()) {
+	p.sayf("%s ...", name)
+	step := newProgress(p, 0)
+	var processed, total int64
+	return func(done, found int64) {
+		step.mu.Lock()
+		defer step.mu.Unlock()
+		processed += done
+		total += found
+		step.show(name, func(elapsed time.Duration) string {
+			text := fmt.Sprintf("%.0f", mebibytes(processed))
+			if total >= processed {
+				text += fmt.Sprintf(" of %.0f", mebibytes(total))
+			}
+			return fmt.Sprintf("%s MiB, %.1f MiB/s", text, mebibytes(processed)/elapsed.Seconds())
+		})
+	}, step.end
+}
+
+func mebibytes(n int64) float64 { return float64(n) / (1 << 20) }
+
+// show prints the state, unless it has just done so. The caller holds p.mu.
+func (p *progress) show(doing string, state func(elapsed time.Duration) string) {
 	every := showElsewhere
 	if p.out.terminal {
 		every = showOnTerminal
@@ -50,7 +77,7 @@ func (p *progress) add(keys int, doing string) {
 		return
 	}
 	p.shown = now
-	text := progressText(p.done, p.total, now.Sub(p.began))
+	text := state(now.Sub(p.began))
 	if full := safetext.Line(doing) + ": " + text; textWidth(full) < lineWidth { // A wrapped line cannot be overwritten.
 		text = full
 	}

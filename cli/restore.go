@@ -8,17 +8,23 @@ import (
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/archive/store"
 	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
 
 var restoreSubcommand = subcommand{
 	name: "restore", args: "HOST:PORT", least: 1, most: 1,
-	summary: "Restore a backup, RDB files or an AOF into a cluster",
+	summary: "Restore an archive, a backup, RDB files or an AOF",
 	description: `Reads a backup, RDB files, an AOF or a node's directory, and sends each key with
 its TTL to the primary that owns its slot. The cluster may have any number of
 nodes and may already hold keys. Function libraries are loaded into every
 primary first. An AOF is replayed in memory, and needs space in TMPDIR.
+
+With the URL of an archive, it restores the time --at, or else each slot's
+latest point. That point is first rebuilt in TMPDIR, so a gap, a damaged object
+or a wrong key changes nothing. A target that is in use keeps its settings and
+users. The target may also be a standalone primary.
 
 To recover a lost shard, use --slots with --missing-only. Each of them restores
 only keys, and leaves libraries, users and settings alone. --missing-only keeps
@@ -38,10 +44,14 @@ the exit status is then 1: keys in databases that the cluster lacks (see
 cluster-databases), libraries that fail to load, and values in an unsupported
 encoding.`,
 	example: "clusternode cluster restore 10.0.0.4:7000 --from /backups/monday --yes\n" +
-		"clusternode cluster restore 7000 --from monday --slots 0-5460 --missing-only",
-	options: []string{"from", "slots", "missing-only", "replace", "no-shared", "yes"},
+		"clusternode cluster restore 7000 --from monday --slots 0-5460 --missing-only\n" +
+		"clusternode cluster restore 7000 --from s3://backups/prod --at -10m --replace",
+	options: []string{
+		"from", "at", "lineage", "identity", "rename-command", "slots", "db", "match", "missing-only", "replace", "delete-extra", "shift-ttls",
+		"shared", "no-shared", "max-memory", "s3-endpoint", "s3-region", "yes",
+	},
 	means: map[string][2]string{
-		"from":    {"DIR", "backup, directory of a node, AOF or RDB file"},
+		"from":    {"DIR|URL", "archive, backup, directory of a node, AOF or RDB file"},
 		"slots":   {"RANGES", "restore only these slots, such as 0-5460,6000"},
 		"replace": {"", "overwrite keys, libraries, shared settings and users"},
 	},
@@ -50,35 +60,39 @@ encoding.`,
 
 func runRestore(s *session) (any, error) {
 	if s.o.from == "" {
-		return nil, topology.Usagef("--from DIR is required: specify a backup directory, an AOF or an RDB file")
+		return nil, topology.Usagef("--from DIR is required: specify a backup directory, an AOF, an RDB file or the URL of an archive")
 	}
 	if s.o.missingOnly && s.o.replace {
 		return nil, topology.Usagef("--missing-only and --replace are mutually exclusive")
+	}
+	if s.o.restore.shared && s.o.noShared {
+		return nil, topology.Usagef("--shared and --no-shared are mutually exclusive")
+	}
+	if s.o.restore.shared {
+		if err := refuseOptions(s.used, "a restore with --shared", "slots", "db", "match", "missing-only"); err != nil {
+			return nil, err
+		}
 	}
 	selected, err := s.selectedSlots()
 	if err != nil {
 		return nil, err
 	}
-	question := "Restore %s from %s?"
-	if s.o.missingOnly {
-		question = "Restore the missing ones of %s from %s, including those that were deleted since?"
-	}
-	result, err := backup.Restore(&s.Access, backup.RestoreOptions{
-		Slots: selected, MissingOnly: s.o.missingOnly, Loader: replay.Loader{},
-		From: s.o.from, Replace: s.o.replace, NoShared: s.o.noShared, NewView: s.lookBetweenSteps, Progress: s.startProgress,
-		Confirm: func(v *topology.View, keys, files int) error {
-			text := fmt.Sprintf(question, errtext.Count(keys, "key"), errtext.Count(files, "file"))
-			if v.Autopilot().Active() { // It may move slots at any time, and the restore follows them.
-				return s.confirm(text)
-			}
-			return s.confirmFor(v, text)
-		},
+	r := s.o.restore
+	result, err := s.restoreFromSource(backup.RestoreOptions{
+		From: s.o.from, At: r.at, Selection: backup.Selection{Slots: selected, Databases: r.databases, Patterns: r.patterns},
+		Replace: s.o.replace, MissingOnly: s.o.missingOnly, DeleteExtra: r.deleteExtra, ShiftTTLs: r.shiftTTLs,
+		Shared: r.shared, NoShared: s.o.noShared, MaxMemory: r.maxMemory,
+		Loader: replay.Loader{}, NewView: s.lookAtTarget, Progress: s.startProgress, Confirm: s.confirmRestore,
 	})
 	if result == nil {
 		return nil, err
 	}
 	if err != nil {
-		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and %s", err, errtext.Count(result.Keys, "key"), s.resumeAdvice())
+		advice := s.resumeAdvice()
+		if !r.at.IsZero() { // A relative time would be another point by then.
+			advice += ". Use --at " + r.at.UTC().Format(time.RFC3339Nano)
+		}
+		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and %s", err, errtext.Count(result.Keys, "key"), advice)
 	}
 	s.out.okf("%s restored.", errtext.Count(result.Keys, "key"))
 	if result.SharedRestored && len(result.SharedLeftOut) == 0 {
@@ -87,26 +101,50 @@ func runRestore(s *session) (any, error) {
 	return result, s.leftOut(result)
 }
 
-// lookBetweenSteps is lookServed, but waits while a step of the autopilot may be why the nodes disagree.
-func (s *session) lookBetweenSteps() (v *topology.View, err error) {
-	const limit = 10 * time.Second
-	_ = s.Await(limit, func() error { // The outcome is in v and err.
-		if v != nil {
-			v.Close()
+// restoreFromSource finds out what --from names, and restores it.
+func (s *session) restoreFromSource(o backup.RestoreOptions) (*backup.RestoreResult, error) {
+	if store.IsURL(o.From) {
+		a, err := s.openArchive(o.From)
+		if err != nil {
+			return nil, err
 		}
-		if v, err = s.Look(s.target()); err != nil || !v.Autopilot().Active() || len(v.LostPrimaries()) > 0 {
-			return nil
+		defer a.Store.Close()
+		if o.Stored, err = backup.FindStored(s.Ctx, a.Store); err != nil {
+			return nil, err
 		}
-		return v.Disagreement()
-	})
-	if err != nil {
+		if o.Stored == nil {
+			o.Archive = a
+			return backup.Restore(&s.Access, o)
+		}
+		o.Stored.Step = s.out.startStep
+	} else if err := refuseOptions(s.used, "a path", "s3-endpoint", "s3-region"); err != nil {
 		return nil, err
 	}
-	if err := s.served(v); err != nil {
-		v.Close()
+	const what = "a backup or a file. For an archive, specify its s3:// or file:// URL with --from"
+	if err := refuseOptions(s.used, what, "at", "lineage", "identity", "rename-command"); err != nil {
 		return nil, err
 	}
-	return v, nil
+	return backup.Restore(&s.Access, o)
+}
+
+func (s *session) confirmRestore(v *topology.View, keys, files int) error {
+	source := "the archive"
+	if files > 0 {
+		source = errtext.Count(files, "file")
+	}
+	question := "Restore %s from %s"
+	if s.o.missingOnly {
+		question = "Restore the missing ones of %s from %s, including those that were deleted since"
+	}
+	if s.o.restore.deleteExtra {
+		question += ", and delete every other selected key of the target"
+	}
+	text := fmt.Sprintf(question+"?", errtext.Count(keys, "key"), source)
+	// The autopilot may move slots at any time, and the restore follows them.
+	if v.Nodes[0].Standalone() || v.Autopilot().Active() {
+		return s.confirm(text)
+	}
+	return s.confirmFor(v, text)
 }
 
 // selectedSlots returns the ranges of --slots, or nil without that option.
@@ -125,7 +163,7 @@ func (s *session) resumeAdvice() string {
 	switch {
 	case s.o.replace, s.o.missingOnly:
 		return "run the same command again"
-	case s.given("slots"):
+	case s.given("slots"), s.given("db"), s.given("match"):
 		return "add --missing-only"
 	}
 	return "add --missing-only, which restores the remaining keys. If libraries or the shared state are missing too, add --replace instead, which overwrites existing keys"
@@ -138,6 +176,12 @@ func (s *session) leftOut(r *backup.RestoreResult) error {
 	}
 	if r.Unselected > 0 {
 		s.out.sayf("Skipped %s in other slots.", errtext.Count(r.Unselected, "key"))
+	}
+	if r.Unmatched > 0 {
+		s.out.sayf("Skipped %s outside --db or --match.", errtext.Count(r.Unmatched, "key"))
+	}
+	if s.o.restore.deleteExtra {
+		s.out.sayf("Deleted %s.", errtext.Count(r.Deleted, "extra key"))
 	}
 	if r.Expired > 0 {
 		s.out.sayf("Skipped %s.", errtext.Count(r.Expired, "expired key"))

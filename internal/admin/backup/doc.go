@@ -10,6 +10,10 @@
 // restore_source.go decides which files of a directory count. An AOF is first replayed into a temporary RDB file
 // (restore_aof.go).
 //
+// A point of an [Archive] becomes temporary RDB files too (archive.go): archive_plan.go chooses its objects,
+// archive_fetch.go downloads them, and a [Loader] replays them. The other archive_*.go files are the engine of
+// `clusternode cluster archive`.
+//
 // A cluster's shared settings, users and libraries have a file of their own (shared.go, restore_shared.go).
 //
 // Start reading at backup.go and restore.go.

@@ -3,10 +3,12 @@ package backup
 import (
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
+	"time"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/slots"
+	"clusternode/internal/sharedstate"
 )
 
 // RestoreOptions are those of [Restore].
@@ -14,8 +16,15 @@ type RestoreOptions struct {
 	From     string // a backup, a node's directory, an AOF directory, or one RDB or AOF file
 	Replace  bool   // overwrite existing keys, function libraries, and shared settings and users
 	NoShared bool   // leave out the backup's shared state
-	// Slots, unless it is nil, selects the keys by their slot in the target cluster.
-	Slots *slots.Set
+	Selection
+	// Stored or Archive, if one is set, is read instead of From.
+	Stored      *Stored
+	Archive     *Archive
+	At          time.Time // the point of the archive; zero for the latest
+	Shared      bool      // restore an archive's shared state even if the target is in use
+	DeleteExtra bool      // delete the selected keys that the source lacks
+	ShiftTTLs   bool      // postpone expiration times by the age of the data
+	MaxMemory   int64     // of this process, or 0
 	// MissingOnly skips the keys that exist. It excludes Replace.
 	MissingOnly bool
 	Loader      Loader
@@ -27,7 +36,7 @@ type RestoreOptions struct {
 }
 
 // partial reports whether only some keys are restored. Libraries, users and settings then stay as they are.
-func (o RestoreOptions) partial() bool { return o.Slots != nil || o.MissingOnly }
+func (o RestoreOptions) partial() bool { return !o.all() || o.MissingOnly }
 
 // RestoreResult is what restore prints as JSON.
 type RestoreResult struct {
@@ -43,6 +52,12 @@ type RestoreResult struct {
 	Unselected int   `json:"keys_in_other_slots,omitempty"`
 	TornBytes  int64 `json:"aof_bytes_incomplete,omitempty"`
 
+	Unmatched int `json:"keys_not_matched,omitempty"`
+	Deleted   int `json:"keys_deleted,omitempty"`
+
+	Lineage string  `json:"lineage,omitempty"`
+	Points  []Point `json:"points,omitempty"`
+
 	SharedRestored bool     `json:"shared_restored,omitempty"`
 	SharedLeftOut  []string `json:"shared_left_out,omitempty"`
 
@@ -54,13 +69,29 @@ type RestoreResult struct {
 type restoreRun struct {
 	*topology.Access
 	RestoreOptions
+	dataMemory int64 // what MaxMemory leaves for keys and values, or 0
 }
 
-// Restore loads RDB files or an AOF into a cluster, and tells a.Note, which must be set, about its steps. The result is nil if
+// Restore loads RDB files, an AOF or an archive, and tells a.Note, which must be set, about its steps. The result is nil if
 // it fails before it begins to write. After a later error, the result counts the keys restored until then.
 func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
-	s := &restoreRun{a, o}
-	src, err := findSource(o.From)
+	s := &restoreRun{Access: a, RestoreOptions: o}
+	defer memoryBound(o.MaxMemory).limitHeap(0)()
+	if o.Archive != nil {
+		return s.restoreArchive()
+	}
+	if o.Stored != nil {
+		return s.restoreStored()
+	}
+	return s.restorePath()
+}
+
+// restorePath restores the file or directory From.
+func (s *restoreRun) restorePath() (*RestoreResult, error) {
+	src, err := findSource(s.From)
+	if err == nil {
+		err = s.fitOptions(src)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
@@ -68,29 +99,61 @@ func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 		s.Note("%s has older data, which is not read. To restore that, specify it with --from.", dir)
 	}
 	if len(src.aofs) == 0 {
-		return s.restore(src.dumps, len(src.dumps))
+		return s.restoreFiles(src.dumps, len(src.dumps))
 	}
-	work, err := os.MkdirTemp("", "clusternode-restore-")
+	work, err := privateDir()
 	if err != nil {
-		return nil, fmt.Errorf("cannot replay the AOF: %w. Set TMPDIR to a writable directory; nothing was changed", err)
+		return nil, fmt.Errorf("cannot replay the AOF: %w; nothing was changed", err)
 	}
 	defer os.RemoveAll(work)
 	replayed, torn, err := s.replay(src, work)
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	result, err := s.restore([]dump{replayed}, len(src.aofs[0].manifest.Files()))
+	result, err := s.restoreFiles([]dump{replayed}, len(src.aofs[0].manifest.Files()))
 	if result != nil {
 		result.TornBytes = torn
 	}
 	return result, err
 }
 
-// restore loads RDB files. files is the number of the user's files that they stand for.
-func (s *restoreRun) restore(dumps []dump, files int) (_ *RestoreResult, err error) {
-	shared := &sharedRestore{restoreRun: s}
+// fitOptions finds what the options need to know about files, and fails if one cannot apply to them.
+func (s *restoreRun) fitOptions(src source) (err error) {
+	hasAOF := len(src.aofs) > 0
+	switch {
+	case hasAOF && (s.ShiftTTLs || s.MaxMemory > 0):
+		return topology.Usagef("--shift-ttls and --max-memory do not apply to an AOF")
+	case s.DeleteExtra && (hasAOF || src.dumps[0].slots == nil):
+		return topology.Usagef("--delete-extra needs an archive or a backup with its %s, because other files may have only some of the slots", IndexName)
+	}
+	for i := 0; s.ShiftTTLs && i < len(src.dumps); i++ {
+		d := &src.dumps[i]
+		created, err := strconv.ParseInt(auxFields(d.name)["ctime"], 10, 64)
+		if err != nil {
+			return fmt.Errorf("%s does not record its time, which --shift-ttls needs", d.name)
+		}
+		d.time = time.Unix(created, 0)
+	}
+	s.dataMemory, err = memoryBound(s.MaxMemory).forData()
+	return err
+}
+
+// restoreFiles is restore with the shared state of the directory From.
+func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, err error) {
+	var state *sharedstate.State
 	if !s.NoShared && !s.partial() {
-		if shared.backup, err = readShared(s.From); err != nil {
+		if state, err = readShared(s.From); err != nil {
+			return nil, withoutShared(err)
+		}
+	}
+	return s.restore(dumps, files, state)
+}
+
+// restore loads RDB files and a shared state, which may be nil. files is the number of the user's files that they stand for.
+func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) (_ *RestoreResult, err error) {
+	shared := &sharedRestore{restoreRun: s}
+	if state != nil {
+		if shared.backup, err = portable(state); err != nil {
 			return nil, withoutShared(err)
 		}
 	}
@@ -145,6 +208,9 @@ func (s *restoreRun) restore(dumps []dump, files int) (_ *RestoreResult, err err
 	}
 	r.progress.end()
 	result := r.report()
+	if err == nil && s.DeleteExtra {
+		result.Deleted, err = s.deleteExtra(dumps, found)
+	}
 	if err == nil && shared.backup != nil {
 		if result.SharedLeftOut, err = shared.finish(); err != nil {
 			return result, fmt.Errorf("cannot restore the shared settings and users: %w", err)

@@ -17,6 +17,8 @@ type Loader interface {
 	Convert(ctx context.Context, dir string, m *aof.Manifest, out string) (torn int64, err error)
 	// Digest returns a text that is equal for RDB files with the same keys and values.
 	Digest(ctx context.Context, file string) (string, error)
+	// Replay applies a replication stream to a snapshot, and returns RDB files that together have the result.
+	Replay(ctx context.Context, job ReplayJob) (files []string, err error)
 }
 
 // replay turns the AOF of a source into an RDB file in the directory work.

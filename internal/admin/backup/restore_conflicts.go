@@ -23,10 +23,11 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 	var owners [slots.Count]*topology.Node // only those that have keys
 	occupied := false
 	for _, n := range v.Primaries() {
-		if err := n.Refresh(); err != nil {
+		has, err := mayHaveKeys(n)
+		if err != nil {
 			return err
 		}
-		if n.Keys > 0 || n.Synchronous { // Without INFO, the keys of a synchronous shard are not counted.
+		if has {
 			occupied = true
 			for slot := range n.Slots.All() {
 				owners[slot] = n
@@ -78,6 +79,16 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 			errtext.Count(total, "key"), SomeOf(examples), partialAdvice)
 	}
 	return nil
+}
+
+func mayHaveKeys(n *topology.Node) (bool, error) {
+	if n.Standalone() {
+		info, err := n.Conn.Text("INFO", "keyspace")
+		n.ReadInfo(info)
+		return n.Keys > 0, err
+	}
+	err := n.Refresh()
+	return n.Keys > 0 || n.Synchronous, err // Without INFO, the keys of a synchronous shard are not counted.
 }
 
 // libraryConflict finds a library that a primary has with different code. Of several versions, the first counts.

@@ -15,6 +15,8 @@ import (
 	"clusternode/slots"
 )
 
+var errInterrupted = errors.New("interrupted")
+
 // dump is a file that has keys.
 type dump struct {
 	name  string
@@ -22,7 +24,8 @@ type dump struct {
 	entry *File      // what backup.json records about it, or nil
 
 	pinning  slots.Pinning // of the cluster that wrote it; known if slots is
-	replayed bool          // it is a temporary file with the data of an AOF
+	replayed bool          // it is a temporary file with the data of an AOF or an archive
+	time     time.Time     // of its data; set if ShiftTTLs is
 }
 
 // What becomes of a key in a file.
@@ -32,11 +35,18 @@ const (
 	keyElsewhere  // in a database that the cluster lacks
 	keyStray      // its slot belongs to another shard: a move that was broken off has left it
 	keyUnselected // outside RestoreOptions.Slots
+	keyUnmatched  // outside its Databases or Patterns
 	keyFates
 )
 
-func (d *dump) judge(it rdb.Item, now time.Time) int {
+func (found *surveyed) judge(d *dump, it rdb.Item) int {
+	now := found.now
+	if found.shifted {
+		now = d.time
+	}
 	switch {
+	case !found.matches(it.DB, it.Name):
+		return keyUnmatched
 	case d.slots != nil && !d.slots.Has(d.pinning.Of(it.DB, it.Name)):
 		return keyStray
 	case it.HasExpire && it.ExpireAt <= now.UnixMilli():
@@ -50,9 +60,10 @@ const maxTypesKept = 10000
 
 // surveyed is what dump files have.
 type surveyed struct {
+	Selection
 	now         time.Time // for which it holds
+	shifted     bool      // RestoreOptions.ShiftTTLs
 	keys        [keyFates]int
-	selected    *slots.Set       // nil: all
 	groups      map[keyGroup]int // what fitDatabases adds up
 	lacking     map[int]bool     // databases that some primary does not have
 	pinning     slots.Pinning    // of the cluster that is restored to
@@ -67,21 +78,17 @@ type keyGroup struct {
 	selectedIfSharded bool
 }
 
-func (found *surveyed) selects(slot slots.Slot) bool {
-	return found.selected == nil || found.selected.Has(slot)
-}
-
 // wants reports whether an item is a key to restore. Call fitDatabases first.
 func (found *surveyed) wants(d *dump, it rdb.Item) bool {
 	if it.Kind != rdb.ItemKey || found.lacking[it.DB] {
 		return false
 	}
-	return d.judge(it, found.now) == keyWanted && found.selects(found.pinning.Of(it.DB, it.Name))
+	return found.judge(d, it) == keyWanted && found.selects(found.pinning.Of(it.DB, it.Name))
 }
 
 // survey reads files to their ends. One that is damaged is an error.
 func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
-	found := &surveyed{now: time.Now(), selected: s.Slots, groups: map[keyGroup]int{}, lacking: map[int]bool{}, unsupported: map[string]string{}}
+	found := &surveyed{now: time.Now(), Selection: s.Selection, shifted: s.ShiftTTLs, groups: map[keyGroup]int{}, lacking: map[int]bool{}, unsupported: map[string]string{}}
 	for _, d := range dumps {
 		if !d.replayed {
 			s.Note("Reading %s ...", d.name)
@@ -90,7 +97,7 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 			s.Note("%s is not verified against a %s: no checksum is recorded for it.", d.name, IndexName)
 		}
 		var libraries []script.StoredLibrary
-		err := s.read(d, true, func(_ *rdb.FileReader, it rdb.Item) error {
+		err := s.read(d, true, func(in *rdb.FileReader, it rdb.Item) error {
 			switch {
 			case it.Kind == rdb.ItemFunction:
 				libraries = append(libraries, script.StoredLibrary{Name: script.LibraryName(it.Text), Code: slices.Clone(it.Text)})
@@ -99,9 +106,12 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 			case it.Kind == rdb.ItemSlotImport && d.slots == nil: // an index tells which keys are of other shards
 				return fmt.Errorf("%s: %w", d.name, rdb.ErrSlotImport)
 			case it.Kind == rdb.ItemKey:
-				found.groups[keyGroup{it.DB, d.judge(it, found.now), found.selects(slots.Of(it.Name))}]++
+				found.groups[keyGroup{it.DB, found.judge(&d, it), found.selects(slots.Of(it.Name))}]++
 				if it.Unsupported != nil && len(found.unsupported) < maxTypesKept {
 					found.unsupported[it.Unsupported.Key] = it.Unsupported.Type
+				}
+				if s.dataMemory > 0 && found.judge(&d, it) == keyWanted {
+					return s.requireFit(in, it)
 				}
 			}
 			return nil
@@ -112,6 +122,18 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 		found.addLibraries(libraries)
 	}
 	return found, nil
+}
+
+// requireFit fails if sending the reader's current value would exceed the memory bound.
+func (s *restoreRun) requireFit(in *rdb.FileReader, it rdb.Item) error {
+	start := in.Offset()
+	if err := in.Pass(); err != nil {
+		return err
+	}
+	if size := in.Offset() - start; size > s.dataMemory/ValueCopies {
+		return fmt.Errorf("the value of %.100q has %d bytes, and sending it takes %d times as many: %w", it.Name, size, ValueCopies, ErrMemory)
+	}
+	return nil
 }
 
 // fitDatabases counts the keys by what becomes of them in this cluster.
@@ -131,7 +153,7 @@ func (found *surveyed) fitDatabases(v *topology.View) error {
 		switch {
 		case !selected:
 			found.keys[keyUnselected] += n
-		case found.lacking[g.db]:
+		case found.lacking[g.db] && g.fate != keyUnmatched:
 			found.keys[keyElsewhere] += n
 		default:
 			found.keys[g.fate] += n
@@ -164,7 +186,7 @@ func (s *restoreRun) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Ite
 	r.PassModules()
 	for {
 		if s.Ctx.Err() != nil {
-			return errors.New("interrupted")
+			return errInterrupted
 		}
 		it, err := r.Next()
 		if err == io.EOF && verify {

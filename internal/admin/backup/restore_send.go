@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
+	"clusternode/object"
 	"clusternode/rdb"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -109,7 +111,7 @@ func (r *restorer) all(dumps []dump) error {
 	sending.Wait()
 	switch {
 	case r.s.Ctx.Err() != nil:
-		return errors.New("interrupted")
+		return errInterrupted
 	case r.ctx.Err() != nil: // reading ended because sending had failed
 		return context.Cause(r.ctx)
 	}
@@ -118,7 +120,9 @@ func (r *restorer) all(dumps []dump) error {
 
 func (r *restorer) read(dumps []dump) error {
 	var payload []byte
+	began := time.Now()
 	for _, d := range dumps {
+		age := max(began.Sub(d.time).Milliseconds(), 0)
 		err := r.s.read(d, false, func(in *rdb.FileReader, it rdb.Item) (err error) {
 			if !r.found.wants(&d, it) {
 				return nil
@@ -127,6 +131,12 @@ func (r *restorer) read(dumps []dump) error {
 			if errors.Is(err, rdb.ErrTooLong) {
 				r.refuse(string(it.Name))
 				return nil
+			}
+			if err == nil && r.s.ShiftTTLs {
+				it.ExpireAt = min(it.ExpireAt, math.MaxInt64-age) + age
+				if it.Type == object.TypeHash {
+					payload, err = r.converter.ShiftFields(payload, age)
+				}
 			}
 			if err != nil {
 				return fmt.Errorf("%s: %w", d.name, err)
@@ -262,7 +272,7 @@ func (b *batch) add(key string, command []byte) {
 func (r *restorer) report() *RestoreResult {
 	return &RestoreResult{
 		Keys: int(r.progress.done.Load() - r.existing.Load()), Existing: int(r.existing.Load()), Unselected: r.found.keys[keyUnselected],
-		Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray],
+		Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray], Unmatched: r.found.keys[keyUnmatched],
 		Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
 	}
 }

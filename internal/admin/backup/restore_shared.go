@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,6 +32,21 @@ func withoutShared(err error) error {
 	return fmt.Errorf("cannot restore the shared state: %w\nNothing was changed. To restore only keys and function libraries, use --no-shared", err)
 }
 
+// portable returns a state without the archive-* settings, or nil if nothing remains. With them, a copy would write to
+// the source's store, and a backup could decide where the target sends its data.
+func portable(s *sharedstate.State) (*sharedstate.State, error) {
+	var changes []sharedstate.Change
+	for name := range s.All(sharedstate.Setting) {
+		if strings.HasPrefix(strings.ToLower(name), "archive-") {
+			changes = append(changes, sharedstate.Change{Kind: sharedstate.Setting, Name: name, Delete: true})
+		}
+	}
+	if s.Len(sharedstate.Setting)+s.Len(sharedstate.User)+s.Len(sharedstate.Library) == len(changes) {
+		return nil, nil
+	}
+	return s.With(changes...)
+}
+
 func isOn(s *sharedstate.State, name string) bool {
 	value, _ := s.Get(sharedstate.Setting, name)
 	return value == "yes"
@@ -38,6 +54,9 @@ func isOn(s *sharedstate.State, name string) bool {
 
 // check fails if the target cannot take the state. It changes nothing.
 func (r *sharedRestore) check() error {
+	if r.v.Nodes[0].Standalone() {
+		return withoutShared(errors.New("the target is not a cluster"))
+	}
 	if err := r.v.CheckSharing(); err != nil {
 		return withoutShared(err)
 	}

@@ -1,7 +1,16 @@
-// Package replay loads data files with the server's own loader, for `clusternode cluster restore`.
+// Package replay turns an AOF, or a snapshot and a replication stream, into RDB files for `clusternode cluster restore`.
 //
-// It runs a standalone server inside this process. That server has a private temporary directory, and listens only on a
-// Unix socket in it. The source files are never written.
+// It runs a standalone server inside this process (replay.go). That server has a private temporary directory, and listens
+// only on a Unix socket in it. The source files are never written.
 //
-// Start reading at replay.go.
+// # Streams
+//
+// [Loader.Replay] works in bounded memory, in three steps:
+//
+//  1. stream.go copies the stream's data commands to a journal, which is a temporary file (journal.go). It notes
+//     which keys they use, and puts keys that share a command into one group (groups.go).
+//  2. base.go writes RESTORE commands for those keys to another journal. The other keys of the snapshot go directly to
+//     an RDB file (copy.go).
+//  3. batch.go executes the journals and saves the result. If the server outgrows its bound, it divides the groups among
+//     smaller journals and starts again with each.
 package replay

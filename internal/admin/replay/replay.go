@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 
 	"clusternode/aof"
 	"clusternode/config"
@@ -18,10 +19,13 @@ import (
 )
 
 // databases is the number of databases that the files may use. A higher one is an error.
-const databases = "32768"
+const databases = 32768
 
 // Loader implements backup.Loader.
-type Loader struct{}
+type Loader struct {
+	// BatchMemory is the size at which Replay divides a batch, if it can, when the job has no bound. 0 selects a default.
+	BatchMemory int64
+}
 
 // Convert replays the AOF files that m lists in dir, and writes the result to the RDB file out, which must be in an empty
 // directory. It returns the size of an incomplete write at the end of the AOF, which it skips as a starting node does.
@@ -42,8 +46,8 @@ func (Loader) Convert(ctx context.Context, dir string, m *aof.Manifest, out stri
 	if report.failure != "" {
 		return 0, fmt.Errorf("a command failed, so the data would be incomplete: %s", report.failure)
 	}
-	if _, err := n.do(ctx, "SAVE"); err != nil {
-		return 0, fmt.Errorf("cannot write %s: %w (%s). Set TMPDIR to a directory with enough space", out, err, n.log.report().last)
+	if err := n.save(ctx, out); err != nil {
+		return 0, err
 	}
 	if report.truncated {
 		torn = size - report.validBytes
@@ -146,7 +150,7 @@ func start(ctx context.Context, directives ...string) (_ *node, err error) {
 	}()
 	cfg := config.New()
 	directives = append(directives, "--port", "0", "--unixsocket", n.socket, "--save", "", "--maxclients", "16",
-		"--databases", databases, "--proto-max-bulk-len", "1024gb")
+		"--databases", strconv.Itoa(databases), "--proto-max-bulk-len", "1024gb")
 	if _, err := cfg.Load(directives, nil); err != nil {
 		return nil, err
 	}
@@ -170,6 +174,14 @@ func (n *node) close() {
 		n.server.Close()
 	}
 	os.RemoveAll(filepath.Dir(n.socket))
+}
+
+// save writes the server's RDB file, whose path is out.
+func (n *node) save(ctx context.Context, out string) error {
+	if _, err := n.do(ctx, "SAVE"); err != nil {
+		return fmt.Errorf("cannot write %s: %w (%s). Set TMPDIR to a directory with enough space", out, err, n.log.report().last)
+	}
+	return nil
 }
 
 // do runs an inline command that has a one-line reply.

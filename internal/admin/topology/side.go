@@ -43,6 +43,9 @@ func (s *Access) LookSide(addr string, who client.Credentials) (v *View, standal
 	return v, false, nil
 }
 
+// Standalone reports whether the node is a server without cluster mode, as LookSide returns it.
+func (n *Node) Standalone() bool { return n.ID == "" }
+
 func standaloneView(c *client.Conn, info string) (*View, error) {
 	switch client.InfoField(info, "role") {
 	case "master":

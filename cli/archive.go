@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"clusternode/internal/admin/backup"
+	"clusternode/internal/admin/replay"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
+)
+
+var archiveSubcommand = subcommand{
+	name: "archive", args: "URL list|verify|flushes", least: 2, most: 2,
+	summary: "List and verify the restore points of a continuous backup",
+	description: `Reads the archive at an archive-url. It needs no running node.
+
+list shows each lineage, with the periods that can be restored and their gaps.
+
+verify checks every checksum and the continuity, and replays the latest point
+in a temporary node. Only the replay needs the private key. The exit status is
+1 if it finds a missing or damaged object or a gap, or if the replay fails.
+
+flushes shows the last restore point before each FLUSHALL and FLUSHDB.
+
+"archive keygen FILE" writes a private key to a new file, and prints its public
+key for archive-encryption-key.`,
+	example: "clusternode cluster archive s3://backups/prod list\n" +
+		"clusternode cluster archive s3://backups/prod verify --identity archive.key\n" +
+		"clusternode cluster archive keygen archive.key",
+	options: []string{"lineage", "slots", "since", "identity", "rename-command", "max-memory", "s3-endpoint", "s3-region"},
+	means:   map[string][2]string{"slots": {"RANGES", "list the periods of only these slots"}},
+	run:     runArchive,
+}
+
+// archiveActions has the options of each action, other than those of the store.
+var archiveActions = map[string]struct {
+	options []string
+	run     func(*session, *backup.Archive) (any, error)
+}{
+	"list":    {[]string{"lineage", "slots"}, listArchive},
+	"verify":  {[]string{"lineage", "identity", "rename-command", "max-memory"}, verifyArchive},
+	"flushes": {[]string{"since", "identity", "rename-command"}, listFlushes},
+}
+
+func runArchive(s *session) (any, error) {
+	if s.args[0] == "keygen" {
+		if err := allowOnly(s.used, "keygen", nil); err != nil {
+			return nil, err
+		}
+		return generateKey(s.out, s.args[1])
+	}
+	action, ok := archiveActions[s.args[1]]
+	if !ok {
+		return nil, topology.Usagef("specify the URL, and then list, verify or flushes")
+	}
+	if err := allowOnly(s.used, s.args[1], slices.Concat(action.options, []string{"s3-endpoint", "s3-region"})); err != nil {
+		return nil, err
+	}
+	a, err := s.openArchive(s.args[0])
+	if err != nil {
+		return nil, err
+	}
+	defer a.Store.Close()
+	return action.run(s, a)
+}
+
+// allowOnly also refuses the options for connections to nodes, which do not apply to a store.
+func allowOnly(used []*option, action string, names []string) error {
+	for _, p := range used {
+		if name := p.names[0]; !slices.Contains(slices.Concat(names, anySubcommand, []string{"quiet", "json"}), name) {
+			return topology.Usagef("archive %s does not take --%s", action, name)
+		}
+	}
+	return nil
+}
+
+func listArchive(s *session, a *backup.Archive) (any, error) {
+	set, err := s.selectedSlots()
+	if err != nil {
+		return nil, err
+	}
+	listing, err := a.List(s.Ctx, set)
+	if err != nil {
+		return nil, err
+	}
+	printLineages(s.out, listing.Lineages)
+	for _, p := range listing.Problems {
+		s.out.warning(p)
+	}
+	return listing, nil
+}
+
+func printLineages(out *printer, lineages []backup.ListedLineage) {
+	for _, l := range lineages {
+		kind := "cluster"
+		if l.Standalone {
+			kind = "standalone server"
+		}
+		if l.Abandoned {
+			kind += ", abandoned"
+		}
+		out.sayf("Lineage %s (%s, %.1f MiB)", l.ID, kind, mebibytes(l.Bytes))
+		if len(l.Periods) == 0 {
+			out.verbatim("  There is no time at which all of the slots can be restored.")
+		}
+		for i, p := range l.Periods {
+			out.verbatim("  restorable  " + p.From + " to " + p.To)
+			if i < len(l.Gaps) {
+				out.verbatim("  gap         " + l.Gaps[i].From + " to " + l.Gaps[i].To)
+			}
+		}
+	}
+}
+
+func verifyArchive(s *session, a *backup.Archive) (any, error) {
+	v, err := a.Verify(&s.Access, replay.Loader{}, s.o.restore.maxMemory)
+	if err != nil {
+		return nil, err
+	}
+	printLineages(s.out, v.Lineages)
+	for _, r := range v.Replays {
+		s.out.okf("The latest point of lineage %s has %s.", r.Lineage, errtext.Count(r.Keys, "key"))
+	}
+	for _, p := range v.Problems {
+		s.out.problem(p)
+	}
+	if len(v.Problems) > 0 {
+		return v, fmt.Errorf("the archive has %s", errtext.Count(len(v.Problems), "problem"))
+	}
+	s.out.okf("Verified %s. The archive has no gaps.", errtext.Count(v.Objects, "object"))
+	return v, nil
+}
+
+func listFlushes(s *session, a *backup.Archive) (any, error) {
+	since := cmp.Or(s.o.restore.since, time.Now().Add(-time.Hour))
+	flushes, err := a.Flushes(s.Ctx, since)
+	if err != nil {
+		return nil, err
+	}
+	if len(flushes) == 0 {
+		s.out.sayf("The archive has no FLUSHALL or FLUSHDB since %s. To search further back, use --since.", since.UTC().Format(time.RFC3339))
+	} else {
+		const row = "%-24s  %-8s  %-16s  %s"
+		s.out.verbatim(fmt.Sprintf(row, "LAST POINT BEFORE", "COMMAND", "LINEAGE", "SHARD"))
+		for _, f := range flushes {
+			s.out.verbatim(fmt.Sprintf(row, f.Before, f.Command, f.Lineage, f.Shard))
+		}
+	}
+	return map[string]any{"flushes": flushes}, nil
+}
+
+func generateKey(out *printer, name string) (any, error) {
+	public, err := backup.GenerateKey(name)
+	if err != nil {
+		return nil, err
+	}
+	out.verbatim(public)
+	return map[string]string{"public_key": public}, nil
+}

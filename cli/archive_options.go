@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/admin/backup"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/archive/store"
+)
+
+// restoreOptions are those that only restore and archive take.
+type restoreOptions struct {
+	at, since  time.Time
+	latest     bool
+	lineage    string
+	identities []string          // files
+	renamed    map[string]string // see backup.Archive
+	maxMemory  int64
+
+	databases                      []int
+	patterns                       [][]byte
+	deleteExtra, shiftTTLs, shared bool
+}
+
+func setAt(o *options, v string) (err error) {
+	o.restore.at = time.Time{}
+	if o.restore.latest = v == "latest"; !o.restore.latest {
+		o.restore.at, err = parseTime(v, time.Now())
+	}
+	return err
+}
+
+func setSince(o *options, v string) (err error) {
+	o.restore.since, err = parseTime(v, time.Now())
+	return err
+}
+
+func setMaxMemory(o *options, v string) (err error) {
+	o.restore.maxMemory, err = backup.ParseMaxMemory(v)
+	return err
+}
+
+func addDatabases(o *options, v string) error {
+	for word := range strings.SplitSeq(v, ",") {
+		db, err := strconv.ParseUint(word, 10, 31)
+		if err != nil {
+			return fmt.Errorf("%q must be database numbers, such as 0 or 1,2", v)
+		}
+		o.restore.databases = append(o.restore.databases, int(db))
+	}
+	return nil
+}
+
+func addPattern(o *options, v string) error {
+	o.restore.patterns = append(o.restore.patterns, []byte(v))
+	return nil
+}
+
+func addRename(o *options, v string) error {
+	name, alias, _ := strings.Cut(strings.ToLower(v), "=")
+	if name == "" || alias == "" {
+		return errors.New("specify COMMAND=NEW_NAME")
+	}
+	if o.restore.renamed == nil {
+		o.restore.renamed = map[string]string{}
+	}
+	o.restore.renamed[alias] = name
+	return nil
+}
+
+func addIdentity(o *options, v string) error {
+	o.restore.identities = append(o.restore.identities, v)
+	return nil
+}
+
+// refuseOptions fails if the command line has one of the options, which do not apply to what.
+func refuseOptions(used []*option, what string, names ...string) error {
+	for _, name := range names {
+		if slices.Contains(used, findOption(name)) {
+			return topology.Usagef("--%s does not apply to %s", name, what)
+		}
+	}
+	return nil
+}
+
+// openArchive does not contact the store. The caller closes it.
+func (s *session) openArchive(url string) (_ *backup.Archive, err error) {
+	a := &backup.Archive{Lineage: s.o.restore.lineage, Renamed: s.o.restore.renamed, AcceptStale: s.o.restore.latest, Warn: s.out.warnAlways, Step: s.out.startStep}
+	for _, file := range s.o.restore.identities {
+		identities, err := backup.ReadIdentities(file)
+		if err != nil {
+			return nil, topology.Usagef("--identity: %v", err)
+		}
+		a.Identities = append(a.Identities, identities...)
+	}
+	if a.Store, err = store.OpenStreaming(s.o.location(url)); err != nil {
+		return nil, topology.Usagef("%v", err)
+	}
+	return a, nil
+}

@@ -1,0 +1,205 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"filippo.io/age"
+
+	"clusternode/internal/archive/catalog"
+	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/store"
+	"clusternode/internal/sharedstate"
+	"clusternode/slots"
+)
+
+// Archive says how to read a continuous backup.
+type Archive struct {
+	Store      store.Streaming
+	Lineage    string // "" for the only one, or for all where that is possible
+	Identities []age.Identity
+	// Renamed has the original of each name that rename-command has given, in lower case. A stream may use both.
+	Renamed map[string]string
+	// AcceptStale lets the latest point of a slot be one that a gap follows.
+	AcceptStale bool
+	// Warn is told of risks that are no errors.
+	Warn func(text string)
+	// Step is called when a long step begins. The engine then calls add, concurrently, with the bytes that it has
+	// processed and the bytes of work that it has found, and finally end.
+	Step func(name string) (add func(done, found int64), end func())
+}
+
+// Point is the time whose data some slots of the archive get.
+type Point struct {
+	Slots string `json:"slots"`
+	Time  string `json:"time"`
+}
+
+// ReplayJob is the input of Loader.Replay.
+type ReplayJob struct {
+	Base, Stream io.Reader
+	DB           int        // selected where Stream begins
+	Slots        *slots.Set // other keys are left out
+	Pinning      slots.Pinning
+	Standalone   bool              // a command may use any slots
+	LoadAll      bool              // also load the keys that Stream does not use
+	Memory       int64             // bounds the keys and values in memory, unless it is 0
+	Renamed      map[string]string // as in Archive
+	Dir          string
+	Progress     func(done, found int64) // as in Archive.Step
+}
+
+// recovery turns one point of an archive into temporary RDB files.
+type recovery struct {
+	*Archive
+	ctx     context.Context
+	note    func(format string, args ...any)
+	loader  Loader
+	memory  memoryBound
+	loadAll bool
+	at      time.Time
+	// needs returns the slots to recover, and whether to read the shared state.
+	needs func(*catalog.Lineage) (set *slots.Set, shared bool)
+
+	cache   *objectCache
+	damaged []*catalog.ObjectError // found by reading
+	listed  []*catalog.ObjectError // found by the last catalog
+	lineage *catalog.Lineage
+}
+
+// recovered is its result.
+type recovered struct {
+	dumps     []dump
+	points    []Point
+	shared    *sharedstate.State
+	hasShared bool // even if it was not read
+}
+
+// run writes its files to dir. After a missing or damaged object, it looks for another route to the point.
+func (r *recovery) run(dir string) (_ *recovered, err error) {
+	if r.cache, err = newObjectCache(r.Store, dir); err != nil {
+		return nil, err
+	}
+	defer r.cache.remove()
+	for {
+		known := len(r.damaged)
+		result, err := r.attempt(dir)
+		var bad *catalog.ObjectError
+		if errors.As(err, &bad) && isDamage(bad) && !slices.Contains(namesOf(r.damaged), bad.Name) {
+			r.damaged = append(r.damaged, bad)
+		}
+		switch {
+		case r.ctx.Err() != nil:
+			return nil, errInterrupted
+		case err == nil:
+			if problems := r.problems(); problems != "" {
+				r.Warn("This point was rebuilt by a route that avoids these objects:" + problems)
+			}
+			return result, nil
+		case bad != nil && errors.Is(err, format.ErrKey):
+			return nil, r.keyError(bad.Name)
+		case len(r.damaged) == known:
+			return nil, r.explain(err)
+		}
+	}
+}
+
+func (r *recovery) attempt(dir string) (*recovered, error) {
+	plan, err := r.awaitPlan()
+	if err != nil {
+		return nil, err
+	}
+	// Of different versions of a library, the first counts.
+	slices.SortStableFunc(plan.Sources, func(a, b catalog.Source) int { return b.Time.Compare(a.Time) })
+	if err := r.tryKeys(plan); err != nil {
+		return nil, err
+	}
+	result := &recovered{hasShared: plan.Shared != ""}
+	if _, shared := r.needs(r.lineage); shared && result.hasShared {
+		if result.shared, err = r.readShared(plan.Shared); err != nil {
+			return nil, err
+		}
+	}
+	if err := r.download(plan); err != nil {
+		return nil, err
+	}
+	if result.dumps, err = r.replay(plan, dir); err != nil {
+		return nil, err
+	}
+	result.points = r.describe(plan)
+	return result, nil
+}
+
+func (r *recovery) readShared(name string) (state *sharedstate.State, err error) {
+	content, err := r.content(r.ctx, r.cache, nil, name, format.MaxObject)
+	if err == nil {
+		state, err = sharedstate.Decode(content)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the shared state, which --no-shared leaves out: %w", err)
+	}
+	return state, nil
+}
+
+func (r *recovery) replay(plan *catalog.Plan, dir string) (dumps []dump, err error) {
+	data, err := r.memory.forData()
+	if err != nil {
+		return nil, err
+	}
+	defer r.memory.limitHeap(data)()
+	add, end := r.Step("Replaying")
+	defer end()
+	for p := range piecesOf(plan) {
+		add(0, p.Length)
+	}
+	for _, s := range plan.Sources {
+		base, stream := r.newPieceReader(r.ctx, r.cache, s.Base, add), r.newPieceReader(r.ctx, r.cache, s.Stream, add)
+		files, err := r.loader.Replay(r.ctx, ReplayJob{
+			Base: base, Stream: stream, DB: s.DB, Slots: s.Slots, Pinning: s.Pinning, Standalone: r.lineage.Standalone,
+			LoadAll: r.loadAll, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
+		})
+		if err != nil {
+			return nil, fmt.Errorf("cannot replay slots %s: %w", shortSlots(s.Slots), err)
+		}
+		for _, name := range files {
+			dumps = append(dumps, dump{name: name, replayed: true, time: s.Time})
+		}
+	}
+	return dumps, nil
+}
+
+// usualSpread is how far the latest points of healthy shards may differ. An idle one's last mark may be 10 seconds old.
+const usualSpread = 30 * time.Second
+
+// describe tells the times of the slots. The sources are sorted, the newest first.
+func (r *recovery) describe(plan *catalog.Plan) (points []Point) {
+	newest := plan.Sources[0].Time
+	if !r.at.IsZero() {
+		newest = r.at
+	}
+	for rest := plan.Sources; len(rest) > 0; {
+		at, set := rest[0].Time, new(slots.Set)
+		for ; len(rest) > 0 && rest[0].Time.Equal(at); rest = rest[1:] {
+			set.Union(rest[0].Slots)
+		}
+		points = append(points, Point{set.String(), catalog.FormatTime(at)})
+		r.note("Slots %s have their data of %s.", shortSlots(set), catalog.FormatTime(at))
+		if behind := newest.Sub(at); behind > usualSpread {
+			r.Warn(fmt.Sprintf("The data of slots %s is %s older than %s.", shortSlots(set), behind.Round(time.Second), catalog.FormatTime(newest)))
+		}
+	}
+	return points
+}
+
+func shortSlots(set *slots.Set) string {
+	const most = 200
+	text := set.String()
+	if len(text) > most {
+		return text[:most] + "..."
+	}
+	return text
+}

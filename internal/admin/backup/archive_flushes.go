@@ -1,0 +1,142 @@
+package backup
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"clusternode/internal/archive/catalog"
+	"clusternode/internal/archive/format"
+	"clusternode/resp"
+)
+
+// Flush is a FLUSHALL or FLUSHDB that one shard has executed.
+type Flush struct {
+	Before  string `json:"before"` // the last restore point without it
+	Command string `json:"command"`
+	Lineage string `json:"lineage"`
+	Shard   string `json:"shard"`
+}
+
+// Flushes searches the segments since a time, and returns the oldest flush first.
+func (a *Archive) Flushes(ctx context.Context, since time.Time) (_ []Flush, err error) {
+	add, end := a.Step("Searching")
+	defer end()
+	var mu sync.Mutex
+	found, exists := []Flush{}, false
+	f := newFetcher(ctx, 0)
+	for o, listErr := range catalog.Objects(ctx, a.Store) {
+		if err = listErr; err != nil || f.ctx.Err() != nil {
+			break
+		}
+		exists = true
+		n, _ := format.ParseName(o.Name) // Objects has checked it.
+		if n.Kind != format.Segment || n.End < since.UnixMilli() {
+			continue
+		}
+		f.start(o.Name, min(n.To-n.Offset, format.PartSize), func() error {
+			flushes, err := a.flushesIn(f.ctx, n, add)
+			mu.Lock()
+			defer mu.Unlock()
+			found = append(found, flushes...)
+			return err
+		})
+	}
+	switch err = errors.Join(err, f.group.Wait()); {
+	case errors.Is(err, format.ErrKey):
+		return nil, fmt.Errorf("%w. Specify its private key with --identity FILE", err)
+	case err != nil:
+		return nil, err
+	case !exists:
+		return nil, errors.New("there is no archive at this URL")
+	}
+	for _, e := range f.damaged {
+		a.Warn("Not searched: " + e.Error())
+	}
+	slices.SortFunc(found, func(a, b Flush) int {
+		return cmp.Or(cmp.Compare(a.Before, b.Before), cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.Command, b.Command))
+	})
+	return slices.Compact(found), nil // Two nodes may have uploaded one segment.
+}
+
+func (a *Archive) flushesIn(ctx context.Context, n format.Name, add func(done, found int64)) (found []Flush, err error) {
+	const maxParts = 1 << 16
+	if n.Parts() > maxParts {
+		return nil, format.ErrDamaged
+	}
+	var pieces []catalog.Piece
+	for i := range n.Parts() {
+		pieces = append(pieces, catalog.Piece{Name: n.Part(i).String(), Length: format.PartSize})
+	}
+	pieces = append(pieces, catalog.Piece{Name: n.String(), Length: n.To - n.Offset - n.Parts()*format.PartSize})
+	content := a.newPieceReader(ctx, a.Store, pieces, add)
+	var ends []int64
+	for s := (nameScanner{in: bufio.NewReader(content), offset: n.Offset}); s.offset < n.To; {
+		if err := s.next(); err == io.EOF || err == bufio.ErrBufferFull {
+			return nil, format.ErrDamaged
+		} else if err != nil {
+			return nil, err
+		}
+		if len(a.Renamed) > 0 {
+			s.name = []byte(cmp.Or(a.Renamed[string(bytes.ToLower(s.name))], string(s.name)))
+		}
+		if bytes.EqualFold(s.name, []byte("flushall")) || bytes.EqualFold(s.name, []byte("flushdb")) {
+			found = append(found, Flush{Command: strings.ToUpper(string(s.name)), Lineage: n.Lineage, Shard: n.Shard})
+			ends = append(ends, s.offset)
+		}
+	}
+	for i, end := range ends {
+		included := n.End // the time of the first mark after the command
+		if at := slices.IndexFunc(content.marks, func(m format.Mark) bool { return m.Offset >= end }); at >= 0 {
+			included = content.marks[at].Time
+		}
+		found[i].Before = catalog.FormatTime(time.UnixMilli(included - 1))
+	}
+	return found, nil
+}
+
+// nameScanner reads the names of commands, and skips their arguments without holding them in memory.
+type nameScanner struct {
+	in     *bufio.Reader
+	offset int64
+	name   []byte // its first bytes
+}
+
+func (s *nameScanner) next() error {
+	args, err := s.length('*')
+	s.name = s.name[:0]
+	for i := 0; i < args && err == nil; i++ {
+		var size int
+		if size, err = s.length('$'); err != nil {
+			break
+		}
+		if i == 0 {
+			name, _ := s.in.Peek(min(size, s.in.Size())) // Discard fails too.
+			s.name = append(s.name, name...)
+		}
+		size, err = s.in.Discard(size + 2)
+		s.offset += int64(size)
+	}
+	return err
+}
+
+func (s *nameScanner) length(prefix byte) (int, error) {
+	line, err := s.in.ReadSlice('\n')
+	if err != nil {
+		return 0, err
+	}
+	s.offset += int64(len(line))
+	n, ok := resp.ParseInt(bytes.TrimSuffix(line[1:], []byte("\r\n")))
+	if line[0] != prefix || !ok || int(n) < 0 {
+		return 0, format.ErrDamaged
+	}
+	return int(n), nil
+}

@@ -1,0 +1,102 @@
+package replay
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+
+	"clusternode/rdb"
+)
+
+// origins follows FLUSHALL, FLUSHDB and SWAPDB for the keys that the stream does not use.
+type origins struct {
+	flushed bool
+	changed map[int]int // for a database, the base's database whose keys it has now
+}
+
+const noOrigin = -1
+
+func (o *origins) of(db int) int {
+	if origin, ok := o.changed[db]; ok {
+		return origin
+	}
+	return db
+}
+
+func (o *origins) swap(a, b int) { o.changed[a], o.changed[b] = o.of(b), o.of(a) }
+
+// destination returns where a database of the base is now. ok is false if it was flushed.
+func (o *origins) destination(base int) (db int, ok bool) {
+	if o.of(base) == base {
+		return base, true
+	}
+	for db, origin := range o.changed {
+		if origin == base {
+			return db, true
+		}
+	}
+	return 0, false
+}
+
+// readBase divides the keys of the base between the journal and an RDB file. It follows readStream.
+func (j *job) readBase() (err error) {
+	unused, err := newCopier(j.Dir)
+	if err != nil {
+		return err
+	}
+	defer unused.file.Close()
+	j.files = append(j.files, unused.file.Name())
+	in := rdb.NewFileReader(j.Base)
+	db, survives := j.origins.destination(0)
+	var payload []byte
+	for err == nil && j.ctx.Err() == nil {
+		var it rdb.Item
+		if it, err = in.Next(); err == io.EOF {
+			return unused.finish(in.Version())
+		}
+		switch {
+		case err != nil:
+		case it.DB >= databases:
+			err = fmt.Errorf("database %d is out of range", it.DB)
+		case it.Kind == rdb.ItemDB:
+			db, survives = j.origins.destination(it.DB)
+		case it.Kind == rdb.ItemFunction:
+			w := j.begin("FUNCTION", 2)
+			w.BulkString("LOAD")
+			w.Bulk(it.Text)
+			err = j.snapshot.add(record{unit: functionsUnit}, w.Buf)
+		case it.Kind == rdb.ItemKey && !j.origins.flushed:
+			k := identify(j.Pinning, it.DB, it.Name)
+			replayed := j.LoadAll || j.groups.uses(k)
+			if !j.Slots.Has(k.slot) || !replayed && !survives {
+				continue
+			}
+			if !replayed {
+				it.DB = db
+				err = unused.add(in, it)
+			} else if payload, err = in.Payload(payload[:0], j.maxValue); err == nil {
+				err = j.recreate(k, it, payload)
+			} else if errors.Is(err, rdb.ErrTooLong) {
+				err = j.tooLong(fmt.Sprintf("the value of %.100q", it.Name))
+			}
+		}
+	}
+	return errors.Join(err, j.ctx.Err())
+}
+
+var restoreEnd = []byte("\r\n$6\r\nABSTTL\r\n")
+
+// recreate writes the RESTORE command for a key of the base.
+func (j *job) recreate(k keyID, it rdb.Item, payload []byte) error {
+	w := j.begin("RESTORE", 4)
+	w.Bulk(it.Name)
+	if it.HasExpire {
+		w.BulkInt(max(it.ExpireAt, 1)) // 0 would mean no expiration
+	} else {
+		w.BulkInt(0)
+	}
+	w.Buf = strconv.AppendInt(append(w.Buf, '$'), int64(len(payload)), 10)
+	w.Buf = append(w.Buf, "\r\n"...)
+	return j.snapshot.add(record{unit: k.unit(), db: it.DB}, w.Buf, payload, restoreEnd)
+}

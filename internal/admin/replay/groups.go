@@ -1,0 +1,77 @@
+package replay
+
+import (
+	"github.com/zeebo/xxh3"
+
+	"clusternode/slots"
+)
+
+// A unit is the keys of a slot whose hashes have the same last bits, in all databases. MOVE and SWAPDB therefore keep a
+// key in its unit.
+type unit uint32
+
+const (
+	unitsPerSlot = 32
+	// functionsUnit stands for the function libraries.
+	functionsUnit unit = slots.Count * unitsPerSlot
+	// everyUnit marks a command that each batch needs, such as FLUSHDB.
+	everyUnit = functionsUnit + 1
+
+	usedBits = 1 << 25
+)
+
+// keyID locates a key in groups.
+type keyID struct {
+	slot slots.Slot
+	hash uint64
+}
+
+func identify(p slots.Pinning, db int, key []byte) keyID { return keyID{p.Of(db, key), xxh3.Hash(key)} }
+
+func (k keyID) unit() unit { return unit(k.slot)*unitsPerSlot + unit(k.hash%unitsPerSlot) }
+
+func (k keyID) bit() uint64 { return k.hash / unitsPerSlot % usedBits }
+
+// groups records which keys a stream uses, and which units must be replayed together. Its size is constant. A hash
+// collision only makes a key take part in the replay needlessly.
+type groups struct {
+	used    [usedBits / 8]byte
+	whole   slots.Set       // slots of which any key may be used
+	all     bool            // all slots are one group
+	parents [everyUnit]unit // a union-find forest; an entry is the parent plus 1, or 0 for a root
+}
+
+func (g *groups) use(k keyID) { g.used[k.bit()/8] |= 1 << (k.bit() % 8) }
+
+func (g *groups) uses(k keyID) bool {
+	return g.all || g.whole.Has(k.slot) || g.used[k.bit()/8]&(1<<(k.bit()%8)) != 0
+}
+
+// useSlot makes all keys of a slot one group.
+func (g *groups) useSlot(s slots.Slot) {
+	g.whole.Add(s)
+	first := unit(s) * unitsPerSlot
+	for i := range unit(unitsPerSlot) {
+		g.join(first, first+i)
+	}
+}
+
+func (g *groups) join(a, b unit) {
+	if a, b = g.root(a), g.root(b); a != b {
+		g.parents[max(a, b)] = min(a, b) + 1
+	}
+}
+
+// root returns the unit that represents the group of u.
+func (g *groups) root(u unit) unit {
+	if g.all {
+		return 0
+	}
+	for g.parents[u] != 0 {
+		if grandparent := g.parents[g.parents[u]-1]; grandparent != 0 {
+			g.parents[u] = grandparent
+		}
+		u = g.parents[u] - 1
+	}
+	return u
+}

@@ -1,0 +1,68 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+
+	"clusternode/command"
+	"clusternode/internal/admin/backup"
+	"clusternode/resp"
+)
+
+// defaultBatchMemory is the size of a batch if the user sets no bound.
+const defaultBatchMemory = 512 << 20
+
+// job is one call of Replay.
+type job struct {
+	backup.ReplayJob
+	ctx         context.Context
+	batchMemory int64
+	maxValue    int // bounds a command and a DUMP payload
+
+	groups   *groups
+	snapshot *journal // recreates the libraries and the used keys of the base
+	writes   *journal // the stream's changes of keys
+	code     *journal // its changes of libraries
+	origins  origins
+	files    []string // the result
+
+	// These fields belong to readStream and readBase.
+	db      int
+	inMulti bool
+	keys    []command.KeyPos
+	scratch resp.Writer
+}
+
+// Replay implements backup.Loader.
+func (l Loader) Replay(ctx context.Context, what backup.ReplayJob) (files []string, err error) {
+	all, err := newBatch(what.Dir, 3)
+	if err != nil {
+		return nil, err
+	}
+	defer all.remove()
+	j := &job{
+		ReplayJob: what, ctx: ctx, batchMemory: cmp.Or(what.Memory, l.BatchMemory, defaultBatchMemory), maxValue: math.MaxInt / 4,
+		groups: new(groups), snapshot: all[0], writes: all[1], code: all[2], origins: origins{changed: map[int]int{}}, db: what.DB,
+	}
+	if what.Memory > 0 {
+		j.maxValue = int(min(what.Memory/backup.ValueCopies, int64(j.maxValue)))
+	}
+	if err := j.readStream(); err != nil {
+		return nil, fmt.Errorf("replication stream: %w", err)
+	}
+	if err := j.readBase(); err != nil {
+		return nil, fmt.Errorf("base snapshot: %w", err)
+	}
+	if err := all.finish(); err != nil {
+		return nil, err
+	}
+	j.Progress(0, all.size())
+	err = j.run(all, 0, everyUnit)
+	return j.files, err
+}
+
+func (j *job) tooLong(what string) error {
+	return fmt.Errorf("%s has more than %d bytes: %w", what, j.maxValue, backup.ErrMemory)
+}
