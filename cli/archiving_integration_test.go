@@ -3,9 +3,15 @@
 package cli
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
 )
 
 func newPatient(t *testing.T) *patient {
@@ -97,4 +103,26 @@ func TestSharedArchivePathsAreProtected(t *testing.T) {
 	log := mustDo(t, p.nodes[0], "SLOWLOG", "GET", "-1").String()
 	require.Contains(t, log, "archive-url")
 	require.NotContains(t, got.out+got.err+log+p.nodes[0].Log(), "hunter2")
+}
+
+func TestCheckReportsTheArchive(t *testing.T) {
+	p, obstacle := newPatient(t), filepath.Join(t.TempDir(), "store")
+	require.NoError(t, os.WriteFile(obstacle, nil, 0o600))
+	p.start(3, "--appendonly", "yes", "--archive-url", "file://"+obstacle).must("create --replicas 2 $0 $1 $2")
+	p.check(func(r checkResult) bool { return hasKind(r, "archive-store-failing") && r.Archive.Age == nil })
+
+	result, status := restartWith(t, p.votingNodes, func(n *testserver.Server) {
+		assert.NoError(t, n.Stop(time.Minute))
+		assert.NoError(t, n.Restart())
+	})
+	require.Zero(t, status, "a failing store must not block a rolling restart: %s", result.Error)
+
+	require.NoError(t, os.Remove(obstacle))
+	p.route("SET", "k", "v")
+	written := time.Now().UnixMilli()
+	p.check(func(r checkResult) bool { return len(r.Problems) == 0 && r.Archive.RestorePoint > written })
+	require.Regexp(t, `latest restore point in\s+file:\S+\s+is\s+\S+s\s+old`, run(t, "check", p.nodes[0].Addr).out)
+
+	mustDo(t, p.nodes[1], "CONFIG", "SET", "archive-url", "")
+	p.check(func(r checkResult) bool { return hasKind(r, "archive-differs") })
 }

@@ -11,7 +11,6 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/internal/observe/health"
-	"clusternode/internal/overview"
 	"clusternode/slots"
 )
 
@@ -52,7 +51,7 @@ type checkResult struct {
 	Critical   []health.Risk               `json:"critical,omitzero"`
 	Autopilot  *topology.Autopilot         `json:"autopilot,omitempty"` // unless it is off
 	Shared     *topology.Shared            `json:"shared,omitempty"`    // unless it is empty
-	Archive    *overview.Archive           `json:"archive,omitempty"`   // unless it is off
+	Archive    *topology.Archive           `json:"archive,omitempty"`   // unless it is off
 }
 
 // target is the address of the cluster, which redis-cli also takes as two words.

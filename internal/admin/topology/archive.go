@@ -11,6 +11,9 @@ import (
 	"clusternode/slots"
 )
 
+// Archive is what check and the dashboard show of the continuous backup.
+type Archive = overview.Archive
+
 // nodeArchive is a node's INFO archive.
 type nodeArchive struct {
 	known           bool   // the node has answered
@@ -28,7 +31,7 @@ func (n *Node) archive() nodeArchive {
 }
 
 // Archive describes the continuous backup, and warns of nodes whose directives differ. It returns nil if no node archives.
-func (v *View) Archive() (*overview.Archive, []Problem) {
+func (v *View) Archive() (*Archive, []Problem) {
 	nodes := v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Witness })
 	replies := make([]nodeArchive, len(nodes))
 	_ = v.Each(nodes, func(n *Node) error { // a node that does not answer stays unknown
@@ -53,7 +56,7 @@ func (v *View) Archive() (*overview.Archive, []Problem) {
 
 // restorePoint finds the latest time that all shards can restore from url. The ages come from the nodes, so this machine's
 // clock does not matter.
-func (v *View) restorePoint(url string, archives map[*Node]nodeArchive) *overview.Archive {
+func (v *View) restorePoint(url string, archives map[*Node]nodeArchive) *Archive {
 	var oldest nodeArchive
 	var without []*Node
 	var covered slots.Set
@@ -68,7 +71,7 @@ func (v *View) restorePoint(url string, archives map[*Node]nodeArchive) *overvie
 			oldest = a
 		}
 	}
-	out := &overview.Archive{URL: url}
+	out := &Archive{URL: url}
 	switch {
 	case covered.Len() == slots.Count:
 		out.RestorePoint, out.Age = oldest.point, &oldest.age
