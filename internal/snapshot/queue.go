@@ -203,6 +203,13 @@ func (s *Service) SavingRDB() bool {
 	return t.run != nil && t.run.form.Base == NoBase || slices.ContainsFunc(t.queue, func(w *wish) bool { return w.form().Base == NoBase })
 }
 
+// archiving reports whether a snapshot for the archive is running or requested.
+func (t *snapshots) archiving() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.run != nil && t.run.form.Base == BaseArchive || slices.ContainsFunc(t.queue, func(w *wish) bool { return w.form().Base == BaseArchive })
+}
+
 // TransferWaits reports whether a replica or a slot migration waits for the next snapshot.
 func (s *Service) TransferWaits() bool {
 	t := &s.snaps

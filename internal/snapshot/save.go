@@ -148,7 +148,7 @@ func (s *Service) BgsaveCommand(schedule, inExec bool) (started bool, err error)
 	if s.SavingRDB() {
 		return false, ErrSaving
 	}
-	if run := s.snaps.current(); run != nil && run.form.Base == BaseArchive { // the client cannot foresee this one
+	if s.snaps.archiving() { // the client cannot foresee this one
 		schedule = true
 	}
 	if busy && !schedule && !inExec {

@@ -40,6 +40,7 @@ type tenure struct {
 
 	released     bool // the branch gave the slot away
 	releaseEpoch uint64
+	linked       bool // it leads to the next one of its history
 }
 
 // point is a restore point of one slot: the last mark of a run at or before a time.
@@ -82,7 +83,7 @@ func (b *branch) tenures(slot slots.Slot) (all []*tenure) {
 }
 
 func (l *Lineage) history(slot slots.Slot) (h history) {
-	var all []*tenure
+	var all, skipped []*tenure
 	for _, b := range l.branches {
 		all = append(all, b.tenures(slot)...)
 	}
@@ -90,7 +91,20 @@ func (l *Lineage) history(slot slots.Slot) (h history) {
 	for _, t := range all {
 		if len(h) == 0 || t.replaces(h[len(h)-1]) {
 			h = append(h, t)
+		} else {
+			skipped = append(skipped, t)
 		}
+	}
+	slices.SortStableFunc(skipped, func(a, b *tenure) int { return cmp.Compare(a.first.Epoch, b.first.Epoch) })
+	for i := 1; i < len(h); i++ {
+		// Clock skew can hide an owner between the two, which still links them.
+		last := h[i-1]
+		for _, t := range skipped {
+			if last.first.Epoch <= t.first.Epoch && t.first.Epoch < h[i].first.Epoch && last.leadsTo(t) {
+				last = t
+			}
+		}
+		h[i-1].linked = last.leadsTo(h[i])
 	}
 	return h
 }
@@ -138,10 +152,10 @@ func (t *tenure) leadsTo(next *tenure) bool {
 }
 
 func (h history) at(time int64) (point, bool) {
-	for i, t := range slices.Backward(h) {
+	for _, t := range slices.Backward(h) {
 		switch {
 		case t.start > time:
-		case time > t.end && i+1 < len(h) && t.leadsTo(h[i+1]):
+		case time > t.end && t.linked:
 			return t.at(t.end)
 		default:
 			return t.at(time)
