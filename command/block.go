@@ -1,6 +1,7 @@
 package command
 
 import (
+	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -24,6 +25,9 @@ type Wait struct {
 	// For is what the handler waits for if it is no key; the server's.
 	For any
 }
+
+// Takes reports whether an entry has the type that the handler waits for.
+func (w *Wait) Takes(e keyspace.Entry) bool { return object.Type(e.Type()) == w.Type }
 
 // On reports whether the handler waits.
 func (w *Wait) On() bool { return len(w.Keys) > 0 || w.For != nil }

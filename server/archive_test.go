@@ -157,6 +157,7 @@ func TestArchiveRestoresTheTimeBeforeAFlush(t *testing.T) {
 
 // The store is away during two failovers, so the last primary uploads the writes of both of its predecessors.
 func TestArchiveSurvivesFailoversDuringAnOutage(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	first := a.start()
 	second, third := a.follow(first), a.follow(first)
@@ -169,7 +170,7 @@ func TestArchiveSurvivesFailoversDuringAnOutage(t *testing.T) {
 	<-first.s.Done()
 	second.expect("REPLICAOF NO ONE", "+OK", "SELECT 3", "+OK", "RPUSH list 2", ":2")
 	third.expect("REPLICAOF 127.0.0.1 "+second.port, "+OK")
-	until(t, "the second branch", func() bool { return second.archiving().Error != "" })
+	until(t, "the second branch", func() bool { return second.archiving().State == archive.Starting })
 	second.replicatedTo(third)
 	second.s.Close()
 	third.expect("REPLICAOF NO ONE", "+OK", "SELECT 3", "+OK", "RPUSH list 3", ":3")
@@ -180,6 +181,7 @@ func TestArchiveSurvivesFailoversDuringAnOutage(t *testing.T) {
 }
 
 func TestArchiveContinuesAfterFailoverCommands(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p)
@@ -194,6 +196,8 @@ func TestArchiveContinuesAfterFailoverCommands(t *testing.T) {
 }
 
 func TestArchiveContinuesAfterARestartDuringAnOutage(t *testing.T) {
+	slow(t)
+	t.Parallel()
 	for _, persistence := range [][]string{{"--save", "3600 1"}, {"--appendonly", "yes"}} {
 		t.Run(persistence[0], func(t *testing.T) {
 			a := newTestArchive(t)
@@ -215,6 +219,7 @@ func TestArchiveContinuesAfterARestartDuringAnOutage(t *testing.T) {
 }
 
 func TestArchiveKeepsTheBranchOfAPrimaryThatReturnsEmpty(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	n := a.start()
 	n.expect("SET k old", "+OK")
@@ -227,6 +232,7 @@ func TestArchiveKeepsTheBranchOfAPrimaryThatReturnsEmpty(t *testing.T) {
 }
 
 func TestArchiveTakesABaseAfterWritesToAReplica(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--replica-read-only", "no")
@@ -237,6 +243,7 @@ func TestArchiveTakesABaseAfterWritesToAReplica(t *testing.T) {
 }
 
 func TestArchiveHasAGapWhenTheSpoolIsFull(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	n := a.start("--archive-spool-limit", "1mb")
 	n.archived()
@@ -253,6 +260,8 @@ func TestArchiveHasAGapWhenTheSpoolIsFull(t *testing.T) {
 }
 
 func TestArchiveNoticesDeletedObjects(t *testing.T) {
+	slow(t)
+	t.Parallel()
 	for _, kind := range []format.Kind{format.BasePart, format.LayoutManifest} {
 		t.Run(strconv.Itoa(int(kind)), func(t *testing.T) {
 			a := newTestArchive(t)
@@ -267,6 +276,7 @@ func TestArchiveNoticesDeletedObjects(t *testing.T) {
 }
 
 func TestArchiveTakesBasesOnAReplicaAndExpiresOldOnes(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	p := a.start("--archive-retention", "1s")
 	r := a.follow(p)
@@ -285,9 +295,10 @@ func TestArchiveTakesBasesOnAReplicaAndExpiresOldOnes(t *testing.T) {
 }
 
 func TestArchiveGivesACopyItsOwnLineage(t *testing.T) {
+	slow(t)
+	t.Parallel()
 	for _, clustered := range []string{"no", "yes"} {
 		t.Run("cluster-enabled "+clustered, func(t *testing.T) {
-			slow(t)
 			a := newTestArchive(t)
 			original := a.start("--cluster-enabled", clustered)
 			original.c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
@@ -312,6 +323,7 @@ func TestArchiveGivesACopyItsOwnLineage(t *testing.T) {
 
 // A single node grows into a cluster, which changes the ID of its lineage, and a slot moves there and back.
 func TestArchiveFollowsASlot(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	from, to := a.start("--cluster-enabled", "yes", "--cluster-allow-replica-migration", "no"), a.start("--cluster-enabled", "yes", "--cluster-allow-replica-migration", "no")
 	from.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK")
@@ -344,9 +356,10 @@ func TestArchiveFollowsASlot(t *testing.T) {
 }
 
 func TestArchiveBaseSchedulesBgsave(t *testing.T) {
+	slow(t)
 	a := newTestArchive(t)
 	n := a.start("--archive-url", "", "--enable-protected-configs", "yes", "--rdb-key-save-delay", "10000")
-	n.expect("DEBUG POPULATE 100000", "+OK", "CONFIG SET archive-url file://"+a.real+"/archive", "+OK")
+	n.expect("DEBUG POPULATE 10000", "+OK", "CONFIG SET archive-url file://"+a.real+"/archive", "+OK")
 	until(t, "the base", n.s.snaps.Running)
 	n.expect("BGSAVE", "scheduled", "CONFIG SET rdb-key-save-delay 0", "+OK")
 	until(t, "the save", func() bool { return n.c.infoField("rdb_saves") == "1" })

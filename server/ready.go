@@ -5,7 +5,6 @@ import (
 
 	"clusternode/command"
 	"clusternode/keyspace"
-	"clusternode/object"
 	"clusternode/slots"
 )
 
@@ -51,7 +50,7 @@ func (w *worker) serveKey(r command.ReadyKey, i int) {
 			ks.Unblock(r.DB, r.Slot, []byte(r.Key), b)
 		case !w.alive(e) && !p.AwaitsRemoval([]byte(r.Key)):
 			return
-		case !b.want.Gone && !(w.alive(e) && object.Type(e.Type()) == b.want.Type):
+		case !b.want.Gone && !(w.alive(e) && b.want.Takes(e)):
 			i++
 		case len(b.slots) > 1 && !w.inGate:
 			w.blocked.deferred = append(w.blocked.deferred, deferredWait{b, r, i})
