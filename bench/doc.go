@@ -14,6 +14,7 @@
 //	go run ./bench -sections acl -against redis72
 //	go run ./bench -sections bullmq                  needs Node.js and npm
 //	go run ./bench -sections proxy -against redis88  needs twemproxy
+//	go run ./bench -sections archive                 the archive on against off; needs SeaweedFS
 //
 // # How a run works
 //

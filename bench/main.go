@@ -85,6 +85,7 @@ var sections = []section{
 	{"load", (*config).load, unbound},
 	{"replica", (*config).replica, unbound},
 	{"synchronous", (*config).synchronous, unbound},
+	{"archive", (*config).archive, unbound},
 	{"dashboard", (*config).dashboard, oneRound},
 	{"move", (*config).move, unbound},
 	{"move-idle", (*config).moveIdle, unbound},
@@ -119,7 +120,7 @@ func run() error {
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", 5*time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the ops, sweep, occasional, collections, pubsub and scripts sections, a regular expression")
+		only      = flag.String("only", "", "cases of the ops, sweep, occasional, collections, pubsub, scripts and archive sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
