@@ -2,41 +2,61 @@ package cli
 
 import (
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"clusternode/internal/admin/backup"
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/archive/store"
 	"clusternode/internal/errtext"
 )
 
 var backupSubcommand = subcommand{
 	name: "backup", args: "HOST:PORT", least: 1, most: 1,
-	summary: "Back up a cluster to a directory",
-	description: `Writes one RDB file per shard to a directory while clients are served. It
-reads from an up-to-date replica if there is one. backup.json lists the files
-and is written last, so a directory that has it holds a complete backup.
+	summary: "Back up a cluster to a directory or to S3",
+	description: `Writes an RDB file of each shard, or of a standalone server, while clients are
+served. It reads from an up-to-date replica if there is one. backup.json lists
+the files and is written last, so a backup that has it is complete.
 
 Each file is a point-in-time snapshot, but the shards are not captured at the
-same instant. The backup fails if slots migrate while it runs. Use restore to
-load it into a cluster of any size.
+same instant. Slots that migrate meanwhile come from a further snapshot. Use
+restore to load the backup into a cluster of any size.
+
+A URL is s3://bucket/prefix or file:///directory, and must have no objects yet.
+Credentials come from the standard AWS variables, a profile or a role.
 
 Shared settings, users and function libraries go to shared.state. That file has
 password hashes, so only its owner can read it.`,
-	example: "clusternode cluster backup 127.0.0.1:7000 --to /backups/monday",
-	options: []string{"to", "no-shared"},
-	means:   map[string][2]string{"to": {"DIR", "backup directory, created if missing"}},
+	example: "clusternode cluster backup 127.0.0.1:7000 --to /backups/monday\n" +
+		"clusternode cluster backup 127.0.0.1:7000 --to s3://backups/monday",
+	options: []string{"to", "no-shared", "s3-endpoint", "s3-region"},
+	means:   map[string][2]string{"to": {"DIR", "backup directory, created if missing, or URL"}},
 	run:     runBackup,
 }
 
 func runBackup(s *session) (any, error) {
 	if s.o.to == "" {
-		return nil, topology.Usagef("--to DIR is required: specify the backup directory")
+		return nil, topology.Usagef("--to DIR is required: specify the backup directory or a URL")
 	}
-	v, err := s.lookServed()
+	o := backup.Options{To: s.o.to, NoShared: s.o.noShared, Progress: s.startProgress}
+	if store.IsURL(o.To) {
+		var err error
+		if o.Store, err = store.OpenStreaming(s.o.location(o.To)); err != nil {
+			return nil, topology.Usagef("%v", err)
+		}
+		defer o.Store.Close()
+	} else if s.given("s3-endpoint") || s.given("s3-region") {
+		return nil, topology.Usagef("--s3-endpoint and --s3-region apply only to an s3:// URL")
+	}
+	v, standalone, err := s.lookForBackup()
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	index, err := backup.Write(&s.Access, v, backup.Options{Dir: s.o.to, NoShared: s.o.noShared, NewView: s.lookServed, Progress: s.startProgress})
+	o.Standalone = standalone
+	index, err := backup.Write(&s.Access, v, o)
 	if err != nil {
 		return nil, err
 	}
@@ -50,4 +70,33 @@ func runBackup(s *session) (any, error) {
 	}
 	s.out.okf("Backed up %s to %s.", errtext.Count(index.Keys, "key"), s.o.to)
 	return index, nil
+}
+
+// lookForBackup is lookServed, but also accepts a standalone server, and a cluster whose slots keep migrating. The
+// nodes of such a cluster may never agree, because they are not asked at the same instant.
+func (s *session) lookForBackup() (v *topology.View, standalone bool, err error) {
+	const limit = 10 * time.Second
+	v, err = s.Look(s.target())
+	if strings.Contains(client.ErrorReply(err), "cluster support disabled") {
+		return s.LookSide(s.target(), s.Who)
+	} else if err != nil {
+		return nil, false, err
+	}
+	ofSlots := func(p topology.Problem) bool { return topology.OfSlots(p.Kind) }
+	layout, deadline := backup.Layout(v), time.Now().Add(limit)
+	for layout != "" && len(v.LostPrimaries()) == 0 && slices.ContainsFunc(v.Problems(), ofSlots) && time.Now().Before(deadline) {
+		if backup.Layout(v) != layout {
+			return v, false, nil
+		}
+		v.Close()
+		time.Sleep(topology.PollEvery)
+		if v, err = s.Look(s.target()); err != nil {
+			return nil, false, err
+		}
+	}
+	if err := s.served(v); err != nil {
+		v.Close()
+		return nil, false, err
+	}
+	return v, false, nil
 }

@@ -1,143 +1,112 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"path/filepath"
+	"io"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/vfs"
+	"clusternode/internal/archive/store"
+	"clusternode/slots"
 )
 
 // Options are those of [Write].
 type Options struct {
-	Dir      string // created if it is missing
-	NoShared bool   // leave out the shared state
-	// NewView returns a new view in which every slot is served. It shows whether slots have migrated meanwhile.
-	NewView  func() (*topology.View, error)
-	Progress Progress
+	To         string          // a directory, which is created if it is missing, or the URL of Store
+	Store      store.Streaming // nil for a directory
+	Standalone bool            // the view is of a server without cluster mode
+	NoShared   bool            // leave out the shared state
+	Progress   Progress
 }
 
 // backupRun is one call of Write.
 type backupRun struct {
 	*topology.Access
 	Options
+	out   destination
+	abort context.CancelCauseFunc // ends Ctx
+	index *Index
+	asked int // the number of snapshots in earlier rounds
+
+	mu      sync.Mutex // guards the rest during a round
+	missing slots.Set  // those that no file has, or is about to have
+	begun   []string   // the names of all files that may exist
 }
 
-// Write backs up the cluster of v, in which every slot must be served. After an error it removes its files.
+// Write backs up the cluster of v. Slots may migrate meanwhile. After an error it removes its files.
 func Write(a *topology.Access, v *topology.View, o Options) (*Index, error) {
-	s := &backupRun{a, o}
-	if err := makeEmptyFolder(vfs.OS, s.Dir); err != nil {
+	s := &backupRun{Access: new(*a), Options: o, out: folder(o.To), missing: *slots.Full()}
+	s.Ctx, s.abort = context.WithCancelCause(a.Ctx)
+	defer s.abort(nil)
+	if o.Store != nil {
+		s.out = remote{o.Store}
+	}
+	if err := s.out.prepare(s.Ctx); err != nil {
 		return nil, err
 	}
-	index, err := s.backup(v)
-	if err == nil {
-		err = writeIndex(vfs.OS, s.Dir, index)
+	err := s.backup(v)
+	switch {
+	case err == nil:
+		return s.index, nil
+	case a.Ctx.Err() != nil:
+		err = errors.New("interrupted")
+	case s.Ctx.Err() != nil:
+		err = context.Cause(s.Ctx)
 	}
-	if err != nil {
-		var names []string
-		for _, f := range index.Files {
-			names = append(names, f.Name)
-		}
-		if index.Shared != nil {
-			names = append(names, index.Shared.Name)
-		}
-		for _, name := range names {
-			if bad := vfs.OS.Remove(filepath.Join(s.Dir, name)); bad != nil && !errors.Is(bad, fs.ErrNotExist) {
-				err = errors.Join(err, bad)
-			}
-		}
-		return nil, fmt.Errorf("the backup failed: %w", err)
-	}
-	return index, nil
+	return nil, fmt.Errorf("the backup failed: %w", errors.Join(err, s.removeFiles()))
 }
 
-// makeEmptyFolder refuses a folder with dump files: restore could not tell which of them belong together.
-func makeEmptyFolder(f vfs.FS, dir string) error {
-	if err := f.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	names, err := f.List(dir)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		if name == IndexName || name == sharedName || strings.HasSuffix(name, dumpSuffix) {
-			return fmt.Errorf("%s already exists: use a separate directory for each backup", filepath.Join(dir, name))
-		}
-	}
-	return nil
-}
-
-// backup writes the files of all shards at once, so that they are of nearly the same moment.
-func (s *backupRun) backup(v *topology.View) (*Index, error) {
-	index := &Index{Version: 1, Time: time.Now().UTC().Truncate(time.Second), Nodes: v.Reports()}
+func (s *backupRun) backup(v *topology.View) error {
+	s.index = &Index{Version: 1, Time: time.Now().UTC().Truncate(time.Second), Nodes: v.Reports()}
 	pinning, err := v.Pinning()
 	if err != nil {
-		return index, err
+		return err
 	}
 	if pinning > 0 {
-		index.Version, index.PinnedFrom = indexVersion, int(pinning)
+		s.index.Version, s.index.PinnedFrom = indexVersion, int(pinning)
 	}
-	if err := s.backupShared(v, index); err != nil {
-		return index, err
+	if err := s.backupShared(v, s.index); err != nil {
+		return err
 	}
-	var shards []*topology.Node
 	keys := 0
 	for _, n := range v.Primaries() {
-		if !n.Slots.Empty() {
-			shards = append(shards, n)
-			index.Files = append(index.Files, File{Name: dumpName(len(shards), n.Slots.String()), Slots: n.Slots.String(), Primary: n.ID})
-			keys += n.Keys
-		}
+		keys += n.Keys
 	}
 	p := s.Progress.start(keys)
-	errs := make([]error, len(shards))
-	var all sync.WaitGroup
-	for i, n := range shards {
-		all.Go(func() { errs[i] = s.backupShard(v, n, &index.Files[i], p) })
-	}
-	all.Wait()
+	err = s.backupSlots(v, p)
 	p.end()
-	if s.Ctx.Err() != nil {
-		return index, errors.New("interrupted")
-	}
-	if err := errors.Join(errs...); err != nil {
-		return index, err
-	}
-	index.Keys = int(p.done.Load())
-	return index, s.unmoved(v)
-}
-
-// unmoved is an error if a shard has other slots now.
-func (s *backupRun) unmoved(v *topology.View) error {
-	before := layoutOf(v)
-	for _, n := range v.Primaries() { // A new look would not wait for a primary that is busy.
-		_ = n.Refresh() // The look reports a lasting error.
-	}
-	now, err := s.NewView()
 	if err != nil {
 		return err
 	}
-	defer now.Close()
-	if !slices.Equal(before, layoutOf(now)) {
-		return errors.New("slots migrated during the backup: try again when no migration is running")
-	}
-	return nil
+	s.index.Keys = int(p.done.Load())
+	return s.writeIndex()
 }
 
-// layoutOf are the slots of the shards, whoever is their primary.
-func layoutOf(v *topology.View) (out []string) {
-	for _, n := range v.Primaries() {
-		if !n.Slots.Empty() {
-			out = append(out, n.Slots.String())
+func (s *backupRun) writeFile(name string, content func(io.Writer) error) error {
+	s.mu.Lock()
+	s.begun = append(s.begun, name)
+	s.mu.Unlock()
+	return s.out.write(s.Ctx, name, content)
+}
+
+func (s *backupRun) writeBytes(name string, data []byte) error {
+	return s.writeFile(name, func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	})
+}
+
+// removeFiles goes backwards, so that backup.json never outlasts its files. An upload may have succeeded although its
+// reply was lost.
+func (s *backupRun) removeFiles() error {
+	for _, name := range slices.Backward(s.begun) {
+		if err := s.out.remove(context.WithoutCancel(s.Ctx), name); err != nil {
+			return fmt.Errorf("files may be left in %s: %w", s.To, err)
 		}
 	}
-	slices.Sort(out)
-	return out
+	return nil
 }

@@ -1,7 +1,9 @@
 // Package backup is the engine of `clusternode cluster backup` and `restore`.
 //
 // [Write] asks each shard for a snapshot as a replica does (shard.go), and copies the bytes to an RDB file. It writes
-// backup.json last (index.go), so a directory that has it holds a complete backup.
+// backup.json last (index.go), so a directory that has it holds a complete backup. A snapshot counts only for the
+// slots that its shard certainly owned at that time (ownership.go), and further rounds get the others (rounds.go).
+// The files go to a directory or a store (destination.go).
 //
 // [Restore] verifies the files against backup.json before it connects (restore_verify.go), and looks for existing keys
 // before it writes (restore_conflicts.go). Its RESTORE payloads have the bytes of the file. A value is decoded only if

@@ -31,7 +31,7 @@ type Index struct {
 	PinnedFrom int `json:"pinned_from,omitempty"` // cluster-pinned-from
 }
 
-// File is the file of one shard.
+// File is a snapshot of one shard. Each slot is in the Slots of exactly one file. Keys of other slots do not count.
 type File struct {
 	Name    string `json:"file"`
 	Slots   string `json:"slots"`
@@ -75,11 +75,10 @@ func readIndex(dir string) (*Index, error) {
 	return index, json.Unmarshal(text, index)
 }
 
-func writeIndex(f vfs.FS, dir string, index *Index) error {
-	text, err := json.MarshalIndent(index, "", "  ")
+func (s *backupRun) writeIndex() error {
+	text, err := json.MarshalIndent(s.index, "", "  ")
 	if err != nil {
 		return err
 	}
-	name := filepath.Join(dir, IndexName)
-	return vfs.Replace(f, dir, name+unfinished, name, append(text, '\n'))
+	return s.writeBytes(IndexName, append(text, '\n'))
 }

@@ -8,16 +8,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/replication"
+	"clusternode/slots"
 )
 
 const (
@@ -42,44 +42,84 @@ func dumpName(shard int, ranges string) string {
 	return name + dumpSuffix
 }
 
-// backupShard writes the data of a primary's shard. It tells in f what they are.
-func (s *backupRun) backupShard(v *topology.View, primary *topology.Node, f *File, p *meter) error {
-	from, err := s.sourceOf(v, primary)
-	if err != nil {
-		return err
-	}
-	attempt := func() error {
-		counted := 0
-		f.Source = from.Addr
-		err := s.saveSnapshot(from.Addr, f, func(keys int) { counted += keys; p.add(keys, "to "+s.Dir) })
-		if err != nil {
-			p.add(-counted, "to "+s.Dir)
-		}
-		return err
-	}
-	if err = from.Conn.Retry(attempt); from != primary && errors.Is(err, errNoSnapshot) { // It may have lost its link.
-		from = primary
-		err = from.Conn.Retry(attempt)
-	}
-	return err
+// shardJob takes one snapshot of a shard.
+type shardJob struct {
+	*backupRun
+	primary    *topology.Node
+	number     int        // in the file's name
+	superseded *slots.Set // the primary claims them, but may have stale keys
+	meter      *meter
 }
 
-var errNoSnapshot = errors.New("cannot get a snapshot")
-
-// saveSnapshot makes one attempt to write the file.
-func (s *backupRun) saveSnapshot(addr string, f *File, counted func(keys int)) error {
-	payload, done, err := s.requestData(addr, f)
-	if err != nil {
+// run returns the file that it has written, or nil if the snapshot has none of the missing slots completely.
+func (s *shardJob) run(v *topology.View) (f *File, err error) {
+	first, err := s.observe(s.primary)
+	if err != nil || first.owned.Empty() {
+		return nil, err
+	}
+	from := s.sourceOf(v, s.primary, first.offset)
+	attempt := func() (err error) {
+		f, err = s.saveSnapshot(from.Addr, first)
 		return err
 	}
+	if err = from.Conn.Retry(attempt); err != nil && from != s.primary && s.Ctx.Err() == nil { // It may have lost its link, or left.
+		from = s.primary
+		err = from.Conn.Retry(attempt)
+	}
+	return f, err
+}
+
+// saveSnapshot makes one attempt to write the file.
+func (s *shardJob) saveSnapshot(addr string, first *observation) (*File, error) {
+	var (
+		seen       []*observation
+		observeErr error
+		observing  sync.WaitGroup
+	)
+	begun := make(chan struct{})
+	observing.Go(func() { seen, observeErr = s.observeUntil(begun, s.primary, first) })
+	f, markBegun := &File{Primary: s.primary.ID, Source: addr}, sync.OnceFunc(func() { close(begun) })
+	payload, done, err := s.requestData(addr, f, markBegun)
+	markBegun()
+	observing.Wait()
+	if err != nil {
+		return nil, err
+	}
 	defer done()
-	name, in := filepath.Join(s.Dir, f.Name), &errorKeeper{r: payload}
-	err = vfs.ReplaceBy(vfs.OS, s.Dir, name+unfinished, name, func(w io.Writer) error { return f.save(w, in, counted) })
+	if observeErr != nil {
+		return nil, observeErr
+	}
+	complete := completeSlots(seen, f.History, f.Offset)
+	complete.Subtract(s.superseded)
+	claimed := s.claim(complete)
+	if claimed.Empty() {
+		return nil, nil
+	}
+	if err := s.copySnapshot(f, payload, &claimed); err != nil {
+		s.unclaim(&claimed)
+		return nil, err
+	}
+	return f, nil
+}
+
+func (s *shardJob) copySnapshot(f *File, payload io.Reader, claimed *slots.Set) error {
+	f.Slots = claimed.String()
+	f.Name = dumpName(s.number, f.Slots)
+	pinning, in := slots.Pinning(s.index.PinnedFrom), &errorKeeper{r: payload}
+	counts := func(it rdb.Item) bool { return claimed.Has(pinning.Of(it.DB, it.Name)) }
+	err := s.writeFile(f.Name, func(w io.Writer) error {
+		return f.save(w, in, counts, func(keys int) { s.meter.add(keys, "to "+s.To) })
+	})
 	if err == nil {
 		return nil
 	}
-	if err = fmt.Errorf("%s: %w", addr, err); client.IsDisconnect(in.err) {
+	s.meter.add(-f.Keys, "to "+s.To)
+	err = fmt.Errorf("the snapshot of %s: %w", f.Source, err)
+	if client.IsDisconnect(in.err) {
 		return client.LostError{Cause: err}
+	}
+	if in.err == nil { // The destination has failed, or the snapshot is damaged, so the other shards need not finish.
+		s.abort(err)
 	}
 	return err
 }
@@ -98,13 +138,11 @@ func (k *errorKeeper) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// sourceOf chooses who gives the data of a shard: a replica that has all that the primary has now, or the primary.
-func (s *backupRun) sourceOf(v *topology.View, primary *topology.Node) (*topology.Node, error) {
-	info, err := primary.Conn.Text("INFO", "replication")
-	if err != nil {
-		return nil, err
+// sourceOf chooses who gives the data of a shard: a replica that has reached offset, or the primary.
+func (s *backupRun) sourceOf(v *topology.View, primary *topology.Node, offset int64) *topology.Node {
+	if s.Standalone {
+		return primary
 	}
-	offset := client.InfoNumber(info, "master_repl_offset")
 	for _, r := range v.ReplicasOf(primary.ID) {
 		if r.Conn == nil {
 			continue
@@ -117,14 +155,15 @@ func (s *backupRun) sourceOf(v *topology.View, primary *topology.Node) (*topolog
 			return err
 		})
 		if behind == nil {
-			return r, nil
+			return r
 		}
 	}
-	return primary, nil
+	return primary
 }
 
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.
-func (s *backupRun) requestData(addr string, f *File) (payload *replication.Payload, done func(), err error) {
+// It calls begun when the node has announced the snapshot.
+func (s *backupRun) requestData(addr string, f *File, begun func()) (payload *replication.Payload, done func(), err error) {
 	c, err := client.DialOnce(s.Ctx, addr, s.Who)
 	if err != nil {
 		return nil, nil, err
@@ -146,6 +185,7 @@ func (s *backupRun) requestData(addr string, f *File) (payload *replication.Payl
 		err = errors.New(answer.Text)
 	}
 	if err == nil {
+		begun()
 		payload, err = w.Payload()
 	}
 	switch {
@@ -155,7 +195,7 @@ func (s *backupRun) requestData(addr string, f *File) (payload *replication.Payl
 		err = client.LostError{Cause: err}
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w from %s: %w", errNoSnapshot, addr, err)
+		return nil, nil, fmt.Errorf("cannot get a snapshot from %s: %w", addr, err)
 	}
 	f.History, f.Offset = answer.ID, answer.Offset
 	return payload, release, nil
@@ -170,7 +210,7 @@ func temporaryReplyIn(line string) string {
 }
 
 // save copies a dump file and reads it on the way, so that what is on the disk is whole.
-func (f *File) save(to io.Writer, from io.Reader, counted func(keys int)) error {
+func (f *File) save(to io.Writer, from io.Reader, counts func(rdb.Item) bool, counted func(keys int)) error {
 	sum := sha256.New()
 	r := rdb.NewFileReader(io.TeeReader(from, io.MultiWriter(to, sum)))
 	r.PassModules()
@@ -188,7 +228,7 @@ func (f *File) save(to io.Writer, from io.Reader, counted func(keys int)) error 
 			return nil
 		case err != nil:
 			return err
-		case it.Kind == rdb.ItemKey:
+		case it.Kind == rdb.ItemKey && counts(it):
 			f.Keys++
 		}
 	}

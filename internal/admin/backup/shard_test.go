@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/vfs"
+	"clusternode/rdb"
 )
 
 func TestDumpName(t *testing.T) {
@@ -26,7 +27,7 @@ func TestDumpIsWholeOrAbsent(t *testing.T) {
 	counted := 0
 	fetch := func(text []byte) error {
 		return vfs.ReplaceBy(d, "/b", "/b/x.part", "/b/x.rdb", func(w io.Writer) error {
-			return f.save(w, bytes.NewReader(text), func(n int) { counted += n })
+			return f.save(w, bytes.NewReader(text), func(rdb.Item) bool { return true }, func(n int) { counted += n })
 		})
 	}
 	require.ErrorIs(t, fetch(text[:len(text)/2]), io.ErrUnexpectedEOF)

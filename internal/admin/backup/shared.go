@@ -60,17 +60,11 @@ func (s *backupRun) backupShared(v *topology.View, index *Index) error {
 		return nil
 	}
 	payload := state.Encode()
-	// The file has password hashes.
-	file, err := os.OpenFile(filepath.Join(s.Dir, sharedName), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
 	index.Shared = &SharedFile{
 		Name: sharedName, Bytes: int64(len(payload)), SHA256: fmt.Sprintf("%x", sha256.Sum256(payload)),
 		Settings: state.Len(sharedstate.Setting), Users: state.Len(sharedstate.User), Libraries: state.Len(sharedstate.Library),
 	}
-	_, err = file.Write(payload)
-	return errors.Join(err, file.Sync(), file.Close())
+	return s.writeBytes(sharedName, payload)
 }
 
 // readShared returns the verified shared state of a backup directory, or nil if it has none.
