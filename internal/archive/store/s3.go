@@ -38,6 +38,9 @@ func openS3(u *url.URL, at Location) (Streaming, error) {
 	if s3utils.CheckValidBucketName(u.Host) != nil || strings.Contains(u.Host, ":") {
 		return nil, errors.New("the URL needs a valid bucket name, as in s3://bucket/prefix; a server's address belongs in the endpoint")
 	}
+	if strings.HasSuffix(u.Host, "--x-s3") {
+		return nil, errors.New("a directory bucket is not supported, because its listings are unsorted")
+	}
 	prefix := strings.Trim(u.Path, "/")
 	if prefix != "" {
 		prefix += "/"

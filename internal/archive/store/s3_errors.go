@@ -21,7 +21,7 @@ func (b *bucket) explain(ctx context.Context, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(context.Cause(ctx), errStalled):
-		return fmt.Errorf("the store at %s does not respond: no progress for %v", b.client.EndpointURL().Host, b.transport.patience)
+		return fmt.Errorf("the store at %s does not respond: %v", b.client.EndpointURL().Host, errStalled)
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}

@@ -83,7 +83,11 @@ func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if !watched {
 		return t.http.RoundTrip(request)
 	}
-	w := &watch{patience: t.patience, timer: time.AfterFunc(t.patience, func() { abort(errStalled) })}
+	patience := t.patience
+	if request.Method == http.MethodPost && request.URL.Query().Has("uploadId") {
+		patience = 5 * time.Minute // S3 may need minutes to complete a multipart upload
+	}
+	w := &watch{patience: patience, timer: time.AfterFunc(patience, func() { abort(errStalled) })}
 	if request.Body != nil {
 		request = request.WithContext(request.Context())
 		request.Body = requestBody{request.Body, w}
