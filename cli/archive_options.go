@@ -25,6 +25,7 @@ type restoreOptions struct {
 	databases                      []int
 	patterns                       [][]byte
 	deleteExtra, shiftTTLs, shared bool
+	noSettings                     bool
 }
 
 func setAt(o *options, v string) (err error) {

@@ -48,7 +48,7 @@ encoding.`,
 		"clusternode cluster restore 7000 --from s3://backups/prod --at -10m --replace",
 	options: []string{
 		"from", "at", "lineage", "identity", "rename-command", "slots", "db", "match", "missing-only", "replace", "delete-extra", "shift-ttls",
-		"shared", "no-shared", "max-memory", "s3-endpoint", "s3-region", "yes",
+		"shared", "no-shared", "no-settings", "max-memory", "s3-endpoint", "s3-region", "yes",
 	},
 	means: map[string][2]string{
 		"from":    {"DIR|URL", "archive, backup, directory of a node, AOF or RDB file"},
@@ -81,7 +81,7 @@ func runRestore(s *session) (any, error) {
 	result, err := s.restoreFromSource(backup.RestoreOptions{
 		From: s.o.from, At: r.at, Selection: backup.Selection{Slots: selected, Databases: r.databases, Patterns: r.patterns},
 		Replace: s.o.replace, MissingOnly: s.o.missingOnly, DeleteExtra: r.deleteExtra, ShiftTTLs: r.shiftTTLs,
-		Shared: r.shared, NoShared: s.o.noShared, MaxMemory: r.maxMemory,
+		Shared: r.shared, NoShared: s.o.noShared, NoSettings: r.noSettings, MaxMemory: r.maxMemory,
 		Loader: replay.Loader{}, NewView: s.lookAtTarget, Progress: s.startProgress, Confirm: s.confirmRestore,
 	})
 	if result == nil {

@@ -13,12 +13,14 @@ import (
 
 func kubeHookCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "kube-hook check FILE DIRECTIVE... | rollout STATEFULSET",
+		Use:   "kube-hook check FILE DIRECTIVE... | new FILE | rollout STATEFULSET",
 		Short: "run a Job of the Helm chart",
 		Long: `The Helm chart runs this in its Jobs. See docs/kubernetes.md.
 
 check fails if a directive is invalid, or if the directives would remove, pin or
 unpin a database of the installed configuration FILE, which may be missing.
+
+new fails if the installed configuration FILE exists. It precedes a restore.
 
 rollout replaces the outdated pods of a StatefulSet, each while all others are
 ready. It uses the service account of its own pod.`,
@@ -32,6 +34,8 @@ func runKubeHook(args []string, stdout, stderr io.Writer) int {
 	switch {
 	case len(args) > 2 && args[0] == "check":
 		err = kubehook.Check(args[1], args[2:])
+	case len(args) == 2 && args[0] == "new":
+		err = kubehook.RequireNew(args[1])
 	case len(args) == 2 && args[0] == "rollout":
 		var api *kubehook.API
 		if api, err = kubehook.InPod(); err == nil {

@@ -13,9 +13,10 @@ import (
 
 // RestoreOptions are those of [Restore].
 type RestoreOptions struct {
-	From     string // a backup, a node's directory, an AOF directory, or one RDB or AOF file
-	Replace  bool   // overwrite existing keys, function libraries, and shared settings and users
-	NoShared bool   // leave out the backup's shared state
+	From       string // a backup, a node's directory, an AOF directory, or one RDB or AOF file
+	Replace    bool   // overwrite existing keys, function libraries, and shared settings and users
+	NoShared   bool   // leave out the backup's shared state
+	NoSettings bool   // leave out its settings, but not its users and libraries
 	Selection
 	// Stored or Archive, if one is set, is read instead of From.
 	Stored      *Stored
@@ -153,7 +154,7 @@ func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, er
 func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) (_ *RestoreResult, err error) {
 	shared := &sharedRestore{restoreRun: s}
 	if state != nil {
-		if shared.backup, err = portable(state); err != nil {
+		if shared.backup, err = portable(state, s.NoSettings); err != nil {
 			return nil, withoutShared(err)
 		}
 	}

@@ -33,11 +33,13 @@ func withoutShared(err error) error {
 }
 
 // portable returns a state without the archive-* settings, or nil if nothing remains. With them, a copy would write to
-// the source's store, and a backup could decide where the target sends its data.
-func portable(s *sharedstate.State) (*sharedstate.State, error) {
+// the source's store, and a backup could decide where the target sends its data. With noSettings, only the two
+// switches remain of the settings.
+func portable(s *sharedstate.State, noSettings bool) (*sharedstate.State, error) {
 	var changes []sharedstate.Change
 	for name := range s.All(sharedstate.Setting) {
-		if strings.HasPrefix(strings.ToLower(name), "archive-") {
+		isSwitch := name == topology.UsersSwitch || name == topology.FunctionsSwitch
+		if noSettings && !isSwitch || strings.HasPrefix(strings.ToLower(name), "archive-") {
 			changes = append(changes, sharedstate.Change{Kind: sharedstate.Setting, Name: name, Delete: true})
 		}
 	}

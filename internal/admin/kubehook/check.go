@@ -10,6 +10,16 @@ import (
 	"clusternode/config"
 )
 
+// RequireNew returns an error if the file installed exists, which means that the release is already installed.
+func RequireNew(installed string) error {
+	if _, err := os.Stat(installed); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return errors.New("the cluster is already installed, so nothing is restored. Remove the values under restore")
+}
+
 // Check returns an error if a node would not start with these directives, or could not keep the databases that the file
 // installed defines. That file does not exist before the installation.
 func Check(installed string, directives []string) error {
