@@ -10,7 +10,6 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/store"
 )
 
 // restoreOptions are those that only restore and archive take.
@@ -99,7 +98,7 @@ func (s *session) openArchive(url string) (_ *backup.Archive, err error) {
 		}
 		a.Identities = append(a.Identities, identities...)
 	}
-	if a.Store, err = store.OpenStreaming(s.o.location(url)); err != nil {
+	if a.Store, err = backup.OpenStore(url, s.o.s3Endpoint, s.o.s3Region); err != nil {
 		return nil, topology.Usagef("%v", err)
 	}
 	return a, nil

@@ -9,7 +9,6 @@ import (
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/store"
 	"clusternode/internal/errtext"
 )
 
@@ -41,9 +40,9 @@ func runBackup(s *session) (any, error) {
 		return nil, topology.Usagef("--to DIR is required: specify the backup directory or a URL")
 	}
 	o := backup.Options{To: s.o.to, NoShared: s.o.noShared, Progress: s.startProgress}
-	if store.IsURL(o.To) {
+	if backup.IsURL(o.To) {
 		var err error
-		if o.Store, err = store.OpenStreaming(s.o.location(o.To)); err != nil {
+		if o.Store, err = backup.OpenStore(o.To, s.o.s3Endpoint, s.o.s3Region); err != nil {
 			return nil, topology.Usagef("%v", err)
 		}
 		defer o.Store.Close()

@@ -8,7 +8,6 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/store"
 	"clusternode/internal/encoding/safetext"
 )
 
@@ -80,11 +79,6 @@ type options struct {
 
 func defaults(getenv func(string) string) options {
 	return options{who: client.Credentials{Password: getenv("REDISCLI_AUTH"), Advise: explain}, fromWho: client.Credentials{Advise: explain}, timeout: time.Minute, pipeline: 100, threshold: 2, by: "slots"}
-}
-
-// location returns the store at url, with the S3 options.
-func (o *options) location(url string) store.Location {
-	return store.Location{URL: url, Endpoint: o.s3Endpoint, Region: o.s3Region}
 }
 
 // option is one word of the command line. Every name is accepted with the prefix --cluster-, too, as redis-cli has it.

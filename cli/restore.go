@@ -8,7 +8,6 @@ import (
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/store"
 	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
@@ -103,7 +102,7 @@ func runRestore(s *session) (any, error) {
 
 // restoreFromSource finds out what --from names, and restores it.
 func (s *session) restoreFromSource(o backup.RestoreOptions) (*backup.RestoreResult, error) {
-	if store.IsURL(o.From) {
+	if backup.IsURL(o.From) {
 		a, err := s.openArchive(o.From)
 		if err != nil {
 			return nil, err

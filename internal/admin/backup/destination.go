@@ -14,6 +14,14 @@ import (
 	"clusternode/internal/vfs"
 )
 
+// IsURL reports whether text is meant as a URL rather than as a path.
+func IsURL(text string) bool { return strings.Contains(text, "://") }
+
+// OpenStore returns the store of a backup or an archive, without contacting it.
+func OpenStore(url, endpoint, region string) (store.Streaming, error) {
+	return store.OpenStreaming(store.Location{URL: url, Endpoint: endpoint, Region: region})
+}
+
 // destination takes the files of a backup.
 type destination interface {
 	// prepare fails if the destination is in use.

@@ -10,9 +10,6 @@ import (
 	"unicode"
 )
 
-// IsURL reports whether text is meant as a URL rather than as a path.
-func IsURL(text string) bool { return strings.Contains(text, "://") }
-
 // Open checks a location and returns its store. It does no I/O. Its errors do not repeat the location, which might
 // contain a secret by mistake.
 func Open(at Location) (Store, error) { return OpenStreaming(at) }
