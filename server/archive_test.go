@@ -149,7 +149,10 @@ func TestArchiveRestoresTheTimeBeforeAFlush(t *testing.T) {
 	n.archived()
 	n.c.fill()
 	n.c.do("SET", "large", noise(2*format.PartSize+5))
-	want, at := n.c.do("DEBUG", "DIGEST"), n.archived()
+	n.expect("SET last 1", "+OK")
+	want := n.c.do("DEBUG", "DIGEST")
+	time.Sleep(2 * time.Millisecond) // marks are rounded up
+	at := time.Now()
 	n.expect("FLUSHALL", "+OK", "SET after 1", "+OK")
 	a.requireLatest(n)
 	require.Equal(t, want, a.replay("", catalog.Request{At: at}).do("DEBUG", "DIGEST"))

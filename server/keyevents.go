@@ -20,6 +20,7 @@ func (e keyEvents) Changed(x *command.Ctx, k *command.Key) {
 
 // Flushed implements command.Events.
 func (e keyEvents) Flushed(x *command.Ctx) {
+	e.s.repl.archive.Flushing()
 	e.s.trackingFlushed(workerOf(x), connOf(x))
 	if len(x.Keys) == 0 { // a pinned database affects only its own slot
 		e.s.slotMoves.Flushed()

@@ -69,6 +69,7 @@ func (w *worker) appendUnits() {
 	stream, long := w.s.repl.Stream, w.cx.Effects.TakeLong()
 	first, last, units := w.cx.Effects.Take()
 	var offset int64
+	w.s.repl.archive.Writing()
 	if run, ok := long.Bytes.(*replication.Run); ok {
 		offset = stream.AppendRun(first, last, units[:long.At], run, units[long.At:])
 	} else {
@@ -137,6 +138,7 @@ func (s *Server) appendAloneFor(db int, key []byte, e *command.Effects) {
 		return
 	}
 	e.EndUnit()
+	s.repl.archive.Writing()
 	s.noteAlone(db, key, s.repl.Stream.Append(e.Take()))
 	s.repl.Stream.Wake()
 }

@@ -16,8 +16,10 @@ type message struct {
 	Time      int64 `json:"t"`
 	Uploaded  int64 `json:"u"` // the store has the stream up to this offset
 	Committed int64 `json:"c"`
-	Cut       *cut  `json:"cut,omitempty"` // a segment ends here
-	End       bool  `json:"end,omitempty"` // the branch ends here
+	// LastWrite dates the writes since the previous mark more exactly, if they ended earlier.
+	LastWrite format.Mark `json:"w,omitzero"`
+	Cut       *cut        `json:"cut,omitempty"` // a segment ends here
+	End       bool        `json:"end,omitempty"` // the branch ends here
 }
 
 // cut has everything that a replica needs to begin recording.

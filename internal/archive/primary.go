@@ -61,6 +61,8 @@ func (n *Node) wantsBranch() bool {
 func short(id string) string { return id[:min(len(id), format.IDLen)] }
 
 func (a *archiver) stepPrimary(n *Node, now time.Time) {
+	a.progress.unmarked.since = time.Time{}
+	a.report(recording, nil)
 	b := a.branch
 	if b == nil {
 		a.beginPrimary(n, "")
@@ -145,8 +147,11 @@ func (b *branch) timeOf(now time.Time) int64 {
 	if latest := b.servedAt.Add(tick); now.After(latest) {
 		now = latest
 	}
-	return max(b.markTime, now.UnixMilli()+1) // rounded up, so that no write before the mark is later
+	return max(b.markTime, markTime(now))
 }
+
+// markTime rounds up, so that no write before a mark is later than it.
+func markTime(t time.Time) int64 { return t.UnixMilli() + 1 }
 
 // releaseEpoch is that of a layout or an end that gives up slots.
 func (b *branch) releaseEpoch(n *Node, now time.Time) uint64 {
@@ -191,7 +196,11 @@ func (a *archiver) mark(n *Node, now time.Time, force bool) {
 		return
 	}
 	m := message{Time: b.timeOf(now)}
-	e := event{}
+	last := format.Mark{Offset: a.repl.Stream.Boundary()} // before the time, which writers set first
+	if last.Time = max(a.lastWrite.Load(), b.markTime); wrote && last.Time < m.Time {
+		m.LastWrite = last
+	}
+	e := event{lastWrite: m.LastWrite}
 	if cuts {
 		e.layout = cmp.Or(next, b.layout)
 		m.Cut = &cut{Store: a.storeID, Layout: *e.layout, NewLayout: next != nil, Base: b.chain.base}
@@ -236,6 +245,17 @@ func (a *archiver) append(m *message) format.Mark {
 	b.markEnd, b.markTime = stream.Append(-1, -1, command), m.Time
 	stream.Wake()
 	return format.Mark{Offset: b.markEnd - int64(len(command)), Time: m.Time}
+}
+
+func (a *archiver) flushing() {
+	b, now := a.branch, time.Now()
+	if b == nil || !b.primary || b.markTime > markTime(now) { // many flushes must not push the time ahead
+		return
+	}
+	n := a.host.Node()
+	b.markedAt = time.Time{}
+	a.mark(&n, now, false)
+	b.markTime++ // a mark with the same time would hide this one
 }
 
 func (a *archiver) slotLost(slot slots.Slot) {

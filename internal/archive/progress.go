@@ -13,7 +13,12 @@ type progress struct {
 	since   time.Time // when the node began to need restore points; zero if it needs none
 	gap     bool
 	renamed string // for the next branch
-	failing bool   // the log has said so; owned by the goroutine of run
+	// unmarked is the stream of a replica that has no branch.
+	unmarked struct {
+		following
+		since time.Time
+	}
+	failing bool // the log has said so; owned by the goroutine of run
 }
 
 // restorable reports whether the store has a restore point of a primary's branch.

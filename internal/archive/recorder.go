@@ -32,10 +32,11 @@ var (
 // event is a mark for a recorder.
 type event struct {
 	format.Mark
-	layout *format.Layout // a segment with this layout begins
-	shared []byte         // the layout's shared state, if that is new
-	last   bool
-	end    *format.End // of a primary's last event
+	lastWrite format.Mark    // an earlier mark, or zero
+	layout    *format.Layout // a segment with this layout begins
+	shared    []byte         // the layout's shared state, if that is new
+	last      bool
+	end       *format.End // of a primary's last event
 	// What the primary has told a replica.
 	uploaded, committed int64
 }
@@ -225,7 +226,11 @@ func (r *recorder) handle(e *event) error {
 		return r.beginSegment(e)
 	}
 	r.queue.Discard(e.uploaded)
-	r.marks = append(r.marks, format.Mark{Offset: e.Offset, Time: max(e.Time, r.marks[len(r.marks)-1].Time)})
+	for _, m := range []format.Mark{e.lastWrite, e.Mark} {
+		if last := r.marks[len(r.marks)-1]; m.Offset > last.Offset || m == e.Mark {
+			r.marks = append(r.marks, format.Mark{Offset: m.Offset, Time: max(m.Time, last.Time)})
+		}
+	}
 	if e.layout == nil && !e.last {
 		return nil
 	}
@@ -315,8 +320,13 @@ func (r *recorder) putManifest(name format.Name, m format.Manifest) error {
 }
 
 func (r *recorder) put(o spool.Object) error {
-	ctx, cancel := context.WithTimeout(r.ctx, maxLagTime)
-	defer cancel()
 	o.Held = r.held
-	return r.queue.Add(ctx, o)
+	for began := time.Now(); ; {
+		ctx, cancel := context.WithTimeout(r.ctx, maxLagTime/10)
+		err := r.queue.Add(ctx, o)
+		final := ctx.Err() != context.DeadlineExceeded || time.Since(began) >= maxLagTime
+		if cancel(); err == nil || final || errors.Is(err, spool.ErrFull) && r.cursor.Lag() > maxLag {
+			return err
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"time"
 
 	"clusternode/internal/archive/format"
@@ -20,6 +21,9 @@ func (f *following) observe(offset int64, now time.Time) {
 
 func (a *archiver) stepReplica(now time.Time) {
 	b := a.branch
+	if !a.repl.Clustered { // in a cluster, the tools compare the nodes' directives
+		a.judgePrimary(now)
+	}
 	if b == nil {
 		return
 	}
@@ -30,12 +34,28 @@ func (a *archiver) stepReplica(now time.Time) {
 	}
 }
 
+// judgePrimary reports a primary that keeps sending commands, but no marks.
+func (a *archiver) judgePrimary(now time.Time) {
+	const minPatience = 30 * time.Second
+	p := &a.progress.unmarked
+	if p.observe(a.repl.Stream.Offset(), now); a.branch != nil {
+		p.since = time.Time{}
+	} else if p.since.IsZero() && p.grewAt.Equal(now) && p.offset > 0 {
+		p.since = now
+	}
+	var err error
+	if !p.since.IsZero() && p.grewAt.Sub(p.since) > max(minPatience, 2*idleFactor*a.duration("archive-max-delay")) {
+		err = errors.New("its primary does not write to the same archive-url")
+	}
+	a.report(recording, err)
+}
+
 func (a *archiver) received(text []byte) {
 	m, ok := parseMessage(text)
 	if !ok || !a.repl.Replica.Load() {
 		return
 	}
-	e := event{Mark: format.Mark{Offset: a.repl.Stream.Offset(), Time: m.Time}, committed: m.Committed}
+	e := event{Mark: format.Mark{Offset: a.repl.Stream.Offset(), Time: m.Time}, lastWrite: m.LastWrite, committed: m.Committed}
 	if c := m.Cut; c != nil {
 		e.layout = &c.Layout
 		if b := a.branch; b != nil && (b.layout.Folder != c.Layout.Folder || b.recorder.failure() != nil) {

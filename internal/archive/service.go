@@ -69,11 +69,12 @@ type Service struct {
 	snaps *snapshot.Service
 	host  Host
 
-	wake     chan struct{} // capacity 1
-	running  atomic.Pointer[archiver]
-	refusal  atomic.Pointer[refusal]
-	counters spool.Counters
-	gaps     atomic.Int64
+	wake      chan struct{} // capacity 1
+	running   atomic.Pointer[archiver]
+	refusal   atomic.Pointer[refusal]
+	counters  spool.Counters
+	gaps      atomic.Int64
+	lastWrite atomic.Int64 // as markTime gives it
 }
 
 // refusal is why no archiver runs although archive-url is set.
@@ -185,6 +186,23 @@ func (s *Service) locked(f func(*archiver)) {
 
 // HistoryChanged reports a change of the node's role or replication ID. The caller holds the gate.
 func (s *Service) HistoryChanged() { s.locked((*archiver).historyChanged) }
+
+// Writing must be called before a write is appended to the stream.
+func (s *Service) Writing() {
+	if s.running.Load() != nil {
+		s.noteWrite()
+	}
+}
+
+func (s *Service) noteWrite() {
+	now := markTime(time.Now())
+	for last := s.lastWrite.Load(); last < now && !s.lastWrite.CompareAndSwap(last, now); {
+		last = s.lastWrite.Load()
+	}
+}
+
+// Flushing makes a restore point just before a FLUSHALL or FLUSHDB that is not in the stream yet. The caller holds the gate.
+func (s *Service) Flushing() { s.locked((*archiver).flushing) }
 
 // SlotLost must be called before the keys of a slot that has moved are deleted. The caller holds its lock.
 func (s *Service) SlotLost(slot slots.Slot) { s.locked(func(a *archiver) { a.slotLost(slot) }) }

@@ -21,10 +21,18 @@ const (
 	auditing
 	expiring
 	saving
+	recording
 	choreCount
 )
 
-var choreNames = [choreCount]string{"cannot write to the store", "the base snapshot failed", "cannot list the archive", "cannot apply the retention", "cannot save " + savedName}
+var choreNames = [choreCount]string{
+	probing:   "cannot write to the store",
+	basing:    "the base snapshot failed",
+	auditing:  "cannot list the archive",
+	expiring:  "cannot apply the retention",
+	saving:    "cannot save " + savedName,
+	recording: "this replica's data is not archived",
+}
 
 // chores connects the archiver with its background goroutines.
 type chores struct {
