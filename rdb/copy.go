@@ -22,6 +22,8 @@ type copied struct {
 	to  io.Writer // takes the bytes in place of b, if it is set
 	sum uint64    // CRC of what was written to it
 	err error     // its first error
+
+	short [8]byte // for the kind and the tail, which would otherwise be allocated
 }
 
 func (c *copied) add(b []byte) {
@@ -51,7 +53,8 @@ func (r *FileReader) Payload(dst []byte, most int) ([]byte, error) {
 		return dst, errNoValue
 	}
 	start := len(dst)
-	c := &copied{b: dst, most: start + most - payloadTail}
+	c := &r.copied
+	*c = copied{b: dst, most: start + most - payloadTail}
 	err := r.copyValue(c)
 	switch {
 	case err != nil:
@@ -71,13 +74,13 @@ func (r *FileReader) WritePayload(w io.Writer) error {
 	case !r.waiting:
 		return errNoValue
 	}
-	c := &copied{to: w}
+	c := &r.copied
+	*c = copied{to: w}
 	if err := r.copyValue(c); err != nil {
 		return err
 	}
-	var buf [8]byte
-	c.add(binary.LittleEndian.AppendUint16(buf[:0], uint16(r.formVersion())))
-	c.add(binary.LittleEndian.AppendUint64(buf[:0], c.sum))
+	c.add(binary.LittleEndian.AppendUint16(c.short[:0], uint16(r.formVersion())))
+	c.add(binary.LittleEndian.AppendUint64(c.short[:0], c.sum))
 	return c.err
 }
 
@@ -87,7 +90,7 @@ func (r *FileReader) copyValue(c *copied) error {
 		return r.writeTemplated(c)
 	}
 	r.in.note()
-	c.add([]byte{byte(r.kind)})
+	c.add(append(c.short[:0], byte(r.kind)))
 	r.src.copy = c
 	err := r.Pass()
 	r.in.note()

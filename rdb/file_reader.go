@@ -27,6 +27,7 @@ type FileReader struct {
 	key        []byte
 	next       Item // what has been said of the next key
 	err        error
+	copied     copied // reused for each payload
 }
 
 // NewFileReader reads from src, in large pieces.

@@ -5,7 +5,7 @@ package server
 type Replayer struct {
 	applier    *applier
 	partitions int64 // bytes, as last measured
-	unmeasured int   // bytes of commands since then
+	due        int   // bytes of commands until the next measurement
 }
 
 // NewReplayer returns a Replayer for a server that has loaded its data. Close it before the server.
@@ -18,9 +18,9 @@ func (r *Replayer) Apply(commands []byte) (memory int64, err error) {
 	a.Done, a.Ran, a.Parsed = 0, 0, 0
 	_, err = a.Apply(0)
 	ks := a.s.ks
-	if r.unmeasured += len(commands); r.unmeasured >= 32<<10 { // Memory visits every database.
+	if r.due -= len(commands); r.due <= 0 { // Memory visits every database.
 		r.partitions = ks.Memory().PartitionBytes
-		r.unmeasured = 0
+		r.due = 256 << 10
 	}
 	pool := ks.Pool().Stats()
 	return pool.Used + pool.Spare + r.partitions, err

@@ -162,6 +162,8 @@ func (r *recovery) replay(plan *catalog.Plan, dir string) (dumps []dump, err err
 			Base: base, Stream: stream, DB: s.DB, Slots: s.Slots, Pinning: s.Pinning, Standalone: r.lineage.Standalone,
 			LoadAll: r.loadAll, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
 		})
+		base.close()
+		stream.close()
 		if err != nil {
 			return nil, fmt.Errorf("cannot replay slots %s: %w", shortSlots(s.Slots), err)
 		}

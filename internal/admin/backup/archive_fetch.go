@@ -3,8 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"iter"
 	"os"
@@ -194,45 +192,4 @@ func (a *Archive) contentAndMarks(ctx context.Context, s store.Store, dst []byte
 		return nil, nil, &catalog.ObjectError{Name: name, Err: err}
 	}
 	return dst, data.Marks, nil
-}
-
-// pieceReader reads the concatenation of pieces.
-type pieceReader struct {
-	archive *Archive
-	ctx     context.Context
-	store   store.Store
-	add     func(done, found int64)
-
-	pieces      []catalog.Piece
-	buf, unread []byte
-	marks       []format.Mark // of the current piece
-}
-
-func (a *Archive) newPieceReader(ctx context.Context, s store.Store, pieces []catalog.Piece, add func(done, found int64)) *pieceReader {
-	return &pieceReader{archive: a, ctx: ctx, store: s, pieces: pieces, add: add}
-}
-
-func (r *pieceReader) Read(b []byte) (n int, err error) {
-	for len(r.unread) == 0 {
-		if len(r.pieces) == 0 {
-			return 0, io.EOF
-		}
-		p := r.pieces[0]
-		if size := min(p.Skip+p.Length, format.PartSize); int64(cap(r.buf)) < size {
-			r.buf = make([]byte, 0, size)
-		}
-		if r.buf, r.marks, err = r.archive.contentAndMarks(r.ctx, r.store, r.buf[:0], p.Name, format.PartSize); err != nil {
-			return 0, err
-		}
-		if p.Skip+p.Length > int64(len(r.buf)) {
-			return 0, &catalog.ObjectError{Name: p.Name, Err: fmt.Errorf("%w: its content is too short", format.ErrDamaged)}
-		}
-		r.unread, r.pieces = r.buf[p.Skip:p.Skip+p.Length], r.pieces[1:]
-		r.add(p.Length, 0)
-	}
-	n = copy(b, r.unread)
-	if r.unread = r.unread[n:]; len(r.unread)+len(r.pieces) == 0 {
-		r.buf, r.unread = nil, nil // The replay needs the memory.
-	}
-	return n, nil
 }

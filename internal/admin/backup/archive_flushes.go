@@ -78,6 +78,7 @@ func (a *Archive) flushesIn(ctx context.Context, n format.Name, add func(done, f
 	}
 	pieces = append(pieces, catalog.Piece{Name: n.String(), Length: n.To - n.Offset - n.Parts()*format.PartSize})
 	content := a.newPieceReader(ctx, a.Store, pieces, add)
+	defer content.close()
 	var ends []int64
 	for s := (nameScanner{in: bufio.NewReader(content), offset: n.Offset}); s.offset < n.To; {
 		if err := s.next(); err == io.EOF || err == bufio.ErrBufferFull {

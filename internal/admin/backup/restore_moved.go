@@ -33,8 +33,9 @@ func (r *restorer) byOwner(n *topology.Node, moved *batch) (map[*sender]*batch, 
 	for i := range peers {
 		owned[peers[i].ID] = &peers[i].Slots
 	}
-	parts, start := map[*sender]*batch{}, 0
-	for i, key := range moved.keys {
+	parts := map[*sender]*batch{}
+	for i := range moved.keys {
+		key := moved.key(i)
 		slot := r.found.pinning.Of(moved.db, []byte(key))
 		at := slices.IndexFunc(r.senders, func(s *sender) bool { return owned[s.to.ID] != nil && owned[s.to.ID].Has(slot) })
 		if at < 0 {
@@ -44,8 +45,7 @@ func (r *restorer) byOwner(n *topology.Node, moved *batch) (map[*sender]*batch, 
 		if parts[owner] == nil {
 			parts[owner] = &batch{db: moved.db}
 		}
-		parts[owner].add(key, moved.w.Buf[start:moved.ends[i]])
-		start = moved.ends[i]
+		parts[owner].add(moved, i)
 	}
 	return parts, nil
 }
@@ -53,7 +53,7 @@ func (r *restorer) byOwner(n *topology.Node, moved *batch) (map[*sender]*batch, 
 // deliver sends a batch, and forwards the commands whose slots have moved. unsure has the keys whose reply was lost.
 func (r *restorer) deliver(to *sender, b *batch, unsure map[string]bool, redirections int) error {
 	if redirections > maxRedirections {
-		return fmt.Errorf("%q was redirected more than %d times: the nodes disagree about its slot", b.keys[0], maxRedirections)
+		return fmt.Errorf("%q was redirected more than %d times: the nodes disagree about its slot", b.key(0), maxRedirections)
 	}
 	moved := &batch{db: b.db}
 	var parts map[*sender]*batch

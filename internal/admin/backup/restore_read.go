@@ -83,12 +83,20 @@ func (found *surveyed) wants(d *dump, it rdb.Item) bool {
 	if it.Kind != rdb.ItemKey || found.lacking[it.DB] {
 		return false
 	}
-	return found.judge(d, it) == keyWanted && found.selects(found.pinning.Of(it.DB, it.Name))
+	return found.judge(d, it) == keyWanted && (found.Slots == nil || found.selects(found.pinning.Of(it.DB, it.Name)))
 }
 
 // survey reads files to their ends. One that is damaged is an error.
 func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 	found := &surveyed{now: time.Now(), Selection: s.Selection, shifted: s.ShiftTTLs, groups: map[keyGroup]int{}, lacking: map[int]bool{}, unsupported: map[string]string{}}
+	var last keyGroup // Consecutive keys are mostly alike, and are counted together.
+	run := 0
+	count := func() {
+		if run > 0 {
+			found.groups[last] += run
+			run = 0
+		}
+	}
 	for _, d := range dumps {
 		if !d.replayed {
 			s.Note("Reading %s ...", d.name)
@@ -97,7 +105,7 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 			s.Note("%s is not verified against a %s: no checksum is recorded for it.", d.name, IndexName)
 		}
 		var libraries []script.StoredLibrary
-		err := s.read(d, true, func(in *rdb.FileReader, it rdb.Item) error {
+		err := s.read(d, !d.replayed, func(in *rdb.FileReader, it rdb.Item) error {
 			switch {
 			case it.Kind == rdb.ItemFunction:
 				libraries = append(libraries, script.StoredLibrary{Name: script.LibraryName(it.Text), Code: slices.Clone(it.Text)})
@@ -106,11 +114,16 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 			case it.Kind == rdb.ItemSlotImport && d.slots == nil: // an index tells which keys are of other shards
 				return fmt.Errorf("%s: %w", d.name, rdb.ErrSlotImport)
 			case it.Kind == rdb.ItemKey:
-				found.groups[keyGroup{it.DB, found.judge(&d, it), found.selects(slots.Of(it.Name))}]++
+				g := keyGroup{it.DB, found.judge(&d, it), found.Slots == nil || found.selects(slots.Of(it.Name))}
+				if g != last {
+					count()
+					last = g
+				}
+				run++
 				if it.Unsupported != nil && len(found.unsupported) < maxTypesKept {
 					found.unsupported[it.Unsupported.Key] = it.Unsupported.Type
 				}
-				if s.dataMemory > 0 && found.judge(&d, it) == keyWanted {
+				if s.dataMemory > 0 && g.fate == keyWanted {
 					return s.requireFit(in, it)
 				}
 			}
@@ -121,6 +134,7 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 		}
 		found.addLibraries(libraries)
 	}
+	count()
 	return found, nil
 }
 

@@ -57,13 +57,24 @@ type sender struct {
 // batch are commands that go out together.
 type batch struct {
 	w    resp.Writer
-	keys []string
+	keys [][2]int      // where each key is in w.Buf
 	ends []int         // of the commands in w.Buf
 	db   int           // of all keys
 	done chan struct{} // closed when they have been answered
 }
 
-func newBatch() *batch { return &batch{done: make(chan struct{})} }
+var batches = sync.Pool{New: func() any { return new(batch) }}
+
+func newBatch() *batch {
+	b := batches.Get().(*batch)
+	b.w.Buf, b.keys, b.ends = b.w.Buf[:0], b.keys[:0], b.ends[:0]
+	b.done = make(chan struct{})
+	return b
+}
+
+func (b *batch) key(i int) string { return string(b.w.Buf[b.keys[i][0]:b.keys[i][1]]) }
+
+func (b *batch) long() bool { return len(b.w.Buf) > 2*batchBytes }
 
 func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
 	r := &restorer{s: s, found: found, progress: s.Progress.start(found.keys[keyWanted]), converter: dumpconv.NewConverter(), refused: []string{}, libraries: []string{}}
@@ -184,10 +195,11 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 	w.Array(4 + options.Len())
 	w.BulkString("RESTORE")
 	w.Bulk(it.Name)
+	keyEnd := len(w.Buf) - len("\r\n")
 	w.BulkInt(expireAt)
 	w.Bulk(payload)
 	options.Write(w.BulkString, w.BulkInt)
-	to.next.keys, to.next.ends = append(to.next.keys, string(it.Name)), append(to.next.ends, len(w.Buf))
+	to.next.keys, to.next.ends = append(to.next.keys, [2]int{keyEnd - len(it.Name), keyEnd}), append(to.next.ends, len(w.Buf))
 	if len(w.Buf) < batchBytes {
 		return nil
 	}
@@ -201,12 +213,13 @@ func (r *restorer) hand(to *sender) error {
 		return nil
 	}
 	to.next = newBatch()
+	long := b.long() // The sender recycles a short one.
 	select {
 	case to.queue <- b:
 	case <-r.ctx.Done():
 		return context.Cause(r.ctx)
 	}
-	if len(b.w.Buf) > 2*batchBytes {
+	if long {
 		<-b.done
 	}
 	return nil
@@ -220,7 +233,9 @@ func (r *restorer) send(to *sender) {
 				r.fail(err)
 			}
 		}
-		close(b.done)
+		if close(b.done); !b.long() {
+			batches.Put(b)
+		}
 	}
 }
 
@@ -230,31 +245,29 @@ func (r *restorer) send(to *sender) {
 func (r *restorer) sendBatch(to *topology.Node, b *batch, unsure map[string]bool, moved *batch) error {
 	return to.Conn.Retry(func() error {
 		replies, err := to.Conn.Send(restoreLimit, b.w.Buf, len(b.keys))
-		rest, done, start := new(batch), 0, 0
+		rest, done := new(batch), 0
 		var failed error
-		for i, key := range b.keys {
-			command := b.w.Buf[start:b.ends[i]]
-			start = b.ends[i]
+		for i := range b.keys {
 			if i >= len(replies) {
-				unsure[key] = true
-				rest.add(key, command)
+				unsure[b.key(i)] = true
+				rest.add(b, i)
 				continue
 			}
 			switch v := replies[i]; {
 			case r.s.MissingOnly && strings.HasPrefix(v.Str, "BUSYKEY"):
 				r.existing.Add(1)
 				done++
-			case !v.IsError(), unsure[key] && strings.HasPrefix(v.Str, "BUSYKEY"):
+			case !v.IsError(), unsure[b.key(i)] && strings.HasPrefix(v.Str, "BUSYKEY"):
 				done++
 			case strings.HasPrefix(v.Str, "ERR Bad data format"), dumpconv.IsVersionRefused(v):
-				r.refuse(key)
+				r.refuse(b.key(i))
 			case client.IsTemporaryReply(v.Str):
-				rest.add(key, command)
+				rest.add(b, i)
 				err = cmp.Or(err, to.Conn.Refused(v.Str))
 			case strings.HasPrefix(v.Str, "MOVED "):
-				moved.add(key, command)
+				moved.add(b, i)
 			case failed == nil: // the others have been done, too
-				failed = fmt.Errorf("%q: %w", key, to.Conn.Refused(v.Str))
+				failed = fmt.Errorf("%q: %w", b.key(i), to.Conn.Refused(v.Str))
 			}
 		}
 		b = rest
@@ -263,9 +276,16 @@ func (r *restorer) sendBatch(to *topology.Node, b *batch, unsure map[string]bool
 	})
 }
 
-func (b *batch) add(key string, command []byte) {
-	b.w.Buf = append(b.w.Buf, command...)
-	b.keys, b.ends = append(b.keys, key), append(b.ends, len(b.w.Buf))
+// add copies a command of another batch.
+func (b *batch) add(from *batch, i int) {
+	start := 0
+	if i > 0 {
+		start = from.ends[i-1]
+	}
+	shift := len(b.w.Buf) - start
+	b.w.Buf = append(b.w.Buf, from.w.Buf[start:from.ends[i]]...)
+	b.keys = append(b.keys, [2]int{from.keys[i][0] + shift, from.keys[i][1] + shift})
+	b.ends = append(b.ends, len(b.w.Buf))
 }
 
 // report may be asked for when nobody sends.

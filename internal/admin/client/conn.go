@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -282,7 +283,14 @@ func (c *Conn) roundTrip(limit time.Duration, commands []byte, count int) (repli
 	if _, err := c.Socket.Write(commands); err != nil {
 		return nil, c.Fail(err)
 	}
+	replies = slices.Grow(replies, count)
 	for range count {
+		const ok = "+OK\r\n" // A restore gets millions of them.
+		if next, _ := c.In.Peek(min(len(ok), c.In.Buffered())); string(next) == ok {
+			_, _ = c.In.Discard(len(ok)) // The bytes are buffered.
+			replies = append(replies, resp.Value{Type: '+', Str: "OK"})
+			continue
+		}
 		v, err := resp.ReadValue(c.In, resp.DefaultReplyLimits)
 		if err != nil {
 			return replies, c.Fail(err)

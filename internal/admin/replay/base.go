@@ -48,6 +48,7 @@ func (j *job) readBase() (err error) {
 	defer unused.file.Close()
 	j.files = append(j.files, unused.file.Name())
 	in := rdb.NewFileReader(j.Base)
+	in.SetChecksum(j.LoadAll) // The objects have checksums too.
 	db, survives := j.origins.destination(0)
 	var payload []byte
 	for err == nil && j.ctx.Err() == nil {

@@ -7,15 +7,11 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/zeebo/xxh3"
 
 	"clusternode/internal/admin/backup"
-	"clusternode/replication"
-	"clusternode/server"
 )
 
 // maxParts bounds the open files and buffers of one split.
@@ -42,7 +38,13 @@ func (j *job) run(b batch, depth int, group unit) error {
 	case group != everyUnit:
 		return fmt.Errorf("slot %d needs more than %d bytes: %w", group/unitsPerSlot, limit, backup.ErrMemory)
 	}
-	parts, err := newBatch(j.Dir, int(min(3*b.size()/(2*done)+2, maxParts)))
+	j.Progress(-done, 0)
+	return j.runParts(b, depth, 3*b.size()/(2*max(done, 1))+2)
+}
+
+// runParts divides a batch into n parts, and replays each.
+func (j *job) runParts(b batch, depth int, n int64) error {
+	parts, err := newBatch(j.Dir, int(min(n, maxParts)))
 	if err != nil {
 		return err
 	}
@@ -52,7 +54,7 @@ func (j *job) run(b batch, depth int, group unit) error {
 		return err
 	}
 	b.remove()
-	j.Progress(-done, parts.size()-b.size())
+	j.Progress(0, parts.size()-b.size())
 	for i := range parts {
 		if groupOf[i] == noUnit {
 			j.Progress(parts[i].size, 0)
@@ -82,8 +84,12 @@ func (j *job) split(b, parts batch, depth int) ([]unit, error) {
 			return err
 		}
 		root := j.groups.root(r.unit)
+		divided := root
+		if depth == 0 { // Whole slots use the server's memory best.
+			divided /= unitsPerSlot
+		}
 		var id [4]byte
-		binary.LittleEndian.PutUint32(id[:], uint32(root))
+		binary.LittleEndian.PutUint32(id[:], uint32(divided))
 		i := xxh3.HashSeed(id[:], uint64(depth)) % uint64(len(parts))
 		if groupOf[i] == noUnit {
 			groupOf[i] = root
@@ -96,69 +102,4 @@ func (j *job) split(b, parts batch, depth int) ([]unit, error) {
 		return nil, err
 	}
 	return groupOf, parts.finish()
-}
-
-// execute replays a batch in a new server and saves its data. It stops with errOutgrown as soon as the data exceeds limit,
-// and returns how many bytes of the batch it has read.
-func (j *job) execute(b batch, limit int64) (done int64, err error) {
-	dir, err := os.MkdirTemp(j.Dir, "batch-")
-	if err != nil {
-		return 0, err
-	}
-	n, err := start(j.ctx, "--dir", dir, "--import-mode", "yes", "--rdbchecksum", "no") // Nothing expires in import mode.
-	if err != nil {
-		return 0, err
-	}
-	defer n.close()
-	replayer := server.NewReplayer(n.server)
-	defer replayer.Close()
-
-	var commands []byte
-	var memory, reported int64
-	apply := func() (err error) {
-		memory, err = replayer.Apply(commands)
-		commands = commands[:0]
-		j.Progress(done-reported, 0)
-		reported = done
-		if failure := n.log.report().failure; failure != "" {
-			return fmt.Errorf("a command failed, so the data would be incomplete: %s", failure)
-		}
-		if err == nil && memory > limit {
-			return errOutgrown
-		}
-		return errors.Join(err, j.ctx.Err())
-	}
-	db := 0
-	err = b.each(func(r record, in *bufio.Reader) error {
-		done += int64(recordHeader + r.size)
-		if r.size > bufferSize && memory+2*int64(r.size) > limit { // The command and its value are both in memory.
-			j.Progress(done-reported, 0)
-			return errOutgrown
-		}
-		if r.db != db {
-			db = r.db
-			commands = replication.AppendSelect(commands, db)
-		}
-		at := len(commands)
-		commands = slices.Grow(commands, r.size)[:at+r.size]
-		if _, err := io.ReadFull(in, commands[at:]); err != nil {
-			return err
-		}
-		if len(commands) < bufferSize && !r.expands {
-			return nil
-		}
-		if r.size > bufferSize && j.Memory > 0 {
-			defer func() { commands = nil }()
-		}
-		return apply()
-	})
-	if err == nil {
-		err = apply()
-	}
-	if err != nil {
-		return done, err
-	}
-	out := filepath.Join(dir, "dump.rdb")
-	j.files = append(j.files, out)
-	return done, n.save(j.ctx, out)
 }

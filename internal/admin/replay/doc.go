@@ -11,6 +11,6 @@
 //     which keys they use, and puts keys that share a command into one group (groups.go).
 //  2. base.go writes RESTORE commands for those keys to another journal. The other keys of the snapshot go directly to
 //     an RDB file (copy.go).
-//  3. batch.go executes the journals and saves the result. If the server outgrows its bound, it divides the groups among
+//  3. execute.go executes the journals and saves the result. If the server outgrows its bound, batch.go divides the groups among
 //     smaller journals and starts again with each.
 package replay

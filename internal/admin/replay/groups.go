@@ -1,6 +1,8 @@
 package replay
 
 import (
+	"bytes"
+
 	"github.com/zeebo/xxh3"
 
 	"clusternode/slots"
@@ -22,21 +24,32 @@ const (
 
 // keyID locates a key in groups.
 type keyID struct {
-	slot slots.Slot
-	hash uint64
+	slot   slots.Slot
+	hash   uint64
+	spread bool // its slot may have far more keys than others
 }
 
-func identify(p slots.Pinning, db int, key []byte) keyID { return keyID{p.Of(db, key), xxh3.Hash(key)} }
+func identify(p slots.Pinning, db int, key []byte) keyID {
+	return keyID{p.Of(db, key), xxh3.Hash(key), p > 0 || bytes.IndexByte(key, '{') >= 0}
+}
 
 func (k keyID) unit() unit { return unit(k.slot)*unitsPerSlot + unit(k.hash%unitsPerSlot) }
 
-func (k keyID) bit() uint64 { return k.hash / unitsPerSlot % usedBits }
+// bit keeps the keys of an ordinary slot together. A snapshot is ordered by slot, so that saves a cache miss per key.
+func (k keyID) bit() uint64 {
+	const perSlot = usedBits / slots.Count
+	if k.spread {
+		return k.hash / unitsPerSlot % usedBits
+	}
+	return uint64(k.slot)*perSlot + k.hash/unitsPerSlot%perSlot
+}
 
 // groups records which keys a stream uses, and which units must be replayed together. Its size is constant. A hash
 // collision only makes a key take part in the replay needlessly.
 type groups struct {
 	used    [usedBits / 8]byte
 	whole   slots.Set       // slots of which any key may be used
+	joined  bool            // parents has an entry
 	all     bool            // all slots are one group
 	parents [everyUnit]unit // a union-find forest; an entry is the parent plus 1, or 0 for a root
 }
@@ -59,6 +72,16 @@ func (g *groups) useSlot(s slots.Slot) {
 func (g *groups) join(a, b unit) {
 	if a, b = g.root(a), g.root(b); a != b {
 		g.parents[max(a, b)] = min(a, b) + 1
+		g.joined = true
+	}
+}
+
+// flatten makes root read-only, and so safe for concurrent use.
+func (g *groups) flatten() {
+	for u := unit(0); g.joined && u < everyUnit; u++ {
+		if g.parents[u] != 0 {
+			g.parents[u] = g.root(u) + 1
+		}
 	}
 }
 
@@ -67,7 +90,7 @@ func (g *groups) root(u unit) unit {
 	if g.all {
 		return 0
 	}
-	for g.parents[u] != 0 {
+	for g.joined && g.parents[u] != 0 {
 		if grandparent := g.parents[g.parents[u]-1]; grandparent != 0 {
 			g.parents[u] = grandparent
 		}

@@ -59,7 +59,12 @@ func (l Loader) Replay(ctx context.Context, what backup.ReplayJob) (files []stri
 		return nil, err
 	}
 	j.Progress(0, all.size())
-	err = j.run(all, 0, everyUnit)
+	j.groups.flatten()
+	if j.snapshot.size > j.batchMemory { // An attempt would be wasted.
+		err = j.runParts(all, 0, 2*j.snapshot.size/j.batchMemory)
+	} else {
+		err = j.run(all, 0, everyUnit)
+	}
 	return j.files, err
 }
 

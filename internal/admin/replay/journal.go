@@ -22,9 +22,10 @@ const (
 
 // journal is a temporary file of commands. It is written once, and then read any number of times.
 type journal struct {
-	file *os.File
-	w    *bufio.Writer // keeps the first error; nil after finish
-	size int64
+	file  *os.File
+	w     *bufio.Writer // keeps the first error; nil after finish
+	size  int64
+	large bool // a command may need much memory
 }
 
 func newJournal(dir string) (*journal, error) {
@@ -43,6 +44,7 @@ func (j *journal) begin(r record) error {
 	if b = append(b, 0); r.expands {
 		b[recordHeader-1] = 1
 	}
+	j.large = j.large || r.expands || r.size > bufferSize
 	j.size += int64(recordHeader + r.size)
 	_, err := j.w.Write(b)
 	return err

@@ -107,7 +107,9 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 	case "mset", "msetnx": // MSETNX is replicated only if it has set its keys.
 		return j.eachKey("SET", args[1:], 2)
 	}
-	if !spec.Is(command.Write) || len(spec.Keys) == 0 || spec.Name == "migrate" {
+	// Some reads are replicated too: PFCOUNT stores its result in the value.
+	usesKeys := spec.Is(command.Write|command.ReadOnly) && len(spec.Keys) > 0
+	if !usesKeys || spec.Cats&command.CatScripting != 0 || spec.Name == "migrate" {
 		return fmt.Errorf("%s is not a data command, so it is not replayed", strings.ToUpper(strings.ReplaceAll(spec.FullName(), "|", " ")))
 	}
 	return j.write(spec, args, raw)
