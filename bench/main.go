@@ -85,6 +85,7 @@ var sections = []section{
 	{"load", (*config).load, unbound},
 	{"replica", (*config).replica, unbound},
 	{"synchronous", (*config).synchronous, unbound},
+	{"archive-restore", (*config).archiveRestore, unbound},
 	{"archive", (*config).archive, unbound},
 	{"dashboard", (*config).dashboard, oneRound},
 	{"move", (*config).move, unbound},
