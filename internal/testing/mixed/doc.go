@@ -8,6 +8,8 @@
 // checks that every connection gets its replies and that memory stays bounded. If not, the test
 // prints the goroutines of both nodes.
 //
+// archive_test.go compares restores of an archive with the data after each round.
+//
 // SEED selects the commands that each connection sends, but not how the connections interleave.
 // MIXEDTIME is the duration of the whole test. CLUSTERNODE_BIN selects another binary.
 //

@@ -106,11 +106,15 @@ func (n *nodes) checkMemory() {
 	}
 }
 
-// settle waits until the data no longer changes.
-func (n *nodes) settle() {
+func (n *nodes) awaitClients() {
 	n.await("the commands of closed connections have ended", func() bool {
 		return strings.Count(n.ask(n.primary, "CLIENT", "LIST", "TYPE", "normal"), "\n") == 1
 	})
+}
+
+// settle waits until the data no longer changes.
+func (n *nodes) settle() {
+	n.awaitClients()
 	n.ask(n.primary, "CONFIG", "SET", "maxmemory", "0", "busy-reply-threshold", "5000")
 	time.Sleep(shortTTL + 2*time.Millisecond)
 	n.awaitReplica()

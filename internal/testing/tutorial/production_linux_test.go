@@ -25,7 +25,7 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-func TestMain(m *testing.M) { testrun.Main(m, 7) }
+func TestMain(m *testing.M) { testrun.Main(m, 8) }
 
 const (
 	patience = 2 * time.Minute
@@ -35,7 +35,7 @@ const (
 var (
 	heading     = regexp.MustCompile(`(?m)^#+ `)
 	indentation = regexp.MustCompile(`(?m)^ +`)
-	placeholder = regexp.MustCompile(`\b(NEW_HOST:PORT|HOST:PORT|NODE|DIR|PASSWORD|SECRET|0-5460|10\.0\.0\.1:6379)\b`)
+	placeholder = regexp.MustCompile(`\b(NEW_HOST:PORT|HOST:PORT|NODE|DIR|URL|TIME|LINEAGE|PASSWORD|SECRET|0-5460|10\.0\.0\.1:6379)\b`)
 	perMachine  = regexp.MustCompile(`(?m)^(bind|port|dir|metrics-port|cluster-seeds) .*\n`)
 )
 
@@ -67,6 +67,13 @@ type machine struct {
 }
 
 func startProduction(t *testing.T) *production {
+	p := startEmpty(t, "")
+	require.Equal(t, keys, strings.Count(p.onKeys("SET key%d kept"), "OK"))
+	return p
+}
+
+// startEmpty creates the cluster with more directives, and writes no keys.
+func startEmpty(t *testing.T, directives string) *production {
 	binary, err := testserver.Ours()
 	require.NoError(t, err)
 	p := &production{T: t, binary: binary, home: t.TempDir()}
@@ -76,7 +83,7 @@ func startProduction(t *testing.T) *production {
 
 	seed, err := testserver.FreePort()
 	require.NoError(t, err)
-	p.config = perMachine.ReplaceAllString(block(t, "production.md#Configure each node", 0), "") + "repl-diskless-sync-delay 0\n"
+	p.config = perMachine.ReplaceAllString(block(t, "production.md#Configure each node", 0), "") + "repl-diskless-sync-delay 0\n" + directives
 	p.values["HOST:PORT"] = fmt.Sprint("127.0.0.1:", seed)
 	p.startAt(seed, "node-1")
 	for i := 2; i <= 6; i++ {
@@ -86,7 +93,6 @@ func startProduction(t *testing.T) *production {
 	p.values["10.0.0.1:6379"] = p.nodes[0].Addr
 	p.run("production.md#Create the cluster", 0)
 	p.config = strings.Replace(p.config, "cluster-autopilot yes", "cluster-autopilot join", 1)
-	require.Equal(t, keys, strings.Count(p.onKeys("SET key%d kept"), "OK"))
 	return p
 }
 
