@@ -79,7 +79,7 @@ kubernetes: ## test the Helm chart on real pods, in a private Kubernetes; needs 
 	.ci/kubernetes
 
 compat: ## test the Go API, files and rolling upgrade against the supported releases
-	.ci/release
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} .ci/release
 
 bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BENCHFLAGS
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench $(BENCHFLAGS)

@@ -35,6 +35,7 @@ type Plan struct {
 	Zones       bool          // the first nodes of all shards share an availability zone, the second ones another, and so on
 
 	Releases map[string]testserver.Binary // what some nodes run instead of Server, by their names
+	hostArgs func(host) []string          // more directives for the node on a host; may be nil
 }
 
 // Cluster is a running cluster and the story that is told of it.
@@ -125,6 +126,9 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		c.must(err)
 		opts.Host, opts.Inside = h.addr, h.inside()
 		c.hosts = append(c.hosts, h)
+		if c.hostArgs != nil {
+			opts.Args = append(opts.Args, c.hostArgs(h)...)
+		}
 	}
 	n := &Node{Name: name, c: c}
 	if c.Proxy {

@@ -25,6 +25,8 @@ type SentinelPlan struct {
 	Quick     bool              // shorten the timers with SENTINEL DEBUG
 	Hostnames bool              // announce host names, which mock DNS servers resolve
 	VirtualIP bool              // keep a virtual IP on the primary with a client-reconfig-script
+
+	hostArgs func(host) []string // as in Plan
 }
 
 // Deployment is a primary and two replicas, monitored by three sentinels with quorum 2.
@@ -114,6 +116,9 @@ func (d *Deployment) startNode(h *Host) {
 	opts.Args = []string{"--bind", "0.0.0.0", "--protected-mode", "no", "--repl-diskless-sync-delay", "0"}
 	if d.Hostnames {
 		opts.Args = append(opts.Args, "--replica-announce-ip", h.announced)
+	}
+	if d.hostArgs != nil {
+		opts.Args = append(opts.Args, d.hostArgs(h.host)...)
 	}
 	h.Node = d.start(opts)
 	d.c.Nodes = append(d.c.Nodes, h.Node)

@@ -38,6 +38,9 @@
 // A Plan with Proxy has non-cluster clients (proxy_load.go), whose writes must not be lost, repeated or reordered (proxy_judge.go), and
 // scenes with slot migrations (proxy_scenes.go).
 //
+// An archiveTrial (archive_restores.go) writes transactions (archive_load.go) during faults, destroys the nodes, and restores random
+// times from their archive. archive_judge.go compares each slot with the clients' record.
+//
 // A Fleet (fleet.go) runs the autopilot as Kubernetes would: all nodes have one file, and each start gets a new address. Volume rounds
 // (volume_rounds.go) lose, restore, clone and fill its volumes (fleet_volumes.go), and run the commands that the autopilot then names
 // (fleet_recovery.go).
