@@ -1,4 +1,4 @@
-# The clusternode image: one static binary, directories for data and temporary files, and a non-root user.
+# The clusternode image: one static binary, CA certificates, directories for data and temporary files, and a non-root user.
 #
 #   docker build --build-arg COMMIT=$(packaging/commit) -t clusternode .
 #   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/clusternode --push .
@@ -22,6 +22,7 @@ RUN ["go", "build", "-trimpath", "-buildvcs=false", "-o", "/clusternode", "./cmd
 
 FROM scratch
 COPY --from=build /clusternode /clusternode
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build --chown=65532:0 /image /
 USER 65532:65532
 WORKDIR /data

@@ -40,6 +40,45 @@ tls:
   # Whether clients need a certificate.
   authClients: true
 
+# Continuous backup. A change restarts the pods one at a time.
+archive:
+  # s3://BUCKET/PREFIX. If empty, the archive is off.
+  url: ""
+  # If empty, 7d.
+  retention: ""
+  # age public keys.
+  encryptionKeys: []
+  # Of an S3-compatible server, as https://HOST:PORT. If empty, AWS.
+  endpoint: ""
+  region: ""
+  # A Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`.
+  existingSecret: ""
+  # An existing service account for the pods.
+  serviceAccountName: ""
+  # An AWS role that trusts the service account's web identity.
+  roleArn: ""
+  # A Secret with the key `ca.crt`, for an endpoint with a private CA.
+  caSecret: ""
+
+# Fills a new cluster during `helm install`. Upgrades and rollbacks do not use these values.
+restore:
+  # s3://BUCKET/PREFIX of an archive or a backup.
+  url: ""
+  # Required if the archive has several lineages, or if archive.url is the same.
+  lineage: ""
+  # Such as 2026-01-31T12:00:00Z. If empty, the latest point.
+  at: ""
+  # A Secret whose key `identity` has the age private keys. The nodes do not mount it.
+  identitySecret: ""
+  # endpoint, region, existingSecret, serviceAccountName, roleArn and caSecret. If empty, those under archive.
+  store: {}
+  # For `clusternode cluster restore`, such as --max-memory=1gb.
+  extraArgs: []
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+
 # Kubernetes does not allow these to change after the installation.
 persistence:
   # If false, a pod loses its data when it is deleted. A cache should then set config.cluster-accept-data-loss.

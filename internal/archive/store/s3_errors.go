@@ -55,6 +55,9 @@ func (b *bucket) describe(err error) string {
 
 // networkCause leaves out the URL and the local port, which differ from one request to the next.
 func networkCause(err *url.Error) error {
+	if failed, ok := errors.AsType[*net.DNSError](err); ok {
+		return fmt.Errorf("the name %s does not resolve", failed.Name)
+	}
 	if failed, ok := errors.AsType[*net.OpError](err); ok {
 		return failed.Err
 	}

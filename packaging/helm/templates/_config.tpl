@@ -21,6 +21,9 @@ cluster-preferred-endpoint-type hostname
 {{- with include "clusternode.derivedMaxmemory" . }}
 maxmemory {{ . }}
 {{- end }}
+{{- with include "clusternode.archiveConfig" . }}
+{{ . }}
+{{- end }}
 {{- $known := .Files.Get "files/directives.txt" | splitList "\n" }}
 {{- range $name, $value := .Values.config }}
 {{- include "clusternode.checkDirective" $name }}
@@ -51,6 +54,10 @@ include /etc/clusternode/auth/secrets.conf
 {{- $lines := list -}}
 {{- if include "clusternode.sharesSettings" . -}}
 {{- $shareable := .Files.Get "files/shareable-directives.txt" | splitList "\n" -}}
+{{- /* A pod must get the store's address together with its credentials, keys and retention, when it restarts. */ -}}
+{{- range include "clusternode.archiveDirectives" . | splitList " " -}}
+{{- $shareable = without $shareable . -}}
+{{- end -}}
 {{- /* A derived value must not reach the pods that still have a lower limit. */ -}}
 {{- if include "clusternode.derivedMaxmemory" . -}}
 {{- $shareable = without $shareable "maxmemory" -}}
@@ -82,6 +89,8 @@ include /etc/clusternode/auth/secrets.conf
 {{- fail (printf "config.%s is set by the chart. Use the value %s" . (trimPrefix "cluster-" .)) -}}
 {{- else if regexMatch "^tls-(port|cert-file|key-file|ca-cert-file|auth-clients|replication|cluster)$" . -}}
 {{- fail (printf "config.%s is set by the chart. Use the values under tls" .) -}}
+{{- else if has . (include "clusternode.archiveDirectives" . | splitList " ") -}}
+{{- fail (printf "config.%s is set by the chart. Use the values under archive" .) -}}
 {{- else if regexMatch "^proxy-(tls-)?port$" . -}}
 {{- fail (printf "config.%s is set by the chart. Use the value proxy.enabled" .) -}}
 {{- else if regexMatch "^(dir|port|daemonize|availability-zone|metrics-(port|tls)|cluster-(enabled|port|seeds|witness|announce-(ip|hostname|human-nodename)))$" . -}}

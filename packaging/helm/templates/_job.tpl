@@ -4,9 +4,12 @@ A hook Job. It takes a dict:
   connects   It is a `clusternode cluster` command, and gets the address and credentials of the nodes.
   usesAPI    It has the service account of its name.
   once       A failure is final.
+  store      The values with which it reaches a store.
+  resources  They replace hooks.resources.
 */}}
 {{- define "clusternode.job" -}}
 {{- $job := . -}}
+{{- $store := .store | default dict -}}
 {{- with .root -}}
 {{- $name := printf "%s-%s" (include "clusternode.name" .) $job.name -}}
 {{- $hooks := .Values.hooks | default dict -}}
@@ -35,6 +38,7 @@ spec:
       {{- if $job.usesAPI }}
       serviceAccountName: {{ $name }}
       {{- end }}
+      {{- with include "clusternode.storeAccount" $store }}{{ trim . | nindent 6 }}{{ end }}
       restartPolicy: Never
       containers:
         - name: {{ $job.name }}
@@ -65,15 +69,18 @@ spec:
             - name: REDISCLI_AUTH
               valueFrom:
                 secretKeyRef: {name: {{ include "clusternode.secret" . | quote }}, key: password, optional: {{ $early }}}
+            {{- with include "clusternode.storeEnv" $store }}{{ trim . | nindent 12 }}{{ end }}
           {{- end }}
-          resources: {{ $hooks.resources | default (dict "requests" (dict "cpu" "10m" "memory" "64Mi")) | toJson }}
+          resources: {{ $job.resources | default $hooks.resources | default (dict "requests" (dict "cpu" "10m" "memory" "64Mi")) | toJson }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/clusternode/config, readOnly: true}
             {{- if $tls }}
             - {name: tls, mountPath: /etc/clusternode/tls, readOnly: true}
             {{- end }}
+            {{- with include "clusternode.storeMounts" $store }}{{ trim . | nindent 12 }}{{ end }}
       volumes:
+        {{- with include "clusternode.storeVolumes" $store }}{{ trim . | nindent 8 }}{{ end }}
         - {name: tmp, emptyDir: {}}
         - name: config
           configMap: {name: {{ include "clusternode.name" . }}, optional: true}

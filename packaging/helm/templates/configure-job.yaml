@@ -6,5 +6,10 @@
 {{- if include "clusternode.derivedMaxmemory" . }}
 {{- $args = append $args "--unset=maxmemory" }}
 {{- end }}
+{{- if (.Values.archive).url }}
+{{- range include "clusternode.archiveDirectives" . | splitList " " }}
+{{- $args = append $args (print "--unset=" .) }}
+{{- end }}
+{{- end }}
 {{ include "clusternode.job" (dict "root" . "name" "configure" "events" "post-install,pre-upgrade,pre-rollback" "weight" -1 "args" $args "connects" true) }}
 {{- end }}

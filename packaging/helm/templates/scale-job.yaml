@@ -6,4 +6,8 @@
 ---
 # Sets the size after an installation, whose volumes may have the goal of an earlier one.
 {{- $args = concat $scale (list "--initial" "--no-wait" "--timeout=300000") }}
+{{- if (.Values.restore).url }}
+{{- /* The restore needs a cluster that has formed. */}}
+{{- $args = without $args "--no-wait" }}
+{{- end }}
 {{ include "clusternode.job" (dict "root" . "name" "install" "events" "post-install" "weight" -2 "args" $args "connects" true) }}

@@ -1,6 +1,7 @@
 {{- if and .Release.IsInstall .Values.persistence.enabled }}
 {{- include "clusternode.checkVolumes" (list . (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items) }}
 {{- end }}
+{{- $store := .Values.archive | default dict }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -28,6 +29,7 @@ spec:
     spec:
       {{- include "clusternode.pod" . | nindent 6 }}
       automountServiceAccountToken: false
+      {{- with include "clusternode.storeAccount" $store }}{{ trim . | nindent 6 }}{{ end }}
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       {{- with .Values.affinity }}
       affinity: {{ toJson . }}
@@ -75,6 +77,7 @@ spec:
             - name: REDISCLI_AUTH
               valueFrom:
                 secretKeyRef: {name: {{ include "clusternode.secret" . | quote }}, key: password}
+            {{- with include "clusternode.storeEnv" $store }}{{ trim . | nindent 12 }}{{ end }}
           ports:
             - {name: redis, containerPort: 6379}
             - {name: bus, containerPort: 16379}
@@ -104,7 +107,9 @@ spec:
             {{- if .Values.tls.existingSecret }}
             - {name: tls, mountPath: /etc/clusternode/tls, readOnly: true}
             {{- end }}
+            {{- with include "clusternode.storeMounts" $store }}{{ trim . | nindent 12 }}{{ end }}
       volumes:
+        {{- with include "clusternode.storeVolumes" $store }}{{ trim . | nindent 8 }}{{ end }}
         - {name: tmp, emptyDir: {}}
         - name: config
           configMap:
