@@ -6,6 +6,7 @@ import (
 	"io"
 	"strconv"
 
+	"clusternode/object"
 	"clusternode/rdb"
 )
 
@@ -76,6 +77,8 @@ func (j *job) readBase() (err error) {
 			if !replayed {
 				it.DB = db
 				err = unused.add(in, it)
+			} else if it.Type == object.TypeString && !it.HasExpire && j.Memory == 0 { // Its decoded size is not known yet.
+				err = j.recreateString(k, it, in)
 			} else if payload, err = in.Payload(payload[:0], j.maxValue); err == nil {
 				err = j.recreate(k, it, payload)
 			} else if errors.Is(err, rdb.ErrTooLong) {
@@ -84,6 +87,18 @@ func (j *job) readBase() (err error) {
 		}
 	}
 	return errors.Join(err, j.ctx.Err())
+}
+
+// recreateString writes SET, which takes half as long as RESTORE.
+func (j *job) recreateString(k keyID, it rdb.Item, in *rdb.FileReader) error {
+	v, err := in.Value(nil, &rdb.DefaultLimits)
+	if err != nil {
+		return err
+	}
+	w := j.begin("SET", 2)
+	w.Bulk(it.Name)
+	w.Bulk(v.Bytes)
+	return j.snapshot.add(record{unit: k.unit(), db: it.DB}, w.Buf)
 }
 
 var restoreEnd = []byte("\r\n$6\r\nABSTTL\r\n")

@@ -68,6 +68,20 @@ func (j *job) runParts(b batch, depth int, n int64) error {
 // noUnit is the group of a part that has no keys.
 const noUnit = everyUnit + 1
 
+// partOf first keeps arenas together, and then slots, because each costs memory in every batch that uses it.
+func partOf(root unit, depth, parts int) int {
+	const arenas = 64 // Slots that are equal modulo this share one; see package keyspace.
+	switch slot := root / unitsPerSlot; depth {
+	case 0:
+		return int(slot%arenas) * parts / arenas
+	case 1:
+		root = slot
+	}
+	var id [4]byte
+	binary.LittleEndian.PutUint32(id[:], uint32(root))
+	return int(xxh3.HashSeed(id[:], uint64(depth)) % uint64(parts))
+}
+
 // split divides the groups of a batch among parts, differently at each depth. It returns each part's group, as run takes it.
 func (j *job) split(b, parts batch, depth int) ([]unit, error) {
 	groupOf := slices.Repeat([]unit{noUnit}, len(parts))
@@ -84,13 +98,7 @@ func (j *job) split(b, parts batch, depth int) ([]unit, error) {
 			return err
 		}
 		root := j.groups.root(r.unit)
-		divided := root
-		if depth == 0 { // Whole slots use the server's memory best.
-			divided /= unitsPerSlot
-		}
-		var id [4]byte
-		binary.LittleEndian.PutUint32(id[:], uint32(divided))
-		i := xxh3.HashSeed(id[:], uint64(depth)) % uint64(len(parts))
+		i := partOf(root, depth, len(parts))
 		if groupOf[i] == noUnit {
 			groupOf[i] = root
 		} else if groupOf[i] != root {

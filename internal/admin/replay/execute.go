@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/replication"
 	"clusternode/server"
-	"clusternode/slots"
 )
 
 // execution is the replay of one batch. Each of its lanes is a goroutine that executes some of the groups.
@@ -36,14 +36,20 @@ func (j *job) execute(b batch, limit int64) (done int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err := start(j.ctx, "--dir", dir, "--import-mode", "yes", "--rdbchecksum", "no") // Nothing expires in import mode.
+	large := slices.ContainsFunc(b, func(j *journal) bool { return j.large })
+	compress := "no" // It is slow, and matters only if a value could be too long for RESTORE.
+	if large || min(limit, b.size()) > dumpconv.DefaultMaxPayload {
+		compress = "yes"
+	}
+	// Nothing expires in import mode.
+	n, err := start(j.ctx, "--dir", dir, "--import-mode", "yes", "--rdbchecksum", "no", "--rdbcompression", compress)
 	if err != nil {
 		return 0, err
 	}
 	defer n.close()
 	e := &execution{job: j, batch: b, node: n, limit: limit, lanes: min(runtime.GOMAXPROCS(0), 4)}
 	// FLUSHDB and SWAPDB need one order, and each lane could exceed a bound with a large value of its own.
-	if len(j.origins.changed) > 0 || j.Memory > 0 && slices.ContainsFunc(b, func(j *journal) bool { return j.large }) {
+	if len(j.origins.changed) > 0 || j.Memory > 0 && large {
 		e.lanes = 1
 	}
 	lanes, ctx := errgroup.WithContext(j.ctx)
@@ -58,13 +64,12 @@ func (j *job) execute(b batch, limit int64) (done int64, err error) {
 	return e.done.Load(), n.save(j.ctx, out)
 }
 
-// laneOf gives each lane ranges of slots, so that lanes rarely share a lock.
+// laneOf keeps lanes from sharing slots and, mostly, arenas.
 func (e *execution) laneOf(u unit) int {
-	const perRange = slots.Count / 16 * unitsPerSlot
 	if e.lanes == 1 {
 		return 0
 	}
-	return int(e.groups.root(u)/perRange) % e.lanes
+	return int(e.groups.root(u)/unitsPerSlot) % e.lanes
 }
 
 func (e *execution) runLane(ctx context.Context, lane int) error {

@@ -60,8 +60,8 @@ func (l Loader) Replay(ctx context.Context, what backup.ReplayJob) (files []stri
 	}
 	j.Progress(0, all.size())
 	j.groups.flatten()
-	if j.snapshot.size > j.batchMemory { // An attempt would be wasted.
-		err = j.runParts(all, 0, 2*j.snapshot.size/j.batchMemory)
+	if j.snapshot.size > 2*j.batchMemory { // An attempt would be wasted.
+		err = j.runParts(all, 0, 3*j.snapshot.size/(2*j.batchMemory))
 	} else {
 		err = j.run(all, 0, everyUnit)
 	}
