@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -129,6 +130,28 @@ func TestArchiveSelection(t *testing.T) {
 	r.restore(exitUsage, file+" --delete-extra")
 	r.restore(exitOK, file+" --match b --shift-ttls")
 	require.Equal(t, ",saved,", r.abc())
+}
+
+// The bound applies to a process, so this test starts one.
+func TestArchiveMemoryBound(t *testing.T) {
+	r := newRestoreTarget(t)
+	w := newBranch(t, r.archive, "0-16383")
+	w.base("a=1")
+	w.segment("INCR a", "SETRANGE b 20000000 x")
+	temporary := t.TempDir()
+	restore := func(at string) ([]byte, error) {
+		tool := exec.Command(r.Binary.Path, "cluster", "restore", r.Addr, "--yes", "--from", "file://"+r.archive, "--max-memory", "80mb", "--at", at)
+		tool.Env = []string{"TMPDIR=" + temporary}
+		return tool.CombinedOutput()
+	}
+	out, err := restore("latest")
+	require.Error(t, err)
+	require.Regexp(t, `(?s)slot\s+3300.*--max-memory`, string(out))
+	require.Equal(t, ",,", r.abc())
+	out, err = restore(archiveTime(1000))
+	require.NoError(t, err, "%s", out)
+	require.Equal(t, "2,,", r.abc())
+	require.Empty(t, readTree(t, temporary))
 }
 
 func TestArchiveExpiration(t *testing.T) {

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"time"
 
 	"filippo.io/age"
+	"golang.org/x/sync/errgroup"
 
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
@@ -69,6 +71,7 @@ type recovery struct {
 	damaged []*catalog.ObjectError // found by reading
 	listed  []*catalog.ObjectError // found by the last catalog
 	lineage *catalog.Lineage
+	data    int64 // what memory leaves for keys and values
 }
 
 // recovered is its result.
@@ -145,33 +148,43 @@ func (r *recovery) readShared(name string) (state *sharedstate.State, err error)
 	return state, nil
 }
 
-func (r *recovery) replay(plan *catalog.Plan, dir string) (dumps []dump, err error) {
+func (r *recovery) replay(plan *catalog.Plan, dir string) ([]dump, error) {
 	data, err := r.memory.forData()
 	if err != nil {
 		return nil, err
 	}
+	r.data = data
 	defer r.memory.limitHeap(data)()
 	add, end := r.Step("Replaying")
 	defer end()
 	for p := range piecesOf(plan) {
 		add(0, p.Length)
 	}
-	for _, s := range plan.Sources {
-		base, stream := r.newPieceReader(r.ctx, r.cache, s.Base, add), r.newPieceReader(r.ctx, r.cache, s.Stream, add)
-		files, err := r.loader.Replay(r.ctx, ReplayJob{
-			Base: base, Stream: stream, DB: s.DB, Slots: s.Slots, Pinning: s.Pinning, Standalone: r.lineage.Standalone,
-			LoadAll: r.loadAll, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
-		})
-		base.close()
-		stream.close()
-		if err != nil {
-			return nil, fmt.Errorf("cannot replay slots %s: %w", shortSlots(s.Slots), err)
-		}
-		for _, name := range files {
-			dumps = append(dumps, dump{name: name, replayed: true, time: s.Time})
-		}
+	group, ctx := errgroup.WithContext(r.ctx)
+	if group.SetLimit(1); data == 0 {
+		group.SetLimit(min(runtime.GOMAXPROCS(0), 4))
 	}
-	return dumps, nil
+	results := make([][]dump, len(plan.Sources))
+	for i, s := range plan.Sources {
+		group.Go(func() error {
+			base, stream := r.newPieceReader(ctx, r.cache, s.Base, add), r.newPieceReader(ctx, r.cache, s.Stream, add)
+			defer base.close()
+			defer stream.close()
+			files, err := r.loader.Replay(ctx, ReplayJob{
+				Base: base, Stream: stream, DB: s.DB, Slots: s.Slots, Pinning: s.Pinning, Standalone: r.lineage.Standalone,
+				LoadAll: r.loadAll, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
+			})
+			if err != nil {
+				return fmt.Errorf("cannot replay slots %s: %w", shortSlots(s.Slots), err)
+			}
+			for _, name := range files {
+				results[i] = append(results[i], dump{name: name, replayed: true, time: s.Time, source: i})
+			}
+			return nil
+		})
+	}
+	err = group.Wait()
+	return slices.Concat(results...), err
 }
 
 // usualSpread is how far the latest points of healthy shards may differ. An idle one's last mark may be 10 seconds old.

@@ -46,7 +46,7 @@ func (r *recovery) awaitPlan() (*catalog.Plan, error) {
 		}
 		plan, err := r.plan(r.at)
 		var gap *catalog.GapError
-		pastEnd := errors.As(err, &gap) && gap.After.IsZero() && len(r.damaged)+len(r.listed) == 0
+		pastEnd := errors.As(err, &gap) && gap.After.IsZero() && len(r.damaged) == 0
 		if !pastEnd || time.Since(r.at).Abs() > markDelay {
 			return plan, err
 		}

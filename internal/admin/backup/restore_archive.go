@@ -70,12 +70,10 @@ func (s *restoreRun) restoreArchive() (*RestoreResult, error) {
 		needs: func(l *catalog.Lineage) (*slots.Set, bool) { return s.needs(target, l) },
 	}
 	point, err := r.run(dir)
-	if err == nil {
-		s.dataMemory, err = r.memory.forData()
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nNothing was changed", err)
 	}
+	s.dataMemory = r.data
 	if point.hasShared && point.shared == nil && !s.NoShared && !s.partial() {
 		s.Note("The target is in use, so its settings and users stay as they are. To restore them too, use --shared.")
 	}

@@ -26,6 +26,7 @@ type dump struct {
 	pinning  slots.Pinning // of the cluster that wrote it; known if slots is
 	replayed bool          // it is a temporary file with the data of an AOF or an archive
 	time     time.Time     // of its data; set if ShiftTTLs is
+	source   int           // of an archive; the files of different ones have no key in common
 }
 
 // What becomes of a key in a file.
@@ -67,6 +68,7 @@ type surveyed struct {
 	groups      map[keyGroup]int // what fitDatabases adds up
 	lacking     map[int]bool     // databases that some primary does not have
 	pinning     slots.Pinning    // of the cluster that is restored to
+	largest     int64            // bytes of a wanted value; known only with a memory bound
 	modules     []string
 	libraries   []string          // the code of functions, each once: every shard has the same
 	unsupported map[string]string // the types of the first keys that this binary cannot decode
@@ -124,7 +126,7 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 					found.unsupported[it.Unsupported.Key] = it.Unsupported.Type
 				}
 				if s.dataMemory > 0 && g.fate == keyWanted {
-					return s.requireFit(in, it)
+					return found.requireFit(in, it, s.dataMemory)
 				}
 			}
 			return nil
@@ -139,12 +141,14 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 }
 
 // requireFit fails if sending the reader's current value would exceed the memory bound.
-func (s *restoreRun) requireFit(in *rdb.FileReader, it rdb.Item) error {
+func (found *surveyed) requireFit(in *rdb.FileReader, it rdb.Item, bound int64) error {
 	start := in.Offset()
 	if err := in.Pass(); err != nil {
 		return err
 	}
-	if size := in.Offset() - start; size > s.dataMemory/ValueCopies {
+	size := in.Offset() - start
+	found.largest = max(found.largest, size)
+	if size > bound/ValueCopies {
 		return fmt.Errorf("the value of %.100q has %d bytes, and sending it takes %d times as many: %w", it.Name, size, ValueCopies, ErrMemory)
 	}
 	return nil

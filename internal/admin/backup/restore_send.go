@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
@@ -27,17 +29,16 @@ const (
 	restoreLimit = time.Minute
 )
 
-// restorer reads dump files and deals their keys out to the primaries. One goroutine reads; each primary has one that sends.
+// restorer reads dump files and deals their keys out to the primaries. Each primary has a goroutine that sends.
 type restorer struct {
-	s         *restoreRun
-	ctx       context.Context // ends with the first error
-	fail      context.CancelCauseFunc
-	found     *surveyed
-	progress  *meter
-	converter *dumpconv.Converter
-	senders   []*sender
-	owners    [slots.Count]*sender
-	existing  atomic.Int64 // keys that MissingOnly has skipped; the progress includes them
+	s        *restoreRun
+	ctx      context.Context // ends with the first error
+	fail     context.CancelCauseFunc
+	found    *surveyed
+	progress *meter
+	senders  []*sender
+	owners   [slots.Count]*sender
+	existing atomic.Int64 // keys that MissingOnly has skipped; the progress includes them
 
 	mu        sync.Mutex // guards what follows
 	refused   []string   // keys
@@ -50,7 +51,7 @@ type sender struct {
 	to       *topology.Node
 	using    sync.Mutex // guards its connection, through which other senders forward
 	versions []int      // of payloads that it takes
-	next     *batch
+	index    int        // in restorer.senders
 	queue    chan *batch
 }
 
@@ -77,7 +78,7 @@ func (b *batch) key(i int) string { return string(b.w.Buf[b.keys[i][0]:b.keys[i]
 func (b *batch) long() bool { return len(b.w.Buf) > 2*batchBytes }
 
 func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
-	r := &restorer{s: s, found: found, progress: s.Progress.start(found.keys[keyWanted]), converter: dumpconv.NewConverter(), refused: []string{}, libraries: []string{}}
+	r := &restorer{s: s, found: found, progress: s.Progress.start(found.keys[keyWanted]), refused: []string{}, libraries: []string{}}
 	r.ctx, r.fail = context.WithCancelCause(s.Ctx)
 	var some *sender // that has slots
 	for _, n := range v.Primaries() {
@@ -85,7 +86,7 @@ func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, 
 		if err != nil {
 			return r, err
 		}
-		to := &sender{to: n, versions: versions, next: newBatch(), queue: make(chan *batch)}
+		to := &sender{to: n, versions: versions, index: len(r.senders), queue: make(chan *batch)}
 		r.senders = append(r.senders, to)
 		for slot := range n.Slots.All() {
 			r.owners[slot] = to
@@ -101,10 +102,7 @@ func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, 
 	return r, nil
 }
 
-func (r *restorer) close() {
-	r.fail(nil)
-	r.converter.Close()
-}
+func (r *restorer) close() { r.fail(nil) }
 
 // all restores the keys.
 func (r *restorer) all(dumps []dump) error {
@@ -112,11 +110,8 @@ func (r *restorer) all(dumps []dump) error {
 	for _, to := range r.senders {
 		sending.Go(func() { r.send(to) })
 	}
-	err := r.read(dumps)
+	err := r.readAll(dumps)
 	for _, to := range r.senders {
-		if err == nil {
-			err = r.hand(to)
-		}
 		close(to.queue)
 	}
 	sending.Wait()
@@ -129,7 +124,42 @@ func (r *restorer) all(dumps []dump) error {
 	return err
 }
 
-func (r *restorer) read(dumps []dump) error {
+// readAll reads the sources of an archive in parallel. A file is ordered by slot, so it keeps only one primary busy.
+func (r *restorer) readAll(dumps []dump) error {
+	readers := int64(8)
+	if bound := r.s.dataMemory; bound > 0 {
+		each := ValueCopies * (r.found.largest + int64(len(r.senders))*batchBytes)
+		readers = min(readers, max(bound/each, 1))
+	}
+	var reading errgroup.Group
+	reading.SetLimit(int(readers))
+	for len(dumps) > 0 {
+		n := 1
+		for n < len(dumps) && dumps[n].source == dumps[0].source {
+			n++
+		}
+		own := dumps[:n]
+		dumps = dumps[n:]
+		reading.Go(func() error {
+			d := &dealer{restorer: r, converter: dumpconv.NewConverter()}
+			defer d.converter.Close()
+			for range r.senders {
+				d.next = append(d.next, newBatch())
+			}
+			return d.read(own)
+		})
+	}
+	return reading.Wait()
+}
+
+// dealer is the state of one goroutine that reads.
+type dealer struct {
+	*restorer
+	converter *dumpconv.Converter
+	next      []*batch // by sender
+}
+
+func (r *dealer) read(dumps []dump) error {
 	var payload []byte
 	began := time.Now()
 	for _, d := range dumps {
@@ -158,6 +188,11 @@ func (r *restorer) read(dumps []dump) error {
 			return err
 		}
 	}
+	for _, to := range r.senders {
+		if err := r.hand(to); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -168,7 +203,7 @@ func (r *restorer) refuse(key string) {
 }
 
 // add puts a key into the batch of its owner.
-func (r *restorer) add(it rdb.Item, payload []byte) error {
+func (r *dealer) add(it rdb.Item, payload []byte) error {
 	to := r.owners[r.found.pinning.Of(it.DB, it.Name)]
 	payload, reduced := r.converter.Fit(payload, to.versions)
 	if payload == nil {
@@ -180,18 +215,19 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 		r.reduced = append(r.reduced, string(it.Name))
 		r.mu.Unlock()
 	}
-	if to.next.db != it.DB {
+	if r.next[to.index].db != it.DB {
 		if err := r.hand(to); err != nil {
 			return err
 		}
-		to.next.db = it.DB
 	}
+	b := r.next[to.index]
+	b.db = it.DB
 	expireAt := int64(0)
 	if it.HasExpire {
 		expireAt = it.ExpireAt
 	}
 	options := dumpconv.Options{Replace: r.s.Replace, Idle: it.Idle, Freq: int64(it.Freq)}
-	w := &to.next.w
+	w := &b.w
 	w.Array(4 + options.Len())
 	w.BulkString("RESTORE")
 	w.Bulk(it.Name)
@@ -199,7 +235,7 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 	w.BulkInt(expireAt)
 	w.Bulk(payload)
 	options.Write(w.BulkString, w.BulkInt)
-	to.next.keys, to.next.ends = append(to.next.keys, [2]int{keyEnd - len(it.Name), keyEnd}), append(to.next.ends, len(w.Buf))
+	b.keys, b.ends = append(b.keys, [2]int{keyEnd - len(it.Name), keyEnd}), append(b.ends, len(w.Buf))
 	if len(w.Buf) < batchBytes {
 		return nil
 	}
@@ -207,12 +243,12 @@ func (r *restorer) add(it rdb.Item, payload []byte) error {
 }
 
 // hand gives a batch to its sender, when that has done the one before. A long value is waited for, so that there is one at a time.
-func (r *restorer) hand(to *sender) error {
-	b := to.next
+func (r *dealer) hand(to *sender) error {
+	b := r.next[to.index]
 	if len(b.keys) == 0 {
 		return nil
 	}
-	to.next = newBatch()
+	r.next[to.index] = newBatch()
 	long := b.long() // The sender recycles a short one.
 	select {
 	case to.queue <- b:
