@@ -413,3 +413,20 @@ func TestTheLatestPointReportsAMissingOwner(t *testing.T) {
 	_, err := m.restore(m.load().Lineages[0], 0)
 	require.ErrorContains(t, err, "latest data of slots 0.")
 }
+
+// A promoted replica estimates when its primary's last segment ended. That primary may have gone on.
+func TestTwoCopiesOfASegmentWithDifferentTimes(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	m.pass(1)
+	replica := *s
+	replica.skew, replica.marks = 50, slices.Clone(s.marks)
+	replica.cut()
+	s.cut()
+	m.pass(1)
+	s.write(0)
+	s.cut()
+	c := m.load()
+	require.Empty(t, c.Problems)
+	m.requireLatest(c.Lineages[0], counts{0: 1})
+}

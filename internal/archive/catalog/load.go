@@ -213,6 +213,10 @@ func (c *Catalog) addSegment(b *branch, s *segment) {
 	if len(b.runs) > 0 {
 		last := b.runs[len(b.runs)-1]
 		hasBase := slices.ContainsFunc(b.bases, func(x *base) bool { return last.from < x.name.Offset && x.name.Offset <= last.to })
+		if next.from == last.to { // a successor's copy of the previous segment has an estimated end, which may be later
+			next.start = max(next.start, last.end)
+			next.end = max(next.end, last.end)
+		}
 		switch {
 		case next.from < last.to || next.start < last.end:
 			c.problem(s.String(), errors.New("the segment overlaps the previous one"))
