@@ -13,7 +13,7 @@ import (
 
 func kubeHookCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "kube-hook check FILE DIRECTIVE... | new FILE | rollout STATEFULSET",
+		Use:   "kube-hook check FILE DIRECTIVE... | new FILE | rollout NAME",
 		Short: "run a Job of the Helm chart",
 		Long: `The Helm chart runs this in its Jobs. See docs/kubernetes.md.
 
@@ -22,8 +22,8 @@ unpin a database of the installed configuration FILE, which may be missing.
 
 new fails if the installed configuration FILE exists. It precedes a restore.
 
-rollout replaces the outdated pods of a StatefulSet, each while all others are
-ready. It uses the service account of its own pod.`,
+rollout replaces the outdated pods of the StatefulSet NAME, each while all
+others are ready. It uses the service account of its own pod.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 }
