@@ -40,7 +40,7 @@ func (s *archiveStore) connect(h host) []string {
 	s.fronts[h.addr] = s.server.Front(s.t)
 	require.NoError(s.t, unix.Setns(int(own.Fd()), unix.CLONE_NEWNET))
 	runtime.UnlockOSThread()
-	return []string{"--archive-url", s.location().URL, "--archive-endpoint", s.fronts[h.addr].Endpoint, "--archive-base-interval", "10s"}
+	return []string{"--archive-url", s.location().URL, "--archive-endpoint", s.fronts[h.addr].Endpoint, "--archive-base-interval", "20s"}
 }
 
 // outage makes the store fail for some nodes while faults runs, and for a while before, so that segments are waiting.
@@ -81,6 +81,12 @@ func archiveScenes(r *archiveTrial, s3 *archiveStore) []Scene {
 			c.Isolate(old)
 			s.AwaitFailover(old)
 			c.Heal()
+		}},
+		{"the primary is paused until it has been replaced", func(_ *Cluster, s *Shard) {
+			old := s.Primary()
+			old.Pause()
+			s.AwaitFailover(old)
+			old.Resume()
 		}},
 		{"a slot migrates through all shards", func(c *Cluster, _ *Shard) {
 			a := anyAccount()

@@ -33,7 +33,7 @@ func (c *Cluster) startArchiveLoad() *archiveLoad {
 		writers.Go(func() {
 			conn := part.newClient()
 			defer conn.giveUp()
-			for ; !over.Load(); time.Sleep(20 * time.Millisecond) {
+			for ; !over.Load(); time.Sleep(40 * time.Millisecond) {
 				w := a.transact(conn)
 				if a.attempts = append(a.attempts, w); w.outcome == done {
 					l.acked[i].Add(1)
