@@ -56,6 +56,9 @@ func newArchiver(s *Service, t target, known *identity) (_ *archiver, err error)
 	if a.store, err = store.Open(t.Location); err != nil {
 		return nil, err
 	}
+	if strings.HasPrefix(t.URL, "file:") {
+		a.store = mount{a.store}
+	}
 	state, err := readSaved(a.dir)
 	if err != nil {
 		s.log.Warning("Ignoring %s: %v", filepath.Join(a.dir, savedName), err)
