@@ -15,6 +15,8 @@ import (
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/commit"
+	"clusternode/internal/netx/pausing"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -366,4 +368,39 @@ func TestArchiveBaseSchedulesBgsave(t *testing.T) {
 	until(t, "the base", n.s.snaps.Running)
 	n.expect("BGSAVE", "scheduled", "CONFIG SET rdb-key-save-delay 0", "+OK")
 	until(t, "the save", func() bool { return n.c.infoField("rdb_saves") == "1" })
+}
+
+// As when all nodes of a synchronous shard stop at once, the last write is saved but not committed.
+func TestArchiveContinuesAfterAStopWithUncommittedWrites(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start("--save", "3600 1")
+	n.expect("SET k committed", "+OK")
+	n.archived()
+	n.s.repl.Commits.Apply(commit.Rule{Primary: true}, false)
+	n.s.repl.Commits.Apply(commit.Rule{Primary: true, Synchronous: true, Replicas: []string{"gone"}}, false)
+	n.c.send("MSET", "k", "later", "other", "1")
+	until(t, "the write", func() bool { return n.s.ks.DBSize(0) == 2 })
+	require.NoError(t, n.s.Shutdown(ShutdownFlags{}))
+	<-n.s.Done()
+	require.Equal(t, `$"committed"`, a.replay("", catalog.Request{}).do("GET", "k"))
+	n = a.start("--dir", n.dir())
+	n.expect("GET k", "later")
+	a.requireLatest(n)
+	a.requireContinuous()
+}
+
+// The node makes no mark while it waits for a failover.
+func TestArchiveDatesTheWritesBeforeAPause(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start()
+	n.archived()
+	n.expect("SET k v", "+OK")
+	n.s.pause.Hold(pausing.ForFailover)
+	time.Sleep(2 * time.Millisecond)
+	at := time.Now()
+	time.Sleep(2 * time.Millisecond)
+	n.s.Close()
+	require.Equal(t, `$"v"`, a.replay("", catalog.Request{At: at}).do("GET", "k"))
 }

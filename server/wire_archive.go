@@ -5,6 +5,8 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/archive"
+	"clusternode/internal/netx/pausing"
+	"clusternode/replication/failover"
 	"clusternode/slots"
 )
 
@@ -29,8 +31,9 @@ func (h archiveHost) ReplaceClusterID(old string) {
 
 func (h archiveHost) Node() archive.Node {
 	s := h.s
+	paused := s.repl.failover.State() != failover.None || s.pause.Wanted(pausing.ForFailover) || s.pause.Wanted(pausing.ForShutdown)
 	n := archive.Node{
-		Serving: !s.repl.Replica.Load(), Draining: h.Draining() || s.ending(), Stopping: s.life.leaving.underWay(),
+		Serving: !s.repl.Replica.Load(), Draining: paused || s.ending(), Stopping: s.life.leaving.underWay(),
 		Diverged: s.repl.link.Diverged() != "", Replicas: len(s.repl.primary.Followers()),
 	}
 	if s.bus == nil {

@@ -151,12 +151,13 @@ func (a *archiver) close(keep bool) (at stop) {
 	a.closed = true
 	if b := a.branch; b != nil && b.primary {
 		n := a.host.Node()
-		at = stop{Target: digest(a.to), ReplID: b.layout.ReplID, Base: b.chain.base}
-		at.Offset = a.endPrimary(&n, a.repl.Stream.Boundary, format.Stopped)
+		if end := a.endPrimary(&n, a.repl.Stream.Boundary, format.Stopped); end >= b.layout.Offset {
+			a.forkAt(end, b.layout.ReplID, b.chain)
+		}
 	} else if b != nil {
 		a.abandon()
 	}
-	a.setFork(nil)
+	at = a.suspend()
 	last := a.recorder
 	a.mu.Unlock()
 

@@ -34,11 +34,15 @@ type chain struct {
 
 // fork is a place at which a branch can continue an earlier one. Its cursor keeps the stream from there on.
 type fork struct {
-	cursor  *replication.Cursor
-	parent  string // the replication ID up to there
-	lineage string // of chain
-	chain   *chain // nil unless this node has recorded up to there
+	cursor    *replication.Cursor
+	parent    string // the replication ID up to there
+	lineage   string // of chain
+	chain     *chain // nil unless this node has recorded up to there
+	tail      []byte // after a restart, the bytes from there to the cursor
+	lastWrite int64  // as of its creation
 }
+
+func (f *fork) offset() int64 { return f.cursor.Offset() - int64(len(f.tail)) }
 
 // maxForkLag bounds the memory that a fork keeps.
 const maxForkLag = 32 << 20
@@ -53,21 +57,8 @@ func (a *archiver) setFork(f *fork) {
 func (a *archiver) forkAt(offset int64, parent string, c *chain) {
 	cursor, ok := a.repl.Stream.CursorAt(offset)
 	if a.setFork(nil); ok {
-		a.fork = &fork{cursor, parent, a.identity.Lineage, c}
+		a.fork = &fork{cursor: cursor, parent: parent, lineage: a.identity.Lineage, chain: c, lastWrite: a.lastWrite.Load()}
 	}
-}
-
-// resume sets the fork of a primary that has just loaded its files.
-func (a *archiver) resume() {
-	id, at := a.repl.Identity(), a.lastStop
-	if a.replID = id.ID; id.ID2 == replication.NoID {
-		return
-	}
-	var c *chain
-	if at.Target == digest(a.to) && at.ReplID == id.ID2 && at.Offset == id.Second-1 {
-		c = &chain{base: at.Base}
-	}
-	a.forkAt(id.Second-1, id.ID2, c)
 }
 
 func (a *archiver) historyChanged() {
@@ -112,16 +103,16 @@ func (a *archiver) takeFork(lineage string) *fork {
 	return f
 }
 
-// begin starts to record at a cursor. inherited is nil unless this node has recorded the stream before it.
-func (a *archiver) begin(layout *format.Layout, cursor *replication.Cursor, inherited *chain) *branch {
-	b := &branch{primary: !a.repl.Replica.Load(), layout: layout, chain: inherited, began: time.Now()}
-	if inherited == nil {
-		b.chain = &chain{from: cursor.Offset()}
+// begin starts to record at a fork.
+func (a *archiver) begin(layout *format.Layout, f *fork) *branch {
+	b := &branch{primary: !a.repl.Replica.Load(), layout: layout, chain: f.chain, began: time.Now()}
+	if f.chain == nil {
+		b.chain = &chain{from: f.offset()}
 	}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	b.recorder = &recorder{
-		stream: a.repl.Stream, cursor: cursor, queue: a.queue, recipients: a.recipients,
-		held: !b.primary, continues: inherited != nil, committed: func() int64 { return math.MaxInt64 },
+		stream: a.repl.Stream, cursor: f.cursor, tail: f.tail, queue: a.queue, recipients: a.recipients,
+		held: !b.primary, continues: f.chain != nil, committed: func() int64 { return math.MaxInt64 },
 	}
 	if b.primary {
 		b.recorder.committed = a.repl.Commits.Committed

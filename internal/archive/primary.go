@@ -124,11 +124,11 @@ func (a *archiver) beginPrimary(n *Node, renamed string) {
 		}
 		f = &fork{cursor: cursor}
 	}
-	header.Parent, header.Fork = f.parent, f.cursor.Offset()
+	header.Parent, header.Fork = f.parent, f.offset()
 	if c := f.chain; c != nil && c.from > c.uploaded { // the store may lack what came before this node's recording
 		c.base = baseInfo{}
 	}
-	b := a.begin(&format.Layout{Branch: header, Number: -1}, f.cursor, f.chain)
+	b := a.begin(&format.Layout{Branch: header, Number: -1}, f)
 	b.chain.from = 0
 	b.servedAt, b.replicas, a.progress.renamed = now, n.Replicas, ""
 	a.mark(n, now, true)
@@ -174,6 +174,7 @@ func (a *archiver) nextLayout(n *Node, now time.Time) *format.Layout {
 		next.Slots.Union(&gained)
 	}
 	next.PinnedFrom, next.Shared, next.Retention = int64(n.Pinning), a.shared.id, a.cfg.Int("archive-retention")
+	next.IdleInterval = idleFactor * a.cfg.Int("archive-max-delay")
 	if next == *b.layout {
 		return nil
 	}
@@ -277,10 +278,13 @@ func (a *archiver) endWithMark(n *Node, why format.Reason) {
 // returns where.
 func (a *archiver) endPrimary(n *Node, at func() int64, why format.Reason) int64 {
 	b, now := a.branch, time.Now()
+	b.noteServing(n, now)
 	end := &format.End{Reason: why, ReleaseEpoch: b.releaseEpoch(n, now)}
 	a.finish(func() event {
 		end.Offset = min(at(), a.repl.Commits.Committed())
-		return event{Mark: format.Mark{Offset: end.Offset, Time: b.timeOf(now)}, end: end}
+		e := event{Mark: format.Mark{Offset: end.Offset, Time: b.timeOf(now)}, end: end}
+		e.lastWrite = format.Mark{Offset: end.Offset, Time: min(a.lastWrite.Load(), e.Time)}
+		return e
 	})
 	return end.Offset
 }

@@ -46,6 +46,7 @@ type recorder struct {
 	// Constant after start.
 	stream     *replication.Stream
 	cursor     *replication.Cursor
+	tail       []byte // the bytes before the cursor; see fork
 	queue      *spool.Queue
 	recipients []age.Recipient
 	held       bool // a replica uploads nothing yet
@@ -153,6 +154,7 @@ func (r *recorder) finish(f func() event) {
 	e := f()
 	for n := len(r.events); n > 0 && r.events[n-1].Offset > e.Offset; n-- {
 		e.Time = min(e.Time, r.events[n-1].Time)
+		e.lastWrite.Time = min(e.lastWrite.Time, e.Time)
 		r.events = r.events[:n-1]
 		if e.end != nil {
 			e.end.ReleaseEpoch = 0
@@ -223,7 +225,10 @@ func (r *recorder) handle(e *event) error {
 			r.queue.Release(math.MaxInt64)
 		}
 		r.segment = format.Name{Folder: e.layout.Folder, Kind: format.Segment, ID: randomID()}
-		return r.beginSegment(e)
+		err := r.beginSegment(e)
+		r.segment.Offset -= int64(len(r.tail))
+		r.builder.Add(r.tail, format.Zstd)
+		return err
 	}
 	r.queue.Discard(e.uploaded)
 	for _, m := range []format.Mark{e.lastWrite, e.Mark} {

@@ -94,13 +94,13 @@ func (a *archiver) beginReplica(e *event, newLayout bool) {
 	cursor, ok := a.repl.Stream.CursorAt(from)
 	var inherited *chain
 	if f := a.takeFork(e.layout.Lineage); f != nil {
-		if f.cursor.Offset() == from && f.parent == e.layout.Parent {
+		if f.offset() == from && f.parent == e.layout.Parent {
 			inherited = f.chain
 		}
 		f.cursor.Close()
 	}
 	if ok {
-		a.begin(e.layout, cursor, inherited)
+		a.begin(e.layout, &fork{cursor: cursor, chain: inherited})
 	}
 }
 

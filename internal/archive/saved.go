@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/archive/format"
 	"clusternode/internal/vfs"
+	"clusternode/replication"
 	"clusternode/replication/replstate"
 )
 
@@ -29,12 +30,56 @@ type saved struct {
 	Stop stop `json:"stop,omitzero"`
 }
 
-// stop is where a branch ended at a shutdown. A node that loads exactly this data needs no new base.
+// stop is the fork that a node had at its shutdown. It is valid if the node loads the data of ReplID and Offset.
 type stop struct {
 	Target string   `json:"target"` // a digest
 	ReplID string   `json:"replication_id"`
 	Offset int64    `json:"offset"`
 	Base   baseInfo `json:"base"`
+	Parent string   `json:"parent"`
+	Tail   []byte   `json:"tail,omitempty"` // up to Offset; not committed, or without writes
+}
+
+const maxTail = 512 << 10
+
+// suspend consumes the fork. It returns the zero value if no branch can begin there after a restart.
+func (a *archiver) suspend() stop {
+	f := a.fork
+	defer a.setFork(nil)
+	if f == nil {
+		return stop{}
+	}
+	at := stop{Target: digest(a.to), ReplID: a.repl.Identity().ID, Parent: f.parent, Tail: f.tail}
+	for b := f.cursor.Peek(); b != nil && len(at.Tail) <= maxTail; b = f.cursor.Peek() {
+		at.Tail = append(at.Tail, b...)
+		f.cursor.Advance(len(b))
+	}
+	mayHaveWrites := a.lastWrite.Load() != f.lastWrite || a.repl.Replica.Load() && len(at.Tail) > len(f.tail)
+	if mayHaveWrites || len(at.Tail) > maxTail || f.cursor.Lost() {
+		return stop{}
+	}
+	if f.chain != nil && (a.recorder == nil || !a.recorder.held) { // held segments are not saved
+		at.Base = f.chain.base
+	}
+	at.Offset = f.cursor.Offset()
+	return at
+}
+
+// resume sets the fork of a node that has just loaded its files. A primary has a new replication ID by then.
+func (a *archiver) resume() {
+	id, at := a.repl.Identity(), a.lastStop
+	a.replID = id.ID
+	loaded, offset := id.ID2, id.Second-1
+	if loaded == replication.NoID {
+		loaded, offset = id.ID, a.repl.Stream.Offset()
+	}
+	if at.Target == digest(a.to) && at.ReplID == loaded && at.Offset == offset {
+		if a.forkAt(offset, at.Parent, &chain{base: at.Base}); a.fork != nil {
+			a.fork.tail = at.Tail
+		}
+	} else if loaded == id.ID2 {
+		a.forkAt(offset, loaded, nil)
+	}
 }
 
 func randomID() string { return replstate.RandomID()[:format.IDLen] }

@@ -29,7 +29,7 @@ type Host interface {
 // Node is the state of a node at one moment.
 type Node struct {
 	Serving  bool // it is a confirmed primary with a lease
-	Draining bool // it waits for replicas to catch up, so the stream must not grow
+	Draining bool // writes are paused for replicas to catch up, so the stream must not grow
 	Stopping bool
 	Diverged bool // it is a replica that could not apply a command
 	Replicas int  // that are online

@@ -430,3 +430,28 @@ func TestTwoCopiesOfASegmentWithDifferentTimes(t *testing.T) {
 	require.Empty(t, c.Problems)
 	m.requireLatest(c.Lineages[0], counts{0: 1})
 }
+
+func TestAReturningPrimaryDoesNotHideItsIdleSuccessor(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	s.layout.Standalone, s.layout.IdleInterval = true, 10_000
+	m.pass(1)
+	s.cut()
+	old := *s
+	old.stream = slices.Clone(old.stream)
+	s.promote(false)
+	m.pass(1)
+	s.write(0)
+	s.cut()
+	m.pass(1)
+	old.promote(true)
+	m.pass(3)
+	old.cut()
+	c := m.load()
+	require.Len(t, c.Lineages, 2)
+	m.requireLatest(c.Lineages[0], counts{0: 1})
+	require.False(t, c.Audit(old.layout.Folder, 0).Copy)
+	m.pass(30) // the successor is gone
+	old.cut()
+	require.Len(t, m.load().Lineages, 1)
+}

@@ -49,11 +49,16 @@ func (c *Catalog) groupLineages() {
 		}
 		l := c.lineage(current(b.Lineage))
 		if b.after != nil && b.after.lineage != nil && b.after.Lineage == b.Lineage {
-			l = b.after.lineage
+			l, b.copied = b.after.lineage, b.after.copied
 		}
-		for slices.ContainsFunc(l.branches, b.isCopyOf) {
+		for {
+			proven := slices.ContainsFunc(l.branches, b.isCopyOf)
+			if !proven && !slices.ContainsFunc(l.branches, b.mayBeCopyOf) {
+				break
+			}
 			l = c.lineage(l.ID + "-copy")
 			l.copied = true
+			b.copied = b.copied || proven
 		}
 		b.lineage = l
 		l.branches = append(l.branches, b)
@@ -80,6 +85,16 @@ func (b *branch) isCopyOf(earlier *branch) bool {
 	return len(earlier.layouts) > 0 && earlier.Shard == b.Shard && concurrent && !failover
 }
 
+// mayBeCopyOf reports whether a restarted standalone server has missed the promotion of another, whose next mark is not
+// overdue yet. Under Sentinel, an old primary runs like that until it is demoted.
+func (b *branch) mayBeCopyOf(earlier *branch) bool {
+	missed := b.Standalone && b.Restarted && earlier.Generation >= b.Generation
+	if !missed || len(earlier.spans) == 0 || earlier.end.Reason != "" {
+		return false
+	}
+	return b.lastTime() < earlier.lastTime()+2*earlier.spans[len(earlier.spans)-1].IdleInterval+overlap
+}
+
 func (b *branch) descendsFrom(ancestor *branch) bool {
 	for b != nil && b != ancestor {
 		b = b.after
@@ -89,6 +104,7 @@ func (b *branch) descendsFrom(ancestor *branch) bool {
 
 func (l *Lineage) summarize() {
 	newest := map[string]*branch{} // by shard
+	var running time.Duration
 	for _, b := range l.branches {
 		newest[b.Shard] = b
 		l.Bytes += b.bytes
@@ -96,6 +112,7 @@ func (l *Lineage) summarize() {
 		if len(b.runs) == 0 {
 			continue
 		}
+		running += time.Duration(b.lastTime()-b.Began) * time.Millisecond
 		if first := time.UnixMilli(b.runs[0].start); l.First.IsZero() || first.Before(l.First) {
 			l.First = first
 		}
@@ -104,9 +121,10 @@ func (l *Lineage) summarize() {
 		}
 	}
 	// A lineage that has run for long may be the one that the user wants, however it ended.
-	l.Abandoned = l.Last.Sub(l.First) < 10*time.Minute
+	l.Abandoned = running < 10*time.Minute
 	for _, b := range newest {
-		l.Abandoned = l.Abandoned && (b.end.Reason == format.Demoted || b.end.Reason == format.Moved)
+		joinedAnother := l.Standalone && b.end.Reason == format.Demoted && (l.copied || len(l.branches) == 1)
+		l.Abandoned = l.Abandoned && (joinedAnother || b.end.Reason == format.Moved)
 	}
 }
 

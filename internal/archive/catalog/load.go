@@ -50,6 +50,7 @@ type branch struct {
 	firstUpload, lastUpload int64 // by the store's clock
 	lineage                 *Lineage
 	after                   *branch
+	copied                  bool // it is certainly a copy, or descends from one
 	spans                   []span
 }
 

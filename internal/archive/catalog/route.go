@@ -84,7 +84,7 @@ func (c *Catalog) Audit(f format.Folder, offset int64) Audit {
 		return Audit{
 			Described:  l != nil && (l.Shared == "" || slices.Contains(b.shared, l.Shared)),
 			Restorable: c.route(b, offset) != nil,
-			Copy:       b.lineage.copied,
+			Copy:       b.copied,
 		}
 	}
 	return Audit{}

@@ -44,6 +44,7 @@ type Layout struct {
 	PinnedFrom   int64  `json:"pinned_from,omitempty"`
 	Shared       string `json:"shared,omitempty"` // the ID of the shared state
 	Retention    int64  `json:"retention_ms"`
+	IdleInterval int64  `json:"idle_interval_ms"` // the length of a segment without writes
 }
 
 // Name is that of the manifest.
@@ -56,7 +57,7 @@ func (l *Layout) Valid() bool {
 			return false
 		}
 	}
-	return l.valid() && inRange(l.Began, l.Fork, l.Generation, l.Number, l.Offset, l.Time, l.PinnedFrom, l.Retention)
+	return l.valid() && inRange(l.Began, l.Fork, l.Generation, l.Number, l.Offset, l.Time, l.PinnedFrom, l.Retention, l.IdleInterval)
 }
 
 // SlotSet is a set that JSON has as a list of ranges.
