@@ -113,6 +113,10 @@ func runScale(s *session) (any, error) {
 	case !result.Reached:
 		s.out.okf("The goal is set. To follow the autopilot, run:%s", topology.CommandLine(s.Flags, "scale", s.args[0]))
 	case len(now.Retiring) > 0:
+		if waiting := c.NotArchived(now.Retiring); len(waiting) > 0 {
+			s.out.okf("The cluster has %s. Stop %s when the archive works again: uploads are waiting on %s.", now.Goal, nodeNames(c, now.Retiring), nodeNames(c, waiting))
+			break
+		}
 		s.out.okf("The cluster has %s. These nodes can be stopped now: %s.", now.Goal, nodeNames(c, now.Retiring))
 	default:
 		s.out.okf("The cluster has %s.", now.Goal)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive"
@@ -403,4 +404,29 @@ func TestArchiveDatesTheWritesBeforeAPause(t *testing.T) {
 	time.Sleep(2 * time.Millisecond)
 	n.s.Close()
 	require.Equal(t, `$"v"`, a.replay("", catalog.Request{At: at}).do("GET", "k"))
+}
+
+func TestArchiveBeginsDuringAnOutageAndChangesItsKeyWithoutAGap(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	a.breakStore()
+	n := a.start()
+	until(t, "the spooled base", func() bool {
+		files, _ := os.ReadDir(filepath.Join(n.dir(), "dump.rdb.archive", "spool-base"))
+		return len(files) > 0
+	})
+	n.expect("SET k v", "+OK")
+	time.Sleep(2 * time.Millisecond)
+	at := time.Now()
+	a.restoreStore()
+	n.archived()
+	n.expect("DEL k", ":1")
+	n.archived()
+	require.Equal(t, `$"v"`, a.replay("", catalog.Request{At: at}).do("GET", "k"))
+
+	key, err := age.GenerateX25519Identity()
+	require.NoError(t, err)
+	n.expect("CONFIG SET archive-encryption-key "+key.Recipient().String(), "+OK")
+	until(t, "a new base", func() bool { return len(a.objects(format.BaseManifest)) == 2 })
+	require.Len(t, a.objects(format.LayoutManifest), 1)
 }

@@ -8,9 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"filippo.io/age"
-
-	"clusternode/internal/archive/agekey"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/archive/store"
@@ -27,14 +24,13 @@ const (
 type archiver struct {
 	// Constant.
 	*Service
-	to         target
-	storeID    string
-	dir        string
-	store      store.Store
-	recipients []age.Recipient
-	queue      *spool.Queue
-	lastStop   stop
-	chores     chores
+	to       store.Location
+	storeID  string
+	dir      string
+	store    store.Store
+	queue    *spool.Queue
+	lastStop stop
+	chores   chores
 
 	mu       sync.Mutex
 	closed   bool
@@ -47,13 +43,10 @@ type archiver struct {
 	progress progress
 }
 
-func newArchiver(s *Service, t target, known *identity) (_ *archiver, err error) {
+func newArchiver(s *Service, t store.Location, known *identity) (_ *archiver, err error) {
 	a := &archiver{Service: s, to: t, storeID: digest(strings.TrimRight(t.URL, "/")), dir: s.directory(), chores: newChores()}
 	a.replID = s.repl.Identity().ID
-	if a.recipients, err = agekey.ParseRecipients(t.keys); err != nil {
-		return nil, err
-	}
-	if a.store, err = store.Open(t.Location); err != nil {
+	if a.store, err = store.Open(t); err != nil {
 		return nil, err
 	}
 	if strings.HasPrefix(t.URL, "file:") {
@@ -120,7 +113,7 @@ func (a *archiver) step() (goesOn bool) {
 	if n.wantsBranch() && !replaced && !a.repl.Stream.Backlog().On {
 		a.host.BeginBacklog() // without it, the replication ID and the offset do not identify the data
 	}
-	shared := a.shared.update(&n) // only this goroutine writes a.shared
+	shared := a.shared.update(&n, a.keys()) // only this goroutine writes a.shared
 	a.host.InKeyspace(func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()

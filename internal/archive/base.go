@@ -44,6 +44,7 @@ func (a *archiver) takeBase(ctx context.Context, b *branch) error {
 	})}
 	a.chores.baseQueue.Store(w.queue)
 	defer a.chores.baseQueue.Store(nil)
+	keys := digest(a.keys())
 	err := w.snapshot(b)
 	if err == nil {
 		err = w.flush()
@@ -66,7 +67,7 @@ func (a *archiver) takeBase(ctx context.Context, b *branch) error {
 		return err
 	}
 	a.log.Notice("Archived a base snapshot of %d bytes at offset %d", w.manifest.Size, w.name.Offset)
-	a.setBase(b, baseInfo{Offset: w.name.Offset, Time: w.manifest.Time, Size: w.manifest.Size})
+	a.setBase(b, baseInfo{Offset: w.name.Offset, Time: w.manifest.Time, Size: w.manifest.Size, Keys: keys})
 	return nil
 }
 
@@ -126,7 +127,7 @@ func (w *baseWriter) Write(p []byte) (int, error) {
 func (w *baseWriter) flush() error {
 	name := w.name.Part(int64(len(w.parts))).String()
 	w.parts = append(w.parts, name)
-	data, err := w.builder.Finish(name, nil, w.a.recipients)
+	data, err := w.a.seal(&w.builder, name, nil)
 	if err != nil {
 		return err
 	}
@@ -134,9 +135,7 @@ func (w *baseWriter) flush() error {
 		attempt := time.Now()
 		ctx, cancel := context.WithTimeout(w.ctx, tick)
 		err := w.queue.Add(ctx, spool.Object{Name: name, Data: data, Part: true})
-		if err != nil {
-			<-ctx.Done()
-		}
+		final := ctx.Err() == nil // or the spool is full and the store fails
 		if cancel(); w.a.snaps.TransferWaits() {
 			w.inTheWay += time.Since(attempt)
 		}
@@ -145,7 +144,7 @@ func (w *baseWriter) flush() error {
 			return snapshot.ErrCanceled
 		case w.inTheWay > maxInTheWay:
 			return errors.New("the store is slow, and a replica or a slot migration needs a snapshot")
-		case err == nil || time.Since(began) > maxBlocked:
+		case err == nil || final || time.Since(began) > maxBlocked:
 			return err
 		}
 	}

@@ -59,11 +59,17 @@ func (a *archiver) considerBase(ctx context.Context, b *branch, freePolls *int) 
 	last, folder := b.chain.base, b.layout.Folder
 	a.mu.Unlock()
 	n := a.host.Node()
-	if _, err := a.queue.State(); err != nil || !a.canSnapshot(&n) {
+	if !a.canSnapshot(&n) {
 		return nil
 	}
-	if b.primary && !last.exists() { // nothing can be restored without it
+	_, outage := a.queue.State()
+	// A branch's first base is tried once during an outage, because it may fit into the spool.
+	if b.primary && (!last.exists() || last.Keys != digest(a.keys())) && (outage == nil || !b.baseTried) {
+		b.baseTried = true
 		return a.takeBase(ctx, b)
+	}
+	if outage != nil {
+		return nil
 	}
 	grown := a.repl.Stream.Offset() - last.Offset
 	old := time.Since(time.UnixMilli(last.Time)).Abs() >= a.duration("archive-base-interval")
@@ -103,7 +109,7 @@ func (a *archiver) findBase(ctx context.Context, b *branch, folder format.Folder
 		}
 		if base := new(format.Base); format.DecodeManifest(name, object, base) == nil {
 			// The other node's clock must not decide when the next one is due.
-			a.setBase(b, baseInfo{Offset: name.Offset, Time: time.Now().UnixMilli(), Size: base.Size})
+			a.setBase(b, baseInfo{Offset: name.Offset, Time: time.Now().UnixMilli(), Size: base.Size, Keys: last.Keys})
 			found = true
 		}
 	}

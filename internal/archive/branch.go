@@ -111,7 +111,7 @@ func (a *archiver) begin(layout *format.Layout, f *fork) *branch {
 	}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	b.recorder = &recorder{
-		stream: a.repl.Stream, cursor: f.cursor, tail: f.tail, queue: a.queue, recipients: a.recipients,
+		stream: a.repl.Stream, cursor: f.cursor, tail: f.tail, queue: a.queue, seal: a.seal,
 		held: !b.primary, continues: f.chain != nil, committed: func() int64 { return math.MaxInt64 },
 	}
 	if b.primary {

@@ -32,9 +32,10 @@ type cut struct {
 
 // baseInfo describes the newest uploaded base from which the stream is complete. The zero value means none.
 type baseInfo struct {
-	Offset int64 `json:"offset"`
-	Time   int64 `json:"time"`
-	Size   int64 `json:"size"`
+	Offset int64  `json:"offset"`
+	Time   int64  `json:"time"`
+	Size   int64  `json:"size"`
+	Keys   string `json:"keys"` // a digest of archive-encryption-key
 }
 
 func (b baseInfo) exists() bool { return b.Size > 0 }

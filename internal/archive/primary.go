@@ -31,23 +31,25 @@ type leading struct {
 
 	lastUploaded format.Name // a segment
 	proven       bool        // it has had a restore point
+	baseTried    bool        // owned by runBases
 }
 
 // sharedState is the cluster's shared state, encoded.
 type sharedState struct {
 	state   *sharedstate.State
 	id      string // equal on all nodes, and no digest of secrets
+	keys    string // after a change, the state is uploaded again
 	encoded []byte
 }
 
-func (s sharedState) update(n *Node) sharedState {
-	if n.Shared == s.state {
+func (s sharedState) update(n *Node, keys string) sharedState {
+	if n.Shared == s.state && keys == s.keys {
 		return s
 	}
-	s = sharedState{state: n.Shared}
+	s = sharedState{state: n.Shared, keys: keys}
 	if n.Shared != nil && n.Shared.Len(sharedstate.Setting)+n.Shared.Len(sharedstate.User)+n.Shared.Len(sharedstate.Library) > 0 {
 		s.encoded = n.Shared.Encode()
-		s.id = digest(n.SharedVersion, len(s.encoded))
+		s.id = digest(n.SharedVersion, len(s.encoded), keys)
 	}
 	return s
 }

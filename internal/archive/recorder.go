@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"filippo.io/age"
-
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/spool"
 	"clusternode/replication"
@@ -48,7 +46,7 @@ type recorder struct {
 	cursor     *replication.Cursor
 	tail       []byte // the bytes before the cursor; see fork
 	queue      *spool.Queue
-	recipients []age.Recipient
+	seal       func(b *format.Builder, name string, marks []format.Mark) ([]byte, error)
 	held       bool // a replica uploads nothing yet
 	continues  bool // it begins where the previous recorder has ended
 	committed  func() int64
@@ -312,7 +310,7 @@ func (r *recorder) endSegment(offset int64) error {
 }
 
 func (r *recorder) putData(name format.Name, marks []format.Mark, uploaded func()) error {
-	data, err := r.builder.Finish(name.String(), marks, r.recipients)
+	data, err := r.seal(&r.builder, name.String(), marks)
 	if err != nil {
 		return err
 	}

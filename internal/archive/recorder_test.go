@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/config"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/archive/store"
@@ -28,6 +29,7 @@ func TestOnlyCommittedWritesAreUploaded(t *testing.T) {
 		var committed, uploaded atomic.Int64
 		r := &recorder{stream: replication.NewStream(), queue: q, committed: committed.Load, uploaded: func(n format.Name) { uploaded.Store(n.To) }}
 		r.cursor, _ = r.stream.CursorAt(0)
+		r.seal = (&Service{cfg: config.New()}).seal
 		r.start(nil)
 		layout := testLayout()
 		for range 3 {

@@ -4,7 +4,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"filippo.io/age"
+
 	"clusternode/config"
+	"clusternode/internal/archive/agekey"
+	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/archive/store"
 	"clusternode/internal/redislog"
@@ -69,24 +73,19 @@ type Service struct {
 	snaps *snapshot.Service
 	host  Host
 
-	wake      chan struct{} // capacity 1
-	running   atomic.Pointer[archiver]
-	refusal   atomic.Pointer[refusal]
-	counters  spool.Counters
-	gaps      atomic.Int64
-	lastWrite atomic.Int64 // as markTime gives it
+	wake       chan struct{} // capacity 1
+	running    atomic.Pointer[archiver]
+	refusal    atomic.Pointer[refusal]
+	recipients atomic.Pointer[recipients]
+	counters   spool.Counters
+	gaps       atomic.Int64
+	lastWrite  atomic.Int64 // as markTime gives it
 }
 
 // refusal is why no archiver runs although archive-url is set.
 type refusal struct {
 	err   error
 	since time.Time
-}
-
-// target has the directives whose change needs a new archiver.
-type target struct {
-	store.Location
-	keys string
 }
 
 // New returns a service that does nothing before Run.
@@ -104,9 +103,31 @@ func notify(c chan<- struct{}) {
 	}
 }
 
-func (s *Service) target() target {
+// target has the directives whose change needs a new archiver.
+func (s *Service) target() store.Location {
 	c := s.cfg
-	return target{store.Location{URL: c.String("archive-url"), Endpoint: c.String("archive-endpoint"), Region: c.String("archive-region")}, c.String("archive-encryption-key")}
+	return store.Location{URL: c.String("archive-url"), Endpoint: c.String("archive-endpoint"), Region: c.String("archive-region")}
+}
+
+func (s *Service) keys() string { return s.cfg.String("archive-encryption-key") }
+
+// seal finishes an object, with the public keys that are set now.
+func (s *Service) seal(b *format.Builder, name string, marks []format.Mark) ([]byte, error) {
+	r := s.recipients.Load()
+	if keys := s.keys(); r == nil || r.keys != keys {
+		parsed, err := agekey.ParseRecipients(keys)
+		if err != nil {
+			return nil, err
+		}
+		r = &recipients{keys, parsed}
+		s.recipients.Store(r)
+	}
+	return b.Finish(name, marks, r.parsed)
+}
+
+type recipients struct {
+	keys   string
+	parsed []age.Recipient
 }
 
 func (s *Service) duration(directive string) time.Duration {

@@ -165,7 +165,17 @@ func (a *archiver) audit(ctx context.Context, b *branch) error {
 		return err
 	}
 	result := c.Audit(header.Folder, known.uploaded)
-	copied := result.Copy && (header.Restarted || !header.Standalone || time.Since(b.began) > splitBrainWait)
+	var wait time.Duration
+	if header.Standalone && header.Restarted { // Sentinel may be about to demote it
+		wait = 3 * idleFactor * a.duration("archive-max-delay")
+	} else if header.Standalone {
+		wait = splitBrainWait
+	}
+	wait -= time.Since(b.began)
+	copied := result.Copy && wait <= 0
+	if result.Copy && !copied {
+		time.AfterFunc(wait, func() { notify(a.chores.audit) })
+	}
 	if copied {
 		a.log.Warning("Another server is writing to lineage %s of the archive. This one is a copy of it, and begins a new lineage", header.Lineage)
 	}
