@@ -47,7 +47,8 @@ func (p *pause) holds(now int64, spec *command.Spec, c *conn) bool {
 // holdExpiry keeps keys whose time has passed: nobody sees them, but they are
 // not removed. Restart recovery keeps them too.
 func (s *Server) holdExpiry(on bool) {
-	s.env.Settings.KeepExpired.Store(on || s.recovering())
+	// The teardown ends all pauses. Deletions after that would reach the AOF, but neither replicas nor the archive.
+	s.env.Settings.KeepExpired.Store(on || s.recovering() || s.ending())
 	s.judgeExpiry()
 }
 
