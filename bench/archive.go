@@ -6,9 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"clusternode/bench/load"
 	"clusternode/internal/testing/s3server"
@@ -27,6 +31,9 @@ func (c *config) archive() error {
 		return err
 	}
 	defer stop()
+	if err := runWhenIdle(s3.PID); err != nil {
+		return err
+	}
 	archiving := func(name string) contender {
 		ct := c.contenders[0]
 		ct.args = append(slices.Clone(ct.args), "--archive-url", s3.URL(name), "--archive-endpoint", s3.Endpoint)
@@ -47,6 +54,16 @@ func (c *config) archive() error {
 		return nil
 	}
 	return c.archiveLoss(archiving("loss"), "--from", s3.URL("loss"), "--s3-endpoint", s3.Endpoint)
+}
+
+// runWhenIdle keeps a process from delaying others, as if it ran on another machine. New threads inherit the policy.
+func runWhenIdle(pid int) error {
+	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	for _, t := range threads {
+		id, _ := strconv.Atoi(t.Name()) // the names are numbers
+		err = errors.Join(err, unix.SchedSetAttr(id, &unix.SchedAttr{Policy: unix.SCHED_IDLE}, 0))
+	}
+	return err
 }
 
 // jsonSets writes documents of about 130 bytes, which have constant field names and random values.

@@ -56,7 +56,7 @@ func (c *config) archiveRestore() error {
 		if _, err := source.do("CLIENT", "UNPAUSE"); err != nil {
 			return err
 		}
-		for _, options := range []string{"", " --max-memory 256mb", " --max-memory 80mb"} {
+		for _, options := range []string{"", " --max-memory 80mb"} {
 			restored, err := c.copyWithTool("restore", append(strings.Fields(options), "--from", url, "--s3-endpoint", s3.Endpoint)...)
 			if err != nil {
 				return err

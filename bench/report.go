@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -67,13 +68,14 @@ func (r *Report) finishSection() {
 
 func (r *Report) print(title string, rows []Row) {
 	fmt.Fprintf(r.out, "\n%-62s %-10s", title, "unit")
-	for _, name := range r.Order {
+	columns := r.columns(rows)
+	for _, name := range columns {
 		fmt.Fprintf(r.out, " %12s", name)
 	}
 	fmt.Fprintln(r.out, "  load  ratio (95% interval)")
 	for _, row := range rows {
 		fmt.Fprintf(r.out, "  %-60s %-10s", row.Case, row.Unit)
-		for _, name := range r.Order {
+		for _, name := range columns {
 			fmt.Fprintf(r.out, " %12s", number(row.Values[name]))
 		}
 		share := ""
@@ -82,6 +84,21 @@ func (r *Report) print(title string, rows []Row) {
 		}
 		fmt.Fprintf(r.out, " %5s  %s\n", share, row.comparison())
 	}
+}
+
+// columns names the contenders that have a value in some row, followed by a section's own baselines.
+func (r *Report) columns(rows []Row) []string {
+	measured := map[string]float64{}
+	for _, row := range rows {
+		maps.Copy(measured, row.Values)
+	}
+	var names []string
+	for _, name := range slices.Concat(r.Order, slices.Sorted(maps.Keys(measured))) {
+		if _, ok := measured[name]; ok && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // checkNoise judges the comparison of a binary with itself, in which every true ratio is 1.

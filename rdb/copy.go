@@ -19,9 +19,10 @@ type copied struct {
 	most int
 	long bool // there was more
 
-	to  io.Writer // takes the bytes in place of b, if it is set
-	sum uint64    // CRC of what was written to it
-	err error     // its first error
+	to   io.Writer // takes the bytes in place of b, if it is set
+	sum  uint64    // CRC of what was written to it
+	err  error     // its first error
+	bare bool      // no CRC is needed
 
 	short [8]byte // for the kind and the tail, which would otherwise be allocated
 }
@@ -29,7 +30,9 @@ type copied struct {
 func (c *copied) add(b []byte) {
 	if c.to != nil {
 		if c.err == nil {
-			c.sum = crc64.Update(c.sum, b)
+			if !c.bare {
+				c.sum = crc64.Update(c.sum, b)
+			}
 			_, c.err = c.to.Write(b)
 		}
 		return
@@ -67,7 +70,12 @@ func (r *FileReader) Payload(dst []byte, most int) ([]byte, error) {
 }
 
 // WritePayload is like Payload, but writes a payload of any size to w.
-func (r *FileReader) WritePayload(w io.Writer) error {
+func (r *FileReader) WritePayload(w io.Writer) error { return r.writeValue(w, false) }
+
+// WriteValue is like WritePayload, but leaves out the version and the checksum at the end.
+func (r *FileReader) WriteValue(w io.Writer) error { return r.writeValue(w, true) }
+
+func (r *FileReader) writeValue(w io.Writer, bare bool) error {
 	switch {
 	case r.err != nil:
 		return r.err
@@ -75,9 +83,12 @@ func (r *FileReader) WritePayload(w io.Writer) error {
 		return errNoValue
 	}
 	c := &r.copied
-	*c = copied{to: w}
+	*c = copied{to: w, bare: bare}
 	if err := r.copyValue(c); err != nil {
 		return err
+	}
+	if bare {
+		return c.err
 	}
 	c.add(binary.LittleEndian.AppendUint16(c.short[:0], uint16(r.formVersion())))
 	c.add(binary.LittleEndian.AppendUint64(c.short[:0], c.sum))

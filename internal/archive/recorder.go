@@ -9,12 +9,13 @@ import (
 
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/spool"
+	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
 
 const (
-	// busyPause is the time between two reads of a fast stream, whose blocks are then reused while they are in the cache.
-	busyPause = 4 * time.Millisecond
+	// busyPause is the time between two reads of a fast stream, which then keeps few blocks in memory.
+	busyPause = 20 * time.Millisecond
 	// A stream is fast from this many bytes per segment on. It is then compressed with S2, which takes less CPU time.
 	fastSegment = 1 << 20
 	// A recorder gives up if it is behind by more than both of these, because its cursor keeps the stream in memory.
@@ -272,6 +273,7 @@ func (r *recorder) read(to int64, exact bool) error {
 		b = b[:min(int64(len(b)), left, int64(format.PartSize-r.builder.Len()))]
 		r.builder.Add(b, codec)
 		r.cursor.Advance(len(b))
+		osproc.Yield() // an event loop may be waiting for this processor
 	}
 	return context.Cause(r.ctx)
 }

@@ -19,15 +19,13 @@ const (
 	length64   = 0x81
 
 	signatureSize = 9
-	payloadTail   = 10 // the version and the checksum
 )
 
 // copier writes some keys of an RDB file to another. Unlike rdb.FileWriter, it needs no decoded values, so its memory
 // does not depend on their size.
 type copier struct {
-	file *os.File
-	buf  []byte
-	db   int
+	behindWriter
+	db int
 
 	key     []byte
 	started bool // the key was written
@@ -35,7 +33,7 @@ type copier struct {
 
 func newCopier(dir string) (*copier, error) {
 	file, err := os.CreateTemp(dir, "keys-")
-	return &copier{file: file, buf: make([]byte, signatureSize)}, err
+	return &copier{behindWriter: behindWriter{file: file, buf: make([]byte, signatureSize)}}, err
 }
 
 func appendLength(b []byte, n int64) []byte {
@@ -61,27 +59,18 @@ func (c *copier) add(in *rdb.FileReader, it rdb.Item) error {
 		c.buf = append(c.buf, opFreq, byte(it.Freq))
 	}
 	c.key, c.started = it.Name, false
-	if err := in.WritePayload(c); err != nil {
-		return err
-	}
-	c.buf = c.buf[:len(c.buf)-payloadTail]
-	return nil
+	return in.WriteValue(c)
 }
 
-// Write takes a part of a DUMP payload. It inserts the key after the first byte, which is the type, and keeps enough
-// bytes buffered for add to remove the tail.
-func (c *copier) Write(b []byte) (n int, err error) {
-	n = len(b)
+// Write takes a part of a value. It inserts the key after the first byte, which is the type.
+func (c *copier) Write(b []byte) (int, error) {
+	n := len(b)
 	if !c.started && n > 0 {
 		c.started = true
 		c.buf = append(appendLength(append(c.buf, b[0]), int64(len(c.key))), c.key...)
 		b = b[1:]
 	}
-	if c.buf = append(c.buf, b...); len(c.buf) >= bufferSize {
-		end := len(c.buf) - payloadTail
-		_, err = c.file.Write(c.buf[:end])
-		c.buf = append(c.buf[:0], c.buf[end:]...)
-	}
+	_, err := c.behindWriter.Write(b)
 	return n, err
 }
 
@@ -91,7 +80,8 @@ func (c *copier) finish(version int) error {
 	if version >= rdb.VersionValkey {
 		signature = fmt.Sprintf("VALKEY%03d", version)
 	}
-	_, errEnd := c.file.Write(binary.LittleEndian.AppendUint64(append(c.buf, opEnd), 0))
+	c.buf = binary.LittleEndian.AppendUint64(append(c.buf, opEnd), 0)
+	errEnd := c.flush()
 	_, errStart := c.file.WriteAt([]byte(signature), 0)
 	return errors.Join(errEnd, errStart, c.file.Close())
 }

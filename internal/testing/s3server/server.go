@@ -30,6 +30,7 @@ const (
 type Server struct {
 	Endpoint string // http://127.0.0.1:PORT
 	Bucket   string
+	PID      int
 	log      string
 }
 
@@ -85,7 +86,7 @@ func Launch() (s *Server, stop func(), err error) {
 		os.RemoveAll(dir)
 	}
 
-	s = &Server{Endpoint: fmt.Sprint("http://127.0.0.1:", port), Bucket: "archive", log: log.Name()}
+	s = &Server{Endpoint: fmt.Sprint("http://127.0.0.1:", port), Bucket: "archive", PID: cmd.Process.Pid, log: log.Name()}
 	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		if err = s.prepare(); err == nil {
 			return s, stop, nil
