@@ -151,7 +151,17 @@ func (e *Effects) Any() bool { return len(e.buf) > 0 }
 func appendCommand(b []byte, args [][]byte) []byte {
 	b = appendHead(b, '*', len(args))
 	for _, a := range args {
-		b = appendBulk(b, a)
+		switch n := len(a); { // most arguments are short, and need neither roomFor nor strconv
+		case n < 10:
+			b = append(b, '$', '0'+byte(n), '\r', '\n')
+		case n < 100:
+			b = append(b, '$', '0'+byte(n/10), '0'+byte(n%10), '\r', '\n')
+		case n < 1000:
+			b = append(b, '$', '0'+byte(n/100), '0'+byte(n/10%10), '0'+byte(n%10), '\r', '\n')
+		default:
+			b = appendHead(roomFor(b, n), '$', n)
+		}
+		b = append(append(b, a...), '\r', '\n')
 	}
 	return b
 }
