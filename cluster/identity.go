@@ -24,6 +24,14 @@ func (v *View) WholeSlots() (set slots.Set) {
 	return set
 }
 
+// ShardOf returns the shard ID of a slot's owner, or "" if it has none.
+func (v *View) ShardOf(s slots.Slot) string {
+	if owner := v.Table.Owner(s); owner != slots.NoNode {
+		return v.nodes[owner-1].shard
+	}
+	return ""
+}
+
 // ReplaceClusterID gives a copy of a cluster its own ID, if it still goes by old. That is the node's ID if it has
 // drawn none. The new ID is slightly smaller, so all members adopt it.
 func (m *Machine) ReplaceClusterID(old string) {

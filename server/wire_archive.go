@@ -50,6 +50,7 @@ func (h archiveHost) Node() archive.Node {
 	if n.Alone = v.KnownNodes() == 1; n.Cluster == "" && n.Alone && v.OK() {
 		n.Cluster = n.ID
 	}
+	n.ShardOf = v.ShardOf
 	n.Epoch, n.CurrentEpoch = v.Epochs()
 	n.Shared, n.SharedVersion = v.Shared().State, v.Shared().StateVersion
 	for _, owner := range v.Table.Owned() {

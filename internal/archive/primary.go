@@ -155,12 +155,24 @@ func (b *branch) timeOf(now time.Time) int64 {
 // markTime rounds up, so that no write before a mark is later than it.
 func markTime(t time.Time) int64 { return t.UnixMilli() + 1 }
 
-// releaseEpoch is that of a layout or an end that gives up slots.
-func (b *branch) releaseEpoch(n *Node, now time.Time) uint64 {
+// release is that of a layout or an end that gives up slots.
+func (b *branch) release(n *Node, now time.Time) (r format.Release) {
 	if now.Sub(b.servedAt) > leaseLapse {
-		return 0
+		return r
 	}
-	return n.CurrentEpoch
+	r.ReleaseEpoch = n.CurrentEpoch
+	for slot := range b.layout.Slots.Without(&n.Slots) {
+		to := short(n.ShardOf(slot))
+		if to == b.layout.Shard { // a failover, or a key-by-key migration in which it still takes writes
+			return format.Release{}
+		}
+		if to == "" || r.ReleasedTo != "" && to != r.ReleasedTo {
+			r.ReleasedTo = ""
+			break
+		}
+		r.ReleasedTo = to
+	}
+	return r
 }
 
 // nextLayout returns nil if the current one still holds.
@@ -181,7 +193,7 @@ func (a *archiver) nextLayout(n *Node, now time.Time) *format.Layout {
 		return nil
 	}
 	next.Number++
-	next.Time, next.Epoch, next.ReleaseEpoch = b.timeOf(now), n.Epoch, b.releaseEpoch(n, now)
+	next.Time, next.Epoch, next.Release = b.timeOf(now), n.Epoch, b.release(n, now)
 	return new(next)
 }
 
@@ -281,7 +293,7 @@ func (a *archiver) endWithMark(n *Node, why format.Reason) {
 func (a *archiver) endPrimary(n *Node, at func() int64, why format.Reason) int64 {
 	b, now := a.branch, time.Now()
 	b.noteServing(n, now)
-	end := &format.End{Reason: why, ReleaseEpoch: b.releaseEpoch(n, now)}
+	end := &format.End{Reason: why, Release: b.release(n, now)}
 	a.finish(func() event {
 		end.Offset = min(at(), a.repl.Commits.Committed())
 		e := event{Mark: format.Mark{Offset: end.Offset, Time: b.timeOf(now)}, end: end}

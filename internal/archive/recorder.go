@@ -156,7 +156,7 @@ func (r *recorder) finish(f func() event) {
 		e.lastWrite.Time = min(e.lastWrite.Time, e.Time)
 		r.events = r.events[:n-1]
 		if e.end != nil {
-			e.end.ReleaseEpoch = 0
+			e.end.Release = format.Release{}
 		}
 	}
 	e.last = true

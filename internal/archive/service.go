@@ -50,6 +50,7 @@ type Node struct {
 	Epoch        uint64 // configEpoch
 	CurrentEpoch uint64
 	Pinning      slots.Pinning
+	ShardOf      func(slots.Slot) string // its owner's
 	// Janitor selects the one node that applies the retention.
 	Janitor       bool
 	Shared        *sharedstate.State // may be nil

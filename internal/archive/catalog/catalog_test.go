@@ -455,3 +455,41 @@ func TestAReturningPrimaryDoesNotHideItsIdleSuccessor(t *testing.T) {
 	old.cut()
 	require.Len(t, m.load().Lineages, 1)
 }
+
+func TestACrashDuringAMigrationLeavesNoGap(t *testing.T) {
+	for _, outcome := range []string{"the source crashes", "the target's replica gets the slot", "the source takes it back"} {
+		m := newModel(t)
+		source, target := m.shard("0-3", 0), m.shard("4-16383", 0)
+		m.pass(1)
+		source.cut()
+		gain := func(s *shard) {
+			s.cut()
+			m.epoch++
+			s.layout.Epoch = m.epoch
+			s.layout.Slots.Add(0)
+			s.describe()
+		}
+		source.layout.Slots.Remove(0)
+		if outcome == "the source crashes" {
+			m.pass(3)
+			gain(target)
+			m.pass(3)
+			source.promote(false)
+		} else {
+			source.layout.ReleasedTo = target.layout.Shard
+			source.describe()
+			target.cut()
+			if m.pass(3); outcome == "the source takes it back" {
+				gain(source)
+			} else {
+				target.layout.Slots.Add(0)
+			}
+			target.promote(false)
+		}
+		m.pass(1)
+		source.cut()
+		target.cut()
+		periods := m.load().Lineages[0].Periods(nil)
+		require.Equal(t, []Period{{time.UnixMilli(1e6), time.UnixMilli(m.now)}}, periods, outcome)
+	}
+}

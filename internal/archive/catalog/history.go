@@ -38,9 +38,9 @@ type tenure struct {
 	runs       []*run
 	start, end int64
 
-	released     bool // the branch gave the slot away
-	releaseEpoch uint64
-	linked       bool // it leads to the next one of its history
+	released bool // the branch gave the slot away
+	format.Release
+	linked bool // it leads to the next one of its history
 }
 
 // point is a restore point of one slot: the last mark of a run at or before a time.
@@ -53,12 +53,12 @@ type point struct {
 // history has the tenures of a slot in the order in which they took over.
 type history []*tenure
 
-func (b *branch) tenures(slot slots.Slot) (all []*tenure) {
+func (b *branch) tenures(owns func(span) bool) (all []*tenure) {
 	var t *tenure
 	for _, s := range b.spans {
-		if !s.Slots.Has(slot) {
+		if !owns(s) {
 			if t != nil {
-				t.end, t.released, t.releaseEpoch = max(t.end, s.Time), true, s.ReleaseEpoch
+				t.end, t.released, t.Release = max(t.end, s.Time), true, s.Release
 			}
 			t = nil
 			continue
@@ -77,15 +77,37 @@ func (b *branch) tenures(slot slots.Slot) (all []*tenure) {
 		}
 	}
 	if t != nil {
-		t.releaseEpoch = b.end.ReleaseEpoch
+		t.Release = b.end.Release
 	}
 	return all
 }
 
-func (l *Lineage) history(slot slots.Slot) (h history) {
+func (l *Lineage) history(slot slots.Slot) history {
+	h := l.chain(func(s span) bool { return s.Slots.Has(slot) })
+	for i := 1; i < len(h); i++ {
+		h[i-1].linked = h[i-1].linked || l.crashedInMigration(h[i-1], h[i])
+	}
+	return h
+}
+
+// crashedInMigration reports whether only the failover of one side of a migration lies between two tenures.
+func (l *Lineage) crashedInMigration(t, next *tenure) bool {
+	if t.ReleasedTo != "" { // if the target's archive is complete, it would show any use of the slot
+		target := l.chain(func(s span) bool { return s.Shard == t.ReleasedTo })
+		return slices.ContainsFunc(target.intervals(), func(i interval) bool { return i.from <= t.end && next.start <= i.to })
+	}
+	// The source could not record the release, but its successor knew the new owner.
+	return next.imported() && slices.ContainsFunc(l.branches, func(b *branch) bool {
+		first := b.layouts[0]
+		return first != nil && t.continuedBy(b) && next.first.Epoch <= first.ReleaseEpoch
+	})
+}
+
+// chain orders and links the tenures of whatever owns selects.
+func (l *Lineage) chain(owns func(span) bool) (h history) {
 	var all, skipped []*tenure
 	for _, b := range l.branches {
-		all = append(all, b.tenures(slot)...)
+		all = append(all, b.tenures(owns)...)
 	}
 	slices.SortStableFunc(all, func(a, b *tenure) int { return cmp.Compare(a.start, b.start) })
 	for _, t := range all {
@@ -113,7 +135,7 @@ func (l *Lineage) history(slot slots.Slot) (h history) {
 // they go back when nodes restart from old or empty directories.
 func (t *tenure) replaces(old *tenure) bool {
 	if t.branch.Restarted && t.first.Number == 0 && t.start > old.end {
-		gaveToOld := old.first.Epoch <= t.releaseEpoch && old.first.Epoch > t.first.Epoch && old.branch.Shard != t.branch.Shard
+		gaveToOld := old.first.Epoch <= t.ReleaseEpoch && old.first.Epoch > t.first.Epoch && old.branch.Shard != t.branch.Shard
 		if !gaveToOld && !old.branch.descendsFrom(t.branch) {
 			return true
 		}
@@ -141,14 +163,22 @@ func (t *tenure) leadsTo(next *tenure) bool {
 		return true
 	}
 	if next.first.Number > 0 { // a migration
-		return next.branch.layouts[next.first.Number-1] != nil && next.first.Epoch <= t.releaseEpoch && t.releaseEpoch > 0
+		return next.imported() && next.first.Epoch <= t.ReleaseEpoch && t.ReleaseEpoch > 0
 	}
-	if t.released || len(t.runs) == 0 || next.branch.Parent != t.branch.ReplID {
+	return t.continuedBy(next.branch)
+}
+
+// imported reports whether the branch is known to have lacked the slot just before.
+func (t *tenure) imported() bool { return t.branch.layouts[t.first.Number-1] != nil }
+
+// continuedBy reports whether a branch has taken over the shard at the end of t.
+func (t *tenure) continuedBy(b *branch) bool {
+	if t.released || len(t.runs) == 0 || b.Parent != t.branch.ReplID {
 		return false
 	}
 	// A failover may discard writes. A node that restarts with older files says nothing about how t ended.
 	last := t.runs[len(t.runs)-1].to
-	return next.branch.Fork == last || next.branch.Fork < last && !next.branch.Restarted
+	return b.Fork == last || b.Fork < last && !b.Restarted
 }
 
 func (h history) at(time int64) (point, bool) {
@@ -184,7 +214,7 @@ func (l *Lineage) lacksSuccessor(t *tenure) bool {
 		return true
 	}
 	return slices.ContainsFunc(l.branches, func(b *branch) bool {
-		return len(b.layouts) == 0 && b.lastTime() > t.end && (t.released || t.releaseEpoch > 0 || b.Shard == t.branch.Shard)
+		return len(b.layouts) == 0 && b.lastTime() > t.end && (t.released || t.ReleaseEpoch > 0 || b.Shard == t.branch.Shard)
 	})
 }
 

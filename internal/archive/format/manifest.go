@@ -39,12 +39,17 @@ type Layout struct {
 
 	Slots SlotSet `json:"slots"`
 	Epoch uint64  `json:"config_epoch"`
-	// ReleaseEpoch is at least the configEpoch of the shards that have just got slots from this one, or 0 if that is unknown.
-	ReleaseEpoch uint64 `json:"release_epoch,omitempty"`
+	Release
 	PinnedFrom   int64  `json:"pinned_from,omitempty"`
 	Shared       string `json:"shared,omitempty"` // the ID of the shared state
 	Retention    int64  `json:"retention_ms"`
 	IdleInterval int64  `json:"idle_interval_ms"` // the length of a segment without writes
+}
+
+// Release says where the slots went that a branch has just lost. It is zero if the node was out of touch.
+type Release struct {
+	ReleaseEpoch uint64 `json:"release_epoch,omitempty"` // at least the configEpoch of their new owners
+	ReleasedTo   string `json:"released_to,omitempty"`   // their shard, if it is only one
 }
 
 // Name is that of the manifest.
@@ -103,9 +108,9 @@ const (
 
 // End is the last object of a branch, unless its node has failed.
 type End struct {
-	Reason       Reason `json:"reason"`
-	Offset       int64  `json:"offset"`
-	ReleaseEpoch uint64 `json:"release_epoch,omitempty"` // as in Layout
+	Reason Reason `json:"reason"`
+	Offset int64  `json:"offset"`
+	Release
 }
 
 // Valid reports whether the fields are within their bounds.
