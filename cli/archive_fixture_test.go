@@ -54,7 +54,7 @@ func (w *branchWriter) put(name format.Name, object []byte) string {
 
 func (w *branchWriter) data(name format.Name, content []byte, marks ...format.Mark) string {
 	var b format.Builder
-	b.Add(content, format.S2)
+	b.Add(content, format.Snappy)
 	object, err := b.Finish(name.String(), marks, w.recipients)
 	require.NoError(w.t, err)
 	return w.put(name, object)

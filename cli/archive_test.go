@@ -226,7 +226,7 @@ func TestArchiveKeys(t *testing.T) {
 	w := newBranch(t, r.archive, "0-16383")
 	rotate := func() (option string) {
 		file := filepath.Join(t.TempDir(), "key")
-		recipient, err := age.ParseX25519Recipient(r.expect(exitOK, "archive keygen "+file).out)
+		recipient, err := age.ParseHybridRecipient(r.expect(exitOK, "archive keygen "+file).out)
 		require.NoError(t, err)
 		r.expect(exitProblems, "archive keygen "+file)
 		info, err := os.Stat(file)

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func newAgeKey() *age.X25519Identity {
-	key, err := age.GenerateX25519Identity()
+func newAgeKey() *age.HybridIdentity {
+	key, err := age.GenerateHybridIdentity()
 	if err != nil {
 		panic(err)
 	}

@@ -424,7 +424,7 @@ func TestArchiveBeginsDuringAnOutageAndChangesItsKeyWithoutAGap(t *testing.T) {
 	n.archived()
 	require.Equal(t, `$"v"`, a.replay("", catalog.Request{At: at}).do("GET", "k"))
 
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	n.expect("CONFIG SET archive-encryption-key "+key.Recipient().String(), "+OK")
 	until(t, "a new base", func() bool { return len(a.objects(format.BaseManifest)) == 2 })

@@ -16,7 +16,7 @@ import (
 const (
 	// busyPause is the time between two reads of a fast stream, which then keeps few blocks in memory.
 	busyPause = 20 * time.Millisecond
-	// A stream is fast from this many bytes per segment on. It is then compressed with S2, which takes less CPU time.
+	// A stream is fast from this many bytes per segment on. It is then compressed with Snappy, which takes less CPU time.
 	fastSegment = 1 << 20
 	// A recorder gives up if it is behind by more than both of these, because its cursor keeps the stream in memory.
 	maxLag     = 32 << 20
@@ -267,7 +267,7 @@ func (r *recorder) read(to int64, exact bool) error {
 		}
 		codec := format.Zstd
 		if r.fast = r.fast || to-r.segment.Offset >= fastSegment; r.fast {
-			codec = format.S2
+			codec = format.Snappy
 		}
 		b := r.cursor.Peek()
 		b = b[:min(int64(len(b)), left, int64(format.PartSize-r.builder.Len()))]

@@ -32,10 +32,10 @@ func ReadIdentities(file string) ([]age.Identity, error) {
 	return identities, nil
 }
 
-// GenerateKey writes a file as age-keygen does, and returns the public key.
+// GenerateKey writes a post-quantum key in the format of age-keygen, and returns the public key.
 // It never overwrites one, which may be the only way to read an archive.
 func GenerateKey(name string) (string, error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	if err != nil {
 		return "", err
 	}

@@ -15,6 +15,7 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
+	//lint:ignore SA1019 keygen makes post-quantum keys, but operators may bring the X25519 keys that they have.
 	recipients, err := age.ParseRecipients(strings.NewReader(strings.Join(keys, "\n")))
 	if err != nil || len(recipients) != len(keys) {
 		return nil, errors.New("must be age public keys, which begin with age1")

@@ -99,7 +99,7 @@ func (m *model) manifest(name format.Name, v format.Manifest) {
 
 func (m *model) data(name format.Name, content []byte, marks []format.Mark) {
 	var b format.Builder
-	b.Add(content, format.S2)
+	b.Add(content, format.Snappy)
 	data, err := b.Finish(name.String(), marks, nil)
 	require.NoError(m.t, err)
 	m.objects[name.String()] = stored{data, m.now}

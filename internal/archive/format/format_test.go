@@ -46,14 +46,14 @@ func FuzzName(f *testing.F) {
 }
 
 func TestObjects(t *testing.T) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
-	other, err := age.GenerateX25519Identity()
+	other, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	content := bytes.Repeat([]byte("a secret "), 3*FrameSize/9)
 	var b Builder
 	b.Add(content[:5], Zstd)
-	b.Add(content[5:2*FrameSize], S2)
+	b.Add(content[5:2*FrameSize], Snappy)
 	b.Add(content[2*FrameSize:], Zstd)
 	object, err := b.Finish("name", []Mark{{1, 2}}, []age.Recipient{key.Recipient()})
 	require.NoError(t, err)
@@ -86,7 +86,7 @@ func FuzzObject(f *testing.F) {
 	name := layout.Name()
 	add := func(object []byte) { f.Add(object[:len(object)-sumSize]) }
 	add(EncodeManifest(name, layout))
-	for _, codec := range []Codec{Zstd, S2} {
+	for _, codec := range []Codec{Zstd, Snappy} {
 		var b Builder
 		b.Add(bytes.Repeat([]byte("text"), 50), codec)
 		object, _ := b.Finish("", []Mark{{1, 2}}, nil)

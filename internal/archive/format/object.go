@@ -54,8 +54,8 @@ var (
 type Codec byte
 
 const (
-	Zstd Codec = 1
-	S2   Codec = 2 // faster, and larger
+	Zstd   Codec = 1
+	Snappy Codec = 2 // faster, and larger
 )
 
 // Mark says that a shard had the stream up to Offset at Time, in Unix milliseconds. It is never inside a transaction.
@@ -114,8 +114,8 @@ func (b *Builder) compress(content []byte) {
 	start := len(b.frames)
 	body := start + frameHeader
 	b.frames = slices.Grow(b.frames, frameHeader+s2.MaxEncodedLen(len(content)))[:body]
-	if b.codec == S2 {
-		b.frames = b.frames[:body+len(s2.Encode(b.frames[body:cap(b.frames)], content))]
+	if b.codec == Snappy {
+		b.frames = b.frames[:body+len(s2.EncodeSnappy(b.frames[body:cap(b.frames)], content))]
 	} else {
 		b.frames = zstdEncoder().EncodeAll(content, b.frames)
 	}
@@ -245,7 +245,7 @@ func (d Data) decrypt(identities []age.Identity) ([]byte, error) {
 // decompress reports whether the frame fills dst exactly.
 func decompress(dst, frame []byte, codec Codec) bool {
 	switch codec {
-	case S2:
+	case Snappy:
 		if n, err := s2.DecodedLen(frame); err != nil || n != len(dst) {
 			return false
 		}

@@ -24,7 +24,7 @@ func (m manifests) env(owner string) map[string]any {
 }
 
 func TestChartArchive(t *testing.T) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	key := identity.Recipient().String()
 	m := render(t, "--set", "archive.url=s3://bucket/a,archive.endpoint=https://store:9000,archive.region=north,archive.retention=2d",

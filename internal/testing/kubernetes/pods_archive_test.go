@@ -38,7 +38,7 @@ func startStore(t *testing.T) string {
 func TestPodsArchive(t *testing.T) {
 	const archive = "s3://archive/pods"
 	ctx, lost, copied := t.Context(), newRelease(t, "lost-clusternode"), newRelease(t, "copy-clusternode")
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	kubectl(t, "create", "secret", "generic", "identity", "--from-literal", "identity="+identity.String())
 	kubectl(t, "create", "secret", "generic", "s3",
