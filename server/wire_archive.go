@@ -13,7 +13,7 @@ import (
 // bindArchive creates the service for continuous backup.
 func (s *Server) bindArchive() {
 	a := archive.New(archive.Options{Config: s.cfg, Log: s.log, Repl: &s.repl.State, Snapshots: s.snaps, Host: archiveHost{primaryHost{s}}})
-	s.repl.archive, s.repl.IdentityChanged = a, a.HistoryChanged
+	s.repl.archive, s.repl.Watcher = a, a
 	s.WatchRole(func(bool) { a.HistoryChanged() })
 }
 

@@ -24,8 +24,8 @@ type State struct {
 	// Strayed: clients have changed the data of this writable replica, which is in no stream.
 	Strayed atomic.Bool
 
-	// IdentityChanged, if it is set, is called under the gate after the IDs may have changed; constant after the start.
-	IdentityChanged func()
+	// Watcher, if it is set, is told under the gate after the IDs may have changed; constant after the start.
+	Watcher interface{ HistoryChanged() }
 
 	mu       sync.Mutex
 	identity replication.Identity // guarded by mu; changed under the gate
@@ -66,8 +66,8 @@ func (s *State) ChangeIdentity(change func(*replication.Identity)) {
 	s.mu.Lock()
 	change(&s.identity)
 	s.mu.Unlock()
-	if s.IdentityChanged != nil {
-		s.IdentityChanged()
+	if s.Watcher != nil {
+		s.Watcher.HistoryChanged()
 	}
 }
 
