@@ -70,7 +70,11 @@ func TestSubcommandsSurvive(t *testing.T) {
 			}
 			secret := filepath.Join(t.TempDir(), "secret")
 			require.NoError(t, os.WriteFile(secret, []byte("fedcba9876543210fedcba9876543210"), 0o600))
-			expand := strings.NewReplacer("$secret", secret, "$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
+			archive := t.TempDir()
+			branch := newBranch(t, archive, "0-16383")
+			branch.base("a=1")
+			branch.segment("INCR a")
+			expand := strings.NewReplacer("$archive", "file://"+archive, "$secret", secret, "$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
 			covered := map[string]bool{"scale": true, "rotate-password": true} // Their own tests have the autopilot and a password.
 			for _, step := range []struct {
 				before func()
@@ -92,6 +96,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{openSlot, "fix $0", "slots are covered"},
 				{nil, "backup $0 --to $dir", fmt.Sprint("Backed up ", keys, " keys")},
 				{flush, "restore $0 --from $dir", fmt.Sprint(keys, " keys restored")},
+				{nil, "archive $archive verify", "no gaps"},
 				{nil, "add-node $3 $0 --primary-id $2", "is now a replica"},
 				{nil, "failover $3", "is now the primary"},
 				{nil, "restart $0 --exec {port} --force --dry-run", "(primary)"},
