@@ -25,7 +25,11 @@ func ReadIdentities(file string) ([]age.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	identities, err := age.ParseIdentities(bytes.NewReader(text))
+	var trimmed []byte // A pasted key often has spaces around it.
+	for line := range bytes.Lines(text) {
+		trimmed = append(append(trimmed, bytes.TrimSpace(line)...), '\n')
+	}
+	identities, err := age.ParseIdentities(bytes.NewReader(trimmed))
 	if err != nil {
 		return nil, fmt.Errorf("%s must contain age private keys, which begin with AGE-SECRET-KEY-", file)
 	}
