@@ -9,5 +9,6 @@
 // # Locks
 //
 // The archiver's mutex comes after the gate and the slot locks, and before the mutexes of a recorder, the spool and
-// the stream. None is held during I/O. Marks are appended inside the keyspace, where the node's role cannot change.
+// the stream. None is held while the store or the spool's files are accessed. Marks are appended inside the keyspace,
+// where the node's role cannot change.
 package archive
