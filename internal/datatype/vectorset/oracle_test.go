@@ -49,6 +49,19 @@ func (p *pair) same(args ...string) {
 	require.Equal(p.t, want, got, "%.60q", args)
 }
 
+// graph returns the neighbors of each element, by level. Graphs are random, and a search may miss an element in any of
+// them, also in Redis. So only the links can be compared.
+func (p *pair) graph(server int, key string) map[string][][]string {
+	links := map[string][][]string{}
+	for _, name := range lines(p.on(server, "VRANGE", key, "-", "+")) {
+		for _, level := range p.on(server, "VLINKS", key, name).Elems {
+			links[name] = append(links[name], slices.Sorted(slices.Values(lines(level))))
+		}
+	}
+	require.NotEmpty(p.t, links)
+	return links
+}
+
 func blob(x []float32) string {
 	var b []byte
 	for _, c := range x {
@@ -115,12 +128,14 @@ func TestVectorsAndPayloads(t *testing.T) {
 		change(1200)
 		// Each server continues with the set that the other has built.
 		dumps := [2]testserver.Value{p.on(0, "DUMP", key), p.on(1, "DUMP", key)}
+		graphs := [2]map[string][][]string{p.graph(0, key), p.graph(1, key)}
 		for server := range 2 {
 			require.Equal(t, "+OK\r\n", wire(p.on(server, "RESTORE", key, "0", dumps[1-server].Str, "REPLACE")))
+			require.Equal(t, graphs[1-server], p.graph(server, key))
 		}
 		change(100)
 		p.same("VRANGE", key, "-", "+")
-		for _, name := range lines(p.on(0, "VRANDMEMBER", key, "20")) {
+		for _, name := range lines(p.on(0, "VRANGE", key, "-", "+", "20")) {
 			p.same("VEMB", key, name)
 			p.same("VGETATTR", key, name)
 			search := []string{"VSIM", key, "ELE", name, "WITHSCORES", "TRUTH", "FILTER", ".n % 2"}
@@ -131,9 +146,6 @@ func TestVectorsAndPayloads(t *testing.T) {
 				b, err := strconv.ParseFloat(want[j], 64)
 				require.NoError(t, err)
 				require.InDelta(t, b, a, 1e-6)
-			}
-			for server := range 2 {
-				require.Contains(t, lines(p.on(server, "VSIM", key, "ELE", name, "EF", "80", "COUNT", "80")), name)
 			}
 		}
 	}
