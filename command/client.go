@@ -78,6 +78,8 @@ const (
 	ClientRelayed
 	// ClientMirrors: a proxied connection's SUBSCRIBE and PSUBSCRIBE are for keyspace notifications only.
 	ClientMirrors
+	// ClientTenant: a proxied connection is logged in as a tenant. Its DB is always one of that tenant's.
+	ClientTenant
 )
 
 // Has reports whether any of the flags is set.

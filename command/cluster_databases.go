@@ -15,7 +15,8 @@ func (s *Spec) CrossesDatabases(args [][]byte, db int) bool {
 	return s.Name == "move"
 }
 
-// DBAfter returns the database that is selected after a call in database db of a cluster node.
+// DBAfter returns the database that is selected after a call in database db of a cluster node. Unlike Env.DBAfter, it
+// knows no tenants.
 func (s *Spec) DBAfter(env *Env, args [][]byte, db int) int {
 	if s.Name == "select" {
 		if n, ok := resp.ParseInt(args[1]); ok && n >= 0 && n < int64(env.ClusterDatabases) {

@@ -57,18 +57,16 @@ func quit(c *Ctx) {
 }
 
 func selectDB(c *Ctx) {
-	db, ok := c.intBetween(c.Args[1], math.MinInt32, math.MaxInt32, "")
-	switch {
+	n, ok := c.intBetween(c.Args[1], math.MinInt32, math.MaxInt32, "")
+	switch db, exists := c.Env.ResolveDB(c.C, n); {
 	case !ok:
-	case c.Env.onlyDB0() && db != 0 && c.C.Has(ClientProxied):
-		c.W.Error(resp.ErrDBIndex)
-	case c.Env.onlyDB0() && db != 0:
-		c.W.Error("ERR SELECT is not allowed in cluster mode")
-	case db < 0 || int(db) >= c.KS.Databases():
-		c.W.Error(resp.ErrDBIndex)
-	default:
-		c.C.DB = int(db)
+	case exists:
+		c.C.DB = db
 		c.W.OK()
+	case c.Env.onlyDB0() && !c.C.Has(ClientProxied):
+		c.W.Error("ERR SELECT is not allowed in cluster mode")
+	default:
+		c.W.Error(resp.ErrDBIndex)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -40,6 +41,8 @@ type Env struct {
 	// version 0.4.0, Node takes its place if it implements AccessControl or has no ACL methods at all.
 	// In any other case, logins and reads of undeclared keys are denied.
 	Access Access
+	// Tenants are the cluster's tenants.
+	Tenants tenant.Registry
 }
 
 // onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.

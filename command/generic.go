@@ -167,11 +167,14 @@ func (c *Ctx) dbIndex(arg []byte) (db int, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	if n < 0 || int(n) >= c.KS.Databases() {
-		c.W.Error(resp.ErrDBIndex)
-		return 0, false
+	db, ok = c.Env.ResolveDB(c.C, n)
+	if !ok && c.hasOnlyDB0() { // the caller has another error for the databases that a cluster does not use
+		ok = db >= 0 && db < c.KS.Databases()
 	}
-	return int(n), true
+	if !ok {
+		c.W.Error(resp.ErrDBIndex)
+	}
+	return db, ok
 }
 
 func copyKey(c *Ctx) {
@@ -194,7 +197,7 @@ func copyKey(c *Ctx) {
 		}
 	}
 	switch {
-	case c.Env.onlyDB0() && (from.DB != 0 || to.DB != 0):
+	case c.hasOnlyDB0() && (from.DB != 0 || to.DB != 0):
 		c.W.Error("ERR Copying to another database is not allowed in cluster mode")
 		return
 	case from.DB == to.DB && string(from.Bytes) == string(to.Bytes):
@@ -219,7 +222,7 @@ func copyKey(c *Ctx) {
 }
 
 func move(c *Ctx) {
-	if c.Env.onlyDB0() {
+	if c.hasOnlyDB0() {
 		c.W.Error("ERR MOVE is not allowed in cluster mode")
 		return
 	}

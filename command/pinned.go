@@ -92,7 +92,7 @@ func (c *Ctx) patternSlot(pattern []byte) (slots.Slot, bool) {
 
 // staysInSlot replies with an error unless a key that In has put into another database belongs to its slot there too.
 func (c *Ctx) staysInSlot(k *Key) bool {
-	if p := c.Env.Pinning; p > 0 && p.Of(k.DB, k.Bytes) != k.Slot {
+	if p := c.Env.Pinning; (p > 0 || k.DB >= slots.FirstTenantDB || c.C.DB >= slots.FirstTenantDB) && p.Of(k.DB, k.Bytes) != k.Slot {
 		c.W.Error(ErrOtherSlot)
 		return false
 	}

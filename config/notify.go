@@ -94,3 +94,12 @@ func (notifyCodec) letters(set NotifyClass) string {
 func (c notifyCodec) lines(name string, v, def Value) []line {
 	return single(name+" "+Quote(c.letters(NotifyClass(v.num))), v, def)
 }
+
+// ParseNotify reads a value of notify-keyspace-events.
+func ParseNotify(text string) (NotifyClass, error) {
+	v, err := notifyCodec{}.parse([]string{text}, Value{})
+	return NotifyClass(v.num), err
+}
+
+// FormatNotify returns a value of notify-keyspace-events as CONFIG GET shows it.
+func FormatNotify(set NotifyClass) string { return notifyCodec{}.format(Value{num: int64(set)}) }

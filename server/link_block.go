@@ -98,7 +98,7 @@ func (a *applier) lockBlock(cmds []blockCommand) {
 	w := a.worker
 	w.slots = w.slots[:0]
 	for i, db := 0, a.k.DB; i < len(cmds); i++ {
-		db = cmds[i].spec.DBAfter(w.cx.Env, cmds[i].args, db)
+		db = w.cx.Env.DBAfter(&a.k.Client, cmds[i].spec, cmds[i].args, db)
 		w.cx.Bind(cmds[i].spec, cmds[i].args, db)
 		for j := range w.cx.Keys {
 			w.slots = append(w.slots, w.cx.Keys[j].Slot)

@@ -174,9 +174,9 @@ func (w *worker) exec(c *conn) {
 	w.execSetsReplyMode = slices.ContainsFunc(cmds, isClientReply)
 	w.w.Array(len(cmds))
 	for i, db := 0, c.DB; i < len(cmds); i++ {
-		if w.s.env.Pinning > 0 {
+		if w.s.env.Pinning > 0 || len(w.s.env.Tenants.All()) > 0 {
 			planned := db // the slots were locked for this database
-			if db = cmds[i].spec.DBAfter(w.cx.Env, cmds[i].args, db); planned != c.DB {
+			if db = w.cx.Env.DBAfter(&c.Client, cmds[i].spec, cmds[i].args, db); planned != c.DB {
 				w.w.Error(command.ErrSelectFailed)
 				continue
 			}
@@ -227,7 +227,7 @@ func (c *conn) appendTransactionSlots(env *command.Env, set []slots.Slot, queued
 func (c *conn) appendQueuedSlots(env *command.Env, set []slots.Slot) []slots.Slot {
 	db := c.DB
 	for _, q := range c.multi {
-		set, db = q.spec.AppendSlots(set, env, &c.Client, q.args, db), q.spec.DBAfter(env, q.args, db)
+		set, db = q.spec.AppendSlots(set, env, &c.Client, q.args, db), env.DBAfter(&c.Client, q.spec, q.args, db)
 	}
 	return set
 }
@@ -260,7 +260,7 @@ func (w *worker) queuedCost(c *conn) (sum int64) {
 	sum = perCommand * int64(len(c.multi))
 	args, db := w.cx.Args, c.DB
 	for _, q := range c.multi {
-		if db = q.spec.DBAfter(w.cx.Env, q.args, db); q.spec.Cost != nil {
+		if db = w.cx.Env.DBAfter(&c.Client, q.spec, q.args, db); q.spec.Cost != nil {
 			w.cx.Bind(q.spec, q.args, db)
 			w.cx.BindParts()
 			sum += q.spec.Cost(&w.cx)

@@ -71,7 +71,7 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 		}
 		c.multi = append(c.multi, queued{spec, own, key})
 	}
-	c.queueDB = spec.DBAfter(w.cx.Env, args, c.queueDB)
+	c.queueDB = w.cx.Env.DBAfter(&c.Client, spec, args, c.queueDB)
 	w.w.Buf = append(w.w.Buf, "+QUEUED\r\n"...) // execute reads the clock before EXEC
 }
 

@@ -102,7 +102,7 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 			if w.s.env.ClusterDatabases > 1 && q.spec.CrossesDatabases(q.args, db) {
 				return someKeysMissing()
 			}
-			db = q.spec.DBAfter(&w.s.env, q.args, db)
+			db = w.s.env.DBAfter(&c.Client, q.spec, q.args, db)
 			pos, _ = q.spec.KeyPositions(q.args, pos[:0])
 			for _, p := range pos {
 				if key := q.args[p.Arg]; w.alive(w.s.ks.Part(db, r.Slot).Find(w.s.ks.Hash(key), key)) || w.s.keyMoves.InFlight(db, key) {

@@ -22,5 +22,5 @@
 //
 // Start with slot.go, which hashes keys. route.go has the routing checks, in Redis' order, and
 // formats redirects. table.go and owners.go implement the table, set.go sets and ranges, pinning.go
-// pinned databases, and weight.go the checksum.
+// pinned databases, tenant.go the numbers of tenants' databases, and weight.go the checksum.
 package slots

@@ -4,8 +4,13 @@ package slots
 // pinned database belong to one slot, whatever their names.
 type Pinning int
 
-// Pins reports whether a database is pinned.
-func (p Pinning) Pins(db int) bool { return p > 0 && db >= int(p) }
+// Pins reports whether a database is pinned. For a tenant's database, that follows from its number alone.
+func (p Pinning) Pins(db int) bool {
+	if db >= FirstTenantDB {
+		return db >= firstPinnedTenantDB
+	}
+	return p > 0 && db >= int(p)
+}
 
 // Of returns the slot of a key in a database.
 func (p Pinning) Of(db int, key []byte) Slot {
@@ -21,7 +26,12 @@ func (p Pinning) Of(db int, key []byte) Slot {
 const databaseStep = 10125
 
 // OfDatabase returns the slot that a database has if it is pinned.
-func OfDatabase(db int) Slot { return Slot(uint(db) * databaseStep % Count) }
+func OfDatabase(db int) Slot {
+	if db >= firstPinnedTenantDB {
+		return Tenant(db).Slot()
+	}
+	return Slot(uint(db) * databaseStep % Count)
+}
 
 // DatabaseIn returns the first pinned database that belongs to a slot, out of count databases.
 func (p Pinning) DatabaseIn(s Slot, count int) (db int, ok bool) {

@@ -59,7 +59,7 @@ type Table struct {
 }
 
 // Closed reports whether a database is pinned and not open yet.
-func (t *Table) Closed(db int) bool { return t.closed.Pins(db) }
+func (t *Table) Closed(db int) bool { return db < FirstTenantDB && t.closed.Pins(db) }
 
 // Owner returns the index of the slot's owner, or NoNode.
 func (t *Table) Owner(s Slot) NodeIndex { return t.owner.of(s) }

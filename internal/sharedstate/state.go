@@ -19,6 +19,7 @@ const (
 	Library
 	Adopted  // the name of a user that came from files, without a value; it outlasts the user
 	Reserved // the same for a shared user whose name some node also has in a file
+	Tenant   // the value is a tenant.Definition
 )
 
 // The limits of a state.
