@@ -4,6 +4,8 @@ import (
 	"hash/maphash"
 	"sync"
 	"sync/atomic"
+
+	"clusternode/internal/encoding/glob"
 )
 
 // Kind says what a name stands for.
@@ -133,6 +135,19 @@ func (r *Registry[C, O]) Each(k Kind, f func(name string, subscribers int)) {
 		}
 		sh.mu.Unlock()
 	}
+}
+
+// Names lists the names of a kind that match all of the glob patterns, in no order.
+func (r *Registry[C, O]) Names(k Kind, patterns ...[]byte) (names []string) {
+	r.Each(k, func(name string, _ int) {
+		for _, pattern := range patterns {
+			if !glob.Match(pattern, bytesOf(name)) {
+				return
+			}
+		}
+		names = append(names, name)
+	})
+	return names
 }
 
 // Receivers appends the crowds that a message to the channel is for: those of the channel itself first, then those of the

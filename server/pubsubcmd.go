@@ -2,7 +2,6 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/encoding/glob"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )
@@ -212,13 +211,7 @@ func (s *Server) topicLister(k pubsub.Kind) command.Handler {
 			x.W.Error(resp.SubcommandSyntax(x.Args[1], "pubsub"))
 			return
 		}
-		var names []string
-		s.hub.Each(k, func(name string, _ int) {
-			if len(x.Args) == 2 || glob.Match(x.Args[2], []byte(name)) {
-				names = append(names, name)
-			}
-		})
-		x.W.Strings(names)
+		x.W.Strings(s.hub.Names(k, x.Args[2:]...))
 	}
 }
 
