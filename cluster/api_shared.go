@@ -21,7 +21,13 @@ func (m *Machine) SharedFileSaved(now time.Duration, err error) {
 // Survey returns the inventories of all members, none of them older than since, the time of the first call.
 func (m *Machine) Survey(now, since time.Duration) (list []Inventory, err error) {
 	m.at(now)
-	return m.sharing.runSurvey(since)
+	return m.sharing.runSurvey(since, true)
+}
+
+// SurveyResponsive is Survey without the members that are disconnected, or do not answer within two seconds.
+func (m *Machine) SurveyResponsive(now, since time.Duration) (list []Inventory, err error) {
+	m.at(now)
+	return m.sharing.runSurvey(since, false)
 }
 
 // SetInventory takes what this node would share. surveys is Shared.Surveys from before it was collected.

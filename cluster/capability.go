@@ -29,10 +29,12 @@ const (
 	CapScripts
 	// CapSketches: the node applies cuckoo filters, count-min sketches, top-k and t-digests from its primary.
 	CapSketches
+	// CapTenants: the node applies the tenants of the shared state, and stores their databases.
+	CapTenants
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -9,7 +9,7 @@ import (
 // confFormat is the newest version of nodes.conf that this release reads and
 // writes. Raise it only for a change that older releases must not
 // ignore: they skip unknown variables and address fields.
-const confFormat = 3
+const confFormat = 4
 
 // formatGuard is the first line in format 2. Redis and the first release skip node-format, but cannot parse this line.
 const formatGuard = "needs-fixed-voters"
@@ -17,11 +17,14 @@ const formatGuard = "needs-fixed-voters"
 // pinningGuard does the same in format 3.
 const pinningGuard = "needs-pinned-databases"
 
-// confFormat is 2 only with fixed voters and 3 only with pinned databases, so that other clusters can be downgraded.
+// confFormat is 2 only with fixed voters, 3 only with pinned databases and 4 only with tenants, so that other clusters
+// can be downgraded.
 func (m *Machine) confFormat() int {
 	switch {
-	case m.pinned.from > 0:
+	case m.sharing.usesTenants():
 		return confFormat
+	case m.pinned.from > 0:
+		return 3
 	case m.voters.needsNewFormat():
 		return 2
 	}

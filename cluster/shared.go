@@ -250,3 +250,6 @@ func (sh *sharing) reset() {
 func (sh *sharing) mustSuspend() bool { return !sh.describeShared().Confirmed && !sh.suspended }
 
 func (sh *sharing) view() Shared { return sh.shown }
+
+// usesTenants reports whether releases without tenants must neither read this node's nodes.conf nor join its cluster.
+func (sh *sharing) usesTenants() bool { return sh.store.current.State.UsesTenants() }

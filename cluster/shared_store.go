@@ -95,6 +95,10 @@ func (sh *sharing) setCurrent(state *sharedstate.State, version uint64) {
 	s := &sh.store
 	old := s.current
 	sh.remember(old.State)
+	if old.State.UsesTenants() != state.UsesTenants() { // the format of nodes.conf changes
+		sh.out.Rewrite = true
+		sh.save(true)
+	}
 	s.current, s.dirty = sharedstate.Held{State: state, Version: version, Committed: true}, true
 	s.staged = slices.DeleteFunc(s.staged, func(h sharedstate.Held) bool { return h.Version <= version })
 	if old.Version > version && sh.doc.active() { // nodes.conf was older than the file

@@ -33,8 +33,11 @@ type survey struct {
 // surveyor is a node's latest question, and Shared.Surveys after it arrived.
 type surveyor struct{ id, serial uint64 }
 
-// runSurvey implements Machine.Survey.
-func (sh *sharing) runSurvey(since time.Duration) (list []Inventory, err error) {
+// surveyPatience is how long SurveyResponsive waits for a connected node, which does not answer while it loads.
+const surveyPatience = 2 * time.Second
+
+// runSurvey implements Machine.Survey and SurveyResponsive.
+func (sh *sharing) runSurvey(since time.Duration, all bool) (list []Inventory, err error) {
 	if err := sh.checkSharing(); err != nil {
 		return nil, err
 	}
@@ -44,11 +47,17 @@ func (sh *sharing) runSurvey(since time.Duration) (list []Inventory, err error) 
 		s.sums, s.states = map[string]sharedstate.Sum{}, map[sharedstate.Sum]*sharedstate.State{}
 	}
 	s.until = sh.now + requestLapse
-	if absent := sh.askInventories(); absent != "" {
+	if absent := sh.askInventories(); absent != "" && all {
 		return nil, &SharedPending{"node " + sh.describe(absent) + " to respond, so that it can be compared: start it, or remove it with CLUSTER FORGET"}
 	}
 	for _, n := range sh.order {
-		sum := s.sums[n.id]
+		sum, answered := s.sums[n.id]
+		if !answered {
+			if n == sh.self || sh.connected(n) && sh.now-since < surveyPatience {
+				return nil, &SharedPending{"node " + sh.describe(n.id) + " to respond"}
+			}
+			continue
+		}
 		state, ok := s.states[sum]
 		if !ok {
 			if state, ok = sh.obtain(forSurvey, sum, 0, n.id); !ok {

@@ -33,6 +33,7 @@ type fixedVoters struct {
 	}
 	sharing interface {
 		documentSection
+		usesTenants() bool
 		lacksState(d *document) bool
 		delayRaft(from *node, body, message []byte) bool
 	}
@@ -182,5 +183,9 @@ func (fv *fixedVoters) tooOld(d delta) bool {
 		return false
 	}
 	rec, err := ParseRecord(d.records[0])
-	return err == nil && !rec.Capabilities.Has(CapVoters)
+	needed := CapVoters
+	if fv.sharing.usesTenants() {
+		needed |= CapTenants
+	}
+	return err == nil && !rec.Capabilities.Has(needed)
 }

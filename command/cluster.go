@@ -79,6 +79,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "slaves", Arity: 3, Flags: Admin | Stale, Tips: changesWithTime, Handler: inCluster(clusterReplicas)},
 		{Name: "slot-stats", Arity: -4, Flags: Loading | Stale, Tips: slotStatsTips, Lock: LockScan, Handler: inCluster(clusterSlotStats)},
 		{Name: "slots", Arity: 2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterSlots)},
+		{Name: "tenant", Arity: -3, Flags: clusterShared, Tips: changesWithTime, Blocks: true},
 		{Name: "voters", Arity: -2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterVoters)},
 	}...)},
 	{Name: "asking", Arity: 1, Flags: Fast, Cats: CatConnection, Handler: inCluster(asking)},

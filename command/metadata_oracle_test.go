@@ -106,6 +106,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|acceptrollback":       "only in clusternode",
 	"7 cluster|autopilot":            "only in clusternode",
 	"8 cluster|autopilot":            "only in clusternode",
+	"7 cluster|tenant":               "only in clusternode",
+	"8 cluster|tenant":               "only in clusternode",
 	"7 cluster|voters":               "only in clusternode",
 	"8 cluster|voters":               "only in clusternode",
 	"7 cluster|migrateslots":         "new in Valkey 9.0",

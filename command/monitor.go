@@ -49,6 +49,12 @@ func Redact(s *Spec, args [][]byte) [][]byte {
 		for i := 3; i < len(args); i++ {
 			secret = append(secret, i)
 		}
+	case "cluster|tenant": // in a malformed call, a password may be anywhere after the name
+		for i := 3; i < len(args); i++ {
+			if i > 3 || equalFold(args[2], "password") {
+				secret = append(secret, i)
+			}
+		}
 	case "cluster|config":
 		// SET may be missing too, so whatever follows the name of a secret is hidden.
 		for i := 2; i+1 < len(args); i++ {

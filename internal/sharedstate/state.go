@@ -17,9 +17,10 @@ const (
 	Setting Kind = iota + 1
 	User
 	Library
-	Adopted  // the name of a user that came from files, without a value; it outlasts the user
-	Reserved // the same for a shared user whose name some node also has in a file
-	Tenant   // the value is a tenant.Definition
+	Adopted      // the name of a user that came from files, without a value; it outlasts the user
+	Reserved     // the same for a shared user whose name some node also has in a file
+	Tenant       // the value is a tenant.Definition
+	TenantRecord // which numbers tenants have had; see package catalog
 )
 
 // The limits of a state.
@@ -101,6 +102,9 @@ func (s *State) ofKind(k Kind) []*entry {
 
 // Len is the number of entries of a kind.
 func (s *State) Len(k Kind) int { return len(s.ofKind(k)) }
+
+// UsesTenants reports whether a node may have keys of tenants. It stays true after the last one is removed.
+func (s *State) UsesTenants() bool { return s.Len(Tenant)+s.Len(TenantRecord) > 0 }
 
 // All returns the names and values of a kind, sorted by name.
 func (s *State) All(k Kind) iter.Seq2[string, string] {

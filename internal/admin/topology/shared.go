@@ -27,6 +27,7 @@ type Shared struct {
 	Settings  int    `json:"settings"`
 	Users     int    `json:"users"`
 	Libraries int    `json:"libraries"`
+	Tenants   int    `json:"tenants,omitempty"`
 
 	told bool // the node has answered INFO cluster
 }
@@ -36,7 +37,7 @@ func sharedOfInfo(info string) Shared {
 	number := func(name string) int64 { return client.InfoNumber(info, "cluster_shared_"+name) }
 	return Shared{
 		State: client.InfoField(info, "cluster_shared_state"), Version: number("version"), Applied: number("applied_version"),
-		Settings: int(number("settings")), Users: int(number("users")), Libraries: int(number("libraries")), told: told,
+		Settings: int(number("settings")), Users: int(number("users")), Libraries: int(number("libraries")), Tenants: int(number("tenants")), told: told,
 	}
 }
 

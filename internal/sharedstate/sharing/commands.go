@@ -12,10 +12,11 @@ import (
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/tenant/catalog"
 	"clusternode/resp"
 )
 
-// Handlers returns CLUSTER CONFIG and CLUSTER SHARED.
+// Handlers returns CLUSTER CONFIG, SHARED and TENANT.
 func (s *Service) Handlers() map[string]command.Handler {
 	inCluster := func(h command.Handler) command.Handler {
 		return func(x *command.Ctx) {
@@ -26,7 +27,9 @@ func (s *Service) Handlers() map[string]command.Handler {
 			h(x)
 		}
 	}
-	return map[string]command.Handler{"cluster|config": inCluster(s.handleConfig), "cluster|shared": inCluster(s.handleShared)}
+	return map[string]command.Handler{
+		"cluster|config": inCluster(s.handleConfig), "cluster|shared": inCluster(s.handleShared), "cluster|tenant": inCluster(s.handleTenant),
+	}
 }
 
 // HandleAdopt registers the handler of CLUSTER SHARED ADOPT, whose users begin at x.Args[3]. It may wait, and its
@@ -96,7 +99,8 @@ func (s *Service) restore(x *command.Ctx, payload []byte) error {
 		if err == nil && IsOn(state, FunctionsSwitch) && !IsOn(current, FunctionsSwitch) {
 			err = s.checkLocalLibraries(end, state)
 		}
-		return sharedstate.Diff(current, state), err
+		// The keys on the nodes depend on the tenants' numbers, so only CLUSTER TENANT changes them.
+		return slices.DeleteFunc(sharedstate.Diff(current, state), catalog.Concerns), err
 	})
 }
 
@@ -137,11 +141,11 @@ func (s *Service) recoverState(x *command.Ctx) error {
 }
 
 // standIns are the commands that reading or replacing a whole state stands for.
-type standIns struct{ settings, users, libraries []string }
+type standIns struct{ settings, users, libraries, tenants []string }
 
 var (
-	toRead  = standIns{[]string{"config|get"}, []string{"acl|list"}, []string{"function|dump"}}
-	toWrite = standIns{[]string{"config|set"}, []string{"acl|setuser", "acl|deluser"}, []string{"function|restore"}}
+	toRead  = standIns{[]string{"config|get"}, []string{"acl|list"}, []string{"function|dump"}, []string{"cluster|tenant"}}
+	toWrite = standIns{[]string{"config|set"}, []string{"acl|setuser", "acl|deluser"}, []string{"function|restore"}, []string{"cluster|tenant"}}
 )
 
 // of returns the commands for the kinds that a state shares.
@@ -152,6 +156,9 @@ func (c standIns) of(state *sharedstate.State) []string {
 	}
 	if state.Len(sharedstate.Library) > 0 || IsOn(state, FunctionsSwitch) {
 		names = append(names, c.libraries...)
+	}
+	if state.Len(sharedstate.Tenant) > 0 {
+		names = append(names, c.tenants...)
 	}
 	return names
 }

@@ -13,9 +13,10 @@ import (
 
 // Kinds of entries that only inventories have. They are part of the bus protocol.
 const (
-	fileUser   sharedstate.Kind = 64 + iota // a local user from a file, as in ACL LIST
-	masterUser                              // the name in masteruser
-	notLoaded                               // the node does not know its libraries yet
+	fileUser    sharedstate.Kind = 64 + iota // a local user from a file, as in ACL LIST
+	masterUser                               // the name in masteruser
+	notLoaded                                // the node does not know its libraries yet
+	tenantFacts                              // a nodeFacts; releases without tenants send none
 )
 
 const (

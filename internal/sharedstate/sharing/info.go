@@ -102,7 +102,7 @@ func (st *Status) write(w *resp.Writer) {
 // Metrics returns the fields of INFO cluster. A node that shares nothing has none.
 func Metrics() []metrics.Item[*Status] {
 	shown := func(st *Status) bool { return st.State != "off" }
-	series := func(name, help string, read func(*Status) int) metrics.Item[*Status] {
+	series := func(name, help string, read func(*Status) int) *metrics.Figure[*Status] {
 		return metrics.Gauge(name, func(st *Status) int64 { return int64(read(st)) }).When(shown).As(name).Saying(help)
 	}
 	return []metrics.Item[*Status]{
@@ -112,6 +112,8 @@ func Metrics() []metrics.Item[*Status] {
 		series("cluster_shared_settings", "Number of shared settings.", func(st *Status) int { return st.content.Len(sharedstate.Setting) }),
 		series("cluster_shared_users", "Number of shared users.", func(st *Status) int { return st.content.Len(sharedstate.User) }),
 		series("cluster_shared_libraries", "Number of shared function libraries.", func(st *Status) int { return st.content.Len(sharedstate.Library) }),
+		series("cluster_shared_tenants", "Number of tenants.", func(st *Status) int { return st.content.Len(sharedstate.Tenant) }).
+			When(func(st *Status) bool { return st.content.UsesTenants() }),
 		series("cluster_shared_bytes", "Size of the shared state in bytes.", func(st *Status) int { return st.content.Size() }),
 		series("cluster_shared_problems", "Number of shared settings, users and libraries that the node cannot apply.", func(st *Status) int { return len(st.Problems) }),
 	}

@@ -61,6 +61,7 @@ type Service struct {
 	bus      Bus
 	settings settings
 	switches []*partSwitch
+	tenants  *tenants
 	adopt    command.Handler
 
 	wake     chan struct{} // the view has changed; capacity 1
@@ -167,7 +168,7 @@ func withoutStatus(s cluster.Shared) cluster.Shared {
 
 // apply gives a state to the parts, and reports whether there are problems.
 func (s *Service) apply(shared cluster.Shared, joined bool) (again bool) {
-	problems := s.settings.apply(shared)
+	problems := append(s.settings.apply(shared), s.tenants.apply(shared)...)
 	for _, sw := range s.switches {
 		if sw.part != nil {
 			problems = append(problems, sw.part.Apply(shared)...)
@@ -192,7 +193,7 @@ func (s *Service) apply(shared cluster.Shared, joined bool) (again bool) {
 const problemsLogged = 20
 
 func (s *Service) answerSurvey(surveys uint64) {
-	var changes []sharedstate.Change
+	changes := []sharedstate.Change{s.tenants.inventory()}
 	for _, sw := range s.switches {
 		if sw.part != nil {
 			changes = append(changes, sw.part.Inventory()...)

@@ -51,6 +51,7 @@ var tableDiffers = map[string]string{
 	"cluster|shared":                "only in clusternode",
 	"cluster|acceptrollback":        "only in clusternode",
 	"cluster|autopilot":             "only in clusternode",
+	"cluster|tenant":                "only in clusternode",
 	"cluster|voters":                "only in clusternode",
 	"cluster|events":                "only in clusternode",
 	"cluster|migrateslots":          "in Valkey since 9.0",

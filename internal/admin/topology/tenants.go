@@ -1,0 +1,72 @@
+package topology
+
+import (
+	"fmt"
+	"strconv"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/tenant"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// Tenants returns the cluster's tenants, sorted by name.
+func (v *View) Tenants() ([]tenant.Definition, error) { return v.SharingNode().Tenants() }
+
+// Tenants returns the tenants that the node has applied, sorted by name. A server without the feature has none.
+func (n *Node) Tenants() (list []tenant.Definition, err error) {
+	// A cluster without tenants must not need the permission for CLUSTER TENANT.
+	if client.InfoNumber(n.infoSection("cluster"), "cluster_shared_tenants") == 0 && n.Shared.Tenants == 0 {
+		return nil, nil
+	}
+	reply, err := n.Conn.Do("CLUSTER", "TENANT", "LIST")
+	for _, entry := range reply.Elems {
+		d, err := ParseTenant(entry)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", n.Addr, err)
+		}
+		list = append(list, d)
+	}
+	return list, err
+}
+
+// ParseTenant reads the reply to CLUSTER TENANT ADD, or an element of that to LIST.
+func ParseTenant(v resp.Value) (tenant.Definition, error) {
+	number, _ := strconv.ParseInt(client.FieldOf(v, "number"), 10, 32) // Decode checks it
+	d := tenant.Definition{Name: client.FieldOf(v, "name"), ID: client.FieldOf(v, "id"), Number: slots.Tenant(number)}
+	for i := 0; i+1 < len(v.Elems); i += 2 {
+		if v.Elems[i].Str == "hashes" {
+			for _, hash := range v.Elems[i+1].Elems {
+				d.Passwords = append(d.Passwords, hash.Str)
+			}
+		}
+	}
+	for _, name := range tenant.SettingNames {
+		if err := d.Set(name, client.FieldOf(v, name)); err != nil {
+			return tenant.Definition{}, err
+		}
+	}
+	return tenant.Decode(d.Encode())
+}
+
+// RecreateTenant adds a tenant with the name, ID, passwords, settings and mode of d, and with its slot if that is free.
+// The result has the new number.
+func (n *Node) RecreateTenant(d tenant.Definition) (tenant.Definition, error) {
+	args := []string{"CLUSTER", "TENANT", "ADD", d.Name, "ID", d.ID}
+	if d.Number.Pinned() {
+		args = append(args, "SLOT", strconv.Itoa(int(d.Number.Slot())))
+	} else {
+		args = append(args, "SHARDED")
+	}
+	for _, hash := range d.Passwords {
+		args = append(args, "HASH", hash)
+	}
+	for _, name := range tenant.SettingNames {
+		args = append(args, name, d.Get(name))
+	}
+	reply, err := n.Conn.Do(args...)
+	if err != nil {
+		return tenant.Definition{}, err
+	}
+	return ParseTenant(reply)
+}

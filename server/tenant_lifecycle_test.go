@@ -1,0 +1,66 @@
+package server
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/tenant"
+)
+
+func TestTenantLifeCycle(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 3, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "10000")
+	try := func(line string) string { return tc.do(0, strings.Fields("CLUSTER TENANT "+line)...) }
+	known, shared := &tc.nodes[2].s.env.Tenants, tc.nodes[0].s.shared
+
+	last := tc.admin(2)
+	require.Equal(t, "+OK", last.do("CONFIG", "SET", "requirepass", ""))
+	require.Regexp(t, "password for the default user.*none: "+tc.nodes[2].s.bus.node.View().MyID(), try("ADD a"))
+	require.Equal(t, "+OK", last.do("ACL", "SETUSER", "default", ">"+adminPassword, ">only-here"))
+	require.Contains(t, try("ADD a PASSWORD only-here"), "default user has the same password")
+	require.Equal(t, "+OK", last.do("ACL", "SETUSER", "app"))
+	require.Contains(t, try("ADD app"), "An ACL user has the name")
+
+	a, b := tc.add("a", "ID", "first"), tc.add("b", "SLOT", "7", "maxmemory", "1gb")
+	require.EqualValues(t, 7, b.Slot())
+	for line, refusal := range map[string]string{
+		"ADD a": "already exists", "ADD A": "invalid tenant name", "ADD c maxmemory 5": "at least 1mb", "ADD c maxmemory": "no value",
+		"ADD c PASSWORD a-password": "same password", "ROTATE b PASSWORD a-password": "same password", "ADD c HASH 12": "64 lower-case",
+		"ADD c HASH " + tenant.HashPassword(""): "cannot be empty", "ADD c ID first": "same ID", "ADD c SHARDED SLOT 1": "only one of",
+		"ADD c SLOT 16384": "out of range", "ADD c ADOPT 1073741824": "No reachable node has keys", "SET c maxclients 1": "No such tenant",
+		"SET a maxclients 1 color red": "no setting", "REMOVE a": "add DELETE-KEYS", "DISABLE": "still has 2 tenants",
+	} {
+		require.Regexp(t, "^-ERR .*"+refusal, try(line), line)
+	}
+
+	tc.change("SET", "a", "maxclients", "5")
+	require.EqualValues(t, 5, known.Find(a).Definition().MaxClients)
+	version := shared.Shared().Version
+	require.NoError(t, shared.ChangeTenant("first", func(s *tenant.Settings) error { return s.Set("maxclients", "5") }))
+	require.Equal(t, version, shared.Shared().Version)
+
+	password := strings.Trim(tc.change("ROTATE", "a"), `$"`)
+	require.Same(t, known.Find(a), known.WithPassword("a-password"))
+	tc.change("RETIRE", "a")
+	require.Nil(t, known.WithPassword("a-password"))
+	require.Same(t, known.Find(a), known.WithPassword(password))
+	require.NotContains(t, tc.do(0, "SLOWLOG", "GET", "-1"), "-password")
+
+	dump := string(shared.Shared().State.Encode())
+	tc.change("REMOVE", "a", "DELETE-KEYS")
+	require.True(t, known.Removed(a))
+	require.NotEqual(t, a, tc.add("a", "SLOT", strconv.Itoa(int(a.Slot()))))
+	require.False(t, tc.add("c", "SHARDED").Pinned())
+	before := shared.Shared().State.Sum()
+	require.Equal(t, "+OK", tc.do(0, "CLUSTER", "SHARED", "RESTORE", dump))
+	require.Equal(t, before, shared.Shared().State.Sum())
+
+	for _, name := range []string{"a", "b", "c"} {
+		tc.change("REMOVE", name, "DELETE-KEYS")
+	}
+	tc.change("DISABLE")
+	require.Nil(t, shared.Shared().State)
+}
