@@ -45,6 +45,7 @@ type Arena struct {
 	used    [numKinds]int64 // bytes of live blocks, atomic
 	summed  bool            // they are part of pool.sum
 	retired bool            // they never are again
+	account *atomic.Int64   // see ChargeTo; may be nil
 
 	// Evacuation; see evacuate.go.
 	leaving []uint64

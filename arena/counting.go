@@ -41,13 +41,22 @@ func (a *Arena) Retire() {
 	if a.summed {
 		a.pool.sum.Add(-a.used[Entry] - a.used[Table])
 	}
-	a.summed, a.retired = false, true
+	if a.account != nil {
+		a.account.Add(-a.used[Entry] - a.used[Table])
+	}
+	a.summed, a.retired, a.account = false, true, nil
 }
+
+// ChargeTo makes a new arena count its live bytes in account, until it is retired. Arenas may share an account.
+func (a *Arena) ChargeTo(account *atomic.Int64) { a.account = account }
 
 // count keeps the books of live bytes; the arena's lock is held.
 func (a *Arena) count(kind Kind, n int64) {
 	a.add(&a.used[kind], n)
 	if a.summed {
 		a.pool.sum.Add(n)
+	}
+	if a.account != nil {
+		a.account.Add(n)
 	}
 }

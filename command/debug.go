@@ -135,7 +135,7 @@ func debugSub(name string, lo, hi int, lock Lock, h Handler) *Spec {
 
 // allKeys counts the keys of all databases.
 func (c *Ctx) allKeys() (n int64) {
-	for db := range c.KS.Databases() {
+	for db := range c.KS.AllDBs() {
 		n += int64(c.KS.DBSize(db))
 	}
 	return n

@@ -40,7 +40,7 @@ func debugReload(c *Ctx) {
 		c.W.Error("ERR Error trying to load the RDB dump, check server logs.")
 		return
 	}
-	for db := range c.KS.Databases() {
+	for db := range c.KS.AllDBs() {
 		c.waitersLookAgain(db)
 	}
 	if c.Env.Events != nil {

@@ -134,7 +134,7 @@ func (d *digest) String() string { return hex.EncodeToString(d[:]) }
 
 func debugDigest(c *Ctx) {
 	var all digest
-	for db := range c.KS.Databases() {
+	for db := range c.KS.AllDBs() {
 		if c.KS.DBSize(db) == 0 {
 			continue
 		}

@@ -79,10 +79,9 @@ func (ks *Keyspace) HasValuesOf(want *datatype.Type) bool {
 }
 
 func (ks *Keyspace) hasValues(match func(*datatype.Type) bool) bool {
-	for i := range ks.dbs {
-		d := ks.dbs[i].Load()
-		for j := 0; d != nil && j < shards; j++ {
-			if sh := d.shards[j].Load(); sh != nil && sh.coded.any(match) {
+	for _, d := range ks.dbs.all() {
+		for _, sh := range d.allShards() {
+			if sh.coded.any(match) {
 				return true
 			}
 		}

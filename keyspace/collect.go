@@ -94,7 +94,7 @@ func (h *housekeeper) collect(deadline time.Time) {
 			d.release()
 			h.work.done(int(d.keys()))
 		case t.d != nil:
-			if !t.free(h, deadline) {
+			if !t.free(deadline) {
 				h.mu.Lock()
 				h.trees = append(h.trees, t)
 				h.mu.Unlock()

@@ -3,6 +3,7 @@ package keyspace
 import (
 	"iter"
 	"math/bits"
+	"slices"
 	"sync/atomic"
 	"unsafe"
 
@@ -63,6 +64,10 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 func (d *database) addShardLocked(i int, a *arena.Arena) *shard {
 	sh := &shard{arena: a, space: object.NewSpace(a, hashSeed)}
 	sh.space.CountKept(&d.ks.house.pending)
+	sh.space.AlsoCountKept(&d.pending)
+	if t := slots.TenantOf(d.index); t != 0 {
+		a.ChargeTo(&d.ks.dbs.addTenantLocked(t).used)
+	}
 	d.shards[i].Store(sh)
 	d.created.Or(1 << i)
 	return sh
@@ -96,6 +101,12 @@ func (d *database) sparsePart(s slots.Slot) *Part {
 	}
 	sh.groups[s/shards/groupParts].Store(g)
 	d.fixed.Add(groupBytes)
+	if slots.TenantOf(d.index) != 0 {
+		users := d.ks.dbs.tenants.Load().group(s)
+		if i, found := slices.BinarySearch(users.load(), int32(d.index)); !found {
+			users.insert(i, int32(d.index))
+		}
+	}
 	return &g[s/shards%groupParts]
 }
 

@@ -44,8 +44,8 @@ func (ks *Keyspace) Evacuate() {
 	for h.evac.d != nil {
 		h.evacuateSlice(x)
 	}
-	for looked := 0; looked < len(ks.dbs)*shards; {
-		for looked += h.pickArena(); h.evac.d != nil; {
+	for h.evac.db, h.evac.next = 0, 0; h.pickArena(); {
+		for h.evac.d != nil {
 			h.evacuateSlice(x)
 		}
 	}
@@ -81,13 +81,13 @@ func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
 	}
 	x.Enter()
 	defer x.Leave()
-	for looked := 0; ; {
-		if h.evac.d == nil {
-			if looked >= len(h.ks.dbs)*shards {
+	for whole := h.evac.db == 0 && h.evac.next == 0; ; {
+		if h.evac.d == nil && !h.pickArena() {
+			if whole { // this run has looked at all arenas
 				h.evac.rest = start.Add(evacuatePause)
 				return
 			}
-			looked += h.pickArena()
+			whole = true
 			continue
 		}
 		h.evacuateSlice(x)
@@ -97,29 +97,26 @@ func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
 	}
 }
 
-// pickArena goes on to the next arena that exists and begins with it if that is worth it.
-// It returns how many shards it has advanced.
-func (h *housekeeper) pickArena() (advanced int) {
+// pickArena begins with the next arena that is worth evacuating. After the last one it returns false,
+// and the next call starts over.
+func (h *housekeeper) pickArena() bool {
 	e := &h.evac
-	if e.next++; e.next >= shards {
-		e.db, e.next = (e.db+1)%len(h.ks.dbs), 0
+	for db, d := range h.ks.dbs.from(e.db) {
+		for i, sh := range d.allShards() {
+			if db == e.db && i < e.next || sh.arena.Stats().Held < evacuateMin {
+				continue
+			}
+			if gain := sh.arena.BeginEvacuation(evacuateMin); gain > 0 {
+				e.db, e.next = db, i+1
+				e.d, e.shard, e.slot, e.prefix = d, i, i, 0
+				e.big = gain > sh.arena.Stats().Held/8
+				h.work.began(e.share())
+				return true
+			}
+		}
 	}
-	d := h.ks.dbs[e.db].Load()
-	if d == nil || d.created.Load()>>e.next == 0 {
-		advanced, e.next = shards-e.next, shards-1
-		return advanced
-	}
-	skipped := bits.TrailingZeros64(d.created.Load() >> e.next)
-	e.next += skipped
-	a := d.shards[e.next].Load().arena
-	gain := a.BeginEvacuation(evacuateMin)
-	if gain == 0 {
-		return skipped + 1
-	}
-	e.d, e.shard, e.slot, e.prefix = d, e.next, e.next, 0
-	e.big = gain > a.Stats().Held/8
-	h.work.began(e.share())
-	return skipped + 1
+	e.db, e.next = 0, 0
+	return false
 }
 
 // evacuateSlice moves what leaves a few buckets. Meanwhile the database may be
@@ -127,7 +124,7 @@ func (h *housekeeper) pickArena() (advanced int) {
 func (h *housekeeper) evacuateSlice(x *Executor) {
 	x.Yield()
 	e := &h.evac
-	if h.ks.dbs[e.d.index].Load() != e.d {
+	if h.ks.dbs.get(e.d.index) != e.d {
 		h.giveUp()
 		return
 	}
@@ -138,7 +135,7 @@ func (h *housekeeper) evacuateSlice(x *Executor) {
 		return
 	}
 	s := slots.Slot(e.slot)
-	if !x.LockSlot(s) && h.ks.dbs[e.d.index].Load() != e.d {
+	if !x.LockSlot(s) && h.ks.dbs.get(e.d.index) != e.d {
 		h.ks.Unlock(s)
 		h.giveUp()
 		return

@@ -92,7 +92,7 @@ type Evictor struct {
 	sampler  sampler
 	deferred int // see lockPatience
 	seconds  int64
-	weights  []slotWeights // by database, for random victims
+	weights  map[int]*slotWeights // by database, for random victims
 
 	dead deadTrees // what the last victim left to be freed; counted as pending
 }
@@ -129,7 +129,7 @@ func (v *Evictor) Contended() (s slots.Slot, ok bool) {
 // FreeSome frees some of what the last victim had beside its entry, and reports
 // whether there is more. No slot is locked; the executor has not left since.
 func (v *Evictor) FreeSome() (more bool) {
-	if v.dead.d != nil && v.dead.freeSome(&v.ks.house) {
+	if v.dead.d != nil && v.dead.freeSome() {
 		v.dead = deadTrees{}
 	}
 	return v.dead.d != nil
@@ -213,7 +213,7 @@ func (ks *Keyspace) MostlyEvictable(p Policy) bool {
 		return p != NoEviction
 	}
 	keys, expires := 0, 0
-	for db := range ks.dbs {
+	for db := range ks.dbs.of(0) {
 		keys += ks.DBSize(db)
 		expires += ks.Expires(db)
 	}

@@ -62,7 +62,7 @@ const (
 
 // take removes the key of a candidate if it is still as good a victim.
 func (v *Evictor) take(c candidate) taking {
-	d, s := v.ks.dbs[c.db].Load(), slots.Slot(c.slot)
+	d, s := v.ks.dbs.get(int(c.db)), slots.Slot(c.slot)
 	if d == nil {
 		return gone
 	}

@@ -26,7 +26,7 @@ const randomTries = 16
 // evictRandom removes a random key.
 func (v *Evictor) evictRandom() EvictResult {
 	if v.weights == nil {
-		v.weights = make([]slotWeights, len(v.ks.dbs))
+		v.weights = map[int]*slotWeights{}
 	}
 	// Where there is one database it need not be drawn, and is counted only when
 	// it seems to be empty.
@@ -37,7 +37,10 @@ func (v *Evictor) evictRandom() EvictResult {
 				return EvictedNone
 			}
 		}
-		if v.drawKey(&v.weights[db], v.ks.dbs[db].Load()) {
+		if v.weights[db] == nil {
+			v.weights[db] = new(slotWeights)
+		}
+		if v.drawKey(v.weights[db], v.ks.dbs.get(db)) {
 			return EvictedOne
 		}
 		db = -1
@@ -48,13 +51,11 @@ func (v *Evictor) evictRandom() EvictResult {
 // onlyDB is the database that there is, -1 if there are several or none.
 func (v *Evictor) onlyDB() int {
 	db := -1
-	for i := range v.ks.dbs {
-		if v.ks.dbs[i].Load() != nil {
-			if db >= 0 {
-				return -1
-			}
-			db = i
+	for i := range v.ks.dbs.of(0) {
+		if db >= 0 {
+			return -1
 		}
+		db = i
 	}
 	return db
 }
@@ -70,11 +71,7 @@ func (v *Evictor) countOf(d *database) int64 {
 // drawDB draws a database in proportion to its keys, -1 if there are none.
 func (v *Evictor) drawDB() int {
 	total, db := int64(0), -1
-	for i := range v.ks.dbs {
-		d := v.ks.dbs[i].Load()
-		if d == nil {
-			continue
-		}
+	for i, d := range v.ks.dbs.of(0) {
 		if n := v.countOf(d); n > 0 {
 			total += n
 			if total == n || v.rand.Int64N(total) < n { // it replaces those before with its share

@@ -46,7 +46,7 @@ type sweepPoint struct {
 // sampleDB offers some keys of a database to the pool.
 func (v *Evictor) sampleDB(db *countedDB, samples int) {
 	w, keys := db.sweep, db.keys
-	d := v.ks.dbs[db.index].Load()
+	d := v.ks.dbs.get(db.index)
 	if d == nil {
 		return
 	}

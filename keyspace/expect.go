@@ -26,7 +26,7 @@ func (ks *Keyspace) ExpectKeys(s slots.Slot, n uint32) {
 func (p *Part) expectedBuckets(depth uint8) int {
 	ks := p.db.ks
 	sizes := ks.expected.Load()
-	if sizes == nil || p.db != ks.dbs[0].Load() {
+	if sizes == nil || p.db != ks.dbs.get(0) {
 		return 0
 	}
 	const keysPerBucket = fullPer - 1 // the average of tables that grow in steps

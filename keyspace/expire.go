@@ -14,10 +14,9 @@ import (
 // figures are those of Redis' activeExpireCycle. The table knows which of its
 // places have a time to live, so the others cost nothing.
 
-// expireCursor is where expiry goes on: in which database, and in each of them.
+// expireCursor is where expiry continues. Each database has its own position.
 type expireCursor struct {
 	db int
-	at []expirePoint
 }
 
 type expirePoint struct {
@@ -48,7 +47,7 @@ func (ks *Keyspace) ExpireNow(now int64) int {
 	x.Enter()
 	defer x.Leave()
 	var sum expireCount
-	for db := range ks.dbs {
+	for db := range ks.dbs.all() {
 		p := &expirePoint{}
 		for {
 			n, more := h.expireSlice(x, db, p, now)
@@ -78,16 +77,15 @@ func (c *expireCount) add(o expireCount) {
 
 // expire is one run of active expiry.
 func (h *housekeeper) expire(x *Executor, now int64, deadline time.Time) {
-	if h.sweep.at == nil {
-		h.sweep.at = make([]expirePoint, len(h.ks.dbs))
-	}
 	x.Enter()
 	defer x.Leave()
 	var sum expireCount
-	for range h.ks.dbs {
-		db := h.sweep.db // the next run goes on behind it, even if this one ends in it
-		h.sweep.db = (db + 1) % len(h.ks.dbs)
-		n, inTime := h.expireDB(x, db, now, deadline)
+	for db, d := range h.ks.dbs.around(h.sweep.db) {
+		h.sweep.db = db + 1 // the next run continues after it, even if this one ends in it
+		if !d.hasTTLs() {
+			continue
+		}
+		n, inTime := h.expireDB(x, db, &d.expiry, now, deadline)
 		sum.add(n)
 		if !inTime {
 			h.capped.Add(1)
@@ -102,10 +100,9 @@ func (h *housekeeper) expire(x *Executor, now int64, deadline time.Time) {
 
 // expireDB takes samples of one database while they have stale keys. It goes
 // once round at most.
-func (h *housekeeper) expireDB(x *Executor, db int, now int64, deadline time.Time) (sum expireCount, inTime bool) {
+func (h *housekeeper) expireDB(x *Executor, db int, at *expirePoint, now int64, deadline time.Time) (sum expireCount, inTime bool) {
 	effort := int(h.effort.Load()) - 1
 	sample, acceptable := expireSample+expireSample/4*effort, expireAcceptable-effort
-	at := &h.sweep.at[db]
 	start, wrapped, around := *at, false, false
 	for !around {
 		var round expireCount
@@ -127,7 +124,7 @@ func (h *housekeeper) expireDB(x *Executor, db int, now int64, deadline time.Tim
 			break
 		}
 	}
-	if d := h.ks.dbs[db].Load(); d != nil && sum.seen > sum.removed {
+	if d := h.ks.dbs.get(db); d != nil && sum.seen > sum.removed {
 		average := sum.ttl / int64(sum.seen-sum.removed)
 		if was := d.ttl.Load(); was != 0 {
 			average = (was*49 + average) / 50
@@ -141,7 +138,7 @@ func (h *housekeeper) expireDB(x *Executor, db int, now int64, deadline time.Tim
 // moves the point on; more is false at the end of the database.
 func (h *housekeeper) expireSlice(x *Executor, db int, at *expirePoint, now int64) (n expireCount, more bool) {
 	x.Yield() // the database may be another one afterwards, and the node a replica, whose keys only its primary deletes
-	d := h.ks.dbs[db].Load()
+	d := h.ks.dbs.get(db)
 	if d == nil || !h.expires() {
 		return n, false
 	}
@@ -157,7 +154,7 @@ func (h *housekeeper) expireSlice(x *Executor, db int, at *expirePoint, now int6
 		return n, at.slot < slots.Count
 	}
 	s := slots.Slot(i)
-	if !x.LockSlot(s) && (h.ks.dbs[db].Load() != d || !h.expires()) {
+	if !x.LockSlot(s) && (h.ks.dbs.get(db) != d || !h.expires()) {
 		h.ks.Unlock(s)
 		return n, true // the next slice looks at what there is now
 	}

@@ -82,10 +82,10 @@ func TestFieldsExpire(t *testing.T) {
 	check(1000)
 	check(1001)
 	require.Equal(t, n*4/5, ks.DBSize(0))
-	require.True(t, ks.dbs[0].Load().fielded.has(slots.Of([]byte("{t}"))))
+	require.True(t, ks.dbs.get(0).fielded.has(slots.Of([]byte("{t}"))))
 	check(3001)
 	check(3002)
-	require.False(t, ks.dbs[0].Load().fielded.has(slots.Of([]byte("{t}"))), "nothing is left to look for")
+	require.False(t, ks.dbs.get(0).fielded.has(slots.Of([]byte("{t}"))), "nothing is left to look for")
 }
 
 // Of a hash with many such fields some expire at a time.

@@ -17,7 +17,7 @@ const (
 // database is emptied, and another is replaced and its memory given back by
 // housekeeping. That is so for both kinds of flush; async is what the client asked for.
 func (ks *Keyspace) FlushDB(db int, async bool) int {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return 0
 	}
@@ -36,8 +36,8 @@ func (ks *Keyspace) FlushDB(db int, async bool) int {
 
 // replaceDB flushes a database of any size, and leaves its memory to housekeeping.
 func (ks *Keyspace) replaceDB(db int) {
-	if d := ks.dbs[db].Load(); d != nil {
-		ks.dbs[db].Store(ks.succeed(d, nil, unixMillis())) // nil: made again when it is used
+	if d := ks.dbs.get(db); d != nil {
+		ks.setDB(db, ks.succeed(d, nil, unixMillis())) // nil: made again when it is used
 		ks.giveUp(d)
 	}
 }
@@ -71,23 +71,23 @@ func (d *database) empty() {
 	d.ttl.Store(0)
 }
 
-// FlushAll is FlushDB of all databases.
+// FlushAll is FlushDB of all databases that belong to no tenant.
 func (ks *Keyspace) FlushAll(async bool) int {
 	n := 0
-	for db := range ks.dbs {
+	for db := range ks.dbs.of(0) {
 		n += ks.FlushDB(db, async)
 	}
 	return n
 }
 
-// SwapDB exchanges two databases; it is called under the gate. Watchers belong
+// SwapDB exchanges two ordinary databases; it is called under the gate. Watchers belong
 // to the number, not to the data: those of keys that exist on either side are
 // dirty.
 func (ks *Keyspace) SwapDB(a, b int) {
 	if a == b {
 		return
 	}
-	da, db := ks.dbs[a].Load(), ks.dbs[b].Load()
+	da, db := ks.dbs.get(a), ks.dbs.get(b)
 	if da == nil {
 		da = ks.makeDB(a)
 	}
@@ -109,6 +109,6 @@ func (ks *Keyspace) SwapDB(a, b int) {
 		}
 	}
 	da.index, db.index = b, a
-	ks.dbs[a].Store(db)
-	ks.dbs[b].Store(da)
+	ks.setDB(a, db)
+	ks.setDB(b, da)
 }

@@ -15,7 +15,7 @@ func (ks *Keyspace) hides(s int) bool {
 // Visible is DBSize and Expires without the keys of hidden slots.
 func (ks *Keyspace) Visible(db int) (keys, expires int) {
 	keys, expires = ks.DBSize(db), ks.Expires(db)
-	d, set := ks.dbs[db].Load(), ks.hidden.Load()
+	d, set := ks.dbs.get(db), ks.hidden.Load()
 	if d == nil || set == nil {
 		return keys, expires
 	}
@@ -32,7 +32,7 @@ func (ks *Keyspace) CountShown(s slots.Slot) int { return ks.CountShownIn(0, s) 
 
 // CountShownIn is CountShown for any database.
 func (ks *Keyspace) CountShownIn(db int, s slots.Slot) int {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil || ks.hides(int(s)) {
 		return 0
 	}

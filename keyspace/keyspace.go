@@ -31,6 +31,8 @@ type Options struct {
 	Poison bool
 	// Pinning makes it a fatal error to store a key outside the slot of its pinned database.
 	Pinning slots.Pinning
+	// Tenants tells the loaders of files to accept the databases of tenants.
+	Tenants bool
 }
 
 // Keyspace is all the data of a node. See the package comment for its locks.
@@ -39,9 +41,7 @@ type Keyspace struct {
 	locks lockTable
 	pool  *arena.Pool // constant
 
-	// dbs has the databases, nil until first used. An entry is set under mu,
-	// and replaced under the gate.
-	dbs    []atomic.Pointer[database]
+	dbs    dbTable
 	mu     sync.Mutex
 	staged []*Staged // what is being loaded, guarded by mu
 
@@ -53,6 +53,7 @@ type Keyspace struct {
 	hidden      atomic.Pointer[slots.Set] // see Hide; constant, nil: none
 	expected    atomic.Pointer[slotSizes] // see ExpectKeys; nil until first used
 	pinning     slots.Pinning
+	tenants     bool // Options.Tenants
 }
 
 // shards is the number of arenas of a database; slots share them.
@@ -83,6 +84,9 @@ type database struct {
 	released             atomic.Bool  // its arenas are empty
 	guests               atomic.Int32 // see Guest; changed by executors that have entered
 	abandoned            bool         // the last of them gives it back; set under the gate
+
+	pending atomic.Int64 // its part of PendingFree
+	expiry  expirePoint  // where active expiry continues; guarded by housekeeper.turn
 }
 
 // New makes an empty keyspace.
@@ -93,7 +97,8 @@ func New(o Options) (*Keyspace, error) {
 	ks := &Keyspace{
 		poison:  o.Poison,
 		pinning: o.Pinning,
-		dbs:     make([]atomic.Pointer[database], o.Databases),
+		tenants: o.Tenants,
+		dbs:     dbTable{ordinary: make([]atomic.Pointer[database], o.Databases)},
 		pool:    arena.NewPool(arena.PoolOptions{Limit: o.Limit, Poison: o.Poison}),
 	}
 	ks.gate.init()
@@ -112,8 +117,8 @@ func (ks *Keyspace) Close() {
 	ks.pool.Close()
 }
 
-// Databases is the number of databases.
-func (ks *Keyspace) Databases() int { return len(ks.dbs) }
+// Databases is the number of ordinary databases. AllDBs also finds those of tenants.
+func (ks *Keyspace) Databases() int { return len(ks.dbs.ordinary) }
 
 // Pinning is Options.Pinning.
 func (ks *Keyspace) Pinning() slots.Pinning { return ks.pinning }
@@ -133,7 +138,12 @@ func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)
 // first used. The caller has entered, and locks the slot before it uses the
 // partition.
 func (ks *Keyspace) Part(db int, s slots.Slot) *Part {
-	d := ks.dbs[db].Load()
+	var d *database
+	if uint(db) < uint(len(ks.dbs.ordinary)) { // get is too large to be inlined
+		d = ks.dbs.ordinary[db].Load()
+	} else {
+		d = ks.dbs.tenantDB(db)
+	}
 	if d == nil {
 		d = ks.makeDB(db)
 	}
@@ -143,11 +153,11 @@ func (ks *Keyspace) Part(db int, s slots.Slot) *Part {
 func (ks *Keyspace) makeDB(db int) *database {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
-	if d := ks.dbs[db].Load(); d != nil {
+	if d := ks.dbs.get(db); d != nil {
 		return d
 	}
 	d := ks.newDatabaseLocked(db)
-	ks.dbs[db].Store(d)
+	ks.dbs.setLocked(db, d)
 	return d
 }
 
@@ -167,7 +177,7 @@ func (d *database) expires() (n int64) {
 
 // DBSize is the number of keys of a database.
 func (ks *Keyspace) DBSize(db int) int {
-	if d := ks.dbs[db].Load(); d != nil {
+	if d := ks.dbs.get(db); d != nil {
 		return int(d.keys())
 	}
 	return 0
@@ -175,7 +185,7 @@ func (ks *Keyspace) DBSize(db int) int {
 
 // Expires is the number of keys of a database that have a time to live.
 func (ks *Keyspace) Expires(db int) int {
-	if d := ks.dbs[db].Load(); d != nil {
+	if d := ks.dbs.get(db); d != nil {
 		return int(d.expires())
 	}
 	return 0
@@ -184,7 +194,7 @@ func (ks *Keyspace) Expires(db int) int {
 // AvgTTL is the average time to live of those keys, milliseconds, as active
 // expiry has seen it lately; 0 is unknown.
 func (ks *Keyspace) AvgTTL(db int) int64 {
-	if d := ks.dbs[db].Load(); d != nil && d.expires() > 0 {
+	if d := ks.dbs.get(db); d != nil && d.expires() > 0 {
 		return d.ttl.Load()
 	}
 	return 0
@@ -195,7 +205,7 @@ func (ks *Keyspace) CountKeys(s slots.Slot) int { return ks.CountKeysIn(0, s) }
 
 // CountKeysIn is CountKeys for any database.
 func (ks *Keyspace) CountKeysIn(db int, s slots.Slot) int {
-	if d := ks.dbs[db].Load(); d != nil {
+	if d := ks.dbs.get(db); d != nil {
 		return d.keysIn(s)
 	}
 	return 0

@@ -51,16 +51,12 @@ func (ks *Keyspace) eachDB(f func(d *database)) {
 	ks.mu.Lock()
 	staged := slices.Clone(ks.staged)
 	ks.mu.Unlock()
-	for i := range ks.dbs {
-		if d := ks.dbs[i].Load(); d != nil {
-			f(d)
-		}
+	for _, d := range ks.dbs.all() {
+		f(d)
 	}
 	for _, st := range staged {
-		for i := range st.dbs {
-			if d := st.dbs[i].Load(); d != nil {
-				f(d)
-			}
+		for _, d := range st.dbs.all() {
+			f(d)
 		}
 	}
 }
@@ -100,3 +96,8 @@ func (ks *Keyspace) UsedMemory() int64 {
 // PendingFree is the bytes of values that are deleted and that housekeeping has
 // not freed yet; they still count in UsedMemory.
 func (ks *Keyspace) PendingFree() int64 { return ks.house.pending.Load() }
+
+func (d *database) addPending(n int64) {
+	d.pending.Add(n)
+	d.ks.house.pending.Add(n)
+}

@@ -17,7 +17,10 @@ import (
 // WarmSlot fetches the lock and the partition of a slot. It needs no lock, so it can be
 // called as soon as the slot is known.
 func (ks *Keyspace) WarmSlot(db int, s slots.Slot) {
-	if d := ks.dbs[db].Load(); d != nil {
+	if uint(db) >= uint(len(ks.dbs.ordinary)) {
+		return // looking up a tenant would cost what the prefetch saves
+	}
+	if d := ks.dbs.ordinary[db].Load(); d != nil {
 		// A prefetch of nil does nothing.
 		prefetch.Lines(unsafe.Pointer(d.existing(s)), unsafe.Pointer(&ks.locks.words[s]))
 	}

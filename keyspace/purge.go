@@ -8,7 +8,7 @@ import (
 
 // MemoryOf is Memory for one database; what the databases share is left out.
 func (ks *Keyspace) MemoryOf(db int) (m MemoryStats) {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return m
 	}

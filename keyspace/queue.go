@@ -103,7 +103,7 @@ func (ks *Keyspace) RemovalKeys() int64 { return ks.removalKeys.Load() }
 // EachWaited calls f for every key of the database that somebody waits for; the
 // world is stopped.
 func (ks *Keyspace) EachWaited(db int, f func(s slots.Slot, hash uint64, key string)) {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return
 	}
@@ -118,7 +118,7 @@ func (ks *Keyspace) EachWaited(db int, f func(s slots.Slot, hash uint64, key str
 
 // WaitedSlots lists the slots in which somebody waits for a key of the database.
 func (ks *Keyspace) WaitedSlots(db int) (out []slots.Slot) {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return nil
 	}

@@ -45,14 +45,15 @@ func (h *housekeeper) idle() bool {
 
 // volatile reports whether anything has a time to live.
 func (h *housekeeper) volatile() bool {
-	for i := range h.ks.dbs {
-		d := h.ks.dbs[i].Load()
-		if d != nil && min(d.volatile.next(0), d.fielded.next(0)) < slots.Count {
+	for _, d := range h.ks.dbs.all() {
+		if d.hasTTLs() {
 			return true
 		}
 	}
 	return false
 }
+
+func (d *database) hasTTLs() bool { return min(d.volatile.next(0), d.fielded.next(0)) < slots.Count }
 
 // becameVolatile wakes housekeeping if it rests: a slot got something with a
 // time to live.

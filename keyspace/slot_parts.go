@@ -10,11 +10,17 @@ import (
 // those that were never used. Without the slot's lock, only Len may be called on them.
 func (ks *Keyspace) SlotParts(s slots.Slot) iter.Seq2[int, *Part] {
 	return func(yield func(int, *Part) bool) {
-		for db := range ks.dbs {
-			if d := ks.dbs[db].Load(); d != nil {
-				if p := d.existing(s); p != nil && !yield(db, p) {
-					return
-				}
+		visit := func(db int, d *database) bool {
+			p := d.existing(s)
+			return p == nil || yield(db, p)
+		}
+		tenants := ks.dbs.tenants.Load()
+		if !yieldDBs(ks.dbs.ordinary, 0, 0, visit) || tenants == nil {
+			return
+		}
+		for _, db := range tenants.group(s).load() {
+			if d := ks.dbs.tenantDB(int(db)); d != nil && !visit(int(db), d) {
+				return
 			}
 		}
 	}
@@ -28,9 +34,9 @@ func (ks *Keyspace) SlotSize(s slots.Slot) (n int) {
 	return n
 }
 
-// LastUsedDB is the highest number of a database that has keys, or -1 if there are no keys.
+// LastUsedDB is the highest number of an ordinary database that has keys, or -1. Empty also considers tenants.
 func (ks *Keyspace) LastUsedDB() int {
-	db := len(ks.dbs) - 1
+	db := ks.Databases() - 1
 	for db >= 0 && ks.DBSize(db) == 0 {
 		db--
 	}

@@ -3,6 +3,7 @@ package keyspace
 import (
 	"errors"
 	"os"
+	"sort"
 	"sync"
 	"sync/atomic"
 
@@ -81,8 +82,8 @@ func (ks *Keyspace) Snapshot(o SnapshotOptions) (*Snapshot, error) {
 		return nil, ErrSnapshotRunning
 	}
 	s := &Snapshot{ks: ks, finished: make(chan struct{}), left: make(chan struct{})}
-	for i := range ks.dbs {
-		if d := ks.dbs[i].Load(); d != nil && d.keys() > 0 {
+	for i, d := range ks.dbs.all() {
+		if d.keys() > 0 {
 			s.dbs = append(s.dbs, captured{})
 			s.capture(len(s.dbs)-1, d, i, o.Slots)
 		}
@@ -119,10 +120,8 @@ func (s *Snapshot) capture(index int, d *database, db int, set *slots.Set) {
 // Keys is the number of keys that a database had, and how many of them had a time
 // to live.
 func (s *Snapshot) Keys(db int) (keys, expires int) {
-	for i := range s.dbs {
-		if c := &s.dbs[i]; c.db == db {
-			return c.keys, c.expires
-		}
+	if i := sort.Search(len(s.dbs), func(i int) bool { return s.dbs[i].db >= db }); i < len(s.dbs) && s.dbs[i].db == db {
+		return s.dbs[i].keys, s.dbs[i].expires
 	}
 	return 0, 0
 }
@@ -223,7 +222,7 @@ func (s *Snapshot) adoptDB(d *database) bool {
 	c.detached = true
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ks.house.pending.Add(-c.kept)
+	c.d.addPending(-c.kept)
 	c.kept = 0
 	return true
 }
@@ -250,7 +249,7 @@ func (s *Snapshot) keep(db, n int) {
 func (s *Snapshot) keepLocked(db, n int) {
 	if c := &s.dbs[db]; !c.detached {
 		c.kept += int64(n)
-		s.ks.house.pending.Add(int64(n))
+		c.d.addPending(int64(n))
 	}
 }
 

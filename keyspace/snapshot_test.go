@@ -88,7 +88,7 @@ func streamDigest(r *Record, num func(...int64), text func(...[]byte)) {
 // stateNow is the twin of a snapshot that is taken now; under the gate.
 func (ks *Keyspace) stateNow(set *slots.Set) snapTwin {
 	m := snapTwin{}
-	for db := range ks.dbs {
+	for db := range ks.AllDBs() {
 		ks.EachSlot(db, NoLock, func(s slots.Slot, p *Part) bool {
 			if set != nil && !set.Has(s) {
 				return true
@@ -111,7 +111,7 @@ func (ks *Keyspace) stateNow(set *slots.Set) snapTwin {
 func (ks *Keyspace) requireParity(t *testing.T) {
 	t.Helper()
 	ks.Gate(func() {
-		for db := range ks.dbs {
+		for db := range ks.AllDBs() {
 			ks.EachSlot(db, NoLock, func(_ slots.Slot, p *Part) bool {
 				require.Zero(t, p.snap&snapOpen)
 				p.Each(func(e Entry) bool {

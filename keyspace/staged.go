@@ -12,13 +12,13 @@ import (
 // place of the served ones; it takes the same short time whatever there is.
 type Staged struct {
 	ks  *Keyspace
-	dbs []atomic.Pointer[database] // nil until first used; set under ks.mu
+	dbs dbTable
 }
 
 // Stage begins to load data. Any goroutine may call it; Install or Discard ends
 // it. What is staged counts as used memory.
 func (ks *Keyspace) Stage() *Staged {
-	st := &Staged{ks: ks, dbs: make([]atomic.Pointer[database], len(ks.dbs))}
+	st := &Staged{ks: ks, dbs: dbTable{ordinary: make([]atomic.Pointer[database], ks.Databases())}}
 	ks.mu.Lock()
 	ks.staged = append(ks.staged, st)
 	ks.mu.Unlock()
@@ -29,7 +29,7 @@ func (ks *Keyspace) Stage() *Staged {
 // executor, but belongs to one goroutine at a time, together with those of all
 // slots that are equal to it modulo 64.
 func (st *Staged) Part(db int, s slots.Slot) *Part {
-	d := st.dbs[db].Load()
+	d := st.dbs.get(db)
 	if d == nil {
 		d = st.makeDB(db)
 	}
@@ -40,33 +40,29 @@ func (st *Staged) makeDB(db int) *database {
 	ks := st.ks
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
-	if d := st.dbs[db].Load(); d != nil {
+	if d := st.dbs.get(db); d != nil {
 		return d
 	}
 	d := ks.newDatabaseLocked(db)
-	st.dbs[db].Store(d)
+	st.dbs.setLocked(db, d)
 	return d
 }
 
 // Keys is the number of keys so far; any goroutine may ask.
 func (st *Staged) Keys() int {
 	n := int64(0)
-	for i := range st.dbs {
-		if d := st.dbs[i].Load(); d != nil {
-			n += d.keys()
-		}
+	for _, d := range st.dbs.all() {
+		n += d.keys()
 	}
 	return int(n)
 }
 
 // Used is the bytes of entries and tables so far; any goroutine may ask.
 func (st *Staged) Used() (n int64) {
-	for i := range st.dbs {
-		if d := st.dbs[i].Load(); d != nil {
-			for _, sh := range d.allShards() {
-				s := sh.arena.Stats()
-				n += s.Entries + s.Tables
-			}
+	for _, d := range st.dbs.all() {
+		for _, sh := range d.allShards() {
+			s := sh.arena.Stats()
+			n += s.Entries + s.Tables
 		}
 	}
 	return n
@@ -84,11 +80,22 @@ func (st *Staged) forget() {
 // a second time, it does nothing.
 func (st *Staged) Discard() {
 	st.forget()
-	for i := range st.dbs {
-		if d := st.dbs[i].Swap(nil); d != nil {
+	for db := range st.dbs.all() {
+		if d := st.take(db); d != nil {
 			st.ks.giveUp(d)
 		}
 	}
+}
+
+// take removes a database from the staged data, and returns it or nil.
+func (st *Staged) take(db int) *database {
+	st.ks.mu.Lock()
+	defer st.ks.mu.Unlock()
+	d := st.dbs.get(db)
+	if d != nil {
+		st.dbs.setLocked(db, nil)
+	}
+	return d
 }
 
 // Install puts what was staged in the place of all databases; it is called under
@@ -99,16 +106,12 @@ func (st *Staged) Discard() {
 func (ks *Keyspace) Install(st *Staged) {
 	st.forget()
 	now := unixMillis()
-	for i := range ks.dbs {
-		fresh := st.dbs[i].Swap(nil)
-		old := ks.dbs[i].Load()
-		if old != nil {
-			fresh = ks.succeed(old, fresh, now)
-		}
-		ks.dbs[i].Store(fresh) // nil: made again when it is used
-		if old != nil {
-			ks.giveUp(old)
-		}
+	for db, old := range ks.dbs.all() {
+		ks.setDB(db, ks.succeed(old, st.take(db), now)) // nil: made again when it is used
+		ks.giveUp(old)
+	}
+	for db := range st.dbs.all() {
+		ks.setDB(db, st.take(db))
 	}
 	ks.house.becameVolatile()
 }

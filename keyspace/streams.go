@@ -28,8 +28,8 @@ func (p *Part) MarkStream(hash uint64, key []byte) {
 // HasExtendedStreams reports whether there may be extended streams. It stays
 // true until active expiry has seen that there are none.
 func (ks *Keyspace) HasExtendedStreams() bool {
-	for i := range ks.dbs {
-		if d := ks.dbs[i].Load(); d != nil && d.extended.next(0) < slots.Count {
+	for _, d := range ks.dbs.all() {
+		if d.extended.next(0) < slots.Count {
 			return true
 		}
 	}
@@ -43,15 +43,11 @@ const recordSlices = 64
 // record has no effect and its removal is not replicated, so every node removes its own.
 // It shares its position with active expiry, because both use the marks in reextended.
 func (h *housekeeper) expireOnlyRecords(x *Executor, now int64) {
-	if h.sweep.at == nil {
-		h.sweep.at = make([]expirePoint, len(h.ks.dbs))
-	}
 	x.Enter()
 	defer x.Leave()
-	for db := range h.ks.dbs {
-		at := &h.sweep.at[db]
+	for db, d := range h.ks.dbs.all() {
 		for range recordSlices {
-			if !h.recordSlice(x, db, at, now) {
+			if !h.recordSlice(x, db, &d.expiry, now) {
 				break
 			}
 		}
@@ -61,7 +57,7 @@ func (h *housekeeper) expireOnlyRecords(x *Executor, now int64) {
 // recordSlice is expireSlice for extended streams only. It reports false at the end of the database.
 func (h *housekeeper) recordSlice(x *Executor, db int, at *expirePoint, now int64) (more bool) {
 	x.Yield()
-	d, i := h.ks.dbs[db].Load(), slots.Count
+	d, i := h.ks.dbs.get(db), slots.Count
 	if d != nil && at.slot < slots.Count {
 		i = d.extended.next(at.slot)
 	}
@@ -78,7 +74,7 @@ func (h *housekeeper) recordSlice(x *Executor, db int, at *expirePoint, now int6
 	s := slots.Slot(i)
 	x.LockSlot(s)
 	defer h.ks.Unlock(s)
-	if h.ks.dbs[db].Load() != d {
+	if h.ks.dbs.get(db) != d {
 		return true
 	}
 	h.hold.begin()

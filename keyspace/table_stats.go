@@ -3,7 +3,7 @@ package keyspace
 // TableSize is about how many keys the tables of a database have places for;
 // the directories of big partitions count as places.
 func (ks *Keyspace) TableSize(db int) int64 {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return 0
 	}

@@ -55,14 +55,14 @@ type deadTrees struct {
 
 // pendingTrees are trees of d that count as pending until they are freed.
 func (h *housekeeper) pendingTrees(d *database, dead *object.Remains) deadTrees {
-	h.pending.Add(int64(dead.Left()))
+	d.addPending(int64(dead.Left()))
 	return deadTrees{dead, d, dead.Left()}
 }
 
 // take frees trees in the background.
 func (h *housekeeper) take(t deadTrees) {
 	if !h.started.Load() {
-		t.free(h, time.Time{})
+		t.free(time.Time{})
 		return
 	}
 	h.work.discarded(1)
@@ -74,8 +74,8 @@ func (h *housekeeper) take(t deadTrees) {
 
 // free frees blocks until the deadline, if there is one, and reports whether it
 // is done.
-func (t *deadTrees) free(h *housekeeper, deadline time.Time) bool {
-	for !t.freeSome(h) {
+func (t *deadTrees) free(deadline time.Time) bool {
+	for !t.freeSome() {
 		if !deadline.IsZero() && time.Now().After(deadline) {
 			return false
 		}
@@ -84,18 +84,18 @@ func (t *deadTrees) free(h *housekeeper, deadline time.Time) bool {
 }
 
 // freeSome frees a few blocks and reports whether it is done.
-func (t *deadTrees) freeSome(h *housekeeper) bool {
+func (t *deadTrees) freeSome() bool {
 	if t.d.released.Load() || t.dead.Free(freeAtOnce) {
-		t.settle(h, 0)
+		t.settle(0)
 		return true
 	}
-	t.settle(h, t.dead.Left())
+	t.settle(t.dead.Left())
 	return false
 }
 
 // settle tells what is still pending.
-func (t *deadTrees) settle(h *housekeeper, left int) {
-	h.pending.Add(int64(left - t.left))
+func (t *deadTrees) settle(left int) {
+	t.d.addPending(int64(left - t.left))
 	t.left = left
 }
 

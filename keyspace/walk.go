@@ -20,7 +20,7 @@ func (ks *Keyspace) ScanDB(l Locker, db int, cursor uint64, count int, f func(s 
 // TryScanDB is ScanDB that also accepts a nil l, for an event loop. Then it never
 // sleeps: it stops at a busy slot and reports that.
 func (ks *Keyspace) TryScanDB(l Locker, db int, cursor uint64, count int, f func(s slots.Slot, e Entry)) (next uint64, busy bool) {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil || cursor>>prefixBits >= slots.Count {
 		return 0, false
 	}
@@ -43,7 +43,7 @@ func (ks *Keyspace) TryScanDB(l Locker, db int, cursor uint64, count int, f func
 		if count <= 0 || !ks.lockWith(l, s) {
 			return uint64(i)<<prefixBits | prefix, count > 0
 		}
-		if d = ks.dbs[db].Load(); d == nil { // flushed while we waited
+		if d = ks.dbs.get(db); d == nil { // flushed while we waited
 			ks.unlockWith(l, s)
 			return 0, false
 		}
@@ -95,14 +95,14 @@ func (d *database) scanSparse(i, count int, f func(s slots.Slot, e Entry)) (foll
 // EachSlot calls f for every partition that has keys, its slot locked with l,
 // until f returns false.
 func (ks *Keyspace) EachSlot(db int, l Locker, f func(s slots.Slot, p *Part) bool) {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return
 	}
 	for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
 		s := slots.Slot(i)
 		l.Lock(s)
-		if d = ks.dbs[db].Load(); d == nil { // flushed while we waited
+		if d = ks.dbs.get(db); d == nil { // flushed while we waited
 			l.Unlock(s)
 			return
 		}
@@ -124,7 +124,7 @@ func (ks *Keyspace) RandomKey(l Locker, db int, r *rand.Rand, f func(s slots.Slo
 
 // TryRandomKey is RandomKey that also accepts a nil l, as TryScanDB does.
 func (ks *Keyspace) TryRandomKey(l Locker, db int, r *rand.Rand, f func(s slots.Slot, e Entry)) (found, busy bool) {
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return false, false
 	}
@@ -138,7 +138,7 @@ func (ks *Keyspace) TryRandomKey(l Locker, db int, r *rand.Rand, f func(s slots.
 				return found, busy
 			}
 		}
-		if d = ks.dbs[db].Load(); d == nil { // flushed while we waited
+		if d = ks.dbs.get(db); d == nil { // flushed while we waited
 			return false, false
 		}
 	}
@@ -146,7 +146,7 @@ func (ks *Keyspace) TryRandomKey(l Locker, db int, r *rand.Rand, f func(s slots.
 		if found, busy = ks.visitRandom(l, db, slots.Slot(i), r, f); found || busy {
 			return found, busy
 		}
-		if d = ks.dbs[db].Load(); d == nil {
+		if d = ks.dbs.get(db); d == nil {
 			break
 		}
 	}
@@ -189,7 +189,7 @@ func (ks *Keyspace) visitRandom(l Locker, db int, s slots.Slot, r *rand.Rand, f 
 		return false, true
 	}
 	defer ks.unlockWith(l, s)
-	d := ks.dbs[db].Load()
+	d := ks.dbs.get(db)
 	if d == nil {
 		return false, false
 	}

@@ -76,6 +76,7 @@ type Space struct {
 	retired []arena.Ref   // blocks that only a snapshot needs, guarded by mu
 	bytes   int64         // of them, as far as kept counts them; guarded by mu
 	kept    *atomic.Int64 // counts them together with those of others; may be nil
+	keptToo *atomic.Int64 // see AlsoCountKept; may be nil
 }
 
 // NewSpace makes the space of an arena. The seed is the same for all spaces of
@@ -87,6 +88,16 @@ func NewSpace(a *arena.Arena, seed maphash.Seed) *Space {
 // CountKept makes the space count in n the bytes of blocks that are only kept
 // for a snapshot, before anybody uses it.
 func (s *Space) CountKept(n *atomic.Int64) { s.kept = n }
+
+// AlsoCountKept adds a second counter to that of CountKept.
+func (s *Space) AlsoCountKept(n *atomic.Int64) { s.keptToo = n }
+
+func (s *Space) addKept(n int64) {
+	s.kept.Add(n)
+	if s.keptToo != nil {
+		s.keptToo.Add(n)
+	}
+}
 
 // Hash is the hash of a member: the place of it in a big hash or set, and the
 // cursor of a scan.
@@ -134,7 +145,7 @@ func (s *Space) LeaveKept() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.kept != nil {
-		s.kept.Add(-s.bytes)
+		s.addKept(-s.bytes)
 		s.bytes, s.kept = 0, nil
 	}
 }
@@ -144,7 +155,7 @@ func (s *Space) keep(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.kept != nil && n != 0 {
-		s.kept.Add(int64(n))
+		s.addKept(int64(n))
 		s.bytes += int64(n)
 	}
 }
@@ -173,7 +184,7 @@ func (s *Space) free(r arena.Ref, epoch uint32) int {
 	}
 	s.retired = append(s.retired, r)
 	if s.kept != nil {
-		s.kept.Add(int64(n))
+		s.addKept(int64(n))
 		s.bytes += int64(n)
 	}
 	return n

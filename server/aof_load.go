@@ -87,7 +87,7 @@ func (l *aofLoad) serve() error {
 		s.replayed()
 		return l.load.CreateBase()
 	}
-	s.repl.link.Retained().KeepUnloaded(retained.RDB, s.ks.LastUsedDB() < 0)
+	s.repl.link.Retained().KeepUnloaded(retained.RDB, s.ks.Empty())
 	if l.marked {
 		return l.serveRewritten()
 	}

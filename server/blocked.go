@@ -291,7 +291,7 @@ func (s *Server) redirectBlocked() {
 		return
 	}
 	s.pool.goUse(func(w *worker) {
-		for db := range s.ks.Databases() {
+		for db := range s.ks.AllDBs() {
 			for _, slot := range s.ks.WaitedSlots(db) {
 				w.locker.Lock(slot)
 				for _, o := range s.ks.BlockedIn(db, slot, nil) {

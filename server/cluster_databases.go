@@ -10,19 +10,24 @@ import (
 )
 
 // initDatabases reads cluster-databases and cluster-pinned-from, and returns the options of the keyspace.
-func (s *Server) initDatabases() keyspace.Options {
+func (s *Server) initDatabases(tenantData bool) keyspace.Options {
 	if s.cfg.Bool("cluster-enabled") {
 		s.env.ClusterDatabases = int(s.cfg.Int("cluster-databases"))
 		s.env.Pinning = slots.Pinning(s.cfg.Int("cluster-pinned-from"))
 	}
 	if s.env.ClusterDatabases > 1 {
-		return keyspace.Options{Databases: s.env.ClusterDatabases, Pinning: s.env.Pinning}
+		return keyspace.Options{Databases: s.env.ClusterDatabases, Pinning: s.env.Pinning, Tenants: true}
 	}
-	return keyspace.Options{Databases: int(s.cfg.Int("databases"))} // a cluster node uses only the first
+	return keyspace.Options{Databases: int(s.cfg.Int("databases")), Tenants: tenantData || s.env.ClusterDatabases > 0} // a cluster node uses only the first
 }
 
 // checkLoadedDatabases refuses loaded keys that no client could select.
 func (s *Server) checkLoadedDatabases() error {
+	if s.ks.HasTenantKeys() {
+		if err := s.snaps.CheckDB(slots.FirstTenantDB); err != nil {
+			return err
+		}
+	}
 	if last := s.ks.LastUsedDB(); s.env.ClusterDatabases == 1 && last > 0 {
 		s.log.Warning("Database %d has keys: set cluster-databases to at least %d to load them", last, last+1)
 		return errtext.Wording("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.")

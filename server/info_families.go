@@ -72,7 +72,14 @@ var keyspaceFamily = &family{
 }
 
 func (r *reading) databases(yield func(*metrics.Row)) {
-	for db := range r.s.ks.Databases() {
+	dbs := r.s.ks.AllDBs()
+	if r.w == nil { // the metrics have all ordinary databases, and tenants have metrics of their own
+		dbs = func(next func(int) bool) {
+			for db := 0; db < r.s.ks.Databases() && next(db); db++ {
+			}
+		}
+	}
+	for db := range dbs {
 		n, expires := r.s.ks.Visible(db)
 		if n == 0 && r.w != nil { // INFO shows no empty database
 			continue

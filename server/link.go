@@ -141,7 +141,7 @@ const errDemoted = errtext.Demoted
 // they wait for may never come here. redirect is the error for those that understand it.
 func (s *Server) unblockAll(redirect string) {
 	reply := errorReply(errDemoted)
-	for db := range s.ks.Databases() {
+	for db := range s.ks.AllDBs() {
 		for _, slot := range s.ks.WaitedSlots(db) {
 			for _, o := range s.ks.BlockedIn(db, slot, nil) {
 				if b := o.(*blocking); b.flags&command.ClientProxied != 0 {

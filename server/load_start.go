@@ -51,7 +51,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		if before == nil {
 			s.aof.BeginLoad()
 			before = func() error {
-				s.repl.link.Retained().KeepUnloaded(retained.AOF, s.ks.LastUsedDB() < 0)
+				s.repl.link.Retained().KeepUnloaded(retained.AOF, s.ks.Empty())
 				s.aof.EndLoad()
 				return nil
 			}

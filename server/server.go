@@ -44,6 +44,8 @@ type Options struct {
 	// DialControl, if not nil, is net.Dialer's Control function for each connection to another node. It
 	// may refuse the connection.
 	DialControl func(network, address string, c syscall.RawConn) error
+	// TenantData lets a server outside cluster mode load the databases of tenants. It is for tools that convert files.
+	TenantData bool
 }
 
 // Server is one node.
@@ -152,7 +154,7 @@ func New(o Options) (*Server, error) {
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
 	s.pause.Freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
-	ks, err := keyspace.New(s.initDatabases())
+	ks, err := keyspace.New(s.initDatabases(o.TenantData))
 	if err != nil {
 		return nil, fmt.Errorf("reserving memory: %w", err)
 	}

@@ -11,7 +11,7 @@ import (
 
 // clusterUsage runs on the driver's goroutine, and takes no lock that a command may hold for long.
 func (s *Server) clusterUsage() cluster.Usage {
-	u := cluster.Usage{Empty: s.life.isLoaded() && s.ks.LastUsedDB() < 0, UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
+	u := cluster.Usage{Empty: s.life.isLoaded() && s.ks.Empty(), UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
 	u.Cache = u.MaxMemory > 0 && !s.env.Settings.ImportMode.Load() && s.ks.MostlyEvictable(s.memory.rules.Load().Policy)
 	return u
 }
@@ -44,7 +44,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 		if err := s.snaps.MoveFile(dir); err != nil {
 			return err
 		}
-		s.ks.FlushAll(true)
+		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)
 		s.trackingFlushed(nil, nil)
 		s.repl.primary.NewID() // with the old one, it could continue its successor's stream without the keys

@@ -175,7 +175,7 @@ func (m *image) facts() []rdb.Aux {
 func (m *image) writeKeys(w *rdb.FileWriter) error {
 	s := m.s
 	policy := s.cfg.String("maxmemory-policy")
-	k := keyWriter{w: w, size: m.size, db: -1, begun: make([]bool, s.ks.Databases()), idle: policyIs(policy, "lru"), freq: policyIs(policy, "lfu")}
+	k := keyWriter{w: w, size: m.size, db: -1, begun: map[int]bool{}, idle: policyIs(policy, "lru"), freq: policyIs(policy, "lfu")}
 	k.now, k.decay = m.began.UnixMilli(), int(s.cfg.Int("lfu-decay-time"))
 	pace := pacer{delay: s.saves.saveDelay}
 	return m.each(func(r *keyspace.Record) error {
@@ -188,11 +188,11 @@ func (m *image) writeKeys(w *rdb.FileWriter) error {
 type keyWriter struct {
 	w          *rdb.FileWriter
 	size       func(db int) (keys, expires int)
-	db         int    // of the last key
-	begun      []bool // databases that there were keys of
-	idle, freq bool   // when, and how often, keys were used is written
-	now        int64  // unix ms
-	decay      int    // minutes
+	db         int          // of the last key
+	begun      map[int]bool // databases that there were keys of
+	idle, freq bool         // when, and how often, keys were used is written
+	now        int64        // unix ms
+	decay      int          // minutes
 }
 
 func (k *keyWriter) write(r *keyspace.Record) error {

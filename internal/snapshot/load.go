@@ -200,6 +200,12 @@ func (l *loader) progress() error {
 
 // CheckDB logs and returns an error if an RDB selects a database that is not configured.
 func (s *Service) CheckDB(db int) error {
+	if slots.TenantOf(db) != 0 {
+		if s.ks.AcceptsTenants() {
+			return nil
+		}
+		return errors.New("the data has keys of tenants, which only a cluster node can load: set cluster-enabled yes, or export one tenant with 'clusternode backup --tenant'")
+	}
 	if n := s.ks.Databases(); db >= n {
 		s.log.Warning("FATAL: Data file was created with a Redis server configured to handle more than %d databases. Exiting", n)
 		if s.cfg.Bool("cluster-enabled") {

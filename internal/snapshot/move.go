@@ -10,7 +10,7 @@ import (
 // does when it shuts down. The caller holds the gate.
 func (s *Service) MoveFile(to string) error {
 	s.CancelSave("Canceling the RDB save in progress because the data files are being moved")
-	if s.HasSaveRules() && s.ks.LastUsedDB() >= 0 {
+	if s.HasSaveRules() && !s.ks.Empty() {
 		if err := s.SaveUnderGate(); err != nil {
 			return err
 		}

@@ -29,7 +29,7 @@ func (s *Service) SaveUnderGate() error {
 // each yields all keys.
 func (s *Service) each(emit func(*keyspace.Record) error) (err error) {
 	ks := s.ks
-	for db := range ks.Databases() {
+	for db := range ks.AllDBs() {
 		if ks.DBSize(db) == 0 {
 			continue
 		}

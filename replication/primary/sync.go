@@ -66,7 +66,7 @@ func (p *Primary) startSyncs() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	delay := p.syncDelay.Load() * int64(time.Second)
-	if p.cluster && p.ks.LastUsedDB() < 0 {
+	if p.cluster && p.ks.Empty() {
 		delay = 0 // there is nothing to share a snapshot of, and clients hear of replicas that have theirs
 	}
 	enough := p.syncReplicas.Load()

@@ -31,7 +31,7 @@ func (l *Link) SetCluster(c Cluster) { l.cluster = c }
 func (f *follower) judge(continues bool) discard.Verdict {
 	l, since := f.link, time.Now()
 	for {
-		e := discard.Evidence{Path: discard.Snapshot, Empty: l.holdsNothing(), Continues: continues}
+		e := discard.Evidence{Path: discard.Snapshot, Empty: l.ks.Empty(), Continues: continues}
 		if l.cluster != nil && (!e.Empty || l.cluster.RefusesPrimary()) {
 			e.Sender = new(l.cluster.Sender(since))
 		}

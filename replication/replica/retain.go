@@ -22,7 +22,7 @@ func (f *follower) beforeReplace(newKeys int) error {
 // retainFiles keeps the files of the node's data, which newKeys keys are about to replace. The caller holds no lock.
 func (l *Link) retainFiles(newKeys int) {
 	oldKeys := 0
-	for db := range l.ks.Databases() {
+	for db := range l.ks.AllDBs() {
 		oldKeys += int(l.ks.DBSize(db))
 	}
 	d := retained.Data{Reason: fmt.Sprintf("a full resynchronization replaced %d keys with %d keys that may not include them", oldKeys, newKeys)}

@@ -53,7 +53,7 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 	case direct:
 		f.log(p.Line("to parser"))
 		return f.syncDirectly(wire, in, a, async)
-	case l.holdsNothing():
+	case l.ks.Empty():
 		f.log(p.Line("to disk"))
 		return f.syncAndKeep(wire, in, a)
 	}
@@ -66,26 +66,16 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 // the same history; else it must not be read any more, and is there only to be
 // kept if the load fails.
 func (l *Link) loadsDirectly(id string) (direct, async bool) {
-	if l.node.Synchronous() && !l.holdsNothing() { // if the primary fails now, this may be the only copy of committed writes
+	if l.node.Synchronous() && !l.ks.Empty() { // if the primary fails now, this may be the only copy of committed writes
 		return true, l.repl.Identity().ID == id
 	}
 	switch l.cfg.String("repl-diskless-load") {
 	case "swapdb":
 		return true, l.repl.Identity().ID == id
 	case "on-empty-db":
-		return l.holdsNothing(), false
+		return l.ks.Empty(), false
 	}
 	return false, false
-}
-
-// holdsNothing reports whether there are no keys.
-func (l *Link) holdsNothing() bool {
-	for db := range l.ks.Databases() {
-		if l.ks.DBSize(db) > 0 {
-			return false
-		}
-	}
-	return true
 }
 
 // payloadReader counts what is read of a payload.
@@ -245,7 +235,7 @@ func (l *Link) replaceData(st *keyspace.Staged) {
 
 // waitedKeys lists the keys that clients wait for; the world is stopped.
 func (l *Link) waitedKeys() (out []command.ReadyKey) {
-	for db := range l.ks.Databases() {
+	for db := range l.ks.AllDBs() {
 		l.ks.EachWaited(db, func(slot slots.Slot, hash uint64, key string) {
 			out = append(out, command.ReadyKey{DB: db, Slot: slot, Hash: hash, Key: key})
 		})

@@ -155,7 +155,7 @@ func start(ctx context.Context, directives ...string) (_ *node, err error) {
 		return nil, err
 	}
 	log := redislog.New(redislog.Options{Level: redislog.Warning, Out: &n.log})
-	if n.server, err = server.New(server.Options{Config: cfg, Log: log, Goroutines: true}); err != nil {
+	if n.server, err = server.New(server.Options{Config: cfg, Log: log, Goroutines: true, TenantData: true}); err != nil {
 		return nil, err
 	}
 	n.server.Start()

@@ -32,7 +32,7 @@ func (m *Usage) memoryFields(ks *keyspace.Keyspace) []memoryField {
 		{"lua.caches", m.Scripts.Bytes},
 		{"functions.caches", m.FunctionCode},
 	}
-	for db := range ks.Databases() {
+	for db := range ks.AllDBs() {
 		if of := ks.MemoryOf(db); of.Keys > 0 {
 			out = append(out, memoryField{fmt.Sprintf("db.%d", db), []memoryField{
 				{"overhead.hashtable.main", of.TableBytes},
@@ -98,7 +98,7 @@ func MallocStats(ks *keyspace.Keyspace) string {
 	line("reserved addresses", m.ReservedBytes)
 	line("blocks moved", house.Moved)
 	out.WriteString("Pages by database:\n")
-	for db := range ks.Databases() {
+	for db := range ks.AllDBs() {
 		if of := ks.MemoryOf(db); of.Keys > 0 {
 			fmt.Fprintf(&out, "  db%d: %d keys, %d bytes in blocks, %d in pages\n", db, of.Keys, of.EntryBytes+of.TableBytes, of.HeldBytes)
 		}
