@@ -70,6 +70,9 @@ type options struct {
 	initial              bool
 	installedMarker      string
 
+	sharded        bool
+	tenantSettings []string // names and values
+
 	exec string
 	skip []string
 
@@ -233,6 +236,13 @@ var optionTable = []option{
 	{[]string{"new-file"}, "FILE", "read the new value from this file; - is standard input", textTo(func(o *options) *string { return &o.rotate.file })},
 	{[]string{"finish"}, "", "switch to the new value and remove the old one", flagTo(func(o *options) *bool { return &o.rotate.finish })},
 	{[]string{"no-save"}, "", "do not write the nodes' files; print what to save there", flagTo(func(o *options) *bool { return &o.rotate.noSave })},
+	{[]string{"sharded"}, "", "spread the tenant over all shards (default: one slot)", flagTo(func(o *options) *bool { return &o.sharded })},
+	tenantSetting("maxmemory", "SIZE", "memory limit over all shards, such as 1gb"),
+	tenantSetting("maxmemory-policy", "POLICY", "eviction policy (default noeviction)"),
+	tenantSetting("maxclients", "N", "limit of connections"),
+	tenantSetting("rate-limit", "N", "limit of commands per second"),
+	tenantSetting("script-time-limit", "MS", "milliseconds after which a script is ended (default 5000)"),
+	tenantSetting("notify-keyspace-events", "FLAGS", "keyspace notifications; the tenant can change them"),
 	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }
 

@@ -1,14 +1,11 @@
 package cli
 
 import (
-	"io"
-	"os"
 	"strings"
 
 	"clusternode/config"
 	"clusternode/internal/admin/rotate"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/encoding/textfile"
 	"clusternode/internal/errtext"
 )
 
@@ -128,23 +125,10 @@ func (c credential) read(s *session) (text string, err error) {
 			return "", err
 		}
 	default:
-		if text, err = readSecretFile(file); err != nil {
+		if text, err = rotate.ReadSecretFile(file); err != nil {
 			// The name is left out, in case it is the value itself.
 			return "", topology.Usagef("cannot read the file of --new-file: %v", config.Reason(err))
 		}
 	}
 	return strings.TrimRight(text, "\r\n"), nil
-}
-
-func readSecretFile(name string) (string, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, 4*rotate.MaxLength)) // too long in any encoding
-	if err == nil {
-		content, err = textfile.Decode(content)
-	}
-	return string(content), err
 }

@@ -75,7 +75,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 			branch.base("a=1")
 			branch.segment("INCR a")
 			expand := strings.NewReplacer("$archive", "file://"+archive, "$secret", secret, "$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
-			covered := map[string]bool{"scale": true, "rotate-password": true} // Their own tests have the autopilot and a password.
+			covered := map[string]bool{"scale": true, "rotate-password": true, "tenant": true} // Their own tests have the autopilot and a password.
 			for _, step := range []struct {
 				before func()
 				line   string

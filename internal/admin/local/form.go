@@ -43,6 +43,9 @@ func (c *localCluster) form() error {
 		err = await("the voters were not ready", func() error { return v.VotersUnsettled(wanted) })
 		c.voters = len(v.Voters().IDs)
 	}
+	if err == nil {
+		err = c.addTenants(v)
+	}
 	for _, n := range v.Nodes {
 		c.roles = append(c.roles, n.Line)
 	}
@@ -179,6 +182,7 @@ func (c *localCluster) describe(w io.Writer, took time.Duration) {
 	}
 	fmt.Fprintf(w, "A Redis Cluster of %s is ready (%d ms):\n%s", what, took.Milliseconds(), &shards)
 	c.describeProxy(w)
+	c.o.describeTenants(w)
 	c.describeDashboard(w)
 	fmt.Fprintf(w, "\nTry:  %s set greeting hello\n\n", c.o.clientCommand(c.o.port, c.o.user))
 	if c.voters != 0 {

@@ -34,6 +34,9 @@ type localOptions struct {
 	proxy     bool
 	proxyPort int // of the first node
 
+	tenants   []string // of --tenant
+	passwords passwords
+
 	// Derived from the directives by applyDirectives.
 	host        string // IP address at which the nodes reach each other
 	user        string // that creates the cluster and replicates; empty for the default user
@@ -68,6 +71,10 @@ Its port is --port + 20000, or --port - 20000 if that would exceed 65535.
 --dashboard-port chooses another, and 0 turns the dashboard off. If the port is
 in use, a free one is taken. When the node stops, another serves the same URL.
 
+--tenant prints a URL that works like a private Redis server. It implies --proxy
+and --cluster-voters 3, and generates a password for the default user unless one
+is given. With --dir, the generated passwords are kept in passwords.json.
+
 With --proxy, non-cluster clients connect to port 6379 of the first node, or to
 the following ports of the others. Database 0 is sharded, and 1 to 15 are
 pinned, unless --cluster-databases or --cluster-pinned-from is given. A --dir
@@ -86,7 +93,7 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster and dashboard directives are
 refused. With --dir, the last primary is the primary again after a restart.`,
-		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --proxy\nclusternode local --sentinel",
+		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --tenant jobs --tenant cache\nclusternode local --proxy\nclusternode local --sentinel",
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
 	return c
@@ -104,6 +111,7 @@ func localFlags(o *localOptions) *flag.FlagSet {
 	f.IntVar(&o.sentinelPort, "sentinel-port", 26379, "`PORT` of the first sentinel")
 	f.BoolVar(&o.proxy, "proxy", false, "also serve non-cluster clients, with one sharded and 15 pinned databases")
 	f.IntVar(&o.proxyPort, "proxy-port", 6379, "proxy `PORT` of the first node; implies --proxy")
+	f.Func("tenant", "add the tenant `NAME` and print its URL; may be repeated", o.addTenant)
 	f.StringVar(&o.logLevel, "loglevel", "warning", "log `LEVEL`: debug, verbose, notice, warning or nothing")
 	return f
 }
@@ -133,6 +141,9 @@ func parseLocal(args []string) (o localOptions, err error) {
 		err = fmt.Errorf("--replicas must be between 0 and %d", maxReplicas)
 	case o.port < 1 || o.port > 65536-busOffset-o.nodes():
 		err = fmt.Errorf("--port must be between 1 and %d, to leave room for all client and cluster bus ports", 65536-busOffset-o.nodes())
+	}
+	if err == nil {
+		err = o.prepareTenants()
 	}
 	if o.proxy = o.proxy || given["proxy-port"]; err == nil {
 		err = o.checkProxyOptions()
@@ -249,7 +260,7 @@ func (o *localOptions) nodeConfig(port int, dir string, extra ...string) (cfg *c
 	if o.password != "" && !o.sentinel { // A password alone would leave the cluster bus open.
 		args = append(args, "--cluster-secret", o.password)
 	}
-	args = slices.Concat(args, o.tlsDirectives(port), o.proxyDefaults(), o.proxyDirectives(port), o.directives, extra)
+	args = slices.Concat(args, o.tlsDirectives(port), o.proxyDefaults(), o.tenantDefaults(), o.proxyDirectives(port), o.directives, extra)
 	if o.password != "" {
 		args = append(args, "--masterauth", o.password)
 	}
@@ -319,6 +330,7 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 	if err := errors.Join(o.deriveCredentials(cfg), o.refuseOwnCertificates(cfg)); err != nil {
 		return err
 	}
+	o.protectDefaultUser()
 	o.metricsPort, o.loops = int(cfg.Int("metrics-port")), cfg.EventLoops()
 	o.voters = int(cfg.Int("cluster-voters"))
 	o.persistent = cfg.Bool("appendonly") || cfg.Get("save")[0].Value != ""
@@ -328,6 +340,8 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return err
 	case !ip.IsLoopback() && o.password == "" && cfg.Bool("protected-mode"):
 		return fmt.Errorf("protected mode refuses connections to %s; add --requirepass or --protected-mode no", ip)
+	case o.hasTenants() && o.voters == 0:
+		return errors.New("tenants need fixed voters; remove --cluster-voters 0")
 	case o.voters > o.nodes():
 		return fmt.Errorf("--cluster-voters %d needs at least %[1]d nodes, but the cluster would have %d; raise --replicas or --primaries", o.voters, o.nodes())
 	case o.metricsPort+o.nodes()+o.sentinels() > 65536:

@@ -61,7 +61,7 @@ func (o *localOptions) proxyURL(node int) string {
 
 // describeProxy tells the user the URLs for non-cluster clients.
 func (c *localCluster) describeProxy(w io.Writer) {
-	if !c.o.proxy {
+	if !c.o.proxy || len(c.o.tenants) > 0 {
 		return
 	}
 	databases, pinned := int(c.configs[0].Int("cluster-databases")), int(c.configs[0].Int("cluster-pinned-from"))

@@ -113,6 +113,11 @@ func checkPasswords(c *catalog.Catalog, nodes []surveyed, name string, hashes ..
 func (t *tenants) add(a *addition) (d tenant.Definition, err error) {
 	end := time.Now().Add(patience)
 	err = t.service.update(end, func(state *sharedstate.State) ([]sharedstate.Change, error) {
+		c := t.read(state)
+		if existing, ok := c.Find(a.repeats); ok {
+			d = existing
+			return nil, nil
+		}
 		if has(state, sharedstate.Tenant, a.Name) {
 			return nil, errtext.Phrase("ERR Tenant %s already exists", quote(a.Name))
 		}
@@ -121,7 +126,6 @@ func (t *tenants) add(a *addition) (d tenant.Definition, err error) {
 		if err != nil {
 			return nil, err
 		}
-		c := t.read(state)
 		if err := a.check(state, c, nodes); err != nil {
 			return nil, err
 		}
@@ -131,6 +135,12 @@ func (t *tenants) add(a *addition) (d tenant.Definition, err error) {
 		return []sharedstate.Change{number.Change, catalog.Store(d)}, err
 	})
 	return d, err
+}
+
+// repeats reports whether the same command has created d, as after a lost reply.
+func (a *addition) repeats(d *tenant.Definition) bool {
+	same := d.ID == a.ID && d.Name == a.Name && d.Number.Pinned() != a.sharded
+	return same && a.Number == 0 && d.Settings == a.Settings && slices.Equal(d.Passwords, a.Passwords)
 }
 
 func (a *addition) check(state *sharedstate.State, c *catalog.Catalog, nodes []surveyed) error {

@@ -1,0 +1,22 @@
+package rotate
+
+import (
+	"io"
+	"os"
+
+	"clusternode/internal/encoding/textfile"
+)
+
+// ReadSecretFile returns the text of a file with a password or a secret. It cuts off one that is far too long.
+func ReadSecretFile(name string) (string, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	content, err := io.ReadAll(io.LimitReader(f, 4*MaxLength)) // too long in any encoding
+	if err == nil {
+		content, err = textfile.Decode(content)
+	}
+	return string(content), err
+}
