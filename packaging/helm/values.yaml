@@ -30,6 +30,12 @@ proxy:
   # Of the Service, for example for a load balancer.
   annotations: {}
 
+# Each tenant gets the Secret NAME-tenant-TENANT with the keys `password` and `url`. Tenants need proxy.enabled.
+# One that is removed from here keeps its data.
+#   jobs: {maxmemory: 1gb}
+#   cache: {sharded: true, maxmemory: 20gb, maxmemory-policy: allkeys-lru}
+tenants: {}
+
 auth:
   # A Secret with the keys `password` and `secrets.conf`. If empty, the chart generates one.
   existingSecret: ""

@@ -6,6 +6,7 @@ A hook Job. It takes a dict:
   once       A failure is final.
   store      The values with which it reaches a store.
   resources  They replace hooks.resources.
+  tenantSecret  The Secret with a tenant's password.
 */}}
 {{- define "clusternode.job" -}}
 {{- $job := . -}}
@@ -69,6 +70,11 @@ spec:
             - name: REDISCLI_AUTH
               valueFrom:
                 secretKeyRef: {name: {{ include "clusternode.secret" . | quote }}, key: password, optional: {{ $early }}}
+            {{- with $job.tenantSecret }}
+            - name: CLUSTERNODE_TENANT_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: {{ quote . }}, key: password}
+            {{- end }}
             {{- with include "clusternode.storeEnv" $store }}{{ trim . | nindent 12 }}{{ end }}
           {{- end }}
           resources: {{ $job.resources | default $hooks.resources | default (dict "requests" (dict "cpu" "10m" "memory" "64Mi")) | toJson }}
