@@ -218,6 +218,8 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 		// These change nothing.
 		"check", "autopilot status", "INFO persistence", "INFO replication", "CLUSTER NODES", "CLUSTER SHARED STATUS",
 		"INFO archive", "call CONFIG GET archive-",
+		// server/tenant_lifecycle_test.go runs these.
+		"CONFIG SET requirepass PASSWORD", "CLUSTER TENANT SET maxmemory BYTES", "CLUSTER TENANT ADD NAME ADOPT",
 		// internal/testing/voters/copies_test.go runs these.
 		"CLUSTER ACCEPTROLLBACK", "CLUSTER FAILOVER TAKEOVER",
 	}

@@ -15,8 +15,6 @@ import (
 	"clusternode/metrics"
 )
 
-const tenantArgs = "HOST:PORT add|list|set|remove|rotate-password [NAME]"
-
 var (
 	tenantSettings = []string{"maxmemory", "maxmemory-policy", "maxclients", "rate-limit", "script-time-limit", "notify-keyspace-events"}
 	tenantOptions  = slices.Concat([]string{"sharded"}, tenantSettings, []string{"new-file", "if-needed", "finish"})
@@ -24,9 +22,11 @@ var (
 )
 
 var tenantSubcommand = subcommand{
-	name: "tenant", args: tenantArgs, least: 2, most: 3,
+	name: "tenant", args: "HOST:PORT ACTION [NAME]", least: 2, most: 3,
 	summary: "Give an application its own URL, databases and limits",
-	description: `"add" creates a tenant, and prints its URL with a generated password, which
+	description: `ACTION is add, list, set, remove or rotate-password.
+
+"add" creates a tenant, and prints its URL with a generated password, which
 cannot be shown again. To choose the password, use --new-file or
 CLUSTERNODE_TENANT_PASSWORD. "set" changes limits; 0 removes one. "list" shows
 the usage, summed over the shards. "remove" deletes a tenant and all its keys.
@@ -107,7 +107,7 @@ func runTenant(s *session) (_ any, err error) {
 func (r *tenantRun) parse(action string, names []string) error {
 	known, ok := tenantActions[action]
 	if !ok || len(names) == 0 && action != "list" {
-		return topology.Usagef("usage: clusternode cluster tenant %s", tenantArgs)
+		return topology.Usagef("usage: clusternode cluster tenant HOST:PORT list, or add|set|remove|rotate-password NAME")
 	}
 	for _, name := range tenantOptions {
 		if r.given(name) && !slices.Contains(known.options, name) {

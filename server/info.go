@@ -38,6 +38,12 @@ var figures = metrics.New("redis",
 	}},
 	section{Title: "Proxy", Shown: metrics.IfFilled, Items: []item{metrics.From(func(r *reading) *proxy.Proxy { return r.s.net.proxy }, proxy.Metrics()...), linkedClients}},
 	archiveSection,
+	section{Title: "Tenants", Shown: metrics.ByName, Items: []item{metrics.From(func(r *reading) *sharing.Service {
+		if !r.clustered() { // also for every client of the proxy
+			return nil
+		}
+		return r.s.shared
+	}, sharing.TenantMetrics())}},
 	metrics.Section[*reading]{Title: "Keyspace", Items: []metrics.Item[*reading]{keyspaceFamily}},
 	healthSection,
 	healthSeries,

@@ -1,12 +1,16 @@
 package server
 
 import (
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/observe/health"
+	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
 )
 
@@ -63,4 +67,49 @@ func TestTenantLifeCycle(t *testing.T) {
 	}
 	tc.change("DISABLE")
 	require.Nil(t, shared.Shared().State)
+}
+
+func TestTenantHealthAdvice(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 1)
+	number := tc.add("a", "maxmemory", "1gb")
+	c := tc.admin(0)
+	advice := func(kind health.Kind) string {
+		info, err := strconv.Unquote(c.do("INFO", "health")[1:])
+		require.NoError(t, err)
+		found, _, _ := health.Parse(info)
+		if at := slices.IndexFunc(found, func(f health.Finding) bool { return f.Kind == kind }); at >= 0 {
+			return found[at].Command
+		}
+		return ""
+	}
+	cure := func(kind health.Kind) {
+		until(t, string(kind), func() bool { return advice(kind) != "" })
+		command := strings.NewReplacer("BYTES", "1gb", "PASSWORD", adminPassword, "NAME", "found").Replace(advice(kind))
+		require.NotRegexp(t, "^-", c.do(strings.Fields(command)...))
+		require.Empty(t, advice(kind))
+	}
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", "900mb", "requirepass", ""))
+	cure(health.TenantsOvercommitted)
+	cure(health.TenantsUnprotected)
+
+	require.Equal(t, "+OK", c.do("SELECT", fmt.Sprint(number.DB(3))))
+	require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("x", 1<<20)))
+	require.Equal(t, "+OK", c.do("SELECT", "0"))
+	tc.change("SET", "a", "maxmemory", "1mb")
+	cure(health.TenantFull)
+
+	// The state goes back, as after CLUSTER SHARED RECOVER. A failed node does not hold up the repair.
+	require.NoError(t, tc.nodes[0].s.shared.Update(func(*sharedstate.State) ([]sharedstate.Change, error) {
+		return []sharedstate.Change{{Kind: sharedstate.Tenant, Name: "a", Delete: true}}, nil
+	}))
+	require.False(t, tc.nodes[0].s.env.Tenants.Removed(number))
+	require.Contains(t, c.do("CLUSTER", "TENANT", "DISABLE"), "keys of unknown tenants")
+	follower := tc.nodes[1].s
+	if v := follower.bus.node.View(); v.Voters().Leader == v.MyID() {
+		follower = tc.nodes[2].s
+	}
+	follower.Close()
+	cure(health.TenantUnknown)
+	require.Regexp(t, `tenant_found:.*,used_memory=\d{7},keys=1,`, c.do("INFO", "tenants"))
 }

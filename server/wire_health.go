@@ -48,6 +48,7 @@ func (r *reading) health() *health.Report {
 	}
 	f.ProxyUnreachable = s.net.proxy.Unreachable()
 	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared
+	f.Tenants = s.shared.TenantHealth()
 	return s.bus.Health(&f, func() map[string]string {
 		return map[string]string{
 			"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10),

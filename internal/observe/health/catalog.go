@@ -83,6 +83,14 @@ const (
 	SharedSaveFailed  Kind = "shared-state-save-failed"
 )
 
+// The states of the tenants, which a node finds in itself.
+const (
+	TenantsUnprotected   Kind = "tenants-unprotected"
+	TenantsOvercommitted Kind = "tenants-overcommitted"
+	TenantFull           Kind = "tenant-full"
+	TenantUnknown        Kind = "tenant-unknown"
+)
+
 // The states of the archive. Only the last one is found by comparing nodes.
 const (
 	ArchiveStoreFailing      Kind = "archive-store-failing"
@@ -157,6 +165,11 @@ var Catalog = []State{
 	{Kind: SharedWaiting, Warning: true, Alert: WarningAlert},
 	{Kind: SharedApplyFailed, Alert: ProblemAlert},
 	{Kind: SharedSaveFailed, Alert: ProblemAlert},
+
+	{Kind: TenantsUnprotected, Alert: ProblemAlert},
+	{Kind: TenantsOvercommitted, Warning: true, Alert: WarningAlert},
+	{Kind: TenantFull, Warning: true, Alert: WarningAlert},
+	{Kind: TenantUnknown, Warning: true, Alert: WarningAlert},
 
 	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},

@@ -41,6 +41,7 @@ type Facts struct {
 	Spare                  bool // a primary to which the autopilot has given no slots
 	Autopilot              Autopilot
 	Shared                 Shared
+	Tenants                Tenants
 	Archive                Archive
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing

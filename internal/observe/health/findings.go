@@ -45,6 +45,7 @@ func (f *Facts) Findings() []Finding {
 	}
 	f.judgeCluster(&l)
 	f.Archive.judge(&l)
+	f.Tenants.judge(&l, f.MaxMemory)
 	f.Shared.judge(&l)
 	f.Shared.adaptCommands(l)
 	if f.Layout != nil {
@@ -93,7 +94,7 @@ func (f *Facts) judgeLimits(l *findings) {
 		l.add(OutOfMemory, raise, "is over its maxmemory of %d bytes and has nothing to evict, so it would refuse writes after a failover. "+remedy, f.MaxMemory)
 	case f.Memory > f.MaxMemory:
 		l.add(OutOfMemory, raise, "refuses writes with OOM: it is over its maxmemory of %d bytes and has nothing to evict. "+remedy, f.MaxMemory)
-	case f.Memory > f.MaxMemory/100*nearLimitPercent && !f.Replica:
+	case NearLimit(f.Memory, f.MaxMemory) && !f.Replica:
 		l.add(MemoryNearLimit, raise, "uses over %d%% of its maxmemory of %d bytes, and will refuse writes at the limit. "+remedy, nearLimitPercent, f.MaxMemory)
 	}
 }

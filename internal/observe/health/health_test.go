@@ -65,6 +65,11 @@ var examples = map[Kind]Facts{
 	ArchiveStarting:          {Archive: Archive{Starting: true, Age: time.Hour}},
 	ArchiveMaintenanceFailed: {Archive: Archive{MaintenanceError: "Access Denied."}},
 
+	TenantsUnprotected:   {Tenants: Tenants{Unprotected: true}},
+	TenantsOvercommitted: {MaxMemory: 1000, Tenants: Tenants{Promised: 1001}},
+	TenantFull:           {Tenants: Tenants{Full: strings.Fields("a b c d e f")}},
+	TenantUnknown:        {Tenants: Tenants{Unknown: []int{1 << 30}}},
+
 	SharedLagging:     {Shared: Shared{State: "fetching", Version: 2, Applied: 1, Behind: 2 * maxSharedLag}},
 	SharedWaiting:     {Shared: Shared{State: "starting", WaitsFor: "the fixed voters to start"}},
 	SharedApplyFailed: {Shared: Shared{State: "current", Behind: maxSharedLag, Problems: []string{"a setting", "a user"}}},

@@ -63,11 +63,8 @@ func writeTenant(w *resp.Writer, d *tenant.Definition, more ...string) {
 	w.BulkString(d.ID)
 	w.BulkString("number")
 	w.Int(int64(d.Number))
-	if w.BulkString("slot"); d.Number.Pinned() {
-		w.Int(int64(d.Number.Slot()))
-	} else {
-		w.Int(-1)
-	}
+	w.BulkString("slot")
+	w.Int(shownSlot(d.Number))
 	w.BulkString("hashes")
 	w.Strings(d.Passwords)
 	for _, name := range tenant.SettingNames {

@@ -36,11 +36,16 @@ type surveyed struct {
 func (t *tenants) inventory() sharedstate.Change {
 	cfg, user := t.service.o.Config, t.users.Default().User()
 	f := nodeFacts{
-		NoPassword: user.Enabled() && user.NoPass(), Databases: int(cfg.Int("cluster-databases")),
+		NoPassword: t.unprotected(), Databases: int(cfg.Int("cluster-databases")),
 		MaxMemory: cfg.Int("maxmemory"), Unpromised: t.env.KS.UsedMemory(),
 	}
 	for _, hash := range user.PasswordHashes() {
 		f.Passwords = append(f.Passwords, hash[:hashPrefix])
+	}
+	f.Unknown, f.Deleting = t.leftovers()
+	for _, known := range t.env.Tenants.All() {
+		d := known.Definition()
+		f.Unpromised -= min(t.env.KS.TenantMemory(d.Number), d.MaxMemory)
 	}
 	f.Unpromised = max(f.Unpromised, 0) &^ (1<<20 - 1) // an unchanged inventory is not fetched again
 	v := t.service.bus.View()
