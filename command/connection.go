@@ -81,7 +81,7 @@ func auth(c *Ctx) {
 		return
 	case len(c.Args) == 3:
 		user, password = c.Args[1], c.Args[2]
-	case c.Env.access().DefaultUserHasNoPass():
+	case c.Env.access().DefaultUserHasNoPass() && c.Env.Tenants.Authenticate(DefaultUser, string(password)) == nil:
 		c.W.Error("ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?")
 		return
 	}
@@ -93,6 +93,14 @@ func auth(c *Ctx) {
 // authenticate makes user the client's user; it replies the error otherwise.
 func (c *Ctx) authenticate(user, password []byte) bool {
 	access := c.Env.access()
+	if tenants, ok := access.(TenantAccess); ok {
+		if admitted, problem := tenants.LoginTenant(c, user, password); admitted {
+			return true
+		} else if problem != "" {
+			c.W.Error(problem)
+			return false
+		}
+	}
 	if access.UserUnconfirmed(user) {
 		c.W.Error(ErrUsersUnconfirmed)
 		return false
@@ -182,7 +190,7 @@ func hello(c *Ctx) {
 	w.BulkString("server")
 	w.BulkString("redis")
 	w.BulkString("version")
-	w.BulkString(c.Env.Settings.ReportedVersion())
+	w.BulkString(c.Env.Settings.VersionFor(c.C))
 	w.BulkString("proto")
 	w.Int(int64(w.Proto))
 	w.BulkString("id")

@@ -3,9 +3,11 @@ package command
 import (
 	"math"
 	"slices"
+	"strconv"
 
 	"clusternode/object"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // GenericSpecs are the commands that work on keys of any type.
@@ -171,7 +173,7 @@ func (c *Ctx) dbIndex(arg []byte) (db int, ok bool) {
 	if !ok && c.hasOnlyDB0() { // the caller has another error for the databases that a cluster does not use
 		ok = db >= 0 && db < c.KS.Databases()
 	}
-	if !ok {
+	if ok = ok && slots.TenantOf(db) == slots.TenantOf(c.C.DB); !ok {
 		c.W.Error(resp.ErrDBIndex)
 	}
 	return db, ok
@@ -210,6 +212,9 @@ func copyKey(c *Ctx) {
 		c.W.Int(0)
 		return
 	}
+	if c.C.Has(ClientTenant) { // replicas need the real number
+		c.Rewrite(c.Args[0], from.Bytes, to.Bytes, []byte("DB"), strconv.AppendInt(c.num[:0], int64(to.DB), 10), []byte("REPLACE"))
+	}
 	old := c.beforeOverwrite(&to)
 	if !c.copyTo(&to, from, c.NewLRU()) {
 		return
@@ -242,6 +247,9 @@ func move(c *Ctx) {
 	if !c.Write(from).Exists() || c.live(&to).Exists() {
 		c.W.Int(0)
 		return
+	}
+	if c.C.Has(ClientTenant) { // replicas need the real number
+		c.RewriteArgs(edit{2, strconv.AppendInt(c.num[:0], int64(db), 10)})
 	}
 	if c.moveTo(&to, from) {
 		c.Notify(NotifyNew, "new", &to)

@@ -43,7 +43,7 @@ func lolwut(c *Ctx) {
 		}
 		text = drawSlots(c.Rand, size[0], size[1]) + "\nHash slots and their owners, on one of many possible days. "
 	}
-	c.W.Verbatim("txt", text+"Redis ver. "+c.Env.Settings.ReportedVersion()+"\n")
+	c.W.Verbatim("txt", text+"Redis ver. "+c.Env.Settings.VersionFor(c.C)+"\n")
 }
 
 // bounded is a size with its default; smaller ones than 1 and greater ones than

@@ -67,6 +67,7 @@ type Spec struct {
 
 	wholeDB bool  // uses the selected database even if it names no key; see pinned.go
 	pinned  *Spec // the variant for a pinned (single-slot) database; see In
+	tenant  *Spec // the variant for a tenant's client; see For
 }
 
 // LockFor returns the Lock that a call with these arguments needs.

@@ -14,7 +14,11 @@ func (c *conn) restricted() *acl.User { return c.account.Load().Restricted() }
 
 // forbids rejects a command that the user may not run, and reports whether it did.
 func (w *worker) forbids(c *conn, u *acl.User, spec *command.Spec, args [][]byte) bool {
-	v := w.checker.Check(u, spec, args)
+	db := c.DB
+	if c.Has(command.ClientMulti) {
+		db = c.queueDB
+	}
+	v := w.checker.Check(u, spec, args, db)
 	if v.Reason == acl.Allowed {
 		return false
 	}
@@ -32,7 +36,7 @@ func (w *worker) forbids(c *conn, u *acl.User, spec *command.Spec, args [][]byte
 
 // forbidsQueued is forbids for a command of EXEC, which was allowed when it was queued.
 func (w *worker) forbidsQueued(c *conn, u *acl.User, q *queued) bool {
-	v := w.checker.Check(u, q.spec, q.args)
+	v := w.checker.Check(u, q.spec, q.args, c.DB)
 	text := "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
 		"This command is no longer allowed for the following reason: no permission to "
 	switch v.Reason {
@@ -42,6 +46,8 @@ func (w *worker) forbidsQueued(c *conn, u *acl.User, q *queued) bool {
 		text += "execute the command or subcommand"
 	case acl.DeniedKey:
 		text += "touch the specified keys"
+	case acl.DeniedDatabase:
+		text += "access the database"
 	default:
 		text += "access one of the channels used as arguments"
 	}
@@ -53,7 +59,7 @@ func (w *worker) forbidsQueued(c *conn, u *acl.User, q *queued) bool {
 
 // forbidsInScript returns the error for a command that the script's user may not run, or "".
 func (w *worker) forbidsInScript(c *conn, u *acl.User, spec *command.Spec, args [][]byte) string {
-	v := w.checker.Check(u, spec, args)
+	v := w.checker.Check(u, spec, args, c.DB)
 	if v.Reason == acl.Allowed {
 		return ""
 	}
@@ -64,7 +70,7 @@ func (w *worker) forbidsInScript(c *conn, u *acl.User, spec *command.Spec, args 
 // forbidsWaking ends a wait that the worker has claimed, if the user has lost the permission for
 // its command. The connection's owner logs the denial, because only it can describe the client.
 func (w *worker) forbidsWaking(b *blocking, u *acl.User) bool {
-	v := w.checker.Check(u, b.spec, b.args)
+	v := w.checker.Check(u, b.spec, b.args, b.c.DB)
 	if v.Reason == acl.Allowed {
 		return false
 	}
@@ -83,13 +89,13 @@ func (c *conn) mayRestore(spec *command.Spec) bool {
 		return true
 	}
 	args := [][]byte{c.parser.Arg(c.in, 0), c.parser.Arg(c.in, 1)}
-	return new(acl.Checker).Check(u, spec, args).Reason == acl.Allowed
+	return new(acl.Checker).Check(u, spec, args, c.DB).Reason == acl.Allowed
 }
 
 // ReadsAllKeys implements command.AccessControl.
 func (s *Server) ReadsAllKeys(x *command.Ctx) bool {
 	u := connOf(x).restricted()
-	return u == nil || workerOf(x).checker.ReadsAllKeys(u, x.Spec, x.Args)
+	return u == nil || workerOf(x).checker.ReadsAllKeys(u, x.Spec, x.Args, x.C.DB)
 }
 
 func aclContext(c *command.Client) acl.Context {

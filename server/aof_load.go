@@ -196,7 +196,7 @@ func (s *Server) newFileApplier() *applier {
 	k.room = sync.NewCond(&k.mu)
 	k.box.Ring = func() {}
 	s.initConn(&k.conn, k, &listener{Network: "tcp"}, "", "")
-	s.clients.byID.remove(&k.conn)
+	s.clients.byID.remove(k.ID)
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
 	k.account.Store(&superuser)

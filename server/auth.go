@@ -54,6 +54,9 @@ func (s *Server) logOut(c *conn) { c.setUser(s.access.Users.Default(), !s.Passwo
 
 func (c *conn) setUser(account *acl.Account, authenticated bool) {
 	c.account.Store(account)
+	if c.SetTenant(account.Tenant().Number()); account.Tenant() == nil {
+		c.proxy.tenant.Leave()
+	}
 	c.User, c.certificateWaits = account.User().Name(), false
 	if c.Flags &^= command.ClientAuthenticated; authenticated {
 		c.Flags |= command.ClientAuthenticated

@@ -165,6 +165,12 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 		}
 	}
 	w.endRun(c, ran)
+	if c.proxy.tenant.Joined() {
+		if c.parked == parkOffload { // the last one is charged with its reply
+			ran--
+		}
+		c.proxy.tenant.Charge(ran, w.last)
+	}
 	w.unlockSteps(steps)
 	return consumed, stop
 }

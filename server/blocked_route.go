@@ -18,5 +18,5 @@ func (w *worker) routeWaiting(b *blocking, slot slots.Slot) string {
 		// The wait is not claimed, so the client's flags must not be read.
 		return redirectText(v, slot, t.Node(to), b.c.Listener, b.flags)
 	}
-	return w.verdict(b.c, t, r, keys)
+	return w.verdict(&b.c.Client, t, r, keys)
 }

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/proxy"
+	"clusternode/internal/tenant/isolation"
 )
 
 // handleReset brings the connection back to how it was when it was accepted.
@@ -53,7 +54,7 @@ func (s *Server) handleClientList(x *command.Ctx) {
 		x.GiveUp()
 		return
 	}
-	list, problem := command.ParseFilteredClientList(x.Args, x.C.ID, s.knowsUser)
+	list, problem := command.ParseFilteredClientList(x.Args, x.C.ID, isolation.KnownUsers(x, s.access.Users))
 	if problem != "" {
 		x.W.Error(problem)
 		return
@@ -74,11 +75,9 @@ func (s *Server) handleClientList(x *command.Ctx) {
 	list.Reply(x.W, shown, s.start.time)
 }
 
-func (s *Server) knowsUser(name []byte) bool { return s.access.Users.Find(string(name)) != nil }
-
 func (s *Server) handleClientKill(x *command.Ctx) {
 	self := connOf(x)
-	kill, problem := command.ParseClientKill(x.Args, s.knowsUser)
+	kill, problem := command.ParseClientKill(x.Args, isolation.KnownUsers(x, s.access.Users))
 	if problem != "" {
 		x.W.Error(problem)
 		return

@@ -59,8 +59,9 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 // release unregisters a closed connection and frees its resources. The connection's owner calls it.
 func (s *Server) release(c *conn) {
 	s.stopWaiting(c) // this comes first, because a worker that retries its command reads its state
-	s.clients.byID.remove(c)
+	s.clients.byID.remove(c.ID)
 	s.forgetTracking(c)
+	c.proxy.tenant.Leave()
 	s.ks.CancelWait(&c.waiter)
 	s.clients.unweigh(c)
 	if c.parked == parkPause {
@@ -96,10 +97,10 @@ func (t *clientIDs) add(c *conn) {
 	t.m[c.ID] = c
 }
 
-func (t *clientIDs) remove(c *conn) {
+func (t *clientIDs) remove(id int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.m, c.ID)
+	delete(t.m, id)
 }
 
 // find returns the connection with an ID, or nil if it has been closed.

@@ -7,12 +7,14 @@ import (
 	"clusternode/command"
 	"clusternode/internal/proxy"
 	"clusternode/pubsub"
+	"clusternode/slots"
 )
 
 // clientView is a description of a connection that also leads back to it.
 type clientView struct {
 	command.ClientView
-	c *conn // its fields belong to its owner
+	c      *conn // its fields belong to its owner
+	tenant slots.Tenant
 }
 
 // String is the connection's line of CLIENT LIST, without line end.
@@ -34,10 +36,10 @@ func (c *conn) viewRunning(s *Server, args [][]byte) *clientView {
 
 // look fills in the view; the connection's owner calls it.
 func (c *conn) look(v *clientView) {
-	v.c = c
+	v.c, v.tenant = c, c.Tenant()
 	v.ClientView = command.ClientView{
 		LastCommand: c.lastCmd, ID: c.ID, Addr: c.addr, LAddr: c.laddr, Name: c.Name, User: c.User, LibName: c.LibName, LibVer: c.LibVer,
-		FD: c.tr.fd(), DB: c.DB, Proto: c.Proto, Created: c.created, Active: c.active,
+		FD: c.tr.fd(), DB: c.ShownDB(), Proto: c.Proto, Created: c.created, Active: c.active,
 		Redir: c.redirect(), Subscribed: c.Has(command.ClientPubSub), SubMem: c.track.memory() + c.namesMemory() + c.tlsMemory(),
 		Multi: -1, Watch: len(c.watch.keys), QBuf: len(c.in), QBufFree: cap(c.in) - len(c.in),
 		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: c.out.Chunks(), NoEvict: c.Has(command.ClientNoEvict),
@@ -118,17 +120,22 @@ const viewSlice = 250
 
 // views describes all connections, oldest first. The caller is a pooled worker
 // outside the gate, holds it, or is the only loop. self is the connection that asks.
+// A tenant gets only its own connections.
 func (s *Server) views(w *worker, self *conn) []*clientView {
 	out := make([]*clientView, 0, max(s.counters.clients.Load(), 0))
+	var only slots.Tenant
+	if self != nil {
+		only = self.Tenant()
+	}
 	add := func(v *clientView) {
-		if !v.c.killed.Load() {
+		if !v.c.killed.Load() && (only == 0 || v.tenant == only) {
 			out = append(out, v)
 		}
 	}
 	collect := func(c *conn) {
 		if f := c.frozen; f != nil {
 			if f.LastCommand != nil && f.LastCommand.Name == "shutdown" {
-				f = &clientView{f.AsBlocked(), c}
+				f = &clientView{f.AsBlocked(), c, f.tenant}
 			}
 			add(f)
 			return

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"sync/atomic"
 	"time"
 
@@ -34,13 +35,14 @@ type transport interface {
 type parking uint8
 
 const (
-	notParked   parking = iota
-	parkSlot            // it waits for a slot lock or the global lock
-	parkPause           // CLIENT PAUSE
-	parkOffload         // its command runs on a pooled worker
-	parkBlocked         // it is in a blocking command
-	parkCrowded         // subscribers must first receive what it has published
-	parkDetach          // it has become a replica's connection and is leaving its loop
+	notParked     parking = iota
+	parkSlot              // it waits for a slot lock or the global lock
+	parkPause             // CLIENT PAUSE
+	parkOffload           // its command runs on a pooled worker
+	parkBlocked           // it is in a blocking command
+	parkCrowded           // subscribers must first receive what it has published
+	parkThrottled         // its tenant has reached its rate limit
+	parkDetach            // it has become a replica's connection and is leaving its loop
 )
 
 // conn is one client connection. It does no I/O itself. Only its owner may use its fields; see
@@ -240,6 +242,13 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		c.aofFailures = w.s.aof.Failures()
 	}
 	for consumed < len(data) && !c.closing && !c.killed.Load() {
+		if c.proxy.tenant.Owes(w.last) {
+			if delay := c.proxy.tenant.Delay(w.tick()); delay > 0 {
+				c.parked = parkThrottled
+				postAfter(delay, c.owner, message{kind: messageUnthrottle, c: c})
+				break
+			}
+		}
 		args, n, err := c.parser.Next(data[consumed:], w.args[:0], c.limits())
 		w.args = args[:0]
 		if err != nil {
@@ -285,6 +294,10 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			logRequest()
 		}
 		consumed += n
+		// An offloaded command is charged with its reply. The proxy's control commands are free.
+		if c.parked != parkOffload && c.proxy.tenant.Joined() && !bytes.HasPrefix(args[0], []byte("@")) {
+			c.proxy.tenant.Charge(1, w.last)
+		}
 		if c.parked != notParked { // offloaded or blocked; the reply comes later
 			break
 		}
@@ -349,6 +362,8 @@ func (w *worker) deliver(m message) {
 		if c.parked == parkSlot || c.parked == parkPause || c.parked == parkCrowded {
 			w.resume(c)
 		}
+	case messageUnthrottle:
+		w.resume(c)
 	case messageReplies:
 		w.replied(c, m.data)
 	case messageBlocked:
@@ -376,6 +391,7 @@ func (w *worker) deliver(m message) {
 // replied queues the reply of an offloaded command and resumes the connection.
 func (w *worker) replied(c *conn, reply []byte) {
 	c.frozen = nil
+	c.proxy.tenant.Charge(1, w.tick())
 	c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
 	if len(w.w.Buf) == 0 && len(reply) > cap(w.w.Buf) {
 		w.w.Buf = reply

@@ -26,7 +26,7 @@ func (l *loop) detach(k *sock) {
 	l.count.Add(-1)
 	if err != nil {
 		l.s.log.Warning("Error detaching a connection: %v", err)
-		l.s.clients.byID.remove(old)
+		l.s.clients.byID.remove(old.ID)
 		if old.replica != nil {
 			old.replica.End()
 		}

@@ -66,7 +66,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	} else if c.Has(command.ClientMulti) {
 		db = c.queueDB
 	}
-	spec = spec.In(&w.s.env, db)
+	spec = spec.For(&c.Client).In(&w.s.env, db)
 	w.cx.C = &c.Client
 	w.cx.Now = w.unixMillis()
 	if !w.cx.Bind(spec, args, db) {
@@ -410,6 +410,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if usage != nil && spec == w.s.specs.exec && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
 		w.chargeExec(usage, w.slots[0], len(c.multi))
 	}
+	hits, misses := w.meter.keys.Hits, w.meter.keys.Misses
 	if w.s.obs.monitors.any() {
 		given := slices.Clone(args) // the handler may replace arguments
 		w.runHandler(&c.Client, spec, args)
@@ -427,6 +428,9 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	}
 	if n := w.replyBytes() - before; w.s.obs.latency.IsLargeReply(n) {
 		w.noteLargeReply(c, spec, args, n)
+	}
+	if c.Flags&(command.ClientTenant|command.ClientInExec) == command.ClientTenant { // EXEC and scripts count as a whole
+		c.proxy.tenant.CountLookups(w.meter.keys.Hits-hits, w.meter.keys.Misses-misses)
 	}
 	if c.Flags&command.ClientTracks != 0 {
 		w.trackReads(c, spec)

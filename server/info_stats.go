@@ -75,6 +75,7 @@ var statsSection = section{Title: "Stats", Items: []item{
 	count("acl_access_denied_cmd", func(r *reading) int64 { return r.s.access.Log.Denied(acl.DeniedCommand) }).As("acl_access_denied_cmd_total"),
 	count("acl_access_denied_key", func(r *reading) int64 { return r.s.access.Log.Denied(acl.DeniedKey) }).As("acl_access_denied_key_total"),
 	count("acl_access_denied_channel", func(r *reading) int64 { return r.s.access.Log.Denied(acl.DeniedChannel) }).As("acl_access_denied_channel_total"),
+	count("acl_access_denied_db", func(r *reading) int64 { return r.s.access.Log.Denied(acl.DeniedDatabase) }).As("acl_access_denied_db_total"),
 	total("commands_set_aside", func(t *totals) int64 { return t.parked }).As("commands_set_aside_total"),
 	total("commands_offloaded", func(t *totals) int64 { return t.offloaded }).As("commands_offloaded_total"),
 }}

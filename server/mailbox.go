@@ -4,18 +4,19 @@ package server
 type messageKind uint8
 
 const (
-	messageAdopt     messageKind = iota // take over a socket that was accepted
-	messageResume                       // the connection's reason to wait has gone
-	messageReplies                      // an offloaded command's replies, then resume
-	messageBlocked                      // the offloaded command waits for keys now
-	messageServed                       // the reply of a command that waited for keys
-	messageSynced                       // the reply barrier has advanced
-	messagePush                         // a message for the client
-	messageFan                          // messages for many clients of the owner
-	messageHangUp                       // close the connection
-	messageEvict                        // close it for its size
-	messageFlushLink                    // a proxy link has frames to send
-	messageCall                         // run a function on the owner's thread
+	messageAdopt      messageKind = iota // take over a socket that was accepted
+	messageResume                        // the connection's reason to wait has gone
+	messageUnthrottle                    // its tenant's rate limit may let it continue
+	messageReplies                       // an offloaded command's replies, then resume
+	messageBlocked                       // the offloaded command waits for keys now
+	messageServed                        // the reply of a command that waited for keys
+	messageSynced                        // the reply barrier has advanced
+	messagePush                          // a message for the client
+	messageFan                           // messages for many clients of the owner
+	messageHangUp                        // close the connection
+	messageEvict                         // close it for its size
+	messageFlushLink                     // a proxy link has frames to send
+	messageCall                          // run a function on the owner's thread
 )
 
 // message is a request to the owner of a connection.

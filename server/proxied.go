@@ -20,6 +20,9 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		if !c.Has(command.ClientProxied) {
 			c.Flags |= command.ClientProxied
 			w.s.logOut(c) // the certificate is that of the proxy's node
+			if slots.TenantOf(c.DB) != 0 {
+				c.DB = 0
+			}
 		}
 	case asksForLink(args) && w.s.bus != nil && c.commands == 0 && !c.Has(command.ClientProxied|otherRoles) && len(w.handOff.unparsed) == 0:
 		acceptLink(w, c, string(args[2]), string(args[3]))
@@ -65,6 +68,8 @@ func (w *worker) proxyRefusal(c *conn, spec *command.Spec, args [][]byte) string
 	switch name := spec.FullName(); {
 	case !c.Has(command.ClientProxied):
 		return ""
+	case c.Has(command.ClientTenant) && (spec.Is(command.Admin|command.Protected) || spec == w.s.specs.migrate) && !command.ProxyAsksAllNodes(spec):
+		return "" // its permissions decide, and it cannot use the node's port instead
 	case (name == "acl|setuser" || name == "acl|deluser") && w.s.routes.Shared(&c.Client, spec, args) == nil:
 		return command.NeedsNodePort(spec)
 	case c.Has(command.ClientMulti):
@@ -78,7 +83,7 @@ func (w *worker) proxyRefusal(c *conn, spec *command.Spec, args [][]byte) string
 }
 
 // routeScan routes SCAN in a sharded database by its cursor.
-func (w *worker) routeScan(c *conn, t *slots.Table) string {
+func (w *worker) routeScan(c *command.Client, t *slots.Table) string {
 	slot, ok := command.ProxyScanSlot(w.cx.Args[1])
 	if !ok {
 		return "" // the handler reports it

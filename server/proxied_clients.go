@@ -49,10 +49,13 @@ func (c *conn) ProxyClientID() int64 {
 // addressed returns the connections that an ID means to the caller. The ID of an ordinary client means nothing on the
 // proxy port, because each node has its own.
 func (t *clientIDs) addressed(id int64, caller *conn) []*conn {
-	if proxy.IsClientID(id) {
-		return slices.DeleteFunc(t.all(), func(c *conn) bool { return c.ProxyClientID() != id })
+	foreign := func(c *conn) bool {
+		return caller.Has(command.ClientTenant) && c.account.Load() != caller.account.Load()
 	}
-	if c := t.find(id); c != nil && caller.ProxyClientID() == 0 {
+	if proxy.IsClientID(id) {
+		return slices.DeleteFunc(t.all(), func(c *conn) bool { return c.ProxyClientID() != id || foreign(c) })
+	}
+	if c := t.find(id); c != nil && caller.ProxyClientID() == 0 && !foreign(c) {
 		return []*conn{c}
 	}
 	return nil

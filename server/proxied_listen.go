@@ -30,7 +30,7 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 		allowed := c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired()
 		if u := c.restricted(); allowed && u != nil {
 			tracking := [][]byte{[]byte("client"), []byte("tracking"), []byte("on")}
-			allowed = new(acl.Checker).Check(u, table.Original("client").Sub(tracking[1]), tracking).Reason == acl.Allowed
+			allowed = new(acl.Checker).Check(u, table.Original("client").Sub(tracking[1]), tracking, c.DB).Reason == acl.Allowed
 		}
 		id, _ := resp.ParseInt(args[2])
 		target := c.s.clients.byID.find(id)

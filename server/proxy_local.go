@@ -7,6 +7,7 @@ import (
 	"clusternode/internal/acl"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/proxy"
+	"clusternode/slots"
 )
 
 // localConn implements proxy.Local. Its connection stands for the client on this node: it has the client's address and
@@ -55,20 +56,22 @@ func (l *localConn) Authenticated() (yes bool) {
 	return yes
 }
 
+func (l *localConn) Tenant() slots.Tenant { return l.end.c.account.Load().Tenant().Number() }
+
 func (l *localConn) Redirected() bool { return l.end.redirected.Load() }
 
-func (l *localConn) Permits(spec *command.Spec, args [][]byte) bool {
+func (l *localConn) Permits(spec *command.Spec, args [][]byte, db int) bool {
 	u := l.end.c.restricted()
-	return u == nil || new(acl.Checker).Check(u, spec, args).Reason == acl.Allowed
+	return u == nil || new(acl.Checker).Check(u, spec, args, db).Reason == acl.Allowed
 }
 
-func (l *localConn) Denial(spec *command.Spec, args [][]byte, inMulti bool) (text string) {
+func (l *localConn) Denial(spec *command.Spec, args [][]byte, db int, inMulti bool) (text string) {
 	c := l.end.c
 	u := c.restricted()
 	if u == nil {
 		return ""
 	}
-	v, where := new(acl.Checker).Check(u, spec, args), acl.TopLevel
+	v, where := new(acl.Checker).Check(u, spec, args, db), acl.TopLevel
 	if v.Reason == acl.Allowed {
 		return ""
 	}

@@ -8,6 +8,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/proxy"
+	"clusternode/internal/tenant/isolation"
 )
 
 // proxyRole is what a connection has because of a proxy.
@@ -15,6 +16,7 @@ type proxyRole struct {
 	pipe       *pipeEnd      // nil if it has a socket
 	link       *incomingLink // nil unless its socket carries the clients of another node's proxy
 	subscriber atomic.Bool   // it has ClientProxied, and has subscribed
+	tenant     isolation.Connection
 }
 
 // pipeEnd replaces the socket of a proxy client's connection. The other end belongs to the client's session, which is

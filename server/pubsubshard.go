@@ -34,7 +34,7 @@ func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) stri
 	case t.Mine(slot), t.Importing(slot) != slots.NoNode && c.Has(command.ClientAsking):
 		return ""
 	}
-	return c.redirectError(slots.Moved, slot, t.Node(owner))
+	return redirectError(&c.Client, slots.Moved, slot, t.Node(owner))
 }
 
 // keepsChannels reports whether subscriptions to shard channels of the slot may

@@ -20,7 +20,7 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	keys := w.cx.Keys
 	if len(keys) == 0 {
 		if c.Has(command.ClientProxied) && spec.Name == "scan" {
-			return w.routeScan(c, t)
+			return w.routeScan(&c.Client, t)
 		}
 		return ""
 	}
@@ -42,12 +42,12 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 		switch {
 		case spec.CrossesDatabases(w.cx.Args, keys[0].DB):
 			r.Several = true
-			return w.verdict(c, t, r, someKeysMissing)
+			return w.verdict(&c.Client, t, r, someKeysMissing)
 		case c.Has(command.ClientMulti): // a queued SELECT changes the database, so EXEC looks for the keys
-			return w.verdict(c, t, r, noKeyMissing)
+			return w.verdict(&c.Client, t, r, noKeyMissing)
 		}
 	}
-	return w.verdict(c, t, r, w.countKeys)
+	return w.verdict(&c.Client, t, r, w.countKeys)
 }
 
 // alive reports whether an entry exists and has not expired.
@@ -95,7 +95,7 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 		r.Write = r.Write || c.multi[i].spec.Is(command.Write)
 	}
 	r.Several = n > 1 || w.s.env.ClusterDatabases > 1 && c.queuedAny(func(s *command.Spec) bool { return s.Name == "move" })
-	return w.verdict(c, t, r, func() (existing, missing int) {
+	return w.verdict(&c.Client, t, r, func() (existing, missing int) {
 		var pos []command.KeyPos
 		db := c.DB
 		for _, q := range c.multi {
@@ -127,7 +127,7 @@ func accessesKeys(spec *command.Spec) bool {
 }
 
 // redirectError returns a MOVED or ASK error with the target's endpoint for this kind of client.
-func (c *conn) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node) string {
+func redirectError(c *command.Client, v slots.Verdict, slot slots.Slot, to *slots.Node) string {
 	return redirectText(v, slot, to, c.Listener, c.Flags)
 }
 
@@ -140,14 +140,14 @@ func redirectText(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int
 }
 
 // verdict looks a request up in the slot table. It returns the error reply, or "" if this node serves the request.
-func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Missing) string {
+func (w *worker) verdict(c *command.Client, t *slots.Table, r slots.Request, keys slots.Missing) string {
 	v, to := t.Route(r, keys)
 	switch v {
 	case slots.Serve:
 		w.lease.needed = w.lease.needed || r.Write || !t.ReadsWhenDown() // with cluster-allow-reads-when-down, reads need no lease
 		return ""
 	case slots.Moved, slots.Ask:
-		return c.redirectError(v, r.Slot, t.Node(to))
+		return redirectError(c, v, r.Slot, t.Node(to))
 	case slots.TryAgain:
 		return resp.ErrTryAgain
 	case slots.CrossSlot:

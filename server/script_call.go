@@ -70,7 +70,7 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.reject(spec, r.refusal(spec, args)) {
 		return nil
 	}
-	if spec = spec.In(w.cx.Env, c.DB); !w.cx.Bind(spec, args, c.DB) {
+	if spec = spec.For(&c.Client).In(w.cx.Env, c.DB); !w.cx.Bind(spec, args, c.DB) {
 		w.cx.Keys = w.cx.Keys[:0] // the handler reports what is wrong
 	}
 	if r.reject(spec, r.checkSlot()) {
@@ -239,5 +239,5 @@ func (r *scriptRun) CheckCommand(args [][]byte) (allowed bool, err error) {
 		return false, errors.New("ERR Invalid command passed to redis.acl_check_cmd()")
 	}
 	u := r.w.scripts.unit.c.restricted()
-	return u == nil || r.w.checker.Check(u, spec, args).Reason == acl.Allowed, nil
+	return u == nil || r.w.checker.Check(u, spec, args, r.w.cx.C.DB).Reason == acl.Allowed, nil
 }

@@ -24,6 +24,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/heaptrim"
 	"clusternode/internal/sys/wallclock"
+	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/metrics"
@@ -191,6 +192,10 @@ func (s *Server) buildCommands() error {
 		return err
 	}
 	s.env.Access = s
+	if s.cfg.Bool("cluster-enabled") {
+		isolation.Install(isolation.Options{Env: &s.env, Users: s.access.Users, Host: aclHost{s}, Change: s.shared.ChangeTenant, Version: Version})
+		s.obs.latency.FollowTenants(&s.env)
+	}
 	s.env.Config = configStore{s.cfg, s}
 	s.hub = newHub()
 	s.env.Topics = topicCosts{s.hub}

@@ -51,7 +51,7 @@ func TestBadRules(t *testing.T) {
 	before := u.String()
 	for rule, want := range map[string]Error{
 		"x": errSyntax, "%": errSyntax, "%R": errSyntax, "%~a": errSyntax, "%RR~a": errSyntax, "~a b": errSyntax, "&a\n": errSyntax,
-		"+select|": errSyntax, "+select|a b": errSyntax, "(on)": errSyntax, "(~a))": errSyntax, "db=1": errDatabaseRule,
+		"+select|": errSyntax, "+select|a b": errSyntax, "(on)": errSyntax, "(~a))": errSyntax, "db=1,": errSyntax,
 		"+": errUnknownName, "+@": errUnknownName, "-select|0": errUnknownName, "+config|x": errUnknownName, "+config|get|x": errNestedArg,
 		"(~* ~a)": errAfterAllKeys, "(&* &a)": errAfterAllChannels, "<y": errNoSuchPassword, "#" + strings.Repeat("A", 64): errBadHash,
 	} {
@@ -91,8 +91,8 @@ func TestCheck(t *testing.T) {
 	} {
 		spec, args := parse(c.line)
 		u, checker := userWith(t, c.rules), new(Checker)
-		assert.Equal(t, c.want, checker.Check(u, spec, args), "%s: %s", c.rules, c.line)
-		assert.Zero(t, testing.AllocsPerRun(10, func() { checker.Check(u, spec, args) }), c.line)
+		assert.Equal(t, c.want, checker.Check(u, spec, args, 0), "%s: %s", c.rules, c.line)
+		assert.Zero(t, testing.AllocsPerRun(10, func() { checker.Check(u, spec, args, 0) }), c.line)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestDeletedAccountStaysPowerless(t *testing.T) {
 	assert.Equal(t, 1, n)
 	require.NoError(t, r.SetUser("u", "on", ">p", "+@all", "~*", "&*"))
 	spec, args := parse("ping")
-	assert.Equal(t, DeniedCommand, new(Checker).Check(old.Restricted(), spec, args).Reason)
+	assert.Equal(t, DeniedCommand, new(Checker).Check(old.Restricted(), spec, args, 0).Reason)
 }
 
 func TestFile(t *testing.T) {
@@ -154,6 +154,7 @@ func requireRoundTrip(t *testing.T, users []*User) {
 func FuzzRules(f *testing.F) {
 	f.Add("on,>p,%R~a*,&c,+@read,-get,+config|get,+select|0,(+set ~b),(,+get,)")
 	f.Add("%RW~*,~a,+@all,-@slow,+acl,reset,alldbs")
+	f.Add("db=3,(resetdbs +get),(db=0)")
 	f.Fuzz(func(t *testing.T, rules string) {
 		if u, err := define(options, "u", strings.Split(rules, ",")); err == nil {
 			requireRoundTrip(t, []*User{u})

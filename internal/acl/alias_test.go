@@ -18,6 +18,6 @@ func TestSubcommandAliases(t *testing.T) {
 	for line, want := range map[string]bool{"sentinel masters": false, "sentinel primaries": false, "sentinel primary m": false, "sentinel myid": true} {
 		args := bytes.Fields([]byte(line))
 		spec, _ := table.Resolve(args)
-		require.Equal(t, want, new(Checker).Check(users[0], spec, args).Reason == Allowed, line)
+		require.Equal(t, want, new(Checker).Check(users[0], spec, args, 0).Reason == Allowed, line)
 	}
 }

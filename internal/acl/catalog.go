@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/slots"
 )
 
 // Catalog resolves the command and category names in rules. Commands have their original
@@ -11,13 +12,21 @@ import (
 type Catalog struct {
 	specs  []*command.Spec // by ID
 	byName map[string]*command.Spec
+
+	databaseUse          []databaseUse // by ID
+	databases            int64         // how many the node has, without those of tenants
+	tenantAdministration []int         // the IDs of the commands that give a user the tenants' data anyway
 }
 
 // NewCatalog indexes a command table.
 func NewCatalog(t *command.Table) *Catalog {
-	c := &Catalog{specs: t.Specs(), byName: make(map[string]*command.Spec, t.Len())}
+	c := &Catalog{specs: t.Specs(), byName: make(map[string]*command.Spec, t.Len()), databases: slots.FirstTenantDB}
 	for _, s := range c.specs {
 		c.byName[s.FullName()] = s
+		c.databaseUse = append(c.databaseUse, databaseUseOf(s))
+		if name := s.FullName(); name == "cluster|tenant" || name == "cluster|syncslots" {
+			c.tenantAdministration = append(c.tenantAdministration, s.ID())
+		}
 		if s.Alias() != "" {
 			c.byName[s.Parent().Name+"|"+s.Alias()] = s
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/slots"
 )
 
 // Reason says why access was denied. If all selectors deny a command, the greatest
@@ -13,6 +14,7 @@ type Reason uint8
 // The reasons.
 const (
 	Allowed Reason = iota
+	DeniedDatabase
 	DeniedCommand
 	DeniedKey
 	DeniedAuth
@@ -22,13 +24,13 @@ const (
 
 // String returns the reason as ACL LOG shows it.
 func (r Reason) String() string {
-	return [...]string{"allowed", "command", "key", "auth", "channel", "tls-cert"}[r]
+	return [...]string{"allowed", "database", "command", "key", "auth", "channel", "tls-cert"}[r]
 }
 
 // Verdict is the result of a check.
 type Verdict struct {
 	Reason Reason
-	Arg    int // position of the denied key or channel
+	Arg    int // position of the denied key, channel or database; 0 for the selected database
 }
 
 // Checker holds the scratch memory of checks, so that they do not allocate. Its zero value
@@ -40,15 +42,15 @@ type Checker struct {
 // keptKeys is how many key positions a Checker keeps room for.
 const keptKeys = 4096
 
-// Check decides whether a user may run a command. spec is the subcommand if there is one.
-func (c *Checker) Check(u *User, spec *command.Spec, args [][]byte) Verdict {
+// Check decides whether a user may run a command in database db. spec is the subcommand if there is one.
+func (c *Checker) Check(u *User, spec *command.Spec, args [][]byte, db int) Verdict {
 	worst := Verdict{Reason: DeniedCommand}
-	for _, s := range u.selectors {
-		v := c.checkSelector(s, spec, args)
+	for i, s := range u.selectors {
+		v := c.checkSelector(s, spec, args, db)
 		if v.Reason == Allowed {
 			return v
 		}
-		if v.Reason > worst.Reason || v.Reason == worst.Reason && v.Arg > worst.Arg {
+		if i == 0 || v.Reason > worst.Reason || v.Reason == worst.Reason && v.Arg > worst.Arg {
 			worst = v
 		}
 	}
@@ -57,17 +59,22 @@ func (c *Checker) Check(u *User, spec *command.Spec, args [][]byte) Verdict {
 
 // ReadsAllKeys reports whether one selector allows both the command and reading every key.
 // SORT needs that for BY and GET, whose keys are not among its arguments.
-func (c *Checker) ReadsAllKeys(u *User, spec *command.Spec, args [][]byte) bool {
+func (c *Checker) ReadsAllKeys(u *User, spec *command.Spec, args [][]byte, db int) bool {
 	for _, s := range u.selectors {
 		star := indexOf(s.keys, "*")
-		if (s.allKeys || star >= 0 && s.keys[star].access&read != 0) && c.checkSelector(s, spec, args).Reason == Allowed {
+		if (s.allKeys || star >= 0 && s.keys[star].access&read != 0) && c.checkSelector(s, spec, args, db).Reason == Allowed {
 			return true
 		}
 	}
 	return false
 }
 
-func (c *Checker) checkSelector(s *Selector, spec *command.Spec, args [][]byte) Verdict {
+func (c *Checker) checkSelector(s *Selector, spec *command.Spec, args [][]byte, db int) Verdict {
+	if s.limitsDatabases || !s.ofTenant && (db >= slots.FirstTenantDB || s.catalog.databaseUse[spec.ID()] >= usesArguments) {
+		if v := s.checkDatabases(spec, args, db); v.Reason != Allowed {
+			return v
+		}
+	}
 	if !s.allowed[spec.ID()] && !spec.Is(command.NoAuth) && !s.allowsFirstArg(spec, args) {
 		return Verdict{Reason: DeniedCommand}
 	}
@@ -148,7 +155,7 @@ func (u *User) MayListen(name string, isPattern bool) bool {
 // unrestricted reports whether every check would succeed.
 func (u *User) unrestricted() bool {
 	return slices.ContainsFunc(u.selectors, func(s *Selector) bool {
-		return s.allKeys && s.allChannels && !slices.Contains(s.allowed, false)
+		return s.allKeys && s.allChannels && !s.limitsDatabases && !slices.Contains(s.allowed, false)
 	})
 }
 
@@ -165,6 +172,9 @@ func (v Verdict) Message(u *User, spec *command.Spec) string {
 	if v.Reason == DeniedCommand {
 		return "User " + u.name + " has no permissions to run the '" + spec.FullName() + "' command"
 	}
+	if v.Reason == DeniedDatabase {
+		return "No permissions to access database"
+	}
 	return "No permissions to access a " + v.Reason.String()
 }
 
@@ -172,6 +182,9 @@ func (v Verdict) Message(u *User, spec *command.Spec) string {
 func (v Verdict) Explain(u *User, spec *command.Spec, args [][]byte) string {
 	if v.Reason == DeniedCommand {
 		return v.Message(u, spec)
+	}
+	if v.Reason == DeniedDatabase {
+		return "User " + u.name + " has no permissions to access database " + v.Object(spec, args)
 	}
 	return "User " + u.name + " has no permissions to access the '" + v.Object(spec, args) + "' " + v.Reason.String()
 }

@@ -99,12 +99,16 @@ func (s commands) handleACLGetUser(x *command.Ctx) {
 		w.Null()
 		return
 	}
+	fields := 3 // as in Redis, unless the user needs Valkey's fourth
+	if u.LimitsDatabases() {
+		fields++
+	}
 	permissions := func(sel *Selector) {
-		for _, word := range []string{"commands", sel.Commands(), "keys", sel.Keys(), "channels", sel.Channels()} {
+		for _, word := range []string{"commands", sel.Commands(), "keys", sel.Keys(), "channels", sel.Channels(), "databases", sel.Databases()}[:2*fields] {
 			w.BulkString(word)
 		}
 	}
-	w.Map(6)
+	w.Map(3 + fields)
 	w.BulkString("flags")
 	w.Set(len(u.Flags()))
 	for _, flag := range u.Flags() {
@@ -116,7 +120,7 @@ func (s commands) handleACLGetUser(x *command.Ctx) {
 	w.BulkString("selectors")
 	w.Array(len(u.Selectors()) - 1)
 	for _, sel := range u.Selectors()[1:] {
-		w.Map(3)
+		w.Map(fields)
 		permissions(sel)
 	}
 }
@@ -171,7 +175,7 @@ func (s commands) handleACLDryRun(x *command.Ctx) {
 		x.W.Error(resp.WrongArity(spec.FullName()))
 	default:
 		u := account.User()
-		if v := new(Checker).Check(u, spec, args); v.Reason != Allowed {
+		if v := new(Checker).Check(u, spec, args, x.C.DB); v.Reason != Allowed {
 			x.W.BulkString(v.Explain(u, spec, args))
 			return
 		}

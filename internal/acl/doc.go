@@ -24,4 +24,5 @@
 // check.go has the permission check, user.go and selector.go the rules, registry.go the
 // changes, and file.go the format of the ACL file. store.go applies the configuration, and
 // commands.go has the subcommands. shared.go keeps the users of the whole cluster apart from local ones.
+// databases.go has the rules for databases, and tenant.go the accounts of tenants.
 package acl

@@ -16,7 +16,7 @@ const (
 	errNoSuchPassword Error = "The password you are trying to remove from the user does not exist"
 	errBadHash        Error = "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
 	errBadName        Error = "Usernames can't contain spaces or null characters"
-	errDatabaseRule   Error = "Restricting a user to some databases is not supported"
+	errDatabaseRange  Error = "The provided database ID is out of range"
 	errDeleteDefault  Error = "The 'default' user cannot be removed"
 	errNowShared      Error = "The user has just become shared. Repeat the command"
 	errDuplicate      Error = "Duplicate user found. A user can only be defined once in config files"

@@ -12,7 +12,7 @@ func TestForeignRulesAreKeptWithoutEffect(t *testing.T) {
 	require.Equal(t, userWith(t, "+get").Selectors()[0].allowed, root.allowed)
 	for rule, want := range map[string]Error{
 		"+@arrays": errUnknownName, "-json.": errUnknownName, "+nosuch.get": errUnknownName,
-		"db=0,1": errDatabaseRule, "resetdbs": errDatabaseRule,
+		"db=0,-1": errDatabaseRange,
 	} {
 		_, err := define(options, "u", []string{rule})
 		require.ErrorContains(t, err, string(want), rule)

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/tenant"
 )
 
 // Account is what a connection holds of its user. The zero Account has no user and may do
@@ -16,7 +17,8 @@ import (
 type Account struct {
 	user       atomic.Pointer[User]
 	restricted atomic.Pointer[User]
-	shared     atomic.Bool // see shared.go
+	shared     atomic.Bool    // see shared.go
+	tenant     *tenant.Tenant // see tenant.go
 }
 
 // User returns the current state of the user.
@@ -212,6 +214,6 @@ func (r *Registry) put(u *User) {
 // remove leaves the connections that still hold the account without any permission, also
 // if a new user gets the same name.
 func (r *Registry) remove(name string) {
-	r.accounts[name].set(&User{name: name, deleted: true})
+	r.accounts[name].Revoke()
 	delete(r.accounts, name)
 }

@@ -1,6 +1,7 @@
 package acl
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -17,10 +18,15 @@ type Selector struct {
 
 	allKeys, allChannels bool
 	keys, channels       []pattern
+
+	catalog         *Catalog
+	limitsDatabases bool
+	databases       []int // sorted, and never changed in place
+	ofTenant        bool  // numbers mean the tenant's own databases, and need no check
 }
 
 func newSelector(o Options) *Selector {
-	return &Selector{allowed: make([]bool, len(o.Catalog.specs)), firstArgs: map[int][]string{}, allChannels: o.AllChannels}
+	return &Selector{catalog: o.Catalog, allowed: make([]bool, len(o.Catalog.specs)), firstArgs: map[int][]string{}, allChannels: o.AllChannels}
 }
 
 func (s *Selector) clone() *Selector {
@@ -45,14 +51,15 @@ func (s *Selector) apply(c *Catalog, rule string) Error {
 		s.resetCommands(true)
 	case "nocommands", "-@all":
 		s.resetCommands(false)
-	case "alldbs": // Valkey writes it, and every user may use all databases here
+	case "alldbs":
+		s.limitsDatabases, s.databases = false, nil
 	case "resetdbs":
-		return errDatabaseRule
+		s.limitsDatabases, s.databases = true, nil
 	case "":
 		return errSyntax
 	default:
-		if strings.HasPrefix(lower(rule), "db=") {
-			return errDatabaseRule
+		if list, ok := strings.CutPrefix(lower(rule), "db="); ok {
+			return s.setDatabases(list)
 		}
 		switch rule[0] {
 		case '~', '%':
@@ -222,7 +229,10 @@ func (s *Selector) Channels() string {
 
 // String returns rules that make this selector, whatever acl-pubsub-default is.
 func (s *Selector) String() string {
-	words := []string{s.Keys(), "resetchannels", s.Channels(), s.Commands()}
+	words := []string{s.Keys(), "resetchannels", s.Channels(), "", s.Commands()}
+	if s.limitsDatabases { // Redis cannot read alldbs
+		words[3] = cmp.Or(s.Databases(), "resetdbs")
+	}
 	if s.allChannels {
 		words[1] = ""
 	}

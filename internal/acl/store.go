@@ -38,6 +38,7 @@ type Store struct {
 func (s *Store) Open(cfg *config.Config, log *redislog.Logger, table *command.Table) error {
 	s.cfg, s.log = cfg, log
 	s.Users = NewRegistry(NewCatalog(table))
+	s.Users.catalog.databases = max(cfg.Int("databases"), cfg.Int("cluster-databases"))
 	s.logLen, s.file = cfg.Var("acllog-max-len"), cfg.Path("aclfile")
 	s.apply(func() error {
 		s.Users.SetAllChannels(cfg.String("acl-pubsub-default") == "allchannels")

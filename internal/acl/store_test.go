@@ -39,7 +39,7 @@ func openStore(t testing.TB, directives ...string) *testStore {
 
 func (s *testStore) do(line string) string {
 	_, args := parse(line)
-	x := &command.Ctx{Args: args, W: new(resp.Writer)}
+	x := &command.Ctx{C: new(command.Client), Args: args, W: new(resp.Writer)}
 	s.Resolve(args).Handler(x)
 	return string(x.W.Buf)
 }

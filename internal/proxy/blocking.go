@@ -91,7 +91,7 @@ func (s *session) blocks() (done func()) {
 
 // wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
 func (s *session) wait(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
 		return s.fail(denial)
 	}
 	defer s.blocks()()

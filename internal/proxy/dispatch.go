@@ -45,6 +45,9 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 		return s.forward(request{raw: raw, target: toLocal})
 	}
 	c, k := call{spec, args, raw}, s.p.kinds[spec.ID()]
+	if k != keyed && s.tenant() != 0 {
+		k = s.kindForTenant(spec, k)
+	}
 	if spec.Cats&command.CatScripting != 0 {
 		if err := s.orderScript(c); err != nil {
 			return err
@@ -131,7 +134,7 @@ func (s *session) executeSpecial(c call, k kind) error {
 		s.w.OK()
 		return errEnd
 	}
-	if denial := s.login.Denial(c.spec, c.args, s.tx.open); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, s.tx.open); denial != "" {
 		return s.reject(c.spec, denial)
 	}
 	switch k {
@@ -208,7 +211,7 @@ func (s *session) refuse(c call, text string) error {
 	if err := s.drain(); err != nil {
 		return err
 	}
-	if denial := s.login.Denial(c.spec, c.args, s.tx.open); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, s.tx.open); denial != "" {
 		return s.reject(c.spec, denial)
 	}
 	s.p.Stats.Refused.Add(1)

@@ -21,7 +21,7 @@ const errNotAllShards = "CLUSTERDOWN Not all shards are available"
 
 // fanOut executes a command on all primaries. It repeats one that only reads, or that can run twice.
 func (s *session) fanOut(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
 		return s.fail(denial)
 	}
 	s.p.Stats.Split.Add(1)
@@ -134,8 +134,14 @@ func (s *session) merge(c call, replies [][]byte) {
 		total += n
 	}
 	switch c.spec.Name {
-	case "dbsize":
+	case "dbsize", "len": // of SLOWLOG
 		s.w.Int(total)
+	case "info":
+		mergeInfo(s.w, replies)
+	case "stats": // of MEMORY
+		sumFields(s.w, replies)
+	case "get": // of SLOWLOG
+		mergeSlowlogs(s.w, c.args, replies)
 	case "keys":
 		s.w.Array(int(total))
 		for _, reply := range replies {

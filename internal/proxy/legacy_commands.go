@@ -81,7 +81,7 @@ func (r *legacyRequest) supply(c call, name string) bool {
 	}
 	body, cached := o.Scripts.Cache().Body(c.args[1])
 	args := slices.Concat([][]byte{[]byte(name), []byte(body)}, c.args[2:])
-	if !cached || !login.Permits(c.spec, c.args) || !login.Permits(eval, args) {
+	if !cached || !login.Permits(c.spec, c.args, r.db) || !login.Permits(eval, args, r.db) {
 		return false
 	}
 	r.supplied = append(r.supplied, program)
@@ -93,7 +93,7 @@ func (r *legacyRequest) supply(c call, name string) bool {
 func (r *legacyRequest) replicate(c call) {
 	var needs store.Needs
 	scripts := r.s.p.o.Scripts
-	if needs.Add(scripts, c.spec, c.args); (needs.Wait || needs.New) && r.s.login.Permits(c.spec, c.args) {
+	if needs.Add(scripts, c.spec, c.args); (needs.Wait || needs.New) && r.s.login.Permits(c.spec, c.args, r.db) {
 		r.s.offload(func() { scripts.Apply(c.spec, c.args) })
 	}
 }

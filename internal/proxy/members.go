@@ -18,7 +18,7 @@ type answer struct {
 
 // onAllMembers executes a command of the kind everyNode. It waits until each member answers or is known to be down.
 func (s *session) onAllMembers(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
 		return s.fail(denial)
 	}
 	s.p.Stats.Split.Add(1)

@@ -62,12 +62,14 @@ type Local interface {
 	Report(Usage)
 	// Authenticated reports whether the client may run commands.
 	Authenticated() bool
-	// Denial returns the error reply if the client's user may not run a command, and else "".
-	Denial(spec *command.Spec, args [][]byte, inMulti bool) string
+	// Tenant returns the tenant that the client is logged in as, or 0.
+	Tenant() slots.Tenant
+	// Denial returns the error reply if the client's user may not run a command in database db, and else "".
+	Denial(spec *command.Spec, args [][]byte, db int, inMulti bool) string
 	// Redirected reports whether an invalidation has ever been redirected to this client. It takes no lock.
 	Redirected() bool
 	// Permits reports whether the client's user may run a command. Unlike Denial, it records nothing.
-	Permits(spec *command.Spec, args [][]byte) bool
+	Permits(spec *command.Spec, args [][]byte, db int) bool
 }
 
 // Options are what a proxy is made of.

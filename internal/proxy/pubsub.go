@@ -35,7 +35,7 @@ var errOwnerChanged = &brokenError{"it may have missed messages, because a slot 
 
 // subscribe executes a command of the kind subscription, or the PING of a RESP2 subscriber.
 func (s *session) subscribe(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
 		return s.fail(denial)
 	}
 	if s.useRoutes(); !s.subs.any() {

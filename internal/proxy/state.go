@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"clusternode/command"
 	"clusternode/resp"
 )
 
@@ -27,7 +28,8 @@ const (
 
 // state is what the client has set.
 type state struct {
-	db       int
+	db       int // the real number, also for a tenant
+	login    credentials
 	serial   int // counts the changes
 	commands [settings]struct {
 		raw    []byte
@@ -42,6 +44,9 @@ func (t *state) set(which setting, args ...[]byte) {
 
 // setState executes a command of the kind setsState.
 func (s *session) setState(c call) error {
+	if s.refusesLogin(c) {
+		return s.fail(command.ErrTenantChange)
+	}
 	reply, err := s.changeState(c)
 	if s.w.Raw(reply); err != nil {
 		return err
@@ -70,12 +75,14 @@ func (s *session) remember(c call) {
 	switch c.spec.Name {
 	case "auth":
 		t.set(setLogin, c.args...)
+		s.followLogin(c)
 	case "hello":
 		s.rememberHello(c.args)
+		s.followLogin(c)
 	case "select":
-		db, _ := resp.ParseInt(c.args[1])
-		if int(db) != t.db {
-			t.db = int(db)
+		shown, _ := resp.ParseInt(c.args[1])
+		if db := s.tenant().DB(int(shown)); db != t.db {
+			t.db = db
 			t.set(setDatabase, c.args...)
 		}
 	case "setname":
@@ -117,6 +124,11 @@ func (s *session) setProtocol(version int) { s.out.Proto, s.muted.Proto = versio
 // replay gives a remote backend the client's state. No request is sent before the node has accepted it.
 func (s *session) replay(b *backend) error {
 	t, held := &s.state, b.holds
+	if t.commands[setLogin].serial > b.serial && s.changesTenant(t.login) {
+		s.p.Stats.Closed.Add(1)
+		s.w.Error(resp.ErrWrongPass + " (this connection's password has changed)")
+		return errEnd
+	}
 	var sent []setting
 	for which := range settings {
 		if c := &t.commands[which]; c.serial > b.serial || which == setProtocol && c.serial > 0 && len(sent) > 0 {
@@ -137,6 +149,11 @@ func (s *session) replay(b *backend) error {
 		case text == "" || which != setLogin && which != setProtocol && which != setDatabase:
 		case strings.HasPrefix(text, "LOADING"):
 			return &unusableError{reply: text}
+		case text == resp.ErrWrongPass && s.tenant() != 0:
+			return &unusableError{reply: "LOADING A node does not know this tenant's password yet"}
+		case text == command.ErrTenantMaxClients:
+			s.w.Error(text)
+			return errEnd
 		case which == setLogin:
 			s.p.Stats.Closed.Add(1)
 			s.w.Error(text + " (node " + b.node + " has refused this connection's login: the password has changed, or the users differ between nodes)")

@@ -35,7 +35,7 @@ func (t *tracker) parse(c call) (command.ClientTracking, string) {
 
 // track is CLIENT TRACKING.
 func (s *session) track(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, false); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
 		return s.fail(denial)
 	}
 	problem, err := s.checkRedirect(c)

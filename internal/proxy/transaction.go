@@ -92,6 +92,9 @@ func (s *session) queue(c call, k kind) error {
 	if c.spec.Is(command.NoMulti) || k == replyMode {
 		return s.reject(c.spec, resp.ErrNotInMulti)
 	}
+	if k == setsState && s.refusesLogin(c) {
+		return s.reject(c.spec, command.ErrTenantChange)
+	}
 	cachedMGet := s.continuesCachedMGet(c)
 	switch problem := s.bindSlot(c, k); {
 	case cachedMGet:
@@ -99,7 +102,7 @@ func (s *session) queue(c call, k kind) error {
 	case problem != "" || t.splits:
 		return s.refuse(c, cmp.Or(problem, resp.ErrProxyCrossSlot))
 	}
-	if denial := s.login.Denial(c.spec, c.args, true); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.tx.db, true); denial != "" {
 		return s.reject(c.spec, denial)
 	}
 	if k == tracking {
@@ -112,7 +115,7 @@ func (s *session) queue(c call, k kind) error {
 	if k == setsState || k == tracking || k == subscription {
 		t.followUps = append(t.followUps, followUp{cloneCall(c), k})
 	}
-	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, c.spec.DBAfter(s.p.o.Env, c.args, t.db)
+	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, s.dbAfter(c, t.db)
 	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
 	t.listens = t.listens || k == subscription
 	t.tracks = t.tracks || k == tracking
@@ -320,7 +323,7 @@ func (s *session) watch(c call) error {
 	r, crosses := s.requestFor(c)
 	switch {
 	case s.tx.open:
-		if denial := s.login.Denial(c.spec, c.args, true); denial != "" {
+		if denial := s.login.Denial(c.spec, c.args, s.tx.db, true); denial != "" {
 			return s.reject(c.spec, denial)
 		}
 		return s.fail(resp.ErrWatchInMulti)

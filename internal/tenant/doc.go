@@ -6,4 +6,5 @@
 // this package too, so it knows no commands or connections.
 //
 // definition.go has the stored form and the passwords, settings.go the limits, and registry.go a node's view.
+// connection.go applies the limits on connections and commands.
 package tenant

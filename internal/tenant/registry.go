@@ -13,12 +13,15 @@ import (
 type Tenant struct {
 	definition atomic.Pointer[Definition]
 	Stats      Stats
+
+	connections atomic.Int64 // see Connection
+	commands    Budget
 }
 
 // Stats are a tenant's counters on one node.
 type Stats struct {
 	Clients, Rejected atomic.Int64 // logged in at this node's proxy now; logins refused by maxclients
-	Commands          atomic.Int64
+	Logins, Commands  atomic.Int64
 	Throttled         atomic.Int64 // commands that the rate limit has delayed
 	Hits, Misses      atomic.Int64
 	Expired, Evicted  atomic.Int64 // keys
@@ -26,6 +29,14 @@ type Stats struct {
 
 // Definition returns the current definition, which must not be changed.
 func (t *Tenant) Definition() *Definition { return t.definition.Load() }
+
+// Number returns the tenant's number, or 0 for a nil Tenant.
+func (t *Tenant) Number() slots.Tenant {
+	if t == nil {
+		return 0
+	}
+	return t.Definition().Number
+}
 
 // Registry holds the tenants that a node knows. Lookups take no lock. The zero value is empty and unconfirmed.
 type Registry struct {
@@ -72,7 +83,9 @@ func (r *Registry) Apply(s State) {
 		if t == nil || t.Definition().ID != d.ID {
 			t = new(Tenant)
 		}
-		t.definition.Store(&d)
+		if old := t.definition.Swap(&d); old != nil && old.RateLimit != d.RateLimit {
+			t.commands.spentUntil.Store(0)
+		}
 		next.all, next.byNumber[d.Number] = append(next.all, t), t
 		for _, hash := range d.Passwords {
 			next.byPassword[hash] = t
@@ -114,6 +127,17 @@ func (r *Registry) OfDB(db int) *Tenant {
 // WithPassword returns the tenant that has a password, or nil.
 func (r *Registry) WithPassword(password string) *Tenant {
 	return r.current().byPassword[HashPassword(password)]
+}
+
+// Authenticate returns the tenant of a login, or nil. A client that has no user name logs in as the default user.
+func (r *Registry) Authenticate(user, password string) *Tenant {
+	if len(r.All()) == 0 {
+		return nil
+	}
+	if t := r.WithPassword(password); t != nil && (user == "default" || user == t.Definition().Name) {
+		return t
+	}
+	return nil
 }
 
 // Confirmed is State.Confirmed.

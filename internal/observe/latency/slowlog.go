@@ -96,7 +96,7 @@ func trimmedArgs(args [][]byte, maxArgs, maxBytes int) [][]byte {
 
 func (t *Tracker) handleSlowlogGet(x *command.Ctx) {
 	if count, ok := command.SlowlogCount(x); ok {
-		t.slowlog.reply(x.W, count)
+		t.slowlogOf(x.C).reply(x.W, count)
 	}
 }
 
@@ -119,9 +119,9 @@ func (l *slowlog) reply(w *resp.Writer, count int64) {
 	}
 }
 
-func (t *Tracker) handleSlowlogLen(x *command.Ctx) { x.W.Int(int64(t.slowlog.len())) }
+func (t *Tracker) handleSlowlogLen(x *command.Ctx) { x.W.Int(int64(t.slowlogOf(x.C).len())) }
 
 func (t *Tracker) handleSlowlogReset(x *command.Ctx) {
-	t.slowlog.reset()
+	t.slowlogOf(x.C).reset()
 	x.W.OK()
 }

@@ -23,7 +23,7 @@ func newTracker(t *testing.T, directives ...config.Pair) *Tracker {
 }
 
 func call(tr *Tracker, line string) string {
-	x := &command.Ctx{Args: bytes.Fields([]byte(line)), W: &resp.Writer{Proto: 2}}
+	x := &command.Ctx{C: new(command.Client), Args: bytes.Fields([]byte(line)), W: &resp.Writer{Proto: 2}}
 	x.Spec, _ = tr.table.Resolve(x.Args)
 	x.Spec.Handler(x)
 	return string(x.W.Buf)
@@ -32,7 +32,7 @@ func call(tr *Tracker, line string) string {
 func noteSlow(tr *Tracker, line string, took time.Duration) {
 	args := bytes.Fields([]byte(line))
 	spec, _ := tr.table.Resolve(args)
-	tr.NoteSlow(spec, args, int64(took), "127.0.0.1:5", "app")
+	tr.NoteSlow(spec, args, int64(took), "127.0.0.1:5", &command.Client{Name: "app"})
 }
 
 func TestSlowlogKeepsNewestWithoutSecrets(t *testing.T) {

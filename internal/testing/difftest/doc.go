@@ -26,7 +26,7 @@
 // A history may also have listeners to keyspace events (notify.go) and replicas (stream.go): what the two servers publish,
 // or send into the replication stream, is then compared after every step, too.
 //
-// Histories also run through the proxy, in a pinned database (pinned.go).
+// Histories also run through the proxy, in a pinned database (pinned.go) and in a tenant (tenant.go).
 //
 // Ownership: a session owns its connections and is used by one goroutine; nothing is shared between runs but the two
 // servers, and their replicas. Start reading at run.go.

@@ -26,7 +26,7 @@ func listen(addr string) (*listener, error) {
 	l := &listener{}
 	for _, c := range []**testserver.Conn{&l.sub, &l.fencer} {
 		var err error
-		if *c, err = testserver.Dial(addr); err != nil {
+		if *c, err = dial(addr); err != nil {
 			l.close()
 			return nil, err
 		}

@@ -42,7 +42,7 @@ func StartProxied(t testserver.TB, ours, oracle testserver.Binary) (*Servers, er
 
 // once runs a command in pinnedDB on a connection of its own.
 func once(addr string, args ...string) (testserver.Value, error) {
-	c, err := testserver.Dial(addr)
+	c, err := dial(addr)
 	if err != nil {
 		return testserver.Value{}, err
 	}

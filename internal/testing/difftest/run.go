@@ -14,6 +14,7 @@ type Pair struct {
 	Ours, Oracle string // addresses
 	Name         string // of the oracle, a key of the table in oracles.go
 	Owner        string // if Ours is a proxy port: the node that has the data; see pinned.go
+	Tenant bool // Ours is a tenant, and the addresses have passwords; see tenant.go
 }
 
 // Divergence is the first step whose replies break their rule. Steps past the end of the history belong to the reading of
@@ -66,7 +67,12 @@ func Run(p Pair, h History) (*Divergence, error) {
 		return nil, err
 	}
 	defer r.oracle.close()
-	r.ours.pinned, r.oracle.pinned = p.Owner != "", p.Owner != ""
+	r.ours.pinned, r.oracle.pinned = p.Owner != "" && !p.Tenant, p.Owner != "" && !p.Tenant
+	if p.Tenant { // the administrator's FLUSHALL has spared it
+		if v, err := once(p.Ours, "FLUSHALL"); err != nil || v.IsError() {
+			return nil, fmt.Errorf("FLUSHALL of the tenant: %s %v", v, err)
+		}
+	}
 	if h.Events {
 		defer r.events.close()
 		if err := r.events.start(p); err != nil {
@@ -90,7 +96,11 @@ func Run(p Pair, h History) (*Divergence, error) {
 func (r *run) step(st Step) (testserver.Value, *Divergence, error) {
 	index := r.index
 	r.index++
-	if how := routeOf(st.Args, r.oracle.multi[st.Conn]); r.pair.Owner != "" && how != toProxy {
+	route := routeOf
+	if r.pair.Tenant {
+		route = tenantRouteOf
+	}
+	if how := route(st.Args, r.oracle.multi[st.Conn]); r.pair.Owner != "" && how != toProxy {
 		return r.stepBesideProxy(index, st, how)
 	}
 	var ours, oracle testserver.Value
@@ -181,7 +191,7 @@ func (r *run) finalState(cluster bool) (*Divergence, error) {
 	r.ours.multi, r.oracle.multi = [conns]bool{}, [conns]bool{}
 	r.queued = [conns][]rule{}
 	dbs := databases
-	if cluster || r.pair.Owner != "" {
+	if cluster || r.ours.pinned {
 		dbs = 1
 	}
 	for db := range dbs {

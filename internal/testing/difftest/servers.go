@@ -46,7 +46,7 @@ func StartServers(t testserver.TB, ours, oracle testserver.Binary) (*Servers, er
 
 // ownSlots gives a node the slots from 0 on.
 func ownSlots(addr, last string) error {
-	c, err := testserver.Dial(addr)
+	c, err := dial(addr)
 	if err != nil {
 		return err
 	}

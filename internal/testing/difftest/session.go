@@ -51,7 +51,7 @@ var packedLimits = [][2]string{
 // newSession empties the server. Histories end with the databases swapped and filled; nothing else outlives a connection.
 func newSession(addr, admin string, proto int) (*session, error) {
 	s := &session{addr: addr, proto: proto}
-	c, err := testserver.Dial(admin)
+	c, err := dial(admin)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (s *session) conn(i int) (*testserver.Conn, error) {
 	if s.conns[i] != nil {
 		return s.conns[i], nil
 	}
-	c, err := testserver.Dial(s.addr)
+	c, err := dial(s.addr)
 	if err != nil {
 		return nil, err
 	}
@@ -146,6 +146,8 @@ func (s *session) receive(st Step) (testserver.Value, error) {
 	s.track(st, v)
 	if s.pinned && v.Type == '+' && v.Str == "RESET" {
 		return v, selectPinned(s.conns[st.Conn])
+	} else if v.Type == '+' && v.Str == "RESET" {
+		return v, logIn(s.conns[st.Conn], s.addr)
 	}
 	return v, nil
 }

@@ -1,0 +1,119 @@
+package proxy
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"clusternode/command"
+	"clusternode/metrics"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// The statistics of a sharded tenant are combined from those of all primaries.
+
+func combinesStats(spec *command.Spec) bool {
+	switch spec.FullName() {
+	case "info", "memory|stats", "slowlog|get", "slowlog|len", "slowlog|reset":
+		return true
+	}
+	return false
+}
+
+// mergeInfo writes the first INFO with the totals of all.
+func mergeInfo(w *resp.Writer, replies [][]byte) {
+	var first string
+	var databases [slots.TenantDatabases]struct {
+		keys, expires int64
+		ttls          float64
+	}
+	totals := map[string]int64{}
+	for _, reply := range replies {
+		_, body := cutHeader(reply)
+		text := string(bytes.TrimSuffix(bytes.TrimPrefix(body, []byte("txt:")), []byte("\r\n")))
+		first = cmp.Or(first, text)
+		for line := range strings.SplitSeq(text, "\r\n") {
+			name, value, _ := strings.Cut(line, ":")
+			switch n, _ := strconv.ParseInt(value, 10, 64); name {
+			case "connected_clients", "total_connections_received": // a client counts on each shard that it uses
+				totals[name] = max(totals[name], n)
+			case "used_memory", "used_memory_peak", "total_commands_processed", "instantaneous_ops_per_sec", "rejected_connections",
+				"throttled_commands", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses":
+				totals[name] += n
+			default:
+				var db uint
+				var keys, expires, ttl int64
+				if _, err := fmt.Sscanf(line, keyspaceLine, &db, &keys, &expires, &ttl); err == nil && db < slots.TenantDatabases {
+					d := &databases[db]
+					d.keys, d.expires, d.ttls = d.keys+keys, d.expires+expires, d.ttls+float64(ttl)*float64(expires)
+				}
+			}
+		}
+	}
+	at := len(w.Buf)
+	head, _, hasKeyspace := strings.Cut(first, keyspaceTitle) // it is the last section
+	for line := range strings.Lines(head) {
+		name, _, _ := strings.Cut(line, ":")
+		if n, ok := totals[name]; ok {
+			line = name + ":" + strconv.FormatInt(n, 10) + "\r\n"
+		} else if n, ok := totals[strings.TrimSuffix(name, "_human")]; ok {
+			line = name + ":" + metrics.Human(n) + "\r\n"
+		}
+		w.Buf = append(w.Buf, line...)
+	}
+	if hasKeyspace {
+		w.Buf = append(w.Buf, keyspaceTitle...)
+	}
+	for db, d := range databases {
+		if d.keys > 0 {
+			w.Buf = fmt.Appendf(w.Buf, keyspaceLine+"\r\n", db, d.keys, d.expires, int64(d.ttls/float64(max(d.expires, 1))))
+		}
+	}
+	w.WrapText(at, true)
+}
+
+const keyspaceTitle, keyspaceLine = "# Keyspace\r\n", "db%d:keys=%d,expires=%d,avg_ttl=%d"
+
+// sumFields adds up maps of integers.
+func sumFields(w *resp.Writer, replies [][]byte) {
+	var names []string
+	sums := map[string]int64{}
+	for _, reply := range replies {
+		for fields := elementsOf(reply); len(fields) >= 2; fields = fields[2:] {
+			name := string(fields[0])
+			if !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+			n, _ := cutHeader(fields[1])
+			sums[name] += n
+		}
+	}
+	w.Map(len(names))
+	for _, name := range names {
+		w.Raw([]byte(name))
+		w.Int(sums[name])
+	}
+}
+
+// mergeSlowlogs writes the newest entries of the replies to a valid SLOWLOG GET.
+func mergeSlowlogs(w *resp.Writer, args, replies [][]byte) {
+	var entries [][]byte
+	for _, reply := range replies {
+		entries = append(entries, elementsOf(reply)...)
+	}
+	timeOf := func(entry []byte) int64 { n, _ := cutHeader(elementsOf(entry)[1]); return n }
+	slices.SortStableFunc(entries, func(a, b []byte) int { return cmp.Compare(timeOf(b), timeOf(a)) })
+	count := int64(10)
+	if len(args) > 2 {
+		count, _ = resp.ParseInt(args[2])
+	}
+	if count >= 0 {
+		entries = entries[:min(count, int64(len(entries)))]
+	}
+	w.Array(len(entries))
+	w.Raw(bytes.Join(entries, nil))
+}

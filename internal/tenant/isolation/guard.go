@@ -1,0 +1,167 @@
+package isolation
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/acl"
+	"clusternode/internal/tenant"
+)
+
+// Host is what the guard needs from its server.
+type Host interface {
+	// Admit logs the client of x in with a tenant's account, unless that exceeds its maxclients.
+	Admit(x *command.Ctx, account *acl.Account) bool
+	// HasState reports whether the client of x has subscriptions, watched keys or tracking.
+	HasState(x *command.Ctx) bool
+	// UsersChanged closes the connections of revoked accounts.
+	UsersChanged()
+}
+
+// Connection is the part of a connection that Admit joins to the tenant.
+type Connection = tenant.Connection
+
+// Options are what a guard is made of.
+type Options struct {
+	Env   *command.Env
+	Users *acl.Registry
+	Host  Host
+	// Change edits a tenant's settings in the whole cluster. Its error is a reply.
+	Change func(id string, edit func(*tenant.Settings) error) error
+	// Version is the release of clusternode.
+	Version string
+}
+
+// guard adds tenants to a node's access control.
+type guard struct {
+	command.Access
+	o           Options
+	permissions *acl.Selector
+	started     time.Time
+
+	mu     sync.Mutex
+	logins map[*tenant.Tenant]*login // of the tenants that have used this node
+}
+
+// login is what the guard keeps for a tenant.
+type login struct {
+	account *acl.Account
+	changes tenant.Budget // of CONFIG SET
+	samples samples
+}
+
+// Install extends Env.Access and some handlers of Env.Table, which must not be in use yet.
+func Install(o Options) {
+	g := &guard{Access: o.Env.Access, o: o, started: time.Now(), logins: map[*tenant.Tenant]*login{}}
+	g.permissions = o.Users.TenantSelector(func(spec *command.Spec) bool { return ClassOf(spec) > Refused })
+	views := map[string]func(*command.Ctx, *login){
+		"info": g.info, "memory|stats": memoryStats, "role": role, "config|get": configGet, "config|set": g.configSet,
+	}
+	for _, spec := range o.Env.Table.Specs() {
+		if view := views[spec.FullName()]; view != nil {
+			spec.Handler = g.forTenants(view, spec.Handler)
+			if spec.FullName() != "config|set" {
+				spec.UnblockForTenants()
+			}
+		}
+	}
+	o.Env.Access = g
+	o.Env.Tenants.Watch(g.revokeRemoved)
+}
+
+func (g *guard) forTenants(view func(*command.Ctx, *login), others command.Handler) command.Handler {
+	return func(x *command.Ctx) {
+		if !x.C.Has(command.ClientTenant) {
+			others(x)
+		} else if l := g.loginOf(x.Env.Tenants.Find(x.C.Tenant())); l != nil {
+			view(x, l)
+		} else {
+			x.W.Error(errRemoved)
+		}
+	}
+}
+
+// loginOf returns nil if the tenant is nil or has been removed.
+func (g *guard) loginOf(t *tenant.Tenant) *login {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if t == nil || !g.exists(t) {
+		return nil
+	}
+	if g.logins[t] == nil {
+		g.logins[t] = &login{account: acl.NewTenantAccount(t, g.permissions)}
+	}
+	return g.logins[t]
+}
+
+func (g *guard) exists(t *tenant.Tenant) bool {
+	return g.o.Env.Tenants.Find(t.Definition().Number) == t
+}
+
+func (g *guard) revokeRemoved() {
+	revoked := false
+	g.mu.Lock()
+	for t, l := range g.logins {
+		if !g.exists(t) {
+			l.account.Revoke()
+			delete(g.logins, t)
+			revoked = true
+		}
+	}
+	g.mu.Unlock()
+	if revoked {
+		g.o.Host.UsersChanged()
+	}
+}
+
+// KnownUsers returns a test for the names by which the client of x can filter CLIENT LIST and CLIENT KILL.
+func KnownUsers(x *command.Ctx, users *acl.Registry) func(name []byte) bool {
+	return func(name []byte) bool {
+		if x.C.Has(command.ClientTenant) {
+			return string(name) == x.C.User || string(name) == command.DefaultUser
+		}
+		named := func(t *tenant.Tenant) bool { return t.Definition().Name == string(name) }
+		return users.Find(string(name)) != nil || slices.ContainsFunc(x.Env.Tenants.All(), named)
+	}
+}
+
+const (
+	errRemoved     = "ERR The tenant has been removed"
+	errNodePort    = "ERR This is the password of a tenant. Connect to the proxy port"
+	errUnconfirmed = "LOADING This node has not yet confirmed the tenants with a majority of the voters"
+)
+
+// LoginTenant implements command.TenantAccess.
+func (g *guard) LoginTenant(x *command.Ctx, user, password []byte) (admitted bool, problem string) {
+	tenants := &x.Env.Tenants
+	if len(tenants.All()) == 0 && !x.C.Has(command.ClientTenant) {
+		return false, ""
+	}
+	confirmed := tenants.Confirmed() // first: it begins only after the tenants are up to date
+	t := tenants.Authenticate(string(user), string(password))
+	isUser := g.o.Users.Authenticate(string(user), password) != nil
+	switch proxied := x.C.Has(command.ClientProxied); {
+	case !proxied && t != nil && !isUser:
+		return false, errNodePort
+	case !proxied:
+		return false, ""
+	case !confirmed && (t != nil || !isUser):
+		return false, errUnconfirmed
+	case t == nil && !isUser:
+		return false, ""
+	case t.Number() != x.C.Tenant() && (x.C.Has(command.ClientMulti|command.ClientInExec) || g.o.Host.HasState(x)):
+		return false, command.ErrTenantChange
+	case t == nil:
+		return false, ""
+	}
+	l := g.loginOf(t)
+	if l == nil {
+		return false, errRemoved
+	}
+	if !g.o.Host.Admit(x, l.account) {
+		return false, command.ErrTenantMaxClients
+	}
+	return true, ""
+}

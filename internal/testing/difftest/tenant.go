@@ -1,0 +1,55 @@
+package difftest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"clusternode/internal/testing/testserver"
+)
+
+// dial connects to "host:port", or to "password@host:port" with a login.
+func dial(addr string) (*testserver.Conn, error) {
+	c, err := testserver.Dial(addr[strings.IndexByte(addr, '@')+1:])
+	if err != nil {
+		return nil, err
+	}
+	if err := logIn(c, addr); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func logIn(c *testserver.Conn, addr string) error {
+	password, host, found := strings.Cut(addr, "@")
+	if !found {
+		return nil
+	}
+	if v, err := c.Do("AUTH", password); err != nil || v.IsError() {
+		return fmt.Errorf("AUTH on %s: %s %v", host, v, err)
+	}
+	return nil
+}
+
+// tenantRouteOf is routeOf for a tenant, which has all its databases but no administration.
+func tenantRouteOf(args []string, inMulti bool) route {
+	if len(args) == 0 {
+		return toProxy
+	}
+	full := strings.ToLower(strings.Join(args[:min(len(args), 2)], " "))
+	switch strings.ToLower(args[0]) {
+	case "select", "move", "copy", "flushall":
+		return toProxy
+	case "config":
+		if len(args) < 3 || len(args) > 4 || !slices.ContainsFunc(packedLimits, func(l [2]string) bool { return l[0] == args[2] }) {
+			return leftOut
+		}
+	case "debug", "latency", "pfdebug", "pfselftest", "restore-asking", "cluster":
+		return leftOut
+	}
+	if slices.Contains([]string{"client no-evict", "memory doctor", "memory purge", "memory malloc-stats"}, full) {
+		return leftOut
+	}
+	return routeOf(args, inMulti)
+}

@@ -1,0 +1,75 @@
+//go:build oracle
+
+package difftest
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"clusternode/internal/testing/testserver"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// TestDiffThroughTenant compares a tenant with a standalone Redis 7.2, in every second history with notifications. The
+// proxy is on a replica, which must have the owner's data after each history. Another tenant must keep its key.
+func TestDiffThroughTenant(t *testing.T) {
+	if !slices.Contains(OraclesWanted(), "redis72") {
+		t.Skip("needs the oracle redis72")
+	}
+	t.Parallel()
+	seed := envInt(t, "SEED", uint64(time.Now().UnixNano())) + 2
+	fmt.Printf("SEED=%d through a tenant\n", seed-2)
+	ours, oracle := binaries(t, "redis72")
+	start := func(bin testserver.Binary, password string, more ...string) (addr, port string) {
+		s := testserver.Start(t, bin, testserver.Options{Args: slices.Concat(options, more, []string{"--requirepass", password})})
+		return password + "@" + s.Addr, strconv.Itoa(s.Port)
+	}
+	await := func(addr string, args ...string) (v testserver.Value) {
+		require.EventuallyWithT(t, func(t *assert.CollectT) {
+			var err error
+			v, err = once(addr, args...)
+			require.NoError(t, err)
+			require.False(t, v.IsError(), "%q: %s", args, v)
+		}, time.Minute, 10*time.Millisecond)
+		return v
+	}
+	proxyPort, err := testserver.FreePort()
+	require.NoError(t, err)
+	node := []string{"--cluster-enabled", "yes", "--cluster-databases", "2", "--cluster-voters", "1", "--masterauth", "admin",
+		"--cluster-secret", "the-secret-of-the-differential-test"}
+	owner, ownerPort := start(ours, "admin", node...)
+	replica, _ := start(ours, "admin", append(node, "--proxy-port", strconv.Itoa(proxyPort))...)
+	require.NoError(t, ownSlots(owner, "16383"))
+	await(replica, "CLUSTER", "MEET", "127.0.0.1", ownerPort)
+	await(replica, "CLUSTER", "REPLICATE", await(owner, "CLUSTER", "MYID").Str)
+	add := func(name string) (addr string) {
+		password := "the-password-of-" + name
+		await(owner, "CLUSTER", "TENANT", "ADD", name, "PASSWORD", password)
+		addr = password + "@127.0.0.1:" + strconv.Itoa(proxyPort)
+		await(addr, "SET", "name", name)
+		return addr
+	}
+	p, other := Pair{Ours: add("compared"), Owner: owner, Name: oracle.Name, Tenant: true}, add("other")
+	p.Oracle, _ = start(oracle, "the-password-of-compared")
+
+	check := func() {
+		require.EventuallyWithT(t, func(t *assert.CollectT) {
+			require.Equal(t, await(owner, "DEBUG", "DIGEST"), await(replica, "DEBUG", "DIGEST"))
+		}, time.Minute, time.Millisecond)
+		require.Equal(t, "other", await(other, "GET", "name").Str)
+	}
+	events := false
+	playRandom(t, t.TempDir(), &Servers{name: oracle.Name, plain: p}, seed, int(envInt(t, "COMMANDS", 100_000)), func(h History) History {
+		check()
+		if events = !events; events {
+			return eventHistory(h)
+		}
+		return h
+	})
+	check()
+}
