@@ -54,10 +54,28 @@ const (
 	AttendTracking Attention = 1 << iota
 )
 
+// NotifyClasses returns notify-keyspace-events for a database. A tenant has its own.
+func (e *Env) NotifyClasses(db int) NotifyClass {
+	if db < slots.FirstTenantDB {
+		return NotifyClass(e.Settings.Notify.Load())
+	}
+	return e.tenantNotifyClasses(db)
+}
+
+// tenantNotifyClasses is separate so that NotifyClasses is inlined.
+//
+//go:noinline
+func (e *Env) tenantNotifyClasses(db int) NotifyClass {
+	if t := e.Tenants.OfDB(db); t != nil {
+		return t.Definition().Notify
+	}
+	return 0
+}
+
 // Notify reports a keyspace event of key k: the classes that
 // notify-keyspace-events does not name cost one load.
 func (c *Ctx) Notify(class NotifyClass, event string, k *Key) {
-	if NotifyClass(c.Env.Settings.Notify.Load())&class != 0 {
+	if c.Env.NotifyClasses(k.DB)&class != 0 {
 		c.Env.Events.Notify(c, class, event, k.DB, k.Bytes)
 	}
 }

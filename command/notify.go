@@ -12,7 +12,7 @@ import (
 // put stores a value under k, in the place of whatever is there, and reports a
 // key that is new.
 func (c *Ctx) put(k *Key, t keyspace.Type, enc keyspace.Encoding, value []byte, expireAt int64, expires bool, lru uint32) error {
-	if k.Part.Expires() > 0 && (c.Effects.wanted || c.Env.Settings.Notify.Load() != 0) {
+	if k.Part.Expires() > 0 && (c.Effects.wanted || c.Env.NotifyClasses(k.DB) != 0) {
 		c.live(k) // a key that has expired is not replaced: it goes, and another one comes
 	}
 	before := k.Part.Len()

@@ -10,7 +10,7 @@ type overwrite struct {
 }
 
 func (c *Ctx) beforeOverwrite(k *Key) overwrite {
-	if NotifyClass(c.Env.Settings.Notify.Load())&(NotifyOverwritten|NotifyTypeChanged) == 0 {
+	if c.Env.NotifyClasses(k.DB)&(NotifyOverwritten|NotifyTypeChanged) == 0 {
 		return overwrite{}
 	}
 	return c.overwriteOf(k)

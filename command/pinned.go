@@ -53,7 +53,7 @@ func (e *Env) pinningFor(s *Spec, c *Client) slots.Pinning {
 
 // bindDatabase adds the Key that stands for a pinned database, if the bound command needs it.
 func (c *Ctx) bindDatabase(db int) {
-	if c.Spec.wholeDB && len(c.Keys) == 0 && c.Env.Pinning.Pins(db) {
+	if (c.Spec.wholeDB || c.Spec.publishesInSlot(c.C)) && len(c.Keys) == 0 && c.Env.Pinning.Pins(db) {
 		c.Keys = append(c.Keys, Key{Slot: slots.OfDatabase(db), DB: db, WholeDB: true})
 	}
 }
@@ -69,7 +69,7 @@ func (c *Ctx) NamedKeys() []Key {
 // AppendSlots appends the slots of the keys or shard channels of a call in database db, as Bind finds them.
 func (s *Spec) AppendSlots(list []slots.Slot, env *Env, c *Client, args [][]byte, db int) []slots.Slot {
 	pinning := env.pinningFor(s, c)
-	if s.wholeDB && pinning.Pins(db) {
+	if (s.wholeDB || s.publishesInSlot(c)) && pinning.Pins(db) {
 		return append(list, slots.OfDatabase(db))
 	}
 	if key, ok := s.OneKey(args); ok { // KeyPositions would allocate

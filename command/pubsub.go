@@ -1,5 +1,7 @@
 package command
 
+import "clusternode/slots"
+
 // PubSubSpecs are the commands of channels. Who listens to what is the server's
 // (package pubsub), so all handlers but one are, too.
 var PubSubSpecs = []*Spec{
@@ -55,6 +57,27 @@ type Topics interface {
 	Held(c *Client) int
 }
 
+// TenantTopics is implemented by Topics that have a namespace for each tenant.
+type TenantTopics interface {
+	OfTenant(t slots.Tenant) Topics
+}
+
+// topics returns the Topics of the client's namespace.
+func (c *Ctx) topics() Topics {
+	if t := c.C.Tenant(); t != 0 {
+		if all, ok := c.Env.Topics.(TenantTopics); ok {
+			return all.OfTenant(t)
+		}
+	}
+	return c.Env.Topics
+}
+
+// publishesInSlot reports whether a command is the PUBLISH of a pinned tenant. It does not use the cluster bus, so it is
+// routed and held like a command with a key.
+func (s *Spec) publishesInSlot(c *Client) bool {
+	return s.Is(PubSub) && s.Name == "publish" && c != nil && c.Tenant().Pinned()
+}
+
 // What one comparison with a pattern takes, about, and one name of a list.
 const (
 	matchCost = 60 // ns
@@ -62,8 +85,8 @@ const (
 	entryCost = 400 // a subscription that begins or ends
 )
 
-func publishCost(c *Ctx) int64 { return int64(c.Env.Topics.Candidates(c.Args[1])) * matchCost }
-func listCost(c *Ctx) int64    { return int64(c.Env.Topics.Listed()) * nameCost }
+func publishCost(c *Ctx) int64 { return int64(c.topics().Candidates(c.Args[1])) * matchCost }
+func listCost(c *Ctx) int64    { return int64(c.topics().Listed()) * nameCost }
 
 // subscribeCost is for those that name what they begin or end, or end all.
 func subscribeCost(c *Ctx) int64 {

@@ -125,6 +125,7 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	}
 	d.pubsub = newPubsubState(d.mesh, cfg.Message)
 	d.pubsub.direct, d.pubsub.missed = cfg.Direct, cfg.Missed
+	d.pubsub.deliverTenant = cfg.TenantMessage
 	d.mesh.refused = d.pubsub.refused
 	d.peerCalls = newCallTable(d.mesh, cfg.Answer)
 	d.mesh.sendLimit.Store(cfg.SendLimit)

@@ -44,6 +44,8 @@ type Config struct {
 	// Message takes what other nodes publish, in the order in which each of them did. The calls come from the readers of the
 	// links; the arguments are valid during the call. nil: nobody listens.
 	Message func(sharded bool, channel, message []byte)
+	// TenantMessage is like Message, for the channels of tenants.
+	TenantMessage func(t slots.Tenant, sharded bool, channel, message []byte)
 	// Direct is like Message, for what other nodes pass to Node.Send.
 	Direct func(subject, message []byte)
 	// Missed reports that messages of these kinds may have been lost on their way to this node. Any goroutine may call it.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/cluster"
+	"clusternode/slots"
 )
 
 // pubsubState is the part of pub/sub that crosses nodes. A publisher hands every message to the bulk links of all reachable nodes,
@@ -20,6 +21,8 @@ type pubsubState struct {
 	deliver func(sharded bool, channel, message []byte) // nil: nobody listens here
 	direct  func(subject, message []byte)               // Config.Direct
 	missed  func(Interest)                              // Config.Missed
+
+	deliverTenant func(t slots.Tenant, sharded bool, channel, message []byte) // Config.TenantMessage
 
 	targets atomic.Pointer[targets]
 	settled atomic.Uint32 // the interest that all peers know of, an Interest
@@ -100,7 +103,7 @@ func (t *pubsubState) setTargets(peers []cluster.Peer, v *cluster.View) {
 }
 
 // publish sends a message to all nodes, or to those of this shard. It never waits. some: there are any that want it.
-func (t *pubsubState) publish(kind Interest, channel, message []byte) (some bool) {
+func (t *pubsubState) publish(tenant slots.Tenant, kind Interest, channel, message []byte) (some bool) {
 	to := t.targets.Load()
 	list, counter := to.all, &t.sent[0]
 	if kind == InShard {
@@ -115,7 +118,7 @@ func (t *pubsubState) publish(kind Interest, channel, message []byte) (some bool
 			continue
 		}
 		if bodies == nil {
-			bodies = encodePublish(kind, channel, message)
+			bodies = encodeFor(tenant, kind, channel, message)
 		}
 		if p.send(t.mesh, waitingMessage{kind, bodies}) {
 			counter.Add(1)
@@ -277,10 +280,18 @@ func (t *pubsubState) frame(l *link, body []byte) error {
 	if !done || err != nil {
 		return err
 	}
+	tenant, err := m.cutTenant()
+	if err != nil {
+		return err
+	}
 	dropped := cluster.PacketFilter(t.filter.Load()).DropsPublish(m.kind == InShard)
 	t.got[m.kind-1].Add(1)
 	t.countMessage(l, m.kind, dropped)
-	if t.deliver != nil && !dropped {
+	switch {
+	case dropped:
+	case tenant != 0 && t.deliverTenant != nil:
+		t.deliverTenant(tenant, m.kind == InShard, m.channel, m.message)
+	case tenant == 0 && t.deliver != nil:
 		t.deliver(m.kind == InShard, m.channel, m.message)
 	}
 	return nil
@@ -302,9 +313,14 @@ func (n *Node) Flush() { n.d.pubsub.flush() }
 // other nodes. Messages of one caller arrive in their order. It never waits; the message goes out at the next Flush. It
 // reports false if no other node wants it.
 func (n *Node) Publish(sharded bool, channel, message []byte) bool {
+	return n.PublishFor(0, sharded, channel, message)
+}
+
+// PublishFor is Publish in the namespace of a tenant. Unless that is 0, the message goes to Config.TenantMessage.
+func (n *Node) PublishFor(tenant slots.Tenant, sharded bool, channel, message []byte) bool {
 	kind := InChannels
 	if sharded {
 		kind = InShard
 	}
-	return n.d.pubsub.publish(kind, channel, message)
+	return n.d.pubsub.publish(tenant, kind, channel, message)
 }

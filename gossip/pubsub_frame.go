@@ -1,6 +1,10 @@
 package gossip
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"clusternode/slots"
+)
 
 // Pub/sub between nodes travels on the bulk link of the pair. A framePubSub body is
 //
@@ -11,7 +15,8 @@ import "encoding/binary"
 //	pubBegin   | kind 1 | channel length 4 | whole length 4 | bytes
 //	pubMore    | bytes                                            channel and message of a longer one, in pieces
 //
-// The frames of one message follow each other.
+// The frames of one message follow each other. For a tenant's message, kind has the bit ofTenant, and the channel
+// begins with the tenant's number in 4 bytes. Only clusters whose members all support tenants have such messages.
 const (
 	pubHello byte = iota
 	pubWant
@@ -25,7 +30,8 @@ const (
 	pubHeader      = 6  // of pubMessage
 	pubBeginHeader = 10 // of pubBegin
 	// maxPublished bounds channel and message together: two arguments of the default proto-max-bulk-len.
-	maxPublished = 1 << 30
+	maxPublished = 1<<30 + tenantBytes
+	tenantBytes  = 4
 )
 
 // Interest says which messages a node has subscribers for.
@@ -37,6 +43,8 @@ const (
 	// InShard: some client listens to shard channels.
 	InShard
 	allInterest = InChannels | InShard
+
+	ofTenant Interest = 1 << 7 // only in the kind of a message frame
 )
 
 func (i Interest) valid() bool { return i&^allInterest == 0 }
@@ -87,6 +95,32 @@ type published struct {
 	channel, message []byte
 }
 
+// encodeFor is encodePublish for the namespace of a tenant, or of tenant 0.
+func encodeFor(t slots.Tenant, kind Interest, channel, message []byte) [][]byte {
+	if t != 0 {
+		kind |= ofTenant
+		channel = append(binary.BigEndian.AppendUint32(make([]byte, 0, 128), uint32(t)), channel...)
+	}
+	return encodePublish(kind, channel, message)
+}
+
+// cutTenant removes what encodeFor has added, and returns the tenant.
+func (m *published) cutTenant() (slots.Tenant, error) {
+	if m.kind&ofTenant == 0 {
+		return 0, nil
+	}
+	if len(m.channel) < tenantBytes {
+		return 0, errMalformed
+	}
+	t := slots.Tenant(binary.BigEndian.Uint32(m.channel))
+	if t == 0 || slots.TenantOf(int(t)) != t {
+		return 0, errMalformed
+	}
+	m.kind &^= ofTenant
+	m.channel = m.channel[tenantBytes:]
+	return t, nil
+}
+
 // assembler puts the messages of one link together. It belongs to the link's reader. Memory grows with what has come, not
 // with what is promised.
 type assembler struct {
@@ -104,7 +138,7 @@ func (a *assembler) add(body []byte) (m published, done bool, err error) {
 	if body[0] == pubMore {
 		return a.more(body[1:])
 	}
-	if len(body) < pubHeader || a.whole > 0 || !Interest(body[1]).one() {
+	if len(body) < pubHeader || a.whole > 0 || !(Interest(body[1]) &^ ofTenant).one() {
 		return m, false, errMalformed
 	}
 	kind, channel := Interest(body[1]), binary.BigEndian.Uint32(body[2:])

@@ -37,4 +37,5 @@
 //
 // Start with registry.go, which has the tables and finds recipients. member.go subscribes,
 // unsubscribes and accounts for a client's memory. prefix.go indexes the patterns.
+// namespaces.go gives each tenant a registry of its own.
 package pubsub

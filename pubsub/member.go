@@ -85,6 +85,14 @@ func (m *Member[C, O]) Has(k Kind, name string) bool {
 	return m.sets[k].find([]byte(name)) != nil
 }
 
+// In reports whether the member is in a crowd, which may be of another registry.
+func (m *Member[C, O]) In(c *Crowd[C, O]) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.sets[c.Kind].find(bytesOf(c.Name))
+	return s != nil && s.crowd == c
+}
+
 // Subscribe makes the client listen to the name, which is copied if nobody did before. It reports false if the client
 // listens to it already.
 func (m *Member[C, O]) Subscribe(k Kind, name []byte) bool {

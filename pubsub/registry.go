@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/internal/encoding/glob"
+	"clusternode/slots"
 )
 
 // Kind says what a name stands for.
@@ -27,9 +28,10 @@ const (
 // IsPattern reports whether names of the kind are patterns.
 func (k Kind) IsPattern() bool { return k == Pattern || k == EventPattern }
 
-// Registry holds the subscriptions of one node. C is a client, O an outlet. Its methods may be called from any goroutine.
+// Registry holds the subscriptions of one namespace. C is a client, O an outlet. Its methods may be called from any goroutine.
 type Registry[C any, O comparable] struct {
 	seed   maphash.Seed // constant
+	tenant slots.Tenant // constant
 	tables [kinds]table[C, O]
 	prefix prefixIndex[C, O]
 	events prefixIndex[C, O] // of EventPattern
@@ -44,12 +46,16 @@ func (r *Registry[C, O]) indexOf(k Kind) *prefixIndex[C, O] {
 }
 
 // tableShards is how many parts a table has, each with a mutex: enough for the loops of a node to pass each other.
-const tableShards = 64
+// A node may have thousands of tenants, so their tables have fewer. Both are powers of two.
+const (
+	tableShards       = 64
+	tenantTableShards = 4
+)
 
 // table holds the topics of one kind.
 type table[C any, O comparable] struct {
 	count  atomic.Int64 // topics
-	shards [tableShards]tableShard[C, O]
+	shards []tableShard[C, O]
 }
 
 type tableShard[C any, O comparable] struct {
@@ -91,9 +97,12 @@ type listener[C any, O comparable] struct {
 }
 
 // New makes an empty registry.
-func New[C any, O comparable]() *Registry[C, O] {
+func New[C any, O comparable]() *Registry[C, O] { return newRegistry[C, O](tableShards) }
+
+func newRegistry[C any, O comparable](shards int) *Registry[C, O] {
 	r := &Registry[C, O]{seed: maphash.MakeSeed()}
 	for k := range r.tables {
+		r.tables[k].shards = make([]tableShard[C, O], shards)
 		for i := range r.tables[k].shards {
 			r.tables[k].shards[i].topics = make(map[string]*topic[C, O])
 		}
@@ -104,7 +113,8 @@ func New[C any, O comparable]() *Registry[C, O] {
 }
 
 func (r *Registry[C, O]) shardOf(k Kind, name []byte) *tableShard[C, O] {
-	return &r.tables[k].shards[maphash.Bytes(r.seed, name)%tableShards]
+	shards := r.tables[k].shards
+	return &shards[maphash.Bytes(r.seed, name)&uint64(len(shards)-1)]
 }
 
 // Topics is how many names of a kind have subscribers.

@@ -36,7 +36,8 @@ func (s *Server) openBus() (err error) {
 		Bus: gossip.Config{
 			FS: s.fs, DialControl: s.net.dialControl, TLS: gossip.TLS{Server: s.net.tls.PeerConfig, Client: s.net.tls.ClientConfig},
 			Published: b.published, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
-			Message: b.message, Direct: b.redirected, Missed: b.missed, Answer: s.scripting.answerPeer,
+			Message:       func(sharded bool, channel, text []byte) { b.message(0, sharded, channel, text) },
+			TenantMessage: b.message, Direct: b.redirected, Missed: b.missed, Answer: s.scripting.answerPeer,
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})
@@ -181,7 +182,7 @@ func (s *Server) clearSlots(set *slots.Set, right func(slots.Slot) bool) {
 			if s.judgeSlot(!right(slot)).Allows() {
 				s.repl.archive.SlotLost(slot)
 				for db, p := range s.ks.SlotParts(slot) {
-					s.slotLost(p)
+					s.slotLost(db, p)
 					s.propagateCleared(db, p)
 					p.Clear()
 				}
@@ -193,6 +194,9 @@ func (s *Server) clearSlots(set *slots.Set, right func(slots.Slot) bool) {
 
 // tableChanged publishes a new slot table.
 func (s *Server) tableChanged(t *slots.Table) {
+	for _, l := range s.hub.Stranded(s.table.Load(), t) {
+		s.kill(l.Member.Client())
+	}
 	s.forgetUsage(s.table.Swap(t), t)
 	s.redirectBlocked()
 	s.sweepShardChannels()

@@ -90,7 +90,7 @@ func (s *Server) notesMemory() int64 { return s.bookkeepingMemory() + s.repl.pri
 
 // bookkeepingMemory is notesMemory without the replication buffers.
 func (s *Server) bookkeepingMemory() int64 {
-	return s.tracking.table.Bytes() + s.scriptMemory() + s.env.SlotUsageBytes()
+	return s.tracking.spaces.Ordinary.Table.Bytes() + s.scriptMemory() + s.env.SlotUsageBytes()
 }
 
 // uncountedMemory is what of usedMemory does not count for maxmemory: values

@@ -48,22 +48,26 @@ func (e keyEvents) Notify(x *command.Ctx, class command.NotifyClass, event strin
 // notify-keyspace-events asks for: __keyspace@<db>__:<key> gets the event,
 // __keyevent@<db>__:<event> the key. w is nil for housekeeping.
 func (s *Server) notify(w *worker, class command.NotifyClass, event string, db int, key []byte) {
-	on := config.NotifyClass(s.env.Settings.Notify.Load())
-	if on&class == 0 || !s.hub.AnyEventReceivers() {
+	on := s.env.NotifyClasses(db)
+	if on&class == 0 {
+		return
+	}
+	in := s.hub.Of(slots.TenantOf(db))
+	if !in.AnyEventReceivers() {
 		return // nobody listens to anything
 	}
 	var name, text [128]byte
 	if on&config.NotifyKeyspace != 0 {
-		s.publishEvent(w, append(eventChannel(name[:0], "__keyspace@", db), key...), append(text[:0], event...))
+		s.publishEvent(w, in, append(eventChannel(name[:0], "__keyspace@", db), key...), append(text[:0], event...))
 	}
 	if on&config.NotifyKeyevent != 0 {
-		s.publishEvent(w, append(eventChannel(name[:0], "__keyevent@", db), event...), key)
+		s.publishEvent(w, in, append(eventChannel(name[:0], "__keyevent@", db), event...), key)
 	}
 }
 
 // eventChannel appends the beginning of a channel of keyspace events.
 func eventChannel(b []byte, kind string, db int) []byte {
-	return append(strconv.AppendInt(append(b, kind...), int64(db), 10), "__:"...)
+	return append(strconv.AppendInt(append(b, kind...), int64(slots.ShownDB(db)), 10), "__:"...)
 }
 
 // keyGone is called for every key that expires or is evicted, just before it
@@ -74,7 +78,7 @@ func (s *Server) keyGone(w *worker, db int, key []byte, why keyspace.Cause) {
 		s.notify(w, command.NotifyExpired, "expired", db, key)
 	}
 	if command.Attention(s.env.Attention.Load())&command.AttendTracking != 0 {
-		s.trackingRemoved(w, key, why == keyspace.CauseExpired)
+		s.trackingRemoved(w, db, key, why == keyspace.CauseExpired)
 	}
 	if why == keyspace.CauseEvicted {
 		s.notify(w, command.NotifyEvicted, "evicted", db, key)
@@ -92,7 +96,7 @@ func (s *Server) housekeepingRemoved(db int, slot slots.Slot, key []byte) {
 func (s *Server) housekeepingFields(db int, slot slots.Slot, key []byte, fields [][]byte, gone bool) {
 	s.propagateFields(db, key, fields)
 	if command.Attention(s.env.Attention.Load())&command.AttendTracking != 0 {
-		s.trackingRemoved(nil, key, true)
+		s.trackingRemoved(nil, db, key, true)
 	}
 	s.notify(nil, command.NotifyHash, "hexpired", db, key)
 	if gone {
@@ -104,12 +108,12 @@ func (s *Server) housekeepingFields(db int, slot slots.Slot, key []byte, fields 
 // slotLost is called before the keys of a slot that another node serves now are
 // dropped, with the slot locked: clients that keep copies are told. It is no
 // event: the keys are not deleted, they are elsewhere.
-func (s *Server) slotLost(p *keyspace.Part) {
+func (s *Server) slotLost(db int, p *keyspace.Part) {
 	if command.Attention(s.env.Attention.Load())&command.AttendTracking == 0 {
 		return
 	}
 	p.Each(func(e keyspace.Entry) bool {
-		s.trackingRemoved(nil, e.Key(), false)
+		s.trackingRemoved(nil, db, e.Key(), false)
 		return true
 	})
 }

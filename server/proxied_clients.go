@@ -100,12 +100,13 @@ func (s *Server) killProxyClients(x *command.Ctx, kill command.ClientKill) {
 // handleNumPat is PUBSUB NUMPAT. A proxy must count a pattern once, however many nodes have it. It gets digests, because
 // no command reveals the patterns of other clients.
 func (h *hub) handleNumPat(x *command.Ctx) {
-	if connOf(x).ProxyClientID() == 0 || x.C.Has(command.ClientInExec) {
-		x.W.Int(int64(h.Topics(pubsub.Pattern)))
+	in := h.Of(x.C.Tenant())
+	if connOf(x).ProxyClientID() == 0 || x.C.Has(command.ClientInExec) || x.C.Tenant().Pinned() {
+		x.W.Int(int64(in.Topics(pubsub.Pattern)))
 		return
 	}
 	var patterns []string
-	h.Each(pubsub.Pattern, func(name string, _ int) { patterns = append(patterns, name) })
+	in.Each(pubsub.Pattern, func(name string, _ int) { patterns = append(patterns, name) })
 	x.W.Array(len(patterns))
 	for _, name := range patterns {
 		digest := sha256.Sum256([]byte(name))

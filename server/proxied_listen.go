@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/proxy"
 	"clusternode/pubsub"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // This file has the node's part in the subscriptions and the tracking of proxy clients. See docs/internals/proxy.md.
@@ -34,7 +35,7 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 		}
 		id, _ := resp.ParseInt(args[2])
 		target := c.s.clients.byID.find(id)
-		if !allowed || target == nil || !proxy.IsClientID(id) {
+		if !allowed || target == nil || target.account.Load().Tenant().Number() != c.Tenant() || !proxy.IsClientID(id) {
 			w.Int(0)
 			return true
 		}
@@ -64,8 +65,11 @@ func subscriptionKind(c *command.Client, k pubsub.Kind) pubsub.Kind {
 
 // redirect sends an invalidation of the proxy client tracker to a node. keys is a RESP3 array or null. If it is empty,
 // the message is the answer that target has gone.
-func (b *bus) redirect(node string, tracker, target int64, keys []byte) {
+func (b *bus) redirect(node string, tenant slots.Tenant, tracker, target int64, keys []byte) {
 	subject := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(tracker)), uint64(target))
+	if tenant != 0 {
+		subject = binary.BigEndian.AppendUint32(subject, uint32(tenant))
+	}
 	if node == b.node.View().MyID() {
 		b.redirected(subject, keys)
 	} else {
@@ -75,15 +79,20 @@ func (b *bus) redirect(node string, tracker, target int64, keys []byte) {
 
 // redirected implements gossip.Config.Direct.
 func (b *bus) redirected(subject, keys []byte) {
+	var tenant slots.Tenant
+	if len(subject) == 20 {
+		tenant = slots.Tenant(binary.BigEndian.Uint32(subject[16:]))
+		subject = subject[:16]
+	}
 	if len(subject) != 16 || b.started.Load() == nil {
 		return
 	}
 	tracker, target := int64(binary.BigEndian.Uint64(subject)), int64(binary.BigEndian.Uint64(subject[8:]))
 	if len(keys) > 0 {
-		if c := b.s.clients.byID.find(target); c != nil {
-			sendFan(nil, c.owner, redirectFan(c, slices.Clone(keys)))
+		if c := b.s.clients.byID.find(target); c != nil && c.account.Load().Tenant().Number() == tenant {
+			sendFan(nil, c.owner, redirectFan(c, tenant, slices.Clone(keys)))
 		} else {
-			b.redirect(proxy.NodeOfClient(b.node.View(), tracker), tracker, target, nil)
+			b.redirect(proxy.NodeOfClient(b.node.View(), tracker), tenant, tracker, target, nil)
 		}
 	} else if c := b.s.clients.byID.find(tracker); c != nil {
 		sendFan(nil, c.owner, func(yield func(*conn, []byte) bool) {
@@ -102,11 +111,11 @@ func (b *bus) redirected(subject, keys []byte) {
 // invalidates everything for the clients that may have missed an invalidation.
 func (b *bus) missed(kinds gossip.Interest) {
 	for _, c := range b.s.clients.byID.all() {
-		if m := c.member.Load(); c.proxy.subscriber.Load() && m != nil && needsBus(m.Names)&kinds != 0 {
+		if m := c.member.Load(); c.proxy.subscriber.Load() && m != nil && !m.Tenant().Pinned() && needsBus(m.Names)&kinds != 0 {
 			b.s.log.Verbose("Closing proxy subscriber %s: the cluster bus may have lost messages for it", c.addr)
 			b.s.kill(c)
 		} else if kinds&gossip.Direct != 0 && c.track.overBus.Load() {
-			sendFan(nil, c.owner, redirectFan(c, []byte(command.ProxyAllKeys)))
+			sendFan(nil, c.owner, redirectFan(c, c.account.Load().Tenant().Number(), []byte(command.ProxyAllKeys)))
 		}
 	}
 }

@@ -24,9 +24,12 @@ type crowd = pubsub.Crowd[*conn, *deliveryQueue]
 // leaving is a subscription that ends because its slot has left.
 type leaving = pubsub.Leaving[*conn, *deliveryQueue]
 
+// namespace has the subscriptions of one tenant, or of the clients that are no tenant.
+type namespace = pubsub.Registry[*conn, *deliveryQueue]
+
 // hub is the pub/sub of a node.
 type hub struct {
-	*pubsub.Registry[*conn, *deliveryQueue]
+	*pubsub.Namespaces[*conn, *deliveryQueue]
 	interest interest
 	backlog  atomic.Int64 // bytes in all delivery queues
 	crowded  atomic.Int64 // publishers in held
@@ -69,7 +72,7 @@ type deliveryQueue struct {
 }
 
 func newHub() *hub {
-	return &hub{Registry: pubsub.New[*conn, *deliveryQueue](), queues: make(map[connOwner]*deliveryQueue)}
+	return &hub{Namespaces: pubsub.NewNamespaces[*conn, *deliveryQueue](), queues: make(map[connOwner]*deliveryQueue)}
 }
 
 func newDeliveryQueue(h *hub, o connOwner) *deliveryQueue {
@@ -82,6 +85,10 @@ func newDeliveryQueue(h *hub, o connOwner) *deliveryQueue {
 // join makes the connection able to subscribe. Its owner calls it.
 func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 	if c.subs != nil {
+		if c.subs.Tenant() != c.Tenant() { // it has logged in again since its last subscription ended
+			c.subs.Close()
+			c.subs = h.Open(c.Tenant()).Join(c, c.deliveries)
+		}
 		return c.subs
 	}
 	if _, own := c.tr.(connOwner); own { // a goroutine that serves nobody else
@@ -95,7 +102,7 @@ func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 		c.deliveries = h.queues[c.owner]
 		h.mu.Unlock()
 	}
-	c.subs = h.Join(c, c.deliveries)
+	c.subs = h.Open(c.Tenant()).Join(c, c.deliveries)
 	return c.subs
 }
 
@@ -311,9 +318,9 @@ func appendMessage(b []byte, to *crowd, channel, text []byte) []byte {
 
 // publish brings a message to those who listen to the channel on this node, and
 // returns how many they are. w may be nil, and may hold slot locks.
-func (s *Server) publish(w *worker, channel, text []byte) (receivers int) {
+func (s *Server) publish(w *worker, in *namespace, channel, text []byte) (receivers int) {
 	var few [8]*crowd
-	crowds, n := s.hub.Receivers(channel, few[:0])
+	crowds, n := in.Receivers(channel, few[:0])
 	if n > 0 {
 		s.post(w, crowds, channel, text, false)
 	}
@@ -321,17 +328,17 @@ func (s *Server) publish(w *worker, channel, text []byte) (receivers int) {
 }
 
 // publishEvent is publish for a keyspace notification.
-func (s *Server) publishEvent(w *worker, channel, text []byte) {
+func (s *Server) publishEvent(w *worker, in *namespace, channel, text []byte) {
 	var few [8]*crowd
-	if crowds := s.hub.EventReceivers(channel, few[:0]); len(crowds) > 0 {
+	if crowds := in.EventReceivers(channel, few[:0]); len(crowds) > 0 {
 		s.post(w, crowds, channel, text, s.Replica())
 	}
 }
 
 // publishShard is publish for a shard channel.
-func (s *Server) publishShard(w *worker, channel, text []byte) (receivers int) {
+func (s *Server) publishShard(w *worker, in *namespace, channel, text []byte) (receivers int) {
 	var few [8]*crowd
-	crowds, n := s.hub.ShardReceivers(channel, few[:0])
+	crowds, n := in.ShardReceivers(channel, few[:0])
 	if n > 0 {
 		s.chargeMessage(channel, text, n)
 		s.post(w, crowds, channel, text, false)
@@ -349,7 +356,7 @@ func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte, exceptPr
 		}
 		got.proxied = exceptProxied
 		for i, self := range got.selves {
-			if self == nil || self.deliveries != to.Outlet || !self.subs.Has(to.Kind, to.Name) {
+			if self == nil || self.deliveries != to.Outlet || !self.subs.In(to) {
 				got.selves[i] = nil
 				continue
 			}

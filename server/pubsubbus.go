@@ -7,11 +7,12 @@ import (
 	"clusternode/command"
 	"clusternode/gossip"
 	"clusternode/pubsub"
+	"clusternode/slots"
 )
 
-// message implements gossip.Config.Message. The reader of the link waits while
+// message implements gossip.Config.TenantMessage. The reader of the link waits while
 // too much is undelivered here: TCP then holds the other node back.
-func (b *bus) message(sharded bool, channel, text []byte) {
+func (b *bus) message(tenant slots.Tenant, sharded bool, channel, text []byte) {
 	for b.s.hub.backlog.Load() > maxBacklog {
 		select {
 		case <-b.s.life.stopping:
@@ -20,9 +21,9 @@ func (b *bus) message(sharded bool, channel, text []byte) {
 		}
 	}
 	if sharded {
-		b.s.publishShard(nil, channel, text)
+		b.s.publishShard(nil, b.s.hub.Of(tenant), channel, text)
 	} else {
-		b.s.publish(nil, channel, text)
+		b.s.publish(nil, b.s.hub.Of(tenant), channel, text)
 	}
 }
 
@@ -42,7 +43,7 @@ const muteAfter = int64(10 * time.Second)
 
 // wants is the interest that a command needs the other nodes to know of.
 func (c *conn) wants(spec *command.Spec) (want gossip.Interest) {
-	if c.Has(command.ClientMirrors) {
+	if c.Has(command.ClientMirrors) || c.Tenant().Pinned() {
 		return 0
 	}
 	if spec == c.s.specs.exec {
@@ -93,7 +94,7 @@ func (s *Server) muteBus() {
 	}
 	in, now := &s.hub.interest, s.sinceStart()
 	for i, kind := range [...]gossip.Interest{gossip.InChannels, gossip.InShard} {
-		still := func() bool { return in.joining.Load() > 0 || s.listens(kind) }
+		still := func() bool { return in.joining.Load() > 0 || s.hub.listens(kind) }
 		switch {
 		case s.bus.node.Listening()&kind == 0 || still():
 			in.quiet[i] = 0
@@ -106,11 +107,11 @@ func (s *Server) muteBus() {
 }
 
 // listens reports whether some client of this node would get such messages.
-func (s *Server) listens(kind gossip.Interest) bool {
+func (h *hub) listens(kind gossip.Interest) bool {
 	if kind == gossip.InShard {
-		return s.hub.Topics(pubsub.Shard) > 0
+		return h.NeedsBus(pubsub.Shard)
 	}
-	return s.hub.Topics(pubsub.Channel)+s.hub.Topics(pubsub.Pattern) > 0
+	return h.NeedsBus(pubsub.Channel) || h.NeedsBus(pubsub.Pattern)
 }
 
 // flushBus has the links send what the worker has published: once for a round

@@ -4,6 +4,7 @@ import (
 	"clusternode/command"
 	"clusternode/pubsub"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // pubsubHandlers are the handlers of command.PubSubSpecs.
@@ -16,7 +17,7 @@ func (s *Server) pubsubHandlers() map[string]command.Handler {
 		"punsubscribe":         unsubscriber(pubsub.Pattern, "punsubscribe"),
 		"sunsubscribe":         unsubscriber(pubsub.Shard, "sunsubscribe"),
 		"publish":              s.handlePublish,
-		"spublish":             s.handleSPublish,
+		"spublish":             s.handlePublish,
 		"pubsub|channels":      s.topicLister(pubsub.Channel),
 		"pubsub|shardchannels": s.topicLister(pubsub.Shard),
 		"pubsub|numsub":        s.topicCounter(pubsub.Channel),
@@ -178,28 +179,20 @@ func (c *conn) subscriberMay(spec *command.Spec) bool {
 	return false
 }
 
+// handlePublish is PUBLISH and SPUBLISH.
 func (s *Server) handlePublish(x *command.Ctx) {
-	s.propagateMessage(x)
-	n := s.publish(workerOf(x), x.Args[1], x.Args[2])
-	if s.bus != nil && s.bus.node.Publish(false, x.Args[1], x.Args[2]) {
-		workerOf(x).pubsub.toldBus = true
-	}
-	x.W.Int(int64(n))
-}
-
-// propagateMessage sends a message to those who listen at replicas. In a cluster it
-// comes there over the bus.
-func (s *Server) propagateMessage(x *command.Ctx) {
-	if s.bus == nil {
+	w, tenant, sharded := workerOf(x), x.C.Tenant(), x.Spec.Name == "spublish"
+	if s.bus == nil { // in a cluster, replicas get the message over the bus
 		x.ForcePropagate()
 	}
-}
-
-func (s *Server) handleSPublish(x *command.Ctx) {
-	s.propagateMessage(x)
-	n := s.publishShard(workerOf(x), x.Args[1], x.Args[2])
-	if s.bus != nil && s.bus.node.Publish(true, x.Args[1], x.Args[2]) {
-		workerOf(x).pubsub.toldBus = true
+	var n int
+	if in := s.hub.Of(tenant); sharded {
+		n = s.publishShard(w, in, x.Args[1], x.Args[2])
+	} else {
+		n = s.publish(w, in, x.Args[1], x.Args[2])
+	}
+	if s.bus != nil && !tenant.Pinned() && s.bus.node.PublishFor(tenant, sharded, x.Args[1], x.Args[2]) {
+		w.pubsub.toldBus = true
 	}
 	x.W.Int(int64(n))
 }
@@ -211,7 +204,7 @@ func (s *Server) topicLister(k pubsub.Kind) command.Handler {
 			x.W.Error(resp.SubcommandSyntax(x.Args[1], "pubsub"))
 			return
 		}
-		x.W.Strings(s.hub.Names(k, x.Args[2:]...))
+		x.W.Strings(s.hub.Of(x.C.Tenant()).Names(k, x.Args[2:]...))
 	}
 }
 
@@ -221,16 +214,24 @@ func (s *Server) topicCounter(k pubsub.Kind) command.Handler {
 		x.W.Array(2 * (len(x.Args) - 2))
 		for _, name := range x.Args[2:] {
 			x.W.Bulk(name)
-			x.W.Int(int64(s.hub.Subscribers(k, name)))
+			x.W.Int(int64(s.hub.Of(x.C.Tenant()).Subscribers(k, name)))
 		}
 	}
 }
 
 // topicCosts implements command.Topics.
-type topicCosts struct{ h *hub }
+type topicCosts struct{ h *namespace }
 
 func (t topicCosts) Listed() int { return t.h.Topics(pubsub.Channel) + t.h.Topics(pubsub.Shard) }
 
 func (t topicCosts) Held(c *command.Client) int { return c.Owner.(*conn).subs.Total() }
 
 func (t topicCosts) Candidates(channel []byte) int { return t.h.Candidates(channel) }
+
+// hubCosts adds command.TenantTopics.
+type hubCosts struct {
+	topicCosts
+	all *hub
+}
+
+func (h hubCosts) OfTenant(t slots.Tenant) command.Topics { return topicCosts{h.all.Of(t)} }

@@ -31,10 +31,24 @@ func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) stri
 		return resp.ErrDownUnbound
 	case t.Down() && w.s.lim.pubsubWhenDown.Load() == 0:
 		return resp.ErrDownState
+	case c.Tenant().Pinned(): // its messages stay on one node, which must be the only owner
+		if owner != t.Myself() {
+			break
+		}
+		if w.lease.fenced {
+			return resp.ErrDownState
+		}
+		w.lease.needed = true
+		return ""
 	case t.Mine(slot), t.Importing(slot) != slots.NoNode && c.Has(command.ClientAsking):
 		return ""
 	}
 	return redirectError(&c.Client, slots.Moved, slot, t.Node(owner))
+}
+
+// needsTenantOwner reports whether a command without keys must run on the node that has a pinned tenant's subscribers.
+func needsTenantOwner(c *command.Client, spec *command.Spec) bool {
+	return c.Tenant().Pinned() && spec.Is(command.PubSub) && (spec.Listens() || spec.Parent() != nil)
 }
 
 // keepsChannels reports whether subscriptions to shard channels of the slot may

@@ -22,6 +22,9 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 		if c.Has(command.ClientProxied) && spec.Name == "scan" {
 			return w.routeScan(&c.Client, t)
 		}
+		if needsTenantOwner(&c.Client, spec) {
+			return w.routeChannelSlot(c, t, c.Tenant().Slot())
+		}
 		return ""
 	}
 	if spec.Is(command.PubSub) {

@@ -198,7 +198,8 @@ func (s *Server) buildCommands() error {
 	}
 	s.env.Config = configStore{s.cfg, s}
 	s.hub = newHub()
-	s.env.Topics = topicCosts{s.hub}
+	s.env.Topics = hubCosts{topicCosts{s.hub.Registry}, s.hub}
+	s.env.Tenants.Watch(func() { s.hub.Prune(s.env.Tenants.Removed) })
 	s.env.Files = dumpFiles{s}
 	s.env.Replicas = streamReplicas{s}
 	s.env.Events = keyEvents{s}

@@ -19,27 +19,27 @@ import (
 // changed keys are collected by prefix, and sent at the end of the loop's round
 // or of the pooled worker's turn.
 //
-// As in Redis a key is its name: the same name in another database counts.
+// As in Redis a key is its name: the same name in another database counts,
+// unless that belongs to another tenant.
 
 // trackings is the node's tracking state.
 type trackings struct {
-	table    tracking.Table
-	prefixes tracking.Prefixes
-	clients  trackers
-	on       atomic.Int64 // connections that track
-	maxKeys  config.Var   // tracking-table-max-keys; 0: no limit
-	trimming atomic.Bool  // a goroutine brings the table below its limit
+	spaces  tracking.Spaces
+	clients trackers
+	on      atomic.Int64 // connections that track
+	maxKeys config.Var   // tracking-table-max-keys; 0: no limit
 
-	edge sync.Mutex // held while the first client comes or the last one goes
+	edge sync.Mutex // held while a client comes or goes
 
 	mu      sync.Mutex
 	changes tracking.Changes // guarded by mu: of those who are no worker
 }
 
-// trackState is what a connection tracks. The prefixes are its owner's, id is
-// constant once it is set; whoever sends a message reads the rest.
+// trackState is what a connection tracks. The prefixes are its owner's, id and
+// space change only with its tenant; whoever sends a message reads the rest.
 type trackState struct {
 	id       tracking.Client // 0: it has never tracked
+	space    *tracking.Space // set with id
 	prefixes []string        // ascending
 	bytes    int             // of the prefixes
 	bits     atomic.Uint32   // a command.TrackingMode
@@ -61,7 +61,12 @@ func (t *trackState) setBroken() { t.bits.Or(uint32(command.TrackingBroken)) }
 
 func (s *Server) bindTracking(c *config.Config) {
 	s.tracking.maxKeys = c.Var("tracking-table-max-keys")
-	s.cfg.HookAll(func() error { s.trimTracking(nil); return nil }, "tracking-table-max-keys")
+	s.cfg.HookAll(func() error {
+		for in := range s.tracking.spaces.All {
+			s.trimTracking(nil, in)
+		}
+		return nil
+	}, "tracking-table-max-keys")
 }
 
 // trackReads remembers what a command has read for a client that tracks, with
@@ -74,23 +79,27 @@ func (w *worker) trackReads(c *conn, spec *command.Spec) {
 	if mode&command.TrackingOptIn != 0 && !caching || mode&command.TrackingOptOut != 0 && caching {
 		return
 	}
-	t := &w.s.tracking
+	in := c.track.space
 	for _, k := range w.cx.NamedKeys() {
-		t.table.Add(k.Hash, k.Bytes, c.track.id)
+		in.Table.Add(k.Hash, k.Bytes, c.track.id)
 	}
-	if w.s.overTracked() {
-		w.s.trimTracking(w)
+	if w.s.tracking.over(in) {
+		w.s.trimTracking(w, in)
 	}
 }
 
 // trackingChanged tells those who may have a copy of the key that a command of
 // client by has changed it. The slot is locked.
 func (s *Server) trackingChanged(w *worker, by *conn, k *command.Key) {
-	if to := s.tracking.table.Take(k.Hash, k.Bytes); to != nil {
-		s.invalidate(w, newInvalidation(k.Bytes, to, by))
+	in := s.tracking.spaces.OfDB(k.DB)
+	if in == nil {
+		return
 	}
-	if s.tracking.prefixes.Len() > 0 {
-		w.collectChange(k.Bytes, by.track.id)
+	if to := in.Table.Take(k.Hash, k.Bytes); to != nil {
+		s.invalidate(w, newInvalidation(k.Bytes, s.tracking.clients.only(in, to), by))
+	}
+	if in.Prefixes.Len() > 0 {
+		w.collectChange(in, k.Bytes, by.track.id)
 	}
 }
 
@@ -102,20 +111,24 @@ func (s *Server) trackingChanged(w *worker, by *conn, k *command.Key) {
 //
 // Only expiry may look at the worker's keys. Eviction also runs before a command
 // is bound, when they point into the freed query buffer of an earlier one.
-func (s *Server) trackingRemoved(w *worker, key []byte, expired bool) {
-	if to := s.tracking.table.Take(s.ks.Hash(key), key); to != nil {
+func (s *Server) trackingRemoved(w *worker, db int, key []byte, expired bool) {
+	in := s.tracking.spaces.OfDB(db)
+	if in == nil {
+		return
+	}
+	if to := in.Table.Take(s.ks.Hash(key), key); to != nil {
 		var by *conn
 		if expired && w != nil && w.current != nil && w.names(key) {
 			by = w.current
 		}
-		s.invalidate(w, newInvalidation(key, to, by))
+		s.invalidate(w, newInvalidation(key, s.tracking.clients.only(in, to), by))
 	}
 	switch {
-	case s.tracking.prefixes.Len() == 0:
+	case in.Prefixes.Len() == 0:
 	case w != nil:
-		w.collectChange(key, 0)
+		w.collectChange(in, key, 0)
 	default:
-		s.collectChange(key)
+		s.collectChange(in, key)
 	}
 }
 
@@ -124,22 +137,34 @@ func (w *worker) names(key []byte) bool {
 	return slices.ContainsFunc(w.cx.Keys, func(k command.Key) bool { return bytes.Equal(k.Bytes, key) })
 }
 
-// trackingFlushed tells everybody that all keys are gone. The world is stopped.
-func (s *Server) trackingFlushed(w *worker, _ *conn) {
+// trackingFlushed tells the clients of a tenant, or those that are none, that the command of client by has deleted all
+// their keys. If by is nil, or the command is no flush, it tells everybody. The keys are still locked.
+func (s *Server) trackingFlushed(w *worker, by *conn) {
 	if command.Attention(s.env.Attention.Load())&command.AttendTracking == 0 {
 		return
 	}
-	s.tracking.table.Clear()
-	if to := s.tracking.clients.all(); len(to) > 0 {
-		s.invalidate(w, newFlush(to))
+	var flushed []*tracking.Space
+	switch spaces := &s.tracking.spaces; {
+	case by != nil && w.cx.Spec.Name == "flushdb":
+		flushed = append(flushed, spaces.OfDB(by.DB))
+	case by != nil && w.cx.Spec.Name == "flushall":
+		flushed = append(flushed, spaces.OfDB(by.Tenant().DB(0)))
+	default:
+		flushed = slices.Collect(spaces.All)
+	}
+	for _, in := range flushed {
+		if in == nil {
+			continue
+		}
+		in.Table.Clear()
+		if to := s.tracking.clients.in(in); len(to) > 0 {
+			s.invalidate(w, newFlush(to))
+		}
 	}
 }
 
-// overTracked reports whether the table has more keys than it may.
-func (s *Server) overTracked() bool {
-	limit := s.tracking.maxKeys.Load()
-	return limit > 0 && s.tracking.table.Keys() > limit
-}
+// over reports whether a table is larger than it may be.
+func (t *trackings) over(in *tracking.Space) bool { return in.Exceeds(t.maxKeys.Load()) }
 
 // trimBatch is how many keys are taken from a table over its limit at once.
 const trimBatch = 100
@@ -147,15 +172,15 @@ const trimBatch = 100
 // trimTracking takes some keys, any, from a table that is over its limit, as
 // if they had changed. What is left then, after the limit was lowered, a
 // goroutine takes.
-func (s *Server) trimTracking(w *worker) {
-	s.trimSome(w)
-	if !s.overTracked() || !s.tracking.trimming.CompareAndSwap(false, true) {
+func (s *Server) trimTracking(w *worker, in *tracking.Space) {
+	s.trimSome(w, in)
+	if !s.tracking.over(in) || !in.Trimming.CompareAndSwap(false, true) {
 		return
 	}
 	s.tasks.Go(func() {
-		defer s.tracking.trimming.Store(false)
-		for s.overTracked() && !s.stopping() {
-			s.trimSome(nil)
+		defer in.Trimming.Store(false)
+		for s.tracking.over(in) && !s.stopping() {
+			s.trimSome(nil, in)
 		}
 	})
 }
@@ -169,23 +194,23 @@ func (s *Server) stopping() bool {
 	}
 }
 
-func (s *Server) trimSome(w *worker) {
+func (s *Server) trimSome(w *worker, in *tracking.Space) {
 	for range trimBatch {
-		if !s.overTracked() {
+		if !s.tracking.over(in) {
 			return
 		}
-		key, to, ok := s.tracking.table.TakeAny(rand.Uint64())
+		key, to, ok := in.Table.TakeAny(rand.Uint64())
 		if !ok {
 			return
 		}
-		s.invalidate(w, newInvalidation(key, to, nil))
+		s.invalidate(w, newInvalidation(key, s.tracking.clients.only(in, to), nil))
 	}
 }
 
 // collectChange remembers a change for the prefixes until the worker's round
 // ends; by is 0 if no client made it.
-func (w *worker) collectChange(key []byte, by tracking.Client) {
-	w.prefixes.changes.Add(&w.s.tracking.prefixes, key, by)
+func (w *worker) collectChange(in *tracking.Space, key []byte, by tracking.Client) {
+	w.prefixes.changes.Add(&in.Prefixes, key, by)
 	if w.l != nil && !w.prefixes.sending && w.prefixes.changes.Any() {
 		w.prefixes.sending = true
 		l := w.l // it may have another worker by then
@@ -204,12 +229,12 @@ func (w *worker) sendChanges() {
 }
 
 // collectChange is that of the worker for housekeeping, which has no rounds.
-func (s *Server) collectChange(key []byte) {
+func (s *Server) collectChange(in *tracking.Space, key []byte) {
 	t := &s.tracking
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	was := t.changes.Any()
-	t.changes.Add(&t.prefixes, key, 0)
+	t.changes.Add(&in.Prefixes, key, 0)
 	if !was && t.changes.Any() {
 		time.AfterFunc(time.Millisecond, s.sendChanges)
 	}

@@ -26,9 +26,10 @@ type trackers struct {
 
 // tracker is a connection with its number; immutable.
 type tracker struct {
-	id   tracking.Client
-	c    *conn
-	loop int // index of its loop; -1: it has a goroutine
+	id    tracking.Client
+	c     *conn
+	space *tracking.Space
+	loop  int // index of its loop; -1: it has a goroutine
 }
 
 const (
@@ -61,7 +62,7 @@ func (t *trackers) add(c *conn) bool {
 	}
 	p := &(*t.pages.Load())[index/trackerPageSize][index%trackerPageSize]
 	c.track.id = tracking.Client(p.round<<trackerBits | index)
-	p.t.Store(&tracker{id: c.track.id, c: c, loop: slices.IndexFunc(c.s.loops, func(l *loop) bool { return c.owner == connOwner(l) })})
+	p.t.Store(&tracker{id: c.track.id, c: c, space: c.track.space, loop: slices.IndexFunc(c.s.loops, func(l *loop) bool { return c.owner == connOwner(l) })})
 	t.n.Add(1)
 	return true
 }
@@ -104,8 +105,16 @@ func (t *trackers) remove(id tracking.Client) (last bool) {
 	return t.n.Add(-1) == 0
 }
 
-// all lists the numbers of all connections.
-func (t *trackers) all() (out []tracking.Client) {
+// only keeps the numbers that belong to a space. A number in a table may have been reused by a client of another tenant.
+func (t *trackers) only(space *tracking.Space, ids []tracking.Client) []tracking.Client {
+	return slices.DeleteFunc(ids, func(id tracking.Client) bool {
+		got := t.of(id)
+		return got == nil || got.space != space
+	})
+}
+
+// in lists the numbers of the connections of a space.
+func (t *trackers) in(space *tracking.Space) (out []tracking.Client) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.pages.Load() == nil {
@@ -113,7 +122,7 @@ func (t *trackers) all() (out []tracking.Client) {
 	}
 	for _, p := range *t.pages.Load() {
 		for i := range p {
-			if got := p[i].t.Load(); got != nil {
+			if got := p[i].t.Load(); got != nil && got.space == space {
 				out = append(out, got.id)
 			}
 		}
@@ -125,11 +134,18 @@ func (t *trackers) all() (out []tracking.Client) {
 // calls it. It reports false if too many do.
 func (s *Server) enableTracking(c *conn, want command.ClientTracking) bool {
 	t := &s.tracking
+	if c.track.id != 0 && c.track.space.Tenant != c.Tenant() {
+		s.forgetTracking(c)
+		c.track.id = 0
+	}
 	if c.track.id == 0 {
 		t.edge.Lock()
+		c.track.space = t.spaces.Join(c.Tenant())
 		ok := t.clients.add(c)
 		if ok {
 			s.env.Attention.Or(uint32(command.AttendTracking))
+		} else {
+			t.spaces.Leave(c.track.space)
 		}
 		t.edge.Unlock()
 		if !ok {
@@ -152,7 +168,7 @@ func (s *Server) enableTracking(c *conn, want command.ClientTracking) bool {
 		prefixes = []string{""}
 	}
 	for _, p := range prefixes {
-		t.prefixes.Add(p, c.track.id)
+		c.track.space.Prefixes.Add(p, c.track.id)
 	}
 	c.track.prefixes = append(c.track.prefixes, prefixes...)
 	slices.Sort(c.track.prefixes)
@@ -168,7 +184,7 @@ func (s *Server) enableTracking(c *conn, want command.ClientTracking) bool {
 // hears about it when it tracks again, as in Redis.
 func (s *Server) disableTracking(c *conn) {
 	for _, p := range c.track.prefixes {
-		s.tracking.prefixes.Remove(p, c.track.id)
+		c.track.space.Prefixes.Remove(p, c.track.id)
 	}
 	c.track.prefixes, c.track.bytes = nil, 0
 	if c.track.mode()&command.TrackingOn != 0 {
@@ -187,19 +203,20 @@ func (s *Server) forgetTracking(c *conn) {
 	if c.track.id == 0 {
 		return
 	}
+	in := c.track.space
 	if prefixes, id := c.track.prefixes, c.track.id; len(prefixes) > manyPrefixes {
 		c.track.prefixes = nil
 		s.tasks.Go(func() {
 			for _, p := range prefixes {
-				s.tracking.prefixes.Remove(p, id)
+				in.Prefixes.Remove(p, id)
 			}
 		})
 	}
 	s.disableTracking(c)
 	s.tracking.edge.Lock()
 	defer s.tracking.edge.Unlock()
+	s.tracking.spaces.Leave(in)
 	if s.tracking.clients.remove(c.track.id) {
-		s.tracking.table.Clear()
 		s.env.Attention.And(^uint32(command.AttendTracking)) // says that all of it is gone
 	}
 }

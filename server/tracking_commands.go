@@ -7,7 +7,13 @@ import (
 func (s *Server) handleClientTracking(x *command.Ctx) {
 	c := connOf(x)
 	// The proxy checks and applies REDIRECT itself.
-	exists := func(id int64) bool { return c.Has(command.ClientRelayed) || s.clients.byID.find(id) != nil }
+	exists := func(id int64) bool {
+		if c.Has(command.ClientRelayed) {
+			return true
+		}
+		target := s.clients.byID.find(id)
+		return target != nil && target.account.Load().Tenant().Number() == c.Tenant()
+	}
 	t, problem := command.ParseClientTracking(x.Args, c.track.mode(), c.track.prefixes, exists)
 	switch {
 	case problem != "":

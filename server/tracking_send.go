@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/proxy"
 	"clusternode/resp"
+	"clusternode/slots"
 	"clusternode/tracking"
 )
 
@@ -199,21 +200,22 @@ func (s *Server) deliver(c *conn, proto int, m *invalidation, yield func(*conn, 
 		}
 		return
 	}
-	target := s.clients.byID.find(redirect)
-	if target == nil {
+	target, tenant := s.clients.byID.find(redirect), c.account.Load().Tenant().Number()
+	if target == nil || target.account.Load().Tenant().Number() != tenant {
 		c.track.setBroken()
 		if proto > 2 {
 			yield(c, redirectBroken(redirect))
 		}
 		return
 	}
-	forward(target, redirectFan(target, m.body(proto)))
+	forward(target, redirectFan(target, tenant, m.body(proto)))
 }
 
 // redirectFan gives target the body of another client's invalidation.
-func redirectFan(target *conn, body []byte) fan {
+func redirectFan(target *conn, tenant slots.Tenant, body []byte) fan {
 	return func(yield func(*conn, []byte) bool) {
 		switch proto, subscribed := target.speaks(); {
+		case target.account.Load().Tenant().Number() != tenant: // it has logged in again meanwhile
 		case proxy.IsClientID(target.ID): // its subscriptions may be on another node
 			target.proxy.pipe.redirected.Store(true)
 			yield(target, append([]byte(command.ProxyRedirected), body...))

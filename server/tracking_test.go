@@ -357,7 +357,7 @@ func TestTrackers(t *testing.T) {
 			break
 		}
 	}
-	require.Len(t, all.all(), len(twin))
+	require.Len(t, all.in(nil), len(twin))
 	for id, c := range twin {
 		require.Same(t, c, all.of(id).c)
 	}

@@ -8,6 +8,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/proxy"
+	"clusternode/slots"
 )
 
 // openProxy makes the proxy, if a port is set. It must precede the bus, whose views it gets.
@@ -43,8 +44,8 @@ func (h proxyHost) Dial(ctx context.Context, addr string, tls bool) (net.Conn, e
 	return h.s.net.tls.DialerWith(0, tls, h.s.net.dialControl).Dial(ctx, addr)
 }
 
-func (h proxyHost) Redirect(node string, tracker, target int64, keys []byte) {
-	h.s.bus.redirect(node, tracker, target, keys)
+func (h proxyHost) Redirect(node string, tenant slots.Tenant, tracker, target int64, keys []byte) {
+	h.s.bus.redirect(node, tenant, tracker, target, keys)
 }
 
 func (h proxyHost) Limits() proxy.Limits {

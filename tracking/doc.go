@@ -11,6 +11,7 @@
 //     regardless of the database.
 //   - Item: one client of one key.
 //   - Prefixes: the clients of each prefix, for broadcasting mode (BCAST).
+//   - Space: the table and the prefixes of one tenant, or of the clients that are no tenant.
 //   - Changes: the keys that an executor has changed in one batch of commands (a round), grouped by
 //     prefix.
 //

@@ -3,6 +3,7 @@ package proxy
 import (
 	"clusternode/command"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // A backend sends an invalidation after the value that it invalidates. The session keeps that order when it delays the
@@ -50,7 +51,7 @@ func (s *session) invalidateAll() { s.invalidate([]byte(command.ProxyAllKeys)) }
 
 func (s *session) invalidate(keys []byte) {
 	if t := &s.tracker; t.Redirect != 0 {
-		s.p.o.Host.Redirect(t.node, s.login.Identity().ID, t.Redirect, keys)
+		s.p.o.Host.Redirect(t.node, slots.TenantOf(s.state.db), s.login.Identity().ID, t.Redirect, keys)
 	} else if s.out.Proto > 2 {
 		s.writeInvalidation(keys)
 	}

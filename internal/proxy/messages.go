@@ -175,8 +175,8 @@ func (s *session) relayDuring(b *backend, long bool) error {
 
 // missesBroadcasts reports whether a BCAST client does not track one of the running primaries.
 func (s *session) missesBroadcasts() bool {
-	r := s.p.routes.Load().survey()
-	return s.tracker.broadcasts() && slices.ContainsFunc(r.primaries, func(node string) bool {
+	r := s.p.routes.Load()
+	return s.tracker.broadcasts() && slices.ContainsFunc(s.broadcasters(r), func(node string) bool {
 		b := s.find(node)
 		return (b == nil || !b.tracks) && !r.view.Failed(node)
 	})

@@ -65,7 +65,38 @@ func (m *mirror) sources(r *routes) []string {
 }
 
 // notifies reports whether keyspace notifications are on. If not, a pattern such as "*" need not depend on all shards.
-func (s *session) notifies() bool { return s.p.o.Env.Settings.Notify.Load() != 0 }
+func (s *session) notifies() bool { return s.p.o.Env.NotifyClasses(s.state.db) != 0 }
+
+// watchNotifications has the subscribers check for gaps when a sharded tenant turns its notifications on.
+func (p *Proxy) watchNotifications() {
+	var before map[slots.Tenant]bool
+	p.o.Env.Tenants.Watch(func() {
+		now, turnedOn := map[slots.Tenant]bool{}, false
+		for _, t := range p.o.Env.Tenants.All() {
+			if d := t.Definition(); d.Notify != 0 && !d.Number.Pinned() {
+				now[d.Number] = true
+				turnedOn = turnedOn || !before[d.Number]
+			}
+		}
+		before = now
+		p.replacing.Lock()
+		defer p.replacing.Unlock()
+		if r := p.routes.Load(); r != nil && turnedOn {
+			p.replaceRoutes(r.view)
+		}
+	})
+}
+
+// mirrorFor is the function of that name for the client's databases. The home of a pinned tenant has all of its keys.
+func (s *session) mirrorFor(t topic) *mirror {
+	switch {
+	case s.inPinnedTenant():
+		return nil
+	case slots.TenantOf(s.state.db) != 0:
+		return mirrorFor(t, 0)
+	}
+	return mirrorFor(t, s.p.o.Env.Pinning)
+}
 
 // missEvents takes the fact that a mirror lacks one of its sources.
 func (t *subscriptions) missEvents(m *mirror, why error) {
@@ -113,7 +144,7 @@ func (s *session) connectMirrors(c call) (ready bool, err error) {
 
 func (s *session) connectSources(c call) error {
 	for _, name := range c.args[1:] {
-		m := mirrorFor(topicOf(c, name), s.p.o.Env.Pinning)
+		m := s.mirrorFor(topicOf(c, name))
 		if m == nil || !m.explicit && !s.notifies() {
 			continue
 		}
@@ -132,7 +163,7 @@ func (s *session) addMirrors(c call) error {
 	added, names := map[topic]*mirror{}, map[*backend][][]byte{}
 	for _, name := range c.args[1:] {
 		which := topicOf(c, name)
-		m := mirrorFor(which, s.p.o.Env.Pinning)
+		m := s.mirrorFor(which)
 		if m == nil || t.home == nil || t.mirrors[which] != nil {
 			continue
 		}

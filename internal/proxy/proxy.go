@@ -24,7 +24,8 @@ type Host interface {
 	// Limits returns the current values of the directives.
 	Limits() Limits
 	// Redirect sends an invalidation of the client tracker to the client target of a node. keys is a RESP3 array or null.
-	Redirect(node string, tracker, target int64, keys []byte)
+	// A target of another tenant counts as gone.
+	Redirect(node string, tenant slots.Tenant, tracker, target int64, keys []byte)
 }
 
 // Limits are directives that can change.
@@ -105,10 +106,16 @@ type Proxy struct {
 	routes atomic.Pointer[routes]
 
 	linkFailures linkFailures
+
+	replacing sync.Mutex // held while routes is replaced
 }
 
 // New returns a proxy. The command table must be final. Call SetView before a client is served.
-func New(o Options) *Proxy { return &Proxy{o: o, kinds: classify(o.Env.Table)} }
+func New(o Options) *Proxy {
+	p := &Proxy{o: o, kinds: classify(o.Env.Table)}
+	p.watchNotifications()
+	return p
+}
 
 // routes is one view of the cluster.
 type routes struct {
@@ -122,8 +129,15 @@ type routes struct {
 	nearSlot  slots.Slot // a slot of the node's own shard, if that has one
 }
 
-// SetView gives the proxy the latest view. Calls must not overlap.
+// SetView gives the proxy the latest view.
 func (p *Proxy) SetView(v *cluster.View) {
+	p.replacing.Lock()
+	defer p.replacing.Unlock()
+	p.replaceRoutes(v)
+}
+
+// replaceRoutes also wakes the sessions that subscribe or track.
+func (p *Proxy) replaceRoutes(v *cluster.View) {
 	r := &routes{view: v}
 	r.current, r.replace = context.WithCancel(context.Background())
 	if old := p.routes.Load(); old != nil {

@@ -31,6 +31,9 @@ type subscriptions struct {
 
 func (t *subscriptions) any() bool { return t.home != nil || len(t.shards) > 0 }
 
+// inPinnedTenant reports whether all keys, publishers and subscribers that concern the client are on one node.
+func (s *session) inPinnedTenant() bool { return slots.TenantOf(s.state.db).Pinned() }
+
 var errOwnerChanged = &brokenError{"it may have missed messages, because a slot has a new owner"}
 
 // subscribe executes a command of the kind subscription, or the PING of a RESP2 subscriber.
@@ -87,8 +90,10 @@ func (s *session) atHome(c call) error {
 		t.settleHome(b)
 		return err
 	}
-	// A client that only receives invalidations need not depend on an owner.
-	t.pinned = s.pinned(s.state.db) && !(len(c.args) == 2 && string(c.args[1]) == invalidationChannel)
+	// A client that only receives invalidations need not depend on an owner. But it may add channels, and no other node
+	// gets the messages of a pinned tenant.
+	onlyInvalidations := len(c.args) == 2 && string(c.args[1]) == invalidationChannel
+	t.pinned = s.pinned(s.state.db) && !onlyInvalidations || s.inPinnedTenant()
 	t.slot = s.defaultSlot()
 	r := request{target: toLocal}
 	if t.pinned {

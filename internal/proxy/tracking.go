@@ -183,7 +183,18 @@ func (s *session) replayTracking(b *backend) error {
 // trackRetry is the pause before BCAST tries an unreachable primary again.
 const trackRetry = 500 * time.Millisecond
 
-// trackPrimaries connects to all primaries in BCAST mode. Nothing may be in flight.
+// broadcasters returns the primaries that can have the client's keys.
+func (s *session) broadcasters(r *routes) []string {
+	if !s.inPinnedTenant() {
+		return r.survey().primaries
+	}
+	if owner := r.owner(s.defaultSlot()); owner != "" {
+		return []string{owner}
+	}
+	return nil
+}
+
+// trackPrimaries connects to the broadcasters in BCAST mode. Nothing may be in flight.
 func (s *session) trackPrimaries() error {
 	t := &s.tracker
 	if !t.broadcasts() || !t.retryAt.IsZero() && time.Now().Before(t.retryAt) {
@@ -192,7 +203,7 @@ func (s *session) trackPrimaries() error {
 	defer func(was time.Time) { s.batch.giveUp = was }(s.batch.giveUp)
 	t.retryAt = time.Time{}
 	s.useRoutes()
-	for _, node := range s.routes.survey().primaries {
+	for _, node := range s.broadcasters(s.routes) {
 		if b := s.find(node); b != nil && b.tracks || s.routes.view.Failed(node) {
 			continue
 		}
