@@ -49,7 +49,7 @@ func (b *bus) published(v *cluster.View) {
 	}
 	b.s.slotMoves.holds.Between(was.Held, v.Held)
 	b.s.ks.Hide(v.Hidden)
-	b.s.scripting.replicator.SetAlone(v.KnownNodes() == 1)
+	b.s.scripting.tenants.SetAlone(v.KnownNodes() == 1)
 	b.s.slotMoves.EndOrphanedImports(v)
 	defer b.s.slotMoves.holds.Between(nil, v.Held)
 	// Keys are never served without the rule of a primary: it begins before the table, and ends after it.

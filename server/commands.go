@@ -45,7 +45,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.saveHandlers())
 	maps.Copy(handlers, s.slotMoveHandlers())
 	maps.Copy(handlers, s.scriptHandlers())
-	maps.Copy(handlers, store.Handlers(s.scripting.replicator, s.scripting.functions, s.ifReplicasUpgraded))
+	maps.Copy(handlers, store.Handlers(s.scripting.tenants, s.scripting.functions, s.ifReplicasUpgraded))
 	maps.Copy(handlers, s.access.Handlers(aclHost{s}))
 	maps.Copy(handlers, s.shared.Handlers())
 	var t *command.Table

@@ -141,7 +141,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if w.inGate {
 		return w.checked(c, spec)
 	}
-	if w.s.scriptBusy() && w.answerBusy(c, spec, args) {
+	if (w.s.scriptBusy() || w.s.scripting.tenantBusy(&c.Client)) && w.answerBusy(c, spec, args) {
 		return finished
 	}
 	w.makeRoom(0)
@@ -203,7 +203,7 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 		if w.compilesSlowly(spec, args) {
 			return nil, w.placeLong(c, spec, args)
 		}
-		program, _ := w.s.scripting.findProgram(spec, args[1]) // EXEC reports errors
+		program, _ := w.s.scripting.findProgram(&c.Client, spec, args[1]) // EXEC reports errors
 		spec = w.s.scripting.specFor(spec, program)
 	}
 	return spec, finished

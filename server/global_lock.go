@@ -47,7 +47,7 @@ func (w *worker) placeLong(c *conn, spec *command.Spec, args [][]byte) verdict {
 		w.offload(c, args)
 		return finished
 	}
-	if !w.x.PinAfterGate(w.busySignal(spec)) {
+	if !w.s.scripting.pin(w.x, w.s.scripting.tenants.Of(&c.Client), w.busySignal(spec)) {
 		return w.rejectBusy(c, spec)
 	}
 	defer w.x.Unpin()

@@ -19,7 +19,7 @@ func (w *worker) MaxOutput(need int) int {
 	c := w.current
 	switch {
 	case w.scripts.run.calling: // the reply is for the script, not for the client
-		return w.scripts.run.replyAt + script.MaxCallReply()
+		return w.scripts.run.replyAt + script.MemoryLimit(w.scripts.unit.tenant != nil)
 	case c == nil:
 		return math.MaxInt
 	case c.overflowed(), w.discardsReply(c):

@@ -120,6 +120,8 @@ func (p *pool) run(c *conn, args [][]byte) {
 	limit := p.long
 	if s, _ := p.s.env.Table.Resolve(args); s != nil && (s.Blocks || s.Lock == command.LockGate) { // the latter changes shared libraries
 		limit = p.waiting
+	} else if t := p.s.scripting.tenants.Of(&c.Client); t != nil {
+		limit = t.Places
 	}
 	limit <- struct{}{}
 	w := p.get()

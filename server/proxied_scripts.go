@@ -10,18 +10,18 @@ import (
 // placeProxiedScripts is place for a proxy client's EXEC or scripting command. If that needs the script caches of
 // other nodes, it leaves the event loop and waits for them, without holding a slot.
 func (w *worker) placeProxiedScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
-	t := &w.s.scripting
+	replicator := w.s.scripting.tenants.Replicator(&c.Client)
 	var needs store.Needs
 	if spec == w.s.specs.exec {
 		for _, q := range c.multi {
-			needs.Add(t.replicator, q.spec, q.args)
+			needs.Add(replicator, q.spec, q.args)
 		}
 	} else if !c.Has(command.ClientMulti) {
-		needs.Add(t.replicator, spec, args)
+		needs.Add(replicator, spec, args)
 	}
 	// A paused command must wait on its loop, where it ends with its client. It comes here again after the pause.
 	paused := needs.Any() && len(needs.Fetch) == 0 && w.s.pause.holds(w.cx.Now, spec, c)
-	if !needs.Any() || paused || w.inGate || w.s.scriptBusy() {
+	if !needs.Any() || paused || w.inGate || w.s.scriptBusy() || w.s.scripting.tenantBusy(&c.Client) {
 		return w.place(c, spec, args)
 	}
 	if w.l != nil {
@@ -30,13 +30,13 @@ func (w *worker) placeProxiedScripts(c *conn, spec *command.Spec, args [][]byte)
 	}
 	if len(needs.Fetch) > 0 {
 		w.x.Leave()
-		t.replicator.Fetch(needs.Fetch)
+		replicator.Fetch(needs.Fetch)
 		w.x.Enter()
 	}
 	v := w.place(c, spec, args)
 	if needs.Wait && v == finished {
 		w.x.Leave()
-		t.replicator.Wait()
+		replicator.Wait()
 		w.x.Enter()
 	}
 	return v
@@ -51,5 +51,5 @@ func (s *Server) scriptPeers() (peers []store.Peer) {
 }
 
 func (t *scripting) answerPeer(from gossip.Peer, request []byte) []byte {
-	return t.replicator.Answer(from, request)
+	return t.tenants.Answer(from, request)
 }

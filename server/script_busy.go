@@ -32,6 +32,11 @@ type scripting struct {
 	cache      script.Cache
 	replicator *store.Replicator
 	functions  *store.Libraries
+
+	// See script_tenants.go.
+	tenants       *store.Tenants
+	scheduler     *locks.Scheduler
+	busyOfTenants atomic.Int64 // scripts
 }
 
 // longScript is a script that has run long enough for other clients to see and kill it.
@@ -40,11 +45,13 @@ type longScript struct {
 	args        [][]byte
 	began       int64
 	fromPrimary bool
+	tenant      *store.Tenant // or nil
 	state       atomic.Uint32 // one compare-and-swap decides between a kill and the first write
 
 	// Guarded by scripting.mu.
-	timer *time.Timer // nil if it never becomes busy
-	busy  bool
+	timer      *time.Timer // nil if it never becomes busy
+	busy       bool
+	onlyTenant bool // while it is busy, only its tenant gets BUSY
 }
 
 const (
@@ -67,6 +74,7 @@ func (l *longScript) busyReply() string {
 func (s *Server) initScripting(table *command.Table) {
 	s.scripting.specs, s.scripting.threshold = scriptSpecs(table), s.cfg.Var("busy-reply-threshold")
 	s.scripting.busy.Store(new(make(chan struct{})))
+	s.scripting.scheduler = locks.NewScheduler()
 }
 
 // Poll implements script.Host.
@@ -74,6 +82,17 @@ func (r *scriptRun) Poll() error { return r.pollAt(r.w.tick()) }
 
 func (r *scriptRun) pollAt(now int64) error {
 	w := r.w
+	if u := &w.scripts.unit; u.tenant != nil {
+		if u.outOfTime(now) {
+			return u.timeLimitError()
+		}
+		if w.cx.Effects.Size() > maxTenantEffects {
+			return errTenantEffects
+		}
+		if w.l == nil && now-u.began > longCommand {
+			u.turn.Pace(u.began, now)
+		}
+	}
 	if r.long == nil {
 		switch {
 		case !w.scripts.unit.runsLong(now):
@@ -112,7 +131,7 @@ func (w *worker) becomeLong() {
 	if !r.running() || r.long != nil {
 		return
 	}
-	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.repl.applies}
+	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.repl.applies, tenant: w.scripts.unit.tenant}
 	if r.long = l; r.wrote {
 		l.state.Store(scriptUnkillable)
 	}
@@ -125,22 +144,30 @@ func (w *worker) becomeLong() {
 }
 
 // markBusy makes the node answer BUSY until the script ends, also to waiting clients.
+// A tenant's script affects only that tenant, unless a shutdown abandons it.
 func (s *Server) markBusy(l *longScript) {
 	t := &s.scripting
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if l.busy || !slices.Contains(t.long, l) {
+	if l.blocksNode() || !slices.Contains(t.long, l) {
 		return
 	}
 	l.busy = true
-	s.log.Warning("Slow script detected: still in execution after %d milliseconds. You can try killing the script using the %s command. Script name is: %s.",
-		time.Duration(s.sinceStart()-l.began).Milliseconds(), l.killCommand(), l.program.Name)
-	if s.scriptBusy() {
-		return
+	l.onlyTenant = l.tenant != nil && !ended(s.life.stopping)
+	t.updateBusyLocked(l.tenant)
+	ran := time.Duration(s.sinceStart() - l.began).Milliseconds()
+	if l.onlyTenant {
+		s.log.Notice("Script %s of tenant %s is still running after %d milliseconds.", l.program.Name, l.tenant.Name(), ran)
+	} else {
+		s.log.Warning("Slow script detected: still in execution after %d milliseconds. You can try killing the script using the %s command. Script name is: %s.",
+			ran, l.killCommand(), l.program.Name)
+		if s.scriptBusy() {
+			return
+		}
+		t.busyReply.Store(new(l.busyReply()))
+		s.deny(denyBusy, true)
+		close(*t.busy.Load())
 	}
-	t.busyReply.Store(new(l.busyReply()))
-	s.deny(denyBusy, true)
-	close(*t.busy.Load())
 	for _, loop := range s.loops {
 		loop.post(message{kind: messageCall, call: func() {
 			loop.each(func(c *conn) {
@@ -164,7 +191,8 @@ func (s *Server) endLongScriptLocked(l *longScript) {
 		l.timer.Stop()
 	}
 	t.long = slices.DeleteFunc(t.long, func(o *longScript) bool { return o == l })
-	if i := slices.IndexFunc(t.long, func(o *longScript) bool { return o.busy }); i >= 0 {
+	t.updateBusyLocked(l.tenant)
+	if i := slices.IndexFunc(t.long, (*longScript).blocksNode); i >= 0 {
 		t.busyReply.Store(new(t.long[i].busyReply()))
 	} else if s.scriptBusy() && !ended(s.life.stopping) {
 		t.busy.Store(new(make(chan struct{})))
@@ -175,7 +203,7 @@ func (s *Server) endLongScriptLocked(l *longScript) {
 func (t *scripting) hasLongScript() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.long) > 0
+	return len(t.long) > 0 || t.scheduler.AnySlow()
 }
 
 // scriptBusy reports whether a script has exceeded busy-reply-threshold.
@@ -186,11 +214,18 @@ func (w *worker) busySignal(spec *command.Spec) <-chan struct{} {
 	if w.repl.applies || spec.Is(command.AllowBusy) {
 		return nil
 	}
+	if t := w.s.scripting.tenants.Of(w.cx.C); t != nil {
+		return t.Busy()
+	}
 	return *w.s.scripting.busy.Load()
 }
 
 func (w *worker) rejectBusy(c *conn, spec *command.Spec) verdict {
-	w.reject(c, spec, *w.s.scripting.busyReply.Load())
+	if c.Has(command.ClientTenant) {
+		w.reject(c, spec, errTenantBusy)
+	} else {
+		w.reject(c, spec, *w.s.scripting.busyReply.Load())
+	}
 	return finished
 }
 
@@ -222,13 +257,18 @@ func (s *Server) handleScriptKill(x *command.Ctx) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	problem, killed := "NOTBUSY No scripts in execution right now.", false
-	for i, l := range slices.Clone(t.long) {
+	for i, l := range t.killableLocked(x) {
 		switch wrongKind := (l.program.Library != nil) != (rootName(x.Spec) == "function"); {
 		case i > 0 && !l.busy:
 		case l.fromPrimary:
 			problem = "UNKILLABLE The busy script was sent by a master instance in the context of replication and cannot be killed."
 		case wrongKind && l.state.Load() == scriptKillable:
 			problem = l.busyReply()
+		case l.tenant != nil && !x.C.Has(command.ClientTenant): // it ends as at its time limit, even after a write
+			s.log.Notice("Script %s of tenant %s killed with SCRIPT KILL.", l.program.Name, l.tenant.Name())
+			l.state.Store(scriptKilled)
+			s.endLongScriptLocked(l)
+			killed = true
 		case !l.state.CompareAndSwap(scriptKillable, scriptKilled):
 			problem = "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command."
 		default:

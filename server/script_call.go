@@ -56,7 +56,7 @@ func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
 	out.Proto, r.calling, r.replyAt = proto, true, mark
 	abort = r.call(args)
 	if r.calling = false; out.Dropped != dropped {
-		abort = cmp.Or(abort, script.MemoryError())
+		abort = cmp.Or(abort, script.MemoryError(r.w.scripts.unit.tenant != nil))
 	}
 	reply, r.lastError = out.Buf[mark:], cmp.Or(out.LastError, r.lastError)
 	out.Buf, out.Proto, out.LastError = out.Buf[:mark], clientProto, ""
@@ -76,7 +76,10 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.reject(spec, r.checkSlot()) {
 		return nil
 	}
-	if err := w.acquireFor(spec); err != nil {
+	if err := w.acquireFor(spec); err == errAllSlots {
+		r.reject(spec, err.Error())
+		return nil
+	} else if err != nil {
 		w.scripts.unit.restart = r.restartable()
 		return err
 	}
@@ -219,12 +222,19 @@ func ownsStableSlot(t *slots.Table, s slots.Slot) bool {
 
 // Log implements script.Host.
 func (r *scriptRun) Log(level int, message string) {
+	if t := r.w.scripts.unit.tenant; t != nil { // it must not flood the log, or write lines that look like the node's
+		r.w.s.log.Debug("Script of tenant %s: %.1000q", t.Name(), message)
+		return
+	}
 	r.w.s.scripting.functions.LogFromLua(level, message)
 }
 
 // SetRepl implements script.Host.
 func (r *scriptRun) SetRepl(mask int) error {
 	const none, all = 0, 3
+	if mask != all && r.w.scripts.unit.tenant != nil {
+		return errors.New("ERR Only REPL_ALL is supported, because replicas must be able to apply all later writes")
+	}
 	if mask != none && mask != all {
 		return errors.New("ERR Only REPL_ALL and REPL_NONE are supported, because the AOF and replicas share one stream")
 	}

@@ -30,20 +30,21 @@ func sendsBody(spec *command.Spec) bool     { return spec.Name == "eval" || spec
 func callsFunction(spec *command.Spec) bool { return spec.Name == "fcall" || spec.Name == "fcall_ro" }
 
 // findProgram resolves the first argument of a script command.
-func (t *scripting) findProgram(spec *command.Spec, arg []byte) (*script.Program, error) {
+func (t *scripting) findProgram(c *command.Client, spec *command.Spec, arg []byte) (*script.Program, error) {
+	cache := t.tenants.Replicator(c).Cache()
 	switch {
 	case sendsBody(spec):
-		if p := t.cache.ByBody(arg); p != nil {
+		if p := cache.ByBody(arg); p != nil {
 			return p, nil
 		}
-		return t.cache.Load(arg, false)
+		return cache.Load(arg, false)
 	case callsFunction(spec):
 		if p := t.functions.Find(arg); p != nil {
 			return p, nil
 		}
 		return nil, errNoFunction
 	}
-	if p := t.cache.BySHA(arg); p != nil {
+	if p := cache.BySHA(arg); p != nil {
 		return p, nil
 	}
 	return nil, errNoScript
@@ -57,8 +58,8 @@ func (s *Server) handleEval(x *command.Ctx) {
 	}
 	p, numKeys, problem := w.parseEval(x.Spec, x.Args)
 	if problem == "" {
-		if c.Has(command.ClientProxied) && p.Library == nil {
-			s.scripting.replicator.Share(p, false)
+		if c.Has(command.ClientProxied) && p.Library == nil && !p.IsShared() {
+			s.scripting.tenants.Replicator(x.C).Share(p, false)
 		}
 		problem = w.refuseScript(x.Spec, p)
 	}
@@ -80,7 +81,7 @@ func (w *worker) parseEval(spec *command.Spec, args [][]byte) (p *script.Program
 	const shaLength = 40
 	var err error
 	if p = w.scripts.unit.program; p == nil {
-		p, err = w.s.scripting.findProgram(spec, args[1])
+		p, err = w.s.scripting.findProgram(w.cx.C, spec, args[1])
 	}
 	switch n, ok := resp.ParseInt(args[2]); {
 	case err == errNoFunction || err == errNoScript && len(args[1]) != shaLength:
@@ -107,6 +108,8 @@ func (w *worker) refuseScript(spec *command.Spec, p *script.Program) string {
 	switch {
 	case w.repl.applies:
 		return ""
+	case w.scripts.unit.outOfTime(w.last): // an earlier script of the transaction has used it up
+		return w.scripts.unit.timeLimitError().Error()
 	case p.Flags&script.NoCluster != 0 && w.s.bus != nil && !(w.cx.C.Has(command.ClientProxied) && w.s.env.Pinning.Pins(w.cx.C.DB)):
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	case denied&denyStale != 0 && p.Flags&script.AllowStale == 0:

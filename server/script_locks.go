@@ -56,9 +56,17 @@ func (w *worker) acquireAll() error {
 	return nil
 }
 
+// needsAllSlots reports whether the bound command may use any key, or takes the global lock.
+func needsAllSlots(x *command.Ctx, spec *command.Spec) bool {
+	return spec.Blocks || spec.LockFor(x.Env, x.Args) != command.LockKeys || spec.Name == "dbsize" && len(x.Keys) == 0
+}
+
 // acquireFor locks what the bound command needs.
 func (w *worker) acquireFor(spec *command.Spec) error {
-	if spec.Blocks || spec.LockFor(w.cx.Env, w.cx.Args) != command.LockKeys || spec.Name == "dbsize" && len(w.cx.Keys) == 0 {
+	if needsAllSlots(&w.cx, spec) {
+		if w.scripts.unit.tenant != nil {
+			return errAllSlots
+		}
 		w.becomeLong()
 		return w.acquireAll()
 	}

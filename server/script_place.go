@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
+	"clusternode/internal/script/store"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -37,6 +38,9 @@ type scriptUnit struct {
 	program *script.Program // resolved before locking; nil in EXEC
 	began   int64
 	overdue int64 // when it was first seen to have run for longCommand, or 0
+
+	tenant *store.Tenant // of its client, or nil
+	turn   locks.Turn
 
 	releaseBus func() // nil unless it has suspended the cluster bus
 
@@ -72,12 +76,21 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 	if spec != w.s.specs.exec {
 		w.prefetchScripts(c, spec, args)
 	}
+	t := &w.s.scripting
+	tenant := t.tenants.Of(&c.Client)
 	for {
-		if w.l == nil && !w.x.PinAfterGate(w.busySignal(spec)) {
+		if w.l == nil && !t.pin(w.x, tenant, w.busySignal(spec)) {
 			return w.rejectBusy(c, spec)
+		}
+		if tenant != nil {
+			w.scripts.unit.tenant = tenant
+			w.scripts.unit.turn = t.scheduler.Begin(&tenant.History, w.l == nil && tenant.Slow(w.last, w.s.ks.GateWanted()))
 		}
 		v := w.runUnit(c, spec, args)
 		w.x.Unpin()
+		if tenant != nil {
+			w.scripts.unit.turn.End()
+		}
 		restart := w.scripts.unit.restart
 		w.scripts.unit = scriptUnit{}
 		if v == tooLong {
@@ -95,7 +108,8 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 // runUnit locks, runs and unlocks a unit.
 func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	program, long := w.planUnit(c, spec, args)
-	offload := w.l != nil && (long || w.s.ks.GateWanted())
+	u := &w.scripts.unit
+	offload := w.l != nil && (long || w.s.ks.GateWanted() && !w.s.scripting.overtakesGate(u.tenant))
 	// A paused unit waits on its loop, where it takes no place in the pool and ends with its
 	// client. That needs its flags, which a script that is not compiled yet does not have.
 	if offload && (w.s.pause.Until.Load() == 0 || program == nil && spec != w.s.specs.exec) {
@@ -105,7 +119,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if v, locked := w.lockFor(c, spec); !locked {
 		return v
 	}
-	w.scripts.unit = scriptUnit{c: c, args: args, program: program, began: w.last}
+	u.c, u.args, u.program, u.began = c, args, program, w.last
 	w.scripts.locks.Begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
@@ -136,7 +150,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 			long = true
 			return nil
 		}
-		p, _ := w.s.scripting.findProgram(spec, args[1]) // the handler reports errors
+		p, _ := w.s.scripting.findProgram(&c.Client, spec, args[1]) // the handler reports errors
 		if p != nil {
 			long = long || p.LongRuns.Load() >= slowAfter
 			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
@@ -161,7 +175,10 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 			}
 		}
 	}
-	if crosses {
+	if t := w.scripts.unit.tenant; t != nil {
+		// It never locks another slot. The pool bounds how many of the tenant's long units run at once.
+		long = long || t.Slow(w.last, w.s.ks.GateWanted()) || t.RunsLong() && !c.Tenant().Pinned()
+	} else if crosses {
 		w.slots = append(w.slots, crossSlotLock)
 	}
 	slices.Sort(w.slots)
@@ -172,7 +189,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 // compilesSlowly reports whether the command brings a script that is too long to be
 // compiled on the worker's event loop.
 func (w *worker) compilesSlowly(spec *command.Spec, args [][]byte) bool {
-	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && w.s.scripting.cache.ByBody(args[1]) == nil
+	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && w.s.scripting.tenants.Replicator(w.cx.C).Cache().ByBody(args[1]) == nil
 }
 
 // scriptSpecKey selects a script command's variant for a script with declared flags.

@@ -152,6 +152,7 @@ func New(o Options) (*Server, error) {
 	s.net.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.net.tls.ServerConfig() != nil })
 	s.scripting.functions = store.NewLibraries(s.log)
 	s.scripting.replicator = store.NewReplicator(&s.scripting.cache, s.scriptPeers)
+	s.scripting.tenants = store.NewTenants(&s.env.Tenants, s.scripting.replicator)
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
 	s.pause.Freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
@@ -292,6 +293,7 @@ func (s *Server) Start() {
 		s.tasks.Go(s.followTopology)
 		s.tasks.Go(s.shared.Run)
 		s.tasks.Go(func() { s.scripting.replicator.Run(s.life.stopping) })
+		s.tasks.Go(func() { s.scripting.tenants.Run(s.life.stopping) })
 		s.tasks.Go(s.bus.FollowSeeds)
 		s.bus.ServeAutopilot(pilotHost{s}, s.fs)
 	}

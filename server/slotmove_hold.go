@@ -23,10 +23,11 @@ func (w *worker) holdsSlot(c *conn, spec *command.Spec) bool {
 	if all == nil && writes == nil || c.Has(command.ClientImports) {
 		return false
 	}
-	if w.scripts.unit.c != nil { // a script may use any slot, whatever it declares
+	unit := &w.scripts.unit
+	if unit.c != nil && unit.tenant == nil { // a script may use any slot, whatever it declares, unless it is a tenant's
 		return all != nil || spec == w.s.specs.exec || spec.Is(command.Write|command.MayReplicate)
 	}
-	write := spec.Is(command.Write)
+	write := spec.Is(command.Write) || unit.c != nil && (spec == w.s.specs.exec || spec.Is(command.MayReplicate))
 	touches := func(s slots.Slot) bool { return all != nil && all.Has(s) || write && writes != nil && writes.Has(s) }
 	if spec != w.s.specs.exec {
 		for i := range w.cx.Keys {

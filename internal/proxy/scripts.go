@@ -1,5 +1,7 @@
 package proxy
 
+import "clusternode/slots"
+
 // orderScript keeps a pipelined EVALSHA from overtaking the EVAL that loads its script on another shard. The owners do
 // the rest: they replicate scripts before they reply, and fetch those that they lack.
 func (s *session) orderScript(c call) error {
@@ -7,7 +9,8 @@ func (s *session) orderScript(c call) error {
 	case "eval", "eval_ro":
 		s.sentScript = s.sentScript || !s.pinned(s.state.db)
 	case "evalsha", "evalsha_ro":
-		if s.sentScript && !s.p.o.Scripts.Cache().BySHA(c.args[1]).IsShared() {
+		// The cache here says nothing about a tenant's scripts.
+		if s.sentScript && (slots.TenantOf(s.state.db) != 0 || !s.p.o.Scripts.Cache().BySHA(c.args[1]).IsShared()) {
 			s.sentScript = false
 			return s.drain()
 		}

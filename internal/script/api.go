@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/script/lua"
 	"clusternode/internal/script/lualib"
 	"clusternode/internal/script/luanum"
+	"clusternode/internal/tenant"
 	"clusternode/resp"
 )
 
@@ -22,14 +23,19 @@ var (
 // The table "redis" for the top-level code of a library, for FCALL and for EVAL. The additions of EVAL behave as they do
 // in Redis outside a debugging session.
 var (
-	loadAPI     = lua.Record(append(commonFields(), lualib.Function("register_function", registerFunction))...).Freeze(strict)
-	functionAPI = lua.Record(functionFields()...).Freeze(nil)
-	evalAPI     = lua.Record(append(functionFields(),
+	loadAPI     = lua.Record(append(commonFields(config.Version), lualib.Function("register_function", registerFunction))...).Freeze(strict)
+	functionAPI = lua.Record(functionFields(config.Version)...).Freeze(nil)
+	evalAPI     = newEvalAPI(config.Version)
+	tenantAPI   = newEvalAPI(tenant.Version)
+)
+
+func newEvalAPI(version string) *lua.Table {
+	return lua.Record(append(functionFields(version),
 		lualib.Function("replicate_commands", func(L *lua.State) int { return L.Return(lua.True) }),
 		lualib.Function("breakpoint", func(L *lua.State) int { return L.Return(lua.False) }),
 		lualib.Function("debug", func(*lua.State) int { return 0 }),
 	)...).Freeze(nil)
-)
+}
 
 func constants(names []string) (fields []lua.Field) {
 	for i, name := range names {
@@ -38,19 +44,19 @@ func constants(names []string) (fields []lua.Field) {
 	return fields
 }
 
-func commonFields() []lua.Field {
+func commonFields(versionText string) []lua.Field {
 	version := 0
-	for part := range strings.SplitSeq(config.Version, ".") {
+	for part := range strings.SplitSeq(versionText, ".") {
 		n, _ := strconv.Atoi(part)
 		version = version<<8 | n
 	}
 	return append(constants(logLevels),
 		lualib.Function("log", redisLog),
-		lua.Field{Name: "REDIS_VERSION", Value: lua.String(config.Version)},
+		lua.Field{Name: "REDIS_VERSION", Value: lua.String(versionText)},
 		lua.Field{Name: "REDIS_VERSION_NUM", Value: lua.Int(version)})
 }
 
-func functionFields() []lua.Field {
+func functionFields(version string) []lua.Field {
 	return slices.Concat([]lua.Field{
 		lualib.Function("call", redisCall),
 		lualib.Function("pcall", redisPcall),
@@ -61,7 +67,7 @@ func functionFields() []lua.Field {
 		lualib.Function("set_repl", setRepl),
 		lualib.Function("acl_check_cmd", aclCheckCmd),
 		{Name: "REPL_SLAVE", Value: lua.Int(slices.Index(replModes, "REPL_REPLICA"))},
-	}, constants(replModes), commonFields())
+	}, constants(replModes), commonFields(version))
 }
 
 // maxNumberText is an upper bound for the length of a number as an argument.
@@ -80,7 +86,7 @@ func (v *vm) commandArguments(L *lua.State) ([][]byte, error) {
 	switch {
 	case len(values) == 0:
 		return nil, replyError("ERR Please specify at least one argument for this redis lib call")
-	case size > memoryLimit:
+	case size > MemoryLimit(v.tenant):
 		return nil, replyError("ERR Lua redis lib command arguments are too large")
 	}
 	L.Work(size / 16)

@@ -14,8 +14,36 @@ const (
 	maxEvalBytes   = 64 << 20
 )
 
+const (
+	// maxTenantBytes limits a tenant's scripts from SCRIPT LOAD, and separately its evictable ones.
+	maxTenantBytes = 8 << 20
+	// entryBytes is about what a script takes in addition to its source and code. It counts toward that limit.
+	entryBytes = 512
+
+	errTenantScriptSize = replyError("ERR The script and its compiled code exceed the limit of 8 MB")
+	errTenantCacheFull  = replyError("OOM The loaded scripts exceed the limit of 8 MB. Use SCRIPT FLUSH, or EVAL")
+)
+
+// NewTenantCache returns a cache with a tenant's limits. Its scripts run with a tenant's memory limit and version.
+func NewTenantCache() *Cache { return &Cache{tenant: true} }
+
+// limit returns the limit in bytes that applies in place of a node's.
+func (c *Cache) limit(ofNode int64) int64 {
+	if c.tenant {
+		return maxTenantBytes
+	}
+	return ofNode
+}
+
+// canKeep reports whether another kept script would stay within the limit.
+func (c *Cache) canKeep(e *cacheEntry) bool {
+	return c.bytes.Load()-c.evictableBytes+e.bytes <= c.limit(maxKeptShared)
+}
+
 // Cache holds compiled scripts. The zero value is ready for concurrent use.
 type Cache struct {
+	tenant bool // constant
+
 	mu             sync.RWMutex
 	bySHA, byBody  map[string]*cacheEntry
 	evictable      list.List // of *cacheEntry, next candidate first
@@ -101,14 +129,18 @@ func (c *Cache) Load(body []byte, keep bool) (*Program, error) {
 	c.mu.RUnlock()
 	if e == nil {
 		var err error
-		if e, err = newCacheEntry(string(body)); err != nil {
+		if e, err = c.newEntry(string(body)); err != nil {
 			return nil, err
 		}
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if present := c.bySHA[e.program.Name]; present != nil {
+	present := c.bySHA[e.program.Name]
+	if kept := present != nil && present.element == nil; c.tenant && keep && !kept && !c.canKeep(e) {
+		return nil, errTenantCacheFull
+	}
+	if present != nil {
 		e = present
 		e.use()
 	} else {
@@ -120,14 +152,22 @@ func (c *Cache) Load(body []byte, keep bool) (*Program, error) {
 	return e.program, nil
 }
 
-func newCacheEntry(body string) (*cacheEntry, error) {
+func (c *Cache) newEntry(body string) (*cacheEntry, error) {
+	if c.tenant && len(body) > maxTenantBytes {
+		return nil, errTenantScriptSize
+	}
 	flags, source, err := parseScriptHeader(body)
 	if err != nil {
 		return nil, err
 	}
-	code, size, err := compileScript(source)
+	code, size, err := compileScript(source, c.tenant)
 	if err != nil {
 		return nil, replyError("ERR Error compiling script (new function): " + err.Error())
+	}
+	if c.tenant {
+		if size += entryBytes; len(body)+size > maxTenantBytes {
+			return nil, errTenantScriptSize
+		}
 	}
 	program := &Program{Name: sha1Hex(body), Flags: flags, code: code}
 	return &cacheEntry{program: program, body: body, bytes: int64(len(body) + size)}, nil
@@ -152,7 +192,7 @@ func (c *Cache) insert(e *cacheEntry, keep bool) {
 // makeRoom evicts with the second-chance algorithm, which approximates LRU
 // without an exclusive lock in lookups.
 func (c *Cache) makeRoom(bytes int64) {
-	for c.evictable.Len() >= maxEvalScripts || c.evictable.Len() > 0 && c.evictableBytes+bytes > maxEvalBytes {
+	for c.evictable.Len() >= maxEvalScripts || c.evictable.Len() > 0 && c.evictableBytes+bytes > c.limit(maxEvalBytes) {
 		e := c.evictable.Front().Value.(*cacheEntry)
 		if e.used.Swap(false) {
 			c.evictable.MoveToBack(e.element)

@@ -35,14 +35,14 @@ func (c *Cache) MarkShared(s Shared) bool {
 func (c *Cache) mark(e *cacheEntry, s Shared) {
 	old := e.program.Shared()
 	e.program.shared.Store(&Shared{e.program.Name, max(s.Stamp, old.Stamp), s.Keep || old.Keep})
-	if s.Keep && e.element != nil && c.bytes.Load()-c.evictableBytes+e.bytes <= maxKeptShared {
+	if s.Keep && e.element != nil && c.canKeep(e) {
 		c.unlist(e)
 	}
 }
 
 // LoadShared compiles a script from another node, and adds it with its mark unless it has been flushed.
 func (c *Cache) LoadShared(body []byte, s Shared, flushed func() int64) error {
-	e, err := newCacheEntry(string(body))
+	e, err := c.newEntry(string(body))
 	if err != nil {
 		return err
 	}

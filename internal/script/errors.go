@@ -35,7 +35,7 @@ func raiseOn(L *lua.State, err error) {
 func (v *vm) errorText(e *lua.Error) string {
 	switch {
 	case errors.Is(e.Abort, lua.ErrMemoryLimit):
-		return MemoryError().Error()
+		return MemoryError(v.tenant).Error()
 	case e.Abort != nil:
 		return errorReplyText(e.Abort.Error())
 	case e.Value.Table() == nil:

@@ -12,39 +12,54 @@ import (
 const evalTextBlocks = 256
 
 // evalCode is the executable of an EVAL script.
-type evalCode struct{ main *lua.Proto }
+type evalCode struct {
+	main   *lua.Proto
+	tenant bool
+}
 
 func compile(source, chunkName string) (*lua.Proto, error) {
 	return luacompile.Compile(source, luacompile.Options{ChunkName: chunkName, MaxSize: memoryLimit})
 }
 
-func compileScript(source string) (code executable, size int, err error) {
+func compileScript(source string, tenant bool) (code executable, size int, err error) {
 	main, err := compile(source, "@user_script")
 	if err != nil {
 		return nil, 0, err
 	}
-	return evalCode{main}, main.Chunk.Size, nil
+	return evalCode{main, tenant}, main.Chunk.Size, nil
 }
 
 // evalState is what a vm has for EVAL. No value of a script outlives its call, so each call resets and reuses it.
 type evalState struct {
-	globals    *lua.Table
-	keys, args lua.Table
-	memory     lua.Memory
-	json       luacodec.JSONSettings
+	globals       *lua.Table
+	tenantGlobals *lua.Table // nil until it is needed
+	keys, args    lua.Table
+	memory        lua.Memory
+	json          luacodec.JSONSettings
 }
 
 func (e *evalState) init() {
 	e.memory.Roots = []lua.Value{e.keys.Value(), e.args.Value()}
-	e.globals = newGlobals(evalAPI, lua.Field{Name: "KEYS", Value: e.keys.Value()}, lua.Field{Name: "ARGV", Value: e.args.Value()})
+	e.globals = e.newGlobals(evalAPI)
+}
+
+func (e *evalState) newGlobals(api *lua.Table) *lua.Table {
+	return newGlobals(api, lua.Field{Name: "KEYS", Value: e.keys.Value()}, lua.Field{Name: "ARGV", Value: e.args.Value()})
 }
 
 func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) {
 	v := takeVM(h)
 	e := &v.eval
-	e.memory.Limit, e.json = memoryLimit, luacodec.DefaultJSONSettings
+	globals := e.globals
+	if v.tenant = c.tenant; c.tenant {
+		if e.tenantGlobals == nil {
+			e.tenantGlobals = e.newGlobals(tenantAPI)
+		}
+		globals = e.tenantGlobals
+	}
+	e.memory.Limit, e.json = MemoryLimit(c.tenant), luacodec.DefaultJSONSettings
 	e.memory.Reset()
-	v.rt.Globals, v.rt.Memory, v.rt.TextBlocks, v.codecs.JSON = e.globals, &e.memory, evalTextBlocks, &e.json
+	v.rt.Globals, v.rt.Memory, v.rt.TextBlocks, v.codecs.JSON = globals, &e.memory, evalTextBlocks, &e.json
 	v.execute(name, w, func(L *lua.State) {
 		fill(L, &e.keys, keys)
 		fill(L, &e.args, args)

@@ -11,6 +11,7 @@ import (
 
 // replyWriter converts the result of a script to a reply. It calls no metamethods.
 type replyWriter struct {
+	limit int // bytes
 	L     *lua.State
 	w     *resp.Writer
 	proto int // the version that the script has chosen
@@ -52,8 +53,8 @@ func (r *replyWriter) value(v lua.Value, depth int) {
 		w.Null()
 	}
 	// Tables that share their elements can expand to a reply of any size.
-	if len(w.Buf)-r.start > maxReply() {
-		raiseReply(r.L, fmt.Sprintf("ERR Script reply exceeds the limit of %d MB", maxReply()>>20))
+	if len(w.Buf)-r.start > r.limit {
+		raiseReply(r.L, fmt.Sprintf("ERR Script reply exceeds the limit of %d MB", r.limit>>20))
 	}
 }
 

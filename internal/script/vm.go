@@ -28,6 +28,7 @@ type vm struct {
 
 	// The current call.
 	host      Host
+	tenant    bool
 	proto     int        // RESP version for redis.call
 	copying   bool       // the keys and arguments, which the host may change once it is called
 	registrar *registrar // while a library is being loaded
@@ -55,7 +56,7 @@ func newVM() *vm {
 
 func takeVM(h Host) *vm {
 	v := vmPool.Get().(*vm)
-	v.host, v.proto, v.copying = h, 2, false
+	v.host, v.proto, v.copying, v.tenant = h, 2, false, false
 	return v
 }
 
@@ -95,7 +96,7 @@ func (v *vm) execute(name string, w *resp.Writer, prepare func(L *lua.State)) {
 		v.copying = false
 		L.Call(L.Top()-1, 1)
 		start = len(w.Buf)
-		r := replyWriter{L: L, w: w, proto: v.proto, start: start, dropped: w.Dropped}
+		r := replyWriter{L: L, w: w, proto: v.proto, start: start, limit: v.maxReply(), dropped: w.Dropped}
 		r.value(L.Get(1), 0)
 	})
 	if failure == nil {

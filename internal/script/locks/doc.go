@@ -3,4 +3,6 @@
 // cancels the wait of the unit that loses least: preferably one that has had no effect yet and can run again.
 //
 // A Set belongs to its worker. Waits reads it only while that worker sleeps.
+//
+// Scheduler limits the CPU time of the slow units of tenants.
 package locks

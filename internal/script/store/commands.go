@@ -14,15 +14,12 @@ import (
 )
 
 // cacheCommands are the handlers of SCRIPT.
-type cacheCommands struct {
-	scripts    *script.Cache
-	replicator *Replicator
-}
+type cacheCommands struct{ *Tenants }
 
 // Handlers returns the subcommands that manage the script cache and the function libraries.
 // guard wraps those that change libraries, and may refuse them. They run under the gate.
-func Handlers(scripts *Replicator, s *Libraries, guard func(command.Handler) command.Handler) map[string]command.Handler {
-	cache := cacheCommands{scripts.cache, scripts}
+func Handlers(scripts *Tenants, s *Libraries, guard func(command.Handler) command.Handler) map[string]command.Handler {
+	cache := cacheCommands{scripts}
 	return map[string]command.Handler{
 		"script|debug":     handleScriptDebug,
 		"script|exists":    cache.handleScriptExists,
@@ -64,7 +61,7 @@ func handleScriptDebug(x *command.Ctx) {
 func (s cacheCommands) handleScriptExists(x *command.Ctx) {
 	x.W.Array(len(x.Args) - 2)
 	for _, sha := range x.Args[2:] {
-		if s.scripts.BySHA(sha) != nil {
+		if s.Replicator(x.C).cache.BySHA(sha) != nil {
 			x.W.Int(1)
 		} else {
 			x.W.Int(0)
@@ -77,27 +74,27 @@ func (s cacheCommands) handleScriptFlush(x *command.Ctx) {
 		x.W.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}
-	s.scripts.Flush()
+	s.Replicator(x.C).cache.Flush()
 	if x.C.Has(command.ClientProxied) {
-		s.replicator.Flush()
+		s.Replicator(x.C).Flush()
 	}
 	x.W.OK()
 }
 
 func (s cacheCommands) handleScriptLoad(x *command.Ctx) {
-	p, err := s.scripts.Load(x.Args[2], true)
+	p, err := s.Replicator(x.C).cache.Load(x.Args[2], true)
 	if err != nil {
 		x.W.Error(err.Error())
 		return
 	}
 	if x.C.Has(command.ClientProxied) {
-		s.replicator.Share(p, true)
+		s.Replicator(x.C).Share(p, true)
 	}
 	x.W.BulkString(p.Name)
 }
 
 func (s cacheCommands) handleScriptShow(x *command.Ctx) {
-	if body, ok := s.scripts.Body(x.Args[2]); ok {
+	if body, ok := s.Replicator(x.C).cache.Body(x.Args[2]); ok {
 		x.W.BulkString(body)
 	} else {
 		x.W.Error("NOSCRIPT No matching script.")

@@ -7,5 +7,5 @@
 //
 // Start with Libraries in libraries.go. commands.go has the subcommands, and change.go lets
 // package sharing apply them to the libraries of a whole cluster. replicator.go copies the cached scripts of
-// proxy clients between nodes.
+// proxy clients between nodes, and tenants.go gives each tenant its own cache and replicator.
 package store

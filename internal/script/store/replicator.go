@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/script"
+	"clusternode/internal/tenant"
 )
 
 const (
@@ -30,6 +31,7 @@ type Peer interface {
 type Replicator struct {
 	// Constant.
 	cache     *script.Cache
+	owner     *tenant.Tenant // of the scripts, or nil
 	reachable func() []Peer
 	ctx       context.Context
 	stop      context.CancelFunc
@@ -72,12 +74,19 @@ func (r *Replicator) Run(stopping <-chan struct{}) {
 	for ticks := time.Tick(checkEvery); ; {
 		select {
 		case <-ticks:
-			r.mu.Lock()
-			r.sendLocked()
-			r.mu.Unlock()
+			r.update()
 		case <-stopping:
 			return
 		}
+	}
+}
+
+// update begins the offers to new and recovered peers.
+func (r *Replicator) update() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.version > 0 {
+		r.sendLocked()
 	}
 }
 
@@ -91,7 +100,7 @@ func (r *Replicator) SetAlone(alone bool) {
 	}
 }
 
-// Cache returns the node's cache.
+// Cache returns the replicated cache.
 func (r *Replicator) Cache() *script.Cache { return r.cache }
 
 // Share begins to copy a cached script to all peers, unless that has been done. keep is set for SCRIPT LOAD.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/script"
+	"clusternode/slots"
 )
 
 const (
@@ -16,8 +17,15 @@ const (
 	maxSharedBody = 16 << 20
 )
 
+// address names the tenant whose scripts a message is about. It is empty for those of other clients.
+type address struct {
+	Tenant   slots.Tenant `json:"tenant,omitempty"`
+	TenantID string       `json:"tenant_id,omitempty"`
+}
+
 // message is a request or a reply between replicators. An empty reply means that the request has failed.
 type message struct {
+	address
 	Flushed int64 `json:"flushed"` // the latest flush that the sender knows
 
 	// In a request, Scripts is an offer: the receiver reads those that it lacks before it replies.
@@ -34,6 +42,10 @@ type message struct {
 
 func (r *Replicator) encode(m message) []byte {
 	m.Flushed = r.flushed.Load()
+	if r.owner != nil {
+		d := r.owner.Definition()
+		m.address = address{d.Number, d.ID}
+	}
 	b, _ := json.Marshal(m) // its types cannot fail
 	return b
 }
