@@ -362,3 +362,18 @@ func TestAssemblerRefuses(t *testing.T) {
 		require.ErrorIs(t, err, errMalformed, name)
 	}
 }
+
+func TestTenantMessageFrame(t *testing.T) {
+	body := encodeFor(1<<30+16, InShard, []byte("c"), []byte("m"))[0]
+	require.Equal(t, "\x03\x82\x00\x00\x00\x05\x40\x00\x00\x10cm", string(body))
+	m, _, err := new(assembler).add(body)
+	require.NoError(t, err)
+	tenant, err := m.cutTenant()
+	require.NoError(t, err)
+	require.EqualValues(t, 1<<30+16, tenant)
+	require.Equal(t, published{InShard, []byte("c"), []byte("m")}, m)
+	for _, channel := range []string{"\x40\x00\x00", "\x00\x00\x00\x00", "\x40\x00\x00\x01", "\xc0\x00\x00\x00"} {
+		_, err := (&published{kind: InShard | ofTenant, channel: []byte(channel)}).cutTenant()
+		require.ErrorIs(t, err, errMalformed)
+	}
+}

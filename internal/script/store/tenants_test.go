@@ -1,0 +1,42 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/command"
+	"clusternode/internal/script"
+	"clusternode/internal/tenant"
+	"clusternode/slots"
+)
+
+func TestTenantCacheIsBoundedAndFreed(t *testing.T) {
+	var registry tenant.Registry
+	all := NewTenants(&registry, NewReplicator(new(script.Cache), func() []Peer { return nil }))
+	client := &command.Client{Flags: command.ClientTenant, DB: slots.ShardedTenant(1).DB(0)}
+	create := func() { registry.Apply(tenant.State{Tenants: []tenant.Definition{tenant.New("a", client.Tenant())}}) }
+	load := func(n, size int, keep bool) error {
+		_, err := all.Of(client).Cache().Load(fmt.Appendf(nil, "return %d --%s", n, strings.Repeat("x", size)), keep)
+		return err
+	}
+	create()
+	require.NoError(t, load(1, 5<<20, true))
+	require.NoError(t, load(1, 5<<20, true))
+	require.ErrorContains(t, load(2, 5<<20, true), "OOM")
+	require.NoError(t, load(2, 5<<20, false))
+	require.ErrorContains(t, load(2, 5<<20, true), "OOM")
+	require.NoError(t, load(3, 5<<20, false))
+	require.ErrorContains(t, load(4, 8<<20, false), "exceed the limit")
+	require.EqualValues(t, 2, all.Of(client).Cache().Stats().Scripts)
+
+	request := all.Of(client).encode(message{})
+	require.NotEmpty(t, all.Answer(nil, request))
+	create() // another tenant with the same name and number
+	require.Empty(t, all.Answer(nil, request))
+	require.Empty(t, slices.Collect(all.all))
+	require.Zero(t, all.Of(client).Cache().Stats().Scripts)
+}

@@ -1,0 +1,137 @@
+package server
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/command"
+)
+
+const noTimeLimit = "3600000"
+
+func TestTenantScripts(t *testing.T) {
+	t.Parallel()
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		tc := startTenantClusterWith(t, start, 1, "--busy-reply-threshold", "0")
+		tc.add("pin1", "SLOT", "7", "script-time-limit", noTimeLimit)
+		tc.add("pin2", "SLOT", "8", "script-time-limit", noTimeLimit)
+		tc.add("wide1", "SHARDED", "script-time-limit", noTimeLimit)
+		tc.step("cache", checkTenantScriptCache)
+		tc.step("API", checkTenantScriptAPI)
+		tc.step("busy", checkTenantBusy)
+		tc.step("time limit", checkScriptTimeLimit)
+		tc.step("neighbors", checkScriptNeighbors)
+	})
+}
+
+func checkTenantScriptCache(tc *tenantCluster) {
+	c := tc.login(1, "pin1")
+	sha := c.value("SCRIPT", "LOAD", "return 41").Str
+	for _, name := range []string{"pin2", "wide1", "admin"} {
+		tc.login(2, name).talk(strings.ReplaceAll("EVALSHA # 0;SCRIPT SHOW #;SCRIPT EXISTS #;SCRIPT FLUSH", "#", sha), "NOSCRIPT", "NOSCRIPT", ":0", "OK")
+	}
+	client := &command.Client{Flags: command.ClientTenant, DB: tc.number("pin1").DB(0)}
+	cached := func(n *testNode) bool { return n.s.scripting.tenants.Of(client).Cache().BySHA([]byte(sha)) != nil }
+	tc.await("the script is copied", cached)
+	c.talk("EVALSHA "+sha+" 0;SCRIPT FLUSH;EVALSHA "+sha+" 0", ":41", "OK", "NOSCRIPT")
+	tc.await("the copies are flushed", func(n *testNode) bool { return !cached(n) })
+}
+
+func checkTenantScriptAPI(tc *tenantCluster) {
+	c := tc.login(1, "pin1")
+	for body, want := range map[string]string{
+		"return {redis.REDIS_VERSION, server.REDIS_VERSION_NUM}":                                 `*[$"8.8.0" :526336]`,
+		"redis.call('select', 15) return redis.call('incr', 'n')":                                ":1",
+		"return redis.call('select', 16)":                                                        "out of range",
+		"redis.set_repl(redis.REPL_NONE)":                                                        "Only REPL_ALL is",
+		"redis.log(redis.LOG_WARNING, 'text') return 1":                                          ":1",
+		"return {redis.acl_check_cmd('get', 'k'), tostring(redis.acl_check_cmd('shutdown'))}":    `*[:1 $"false"]`,
+		"return redis.call('info', 'server')":                                                    "redis_version:8.8.0",
+		"return {redis.call('flushdb'), redis.call('keys', '*'), redis.call('dbsize')}":          "*[+OK *[] :0]",
+		"return {redis.call('flushall'), redis.call('publish', 'c', 'm'), redis.call('dbsize')}": "*[+OK :0 :0]",
+	} {
+		require.Contains(tc.t, c.do("EVAL", body, "0"), want, body)
+	}
+	require.NotContains(tc.t, tc.do(0, "EVAL", "return redis.REDIS_VERSION", "0"), "8.8.0")
+}
+
+// awaitWritingScript waits until the only long script has written.
+func (n *testNode) awaitWritingScript() {
+	eventually(n.t, func() bool {
+		n.s.scripting.mu.Lock()
+		defer n.s.scripting.mu.Unlock()
+		return len(n.s.scripting.long) == 1 && n.s.scripting.long[0].state.Load() == scriptUnkillable
+	})
+}
+
+func checkTenantBusy(tc *tenantCluster) {
+	c, own, admin := tc.login(1, "pin1"), tc.login(0, "pin1"), tc.admin(0)
+	admin.talk("CONFIG SET busy-reply-threshold 1", "OK")
+	c.send("EVAL", endlessScript, "0")
+	tc.nodes[0].awaitLongScripts(1)
+	own.talk("GET k", "-BUSY")
+	for _, name := range []string{"pin2", "wide1", "admin"} {
+		tc.login(1, name).talk("SET k v;SCRIPT KILL", "OK", "NOTBUSY")
+	}
+	tc.login(2, "pin1").talk("SCRIPT KILL", "OK")
+	c.talk("", "Script killed")
+
+	admin.talk("CONFIG SET busy-reply-threshold 0", "OK")
+	c.send("EVAL", "redis.call('set', 'k', 'written') "+endlessScript, "0")
+	tc.nodes[0].awaitWritingScript()
+	own.talk("SCRIPT KILL", "UNKILLABLE")
+	admin.talk("SCRIPT KILL", "OK")
+	c.talk("GET k", "Script killed", "written")
+}
+
+func checkScriptTimeLimit(tc *tenantCluster) {
+	primary, replica := tc.nodes[0], tc.admin(2)
+	replica.talk("CLUSTER REPLICATE "+primary.s.bus.node.View().MyID(), "OK")
+	until(tc.t, "the replica is online", func() bool { return strings.Contains(replica.do("INFO", "replication"), "master_link_status:up") })
+	c := tc.login(1, "pin1")
+	c.talk("MULTI", "OK")
+	c.do("EVAL", "redis.call('set', 'k', 'first') "+endlessScript, "0")
+	c.do("EVAL", "redis.call('set', 'k', 'second')", "0")
+	c.send("EXEC")
+	primary.awaitWritingScript()
+	tc.change("SET", "pin1", "script-time-limit", "1")
+	require.Equal(tc.t, 2, strings.Count(c.read(), "script-time-limit of 1 ms"))
+	replica.talk(fmt.Sprintf("READONLY;SELECT %d", tc.number("pin1")), "OK", "OK")
+	until(tc.t, "the write is replicated", func() bool { return replica.do("GET", "k") == `$"first"` })
+	tc.change("SET", "pin1", "script-time-limit", noTimeLimit)
+}
+
+// The endless scripts end only after the other clients have been served.
+func checkScriptNeighbors(tc *tenantCluster) {
+	s := tc.nodes[0].s
+	for _, name := range []string{"pin1", "wide1"} {
+		var clients []*testClient
+		for range maxLong + 4 {
+			clients = append(clients, tc.login(0, name))
+		}
+		clients[0].send("EVAL", endlessScript, "0")
+		tc.nodes[0].awaitLongScripts(1)
+		for i, c := range clients[1:] {
+			c.send("EVAL", endlessScript, "1", fmt.Sprint(i))
+		}
+		eventually(tc.t, s.scripting.scheduler.AnySlow)
+		tc.login(1, "pin2").talk("SET k v;EVAL return'"+name+"' 0", "OK", name) // a new script needs the pool
+
+		tc.add("beside-"+name, "SLOT", "9", "script-time-limit", noTimeLimit) // it cannot count as slow
+		granted := make(chan struct{})
+		go s.ks.Gate(func() { close(granted) })
+		eventually(tc.t, s.ks.GateWanted)
+		tc.login(1, "beside-"+name).talk("SET k v;EVAL return(1) 0", "OK", ":1")
+		tc.admin(0).talk("EVAL return(1) 0", ":1")
+
+		tc.change("SET", name, "script-time-limit", "1")
+		for _, c := range clients {
+			c.talk("", "script-time-limit")
+		}
+		<-granted
+		eventually(tc.t, func() bool { return !s.ks.GateWanted() })
+	}
+}
