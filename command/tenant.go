@@ -1,12 +1,13 @@
 package command
 
 import (
+	"clusternode/internal/tenant"
 	"clusternode/resp"
 	"clusternode/slots"
 )
 
 // TenantVersion is the version of Redis that a tenant sees.
-const TenantVersion = "8.8.0"
+const TenantVersion = tenant.Version
 
 // Errors of a tenant's login.
 const (

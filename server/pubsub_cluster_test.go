@@ -82,7 +82,7 @@ func TestPublishAcrossNodes(t *testing.T) {
 				next[from]++
 			}
 			c.do("UNSUBSCRIBE")
-			nodes[round%3].s.bus.node.Mute(gossip.InChannels, func() bool { return nodes[round%3].s.listens(gossip.InChannels) })
+			nodes[round%3].s.bus.node.Mute(gossip.InChannels, func() bool { return nodes[round%3].s.hub.listens(gossip.InChannels) })
 		}
 	})
 }

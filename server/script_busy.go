@@ -86,9 +86,6 @@ func (r *scriptRun) pollAt(now int64) error {
 		if u.outOfTime(now) {
 			return u.timeLimitError()
 		}
-		if w.cx.Effects.Size() > maxTenantEffects {
-			return errTenantEffects
-		}
 		if w.l == nil && now-u.began > longCommand {
 			u.turn.Pace(u.began, now)
 		}

@@ -89,6 +89,9 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.long == nil && w.isLong(c, spec) {
 		w.becomeLong()
 	}
+	if u := &w.scripts.unit; u.tenant != nil && spec.Is(command.Write) && u.wroteTooMuch(&w.cx) {
+		return errTenantWrites
+	}
 	if spec.Is(command.Write) && !r.wrote {
 		if r.long != nil && !r.long.state.CompareAndSwap(scriptKillable, scriptUnkillable) {
 			return errScriptKilled

@@ -39,8 +39,9 @@ type scriptUnit struct {
 	began   int64
 	overdue int64 // when it was first seen to have run for longCommand, or 0
 
-	tenant *store.Tenant // of its client, or nil
-	turn   locks.Turn
+	tenant    *store.Tenant // of its client, or nil
+	turn      locks.Turn
+	maxMemory int64 // of the tenant's data; 0 until a script writes
 
 	releaseBus func() // nil unless it has suspended the cluster bus
 

@@ -12,14 +12,15 @@ import (
 
 // A tenant's script unit holds at most one slot, and only until its time limit. It must delay no client of another slot.
 
-// maxTenantEffects bounds the writes that a unit collects for the replication stream, in bytes.
-const maxTenantEffects = 256 << 20
+// maxTenantWrites bounds the bytes that a unit adds to the data, and to the replication stream. As in Redis, maxmemory
+// does not stop a script that has written.
+const maxTenantWrites = 256 << 20
 
 const errTenantBusy = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
 
 var (
-	errTenantEffects = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantEffects>>20)
-	errAllSlots      = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
+	errTenantWrites = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantWrites>>20)
+	errAllSlots     = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
 )
 
 // outOfTime reports whether a tenant's unit has reached its time limit.
@@ -29,6 +30,15 @@ func (u *scriptUnit) outOfTime(now int64) bool {
 
 func (u *scriptUnit) timeLimitError() error {
 	return fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", u.tenant.TimeLimit().Milliseconds())
+}
+
+// wroteTooMuch is called before each write of a tenant's script.
+func (u *scriptUnit) wroteTooMuch(x *command.Ctx) bool {
+	used := x.KS.TenantMemory(x.C.Tenant())
+	if u.maxMemory == 0 {
+		u.maxMemory = used + maxTenantWrites
+	}
+	return used > u.maxMemory || x.Effects.Size() > maxTenantWrites
 }
 
 // overtakesGate reports whether long work may start although the global lock is wanted. That request has to wait for a

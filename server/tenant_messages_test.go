@@ -69,7 +69,7 @@ func checkTenantChannels(tc *tenantCluster) {
 			require.Equal(tc.t, count, c.do("PUBLISH", asOnTheBus, name+strings.Repeat(".", 100_000)))
 			sub.talk("", fmt.Sprintf(`$%q $"%s...`, asOnTheBus, name))
 			c.talk("MULTI;PUBLISH c "+name+";EXEC", "OK", "QUEUED", count)
-			c.talk("EVAL return(redis.call('publish','c',ARGV[1])) 0 "+name, count)
+			c.talk("EVAL return(redis.call([[publish]],[[c]],ARGV[1])) 0 "+name, count)
 			sub.talk("", name, name)
 			c.talk("SPUBLISH s "+name, ":1")
 			sub.talk("", `"smessage" $"s" $"`+name)

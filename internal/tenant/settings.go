@@ -97,3 +97,6 @@ func parseBetween(value string, least, most int64) (int64, error) {
 	}
 	return n, nil
 }
+
+// Version is the version of Redis that a tenant sees.
+const Version = "8.8.0"
