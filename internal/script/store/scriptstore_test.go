@@ -10,6 +10,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
+	"clusternode/internal/tenant"
 	"clusternode/resp"
 )
 
@@ -38,7 +39,7 @@ func (s *session) do(args ...string) string {
 	for _, a := range args {
 		x.Args = append(x.Args, []byte(a))
 	}
-	Handlers(NewReplicator(&s.cache, nil), s.Libraries, s.guard)[args[0]+"|"+args[1]](x)
+	Handlers(NewTenants(new(tenant.Registry), NewReplicator(&s.cache, nil)), s.Libraries, s.guard)[args[0]+"|"+args[1]](x)
 	return string(x.W.Buf)
 }
 
