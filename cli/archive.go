@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/backup"
@@ -30,7 +31,7 @@ key for archive-encryption-key.`,
 	example: "clusternode cluster archive s3://backups/prod list\n" +
 		"clusternode cluster archive s3://backups/prod verify --identity archive.key\n" +
 		"clusternode cluster archive keygen archive.key",
-	options: []string{"lineage", "slots", "since", "identity", "rename-command", "max-memory", "s3-endpoint", "s3-region"},
+	options: []string{"lineage", "slots", "tenant", "since", "identity", "rename-command", "max-memory", "s3-endpoint", "s3-region"},
 	means:   map[string][2]string{"slots": {"RANGES", "list the periods of only these slots"}},
 	run:     runArchive,
 }
@@ -40,9 +41,9 @@ var archiveActions = map[string]struct {
 	options []string
 	run     func(*session, *backup.Archive) (any, error)
 }{
-	"list":    {[]string{"lineage", "slots"}, listArchive},
+	"list":    {[]string{"lineage", "slots", "tenant", "identity"}, listArchive},
 	"verify":  {[]string{"lineage", "identity", "rename-command", "max-memory"}, verifyArchive},
-	"flushes": {[]string{"since", "identity", "rename-command"}, listFlushes},
+	"flushes": {[]string{"since", "tenant", "identity", "rename-command"}, listFlushes},
 }
 
 func runArchive(s *session) (any, error) {
@@ -64,6 +65,7 @@ func runArchive(s *session) (any, error) {
 		return nil, err
 	}
 	defer a.Store.Close()
+	a.Tenant = s.o.scope.Tenant
 	return action.run(s, a)
 }
 
@@ -81,6 +83,12 @@ func listArchive(s *session, a *backup.Archive) (any, error) {
 	set, err := s.selectedSlots()
 	if err != nil {
 		return nil, err
+	}
+	switch {
+	case a.Tenant != "" && set != nil:
+		return nil, topology.Usagef("--tenant and --slots are mutually exclusive")
+	case a.Tenant == "" && len(a.Identities) > 0:
+		return nil, topology.Usagef("archive list does not take --identity without --tenant")
 	}
 	listing, err := a.List(s.Ctx, set)
 	if err != nil {
@@ -143,10 +151,14 @@ func listFlushes(s *session, a *backup.Archive) (any, error) {
 	if len(flushes) == 0 {
 		s.out.sayf("The archive has no FLUSHALL or FLUSHDB since %s. To search further back, use --since.", since.UTC().Format(time.RFC3339))
 	} else {
-		const row = "%-24s  %-8s  %-16s  %s"
-		s.out.verbatim(fmt.Sprintf(row, "LAST POINT BEFORE", "COMMAND", "LINEAGE", "SHARD"))
+		const row = "%-24s  %-8s  %-16s  %-16s  %s"
+		heading := ""
+		if slices.ContainsFunc(flushes, func(f backup.Flush) bool { return f.Tenant != "" }) {
+			heading = "TENANT"
+		}
+		s.out.verbatim(strings.TrimSpace(fmt.Sprintf(row, "LAST POINT BEFORE", "COMMAND", "LINEAGE", "SHARD", heading)))
 		for _, f := range flushes {
-			s.out.verbatim(fmt.Sprintf(row, f.Before, f.Command, f.Lineage, f.Shard))
+			s.out.verbatim(strings.TrimSpace(fmt.Sprintf(row, f.Before, f.Command, f.Lineage, f.Shard, f.Tenant)))
 		}
 	}
 	return map[string]any{"flushes": flushes}, nil

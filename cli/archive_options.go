@@ -22,6 +22,7 @@ type restoreOptions struct {
 	maxMemory  int64
 
 	databases                      []int
+	skipTenants                    []string
 	patterns                       [][]byte
 	deleteExtra, shiftTTLs, shared bool
 	noSettings                     bool
@@ -47,12 +48,17 @@ func setMaxMemory(o *options, v string) (err error) {
 
 func addDatabases(o *options, v string) error {
 	for word := range strings.SplitSeq(v, ",") {
-		db, err := strconv.ParseUint(word, 10, 31)
+		db, err := strconv.ParseUint(word, 10, 30) // Higher numbers are those of tenants.
 		if err != nil {
 			return fmt.Errorf("%q must be database numbers, such as 0 or 1,2", v)
 		}
 		o.restore.databases = append(o.restore.databases, int(db))
 	}
+	return nil
+}
+
+func addSkippedTenants(o *options, v string) error {
+	o.restore.skipTenants = append(o.restore.skipTenants, strings.Split(v, ",")...)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,11 +28,14 @@ A URL is s3://bucket/prefix or file:///directory, and must have no objects yet.
 Credentials come from the standard AWS variables, a profile or a role.
 
 Shared settings, users and function libraries go to shared.state. That file has
-password hashes, so only its owner can read it.`,
+password hashes, so only its owner can read it.
+
+A backup includes all tenants. --tenant exports one as dump.rdb, with the
+databases 0 to 15, which Redis can load. That needs space in TMPDIR.`,
 	example: "clusternode cluster backup 127.0.0.1:7000 --to /backups/monday\n" +
 		"clusternode cluster backup 127.0.0.1:7000 --to s3://backups/monday",
-	options: []string{"to", "no-shared", "s3-endpoint", "s3-region"},
-	means:   map[string][2]string{"to": {"DIR", "backup directory, created if missing, or URL"}},
+	options: []string{"to", "tenant", "no-shared", "s3-endpoint", "s3-region"},
+	means:   map[string][2]string{"to": {"DIR", "backup directory, created if missing, or URL"}, "tenant": {"NAME", "export only this tenant"}},
 	run:     runBackup,
 }
 
@@ -39,7 +43,7 @@ func runBackup(s *session) (any, error) {
 	if s.o.to == "" {
 		return nil, topology.Usagef("--to DIR is required: specify the backup directory or a URL")
 	}
-	o := backup.Options{To: s.o.to, NoShared: s.o.noShared, Progress: s.startProgress}
+	o := backup.Options{To: s.o.to, NoShared: s.o.noShared, Tenant: s.o.scope.Tenant, Progress: s.startProgress}
 	if backup.IsURL(o.To) {
 		var err error
 		if o.Store, err = backup.OpenStore(o.To, s.o.s3Endpoint, s.o.s3Region); err != nil {
@@ -61,10 +65,13 @@ func runBackup(s *session) (any, error) {
 	}
 	var rows [][]string
 	for _, f := range index.Files {
-		rows = append(rows, []string{f.Name, v.LabelOf(f.Source), fmt.Sprint(f.Keys), fmt.Sprint(f.Bytes)})
+		rows = append(rows, []string{f.Name, cmp.Or(v.LabelOf(f.Source), "-"), fmt.Sprint(f.Keys), fmt.Sprint(f.Bytes)})
 	}
 	s.out.table("FILE SOURCE KEYS BYTES", rows)
-	if index.Shared != nil {
+	if len(index.Tenants) > 0 && !index.Export {
+		s.out.sayf("The backup has %s.", errtext.Count(len(index.Tenants), "tenant"))
+	}
+	if index.Shared != nil && !index.Export {
 		s.out.sayf("%s has the shared state: %s.", index.Shared.Name, index.Shared.Contents())
 	}
 	s.out.okf("Backed up %s to %s.", errtext.Count(index.Keys, "key"), s.o.to)

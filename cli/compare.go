@@ -21,11 +21,14 @@ streams. Each side is a cluster or a standalone primary of clusternode, Redis
 connection options to TARGET. --map-db 0=1 compares only database 0 of SOURCE,
 with database 1 of TARGET.
 
+Tenants are paired by name. --tenant compares only one tenant of TARGET, with
+the same tenant of SOURCE, with --from-tenant, or with a standalone server.
+
 A key that differs is read again for at least a second before it is reported.
 For a conclusive result, stop or pause writes first. The exit status is 1 if
 there is a difference. The first 1000 differences are listed.`,
 	example: "clusternode cluster compare old.example:6379 10.0.0.4:7000",
-	options: slices.Concat(sourceOptions, []string{"ttl-tolerance", "map-db"}),
+	options: slices.Concat(sourceOptions, []string{"ttl-tolerance", "map-db", "tenant", "from-tenant"}),
 	run:     runCompare,
 }
 
@@ -42,9 +45,9 @@ func runCompare(s *session) (any, error) {
 	var bar *progress
 	r, err := compare.Run(s.Access, compare.Options{
 		Source: s.args[0], Target: s.args[1], SourceWho: who, ExplainSource: explainSourceSide, TTLTolerance: s.o.ttlTolerance,
-		Databases: s.o.databases,
-		Began:     func(keys int) { bar = newProgress(s.out, keys) },
-		Progress:  func(keys, db int) { bar.add(keys, "database "+strconv.Itoa(db)+" of both sides") },
+		Databases: s.o.databases, Scope: s.o.scope,
+		Began:    func(keys int) { bar = newProgress(s.out, keys) },
+		Progress: func(keys, db int) { bar.add(keys, "database "+strconv.Itoa(db)+" of both sides") },
 		Found: func(text string) {
 			if out := s.out; !out.json {
 				bar.end()

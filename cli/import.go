@@ -78,7 +78,7 @@ func runImport(s *session) (any, error) {
 		switch has, err := v.HasDatabase(db); {
 		case err != nil:
 			return nil, err
-		case has:
+		case has && db < slots.FirstTenantDB:
 			dbs, source.Keys = append(dbs, db), source.Keys+sizes[db]
 		default:
 			left += sizes[db]

@@ -233,6 +233,9 @@ func (m *mover) keys(from, to *topology.Node, slot slots.Slot) error {
 	}
 	defer func() { m.db = 0 }()
 	for _, m.db = range dbs[1:] {
+		if slots.TenantOf(m.db).Pinned() { // Its slot does not migrate key by key.
+			continue
+		}
 		if err := from.InDatabase(m.db, func() error { return m.selectedKeys(from, to, slot) }); err != nil {
 			return fmt.Errorf("database %d: %w", m.db, err)
 		}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -52,6 +53,8 @@ type options struct {
 
 	ttlTolerance time.Duration // of compare
 	databases    topology.DatabaseMap
+	scope        topology.Scope
+	noFunctions  bool
 
 	count int // refreshes; 0: until somebody interrupts
 
@@ -102,6 +105,16 @@ func flagTo(field func(o *options) *bool) func(*options, string) error {
 func textTo(field func(o *options) *string) func(*options, string) error {
 	return func(o *options, v string) error {
 		*field(o) = v
+		return nil
+	}
+}
+
+// nameTo refuses an empty name. An unset shell variable would otherwise select the whole cluster.
+func nameTo(field func(o *options) *string) func(*options, string) error {
+	return func(o *options, v string) error {
+		if *field(o) = v; v == "" {
+			return errors.New("the name is empty")
+		}
 		return nil
 	}
 }
@@ -210,6 +223,10 @@ var optionTable = []option{
 	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
 	{[]string{"ttl-tolerance"}, "MILLISECONDS", "accepted difference between the TTLs of a key (default: none)", millisecondsTo(func(o *options) *time.Duration { return &o.ttlTolerance })},
 	{[]string{"map-db"}, "SOURCE=TARGET", "use only this database, which has another number on the target; may be repeated", func(o *options, v string) error { return o.databases.Add(v) }},
+	{[]string{"tenant"}, "NAME", "use only this tenant; \"default\" means the databases of no tenant", nameTo(func(o *options) *string { return &o.scope.Tenant })},
+	{[]string{"from-tenant"}, "NAME", "tenant of the source, if it differs from --tenant", nameTo(func(o *options) *string { return &o.scope.FromTenant })},
+	{[]string{"skip-tenant"}, "NAME,...", "leave out these tenants of the source", addSkippedTenants},
+	{[]string{"no-functions"}, "", "with --tenant, leave out the source's function libraries", flagTo(func(o *options) *bool { return &o.noFunctions })},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
 	{[]string{"shards"}, "N", "number of shards", numberTo(1, func(o *options) *int { return &o.shards })},
 	{[]string{"balance"}, "METRIC", "what to balance: slots, memory or load", setBalance},

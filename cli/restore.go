@@ -2,6 +2,8 @@ package cli
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,6 +40,10 @@ A backup's shared settings and users are added after the keys. The cluster
 needs fixed voters and an authenticated bus for that. Without --replace, nothing
 is changed if it has one of them with another value.
 
+Tenants are matched by identity, and missing ones are created with the shared
+state. --tenant restores one, also if it was removed, and changes no other. It
+can take its data from --from-tenant, or from the files of a standalone server.
+
 Expired keys are skipped. Data that the cluster cannot store is reported, and
 the exit status is then 1: keys in databases that the cluster lacks (see
 cluster-databases), libraries that fail to load, and values in an unsupported
@@ -47,7 +53,7 @@ encoding.`,
 		"clusternode cluster restore 7000 --from s3://backups/prod --at -10m --replace",
 	options: []string{
 		"from", "at", "lineage", "identity", "rename-command", "slots", "db", "match", "missing-only", "replace", "delete-extra", "shift-ttls",
-		"shared", "no-shared", "no-settings", "max-memory", "s3-endpoint", "s3-region", "yes",
+		"tenant", "from-tenant", "skip-tenant", "map-db", "no-functions", "shared", "no-shared", "no-settings", "max-memory", "s3-endpoint", "s3-region", "yes",
 	},
 	means: map[string][2]string{
 		"from":    {"DIR|URL", "archive, backup, directory of a node, AOF or RDB file"},
@@ -68,9 +74,12 @@ func runRestore(s *session) (any, error) {
 		return nil, topology.Usagef("--shared and --no-shared are mutually exclusive")
 	}
 	if s.o.restore.shared {
-		if err := refuseOptions(s.used, "a restore with --shared", "slots", "db", "match", "missing-only"); err != nil {
+		if err := refuseOptions(s.used, "a restore with --shared", "slots", "db", "map-db", "match", "missing-only", "from-tenant"); err != nil {
 			return nil, err
 		}
+	}
+	if err := checkTenantOptions(&s.o); err != nil {
+		return nil, err
 	}
 	selected, err := s.selectedSlots()
 	if err != nil {
@@ -81,6 +90,7 @@ func runRestore(s *session) (any, error) {
 		From: s.o.from, At: r.at, Selection: backup.Selection{Slots: selected, Databases: r.databases, Patterns: r.patterns},
 		Replace: s.o.replace, MissingOnly: s.o.missingOnly, DeleteExtra: r.deleteExtra, ShiftTTLs: r.shiftTTLs,
 		Shared: r.shared, NoShared: s.o.noShared, NoSettings: r.noSettings, MaxMemory: r.maxMemory,
+		Scope: s.o.scope, SkipTenants: r.skipTenants, MapDatabases: s.o.databases, NoFunctions: s.o.noFunctions,
 		Loader: replay.Loader{}, NewView: s.lookAtTarget, Progress: s.startProgress, Confirm: s.confirmRestore,
 	})
 	if result == nil {
@@ -94,10 +104,27 @@ func runRestore(s *session) (any, error) {
 		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and %s", err, errtext.Count(result.Keys, "key"), advice)
 	}
 	s.out.okf("%s restored.", errtext.Count(result.Keys, "key"))
+	if n := len(result.TenantsCreated); n > 0 {
+		s.out.okf("%s created.", errtext.Count(n, "tenant"))
+	}
 	if result.SharedRestored && len(result.SharedLeftOut) == 0 {
 		s.out.okf("The shared state is restored.")
 	}
 	return result, s.leftOut(result)
+}
+
+func checkTenantOptions(o *options) error {
+	switch {
+	case o.noFunctions && !o.scope.IntoTenant():
+		return topology.Usagef("--no-functions requires --tenant")
+	case o.restore.shared && o.scope.IntoTenant():
+		return topology.Usagef("--shared and --tenant are mutually exclusive")
+	case len(o.restore.skipTenants) > 0 && !o.scope.Whole():
+		return topology.Usagef("--skip-tenant does not apply to a restore with --tenant or --from-tenant")
+	case len(o.databases) > 0 && len(o.restore.databases) > 0:
+		return topology.Usagef("--db and --map-db are mutually exclusive")
+	}
+	return nil
 }
 
 // restoreFromSource finds out what --from names, and restores it.
@@ -131,12 +158,16 @@ func (s *session) confirmRestore(v *topology.View, keys, files int) error {
 	if files > 0 {
 		source = errtext.Count(files, "file")
 	}
+	source, target := describeTenant(s.o.scope.FromTenant, source), "the target"
+	if s.o.scope.IntoTenant() {
+		source, target = source+" into tenant "+s.o.scope.Tenant, "that tenant"
+	}
 	question := "Restore %s from %s"
 	if s.o.missingOnly {
 		question = "Restore the missing ones of %s from %s, including those that were deleted since"
 	}
 	if s.o.restore.deleteExtra {
-		question += ", and delete every other selected key of the target"
+		question += ", and delete every other selected key of " + target
 	}
 	text := fmt.Sprintf(question+"?", errtext.Count(keys, "key"), source)
 	// The autopilot may move slots at any time, and the restore follows them.
@@ -162,7 +193,7 @@ func (s *session) resumeAdvice() string {
 	switch {
 	case s.o.replace, s.o.missingOnly:
 		return "run the same command again"
-	case s.given("slots"), s.given("db"), s.given("match"):
+	case s.given("slots"), s.given("db"), s.given("match"), s.o.scope.IntoTenant():
 		return "add --missing-only"
 	}
 	return "add --missing-only, which restores the remaining keys. If libraries or the shared state are missing too, add --replace instead, which overwrites existing keys"
@@ -177,7 +208,14 @@ func (s *session) leftOut(r *backup.RestoreResult) error {
 		s.out.sayf("Skipped %s in other slots.", errtext.Count(r.Unselected, "key"))
 	}
 	if r.Unmatched > 0 {
-		s.out.sayf("Skipped %s outside --db or --match.", errtext.Count(r.Unmatched, "key"))
+		selection := "--db or --match"
+		if !s.given("db") && !s.given("match") {
+			selection = "the chosen tenants and databases"
+		}
+		s.out.sayf("Skipped %s outside %s.", errtext.Count(r.Unmatched, "key"), selection)
+	}
+	if r.OfRemoved > 0 {
+		s.out.sayf("Skipped %s of tenants that the source had already removed.", errtext.Count(r.OfRemoved, "key"))
 	}
 	if s.o.restore.deleteExtra {
 		s.out.sayf("Deleted %s.", errtext.Count(r.Deleted, "extra key"))
@@ -200,6 +238,10 @@ func (s *session) leftOut(r *backup.RestoreResult) error {
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+backup.SomeOf(r.Libraries))
 	add(len(r.SharedLeftOut), "shared values that the cluster has as local users, or got during the restore: "+backup.SomeOf(r.SharedLeftOut))
 	add(len(r.Modules), "auxiliary data of modules: "+backup.SomeOf(r.Modules))
+	for _, name := range slices.Sorted(maps.Keys(r.Evicted)) {
+		what = append(what, fmt.Sprintf("up to %s, which tenant %s has evicted meanwhile (raise its maxmemory or that of the nodes, and restore again with --missing-only)",
+			errtext.Count(int(r.Evicted[name]), "key"), name))
+	}
 	if len(what) == 0 {
 		return nil
 	}

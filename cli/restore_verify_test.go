@@ -53,7 +53,7 @@ func TestRestoreVerifiesBackup(t *testing.T) {
 		"unlisted":        {"dump.rdb", func(string) string { return string(m.dump) }, "", "dump.rdb is not part of the backup"},
 		"listed twice":    {backup.IndexName, replace(last, first), "", "is listed twice"},
 		"outside":         {backup.IndexName, replace(last, "../"+last), "", "is missing"},
-		"newer":           {backup.IndexName, func(string) string { return `{"files": {}, "version": 3}` }, "", "format version 3"},
+		"newer":           {backup.IndexName, func(string) string { return `{"files": {}, "version": 4}` }, "", "format version 4"},
 		"version zero":    {backup.IndexName, replace(`"version": 1`, `"version": 0`), "", "format version 0"},
 		"truncated index": {backup.IndexName, func(s string) string { return s[:100] }, "", "not valid UTF-8 JSON"},
 	} {

@@ -37,3 +37,11 @@ func explainSourceSide(err error) error {
 	}
 	return errors.New(sourceSpelling.Replace(err.Error()))
 }
+
+// describeTenant names a side, or its tenant if an option has chosen one.
+func describeTenant(name, side string) string {
+	if name == "" || name == topology.NoTenant {
+		return side
+	}
+	return "tenant " + name + " of " + side
+}

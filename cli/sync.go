@@ -27,13 +27,16 @@ writes on the source, applies the last ones, and says when to switch clients.
 --map-db 0=1 copies only database 0, into database 1 of the target, which may
 be pinned. The target keeps its other databases and function libraries.
 
+--tenant copies into one tenant, and --from-tenant out of one. Other tenants
+are not affected.
+
 Before it copies, it checks the target's memory and the commands that the
 cutover needs. If it is killed, the next sync restores the target's settings.
 
 The source's data is buffered in $TMPDIR. The --from-* options apply to the
 source, and the other connection options to the target.`,
 	example: "clusternode cluster sync 10.0.0.4:7000 --from old.example:6379 --cutover",
-	options: slices.Concat([]string{"from", "cutover", "pause", "map-db", "replace", "yes"}, sourceOptions),
+	options: slices.Concat([]string{"from", "cutover", "pause", "map-db", "tenant", "from-tenant", "no-functions", "replace", "yes"}, sourceOptions),
 	means: map[string][2]string{
 		"from":    {"HOST:PORT", "any node of the source cluster, or a standalone primary"},
 		"replace": {"", "delete the keys and function libraries that the target has"},
@@ -48,6 +51,8 @@ func runSync(s *session) (any, error) {
 		return nil, topology.Usagef("--from HOST:PORT is required: specify a node of the source")
 	case s.o.pause != 0 && !s.o.cutover:
 		return nil, topology.Usagef("--pause requires --cutover")
+	case s.o.noFunctions && !s.o.scope.IntoTenant():
+		return nil, topology.Usagef("--no-functions requires --tenant")
 	}
 	sourceWho, err := s.sourceCredentials()
 	if err != nil {
@@ -56,6 +61,7 @@ func runSync(s *session) (any, error) {
 	report := &syncReport{out: s.out, readLine: s.readLine}
 	y := datasync.New(&s.Access, datasync.Options{
 		Source: s.o.from, Target: s.args[0], SourceWho: sourceWho, Replace: s.o.replace, Databases: s.o.databases,
+		Scope: s.o.scope, NoFunctions: s.o.noFunctions,
 		Cutover: s.o.cutover, Confirmed: s.o.yes, Pause: cmp.Or(s.o.pause, time.Minute),
 		Retries: s.retries, Settings: s.settings, ExplainSource: explainSourceSide, ExplainSourceReply: explainSource,
 	}, report)
@@ -74,7 +80,7 @@ func runSync(s *session) (any, error) {
 	case err != nil:
 		report.failed(err)
 	case cutover != nil:
-		report.cutover(s.args[0], cutover.Drain, cutover.PauseEnds)
+		report.cutover(describeTenant(s.o.scope.Tenant, s.args[0]), cutover.Drain, cutover.PauseEnds)
 	default:
 		report.stopped("Stopped. Later writes to the source are not copied. To start again, run sync with --replace.")
 	}
@@ -87,7 +93,7 @@ func (s *session) confirmSync(y *datasync.Syncer) error {
 	if err != nil {
 		return err
 	}
-	question := fmt.Sprintf("Copy %s from %s to %s", errtext.Count(keys, "key"), s.o.from, s.args[0])
+	question := fmt.Sprintf("Copy %s from %s to %s", errtext.Count(keys, "key"), describeTenant(s.o.scope.FromTenant, s.o.from), describeTenant(s.o.scope.Tenant, s.args[0]))
 	if existing > 0 {
 		question += fmt.Sprintf(", and delete its %s", errtext.Count(existing, "key"))
 	}

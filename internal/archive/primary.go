@@ -47,7 +47,7 @@ func (s sharedState) update(n *Node, keys string) sharedState {
 		return s
 	}
 	s = sharedState{state: n.Shared, keys: keys}
-	if n.Shared != nil && n.Shared.Len(sharedstate.Setting)+n.Shared.Len(sharedstate.User)+n.Shared.Len(sharedstate.Library) > 0 {
+	if n.Shared.UsesTenants() || n.Shared.Len(sharedstate.Setting)+n.Shared.Len(sharedstate.User)+n.Shared.Len(sharedstate.Library) > 0 {
 		s.encoded = n.Shared.Encode()
 		s.id = digest(n.SharedVersion, len(s.encoded), keys)
 	}
@@ -227,6 +227,9 @@ func (a *archiver) mark(n *Node, now time.Time, force bool) {
 	before := b.markEnd
 	b.recorder.add(func() event {
 		e.Mark = a.append(&m)
+		if cuts && a.shared.state.UsesTenants() { // so that a segment shows whose database a FLUSHDB deletes
+			a.repl.Stream.MarkSelect()
+		}
 		if next != nil {
 			next.Offset, b.layout = e.Offset, next
 		}

@@ -23,6 +23,7 @@ import (
 type Archive struct {
 	Store      store.Streaming
 	Lineage    string // "" for the only one, or for all where that is possible
+	Tenant     string // limits List and Flushes to this tenant
 	Identities []age.Identity
 	// Renamed has the original of each name that rename-command has given, in lower case. A stream may use both.
 	Renamed map[string]string
@@ -44,8 +45,9 @@ type Point struct {
 // ReplayJob is the input of Loader.Replay.
 type ReplayJob struct {
 	Base, Stream io.Reader
-	DB           int        // selected where Stream begins
-	Slots        *slots.Set // other keys are left out
+	DB           int           // selected where Stream begins
+	Slots        *slots.Set    // other keys are left out
+	Tenant       *slots.Tenant // if set, so are those of other tenants; 0 stands for no tenant
 	Pinning      slots.Pinning
 	Standalone   bool              // a command may use any slots
 	LoadAll      bool              // also load the keys that Stream does not use
@@ -66,6 +68,9 @@ type recovery struct {
 	at      time.Time
 	// needs returns the slots to recover, and whether to read the shared state.
 	needs func(*catalog.Lineage) (set *slots.Set, shared bool)
+	// choose, if set, gets the point's tenants before needs is called. It returns ReplayJob.Tenant.
+	choose func(sourceTenants) (*slots.Tenant, error)
+	tenant *slots.Tenant
 
 	cache   *objectCache
 	damaged []*catalog.ObjectError // found by reading
@@ -79,7 +84,8 @@ type recovered struct {
 	dumps     []dump
 	points    []Point
 	shared    *sharedstate.State
-	hasShared bool // even if it was not read
+	hasShared bool          // even if it was not read
+	tenants   sourceTenants // set only without recovery.choose
 }
 
 // run writes its files to dir. After a missing or damaged object, it looks for another route to the point.
@@ -123,9 +129,13 @@ func (r *recovery) attempt(dir string) (*recovered, error) {
 	}
 	result := &recovered{hasShared: plan.Shared != ""}
 	if _, shared := r.needs(r.lineage); shared && result.hasShared {
-		if result.shared, err = r.readShared(plan.Shared); err != nil {
-			return nil, err
+		if result.shared, err = r.readShared(r.ctx, plan.Shared); err != nil {
+			return nil, fmt.Errorf("cannot read the shared state, which --no-shared leaves out: %w", err)
 		}
+	}
+	if r.choose == nil {
+		result.tenants, err = r.tenantsOf(r.ctx, r.lineage, plan)
+		result.tenants.unreadable = err
 	}
 	if err := r.download(plan); err != nil {
 		return nil, err
@@ -137,15 +147,12 @@ func (r *recovery) attempt(dir string) (*recovered, error) {
 	return result, nil
 }
 
-func (r *recovery) readShared(name string) (state *sharedstate.State, err error) {
-	content, err := r.content(r.ctx, r.cache, nil, name, format.MaxObject)
-	if err == nil {
-		state, err = sharedstate.Decode(content)
-	}
+func (a *Archive) readShared(ctx context.Context, name string) (*sharedstate.State, error) {
+	content, err := a.content(ctx, a.Store, nil, name, format.MaxObject)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the shared state, which --no-shared leaves out: %w", err)
+		return nil, err
 	}
-	return state, nil
+	return sharedstate.Decode(content)
 }
 
 func (r *recovery) replay(plan *catalog.Plan, dir string) ([]dump, error) {
@@ -172,7 +179,7 @@ func (r *recovery) replay(plan *catalog.Plan, dir string) ([]dump, error) {
 			defer stream.close()
 			files, err := r.loader.Replay(ctx, ReplayJob{
 				Base: base, Stream: stream, DB: s.DB, Slots: s.Slots, Pinning: s.Pinning, Standalone: r.lineage.Standalone,
-				LoadAll: r.loadAll, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
+				Tenant: r.tenant, LoadAll: r.loadAll, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
 			})
 			if err != nil {
 				return fmt.Errorf("cannot replay slots %s: %w", shortSlots(s.Slots), err)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // Flush is a FLUSHALL or FLUSHDB that one shard has executed.
@@ -24,6 +26,7 @@ type Flush struct {
 	Command string `json:"command"`
 	Lineage string `json:"lineage"`
 	Shard   string `json:"shard"`
+	Tenant  string `json:"tenant,omitempty"` // its name, or its number if it was removed before
 }
 
 // Flushes searches the segments since a time, and returns the oldest flush first.
@@ -61,8 +64,11 @@ func (a *Archive) Flushes(ctx context.Context, since time.Time) (_ []Flush, err 
 	for _, e := range f.damaged {
 		a.Warn("Not searched: " + e.Error())
 	}
+	if found, err = a.nameTenants(ctx, found); err != nil {
+		return nil, err
+	}
 	slices.SortFunc(found, func(a, b Flush) int {
-		return cmp.Or(cmp.Compare(a.Before, b.Before), cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.Command, b.Command))
+		return cmp.Or(cmp.Compare(a.Before, b.Before), cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.Command, b.Command), cmp.Compare(a.Tenant, b.Tenant))
 	})
 	return slices.Compact(found), nil // Two nodes may have uploaded one segment.
 }
@@ -91,6 +97,9 @@ func (a *Archive) flushesIn(ctx context.Context, n format.Name, add func(done, f
 		}
 		if bytes.EqualFold(s.name, []byte("flushall")) || bytes.EqualFold(s.name, []byte("flushdb")) {
 			found = append(found, Flush{Command: strings.ToUpper(string(s.name)), Lineage: n.Lineage, Shard: n.Shard})
+			if t := slots.TenantOf(s.db); t != 0 && bytes.EqualFold(s.name, []byte("flushdb")) {
+				found[len(found)-1].Tenant = strconv.Itoa(int(t))
+			}
 			ends = append(ends, s.offset)
 		}
 	}
@@ -109,6 +118,7 @@ type nameScanner struct {
 	in     *bufio.Reader
 	offset int64
 	name   []byte // its first bytes
+	db     int    // With tenants, each segment selects its database again.
 }
 
 func (s *nameScanner) next() error {
@@ -122,6 +132,10 @@ func (s *nameScanner) next() error {
 		if i == 0 {
 			name, _ := s.in.Peek(min(size, s.in.Size())) // Discard fails too.
 			s.name = append(s.name, name...)
+		} else if bytes.EqualFold(s.name, []byte("select")) {
+			number, _ := s.in.Peek(min(size, s.in.Size()))
+			db, _ := resp.ParseInt(number)
+			s.db = int(db)
 		}
 		size, err = s.in.Discard(size + 2)
 		s.offset += int64(size)

@@ -42,12 +42,17 @@ func (a *Archive) list(ctx context.Context, set *slots.Set, damaged []*catalog.O
 	if err != nil {
 		return nil, err
 	}
-	if a.Lineage != "" || len(c.Lineages) == 0 {
+	if a.Lineage != "" || a.Tenant != "" || len(c.Lineages) == 0 {
 		l, err := c.Choose(a.Lineage)
 		if err != nil {
 			return nil, err
 		}
 		c.Lineages = []*catalog.Lineage{l}
+	}
+	if a.Tenant != "" {
+		if set, err = a.tenantSlots(ctx, c.Lineages[0]); err != nil {
+			return nil, err
+		}
 	}
 	out := &Listing{Problems: []string{}}
 	for _, l := range c.Lineages {

@@ -34,6 +34,15 @@ func (r *recovery) load() error {
 }
 
 func (r *recovery) plan(at time.Time) (*catalog.Plan, error) {
+	if r.choose != nil {
+		tenants, err := r.tenantsAt(r.ctx, r.lineage, at)
+		if err == nil {
+			r.tenant, err = r.choose(tenants)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
 	set, _ := r.needs(r.lineage)
 	return r.lineage.Plan(r.ctx, catalog.Request{At: at, Slots: set, AcceptStale: r.AcceptStale})
 }

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/sharedstate"
 	"clusternode/slots"
 )
 
@@ -20,6 +22,7 @@ type Options struct {
 	Store      store.Streaming // nil for a directory
 	Standalone bool            // the view is of a server without cluster mode
 	NoShared   bool            // leave out the shared state
+	Tenant     string          // export only this tenant
 	Progress   Progress
 }
 
@@ -32,14 +35,18 @@ type backupRun struct {
 	index *Index
 	asked int // the number of snapshots in earlier rounds
 
-	mu      sync.Mutex // guards the rest during a round
-	missing slots.Set  // those that no file has, or is about to have
-	begun   []string   // the names of all files that may exist
+	tenants topology.TenantRefs // at the start
+	export  *export             // nil without Options.Tenant
+
+	mu      sync.Mutex            // guards the rest during a round
+	missing slots.Set             // those that no file has, or is about to have
+	begun   []string              // the names of all files that may exist
+	seen    map[slots.Tenant]bool // the tenants that have keys in a snapshot
 }
 
 // Write backs up the cluster of v. Slots may migrate meanwhile. After an error it removes its files.
 func Write(a *topology.Access, v *topology.View, o Options) (*Index, error) {
-	s := &backupRun{Access: new(*a), Options: o, out: folder(o.To), missing: *slots.Full()}
+	s := &backupRun{Access: new(*a), Options: o, out: folder(o.To), missing: *slots.Full(), seen: map[slots.Tenant]bool{}}
 	s.Ctx, s.abort = context.WithCancelCause(a.Ctx)
 	defer s.abort(nil)
 	if o.Store != nil {
@@ -67,14 +74,22 @@ func (s *backupRun) backup(v *topology.View) error {
 		return err
 	}
 	if pinning > 0 {
-		s.index.Version, s.index.PinnedFrom = indexVersion, int(pinning)
+		s.index.Version, s.index.PinnedFrom = pinnedVersion, int(pinning)
 	}
-	if err := s.backupShared(v, s.index); err != nil {
+	var state *sharedstate.State
+	if state, s.tenants, err = s.readState(v); err != nil {
 		return err
 	}
 	keys := 0
 	for _, n := range v.Primaries() {
 		keys += n.Keys
+	}
+	if s.Tenant != "" {
+		if s.export, err = newExport(s.tenants, s.Tenant); err != nil {
+			return err
+		}
+		defer os.RemoveAll(s.export.dir)
+		s.missing, keys = *slotsOf(s.export.Number), v.TenantKeys(s.export.Number)
 	}
 	p := s.Progress.start(keys)
 	err = s.backupSlots(v, p)
@@ -83,6 +98,17 @@ func (s *backupRun) backup(v *topology.View) error {
 		return err
 	}
 	s.index.Keys = int(p.done.Load())
+	if state, err = s.recordTenants(v, state); err != nil {
+		return err
+	}
+	if s.export != nil {
+		if err := s.writeFile(exportName, func(w io.Writer) error { return s.export.join(w, s.index) }); err != nil {
+			return err
+		}
+	}
+	if err := s.writeShared(state); err != nil {
+		return err
+	}
 	return s.writeIndex()
 }
 

@@ -10,14 +10,19 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/textfile"
 	"clusternode/internal/vfs"
+	"clusternode/slots"
 )
 
 // IndexName is the file that is written last.
 const IndexName = "backup.json"
 
-// indexVersion is the format version of backup.json. Raise it when an older restore would misread the backup.
-// Version 2 is written only with PinnedFrom, without which a restore would take pinned keys for those of other shards.
-const indexVersion = 2
+// The format versions of backup.json. Add one when an older restore would misread the backup. A backup gets the lowest
+// that describes it.
+const (
+	pinnedVersion  = 2 // Without PinnedFrom, a restore would take pinned keys for those of other shards.
+	tenantsVersion = 3
+	indexVersion   = tenantsVersion // the latest
+)
 
 // Index is what backup.json has, and what backup prints as JSON.
 type Index struct {
@@ -29,6 +34,12 @@ type Index struct {
 	Shared  *SharedFile           `json:"shared,omitempty"`
 
 	PinnedFrom int `json:"pinned_from,omitempty"` // cluster-pinned-from
+
+	Tenants topology.TenantRefs `json:"tenants,omitempty"`
+	// RemovedTenants are the numbers of removed tenants whose keys were not deleted yet.
+	RemovedTenants []slots.Tenant `json:"removed_tenants,omitempty"`
+	// Export says that the backup has only Tenants[0], with the database numbers 0 to 15.
+	Export bool `json:"export,omitempty"`
 }
 
 // File is a snapshot of one shard. Each slot is in the Slots of exactly one file. Keys of other slots do not count.
@@ -72,7 +83,22 @@ func readIndex(dir string) (*Index, error) {
 	case index.Version < 1:
 		return nil, fmt.Errorf("format version %d is invalid", index.Version)
 	}
-	return index, json.Unmarshal(text, index)
+	if err := json.Unmarshal(text, index); err != nil {
+		return nil, err
+	}
+	return index, index.checkTenants()
+}
+
+func (index *Index) checkTenants() error {
+	if index.Export && len(index.Tenants) != 1 {
+		return errors.New("an export must list exactly one tenant")
+	}
+	for _, t := range index.Tenants {
+		if t.ID == "" || t.Number == 0 || slots.TenantOf(int(t.Number)) != t.Number {
+			return fmt.Errorf("tenant %.80q has an invalid ID or number", t.Name)
+		}
+	}
+	return nil
 }
 
 func (s *backupRun) writeIndex() error {

@@ -1,8 +1,11 @@
 package backup
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +21,11 @@ type RestoreOptions struct {
 	NoShared   bool   // leave out the backup's shared state
 	NoSettings bool   // leave out its settings, but not its users and libraries
 	Selection
+
+	Scope        topology.Scope
+	SkipTenants  []string             // of the source; excludes Scope
+	MapDatabases topology.DatabaseMap // excludes Selection.Databases
+	NoFunctions  bool                 // restore a source with function libraries into a tenant, without them
 	// Stored or Archive, if one is set, is read instead of From.
 	Stored      *Stored
 	Archive     *Archive
@@ -37,7 +45,15 @@ type RestoreOptions struct {
 }
 
 // partial reports whether only some keys are restored. Libraries, users and settings then stay as they are.
-func (o RestoreOptions) partial() bool { return !o.all() || o.MissingOnly }
+func (o RestoreOptions) partial() bool {
+	oneTenant := o.Scope.IntoTenant() || o.only != nil && o.only.Number != 0
+	return !o.all() || o.MissingOnly || oneTenant
+}
+
+// needsState reports whether a backup's shared state is read. It has the definition of a tenant that must be created.
+func (o RestoreOptions) needsState() bool {
+	return !o.NoShared && (!o.partial() || o.Scope.IntoTenant())
+}
 
 // RestoreResult is what restore prints as JSON.
 type RestoreResult struct {
@@ -56,6 +72,10 @@ type RestoreResult struct {
 	Unmatched int `json:"keys_not_matched,omitempty"`
 	Deleted   int `json:"keys_deleted,omitempty"`
 
+	TenantsCreated []string         `json:"tenants_created,omitempty"`
+	OfRemoved      int              `json:"keys_of_removed_tenants,omitempty"`
+	Evicted        map[string]int64 `json:"keys_evicted,omitempty"` // by tenant, during the restore
+
 	Lineage string  `json:"lineage,omitempty"`
 	Points  []Point `json:"points,omitempty"`
 
@@ -71,12 +91,16 @@ type restoreRun struct {
 	*topology.Access
 	RestoreOptions
 	dataMemory int64 // what MaxMemory leaves for keys and values, or 0
+	source     sourceTenants
 }
 
 // Restore loads RDB files, an AOF or an archive, and tells a.Note, which must be set, about its steps. The result is nil if
 // it fails before it begins to write. After a later error, the result counts the keys restored until then.
 func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
 	s := &restoreRun{Access: a, RestoreOptions: o}
+	if len(o.MapDatabases) > 0 {
+		s.Databases = slices.Collect(maps.Keys(o.MapDatabases))
+	}
 	defer memoryBound(o.MaxMemory).limitHeap(0)()
 	if o.Archive != nil {
 		return s.restoreArchive()
@@ -135,6 +159,13 @@ func (s *restoreRun) fitOptions(src source) (err error) {
 		}
 		d.time = time.Unix(created, 0)
 	}
+	tenants, err := tenantsOfPath(s.From, src)
+	if err == nil {
+		err = s.selectTenants(tenants)
+	}
+	if err != nil {
+		return err
+	}
 	s.dataMemory, err = memoryBound(s.MaxMemory).forData()
 	return err
 }
@@ -142,10 +173,20 @@ func (s *restoreRun) fitOptions(src source) (err error) {
 // restoreFiles is restore with the shared state of the directory From.
 func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, err error) {
 	var state *sharedstate.State
-	if !s.NoShared && !s.partial() {
+	if s.needsState() {
 		if state, err = readShared(s.From); err != nil {
 			return nil, withoutShared(err)
 		}
+	}
+	if state != nil {
+		tenants, err := tenantsOfState(state)
+		if err != nil {
+			return nil, withoutShared(err)
+		}
+		s.source.definitions = tenants.definitions
+	}
+	if s.partial() {
+		state = nil
 	}
 	return s.restore(dumps, files, state)
 }
@@ -170,7 +211,11 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 	if found.pinning, err = v.Pinning(); err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	if err := found.fitDatabases(v); err != nil {
+	tenants := &tenantRestore{restoreRun: s, v: v, found: found}
+	if err = tenants.plan(state != nil); err == nil {
+		err = cmp.Or(tenants.check(), found.fitDatabases(v))
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
 	if shared.backup != nil {
@@ -194,9 +239,25 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 			return nil, fmt.Errorf("%w; nothing was changed", err)
 		}
 	}
+	return s.write(dumps, tenants, shared)
+}
+
+// write changes the target, after all checks have passed.
+func (s *restoreRun) write(dumps []dump, tenants *tenantRestore, shared *sharedRestore) (_ *RestoreResult, err error) {
+	v, found := tenants.v, tenants.found
+	if err := tenants.begin(); err != nil {
+		return nil, fmt.Errorf("%w\nNo key was restored", err)
+	}
 	if shared.backup != nil {
 		if err := shared.turnOn(); err != nil {
 			return nil, err
+		}
+	}
+	// A tenant's limit may have no room for both its extra keys and the restored ones.
+	deleted, deleteFirst := 0, s.DeleteExtra && len(tenants.targets) > 0
+	if deleteFirst {
+		if deleted, err = s.deleteExtra(dumps, found); err != nil {
+			return &RestoreResult{Deleted: deleted}, err
 		}
 	}
 	r, err := s.newRestorer(v, found)
@@ -209,7 +270,11 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 	}
 	r.progress.end()
 	result := r.report()
-	if err == nil && s.DeleteExtra {
+	result.Deleted, result.TenantsCreated = deleted, tenants.missingNames()
+	if err == nil {
+		result.Evicted, err = tenants.finish()
+	}
+	if err == nil && s.DeleteExtra && !deleteFirst {
 		result.Deleted, err = s.deleteExtra(dumps, found)
 	}
 	if err == nil && shared.backup != nil {

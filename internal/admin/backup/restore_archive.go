@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/archive/catalog"
 	"clusternode/slots"
 )
@@ -15,6 +16,7 @@ type targetFacts struct {
 	pinning  slots.Pinning
 	hasKeys  bool
 	lineages []string // to which its primaries write
+	tenants  topology.TenantRefs
 }
 
 func (s *restoreRun) inspectTarget() (t targetFacts, err error) {
@@ -28,6 +30,9 @@ func (s *restoreRun) inspectTarget() (t targetFacts, err error) {
 		t.hasKeys = t.hasKeys || n.Keys > 0 || err != nil // Without INFO, it is not known to be new.
 		t.lineages = append(t.lineages, client.InfoField(info, "archive_lineage"))
 	}
+	if t.tenants, err = v.TenantRefs(); err != nil {
+		return t, err
+	}
 	t.pinning, err = v.Pinning()
 	return t, err
 }
@@ -38,11 +43,33 @@ func (s *restoreRun) needs(t targetFacts, l *catalog.Lineage) (set *slots.Set, s
 	for _, pinning := range l.Pinnings() {
 		set.Union(s.sourceSlots(pinning, t.pinning))
 	}
+	for _, to := range t.tenants { // A tenant may have another slot in the target.
+		if from, ok := s.source.refs.WithID(to.ID); ok && s.Databases == nil && to.Number.Pinned() && s.selects(to.Number.Slot()) {
+			set.Union(slotsOf(from.Number))
+		}
+	}
+	switch {
+	case s.only != nil && s.only.Number != 0:
+		set = slotsOf(s.only.Number)
+	case s.Slots != nil && (s.Scope.IntoTenant() || len(s.MapDatabases) > 0): // So may a database.
+		set = slots.Full()
+	}
 	if l.Standalone || set.Empty() { // There, a key may get its value from any slot.
 		set = slots.Full()
 	}
 	inUse := t.hasKeys || slices.Contains(t.lineages, l.ID)
 	return set, !s.NoShared && !s.partial() && (s.Shared || !inUse)
+}
+
+// chooseTenant implements recovery.choose.
+func (s *restoreRun) chooseTenant(src sourceTenants) (*slots.Tenant, error) {
+	if err := s.selectTenants(src); err != nil {
+		return nil, fmt.Errorf("%w. For a tenant that was removed, choose an earlier time with --at", err)
+	}
+	if s.only == nil {
+		return nil, nil
+	}
+	return &s.only.Number, nil
 }
 
 // privateDir creates a temporary directory that only this user can read.
@@ -69,7 +96,13 @@ func (s *restoreRun) restoreArchive() (*RestoreResult, error) {
 		Archive: s.Archive, ctx: s.Ctx, note: s.Note, loader: s.Loader, memory: memoryBound(s.MaxMemory), at: s.At,
 		needs: func(l *catalog.Lineage) (*slots.Set, bool) { return s.needs(target, l) },
 	}
+	if !s.Scope.Whole() || len(s.SkipTenants) > 0 || s.Slots != nil && len(target.tenants) > 0 {
+		r.choose = s.chooseTenant
+	}
 	point, err := r.run(dir)
+	if err == nil && r.choose == nil {
+		err = s.selectTenants(point.tenants)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nNothing was changed", err)
 	}

@@ -56,8 +56,9 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 	}
 	for _, d := range dumps {
 		err := s.read(d, false, func(_ *rdb.FileReader, it rdb.Item) error {
-			at := place{owners[found.pinning.Of(it.DB, it.Name)], it.DB}
-			if at.n == nil || !found.wants(&d, it) {
+			db, wanted := found.wants(&d, it)
+			at := place{owners[found.pinning.Of(db, it.Name)], db}
+			if at.n == nil || !wanted {
 				return nil
 			}
 			if pending[at] = append(pending[at], string(it.Name)); len(pending[at]) < client.AtOnce {

@@ -57,13 +57,14 @@ func (d *deleter) collect(dumps []dump) error {
 	d.hashes = d.hashes[:0]
 	for _, file := range dumps {
 		err := d.read(file, false, func(_ *rdb.FileReader, it rdb.Item) error {
-			if it.Kind != rdb.ItemKey || !d.selects(d.found.pinning.Of(it.DB, it.Name)) {
+			db, placed := d.found.target(it.DB)
+			if it.Kind != rdb.ItemKey || !placed || !d.selects(d.found.pinning.Of(db, it.Name)) {
 				return nil
 			}
 			// To replace a key with one that has expired is to delete it.
 			fate := d.found.judge(&file, it)
 			stays := fate == keyWanted || fate == keyExpired && !d.Replace
-			if h, inPass := d.hash(it.DB, it.Name); stays && inPass {
+			if h, inPass := d.hash(db, it.Name); stays && inPass {
 				d.hashes = append(d.hashes, h)
 			}
 			return nil
@@ -90,7 +91,7 @@ func (d *deleter) sweep() error {
 		}
 		for _, db := range dbs {
 			elsewhere := d.found.pinning.Pins(db) && !n.Slots.Has(d.found.pinning.Of(db, nil))
-			if elsewhere || !d.hasDatabase(db) {
+			if source, placed := d.found.source(db); elsewhere || !placed || !d.hasDatabase(source) {
 				continue
 			}
 			err := n.InDatabase(db, func() error { return d.sweepDatabase(n, db) })
@@ -142,7 +143,7 @@ func (d *deleter) sweepDatabase(n *topology.Node, db int) error {
 func (d *deleter) isExtra(n *topology.Node, db int, key []byte) bool {
 	slot := d.found.pinning.Of(db, key)
 	h, inPass := d.hash(db, key)
-	if !inPass || !n.Slots.Has(slot) || !d.selects(slot) || !d.matches(db, key) {
+	if !inPass || !n.Slots.Has(slot) || !d.selects(slot) || !d.matchesName(key) {
 		return false
 	}
 	_, existed := slices.BinarySearch(d.hashes, h)

@@ -27,6 +27,7 @@ type dump struct {
 	replayed bool          // it is a temporary file with the data of an AOF or an archive
 	time     time.Time     // of its data; set if ShiftTTLs is
 	source   int           // of an archive; the files of different ones have no key in common
+	exported slots.Tenant  // the file has only this tenant, with the numbers 0 to 15
 }
 
 // What becomes of a key in a file.
@@ -36,7 +37,8 @@ const (
 	keyElsewhere  // in a database that the cluster lacks
 	keyStray      // its slot belongs to another shard: a move that was broken off has left it
 	keyUnselected // outside RestoreOptions.Slots
-	keyUnmatched  // outside its Databases or Patterns
+	keyUnmatched  // outside its Databases or Patterns, or of another tenant
+	keyRemoved    // of a tenant that the source had removed
 	keyFates
 )
 
@@ -62,11 +64,13 @@ const maxTypesKept = 10000
 // surveyed is what dump files have.
 type surveyed struct {
 	Selection
-	now         time.Time // for which it holds
-	shifted     bool      // RestoreOptions.ShiftTTLs
+	placement
+	removed     func(slots.Tenant) bool // may be nil
+	now         time.Time               // for which it holds
+	shifted     bool                    // RestoreOptions.ShiftTTLs
 	keys        [keyFates]int
 	groups      map[keyGroup]int // what fitDatabases adds up
-	lacking     map[int]bool     // databases that some primary does not have
+	lacking     map[int]bool     // the target's databases that some primary does not have
 	pinning     slots.Pinning    // of the cluster that is restored to
 	largest     int64            // bytes of a wanted value; known only with a memory bound
 	modules     []string
@@ -80,12 +84,39 @@ type keyGroup struct {
 	selectedIfSharded bool
 }
 
-// wants reports whether an item is a key to restore. Call fitDatabases first.
-func (found *surveyed) wants(d *dump, it rdb.Item) bool {
-	if it.Kind != rdb.ItemKey || found.lacking[it.DB] {
-		return false
+// wants reports whether an item is a key to restore, and returns its database in the target. Call fitDatabases first.
+func (found *surveyed) wants(d *dump, it rdb.Item) (db int, ok bool) {
+	if db, ok = found.target(it.DB); !ok || it.Kind != rdb.ItemKey || found.lacking[db] {
+		return 0, false
 	}
-	return found.judge(d, it) == keyWanted && (found.Slots == nil || found.selects(found.pinning.Of(it.DB, it.Name)))
+	return db, found.judge(d, it) == keyWanted && (found.Slots == nil || found.selects(found.pinning.Of(db, it.Name)))
+}
+
+// selectsGroup reports whether keys are in the selected slots if they go to a database.
+func (found *surveyed) selectsGroup(g keyGroup, db int) bool {
+	if found.pinning.Pins(db) {
+		return found.selects(slots.OfDatabase(db))
+	}
+	return g.selectedIfSharded
+}
+
+// wantedTenants returns the source's tenants that have keys to restore, if they keep their slots.
+func (found *surveyed) wantedTenants() map[slots.Tenant]bool {
+	wanted := map[slots.Tenant]bool{}
+	for g := range found.groups {
+		if g.fate == keyWanted && found.selectsGroup(g, g.db) {
+			wanted[slots.TenantOf(g.db)] = true
+		}
+	}
+	return wanted
+}
+
+// someTenant returns a tenant that has keys in the files, or 0.
+func (found *surveyed) someTenant() (t slots.Tenant) {
+	for g := range found.groups {
+		t = max(t, slots.TenantOf(g.db))
+	}
+	return t
 }
 
 // survey reads files to their ends. One that is damaged is an error.
@@ -157,21 +188,23 @@ func (found *surveyed) requireFit(in *rdb.FileReader, it rdb.Item, bound int64) 
 // fitDatabases counts the keys by what becomes of them in this cluster.
 func (found *surveyed) fitDatabases(v *topology.View) error {
 	for g, n := range found.groups {
-		if _, asked := found.lacking[g.db]; !asked {
-			has, err := v.HasDatabase(g.db)
+		db, placed := found.target(g.db)
+		if !placed { // It is left out, or its tenant is still to be created.
+			db = g.db
+		}
+		if _, asked := found.lacking[db]; !asked && slots.TenantOf(db) == 0 {
+			has, err := v.HasDatabase(db)
 			if err != nil {
 				return err
 			}
-			found.lacking[g.db] = !has
-		}
-		selected := g.selectedIfSharded
-		if found.pinning.Pins(g.db) {
-			selected = found.selects(found.pinning.Of(g.db, nil))
+			found.lacking[db] = !has
 		}
 		switch {
-		case !selected:
+		case !found.selectsGroup(g, db):
 			found.keys[keyUnselected] += n
-		case found.lacking[g.db] && g.fate != keyUnmatched:
+		case found.removed != nil && found.removed(slots.TenantOf(g.db)):
+			found.keys[keyRemoved] += n
+		case found.lacking[db] && g.fate != keyUnmatched:
 			found.keys[keyElsewhere] += n
 		default:
 			found.keys[g.fate] += n
@@ -222,6 +255,10 @@ func (s *restoreRun) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Ite
 		if err != nil {
 			return fmt.Errorf("%s: %w", d.name, err)
 		}
+		if d.exported != 0 && it.DB >= slots.TenantDatabases {
+			return fmt.Errorf("%s has database %d, which no tenant has", d.name, it.DB)
+		}
+		it.DB = d.exported.DB(it.DB)
 		if err := f(r, it); err != nil {
 			return err
 		}

@@ -165,7 +165,8 @@ func (r *dealer) read(dumps []dump) error {
 	for _, d := range dumps {
 		age := max(began.Sub(d.time).Milliseconds(), 0)
 		err := r.s.read(d, false, func(in *rdb.FileReader, it rdb.Item) (err error) {
-			if !r.found.wants(&d, it) {
+			var wanted bool
+			if it.DB, wanted = r.found.wants(&d, it); !wanted {
 				return nil
 			}
 			payload, err = in.Payload(payload[:0], dumpconv.DefaultMaxPayload)
@@ -329,6 +330,6 @@ func (r *restorer) report() *RestoreResult {
 	return &RestoreResult{
 		Keys: int(r.progress.done.Load() - r.existing.Load()), Existing: int(r.existing.Load()), Unselected: r.found.keys[keyUnselected],
 		Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray], Unmatched: r.found.keys[keyUnmatched],
-		Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
+		OfRemoved: r.found.keys[keyRemoved], Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
 	}
 }

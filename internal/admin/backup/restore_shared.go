@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/tenant/catalog"
 )
 
 // A backup's shared state is merged into that of the target, as its keys are: nothing is deleted, and a different value
@@ -32,7 +33,7 @@ func withoutShared(err error) error {
 	return fmt.Errorf("cannot restore the shared state: %w\nNothing was changed. To restore only keys and function libraries, use --no-shared", err)
 }
 
-// portable returns a state without the archive-* settings, or nil if nothing remains. With them, a copy would write to
+// portable returns a state without tenants and the archive-* settings, or nil if nothing remains. With these, a copy would write to
 // the source's store, and a backup could decide where the target sends its data. With noSettings, only the two
 // switches remain of the settings.
 func portable(s *sharedstate.State, noSettings bool) (*sharedstate.State, error) {
@@ -45,6 +46,11 @@ func portable(s *sharedstate.State, noSettings bool) (*sharedstate.State, error)
 	}
 	if s.Len(sharedstate.Setting)+s.Len(sharedstate.User)+s.Len(sharedstate.Library) == len(changes) {
 		return nil, nil
+	}
+	for _, c := range sharedstate.Diff(s, nil) {
+		if catalog.Concerns(c) { // The target gives tenants its own numbers.
+			changes = append(changes, c)
+		}
 	}
 	return s.With(changes...)
 }

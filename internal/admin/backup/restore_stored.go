@@ -39,7 +39,7 @@ func (s *restoreRun) restoreStored() (*RestoreResult, error) {
 	dir, err := privateDir()
 	if err == nil {
 		defer os.RemoveAll(dir)
-		err = s.Stored.download(s.Ctx, dir, !s.NoShared && !s.partial())
+		err = s.Stored.download(s.Ctx, dir, s.needsState())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot download the backup: %w; nothing was changed", err)

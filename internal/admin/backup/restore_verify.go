@@ -38,6 +38,9 @@ func (index *Index) match(dir string, dumps []dump) (err error) {
 			return fmt.Errorf("%s is listed twice", f.Name)
 		}
 		dumps[at].entry, dumps[at].pinning = &f, slots.Pinning(index.PinnedFrom)
+		if index.Export {
+			dumps[at].exported = index.Tenants[0].Number
+		}
 		if dumps[at].slots, err = slots.ParseSet(f.Slots); err != nil {
 			return fmt.Errorf("slots of %s: %w", f.Name, err)
 		}

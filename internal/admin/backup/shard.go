@@ -106,10 +106,26 @@ func (s *shardJob) copySnapshot(f *File, payload io.Reader, claimed *slots.Set) 
 	f.Slots = claimed.String()
 	f.Name = dumpName(s.number, f.Slots)
 	pinning, in := slots.Pinning(s.index.PinnedFrom), &errorKeeper{r: payload}
-	counts := func(it rdb.Item) bool { return claimed.Has(pinning.Of(it.DB, it.Name)) }
-	err := s.writeFile(f.Name, func(w io.Writer) error {
-		return f.save(w, in, counts, func(keys int) { s.meter.add(keys, "to "+s.To) })
-	})
+	var last slots.Tenant
+	counts := func(it rdb.Item) bool {
+		if t := slots.TenantOf(it.DB); t != last && t != 0 {
+			last = t
+			s.noteTenant(t)
+		}
+		return claimed.Has(pinning.Of(it.DB, it.Name))
+	}
+	counted := func(keys int) { s.meter.add(keys, "to "+s.To) }
+	var err error
+	if s.export != nil {
+		err = s.export.addPart(in, counts, func() {
+			if f.Keys++; f.Keys%countStep == 0 {
+				counted(countStep)
+			}
+		})
+		counted(f.Keys % countStep)
+	} else {
+		err = s.writeFile(f.Name, func(w io.Writer) error { return f.save(w, in, counts, counted) })
+	}
 	if err == nil {
 		return nil
 	}

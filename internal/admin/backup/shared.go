@@ -44,23 +44,39 @@ func dumpShared(n *topology.Node) (*sharedstate.State, error) {
 	return sharedstate.Decode([]byte(payload))
 }
 
-// backupShared writes the shared state, and adds it to the index. It does nothing if nothing is shared.
-func (s *backupRun) backupShared(v *topology.View, index *Index) error {
+// readState returns the shared state, or nil if none is to be saved, and the tenants in any case.
+func (s *backupRun) readState(v *topology.View) (*sharedstate.State, topology.TenantRefs, error) {
 	if s.NoShared || !v.Voters().Fixed() || v.TellsShared() && v.Shared().Version == 0 {
-		return nil
+		refs, err := v.TenantRefs()
+		return nil, refs, err
 	}
 	state, err := dumpShared(v.SharingNode())
 	switch {
 	case !v.TellsShared() && client.IsForbidden(client.ErrorReply(err)):
 		s.Note("A shared state, if the cluster has one, is not backed up: %v", err)
-		return nil
+		return nil, nil, nil
 	case err != nil:
-		return fmt.Errorf("cannot read the shared state: %w\nTo back up only keys and function libraries, use --no-shared", err)
-	case state.Len(sharedstate.Setting)+state.Len(sharedstate.User)+state.Len(sharedstate.Library) == 0:
+		return nil, nil, fmt.Errorf("cannot read the shared state: %w\nTo back up only keys and function libraries, use --no-shared", err)
+	}
+	tenants, err := tenantsOfState(state)
+	return state, tenants.refs, err
+}
+
+// writeShared writes the shared state, and adds it to the index. It does nothing if nothing is shared.
+func (s *backupRun) writeShared(state *sharedstate.State) error {
+	if state.Len(sharedstate.Setting)+state.Len(sharedstate.User)+state.Len(sharedstate.Library)+state.Len(sharedstate.Tenant) == 0 {
 		return nil
 	}
+	var records []sharedstate.Change // They concern only this cluster, and would confuse an older restore.
+	for name := range state.All(sharedstate.TenantRecord) {
+		records = append(records, sharedstate.Change{Kind: sharedstate.TenantRecord, Name: name, Delete: true})
+	}
+	state, err := state.With(records...)
+	if err != nil {
+		return err
+	}
 	payload := state.Encode()
-	index.Shared = &SharedFile{
+	s.index.Shared = &SharedFile{
 		Name: sharedName, Bytes: int64(len(payload)), SHA256: fmt.Sprintf("%x", sha256.Sum256(payload)),
 		Settings: state.Len(sharedstate.Setting), Users: state.Len(sharedstate.User), Libraries: state.Len(sharedstate.Library),
 	}

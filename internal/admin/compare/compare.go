@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/slots"
 )
 
 const (
@@ -42,6 +43,7 @@ type Result struct {
 // Difference is a key or a function library that is not the same on both sides.
 type Difference struct {
 	Kind      DifferenceKind `json:"kind"`
+	Tenant    string         `json:"tenant,omitempty"`
 	DB        *int           `json:"db,omitempty"`
 	Key       *string        `json:"key,omitempty"`
 	KeyBase64 string         `json:"key_base64,omitempty"` // only if the key is not UTF-8, and Key is therefore escaped
@@ -55,8 +57,10 @@ type comparison struct {
 	o              Options
 	source, target *compareSide
 	result         Result
+	from, to       slots.Tenant // as the options name them
+	pairs          []databasePair
 
-	db           int
+	db           databasePair
 	suspects     map[string]struct{} // keys of db that differed when they were first read
 	suspectBytes int
 }
@@ -70,6 +74,8 @@ type Options struct {
 	TTLTolerance  time.Duration
 	// Databases, unless it is empty, limits the comparison to these databases and to the source's function libraries.
 	Databases topology.DatabaseMap
+	// Scope names the tenants. The numbers in Databases are those that their clients see.
+	Scope topology.Scope
 
 	Began    func(keys int)     // with the keys of both sides
 	Progress func(keys, db int) // with the keys that were read since the last call
@@ -90,24 +96,25 @@ func Run(a topology.Access, o Options) (*Result, error) {
 		return nil, err
 	}
 	defer target.v.Close()
-	if source.overlaps(target) {
+	c := &comparison{ctx: a.Ctx, o: o, source: source, target: target, suspects: map[string]struct{}{}}
+	if err := c.choose(); err != nil {
+		return nil, err
+	}
+	if source.overlaps(target) && c.from == c.to {
 		return nil, fmt.Errorf("%s and %s are the same server or cluster: specify two different ones", o.Source, o.Target)
 	}
-	o.Began(source.keys + target.keys)
-	c := &comparison{ctx: a.Ctx, o: o, source: source, target: target, suspects: map[string]struct{}{}}
+	keys := 0
+	for _, p := range c.pairs {
+		keys += source.keys[p.source] + target.keys[p.target]
+	}
+	o.Began(keys)
 	c.result.Differences = []Difference{}
 	return &c.result, c.run()
 }
 
 func (c *comparison) run() error {
-	dbs := slices.Concat(c.source.dbs, c.target.dbs)
-	if len(c.o.Databases) > 0 {
-		dbs = slices.Collect(maps.Keys(c.o.Databases))
-	}
-	slices.Sort(dbs)
-	for _, c.db = range slices.Compact(dbs) {
-		target, _ := c.o.Databases.Target(c.db)
-		if err := errors.Join(c.source.selectDB(c.db), c.target.selectDB(target)); err != nil {
+	for _, c.db = range c.pairs {
+		if err := errors.Join(c.source.selectDB(c.db.source), c.target.selectDB(c.db.target)); err != nil {
 			return err
 		}
 		if err := c.source.scan(c.compareKeys); err != nil {
@@ -162,7 +169,7 @@ func (c *comparison) suspect(key string) {
 }
 
 func (c *comparison) advance(keys int) error {
-	c.o.Progress(keys, c.db)
+	c.o.Progress(keys, c.db.shown)
 	if len(c.suspects) < maxSuspects && c.suspectBytes < maxSuspectBytes {
 		return nil
 	}
@@ -235,11 +242,15 @@ func (c *comparison) sleep(d time.Duration) error {
 }
 
 func (c *comparison) reportKey(key string, kind DifferenceKind, detail string) {
-	d := Difference{Kind: kind, DB: new(c.db), Key: &key, Detail: detail}
+	d := Difference{Kind: kind, Tenant: c.db.tenant, DB: new(c.db.shown), Key: &key, Detail: detail}
 	if !utf8.ValidString(key) {
 		d.Key, d.KeyBase64 = new(safetext.Line(key)), base64.StdEncoding.EncodeToString([]byte(key))
 	}
-	c.report(d, fmt.Sprintf("db %d key %q", c.db, key))
+	subject := fmt.Sprintf("db %d key %q", c.db.shown, key)
+	if d.Tenant != "" {
+		subject = "tenant " + d.Tenant + " " + subject
+	}
+	c.report(d, subject)
 }
 
 func (c *comparison) report(d Difference, subject string) {
@@ -252,6 +263,9 @@ func (c *comparison) report(d Difference, subject string) {
 
 // compareLibraries requires each function library to be the same on all primaries of both sides.
 func (c *comparison) compareLibraries() error {
+	if c.from != 0 || c.to != 0 { // Tenants have none.
+		return nil
+	}
 	found, err := c.libraryDifferences()
 	if err == nil && len(found) > 0 {
 		if err = c.sleep(time.Second); err == nil {

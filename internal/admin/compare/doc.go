@@ -5,5 +5,5 @@
 // that differs is read again before it is reported, because clients may still be writing. A value of a
 // registered type is read whole, with DUMP (registered.go).
 //
-// Start reading at compare.go. keys.go compares given keys, for `cluster import`.
+// Start reading at compare.go. tenant.go chooses the databases. keys.go compares given keys, for `cluster import`.
 package compare

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,8 +21,8 @@ type compareSide struct {
 	explain    func(error) error // makes the advice in an error name this side's options
 	shards     []*compareShard
 	owners     [slots.Count]*compareShard
-	dbs        []int // that have keys; may repeat
-	keys       int
+	keys       map[int]int // by database; 0 is always listed
+	tenants    topology.TenantRefs
 	pinning    slots.Pinning
 	db         int // selected
 }
@@ -44,8 +43,11 @@ func openCompareSide(s topology.Access, addr string, who client.Credentials) (*c
 	if err != nil {
 		return nil, err
 	}
-	side := &compareSide{ctx: s.Ctx, v: v, standalone: standalone, explain: func(err error) error { return err }}
-	if side.pinning, err = v.Pinning(); err != nil {
+	side := &compareSide{ctx: s.Ctx, v: v, keys: map[int]int{}, standalone: standalone, explain: func(err error) error { return err }}
+	if side.pinning, err = v.Pinning(); err == nil {
+		side.tenants, err = v.TenantRefs()
+	}
+	if err != nil {
 		v.Close()
 		return nil, err
 	}
@@ -82,8 +84,10 @@ func (side *compareSide) addShard(n *topology.Node) error {
 	for slot := range n.Slots.All() {
 		side.owners[slot] = shard
 	}
-	side.dbs = slices.AppendSeq(append(side.dbs, 0), maps.Keys(client.ParseKeyspace(info)))
-	side.keys += n.Keys
+	side.keys[0] += int(client.InfoPart(client.InfoField(info, "db0"), "keys"))
+	for db, keys := range client.ParseKeyspace(info) {
+		side.keys[db] += keys
+	}
 	return nil
 }
 
@@ -101,10 +105,14 @@ func (side *compareSide) selectDB(db int) error {
 		if shard.db == db {
 			continue
 		}
+		if db == noDB {
+			shard.db, shard.lacksDB = db, true
+			continue
+		}
 		_, err := shard.Conn.Do("SELECT", strconv.Itoa(db))
 		reply := client.ErrorReply(err)
 		shard.db, shard.lacksDB = db, strings.Contains(reply, "out of range") || strings.Contains(reply, "not allowed in cluster mode")
-		if err != nil && !shard.lacksDB {
+		if err != nil && (!shard.lacksDB || db >= slots.FirstTenantDB) {
 			return side.explain(err)
 		}
 	}

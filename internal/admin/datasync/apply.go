@@ -71,6 +71,8 @@ func (a *applier) applySnapshot(from *spool) error {
 			return ErrResharded
 		case it.Kind == rdb.ItemModuleAux:
 			a.host.Notice(fmt.Sprintf("the auxiliary data of module %q is not copied", it.Name))
+		case it.Kind == rdb.ItemKey && a.target.Layout.omission(int64(it.DB)) != nil:
+			return a.target.Layout.omission(int64(it.DB))
 		case it.Kind == rdb.ItemKey && a.out.owns(int64(it.DB), it.Name): // Clients of the source cannot reach other keys either.
 			if err := a.applyKey(in, it); err != nil {
 				return keyError(it.Name, err)

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // syncNode is a primary with slots, as the checks before a sync see it.
@@ -21,7 +22,8 @@ type syncNode struct {
 	info string
 	keys int64
 
-	otherKeys int64 // in databases that are left out
+	otherKeys int64                  // in databases that are left out
+	ofTenant  map[slots.Tenant]int64 // otherKeys by tenant
 }
 
 // Prepare checks both sides and sets up the shards. It changes nothing but the settings that a killed run has left.
@@ -51,19 +53,27 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 	if layout.Target, err = targetView.Pinning(); err != nil {
 		return 0, 0, err
 	}
-	layout.Databases, y.target.shifted.pinning = y.o.Databases, layout.Target
-	sources, err := syncNodes(sourceView, y.o.Databases.Target)
+	y.target.shifted.pinning = layout.Target
+	if err := y.chooseDatabases(sourceView, targetView); err != nil {
+		return 0, 0, err
+	}
+	sources, err := syncNodes(sourceView, layout.Databases.Target)
 	if err != nil {
 		return 0, 0, y.o.ExplainSource(err)
 	}
-	targets, err := syncNodes(targetView, y.o.Databases.Source)
+	targets, err := syncNodes(targetView, layout.Databases.Source)
 	if err != nil {
 		return 0, 0, err
 	}
+	if err := checkDistinct(sources, targets); err != nil && y.target.tenants.oneTenant() {
+		return 0, 0, fmt.Errorf("%w. Within one cluster, use backup and restore", err)
+	}
+	sources, targets = holdersOf(layout.from, sources), holdersOf(layout.to, targets)
 	s.Note("Source: %s.", describeSide(sources))
 	s.Note("Target: %s.", describeSide(targets))
 	for _, check := range []func(sources, targets []syncNode) error{
-		checkDistinct, checkVersions, y.checkEmpty, y.checkDatabases, y.checkMemory, y.learnTarget, y.checkTargetCommands, y.checkCutover,
+		checkDistinct, checkVersions, y.checkEmpty, y.checkDatabases, y.checkMemory, y.checkTenantMemory,
+		y.learnTarget, y.checkTargetCommands, y.checkCutover,
 	} {
 		if err := y.retry(func() error { return check(sources, targets) }); err != nil {
 			return 0, 0, fmt.Errorf("%w; nothing was changed", err)
@@ -71,8 +81,12 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 	}
 	y.warnOfFilterDefaults(sources, targets)
 	for _, n := range sources {
-		if n.otherKeys > 0 {
-			y.report.Warning(fmt.Sprintf("%s has %s in databases that --map-db does not name. They are not copied.", n.Addr, errtext.Count(int(n.otherKeys), "key")))
+		left := n.otherKeys
+		if layout.skipsTenants {
+			left = n.ofTenant[layout.from]
+		}
+		if left > 0 {
+			y.report.Warning(fmt.Sprintf("%s has %s in databases that --map-db does not name. They are not copied.", n.Addr, errtext.Count(int(left), "key")))
 		}
 		if client.InfoField(n.info, "min_slaves_good_slaves") != "" {
 			y.report.Warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.Addr))
@@ -94,7 +108,7 @@ func (y *Syncer) Recheck() error {
 		return err
 	}
 	defer v.Close()
-	targets, err := syncNodes(v, y.o.Databases.Source)
+	targets, err := syncNodes(v, y.target.accepts.Layout.Databases.Source)
 	if err == nil {
 		err = y.retry(func() error { return y.checkEmpty(nil, targets) })
 	}
@@ -114,7 +128,7 @@ func syncNodes(v *topology.View, mapped func(db int) (int, bool)) (nodes []syncN
 		if n.Slots.Empty() {
 			continue
 		}
-		found := syncNode{Node: n}
+		found := syncNode{Node: n, ofTenant: map[slots.Tenant]int64{}}
 		if found.info, err = n.Conn.Text("INFO"); err != nil {
 			return nil, err
 		}
@@ -123,6 +137,7 @@ func syncNodes(v *topology.View, mapped func(db int) (int, bool)) (nodes []syncN
 				found.keys += db.keys
 			} else {
 				found.otherKeys += db.keys
+				found.ofTenant[slots.TenantOf(int(db.index))] += db.keys
 			}
 		}
 		nodes = append(nodes, found)
@@ -215,14 +230,23 @@ func (y *Syncer) checkEmpty(_, targets []syncNode) error {
 }
 
 func (y *Syncer) checkDatabases(sources, targets []syncNode) error {
+	layout := &y.target.accepts.Layout
 	var highest int64
 	need := "the source has keys in"
 	for _, n := range sources {
 		for _, db := range databasesIn(n.info) {
-			highest = max(highest, db.index)
+			if err := layout.omission(db.index); err != nil {
+				return err
+			}
+			if to, copied := layout.target(db.index); copied {
+				highest = max(highest, to)
+			}
 		}
 	}
-	if len(y.o.Databases) > 0 {
+	if layout.to != 0 {
+		return nil
+	}
+	if layout.listed {
 		highest, need = int64(slices.Max(slices.Collect(maps.Values(y.o.Databases)))), "--map-db names"
 	}
 	for _, n := range targets {
@@ -237,6 +261,10 @@ func (y *Syncer) checkDatabases(sources, targets []syncNode) error {
 func (y *Syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpconv.Versions), 1<<62
+	why := "The target has no import-mode. Its TTLs"
+	if y.target.tenants.onTarget { // Import mode would stop the expiration and eviction of their keys.
+		t.ImportMode, why = false, "The target has tenants, so import-mode stays off. The copied TTLs"
+	}
 	for _, n := range targets {
 		n.Conn.Wait = min(n.Conn.Wait, client.Timeout) // A pause would hold the reply for long.
 		versions, err := dumpconv.Accepted(n.Conn, &n.Slots)
@@ -263,7 +291,7 @@ func (y *Syncer) learnTarget(_, targets []syncNode) error {
 		t.MaxArgument = min(t.MaxArgument, cmp.Or(bytes, dumpconv.DefaultMaxPayload))
 	}
 	if !t.ImportMode {
-		y.s.Note("The target has no import-mode. Its TTLs will be about 1,100 years too long until sync ends.")
+		y.s.Note("%s will be about 1,100 years too long until sync ends.", why)
 	}
 	commands, err := targets[0].Conn.Do("COMMAND")
 	t.FirstKey = firstKeys(commands)

@@ -23,5 +23,10 @@
 // may remove keys. A target in import mode guarantees that. For other targets, expiration times are moved far into
 // the future (expiry.go), and moved back at the end (ttl.go).
 //
+// # Tenants
+//
+// A tenant on either side is a map of 16 databases (tenant.go). Import mode would affect a node's other tenants, so
+// expiration times are moved instead, and an eviction ends the synchronization.
+//
 // Start reading at sync.go, then shard.go, receive.go and translate.go.
 package datasync

@@ -26,6 +26,8 @@ func (y *Syncer) syncFunctions(final bool) (err error) {
 	switch {
 	case err != nil:
 		return err
+	case y.target.tenants.oneTenant():
+		return conflict
 	case conflict != nil && final:
 		return conflict
 	case conflict != nil:
@@ -38,8 +40,12 @@ func (y *Syncer) syncFunctions(final bool) (err error) {
 	return retryable(y.target.each(y.ctx, primaryAddrs(targets), func(c *client.Conn) error { return y.setLibraries(c, wanted) }))
 }
 
-// sourceLibraries returns the libraries that any shard of the source has.
+// sourceLibraries returns the libraries that any shard of the source has. conflict says why they cannot be copied.
 func (y *Syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error) {
+	layout := &y.target.accepts.Layout
+	if layout.from != 0 || y.o.NoFunctions {
+		return nil, nil, nil
+	}
 	sources, err := y.source.primaries(y.ctx)
 	if err != nil {
 		return nil, nil, err
@@ -59,13 +65,16 @@ func (y *Syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error
 		}
 		return err
 	})
+	if layout.to != 0 && len(all) > 0 {
+		conflict = topology.LibraryInTenant(slices.Sorted(maps.Keys(all))[0])
+	}
 	return all, conflict, retryable(err)
 }
 
 // replaces reports whether a library of the target must go. With a database map, the target keeps those that the
 // source lacks, because they may belong to its other databases.
 func (y *Syncer) replaces(wanted topology.LibrarySet, name, code string) bool {
-	return wanted[name] != code && (wanted[name] != "" || len(y.o.Databases) == 0)
+	return wanted[name] != code && (wanted[name] != "" || len(y.target.accepts.Layout.Databases) == 0)
 }
 
 // setLibraries deletes before it loads, because a function may have moved to another library.

@@ -80,9 +80,11 @@ func (sh *syncShard) followSource(before shardConnections, p primary) error {
 // followTarget abandons the copy if a primary that it used before the look has been replaced or restarted. The new
 // one may lack writes that the old one has confirmed.
 func (sh *syncShard) followTarget(before shardConnections, targets []primary) error {
+	to := sh.y.target.accepts.Layout.to
 	for _, old := range before.targets {
 		if !slices.ContainsFunc(targets, func(p primary) bool {
-			return p.runID == old.runID && p.replID == old.replID && p.slots == old.slots
+			keepsSlots := p.slots == old.slots || to.Pinned() && p.slots.Has(to.Slot())
+			return p.runID == old.runID && p.replID == old.replID && keepsSlots
 		}) {
 			err := fmt.Errorf("target node %s has failed over, restarted or migrated slots", old.addr)
 			before.abandon(Transient(err))
@@ -172,6 +174,10 @@ func (sh *syncShard) dialPrimary(ctx context.Context, p *primary) (*client.Conn,
 	if err != nil {
 		return nil, err
 	}
+	if err := sh.y.target.tenants.requireNoEvictions(c, p.runID, false); err != nil {
+		c.Close()
+		return nil, err
+	}
 	if err := sh.killClients(c, p); err != nil {
 		c.Close()
 		return nil, retryable(err)
@@ -194,6 +200,9 @@ func (sh *syncShard) killClients(c *client.Conn, p *primary) error {
 }
 
 func (sh *syncShard) Clear(ctx context.Context, db int64, only *slots.Set) error {
+	if err := sh.requireSourceTenant(ctx); err != nil {
+		return err
+	}
 	for _, p := range sh.connections().targets {
 		if !sh.y.target.accepts.Layout.overlaps(&p, only) {
 			continue
@@ -217,8 +226,8 @@ func (sh *syncShard) Clear(ctx context.Context, db int64, only *slots.Set) error
 
 func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *slots.Set) error {
 	layout := &sh.y.target.accepts.Layout
-	return eachDatabase(c, func(db database) error {
-		source, copied := layout.Databases.Source(int(db.index))
+	return eachDatabase(c, layout.Databases.Source, func(db database) error {
+		source, _ := layout.Databases.Source(int(db.index))
 		unlink := func(keys []string) error {
 			var deletions [][]string
 			for _, key := range keys {
@@ -232,7 +241,7 @@ func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *sl
 		sourcePinned, targetPinned := layout.Source.Pins(source), layout.Target.Pins(int(db.index))
 		whole := sourcePinned || only.Len() == slots.Count // No other shard writes to this database.
 		switch {
-		case !copied, index != AllDatabases && index != int64(source),
+		case index != AllDatabases && index != int64(source),
 			sourcePinned && !only.Has(slots.OfDatabase(source)), targetPinned && !p.slots.Has(slots.OfDatabase(int(db.index))):
 			return nil
 		case whole, layout.keepsSlots() && commonSlots(&p.slots, only) == p.slots.Len():

@@ -1,6 +1,7 @@
 package datasync
 
 import (
+	"cmp"
 	"errors"
 
 	"clusternode/internal/admin/topology"
@@ -10,12 +11,24 @@ import (
 // Layout says where the keys of the source are on the target. With the zero value, they keep their database and slot.
 type Layout struct {
 	Source, Target slots.Pinning
-	Databases      topology.DatabaseMap
+	Databases      topology.DatabaseMap // real numbers
+
+	from, to     slots.Tenant // 0 for the databases that belong to no tenant
+	listed       bool         // the user has listed the databases
+	skipsTenants bool         // the user has chosen to leave out the source's other tenants
 }
 
 // keepsSlots reports whether every key has the same slot on both sides.
 func (l *Layout) keepsSlots() bool {
+	if l.from != 0 || l.to != 0 {
+		return !l.pins()
+	}
 	return l.Source == l.Target && (l.Source == 0 || len(l.Databases) == 0)
+}
+
+// pins reports whether a copied database may be pinned on either side.
+func (l *Layout) pins() bool {
+	return l.from.Pinned() || l.to.Pinned() || l.from == 0 && l.Source > 0 || l.to == 0 && l.Target > 0
 }
 
 // target returns the target's database for one of the source. ok is false if that is not copied.
@@ -26,6 +39,9 @@ func (l *Layout) target(source int64) (db int64, ok bool) {
 
 // overlaps reports whether a primary of the target may have keys of some slots of the source.
 func (l *Layout) overlaps(p *primary, source *slots.Set) bool {
+	if l.to.Pinned() {
+		return p.slots.Has(l.to.Slot())
+	}
 	if l.keepsSlots() {
 		return commonSlots(&p.slots, source) > 0
 	}
@@ -34,7 +50,7 @@ func (l *Layout) overlaps(p *primary, source *slots.Set) bool {
 
 // share estimates which part of a source node's copied keys goes to some slots of the target.
 func (l *Layout) share(source syncNode, target *slots.Set) float64 {
-	if l.Source == 0 && l.Target == 0 {
+	if !l.pins() {
 		return float64(commonSlots(&source.Slots, target)) / float64(source.Slots.Len())
 	}
 	var keys float64
@@ -60,8 +76,10 @@ var errFromOtherDatabase = errors.New("it brings keys from a database that is no
 // It reports false for any other, without reading an argument.
 func (a *applier) applyMapped(name string, in *commandReader) (done bool, err error) {
 	switch name {
-	case "function", "flushall", "cluster", "trimslots":
+	case "function", "cluster", "trimslots":
 		return false, nil
+	case "flushall": // It leaves the source's tenants alone.
+		return a.target.Layout.from != 0, nil
 	case "move":
 		return true, a.moveMapped(in)
 	case "copy":
@@ -72,14 +90,20 @@ func (a *applier) applyMapped(name string, in *commandReader) (done bool, err er
 			if err != nil {
 				return true, err
 			}
-			if _, copied := a.target.Layout.target(db); copied {
+			switch _, copied := a.target.Layout.target(db); {
+			case copied && (a.target.Layout.from != 0 || a.target.Layout.to != 0):
+				return true, Transient(errors.New("a tenant's databases cannot be swapped"))
+			case copied:
 				return true, errors.New("it cannot be applied with --map-db")
 			}
 		}
 		return true, nil
 	}
 	_, copied := a.target.Layout.target(a.out.db)
-	return !copied, nil
+	if !copied && name != "flushdb" {
+		err = a.target.Layout.omission(a.out.db)
+	}
+	return !copied, err
 }
 
 // moveMapped applies MOVE key db.
@@ -88,7 +112,7 @@ func (a *applier) moveMapped(in *commandReader) (err error) {
 		return err
 	}
 	db, err := in.number()
-	if err != nil {
+	if err = cmp.Or(err, a.target.Layout.omission(db)); err != nil {
 		return err
 	}
 	_, from := a.target.Layout.target(a.out.db)
@@ -120,7 +144,7 @@ func (a *applier) copyMapped(in *commandReader) (err error) {
 			db, err = in.number()
 		}
 	}
-	if err != nil {
+	if err = cmp.Or(err, a.target.Layout.omission(db)); err != nil {
 		return err
 	}
 	_, from := a.target.Layout.target(a.out.db)

@@ -158,7 +158,7 @@ func (l *link) refused(name string, key []byte, reply string) error {
 	case name == "select":
 		return fmt.Errorf("%w; the source uses a database that the target lacks, so raise cluster-databases or databases", err)
 	case strings.HasPrefix(reply, "OOM"):
-		return fmt.Errorf("%w; raise maxmemory on the target", err)
+		return fmt.Errorf("%w; raise maxmemory on the target, or that of its tenant", err)
 	}
 	return err
 }

@@ -40,10 +40,10 @@ func (y *Syncer) checkTargetCommands(sources, targets []syncNode) error {
 			commands = append(commands, []string{"PEXPIRETIME", key}, []string{"PEXPIREAT", key, "invalid"})
 		}
 		if y.target.accepts.ImportMode && n.Setting("import-mode") != "yes" ||
-			!y.target.accepts.ImportMode && client.InfoNumber(n.info, "maxmemory") > 0 && client.InfoField(n.info, "maxmemory_policy") != "noeviction" {
+			!y.target.accepts.ImportMode && !y.o.Scope.IntoTenant() && client.InfoNumber(n.info, "maxmemory") > 0 && client.InfoField(n.info, "maxmemory_policy") != "noeviction" {
 			commands = append(commands, []string{"CONFIG", "SET", "maxmemory-policy", "invalid"})
 		}
-		if client.InfoNumber(sources[0].info, "number_of_libraries") > 0 {
+		if client.InfoNumber(sources[0].info, "number_of_libraries") > 0 && !y.target.tenants.oneTenant() {
 			commands = append(commands, []string{"FUNCTION", "LOAD", "invalid"})
 		}
 		if _, err := n.Libraries(); err != nil {

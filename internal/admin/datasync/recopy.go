@@ -117,11 +117,8 @@ func (r *recopier) run(ctx context.Context) error {
 		r.targets[p.addr] = c
 	}
 	return r.y.source.each(ctx, []string{r.engine.Status().Source}, func(source *client.Conn) error {
-		return eachDatabase(source, func(db database) error {
-			to, copied := r.engine.target.Layout.target(db.index)
-			if !copied {
-				return nil
-			}
+		return eachDatabase(source, r.engine.target.Layout.Databases.Target, func(db database) error {
+			to, _ := r.engine.target.Layout.target(db.index)
 			return r.engine.inexact.pages(source, func(keys []string) error { return r.copyKeys(source, keys, db.index, to) })
 		})
 	})

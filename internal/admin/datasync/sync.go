@@ -21,6 +21,9 @@ type Options struct {
 	Replace        bool // delete the target's data
 	// Databases, unless it is empty, limits the sync to these databases. The target keeps its other data.
 	Databases topology.DatabaseMap
+	// Scope names the tenants. The numbers in Databases are those that their clients see.
+	Scope       topology.Scope
+	NoFunctions bool // copy a source with function libraries into a tenant, without them
 
 	Cutover   bool
 	Confirmed bool          // cut over without Reporter.AskCutover
@@ -183,7 +186,11 @@ func (y *Syncer) poll() ([]primary, error) {
 	both.Go(func() { targets, targetErr = y.target.primaries(y.ctx) })
 	sources, sourceErr = y.source.primaries(y.ctx)
 	both.Wait()
-	changed := errors.Join(sourceErr, targetErr)
+	evictions := y.target.checkEvictions(y.ctx, targets, false)
+	if evictions != nil && !IsTransient(evictions) {
+		return nil, evictions
+	}
+	changed := errors.Join(sourceErr, targetErr, evictions)
 	for i, sh := range y.shards {
 		if sourceErr == nil {
 			p, err := sh.primaryIn(sources)

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
+	"clusternode/slots"
 )
 
 // syncTarget is the target of sync, with the settings that were changed on it.
@@ -19,6 +20,7 @@ type syncTarget struct {
 	accepts Target
 
 	shifted shiftedKeys
+	tenants tenancy
 	log     *topology.SettingLog
 	warn    func(string)
 
@@ -73,8 +75,11 @@ func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *client.Conn, w
 	return c, writer, nil
 }
 
-// keepKeys turns on import mode, or turns off eviction on a node without it.
+// keepKeys turns on import mode, or turns off eviction on a node without it. For a tenant, it changes nothing.
 func (t *syncTarget) keepKeys(c *client.Conn, runID string) error {
+	if t.tenants.to.Number != 0 {
+		return nil
+	}
 	t.changing.Lock()
 	defer t.changing.Unlock()
 	info, err := c.Text("INFO", "memory")
@@ -116,6 +121,12 @@ func (t *syncTarget) release(ctx context.Context, shards []*syncShard, warn func
 	if err != nil && !t.accepts.ImportMode {
 		err = fmt.Errorf("cannot restore the TTLs on the target, so its keys may never expire: %w", err)
 	}
+	if err == nil && t.tenants.to.Number != 0 {
+		var primaries []primary
+		if primaries, err = t.awaitPrimaries(ctx); err == nil {
+			err = t.checkEvictions(ctx, primaries, true)
+		}
+	}
 	return errors.Join(err, t.restoreSettings(ctx, warn))
 }
 
@@ -142,13 +153,13 @@ func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) erro
 	})
 }
 
-// eachOwner calls f concurrently, with a new connection to each of the primaries that has slots.
+// eachOwner calls f concurrently, with a new connection to each of the primaries that may have copied keys.
 func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(*client.Conn, *primary) error) error {
 	errs := make([]error, len(primaries))
 	var all sync.WaitGroup
 	for i := range primaries {
 		p := &primaries[i]
-		if p.slots.Empty() {
+		if !t.accepts.Layout.overlaps(p, slots.Full()) {
 			continue
 		}
 		all.Go(func() {
@@ -212,13 +223,16 @@ func databasesIn(info string) (found []database) {
 	return found
 }
 
-// eachDatabase selects each database that has keys, and calls f.
-func eachDatabase(c *client.Conn, f func(database) error) error {
+// eachDatabase selects each database that has keys and for which mapped reports true, and calls f.
+func eachDatabase(c *client.Conn, mapped func(db int) (int, bool), f func(database) error) error {
 	info, err := c.Text("INFO", "keyspace")
 	if err != nil {
 		return err
 	}
 	for _, db := range databasesIn(info) {
+		if _, ok := mapped(int(db.index)); !ok {
+			continue
+		}
 		if _, err := c.Do("SELECT", strconv.FormatInt(db.index, 10)); err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func (a *applier) applyCommand(in *commandReader) error {
 
 // applyWrite may leave arguments unread that the target does not need.
 func (a *applier) applyWrite(name string, in *commandReader) error {
-	if len(a.target.Layout.Databases) > 0 {
+	if len(a.target.Layout.Databases) > 0 || a.out.db >= slots.FirstTenantDB {
 		if done, err := a.applyMapped(name, in); done {
 			return err
 		}

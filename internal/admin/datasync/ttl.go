@@ -77,7 +77,7 @@ type ttlSearch struct {
 
 // eachTTLSearch selects each database, and calls f for the kinds of TTLs that it may have.
 func (t *syncTarget) eachTTLSearch(c *client.Conn, f func(ttlSearch) error) error {
-	return eachDatabase(c, func(db database) (err error) {
+	return eachDatabase(c, t.accepts.Layout.Databases.Source, func(db database) (err error) {
 		if db.expires != 0 {
 			err = f(ttlSearch{db, KeyTTL, db.expires, nil, findKeyTTLs})
 		}

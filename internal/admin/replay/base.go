@@ -8,11 +8,12 @@ import (
 
 	"clusternode/object"
 	"clusternode/rdb"
+	"clusternode/slots"
 )
 
 // origins follows FLUSHALL, FLUSHDB and SWAPDB for the keys that the stream does not use.
 type origins struct {
-	flushed bool
+	flushed bool        // by FLUSHALL, which leaves tenants alone
 	changed map[int]int // for a database, the base's database whose keys it has now
 }
 
@@ -59,7 +60,7 @@ func (j *job) readBase() (err error) {
 		}
 		switch {
 		case err != nil:
-		case it.DB >= databases:
+		case !validDB(it.DB):
 			err = fmt.Errorf("database %d is out of range", it.DB)
 		case it.Kind == rdb.ItemDB:
 			db, survives = j.origins.destination(it.DB)
@@ -68,7 +69,7 @@ func (j *job) readBase() (err error) {
 			w.BulkString("LOAD")
 			w.Bulk(it.Text)
 			err = j.snapshot.add(record{unit: functionsUnit}, w.Buf)
-		case it.Kind == rdb.ItemKey && !j.origins.flushed:
+		case it.Kind == rdb.ItemKey && j.covers(it.DB) && (!j.origins.flushed || slots.TenantOf(it.DB) != 0):
 			k := identify(j.Pinning, it.DB, it.Name)
 			replayed := j.LoadAll || j.groups.uses(k)
 			if !j.Slots.Has(k.slot) || !replayed && !survives {
@@ -76,7 +77,7 @@ func (j *job) readBase() (err error) {
 			}
 			if !replayed {
 				it.DB = db
-				err = unused.add(in, it)
+				err = unused.keys.Add(in, it)
 			} else if it.Type == object.TypeString && !it.HasExpire && j.Memory == 0 { // Its decoded size is not known yet.
 				err = j.recreateString(k, it, in)
 			} else if payload, err = in.Payload(payload[:0], j.maxValue); err == nil {

@@ -30,7 +30,7 @@ type keyID struct {
 }
 
 func identify(p slots.Pinning, db int, key []byte) keyID {
-	return keyID{p.Of(db, key), xxh3.Hash(key), p > 0 || bytes.IndexByte(key, '{') >= 0}
+	return keyID{p.Of(db, key), xxh3.Hash(key), p > 0 || p.Pins(db) || bytes.IndexByte(key, '{') >= 0}
 }
 
 func (k keyID) unit() unit { return unit(k.slot)*unitsPerSlot + unit(k.hash%unitsPerSlot) }

@@ -9,6 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/admin/backup"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // defaultBatchMemory is the size of a batch if the user sets no bound.
@@ -23,7 +24,8 @@ type job struct {
 
 	groups   *groups
 	snapshot *journal // recreates the libraries and the used keys of the base
-	writes   *journal // the stream's changes of keys
+	writes   *journal // the stream's changes of keys that belong to no tenant
+	tenants  *journal // its changes of tenants' keys, which FLUSHALL does not undo
 	code     *journal // its changes of libraries
 	origins  origins
 	files    []string // the result
@@ -37,14 +39,15 @@ type job struct {
 
 // Replay implements backup.Loader.
 func (l Loader) Replay(ctx context.Context, what backup.ReplayJob) (files []string, err error) {
-	all, err := newBatch(what.Dir, 3)
+	all, err := newBatch(what.Dir, 4)
 	if err != nil {
 		return nil, err
 	}
 	defer all.remove()
 	j := &job{
 		ReplayJob: what, ctx: ctx, batchMemory: cmp.Or(what.Memory, l.BatchMemory, defaultBatchMemory), maxValue: math.MaxInt / 4,
-		groups: new(groups), snapshot: all[0], writes: all[1], code: all[2], origins: origins{changed: map[int]int{}}, db: what.DB,
+		groups: new(groups), snapshot: all[0], writes: all[1], tenants: all[2], code: all[3],
+		origins: origins{changed: map[int]int{}}, db: what.DB,
 	}
 	if what.Memory > 0 {
 		j.maxValue = int(min(what.Memory/backup.ValueCopies, int64(j.maxValue)))
@@ -70,4 +73,15 @@ func (l Loader) Replay(ctx context.Context, what backup.ReplayJob) (files []stri
 
 func (j *job) tooLong(what string) error {
 	return fmt.Errorf("%s has more than %d bytes: %w", what, j.maxValue, backup.ErrMemory)
+}
+
+// covers reports whether the job includes a database. No command uses the databases of two tenants.
+func (j *job) covers(db int) bool { return j.Tenant == nil || *j.Tenant == slots.TenantOf(db) }
+
+// addWrite records a command of the selected database.
+func (j *job) addWrite(r record, command []byte) error {
+	if r.db = j.db; slots.TenantOf(j.db) != 0 {
+		return j.tenants.add(r, command)
+	}
+	return j.writes.add(r, command)
 }

@@ -125,3 +125,21 @@ func TestMemoryBound(t *testing.T) {
 	_, err = replayed(t, Loader{}, job, nil, stream("SET a "+value))
 	require.ErrorIs(t, err, backup.ErrMemory)
 }
+
+func TestTenantsInAStream(t *testing.T) {
+	pinned := slots.PinnedTenant(77, 3)
+	numbers := strings.NewReplacer("P0", fmt.Sprint(pinned), "P1", fmt.Sprint(pinned+1), "S0", fmt.Sprint(slots.ShardedTenant(5)))
+	commands := stream(numbers.Replace("SET b 1; SELECT P0; MSET a 1 b 2 c 3; RENAME a d; MOVE d P1; COPY b e DB P1; SELECT S0; SET a 4; FLUSHALL; SELECT P0; FLUSHDB; SELECT 0; SET c 5"))
+	for result, only := range map[string]*slots.Tenant{
+		"SET c 5; SELECT S0; SET a 4; SELECT P1; MSET d 1 e 2": nil,
+		"SELECT P1; MSET d 1 e 2":                              &pinned,
+		"SET c 5":                                              new(slots.Tenant),
+	} {
+		got, err := replayed(t, Loader{}, backup.ReplayJob{Tenant: only}, map[string]string{"a": "x"}, commands)
+		require.NoError(t, err)
+		want, err := replayed(t, Loader{}, backup.ReplayJob{}, nil, stream(numbers.Replace(result)))
+		require.NoError(t, err)
+		require.NotEmpty(t, want)
+		require.Equal(t, want, got, result)
+	}
+}

@@ -16,7 +16,7 @@ type record struct {
 }
 
 const (
-	recordHeader = 15
+	recordHeader = 17
 	bufferSize   = 64 << 10
 )
 
@@ -39,7 +39,7 @@ func newJournal(dir string) (*journal, error) {
 // begin writes a header. The caller then writes r.size bytes to j.w.
 func (j *journal) begin(r record) error {
 	b := binary.LittleEndian.AppendUint32(j.w.AvailableBuffer(), uint32(r.unit))
-	b = binary.LittleEndian.AppendUint16(b, uint16(r.db))
+	b = binary.LittleEndian.AppendUint32(b, uint32(r.db))
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.size))
 	if b = append(b, 0); r.expands {
 		b[recordHeader-1] = 1
@@ -156,8 +156,8 @@ func (b batch) each(f func(r record, in *bufio.Reader) error) error {
 		}
 		r := record{
 			unit:    unit(binary.LittleEndian.Uint32(h[:])),
-			db:      int(binary.LittleEndian.Uint16(h[4:])),
-			size:    int(binary.LittleEndian.Uint64(h[6:])),
+			db:      int(binary.LittleEndian.Uint32(h[4:])),
+			size:    int(binary.LittleEndian.Uint64(h[8:])),
 			expands: h[recordHeader-1] != 0,
 		}
 		if err := f(r, in); err != nil {

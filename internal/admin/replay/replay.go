@@ -16,10 +16,13 @@ import (
 	"clusternode/internal/redislog"
 	"clusternode/resp"
 	"clusternode/server"
+	"clusternode/slots"
 )
 
-// databases is the number of databases that the files may use. A higher one is an error.
+// databases is the number of databases that the files may use, besides those of tenants.
 const databases = 32768
+
+func validDB(db int) bool { return db >= 0 && db < databases || slots.TenantOf(db) != 0 }
 
 // Loader implements backup.Loader.
 type Loader struct {

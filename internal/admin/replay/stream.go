@@ -19,7 +19,7 @@ var errMalformed = errors.New("a command is malformed")
 
 // readStream copies the commands that change the job's slots to the journals.
 func (j *job) readStream() error {
-	if j.db < 0 || j.db >= databases {
+	if !validDB(j.db) {
 		return fmt.Errorf("database %d is out of range", j.db)
 	}
 	limits := resp.AuthenticatedLimits(math.MaxInt / 2)
@@ -90,13 +90,16 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 		return j.code.add(record{unit: functionsUnit}, raw)
 	case "flushall":
 		j.origins.flushed = true
-		if j.writes.size > 0 {
+		if j.writes.size > 0 && j.tenants.size == 0 {
 			*j.groups = groups{}
 		}
 		return j.writes.reset()
 	case "flushdb":
+		if !j.covers(j.db) {
+			return nil
+		}
 		j.origins.changed[j.db] = noOrigin
-		return j.writes.add(record{unit: everyUnit, db: j.db}, raw)
+		return j.addWrite(record{unit: everyUnit}, raw)
 	case "swapdb":
 		a, errA := parseDB(args[1])
 		b, errB := parseDB(args[2])
@@ -111,6 +114,9 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 	usesKeys := spec.Is(command.Write|command.ReadOnly) && len(spec.Keys) > 0
 	if !usesKeys || spec.Cats&command.CatScripting != 0 || spec.Name == "migrate" {
 		return fmt.Errorf("%s is not a data command, so it is not replayed", strings.ToUpper(strings.ReplaceAll(spec.FullName(), "|", " ")))
+	}
+	if !j.covers(j.db) {
+		return nil
 	}
 	return j.write(spec, args, raw)
 }
@@ -131,7 +137,7 @@ func (j *job) undoRename(args [][]byte, raw []byte) []byte {
 
 func parseDB(arg []byte) (int, error) {
 	n, ok := resp.ParseInt(arg)
-	if !ok || n < 0 || n >= databases {
+	if !ok || !validDB(int(n)) {
 		return 0, fmt.Errorf("database %.40q is out of range", arg)
 	}
 	return int(n), nil
@@ -144,7 +150,7 @@ func (j *job) eachKey(name string, args [][]byte, perKey int) error {
 	}
 	for own := range slices.Chunk(args, perKey) {
 		k := identify(j.Pinning, j.db, own[0])
-		if !j.Slots.Has(k.slot) {
+		if !j.Slots.Has(k.slot) || !j.covers(j.db) {
 			continue
 		}
 		j.groups.use(k)
@@ -152,7 +158,7 @@ func (j *job) eachKey(name string, args [][]byte, perKey int) error {
 		for _, arg := range own {
 			w.Bulk(arg)
 		}
-		if err := j.writes.add(record{unit: k.unit(), db: j.db}, w.Buf); err != nil {
+		if err := j.addWrite(record{unit: k.unit()}, w.Buf); err != nil {
 			return err
 		}
 	}
@@ -194,7 +200,7 @@ func (j *job) write(spec *command.Spec, args [][]byte, raw []byte) error {
 		j.groups.useSlot(first.slot)
 		j.groups.all = j.Standalone
 	}
-	return j.writes.add(record{unit: first.unit(), db: j.db, expands: len(j.keys) > 1 || expands(spec.Name)}, raw)
+	return j.addWrite(record{unit: first.unit(), expands: len(j.keys) > 1 || expands(spec.Name)}, raw)
 }
 
 // expands reports whether a short command can create a large value, as BF.RESERVE does.

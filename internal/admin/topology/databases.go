@@ -13,16 +13,22 @@ import (
 
 // UsedDatabases returns 0 and the other databases in which the node has keys now.
 func (n *Node) UsedDatabases() ([]int, error) {
+	keys, err := n.keysByDatabase()
+	return append([]int{0}, slices.Sorted(maps.Keys(keys))...), err
+}
+
+// keysByDatabase leaves out database 0.
+func (n *Node) keysByDatabase() (map[int]int, error) {
 	info, err := n.Conn.Text("INFO", "keyspace")
 	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") { // a node with one database needs no INFO
 		if has, failed := n.hasDatabase(1); failed == nil && !has {
-			return []int{0}, nil
+			return map[int]int{}, nil
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return append([]int{0}, slices.Sorted(maps.Keys(client.ParseKeyspace(info)))...), nil
+	return client.ParseKeyspace(info), nil
 }
 
 // hasDatabase reports whether a database can be selected on the node.

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,17 +20,26 @@ func (n *Node) KeysBySlot(set *slots.Set) (map[slots.Slot]int, error) {
 	for _, s := range SlotWords(set) {
 		commands = append(commands, []string{"CLUSTER", "COUNTKEYSINSLOT", s})
 	}
-	dbs, err := n.UsedDatabases()
+	sizes, err := n.keysByDatabase()
 	if err != nil {
 		return nil, err
 	}
 	out := map[slots.Slot]int{}
-	for _, db := range dbs {
+	for _, db := range append([]int{0}, slices.Sorted(maps.Keys(sizes))...) {
+		if t := slots.TenantOf(db); t.Pinned() { // There may be thousands of these.
+			if set.Has(t.Slot()) {
+				out[t.Slot()] += sizes[db]
+			}
+			continue
+		}
 		var replies []resp.Value
 		err := n.InDatabase(db, func() (err error) {
 			replies, err = n.Conn.All(commands...)
 			return err
 		})
+		if db >= slots.FirstTenantDB && client.ErrorReply(err) == resp.ErrDBIndex { // Its tenant was removed.
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -15,12 +15,13 @@ import (
 func (n *Node) readPinning(info string) {
 	n.Pinning = slots.Pinning(client.InfoNumber(info, "cluster_pinned_from"))
 	n.pinnedCount = int(client.InfoNumber(info, "cluster_pinned_databases"))
+	n.tenantSlots = nil
 }
 
 // HoldsPinned reports whether a slot has a pinned database. Such a slot cannot migrate key by key.
 func (n *Node) HoldsPinned(s slots.Slot) bool {
 	_, ok := n.Pinning.DatabaseIn(s, int(n.Pinning)+n.pinnedCount)
-	return ok
+	return ok || n.holdsTenant(s)
 }
 
 // Pinning returns the cluster-pinned-from of the primaries that own slots, or an error if they differ.
@@ -38,15 +39,15 @@ func (v *View) Pinning() (slots.Pinning, error) {
 }
 
 // DatabaseMap has the target's database for each database of the source that a tool works on.
-// If it is empty, the tool works on all databases, and they keep their numbers.
+// If it is empty, the tool works on all databases that belong to no tenant, and they keep their numbers.
 type DatabaseMap map[int]int
 
 // Add takes pairs such as "0=1,2=3".
 func (m *DatabaseMap) Add(text string) error {
 	for pair := range strings.SplitSeq(text, ",") {
 		left, right, _ := strings.Cut(pair, "=")
-		source, errSource := strconv.ParseUint(left, 10, 31)
-		target, errTarget := strconv.ParseUint(right, 10, 31)
+		source, errSource := strconv.ParseUint(left, 10, 30) // Higher numbers are those of tenants.
+		target, errTarget := strconv.ParseUint(right, 10, 30)
 		if errSource != nil || errTarget != nil {
 			return fmt.Errorf("%q must be two database numbers, such as 0=1", pair)
 		}
@@ -67,7 +68,7 @@ func (m *DatabaseMap) Add(text string) error {
 // Target returns the target's database for one of the source. ok is false if that is left out.
 func (m DatabaseMap) Target(source int) (target int, ok bool) {
 	if len(m) == 0 {
-		return source, true
+		return source, source < slots.FirstTenantDB
 	}
 	target, ok = m[source]
 	return target, ok
@@ -80,5 +81,5 @@ func (m DatabaseMap) Source(target int) (source int, ok bool) {
 			return source, true
 		}
 	}
-	return target, len(m) == 0
+	return target, len(m) == 0 && target < slots.FirstTenantDB
 }

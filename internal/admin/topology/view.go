@@ -27,7 +27,7 @@ type Node struct {
 	Peers       []Line
 	Keys        int    // in all databases
 	Synchronous bool   // its shard has cluster-durability sync
-	LastDB      int    // the highest database that has keys
+	LastDB      int    // the highest database that has keys and belongs to no tenant
 	Dataless    bool   // it may refuse DBSIZE, so Keys comes from INFO
 	Claimed     bool   // create has given it slots
 	Offset      int64  // replication offset, read only if its primary is unreachable
@@ -47,6 +47,7 @@ type Node struct {
 
 	Pinning     slots.Pinning // cluster-pinned-from
 	pinnedCount int
+	tenantSlots *slots.Set // cached by holdsTenant
 
 	// The monitor sets these from its last poll, in place of an open connection and of peers.
 	Info        *string
@@ -121,7 +122,9 @@ func WrongNode(addr, has, want string) error {
 func (n *Node) ReadInfo(info string) {
 	n.Keys, n.LastDB, n.Synchronous = int(client.InfoPart(client.InfoField(info, "db0"), "keys")), 0, client.InfoField(info, "cluster_durability") != ""
 	for db, keys := range client.ParseKeyspace(info) {
-		n.Keys, n.LastDB = n.Keys+keys, max(n.LastDB, db)
+		if n.Keys += keys; db < slots.FirstTenantDB {
+			n.LastDB = max(n.LastDB, db)
+		}
 	}
 	n.Voters, n.Witness = votersOfInfo(info), client.InfoField(info, "cluster_witness") == "1"
 	n.outOfSync = OutOfSync(info)

@@ -1,0 +1,86 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/archive/catalog"
+	"clusternode/slots"
+)
+
+// tenantsAt reads the tenants of a point. Every shard records them, so a gap in
+// some shards does not matter.
+func (a *Archive) tenantsAt(ctx context.Context, l *catalog.Lineage, at time.Time) (sourceTenants, error) {
+	request := catalog.Request{At: at, AcceptStale: true, Slots: slots.Full()}
+	plan, err := l.Plan(ctx, request)
+	if gap, ok := errors.AsType[*catalog.GapError](err); ok && gap.Slots.Len() < slots.Count {
+		request.Slots.Subtract(gap.Slots)
+		plan, err = l.Plan(ctx, request)
+	}
+	if err != nil {
+		return sourceTenants{}, err
+	}
+	return a.tenantsOf(ctx, l, plan)
+}
+
+func (a *Archive) tenantsOf(ctx context.Context, l *catalog.Lineage, plan *catalog.Plan) (sourceTenants, error) {
+	if plan.Shared == "" {
+		return sourceTenants{standalone: l.Standalone}, nil
+	}
+	state, err := a.readShared(ctx, plan.Shared)
+	if err != nil {
+		return sourceTenants{}, fmt.Errorf("cannot read the definitions of the tenants: %w", err)
+	}
+	return tenantsOfState(state)
+}
+
+// nameTenants replaces the numbers of tenants with their names, and applies Archive.Tenant.
+func (a *Archive) nameTenants(ctx context.Context, flushes []Flush) ([]Flush, error) {
+	load := sync.OnceValues(func() (*catalog.Catalog, error) { return catalog.Load(ctx, a.Store, catalog.Options{}) })
+	names := map[[2]string]string{} // by lineage and number
+	slices.SortFunc(flushes, func(a, b Flush) int { return cmp.Compare(a.Before, b.Before) })
+	for i, f := range flushes {
+		key := [2]string{f.Lineage, f.Tenant}
+		if f.Tenant != "" && names[key] == "" {
+			c, err := load()
+			if err != nil {
+				return nil, err
+			}
+			for _, t := range a.tenantsBefore(ctx, c, f) {
+				names[[2]string{f.Lineage, strconv.Itoa(int(t.Number))}] = t.Name
+			}
+		}
+		flushes[i].Tenant = cmp.Or(names[key], f.Tenant)
+	}
+	return slices.DeleteFunc(flushes, func(f Flush) bool { return a.Tenant != "" && a.Tenant != cmp.Or(f.Tenant, topology.NoTenant) }), nil
+}
+
+func (a *Archive) tenantsBefore(ctx context.Context, c *catalog.Catalog, f Flush) topology.TenantRefs {
+	var tenants sourceTenants
+	at, _ := time.Parse(time.RFC3339, f.Before) // catalog.FormatTime wrote it.
+	l, err := c.Choose(f.Lineage)
+	if err == nil {
+		tenants, err = a.tenantsAt(ctx, l, at)
+	}
+	if err != nil {
+		a.Warn(fmt.Sprintf("The tenant of the %s after %s has no known name: %v", f.Command, f.Before, err))
+	}
+	return tenants.refs
+}
+
+// tenantSlots returns the slots that Archive.Tenant has at the latest point.
+func (a *Archive) tenantSlots(ctx context.Context, l *catalog.Lineage) (*slots.Set, error) {
+	tenants, err := a.tenantsAt(ctx, l, time.Time{})
+	ref, ok := tenants.find(a.Tenant)
+	if err == nil && !ok {
+		err = fmt.Errorf("the latest point has no tenant %.80q", a.Tenant)
+	}
+	return slotsOf(ref.Number), err
+}
