@@ -193,6 +193,8 @@ func clusterSetSlot(c *Ctx) {
 	}
 	id := resp.Quoted(c.Args[len(c.Args)-1])
 	switch action, n := c.Args[3], len(c.Args); {
+	case (equalFold(action, "migrating") || equalFold(action, "importing")) && n == 5 && c.holdsPinnedTenant(slot):
+		c.W.Error("ERR Slot " + decimal(int64(slot)) + " holds a tenant and cannot migrate key by key. Use CLUSTER MIGRATESLOTS.")
 	case equalFold(action, "migrating") && n == 5:
 		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, slot, id) })
 	case equalFold(action, "importing") && n == 5:

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/keyspace"
+	"clusternode/slots"
 )
 
 // setSlotTimeout bounds how long SETSLOT waits for the replicas. The change is
@@ -59,4 +60,19 @@ func (c *Ctx) replicateSlotChange(change func(*cluster.Machine, time.Duration) e
 		}
 	}
 	return nil
+}
+
+// holdsPinnedTenant reports whether a tenant is pinned to a slot. It may be known only by its keys.
+func (c *Ctx) holdsPinnedTenant(s slots.Slot) bool {
+	for _, t := range c.Env.Tenants.All() {
+		if n := t.Definition().Number; n.Pinned() && n.Slot() == s {
+			return true
+		}
+	}
+	for db, p := range c.KS.SlotParts(s) {
+		if slots.TenantOf(db).Pinned() && p.Len() > 0 {
+			return true
+		}
+	}
+	return false
 }

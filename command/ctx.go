@@ -43,6 +43,7 @@ type Env struct {
 	Access Access
 	// Tenants are the cluster's tenants.
 	Tenants tenant.Registry
+	share   atomic.Pointer[slotShare]
 }
 
 // onlyDB0 reports whether the node is in a cluster that has one database, as in Redis.
@@ -353,7 +354,7 @@ func (c *Ctx) touch(e keyspace.Entry) {
 
 // stamp records an access for LRU or LFU.
 func (c *Ctx) stamp(e keyspace.Entry) {
-	if c.Env.Settings.LFU.Load() {
+	if c.lfu() {
 		c.touchLFU(e)
 		return
 	}
@@ -380,7 +381,7 @@ func (c *Ctx) touchLFU(e keyspace.Entry) {
 
 // NewLRU returns the LRU or LFU bits for a new key.
 func (c *Ctx) NewLRU() uint32 {
-	if c.Env.Settings.LFU.Load() {
+	if c.lfu() {
 		return keyspace.NewLFU(uint32(c.Now / 60000))
 	}
 	return c.LRUClock()
@@ -389,7 +390,7 @@ func (c *Ctx) NewLRU() uint32 {
 // stampOf returns the LRU or LFU bits for a value that overwrites k. The LFU counter belongs to the
 // key, so it is kept.
 func (c *Ctx) stampOf(k *Key) uint32 {
-	if !c.Env.Settings.LFU.Load() {
+	if !c.lfu() {
 		return c.LRUClock()
 	}
 	if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() {

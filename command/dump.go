@@ -244,7 +244,7 @@ func (c *Ctx) putValue(k *Key, v rdb.Value, ttl int64, r *restoreArgs) bool {
 // restoredLRU is the access stamp that RESTORE's options ask for, as far as the
 // policy has a use for them.
 func (c *Ctx) restoredLRU(r *restoreArgs) uint32 {
-	switch lfu := c.Env.Settings.LFU.Load(); {
+	switch lfu := c.lfu(); {
 	case lfu && r.freq >= 0:
 		return uint32(c.Now/60000)<<8&0xffff00 | uint32(r.freq)
 	case !lfu && r.idle >= 0:

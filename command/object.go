@@ -69,7 +69,7 @@ func objectRefCount(c *Ctx) {
 const sharedInts = 10000
 
 func (c *Ctx) refCount(e keyspace.Entry) int64 {
-	if c.Env.Settings.OwnInts.Load() {
+	if c.ownInts() {
 		return 1
 	}
 	if e.Type() == keyspace.TypeString && e.Encoding() == keyspace.EncInt {
@@ -85,7 +85,7 @@ func objectIdleTime(c *Ctx) {
 	if !ok {
 		return
 	}
-	if c.Env.Settings.LFU.Load() {
+	if c.lfu() {
 		c.W.Error("ERR An LFU maxmemory policy is selected, idle time not tracked." + lfuNote)
 		return
 	}
@@ -97,7 +97,7 @@ func objectFreq(c *Ctx) {
 	if !ok {
 		return
 	}
-	if !c.Env.Settings.LFU.Load() {
+	if !c.lfu() {
 		c.W.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked." + lfuNote)
 		return
 	}

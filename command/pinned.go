@@ -18,7 +18,12 @@ const (
 // preparePinned completes a spec that has its ID.
 func (s *Spec) preparePinned() {
 	switch s.full {
-	case "dbsize", "flushdb", "eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro":
+	case "flushdb", "flushall":
+		s.wholeDB = s.full == "flushdb"
+		locked := *s
+		locked.Lock, locked.wholeDB = LockKeys, true
+		s.slotFlush = &locked
+	case "dbsize", "eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro":
 		s.wholeDB = true
 	case "keys", "scan", "randomkey":
 		s.wholeDB = true
@@ -41,6 +46,22 @@ func (s *Spec) In(env *Env, db int) *Spec {
 		return s.pinned
 	}
 	return s
+}
+
+// Variant combines For and In. The flush of a pinned tenant locks only its slot, so that it neither stops other
+// tenants nor waits for their scripts.
+func (s *Spec) Variant(env *Env, c *Client, db int) *Spec {
+	if s.pinned == nil && db < slots.FirstTenantDB {
+		return s
+	}
+	return s.variant(env, c, db)
+}
+
+func (s *Spec) variant(env *Env, c *Client, db int) *Spec {
+	if s.slotFlush != nil && env.ClusterDatabases > 0 && s.flushedTenant(c, db).Pinned() {
+		return s.slotFlush
+	}
+	return s.For(c).In(env, db)
 }
 
 // pinningFor is the pinning of a command's keys. Shard channels belong to no database, except for proxy clients.
@@ -69,7 +90,7 @@ func (c *Ctx) NamedKeys() []Key {
 // AppendSlots appends the slots of the keys or shard channels of a call in database db, as Bind finds them.
 func (s *Spec) AppendSlots(list []slots.Slot, env *Env, c *Client, args [][]byte, db int) []slots.Slot {
 	pinning := env.pinningFor(s, c)
-	if (s.wholeDB || s.publishesInSlot(c)) && pinning.Pins(db) {
+	if pinning.Pins(db) && (s.wholeDB || s.publishesInSlot(c) || s.flushedTenant(c, db) != 0) {
 		return append(list, slots.OfDatabase(db))
 	}
 	if key, ok := s.OneKey(args); ok { // KeyPositions would allocate

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // ErrProxyScriptSlot is for a script of a proxy client that leaves the slot of its declared keys.
@@ -26,7 +27,7 @@ func (e *Env) ProxyRefusal(spec *Spec, args [][]byte, db int, nested bool) strin
 	switch {
 	case spec.Is(Admin|Protected) && !adminThroughProxy(spec), spec.full == "client|import-source":
 		return NeedsNodePort(spec)
-	case nested && (root == "flushall" || root == "function" && spec.Is(Write)):
+	case nested && (root == "flushall" && !slots.TenantOf(db).Pinned() || root == "function" && spec.Is(Write)):
 		return "ERR " + spokenName(spec) + " involves all shards, so a proxy client cannot run it in a transaction or script"
 	case e.Pinning.Pins(db):
 		return ""

@@ -39,8 +39,13 @@ func flush(c *Ctx, all bool) {
 		async = true
 	case len(c.Args) == 2 && equalFold(c.Args[1], "sync"):
 		async = false
+	case c.FlushesTenant() && isSlotFlush(c.C, c.Args):
 	case len(c.Args) > 1:
 		c.W.Error(resp.ErrSyntax)
+		return
+	}
+	if c.FlushesTenant() {
+		c.flushTenant(all)
 		return
 	}
 	c.ForcePropagate() // empty databases may be full elsewhere

@@ -65,9 +65,10 @@ type Spec struct {
 	// access returns the flags of a key whose specification has KeyVariable.
 	access func(args [][]byte) KeyFlags
 
-	wholeDB bool  // uses the selected database even if it names no key; see pinned.go
-	pinned  *Spec // the variant for a pinned (single-slot) database; see In
-	tenant  *Spec // the variant for a tenant's client; see For
+	wholeDB   bool  // uses the selected database even if it names no key; see pinned.go
+	pinned    *Spec // the variant for a pinned (single-slot) database; see In
+	slotFlush *Spec // the variant of a flush for a pinned tenant; see Variant
+	tenant    *Spec // the variant for a tenant's client; see For
 }
 
 // LockFor returns the Lock that a call with these arguments needs.

@@ -36,6 +36,8 @@ func (s *Spec) replicated(c *Client, args [][]byte) bool {
 	switch s.FullName() {
 	case "select", "multi", "exec", "ping", "publish", "spublish":
 		return true
+	case "flushdb":
+		return c.Has(ClientPrimary) || isSlotFlush(c, args)
 	case "migrate": // replicated as deletions
 		return false
 	}

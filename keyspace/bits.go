@@ -10,13 +10,21 @@ import (
 // slotBits is a set of slots that many may change at once. It takes no memory until it gets a member.
 type slotBits struct {
 	words atomic.Pointer[slotWords]
+	// touched has a bit for each run of words that has ever had a member. It lets next skip the others, because
+	// housekeeping searches the nearly empty sets of all tenants.
+	touched atomic.Uint64
 }
+
+const runWords = slots.Count / 64 / 64
 
 type slotWords [slots.Count / 64]atomic.Uint64
 
 func (b *slotBits) set(s slots.Slot) {
 	if b.words.Load() == nil {
 		b.words.CompareAndSwap(nil, new(slotWords))
+	}
+	if run := uint64(1) << (s / 64 / runWords); b.touched.Load()&run == 0 {
+		b.touched.Or(run)
 	}
 	b.words.Load()[s/64].Or(1 << (s % 64))
 }
@@ -43,7 +51,10 @@ func (b *slotBits) next(from int) int {
 		if w != 0 {
 			return i*64 + bits.TrailingZeros64(w)
 		}
-		if i++; i == len(words) {
+		if i++; i%runWords == 0 {
+			i += runWords * bits.TrailingZeros64(b.touched.Load()>>(i/runWords))
+		}
+		if i >= len(words) {
 			return slots.Count
 		}
 	}

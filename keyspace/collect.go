@@ -15,7 +15,16 @@ type remains struct {
 	d  *database // where it was
 	at uint64
 
-	keys int // how many there were
+	keys    int   // how many there were
+	pending int64 // bytes that count as pending; see clearedBytes
+}
+
+// settle takes n freed bytes out of the pending ones.
+func (r *remains) settle(n int64) {
+	if n = min(n, r.pending); n > 0 {
+		r.pending -= n
+		r.d.addPending(-n)
+	}
 }
 
 // discardDB takes the memory of a database that nobody can reach any more, unless there are
@@ -35,15 +44,14 @@ func (h *housekeeper) discardDB(d *database) {
 	h.wake()
 }
 
-// discard takes the table of a partition of d that was cleared, with its
+// discard takes the table of a partition that was cleared, with its
 // entries.
-func (h *housekeeper) discard(d *database, p *Part, keys int) {
-	r := &remains{p: p, d: d, keys: keys}
+func (h *housekeeper) discard(r *remains) {
 	if !h.started.Load() {
 		r.free(time.Time{})
 		return
 	}
-	h.work.discarded(keys)
+	h.work.discarded(r.keys)
 	h.mu.Lock()
 	h.remains = append(h.remains, r)
 	h.mu.Unlock()
@@ -131,7 +139,12 @@ func (d *database) release() {
 
 // free frees the entries and then the table, until the deadline, if there is
 // one, and reports whether it is done.
-func (r *remains) free(deadline time.Time) bool {
+func (r *remains) free(deadline time.Time) (done bool) {
+	defer func() {
+		if done {
+			r.settle(r.pending)
+		}
+	}()
 	p := r.p
 	if r.d.released.Load() {
 		return true
@@ -141,10 +154,13 @@ func (r *remains) free(deadline time.Time) bool {
 			for m := places; m != 0; m &= m - 1 {
 				i := bits.TrailingZeros32(m)
 				if e := (Entry{p.arena.At(b.refs[i])}); e.hasTrees() {
-					e.detach(p.space).Free(math.MaxInt)
+					dead := e.detach(p.space)
+					size := dead.Left()
+					dead.Free(math.MaxInt)
+					r.settle(int64(size))
 					r.d.shard(p.slot).trees.Add(-1)
 				}
-				p.arena.Free(b.refs[i], arena.Entry)
+				r.settle(int64(p.arena.Free(b.refs[i], arena.Entry)))
 				b.clear(i) // later homes must not look at it
 			}
 		})

@@ -47,6 +47,13 @@ func (l *sharedList[T]) insert(i int, v T) {
 	l.p.Store(&next)
 }
 
+func (l *sharedList[T]) remove(match func(T) bool) {
+	if old := l.load(); slices.ContainsFunc(old, match) {
+		next := slices.DeleteFunc(slices.Clone(old), match)
+		l.p.Store(&next)
+	}
+}
+
 func (t *tenantTable) bucket(n slots.Tenant) *sharedList[*tenantData] {
 	return &t.buckets[uint32(n)/slots.TenantDatabases%slots.Count]
 }
@@ -106,6 +113,20 @@ func (t *dbTable) addTenantLocked(n slots.Tenant) *tenantData {
 	tt.bucket(n).insert(0, o)
 	tt.sorted.insert(tenantRank(tt.sorted.load(), n), o)
 	return o
+}
+
+// removeTenantLocked removes the entry of a tenant that has no database. ks.mu is held.
+func (t *dbTable) removeTenantLocked(n slots.Tenant) {
+	tt := t.tenants.Load()
+	if tt == nil {
+		return
+	}
+	same := func(o *tenantData) bool { return o.number == n }
+	tt.bucket(n).remove(same)
+	tt.sorted.remove(same)
+	for i := range tt.inGroup {
+		tt.inGroup[i].remove(func(db int32) bool { return slots.TenantOf(int(db)) == n })
+	}
 }
 
 // setLocked stores a database, or removes it if d is nil. ks.mu is held.

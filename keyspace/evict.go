@@ -82,6 +82,8 @@ type Evictor struct {
 	rand *rand.Rand
 	told func(db int, s slots.Slot, p *Part, hash uint64, key []byte)
 
+	tenant slots.Tenant // whose keys it takes; 0: those of the ordinary databases
+
 	rules EvictRules
 	// alone: the world is stopped, no slot needs a lock.
 	alone bool
@@ -97,14 +99,35 @@ type Evictor struct {
 	dead deadTrees // what the last victim left to be freed; counted as pending
 }
 
-// NewEvictor makes an evictor. told is called for every key just before it is
+// NewEvictor makes an evictor for the ordinary databases. told is called for every key just before it is
 // removed, under its slot's lock.
 func (ks *Keyspace) NewEvictor(r *rand.Rand, told func(db int, s slots.Slot, p *Part, hash uint64, key []byte)) *Evictor {
 	return &Evictor{ks: ks, rand: r, told: told}
 }
 
-// Evict removes one key, if it finds one. alone: the world is stopped. now is the
-// time in unix milliseconds.
+// NewTenantEvictor is NewEvictor for the databases of one tenant.
+func (ks *Keyspace) NewTenantEvictor(t slots.Tenant, r *rand.Rand, told func(db int, s slots.Slot, p *Part, hash uint64, key []byte)) *Evictor {
+	return &Evictor{ks: ks, rand: r, told: told, tenant: t}
+}
+
+// HasVictims reports whether a policy may evict any key of a tenant. It takes no lock.
+func (ks *Keyspace) HasVictims(t slots.Tenant, p Policy) bool {
+	if p == NoEviction {
+		return false
+	}
+	for _, d := range ks.dbs.of(t) {
+		members := p.members(d)
+		for i := members.next(0); i < slots.Count; i = members.next(i + 1) {
+			if !ks.hides(i) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Evict removes one key, if it finds one. alone: the caller holds the gate, or the slot of a pinned tenant.
+// now is the time in unix milliseconds.
 func (v *Evictor) Evict(rules *EvictRules, now int64, alone bool) EvictResult {
 	if v.rules.Policy != rules.Policy {
 		v.pool.n, v.weights = 0, nil
@@ -158,8 +181,10 @@ func (v *Evictor) unlock(s slots.Slot) {
 }
 
 // members are the slots in which the policy finds keys.
-func (v *Evictor) members(d *database) *slotBits {
-	if v.rules.Policy.volatile() {
+func (v *Evictor) members(d *database) *slotBits { return v.rules.Policy.members(d) }
+
+func (p Policy) members(d *database) *slotBits {
+	if p.volatile() {
 		return &d.volatile
 	}
 	return &d.nonEmpty

@@ -51,7 +51,7 @@ func (v *Evictor) evictRandom() EvictResult {
 // onlyDB is the database that there is, -1 if there are several or none.
 func (v *Evictor) onlyDB() int {
 	db := -1
-	for i := range v.ks.dbs.of(0) {
+	for i := range v.ks.dbs.of(v.tenant) {
 		if db >= 0 {
 			return -1
 		}
@@ -71,7 +71,7 @@ func (v *Evictor) countOf(d *database) int64 {
 // drawDB draws a database in proportion to its keys, -1 if there are none.
 func (v *Evictor) drawDB() int {
 	total, db := int64(0), -1
-	for i, d := range v.ks.dbs.of(0) {
+	for i, d := range v.ks.dbs.of(v.tenant) {
 		if n := v.countOf(d); n > 0 {
 			total += n
 			if total == n || v.rand.Int64N(total) < n { // it replaces those before with its share

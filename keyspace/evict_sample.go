@@ -63,7 +63,7 @@ func (v *Evictor) countDBs() {
 	}
 	s.dbs = s.dbs[:0]
 	sum := 0
-	for i := range v.ks.dbs.of(0) {
+	for i := range v.ks.dbs.of(v.tenant) {
 		keys, expires := v.ks.Visible(i)
 		if v.rules.Policy.volatile() {
 			keys = expires

@@ -16,7 +16,8 @@ import (
 
 // expireCursor is where expiry continues. Each database has its own position.
 type expireCursor struct {
-	db int
+	db   int
+	runs int
 }
 
 type expirePoint struct {
@@ -32,6 +33,9 @@ const (
 	expireSample     = 20 // keys per round, and a quarter more per effort
 	expireAcceptable = 10 // stale keys in a sample, percent, and one less per effort
 	expireBuckets    = 16 // per lock hold
+
+	// With more tenants than this, a tenant's database in which nothing has expired skips some runs, for at most a second.
+	tenantsPerRun = 64
 
 	maxTTL = 1 << 45 // a millennium: so that sums do not overflow, ms
 )
@@ -80,13 +84,18 @@ func (h *housekeeper) expire(x *Executor, now int64, deadline time.Time) {
 	x.Enter()
 	defer x.Leave()
 	var sum expireCount
+	h.sweep.runs++
+	turns := min(1+len(h.ks.dbs.allTenants())/tenantsPerRun, int(h.hz.Load()))
 	for db, d := range h.ks.dbs.around(h.sweep.db) {
 		h.sweep.db = db + 1 // the next run continues after it, even if this one ends in it
-		if !d.hasTTLs() {
+		if h.sweep.runs < d.expiryDue || !d.hasTTLs() {
 			continue
 		}
 		n, inTime := h.expireDB(x, db, &d.expiry, now, deadline)
 		sum.add(n)
+		if db >= slots.FirstTenantDB && inTime && n.removed+n.fields == 0 {
+			d.expiryDue = h.sweep.runs + turns
+		}
 		if !inTime {
 			h.capped.Add(1)
 			break

@@ -16,10 +16,15 @@ const (
 // is called under the gate, and takes a short time whatever there was: a small
 // database is emptied, and another is replaced and its memory given back by
 // housekeeping. That is so for both kinds of flush; async is what the client asked for.
+//
+// For a database of a pinned tenant, the lock of its slot is enough.
 func (ks *Keyspace) FlushDB(db int, async bool) int {
 	d := ks.dbs.get(db)
 	if d == nil {
 		return 0
+	}
+	if slots.TenantOf(db).Pinned() {
+		return d.flushPinned()
 	}
 	n := int(d.keys())
 	if n == 0 && d.dense != nil {

@@ -19,6 +19,14 @@ func (ks *Keyspace) Visible(db int) (keys, expires int) {
 	if d == nil || set == nil {
 		return keys, expires
 	}
+	if d.dense == nil { // it usually has keys in fewer slots than are hidden
+		for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
+			if s := slots.Slot(i); set.Has(s) {
+				keys, expires = keys-d.part(s).Len(), expires-d.part(s).Expires()
+			}
+		}
+		return max(keys, 0), max(expires, 0)
+	}
 	for s := range set.All() {
 		if p := d.existing(s); p != nil {
 			keys, expires = keys-p.Len(), expires-p.Expires()

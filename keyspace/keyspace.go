@@ -85,8 +85,9 @@ type database struct {
 	guests               atomic.Int32 // see Guest; changed by executors that have entered
 	abandoned            bool         // the last of them gives it back; set under the gate
 
-	pending atomic.Int64 // its part of PendingFree
-	expiry  expirePoint  // where active expiry continues; guarded by housekeeper.turn
+	pending   atomic.Int64 // its part of PendingFree
+	expiry    expirePoint  // where active expiry continues; guarded by housekeeper.turn
+	expiryDue int          // the first run of active expiry that visits it again; guarded likewise
 }
 
 // New makes an empty keyspace.

@@ -255,10 +255,11 @@ func (p *Part) Clear() {
 	if p.Len() == 0 {
 		return
 	}
-	keys, rest := p.Len(), new(Part)
-	p.detachTable(rest)
-	if !p.db.ks.snapshot.Load().adopt(p.db, rest, keys) {
-		p.db.ks.house.discard(p.db, rest, keys)
+	r := &remains{p: new(Part), d: p.db, keys: p.Len(), pending: p.clearedBytes()}
+	p.db.addPending(r.pending)
+	p.detachTable(r.p)
+	if !p.db.ks.snapshot.Load().adopt(r) {
+		p.db.ks.house.discard(r)
 	}
 }
 

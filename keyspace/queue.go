@@ -100,8 +100,8 @@ func (ks *Keyspace) WaitedKeys() int64 { return ks.waitedKeys.Load() }
 // RemovalKeys is the number of keys whose removal somebody waits for.
 func (ks *Keyspace) RemovalKeys() int64 { return ks.removalKeys.Load() }
 
-// EachWaited calls f for every key of the database that somebody waits for; the
-// world is stopped.
+// EachWaited calls f for every key of the database that somebody waits for. The caller
+// holds the gate, or the slot of a pinned database.
 func (ks *Keyspace) EachWaited(db int, f func(s slots.Slot, hash uint64, key string)) {
 	d := ks.dbs.get(db)
 	if d == nil {

@@ -42,3 +42,15 @@ func (ks *Keyspace) LastUsedDB() int {
 	}
 	return db
 }
+
+// HasKeysIn reports whether a database has keys in any of the slots.
+func (ks *Keyspace) HasKeysIn(db int, set *slots.Set) bool {
+	if d := ks.dbs.get(db); d != nil {
+		for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
+			if set.Has(slots.Slot(i)) {
+				return true
+			}
+		}
+	}
+	return false
+}

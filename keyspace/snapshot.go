@@ -69,9 +69,8 @@ type captured struct {
 
 // orphan is the table of a slot that was cleared.
 type orphan struct {
-	p    *Part
-	db   int // index in Snapshot.dbs
-	keys int
+	*remains
+	db int // index in Snapshot.dbs
 }
 
 // Snapshot begins a snapshot of all databases; it is called under the gate. One
@@ -200,7 +199,7 @@ func (s *Snapshot) windUp() {
 			}
 		}
 		for _, o := range s.orphans {
-			s.ks.house.discard(s.dbs[o.db].d, o.p, o.keys)
+			s.ks.house.discard(o.remains)
 		}
 		for i := range s.dbs {
 			if s.dbs[i].detached {
@@ -229,13 +228,13 @@ func (s *Snapshot) adoptDB(d *database) bool {
 
 // adopt takes the table of a partition that was cleared, if the snapshot may need
 // it. The slot is locked.
-func (s *Snapshot) adopt(d *database, p *Part, keys int) bool {
-	if s == nil || p.snap&snapOpen == 0 {
+func (s *Snapshot) adopt(r *remains) bool {
+	if s == nil || r.p.snap&snapOpen == 0 {
 		return false
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.orphans = append(s.orphans, orphan{p, d.captured - 1, keys})
+	s.orphans = append(s.orphans, orphan{r, r.d.captured - 1})
 	return true
 }
 

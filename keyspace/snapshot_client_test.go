@@ -50,6 +50,10 @@ func (c *snapClient) key() []byte {
 	return fmt.Appendf(nil, "key%d", c.r.IntN(500))
 }
 
+func (c *snapClient) db() int {
+	return [...]int{0, 1, 2, 3, pinnedTenant.DB(0), pinnedTenant.DB(15), shardedTenant.DB(1)}[c.r.IntN(7)]
+}
+
 func (c *snapClient) step() {
 	if c.r.IntN(600) == 0 {
 		c.whole()
@@ -60,10 +64,13 @@ func (c *snapClient) step() {
 		c.evict.FreeLater()
 		return
 	}
-	key, db := c.key(), c.r.IntN(4)
-	s, hash := slots.Of(key), c.ks.Hash(key)
+	key, db := c.key(), c.db()
+	s, hash := c.ks.Pinning().Of(db, key), c.ks.Hash(key)
 	c.x.LockSlot(s)
 	defer c.ks.Unlock(s)
+	if slots.TenantOf(db).Pinned() && c.r.IntN(500) == 0 {
+		c.ks.FlushDB(db, true)
+	}
 	p := c.ks.Part(db, s)
 	c.change(p, hash, key)
 }
@@ -337,8 +344,8 @@ func (c *snapClient) whole() {
 	if n == 0 {
 		st = c.ks.Stage()
 		for range 500 {
-			key := c.key()
-			p := st.Part(c.r.IntN(4), slots.Of(key))
+			key, db := c.key(), c.db()
+			p := st.Part(db, c.ks.Pinning().Of(db, key))
 			_, err := p.Put(c.ks.Hash(key), key, TypeString, EncRaw, c.value(), 0, false, 0)
 			c.must(err)
 			if c.r.IntN(10) == 0 {
@@ -353,7 +360,9 @@ func (c *snapClient) whole() {
 		case 1:
 			c.ks.FlushAll(true)
 		case 2, 3:
-			c.ks.FlushDB(c.r.IntN(4), true)
+			c.ks.FlushDB(c.db(), true)
+			c.ks.DropUnused(pinnedTenant)
+			c.ks.DropUnused(shardedTenant)
 		default:
 			c.ks.SwapDB(c.r.IntN(4), c.r.IntN(4))
 		}

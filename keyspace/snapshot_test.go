@@ -199,7 +199,19 @@ func (s *snapTest) end() {
 	s.stop.Store(true)
 	s.wg.Wait()
 	s.ks.requireParity(s.t)
-	s.ks.Gate(func() { s.ks.FlushAll(false) })
+	eventually(s.t, func() bool {
+		s.ks.Collect()
+		difference := s.ks.TenantMemory(pinnedTenant) + s.ks.TenantMemory(shardedTenant)
+		for db := range s.ks.dbs.from(slots.FirstTenantDB) {
+			difference -= s.ks.MemoryOf(db).Used()
+		}
+		return difference == 0
+	})
+	s.ks.Gate(func() {
+		for db := range s.ks.AllDBs() {
+			s.ks.FlushDB(db, false)
+		}
+	})
 	eventually(s.t, func() bool {
 		s.ks.Collect()
 		m := s.ks.Memory()

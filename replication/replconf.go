@@ -38,6 +38,9 @@ type Replconf struct {
 // Filtered reports whether the replica wants only a part of the data.
 func (r *Replconf) Filtered() bool { return r.ExcludeData || r.ExcludeFunctions }
 
+// Standalone reports whether the replica is a server that is no cluster node of this kind. Tools announce no port.
+func (r *Replconf) Standalone() bool { return r.Port != 0 && !r.RDBOnly && r.ClusterDatabases == 0 }
+
 // ReplconfAction is what a REPLCONF asks of the server beyond keeping what it says.
 type ReplconfAction int
 

@@ -116,7 +116,11 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	if c.imports != nil { // before room is made for these keys
 		c.imports.ExpectKeys()
 	}
-	w.makeRoom(w.growth(steps))
+	if t := limitedTenant(&c.Client, c.DB); t != 0 {
+		w.makeTenantRoom(t, growth(steps))
+	} else {
+		w.makeRoom(growthUnder(w.s.lim.maxMemory.Load(), steps))
+	}
 	for i := range steps {
 		st := &steps[i]
 		if st.again {

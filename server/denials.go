@@ -75,7 +75,7 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 		return resp.ErrMasterDown
 	case d&denyLoading != 0 && lacks(command.Loading):
 		return resp.ErrLoading
-	case d&denyRecovering != 0 && disturbsRecovery(spec) && w.s.recovering():
+	case d&denyRecovering != 0 && disturbsRecovery(spec, limitedTenant(&c.Client, c.queueDB) != 0) && w.s.recovering():
 		return resp.ErrLoading
 	case d&denyInSync != 0 && w.s.specs.concernsData(spec):
 		return errNoInSyncReplicas

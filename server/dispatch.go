@@ -66,7 +66,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	} else if c.Has(command.ClientMulti) {
 		db = c.queueDB
 	}
-	spec = spec.For(&c.Client).In(&w.s.env, db)
+	spec = spec.Variant(&w.s.env, &c.Client, db)
 	w.cx.C = &c.Client
 	w.cx.Now = w.unixMillis()
 	if !w.cx.Bind(spec, args, db) {
@@ -144,7 +144,11 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if (w.s.scriptBusy() || w.s.scripting.tenantBusy(&c.Client)) && w.answerBusy(c, spec, args) {
 		return finished
 	}
-	w.makeRoom(0)
+	if t := limitedTenant(&c.Client, c.queueDB); t != 0 {
+		w.makeTenantRoom(t, 0)
+	} else {
+		w.makeRoom(0)
+	}
 	// This must cover every case of placeSpecial. Most commands avoid that call.
 	mayWait := spec.Blocks || spec.Lock == command.LockScan || spec.Is(command.PubSub)
 	runsOthers := spec == w.s.specs.exec || runsScript(spec)

@@ -1,7 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"math"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +30,8 @@ type memoryLimit struct {
 	exceeded atomic.Int64
 	total    atomic.Int64 // ns, of the times before
 	working  atomic.Bool  // the goroutine runs
+	// workingFor has the tenants for which a goroutine evicts. Each has its own, because it may wait for a script.
+	workingFor sync.Map
 
 	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
 }
@@ -63,7 +67,7 @@ func (s *Server) bindEviction(c *config.Config) {
 			if used := s.usedMemory(); used > limit {
 				s.log.Warning("WARNING: the new maxmemory value set via CONFIG SET (%d) is smaller than the current memory usage (%d). This will result in key eviction and/or the inability to accept new write commands depending on the maxmemory-policy.", limit, used)
 			}
-			s.evictOn()
+			s.evictOn(0)
 		}
 		return nil
 	}, "maxmemory")
@@ -111,7 +115,7 @@ func (s *Server) overBy(limit int64) int64 {
 // makeRoom evicts until need bytes more are within maxmemory. The worker holds
 // no slot. w.oom tells whether the limit is exceeded all the same.
 func (w *worker) makeRoom(need int64) {
-	w.memory.oom = false
+	w.memory.oom, w.memory.tenantLimit = false, 0
 	limit := w.s.lim.maxMemory.Load()
 	if w.memory.hasRoom(limit, w.last) {
 		return
@@ -126,6 +130,32 @@ func (w *worker) makeRoom(need int64) {
 		w.memory.roomUntil = w.last + roomLasts
 	}
 	w.s.memory.met(w.last)
+}
+
+// makeTenantRoom is makeRoom for a command in a tenant's database. The tenant's own limit comes first, so that it pays
+// for its writes with its own keys.
+func (w *worker) makeTenantRoom(t slots.Tenant, need int64) {
+	s, full := w.s, false
+	limit := tenantLimit(&s.env, t)
+	need = min(need, cmp.Or(limit/16, need)) // the rest of a large batch runs one by one
+	if limit > 0 && s.ks.TenantExceeds(t, limit-need) {
+		if s.Replica() || !s.mayEvict(w.unixMillis()) {
+			w.makeRoom(need)
+			return
+		}
+		result := keyspace.EvictedNone
+		if !s.env.Settings.ImportMode.Load() {
+			result = w.evict(t, limit-need, time.Duration(s.memory.spend.Load()), w.inGate)
+		}
+		if result == keyspace.EvictedLater {
+			s.evictOn(t)
+		}
+		full = result == keyspace.EvictedNone && s.ks.TenantExceeds(t, limit)
+	}
+	w.makeRoom(need)
+	spared := w.memory.oom && limit > 0 && w.victims().sparesTenants()
+	w.memory.oom = full || w.memory.oom && !spared
+	w.memory.tenant, w.memory.tenantLimit = t, limit
 }
 
 // evictFor is the part of makeRoom for when there is none.
@@ -148,18 +178,14 @@ func (w *worker) evictFor(limit, need int64) {
 		return
 	}
 	start := w.tick()
-	result := w.evict(m.rules.Load(), limit, need, time.Duration(m.spend.Load()))
+	result := w.evict(0, limit-need, time.Duration(m.spend.Load()), w.inGate)
 	w.s.obs.latency.Event(latency.EventEvictionCycle, w.tick()-start)
-	if c := w.current; c != nil && c.parked == notParked { // as in Redis, its messages about the victims precede the reply
-		w.ownPushes()
-		w.mark = len(w.w.Buf)
-	}
 	switch result {
 	case keyspace.EvictedOne:
 		m.met(w.last)
 	case keyspace.EvictedLater:
 		m.exceed(w.tick())
-		w.s.evictOn()
+		w.s.evictOn(0)
 	case keyspace.EvictedNone:
 		if w.memory.oom = w.s.overBy(limit) > 0; w.memory.oom {
 			m.exceed(w.tick())
@@ -183,15 +209,30 @@ func (s *Server) leavesEviction() bool {
 	return s.memory.ignore.Load() != 0 && s.Replica() || denial(s.denials.Load())&denyMemberWrites != 0
 }
 
-// evict evicts until need bytes more are within the limit (EvictedOne), nobody
+// evict evicts until the memory of tenant t, or of the node if t is 0, is within the limit (EvictedOne), nobody
 // is left to be evicted (EvictedNone), or not now: the time is over or the
-// victims' slots are locked (EvictedLater).
-func (w *worker) evict(rules *keyspace.EvictRules, limit, need int64, spend time.Duration) keyspace.EvictResult {
-	v := w.victims()
+// victims' slots are locked (EvictedLater). locked says that the worker holds all those slots.
+func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked bool) keyspace.EvictResult {
+	defer func() {
+		if c := w.current; c != nil && c.parked == notParked { // as in Redis, its messages about the victims precede the reply
+			w.ownPushes()
+			w.mark = len(w.w.Buf)
+		}
+	}()
+	v, rules := w.victims(), w.s.memory.rules.Load()
 	start := time.Now()
 	fruitless := 0
-	for n := 1; w.s.overBy(limit)+need > 0; n++ {
-		switch v.Evict(rules, w.unixMillis(), w.inGate) {
+	for n := 1; ; n++ {
+		var result keyspace.EvictResult
+		switch {
+		case t == 0 && w.s.overBy(limit) > 0:
+			result = v.evictAny(rules, w.unixMillis(), locked)
+		case t != 0 && w.s.ks.TenantExceeds(t, limit):
+			result = v.evictOf(t, *rules, w.unixMillis(), locked)
+		default:
+			return keyspace.EvictedOne
+		}
+		switch result {
 		case keyspace.EvictedNone:
 			return keyspace.EvictedNone
 		case keyspace.EvictedLater:
@@ -201,13 +242,12 @@ func (w *worker) evict(rules *keyspace.EvictRules, limit, need int64, spend time
 		default:
 			fruitless = 0
 			w.meter.stats.evicted++
-			w.freeVictim(v, rules.Lazy, start.Add(spend))
+			w.freeVictim(v.last, rules.Lazy, start.Add(spend))
 		}
 		if n%16 == 0 && time.Since(start) > spend {
 			return keyspace.EvictedLater
 		}
 	}
-	return keyspace.EvictedOne
 }
 
 // freeVictim frees what was evicted, until the given time; housekeeping does the
@@ -231,10 +271,12 @@ func (w *worker) freeVictim(v *keyspace.Evictor, lazy bool, until time.Time) {
 // leaves eviction to the goroutine.
 const maxFruitless = 64
 
-// victims is the worker's evictor.
-func (w *worker) victims() *keyspace.Evictor {
+// victims returns the worker's evictors.
+func (w *worker) victims() *evictors {
 	if w.memory.evictor == nil {
-		w.memory.evictor = w.s.ks.NewEvictor(w.cx.Rand, w.evicted)
+		s, ordinary := w.s, w.s.ks.NewEvictor(w.cx.Rand, w.evicted)
+		w.memory.evictor = &evictors{env: &s.env, rand: w.cx.Rand, told: w.evicted, ordinary: ordinary, last: ordinary}
+		w.memory.evictor.usage = func() (limit, used int64) { return s.lim.maxMemory.Load(), s.overBy(s.clientMemory()) }
 	}
 	return w.memory.evictor
 }
@@ -271,10 +313,36 @@ func (m *memoryLimit) resetStat() {
 	m.total.Store(0)
 }
 
-// evictOn makes sure that the goroutine evicts until the limit is met.
-func (s *Server) evictOn() {
-	if s.memory.working.CompareAndSwap(false, true) {
-		s.pool.goUse(s.evictAway)
+// evictOn makes sure that a goroutine evicts until the limit of tenant t is met, or maxmemory if t is 0.
+func (s *Server) evictOn(t slots.Tenant) {
+	if t == 0 {
+		if s.memory.working.CompareAndSwap(false, true) {
+			s.pool.goUse(s.evictAway)
+		}
+	} else if _, running := s.memory.workingFor.LoadOrStore(t, nil); !running {
+		s.pool.goUse(func(w *worker) { w.evictTenantAway(t) })
+	}
+}
+
+// evictTenantAway is evictAway for a tenant's limit. It queues for the slot of a pinned tenant, which a busy one
+// hardly ever leaves free.
+func (w *worker) evictTenantAway(t slots.Tenant) {
+	s := w.s
+	defer s.memory.workingFor.Delete(t)
+	for more := true; more && !s.ending(); w.x.Yield() {
+		if t.Pinned() {
+			w.x.LockSlot(t.Slot())
+		}
+		w.tick()
+		limit := tenantLimit(&s.env, t)
+		allowed := limit > 0 && !s.Replica() && s.mayEvict(w.unixMillis()) && !s.env.Settings.ImportMode.Load()
+		more = allowed && w.evict(t, limit, evictSlice, t.Pinned()) == keyspace.EvictedLater
+		if t.Pinned() {
+			s.ks.Unlock(t.Slot())
+		} else if slot, ok := w.victims().last.Contended(); ok && more {
+			w.x.LockSlot(slot)
+			s.ks.Unlock(slot)
+		}
 	}
 }
 
@@ -292,13 +360,13 @@ func (s *Server) evictAway(w *worker) {
 		if !s.mayEvict(w.unixMillis()) || s.slotMoves.AbortImportsForMemory() || s.env.Settings.ImportMode.Load() {
 			return
 		}
-		switch w.evict(s.memory.rules.Load(), limit, 0, evictSlice) {
+		switch w.evict(0, limit, evictSlice, false) {
 		case keyspace.EvictedNone:
 			s.memory.exceed(w.tick())
 			return
 		case keyspace.EvictedLater:
 			s.memory.exceed(w.tick())
-			if slot, ok := w.victims().Contended(); ok {
+			if slot, ok := w.victims().last.Contended(); ok {
 				w.x.LockSlot(slot)
 				s.ks.Unlock(slot)
 			}
@@ -336,10 +404,7 @@ func (w *worker) growsMemory(c *conn, spec *command.Spec) bool {
 
 // growth estimates by how much the commands of a batch but the last one grow
 // memory: with room for that, none of them runs beyond the limit.
-func (w *worker) growth(steps []step) (n int64) {
-	if w.s.lim.maxMemory.Load() <= 0 {
-		return 0
-	}
+func growth(steps []step) (n int64) {
 	for i := range steps[:len(steps)-1] {
 		if st := &steps[i]; st.spec.Is(command.DenyOOM) {
 			size := 0
@@ -352,10 +417,21 @@ func (w *worker) growth(steps []step) (n int64) {
 	return n
 }
 
+// growthUnder is growth, which is not needed without a limit.
+func growthUnder(limit int64, steps []step) int64 {
+	if limit <= 0 {
+		return 0
+	}
+	return growth(steps)
+}
+
 // tight reports whether a command of a batch, with slots locked, needs room made
 // first: it has to go alone. Where memory is used up and cannot be made, w.oom is
 // brought up to date instead.
 func (w *worker) tight() bool {
+	if m := &w.memory; m.tenantLimit > 0 && (m.oom || w.s.ks.TenantExceeds(m.tenant, m.tenantLimit)) {
+		return true
+	}
 	limit := w.s.lim.maxMemory.Load()
 	if w.memory.hasRoom(limit, w.last) {
 		return false

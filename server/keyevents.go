@@ -22,6 +22,9 @@ func (e keyEvents) Changed(x *command.Ctx, k *command.Key) {
 func (e keyEvents) Flushed(x *command.Ctx) {
 	e.s.repl.archive.Flushing()
 	e.s.trackingFlushed(workerOf(x), connOf(x))
+	if x.FlushesTenant() {
+		return
+	}
 	if len(x.Keys) == 0 { // a pinned database affects only its own slot
 		e.s.slotMoves.Flushed()
 	}
@@ -73,6 +76,11 @@ func eventChannel(b []byte, kind string, db int) []byte {
 // keyGone is called for every key that expires or is evicted, just before it
 // is removed, with its slot locked. w is nil for housekeeping.
 func (s *Server) keyGone(w *worker, db int, key []byte, why keyspace.Cause) {
+	if t := s.env.Tenants.OfDB(db); t != nil && why == keyspace.CauseExpired {
+		t.Stats.Expired.Add(1)
+	} else if t != nil {
+		t.Stats.Evicted.Add(1)
+	}
 	s.propagateRemoval(w, db, key, why)
 	if why == keyspace.CauseExpired {
 		s.notify(w, command.NotifyExpired, "expired", db, key)

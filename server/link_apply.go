@@ -211,7 +211,7 @@ func (a *applier) runBatch() error {
 	if a.diskFailed(b.steps[0].spec) {
 		return replica.ErrHalted
 	}
-	w.makeRoom(w.growth(b.steps[:b.n]))
+	w.makeRoom(growthUnder(w.s.lim.maxMemory.Load(), b.steps[:b.n]))
 	b.n = a.lockSteps(b.steps[:b.n])
 	steps := b.steps[:b.n]
 	if a.Over() { // since it slept for a slot

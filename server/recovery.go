@@ -71,9 +71,10 @@ func (l *life) isLoaded() bool {
 
 // disturbsRecovery reports whether a command may add to the replication stream, as PFCOUNT does
 // under cluster-allow-reads-when-down. Pub/sub messages travel over the bus instead, and a
-// flush is meant to empty the replicas too.
-func disturbsRecovery(spec *command.Spec) bool {
-	return spec.Is(command.Write|command.MayReplicate) && !spec.Is(command.PubSub) && spec.Name != "flushall" && spec.Name != "flushdb"
+// flush is meant to empty the replicas too, unless it is only about one tenant.
+func disturbsRecovery(spec *command.Spec, inTenant bool) bool {
+	empties := !inTenant && (spec.Name == "flushall" || spec.Name == "flushdb")
+	return spec.Is(command.Write|command.MayReplicate) && !spec.Is(command.PubSub) && !empties
 }
 
 // lastWrittenID is the replication ID under which the byte at offset was written.

@@ -41,9 +41,9 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 	for i := range keys {
 		r.Cross = r.Cross || keys[i].Slot != r.Slot
 	}
-	if w.s.env.ClusterDatabases > 1 {
+	if w.s.env.ClusterDatabases > 1 || keys[0].DB >= slots.FirstTenantDB {
 		switch {
-		case spec.CrossesDatabases(w.cx.Args, keys[0].DB):
+		case spec.CrossesDatabases(w.cx.Args, keys[0].DB-int(c.Tenant())):
 			r.Several = true
 			return w.verdict(&c.Client, t, r, someKeysMissing)
 		case c.Has(command.ClientMulti): // a queued SELECT changes the database, so EXEC looks for the keys
@@ -97,12 +97,13 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	for i := range c.multi {
 		r.Write = r.Write || c.multi[i].spec.Is(command.Write)
 	}
-	r.Several = n > 1 || w.s.env.ClusterDatabases > 1 && c.queuedAny(func(s *command.Spec) bool { return s.Name == "move" })
+	severalDBs := w.s.env.ClusterDatabases > 1 || max(c.DB, c.queueDB) >= slots.FirstTenantDB
+	r.Several = n > 1 || severalDBs && c.queuedAny(func(s *command.Spec) bool { return s.Name == "move" })
 	return w.verdict(&c.Client, t, r, func() (existing, missing int) {
 		var pos []command.KeyPos
 		db := c.DB
 		for _, q := range c.multi {
-			if w.s.env.ClusterDatabases > 1 && q.spec.CrossesDatabases(q.args, db) {
+			if severalDBs && q.spec.CrossesDatabases(q.args, db-int(c.Tenant())) {
 				return someKeysMissing()
 			}
 			db = w.s.env.DBAfter(&c.Client, q.spec, q.args, db)

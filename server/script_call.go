@@ -70,7 +70,7 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.reject(spec, r.refusal(spec, args)) {
 		return nil
 	}
-	if spec = spec.For(&c.Client).In(w.cx.Env, c.DB); !w.cx.Bind(spec, args, c.DB) {
+	if spec = spec.Variant(w.cx.Env, &c.Client, c.DB); !w.cx.Bind(spec, args, c.DB) {
 		w.cx.Keys = w.cx.Keys[:0] // the handler reports what is wrong
 	}
 	if r.reject(spec, r.checkSlot()) {

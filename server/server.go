@@ -313,6 +313,9 @@ func (s *Server) startData() {
 		return nil
 	}, "hz", "active-expire-effort")
 	s.loadAtStart()
+	if s.bus != nil {
+		s.startTenantUpkeep()
+	}
 }
 
 // teardown releases everything, in the reverse order of New. No command runs afterwards.

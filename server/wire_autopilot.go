@@ -12,7 +12,8 @@ import (
 // clusterUsage runs on the driver's goroutine, and takes no lock that a command may hold for long.
 func (s *Server) clusterUsage() cluster.Usage {
 	u := cluster.Usage{Empty: s.life.isLoaded() && s.ks.Empty(), UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
-	u.Cache = u.MaxMemory > 0 && !s.env.Settings.ImportMode.Load() && s.ks.MostlyEvictable(s.memory.rules.Load().Policy)
+	u.Cache = u.MaxMemory > 0 && !s.env.Settings.ImportMode.Load() && s.ks.MostlyEvictable(s.memory.rules.Load().Policy) &&
+		!s.ks.HasTenantKeys() // they have their own policies
 	return u
 }
 

@@ -101,9 +101,11 @@ type workerLease struct {
 
 // workerMemory is a worker's state for maxmemory (evict.go).
 type workerMemory struct {
-	roomUntil, roomLimit int64             // see hasRoom
-	oom                  bool              // maxmemory was exceeded when the command began
-	evictor              *keyspace.Evictor // nil until first needed
+	roomUntil, roomLimit int64        // see hasRoom
+	oom                  bool         // maxmemory was exceeded when the command began
+	evictor              *evictors    // nil until first needed
+	tenant               slots.Tenant // of the command, if tenantLimit is set
+	tenantLimit          int64
 }
 
 // hasRoom reports whether there is no limit, or a recent makeRoom has made another check unnecessary.

@@ -17,6 +17,8 @@ var removesData = regexp.MustCompile(`(^|\.)((ks|KS|Keyspace)\.Install|FlushAll|
 // needNoVerdict are the functions that remove data without discard.Decide, and why they may.
 var needNoVerdict = map[string]string{
 	"command.flush":            "FLUSHALL and FLUSHDB",
+	"command.flushTenant":      "a tenant's FLUSHALL and FLUSHDB",
+	"command.flushExcept":      "the same during an import",
 	"server.reloadAOF":         "DEBUG LOADAOF",
 	"internal/snapshot.Reload": "DEBUG RELOAD",
 	"server.loadDump":          "the keyspace is empty at the start",
@@ -85,5 +87,5 @@ func TestDiscardingAsksFirst(t *testing.T) {
 		}
 	}
 	require.Equal(t, needNoVerdict, unguarded, "code that removes data must call discard.Decide first")
-	require.GreaterOrEqual(t, guarded, 4, "one for each discard.Path")
+	require.GreaterOrEqual(t, guarded, 5, "one for each discard.Path")
 }

@@ -223,7 +223,8 @@ func (s *Service) noteWrite() {
 	}
 }
 
-// Flushing makes a restore point just before a FLUSHALL or FLUSHDB that is not in the stream yet. The caller holds the gate.
+// Flushing makes a restore point just before a FLUSHALL or FLUSHDB that is not in the stream yet. The caller holds the gate,
+// or the slot of a pinned tenant.
 func (s *Service) Flushing() { s.locked((*archiver).flushing) }
 
 // SlotLost must be called before the keys of a slot that has moved are deleted. The caller holds its lock.

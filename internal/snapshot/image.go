@@ -10,6 +10,7 @@ import (
 	"clusternode/config"
 	"clusternode/keyspace"
 	"clusternode/rdb"
+	"clusternode/slots"
 )
 
 // image is what an RDB is made from: the data of one moment, and what is said of
@@ -175,11 +176,18 @@ func (m *image) facts() []rdb.Aux {
 func (m *image) writeKeys(w *rdb.FileWriter) error {
 	s := m.s
 	policy := s.cfg.String("maxmemory-policy")
-	k := keyWriter{w: w, size: m.size, db: -1, begun: map[int]bool{}, idle: policyIs(policy, "lru"), freq: policyIs(policy, "lfu")}
+	k := keyWriter{w: w, size: m.size, db: -1, begun: map[int]bool{}}
 	k.now, k.decay = m.began.UnixMilli(), int(s.cfg.Int("lfu-decay-time"))
 	pace := pacer{delay: s.saves.saveDelay}
 	return m.each(func(r *keyspace.Record) error {
 		pace.wait()
+		if r.DB != k.db {
+			own := policy
+			if slots.TenantOf(r.DB) != 0 {
+				own = s.tenantPolicy(r.DB)
+			}
+			k.idle, k.freq = policyIs(own, "lru"), policyIs(own, "lfu")
+		}
 		return k.write(r)
 	})
 }

@@ -107,16 +107,13 @@ type loader struct {
 }
 
 func newLoader(s *Service, r io.Reader, size int64, o LoadOptions) *loader {
-	l := &loader{s: s, r: rdb.NewFileReader(r), o: o, limits: s.Limits(), now: time.Now().UnixMilli(), lfu: s.settings.LFU.Load()}
+	l := &loader{s: s, r: rdb.NewFileReader(r), o: o, limits: s.Limits(), now: time.Now().UnixMilli()}
 	l.res.ReplOffset, l.res.StreamDB = -1, -1
 	if size >= 0 {
 		l.r.SetSize(size)
 	}
 	l.r.SetChecksum(s.VerifiesChecksum())
-	l.clock = uint32(l.now/1000) & lruBits
-	if l.lfu {
-		l.clock = keyspace.NewLFU(uint32(l.now / 60000))
-	}
+	l.usePolicyOf(0)
 	l.pace.delay = s.saves.loadDelay
 	l.inserts = newInserters(s, o)
 	l.space = l.build
@@ -171,7 +168,9 @@ func (l *loader) items() error {
 		case rdb.ItemModuleAux:
 			l.s.log.Warning("Skipped an AUX record of the module '%s', which holds no data", it.Name)
 		case rdb.ItemDB:
-			err = l.s.CheckDB(it.DB)
+			if err = l.s.CheckDB(it.DB); err == nil {
+				l.usePolicyOf(it.DB)
+			}
 		case rdb.ItemFunction:
 			l.res.Libraries = append(l.res.Libraries, l.s.host.LoadLibrary(it.Text))
 		}
@@ -323,6 +322,17 @@ func (l *loader) build() *object.Space {
 		l.part = l.inserts.lock(&l.item)
 	}
 	return l.part.Space()
+}
+
+// usePolicyOf prepares stamp for the keys of a database.
+func (l *loader) usePolicyOf(db int) {
+	if l.lfu = l.s.settings.LFU.Load(); slots.TenantOf(db) != 0 {
+		l.lfu = policyIs(l.s.tenantPolicy(db), "lfu")
+	}
+	l.clock = uint32(l.now/1000) & lruBits
+	if l.lfu {
+		l.clock = keyspace.NewLFU(uint32(l.now / 60000))
+	}
 }
 
 // stamp is the access bits of a key.

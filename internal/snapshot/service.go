@@ -64,6 +64,8 @@ type Options struct {
 	Stopping <-chan struct{}
 	// Started is what LASTSAVE reports until the first save.
 	Started time.Time
+	// TenantPolicy returns the eviction policy of a tenant's database. Only a keyspace with tenants needs it.
+	TenantPolicy func(db int) string
 }
 
 // Service takes the snapshots of one keyspace, and saves and loads its RDB files.
@@ -80,6 +82,8 @@ type Service struct {
 	tasks    *sync.WaitGroup
 	stopping <-chan struct{}
 
+	tenantPolicy func(db int) string
+
 	snaps snapshots
 	saves saving
 	loads loads
@@ -89,7 +93,7 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{
 		ks: o.Keyspace, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
-		host: o.Host, tasks: o.Tasks, stopping: o.Stopping,
+		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy,
 	}
 	s.bindSaving(o.Config, o.Started)
 	return s

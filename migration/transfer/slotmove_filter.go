@@ -67,6 +67,9 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 		return nil
 	}
 	spec, _ := f.table.Resolve(args)
+	if spec == nil { // the stream has the original names of renamed commands
+		spec = f.table.LookupReplicated(&command.Client{Flags: command.ClientPrimary}, args)
+	}
 	switch {
 	case spec == nil:
 		return nil
@@ -86,6 +89,11 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 		db, err := strconv.Atoi(string(args[1]))
 		f.db = db
 		return err
+	case spec.Name == "flushdb" && slots.TenantOf(f.db) != 0:
+		if t := slots.TenantOf(f.db); !t.Pinned() || f.slots.Has(t.Slot()) {
+			f.forward(f.slotFlush())
+		}
+		return nil
 	case spec.Name == "flushdb" && f.pinned.Pins(f.db):
 		if f.slots.Has(slots.OfDatabase(f.db)) {
 			f.forward(raw)
@@ -104,6 +112,17 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 		}
 	}
 	return nil
+}
+
+// slotFlush returns the command that empties only the migrating slots of a tenant's database.
+func (f *slotFilter) slotFlush() []byte {
+	words := []string{"FLUSHDB", "SLOTS"}
+	for r := range f.slots.Ranges() {
+		words = append(words, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
+	}
+	var w resp.Writer
+	w.Strings(words)
+	return w.Buf
 }
 
 // forward passes a command on, in the database that the stream has selected.

@@ -175,8 +175,8 @@ func (x *slotSender) introduce() error {
 	commands := x.s.authCommands()
 	if n := x.s.cfg.Int("cluster-databases"); n > 1 { // the target must have every database
 		commands = append(commands, []string{"SELECT", strconv.FormatInt(n-1, 10)})
-		x.changes.filter.targetDB = -1 // the snapshot selects databases, too
 	}
+	x.changes.filter.targetDB = -1 // the snapshot selects databases, too
 	establish := []string{"CLUSTER", "SYNCSLOTS", "ESTABLISH", x.m.source, x.m.name}
 	for r := range x.m.slots.Ranges() {
 		establish = append(establish, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))

@@ -260,6 +260,20 @@ func (p *Primary) DisconnectReplicas(why string) {
 	}
 }
 
+// DisconnectStandalone disconnects the replicas that cannot select a tenant's database. They would apply its writes to
+// another one.
+func (p *Primary) DisconnectStandalone() {
+	for _, r := range p.replicas.all() {
+		if r.about.Standalone() {
+			p.log.Warning("Disconnecting replica %s: it cannot hold the databases of tenants", r.name)
+			if c := r.cursor.Load(); c != nil {
+				c.Part()
+			}
+			r.hangUp()
+		}
+	}
+}
+
 // CutOff keeps later writes and snapshots from the replica on a connection, if there is one. The caller closes the
 // connection.
 func (p *Primary) CutOff(clientID int64) {

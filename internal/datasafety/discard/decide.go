@@ -10,6 +10,7 @@ const (
 	Slot                        // the keys of a slot go, after a migration or a reset, or before an import
 	IgnoredFile                 // the node starts without a data file, which it will overwrite
 	StartOver                   // the node takes a new ID
+	Tenant                      // the keys of a removed tenant go
 )
 
 // Evidence is what a node knows when it is about to give up data.
@@ -69,7 +70,7 @@ func Decide(e Evidence) Verdict {
 	switch e.Path {
 	case Snapshot:
 		return decideSnapshot(e)
-	case Slot:
+	case Slot, Tenant:
 		if e.RolledBack {
 			return Verdict{Wait, "this node was started from an old copy of its directory"}
 		}

@@ -54,7 +54,7 @@ func CheckMemory(c *command.Ctx, what string, size uint64) error {
 	exceeds := func(limit int64) bool { return limit != 0 && size > uint64(limit) }
 	switch {
 	case Replayed(c):
-	case exceeds(c.Env.Settings.MaxMemory.Load()):
+	case exceeds(c.Env.Settings.MaxMemory.Load()) || exceeds(c.TenantLimit()):
 		return errtext.Wording("OOM the " + what + " would be larger than 'maxmemory'")
 	case size > small && exceeds(osproc.SystemMemory()):
 		return errtext.Wording("OOM the " + what + " would be larger than the system memory")

@@ -1,0 +1,88 @@
+package command
+
+import (
+	"clusternode/keyspace"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// A tenant's flush must not abort an atomic slot migration, which also carries the keys of others. So the target keeps
+// the keys of incoming slots, and the source forwards its own flush as FLUSHDB SLOTS start end [start end ...].
+
+// FlushesTenant reports whether the bound FLUSHDB or FLUSHALL is about a tenant's keys.
+func (c *Ctx) FlushesTenant() bool { return c.Spec.flushedTenant(c.C, c.C.DB) != 0 }
+
+// flushedTenant returns the tenant whose keys a call in database db flushes, or 0.
+func (s *Spec) flushedTenant(c *Client, db int) slots.Tenant {
+	if db >= slots.FirstTenantDB && (s.full == "flushdb" || s.full == "flushall" && c.Has(ClientTenant)) {
+		return slots.TenantOf(db)
+	}
+	return 0
+}
+
+// isSlotFlush reports whether a call of FLUSHDB has the form that only the source of a migration may use.
+func isSlotFlush(c *Client, args [][]byte) bool {
+	return c.Has(ClientImports) && len(args) > 2 && equalFold(args[1], "slots")
+}
+
+// flushTenant is FLUSHDB or FLUSHALL for a tenant. The caller holds the gate, or the slot of a pinned tenant.
+func (c *Ctx) flushTenant(all bool) {
+	t, first, end := slots.TenantOf(c.C.DB), c.C.DB, c.C.DB+1
+	if all {
+		first, end = t.DB(0), t.DB(slots.TenantDatabases)
+	}
+	kept, ok := c.slotsKeptByFlush(t)
+	if !ok {
+		c.W.Error(resp.ErrSyntax)
+		return
+	}
+	c.PropagateNothing()
+	for db := first; db < end; db++ {
+		if kept != nil && c.KS.HasKeysIn(db, kept) {
+			c.flushExcept(db, kept)
+		} else {
+			c.Stats.Dirty += int64(c.KS.FlushDB(db, true))
+			c.Propagate(db, []byte("FLUSHDB"))
+		}
+		c.waitersLookAgain(db)
+	}
+	if c.Env.Events != nil {
+		c.Env.Events.Flushed(c)
+	}
+	c.W.OK()
+}
+
+// slotsKeptByFlush returns the slots whose keys the bound flush leaves, or nil.
+func (c *Ctx) slotsKeptByFlush(t slots.Tenant) (kept *slots.Set, ok bool) {
+	switch {
+	case t.Pinned() || c.Env.Cluster == nil || c.C.Has(ClientPrimary):
+		return nil, true
+	case isSlotFlush(c.C, c.Args):
+		flushed, n, problem := ParseSlotRanges(c.Args[2:])
+		kept = slots.Full()
+		kept.Subtract(&flushed)
+		return kept, problem == "" && n == len(c.Args)-2
+	}
+	return c.Env.Cluster.View().Incoming, true
+}
+
+// flushExcept empties the other slots of a database. It propagates the keys, because the replicas and the AOF do not
+// know which slots were incoming at this point of the stream.
+func (c *Ctx) flushExcept(db int, kept *slots.Set) {
+	effect := [][]byte{[]byte("DEL")}
+	for s := range slots.Slot(slots.Count) {
+		if kept.Has(s) || c.KS.CountKeysIn(db, s) == 0 {
+			continue
+		}
+		part := c.KS.Part(db, s)
+		for cursor, done := uint64(0), !c.Propagates(); !done; {
+			effect = effect[:1]
+			cursor, done = part.Scan(cursor, scanStep, func(e keyspace.Entry) { effect = append(effect, e.Key()) })
+			if len(effect) > 1 {
+				c.Propagate(db, effect...)
+			}
+		}
+		c.Stats.Dirty += int64(part.Len())
+		part.Clear()
+	}
+}

@@ -1,0 +1,183 @@
+package server
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"clusternode/command"
+	"clusternode/keyspace"
+	"clusternode/slots"
+)
+
+// This file chooses whose keys are evicted. A tenant's keys go only by its own policy. Tenant 0 stands for the ordinary
+// databases, which have the node's policy.
+
+// evictionRank orders the owners of keys at the node's maxmemory.
+type evictionRank uint8
+
+const (
+	overOwnLimit evictionRank = iota
+	withoutLimit
+	withinOwnLimit
+)
+
+// evictionSource is an owner of keys whose policy allows eviction.
+type evictionSource struct {
+	tenant      slots.Tenant
+	rank        evictionRank
+	used, limit int64
+}
+
+const (
+	surveyLasts  = 10 * time.Millisecond
+	keptEvictors = 256 // for each worker
+)
+
+// evictors are those of one worker.
+type evictors struct {
+	env  *command.Env
+	rand *rand.Rand
+	told func(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte)
+	// usage returns maxmemory, and the memory that counts against it without the buffers of clients.
+	usage func() (limit, used int64)
+
+	ordinary *keyspace.Evictor
+	byTenant map[slots.Tenant]*keyspace.Evictor
+	last     *keyspace.Evictor // it has the last result's victim or contended slot
+
+	// The results of survey.
+	sources []evictionSource // by rank, and then the largest first
+	spares  bool             // maxmemory does not apply to tenants that are within their limits
+	limit   int64            // maxmemory at that time
+	until   time.Time
+	left    int // evictions until the next survey
+}
+
+// evictOf evicts one key of a tenant. rules are those of the node.
+func (e *evictors) evictOf(t slots.Tenant, rules keyspace.EvictRules, now int64, locked bool) keyspace.EvictResult {
+	if e.last = e.ordinary; t != 0 {
+		rules.Policy = keyspace.PolicyOf(e.env.TenantPolicy(t.DB(0)))
+		if !e.env.KS.HasVictims(t, rules.Policy) {
+			return keyspace.EvictedNone
+		}
+		if e.byTenant[t] == nil {
+			if e.byTenant == nil || len(e.byTenant) == keptEvictors {
+				e.byTenant = map[slots.Tenant]*keyspace.Evictor{}
+			}
+			e.byTenant[t] = e.env.KS.NewTenantEvictor(t, e.rand, e.told)
+		}
+		e.last = e.byTenant[t]
+	}
+	return e.last.Evict(&rules, now, locked)
+}
+
+// evictAny evicts one key for the node's maxmemory.
+func (e *evictors) evictAny(rules *keyspace.EvictRules, now int64, locked bool) keyspace.EvictResult {
+	if len(e.env.Tenants.All()) == 0 {
+		e.last = e.ordinary
+		return e.last.Evict(rules, now, locked)
+	}
+	e.survey()
+	var busy *keyspace.Evictor // it has victims, but their slots are locked
+	waits := false             // keys of a lower rank may be left, so those of the last rank stay
+	for _, s := range e.sources {
+		if s.rank == withinOwnLimit && (e.spares || waits) {
+			break
+		}
+		if s.rank == overOwnLimit && !e.env.KS.TenantExceeds(s.tenant, s.limit) {
+			waits = true
+			continue
+		}
+		switch e.evictOf(s.tenant, *rules, now, locked) {
+		case keyspace.EvictedOne:
+			e.left--
+			return keyspace.EvictedOne
+		case keyspace.EvictedLater:
+			busy, waits = e.last, s.rank != withinOwnLimit
+		}
+	}
+	switch {
+	case busy != nil:
+		e.last = busy
+	case waits:
+		e.left = 0 // a tenant's rank has changed
+	default:
+		return keyspace.EvictedNone
+	}
+	return keyspace.EvictedLater
+}
+
+// survey ranks the tenants, unless that was done recently.
+//
+// If their limits fit into maxmemory, a tenant can still take the node beyond it: with its last write, or with the buffers
+// of its clients. The others are spared then.
+func (e *evictors) survey() {
+	limit, before := e.usage()
+	now := time.Now()
+	if e.left > 0 && limit == e.limit && now.Before(e.until) {
+		return
+	}
+	tenants, ks := e.env.Tenants.All(), e.env.KS
+	ordinary, unassigned, excess := ks.UsedMemory(), limit, int64(0)
+	e.sources = e.sources[:0]
+	for _, t := range tenants {
+		d := t.Definition()
+		s := evictionSource{tenant: d.Number, rank: withinOwnLimit, used: ks.TenantMemory(d.Number), limit: e.env.TenantLimit(d)}
+		if s.limit == 0 {
+			s.rank = withoutLimit
+		} else if s.used > s.limit {
+			s.rank = overOwnLimit
+			excess += s.used - s.limit
+		}
+		ordinary -= s.used
+		unassigned = max(unassigned-s.limit, -1)
+		if keyspace.PolicyOf(d.Policy) != keyspace.NoEviction {
+			e.sources = append(e.sources, s)
+		}
+	}
+	e.sources = append(e.sources, evictionSource{rank: withoutLimit, used: ordinary})
+	slices.SortFunc(e.sources, func(a, b evictionSource) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.used, a.used))
+	})
+	_, after := e.usage() // the excess may have come or gone meanwhile
+	e.spares = unassigned >= 0 && min(before, after)-excess <= limit
+	e.limit, e.until, e.left = limit, now.Add(surveyLasts), 16+len(tenants)
+}
+
+// sparesTenants reports whether a tenant that is within its limit may write although the node is above maxmemory.
+func (e *evictors) sparesTenants() bool {
+	e.survey()
+	return e.spares
+}
+
+// limitedTenant returns the tenant whose memory limit applies to a client's next command, or 0. What a primary or the
+// source of a migration sends has been admitted there.
+func limitedTenant(c *command.Client, queueDB int) slots.Tenant {
+	switch {
+	case c.Has(command.ClientPrimary | command.ClientImports):
+		return 0
+	case c.Has(command.ClientMulti):
+		return slots.TenantOf(queueDB)
+	}
+	return slots.TenantOf(c.DB)
+}
+
+// tenantLimit is Env.TenantLimit for a tenant that may be unknown.
+func tenantLimit(env *command.Env, number slots.Tenant) int64 {
+	if t := env.Tenants.Find(number); t != nil {
+		return env.TenantLimit(t.Definition())
+	}
+	return 0
+}
+
+// tenantsCanEvict reports whether a tenant's policy can free memory.
+func tenantsCanEvict(env *command.Env) bool {
+	for _, t := range env.Tenants.All() {
+		if d := t.Definition(); env.KS.HasVictims(d.Number, keyspace.PolicyOf(d.Policy)) {
+			return true
+		}
+	}
+	return false
+}
