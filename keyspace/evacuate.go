@@ -135,7 +135,11 @@ func (h *housekeeper) evacuateSlice(x *Executor) {
 		return
 	}
 	s := slots.Slot(e.slot)
-	if !x.LockSlot(s) && h.ks.dbs.get(e.d.index) != e.d {
+	locked, stayed := x.lockUnlessPinned(s)
+	if !locked {
+		return
+	}
+	if !stayed && h.ks.dbs.get(e.d.index) != e.d {
 		h.ks.Unlock(s)
 		h.giveUp()
 		return

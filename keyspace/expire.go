@@ -163,7 +163,12 @@ func (h *housekeeper) expireSlice(x *Executor, db int, at *expirePoint, now int6
 		return n, at.slot < slots.Count
 	}
 	s := slots.Slot(i)
-	if !x.LockSlot(s) && (h.ks.dbs.get(db) != d || !h.expires()) {
+	locked, stayed := x.lockUnlessPinned(s)
+	if !locked {
+		*at = expirePoint{slot: i + 1}
+		return n, at.slot < slots.Count
+	}
+	if !stayed && (h.ks.dbs.get(db) != d || !h.expires()) {
 		h.ks.Unlock(s)
 		return n, true // the next slice looks at what there is now
 	}

@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -141,6 +142,30 @@ func (x *Executor) LockSlot(s slots.Slot) (stayed bool) {
 		x.sleep()
 	}
 	return stayed
+}
+
+// housekeepingPatience is how long housekeeping waits for a slot that long work may hold.
+const housekeepingPatience = 2 * time.Millisecond
+
+// lockUnlessPinned is LockSlot for housekeeping. On a node with tenants it gives up if the slot stays locked while long
+// work runs. Otherwise one tenant's scripts would stop the active expiry of all.
+func (x *Executor) lockUnlessPinned(s slots.Slot) (locked, stayed bool) {
+	for stayed = true; !x.ks.LockOrWait(s, &x.waiter); stayed = false {
+		if !x.ks.HasTenantKeys() {
+			x.sleep()
+			continue
+		}
+		for woken := false; !woken; {
+			ctx, cancel := context.WithTimeout(context.Background(), housekeepingPatience)
+			woken = x.await(x.turn, ctx.Done())
+			cancel()
+			if !woken && x.g.pins.Load() > 0 {
+				x.ks.CancelWait(&x.waiter)
+				return false, false
+			}
+		}
+	}
+	return true, stayed
 }
 
 // LockSlots is like LockSlot for several slots, which must be ascending and unique.

@@ -72,7 +72,10 @@ func (h *housekeeper) recordSlice(x *Executor, db int, at *expirePoint, now int6
 		*at = expirePoint{slot: i}
 	}
 	s := slots.Slot(i)
-	x.LockSlot(s)
+	if locked, _ := x.lockUnlessPinned(s); !locked {
+		*at = expirePoint{slot: i + 1}
+		return true
+	}
 	defer h.ks.Unlock(s)
 	if h.ks.dbs.get(db) != d {
 		return true

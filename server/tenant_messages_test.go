@@ -34,7 +34,7 @@ func (tc *tenantCluster) number(name string) slots.Tenant {
 // In these steps, a leaked message would arrive in place of the expected one.
 func TestTenantMessages(t *testing.T) {
 	t.Parallel()
-	tc := startTenantCluster(t, 2)
+	tc := startTenantCluster(t, 2, "--hz", "100")
 	tc.add("pin1", "SLOT", "7")
 	tc.add("pin2", "SLOT", "7")
 	tc.add("wide1", "SHARDED")
@@ -95,7 +95,12 @@ func checkTenantNotifications(tc *tenantCluster) {
 		admin.talk("", `"end"`)
 		tc.login(0, pair[1]).do("PUBLISH", "end", "m")
 		silent.talk("", `"end"`)
-		tc.change("SET", pair[0], "notify-keyspace-events", "")
+
+		tc.change("SET", pair[0], "notify-keyspace-events", "Ee", "maxmemory", "1mb", "maxmemory-policy", "volatile-random")
+		c.do("SET", "{b}large", strings.Repeat("v", 2<<20), "EX", "9999")
+		c.do("SET", "{b}next", "v")
+		sub.talk("", `"__keyevent@3__:evicted" $"{b}large"`)
+		tc.change("SET", pair[0], "notify-keyspace-events", "", "maxmemory", "0")
 	}
 }
 

@@ -15,9 +15,9 @@ const noTimeLimit = "3600000"
 func TestTenantScripts(t *testing.T) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		tc := startTenantClusterWith(t, start, 1, "--busy-reply-threshold", "0", "--repl-diskless-sync-delay", "0")
+		tc := startTenantClusterWith(t, start, 1, "--busy-reply-threshold", "0", "--hz", "100", "--repl-diskless-sync-delay", "0")
 		tc.add("pin1", "SLOT", "7", "script-time-limit", noTimeLimit)
-		tc.add("pin2", "SLOT", "8", "script-time-limit", noTimeLimit)
+		tc.add("pin2", "SLOT", "8", "notify-keyspace-events", "Ex", "script-time-limit", noTimeLimit)
 		tc.add("wide1", "SHARDED", "script-time-limit", noTimeLimit)
 		tc.step("cache", checkTenantScriptCache)
 		tc.step("API", checkTenantScriptAPI)
@@ -43,14 +43,16 @@ func checkTenantScriptCache(tc *tenantCluster) {
 func checkTenantScriptAPI(tc *tenantCluster) {
 	c := tc.login(1, "pin1")
 	for body, want := range map[string]string{
-		"return {redis.REDIS_VERSION, server.REDIS_VERSION_NUM}":                              `*[$"8.8.0" :526336]`,
-		"redis.call('select', 15) return redis.call('incr', 'n')":                             ":1",
-		"return redis.call('select', 16)":                                                     "out of range",
-		"return string.rep('x', 2^27 + 1)":                                                    "not enough memory",
-		"redis.set_repl(redis.REPL_NONE)":                                                     "Only REPL_ALL is",
-		"redis.log(redis.LOG_WARNING, 'text') return 1":                                       ":1",
-		"return {redis.acl_check_cmd('get', 'k'), tostring(redis.acl_check_cmd('shutdown'))}": `*[:1 $"false"]`,
-		"return redis.call('info', 'server')":                                                 "redis_version:8.8.0",
+		"return {redis.REDIS_VERSION, server.REDIS_VERSION_NUM}":                                 `*[$"8.8.0" :526336]`,
+		"redis.call('select', 15) return redis.call('incr', 'n')":                                ":1",
+		"return redis.call('select', 16)":                                                        "out of range",
+		"return string.rep('x', 2^27 + 1)":                                                       "not enough memory",
+		"return {redis.call('flushdb'), redis.call('keys', '*'), redis.call('dbsize')}":          "*[+OK *[] :0]",
+		"return {redis.call('flushall'), redis.call('publish', 'c', 'm'), redis.call('dbsize')}": "*[+OK :0 :0]",
+		"redis.set_repl(redis.REPL_NONE)":                                                        "Only REPL_ALL is",
+		"redis.log(redis.LOG_WARNING, 'text') return 1":                                          ":1",
+		"return {redis.acl_check_cmd('get', 'k'), tostring(redis.acl_check_cmd('shutdown'))}":    `*[:1 $"false"]`,
+		"return redis.call('info', 'server')":                                                    "redis_version:8.8.0",
 	} {
 		require.Contains(tc.t, c.do("EVAL", body, "0"), want, body)
 	}
@@ -111,6 +113,7 @@ func checkScriptNeighbors(tc *tenantCluster) {
 		for range maxLong + 4 {
 			clients = append(clients, tc.login(0, name))
 		}
+		clients[0].talk("SET volatile v EX 9999", "OK") // active expiry visits its slot
 		clients[0].send("EVAL", endlessScript, "0")
 		tc.nodes[0].awaitLongScripts(1)
 		for i, c := range clients[1:] {
@@ -118,6 +121,12 @@ func checkScriptNeighbors(tc *tenantCluster) {
 		}
 		eventually(tc.t, s.scripting.scheduler.AnySlow)
 		tc.login(1, "pin2").talk("SET k v;EVAL return[["+name+"]] 0", "OK", name) // a new script needs the pool
+		events := tc.as(0, "pin2")
+		events.talk("SUBSCRIBE __keyevent@0__:expired", ":1")
+		for range 2 {
+			tc.login(0, "pin2").talk("SET brief v PX 1", "OK")
+			events.talk("", "brief")
+		}
 
 		tc.add("beside-"+name, "SLOT", "9", "script-time-limit", noTimeLimit) // it cannot count as slow
 		granted := make(chan struct{})
