@@ -71,7 +71,7 @@ func runBackup(s *session) (any, error) {
 	if len(index.Tenants) > 0 && !index.Export {
 		s.out.sayf("The backup has %s.", errtext.Count(len(index.Tenants), "tenant"))
 	}
-	if index.Shared != nil && !index.Export {
+	if f := index.Shared; f != nil && f.Settings+f.Users+f.Libraries > 0 {
 		s.out.sayf("%s has the shared state: %s.", index.Shared.Name, index.Shared.Contents())
 	}
 	s.out.okf("Backed up %s to %s.", errtext.Count(index.Keys, "key"), s.o.to)

@@ -123,6 +123,7 @@ func TestTenantsInBackups(t *testing.T) {
 	t.Parallel()
 	a, b, dir := startTenantSite(t), startTenantSite(t), t.TempDir()
 	a.fill()
+	a.tool("call $0 CLUSTER CONFIG SET hz 23")
 	index := decoded[backup.Index](t, a.tool("backup $0 --json --to "+dir))
 	require.Equal(t, 3, index.Version)
 	restore, compare := "restore $0 --from "+dir, "compare --from-pass pw "+a.nodes[0].Addr+" $0"
@@ -135,7 +136,7 @@ func TestTenantsInBackups(t *testing.T) {
 	b.fails(restore+" --tenant=", "the name is empty")
 	require.Len(t, b.definitions(), 1)
 	b.change("REMOVE jobs DELETE-KEYS", "ADD squatter SLOT 7")
-	b.tool(restore)
+	require.Contains(t, b.tool(restore), "The shared state is restored")
 	require.Equal(t, a.definitions(), b.definitions()[:3])
 	require.Contains(t, b.tool(compare), "11 keys")
 	b.in("squatter", 3, "SET mine 1")
@@ -213,7 +214,7 @@ func TestRedisFilesIntoATenant(t *testing.T) {
 		require.Contains(t, c.tool("compare "+from.Addr+" $0 --tenant "+name+mapped), "301 keys")
 	}
 	small := " $0 --tenant small --replace --no-functions" + mapped + " --from "
-	for policy, reason := range map[string]string{"allkeys-lru": " evict"} {
+	for policy, reason := range map[string]string{"allkeys-lru": "has evicted", "noeviction": "OOM"} {
 		c.change("SET small maxmemory-policy " + policy)
 		c.fails("restore"+small+filepath.Join(from.Dir, "dump.rdb"), reason)
 		c.fails("sync --cutover"+small+from.Addr, reason)
