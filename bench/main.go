@@ -80,6 +80,7 @@ var sections = []section{
 	{"acl", (*config).acl, bound},
 	{"bullmq", (*config).bullmq, bound},
 	{"proxy", (*config).proxy, unbound},
+	{"tenants", (*config).tenants, unbound},
 	{"sync", (*config).sync, unbound},
 	{"snapshot", (*config).snapshot, unbound},
 	{"load", (*config).load, unbound},

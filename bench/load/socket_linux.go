@@ -3,6 +3,7 @@ package load
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"time"
 	"unsafe"
 
@@ -37,12 +38,29 @@ func (r *runner) connect() error {
 				return fmt.Errorf("connect to %s: %w", r.plan.Addr, err)
 			}
 		}
+		if err := setUp(fd, r.plan.Setup); err != nil {
+			return err
+		}
 		if err := unix.SetNonblock(fd, true); err != nil {
 			return err
 		}
 		ev := unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(i)}
 		if err := unix.EpollCtl(r.epoll, unix.EPOLL_CTL_ADD, fd, &ev); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// setUp sends Plan.Setup on a blocking socket.
+func setUp(fd int, commands string) error {
+	for line := range strings.Lines(commands) {
+		if _, err := unix.Write(fd, []byte(strings.TrimSpace(line)+"\r\n")); err != nil {
+			return err
+		}
+		reply := make([]byte, 256)
+		if n, err := unix.Read(fd, reply); err != nil || string(reply[:n]) != "+OK\r\n" {
+			return fmt.Errorf("setting up a connection: %q %v", reply[:max(n, 0)], err)
 		}
 	}
 	return nil

@@ -1,0 +1,93 @@
+package server
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/command"
+	"clusternode/internal/tenant/isolation"
+)
+
+// TestTenantIsolation has a tenant run every command with the names and numbers of another tenant and of the default
+// user. All that it must not learn contains the word "hidden".
+func TestTenantIsolation(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 1, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "100000", "--notify-keyspace-events", "KEA")
+	number := tc.add("hidden", "SHARDED", "notify-keyspace-events", "KEA")
+	tc.add("pinned", "notify-keyspace-events", "KEA")
+	tc.add("sharded", "SHARDED", "notify-keyspace-events", "KEA")
+
+	type victim struct {
+		writer, listener, blocked *testClient
+		sha                       string
+	}
+	var victims []victim
+	shapes := []string{"", "k", "*", "0", "k 0", "k 0 -1", "k k", "k by * get *", "1 k", "everything", "user default", "type normal", "type pubsub",
+		fmt.Sprint(number), fmt.Sprint("k ", number), fmt.Sprint("k k replace db ", number), fmt.Sprint("0 ", number)}
+	for i, name := range []string{"hidden", "admin"} {
+		v := victim{writer: tc.login(0, name), listener: tc.login(1, name), blocked: tc.login(1, name)}
+		v.writer.talk("client setname hidden;mset k hidden hidden hidden;watch k", "OK", "OK", "OK")
+		v.sha = v.writer.value("SCRIPT", "LOAD", "return 'hidden'").Str
+		id := v.blocked.id()
+		shapes = append(shapes, id, "id "+id, "on bcast redirect "+v.listener.id(), v.sha, v.sha+" 0")
+		v.listener.talk("hello 3;client tracking on bcast;subscribe hidden;ssubscribe k;psubscribe *", "", "OK", "", "", "")
+		v.blocked.send("BLPOP", "0", "0")
+		until(t, "the blocked client", func() bool { return tc.nodes[0].s.clients.blocked.Load() == int64(i+1) })
+		victims = append(victims, v)
+	}
+
+	admin := tc.admin(0)
+	for _, listed := range admin.value("COMMAND", "LIST").Elems {
+		words := strings.Split(listed.Str, "|")
+		spec := tc.nodes[0].s.env.Table.Lookup([]byte(words[0]))
+		if len(words) > 1 {
+			spec = spec.Sub([]byte(words[1]))
+		}
+		class := isolation.ClassOf(spec)
+		require.NotEqual(t, isolation.Unclassified, class, listed.Str)
+		var requests strings.Builder
+		for i, shape := range shapes {
+			args := slices.Concat(words, strings.Fields(shape))
+			for len(args) < max(spec.Arity, -spec.Arity) {
+				args = append(args, "1")
+			}
+			if !spec.ArityOK(len(args)) || class != isolation.Scoped && i > 8 { // large numbers would make large values
+				continue
+			}
+			if !spec.Is(command.Blocking) && !strings.HasPrefix(spec.Name, "wait") {
+				requests.WriteString(encode(args...))
+			}
+			requests.WriteString(encode(slices.Concat([]string{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}, args)...))
+			if class != isolation.Refused {
+				requests.WriteString(encode("MULTI") + encode(args...) + encode("EXEC"))
+			}
+		}
+		for node, name := range []string{"sharded", "pinned"} {
+			c := tc.login(node, name)
+			c.raw(requests.String() + encode("QUIT"))
+			replies, err := io.ReadAll(c.in)
+			c.nc.Close()
+			if spec.Name != "quit" {
+				require.NoError(t, err, listed.Str)
+			}
+			if words[0] != "command" { // the manual may have the word
+				require.NotContains(t, string(replies), "hidden", listed.Str)
+			}
+			if class == isolation.Refused {
+				require.Regexp(t, `^(-.*\r\n)+\+OK\r\n$`, string(replies), listed.Str)
+			}
+		}
+	}
+
+	for _, v := range victims {
+		v.writer.talk("multi;get k;exec;dbsize;evalsha "+v.sha+" 0;publish last message", "OK", "QUEUED", "hidden", ":2", "hidden", ":")
+		v.listener.talk("", "last")
+		v.writer.talk("rpush 0 job", ":1")
+		v.blocked.talk("", "job")
+	}
+}
