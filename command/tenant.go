@@ -89,7 +89,7 @@ func (e *Env) DBAfter(c *Client, s *Spec, args [][]byte, db int) int {
 		return db
 	}
 	n, ok := resp.ParseInt(args[1])
-	if next, exists := e.ResolveDB(c, n); ok && exists && (e.ClusterDatabases > 0 || e.KS.AcceptsTenants()) {
+	if next, exists := e.ResolveDB(c, n); ok && exists {
 		return next
 	}
 	return db

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"strings"
+
 	"clusternode/command"
 	"clusternode/internal/acl"
 )
@@ -47,7 +49,7 @@ func (w *worker) forbidsQueued(c *conn, u *acl.User, q *queued) bool {
 	case acl.DeniedKey:
 		text += "touch the specified keys"
 	case acl.DeniedDatabase:
-		text += "access the database"
+		text = strings.TrimSuffix(text, " to ") // as in Valkey
 	default:
 		text += "access one of the channels used as arguments"
 	}

@@ -173,13 +173,11 @@ func (w *worker) exec(c *conn) {
 	w.enterExec(&c.Client)
 	w.execSetsReplyMode = slices.ContainsFunc(cmds, isClientReply)
 	w.w.Array(len(cmds))
-	for i, db := 0, c.DB; i < len(cmds); i++ {
-		if w.s.env.Pinning > 0 || len(w.s.env.Tenants.All()) > 0 {
-			planned := db // the slots were locked for this database
-			if db = w.cx.Env.DBAfter(&c.Client, cmds[i].spec, cmds[i].args, db); planned != c.DB {
-				w.w.Error(command.ErrSelectFailed)
-				continue
-			}
+	for i := range cmds {
+		// The slots of its keys may depend on the database.
+		if planned := cmds[i].db; planned != c.DB && (w.s.env.Pinning > 0 || slots.TenantOf(planned) != slots.TenantOf(c.DB)) {
+			w.w.Error(command.ErrSelectFailed)
+			continue
 		}
 		if u := c.restricted(); u != nil && w.forbidsQueued(c, u, &cmds[i]) {
 			continue

@@ -11,6 +11,7 @@ type queued struct {
 	spec *command.Spec
 	args [][]byte
 	key  *command.Key // its only key, if the queueBuffer has that; otherwise nil
+	db   int          // the database that the earlier commands were expected to select
 }
 
 // What a queued command and each of its arguments cost beside their bytes.
@@ -69,7 +70,7 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 			key = &b.keys[first]
 			key.Bytes = name
 		}
-		c.multi = append(c.multi, queued{spec, own, key})
+		c.multi = append(c.multi, queued{spec, own, key, c.queueDB})
 	}
 	c.queueDB = w.cx.Env.DBAfter(&c.Client, spec, args, c.queueDB)
 	w.w.Buf = append(w.w.Buf, "+QUEUED\r\n"...) // execute reads the clock before EXEC

@@ -14,7 +14,7 @@ func TestTenantLogins(t *testing.T) {
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	a := tc.add("a")
-	tc.add("b", "SHARDED")
+	b := tc.add("b", "SHARDED")
 	c := tc.dial(1)
 	c.talk("get k;auth b a-password;auth a a-password;select 3;set k a;acl whoami;client info", "NOAUTH", "WRONGPASS", "OK", "OK", "OK", `"a"`, " db=3 ")
 	c.talk("auth a-password;get k;select 16;select -1;select "+fmt.Sprint(a), "OK", `"a"`, "out of range", "out of range", "out of range")
@@ -44,7 +44,10 @@ func TestTenantLogins(t *testing.T) {
 	require.True(t, c.closed())
 
 	c = tc.login(2, "b")
+	own = tc.admin(0)
+	own.talk(fmt.Sprintf("multi;select %d;set k v", b), "OK", "QUEUED", "QUEUED")
 	tc.change("REMOVE", "b", "DELETE-KEYS")
+	own.talk("exec;dbsize", "earlier SELECT", ":0")
 	require.True(t, c.closed())
 	tc.dial(2).talk("auth b-password", "WRONGPASS")
 }

@@ -16,7 +16,7 @@ func (s *Server) openProxy() {
 	if s.cfg.Int("proxy-port") == 0 && s.cfg.Int("proxy-tls-port") == 0 {
 		return
 	}
-	s.net.proxy = proxy.New(proxy.Options{Env: &s.env, Log: s.log, Scripts: s.scripting.replicator, Host: proxyHost{s, s.cfg.Var("cluster-node-timeout")}})
+	s.net.proxy = proxy.New(proxy.Options{Env: &s.env, Users: s.access.Users, Log: s.log, Scripts: s.scripting.replicator, Host: proxyHost{s, s.cfg.Var("cluster-node-timeout")}})
 	if s.net.goroutines {
 		s.net.sessions = s.net.proxy.NewGroup(reactor.Goroutines{})
 		return

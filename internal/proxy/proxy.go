@@ -10,6 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/acl"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script/store"
@@ -76,6 +77,7 @@ type Local interface {
 // Options are what a proxy is made of.
 type Options struct {
 	Env     *command.Env
+	Users   *acl.Registry
 	Log     *redislog.Logger
 	Host    Host
 	Scripts *store.Replicator

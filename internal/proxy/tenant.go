@@ -40,7 +40,11 @@ func (s *session) changesTenant(login credentials) bool {
 // Each backend checks that too, but knows only its own part of them.
 func (s *session) refusesLogin(c call) bool {
 	login, found := credentialsIn(c)
-	return found && (s.tx.open || s.tx.watches.backend != nil || s.subs.any() || s.tracker.on()) && s.changesTenant(login)
+	hasState := s.tx.open || s.tx.watches.backend != nil || s.subs.any() || s.tracker.on()
+	if !found || !hasState || !s.changesTenant(login) {
+		return false
+	}
+	return s.p.o.Env.Tenants.Authenticate(login.user, login.password) != nil || s.p.o.Users.Authenticate(login.user, []byte(login.password)) != nil
 }
 
 // followLogin is called after a successful AUTH or HELLO. Another tenant starts in its database 0.

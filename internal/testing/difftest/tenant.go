@@ -41,11 +41,7 @@ func tenantRouteOf(args []string, inMulti bool) route {
 	switch strings.ToLower(args[0]) {
 	case "select", "move", "copy", "flushall":
 		return toProxy
-	case "config":
-		if len(args) < 3 || len(args) > 4 || !slices.ContainsFunc(packedLimits, func(l [2]string) bool { return l[0] == args[2] }) {
-			return leftOut
-		}
-	case "debug", "latency", "pfdebug", "pfselftest", "restore-asking", "cluster":
+	case "config", "debug", "latency", "pfdebug", "pfselftest", "restore-asking", "cluster":
 		return leftOut
 	}
 	if slices.Contains([]string{"client no-evict", "memory doctor", "memory purge", "memory malloc-stats"}, full) {

@@ -40,13 +40,16 @@ func TestDiffThroughTenant(t *testing.T) {
 	}
 	proxyPort, err := testserver.FreePort()
 	require.NoError(t, err)
-	node := []string{"--cluster-enabled", "yes", "--cluster-databases", "2", "--cluster-voters", "1", "--masterauth", "admin",
+	node := []string{"--cluster-enabled", "yes", "--cluster-databases", "2", "--masterauth", "admin",
 		"--cluster-secret", "the-secret-of-the-differential-test"}
 	owner, ownerPort := start(ours, "admin", node...)
 	replica, _ := start(ours, "admin", append(node, "--proxy-port", strconv.Itoa(proxyPort))...)
 	require.NoError(t, ownSlots(owner, "16383"))
 	await(replica, "CLUSTER", "MEET", "127.0.0.1", ownerPort)
 	await(replica, "CLUSTER", "REPLICATE", await(owner, "CLUSTER", "MYID").Str)
+	voter, _ := start(ours, "admin", node...)
+	await(voter, "CLUSTER", "MEET", "127.0.0.1", ownerPort)
+	await(owner, "CLUSTER", "VOTERS", "SET", "3")
 	add := func(name string) (addr string) {
 		password := "the-password-of-" + name
 		await(owner, "CLUSTER", "TENANT", "ADD", name, "PASSWORD", password)
@@ -57,18 +60,19 @@ func TestDiffThroughTenant(t *testing.T) {
 	p, other := Pair{Ours: add("compared"), Owner: owner, Name: oracle.Name, Tenant: true}, add("other")
 	p.Oracle, _ = start(oracle, "the-password-of-compared")
 
+	var last History
 	check := func() {
 		require.EventuallyWithT(t, func(t *assert.CollectT) {
 			require.Equal(t, await(owner, "DEBUG", "DIGEST"), await(replica, "DEBUG", "DIGEST"))
-		}, time.Minute, time.Millisecond)
+		}, time.Minute, time.Millisecond, "the replica differs after\n%s", last)
 		require.Equal(t, "other", await(other, "GET", "name").Str)
 	}
-	events := false
 	playRandom(t, t.TempDir(), &Servers{name: oracle.Name, plain: p}, seed, int(envInt(t, "COMMANDS", 100_000)), func(h History) History {
 		check()
-		if events = !events; events {
-			return eventHistory(h)
+		if !last.Events {
+			h = eventHistory(h)
 		}
+		last = h
 		return h
 	})
 	check()
