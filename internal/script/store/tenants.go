@@ -23,7 +23,8 @@ type Tenant struct {
 	// the places of other clients.
 	Places chan struct{}
 
-	busy atomic.Pointer[chan struct{}]
+	busy    atomic.Pointer[chan struct{}]
+	removed atomic.Bool
 }
 
 // Name returns the tenant's name.
@@ -31,7 +32,7 @@ func (t *Tenant) Name() string { return t.owner.Definition().Name }
 
 // TimeLimit returns the tenant's script-time-limit. A removed tenant has no time.
 func (t *Tenant) TimeLimit() time.Duration {
-	if t.owner == nil {
+	if t.owner == nil || t.removed.Load() {
 		return 0
 	}
 	return time.Duration(t.owner.Definition().ScriptTimeLimit) * time.Millisecond
@@ -127,6 +128,7 @@ func (ts *Tenants) prune() {
 	for t := range ts.all {
 		if !ts.exists(t.owner) {
 			ts.states.Delete(t.owner)
+			t.removed.Store(true)
 			t.stop()
 		}
 	}

@@ -33,10 +33,12 @@ func TestTenantCacheIsBoundedAndFreed(t *testing.T) {
 	require.ErrorContains(t, load(4, 8<<20, false), "exceed the limit")
 	require.EqualValues(t, 2, all.Of(client).Cache().Stats().Scripts)
 
-	request := all.Of(client).encode(message{})
+	old := all.Of(client)
+	request := old.encode(message{})
 	require.NotEmpty(t, all.Answer(nil, request))
 	create() // another tenant with the same name and number
 	require.Empty(t, all.Answer(nil, request))
+	require.Zero(t, old.TimeLimit(), "its running scripts end")
 	require.Empty(t, slices.Collect(all.all))
 	require.Zero(t, all.Of(client).Cache().Stats().Scripts)
 }
