@@ -37,6 +37,7 @@ type scripting struct {
 	tenants       *store.Tenants
 	scheduler     *locks.Scheduler
 	busyOfTenants atomic.Int64 // scripts
+	endTenantsAt  atomic.Int64 // when a shutdown ends their long scripts, or 0
 }
 
 // longScript is a script that has run long enough for other clients to see and kill it.
@@ -87,6 +88,9 @@ func (r *scriptRun) pollAt(now int64) error {
 			return u.timeLimitError()
 		}
 		if w.l == nil && now-u.began > longCommand {
+			if end := w.s.scripting.endTenantsAt.Load(); end != 0 && now > end {
+				return errTenantShutdown
+			}
 			u.turn.Pace(u.began, now)
 		}
 	}

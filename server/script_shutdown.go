@@ -35,16 +35,7 @@ func (run *shutdownRun) blockedByScript(now bool) bool {
 		case <-time.After(limit):
 		}
 		t.mu.Lock()
-		overdue := false
-		for _, l := range t.long {
-			switch {
-			case s.sinceStart()-l.began < int64(limit):
-			case l.tenant != nil: // it must not prevent the save of everybody's data
-				l.state.Store(scriptKilled)
-			default:
-				overdue = true
-			}
-		}
+		overdue := len(t.long) > 0 && s.sinceStart()-t.long[0].began >= int64(limit)
 		t.mu.Unlock()
 		if overdue {
 			return true

@@ -19,8 +19,9 @@ const maxTenantWrites = 256 << 20
 const errTenantBusy = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
 
 var (
-	errTenantWrites = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantWrites>>20)
-	errAllSlots     = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
+	errTenantWrites   = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantWrites>>20)
+	errTenantShutdown = errors.New("ERR Script ended, because the server is shutting down")
+	errAllSlots       = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
 )
 
 // outOfTime reports whether a tenant's unit has reached its time limit.

@@ -116,7 +116,10 @@ func (s *Server) abortShutdown() bool {
 func (run *shutdownRun) carry() {
 	s := run.s
 	s.log.Notice("User requested shutdown...")
+	// A tenant's script must not keep the node from saving everybody's data.
+	s.scripting.endTenantsAt.Store(s.sinceStart() + max(s.cfg.Int("shutdown-timeout"), 1)*int64(time.Second))
 	run.err = run.prepare()
+	s.scripting.endTenantsAt.Store(0)
 	// A stalled node cannot go on serving. Either the stall ends, or the watchdog ends the node.
 	for run.err == errShutdownFailed && s.stall() != "" {
 		select {

@@ -24,6 +24,7 @@ func TestTenantScripts(t *testing.T) {
 		tc.step("busy", checkTenantBusy)
 		tc.step("time limit", checkScriptTimeLimit)
 		tc.step("neighbors", checkScriptNeighbors)
+		tc.step("shutdown", checkShutdownEndsTenantScript)
 	})
 }
 
@@ -142,4 +143,13 @@ func checkScriptNeighbors(tc *tenantCluster) {
 		<-granted
 		eventually(tc.t, func() bool { return !s.ks.GateWanted() })
 	}
+}
+
+func checkShutdownEndsTenantScript(tc *tenantCluster) {
+	n := tc.nodes[0]
+	tc.admin(0).talk("CONFIG SET shutdown-timeout 0", "OK")
+	tc.login(0, "pin2").send("EVAL", "redis.call('set', 'k', 'v') "+endlessScript, "0")
+	n.awaitWritingScript()
+	require.NoError(tc.t, n.s.Shutdown(ShutdownFlags{Save: true, Now: true}))
+	require.False(tc.t, n.s.scripting.abandoned.Load(), "nothing could have been saved")
 }

@@ -4,6 +4,9 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/sys/cpus"
+	"clusternode/internal/sys/osproc"
 )
 
 const (
@@ -11,8 +14,10 @@ const (
 	slowAfter = int64(20 * time.Millisecond)
 	// slowMemory is how long a tenant's next unit is then expected to be slow too.
 	slowMemory = int64(time.Second)
-	// timeSlice is how long a slow unit runs before it lets others use the CPU.
-	timeSlice = int64(200 * time.Microsecond)
+	// timeSlice is how long a slow unit runs before it lets other units use its CPU.
+	timeSlice = int64(2 * time.Millisecond)
+	// yieldEvery is how often it offers the CPU to other threads.
+	yieldEvery = int64(50 * time.Microsecond)
 	// maxTurnWait bounds the wait for a CPU, so that the unit notices its time limit and SCRIPT KILL.
 	maxTurnWait = 50 * time.Millisecond
 )
@@ -25,7 +30,7 @@ type Scheduler struct {
 
 // NewScheduler returns a scheduler that gives slow units half of the CPUs.
 func NewScheduler() *Scheduler {
-	return &Scheduler{cpus: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	return &Scheduler{cpus: make(chan struct{}, max(1, cpus.Available()/2))}
 }
 
 // AnySlow reports whether a tenant's slow unit runs or waits for its slot.
@@ -55,9 +60,9 @@ type Turn struct {
 	scheduler *Scheduler
 	history   *History
 
-	offLoop, slow bool // it is included in these counts
-	hasCPU        bool
-	sliceEnd      int64
+	offLoop, slow     bool // it is included in these counts
+	hasCPU            bool
+	sliceEnd, yieldAt int64
 }
 
 // Begin starts a turn before the unit waits for its slot.
@@ -73,6 +78,12 @@ func (t *Turn) Pace(began, now int64) {
 	if !t.offLoop {
 		t.offLoop = true
 		t.history.offLoop.Add(1)
+	}
+	if t.hasCPU && now >= t.yieldAt { // an event loop may have been woken on this CPU
+		start := time.Now()
+		osproc.Yield()
+		// Yielding takes at most half of the time. On a saturated machine, a valid script would reach its limit otherwise.
+		t.yieldAt = now + 2*int64(time.Since(start)) + yieldEvery
 	}
 	if now < t.sliceEnd {
 		return
