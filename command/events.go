@@ -116,7 +116,7 @@ func (c *Ctx) removeExpired(k *Key) {
 }
 
 // waitersLookAgain is for a database that holds nothing any more, or other
-// keys; the world is stopped.
+// keys. The caller holds the gate, or the slot of a pinned database.
 func (c *Ctx) waitersLookAgain(db int) {
 	c.KS.EachWaited(db, func(s slots.Slot, hash uint64, key string) {
 		c.addReady(ReadyKey{DB: db, Slot: s, Hash: hash, Key: key})

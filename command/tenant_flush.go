@@ -2,7 +2,6 @@ package command
 
 import (
 	"clusternode/keyspace"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -33,11 +32,14 @@ func (c *Ctx) flushTenant(all bool) {
 	}
 	kept, ok := c.slotsKeptByFlush(t)
 	if !ok {
-		c.W.Error(resp.ErrSyntax)
+		c.W.Error("ERR FLUSHDB SLOTS needs ranges of slots that are being imported")
 		return
 	}
 	c.PropagateNothing()
 	for db := first; db < end; db++ {
+		if db != c.C.DB && c.KS.DBSize(db) == 0 {
+			continue // most are unused, and each FLUSHDB may take the global lock of a replica
+		}
 		if kept != nil && c.KS.HasKeysIn(db, kept) {
 			c.flushExcept(db, kept)
 		} else {
@@ -59,9 +61,13 @@ func (c *Ctx) slotsKeptByFlush(t slots.Tenant) (kept *slots.Set, ok bool) {
 		return nil, true
 	case isSlotFlush(c.C, c.Args):
 		flushed, n, problem := ParseSlotRanges(c.Args[2:])
-		kept = slots.Full()
+		incoming := c.Env.Cluster.View().Incoming
+		kept, others := slots.Full(), flushed
 		kept.Subtract(&flushed)
-		return kept, problem == "" && n == len(c.Args)-2
+		if incoming != nil {
+			others.Subtract(incoming)
+		}
+		return kept, problem == "" && n == len(c.Args)-2 && others.Empty()
 	}
 	return c.Env.Cluster.View().Incoming, true
 }

@@ -7,6 +7,8 @@
 //   - Partition ([Part]): the keys of one of the 16384 slots in one database.
 //   - Shard: the slots that are equal modulo 64. They share an arena.
 //   - Sparse database: one that creates its shards and partitions on first use.
+//   - Tenant: the owner of 16 sparse databases with very high numbers (slots.Tenant). The other
+//     databases are ordinary.
 //   - Entry: a key and its value, stored in one arena block with an 8-byte header. A [Cell] is an
 //     entry that is open for modification.
 //   - Bucket: one cache line of a hash table, with twelve places for references to entries. A key's
@@ -56,7 +58,8 @@
 //
 // A flush runs under the gate. It empties a small database in place and replaces a larger one,
 // whose arenas housekeeping then frees page by page. Staged data has its own databases, which
-// replace the served ones in the same way.
+// replace the served ones in the same way. The flush of a pinned tenant needs only the lock of its
+// slot, and clears that partition.
 //
 // # Snapshots
 //
@@ -109,6 +112,7 @@
 //   - Hash tables: bucket.go, segment.go, grow.go (resizing) and directory.go.
 //   - Changing a value in place: cell.go and room.go.
 //   - Databases: keyspace.go, database_parts.go, flush.go (flush and swap), staged.go and hide.go.
+//     database_table.go finds them by number, and tenant.go has the accounting of tenants.
 //   - Locks: gate.go, pin.go, lock.go and lockqueue.go. probe.go detects locks that make no
 //     progress.
 //   - SCAN and RANDOMKEY: scan.go for a partition, walk.go for a database.

@@ -16,8 +16,9 @@ import (
 
 // expireCursor is where expiry continues. Each database has its own position.
 type expireCursor struct {
-	db   int
-	runs int
+	db          int
+	runs        int
+	tenantsBusy bool // a tenant's database needs the next run
 }
 
 type expirePoint struct {
@@ -86,7 +87,9 @@ func (h *housekeeper) expire(x *Executor, now int64, deadline time.Time) {
 	var sum expireCount
 	h.sweep.runs++
 	turns := min(1+len(h.ks.dbs.allTenants())/tenantsPerRun, int(h.hz.Load()))
-	for db, d := range h.ks.dbs.around(h.sweep.db) {
+	withTenants := h.sweep.tenantsBusy || h.sweep.runs%turns == 0
+	h.sweep.tenantsBusy = false
+	for db, d := range h.ks.dbs.around(h.sweep.db, withTenants) {
 		h.sweep.db = db + 1 // the next run continues after it, even if this one ends in it
 		if h.sweep.runs < d.expiryDue || !d.hasTTLs() {
 			continue
@@ -94,9 +97,12 @@ func (h *housekeeper) expire(x *Executor, now int64, deadline time.Time) {
 		n, inTime := h.expireDB(x, db, &d.expiry, now, deadline)
 		sum.add(n)
 		if db >= slots.FirstTenantDB && inTime && n.removed+n.fields == 0 {
-			d.expiryDue = h.sweep.runs + turns
+			d.expiryDue = h.sweep.runs - h.sweep.runs%turns + turns
+		} else if db >= slots.FirstTenantDB {
+			h.sweep.tenantsBusy = true
 		}
 		if !inTime {
+			h.sweep.tenantsBusy = withTenants
 			h.capped.Add(1)
 			break
 		}

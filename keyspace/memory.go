@@ -48,16 +48,20 @@ func (ks *Keyspace) Memory() MemoryStats {
 
 // eachDB calls f with every database, those that are staged included.
 func (ks *Keyspace) eachDB(f func(d *database)) {
+	ks.eachTable(func(t *dbTable) {
+		for _, d := range t.all() {
+			f(d)
+		}
+	})
+}
+
+func (ks *Keyspace) eachTable(f func(*dbTable)) {
 	ks.mu.Lock()
 	staged := slices.Clone(ks.staged)
 	ks.mu.Unlock()
-	for _, d := range ks.dbs.all() {
-		f(d)
-	}
+	f(&ks.dbs)
 	for _, st := range staged {
-		for _, d := range st.dbs.all() {
-			f(d)
-		}
+		f(&st.dbs)
 	}
 }
 
@@ -90,7 +94,19 @@ func (ks *Keyspace) UsedMemory() int64 {
 	if ks.pool.Summing() {
 		return ks.pool.Sum() + fixedBytes
 	}
-	return ks.Memory().Used()
+	used := fixedBytes
+	for _, o := range ks.dbs.allTenants() { // much faster than visiting their arenas
+		used += o.used.Load()
+	}
+	ks.eachTable(func(t *dbTable) {
+		for _, d := range t.of(0) {
+			for _, sh := range d.allShards() {
+				s := sh.arena.Stats()
+				used += s.Entries + s.Tables
+			}
+		}
+	})
+	return used
 }
 
 // PendingFree is the bytes of values that are deleted and that housekeeping has

@@ -59,9 +59,9 @@ type Snapshot struct {
 // captured is one of the databases of a snapshot.
 type captured struct {
 	d             *database
-	db            int // its number at the start
-	keys, expires int // of the slots that are in the snapshot
-	todo          slotBits
+	db            int          // its number at the start
+	keys, expires int          // of the slots that are in the snapshot
+	todo          []slots.Slot // those that are not walked yet, ascending; it belongs to the walker
 	// detached: nobody else can reach it any more. Changed under the gate.
 	detached bool
 	kept     int64 // bytes of large blocks that count as pending; guarded by Snapshot.mu
@@ -97,6 +97,9 @@ func (s *Snapshot) capture(index int, d *database, db int, set *slots.Set) {
 	c := &s.dbs[index]
 	c.d, c.db = d, db
 	d.captured = index + 1
+	if d.dense != nil {
+		c.todo = make([]slots.Slot, 0, min(d.keys(), slots.Count))
+	}
 	for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
 		if set != nil && !set.Has(slots.Slot(i)) {
 			continue
@@ -106,7 +109,7 @@ func (s *Snapshot) capture(index int, d *database, db int, set *slots.Set) {
 		if s.ks.poison {
 			s.sum(index, p)
 		}
-		c.todo.set(p.slot)
+		c.todo = append(c.todo, p.slot)
 		c.keys += p.Len()
 		c.expires += p.Expires()
 	}

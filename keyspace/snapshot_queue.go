@@ -67,10 +67,10 @@ func (b keptBlock) arena(s *Snapshot) *arena.Arena { return s.dbs[b.db].d.shard(
 func (q *preimages) init(s *Snapshot, o SnapshotOptions) {
 	q.s, q.limit = s, o.QueueBytes
 	if q.limit <= 0 {
-		q.limit = min(max(s.ks.Memory().Used()/16, minQueue), maxQueue)
+		q.limit = min(max(s.ks.UsedMemory()/16, minQueue), maxQueue)
 	}
 	q.hard = max(4*q.limit, minHard)
-	q.data = s.ks.Memory().Used()
+	q.data = s.ks.UsedMemory()
 	q.file.dir = tempDir(o.Dir)
 	q.kick, q.quit = make(chan struct{}, 1), make(chan struct{})
 	q.over.Go(func() { activity.File(q.spill) })

@@ -115,7 +115,13 @@ func (s *Snapshot) pass(x *Executor, w *batch) (more bool) {
 	at := &s.at
 	for at.db < len(s.dbs) {
 		c := &s.dbs[at.db]
-		i := c.todo.next(at.slot)
+		for len(c.todo) > 0 && int(c.todo[0]) < at.slot {
+			c.todo = c.todo[1:]
+		}
+		i := slots.Count
+		if len(c.todo) > 0 {
+			i = int(c.todo[0])
+		}
 		if i != at.slot {
 			at.slot, at.prefix = i, 0
 		}

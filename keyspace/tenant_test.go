@@ -31,6 +31,7 @@ func TestTableOfTenants(t *testing.T) {
 	}
 	require.Equal(t, []int{2, shardedTenant.DB(1), pinnedTenant.DB(0), pinnedTenant.DB(15)}, slices.Collect(ks.AllDBs()))
 	require.Equal(t, []int{pinnedTenant.DB(0), pinnedTenant.DB(15)}, slices.Collect(ks.TenantDBs(pinnedTenant)))
+	require.Equal(t, ks.Memory().Used(), ks.UsedMemory())
 	require.Equal(t, 20, ks.SlotSize(77))
 	require.Equal(t, 2, ks.SlotSize(slots.Of([]byte("key1"))))
 	require.Equal(t, 10, ks.FlushAll(false))

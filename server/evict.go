@@ -209,7 +209,7 @@ func (s *Server) leavesEviction() bool {
 	return s.memory.ignore.Load() != 0 && s.Replica() || denial(s.denials.Load())&denyMemberWrites != 0
 }
 
-// evict evicts until the memory of tenant t, or of the node if t is 0, is within the limit (EvictedOne), nobody
+// evict evicts until the memory of tenant t, or of the node if t is 0, is within the limit (EvictedOne), no key
 // is left to be evicted (EvictedNone), or not now: the time is over or the
 // victims' slots are locked (EvictedLater). locked says that the worker holds all those slots.
 func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked bool) keyspace.EvictResult {

@@ -32,7 +32,8 @@ type evictionSource struct {
 
 const (
 	surveyLasts  = 10 * time.Millisecond
-	keptEvictors = 256 // for each worker
+	surveyGrowth = 256 << 10 // bytes by which the node may grow before a survey is out of date
+	keptEvictors = 256       // for each worker
 )
 
 // evictors are those of one worker.
@@ -49,7 +50,9 @@ type evictors struct {
 
 	// The results of survey.
 	sources []evictionSource // by rank, and then the largest first
-	spares  bool             // maxmemory does not apply to tenants that are within their limits
+	fits    bool             // the tenants' limits fit into maxmemory
+	excess  int64            // bytes by which tenants were above their limits
+	used    int64            // of the node
 	limit   int64            // maxmemory at that time
 	until   time.Time
 	left    int // evictions until the next survey
@@ -83,7 +86,7 @@ func (e *evictors) evictAny(rules *keyspace.EvictRules, now int64, locked bool) 
 	var busy *keyspace.Evictor // it has victims, but their slots are locked
 	waits := false             // keys of a lower rank may be left, so those of the last rank stay
 	for _, s := range e.sources {
-		if s.rank == withinOwnLimit && (e.spares || waits) {
+		if s.rank == withinOwnLimit && (waits || e.spares()) {
 			break
 		}
 		if s.rank == overOwnLimit && !e.env.KS.TenantExceeds(s.tenant, s.limit) {
@@ -110,13 +113,10 @@ func (e *evictors) evictAny(rules *keyspace.EvictRules, now int64, locked bool) 
 }
 
 // survey ranks the tenants, unless that was done recently.
-//
-// If their limits fit into maxmemory, a tenant can still take the node beyond it: with its last write, or with the buffers
-// of its clients. The others are spared then.
 func (e *evictors) survey() {
-	limit, before := e.usage()
+	limit, used := e.usage()
 	now := time.Now()
-	if e.left > 0 && limit == e.limit && now.Before(e.until) {
+	if e.left > 0 && limit == e.limit && used < e.used+surveyGrowth && now.Before(e.until) {
 		return
 	}
 	tenants, ks := e.env.Tenants.All(), e.env.KS
@@ -141,15 +141,21 @@ func (e *evictors) survey() {
 	slices.SortFunc(e.sources, func(a, b evictionSource) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.used, a.used))
 	})
-	_, after := e.usage() // the excess may have come or gone meanwhile
-	e.spares = unassigned >= 0 && min(before, after)-excess <= limit
+	e.fits, e.excess, e.used = unassigned >= 0, excess, used
 	e.limit, e.until, e.left = limit, now.Add(surveyLasts), 16+len(tenants)
 }
 
 // sparesTenants reports whether a tenant that is within its limit may write although the node is above maxmemory.
 func (e *evictors) sparesTenants() bool {
 	e.survey()
-	return e.spares
+	return e.spares()
+}
+
+// spares is sparesTenants after a survey. Even if the limits fit into maxmemory, a tenant can take the node beyond it: with
+// its last write, or with the buffers of its clients. The others must not pay for that.
+func (e *evictors) spares() bool {
+	_, used := e.usage()
+	return e.fits && min(used, e.used)-e.excess <= e.limit // later growth may be an excess that the survey has not seen
 }
 
 // limitedTenant returns the tenant whose memory limit applies to a client's next command, or 0. What a primary or the

@@ -24,7 +24,7 @@ func (tc *tenantCluster) nodeID(node int) string { return tc.nodes[node].s.bus.n
 // replicate makes the last node a replica, and waits until it has the data.
 func (tc *tenantCluster) replicate(primary int) {
 	require.Equal(tc.t, "+OK", tc.do(primary, "CONFIG", "SET", "repl-diskless-sync-delay", "0"))
-	require.Equal(tc.t, "+OK", tc.do(2, "CLUSTER", "REPLICATE", tc.nodeID(primary)))
+	until(tc.t, "it replicates", func() bool { return tc.do(2, "CLUSTER", "REPLICATE", tc.nodeID(primary)) == "+OK" })
 	until(tc.t, "the replica is online", func() bool { return strings.Contains(tc.do(2, "INFO", "replication"), "master_link_status:up") })
 	tc.await("all nodes serve", func(*testNode) bool { return true })
 	tc.awaitCopy(primary)
@@ -104,6 +104,7 @@ func TestTenantFlushDuringImport(t *testing.T) {
 	tc.replicate(1)
 	own, source, ks := tc.inDB(1, number.DB(0)), tc.inDB(1, number.DB(0)), tc.nodes[1].s.ks
 	require.Zero(t, own.store("{a}", 80))
+	source.says("ACL SETUSER mover on >pw ~* +@all -flushdb +flushdb|slots", "+OK", "AUTH mover pw", "+OK", "FLUSHDB", "-NOPERM")
 	source.says("CLUSTER SYNCSLOTS ESTABLISH "+tc.nodeID(0)+" job 3300 3300", "+OK")
 	require.Zero(t, source.store("{b}", 80))
 	own.says("SET {a}more 1", "+OK")
@@ -112,12 +113,13 @@ func TestTenantFlushDuringImport(t *testing.T) {
 	own.says("FLUSHDB", "+OK", "SET {a}later 1", "+OK")
 	require.Equal(t, 81, ks.TenantSize(number))
 	tc.awaitCopy(1)
-	source.says("FLUSHDB SLOTS 3300 x", "-ERR syntax", "FLUSHDB SLOTS 3300 3300", "+OK", "SET {b}later 1", "+OK")
+	source.says("FLUSHDB SLOTS 3300 x", "-ERR", "FLUSHDB SLOTS 0 16383", "being imported", "FLUSHDB SLOTS 3300 3300", "+OK", "SET {b}later 1", "+OK")
 	require.Equal(t, 2, ks.TenantSize(number))
 	tc.awaitCopy(1)
 }
 
 func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 2, "--appendonly", "yes", "--appendfsync", "no")
 	pinned, sharded := tc.add("p", "SLOT", "3301"), tc.add("s", "SHARDED")
@@ -159,6 +161,11 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 	check(1)
 	tc.awaitCopy(1)
 
+	for i := range tc.nodes { // a voter must know the replica before it can vote for it
+		until(t, "the replica is known", func() bool {
+			return strings.Contains(tc.do(i, "CLUSTER", "REPLICAS", tc.nodeID(1)), tc.nodeID(2))
+		})
+	}
 	until(t, "the failover", func() bool { return strings.HasPrefix(tc.do(2, "CLUSTER", "FAILOVER"), "+OK") })
 	tc.await("the roles have changed", func(n *testNode) bool {
 		table := n.s.table.Load()
@@ -171,8 +178,9 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 }
 
 func TestTenantDataInFiles(t *testing.T) {
+	slow(t)
 	t.Parallel()
-	tc := startTenantCluster(t, 1, "--appendonly", "yes", "--appendfsync", "no", "--aof-use-rdb-preamble", "no")
+	tc := startTenantCluster(t, 1, "--appendonly", "yes", "--appendfsync", "no", "--aof-use-rdb-preamble", "no", "--lfu-decay-time", "0")
 	pinned, sharded := tc.add("p", "maxmemory-policy", "allkeys-lfu"), tc.add("s", "SHARDED")
 	admin, p, ks := tc.admin(0), tc.inDB(0, pinned.DB(3)), tc.nodes[0].s.ks
 	p.says("SET old 1", "+OK", "FLUSHDB", "+OK", "SET k 1 EX 10000", "+OK")
@@ -180,7 +188,7 @@ func TestTenantDataInFiles(t *testing.T) {
 	digest := admin.do("DEBUG", "DIGEST")
 	admin.says("DEBUG LOADAOF", "+OK", "DEBUG DIGEST", digest, "BGREWRITEAOF", "+Background")
 	admin.awaitRewrite()
-	admin.says("DEBUG LOADAOF", "+OK", "DEBUG DIGEST", digest, "CONFIG SET lfu-decay-time 0", "+OK")
+	admin.says("DEBUG LOADAOF", "+OK", "DEBUG DIGEST", digest)
 	p.says("GET k", "1")
 	admin.says("INFO keyspace", fmt.Sprintf("db%d:keys=1,expires=1", pinned.DB(3)))
 	frequency := p.do("OBJECT", "FREQ", "k")
