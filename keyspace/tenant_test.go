@@ -128,3 +128,21 @@ func TestSlotBitsFindFewMembers(t *testing.T) {
 		require.Equal(t, slices.Sorted(maps.Keys(want)), got)
 	}
 }
+
+// BenchmarkSnapshotOfTenants measures for how long the start of a snapshot holds the gate with 1,000 tenants.
+func BenchmarkSnapshotOfTenants(b *testing.B) {
+	ks, err := New(Options{})
+	require.NoError(b, err)
+	defer ks.Close()
+	for i := range 1000 {
+		fillDB(b, ks, slots.PinnedTenant(slots.Slot(i*16), 0).DB(0), 5, 0)
+	}
+	for b.Loop() {
+		snap, err := ks.Snapshot(SnapshotOptions{})
+		b.StopTimer()
+		require.NoError(b, err)
+		snap.Close()
+		<-snap.Done()
+		b.StartTimer()
+	}
+}
