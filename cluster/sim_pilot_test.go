@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -12,6 +13,7 @@ import (
 
 	"clusternode/internal/autopilot"
 	"clusternode/migration"
+	"clusternode/slots"
 )
 
 // simPilots plays what the servers do for the autopilot.
@@ -19,8 +21,9 @@ type simPilots struct {
 	config    AutopilotConfig
 	resolves  func(n, seed *simNode) bool // whether a node's DNS answer has a seed; nil: it has all
 	started   map[*Machine]uint64         // the last migration step of each
-	maxMemory int64                       // of each node; a slot has one byte
-	retired   map[*simNode]bool           // stopped for good
+	costs     *[slots.Count]int
+	maxMemory int64             // of each node; a slot has one byte
+	retired   map[*simNode]bool // stopped for good
 }
 
 // newPilotSim starts nodes that all have the same file.
@@ -64,13 +67,13 @@ func (s *sim) runPilots() {
 	s.after(100*time.Millisecond, s.runPilots)
 }
 
-// reportCosts reports once per second that all slots cost the same.
+// reportCosts reports once per second that all slots cost the same, unless the test has set their costs.
 func (s *sim) reportCosts(n *simNode) {
 	if s.pilots.maxMemory > 0 && n.m.SlotSizesDue(s.now) {
 		s.call(n, func(m *Machine) { m.SetSlotCosts(s.now, autopilot.ByMemory, migration.EvenCosts()) })
 	}
 	if by := n.view.Autopilot().Goal.Balance; by != autopilot.BySlots && s.now%time.Second < 100*time.Millisecond {
-		s.call(n, func(m *Machine) { m.SetSlotCosts(s.now, by, migration.EvenCosts()) })
+		s.call(n, func(m *Machine) { m.SetSlotCosts(s.now, by, cmp.Or(s.pilots.costs, migration.EvenCosts())) })
 	}
 }
 
@@ -395,4 +398,22 @@ func TestPilotInExistingCluster(t *testing.T) {
 	restart(AutopilotOff)
 	require.Equal(t, "off", s.nodes[0].view.Autopilot().State)
 	s.must(s.complete(s.nodes[0], func(m *Machine) error { return m.SetVoters(s.now, 0) }))
+}
+
+// The tenants are in the last slots, which a balance by count would leave together.
+func TestPilotSpreadsTenants(t *testing.T) {
+	s := (&pilotOperation{zones: "abc", from: pilotSize{1, 0}}).setUp(t, 10) // this seed balances by memory
+	s.awaitGoal(pilotSize{1, 0}, false)
+	s.pilots.costs = &[slots.Count]int{16380: 3 << 30, 16381: 3 << 30, 16382: 2 << 30, 16383: 1 << 30}
+	s.scale(3, 0)
+	s.until(2*time.Minute, "3 GiB on each shard", func() bool {
+		return s.pilotIdle() && !slices.ContainsFunc(s.nodes, func(n *simNode) bool {
+			memory := 0
+			for slot := range n.m.self.slots.All() {
+				memory += s.pilots.costs[slot]
+			}
+			return memory != 3<<30
+		})
+	})
+	s.awaitWrites(5 * time.Second)
 }

@@ -81,14 +81,18 @@ func byCount(all []*shard, reason string) move {
 
 func (s *State) cost(slot slots.Slot) int { return s.Costs[slot] + baseCost[s.Goal.Balance] }
 
+func (s *State) costOf(h *shard) (sum int) {
+	for slot := range h.primary.Slots.All() {
+		sum += s.cost(slot)
+	}
+	return sum
+}
+
 // extremes returns the shards with the highest and the lowest cost, how far each is from the mean, and the mean.
 func (l *layout) extremes(shards []*shard) (heavy, light *shard, above, below, mean int) {
 	most, least, total := 0, 0, 0
 	for _, h := range shards {
-		sum := 0
-		for s := range h.primary.Slots.All() {
-			sum += l.cost(s)
-		}
+		sum := l.costOf(h)
 		if total += sum; heavy == nil || sum > most {
 			heavy, most = h, sum
 		}
@@ -107,7 +111,8 @@ func Uneven(s *State) bool {
 	return max(above, below) > mean/100*tolerance
 }
 
-// byCost moves slots from the heaviest shard to the lightest. Neither passes the mean, so no move undoes another.
+// byCost moves a large slot, or else slots from the heaviest shard to the lightest. With those, neither passes the mean,
+// so no move undoes another.
 func (l *layout) byCost(shards []*shard) move {
 	heavy, light, above, below, mean := l.extremes(shards)
 	m := move{from: heavy, to: light, reason: "The shards have differed in memory or load by more than 20% for ten minutes."}
@@ -116,6 +121,11 @@ func (l *layout) byCost(shards []*shard) move {
 		m.reason = "The shard is new."
 	case l.UnevenFor < unevenAfter || max(above, below) <= mean/100*tolerance:
 		return move{}
+	}
+	if from, slot := l.largeMove(shards, light, mean); from != nil {
+		m.from = from
+		m.slots.Add(slot)
+		return m
 	}
 	room, count := min(above, below), 0
 	for s := range heavy.primary.Slots.Without(&l.Moved) {

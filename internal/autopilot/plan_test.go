@@ -337,3 +337,30 @@ func TestNoFlushIsAdvisedWhileSlotsAreUnassigned(t *testing.T) {
 	s := &State{Formed: true, Goal: Goal{Shards: 1}, Nodes: []Node{{ID: strings.Repeat("a", 40), Reachable: true}}}
 	require.Contains(t, Next(s).WaitsFor, "may be the only copy")
 }
+
+// The tenants begin on the first of three shards.
+func TestTenantsAreBalancedByMemory(t *testing.T) {
+	for _, c := range []struct{ gigabytes, want []int }{
+		{[]int{1, 1}, []int{0, 1, 1}},
+		{[]int{2, 2, 2, 2, 2, 2}, []int{4, 4, 4}},
+		{[]int{20, 3, 3, 1, 1}, []int{4, 4, 20}},
+	} {
+		s := formed(t, 3, 0, "abc")
+		s.Goal.Balance, s.Costs, s.UnevenFor = ByMemory, new([slots.Count]int), unevenAfter
+		for i, size := range c.gigabytes {
+			s.Costs[900*i] = size << 30
+		}
+		s.reachGoal(t)
+		var got []int
+		for _, h := range newLayout(s).shards {
+			got = append(got, s.costOf(h)>>30)
+		}
+		require.ElementsMatch(t, c.want, got)
+		s.Moved = slots.Set{}
+		for _, step := range s.reachGoal(t) {
+			for slot := range step.Slots.All() {
+				require.Zero(t, s.Costs[slot], "a tenant moves again after an hour")
+			}
+		}
+	}
+}
