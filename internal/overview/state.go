@@ -12,6 +12,7 @@ type State struct {
 	Voters     Voters      `json:"voters"`
 	Autopilot  Autopilot   `json:"autopilot"`
 	Archive    *Archive    `json:"archive,omitempty"` // nil if no node has archive-url
+	Tenants    []Tenant    `json:"tenants,omitempty"` // by name
 	Critical   []Critical  `json:"critical"`          // the nodes, then the zones
 	Migrations []Migration `json:"migrations"`
 	SlowLog    []SlowEntry `json:"slow_log"` // the newest first

@@ -22,6 +22,7 @@ const (
 	probeNodes      probe = "CLUSTER NODES"
 	probeInfo       probe = "INFO"
 	probeHealth     probe = "INFO health"
+	probeTenants    probe = "INFO tenants"
 	probeState      probe = "CLUSTER INFO"
 	probeMigrations probe = "CLUSTER GETSLOTMIGRATIONS"
 	probeSlowLog    probe = "SLOWLOG GET"
@@ -97,6 +98,9 @@ func (m *poller) question(p *polled, now time.Time) question {
 		return q
 	}
 	add(probeInfo, "INFO", "server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "cluster", "keyspace", "health", "proxy", "archive")
+	if p.last != nil && client.InfoNumber(p.last.info, "cluster_shared_tenants") > 0 {
+		add(probeTenants, "INFO", "tenants")
+	}
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
 	add(probeEvents, m.events.Command(p.id)...)
 	if p.last == nil || !p.last.own.Replica() {
@@ -114,6 +118,7 @@ type reading struct {
 	skimmed
 	topology   []topology.Line // only from the lead
 	info       string          // "" if it was refused
+	tenants    string          // apart from info, which is searched for each field
 	down       bool            // its cluster_state is fail
 	migrations []overview.Migration
 	slowLog    []overview.SlowEntry
@@ -196,6 +201,8 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 		switch q.probes[i] {
 		case probeInfo, probeHealth:
 			r.info += v.Str
+		case probeTenants:
+			r.tenants = v.Str
 		case probeState:
 			r.down = client.InfoField(v.Str, "cluster_state") == "fail"
 		case probeMigrations:

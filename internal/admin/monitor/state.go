@@ -37,6 +37,12 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 		st.Autopilot.Text = pilot.Describe()
 	}
 	st.Archive, _ = v.Archive() // its warnings are among the problems
+	st.Tenants = v.SumTenants(func(n *topology.Node) string {
+		if last := v.polled[n].last; last != nil {
+			return last.tenants
+		}
+		return ""
+	})
 	byID := map[string]*polled{}
 	for n, p := range v.polled {
 		byID[n.ID] = p

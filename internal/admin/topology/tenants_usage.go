@@ -17,9 +17,14 @@ func (v *View) TenantUsage() ([]overview.Tenant, error) {
 		infos[slices.Index(v.Nodes, n)], err = n.Conn.Text("INFO", "tenants")
 		return err
 	})
+	return v.SumTenants(func(n *Node) string { return infos[slices.Index(v.Nodes, n)] }), err
+}
+
+// SumTenants adds up the replies of the reachable nodes to INFO tenants.
+func (v *View) SumTenants(info func(*Node) string) []overview.Tenant {
 	byName := map[string]*overview.Tenant{}
-	for i, n := range v.Nodes {
-		for line := range strings.Lines(infos[i]) {
+	for _, n := range v.Alive() {
+		for line := range strings.Lines(info(n)) {
 			if line, ok := strings.CutPrefix(strings.TrimSpace(line), "tenant_"); ok {
 				n.addTenantUsage(byName, line)
 			}
@@ -29,7 +34,7 @@ func (v *View) TenantUsage() ([]overview.Tenant, error) {
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		list = append(list, *byName[name])
 	}
-	return list, err
+	return list
 }
 
 // addTenantUsage adds a line of the node's INFO tenants, without its prefix.

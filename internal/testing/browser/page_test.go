@@ -32,6 +32,7 @@ func TestFailureAndMigrationAreMarked(t *testing.T) {
 	p.see("#shards [data-role=replica]", "zone-b", "In sync", "lag 512 B")
 	p.see("#timeline .empty")
 	p.see("#slowlog .empty")
+	require.Equal(t, 1, p.count("#tenants-card[hidden]"))
 	require.Equal(t, 4, p.count("#charts canvas"))
 	require.Equal(t, 1, p.colorsIn(3400, 3500))
 	require.Equal(t, 1, p.colorsIn(8800, 8900))
@@ -39,6 +40,7 @@ func TestFailureAndMigrationAreMarked(t *testing.T) {
 	m.change(func(s *overview.State) {
 		failShard(s, 2)
 		s.Nodes[6].Slots[0][1] = 16000
+		s.Tenants = []overview.Tenant{{Name: "jobs", Slot: 7, Primary: s.Nodes[0].Address, MaxClients: 50}, {Name: "<b>cache", Sharded: true}}
 		s.Migrations = []overview.Migration{
 			{Source: s.Nodes[0].ID, Target: s.Nodes[2].ID, Slots: [][2]int{{3000, 4095}}, Atomic: true, State: "snapshot", Progress: new(0.62)},
 			{Source: s.Nodes[2].ID, Target: s.Nodes[6].ID, Slots: [][2]int{{7000, 7000}}, State: "migrating"},
@@ -47,6 +49,7 @@ func TestFailureAndMigrationAreMarked(t *testing.T) {
 	p.see("#health", "Down")
 	p.see("#shards .severity-2", "Failed, stale", "replied 42 s ago", "connection refused", "Link down")
 	p.see("#migrations li", "10.0.0.1:6379 → 10.0.0.2:6379", "3000–4095", "62%")
+	p.see("#tenants", "jobs", "10.0.0.1:6379", "slot 7", "of 50", "<b>cache", "All shards")
 	p.see("#migrations li", "key by key", "Progress unknown")
 	p.see("#map-legend", "Migrating", "4,479 slots")
 	require.Greater(t, p.colorsIn(3400, 3500), 1, "migrating")

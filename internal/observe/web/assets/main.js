@@ -13,10 +13,11 @@ import {showProblems} from './problems.js';
 import {showShards} from './shards.js';
 import {resetSlotMap, showSlotMap} from './slotmap.js';
 import {showSlowLog} from './slowlog.js';
+import {showTenants} from './tenants.js';
 import {showTimeline} from './timeline.js';
 
 const interval = 1000;
-const views = [showHealth, showProblems, showCharts, showSlotMap, showMigrations, showTimeline, showShards, showSlowLog];
+const views = [showHealth, showProblems, showCharts, showSlotMap, showMigrations, showTimeline, showShards, showTenants, showSlowLog];
 
 let stopPolling = null;
 let shown = noCluster;
