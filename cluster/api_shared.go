@@ -24,10 +24,12 @@ func (m *Machine) Survey(now, since time.Duration) (list []Inventory, err error)
 	return m.sharing.runSurvey(since, true)
 }
 
-// SurveyResponsive is Survey without the members that are disconnected, or do not answer within two seconds.
-func (m *Machine) SurveyResponsive(now, since time.Duration) (list []Inventory, err error) {
+// SurveyForTenants is a Survey that sets Shared.AskedForTenants on the members. Unless all is true, it leaves out those
+// that are disconnected, or do not answer within two seconds.
+func (m *Machine) SurveyForTenants(now, since time.Duration, all bool) (list []Inventory, err error) {
 	m.at(now)
-	return m.sharing.runSurvey(since, false)
+	m.sharing.survey.askForTenants()
+	return m.sharing.runSurvey(since, all)
 }
 
 // SetInventory takes what this node would share. surveys is Shared.Surveys from before it was collected.

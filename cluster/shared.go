@@ -103,6 +103,9 @@ type Shared struct {
 	Confirmed bool
 	// Surveys grows when the server must call SetInventory.
 	Surveys uint64
+	// AskedForTenants reports whether the inventory must have what a change of the tenants needs. That differs between the
+	// nodes, and equal inventories are fetched only once.
+	AskedForTenants bool
 	// WaitsFor completes "waiting for" while the node is not current or not confirmed.
 	WaitsFor string
 	// SaveError says why the file cannot be written, or is "".
@@ -129,7 +132,7 @@ func (sh *sharing) sharedCurrent() bool {
 func (sh *sharing) describeShared() Shared {
 	v := Shared{
 		Version: sh.sharedRef().version, State: sh.store.current.State, StateVersion: sh.store.current.Version, Current: sh.sharedCurrent(),
-		Surveys: sh.survey.asked, SaveError: sh.store.failure, gen: sh.doc.gen,
+		Surveys: sh.survey.asked, AskedForTenants: sh.survey.askedForTenants, SaveError: sh.store.failure, gen: sh.doc.gen,
 	}
 	if v.Version == 0 {
 		v.Confirmed = true

@@ -23,8 +23,10 @@ type survey struct {
 	until        time.Duration
 	sums         map[string]sharedstate.Sum
 	states       map[sharedstate.Sum]*sharedstate.State
+	forTenants   bool
 
 	// Its answers.
+	askedForTenants bool
 	askers          map[string]surveyor
 	asked, answered uint64 // Shared.Surveys, and its value for the inventory
 	inventory       *sharedstate.State
@@ -33,10 +35,20 @@ type survey struct {
 // surveyor is a node's latest question, and Shared.Surveys after it arrived.
 type surveyor struct{ id, serial uint64 }
 
-// surveyPatience is how long SurveyResponsive waits for a connected node, which does not answer while it loads.
+// tenantsMark is the upper half of the ID of a survey for tenants, which older releases answer like any other.
+const tenantsMark = 0x544e4e54
+
+// askForTenants marks all further surveys, because concurrent callers share one.
+func (s *survey) askForTenants() {
+	if !s.forTenants {
+		s.forTenants, s.until = true, 0
+	}
+}
+
+// surveyPatience is how long SurveyForTenants waits for a connected node, which does not answer while it loads.
 const surveyPatience = 2 * time.Second
 
-// runSurvey implements Machine.Survey and SurveyResponsive.
+// runSurvey implements Machine.Survey and SurveyForTenants.
 func (sh *sharing) runSurvey(since time.Duration, all bool) (list []Inventory, err error) {
 	if err := sh.checkSharing(); err != nil {
 		return nil, err
@@ -44,6 +56,9 @@ func (sh *sharing) runSurvey(since time.Duration, all bool) (list []Inventory, e
 	s := &sh.survey
 	if s.began < since || sh.now >= s.until {
 		s.id, s.began, s.again = sh.rand.Uint64(), sh.now, 0
+		if s.forTenants {
+			s.id = tenantsMark<<32 | s.id>>32
+		}
 		s.sums, s.states = map[string]sharedstate.Sum{}, map[sharedstate.Sum]*sharedstate.State{}
 	}
 	s.until = sh.now + requestLapse
@@ -99,6 +114,7 @@ func (sh *sharing) takeSurvey(from *node, id uint64) {
 	}
 	if s.askers[from.id].id != id {
 		s.asked++
+		s.askedForTenants = s.askedForTenants || id>>32 == tenantsMark
 		s.askers[from.id] = surveyor{id, s.asked}
 	}
 	if s.askers[from.id].serial > s.answered {

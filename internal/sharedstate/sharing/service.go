@@ -145,7 +145,7 @@ func (s *Service) Run() {
 				survey = time.After(surveyRetry)
 			} else {
 				answered = shared.Surveys
-				s.answerSurvey(answered)
+				s.answerSurvey(answered, shared.AskedForTenants)
 			}
 		}
 		select {
@@ -163,6 +163,7 @@ func (s *Service) Run() {
 // withoutStatus clears the fields whose change gives the parts nothing to do.
 func withoutStatus(s cluster.Shared) cluster.Shared {
 	s.Surveys, s.WaitsFor, s.SaveError = 0, "", ""
+	s.AskedForTenants = false
 	return s
 }
 
@@ -192,8 +193,11 @@ func (s *Service) apply(shared cluster.Shared, joined bool) (again bool) {
 
 const problemsLogged = 20
 
-func (s *Service) answerSurvey(surveys uint64) {
-	changes := []sharedstate.Change{s.tenants.inventory()}
+func (s *Service) answerSurvey(surveys uint64, forTenants bool) {
+	var changes []sharedstate.Change
+	if forTenants {
+		changes = append(changes, s.tenants.inventory())
+	}
 	for _, sw := range s.switches {
 		if sw.part != nil {
 			changes = append(changes, sw.part.Inventory()...)

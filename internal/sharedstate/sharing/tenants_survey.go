@@ -49,6 +49,9 @@ func (t *tenants) inventory() sharedstate.Change {
 	}
 	f.Unpromised = max(f.Unpromised, 0) &^ (1<<20 - 1) // an unchanged inventory is not fetched again
 	v := t.service.bus.View()
+	if v.IsReplica() {
+		f.Unpromised = 0
+	}
 	for s := range slots.Slot(slots.Count) {
 		if v.Table.Migrating(s) != 0 || v.Table.Importing(s) != 0 || v.Incoming != nil && v.Incoming.Has(s) {
 			f.Migrating = append(f.Migrating, s)
@@ -61,14 +64,11 @@ func (t *tenants) inventory() sharedstate.Change {
 // survey asks all members, or else those that answer in time. It fails if one of them does not support tenants.
 func (t *tenants) survey(end time.Time, all bool) (nodes []surveyed, err error) {
 	var answers []cluster.Inventory
-	if all {
-		answers, err = t.service.survey(end)
-	} else {
-		err = t.service.ask(end, func(m *cluster.Machine, now, since time.Duration) (err error) {
-			answers, err = m.SurveyResponsive(now, since)
-			return err
-		})
-	}
+	// Each call fetches at most one inventory, so a large cluster needs many.
+	err = t.service.askEvery(minPoll, end, func(m *cluster.Machine, now, since time.Duration) (err error) {
+		answers, err = m.SurveyForTenants(now, since, all)
+		return err
+	})
 	var older []string
 	for _, answer := range answers {
 		n := surveyed{Inventory: answer}

@@ -123,6 +123,11 @@ func (s *Service) read(end time.Time) (shared cluster.Shared, err error) {
 
 // ask repeats f on the machine while it is pending. since is the time of the first call.
 func (s *Service) ask(end time.Time, f func(m *cluster.Machine, now, since time.Duration) error) error {
+	return s.askEvery(maxPoll, end, f)
+}
+
+// askEvery is ask with a bound on the time between two calls.
+func (s *Service) askEvery(longest time.Duration, end time.Time, f func(m *cluster.Machine, now, since time.Duration) error) error {
 	if s.bus == nil {
 		return errtext.Wording(resp.ErrNoCluster)
 	}
@@ -141,7 +146,7 @@ func (s *Service) ask(end time.Time, f func(m *cluster.Machine, now, since time.
 		if !ok {
 			return answer
 		}
-		if !s.pause(began, end) {
+		if !time.Now().Before(end) || !s.sleep(min(pollDelay(began), longest)) {
 			return &timeoutError{waitsFor: pending.WaitsFor}
 		}
 	}
@@ -149,8 +154,10 @@ func (s *Service) ask(end time.Time, f func(m *cluster.Machine, now, since time.
 
 // pause waits before the next look at something that was first looked at when it began. It reports false after the end.
 func (s *Service) pause(began, end time.Time) bool {
-	return time.Now().Before(end) && s.sleep(min(max(time.Since(began)/8, minPoll), maxPoll))
+	return time.Now().Before(end) && s.sleep(pollDelay(began))
 }
+
+func pollDelay(began time.Time) time.Duration { return min(max(time.Since(began)/8, minPoll), maxPoll) }
 
 func (s *Service) awaitApplied(end time.Time, version uint64) error {
 	if version == 0 {
