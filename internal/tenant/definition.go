@@ -69,9 +69,8 @@ func Decode(text string) (Definition, error) {
 	if d.ID == "" || d.Number == 0 || slots.TenantOf(int(d.Number)) != d.Number {
 		return Definition{}, fmt.Errorf("tenant %s has an invalid ID or number", d.Name)
 	}
-	check := d.Settings
 	for _, name := range SettingNames {
-		if err := check.Set(name, d.Get(name)); err != nil {
+		if err := d.Set(name, d.Get(name)); err != nil {
 			return Definition{}, fmt.Errorf("tenant %s: %w", d.Name, err)
 		}
 	}

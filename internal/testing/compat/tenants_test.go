@@ -1,0 +1,90 @@
+//go:build release
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	adminclient "clusternode/internal/admin/client"
+	"clusternode/internal/testing/testserver"
+)
+
+func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
+	t.Parallel()
+	args := []string{"--cluster-voters", "3", "--cluster-secret", strings.Repeat("s", 32), "--appendonly", "yes"}
+	released := testserver.StartNodes(t, thirdRelease.binary(t), 2, args...)
+	old, outsider := released[0], released[1]
+	nodes := append(testserver.StartNodes(t, current(t), 2, args...), old)
+	first, oldID := nodes[0], nodeID(t, old)
+	do(t, old, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
+	for _, n := range nodes[1:] {
+		do(t, first, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(n.Port))
+	}
+	require.NoError(t, testserver.AwaitCluster(nodes, 3))
+	for _, n := range nodes {
+		await(t, "the voters", func() bool { return info(t, n, "cluster_voters_state") == "on" })
+	}
+	requireError(t, first, "Upgrade these first: "+oldID, "CLUSTER", "TENANT", "ADD", "a")
+
+	require.NoError(t, old.Stop(deadline))
+	require.NoError(t, old.RestartAs(current(t)))
+	require.NoError(t, testserver.AwaitCluster(nodes, 3))
+	awaitReply := func(s *testserver.Server, args ...string) {
+		await(t, strings.Join(args, " "), func() bool {
+			_, err := s.Do(args...)
+			return err == nil
+		})
+	}
+	awaitReply(first, "CLUSTER", "CONFIG", "SET", "hz", "11") // the voters have a leader again
+	awaitReply(old, "SET", "ordinary", "v")
+
+	// The helpers do not log in, so the password lasts only for the ADD.
+	conns := []client{dial(t, nodes[0]), dial(t, nodes[1]), dial(t, old)}
+	for _, c := range conns {
+		c.do("CONFIG", "SET", "requirepass", "admin")
+	}
+	number := adminclient.FieldOf(conns[2].do("CLUSTER", "TENANT", "ADD", "a"), "number")
+	for _, c := range conns {
+		c.do("CONFIG", "SET", "requirepass", "")
+	}
+	conns[2].do("SELECT", number)
+	conns[2].do("SET", "k", "v")
+	conf := func(s *testserver.Server) string { return readFile(t, filepath.Join(s.Dir, "nodes.conf")) }
+	awaitFormat := func(format string) {
+		await(t, "format "+format, func() bool {
+			return !slices.ContainsFunc(nodes, func(s *testserver.Server) bool { return !strings.Contains(conf(s), " node-format "+format) })
+		})
+	}
+	awaitFormat("4")
+
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte(conf(old)), 0o600))
+	early, err := testserver.Launch(thirdRelease.binary(t), testserver.Options{Dir: dir, Args: []string{"--cluster-enabled", "yes"}})
+	if err == nil {
+		early.Kill()
+	}
+	require.ErrorContains(t, err, "format version 4")
+	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
+	await(t, "the refusal", func() bool { return strings.Contains(first.Log(), "this cluster has tenants") })
+	require.NotContains(t, do(t, first, "CLUSTER", "NODES").Str, nodeID(t, outsider))
+	outsider.Kill()
+
+	// The rollback of docs/upgrading.md.
+	admin(t, current(t), "tenant", first.Addr, "remove", "a", "--yes")
+	awaitReply(first, "CLUSTER", "TENANT", "DISABLE")
+	awaitFormat("2")
+	do(t, old, "BGREWRITEAOF")
+	awaitAOF(t, old)
+	require.NoError(t, old.Stop(deadline))
+	require.NoError(t, old.RestartAs(thirdRelease.binary(t)))
+	require.NoError(t, testserver.AwaitCluster(nodes, 3))
+	awaitReply(old, "GET", "ordinary")
+	require.Equal(t, "v", do(t, old, "GET", "ordinary").Str)
+}

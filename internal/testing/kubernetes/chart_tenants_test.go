@@ -1,0 +1,46 @@
+//go:build helm
+
+package kubernetes
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestChartTenants(t *testing.T) {
+	const proxy = "proxy.enabled=true"
+	m := render(t, "--set", proxy, "--set-json", `tenants={"jobs": {"maxmemory": 4000000000}, "gone": null, "`+strings.Repeat("x", 63)+`": {},
+		"cache": {"sharded": true, "maxmemory": "2gb", "existingSecret": "mine"}}`)
+	require.Equal(t, render(t, "--set", proxy+",tenants=null").pod("StatefulSet"), m.pod("StatefulSet"))
+
+	password := decode(t, at(m["Secret-tenant-jobs"], "data", "password"))
+	require.Regexp(t, `^jobs\.\w{32}$`, password)
+	require.Equal(t, "redis://jobs:"+password+"@db-clusternode-proxy.apps.svc.cluster.local:6379", decode(t, at(m["Secret-tenant-jobs"], "data", "url")))
+	require.Equal(t, "cluster tenant db-clusternode-nodes.apps.svc.cluster.local:6379 add jobs --if-needed --timeout=300000 --maxclients=0 "+
+		"--maxmemory=4000000000 --maxmemory-policy=noeviction --rate-limit=0 --script-time-limit=5000 --yes", strings.Join(m.args("Job-tenant-jobs"), " "))
+	require.Subset(t, m.args("Job-tenant-cache"), []string{"--sharded", "--maxmemory=2gb"})
+	for job, secret := range map[string]string{"Job-tenant-jobs": "db-clusternode-tenant-jobs", "Job-tenant-cache": "mine"} {
+		require.Equal(t, secret, at(m.env(job), "CLUSTERNODE_TENANT_PASSWORD", "valueFrom", "secretKeyRef", "name"))
+	}
+	require.NotContains(t, m, "Secret-tenant-cache")
+	require.NotContains(t, m, "Job-tenant-gone")
+	for name, object := range m {
+		if strings.HasPrefix(name, "Job") {
+			require.LessOrEqual(t, len(at(object, "metadata", "name").(string)), 63)
+		}
+	}
+
+	for values, refusal := range map[string]string{
+		"tenants.a.maxmemory=1gb":            "Set proxy.enabled=true",
+		proxy + ",tenants.a.maxmemory=100":   "maxmemory",
+		proxy + ",tenants.a.color=red":       "color",
+		proxy + ",tenants.a_b.maxmemory=1gb": "a_b",
+	} {
+		out, err := exec.Command("helm", "template", "db", chart, "--set", values).CombinedOutput()
+		require.Error(t, err, values)
+		require.Contains(t, string(out), refusal)
+	}
+}
