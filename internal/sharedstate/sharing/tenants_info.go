@@ -2,7 +2,6 @@ package sharing
 
 import (
 	"math"
-	"slices"
 
 	"clusternode/internal/observe/health"
 	"clusternode/metrics"
@@ -20,16 +19,16 @@ func (t *tenants) keys(number slots.Tenant) (keys, expires int64) {
 
 // leftovers returns the numbers that have keys on this node, but no tenant.
 func (t *tenants) leftovers() (unknown, removed []slots.Tenant) {
-	for db := range t.env.KS.AllDBs() {
-		switch number := slots.TenantOf(db); {
-		case number == 0 || t.env.Tenants.Find(number) != nil || t.env.KS.DBSize(db) == 0:
+	for number := range t.env.KS.Tenants() {
+		switch {
+		case t.env.Tenants.Find(number) != nil || t.env.KS.TenantSize(number) == 0:
 		case t.env.Tenants.Removed(number):
 			removed = append(removed, number)
 		default:
 			unknown = append(unknown, number)
 		}
 	}
-	return slices.Compact(unknown), slices.Compact(removed)
+	return unknown, removed
 }
 
 // unprotected reports whether anybody can log in as the default user.

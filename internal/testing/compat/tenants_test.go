@@ -4,6 +4,7 @@ package compat
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -71,6 +72,8 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 		early.Kill()
 	}
 	require.ErrorContains(t, err, "format version 4")
+	out, _ := exec.Command(current(t).Path, "cluster", "add-node", outsider.Addr, first.Addr).CombinedOutput()
+	require.Contains(t, string(out), "the cluster has tenants")
 	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
 	await(t, "the refusal", func() bool { return strings.Contains(first.Log(), "this cluster has tenants") })
 	require.NotContains(t, do(t, first, "CLUSTER", "NODES").Str, nodeID(t, outsider))
