@@ -25,6 +25,9 @@ type tenantUpkeep struct {
 	// mayDelete reports whether the node may delete keys of its own accord.
 	mayDelete func() bool
 	evict     func(slots.Tenant)
+	// staleSelect reports whether the last tenant is gone, but this primary's stream still has its database selected. New
+	// AOF files and snapshots would name that database, which prevents a rollback. drop selects database 0 then.
+	staleSelect func() bool
 	// drop deletes the keys of those tenants that are removed, and frees the empty databases of all.
 	drop func([]slots.Tenant)
 }
@@ -33,6 +36,10 @@ type tenantUpkeep struct {
 func (s *Server) startTenantUpkeep() {
 	u := &tenantUpkeep{env: &s.env, changed: make(chan struct{}, 1), evict: s.evictOn}
 	u.mayDelete = func() bool { return !s.Replica() && s.mayEvict(time.Now().UnixMilli()) }
+	u.staleSelect = func() bool {
+		stream := s.repl.Stream
+		return len(s.env.Tenants.All()) == 0 && stream.Active() && stream.DB() >= slots.FirstTenantDB && u.mayDelete()
+	}
 	u.drop = func(tenants []slots.Tenant) {
 		s.pool.use(func(w *worker) {
 			w.x.Exclusive(func() {
@@ -47,6 +54,11 @@ func (s *Server) startTenantUpkeep() {
 						}
 					}
 					s.ks.DropUnused(t)
+				}
+				if u.staleSelect() {
+					var effects command.Effects
+					effects.Add(0, []byte("PING"))
+					s.appendAlone(&effects)
 				}
 			})
 		})
@@ -102,7 +114,7 @@ func (u *tenantUpkeep) look(tidy bool) (found bool) {
 			u.evict(t)
 		}
 	}
-	if len(due) > 0 {
+	if len(due) > 0 || u.staleSelect() {
 		u.drop(due)
 	}
 	return found

@@ -72,6 +72,11 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 		early.Kill()
 	}
 	require.ErrorContains(t, err, "format version 4")
+	for _, n := range nodes {
+		await(t, "the tenant", func() bool {
+			return info(t, n, "cluster_shared_tenants") == "1" && info(t, n, "cluster_shared_state") == "current"
+		})
+	}
 	out, _ := exec.Command(current(t).Path, "cluster", "add-node", outsider.Addr, first.Addr).CombinedOutput()
 	require.Contains(t, string(out), "the cluster has tenants")
 	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
