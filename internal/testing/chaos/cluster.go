@@ -32,6 +32,7 @@ type Plan struct {
 	Voters      int           // cluster-voters
 	Witnesses   int           // nodes with cluster-witness yes, after all others
 	Proxy       bool          // each node has a proxy port; database 0 is sharded, and 1 to 15 are pinned
+	Tenants     bool          // the nodes have the secret and the Password that AddTenant needs; only with Voters and Proxy
 	Zones       bool          // the first nodes of all shards share an availability zone, the second ones another, and so on
 
 	Releases map[string]testserver.Binary // what some nodes run instead of Server, by their names
@@ -52,7 +53,8 @@ type Cluster struct {
 	hosts   []host  // of the nodes, if they are apart
 	loads   int     // how many there were: each has keys of its own
 	voters  int     // how many fixed voters there should be now
-	removed bool    // CLUSTER VOTERS REMOVE has excluded a node
+	tenants []Tenant
+	removed bool // CLUSTER VOTERS REMOVE has excluded a node
 }
 
 // Start starts a cluster, which lives until the end of the test, and returns when it is whole. If the test failed, everything that the
@@ -64,11 +66,7 @@ func Start(t testserver.TB, p Plan) *Cluster {
 		c.Shards = append(c.Shards, &Shard{c: c, index: i, slots: slots.Range{First: slots.Slot(i * slotCount / p.Primaries), Last: slots.Slot((i+1)*slotCount/p.Primaries - 1)}})
 	}
 	for i := range p.Primaries * (1 + p.Replicas) {
-		s := c.Shards[i%p.Primaries]
-		n := c.startNode(s, fmt.Sprintf("%c%d", 'a'+s.index, len(s.Nodes)+1))
-		n.Shard = s
-		s.Nodes = append(s.Nodes, n)
-		c.Nodes = append(c.Nodes, n)
+		c.Shards[i%p.Primaries].grow()
 	}
 	for i := range p.Witnesses {
 		c.Nodes = append(c.Nodes, c.startNode(nil, fmt.Sprintf("witness%d", i+1)))
@@ -95,6 +93,16 @@ func newCluster(t testserver.TB, p Plan) *Cluster {
 	return c
 }
 
+// grow starts another node for the shard.
+func (s *Shard) grow() *Node {
+	s.c.t.Helper()
+	n := s.c.startNode(s, fmt.Sprintf("%c%d", 'a'+s.index, len(s.Nodes)+1))
+	n.Shard = s
+	s.Nodes = append(s.Nodes, n)
+	s.c.Nodes = append(s.c.Nodes, n)
+	return n
+}
+
 // startNode starts a node that knows nobody yet. Without a shard, it is a witness.
 func (c *Cluster) startNode(s *Shard, name string) *Node {
 	c.t.Helper()
@@ -107,6 +115,9 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 	}
 	if c.Voters != 0 {
 		opts.Args = append(opts.Args, "--cluster-voters", strconv.Itoa(c.Voters))
+	}
+	if c.Tenants {
+		opts.Args = append(opts.Args, tenantArgs...)
 	}
 	if s == nil {
 		opts.Args = append(opts.Args, "--cluster-witness", "yes")

@@ -36,7 +36,8 @@
 // Sharing (shared.go) changes shared users, settings and libraries during faults, and logs in to nodes while they start.
 //
 // A Plan with Proxy has non-cluster clients (proxy_load.go), whose writes must not be lost, repeated or reordered (proxy_judge.go), and
-// scenes with slot migrations (proxy_scenes.go).
+// scenes with slot migrations (proxy_scenes.go). Tenants (tenants.go) join that load with equal key and channel names
+// (proxy_channel.go).
 //
 // An archiveTrial (archive_restores.go) writes transactions (archive_load.go) during faults, destroys the nodes, and restores random
 // times from their archive. archive_judge.go compares each slot with the clients' record.
@@ -54,7 +55,7 @@
 //
 // What the tests read from the environment: SERVER, the server to break (clusternode, or one of testserver.OracleNames); SEED,
 // REPLICAS, DURABILITY and CHAOSTIME of the random story; TRIALS, how often each failover is measured; AGAINST, the server whose sentinels are
-// measured beside ours; NICE, the niceness of redis-benchmark.
+// measured beside ours; NICE, the niceness of redis-benchmark; TENANTS=0, to test the proxy without tenants and fixed voters.
 //
 // Start reading at stories_test.go, then cluster.go.
 package chaos

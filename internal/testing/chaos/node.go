@@ -1,6 +1,8 @@
 package chaos
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -44,9 +46,31 @@ func (n *Node) ProxyAddr() string {
 	return net.JoinHostPort(host, strconv.Itoa(n.proxyPort))
 }
 
+// errLogin means that a node has refused a valid password.
+var errLogin = errors.New("AUTH was refused")
+
+// dial connects, and logs in if the cluster has passwords.
+func (c *Cluster) dial(addr string, as Tenant, timeout time.Duration) (*testserver.Conn, error) {
+	conn, err := testserver.DialWithin(addr, timeout)
+	if err != nil || !c.Tenants {
+		return conn, err
+	}
+	v, err := conn.Do("AUTH", cmp.Or(as.password, Password))
+	if err == nil && strings.HasPrefix(v.Str, "WRONGPASS") {
+		err = errLogin
+	} else if err == nil && v.IsError() {
+		err = fmt.Errorf("AUTH: %s", v.Str)
+	}
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
 // ask sends one command on a connection of its own; an error reply is an error.
 func (n *Node) ask(timeout time.Duration, args ...string) (reply, error) {
-	conn, err := testserver.DialWithin(n.Addr, timeout)
+	conn, err := n.c.dial(n.Addr, Tenant{}, timeout)
 	if err != nil {
 		return reply{}, err
 	}

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -15,17 +16,20 @@ import (
 
 // proxyClient is a non-cluster client. After a lost connection it uses the next node, as behind a load balancer.
 type proxyClient struct {
-	load *proxyLoad
-	db   int
-	turn int // counts its connections, and selects the node
-	conn *testserver.Conn
+	load   *proxyLoad
+	tenant Tenant
+	db     int
+	turn   int // counts its connections, and selects the node
+	conn   *testserver.Conn
+
+	subscriber bool // the proxy may disconnect it even for a planned change
 }
 
 // do sends a pipeline, and returns the replies that arrived. sent is false if there was no connection.
 func (c *proxyClient) do(commands ...[]string) (replies []reply, sent bool) {
 	if c.conn == nil {
 		var err error
-		if c.conn, err = testserver.DialWithin(c.load.addrs[c.turn%len(c.load.addrs)], 3*c.load.c.Timeout); err != nil {
+		if c.conn, err = c.load.c.dial(c.load.addrs[c.turn%len(c.load.addrs)], c.tenant, 3*c.load.c.Timeout); err != nil {
 			c.drop(err)
 			return nil, false
 		}
@@ -52,7 +56,11 @@ func (c *proxyClient) do(commands ...[]string) (replies []reply, sent bool) {
 }
 
 func (c *proxyClient) drop(cause error) {
-	c.load.note(&c.load.disruptions, "database %d: %v", c.db, cause)
+	if errors.Is(cause, errLogin) {
+		c.load.note(&c.load.problems, "tenant %q: %v", c.tenant.Name, cause)
+	} else if !c.subscriber {
+		c.load.note(&c.load.disruptions, "database %d: %v", c.tenant.Number.DB(c.db), cause)
+	}
 	c.close()
 	c.turn++
 	time.Sleep(5 * time.Millisecond)
@@ -83,12 +91,13 @@ func (c *proxyClient) result(replies []reply, index, connection int) proxyWrite 
 	if code, _, _ := strings.Cut(v.Str, " "); slices.Contains([]string{"CLUSTERDOWN", "LOADING", "MASTERDOWN", "TRYAGAIN"}, code) {
 		notes = &c.load.disruptions
 	}
-	c.load.note(notes, "database %d: error %s", c.db, v.Str)
+	c.load.note(notes, "database %d: error %s", c.tenant.Number.DB(c.db), v.Str)
 	return proxyWrite{outcome: refused, connection: connection}
 }
 
 // proxyKeys are a list, a counter, two lists that transactions keep equal, and a queue. They are all in one slot.
 type proxyKeys struct {
+	tenant Tenant
 	db     int
 	prefix string
 	slot   slots.Slot
@@ -100,11 +109,18 @@ type proxyKeys struct {
 	pops           atomic.Int64 // len(popped), for other goroutines
 }
 
-// proxyLoad writes to each shard in the sharded database, and to two pinned databases.
+func (k *proxyKeys) client() *proxyClient { return &proxyClient{tenant: k.tenant, db: k.db} }
+
+// realDB is the number by which the default user selects the database.
+func (k *proxyKeys) realDB() int { return k.tenant.Number.DB(k.db) }
+
+// proxyLoad writes to each shard in the sharded database, and to two pinned databases. Each tenant of the cluster uses the key
+// names of the sharded database, so a write that reaches another tenant appears as repeated.
 type proxyLoad struct {
-	c     *Cluster
-	addrs []string
-	keys  []*proxyKeys
+	c        *Cluster
+	addrs    []string
+	keys     []*proxyKeys
+	channels []*proxyChannel
 
 	ended        chan struct{}
 	clients      sync.WaitGroup
@@ -136,10 +152,21 @@ func (c *Cluster) startProxyLoad() *proxyLoad {
 		k := &proxyKeys{db: db, prefix: fmt.Sprint(c.loads, ":"), slot: slots.OfDatabase(db)}
 		l.keys, groups = append(l.keys, k), append(groups, []*proxyKeys{k})
 	}
+	for _, tenant := range c.tenants {
+		var group []*proxyKeys
+		for _, k := range groups[0] {
+			group = append(group, &proxyKeys{tenant: tenant, prefix: k.prefix, slot: tenant.Slot(k.prefix)})
+		}
+		if tenant.Number.Pinned() {
+			group = group[:1]
+		}
+		l.keys, groups = append(l.keys, group...), append(groups, group)
+		l.channels = append(l.channels, &proxyChannel{name: fmt.Sprint("news:", c.loads), tenant: tenant, received: map[int][]string{}})
+	}
 	turn := c.loads
-	start := func(db int, pause time.Duration, step func(*proxyClient)) {
+	start := func(client *proxyClient, pause time.Duration, step func(*proxyClient)) {
 		turn++
-		client := &proxyClient{load: l, db: db, turn: turn}
+		client.load, client.turn = l, turn
 		l.clients.Go(func() {
 			defer client.close()
 			for ; !over(l.ended); rest(pause, l.ended) {
@@ -148,11 +175,15 @@ func (c *Cluster) startProxyLoad() *proxyLoad {
 		})
 	}
 	for _, group := range groups {
-		start(group[0].db, 2*time.Millisecond, func(c *proxyClient) { c.pipeline(group) })
-		start(group[0].db, 10*time.Millisecond, func(c *proxyClient) { c.transact(group) })
+		start(group[0].client(), 2*time.Millisecond, func(c *proxyClient) { c.pipeline(group) })
+		start(group[0].client(), 10*time.Millisecond, func(c *proxyClient) { c.transact(group) })
 	}
 	for _, k := range l.keys {
-		start(k.db, time.Millisecond, func(c *proxyClient) { c.pop(k) })
+		start(k.client(), time.Millisecond, func(c *proxyClient) { c.pop(k) })
+	}
+	for _, ch := range l.channels {
+		start(&proxyClient{tenant: ch.tenant}, 20*time.Millisecond, func(c *proxyClient) { c.publish(ch) })
+		start(&proxyClient{tenant: ch.tenant, subscriber: true}, 20*time.Millisecond, func(c *proxyClient) { c.receive(ch) })
 	}
 	return l
 }
@@ -209,6 +240,9 @@ func (l *proxyLoad) stop() {
 func (l *proxyLoad) end() {
 	l.c.t.Helper()
 	l.stop()
+	for _, ch := range l.channels {
+		l.problems = append(l.problems, ch.judge()...)
+	}
 	for _, k := range l.keys {
 		data := l.take(k)
 		texts := func(i int) (elements []string) {
@@ -230,7 +264,7 @@ func (l *proxyLoad) end() {
 		}
 		for name, problems := range found {
 			if len(problems) > 0 {
-				l.note(&l.problems, "%s%s in database %d has %d problems: %q", k.prefix, name, k.db, len(problems), problems[:min(len(problems), 5)])
+				l.note(&l.problems, "%s%s in database %d has %d problems: %q", k.prefix, name, k.realDB(), len(problems), problems[:min(len(problems), 5)])
 			}
 		}
 	}
@@ -240,7 +274,7 @@ func (l *proxyLoad) end() {
 func (l *proxyLoad) take(k *proxyKeys) (data []reply) {
 	l.c.t.Helper()
 	names := []string{"list", "a", "b", "queue", "counter"}
-	commands := [][]string{{"SELECT", strconv.Itoa(k.db)}, {"MULTI"}}
+	commands := [][]string{{"SELECT", strconv.Itoa(k.realDB())}, {"MULTI"}}
 	for _, name := range names[:4] {
 		commands = append(commands, []string{"LRANGE", k.prefix + name, "0", "-1"})
 	}
@@ -250,7 +284,7 @@ func (l *proxyLoad) take(k *proxyKeys) (data []reply) {
 	}
 	commands = append(commands, []string{"EXEC"})
 	l.c.until("the keys "+k.prefix, func() string {
-		conn, err := testserver.Dial(l.c.SlotOwner(k.slot).Addr)
+		conn, err := l.c.dial(l.c.SlotOwner(k.slot).Addr, Tenant{}, Patience)
 		if err != nil {
 			return err.Error()
 		}
@@ -267,13 +301,20 @@ func (l *proxyLoad) take(k *proxyKeys) (data []reply) {
 	return data
 }
 
-// awaitProgress waits until each key set has had a pop, which needs a write and the blocking path.
+// awaitProgress waits until each key set has had a pop, which needs a write and the blocking path, and each channel a message.
 func (l *proxyLoad) awaitProgress() {
 	l.c.t.Helper()
+	counts := map[string]*atomic.Int64{}
 	for _, k := range l.keys {
-		want := k.pops.Load() + 2
-		l.c.until("progress on "+k.prefix, func() string {
-			if k.pops.Load() >= want {
+		counts[fmt.Sprint(k.prefix, " in database ", k.realDB())] = &k.pops
+	}
+	for _, ch := range l.channels {
+		counts["the channel of tenant "+ch.tenant.Name] = &ch.messages
+	}
+	for name, count := range counts {
+		want := count.Load() + 2
+		l.c.until("progress on "+name, func() string {
+			if count.Load() >= want {
 				return ""
 			}
 			l.mu.Lock()

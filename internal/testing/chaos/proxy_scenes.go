@@ -69,18 +69,22 @@ func (l *proxyLoad) plannedScenes() []Scene {
 			}
 		}},
 		{"all slots in use migrate", func(c *Cluster, _ *Shard) {
+			moved := map[slots.Slot]bool{}
 			for _, k := range l.keys {
-				c.MigrateSlot(k.slot, c.after(k.slot))
-				c.AwaitWhole()
+				if !moved[k.slot] {
+					moved[k.slot] = true
+					c.MigrateSlot(k.slot, c.after(k.slot))
+					c.AwaitWhole()
+				}
 			}
 		}},
 	}
 }
 
-// crashDuringMigration kills the source or the target of the migration of a pinned database.
-func crashDuringMigration(side string) Scene {
+// crashDuringMigration kills the source or the target of the migration of a pinned slot.
+func crashDuringMigration(side string, pinned ...slots.Slot) Scene {
 	return Scene{"the " + side + " of a migration crashes", func(c *Cluster, s *Shard) {
-		slot := slots.OfDatabase(1 + s.index%2)
+		slot := pinned[s.index%len(pinned)]
 		to := c.after(slot)
 		victim := to.Primary()
 		if side == "source" {

@@ -1,0 +1,40 @@
+package chaos
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"strings"
+)
+
+// Admin runs a subcommand of `clusternode cluster` that must succeed, and returns its output.
+func (c *Cluster) Admin(args ...string) string {
+	c.t.Helper()
+	c.tell("cluster %s", strings.Join(args, " "))
+	ctx, cancel := context.WithTimeout(context.Background(), 2*Patience)
+	defer cancel()
+	command := exec.CommandContext(ctx, c.Server.Path, append([]string{"cluster"}, args...)...)
+	if c.Tenants {
+		command.Env = append(os.Environ(), "REDISCLI_AUTH="+Password)
+	}
+	out, err := command.CombinedOutput()
+	if err != nil {
+		c.t.Fatalf("cluster %q: %v\n%s", args, err, out)
+	}
+	return string(out)
+}
+
+// ScaleOut adds a shard with add-node and rebalance. No load can start afterwards, because loads expect the initial slot ranges.
+func (c *Cluster) ScaleOut() *Shard {
+	c.t.Helper()
+	s := &Shard{c: c, index: len(c.Shards)}
+	var role []string
+	for range 1 + c.Replicas {
+		c.Admin(append([]string{"add-node", s.grow().Addr, c.Nodes[0].Addr}, role...)...)
+		role = []string{"--replica", "--primary-id", s.Nodes[0].id()}
+	}
+	c.Admin("rebalance", c.Nodes[0].Addr, "--use-empty-primaries")
+	c.Shards = append(c.Shards, s)
+	c.AwaitWhole()
+	return s
+}
