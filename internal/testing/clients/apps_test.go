@@ -20,20 +20,29 @@ import (
 const appTag = "{apps}"
 
 var apps = []app{
-	{name: "redis-py Lock", folder: "python", pins: "requirements.txt", install: pipInstall, run: `"$DEPS/bin/python" lock.py`, cluster: true},
+	redisPyLock,
 	{name: "Celery", folder: "python", pins: "requirements.txt", install: pipInstall, run: `"$DEPS/bin/python" -B tasks.py`},
 	{
 		name: "BullMQ", folder: "bullmq", pins: "package-lock.json", cluster: true,
 		install: npmInstall,
 		run:     `env NODE_PATH="$DEPS/node_modules" node jobs.js`,
 	},
-	{name: "asynq", folder: "asynq", pins: "go.sum", build: `go build -buildvcs=false -o "$DEPS/asynq" .`, run: `"$DEPS/asynq"`, cluster: true},
-	{
-		name: "Redisson", folder: "redisson", pins: "pom.xml", cluster: true,
-		install: `mvn -q -B dependency:copy-dependencies -DoutputDirectory="$DEPS"`,
-		run:     `java -XX:TieredStopAtLevel=1 -cp "$DEPS/*" RedissonRounds.java`,
-	},
+	asynq,
+	redisson,
 }
+
+// Given a URL, these follow the protocol of proxyApp.
+var (
+	redisPyLock = app{name: "redis-py Lock", folder: "python", pins: "requirements.txt", install: pipInstall, run: `"$DEPS/bin/python" lock.py`, cluster: true}
+	asynq       = app{name: "asynq", folder: "asynq", pins: "go.sum", build: `go build -buildvcs=false -o "$DEPS/asynq" .`, run: `"$DEPS/asynq"`, cluster: true}
+	redisson    = app{
+		name: "Redisson", folder: "redisson", pins: "pom.xml", cluster: true,
+		install: mavenInstall,
+		run:     `java -XX:TieredStopAtLevel=1 -cp "$DEPS/*" RedissonRounds.java`,
+	}
+)
+
+const mavenInstall = `mvn -q -B dependency:copy-dependencies -DoutputDirectory="$DEPS"`
 
 const npmInstall = `cp package*.json "$DEPS" && npm ci --no-audit --ignore-scripts --prefix "$DEPS"`
 

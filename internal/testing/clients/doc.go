@@ -23,7 +23,8 @@
 // $CLUSTERNODE_BIN to the valkey-server of Valkey 9.
 //
 // Celery, Sidekiq, RQ, BullMQ, bee-queue, Socket.IO, rueidis and Django's cache also run through the proxy, with only a URL,
-// while their databases migrate and their owner is killed (proxy_test.go).
+// while their databases migrate, their owner is killed and a shard is added (proxy_test.go). At the same time, every application runs
+// in a tenant of its own, as do a second Celery, Spring Session and redis-py's client-side cache.
 //
 // go-redis and redis-py fill JSON documents, Bloom filters, vector sets and arrays through a failover and slot
 // migrations, directly and through the proxy (catalog_test.go).

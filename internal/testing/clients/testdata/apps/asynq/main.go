@@ -2,12 +2,14 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +22,8 @@ const (
 	plainTasks = 20     // in each round
 	poll       = 20 * time.Millisecond
 )
+
+var proxied = strings.Contains(os.Args[1], "://")
 
 type app struct {
 	client    *asynq.Client
@@ -37,14 +41,9 @@ func main() {
 	must(server.Start(a))
 	defer server.Shutdown()
 
-	var stop atomic.Bool
-	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		stop.Store(true)
-	}()
 	held := a.enqueue("echo", "held", asynq.ProcessIn(time.Hour), asynq.Unique(time.Hour))
 	rounds := 0
-	for ; !stop.Load(); rounds++ {
+	for another := pace(); rounds == 0 || another(); rounds++ {
 		a.round(rounds)
 		fmt.Println("round")
 	}
@@ -66,7 +65,26 @@ func main() {
 	equal("deleted tasks", deleted, completed)
 }
 
+// pace returns a function that reports whether another round is due.
+func pace() func() bool {
+	if proxied {
+		return bufio.NewScanner(os.Stdin).Scan
+	}
+	var stop atomic.Bool
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		stop.Store(true)
+	}()
+	return func() bool { return !stop.Load() }
+}
+
 func connect(addrs []string) redis.UniversalClient {
+	if proxied {
+		options, err := redis.ParseURL(addrs[0])
+		must(err)
+		options.ReadTimeout = time.Minute
+		return redis.NewClient(options)
+	}
 	if len(addrs) == 1 {
 		return redis.NewClient(&redis.Options{Addr: addrs[0], ReadTimeout: time.Minute})
 	}

@@ -25,7 +25,7 @@ async function produce(backlog) {
     } catch (error) {
       report(error);
     }
-    await sleep(100);
+    await sleep(400);
   }
 }
 

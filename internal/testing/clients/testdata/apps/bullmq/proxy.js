@@ -38,7 +38,7 @@ async function produce() {
   for (let number = 0; !ended; number++) {
     stored.set(number, (await backlog.add('sum', { number })).id);
     console.log('stored');
-    await sleep(100);
+    await sleep(400);
   }
 }
 

@@ -9,11 +9,12 @@ from redis import exceptions
 from redis.cluster import ClusterNode
 
 THREADS = 4
-nodes = [(host, int(port)) for host, port in (addr.split(":") for addr in sys.argv[1:])]
-if len(nodes) == 1:
-    client = redis.Redis(*nodes[0])
+proxied = "://" in sys.argv[1]
+if len(sys.argv) == 2:
+    client = redis.Redis.from_url(sys.argv[1] if proxied else "redis://" + sys.argv[1])
     unavailable = ()
 else:
+    nodes = [(host, int(port)) for host, port in (addr.split(":") for addr in sys.argv[1:])]
     client = redis.RedisCluster(startup_nodes=[ClusterNode(*node) for node in nodes])
     unavailable = (exceptions.ConnectionError, exceptions.TimeoutError, exceptions.ClusterError, exceptions.RedisClusterException)
 
@@ -73,11 +74,15 @@ def increment(_):
     return value
 
 
+def another_round():
+    return sys.stdin.readline() if proxied else not select.select([sys.stdin], [], [], 0)[0]
+
+
 held = client.lock("{apps}:py:held", timeout=3600)
 assert held.acquire(blocking=False)
 count = 0
 with ThreadPoolExecutor(THREADS) as pool:
-    while not select.select([sys.stdin], [], [], 0)[0]:
+    while count == 0 or another_round():
         ownership()
         values = sorted(pool.map(increment, range(THREADS)))
         assert values == list(range(count + 1, count + THREADS + 1)), (count, values)

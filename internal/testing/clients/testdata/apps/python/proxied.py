@@ -31,7 +31,7 @@ def drive(run_round, store, disconnects):
 
     def produce():
         for number in itertools.count():
-            if ended.wait(0.1):
+            if ended.wait(0.4):
                 return
             try:
                 stored[number] = store(number)

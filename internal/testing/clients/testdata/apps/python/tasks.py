@@ -28,6 +28,11 @@ def clock():
     return time.time()
 
 
+@app.task(bind=True)
+def worker_name(self):
+    return self.request.hostname
+
+
 @app.task(bind=True, acks_late=True)
 def flaky(self):
     if self.request.retries < 2:

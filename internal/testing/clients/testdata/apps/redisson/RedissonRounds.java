@@ -15,11 +15,13 @@ import org.redisson.config.*;
 public class RedissonRounds {
     static final ExecutorService threads = Executors.newCachedThreadPool();
     static RedissonClient client;
+    static boolean proxied;
 
     public static void main(String[] addrs) {
         try {
+            proxied = addrs[0].contains("://");
             client = connect(addrs);
-            run(addrs.length > 1);
+            run(addrs.length > 1 || proxied);
             System.exit(0);
         } catch (Throwable e) {
             e.printStackTrace();
@@ -30,7 +32,7 @@ public class RedissonRounds {
     static RedissonClient connect(String[] addrs) {
         Config config = new Config().setNettyThreads(4).setSlavesSyncTimeout(5_000);
         if (addrs.length == 1) {
-            config.useSingleServer().setAddress("redis://" + addrs[0]).setTimeout(60_000);
+            config.useSingleServer().setAddress(proxied ? addrs[0] : "redis://" + addrs[0]).setTimeout(60_000);
         } else {
             // By default Redisson reads from replicas, which may be behind.
             var cluster = config.useClusterServers().setReadMode(ReadMode.MASTER).setScanInterval(500);
@@ -40,7 +42,7 @@ public class RedissonRounds {
     }
 
     static void run(boolean clustered) throws Exception {
-        Future<Integer> stop = threads.submit(() -> System.in.read());
+        Future<Integer> stop = proxied ? new CompletableFuture<>() : threads.submit(() -> System.in.read());
         RLock held = client.getLock("{apps}:java:held");
         held.lock(1, HOURS);
         List<String> finished = new ArrayList<>();
@@ -54,6 +56,7 @@ public class RedissonRounds {
                 expiry(client.getMapCache(prefix + ":map"));
                 finished.add(prefix);
                 System.out.println("round");
+                if (proxied && System.in.read() < 0) break;
             } catch (Exception e) {
                 // The outcome of the failed call is unknown, so the next round uses new keys.
                 if (!clustered || !unavailable(e)) throw e;

@@ -46,7 +46,7 @@ with_worker("default") do
       rescue Redis::BaseConnectionError => error
         warn "not acknowledged: #{error.inspect}"
       end
-      sleep 0.1
+      sleep 0.4
     end
   end
   run_round while $stdin.gets
