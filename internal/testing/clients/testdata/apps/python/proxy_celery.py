@@ -30,7 +30,15 @@ def listen():
             print("subscribing again:", repr(error), file=sys.stderr)
 
 
+def worker_answers():
+    with tasks.app.connection_for_write() as connection:
+        replies = tasks.app.control.ping(timeout=2, limit=1, connection=connection)
+    assert all(WORKER in reply for reply in replies), replies
+    return replies
+
+
 def run_jobs():
+    proxied.until(worker_answers)  # it may drop a job until it has reconnected
     tasks.run_round()
     names = {tasks.worker_name.delay().get(tasks.TIMEOUT) for _ in range(4)}
     assert names == {WORKER}, names
