@@ -97,6 +97,7 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	c.lastCmd = spec
 	c.block.Store(b)
 	w.s.clients.blocked.Add(1)
+	w.s.env.Tenants.CountBlocked(b.db, 1)
 	for i := range b.keys {
 		w.s.ks.Block(b.db, b.keys[i].slot, b.keys[i].name, b)
 	}
@@ -186,6 +187,7 @@ func (s *Server) waitEnds(b *blocking) {
 		b.retry.Stop()
 	}
 	s.clients.blocked.Add(-1)
+	s.env.Tenants.CountBlocked(b.db, -1)
 	if acks, ok := b.want.For.(*primary.AckWait); ok {
 		s.repl.primary.CancelWait(acks)
 	}

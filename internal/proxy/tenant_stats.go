@@ -42,7 +42,7 @@ func mergeInfo(w *resp.Writer, replies [][]byte) {
 			case "connected_clients", "total_connections_received": // a client counts on each shard that it uses
 				totals[name] = max(totals[name], n)
 			case "used_memory", "used_memory_peak", "total_commands_processed", "instantaneous_ops_per_sec", "rejected_connections",
-				"throttled_commands", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses":
+				"throttled_commands", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses", "blocked_clients":
 				totals[name] += n
 			default:
 				var db uint

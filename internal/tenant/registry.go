@@ -21,6 +21,7 @@ type Tenant struct {
 // Stats are a tenant's counters on one node.
 type Stats struct {
 	Clients, Rejected atomic.Int64 // logged in at this node's proxy now; logins refused by maxclients
+	Blocked           atomic.Int64 // clients in a blocking command on this node
 	Logins, Commands  atomic.Int64
 	Throttled         atomic.Int64 // commands that the rate limit has delayed
 	Hits, Misses      atomic.Int64
@@ -122,6 +123,13 @@ func (r *Registry) OfDB(db int) *Tenant {
 		return nil
 	}
 	return r.Find(slots.TenantOf(db))
+}
+
+// CountBlocked adds to the blocked clients of a database's tenant, if it has one.
+func (r *Registry) CountBlocked(db int, delta int64) {
+	if t := r.OfDB(db); t != nil {
+		t.Stats.Blocked.Add(delta)
+	}
 }
 
 // WithPassword returns the tenant that has a password, or nil.

@@ -49,6 +49,7 @@ var figures = sync.OnceValue(func() *metrics.Registry[*reading] {
 		}},
 		section{Title: "Clients", Items: []item{
 			number("connected_clients", func(r *reading) int64 { return r.t.Connections() }),
+			number("blocked_clients", func(r *reading) int64 { return r.t.Stats.Blocked.Load() }),
 			number("maxclients", func(r *reading) int64 { return r.t.Definition().MaxClients }),
 		}},
 		section{Title: "Memory", Items: []item{
@@ -74,6 +75,11 @@ var figures = sync.OnceValue(func() *metrics.Registry[*reading] {
 			number("keyspace_misses", func(r *reading) int64 { return r.t.Stats.Misses.Load() }),
 		}},
 		section{Title: "Replication", Items: []item{constant("role", "master"), constant("connected_slaves", "0")}},
+		// CPU time is not measured per tenant, but django-redisboard fails without these fields.
+		section{Title: "CPU", Items: []item{
+			constant("used_cpu_sys", "0.000000"), constant("used_cpu_user", "0.000000"),
+			constant("used_cpu_sys_children", "0.000000"), constant("used_cpu_user_children", "0.000000"),
+		}},
 		section{Title: "Modules", Items: []item{&metrics.Family[*reading]{Rows: command.ModuleRows[*reading]}}},
 		section{Title: "Cluster", Items: []item{constant("cluster_enabled", "0")}},
 		section{Title: "Keyspace", Items: []item{&metrics.Family[*reading]{Rows: (*reading).databases}}},

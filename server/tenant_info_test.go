@@ -1,0 +1,29 @@
+package server
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestTenantInfoForDashboards checks the fields that Bull Board, Arena and django-redisboard read.
+func TestTenantInfoForDashboards(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 3)
+	tc.add("pinned")
+	tc.add("sharded", "SHARDED")
+	for _, name := range []string{"pinned", "sharded"} {
+		c := tc.login(0, name)
+		for _, field := range []string{"used_cpu_sys", "used_cpu_user", "used_cpu_sys_children", "used_cpu_user_children"} {
+			c.talk("info", field+":0.000000")
+		}
+		blocked := func() int64 { return c.field("clients", "blocked_clients") }
+		require.Zero(t, blocked(), "another tenant's clients")
+		for _, key := range []string{"a", "b", "c"} { // one for each shard
+			tc.login(1, name).send("BLPOP", key, "0")
+		}
+		until(t, "three clients are blocked", func() bool { return blocked() == 3 })
+		c.talk("rpush a job", ":1")
+		until(t, "one is served", func() bool { return blocked() == 2 })
+	}
+}
