@@ -65,6 +65,10 @@ func flush(c *Ctx, all bool) {
 }
 
 func swapDB(c *Ctx) {
+	if c.C.Has(ClientTenant) {
+		c.W.Error("ERR SWAPDB is not available to a tenant")
+		return
+	}
 	if c.Env.Cluster != nil {
 		c.W.Error("ERR SWAPDB is not allowed in cluster mode")
 		return

@@ -17,7 +17,7 @@ var StringSpecs = []*Spec{
 	{Name: "getset", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Handler: getset},
 	{Name: "getdel", Arity: 2, Flags: Write | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyDelete)}, Handler: getdel},
 	{Name: "getex", Arity: -2, Flags: Write | Fast, Cats: CatString, Keys: []KeySpec{{Index: 1, Step: 1, Flags: KeyRW | KeyAccess | KeyUpdate, Notes: "RW and UPDATE because it changes the TTL"}}, Handler: getex},
-	{Name: "mget", Arity: -2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{Range(1, -1, 1, KeyRO|KeyAccess)}, Tips: []string{"request_policy:multi_shard"}, Cost: costOfKeys, Handler: mget},
+	{Name: "mget", Arity: -2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{Range(1, -1, 1, KeyRO|KeyAccess)}, Tips: []string{"request_policy:multi_shard"}, Cost: costOfMGet, Handler: mget},
 	{Name: "mset", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{Range(1, -1, 2, KeyOW|KeyUpdate)}, Tips: []string{"request_policy:multi_shard", "response_policy:all_succeeded"}, Cost: costOfKeys, Handler: mset},
 	{Name: "msetnx", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{Range(1, -1, 2, KeyOW|KeyInsert)}, Cost: costOfKeys, Handler: msetnx},
 	{Name: "msetex", Arity: -4, Flags: Write | DenyOOM | MovableKeys, Cats: CatString, Keys: []KeySpec{{Flags: KeyOW | KeyUpdate, Index: 1, KeyNum: true, FirstKey: 1, Step: 2}}, Tips: []string{"request_policy:multi_shard", "response_policy:all_succeeded"}, Cost: costOfKeys, Handler: msetex},
@@ -50,6 +50,18 @@ const (
 
 // costOfKeys is the cost of a command that visits each of its keys once.
 func costOfKeys(c *Ctx) int64 { return int64(len(c.Keys)) * nanosPerKey }
+
+// costOfMGet adds the values for a tenant, whose large reply must not hold up an event loop. It samples one in 16.
+func costOfMGet(c *Ctx) int64 {
+	cost := costOfKeys(c)
+	for i := 0; c.C.Has(ClientTenant) && i < len(c.Keys); i += 16 {
+		k := &c.Keys[i]
+		if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeString {
+			cost += int64(len(e.Value())*min(16, len(c.Keys)-i)) / bytesPerNano
+		}
+	}
+	return cost
+}
 
 // costOfValue is the cost of a command that reads or moves its key's value.
 func costOfValue(c *Ctx) int64 {

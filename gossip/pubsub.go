@@ -324,3 +324,15 @@ func (n *Node) PublishFor(tenant slots.Tenant, sharded bool, channel, message []
 	}
 	return n.d.pubsub.publish(tenant, kind, channel, message)
 }
+
+// PublishBacklog returns the largest share of its send buffer that a link for messages has used.
+func (n *Node) PublishBacklog() (share float64) {
+	for _, p := range n.d.pubsub.targets.Load().all {
+		if l := p.link.Load(); l != nil {
+			l.mu.Lock()
+			share = max(share, float64(len(l.pending)+l.inFlight)/float64(l.limit))
+			l.mu.Unlock()
+		}
+	}
+	return share
+}

@@ -10,6 +10,7 @@ import (
 	"clusternode/config"
 	_ "clusternode/internal/datatype/all" // adds to command.Families
 	"clusternode/internal/script/store"
+	"clusternode/internal/tenant/isolation"
 )
 
 // commandTable builds the node's table: all families, the handlers that are
@@ -91,6 +92,9 @@ type configStore struct {
 // Set implements command.ConfigStore. It logs what has no effect, as a start
 // does.
 func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
+	if err := isolation.CheckRequirepass(&x.Env.Tenants, pairs); err != nil {
+		return err
+	}
 	if handled, err := c.s.shared.SetSwitches(x, pairs); handled {
 		return err
 	}

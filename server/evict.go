@@ -153,7 +153,7 @@ func (w *worker) makeTenantRoom(t slots.Tenant, need int64) {
 		full = result == keyspace.EvictedNone && s.ks.TenantExceeds(t, limit)
 	}
 	w.makeRoom(need)
-	spared := w.memory.oom && limit > 0 && w.victims().sparesTenants()
+	spared := w.memory.oom && w.victims().sparesTenants()
 	w.memory.oom = full || w.memory.oom && !spared
 	w.memory.tenant, w.memory.tenantLimit = t, limit
 }

@@ -89,6 +89,9 @@ func (e *evictors) evictAny(rules *keyspace.EvictRules, now int64, locked bool) 
 		if s.rank == withinOwnLimit && (waits || e.spares()) {
 			break
 		}
+		if s.rank == withoutLimit && s.tenant != 0 && e.excess > 0 && e.spares() {
+			continue
+		}
 		if s.rank == overOwnLimit && !e.env.KS.TenantExceeds(s.tenant, s.limit) {
 			waits = true
 			continue

@@ -78,6 +78,8 @@ func (r *reading) databases(yield func(*metrics.Row)) {
 			for db := 0; db < r.s.ks.Databases() && next(db); db++ {
 			}
 		}
+	} else if r.proxied() {
+		dbs = r.s.ks.TenantDBs(0)
 	}
 	for db := range dbs {
 		n, expires := r.s.ks.Visible(db)

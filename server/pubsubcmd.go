@@ -185,6 +185,10 @@ func (s *Server) handlePublish(x *command.Ctx) {
 	if s.bus == nil { // in a cluster, replicas get the message over the bus
 		x.ForcePropagate()
 	}
+	if tenant != 0 && !tenant.Pinned() && !connOf(x).proxy.tenant.AdmitMessage(lengthOf(x.Args), s.bus.node.PublishBacklog(), w.last) {
+		x.W.Error("OOM Too many of this tenant's messages are waiting for other nodes")
+		return
+	}
 	var n int
 	if in := s.hub.Of(tenant); sharded {
 		n = s.publishShard(w, in, x.Args[1], x.Args[2])

@@ -91,3 +91,31 @@ func TestTenantIsolation(t *testing.T) {
 		v.blocked.talk("", "job")
 	}
 }
+
+func TestTenantDoesNotDisturbItsNeighbor(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 1, "--cluster-link-sendbuf-limit", "32mb")
+	tc.add("noisy", "SHARDED", "maxmemory", "1mb")
+	tc.add("quiet", "SHARDED", "maxmemory-policy", "allkeys-lru")
+	noisy, quiet, subscriber := tc.login(0, "noisy"), tc.login(0, "quiet"), tc.login(1, "quiet")
+
+	const seed, draw = "math.randomseed(42) ", "return {math.random(1e9), math.random(1e9)}"
+	seeded := noisy.do("EVAL", seed+draw, "0")
+	require.Equal(t, seeded, quiet.do("EVAL", seed+draw, "0"))
+	noisy.do("EVAL", seed, "0")
+	require.NotEqual(t, seeded, quiet.do("EVAL", draw, "0"))
+	tc.do(0, "EVAL", seed, "0")
+	require.NotEqual(t, seeded, quiet.do("EVAL", draw, "0"))
+
+	subscriber.talk("subscribe c", ":1")
+	quiet.talk("publish c first", ":")
+	subscriber.talk("", "first")
+	tc.login(0, "noisy").do("EVAL", "local s = string.rep('x', 1e6) for i = 1, 50 do redis.call('publish', 'c', s) end", "0")
+	quiet.talk("publish c second;set kept v", ":", "OK")
+	subscriber.talk("", "second")
+
+	tc.do(0, "CONFIG", "SET", "maxmemory", fmt.Sprint(tc.nodes[0].s.usedMemory()+8<<20))
+	noisy.talk("setrange k 16000000 x", ":")
+	noisy.talk("set k v", "OOM")
+	quiet.talk("set more v;exists kept", "OK", ":1")
+}

@@ -89,7 +89,8 @@ func TestTenantHealthAdvice(t *testing.T) {
 		require.NotRegexp(t, "^-", c.do(strings.Fields(command)...))
 		require.Empty(t, advice(kind))
 	}
-	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", "900mb", "requirepass", ""))
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", "900mb", "requirepass", "old"))
+	require.Equal(t, "+OK", c.do("ACL", "SETUSER", "default", "nopass"))
 	cure(health.TenantsOvercommitted)
 	cure(health.TenantsUnprotected)
 

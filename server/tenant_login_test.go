@@ -35,6 +35,9 @@ func TestTenantLogins(t *testing.T) {
 	own.talk("auth a-password;auth "+adminPassword+";acl setuser app on >x ~* +@all -@admin", "proxy port", "OK", "OK")
 	own.talk(fmt.Sprintf("select %d;get k;move k 0;auth app x;get k;select %d", a.DB(3), a), "OK", `"a"`, "out of range", "OK", "NOPERM", "NOPERM")
 
+	tc.admin(0).talk(`config set requirepass "";config set requirepass a-password`, "no tenant has", "no tenant has")
+	require.NotContains(t, tc.login(0, "admin").do("INFO", "keyspace"), "keys=")
+
 	// A retired password that another tenant gets must not take an open connection there.
 	c = tc.login(1, "a")
 	tc.change("ROTATE", "a", "PASSWORD", "new-password")

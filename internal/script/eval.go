@@ -56,6 +56,7 @@ func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) 
 			e.tenantGlobals = e.newGlobals(tenantAPI)
 		}
 		globals = e.tenantGlobals
+		v.stdlib.Isolate()
 	}
 	e.memory.Limit, e.json = MemoryLimit(c.tenant), luacodec.DefaultJSONSettings
 	e.memory.Reset()

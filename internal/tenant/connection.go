@@ -15,6 +15,7 @@ type Connection struct {
 	direct bool  // the client is connected to this node's proxy
 	due    int64 // when its next command may run
 	rate   int64 // the limit that due was computed with
+	busDue int64 // like due, for its messages on the cluster bus
 }
 
 // Join counts the connection for a tenant, instead of its current one. It changes nothing if maxclients forbids that.
@@ -62,16 +63,38 @@ func (c *Connection) Charge(commands int, now int64) {
 func (c *Connection) Joined() bool { return c.tenant != nil }
 
 // Owes is a quick check whether Delay may be positive.
-func (c *Connection) Owes(now int64) bool { return c.due > now }
+func (c *Connection) Owes(now int64) bool { return max(c.due, c.busDue) > now }
 
 // Delay returns how long the connection must wait before it asks again, or 0 if its next command may run.
 func (c *Connection) Delay(now int64) time.Duration {
-	if c.due <= now || c.rate == 0 || c.rate != c.tenant.Definition().RateLimit {
+	due := c.busDue
+	if c.rate > 0 && c.rate == c.tenant.Definition().RateLimit {
+		due = max(due, c.due)
+	}
+	if due <= now {
 		return 0
 	}
 	c.tenant.Stats.Throttled.Add(1)
 	// The minimum saves wake-ups, and the maximum lets a new limit take effect.
-	return min(max(time.Duration(c.due-now), time.Millisecond), time.Second)
+	return min(max(time.Duration(due-now), time.Millisecond), time.Second)
+}
+
+// busNanosPerByte limits a tenant to 10 MB/s while messages queue up on the cluster bus.
+const busNanosPerByte = 100
+
+// AdmitMessage is called before a message goes to the cluster bus, whose fullest link has used the share fill of its
+// buffer. An overflow would disconnect the subscribers of all tenants. So the publisher is delayed afterwards, and if that
+// does not help, as in a script, its message is refused.
+func (c *Connection) AdmitMessage(bytes int, fill float64, now int64) bool {
+	if fill < 0.125 {
+		return true
+	}
+	cost := int64(bytes) * busNanosPerByte
+	if fill > 0.5 && c.tenant.messages.Spend(0, now)+cost > now+int64(time.Second) {
+		return false
+	}
+	c.busDue = c.tenant.messages.Spend(cost, now) - burst
+	return true
 }
 
 // CountLookups adds to the tenant's keyspace hits and misses.

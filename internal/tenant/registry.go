@@ -14,8 +14,8 @@ type Tenant struct {
 	definition atomic.Pointer[Definition]
 	Stats      Stats
 
-	connections atomic.Int64 // see Connection
-	commands    Budget
+	connections        atomic.Int64 // see Connection
+	commands, messages Budget
 }
 
 // Stats are a tenant's counters on one node.

@@ -73,3 +73,12 @@ func TestSlotFilterSelectsDatabases(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, string(encode("SELECT 2, SET in 1, SELECT 1, MOVE in 3, MULTI, SELECT 0, DEL in, EXEC")), string(got))
 }
+
+// Effects have the original names, such as DEL for an expired key.
+func TestSlotFilterKnowsRenamedCommands(t *testing.T) {
+	f := slotFilter{table: command.NewTable(nil, command.Families()...), slots: slots.Full()}
+	require.NoError(t, f.table.Rename("del", ""))
+	got, err := f.take(words("DEL", "k"))
+	require.NoError(t, err)
+	require.Equal(t, words("DEL", "k"), got)
+}

@@ -28,6 +28,9 @@ func envOf(L *lua.State) *Env { return L.Host().(Host).Stdlib() }
 // math.randomseed was called to the random sequence that all runtimes share.
 func (e *Env) Reset() { e.random.release() }
 
+// Isolate separates the next script from the shared random sequence, until Reset.
+func (e *Env) Isolate() { e.random.isolated = true }
+
 var (
 	stringLibrary = newStringLibrary()
 	// StringMeta is the metatable of strings.

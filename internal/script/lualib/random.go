@@ -2,6 +2,7 @@ package lualib
 
 import (
 	"math"
+	"math/rand/v2"
 	"sync/atomic"
 
 	"clusternode/internal/script/lua"
@@ -16,8 +17,9 @@ func init() { sharedRandom.Store(seededState(0x1234ABCD)) }
 // generator is POSIX lrand48. A script that sets a seed has a private sequence
 // until it ends, so that concurrent scripts cannot take numbers out of it.
 type generator struct {
-	private bool
-	state   uint64
+	private  bool
+	isolated bool // it neither reads nor continues the shared sequence
+	state    uint64
 }
 
 func seededState(seed uint32) uint64 { return uint64(seed)<<16 | 0x330E }
@@ -25,6 +27,9 @@ func nextState(state uint64) uint64  { return (state*0x5DEECE66D + 0xB) & (1<<48
 
 // next returns 31 random bits.
 func (g *generator) next() uint64 {
+	if g.isolated && !g.private {
+		return uint64(rand.Int32())
+	}
 	if g.private {
 		g.state = nextState(g.state)
 		return g.state >> 17
@@ -39,14 +44,15 @@ func (g *generator) next() uint64 {
 
 // release lets later scripts continue a private sequence.
 func (g *generator) release() {
-	if g.private {
+	if g.private && !g.isolated {
 		sharedRandom.Store(g.state)
-		g.private = false
 	}
+	*g = generator{}
 }
 
 func mathRandomSeed(L *lua.State) int {
-	envOf(L).random = generator{private: true, state: seededState(uint32(CheckInt(L, 1)))}
+	g := &envOf(L).random
+	g.state, g.private = seededState(uint32(CheckInt(L, 1))), true
 	return 0
 }
 

@@ -37,6 +37,16 @@ func configGet(x *command.Ctx, l *login) {
 	}
 }
 
+// CheckRequirepass refuses a CONFIG SET that would give the default user's access to everybody, or to a tenant.
+func CheckRequirepass(tenants *tenant.Registry, pairs []config.Pair) error {
+	for _, p := range pairs {
+		if strings.EqualFold(p.Name, "requirepass") && len(tenants.All()) > 0 && (p.Value == "" || tenants.WithPassword(p.Value) != nil) {
+			return &config.SetError{Arg: "requirepass", Reason: "the default user can read the keys of all tenants, so it needs a password that no tenant has"}
+		}
+	}
+	return nil
+}
+
 // Each change is synced on all voters, so a tenant gets 10 per second, and 200 at once.
 const changeCost, changeBurst = 100 * time.Millisecond, 20 * time.Second
 

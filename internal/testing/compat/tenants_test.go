@@ -53,7 +53,7 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	}
 	number := adminclient.FieldOf(conns[2].do("CLUSTER", "TENANT", "ADD", "a"), "number")
 	for _, c := range conns {
-		c.do("CONFIG", "SET", "requirepass", "")
+		c.do("ACL", "SETUSER", "default", "nopass")
 	}
 	conns[2].do("SELECT", number)
 	conns[2].do("SET", "k", "v")

@@ -14,7 +14,7 @@ type Pair struct {
 	Ours, Oracle string // addresses
 	Name         string // of the oracle, a key of the table in oracles.go
 	Owner        string // if Ours is a proxy port: the node that has the data; see pinned.go
-	Tenant bool // Ours is a tenant, and the addresses have passwords; see tenant.go
+	Tenant       bool   // Ours is a tenant, and the addresses have passwords; see tenant.go
 }
 
 // Divergence is the first step whose replies break their rule. Steps past the end of the history belong to the reading of
