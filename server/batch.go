@@ -117,7 +117,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 		c.imports.ExpectKeys()
 	}
 	if t := limitedTenant(&c.Client, c.DB); t != 0 {
-		w.makeTenantRoom(t, growth(steps))
+		w.makeTenantRoom(&c.Client, t, growth(steps))
 	} else {
 		w.makeRoom(growthUnder(w.s.lim.maxMemory.Load(), steps))
 	}

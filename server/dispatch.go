@@ -145,7 +145,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		return finished
 	}
 	if t := limitedTenant(&c.Client, c.queueDB); t != 0 {
-		w.makeTenantRoom(t, 0)
+		w.makeTenantRoom(&c.Client, t, 0)
 	} else {
 		w.makeRoom(0)
 	}

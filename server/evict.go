@@ -134,7 +134,7 @@ func (w *worker) makeRoom(need int64) {
 
 // makeTenantRoom is makeRoom for a command in a tenant's database. The tenant's own limit comes first, so that it pays
 // for its writes with its own keys.
-func (w *worker) makeTenantRoom(t slots.Tenant, need int64) {
+func (w *worker) makeTenantRoom(c *command.Client, t slots.Tenant, need int64) {
 	s, full := w.s, false
 	limit := tenantLimit(&s.env, t)
 	need = min(need, cmp.Or(limit/16, need)) // the rest of a large batch runs one by one
@@ -150,7 +150,11 @@ func (w *worker) makeTenantRoom(t slots.Tenant, need int64) {
 		if result == keyspace.EvictedLater {
 			s.evictOn(t)
 		}
-		full = result == keyspace.EvictedNone && s.ks.TenantExceeds(t, limit)
+		allowed := limit
+		if !c.Has(command.ClientTenant) { // a full tenant is above its limit, and must still be restorable
+			allowed += limit / 4
+		}
+		full = result == keyspace.EvictedNone && s.ks.TenantExceeds(t, allowed)
 	}
 	w.makeRoom(need)
 	spared := w.memory.oom && w.victims().sparesTenants()

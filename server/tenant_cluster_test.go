@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"net"
-	"slices"
 	"testing"
 	"time"
 
@@ -84,11 +83,6 @@ func (tc *tenantCluster) change(args ...string) string {
 func (tc *tenantCluster) add(name string, options ...string) slots.Tenant {
 	tc.change(append([]string{"ADD", name, "PASSWORD", name + "-password"}, options...)...)
 	return tc.nodes[0].s.env.Tenants.WithPassword(name + "-password").Definition().Number
-}
-
-// owner returns the index of the node that has a slot.
-func (tc *tenantCluster) owner(s slots.Slot) int {
-	return slices.IndexFunc(tc.nodes, func(n *testNode) bool { return n.s.table.Load().Mine(s) })
 }
 
 // dial connects to a node's proxy port without logging in.

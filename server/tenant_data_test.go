@@ -225,7 +225,7 @@ func TestTenantMemoryLimit(t *testing.T) {
 	require.InDelta(t, 50, refused, 8)
 	q.says("STRLEN k0", ":10000", "OBJECT FREQ k0", "-ERR", "MULTI", "+OK", "SET x 1", "", "EXEC", "-EXECABORT")
 	require.Contains(t, q.do("EVAL", "return redis.call('SET', 'x', 1)", "0"), "OOM")
-	tc.inDB(0, queue.DB(9)).says("SET x 1", "-OOM", "SELECT 0", "+OK", "SET b 1", "+OK")
+	tc.inDB(0, queue.DB(9)).says("SETRANGE x 999999 1", ":1000000", "SET y 1", "-OOM", "DEL x", ":1", "SELECT 0", "+OK", "SET b 1", "+OK")
 
 	c.says("SET probe 1", "+OK", "OBJECT FREQ probe", ":", "OBJECT IDLETIME probe", "-ERR An LFU", "DEL probe", ":1")
 	require.Zero(t, c.store("k", 300))

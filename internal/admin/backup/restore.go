@@ -273,6 +273,8 @@ func (s *restoreRun) write(dumps []dump, tenants *tenantRestore, shared *sharedR
 	result.Deleted, result.TenantsCreated = deleted, tenants.missingNames()
 	if err == nil {
 		result.Evicted, err = tenants.finish()
+	} else {
+		err = tenants.explain(err)
 	}
 	if err == nil && s.DeleteExtra && !deleteFirst {
 		result.Deleted, err = s.deleteExtra(dumps, found)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
@@ -277,4 +278,20 @@ func (r *tenantRestore) finish() (map[string]int64, error) {
 		err = fmt.Errorf("tenant %s is above its maxmemory and will evict keys: raise that limit", r.overfull)
 	}
 	return lost, err
+}
+
+// explain adds to the error of a write what the tenants may have to do with it.
+func (r *tenantRestore) explain(err error) error {
+	if len(r.targets) == 0 {
+		return err
+	}
+	switch text := err.Error(); {
+	case strings.Contains(text, "OOM "):
+		return fmt.Errorf("%w\nA tenant may be at its limit. See `cluster tenant HOST:PORT list`, and raise it with `set NAME --maxmemory`", err)
+	case strings.Contains(text, "SELECT "):
+		if _, unknown := r.evictions(); unknown != nil {
+			return fmt.Errorf("%w\nA tenant may have been removed: %w", err, unknown)
+		}
+	}
+	return err
 }
