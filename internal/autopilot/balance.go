@@ -122,14 +122,14 @@ func (l *layout) byCost(shards []*shard) move {
 	case l.UnevenFor < unevenAfter || max(above, below) <= mean/100*tolerance:
 		return move{}
 	}
-	if from, slot := l.largeMove(shards, light, mean); from != nil {
-		m.from = from
+	if from, to, slot := l.largeMove(shards, mean); from != nil {
+		m.from, m.to = from, to
 		m.slots.Add(slot)
 		return m
 	}
 	room, count := min(above, below), 0
 	for s := range heavy.primary.Slots.Without(&l.Moved) {
-		if cost := l.cost(s); cost <= room && count < maxMove {
+		if cost := l.cost(s); cost <= room && count < maxMove && !l.isLarge(s, mean) {
 			m.slots.Add(s)
 			room, count = room-cost, count+1
 		}

@@ -1,6 +1,11 @@
 package autopilot
 
-import "clusternode/slots"
+import (
+	"cmp"
+	"slices"
+
+	"clusternode/slots"
+)
 
 // A slot is large if it has at least minLarge bytes, and largePercent of the mean memory of a shard. That is typical
 // of a pinned tenant or database.
@@ -9,26 +14,35 @@ const (
 	largePercent = 5
 )
 
+func (l *layout) isLarge(s slots.Slot, mean int) bool {
+	return l.Goal.Balance == ByMemory && l.Costs[s] >= max(minLarge, mean/100*largePercent)
+}
+
+// memoryOf is costOf without baseCost, which would make a shard with few slots attract all small tenants.
+func (l *layout) memoryOf(h *shard) int {
+	return l.costOf(h) - h.primary.Slots.Len()*baseCost[ByMemory]
+}
+
 // largeMove returns the large slot whose move to the lightest shard evens out the memory most, or a nil shard. Unlike
 // small slots, it may take a shard past the mean: two tenants on one of three shards could not be separated otherwise.
 // Each such move narrows the gap between its two shards, so none undoes another.
-func (l *layout) largeMove(shards []*shard, light *shard, mean int) (from *shard, slot slots.Slot) {
+func (l *layout) largeMove(shards []*shard, mean int) (from, light *shard, slot slots.Slot) {
 	if l.Goal.Balance != ByMemory {
-		return nil, 0
+		return nil, nil, 0
 	}
-	least, to, best := l.costOf(light), light.primary, 0.0
+	light = slices.MinFunc(shards, func(a, b *shard) int { return cmp.Compare(l.memoryOf(a), l.memoryOf(b)) })
+	least, to, best := l.memoryOf(light), light.primary, 0.0
 	for _, h := range shards {
-		gap := l.costOf(h) - least
+		gap := l.memoryOf(h) - least
 		for s := range h.primary.Slots.Without(&l.Moved) {
 			size := l.Costs[s]
-			large := size >= max(minLarge, mean/100*largePercent)
 			narrows := size <= gap/100*(100-tolerance)
 			fits := to.MaxMemory == 0 || to.UsedMemory+int64(size) <= to.MaxMemory/100*memoryLimit
 			// The variance of the shards' memory falls in proportion to gain.
-			if gain := float64(size) * float64(gap-size); large && narrows && fits && gain > best {
+			if gain := float64(size) * float64(gap-size); l.isLarge(s, mean) && narrows && fits && gain > best {
 				from, slot, best = h, s, gain
 			}
 		}
 	}
-	return from, slot
+	return from, light, slot
 }

@@ -364,3 +364,19 @@ func TestTenantsAreBalancedByMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestNewShardGetsOneOfThreeSmallTenants(t *testing.T) {
+	s := formed(t, 3, 0, "abc")
+	shards := newLayout(s).shards
+	for i, r := range []slots.Range{{First: 0, Last: 7999}, {First: 8000, Last: 15999}, {First: 16000, Last: slots.Count - 1}} {
+		shards[i].primary.Slots = slots.Set{}
+		shards[i].primary.Slots.AddRange(r)
+	}
+	s.Goal.Balance, s.Costs, s.Filling = ByMemory, new([slots.Count]int), true
+	s.Costs[10], s.Costs[20], s.Costs[8010] = 15<<20, 15<<20, 15<<20
+	s.reachGoal(t)
+	l := newLayout(s)
+	for _, h := range l.shards {
+		require.Equal(t, 15<<20, l.memoryOf(h))
+	}
+}

@@ -119,7 +119,7 @@ func (t *syncTarget) keepKeys(c *client.Conn, runID string) error {
 func (t *syncTarget) release(ctx context.Context, shards []*syncShard, warn func(string)) error {
 	err := persist(func() error { return t.finishWrites(ctx, shards) })
 	if err != nil && !t.accepts.ImportMode {
-		err = fmt.Errorf("cannot restore the TTLs on the target, so its keys may never expire: %w", err)
+		err = fmt.Errorf("cannot restore the TTLs on the target, so its keys may never expire; sync again with --replace before you use them: %w", err)
 	}
 	if err == nil && t.tenants.to.Number != 0 {
 		var primaries []primary
