@@ -5,8 +5,10 @@ import (
 	"errors"
 	"math"
 	"strconv"
+	"time"
 
 	"clusternode/internal/encoding/glob"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -100,7 +102,11 @@ func keys(c *Ctx) {
 	all := string(pattern) == "*"
 	list := newBulkList(c.W)
 	budget := c.scanBudget(pattern)
+	yields, seen := c.C.Has(ClientTenant) && keysCost(c) > int64(time.Millisecond), 0
 	visit := func(_ slots.Slot, e keyspace.Entry) {
+		if seen++; yields && seen%keysPerYield == 0 { // an event loop may wait for this CPU
+			osproc.Yield()
+		}
 		if key := e.Key(); budget.spend(c, key) && (all || glob.Match(pattern, key)) && !c.expired(e) {
 			list.add(key)
 		}
@@ -112,6 +118,9 @@ func keys(c *Ctx) {
 	}
 	list.close(nil)
 }
+
+// keysPerYield keys take about 50 microseconds.
+const keysPerYield = 1024
 
 // scanSome visits about count keys from a cursor on and returns where to go on,
 // 0 at the end. However many they are, no lock is held for long. On an event loop
