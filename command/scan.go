@@ -103,9 +103,13 @@ func keys(c *Ctx) {
 	list := newBulkList(c.W)
 	budget := c.scanBudget(pattern)
 	yields, seen := c.C.Has(ClientTenant) && keysCost(c) > int64(time.Millisecond), 0
+	var yieldAt time.Time
 	visit := func(_ slots.Slot, e keyspace.Entry) {
 		if seen++; yields && seen%keysPerYield == 0 { // an event loop may wait for this CPU
-			osproc.Yield()
+			if start := time.Now(); start.After(yieldAt) {
+				osproc.Yield()
+				yieldAt = start.Add(time.Since(start) * 5 / 4) // on a saturated machine, it keeps a fifth of the time
+			}
 		}
 		if key := e.Key(); budget.spend(c, key) && (all || glob.Match(pattern, key)) && !c.expired(e) {
 			list.add(key)
@@ -119,8 +123,8 @@ func keys(c *Ctx) {
 	list.close(nil)
 }
 
-// keysPerYield keys take about 50 microseconds.
-const keysPerYield = 1024
+// keysPerYield keys take about ten microseconds.
+const keysPerYield = 256
 
 // scanSome visits about count keys from a cursor on and returns where to go on,
 // 0 at the end. However many they are, no lock is held for long. On an event loop
