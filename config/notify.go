@@ -101,5 +101,5 @@ func ParseNotify(text string) (NotifyClass, error) {
 	return NotifyClass(v.num), err
 }
 
-// FormatNotify returns a value of notify-keyspace-events as CONFIG GET shows it.
-func FormatNotify(set NotifyClass) string { return notifyCodec{}.format(Value{num: int64(set)}) }
+// FormatNotify returns a value of notify-keyspace-events that ParseNotify reads back unchanged.
+func FormatNotify(set NotifyClass) string { return notifyCodec{}.letters(set) }

@@ -145,7 +145,7 @@ func TestACLRepliesAgainstOracles(t *testing.T) {
 				clients[words[0]].same(words[1:]...)
 			}
 		}
-		counters := regexp.MustCompile(`acl_access_denied_\w+:\d+`)
+		counters := regexp.MustCompile(`acl_access_denied_(auth|cmd|key|channel):\d+`)
 		admin := clients["admin"]
 		// Redis' categories come first, in its order. Those of the registered data types follow.
 		categories := strings.TrimSuffix(admin.redis.do("ACL", "CAT"), "]")

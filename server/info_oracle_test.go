@@ -53,6 +53,8 @@ var onlyHere = map[string]string{
 	"go_memory_mapped":    "the same",
 	"commands_set_aside":  "waits for slot locks",
 	"commands_offloaded":  "commands that did not run on a loop",
+
+	"acl_access_denied_db": "as in Valkey 9.1, which this test does not ask",
 }
 
 // TestInfoAgainstOracles compares the golden list of sections and fields with

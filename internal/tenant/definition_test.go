@@ -47,3 +47,12 @@ func FuzzDecode(f *testing.F) {
 		require.Equal(t, d.Encode(), again.Encode())
 	})
 }
+
+// CONFIG GET of Redis 7.2 leaves out n beside A.
+func TestAllEventClassesAreStored(t *testing.T) {
+	d := New("a", slots.ShardedTenant(0))
+	require.NoError(t, d.Set("notify-keyspace-events", "KEAmnoc"))
+	stored, err := Decode(d.Encode())
+	require.NoError(t, err)
+	require.Equal(t, d, stored)
+}

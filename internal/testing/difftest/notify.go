@@ -17,13 +17,14 @@ type listener struct {
 	sub    *testserver.Conn // gets all events, and fences
 	fencer *testserver.Conn
 	fences int
+	keeps  bool // the events stay on, because a tenant may change them only ten times per second
 }
 
 const fenceChannel = "fence"
 
 // listen turns all classes of events on.
 func listen(addr string) (*listener, error) {
-	l := &listener{}
+	l := &listener{keeps: strings.Contains(addr, "@")}
 	for _, c := range []**testserver.Conn{&l.sub, &l.fencer} {
 		var err error
 		if *c, err = dial(addr); err != nil {
@@ -51,7 +52,9 @@ func (l *listener) close() {
 		return
 	}
 	if l.fencer != nil {
-		_, _ = l.fencer.Do("CONFIG", "SET", "notify-keyspace-events", "")
+		if !l.keeps {
+			_, _ = l.fencer.Do("CONFIG", "SET", "notify-keyspace-events", "")
+		}
 		l.fencer.Close()
 	}
 	if l.sub != nil {
