@@ -9,6 +9,7 @@ var excluded = map[string][]string{
 	"is sent only by other nodes":        {"sync", "psync", "cluster|syncslots", "vloadchunk"},
 	"takes away the slots or the member": {"cluster|delslots", "cluster|delslotsrange", "cluster|flushslots", "cluster|reset"},
 	"needs another cluster node":         {"cluster|meet"},
+	"needs fixed voters":                 {"cluster|tenant"},
 }
 
 // family is a group of templates in the syntax of package difftest. Lower-case words are
