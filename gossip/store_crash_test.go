@@ -227,10 +227,11 @@ func TestNoVoteWithoutDisk(t *testing.T) {
 		d.Fail("", syscall.EROFS, vfs.Always)
 	}
 	nodes[0].Close()
-	for end := time.Now().Add(4 * testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	// A stall of the process starts the detection of the failure again.
+	eventually(t, "the first attempt", func() bool { return replica.log.contains("Starting a failover election") })
+	for end := time.Now().Add(3 * testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		require.True(t, replica.View().IsReplica())
 	}
-	require.True(t, replica.log.contains("Starting a failover election"))
 	for _, d := range disks[1:] {
 		d.Heal()
 	}
