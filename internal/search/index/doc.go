@@ -1,0 +1,6 @@
+// Package index stores the documents of one search index on one node, and evaluates queries.
+//
+// One goroutine writes an index, and publishes immutable views of it. Any number of goroutines may
+// query a view, and they never wait for the writer. The package knows neither the keyspace nor the
+// cluster: it gets documents whose values have already been extracted from their keys.
+package index

@@ -1,0 +1,126 @@
+package schema
+
+// KeyType is the type of the keys that an index covers.
+type KeyType uint8
+
+// The values of ON.
+const (
+	Hash KeyType = iota
+	JSON
+)
+
+// Definition describes an index.
+type Definition struct {
+	Name     string
+	On       KeyType
+	Prefixes []string // at least one; the empty prefix covers all keys
+	Filter   string   // an expression that a document must satisfy, or empty
+
+	Language      string // in lower case
+	LanguageField string
+	Score         float64
+	ScoreField    string
+	PayloadField  string
+
+	// StopWords replace the default list if OwnStopWords is set.
+	StopWords    []string
+	OwnStopWords bool
+	// Synonyms maps a term in lower case to the IDs of its groups.
+	Synonyms map[string][]string
+
+	NoOffsets, NoHighlight, NoFields, NoFreqs bool
+
+	// Fields are identified by their position. FT.ALTER only appends.
+	Fields []Field
+}
+
+// FieldIndex returns the position of the field with this name, or -1.
+func (d *Definition) FieldIndex(name string) int {
+	for i := range d.Fields {
+		if d.Fields[i].Name == name {
+			return i
+		}
+	}
+	return -1
+}
+
+// FieldType says how a field is indexed.
+type FieldType uint8
+
+// The types of fields.
+const (
+	Text FieldType = iota
+	Tag
+	Numeric
+	Geo
+	Vector
+)
+
+func (t FieldType) String() string { return [...]string{"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"}[t] }
+
+// Field is one attribute of the schema.
+type Field struct {
+	Path string // a hash field or a JSON path
+	Name string // the name after AS, or else Path
+	Type FieldType
+
+	Sortable, Unnormalized, NoIndex          bool
+	IndexEmpty, IndexMissing, WithSuffixTrie bool
+
+	Weight float64 // TEXT
+	NoStem bool    // TEXT
+
+	Separator     byte // TAG; 0 means that a value is one tag
+	CaseSensitive bool // TAG
+
+	Vector VectorOptions
+}
+
+// Algorithm is the kind of a vector index.
+type Algorithm uint8
+
+// The algorithms.
+const (
+	Flat Algorithm = iota
+	HNSW
+)
+
+// ElementType is the type of a vector's elements, which are little-endian.
+type ElementType uint8
+
+// The values of TYPE.
+const (
+	Float32 ElementType = iota
+	Float64
+	Float16
+	BFloat16
+	Int8
+	Uint8
+)
+
+// Size returns the bytes of one element.
+func (t ElementType) Size() int { return [...]int{4, 8, 2, 2, 1, 1}[t] }
+
+// Metric is a distance between vectors.
+type Metric uint8
+
+// The values of DISTANCE_METRIC.
+const (
+	L2           Metric = iota // the squared Euclidean distance
+	InnerProduct               // 1 minus the dot product
+	Cosine                     // 1 minus the cosine
+)
+
+// VectorOptions are the attributes of a VECTOR field.
+type VectorOptions struct {
+	Algorithm Algorithm
+	Type      ElementType
+	Metric    Metric
+	Dim       int
+
+	M, EFConstruction, EFRuntime int     // HNSW
+	Epsilon                      float64 // HNSW
+}
+
+// BlobSize returns the bytes of one vector.
+func (v VectorOptions) BlobSize() int { return v.Dim * v.Type.Size() }
