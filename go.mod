@@ -8,6 +8,7 @@ godebug x509negativeserial=1
 require (
 	filippo.io/age v1.4.0
 	github.com/anishathalye/porcupine v1.3.1
+	github.com/blevesearch/snowballstem v0.9.0
 	github.com/chromedp/cdproto v0.160.1
 	github.com/chromedp/chromedp v0.24.0
 	github.com/hashicorp/memberlist v0.7.0
