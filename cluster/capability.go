@@ -31,10 +31,12 @@ const (
 	CapSketches
 	// CapTenants: the node applies the tenants of the shared state, and stores their databases.
 	CapTenants
+	// CapSearch: the node builds the search indexes of the shared state, and answers other nodes' queries.
+	CapSearch
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

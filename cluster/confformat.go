@@ -17,11 +17,11 @@ const formatGuard = "needs-fixed-voters"
 // pinningGuard does the same in format 3.
 const pinningGuard = "needs-pinned-databases"
 
-// confFormat is 2 only with fixed voters, 3 only with pinned databases and 4 only with tenants, so that other clusters
-// can be downgraded.
+// confFormat is 2 only with fixed voters, 3 only with pinned databases and 4 only with tenants or search indexes, so
+// that other clusters can be downgraded.
 func (m *Machine) confFormat() int {
 	switch {
-	case m.sharing.usesTenants():
+	case m.sharing.requires() != 0:
 		return confFormat
 	case m.pinned.from > 0:
 		return 3

@@ -14,7 +14,7 @@ type Keyspace interface {
 }
 
 func (m *Machine) hasLeftovers(s slots.Slot) bool {
-	return (m.cfg.Databases > 1 || m.sharing.usesTenants()) && m.cfg.Keyspace != nil && m.cfg.Keyspace.HasKeysOutsideDB0(s)
+	return (m.cfg.Databases > 1 || m.sharing.requires().Has(CapTenants)) && m.cfg.Keyspace != nil && m.cfg.Keyspace.HasKeysOutsideDB0(s)
 }
 
 // leavesKeysBehind reports whether s, which primary loses, has leftovers. primary is this node or its primary.
@@ -42,7 +42,7 @@ func (m *Machine) keepLeftovers(s slots.Slot) {
 // keepsShard reports whether the shard of primary, which has no slots left, must stay for its leftovers.
 // gone are the slots that it has just lost without any.
 func (m *Machine) keepsShard(primary *node, gone *slots.Set) bool {
-	if m.cfg.Databases <= 1 && !m.sharing.usesTenants() || m.hasSuccessor(primary) {
+	if m.cfg.Databases <= 1 && !m.sharing.requires().Has(CapTenants) || m.hasSuccessor(primary) {
 		return false
 	}
 	// An open slot is not required, because the repair of such a tool closes it.

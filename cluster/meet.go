@@ -266,8 +266,10 @@ func (m *Machine) leave(id string) {
 // refusesMeeting says why a meeting is refused, or returns "".
 func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
 	switch {
-	case m.voters.tooOld(d) && m.sharing.usesTenants():
+	case m.voters.tooOld(d) && m.sharing.requires().Has(CapTenants):
 		return "this cluster has tenants, and the node at " + m.ends[from].remote + " runs a release without them"
+	case m.voters.tooOld(d) && m.sharing.requires().Has(CapSearch):
+		return "this cluster has search indexes, and the node at " + m.ends[from].remote + " runs a release without them"
 	case m.voters.tooOld(d):
 		return "this cluster has fixed voters, and the node at " + m.ends[from].remote + " runs a release without them"
 	case msg.refused || m.refuses(from, msg):

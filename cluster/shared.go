@@ -254,5 +254,15 @@ func (sh *sharing) mustSuspend() bool { return !sh.describeShared().Confirmed &&
 
 func (sh *sharing) view() Shared { return sh.shown }
 
-// usesTenants reports whether releases without tenants must neither read this node's nodes.conf nor join its cluster.
-func (sh *sharing) usesTenants() bool { return sh.store.current.State.UsesTenants() }
+// requires returns the capabilities without which a release must neither read this node's nodes.conf nor join its cluster.
+func (sh *sharing) requires() Capabilities { return requiredFor(sh.store.current.State) }
+
+func requiredFor(state *sharedstate.State) (required Capabilities) {
+	if state.UsesTenants() {
+		required |= CapTenants
+	}
+	if state.UsesSearch() {
+		required |= CapSearch
+	}
+	return required
+}

@@ -18,7 +18,7 @@ const (
 	errSharedNoVoters = Error("ERR Sharing needs fixed voters. Turn them on with CLUSTER VOTERS SET 3")
 	errSharedOpenBus  = Error("ERR Sharing needs an authenticated cluster bus. Set cluster-secret (without cluster-secret-optional) or tls-cluster on all nodes")
 	errSharedUnknown  = Error("ERR It is not known whether the change has taken effect. Check it, and repeat it if necessary")
-	errSharedInUse    = Error("ERR Shared settings, users and functions need fixed voters. Remove them with CLUSTER CONFIG UNSET first, and tenants with CLUSTER TENANT REMOVE and DISABLE")
+	errSharedInUse    = Error("ERR Shared settings, users and functions need fixed voters. Remove them with CLUSTER CONFIG UNSET first, search indexes with FT.DROPINDEX, and tenants with CLUSTER TENANT REMOVE and DISABLE")
 	errSharedPresent  = Error("ERR This node has the committed shared state, so there is nothing to recover")
 
 	repeatShared = 20 * time.Millisecond

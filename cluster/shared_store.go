@@ -95,7 +95,7 @@ func (sh *sharing) setCurrent(state *sharedstate.State, version uint64) {
 	s := &sh.store
 	old := s.current
 	sh.remember(old.State)
-	if old.State.UsesTenants() != state.UsesTenants() { // the format of nodes.conf changes
+	if requiredFor(old.State) != requiredFor(state) { // the format of nodes.conf may change
 		sh.out.Rewrite = true
 		sh.save(true)
 	}

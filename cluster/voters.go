@@ -33,7 +33,7 @@ type fixedVoters struct {
 	}
 	sharing interface {
 		documentSection
-		usesTenants() bool
+		requires() Capabilities
 		lacksState(d *document) bool
 		delayRaft(from *node, body, message []byte) bool
 	}
@@ -183,9 +183,5 @@ func (fv *fixedVoters) tooOld(d delta) bool {
 		return false
 	}
 	rec, err := ParseRecord(d.records[0])
-	needed := CapVoters
-	if fv.sharing.usesTenants() {
-		needed |= CapTenants
-	}
-	return err == nil && !rec.Capabilities.Has(needed)
+	return err == nil && !rec.Capabilities.Has(CapVoters|fv.sharing.requires())
 }

@@ -21,6 +21,7 @@ const (
 	Reserved     // the same for a shared user whose name some node also has in a file
 	Tenant       // the value is a tenant.Definition
 	TenantRecord // which numbers tenants have had; see package catalog
+	Search       // a search index, an alias or a synonym group; see package search/catalog
 )
 
 // The limits of a state.
@@ -105,6 +106,9 @@ func (s *State) Len(k Kind) int { return len(s.ofKind(k)) }
 
 // UsesTenants reports whether a node may have keys of tenants. It stays true after the last one is removed.
 func (s *State) UsesTenants() bool { return s.Len(Tenant)+s.Len(TenantRecord) > 0 }
+
+// UsesSearch reports whether the cluster has a search index.
+func (s *State) UsesSearch() bool { return s.Len(Search) > 0 }
 
 // All returns the names and values of a kind, sorted by name.
 func (s *State) All(k Kind) iter.Seq2[string, string] {

@@ -56,8 +56,6 @@ const (
 	Vector
 )
 
-func (t FieldType) String() string { return [...]string{"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"}[t] }
-
 // Field is one attribute of the schema.
 type Field struct {
 	Path string // a hash field or a JSON path

@@ -1,0 +1,61 @@
+package catalog
+
+import (
+	"slices"
+
+	"clusternode/internal/errtext"
+	"clusternode/internal/sharedstate"
+	"clusternode/slots"
+)
+
+// usage counts entries: indexes, aliases and synonym groups.
+type usage struct{ indexes, entries, bytes int }
+
+var (
+	// totalLimit leaves half of the shared state to users, libraries and tenants.
+	totalLimit  = usage{indexes: 10_000, entries: sharedstate.MaxEntries / 2, bytes: sharedstate.MaxSize / 2}
+	tenantLimit = usage{indexes: 100, entries: 1000, bytes: 512 << 10}
+)
+
+func (u *usage) add(k key, value string) {
+	if k.kind == indexEntry {
+		u.indexes++
+	}
+	u.entries++
+	u.bytes += len(k.name) + len(k.group) + len(value)
+}
+
+func (u usage) check(limit usage, owner string) error {
+	switch {
+	case u.indexes > limit.indexes:
+		return errtext.Phrase("ERR %s can have at most %d search indexes", owner, limit.indexes)
+	case u.entries > limit.entries:
+		return errtext.Phrase("ERR %s can have at most %d search indexes, aliases and synonym groups together", owner, limit.entries)
+	case u.bytes > limit.bytes:
+		return errtext.Phrase("ERR %s can have at most %d KiB of index definitions and synonyms", owner, limit.bytes>>10)
+	}
+	return nil
+}
+
+// CheckLimits refuses changes in a database if they would exceed a limit. Deletions are always allowed.
+func (s *Set) CheckLimits(db int, changes []sharedstate.Change) error {
+	if !slices.ContainsFunc(changes, func(c sharedstate.Change) bool { return !c.Delete }) {
+		return nil
+	}
+	state, err := s.content().state.With(changes...)
+	if err != nil {
+		return errtext.Phrase("ERR Nothing was changed: %v", err)
+	}
+	var total, ofTenant usage
+	tenant := slots.TenantOf(db)
+	for k, value := range (&Set{state: state}).entries() {
+		total.add(k, value)
+		if tenant != 0 && slots.TenantOf(k.db) == tenant {
+			ofTenant.add(k, value)
+		}
+	}
+	if err := ofTenant.check(tenantLimit, "A tenant"); err != nil {
+		return err
+	}
+	return total.check(totalLimit, "A server or cluster")
+}

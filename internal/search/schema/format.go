@@ -1,0 +1,54 @@
+package schema
+
+import "strconv"
+
+// Arguments returns the arguments of FT.CREATE, after the name, from which Parse makes d again, except
+// for its synonyms. Equal definitions have equal arguments. This is also how a definition is stored.
+func (d *Definition) Arguments() []string {
+	args := appendList([]string{"ON", d.On.String()}, "PREFIX", d.Prefixes)
+	args = append(args, "LANGUAGE", d.Language, "SCORE", formatNumber(d.Score))
+	for _, option := range [][2]string{
+		{"FILTER", d.Filter}, {"LANGUAGE_FIELD", d.LanguageField}, {"SCORE_FIELD", d.ScoreField}, {"PAYLOAD_FIELD", d.PayloadField},
+	} {
+		if option[1] != "" {
+			args = append(args, option[:]...)
+		}
+	}
+	args = append(args, d.Flags()...)
+	if d.OwnStopWords {
+		args = appendList(args, "STOPWORDS", d.StopWords)
+	}
+	args = append(args, "SCHEMA")
+	for i := range d.Fields {
+		args = append(args, d.Fields[i].arguments()...)
+	}
+	return args
+}
+
+func (f *Field) arguments() []string {
+	args := []string{f.Path, "AS", f.Name, f.Type.String()}
+	switch {
+	case f.Type == Text:
+		args = append(args, "WEIGHT", formatNumber(f.Weight))
+	case f.Type == Tag && f.Separator != 0:
+		args = append(args, "SEPARATOR", string([]byte{f.Separator}))
+	case f.Type == Vector:
+		args = appendList(args, f.Vector.Algorithm.String(), f.Vector.attributes())
+	}
+	return append(args, f.Flags()...)
+}
+
+func (v VectorOptions) attributes() []string {
+	args := []string{"TYPE", v.Type.String(), "DIM", strconv.Itoa(v.Dim), "DISTANCE_METRIC", v.Metric.String()}
+	if v.Algorithm == HNSW {
+		args = append(args, "M", strconv.Itoa(v.M), "EF_CONSTRUCTION", strconv.Itoa(v.EFConstruction),
+			"EF_RUNTIME", strconv.Itoa(v.EFRuntime), "EPSILON", formatNumber(v.Epsilon))
+	}
+	return args
+}
+
+func appendList(args []string, keyword string, list []string) []string {
+	return append(append(args, keyword, strconv.Itoa(len(list))), list...)
+}
+
+func formatNumber(n float64) string { return strconv.FormatFloat(n, 'g', -1, 64) }

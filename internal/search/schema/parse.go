@@ -1,0 +1,148 @@
+package schema
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"clusternode/internal/errtext"
+)
+
+// ErrSkipInitialScan refuses the option SKIPINITIALSCAN.
+const ErrSkipInitialScan = errtext.Wording("ERR SKIPINITIALSCAN is not supported: an index always covers all matching keys. Leave the option out")
+
+const errTemporary = errtext.Wording("ERR TEMPORARY is not supported: give the keys a TTL, and remove the index with FT.DROPINDEX")
+
+// Parse reads the arguments of FT.CREATE that follow the name. Its errors are complete replies.
+// It does not check JSON paths, the filter or the language.
+func Parse(name string, args []string) (*Definition, error) {
+	d, unsupported, err := ParseForeign(name, args)
+	if err != nil {
+		return nil, err
+	}
+	if unsupported != nil {
+		return nil, unsupported
+	}
+	return d, nil
+}
+
+// ParseForeign is Parse for a command that Redis has already executed. It leaves out SKIPINITIALSCAN
+// and TEMPORARY, which an index can do without, and describes that in unsupported.
+func ParseForeign(name string, args []string) (d *Definition, unsupported, err error) {
+	if err := CheckName("an index", name); err != nil {
+		return nil, nil, err
+	}
+	d = &Definition{Name: name, Language: DefaultLanguage, Score: 1}
+	a := &arguments{rest: args}
+	for a.err == nil && !a.accept("SCHEMA") {
+		switch {
+		case a.accept("SKIPINITIALSCAN"):
+			unsupported = ErrSkipInitialScan
+		case a.accept("TEMPORARY"):
+			a.integer("TEMPORARY", 0, math.MaxInt)
+			unsupported = errTemporary
+		default:
+			d.readOption(a)
+		}
+	}
+	if a.err != nil {
+		return nil, nil, a.err
+	}
+	if len(d.Prefixes) == 0 {
+		d.Prefixes = []string{""}
+	}
+	d.NoHighlight = d.NoHighlight || d.NoOffsets
+	d, err = d.WithFields(a.rest)
+	return d, unsupported, err
+}
+
+// CheckName checks the length of a name. what is "an index", for example.
+func CheckName(what, name string) error {
+	if name == "" || len(name) > MaxName {
+		return errtext.Phrase("ERR The name of %s must have from 1 to %d bytes", what, MaxName)
+	}
+	return nil
+}
+
+func (d *Definition) readOption(a *arguments) {
+	switch {
+	case len(a.rest) == 0:
+		a.fail("No schema found: the fields must follow the word SCHEMA")
+	case a.acceptFlag(d.flags()):
+	case a.accept("MAXTEXTFIELDS"): // every index can grow to MaxTextFields
+	case a.accept("ON"):
+		d.On = KeyType(a.choice("ON", keyTypeNames))
+	case a.accept("PREFIX"):
+		d.Prefixes = a.list("PREFIX", MaxPrefixes)
+	case a.accept("FILTER"):
+		d.Filter = a.value("FILTER")
+	case a.accept("LANGUAGE"):
+		d.Language = strings.ToLower(a.value("LANGUAGE"))
+		if d.Language == "chinese" {
+			a.fail("LANGUAGE chinese is not supported: there is no Chinese word segmentation")
+		}
+	case a.accept("LANGUAGE_FIELD"):
+		d.LanguageField = a.value("LANGUAGE_FIELD")
+	case a.accept("SCORE"):
+		d.Score = a.number("SCORE", 1)
+	case a.accept("SCORE_FIELD"):
+		d.ScoreField = a.value("SCORE_FIELD")
+	case a.accept("PAYLOAD_FIELD"):
+		d.PayloadField = a.value("PAYLOAD_FIELD")
+	case a.accept("STOPWORDS"):
+		d.OwnStopWords = true
+		d.StopWords = a.list("STOPWORDS", MaxStopWords)
+		for i, word := range d.StopWords {
+			d.StopWords[i] = strings.ToLower(word)
+		}
+	case a.accept("INDEXALL"): // it speeds up the query * in Redis; here every index lists its documents
+		a.choice("INDEXALL", []string{"ENABLE", "DISABLE"})
+	default:
+		a.fail("Unknown argument %.100q before SCHEMA", a.rest[0])
+	}
+}
+
+// WithFields returns a copy of d with more fields. args are the words after SCHEMA or SCHEMA ADD.
+func (d *Definition) WithFields(args []string) (*Definition, error) {
+	next := *d
+	next.Fields = slices.Clone(d.Fields)
+	a := &arguments{rest: args}
+	if len(args) == 0 {
+		a.fail("The schema needs at least one field")
+	}
+	for len(a.rest) > 0 {
+		f := readField(a, d.On)
+		switch {
+		case next.FieldIndex(f.Name) >= 0:
+			a.fail("Duplicate field in schema - %.100s", f.Name)
+		case len(next.Fields) == MaxFields:
+			a.fail("A schema is limited to %d fields", MaxFields)
+		case f.Type == Text && next.textFields() == MaxTextFields:
+			a.fail("A schema is limited to %d TEXT fields", MaxTextFields)
+		}
+		next.Fields = append(next.Fields, f)
+	}
+	if next.size() > MaxSize {
+		a.fail("The definition of an index is limited to %d bytes", MaxSize)
+	}
+	if a.err != nil {
+		return nil, a.err
+	}
+	return &next, nil
+}
+
+func (d *Definition) textFields() (n int) {
+	for i := range d.Fields {
+		if d.Fields[i].Type == Text {
+			n++
+		}
+	}
+	return n
+}
+
+func (d *Definition) size() (n int) {
+	for _, word := range d.Arguments() {
+		n += len(word) + 1
+	}
+	return n
+}

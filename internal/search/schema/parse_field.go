@@ -1,0 +1,121 @@
+package schema
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+)
+
+// maxVectorArguments is far more than there are attributes.
+const maxVectorArguments = 100
+
+func readField(a *arguments, on KeyType) Field {
+	f := Field{Path: a.value("SCHEMA")}
+	f.Name = f.Path
+	if a.accept("AS") {
+		f.Name = a.value("AS")
+	}
+	switch {
+	case f.Path == "" || f.Name == "":
+		a.fail("The name of a field must not be empty")
+	case strings.ToUpper(f.Name) == "AS": // see beginsField
+		a.fail("A field cannot be named AS. Give it another name: %.100s AS name", f.Path)
+	case a.has(0, "GEOSHAPE"):
+		a.fail("GEOSHAPE fields are not supported (field %.100q)", f.Name)
+	}
+	f.Type = FieldType(a.choice(fmt.Sprintf("The type of the field %.100q", f.Name), fieldTypeNames))
+	switch {
+	case f.Type == Text:
+		f.Weight = 1
+	case f.Type == Tag && on == Hash:
+		f.Separator = ','
+	case f.Type == Vector:
+		f.Vector = readVector(a)
+	}
+	for !beginsField(a) && f.readOption(a, on) {
+	}
+	return f
+}
+
+// beginsField recognizes a field whose path is the keyword of an option. In particular, it recognizes
+// every field that Arguments has written, and none of its options.
+func beginsField(a *arguments) bool {
+	renamed := a.has(1, "AS") && !a.has(2, "AS") && a.has(3, fieldTypeNames...)
+	return renamed || a.has(0, "WEIGHT", "SEPARATOR", "PHONETIC") && a.has(1, fieldTypeNames...)
+}
+
+// readOption reports false if the next word is not an option of the field.
+func (f *Field) readOption(a *arguments, on KeyType) bool {
+	switch {
+	case f.Type == Text && a.accept("WEIGHT"):
+		f.Weight = a.number("WEIGHT", maxFactor)
+	case f.Type == Text && a.accept("PHONETIC"):
+		a.fail("PHONETIC matching is not supported (field %.100q)", f.Name)
+	case f.Type == Tag && a.accept("SEPARATOR"):
+		f.Separator = readSeparator(a, on)
+	default:
+		return a.acceptFlag(f.flags())
+	}
+	return true
+}
+
+func readSeparator(a *arguments, on KeyType) byte {
+	word := a.value("SEPARATOR")
+	if len(word) == 1 && word[0] != 0 {
+		return word[0]
+	}
+	if isDefault := word == "" && on == JSON; !isDefault { // FT.INFO shows the default so, and clients send it back
+		a.fail("SEPARATOR must be a single character, not %.100q", word)
+	}
+	return 0
+}
+
+func readVector(a *arguments) VectorOptions {
+	if a.has(0, "SVS-VAMANA") {
+		a.fail("The vector algorithm SVS-VAMANA is not supported: use HNSW or FLAT")
+	}
+	v := VectorOptions{Algorithm: Algorithm(a.choice("The vector algorithm", algorithmNames))}
+	if v.Algorithm == HNSW {
+		v = VectorOptions{Algorithm: HNSW, M: defaultM, EFConstruction: defaultEFConstruction, EFRuntime: DefaultEFRuntime, Epsilon: DefaultEpsilon}
+	}
+	attributes := &arguments{rest: a.list("the vector attributes", maxVectorArguments)}
+	var given []string
+	for len(attributes.rest) > 0 {
+		name := strings.ToUpper(attributes.value("VECTOR"))
+		v.readAttribute(attributes, name)
+		given = append(given, name)
+	}
+	for _, name := range []string{"TYPE", "DIM", "DISTANCE_METRIC"} {
+		if !slices.Contains(given, name) {
+			attributes.fail("A VECTOR field needs the attribute %s. The count after %s includes both names and values", name, v.Algorithm)
+		}
+	}
+	if a.err == nil && attributes.err != nil {
+		*a = *attributes
+	}
+	return v
+}
+
+func (v *VectorOptions) readAttribute(a *arguments, name string) {
+	switch graph := v.Algorithm == HNSW; {
+	case name == "TYPE":
+		v.Type = ElementType(a.choice(name, elementTypeNames))
+	case name == "DIM":
+		v.Dim = a.integer(name, 1, MaxDim)
+	case name == "DISTANCE_METRIC":
+		v.Metric = Metric(a.choice(name, metricNames))
+	case name == "INITIAL_CAP", name == "BLOCK_SIZE": // hints for Redis' allocator, without an effect on results
+		a.integer(name, 0, math.MaxInt)
+	case graph && name == "M":
+		v.M = a.integer(name, 2, MaxM)
+	case graph && name == "EF_CONSTRUCTION":
+		v.EFConstruction = a.integer(name, 1, MaxEF)
+	case graph && name == "EF_RUNTIME":
+		v.EFRuntime = a.integer(name, 1, MaxEF)
+	case graph && name == "EPSILON":
+		v.Epsilon = a.number(name, maxFactor)
+	default:
+		a.fail("The vector algorithm %s has no attribute %.100q", v.Algorithm, name)
+	}
+}
