@@ -2,6 +2,7 @@ package command
 
 import (
 	"clusternode/config"
+	"clusternode/keyspace"
 	"clusternode/slots"
 )
 
@@ -95,6 +96,21 @@ func (c *Ctx) Signal(k *Key) {
 	}
 	if Attention(c.Env.Attention.Load())&AttendTracking != 0 {
 		c.Env.Events.Changed(c, k)
+	}
+	if k.Part.Observed() {
+		c.report(k)
+	}
+}
+
+// report tells the observers of a key's database that it has changed.
+func (c *Ctx) report(k *Key) {
+	var unit keyspace.Unit
+	if len(c.Keys) > 1 || c.C.Has(ClientInExec) {
+		unit = keyspace.Unit{Writer: c, Began: c.Now}
+	}
+	// A replica lets its indexes lag, so that they never delay a synchronous commit.
+	if backlog := k.Part.Report(k.Hash, k.Bytes, unit); backlog != nil && !c.C.Has(ClientPrimary) {
+		c.Backlog = backlog
 	}
 }
 

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"time"
+
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -17,6 +19,12 @@ const (
 
 // preparePinned completes a spec that has its ID.
 func (s *Spec) preparePinned() {
+	if s.QueriesDB {
+		locked := *s
+		locked.Blocks, locked.Tries, locked.wholeDB = false, false, true
+		locked.Cost = func(*Ctx) int64 { return int64(time.Second) }
+		s.pinned = &locked
+	}
 	switch s.full {
 	case "flushdb", "flushall":
 		s.wholeDB = s.full == "flushdb"
@@ -60,6 +68,9 @@ func (s *Spec) Variant(env *Env, c *Client, db int) *Spec {
 func (s *Spec) variant(env *Env, c *Client, db int) *Spec {
 	if s.slotFlush != nil && env.ClusterDatabases > 0 && s.flushedTenant(c, db).Pinned() {
 		return s.slotFlush
+	}
+	if s.QueriesDB && !c.Has(ClientMulti|ClientInExec) {
+		return s
 	}
 	return s.For(c).In(env, db)
 }

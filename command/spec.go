@@ -46,6 +46,9 @@ type Spec struct {
 	// goroutine, outside the keyspace and with no slot locked. Inside EXEC, it is treated like
 	// LockGate.
 	Blocks bool
+	// QueriesDB means that this Blocks handler reads the selected database through an index. Inside
+	// EXEC or a script, it locks only the slot of a pinned database.
+	QueriesDB bool
 	// Tries means that an event loop first runs this LockScan or Blocks handler itself, with a nil
 	// Ctx.Locker. If the handler would have to wait, it calls Ctx.GiveUp.
 	Tries   bool

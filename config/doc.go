@@ -43,7 +43,7 @@
 //
 //   - The rows are in table_net.go (network, TLS), table_process.go, table_memory.go (memory,
 //     encodings), table_data.go (persistence, replication), table_cluster.go (cluster, monitoring),
-//     table_archive.go, table_bloom.go and table_newer.go (directives that are accepted so that files of later Redis
+//     table_archive.go, table_bloom.go, table_search.go and table_newer.go (directives that are accepted so that files of later Redis
 //     and Valkey versions load).
 //   - codec.go, number.go, duration.go, special.go and notify.go have the codecs. check.go and
 //     archive.go have further validation.

@@ -11,12 +11,17 @@ var builtInModules = map[string]string{
 	"rejson": "JSON is", "librejson": "JSON is", "libjson": "JSON is",
 	"redisbloom":      "Bloom filters and the other sketches are",
 	"libvalkey_bloom": "Bloom filters are",
+	"redisearch":      "search is", "libsearch": "search is",
 }
 
 // moduleSettings maps the arguments of those modules, and Valkey's directives for them, to directives.
 var moduleSettings = map[string]string{
 	"error_rate": "bf-error-rate", "initial_size": "bf-initial-size", "cf_max_expansions": "cf-max-expansions",
 	"bf.bloom-fp-rate": "bf-error-rate", "bf.bloom-capacity": "bf-initial-size", "bf.bloom-expansion": "bf-expansion-factor",
+	"timeout": "search-timeout", "on_timeout": "search-on-timeout", "default_dialect": "search-default-dialect",
+	"minprefix": "search-min-prefix", "maxexpansions": "search-max-prefix-expansions", "maxprefixexpansions": "search-max-prefix-expansions",
+	"maxsearchresults": "search-max-search-results", "maxaggregateresults": "search-max-aggregate-results",
+	"cursor_max_idle": "search-cursor-max-idle", "index_cursor_limit": "search-index-cursor-limit",
 }
 
 // loadModule reads a loadmodule line.
@@ -28,13 +33,18 @@ func (l *loader) loadModule(file string, args []string, o origin) error {
 		return nil
 	}
 	l.warnings = append(l.warnings, fmt.Sprintf("The module '%s' is not needed: %s built in", file, what))
-	for ; len(args) > 0; args = args[min(2, len(args)):] {
-		d := byName[moduleSettings[strings.ToLower(args[0])]]
+	setting := func(arg string) *Directive { return byName[moduleSettings[strings.ToLower(arg)]] }
+	for len(args) > 0 {
+		d, words := setting(args[0]), min(2, len(args))
+		if d == nil && setting(args[words-1]) != nil { // it has no value, like NOGC
+			words = 1
+		}
 		if d == nil {
 			l.warnings = append(l.warnings, fmt.Sprintf("The argument '%s' of the module '%s' has no effect", args[0], file))
-		} else if err := l.set(d, args[1:min(2, len(args))], o); err != nil {
+		} else if err := l.set(d, args[1:words], o); err != nil {
 			return err
 		}
+		args = args[words:]
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func TestFilesOfNewerServers(t *testing.T) {
 		{line: "shutdown-on-sigterm failover save safe", name: "shutdown-on-sigterm", value: "save safe failover"},
 		{line: "maxmemory-policy volatile-lrm", name: "maxmemory-policy", value: "volatile-lru", warning: "instead of 'volatile-lrm'"},
 		{line: "notify-keyspace-events Eoc", name: "notify-keyspace-events", value: "ocE"},
-		{line: "search-timeout 100", name: "port", value: "6379", warning: "modules are not supported"},
+		{line: "search-workers 4", name: "port", value: "6379", warning: "modules are not supported"},
 		{line: "notify-keyspace-events KSh", err: "the keyspace event class 'S'"},
 		{line: "cluster-slot-stats-enabled cpux", err: "argument must be 'yes' or 'no'"},
 		{line: "enable-debug-assert yes", name: "enable-debug-assert", value: "yes", warning: "has no effect"},

@@ -29,6 +29,9 @@ type tenantData struct {
 	number slots.Tenant
 	dbs    [slots.TenantDatabases]atomic.Pointer[database]
 	used   atomic.Int64 // bytes of live blocks in its arenas, including staged ones
+
+	indexes  atomic.Int64 // bytes of its IndexAccounts that are not pending
+	accounts int          // open IndexAccounts; guarded by ks.mu
 }
 
 // sharedList is a copy-on-write slice with one writer at a time.
@@ -138,10 +141,14 @@ func (t *dbTable) setLocked(db int, d *database) {
 	}
 }
 
+// setDB replaces a served database, under the gate.
 func (ks *Keyspace) setDB(db int, d *database) {
 	ks.mu.Lock()
-	defer ks.mu.Unlock()
+	observers := ks.observers[db]
+	d.setObservers(observers)
 	ks.dbs.setLocked(db, d)
+	ks.mu.Unlock()
+	reportReplacement(observers)
 }
 
 // yieldDBs yields the existing databases of a list that starts with number first, from number from on.

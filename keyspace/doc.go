@@ -117,6 +117,7 @@
 //     progress.
 //   - SCAN and RANDOMKEY: scan.go for a partition, walk.go for a database.
 //   - WATCH: watch.go. Clients that are blocked on keys: queue.go.
+//   - Indexes: observer.go reports changes to them, and index_account.go counts their memory.
 //   - Eviction: evict.go for the policies, evict_sample.go and evict_sweep.go for sampling,
 //     evict_best.go for scoring, evict_random.go for the random policies, and access.go for the LRU
 //     and LFU data.

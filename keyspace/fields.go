@@ -43,7 +43,9 @@ func (p *Part) expireFields(e Entry, at place, now int64, told func(field []byte
 	n, err := h.RemoveExpired(now, fieldsPerVisit, told)
 	if n > 0 && err == nil {
 		key := c.e.Key()
-		p.Changed(hashKey(key), key)
+		hash := hashKey(key)
+		p.Changed(hash, key)
+		p.Report(hash, key, Unit{})
 	}
 	return n, h.Len() == 0
 }

@@ -74,6 +74,7 @@ func (d *database) empty() {
 		d.extended.clear(slots.Slot(i))
 	}
 	d.ttl.Store(0)
+	reportReplacement(d.observers.load())
 }
 
 // FlushAll is FlushDB of all databases that belong to no tenant.

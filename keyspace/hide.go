@@ -7,6 +7,9 @@ import "clusternode/slots"
 // are hidden. It replaces the set of before.
 func (ks *Keyspace) Hide(set *slots.Set) { ks.hidden.Store(set) }
 
+// Hidden returns the set of Hide, which must not be changed.
+func (ks *Keyspace) Hidden() *slots.Set { return ks.hidden.Load() }
+
 func (ks *Keyspace) hides(s int) bool {
 	set := ks.hidden.Load()
 	return set != nil && set.Has(slots.Slot(s))

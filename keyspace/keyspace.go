@@ -54,6 +54,9 @@ type Keyspace struct {
 	expected    atomic.Pointer[slotSizes] // see ExpectKeys; nil until first used
 	pinning     slots.Pinning
 	tenants     bool // Options.Tenants
+
+	observers map[int][]Observer // by database number; guarded by mu
+	indexes   indexMemory
 }
 
 // shards is the number of arenas of a database; slots share them.
@@ -64,6 +67,8 @@ type database struct {
 	ks       *Keyspace
 	index    int // changed by SwapDB, under the gate
 	captured int // its place in the open snapshot, from 1 on; 0: none. Changed under the gate
+	// observers are those of its number while it is served. They change under ks.mu.
+	observers sharedList[Observer]
 	// See database_parts.go. Shards and partitions are created under ks.mu.
 	dense   *[slots.Count]Part // nil: the database is sparse
 	shards  [shards]atomic.Pointer[shard]
@@ -158,6 +163,7 @@ func (ks *Keyspace) makeDB(db int) *database {
 		return d
 	}
 	d := ks.newDatabaseLocked(db)
+	d.setObservers(ks.observers[db])
 	ks.dbs.setLocked(db, d)
 	return d
 }

@@ -18,11 +18,13 @@ type MemoryStats struct {
 	// PartitionBytes is the part of FixedBytes that belongs to databases. It is not in Used: a
 	// lookup may create partitions, and eviction cannot free them.
 	PartitionBytes int64
+	// IndexBytes is the memory of search indexes; see IndexAccount.
+	IndexBytes int64
 }
 
 // Used is the logical total: what INFO calls used_memory of the data set.
 func (m MemoryStats) Used() int64 {
-	return m.EntryBytes + m.TableBytes + m.FixedBytes - m.PartitionBytes
+	return m.EntryBytes + m.TableBytes + m.IndexBytes + m.FixedBytes - m.PartitionBytes
 }
 
 const fixedBytes = int64(unsafe.Sizeof(lockTable{}))
@@ -30,7 +32,7 @@ const fixedBytes = int64(unsafe.Sizeof(lockTable{}))
 // Memory sums up the memory of all databases, and of what is staged. Memory of
 // flushed ones that is on its way back counts as held only.
 func (ks *Keyspace) Memory() MemoryStats {
-	m := MemoryStats{FixedBytes: fixedBytes}
+	m := MemoryStats{FixedBytes: fixedBytes, IndexBytes: ks.indexes.used.Load()}
 	ks.eachDB(func(d *database) {
 		m.PartitionBytes += d.fixed.Load()
 		for _, sh := range d.allShards() {
@@ -88,13 +90,13 @@ func (d *database) retire() {
 	}
 }
 
-// UsedMemory is Memory().Used(). After KeepSum it is two loads, cheap enough to
+// UsedMemory is Memory().Used(). After KeepSum it is three loads, cheap enough to
 // be asked before every command.
 func (ks *Keyspace) UsedMemory() int64 {
+	used := fixedBytes + ks.indexes.used.Load()
 	if ks.pool.Summing() {
-		return ks.pool.Sum() + fixedBytes
+		return used + ks.pool.Sum()
 	}
-	used := fixedBytes
 	for _, o := range ks.dbs.allTenants() { // much faster than visiting their arenas
 		used += o.used.Load()
 	}
@@ -110,8 +112,8 @@ func (ks *Keyspace) UsedMemory() int64 {
 }
 
 // PendingFree is the bytes of values that are deleted and that housekeeping has
-// not freed yet; they still count in UsedMemory.
-func (ks *Keyspace) PendingFree() int64 { return ks.house.pending.Load() }
+// not freed yet, and the pending bytes of indexes; they still count in UsedMemory.
+func (ks *Keyspace) PendingFree() int64 { return ks.house.pending.Load() + ks.indexes.pending.Load() }
 
 func (d *database) addPending(n int64) {
 	d.pending.Add(n)

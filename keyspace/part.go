@@ -65,6 +65,9 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 		}
 		return e, err
 	}
+	if e.Type() != t {
+		p.reportRemoval(e)
+	}
 	if e.hasTrees() {
 		dead := e.detach(p.space)
 		n, err := p.replace(e, at, key, t, enc, value, expireAt, hasExpire, lru)
@@ -165,6 +168,9 @@ func (p *Part) Remove(hash uint64, key []byte) bool {
 
 // removeAt removes an entry without shrinking the table.
 func (p *Part) removeAt(v view, hash uint64, e Entry, at place) {
+	if p.Observed() {
+		p.reportRemoval(e)
+	}
 	r, hadExpire := at.b.refs[at.i], e.HasExpire()
 	if e.hasTrees() {
 		p.discard(e.detach(p.space))
@@ -258,6 +264,7 @@ func (p *Part) Clear() {
 	r := &remains{p: new(Part), d: p.db, keys: p.Len(), pending: p.clearedBytes()}
 	p.db.addPending(r.pending)
 	p.detachTable(r.p)
+	p.reportClearing()
 	if !p.db.ks.snapshot.Load().adopt(r) {
 		p.db.ks.house.discard(r)
 	}

@@ -139,6 +139,7 @@ func (ks *Keyspace) succeed(old, fresh *database, now int64) *database {
 // snapshot does not need it; under the gate.
 func (ks *Keyspace) giveUp(d *database) {
 	d.retire()
+	d.setObservers(nil)
 	if !ks.snapshot.Load().adoptDB(d) {
 		ks.house.discardDB(d)
 	}

@@ -7,7 +7,7 @@ import (
 	"clusternode/slots"
 )
 
-// TenantMemory returns the bytes of a tenant's keys, values and hash tables. Deleted data that is not
+// TenantMemory returns the bytes of a tenant's keys, values, hash tables and indexes. Deleted data that is not
 // freed yet does not count. It takes no lock, and is cheap enough to call for each command.
 func (ks *Keyspace) TenantMemory(t slots.Tenant) int64 {
 	o := ks.dbs.tenant(t)
@@ -20,7 +20,7 @@ func (ks *Keyspace) TenantMemory(t slots.Tenant) int64 {
 			pending += d.pending.Load()
 		}
 	}
-	return max(o.used.Load()-pending, 0) // read last, so that concurrent freeing cannot inflate the result
+	return o.indexes.Load() + max(o.used.Load()-pending, 0) // read last, so that concurrent freeing cannot inflate the result
 }
 
 // AcceptsTenants is Options.Tenants.
@@ -29,7 +29,7 @@ func (ks *Keyspace) AcceptsTenants() bool { return ks.tenants }
 // TenantExceeds reports whether TenantMemory is above limit. It is cheaper while there is room.
 func (ks *Keyspace) TenantExceeds(t slots.Tenant, limit int64) bool {
 	o := ks.dbs.tenant(t)
-	return o != nil && o.used.Load() > limit && ks.TenantMemory(t) > limit
+	return o != nil && o.used.Load()+o.indexes.Load() > limit && ks.TenantMemory(t) > limit
 }
 
 // TenantSize returns the number of a tenant's keys, including those of hidden slots.
@@ -89,6 +89,11 @@ func (ks *Keyspace) UnusedBytes(t slots.Tenant) (n int64) {
 			entry = 0
 		}
 	}
+	ks.mu.Lock()
+	defer ks.mu.Unlock()
+	if o := ks.dbs.tenant(t); o != nil && o.accounts > 0 {
+		return n
+	}
 	return n + entry
 }
 
@@ -104,6 +109,9 @@ func (ks *Keyspace) DropUnused(t slots.Tenant) {
 	}
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
+	if o := ks.dbs.tenant(t); o != nil && o.accounts > 0 {
+		return
+	}
 	if !inUse && len(ks.staged) == 0 { // staged databases are accounted in the same entry
 		ks.dbs.removeTenantLocked(t)
 	}

@@ -114,6 +114,7 @@ func (p *Part) Move(hash uint64, key []byte, to *Part, toHash uint64, toKey []by
 	}
 	e, at := p.view(hash).find(p.arena, hash, key) // Put may have moved the table
 	if e.hasTrees() {
+		p.reportRemoval(e) // while it still has its type
 		e = p.own(e, at)
 		p.countTrees(true, false)
 		p.countCoded(e, -1)

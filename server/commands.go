@@ -49,6 +49,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, store.Handlers(s.scripting.tenants, s.scripting.functions, s.ifReplicasUpgraded))
 	maps.Copy(handlers, s.access.Handlers(aclHost{s}))
 	maps.Copy(handlers, s.shared.Handlers())
+	maps.Copy(handlers, s.search.Handlers())
 	var t *command.Table
 	if s.cfg.Sentinel() {
 		t = s.sentinelTable(handlers)
@@ -104,8 +105,8 @@ func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
 		}
 	}
 	if workerOf(x).inGate {
-		c.s.stoppedSet.Store(true)
-		defer c.s.stoppedSet.Store(false)
+		c.s.net.stoppedSet.Store(true)
+		defer c.s.net.stoppedSet.Store(false)
 	}
 	defer c.s.access.DeferRequirepass(pairs)()
 	if err := c.Config.Set(pairs, connOf(x).local()); err != nil {

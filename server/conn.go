@@ -40,7 +40,7 @@ const (
 	parkPause             // CLIENT PAUSE
 	parkOffload           // its command runs on a pooled worker
 	parkBlocked           // it is in a blocking command
-	parkCrowded           // subscribers must first receive what it has published
+	parkCrowded           // subscribers, replicas or an index must first catch up with it
 	parkThrottled         // its tenant has reached its rate limit
 	parkDetach            // it has become a replica's connection and is leaving its loop
 )
@@ -236,7 +236,7 @@ func (w *worker) resume(c *conn) {
 // returns the number of bytes consumed. That excludes a command that could not start, which is parsed
 // again when the connection resumes.
 func (w *worker) process(c *conn, data []byte) (consumed int) {
-	w.current = c
+	w.current, w.cx.Backlog = c, nil
 	w.beginReplies(c)
 	if c.held.n == 0 {
 		c.aofFailures = w.s.aof.Failures()

@@ -18,6 +18,11 @@ func (w *worker) full(c *conn) bool {
 	if w.pubsub.crowding && w.holdBack(c) {
 		return true
 	}
+	if w.cx.Backlog != nil && c.parked == notParked {
+		c.parked = parkCrowded
+		go postAfterBacklog(w.cx.Backlog, c.owner, message{kind: messageResume, c: c})
+		return true
+	}
 	if c.held.size > maxUncommitted && c.parked == notParked && w.s.repl.Commits.Synchronous() {
 		c.parked = parkCrowded // until releaseHeld
 		return true

@@ -19,10 +19,11 @@ import (
 	"clusternode/internal/proxy"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script/store"
+	"clusternode/internal/search"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/sharedstate/sharing"
 	"clusternode/internal/snapshot"
-	"clusternode/internal/sys/heaptrim"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/sys/wallclock"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/vfs"
@@ -64,6 +65,7 @@ type Server struct {
 	bus      *bus               // nil without cluster support
 	sentinel *sentinel.Sentinel // nil outside sentinel mode
 	hub      *hub
+	search   *search.Service
 	start    startup
 
 	// Commands read these fields all the time, and they rarely change. Keep counters out of their cache lines.
@@ -92,8 +94,6 @@ type Server struct {
 	counters counters
 	rates    rates
 
-	stoppedSet atomic.Bool // a CONFIG SET is running under the global lock
-
 	net   network
 	tasks sync.WaitGroup // goroutines that end by themselves; teardown waits for them
 	life  life
@@ -121,6 +121,7 @@ type network struct {
 	reserve     reserve.Pool
 	listeners   *listen.Set
 	streams     streamSet
+	stoppedSet  atomic.Bool // a CONFIG SET, which may replace the listeners, is running under the global lock
 }
 
 // counters are the node-wide statistics. Each worker has its own statistics of commands (meter.go).
@@ -162,6 +163,7 @@ func New(o Options) (*Server, error) {
 	}
 	s.ks = ks
 	s.start.memory = ks.Memory().Used()
+	s.search = newSearch(s)
 	s.snaps = s.newSnapshots()
 	s.bindPrimary()
 	if err := s.build(); err != nil {
@@ -344,6 +346,7 @@ func (s *Server) teardown() {
 	s.tasks.Wait()
 	s.aof.Close()
 	s.keyMoves.Close()
+	s.search.Close()
 	if s.janitor != nil {
 		s.janitor.stop()
 	}
@@ -364,7 +367,7 @@ const (
 func (s *Server) cron() {
 	next := time.NewTimer(tickEvery)
 	defer next.Stop()
-	var heap heaptrim.Trimmer
+	var heap osproc.HeapTrimmer
 	for {
 		select {
 		case <-next.C:

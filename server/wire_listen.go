@@ -38,7 +38,7 @@ var errNoRelisten = errtext.Phrase("Unable to listen on this port. Timed out whi
 // inside EXEC has stopped the world.
 func (s *Server) onAcceptor(f func(l *loop) error) error {
 	l := s.loops[0]
-	if s.stoppedSet.Load() {
+	if s.net.stoppedSet.Load() {
 		return f(l)
 	}
 	result := make(chan error, 1)

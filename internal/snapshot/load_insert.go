@@ -184,6 +184,9 @@ func (n *inserters) insert(p *keyspace.Part, it *loadItem, key, value []byte) er
 	if n.merge {
 		p.Changed(it.hash, key)
 	}
+	if p.Observed() {
+		p.Report(it.hash, key, keyspace.Unit{})
+	}
 	return nil
 }
 

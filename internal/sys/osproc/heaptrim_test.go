@@ -1,4 +1,4 @@
-package heaptrim
+package osproc
 
 import (
 	"runtime"
@@ -9,7 +9,7 @@ import (
 
 func TestDue(t *testing.T) {
 	const mib = 1 << 20
-	trimmer := Trimmer{resident: 10 * mib, buffers: 50 * mib}
+	trimmer := HeapTrimmer{resident: 10 * mib, buffers: 50 * mib}
 	require.False(t, trimmer.due(0, 12*mib, 50*mib), "little to gain")
 	require.False(t, trimmer.due(200*mib, 100*mib, 50*mib), "the burst goes on")
 	require.True(t, trimmer.due(201*mib, 100*mib, 50*mib), "the burst is over")
@@ -21,7 +21,7 @@ func TestTickReturnsGarbage(t *testing.T) {
 	burst := make([]byte, 64<<20)
 	allocated, before := readHeap()
 	runtime.KeepAlive(burst)
-	trimmer := Trimmer{allocated: allocated}
+	trimmer := HeapTrimmer{allocated: allocated}
 	trimmer.Tick(0, func(f func()) { f() })
 	_, after := readHeap()
 	require.Less(t, after, before-32<<20)

@@ -1,4 +1,4 @@
-package heaptrim
+package osproc
 
 import (
 	"runtime/debug"
@@ -20,8 +20,8 @@ const (
 	pauseFactor = 20
 )
 
-// Trimmer decides when to trim. The zero value is ready.
-type Trimmer struct {
+// HeapTrimmer decides when to trim. The zero value is ready.
+type HeapTrimmer struct {
 	mu        sync.Mutex // held during a trim; guards the rest
 	next      time.Time
 	allocated int64 // since the process started, at the last check
@@ -33,7 +33,7 @@ type Trimmer struct {
 // Tick must be called at least once a second. buffers is the memory of the caller's connections:
 // it may have been in use at the last trim and have become garbage since, without any allocation.
 // A trim may take long, so it runs in a goroutine that spawn starts.
-func (t *Trimmer) Tick(buffers int64, spawn func(func())) {
+func (t *HeapTrimmer) Tick(buffers int64, spawn func(func())) {
 	if !t.mu.TryLock() {
 		return
 	}
@@ -47,7 +47,7 @@ func (t *Trimmer) Tick(buffers int64, spawn func(func())) {
 	})
 }
 
-func (t *Trimmer) check(now time.Time, buffers int64) bool {
+func (t *HeapTrimmer) check(now time.Time, buffers int64) bool {
 	if now.Before(t.next) {
 		return false
 	}
@@ -57,7 +57,7 @@ func (t *Trimmer) check(now time.Time, buffers int64) bool {
 	return t.due(allocated, resident, buffers)
 }
 
-func (t *Trimmer) trim(buffers int64) {
+func (t *HeapTrimmer) trim(buffers int64) {
 	now := time.Now()
 	debug.FreeOSMemory()
 	_, t.resident = readHeap()
@@ -65,7 +65,7 @@ func (t *Trimmer) trim(buffers int64) {
 	t.next = now.Add(max(period, pauseFactor*time.Since(now)))
 }
 
-func (t *Trimmer) due(allocated, resident, buffers int64) bool {
+func (t *HeapTrimmer) due(allocated, resident, buffers int64) bool {
 	busy := allocated-t.allocated > resident/busyShare
 	t.allocated, t.resident = allocated, min(t.resident, resident)
 	return !busy && resident-t.resident+max(t.buffers-buffers, 0)+t.released >= worthwhile

@@ -1,0 +1,69 @@
+package settings
+
+import (
+	"math"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"clusternode/config"
+)
+
+// Values are the directives at one moment. They are immutable.
+type Values struct {
+	Timeout          time.Duration // 0 is no limit
+	PartialOnTimeout bool
+	Dialect          int
+	Scorer           string // in upper case
+
+	MaxSearchResults, MaxAggregateResults int
+	MaxExpansions, MinPrefix              int
+	MaxQueryMemory                        int64
+
+	CursorMaxIdle              time.Duration
+	CursorReadSize, MaxCursors int
+}
+
+// Settings follows the directives of a node.
+type Settings struct{ values atomic.Pointer[Values] }
+
+// New binds the directives.
+func New(c *config.Config) *Settings {
+	s := new(Settings)
+	s.values.Store(read(c))
+	var names []string
+	for _, p := range c.Get("search-*") {
+		names = append(names, p.Name)
+	}
+	c.HookAll(func() error {
+		s.values.Store(read(c))
+		return nil
+	}, names...)
+	return s
+}
+
+// Load returns the current values.
+func (s *Settings) Load() *Values { return s.values.Load() }
+
+func read(c *config.Config) *Values {
+	number := func(name string) int {
+		if n := c.Int(name); n >= 0 && n < math.MaxInt32 {
+			return int(n)
+		}
+		return math.MaxInt32
+	}
+	return &Values{
+		Timeout:             time.Duration(number("search-timeout")) * time.Millisecond,
+		PartialOnTimeout:    c.String("search-on-timeout") == "return",
+		Dialect:             number("search-default-dialect"),
+		Scorer:              strings.ToUpper(c.String("search-default-scorer")),
+		MaxSearchResults:    number("search-max-search-results"),
+		MaxAggregateResults: number("search-max-aggregate-results"),
+		MaxExpansions:       number("search-max-prefix-expansions"),
+		MinPrefix:           number("search-min-prefix"),
+		MaxQueryMemory:      c.Int("search-max-query-memory"),
+		CursorMaxIdle:       time.Duration(number("search-cursor-max-idle")) * time.Millisecond,
+		CursorReadSize:      number("search-cursor-read-size"),
+		MaxCursors:          number("search-index-cursor-limit"),
+	}
+}
