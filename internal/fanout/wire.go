@@ -1,0 +1,229 @@
+package fanout
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"clusternode/internal/acl"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// A request is requestName and the pieces of an encoded message. Its reply is an array of a status and a body, or an
+// error if the connection may not send requests. Numbers are varints, and strings and lists start with their length.
+// Releases depend on this format. A later one can append fields to a message or a report.
+
+const (
+	maxPayload = 512 << 20
+	pieceSize  = 1 << 20 // the lowest proto-max-bulk-len
+
+	errTooLarge  = ReplyError("ERR The command would send more than 512 MiB between two nodes")
+	errMalformed = ReplyError("ERR Malformed message from another node")
+)
+
+type operation uint8
+
+const (
+	opRead operation = iota
+	opWrite
+	opReadReplica
+	opCall
+	opSurvey
+	opSurveyAndBrake
+	opConfirm // the payload has the split slots
+	opRelease
+	operations
+)
+
+// message is a coordinator's request to one node.
+type message struct {
+	op       operation
+	node     string        // the recipient, because an address can pass to another node
+	timeout  time.Duration // 0: none
+	client   client
+	token    string   // of the survey
+	position position // for opReadReplica
+	slots    *slots.Set
+	service  string
+	payload  []byte
+
+	sender *acl.Account // the login of the connection on which it has arrived; nil on the coordinator
+}
+
+func (m *message) encode() []byte {
+	b := make([]byte, 0, 256+len(m.payload))
+	b = appendNumber(b, int64(m.op))
+	b = appendBytes(b, m.node)
+	b = appendNumber(b, int64(m.timeout))
+	b = appendBytes(b, m.client.user)
+	b = appendBool(b, m.client.tenant)
+	b = appendNumber(b, int64(m.client.db))
+	b = appendBytes(b, m.client.command)
+	b = appendBytes(b, m.client.firstArg)
+	b = appendBytes(b, m.token)
+	b = appendPosition(b, m.position)
+	b = appendSlots(b, m.slots)
+	b = appendBytes(b, m.service)
+	return appendBytes(b, m.payload)
+}
+
+func decodeMessage(b []byte) (*message, error) {
+	d := decoder{rest: b}
+	m := &message{
+		op:       operation(d.number(math.MaxUint8)),
+		node:     d.string(),
+		timeout:  time.Duration(d.number(math.MaxInt64)),
+		client:   client{user: d.string(), tenant: d.bool(), db: int(d.number(math.MaxInt32)), command: d.string(), firstArg: d.string()},
+		token:    d.string(),
+		position: d.position(),
+		slots:    d.slots(),
+		service:  d.string(),
+		payload:  d.bytes(),
+	}
+	return m, d.err
+}
+
+func (m *message) command() []byte {
+	encoded := m.encode()
+	w := resp.Writer{Buf: make([]byte, 0, len(encoded)+64)}
+	w.Array(1 + (len(encoded)+pieceSize-1)/pieceSize)
+	w.BulkString(requestName)
+	for piece := range slices.Chunk(encoded, pieceSize) {
+		w.Bulk(piece)
+	}
+	return w.Buf
+}
+
+func writeAnswer(w *resp.Writer, body []byte, err error) {
+	status := "ok"
+	switch {
+	case errors.Is(err, ErrRetry):
+		status, body = "retry", []byte(err.Error())
+	case errors.Is(err, context.DeadlineExceeded):
+		status, body = "timeout", nil
+	case err != nil:
+		status, body = "error", []byte(err.Error())
+	case len(body) > maxPayload:
+		status, body = "error", []byte(errTooLarge)
+	}
+	w.Array(2)
+	w.SimpleString(status)
+	w.Bulk(body)
+}
+
+func readAnswer(reply resp.Value) ([]byte, error) {
+	if len(reply.Elems) < 2 {
+		return nil, errMalformed
+	}
+	switch body := reply.Elems[1].Str; reply.Elems[0].Str {
+	case "ok":
+		return []byte(body), nil
+	case "retry":
+		return nil, temporary(body)
+	case "timeout":
+		return nil, context.DeadlineExceeded
+	case "error":
+		return nil, ReplyError(body)
+	}
+	return nil, errMalformed
+}
+
+func (r *report) encode() []byte {
+	b := appendPosition(nil, r.position)
+	b = appendSlots(b, r.whole)
+	b = appendSlots(b, r.importing)
+	b = appendNumber(b, int64(len(r.departures)))
+	for _, d := range r.departures {
+		b = appendNumber(b, int64(d.slot))
+		b = appendBytes(b, d.target)
+		b = appendBool(b, d.hasKeys)
+	}
+	return b
+}
+
+func decodeReport(node string, b []byte) (*report, error) {
+	d := decoder{rest: b}
+	r := &report{node: node, position: d.position(), whole: d.slots(), importing: d.slots()}
+	for range d.number(slots.Count) {
+		r.departures = append(r.departures, departure{slot: d.slot(), target: d.string(), hasKeys: d.bool()})
+	}
+	return r, d.err
+}
+
+func appendNumber(b []byte, n int64) []byte { return binary.AppendUvarint(b, uint64(n)) }
+
+func appendBytes[T string | []byte](b []byte, s T) []byte {
+	return append(appendNumber(b, int64(len(s))), s...)
+}
+
+func appendBool(b []byte, value bool) []byte {
+	if value {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
+func appendPosition(b []byte, p position) []byte {
+	return appendNumber(appendBytes(b, p.replicationID), p.offset)
+}
+
+func appendSlots(b []byte, set *slots.Set) []byte {
+	ranges := slices.Collect(set.Ranges())
+	b = appendNumber(b, int64(len(ranges)))
+	for _, r := range ranges {
+		b = appendNumber(appendNumber(b, int64(r.First)), int64(r.Last))
+	}
+	return b
+}
+
+// decoder returns zero values after its first error.
+type decoder struct {
+	rest []byte
+	err  error
+}
+
+func (d *decoder) fail() { d.rest, d.err = nil, errMalformed }
+
+func (d *decoder) number(limit int64) int64 {
+	n, size := binary.Uvarint(d.rest)
+	if size <= 0 || n > uint64(limit) {
+		d.fail()
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return int64(n)
+}
+
+func (d *decoder) bytes() []byte {
+	n := int(d.number(maxPayload))
+	if n > len(d.rest) {
+		d.fail()
+		return nil
+	}
+	b := d.rest[:n:n]
+	d.rest = d.rest[n:]
+	return b
+}
+
+func (d *decoder) string() string     { return string(d.bytes()) }
+func (d *decoder) bool() bool         { return d.number(1) == 1 }
+func (d *decoder) slot() slots.Slot   { return slots.Slot(d.number(slots.Count - 1)) }
+func (d *decoder) position() position { return position{d.string(), d.number(math.MaxInt64)} }
+
+func (d *decoder) slots() *slots.Set {
+	set, next := new(slots.Set), slots.Slot(0)
+	for range d.number(slots.Count) {
+		r := slots.Range{First: d.slot(), Last: d.slot()}
+		if r.First < next || r.Last < r.First {
+			d.fail()
+			break
+		}
+		set.AddRange(r)
+		next = r.Last + 1
+	}
+	return set
+}

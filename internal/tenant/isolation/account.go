@@ -1,0 +1,20 @@
+package isolation
+
+import (
+	"clusternode/command"
+	"clusternode/internal/acl"
+	"clusternode/slots"
+)
+
+// AccountOf returns the account of a tenant, for work that another node requests on its behalf. It returns nil if the
+// tenant is unknown or not confirmed.
+func AccountOf(env *command.Env, number slots.Tenant) *acl.Account {
+	g, installed := env.Access.(*guard)
+	if !installed || !env.Tenants.Confirmed() {
+		return nil
+	}
+	if l := g.loginOf(env.Tenants.Find(number)); l != nil {
+		return l.account
+	}
+	return nil
+}
