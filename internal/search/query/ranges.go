@@ -1,0 +1,177 @@
+package query
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"clusternode/internal/search/schema"
+)
+
+// brackets parses what follows the opening bracket of a numeric range, a circle or a vector range.
+func (p *parser) brackets(name fieldName) Node {
+	if p.keyword("VECTOR_RANGE") {
+		return p.vectorRange(name)
+	}
+	start := p.pos
+	for _, relation := range []string{"WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"} {
+		if p.keyword(relation) {
+			p.failAt(start, syntaxError, "GEOSHAPE queries are not supported")
+		}
+	}
+	var args []string
+	for len(args) < 4 && !p.done() && !p.at("]") {
+		args = append(args, p.bound())
+		p.skipSpaces()
+	}
+	p.expect("]")
+
+	var (
+		n     Node
+		field int
+		err   error
+	)
+	switch {
+	case len(args) == 2, len(args) == 1 && !p.legacy() && !strings.HasPrefix(args[0], "("):
+		field = p.resolve(name, schema.Numeric)
+		n, err = newRange(field, args[0], args[len(args)-1])
+	case len(args) == 4:
+		field = p.resolve(name, schema.Geo)
+		n, err = newRadius(field, args[0], args[1], args[2], args[3])
+	default:
+		err = errors.New("expected [min max] or [longitude latitude radius unit]")
+	}
+	if err != nil {
+		p.failAt(start, syntaxError, err.Error())
+	}
+	if err != nil || field < 0 {
+		return &None{}
+	}
+	return n
+}
+
+// bound reads a number, with a leading parenthesis if it is exclusive. A parameter may have a sign.
+func (p *parser) bound() string {
+	p.accept(",")
+	exclusive := ""
+	if p.accept("(") {
+		exclusive = "("
+	}
+	negate := p.at("-$")
+	if negate || p.at("+$") {
+		p.pos++
+	}
+	value := p.argument()
+	if !negate {
+		return exclusive + value
+	}
+	if rest, negative := strings.CutPrefix(value, "-"); negative {
+		return exclusive + rest
+	}
+	return exclusive + "-" + strings.TrimPrefix(value, "+")
+}
+
+// comparison parses an operator such as >= and its number. It returns nil if none comes next.
+func (p *parser) comparison(name fieldName) Node {
+	for _, operator := range []string{"==", "!=", ">=", "<=", ">", "<"} {
+		if !p.accept(operator) {
+			continue
+		}
+		p.needDialect2("a comparison")
+		field, start := p.resolve(name, schema.Numeric), p.pos
+		x, err := parseNumber(p.bound())
+		if err != nil {
+			p.failAt(start, syntaxError, err.Error())
+		}
+		r := &Range{Field: field, Min: x, Max: x, ExcludeMin: operator == ">", ExcludeMax: operator == "<"}
+		switch operator[0] {
+		case '>':
+			r.Max = math.Inf(1)
+		case '<':
+			r.Min = math.Inf(-1)
+		case '!':
+			return &Not{r}
+		}
+		return r
+	}
+	return nil
+}
+
+func parseNumber(s string) (float64, error) {
+	x, err := strconv.ParseFloat(s, 64)
+	if err != nil || math.IsNaN(x) {
+		return 0, fmt.Errorf("`%s` is not a number", clip(s))
+	}
+	return x, nil
+}
+
+func newRange(field int, low, high string) (Node, error) {
+	r := &Range{Field: field}
+	low, r.ExcludeMin = strings.CutPrefix(low, "(")
+	high, r.ExcludeMax = strings.CutPrefix(high, "(")
+	var err error
+	if r.Min, err = parseNumber(low); err != nil {
+		return nil, err
+	}
+	if r.Max, err = parseNumber(high); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+func newRadius(field int, lon, lat, radius, unit string) (Node, error) {
+	var numbers [3]float64
+	for i, s := range []string{lon, lat, radius} {
+		var err error
+		if numbers[i], err = parseNumber(s); err != nil {
+			return nil, err
+		}
+	}
+	r := &Radius{Field: field, Lon: numbers[0], Lat: numbers[1], Meters: numbers[2]}
+	switch strings.ToLower(unit) {
+	case "m":
+	case "km":
+		r.Meters *= 1000
+	case "mi":
+		r.Meters *= 1609.34
+	case "ft":
+		r.Meters *= 0.3048
+	default:
+		return nil, errors.New("the unit must be m, km, mi or ft")
+	}
+	if math.Abs(r.Lon) > 180 || math.Abs(r.Lat) > 90 {
+		return nil, errors.New("the longitude must be between -180 and 180, and the latitude between -90 and 90")
+	}
+	if r.Meters < 0 {
+		return nil, errors.New("the radius must not be negative")
+	}
+	return r, nil
+}
+
+// ParseRange returns the clause for the FILTER option of FT.SEARCH.
+func ParseRange(def *schema.Definition, field, low, high string) (Node, error) {
+	i, err := fieldOfType(def, field, schema.Numeric)
+	if err != nil {
+		return nil, err
+	}
+	return newRange(i, low, high)
+}
+
+// ParseRadius returns the clause for the GEOFILTER option of FT.SEARCH.
+func ParseRadius(def *schema.Definition, field, lon, lat, radius, unit string) (Node, error) {
+	i, err := fieldOfType(def, field, schema.Geo)
+	if err != nil {
+		return nil, err
+	}
+	return newRadius(i, lon, lat, radius, unit)
+}
+
+func fieldOfType(def *schema.Definition, name string, want schema.FieldType) (int, error) {
+	i := def.FieldIndex(name)
+	if i < 0 || def.Fields[i].Type != want {
+		return 0, fmt.Errorf("the schema has no %s field `%s`", want, clip(name))
+	}
+	return i, nil
+}
