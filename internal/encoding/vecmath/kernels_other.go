@@ -20,3 +20,6 @@ func Prefetch(p unsafe.Pointer, size int) {
 		prefetch.Line(unsafe.Add(p, at))
 	}
 }
+
+// Kernels returns the fastest kernels that the processor supports.
+func (e Element) Kernels() Kernels { return e.portable() }
