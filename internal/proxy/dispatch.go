@@ -118,6 +118,8 @@ func (s *session) executeSpecial(c call, k kind) error {
 		return s.block(c)
 	case everyShard, everyShardAll:
 		return s.fanOut(c)
+	case coordinated: // alone, so that it sees all earlier writes and no later one
+		return s.run(&request{raw: c.raw, target: toLocal, writes: c.spec.Is(command.Write)})
 	case everyNode:
 		return s.onAllMembers(c)
 	case setsState:

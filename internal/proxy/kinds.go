@@ -1,6 +1,10 @@
 package proxy
 
-import "clusternode/command"
+import (
+	"strings"
+
+	"clusternode/command"
+)
 
 // kind says how the proxy handles a command.
 type kind uint8
@@ -27,8 +31,9 @@ const (
 	unwatch
 	reset
 	quit
-	ownNode   // describes the client, so this node executes it in any database
-	everyNode // goes to all members
+	ownNode     // describes the client, so this node executes it in any database
+	everyNode   // goes to all members
+	coordinated // this node asks the shards itself, so the client outlives their failovers
 )
 
 var namedKinds = map[kind][]string{
@@ -72,6 +77,8 @@ func classify(t *command.Table) []kind {
 			k = blocking
 		case hasKeys:
 			k = keyed
+		case spec.QueriesDB || strings.HasPrefix(spec.FullName(), "ft."):
+			k = coordinated
 		case spec.Is(command.Write | command.ReadOnly):
 			k = onPrimary
 		default:

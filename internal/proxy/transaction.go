@@ -140,7 +140,7 @@ func (s *session) bindSlot(c call, k kind) (problem string) {
 		return command.NeedsAllNodes(c.spec)
 	case k == everyShardAll:
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " involves all shards, so the proxy cannot run it in a transaction"
-	case !pinned && (k == scan || listens || k == everyShard && c.spec.Parent() == nil):
+	case !pinned && (k == scan || k == coordinated || listens || k == everyShard && c.spec.Parent() == nil):
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " is not allowed in a transaction in a sharded database. " + resp.PinAdvice
 	case listens && (t.db != s.state.db || !s.subs.allIn(s.defaultSlot())), c.spec.Name == "select" && t.listens:
 		return "ERR The proxy cannot combine subscriptions with another database in a transaction"
